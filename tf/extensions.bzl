@@ -65,9 +65,9 @@ take either side and run `bazel mod deps`. A Bazel without facts (before 8.5) re
 instead. There, an entry that fails makes the whole extension fail.
 """
 
-load("//tf/private:helper.bzl", _tfmirror = "tfmirror")
-load("//tf/private:tags.bzl", "download", "host", "local", "module", "source")
-load("//tf/private:tf_repositories.bzl", "tf_repositories_impl")
+load("//tf/private/extension:helper.bzl", _tfmirror = "tfmirror")
+load("//tf/private/extension:tags.bzl", "download", "host", "local", "module", "source")
+load("//tf/private/extension:tf_repositories.bzl", "tf_repositories_impl")
 
 # MODULE.bazel.lock names the extension by this file and this name; lock files of all users depend on both.
 tf_repositories = module_extension(

@@ -168,7 +168,7 @@ func TestSharesState(t *testing.T) {
 		{local(m{"path": "a"}), local(m{"path": "b"}), false},
 		{local(m{"path": "a", "workspace_dir": "w"}), local(m{"path": "b", "workspace_dir": "w"}), true},
 	} {
-		if got := call(t, "root_module.bzl", "shares_state", tc.a, tc.b); got != tc.want {
+		if got := call(t, "rules/root_module.bzl", "shares_state", tc.a, tc.b); got != tc.want {
 			t.Errorf("%v and %v: %v, want %v", tc.a, tc.b, got, tc.want)
 		}
 	}

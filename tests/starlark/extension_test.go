@@ -282,7 +282,7 @@ func TestRepositoryNames(t *testing.T) {
 		t.Errorf("name %q", name)
 	}
 	// "Aa" and "BB" have the same hash.
-	names = call(t, "tf_repositories.bzl", "_repository_names", m{"package/h/n/t/Aa": m{}, "package/h/n/t/BB": m{}})
+	names = call(t, "extension/tf_repositories.bzl", "_repository_names", m{"package/h/n/t/Aa": m{}, "package/h/n/t/BB": m{}})
 	first := names.(m)["package/h/n/t/Aa"].(string)
 	same(t, "names", any(m{"package/h/n/t/Aa": first, "package/h/n/t/BB": first + "_2"}), names)
 }

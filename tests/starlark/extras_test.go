@@ -51,7 +51,9 @@ rule "terraform_naming_convention" {
 func TestRulesets(t *testing.T) {
 	t.Parallel()
 	plugin := func(lines string) string { return "\nplugin \"aws\" {\n" + lines + "\n}" }
-	read := func(text string) (any, error) { return try("extras.bzl", "read_rulesets", text, ".tflint.hcl") }
+	read := func(text string) (any, error) {
+		return try("extension/extras.bzl", "read_rulesets", text, ".tflint.hcl")
+	}
 	got, err := read(tflintConfig)
 	if err != nil {
 		t.Fatal(err)

@@ -165,7 +165,7 @@ func TestHelperOfUser(t *testing.T) {
 
 func TestHelperToolchains(t *testing.T) {
 	t.Parallel()
-	text := call(t, "helper.bzl", "helpers_build", m{"linux_amd64": "tfmirror_host", "linux_arm64": "tfmirror_linux_arm64"})
+	text := call(t, "extension/helper.bzl", "helpers_build", m{"linux_amd64": "tfmirror_host", "linux_arm64": "tfmirror_linux_arm64"})
 	for _, want := range []string{
 		`program = "@tfmirror_linux_arm64//:executable"`, `"@@platforms//cpu:aarch64"`, `name = "zz_host"`,
 	} {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -48,7 +49,7 @@ func call(t *testing.T, file, function string, args ...any) any {
 
 func try(file, function string, args ...any) (any, error) {
 	i := fakebazel.NewInterpreter(moduleRoot)
-	globals, err := i.Load("//tf/private:" + file)
+	globals, err := i.Load("//" + path.Dir("tf/private/"+file) + ":" + path.Base(file))
 	if err != nil {
 		return nil, err
 	}

@@ -48,7 +48,7 @@ func TestHubBuild(t *testing.T) {
 		"linux_amd64":   program("@tool//:terraform", ""),
 		"solaris_amd64": program("", "there is none"),
 	}}
-	text := call(t, "hub_repo.bzl", "hub_build", m{
+	text := call(t, "repositories/hub_repo.bzl", "hub_build", m{
 		"errors": none, "platforms": platforms, "tool": "terraform", "versions": l{l{"~> 1.9.0", "1.9.5"}},
 		"programs": programs, "selected": l{}, "unresolved": l{m{"source": "b.dev/acme/x", "constraint": "", "reason": "SILENT"}},
 		"extras": l{}, "docs_config": nil, "modules": l{}, "refused_modules": l{}, "packages": l{
@@ -146,7 +146,7 @@ func TestHubBuild(t *testing.T) {
 	// One that was refused can be neither built nor part of a mirror.
 	bad := pkg("a.dev", "linux_amd64", "widget_1")
 	bad["error"] = "ALARM"
-	rules = targets(t, call(t, "hub_repo.bzl", "hub_build", m{
+	rules = targets(t, call(t, "repositories/hub_repo.bzl", "hub_build", m{
 		"errors": m{"linux_amd64": l{"ALARM"}}, "platforms": l{"linux_amd64"}, "packages": l{bad},
 		"tool": "terraform", "versions": l{l{"~> 1.9.0", "1.9.5"}}, "programs": programs, "selected": l{}, "unresolved": l{},
 		"extras": l{}, "docs_config": nil, "modules": l{}, "refused_modules": l{},
@@ -162,7 +162,7 @@ func TestHubBuild(t *testing.T) {
 		"versions": l{l{"", ""}}, "programs": local,
 		"selected": l{}, "unresolved": l{}, "modules": l{}, "refused_modules": l{}, "extras": l{}, "docs_config": nil,
 	}
-	text = call(t, "hub_repo.bzl", "hub_build", empty).(string)
+	text = call(t, "repositories/hub_repo.bzl", "hub_build", empty).(string)
 	rules = targets(t, text)
 	same(t, "without a platform that Bazel knows", "tf_mirror", rules["mirror"].Kind())
 	same(t, "program", "@@//tools:terraform", rules["terraform"].AttrString("program"))

@@ -26,7 +26,7 @@ func analyze(
 ) (args l, executable string, runfiles []string, err error) {
 	t.Helper()
 	i := fakebazel.NewInterpreter(moduleRoot)
-	globals, err := i.Load("//tf/private:lock.bzl")
+	globals, err := i.Load("//tf/private/rules:lock.bzl")
 	if err != nil {
 		t.Fatal(err)
 	}

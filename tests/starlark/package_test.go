@@ -280,18 +280,18 @@ func TestZipProblem(t *testing.T) {
 		`would be written elsewhere: "a\\..\\b`: zipOf(t, map[string]fs.FileMode{`a\..\b`: 0o644}),
 		`has a symbolic link: "a"`:              zipOf(t, map[string]fs.FileMode{"a": fs.ModeSymlink | 0o777}),
 	} {
-		got, _ := call(t, "unpack.bzl", "zip_problem", file, len(file)).(string)
+		got, _ := call(t, "repositories/unpack.bzl", "zip_problem", file, len(file)).(string)
 		if want = strings.TrimSpace(want); !strings.Contains(got, want) || (want == "") != (got == "") {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 	// Of a large package only the end is read.
-	same(t, "end of a file", nil, call(t, "unpack.bzl", "zip_problem", good[20:], len(good)))
+	same(t, "end of a file", nil, call(t, "repositories/unpack.bzl", "zip_problem", good[20:], len(good)))
 	same(
 		t,
 		"long table of contents",
 		any("has too many files"),
-		call(t, "unpack.bzl", "zip_problem", good[len(good)-40:], len(good)),
+		call(t, "repositories/unpack.bzl", "zip_problem", good[len(good)-40:], len(good)),
 	)
 
 	_, err := fetch(t, m{"download_url": "https://good.example/a.zip"}, nil, func(ctx *fakebazel.RepositoryContext) {

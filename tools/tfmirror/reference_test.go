@@ -41,16 +41,19 @@ func TestReference(t *testing.T) {
 	page.WriteString(referenceHead)
 	doc, _ := readBzl(t, "tf/extensions.bzl")
 	page.WriteString(strings.ReplaceAll(doc, "\n# ", "\n### "))
-	_, tags := readBzl(t, "tf/private/tags.bzl")
+	_, tags := readBzl(t, "tf/private/extension/tags.bzl")
 	writeDefinitions(&page, tags, "### tf.", "attrs")
-	_, tags = readBzl(t, "tf/private/helper_tags.bzl")
+	_, tags = readBzl(t, "tf/private/extension/helper_tags.bzl")
 	writeDefinitions(&page, tags, "### tfmirror.", "attrs")
 
-	doc, macros := readBzl(t, "tf/defs.bzl")
+	doc, _ = readBzl(t, "tf/defs.bzl")
 	fmt.Fprintf(&page, "\n## Rules\n\n%s", doc)
-	writeMacros(&page, macros)
+	for _, name := range []string{"module_macro", "root_module_macro", "mirror_macros"} {
+		_, macros := readBzl(t, "tf/private/rules/"+name+".bzl")
+		writeMacros(&page, macros)
+	}
 
-	doc, providers := readBzl(t, "tf/private/providers.bzl")
+	doc, providers := readBzl(t, "tf/private/rules/providers.bzl")
 	fmt.Fprintf(&page, "\n## Providers\n\n%s", doc)
 	writeDefinitions(&page, providers, "### ", "fields")
 
@@ -160,7 +163,7 @@ func writeMacros(page *strings.Builder, statements []build.Expr) {
 			constants[build.FormatString(constant.LHS)] = build.FormatString(constant.RHS)
 		}
 		macro, ok := statement.(*build.DefStmt)
-		if !ok {
+		if !ok || strings.HasPrefix(macro.Name, "_") {
 			continue
 		}
 		doc := strings.ReplaceAll(macro.Body[0].(*build.StringExpr).Value, "\n    ", "\n")

@@ -103,7 +103,7 @@ func Shown(source string) string {
 	return printable.Short(strings.TrimSpace(address+" "+version), 300)
 }
 
-// secretArgument matches names of arguments that may be a login. tf/private/remote_modules.bzl has the same.
+// secretArgument matches names of arguments that may be a login. tf/private/extension/remote_modules.bzl has the same.
 var secretArgument = regexp.MustCompile(`(?i)auth|credential|jwt|key|pass|pwd|secret|signature|token|^(code|sig)$`)
 
 // holdsSecret reports whether a URL has a login. With ssh the user alone is none.

@@ -5,10 +5,10 @@ as for packages.
 """
 
 load("@bazel_tools//tools/build_defs/repo:utils.bzl", "get_auth")
-load(":entries.bzl", "exact_version", "is_sha256")
-load(":facts.bzl", "member", "retry_mark")
+load("//tf/private:entries.bzl", "exact_version", "is_sha256")
+load("//tf/private:facts.bzl", "member", "retry_mark")
+load("//tf/private:run_helper.bzl", "ask_helper")
 load(":resolve.bzl", "print_asking")
-load(":run_helper.bzl", "ask_helper")
 
 visibility(["//tf/..."])
 

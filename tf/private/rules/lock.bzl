@@ -1,6 +1,6 @@
 """The rules behind `tf_providers_lock` and `tf_requirements_test`."""
 
-load(":facts.bzl", "EXTENSION_ID")
+load("//tf/private:facts.bzl", "EXTENSION_ID")
 load(":launcher.bzl", "HELPER_TOOLCHAIN", "HOST_HELPER", "launcher", "runfile")
 
 visibility(["//tf/..."])

@@ -4,8 +4,8 @@ The helper has decided about signatures when the facts were recorded. These comp
 and changed attributes, and cost no request. `bazel run //:providers_lock -- --check` verifies anew.
 """
 
-load(":entries.bzl", "is_sha256")
-load(":facts.bzl", "member")
+load("//tf/private:entries.bzl", "is_sha256")
+load("//tf/private:facts.bzl", "member")
 
 visibility(["//tf/..."])
 

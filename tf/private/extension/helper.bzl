@@ -7,11 +7,11 @@ A release has prebuilt ones. On other systems, and in git, the helper is built f
 built before something needs it.
 """
 
-load(":build_file.bzl", "constraint_values", "target_text", "toolchain")
-load(":helper_repo.bzl", "binary_repo", "source_repo")
+load("//tf/private:prebuilt.bzl", "PREBUILT")
+load("//tf/private/repositories:build_file.bzl", "constraint_values", "target_text", "toolchain")
+load("//tf/private/repositories:helper_repo.bzl", "binary_repo", "source_repo")
+load("//tf/private/repositories:repo_metadata.bzl", "repo_metadata")
 load(":helper_tags.bzl", "local")
-load(":prebuilt.bzl", "PREBUILT")
-load(":repo_metadata.bzl", "repo_metadata")
 
 visibility(["//tf/..."])
 
@@ -69,7 +69,7 @@ def helpers_build(helpers):
         Text.
     """
     blocks = [
-        'load("{}", "helper_toolchain")'.format(Label("//tf/private:helper_toolchain.bzl")),
+        'load("{}", "helper_toolchain")'.format(Label("//tf/private/rules:helper_toolchain.bzl")),
         'package(default_visibility = ["//visibility:public"])',
     ]
     for platform, name in helpers.items():

@@ -1,7 +1,7 @@
 """tflint with its rulesets, and terraform-docs: what the root module wants of them."""
 
-load(":entries.bzl", "exact_version")
-load(":facts.bzl", "workspace_root")
+load("//tf/private:entries.bzl", "exact_version")
+load("//tf/private:facts.bzl", "workspace_root")
 
 visibility(["//tf/..."])
 

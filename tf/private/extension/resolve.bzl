@@ -1,7 +1,7 @@
 """Asks the helper, `tfmirror`, for what the lockfile does not record about providers."""
 
-load(":facts.bzl", "EXTENSION_ID", "retry_key")
-load(":run_helper.bzl", "ask_helper")
+load("//tf/private:facts.bzl", "EXTENSION_ID", "retry_key")
+load("//tf/private:run_helper.bzl", "ask_helper")
 
 visibility(["//tf/..."])
 

@@ -3,10 +3,10 @@
 Their facts name what each module calls in turn. So what a configuration needs is known without reading a file.
 """
 
-load(":facts.bzl", "member", "retry_mark")
-load(":package_repo.bzl", "file_url")
+load("//tf/private:facts.bzl", "member", "retry_mark")
+load("//tf/private:run_helper.bzl", "ask_helper")
+load("//tf/private/repositories:package_repo.bzl", "file_url")
 load(":resolve.bzl", "print_asking")
-load(":run_helper.bzl", "ask_helper")
 
 visibility(["//tf/..."])
 

@@ -1,8 +1,8 @@
 """Which programs there are, and a repository for each."""
 
-load(":local_tool_repo.bzl", "local_tool_repo")
+load("//tf/private/repositories:local_tool_repo.bzl", "local_tool_repo")
+load("//tf/private/repositories:tool_repo.bzl", "tool_repo")
 load(":resolve_tools.bzl", "selected_tool", "tool_package")
-load(":tool_repo.bzl", "tool_repo")
 
 visibility(["//tf/..."])
 

@@ -5,10 +5,8 @@
 If everything is recorded, no process is started and nobody is asked.
 """
 
-load(":config.bzl", "read_config")
-load(":declare_tools.bzl", "declare_extras", "declare_programs")
 load(
-    ":facts.bzl",
+    "//tf/private:facts.bzl",
     "facts_to_record",
     "is_recorded",
     "member",
@@ -18,9 +16,11 @@ load(
     "verified_key",
     "workspace_root",
 )
-load(":hub_repo.bzl", "hub_repo")
-load(":module_repo.bzl", "module_repo")
-load(":package_repo.bzl", "fetch_request", "package_repo")
+load("//tf/private/repositories:hub_repo.bzl", "hub_repo")
+load("//tf/private/repositories:module_repo.bzl", "module_repo")
+load("//tf/private/repositories:package_repo.bzl", "fetch_request", "package_repo")
+load(":config.bzl", "read_config")
+load(":declare_tools.bzl", "declare_extras", "declare_programs")
 load(":remote_modules.bzl", "modules_json", "resolve_modules")
 load(":resolve.bzl", "and_more", "provider_json", "resolve")
 load(":resolve_tools.bzl", "resolve_tools", "selected_tool", "tools_json")

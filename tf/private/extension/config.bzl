@@ -1,8 +1,8 @@
 """Reads the tags of all modules into one configuration, and fails if something is wrong with them."""
 
-load(":entries.bzl", "consists_of", "exact_version", "full_name", "read_entry")
+load("//tf/private:entries.bzl", "consists_of", "exact_version", "full_name", "read_entry")
+load("//tf/private:facts.bzl", "member")
 load(":extras.bzl", "read_extras")
-load(":facts.bzl", "member")
 load(":installation.bzl", "read_installation", "workspace_path")
 load(":remote_modules.bzl", "check_source", "read_call")
 

@@ -1,9 +1,9 @@
 """The repository of one package. Bazel downloads it when a target needs it, and never before."""
 
 load("@bazel_tools//tools/build_defs/repo:utils.bzl", "get_auth")
-load(":facts.bzl", "package_key", "verified_key")
+load("//tf/private:facts.bzl", "package_key", "verified_key")
+load("//tf/private:run_helper.bzl", "REQUEST", "run_helper")
 load(":repo_metadata.bzl", "repo_metadata")
-load(":run_helper.bzl", "REQUEST", "run_helper")
 load(":unpack.bzl", "ARCHIVE", "BAD_PACKAGE", "unpack")
 
 visibility(["//tf/..."])
@@ -179,7 +179,7 @@ def _package_repo_impl(repository_ctx):
         host = repr(host),
         namespace = repr(namespace),
         platform = repr(attr.platform),
-        rules = Label("//tf/private:mirror.bzl"),
+        rules = Label("//tf/private/rules:mirror.bzl"),
         type = repr(type),
         version = repr(attr.version),
     ), executable = False)

@@ -1,9 +1,9 @@
 """The repository of a remote module's package. Bazel downloads it when a target needs it."""
 
 load("@bazel_tools//tools/build_defs/repo:utils.bzl", "get_auth")
+load("//tf/private:run_helper.bzl", "REQUEST", "run_helper")
 load(":package_repo.bzl", "take_fetched")
 load(":repo_metadata.bzl", "repo_metadata")
-load(":run_helper.bzl", "REQUEST", "run_helper")
 
 visibility(["//tf/..."])
 
