@@ -11,8 +11,6 @@ import (
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
-	"github.com/hashicorp/hcl/v2/json"
 
 	"rules_tf_mirror/tools/internal/provider"
 )
@@ -151,19 +149,8 @@ func (g *gatherer) readTest(m *module, dir, name string) {
 
 // blocks returns the blocks of a file that its schema names.
 func (g *gatherer) blocks(path, schema string) hcl.Blocks {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		g.unreadable(path, err)
-		return nil
-	}
-	var f *hcl.File
-	var diags hcl.Diagnostics
-	if strings.HasSuffix(path, ".json") {
-		f, diags = json.Parse(text, path)
-	} else {
-		f, diags = hclsyntax.ParseConfig(text, path, hcl.InitialPos)
-	}
-	if g.diags = append(g.diags, diags...); diags.HasErrors() {
+	f := g.parse(path)
+	if f == nil {
 		return nil
 	}
 	return g.content(f.Body, schema).Blocks
