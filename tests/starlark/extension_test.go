@@ -272,7 +272,7 @@ func TestRepositoryNames(t *testing.T) {
 	key := func(source string) string { return "package/" + source + "/3.3.2/linux_amd64" }
 	names := call(
 		t,
-		"tf_repositories.bzl",
+		"extension/tf_repositories.bzl",
 		"_repository_names",
 		m{key(randomSource): m{}, key("a.dev/b/google-beta-long"): m{}},
 	)
