@@ -259,6 +259,8 @@ func TestUnavailable(t *testing.T) {
 		"version":     "1.0.0",
 		"platform":    "windows_amd64",
 		"repo":        nil,
+		"sha256":      "",
+		"signed":      l{sha("a")},
 		"error":       "",
 		"unavailable": true,
 		"optional":    true,

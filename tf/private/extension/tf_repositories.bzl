@@ -51,6 +51,13 @@ def _in_context(entry, text):
     wanted_by = " (wanted by {})".format("; ".join(entry.wanted_by)) if entry.wanted_by else ""
     return (text if entry.source in text else "{}: {}".format(entry.text, text)) + wanted_by
 
+def _signed_hashes(verified):
+    """All digests in a version's signed SHA256SUMS, sorted. Empty if the version has no signer."""
+    if not member(verified, "signer", ""):
+        return []
+    hashes = member(verified, "zh", {}).values() + member(verified, "other", [])
+    return sorted({digest: None for digest in hashes if type(digest) == "string"})
+
 def _plan(config, facts, failures):
     """Decides what the hub shows, and which repositories there are.
 
@@ -80,6 +87,8 @@ def _plan(config, facts, failures):
                 "error": _in_context(entry, problem) if problem else "",
                 "optional": platform in config.optional_platforms,
                 "platform": platform,
+                "sha256": member(facts.get(key), "sha256", ""),
+                "signed": _signed_hashes(facts.get(verified_key(entry.source, version))),
                 "source": entry.source,
                 "unavailable": unavailable,
                 "version": version,
