@@ -33,6 +33,27 @@ func Tofu(t testing.TB) string {
 	return path
 }
 
+// OldestTerraform returns the path of the oldest supported terraform, $TERRAFORM_OLDEST. It skips the test if that is unset.
+func OldestTerraform(t testing.TB) string {
+	t.Helper()
+	path := os.Getenv("TERRAFORM_OLDEST")
+	if path == "" {
+		t.Skip("TERRAFORM_OLDEST is not set")
+	}
+	return path
+}
+
+// Providers returns $PROVIDERS, an unpacked filesystem mirror with the real archive, external, local, null, random and tls
+// providers. It skips the test if that is unset.
+func Providers(t testing.TB) string {
+	t.Helper()
+	dir := os.Getenv("PROVIDERS")
+	if dir == "" {
+		t.Skip("PROVIDERS is not set")
+	}
+	return dir
+}
+
 // Looking for a Bazel may take a download, and half a minute to give up; once for all tests is enough.
 var findBazel = sync.OnceValues(func() (string, error) { return Bazel(context.Background()) })
 
