@@ -174,3 +174,14 @@ func TestHelperToolchains(t *testing.T) {
 		}
 	}
 }
+
+// With --experimental_strict_repo_env, a failure names the flag that passes variables on.
+func TestHiddenEnvironment(t *testing.T) {
+	t.Parallel()
+	for _, environ := range []m{{"PATH": "/bin"}, {"HOME": "/home/x"}} {
+		_, err := fetchHelper(t, linux, prebuilt, func(ctx *fakebazel.RepositoryContext) {
+			ctx.Members["os"] = fakebazel.ToStarlark(fakebazel.Struct{"name": "linux", "environ": environ})
+		})
+		same(t, "advice", environ["HOME"] == nil, strings.Contains(err.Error(), "--repo_env=HOME"))
+	}
+}

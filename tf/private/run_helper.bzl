@@ -15,6 +15,17 @@ _TIMEOUT_SECONDS = 3600
 _FAILED = """tfmirror {} failed with exit code {}:
 {}"""
 
+_STRICT_ENVIRONMENT = """Repository rules see no home directory, probably because of --experimental_strict_repo_env.
+That flag also hides tokens and proxy settings. Pass the variables that you need in .bazelrc, for example:
+    common --repo_env={} --repo_env=HTTPS_PROXY --repo_env=NO_PROXY --repo_env={}"""
+
+def environment_advice(ctx, example = "TF_TOKEN_app_terraform_io"):
+    """Advice to add to a failure if Bazel hides the user's environment: a list of one text, or an empty one."""
+    home = "USERPROFILE" if ctx.os.name.lower().startswith("windows") else "HOME"
+
+    # getenv would record the value, and make the result depend on it.
+    return [] if home in ctx.os.environ else [_STRICT_ENVIRONMENT.format(home, example)]
+
 def _with_absolute_paths(request, root):
     """A request with the paths of this machine. Before, they are below the workspace, whose path is `root`."""
     absolute = {
@@ -43,14 +54,15 @@ def run_helper(ctx, root, command, request, arguments):
     """
     path = ctx.path(_HELPER)
     windows = path.dirname.get_child("tfmirror.exe")
-    ctx.file(REQUEST, json.encode(_with_absolute_paths(request, root)), executable = False)
+    ctx.file(REQUEST, json.encode(_with_absolute_paths(request, root)), executable = False, legacy_utf8 = False)
     result = ctx.execute(
         [windows if windows.exists else path, command, "--request", REQUEST] + arguments,
         timeout = _TIMEOUT_SECONDS,
     )
     if result.return_code == 0:
         return None
-    return _FAILED.format(command, result.return_code, result.stderr.strip() or "It printed nothing.")
+    failure = _FAILED.format(command, result.return_code, result.stderr.strip() or "(no output)")
+    return "\n".join([failure] + environment_advice(ctx))
 
 def ask_helper(module_ctx, root, command, request, arguments = []):
     """Runs a command that answers with a response. Fails only if the helper itself does.

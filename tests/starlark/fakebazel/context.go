@@ -78,7 +78,7 @@ func (c *Context) addCommon(host Host, environ map[string]any) {
 			return nil, nil
 		})
 	}
-	c.onPath("file", "content? executable?", func(name string, a Args) (any, error) {
+	c.onPath("file", "content? executable? legacy_utf8?", func(name string, a Args) (any, error) {
 		c.Files[name] = a.Text("content")
 		return nil, nil
 	})

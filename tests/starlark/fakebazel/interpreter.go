@@ -123,7 +123,7 @@ func (i *Interpreter) predeclared() starlark.StringDict {
 		"depset":          function("depset", "direct", func(a Args) (any, error) { return a["direct"], nil }),
 		"hash":            function("hash", "text", javaHash),
 		"visibility":      function("visibility", "value", func(Args) (any, error) { return nil, nil }),
-		"repository_rule": function("repository_rule", "implementation attrs? doc?", i.newRepositoryRule),
+		"repository_rule": function("repository_rule", "implementation attrs? doc? local?", i.newRepositoryRule),
 	}
 	for _, kind := range []string{"module_extension", "provider", "rule", "tag_class", "transition"} {
 		globals[kind] = starlark.NewBuiltin(kind, newDefinition)

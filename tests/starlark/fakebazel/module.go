@@ -28,7 +28,7 @@ type ModuleContext struct {
 // NewModuleContext returns a context for the evaluation of an extension, on a Bazel that has facts.
 func NewModuleContext(extension *Definition, modules []Module, host Host) (*ModuleContext, error) {
 	m := &ModuleContext{Context: newContext("/output_base/modextwd/extension")}
-	m.addCommon(host, map[string]any{})
+	m.addCommon(host, map[string]any{"HOME": "/home/x", "USERPROFILE": "C:/Users/x"})
 	rootUses, nonDev := false, false
 	var list []any
 	for _, module := range modules {

@@ -9,7 +9,7 @@ built before something needs it.
 
 load("//tf/private:prebuilt.bzl", "PREBUILT")
 load("//tf/private/repositories:build_file.bzl", "constraint_values", "target_text", "toolchain")
-load("//tf/private/repositories:helper_repo.bzl", "binary_repo", "source_repo")
+load("//tf/private/repositories:helper_repo.bzl", "binary_repo", "local_binary_repo", "source_repo")
 load("//tf/private/repositories:repo_metadata.bzl", "repo_metadata")
 load(":helper_tags.bzl", "local")
 
@@ -44,7 +44,10 @@ def _tfmirror_impl(module_ctx):
     toolchains = {}
     for platform, helper in (PREBUILT | _local_binaries(module_ctx.modules, host)).items():
         name = "tfmirror_host" if platform == host else "tfmirror_" + platform
-        binary_repo(name = name, platform = platform, runs_here = platform == host, **helper)
+        if "binary" in helper:
+            local_binary_repo(name = name, platform = platform, runs_here = platform == host, **helper)
+        else:
+            binary_repo(name = name, platform = platform, **helper)
         toolchains[platform] = name
     if host not in toolchains:
         source_repo(name = "tfmirror_host")

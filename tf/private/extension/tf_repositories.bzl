@@ -16,6 +16,7 @@ load(
     "verified_key",
     "workspace_root",
 )
+load("//tf/private:run_helper.bzl", "environment_advice")
 load("//tf/private/repositories:hub_repo.bzl", "hub_repo")
 load("//tf/private/repositories:module_repo.bzl", "module_repo")
 load("//tf/private/repositories:package_repo.bzl", "fetch_request", "package_repo")
@@ -279,10 +280,11 @@ def tf_repositories_impl(module_ctx):
 
     plan = _plan(config, facts, answer.failures)
     other_problems = [error for error in tools.errors if error] + [module["reason"] for module in modules.refused]
+    advice = environment_advice(module_ctx) if failed or other_problems else []
     if not has_facts and (failed or other_problems):
-        fail("\n\n".join(other_problems + _summary(plan.problems) + [_REMEMBERED]))
+        fail("\n\n".join(other_problems + _summary(plan.problems) + advice + [_REMEMBERED]))
     warnings = config.warnings + tools.warnings + modules.warnings + answer.warnings + other_problems
-    warnings += _warnings(config, plan.problems)
+    warnings += _warnings(config, plan.problems) + advice
     for warning in warnings:
         print("WARNING: " + warning)  # buildifier: disable=print
     _declare(config, facts, has_facts, plan, tools.errors, modules)

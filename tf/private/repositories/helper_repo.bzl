@@ -1,6 +1,7 @@
 """Repositories of the helper, `tfmirror`: a binary that somebody has built, or one that is built here."""
 
 load("@bazel_tools//tools/build_defs/repo:utils.bzl", "get_auth")
+load("//tf/private:run_helper.bzl", "environment_advice")
 load(":repo_metadata.bzl", "repo_metadata")
 
 visibility(["//tf/..."])
@@ -43,6 +44,15 @@ filegroup(
 )
 """
 
+# The same label on every platform. A symlink would be absolute, and dangle once the repository moves into a cache.
+_ALIAS = """
+alias(
+    name = "tfmirror",
+    actual = "tfmirror.exe",
+    visibility = ["//visibility:public"],
+)
+"""
+
 # What `go build` gets besides the environment of the client, from which it has GOPROXY and the like.
 _ENVIRONMENT = {
     "CGO_ENABLED": "0",
@@ -58,24 +68,36 @@ def _program(system):
 
 def _finish(repository_ctx, program, reproducible):
     """Declares the program, which is in the repository now."""
-    if program != "tfmirror":
-        repository_ctx.symlink(program, "tfmirror")  # one label everywhere
-    repository_ctx.file("BUILD.bazel", _BUILD.format(program), executable = False)
+    repository_ctx.file("BUILD.bazel", _BUILD.format(program) + ("" if program == "tfmirror" else _ALIAS), executable = False)
     return repo_metadata(repository_ctx, reproducible)
+
+def _local_binary_repo_impl(repository_ctx):
+    attr = repository_ctx.attr
+    program = _program(attr.platform)
+    binary = repository_ctx.path(attr.binary)
+    repository_ctx.watch(binary)
+    repository_ctx.symlink(binary, program)
+    if attr.runs_here:
+        result = repository_ctx.execute([repository_ctx.path(program), "--version"])
+        if result.return_code != 0:
+            problem = result.stderr.strip() or "exit code {}".format(result.return_code)
+            fail(_NOT_RUNNING.format(binary = attr.binary, platform = attr.platform, problem = problem))
+    return _finish(repository_ctx, program, reproducible = False)
+
+local_binary_repo = repository_rule(
+    implementation = _local_binary_repo_impl,
+    attrs = {
+        "binary": attr.label(mandatory = True),
+        "platform": attr.string(mandatory = True),
+        "runs_here": attr.bool(doc = "Whether it is for the machine that Bazel runs on."),
+    },
+    doc = "Links the helper that `tfmirror.local` names.",
+    local = True,  # an absolute symlink must not be cached or vendored
+)
 
 def _binary_repo_impl(repository_ctx):
     attr = repository_ctx.attr
     program = _program(attr.platform)
-    if attr.binary:
-        binary = repository_ctx.path(attr.binary)
-        repository_ctx.watch(binary)
-        repository_ctx.symlink(binary, program)
-        if attr.runs_here:
-            result = repository_ctx.execute([repository_ctx.path(program), "--version"])
-            if result.return_code != 0:
-                problem = result.stderr.strip() or "exit code {}".format(result.return_code)
-                fail(_NOT_RUNNING.format(binary = attr.binary, platform = attr.platform, problem = problem))
-        return _finish(repository_ctx, program, reproducible = True)
     repository_ctx.report_progress("Downloading tfmirror")
     result = repository_ctx.download(
         url = [attr.url],
@@ -85,7 +107,7 @@ def _binary_repo_impl(repository_ctx):
         auth = get_auth(repository_ctx, [attr.url]),
     )
     if not result.success:
-        fail(_NOT_DOWNLOADED.format(platform = attr.platform, url = attr.url))
+        fail("\n".join([_NOT_DOWNLOADED.format(platform = attr.platform, url = attr.url)] + environment_advice(repository_ctx)))
     repository_ctx.extract(_ARCHIVE)
     repository_ctx.delete(_ARCHIVE)
     return _finish(repository_ctx, program, reproducible = True)
@@ -93,14 +115,17 @@ def _binary_repo_impl(repository_ctx):
 binary_repo = repository_rule(
     implementation = _binary_repo_impl,
     attrs = {
-        "binary": attr.label(doc = "A file that is there already."),
         "platform": attr.string(mandatory = True),
-        "runs_here": attr.bool(doc = "Whether it is for the machine that Bazel runs on."),
         "sha256": attr.string(doc = "Of the archive at `url`."),
-        "url": attr.string(doc = "An archive with the helper, if there is no `binary`."),
+        "url": attr.string(doc = "An archive with the helper."),
     },
-    doc = "A helper that somebody has built.",
+    doc = "The prebuilt helper of a release.",
 )
+
+def _scratch_caches(repository_ctx):
+    """Variables that put Go's caches into the repository. Without a home directory Go has no default for them."""
+    caches = {name: str(repository_ctx.path("scratch/" + name)) for name in ["GOCACHE", "GOPATH"] if name not in repository_ctx.os.environ}
+    return caches | {"GOFLAGS": _ENVIRONMENT["GOFLAGS"] + " -modcacherw"}
 
 def _source_repo_impl(repository_ctx):
     go_mod = repository_ctx.path(Label("//:go.mod"))
@@ -117,15 +142,18 @@ def _source_repo_impl(repository_ctx):
     if not go:
         fail(_NO_GO.format(version = version))
     program = _program(repository_ctx.os.name.lower())
+    advice = environment_advice(repository_ctx, "GOPROXY")
     repository_ctx.report_progress("Building tfmirror")
     result = repository_ctx.execute(
         [go, "build", "-trimpath", "-buildvcs=false", "-o", repository_ctx.path(program), "./tools/tfmirror"],
-        environment = _ENVIRONMENT,
+        environment = _ENVIRONMENT | (_scratch_caches(repository_ctx) if advice else {}),
         timeout = 1800,
         working_directory = str(root),
     )
+    repository_ctx.delete("scratch")
     if result.return_code != 0:
-        fail(_FAILED.format(go = go, root = root, stderr = (result.stderr or result.stdout).strip(), version = version))
+        failure = _FAILED.format(go = go, root = root, stderr = (result.stderr or result.stdout).strip(), version = version)
+        fail("\n".join([failure] + advice))
 
     # The result depends on the Go of this machine.
     return _finish(repository_ctx, program, reproducible = False)

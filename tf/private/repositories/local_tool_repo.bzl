@@ -21,7 +21,7 @@ def _local_tool_repo_impl(repository_ctx):
     srcs = [{}],
     visibility = ["//visibility:public"],
 )
-""".format(repr(name)), executable = False)
+""".format(repr(name)), executable = False, legacy_utf8 = False)
     return repo_metadata(repository_ctx, reproducible = False)
 
 local_tool_repo = repository_rule(
@@ -31,4 +31,5 @@ local_tool_repo = repository_rule(
         "tool": attr.string(mandatory = True, doc = "`terraform` or `tofu`."),
     },
     doc = "Links a program of this machine.",
+    local = True,  # an absolute symlink must not be cached or vendored
 )

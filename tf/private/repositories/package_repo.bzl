@@ -2,7 +2,7 @@
 
 load("@bazel_tools//tools/build_defs/repo:utils.bzl", "get_auth")
 load("//tf/private:facts.bzl", "package_key", "verified_key")
-load("//tf/private:run_helper.bzl", "REQUEST", "run_helper")
+load("//tf/private:run_helper.bzl", "REQUEST", "environment_advice", "run_helper")
 load(":repo_metadata.bzl", "repo_metadata")
 load(":unpack.bzl", "ARCHIVE", "BAD_PACKAGE", "unpack")
 
@@ -102,7 +102,9 @@ def download_package(repository_ctx, urls, sha256, source):
         allow_fail = True,
         auth = get_auth(repository_ctx, urls),
     )
-    return None if result.success else _NOT_DOWNLOADED.format(source = source, url = " or ".join(urls))
+    if result.success:
+        return None
+    return "\n".join([_NOT_DOWNLOADED.format(source = source, url = " or ".join(urls))] + environment_advice(repository_ctx))
 
 def take_fetched(repository_ctx, path, output, sha256):
     """Takes an archive that the helper has fetched. The folder `fetched` is needed until it is unpacked.
