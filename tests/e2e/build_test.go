@@ -16,7 +16,7 @@ import (
 // The usual life of a workspace: the first build verifies and records, later ones ask nobody, and a provider is added.
 func TestLife(t *testing.T) {
 	t.Parallel()
-	p := newProject(t, workspace.Module{
+	p := newSourceProject(t, workspace.Module{
 		Mirror: []string{
 			"acme/random:~> 3.1.0", "acme/random:3.3.2", "acme/null:3.2.1", // two versions of one source
 			"registry.acme.dev/acme/widget:>= 1.0", "acme.example:8443/acme/odd:1.0.0",

@@ -69,7 +69,7 @@ func TestBazelUpgrade(t *testing.T) {
 		}
 	}
 	upgrade()
-	if workspace.Offline(p.ws.Bazel) {
+	if workspace.Patched(p.ws.Bazel) {
 		// Bazel 8 also writes names of repositories, and so the extension's, in another way.
 		p.ws.Flags = append(p.ws.Flags, "--incompatible_use_plus_in_repo_names")
 	}
@@ -165,7 +165,7 @@ func mergeFacts(t *testing.T, first, second string) string {
 func TestEditedFacts(t *testing.T) {
 	t.Parallel()
 	modes := []string{"9.1", "9.3-eval"} // a released Bazel has its own behaviour only
-	if !workspace.Offline(testtools.RequireBazel(t)) {
+	if !workspace.Patched(testtools.RequireBazel(t)) {
 		modes = []string{"own"}
 	}
 	for _, mode := range modes {
@@ -209,7 +209,7 @@ func TestEditedFacts(t *testing.T) {
 // A Bazel without facts: its own lock of generated repositories holds the selection.
 func TestWithoutFacts(t *testing.T) {
 	t.Parallel()
-	if !workspace.Offline(testtools.RequireBazel(t)) && hasFacts() {
+	if !workspace.Patched(testtools.RequireBazel(t)) && hasFacts() {
 		t.Skip("this Bazel cannot do without facts")
 	}
 	p := newProject(t, workspace.Module{Mirror: []string{"acme/random:~> 3.1.0"}})

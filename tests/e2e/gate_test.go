@@ -124,6 +124,7 @@ func TestForgedRepositories(t *testing.T) {
 	if err := json.Unmarshal(data, &hidden); err != nil {
 		t.Fatal(err)
 	}
+	p.newOutputBase("gate") // before the edit, which `bazel shutdown` would undo (bazelbuild/bazel#30348)
 	marks := filepath.Join(p.scratch, "marks")
 	if err := os.Mkdir(marks, 0o755); err != nil {
 		t.Fatal(err)
@@ -163,7 +164,6 @@ func TestForgedRepositories(t *testing.T) {
 		return strings.Join(found, " ")
 	}
 
-	p.newOutputBase("gate")
 	result := p.bazel("run", "--lockfile_mode=off", "//:providers_lock", "--", "--check")
 	if result.ExitCode != 1 || !strings.Contains(result.Stdout, "moduleExtensions") {
 		t.Errorf("want exit code 1 and the forged entries: %s", result)
@@ -181,8 +181,8 @@ func TestForgedRepositories(t *testing.T) {
 	})
 
 	// The same without the flag shows that the attack is a real one.
-	p.write("MODULE.bazel.lock", forged)
 	p.newOutputBase("attacked")
+	p.write("MODULE.bazel.lock", forged)
 	p.lock(0, []string{"all is well"}, "--check")
 	if got := ran(); got != "foreign helper" {
 		t.Errorf("without --lockfile_mode=off the commands of %q ran, want both", got)

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -19,6 +20,9 @@ import (
 
 // The platforms that are resolved when a tag names none.
 var defaultPlatforms = registry.Platforms("darwin_amd64", "darwin_arm64", "linux_amd64", "linux_arm64", "windows_amd64")
+
+// A server runs for seconds only. It takes half the time if its JVM optimizes little.
+var shortLivedJVM = []string{"--host_jvm_args=-Xmx1g", "--host_jvm_args=-XX:TieredStopAtLevel=1", "--host_jvm_args=-XX:+UseSerialGC"}
 
 const (
 	terraformHost = "registry.terraform.io"
@@ -46,7 +50,25 @@ type project struct {
 }
 
 // newProject makes a workspace with the module text and a lock target. The registry has the providers of stock.
+// The workspace uses the helper that TestMain built, which saves linking it in every output base.
 func newProject(t *testing.T, module workspace.Module) *project {
+	t.Helper()
+	if runtime.GOOS == "windows" { // creating a symlink needs a privilege
+		return newSourceProject(t, module)
+	}
+	module.Deps = append(slices.Clone(module.Deps),
+		`prebuilt = use_extension("@rules_tf_mirror//tf:extensions.bzl", "tfmirror")`,
+		fmt.Sprintf(`prebuilt.local(binary = "//prebuilt:tfmirror", platform = %q)`, hostPlatform()))
+	p := newSourceProject(t, module)
+	p.write("prebuilt/BUILD.bazel", `exports_files(["tfmirror"])`+"\n")
+	if err := os.Symlink(builtHelper, p.ws.Path("prebuilt/tfmirror")); err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+// newSourceProject is like newProject, but Bazel builds the helper from source.
+func newSourceProject(t *testing.T, module workspace.Module) *project {
 	t.Helper()
 	bazel := testtools.RequireBazel(t)
 	requireFacts(t)
@@ -59,11 +81,8 @@ func newProject(t *testing.T, module workspace.Module) *project {
 		Dir:             filepath.Join(scratch, "ws"),
 		RepositoryCache: filepath.Join(scratch, "repository_cache"),
 		Env:             environment(scratch),
-		// A server runs for seconds only. It takes half the time if its JVM optimizes little.
-		Startup: []string{
-			"--host_jvm_args=-Xmx1g", "--host_jvm_args=-XX:TieredStopAtLevel=1", "--host_jvm_args=-XX:+UseSerialGC",
-		},
-		Flags: strings.Fields(os.Getenv("BAZEL_FLAGS")),
+		Startup:         slices.Clone(shortLivedJVM),
+		Flags:           strings.Fields(os.Getenv("BAZEL_FLAGS")),
 	}
 	if err := p.ws.Connect(reg); err != nil {
 		t.Fatal(err)

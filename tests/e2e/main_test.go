@@ -18,25 +18,41 @@ import (
 )
 
 var (
-	moduleDir string   // this repository
-	goEnv     []string // Go's caches, which are its module proxy too, so that no build of the helper reaches out
+	moduleDir   string   // this repository
+	builtHelper string   // the tfmirror binary that workspaces share
+	goEnv       []string // Go's caches, which are its module proxy too, so that no build of the helper reaches out
 )
 
 func TestMain(m *testing.M) {
-	if err := prepare(); err != nil {
+	if err := runTests(m); err != nil {
 		fmt.Fprintln(os.Stderr, "e2e:", err)
 		os.Exit(1)
 	}
-	os.Exit(m.Run())
 }
 
-// prepare finds the repository and fills Go's caches with what the helper is built from.
-func prepare() error {
+func runTests(m *testing.M) error {
+	dir, err := os.MkdirTemp("", "tfmirror")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	if err := prepare(dir); err != nil {
+		return err
+	}
+	m.Run() // package testing exits with its result when TestMain returns
+	return nil
+}
+
+// prepare finds the repository and builds the helper in dir. The flags are those of helper_repo.bzl, so Bazel's own builds
+// of the helper hit Go's cache.
+func prepare(dir string) error {
 	var err error
 	if moduleDir, err = filepath.Abs("../.."); err != nil {
 		return err
 	}
-	build := exec.Command("go", "build", "-o", os.DevNull, "rules_tf_mirror/tools/tfmirror")
+	builtHelper = filepath.Join(dir, "tfmirror")
+	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", builtHelper, "rules_tf_mirror/tools/tfmirror")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("go build of the helper: %w\n%s", err, out)
 	}

@@ -13,10 +13,10 @@ import (
 func TestMetadata(t *testing.T) {
 	t.Parallel()
 	flags := []string{"--incompatible_require_repo_extension_metadata=all"}
-	if workspace.Offline(testtools.RequireBazel(t)) {
+	if workspace.Patched(testtools.RequireBazel(t)) {
 		flags = nil // it is older, so only the query is tried
 	}
-	p := newProject(t, workspace.Module{
+	p := newSourceProject(t, workspace.Module{
 		Mirror: []string{"acme/null:3.2.1"},
 		Attrs:  []string{`version = "1.9.0"`, `other_versions = ["1.9.5"]`, `tool_key = "//:acme.asc"`, `tflint_version = "0.64.0"`},
 		Deps:   []string{`tf.local(from_path = True)`},

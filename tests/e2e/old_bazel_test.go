@@ -22,7 +22,7 @@ var withoutFacts = []string{
 // hasFacts reports whether the Bazel that runs the tests records facts.
 var hasFacts = sync.OnceValue(func() bool {
 	bazel, err := testtools.Bazel(context.Background())
-	if err == nil && workspace.Offline(bazel) {
+	if err == nil && workspace.Patched(bazel) {
 		return os.Getenv("BAZEL_OFFLINE_FACTS") != "none"
 	}
 	return err != nil || !errors.Is(testtools.NewEnough(context.Background(), bazel), testtools.ErrOld)

@@ -44,6 +44,9 @@ func TestRelease(t *testing.T) {
 	version := regexp.MustCompile(`(?m)^    version = "(.*)"`).FindSubmatch(readFile(t, moduleDir, "MODULE.bazel"))
 	r := release{string(version[1])}
 	bazel := testtools.RequireBazel(t)
+	if workspace.Offline(bazel) && !workspace.Patched(bazel) {
+		t.Skip("the docs archive needs rules_go, which this offline Bazel cannot load")
+	}
 	scratch := t.TempDir()
 	first, second := filepath.Join(scratch, "first"), filepath.Join(scratch, "second")
 	commitCheckout(t, first)
@@ -56,18 +59,19 @@ func TestRelease(t *testing.T) {
 		t.Fatal(err)
 	}
 	testtools.WriteScript(t, filepath.Join(bin, "bazel"), fmt.Sprintf(
-		"#!/bin/sh\nexec '%s' --output_user_root='%s' --max_idle_secs=5 \"$@\"\n", bazel, filepath.Join(scratch, "user_root"),
+		"#!/bin/sh\nexec '%s' --output_user_root='%s' --max_idle_secs=5 %s \"$@\"\n",
+		bazel, filepath.Join(scratch, "user_root"), strings.Join(shortLivedJVM, " "),
 	))
 	t.Cleanup(func() {
 		if err := workspace.RemoveAll(filepath.Join(scratch, "user_root")); err != nil {
 			t.Error(err)
 		}
 	})
-	// The script compares its files with these.
+	// The script compares its files with these. One empty Go cache is enough to make the two builds independent.
 	helper := fmt.Sprintf("tfmirror-%s-%s.tar.gz", r.tag(), hostPlatform())
 	toolchain := regexp.MustCompile(`(?m)^toolchain (.*)$`).FindSubmatch(readFile(t, second, "go.mod"))
-	run(t, second, []string{"GOCACHE=" + filepath.Join(scratch, "second_cache"), "GOTOOLCHAIN=" + string(toolchain[1])},
-		"go", "run", "./tools/release", "--tag="+r.tag(), "--repository="+releaseOwner, platforms)
+	run(t, second, []string{"GOCACHE=" + filepath.Join(scratch, "go_cache"), "GOTOOLCHAIN=" + string(toolchain[1]), "CGO_ENABLED=0"},
+		"go", "run", "-trimpath", "./tools/release", "--tag="+r.tag(), "--repository="+releaseOwner, platforms)
 	sums := ""
 	for _, name := range []string{helper, r.sources()} {
 		sums += fmt.Sprintf("%x  %s\n", sha256.Sum256(readFile(t, second, name)), name)
@@ -76,7 +80,7 @@ func TestRelease(t *testing.T) {
 		t.Fatal(err)
 	}
 	notes := run(t, first, []string{
-		"GOCACHE=" + filepath.Join(scratch, "first_cache"), "GITHUB_REPOSITORY=" + releaseOwner,
+		"GITHUB_REPOSITORY=" + releaseOwner,
 		"PATH=" + bin + string(os.PathListSeparator) + os.Getenv("PATH"),
 	}, ".github/workflows/release_prep.sh", r.tag(), platforms)
 	if want := `version = "` + r.version + `"`; !strings.Contains(notes, want) {
@@ -313,7 +317,7 @@ func install(t *testing.T, files string, entry moduleEntry) {
 		Dir:        filepath.Join(scratch, "smoke"),
 		OutputBase: filepath.Join(scratch, "output_base"),
 		Env:        append(environment(scratch), "PATH="+pathWithoutGo(t)),
-		Startup:    []string{"--host_jvm_args=-Xmx1g"},
+		Startup:    shortLivedJVM,
 	}
 	p := &project{t: t, ws: ws, scratch: scratch}
 	for name, content := range entry.unpacked {

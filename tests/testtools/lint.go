@@ -7,11 +7,15 @@ import (
 )
 
 // TFLint returns the paths of tflint, $TFLINT, and of its ruleset for terraform, $TFLINT_RULESET. Without the variables
-// they are scripts that check how they are called.
+// they are scripts that check how they are called. With $TFLINT alone, the ruleset is the one bundled in that binary.
 func TFLint(t testing.TB) (tflint, ruleset string) {
 	t.Helper()
 	if path := os.Getenv("TFLINT"); path != "" {
-		return path, os.Getenv("TFLINT_RULESET")
+		if ruleset = os.Getenv("TFLINT_RULESET"); ruleset == "" {
+			ruleset = filepath.Join(t.TempDir(), "tflint-ruleset-terraform")
+			WriteScript(t, ruleset, "#!/bin/sh\nexec '"+path+"' --act-as-bundled-plugin\n")
+		}
+		return path, ruleset
 	}
 	script := StandIn(t, "tflint.sh")
 	return script, script
