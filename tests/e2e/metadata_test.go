@@ -12,10 +12,6 @@ import (
 // the repositories of this module, and no toolchains of others, which are not all ready for it.
 func TestMetadata(t *testing.T) {
 	t.Parallel()
-	flags := []string{"--incompatible_require_repo_extension_metadata=all"}
-	if workspace.Patched(testtools.RequireBazel(t)) {
-		flags = nil // it is older, so only the query is tried
-	}
 	p := newSourceProject(t, workspace.Module{
 		Mirror: []string{"acme/null:3.2.1"},
 		Attrs:  []string{`version = "1.9.0"`, `other_versions = ["1.9.5"]`, `tool_key = "//:acme.asc"`, `tflint_version = "0.64.0"`},
@@ -25,11 +21,12 @@ func TestMetadata(t *testing.T) {
 	p.offer("terraform", "1.9.5", testtools.Terraform(t))
 	tflint, _ := testtools.TFLint(t)
 	p.offer("tflint", "0.64.0", tflint)
-	result := p.bazel("query", append(flags, "deps(set(@tf_toolchains//:mirror_"+hostPlatform()+
-		" @tf_toolchains//:terraform @tf_toolchains//:terraform/1.9.5/"+hostPlatform()+
-		" @tf_toolchains//:tflint/"+hostPlatform()+" @rules_tf_mirror//tools:tfmirror))")...)
+	query := "deps(set(@tf_toolchains//:mirror_" + hostPlatform() +
+		" @tf_toolchains//:terraform @tf_toolchains//:terraform/1.9.5/" + hostPlatform() +
+		" @tf_toolchains//:tflint/" + hostPlatform() + " @rules_tf_mirror//tools:tfmirror))"
+	result := p.bazel("query", "--incompatible_require_repo_extension_metadata=all", query)
 	if strings.Contains(result.Stderr, "Unrecognized option") {
-		t.Skipf("this Bazel has no %s", flags[0])
+		result = p.bazel("query", query) // an older Bazel can still fetch the repositories
 	}
 	if result.ExitCode != 0 {
 		t.Fatal(result)
