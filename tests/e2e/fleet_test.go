@@ -16,6 +16,7 @@ import (
 // says how many there are, 3 if it is not set.
 func TestFleet(t *testing.T) {
 	t.Parallel()
+	testtools.SkipBefore(t, testtools.Terraform(t), "1.6", "test files")
 	machines, err := strconv.Atoi(cmp.Or(os.Getenv("MACHINES"), "3"))
 	if err != nil {
 		t.Fatal(err)

@@ -41,7 +41,9 @@ func terraformWithRegistry(t *testing.T) string {
 	if runtime.GOOS == "darwin" || runtime.GOOS == "windows" {
 		t.Skip("terraform trusts only the system's certificate store here: SSL_CERT_FILE does not count on macOS and Windows")
 	}
-	return testtools.Terraform(t)
+	terraform := testtools.Terraform(t)
+	testtools.SkipBefore(t, terraform, "1.6", "the registry's Ed25519 key")
+	return terraform
 }
 
 // requiring returns the text of a configuration that requires providers, given as pairs of source and constraint.

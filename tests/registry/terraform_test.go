@@ -9,12 +9,16 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tests/testtools"
 )
+
+// rsaKey replaces the default Ed25519 key, which terraform 1.5 cannot read.
+var rsaKey = sync.OnceValue(func() *registry.Key { return registry.NewKey(registry.KeyOptions{RSABits: 2048}) })
 
 // terraform is the real binary.
 func terraform(t *testing.T) string {
@@ -67,11 +71,11 @@ func TestTerraformInit(t *testing.T) {
 	if !slices.Contains(platforms, here) {
 		platforms = append(platforms, here)
 	}
-	random := reg.Host("registry.terraform.io").Provider("hashicorp/random")
+	random := reg.Host("registry.terraform.io").Provider("hashicorp/random").Key(rsaKey())
 	random.Version("3.1.3", platforms).Manifest()
 	random.Version("3.1.2", platforms)
 	random.Version("3.2.0", platforms)
-	widget := reg.Host("registry.acme.dev").Provider("acme/widget").Version("1.4.0", platforms)
+	widget := reg.Host("registry.acme.dev").Provider("acme/widget").Key(rsaKey()).Version("1.4.0", platforms)
 
 	dir := t.TempDir()
 	write(t, filepath.Join(dir, "main.tf"), twoProviders)
@@ -142,7 +146,7 @@ func TestTerraformApply(t *testing.T) {
 	}
 	reg := registry.Start(t)
 	here := runtime.GOOS + "_" + runtime.GOARCH
-	v := reg.Host("registry.acme.dev").Provider("acme/demo").Version("1.0.0", registry.Platforms(here)).Protocols("6.0")
+	v := reg.Host("registry.acme.dev").Provider("acme/demo").Key(rsaKey()).Version("1.0.0", registry.Platforms(here)).Protocols("6.0")
 	v.Zip(here).Files(registry.File{Name: v.ExecutableName(), Mode: 0o755, Content: program, Deflate: true})
 
 	dir := t.TempDir()
@@ -170,6 +174,7 @@ output "loud" { value = data.demo_text.loud.upper }
 // What the real terraform says to each way of being wrong shows that the fixture is wrong in just that way.
 func TestTerraformRefuses(t *testing.T) {
 	t.Parallel()
+	testtools.SkipBefore(t, terraform(t), "1.6", "Ed25519 keys")
 	here := runtime.GOOS + "_" + runtime.GOARCH
 	day := 24 * time.Hour
 	now := time.Now()

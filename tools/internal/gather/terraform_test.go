@@ -286,15 +286,20 @@ run "r" {
     source = "./m/setup"
   }
 }
--- tests/.hidden.tftest.hcl --
-run "r" {
-  module {
-    source = "./m/setup"
-  }
-}
 -- tests/main.tf --
 resource "no4_x" "y" {}
 `, "a ~> 1.0; b ~> 2.0; deeper; json; m"},
+	{"hidden test file", `-- main.tf --
+resource "a_x" "y" {}
+-- tests/.hidden.tftest.hcl --
+run "r" {
+  module {
+    source = "./setup"
+  }
+}
+-- setup/main.tf --
+resource "hidden_x" "y" {}
+`, "a"},
 
 	{"syntax", "terraform {\n  required_providers {\n", "error main.tf:2"},
 	{"syntax in JSON", "-- main.tf.json --\n{\"resource\": ", "error main.tf.json:1"},
@@ -342,8 +347,22 @@ var providerLine = regexp.MustCompile(`provider\[([^\]]*)\] ?(.*)$`)
 func TestAgainstTerraform(t *testing.T) {
 	t.Parallel()
 	terraform := testtools.Terraform(t)
+	needs := map[string]struct{ version, feature string }{
+		"what blocks imply":             {"1.10", "ephemeral blocks"},
+		"import blocks":                 {"1.7", "for_each in import blocks"},
+		"JSON":                          {"1.7", "import blocks whose provider replaces the implied one"},
+		"test files":                    {"1.7", "mock_provider blocks"},
+		"syntax in a test file":         {"1.6", "test files"},
+		"missing module in a test file": {"1.6", "test files"},
+	}
 	for _, c := range configurations {
 		t.Run(c.name, func(t *testing.T) {
+			if need, ok := needs[c.name]; ok {
+				testtools.SkipBefore(t, terraform, need.version, need.feature)
+			}
+			if c.name == "hidden test file" && testtools.AtLeast(t, terraform, "1.12") {
+				t.Skip("known difference: terraform 1.15 reads hidden files in tests/, which 1.11 and gather ignore")
+			}
 			dir := write(t, c.files)
 			result, err := gatherIn(dir, Options{Tests: true}, ".")
 			run := func(command string) (string, error) {

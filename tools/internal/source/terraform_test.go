@@ -51,6 +51,7 @@ func TestLikeTerraform(t *testing.T) {
 		t.Skip("terraform trusts only the system's certificate store here: SSL_CERT_FILE does not count")
 	}
 	program := testtools.Terraform(t)
+	key := fixture.NewKey(fixture.KeyOptions{RSABits: 2048}) // terraform 1.5 cannot read the default Ed25519 key
 	excluded := onNetwork
 	excluded.Exclude = []string{acme + "/acme/*"}
 	for _, test := range []struct {
@@ -79,7 +80,7 @@ func TestLikeTerraform(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t)
 			for _, number := range []string{"1.1.0", "1.2.0"} {
-				w.widget.Version(number, fixture.Platforms(own.String(), "plan9_386"))
+				w.widget.Version(number, fixture.Platforms(own.String(), "plan9_386")).Key(key)
 			}
 			// Each place has other content under the same address, which shows whose package was taken.
 			for place, text := range map[string]string{"mirror": test.mirror, "disk": test.disk, "other": test.other} {

@@ -23,6 +23,7 @@ func TestTerraformOnFixtures(t *testing.T) {
 		t.Skip("runs terraform for each fixture")
 	}
 	terraform := testtools.Terraform(t)
+	testtools.SkipBefore(t, terraform, "1.6", "the Ed25519 keys of the fixtures")
 	server := httptest.NewTLSServer(fixtureRegistry())
 	t.Cleanup(server.Close)
 	certificate := filepath.Join(t.TempDir(), "ca.pem")
@@ -37,6 +38,9 @@ func TestTerraformOnFixtures(t *testing.T) {
 				t.Parallel()
 				output, got := initWith(t, terraform, certificate, host+"/"+fixture.Name+"/"+trustfixtures.Type)
 				t.Log(output)
+				if fixture.Name == "rsa-768" && got == trustfixtures.Refused {
+					return // a terraform built with Go 1.24 or later rejects the key, as we do
+				}
 				if got != fixture.Terraform {
 					t.Errorf("terraform: %s, want %s\n%s", got, fixture.Terraform, output)
 				}
