@@ -53,7 +53,7 @@ type project struct {
 // The workspace uses the helper that TestMain built, which saves linking it in every output base.
 func newProject(t *testing.T, module workspace.Module) *project {
 	t.Helper()
-	if runtime.GOOS == "windows" { // creating a symlink needs a privilege
+	if runtime.GOOS == "windows" { // the binary would need the suffix .exe
 		return newSourceProject(t, module)
 	}
 	module.Deps = append(slices.Clone(module.Deps),
@@ -61,7 +61,9 @@ func newProject(t *testing.T, module workspace.Module) *project {
 		fmt.Sprintf(`prebuilt.local(binary = "//prebuilt:tfmirror", platform = %q)`, hostPlatform()))
 	p := newSourceProject(t, module)
 	p.write("prebuilt/BUILD.bazel", `exports_files(["tfmirror"])`+"\n")
-	if err := os.Symlink(builtHelper, p.ws.Path("prebuilt/tfmirror")); err != nil {
+	p.write("prebuilt/.gitignore", "tfmirror\n")
+	// A symlink would dangle in the sandbox, which has its own /tmp.
+	if err := os.Link(builtHelper, p.ws.Path("prebuilt/tfmirror")); err != nil {
 		t.Fatal(err)
 	}
 	return p
