@@ -16,6 +16,7 @@ import (
 	hclparser "github.com/hashicorp/hcl/hcl/parser"
 
 	"rules_tf_mirror/tools/internal/provider"
+	"rules_tf_mirror/tools/internal/textfile"
 )
 
 // Load reads the CLI configuration of a tool. It always returns a Config, with what could be read.
@@ -92,6 +93,10 @@ type blocks struct {
 // parse reads the text of one file, which is HCL 1 or JSON, whatever the file's name is. Errors of the library may
 // quote the file, so they are not shown.
 func (c *Config) parse(path string, text []byte) {
+	if err := cmp.Or(textfile.CheckEncodingNoBOM(text), textfile.CheckHCL(text)); err != nil {
+		c.fail(path, "%v", err)
+		return
+	}
 	parsed, err := hcl.ParseBytes(text)
 	if err != nil {
 		line := 0

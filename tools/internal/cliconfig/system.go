@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/provider"
+	"rules_tf_mirror/tools/internal/textfile"
 )
 
 // System is everything that Load looks at, so that each system's rules can be tested on any other.
@@ -27,7 +28,7 @@ type System struct {
 func ThisSystem(environ []string) System {
 	s := System{
 		GOOS: runtime.GOOS, GOARCH: runtime.GOARCH, Environ: environ,
-		ReadFile: os.ReadFile, ReadDir: os.ReadDir, Stat: os.Stat,
+		ReadFile: textfile.Read, ReadDir: os.ReadDir, Stat: os.Stat,
 	}
 	if account, err := user.Current(); err == nil {
 		s.Home = account.HomeDir

@@ -46,34 +46,35 @@ func (g *gatherer) combine(a provider.Address, wants []Want, lock *lockfile.Depe
 	if isLocked && wanted.Allows(locked.Version) && (g.Upgraded == nil || !g.Upgraded(a)) {
 		constraint = locked.Version.String()
 	}
-	for i, e := range g.entries[a] {
-		if e.Constraint == constraint {
-			g.entries[a][i].Constraints = slices.Concat(e.Constraints, wants)
-			return
-		}
-	}
 	g.entries[a] = append(g.entries[a], Entry{Constraint: constraint, Constraints: wants})
 }
 
 // Pin replaces constraints by the versions that are selected for them. An empty one is not known.
 func (r *Result) Pin(selected func(source, constraint string) string) {
-	var pinned []Entry
-	for _, e := range r.Entries {
-		e.Constraint = cmp.Or(selected(e.Source, e.Constraint), e.Constraint)
-		i := slices.IndexFunc(pinned, func(p Entry) bool { return p.Source == e.Source && p.Constraint == e.Constraint })
-		if i < 0 {
-			pinned = append(pinned, e)
+	for i, e := range r.Entries {
+		r.Entries[i].Constraint = cmp.Or(selected(e.Source, e.Constraint), e.Constraint)
+	}
+	r.Entries = merge(r.Entries)
+}
+
+// merge sorts entries, joins those with the same provider and constraint, and completes them.
+func merge(entries []Entry) []Entry {
+	compare := func(x, y Entry) int {
+		return cmp.Or(x.address.Compare(y.address), strings.Compare(x.Constraint, y.Constraint))
+	}
+	slices.SortStableFunc(entries, compare)
+	merged := []Entry{}
+	for _, e := range entries {
+		if last := len(merged) - 1; last >= 0 && compare(merged[last], e) == 0 {
+			merged[last].Constraints = append(merged[last].Constraints, e.Constraints...)
 		} else {
-			pinned[i].Constraints = slices.Concat(pinned[i].Constraints, e.Constraints)
+			merged = append(merged, e)
 		}
 	}
-	slices.SortStableFunc(pinned, func(x, y Entry) int {
-		return cmp.Or(x.address.Compare(y.address), strings.Compare(x.Constraint, y.Constraint))
-	})
-	for i := range pinned {
-		pinned[i].complete()
+	for i := range merged {
+		merged[i].complete()
 	}
-	r.Entries = pinned
+	return merged
 }
 
 // constraint returns what all wants of one root module come to. A contradiction is reported.
@@ -112,17 +113,15 @@ func intersect(wants []Want) (provider.Constraint, error) {
 
 // sortedEntries returns all entries, sorted and complete.
 func (g *gatherer) sortedEntries() []Entry {
-	all := []Entry{}
+	var all []Entry
 	for _, a := range slices.SortedFunc(maps.Keys(g.entries), provider.Address.Compare) {
-		byConstraint := func(x, y Entry) int { return strings.Compare(x.Constraint, y.Constraint) }
-		slices.SortFunc(g.entries[a], byConstraint)
+		source, name := a.String(), a.Short(g.Tool)
 		for _, e := range g.entries[a] {
-			e.Source, e.address, e.name = a.String(), a, a.Short(g.Tool)
-			e.complete()
+			e.Source, e.address, e.name = source, a, name
 			all = append(all, e)
 		}
 	}
-	return all
+	return merge(all)
 }
 
 // complete fills in what follows from the constraints.

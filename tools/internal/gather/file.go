@@ -2,13 +2,14 @@ package gather
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/rogpeppe/go-internal/diff"
@@ -16,6 +17,7 @@ import (
 	"rules_tf_mirror/tools/internal/fact"
 	"rules_tf_mirror/tools/internal/file"
 	"rules_tf_mirror/tools/internal/printable"
+	"rules_tf_mirror/tools/internal/textfile"
 )
 
 // gathered is how a mirror_json file holds an Entry or a Module. It has no line numbers, so that new comments do not make
@@ -35,35 +37,17 @@ type gathered struct {
 // they are. old is empty for a file that does not exist. It is an error if old has requirements of modules that are not
 // installed now, because they would be lost.
 func (r *Result) Update(old []byte) (text []byte, err error) {
-	elements, updated, lost := []json.RawMessage{}, []any{}, ""
-	if len(old) > 0 {
-		if err := json.Unmarshal(bytes.TrimPrefix(old, []byte("\ufeff")), &elements); err != nil || elements == nil {
-			return nil, errors.New("this is no mirror_json file, which has a JSON array of entries")
-		}
+	before, err := parseMirrorJSON(old)
+	if err != nil {
+		return nil, err
 	}
-	for _, element := range elements {
-		if element[0] == '"' {
-			updated = append(updated, element)
-			continue
-		}
-		var g gathered
-		decoder := json.NewDecoder(bytes.NewReader(element))
-		decoder.DisallowUnknownFields() // what is not understood must not be overwritten
-		if err := decoder.Decode(&g); err != nil || (g.Entry == "") == (g.Module == "") {
-			return nil, fmt.Errorf("this is no mirror_json file, whose entries are strings or have \"entry\" or "+
-				"\"module\", and \"wanted_by\": %s", printable.Short(string(element), 200))
-		}
-		for _, wanted := range g.WantedBy {
-			for _, module := range r.missing {
-				if strings.HasPrefix(wanted, module+": ") || strings.HasPrefix(wanted, module+".") {
-					lost += "\n  " + g.Entry + ", wanted by " + wanted
-				}
-			}
-		}
+	if lost := r.lost(before.gathered); len(lost) > 0 {
+		return nil, fmt.Errorf("the update would drop requirements of modules that are not installed:\n  %s\n"+
+			"run `terraform get` or `tofu get` in the root module, or delete the file to drop them", strings.Join(lost, "\n  "))
 	}
-	if lost != "" {
-		return nil, fmt.Errorf("entries of modules that are not installed here would be lost:%s\n"+
-			"run `terraform get` or `tofu get` in the root module; or remove the file to do without them", lost)
+	updated := []any{}
+	for _, element := range before.manual {
+		updated = append(updated, element)
 	}
 	for _, e := range r.Entries {
 		updated = append(updated, gathered{Entry: e.Text, WantedBy: e.WantedBy})
@@ -74,6 +58,79 @@ func (r *Result) Update(old []byte) (text []byte, err error) {
 	var out bytes.Buffer
 	err = fact.Write(&out, updated)
 	return out.Bytes(), err
+}
+
+// lost returns the recorded requirements that come from modules that are not installed.
+func (r *Result) lost(recorded []gathered) (lost []string) {
+	missing := map[string]bool{}
+	for _, module := range r.missing {
+		missing[module] = true
+	}
+	for _, g := range recorded {
+		for _, wanted := range g.WantedBy {
+			for i, c := range wanted {
+				if (c == '.' || c == ':') && missing[wanted[:i]] {
+					lost = append(lost, g.Entry+g.Module+", wanted by "+wanted)
+					break
+				}
+			}
+		}
+	}
+	return lost
+}
+
+// mirrorJSON is the content of a mirror_json file.
+type mirrorJSON struct {
+	manual   []json.RawMessage // strings, as written
+	gathered []gathered
+}
+
+// parseMirrorJSON treats a blank file as an empty list.
+func parseMirrorJSON(text []byte) (m mirrorJSON, err error) {
+	text = bytes.TrimPrefix(text, []byte(textfile.BOM))
+	if err := textfile.CheckEncoding(text); err != nil || len(bytes.TrimSpace(text)) == 0 {
+		return m, err
+	}
+	invalid := func(offset int64, cause string) error {
+		return fmt.Errorf("this is no mirror_json file: line %d: %s", textfile.Line(text, int(offset)), printable.Short(cause, 300))
+	}
+	if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(text, new(json.RawMessage))); ok {
+		return m, invalid(syntax.Offset-1, syntax.Error())
+	}
+	list := json.NewDecoder(bytes.NewReader(text))
+	if first, _ := list.Token(); first != json.Delim('[') {
+		return m, invalid(list.InputOffset(), "expected a JSON array of entries")
+	}
+	for list.More() {
+		var element json.RawMessage
+		if err := list.Decode(&element); err != nil {
+			return m, err
+		}
+		if element[0] == '"' {
+			m.manual = append(m.manual, element)
+			continue
+		}
+		var g gathered
+		decoder := json.NewDecoder(bytes.NewReader(element))
+		decoder.DisallowUnknownFields() // what is not understood must not be overwritten
+		if err := decoder.Decode(&g); err != nil || (g.Entry == "") == (g.Module == "") {
+			return m, invalid(list.InputOffset()-int64(len(element)),
+				`expected a string, or an object with "entry" or "module" and a "wanted_by" list; found `+string(element))
+		}
+		m.gathered = append(m.gathered, g)
+	}
+	return m, nil
+}
+
+// gatheredValues returns the gathered entries of a valid file in a form that is independent of layout and order.
+func gatheredValues(text []byte) (values []string) {
+	m, _ := parseMirrorJSON(text)
+	for _, g := range m.gathered {
+		slices.Sort(g.WantedBy)
+		values = append(values, fmt.Sprintf("%q", g))
+	}
+	slices.Sort(values)
+	return values
 }
 
 // Job is a mirror_json file to keep current.
@@ -113,7 +170,7 @@ func Run(ctx context.Context, j Job) (*Outcome, error) {
 		}
 		defer release()
 	}
-	old, err := os.ReadFile(j.Out)
+	old, err := textfile.Read(j.Out)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
@@ -121,13 +178,14 @@ func Run(ctx context.Context, j Job) (*Outcome, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", j.Out, err)
 	}
-	if old == nil {
-		old = []byte("[]\n") // a missing file is an empty list
+	o := &Outcome{Result: result, Changed: !slices.Equal(gatheredValues(old), gatheredValues(text))}
+	if o.Changed {
+		var before bytes.Buffer                                                                          // in the layout of text, so that the diff shows values only
+		_ = json.Indent(&before, bytes.TrimSpace(bytes.TrimPrefix(old, []byte(textfile.BOM))), "", "  ") // fails only if blank
+		o.Diff = string(diff.Diff(j.Out, []byte(cmp.Or(before.String(), "[]")+"\n"), "required by the configuration", text))
+		_, o.Diff, _ = strings.Cut(o.Diff, "\n") // without the line "diff …"
 	}
-	o := &Outcome{Result: result, Changed: !bytes.Equal(old, text)}
-	o.Diff = string(diff.Diff(j.Out, old, "required by the configuration", text))
-	_, o.Diff, _ = strings.Cut(o.Diff, "\n") // without the line "diff …"
-	if !j.Check {
+	if !j.Check && (o.Changed || len(old) == 0) {
 		_, err = file.Write(j.Out, text)
 	}
 	return o, err

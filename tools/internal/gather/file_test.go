@@ -115,3 +115,46 @@ func TestRun(t *testing.T) {
 	run("infra", true, false)
 	run("empty", true, true)
 }
+
+// A file with the right values passes the check and is not rewritten, whatever its layout.
+func TestRunComparesValues(t *testing.T) {
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	dir := write(t, requires("x/y", "~> 1.0")+"resource \"other_x\" \"y\" {}\n")
+	job := Job{Paths: []string{dir}, Out: filepath.Join(dir, "providers.json"), Options: Options{Tool: provider.Terraform}}
+	for text, changed := range map[string]bool{
+		"\ufeff" + strings.ReplaceAll(updated, "\n", "\r\n"): false,
+		`[{"wanted_by":["main.tf: ~\u003e 1.0"],"entry":"x\/y:~> 1.0"},"a/b",` +
+			`{"entry":"hashicorp/other","wanted_by":["main.tf: any version"]}]`: false,
+		strings.Replace(updated, "~> 1.0", "~> 1.1", 1): true,
+
+		"": true, "\ufeff\r\n": true,
+	} {
+		if err := os.WriteFile(job.Out, []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		o, err := Run(t.Context(), job)
+		if after, _ := os.ReadFile(job.Out); err != nil || o.Changed != changed || (string(after) != text) != changed {
+			t.Errorf("%q became %q: %+v, %v", text, after, o, err)
+		}
+	}
+	for text, want := range map[string]string{"[\n\"a\",\n]": "line 3", "[\n{\n\"x\": 1}]": "line 2", "\xff\xfe[\x00": "UTF-16LE"} {
+		if _, err := new(Result).Update([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %s", text, err, want)
+		}
+	}
+}
+
+func TestUnparsableFileGivesOneError(t *testing.T) {
+	t.Parallel()
+	utf16, deep := "\xff\xfe"+strings.Repeat("a\x00\n\x00", 800), strings.Repeat("[", 100_000)
+	for _, test := range []struct{ name, text, want string }{
+		{"a.tf", utf16, "UTF-16LE"}, {"a.tf.json", utf16, "UTF-16LE"}, {".terraform.lock.hcl", utf16, "UTF-16LE"},
+		{"a.tf", "a = " + deep, "1000"}, {"a.tf.json", deep, "1000"}, {".terraform.lock.hcl", "a = " + deep, "1000"},
+		{"a.tf.json", "\ufeff{}", "BOM"}, {"a.tf", strings.Repeat(" ", 9<<20), "8 MiB"},
+	} {
+		_, err := gatherIn(write(t, "\ufefflocals {}\n-- "+test.name+" --\n"+test.text), Options{}, ".")
+		if err == nil || !strings.Contains(err.Error(), test.want) || strings.Contains(err.Error(), "\n") {
+			t.Errorf("%s: %.200v, want %s", test.name, err, test.want)
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"strings"
 
@@ -14,6 +15,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/printable"
 	"rules_tf_mirror/tools/internal/provider"
+	"rules_tf_mirror/tools/internal/textfile"
 )
 
 var (
@@ -40,6 +42,9 @@ type defect struct {
 
 // parseDependencyLock reads the text of a dependency lock.
 func parseDependencyLock(path string, text []byte, tool provider.Tool) (*DependencyLock, error) {
+	if err := textfile.CheckHCL(text); err != nil {
+		return nil, &fs.PathError{Op: "read", Path: path, Err: err}
+	}
 	p := &hclParser{path: path, tool: tool}
 	d := &DependencyLock{Path: path, text: text}
 	syntax, diags := hclsyntax.ParseConfig(text, path, hcl.InitialPos)
