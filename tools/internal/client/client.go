@@ -26,7 +26,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/bgentry/go-netrc/netrc"
 	"golang.org/x/net/http/httpproxy"
 )
 
@@ -47,7 +46,7 @@ type Client struct {
 	rewrites *Rewrites
 	silence  time.Duration
 	waiting  func(host string, wait time.Duration)
-	netrc    func() (*netrc.Netrc, error) // reads the file once
+	netrc    func() (netrc, error) // reads the file once
 
 	// There are two pools of connections, so that a request which may reach only public addresses never travels over a
 	// connection that was opened for another one.
@@ -55,6 +54,8 @@ type Client struct {
 	proxy            func(*url.URL) (*url.URL, error) // returns nil for a direct connection
 	// lookup returns the addresses of a host. It is nil where names are not resolved.
 	lookup func(ctx context.Context, network, host string) ([]netip.Addr, error)
+
+	parsing sync.Mutex // held while a large body is in memory
 
 	mu    sync.Mutex
 	hosts map[string]*host // by scheme, host and port
@@ -67,7 +68,7 @@ func New(o Options) *Client {
 	}
 	c := &Client{
 		rewrites: o.Rewrites, silence: o.Silence, waiting: o.Waiting, hosts: map[string]*host{},
-		netrc:    sync.OnceValues(func() (*netrc.Netrc, error) { return readNetrc(o.Getenv) }),
+		netrc:    sync.OnceValues(func() (netrc, error) { return readNetrc(o.Getenv) }),
 		anywhere: o.RoundTripper, public: o.RoundTripper,
 		proxy: func(*url.URL) (*url.URL, error) { return nil, nil },
 	}
@@ -106,6 +107,11 @@ type Request struct {
 	// File marks a package, a signed list or a signature. Its host gets Token only after a 401, or the entry of the
 	// netrc file where there is no Token. With a Download the entry goes at once, as from terraform.
 	File bool
+	// Netrc sends the host's netrc entry with a request that is not for a File.
+	Netrc bool
+	// Parse, if set, receives the body of a 200 response to Get in place of Response.Body. It bounds the memory that
+	// concurrent requests for large documents use.
+	Parse func(body []byte)
 	// PublicOnly says that an answer of a public host named URL. Such a request never reaches a loopback, link-local or
 	// private address.
 	PublicOnly bool
@@ -139,7 +145,13 @@ func (c *Client) Get(ctx context.Context, r Request) (response *Response, err er
 		if r.File && a.StatusCode != http.StatusOK && a.StatusCode != http.StatusNotFound {
 			return a.failure(nil)
 		}
-		body, err := io.ReadAll(a.Body)
+		var body []byte
+		var err error
+		if r.Parse != nil && a.StatusCode == http.StatusOK {
+			err = c.spool(a.Body, r.Parse)
+		} else {
+			body, err = io.ReadAll(a.Body)
+		}
 		if err != nil && a.StatusCode == http.StatusOK {
 			return err // of a page about a failure, what arrived is enough
 		}

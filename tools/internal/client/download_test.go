@@ -70,7 +70,7 @@ func TestDownload(t *testing.T) {
 		{"too long", func(w http.ResponseWriter, r *http.Request) {
 			serve(w, r)
 			serve(w, r)
-		}, "", "too long", 1},
+		}, "", "size limit", 1},
 		{"cut off", func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Length", strconv.Itoa(len(content)))
 			w.Write(content[:len(content)/2])
@@ -137,7 +137,7 @@ func TestLimit(t *testing.T) {
 	for name, handler := range map[string]http.HandlerFunc{"plain": serve, "gzip": compress, "declared": declared} {
 		c, i := connect(t, Options{}, handler)
 		_, err := c.Get(t.Context(), request(t, "https://h.example/"))
-		failure(t, err, "too long")
+		failure(t, err, "size limit")
 		if len(i.requests) != 1 {
 			t.Errorf("%s: %d requests, want 1", name, len(i.requests))
 		}

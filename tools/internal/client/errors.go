@@ -116,7 +116,6 @@ var (
 	errSlow     = errors.New("less than 1 KiB per second arrived for a minute")
 	errSilent   = final("the host does not answer")
 	errBusy     = final("the host answers 429 Too Many Requests; try again later")
-	errTooLong  = final("the answer is too long")
 	errPage     = final("a page of HTML or XML came instead of the file. Is there a login page or a proxy in between?")
 	errInternal = final("its address is internal, and the answer of a public host must not lead there")
 )

@@ -133,7 +133,7 @@ func TestFileLogins(t *testing.T) {
 		{netrc, "https://h.example/", "SECRET", "", true, "none, Bearer SECRET", entry + ", Bearer SECRET"},
 		{netrc, "https://h.example/", "WRONG", "", false, "none, Bearer WRONG", entry + ", Bearer WRONG"},
 		{netrc, "https://h.example/", "SECRET", "https://cdn.example/", false, "none, none", entry + ", none"},
-		{netrc, "https://h.example:8443/", "", "", false, "none", "none"},
+		{netrc, "https://h.example:8443/", "", "", false, "none, " + entry, entry},
 		{netrc, "https://h.example:1/", "", "", false, "none, " + entry, entry},
 		{netrc, "http://h.example/", "SECRET", "", false, "none", "none"},
 		{"default login u password p", "https://h.example/", "", "", false, "none, " + entry, entry},
@@ -162,19 +162,19 @@ func TestNetrc(t *testing.T) {
 		want   string
 	}{
 		{"linux", environ("HOME", "h", "USERPROFILE", "u"), filepath.Join("h", ".netrc")},
-		{"windows", environ("HOME", "h", "USERPROFILE", "u"), filepath.Join("u", "_netrc")},
+		{"windows", environ("HOME", "h", "USERPROFILE", "u"), filepath.Join("u", ".netrc") + " " + filepath.Join("u", "_netrc")},
 		{"linux", environ("HOME", "h", "NETRC", "n"), "n"},
 		{"linux", environ(), ""},
 	} {
-		if got := netrcPath(test.goos, test.getenv); got != test.want {
+		if got := strings.Join(netrcPaths(test.goos, test.getenv), " "); got != test.want {
 			t.Errorf("%s: %q, want %q", test.goos, got, test.want)
 		}
 	}
-	c, i := connect(t, Options{Getenv: writeNetrc(t, "machine h.example login u password p SECRET")}, serve)
+	c, i := connect(t, Options{Getenv: writeNetrc(t, "\ufeffmachine h.example login u password SECRET")}, serve)
 	r := request(t, "https://h.example/")
 	r.File, r.MaxBytes = true, 200_000
 	_, err := c.Download(t.Context(), r, t.TempDir(), "", func(int64, int64) {})
-	failure(t, err, "the netrc file")
+	failure(t, err, "BOM")
 	if len(i.requests) != 0 {
 		t.Errorf("%d requests, want none", len(i.requests))
 	}
@@ -183,5 +183,26 @@ func TestNetrc(t *testing.T) {
 	c, _ = connect(t, Options{Getenv: environ("NETRC", t.TempDir())}, serve)
 	if _, err := c.Download(t.Context(), r, t.TempDir(), "", func(int64, int64) {}); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestNetrcSyntax(t *testing.T) {
+	t.Parallel()
+	const entry = "machine h login u password p\n"
+	for text, want := range map[string]string{
+		"machine h login old password old\n" + entry:   basic("u", "p"),
+		"default login d password d\n" + entry:         basic("u", "p"),
+		"machine x port 22 protocol https\n" + entry:   basic("u", "p"),
+		entry + " # password old\n#machine h\n":        basic("u", "p"),
+		"macdef init\r\nlogin\r\n\r\n" + entry:         basic("u", "p"),
+		entry + "macdef init\nmachine h\n":             basic("u", "p"),
+		"machine\rh\r\tlogin default\r\tpassword #\"p": basic("default", `#"p`),
+		"machine h password p":                         "Bearer p",
+		"machine h\ndefault login d password d":        "",
+		"machine x login u password p":                 "",
+	} {
+		if got := parseNetrc(text).authorization(target{url: parse(t, "https://h/")}); got != want {
+			t.Errorf("%q: %q, want %q", text, got, want)
+		}
 	}
 }

@@ -5,9 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/textfile"
 )
 
 // Rewrites are the rules of a Bazel downloader configuration:
@@ -27,11 +28,6 @@ type Rewrites struct {
 	message      string // if every URL is blocked
 }
 
-type rule struct {
-	pattern     *regexp.Regexp
-	replacement string
-}
-
 // target is a URL that is asked in place of the one that was wanted, or that one itself.
 type target struct {
 	url       *url.URL
@@ -42,34 +38,34 @@ type target struct {
 
 // ParseRewrites reads the file that Bazel's --downloader_config names.
 func ParseRewrites(path string, text []byte) (*Rewrites, error) {
+	if err := textfile.CheckEncodingNoBOM(text); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
 	r := &Rewrites{path: path}
-	for i, line := range strings.Split(string(text), "\n") {
+	for i, line := range splitLines(string(text)) {
 		words := strings.Fields(line)
 		if len(words) == 0 || strings.HasPrefix(words[0], "#") {
 			continue
 		}
-		if err := r.add(words); err != nil {
+		if err := r.add(i+1, words); err != nil {
 			return nil, fmt.Errorf("%s:%d: %w", path, i+1, err)
 		}
 	}
 	return r, nil
 }
 
-// group finds the number of a group in a replacement. Java ends it where the digits end, Go also takes letters.
-var group = regexp.MustCompile(`\$(\d+)`)
-
-func (r *Rewrites) add(words []string) error {
+func (r *Rewrites) add(line int, words []string) error {
 	switch directive := words[0]; {
 	case directive == "allow" && len(words) == 2:
 		r.allow = append(r.allow, words[1])
 	case directive == "block" && len(words) == 2:
 		r.block = append(r.block, words[1])
 	case directive == "rewrite" && len(words) == 3:
-		pattern, err := regexp.Compile("^(?:" + words[1] + ")$")
+		rule, err := newRule(line, words[1], words[2])
 		if err != nil {
-			return fmt.Errorf("the pattern is wrong, or uses what only Java's regular expressions have: %w", err)
+			return fmt.Errorf("invalid rewrite pattern: %w", err)
 		}
-		r.rules = append(r.rules, rule{pattern, group.ReplaceAllString(words[2], "$${$1}")})
+		r.rules = append(r.rules, rule)
 	case directive == "all_blocked_message" && len(words) > 1:
 		r.message = strings.Join(words[1:], " ")
 	default:
@@ -86,18 +82,23 @@ func (r *Rewrites) apply(u *url.URL) ([]target, error) {
 		return self, nil
 	}
 	var targets []target
+	seen := map[string]bool{}
 	text := strings.TrimPrefix(u.String(), u.Scheme+"://")
 	for _, rule := range r.rules {
-		if !rule.pattern.MatchString(text) {
+		rewritten, matched, err := rule.rewrite(text)
+		if err != nil {
+			return nil, final("%s:%d: %v", r.path, rule.line, err)
+		}
+		if !matched || seen[rewritten] {
 			continue
 		}
-		rewritten := rule.pattern.ReplaceAllString(text, rule.replacement)
+		seen[rewritten] = true
 		if !strings.HasPrefix(rewritten, "http://") && !strings.HasPrefix(rewritten, "https://") {
 			rewritten = u.Scheme + "://" + rewritten
 		}
 		next, err := url.Parse(rewritten)
 		if err != nil || next.Host == "" {
-			return nil, final("%s makes something of its URL that is not a URL", r.path)
+			return nil, final("%s:%d: the rewrite produces an invalid URL", r.path, rule.line)
 		}
 		to := target{url: next, user: next.User, rewritten: true}
 		to.elsewhere = !strings.EqualFold(next.Hostname(), u.Hostname())

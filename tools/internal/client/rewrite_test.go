@@ -32,6 +32,20 @@ func TestRewrites(t *testing.T) {
 		{"rewrite e.com/(.*) m.com/$1_x", "https://e.com/a", "https://m.com/a_x"},
 		{"rewrite e.com/(?<rest>.*) m.com/${rest}", "https://e.com/a", "https://m.com/a"},
 		{"rewrite e.com/(.*) /$1", "https://e.com/a", ""},
+		{"rewrite (.*) m.com/$1\rrewrite (.+) m.com/$1", "http://e.com", "http://m.com/e.com"},
+		// These results are those of java.util.regex.
+		{`rewrite (?!e\.com)(.*) m.com/$1`, "https://e.com/a/b", "https://e.com/a/b"},
+		{`rewrite e.com/(?!x)(.*)(?<!y) m\.com/\$$1`, "https://e.com/a/b", "https://m.com/$a/b"},
+		{`rewrite e.com/(.*) m.com/$10`, "https://e.com/a/b", "https://m.com/a/b0"},
+		{`rewrite (?<h>e.com)/(.*) m.com/$2/$1/${h}`, "https://e.com/a/b", "https://m.com/a/b/e.com/e.com"},
+		{`rewrite e.com/(.*?) m.com/$1/x/`, "https://e.com/a/b", "https://m.com//x/a/b"},
+		{`rewrite \Qe.com\E\/([^/]++)/(\p{Alnum}+) m.com/$2/$1`, "https://e.com/a/b", "https://m.com/b/a"},
+		{`rewrite e.com/(.)*+b m.com`, "https://e.com/a/b", "https://e.com/a/b"},
+		{`rewrite (?i)E.COM/(x)?([\w-.\_/]+) m.com/$1$2/$0`, "https://e.com/a/b", "https://m.com/a/b/e.com/a/b"},
+		{`rewrite e.com/(.*) m.com/$2`, "https://e.com/a/b", ""},
+		{`rewrite e.com/(.*) m.com/$x`, "https://e.com/a/b", ""},
+		{`rewrite f.com/(.*) m.com/$2`, "https://e.com/a/b", "https://e.com/a/b"},
+		{`rewrite e.com/(?<n>a)\k<n>?/([\p{Lower}]{1,2}+) m.com/$2`, "https://e.com/a/b", "https://m.com/b"},
 	} {
 		r, err := ParseRewrites("f.cfg", []byte(test.config))
 		if err != nil {
@@ -54,7 +68,7 @@ func TestBadRewrites(t *testing.T) {
 	t.Parallel()
 	for _, line := range []string{
 		"hello", "allow", "block a b", "rewrite a", "rewrite a b c", "all_blocked_message",
-		"rewrite a(?!b) c", "rewrite (a c",
+		"rewrite [a-z&&[^b]] c", "rewrite (a c",
 	} {
 		_, err := ParseRewrites("dir/f.cfg", []byte("all_blocked_message one\n\n"+line+"\nblock *"))
 		if err == nil || !strings.HasPrefix(err.Error(), "dir/f.cfg:3: ") {

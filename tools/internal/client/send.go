@@ -122,6 +122,7 @@ type body struct {
 	limit  *time.Timer // ends the request
 	slow   *time.Timer // ends it a minute after leastRate was reached last
 	recent int         // bytes since then
+	most   int64       // Request.MaxBytes
 	left   int64       // bytes that may still come
 	err    error       // why the body ended early
 }
@@ -132,7 +133,7 @@ func newBody(ctx context.Context, a *answer, cancel context.CancelCauseFunc, lim
 	if a.task.streams {
 		limit.Stop()
 	}
-	return &body{ReadCloser: a.Body, ctx: ctx, cancel: cancel, limit: limit, left: a.task.MaxBytes,
+	return &body{ReadCloser: a.Body, ctx: ctx, cancel: cancel, limit: limit, most: a.task.MaxBytes, left: a.task.MaxBytes,
 		slow: time.AfterFunc(time.Minute, func() { cancel(errSlow) })}
 }
 
@@ -147,7 +148,7 @@ func (b *body) Read(p []byte) (int, error) {
 	switch {
 	case b.left < 0:
 		n += int(b.left)
-		b.left, err = 0, errTooLong
+		b.left, err = 0, final("the response exceeds the size limit of %g MiB", float64(b.most)/(1<<20))
 	case err != nil && b.ctx.Err() != nil:
 		err = context.Cause(b.ctx)
 	}
