@@ -123,7 +123,7 @@ func listCases() []release {
 			stricter("other_release", "a list without any line of the wanted version is of another release"),
 		signedList("other-provider", "", "replay: the signed list and package of another provider by the same key",
 			list("gadget", "1.4.0")).but(answer(gadget)).
-			stricter("other_release", "a list without any line of the wanted provider is of another release"),
+			stricter("other_name", "a list without any line of the wanted provider is of another release"),
 		signedList("other-shasum", "R-AUTH-1", "the answer's package is not the listed one", usual).
 			but(func(r *release) { r.serve = older }).refused("wrong_package"),
 		signedList("sums-404", "", "SHA256SUMS is answered 404", usual).refused("unsigned").

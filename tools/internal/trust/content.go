@@ -13,9 +13,17 @@ import (
 
 // acceptList accepts the hashes in SHA256SUMS, if it is of this version and agrees with what is known.
 func (d *decision) acceptList(verified *fact.Verified) *Refusal {
-	list := readSums(d.Sums.Bytes, d.Source.Type, d.Version)
+	usual := stemPrefix + d.Source.Type
+	list := readSums(d.Sums.Bytes, usual, d.Version)
 	if len(list.packages) == 0 {
-		return d.refuse(otherRelease, fileName(d.Source.Type, d.Version, "*"), list.files())
+		stem := list.onlyStem(d.Version)
+		switch {
+		case stem == "", d.publisherOf(d.Source) != nil:
+			return d.refuse(otherRelease, fileName(d.Source.Type, d.Version, "*"), list.files())
+		case !strings.EqualFold(stem, usual) && !d.allows(reasonFilename): // may be another provider of the same signer
+			return d.refuse(otherName, usual, stem)
+		}
+		list = readSums(d.Sums.Bytes, stem, d.Version)
 	}
 	for _, lock := range d.Locks {
 		isUnknown := func(h provider.Hash) bool { return h.Scheme == provider.SchemeZip && list.names[h.Value] == "" }

@@ -59,12 +59,12 @@ func TestPackagesAreBoundToPlatforms(t *testing.T) {
 	}
 }
 
-// A genuine signed list of another version or provider is a replay or a rollback.
+// A genuine signed list of another version is a replay or a rollback.
 func TestOtherRelease(t *testing.T) {
 	t.Parallel()
 	base := release(acme, "1.0.0", testkeys.New("Acme", made, never))
 	for _, change := range []func(*Input){
-		func(in *Input) { in.Version = version("1.1.0") }, func(in *Input) { in.Source.Type = "gadget" },
+		func(in *Input) { in.Version = version("1.1.0") },
 		func(in *Input) { in.Version, in.Packages = version("1.0.0-rc1"), nil },
 	} {
 		refused(t, Decide(t.Context(), with(base, change)), otherRelease, "ALARM", "widget_1.0.0")

@@ -17,15 +17,18 @@ const (
 	reasonChecksum = "checksum" // a mirror's word is enough
 	reasonSHA1     = "sha1"     // the signature is over a SHA-1 digest
 	reasonChanged  = "changed"  // other content than recorded
+	reasonFilename = "filename" // packages are not named after the provider
 )
 
-var exceptionReasons = []string{reasonUnsigned, reasonChecksum, reasonSHA1, reasonChanged}
+var exceptionReasons = []string{reasonUnsigned, reasonChecksum, reasonSHA1, reasonChanged, reasonFilename}
 
 // Policy is what the root module says about trust, checked. The zero value allows nothing beyond the defaults.
 // Copies share which exceptions were needed.
 type Policy struct {
-	signers    map[provider.Address][]string // by source, or by namespace, which has no Type
-	exceptions []*exception
+	signers     map[provider.Address][]string // by source, or by namespace, which has no Type
+	exceptions  []*exception
+	expiredKeys string
+	strict      bool
 }
 
 // exception is one reason under one key of the attribute.
@@ -39,7 +42,10 @@ type exception struct {
 
 // ParsePolicy reads a policy. Errors name the attribute and the value, and show how to write it.
 func ParsePolicy(p fact.Policy, tool provider.Tool) (Policy, error) {
-	policy := Policy{signers: map[provider.Address][]string{}}
+	policy := Policy{signers: map[provider.Address][]string{}, expiredKeys: p.ExpiredKeys, strict: p.Strict}
+	if valid := []string{"accept", "signed-before", "refuse"}; p.ExpiredKeys != "" && !slices.Contains(valid, p.ExpiredKeys) {
+		return Policy{}, fmt.Errorf("expired_keys: invalid value %q; expected one of %q", p.ExpiredKeys, valid)
+	}
 	for _, key := range slices.Sorted(maps.Keys(p.Signers)) {
 		if err := policy.addSigners(key, p.Signers[key], tool); err != nil {
 			return Policy{}, fmt.Errorf("signers: %w", err)
@@ -89,6 +95,8 @@ func (p *Policy) addExceptions(key string, reasons []string, tool provider.Tool)
 		switch {
 		case !slices.Contains(exceptionReasons, reason):
 			return fmt.Errorf("%q: %q is no reason; write one or more of %q", key, reason, exceptionReasons)
+		case reason == reasonFilename && scope.Type == "":
+			return fmt.Errorf(`%q: the reason "filename" applies to one provider, as in %s`, key, exceptionLine("acme/widget", reason))
 		case reason == reasonChanged && version == "":
 			return fmt.Errorf(`%q: the reason "changed" is for one version; write for example %s`,
 				key, exceptionLine("acme/widget:1.2.3", reasonChanged))

@@ -76,7 +76,7 @@ func BuiltIn(a provider.Address) bool { return builtIn().publisherOf(a) != nil }
 
 func (a anchors) publisherOf(source provider.Address) *publisher {
 	for i, p := range a.publishers {
-		if p.host == source.Host && p.namespace == source.Namespace {
+		if p.host == source.Host && p.namespace == source.Namespace && !isThirdParty(source) {
 			return &a.publishers[i]
 		}
 	}
@@ -138,6 +138,8 @@ func (d *decision) acceptSignature(s signature, tier fact.Tier) *Refusal {
 		return d.refuse(trustSignature, s.by)
 	case s.sha1 && !d.allows(reasonSHA1):
 		return d.refuse(sha1Digest, s.by)
+	case s.expired && (d.Policy.expiredKeys == "refuse" || d.Policy.expiredKeys == "signed-before" && s.created.After(s.expires)):
+		return d.refuse(expiredKeyRefused, s.by, day(s.expires), day(s.created), d.Policy.expiredKeys)
 	}
 	// HashiCorp's subkeys of earlier years have expired, and nothing is wrong with the releases of those years.
 	if s.expired && (tier != fact.Official || s.created.After(s.expires)) {
@@ -181,7 +183,6 @@ func (d *decision) checkSigner(fingerprint, shown string) *Refusal {
 	}
 	key, list := d.Source.Short(d.Tool), append(slices.Clone(allowed), fingerprint)
 	if otherwise == newOfficialKey { // what the policy names is added to what is built in
-		key = d.Source.DisplayHost() + "/" + d.Source.Namespace
 		list = append(slices.Clone(d.Policy.signersOf(d.Source)), fingerprint)
 	}
 	line := fmt.Sprintf(" signers = {%q: [\"%s\"]}", key, strings.Join(list, `", "`))

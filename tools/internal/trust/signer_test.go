@@ -98,7 +98,7 @@ func TestOfficialNamespaces(t *testing.T) {
 		source := address(namespace + "/widget")
 		in := release(source, "1.0.0", key)
 		in.Signers = &fact.Signer{Fingerprints: []string{key.Fingerprint()}, Tier: fact.Official}
-		refused(t, Decide(t.Context(), in), newOfficialKey, `signers = {"`+namespace+`": ["`+key.Fingerprint()+`"]}`)
+		refused(t, Decide(t.Context(), in), newOfficialKey, `signers = {"`+source.Short(in.Tool)+`": ["`+key.Fingerprint()+`"]}`)
 		in.Policy = policy(t, fact.Policy{Signers: map[string][]string{namespace: {key.Fingerprint()}}})
 		if v := accepted(t, Decide(t.Context(), in)); v.Verified.Tier != fact.Community {
 			t.Errorf("%s: %+v", source, v)

@@ -13,6 +13,9 @@ import (
 // maxSums is the length in bytes of a SHA256SUMS that is read. The longest real one has some ten KiB.
 const maxSums = 256 << 10
 
+// stemPrefix and the provider type form the usual stem of a package's file name.
+const stemPrefix = "terraform-provider-"
+
 // sums is a SHA256SUMS as it concerns one version of one provider. Each line is a SHA-256 in hex, white space,
 // and the name of a file.
 //
@@ -25,7 +28,7 @@ type sums struct {
 	names    map[string]string            // name of the first file with a hash
 }
 
-func readSums(document []byte, providerType string, version provider.Version) *sums {
+func readSums(document []byte, stem string, version provider.Version) *sums {
 	s := &sums{packages: map[provider.Platform]string{}, other: []string{}, names: map[string]string{}}
 	for line := range strings.Lines(string(document)) {
 		fields := strings.Fields(line)
@@ -34,7 +37,7 @@ func readSums(document []byte, providerType string, version provider.Version) *s
 		}
 		hash, name := strings.ToLower(fields[0]), fields[1]
 		s.names[hash] = cmp.Or(s.names[hash], name)
-		switch platform, ok := platformOf(name, providerType, version); {
+		switch platform, ok := platformOf(name, stem, version); {
 		case ok && s.packages[platform] == "":
 			s.packages[platform] = hash
 		case !ok || s.packages[platform] != hash:
@@ -48,16 +51,26 @@ func readSums(document []byte, providerType string, version provider.Version) *s
 
 // fileName returns the name of a package's file. platform may be a "*".
 func fileName(providerType string, version provider.Version, platform string) string {
-	return "terraform-provider-" + providerType + "_" + version.String() + "_" + platform + ".zip"
+	return stemPrefix + providerType + "_" + version.String() + "_" + platform + ".zip"
 }
 
-// platformOf returns the platform of a package's file if the name is one of this provider type and version.
-func platformOf(name, providerType string, version provider.Version) (provider.Platform, bool) {
-	rest, ok := strings.CutPrefix(name, "terraform-provider-"+providerType+"_")
-	rest, found := strings.CutPrefix(strings.TrimPrefix(rest, "v"), version.String()+"_")
-	text, isZip := strings.CutSuffix(rest, ".zip")
-	platform, err := provider.ParsePlatform(text)
-	return platform, ok && found && isZip && err == nil
+// platformOf returns the platform of a package's file if the name has this stem and version.
+func platformOf(name, stem string, version provider.Version) (provider.Platform, bool) {
+	found, number, platform, ok := provider.SplitFilename(name)
+	return platform, ok && found == stem && number == version.String()
+}
+
+// onlyStem returns the stem that all packages of a version share, or "" if there is none or several.
+func (s *sums) onlyStem(version provider.Version) (only string) {
+	for _, name := range s.names {
+		if stem, number, _, ok := provider.SplitFilename(name); ok && number == version.String() {
+			if only != "" && only != stem {
+				return ""
+			}
+			only = stem
+		}
+	}
+	return only
 }
 
 // files names some files of the list, for messages.

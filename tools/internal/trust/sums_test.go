@@ -61,7 +61,7 @@ func TestReadSums(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			got := readSums([]byte(test.document), "widget", version("1.4.0"))
+			got := readSums([]byte(test.document), stemPrefix+"widget", version("1.4.0"))
 			if !maps.Equal(got.packages, test.packages) || !slices.Equal(got.other, test.other) {
 				t.Errorf("%v, %v", got.packages, got.other)
 			}
@@ -90,7 +90,7 @@ func TestSumsAgreeWithTools(t *testing.T) {
 		for range chance.IntN(6) {
 			document += lines[chance.IntN(len(lines))]() + "\n"
 		}
-		got := readSums([]byte(document), "widget", version("1.4.0"))
+		got := readSums([]byte(document), stemPrefix+"widget", version("1.4.0"))
 		for platform, name := range map[provider.Platform]string{linux: linuxZip, darwin: darwinZip} {
 			if want := lookUp([]byte(document), name); got.packages[platform] != want {
 				t.Fatalf("%s has %q, the tools find %q in\n%s", platform, got.packages[platform], want, document)
@@ -119,10 +119,10 @@ func TestPlatformOf(t *testing.T) {
 	for _, providerType := range []string{"widget", "google-beta", "a"} {
 		for _, number := range []string{"1.4.0", "0.0.1-alpha.1", "2.0.0+build.5"} {
 			name := fileName(providerType, version(number), linux.String())
-			if got, ok := platformOf(name, providerType, version(number)); !ok || got != linux {
+			if got, ok := platformOf(name, stemPrefix+providerType, version(number)); !ok || got != linux {
 				t.Errorf("%s: %v, %v", name, got, ok)
 			}
-			if _, ok := platformOf(name, providerType+"x", version(number)); ok {
+			if _, ok := platformOf(name, stemPrefix+providerType+"x", version(number)); ok {
 				t.Errorf("%s is taken for another type", name)
 			}
 		}
@@ -137,7 +137,7 @@ func TestPlatformOf(t *testing.T) {
 		"terraform-provider-widget_1.4.0_../_x.zip",
 		"widget_1.4.0_linux_amd64.zip", "1.4.0_linux_amd64.zip", "",
 	} {
-		if platform, ok := platformOf(name, "widget", version("1.4.0")); ok {
+		if platform, ok := platformOf(name, stemPrefix+"widget", version("1.4.0")); ok {
 			t.Errorf("%q is taken for %s", name, platform)
 		}
 	}
@@ -155,7 +155,7 @@ func TestHostileSums(t *testing.T) {
 		strings.Repeat("\n", maxSums),
 		strings.Repeat("a b\n", maxSums/4),
 	} {
-		got := readSums([]byte(document), "widget", version("1.4.0"))
+		got := readSums([]byte(document), stemPrefix+"widget", version("1.4.0"))
 		if text := got.files(); len(text) > 500 || strings.ContainsRune(text, '\x1b') {
 			t.Errorf("message of %d bytes", len(text))
 		}
@@ -171,7 +171,7 @@ func FuzzReadSums(f *testing.F) {
 	}
 	f.Add([]byte(strings.Repeat("A1", 32) + "\t" + linuxZip + " note\r\n\x00\n" + hash("b") + "  *" + darwinZip))
 	f.Fuzz(func(t *testing.T, document []byte) {
-		got := readSums(document, "widget", version("1.4.0"))
+		got := readSums(document, stemPrefix+"widget", version("1.4.0"))
 		for platform, name := range map[provider.Platform]string{linux: linuxZip, darwin: darwinZip} {
 			if want := lookUp(document, name); provider.IsSHA256(want) && got.packages[platform] != want {
 				t.Errorf("%s has %q, the tools find %q", platform, got.packages[platform], want)

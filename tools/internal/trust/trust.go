@@ -9,7 +9,8 @@
 // # Who may sign
 //
 // For registry.terraform.io/hashicorp HashiCorp's key, for registry.opentofu.org/hashicorp and /opentofu
-// OpenTofu's provider key, and those that the policy adds. For other sources the signers that the policy names,
+// OpenTofu's provider key, and those that the policy adds; thirdparty.go has the exceptions.
+// For other sources the signers that the policy names,
 // and only these. Else the signers that are recorded. Else, at first use, whoever signed. A signer is named by
 // the fingerprint of its primary key; what else a registry says about a key plays no part.
 //

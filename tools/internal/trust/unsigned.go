@@ -30,11 +30,15 @@ func (d *decision) judgeUnsigned(why string, verified *fact.Verified) *Refusal {
 		case d.allows(reasonChecksum):
 		case len(named) > 0:
 			return d.refuse(signerUnknown, d.Mirror, strings.Join(named, ", "))
+		case d.Policy.strict:
+			return d.refuse(strictChecksum, d.Mirror)
 		default:
 			d.warn(mirrorsWord, d.Mirror)
 		}
 	case d.allows(reasonUnsigned):
 		verified.Tier = fact.UnsignedTier
+	case d.Policy.strict:
+		return d.refuse(strictUnsigned, why)
 	case d.tofuInstalls():
 		verified.Tier = fact.UnsignedTier
 		d.warn(unsignedWarning, why)
