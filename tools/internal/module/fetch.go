@@ -23,6 +23,9 @@ import (
 
 // Fetch brings the archive of a recorded package into a folder. name is that of the fact. It is for archives that Bazel
 // cannot download itself: they need git, a login, or a link that is new each time.
+//
+// If a Git host's archive is temporarily unavailable, the result is instead a tar archive of the commit with the top
+// directory "module". It has the recorded content hash but a different SHA-256.
 func Fetch(
 	ctx context.Context, set *source.Set, tool provider.Tool, name string, p fact.ModulePackage, dir string,
 ) (*client.File, error) {
@@ -49,12 +52,20 @@ func Fetch(
 func fetch(
 	ctx context.Context, set *source.Set, tool provider.Tool, s Source, version string, p fact.ModulePackage, dir string,
 ) (*client.File, error) {
+	g := &gitSource{url: p.Repository}
 	if p.DownloadURL != "" && !p.Ephemeral {
 		u, err := url.Parse(p.DownloadURL)
 		if err != nil {
 			return nil, err
 		}
-		return set.DownloadModule(ctx, source.ModuleArchive{URL: u, Anonymous: p.Commit != ""}, dir, p.SHA256)
+		file, err := set.DownloadModule(ctx, source.ModuleArchive{URL: u, Anonymous: p.Commit != ""}, dir, p.SHA256)
+		if err == nil || p.Commit == "" || fact.KindOf(err) != fact.Unreachable {
+			return file, err
+		}
+		direct, _, errLocate := locate(ctx, set, tool, s, version)
+		if g = direct.git; g == nil {
+			return nil, errors.Join(err, errLocate)
+		}
 	}
 	if p.Ephemeral {
 		direct, public, err := locate(ctx, set, tool, s, version)
@@ -66,7 +77,6 @@ func fetch(
 		}
 		return set.DownloadModule(ctx, source.ModuleArchive{URL: direct.archive.url, Public: public}, dir, p.SHA256)
 	}
-	g := &gitSource{url: p.Repository}
 	if s.git != nil {
 		g.url = s.git.url
 	}
@@ -77,6 +87,16 @@ func fetch(
 	defer os.RemoveAll(files)
 	if _, err := checkout(ctx, g, p.Commit, files); err != nil {
 		return nil, err
+	}
+	if p.DownloadURL != "" {
+		content, err := contentHash(files)
+		if err != nil {
+			return nil, err
+		}
+		if content != p.Content {
+			return nil, fact.Errorf(fact.WrongChecksum, "checksum mismatch for commit %s: expected %s, found %s", p.Commit, p.Content, content)
+		}
+		return packCommit(ctx, files, dir)
 	}
 	file, err := packCommit(ctx, files, dir)
 	if err == nil && file.SHA256 != p.SHA256 {

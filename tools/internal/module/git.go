@@ -82,16 +82,38 @@ func gitError(said string) error {
 
 var commitPattern = regexp.MustCompile(`^[0-9a-f]{40}$`)
 
+var (
+	// revisionPattern matches what only a clone can resolve: an abbreviated commit, git describe output, or v1.0~1.
+	revisionPattern = regexp.MustCompile(`(^|-g)[0-9a-fA-F]{4,40}$|[~^]`)
+	trackingPattern = regexp.MustCompile(`^(?:(?:refs/)?remotes/)?origin(?:/(.+))?$`)
+)
+
+// remoteRefs returns the server's refs that `git checkout ref` could mean in a fresh clone, which is how Terraform
+// resolves it, in the order of gitrevisions(7). An annotated tag is peeled to its commit.
+func remoteRefs(ref string) (names []string) {
+	if ref == "" {
+		return []string{"HEAD"}
+	}
+	for _, prefix := range []string{"", "refs/", "refs/tags/", "refs/heads/"} {
+		names = append(names, prefix+ref+"^{}", prefix+ref)
+	}
+	switch match := trackingPattern.FindStringSubmatch(ref); {
+	case match == nil:
+		return names
+	case match[1] == "", match[1] == "HEAD":
+		return append(names, "HEAD")
+	default:
+		return append(names, "refs/heads/"+match[1])
+	}
+}
+
 // findCommit returns the commit that a branch or tag is at now. A full commit needs no question. Of a shortened one only
 // a clone knows the rest; then the result is empty.
 func findCommit(ctx context.Context, s *gitSource) (string, error) {
 	if commitPattern.MatchString(s.ref) {
 		return s.ref, nil
 	}
-	wanted := []string{"HEAD"}
-	if s.ref != "" {
-		wanted = []string{"refs/tags/" + s.ref + "^{}", "refs/tags/" + s.ref, "refs/heads/" + s.ref, s.ref}
-	}
+	wanted := remoteRefs(s.ref)
 	out, err := git(ctx, ".", append([]string{"ls-remote", "--", s.url}, wanted...)...)
 	if err != nil {
 		return "", err
@@ -106,7 +128,7 @@ func findCommit(ctx context.Context, s *gitSource) (string, error) {
 			return commit, nil
 		}
 	}
-	if regexp.MustCompile(`^[0-9a-f]{4,39}$`).MatchString(s.ref) {
+	if revisionPattern.MatchString(s.ref) {
 		return "", nil
 	}
 	return "", fact.Errorf(fact.NotFound, "the repository has no branch, tag or commit %s", printable.Quote(s.ref, 100))

@@ -49,15 +49,15 @@ func (r *run) find(ctx context.Context, name string, s Source, version string) (
 	}
 	var found *modulePackage
 	if direct.git != nil {
-		found, err = r.fromGit(ctx, direct.git, public)
+		found, err = r.fromGit(ctx, direct.git, public, recorded)
 	} else {
-		found, err = r.fromArchive(ctx, direct.archive, public, s.IsRegistry())
+		found, err = r.fromArchive(ctx, direct.archive, public, s.isIndirect())
 	}
 	if err != nil {
 		return nil, err
 	}
 	found.asked = true
-	if s.IsRegistry() {
+	if s.isIndirect() {
 		found.Subdir = direct.Subdir
 		if found.DownloadURL == "" {
 			found.Repository = withoutLogin(direct.git.url)
@@ -88,33 +88,9 @@ func changed(s Source, old, now fact.ModulePackage) error {
 		"    bazel run //:providers_lock -- '--upgrade=%s'", what, describe(old), describe(now), s.Package)
 }
 
-// locate returns the direct source of a module. A registry names it for each version.
-func locate(
-	ctx context.Context, set *source.Set, tool provider.Tool, s Source, version string,
-) (direct Source, public bool, err error) {
-	if !s.IsRegistry() {
-		return s, false, nil
-	}
-	location, err := set.ModuleLocation(ctx, source.Module{Host: s.registry.host, Path: s.registry.path}, version)
-	if err != nil {
-		return Source{}, false, err
-	}
-	direct, u, err := parseSource(location.Source, tool)
-	if err == nil && direct.IsRegistry() {
-		err = errors.New("it is a module of a registry again")
-	}
-	if err != nil {
-		return Source{}, false, fact.Errorf(fact.BadResponse, "the registry names a source that cannot be used: %w", err)
-	}
-	if location.Public {
-		err = set.CheckPublic(ctx, u)
-	}
-	return direct, location.Public, err
-}
-
 // fromGit fetches a commit. Where the host has an archive with the same files for everybody, Bazel is to take that one.
 // Otherwise the archive is made here, each time with the same bytes (R-MOD-52).
-func (r *run) fromGit(ctx context.Context, g *gitSource, public bool) (*modulePackage, error) {
+func (r *run) fromGit(ctx context.Context, g *gitSource, public bool, recorded fact.ModulePackage) (*modulePackage, error) {
 	commit, err := findCommit(ctx, g)
 	if err != nil {
 		return nil, err
@@ -133,12 +109,12 @@ func (r *run) fromGit(ctx context.Context, g *gitSource, public bool) (*modulePa
 		return err
 	})
 	group.Go(func() (err error) {
-		offered, err = r.downloadOffered(groupCtx, archiveURL(g.url, commit), public)
+		offered, err = r.downloadOffered(groupCtx, g, commit, public, recorded)
 		return err
 	})
 	err = group.Wait()
 	if err == nil && commit == "" { // only the checkout knew it
-		offered, err = r.downloadOffered(ctx, archiveURL(g.url, p.Commit), public)
+		offered, err = r.downloadOffered(ctx, g, p.Commit, public, recorded)
 	}
 	if err != nil {
 		return nil, err
@@ -159,17 +135,22 @@ func (r *run) fromGit(ctx context.Context, g *gitSource, public bool) (*modulePa
 }
 
 // downloadOffered downloads the archive that a git host has for everybody. It returns nil if there is none.
-func (r *run) downloadOffered(ctx context.Context, address string, public bool) (*client.File, error) {
+//
+// A recorded commit keeps its kind of archive, so that an outage neither rewrites the lockfile nor shows as a difference.
+func (r *run) downloadOffered(
+	ctx context.Context, g *gitSource, commit string, public bool, recorded fact.ModulePackage,
+) (*client.File, error) {
+	address, isRecorded := archiveURL(g.url, commit), recorded.Commit == commit
 	u, err := url.Parse(address)
-	if address == "" || err != nil {
+	if address == "" || err != nil || isRecorded && recorded.DownloadURL == "" {
 		return nil, err
 	}
 	file, err := r.download(ctx, source.ModuleArchive{URL: u, Public: public, Anonymous: true})
 	if kind := fact.KindOf(err); err != nil && (kind == fact.NotFound || kind == fact.Unauthorized) {
 		return nil, nil // it is private, and git has a login
 	}
-	if refused := (*client.Error)(nil); errors.As(err, &refused) && refused.Attempts == 0 {
-		return nil, nil // the downloader configuration blocks the host, and git may have another way
+	if refused := (*client.Error)(nil); errors.As(err, &refused) && (refused.Attempts == 0 || !isRecorded) {
+		return nil, nil // the host is blocked, rate-limited or failing, and git may have another way
 	}
 	return file, err
 }

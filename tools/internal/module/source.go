@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 
 	tfaddr "github.com/hashicorp/terraform-registry-address"
@@ -28,6 +29,7 @@ type Source struct {
 	registry *registrySource
 	git      *gitSource
 	archive  *archiveSource
+	page     *url.URL // responds with another source, in X-Terraform-Get
 }
 
 // registrySource is a module that a registry knows by versions.
@@ -103,7 +105,7 @@ func Shown(source string) string {
 	return printable.Short(strings.TrimSpace(address+" "+version), 300)
 }
 
-// secretArgument matches names of arguments that may be a login. tf/private/extension/remote_modules.bzl has the same.
+// secretArgument matches names of arguments that may be a login.
 var secretArgument = regexp.MustCompile(`(?i)auth|credential|jwt|key|pass|pwd|secret|signature|token|^(code|sig)$`)
 
 // holdsSecret reports whether a URL has a login. With ssh the user alone is none.
@@ -116,10 +118,28 @@ func holdsSecret(u *url.URL) bool {
 	return found
 }
 
+// minTokenLength is the length of the shortest access tokens of publicHosts.
+const minTokenLength = 20
+
+var publicHosts = []string{"bitbucket.org", "dev.azure.com", "github.com", "gitlab.com"}
+
+// hasAccountName reports whether the user of a Git URL is only an account name, as in the clone URLs of Azure DevOps and
+// Bitbucket. Hosts also accept a token there, so the name must be too short for one, or appear elsewhere in the URL.
+func hasAccountName(u *url.URL) bool {
+	_, hasPassword := u.User.Password()
+	name := strings.ToLower(u.User.Username())
+	isShort := len(name) < minTokenLength && slices.Contains(publicHosts, u.Host)
+	isRepeated := strings.HasPrefix(strings.ToLower(u.Path), "/"+name+"/") || strings.HasPrefix(u.Host, name+".")
+	return !hasPassword && (isShort || isRepeated || name == "git")
+}
+
 // ParseSource reads the source of a module block (R-MOD-8 to 19). It becomes a part of the lockfile, so one with a
 // secret is an error. Errors do not repeat the source.
 func ParseSource(text string, tool provider.Tool) (Source, error) {
 	s, u, err := parseSource(text, tool)
+	if s.git != nil && hasAccountName(u) {
+		u.User = nil
+	}
 	if err == nil && u != nil && holdsSecret(u) {
 		err = errors.New("it holds a login or key, which terraform would show and record.\n" +
 			"Take that out. git uses your keys and credential helpers, and archives your ~/.netrc")
@@ -171,7 +191,11 @@ func parseSource(text string, tool provider.Tool) (Source, *url.URL, error) {
 		s.Package = "git::" + address
 		s.git, err = readGit(u)
 	case (getter == "" || getter == u.Scheme) && (u.Scheme == "https" || u.Scheme == "http"):
-		s.archive, err = readArchive(u)
+		if a := readArchive(u); a.kind != "" {
+			s.archive = a
+		} else if s.page = a.url; a.checksum != "" {
+			err = errors.New("a checksum requires an archive; append its type, such as &archive=zip")
+		}
 	case getter == "":
 		err = fmt.Errorf("modules are not fetched with %s. There are registries, git::, and archives with https", u.Scheme)
 	default:
@@ -249,7 +273,7 @@ func readGit(u *url.URL) (*gitSource, error) {
 }
 
 // readArchive finds out which kind of archive a URL leads to (R-MOD-18).
-func readArchive(u *url.URL) (*archiveSource, error) {
+func readArchive(u *url.URL) *archiveSource {
 	asked, query := *u, u.Query()
 	a := &archiveSource{url: &asked, checksum: query.Get("checksum")}
 	a.kind = archiveKind(u.Path)
@@ -259,11 +283,7 @@ func readArchive(u *url.URL) (*archiveSource, error) {
 	query.Del("archive")
 	query.Del("checksum")
 	asked.RawQuery = query.Encode()
-	if a.kind == "" {
-		return nil, errors.New("it is no archive by its name. If it is one, add for example ?archive=zip. " +
-			"A repository needs git:: in front")
-	}
-	return a, nil
+	return a
 }
 
 // archiveKind returns the kind of archive that a name has, empty for none.

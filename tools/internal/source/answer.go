@@ -18,6 +18,14 @@ import (
 
 // The errors in this file continue a sentence such as "host X answers U with …". They hold no text of the answer.
 
+// maxVersions limits a version list, which stays in memory for the whole run.
+const maxVersions = 100_000
+
+var (
+	errEmpty           = errors.New("an empty body")
+	errTooManyVersions = fmt.Errorf("a list that exceeds the limit of %d versions", maxVersions)
+)
+
 // decode reads the first JSON value of an answer. What follows it does not matter, and neither does the case of names.
 func decode(body []byte, into any) error {
 	err := json.NewDecoder(bytes.NewReader(body)).Decode(into)

@@ -52,6 +52,7 @@ func TestDownloadAnswer(t *testing.T) {
 		recorded    string
 		ephemeral   bool
 	}{
+		{"another stem", "filename", "Widget_1.4.0_linux_amd64.zip", plain, false},
 		{"v in the file name", "filename", "terraform-provider-widget_v1.4.0_linux_amd64.zip", plain, false},
 		{"upper-case hash", "shasum", strings.ToUpper(sha), plain, false},
 		{"relative", "download_url", "w.zip", relative, false},
@@ -105,7 +106,6 @@ func TestBadDownloadAnswer(t *testing.T) {
 		{"shasum", sha[1:], "64 hex digits"},
 		{"shasum", nil, "64 hex digits"},
 		{"filename", "terraform-provider-widget_1.4.1_linux_amd64.zip", `"` + zip14 + `" is wanted`},
-		{"filename", "terraform-provider-gadget_1.4.0_linux_amd64.zip", "another package"},
 		{"filename", "terraform-provider-widget_1.4.0_linux_arm64.zip", "another package"},
 		{"filename", "../" + zip14, "another package"},
 		{"filename", nil, "another package"},

@@ -106,7 +106,7 @@ func TestDiscoveryStatus(t *testing.T) {
 		{answers{asked: "501"}, fact.Unreachable, 1, "501"},
 		{loop, fact.Unreachable, 4, "more than 3 redirects"},
 		{answers{asked: `{"providers.v1":"https://127.0.0.1/v1/"}`}, fact.Unreachable, 1, "internal"},
-		{answers{asked: `{"x":"` + strings.Repeat("x", 1<<20) + `"}`}, fact.Unreachable, 1, "too long"},
+		{answers{asked: `{"x":"` + strings.Repeat("x", 1<<20) + `"}`}, fact.Unreachable, 1, "size limit"},
 	} {
 		t.Run(fmt.Sprintf("%.60v", test.answers[asked]), func(t *testing.T) {
 			t.Parallel()

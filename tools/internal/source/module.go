@@ -1,11 +1,16 @@
 package source
 
 import (
+	"bytes"
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"regexp"
+
+	"golang.org/x/net/html"
 
 	"rules_tf_mirror/tools/internal/client"
 	"rules_tf_mirror/tools/internal/fact"
@@ -23,18 +28,22 @@ func (m Module) String() string { return m.Host + "/" + m.Path }
 
 // ModuleVersions returns the versions of a module as its registry lists them.
 func (s *Set) ModuleVersions(ctx context.Context, m Module) ([]string, error) {
-	answer, registry, err := s.askForModule(ctx, m, maxList, "versions")
-	if err != nil {
-		return nil, err
-	}
 	var document struct {
 		Modules []struct{ Versions []struct{ Version string } }
 	}
-	if err = decode(answer.Body, &document); err == nil && len(document.Modules) == 0 {
-		err = fmt.Errorf("no module")
+	invalid := errEmpty
+	answer, registry, err := s.askForModule(ctx, m, maxList, func(body []byte) { invalid = decode(body, &document) }, "versions")
+	switch {
+	case err != nil:
+		return nil, err
+	case invalid != nil:
+	case len(document.Modules) == 0:
+		invalid = errors.New("no module")
+	case len(document.Modules[0].Versions) > maxVersions:
+		invalid = errTooManyVersions
 	}
-	if err != nil {
-		return nil, fact.Errorf(fact.BadResponse, "%s answers %s with %w", registry.name, answer.endpoint, err)
+	if invalid != nil {
+		return nil, fact.Errorf(fact.BadResponse, "%s answers %s with %w", registry.name, answer.endpoint, invalid)
 	}
 	var listed []string
 	for _, v := range document.Modules[0].Versions {
@@ -53,7 +62,7 @@ var relativeLocation = regexp.MustCompile(`^(/|\.\.?/)`)
 
 // ModuleLocation asks a registry for the location of a version (R-MOD-30, 31).
 func (s *Set) ModuleLocation(ctx context.Context, m Module, version string) (*ModuleLocation, error) {
-	answer, registry, err := s.askForModule(ctx, m, maxAnswer, version, "download")
+	answer, registry, err := s.askForModule(ctx, m, maxAnswer, nil, version, "download")
 	if err != nil {
 		return nil, err
 	}
@@ -82,8 +91,51 @@ func (s *Set) ModuleLocation(ctx context.Context, m Module, version string) (*Mo
 	return &ModuleLocation{location, answer.Public}, nil
 }
 
+// ModuleRedirect queries an HTTP source that is not an archive for the source behind it (R-MOD-5). Like Terraform, it
+// sends netrc credentials and no registry token.
+func (s *Set) ModuleRedirect(ctx context.Context, page *url.URL, publicOnly bool) (*ModuleLocation, error) {
+	u, query := *page, page.Query()
+	query.Add("terraform-get", "1")
+	u.RawQuery = query.Encode()
+	response, err := s.options.Client.Get(ctx, client.Request{
+		URL: &u, Netrc: true, PublicOnly: publicOnly, Redirects: 10, Retries: 2, MaxBytes: maxDocument,
+	})
+	if err != nil {
+		return nil, requestError(ctx, err)
+	}
+	location := cmp.Or(response.Header.Get("X-Terraform-Get"), metaLocation(response.Body))
+	kind, hint := fact.BadResponse, "For an archive, append its type, such as ?archive=zip. For a Git repository, prefix git::"
+	switch status := response.Status; {
+	case status/100 == 2 && location != "":
+		return &ModuleLocation{location, response.Public}, nil
+	case status == http.StatusNotFound:
+		kind = fact.NotFound
+	case status == http.StatusUnauthorized, status == http.StatusForbidden:
+		kind, hint = fact.Unauthorized, "Check the host's credentials in ~/.netrc. "+hint
+	}
+	return nil, fact.Errorf(kind, "%s returned %s and no X-Terraform-Get location\n%s",
+		describeAddress(page, response), client.StatusText(response.Status), hint)
+}
+
+// metaLocation returns the content of <meta name="terraform-get"> in the head of a page, or "".
+func metaLocation(page []byte) string {
+	for tokens := html.NewTokenizer(bytes.NewReader(page)); tokens.Next() != html.ErrorToken; {
+		tag, attributes := tokens.Token(), map[string]string{}
+		for _, a := range tag.Attr {
+			attributes[a.Key] = a.Val
+		}
+		switch {
+		case tag.Type == html.StartTagToken && tag.Data == "body", tag.Type == html.EndTagToken && tag.Data == "head":
+			return ""
+		case tag.Data == "meta" && attributes["name"] == "terraform-get" && attributes["content"] != "":
+			return attributes["content"]
+		}
+	}
+	return ""
+}
+
 // askForModule asks the registry of a module for a document about it.
-func (s *Set) askForModule(ctx context.Context, m Module, limit int64, segments ...string) (*answer, *server, error) {
+func (s *Set) askForModule(ctx context.Context, m Module, limit int64, parse func([]byte), segments ...string) (*answer, *server, error) {
 	host, err := provider.ParseHost(m.Host)
 	if err != nil {
 		return nil, nil, fact.Errorf(fact.BadAddress, "%w", err)
@@ -96,7 +148,7 @@ func (s *Set) askForModule(ctx context.Context, m Module, limit int64, segments 
 	if err != nil {
 		return nil, nil, err
 	}
-	answer, err := registry.get(ctx, limit, append([]string{m.Path}, segments...)...)
+	answer, err := registry.getParsed(ctx, limit, parse, append([]string{m.Path}, segments...)...)
 	if err == nil && answer.Status == http.StatusNotFound {
 		err = fact.Errorf(fact.NotFound, "the registry does not know it (404 for %s)", answer.endpoint)
 		if !isPublic(host) && !answer.TokenSent {

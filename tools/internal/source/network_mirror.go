@@ -1,9 +1,12 @@
 package source
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"os"
@@ -60,7 +63,7 @@ func newNetworkMirror(s *session, base *url.URL) *networkMirror {
 }
 
 // get asks for a document of a provider.
-func (m *networkMirror) get(ctx context.Context, a provider.Address, limit int64, name string) (
+func (m *networkMirror) get(ctx context.Context, a provider.Address, limit int64, parse func([]byte), name string) (
 	*server, *answer, error,
 ) {
 	if strings.Contains(a.Host, ":") { // the tools cannot ask a mirror for it either
@@ -75,39 +78,36 @@ func (m *networkMirror) get(ctx context.Context, a provider.Address, limit int64
 	s := &server{
 		session: m.session, service: service{base: m.base}, name: m.name, host: m.host, token: token, redirects: 5,
 	}
-	answer, err := s.get(ctx, limit, a.Host, a.Namespace, a.Type, name)
+	answer, err := s.getParsed(ctx, limit, parse, a.Host, a.Namespace, a.Type, name)
 	return s, answer, err
 }
 
 func (m *networkMirror) versions(ctx context.Context, a provider.Address) (*Listing, error) {
-	_, answer, err := m.get(ctx, a, maxList, "index.json")
+	listing, invalid := &Listing{}, errEmpty
+	parse := func(body []byte) {
+		var index struct{ Versions map[string]json.RawMessage }
+		if invalid = decode(body, &index); len(index.Versions) > maxVersions {
+			invalid = errTooManyVersions
+			return
+		}
+		listing.Versions = slices.Sorted(maps.Keys(index.Versions))
+	}
+	_, answer, err := m.get(ctx, a, maxList, parse, "index.json")
 	if err != nil {
 		return nil, err
 	}
 	if answer.Status == http.StatusNotFound {
 		return nil, fact.Errorf(fact.NotFound, "%s has no %s (404 for %s)", m.name, a, answer.endpoint)
 	}
-	var index struct {
-		Versions map[string]any `json:"versions"`
-	}
-	if err := m.decode(answer, &index); err != nil {
+	if err := m.check(answer, invalid); err != nil {
 		return nil, err
 	}
-	listing := &Listing{}
-	for text := range index.Versions {
-		listing.Versions = append(listing.Versions, text)
-	}
-	slices.Sort(listing.Versions)
 	return listing, nil
 }
 
-// decode reads a document of the mirror. The tools insist on its content type.
-func (m *networkMirror) decode(a *answer, into any) error {
-	err := checkContentType(a.Header.Get("Content-Type"))
-	if err == nil {
-		err = decode(a.Body, into)
-	}
-	if err != nil {
+// check reports a wrong content type, on which the tools insist, or else the error of decoding the document.
+func (m *networkMirror) check(a *answer, invalid error) error {
+	if err := cmp.Or(checkContentType(a.Header.Get("Content-Type")), invalid); err != nil {
 		return fact.Errorf(fact.BadResponse, "%s answers %s with %w\nIs this a network mirror? A registry is named by "+
 			"the host in the provider's source", m.name, a.endpoint, err)
 	}
@@ -117,7 +117,7 @@ func (m *networkMirror) decode(a *answer, into any) error {
 // version asks for the document of a version. If there is none, no other source is asked, as in the tools.
 func (m *networkMirror) version(ctx context.Context, r release) (*versionDocument, error) {
 	return m.documents.Do(ctx, r, func(ctx context.Context) (*versionDocument, error) {
-		s, answer, err := m.get(ctx, r.address, maxAnswer, r.version.String()+".json")
+		s, answer, err := m.get(ctx, r.address, maxAnswer, nil, r.version.String()+".json")
 		if err != nil {
 			return nil, err
 		}
@@ -130,7 +130,7 @@ func (m *networkMirror) version(ctx context.Context, r release) (*versionDocumen
 		var document struct {
 			Archives map[string]*archive `json:"archives"`
 		}
-		if err := m.decode(answer, &document); err != nil {
+		if err := m.check(answer, decode(answer.Body, &document)); err != nil {
 			return nil, err
 		}
 		answer.Body = nil // it is kept for all platforms

@@ -78,16 +78,18 @@ func (r *registry) versions(ctx context.Context, a provider.Address) (*Listing, 
 	if err != nil {
 		return nil, err
 	}
-	answer, err := s.get(ctx, maxList, a.Namespace, a.Type, "versions")
+	var listing *Listing
+	invalid := errEmpty
+	parse := func(body []byte) { listing, invalid = parseVersions(body) }
+	answer, err := s.getParsed(ctx, maxList, parse, a.Namespace, a.Type, "versions")
 	if err != nil {
 		return nil, err
 	}
 	if answer.Status == http.StatusNotFound {
 		return nil, s.unknownProvider(ctx, a, answer)
 	}
-	listing, err := parseVersions(answer.Body)
-	if err != nil {
-		return nil, fact.Errorf(fact.BadResponse, "%s answers %s with %w", s.name, answer.endpoint, err)
+	if invalid != nil {
+		return nil, fact.Errorf(fact.BadResponse, "%s answers %s with %w", s.name, answer.endpoint, invalid)
 	}
 	if text := strings.Join(listing.Warnings, "; "); text != "" {
 		text = printable.Short(s.withoutToken(text), 400)
@@ -109,17 +111,27 @@ func parseVersions(body []byte) (*Listing, error) {
 	if err := decode(body, &document); err != nil {
 		return nil, err
 	}
+	if len(document.Versions) > maxVersions {
+		return nil, errTooManyVersions
+	}
 	listing := &Listing{
 		Platforms: map[string][]provider.Platform{}, Warnings: document.Warnings, protocols: map[string][]string{},
 	}
-	for _, v := range document.Versions {
+	var platforms []provider.Platform // shared by consecutive versions that list the same
+	for i, v := range document.Versions {
 		listing.Versions = append(listing.Versions, v.Version)
 		listing.protocols[v.Version] = v.Protocols
+		if i > 0 && len(v.Platforms) > 0 && slices.Equal(v.Platforms, document.Versions[i-1].Platforms) {
+			listing.addPlatforms(v.Version, platforms)
+			continue
+		}
+		platforms = nil
 		for _, p := range v.Platforms {
 			if platform, err := provider.ParsePlatform(p.OS + "_" + p.Arch); err == nil {
-				listing.Platforms[v.Version] = append(listing.Platforms[v.Version], platform)
+				platforms = append(platforms, provider.Platform{OS: unique.Make(platform.OS).Value(), Arch: unique.Make(platform.Arch).Value()})
 			}
 		}
+		listing.addPlatforms(v.Version, platforms)
 	}
 	return listing, nil
 }

@@ -98,6 +98,11 @@ const (
 // get asks for a document below the base URL. Another status than those of an answer is an error. In a base URL without
 // a slash at its end the last segment is replaced, as in the tools (R-DISC-13).
 func (s *server) get(ctx context.Context, limit int64, segments ...string) (*answer, error) {
+	return s.getParsed(ctx, limit, nil, segments...)
+}
+
+// getParsed is get with client.Request.Parse.
+func (s *server) getParsed(ctx context.Context, limit int64, parse func([]byte), segments ...string) (*answer, error) {
 	u := s.base.ResolveReference(&url.URL{Path: strings.Join(segments, "/")})
 	response, err := s.client.Get(ctx, client.Request{
 		URL:        u,
@@ -108,6 +113,7 @@ func (s *server) get(ctx context.Context, limit int64, segments ...string) (*ans
 		Retries:    s.retries,
 		Redirects:  s.redirects,
 		MaxBytes:   limit,
+		Parse:      parse,
 	})
 	if err != nil {
 		return nil, requestError(ctx, err)

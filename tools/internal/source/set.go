@@ -158,7 +158,7 @@ func (s *Set) Versions(ctx context.Context, a provider.Address) (*Listing, error
 			union.Versions = append(union.Versions, listing.Versions...)
 			union.Warnings = append(union.Warnings, listing.Warnings...)
 			for version, platforms := range listing.Platforms {
-				union.Platforms[version] = append(union.Platforms[version], platforms...)
+				union.addPlatforms(version, platforms)
 			}
 		}
 		if len(union.Versions) == 0 {

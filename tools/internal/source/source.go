@@ -13,7 +13,7 @@ import (
 	"context"
 	"fmt"
 	"net/url"
-	"strings"
+	"slices"
 
 	"rules_tf_mirror/tools/internal/fact"
 	"rules_tf_mirror/tools/internal/provider"
@@ -36,6 +36,15 @@ type Listing struct {
 	Warnings  []string                       // for the user
 
 	protocols map[string][]string // plugin protocols by listed version, where the source says them
+}
+
+// addPlatforms keeps a reference to platforms and never modifies it.
+func (l *Listing) addPlatforms(version string, platforms []provider.Platform) {
+	if known := l.Platforms[version]; known != nil {
+		l.Platforms[version] = append(known, platforms...)
+	} else if len(platforms) > 0 {
+		l.Platforms[version] = slices.Clip(platforms)
+	}
 }
 
 // Package is what a source answers about the package of one platform.
@@ -70,10 +79,10 @@ func (q question) filename() string {
 	return fmt.Sprintf("terraform-provider-%s_%s_%s.zip", q.address.Type, q.version, q.platform)
 }
 
-// isFilename reports whether a name is that of the package's zip. Some publishers write a "v" before the version.
+// isFilename reports whether a name has the package's version and platform. Package trust checks the provider's name,
+// in the signed list.
 func (q question) isFilename(name string) bool {
-	rest, prefix := strings.CutPrefix(name, "terraform-provider-"+q.address.Type+"_")
-	text, suffix := strings.CutSuffix(rest, "_"+q.platform.String()+".zip")
-	v, err := provider.ParseVersion(strings.TrimPrefix(text, "v"))
-	return prefix && suffix && err == nil && v == q.version
+	_, text, platform, ok := provider.SplitFilename(name)
+	v, err := provider.ParseVersion(text)
+	return ok && err == nil && v == q.version && platform == q.platform
 }
