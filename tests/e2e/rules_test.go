@@ -88,6 +88,7 @@ func required(version string) string {
 // Modules are tested with the providers that they accept, and again only if something changes for them.
 func TestModules(t *testing.T) {
 	t.Parallel()
+	testtools.SkipBefore(t, testtools.Terraform(t), "1.7", "mock_provider")
 	p := newRunningProject(t, "terraform", "acme/demo:1.0.0", "acme/demo:~> 1.0", "acme/null:3.2.1")
 	p.writeModule("modules/pet", `terraform {
   required_providers {
@@ -147,7 +148,7 @@ run "pet" {
 	p.replace("live/BUILD.bazel", `deps = ["//modules/pet"]`, "")
 	p.fail([]string{
 		`"acme/demo:~> 2.0",`, "//modules/plain:plain requires acme/demo ~> 2.0, and MODULE.bazel has 1.0.0",
-		`"//modules/pet",`, "live/main.tf:14: module.pet is in modules/pet",
+		`"//modules/pet",`, "live/main.tf:14: module.pet",
 		"Executed 4 out of 7 tests: 4 tests pass and 3 fail",
 	}, "test", "--test_output=errors", "//...")
 }
@@ -315,7 +316,7 @@ func TestManyTests(t *testing.T) {
 
 [tf_module(name = "m%d" % i, srcs = ["main.tf"]) for i in range(64)]
 `)
-	targets := []string{"--local_test_jobs=64"}
+	targets := []string{"--local_test_jobs=64", "--test_timeout=300"}
 	for i := range 64 {
 		targets = append(targets, fmt.Sprintf("//live:m%d.validate", i))
 	}

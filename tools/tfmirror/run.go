@@ -1,3 +1,6 @@
+// Bazel links directories with junctions on Windows, which filepath.EvalSymlinks follows only with this setting.
+//go:debug winsymlink=0
+
 package main
 
 import (
@@ -7,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"rules_tf_mirror/tools/internal/params"
+	"rules_tf_mirror/tools/internal/process"
 	"rules_tf_mirror/tools/internal/terraform"
 )
 
@@ -36,7 +40,7 @@ func (env *environment) runTarget(ctx context.Context, file string, args []strin
 	if err != nil {
 		return fail(codeNotRun, err)
 	}
-	code, err := terraform.Run(ctx, target, args, terraform.Terminal{
+	code, err := terraform.Run(ctx, target, args, process.Terminal{
 		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Foreground: env.foreground,
 	})
 	if err != nil {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
 	"os"
 	"strings"
@@ -12,10 +11,10 @@ import (
 	"rules_tf_mirror/tools/internal/stage"
 )
 
-// newStageCommand returns `tfmirror stage`, which actions of tf_module and tf_root_module call.
+// newStageCommand returns `tfmirror stage`, which actions of tf_module call.
 func newStageCommand() *cobra.Command {
 	var m stage.Module
-	var tool, files, mirror, backend, stateDir string
+	var tool, files, mirror string
 	cmd := &cobra.Command{
 		Use:    "stage --module DIR --files FILE --mirror FILE --out DIR",
 		Short:  "Lay a module out for terraform, with its providers",
@@ -28,18 +27,8 @@ func newStageCommand() *cobra.Command {
 			if m.Files, err = readFiles(files); err != nil {
 				return err
 			}
-			data, err := os.ReadFile(mirror)
-			if err == nil {
-				err = json.Unmarshal(data, &m.Mirror)
-			}
-			if err != nil {
+			if m.Mirror, err = stage.ReadMirror(mirror); err != nil {
 				return err
-			}
-			if stateDir != "" {
-				m.Backend = &stage.Backend{StateDir: stateDir}
-				if m.Backend.Settings, err = stage.ParseBackend(backend); err != nil {
-					return err
-				}
 			}
 			return stage.Run(m)
 		},
@@ -51,8 +40,6 @@ func newStageCommand() *cobra.Command {
 	f.StringVar(&files, "files", "", "list of files: a runfiles path, a tab and a path in each line")
 	f.StringVar(&mirror, "mirror", "", "list of packages, as JSON")
 	f.BoolVar(&m.Tests, "tests", false, "the files have tests")
-	f.StringVar(&stateDir, "state-dir", "", "for a root module: folder in the workspace for local state")
-	f.StringVar(&backend, "backend", "", "for a root module: its backend, as JSON")
 	f.StringVar(&m.Out, "out", "", "folder to write")
 	return cmd
 }

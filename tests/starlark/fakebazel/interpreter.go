@@ -125,7 +125,7 @@ func (i *Interpreter) predeclared() starlark.StringDict {
 		"visibility":      function("visibility", "value", func(Args) (any, error) { return nil, nil }),
 		"repository_rule": function("repository_rule", "implementation attrs? doc? local?", i.newRepositoryRule),
 	}
-	for _, kind := range []string{"module_extension", "provider", "rule", "tag_class", "transition"} {
+	for _, kind := range []string{"RunEnvironmentInfo", "module_extension", "provider", "rule", "tag_class", "testing", "transition"} {
 		globals[kind] = starlark.NewBuiltin(kind, newDefinition)
 	}
 	return globals

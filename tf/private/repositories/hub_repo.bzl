@@ -27,7 +27,7 @@ def hub_build(description):
         description: a dict of
             `errors`: why there is no mirror, as texts by platform;
             `packages`: dicts of `source`, `version`, `platform`, `repo`, `error` (why it cannot be had, or empty),
-            `unavailable`, `optional` and `wanted_by`;
+            `unavailable`, `optional`, `wanted_by`, `sha256` and `signed` (all checksums that the publisher has signed);
             `platforms` and `manifest`;
             `extras`: tflint and terraform-docs, as dicts of `name`, `version` and `programs`, which have `rulesets`
             too: where tflint looks for them, by label;
@@ -50,6 +50,7 @@ def hub_build(description):
     mirrors = {platform: [] for platform in platforms}
     missing = {platform: list(description["errors"][platform]) for platform in platforms}
     refused = {platform: list(description["unresolved"]) for platform in platforms}
+    checksums = {platform: {} for platform in platforms}
     versions, incomplete, blocks = {}, {}, []
     for package in description["packages"]:
         platform = package["platform"]
@@ -75,6 +76,7 @@ def hub_build(description):
         else:
             label = "@{}//:package".format(package["repo"])
             mirrors[platform].append(label)
+            checksums[platform]["{source}/{version}".format(**package)] = {key: package.get(key) for key in ["sha256", "signed"]}
             blocks.append(target_text("alias", name = target, actual = repr(label)))
     for extra in description["extras"]:
         blocks += extra_blocks(extra)
@@ -95,6 +97,7 @@ def hub_build(description):
         blocks.append(target_text(
             "tf_mirror",
             name = "available_" + platform,
+            checksums = json.encode(checksums[platform]),
             modules = {module["label"]: json.encode(module["module"]) for module in description["modules"]},
             packages = mirrors[platform],
             platform = platform,
@@ -129,17 +132,20 @@ def hub_build(description):
 
 def _hub_repo_impl(repository_ctx):
     description = json.decode(repository_ctx.attr.description)
-    manifest = json.encode_indent(description["manifest"], indent = "  ")
-    repository_ctx.file("manifest.json", manifest + "\n", executable = False)
-    repository_ctx.file("modules.json", json.encode(description["module_facts"]), executable = False)
-    repository_ctx.file("config.bzl", _CONFIG.format(
-        docs = description["docs_config"] != None,
-        lint = description["tflint_config"] != None,
-        tool = repr(description["tool"]),
-    ), executable = False)
-    repository_ctx.file("terraform-docs.yml", description["docs_config"] or "", executable = False)
-    repository_ctx.file("tflint.hcl", description["tflint_config"] or "", executable = False)
-    repository_ctx.file("BUILD.bazel", hub_build(description), executable = False)
+    files = {
+        "BUILD.bazel": hub_build(description),
+        "config.bzl": _CONFIG.format(
+            docs = description["docs_config"] != None,
+            lint = description["tflint_config"] != None,
+            tool = repr(description["tool"]),
+        ),
+        "manifest.json": json.encode_indent(description["manifest"], indent = "  ") + "\n",
+        "modules.json": json.encode(description["module_facts"]),
+        "terraform-docs.yml": description["docs_config"] or "",
+        "tflint.hcl": description["tflint_config"] or "",
+    }
+    for name, text in files.items():
+        repository_ctx.file(name, text, executable = False, legacy_utf8 = False)  # Bazel 7 would encode it twice
     return repo_metadata(repository_ctx)
 
 hub_repo = repository_rule(

@@ -7,13 +7,17 @@ load(":repo_metadata.bzl", "repo_metadata")
 
 visibility(["//tf/..."])
 
-_BUILD = """package(default_visibility = ["//visibility:public"])
+_BUILD = """load("{rules}", "tf_remote_module")
+
+package(default_visibility = ["//visibility:public"])
 
 exports_files(["module", "module.json"])
 
-filegroup(
+tf_remote_module(
     name = "package",
-    srcs = ["module.json"],
+    archive = {archive},
+    package = {package},
+    stamp = "module.json",
 )
 """
 
@@ -28,15 +32,18 @@ def _cut_links(repository_ctx, lines):
     outside = {}
     for i in range(0, len(lines), 2):
         path = repository_ctx.path(lines[i])
-        if not path.exists or not (str(path.realpath) + "/").startswith(top):
-            outside[lines[i]] = lines[i + 1]
+
+        # Bazel extracts an absolute link below the output directory, which is a path of this machine.
+        target = lines[i + 1].removeprefix(str(repository_ctx.path("module")))
+        if target.startswith("/") or not path.exists or not (str(path.realpath) + "/").startswith(top):
+            outside[lines[i]] = target
     if outside:
         repository_ctx.execute(["rm", "--"] + outside.keys())
     for link, target in outside.items():
-        repository_ctx.file(link, target, executable = False)
+        repository_ctx.file(link, target, executable = False, legacy_utf8 = False)
 
-def _fetch(repository_ctx, package, archive):
-    """Gets the archive through the helper, which has git, logins and fresh links."""
+def _fetch(repository_ctx, package):
+    """Gets the archive through the helper, which has git, credentials and fresh links. Returns the fact of what it got."""
     attr = repository_ctx.attr
     request = json.decode(attr.request) | {
         "facts": {"module/package/" + attr.package_name: package},
@@ -47,7 +54,11 @@ def _fetch(repository_ctx, package, archive):
     repository_ctx.delete(REQUEST)
     if problem:
         fail("{}: {}".format(attr.package_name, problem))
-    take_fetched(repository_ctx, package["sha256"], archive, package["sha256"])
+    if not repository_ctx.path("fetched/" + package["sha256"]).exists:
+        # The host's archive is unavailable, so the helper has packed the commit and verified its content.
+        package = package | {"sha256": repository_ctx.path("fetched").readdir()[0].basename, "strip_prefix": "module", "type": "tar"}
+    take_fetched(repository_ctx, package["sha256"], "archive." + package["type"], package["sha256"])
+    return package
 
 def _module_repo_impl(repository_ctx):
     package = json.decode(repository_ctx.attr.package)
@@ -62,10 +73,12 @@ def _module_repo_impl(repository_ctx):
         auth = {} if "commit" in package else get_auth(repository_ctx, urls),
     )
     if not result.success:
-        _fetch(repository_ctx, package, archive)
+        package = _fetch(repository_ctx, package)
+        archive = "archive." + package["type"]
     repository_ctx.extract(archive, output = "module", stripPrefix = package.get("strip_prefix", ""))
-    repository_ctx.delete(archive)
-    repository_ctx.delete("fetched")
+    if not result.success:  # then `archive` may be a link
+        repository_ctx.delete(archive)
+        archive = "fetched/" + package["sha256"]
     if not repository_ctx.os.name.lower().startswith("windows"):
         result = repository_ctx.execute(["sh", "-c", _PROTECT])
         if result.return_code != 0:
@@ -73,7 +86,11 @@ def _module_repo_impl(repository_ctx):
         _cut_links(repository_ctx, result.stdout.splitlines())
     stamp = json.encode({"content": package["content"], "name": repository_ctx.attr.package_name})
     repository_ctx.file("module.json", stamp + "\n", executable = False)
-    repository_ctx.file("BUILD.bazel", _BUILD, executable = False)
+    repository_ctx.file("BUILD.bazel", _BUILD.format(
+        archive = repr(archive),
+        package = repr(json.encode(package)),
+        rules = Label("//tf/private/rules:mirror.bzl"),
+    ), executable = False, legacy_utf8 = False)
     return repo_metadata(repository_ctx)
 
 module_repo = repository_rule(
@@ -84,5 +101,5 @@ module_repo = repository_rule(
         "package_name": attr.string(doc = "The name of the package in facts."),
         "request": attr.string(doc = "What the helper needs to know to fetch it, as JSON."),
     },
-    doc = "The files of one version of a remote module, in the folder `module`.",
+    doc = "One version of a remote module: its archive, and for rules of users its files in the directory `module`.",
 )

@@ -15,7 +15,7 @@ HOST_HELPER = attr.label(allow_single_file = True, default = Label("@tfmirror_ho
 # The helper of the target platform, as `tfmirror`. A test may run on another machine than Bazel.
 HELPER_TOOLCHAIN = Label("//tf:helper_toolchain_type")
 
-def launcher(ctx, helper, params, files):
+def launcher(ctx, helper, params, files, runfiles = None):
     """Declares the executable of a target.
 
     Args:
@@ -23,6 +23,7 @@ def launcher(ctx, helper, params, files):
         helper: the helper for the machine on which the target will run.
         params: what `<name>.params.json` holds, as a dict.
         files: a list of what the target needs besides.
+        runfiles: more runfiles, if any.
 
     Returns:
         DefaultInfo.
@@ -35,10 +36,11 @@ def launcher(ctx, helper, params, files):
 
     # Links of this package, and nothing of other repositories: their names would be an input of tests too, so that a
     # new provider would run all tests again.
+    own = ctx.runfiles([executable, file] + files)
     return DefaultInfo(
         executable = executable,
         files = depset([executable, file]),
-        runfiles = ctx.runfiles([executable, file] + files),
+        runfiles = own.merge(runfiles) if runfiles else own,
     )
 
 def runfile(file):

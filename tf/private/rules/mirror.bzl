@@ -40,21 +40,50 @@ tf_package = rule(
     provides = [TfPackageInfo],
 )
 
+_RemoteModuleInfo = provider(doc = "The package of a remote module.", fields = ["archive", "package", "stamp"])
+
+def _tf_remote_module_impl(ctx):
+    return [
+        DefaultInfo(files = depset([ctx.file.stamp])),
+        _RemoteModuleInfo(archive = ctx.file.archive, package = json.decode(ctx.attr.package), stamp = ctx.file.stamp),
+    ]
+
+tf_remote_module = rule(
+    implementation = _tf_remote_module_impl,
+    attrs = {
+        "archive": attr.label(allow_single_file = True, mandatory = True),
+        "package": attr.string(mandatory = True, doc = "The `module/package/` fact, as JSON."),
+        "stamp": attr.label(allow_single_file = True, mandatory = True),
+    },
+    doc = "The verified archive of a remote module. Each use unpacks its own copy.",
+)
+
+def _package_inputs(ctx, packages):
+    """What an action declares to read packages.
+
+    Bazel 9, which added map_directory, tracks source directories and may leave undeclared ones in a remote cache. Earlier
+    versions warn about each one, so there the stamp stands for the directory beside it.
+    """
+    tracks_directories = hasattr(ctx.actions, "map_directory")
+    return [package.stamp for package in packages] + [package.directory for package in packages if tracks_directories]
+
+def _package_json(package, checksums):
+    source = "/".join([package.host, package.namespace, package.type])
+    return {"source": source, "stamp": package.stamp.path, "version": package.version} | checksums.get(source + "/" + package.version, {})
+
 def _tf_mirror_impl(ctx):
     if ctx.attr.missing:
         fail("\n\n".join(ctx.attr.missing))
     packages = [package[TfPackageInfo] for package in ctx.attr.packages]
     files = depset(transitive = [package.files for package in packages])
     index = ctx.actions.declare_file(ctx.label.name + ".json")
+    checksums = json.decode(ctx.attr.checksums)
+    modules = [(target[_RemoteModuleInfo], json.decode(description)) for target, description in ctx.attr.modules.items()]
     ctx.actions.write(index, json.encode_indent({
-        "packages": [{
-            "source": "/".join([package.host, package.namespace, package.type]),
-            "stamp": package.stamp.path,
-            "version": package.version,
-        } for package in packages],
+        "packages": [_package_json(package, checksums) for package in packages],
         "modules": [
-            json.decode(description) | {"stamp": target[DefaultInfo].files.to_list()[0].path}
-            for target, description in ctx.attr.modules.items()
+            description | {"archive": module.archive.path, "package": module.package, "stamp": module.stamp.path}
+            for module, description in modules
         ],
         "refused": json.decode(ctx.attr.refused),
         "refused_modules": json.decode(ctx.attr.refused_modules),
@@ -62,6 +91,7 @@ def _tf_mirror_impl(ctx):
     }, indent = "  ") + "\n")
     info = TfMirrorInfo(
         index = index,
+        inputs = depset(_package_inputs(ctx, packages) + [module.archive for module, _ in modules]),
         modules = depset(transitive = [target[DefaultInfo].files for target in ctx.attr.modules]),
         packages = packages,
         platform = ctx.attr.platform,
@@ -75,9 +105,10 @@ def _tf_mirror_impl(ctx):
 tf_mirror = rule(
     implementation = _tf_mirror_impl,
     attrs = {
+        "checksums": attr.string(default = "{}", doc = "`sha256` and `signed` of each package by `source/version`, as JSON."),
         "missing": attr.string_list(doc = "Why this mirror cannot be had. Such a target depends on no package."),
         "modules": attr.label_keyed_string_dict(
-            doc = "Stamps of remote modules. Each has a dict of `constraints`, `source`, `subdir` and `version`, as JSON.",
+            doc = "Remote modules. Each has a dict of `constraints`, `source`, `subdir` and `version`, as JSON.",
         ),
         "packages": attr.label_list(providers = [TfPackageInfo], doc = "Packages of the platform."),
         "platform": attr.string(),
@@ -117,7 +148,7 @@ def _tf_mirror_tree_impl(ctx):
         arguments = [tree.path] + [package.stamp.path for package in mirror.packages],
         command = _COPY,
         execution_requirements = {"no-remote-exec": "1"},
-        inputs = [package.stamp for package in mirror.packages],  # Bazel would warn of each folder
+        inputs = _package_inputs(ctx, mirror.packages),
         mnemonic = "TfMirrorTree",
         outputs = [tree],
         progress_message = "Copying the provider mirror of " + mirror.platform,

@@ -1,33 +1,25 @@
 """Modules. `tf_module` in //tf:defs.bzl declares their tests too."""
 
+load(":files.bzl", "CONFIGURATION", "MOCKS", "TEST_FILES", "VALUES")
 load(":launcher.bzl", "runfile")
 load(":providers.bzl", "TfModuleInfo")
 
 visibility(["//tf/..."])
 
-_VALUES = (".tfvars", ".tfvars.json")
-TEST_FILES = (".tftest.hcl", ".tftest.json", ".tofutest.hcl", ".tofutest.json")
-_MOCKS = (".tfmock.hcl",)
-_CONFIGURATION = (".tf", ".tf.json", ".tofu", ".tofu.json")
-LOCK_FILE = ".terraform.lock.hcl"
-
-# What a module consists of if its target does not say it.
-PATTERNS = [
-    directory + "*" + suffix
-    for directory in ["", "tests/"]
-    for suffix in _CONFIGURATION + _VALUES + TEST_FILES + _MOCKS
-] + ["tests/**/*" + suffix for suffix in _CONFIGURATION] + [LOCK_FILE]
+def transitive(targets, field):
+    """A depset of each module's TfModuleInfo. Rules of users may leave out the optional fields."""
+    return [getattr(target[TfModuleInfo], field, depset()) for target in targets]
 
 def _is_test(path):
     """Whether a file, given by its path in the package, is there for tests only."""
-    return path.endswith(TEST_FILES + _MOCKS) or path.startswith("tests/")
+    return path.endswith(TEST_FILES + MOCKS) or path.startswith("tests/")
 
 def _directory(ctx, files):
     """The folder of a module below the root of the runfiles."""
     directories = {
         runfile(file).rpartition("/")[0]: None
         for file in files
-        if file.basename.endswith(_CONFIGURATION)
+        if file.basename.endswith(CONFIGURATION)
     }
     if not directories:
         fail("there are no .tf files in srcs of {}.".format(ctx.label))
@@ -38,20 +30,46 @@ def _directory(ctx, files):
         ))
     return directories.keys()[0]
 
+def _default_data(ctx, directory):
+    """Undeclared files for tests. Configuration and tests that srcs omits stay out."""
+    declared = {file: None for file in ctx.files.srcs}
+    return [
+        file
+        for file in ctx.files.default_data
+        if file.is_source and file not in declared and not file.basename.endswith(TEST_FILES) and
+           not (file.basename.endswith(CONFIGURATION) and runfile(file).rpartition("/")[0] == directory)
+    ]
+
+def _warn_of_skipped_tests(ctx, package, directory):
+    names = {runfile(file): None for file in ctx.files.srcs if file.basename.endswith(TEST_FILES)}
+    skipped = [name for name in names if name.rpartition("/")[0] not in [directory, directory + "/tests"]]
+    if directory + "/" == package:
+        skipped += [package + name for name in ctx.attr.test_files if package + name not in names]
+    if skipped:
+        # buildifier: disable=print
+        print("WARNING: {} does not run {}. Test files must be in srcs, and in the module's directory or in tests/.".format(
+            ctx.label,
+            ", ".join([name.removeprefix(package) for name in skipped]),
+        ))
+
 def _tf_module_impl(ctx):
-    package = ctx.label.package + "/" if ctx.label.package else ""
-    tests = [file for file in ctx.files.srcs if _is_test(file.short_path.removeprefix(package))]
-    values = [file for file in ctx.files.srcs if file not in tests and file.basename.endswith(_VALUES)]
+    package = "/".join([part for part in [ctx.label.repo_name or "_main", ctx.label.package] if part]) + "/"
+    tests = [file for file in ctx.files.srcs if _is_test(runfile(file).removeprefix(package))]
+    values = [file for file in ctx.files.srcs if file not in tests and file.basename.endswith(VALUES)]
     configuration = [file for file in ctx.files.srcs if file not in tests + values]
+    directory = _directory(ctx, configuration)
+    _warn_of_skipped_tests(ctx, package, directory)
     return [
         DefaultInfo(files = depset(ctx.files.srcs)),
         TfModuleInfo(
-            directory = _directory(ctx, configuration),
-            label = "//{}:{}".format(ctx.label.package, ctx.label.name),
-            sources = depset(
-                configuration + ctx.files.data,
-                transitive = [dep[TfModuleInfo].sources for dep in ctx.attr.deps],
+            default_data = depset(_default_data(ctx, directory), transitive = transitive(ctx.attr.deps, "default_data")),
+            dep_directories = depset(
+                [dep[TfModuleInfo].directory for dep in ctx.attr.deps],
+                transitive = transitive(ctx.attr.deps, "dep_directories"),
             ),
+            directory = directory,
+            label = "//{}:{}".format(ctx.label.package, ctx.label.name),
+            sources = depset(configuration + ctx.files.data, transitive = transitive(ctx.attr.deps, "sources")),
             tests = tests,
             values = values,
             version = ctx.attr.version,
@@ -62,8 +80,10 @@ tf_module = rule(
     implementation = _tf_module_impl,
     attrs = {
         "data": attr.label_list(allow_files = True, doc = "Other files that the configuration reads."),
+        "default_data": attr.label_list(allow_files = True, doc = "Undeclared files of the package, for tests only."),
         "deps": attr.label_list(providers = [TfModuleInfo], doc = "Modules that this one calls."),
         "srcs": attr.label_list(allow_files = True, doc = "The configuration."),
+        "test_files": attr.string_list(doc = "The test files that the package has."),
         "version": attr.string(doc = "The version of terraform or tofu for its tests, if not the usual one."),
     },
     doc = "A terraform module; see `tf_module` in //tf:defs.bzl.",

@@ -1,66 +1,122 @@
 """The `tf_module` macro: a module and its tests."""
 
 load("@tf_toolchains//:config.bzl", "CONFIG")
-load(":module.bzl", "PATTERNS", "TEST_FILES", _tf_module = "tf_module")
+load(":files.bzl", "CONFIGURATION", "LOCK_FILE", "MOCKS", "TEST_PATTERNS", "VALUES", "default_data", "default_srcs")
+load(":module.bzl", _tf_module = "tf_module")
 load(":module_tests.bzl", "tf_docs_test", "tf_fmt_test", "tf_lint_test", "tf_module_test")
 
 visibility(["//tf/..."])
+
+_CHECKS = ["docs", "fmt", "lint", "test", "validate"]
+
+# Common attributes that only test rules have.
+_TEST_ATTRIBUTES = ["env", "env_inherit", "flaky", "local", "size", "timeout"]
+
+def _may_have_tests(srcs):
+    """A macro cannot look into a select() or a filegroup."""
+    if type(srcs) == "select":
+        return True
+    return any([not str(src).endswith(CONFIGURATION + VALUES + MOCKS + (LOCK_FILE,)) for src in srcs])
 
 def tf_module(
         name,
         srcs = None,
         deps = [],
-        data = [],
+        data = None,
         version = None,
         tags = [],
         testonly = None,
-        visibility = None):
-    """A terraform module, with its tests.
+        visibility = None,
+        test_deps = [],
+        skip = [],
+        check_tags = {},
+        **kwargs):
+    """A Terraform module and its checks.
 
-    It declares these targets besides:
+    | target | check |
+    |---|---|
+    | `<name>.fmt` | `terraform fmt -check`. `bazel run @tf_toolchains//:fmt` formats the files. |
+    | `<name>.validate` | `terraform validate` |
+    | `<name>.test` | `terraform test`, if there are test files. It fails if they have no `run` block. |
+    | `<name>.lint` | tflint, if `tf.download` has a `tflint_version` |
+    | `<name>.docs` | whether `README.md` is current, if `tf.download` has a `tfdoc_version` |
 
-    * `<name>.fmt`: whether the files are formatted. `bazel run @tf_toolchains//:fmt` formats them.
-    * `<name>.validate`: `terraform validate`.
-    * `<name>.test`: `terraform test`, if there are test files. One that runs no test fails.
-    * `<name>.lint`: tflint, if `tflint_version` of `tf.download` is set.
-    * `<name>.docs`: whether `README.md` is current, if there is one and `tfdoc_version` is set.
-      `bazel run @tf_toolchains//:docs` updates it.
-
-    They run without a network. `required_providers` names the providers. Each has the version that is in the module's
-    `.terraform.lock.hcl`. Without such a file it is that of the entry with the module's own constraint, or else the
-    newest one in MODULE.bazel that the module and all modules that it calls accept.
+    Checks are hermetic, and have no network unless they are tagged `requires-network`. Each provider has the version in
+    the module's `.terraform.lock.hcl`; else that of the mirror entry with the module's own constraint; else the newest
+    one in the mirror that the module and its deps allow.
 
     Args:
-        name: name of the target, by custom that of its folder.
-        srcs: the module's files. By default all configuration, values (`.tfvars`) and tests of the package, and its
+        name: name of the target; by convention that of its directory, and `module` at the top of the workspace.
+        srcs: the module's files. The default is the package's configuration, variable files, tests, mocks and
             `.terraform.lock.hcl`.
         deps: `tf_module` targets of the modules that it calls by path.
-        data: other files that it reads, such as templates.
-        version: the terraform or tofu for its tests, as it stands in `other_versions` of `tf.download`.
+        data: other files that it reads, such as templates. If it is omitted, checks get the package's other files except
+            state, plans and common secret files. Checks with such files use no remote executor or remote cache.
+        version: the terraform or tofu for its checks, as listed in `other_versions` of `tf.download`.
         tags: for all targets.
         testonly: as for every rule.
-        visibility: who may use the module.
+        visibility: of the module.
+        test_deps: `tf_module` targets that only its test files call. They may depend on this module.
+        skip: checks not to declare, such as `["validate"]`.
+        check_tags: more tags by check, such as `{"test": ["requires-network"]}`.
+        **kwargs: common attributes, such as `target_compatible_with` and `exec_properties`. `env`, `env_inherit`, `flaky`,
+            `local`, `size` and `timeout` go to the checks, and `args` to `<name>.test`. The default size is `medium` for
+            `<name>.test` and `small` for the others.
     """
+    for check in skip + check_tags.keys():
+        if check not in _CHECKS:
+            fail("{}: unknown check {} in skip or check_tags. The checks are: {}".format(name, repr(check), ", ".join(_CHECKS)))
     if srcs == None:
-        srcs = native.glob(PATTERNS, allow_empty = True)
+        srcs = default_srcs()
+    args = kwargs.pop("args", [])
+    for_tests = {key: kwargs.pop(key) for key in _TEST_ATTRIBUTES if key in kwargs}
+
+    # A file named like a target of the package resolves to that target. If that is a root module, there is a cycle
+    # unless only the module's own checks have the file.
+    files = [file for file in (default_data() if data == None else []) if file not in [name + "." + check for check in _CHECKS]]
+    ambiguous = [file for file in files if file == name or file.islower() and "." not in file and "/" not in file]
     _tf_module(
         name = name,
         srcs = srcs,
         data = data,
+        default_data = [file for file in files if file not in ambiguous],
         tags = tags,
+        test_files = [] if "test" in skip else native.glob(TEST_PATTERNS, allow_empty = True),
         testonly = testonly,
         version = version,
         visibility = visibility,
         deps = deps,
+        **kwargs
     )
-    tests = {"tags": tags + ["block-network"], "version": version, "visibility": ["//visibility:private"]}
-    tf_fmt_test(name = name + ".fmt", srcs = srcs, **tests)
-    tf_module_test(name = name + ".validate", command = "validate", module = ":" + name, **tests)
-    if any([src.endswith(TEST_FILES) for src in srcs]):
-        tf_module_test(name = name + ".test", command = "test", module = ":" + name, **tests)
-    tests.pop("version")
+
+    def declare(check, rule, more_tags = [], size = "small", **attributes):
+        if check not in skip:
+            rule(
+                name = "{}.{}".format(name, check),
+                tags = tags + check_tags.get(check, []) + more_tags,
+                visibility = ["//visibility:private"],
+                **({"size": size} | attributes | kwargs | for_tests)
+            )
+
+    module = {"default_data": [file for file in ambiguous if file != name], "module": ":" + name}
+    declare("fmt", tf_fmt_test, srcs = srcs, version = version)
+    declare("validate", tf_module_test, command = "validate", version = version, **module)
+    tests_package = bool(native.subpackages(include = ["tests"], allow_empty = True))
+    if tests_package or _may_have_tests(srcs):
+        declare(
+            "test",
+            tf_module_test,
+            args = args,
+            command = "test",
+            more_tags = ["external", "no-remote"] if tests_package else [],  # it looks into the checkout
+            size = "medium" if _may_have_tests(srcs) else "small",
+            tests_package = tests_package,
+            version = version,
+            deps = test_deps,
+            **module
+        )
     if CONFIG.lint:
-        tf_lint_test(name = name + ".lint", module = ":" + name, **tests)
+        declare("lint", tf_lint_test, **module)
     docs = native.glob(["README.md", ".terraform-docs.yml"], allow_empty = True)
     if CONFIG.docs and "README.md" in docs:
-        tf_docs_test(name = name + ".docs", files = docs, module = ":" + name, **tests)
+        declare("docs", tf_docs_test, files = docs, **module)

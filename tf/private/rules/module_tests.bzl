@@ -1,7 +1,8 @@
-"""The tests of a module. `tf_module` in //tf:defs.bzl declares them."""
+"""The tests of a module. The `tf_module` macro declares them."""
 
+load(":files.bzl", "LOCK_FILE", "TEST_FILES")
 load(":launcher.bzl", "HELPER_TOOLCHAIN", "HOST_HELPER", "runfile")
-load(":module.bzl", "LOCK_FILE")
+load(":module.bzl", "transitive")
 load(":providers.bzl", "TfModuleInfo")
 load(":stage.bzl", "STAGE_TOOLCHAINS", "TOOLCHAIN", "stage")
 load(":tool_rules.bzl", "tool_launcher")
@@ -9,20 +10,62 @@ load(":version.bzl", "VERSION_ATTRS", "version_transition")
 
 visibility(["//tf/..."])
 
+_TEST_ATTRS = {
+    "env": attr.string_dict(),
+    "env_inherit": attr.string_list(),
+    "_macos": attr.label(default = Label("@platforms//os:macos")),
+}
+
+_MODULE_ATTRS = _TEST_ATTRS | {
+    "default_data": attr.label_list(allow_files = True, doc = "Undeclared files that the module does not pass on."),
+    "module": attr.label(mandatory = True, providers = [TfModuleInfo]),
+}
+
+def _default_data(ctx, modules):
+    return depset([file for file in ctx.files.default_data if file.is_source], transitive = transitive(modules, "default_data"))
+
+def _test(ctx, toolchain, params, files, default_data = None):
+    """The providers of a test."""
+    requirements = {}
+
+    # With block-network, the macOS sandbox denies the Unix sockets of plugins (bazelbuild/bazel#30865).
+    is_macos = ctx.target_platform_has_constraint(ctx.attr._macos[platform_common.ConstraintValueInfo])
+    if "requires-network" not in ctx.attr.tags and not is_macos:
+        requirements["block-network"] = "1"
+    if default_data:  # no pattern catches every secret
+        requirements["no-remote"] = "1"
+    params = params | {"env": ctx.attr.env.keys() + ctx.attr.env_inherit}
+    return [
+        tool_launcher(ctx, ctx.toolchains[toolchain].tf, params, files),
+        testing.ExecutionInfo(requirements),
+        RunEnvironmentInfo(ctx.attr.env, ctx.attr.env_inherit),
+    ]
+
+def _is_auto_loaded(file):
+    name = file.basename.removesuffix(".json")
+    return name == "terraform.tfvars" or name.endswith(".auto.tfvars")
+
 def _module_test_impl(ctx):
-    module = ctx.attr.module[TfModuleInfo]
-    files, flags = module.sources, []
+    module, modules = ctx.attr.module[TfModuleInfo], [ctx.attr.module] + ctx.attr.deps
+    params, runfiles = {"command": ctx.attr.command, "label": module.label, "module": module.directory}, []
+    own, flags = [file for file in module.values if _is_auto_loaded(file)], []  # module sources may use them
     if ctx.attr.command == "test":
-        files, flags = depset(module.tests + module.values, transitive = [files]), ["--tests"]
-    staged = stage(ctx, module, files, flags)
-    params = {"command": ctx.attr.command, "module": module.directory, "stage": runfile(staged)}
-    return tool_launcher(ctx, ctx.toolchains[TOOLCHAIN].tf, params, [staged])
+        own, flags = module.tests + module.values, ["--tests"]
+        if ctx.attr.tests_package:
+            runfiles = [file for file in ctx.files.module if file.is_source and runfile(file) == module.directory + "/" + file.basename]
+            params |= {"anchors": [runfile(file) for file in runfiles], "files": [runfile(file) for file in module.tests]}
+        if not any([file.basename.endswith(TEST_FILES) for file in module.tests]):
+            return _test(ctx, TOOLCHAIN, params, runfiles)
+    default_data = _default_data(ctx, modules)
+    staged = stage(ctx, module, depset(own, transitive = [default_data] + transitive(modules, "sources")), flags)
+    return _test(ctx, TOOLCHAIN, params | {"stage": runfile(staged)}, runfiles + [staged], default_data)
 
 tf_module_test = rule(
     implementation = _module_test_impl,
-    attrs = VERSION_ATTRS | {
+    attrs = VERSION_ATTRS | _MODULE_ATTRS | {
         "command": attr.string(mandatory = True, values = ["test", "validate"]),
-        "module": attr.label(mandatory = True, providers = [TfModuleInfo]),
+        "deps": attr.label_list(providers = [TfModuleInfo], doc = "Modules that the test files call."),
+        "tests_package": attr.bool(doc = "Whether the `tests` directory is a package of its own."),
         "_helper": HOST_HELPER,
     },
     cfg = version_transition,
@@ -33,12 +76,11 @@ tf_module_test = rule(
 
 def _fmt_test_impl(ctx):
     files = [file for file in ctx.files.srcs if file.basename != LOCK_FILE]  # terraform formats none of these
-    params = {"command": "check-format", "files": [runfile(file) for file in files]}
-    return tool_launcher(ctx, ctx.toolchains[TOOLCHAIN].tf, params, files)
+    return _test(ctx, TOOLCHAIN, {"command": "check-format", "files": [runfile(file) for file in files]}, files)
 
 tf_fmt_test = rule(
     implementation = _fmt_test_impl,
-    attrs = VERSION_ATTRS | {
+    attrs = VERSION_ATTRS | _TEST_ATTRS | {
         "srcs": attr.label_list(allow_files = True, mandatory = True),
     },
     cfg = version_transition,
@@ -49,15 +91,12 @@ tf_fmt_test = rule(
 
 def _file_check(ctx, type, command):
     """A test that needs no terraform and no providers: a tool looks at a module and at those that it calls."""
-    module = ctx.attr.module[TfModuleInfo]
-    files = depset(module.values + ctx.files.files, transitive = [module.sources]).to_list()
+    module, default_data = ctx.attr.module[TfModuleInfo], _default_data(ctx, [ctx.attr.module])
+    files = depset(module.values + ctx.files.files, transitive = [module.sources, default_data]).to_list()
     params = {"command": command, "files": [runfile(file) for file in files], "module": module.directory}
-    return tool_launcher(ctx, ctx.toolchains[type].tf, params, files)
+    return _test(ctx, type, params, files, default_data)
 
-_CHECK_ATTRS = {
-    "files": attr.label_list(allow_files = True, doc = "More files of the module."),
-    "module": attr.label(mandatory = True, providers = [TfModuleInfo]),
-}
+_CHECK_ATTRS = _MODULE_ATTRS | {"files": attr.label_list(allow_files = True, doc = "More files of the module.")}
 
 _TFLINT = Label("//tf:tflint_toolchain_type")
 _DOCS = Label("//tf:docs_toolchain_type")

@@ -19,8 +19,9 @@ TfPackageInfo = provider(
 TfMirrorInfo = provider(
     doc = "Packages of one platform.",
     fields = {
-        "index": "File: packages and remote modules as JSON, and why others cannot be had.",
-        "modules": "depset of File: the stamp of each remote module's package, beside its folder `module`.",
+        "index": "File: packages and remote modules as JSON, and why others are unavailable.",
+        "inputs": "depset of File: the files that `index` refers to.",
+        "modules": "depset of File: the stamp of each remote module's package, beside its directory `module`.",
         "packages": "list of TfPackageInfo: sorted by address and version.",
         "platform": "string: such as `linux_amd64`.",
     },
@@ -29,7 +30,9 @@ TfMirrorInfo = provider(
 TfModuleInfo = provider(
     doc = "A terraform module: its own files, and what it calls.",
     fields = {
-        "directory": "string: its folder below the root of the runfiles, such as `_main/live/prod`.",
+        "default_data": "depset of File: optional. Undeclared files of it and its deps, for local tests only.",
+        "dep_directories": "depset of string: optional. The `directory` of each transitive dep.",
+        "directory": "string: its directory below the root of the runfiles, such as `_main/live/prod`.",
         "label": "string: the label of its target.",
         "sources": "depset of File: its configuration and data, and those of all modules that it calls.",
         "tests": "list of File: its own tests.",

@@ -1,8 +1,9 @@
 """Root modules: `tf_root_module` in //tf:defs.bzl."""
 
-load(":launcher.bzl", "HELPER_TOOLCHAIN", "HOST_HELPER", "runfile")
+load(":launcher.bzl", "HELPER_TOOLCHAIN", "runfile")
+load(":module.bzl", "transitive")
 load(":providers.bzl", "TfModuleInfo")
-load(":stage.bzl", "STAGE_TOOLCHAINS", "TOOLCHAIN", "stage")
+load(":stage.bzl", "MIRROR", "STAGE_TOOLCHAINS", "TOOLCHAIN")
 load(":tool_rules.bzl", "tool_launcher")
 load(":version.bzl", "VERSION_ATTRS", "version_transition")
 
@@ -30,34 +31,37 @@ def shares_state(backend, other):
         return "local" not in named or "terraform.tfstate" in _places(named)
     return any([place in _places(other) for place in _places(backend)])
 
-def _file_and_path(ctx, target, module):
-    """The file of a target, and its path as terraform sees it from the module's folder."""
-    files = target[DefaultInfo].files.to_list()
-    if len(files) != 1:
-        fail("tfvars_deps of {}: {} has {} files. Only the path of one can be a value.".format(
-            ctx.label,
-            target.label,
-            len(files),
-        ))
-    return files[0], "../" * (module.directory.count("/") + 1) + runfile(files[0])
+def _file_of(ctx, target):
+    """The file whose path is the value of a variable."""
+    info = target[DefaultInfo]
+    files = info.files.to_list()
+    if len(files) == 1:
+        return files[0]
+    if not info.files_to_run.executable:
+        fail("tfvars_deps of {}: {} has {} files. It must have one file or be executable.".format(ctx.label, target.label, len(files)))
+    return info.files_to_run.executable
 
-def _values(ctx, module):
-    """The files with values of variables, by their paths below the root of the runfiles. Later ones win."""
-    added, dependencies = {}, []
-    for number, file in enumerate(ctx.files.var_files):
-        # terraform reads them in the order of their names.
-        json_suffix = ".json" if file.extension == "json" else ""
-        added["{}/~bazel_{}.auto.tfvars{}".format(module.directory, 100 + number, json_suffix)] = file
+def _variables(ctx, module):
+    """The launcher's parameters for var_files, tfvars and tfvars_deps, and their runfiles."""
+    params = {"dep_runfiles": [], "deps": {}, "executables": [], "var_files": [runfile(file) for file in ctx.files.var_files]}
+    files, runfiles = list(ctx.files.var_files), []
     values = json.decode(ctx.attr.tfvars)
     for target, names in ctx.attr.tfvars_deps.items():
-        file, path = _file_and_path(ctx, target, module)
-        dependencies.append(file)
-        values |= {name: path for name in names.split(" ")}
+        file, info = _file_of(ctx, target), target[DefaultInfo]
+        files.append(file)
+        for name in names.split(" "):
+            params["deps"][name] = runfile(file)
+            values[name] = "../" * (module.directory.count("/") + 1) + runfile(file)  # in a staged tree
+        needed = [other for other in info.default_runfiles.files.to_list() if other != file]
+        if info.files_to_run.executable and needed:
+            params["executables"].append(runfile(file))
+            params["dep_runfiles"] += [runfile(other) for other in needed]
+            runfiles.append(info.default_runfiles)
     if values:
-        file = ctx.actions.declare_file(ctx.label.name + ".tfvars.json")
-        ctx.actions.write(file, json.encode_indent(values, indent = "  ") + "\n")
-        added[module.directory + "/~bazel_values.auto.tfvars.json"] = file
-    return added, dependencies
+        files.append(ctx.actions.declare_file(ctx.label.name + ".tfvars.json"))
+        ctx.actions.write(files[-1], json.encode_indent(values, indent = "  ") + "\n")
+        params["values"] = runfile(files[-1])
+    return params, ctx.runfiles(files).merge_all(runfiles)
 
 def _tf_root_module_impl(ctx):
     module = ctx.attr.module[TfModuleInfo]
@@ -68,28 +72,37 @@ def _tf_root_module_impl(ctx):
             ctx.label.name,
             repr(module.version),
         ))
-    added, dependencies = _values(ctx, module)
-    flags = ["--state-dir", ctx.label.package or "."]
-    if ctx.attr.backend:
-        flags += ["--backend", ctx.attr.backend]
-    files = depset(module.values + dependencies, transitive = [module.sources])
-    staged = stage(ctx, module, files, flags, added)
-    return tool_launcher(ctx, ctx.toolchains[TOOLCHAIN].tf, {
-        "command": "root",
+    params, runfiles = _variables(ctx, module)
+    mirror = ctx.toolchains[MIRROR].mirror
+    files = depset(module.values, transitive = [module.sources]).to_list()
+    packages = mirror.inputs.to_list()
+    params |= {
+        "backend": ctx.attr.backend,
+        "directories": depset([module.directory], transitive = transitive([ctx.attr.module], "dep_directories")).to_list(),
+        "files": [runfile(file) for file in files],
+        "generated": [runfile(file) for file in files if not file.is_source or file.owner.repo_name],
+        "in_place": json.decode(ctx.attr.in_place),
         "label": "//{}:{}".format(ctx.label.package, ctx.label.name),
+        "mirror": runfile(mirror.index),
+        "mirror_files": {file.path: runfile(file) for file in packages},
         "module": module.directory,
-        "stage": runfile(staged),
-    }, [staged])
+        "module_label": module.label,
+    }
+    return [
+        tool_launcher(ctx, ctx.toolchains[TOOLCHAIN].tf, {"command": "root", "root": params}, files + packages + [mirror.index], runfiles),
+        RunEnvironmentInfo(ctx.attr.env),
+    ]
 
 tf_root_module = rule(
     implementation = _tf_root_module_impl,
     attrs = VERSION_ATTRS | {
         "backend": attr.string(doc = "Type and settings, as JSON."),
+        "env": attr.string_dict(doc = "Environment variables for `bazel run`."),
+        "in_place": attr.string(default = "null", values = ["false", "null", "true"]),
         "module": attr.label(mandatory = True, providers = [TfModuleInfo], doc = "The module to run."),
         "tfvars": attr.string(doc = "Values of variables, as JSON.", default = "{}"),
         "tfvars_deps": attr.label_keyed_string_dict(doc = "Names of variables whose value is the path of a target."),
         "var_files": attr.label_list(allow_files = [".tfvars", ".tfvars.json"], doc = "Files with such values."),
-        "_helper": HOST_HELPER,
     },
     cfg = version_transition,
     doc = "A root module; see `tf_root_module` in //tf:defs.bzl.",

@@ -13,28 +13,34 @@ def tf_root_module(
         tfvars_deps = {},
         version = None,
         tags = [],
-        visibility = None):
-    """A root module: one executable for all commands of terraform.
+        visibility = None,
+        in_place = None,
+        **kwargs):
+    """A root module: one executable for every terraform command.
 
         bazel run //live:prod -- plan
-        bazel run //live:prod -- apply        # the saved plan. Without one, or after an edit, it plans and asks
-        bazel run //live:prod -- state list   # and so on
+        bazel run //live:prod -- apply        # the saved plan; without one, or after a change, it plans and prompts
+        bazel run //live:prod -- state list
 
-    Paths in arguments are relative to the folder where you stand. Plans and data are in `.bazel-tf` of the workspace,
-    which git does not see. Local state is in the folder of this target's package.
+    terraform runs in the module's source directory, unless the root has to be staged (see docs/roots.md). Paths in
+    arguments are relative to the caller's working directory. Saved plans and `TF_DATA_DIR` are in `.bazel-tf`, which git
+    ignores. Local state is in the directory of this target's package.
 
     Args:
         name: name of the target.
-        module: the `tf_module` target to run.
-        backend: where the state is, as `{"s3": {"bucket": "acme-state", "key": "prod"}}`. It replaces the backend of
-            the configuration. Two root modules in one package need different ones.
-        var_files: `.tfvars` files. The last one wins.
-        tfvars: values of variables, of any type. They win over `var_files`.
-        tfvars_deps: variables whose value is the path of a target, as `{"package": "//lambda:zip"}`.
-        version: the terraform or tofu to run, as it stands in `other_versions` of `tf.download`. If the module has a
-            `version`, this must be set too.
+        module: the `tf_module` to run.
+        backend: replaces the configuration's backend, such as `{"s3": {"bucket": "acme-state", "key": "prod"}}`. Values
+            are literal. Root modules of one package need different backends.
+        var_files: variable files. The last one wins.
+        tfvars: values of variables, of any type. They override `var_files`.
+        tfvars_deps: variables whose value is the path of a target's output, such as `{"package": "//lambda:zip"}`. An
+            executable comes with its runfiles.
+        version: the terraform or tofu to run, as listed in `other_versions` of `tf.download`. Required if the module has one.
         tags: as for every rule.
         visibility: as for every rule.
+        in_place: `True` runs in the source directory, even with `tfvars_deps` or with state that refers to the staged
+            tree, and fails where that is impossible. `False` always stages, and only warns of paths that leave the tree.
+        **kwargs: common attributes, such as `env`, `testonly` and `target_compatible_with`.
     """
     for other in native.existing_rules().values():
         if other["kind"] == "tf_root_module" and shares_state(backend, json.decode(other["backend"] or "null")):
@@ -50,6 +56,7 @@ def tf_root_module(
     _tf_root_module(
         name = name,
         backend = json.encode(backend) if backend else None,
+        in_place = json.encode(in_place),
         module = module,
         tags = tags,
         tfvars = json.encode(tfvars),
@@ -57,4 +64,5 @@ def tf_root_module(
         var_files = var_files,
         version = version,
         visibility = visibility,
+        **kwargs
     )

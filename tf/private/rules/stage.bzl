@@ -5,15 +5,15 @@ load(":launcher.bzl", "runfile")
 visibility(["//tf/..."])
 
 TOOLCHAIN = Label("//tf:toolchain_type")
-_MIRROR = Label("//tf:mirror_toolchain_type")
+MIRROR = Label("//tf:mirror_toolchain_type")
 
 # What a rule needs to call `stage`, besides `_helper`.
-STAGE_TOOLCHAINS = [TOOLCHAIN, _MIRROR]
+STAGE_TOOLCHAINS = [TOOLCHAIN, MIRROR]
 
 def _line(file):
     return "{}\t{}".format(runfile(file), file.path)
 
-def stage(ctx, module, files, flags = [], added = {}):
+def stage(ctx, module, files, flags = []):
     """Lays a module out for terraform, with its providers and a lock.
 
     Args:
@@ -21,18 +21,16 @@ def stage(ctx, module, files, flags = [], added = {}):
         module: TfModuleInfo.
         files: depset of files.
         flags: more arguments of `tfmirror stage`.
-        added: more files, by their paths below the root of the runfiles.
 
     Returns:
         The folder; tools/internal/stage says what is in it.
     """
-    mirror = ctx.toolchains[_MIRROR].mirror
+    mirror = ctx.toolchains[MIRROR].mirror
     out = ctx.actions.declare_directory(ctx.label.name + ".stage")
     list = ctx.actions.declare_file(ctx.label.name + ".files")
     lines = ctx.actions.args()
     lines.set_param_file_format("multiline")
     lines.add_all(files, map_each = _line, expand_directories = False)
-    lines.add_all(["{}\t{}".format(name, file.path) for name, file in added.items()])
     ctx.actions.write(list, lines)
     args = ctx.actions.args()
     args.add("stage")
@@ -48,14 +46,9 @@ def stage(ctx, module, files, flags = [], added = {}):
         executable = ctx.file._helper,
         # The links lead to files of this machine, so no cache may have them. Making them again costs next to nothing.
         execution_requirements = {"no-cache": "1", "no-remote": "1"},
-        # Not the folders of packages: Bazel warns of each, since it does not look into them. They are beside the
-        # stamps.
-        inputs = depset(
-            [list, mirror.index] + added.values() + [package.stamp for package in mirror.packages],
-            transitive = [files, mirror.modules],
-        ),
+        inputs = depset([list, mirror.index], transitive = [files, mirror.inputs]),
         mnemonic = "TfStage",
         outputs = [out],
-        progress_message = "Laying out %{label}",
+        progress_message = "Staging %{label}",
     )
     return out

@@ -5,7 +5,7 @@ load(":providers.bzl", "TfToolInfo")
 
 visibility("public")  # loaded by generated repositories
 
-def tool_launcher(ctx, tool, params, files = []):
+def tool_launcher(ctx, tool, params, files = [], runfiles = None):
     """Declares an executable that runs a tool.
 
     Args:
@@ -13,6 +13,7 @@ def tool_launcher(ctx, tool, params, files = []):
         tool: TfToolInfo. Its files are linked into a folder of the target, where the tool finds them.
         params: what `tfmirror run` is to do.
         files: a list of what it needs.
+        runfiles: more runfiles, if any.
 
     Returns:
         DefaultInfo.
@@ -25,7 +26,7 @@ def tool_launcher(ctx, tool, params, files = []):
         links[path] = ctx.actions.declare_file("{}.bin/{}".format(ctx.label.name, path))
         ctx.actions.symlink(output = links[path], target_file = file, is_executable = file == tool.file)
     params = params | {"program": runfile(links[tool.file.basename]), "tool": tool.name}
-    return launcher(ctx, helper, {"run": params}, files + links.values())
+    return launcher(ctx, helper, {"run": params}, files + links.values(), runfiles)
 
 def _failing_executable(ctx, problem):
     """An executable that cannot be built. Targets that only depend on it can."""

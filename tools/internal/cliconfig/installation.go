@@ -9,8 +9,9 @@ import (
 // Installation is a provider_installation block. With it nothing is implied, and without methods no provider has a
 // source.
 type Installation struct {
-	Methods  []Method // in order
-	Position string   // file and line
+	Methods      []Method // in order
+	Position     string   // file and line
+	DevOverrides []string // provider sources, as written
 }
 
 // jsonForm is what to write in JSON. HCL 1 flattens plain objects until nothing is left of the methods.
@@ -61,6 +62,9 @@ func (c *Config) readMethod(item *ast.ObjectItem, at string, isJSON bool) {
 	case name == "dev_overrides":
 		text := at + ": dev_overrides is not used here: only released packages are recorded"
 		c.Warnings = append(c.Warnings, Problem{text, true})
+		for _, override := range body.List.Items {
+			c.Installation.DevOverrides = append(c.Installation.DevOverrides, keyText(override.Keys[0]))
+		}
 		return
 	case len(item.Keys) > 1: // the tools report this and use the method
 		c.failInstallation(at, "%s: a method must have no label; remove %q", name, keyText(item.Keys[1]))

@@ -1,7 +1,7 @@
 package gather
 
 import (
-	"cmp"
+	"maps"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
@@ -15,11 +15,13 @@ import (
 // schemas say what is read of a file (""), of a test file ("test") and of each type of block. Everything else is the
 // tool's business.
 var schemas = map[string]*hcl.BodySchema{
-	"": schema("", "terraform", "provider name", "module name", "import", "check name",
+	"": schema("", "terraform", "provider name", "module name", "import", "check name", "variable name", "locals",
 		"resource type name", "data type name", "ephemeral type name", "action type name"),
 	"test":      schema("", "run name", "provider name"),
 	"run":       schema("", "module"),
-	"terraform": schema("", "required_providers", "backend type", "cloud"),
+	"terraform": schema("", "required_providers", "backend type", "cloud", "encryption"),
+	"variable":  schema("default type const ephemeral"),
+	"locals":    schema(""),
 	"check":     schema("", "data type name"),
 	"provider":  schema("alias version"),
 	"module":    schema("source version"),
@@ -65,6 +67,10 @@ func (g *gatherer) readBlock(m *module, block *hcl.Block) {
 	switch block.Type {
 	case "terraform":
 		for _, required := range content.Blocks {
+			if required.Type == "encryption" {
+				m.encryption = append(m.encryption, required)
+				continue
+			}
 			if required.Type != "required_providers" {
 				m.backend = required
 				continue
@@ -79,9 +85,14 @@ func (g *gatherer) readBlock(m *module, block *hcl.Block) {
 		for _, data := range content.Blocks {
 			g.readBlock(m, data)
 		}
+	case "variable":
+		m.variables[label] = merged(m.variables[label], content.Attributes)
+	case "locals":
+		locals, _ := block.Body.JustAttributes()
+		m.locals = merged(m.locals, locals)
 	case "module":
-		old, c := m.calls["module."+label], g.readCall(label, block)
-		c.source, c.version = cmp.Or(c.source, old.source), cmp.Or(c.version, old.version)
+		c := readCall(label, block)
+		c.arguments = merged(m.calls["module."+label].arguments, c.arguments)
 		m.calls["module."+label] = c
 	case "provider":
 		alias, _ := literal(attribute("alias"))
@@ -108,16 +119,18 @@ func (g *gatherer) readBlock(m *module, block *hcl.Block) {
 	}
 }
 
-func (g *gatherer) readCall(key string, block *hcl.Block) call {
-	c := call{key: key, at: block.DefRange}
-	attributes := g.content(block.Body, "module").Attributes
-	if source := attributes["source"]; source != nil {
-		c.source, _ = literal(source.Expr)
+func readCall(key string, block *hcl.Block) call {
+	arguments, _ := block.Body.JustAttributes() // nested blocks are the tool's business
+	return call{key: key, arguments: arguments, at: block.DefRange}
+}
+
+// merged applies the attributes of an override file to those of the original block.
+func merged(original, override hcl.Attributes) hcl.Attributes {
+	if original == nil {
+		return override
 	}
-	if version := attributes["version"]; version != nil {
-		c.version, _ = literal(version.Expr)
-	}
-	return c
+	maps.Copy(original, override)
+	return original
 }
 
 // add records a block. One that overrides another says something new only if it names a provider or a version.

@@ -18,6 +18,7 @@ import (
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
+	"github.com/zclconf/go-cty/cty"
 
 	"rules_tf_mirror/tools/internal/fact"
 	"rules_tf_mirror/tools/internal/lockfile"
@@ -34,6 +35,13 @@ type Options struct {
 	// Remote returns what is known about a remote module, nil if that is nothing. Others are read where the tool has
 	// installed them. Without this function all are.
 	Remote func(source, version string) *Remote
+	// Install installs the remote module of a call and returns its record, or false if it cannot. With this function
+	// modules.json is not read.
+	Install func(Call) (Record, bool)
+	// Inputs are values of the root module's variables, besides its auto-loaded variable files.
+	Inputs Inputs
+	// Paths has Read return the file paths that expressions refer to.
+	Paths bool
 	// Records has Read follow each call, and return what terraform records of it. Otherwise each directory is read once,
 	// however many calls lead there.
 	Records bool
@@ -110,9 +118,16 @@ func Gather(paths []string, o Options) (*Result, error) {
 type Configuration struct {
 	Constraints map[provider.Address]provider.Constraint
 	Aliases     map[string][]string // configuration_aliases of the root module by local name, as {"aws": ["east"]}
-	Backend     *hcl.Block          // backend or cloud block of the root module; nil if there is none
+	Backend     *Backend            // backend or cloud block of the root module; nil if there is none
 	Warnings    []string            // what cannot be known, such as a version in a variable
 	Records     []Record            // of all modules that could be read, by key; with Options.Records
+	Local       []Call              // calls by path, except those inside remote modules
+	Paths       []Path              // with Options.Paths
+
+	// Values that Inputs.Arguments give to the variables that commands other than `plan` need too.
+
+	Static    map[string]cty.Value // for module sources, the backend and state encryption
+	Ephemeral map[string]cty.Value // to apply a saved plan
 
 	// Calls of modules that could not be read. What those require is not in Constraints.
 
@@ -120,7 +135,7 @@ type Configuration struct {
 	MissingRemote []Call // the module is not installed, or not as it is called here
 }
 
-// Call is a call of a module that could not be read.
+// Call is a call of a module.
 type Call struct {
 	Address string // such as module.net.module.vpc, or test.tests.main.run.setup in a test file
 	Key     string // in terraform's record of installed modules, such as net.vpc
@@ -148,12 +163,16 @@ func Read(dir string, o Options) (*Configuration, error) {
 	for a, wants := range root.wants {
 		constraints[a] = g.constraint(a, wants)
 	}
+	c := &Configuration{
+		Constraints: constraints, Aliases: root.scope.module.aliases(), Backend: root.scope.backend(), Records: root.records,
+		Local: root.local, Paths: root.paths, MissingLocal: g.missingLocal, MissingRemote: g.missingRemote,
+	}
+	c.Static, c.Ephemeral = root.scope.earlyValues()
 	if err := g.err(); err != nil {
 		return nil, err
 	}
-	return &Configuration{
-		constraints, root.aliases, root.backend, g.messages(hcl.DiagWarning), root.records, g.missingLocal, g.missingRemote,
-	}, nil
+	c.Warnings = g.messages(hcl.DiagWarning)
+	return c, nil
 }
 
 // gatherer collects what all modules say. Its paths are absolute.

@@ -26,8 +26,24 @@ var (
 	overrideFile = regexp.MustCompile(`(^|_)override\.(tf|tofu)(\.json)?$`)
 )
 
+// GeneratedPrefix begins the names of the files that the rules add to a staged module. The tools read them last, and
+// this package does not read them.
+const GeneratedPrefix = "~bazel_"
+
 // fileName has the patterns of names that both tools read, and that tofu reads too.
 type fileName struct{ both, tofu *regexp.Regexp }
+
+func (f fileName) matches(name string, tool provider.Tool) bool {
+	return f.both.MatchString(name) || tool == provider.OpenTofu && f.tofu.MatchString(name)
+}
+
+// IsConfiguration reports whether the tool loads a file with this base name as part of a module.
+func IsConfiguration(name string, tool provider.Tool) bool {
+	return configurationFile.matches(name, tool)
+}
+
+// IsTest reports whether a file with this base name is a test file for the tool.
+func IsTest(name string, tool provider.Tool) bool { return testFile.matches(name, tool) }
 
 // module is what the files of one directory say about providers.
 type module struct {
@@ -37,6 +53,11 @@ type module struct {
 	backend  *hcl.Block             // or cloud; nil if there is none
 	required map[string]requirement // entries of required_providers, by local name
 	blocks   map[string]requirement // what other blocks need, by address, such as "resource aws_vpc.main"
+
+	variables  map[string]hcl.Attributes // arguments of variable blocks, by name
+	locals     hcl.Attributes
+	encryption hcl.Blocks
+	paths      []pathExpression // with Options.Paths
 }
 
 // requirement is what one place in a module wants of a provider.
@@ -51,7 +72,8 @@ type requirement struct {
 // call is a module block.
 type call struct {
 	key             string // in terraform's record of installed modules
-	source, version string // empty if absent or computed
+	arguments       hcl.Attributes
+	source, version string // as evaluated for one instance of the caller; empty if absent or not static
 	at              hcl.Range
 }
 
@@ -68,7 +90,7 @@ func (g *gatherer) listFiles(dir string, kind fileName) (names []string) {
 	tofu := g.Tool == provider.OpenTofu
 	for name, ok := range isFile {
 		replaced := tofu && isFile[strings.Replace(name, ".tf", ".tofu", 1)] // main.tf by main.tofu
-		if ok && (kind.both.MatchString(name) && !replaced || tofu && kind.tofu.MatchString(name)) {
+		if ok && !strings.HasPrefix(name, GeneratedPrefix) && (kind.both.MatchString(name) && !replaced || tofu && kind.tofu.MatchString(name)) {
 			names = append(names, name)
 		}
 	}
@@ -77,12 +99,15 @@ func (g *gatherer) listFiles(dir string, kind fileName) (names []string) {
 
 // readModule reads files of a directory, and test files, whose names may have a folder.
 func (g *gatherer) readModule(dir string, names, tests []string) *module {
-	m := &module{calls: map[string]call{}, required: map[string]requirement{}, blocks: map[string]requirement{}}
+	m := &module{
+		calls: map[string]call{}, required: map[string]requirement{}, blocks: map[string]requirement{},
+		variables: map[string]hcl.Attributes{},
+	}
 	slices.Sort(names)
 	for _, override := range []bool{false, true} { // override files come last, so that they replace what others said
 		for _, name := range names {
 			if overrideFile.MatchString(name) == override {
-				for _, block := range g.blocks(filepath.Join(dir, name), "") {
+				for _, block := range g.blocks(m, filepath.Join(dir, name), "") {
 					g.readBlock(m, block)
 				}
 			}
@@ -134,12 +159,12 @@ func (m *module) aliases() map[string][]string {
 // configures. Neither tool needs what it only mocks.
 func (g *gatherer) readTest(m *module, dir, name string) {
 	test := "test." + strings.ReplaceAll(strings.TrimSuffix(name, ".tftest.hcl"), "/", ".")
-	for _, block := range g.blocks(filepath.Join(dir, name), "test") {
+	for _, block := range g.blocks(m, filepath.Join(dir, name), "test") {
 		label := block.Labels[0]
 		switch {
 		case block.Type == "run":
 			for _, called := range g.content(block.Body, "run").Blocks {
-				m.calls[test+".run."+label] = g.readCall(test+"."+label, called)
+				m.calls[test+".run."+label] = readCall(test+"."+label, called)
 			}
 		case g.Tool == provider.OpenTofu:
 			m.add(test+" provider "+label, requirement{name: label, at: block.DefRange}, false)
@@ -147,11 +172,14 @@ func (g *gatherer) readTest(m *module, dir, name string) {
 	}
 }
 
-// blocks returns the blocks of a file that its schema names.
-func (g *gatherer) blocks(path, schema string) hcl.Blocks {
+// blocks returns the blocks of a module's file that its schema names.
+func (g *gatherer) blocks(m *module, path, schema string) hcl.Blocks {
 	f := g.parse(path)
 	if f == nil {
 		return nil
+	}
+	if g.Paths {
+		m.paths = append(m.paths, findPaths(f)...)
 	}
 	return g.content(f.Body, schema).Blocks
 }

@@ -34,8 +34,10 @@ type root struct {
 	records   []Record
 	seen      map[string]bool // real paths of directories
 	wants     map[provider.Address][]Want
-	aliases   map[string][]string // configuration_aliases by local name
-	backend   *hcl.Block
+	scope     *scope // of the root module
+	computed  int    // how many calls with a computed source or version were followed
+	local     []Call
+	paths     []Path
 }
 
 // Record is what terraform records of a module in modules.json (R-MOD-37).
@@ -54,6 +56,7 @@ type moduleLocation struct {
 	address      string // such as module.net.module.vpc
 	base, prefix string
 	way          []string // real paths of the directories that lead here
+	scope        *scope
 }
 
 // readRoot reads a root module, or some files of it, and all modules that it calls.
@@ -62,20 +65,8 @@ func (g *gatherer) readRoot(dir string, files []string) *root {
 		gatherer: g, dir: dir, installed: map[string]Record{}, seen: map[string]bool{dir: true},
 		wants: map[provider.Address][]Want{},
 	}
-	list := filepath.Join(cmp.Or(g.DataDir, ".terraform"), "modules", "modules.json")
-	if !filepath.IsAbs(list) {
-		list = filepath.Join(dir, list)
-	}
-	var record struct{ Modules []Record }
-	text, err := os.ReadFile(list)
-	if err == nil {
-		err = json.Unmarshal(text, &record)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		g.unreadable(list, err)
-	}
-	for _, m := range record.Modules {
-		r.installed[m.Key] = m
+	if g.Install == nil {
+		r.readInstalled()
 	}
 	var tests []string
 	if files == nil {
@@ -90,9 +81,37 @@ func (g *gatherer) readRoot(dir string, files []string) *root {
 		}
 	}
 	m := g.readModule(dir, files, tests)
-	r.aliases, r.backend = m.aliases(), m.backend
-	r.visit(m, moduleLocation{dir: dir, base: g.Base, way: []string{dir}})
+	r.scope = g.rootScope(m, dir)
+	r.visit(m, moduleLocation{dir: dir, base: g.Base, way: []string{dir}, scope: r.scope})
 	return r
+}
+
+// readInstalled reads which modules the tool has installed.
+func (r *root) readInstalled() {
+	list := filepath.Join(cmp.Or(r.DataDir, ".terraform"), "modules", "modules.json")
+	if !filepath.IsAbs(list) {
+		list = filepath.Join(r.dir, list)
+	}
+	records, err := ReadRecords(list)
+	if err != nil {
+		r.unreadable(list, err)
+	}
+	for _, m := range records {
+		r.installed[m.Key] = m
+	}
+}
+
+// ReadRecords reads a modules.json. A missing file has no records.
+func ReadRecords(path string) ([]Record, error) {
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	var file struct{ Modules []Record }
+	if err == nil {
+		err = json.Unmarshal(text, &file)
+	}
+	return file.Modules, err
 }
 
 // visit takes over what a module wants, and goes on to the modules that it calls. Each directory counts once, so
@@ -103,11 +122,13 @@ func (r *root) visit(m *module, p moduleLocation) {
 		r.wants[q.provider] = append(r.wants[q.provider],
 			Want{q.version, p.address, r.show(q.at.Filename), q.at.Start.Line, label})
 	}
+	r.addPaths(m, p.scope)
 	for _, address := range slices.Sorted(maps.Keys(m.calls)) {
 		c, next := m.calls[address], p
+		c.source, c.version = r.argument(c, "source", p.scope), r.argument(c, "version", p.scope)
 		next.key = strings.TrimPrefix(p.key+"."+c.key, ".")
 		next.address = strings.TrimPrefix(p.address+"."+address, ".")
-		record := r.installed[next.key]
+		var record Record
 		if IsLocal(c.source) {
 			source := strings.ReplaceAll(c.source, `\`, "/")
 			next.dir = filepath.Join(p.dir, source)
@@ -116,8 +137,13 @@ func (r *root) visit(m *module, p moduleLocation) {
 				r.report(hcl.DiagError, c.at, "%s leads out of the package", next.address)
 				continue
 			}
+			if p.prefix == "" {
+				r.local = append(r.local, r.missing(c, next, r.show(next.dir)))
+			}
 		} else if r.visitRemote(c, next) || !r.locate(c, &next) {
 			continue
+		} else {
+			record = r.installed[next.key]
 		}
 		real, err := filepath.EvalSymlinks(next.dir)
 		if err != nil {
@@ -138,14 +164,31 @@ func (r *root) visit(m *module, p moduleLocation) {
 		if r.modules[next.dir] == nil {
 			r.modules[next.dir] = r.readModule(next.dir, r.listFiles(next.dir, configurationFile), nil)
 		}
+		next.scope = p.scope.child(r.modules[next.dir], relative(r.dir, next.dir), c)
+		computed := r.computed
 		r.visit(r.modules[next.dir], next)
+		r.seen[real] = r.computed == computed // otherwise a call with other arguments may lead to other modules
 	}
+}
+
+// argument returns the source or version of a call, which may use variables and locals.
+func (r *root) argument(c call, name string, s *scope) string {
+	attribute := c.arguments[name]
+	if attribute == nil {
+		return ""
+	}
+	if len(attribute.Expr.Variables()) > 0 {
+		r.computed++
+		s.require(attribute.Expr)
+	}
+	text, _ := s.text(attribute.Expr)
+	return text
 }
 
 // cleanLocal returns a path as terraform records it: "./a/c" for "./a//b/../c" (R-MOD-9).
 func cleanLocal(source string) string {
 	clean := path.Clean(source)
-	if !strings.HasPrefix(clean, "..") {
+	if !IsLocal(clean) {
 		clean = "./" + clean
 	}
 	return clean
@@ -159,6 +202,10 @@ func (r *root) missing(c call, at moduleLocation, dir string) Call {
 // locate finds the installed module of a call. There may be none, or another than the call wants now.
 func (r *root) locate(c call, next *moduleLocation) bool {
 	found, ok := r.installed[next.key]
+	if r.Install != nil {
+		found, ok = r.Install(r.missing(c, *next, ""))
+		r.installed[next.key] = found
+	}
 	if !ok || r.isOutdated(found, c) {
 		r.missingRemote = append(r.missingRemote, r.missing(c, *next, ""))
 		return false

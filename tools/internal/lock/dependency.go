@@ -125,21 +125,21 @@ func (d *dependencyLock) requireLocked(releases []*resolve.Release) {
 	for _, old := range d.file.Entries {
 		constraint, err := provider.ParseOptionalConstraint(old.Constraints)
 		_, isRequired := d.required[old.Provider]
-		if err == nil && (!isRequired || newest(releases, old.Provider, constraint) != nil) {
+		if err == nil && (!isRequired || chooseRelease(releases, nil, old.Provider, constraint) != nil) {
 			d.required[old.Provider] = constraint
 		}
 	}
 }
 
-// newest returns the newest release of a provider that a constraint allows.
-func newest(releases []*resolve.Release, a provider.Address, c provider.Constraint) *resolve.Release {
+// chooseRelease returns the release that provider.Choose picks for a constraint.
+func chooseRelease(releases []*resolve.Release, pins []provider.Pin, a provider.Address, c provider.Constraint) *resolve.Release {
 	var versions []provider.Version
 	for _, release := range releases {
 		if release.Source == a {
 			versions = append(versions, release.Version)
 		}
 	}
-	version, _ := provider.Newest(versions, c)
+	version, _ := provider.Choose(c, pins, versions)
 	return releaseOf(releases, a, version)
 }
 
@@ -161,7 +161,7 @@ func (r *run) choose(d *dependencyLock, a provider.Address) *resolve.Release {
 		return release
 	}
 	required := d.required[a]
-	release := cmp.Or(r.fromGathered(a, required), r.fromEntries(a, required), newest(r.result.Releases, a, required))
+	release := cmp.Or(r.fromGathered(a, required), chooseRelease(r.result.Releases, r.pins(a), a, required))
 	if release == nil {
 		constraint, entry := required.Canonical(), a.Short(r.Request.Tool)
 		if constraint != "" {
@@ -204,16 +204,14 @@ func (r *run) fromGathered(a provider.Address, required provider.Constraint) *re
 	return releaseOf(r.result.Releases, a, v)
 }
 
-// fromEntries returns the newest version of the entries that ask for nothing else than a root module does.
-func (r *run) fromEntries(a provider.Address, required provider.Constraint) *resolve.Release {
-	var versions []provider.Version
+// pins returns the resolved entries of a provider.
+func (r *run) pins(a provider.Address) (pins []provider.Pin) {
 	for _, e := range r.result.Entries {
-		if e.Address == a && e.Release != nil && required.Includes(e.Constraint) {
-			versions = append(versions, e.Release.Version)
+		if e.Address == a && e.Release != nil {
+			pins = append(pins, provider.Pin{Constraint: e.Constraint, Version: e.Release.Version})
 		}
 	}
-	v, _ := provider.Newest(versions, required)
-	return releaseOf(r.result.Releases, a, v)
+	return pins
 }
 
 // find returns the file's entry of a version, which has no hashes if there is none.

@@ -16,7 +16,9 @@ import (
 
 	"github.com/ulikunitz/xz"
 
+	"rules_tf_mirror/tools/internal/fact"
 	"rules_tf_mirror/tools/internal/printable"
+	"rules_tf_mirror/tools/internal/provider"
 )
 
 // Limits of a package, so that nobody can fill a disk. The largest that is known has some MiB.
@@ -26,13 +28,41 @@ const (
 )
 
 // unpack unpacks an archive into a folder.
-func unpack(archive, kind, dir string) error {
+func unpack(archive, kind, dir string) error { return (&unpacker{}).unpack(archive, kind, dir) }
+
+// Install unpacks a package into dir, which must not exist. Files get the modes that `terraform init` gives them: those
+// of the archive, or for a git repository those of a checkout.
+func Install(archive string, p fact.ModulePackage, dir string) error {
+	sum, err := provider.FileSHA256(archive)
+	if err != nil {
+		return err
+	}
+	if sum != p.SHA256 {
+		return fmt.Errorf("checksum mismatch: %s has SHA-256 %s, expected %s.\nTo fetch it again: bazel fetch --force //...",
+			archive, sum, p.SHA256)
+	}
+	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
+		return err
+	}
+	scratch, err := os.MkdirTemp(filepath.Dir(dir), ".tfmirror-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(scratch)
+	u := &unpacker{verbatim: p.Commit == "", prefix: p.StripPrefix}
+	if err := errors.Join(u.unpack(archive, p.Type, scratch), os.Chmod(scratch, 0o755)); err != nil {
+		return err
+	}
+	return os.Rename(scratch, dir)
+}
+
+func (u *unpacker) unpack(archive, kind, dir string) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
-	u := &unpacker{root: root, left: maxBytes}
+	u.root, u.left = root, maxBytes
 	in, err := os.Open(archive)
 	if err != nil {
 		return err
@@ -65,6 +95,9 @@ func decompress(in io.Reader, kind string) (io.Reader, error) {
 }
 
 type unpacker struct {
+	verbatim bool   // keep the archive's modes and empty directories
+	prefix   string // top-level directory to strip
+
 	root  *os.Root
 	files int
 	left  int64
@@ -83,6 +116,8 @@ func (u *unpacker) tar(in io.Reader) error {
 			err = u.write(header.Name, header.FileInfo().Mode(), archive)
 		case header.Typeflag == tar.TypeSymlink:
 			err = u.link(header.Name, header.Linkname)
+		case header.Typeflag == tar.TypeDir:
+			err = u.directory(header.Name)
 		default:
 			err = nil
 		}
@@ -103,6 +138,9 @@ func (u *unpacker) zip(in *os.File) error {
 	}
 	for _, entry := range archive.File {
 		if entry.Mode().IsDir() {
+			if err := u.directory(entry.Name); err != nil {
+				return err
+			}
 			continue
 		}
 		content, err := entry.Open()
@@ -131,7 +169,19 @@ func (u *unpacker) prepareEntry(name string) (string, error) {
 	if u.files++; u.files > maxFiles {
 		return "", fmt.Errorf("it has more than %d files", maxFiles)
 	}
+	clean = strings.TrimPrefix(clean, u.prefix+"/")
 	return clean, u.root.MkdirAll(path.Dir(clean), 0o755)
+}
+
+func (u *unpacker) directory(name string) error {
+	if name = path.Clean(name); !u.verbatim || name == u.prefix || !filepath.IsLocal(name) {
+		return nil
+	}
+	name, err := u.prepareEntry(name)
+	if err != nil {
+		return err
+	}
+	return u.root.MkdirAll(name, 0o755)
 }
 
 func (u *unpacker) write(name string, mode fs.FileMode, content io.Reader) error {
@@ -139,9 +189,9 @@ func (u *unpacker) write(name string, mode fs.FileMode, content io.Reader) error
 	if err != nil {
 		return err
 	}
-	permissions := fs.FileMode(0o644)
+	permissions := fs.FileMode(0o666) // less the umask, as with git
 	if mode&0o111 != 0 {
-		permissions = 0o755
+		permissions = 0o777
 	}
 	out, err := u.root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, permissions)
 	if err != nil {
@@ -150,6 +200,9 @@ func (u *unpacker) write(name string, mode fs.FileMode, content io.Reader) error
 	n, err := io.Copy(out, io.LimitReader(content, u.left+1))
 	if u.left -= n; u.left < 0 {
 		err = fmt.Errorf("its files have more than %d MiB", maxBytes>>20)
+	}
+	if u.verbatim {
+		err = errors.Join(err, out.Chmod(mode.Perm()|0o400))
 	}
 	return errors.Join(err, out.Close())
 }
@@ -173,7 +226,7 @@ func (u *unpacker) checkLinks() error {
 		}
 		target, err := u.root.Readlink(name)
 		if err = errors.Join(err, u.root.Remove(name)); err == nil {
-			err = u.write(name, 0, strings.NewReader(target))
+			err = u.root.WriteFile(name, []byte(target), 0o666)
 		}
 		if err != nil {
 			return err

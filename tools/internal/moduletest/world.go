@@ -2,11 +2,8 @@
 package moduletest
 
 import (
-	"errors"
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -134,42 +131,15 @@ func (w *World) Refuses(call string, kind fact.Kind, words string, options ...Op
 	}
 }
 
-// Unpack brings the packages of modules to disk, as their repositories do. It returns the stamp of each by its name.
-func (w *World) Unpack(result *module.Result) map[string]string {
+// Download fetches the archive of an answer, as its repository rule does, and returns it with its fact.
+func (w *World) Download(result *module.Result, name string) (string, fact.ModulePackage) {
 	w.Helper()
-	stamps := map[string]string{}
-	for _, a := range result.Answers {
-		if a.Err != nil {
-			w.Fatal(a.Err)
-		}
-		if stamps[a.Name] != "" {
-			continue
-		}
-		p, _, _ := result.Facts.ModulePackage(a.Name)
-		dir := w.TempDir()
-		unpacked := filepath.Join(dir, "unpacked")
-		file, err := module.Fetch(w.Context(), w.Source, w.Tool, a.Name, p, dir)
-		if err == nil {
-			err = os.Mkdir(unpacked, 0o755)
-		}
-		if err != nil {
-			w.Fatal(err)
-		}
-		command := []string{"tar", "-C", unpacked, "-xf", file.Path}
-		if p.Type == "zip" {
-			command = []string{"unzip", "-q", "-d", unpacked, file.Path}
-		}
-		if out, err := exec.Command(command[0], command[1:]...).CombinedOutput(); err != nil {
-			w.Fatalf("%v\n%s", err, out)
-		}
-		stamps[a.Name] = filepath.Join(dir, "module.json")
-		err = errors.Join(os.Rename(filepath.Join(unpacked, p.StripPrefix), filepath.Join(dir, "module")),
-			os.WriteFile(stamps[a.Name], nil, 0o644))
-		if err != nil {
-			w.Fatal(err)
-		}
+	p, _, _ := result.Facts.ModulePackage(name)
+	file, err := module.Fetch(w.Context(), w.Source, w.Tool, name, p, w.TempDir())
+	if err != nil {
+		w.Fatal(err)
 	}
-	return stamps
+	return file.Path, p
 }
 
 // Call is a module block.

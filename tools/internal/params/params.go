@@ -8,7 +8,6 @@
 package params
 
 import (
-	"bufio"
 	"bytes"
 	"encoding/json"
 	"errors"
@@ -18,15 +17,19 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
+
+	"github.com/bazelbuild/rules_go/go/runfiles"
 )
 
 const suffix = ".params.json"
 
 // Target is a Bazel target that was started.
 type Target struct {
-	path   string // of its executable
-	getenv func(string) string
-	params struct {
+	path     string // of its executable
+	getenv   func(string) string
+	runfiles func() []*runfiles.Runfiles
+	params   struct {
 		Args []argument      `json:"args"`
 		Run  json.RawMessage `json:"run"`
 	}
@@ -79,6 +82,7 @@ func Open(params string, getenv func(string) string) (*Target, error) {
 
 func newTarget(path string, data []byte, getenv func(string) string) (*Target, error) {
 	t := &Target{path: path, getenv: getenv}
+	t.runfiles = sync.OnceValue(t.findRunfiles)
 	if err := json.Unmarshal(data, &t.params); err != nil {
 		return nil, fmt.Errorf("%s%s: %w", path, suffix, err)
 	}
@@ -157,48 +161,4 @@ func findParams(started string) (target string, data []byte, err error) {
 		path = next
 	}
 	return "", nil, nil
-}
-
-// Runfile returns the path of a file that the target was built with. It is in the target's own runfiles tree, or in
-// that of another target which this one is a part of. On Windows there are no trees, but manifests.
-func (t *Target) Runfile(name string) (string, error) {
-	target, getenv := t.path, t.getenv
-	trees := []string{target + ".runfiles"}
-	if i := strings.LastIndex(filepath.ToSlash(target), ".runfiles/"); i >= 0 {
-		trees = append(trees, target[:i]+".runfiles")
-	}
-	if dir := getenv("RUNFILES_DIR"); dir != "" {
-		trees = append(trees, dir)
-	}
-	advice := "Build the target again, with --enable_runfiles if it names a folder"
-	for _, tree := range trees {
-		path := filepath.Join(tree, filepath.FromSlash(name))
-		if _, err := os.Stat(path); err == nil {
-			return path, nil
-		}
-		if _, err := os.Stat(tree); err == nil {
-			advice = "Its srcs must name the targets that have these files, such as the tf_module of a folder"
-		}
-	}
-	for _, manifest := range []string{target + ".runfiles_manifest", getenv("RUNFILES_MANIFEST_FILE")} {
-		if path := lookUp(manifest, name); path != "" {
-			return path, nil
-		}
-	}
-	return "", fmt.Errorf("%s is not among the runfiles of %s\n%s", name, target, advice)
-}
-
-// lookUp finds a name in a manifest, whose lines are a name, a space and a path.
-func lookUp(manifest, name string) string {
-	f, err := os.Open(manifest)
-	if err != nil {
-		return ""
-	}
-	defer f.Close()
-	for lines := bufio.NewScanner(f); lines.Scan(); {
-		if path, ok := strings.CutPrefix(lines.Text(), name+" "); ok {
-			return path
-		}
-	}
-	return ""
 }

@@ -287,9 +287,9 @@ func TestModuleRules(t *testing.T) {
 		{"R-MOD-52", func(w *moduletest.World) { // where the archive is not the commit, git serves it
 			repository := w.Host("github.com").Repository("o/r")
 			repository.Commit(registry.Files{"main.tf": "", ".gitattributes": "main.tf export-ignore\n"})
-			stamps := w.Unpack(w.Resolve([]string{"github.com/o/r"}))
-			if _, err := os.Stat(filepath.Join(filepath.Dir(stamps[git]), "module/main.tf")); err != nil {
-				w.Error(err)
+			live, problem := layOut(w, map[string]string{"live/main.tf": moduletest.Call("r", "github.com/o/r", "")}, "github.com/o/r")
+			if _, err := os.Stat(filepath.Join(live, ".terraform/modules/r/main.tf")); err != nil {
+				w.Error(problem, err)
 			}
 		}},
 		{"R-MOD-62", func(w *moduletest.World) { // modules that call themselves
@@ -303,7 +303,7 @@ func TestModuleRules(t *testing.T) {
 			repository := w.Host("github.com").Repository("o/r")
 			repository.Commit(registry.Files{"main.tf": moduletest.Call("again", "github.com/o/r", "")})
 			_, problem := layOut(w, map[string]string{"live/main.tf": moduletest.Call("r", "github.com/o/r", "")}, "github.com/o/r")
-			if !strings.Contains(problem, "module.r.module.again is a module that calls itself") {
+			if !strings.Contains(problem, "module.r.module.again: the module calls itself") {
 				w.Errorf("problem %q", problem)
 			}
 		}},

@@ -147,7 +147,7 @@ func TestProblems(t *testing.T) {
 		}}, []string{"nobody has signed it"}},
 		{requiring("acme/demo", "1.0.0"), Mirror{Refused: []Refusal{{Reason: "another platform"}}}, []string{"another platform"}},
 		{"module \"net\" {\n  source = \"../modules/net\"\n}\n", Mirror{}, []string{
-			"live/main.tf:1: module.net is in modules/net, and no target in deps has its files",
+			"live/main.tf:1: module.net",
 			`deps of //live:live`, `"//modules/net",`,
 		}},
 		{"module \"vpc\" {\n  source = \"acme/vpc/aws\"\n}\n", Mirror{}, []string{
@@ -173,63 +173,15 @@ func TestMissingDeps(t *testing.T) {
 		"live/tests/setup/main.tf": call("../../../modules/fixture"),
 		"live/main.tftest.hcl":     "run \"setup\" {\n  module {\n    source = \"./tests/setup\"\n  }\n}\n",
 		"modules/net/main.tf":      call("../names"),
+		"live/top.tf":              "module \"top\" {\n  source = \"../\"\n}\n",
 	}, Module{Tests: true})
 	for _, want := range []string{
-		"modules/net/main.tf:1: module.it.module.it is in modules/names, and no target in deps has its files.\n" +
-			"Add to deps of the tf_module in //modules/net:\n    \"//modules/names\",\n",
-		"Add to deps of //live:live:\n    \"//modules/fixture\",\n",
+		"deps of //modules/net:\n    \"//modules/names\",  # modules/net/main.tf:1: module.it.module.it\n",
+		"test_deps of //live:live:\n    \"//modules/fixture\",",
+		"deps of //live:live:\n    \"//:module\",", // the directory exists, but has no files
 	} {
 		if !strings.Contains(tree[Problem], want) {
 			t.Errorf("got  %s\nwant %s", tree[Problem], want)
-		}
-	}
-}
-
-// Local state goes into the workspace, by a relative path. Other backends are left alone.
-func TestBackend(t *testing.T) {
-	t.Parallel()
-	const up = "../../../../../"
-	local := func(path, workspaces string) any {
-		return map[string]any{"local": map[string]any{"path": path, "workspace_dir": workspaces}}
-	}
-	for _, c := range []struct {
-		name, text string
-		settings   map[string]map[string]any
-		want       any
-	}{
-		{"none", "", nil, local(up+"live/terraform.tfstate", up+"live/terraform.tfstate.d")},
-		{
-			"of the configuration", "terraform {\n  backend \"local\" {\n    path = \"x/a.tfstate\"\n  }\n}\n", nil,
-			local(up+"live/x/a.tfstate", up+"live/terraform.tfstate.d"),
-		},
-		{"remote", "terraform {\n  backend \"s3\" {}\n}\n", nil, nil},
-		{
-			"override", "terraform {\n  backend \"s3\" {}\n}\n", nil,
-			local(up+"live/terraform.tfstate", up+"live/terraform.tfstate.d"),
-		},
-		{"cloud", "terraform {\n  cloud {}\n}\n", nil, nil},
-		{
-			"of the target", "terraform {\n  backend \"s3\" {}\n}\n", map[string]map[string]any{"gcs": {"bucket": "acme"}},
-			map[string]any{"gcs": map[string]any{"bucket": "acme"}},
-		},
-		{
-			"local of the target", "", map[string]map[string]any{"local": {"path": "prod.tfstate"}},
-			local(up+"live/prod.tfstate", up+"live/prod.tfstate.d"),
-		},
-		{
-			"elsewhere", "", map[string]map[string]any{"local": {"path": "/var/prod.tfstate", "workspace_dir": "w"}},
-			local("/var/prod.tfstate", up+"live/w"),
-		},
-	} {
-		files := map[string]string{"live/main.tf": c.text + "locals {}\n"}
-		if c.name == "override" {
-			files["live/override.tf"] = "terraform {\n  backend \"local\" {}\n}\n"
-		}
-		tree := lay(t, files, Module{Backend: &Backend{Settings: c.settings, StateDir: "live"}})
-		var got struct{ Terraform struct{ Backend any } }
-		_ = json.Unmarshal([]byte(tree["src/_main/live/"+BackendFile]), &got)
-		if diff := cmp.Diff(c.want, got.Terraform.Backend); diff != "" || tree[Problem] != "" {
-			t.Errorf("%s (-want +got):\n%s%s", c.name, diff, tree[Problem])
 		}
 	}
 }
@@ -260,9 +212,9 @@ func TestRefusedVersion(t *testing.T) {
 		tree := lay(t, map[string]string{"live/main.tf": requiring("acme/demo", c.constraint)},
 			Module{Mirror: Mirror{Packages: packages, Refused: []Refusal{c.refusal}}})
 		if c.want == "" && tree[Problem] != "refused\n" ||
-			c.want != "" && !strings.Contains(tree["src/_main/live/"+lockFile], `"`+c.want+`"`) {
+			c.want != "" && !strings.Contains(tree["src/_main/live/"+LockFile], `"`+c.want+`"`) {
 			t.Errorf("%s, refused %+v: want %q, got %q\n%s", c.constraint, c.refusal, c.want, tree[Problem],
-				tree["src/_main/live/"+lockFile])
+				tree["src/_main/live/"+LockFile])
 		}
 	}
 }
@@ -288,8 +240,8 @@ func TestLockedVersion(t *testing.T) {
 		if c.problem != "" && !strings.HasPrefix(tree[Problem], c.problem) || c.problem == "" && tree[Problem] != "" {
 			t.Errorf("%+v: problem %q", c, tree[Problem])
 		}
-		if c.version != "" && !strings.Contains(tree["src/_main/live/"+lockFile], `"`+c.version+`"`) {
-			t.Errorf("%+v: lock\n%s", c, tree["src/_main/live/"+lockFile])
+		if c.version != "" && !strings.Contains(tree["src/_main/live/"+LockFile], `"`+c.version+`"`) {
+			t.Errorf("%+v: lock\n%s", c, tree["src/_main/live/"+LockFile])
 		}
 	}
 }

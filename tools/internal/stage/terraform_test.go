@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/moduletest"
 	"rules_tf_mirror/tools/internal/provider"
 	"rules_tf_mirror/tools/internal/stage"
@@ -47,6 +48,9 @@ func testRemoteModules(t *testing.T, tool provider.Tool) {
 		"plain/main.tf":        "",
 		"live/main.tftest.hcl": "run \"setup\" {\n  module {\n    source  = \"acme/net/aws\"\n    version = \"5.8.1\"\n  }\n}\n",
 	}
+	if !testtools.AtLeast(t, program, "1.6.0") {
+		delete(files, "live/main.tftest.hcl")
+	}
 	init := func(dir string) string {
 		t.Helper()
 		if out, err := exec.CommandContext(t.Context(), program, "-chdir="+dir, "init", "-no-color").CombinedOutput(); err != nil {
@@ -68,6 +72,13 @@ func testRemoteModules(t *testing.T, tool provider.Tool) {
 	if diff := cmp.Diff(want, ours); diff != "" {
 		t.Errorf("modules.json (-%s +ours)\n%s", tool, strings.ReplaceAll(diff, "}", "}\n"))
 	}
+	for _, name := range []string{"zip/top/main.tf", "more/main.tf", "more.base/main.tf"} { // zip, tar and git
+		plain, errPlain := os.Stat(filepath.Join(ws, "live/.terraform/modules", name))
+		got, err := os.Lstat(filepath.Join(live, ".terraform/modules", name))
+		if err != nil || errPlain != nil || got.Mode() != plain.Mode() {
+			t.Errorf("%s: %v, %v, want the mode of %v, %v", name, got, err, plain, errPlain)
+		}
+	}
 	w.Reset()
 	if got := init(live); got != ours || w.Count(registry.Filter{}) != 0 {
 		t.Errorf("after init there were %d requests, and modules.json is\n%s", w.Count(registry.Filter{}), got)
@@ -86,19 +97,20 @@ func layOut(w *moduletest.World, files map[string]string, calls ...string) (live
 		m.Files["_main/"+name] = filepath.Join(ws, name)
 	}
 	result := w.Resolve(calls)
-	stamps := w.Unpack(result)
 	for _, a := range result.Answers {
-		p, _, _ := result.Facts.ModulePackage(a.Name)
+		archive, p := w.Download(result, a.Name)
 		m.Mirror.Modules = append(m.Mirror.Modules, stage.RemoteModule{
-			Source: a.Package(), Version: a.Selected, Constraints: []string{a.Version}, Subdir: p.Subdir,
-			Stamp: stamps[a.Name],
+			Source: a.Package(), Version: a.Selected, Constraints: []string{a.Version}, Archive: archive, Package: p,
 		})
 	}
 	if err := stage.Run(m); err != nil {
 		w.Fatal(err)
 	}
-	text, _ := os.ReadFile(filepath.Join(out, stage.Problem))
-	return filepath.Join(out, stage.Sources, "_main/live"), string(text)
+	live, err := stage.Copy(out, m.Dir, w.TempDir())
+	if err != nil {
+		return "", err.Error()
+	}
+	return live, ""
 }
 
 func write(t *testing.T, path, text string) {

@@ -36,7 +36,7 @@ func (s *session) document(ctx context.Context, dir string) (before, after []byt
 	// the state are there in a test (R-TOOL-44, R-TOOL-45).
 	cmd := exec.CommandContext(ctx, s.Program, "--config="+config, "--output-file="+readme, "--lockfile=false",
 		"--output-values=false", "--recursive=false", ".")
-	cmd.Dir, cmd.Env = dir, cleanEnvironment(os.Environ(), s.home)
+	cmd.Dir, cmd.Env = dir, s.environment()
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return nil, nil, fmt.Errorf("terraform-docs: %w\n%s", err, out)
 	}

@@ -7,8 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 
 	"rules_tf_mirror/tools/internal/params"
+	"rules_tf_mirror/tools/internal/process"
+	"rules_tf_mirror/tools/internal/provider"
+	"rules_tf_mirror/tools/internal/root"
 )
 
 // Job is what a target asks for: the member "run" of its parameter file. Files are named by their runfiles path.
@@ -17,25 +21,22 @@ type Job struct {
 	Tool    string `json:"tool"`    // terraform, tofu, tflint or terraform-docs
 	Program string `json:"program"` // its executable
 
-	Files  []string `json:"files"`  // of the module, for checks that need no providers
-	Stage  string   `json:"stage"`  // the module, laid out by package stage
-	Module string   `json:"module"` // the module's folder
-	Label  string   `json:"label"`  // of the target, for messages
+	Files   []string `json:"files"`   // of the module, for checks that need no providers
+	Stage   string   `json:"stage"`   // the module, laid out by package stage
+	Module  string   `json:"module"`  // the module's folder
+	Label   string   `json:"label"`   // of the module, for messages
+	Anchors []string `json:"anchors"` // source files of the module, if its tests directory is a package
+	Env     []string `json:"env"`     // names of the variables that the test's attributes set
+
+	Root root.Target `json:"root"`
 
 	Problem string `json:"problem"` // why the program cannot be had, and so nothing can be done
-}
-
-// Terminal is where a command runs: what it reads, writes, and who is told about it.
-type Terminal struct {
-	Stdin, Stdout, Stderr *os.File
-	// Foreground is told whether another program has the terminal. Signals are that program's business then.
-	Foreground func(bool)
 }
 
 // session is one run of a job.
 type session struct {
 	Job
-	Terminal
+	process.Terminal
 	target    *params.Target
 	arguments []string // of the command line
 	home      string   // a folder that is gone afterwards
@@ -54,7 +55,7 @@ var commands = map[string]func(*session, context.Context) (exitCode int, err err
 }
 
 // Run does what a target asks for, with the arguments of the command line. It returns the exit code of the program.
-func Run(ctx context.Context, target *params.Target, args []string, terminal Terminal) (exitCode int, err error) {
+func Run(ctx context.Context, target *params.Target, args []string, terminal process.Terminal) (exitCode int, err error) {
 	s := &session{Terminal: terminal, target: target, arguments: args}
 	if err := target.Decode(&s.Job); err != nil {
 		return 0, err
@@ -70,11 +71,26 @@ func Run(ctx context.Context, target *params.Target, args []string, terminal Ter
 		return 0, err
 	}
 	// Not below TEST_TMPDIR: providers and tflint open a socket, whose path may have 107 characters (R-TOOL-51).
-	if s.home, err = os.MkdirTemp("", "tf-"); err != nil {
+	if s.home, err = os.MkdirTemp(process.TempDir(), "tf-"); err != nil {
 		return 0, err
 	}
 	defer os.RemoveAll(s.home)
 	return command(s, ctx)
+}
+
+// runInTerminal runs the program in the foreground, with more environment variables.
+func (s *session) runInTerminal(args []string, variables ...string) (int, error) {
+	cmd := exec.Command(s.Program, args...)
+	cmd.Env = append(process.Environ(), variables...)
+	return s.Run(cmd)
+}
+
+// root runs any command of terraform on a root module.
+func (s *session) root(ctx context.Context) (int, error) {
+	return root.Run(ctx, root.Invocation{
+		Target: s.Root, Terminal: s.Terminal, Launcher: s.target, Tool: provider.Tool(s.Tool), Program: s.Program,
+		Arguments: s.arguments, Scratch: s.home,
+	})
 }
 
 // tool runs the program itself, where the user stands.
@@ -82,7 +98,7 @@ func (s *session) tool(context.Context) (int, error) {
 	if s.Tool == "tflint" {
 		return s.tflint()
 	}
-	return s.runInTerminal(s.Program, s.arguments, nil)
+	return s.runInTerminal(s.arguments)
 }
 
 // format formats all configurations of the checkout.
@@ -91,5 +107,5 @@ func (s *session) format(context.Context) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	return s.runInTerminal(s.Program, append([]string{"-chdir=" + root, "fmt", "-recursive"}, s.arguments...), nil)
+	return s.runInTerminal(append([]string{"-chdir=" + root, "fmt", "-recursive"}, s.arguments...))
 }

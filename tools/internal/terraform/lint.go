@@ -3,12 +3,13 @@ package terraform
 import (
 	"cmp"
 	"context"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/process"
 	"rules_tf_mirror/tools/internal/stage"
+	"rules_tf_mirror/tools/internal/tree"
 )
 
 // linkFiles links the files of a check into a new folder. root stands for the workspace, and module is the path from
@@ -18,7 +19,7 @@ func (s *session) linkFiles() (root, module string, err error) {
 	for _, name := range s.Files {
 		path, err := s.target.Runfile(name)
 		if err == nil {
-			err = stage.Link(path, filepath.Join(src, filepath.FromSlash(name)))
+			err = tree.Link(path, filepath.Join(src, filepath.FromSlash(name)))
 		}
 		if err != nil {
 			return "", "", err
@@ -38,14 +39,14 @@ func (s *session) lint(ctx context.Context) (int, error) {
 	args := append([]string{config, "--chdir=" + module, "--format=compact"}, s.arguments...)
 	cmd := exec.CommandContext(ctx, s.Program, args...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = root, s.Stdout, s.Stderr
-	cmd.Env = append(cleanEnvironment(os.Environ(), s.home), rulesets)
-	return exitCodeOf(cmd.Run())
+	cmd.Env = append(s.environment(), rulesets)
+	return process.ExitCode(cmd.Run())
 }
 
 // tflint runs tflint for people, where they stand.
 func (s *session) tflint() (int, error) {
 	config, rulesets := s.tflintSettings()
-	return s.runInTerminal(s.Program, append([]string{config}, s.arguments...), append(os.Environ(), rulesets))
+	return s.runInTerminal(append([]string{config}, s.arguments...), rulesets)
 }
 
 // tflintSettings returns an argument and a variable. They name the configuration and the rulesets, which are beside the

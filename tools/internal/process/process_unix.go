@@ -1,6 +1,6 @@
 //go:build unix
 
-package terraform
+package process
 
 import (
 	"os"

@@ -1,4 +1,4 @@
-package terraform
+package process
 
 import "os/exec"
 

@@ -1,0 +1,61 @@
+"""Which files of a package belong to a module."""
+
+visibility(["//tf/..."])
+
+CONFIGURATION = (".tf", ".tf.json", ".tofu", ".tofu.json")
+VALUES = (".tfvars", ".tfvars.json")
+TEST_FILES = (".tftest.hcl", ".tftest.json", ".tofutest.hcl", ".tofutest.json")
+MOCKS = (".tfmock.hcl", ".tfmock.json")
+LOCK_FILE = ".terraform.lock.hcl"
+
+# Where terraform looks for test files.
+TEST_PATTERNS = [directory + "*" + suffix for directory in ["", "tests/"] for suffix in TEST_FILES]
+
+# Names that the default data leaves out at any depth: files of tools, state, plans, and what usually holds local secrets.
+_EXCLUDED = [
+    ".bazel-tf",
+    ".envrc",
+    ".git",
+    ".netrc",
+    ".terraform",
+    ".terraformrc",
+    ".terragrunt-cache",
+    ".tofurc",
+    "BUILD",
+    "BUILD.bazel",
+    "MODULE.bazel",
+    "MODULE.bazel.lock",
+    "plan.out",
+    LOCK_FILE,
+]
+_EXCLUDED_SUFFIXES = VALUES + (".bazelrc", ".env", ".tfbackend", ".tfrc", "tfplan", "tfplan.json")
+
+def default_srcs():
+    """The files of a module whose target does not list them."""
+    return native.glob(
+        TEST_PATTERNS + [LOCK_FILE] + ["*" + suffix for suffix in CONFIGURATION + VALUES + MOCKS] +
+        ["tests/*" + suffix for suffix in VALUES] + ["tests/**/*" + suffix for suffix in CONFIGURATION + MOCKS],
+        exclude = ["**/.terraform/**"],
+        allow_empty = True,
+    )
+
+def _is_excluded(name):
+    is_label = ":" not in name and "\\" not in name and "\r" not in name and "\n" not in name
+    return not is_label or name in _EXCLUDED or name.endswith(_EXCLUDED_SUFFIXES) or name.startswith(".env.") or ".tfstate" in name
+
+def default_data():
+    """The files that the tests of a module without `data` get.
+
+    Returns:
+        Paths in the package.
+    """
+
+    # A glob descends into what it excludes, so the top level is filtered first.
+    entries = [name.removeprefix(":") for name in native.glob(["*"], exclude_directories = 0, allow_empty = True)]
+    patterns = [
+        name + "/**/*"
+        for name in entries
+        if not _is_excluded(name) and "*" not in name and "?" not in name and (native.package_name() or not name.startswith("bazel-"))
+    ]
+    files = native.glob(["*"] + patterns, allow_empty = True)
+    return [file for file in files if not any([_is_excluded(name) for name in file.removeprefix(":").split("/")])]

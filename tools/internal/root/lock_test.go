@@ -1,0 +1,95 @@
+package root
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tools/internal/lockfile"
+)
+
+const (
+	lockPath = "live/.terraform.lock.hcl"
+	pet      = "resource \"random_pet\" \"pet\" {}\n"
+)
+
+func lockBlock(source, version, hash string) string {
+	return fmt.Sprintf("provider %q {\n  version = %q\n  hashes = [\n    %q,\n  ]\n}\n", source, version, hash)
+}
+
+// A generated lock has what plain init records, and pins nothing.
+func TestGeneratedLock(t *testing.T) {
+	p := withTerraform(t)
+	p.useProviders("random", "local")
+	p.write("live/main.tf", pet)
+	p.plain("init")
+	want := load(lockPath)
+	p.must(os.Remove(lockPath))
+	p.ok("plan")
+	p.write(lockPath, strings.Replace(load(lockPath), p.mirror.Packages[0].Version, "0.0.1", 1))
+	p.ok("plan")
+	lock, err := lockfile.ReadDependencyLock(lockPath, p.tool)
+	if p.must(err); lock.Entries != nil || string(lockfile.Format(lock.Generated, p.tool)) != want {
+		t.Errorf("got\n%s\nwant\n%s", load(lockPath), want)
+	}
+	p.mirror.Packages[0].Signed = []string{digest("random"), digest("another platform")}
+	if p.ok("plan"); strings.Count(load(lockPath), "zh:") != 2 {
+		t.Errorf("want the signed checksums in\n%s", load(lockPath))
+	}
+}
+
+// A user's lock gains this platform's h1: hash, and loses nothing.
+func TestUserLock(t *testing.T) {
+	withBoth(t, func(p *project) {
+		p.useProviders("random")
+		p.write("live/main.tf", pet)
+		random := p.mirror.Packages[0]
+		unused := "# Reviewed.\n" + lockBlock(p.tool.DefaultHost()+"/acme/unused", "1.0.0", "zh:"+digest("unused"))
+		p.write(lockPath, unused+lockBlock(random.Source, random.Version, "zh:"+random.SHA256))
+		p.ok("init")
+		p.ok("plan")
+		p.want(0, "1 added", "apply")
+		if text := load(lockPath); !strings.HasPrefix(text, unused) || strings.Count(text, "h1:") != 1 || strings.Count(text, "zh:") != 2 {
+			p.Errorf("the lock is now\n%s", text)
+		}
+		p.write(lockPath, lockBlock(random.Source, random.Version, "zh:"+digest("other content")))
+		p.stops(errChecksum, "plan")
+		older := lockBlock(random.Source, "0.0.1", "zh:"+digest("older"))
+		p.write(lockPath, older)
+		if _, _, err := p.run("plan"); err == nil || load(lockPath) != older {
+			p.Errorf("%v, and the lock is now\n%s", err, load(lockPath))
+		}
+	})
+}
+
+func TestProviderOnlyInState(t *testing.T) {
+	withBoth(t, func(p *project) {
+		p.useProviders("random", "local")
+		for _, p.InPlace = range []*bool{nil, new(false)} {
+			p.write("live/main.tf", pet)
+			p.ok("apply", "-auto-approve")
+			p.write("live/main.tf", "")
+			p.forget()
+			p.want(0, "random_pet.pet", "state", "list")
+			p.want(0, "1 to destroy", "plan")
+			p.want(0, "1 destroyed", "apply")
+			if p.unchanged(); exists(lockPath) {
+				p.Errorf("a lock remains:\n%s", load(lockPath))
+			}
+		}
+	})
+}
+
+func TestDevOverrides(t *testing.T) {
+	withBoth(t, func(p *project) {
+		p.useProviders("random")
+		dirs, err := filepath.Glob(p.top + "/plugins/*/*/random/*/*")
+		p.must(err, save(p.top+"/cli.tfrc", `provider_installation { dev_overrides { "hashicorp/random" = "`+dirs[0]+`" } }`))
+		p.mirror.Packages = nil
+		p.write("live/main.tf", pet)
+		p.plain("apply", "-auto-approve")
+		p.unchanged()
+	})
+}

@@ -1,0 +1,76 @@
+package root
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/bmatcuk/doublestar/v4"
+
+	"rules_tf_mirror/tools/internal/gather"
+	"rules_tf_mirror/tools/internal/stage"
+)
+
+// checkPaths stops a staged run whose configuration refers to a file that the plain tool would find, and the tree lacks.
+func (r *run) checkPaths() error {
+	if !r.isStaged() || r.repository() != mainRepository {
+		return nil
+	}
+	var lines []string
+	for _, p := range r.config.Paths {
+		if missing := r.missingFile(p); missing != "" {
+			expression, _, _ := strings.Cut(p.Expression, "\n")
+			lines = append(lines, fmt.Sprintf("  %s:%d: %s refers to %s", p.File, p.Line, expression, missing))
+		}
+	}
+	if len(lines) == 0 {
+		return nil
+	}
+	slices.Sort(lines)
+	err := fmt.Errorf("%w:\n%s\nAdd the files to data of the tf_module, or let the root run in place",
+		errPathLeavesTree, strings.Join(slices.Compact(lines), "\n"))
+	if r.InPlace != nil {
+		r.say("Warning: %v.", err)
+		return nil
+	}
+	return fmt.Errorf("%w. With in_place = False this is a warning", err)
+}
+
+// missingFile returns a file that a path stands for in the checkout and not in the tree.
+func (r *run) missingFile(p gather.Path) (missing string) {
+	source, staged := filepath.Join(r.checkout, p.Name), r.staged(path.Join(mainRepository, p.Name))
+	if slices.Contains(strings.Split(p.Name, "/"), stage.DataFolder) {
+		return "" // a remote module, into which the plain tool may have written
+	}
+	info, err := os.Stat(source)
+	if !exists(staged) && (err == nil && p.Pattern == "" || !isWithin(r.staged("."), staged)) {
+		return p.Name
+	}
+	if err != nil || p.Partial || !info.IsDir() {
+		return ""
+	}
+	_ = walkPath(source, p.Pattern, func(name string, _ fs.FileInfo) error {
+		if exists(filepath.Join(staged, name)) || r.isOmitted(path.Join(mainRepository, p.Name, name)) {
+			return nil
+		}
+		missing = path.Join(p.Name, name)
+		return fs.SkipAll
+	})
+	return missing
+}
+
+// walkPath visits the source files at or below a path that match a pattern of fileset. All match the empty pattern.
+func walkPath(top, pattern string, visit func(name string, info fs.FileInfo) error) error {
+	base, _ := doublestar.SplitPattern(pattern)
+	return walkSources(filepath.Join(top, base), func(name string, info fs.FileInfo) error {
+		name = path.Join(base, name)
+		if matches, _ := doublestar.Match(pattern, name); !info.IsDir() && (matches || pattern == "") {
+			return visit(name, info)
+		}
+		return nil
+	})
+}

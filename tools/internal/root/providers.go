@@ -1,0 +1,139 @@
+package root
+
+import (
+	"encoding/json"
+	"errors"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/cliconfig"
+	"rules_tf_mirror/tools/internal/lockfile"
+	"rules_tf_mirror/tools/internal/provider"
+	"rules_tf_mirror/tools/internal/stage"
+)
+
+const reattachVariable = "TF_REATTACH_PROVIDERS"
+
+// providers says which packages a run may use.
+type providers struct {
+	pinned *lockfile.DependencyLock // the user's lock file
+	// offered has one version of every provider in the mirror: the state may need some that the configuration does not.
+	offered    map[provider.Address]*stage.Choice
+	stateOnly  []provider.Address // as the last init has found
+	overridden []provider.Address // by dev_overrides or TF_REATTACH_PROVIDERS
+	locked     []lockfile.Locked  // in the lock file that terraform reads
+}
+
+func (r *run) selectProviders() (err error) {
+	p := &providers{offered: map[provider.Address]*stage.Choice{}, overridden: r.overriddenProviders()}
+	if r.providers = p; r.isStaged() {
+		p.pinned, err = r.module.DeclaredLock()
+	} else {
+		p.pinned, err = lockfile.ReadDependencyLock(filepath.Join(r.dir, stage.LockFile), r.Tool)
+	}
+	if err != nil {
+		return err
+	}
+	p.stateOnly = r.addresses(r.lastInit().StateOnly)
+	var sources []string
+	for _, pkg := range r.module.Mirror.Packages {
+		sources = append(sources, pkg.Source)
+	}
+	all := slices.AppendSeq(r.addresses(sources), maps.Keys(r.config.Constraints))
+	slices.SortFunc(all, provider.Address.Compare)
+	for _, a := range slices.Compact(all) {
+		constraint, required := r.config.Constraints[a]
+		if choice, problem := r.module.SelectPackage(a, constraint, p.pinned); problem == nil {
+			p.offered[a] = choice
+		} else if required && !slices.Contains(p.overridden, a) {
+			err = errors.Join(err, problem)
+		}
+	}
+	return err
+}
+
+// addresses parses provider sources, and skips invalid ones.
+func (r *run) addresses(sources []string) (all []provider.Address) {
+	for _, source := range sources {
+		if a, err := provider.ParseAddress(source, r.Tool); err == nil {
+			all = append(all, a)
+		}
+	}
+	return all
+}
+
+func (r *run) overriddenProviders() []provider.Address {
+	attached, _ := attachedProviders()
+	sources := slices.Sorted(maps.Keys(attached))
+	if installation := cliconfig.Load(r.Tool, cliconfig.ThisSystem(os.Environ())).Installation; installation != nil {
+		sources = append(sources, installation.DevOverrides...)
+	}
+	return r.addresses(sources)
+}
+
+func attachedProviders() (attached map[string]json.RawMessage, err error) {
+	if text := os.Getenv(reattachVariable); text != "" {
+		err = json.Unmarshal([]byte(text), &attached)
+	}
+	return attached, err
+}
+
+// pluginFlags make init install from the mirror alone.
+func (r *run) pluginFlags() ([]flag, error) {
+	flags := []flag{valueFlag("plugin-dir", r.shared("no-providers"))} // without any, init would query registries
+	for _, a := range slices.SortedFunc(maps.Keys(r.providers.offered), provider.Address.Compare) {
+		dir, err := r.providers.offered[a].PluginDir()
+		if err != nil {
+			return nil, err
+		}
+		flags = append(flags, valueFlag("plugin-dir", dir))
+	}
+	return flags, nil
+}
+
+// uninstalled returns the locked providers that init has not installed.
+func (r *run) uninstalled() (missing []provider.Address) {
+	for _, entry := range r.providers.locked {
+		if !exists(platformDir(filepath.Join(r.data(), "providers"), entry)) {
+			missing = append(missing, entry.Provider)
+		}
+	}
+	return missing
+}
+
+// platformDir returns the directory of a package in an unpacked mirror for one platform. It is empty if there is none.
+func platformDir(mirror string, entry lockfile.Locked) string {
+	dir := filepath.Join(mirror, entry.Provider.String(), entry.Version.String())
+	entries, _ := os.ReadDir(dir)
+	for _, platform := range entries {
+		if !platform.Type().IsRegular() { // tofu keeps a file lock beside it
+			return filepath.Join(dir, platform.Name())
+		}
+	}
+	return ""
+}
+
+// reattached returns the variable that declares providers without a package as managed elsewhere, so that terraform
+// does not look for one. It never connects to them. There are two kinds:
+//
+//   - init would try to install a provider under development.
+//   - Other commands want every provider of the lock file, even one that nothing uses. Plain init deletes such an
+//     entry, but another target or workspace may need it.
+func (r *run) reattached(line commandLine) []string {
+	attached, err := attachedProviders()
+	absent := slices.DeleteFunc(r.uninstalled(), func(a provider.Address) bool { return slices.Contains(r.providers.overridden, a) })
+	if line.command == "init" {
+		absent = r.providers.overridden
+	}
+	if err != nil || len(absent) == 0 {
+		return nil
+	}
+	all := map[string]json.RawMessage{}
+	for _, a := range absent {
+		all[a.String()] = json.RawMessage(`{"Protocol": "grpc", "Test": true, "Addr": {"Network": "unix", "String": "unused"}}`)
+	}
+	maps.Copy(all, attached)
+	return []string{reattachVariable + "=" + encode(all)}
+}

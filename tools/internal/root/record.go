@@ -1,0 +1,208 @@
+package root
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/gather"
+	"rules_tf_mirror/tools/internal/stage"
+)
+
+// terraform records the initialized backend in its data directory. init compares the configuration with that record,
+// and stops or migrates the state if they differ. This file keeps the record true to where the state is.
+
+// backendNote is what the launcher knows about the record.
+type backendNote struct {
+	Dir       string // the working directory that its paths are relative to, below the workspace
+	Attribute string // digest of the backend attribute at the last successful init
+	Moved     bool   // the working directory has changed since then
+	Blocked   bool   // the backend is empty, and a run has stopped because of state elsewhere
+}
+
+func (w workDir) recordFile() string { return filepath.Join(w.data(), defaultState) }
+
+func (w workDir) backendNote() (note backendNote) {
+	loadJSON(w.path("backend.json"), &note)
+	return note
+}
+
+func (w workDir) saveBackendNote(note backendNote) error {
+	return save(w.path("backend.json"), encode(note))
+}
+
+// readRecord returns the backend of a record. Without one it is the implicit local backend.
+func readRecord(file string) (b backend, found bool) {
+	var record struct{ Backend backend }
+	if !loadJSON(file, &record) || record.Backend.Type == "" {
+		return backend{Type: local}, false
+	}
+	return record.Backend, true
+}
+
+// writeRecord leaves out the hash of the configuration, so that init compares the settings one by one.
+func (r *run) writeRecord(b backend) error {
+	return save(r.recordFile(), encode(settings{"version": 3, "backend": b}))
+}
+
+// currentBackend returns the initialized backend, with absolute paths.
+func (r *run) currentBackend() backend {
+	b, _ := readRecord(r.recordFile())
+	return b.in(r.dir)
+}
+
+// usesImplicitBackend reports whether neither the configuration nor the record has a backend.
+func (r *run) usesImplicitBackend() bool {
+	_, found := readRecord(r.recordFile())
+	return !found && !r.isStaged() && r.config.Backend == nil
+}
+
+// plainData returns a file in the plain tool's data directory.
+func (r *run) plainData(name string) string {
+	return filepath.Join(absolute(r.source, cmp.Or(os.Getenv("TF_DATA_DIR"), stage.DataFolder)), name)
+}
+
+// configureBackend prepares the record for an init, and adds the backend's settings to its command line.
+func (r *run) configureBackend(line commandLine) (commandLine, error) {
+	line, given := r.givenSettings(line)
+	note, err := r.updateRecord(line)
+	if err != nil {
+		return line, err
+	}
+	record, found := readRecord(r.recordFile())
+	migrates, reconfigures := line.enabled("migrate-state") || line.enabled("force-copy"), line.enabled("reconfigure")
+	wanted := r.effectiveBackend()
+	wanted.Config = wanted.Config.with(given)
+	attributeChanged := note.Attribute != "" && note.Attribute != digest(r.Backend)
+
+	var config settings
+	switch {
+	case note.Moved && found && !attributeChanged && !reconfigures && r.agreesWith(record):
+		config = record.Config.with(nil) // with what -backend-config has once added
+	case r.isStaged() || r.config.Backend == nil:
+	case r.attribute != nil && (attributeChanged || note.Moved || !found || r.line.command == "init" || len(given) > 0 || reconfigures):
+		config = r.effectiveBackend().Config
+	case attributeChanged && wanted.Type != cloud:
+		config = settings{} // without any, init would keep the settings of the removed attribute
+	}
+	if config != nil {
+		file := filepath.Join(r.Scratch, "backend.json")
+		line, err = line.withDefaults(valueFlag("backend-config", file)), save(file, r.literalJSON(config))
+	}
+
+	switch others := r.otherStates(wanted.in(r.dir)); {
+	case migrates && (!found || note.Blocked) && len(others) > 1:
+		return line, r.bypassed(others)
+	case migrates && (!found || note.Blocked) && len(others) == 1:
+		err = errors.Join(err, r.writeRecord(others[0]))
+	case r.attribute != nil && (!found || reconfigures) && (exists(filepath.Join(r.dir, defaultState)) ||
+		exists(filepath.Join(r.dir, localDefaults["workspace_dir"]))):
+		// A first init moves or erases the default local state, which may be another root's. checkState decides instead.
+		line, err = line.with(valueFlag("reconfigure", "false")), errors.Join(err, r.writeRecord(wanted))
+	}
+	return line, err
+}
+
+// givenSettings returns the settings of the -backend-config flags. The paths of a local backend are made to mean the
+// same from the working directory, so that state is never created in a staged tree.
+func (r *run) givenSettings(line commandLine) (commandLine, settings) {
+	given, isLocal := settings{}, r.declaredBackend().Type == local
+	for _, f := range line.only("backend-config") {
+		name, value, isPair := strings.Cut(f.value, "=")
+		more := settings{name: value}
+		if !isPair {
+			more = settingsOf(gather.ReadValues(f.value))
+		}
+		for name := range localDefaults {
+			if path := more.text(name); isLocal && path != "" {
+				dir := r.packageDir
+				if isPair && existing(path, r.caller, dir) != absolute(dir, path) {
+					dir = r.caller
+				}
+				more[name] = r.rebase(dir, path)
+				line = line.with(valueFlag("backend-config", name+"="+more.text(name)))
+			}
+		}
+		given = given.with(more)
+	}
+	return line, given
+}
+
+// updateRecord makes the record valid for the working directory. A first run adopts the plain tool's, which has the
+// settings of a partial configuration.
+func (r *run) updateRecord(line commandLine) (backendNote, error) {
+	note := r.backendNote()
+	_, found := readRecord(r.recordFile())
+	plain, adoptable := readRecord(r.plainData(defaultState))
+	adoptable = adoptable && r.attribute == nil && !line.has("backend-config", "reconfigure") &&
+		(plain.Type != local || r.source == r.packageDir)
+	switch {
+	case found && note.Dir == "": // earlier releases staged every root
+		note.Dir = r.show(r.staged(r.Module))
+	case !found && adoptable:
+		note = backendNote{Dir: r.show(r.source)}
+		if err := errors.Join(r.saveBackendNote(note), save(r.recordFile(), load(r.plainData(defaultState)))); err != nil {
+			return note, err
+		}
+	case !found:
+		note.Dir = r.show(r.dir)
+	}
+	record, _ := readRecord(r.recordFile())
+	if from := filepath.Join(r.checkout, note.Dir); from != r.dir {
+		note.Dir, note.Moved = r.show(r.dir), record.Type == local || r.attribute != nil
+		if record = record.in(from); record.Type == local {
+			// Absolute paths first: they are right in both directories, wherever this run is killed.
+			if err := r.writeRecord(record); err != nil {
+				return note, err
+			}
+		}
+	}
+	if err := r.saveBackendNote(note); err != nil || !note.Moved || record.Type != local {
+		return note, err
+	}
+	return note, r.respell(record.in(r.dir))
+}
+
+// respell records a local backend with its paths as the configuration spells them, where they mean the same.
+func (r *run) respell(record backend) error {
+	wanted := r.effectiveBackend()
+	for name := range localDefaults {
+		if path := record.Config.text(name); path == wanted.in(r.dir).Config.text(name) {
+			record.Config[name] = wanted.Config[name]
+		} else if isWithin(r.checkout, path) {
+			record.Config[name] = relative(r.dir, path)
+		}
+	}
+	if !r.isStaged() && r.config.Backend == nil && len(record.Config.with(nil)) == 0 {
+		return os.RemoveAll(r.recordFile()) // the implicit backend has no record
+	}
+	return r.writeRecord(record)
+}
+
+// agreesWith reports whether a record has every setting that the user has declared.
+func (r *run) agreesWith(record backend) bool {
+	wanted := r.effectiveBackend()
+	agrees := wanted.Type == record.Type && (r.isStaged() || r.config.Backend != nil)
+	for name := range r.declaredBackend().Config {
+		agrees = agrees && includes(record.Config[name], wanted.Config[name])
+	}
+	return agrees
+}
+
+// includes compares JSON values. A recorded object has more members, and recorded values have their proper types.
+func includes(recorded, declared any) bool {
+	object, isObject := recorded.(map[string]any)
+	members, hasMembers := declared.(map[string]any)
+	for name, member := range members {
+		isObject = isObject && includes(object[name], member)
+	}
+	return isObject && hasMembers || fmt.Sprint(recorded) == fmt.Sprint(declared)
+}
+
+// afterInit notes that the record is that of the declared backend.
+func (r *run) afterInit() error {
+	return r.saveBackendNote(backendNote{Dir: r.show(r.dir), Attribute: digest(r.Backend)})
+}

@@ -1,0 +1,107 @@
+package root
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/gather"
+	"rules_tf_mirror/tools/internal/stage"
+)
+
+// state is what the launcher reads of a state file.
+type state struct {
+	Resources []struct {
+		Mode, Provider string
+		Instances      json.RawMessage
+	}
+	Outputs   map[string]json.RawMessage
+	Encrypted string `json:"encrypted_data"`
+}
+
+func (s state) isEmpty() bool {
+	return len(s.Resources) == 0 && len(s.Outputs) == 0 && s.Encrypted == ""
+}
+
+var providerAddress = regexp.MustCompile(`provider\["([^"]+)"\]`)
+
+// providers returns the sources of the providers that the state's resources belong to.
+func (s state) providers() (sources []string) {
+	for _, resource := range s.Resources {
+		if match := providerAddress.FindStringSubmatch(resource.Provider); match != nil && !slices.Contains(sources, match[1]) {
+			sources = append(sources, match[1])
+		}
+	}
+	return sources
+}
+
+// localState returns the state file of the selected workspace. It is empty unless the backend is local.
+func (r *run) localState() string { return r.currentBackend().stateFile(r.workspace()) }
+
+// pullState reads the state of the selected workspace.
+func (r *run) pullState(ctx context.Context) (s state, err error) {
+	if file := r.localState(); file != "" && (!loadJSON(file, &s) || s.Encrypted == "") {
+		return s, nil
+	}
+	out, err := r.output(ctx, "state pull")
+	if s = (state{}); err != nil {
+		return s, err
+	}
+	// Warnings may surround it, and nothing is printed for an empty backend.
+	if start := bytes.Index(append([]byte("\n"), out...), []byte("\n{")); start >= 0 {
+		err = json.NewDecoder(bytes.NewReader(out[start:])).Decode(&s)
+	}
+	return s, err
+}
+
+// refersToTree reports whether the state has a path of the staged tree, or the name of a file that was written there.
+// Running in place would then replace resources.
+func (r *run) refersToTree(s state) bool {
+	staged := r.show(r.staged(".")) + "/"
+	needles := []string{staged, strings.ReplaceAll(staged, "/", `\\`), "../" + mainRepository + "/"}
+	if r.Module == mainRepository { // basename(abspath(path.root))
+		needles = append(needles, `"`+mainRepository)
+	}
+	listed := r.listedFiles()
+	for _, name := range listFiles(r.staged(".")) {
+		if !listed[name] && !strings.HasPrefix(path.Base(name), gather.GeneratedPrefix) && path.Base(name) != stage.LockFile &&
+			!sameFile(r.staged(name), sourcePath(r.checkout, name)) {
+			quoted := encode(path.Base(name))
+			needles = append(needles, quoted, "/"+quoted[1:])
+		}
+	}
+	for _, resource := range s.Resources {
+		holds := func(needle string) bool { return bytes.Contains(resource.Instances, []byte(needle)) }
+		if resource.Mode == "managed" && slices.ContainsFunc(needles, holds) {
+			return true
+		}
+	}
+	return false
+}
+
+func sameFile(a, b string) bool { return exists(b) && load(a) == load(b) }
+
+// erroredState is where terraform leaves a state that the backend did not take. It is the only copy.
+const erroredState = "errored.tfstate"
+
+// keepUnsavedState moves such a state out of a staged tree, and says how to push it.
+func (r *run) keepUnsavedState(file string) (err error) {
+	if r.isStaged() {
+		kept := filepath.Join(r.packageDir, erroredState)
+		for n := 2; exists(kept); n++ {
+			kept = filepath.Join(r.packageDir, fmt.Sprintf("errored.%d.tfstate", n))
+		}
+		if err = os.Rename(file, kept); err == nil {
+			file = kept
+		}
+	}
+	r.say("\nThe state is in %s now. To write it to the backend:\nbazel run %s -- state push %[1]s", file, r.Label)
+	return err
+}
