@@ -1,6 +1,7 @@
 package starlark_test
 
 import (
+	"slices"
 	"testing"
 
 	"rules_tf_mirror/tests/starlark/fakebazel"
@@ -138,11 +139,17 @@ func TestMirrorJSON(t *testing.T) {
 	same(t, "errors", []string{"registry.acme.dev/acme/widget:1: dead (wanted by c.tf: 1)"}, e.errors())
 
 	e, err = run(nil)
-	if err != nil || len(e.packages()) != 1 || e.ctx.Watched[0] != file {
+	if err != nil || len(e.packages()) != 1 || !slices.Contains(e.ctx.Watched, file) {
 		t.Errorf("without the file: %v, packages %v, watched %v", err, e.packages(), e.ctx.Watched)
 	}
+	for content, packages := range map[string]int{"": 1, " \r\n": 1, "\ufeff": 1, "\ufeff[\r\n\t\"acme/a:1\"\r\n]\r\n": 2} {
+		if e, err := run(fakebazel.Files{file: content}); err != nil || len(e.packages()) != packages {
+			t.Errorf("%q: %v, want %d packages", content, err, packages)
+		}
+	}
 	for content, want := range map[string]string{
-		"{}": "no array", "": "no array", "[1]": "Found: 1", `[{"wanted_by": []}]`: "wanted_by",
+		"{}": "array", "[\n\n1]": "line 3", "[\n\"a/b\",\n]": "line 3", "[\n<<<<<<< HEAD\n]": "line 2", "\xff\xfe[\x00]\x00": "UTF-16",
+		`[{"wanted_by": []}]`: "wanted_by", `[{"entry": "a/b", "wanted_by": [1]}]`: "line 1", `[{"module": "a/b/c", "version": 5}]`: "line 1",
 		`["x"]`: `"x" is no provider`,
 	} {
 		_, err := run(fakebazel.Files{file: content})
@@ -172,4 +179,16 @@ func TestSharesState(t *testing.T) {
 			t.Errorf("%v and %v: %v, want %v", tc.a, tc.b, got, tc.want)
 		}
 	}
+}
+
+func TestDeprecatedAttributes(t *testing.T) {
+	t.Parallel()
+	e := (&evaluation{t: t, tag: m{
+		"allow_unsigned": l{"hashicorp/random"}, "allow_sha1": l{randomSource}, "allow_checksum": l{widgetSource},
+		"allow_changed": l{widgetSource + ":1.4"}, "exceptions": m{"hashicorp/random": l{"sha1"}}, "expired_keys": "refuse",
+	}}).run()
+	same(t, "policy", any(m{"expired_keys": "refuse", "exceptions": m{
+		randomSource: l{"sha1", "unsigned"}, widgetSource: l{"checksum"}, widgetSource + ":1.4.0": l{"changed"},
+	}}), e.hub()["manifest"].(m)["policy"])
+	same(t, "warnings", 2, len(e.interpreter.Printed))
 }

@@ -21,12 +21,6 @@ plugin "terraform" {
   preset  = "all"
 }
 
-plugin "off" {
-  enabled = false
-}
-
-plugin "short" { enabled = false }
-
 /* plugin "old" {
   version = "1"
 } */
@@ -48,34 +42,6 @@ rule "terraform_naming_convention" {
 }
 `
 
-func TestRulesets(t *testing.T) {
-	t.Parallel()
-	plugin := func(lines string) string { return "\nplugin \"aws\" {\n" + lines + "\n}" }
-	read := func(text string) (any, error) {
-		return try("extension/extras.bzl", "read_rulesets", text, ".tflint.hcl")
-	}
-	got, err := read(tflintConfig)
-	if err != nil {
-		t.Fatal(err)
-	}
-	same(t, "rulesets", any(l{fakebazel.Struct{
-		"name": "tflint-ruleset/terraform-linters/tflint-ruleset-aws", "constraint": "0.30.0",
-	}}), got)
-
-	const repository = "source = \"github.com/acme/tflint-ruleset-aws\"\n"
-	for text, want := range map[string]string{
-		plugin(`enabled = true`):                       `source = "", version = ""`,
-		plugin(repository):                             `.tflint.hcl:2: plugin "aws" must say`,
-		plugin(repository + `version = "v1.0.0"`):      `version = "v1.0.0"`,
-		plugin(repository + `version = "1.0"`):         `version = "1.0"`,
-		plugin(`source = "gitlab.com/acme/x"`):         `source  = "github.com/terraform-linters/tflint-ruleset-aws"`,
-		"config {\n  plugin_dir = \"./rulesets\"\n}\n": ".tflint.hcl:2: remove plugin_dir",
-	} {
-		_, err := read(text)
-		fails(t, err, want)
-	}
-}
-
 // tflint with a ruleset, and terraform-docs. They need no terraform. A platform may lack one of them.
 func TestExtras(t *testing.T) {
 	t.Parallel()
@@ -95,7 +61,7 @@ func TestExtras(t *testing.T) {
 		"tfdoc_version": "0.20.0",
 	}
 	e := &evaluation{
-		t: t, tag: tag, facts: facts, files: fakebazel.Files{"/ws/.tflint.hcl": tflintConfig},
+		t: t, tag: tag, facts: facts, parses: true, files: fakebazel.Files{"/ws/.tflint.hcl": tflintConfig},
 		labels: map[string]string{"@@//:.tflint.hcl": "/ws/.tflint.hcl"},
 	}
 	e.run()

@@ -90,7 +90,7 @@ func TestFactsAfterSuccess(t *testing.T) {
 	)
 }
 
-// If anything failed, nothing is removed but the marks of what succeeded. The mark of what failed differs each time, so
+// If anything failed, nothing is removed but outdated marks. The mark of what failed differs each time, so
 // that Bazel evaluates again.
 func TestFactsAfterFailure(t *testing.T) {
 	t.Parallel()
@@ -106,13 +106,14 @@ func TestFactsAfterFailure(t *testing.T) {
 	want := maps.Clone(before)
 	maps.Copy(want, recorded(widgetSource, "1.4.0"))
 	delete(want, "retry/"+widgetSource+"/1.4.0")
+	delete(want, "retry/x/y/z/1.0.0")
 	const dead = "registry.terraform.io/acme/dead"
 	tag := m{"platforms": twoPlatforms, "mirror": l{widgetSource + ":1.4.0", "acme/dead", "hashicorp/random:3.3.2"}}
 	helper := registry{digit: "a", errors: map[string]string{dead: "dead"}}.answer
 	facts := before
 	for turn, asking := range []string{
-		"MODULE.bazel.lock does not record acme/dead yet", "\nacme/dead could not be had before",
-		"\nacme/dead could not be had before",
+		"MODULE.bazel.lock does not record acme/dead yet", "\nacme/dead failed to resolve earlier",
+		"\nacme/dead failed to resolve earlier",
 	} {
 		want["retry/"+dead+"/latest"] = m{"turn": turn % 2}
 		e := (&evaluation{t: t, tag: tag, facts: facts, helper: helper}).run()
@@ -211,5 +212,14 @@ func TestRefusals(t *testing.T) {
 				same(t, "facts", facts, e.newFacts())
 			}
 		})
+	}
+}
+
+// The extension warns if the lockfile is again what the lock target has replaced.
+func TestUndoneUpdate(t *testing.T) {
+	t.Parallel()
+	for text, warnings := range map[string]int{"{}": 1, `{"facts": {}}`: 0} {
+		e := (&evaluation{t: t, tag: m{}, files: fakebazel.Files{lockfile: text, "/output_base/tfmirror_replaced_lockfile": "{}"}}).run()
+		same(t, text, warnings, len(e.interpreter.Printed))
 	}
 }

@@ -87,6 +87,7 @@ type evaluation struct {
 	tools   func(request m, files fakebazel.Files) m // the same for requests about tools
 	remote  func(request m) m                        // the same for requests about remote modules
 	serve   func(url string) (string, bool)          // plays the downloader
+	parses  bool                                     // the helper may be started to parse, even if it may not resolve
 
 	interpreter *fakebazel.Interpreter
 	ctx         *fakebazel.ModuleContext
@@ -128,7 +129,7 @@ func (e *evaluation) try() error {
 	maps.Copy(e.ctx.Files, e.files)
 	maps.Copy(e.ctx.Labels, e.labels)
 	e.ctx.Serve = e.serve
-	if e.helper != nil || e.tools != nil || e.remote != nil {
+	if e.helper != nil || e.tools != nil || e.remote != nil || e.parses {
 		e.ctx.Labels[helperLabel] = helperFile
 		e.ctx.Exec = e.exec
 	}
@@ -138,6 +139,9 @@ func (e *evaluation) try() error {
 
 // exec plays `tfmirror resolve`, `tfmirror tool` and `tfmirror module`.
 func (e *evaluation) exec(argv []string) (int, string) {
+	if argv[1] == "parse" {
+		return e.parse()
+	}
 	more := map[string][]string{
 		"module":  {"--archives", "modules"},
 		"resolve": {"--lockfile", lockfile, "--extension", extensionID},

@@ -43,10 +43,12 @@ func analyze(
 	)
 	written := map[string]string{}
 	all := fakebazel.Struct{
-		"lock_files":   false,
-		"mirror_json":  "",
-		"requirements": l{},
-		"repair":       "repair me",
+		"lock_file":          "",
+		"lock_file_versions": m{},
+		"lock_files":         false,
+		"mirror_json":        "",
+		"requirements":       l{},
+		"repair":             "repair me",
 	}
 	for name, value := range attrs {
 		all[name] = value
@@ -70,7 +72,7 @@ func analyze(
 		"workspace_name": "_main",
 		"file": fakebazel.Struct{
 			"_helper":     file("../" + helper),
-			"_manifest":   file("../" + manifestRunfile),
+			"manifest":    file("../" + manifestRunfile),
 			"_modules":    file("../hub/modules.json"),
 			"mirror_json": file("live/providers.json"),
 		},
@@ -187,10 +189,9 @@ func TestRequirementsTest(t *testing.T) {
 		m{"runfile": manifestRunfile},
 		"--modules",
 		m{"runfile": "hub/modules.json"},
-		"--out",
-		m{"runfile": "_main/live/providers.json"},
-		m{"runfile": "_main/live"},
-		m{"runfile": "_main/live/prod"},
+		"--input-name", "live/providers.json", "--input", m{"runfile": "_main/live/providers.json"},
+		"--input-name", "live/main.tf", "--input", m{"runfile": "_main/live/main.tf"},
+		"--out", "live/providers.json", "live", "live/prod",
 	}, args)
 	if !slices.Contains(runfiles, "live/providers.json") || !slices.Contains(runfiles, "live/main.tf") {
 		t.Errorf("runfiles %v, want the file and the sources", runfiles)

@@ -98,12 +98,24 @@ func TestMissingModules(t *testing.T) {
 	fails(t, old.try(), "GONE", "bazel shutdown")
 }
 
-// Sources are written as facts have them.
+// Every spelling that terraform accepts finds the same facts.
 func TestModuleTags(t *testing.T) {
 	t.Parallel()
-	for _, source := range []string{"github.com/acme/net", "../net", "git@github.com:acme/net", "net", "a/b/c/d/e"} {
-		err := (&evaluation{t: t, modules: withModule(m{"source": source})}).try()
-		fails(t, err, `tf.module(source = "`+source+`")`, "git::https://github.com/acme/net.git?ref=v1.2.0")
+	for _, tag := range []m{
+		{"source": "git::https://github.com/acme/base.git//x/?ref=v1"},
+		{"source": "git::https://github.com/acme/base.git//./y/../x?ref=v1"},
+		{"source": "git::https://github.com/acme/base.git///x?ref=v1"},
+		{"source": "github.com/acme/base//x?ref=v1"},
+		{"source": "github.com/acme/base/x?ref=v1"},
+		{"source": "acme/net/aws//sub/", "version": " ~> 5.8"},
+		{"source": "Registry.Terraform.io/acme/net/aws//sub", "version": "~> 5.8"},
+	} {
+		e := (&evaluation{t: t, parses: true, modules: withModule(tag), facts: moduleFacts()}).run()
+		same(t, "facts", moduleFacts(), e.newFacts())
+		same(t, tag["source"].(string), any(baseSource), e.hub()["modules"].(l)[0].(m)["module"].(m)["source"])
+	}
+	for _, source := range []string{"../net", "net", "a/b/c/d/e"} {
+		fails(t, (&evaluation{t: t, parses: true, modules: withModule(m{"source": source})}).try(), `module source "`+source+`"`)
 	}
 }
 
@@ -111,11 +123,11 @@ func TestModuleTags(t *testing.T) {
 func TestModuleSecrets(t *testing.T) {
 	t.Parallel()
 	for _, source := range []string{
-		"git::https://u:S3CRET@h.dev/r", "git::https://S3CRET@h.dev/r", "https://h.dev/x.zip?a=b&private_token=S3CRET",
+		"git::https://u:S3CRET@h.dev/r", "u:S3CRET@h.dev:r", "https://h.dev/x.zip?a=b&private_token=S3CRET",
 		"git::ssh://git:S3CRET@h.dev/r",
 	} {
-		err := (&evaluation{t: t, modules: withModule(m{"source": source})}).try()
-		fails(t, err, "a login or key in it")
+		err := (&evaluation{t: t, parses: true, modules: withModule(m{"source": source})}).try()
+		fails(t, err, "invalid module source", "h.dev")
 		if strings.Contains(err.Error(), "S3CRET") {
 			t.Errorf("%v", err)
 		}

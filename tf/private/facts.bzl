@@ -16,8 +16,8 @@ EXTENSION_ID = "{}%tf_repositories".format(Label("//tf:extensions.bzl"))
 _UNREADABLE = """MODULE.bazel.lock is not plain JSON, so what it records about providers cannot be read.
 Take out what is no JSON, such as a comment, a byte order mark or the marks of a merge conflict, or restore the file."""
 
-# Facts that do not depend on entries: who signed a provider, and those about tools and modules.
-_KEPT = ("signer/", "tool/", "resolve/tool/", "retry/tool/", "module/", "retry/module/")
+_UNDONE = """WARNING: the lock target's last update of MODULE.bazel.lock was undone, as Bazel before 8.8 and 9.3 does on shutdown.
+Run `bazel run //:providers_lock` again, with the same arguments."""
 
 def resolve_key(entry):
     """The fact with the version that was selected for a constraint. Exact entries have none."""
@@ -43,12 +43,15 @@ def member(fact, name, default):
     value = fact.get(name) if type(fact) == "dict" else None
     return value if type(value) == type(default) else default
 
+def _in_output_base(module_ctx, name):
+    # The working directory is <output base>/modextwd/<extension>.
+    return module_ctx.path(".").dirname.dirname.get_child(name)
+
 def workspace_root(module_ctx):
     """The path of the workspace."""
 
-    # The working directory is <output base>/modextwd/<extension>, and the output base has a file that says
-    # where its workspace is. A label would need a BUILD file in the workspace's root.
-    marker = module_ctx.path(".").dirname.dirname.get_child("DO_NOT_BUILD_HERE")
+    # This file says where the workspace is. A label would need a BUILD file in the workspace's root.
+    marker = _in_output_base(module_ctx, "DO_NOT_BUILD_HERE")
     file = Label("@@//:MODULE.bazel")
     return module_ctx.read(marker, watch = "no").strip() if marker.exists else str(module_ctx.path(file).dirname)
 
@@ -87,11 +90,26 @@ def facts_of_extension(text, extension = EXTENSION_ID):
     found = by_rank[2] | by_rank[1] | by_rank[0]
     return {key: value for key, value in found.items() if value != None}
 
+def _warn_if_undone(module_ctx, text):
+    notice = _in_output_base(module_ctx, "tfmirror_replaced_lockfile")  # see tools/internal/lockfile/server.go
+    if notice.exists and module_ctx.read(notice, watch = "no") == text:
+        print(_UNDONE)  # buildifier: disable=print
+
 def read_facts(module_ctx, root):
-    """Reads the recorded facts from the lockfile in `root`. An edit of it evaluates the extension again."""
+    """Reads the recorded facts. An edit of the lockfile evaluates the extension again.
+
+    Args:
+        module_ctx: the context of the extension.
+        root: the path of the workspace.
+
+    Returns:
+        A dict.
+    """
     lockfile = module_ctx.path(root + "/MODULE.bazel.lock")
     module_ctx.watch(lockfile)
-    return facts_of_extension(module_ctx.read(lockfile, watch = "no") if lockfile.exists else "")
+    text = module_ctx.read(lockfile, watch = "no") if lockfile.exists else ""
+    _warn_if_undone(module_ctx, text)
+    return facts_of_extension(text)
 
 def selected_version(entry, facts):
     """The version of an entry, None if that is not known. It becomes a part of paths, so no other text will do."""
@@ -122,39 +140,3 @@ def _lacks_platform(verified, packages):
         platform not in hashes and not member(package, "unavailable", False)
         for platform, package in packages.items()
     ])
-
-def retry_mark(recorded, key):
-    """The mark of something that failed. It differs from the one before.
-
-    Bazel keeps the result of an evaluation, also one with failures. The changed lockfile makes the next command
-    evaluate again.
-    """
-    return {"turn": 0 if member(recorded.get(key), "turn", 1) else 1}
-
-def facts_to_record(recorded, answered, entries, failed):
-    """What the lockfile is to hold after the helper was asked.
-
-    Args:
-        recorded: the facts that were read.
-        answered: the facts that the helper returned: all that answer the entries.
-        entries: all entries.
-        failed: the entries without an answer.
-
-    Returns:
-        A dict.
-    """
-    if not failed:
-        kept = {
-            key: value
-            for key, value in recorded.items()
-            if key.startswith(_KEPT) or key.startswith("hash/") and key.replace("hash/", "verified/", 1) in answered
-        }
-        return kept | answered
-
-    # Nothing else is removed: what failed may need it when its cause is gone.
-    facts = recorded | answered
-    for entry in entries:
-        facts.pop(retry_key(entry), None)
-    for entry in failed:
-        facts[retry_key(entry)] = retry_mark(recorded, retry_key(entry))
-    return facts

@@ -1,5 +1,7 @@
 """Runs the helper, `tfmirror`. The first use may have to build it."""
 
+load(":facts.bzl", "workspace_root")
+
 visibility(["//tf/..."])
 
 _HELPER = Label("@tfmirror_host//:tfmirror")
@@ -84,3 +86,18 @@ def ask_helper(module_ctx, root, command, request, arguments = []):
     # Texts become attributes of repositories, which must be the same on every machine. Without the "./" the rest of a
     # registry's text could join to a command for a CI system.
     return json.decode(module_ctx.read(_RESPONSE, watch = "no").replace(root + "/", "./"))
+
+def parse(module_ctx, **request):
+    """Has the helper parse users' input, without any network access. Fails if the input is invalid.
+
+    Args:
+        module_ctx: the context of the extension.
+        **request: the members of the request; tools/tfmirror/parse.go describes them.
+
+    Returns:
+        The response, decoded.
+    """
+    response = ask_helper(module_ctx, workspace_root(module_ctx), "parse", request)
+    if response["error"]:
+        fail(response["error"])
+    return response

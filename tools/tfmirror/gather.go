@@ -3,8 +3,10 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 
@@ -12,12 +14,14 @@ import (
 	"rules_tf_mirror/tools/internal/gather"
 	"rules_tf_mirror/tools/internal/module"
 	"rules_tf_mirror/tools/internal/provider"
+	"rules_tf_mirror/tools/internal/stage"
 )
 
 // gatherFlags are the flags of `tfmirror gather`.
 type gatherFlags struct {
 	out, tool, manifest, modules, repair string
 	check, json, quiet                   bool
+	inputs, inputNames                   []string
 }
 
 // newGatherCommand returns `tfmirror gather`.
@@ -41,6 +45,9 @@ func newGatherCommand(env *environment) *cobra.Command {
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, paths []string) error {
 			flags.quiet, _ = cmd.Flags().GetBool("quiet")
+			if len(flags.inputs) > 0 {
+				return withInputs(flags.inputNames, flags.inputs, paths, func() error { return env.gather(cmd.Context(), flags, paths) })
+			}
 			return env.gather(cmd.Context(), flags, paths)
 		},
 	}
@@ -52,8 +59,51 @@ func newGatherCommand(env *environment) *cobra.Command {
 	f.BoolVar(&flags.check, "check", false, "compare instead of writing; exit code 1 and a diff if the file is stale")
 	f.BoolVar(&flags.json, "json", false, "print one JSON object with who wants what, file and line")
 	f.StringVar(&flags.repair, "repair", "the same command without --check", "what --check tells people to run")
+	f.StringArrayVar(&flags.inputs, "input", nil, "read only this file; repeatable")
+	f.StringArrayVar(&flags.inputNames, "input-name", nil, "workspace-relative path of each --input")
+	_ = errors.Join(f.MarkHidden("input"), f.MarkHidden("input-name")) // for tf_requirements_test
 	cmd.MarkFlagsMutuallyExclusive("tool", "manifest")
 	return cmd
+}
+
+// withInputs calls run in a temporary workspace that has only the given files, among which must be those of the root modules.
+func withInputs(names, files, roots []string, run func() error) error {
+	if len(names) != len(files) {
+		return usagef("each --input requires one --input-name")
+	}
+	previous, err := os.Getwd()
+	if err != nil {
+		return err
+	}
+	dir, err := os.MkdirTemp(os.Getenv("TEST_TMPDIR"), "tfmirror-gather-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	workspace := filepath.Join(dir, "_main") // names in other repositories begin with ../
+	for i, name := range names {
+		if err := stage.Link(files[i], filepath.Join(workspace, filepath.FromSlash(name))); err != nil {
+			return err
+		}
+	}
+	for _, root := range roots {
+		if _, err := os.Stat(filepath.Join(workspace, filepath.FromSlash(root))); err != nil {
+			return usagef("%s is in requirements, but srcs has none of its files. Add its tf_module target to srcs", root)
+		}
+	}
+	if err := os.Chdir(workspace); err != nil {
+		return err
+	}
+	defer os.Chdir(previous) // Windows cannot remove the working directory
+	return run()
+}
+
+// gatherReport is the output of `gather --json`.
+type gatherReport struct {
+	Schema    int            `json:"schema"`
+	Tool      provider.Tool  `json:"tool"`
+	Providers []gather.Entry `json:"providers"`
+	Warnings  []string       `json:"warnings"`
 }
 
 func (env *environment) gather(ctx context.Context, flags gatherFlags, paths []string) error {
@@ -102,12 +152,7 @@ func (env *environment) gather(ctx context.Context, flags gatherFlags, paths []s
 	}
 	switch {
 	case flags.json:
-		err = fact.Write(env.stdout, struct {
-			Schema    int            `json:"schema"`
-			Tool      provider.Tool  `json:"tool"`
-			Providers []gather.Entry `json:"providers"`
-			Warnings  []string       `json:"warnings"`
-		}{fact.Schema, tool, outcome.Result.Entries, fact.Warnings(outcome.Result.Warnings)})
+		err = fact.Write(env.stdout, gatherReport{fact.Schema, tool, outcome.Result.Entries, fact.Warnings(outcome.Result.Warnings)})
 	case flags.out == "-":
 		var text []byte
 		if text, err = outcome.Result.Update(nil); err == nil {

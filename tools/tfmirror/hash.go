@@ -23,6 +23,12 @@ type hashRow struct {
 	ZH   string `json:"zh,omitempty"` // of a zip: its SHA-256
 }
 
+// hashReport is the output of `hash --json`.
+type hashReport struct {
+	Schema int       `json:"schema"`
+	Hashes []hashRow `json:"hashes"`
+}
+
 // newHashCommand returns `tfmirror hash`.
 func newHashCommand(env *environment) *cobra.Command {
 	var asJSON bool
@@ -87,10 +93,7 @@ func hashPath(path string) (hashRow, error) {
 
 func (env *environment) printHashes(rows []hashRow, asJSON bool) error {
 	if asJSON {
-		return fact.Write(env.stdout, struct {
-			Schema int       `json:"schema"`
-			Hashes []hashRow `json:"hashes"`
-		}{fact.Schema, rows})
+		return fact.Write(env.stdout, hashReport{fact.Schema, rows})
 	}
 	for _, row := range rows {
 		for _, hash := range []string{row.H1, row.ZH} {

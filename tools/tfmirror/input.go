@@ -1,6 +1,8 @@
 package main
 
 import (
+	"bytes"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -10,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/fact"
 	"rules_tf_mirror/tools/internal/file"
 	"rules_tf_mirror/tools/internal/source"
+	"rules_tf_mirror/tools/internal/textfile"
 )
 
 // readRequest reads a request or manifest; `-` is standard input.
@@ -24,18 +27,34 @@ func (env *environment) readRequest(name string) (*fact.Request, error) {
 	if err != nil {
 		return nil, fail(codeInput, err)
 	}
-	request, err := fact.ParseRequest(data)
+	data = bytes.TrimPrefix(data, []byte(textfile.BOM))
+	if err := textfile.CheckEncoding(data); err != nil {
+		return nil, usagef("%s: %w", name, err)
+	}
+	request, err := fact.ParseRequest(env.translatePolicy(data))
 	if err != nil {
 		return nil, usagef("%s: %w", name, err)
 	}
 	return request, nil
 }
 
+// readText reads a file of the user's, and checks its content.
+func readText(path string, check func([]byte) error) ([]byte, error) {
+	text, err := textfile.Read(path)
+	if err != nil {
+		return nil, err
+	}
+	if err := check(text); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return text, nil
+}
+
 // newSource returns what a request takes providers from, with the credentials and settings of the user.
 func (env *environment) newSource(request *fact.Request, o client.Options) (*source.Set, error) {
 	o.Getenv, o.RoundTripper = os.Getenv, env.network
 	if path := request.DownloaderConfig; path != "" {
-		text, err := os.ReadFile(path)
+		text, err := textfile.Read(path)
 		if err == nil {
 			o.Rewrites, err = client.ParseRewrites(path, text)
 		}

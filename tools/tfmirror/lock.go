@@ -30,6 +30,7 @@ type lockFlags struct {
 	requirements                  []string
 	target                        string
 	json, quiet                   bool
+	deprecated                    deprecatedFlags
 }
 
 // newLockCommand returns `tfmirror lock`, which `bazel run //:providers_lock` calls.
@@ -80,6 +81,7 @@ func newLockCommand(env *environment) *cobra.Command {
 	f.StringArrayVar(&flags.requirements, "requirement", nil, "with --gather: root module to read; repeatable")
 	f.StringVar(&flags.target, "target", "//:providers_lock", "label of the target that runs this, for messages")
 	f.BoolVar(&flags.json, "json", false, "print one JSON object, and no progress")
+	flags.deprecated.add(cmd, env)
 	return cmd
 }
 
@@ -97,6 +99,10 @@ func (env *environment) lock(ctx context.Context, flags lockFlags) error {
 		}
 	}
 	options.Remote = module.Known(facts, options.Request.Tool)
+	if server := lockfile.FindServer(env.args[0], flags.lockfile); server != nil && options.Check == lock.Write {
+		server.ClearNotice()
+		options.BeforeEdit = func() error { return server.PrepareEdit(ctx, shown.begin) }
+	}
 	report, err := lock.Run(ctx, options)
 	shown.end()
 	if err != nil {
@@ -140,6 +146,9 @@ func (env *environment) lockOptions(flags lockFlags, shown *progress) (lock.Opti
 		return o, err
 	}
 	resolvePaths(o.Request, flags.lockfile)
+	if err = flags.deprecated.apply(&o); err != nil {
+		return o, err
+	}
 	if o.ToolKey, err = readToolKey(o.Request); err != nil {
 		return o, err
 	}
@@ -245,6 +254,8 @@ func (env *environment) summarize(flags lockFlags, report *lock.Report, code int
 	unchanged := len(report.Rows) - report.Asked
 	switch {
 	case code != 0 || len(report.Written) > 0:
+	case flags.deprecated.offline:
+		lines = append(lines, "The recorded provider facts are consistent. No signature was verified.")
 	case flags.base != "":
 		lines = append(lines, fmt.Sprintf("Nothing differs. Versions verified: %d, unchanged since %s: %d.",
 			report.Asked, flags.base, unchanged))

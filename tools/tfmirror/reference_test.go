@@ -20,7 +20,7 @@ const (
 	referencePage = sourceRoot + "/docs/reference.md"
 )
 
-var update = flag.Bool("update", false, "write docs/reference.md")
+var update = flag.Bool("update", false, "write docs/reference.md, and add new entries to the list of the public API")
 
 const referenceHead = `# Reference
 
@@ -124,7 +124,11 @@ func writeDefinitions(page *strings.Builder, statements []build.Expr, heading, m
 		call := definition.RHS.(*build.CallExpr)
 		fmt.Fprintf(page, "\n%s%s\n\n%s\n\n", heading, build.FormatString(definition.LHS), line(argument(call, "doc")))
 		page.WriteString("| name | type | meaning |\n|---|---|---|\n")
-		for _, member := range argument(call, members).(*build.DictExpr).List {
+		current := argument(call, members)
+		if union, ok := current.(*build.BinaryExpr); ok {
+			current = union.X // without the deprecated attributes, which upgrade.md lists
+		}
+		for _, member := range current.(*build.DictExpr).List {
 			kind, doc, _ := strings.Cut(line(member.Value), ": ") // of a field: "string: its meaning"
 			if attribute, ok := member.Value.(*build.CallExpr); ok {
 				kind, doc = attributeType(attribute), line(argument(attribute, "doc"))

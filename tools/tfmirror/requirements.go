@@ -33,7 +33,7 @@ func (env *environment) gatherFirst(
 			Upgraded: o.Upgrades,
 		},
 	}
-	if len(flags.dependencyLocks) > 0 { // which get these versions in the same run
+	if len(flags.dependencyLocks) > 0 && !o.Offline { // which get these versions in the same run
 		job.Selected = selectVersion(ctx, o, facts)
 		o.Selected = job.Selected
 	}
@@ -101,7 +101,7 @@ func (env *environment) resolveUnknown(
 			calls = append(calls, fact.Module{Source: call.Source, Version: call.Version, WantedBy: []string{position}})
 		}
 	}
-	if len(calls) == 0 {
+	if len(calls) == 0 || o.Offline {
 		return 0, nil
 	}
 	shown := env.newProgress(!flags.json && !flags.quiet)

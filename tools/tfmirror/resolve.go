@@ -62,6 +62,9 @@ func (env *environment) resolve(ctx context.Context, requestFile, responseFile, 
 	if warning != "" {
 		answer.Warnings = append(answer.Warnings, warning)
 	}
+	if len(request.ProviderLocks) > 0 {
+		answer.ProviderLocks = readProviderLocks(request)
+	}
 	var out bytes.Buffer
 	if err := answer.Write(&out); err != nil {
 		return fail(codeInput, err)

@@ -112,7 +112,7 @@ func newRootCommand(env *environment) *cobra.Command {
 	root.PersistentFlags().Bool("quiet", false, "print errors only")
 	root.AddCommand(
 		newFetchCommand(env), newGatherCommand(env), newHashCommand(env), newInstallCommand(env), newLockCommand(env),
-		newModuleCommand(env), newResolveCommand(env), newRunCommand(env), newStageCommand(), newToolCommand(env),
+		newModuleCommand(env), newParseCommand(env), newResolveCommand(env), newRunCommand(env), newStageCommand(), newToolCommand(env),
 	)
 	return root
 }

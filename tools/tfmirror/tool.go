@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"rules_tf_mirror/tools/internal/fact"
+	"rules_tf_mirror/tools/internal/textfile"
 	"rules_tf_mirror/tools/internal/tool"
 )
 
@@ -99,9 +100,9 @@ func readToolKey(request *fact.Request) (string, error) {
 	if request.ToolKey == "" {
 		return "", nil
 	}
-	key, err := os.ReadFile(request.ToolKey)
+	key, err := readText(request.ToolKey, textfile.CheckEncoding)
 	if err != nil {
 		return "", usagef("tool_key: %w", err)
 	}
-	return string(key), nil
+	return string(bytes.TrimPrefix(key, []byte(textfile.BOM))), nil
 }

@@ -1,17 +1,18 @@
 """Reads the tags of all modules into one configuration, and fails if something is wrong with them."""
 
+load("//tf/private:deprecated.bzl", "translate_download")
 load("//tf/private:entries.bzl", "consists_of", "exact_version", "full_name", "read_entry")
-load("//tf/private:facts.bzl", "member")
 load(":extras.bzl", "read_extras")
 load(":installation.bzl", "read_installation", "workspace_path")
-load(":remote_modules.bzl", "check_source", "read_call")
+load(":mirror_json.bzl", "read_mirror_json")
+load(":remote_modules.bzl", "normal_sources", "read_call")
 
 visibility(["//tf/..."])
 
 _DEFAULT_PLATFORMS = ["darwin_amd64", "darwin_arm64", "linux_amd64", "linux_arm64", "windows_amd64"]
 
 # What `exceptions` may accept.
-_REASONS = ["changed", "checksum", "sha1", "unsigned"]
+_REASONS = ["changed", "checksum", "filename", "sha1", "unsigned"]
 
 # What any module may add to.
 _ENTRIES = ["mirror", "mirror_json"]
@@ -35,12 +36,6 @@ _DICT = """{}: mirror in tf.download is a dict, or lacks namespaces: {}.
 Write the values of the dict as a list. They have the versions:
     mirror = {{"widget": "acme/widget:1.4.0"}},  # before, with rules_tf
     mirror = ["acme/widget:1.4.0"],            # now"""
-
-_BAD_JSON = """{}: it must hold a JSON array of entries. After a merge conflict take either side of the file.
-Each entry is a string or an object:
-    "hashicorp/random:~> 3.1.0"
-    {{"entry": "hashicorp/random:~> 3.1.0", "wanted_by": ["main.tf: ~> 3.1"]}}
-Found: {}"""
 
 def _name(module):
     return 'module "{}"'.format(module.name) if module.name else "the root module"
@@ -105,25 +100,7 @@ def _listed(module_ctx, module, tag):
         return [struct(call = None, text = text, wanted_by = None) for text in tag.mirror]
     if tag.mirror:
         fail("{}: a tf.download tag has both mirror and mirror_json. Use two tags.".format(_name(module)))
-    path = module_ctx.path(tag.mirror_json)
-    module_ctx.watch(path)
-    if not path.exists:
-        return []  # the lock target is going to write it
-    elements = json.decode(module_ctx.read(path), default = None)
-    if type(elements) != "list":
-        fail(_BAD_JSON.format(tag.mirror_json, "no array"))
-    listed = []
-    for element in elements:
-        text = element if type(element) == "string" else member(element, "entry", "")
-        source = member(element, "module", "")
-        if bool(text) == bool(source):
-            fail(_BAD_JSON.format(tag.mirror_json, json.encode(element)))
-        listed.append(struct(
-            call = (source, member(element, "version", "")) if source else None,
-            text = text,
-            wanted_by = member(element, "wanted_by", None if type(element) == "string" else []),
-        ))
-    return listed
+    return read_mirror_json(module_ctx, tag.mirror_json)
 
 def _origin(wishes):
     """Who wants what is listed in several places, and whether no person wrote it in any of them."""
@@ -132,16 +109,14 @@ def _origin(wishes):
         "wanted_by": sorted({who: None for wanted_by in wishes for who in wanted_by or []}),
     }
 
-def _modules(module_ctx, listed, default_host):
+def _modules(module_ctx, listed, tool, default_host, facts):
     """All remote modules, each once: structs of `call`, `wanted_by` and `gathered`."""
+    wishes = [((tag.source, tag.version.strip()), None) for module in module_ctx.modules for tag in module.tags.module]
+    wishes += [(item.call, item.wanted_by) for _, item in listed if item.call]
+    normal = normal_sources(module_ctx, [call for call, _ in wishes], tool, default_host, facts)
     found = {}
-    for module in module_ctx.modules:
-        for tag in module.tags.module:
-            check_source(tag.source)
-            found.setdefault((tag.source, tag.version.strip()), []).append(None)
-    for _, item in listed:
-        if item.call:
-            found.setdefault(item.call, []).append(item.wanted_by)
+    for (source, version), wanted_by in wishes:
+        found.setdefault((normal[source], version), []).append(wanted_by)
     return [
         struct(call = read_call(source, version, default_host), **_origin(found[(source, version)]))
         for source, version in sorted(found)
@@ -203,11 +178,12 @@ def _fingerprint(text):
         fail('tf.download(signers = …): "{}" is no full fingerprint. `gpg --show-keys FILE` prints it.'.format(text))
     return plain
 
-def read_config(module_ctx):
+def read_config(module_ctx, facts):
     """Reads the tags of all modules.
 
     Args:
         module_ctx: the context of the extension.
+        facts: what is recorded.
 
     Returns:
         A struct of `tools` (the programs to download, each a struct of `name` and `constraint`), `versions` (those of
@@ -227,8 +203,7 @@ def read_config(module_ctx):
         key: [_fingerprint(text) for text in texts]
         for key, texts in _by_full_name(settings, "signers", host).items()
     }
-    exceptions = _by_full_name(settings, "exceptions", host)
-    warnings = []
+    exceptions, warnings = translate_download(settings, _by_full_name(settings, "exceptions", host), host)
     listed = [
         (module, item)
         for module in module_ctx.modules
@@ -247,7 +222,7 @@ def read_config(module_ctx):
         "downloader_config": workspace_path(downloader_config) if downloader_config else None,
         "installation": settings.get("installation"),
         "platforms": platforms,
-        "policy": _without_empty({"exceptions": exceptions, "signers": signers}),
+        "policy": _without_empty({"exceptions": exceptions, "expired_keys": settings.get("expired_keys"), "signers": signers}),
         "provider_locks": [workspace_path(label) for label in settings.get("provider_locks", [])],
         "schema": 1,
         "tool": tool,
@@ -261,7 +236,7 @@ def read_config(module_ctx):
     return struct(
         default_host = host,
         entries = entries,
-        modules = _modules(module_ctx, listed, host),
+        modules = _modules(module_ctx, listed, tool, host, facts),
         platforms = platforms,
         optional_platforms = optional,
         tool = tool,
@@ -272,6 +247,6 @@ def read_config(module_ctx):
         signers = signers,
         exceptions = exceptions,
         strict = "provider_locks_strict" in settings,
-        warnings = warnings,
+        warnings = warnings + extras.warnings,
         request = _without_empty(request),
     )

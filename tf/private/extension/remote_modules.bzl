@@ -3,25 +3,18 @@
 Their facts name what each module calls in turn. So what a configuration needs is known without reading a file.
 """
 
-load("//tf/private:facts.bzl", "member", "retry_mark")
-load("//tf/private:run_helper.bzl", "ask_helper")
+load("//tf/private:facts.bzl", "member")
+load("//tf/private:run_helper.bzl", "ask_helper", "parse")
 load("//tf/private/repositories:package_repo.bzl", "file_url")
-load(":resolve.bzl", "print_asking")
+load(":update.bzl", "update_facts")
 
 visibility(["//tf/..."])
 
 # Modules that call others more levels deep are refused by the helper.
 _MAX_LEVELS = 32
 
-_FACTS = ("module/", "retry/module/")
-
-_NO_MODULE = """tf.module(source = "{0}"): write the source of a module in a registry, or one in full:
-    tf.module(source = "terraform-aws-modules/vpc/aws", version = "~> 5.8")
-    tf.module(source = "git::https://github.com/acme/net.git?ref=v1.2.0")
-    tf.module(source = "https://files.acme.dev/net-1.2.0.zip")"""
-
 def _split(source):
-    """Separates the package from the module's folder in it."""
+    """Separates a source in normal form into the two parts of its facts' keys: package and subdirectory."""
     address, question, query = source.partition("?")
     scheme, colon, rest = address.rpartition("://")
     package, _, subdir = rest.partition("//")
@@ -44,37 +37,26 @@ def read_call(source, version, default_host):
         package = default_host + "/" + package
     return struct(is_registry = is_registry, package = package, source = source, subdir = subdir, version = version)
 
-_SECRET = """a tf.module tag has a source with a login or key in it, which would get into MODULE.bazel.lock.
-Take that out. git uses your keys and credential helpers, and archives your ~/.netrc."""
+def normal_sources(module_ctx, calls, tool, default_host, facts):
+    """Spells sources as facts do. Only the helper parses sources; it is not needed for one that facts have as written.
 
-# Parts of names of arguments that may be a login. tools/internal/module has the same.
-_SECRET_ARGUMENTS = ["auth", "credential", "jwt", "key", "pass", "pwd", "secret", "signature", "token"]
-
-def _holds_secret(source):
-    address, _, query = source.partition("?")
-    scheme, _, rest = address.rpartition("://")
-    user, at, _ = rest.partition("/")[0].rpartition("@")
-    names = [argument.partition("=")[0].lower() for argument in query.split("&")]
-    return at and (not scheme.endswith("ssh") or ":" in user) or "code" in names or "sig" in names or any([
-        part in name
-        for name in names
-        for part in _SECRET_ARGUMENTS
-    ])
-
-def check_source(source):
-    """Fails if a source is not written as facts have it, or must not be in them.
+    Fails if a source holds credentials, which must not reach the lockfile.
 
     Args:
-        source: what a tag has.
+        module_ctx: the context of the extension.
+        calls: pairs of a source as written and a constraint.
+        tool: `terraform` or `tofu`.
+        default_host: the registry of a source without a host.
+        facts: what is recorded.
+
+    Returns:
+        The normal form of each source, by the source as written.
     """
-    if "://" in source and _holds_secret(source):
-        fail(_SECRET)
-    package, _ = _split(source)
-    first = package.partition("/")[0]
-    if "://" in source:
-        return
-    if package.count("/") not in (2, 3) or first in ("github.com", "bitbucket.org", ".", "..", "") or "@" in first:
-        fail(_NO_MODULE.format(source))
+    written = [read_call(source, version, default_host) for source, version in calls]
+    missing = {call.source: None for call in find_packages(written, tool, default_host, facts).missing}
+    unknown = [source for source, _ in calls if source in missing]
+    normal = parse(module_ctx, module_sources = unknown, tool = tool)["module_sources"] if unknown else []
+    return {source: source for source, _ in calls} | dict(zip(unknown, normal))
 
 def find_packages(calls, tool, default_host, facts):
     """Follows calls as far as they are recorded.
@@ -128,12 +110,7 @@ def _retry_key(source, version):
 def _text(source, version):
     return (source + " " + version).strip()
 
-def _ask(module_ctx, config, root, facts):
-    request = config.request | {
-        "facts": {key: value for key, value in facts.items() if key.startswith("module/")},
-        "modules": modules_json(config),
-        "providers": [],
-    }
+def _ask(module_ctx, config, root, request):
     module_ctx.report_progress("Resolving {} modules".format(len(config.modules)))
     response = ask_helper(module_ctx, root, "module", request, ["--archives", "modules"])
 
@@ -150,7 +127,7 @@ def _ask(module_ctx, config, root, facts):
     ]
     for download in pending:
         download.wait()
-    return response
+    return response, [_retry_key(module["source"], module["version"]) for module in response["modules"] if module["error"]]
 
 def modules_json(config):
     """The configured modules as a request has them."""
@@ -187,28 +164,14 @@ def resolve_modules(module_ctx, config, root, recorded):
     found = find(recorded)
     if not found.missing:
         return struct(facts = recorded, packages = found.packages, refused = [], warnings = [])
-    print_asking({
-        _retry_key(call.source, call.version): "module " + _text(call.source, call.version)
-        for call in found.missing
-    }, recorded)
-    response = _ask(module_ctx, config, root, recorded)
+    missing = {_retry_key(call.source, call.version): "module " + _text(call.source, call.version) for call in found.missing}
+    ask = lambda request: _ask(module_ctx, config, root, request)
+    response, facts = update_facts(config, recorded, "modules", modules_json(config), missing, ask)
     refused = [
         {"reason": module["error"]["message"], "source": module["source"], "version": module["version"]}
         for module in response["modules"]
         if module["error"]
     ]
-    retries = {}
-    for module in refused:
-        key = _retry_key(module["source"], module["version"])
-        retries[key] = retry_mark(recorded, key)
-
-    # If anything failed, nothing is removed: it may be needed when the cause is gone.
-    kept = {
-        key: value
-        for key, value in recorded.items()
-        if not key.startswith(_FACTS) or refused and key.startswith("module/")
-    }
-    facts = kept | response["facts"] | retries
     return struct(
         facts = facts,
         packages = find(facts).packages,

@@ -6,13 +6,11 @@ as for packages.
 
 load("@bazel_tools//tools/build_defs/repo:utils.bzl", "get_auth")
 load("//tf/private:entries.bzl", "exact_version", "is_sha256")
-load("//tf/private:facts.bzl", "member", "retry_mark")
+load("//tf/private:facts.bzl", "member")
 load("//tf/private:run_helper.bzl", "ask_helper")
-load(":resolve.bzl", "print_asking")
+load(":update.bzl", "update_facts")
 
 visibility(["//tf/..."])
-
-_KEYS = ("tool/", "resolve/tool/", "retry/tool/")
 
 # Programs that are never accepted without a signature.
 _SIGNED = ["terraform", "tofu"]
@@ -86,19 +84,14 @@ def _download(module_ctx, documents):
         if not download.wait().success:
             module_ctx.file("tools/" + document["file"], "", executable = False)
 
-def _ask(module_ctx, config, root, facts):
-    request = config.request | {
-        "facts": facts,
-        "providers": [],
-        "tools": tools_json(config),
-    }
+def _ask(module_ctx, config, root, request):
     response = None
     for _ in range(_ROUNDS):
         response = ask_helper(module_ctx, root, "tool", request, ["--files", "tools"])
         if not response["needed"]:
             break
         _download(module_ctx, response["needed"])
-    return response
+    return response, [_retry_key(tool) for tool, answer in zip(config.tools, response["tools"]) if answer["error"]]
 
 def tools_json(config):
     """The tools as a request has them."""
@@ -117,23 +110,10 @@ def resolve_tools(module_ctx, config, root, recorded):
         A struct of `facts` (all that the lockfile is to have, those about providers unchanged), `errors` (a text or
         None for each tool) and `warnings`.
     """
-    missing = [tool for tool in config.tools if not _is_recorded(config, tool, recorded)]
+    missing = {_retry_key(tool): tool.name + " " + tool.constraint for tool in config.tools if not _is_recorded(config, tool, recorded)}
     if not missing:
         return struct(errors = [None] * len(config.tools), facts = recorded, warnings = [])
-    print_asking({_retry_key(tool): "{} {}".format(tool.name, tool.constraint) for tool in missing}, recorded)
-    before = {key: value for key, value in recorded.items() if key.startswith(_KEYS)}
-    response = _ask(module_ctx, config, root, before)
+    ask = lambda request: _ask(module_ctx, config, root, request)
+    response, facts = update_facts(config, recorded, "tools", tools_json(config), missing, ask)
     errors = [tool["error"]["message"] if tool["error"] else None for tool in response["tools"]]
-    retries = {}
-    for tool, error in zip(config.tools, errors):
-        if error:
-            key = _retry_key(tool)
-            retries[key] = retry_mark(recorded, key)
-
-    # If anything failed, nothing is removed: it may be needed when the cause is gone.
-    kept = {
-        key: value
-        for key, value in recorded.items()
-        if not key.startswith("retry/tool/") and (retries or key not in before)
-    }
-    return struct(errors = errors, facts = kept | response["facts"] | retries, warnings = response["warnings"])
+    return struct(errors = errors, facts = facts, warnings = response["warnings"])

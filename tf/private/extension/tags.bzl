@@ -1,5 +1,7 @@
 """The tags of the extension: what users write in MODULE.bazel."""
 
+load("//tf/private:deprecated.bzl", "DEPRECATED_DOWNLOAD_ATTRS")
+
 visibility(["//tf/..."])
 
 download = tag_class(
@@ -85,7 +87,7 @@ Root module only.""",
 such as `~> 1.9`. Bazel downloads it when a target needs it, after its signature was verified. With `tf.local`
 only `other_versions` are downloaded. Registries are told the version. Root module only.""",
         ),
-    },
+    } | DEPRECATED_DOWNLOAD_ATTRS,
     doc = "Providers to record, and, in the root module, for which tool and which platforms.",
 )
 

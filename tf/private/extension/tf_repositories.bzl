@@ -5,17 +5,7 @@
 If everything is recorded, no process is started and nobody is asked.
 """
 
-load(
-    "//tf/private:facts.bzl",
-    "facts_to_record",
-    "is_recorded",
-    "member",
-    "package_key",
-    "read_facts",
-    "selected_version",
-    "verified_key",
-    "workspace_root",
-)
+load("//tf/private:facts.bzl", "member", "package_key", "read_facts", "selected_version", "verified_key", "workspace_root")
 load("//tf/private:run_helper.bzl", "environment_advice")
 load("//tf/private/repositories:hub_repo.bzl", "hub_repo")
 load("//tf/private/repositories:module_repo.bzl", "module_repo")
@@ -23,9 +13,10 @@ load("//tf/private/repositories:package_repo.bzl", "fetch_request", "package_rep
 load(":config.bzl", "read_config")
 load(":declare_tools.bzl", "declare_extras", "declare_programs")
 load(":remote_modules.bzl", "modules_json", "resolve_modules")
-load(":resolve.bzl", "and_more", "provider_json", "resolve")
+load(":resolve.bzl", "provider_json", "resolve_providers")
 load(":resolve_tools.bzl", "resolve_tools", "selected_tool", "tools_json")
 load(":trust.bzl", "refusal")
+load(":update.bzl", "and_more")
 
 visibility(["//tf/..."])
 
@@ -65,7 +56,7 @@ def _plan(config, facts, failures):
     Args:
         config: as `read_config` returns it.
         facts: all that are known now.
-        failures: for each entry, as `resolve` returns them.
+        failures: for each entry, as `resolve_providers` returns them.
 
     Returns:
         A struct of `packages` (as `hub_build` takes them, by key), `repositories` (attributes by the same keys),
@@ -255,39 +246,28 @@ def tf_repositories_impl(module_ctx):
     Returns:
         The metadata of the extension.
     """
-    config = read_config(module_ctx)
     root = workspace_root(module_ctx)
 
     # Bazels before 8.5 have no facts. Their lockfile keeps the generated repositories, and with them the selection.
     has_facts = hasattr(module_ctx, "facts")
-    tools = resolve_tools(module_ctx, config, root, read_facts(module_ctx, root) if has_facts else {})
+    recorded = read_facts(module_ctx, root) if has_facts else {}
+    config = read_config(module_ctx, recorded)
+    tools = resolve_tools(module_ctx, config, root, recorded)
     modules = resolve_modules(module_ctx, config, root, tools.facts)
-    recorded = modules.facts
-    selected = selected_tool(config.versions[0], recorded) if config.versions and not config.local_tool else None
+    selected = selected_tool(config.versions[0], tools.facts) if config.versions and not config.local_tool else None
     if selected:
         config.request["tool_version"] = selected  # registries are told it
-    missing = [entry for entry in config.entries if not is_recorded(entry, config.platforms, recorded)]
-    no_failures = [struct(error = None, kind = None, packages = {})] * len(config.entries)
-    answer = struct(facts = {}, failures = no_failures, warnings = [])
-    if missing:
-        answer = resolve(module_ctx, config, root, recorded if has_facts else None, missing)
-    facts = recorded | answer.facts
-    failed = [
-        entry
-        for entry, failure in zip(config.entries, answer.failures)
-        if failure.error or failure.packages or not is_recorded(entry, config.platforms, facts)
-    ]
+    answer = resolve_providers(module_ctx, config, root, modules.facts)
+    facts = answer.facts
 
     plan = _plan(config, facts, answer.failures)
     other_problems = [error for error in tools.errors if error] + [module["reason"] for module in modules.refused]
-    advice = environment_advice(module_ctx) if failed or other_problems else []
-    if not has_facts and (failed or other_problems):
+    advice = environment_advice(module_ctx) if answer.failed or other_problems else []
+    if not has_facts and (answer.failed or other_problems):
         fail("\n\n".join(other_problems + _summary(plan.problems) + advice + [_REMEMBERED]))
     warnings = config.warnings + tools.warnings + modules.warnings + answer.warnings + other_problems
     warnings += _warnings(config, plan.problems) + advice
     for warning in warnings:
         print("WARNING: " + warning)  # buildifier: disable=print
     _declare(config, facts, has_facts, plan, tools.errors, modules)
-    if missing:
-        recorded = facts_to_record(recorded, answer.facts, config.entries, failed)
-    return _metadata(module_ctx, recorded if has_facts else None)
+    return _metadata(module_ctx, facts if has_facts else None)

@@ -1,11 +1,10 @@
 """The rules behind `tf_providers_lock` and `tf_requirements_test`."""
 
+load("//tf/private:deprecated.bzl", "DEPRECATED_LOCK_ATTRS", "DEPRECATED_MANIFEST", "lock_file_arguments")
 load("//tf/private:facts.bzl", "EXTENSION_ID")
 load(":launcher.bzl", "HELPER_TOOLCHAIN", "HOST_HELPER", "launcher", "runfile")
 
 visibility(["//tf/..."])
-
-_MANIFEST = attr.label(allow_single_file = True, default = Label("@tf_toolchains//:manifest.json"))
 
 _MODULES = attr.label(allow_single_file = True, default = Label("@tf_toolchains//:modules.json"))
 
@@ -37,14 +36,14 @@ def _providers_lock_impl(ctx):
     args = [
         "lock",
         "--manifest",
-        {"runfile": runfile(ctx.file._manifest)},
+        {"runfile": runfile(ctx.file.manifest)},
         "--lockfile",
         {"workspace": "MODULE.bazel.lock"},
         "--extension",
         EXTENSION_ID,
         "--target",
         "//{}:{}".format(ctx.label.package, ctx.label.name),
-    ]
+    ] + lock_file_arguments(ctx, _below_package)
     requirements = [_below_package(ctx, "requirements", path) for path in ctx.attr.requirements]
     if ctx.attr.mirror_json:
         args += ["--gather", {"workspace": _below_package(ctx, "mirror_json", ctx.attr.mirror_json)}]
@@ -53,17 +52,17 @@ def _providers_lock_impl(ctx):
     if ctx.attr.lock_files:
         for path in {_lock_file(path): None for path in requirements}:
             args += ["--dependency-lock", {"workspace": path}]
-    return launcher(ctx, ctx.file._helper, {"args": args}, [ctx.file._manifest])
+    return launcher(ctx, ctx.file._helper, {"args": args}, [ctx.file.manifest])
 
 providers_lock = rule(
     implementation = _providers_lock_impl,
     attrs = {
         "lock_files": attr.bool(doc = "Whether to write a dependency lock beside each root module."),
-        "_manifest": _MANIFEST,
+        "manifest": DEPRECATED_MANIFEST,
         "mirror_json": attr.string(doc = "Path of the file to gather into, below the package's directory."),
         "requirements": attr.string_list(doc = "Paths of root modules, below the package's directory."),
         "_helper": HOST_HELPER,
-    },
+    } | DEPRECATED_LOCK_ATTRS,
     doc = "Verifies the providers of a manifest; see `tf_providers_lock` in //tf:defs.bzl.",
     executable = True,
 )
@@ -73,19 +72,20 @@ def _requirements_test_impl(ctx):
     if mirror_json.owner.package != ctx.label.package or mirror_json.short_path.startswith("../"):
         fail("mirror_json = {} must be of this package, as requirements are.".format(mirror_json.owner))
     args = ["gather", "--check", "--repair", ctx.attr.repair]
-    args += ["--manifest", {"runfile": runfile(ctx.file._manifest)}]
+    args += ["--manifest", {"runfile": runfile(ctx.file.manifest)}]
     args += ["--modules", {"runfile": runfile(ctx.file._modules)}]
-    args += ["--out", {"runfile": runfile(mirror_json)}]
-    for path in ctx.attr.requirements:
-        below = _below_package(ctx, "requirements", path)
-        args.append({"runfile": ctx.workspace_name if below == "." else "{}/{}".format(ctx.workspace_name, below)})
+
+    # File by file: without a runfiles tree, as on Windows, a directory cannot be looked up.
+    for file in {file: None for file in [mirror_json] + ctx.files.srcs}:
+        args += ["--input-name", file.short_path, "--input", {"runfile": runfile(file)}]
+    args += ["--out", mirror_json.short_path] + [_below_package(ctx, "requirements", path) for path in ctx.attr.requirements]
     helper = ctx.toolchains[HELPER_TOOLCHAIN].tfmirror
-    return launcher(ctx, helper, {"args": args}, [ctx.file._manifest, ctx.file._modules, mirror_json] + ctx.files.srcs)
+    return launcher(ctx, helper, {"args": args}, [ctx.file.manifest, ctx.file._modules, mirror_json] + ctx.files.srcs)
 
 requirements_test = rule(
     implementation = _requirements_test_impl,
     attrs = {
-        "_manifest": _MANIFEST,
+        "manifest": DEPRECATED_MANIFEST,
         "_modules": _MODULES,
         "mirror_json": attr.label(allow_single_file = [".json"], mandatory = True, doc = "The file to compare with."),
         "repair": attr.string(doc = "The command that writes the file."),

@@ -1,6 +1,7 @@
 """Macros that lock, install and share the provider mirror."""
 
 load("@tf_toolchains//:config.bzl", "CONFIG")
+load("//tf/private:deprecated.bzl", "warn_deprecated")
 load(":install.bzl", "providers_install")
 load(":lock.bzl", "providers_lock", "requirements_test")
 load(":rules_tf.bzl", "rules_tf_runtime")
@@ -51,6 +52,7 @@ def tf_providers_lock(
         tags: as for every rule.
         **kwargs: further attributes that every rule has, such as `visibility`.
     """
+    warn_deprecated(name, kwargs)
     providers_lock(
         name = name,
         lock_files = lock_files,
@@ -110,6 +112,7 @@ def tf_requirements_test(
         tags: as for every rule.
         **kwargs: further attributes that every test has, such as `size`.
     """
+    warn_deprecated(name, kwargs)
     requirements_test(
         name = name,
         srcs = srcs,

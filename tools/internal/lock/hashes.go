@@ -38,7 +38,8 @@ func (r *run) hashes(
 	if err != nil {
 		return nil, err
 	}
-	if !r.hasFacts && r.Check != CompareAll && len(locked) == len(users) && filesAgree(release, locked) {
+	onlyFiles := !r.hasFacts || r.Offline && r.recorded[fact.HashKey(release.Source, release.Version)] == nil
+	if onlyFiles && r.Check != CompareAll && len(locked) == len(users) && filesAgree(release, locked) {
 		hashes = append(hashes, locked[0].Hashes...) // the files themselves are the only memory
 	} else {
 		known, err := r.unpackedHashes(ctx, release, locked, dir)
@@ -225,6 +226,10 @@ func registryHashes(release *resolve.Release) map[provider.Platform]provider.Has
 func (r *run) compute(
 	ctx context.Context, release *resolve.Release, platforms []provider.Platform, dir string,
 ) (map[provider.Platform]provider.Hash, error) {
+	if r.Offline && len(platforms) > 0 {
+		r.report.differ(r.Lockfile, release.String(), "a dependency lock file lacks h1: hashes, or has other ones than recorded")
+		return nil, nil
+	}
 	hashes := make([]provider.Hash, len(platforms))
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(downloads)

@@ -15,6 +15,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -61,6 +62,15 @@ type Options struct {
 	// Remote is what is known about remote modules, as package gather asks for it.
 	Remote func(source, version string) *gather.Remote
 
+	// Offline checks the recorded provider facts against each other, without any request. Only with Compare.
+	Offline bool
+	// MirrorLock is the path of a dependency lock for all providers of the manifest, or empty. MirrorLockVersions chooses
+	// for it among several versions of a provider.
+	MirrorLock         string
+	MirrorLockVersions map[provider.Address]provider.Version
+	// BeforeEdit is called if the lockfile is about to change. Its error becomes a warning. It may be nil.
+	BeforeEdit func() error
+
 	ToolKey  string // armored key that signs the tools, in place of the built-in one; or empty
 	Source   *source.Set
 	Step     func(text string)                        // is told what begins
@@ -86,6 +96,7 @@ type run struct {
 	report    *Report
 
 	dependencyLocks []*dependencyLock
+	hasRepositories bool // the lockfile has generated repositories of the extension
 }
 
 // Run locks, or checks. The error says that the run as a whole cannot be done as asked, or is the cause of ctx's end.
@@ -105,6 +116,9 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	if err := r.readFacts(ctx); err != nil {
 		return nil, err
 	}
+	if o.Offline && !r.checkRecorded() {
+		return r.report, nil
+	}
 	request := *o.Request
 	r.trusted = r.trustedFacts()
 	request.Facts = r.trusted
@@ -122,6 +136,9 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 		return nil, context.Cause(ctx)
 	}
 	if err := r.updateDependencyLocks(ctx); err != nil {
+		return nil, err
+	}
+	if err := r.updateMirrorLock(ctx); err != nil {
 		return nil, err
 	}
 	r.fillReport()
@@ -143,6 +160,11 @@ func (r *run) write() error {
 		}
 	}
 	if r.hasFacts {
+		if r.BeforeEdit != nil && (r.hasRepositories || !maps.EqualFunc(r.recorded, r.wanted(), fact.Same)) {
+			if err := r.BeforeEdit(); err != nil {
+				r.report.warn("%v", err)
+			}
+		}
 		changed, err := lockfile.EditBazel(r.Lockfile, r.Extension, r.merge)
 		if err != nil {
 			return err
@@ -184,7 +206,7 @@ func (r *run) validate() error {
 		}
 	}
 	named := []string{r.Lockfile}
-	for _, path := range r.DependencyLocks {
+	for _, path := range append(r.mirrorLocks(), r.DependencyLocks...) {
 		if slices.ContainsFunc(named, func(other string) bool { return sameFile(other, path) }) {
 			return fmt.Errorf("--lockfile and --dependency-lock name one file twice, %s.\n"+
 				"A dependency lock is a file like .terraform.lock.hcl", path)
@@ -234,7 +256,7 @@ func (r *run) lockFiles(ctx context.Context) (release func(), err error) {
 	if r.Check != Write {
 		return release, nil
 	}
-	paths := []string{r.Lockfile}
+	paths := append([]string{r.Lockfile}, r.mirrorLocks()...)
 	for _, d := range r.dependencyLocks {
 		paths = append(paths, d.path)
 	}
@@ -265,15 +287,15 @@ func (r *run) readFacts(ctx context.Context) error {
 	if r.recorded, err = now.Facts(r.Extension); err != nil {
 		return err
 	}
-	r.hasFacts = now.HasFacts()
+	r.hasFacts, r.hasRepositories = now.HasFacts(), now.HasRepositories(r.Extension)
 	switch {
 	case !r.hasFacts && r.Request.HasFacts:
 		return fmt.Errorf("%s has no \"facts\", which this Bazel always writes. Somebody removed them.\n"+
 			"Restore the file from version control, or delete it and run bazel mod deps", r.Lockfile)
-	case !r.hasFacts && len(r.DependencyLocks) == 0:
+	case !r.hasFacts && (r.Offline || len(r.DependencyLocks) == 0 && r.MirrorLock == ""):
 		return fmt.Errorf("%s has no facts: Bazel records them from 8.5 on.\n"+
 			"Upgrade Bazel, or have dependency locks written (lock_files = True on the lock target)", r.Lockfile)
-	case r.hasFacts && now.HasRepositories(r.Extension) && r.Check != Write:
+	case r.hasFacts && r.hasRepositories && r.Check != Write:
 		r.report.differ(r.Lockfile, "moduleExtensions", "it has repositories of rules_tf_mirror, which Bazel would "+
 			"take without looking at any fact; only Bazels before 8.5 write such entries")
 	}
@@ -327,5 +349,5 @@ func (r *run) reuse(key string) bool {
 		a, _ := provider.ParseAddress(sourceOf(key), r.Request.Tool) // a tool has none
 		return !r.Upgrades(a) && !slices.Contains(r.UpgradeTools, sourceOf(key))
 	}
-	return r.Base != "" && (r.recorded[key] == nil || fact.Same(r.recorded[key], r.trusted[key]))
+	return r.Offline || r.Base != "" && (r.recorded[key] == nil || fact.Same(r.recorded[key], r.trusted[key]))
 }

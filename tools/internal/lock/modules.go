@@ -12,7 +12,7 @@ import (
 
 // resolveModules does for remote modules what the pipeline does for providers. Its facts become part of the result.
 func (r *run) resolveModules(ctx context.Context) error {
-	if len(r.Request.Modules) == 0 || !r.hasFacts {
+	if len(r.Request.Modules) == 0 || !r.hasFacts || r.Offline {
 		return nil
 	}
 	facts := fact.Facts{}

@@ -13,7 +13,7 @@ import (
 // resolveTools does for terraform or tofu itself what the pipeline does for providers. Its facts become part of the
 // result.
 func (r *run) resolveTools(ctx context.Context) {
-	if len(r.Request.Tools) == 0 || !r.hasFacts {
+	if len(r.Request.Tools) == 0 || !r.hasFacts || r.Offline {
 		return
 	}
 	if r.Step != nil {

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/fact"
+	"rules_tf_mirror/tools/internal/textfile"
 )
 
 // Members of the lockfile whose own members are named after extensions.
@@ -37,6 +38,9 @@ func parseBazel(path string, text []byte) (*Bazel, error) {
 	b := &Bazel{document: document{path, text}}
 	if len(bytes.TrimSpace(bytes.TrimPrefix(text, byteOrderMark))) == 0 {
 		return nil, b.errorAt(0, "the file is empty; delete it, and the next Bazel command makes a new one")
+	}
+	if err := textfile.CheckEncoding(text); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	whole, err := b.parse()
 	if err != nil {

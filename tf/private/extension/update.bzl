@@ -1,0 +1,57 @@
+"""Completes the recorded facts through the helper, in the same way for providers, tools and modules."""
+
+load("//tf/private:facts.bzl", "member")
+
+visibility(["//tf/..."])
+
+_RESOLVING = """MODULE.bazel.lock does not record {} yet. Querying the registries.
+Commit the updated lockfile. If --lockfile_mode=error rejects the update, run `bazel mod deps --lockfile_mode=update`."""
+
+_RETRYING = """{} failed to resolve earlier. Retrying.
+--lockfile_mode=error fails until the entry resolves or is removed."""
+
+def and_more(names):
+    """A few names, and how many there are besides."""
+    return ", ".join(names[:3]) + (" and {} more".format(len(names) - 3) if len(names) > 3 else "")
+
+def _announce(missing, recorded):
+    new = [name for key, name in missing.items() if key not in recorded]
+    failed = [name for key, name in missing.items() if key in recorded]
+    texts = [text.format(and_more(names)) for text, names in [(_RESOLVING, new), (_RETRYING, failed)] if names]
+    print("\n".join(texts))  # buildifier: disable=print
+
+def _kind(key):
+    """What a fact is about, by the name of the request's member for such entries."""
+    subject = key.removeprefix("retry/").removeprefix("resolve/").partition("/")[0]
+    return {"module": "modules", "tool": "tools"}.get(subject, "providers")
+
+def _survives(key, answered, failed):
+    """Whether a recorded fact stays although the helper did not return it."""
+    if key.startswith("retry/"):
+        return False
+
+    # After a failure nothing is pruned: the entry may need its facts once the cause is gone.
+    return failed or key.startswith("signer/") or key.startswith("hash/") and key.replace("hash/", "verified/", 1) in answered
+
+def update_facts(config, recorded, kind, entries, missing, ask):
+    """Sends the helper one request, and merges its response into the facts.
+
+    Args:
+        config: as `read_config` returns it.
+        recorded: all recorded facts.
+        kind: `providers`, `tools` or `modules`. Facts of other kinds stay as they are.
+        entries: all entries of that kind, as a request has them.
+        missing: names of the entries that the facts do not answer, by their `retry/` keys.
+        ask: a function that takes the request, and returns the response and the `retry/` keys of what failed.
+
+    Returns:
+        The response, and all facts that the lockfile is to have.
+    """
+    _announce(missing, recorded)
+    own = {key: value for key, value in recorded.items() if _kind(key) == kind}
+    response, failed = ask(config.request | {"facts": own, "providers": []} | {kind: entries})
+    kept = {key: value for key, value in recorded.items() if key not in own or _survives(key, response["facts"], failed)}
+
+    # Bazel caches an evaluation even if entries failed. A mark that changes each time makes the next command retry.
+    marks = {key: {"turn": 0 if member(recorded.get(key), "turn", 1) else 1} for key in failed}
+    return response, kept | response["facts"] | marks
