@@ -59,21 +59,21 @@ func TestConfigErrors(t *testing.T) {
 		`"1.9" means the single version "1.9.0"`:      root(m{"version": "1.9"}),
 		`"= 1.9.5" means the single version "1.9.5"`:  root(m{"version": "1.9.5", "other_versions": l{"= 1.9.5"}}),
 		"other_versions and tool_key need version":    root(m{"other_versions": l{"1.9.5"}}),
-		`"linux-amd64" is no platform`:                root(m{"platforms": l{"linux-amd64"}}),
+		`platform "linux-amd64"`:                      root(m{"platforms": l{"linux-amd64"}}),
 		"both mirror and mirror_json":                 root(m{"mirror": l{"a/b"}, "mirror_json": json}),
 		`is a dict, or lacks namespaces: "random".`:   root(m{"mirror": l{"random", "acme/null:1"}}),
 		`module "dep" sets use_tofu, version`:         foreign("download", m{"version": "1.9.5", "use_tofu": true}),
 		`module "dep" has a tf.source or tf.host tag`: foreign("source", m{"direct": true}),
-		`"0123" is no full fingerprint`:               root(m{"signers": m{"acme/widget": l{"0123"}}}),
+		`"0123" is not a full fingerprint`:            root(m{"signers": m{"acme/widget": l{"0123"}}}),
 		"signers names the same provider or namespace twice": root(m{"signers": m{
 			"acme/widget": l{sha("a")}, "registry.terraform.io/acme/widget": l{sha("b")},
 		}}),
-		"@@other//:a.hcl is no file of this": root(m{"provider_locks": l{fakebazel.Label("@@other//:a.hcl")}}),
-		"tf.source names no place":           with("source", m{}),
-		"names direct and network_mirror":    with("source", m{"direct": true, "network_mirror": "https://x/"}),
-		"it must begin with https://":        with("source", m{"network_mirror": "http://x/"}),
-		`such as "hashicorp/random:~> 3.6"`:  root(m{"mirror": l{"random:~> 3.6"}}),
-		`two tf.host tags are for "a.dev"`:   with("host", host("https://x/"), host("https://y/")),
+		"@@other//:a.hcl is in an external":     root(m{"provider_locks": l{fakebazel.Label("@@other//:a.hcl")}}),
+		"tf.source sets no installation method": with("source", m{}),
+		"sets direct and network_mirror":        with("source", m{"direct": true, "network_mirror": "https://x/"}),
+		"must begin with https://":              with("source", m{"network_mirror": "http://x/"}),
+		`such as "hashicorp/random:~> 3.6"`:     root(m{"mirror": l{"random:~> 3.6"}}),
+		`two tf.host tags are for "a.dev"`:      with("host", host("https://x/"), host("https://y/")),
 	} {
 		fails(t, (&evaluation{t: t, modules: modules}).try(), want)
 	}
@@ -150,7 +150,7 @@ func TestMirrorJSON(t *testing.T) {
 	for content, want := range map[string]string{
 		"{}": "array", "[\n\n1]": "line 3", "[\n\"a/b\",\n]": "line 3", "[\n<<<<<<< HEAD\n]": "line 2", "\xff\xfe[\x00]\x00": "UTF-16",
 		`[{"wanted_by": []}]`: "wanted_by", `[{"entry": "a/b", "wanted_by": [1]}]`: "line 1", `[{"module": "a/b/c", "version": 5}]`: "line 1",
-		`["x"]`: `"x" is no provider`,
+		`["x"]`: `provider entry "x"`,
 	} {
 		_, err := run(fakebazel.Files{file: content})
 		fails(t, err, want)

@@ -212,7 +212,7 @@ func TestWarnings(t *testing.T) {
 	}).run()
 	same(t, "printed", []string{
 		"WARNING: " + acme + "a is in none of its sources (also acme/b:~> 1.0):\nhere\n" +
-			"This prints what to do: bazel build @tf_toolchains//:mirror",
+			"For the full error, run: bazel build @tf_toolchains//:mirror",
 	}, e.interpreter.Printed[1:])
 
 	e = (&evaluation{
@@ -220,7 +220,7 @@ func TestWarnings(t *testing.T) {
 		helper: registry{digit: "a", errors: map[string]string{acme + "a windows_amd64": "wrong\nmore"}}.answer,
 	}).run()
 	same(t, "printed", []string{
-		"WARNING: acme/a:1.0.0: wrong\nThis prints what to do: bazel build @tf_toolchains//:mirror_windows_amd64",
+		"WARNING: acme/a:1.0.0: wrong\nFor the full error, run: bazel build @tf_toolchains//:mirror_windows_amd64",
 	}, e.interpreter.Printed[1:])
 }
 
@@ -240,7 +240,7 @@ func TestBadHelper(t *testing.T) {
 	e := (&evaluation{t: t, tag: tag, helper: func(m) m {
 		return m{"schema": 1, "facts": m{}, "warnings": l{"careful"}, "providers": l{m{"packages": m{}, "error": nil}}}
 	}}).run()
-	if errors := e.errors(); len(errors) != 1 || !strings.Contains(errors[0], "neither an answer nor a reason") {
+	if errors := e.errors(); len(errors) != 1 || !strings.Contains(errors[0], "neither a result nor an error") {
 		t.Errorf("errors: %v", errors)
 	}
 	same(t, "warning", "WARNING: careful", e.interpreter.Printed[1])

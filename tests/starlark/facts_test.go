@@ -149,7 +149,7 @@ func TestRefusals(t *testing.T) {
 	strict := strictly(m{})
 	bothSigners := m{"signers": m{widgetSource: l{acmeKey}, "registry.acme.dev/acme": l{otherKey}}}
 	const bothKeys = `": ["` + otherKey + `", "` + acmeKey + `"]},`
-	const unsigned, noHost = "nobody has signed it", "registry.terraform.io/acme/x"
+	const unsigned, noHost = "it is unsigned", "registry.terraform.io/acme/x"
 	for name, tc := range map[string]struct {
 		source  string // default: widgetSource
 		edit    func(m)

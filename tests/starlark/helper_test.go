@@ -160,7 +160,7 @@ func TestHelperOfUser(t *testing.T) {
 	_, _, err = helperRepos(t, mac, prebuilt, local(true, "linux_arm64", "linux_arm64"))
 	fails(t, err, "two binaries for linux_arm64")
 	_, _, err = helperRepos(t, mac, prebuilt, local(true, "linux_x86_64"))
-	fails(t, err, `"linux_x86_64" is no platform`)
+	fails(t, err, `platform "linux_x86_64"`)
 }
 
 func TestHelperToolchains(t *testing.T) {

@@ -268,10 +268,10 @@ func TestZipProblem(t *testing.T) {
 	good := zipOf(t, map[string]fs.FileMode{"a": 0o644, "b/c": 0o755, "b/": fs.ModeDir | 0o755, "..a/b..": 0o644})
 	for want, file := range map[string]string{
 		"":                                      good,
-		"is no zip file":                        "<!doctype html>",
-		"is no zip file ":                       "",
-		"is a damaged zip file, or one of":      good + "x",
-		"is a damaged zip file, or one of ":     "x" + good,
+		"is not a zip file":                     "<!doctype html>",
+		"is not a zip file ":                    "",
+		"is a damaged zip file, or is":          good + "x",
+		"is a damaged zip file, or is ":         "x" + good,
 		"is a damaged zip file":                 strings.Replace(good, "PK\x01\x02", "PK\x01\x03", 1),
 		`would be written elsewhere: "../a"`:    zipOf(t, map[string]fs.FileMode{"../a": 0o644}),
 		`would be written elsewhere: "a/../b"`:  zipOf(t, map[string]fs.FileMode{"a/../b": 0o644}),
@@ -299,5 +299,5 @@ func TestZipProblem(t *testing.T) {
 			return zipOf(t, map[string]fs.FileMode{"README": 0o644}), true
 		}
 	})
-	fails(t, err, `has no file named "terraform-provider-widget…"`, "Tell the publisher")
+	fails(t, err, `has no file named "terraform-provider-widget…"`, "to the publisher")
 }

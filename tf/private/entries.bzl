@@ -10,7 +10,7 @@ _DIGITS = "0123456789"
 _LETTERS = "abcdefghijklmnopqrstuvwxyz"
 _NAME = _LETTERS + _DIGITS + "-_"
 
-_NO_PROVIDER = """{}: "{}" is no provider.
+_NO_PROVIDER = """{}: invalid provider entry "{}".
 Write it as [host/]namespace/type:constraint in lower case, such as "{}"."""
 
 def consists_of(text, characters):
@@ -75,7 +75,7 @@ def read_entry(text, default_host, context):
             official if len(parts) == 1 and consists_of(written, _NAME) else "hashicorp/random:~> 3.1.0",
         ))
     if constraint in ("", "latest"):
-        fail('{}: "{}" has no constraint. Write "{}" for the newest release.'.format(context, text, written))
+        fail('{}: "{}" has an invalid constraint. Write "{}" for the latest release.'.format(context, text, written))
     return struct(
         text = text,
         source = "/".join(parts),

@@ -13,8 +13,8 @@ visibility(["//tf/..."])
 EXTENSION_ID = "{}%tf_repositories".format(Label("//tf:extensions.bzl"))
 
 # Bazel itself forgives such a file. Taking it for one without facts would forget who signed.
-_UNREADABLE = """MODULE.bazel.lock is not plain JSON, so what it records about providers cannot be read.
-Take out what is no JSON, such as a comment, a byte order mark or the marks of a merge conflict, or restore the file."""
+_UNREADABLE = """MODULE.bazel.lock is not plain JSON, so its facts cannot be read.
+Remove comments and merge conflict markers, and save it as UTF-8 without a byte order mark; or restore it from version control."""
 
 _UNDONE = """WARNING: the lock target's last update of MODULE.bazel.lock was undone, as Bazel before 8.8 and 9.3 does on shutdown.
 Run `bazel run //:providers_lock` again, with the same arguments."""

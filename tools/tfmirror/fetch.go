@@ -26,8 +26,8 @@ type fetchFlags struct {
 func (flags *fetchFlags) add(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&flags.request, "request", "", "file to read the request from; - is standard input")
-	f.IntVar(&flags.jobs, "jobs", 8, "packages under way at once")
-	f.BoolVar(&flags.json, "json", false, "print one JSON object, and no progress")
+	f.IntVar(&flags.jobs, "jobs", 8, "number of parallel downloads")
+	f.BoolVar(&flags.json, "json", false, "print the result as JSON, without progress output")
 }
 
 // newFetchCommand returns `tfmirror fetch`.
@@ -36,11 +36,10 @@ func newFetchCommand(env *environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "fetch --request FILE (--repository_cache DIR | --mirror DIR)",
 		Short: "Fill a Bazel repository cache or a filesystem mirror with packages",
-		Long: "fetch reads a request (JSON, as for resolve), verifies its providers, and downloads their packages\n" +
-			"for all its platforms. What is there already is not downloaded again.\n\n" +
-			"--repository_cache fills a directory for Bazel's --repository_cache. --mirror unpacks into a\n" +
-			"directory for `terraform init -plugin-dir` or a filesystem_mirror block.\n\n" +
-			"A package that fails does not keep the others from being fetched.\n\n" + exitCodes,
+		Long: "fetch reads a JSON request, verifies its providers, and downloads their packages for all of its platforms.\n" +
+			"Packages that are already present are skipped, and one failure does not stop the others.\n\n" +
+			"--repository_cache populates a directory for Bazel's flag of that name. --mirror unpacks into a directory\n" +
+			"for `terraform init -plugin-dir` or a filesystem_mirror block.\n\n" + exitCodes,
 		Example: "  tfmirror fetch --request request.json --mirror ./providers\n" +
 			"  terraform init -plugin-dir=./providers",
 		Args: cobra.NoArgs,
@@ -52,7 +51,7 @@ func newFetchCommand(env *environment) *cobra.Command {
 			case (flags.cache == "") == (flags.mirror == ""):
 				return usagef("fetch needs exactly one of --repository_cache and --mirror")
 			case flags.jobs < 1:
-				return usagef("--jobs=%d: write 1 or more", flags.jobs)
+				return usagef("--jobs=%d: must be at least 1", flags.jobs)
 			}
 			return env.fetch(cmd.Context(), flags)
 		},
@@ -108,7 +107,7 @@ func (env *environment) fill(
 		return fail(codeInput, err)
 	}
 	if err := env.printFetch(flags, report); err != nil {
-		return usagef("standard output cannot be written: %w", err)
+		return usagef("cannot write to standard output: %w", err)
 	}
 	return fetchError(report)
 }
@@ -152,5 +151,5 @@ func fetchError(report *fetch.Report) error {
 	if code == 0 {
 		return nil
 	}
-	return fail(code, errors.New("not everything could be fetched:\n"+strings.Join(fact.Warnings(messages), "\n")))
+	return fail(code, errors.New("some packages could not be fetched:\n"+strings.Join(fact.Warnings(messages), "\n")))
 }

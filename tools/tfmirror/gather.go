@@ -30,18 +30,17 @@ func newGatherCommand(env *environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "gather --out providers.json [--check] [--json] PATH…",
 		Short: "Gather the provider requirements of Terraform configurations into a mirror_json file",
-		Long: "gather reads root modules (directories, or single .tf and .tf.json files) and the modules that they\n" +
-			"call, also in test files. It writes which providers they require into a mirror_json file for\n" +
-			"MODULE.bazel. Entries that are plain strings in the file are yours and stay.\n\n" +
-			"What a root module and all modules that it calls want of a provider becomes one entry. Root modules with\n" +
-			"the same constraint share it. Where a root module has a .terraform.lock.hcl, the entry is the version in it.\n\n" +
-			"Nothing is downloaded: remote modules are read where `terraform get` has put them (TF_DATA_DIR counts),\n" +
-			"unless --modules has facts about them. A warning names those that are missing.\n\n" +
-			"Exit codes: 0 done, 1 --check found a difference, 2 wrong usage, or a configuration that terraform\n" +
-			"refuses.",
+		Long: "gather reads root modules (directories, or single .tf and .tf.json files), their test files and the modules\n" +
+			"that they call, and writes the required providers to a mirror_json file. Hand-written string entries are\n" +
+			"preserved.\n\n" +
+			"A root module's combined constraints on a provider form one entry, shared by root modules with the same\n" +
+			"constraints. A version in the root module's .terraform.lock.hcl takes precedence.\n\n" +
+			"Nothing is downloaded. Remote modules are read from the facts of --modules, or from where `terraform get`\n" +
+			"installed them (honoring TF_DATA_DIR). Missing ones cause a warning.\n\n" +
+			"Exit codes: 0 success, 1 --check found a difference, 2 invalid usage or configuration.",
 		Example: "  tfmirror gather --out providers.json envs/prod envs/dev\n" +
 			"  tfmirror gather --out providers.json --check envs/prod envs/dev    compare only, for CI\n" +
-			"  tfmirror gather --json envs/prod                                   print who wants what",
+			"  tfmirror gather --json envs/prod                                   print the origin of each constraint",
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, paths []string) error {
 			flags.quiet, _ = cmd.Flags().GetBool("quiet")
@@ -52,13 +51,13 @@ func newGatherCommand(env *environment) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&flags.out, "out", "", "mirror_json file; file names in it are relative to its folder; - prints it")
-	f.StringVar(&flags.tool, "tool", string(provider.Terraform), "terraform or tofu, whose rules and registry count")
+	f.StringVar(&flags.out, "out", "", "mirror_json file; file names in it are relative to its directory; - prints it")
+	f.StringVar(&flags.tool, "tool", string(provider.Terraform), "terraform or tofu; selects the language rules and default registry")
 	f.StringVar(&flags.manifest, "manifest", "", "manifest of the lock target, to take the tool from")
 	f.StringVar(&flags.modules, "modules", "", "facts about remote modules, as JSON; others must be installed")
 	f.BoolVar(&flags.check, "check", false, "compare instead of writing; exit code 1 and a diff if the file is stale")
-	f.BoolVar(&flags.json, "json", false, "print one JSON object with who wants what, file and line")
-	f.StringVar(&flags.repair, "repair", "the same command without --check", "what --check tells people to run")
+	f.BoolVar(&flags.json, "json", false, "print each constraint with its file and line, as JSON")
+	f.StringVar(&flags.repair, "repair", "the same command without --check", "command that a failing --check suggests")
 	f.StringArrayVar(&flags.inputs, "input", nil, "read only this file; repeatable")
 	f.StringArrayVar(&flags.inputNames, "input-name", nil, "workspace-relative path of each --input")
 	_ = errors.Join(f.MarkHidden("input"), f.MarkHidden("input-name")) // for tf_requirements_test
@@ -160,10 +159,10 @@ func (env *environment) gather(ctx context.Context, flags gatherFlags, paths []s
 		}
 	}
 	if err != nil {
-		return usagef("standard output cannot be written: %w", err)
+		return usagef("cannot write to standard output: %w", err)
 	}
 	if flags.check && outcome.Changed {
-		return fail(codeDifference, fmt.Errorf("%s is not what the configurations require:\n%srepair: %s",
+		return fail(codeDifference, fmt.Errorf("%s is out of date:\n%srepair: %s",
 			flags.out, outcome.Diff, flags.repair))
 	}
 	return nil

@@ -35,10 +35,9 @@ func newHashCommand(env *environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "hash [--json] PATH…",
 		Short: "Print the h1: and zh: hashes of package zips, and the h1: of unpacked directories",
-		Long: "hash prints package hashes as dependency locks (.terraform.lock.hcl) hold them: h1: and zh: of a\n" +
-			"zip, h1: of a directory. `terraform init` records the h1: of the directory. That of a zip with\n" +
-			"directory entries differs.\n\n" +
-			"A path that cannot be hashed is an error, exit code 2, and the others are printed all the same.",
+		Long: "hash prints hashes in the format of .terraform.lock.hcl: h1: and zh: for a zip file, h1: for a directory.\n" +
+			"`terraform init` records the directory's h1:, which differs from that of a zip file with directory entries.\n\n" +
+			"If a path cannot be hashed, the others are still printed and the exit code is 2.",
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, paths []string) error {
 			rows := make([]hashRow, len(paths))
@@ -54,7 +53,7 @@ func newHashCommand(env *environment) *cobra.Command {
 			_ = group.Wait()
 			rows = slices.DeleteFunc(rows, func(row hashRow) bool { return row.H1 == "" })
 			if err := env.printHashes(rows, asJSON); err != nil {
-				return usagef("standard output cannot be written: %w", err)
+				return usagef("cannot write to standard output: %w", err)
 			}
 			if err := errors.Join(failed...); err != nil {
 				return fail(codeInput, err)
@@ -85,7 +84,7 @@ func hashPath(path string) (hashRow, error) {
 	}
 	if err != nil {
 		return row, fmt.Errorf("%s cannot be hashed: %w\n"+
-			"Name the zip of a package, or the directory that it was unpacked into", path, err)
+			"Pass a provider's zip file or its unpacked directory", path, err)
 	}
 	row.H1 = h1.String()
 	return row, nil

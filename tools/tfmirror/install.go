@@ -22,13 +22,12 @@ func newInstallCommand(env *environment) *cobra.Command {
 	var tool string
 	cmd := &cobra.Command{
 		Use:   "install --request FILE [--plugin-cache-dir DIR]",
-		Short: "Fill the plugin cache of terraform and tofu",
-		Long: "install reads a request (JSON, as for resolve), verifies its providers, and brings their packages for\n" +
-			"this machine to a plugin cache. `terraform init` and `tofu init` then take them from there, where\n" +
-			".terraform.lock.hcl has their h1: hashes.\n\n" +
-			"The cache is that of --plugin-cache-dir, of the variable TF_PLUGIN_CACHE_DIR or of plugin_cache_dir in\n" +
-			"~/.terraformrc. Any number of runs may use it at the same time, `tofu init` among them. terraform takes\n" +
-			"no lock: it may share the cache once this command is done. Damaged packages are replaced.\n\n" + exitCodes,
+		Short: "Install providers into the Terraform or OpenTofu plugin cache",
+		Long: "install reads a JSON request, verifies its providers, and installs their packages for this platform into a\n" +
+			"plugin cache. `terraform init` and `tofu init` use a cached package if .terraform.lock.hcl has its h1: hash.\n\n" +
+			"The cache is --plugin-cache-dir, else TF_PLUGIN_CACHE_DIR, else plugin_cache_dir in ~/.terraformrc.\n" +
+			"Concurrent runs, including `tofu init`, are safe. Terraform does not lock the cache, so start it afterwards.\n" +
+			"Corrupt packages are replaced.\n\n" + exitCodes,
 		Example: "  export TF_PLUGIN_CACHE_DIR=~/.terraform.d/plugin-cache\n" +
 			"  tfmirror install --request request.json",
 		Args: cobra.NoArgs,
@@ -38,7 +37,7 @@ func newInstallCommand(env *environment) *cobra.Command {
 			case (flags.request == "") == (tool == ""):
 				return usagef("install needs --request; `-` is standard input")
 			case flags.jobs < 1:
-				return usagef("--jobs=%d: write 1 or more", flags.jobs)
+				return usagef("--jobs=%d: must be at least 1", flags.jobs)
 			}
 			return env.install(cmd.Context(), flags, provider.Tool(tool), packages)
 		},
@@ -67,11 +66,11 @@ func (env *environment) install(ctx context.Context, flags fetchFlags, tool prov
 		dir = cliconfig.Load(tool, cliconfig.ThisSystem(os.Environ())).PluginCacheDir
 	}
 	if dir == "" {
-		return usagef("%s has no plugin cache yet. Name a directory for it:\n"+
+		return usagef("%s has no plugin cache configured. Set one:\n"+
 			"    export TF_PLUGIN_CACHE_DIR=~/.terraform.d/plugin-cache", tool)
 	}
 	if strings.HasPrefix(dir, "~") {
-		return usagef("the plugin cache is %s, and %s does not know ~ for a home directory. Write the whole path", dir, tool)
+		return usagef("the plugin cache is %s, and %s does not expand ~. Use an absolute path", dir, tool)
 	}
 	mirror, err := fetch.OpenMirror(dir)
 	if err != nil {

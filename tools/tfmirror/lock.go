@@ -38,22 +38,19 @@ func newLockCommand(env *environment) *cobra.Command {
 	var flags lockFlags
 	cmd := &cobra.Command{
 		Use:   "lock --manifest FILE --lockfile MODULE.bazel.lock --extension ID",
-		Short: "Verify all providers again, and record the result",
-		Long: "lock reads a manifest (the hub offers it as @tf_toolchains//:manifest.json) and the facts in\n" +
-			"MODULE.bazel.lock. It asks the registries for every provider again, verifies the publishers'\n" +
-			"signatures, and writes what differs into the lockfile. No package is downloaded, unless a dependency\n" +
-			"lock needs an h1: hash that is not recorded.\n\n" +
-			"--check writes nothing and fails if something differs: run it in CI for changes by others. With\n" +
-			"--base, the facts of that git revision are believed, and nobody is asked about facts that are the\n" +
-			"same there.\n\n" +
-			"A provider that is refused or cannot be reached keeps what was recorded before, and spoils no other.\n\n" +
-			exitCodes,
+		Short: "Re-verify all providers and update the lockfile",
+		Long: "lock reads a manifest (@tf_toolchains//:manifest.json) and the facts in MODULE.bazel.lock, queries the\n" +
+			"registries again, verifies the publishers' signatures, and updates the lockfile. It downloads a provider\n" +
+			"package only if a dependency lock file needs an h1: hash that is not recorded.\n\n" +
+			"--check writes nothing and fails on any difference; run it in CI. With --base, facts that are unchanged\n" +
+			"since that Git revision are trusted without a request.\n\n" +
+			"A provider that fails verification or is unreachable keeps its recorded facts and does not affect others.\n\n" + exitCodes,
 		Example: "  bazel run //:providers_lock\n" +
 			"  bazel run //:providers_lock -- --upgrade=hashicorp/random\n" +
 			"  bazel run --lockfile_mode=off //:providers_lock -- --check --base refs/remotes/origin/main",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 {
-				return usagef("lock takes no %q. If that belongs to --upgrade or --check, write = between them", args[0])
+				return usagef("unexpected argument %q. Pass values as --upgrade=VALUE or --check=VALUE", args[0])
 			}
 			return nil
 		},
@@ -68,19 +65,19 @@ func newLockCommand(env *environment) *cobra.Command {
 	f.StringVar(&flags.extension, "extension", "",
 		"id of the extension, such as @@rules_tf_mirror+//tf:extensions.bzl%tf_repositories")
 	f.StringVar(&flags.check, "check", "",
-		"compare instead of writing; --check=full also computes every h1: hash of the dependency locks anew")
+		"compare instead of writing; --check=full also recomputes the h1: hashes of dependency lock files")
 	f.Lookup("check").NoOptDefVal = "facts"
 	f.StringVar(&flags.base, "base", "",
-		"with --check: git revision whose facts are believed, such as refs/remotes/origin/main, or a commit id")
+		"with --check: Git revision whose facts are trusted, such as refs/remotes/origin/main, or a commit id")
 	f.StringArrayVar(&flags.upgrade, "upgrade", nil,
-		"select the newest versions, of all sources or as in --upgrade=hashicorp/random or --upgrade=terraform; repeatable")
+		"select the latest versions of everything, or of one source: --upgrade=hashicorp/random or --upgrade=terraform; repeatable")
 	f.Lookup("upgrade").NoOptDefVal = "all"
 	f.StringArrayVar(&flags.dependencyLocks, "dependency-lock", nil,
-		"dependency lock of the root module in its folder, such as live/.terraform.lock.hcl, to write; repeatable")
+		"root module's dependency lock file to write, such as live/.terraform.lock.hcl; repeatable")
 	f.StringVar(&flags.gather, "gather", "", "mirror_json file to gather requirements into first")
 	f.StringArrayVar(&flags.requirements, "requirement", nil, "with --gather: root module to read; repeatable")
 	f.StringVar(&flags.target, "target", "//:providers_lock", "label of the target that runs this, for messages")
-	f.BoolVar(&flags.json, "json", false, "print one JSON object, and no progress")
+	f.BoolVar(&flags.json, "json", false, "print the result as JSON, without progress output")
 	flags.deprecated.add(cmd, env)
 	return cmd
 }
@@ -124,7 +121,7 @@ func (env *environment) lockOptions(flags lockFlags, shown *progress) (lock.Opti
 		return o, usagef("lock needs --manifest, --lockfile and --extension")
 	}
 	if (flags.gather == "") != (len(flags.requirements) == 0) {
-		return o, usagef("--gather, the file to write, and --requirement, the modules to read, belong together")
+		return o, usagef("--gather and --requirement must be used together")
 	}
 	switch flags.check {
 	case "":
@@ -133,7 +130,7 @@ func (env *environment) lockOptions(flags lockFlags, shown *progress) (lock.Opti
 	case "full":
 		o.Check = lock.CompareAll
 	default:
-		return o, usagef("--check=%s: write --check or --check=full", flags.check)
+		return o, usagef("--check=%s: expected --check or --check=full", flags.check)
 	}
 	var err error
 	if o.Extension, err = lockfile.ParseID(flags.extension); err != nil {
@@ -233,7 +230,7 @@ func (env *environment) printLock(flags lockFlags, report *lock.Report, code int
 	}
 	switch {
 	case err != nil:
-		return usagef("standard output cannot be written: %w", err)
+		return usagef("cannot write to standard output: %w", err)
 	case code == 0:
 		return nil
 	case len(messages) == 0:

@@ -36,10 +36,10 @@ func newModuleCommand(env *environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "module --request FILE (--response FILE | --fetch NAME) --archives DIR",
 		Short: "Resolve remote modules, or fetch one",
-		Long: "module reads a request (JSON). It selects a version for each of its \"modules\" and of those that they\n" +
-			"call, and writes a response (JSON). The archives that it had to fetch are in DIR, each named by its\n" +
-			"SHA-256. Failures of single modules are in the response, and the exit code is 0.\n\n" +
-			"With --fetch it only brings the archive of a recorded package into DIR.",
+		Long: "module reads a JSON request, resolves its \"modules\" and those that they call, and writes a JSON response.\n" +
+			"Downloaded archives are stored in DIR, named by SHA-256. Failures of individual modules are reported in the\n" +
+			"response, with exit code 0.\n\n" +
+			"--fetch only downloads the archive of a recorded package into DIR.",
 		Args:   cobra.NoArgs,
 		Hidden: true, // people have no use for it
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -61,7 +61,7 @@ func newModuleCommand(env *environment) *cobra.Command {
 	}
 	cmd.Flags().StringVar(&request, "request", "", "file to read the request from; - is standard input")
 	cmd.Flags().StringVar(&response, "response", "", "file to write the response to; - is standard output")
-	cmd.Flags().StringVar(&archives, "archives", "", "folder for archives")
+	cmd.Flags().StringVar(&archives, "archives", "", "directory for archives")
 	cmd.Flags().StringVar(&fetch, "fetch", "", "package to fetch, as its fact names it")
 	return cmd
 }

@@ -83,7 +83,7 @@ func (p *progress) draw() {
 // waiting makes a step of the wait that a host demands.
 func waiting(begin func(step string)) func(host string, wait time.Duration) {
 	return func(host string, wait time.Duration) {
-		begin(fmt.Sprintf("waiting for %s, which wants no request for %s", host, wait.Round(time.Second)))
+		begin(fmt.Sprintf("rate limited by %s; retrying in %s", host, wait.Round(time.Second)))
 	}
 }
 

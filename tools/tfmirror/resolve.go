@@ -23,11 +23,10 @@ func newResolveCommand(env *environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "resolve --request FILE --response FILE",
 		Short: "Select, locate and verify the providers of a request",
-		Long: "resolve reads a request (JSON), asks the registries for what its facts do not answer, verifies the\n" +
-			"answers, and writes a response (JSON). `-` is standard input and standard output. Failures of single\n" +
-			"entries are in the response, and the exit code is 0.\n\n" +
-			"With --lockfile and --extension, signers that the facts lack are taken from the lockfile that git\n" +
-			"has committed.",
+		Long: "resolve reads a JSON request, queries the registries for whatever its facts lack, verifies the results, and\n" +
+			"writes a JSON response. `-` is standard input or output. Failures of individual entries are reported in the\n" +
+			"response, with exit code 0.\n\n" +
+			"With --lockfile and --extension, signers missing from the facts are read from the lockfile at Git's HEAD.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if request == "" || response == "" {
@@ -82,7 +81,7 @@ func committedFacts(ctx context.Context, path, extension string) (facts fact.Fac
 		return nil, err.Error()
 	}
 	if facts, err = lockfile.FactsAt(ctx, path, "HEAD", id); err != nil {
-		return nil, "the committed MODULE.bazel.lock cannot be read, so the signers in it do not count: " + err.Error()
+		return nil, "the committed MODULE.bazel.lock cannot be read, so its signers are ignored: " + err.Error()
 	}
 	return facts, ""
 }

@@ -29,8 +29,8 @@ const (
 )
 
 // exitCodes says what the exit codes mean, for the help of commands.
-const exitCodes = "Exit codes: 0 done, 1 a check found a difference, 2 wrong usage or input,\n" +
-	"3 the network or a registry failed, 4 verification refused. 4 wins over 3, and 3 over 1."
+const exitCodes = "Exit codes: 0 success, 1 a check found a difference, 2 invalid usage or input,\n" +
+	"3 network or registry failure, 4 verification failed. Precedence: 4, 3, 1, 2."
 
 // worse returns the exit code that wins.
 func worse(a, b int) int {

@@ -44,10 +44,10 @@ func newToolCommand(env *environment) *cobra.Command {
 	var request, files, response string
 	cmd := &cobra.Command{
 		Use:   "tool --request FILE --files DIR --response FILE",
-		Short: "Select and verify programs, such as terraform itself",
-		Long: "tool reads a request (JSON) and selects and verifies the programs that its \"tools\" name. It makes no\n" +
-			"request itself: the response (JSON) says which documents are needed. Download them into DIR under the\n" +
-			"given names, and run the same command again. An empty file stands for a document that cannot be had.",
+		Short: "Select and verify tool binaries, such as terraform",
+		Long: "tool reads a JSON request, and selects and verifies its \"tools\". It does not access the network: the\n" +
+			"response lists the documents that it needs. Download them into DIR under the given names, and run the\n" +
+			"command again. An empty file marks a document as unavailable.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if request == "" || files == "" || response == "" {
@@ -57,7 +57,7 @@ func newToolCommand(env *environment) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&request, "request", "", "file to read the request from; - is standard input")
-	cmd.Flags().StringVar(&files, "files", "", "folder of downloaded documents")
+	cmd.Flags().StringVar(&files, "files", "", "directory of downloaded documents")
 	cmd.Flags().StringVar(&response, "response", "", "file to write the response to; - is standard output")
 	return cmd
 }

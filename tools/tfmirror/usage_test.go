@@ -68,7 +68,7 @@ func TestWrongUsage(t *testing.T) {
 		{lock + "--lockfile broken.lock", "broken.lock:2"},
 		{lock + "--manifest none.json", "none.json"},
 		{lock + "--check=some", "--check=full"},
-		{lock + "--check --upgrade", "leave one of them out"},
+		{lock + "--check --upgrade", "mutually exclusive"},
 		{lock + "--base HEAD", "--check"},
 		{lock + "--upgrade=a/b/c/d", "--upgrade=a/b/c/d"},
 		{lock + "--upgrade=acme/other", "acme/other"},

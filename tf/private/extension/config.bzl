@@ -25,15 +25,15 @@ _SYSTEMS = "aix darwin dragonfly freebsd illumos linux netbsd openbsd plan9 sola
 _ARCHITECTURES = "386 amd64 arm arm64 loong64 mips mips64 mips64le mipsle ppc64 ppc64le riscv64 s390x".split(" ")
 
 _BAD_VERSION = """tf.download: "{0}" means the single version "{1}" of the tool. Write "{1}".
-If you want the newest of several, write a constraint such as "~> {1}"."""
+For the latest patch release, use a constraint such as "~> {1}"."""
 
-_BAD_LOCAL = """tf.local: write one of these:
-    tf.local({0} = "//tools:{0}")         a file of this workspace, which its BUILD file exports
+_BAD_LOCAL = """tf.local: expected one of:
+    tf.local({0} = "//tools:{0}")         an exported file in this workspace
     tf.local({0} = "/usr/local/bin/{0}")  an absolute path
     tf.local(from_path = True)            the first {0} on PATH"""
 
 _DICT = """{}: mirror in tf.download is a dict, or lacks namespaces: {}.
-Write the values of the dict as a list. They have the versions:
+Use a list of the dict's values:
     mirror = {{"widget": "acme/widget:1.4.0"}},  # before, with rules_tf
     mirror = ["acme/widget:1.4.0"],            # now"""
 
@@ -49,8 +49,8 @@ def _root_settings(modules):
             given = {name: getattr(tag, name) for name in dir(tag) if name not in others and getattr(tag, name)}
             if given and not module.is_root:
                 fail(("{} sets {} in tf.download. Only the root module may.\n" +
-                      "Other modules add entries with mirror or mirror_json, and have what is for their own tests in a " +
-                      "use_extension of its own, with dev_dependency = True.").format(
+                      "Other modules may set only mirror and mirror_json. Move settings for their own tests to a " +
+                      "separate use_extension with dev_dependency = True.").format(
                     _name(module),
                     ", ".join(sorted(given)),
                 ))
@@ -58,7 +58,7 @@ def _root_settings(modules):
                 first = settings.setdefault(name, value)
                 if first != value:
                     values = "{} and {}".format(repr(first), repr(value))
-                    fail("two tf.download tags differ in {}: {}. Write it in one tag only.".format(name, values))
+                    fail("two tf.download tags differ in {}: {}. Set it in one tag only.".format(name, values))
     return settings
 
 def _versions(settings):
@@ -70,7 +70,7 @@ def _check_settings(settings):
     for key, reasons in settings.get("exceptions", {}).items():
         for reason in reasons:
             if reason not in _REASONS:
-                fail('tf.download(exceptions = {{"{}": ["{}"]}}): the reasons are {}.'.format(
+                fail('tf.download(exceptions = {{"{}": ["{}"]}}): unknown reason. Expected one of {}.'.format(
                     key,
                     reason,
                     ", ".join(_REASONS),
@@ -84,7 +84,7 @@ def _check_settings(settings):
     for platform in settings.get("platforms", []) + settings.get("optional_platforms", []):
         os, _, arch = platform.partition("_")
         if os not in _SYSTEMS or arch not in _ARCHITECTURES:
-            fail('tf.download: "{}" is no platform. Write it like "linux_amd64".'.format(platform))
+            fail('tf.download: invalid platform "{}". Expected <os>_<arch>, such as "linux_amd64".'.format(platform))
 
 def _listed(module_ctx, module, tag):
     """What a tag lists: structs with the `text` of a provider or the `call` of a module, and `wanted_by`.
@@ -151,7 +151,7 @@ def _local_tool(modules, tool):
                 fail("{}: only the root module may have a tf.local tag, and only one.".format(_name(module)))
             other = "terraform" if tool == "tofu" else "tofu"
             if getattr(tag, other):
-                fail("tf.local names {}, but the tool is {}. `use_tofu` of tf.download says which.".format(other, tool))
+                fail("tf.local names {}, but the tool is {}. Make it match use_tofu of tf.download.".format(other, tool))
             found = getattr(tag, tool)
             is_place = found.startswith(("//", "@@", "/")) or found[1:2] == ":"  # a label, or an absolute path
             if is_place == tag.from_path or found and not is_place:
@@ -168,14 +168,14 @@ def _by_full_name(settings, attribute, default_host):
     for key, listed in settings.get(attribute, {}).items():
         name = full_name(key, default_host)
         if name in found:
-            fail("tf.download: {} names the same provider or namespace twice: {}. Write one list.".format(attribute, name))
+            fail("tf.download: {} names the same provider or namespace twice: {}. Merge the lists.".format(attribute, name))
         found[name] = listed
     return found
 
 def _fingerprint(text):
     plain = text.replace(" ", "").upper().removeprefix("0X")
     if len(plain) not in (40, 64) or not consists_of(plain, "0123456789ABCDEF"):
-        fail('tf.download(signers = …): "{}" is no full fingerprint. `gpg --show-keys FILE` prints it.'.format(text))
+        fail('tf.download(signers = …): "{}" is not a full fingerprint. `gpg --show-keys FILE` prints it.'.format(text))
     return plain
 
 def read_config(module_ctx, facts):
@@ -213,10 +213,10 @@ def read_config(module_ctx, facts):
     entries = _entries(listed, host)
     for key in signers:
         if not any([key in (entry.source, entry.source.rpartition("/")[0]) for entry in entries]):
-            warnings.append("tf.download: signers names {}, and no entry is of that provider or namespace".format(key))
+            warnings.append("tf.download: signers names {}, which matches no entry".format(key))
     for label in [tag.mirror_json for module in module_ctx.modules for tag in module.tags.download if tag.mirror_json]:
         if not module_ctx.path(label).exists:
-            warnings.append("tf.download: {} does not exist yet. `bazel run //:providers_lock` writes it".format(label))
+            warnings.append("tf.download: {} does not exist yet. Run `bazel run //:providers_lock` to generate it".format(label))
     downloader_config = settings.get("downloader_config")
     request = read_installation(module_ctx) | {
         "downloader_config": workspace_path(downloader_config) if downloader_config else None,

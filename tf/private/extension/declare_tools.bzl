@@ -6,9 +6,9 @@ load(":resolve_tools.bzl", "selected_tool", "tool_package")
 
 visibility(["//tf/..."])
 
-_NONE = """MODULE.bazel names no {0}. Write one of these:
-    tf.download(version = "1.9.5")  Bazel downloads it and verifies who signed it
-    tf.local({0} = "/usr/bin/{0}")  it is there already"""
+_NONE = """MODULE.bazel names no {0}. Add one of:
+    tf.download(version = "1.9.5")  download and verify a release
+    tf.local({0} = "/usr/bin/{0}")  use an installed binary"""
 
 _UNAVAILABLE = """{} {} has no package for {}.
 Choose a version that has one, or build for another platform."""

@@ -18,7 +18,7 @@ visibility(["//tf/..."])
 # Bazel has Java's names of processors, and platforms have Go's.
 _ARCHITECTURES = {"aarch64": "arm64", "x86_64": "amd64"}
 
-_NO_PLATFORM = """tfmirror.local: "{}" is no platform. Write it like "linux_amd64"."""
+_NO_PLATFORM = """tfmirror.local: invalid platform "{}". Expected <os>_<arch>, such as "linux_amd64"."""
 
 _LOCAL_TWICE = """tfmirror.local names two binaries for {}: {} and {}. Keep one."""
 
@@ -57,7 +57,7 @@ def _tfmirror_impl(module_ctx):
 tfmirror = module_extension(
     implementation = _tfmirror_impl,
     arch_dependent = True,
-    doc = "The helper of the rules. You need this extension only to name binaries of your own.",
+    doc = "Provides the tfmirror helper. Use this extension only to supply your own binaries.",
     os_dependent = True,
     tag_classes = {"local": local},
 )

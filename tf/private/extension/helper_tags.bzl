@@ -6,14 +6,14 @@ local = tag_class(
     attrs = {
         "binary": attr.label(
             allow_single_file = True,
-            doc = "The program, such as `//tools:tfmirror_linux_amd64`. The file must be executable.",
+            doc = "The executable, such as `//tools:tfmirror_linux_amd64`.",
             mandatory = True,
         ),
         "platform": attr.string(
-            doc = "What it runs on, such as `linux_amd64`. For other platforms the release's own helper is used.",
+            doc = "The platform that it runs on, such as `linux_amd64`. Other platforms use the default helper.",
             mandatory = True,
         ),
     },
-    doc = """A helper that you have built, in place of the one that belongs to the release. Root module only. The tag is
-of an extension of its own: `use_extension("@rules_tf_mirror//tf:extensions.bzl", "tfmirror")`.""",
+    doc = """Uses your own build of the helper. Root module only. The tag belongs to a separate extension:
+`use_extension("@rules_tf_mirror//tf:extensions.bzl", "tfmirror")`.""",
 )

@@ -4,7 +4,7 @@ visibility(["//tf/..."])
 
 _SOURCE_KINDS = ["direct", "filesystem_mirror", "network_mirror", "oci_mirror"]
 
-_NO_KIND = """tf.source names {found}. Write exactly one of these in each tag. They are asked in this order:
+_NO_KIND = """tf.source sets {found}. Each tag takes exactly one of these; tags are tried in order:
     tf.source(network_mirror = "https://mirror.example.com/providers/")
     tf.source(filesystem_mirror = "//third_party/providers:BUILD.bazel")
     tf.source(oci_mirror = "registry.example.com/mirror/${{namespace}}/${{type}}")
@@ -21,15 +21,15 @@ def workspace_path(label):
     """
     text = str(label).removeprefix("@@")
     if not text.startswith("//"):
-        fail("{} is no file of this workspace. Files that tf.download and tf.source name must be in it.".format(label))
+        fail("{} is in an external repository. Files for tf.download and tf.source must be in the main repository.".format(label))
     return text.removeprefix("//").replace(":", "/").removeprefix("/")
 
 def _source(module_ctx, tag):
     kinds = [kind for kind in _SOURCE_KINDS if getattr(tag, kind)]
     if len(kinds) != 1:
-        fail(_NO_KIND.format(found = " and ".join(kinds) or "no place"))
+        fail(_NO_KIND.format(found = " and ".join(kinds) or "no installation method"))
     if tag.network_mirror and not tag.network_mirror.startswith("https://"):
-        fail('tf.source(network_mirror = "{}"): it must begin with https://.'.format(tag.network_mirror))
+        fail('tf.source(network_mirror = "{}"): the URL must begin with https://.'.format(tag.network_mirror))
     path = ""
     if tag.filesystem_mirror:
         path = workspace_path(tag.filesystem_mirror)

@@ -8,154 +8,149 @@ download = tag_class(
     attrs = {
         "downloader_config": attr.label(
             allow_single_file = True,
-            doc = """The file that `.bazelrc` gives to Bazel's downloader (`--downloader_config`), for networks where
-only an internal mirror can be reached. Version lists and signatures are then asked for at the same place as
-packages. Root module only.""",
+            doc = """The file that `.bazelrc` passes as `--downloader_config`, for air-gapped networks and artifact proxies. Its
+rules then apply to version lists and signatures as well as to packages. Root module only.""",
         ),
         "exceptions": attr.string_list_dict(
-            doc = """What is accepted although it would be refused: reasons by provider, such as
-`{"acme/widget": ["unsigned"]}`. A key is a version (`acme/widget:1.4.0`), a provider, a host with a namespace
-(`registry.acme.dev/acme`) or a host. Reasons: `unsigned` (nobody signed it), `checksum` (only the word of a mirror
-stands behind it; needed with `provider_locks_strict` or `signers`), `sha1` (the signature is made with SHA-1),
-`changed` (a version has other content than what is recorded). Root module only.""",
+            doc = """Verification exceptions, such as `{"acme/widget": ["unsigned"]}`. A key is a version (`acme/widget:1.4.0`),
+a provider, a host and namespace (`registry.acme.dev/acme`) or a host. Reasons: `unsigned` (no signature), `checksum` (a mirror
+supplied a checksum but no signature; needed with `provider_locks_strict` or `signers`), `sha1` (the signature uses SHA-1),
+`changed` (the checksums of a version differ from the recorded ones), `filename` (the zip files are not named after the
+provider; the key must be a provider or a version). Root module only.""",
         ),
         "installation": attr.string(
-            doc = """Where providers come from. By default, and with `direct`, the tags `tf.source` say it for everybody.
-With `config`, it is `provider_installation` in the CLI configuration of the person who builds. Root module only.""",
+            doc = """Where providers are installed from. `direct`, the default, follows the `tf.source` tags. `config` follows
+`provider_installation` in each user's CLI configuration. Root module only.""",
             values = ["", "config", "direct"],
         ),
         "mirror": attr.string_list(
-            doc = """Providers to record, each as `[host/]namespace/type:constraint`, or without `:constraint` for the
-newest release. The same provider may be listed with several constraints and versions. Any module may add entries.""",
+            doc = """Providers to mirror, each as `[host/]namespace/type:constraint`. Omit `:constraint` for the latest release.
+A provider may be listed with several constraints. Any module may add entries.""",
         ),
         "mirror_json": attr.label(
             allow_single_file = [".json"],
-            doc = """A file with such entries as a JSON array, instead of `mirror`. `tf_providers_lock` writes it from
-the configurations that its `requirements` name. As long as the file does not exist, it counts as empty.""",
+            doc = """A JSON array of entries, instead of `mirror`. `tf_providers_lock` generates it from its `requirements`. A
+missing or empty file has no entries.""",
         ),
         "optional_platforms": attr.string_list(
-            doc = """Platforms that a provider may lack: the mirror of such a platform then goes without that provider.
-Otherwise it fails. A platform that is not in `platforms` is added. Root module only.""",
+            doc = """Platforms on which a provider without a package is omitted from the mirror instead of failing it. They are
+added to `platforms`. Root module only.""",
         ),
         "platforms": attr.string_list(
-            doc = """All platforms to resolve, as `<os>_<arch>`. By default Linux and macOS on amd64 and arm64, and
-`windows_amd64`; a list of yours replaces these. They do not depend on the machine, so MODULE.bazel.lock is the same
-everywhere. Root module only.""",
+            doc = """Platforms to resolve, as `<os>_<arch>`. Defaults to Linux and macOS on amd64 and arm64, and
+`windows_amd64`. Every host resolves all of them, so MODULE.bazel.lock is the same everywhere. Root module only.""",
         ),
         "provider_locks": attr.label_list(
             allow_files = True,
-            doc = """Dependency locks (`.terraform.lock.hcl`) of this workspace. Their `zh:` hashes vouch for versions
-that nobody signed. A hash that contradicts a signature is an error. Root module only.""",
+            doc = """Dependency lock files (`.terraform.lock.hcl`) in this workspace, whose `zh:` hashes verify unsigned
+versions. A hash that contradicts a signature is an error. Root module only.""",
         ),
         "provider_locks_strict": attr.bool(
-            doc = """Whether a provider needs a signature or an entry in `provider_locks`. By default the word of a
-mirror is enough, and there is a warning. Root module only.""",
+            doc = """Requires a signature or an entry in `provider_locks` for every provider. By default, a mirror's checksum is
+accepted with a warning. Root module only.""",
         ),
         "signers": attr.string_list_dict(
-            doc = """Full fingerprints of the keys that may sign, by provider (`acme/widget`) or by host and namespace
-(`registry.acme.dev/acme`). Without it, whoever signed the first version that was resolved must sign all others. The
-keys of HashiCorp and OpenTofu are built in for their own namespaces, and stay valid there. Root module only.""",
+            doc = """Full fingerprints of the allowed signing keys, by provider (`acme/widget`) or by host and namespace
+(`registry.acme.dev/acme`). The default is trust on first use. The built-in HashiCorp and OpenTofu keys remain valid for their
+own providers. Root module only.""",
         ),
         "other_versions": attr.string_list(
-            doc = """More versions of the tool beside `version`, so that configurations can be upgraded one by one.
-`@tf_toolchains//:terraform/1.10.5` is one of them. Root module only.""",
+            doc = """Additional versions of Terraform or OpenTofu, for upgrading modules one at a time. Each has a target such
+as `@tf_toolchains//:terraform/1.10.5`. Root module only.""",
         ),
         "tfdoc_version": attr.string(
-            doc = """Exact version of terraform-docs, such as `0.20.0`. `bazel run @tf_toolchains//:docs` then documents
-modules in their `README.md`, and `tf_module` tests that it is current. Only that of the root module counts.""",
+            doc = """Exact version of terraform-docs, such as `0.20.0`. `bazel run @tf_toolchains//:docs` then updates each
+module's `README.md`, and `tf_module` tests that it is up to date. Ignored outside the root module.""",
         ),
         "tflint_config": attr.label(
             allow_single_file = [".hcl"],
-            doc = """The configuration of tflint for all modules, such as `//:.tflint.hcl`. Bazel downloads the rulesets
-that it names. Without it, the recommended rules for terraform count. Only that of the root module counts.""",
+            doc = """The TFLint configuration for all modules, such as `//:.tflint.hcl`. Bazel downloads its rulesets, including
+disabled ones, which TFLint still loads. Defaults to the `recommended` preset. Ignored outside the root module.""",
         ),
         "tflint_version": attr.string(
-            doc = """Exact version of tflint, such as `0.64.0`. `tf_module` then has a test that runs it. Only that of
-the root module counts.""",
+            doc = """Exact version of TFLint, such as `0.64.0`. Adds a lint test to each `tf_module`. Ignored outside the root
+module.""",
         ),
         "tool_key": attr.label(
             allow_single_file = True,
-            doc = """Public key (ASCII-armored) that signs terraform or tofu, in place of the key of HashiCorp or
-OpenTofu, which is built in. It is for builds of your own. Root module only.""",
-        ),
-        "use_tofu": attr.bool(
-            doc = """Whether the tool is OpenTofu. Providers without a host are then those of registry.opentofu.org.
+            doc = """ASCII-armored public key that signs a custom build of Terraform or OpenTofu. Replaces the built-in key.
 Root module only.""",
         ),
+        "use_tofu": attr.bool(
+            doc = "Uses OpenTofu instead of Terraform, and registry.opentofu.org as the default registry. Root module only.",
+        ),
         "version": attr.string(
-            doc = """Version of terraform, or of tofu with `use_tofu`: an exact one such as `1.9.5`, or a constraint
-such as `~> 1.9`. Bazel downloads it when a target needs it, after its signature was verified. With `tf.local`
-only `other_versions` are downloaded. Registries are told the version. Root module only.""",
+            doc = """Version of Terraform, or of OpenTofu with `use_tofu`: exact (`1.9.5`) or a constraint (`~> 1.9`). Its
+signature is verified, and Bazel downloads it on demand. With `tf.local`, only `other_versions` are downloaded. The version is
+reported to registries. Root module only.""",
         ),
     } | DEPRECATED_DOWNLOAD_ATTRS,
-    doc = "Providers to record, and, in the root module, for which tool and which platforms.",
+    doc = "Declares providers to mirror and, in the root module, the tools, platforms and trust policy.",
 )
 
 local = tag_class(
     attrs = {
         "from_path": attr.bool(
-            doc = """Whether to take the first terraform on PATH (with `use_tofu`, tofu). Each machine has its own.""",
+            doc = "Uses the first `terraform` (with `use_tofu`, `tofu`) on PATH. This is not hermetic.",
         ),
         "terraform": attr.string(
-            doc = """Label of the program in this workspace, such as `//tools:terraform`, or an absolute path.""",
+            doc = "Label of the Terraform binary in this workspace, such as `//tools:terraform`, or an absolute path.",
         ),
-        "tofu": attr.string(doc = "The same for OpenTofu."),
+        "tofu": attr.string(doc = "Label or absolute path of the OpenTofu binary."),
     },
-    doc = "A terraform or tofu that is there already, instead of one that Bazel downloads. Root module only.",
+    doc = "Uses an existing Terraform or OpenTofu binary instead of downloading one. Root module only.",
 )
 
 module = tag_class(
     attrs = {
         "source": attr.string(
             mandatory = True,
-            doc = """The source as in a `module` block: `terraform-aws-modules/vpc/aws`, or in full
-`git::https://github.com/acme/net.git?ref=v1.2.0` or `https://files.acme.dev/net-1.2.0.zip`. For a folder in it, add
-`//` and the folder: `terraform-aws-modules/vpc/aws//modules/endpoints`.""",
+            doc = """The source as in a `module` block, such as `terraform-aws-modules/vpc/aws`,
+`github.com/acme/net?ref=v1.2.0` or `https://files.acme.dev/net-1.2.0.zip`. A subdirectory follows `//`:
+`terraform-aws-modules/vpc/aws//modules/endpoints`.""",
         ),
-        "version": attr.string(doc = "The constraint, such as `~> 5.8`, for modules of registries. Empty: the newest."),
+        "version": attr.string(doc = "Version constraint of a registry module, such as `~> 5.8`. Defaults to the latest."),
     },
-    doc = "A remote module to record, with all modules that it calls. Any module may add some.",
+    doc = "Pins a remote module and the modules that it calls. Allowed in any Bazel module.",
 )
 
 # One class for all kinds of sources, because Bazel keeps the order of tags only within a class.
 source = tag_class(
     attrs = {
-        "direct": attr.bool(doc = "The providers' own registries."),
+        "direct": attr.bool(doc = "Installs from each provider's origin registry."),
         "exclude": attr.string_list(
-            doc = """Patterns of providers that this source is not asked for, such as `registry.acme.dev/*/*`. They win
-over `include`.""",
+            doc = "Provider patterns to exclude from this source, such as `registry.acme.dev/*/*`. Overrides `include`.",
         ),
         "filesystem_mirror": attr.label(
             allow_single_file = True,
-            doc = """A directory of this workspace, or a file directly in it such as its BUILD file. It is a filesystem
-mirror with packages as zip files, as `terraform providers mirror` writes it. Unpacked packages in it are an error.""",
+            doc = """A directory in this workspace, or a file directly in it such as its BUILD file. It must have the packed
+layout that `terraform providers mirror` writes; unpacked packages are an error.""",
         ),
         "include": attr.string_list(
-            doc = "Patterns of providers that this source is asked for, such as `hashicorp/*`; by default all.",
+            doc = "Provider patterns that this source serves, such as `hashicorp/*`. Defaults to all.",
         ),
-        "network_mirror": attr.string(doc = "Base URL of a network mirror, with https."),
+        "network_mirror": attr.string(doc = "HTTPS base URL of a network mirror."),
         "oci_mirror": attr.string(
             doc = """Template for addresses of OCI repositories, such as
 `registry.example.com/${hostname}/${namespace}/${type}`. With `use_tofu` only.""",
         ),
     },
-    doc = """A place to take providers from: exactly one of `direct`, `network_mirror`, `filesystem_mirror` and
-`oci_mirror`. Sources are asked in the order of their tags, as the methods of `provider_installation` are. With such a
-tag, a provider's own registry is asked only if a `direct` source includes the provider. Root module only.""",
+    doc = """A provider installation method: exactly one of `direct`, `network_mirror`, `filesystem_mirror` and
+`oci_mirror`. Sources are tried in the order of their tags, as in `provider_installation`. Once there is such a tag, an origin
+registry is queried only if a `direct` source includes the provider. Root module only.""",
 )
 
 host = tag_class(
     attrs = {
         "host": attr.string(
             mandatory = True,
-            doc = "The host as it stands in addresses of providers, such as `registry.acme.dev`.",
+            doc = "The hostname as it appears in provider addresses, such as `registry.acme.dev`.",
         ),
         "providers": attr.string(
             mandatory = True,
-            doc = """Base URL of its provider registry, instead of the one that the host itself names. Credentials for
-the host are sent there only if the URL is on that host.""",
+            doc = "Base URL of its provider registry. The host's credentials are sent only if the URL is on that host.",
         ),
     },
-    doc = """Where the registry of a host is, like a `host` block of a CLI configuration. It wins over such a block.
-Root module only.""",
+    doc = """Overrides service discovery for a host. Takes precedence over a `host` block in the CLI configuration. Root
+module only.""",
 )

@@ -22,9 +22,9 @@ visibility(["//tf/..."])
 
 _HUB = "tf_toolchains"
 
-_UNANSWERED = "tfmirror gave neither an answer nor a reason. Please report this as a bug of rules_tf_mirror."
+_UNANSWERED = "tfmirror returned neither a result nor an error. Please report this bug in rules_tf_mirror."
 
-_REMEMBERED = "This Bazel server remembers the failure. Run `bazel shutdown` before you try again."
+_REMEMBERED = "The Bazel server caches this failure. Run `bazel shutdown` before retrying."
 
 def _package_problem(config, entry, version, platform, facts, failure):
     """Why a package cannot be had, None if it can."""
@@ -129,7 +129,7 @@ def _warnings(config, problems):
     if short != texts:
         platforms = {platform: None for _, platform, _ in problems}
         concerns_all = "" in platforms or len(platforms) == len(config.platforms)
-        short[-1] += "\nThis prints what to do: bazel build @tf_toolchains//:mirror{}".format(
+        short[-1] += "\nFor the full error, run: bazel build @tf_toolchains//:mirror{}".format(
             "" if concerns_all else "_" + platforms.keys()[0],
         )
     return short

@@ -14,12 +14,12 @@ _VOUCHED = ["official", "partner", "community", "lock_file"]
 
 _RESTORE = "Restore MODULE.bazel.lock from version control, or run `bazel run //:providers_lock` to verify again."
 
-_OTHER_SIGNER = """it is signed by {}, which signers does not name.
-Ask the publisher about that key. If it is genuine, write into tf.download:
+_OTHER_SIGNER = """its signing key {} is not listed in signers.
+Confirm the key with the publisher. To accept it, add to tf.download:
     signers = {{"{}": {}}},"""
 
-_WITHOUT_SIGNATURE = """{} `bazel run //:providers_lock` asks again.
-If it stays so, and that is all right, write into tf.download:
+_WITHOUT_SIGNATURE = """{} Run `bazel run //:providers_lock` to check for a signature.
+To accept it without one, add to tf.download:
     exceptions = {{"{}": ["{}"]}},"""
 
 def _is_excepted(config, source, version, reason):
@@ -46,7 +46,7 @@ def _tier_problem(config, source, version, tier, signer):
     if by_default and not signers and not config.strict:
         return None
     return _WITHOUT_SIGNATURE.format(
-        "only the word of a mirror stands behind it." if reason == "checksum" else "nobody has signed it.",
+        "the mirror supplied a checksum but no signature." if reason == "checksum" else "it is unsigned.",
         source,
         reason,
     )
@@ -67,9 +67,9 @@ def refusal(config, source, version, platform, package, verified):
     """
     found, wanted = member(package, "sha256", ""), member(member(verified, "zh", {}), platform, "")
     if not is_sha256(found) or found != wanted:
-        reason = "its recorded hash is not the verified one. " + _RESTORE
+        reason = "checksum mismatch: the recorded checksum is not the verified one. " + _RESTORE
     elif "mirror" not in package and not member(package, "download_url", "").startswith(("https://", "http://")):
-        reason = "its recorded address does not begin with https:// or http://. " + _RESTORE
+        reason = "its recorded URL does not begin with https:// or http://. " + _RESTORE
     else:
         reason = _tier_problem(config, source, version, member(verified, "tier", ""), member(verified, "signer", ""))
     return "provider {} {} is refused: {}".format(source, version, reason) if reason else None

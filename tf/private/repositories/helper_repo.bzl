@@ -11,27 +11,26 @@ _SOURCES = ["tools/tfmirror", "tools/internal"]
 _ARCHIVE = "tfmirror.tar.gz"
 
 _NOT_DOWNLOADED = """cannot download tfmirror, the helper of rules_tf_mirror, from {url}.
-A warning above says why. If there is none, a remote downloader failed, or --downloader_config blocks the address.
-* If this machine can reach only an internal server: copy the file there, and rewrite its address with
-  --downloader_config. Or put it into a folder and name that with --distdir.
-* If you want to build it yourself, name your binary in MODULE.bazel:
+See Bazel's warning above. If there is none, a remote downloader failed or --downloader_config blocks the URL.
+* In an air-gapped network, copy the file to an internal server and rewrite its URL with --downloader_config,
+  or put it in a --distdir directory.
+* To use your own build, add to MODULE.bazel:
   tfmirror = use_extension("@rules_tf_mirror//tf:extensions.bzl", "tfmirror")
   tfmirror.local(binary = "//tools:tfmirror", platform = "{platform}")
-  The folder needs a BUILD.bazel with exports_files(["tfmirror"])."""
+  The directory needs a BUILD.bazel with exports_files(["tfmirror"])."""
 
 _NOT_RUNNING = """tfmirror.local: {binary} cannot be run.
 Found: {problem}
-Want an executable file that is built for {platform}."""
+Expected an executable built for {platform}."""
 
-_NO_GO = """building tfmirror, the helper of rules_tf_mirror, needs Go {version} or newer on PATH, and there is none.
-Install it from https://go.dev/dl/ and run the command again. Releases of rules_tf_mirror need no Go on Linux, macOS
-and Windows."""
+_NO_GO = """building tfmirror, the helper of rules_tf_mirror, needs Go {version} or newer on PATH.
+Install it from https://go.dev/dl/ and run the command again. Or supply a binary with tfmirror.local."""
 
 _FAILED = """cannot build tfmirror, the helper of rules_tf_mirror, with {go}:
 
 {stderr}
 
-If Go is older than {version}: put a newer one first on PATH. It is at https://go.dev/dl/.
+If Go is older than {version}: install a newer one from https://go.dev/dl/ and put it first on PATH.
 If modules could not be downloaded: set GOPROXY, or run `go mod download` in {root} once while online."""
 
 _BUILD = """exports_files(glob(["tfmirror*"]), visibility = ["//visibility:public"])

@@ -4,7 +4,7 @@ load(":repo_metadata.bzl", "repo_metadata")
 
 visibility(["//tf/..."])
 
-_NOT_FOUND = """tf.local: there is no {} {}.
+_NOT_FOUND = """tf.local: {} was not found {}.
 Install it, or let Bazel download it: tf.download(version = "1.9.5")."""
 
 def _local_tool_repo_impl(repository_ctx):

@@ -36,17 +36,16 @@ tf_package(
 )
 """
 
-_NOT_DOWNLOADED = """cannot download it from {url}. The warning above says why.
-* 403, 404 or an unknown host: the address may be dead. This records the present one:
+_NOT_DOWNLOADED = """cannot download it from {url}. See Bazel's warning above for the cause.
+* 403, 404 or unknown host: the URL may be outdated. To record the current one, run:
   bazel run //:providers_lock -- --upgrade={source}
-* 401 or 403: if the address asks for credentials, Bazel takes them from ~/.netrc or --credential_helper.
-* A certificate that is not trusted (PKIX): Bazel takes authorities from Java's trust store. Name yours in .bazelrc:
+* 401 or 403: Bazel reads credentials from ~/.netrc or --credential_helper.
+* Untrusted certificate (PKIX): Bazel uses Java's trust store. Set yours in .bazelrc:
   startup --host_jvm_args=-Djavax.net.ssl.trustStore=/path/to/truststore.p12
-* No warning: Bazel cannot write to the folder of --repository_cache, or a remote downloader failed, which has no login
-  of yours. Then this helps in .bazelrc: common --experimental_remote_downloader_local_fallback
-* Without a network the package must be in the repository cache. Build once online. For providers `tfmirror fetch`
-  fills the cache too.
-* Another checksum: somebody edited the lockfile, or the publisher replaced the file. This says what is true:
+* No warning: the --repository_cache directory is not writable, or a remote downloader lacks your credentials.
+  For the latter, add to .bazelrc: common --experimental_remote_downloader_local_fallback
+* Offline: the package must be in the repository cache. Build once online, or run `tfmirror fetch` for providers.
+* Checksum mismatch: the lockfile was edited, or the publisher replaced the file. To find out which, run:
   bazel run //:providers_lock -- --check"""
 
 def _host(url):

@@ -11,7 +11,7 @@ ARCHIVE = "package.zip"
 
 # What to say with the answer of `unpack` and `untar`.
 BAD_PACKAGE = """{}: the package cannot be unpacked: it {}.
-Tell the publisher, and choose another version."""
+Report this to the publisher, and choose another version."""
 
 _TAIL_BYTES = 1024 * 1024
 
@@ -41,11 +41,11 @@ def zip_problem(tail, size):
     """
     end = tail.rfind(_END)
     if end < 0 or len(tail) - end < 22:
-        return "is no zip file"
+        return "is not a zip file"
     count, length, offset = _number(tail, end + 10), _number(tail, end + 12, 4), _number(tail, end + 16, 4)
     at = end - length
     if len(tail) != end + 22 + _number(tail, end + 20) or offset != size - len(tail) + at:
-        return "is a damaged zip file, or one of 4 GiB and more"
+        return "is a damaged zip file, or is 4 GiB or larger"
     if at < 0:
         return "has too many files"
     for _ in range(count):

@@ -14,7 +14,7 @@ def _below_package(ctx, attribute, path):
     if path == ".":
         return package or "."
     if "\\" in path or ":" in path or any([part in ("", ".", "..") for part in path.split("/")]):
-        fail('{} = "{}" must be a path below the directory of this package, with "/".'.format(attribute, path))
+        fail('{} = "{}" must be a path below this package, with forward slashes; labels and ".." are not allowed.'.format(attribute, path))
     return "{}/{}".format(package, path) if package else path
 
 def _lock_file(requirement):
@@ -25,14 +25,14 @@ def _lock_file(requirement):
 
 def _providers_lock_impl(ctx):
     if not ctx.attr.requirements and (ctx.attr.lock_files or ctx.attr.mirror_json):
-        fail("{} needs root modules. Name them in {}, with a line such as\n    requirements = [\"live/prod\"],".format(
+        fail("{} needs root modules. List them in {}, for example:\n    requirements = [\"live/prod\"],".format(
             "lock_files" if ctx.attr.lock_files else "mirror_json",
             ctx.label,
         ))
     if ctx.attr.requirements and not (ctx.attr.lock_files or ctx.attr.mirror_json):
         fail("requirements alone has no effect. Add one of these lines to {}, or both:\n".format(ctx.label) +
              "    lock_files = True,  # to write a .terraform.lock.hcl for each root module\n" +
-             "    mirror_json = \"providers.json\",  # to write what they require into this file")
+             "    mirror_json = \"providers.json\",  # to list their providers and modules in this file")
     args = [
         "lock",
         "--manifest",
@@ -70,7 +70,7 @@ providers_lock = rule(
 def _requirements_test_impl(ctx):
     mirror_json = ctx.file.mirror_json
     if mirror_json.owner.package != ctx.label.package or mirror_json.short_path.startswith("../"):
-        fail("mirror_json = {} must be of this package, as requirements are.".format(mirror_json.owner))
+        fail("mirror_json = {} must be in this package. Declare the test next to the file.".format(mirror_json.owner))
     args = ["gather", "--check", "--repair", ctx.attr.repair]
     args += ["--manifest", {"runfile": runfile(ctx.file.manifest)}]
     args += ["--modules", {"runfile": runfile(ctx.file._modules)}]

@@ -15,42 +15,31 @@ def tf_providers_lock(
         requirements = [],
         tags = [],
         **kwargs):
-    """Verifies again what MODULE.bazel.lock records about providers, and updates it.
+    """Re-verifies and updates the providers, tools and modules in MODULE.bazel.lock.
 
-    Providers are verified when the first build resolves them. `bazel run` of this target asks the registries
-    anew, and reports or records what has changed. Arguments after `--` go to `tfmirror lock`:
+    The target queries the registries again, and reports or records any change. Arguments after `--` go to `tfmirror lock`:
 
-        bazel run //:providers_lock                  # verify everything again, and record it
-        bazel run //:providers_lock -- --upgrade     # take the newest versions that the constraints allow
-        bazel run //:providers_lock -- --check       # compare with what is recorded; exit code 1 if it differs
+        bazel run //:providers_lock                  # re-verify and update the lockfile
+        bazel run //:providers_lock -- --upgrade     # select the latest versions that the constraints allow
+        bazel run //:providers_lock -- --check       # write nothing; exit code 1 if a file is out of date
 
-    In CI, run the check before any other command of Bazel, so that nothing in a changed lockfile has an
-    effect before:
+    In CI, make the check the first Bazel command, so that a tampered lockfile cannot take effect:
 
         bazel run --lockfile_mode=off //:providers_lock -- --check --base refs/remotes/origin/main
 
-    With `requirements` it reads these root modules, their test files, and all modules that they call, remote ones
-    too. Then it can write two things. `--check` shows a difference in them, and writes nothing.
-
-    * With `lock_files`, a `.terraform.lock.hcl` for each root module. It has the providers of that module only,
-      for all platforms, so `terraform init -lockfile=readonly` passes.
-    * With `mirror_json`, a file of all providers that they require, of all remote modules, and of who wants them.
-      `mirror_json` of `tf.download` takes its entries from there. Without it, the entries in `MODULE.bazel` are yours to write.
-
-    The target depends on no package, so it downloads none, and it runs whatever packages are refused. It is
-    tagged `manual`: a build of `//...` needs no helper.
+    The target depends on no provider package, so it runs even if one fails verification. It is tagged `manual`.
 
     Args:
-        name: name of the target. Messages propose `bazel run //:providers_lock`.
-        lock_files: whether to write a `.terraform.lock.hcl` beside each root module of `requirements`. What is locked
-            there stays until you upgrade.
-        mirror_json: path of the file for what is gathered, below the directory of this package. It need not exist
-            before. Strings in it are yours and stay.
-        requirements: paths of root modules, below the directory of this package; `.` is that directory. A single
-            `.tf` or `.tf.json` file can stand for its directory. Then only that file is gathered, but
-            the lock file has the providers of the whole directory, as terraform always reads all of it.
-        tags: as for every rule.
-        **kwargs: further attributes that every rule has, such as `visibility`.
+        name: name of the target. Error messages assume `//:providers_lock`.
+        lock_files: whether to write a `.terraform.lock.hcl` in each root module of `requirements`. It holds that module's
+            providers for all platforms, so `terraform init -lockfile=readonly` passes. Versions stay until you upgrade.
+        mirror_json: package-relative path of a file to generate for `mirror_json` of `tf.download`. It lists the providers and
+            remote modules of `requirements`, and what requires each. Hand-written string entries are preserved.
+        requirements: package-relative paths of root modules, or `.`. Their test files and all modules that they call, local or
+            remote, are read too. A single `.tf` or `.tf.json` file limits `mirror_json` to that file; the dependency lock file
+            still covers its whole directory.
+        tags: additional tags.
+        **kwargs: common attributes, such as `visibility`.
     """
     warn_deprecated(name, kwargs)
     providers_lock(
@@ -63,22 +52,22 @@ def tf_providers_lock(
     )
 
 def tf_providers_install(name, tags = [], **kwargs):
-    """Fills the plugin cache of terraform and tofu with the providers of MODULE.bazel.
+    """Installs the mirrored providers into the Terraform or OpenTofu plugin cache.
 
         export TF_PLUGIN_CACHE_DIR=~/.terraform.d/plugin-cache
         bazel run //:providers_install
 
-    After that, `terraform init` and `tofu init` outside of Bazel take these providers from the cache. The root module
-    needs a `.terraform.lock.hcl` with `h1:` hashes, which `lock_files` of `tf_providers_lock` writes. Packages are
-    copied from Bazel, which has verified them. Any number of runs may fill one cache at the same time.
+    `terraform init` and `tofu init` outside Bazel then use the cache, provided that the root module's `.terraform.lock.hcl` has
+    `h1:` hashes; `lock_files` of `tf_providers_lock` writes them. The packages are copies of those that Bazel verified.
+    Concurrent runs may share a cache.
 
-    Arguments after `--` go to `tfmirror install`, such as `--plugin-cache-dir`. The target is tagged `manual`, because
-    it needs the packages of all providers.
+    Arguments after `--`, such as `--plugin-cache-dir`, go to `tfmirror install`. The target is tagged `manual`, because it
+    downloads every provider.
 
     Args:
         name: name of the target, such as `providers_install`.
-        tags: as for every rule.
-        **kwargs: further attributes that every rule has, such as `visibility`.
+        tags: additional tags.
+        **kwargs: common attributes, such as `visibility`.
     """
     providers_install(name = name, tags = tags + ["manual"], tool = CONFIG.tool, **kwargs)
 
@@ -90,7 +79,7 @@ def tf_requirements_test(
         repair = "bazel run //:providers_lock",
         tags = [],
         **kwargs):
-    """Fails if a file of gathered requirements is not what the configurations require.
+    """Tests that a `mirror_json` file is up to date with the Terraform configurations.
 
         tf_requirements_test(
             name = "providers_test",
@@ -98,19 +87,19 @@ def tf_requirements_test(
             requirements = ["live/prod", "live/staging"],
         )
 
-    It needs no network, and sees nothing but its `srcs` and what is recorded about remote modules. A module that is
-    called and not there is an error.
+    The test is hermetic: it reads only `srcs` and the recorded facts about remote modules. A called module that is missing
+    from `srcs` is an error.
 
     Args:
         name: name of the target.
         srcs: the `tf_module` targets of `requirements` and of all modules that they call. Their `visibility` must
-            include this package, as in `visibility = ["//:__pkg__"]`. Files of your own choice must have each
-            `.terraform.lock.hcl` among them.
+            include this package, as in `visibility = ["//:__pkg__"]`. If you list files instead, include each
+            `.terraform.lock.hcl`.
         requirements: as for `tf_providers_lock`.
-        mirror_json: the file, of this package.
-        repair: the command that writes the file, for the message.
-        tags: as for every rule.
-        **kwargs: further attributes that every test has, such as `size`.
+        mirror_json: the file to check, which must be in this package.
+        repair: the command that the failure message suggests.
+        tags: additional tags.
+        **kwargs: common test attributes, such as `size`.
     """
     warn_deprecated(name, kwargs)
     requirements_test(
@@ -124,9 +113,9 @@ def tf_requirements_test(
     )
 
 def rules_tf_toolchain(name):
-    """Gives the rules of rules_tf the providers and the terraform from here.
+    """Declares a rules_tf toolchain that uses this mirror and its Terraform binary.
 
-    Name the target in `register_toolchains`, before those of rules_tf. docs/migrating.md has an example.
+    List the target in `register_toolchains`, before those of rules_tf. docs/migrating.md has an example.
 
     Args:
         name: name of the toolchain.

@@ -150,14 +150,14 @@ func (p Package) check() error {
 	case p.Mirror != "":
 		alone := p == Package{Mirror: p.Mirror, SHA256: p.SHA256}
 		if !alone || !fs.ValidPath(p.Mirror) || strings.Contains(p.Mirror, `\`) {
-			return errors.New("mirror is no path below the root of a filesystem mirror, or is not alone with sha256")
+			return errors.New("mirror is not a path below the root of a filesystem mirror, or is not alone with sha256")
 		}
 		return nil
 	}
 	u, err := url.Parse(p.DownloadURL)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" ||
 		u.User != nil || u.RawQuery != "" || u.Fragment != "" {
-		return errors.New("download_url is no http or https address without user, query and fragment")
+		return errors.New("download_url is not an HTTP(S) URL without user, query and fragment")
 	}
 	return nil
 }

@@ -103,7 +103,7 @@ func (p ModulePackage) check() error {
 	case p.DownloadURL == "" && p.Commit == "":
 		return errors.New("it has neither a download_url nor a commit")
 	case p.DownloadURL != "" && (err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.User != nil):
-		return errors.New("download_url is no http or https address without user")
+		return errors.New("download_url is not an HTTP(S) URL without user")
 	}
 	return nil
 }

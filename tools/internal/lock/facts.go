@@ -158,22 +158,22 @@ func (r *run) compareFacts() {
 			lines = changedLines(recorded, found)
 			if strings.HasPrefix(key, "hash/") && strings.HasPrefix(lines[0], "- ") {
 				lines = append(lines, "if a dependency lock has the same wrong hash, delete this fact before you run the "+
-					"lock target, which believes both together")
+					"lock target, which trusts a hash that both agree on")
 			}
 		}
 		r.report.differ(r.Lockfile, key, lines...)
 	}
 	for _, source := range slices.Sorted(maps.Keys(unverified)) {
 		r.report.differ(r.Lockfile, source,
-			fmt.Sprintf("not in %s, and could not be verified (facts: %d); an error says why", r.Base, unverified[source]))
+			fmt.Sprintf("not in %s, and could not be verified (facts: %d); see the error", r.Base, unverified[source]))
 	}
 	for _, source := range slices.Sorted(maps.Keys(gone)) {
 		name, revision := source, cmp.Or(r.Base, "HEAD")
 		if len(gone[source]) == 1 {
 			name = gone[source][0]
 		}
-		r.report.differ(r.Lockfile, name, fmt.Sprintf("gone, though %s has it (facts: %d)", revision, len(gone[source])),
-			fmt.Sprintf("`git checkout %s -- %s` brings back what was recorded; the lock target selects and verifies anew",
+		r.report.differ(r.Lockfile, name, fmt.Sprintf("missing, but present in %s (facts: %d)", revision, len(gone[source])),
+			fmt.Sprintf("`git checkout %s -- %s` restores the facts; the lock target would resolve them from scratch",
 				revision, filepath.Base(r.Lockfile)))
 	}
 }

@@ -65,9 +65,9 @@ func (r *run) lockedHashes(
 			case hash.Scheme == provider.SchemeDir:
 				unpacked = append(unpacked, hash)
 			case hash.Compared() && !slices.Contains(verified, hash) && !r.wasRecorded(release, hash.Value):
-				return nil, fact.Errorf(fact.ContentChanged, "%s: %s lists %s, which the publisher's list does not have.\n"+
-					"The release was cut again, or the entry was made from another source. Ask the publisher.\n"+
-					"If the publisher's list is right, delete the entry and run this again", release, old.Position, hash)
+				return nil, fact.Errorf(fact.ContentChanged, "%s: %s lists %s, which is not in the publisher's SHA256SUMS.\n"+
+					"The release was republished, or the entry came from another source. Check with the publisher.\n"+
+					"If SHA256SUMS is correct, delete the provider block and run this again", release, old.Position, hash)
 			}
 		}
 		if old.Hashes = unpacked; len(unpacked) > 0 {
@@ -168,7 +168,7 @@ func (r *run) checkForeignHashes(
 	for _, old := range locked {
 		for _, hash := range old.Hashes {
 			if r.Check == Write && isUnknown(hash) {
-				r.report.warn("%s: %s is of no package of %s, and is taken away", old.Position, hash, release)
+				r.report.warn("%s: removed %s, which matches no package of %s", old.Position, hash, release)
 			}
 		}
 	}
@@ -251,7 +251,7 @@ func (r *run) compute(
 			defer os.Remove(zip.Path)
 			hashes[i], err = provider.HashUnpacked(zip.Path)
 			if err != nil && !file.IsDisk(err) {
-				err = fact.Errorf(fact.WrongChecksum, "%s for %s: the package cannot be unpacked: %w\nTell the publisher",
+				err = fact.Errorf(fact.WrongChecksum, "%s for %s: the package cannot be unpacked: %w\nReport this to the publisher",
 					release, platform, errors.Unwrap(err)) // without the path
 			}
 			return err
@@ -281,8 +281,8 @@ func (r *run) packageOf(
 	}
 	answer, err := r.Source.Package(ctx, release.Source, release.Version, platform)
 	if err == nil && answer.Fact.SHA256 != release.Verdict.Verified.ZH[platform] {
-		err = fact.Errorf(fact.WrongChecksum, "%s: the registry's package for %s has sha256 %s, and the verified list "+
-			"has another", release, platform, answer.Fact.SHA256)
+		err = fact.Errorf(fact.WrongChecksum, "%s: the registry's package for %s has sha256 %s, which differs from "+
+			"the verified checksum. Report this to the publisher", release, platform, answer.Fact.SHA256)
 	}
 	return answer, err
 }

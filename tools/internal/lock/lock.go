@@ -186,9 +186,9 @@ func (r *run) write() error {
 func (r *run) validate() error {
 	switch {
 	case (r.UpgradeAll || len(r.Upgrade)+len(r.UpgradeTools)+len(r.UpgradeModules) > 0) && r.Check != Write:
-		return errors.New("--upgrade changes the lockfile and --check never does; leave one of them out")
+		return errors.New("--upgrade and --check are mutually exclusive")
 	case r.Base != "" && r.Check == Write:
-		return errors.New("--base compares with a revision; add --check")
+		return errors.New("--base requires --check")
 	case r.Base != "" && isLink(r.Lockfile):
 		return fmt.Errorf("%s is a symbolic link, which --base cannot follow in git; commit the file itself", r.Lockfile)
 	case len(r.Request.Facts) > 0:
@@ -279,7 +279,7 @@ func (r *run) lockFiles(ctx context.Context) (release func(), err error) {
 func (r *run) readFacts(ctx context.Context) error {
 	now, err := lockfile.ReadBazel(r.Lockfile)
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("there is no %s; run bazel mod deps, which makes it", r.Lockfile)
+		return fmt.Errorf("%s does not exist; run bazel mod deps to create it", r.Lockfile)
 	}
 	if err != nil {
 		return err
@@ -290,18 +290,18 @@ func (r *run) readFacts(ctx context.Context) error {
 	r.hasFacts, r.hasRepositories = now.HasFacts(), now.HasRepositories(r.Extension)
 	switch {
 	case !r.hasFacts && r.Request.HasFacts:
-		return fmt.Errorf("%s has no \"facts\", which this Bazel always writes. Somebody removed them.\n"+
+		return fmt.Errorf("%s has no \"facts\", which this Bazel always writes.\n"+
 			"Restore the file from version control, or delete it and run bazel mod deps", r.Lockfile)
 	case !r.hasFacts && (r.Offline || len(r.DependencyLocks) == 0 && r.MirrorLock == ""):
 		return fmt.Errorf("%s has no facts: Bazel records them from 8.5 on.\n"+
-			"Upgrade Bazel, or have dependency locks written (lock_files = True on the lock target)", r.Lockfile)
+			"Upgrade Bazel, or write dependency lock files instead (lock_files = True on the lock target)", r.Lockfile)
 	case r.hasFacts && r.hasRepositories && r.Check != Write:
-		r.report.differ(r.Lockfile, "moduleExtensions", "it has repositories of rules_tf_mirror, which Bazel would "+
-			"take without looking at any fact; only Bazels before 8.5 write such entries")
+		r.report.differ(r.Lockfile, "moduleExtensions", "contains repositories of rules_tf_mirror, which Bazel would "+
+			"use unverified; only Bazel before 8.5 writes such entries, and the lock target removes them")
 	}
 	r.committed, err = lockfile.FactsAt(ctx, r.Lockfile, cmp.Or(r.Base, "HEAD"), r.Extension)
 	if err != nil && r.Base == "" {
-		r.report.warn("the committed lockfile cannot be read, so the signers in it do not count: %v", err)
+		r.report.warn("the committed lockfile cannot be read, so its signers are ignored: %v", err)
 		return nil
 	}
 	return err

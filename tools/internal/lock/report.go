@@ -148,7 +148,7 @@ func (r *run) noteSigner(release *resolve.Release) {
 	committed, errCommitted := r.committed.Signer(release.Source)
 	signer := release.Verdict.Verified.Signer
 	if trusted == nil && committed == nil && errTrusted == nil && errCommitted == nil && signer != "" {
-		r.report.warn("%s is new, and signed by %s. Compare that with the fingerprint that its publisher shows",
+		r.report.warn("%s is new, and signed by %s. The key is trusted on first use; compare it with the publisher's fingerprint",
 			release.Source, signer)
 	}
 }
@@ -203,8 +203,8 @@ func (r *Report) WriteDifferences(w io.Writer, target string) error {
 		}
 	}
 	if len(r.Differences) > 0 {
-		fmt.Fprintf(&b, "`-` is in the file, `+` is what it should have. If nobody knows where a change comes from, "+
-			"somebody\nmay have edited the file. Otherwise run `%s`, look at the changes, and commit them.\n", target)
+		fmt.Fprintf(&b, "`-` is the current content, `+` the expected one. An unexplained difference may indicate tampering.\n"+
+			"Otherwise run `%s`, review the changes, and commit them.\n", target)
 	}
 	_, err := io.WriteString(w, b.String())
 	return err

@@ -52,7 +52,7 @@ func parseBazel(path string, text []byte) (*Bazel, error) {
 	b.top = whole.members
 	for _, name := range []string{factsMember, extensionsMember} {
 		if m := b.section(name); m.end > 0 && text[m.value] != '{' {
-			return nil, b.errorAt(m.value, "%s is no object; restore the file from version control", name)
+			return nil, b.errorAt(m.value, "%s is not an object; restore the file from version control", name)
 		}
 	}
 	return b, nil

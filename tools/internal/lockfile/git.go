@@ -36,13 +36,13 @@ func FactsAt(ctx context.Context, path, revision string, extension ID) (fact.Fac
 // it is also nil where there is no git, no repository, or no commit yet.
 func bazelAt(ctx context.Context, path, revision string) (*Bazel, error) {
 	if !fullName.MatchString(revision) {
-		return nil, fmt.Errorf("%q can mean several revisions. Write a full name, such as refs/remotes/origin/main, "+
+		return nil, fmt.Errorf("%q is ambiguous. Use a full name, such as refs/remotes/origin/main, "+
 			"or a full commit id", revision)
 	}
 	repo, name, err := findRepository(path)
 	if repo == nil {
 		if err == nil && revision != head {
-			err = fmt.Errorf("%s is in no git repository", path)
+			err = fmt.Errorf("%s is not in a Git repository; omit --base to verify everything", path)
 		}
 		return nil, err
 	}
@@ -65,7 +65,7 @@ func bazelAt(ctx context.Context, path, revision string) (*Bazel, error) {
 	}
 	file := printable.Short(revision, 100) + ":" + name
 	if !bytes.HasPrefix(listed, []byte("100")) {
-		return nil, fmt.Errorf("%s is no regular file. Commit the lockfile itself, and no link to it", file)
+		return nil, fmt.Errorf("%s is not a regular file. Commit the lockfile itself, not a symlink", file)
 	}
 	text, err := repo.run(ctx, "cat-file", "blob", string(commit)+":"+name)
 	if err != nil {

@@ -33,7 +33,7 @@ import (
 )
 
 // errChanged says that somebody else has written a file since it was read.
-var errChanged = errors.New("the file was changed meanwhile; let other commands end, then run this again")
+var errChanged = errors.New("the file was modified concurrently; wait for other commands to finish, then retry")
 
 // replace writes text over the file at path if that still holds old. A nil old means that there was no file. Bazel and
 // the tools know nothing of our lock (package file), so they can still write between this comparison and the rename.

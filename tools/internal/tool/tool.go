@@ -46,7 +46,7 @@ func Resolve(ctx context.Context, o Options) (answers []*Answer, facts fact.Fact
 		a := &Answer{Tool: wanted}
 		publisher, ok := publisherOf(wanted.Name)
 		if !ok {
-			a.Err = fact.Errorf(fact.BadAddress, "there is no tool %q", wanted.Name)
+			a.Err = fact.Errorf(fact.BadAddress, "unknown tool %q", wanted.Name)
 		} else {
 			a.Err = o.resolve(ctx, a, publisher, facts)
 		}
@@ -115,7 +115,7 @@ func (o Options) selectVersion(
 	}
 	versions, err := p.versions(index)
 	if err != nil {
-		return v, fact.Errorf(fact.BadResponse, "%s is no list of versions: %w", p.index, err)
+		return v, fact.Errorf(fact.BadResponse, "%s is not a list of versions: %w", p.index, err)
 	}
 	s := provider.Select(slices.DeleteFunc(versions, func(v string) bool { return strings.Contains(v, "+") }), c)
 	if !s.OK {
@@ -200,8 +200,7 @@ func (o Options) fetchList(ctx context.Context, r *trust.ToolRelease, p publishe
 func (o Options) get(ctx context.Context, url string) ([]byte, error) {
 	data, err := o.Get(ctx, url)
 	if err == nil && client.IsPage(data) {
-		return nil, fact.Errorf(fact.BadResponse, "a page of HTML or XML came instead of %s. Is there a login page or a "+
-			"proxy in between?", url)
+		return nil, fact.Errorf(fact.BadResponse, "received HTML or XML instead of %s; check for a login page or a proxy", url)
 	}
 	return data, err
 }
@@ -210,8 +209,8 @@ func (o Options) get(ctx context.Context, url string) ([]byte, error) {
 func (o Options) document(ctx context.Context, url string) ([]byte, error) {
 	data, err := o.get(ctx, url)
 	if err == nil && len(data) == 0 {
-		err = fact.Errorf(fact.NotFound, "there is no %s, or it could not be fetched.\nIs the version right? If so, a "+
-			"warning above says why. If there is none, a remote downloader failed, or --downloader_config blocks the "+
+		err = fact.Errorf(fact.NotFound, "cannot download %s.\nCheck the version, and see the "+
+			"warning above. If there is none, a remote downloader failed, or --downloader_config blocks the "+
 			"address", url)
 	}
 	return data, err

@@ -145,7 +145,7 @@ func TestFailures(t *testing.T) {
 	fails(t, one("tofu", "1.5.0"), fact.Unsigned, "cannot be verified", "tofu_1.5.0_SHA256SUMS.gpgsig")
 	fails(t, one("vault", "1.5.0"), fact.BadAddress, "vault")
 	fails(t, one("tflint", "~> 1.5"), fact.BadConstraint, "exact version")
-	fails(t, one("tflint-ruleset/../x/tflint-ruleset-x", "1.5.0"), fact.BadAddress, "there is no tool")
+	fails(t, one("tflint-ruleset/../x/tflint-ruleset-x", "1.5.0"), fact.BadAddress, "unknown tool")
 
 	builtIn := one("terraform", "1.0.0")
 	builtIn.Key = ""
@@ -165,7 +165,7 @@ func TestFailures(t *testing.T) {
 	}
 	reg.Host("releases.hashicorp.com").Fail("", registry.Fault{Status: http.StatusOK, Body: []byte("<html>")})
 	fails(t, one("terraform", "~> 1.0"), fact.BadResponse, "instead of https://releases.hashicorp.com/terraform/index.json")
-	fails(t, one("terraform", "1.0.0"), fact.BadResponse, "Is there a login page")
+	fails(t, one("terraform", "1.0.0"), fact.BadResponse, "login page")
 }
 
 // HashiCorp has replaced packages for macOS (R-TOOL-9). The recorded hash wins, until somebody says that the tool may
