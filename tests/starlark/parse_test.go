@@ -22,7 +22,9 @@ var buildHelper = sync.OnceValues(func() (path string, err error) {
 		return "", err
 	}
 	path = filepath.Join(helperDir, "tfmirror.exe")
-	if out, err := exec.Command("go", "build", "-o", path, "rules_tf_mirror/tools/tfmirror").CombinedOutput(); err != nil {
+	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", path, "rules_tf_mirror/tools/tfmirror")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0") // as in tests/e2e, to share the build cache
+	if out, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("%w: %s", err, out)
 	}
 	return path, nil

@@ -22,7 +22,7 @@ import (
 	"rules_tf_mirror/tools/internal/lock"
 )
 
-const apiList = "testdata/public_api.txt"
+const apiList = sourceRoot + "/tests/public_api.txt"
 
 // Nothing on the list of the public API disappears. New entries are no failure; -update adds them, and removes none.
 func TestPublicAPI(t *testing.T) {

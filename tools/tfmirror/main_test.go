@@ -38,7 +38,7 @@ var platforms = registry.Platforms("linux_amd64", "darwin_arm64")
 //	request FILE PLATFORMS ENTRY…   writes a request; platforms are separated by commas, an entry is source:constraint
 //	requests N [ENDPOINT]           checks the number of requests, and forgets them
 //	release VERSION [KEY]           publishes a version of acme/widget, signed by the registry's key or by another
-//	expire VERSION                  signs a version with a key that has expired since
+//	expire VERSION                  signs a version with a key that had already expired
 //	fault HOST ENDPOINT STATUS      makes a host answer so; status 0 ends it
 //	wrongzip VERSION PLATFORM       serves other bytes than hashed
 func TestScripts(t *testing.T) {
