@@ -91,7 +91,7 @@ func TestBazelUpgrade(t *testing.T) {
 	if strings.Contains(p.lockfile(), "widget") {
 		t.Fatalf("Bazel kept the facts, so this test shows nothing:\n%s", p.lockfile())
 	}
-	p.fail([]string{"signer/registry.acme.dev/acme/widget", "gone, though HEAD has it"},
+	p.fail([]string{"signer/registry.acme.dev/acme/widget", "missing, but present in HEAD"},
 		"run", "--lockfile_mode=off", "//:providers_lock", "--", "--check")
 	p.fail(refused, "build", mirror)
 	p.commitAbove() // a commit of this state keeps the signer

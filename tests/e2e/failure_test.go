@@ -30,7 +30,7 @@ func TestFailures(t *testing.T) {
 	host.Recover().Fail("", registry.Fault{Status: 403})
 	p.pass("build", "@tf_toolchains//:registry.terraform.io/acme/null/3.2.1")
 	p.fail([]string{"registry.acme.dev/acme/widget:~> 1.4"}, "build", mirror)
-	p.fail([]string{"widget:~> 1.4 could not be had before", "MODULE.bazel.lock is no longer"},
+	p.fail([]string{"widget:~> 1.4 failed to resolve earlier", "MODULE.bazel.lock is no longer"},
 		"build", "--lockfile_mode=error", "//hello")
 	for key := range p.facts() {
 		if strings.Contains(key, "acme/widget") && !strings.HasPrefix(key, "retry/") {

@@ -383,7 +383,7 @@ func (g *gate) wrongInput() {
 	g.start(shallow, 2, []string{"git fetch --depth=1 origin " + g.base}, "--check", "--base", g.base)
 	g.start(g.ws.Dir, 2, []string{"name one file"}, "--dependency-lock", "MODULE.bazel.lock")
 	g.editLockfile(func(lock, _ map[string]any) { delete(lock, "facts") }) // as of a Bazel that has none
-	g.start(g.ws.Dir, 2, []string{"Somebody removed them"}, append(g.dependencies, "--check")...)
+	g.start(g.ws.Dir, 2, []string{"which this Bazel always writes"}, append(g.dependencies, "--check")...)
 }
 
 // severalFailures shows that a refusal wins over a registry that fails, and that over a difference.

@@ -151,7 +151,7 @@ func TestToolThroughDownloaderConfig(t *testing.T) {
 	for _, host := range []string{"github.com", "get.opentofu.org", "release-assets.example.com"} {
 		p.reg.Host(host).SetDown(true)
 	}
-	p.fail([]string{"tofu ~> 1.9: there is no https://get.opentofu.org/tofu/api.json, or it could not be fetched"},
+	p.fail([]string{"tofu ~> 1.9: cannot download https://get.opentofu.org/tofu/api.json"},
 		"build", "@tf_toolchains//:tofu")
 	p.pass("build", mirror)
 
