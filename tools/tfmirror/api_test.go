@@ -111,8 +111,7 @@ func (a *api) addRules() {
 				parameter, _ := value.Param(i)
 				a.add("attribute " + name + "." + parameter)
 			}
-			file := strings.Replace(value.Position().Filename(), ":", "/", 1)
-			a.addMatches("target <name>", `name \+ "(\.\w+)"`, a.read(filepath.Join(sourceRoot, file)))
+			a.addMatches("target <name>", "`<name>(\\.\\w+)`", value.Doc()) // tests/e2e runs them
 		case *fakebazel.Definition:
 			if value.Kind == "provider" {
 				a.addMembers("field "+name, value, "fields")

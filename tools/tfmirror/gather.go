@@ -14,7 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/gather"
 	"rules_tf_mirror/tools/internal/module"
 	"rules_tf_mirror/tools/internal/provider"
-	"rules_tf_mirror/tools/internal/stage"
+	"rules_tf_mirror/tools/internal/tree"
 )
 
 // gatherFlags are the flags of `tfmirror gather`.
@@ -81,7 +81,7 @@ func withInputs(names, files, roots []string, run func() error) error {
 	defer os.RemoveAll(dir)
 	workspace := filepath.Join(dir, "_main") // names in other repositories begin with ../
 	for i, name := range names {
-		if err := stage.Link(files[i], filepath.Join(workspace, filepath.FromSlash(name))); err != nil {
+		if err := tree.Link(files[i], filepath.Join(workspace, filepath.FromSlash(name))); err != nil {
 			return err
 		}
 	}
