@@ -61,7 +61,7 @@ func (c *Config) Err(installation bool) error {
 		return nil
 	}
 	return fact.Errorf(fact.BadConfig,
-		"the CLI configuration of %s has errors, and following it could ask the wrong host:\n  %s",
+		"the CLI configuration of %s has errors that could send requests to the wrong host:\n  %s",
 		c.tool, strings.Join(lines, "\n  "))
 }
 

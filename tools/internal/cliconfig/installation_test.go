@@ -49,9 +49,9 @@ func TestInstallation(t *testing.T) {
 		{"provider_installation \"x\" {\n direct {}\n}", "direct", errors{":1: provider_installation must have no"}},
 		{install("direct \"x\" {}"), "direct", errors{":2: direct: a method must have no label"}},
 		{install("direct = {}\n" + folder), "filesystem_mirror /m", errors{":2: direct: a method is a block"}},
-		{install("direct {}\n\"%d\" {}"), "direct", errors{`:3: terraform knows no kind "%d"`}},
-		{install(`oci_mirror { repository_template = "r" }`), "", errors{"terraform knows no kind"}},
-		{install("filesystem_mirror {}\ndirect {}"), "direct", errors{":2: filesystem_mirror: it needs the directory"}},
+		{install("direct {}\n\"%d\" {}"), "direct", errors{`:3: terraform does not support the kind "%d"`}},
+		{install(`oci_mirror { repository_template = "r" }`), "", errors{"terraform does not support the kind"}},
+		{install("filesystem_mirror {}\ndirect {}"), "direct", errors{":2: filesystem_mirror: path is required"}},
 		{install("network_mirror {}\ndirect {}"), "direct", errors{":2: network_mirror: it needs an https address"}},
 		{install("direct { include = [\"aws\", \"acme/aws*\"] }\n" + folder), "filesystem_mirror /m",
 			errors{`:2: direct: pattern "aws": it must have`}},
@@ -104,7 +104,7 @@ func TestTofuInstallation(t *testing.T) {
 	if got := describe(c.Installation.Methods); got != want {
 		t.Errorf("found %q, want %q", got, want)
 	}
-	wantProblems(t, "errors", c.Errors, ":8: oci_mirror: it needs the repositories")
+	wantProblems(t, "errors", c.Errors, ":8: oci_mirror: repository_template is required")
 	wantProblems(t, "warnings", c.Warnings)
 }
 

@@ -40,16 +40,16 @@ func NewMethod(s fact.Source, tool provider.Tool) (Method, error) {
 	case m.Kind == Direct:
 	case m.Kind == FilesystemMirror:
 		if s.Path == "" {
-			err = errors.New("it needs the directory, as path")
+			err = errors.New("path is required")
 		}
 	case m.Kind == NetworkMirror:
 		m.URL, err = parseMirrorURL(s.URL)
 	case m.Kind == OCIMirror && tool == provider.OpenTofu:
 		if s.RepositoryTemplate == "" {
-			err = errors.New("it needs the repositories, as repository_template")
+			err = errors.New("repository_template is required")
 		}
 	default:
-		return Method{}, fmt.Errorf("%s knows no kind %q; write direct, network_mirror or filesystem_mirror",
+		return Method{}, fmt.Errorf("%s does not support the kind %q; use direct, network_mirror or filesystem_mirror",
 			tool, s.Kind)
 	}
 	if err == nil {
@@ -115,7 +115,7 @@ func ParsePattern(text string, tool provider.Tool) (Pattern, error) {
 	}
 	p := Pattern{parts[0], parts[1], parts[2]}
 	if p.Host == wildcard && p.Namespace != wildcard || p.Namespace == wildcard && p.Type != wildcard {
-		return Pattern{}, errors.New("what follows a * must be * too")
+		return Pattern{}, errors.New("every part after a * must also be *")
 	}
 	for i, part := range parts {
 		if part == wildcard {
@@ -157,13 +157,13 @@ func parseMirrorURL(text string) (*url.URL, error) {
 	u, err := url.Parse(text)
 	switch {
 	case strings.ContainsFunc(text, func(r rune) bool { return unicode.IsSpace(r) || !unicode.IsPrint(r) }):
-		return nil, errors.New("the url holds a blank or an invisible character; remove it")
+		return nil, errors.New("the url contains whitespace or an invisible character; remove it")
 	case err != nil, u.Scheme != "https", u.Hostname() == "":
 		return nil, errors.New(`it needs an https address, such as "https://mirror.example.com/providers/"`)
 	case u.User != nil:
 		return nil, fmt.Errorf("the url has a user name or password; write a credentials block for %s instead", u.Host)
 	case u.RawQuery != "", u.ForceQuery, u.Fragment != "":
-		return nil, errors.New("the url has a query or a fragment, which no request would carry; remove it")
+		return nil, errors.New("the url has a query or a fragment, which would be ignored; remove it")
 	}
 	return u, nil
 }

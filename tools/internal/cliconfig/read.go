@@ -103,7 +103,7 @@ func (c *Config) parse(path string, text []byte) {
 		if at := (*hclparser.PosError)(nil); errors.As(err, &at) {
 			line = at.Pos.Line
 		}
-		c.fail(position(path, line), "syntax error, and nothing in the file counts")
+		c.fail(position(path, line), "syntax error; the file cannot be used")
 		return
 	}
 	isJSON := bytes.HasPrefix(bytes.TrimSpace(text), []byte("{"))
@@ -138,7 +138,7 @@ func (c *Config) merge(path string, b *blocks) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.Helpers)) {
 		if c.helper != nil && c.helper.name != name {
-			c.fail(path, "there are two blocks credentials_helper, %q and %q; remove one", c.helper.name, name)
+			c.fail(path, "there are two credentials_helper blocks, %q and %q; remove one", c.helper.name, name)
 			continue
 		}
 		c.helper = &helper{name: name, args: b.Helpers[name].Args}

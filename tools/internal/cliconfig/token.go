@@ -45,7 +45,7 @@ func (t Token) Withheld(reason string) Token {
 func (t Token) Explain(host string, sent bool) string {
 	switch {
 	case sent:
-		return "the token of " + t.origin + " was sent and refused; check that it is valid and may read this provider"
+		return "the token of " + t.origin + " was sent and refused; check that it is valid and has read access"
 	case t.value != "":
 		return "the token of " + t.origin + " was not sent, because a redirect led to another host, or to plain http"
 	case t.absent != "":
@@ -73,7 +73,7 @@ func (c *Config) Token(ctx context.Context, host string) (token Token, err error
 	}
 	if err == nil && !httpguts.ValidHeaderFieldValue(token.value) { // typically it ends with the line break of a file
 		err = fact.Errorf(fact.NoCredentials,
-			"the token of %s for host %s holds a line break or another control character; set it without",
+			"the token of %s for host %s contains a line break or another control character; remove it",
 			token.origin, host)
 	}
 	if err != nil {

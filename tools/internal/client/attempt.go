@@ -160,7 +160,7 @@ func (c *Client) attempt(ctx context.Context, t *task, to target) (a *answer, er
 		case err != nil:
 			return a, err
 		case t.original.Body != nil:
-			return a, final("a redirect of a login")
+			return a, final("the authentication request was redirected")
 		case redirects == t.Redirects:
 			return a, final("more than %d redirects", t.Redirects)
 		case !SameOrigin(a.url, next):
@@ -187,7 +187,7 @@ func location(base *url.URL, r *http.Response) (*url.URL, error) {
 	next, err := base.Parse(text)
 	switch {
 	case err != nil:
-		return nil, final("a redirect to something that is not a URL")
+		return nil, final("redirected to an invalid URL")
 	case next.Scheme != "http" && next.Scheme != "https", next.Host == "":
 		scheme := printable.Short(next.Scheme, 20)
 		return nil, final("a redirect to a URL with the scheme %q; only http and https are followed", scheme)

@@ -304,7 +304,7 @@ func TestSilence(t *testing.T) {
 		group.Wait()
 		texts[get("https://dead.example/later").Error()] = true
 		took := time.Since(start)
-		const want = "no usable answer from dead.example: the host does not answer"
+		const want = "no valid response from dead.example: the host is not responding"
 		if took != 10*time.Second || len(texts) != 1 || !texts[want] {
 			t.Errorf("after %v: %v", took, texts)
 		}
@@ -319,7 +319,7 @@ func TestSilence(t *testing.T) {
 		if _, err := c.Get(t.Context(), long); err != nil {
 			t.Error(err)
 		}
-		failure(t, get("https://slow.example/busy"), "slow.example answers 503 Service Unavailable")
+		failure(t, get("https://slow.example/busy"), "slow.example returned 503 Service Unavailable")
 		for _, path := range []string{"limited", "trickle"} {
 			start := time.Now()
 			for range 20 {

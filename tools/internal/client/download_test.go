@@ -66,7 +66,7 @@ func TestDownload(t *testing.T) {
 		{"206", func(w http.ResponseWriter, r *http.Request) { w.WriteHeader(206); serve(w, r) }, hash, "", 1},
 		{"slow for a long time", drip(1050, 150), hash, "", 1},
 		{"too slow", drip(200, 600), hash, "(tried 3 times): less than 1 KiB per second", 3},
-		{"wrong content", serve, strings.Repeat("0", 64), "found:  sha256 " + hash, 1},
+		{"wrong content", serve, strings.Repeat("0", 64), "found:    sha256 " + hash, 1},
 		{"too long", func(w http.ResponseWriter, r *http.Request) {
 			serve(w, r)
 			serve(w, r)
@@ -77,9 +77,9 @@ func TestDownload(t *testing.T) {
 			panic(http.ErrAbortHandler)
 		}, "", "(tried 3 times): unexpected EOF", 3},
 		{"login page", func(w http.ResponseWriter, _ *http.Request) { w.Write([]byte("\n<html>SECRET")) }, hash, "a login page", 1},
-		{"204", status(204), "", "https://h.example/p.zip answers 204 No Content", 1},
-		{"403", status(403), "", "\nIf the host wants a login, add it to your netrc file: machine h.example login", 1},
-		{"503", status(503), "", "h.example answers 503 Service Unavailable (tried 3 times)", 3},
+		{"204", status(204), "", "https://h.example/p.zip returned 204 No Content", 1},
+		{"403", status(403), "", "\nIf the host requires authentication, add it to your netrc file: machine h.example login", 1},
+		{"503", status(503), "", "h.example returned 503 Service Unavailable (tried 3 times)", 3},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
@@ -183,7 +183,7 @@ func TestRoundTripper(t *testing.T) {
 			{"/", "question login", "", 0},
 			{"/busy", "question login", "", 20 * time.Second},
 			{"/away", "", "", 0},
-			{"/trouble", "", "h.example answers 500 Internal Server Error (tried 2 times)", time.Second * 3 / 4},
+			{"/trouble", "", "h.example returned 500 Internal Server Error (tried 2 times)", time.Second * 3 / 4},
 			{"/inside", "", "internal", 0},
 			{"/slow", "half", "less than 1 KiB per second", time.Minute},
 		} {

@@ -33,9 +33,9 @@ func (a *answer) failure(err error) *Error {
 			e.advice = a.loginAdvice()
 		}
 	case errors.Is(err, errTimeout) && a.task.Timeout > 0:
-		e.advice = "TF_REGISTRY_CLIENT_TIMEOUT sets another limit, in seconds"
+		e.advice = "Set TF_REGISTRY_CLIENT_TIMEOUT (in seconds) to raise the timeout"
 	case errors.As(err, &unknown):
-		e.advice = "If your organisation has a certificate authority of its own, set SSL_CERT_FILE to its PEM file"
+		e.advice = "To trust a private certificate authority, set SSL_CERT_FILE to its PEM file"
 	}
 	return e
 }
@@ -44,27 +44,25 @@ func (a *answer) failure(err error) *Error {
 func (a *answer) loginAdvice() string {
 	switch {
 	case a.tokenSent():
-		return "The token of this host was sent and not accepted"
+		return "The host rejected its token"
 	case a.login != "":
-		return "The netrc entry of this host was sent and not accepted"
+		return "The host rejected the credentials in its netrc entry"
 	case a.leftOrigin:
-		return "A redirect led to this host. Logins are not sent across redirects"
+		return "The request was redirected to this host. Credentials are not forwarded across redirects"
 	}
-	return "If the host wants a login, add it to your netrc file: " +
-		"machine " + a.url.Host + " login NAME password PASSWORD\n" +
-		"If it does not, there may be an outage, or a proxy in between refused the request"
+	return "If the host requires authentication, add it to your netrc file: machine " + a.url.Host + " login NAME password PASSWORD\nOtherwise, check for an outage or a proxy that blocks the request"
 }
 
 // Error says what failed, where, how often it was tried, and what may help.
 func (e *Error) Error() string {
-	text := e.URL + " answers " + StatusText(e.Status)
+	text := e.URL + " returned " + StatusText(e.Status)
 	switch {
 	case e.Cause != nil && e.Attempts == 0:
-		text = "no request to " + e.Host
+		text = "cannot send a request to " + e.Host
 	case e.Cause != nil:
-		text = "no usable answer from " + e.Host
+		text = "no valid response from " + e.Host
 	case e.Status == http.StatusTooManyRequests || e.Status >= 500: // whatever the path is
-		text = e.Host + " answers " + StatusText(e.Status)
+		text = e.Host + " returned " + StatusText(e.Status)
 	}
 	if e.Attempts > 1 {
 		text += fmt.Sprintf(" (tried %d times)", e.Attempts)
@@ -82,7 +80,7 @@ func describe(err error) string {
 	case errors.As(err, &f):
 		return string(f)
 	case strings.Contains(err.Error(), "malformed "): // Go quotes what arrived
-		return "it does not speak HTTP"
+		return "malformed HTTP response"
 	}
 	return printable.Short(err.Error(), 400)
 }
@@ -99,7 +97,7 @@ type HashError struct {
 
 // Error prints both hashes.
 func (e *HashError) Error() string {
-	return fmt.Sprintf("%s has other content than wanted\nwanted: sha256 %s\nfound:  sha256 %s (%d bytes)",
+	return fmt.Sprintf("checksum mismatch for %s\nexpected: sha256 %s\nfound:    sha256 %s (%d bytes)",
 		e.From, e.Want, e.Got, e.Bytes)
 }
 
@@ -111,13 +109,13 @@ func (e finalError) Error() string { return string(e) }
 func final(format string, args ...any) error { return finalError(fmt.Sprintf(format, args...)) }
 
 var (
-	errTimeout  = errors.New("no complete answer in time")
-	errLate     = errors.New("no answer in time") // the limit is Options.Silence, which no user can set
-	errSlow     = errors.New("less than 1 KiB per second arrived for a minute")
-	errSilent   = final("the host does not answer")
-	errBusy     = final("the host answers 429 Too Many Requests; try again later")
-	errPage     = final("a page of HTML or XML came instead of the file. Is there a login page or a proxy in between?")
-	errInternal = final("its address is internal, and the answer of a public host must not lead there")
+	errTimeout  = errors.New("timed out before the response was complete")
+	errLate     = errors.New("timed out waiting for a response") // the limit is Options.Silence, which no user can set
+	errSlow     = errors.New("less than 1 KiB per second was received for a minute")
+	errSilent   = final("the host is not responding")
+	errBusy     = final("the host returned 429 Too Many Requests; try again later")
+	errPage     = final("received HTML or XML instead of the file. Check for a login page or an intercepting proxy")
+	errInternal = final("its address is internal; a public host may not direct requests to a private network")
 )
 
 // isFinal reports whether another attempt cannot mend an error.

@@ -170,7 +170,7 @@ func TestAuthority(t *testing.T) {
 	server.StartTLS()
 	t.Cleanup(server.Close)
 	_, err := New(Options{Getenv: environ()}).Get(t.Context(), request(t, server.URL))
-	if e := failure(t, err, "certificate", "\nIf your organisation has a certificate authority"); e.Attempts != 1 {
+	if e := failure(t, err, "certificate", "\nTo trust a private certificate authority"); e.Attempts != 1 {
 		t.Errorf("%d attempts, want 1", e.Attempts)
 	}
 }

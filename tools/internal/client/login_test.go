@@ -89,7 +89,7 @@ func TestRedirects(t *testing.T) {
 		{strings.Repeat("/again?SECRET ", 20), "more than 10 redirects", 11},
 		{"ftp://SECRET.example/", `scheme "ftp"`, 1},
 		{"https://user:SECRET@h.example/", "user name", 1},
-		{"https://h.example:SECRET/", "not a URL", 1},
+		{"https://h.example:SECRET/", "invalid URL", 1},
 	} {
 		c, i := connect(t, Options{}, hops(test.redirects, status(200)))
 		response, err := c.Get(t.Context(), request(t, "https://h.example/a"))

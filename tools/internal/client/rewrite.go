@@ -69,8 +69,8 @@ func (r *Rewrites) add(line int, words []string) error {
 	case directive == "all_blocked_message" && len(words) > 1:
 		r.message = strings.Join(words[1:], " ")
 	default:
-		return errors.New("this line cannot be read\n" +
-			"Write allow HOST, block HOST, rewrite PATTERN REPLACEMENT, or all_blocked_message TEXT")
+		return errors.New("invalid directive\n" +
+			"Expected allow HOST, block HOST, rewrite PATTERN REPLACEMENT, or all_blocked_message TEXT")
 	}
 	return nil
 }

@@ -133,9 +133,9 @@ all_blocked_message Ask the build team
 				}
 				switch {
 				case test.status == 0 && test.want == "":
-					failure(t, err, "no request to h.example: f.cfg blocks this host\nAsk the build team")
+					failure(t, err, "cannot send a request to h.example: f.cfg blocks this host\nAsk the build team")
 				case test.status == 0:
-					failure(t, err, "down.example answers 503")
+					failure(t, err, "down.example returned 503")
 				case err != nil || response.Status != test.status || response.FinalURL.String() != test.url ||
 					response.AskedHost != asked:
 					t.Errorf("Get = %+v, %v", response, err)

@@ -140,7 +140,7 @@ func (o Options) add(ctx context.Context, row *Row, get getter) error {
 		return nil
 	}
 	work, release, err := o.Target.Lock(ctx, row.pkg, func() {
-		o.Step(fmt.Sprintf("waiting for another process that brings %s", row.pkg))
+		o.Step(fmt.Sprintf("waiting for another process that is fetching %s", row.pkg))
 	})
 	if err != nil {
 		return err

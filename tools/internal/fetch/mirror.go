@@ -78,7 +78,7 @@ func (p Package) note(h1 provider.Hash) string {
 func (m *Mirror) hash(p Package) (provider.Hash, error) {
 	dir := m.Path(p)
 	if info, err := os.Lstat(dir); err != nil || !info.IsDir() {
-		return provider.Hash{}, cmp.Or(err, fmt.Errorf("%s is no directory", dir))
+		return provider.Hash{}, cmp.Or(err, fmt.Errorf("%s is not a directory", dir))
 	}
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
@@ -91,7 +91,7 @@ func (m *Mirror) hash(p Package) (provider.Hash, error) {
 		isProvider := filepath.Dir(path) == dir && isProvider(entry.Name(), p.Source.Type)
 		switch mode := info.Mode(); {
 		case !mode.IsRegular():
-			return fmt.Errorf("%s is no file", path)
+			return fmt.Errorf("%s is not a regular file", path)
 		case isProvider && mode&0o111 == 0 && runtime.GOOS != "windows":
 			return fmt.Errorf("%s cannot be executed", path)
 		}

@@ -71,32 +71,32 @@ func Unpack(ctx context.Context, zipPath, target, providerType string) error {
 
 // refuse makes the error for an archive that is at fault.
 func refuse(format string, args ...any) error {
-	return fact.Errorf(fact.WrongChecksum, "the package cannot be unpacked: "+format+"\nTell the publisher", args...)
+	return fact.Errorf(fact.WrongChecksum, "the package cannot be unpacked: "+format+"\nReport this to the publisher", args...)
 }
 
 // checkEntries looks at names, kinds and sizes before anything is written. An entry cannot be longer than it says:
 // package zip stops there.
 func checkEntries(entries []*zip.File, providerType string) error {
 	if len(entries) > maxEntries {
-		return refuse("it has %d entries, more than %d", len(entries), maxEntries)
+		return refuse("it has %d entries; the limit is %d", len(entries), maxEntries)
 	}
 	left, found := uint64(provider.MaxUnpacked), false
 	for _, entry := range entries {
 		name := printable.Quote(entry.Name, 100)
 		if !isPlain(entry.Name) {
-			return refuse("the entry %s has no plain relative path as its name", name)
+			return refuse("the entry %s is not a plain relative path of at most 1024 bytes", name)
 		}
 		if kind := entry.Mode().Type(); kind != 0 && kind != fs.ModeSymlink && !kind.IsDir() {
 			return refuse("the entry %s is neither file, directory nor link", name)
 		}
 		if entry.UncompressedSize64 > left {
-			return refuse("its files have more than %d GiB", provider.MaxUnpacked>>30)
+			return refuse("its unpacked size exceeds the limit of %d GiB", provider.MaxUnpacked>>30)
 		}
 		left -= entry.UncompressedSize64
 		found = found || !entry.Mode().IsDir() && isProvider(entry.Name, providerType)
 	}
 	if !found {
-		return refuse("it has no file terraform-provider-%s_… at the top", providerType)
+		return refuse("it has no top-level file terraform-provider-%s_…", providerType)
 	}
 	return nil
 }
@@ -134,7 +134,7 @@ func writeEntries(ctx context.Context, entries []*zip.File, dir, providerType st
 			return context.Cause(ctx)
 		case err == nil:
 		case errors.Is(err, fs.ErrExist): // also if the file system takes two names for one, such as README and readme
-			return refuse("the entry %s has the name of another one", printable.Quote(entry.Name, 100))
+			return refuse("the entry %s has a duplicate name", printable.Quote(entry.Name, 100))
 		case file.IsDisk(err):
 			return err
 		default:

@@ -47,7 +47,7 @@ func readStamp(stamp string) (p Package, err error) {
 	root := filepath.Join(filepath.Dir(stamp), "mirror")
 	found, err := filepath.Glob(filepath.Join(root, "*/*/*/*/*"))
 	if err != nil || len(found) != 1 {
-		return p, errors.Join(err, fmt.Errorf("%d packages are beside it, want one", len(found)))
+		return p, errors.Join(err, fmt.Errorf("found %d packages next to it, expected one", len(found)))
 	}
 	p.unpacked, p.SHA256 = found[0], content.SHA256
 	version := filepath.Dir(p.unpacked)

@@ -106,7 +106,7 @@ func intersect(wants []Want) (provider.Constraint, error) {
 	}
 	c, err := provider.ParseConstraint(strings.Join(texts, ", "))
 	if err == nil && !c.Satisfiable() {
-		err = errors.New("no version can meet all that is wanted")
+		err = errors.New("no version satisfies all constraints")
 	}
 	return c, err
 }

@@ -92,7 +92,7 @@ func parseMirrorJSON(text []byte) (m mirrorJSON, err error) {
 		return m, err
 	}
 	invalid := func(offset int64, cause string) error {
-		return fmt.Errorf("this is no mirror_json file: line %d: %s", textfile.Line(text, int(offset)), printable.Short(cause, 300))
+		return fmt.Errorf("invalid mirror_json file: line %d: %s", textfile.Line(text, int(offset)), printable.Short(cause, 300))
 	}
 	if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(text, new(json.RawMessage))); ok {
 		return m, invalid(syntax.Offset-1, syntax.Error())

@@ -74,8 +74,8 @@ func conflict(path string, text []byte) error {
 	for line := range bytes.Lines(text) {
 		number++
 		if conflictMarker(line) != "" {
-			return fmt.Errorf("%s:%d: the file has the marks of a merge conflict.\n"+
-				"Delete it, or take either side. Then run the lock target again: bazel run //:providers_lock", path, number)
+			return fmt.Errorf("%s:%d: the file contains merge conflict markers.\n"+
+				"Delete it or keep either side, then run: bazel run //:providers_lock", path, number)
 		}
 	}
 	return nil
@@ -131,7 +131,7 @@ func (p *hclParser) address(block *hcl.Block) (provider.Address, bool) {
 	a, err := provider.ParseAddress(label, p.tool)
 	switch {
 	case err != nil:
-		p.add(block.LabelRanges[0], "a lockfile cannot have this provider: %v", err)
+		p.add(block.LabelRanges[0], "invalid provider in the lock file: %v", err)
 	case a.String() != label:
 		p.add(block.LabelRanges[0], "provider %q must be written in full, as %q", label, a)
 	default:
@@ -181,7 +181,7 @@ func (p *hclParser) text(
 func (p *hclParser) hashes(a provider.Address, expr hcl.Expression) []provider.Hash {
 	elements, diags := hcl.ExprList(expr)
 	if p.diagnostics(diags) && len(elements) == 0 {
-		p.add(expr.Range(), "%s: the list of hashes is empty; leave hashes out, or write one", a)
+		p.add(expr.Range(), "%s: the list of hashes is empty; omit hashes or add one", a)
 	}
 	var found []provider.Hash
 	for _, element := range elements {

@@ -82,7 +82,7 @@ func packFile(archive *tar.Writer, path, name, mode string) error {
 		return errors.Join(err, archive.WriteHeader(header))
 	}
 	if !info.Mode().IsRegular() {
-		return fmt.Errorf("%s is no file", name)
+		return fmt.Errorf("%s is not a regular file", name)
 	}
 	if mode == "100755" {
 		header.Mode = 0o755

@@ -40,8 +40,8 @@ func Fetch(
 	file, err := fetch(ctx, set, tool, s, version, p, dir)
 	var mismatch *client.HashError
 	if errors.As(err, &mismatch) {
-		return nil, fact.Errorf(fact.WrongChecksum, "module %s: %w\nIf only the archive was packed anew, this records it: "+
-			"bazel run //:providers_lock", Shown(name), err)
+		return nil, fact.Errorf(fact.WrongChecksum, "module %s: %w\n"+
+			"If the archive was only repacked, update its checksum: bazel run //:providers_lock", Shown(name), err)
 	}
 	if err != nil {
 		return nil, fact.Errorf(fact.KindOf(err), "module %s: %w", Shown(name), err)
@@ -73,7 +73,7 @@ func fetch(
 			return nil, err
 		}
 		if direct.archive == nil {
-			return nil, fact.Errorf(fact.ContentChanged, "the registry names a repository now, and an archive before")
+			return nil, fact.Errorf(fact.ContentChanged, "the module location changed from an archive to a repository")
 		}
 		return set.DownloadModule(ctx, source.ModuleArchive{URL: direct.archive.url, Public: public}, dir, p.SHA256)
 	}
@@ -117,7 +117,7 @@ func checkChecksum(path, wanted string) error {
 	}
 	algorithms := map[string]func() hash.Hash{"md5": md5.New, "sha1": sha1.New, "sha256": sha256.New, "sha512": sha512.New}
 	if algorithms[algorithm] == nil {
-		return fact.Errorf(fact.BadAddress, "its checksum is of no known kind. Write sha256: and 64 hex digits")
+		return fact.Errorf(fact.BadAddress, "unsupported checksum type; use sha256: followed by 64 hex digits")
 	}
 	file, err := os.Open(path)
 	if err != nil {
@@ -127,7 +127,8 @@ func checkChecksum(path, wanted string) error {
 	sum := algorithms[algorithm]()
 	_, err = io.Copy(sum, file)
 	if got := hex.EncodeToString(sum.Sum(nil)); err == nil && !strings.EqualFold(got, digest) {
-		err = fact.Errorf(fact.WrongChecksum, "its archive has the %s %s, and the source wants %s", algorithm, got, digest)
+		err = fact.Errorf(fact.WrongChecksum, "checksum mismatch: the archive has %s %s, but the source "+
+			"specifies %s", algorithm, got, digest)
 	}
 	return err
 }

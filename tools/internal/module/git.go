@@ -44,7 +44,7 @@ func git(ctx context.Context, dir string, args ...string) (string, error) {
 	case ctx.Err() != nil:
 		return "", context.Cause(ctx)
 	case errors.Is(err, exec.ErrNotFound):
-		return "", fact.Errorf(fact.Local, "git is not on PATH. Modules in repositories need it, as with terraform")
+		return "", fact.Errorf(fact.Local, "git is not on PATH; install it to use modules from Git repositories")
 	}
 	return "", gitError(wrong.String())
 }
@@ -68,16 +68,16 @@ func gitError(said string) error {
 	for _, word := range []string{"could not read Username", "Authentication failed", "Permission denied", "returned error: 403"} {
 		if strings.Contains(said, word) {
 			kind = fact.Unauthorized
-			hint = "\ngit has no login for it. Try `git ls-remote` with the address, as the user who builds"
+			hint = "\ngit authentication failed. Run `git ls-remote URL` as the build user to check the credentials"
 		}
 	}
 	if strings.Contains(said, "Operation too slow") {
-		hint = "\nTo wait longer than ten seconds for it, set GIT_HTTP_LOW_SPEED_TIME=60"
+		hint = "\nTo raise the 10-second timeout, set GIT_HTTP_LOW_SPEED_TIME=60"
 	}
 	if strings.Contains(said, "not found") || strings.Contains(said, "couldn't find remote ref") {
 		kind = fact.NotFound
 	}
-	return fact.Errorf(kind, "git says: %s%s", printable.Short(queries.ReplaceAllString(text, ""), 300), hint)
+	return fact.Errorf(kind, "git failed: %s%s", printable.Short(queries.ReplaceAllString(text, ""), 300), hint)
 }
 
 var commitPattern = regexp.MustCompile(`^[0-9a-f]{40}$`)
@@ -158,8 +158,8 @@ func checkout(ctx context.Context, s *gitSource, commit, dir string) (string, er
 		return "", err
 	}
 	if _, err := git(ctx, dir, "cat-file", "-e", at+"^{commit}"); err != nil {
-		return "", fact.Errorf(fact.NotFound, "the repository has no commit %s any more.\n"+
-			"Choose another ref, or ask who publishes the module", at)
+		return "", fact.Errorf(fact.NotFound, "commit %s was not found in the repository.\n"+
+			"Choose another ref, or contact the publisher", at)
 	}
 	if _, err := git(ctx, dir, "checkout", "--quiet", at, "--"); err != nil {
 		return "", fact.Errorf(fact.Local, "%w", err)

@@ -39,10 +39,10 @@ func locate(
 		}
 		var u *url.URL
 		if s, u, err = parseSource(location.Source, tool); err == nil && s.IsRegistry() {
-			err = errors.New("it is a module of a registry again")
+			err = errors.New("it is another registry address")
 		}
 		if err != nil {
-			return Source{}, false, fact.Errorf(fact.BadResponse, "the registry names a source that cannot be used: %w", err)
+			return Source{}, false, fact.Errorf(fact.BadResponse, "the server returned an unusable module source: %w", err)
 		}
 		if public = public || location.Public; public {
 			if err := set.CheckPublic(ctx, u); err != nil {

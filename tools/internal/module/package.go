@@ -71,9 +71,9 @@ func (r *run) find(ctx context.Context, name string, s Source, version string) (
 
 // changed is the alarm for other files under the same name.
 func changed(s Source, old, now fact.ModulePackage) error {
-	what := "This version has other files than before. A published version must not change"
+	what := "The content of this version changed. A published version must not change"
 	if !s.IsRegistry() {
-		what = "This source has other files than before"
+		what = "The content of this source changed"
 		if s.git != nil {
 			what = "The tag or branch was moved"
 		}
@@ -84,7 +84,8 @@ func changed(s Source, old, now fact.ModulePackage) error {
 		}
 		return p.Content
 	}
-	return fact.Errorf(fact.ContentChanged, "%s.\nrecorded: %s\nnow:      %s\nAsk who publishes it. To accept the change:\n"+
+	return fact.Errorf(fact.ContentChanged, "%s.\nrecorded: %s\nnow:      %s\n"+
+		"Confirm the change with the publisher. To accept it:\n"+
 		"    bazel run //:providers_lock -- '--upgrade=%s'", what, describe(old), describe(now), s.Package)
 }
 
@@ -258,7 +259,7 @@ func (r *run) read(name string, p *modulePackage, subdir string) (fact.ModuleCal
 		calls.Providers[a.String()] = constraint.Canonical()
 	}
 	for _, call := range c.MissingLocal {
-		return calls, fact.Errorf(fact.BadResponse, "%s:%d: there is no folder %s", call.File, call.Line, call.Dir)
+		return calls, fact.Errorf(fact.BadResponse, "%s:%d: directory %s does not exist", call.File, call.Line, call.Dir)
 	}
 	for _, call := range c.MissingRemote {
 		s, err := ParseSource(call.Source, r.Tool)
@@ -280,12 +281,12 @@ func Folder(dir, subdir string) (string, error) {
 	if strings.Contains(subdir, "*") {
 		found, _ := filepath.Glob(path)
 		if len(found) != 1 {
-			return "", fact.Errorf(fact.NotFound, "%s is %d folders of the package; one is wanted", subdir, len(found))
+			return "", fact.Errorf(fact.NotFound, "%s matches %d directories in the package; expected one", subdir, len(found))
 		}
 		path = found[0]
 	}
 	if info, err := os.Stat(path); err != nil || !info.IsDir() {
-		return "", fact.Errorf(fact.NotFound, "the package has no folder %s", subdir)
+		return "", fact.Errorf(fact.NotFound, "the package has no directory %s", subdir)
 	}
 	return path, nil
 }

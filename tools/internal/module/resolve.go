@@ -116,7 +116,7 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 			return result, nil
 		}
 	}
-	return nil, fmt.Errorf("modules call others more than %d levels deep, the last is %s", maxLevels, level[0].Source)
+	return nil, fmt.Errorf("module calls exceed the limit of %d levels at %s", maxLevels, level[0].Source)
 }
 
 // Package returns the source without a folder; empty for one that cannot be read.
@@ -159,7 +159,7 @@ func (r *run) resolve(ctx context.Context, a *Answer) (err error) {
 		name += "/" + a.Selected
 	case a.Version != "":
 		return fact.Errorf(fact.BadAddress,
-			"only modules of registries have a version. Name the tag or commit in the source, as ?ref=v1.2.0")
+			"version applies only to registry modules. Put the tag or commit in the source, as in ?ref=v1.2.0")
 	}
 	p, err := r.packages.Do(ctx, name, func(ctx context.Context) (*modulePackage, error) {
 		return r.find(ctx, name, a.source, a.Selected)

@@ -102,7 +102,7 @@ func TestPackages(t *testing.T) {
 	own := w.Host("git.acme.dev")
 	own.RequireAuth(registry.Auth{User: "ned", Password: "pw"}, registry.EndpointGit)
 	own.Repository("infra/net").Commit(files)
-	w.Refuses("git::https://git.acme.dev/infra/net", fact.Unauthorized, "git has no login for it")
+	w.Refuses("git::https://git.acme.dev/infra/net", fact.Unauthorized, "git authentication failed")
 	netrc := filepath.Join(os.Getenv("HOME"), ".netrc")
 	if err := os.WriteFile(netrc, []byte("machine git.acme.dev login ned password pw\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -191,15 +191,15 @@ func TestRefusals(t *testing.T) {
 		kind        fact.Kind
 		words, text string
 	}{
-		{fact.NotFound, "the registry does not know it", acme + "/acme/gone/aws"},
+		{fact.NotFound, "not found in the registry", acme + "/acme/gone/aws"},
 		{fact.NoMatchingVersion, "none of 1 listed versions matches; the newest is 1.0.0", acme + "/acme/file/aws ~> 2.0"},
-		{fact.BadResponse, "names a source that cannot be used", acme + "/acme/file/aws"},
-		{fact.BadResponse, "it is a module of a registry again", acme + "/acme/again/aws"},
-		{fact.BadResponse, "without saying where the module is", acme + "/acme/silent/aws"},
+		{fact.BadResponse, "unusable module source", acme + "/acme/file/aws"},
+		{fact.BadResponse, "it is another registry address", acme + "/acme/again/aws"},
+		{fact.BadResponse, "without a module location", acme + "/acme/silent/aws"},
 		{fact.NotFound, "repository 'https://github.com/acme/nope.git' not found", acme + "/acme/nope/aws"}, // without the token
 		{fact.NoRegistry, "offers no module registry", "empty.acme.dev/acme/x/aws"},
-		{fact.BadAddress, "only modules of registries have a version", "github.com/acme/net ~> 1.0"},
-		{fact.BadAddress, "main.tf:1: the source of module.a: it holds a login", "github.com/acme/net"},
+		{fact.BadAddress, "version applies only to registry modules", "github.com/acme/net ~> 1.0"},
+		{fact.BadAddress, "main.tf:1: the source of module.a: it contains credentials", "github.com/acme/net"},
 		{fact.NotFound, "no branch, tag or commit \"v9\"", "github.com/acme/net?ref=v9"},
 	} {
 		w.Host("empty.acme.dev")
@@ -309,7 +309,7 @@ func TestCheckout(t *testing.T) {
 	repository.Commit(registry.Files{strings.Repeat("n", 256): ""}) // longer than file systems allow
 	w.Refuses("git::"+repository.URL(), fact.Local, "File name too long")
 	gone := strings.Repeat("a", 40)
-	w.Refuses("git::"+repository.URL()+"?ref="+gone, fact.NotFound, "no commit "+gone+" any more")
+	w.Refuses("git::"+repository.URL()+"?ref="+gone, fact.NotFound, gone)
 }
 
 // A host that accepts the connection and then says nothing is given up.
@@ -355,12 +355,12 @@ func TestSSH(t *testing.T) {
 		}
 	}
 	const source = "git::ssh://git@git.acme.dev/infra/net"
-	w.Refuses(source, fact.Unreachable, "git says: fatal: ssh -oBatchMode=yes -oConnectTimeout=10")
+	w.Refuses(source, fact.Unreachable, "git failed: fatal: ssh -oBatchMode=yes -oConnectTimeout=10")
 	config := filepath.Join(os.Getenv("HOME"), ".gitconfig")
 	if err := os.WriteFile(config, []byte("[core]\nsshCommand = ssh-of-config -4 -A\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	w.Refuses(source, fact.Unreachable, "git says: fatal: ssh-of-config -4 -A")
+	w.Refuses(source, fact.Unreachable, "git failed: fatal: ssh-of-config -4 -A")
 	t.Setenv("GIT_SSH_COMMAND", "ssh-of-variable -4 -A")
-	w.Refuses(source, fact.Unreachable, "git says: fatal: ssh-of-variable -4 -A")
+	w.Refuses(source, fact.Unreachable, "git failed: fatal: ssh-of-variable -4 -A")
 }

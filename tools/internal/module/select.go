@@ -37,7 +37,7 @@ func parseConstraint(text string) (version.Constraints, error) {
 	}
 	c, err := version.NewConstraint(text)
 	if err != nil {
-		return nil, fmt.Errorf("the version constraint %q cannot be read", text)
+		return nil, fmt.Errorf("invalid version constraint %q", text)
 	}
 	return c, nil
 }

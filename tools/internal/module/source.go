@@ -86,7 +86,7 @@ func splitSubdir(text string) (address, subdir string, err error) {
 		address += "?" + query
 	}
 	if subdir == ".." || strings.HasPrefix(subdir, "../") {
-		err = errors.New("its folder is outside of the package")
+		err = errors.New("its subdirectory is outside the package")
 	}
 	return address, strings.TrimPrefix(subdir, "/"), err
 }
@@ -141,8 +141,8 @@ func ParseSource(text string, tool provider.Tool) (Source, error) {
 		u.User = nil
 	}
 	if err == nil && u != nil && holdsSecret(u) {
-		err = errors.New("it holds a login or key, which terraform would show and record.\n" +
-			"Take that out. git uses your keys and credential helpers, and archives your ~/.netrc")
+		err = errors.New("it contains credentials, which terraform would print and record.\n" +
+			"Remove them, including any user name. Git uses your SSH keys and credential helpers; archives use ~/.netrc")
 	}
 	return s, err
 }
@@ -150,7 +150,7 @@ func ParseSource(text string, tool provider.Tool) (Source, error) {
 // parseSource also returns the URL of a direct source.
 func parseSource(text string, tool provider.Tool) (Source, *url.URL, error) {
 	if gather.IsLocal(text) {
-		return Source{}, nil, errors.New("it is a path, and no module from elsewhere")
+		return Source{}, nil, errors.New("it is a local path, not a remote module")
 	}
 	m, notRegistry := tfaddr.ParseModuleSource(text)
 	if notRegistry == nil {
@@ -180,10 +180,10 @@ func parseSource(text string, tool provider.Tool) (Source, *url.URL, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme == "" || u.Host == "" {
 		if strings.HasPrefix(address, "/") {
-			return Source{}, nil, errors.New("it is a path of one machine. Write a path such as ../net, which is in the workspace")
+			return Source{}, nil, errors.New("absolute paths are not supported. Use a relative path in the workspace, such as ../net")
 		}
-		return Source{}, nil, fmt.Errorf("it is neither a path, which begins with ./ or ../, nor a repository or an archive.\n"+
-			"If it is to be a module of a registry: %s", printable.Line(notRegistry.Error()))
+		return Source{}, nil, fmt.Errorf("it is not a local path (./ or ../), a repository or an archive.\n"+
+			"As a registry address: %s", printable.Line(notRegistry.Error()))
 	}
 	s := Source{Package: address, Subdir: subdir}
 	switch {
@@ -197,9 +197,9 @@ func parseSource(text string, tool provider.Tool) (Source, *url.URL, error) {
 			err = errors.New("a checksum requires an archive; append its type, such as &archive=zip")
 		}
 	case getter == "":
-		err = fmt.Errorf("modules are not fetched with %s. There are registries, git::, and archives with https", u.Scheme)
+		err = fmt.Errorf("unsupported scheme %s. Use a registry, git:: or an https archive", u.Scheme)
 	default:
-		err = fmt.Errorf("modules are not fetched with %s::. There are registries, git::, and archives with https", getter)
+		err = fmt.Errorf("unsupported source type %s::. Use a registry, git:: or an https archive", getter)
 	}
 	return s, u, err
 }
@@ -258,7 +258,7 @@ func readHost(address, host string, mayHaveFolder bool) (found, subdir string, o
 // readGit separates the arguments that terraform understands from what it passes on to the server (R-MOD-17).
 func readGit(u *url.URL) (*gitSource, error) {
 	if u.Scheme != "https" && u.Scheme != "http" && u.Scheme != "ssh" && u.Scheme != "git" {
-		return nil, fmt.Errorf("git is not used with %s", u.Scheme)
+		return nil, fmt.Errorf("unsupported Git URL scheme %s", u.Scheme)
 	}
 	asked, query := *u, u.Query()
 	g := &gitSource{ref: query.Get("ref")}

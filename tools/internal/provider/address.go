@@ -91,7 +91,7 @@ func ParseAddress(source string, tool Tool) (Address, error) {
 		// The libraries look for forbidden characters before they normalise, and normalising can produce them: U+3002
 		// becomes a dot. Fact keys and dependency locks are read again, so such a name is refused.
 		if again, _ := readAddress(a.String(), tool); again != a {
-			err = fmt.Errorf("it becomes %q, which is not allowed", a)
+			err = fmt.Errorf("it normalizes to %q, which is not allowed", a)
 		}
 	}
 	inTool := a.Host == "terraform.io" || tool == OpenTofu && a.Host == "opentofu.org"
@@ -142,7 +142,7 @@ func ParseHost(given string) (string, error) {
 		return "", fmt.Errorf("it ends with a dot; write %q", strings.TrimSuffix(name, "."))
 	}
 	if again, err := svchost.ForComparison(svchost.ForDisplay(string(host))); err != nil || again != host {
-		return "", fmt.Errorf("it becomes %q, which is no host name", host)
+		return "", fmt.Errorf("it normalizes to %q, which is not a valid hostname", host)
 	}
 	return string(host), nil
 }
@@ -154,7 +154,7 @@ func ImpliedAddress(name string, tool Tool) (a Address, builtIn bool, err error)
 	case name == "terraform":
 		return Address{}, true, nil
 	case strings.Contains(name, "/"):
-		return Address{}, false, fmt.Errorf("%q is no local name: it has a slash; write it as the source", name)
+		return Address{}, false, fmt.Errorf("invalid local name %q: it contains a slash; use it as the source", name)
 	}
 	a, err = ParseAddress(name, tool)
 	return a, false, err

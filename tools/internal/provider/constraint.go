@@ -28,7 +28,7 @@ var Any Constraint
 func ParseConstraint(text string) (c Constraint, err error) {
 	c.text = strings.TrimSpace(text)
 	if c.text == "" {
-		return Constraint{}, errors.New("the version constraint is empty; leave version out to take the newest release")
+		return Constraint{}, errors.New("the version constraint is empty; omit version to select the newest release")
 	}
 	defer recoverFromLargeNumber(text, &err)
 	if c.terms, err = constraints.ParseRubyStyleMulti(text); err == nil {

@@ -72,7 +72,7 @@ var refusedConstraints = []struct{ rule, text, advice string }{
 	{"R-CON-5", "~> v1.2", `a "v" prefix should not be used`},
 	{"R-CON-5", "1.*", "wildcard"},
 	{"R-CON-5", "latest", "latest"},
-	{"R-CON-6", " \t\n", "leave version out"},
+	{"R-CON-6", " \t\n", "omit version"},
 	{"R-CON-6", ">= 1,", ""},
 	{"R-CON-6", ">= 1 < 2", "missing comma"},
 	{"R-CON-6", "1 || 2", "missing comma"},

@@ -43,7 +43,7 @@ type Hash struct {
 func ParseHash(text string) (Hash, error) {
 	scheme, value, found := strings.Cut(text, ":")
 	if !found || scheme == "" {
-		return Hash{}, fmt.Errorf("package hash %q has no scheme: wanted scheme:value, such as h1:… or zh:…", text)
+		return Hash{}, fmt.Errorf("package hash %q has no scheme: expected scheme:value, such as h1:… or zh:…", text)
 	}
 	return Hash{Scheme: scheme, Value: value}, nil
 }
@@ -136,7 +136,7 @@ func hashZip(path string, list func([]*zip.File) ([]string, map[string]*zip.File
 	left := uint64(MaxUnpacked)
 	for _, entry := range archive.File {
 		if entry.UncompressedSize64 > left { // many entries may share their bytes
-			return computed(path, "", fmt.Errorf("its files have more than %d GiB", MaxUnpacked>>30))
+			return computed(path, "", fmt.Errorf("its unpacked size exceeds the limit of %d GiB", MaxUnpacked>>30))
 		}
 		left -= entry.UncompressedSize64
 	}

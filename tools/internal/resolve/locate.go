@@ -116,8 +116,8 @@ func (r *run) judgePlatform(release *Release, platform provider.Platform, exists
 	}
 	recorded, _, _ := r.Request.Facts.Package(release.Source, release.Version, platform)
 	if recorded.SHA256 != "" {
-		return false, fact.Errorf(fact.NotFound, "the package for %s was published with sha256 %s, and is gone. "+
-			"Ask the publisher, or who fills the mirror. What is recorded still works where a cache has the package",
+		return false, fact.Errorf(fact.NotFound, "the package for %s was published with sha256 %s and is no longer available. "+
+			"Contact the publisher or the mirror's operator. The recorded fact remains usable while a cache has the package",
 			platform, recorded.SHA256)
 	}
 	return exists, err
@@ -127,8 +127,8 @@ func (r *run) judgePlatform(release *Release, platform provider.Platform, exists
 // provider, the version or only its packages are missing.
 func (r *run) noPackage(ctx context.Context, release *Release) error {
 	text := fmt.Sprintf("there is no version %s", release.Version)
-	listedOnly := fact.Errorf(fact.NoPackage, "the registry lists version %s, and answers 404 when it is asked for a "+
-		"package. Tell the publisher, and choose another version", release.Version)
+	listedOnly := fact.Errorf(fact.NoPackage, "the registry lists version %s but returns 404 for its packages. "+
+		"Report this to the publisher, and choose another version", release.Version)
 	listing, err := r.Source.Versions(ctx, release.Source)
 	if err != nil {
 		if fact.KindOf(err) == fact.NotFound {
@@ -142,7 +142,7 @@ func (r *run) noPackage(ctx context.Context, release *Release) error {
 			if slices.ContainsFunc(platforms, isConfigured) {
 				return listedOnly
 			}
-			return fact.Errorf(fact.NoPackage, "version %s has no package for %s; it has some for %s. "+
+			return fact.Errorf(fact.NoPackage, "version %s has no package for %s; it is available for %s. "+
 				"Change platforms in tf.download", release.Version, join(r.Request.Platforms), join(platforms))
 		}
 	}

@@ -439,7 +439,7 @@ func TestEditedConstraint(t *testing.T) {
 		{"fits", []string{":1.0.0"}, []string{":~> 1.0"}, nil, []string{"1.0.0"}},
 		{"fits, of a range", []string{":< 1.1"}, []string{""}, nil, []string{"1.0.0"}},
 		{"two at once", []string{":~> 1.0"}, []string{":>= 1.0", ":>= 1.1"}, nil, []string{"1.1.0", "1.1.0"}},
-		{"does not fit", []string{":1.0.0"}, []string{":~> 1.1"}, nil, []string{"1.1.0"}},
+		{"does not match", []string{":1.0.0"}, []string{":~> 1.1"}, nil, []string{"1.1.0"}},
 		{"fits, and another entry has it", []string{":~> 1.0.0", ":1.0.0"}, []string{":~> 1.0", ":1.0.0"}, nil,
 			[]string{"1.0.0", "1.0.0"}},
 		{"another entry", []string{":1.0.0"}, []string{":1.0.0", ":>= 1"}, nil, []string{"1.0.0", "2.0.0"}},

@@ -24,7 +24,7 @@ func (r *run) selectVersions(ctx context.Context) {
 		switch {
 		case isExact && exact.IsUnspecified():
 			e.Err = fact.Errorf(fact.NoMatchingVersion,
-				"version 0.0.0 is never selected, by terraform and tofu neither; write another version")
+				"version 0.0.0 is never selected, as in terraform and tofu; use another version")
 		case isExact:
 			e.selected = exact
 		case err != nil:

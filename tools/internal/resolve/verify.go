@@ -70,8 +70,8 @@ func (r *run) verify(ctx context.Context, release *Release) {
 	if err != nil {
 		advice := ""
 		if r.Request.DownloaderConfig == "" {
-			advice = "\nIf this host can only be reached through an internal mirror, name it as Bazel's downloader has it: " +
-				"tf.download(downloader_config = \"//:downloader.cfg\")"
+			advice = "\nIf this host is reachable only through an artifact proxy, pass Bazel's downloader " +
+				"configuration: tf.download(downloader_config = \"//:downloader.cfg\")"
 		}
 		release.Err = fact.Errorf(fact.KindOf(err), "the signed list of checksums cannot be fetched: %w%s", err, advice)
 		return
@@ -145,7 +145,7 @@ func (r *run) readProviderLocks() {
 		lock, err := lockfile.ReadDependencyLock(path, r.Request.Tool)
 		switch {
 		case err != nil:
-			r.warn("provider_locks: nothing in this file counts until it is repaired: %v", err)
+			r.warn("provider_locks: ignoring an invalid file: %v", err)
 		case lock.Missing:
 			r.warn("provider_locks: there is no file %s", path)
 		default:

@@ -34,9 +34,9 @@ func decode(body []byte, into any) error {
 	case err == nil:
 		return nil
 	case errors.As(err, &mistyped):
-		return fmt.Errorf("JSON of another form than wanted, in the field %q", mistyped.Field)
+		return fmt.Errorf("an unexpected JSON type in the field %q", mistyped.Field)
 	case client.IsPage(body):
-		return errors.New("a page of HTML or XML; JSON is wanted. Is there a login page or a proxy in between?")
+		return errors.New("HTML or XML instead of JSON. Check for a login page or an intercepting proxy")
 	default:
 		return errors.New("invalid JSON")
 	}
@@ -45,8 +45,8 @@ func decode(body []byte, into any) error {
 // checkContentType wants application/json, with any parameters.
 func checkContentType(text string) error {
 	if media, _, err := mime.ParseMediaType(text); err != nil || media != "application/json" {
-		return fmt.Errorf("the content type %s; application/json is wanted. Is there a login page or a proxy in "+
-			"between?", printable.Quote(text, 60))
+		return fmt.Errorf("the content type %s; expected application/json. "+
+			"Check for a login page or an intercepting proxy", printable.Quote(text, 60))
 	}
 	return nil
 }
@@ -60,9 +60,9 @@ func parseReference(base *url.URL, text string) (*url.URL, error) {
 	case err != nil:
 		return nil, errors.New("that is not a URL")
 	case u.User != nil:
-		return nil, errors.New("that contains a user name or password, which a lockfile must not hold")
+		return nil, errors.New("that contains a user name or password, which cannot be stored in a lockfile")
 	case u.Scheme != "http" && u.Scheme != "https", u.Host == "":
-		return nil, errors.New("that is no http or https address")
+		return nil, errors.New("that is not an http or https URL")
 	}
 	u.Fragment, u.RawFragment = "", "" // is never sent
 	return u, nil
@@ -88,9 +88,9 @@ func (s *server) record(q question, u *url.URL, filename, shasum string) (fact.P
 	case !provider.IsSHA256(strings.ToLower(shasum)):
 		return fact.Package{}, errors.New("a shasum that is not 64 hex digits")
 	case !q.isFilename(filename):
-		return fact.Package{}, fmt.Errorf("the filename of another package; %q is wanted", q.filename())
+		return fact.Package{}, fmt.Errorf("the filename of another package; expected %q", q.filename())
 	case s.withoutToken(address) != address:
-		return fact.Package{}, errors.New("an address that holds the token that was sent, which cannot be recorded")
+		return fact.Package{}, errors.New("a URL that contains the registry token and cannot be recorded")
 	}
 	return fact.Package{
 		DownloadURL: address, Filename: filename, SHA256: strings.ToLower(shasum), Ephemeral: ephemeral,

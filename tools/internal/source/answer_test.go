@@ -99,13 +99,13 @@ func TestBadDownloadAnswer(t *testing.T) {
 		{"download_url", nil, "missing or empty"},
 		{"download_url", "https://x:s3cret/", "not a URL"},
 		{"download_url", "https://u:s3cret@cdn.acme.dev/w.zip", "user name or password"},
-		{"download_url", "s3cret://x/w.zip", "no http or https address"},
-		{"download_url", "https:///w.zip", "no http or https address"},
+		{"download_url", "s3cret://x/w.zip", "not an http or https URL"},
+		{"download_url", "https:///w.zip", "not an http or https URL"},
 		{"download_url", "https://169.254.169.254/w.zip", "internal"},
-		{"download_url", "https://cdn.acme.dev/s3cret-token/w.zip", "holds the token that was sent"},
+		{"download_url", "https://cdn.acme.dev/s3cret-token/w.zip", "contains the registry token"},
 		{"shasum", sha[1:], "64 hex digits"},
 		{"shasum", nil, "64 hex digits"},
-		{"filename", "terraform-provider-widget_1.4.1_linux_amd64.zip", `"` + zip14 + `" is wanted`},
+		{"filename", "terraform-provider-widget_1.4.1_linux_amd64.zip", `"` + zip14 + `"`},
 		{"filename", "terraform-provider-widget_1.4.0_linux_arm64.zip", "another package"},
 		{"filename", "../" + zip14, "another package"},
 		{"filename", nil, "another package"},
@@ -114,7 +114,7 @@ func TestBadDownloadAnswer(t *testing.T) {
 	} {
 		body := downloadBody(test.field, test.value)
 		_, err := locateWith(t, "terraform", body, "TF_TOKEN_registry_terraform_io=s3cret-token")
-		wantError(t, err, fact.BadResponse, "host registry.terraform.io answers https://", test.wanted)
+		wantError(t, err, fact.BadResponse, "host registry.terraform.io responded to https://", test.wanted)
 	}
 }
 

@@ -76,12 +76,12 @@ func (s *session) discover(
 		server := &server{session: s, name: name, host: host, token: token}
 		return service{}, server.refusal(&answer{response, describeAddress(u, response)})
 	default:
-		return service{}, fact.Errorf(fact.NoRegistry, "%s answers service discovery with %s; 200 is wanted",
+		return service{}, fact.Errorf(fact.NoRegistry, "%s responded to service discovery with %s; expected 200",
 			name, client.StatusText(response.Status))
 	}
 	services, err := parseDiscovery(response.Header.Get("Content-Type"), response.Body)
 	if err != nil {
-		return service{}, fact.Errorf(fact.NoRegistry, "%s answers service discovery with %w", name, err)
+		return service{}, fact.Errorf(fact.NoRegistry, "%s responded to service discovery with %w", name, err)
 	}
 	base, err := findService(response.FinalURL, services, wanted)
 	switch {
@@ -100,15 +100,15 @@ func withhold(response *client.Response, asked, base *url.URL) string {
 	reason := ""
 	switch {
 	case response.PlainHTTP:
-		reason = "through plain http, where anybody may answer"
+		reason = "through plain http, which is unauthenticated"
 	case response.LeftOrigin && !client.SameOrigin(asked, base):
 		reason = "to another host, and names a service at " + printable.ShownURL(base)
 	default:
 		return ""
 	}
 	host := svchost.ForDisplay(asked.Host)
-	return fmt.Sprintf("service discovery of host %s is redirected %s. If that is right, name the service in a host "+
-		"block %q of the CLI configuration", host, reason, host)
+	return fmt.Sprintf("service discovery of host %s is redirected %s. "+
+		"If this is intended, declare the service in a host block %q of the CLI configuration", host, reason, host)
 }
 
 // noRegistry explains a host without the service. document is its discovery document.
@@ -117,8 +117,7 @@ func noRegistry(host, document string, wanted registryKind) error {
 		return fact.Errorf(fact.NoRegistry, "host github.com offers no provider registry\n"+
 			"A source is the address of a provider in a registry, such as hashicorp/random, not that of a repository")
 	}
-	return fact.Errorf(fact.NoRegistry, "host %s offers no %s\n"+
-		"%s is missing or names no %s. Check the host's name in the source",
+	return fact.Errorf(fact.NoRegistry, "host %s offers no %s\n%s is missing or does not declare %s. Check the hostname in the source",
 		svchost.ForDisplay(host), wanted.name, document, wanted.key)
 }
 
@@ -128,7 +127,7 @@ func parseDiscovery(contentType string, body []byte) (services map[string]any, e
 		return nil, err
 	}
 	if json.Unmarshal(body, &services) != nil {
-		return nil, errors.New("something else than a JSON object")
+		return nil, errors.New("a value that is not a JSON object")
 	}
 	return services, nil
 }

@@ -30,19 +30,19 @@ func TestDiscoveryDocument(t *testing.T) {
 			"https://r.example/p/", ""},
 		{"white space after the object", plain, "{\"providers.v1\":\"/p/\"}\n\n", "https://r.example/p/", ""},
 
-		{"HTML", "text/html", "<html>login</html>", "", `"text/html"; application/json is wanted`},
+		{"HTML", "text/html", "<html>login</html>", "", `"text/html"; expected application/json`},
 		{"no service", plain, `{}`, "", "offers no provider registry"},
 		{"null", plain, `null`, "", "offers no provider registry"},
 		{"other case of the key", plain, `{"Providers.v1":"/p/"}`, "", "offers no provider registry"},
-		{"application/json is wanted", "", `{}`, "", "application/json is wanted"},
+		{"expected application/json", "", `{}`, "", "expected application/json"},
 		{"bad content type", "application/json; charset", `{}`, "", "content type"},
 		{"newer version", plain, `{"providers.v2":"/p/"}`, "", "offers no provider registry"},
 		{"not a string", plain, `{"providers.v1":{"url":"/p/"}}`, "", "offers no provider registry"},
 		{"null service", plain, `{"providers.v1":null}`, "", "offers no provider registry"},
-		{"two objects", plain, `{"providers.v1":"/p/"}{}`, "", "something else than a JSON object"},
-		{"scheme", plain, `{"providers.v1":"ftp://r.example/"}`, "", "no http or https address"},
+		{"two objects", plain, `{"providers.v1":"/p/"}{}`, "", "not a JSON object"},
+		{"scheme", plain, `{"providers.v1":"ftp://r.example/"}`, "", "not an http or https URL"},
 		{"password", plain, `{"providers.v1":"https://u:s3cret@r.example/"}`, "", "user name or password"},
-		{"no host", plain, `{"providers.v1":"https:///p/"}`, "", "no http or https address"},
+		{"no host", plain, `{"providers.v1":"https:///p/"}`, "", "not an http or https URL"},
 		{"no URL", plain, `{"providers.v1":"https://r.example:s3cret/"}`, "", "not a URL"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -98,7 +98,7 @@ func TestDiscoveryStatus(t *testing.T) {
 	}{
 		{answers{asked: "404"}, fact.NoRegistry, 1, "offers no provider registry"},
 		{answers{asked: "410"}, fact.NoRegistry, 1, "410 Gone"},
-		{answers{asked: "201"}, fact.NoRegistry, 1, "200 is wanted"},
+		{answers{asked: "201"}, fact.NoRegistry, 1, "expected 200"},
 		{answers{asked: "302"}, fact.NoRegistry, 1, "302 Found"}, // without Location
 		{answers{asked: "401"}, fact.Unauthorized, 1, "TF_TOKEN_registry_acme_dev"},
 		{answers{asked: "403"}, fact.Unauthorized, 1, "403 Forbidden"},

@@ -89,13 +89,13 @@ func (s *Set) locateAgain(ctx context.Context, known *Package) (*Package, error)
 	pkg, err := s.Package(ctx, q.address, q.version, q.platform)
 	switch {
 	case err != nil && fact.KindOf(err) == fact.NoPackage:
-		return nil, fact.Errorf(fact.ContentChanged, "%s was published with sha256 %s and is gone\n"+
-			"Ask its publisher. Keep the recorded fact as long as a cache has the package", q, known.Fact.SHA256)
+		return nil, fact.Errorf(fact.ContentChanged, "%s was published with sha256 %s and is no longer available\n"+
+			"Contact the publisher. The recorded fact remains usable while a cache has the package", q, known.Fact.SHA256)
 	case err != nil:
 		return nil, err
 	case pkg.Fact.SHA256 != known.Fact.SHA256:
-		return nil, fact.Errorf(fact.ContentChanged, "%s has other content than before\n"+
-			"recorded: sha256 %s\nnow:      sha256 %s\nA published version must not change. Ask its publisher",
+		return nil, fact.Errorf(fact.ContentChanged, "checksum mismatch for %s\nrecorded: sha256 %s\nnow:      sha256 %s\n"+
+			"A published version must not change. Contact the publisher",
 			q, known.Fact.SHA256, pkg.Fact.SHA256)
 	}
 	return pkg, nil
@@ -118,8 +118,8 @@ func packageError(ctx context.Context, q question, err error) error {
 	var known *fact.Error
 	var mismatch *client.HashError
 	if errors.As(err, &mismatch) {
-		return fact.Errorf(fact.WrongChecksum, "%s: %w\nNothing of it was kept. If this happens again, tell the "+
-			"publisher: the registry and the download do not agree", q, err)
+		return fact.Errorf(fact.WrongChecksum, "%s: %w\n"+
+			"The download was discarded. If this persists, report the mismatch to the publisher", q, err)
 	}
 	if err = fileError(ctx, err); errors.As(err, &known) {
 		return fact.Errorf(known.Kind, "%s: %w", q, err)

@@ -80,7 +80,7 @@ func TestDeadAddress(t *testing.T) {
 		wantError(t, err, fact.ContentChanged, recorded.SHA256, w.sha256)
 		w.widget.Fail(fixture.EndpointDownload, fixture.Fault{Status: 404})
 		_, err = w.download(w.set(request()), recorded)
-		wantError(t, err, fact.ContentChanged, "gone", recorded.SHA256)
+		wantError(t, err, fact.ContentChanged, recorded.SHA256)
 	}
 }
 

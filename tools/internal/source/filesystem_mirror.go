@@ -70,7 +70,7 @@ func (m *filesystemMirror) versions(_ context.Context, a provider.Address) (*Lis
 }
 
 func (m *filesystemMirror) howToAdd() string {
-	return fmt.Sprintf("Add it where the provider is required: %s providers mirror -platform=OS_ARCH %s",
+	return fmt.Sprintf("To add it, run this in a module that requires it: %s providers mirror -platform=OS_ARCH %s",
 		m.tool, m.root)
 }
 
@@ -89,16 +89,16 @@ func (m *filesystemMirror) locate(_ context.Context, q question) (*Package, erro
 	case chosen == nil:
 		return nil, fact.Errorf(fact.NoPackage, "%s has no package of %s\n%s", m.name, q, m.howToAdd())
 	case m.private:
-		return nil, fact.Errorf(fact.BadConfig, "%s has %s, and a lockfile cannot record what only this machine has\n"+
-			"Put the folder into the workspace and name it in the tag, as a source of kind filesystem_mirror, or "+
-			"exclude the provider in provider_installation", m.name, q)
+		return nil, fact.Errorf(fact.BadConfig, "%s has %s, but a lockfile cannot record a machine-local path\n"+
+			"Move the directory into the workspace and declare it with tf.source(filesystem_mirror = ...), or exclude "+
+			"the provider in provider_installation", m.name, q)
 	case !chosen.packed:
-		return nil, fact.Errorf(fact.BadConfig, "%s has %s only unpacked, without a zip that can be recorded\n"+
-			"found:  %s\nwanted: %s beside the version's folder. `%s providers mirror` writes such files",
+		return nil, fact.Errorf(fact.BadConfig, "%s has %s only unpacked, but a zip is required\nfound:    %s\n"+
+			"expected: %s next to the version directory. Run `%s providers mirror` to create it",
 			m.name, q, chosen.path, q.filename(), m.tool)
 	case printable.Line(chosen.path) != chosen.path || strings.Contains(chosen.path, `\`):
-		return nil, fact.Errorf(fact.BadConfig, "%s has %s in a file whose name cannot be recorded\n"+
-			"found:  %q\nwanted: %s", m.name, q, chosen.path, q.filename())
+		return nil, fact.Errorf(fact.BadConfig, "%s has %s in a file whose name cannot be recorded\nfound:    %q\n"+
+			"expected: %s", m.name, q, chosen.path, q.filename())
 	}
 	zip := filepath.Join(m.root, filepath.FromSlash(chosen.path))
 	sha256, err := provider.FileSHA256(zip)

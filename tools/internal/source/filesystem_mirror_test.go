@@ -154,10 +154,10 @@ func TestFilesystemRefused(t *testing.T) {
 		{"no root", "x", "", inWorkspace, fact.BadConfig, []string{"mirror cannot be read"}},
 		{"of the CLI configuration", "mirror/" + widget + "/terraform-provider-widget_1.2.0_linux_amd64.zip", block,
 			func(*world) *fact.Request { return followed() },
-			fact.BadConfig, []string{"only this machine", "filesystem_mirror"}},
+			fact.BadConfig, []string{"machine-local", "filesystem_mirror"}},
 		{"R-CLI-20 implied", ".terraform.d/plugins/" + widget + "/terraform-provider-widget_1.2.0_linux_amd64.zip",
 			"", func(*world) *fact.Request { return followed() },
-			fact.BadConfig, []string{"only this machine"}},
+			fact.BadConfig, []string{"machine-local"}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()

@@ -43,7 +43,7 @@ func (s *Set) ModuleVersions(ctx context.Context, m Module) ([]string, error) {
 		invalid = errTooManyVersions
 	}
 	if invalid != nil {
-		return nil, fact.Errorf(fact.BadResponse, "%s answers %s with %w", registry.name, answer.endpoint, invalid)
+		return nil, fact.Errorf(fact.BadResponse, "%s responded to %s with %w", registry.name, answer.endpoint, invalid)
 	}
 	var listed []string
 	for _, v := range document.Modules[0].Versions {
@@ -70,20 +70,20 @@ func (s *Set) ModuleLocation(ctx context.Context, m Module, version string) (*Mo
 	if registry.tool == provider.OpenTofu && answer.Status == http.StatusOK {
 		var document struct{ Location string }
 		if err := decode(answer.Body, &document); err != nil {
-			return nil, fact.Errorf(fact.BadResponse, "%s answers %s with %w", registry.name, answer.endpoint, err)
+			return nil, fact.Errorf(fact.BadResponse, "%s responded to %s with %w", registry.name, answer.endpoint, err)
 		}
 		if document.Location != "" {
 			location = document.Location
 		}
 	}
 	if location == "" {
-		return nil, fact.Errorf(fact.BadResponse, "%s answers %s without saying where the module is",
+		return nil, fact.Errorf(fact.BadResponse, "%s responded to %s without a module location",
 			registry.name, answer.endpoint)
 	}
 	if relativeLocation.MatchString(location) {
 		u, err := answer.FinalURL.Parse(location)
 		if err != nil {
-			return nil, fact.Errorf(fact.BadResponse, "%s answers %s with an address that is not a URL",
+			return nil, fact.Errorf(fact.BadResponse, "%s responded to %s with an address that is not a URL",
 				registry.name, answer.endpoint)
 		}
 		location = u.String()
@@ -150,7 +150,7 @@ func (s *Set) askForModule(ctx context.Context, m Module, limit int64, parse fun
 	}
 	answer, err := registry.getParsed(ctx, limit, parse, append([]string{m.Path}, segments...)...)
 	if err == nil && answer.Status == http.StatusNotFound {
-		err = fact.Errorf(fact.NotFound, "the registry does not know it (404 for %s)", answer.endpoint)
+		err = fact.Errorf(fact.NotFound, "not found in the registry (404 for %s)", answer.endpoint)
 		if !isPublic(host) && !answer.TokenSent {
 			err = fmt.Errorf("%w\nIf the module is private: %s", err, registry.token.Explain(host, false))
 		}
@@ -176,7 +176,7 @@ func (s *Set) DownloadModule(ctx context.Context, a ModuleArchive, dir, want str
 // CheckPublic fails if a public host has named an address in the user's network.
 func (s *Set) CheckPublic(ctx context.Context, u *url.URL) error {
 	if err := s.options.Client.CheckPublic(ctx, u); err != nil {
-		return fact.Errorf(fact.BadResponse, "the registry names an address that is refused: %w", err)
+		return fact.Errorf(fact.BadResponse, "the server returned a disallowed address: %w", err)
 	}
 	return nil
 }

@@ -68,7 +68,7 @@ func (m *networkMirror) get(ctx context.Context, a provider.Address, limit int64
 ) {
 	if strings.Contains(a.Host, ":") { // the tools cannot ask a mirror for it either
 		return nil, nil, fact.Errorf(fact.BadConfig, "%s cannot serve %s from a registry host with a port\n"+
-			`Take such providers from another source, with "exclude": ["%s/*/*"] for this one`,
+			"Use another source for these providers, and set \"exclude\": [\"%s/*/*\"] on this one",
 			m.name, a, a.DisplayHost())
 	}
 	token, err := m.config.Token(ctx, m.host)
@@ -108,8 +108,9 @@ func (m *networkMirror) versions(ctx context.Context, a provider.Address) (*List
 // check reports a wrong content type, on which the tools insist, or else the error of decoding the document.
 func (m *networkMirror) check(a *answer, invalid error) error {
 	if err := cmp.Or(checkContentType(a.Header.Get("Content-Type")), invalid); err != nil {
-		return fact.Errorf(fact.BadResponse, "%s answers %s with %w\nIs this a network mirror? A registry is named by "+
-			"the host in the provider's source", m.name, a.endpoint, err)
+		return fact.Errorf(fact.BadResponse, "%s responded to %s with %w\n"+
+			"Check that the URL is a network mirror. "+
+			"To use a registry, put its hostname in the provider's source", m.name, a.endpoint, err)
 	}
 	return nil
 }
@@ -123,8 +124,8 @@ func (m *networkMirror) version(ctx context.Context, r release) (*versionDocumen
 		}
 		if answer.Status == http.StatusNotFound {
 			return nil, fact.Errorf(fact.NoMatchingVersion, "%s has no version %s of %s (404 for %s)\n"+
-				"terraform and tofu stop here too, whatever other sources have. Choose a version that the mirror has, "+
-				`or take the provider from another source, with "exclude": ["%s"] for this one`,
+				"As in terraform and tofu, other sources are not tried. "+
+				"Choose a version that the mirror has, or set \"exclude\": [\"%s\"] on this source",
 				m.name, r.version, r.address, answer.endpoint, r.address)
 		}
 		var document struct {
@@ -153,7 +154,7 @@ func (m *networkMirror) locate(ctx context.Context, q question) (*Package, error
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
 	case err != nil && !errors.As(err, &known):
-		return nil, fact.Errorf(fact.BadResponse, "%s answers %s for %s with %w",
+		return nil, fact.Errorf(fact.BadResponse, "%s responded to %s for %s with %w",
 			m.name, document.answer.endpoint, q.platform, err)
 	}
 	return pkg, err
@@ -164,7 +165,7 @@ func (m *networkMirror) readArchive(ctx context.Context, q question, d *versionD
 	*Package, error,
 ) {
 	if archive == nil {
-		return nil, errors.New("null; an archive is wanted")
+		return nil, errors.New("null instead of an archive")
 	}
 	u, err := d.server.fileURL(ctx, d.answer, archive.URL)
 	if err != nil {
@@ -175,7 +176,7 @@ func (m *networkMirror) readArchive(ctx context.Context, q question, d *versionD
 	for _, text := range archive.Hashes {
 		hash, err := provider.ParseHash(text)
 		if err != nil {
-			return nil, errors.New("a hash without a scheme; h1:… or zh:… is wanted")
+			return nil, errors.New("a hash without a scheme; expected h1:… or zh:…")
 		}
 		if hash.Compared() {
 			hashes = append(hashes, hash)
@@ -187,9 +188,9 @@ func (m *networkMirror) readArchive(ctx context.Context, q question, d *versionD
 	pkg := &Package{question: q, Mirror: m.name, fetch: d.server.download(u, d.answer.Public)}
 	switch {
 	case len(archive.Hashes) == 0:
-		pkg.Warnings = []string{fmt.Sprintf("%s: %s lists no hash; that of what it serves now is recorded", q, m.name)}
+		pkg.Warnings = []string{fmt.Sprintf("%s: %s lists no hash; recording the hash of the package it currently serves", q, m.name)}
 	case len(hashes) == 0:
-		return nil, errors.New("no hash of a known scheme; h1:… or zh:… is wanted")
+		return nil, errors.New("no hash of a known scheme; expected h1:… or zh:…")
 	}
 	if len(sha256) != 1 {
 		computed, err := m.hash(ctx, pkg, hashes)
@@ -213,7 +214,7 @@ func (m *networkMirror) hash(ctx context.Context, pkg *Package, listed []provide
 	}
 	dir, err := os.MkdirTemp("", "tfmirror-")
 	if err != nil {
-		return "", fact.Errorf(fact.Local, "there is no folder to hash an archive in: %w", err)
+		return "", fact.Errorf(fact.Local, "cannot create a temporary directory to hash the archive: %w", err)
 	}
 	defer os.RemoveAll(dir)
 	archive, err := pkg.fetch(ctx, dir, "", func(int64, int64) {})
@@ -223,7 +224,7 @@ func (m *networkMirror) hash(ctx context.Context, pkg *Package, listed []provide
 		if errors.As(err, &request) && request.Status != http.StatusNotFound {
 			kind = fact.KindOf(fileError(ctx, err))
 		}
-		return "", fact.Errorf(kind, "%s lists no sha256, and the archive cannot be had to compute it: %w", m.name, err)
+		return "", fact.Errorf(kind, "%s lists no sha256, and downloading the archive to compute it failed: %w", m.name, err)
 	}
 	if len(listed) == 0 || slices.Contains(listed, provider.ZipHash(archive.SHA256)) {
 		return archive.SHA256, nil
@@ -236,7 +237,7 @@ func (m *networkMirror) hash(ctx context.Context, pkg *Package, listed []provide
 		return "", errors.New("an archive that is not a zip file")
 	}
 	if !slices.Contains(listed, h1) {
-		return "", fmt.Errorf("hashes that the archive does not have; it has %s and %s",
+		return "", fmt.Errorf("hashes that do not match the archive; found %s and %s",
 			provider.ZipHash(archive.SHA256), h1)
 	}
 	return archive.SHA256, nil

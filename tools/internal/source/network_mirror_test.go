@@ -148,12 +148,12 @@ func TestMirrorAnswers(t *testing.T) {
 		{"R-NET-8 index 404", "index.json", 404, plain, "{}", "", ""},
 		{"index 403", "index.json", 403, plain, `{"errors":["pay first"]}`, fact.Unauthorized, "pay first"},
 		{"R-NET-7 text", "index.json", 200, "text/plain", `{"versions":{}}`, fact.BadResponse,
-			`"text/plain"; application/json is wanted`},
-		{"R-NET-7 none", "index.json", 200, "", `{"versions":{}}`, fact.BadResponse, "application/json is wanted"},
+			`"text/plain"; expected application/json`},
+		{"R-NET-7 none", "index.json", 200, "", `{"versions":{}}`, fact.BadResponse, "expected application/json"},
 		{"R-NET-9 no versions", "index.json", 200, plain + "; charset=utf-8", `{}`, "", ""},
 		{"R-NET-9 other keys", "index.json", 200, plain, `{"versions":{"latest":{},"x":null}}`, "", ""},
 		{"a registry's answer", "index.json", 200, plain, `{"versions":[{"version":"1.0.0"}]}`, fact.BadResponse,
-			"Is this a network mirror?"},
+			"is a network mirror"},
 
 		{"R-CLI-24 version 404", "1.2.0.json", 404, plain, "{}", fact.NoMatchingVersion,
 			`"exclude": ["registry.acme.dev/acme/widget"]`},
@@ -264,7 +264,7 @@ func TestArchiveHashes(t *testing.T) {
 			for _, entry := range []string{widget + ":1.2.0", widget + ":~> 1.2.0"} { // one question
 				if test.kind != "" {
 					_, _, err := find(t, s, entry)
-					wantError(t, err, test.kind, "hashes that the archive does not have", zh)
+					wantError(t, err, test.kind, "hashes that do not match", zh)
 				} else if pkg := wantPackage(t, s, entry, "1.2.0", file.SHA256); len(pkg.Warnings) > 0 != test.warns {
 					t.Errorf("warnings %q", pkg.Warnings)
 				}

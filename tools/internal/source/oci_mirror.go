@@ -109,8 +109,8 @@ func (m *ociMirror) index(ctx context.Context, repository *remote.Repository, r 
 		}
 		index := &ocispec.Index{}
 		if json.Unmarshal(data, index) != nil || index.ArtifactType != providerArtifact {
-			return nil, fact.Errorf(fact.BadResponse, "%s: the tag %s of %s names no index of type %s. "+
-				"Is it a container image or a module?", m.name, tag, repository.Reference, providerArtifact)
+			return nil, fact.Errorf(fact.BadResponse, "%s: the tag %s of %s is not an index of type %s. "+
+				"It may be a container image or a module", m.name, tag, repository.Reference, providerArtifact)
 		}
 		return index, nil
 	})
@@ -179,7 +179,7 @@ func (r *layerReader) Read(p []byte) (int, error) {
 func readManifest(body io.ReadCloser, d ocispec.Descriptor) ([]byte, error) {
 	defer body.Close()
 	if d.Size > maxManifest { // whoever wrote the descriptor decides how much memory is taken
-		return nil, fmt.Errorf("a manifest of %d bytes, more than %d", d.Size, maxManifest)
+		return nil, fmt.Errorf("a manifest of %d bytes exceeds the limit of %d", d.Size, maxManifest)
 	}
 	return content.ReadAll(body, d)
 }
@@ -199,7 +199,7 @@ func (m *ociMirror) failure(ctx context.Context, err error, missing *fact.Error)
 		return missing
 	case errors.Is(err, auth.ErrBasicCredentialNotFound), status == http.StatusUnauthorized,
 		status == http.StatusForbidden:
-		return fact.Errorf(fact.Unauthorized, "%s wants a login, and none that it accepts is stored for its host\n"+
+		return fact.Errorf(fact.Unauthorized, "%s requires authentication, and no valid credentials are stored for its host\n"+
 			"Log in with `docker login HOST` or `podman login HOST`", m.name)
 	case status != 0:
 		return fact.Errorf(fact.Unreachable, "%s answers %s", m.name, client.StatusText(status))
@@ -210,7 +210,7 @@ func (m *ociMirror) failure(ctx context.Context, err error, missing *fact.Error)
 	for wrapped := (*url.Error)(nil); errors.As(err, &wrapped); {
 		err = wrapped.Err
 	}
-	return fact.Errorf(fact.Unreachable, "%s gives no usable answer: %w", m.name, err)
+	return fact.Errorf(fact.Unreachable, "no valid response from %s: %w", m.name, err)
 }
 
 // chooseImage returns the image of a platform. Images for a certain release of an operating system are passed over, as

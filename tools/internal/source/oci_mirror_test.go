@@ -184,7 +184,7 @@ func TestOCIDefects(t *testing.T) {
 		image func(image)
 		want  string
 	}{
-		{"container image", func(i index) { i.ArtifactType = "" }, nil, "Is it a container image"},
+		{"container image", func(i index) { i.ArtifactType = "" }, nil, "a container image"},
 		{"module", func(i index) { i.ArtifactType = "application/vnd.opentofu.modulepkg" }, nil, "or a module"},
 		{"no zip", nil, func(m image) { m.Layers[0].MediaType = "application/x-tar" }, "no layer of type archive/zip"},
 		{"sha512", nil, func(m image) { m.Layers[0].Digest = "sha512:00" }, "with a sha256"},
@@ -328,10 +328,10 @@ func TestTemplate(t *testing.T) {
 		{"r.example/${hostname}/${type}", "", "", "does not use ${namespace}"},
 		{"r.example/${hostname}/${namespace}", "", "", "does not use ${type}"},
 		{"r.example/${hostname}/${namespace}/${type}/${version}", "", "", "version"},
-		{"r.example/${hostname}/${namespace}/${type", "", "", "is no template"},
+		{"r.example/${hostname}/${namespace}/${type", "", "", "invalid template"},
 		{"r.example/${upper(hostname)}/${namespace}/${type}", "", "", "Functions may not be called"},
-		{"r.example/${hostname}/${namespace}/${type}:1.0", "", "", "without tag"},
-		{"https://r.example/${hostname}/${namespace}/${type}", "", "", "no address of a repository"},
+		{"r.example/${hostname}/${namespace}/${type}:1.0", "", "", "without a tag"},
+		{"https://r.example/${hostname}/${namespace}/${type}", "", "", "not a repository address"},
 	} {
 		t.Run(fmt.Sprintf("%.60s", test.text), func(t *testing.T) {
 			t.Parallel()

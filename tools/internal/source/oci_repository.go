@@ -26,7 +26,7 @@ import (
 func ociRepository(m cliconfig.Method, a provider.Address) (ociregistry.Reference, error) {
 	template, diags := hclsyntax.ParseTemplate([]byte(m.RepositoryTemplate), "repository_template", hcl.InitialPos)
 	if diags.HasErrors() {
-		return ociregistry.Reference{}, fmt.Errorf("it is no template: %s", diags[0].Detail)
+		return ociregistry.Reference{}, fmt.Errorf("invalid template: %s", diags[0].Detail)
 	}
 	included := map[string]map[string]bool{"hostname": {}, "namespace": {}, "type": {}}
 	for _, p := range m.Include {
@@ -51,12 +51,12 @@ func ociRepository(m cliconfig.Method, a provider.Address) (ociregistry.Referenc
 	}
 	text, err := convert.Convert(value, cty.String)
 	if err != nil || text.IsNull() || !text.IsKnown() {
-		return ociregistry.Reference{}, errors.New("it makes no text")
+		return ociregistry.Reference{}, errors.New("it does not evaluate to a string")
 	}
 	reference, err := ociregistry.ParseReference(text.AsString())
 	if err != nil || reference.Reference != "" {
-		return ociregistry.Reference{}, fmt.Errorf("it makes %q for %s, which is no address of a repository: "+
-			"a host, a slash and a name without tag are wanted", text.AsString(), a)
+		return ociregistry.Reference{}, fmt.Errorf("it evaluates to %q for %s, which is not a repository address; "+
+			"expected HOST/NAME without a tag", text.AsString(), a)
 	}
 	return reference, nil
 }

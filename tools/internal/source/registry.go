@@ -61,8 +61,8 @@ func (r *registry) service(ctx context.Context, host string, token cliconfig.Tok
 	if block, ok := r.config.Hosts[host]; ok { // replaces discovery completely
 		base, err := findService(discoveryURL(host), block.Services, r.kind)
 		if err != nil {
-			return service{}, fact.Errorf(fact.BadConfig, "%s: by its host block, host %s %w\n"+
-				`Write services = { %q = "https://%s%s" }, or remove the block`,
+			return service{}, fact.Errorf(fact.BadConfig, "%s: according to its host block, host %s %w\n"+
+				"Set services = { %q = \"https://%s%s\" }, or remove the block",
 				block.File, svchost.ForDisplay(host), err, r.kind.key, host, r.kind.path)
 		}
 		return service{base: base}, nil
@@ -89,11 +89,11 @@ func (r *registry) versions(ctx context.Context, a provider.Address) (*Listing, 
 		return nil, s.unknownProvider(ctx, a, answer)
 	}
 	if invalid != nil {
-		return nil, fact.Errorf(fact.BadResponse, "%s answers %s with %w", s.name, answer.endpoint, invalid)
+		return nil, fact.Errorf(fact.BadResponse, "%s responded to %s with %w", s.name, answer.endpoint, invalid)
 	}
 	if text := strings.Join(listing.Warnings, "; "); text != "" {
 		text = printable.Short(s.withoutToken(text), 400)
-		listing.Warnings = []string{a.String() + ": the registry says: " + text}
+		listing.Warnings = []string{a.String() + ": registry warning: " + text}
 	}
 	return listing, nil
 }
@@ -141,8 +141,7 @@ func (s *server) unknownProvider(ctx context.Context, a provider.Address, answer
 	hint := "Check the spelling of the source."
 	switch {
 	case a.Host == s.tool.DefaultHost() && a.Namespace == "hashicorp":
-		hint = "A source without a namespace means hashicorp/. If somebody else publishes the provider, " +
-			"write <namespace>/" + a.Type + "."
+		hint = "A source without a namespace defaults to hashicorp/. For another publisher, use <namespace>/" + a.Type + "."
 		if successor := s.successor(ctx, a); successor != "" {
 			hint = fmt.Sprintf("Did you mean %q?", successor)
 		}
@@ -150,9 +149,9 @@ func (s *server) unknownProvider(ctx context.Context, a provider.Address, answer
 		hint += " If the provider is private: " + s.token.Explain(a.Host, false)
 	}
 	if message := s.message(answer.Body); message != "" {
-		hint = "The registry says: " + message + "\n" + hint
+		hint = "Registry message: " + message + "\n" + hint
 	}
-	return fact.Errorf(fact.NotFound, "the registry does not know %s (404 for %s)\n%s", a, answer.endpoint, hint)
+	return fact.Errorf(fact.NotFound, "%s was not found in the registry (404 for %s)\n%s", a, answer.endpoint, hint)
 }
 
 // successor returns the source under which the registry knows a provider that it does not know as hashicorp/<type>,
@@ -202,7 +201,7 @@ func (r *registry) locate(ctx context.Context, q question) (*Package, error) {
 	}
 	if answer.Status == http.StatusNotFound {
 		if message := s.message(answer.Body); message != "" {
-			return nil, fact.Errorf(fact.BadResponse, "%s does not give %s: %s", s.name, q, message)
+			return nil, fact.Errorf(fact.BadResponse, "%s does not serve %s: %s", s.name, q, message)
 		}
 		return nil, fact.Errorf(fact.NoPackage, "the registry has no package of %s (404 for %s)", q, answer.endpoint)
 	}
@@ -219,7 +218,7 @@ func (r *registry) locate(ctx context.Context, q question) (*Package, error) {
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
 	case err != nil:
-		return nil, fact.Errorf(fact.BadResponse, "%s answers %s with %w", s.name, answer.endpoint, err)
+		return nil, fact.Errorf(fact.BadResponse, "%s responded to %s with %w", s.name, answer.endpoint, err)
 	}
 	return pkg, nil
 }
@@ -233,10 +232,10 @@ func (r *registry) wrongProtocol(ctx context.Context, q question) error {
 			return text == q.version.String() || len(protocols) == 0 || !speaksKnown(protocols)
 		})
 		if s := provider.Select(known, provider.Any); s.OK {
-			hint = fmt.Sprintf("Version %s does", s.Version)
+			hint = fmt.Sprintf("Version %s is compatible", s.Version)
 		}
 	}
-	return fact.Errorf(fact.WrongProtocol, "%s %s speaks no plugin protocol that %s knows; 5 or 6 is wanted\n%s",
+	return fact.Errorf(fact.WrongProtocol, "%s %s supports no plugin protocol that %s can use; expected 5 or 6\n%s",
 		q.address, q.version, r.tool, hint)
 }
 
@@ -276,11 +275,11 @@ func (s *server) readPackage(ctx context.Context, q question, answer *answer, do
 // document fetches what a download answer names.
 func (r *registry) document(ctx context.Context, pkg *Package, reference string) (trust.Document, error) {
 	if reference == "" {
-		return trust.Document{Missing: true, Shown: "the download answer names none"}, nil
+		return trust.Document{Missing: true, Shown: "not listed in the download response"}, nil
 	}
 	u, err := parseReference(pkg.base, reference)
 	if err != nil {
-		return trust.Document{}, fact.Errorf(fact.BadResponse, "the download answer names an address %w", err)
+		return trust.Document{}, fact.Errorf(fact.BadResponse, "the download response contains an address %w", err)
 	}
 	return r.documents.Do(ctx, u.String(), func(ctx context.Context) (trust.Document, error) {
 		s, err := r.server(ctx, pkg.question.address.Host)
@@ -302,8 +301,8 @@ func (s *server) document(ctx context.Context, u *url.URL, publicOnly bool) (tru
 		return trust.Document{Missing: true, Shown: printable.ShownURL(u)}, nil
 	}
 	if client.IsPage(response.Body) {
-		return trust.Document{}, fact.Errorf(fact.BadResponse, "%s answers %s with a page of HTML or XML. "+
-			"Is there a login page or a proxy in between?", u.Host, printable.ShownURL(u))
+		return trust.Document{}, fact.Errorf(fact.BadResponse, "%s responded to %s with HTML or XML. "+
+			"Check for a login page or an intercepting proxy", u.Host, printable.ShownURL(u))
 	}
 	return trust.Document{Bytes: response.Body, Shown: printable.ShownURL(u)}, nil
 }

@@ -63,7 +63,7 @@ func TestRefusals(t *testing.T) {
 	}{
 		{"no token", "", 401, "", "TF_TOKEN_registry_acme_dev", ""},
 		{"refused", token, 403, `{"errors":["token s3cret may not\u001b[31m\n##vso[x] read this"]}`,
-			"403 Forbidden to https://registry.acme.dev/v1/providers/acme/widget/1.2.0/download/linux/amd64: " +
+			"403 Forbidden for https://registry.acme.dev/v1/providers/acme/widget/1.2.0/download/linux/amd64: " +
 				"token (token) may not [31m # #vso[x] read this", "\x1b"},
 		{"long message", token, 403, `{"errors":["` + long + `"]}`, "no no", long[:250]},
 		{"a page", "", 401, "<html>private", "401 Unauthorized", "private"},
@@ -98,7 +98,7 @@ func TestPublicRefusal(t *testing.T) {
 			s := w.set(request())
 			for _, entry := range []string{host + "/acme/x", host + "/acme/x:1.0.0"} {
 				_, _, err := find(t, s, entry)
-				wantError(t, err, fact.Unauthorized, "refused the request", "outage", "proxy")
+				wantError(t, err, fact.Unauthorized, "requires no token", "outage", "proxy")
 				if strings.Contains(err.Error(), "TF_TOKEN") {
 					t.Errorf("error %q asks for a token", err)
 				}
@@ -178,7 +178,7 @@ func TestProtocols(t *testing.T) {
 	w := newWorld(t)
 	w.v2.Protocols("4.0")
 	_, _, err := find(t, w.set(request()), widget+":1.2.0")
-	wantError(t, err, fact.WrongProtocol, "1.2.0 speaks no plugin protocol", "Version 1.1.0 does")
+	wantError(t, err, fact.WrongProtocol, "1.2.0 supports no plugin protocol", "Version 1.1.0")
 }
 
 // TestSettings is R-REG-4 and R-CLI-27: only positive integers count, variables win, and no number overflows.
@@ -220,7 +220,7 @@ func TestAnsweredOnce(t *testing.T) {
 	s := w.set(request())
 	for range 3 {
 		_, _, err := find(t, s, widget)
-		wantError(t, err, fact.NotFound, "does not know "+widget, "Check the spelling", "TF_TOKEN_registry_acme_dev")
+		wantError(t, err, fact.NotFound, widget, "Check the spelling", "TF_TOKEN_registry_acme_dev")
 		wantPackage(t, s, widget+":1.2.0", "1.2.0", w.sha256)
 		_, _, err = find(t, s, widget+":1.2.1")
 		wantError(t, err, fact.NoPackage, "1.2.1 for linux_amd64")
@@ -354,7 +354,7 @@ func TestParseVersions(t *testing.T) {
 		{"warnings", `{"versions":[],"warnings":["upgrade now"]}`, nil, []string{"upgrade now"}, ""},
 
 		{"HTML", "<html>login</html>", nil, nil, "HTML"},
-		{"array", `[]`, nil, nil, "another form"},
+		{"array", `[]`, nil, nil, "unexpected JSON type"},
 		{"wrong type", `{"versions":{"1.0.0":{}}}`, nil, nil, `"Versions"`},
 		{"broken", `{"versions":[`, nil, nil, "invalid JSON"},
 		{"empty body", " \n", nil, nil, "invalid JSON"},

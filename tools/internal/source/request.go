@@ -16,10 +16,9 @@ import (
 func readSources(r *fact.Request) ([]cliconfig.Method, error) {
 	switch {
 	case r.Installation != "" && r.Installation != "direct" && r.Installation != "config":
-		return nil, fmt.Errorf(`"installation" is %q; write "direct" or "config", or leave it out`, r.Installation)
+		return nil, fmt.Errorf("\"installation\" is %q; use \"direct\" or \"config\", or omit it", r.Installation)
 	case r.Installation == "config" && len(r.Sources) > 0:
-		return nil, errors.New(`"sources" names where providers come from, and "installation": "config" takes that ` +
-			`from the CLI configuration; leave one of them out`)
+		return nil, errors.New("\"sources\" and \"installation\": \"config\" are mutually exclusive; remove one")
 	case r.Installation == "config":
 		return nil, nil
 	case len(r.Sources) == 0:
@@ -46,7 +45,7 @@ func readHosts(r *fact.Request) (map[string]service, error) {
 	for name, offered := range r.Hosts {
 		host, err := provider.ParseHost(name)
 		if err != nil {
-			return nil, fmt.Errorf("hosts: %q is no host name; write it as in a source, without https://", name)
+			return nil, fmt.Errorf("hosts: invalid hostname %q; write it as in a source, without https://", name)
 		}
 		base, err := parseReference(discoveryURL(host), offered.ProvidersV1)
 		if err != nil {
@@ -55,8 +54,8 @@ func readHosts(r *fact.Request) (map[string]service, error) {
 		}
 		s := service{base: directory(base)}
 		if !client.SameOrigin(base, discoveryURL(host)) {
-			s.withheld = fmt.Sprintf("the tag names %s as the registry of host %s, and a token goes only to its own "+
-				"host. Name that registry in a host block of the CLI configuration instead", base.Host, host)
+			s.withheld = fmt.Sprintf("the tag sets %s as the registry of host %s, but a token is sent only to its own host. "+
+				"Declare that registry in a host block of the CLI configuration instead", base.Host, host)
 		}
 		services[host] = s
 	}

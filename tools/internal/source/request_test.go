@@ -33,21 +33,21 @@ func TestRequest(t *testing.T) {
 		{"installation and sources", func(r *fact.Request) {
 			r.Installation, r.Sources = "config",
 				[]fact.Source{direct()}
-		}, "leave one of them out"},
-		{"no kind", sources(fact.Source{URL: "https://m.example/"}), `sources[0]: terraform knows no kind ""`},
-		{"unknown kind", sources(direct(), fact.Source{Kind: "mirror"}), `sources[1]: terraform knows no kind`},
+		}, "mutually exclusive"},
+		{"no kind", sources(fact.Source{URL: "https://m.example/"}), `sources[0]: terraform does not support the kind ""`},
+		{"unknown kind", sources(direct(), fact.Source{Kind: "mirror"}), `sources[1]: terraform does not support the kind`},
 		{"no url", sources(fact.Source{Kind: "network_mirror"}), "it needs an https address"},
 		{"R-NET-1 http", sources(network("http://m.example/")), "http"},
 		{"password", sources(network("https://u:s3cret@m.example/")), "m.example"},
-		{"no path", sources(fact.Source{Kind: "filesystem_mirror"}), "it needs the directory"},
+		{"no path", sources(fact.Source{Kind: "filesystem_mirror"}), "path is required"},
 		{"R-CLI-15 pattern", sources(fact.Source{Kind: "direct", Exclude: []string{"aws*/x"}}),
 			`pattern "aws*/x"`},
-		{"oci with terraform", sources(oci), "knows no kind"},
+		{"oci with terraform", sources(oci), "does not support the kind"},
 		{"host", hosts("x.dev", "https://x.dev/v1"), ""},
-		{"bad host", hosts("https://x/", "https://x/"), "is no host name"},
+		{"bad host", hosts("https://x/", "https://x/"), "invalid hostname"},
 		{"relative service", hosts("x.dev", "/v1/"), ""},
 		{"no service", hosts("x.dev", ""), "missing or empty"},
-		{"ftp service", hosts("x.dev", "ftp://x.dev/v1/"), "no http or https address"},
+		{"ftp service", hosts("x.dev", "ftp://x.dev/v1/"), "not an http or https URL"},
 		{"service with password", hosts("x.dev", "https://u:s3cret@x.dev/v1/"), "user name or password"},
 	} {
 		t.Run(test.name, func(t *testing.T) {

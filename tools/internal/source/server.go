@@ -137,19 +137,19 @@ func requestError(ctx context.Context, err error) error {
 func describeAddress(u *url.URL, r *client.Response) string {
 	text := printable.ShownURL(u)
 	if r.AskedHost != "" {
-		text += " (asked at " + printable.Line(r.AskedHost) + ", as the downloader configuration says)"
+		text += " (rewritten to " + printable.Line(r.AskedHost) + " by the downloader configuration)"
 	}
 	return text
 }
 
 // refusal makes the error for a status other than 200 and 404.
 func (s *server) refusal(a *answer) error {
-	text := fmt.Sprintf("%s answers %s to %s", s.name, client.StatusText(a.Status), a.endpoint)
+	text := fmt.Sprintf("%s returned %s for %s", s.name, client.StatusText(a.Status), a.endpoint)
 	if message := s.message(a.Body); message != "" {
 		text += ": " + message
 	}
 	if a.Status != http.StatusUnauthorized && a.Status != http.StatusForbidden {
-		return fact.Errorf(fact.BadResponse, "%s\n200 is wanted", text)
+		return fact.Errorf(fact.BadResponse, "%s\nExpected status 200", text)
 	}
 	return fact.Errorf(fact.Unauthorized, "%s\n%s", text, s.explainRefusal(a.TokenSent))
 }
@@ -157,8 +157,8 @@ func (s *server) refusal(a *answer) error {
 // explainRefusal says what may help after a 401 or 403.
 func (s *server) explainRefusal(tokenSent bool) string {
 	if isPublic(s.host) && s.token.Reveal() == "" {
-		return "This public registry asks nobody for a token, so it refused the request itself: there is an outage, " +
-			"it blocks this network, or a proxy in between answered. Try again later, or ask who runs the proxy."
+		return "This public registry requires no token. The likely cause is an outage, a blocked network or a proxy. " +
+			"Retry later, or contact the proxy administrator."
 	}
 	return s.token.Explain(s.host, tokenSent)
 }

@@ -129,8 +129,8 @@ func (s *Set) candidates(a provider.Address) ([]candidate, error) {
 	if s.followsConfig() {
 		where = "provider_installation at " + c.config.Installation.Position
 	}
-	return nil, fact.Errorf(fact.NotFound, "no source may serve %s\nThe include and exclude patterns of %s admit it "+
-		"nowhere. Add a source for it, such as direct", a, where)
+	return nil, fact.Errorf(fact.NotFound, "no source matches %s\n"+
+		"The include and exclude patterns of %s exclude it. Add a source for it, such as direct", a, where)
 }
 
 // Versions returns the union of what all sources of a provider list. A source without the provider is passed over. Any

@@ -124,12 +124,12 @@ func TestPatterns(t *testing.T) {
 	wantPackage(t, s, acme+"/acme/gadget:2.0.0", "2.0.0", gadget.SHA256("linux_amd64"))
 	for _, entry := range []string{"other.example/a/b:1.0.0", "other.example/a/b"} {
 		_, _, err := find(t, s, entry)
-		wantError(t, err, fact.NotFound, "no source may serve other.example/a/b", `"sources"`)
+		wantError(t, err, fact.NotFound, "no source matches other.example/a/b", `"sources"`)
 	}
 	w.wantCounts(map[string]int{"mirror.example archives": 1, acme + " discovery": 1, acme + " download": 1})
 	w.wantNoConnection("other.example")
 	_, _, err := find(t, w.file(".terraformrc", "provider_installation {}").set(followed()), widget)
-	wantError(t, err, fact.NotFound, "no source may serve", ".terraformrc:1")
+	wantError(t, err, fact.NotFound, "no source matches", ".terraformrc:1")
 }
 
 // TestCombined is R-CLI-21 and R-CLI-23: the union of versions, and the first source that has the platform.
@@ -165,7 +165,7 @@ func TestUnknown(t *testing.T) {
 		parts   []string
 	}{
 		{[]fact.Source{network(url), files, direct()}, unknown, fact.NotFound,
-			[]string{"the registry does not know " + unknown}},
+			[]string{unknown}},
 		{[]fact.Source{network(url), files}, unknown, fact.NotFound, []string{"none of its sources", url,
 			"the filesystem mirror"}},
 		{[]fact.Source{files}, unknown, fact.NotFound, []string{"has no " + unknown,
@@ -181,7 +181,7 @@ func TestUnknown(t *testing.T) {
 // that it does not know.
 func TestSuccessor(t *testing.T) {
 	t.Parallel()
-	const moved, namespace = `Did you mean "datadog/datadog"?`, "A source without a namespace means hashicorp/"
+	const moved, namespace = `Did you mean "datadog/datadog"?`, "A source without a namespace defaults to hashicorp/"
 	const id = `{"id":"DataDog/datadog"}`
 	for _, test := range []struct {
 		name, entry, answer string

@@ -31,14 +31,14 @@ var (
 	revoked = define(alarm{
 		Reason: "revoked", Kind: fact.Revoked,
 		Says:  "it is signed by a revoked key.",
-		Found: "The key is %s, revoked in %s%s.",
-		Do:    "Wait for a release that is signed by the publisher's new key. No setting allows a revoked one.",
+		Found: "Key %s was revoked in %s%s.",
+		Do:    "The key may be compromised, and no exception allows it. Use a release signed by the publisher's new key.",
 	})
 	tampered = define(alarm{
 		Reason: "tampered", Kind: fact.BadSignature,
-		Says:  "the signature does not fit SHA256SUMS.",
-		Found: "The signature names the key %s.",
-		Do:    "Tell the publisher, and take another version until it is repaired.",
+		Says:  "the signature does not match SHA256SUMS.",
+		Found: "The signature's issuer is %s.",
+		Do:    "One of the two files was modified or belongs to another release. Report this to the publisher and use another version.",
 	})
 	expiredSignature = define(alarm{
 		Reason: "expired_signature", Kind: fact.Expired,
@@ -54,51 +54,51 @@ var (
 	})
 	impossibleDate = define(alarm{
 		Reason: "impossible_date", Kind: fact.BadSignature,
-		Says:  "the signature cannot be of the date that it has.",
-		Found: "The signature is of %s and the key %s of %s; it is %s now.",
-		Do:    "Look whether this machine's clock is right. If it is, tell the publisher.",
+		Says:  "the signature has an invalid date.",
+		Found: "The signature is dated %s, key %s was created on %s, and today is %s.",
+		Do:    "Check the system clock. If it is correct, report this to the publisher.",
 	})
 	sha1Digest = define(alarm{
 		Reason: "sha1", Kind: fact.BadSignature,
-		Says:  "the signature is over a SHA-1 digest.",
+		Says:  "the signature uses the insecure SHA-1 digest.",
 		Found: "It was made by the key %s.",
 		Do:    "Ask the publisher to sign with SHA-256.", Lifted: reasonSHA1,
 	})
 	weakKey = define(alarm{
 		Reason: "weak_key", Kind: fact.BadSignature,
-		Says:  "the signing key can be broken.",
-		Found: "A part of the key %s has %d bits; fewer than %d are refused.",
+		Says:  "the signing key is too weak.",
+		Found: "Key %s or its subkey has %d bits; the minimum is %d.",
 		Do:    "Ask the publisher to sign with a new key.",
 	})
 	secretKey = define(alarm{
 		Reason: "secret_key", Kind: fact.BadSignature,
 		Says:  "the registry publishes the PRIVATE key of the signer.",
-		Found: "It is the key %s.",
+		Found: "Anyone can sign with key %s.",
 		Do:    "Tell the publisher to revoke the key and to sign with a new one.",
 	})
 	badKey = define(alarm{
 		Reason: "bad_key", Kind: fact.BadSignature,
 		Says:  "the signing key cannot be used.",
 		Found: "%s.",
-		Do:    "Ask the publisher to give the registry the public key as gpg --armor --export writes it.",
+		Do:    "Ask the publisher to upload the output of gpg --armor --export to the registry.",
 	})
 	badSignature = define(alarm{
 		Reason: "bad_signature", Kind: fact.BadSignature,
 		Says:  "the signature file cannot be used.",
 		Found: "%s.",
-		Do:    "Ask the publisher to upload what gpg --detach-sign writes, without --armor.",
+		Do:    "Ask the publisher to upload the output of gpg --detach-sign, without --armor.",
 	})
 	unknownIssuer = define(alarm{
 		Reason: "unknown_issuer", Kind: fact.BadSignature,
 		Says:  "it is signed by a key that the registry does not offer.",
 		Found: "Signed by %s. Offered: %s.",
-		Do:    "Ask the publisher which key is right.",
+		Do:    "Ask the publisher to confirm the key and upload it to the registry.",
 	})
 	tooCostly = define(alarm{
 		Reason: "too_costly", Kind: fact.BadSignature,
-		Says:  "checking the signature takes too long.",
-		Found: "It was given up after %s.",
-		Do:    "Try again. If it stays so, tell the publisher.",
+		Says:  "signature verification timed out.",
+		Found: "The limit is %s.",
+		Do:    "Retry when the machine is less busy. If this persists, report it to the publisher.",
 	})
 )
 
@@ -106,27 +106,27 @@ var (
 var (
 	newOfficialKey = define(alarm{
 		Reason: "new_official_key", Kind: fact.WrongSigner,
-		Says:  "ALARM: an official provider is signed by an unknown key.",
+		Says:  "verification failed: an official provider is signed by an unknown key.",
 		Found: "Signed by %s. Known: %s.",
-		Do:    "Look whether the publisher announces the new key. Only then allow it in the root module:",
+		Do:    "The release may have been tampered with. Only if the publisher has announced this key, allow it in MODULE.bazel:",
 	})
 	signerChanged = define(alarm{
 		Reason: "signer_changed", Kind: fact.WrongSigner,
-		Says:  "ALARM: the signer changed.",
+		Says:  "verification failed: the signer changed.",
 		Found: "Signed by %s. Recorded in MODULE.bazel.lock: %s.",
-		Do:    "Ask the publisher, not the registry. If the new key is genuine, allow it in the root module:",
+		Do:    "This is a key rotation or tampering. Confirm the key directly with the publisher, then allow it in MODULE.bazel:",
 	})
 	signerNotAllowed = define(alarm{
 		Reason: "signer_not_allowed", Kind: fact.WrongSigner,
-		Says:  "it is signed by a key that signers does not name.",
-		Found: "Signed by %s. Named: %s.",
-		Do:    "Ask the publisher. If the key is genuine, add it in the root module:",
+		Says:  "it is signed by a key that is not listed in signers.",
+		Found: "Signed by %s. Allowed: %s.",
+		Do:    "Confirm the key with the publisher, then add it in MODULE.bazel:",
 	})
 	trustSignature = define(alarm{
 		Reason: "trust_signature", Kind: fact.BadSignature,
-		Says:  "HashiCorp does not vouch for the signing key, though the registry says so.",
-		Found: "The trust signature of the key %s is not a good one by HashiCorp's partner key.",
-		Do:    "Tell the publisher.",
+		Says:  "the signing key has an invalid partner trust signature.",
+		Found: "The trust signature of key %s does not verify against HashiCorp's partner key.",
+		Do:    "Report this to the publisher.",
 	})
 )
 
@@ -134,21 +134,21 @@ var (
 var (
 	neverUnsigned = define(alarm{
 		Reason: "never_unsigned", Kind: fact.Unsigned,
-		Says:  "ALARM: an official provider comes without a signature.",
+		Says:  "verification failed: an official provider is unsigned.",
 		Found: "%s. %s signs all providers of %s.",
-		Do:    "Try again later and from another network. No setting allows it.",
+		Do:    "The release may have been tampered with, and no exception allows it. Retry later or from another network.",
 	})
 	becameUnsigned = define(alarm{
 		Reason: "became_unsigned", Kind: fact.Unsigned,
-		Says:  "ALARM: it was signed before and is unsigned now.",
+		Says:  "verification failed: a previously signed provider is now unsigned.",
 		Found: "%s. Versions of the source are signed by %s.",
-		Do:    "Ask the publisher.", Lifted: reasonUnsigned,
+		Do:    "Confirm with the publisher that the release is genuine.", Lifted: reasonUnsigned,
 	})
 	signerUnknown = define(alarm{
 		Reason: "signer_unknown", Kind: fact.Unsigned,
-		Says:   "nobody can tell whether a key that signers names has signed it.",
-		Found:  "It comes from %s, which has no signatures. Named: %s.",
-		Do:     "Resolve it once with the provider's own registry. Its signed hashes then bind the mirror.",
+		Says:   "signers cannot be enforced without a signature.",
+		Found:  "It comes from %s, which has no signatures. Allowed: %s.",
+		Do:     "Resolve it once from the origin registry to pin its signed checksums.",
 		Lifted: reasonChecksum,
 	})
 	strictChecksum = define(alarm{
@@ -167,8 +167,8 @@ var (
 	})
 	unsigned = define(alarm{
 		Reason: "unsigned", Kind: fact.Unsigned,
-		Says:  "nobody signed it.",
-		Found: "%s. %s refuses it too.",
+		Says:  "the release is unsigned.",
+		Found: "%s. %s also rejects it.",
 		Do:    "Ask the publisher to sign.", Lifted: reasonUnsigned,
 	})
 )
@@ -177,9 +177,9 @@ var (
 var (
 	otherRelease = define(alarm{
 		Reason: "other_release", Kind: fact.WrongChecksum,
-		Says:  "ALARM: SHA256SUMS has no package of this version.",
+		Says:  "verification failed: SHA256SUMS has no package of this version.",
 		Found: "It has no line for %s. It lists %s.",
-		Do:    "Tell the publisher. No setting allows it.",
+		Do:    "It may belong to another release, and no exception allows it. Report this to the publisher.",
 	})
 	otherName = define(alarm{
 		Reason: "other_name", Kind: fact.WrongChecksum,
@@ -191,33 +191,33 @@ var (
 	longList = define(alarm{
 		Reason: "long_list", Kind: fact.WrongChecksum,
 		Says:  "SHA256SUMS is too long.",
-		Found: "It has %d bytes; more than %d are not looked at.",
-		Do:    "Tell the publisher.",
+		Found: "It has %d bytes; the limit is %d.",
+		Do:    "Report this to the publisher.",
 	})
 	contentChanged = define(alarm{
 		Reason: "content_changed", Kind: fact.ContentChanged,
-		Says:  "ALARM: the version has other content than recorded.",
+		Says:  "verification failed: checksum mismatch with the recorded version.",
 		Found: "%s.",
-		Do: "If MODULE.bazel.lock was edited, restore it from version control. Else ask the publisher, and prefer the " +
-			"next version.", Lifted: reasonChanged,
+		Do: "If MODULE.bazel.lock was edited, restore it from version control. " +
+			"Otherwise the release was replaced: contact the publisher, and prefer a newer version.", Lifted: reasonChanged,
 	})
 	lockFileDiffers = define(alarm{
 		Reason: "lock_file", Kind: fact.WrongChecksum,
-		Says:  "a dependency lock has a hash that the publisher's list does not have.",
+		Says:  "a hash in the dependency lock file is not in the signed SHA256SUMS.",
 		Found: "%s has %s.",
-		Do:    "Look who changed that line. If nobody knows why it is there, remove it.",
+		Do:    "Check the history of that line, and remove it if it is unexplained.",
 	})
 	wrongPackage = define(alarm{
 		Reason: "wrong_package", Kind: fact.WrongChecksum,
-		Says:  "the answered package is not the one of this version and platform.",
-		Found: "The answer has %s. Wanted: %s.",
-		Do:    "Tell the publisher, or whoever runs the mirror.",
+		Says:  "checksum mismatch for this version and platform.",
+		Found: "The server reports %s. Expected: %s.",
+		Do:    "Report this to the publisher or the mirror's operator.",
 	})
 	notListed = define(alarm{
 		Reason: "not_listed", Kind: fact.WrongChecksum,
-		Says:  "the publisher's list has no hash of this platform's package.",
-		Found: "The answer has %s. There is no hash for %s.",
-		Do:    "Tell the publisher, or remove the platform from platforms.",
+		Says:  "SHA256SUMS has no checksum for this platform.",
+		Found: "The server reports %s. There is no hash for %s.",
+		Do:    "Report this to the publisher, or remove the platform from platforms.",
 	})
 	stopped = define(alarm{
 		Reason: "canceled", Kind: fact.Canceled,
@@ -231,34 +231,34 @@ var (
 var (
 	toolSigner = define(alarm{
 		Reason: "tool_signer", Kind: fact.WrongSigner,
-		Says:  "ALARM: the tool is signed by an unknown key.",
+		Says:  "verification failed: the tool is signed by an unknown key.",
 		Found: "Signed by %s. Known: %s.",
-		Do:    "If the publisher announces a new key, take a newer rules_tf_mirror. For builds of your own, set tool_key.",
+		Do:    "If the publisher has announced a new key, upgrade rules_tf_mirror. For your own builds, set tool_key.",
 	})
 	toolUnsigned = define(alarm{
 		Reason: "tool_unsigned", Kind: fact.Unsigned,
 		Says:  "the tool cannot be verified.",
 		Found: "There is no signature at %s, or it could not be fetched.",
-		Do:    "Choose another version, or try again later. No setting allows a tool without a signature.",
+		Do:    "Retry later or choose another version (OpenTofu is signed from 1.6.0). No exception allows an unsigned tool.",
 	})
 	signedAfterEnd = define(alarm{
 		Reason: "signed_after_end", Kind: fact.Expired,
-		Says:  "the tool was signed after the end of the signing key.",
-		Found: "The key %s ended on %s. The signature is of %s.",
-		Do:    "If the publisher has prolonged the key, take a newer rules_tf_mirror.",
+		Says:  "the tool was signed after the signing key expired.",
+		Found: "Key %s expired on %s. The signature is dated %s.",
+		Do:    "If the publisher has extended the key, upgrade rules_tf_mirror.",
 	})
 	toolChanged = define(alarm{
 		Reason: "tool_changed", Kind: fact.ContentChanged,
-		Says:  "ALARM: the tool has other content than recorded.",
+		Says:  "verification failed: checksum mismatch with the recorded tool.",
 		Found: "%s.",
-		Do: "HashiCorp signed the macOS packages of terraform up to 1.4 anew in 2023. Any other change is suspicious. " +
-			"To record what is signed now, run the lock target with --upgrade and the name of the tool.",
+		Do: "HashiCorp re-signed the macOS packages of terraform up to 1.4 in 2023. Any other change is suspicious. " +
+			"To record the current checksums, run the lock target with --upgrade and the tool's name.",
 	})
 	listedTwice = define(alarm{
 		Reason: "listed_twice", Kind: fact.WrongChecksum,
-		Says:  "the list of checksums has a file twice.",
+		Says:  "the checksum file has conflicting entries.",
 		Found: "%s has %s and %s.",
-		Do:    "Tell the publisher, and choose another version.",
+		Do:    "Report this to the publisher, and choose another version.",
 	})
 )
 
@@ -267,51 +267,51 @@ var (
 	outdatedKey = define(alarm{
 		Reason: "outdated_key",
 		Says:   "rules_tf_mirror has an old copy of the signing key.",
-		Found:  "The copy of %s ended on %s. The signature is of %s.",
-		Do:     "Take a newer rules_tf_mirror. If tool_key names the key, take a newer copy of it.",
+		Found:  "The copy of %s expired on %s. The signature is dated %s.",
+		Do:     "Upgrade rules_tf_mirror, or update the tool_key file if you set one.",
 	})
 	expiredKey = define(alarm{
 		Reason: "expired_key",
 		Says:   "the signing key has expired.",
-		Found:  "The key %s expired on %s. The signature is of %s.",
-		Do:     "If the signature is younger than the end of the key, ask the publisher about it.",
+		Found:  "Key %s expired on %s. The signature is dated %s.",
+		Do:     "If the signature postdates the expiry, confirm the release with the publisher.",
 	})
 	shortKey = define(alarm{
 		Reason: "short_key",
 		Says:   "the signing key is short.",
-		Found:  "A part of the key %s has %d bits; %d are usual.",
+		Found:  "Key %s or its subkey has %d bits; at least %d are recommended.",
 		Do:     "Ask the publisher to sign with a new key.",
 	})
 	unsignedWarning = define(alarm{
 		Reason: "unsigned_accepted",
-		Says:   "nobody signed it.",
-		Found:  "%s. tofu installs it all the same.",
+		Says:   "the release is unsigned.",
+		Found:  "%s. tofu also installs it.",
 		Do:     "Ask the publisher to submit a key.", Lifted: reasonUnsigned,
 	})
 	mirrorsWord = define(alarm{
 		Reason: "checksum",
-		Says:   "only a mirror's word stands behind it.",
+		Says:   "the mirror supplied a checksum but no signature.",
 		Found:  "It comes from %s, which has no signatures.",
-		Do:     "Resolve it once with the provider's own registry. Its signed hashes then bind the mirror.",
+		Do:     "Resolve it once from the origin registry to pin its signed checksums.",
 		Lifted: reasonChecksum,
 	})
 	mirrorCompared = define(alarm{
 		Reason: "signature_not_checked",
 		Says:   "its signature was not checked again.",
-		Found:  "It comes from %s, which has no signatures. Its packages have the hashes that were recorded.",
-		Do:     "Check changes by others where the provider's own registry can be reached.",
+		Found:  "It comes from %s, which has no signatures. Its packages match the recorded checksums.",
+		Do:     "Run the lockfile check where the origin registry is reachable.",
 	})
 	changeAccepted = define(alarm{
 		Reason: "change_accepted",
-		Says:   "it has other content than recorded, and an exception accepts that.",
+		Says:   "an exception accepted a checksum mismatch with the recorded version.",
 		Found:  "%s.",
-		Do:     "Remove the exception once the new content is recorded.",
+		Do:     "Remove the exception once the new checksums are recorded, or it will accept further changes.",
 	})
 	unusedException = define(alarm{
 		Reason: "unused_exception",
 		Says:   "this exception is not needed.",
-		Found:  "No version that was verified now needs %q.",
-		Do:     "Remove it, so that it accepts nothing in the future.",
+		Found:  "No version verified in this run needs %q.",
+		Do:     "Remove it from MODULE.bazel.",
 	})
 )
 
@@ -328,9 +328,9 @@ func (a *alarm) refusal(subject, last string, args ...any) *Refusal {
 // agreement begins the sentence that ends with the line of an exception.
 func (a *alarm) agreement() string {
 	if a.Kind == "" {
-		return " If you agree with that: "
+		return " To silence this warning: "
 	}
-	return " To accept it all the same: "
+	return " To accept it anyway: "
 }
 
 func exceptionLine(key, reason string) string {

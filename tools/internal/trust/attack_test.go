@@ -116,9 +116,9 @@ func TestCostlyKeys(t *testing.T) {
 		"many user ids":        {[]string{ids.Block()}, ids.Entity.PrimaryKey, badKey, "more than 200"},
 		"more than 1 MiB":      {[]string{block + strings.Repeat("x", maxKeyBytes)}, good, badKey, "1048576 bytes"},
 		"1 MiB in two entries": {[]string{strings.Repeat("x", maxKeyBytes-10), block}, good, badKey, "1048576 bytes"},
-		"many entries":         {append(slices.Clone(many), block), good, unknownIssuer, "more than 32 keys"},
+		"many entries":         {append(slices.Clone(many), block), good, unknownIssuer, "32 keys"},
 		"many keys in one entry": {
-			[]string{join(append(slices.Clone(many), block)...)}, good, badKey, "more than 32 keys",
+			[]string{join(append(slices.Clone(many), block)...)}, good, badKey, "32 keys",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

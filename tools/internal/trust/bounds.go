@@ -42,19 +42,19 @@ func strength(public *packet.PublicKey) (bits int, problem string) {
 	switch key := public.PublicKey.(type) {
 	case *rsa.PublicKey:
 		if bits = key.N.BitLen(); bits > maxRSABits {
-			problem = fmt.Sprintf("a part of it is an RSA key of %d bits, more than %d", bits, maxRSABits)
+			problem = fmt.Sprintf("it contains an RSA key of %d bits; the limit is %d", bits, maxRSABits)
 		}
 		return bits, problem
 	case *dsa.PublicKey:
 		p, q := key.P.BitLen(), key.Q.BitLen()
 		if max(p, key.G.BitLen(), key.Y.BitLen()) > maxDSABits || q < 160 || q > 256 {
-			const text = "a part of it is a DSA key with p of %d and q of %d bits, not up to %d and 160 to 256"
+			const text = "it contains a DSA key with p of %d and q of %d bits; p is limited to %d and q to between 160 and 256"
 			problem = fmt.Sprintf(text, p, q, maxDSABits)
 		}
 		return p, problem
 	}
 	if curve, err := public.Curve(); err != nil || !slices.Contains(curves, curve) {
-		problem = fmt.Sprintf("a part of it has an unusual algorithm (%d %s)", public.PubKeyAlgo, curve)
+		problem = fmt.Sprintf("it uses an unsupported algorithm (%d %s)", public.PubKeyAlgo, curve)
 	}
 	return 0, problem
 }

@@ -72,12 +72,12 @@ func (d *decision) compareContent(now *fact.Verified) *Refusal {
 	for _, platform := range sorted(d.Recorded.ZH) {
 		if before, after := d.Recorded.ZH[platform], now.ZH[platform]; before != after {
 			after = cmp.Or(after, "nothing")
-			changes = append(changes, fmt.Sprintf("%s had %s and has %s now", platform, before, after))
+			changes = append(changes, fmt.Sprintf("%s changed from %s to %s", platform, before, after))
 		}
 	}
 	for _, before := range d.Recorded.Other {
 		if !slices.Contains(now.Other, before) {
-			changes = append(changes, "a file that is no package had "+before+" and is gone")
+			changes = append(changes, "a non-package file with checksum "+before+" was removed")
 		}
 	}
 	switch {
@@ -105,7 +105,7 @@ func (d *decision) accept(verified *fact.Verified, names map[string]string) *Ref
 		}
 		what := found
 		if name := names[found]; name != "" {
-			what += ", which is that of " + name
+			what += ", the checksum of " + name
 		}
 		subject := d.subject() + " " + platform.String()
 		refusal := wrongPackage.refusal(subject, "", what, wanted)

@@ -67,7 +67,7 @@ func TestOtherRelease(t *testing.T) {
 		func(in *Input) { in.Version = version("1.1.0") },
 		func(in *Input) { in.Version, in.Packages = version("1.0.0-rc1"), nil },
 	} {
-		refused(t, Decide(t.Context(), with(base, change)), otherRelease, "ALARM", "widget_1.0.0")
+		refused(t, Decide(t.Context(), with(base, change)), otherRelease, "verification failed", "widget_1.0.0")
 	}
 }
 
@@ -85,11 +85,11 @@ func TestContentChanged(t *testing.T) {
 		"a platform was added": {func(v *fact.Verified) { delete(v.ZH, arm) }, nil},
 		"another tier":         {func(v *fact.Verified) { v.Tier = fact.Partner }, nil},
 		"a hash differs": {func(v *fact.Verified) { v.ZH[linux] = hash("f") },
-			[]string{"linux_amd64 had " + hash("f") + " and has " + before.ZH[linux]}},
+			[]string{"linux_amd64 changed from " + hash("f") + " to " + before.ZH[linux]}},
 		"a platform is gone": {func(v *fact.Verified) { v.ZH[plan9] = hash("f") },
-			[]string{"plan9_amd64 had " + hash("f")}},
+			[]string{"plan9_amd64 changed from " + hash("f")}},
 		"another file is gone": {func(v *fact.Verified) { v.Other = []string{hash("f")} },
-			[]string{"had " + hash("f") + " and is gone"}},
+			[]string{hash("f") + " was removed"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -102,7 +102,7 @@ func TestContentChanged(t *testing.T) {
 				return
 			}
 			refused(t, Decide(t.Context(), in), contentChanged,
-				append(test.texts, "ALARM", `exceptions = {"registry.acme.dev/acme/widget:1.0.0": ["changed"]}`)...)
+				append(test.texts, "verification failed", `exceptions = {"registry.acme.dev/acme/widget:1.0.0": ["changed"]}`)...)
 			in.Policy = except(t, "registry.acme.dev/acme/widget:1.0.1", "changed")
 			refused(t, Decide(t.Context(), in), contentChanged)
 			in.Policy = except(t, "registry.acme.dev/acme/widget:1.0.0", "changed")

@@ -72,7 +72,7 @@ func readRing(entries []SigningKey) *ring {
 	size := 0
 	for i, entry := range entries {
 		if size += len(entry.ASCIIArmor); size > maxKeyBytes {
-			r.problem(i, fmt.Errorf("is one too many: more than %d bytes of keys are not looked at", maxKeyBytes))
+			r.problem(i, fmt.Errorf("exceeds the limit of %d bytes of keys", maxKeyBytes))
 			break
 		}
 		if err := r.readEntry(i, entry.ASCIIArmor); err != nil {
@@ -93,7 +93,7 @@ func (r *ring) readEntry(entry int, text string) error {
 		return err
 	}
 	if _, rest, _ := strings.Cut(text, "-----END PGP"); strings.Contains(rest, "-----BEGIN PGP") {
-		r.problem(entry, errors.New("has more than one armor block, of which the tools read the first only"))
+		r.problem(entry, errors.New("has more than one armor block; terraform and tofu read only the first"))
 	}
 	var found []*ringKey
 	for packets := packet.NewOpaqueReader(bytes.NewReader(body)); ; {
@@ -126,7 +126,7 @@ func (r *ring) readEntry(entry int, text string) error {
 func dearmor(text string, types ...string) ([]byte, error) {
 	block, err := armor.Decode(strings.NewReader(text))
 	if err != nil {
-		return nil, errors.New("is no ASCII-armored block")
+		return nil, errors.New("is not an ASCII-armored block")
 	}
 	if !slices.Contains(types, block.Type) {
 		return nil, fmt.Errorf("is a %q", block.Type)
@@ -193,9 +193,9 @@ func (r *ring) add(k *ringKey) {
 	known := r.find(k.fingerprint)
 	switch {
 	case k.fingerprint == "":
-		r.problem(k.entries[0], errors.New("has a key of a kind that cannot be read"))
+		r.problem(k.entries[0], errors.New("has a key of an unsupported type"))
 	case known == nil && len(r.keys) == maxKeys:
-		r.problem(k.entries[0], fmt.Errorf("is one too many: more than %d keys are not looked at", maxKeys))
+		r.problem(k.entries[0], fmt.Errorf("exceeds the limit of %d keys", maxKeys))
 	case known == nil:
 		r.keys = append(r.keys, k)
 	case known.secret || k.secret:

@@ -67,17 +67,17 @@ func (p *Policy) addSigners(key string, fingerprints []string, tool provider.Too
 	case err != nil:
 		return fmt.Errorf("%w; %s", err, example)
 	case version != "" || scope.Namespace == "":
-		return fmt.Errorf("%q is no source and no namespace; %s", key, example)
+		return fmt.Errorf("%q is not a source or a namespace; %s", key, example)
 	case p.signers[scope] != nil:
-		return fmt.Errorf("%q names a source that another key names too; write one list", key)
+		return fmt.Errorf("%q duplicates another key; merge them into one list", key)
 	case len(fingerprints) == 0:
-		return fmt.Errorf("%q has no fingerprint; if nobody signs, write %s", key, exceptionLine(key, reasonUnsigned))
+		return fmt.Errorf("%q has no fingerprint; for an unsigned provider, use %s", key, exceptionLine(key, reasonUnsigned))
 	}
 	for _, given := range fingerprints {
 		plain := strings.ToUpper(strings.TrimPrefix(strings.ReplaceAll(given, " ", ""), "0x"))
 		// Key ids are refused, because another key can be made to have the same id.
 		if len(plain) != 40 && len(plain) != 64 || strings.Trim(plain, "0123456789ABCDEF") != "" {
-			return fmt.Errorf("%q: %q is no full fingerprint of 40 hex digits; gpg --show-keys FILE prints it", key,
+			return fmt.Errorf("%q: %q is not a full fingerprint of 40 hex digits; gpg --show-keys FILE prints it", key,
 				given)
 		}
 		p.signers[scope] = append(p.signers[scope], plain)
@@ -94,7 +94,7 @@ func (p *Policy) addExceptions(key string, reasons []string, tool provider.Tool)
 	for _, reason := range reasons {
 		switch {
 		case !slices.Contains(exceptionReasons, reason):
-			return fmt.Errorf("%q: %q is no reason; write one or more of %q", key, reason, exceptionReasons)
+			return fmt.Errorf("%q: invalid reason %q; use one or more of %q", key, reason, exceptionReasons)
 		case reason == reasonFilename && scope.Type == "":
 			return fmt.Errorf(`%q: the reason "filename" applies to one provider, as in %s`, key, exceptionLine("acme/widget", reason))
 		case reason == reasonChanged && version == "":

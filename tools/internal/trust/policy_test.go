@@ -94,8 +94,8 @@ func TestParsePolicy(t *testing.T) {
 		policy fact.Policy
 		text   string
 	}{
-		"key id":             {signers("acme/widget", upper[:16]), "no full fingerprint"},
-		"not hex":            {signers("acme/widget", strings.Repeat("x", 40)), "no full fingerprint"},
+		"key id":             {signers("acme/widget", upper[:16]), "not a full fingerprint"},
+		"not hex":            {signers("acme/widget", strings.Repeat("x", 40)), "not a full fingerprint"},
 		"no fingerprint":     {signers("acme/widget"), `exceptions = {"acme/widget": ["unsigned"]}`},
 		"signers of host":    {signers("registry.acme.dev", upper), `{"registry.acme.dev/acme": [`},
 		"signers of version": {signers("acme/widget:1.2.3", upper), `{"acme/widget": [`},

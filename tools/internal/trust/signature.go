@@ -56,13 +56,13 @@ func (r *ring) verify(ctx context.Context, document, file []byte, now time.Time)
 	}
 	switch text := bytes.TrimLeft(file, "\ufeff \t\r\n"); {
 	case len(file) > maxSignatureBytes:
-		return refuse("It has %d bytes, more than %d", len(file), maxSignatureBytes)
+		return refuse("It has %d bytes; the limit is %d", len(file), maxSignatureBytes)
 	case len(text) == 0:
 		return refuse("It is empty")
 	case bytes.HasPrefix(text, []byte("-----BEGIN PGP")):
-		return refuse("It is ASCII-armored, and the tools read the binary form only")
+		return refuse("It is ASCII-armored, but terraform and tofu require a binary signature")
 	}
-	defect := badSignature.because("It holds no signature")
+	defect := badSignature.because("It contains no signature")
 	packets := packet.NewOpaqueReader(bytes.NewReader(file))
 	for range maxSignatures {
 		next, err := packets.Next()
@@ -70,7 +70,7 @@ func (r *ring) verify(ctx context.Context, document, file []byte, now time.Time)
 			break
 		}
 		if err != nil || next.Tag != tagSignature {
-			return refuse("It is no OpenPGP signature")
+			return refuse("It is not an OpenPGP signature")
 		}
 		sig, unusable := readSignature(next)
 		switch {
@@ -96,11 +96,11 @@ func readSignature(raw *packet.OpaquePacket) (*packet.Signature, finding) {
 	sig, ok := parsed.(*packet.Signature)
 	switch {
 	case err != nil || !ok:
-		return nil, badSignature.because("It is of a kind that is not supported (%v)", err)
+		return nil, badSignature.because("Its format is not supported (%v)", err)
 	case sig.SigType != packet.SigTypeBinary && sig.SigType != packet.SigTypeText:
-		return nil, badSignature.because("It is of type 0x%02X, which signs no document", uint8(sig.SigType))
+		return nil, badSignature.because("Its type 0x%02X is not a document signature", uint8(sig.SigType))
 	case sig.IssuerKeyId == nil:
-		return nil, badSignature.because("It does not say which key made it")
+		return nil, badSignature.because("It has no issuer")
 	}
 	return sig, finding{}
 }
@@ -166,18 +166,18 @@ func (k *ringKey) signingKey(id uint64) (used openpgp.Key, bits int, defect find
 	case k.secret:
 		return used, bits, secretKey.with(k)
 	case k.problem != "":
-		return used, bits, badKey.because("The key is %s, and %s", k, k.problem)
+		return used, bits, badKey.because("Key %s: %s", k, k.problem)
 	case bits > 0 && bits < minBits:
 		return used, bits, weakKey.with(k, bits, minBits)
 	}
 	entity, err := k.entity()
 	if err != nil {
 		why := printable.Short(err.Error(), 200)
-		return used, bits, badKey.because("The key is %s, and its own signatures are not good: %s", k, why)
+		return used, bits, badKey.because("Key %s has invalid self-signatures: %s", k, why)
 	}
 	keys := openpgp.EntityList{entity}.KeysByIdUsage(id, packet.KeyFlagSign)
 	if len(keys) == 0 {
-		return used, bits, badKey.because("The key is %s, and it is not marked for signing", k)
+		return used, bits, badKey.because("Key %s is not marked for signing", k)
 	}
 	return keys[0], bits, finding{}
 }

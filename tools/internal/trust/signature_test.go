@@ -88,13 +88,13 @@ func TestSignatureFiles(t *testing.T) {
 		"armored":                   {[]byte(armored), "ASCII-armored"},
 		"armored after a byte mark": {[]byte("\ufeff\n" + armored), "ASCII-armored"},
 		"clear-signed message":      {[]byte("-----BEGIN PGP SIGNED MESSAGE-----\n\n" + document), "ASCII-armored"},
-		"JSON":                      {[]byte(`{"message": "Not Found"}`), "no OpenPGP signature. Ask"},
-		"control characters":        {[]byte("\x1b[2J\x1b[1;1H"), "no OpenPGP signature. Ask"},
-		"the list itself":           {[]byte(document), "no OpenPGP signature. Ask"},
+		"JSON":                      {[]byte(`{"message": "Not Found"}`), "not an OpenPGP signature. Ask"},
+		"control characters":        {[]byte("\x1b[2J\x1b[1;1H"), "not an OpenPGP signature. Ask"},
+		"the list itself":           {[]byte(document), "not an OpenPGP signature. Ask"},
 		"cut":                       {file[:len(file)-10], ""},
 		"cut within the header":     {file[:1], ""},
 		"zero bytes":                {make([]byte, 64), ""},
-		"more than 64 KiB":          {append(bytes.Clone(file), make([]byte, maxSignatureBytes)...), "more than 65536"},
+		"more than 64 KiB":          {append(bytes.Clone(file), make([]byte, maxSignatureBytes)...), "65536"},
 		"version 3":                 {raw([]byte{3, 5, 0, 0, 0, 0, 0}, id, []byte{1, 8, 0, 0}), "not supported"},
 		"MD5":                       {raw([]byte{4, 0, 1, 1, 0, 10, 9, 16}, id, []byte{0, 0, 0, 0}), "not supported"},
 		"an unknown critical subpacket": {
@@ -176,7 +176,7 @@ func TestUnknownIssuer(t *testing.T) {
 	}
 	signer, other := testkeys.New("Signer", made, never), testkeys.New("Other", made, never)
 	bad(t, blocks, signer.Sign(document, signed), now, unknownIssuer, signer.Fingerprint(),
-		"key entry 1 is no ASCII-armored block", "5 more", "Ev [31mil")
+		"key entry 1 is not an ASCII-armored block", "5 more", "Ev [31mil")
 	// The issuer's fingerprint counts more than a key id beside it (R-AUTH-12).
 	good(t, []string{signer.Block()}, signer.SignNaming(other, true, document, signed), now)
 	bad(t, []string{signer.Block()}, other.SignNaming(signer, false, document, signed), now, tampered)

@@ -175,7 +175,7 @@ func (d *decision) allowed() ([]string, *alarm) {
 // checkSigner refuses a signer that may not sign for the source. The text ends with the line that allows it.
 func (d *decision) checkSigner(fingerprint, shown string) *Refusal {
 	if fingerprint == exposedFingerprint {
-		return d.refuse(revoked, shown, "April 2021", ", because its private part was exposed")
+		return d.refuse(revoked, shown, "April 2021", ", because its private key was exposed")
 	}
 	allowed, otherwise := d.allowed()
 	if otherwise == nil || slices.Contains(allowed, fingerprint) {

@@ -155,7 +155,7 @@ func TestSignerChanges(t *testing.T) {
 		return Decide(t.Context(), with(in, changes...))
 	}
 	accepted(t, next(k1))
-	refused(t, next(k2), signerChanged, "ALARM", "Mallory", "1.5.0",
+	refused(t, next(k2), signerChanged, "verification failed", "Mallory", "1.5.0",
 		`signers = {"registry.acme.dev/acme/widget": ["`+k1.Fingerprint()+`", "`+k2.Fingerprint()+`"]}`)
 	refused(t, next(k2, byTofu), signerChanged, `signers = {"acme/widget": [`)
 

@@ -168,7 +168,7 @@ func (r ToolRelease) readList() (map[provider.Platform]string, *Refusal) {
 			found[platform] = hash
 		}
 		if before != "" && before != hash {
-			changes = append(changes, fmt.Sprintf("%s had %s and has %s now", platform, before, cmp.Or(hash, "nothing")))
+			changes = append(changes, fmt.Sprintf("%s changed from %s to %s", platform, before, cmp.Or(hash, "nothing")))
 		}
 	}
 	if len(changes) > 0 {

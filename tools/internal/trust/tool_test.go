@@ -76,7 +76,7 @@ func TestToolSigner(t *testing.T) {
 	good.Key = other.Block() // replaces the built-in one
 	refusedRelease(t, decide(good), toolSigner, key.Fingerprint())
 	good.Key = "no key"
-	refusedRelease(t, decide(good), badKey, "is no ASCII-armored block")
+	refusedRelease(t, decide(good), badKey, "is not an ASCII-armored block")
 }
 
 // The built-in key of HashiCorp accepts a genuine list, also one that a subkey signed which has ended since. The list
@@ -149,7 +149,7 @@ func TestBadToolRelease(t *testing.T) {
 		"cosign's signature": {func(r ToolRelease) ToolRelease {
 			r.Signature = []byte("MEUCIQDYv8yKUZHDkoNGpgKFuJ5bXnLYTCwUOBFVRTKcxzYo0QIgYg==")
 			return r
-		}, badSignature, "no OpenPGP signature"},
+		}, badSignature, "not an OpenPGP signature"},
 		"edited list": {func(r ToolRelease) ToolRelease {
 			r.Sums = []byte(strings.ReplaceAll(list, "a", "c"))
 			return r
@@ -198,9 +198,9 @@ func TestChangedTool(t *testing.T) {
 	acceptedRelease(t, a.decideTool(t.Context(), r), fact.Official, key.Fingerprint())
 	r.Recorded[darwin] = hash("c")
 	refusedRelease(t, a.decideTool(t.Context(), r), toolChanged,
-		"darwin_arm64 had "+hash("c")+" and has "+hash("b"), "2023", "bazel run //:providers_lock -- --upgrade=terraform")
+		"darwin_arm64 changed from "+hash("c")+" to "+hash("b"), "2023", "bazel run //:providers_lock -- --upgrade=terraform")
 	r.Recorded = map[provider.Platform]string{arm: hash("c")}
-	refusedRelease(t, a.decideTool(t.Context(), r), toolChanged, "linux_arm64 had "+hash("c")+" and has nothing")
+	refusedRelease(t, a.decideTool(t.Context(), r), toolChanged, "linux_arm64 changed from "+hash("c")+" to nothing")
 }
 
 // Of a tool that nobody signs, the first list counts and must not change. No setting makes terraform such a tool.
