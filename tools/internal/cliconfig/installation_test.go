@@ -167,7 +167,7 @@ func TestMirrorURL(t *testing.T) {
 		"https://m.example/x/": "", "https://m.example:8443": "",
 		"": "https address", "http://u:s3cret@m.example/": "https address", "https:///x": "https address",
 		"https://u:s3cret@[::1": "https address", "https://u:s3cret@m.example/": "credentials block for m.example",
-		"https://u:s3cret@m.example/\u200b": "invisible", " https://m.example/": "blank",
+		"https://u:s3cret@m.example/\u200b": "invisible", " https://m.example/": "whitespace",
 		"https://m.example/?a=b": "query", "https://m.example/#a": "fragment",
 	} {
 		u, err := parseMirrorURL(text)
