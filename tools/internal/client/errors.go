@@ -50,7 +50,8 @@ func (a *answer) loginAdvice() string {
 	case a.leftOrigin:
 		return "The request was redirected to this host. Credentials are not forwarded across redirects"
 	}
-	return "If the host requires authentication, add it to your netrc file: machine " + a.url.Host + " login NAME password PASSWORD\nOtherwise, check for an outage or a proxy that blocks the request"
+	return "If the host requires authentication, add it to your netrc file: machine " + a.url.Host +
+		" login NAME password PASSWORD\nOtherwise, check for an outage or a proxy that blocks the request"
 }
 
 // Error says what failed, where, how often it was tried, and what may help.

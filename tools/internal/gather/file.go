@@ -180,7 +180,8 @@ func Run(ctx context.Context, j Job) (*Outcome, error) {
 	}
 	o := &Outcome{Result: result, Changed: !slices.Equal(gatheredValues(old), gatheredValues(text))}
 	if o.Changed {
-		var before bytes.Buffer                                                                          // in the layout of text, so that the diff shows values only
+		// Use the layout of text, so that the diff shows values only.
+		var before bytes.Buffer
 		_ = json.Indent(&before, bytes.TrimSpace(bytes.TrimPrefix(old, []byte(textfile.BOM))), "", "  ") // fails only if blank
 		o.Diff = string(diff.Diff(j.Out, []byte(cmp.Or(before.String(), "[]")+"\n"), "required by the configuration", text))
 		_, o.Diff, _ = strings.Cut(o.Diff, "\n") // without the line "diff …"

@@ -94,7 +94,8 @@ func fetch(
 			return nil, err
 		}
 		if content != p.Content {
-			return nil, fact.Errorf(fact.WrongChecksum, "checksum mismatch for commit %s: expected %s, found %s", p.Commit, p.Content, content)
+			return nil, fact.Errorf(fact.WrongChecksum, "checksum mismatch for commit %s: expected %s, found %s",
+				p.Commit, p.Content, content)
 		}
 		return packCommit(ctx, files, dir)
 	}

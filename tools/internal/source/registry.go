@@ -128,7 +128,7 @@ func parseVersions(body []byte) (*Listing, error) {
 		platforms = nil
 		for _, p := range v.Platforms {
 			if platform, err := provider.ParsePlatform(p.OS + "_" + p.Arch); err == nil {
-				platforms = append(platforms, provider.Platform{OS: unique.Make(platform.OS).Value(), Arch: unique.Make(platform.Arch).Value()})
+				platforms = append(platforms, unique.Make(platform).Value())
 			}
 		}
 		listing.addPlatforms(v.Version, platforms)

@@ -53,7 +53,8 @@ func TestNesting(t *testing.T) {
 			t.Errorf("%.30q: %v, %v", flat, err, diags)
 		}
 		for _, deep := range []string{
-			many("["), many("f("), many("{a="), many(`"${`), many("!"), "(" + many("-\n"), many("a?b:"), many(`["]",`), `"` + many("%{if a}"),
+			many("["), many("f("), many("{a="), many(`"${`), many("!"), "(" + many("-\n"),
+			many("a?b:"), many(`["]",`), `"` + many("%{if a}"),
 		} {
 			if CheckHCL([]byte(text+"b = "+deep)) == nil {
 				t.Errorf("%.30q passes after %.30q", deep, flat)
