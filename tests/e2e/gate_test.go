@@ -339,7 +339,7 @@ func (g *gate) changeRegistry() {
 		g.wantSilence()
 	}
 	g.exchange(g.widget.SHA256("linux_amd64"), strings.Repeat("e", 64))
-	g.start(g.ws.Dir, 3, []string{verifiedFact, "- zh.linux_amd64", "no usable answer from " + acmeHost}, g.since...)
+	g.start(g.ws.Dir, 3, []string{verifiedFact, "- zh.linux_amd64", "no valid response from " + acmeHost}, g.since...)
 	g.setDown(false)
 	acme.Recover()
 }

@@ -101,5 +101,5 @@ module "net" {
 	p.pass("build", "//:providers_lock")
 	p.start(p.ws.Dir, 0, []string{"Nothing differs. Versions verified: 4."}, "--check")
 	p.replace("MODULE.bazel.lock", ruleset.SHA256(hostPlatform()), strings.Repeat("e", 64))
-	p.start(p.ws.Dir, 4, []string{"tflint-ruleset-terraform 0.15.0: ALARM"}, "--check")
+	p.start(p.ws.Dir, 4, []string{"tflint-ruleset-terraform 0.15.0: verification failed"}, "--check")
 }

@@ -53,7 +53,7 @@ func TestLock(t *testing.T) {
 
 	// The publisher makes the release anew. That is an alarm, and builds go on with what is recorded.
 	version.EachZip(func(z *registry.Zip) { z.Salt("made anew") })
-	p.lock(4, []string{"registry.acme.dev/acme/widget 1.4.0", "other content", "exceptions"})
+	p.lock(4, []string{"registry.acme.dev/acme/widget 1.4.0", "checksum mismatch", "exceptions"})
 	p.pass("build", "//use")
 	p.setAttribute(`exceptions = {"registry.acme.dev/acme/widget:1.4.0": ["changed"]}`)
 	p.lock(0, []string{"recorded"})
@@ -190,7 +190,7 @@ func TestTofu(t *testing.T) {
 	const path = "live/.terraform.lock.hcl"
 	p.write("BUILD.bazel", fmt.Sprintf(lockBuild, `, lock_files = True, requirements = ["live"]`))
 	p.write("live/main.tf", requiring([2]string{"acme/random", "~> 3.1.0"}))
-	if result := p.pass("build", mirror); strings.Count(result.Stderr, "nobody signed it") != 1 {
+	if result := p.pass("build", mirror); strings.Count(result.Stderr, "the release is unsigned") != 1 {
 		t.Errorf("want one warning about the missing signature: %s", result)
 	}
 	p.lock(0, []string{"registry.opentofu.org/acme/random", "unsigned", path})

@@ -36,7 +36,7 @@ func TestMirrors(t *testing.T) {
 			t.Errorf("the tier of %s is %v, want checksum", version, tier)
 		}
 	}
-	if n := strings.Count(result.Stderr, "only a mirror's word"); n != 2 {
+	if n := strings.Count(result.Stderr, "a checksum but no signature"); n != 2 {
 		t.Errorf("%d warnings about missing signatures, want 2: %s", n, result)
 	}
 	if strings.Contains(p.lockfile(), p.scratch) {

@@ -121,7 +121,7 @@ tf_root_module(name = "new", backend = {"local": {"path": "new"}}, module = ":li
 		exitCode int
 		text     string
 	}{
-		{chosen.SHA256("linux_amd64"), strings.Repeat("e", 64), 4, "terraform 1.9.5: ALARM"},
+		{chosen.SHA256("linux_amd64"), strings.Repeat("e", 64), 4, "terraform 1.9.5: verification failed"},
 		{chosen.URL("linux_amd64"), "https://evil.example/terraform.zip", 1, "tool/terraform/1.9.5/linux_amd64"},
 	} {
 		p.write("MODULE.bazel.lock", strings.ReplaceAll(lock, edit.old, edit.new))

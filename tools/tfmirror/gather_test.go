@@ -48,7 +48,7 @@ func TestGather(t *testing.T) {
 		{"--json --out - infra", 2, "", "only one of --json and --out=-"},
 		{"--tool pulumi --json infra", 2, "", `tool "pulumi" is not known`},
 		{"--out none/p.json infra", 2, "", "none"},
-		{"--out package.json infra", 2, "", "package.json: this is no mirror_json file"},
+		{"--out package.json infra", 2, "", "package.json: invalid mirror_json file"},
 		{"--out p.json bad", 2, "", "bad/main.tf:2: "},
 	} {
 		var stdout, stderr bytes.Buffer

@@ -70,12 +70,12 @@ func TestModuleRules(t *testing.T) {
 		{"R-MOD-6", func(w *moduletest.World) { // only tofu reads a location in the body
 			link := w.Host("files.acme.dev").File("/net.zip", files.Zip())
 			w.Host(acme).Module("acme/net/aws").Version("1.0.0", "").JSON(link)
-			w.Refuses(net, fact.BadResponse, "without saying where the module is")
+			w.Refuses(net, fact.BadResponse, "without a module location")
 			w.Tool = provider.OpenTofu
 			w.Package(net)
 		}},
-		{"R-MOD-8", refuses("a path", "./net", "..")},
-		{"R-MOD-8", refuses("neither a path", "modules/x")},
+		{"R-MOD-8", refuses("a local path", "./net", "..")},
+		{"R-MOD-8", refuses("not a local path", "modules/x")},
 		{"R-MOD-9", func(w *moduletest.World) {
 			publish(w, "1.0.0")
 			wantRecords(w, map[string]string{
@@ -83,14 +83,14 @@ func TestModuleRules(t *testing.T) {
 			}, "a ./a  a", "a.net "+net+" 1.0.0 .terraform/modules/a.net")
 		}},
 		{"R-MOD-10", func(w *moduletest.World) {
-			w.Refuses("git::https://h.dev/r ~> 1.0", fact.BadAddress, "only modules of registries have a version")
+			w.Refuses("git::https://h.dev/r ~> 1.0", fact.BadAddress, "version applies only to registry modules")
 		}},
 		{"R-MOD-11", normalizes("Acme/x/aws", "registry.terraform.io/Acme/x/aws")},
-		{"R-MOD-11", refuses("neither a path", "acme/x/AWS")},
+		{"R-MOD-11", refuses("not a local path", "acme/x/AWS")},
 		{"R-MOD-12", normalizes("Registry.Acme.dev/acme/x/aws//a/../b", "registry.acme.dev/acme/x/aws//b")},
 		{"R-MOD-12", normalizes("gitlab.com/group/project/sub", "gitlab.com/group/project/sub")},
 		{"R-MOD-12", refuses("after the hostname", "gitlab.com/group/project")},
-		{"R-MOD-12", refuses("neither a path", "acme/x/aws?ref=1")},
+		{"R-MOD-12", refuses("not a local path", "acme/x/aws?ref=1")},
 		{"R-MOD-13", normalizes("https://h.dev/x.zip//a/../b?k=1", "https://h.dev/x.zip//b?k=1")},
 		{"R-MOD-13", normalizes("https://h.dev/x.zip//?v=1", "https://h.dev/x.zip?v=1")},
 		{"R-MOD-13", refuses("outside", "https://h.dev/x.zip//../b")},
@@ -101,9 +101,11 @@ func TestModuleRules(t *testing.T) {
 		{"R-MOD-14", normalizes("bitbucket.org/o/r", "git::https://bitbucket.org/o/r.git")},
 		{"R-MOD-14", normalizes("git@h.dev:o/r.git//a?ref=v1&depth=1", "git::ssh://git@h.dev/o/r.git//a?depth=1&ref=v1")},
 		{"R-MOD-14", normalizes("git::https://h.dev/o/r?ref=v1&depth=1", "git::https://h.dev/o/r?ref=v1&depth=1")},
-		{"R-MOD-15", refuses("neither a path", "Github.com/o/r")},
-		{"R-MOD-16", refuses("modules are not fetched with", "GIT::https://h.dev/r", "ssh://git@h.dev/r", "hg::https://h.dev/r")},
-		{"R-MOD-16", refuses("git:: in front", "https://github.com/o/r.git")},
+		{"R-MOD-15", refuses("not a local path", "Github.com/o/r")},
+		{"R-MOD-16", refuses("unsupported s", "GIT::https://h.dev/r", "ssh://git@h.dev/r", "hg::https://h.dev/r")},
+		{"R-MOD-16", func(w *moduletest.World) {
+			w.Refuses(w.Host("github.com").Repository("o/r").URL(), fact.NotFound, "git::")
+		}},
 		{"R-MOD-17", func(w *moduletest.World) { // branch, tag, commit, and without ref the default branch
 			repository := w.Host("github.com").Repository("o/r")
 			first := repository.Commit(files)
@@ -115,17 +117,19 @@ func TestModuleRules(t *testing.T) {
 				}
 			}
 		}},
-		{"R-MOD-17", refuses("holds a login or key", "git::https://h.dev/r?sshkey=abc", "git::https://u:pw@h.dev/r",
+		{"R-MOD-17", refuses("contains credentials", "git::https://h.dev/r?sshkey=abc", "git::https://u:pw@h.dev/r",
 			"git::https://ghp_token@h.dev/r", "https://h.dev/x.zip?auth=abc", "https://h.dev/x.zip?pwd=abc")},
 		{"R-MOD-18", func(w *moduletest.World) {
 			host := w.Host("files.acme.dev")
 			good := host.File("/net", files.TarGz()) + "?archive=tgz&checksum="
-			w.Refuses(good+"sha256:"+strings.Repeat("a", 64), fact.WrongChecksum, "the source wants "+strings.Repeat("a", 64))
+			w.Refuses(good+"sha256:"+strings.Repeat("a", 64), fact.WrongChecksum, "the source specifies "+strings.Repeat("a", 64))
 			w.Package(host.File("/net.zip", files.Zip()))
 		}},
-		{"R-MOD-18", refuses("no archive", "https://h.dev/x.zip?archive=false", "https://h.dev/x")},
+		{"R-MOD-18", func(w *moduletest.World) {
+			w.Refuses(w.Host("h.dev").File("/x.zip", files.Zip())+"?archive=false", fact.BadResponse, "?archive=zip")
+		}},
 		{"R-MOD-19", refuses("s3::", "s3::https://s3.eu-west-1.amazonaws.com/b/k.zip")},
-		{"R-MOD-20", refuses("a path of one machine", "/abs/mod")},
+		{"R-MOD-20", refuses("absolute paths", "/abs/mod")},
 		{"R-MOD-24", func(w *moduletest.World) { // any case, and anything behind the answer
 			host := publish(w, "1.0.0")
 			for body, words := range map[string]string{
@@ -140,7 +144,7 @@ func TestModuleRules(t *testing.T) {
 				}
 			}
 			host.Recover()
-			w.Refuses(acme+"/acme/gone/aws", fact.NotFound, "the registry does not know it")
+			w.Refuses(acme+"/acme/gone/aws", fact.NotFound, "not found in the registry")
 		}},
 		{"R-MOD-25", selects("", "2.1.0", "v1.3.0", "2.1", "latest", " 9.0.0", "9.0.0_1")},
 		{"R-MOD-26", selects("~> 1", "3.0.0", "1.0", "2.1", "3.0")},
@@ -152,7 +156,7 @@ func TestModuleRules(t *testing.T) {
 		{"R-MOD-27", selects(">= 1.0.0, 2.0.0-beta1", "", "1.0.0", "2.0.0-beta1")},
 		{"R-MOD-28", func(w *moduletest.World) { // here nothing is downloaded
 			publish(w, "1.0.0")
-			w.Refuses(net+" latest", fact.BadConstraint, `"latest" cannot be read`)
+			w.Refuses(net+" latest", fact.BadConstraint, `invalid version constraint "latest"`)
 		}},
 		{"R-MOD-29", func(w *moduletest.World) { // each question once
 			publish(w, "1.0.0", "2.0.0")
@@ -177,8 +181,8 @@ func TestModuleRules(t *testing.T) {
 			host := w.Host(acme)
 			host.File("/v1/files/net.zip", files.Zip())
 			for location, words := range map[string]string{
-				"/v1/files/net.zip": "", "../../../../../files/net.zip": "", "file:///etc": "cannot be used",
-				"acme/other/aws": "a module of a registry again",
+				"/v1/files/net.zip": "", "../../../../../files/net.zip": "", "file:///etc": "unusable module source",
+				"acme/other/aws": "another registry address",
 			} {
 				host.Module("acme/net/aws").Version("1.0.0", location)
 				if w.Facts = (fact.Facts{}); words == "" {

@@ -184,7 +184,7 @@ func TestChangedPackage(t *testing.T) {
 		t.Errorf("facts do not answer: %v", answers[0].Err)
 	}
 	o.Reuse = func(string) bool { return false }
-	fails(t, o, fact.ContentChanged, "darwin_arm64 had "+before+" and has "+release.SHA256("darwin_arm64"), "2023")
+	fails(t, o, fact.ContentChanged, "darwin_arm64 changed from "+before+" to "+release.SHA256("darwin_arm64"), "2023")
 	o.AcceptChange = func(name string) bool { return name == "terraform" }
 	if _, facts = resolve(t, o); !strings.Contains(string(facts["tool/terraform/1.3.9/darwin_arm64"]),
 		release.SHA256("darwin_arm64")) {
@@ -246,6 +246,6 @@ func TestUnsignedTools(t *testing.T) {
 		}
 		release.Files("linux_amd64", registry.File{Name: program, Content: []byte("replaced")})
 		o.Request.Facts, o.Reuse = facts, func(string) bool { return false }
-		fails(t, o, fact.ContentChanged, "linux_amd64 had", "--upgrade="+name)
+		fails(t, o, fact.ContentChanged, "linux_amd64 changed", "--upgrade="+name)
 	}
 }
