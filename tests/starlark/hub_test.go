@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/bazelbuild/buildtools/build"
+
 	"rules_tf_mirror/tests/starlark/fakebazel"
 )
 
@@ -85,8 +86,8 @@ func TestHubBuild(t *testing.T) {
 		"is_version__7e_3e_201.9.0":                      "config_setting",
 		"no_tool":                                        "tf_tool",
 		"zz_no_tool":                                     "toolchain",
-		"available_linux_amd64":                          "tf_mirror",
-		"available_solaris_amd64":                        "tf_mirror",
+		"available_linux_amd64":                          "tf_available_mirror",
+		"available_solaris_amd64":                        "tf_available_mirror",
 		"toolchain_mirror_linux_amd64":                   "toolchain",
 		"zz_no_mirror":                                   "toolchain",
 		"no_mirror":                                      "tf_mirror",
@@ -138,7 +139,8 @@ func TestHubBuild(t *testing.T) {
 
 	// For the rules, it has what there is, and says why there is no more.
 	available := build.FormatString(rules["available_solaris_amd64"].Call)
-	same(t, "available", []string{"@widget_2//:package"}, rules["available_solaris_amd64"].AttrStrings("packages"))
+	same(t, "available", `{"@widget_2//:package": "a.dev/acme/widget:1.4.0"}`,
+		build.FormatString(rules["available_solaris_amd64"].Attr("packages")))
 	if !strings.Contains(available, "SILENT") || !strings.Contains(available, "localhost:8443/acme/widget 1.4.0 for") {
 		t.Errorf("available:\n%s", available)
 	}

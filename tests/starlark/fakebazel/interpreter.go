@@ -103,7 +103,7 @@ func (i *Interpreter) predeclared() starlark.StringDict {
 	for kind := range zeros {
 		attrs[kind] = function(
 			"attr."+kind,
-			"default? doc? mandatory? providers? allow_single_file? allow_files? values?",
+			"default? doc? mandatory? providers? allow_single_file? allow_files? values? cfg?",
 			func(Args) (any, error) {
 				return Attribute(kind), nil
 			},
@@ -115,7 +115,8 @@ func (i *Interpreter) predeclared() starlark.StringDict {
 		"native":          &starlarkstruct.Module{Name: "native"}, // only BUILD files use it
 		"platform_common": &starlarkstruct.Module{Name: "platform_common"},
 		"config": &starlarkstruct.Module{Name: "config", Members: starlark.StringDict{
-			"string": starlark.NewBuiltin("config.string", newDefinition),
+			"string":      starlark.NewBuiltin("config.string", newDefinition),
+			"string_list": starlark.NewBuiltin("config.string_list", newDefinition),
 		}},
 		"struct":          starlark.NewBuiltin("struct", starlarkstruct.Make),
 		"DefaultInfo":     starlark.NewBuiltin("DefaultInfo", starlarkstruct.Make),
@@ -125,7 +126,7 @@ func (i *Interpreter) predeclared() starlark.StringDict {
 		"visibility":      function("visibility", "value", func(Args) (any, error) { return nil, nil }),
 		"repository_rule": function("repository_rule", "implementation attrs? doc? local?", i.newRepositoryRule),
 	}
-	for _, kind := range []string{"RunEnvironmentInfo", "module_extension", "provider", "rule", "tag_class", "testing", "transition"} {
+	for _, kind := range []string{"RunEnvironmentInfo", "module_extension", "provider", "rule", "select", "tag_class", "testing", "transition"} {
 		globals[kind] = starlark.NewBuiltin(kind, newDefinition)
 	}
 	return globals

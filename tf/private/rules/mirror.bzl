@@ -1,5 +1,6 @@
 """Rules that generated repositories use: a package, a mirror of one platform, and a copy of it in one folder."""
 
+load(":needs.bzl", "if_needed", "widen")
 load(":providers.bzl", "TfMirrorInfo", "TfPackageInfo")
 
 visibility("public")  # loaded by generated repositories
@@ -78,6 +79,7 @@ def _tf_mirror_impl(ctx):
     files = depset(transitive = [package.files for package in packages])
     index = ctx.actions.declare_file(ctx.label.name + ".json")
     checksums = json.decode(ctx.attr.checksums)
+    fetched = ["/".join([package.host, package.namespace, package.type, package.version]) for package in packages]
     modules = [(target[_RemoteModuleInfo], json.decode(description)) for target, description in ctx.attr.modules.items()]
     ctx.actions.write(index, json.encode_indent({
         "packages": [_package_json(package, checksums) for package in packages],
@@ -85,6 +87,7 @@ def _tf_mirror_impl(ctx):
             description | {"archive": module.archive.path, "package": module.package, "stamp": module.stamp.path}
             for module, description in modules
         ],
+        "omitted": [name for name in checksums if name not in fetched],
         "refused": json.decode(ctx.attr.refused),
         "refused_modules": json.decode(ctx.attr.refused_modules),
         "selected": json.decode(ctx.attr.selected),
@@ -110,7 +113,7 @@ tf_mirror = rule(
         "modules": attr.label_keyed_string_dict(
             doc = "Remote modules. Each has a dict of `constraints`, `source`, `subdir` and `version`, as JSON.",
         ),
-        "packages": attr.label_list(providers = [TfPackageInfo], doc = "Packages of the platform."),
+        "packages": attr.label_list(cfg = widen, providers = [TfPackageInfo], doc = "Packages of the platform."),
         "platform": attr.string(),
         "refused": attr.string(
             default = "[]",
@@ -129,6 +132,24 @@ tf_mirror = rule(
     doc = "All packages of one platform. Its files are one directory per package, each for a `-plugin-dir` of its own.",
     provides = [TfMirrorInfo],
 )
+
+def tf_available_mirror(name, packages = {}, modules = {}, **kwargs):
+    """A `tf_mirror` with only those packages that the depending target needs.
+
+    Args:
+        name: name of the target.
+        packages: `source:version` of provider packages, by label.
+        modules: as `tf_mirror` takes them.
+        **kwargs: for `tf_mirror`.
+    """
+    needed_packages, needed_modules = [], {}
+    for label, entry in packages.items():
+        needed_packages = needed_packages + if_needed([entry.lower(), entry.rpartition(":")[0]], [label], [])
+    for label, description in modules.items():
+        module = json.decode(description)
+        names = [module["source"]] + (["{source}/{version}".format(**module)] if module["version"] else [])
+        needed_modules = needed_modules | if_needed(names, {label: description}, {})
+    tf_mirror(name = name, modules = needed_modules, packages = needed_packages, **kwargs)
 
 # In a sandbox the stamp is a link to the file beside the folder. The copy must be writable while it is made.
 _COPY = """set -eu

@@ -30,6 +30,8 @@ def tf_module(
         test_deps = [],
         skip = [],
         check_tags = {},
+        providers = None,
+        remote_modules = [],
         **kwargs):
     """A Terraform module and its checks.
 
@@ -59,6 +61,9 @@ def tf_module(
         test_deps: `tf_module` targets that only its test files call. They may depend on this module.
         skip: checks not to declare, such as `["validate"]`.
         check_tags: more tags by check, such as `{"test": ["requires-network"]}`.
+        providers: the only provider packages that its checks fetch, such as `["hashicorp/aws:6.46.0"]`, including those of
+            its deps and tests. The list selects no version. Sync writes it. If it is omitted, the whole mirror is fetched.
+        remote_modules: likewise the remote modules, as `source` or `source/version`. It counts if `providers` is set.
         **kwargs: common attributes, such as `target_compatible_with` and `exec_properties`. `env`, `env_inherit`, `flaky`,
             `local`, `size` and `timeout` go to the checks, and `args` to `<name>.test`. The default size is `medium` for
             `<name>.test` and `small` for the others.
@@ -99,8 +104,9 @@ def tf_module(
             )
 
     module = {"default_data": [file for file in ambiguous if file != name], "module": ":" + name}
+    with_mirror = module | {"providers": providers, "remote_modules": remote_modules, "version": version}
     declare("fmt", tf_fmt_test, srcs = srcs, version = version)
-    declare("validate", tf_module_test, command = "validate", version = version, **module)
+    declare("validate", tf_module_test, command = "validate", **with_mirror)
     tests_package = bool(native.subpackages(include = ["tests"], allow_empty = True))
     if tests_package or _may_have_tests(srcs):
         declare(
@@ -111,9 +117,8 @@ def tf_module(
             more_tags = ["external", "no-remote"] if tests_package else [],  # it looks into the checkout
             size = "medium" if _may_have_tests(srcs) else "small",
             tests_package = tests_package,
-            version = version,
             deps = test_deps,
-            **module
+            **with_mirror
         )
     if CONFIG.lint:
         declare("lint", tf_lint_test, **module)

@@ -3,8 +3,9 @@
 load(":files.bzl", "LOCK_FILE", "TEST_FILES")
 load(":launcher.bzl", "HELPER_TOOLCHAIN", "HOST_HELPER", "runfile")
 load(":module.bzl", "transitive")
+load(":needs.bzl", "NEEDS_ATTRS")
 load(":providers.bzl", "TfModuleInfo")
-load(":stage.bzl", "STAGE_TOOLCHAINS", "TOOLCHAIN", "stage")
+load(":stage.bzl", "TOOLCHAIN", "stage")
 load(":tool_rules.bzl", "tool_launcher")
 load(":version.bzl", "VERSION_ATTRS", "version_transition")
 
@@ -62,7 +63,7 @@ def _module_test_impl(ctx):
 
 tf_module_test = rule(
     implementation = _module_test_impl,
-    attrs = VERSION_ATTRS | _MODULE_ATTRS | {
+    attrs = NEEDS_ATTRS | VERSION_ATTRS | _MODULE_ATTRS | {
         "command": attr.string(mandatory = True, values = ["test", "validate"]),
         "deps": attr.label_list(providers = [TfModuleInfo], doc = "Modules that the test files call."),
         "tests_package": attr.bool(doc = "Whether the `tests` directory is a package of its own."),
@@ -71,7 +72,7 @@ tf_module_test = rule(
     cfg = version_transition,
     doc = "Runs `terraform validate` or `terraform test`, without a network.",
     test = True,
-    toolchains = STAGE_TOOLCHAINS + [HELPER_TOOLCHAIN],
+    toolchains = [TOOLCHAIN, HELPER_TOOLCHAIN],
 )
 
 def _fmt_test_impl(ctx):

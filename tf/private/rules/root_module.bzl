@@ -2,8 +2,9 @@
 
 load(":launcher.bzl", "HELPER_TOOLCHAIN", "runfile")
 load(":module.bzl", "transitive")
+load(":needs.bzl", "NEEDS_ATTRS", "mirror_of")
 load(":providers.bzl", "TfModuleInfo")
-load(":stage.bzl", "MIRROR", "STAGE_TOOLCHAINS", "TOOLCHAIN")
+load(":stage.bzl", "TOOLCHAIN")
 load(":tool_rules.bzl", "tool_launcher")
 load(":version.bzl", "VERSION_ATTRS", "version_transition")
 
@@ -73,7 +74,7 @@ def _tf_root_module_impl(ctx):
             repr(module.version),
         ))
     params, runfiles = _variables(ctx, module)
-    mirror = ctx.toolchains[MIRROR].mirror
+    mirror = mirror_of(ctx)
     files = depset(module.values, transitive = [module.sources]).to_list()
     packages = mirror.inputs.to_list()
     params |= {
@@ -95,7 +96,7 @@ def _tf_root_module_impl(ctx):
 
 tf_root_module = rule(
     implementation = _tf_root_module_impl,
-    attrs = VERSION_ATTRS | {
+    attrs = NEEDS_ATTRS | VERSION_ATTRS | {
         "backend": attr.string(doc = "Type and settings, as JSON."),
         "env": attr.string_dict(doc = "Environment variables for `bazel run`."),
         "in_place": attr.string(default = "null", values = ["false", "null", "true"]),
@@ -107,5 +108,5 @@ tf_root_module = rule(
     cfg = version_transition,
     doc = "A root module; see `tf_root_module` in //tf:defs.bzl.",
     executable = True,
-    toolchains = STAGE_TOOLCHAINS + [HELPER_TOOLCHAIN],
+    toolchains = [TOOLCHAIN, HELPER_TOOLCHAIN],
 )

@@ -15,6 +15,8 @@ def tf_root_module(
         tags = [],
         visibility = None,
         in_place = None,
+        providers = None,
+        remote_modules = [],
         **kwargs):
     """A root module: one executable for every terraform command.
 
@@ -40,6 +42,8 @@ def tf_root_module(
         visibility: as for every rule.
         in_place: `True` runs in the source directory, even with `tfvars_deps` or with state that refers to the staged
             tree, and fails where that is impossible. `False` always stages, and only warns of paths that leave the tree.
+        providers: as for `tf_module`, plus those that only the state still uses. Sync keeps these until `--prune`.
+        remote_modules: as for `tf_module`.
         **kwargs: common attributes, such as `env`, `testonly` and `target_compatible_with`.
     """
     for other in native.existing_rules().values():
@@ -58,6 +62,8 @@ def tf_root_module(
         backend = json.encode(backend) if backend else None,
         in_place = json.encode(in_place),
         module = module,
+        providers = providers,
+        remote_modules = remote_modules,
         tags = tags,
         tfvars = json.encode(tfvars),
         tfvars_deps = {target: " ".join(variables) for target, variables in names.items()},

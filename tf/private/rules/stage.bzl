@@ -1,14 +1,11 @@
 """Lays modules out for terraform, with the providers that they need."""
 
 load(":launcher.bzl", "runfile")
+load(":needs.bzl", "mirror_of")
 
 visibility(["//tf/..."])
 
 TOOLCHAIN = Label("//tf:toolchain_type")
-MIRROR = Label("//tf:mirror_toolchain_type")
-
-# What a rule needs to call `stage`, besides `_helper`.
-STAGE_TOOLCHAINS = [TOOLCHAIN, MIRROR]
 
 def _line(file):
     return "{}\t{}".format(runfile(file), file.path)
@@ -17,7 +14,7 @@ def stage(ctx, module, files, flags = []):
     """Lays a module out for terraform, with its providers and a lock.
 
     Args:
-        ctx: the context of a rule that has `_helper = HOST_HELPER` and `STAGE_TOOLCHAINS`.
+        ctx: the context of a rule that has `_helper = HOST_HELPER`, `NEEDS_ATTRS` and `TOOLCHAIN`.
         module: TfModuleInfo.
         files: depset of files.
         flags: more arguments of `tfmirror stage`.
@@ -25,7 +22,7 @@ def stage(ctx, module, files, flags = []):
     Returns:
         The folder; tools/internal/stage says what is in it.
     """
-    mirror = ctx.toolchains[MIRROR].mirror
+    mirror = mirror_of(ctx)
     out = ctx.actions.declare_directory(ctx.label.name + ".stage")
     list = ctx.actions.declare_file(ctx.label.name + ".files")
     lines = ctx.actions.args()

@@ -151,12 +151,15 @@ func (r *root) visit(m *module, p moduleLocation) {
 			continue
 		}
 		if r.Records {
-			if slices.Contains(p.way, real) {
-				r.report(hcl.DiagError, c.at, "%s is a module that calls itself, without an end", next.address)
+			if strings.HasPrefix(address, "test.") { // a module of a test may call the module under test
+				next.way = nil
+			}
+			if slices.Contains(next.way, real) {
+				r.report(hcl.DiagError, c.at, "%s is a module that calls itself", next.address)
 				continue
 			}
 			r.records = append(r.records, record)
-			next.way = append(slices.Clip(p.way), real)
+			next.way = append(slices.Clip(next.way), real)
 		} else if r.seen[real] {
 			continue
 		}

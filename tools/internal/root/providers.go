@@ -45,7 +45,11 @@ func (r *run) selectProviders() (err error) {
 	slices.SortFunc(all, provider.Address.Compare)
 	for _, a := range slices.Compact(all) {
 		constraint, required := r.config.Constraints[a]
-		if choice, problem := r.module.SelectPackage(a, constraint, p.pinned); problem == nil {
+		choice, problem := r.module.SelectPackage(a, constraint, p.pinned)
+		if !required {
+			choice = r.module.StatePackage(a, p.pinned)
+		}
+		if choice != nil {
 			p.offered[a] = choice
 		} else if required && !slices.Contains(p.overridden, a) {
 			err = errors.Join(err, problem)

@@ -39,7 +39,7 @@ func (m *Module) MissingDeps(calls []gather.Call) error {
 		fmt.Fprintf(&text, "Add to %s:%s\n", attribute, lines[attribute])
 	}
 	return fmt.Errorf("%w: the configuration calls local modules that no target provides.\n%s"+
-		"Each of these directories needs a BUILD file with a tf_module", ErrMissingDeps, &text)
+		"To write the BUILD files: %s", ErrMissingDeps, &text, syncCommand)
 }
 
 // labelOf returns the customary label of the module in a directory.

@@ -12,7 +12,7 @@ var hints = []struct {
 }{
 	{
 		regexp.MustCompile(`no file exists at|Call to function "file\w+" failed: open `),
-		"A test sees only the files in srcs and data. Add the file to data of the tf_module that reads it.",
+		"A test sees only the files in srcs and data. Add the file to data of the tf_module that reads it, or run: " + syncCommand,
 	},
 	{
 		regexp.MustCompile(`Unsupported (Terraform|OpenTofu) Core version`),
@@ -21,7 +21,8 @@ var hints = []struct {
 	},
 	{
 		regexp.MustCompile(`was not found in any of the search locations`),
-		"The state uses a provider that the mirror lacks. Add it to mirror of tf.download until its resources are destroyed.",
+		"The state uses a provider that the mirror lacks. Keep it in the mirror, and in the root's providers " +
+			"attribute, until its resources are destroyed. `" + syncCommand + "` does so unless it is given --prune.",
 	},
 }
 

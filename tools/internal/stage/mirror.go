@@ -14,6 +14,7 @@ import (
 // Mirror is what there is of providers for the target platform, and of remote modules.
 type Mirror struct {
 	Packages       []Package       `json:"packages"`
+	Omitted        []string        `json:"omitted"` // source/version of the packages that the target's `providers` leaves out
 	Refused        []Refusal       `json:"refused"`
 	Modules        []RemoteModule  `json:"modules"`
 	RefusedModules []RefusedModule `json:"refused_modules"`

@@ -111,7 +111,7 @@ func (m *Module) noModule(source module.Source, call gather.Call) error {
 	if call.Version != "" {
 		line += fmt.Sprintf(", version = %q", call.Version)
 	}
-	return fmt.Errorf("this remote module is not declared in MODULE.bazel. Add:\n    %s)"+gathering, line)
+	return fmt.Errorf("this remote module is missing from the target's remote_modules, or MODULE.bazel lacks:\n    %s)"+gathering, line)
 }
 
 // FormatRecords returns the modules.json that terraform would write, with the root module (R-MOD-37 and R-MOD-41).

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -42,7 +43,7 @@ func (m *Module) SelectPackage(a provider.Address, c provider.Constraint, lock *
 		if pkg := m.findPackage(a, locked.Version); pkg != nil {
 			return pkg, nil
 		}
-		return nil, m.notLocked(a, locked.Version, available)
+		return nil, cmp.Or(m.refusal(a, locked.Version), m.notLocked(a, locked.Version, available))
 	}
 	pkg := m.findPackage(a, version)
 	if pkg == nil {
@@ -58,7 +59,20 @@ func (m *Module) SelectPackage(a provider.Address, c provider.Constraint, lock *
 	return pkg, nil
 }
 
-// versions returns the entries of a provider, and the versions that have a package.
+// StatePackage chooses a package of a provider that only the state may need: the locked version, or else the newest one
+// that the target has. It is nil if there is none.
+func (m *Module) StatePackage(a provider.Address, lock *lockfile.DependencyLock) (newest *Choice) {
+	if locked, ok := lock.Find(a); ok {
+		return m.findPackage(a, locked.Version)
+	}
+	_, available := m.Mirror.versions(a)
+	for _, v := range available {
+		newest = cmp.Or(m.findPackage(a, v), newest)
+	}
+	return newest
+}
+
+// versions returns the entries of a provider, and the versions that have a package, fetched or not, in ascending order.
 func (m Mirror) versions(a provider.Address) (pins []provider.Pin, available []provider.Version) {
 	for _, entry := range m.Selected {
 		if entry.Source != a.String() {
@@ -74,6 +88,12 @@ func (m Mirror) versions(a provider.Address) (pins []provider.Pin, available []p
 			available = append(available, v)
 		}
 	}
+	for _, name := range m.Omitted {
+		if v, err := provider.ParseVersion(path.Base(name)); err == nil && path.Dir(name) == a.String() {
+			available = append(available, v)
+		}
+	}
+	slices.SortFunc(available, provider.Version.Compare)
 	return pins, available
 }
 
@@ -90,8 +110,10 @@ func (m *Module) findPackage(a provider.Address, v provider.Version) *Choice {
 const newLock = "To lock another version, remove the provider's block from that file. A lock target with lock_files does\n" +
 	"that, and writes the new version: bazel run //:providers_lock"
 
-const gathering = "\nIf you use mirror_json, this does it: bazel run //:providers_lock\n" +
-	"Its requirements must name this module, or one that calls it"
+// syncCommand updates BUILD files and mirror_json.
+const syncCommand = "bazel run @rules_tf_mirror//tf:sync"
+
+const gathering = "\nTo update mirror_json and the BUILD files: " + syncCommand
 
 // lockPath is the path of the module's lock file in the workspace.
 func (m *Module) lockPath() string {
@@ -110,6 +132,10 @@ func (m *Module) DeclaredLock() (*lockfile.DependencyLock, error) {
 
 // refusal says why one version of a provider is not there. It is nil if nothing was refused.
 func (m *Module) refusal(a provider.Address, v provider.Version) error {
+	if slices.Contains(m.Mirror.Omitted, a.String()+"/"+v.String()) {
+		return fmt.Errorf("%s uses \"%s:%s\", which the target's providers attribute lacks.\nTo update it: %s",
+			m.Label, a.Short(m.Tool), v, syncCommand)
+	}
 	for _, r := range m.Mirror.Refused {
 		if r.Source == a.String() && r.Version == v.String() || r.Source == "" {
 			return errors.New(r.Reason)
@@ -120,9 +146,6 @@ func (m *Module) refusal(a provider.Address, v provider.Version) error {
 
 // notLocked says that the locked version of a provider is not there, and how to go on.
 func (m *Module) notLocked(a provider.Address, locked provider.Version, listed []provider.Version) error {
-	if err := m.refusal(a, locked); err != nil {
-		return err
-	}
 	return fmt.Errorf("%s has %s %s, and MODULE.bazel %s.\nTo keep that version, add to mirror of tf.download:\n    %q,\n"+
 		"%s -- --upgrade=%[2]s",
 		m.lockPath(), a.Short(m.Tool), locked, has(listed), a.Short(m.Tool)+":"+locked.String(), newLock)

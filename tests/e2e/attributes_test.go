@@ -1,0 +1,81 @@
+package e2e
+
+import (
+	"runtime"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tests/testtools"
+)
+
+// The attributes of tf_module, in one workspace.
+func TestModuleAttributes(t *testing.T) {
+	t.Parallel()
+	testtools.SkipBefore(t, testtools.Terraform(t), "1.6", "test files")
+	p := newRunningProject(t, "terraform", "acme/demo:1.0.0", "acme/demo:2.0.0", "acme/null:3.2.1")
+	p.publishModules()
+	p.write("MODULE.bazel", p.read("MODULE.bazel")+"tf.module(source = \""+netSource+"\")\n")
+
+	// A target fetches its own packages only, and never takes another version for a missing one.
+	p.writeModule("pet", required(">= 1.0"), `providers = ["acme/demo:1.0.0"]`)
+	p.writeModule("live", callOf("pet", "../pet", "")+callOf("net", netSource, ""), `deps = ["//pet"]`, `providers = ["acme/demo:1.0.0"]`,
+		`remote_modules = ["`+netSource+`/5.8.1", "git::https://github.com/acme/terraform-demo-base.git?ref=v1.0.0"]`)
+	p.fail([]string{`"acme/demo:2.0.0"`, "//tf:sync"}, "test", "--test_output=errors", "//pet:pet.validate")
+	if fetched := append(p.external("tf_repositories*/mirror"), p.external("tf_repositories*/module")...); len(fetched) != 1 {
+		t.Errorf("fetched %q, want one package", fetched)
+	}
+	p.pass("test", "--test_output=errors", "//live:live.validate")
+
+	// Test files behind a filegroup and a select() run, with test_deps, env and the package's files.
+	p.write("lib/main.tf", "variable \"size\" {}\n\noutput \"files\" {\n  value = join(\" \", fileset(path.module, \"files/*\"))\n}\n")
+	for _, name := range []string{"a.txt", ".env", "prod.tfvars", "terraform.tfstate", "a:b"} {
+		p.write("lib/files/"+name, "")
+	}
+	p.write("lib/prod", "named like a target")
+	p.write("lib/tests/a.tftest.hcl", `run "files" {
+  assert {
+    condition     = output.files == "files/a.txt" && var.size == "large"
+    error_message = output.files
+  }
+}
+
+run "example" {
+  module {
+    source = "./example"
+  }
+}
+`)
+	p.writeModule("lib/example", "module \"lib\" {\n  source = \"../\"\n  size   = 1\n}\n", `deps = ["//lib"]`)
+	p.write("lib/BUILD.bazel", `load("@rules_tf_mirror//tf:defs.bzl", "tf_module", "tf_root_module")
+
+filegroup(name = "tests", srcs = ["tests/a.tftest.hcl"])
+
+tf_module(
+    name = "lib",
+    srcs = ["main.tf"] + select({"//conditions:default": [":tests"]}),
+    check_tags = {"fmt": ["manual"]},
+    env = {"TF_VAR_size": "large"},
+    skip = ["validate"],
+    test_deps = ["//lib/example"],
+    timeout = "long",
+    visibility = [":__subpackages__"],
+)
+
+tf_root_module(name = "prod", module = ":lib", providers = [], tfvars = {"size": 1})
+`)
+	same(t, "checks", []string{"//lib:lib.test"}, p.test("--test_output=errors", "//lib:all"))
+	for target, local := range map[string]bool{"//lib:lib.test": true, "//live:live.validate": false} {
+		action := p.pass("aquery", "--repository_cache="+p.ws.RepositoryCache, "mnemonic(TestRunner, "+target+")").Stdout
+		if strings.Contains(action, "no-remote") != local || runtime.GOOS == "linux" && !strings.Contains(action, "block-network") {
+			t.Errorf("execution requirements of %s:\n%s", target, action)
+		}
+	}
+
+	// A BUILD file in tests/ does not hide test files.
+	p.write("live/tests/BUILD.bazel", "")
+	p.write("live/tests/hidden.tftest.hcl", "run \"a\" {}\n")
+	p.fail([]string{"tests/hidden.tftest.hcl"}, "test", "--test_output=errors", "//live:live.test")
+
+	p.pass("test", "--noenable_runfiles", "--test_output=errors", "//lib:lib.test", "//lib:lib.fmt", "//live:live.validate")
+	p.pass("run", "--noenable_runfiles", "//lib:prod", "--", "plan")
+}
