@@ -131,7 +131,7 @@ func (p *hclParser) address(block *hcl.Block) (provider.Address, bool) {
 	a, err := provider.ParseAddress(label, p.tool)
 	switch {
 	case err != nil:
-		p.add(block.LabelRanges[0], "invalid provider in the lock file: %v", err)
+		p.add(block.LabelRanges[0], "Invalid provider source address: %v", err)
 	case a.String() != label:
 		p.add(block.LabelRanges[0], "provider %q must be written in full, as %q", label, a)
 	default:
