@@ -47,8 +47,15 @@ func TestSourcesAgreeWithTerraform(t *testing.T) {
 	}
 	for i, source := range sources {
 		result := w.Resolve([]string{source})
-		stamp := w.Unpack(result)[result.Answers[0].Name]
-		got, err := os.ReadFile(filepath.Join(filepath.Dir(stamp), "module", w.Package(source).Subdir, "main.tf"))
+		p, installed := w.Package(source), filepath.Join(t.TempDir(), "module")
+		file, err := module.Fetch(t.Context(), w.Source, w.Tool, result.Answers[0].Name, p, t.TempDir())
+		if err == nil {
+			err = module.Install(file.Path, p, installed)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := os.ReadFile(filepath.Join(installed, p.Subdir, "main.tf"))
 		want, _ := os.ReadFile(filepath.Join(dir, ".terraform/modules", fmt.Sprint("m", i), "main.tf"))
 		if err != nil || string(got) != string(want) {
 			t.Errorf("%s: %q (%v), terraform has %q", source, got, err, want)
