@@ -84,3 +84,23 @@ func TestUpgradeSurvivesShutdown(t *testing.T) {
 	p.ws.Dir += "-renamed"
 	p.lock(0, nil, "--check")
 }
+
+// Files as Windows editors save them, with text beyond ASCII. Releases of Bazel differ in how Starlark sees such bytes.
+func TestFileEncodings(t *testing.T) {
+	t.Parallel()
+	p := newProject(t, workspace.Module{Attrs: []string{
+		`mirror_json = "//:providers.json"`, `tflint_version = "0.64.0"`, `tflint_config = "//:.tflint.hcl"`,
+	}})
+	p.reg.Tool("tflint").Version("0.64.0", defaultPlatforms)
+	const config = "\ufeff# Größe {\r\nplugin \"terraform\" {\r\n  enabled = true\r\n}\r\n"
+	p.write(".tflint.hcl", config)
+	p.write("providers.json", "\ufeff[\r\n"+`{"entry": "acme/null:3.2.1", "wanted_by": ["größe.tf"]}`+"\r\n]\r\n")
+	p.pass("query", manifest)
+	for name, want := range map[string]string{"tflint.hcl": config, "manifest.json": "größe.tf"} {
+		if got, err := os.ReadFile(filepath.Join(p.external("tf_toolchains")[0], name)); !strings.Contains(string(got), want) {
+			t.Errorf("%s: got %q, %v; want %q in it", name, got, err, want)
+		}
+	}
+	p.write("providers.json", "[\n\"acme/null\",\n]\n")
+	p.fail([]string{"providers.json", "line 3"}, "query", manifest)
+}

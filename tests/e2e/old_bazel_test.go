@@ -16,7 +16,7 @@ import (
 // What is tested with Bazel 7 as well, which records no facts. Most others are about facts, and are skipped there.
 var withoutFacts = []string{
 	"TestDevelopment", "TestManyTests", "TestMigrating", "TestModules", "TestOnline", "TestRootModule", "TestStart",
-	"TestWithoutFacts",
+	"TestFileEncodings", "TestWithoutFacts",
 }
 
 // hasFacts reports whether the Bazel that runs the tests records facts.
