@@ -40,13 +40,13 @@ func (r *run) readConfigurations() {
 			}
 		}
 		if err != nil {
-			r.report.problem("%s cannot be made:\n%v", path, err)
+			r.report.problem("%s cannot be generated:\n%v", path, err)
 			continue
 		}
 		r.report.Warnings = append(r.report.Warnings, c.Warnings...)
 		for _, call := range c.MissingRemote {
 			if r.Check == Write {
-				r.report.warn("%s:%d: %s is not in MODULE.bazel, so the dependency lock may lack its providers",
+				r.report.warn("%s:%d: %s is not in MODULE.bazel, so the dependency lock file may lack its providers. Add a tf.module tag",
 					call.File, call.Line, call.Address)
 			}
 		}
@@ -187,7 +187,7 @@ func (r *run) keepLocked(d *dependencyLock, a provider.Address) (release *resolv
 		if e.Address == a && e.Release != nil && e.Constraint.Allows(old.Version) {
 			entry := a.Short(r.Request.Tool)
 			r.report.problem("%s has %s %s, and MODULE.bazel selects %s. To keep that version, add to mirror of "+
-				"tf.download:\n    %q,\nFor newer ones: bazel run //:providers_lock -- --upgrade=%[2]s",
+				"tf.download:\n    %q,\nTo upgrade: bazel run //:providers_lock -- --upgrade=%[2]s",
 				d.path, entry, old.Version, e.Release.Version, entry+":"+old.Version.String())
 			return nil, true
 		}

@@ -133,7 +133,7 @@ func TestSeveralRoots(t *testing.T) {
 	wantText(t, strings.Join(report.Problems, "\n"),
 		locks[4]+": the configuration requires "+widget+" ~> 2.0,", `"`+widget+`:~> 2.0",`,
 		locks[5]+": the configuration requires "+host+"/acme/other ~> 1.0,",
-		locks[6]+" cannot be made:\ngone: terraform finds no")
+		locks[6]+" cannot be generated:\ngone: terraform finds no")
 	w.wantDifferences(w.run(all, check))
 	w.wantDifferences(w.run(all, checkAll))
 
