@@ -77,5 +77,5 @@ tf_root_module(name = "prod", module = ":lib", providers = [], tfvars = {"size":
 	p.fail([]string{"tests/hidden.tftest.hcl"}, "test", "--test_output=errors", "//live:live.test")
 
 	p.pass("test", "--noenable_runfiles", "--test_output=errors", "//lib:lib.test", "//lib:lib.fmt", "//live:live.validate")
-	p.pass("run", "--noenable_runfiles", "//lib:prod", "--", "plan")
+	p.pass("run", "--noenable_runfiles", "//lib:prod", "--", "plan", "-no-color")
 }

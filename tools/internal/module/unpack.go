@@ -38,7 +38,7 @@ func Install(archive string, p fact.ModulePackage, dir string) error {
 		return err
 	}
 	if sum != p.SHA256 {
-		return fmt.Errorf("checksum mismatch: %s has SHA-256 %s, expected %s.\nTo fetch it again: bazel fetch --force //...",
+		return fmt.Errorf("checksum mismatch: %s has SHA-256 %s, expected %s.\nRun `bazel fetch --force //...` to fetch it again",
 			archive, sum, p.SHA256)
 	}
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {

@@ -99,6 +99,8 @@ func TestPartialBackend(t *testing.T) {
 		for _, p.InPlace = range []*bool{nil, new(false), nil, new(false)} {
 			p.unchanged()
 		}
+		p.plain("init", "-reconfigure", "-backend-config=path=dev.tfstate")
+		p.want(0, "1 to add", "plan")
 		p.forget()
 		p.ok("init", "-backend-config=live/prod.tfbackend")
 		p.want(0, "1 changed", "apply", "-auto-approve", "-var=text=two")

@@ -89,7 +89,8 @@ func (r *run) initFailed(output []byte) error {
 		if file := filepath.Join(r.dir, defaultState); exists(file) {
 			from = " from " + r.show(file)
 		}
-		return fmt.Errorf("%w.\nTo migrate the state%s: bazel run %s -- init -migrate-state", errInit, from, r.Label)
+		return fmt.Errorf("%w.\nTo migrate the state%s: bazel run %s -- init -migrate-state\n"+
+			"If it is already migrated: bazel run %[3]s -- init -reconfigure", errInit, from, r.Label)
 	}
 	return errInit
 }
@@ -126,7 +127,7 @@ func (r *run) initInputs(line commandLine) string {
 	plugins, _ := r.pluginFlags()
 	files := []string{
 		filepath.Join(r.source, stage.LockFile), filepath.Join(r.dir, stage.LockFile), filepath.Join(r.Scratch, staticFile),
-		r.recordFile(), filepath.Join(r.data(), stage.ModulesFile),
+		r.recordFile(), r.plainData(defaultState), filepath.Join(r.data(), stage.ModulesFile),
 	}
 	for _, f := range line.only("backend-config", "var-file") {
 		files = append(files, f.value)

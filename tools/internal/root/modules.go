@@ -4,8 +4,10 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/gather"
 	"rules_tf_mirror/tools/internal/stage"
@@ -83,7 +85,7 @@ func (m *installedModules) install(record gather.Record, pkg *stage.RemoteModule
 func (m *installedModules) reinstall(record gather.Record, pkg *stage.RemoteModule, dir string, samePackage bool) error {
 	fresh := filepath.Join(filepath.Dir(dir), ".tfmirror-new")
 	defer os.RemoveAll(fresh)
-	if err := errors.Join(os.RemoveAll(fresh), stage.Unpack(record, pkg, fresh)); err != nil {
+	if err := errors.Join(os.RemoveAll(fresh), stage.Unpack(record, pkg, fresh), m.removeBuildFiles(fresh, dir)); err != nil {
 		return err
 	}
 	names, present := listFiles(fresh), listFiles(dir)
@@ -127,6 +129,24 @@ func (m *installedModules) reinstall(record gather.Record, pkg *stage.RemoteModu
 		m.verified[record.Key] = dir
 	}
 	return nil
+}
+
+// removeBuildFiles keeps a package from becoming part of //..., unless Bazel ignores the directory that it is for.
+func (m *installedModules) removeBuildFiles(fresh, dir string) (err error) {
+	const pattern = `"**/` + stage.DataFolder + `"`
+	ignored := strings.Contains(load(filepath.Join(m.checkout, "REPO.bazel")), pattern)
+	for line := range strings.Lines(load(filepath.Join(m.checkout, ".bazelignore"))) {
+		ignored = ignored || strings.TrimSpace(line) != "" && isWithin(filepath.Join(m.checkout, strings.TrimSpace(line)), dir)
+	}
+	names := slices.DeleteFunc(listFiles(fresh), func(name string) bool { return strings.TrimSuffix(path.Base(name), ".bazel") != "BUILD" })
+	if ignored || len(names) == 0 {
+		return nil
+	}
+	m.say("Leaving the BUILD files out of %s. To keep them, add ignore_directories([%s]) to REPO.bazel.", m.show(dir), pattern)
+	for _, name := range names {
+		err = errors.Join(err, os.Remove(filepath.Join(fresh, name)))
+	}
+	return err
 }
 
 func moveFiles(from, to string, names []string) error {

@@ -56,7 +56,7 @@ func TestInstalledModules(t *testing.T) {
 	p := withTerraform(t)
 	reads := keyed(`file("${path.module}/data")`)
 	v1 := p.publish("m", map[string]string{"main.tf": reads, "data": "v1"})
-	v2 := p.publish("m", map[string]string{"main.tf": reads, "data": "v2"})
+	v2 := p.publish("m", map[string]string{"main.tf": reads, "data": "v2", "BUILD.bazel": ""})
 	p.write("live/main.tf", v1)
 	p.plainApply()
 	for name, text := range map[string]string{"data": "edited", "main.tf": "", "more.tf": counter} {
@@ -64,7 +64,9 @@ func TestInstalledModules(t *testing.T) {
 		p.unchanged()
 	}
 	p.write("live/main.tf", v2)
-	p.want(0, `"v2"`, "plan")
+	if p.want(0, `"v2"`, "plan"); exists("live/.terraform/modules/m/BUILD.bazel") {
+		t.Error("the module is a package of the workspace")
+	}
 	p.write("live/main.tf", v1)
 	p.plain("init")
 	p.plain("plan", "-detailed-exitcode")

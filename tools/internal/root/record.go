@@ -1,7 +1,6 @@
 package root
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -19,6 +18,7 @@ import (
 type backendNote struct {
 	Dir       string // the working directory that its paths are relative to, below the workspace
 	Attribute string // digest of the backend attribute at the last successful init
+	Adopted   string // digest of the plain tool's backend, while the target follows that
 	Moved     bool   // the working directory has changed since then
 	Blocked   bool   // the backend is empty, and a run has stopped because of state elsewhere
 }
@@ -62,7 +62,11 @@ func (r *run) usesImplicitBackend() bool {
 
 // plainData returns a file in the plain tool's data directory.
 func (r *run) plainData(name string) string {
-	return filepath.Join(absolute(r.source, cmp.Or(os.Getenv("TF_DATA_DIR"), stage.DataFolder)), name)
+	dir := absolute(r.source, os.Getenv("TF_DATA_DIR"))
+	if dir == "" || isWithin(r.top, dir) { // a provisioner of another target has started this one
+		dir = filepath.Join(r.source, stage.DataFolder)
+	}
+	return filepath.Join(dir, name)
 }
 
 // configureBackend prepares the record for an init, and adds the backend's settings to its command line.
@@ -131,26 +135,36 @@ func (r *run) givenSettings(line commandLine) (commandLine, settings) {
 	return line, given
 }
 
-// updateRecord makes the record valid for the working directory. A first run adopts the plain tool's, which has the
-// settings of a partial configuration.
-func (r *run) updateRecord(line commandLine) (backendNote, error) {
+// adoptRecord copies the plain tool's record, which has the settings of a partial configuration. The target follows it
+// until it gets backend settings of its own.
+func (r *run) adoptRecord(line commandLine) (backendNote, error) {
 	note := r.backendNote()
-	_, found := readRecord(r.recordFile())
-	plain, adoptable := readRecord(r.plainData(defaultState))
-	adoptable = adoptable && r.attribute == nil && !line.has("backend-config", "reconfigure") &&
-		(plain.Type != local || r.source == r.packageDir)
-	switch {
-	case found && note.Dir == "": // earlier releases staged every root
-		note.Dir = r.show(r.staged(r.Module))
-	case !found && adoptable:
-		note = backendNote{Dir: r.show(r.source)}
-		if err := errors.Join(r.saveBackendNote(note), save(r.recordFile(), load(r.plainData(defaultState)))); err != nil {
-			return note, err
-		}
-	case !found:
-		note.Dir = r.show(r.dir)
+	if r.attribute != nil || line.has("backend-config", "force-copy", "migrate-state", "reconfigure") {
+		note.Adopted = ""
+		return note, nil
 	}
-	record, _ := readRecord(r.recordFile())
+	plain, found := readRecord(r.plainData(defaultState))
+	isFirst := !exists(r.recordFile()) && (note.Dir == "" || r.config.Backend != nil)
+	hasChanged := note.Adopted != "" && note.Adopted != digest(plain)
+	if !found || !isFirst && !hasChanged || plain.Type == local && r.source != r.packageDir {
+		return note, nil
+	}
+	note = backendNote{Dir: r.show(r.source), Adopted: digest(plain)}
+	return note, errors.Join(os.RemoveAll(r.recordFile()), r.saveBackendNote(note), save(r.recordFile(), load(r.plainData(defaultState))))
+}
+
+// updateRecord makes the record valid for the working directory.
+func (r *run) updateRecord(line commandLine) (backendNote, error) {
+	note, err := r.adoptRecord(line)
+	if err != nil {
+		return note, err
+	}
+	record, found := readRecord(r.recordFile())
+	if !found {
+		note.Dir = r.show(r.dir)
+	} else if note.Dir == "" { // earlier releases staged every root
+		note.Dir = r.show(r.staged(r.Module))
+	}
 	if from := filepath.Join(r.checkout, note.Dir); from != r.dir {
 		note.Dir, note.Moved = r.show(r.dir), record.Type == local || r.attribute != nil
 		if record = record.in(from); record.Type == local {
@@ -204,5 +218,5 @@ func includes(recorded, declared any) bool {
 
 // afterInit notes that the record is that of the declared backend.
 func (r *run) afterInit() error {
-	return r.saveBackendNote(backendNote{Dir: r.show(r.dir), Attribute: digest(r.Backend)})
+	return r.saveBackendNote(backendNote{Dir: r.show(r.dir), Attribute: digest(r.Backend), Adopted: r.backendNote().Adopted})
 }

@@ -150,7 +150,7 @@ func (r *run) command(ctx context.Context, line commandLine) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, r.Program, line.withDefaults(r.variableFlags(line)...).args()...)
 	cmd.Dir = r.dir
 	cmd.Env = append(process.Environ("TF_CLI_ARGS", "TF_PLUGIN_CACHE_DIR="), "PWD="+r.dir, "TF_DATA_DIR="+r.data(), "TF_IN_AUTOMATION=1")
-	cmd.Env = slices.Concat(cmd.Env, r.reattached(line), r.variableEnvironment(line))
+	cmd.Env = append(cmd.Env, r.reattached(line)...)
 	if len(r.Executables) > 0 {
 		cmd.Env = append(cmd.Env, r.Launcher.RunfilesEnv()...)
 	}

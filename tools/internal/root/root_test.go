@@ -85,7 +85,7 @@ func TestVariableInModuleSource(t *testing.T) {
 		p.Values = p.runfile("values.json", `{"kind": "SMALL"}`)
 		p.ok("plan")
 		p.want(0, "1 added", "apply")
-		for _, line := range []string{"validate", "output", "show", "state list", "state show module.db.terraform_data.it"} {
+		for _, line := range []string{"validate", "output", "show", "state list", "state pull"} {
 			p.ok(strings.Fields(line)...)
 		}
 		p.plain("plan", "-detailed-exitcode", "-var=kind=SMALL")

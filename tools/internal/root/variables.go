@@ -97,21 +97,6 @@ func (r *run) autoLoadedFiles() map[string]string {
 	return files
 }
 
-// variableEnvironment passes const variables to the commands of terraform that need them and have no flag for them.
-func (r *run) variableEnvironment(line commandLine) (environ []string) {
-	if len(r.variableFlags(line)) > 0 || line.command == "apply" {
-		return nil
-	}
-	for name, value := range r.config.Static {
-		text := string(hclwrite.TokensForValue(value).Bytes())
-		if value.Type() == cty.String && !value.IsNull() {
-			text = value.AsString()
-		}
-		environ = append(environ, "TF_VAR_"+name+"="+text)
-	}
-	return environ
-}
-
 // variableFlags passes the values that a command needs. Commands that do not plan get none unless the configuration
 // uses a feature that needs them: older versions reject the flag there, and a saved plan must keep its own values.
 func (r *run) variableFlags(line commandLine) (flags []flag) {
