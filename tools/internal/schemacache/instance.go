@@ -1,0 +1,109 @@
+package schemacache
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"slices"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/go-plugin"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/known/emptypb"
+)
+
+// handshake is terraform's. The cookie is a public constant of the plugin protocol.
+var handshake = plugin.HandshakeConfig{
+	MagicCookieKey:   "TF_PLUGIN_MAGIC_COOKIE",
+	MagicCookieValue: "d602bf8f470bc67ca7faa0386276bbdd4330efaf76d1a219cb4d6991ca9872b2",
+}
+
+// schemaMethod is the name of the schema request in each supported protocol version.
+var schemaMethod = map[int]string{5: "GetSchema", 6: "GetProviderSchema"}
+
+const identitiesMethod = "GetResourceIdentitySchemas"
+
+// tuning is the default environment of providers. Their SDKs otherwise format trace logs that are then discarded.
+var tuning = []string{"GOGC=400", "TF_LOG_SDK=off"}
+
+// opaque carries any protobuf message unchanged, as unknown fields.
+type opaque = emptypb.Empty
+
+// instance is a running provider process.
+type instance struct {
+	conn     *grpc.ClientConn
+	protocol int
+	kill     func()   // waits for the process
+	crash    crashLog // complete after kill
+}
+
+func startInstance(ctx context.Context, binary string, o Options) (*instance, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	cmd := exec.CommandContext(ctx, binary)
+	cmd.Dir = o.Dir
+	cmd.Env = slices.Concat(tuning, o.Environ, []string{"TMPDIR=" + o.Scratch}) // the private directory protects its socket
+	dieWithParent(cmd)
+	p := &instance{}
+	client := plugin.NewClient(&plugin.ClientConfig{
+		HandshakeConfig: handshake, Cmd: cmd, SkipHostEnv: true, Stderr: &p.crash,
+		VersionedPlugins: map[int]plugin.PluginSet{5: {}, 6: {}},
+		AllowedProtocols: []plugin.Protocol{plugin.ProtocolGRPC},
+		Logger:           hclog.New(&hclog.LoggerOptions{Level: hclog.Off}),
+	})
+	p.kill = func() {
+		client.Kill()
+		cancel()
+	}
+	connected, err := client.Client()
+	if err == nil && client.ReattachConfig().Addr.Network() != "unix" {
+		err = errors.New("it does not listen on a Unix socket")
+	}
+	if err != nil {
+		p.kill()
+		return nil, fmt.Errorf("cannot start the provider: %w", err)
+	}
+	p.conn, p.protocol = connected.(*plugin.GRPCClient).Conn, client.NegotiatedVersion()
+	return p, nil
+}
+
+// service is the prefix of the provider's full method names.
+func (p *instance) service() string { return fmt.Sprintf("/tfplugin%d.Provider/", p.protocol) }
+
+// schema queries the process.
+func (p *instance) schema(ctx context.Context) (s schema, err error) {
+	if s.provider, err = p.query(ctx, schemaMethod[p.protocol]); err != nil {
+		return s, err
+	}
+	if s.identities, err = p.query(ctx, identitiesMethod); err != nil && status.Code(err) != codes.Unimplemented {
+		return s, err
+	}
+	if lookUp(s.provider, responseDiagnostics) != nil || lookUp(s.identities, identityDiagnostics) != nil {
+		return s, errors.New("the provider returned diagnostics with its schema")
+	}
+	return s, nil
+}
+
+func (p *instance) query(ctx context.Context, method string) ([]byte, error) {
+	var response opaque
+	if err := p.conn.Invoke(ctx, p.service()+method, &opaque{}, &response); err != nil {
+		return nil, fmt.Errorf("%s: %w", method, err)
+	}
+	return sortFields(response.ProtoReflect().GetUnknown())
+}
+
+// crashLog keeps the stack trace from a provider's standard error, as terraform does. go-plugin starts a write at each line.
+type crashLog []byte
+
+const maxCrashLog = 16 << 10
+
+func (l *crashLog) Write(line []byte) (int, error) {
+	crashed := len(*l) > 0 || bytes.HasPrefix(line, []byte("panic: ")) || bytes.HasPrefix(line, []byte("fatal error: "))
+	if crashed && len(*l) < maxCrashLog {
+		*l = append(*l, line...)
+	}
+	return len(line), nil
+}

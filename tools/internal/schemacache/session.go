@@ -1,0 +1,146 @@
+package schemacache
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// Options describes a terraform command that is about to run.
+type Options struct {
+	Args      []string // the command and its arguments
+	Environ   []string
+	Dir       string    // the working directory
+	Sources   string    // contains Dir and every module that it calls
+	PluginDir string    // an unpacked mirror with one version of each provider
+	Schemas   string    // a directory with the output of Record at host/namespace/type; it need not exist
+	Scratch   string    // a private directory with a short path, for sockets
+	Log       io.Writer // gets a line for each recorded provider, and stack traces
+}
+
+// Session is the set of proxies for one command.
+type Session struct {
+	options  Options
+	proxies  []*proxy
+	attached map[string]reattachConfig
+}
+
+// reattachConfig is a value of TF_REATTACH_PROVIDERS.
+type reattachConfig struct {
+	Protocol        string
+	ProtocolVersion int
+	Pid             int
+	Test            bool // terraform must not end the process
+	Addr            struct{ Network, String string }
+}
+
+// Start starts a proxy for each suitable provider. It cannot fail, because terraform starts all other providers itself.
+func Start(ctx context.Context, o Options) *Session {
+	s := &Session{options: o, attached: map[string]reattachConfig{}}
+	sources, _ := fs.Glob(os.DirFS(o.Schemas), "*/*/*") // the pattern is valid
+	if len(sources) == 0 {
+		return s
+	}
+	c, err := readConfiguration(o.Sources)
+	if err = errors.Join(err, checkInvocation(o.Args, o.Environ)); err != nil {
+		fmt.Fprintf(o.Log, "Schema cache: not used: %v\n", err)
+		return s
+	}
+	for _, source := range sources {
+		if err := s.attach(ctx, source, c); err != nil {
+			fmt.Fprintf(o.Log, "Schema cache: not used for %s: %v\n", source, err)
+		}
+	}
+	return s
+}
+
+// Environ returns the environment for the command and the `init` before it, which then skips hashing the attached providers.
+func (s *Session) Environ() []string {
+	if len(s.attached) == 0 {
+		return s.options.Environ
+	}
+	text, _ := json.Marshal(s.attached) // strings and numbers always encode
+	return slices.Concat([]string{"GOGC=400"}, s.options.Environ, []string{"TF_REATTACH_PROVIDERS=" + string(text)})
+}
+
+// Close ends the provider processes and waits for them.
+func (s *Session) Close() {
+	for _, p := range s.proxies {
+		if crashes := p.close(); len(crashes) > 0 {
+			fmt.Fprintf(s.options.Log, "\nA provider crashed:\n\n%s\n", crashes)
+		}
+	}
+}
+
+func (s *Session) attach(ctx context.Context, source string, c *configuration) (err error) {
+	o := s.options
+	if o.Args[0] == "test" && !c.mocks(o.Dir, path.Base(source)) {
+		return errors.New("not every test file mocks all its configurations")
+	}
+	p, err := newProxy(ctx, source, o)
+	if err != nil {
+		return err
+	}
+	defer func() {
+		if err != nil {
+			p.shared.kill()
+		}
+	}()
+	outcome := "used for " + source
+	if i := slices.IndexFunc(o.Environ, mayAffectSchema); i >= 0 {
+		name, _, _ := strings.Cut(o.Environ[i], "=")
+		outcome = fmt.Sprintf("refreshed for %s, because %s is set", source, name)
+		if p.schema, err = p.shared.schema(ctx); err != nil {
+			return err
+		}
+	}
+	if p.schema, err = p.schema.trim(c.mentions); err != nil {
+		return err
+	}
+	config := reattachConfig{Protocol: "grpc", ProtocolVersion: p.shared.protocol, Pid: os.Getpid(), Test: true}
+	config.Addr.Network, config.Addr.String = "unix", filepath.Join(o.Scratch, fmt.Sprint("proxy", len(s.proxies)))
+	listener, err := net.Listen(config.Addr.Network, config.Addr.String)
+	if err != nil {
+		return err
+	}
+	p.serve(listener)
+	s.proxies, s.attached[source] = append(s.proxies, p), config
+	fmt.Fprintln(o.Log, "Schema cache:", outcome)
+	return nil
+}
+
+// newProxy reads a provider's schema file and starts its shared process.
+func newProxy(ctx context.Context, source string, o Options) (*proxy, error) {
+	binary, err := findBinary(o.PluginDir, source)
+	if err != nil {
+		return nil, err
+	}
+	file, err := os.ReadFile(filepath.Join(o.Schemas, source))
+	if err != nil {
+		return nil, err
+	}
+	p := &proxy{}
+	if p.schema, err = decodeSchema(file); err != nil {
+		return nil, err
+	}
+	p.start = func() (*instance, error) {
+		process, err := startInstance(ctx, binary, o)
+		if err == nil && !p.schema.isOptional() {
+			if _, err = process.schema(ctx); err != nil {
+				process.kill()
+			}
+		}
+		return process, err
+	}
+	p.shared, err = p.start()
+	return p, err
+}

@@ -1,0 +1,43 @@
+package main
+
+import (
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"rules_tf_mirror/tools/internal/schemacache"
+	"rules_tf_mirror/tools/internal/stage"
+	"rules_tf_mirror/tools/internal/tree"
+)
+
+// newSchemaCommand returns `tfmirror schema`, the TfSchema action. Its output is empty if the provider cannot be recorded:
+// failing would break the tests of modules that do not even use that provider.
+func newSchemaCommand() *cobra.Command {
+	var pkg stage.Package
+	var out string
+	cmd := &cobra.Command{
+		Use:    "schema --source ADDRESS --stamp FILE --out FILE",
+		Short:  "Record the schema of a provider package",
+		Args:   cobra.NoArgs,
+		Hidden: true,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			dir, err := pkg.PluginDir()
+			if err != nil {
+				return err
+			}
+			schema, err := schemacache.Record(cmd.Context(), dir, pkg.Source, schemacache.MinBinarySize)
+			if err := cmd.Context().Err(); err != nil {
+				return err
+			}
+			if err != nil && !errors.Is(err, schemacache.ErrUnsuitable) {
+				cmd.PrintErrf("Tests will run %s without the schema cache: %v\n", pkg.Source, err)
+			}
+			return tree.Write(out, schema, 0o644)
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&pkg.Source, "source", "", "host/namespace/type of the provider")
+	f.StringVar(&pkg.Stamp, "stamp", "", "package.json of its repository")
+	f.StringVar(&out, "out", "", "file to write")
+	return cmd
+}
