@@ -113,6 +113,7 @@ func newRootCommand(env *environment) *cobra.Command {
 	root.AddCommand(
 		newFetchCommand(env), newGatherCommand(env), newHashCommand(env), newInstallCommand(env), newLockCommand(env),
 		newModuleCommand(env), newParseCommand(env), newResolveCommand(env), newRunCommand(env), newStageCommand(), newToolCommand(env),
+		newSchemaCommand(),
 	)
 	return root
 }

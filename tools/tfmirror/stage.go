@@ -40,6 +40,7 @@ func newStageCommand() *cobra.Command {
 	f.StringVar(&files, "files", "", "list of files: a runfiles path, a tab and a path in each line")
 	f.StringVar(&mirror, "mirror", "", "list of packages, as JSON")
 	f.BoolVar(&m.Tests, "tests", false, "the files have tests")
+	f.BoolVar(&m.SchemaCache, "schema-cache", false, "link the recorded provider schemas")
 	f.StringVar(&m.Out, "out", "", "folder to write")
 	return cmd
 }

@@ -126,7 +126,9 @@ func (i *Interpreter) predeclared() starlark.StringDict {
 		"visibility":      function("visibility", "value", func(Args) (any, error) { return nil, nil }),
 		"repository_rule": function("repository_rule", "implementation attrs? doc? local?", i.newRepositoryRule),
 	}
-	for _, kind := range []string{"RunEnvironmentInfo", "module_extension", "provider", "rule", "select", "tag_class", "testing", "transition"} {
+	for _, kind := range []string{
+		"RunEnvironmentInfo", "aspect", "module_extension", "provider", "rule", "select", "tag_class", "testing", "transition",
+	} {
 		globals[kind] = starlark.NewBuiltin(kind, newDefinition)
 	}
 	return globals

@@ -2,6 +2,7 @@
 
 load(":needs.bzl", "if_needed", "widen")
 load(":providers.bzl", "TfMirrorInfo", "TfPackageInfo")
+load(":schema.bzl", "SchemaInfo", "package_inputs", "schema_aspect")
 
 visibility("public")  # loaded by generated repositories
 
@@ -59,15 +60,6 @@ tf_remote_module = rule(
     doc = "The verified archive of a remote module. Each use unpacks its own copy.",
 )
 
-def _package_inputs(ctx, packages):
-    """What an action declares to read packages.
-
-    Bazel 9, which added map_directory, tracks source directories and may leave undeclared ones in a remote cache. Earlier
-    versions warn about each one, so there the stamp stands for the directory beside it.
-    """
-    tracks_directories = hasattr(ctx.actions, "map_directory")
-    return [package.stamp for package in packages] + [package.directory for package in packages if tracks_directories]
-
 def _package_json(package, checksums):
     source = "/".join([package.host, package.namespace, package.type])
     return {"source": source, "stamp": package.stamp.path, "version": package.version} | checksums.get(source + "/" + package.version, {})
@@ -81,6 +73,7 @@ def _tf_mirror_impl(ctx):
     checksums = json.decode(ctx.attr.checksums)
     fetched = ["/".join([package.host, package.namespace, package.type, package.version]) for package in packages]
     modules = [(target[_RemoteModuleInfo], json.decode(description)) for target, description in ctx.attr.modules.items()]
+    schemas = {package[TfPackageInfo].stamp: package[SchemaInfo].file for package in ctx.attr.schemas}
     ctx.actions.write(index, json.encode_indent({
         "packages": [_package_json(package, checksums) for package in packages],
         "modules": [
@@ -90,14 +83,16 @@ def _tf_mirror_impl(ctx):
         "omitted": [name for name in checksums if name not in fetched],
         "refused": json.decode(ctx.attr.refused),
         "refused_modules": json.decode(ctx.attr.refused_modules),
+        "schemas": {stamp.path: schema.path for stamp, schema in schemas.items()},
         "selected": json.decode(ctx.attr.selected),
     }, indent = "  ") + "\n")
     info = TfMirrorInfo(
         index = index,
-        inputs = depset(_package_inputs(ctx, packages) + [module.archive for module, _ in modules]),
+        inputs = depset(package_inputs(ctx, packages) + [module.archive for module, _ in modules]),
         modules = depset(transitive = [target[DefaultInfo].files for target in ctx.attr.modules]),
         packages = packages,
         platform = ctx.attr.platform,
+        schemas = depset(schemas.values()),
     )
     return [
         DefaultInfo(files = files, runfiles = ctx.runfiles(transitive_files = files)),
@@ -124,6 +119,7 @@ tf_mirror = rule(
             default = "[]",
             doc = "Remote modules that cannot be had, as JSON: a list of dicts with `reason`, `source` and `version`.",
         ),
+        "schemas": attr.label_list(aspects = [schema_aspect], cfg = widen, doc = "Packages whose schemas tests may use."),
         "selected": attr.string(
             default = "[]",
             doc = "The version of each entry, as JSON: a list of dicts with `source`, `constraint` and `version`.",
@@ -149,7 +145,7 @@ def tf_available_mirror(name, packages = {}, modules = {}, **kwargs):
         module = json.decode(description)
         names = [module["source"]] + (["{source}/{version}".format(**module)] if module["version"] else [])
         needed_modules = needed_modules | if_needed(names, {label: description}, {})
-    tf_mirror(name = name, modules = needed_modules, packages = needed_packages, **kwargs)
+    tf_mirror(name = name, modules = needed_modules, packages = needed_packages, schemas = needed_packages, **kwargs)
 
 # In a sandbox the stamp is a link to the file beside the folder. The copy must be writable while it is made.
 _COPY = """set -eu
@@ -169,7 +165,7 @@ def _tf_mirror_tree_impl(ctx):
         arguments = [tree.path] + [package.stamp.path for package in mirror.packages],
         command = _COPY,
         execution_requirements = {"no-remote-exec": "1"},
-        inputs = _package_inputs(ctx, mirror.packages),
+        inputs = package_inputs(ctx, mirror.packages),
         mnemonic = "TfMirrorTree",
         outputs = [tree],
         progress_message = "Copying the provider mirror of " + mirror.platform,

@@ -68,6 +68,7 @@ tf_module_test = rule(
         "deps": attr.label_list(providers = [TfModuleInfo], doc = "Modules that the test files call."),
         "tests_package": attr.bool(doc = "Whether the `tests` directory is a package of its own."),
         "_helper": HOST_HELPER,
+        "_schema_cache": attr.label(default = Label("//tf:schema_cache")),
     },
     cfg = version_transition,
     doc = "Runs `terraform validate` or `terraform test`, without a network.",

@@ -24,6 +24,7 @@ TfMirrorInfo = provider(
         "modules": "depset of File: the stamp of each remote module's package, beside its directory `module`.",
         "packages": "list of TfPackageInfo: sorted by address and version.",
         "platform": "string: such as `linux_amd64`.",
+        "schemas": "depset of File: recorded provider schemas, in a private format.",
     },
 )
 

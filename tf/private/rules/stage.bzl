@@ -2,6 +2,7 @@
 
 load(":launcher.bzl", "runfile")
 load(":needs.bzl", "mirror_of")
+load(":schema.bzl", "SchemaCacheInfo")
 
 visibility(["//tf/..."])
 
@@ -14,7 +15,7 @@ def stage(ctx, module, files, flags = []):
     """Lays a module out for terraform, with its providers and a lock.
 
     Args:
-        ctx: the context of a rule that has `_helper = HOST_HELPER`, `NEEDS_ATTRS` and `TOOLCHAIN`.
+        ctx: the context of a rule that has `_helper = HOST_HELPER`, `_schema_cache`, `NEEDS_ATTRS` and `TOOLCHAIN`.
         module: TfModuleInfo.
         files: depset of files.
         flags: more arguments of `tfmirror stage`.
@@ -38,12 +39,16 @@ def stage(ctx, module, files, flags = []):
     args.add("--mirror", mirror.index)
     args.add_all([out], before_each = "--out", expand_directories = False)
     args.add_all(flags)
+    inputs = [files, mirror.inputs]
+    if ctx.attr._schema_cache[SchemaCacheInfo].enabled:
+        args.add("--schema-cache")
+        inputs.append(mirror.schemas)
     ctx.actions.run(
         arguments = [args],
         executable = ctx.file._helper,
         # The links lead to files of this machine, so no cache may have them. Making them again costs next to nothing.
         execution_requirements = {"no-cache": "1", "no-remote": "1"},
-        inputs = depset([list, mirror.index], transitive = [files, mirror.inputs]),
+        inputs = depset([list, mirror.index], transitive = inputs),
         mnemonic = "TfStage",
         outputs = [out],
         progress_message = "Staging %{label}",

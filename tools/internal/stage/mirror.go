@@ -19,6 +19,8 @@ type Mirror struct {
 	Modules        []RemoteModule  `json:"modules"`
 	RefusedModules []RefusedModule `json:"refused_modules"`
 	Selected       []Selection     `json:"selected"`
+
+	Schemas map[string]string `json:"schemas"` // the output of `tfmirror schema`, by the package's stamp
 }
 
 // Selection is an entry of MODULE.bazel with the version that it has.

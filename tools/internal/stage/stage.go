@@ -5,6 +5,7 @@
 //	src/_main/live/prod/…               links to the files, at their paths in the workspace
 //	src/_main/live/prod/.terraform.lock.hcl
 //	providers/registry.terraform.io/…   links to the packages; a directory for -plugin-dir
+//	schemas/registry.terraform.io/…     links to their recorded schemas, for package schemacache
 //	modules/, modules.json              links to the archives of remote modules, and where to install them
 //	problem.txt                         why terraform cannot run, if that is so
 //
@@ -32,6 +33,7 @@ import (
 const (
 	Sources   = "src"
 	Providers = "providers"
+	Schemas   = "schemas"
 	Problem   = "problem.txt"
 	archives  = "modules"
 	manifest  = "modules.json"
@@ -46,6 +48,8 @@ type Module struct {
 	Mirror Mirror
 	Tests  bool // the files have tests, which may need more providers
 	Out    string
+
+	SchemaCache bool // the files of Mirror.Schemas have been built
 }
 
 // Run lays a module out. What is wrong with the module goes into a file: the target that needs it fails, and no other.
@@ -104,7 +108,7 @@ func (m *Module) prepare() (problem, err error) {
 	for _, pkg := range packages {
 		plugins, err := pkg.PluginDir()
 		if err == nil {
-			err = tree.Link(plugins, filepath.Join(m.Out, Providers))
+			err = errors.Join(tree.Link(plugins, filepath.Join(m.Out, Providers)), m.linkSchema(pkg.Package))
 		}
 		if err != nil {
 			return nil, err
@@ -117,6 +121,18 @@ func (m *Module) prepare() (problem, err error) {
 		err = errors.Join(err, writeAliases(dir, c.Aliases))
 	}
 	return nil, errors.Join(err, tree.Write(filepath.Join(dir, LockFile), LockText(packages, m.Tool), 0o644))
+}
+
+// linkSchema links the recorded schema of a package, if it has one.
+func (m *Module) linkSchema(pkg Package) error {
+	if !m.SchemaCache {
+		return nil
+	}
+	schema := m.Mirror.Schemas[pkg.Stamp]
+	if info, err := os.Stat(schema); err != nil || info.Size() == 0 {
+		return err
+	}
+	return tree.Link(schema, filepath.Join(m.Out, Schemas, pkg.Source))
 }
 
 // aliasesFile declares the provider configurations that callers pass to a module. Without them terraform refuses to

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/process"
+	"rules_tf_mirror/tools/internal/schemacache"
 	"rules_tf_mirror/tools/internal/stage"
 )
 
@@ -22,26 +23,43 @@ type moduleTest struct {
 	environ []string // of terraform
 }
 
-// newModuleTest copies the staged module and installs its providers.
-func (s *session) newModuleTest(ctx context.Context) (*moduleTest, error) {
+// runStaged copies the staged module, installs its providers and runs a command as show does.
+func (s *session) runStaged(ctx context.Context, args []string) (out []byte, code int, err error) {
 	staged, err := s.target.Runfile(s.Stage)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
-	dir, err := stage.Copy(staged, s.Module, filepath.Join(s.home, stage.Sources))
+	sources, plugins := filepath.Join(s.home, stage.Sources), filepath.Join(staged, stage.Providers)
+	dir, err := stage.Copy(staged, s.Module, sources)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
-	t := &moduleTest{s, dir, append(s.environment(), "PWD="+dir)}
+	var log io.Writer = s.Stderr
+	if slices.Contains(args, "-json") { // Bazel merges both streams into test.log
+		log = io.Discard
+	}
+	cache := schemacache.Start(ctx, schemacache.Options{
+		Args: args, Environ: append(s.environment(), "PWD="+dir), Dir: dir, Sources: sources, PluginDir: plugins,
+		Schemas: filepath.Join(staged, stage.Schemas), Scratch: s.home, Log: log,
+	})
+	defer cache.Close()
+	t := &moduleTest{s, dir, cache.Environ()}
+	if err := t.init(ctx, plugins); err != nil {
+		return nil, 0, err
+	}
+	return t.show(args...)
+}
+
+func (t *moduleTest) init(ctx context.Context, plugins string) error {
 	args := []string{"init", "-no-color", "-backend=false", "-input=false", "-lockfile=readonly"}
-	if _, err := os.Stat(filepath.Join(staged, stage.Providers)); err == nil { // some modules have none
-		args = append(args, "-plugin-dir="+filepath.Join(staged, stage.Providers))
+	if _, err := os.Stat(plugins); err == nil { // some modules have none
+		args = append(args, "-plugin-dir="+plugins)
 	}
 	var out bytes.Buffer
 	if err := t.run(ctx, &out, args...); err != nil {
-		return nil, fmt.Errorf("%s init failed: %w\n%s%s", s.Tool, err, out.Bytes(), stage.Hint(out.Bytes()))
+		return fmt.Errorf("%s init failed: %w\n%s%s", t.Tool, err, out.Bytes(), stage.Hint(out.Bytes()))
 	}
-	return t, nil
+	return nil
 }
 
 // environment returns an environment in which nothing of the user's machine counts. Under `bazel test` the TF_*
@@ -80,10 +98,6 @@ func (t *moduleTest) show(args ...string) (out []byte, code int, err error) {
 }
 
 func (s *session) validate(ctx context.Context) (int, error) {
-	t, err := s.newModuleTest(ctx)
-	if err != nil {
-		return 0, err
-	}
-	_, code, err := t.show(append([]string{"validate", "-no-color"}, s.arguments...)...)
+	_, code, err := s.runStaged(ctx, append([]string{"validate", "-no-color"}, s.arguments...))
 	return code, err
 }

@@ -28,15 +28,11 @@ func (s *session) test(ctx context.Context) (int, error) {
 		fmt.Fprintf(s.Stdout, "%s has no test files.\n", s.Label)
 		return 0, nil
 	}
-	t, err := s.newModuleTest(ctx)
-	if err != nil {
-		return 0, err
-	}
 	args := append([]string{"test", "-no-color"}, s.arguments...)
 	if filter := os.Getenv("TESTBRIDGE_TEST_ONLY"); filter != "" { // --test_filter
 		args = append(args, "-filter="+filter)
 	}
-	out, code, err := t.show(args...)
+	out, code, err := s.runStaged(ctx, args)
 	runs := parseRuns(string(out))
 	if report := os.Getenv("XML_OUTPUT_FILE"); report != "" && len(runs) > 0 {
 		err = errors.Join(err, writeJUnit(report, runs, code != 0, string(out)))

@@ -1,0 +1,211 @@
+package bench
+
+import (
+	"archive/zip"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/workspace"
+)
+
+const (
+	awsSource    = "registry.terraform.io/hashicorp/aws"
+	hostPlatform = runtime.GOOS + "_" + runtime.GOARCH
+	parallelism  = 2
+)
+
+// BenchmarkAWS compares `bazel test` of ten modules with plain terraform in initialized directories. $AWS_MIRROR is an unpacked
+// filesystem mirror with hashicorp/aws. Memory is the peak sum of resident sets; the Bazel server's is reported separately.
+func BenchmarkAWS(b *testing.B) {
+	mirror := os.Getenv("AWS_MIRROR")
+	binaries, _ := filepath.Glob(filepath.Join(mirror, awsSource, "*", hostPlatform, "terraform-provider-aws*"))
+	if len(binaries) == 0 {
+		b.Skip("AWS_MIRROR is not a mirror with hashicorp/aws")
+	}
+	binary := binaries[len(binaries)-1]
+	m := newMonorepo(b, binary, filepath.Base(filepath.Dir(filepath.Dir(binary))))
+	modules := m.addModules("aws", 10)
+	plain := b.TempDir() // neither command writes to it, so it stands for ten directories
+	m.must(os.CopyFS(plain, os.DirFS("testdata/aws")))
+	terraform := func(times int, args ...string) {
+		var group errgroup.Group
+		group.SetLimit(parallelism)
+		for range times {
+			cmd := exec.CommandContext(b.Context(), testtools.Terraform(b), args...)
+			cmd.Dir, cmd.Stderr, cmd.Env = plain, os.Stderr, []string{"HOME=" + plain, "CHECKPOINT_DISABLE=1"}
+			group.Go(cmd.Run)
+		}
+		m.must(group.Wait())
+	}
+	bazel := func(check string) time.Duration {
+		args := []string{"--nocache_test_results", fmt.Sprint("--local_test_jobs=", parallelism)}
+		for _, label := range modules {
+			args = append(args, label+"."+check)
+		}
+		return m.bazel("test", args...).Elapsed
+	}
+	terraform(1, "init", "-plugin-dir="+mirror)
+	b.ReportMetric(m.bazel("build", "--nobuild", "//aws/...").Elapsed.Seconds(), "fetch-s")
+	server, err := strconv.Atoi(strings.TrimSpace(m.bazel("info", "server_pid").Stdout))
+	m.must(err)
+	for _, check := range []string{"validate", "test"} {
+		b.ReportMetric(bazel(check).Seconds(), check+"-first-s")
+		plainSeconds, plainMB := observe(os.Getpid(), b.N, func() { terraform(len(modules), check) })
+		bazelSeconds, bazelMB := observe(server, 3*b.N, func() { bazel(check) })
+		for unit, value := range map[string]float64{
+			"plain-s": plainSeconds, "plain-MB": plainMB, "bazel-s": bazelSeconds, "bazel-MB": bazelMB, "speedup": plainSeconds / bazelSeconds,
+		} {
+			b.ReportMetric(value, check+"-"+unit)
+		}
+	}
+	serverMB, _ := residentMB(server)
+	b.ReportMetric(serverMB, "server-MB")
+	b.ReportMetric(0, "ns/op")
+}
+
+// BenchmarkAnalysis loads and analyzes new modules with three checks each, in a server that has fetched all repositories.
+func BenchmarkAnalysis(b *testing.B) {
+	m := newMonorepo(b, "testdata/aws/main.tf", "1.0.0") // the provider is never started
+	for _, count := range []int{1, 100, 1000} {
+		dir := fmt.Sprint("size", count)
+		m.addModules(dir, count)
+		if elapsed := m.bazel("build", "--nobuild", "//"+dir+"/...").Elapsed; count > 1 {
+			b.ReportMetric(elapsed.Seconds(), fmt.Sprintf("s/%d-modules", count))
+		}
+	}
+	b.ReportMetric(0, "ns/op")
+}
+
+// monorepo is a workspace whose filesystem mirror has one binary as hashicorp/aws.
+type monorepo struct {
+	*testing.B
+	ws      *workspace.Workspace
+	version string
+}
+
+func newMonorepo(b *testing.B, binary, version string) *monorepo {
+	ws := &workspace.Workspace{Bazel: testtools.RequireBazel(b), Dir: b.TempDir(), OutputBase: b.TempDir(), Env: os.Environ()}
+	ws.RepositoryCache, ws.Startup = b.TempDir(), []string{"--max_idle_secs=900"}
+	m := &monorepo{b, ws, version}
+	b.Cleanup(func() {
+		m.must(errors.Join(ws.Shutdown(context.Background()), workspace.RemoveAll(ws.OutputBase), workspace.RemoveAll(ws.RepositoryCache)))
+	})
+	source, err := filepath.Abs("../..")
+	m.must(err)
+	m.must(ws.Write("MODULE.bazel", workspace.Module{
+		Source: source, Mirror: []string{"hashicorp/aws:" + version}, Register: true,
+		Attrs: []string{fmt.Sprintf("platforms = [%q]", hostPlatform)},
+		Deps: []string{
+			`tf.source(filesystem_mirror = "//mirror:BUILD.bazel")`,
+			fmt.Sprintf("tf.local(terraform = %q)", testtools.Terraform(b)),
+			`helper = use_extension("@rules_tf_mirror//tf:extensions.bzl", "tfmirror")`,
+			fmt.Sprintf(`helper.local(binary = "//:tfmirror", platform = %q)`, hostPlatform),
+		},
+	}.String()))
+	m.must(os.Rename(buildHelper(b), ws.Path("tfmirror")))
+	m.must(ws.Write("BUILD.bazel", `exports_files(["tfmirror"])`))
+	m.must(ws.Write("mirror/BUILD.bazel", ""))
+	m.pack(binary, ws.Path(fmt.Sprintf("mirror/%s/terraform-provider-aws_%s_%s.zip", awsSource, version, hostPlatform)))
+	return m
+}
+
+func (m *monorepo) must(err error) {
+	m.Helper()
+	if err != nil {
+		m.Fatal(err)
+	}
+}
+
+// pack writes an uncompressed provider package.
+func (m *monorepo) pack(binary, path string) {
+	in, err := os.Open(binary)
+	m.must(errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o755)))
+	out, err := os.Create(path)
+	m.must(err)
+	archive, header := zip.NewWriter(out), &zip.FileHeader{Name: "terraform-provider-aws"}
+	header.SetMode(0o755)
+	entry, err := archive.CreateHeader(header)
+	m.must(err)
+	_, err = io.Copy(entry, in)
+	m.must(errors.Join(err, archive.Close(), out.Close(), in.Close()))
+}
+
+func (m *monorepo) addModules(parent string, count int) (labels []string) {
+	for i := range count {
+		dir := fmt.Sprintf("%s/m%d", parent, i)
+		m.must(os.CopyFS(m.ws.Path(dir), os.DirFS("testdata/aws")))
+		m.must(m.ws.Write(dir+"/BUILD.bazel", `load("@rules_tf_mirror//tf:defs.bzl", "tf_module")
+tf_module(name = "module", providers = ["hashicorp/aws:`+m.version+`"])`))
+		labels = append(labels, "//"+dir+":module")
+	}
+	return labels
+}
+
+func (m *monorepo) bazel(command string, args ...string) workspace.Result {
+	result, err := m.ws.Run(m.Context(), command, args...)
+	if err != nil || result.ExitCode != 0 {
+		m.Fatal(err, result)
+	}
+	return result
+}
+
+// observe returns the mean duration of some runs, and the peak memory of a process's descendants meanwhile.
+func observe(pid, runs int, run func()) (seconds, peakMB float64) {
+	done := make(chan struct{})
+	defer func() { done <- struct{}{} }()
+	go func() {
+		for {
+			select {
+			case <-done:
+				return
+			case <-time.After(50 * time.Millisecond):
+				_, descendants := residentMB(pid)
+				peakMB = max(peakMB, descendants)
+			}
+		}
+	}()
+	start := time.Now()
+	for range runs {
+		run()
+	}
+	seconds = time.Since(start).Seconds() / float64(runs)
+	return
+}
+
+func residentMB(pid int) (own, descendants float64) {
+	parents, sizes := map[int]int{}, map[int]float64{}
+	entries, _ := os.ReadDir("/proc")
+	for _, entry := range entries {
+		process, err := strconv.Atoi(entry.Name())
+		if err != nil {
+			continue
+		}
+		stat, _ := os.ReadFile("/proc/" + entry.Name() + "/stat") // it may have exited
+		if fields := strings.Fields(string(stat[strings.LastIndex(string(stat), ")")+1:])); len(fields) > 21 {
+			parents[process], _ = strconv.Atoi(fields[1])
+			pages, _ := strconv.Atoi(fields[21])
+			sizes[process] = float64(pages*os.Getpagesize()) / 1e6
+		}
+	}
+	for process, size := range sizes {
+		for ancestor := parents[process]; ancestor != 0; ancestor = parents[ancestor] {
+			if ancestor == pid {
+				descendants += size
+			}
+		}
+	}
+	return sizes[pid], descendants
+}
