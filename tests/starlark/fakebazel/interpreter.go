@@ -115,6 +115,7 @@ func (i *Interpreter) predeclared() starlark.StringDict {
 		"native":          &starlarkstruct.Module{Name: "native"}, // only BUILD files use it
 		"platform_common": &starlarkstruct.Module{Name: "platform_common"},
 		"config": &starlarkstruct.Module{Name: "config", Members: starlark.StringDict{
+			"bool":        starlark.NewBuiltin("config.bool", newDefinition),
 			"string":      starlark.NewBuiltin("config.string", newDefinition),
 			"string_list": starlark.NewBuiltin("config.string_list", newDefinition),
 		}},

@@ -59,7 +59,7 @@ func unescape(sequence string) string {
 
 func isSeparator(r rune) bool { return r != '_' && (r < 'a' || r > 'z') && (r < '0' || r > '9') }
 
-// mentions reports whether a type name occurs anywhere. Type names cannot be computed, so this covers every kind of block.
+// mentions reports whether each word of a name occurs somewhere. Type names cannot be computed, so this covers every kind of block.
 func (c *configuration) mentions(name string) bool {
 	return !slices.ContainsFunc(strings.FieldsFunc(name, isSeparator), func(word string) bool { return !c.words[word] })
 }

@@ -86,6 +86,9 @@ func (s *Session) attach(ctx context.Context, source string, c *configuration) (
 	if o.Args[0] == "test" && !c.mocks(o.Dir, path.Base(source)) {
 		return errors.New("not every test file mocks all its configurations")
 	}
+	if o.Args[0] == "test" && (c.mentions("provisioner local-exec") || c.mentions("data external program")) {
+		return errors.New("the configuration may run commands") // a nested terraform would inherit TF_REATTACH_PROVIDERS
+	}
 	p, err := newProxy(ctx, source, o)
 	if err != nil {
 		return err

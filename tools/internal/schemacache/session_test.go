@@ -82,6 +82,10 @@ func TestPlainPath(t *testing.T) {
 		"no schemas":        func(o *Options) { must(t, os.RemoveAll(o.Schemas)) },
 		"truncated schema":  func(o *Options) { must(t, os.Truncate(filepath.Join(o.Schemas, random), 100)) },
 		"broken binary":     func(o *Options) { must(t, tree.Write(binaryPath(o.PluginDir, random), nil, 0o755)) },
+		"nested commands": func(o *Options) {
+			*o = newModule(t, terraformHost, pet+"provisioner \"local-exec\" {}\n-- a.tftest.hcl --\nmock_provider \"random\" {}", p)
+			o.Args = []string{"test"}
+		},
 	} {
 		o := newModule(t, terraformHost, pet, p)
 		change(&o)
