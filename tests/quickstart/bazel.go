@@ -11,14 +11,10 @@ import (
 	"rules_tf_mirror/tests/workspace"
 )
 
-const buildFile = `load("@rules_tf_mirror//tf:defs.bzl", "tf_module", "tf_root_module")
-
-tf_module(name = "live")
-
-tf_root_module(
-    name = "prod",
-    module = ":live",
-)
+// backend makes sync declare a root module.
+const backend = `terraform {
+  backend "local" {}
+}
 `
 
 func (d *demo) withBazel(ctx context.Context, bazel string) error {
@@ -38,20 +34,21 @@ func (d *demo) withBazel(ctx context.Context, bazel string) error {
 		})
 	}
 	for _, s := range [][2]string{
-		{"The first build selects, verifies and records a provider, and tests the module", "test //..."},
-		{"See what would change", "run //live:prod -- plan -no-color"},
-		{"Do it", "run //live:prod -- apply -no-color"},
+		{"Generate the BUILD files, and select, verify and lock the provider", "run @rules_tf_mirror//tf:sync"},
+		{"Test the module", "test //..."},
+		{"See what would change", "run //live:tf -- plan -no-color"},
+		{"Apply the saved plan", "run //live:tf -- apply -no-color"},
 	} {
 		if err := step(s[0], s[1]); err != nil {
 			return err
 		}
 	}
 	d.stopRegistry()
-	err = step("From now on, the registry is down. Nothing has changed", "run //live:prod -- plan -no-color")
+	err = step("From now on, the registry is down. Nothing has changed", "run //live:tf -- plan -no-color")
 	if err != nil {
 		return err
 	}
-	return step("For CI: everything is recorded", "build --lockfile_mode=error @tf_toolchains//:manifest.json")
+	return step("For CI: the generated files are up to date", "run --lockfile_mode=error @rules_tf_mirror//tf:sync -- --check")
 }
 
 // newWorkspace writes the example. Its .bazelrc has what Bazel needs to go on after this program has ended.
@@ -72,19 +69,19 @@ func (d *demo) newWorkspace(bazel string) (*workspace.Workspace, error) {
 	}
 	// Go gets the modules of the helper past the embedded registry.
 	direct := workspace.PublicHosts()
-	module := workspace.Module{Source: root, Mirror: []string{"acme/demo:~> 1.0"}, Register: true}
+	module := workspace.Module{Source: root, Attrs: []string{`mirror_json = "//:providers.json"`}, Register: true}
 	if d.terraform == "" {
 		direct += ",releases.hashicorp.com"
-		module.Attrs = []string{`version = "1.11.4"`}
+		module.Attrs = append(module.Attrs, `version = "1.11.4"`)
 	} else {
 		module.Deps = []string{fmt.Sprintf("tf.local(terraform = %q)", d.terraform)}
 	}
 	ws.Env = append(ws.Env, "NO_PROXY="+direct, "no_proxy="+direct,
 		"SSL_CERT_FILE="+d.reg.CABundleFile(), "GIT_SSL_CAINFO="+d.reg.CABundleFile())
 	rc := fmt.Sprintf("startup --output_base=%s\ncommon --repository_cache=%s\n", ws.OutputBase, ws.RepositoryCache)
-	fmt.Printf("\nMODULE.bazel of the example:\n\n%s\nlive/BUILD.bazel:\n\n%s\n", module, buildFile)
+	fmt.Printf("\nMODULE.bazel of the example:\n\n%s\nlive/main.tf:\n\n%s\n", module, configuration)
 	return ws, errors.Join(
-		ws.Write("MODULE.bazel", module.String()), ws.Write("live/BUILD.bazel", buildFile),
+		ws.Write("MODULE.bazel", module.String()), ws.Write("live/backend.tf", backend),
 		ws.Write("live/main.tf", configuration), ws.Write(".bazelrc", rc),
 	)
 }

@@ -95,12 +95,7 @@ func (env *environment) lock(ctx context.Context, flags lockFlags) error {
 			return err
 		}
 	}
-	options.Remote = module.Known(facts, options.Request.Tool)
-	if server := lockfile.FindServer(env.args[0], flags.lockfile); server != nil && options.Check == lock.Write {
-		server.ClearNotice()
-		options.BeforeEdit = func() error { return server.PrepareEdit(ctx, shown.begin) }
-	}
-	report, err := lock.Run(ctx, options)
+	report, err := env.runLock(ctx, options, facts, shown)
 	shown.end()
 	if err != nil {
 		return fail(codeInput, err)
@@ -108,6 +103,15 @@ func (env *environment) lock(ctx context.Context, flags lockFlags) error {
 	report.Warnings = slices.Concat(gathered.Warnings, report.Warnings, options.Source.Warnings())
 	report.Differences = append(gathered.Differences, report.Differences...)
 	return env.printLock(flags, report, code)
+}
+
+func (env *environment) runLock(ctx context.Context, options lock.Options, facts fact.Facts, shown *progress) (*lock.Report, error) {
+	options.Remote = module.Known(facts, options.Request.Tool)
+	if server := lockfile.FindServer(env.args[0], options.Lockfile); server != nil && options.Check == lock.Write {
+		server.ClearNotice()
+		options.BeforeEdit = func() error { return server.PrepareEdit(ctx, shown.begin) }
+	}
+	return lock.Run(ctx, options)
 }
 
 func (env *environment) lockOptions(flags lockFlags, shown *progress) (lock.Options, error) {

@@ -94,8 +94,14 @@ func (env *environment) resolveUnknown(
 	if err != nil {
 		return 0, fail(codeInput, err)
 	}
+	return env.resolveCalls(ctx, flags, gathered.Unknown, o, facts)
+}
+
+func (env *environment) resolveCalls(
+	ctx context.Context, flags lockFlags, unknown []gather.Call, o *lock.Options, facts fact.Facts,
+) (code int, err error) {
 	var calls []fact.Module
-	for _, call := range gathered.Unknown {
+	for _, call := range unknown {
 		if call.Source != "" { // else it is computed
 			position := fmt.Sprintf("%s:%d", call.File, call.Line)
 			calls = append(calls, fact.Module{Source: call.Source, Version: call.Version, WantedBy: []string{position}})

@@ -114,6 +114,7 @@ func newRootCommand(env *environment) *cobra.Command {
 		newFetchCommand(env), newGatherCommand(env), newHashCommand(env), newInstallCommand(env), newLockCommand(env),
 		newModuleCommand(env), newParseCommand(env), newResolveCommand(env), newRunCommand(env), newStageCommand(), newToolCommand(env),
 		newSchemaCommand(),
+		newSyncCommand(env),
 	)
 	return root
 }

@@ -4,7 +4,7 @@ load("//tf/private:deprecated.bzl", "translate_download")
 load("//tf/private:entries.bzl", "consists_of", "exact_version", "full_name", "read_entry")
 load(":extras.bzl", "read_extras")
 load(":installation.bzl", "read_installation", "workspace_path")
-load(":mirror_json.bzl", "read_mirror_json")
+load(":mirror_json.bzl", "mirror_json_path", "read_mirror_json", "synced_mirror_json")
 load(":remote_modules.bzl", "normal_sources", "read_call")
 
 visibility(["//tf/..."])
@@ -191,7 +191,7 @@ def read_config(module_ctx, facts):
         `read_entry` returns them, with `wanted_by`, and `gathered` if no person wrote them), `platforms`,
         `optional_platforms`, `modules` (structs of `call`, as `read_call` returns it, `wanted_by` and `gathered`),
         `default_host` (the registry of sources without a host), `tool`, `local_tool`, `signers`, `exceptions`,
-        `strict`, `warnings`, and `request`: what a request of the helper says besides providers and facts, with paths
+        `strict`, `mirror_json`, `warnings`, and `request`: what a request of the helper says besides providers and facts, with paths
         below the workspace.
     """
     settings = _root_settings(module_ctx.modules)
@@ -215,8 +215,8 @@ def read_config(module_ctx, facts):
         if not any([key in (entry.source, entry.source.rpartition("/")[0]) for entry in entries]):
             warnings.append("tf.download: signers names {}, which matches no entry".format(key))
     for label in [tag.mirror_json for module in module_ctx.modules for tag in module.tags.download if tag.mirror_json]:
-        if not module_ctx.path(label).exists:
-            warnings.append("tf.download: {} does not exist yet. Run `bazel run //:providers_lock` to generate it".format(label))
+        if not mirror_json_path(module_ctx, label).exists:
+            warnings.append("tf.download: {} does not exist yet. `bazel run @rules_tf_mirror//tf:sync` generates it".format(label))
     downloader_config = settings.get("downloader_config")
     request = read_installation(module_ctx) | {
         "downloader_config": workspace_path(downloader_config) if downloader_config else None,
@@ -236,6 +236,7 @@ def read_config(module_ctx, facts):
     return struct(
         default_host = host,
         entries = entries,
+        mirror_json = synced_mirror_json(module_ctx),
         modules = _modules(module_ctx, listed, tool, host, facts),
         platforms = platforms,
         optional_platforms = optional,

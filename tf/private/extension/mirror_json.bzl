@@ -1,7 +1,8 @@
 """Reads the file that `mirror_json` of `tf.download` names."""
 
-load("//tf/private:facts.bzl", "member")
+load("//tf/private:facts.bzl", "member", "workspace_root")
 load("//tf/private:run_helper.bzl", "parse")
+load(":installation.bzl", "workspace_path")
 
 visibility(["//tf/..."])
 
@@ -18,8 +19,20 @@ def _item(element):
         return None
     return struct(call = (source, version.strip()) if source else None, text = text, wanted_by = wanted_by)
 
+def _in_workspace(label):
+    return str(label).removeprefix("@@").startswith("//")
+
+def mirror_json_path(module_ctx, label):
+    """The path of the file. Resolving its label would need a BUILD file, which sync has yet to write."""
+    return module_ctx.path("{}/{}".format(workspace_root(module_ctx), workspace_path(label)) if _in_workspace(label) else label)
+
+def synced_mirror_json(module_ctx):
+    """The workspace-relative path of the root module's first file, or None."""
+    labels = [tag.mirror_json for module in module_ctx.modules if module.is_root for tag in module.tags.download]
+    return ([workspace_path(label) for label in labels if label and _in_workspace(label)] + [None])[0]
+
 def read_mirror_json(module_ctx, label):
-    """Reads the entries of a file. One that is missing or empty has none: the lock target is going to write it.
+    """Reads the entries of a file. One that is missing or empty has none: sync is going to write it.
 
     Args:
         module_ctx: the context of the extension.
@@ -29,7 +42,7 @@ def read_mirror_json(module_ctx, label):
         Structs with the `text` of a provider or the `call` of a module, and `wanted_by`, which is None for a
         hand-written entry.
     """
-    path = module_ctx.path(label)
+    path = mirror_json_path(module_ctx, label)
     module_ctx.watch(path)
     text = module_ctx.read(path) if path.exists else ""
     if hash(text[:3]) == _BYTE_ORDER_MARK_HASH:

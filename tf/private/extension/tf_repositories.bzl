@@ -187,6 +187,8 @@ def _declare(config, facts, has_facts, plan, tool_errors, modules):
             for entry in config.entries
         ],
     }
+    if config.mirror_json:
+        manifest["mirror_json"] = config.mirror_json
     if config.tools:
         manifest["tools"] = tools_json(config)
     if config.modules:

@@ -40,6 +40,8 @@ type Request struct {
 
 	// HasFacts says in a manifest that this Bazel records facts. So lock notices if somebody removed all of them.
 	HasFacts bool `json:"has_facts,omitempty"`
+	// MirrorJSON is, in a manifest, the workspace-relative path of the file that sync writes.
+	MirrorJSON string `json:"mirror_json,omitempty"`
 }
 
 // Entry is one line of the request. The same source may be wanted under several constraints.

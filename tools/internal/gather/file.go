@@ -142,6 +142,11 @@ type Job struct {
 	// Selected returns the version of an entry, which is written in place of its constraint; empty for one that is not
 	// known. nil: constraints are written.
 	Selected func(source, constraint string) string
+
+	Result  *Result // of Paths, if they have been read already
+	Partial bool    // some configurations could not be read, so no entry is dropped
+	// Retained has the labels of root modules by the entries that only their state needs. nil keeps those of the file.
+	Retained map[string][]string
 }
 
 // Outcome is what Run found out about a file.
@@ -156,9 +161,12 @@ func Run(ctx context.Context, j Job) (*Outcome, error) {
 	if j.Options.Base == "" {
 		j.Options.Base = filepath.Dir(j.Out)
 	}
-	result, err := Gather(j.Paths, j.Options)
-	if err != nil {
-		return nil, err
+	result := j.Result
+	if result == nil {
+		var err error
+		if result, err = Gather(j.Paths, j.Options); err != nil {
+			return nil, err
+		}
 	}
 	if j.Selected != nil {
 		result.Pin(j.Selected)
@@ -174,6 +182,7 @@ func Run(ctx context.Context, j Job) (*Outcome, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
+	result.retain(old, j)
 	text, err := result.Update(old)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", j.Out, err)

@@ -1,0 +1,138 @@
+package buildgen
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/bazelbuild/bazel-gazelle/language"
+	"github.com/bazelbuild/bazel-gazelle/merger"
+	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/rogpeppe/go-internal/diff"
+	"golang.org/x/sync/errgroup"
+
+	"rules_tf_mirror/tools/internal/file"
+)
+
+// Change is a BUILD file that is out of date.
+type Change struct {
+	Path     string
+	Old, New []byte
+}
+
+// Diff returns the change in unified format.
+func (c Change) Diff() string {
+	_, text, _ := strings.Cut(string(diff.Diff(c.Path, c.Old, c.Path, c.New)), "\n")
+	return text
+}
+
+// Generate returns the BUILD files that have to change, and the provider entries that the mirror lacks. Call it once.
+func (w *Workspace) Generate(mirror Mirror) (changes []Change, missing []string) {
+	t := &terraform{Workspace: w, mirror: mirror, usedGroups: map[string]bool{}}
+	t.noteMissingRetained()
+	for _, r := range w.roots {
+		w.exportVarFiles(r)
+	}
+	for _, d := range w.modules {
+		if d.custom || !d.writable || len(d.rules) == 1 && d.rules[0].ShouldKeep() {
+			continue
+		}
+		w.Problems, w.Warnings = append(w.Problems, d.read.Errors...), append(w.Warnings, d.read.Warnings...)
+		if d.isValid() {
+			w.collectData(d)
+		}
+	}
+	for _, d := range w.all {
+		t.findUsedGroups(d)
+	}
+	// Generating looks at the existing rules of other packages, so nothing is merged before it is done.
+	results := make([]language.GenerateResult, len(w.all))
+	for i, d := range w.all {
+		if d.writable && d.isPackage {
+			results[i] = t.GenerateRules(language.GenerateArgs{Config: d.config, Dir: w.abs(d.path), Rel: d.pkg(), File: d.file})
+		}
+	}
+	for i, d := range w.all {
+		if d.writable && len(results[i].Gen)+len(results[i].Empty)+len(d.exports) > 0 {
+			if change, changed := t.merge(d, results[i]); changed {
+				changes = append(changes, change)
+			}
+		}
+		results[i] = language.GenerateResult{}
+	}
+	w.Problems, w.Warnings = sorted(w.Problems), sorted(w.Warnings)
+	return changes, sorted(t.missing)
+}
+
+// merge applies generated rules to a BUILD file. Formatting alone is not a change.
+func (t *terraform) merge(d *directory, result language.GenerateResult) (c Change, changed bool) {
+	f := d.file
+	if f == nil {
+		f = rule.EmptyFile(t.abs(path.Join(d.path, d.config.DefaultBuildFileName())), d.pkg())
+	}
+	before := f.Format()
+	infos, loads := t.Kinds(), t.ApparentLoads(d.config.ModuleToApparentName)
+	for _, r := range slices.Concat(result.Gen, result.Empty) {
+		kind := r.Kind()
+		symbol, load := d.mappedKind(kind)
+		if load != "" {
+			loads = addLoad(loads, load, symbol)
+		}
+		for _, old := range d.rulesOf(kind) {
+			if old.Name() == r.Name() {
+				if old.Kind() == kind && !old.ShouldKeep() {
+					old.SetKind(symbol)
+				}
+				symbol = old.Kind()
+			}
+		}
+		r.SetKind(symbol)
+		infos[symbol] = kinds[kind]
+	}
+	merger.MergeFile(f, result.Empty, result.Gen, merger.PreResolve, infos, nil)
+	if len(d.exports) > 0 {
+		r := rule.NewRule("exports_files", "")
+		r.AddArg(list{values: d.exports}.BzlExpr())
+		r.Insert(f)
+	}
+	merger.FixLoads(f, loads)
+	c = Change{Path: path.Join(d.path, filepath.Base(f.Path)), Old: f.Content, New: f.Format()}
+	changed = !bytes.Equal(before, c.New)
+	if bytes.Contains(c.Old, []byte("\r\n")) {
+		c.New = bytes.ReplaceAll(bytes.ReplaceAll(c.New, []byte("\r\n"), []byte("\n")), []byte("\n"), []byte("\r\n"))
+	}
+	return c, changed
+}
+
+func addLoad(loads []rule.LoadInfo, name, symbol string) []rule.LoadInfo {
+	for i := range loads {
+		if loads[i].Name == name {
+			loads[i].Symbols = append(loads[i].Symbols, symbol)
+			return loads
+		}
+	}
+	return append(loads, rule.LoadInfo{Name: name, Symbols: []string{symbol}})
+}
+
+// concurrentWrites hides the latency of flushing each file.
+const concurrentWrites = 32
+
+// Write applies changes. Each file is replaced atomically, unless it was edited since it was read.
+func (w *Workspace) Write(changes []Change) error {
+	var group errgroup.Group
+	group.SetLimit(concurrentWrites)
+	for _, c := range changes {
+		group.Go(func() error {
+			if now, _ := os.ReadFile(w.abs(c.Path)); !bytes.Equal(now, c.Old) && !bytes.Equal(now, c.New) {
+				return fmt.Errorf("%s changed while sync was running. Run it again", c.Path)
+			}
+			_, err := file.Write(w.abs(c.Path), c.New)
+			return err
+		})
+	}
+	return group.Wait()
+}

@@ -1,0 +1,104 @@
+package buildgen
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/rogpeppe/go-internal/txtar"
+
+	"rules_tf_mirror/tools/internal/provider"
+)
+
+var update = flag.Bool("update", false, "rewrite the last file of each archive in testdata")
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// extract creates a Git repository. A file named "link -> target" becomes a symbolic link.
+func extract(t *testing.T, files []txtar.File, newline string) string {
+	t.Helper()
+	dir, err := filepath.EvalSymlinks(t.TempDir())
+	check(t, err)
+	check(t, exec.Command("git", "init", dir).Run())
+	for _, f := range files {
+		name, target, isLink := strings.Cut(f.Name, " -> ")
+		name = filepath.Join(dir, name)
+		check(t, os.MkdirAll(filepath.Dir(name), 0o755))
+		if isLink {
+			check(t, os.Symlink(target, name))
+		} else {
+			check(t, os.WriteFile(name, []byte(strings.ReplaceAll(string(f.Data), "\n", newline)), 0o644))
+		}
+	}
+	return dir
+}
+
+var position = regexp.MustCompile(`^\S+`)
+
+// generate syncs against a mirror with two versions of hashicorp/random. It returns the written files and the findings.
+func generate(t *testing.T, dir string) (files, findings string) {
+	t.Helper()
+	random, err := provider.ParseAddress("hashicorp/random", provider.Terraform)
+	check(t, err)
+	mirror := Mirror{Pins: map[provider.Address][]provider.Pin{}}
+	for constraint, version := range map[string]string{"~> 3.1": "3.1.3", "": "3.6.0"} {
+		c, _ := provider.ParseOptionalConstraint(constraint)
+		v, _ := provider.ParseVersion(version)
+		mirror.Pins[random] = append(mirror.Pins[random], provider.Pin{Constraint: c, Version: v})
+	}
+	w, err := Load(t.Context(), Options{Dir: dir, Tool: provider.Terraform, MirrorJSON: "third_party/providers.json"})
+	check(t, err)
+	w.Read(nil)
+	changes, missing := w.Generate(mirror)
+	check(t, w.Write(changes))
+	for _, c := range changes {
+		files += fmt.Sprintf("== %s\n%s", c.Path, strings.ReplaceAll(string(c.New), "\r\n", "\n"))
+	}
+	for _, problem := range w.Problems {
+		findings += "== problem " + position.FindString(problem) + "\n"
+	}
+	for _, entry := range missing {
+		findings += "== missing " + entry + "\n"
+	}
+	return files, findings
+}
+
+// Each archive is a workspace, followed by the expected result. Gazelle allows one walk at a time, so none is parallel.
+func TestGenerate(t *testing.T) {
+	names, _ := filepath.Glob("testdata/*.txtar")
+	if len(names) == 0 {
+		t.Fatal("no archives in testdata")
+	}
+	for _, name := range names {
+		t.Run(filepath.Base(name), func(t *testing.T) {
+			archive, err := txtar.ParseFile(name)
+			check(t, err)
+			last := len(archive.Files) - 1
+			for _, newline := range []string{"\n", "\r\n"} {
+				dir := extract(t, archive.Files[:last], newline)
+				files, findings := generate(t, dir)
+				if *update && newline == "\n" {
+					archive.Files[last].Data = []byte(files + findings)
+					check(t, os.WriteFile(name, txtar.Format(archive), 0o644))
+				}
+				if diff := cmp.Diff(string(archive.Files[last].Data), files+findings); diff != "" {
+					t.Errorf("newline %q (-want +got):\n%s", newline, diff)
+				}
+				if again, _ := generate(t, dir); again != "" {
+					t.Errorf("the second run wrote:\n%s", again)
+				}
+			}
+		})
+	}
+}

@@ -1,0 +1,185 @@
+package buildgen
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+
+	"github.com/bazelbuild/bazel-gazelle/config"
+	"github.com/bazelbuild/bazel-gazelle/language"
+	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/bmatcuk/doublestar/v4"
+)
+
+const (
+	languageName = "terraform"
+
+	moduleKind           = "tf_module"
+	rootKind             = "tf_root_module"
+	lockKind             = "tf_providers_lock"
+	requirementsTestKind = "tf_requirements_test"
+	groupKind            = "filegroup"
+
+	rootDirective    = "tf_root"
+	fixtureDirective = "tf_fixture"
+)
+
+// terraform is the Gazelle language.
+type terraform struct {
+	language.BaseLang
+	*Workspace
+	mirror     Mirror
+	missing    []string        // entries that the mirror lacks
+	usedGroups map[string]bool // labels in rules that are not updated
+}
+
+var _ language.Language = (*terraform)(nil)
+
+// settings are the patterns of the directives that apply to a directory.
+type settings struct{ roots, fixtures []string }
+
+func settingsOf(c *config.Config) settings {
+	s, _ := c.Exts[languageName].(settings)
+	return s
+}
+
+func (s settings) isRoot(dir string) bool    { return matchesAny(s.roots, dir) }
+func (s settings) isFixture(dir string) bool { return matchesAny(s.fixtures, dir) }
+
+func (*terraform) Name() string { return languageName }
+
+func (*terraform) KnownDirectives() []string { return []string{rootDirective, fixtureDirective} }
+
+func (t *terraform) Configure(c *config.Config, rel string, f *rule.File) {
+	if f == nil {
+		return
+	}
+	s := settingsOf(c)
+	for _, directive := range f.Directives {
+		switch pattern := path.Join(".", globSyntax.ReplaceAllString(rel, `\$0`), directive.Value); {
+		case !slices.Contains(t.KnownDirectives(), directive.Key):
+		case !doublestar.ValidatePattern(pattern):
+			t.Problems = append(t.Problems, fmt.Sprintf("%s: gazelle:%s: invalid pattern %q", f.Path, directive.Key, directive.Value))
+		case directive.Key == rootDirective:
+			s.roots = append(slices.Clip(s.roots), pattern)
+		default:
+			s.fixtures = append(slices.Clip(s.fixtures), pattern, path.Join(pattern, "**"))
+		}
+	}
+	c.Exts[languageName] = s
+}
+
+var kinds = map[string]rule.KindInfo{
+	moduleKind:           merging("data", "deps", "providers", "remote_modules", "test_deps"),
+	rootKind:             merging("providers", "remote_modules"),
+	lockKind:             merging("mirror_json", "requirements"),
+	requirementsTestKind: merging("requirements", "srcs"),
+	groupKind:            merging("srcs"),
+}
+
+func merging(attributes ...string) rule.KindInfo {
+	info := rule.KindInfo{MergeableAttrs: map[string]bool{}, NonEmptyAttrs: map[string]bool{"srcs": true}}
+	for _, name := range attributes {
+		info.MergeableAttrs[name] = true
+	}
+	return info
+}
+
+func (*terraform) Kinds() map[string]rule.KindInfo { return maps.Clone(kinds) }
+
+func (*terraform) ApparentLoads(apparentName func(string) string) []rule.LoadInfo {
+	return []rule.LoadInfo{{Name: defsLabel(apparentName), Symbols: []string{moduleKind, lockKind, requirementsTestKind, rootKind}}}
+}
+
+func defsLabel(apparentName func(string) string) string {
+	return "@" + cmp.Or(apparentName("rules_tf_mirror"), "rules_tf_mirror") + "//tf:defs.bzl"
+}
+
+func (t *terraform) GenerateRules(args language.GenerateArgs) (result language.GenerateResult) {
+	d := t.dirs[path.Clean(args.Rel)]
+	if d.name != "" && !d.custom && len(d.rules) == 0 {
+		result.Gen = append(result.Gen, t.moduleRule(d, d.name, nil))
+	}
+	for _, old := range d.rules {
+		if d.isValid() {
+			result.Gen = append(result.Gen, t.moduleRule(d, old.Name(), old))
+		}
+	}
+	for _, root := range d.roots {
+		if root.module.isValid() {
+			r := rule.NewRule(rootKind, root.name)
+			r.SetAttr("module", ":"+root.module.name) // not merged into an existing rule
+			t.setPackages(r, root.rule, root.module, t.retained(root))
+			result.Gen = append(result.Gen, r)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(d.groups)) {
+		r := rule.NewRule(groupKind, name)
+		r.SetAttr("srcs", list{values: d.groups[name]})
+		r.SetAttr("visibility", workspaceVisibility)
+		result.Gen = append(result.Gen, r)
+	}
+	if d == t.lock.pkg {
+		result.Gen = append(result.Gen, t.lockRules()...)
+	}
+	result.Empty, result.Imports = t.staleRules(d), make([]any, len(result.Gen))
+	return result
+}
+
+var workspaceVisibility = []string{"//:__subpackages__"}
+
+// moduleRule returns a tf_module. A new one is written even for an invalid configuration, so that its checks fail.
+func (t *terraform) moduleRule(d *directory, name string, old *rule.Rule) *rule.Rule {
+	r := rule.NewRule(moduleKind, name)
+	if old == nil && t.hasTests(d) {
+		r.SetAttr("size", "small")
+	}
+	if d.file == nil || !d.file.HasDefaultVisibility() {
+		r.SetAttr("visibility", workspaceVisibility)
+	}
+	setList(r, old, "data", list{values: t.data(d, old), explicit: true})
+	if !d.isValid() {
+		r.SetAttr("providers", list{})
+		return r
+	}
+	deps, testDeps := t.dependencies(d, old)
+	setList(r, old, "deps", list{values: deps})
+	setList(r, old, "test_deps", list{values: testDeps})
+	t.setPackages(r, old, d, nil)
+	return r
+}
+
+// staleRules returns the rules to delete. Root modules are never among them: they may have state.
+func (t *terraform) staleRules(d *directory) (stale []*rule.Rule) {
+	for _, old := range t.staleModules(d) {
+		if i := slices.IndexFunc(t.roots, func(r *root) bool { return r.module == d }); i >= 0 {
+			t.Problems = append(t.Problems, fmt.Sprintf("%s has no configuration, but %s uses it. "+
+				"Restore a .tf file to destroy its resources, or delete the target", d.path, t.roots[i].label()))
+		} else {
+			stale = append(stale, rule.NewRule(moduleKind, old.Name()))
+		}
+	}
+	for _, old := range d.rulesOf(groupKind) {
+		if name := old.Name(); isGroup(name) && d.groups[name] == nil && !t.usedGroups[path.Join(d.path, name)] {
+			stale = append(stale, rule.NewRule(groupKind, name))
+		}
+	}
+	return stale
+}
+
+// findUsedGroups notes the filegroups that will still be referred to although no module was found to read them.
+func (t *terraform) findUsedGroups(d *directory) {
+	for _, r := range d.allRules() {
+		labels := append(attrStrings(r, "data"), attrStrings(r, "srcs")...)
+		if d.isValid() && d.writable && slices.Contains(d.rules, r) || slices.Contains(t.staleModules(d), r) {
+			labels = keptStrings(r, "data")
+		}
+		for _, text := range labels {
+			if pkg, name := t.lookUp(d, text); pkg != nil && isGroup(name) {
+				t.usedGroups[path.Join(pkg.path, name)] = true
+			}
+		}
+	}
+}

@@ -1,0 +1,175 @@
+package buildgen
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/bazelbuild/bazel-gazelle/label"
+	"github.com/bazelbuild/bazel-gazelle/resolve"
+	"github.com/bazelbuild/bazel-gazelle/rule"
+
+	"rules_tf_mirror/tools/internal/gather"
+)
+
+// findModules decides which directories are modules, and names their targets. Parents come before their children.
+func (w *Workspace) findModules() {
+	for _, d := range w.all {
+		configuration := w.configuration(d)
+		if len(configuration) == 0 || settingsOf(d.config).isFixture(d.path) || w.holdsParentTests(d) {
+			continue
+		}
+		existing := d.rulesOf(moduleKind)
+		for _, r := range existing {
+			if w.describes(d, r, configuration) {
+				d.rules = append(d.rules, r)
+			}
+		}
+		switch {
+		case len(existing) > 0:
+			d.name, d.custom = slices.Concat(d.rules, existing)[0].Name(), len(d.rules) == 0
+		case d.calls(moduleKind) || w.isClaimed(path.Join(d.path, configuration[0])):
+			d.custom = true
+		case !d.writable:
+			continue
+		default:
+			d.name, d.isPackage = d.freeName(path.Base(d.path), "module"), true
+		}
+		w.modules = append(w.modules, d)
+	}
+}
+
+func (w *Workspace) configuration(d *directory) []string {
+	return slices.DeleteFunc(slices.Clone(d.files), func(name string) bool { return !gather.IsConfiguration(name, w.Tool) })
+}
+
+func (w *Workspace) hasTestFiles(d *directory) bool {
+	return d != nil && slices.ContainsFunc(d.files, func(name string) bool { return gather.IsTest(name, w.Tool) })
+}
+
+func (w *Workspace) hasTests(d *directory) bool {
+	return w.hasTestFiles(d) || w.hasTestFiles(w.dirs[path.Join(d.path, "tests")])
+}
+
+// holdsParentTests reports whether d is the test directory of a module. As a package it would hide the tests.
+func (w *Workspace) holdsParentTests(d *directory) bool {
+	if path.Base(d.path) != "tests" || w.dirs[path.Dir(d.path)].name == "" || !w.hasTestFiles(d) {
+		return false
+	}
+	if d.isPackage {
+		w.warn("%s has the test files of its parent, which cannot run them from another package. Delete its BUILD file", d.path)
+	}
+	return !d.isPackage
+}
+
+// describes reports whether the srcs of a rule are exactly the configuration of its directory.
+func (w *Workspace) describes(d *directory, r *rule.Rule, configuration []string) bool {
+	if r.Attr("srcs") == nil {
+		return true
+	}
+	for _, src := range r.AttrStrings("srcs") {
+		if !w.hasFile(path.Join(d.path, src)) {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(configuration, func(name string) bool { return !includes(r.Attr("srcs"), name) })
+}
+
+// isClaimed reports whether a hand-written tf_module in a directory above has a file in its srcs.
+func (w *Workspace) isClaimed(name string) bool {
+	owner := w.owner(name)
+	rel, _ := below(owner.path, name)
+	return slices.ContainsFunc(owner.rulesOf(moduleKind), func(r *rule.Rule) bool { return includes(r.Attr("srcs"), rel) })
+}
+
+// freeName returns the preferred name for a new target, unless that is reserved or taken.
+func (d *directory) freeName(preferred, fallback string) string {
+	if !slices.Contains([]string{".", "all", rootName}, preferred) && !d.isTaken(preferred) {
+		return preferred
+	}
+	for d.isTaken(fallback) {
+		fallback += "_"
+	}
+	return fallback
+}
+
+func (d *directory) isTaken(name string) bool {
+	return d.hasTarget(name) || slices.Contains(d.files, name)
+}
+
+// moduleLabel returns the target that provides a called directory. Bazel also finds a package through a symbolic link.
+func (w *Workspace) moduleLabel(from *directory, dir string) (label.Label, bool) {
+	if l, ok := resolve.FindRuleWithOverride(from.config, resolve.ImportSpec{Lang: languageName, Imp: dir}, languageName); ok {
+		return l, true
+	}
+	d := w.dirs[dir]
+	if d != nil {
+		dir = d.pkg()
+	} else if d = w.dirs[w.real(dir)]; d == nil {
+		return label.NoLabel, false
+	}
+	return label.New("", dir, d.name), d.name != ""
+}
+
+// ownCalls returns the local calls that no dependency provides for: those of the module itself, of directories without a
+// target, and those whose source depends on the module's arguments.
+func (w *Workspace) ownCalls(d *directory) []gather.Call {
+	return slices.DeleteFunc(slices.Clone(d.read.Local), func(call gather.Call) bool {
+		caller := w.dirs[path.Dir(call.File)]
+		return call.Dir == d.path || caller != d && caller.isValid() && caller.name != "" &&
+			slices.ContainsFunc(caller.read.Local, func(c gather.Call) bool { return c.Dir == call.Dir && !c.InTest() })
+	})
+}
+
+// dependencies returns deps and test_deps. old is the existing rule or nil.
+func (w *Workspace) dependencies(d *directory, old *rule.Rule) (deps, testDeps []string) {
+	written := map[string]string{} // the user's choice among the targets of a package
+	surviving := func(attribute string) (labels []string) {
+		for _, text := range attrStrings(old, attribute) {
+			target, name := w.lookUp(d, text)
+			if target == nil && strings.HasPrefix(text, "@") || target != nil && target.hasTarget(name) && !w.manages(target, name) {
+				labels = append(labels, text)
+			}
+			if target != nil && target.hasTarget(name) {
+				written[target.path] = text
+			}
+		}
+		return labels
+	}
+	deps, testDeps = surviving("deps"), surviving("test_deps")
+	for _, call := range w.ownCalls(d) { // calls in tests come last
+		l, ok := w.moduleLabel(d, call.Dir)
+		switch text := cmp.Or(written[call.Dir], l.String()); {
+		case !ok:
+		case !call.InTest():
+			deps = append(deps, text)
+		case !slices.Contains(deps, text):
+			testDeps = append(testDeps, text)
+		}
+	}
+	return deps, testDeps
+}
+
+// manages reports whether a target is a tf_module that stands for its directory.
+func (w *Workspace) manages(d *directory, name string) bool {
+	return name == d.name && !d.custom ||
+		slices.ContainsFunc(slices.Concat(d.rules, w.staleModules(d)), func(r *rule.Rule) bool { return r.Name() == name })
+}
+
+// staleModules returns the tf_module rules of a directory that has no configuration any more.
+func (w *Workspace) staleModules(d *directory) []*rule.Rule {
+	if len(w.configuration(d)) > 0 && !settingsOf(d.config).isFixture(d.path) {
+		return nil
+	}
+	return slices.DeleteFunc(d.rulesOf(moduleKind), func(r *rule.Rule) bool { return r.Attr("srcs") != nil || r.ShouldKeep() })
+}
+
+// lookUp returns the package and name of a label that is written in a package. The package is nil if it was not walked.
+func (w *Workspace) lookUp(from *directory, text string) (*directory, string) {
+	l, err := label.Parse(text)
+	if err != nil || l.Repo != "" && l.Repo != "@" && l.Repo != from.config.RepoName {
+		return nil, ""
+	}
+	return w.dirs[path.Clean(l.Abs("", from.pkg()).Pkg)], l.Name
+}

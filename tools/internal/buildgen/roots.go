@@ -1,0 +1,116 @@
+package buildgen
+
+import (
+	"fmt"
+	"path"
+	"slices"
+
+	"github.com/bazelbuild/bazel-gazelle/rule"
+
+	"rules_tf_mirror/tools/internal/gather"
+	"rules_tf_mirror/tools/internal/provider"
+)
+
+const rootName = "tf"
+
+// root is a tf_root_module.
+type root struct {
+	pkg    *directory
+	name   string
+	rule   *rule.Rule // nil for a new one
+	module *directory // nil if its module is not one that sync manages
+}
+
+func (r *root) label() string { return "//" + r.pkg.pkg() + ":" + r.name }
+
+// findRoots collects the existing root modules, and adds those that are missing.
+func (w *Workspace) findRoots() {
+	w.roots = nil
+	add := func(r *root) { w.roots, r.pkg.roots = append(w.roots, r), append(r.pkg.roots, r) }
+	used := map[*directory]bool{}
+	for _, d := range w.all {
+		d.roots = nil
+		for _, text := range d.arguments("module") { // also of wrapper macros and in comprehensions
+			module, _ := w.lookUp(d, text)
+			used[module] = true
+		}
+		for _, r := range d.rulesOf(rootKind) {
+			module, name := w.lookUp(d, r.AttrString("module"))
+			if module != nil && !w.manages(module, name) {
+				module = nil
+			}
+			add(&root{pkg: d, name: r.Name(), rule: r, module: module})
+		}
+	}
+	for _, d := range w.modules {
+		isRoot := d.read.HasBackend || settingsOf(d.config).isRoot(d.path)
+		if isRoot && d.isValid() && d.writable && !d.custom && !used[d] && !d.calls(rootKind) {
+			add(&root{pkg: d, name: d.freeName(rootName, rootName), module: d})
+		}
+	}
+}
+
+// retained returns the providers that a root module has used and no longer requires. Its state may still need them.
+func (w *Workspace) retained(r *root) []string {
+	entries := attrStrings(r.rule, "providers")
+	switch {
+	case r.module == nil:
+		return nil
+	case r.module.read == nil: // all its files were deleted
+		return entries
+	case !r.module.isValid():
+		return nil // neither its rule nor its entries are touched
+	case w.Prune && len(r.module.read.Unknown) == 0:
+		entries = keptStrings(r.rule, "providers")
+	case r.rule == nil || r.rule.Attr("providers") == nil: // init also locks the providers of the state
+		for _, locked := range w.dependencyLock(r.module).Entries {
+			entries = append(entries, locked.Provider.Short(w.Tool)+":"+locked.Version.String())
+		}
+	}
+	return slices.DeleteFunc(entries, func(entry string) bool {
+		_, required := r.module.read.Constraints[w.address(entry)]
+		return required
+	})
+}
+
+// Retained returns the labels of root modules by the provider versions that only their state may need.
+func (w *Workspace) Retained() map[string][]string {
+	all := map[string][]string{}
+	for _, r := range w.roots {
+		for _, entry := range w.retained(r) {
+			if _, version := gather.SplitEntry(entry); version != "" {
+				all[entry] = append(all[entry], r.label())
+			}
+		}
+	}
+	return all
+}
+
+// address returns the provider of an entry, or the zero value.
+func (w *Workspace) address(entry string) provider.Address {
+	source, _ := gather.SplitEntry(entry)
+	a, _ := provider.ParseAddress(source, w.Tool)
+	return a
+}
+
+// exportVarFiles makes the variable files of a root module visible to it.
+func (w *Workspace) exportVarFiles(r *root) {
+	for _, text := range attrStrings(r.rule, "var_files") {
+		d, name := w.lookUp(r.pkg, text)
+		if d == nil || !w.hasFile(path.Join(d.path, name)) {
+			continue
+		}
+		d.isPackage = d.isPackage || d.writable
+		if owner := w.owner(path.Join(d.path, name)); owner != d {
+			name, _ = below(owner.path, path.Join(d.path, name))
+			w.Problems = append(w.Problems, fmt.Sprintf(`%s: replace %q in var_files with "//%s:%s"`, r.label(), text, owner.pkg(), name))
+			d = owner
+		}
+		isExported := slices.ContainsFunc(d.rulesOf("exports_files"), func(e *rule.Rule) bool {
+			return includes(e.Attr("srcs"), name) || len(e.Args()) > 0 && includes(e.Args()[0], name)
+		})
+		if d != r.pkg && !isExported {
+			d.exports = append(d.exports, name)
+		}
+	}
+}

@@ -1,0 +1,267 @@
+// Package buildgen generates the BUILD files of a Terraform repository. It is a Gazelle language with its own driver,
+// because rules list provider versions, which are known only once the whole workspace is read and locked:
+//
+//	Load → Read → (the caller locks Requirements) → Generate → Write
+//
+// Paths are relative to the workspace, with slashes. The top directory is ".".
+package buildgen
+
+import (
+	"bytes"
+	"context"
+	"flag"
+	"fmt"
+	"io"
+	"log"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/bazelbuild/bazel-gazelle/config"
+	"github.com/bazelbuild/bazel-gazelle/resolve"
+	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/bazelbuild/bazel-gazelle/walk"
+
+	"rules_tf_mirror/tools/internal/gather"
+	"rules_tf_mirror/tools/internal/provider"
+)
+
+// Options describe a workspace.
+type Options struct {
+	Dir        string // absolute, without symbolic links
+	Tool       provider.Tool
+	MirrorJSON string // the file that tf.download names; empty if all entries are hand-written
+	Prune      bool   // drop providers that root modules no longer require
+}
+
+// Workspace is the directories, BUILD files and configurations of a repository.
+type Workspace struct {
+	Options
+	Problems []string // what could not be read or generated; other directories are unaffected
+	Warnings []string
+
+	tracked map[string]bool // by Git
+	ignored map[string]bool // by Git, or because a module writes them
+	all     []*directory    // sorted by path
+	dirs    map[string]*directory
+	modules []*directory
+	roots   []*root
+	lock    lockTarget
+}
+
+// directory is a directory that is neither excluded nor ignored.
+type directory struct {
+	path      string
+	config    *config.Config
+	file      *rule.File // nil if there is no valid BUILD file
+	isPackage bool       // it has a BUILD file, or gets one
+	writable  bool
+	files     []string // names
+	generated []string // outputs of its rules
+	children  []*directory
+
+	// Only for modules.
+	name   string       // of the tf_module
+	rules  []*rule.Rule // the existing tf_module rules that describe this directory
+	custom bool         // the target's configuration may differ from the directory's, so it is left alone
+	read   *gather.Directory
+	data   []string
+
+	roots   []*root
+	groups  map[string][]string // files that other packages read, by filegroup
+	exports []string
+}
+
+// Load walks the workspace, and decides which directories are modules.
+func Load(ctx context.Context, o Options) (*Workspace, error) {
+	tracked, err := gitFiles(ctx, o.Dir)
+	if err != nil {
+		return nil, err
+	}
+	ignored, err := gitFiles(ctx, o.Dir, "--others", "--ignored", "--exclude-standard", "--directory")
+	if err != nil {
+		return nil, err
+	}
+	w := &Workspace{Options: o, tracked: tracked, ignored: ignored, dirs: map[string]*directory{}}
+	if err := w.walk(); err != nil {
+		return nil, err
+	}
+	if w.dirs["."] == nil {
+		return nil, fmt.Errorf("a gazelle:exclude directive excludes all of %s", o.Dir)
+	}
+	slices.SortFunc(w.all, func(a, b *directory) int { return strings.Compare(a.pkg(), b.pkg()) })
+	for _, d := range w.all[1:] {
+		parent := w.dirs[path.Dir(d.path)]
+		parent.children = append(parent.children, d)
+	}
+	w.dirs["."].isPackage = true
+	w.findModules()
+	w.findLockTarget()
+	return w, nil
+}
+
+func (w *Workspace) walk() error {
+	defer filterLog()()
+	c, flags := config.New(), flag.NewFlagSet("sync", flag.ContinueOnError)
+	configurers := []config.Configurer{&config.CommonConfigurer{}, &walk.Configurer{}, &resolve.Configurer{}, &terraform{Workspace: w}}
+	for _, configurer := range configurers {
+		configurer.RegisterFlags(flags, "update", c)
+	}
+	args := []string{"-repo_root", w.Dir}
+	for _, pattern := range excludedDirectories(w.ignored) {
+		args = append(args, "-exclude", pattern)
+	}
+	if err := flags.Parse(args); err != nil {
+		return err
+	}
+	for _, configurer := range configurers {
+		if err := configurer.CheckFlags(flags, c); err != nil {
+			return err
+		}
+	}
+	err := walk.Walk2(c, configurers, []string{w.Dir}, walk.VisitAllUpdateSubdirsMode, func(args walk.Walk2FuncArgs) walk.Walk2FuncResult {
+		w.visit(args)
+		return walk.Walk2FuncResult{}
+	})
+	if err != nil {
+		w.Problems = append(w.Problems, strings.ReplaceAll(err.Error(), w.Dir+string(filepath.Separator), ""))
+	}
+	return nil
+}
+
+// visit records a directory. With `generation_mode update_only`, args include the subdirectories without a BUILD file.
+func (w *Workspace) visit(args walk.Walk2FuncArgs) {
+	add := func(name string) *directory {
+		name = path.Join(".", args.Rel, name)
+		if w.dirs[name] == nil {
+			w.dirs[name] = &directory{path: name, config: args.Config}
+			w.all = append(w.all, w.dirs[name])
+		}
+		return w.dirs[name]
+	}
+	d := add(".")
+	d.file, d.generated = args.File, args.GenFiles
+	d.isPackage = d.file != nil || slices.ContainsFunc(args.RegularFiles, args.Config.IsValidBuildFileName)
+	d.writable = args.Update && isLabel(d.path)
+	for _, name := range args.Subdirs {
+		add(name)
+	}
+	for _, name := range args.RegularFiles {
+		if !w.ignored[path.Join(args.Rel, name)] {
+			parent := add(path.Dir(name))
+			parent.files = append(parent.files, path.Base(name))
+		}
+	}
+}
+
+// filterLog keeps Gazelle from warning about the directives of other languages.
+func filterLog() (restore func()) {
+	output, flags := log.Writer(), log.Flags()
+	log.SetFlags(0)
+	log.SetOutput(logFilter{output})
+	return func() {
+		log.SetOutput(output)
+		log.SetFlags(flags)
+	}
+}
+
+type logFilter struct{ io.Writer }
+
+func (f logFilter) Write(line []byte) (int, error) {
+	if _, name, ok := bytes.Cut(line, []byte("unknown directive: gazelle:")); ok && !bytes.HasPrefix(name, []byte("tf_")) {
+		return len(line), nil
+	}
+	return f.Writer.Write(line)
+}
+
+// Read reads the modules, and returns their calls of remote modules that are not known. Another call reads only the
+// modules with such calls again.
+func (w *Workspace) Read(remote func(source, version string) *gather.Remote) (unknown []gather.Call) {
+	var pending []*directory
+	var paths []string
+	for _, d := range w.modules {
+		if d.read == nil || len(d.read.Unknown) > 0 {
+			pending, paths = append(pending, d), append(paths, w.abs(d.path))
+		}
+	}
+	base := path.Dir(w.MirrorJSON) // the file's wanted_by is relative to it
+	for i, read := range gather.ReadAll(paths, gather.Options{Tool: w.Tool, Base: w.abs(base), Tests: true, Paths: true, Remote: remote}) {
+		for j, call := range read.Local {
+			read.Local[j].File, read.Local[j].Dir = path.Join(base, call.File), path.Join(base, call.Dir)
+		}
+		for j, p := range read.Paths {
+			read.Paths[j].File, read.Paths[j].Name = path.Join(base, p.File), path.Join(base, p.Name)
+		}
+		if pending[i].read = read; pending[i].isValid() {
+			unknown = append(unknown, read.Unknown...)
+		}
+		w.ignoreOutputs(pending[i])
+	}
+	w.findRoots()
+	return unknown
+}
+
+// Counts returns the numbers of modules and of root modules.
+func (w *Workspace) Counts() (modules, roots int) { return len(w.modules), len(w.roots) }
+
+func (w *Workspace) abs(name string) string { return filepath.Join(w.Dir, filepath.FromSlash(name)) }
+
+// real resolves symbolic links. It returns "" for a path that does not exist or leaves the workspace.
+func (w *Workspace) real(name string) string {
+	target, err := filepath.EvalSymlinks(w.abs(name))
+	if err == nil {
+		target, err = filepath.Rel(w.Dir, target)
+	}
+	if err != nil || !filepath.IsLocal(target) {
+		return ""
+	}
+	return filepath.ToSlash(target)
+}
+
+func (w *Workspace) isLink(name string) bool {
+	info, err := os.Lstat(w.abs(name))
+	return err == nil && info.Mode()&os.ModeSymlink != 0
+}
+
+// owner returns the package that a file or directory belongs to.
+func (w *Workspace) owner(name string) *directory {
+	for w.dirs[name] == nil || !w.dirs[name].isPackage {
+		name = path.Dir(name)
+	}
+	return w.dirs[name]
+}
+
+func (w *Workspace) warn(format string, args ...any) {
+	w.Warnings = append(w.Warnings, fmt.Sprintf(format, args...))
+}
+
+// pkg returns the name of the directory's package.
+func (d *directory) pkg() string {
+	if d.path == "." {
+		return ""
+	}
+	return d.path
+}
+
+// isValid reports whether d is a module that was read without errors.
+func (d *directory) isValid() bool { return d != nil && d.read != nil && len(d.read.Errors) == 0 }
+
+// below returns name relative to dir. ok is false if it is neither dir nor inside it.
+func below(dir, name string) (rel string, ok bool) {
+	switch dir {
+	case name:
+		return ".", true
+	case ".":
+		return name, true
+	}
+	return strings.CutPrefix(name, dir+"/")
+}
+
+// sorted returns the distinct values in order, and never nil.
+func sorted(values []string) []string {
+	values = append([]string{}, values...)
+	slices.Sort(values)
+	return slices.Compact(values)
+}
