@@ -6,6 +6,7 @@ CONFIGURATION = (".tf", ".tf.json", ".tofu", ".tofu.json")
 VALUES = (".tfvars", ".tfvars.json")
 TEST_FILES = (".tftest.hcl", ".tftest.json", ".tofutest.hcl", ".tofutest.json")
 MOCKS = (".tfmock.hcl", ".tfmock.json")
+QUERIES = (".tfquery.hcl",)
 LOCK_FILE = ".terraform.lock.hcl"
 
 # Where terraform looks for test files.
@@ -33,7 +34,7 @@ _EXCLUDED_SUFFIXES = VALUES + (".bazelrc", ".env", ".tfbackend", ".tfrc", "tfpla
 def default_srcs():
     """The files of a module whose target does not list them."""
     return native.glob(
-        TEST_PATTERNS + [LOCK_FILE] + ["*" + suffix for suffix in CONFIGURATION + VALUES + MOCKS] +
+        TEST_PATTERNS + [LOCK_FILE] + ["*" + suffix for suffix in CONFIGURATION + VALUES + MOCKS + QUERIES] +
         ["tests/*" + suffix for suffix in VALUES] + ["tests/**/*" + suffix for suffix in CONFIGURATION + MOCKS],
         exclude = ["**/.terraform/**"],
         allow_empty = True,

@@ -33,11 +33,11 @@ def _directory(ctx, files):
 def _default_data(ctx, directory):
     """Undeclared files for tests. Configuration and tests that srcs omits stay out."""
     declared = {file: None for file in ctx.files.srcs}
+    loaded = {directory: CONFIGURATION + TEST_FILES, directory + "/tests": TEST_FILES}
     return [
         file
         for file in ctx.files.default_data
-        if file.is_source and file not in declared and not file.basename.endswith(TEST_FILES) and
-           not (file.basename.endswith(CONFIGURATION) and runfile(file).rpartition("/")[0] == directory)
+        if file.is_source and file not in declared and not file.basename.endswith(loaded.get(runfile(file).rpartition("/")[0], ()))
     ]
 
 def _warn_of_skipped_tests(ctx, package, directory):

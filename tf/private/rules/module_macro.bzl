@@ -1,7 +1,17 @@
 """The `tf_module` macro: a module and its tests."""
 
 load("@tf_toolchains//:config.bzl", "CONFIG")
-load(":files.bzl", "CONFIGURATION", "LOCK_FILE", "MOCKS", "TEST_PATTERNS", "VALUES", "default_data", "default_srcs")
+load(
+    ":files.bzl",
+    "CONFIGURATION",
+    "LOCK_FILE",
+    "MOCKS",
+    "QUERIES",
+    "TEST_PATTERNS",
+    "VALUES",
+    "default_data",
+    "default_srcs",
+)
 load(":module.bzl", _tf_module = "tf_module")
 load(":module_tests.bzl", "tf_docs_test", "tf_fmt_test", "tf_lint_test", "tf_module_test")
 
@@ -16,7 +26,7 @@ def _may_have_tests(srcs):
     """A macro cannot look into a select() or a filegroup."""
     if type(srcs) == "select":
         return True
-    return any([not str(src).endswith(CONFIGURATION + VALUES + MOCKS + (LOCK_FILE,)) for src in srcs])
+    return any([not str(src).endswith(CONFIGURATION + VALUES + MOCKS + QUERIES + (LOCK_FILE,)) for src in srcs])
 
 def tf_module(
         name,

@@ -15,8 +15,10 @@ import (
 
 // Inputs are the values that one run gives to the variables of a root module.
 type Inputs struct {
-	Environ   []string   // TF_VAR_* and TF_ENCRYPTION count
-	Arguments []Argument // the last one wins
+	Environ   []string             // TF_VAR_* and TF_ENCRYPTION count
+	Arguments []Argument           // the last one wins
+	Planned   map[string]cty.Value // of a saved plan; they count as arguments for variables without any other value
+	Workspace string               // terraform.workspace; empty: unknown
 }
 
 // Argument is a -var-file or a -var flag.
@@ -44,6 +46,9 @@ type input struct {
 func (g *gatherer) rootScope(m *module, dir string) *scope {
 	s := newScope(m, ".")
 	s.inputs = &rootInputs{gatherer: g, module: m, dir: dir}
+	if g.Inputs.Workspace != "" {
+		s.values[workspaceSymbol] = cty.StringVal(g.Inputs.Workspace)
+	}
 	return s
 }
 
@@ -61,6 +66,11 @@ func (in *rootInputs) find(name string) (input, bool) {
 
 func (in *rootInputs) read() {
 	in.values = map[string]input{}
+	for name, value := range in.Inputs.Planned {
+		if in.module.variables[name]["default"] == nil {
+			in.values[name] = input{value, true}
+		}
+	}
 	for _, variable := range in.Inputs.Environ {
 		if assignment, ok := strings.CutPrefix(variable, "TF_VAR_"); ok {
 			in.assign(assignment, false)
@@ -124,7 +134,7 @@ func (in *rootInputs) assign(assignment string, isArgument bool) {
 
 // earlyValues returns Configuration.Static and Configuration.Ephemeral. All calls must have been followed.
 func (s *scope) earlyValues() (static, ephemeral map[string]cty.Value) {
-	if len(s.inputs.Inputs.Arguments) == 0 {
+	if len(s.inputs.Inputs.Arguments)+len(s.inputs.Inputs.Planned) == 0 {
 		return nil, nil
 	}
 	for _, body := range s.staticBodies() {

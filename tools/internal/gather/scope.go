@@ -24,6 +24,8 @@ type scope struct {
 // symbol is a reference such as var.region.
 type symbol struct{ kind, name string }
 
+var workspaceSymbol = symbol{"terraform", "workspace"}
+
 func newScope(m *module, dir string) *scope {
 	return &scope{module: m, dir: dir, values: map[symbol]cty.Value{}, static: map[symbol]bool{}}
 }
@@ -31,6 +33,7 @@ func newScope(m *module, dir string) *scope {
 func (s *scope) child(m *module, dir string, c call) *scope {
 	child := newScope(m, dir)
 	child.caller, child.arguments = s, c.arguments
+	child.values[workspaceSymbol] = s.lookUp(workspaceSymbol)
 	return child
 }
 

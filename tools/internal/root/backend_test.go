@@ -94,6 +94,7 @@ func TestPartialBackend(t *testing.T) {
 	withBoth(t, func(p *project) {
 		p.write("live/backend.tf", backendBlock(local, ""))
 		p.write("live/prod.tfbackend", `path = "prod.tfstate"`)
+		p.want(0, "1 to add", "plan")
 		p.plain("init", "-backend-config=prod.tfbackend")
 		p.plain("apply", "-auto-approve")
 		for _, p.InPlace = range []*bool{nil, new(false), nil, new(false)} {
@@ -105,6 +106,10 @@ func TestPartialBackend(t *testing.T) {
 		p.ok("init", "-backend-config=live/prod.tfbackend")
 		p.want(0, "1 changed", "apply", "-auto-approve", "-var=text=two")
 		p.wantStates("live/prod.tfstate")
+		p.plain("init", "-reconfigure", "-backend-config=path=test.tfstate")
+		p.stops(errBypassedState, "plan")
+		p.ok("init")
+		p.unchanged("-var=text=two")
 	})
 }
 
@@ -123,8 +128,9 @@ terraform {
   }
 }`)
 	p.Values = p.runfile("values.json", `{"phrase": "nothing that is secret", "text": "two"}`)
-	p.InPlace = new(false)
 	p.ok("plan", "-out=opaque.tfplan", "-var=text=three")
+	p.InPlace = new(false)
+	p.want(1, "Inconsistent dependency lock file", "apply", "opaque.tfplan")
 	p.InPlace = nil
 	p.ok("apply", "opaque.tfplan")
 	p.wantStates("live/terraform.tfstate")

@@ -15,19 +15,20 @@ import (
 	"rules_tf_mirror/tools/internal/tree"
 )
 
-// notSource matches the names of what tools keep among the sources: their own directories, state and plans.
-var notSource = regexp.MustCompile(
-	`^\.(terraform|git|bazel-tf)$|^\.tfmirror-|\.tfstate(\.d|(\.\d+)?\.backup)?$|^\..*\.lock\.info$|(^|\.)tfplan(\.json)?$`)
+// Names of what tools keep among the sources: their own directories, and state and plans.
+var (
+	toolFile   = regexp.MustCompile(`^\.(terraform|git|bazel-tf)$|^\.tfmirror-|\.tfstate\.d$|^\..*\.lock\.info$`)
+	resultFile = regexp.MustCompile(`\.tfstate((\.\d+)?\.backup)?$|(^|\.)tfplan(\.json)?$`)
+)
 
-// walkSources visits the files and directories at or below a path that a configuration may read. It leaves out what terraform could
-// not read either.
+// walkSources visits the files and directories at or below a path, except those of tools and unreadable ones.
 func walkSources(top string, visit func(name string, info fs.FileInfo) error) error {
 	if !exists(top) {
 		return nil
 	}
 	return tree.Walk(top, func(name string, info fs.FileInfo) error {
 		file := filepath.Join(top, name)
-		if name == "." || !notSource.MatchString(info.Name()) && !isBazelLink(file) && isSource(file) {
+		if name == "." || !toolFile.MatchString(info.Name()) && !isBazelLink(file) && isReadable(file) {
 			return visit(name, info)
 		}
 		if info.IsDir() {
@@ -46,13 +47,18 @@ func isBazelLink(file string) bool {
 // stateHeader is how both tools begin a state file, encrypted or not.
 var stateHeader = regexp.MustCompile(`^\{\s*("version": ?4,\s*"terraform_version"|"serial":\d+,"lineage")`)
 
-// isSource reports whether a file is readable, and is no state or plan under a name of the user's choice.
-func isSource(file string) bool {
-	head, err := readHead(file)
+func isReadable(file string) bool {
+	f, err := os.Open(file)
+	return err == nil && f.Close() == nil || !errors.Is(err, fs.ErrPermission)
+}
+
+// isResult reports whether a file is a state or a plan, under whatever name.
+func isResult(file string) bool {
+	head, _ := readHead(file)
 	const nameOffset = 30 // in the first header of a zip file
 	isPlan := len(head) > nameOffset && bytes.HasPrefix(head, []byte("PK")) && bytes.HasPrefix(head[nameOffset:], []byte("tfplan")) ||
 		bytes.HasPrefix(head, []byte(`{"meta":{"key_provider`)) // encrypted
-	return !errors.Is(err, fs.ErrPermission) && !isPlan && !stateHeader.Match(head)
+	return isPlan || stateHeader.Match(head) || resultFile.MatchString(filepath.Base(file))
 }
 
 func readHead(file string) ([]byte, error) {

@@ -69,8 +69,8 @@ func (r *run) filesDigest(paths map[string][]string) (string, error) {
 	var err error
 	add := func(top, pattern string) {
 		err = errors.Join(err, walkPath(top, pattern, func(name string, _ fs.FileInfo) error {
-			if name = r.show(filepath.Join(top, name)); contents[name] == "" {
-				contents[name] = contentOf(absolute(r.checkout, name))
+			if file := filepath.Join(top, name); contents[r.show(file)] == "" && (name == "." || !isResult(file)) {
+				contents[r.show(file)] = contentOf(file)
 			}
 			return nil
 		}))

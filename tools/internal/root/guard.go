@@ -1,6 +1,7 @@
 package root
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 )
 
 // checkState stops a run whose backend is empty while the plain tool has state for the module elsewhere.
@@ -18,13 +20,16 @@ func (r *run) checkState(ctx context.Context) error {
 			r.show(file), workFolder, r.Label, filepath.Join(r.packageDir, filepath.Base(file)))
 	}
 	if r.line.command == "state push" {
-		return r.setBlocked(false)
+		return r.noteBypassed(nil)
 	}
 	if load(r.acceptedFile()) == r.backendIdentity() {
 		return nil
 	}
 	others := r.otherStates(r.currentBackend())
-	if len(others) == 0 {
+	configured := r.configuredBackend()
+	replaced := r.attribute != nil && configured.Type != local && len(configured.Config) > 0 &&
+		(configured.Type != r.attribute.Type || !includes(map[string]any(r.attribute.Config), map[string]any(configured.Config)))
+	if len(others) == 0 && !replaced {
 		return nil
 	}
 	current, err := r.pullState(ctx)
@@ -34,17 +39,42 @@ func (r *run) checkState(ctx context.Context) error {
 	if !current.isEmpty() {
 		return r.accept()
 	}
+	if len(others) == 0 {
+		if others = r.probe(ctx, configured); len(others) == 0 {
+			return nil
+		}
+	}
 	return r.block(others)
+}
+
+// probe returns the record of a backend if it has state. One that cannot be initialized may be a mere placeholder.
+func (r *run) probe(ctx context.Context, b backend) []backend {
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	defer cancel()
+	probe := *r
+	probe.dir, probe.work = filepath.Join(r.Scratch, "probe"), r.Scratch
+	name, text, err := r.formatOverride(b)
+	err = errors.Join(err, save(filepath.Join(probe.dir, name), text), save(filepath.Join(probe.data(), selectionFile), r.workspace()))
+	if err != nil {
+		return nil
+	}
+	// This fails for the providers of the state, when the backend is ready.
+	out, _ := probe.command(ctx, commandLine{command: "init"}.with(valueFlag("plugin-dir", r.shared("no-providers")))).CombinedOutput()
+	record, found := readRecord(probe.recordFile())
+	if s, _ := probe.pullState(ctx); found && (!s.isEmpty() || bytes.Contains(out, []byte("encrypted"))) {
+		return []backend{record}
+	}
+	return nil
 }
 
 // block stops the run, and has the next `init -migrate-state` take the other state as its source.
 func (r *run) block(others []backend) error {
-	return errors.Join(r.bypassed(others), r.setBlocked(true))
+	return errors.Join(r.bypassed(others), r.noteBypassed(others))
 }
 
-func (r *run) setBlocked(blocked bool) error {
+func (r *run) noteBypassed(others []backend) error {
 	note := r.backendNote()
-	note.Blocked = blocked
+	note.Bypassed = others
 	return r.saveBackendNote(note)
 }
 
@@ -54,7 +84,7 @@ func (r *run) bypassed(others []backend) error {
 		if file := b.stateFile(r.workspace()); file != "" {
 			places = append(places, file)
 		} else {
-			places = append(places, fmt.Sprintf("the %s backend of %s", b.Type, r.show(r.plainData("."))))
+			places = append(places, fmt.Sprintf("the %s backend that plain %s uses", b.Type, r.Tool))
 		}
 	}
 	migrate := "init -migrate-state"
@@ -69,16 +99,11 @@ func (r *run) bypassed(others []backend) error {
 
 func (r *run) acceptedFile() string { return r.path("accepted", r.workspace()) }
 
-func (r *run) backendIdentity() string {
-	if file := r.localState(); file != "" {
-		return digest(r.show(file))
-	}
-	return digest(r.currentBackend())
-}
+func (r *run) backendIdentity() string { return r.location(r.currentBackend()) }
 
 // accept notes that the backend is the right one for the workspace: it has the state, or the user has said so.
 func (r *run) accept() error {
-	return errors.Join(save(r.acceptedFile(), r.backendIdentity()), r.setBlocked(false))
+	return errors.Join(save(r.acceptedFile(), r.backendIdentity()), r.noteBypassed(nil))
 }
 
 // otherStates returns the backends besides own that may have the state of this root, with absolute paths.
@@ -95,6 +120,12 @@ func (r *run) otherStates(own backend) (others []backend) {
 		candidates = append(candidates, r.configuredBackend().in(dir), backend{Type: local}.in(dir))
 		if r.attribute != nil {
 			candidates = append(candidates, localStates(dir)...)
+			entries, _ := os.ReadDir(dir)
+			for _, entry := range entries {
+				if sub := filepath.Join(dir, entry.Name()); entry.IsDir() && buildFile(sub) == "" && !r.module.IsModule(sub) {
+					candidates = append(candidates, localStates(sub)...)
+				}
+			}
 		}
 	}
 	workspace := r.workspace()

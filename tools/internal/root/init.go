@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,6 +19,7 @@ import (
 type initNote struct {
 	Inputs    string   // a digest; init is skipped while it stays the same
 	StateOnly []string // providers that the state needs and the configuration does not
+	InPlace   []string // workspaces that have run in place since the root was last staged
 }
 
 func (r *run) lastInit() (note initNote) {
@@ -27,7 +29,9 @@ func (r *run) lastInit() (note initNote) {
 
 // forgetInit makes the next command initialize again.
 func (r *run) forgetInit() error {
-	return save(r.path("initialized"), encode(initNote{StateOnly: r.lastInit().StateOnly}))
+	note := r.lastInit()
+	note.Inputs = ""
+	return save(r.path("initialized"), encode(note))
 }
 
 // initialize runs init unless nothing has changed for it. It prints nothing unless it fails.
@@ -99,12 +103,13 @@ func (r *run) initFailed(output []byte) error {
 // the staged tree.
 func (r *run) inspectState(ctx context.Context, line commandLine, lockIsOff bool) error {
 	note, mayStage := r.lastInit(), !r.isStaged() && r.InPlace == nil
+	leavesTree := exists(r.staged(path.Join(r.Module, stage.LockFile))) && !slices.Contains(note.InPlace, r.workspace())
 	if lockIsOff || mayStage || len(note.StateOnly) > 0 {
 		state, err := r.pullState(ctx)
 		if err != nil {
 			return err
 		}
-		if mayStage && r.refersToTree(state) {
+		if mayStage && (r.refersToTree(state) || leavesTree && r.dependsOnTree(state)) {
 			return save(r.path("staged"), "")
 		}
 		note.StateOnly = nil
@@ -117,6 +122,12 @@ func (r *run) inspectState(ctx context.Context, line commandLine, lockIsOff bool
 		if err := r.writeLock(); err != nil {
 			return err
 		}
+	}
+	if r.isStaged() {
+		note.InPlace = nil
+	} else if leavesTree {
+		note.InPlace = append(note.InPlace, r.workspace())
+		r.say("%s was staged, and now runs in %s. To keep it staged, set in_place = False.", r.Label, r.show(r.dir))
 	}
 	note.Inputs = r.initInputs(line)
 	return save(r.path("initialized"), encode(note))
@@ -203,7 +214,7 @@ func (r *run) initByHand(ctx context.Context) (int, error) {
 	if err := errors.Join(r.afterInit(), r.selectWorkspace()); err != nil {
 		return 0, err
 	}
-	if r.line.enabled("reconfigure") { // the user has decided about the state
+	if split(r.Arguments, false).enabled("reconfigure") { // the user has decided about the state, which TF_CLI_ARGS cannot do
 		err = r.accept()
 	}
 	return 0, errors.Join(err, r.checkWorkspace(ctx))

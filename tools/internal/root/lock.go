@@ -12,6 +12,10 @@ import (
 	"rules_tf_mirror/tools/internal/stage"
 )
 
+// stagedMark is locked by a staged root that has no providers. Its plans have a state path that is relative to the
+// tree, and the plain tool refuses them only if their lock differs from its own.
+const stagedMark = "bazel.invalid/root/staged"
+
 // writeLock brings .terraform.lock.hcl of the working directory up to date. A user's file gains what plain init would
 // add, and loses nothing. A staged tree has versions without hashes.
 func (r *run) writeLock() error {
@@ -19,6 +23,10 @@ func (r *run) writeLock() error {
 	entries, err := r.lockEntries()
 	if err != nil {
 		return err
+	}
+	if len(entries) == 0 && r.hasOverride() && r.declaredBackend().Type == local && !r.usesUnmarkedPlan() {
+		version, _ := provider.ParseVersion("1.0.0")
+		entries = []lockfile.Locked{{Provider: r.addresses([]string{stagedMark})[0], Version: version}}
 	}
 	var text []byte
 	switch p.locked = entries; {

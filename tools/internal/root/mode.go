@@ -32,7 +32,7 @@ func (r *run) whyStaged() (string, error) {
 	case len(r.Deps) > 0:
 		return "it has tfvars_deps; in_place = True changes their paths", nil
 	case r.staysStaged():
-		return "its state refers to files there; set in_place = True and review the plan to change that", nil
+		return "its state may depend on paths there; set in_place = True and review the plan to change that", nil
 	}
 	return "", nil
 }

@@ -28,6 +28,7 @@ type installedModules struct {
 type packageNote struct {
 	Content string            // hash of the package
 	Files   map[string]string // the state of each of its files; see stateOf
+	Omitted []string          // BUILD files, which would make the package a part of //...
 }
 
 func (r *run) readInstalled(notesFile string) *installedModules {
@@ -63,7 +64,8 @@ func (m *installedModules) install(record gather.Record, pkg *stage.RemoteModule
 	sameCall := slices.ContainsFunc(m.records, func(old gather.Record) bool {
 		return old.Key == record.Key && old.Source == record.Source && old.Version == record.Version
 	})
-	intact := sameCall && note.Content == pkg.Package.Content && !slices.ContainsFunc(present, isForeign)
+	intact := sameCall && note.Content == pkg.Package.Content && !slices.ContainsFunc(present, isForeign) &&
+		(len(note.Omitted) == 0 || !m.isIgnored(dir))
 	for name, state := range note.Files {
 		intact = intact && m.stateOf(filepath.Join(dir, name)) == state
 	}
@@ -85,7 +87,11 @@ func (m *installedModules) install(record gather.Record, pkg *stage.RemoteModule
 func (m *installedModules) reinstall(record gather.Record, pkg *stage.RemoteModule, dir string, samePackage bool) error {
 	fresh := filepath.Join(filepath.Dir(dir), ".tfmirror-new")
 	defer os.RemoveAll(fresh)
-	if err := errors.Join(os.RemoveAll(fresh), stage.Unpack(record, pkg, fresh), m.removeBuildFiles(fresh, dir)); err != nil {
+	if err := errors.Join(os.RemoveAll(fresh), stage.Unpack(record, pkg, fresh)); err != nil {
+		return err
+	}
+	omitted, err := m.removeBuildFiles(fresh, dir)
+	if err != nil {
 		return err
 	}
 	names, present := listFiles(fresh), listFiles(dir)
@@ -104,7 +110,7 @@ func (m *installedModules) reinstall(record gather.Record, pkg *stage.RemoteModu
 			return err
 		}
 	}
-	note := packageNote{pkg.Package.Content, map[string]string{}}
+	note := packageNote{pkg.Package.Content, map[string]string{}, omitted}
 	for _, name := range names {
 		note.Files[name] = "unverified"
 	}
@@ -131,22 +137,23 @@ func (m *installedModules) reinstall(record gather.Record, pkg *stage.RemoteModu
 	return nil
 }
 
-// removeBuildFiles keeps a package from becoming part of //..., unless Bazel ignores the directory that it is for.
-func (m *installedModules) removeBuildFiles(fresh, dir string) (err error) {
-	const pattern = `"**/` + stage.DataFolder + `"`
-	ignored := strings.Contains(load(filepath.Join(m.checkout, "REPO.bazel")), pattern)
+// isIgnored reports whether Bazel ignores the directory of a package.
+func (m *installedModules) isIgnored(dir string) bool {
+	ignored := strings.Contains(load(filepath.Join(m.checkout, "REPO.bazel")), `"**/`+stage.DataFolder+`"`)
 	for line := range strings.Lines(load(filepath.Join(m.checkout, ".bazelignore"))) {
 		ignored = ignored || strings.TrimSpace(line) != "" && isWithin(filepath.Join(m.checkout, strings.TrimSpace(line)), dir)
 	}
-	names := slices.DeleteFunc(listFiles(fresh), func(name string) bool { return strings.TrimSuffix(path.Base(name), ".bazel") != "BUILD" })
-	if ignored || len(names) == 0 {
-		return nil
+	return ignored
+}
+
+// removeBuildFiles removes them from a fresh package, unless Bazel ignores the directory that it is for.
+func (m *installedModules) removeBuildFiles(fresh, dir string) (names []string, err error) {
+	for _, name := range listFiles(fresh) {
+		if strings.TrimSuffix(path.Base(name), ".bazel") == "BUILD" && !m.isIgnored(dir) {
+			names, err = append(names, name), errors.Join(err, os.Remove(filepath.Join(fresh, name)))
+		}
 	}
-	m.say("Leaving the BUILD files out of %s. To keep them, add ignore_directories([%s]) to REPO.bazel.", m.show(dir), pattern)
-	for _, name := range names {
-		err = errors.Join(err, os.Remove(filepath.Join(fresh, name)))
-	}
-	return err
+	return names, err
 }
 
 func moveFiles(from, to string, names []string) error {

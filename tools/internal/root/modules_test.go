@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"fmt"
+	"io/fs"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -91,4 +92,12 @@ func TestModuleOverwritesItsFile(t *testing.T) {
 		p.ok("plan", "-replace=module.fn.terraform_data.fn")
 		p.want(0, "1 added", "apply")
 	}
+}
+
+func TestBuildFileThatAModuleReads(t *testing.T) {
+	p := withTerraform(t)
+	p.write("live/main.tf", p.publish("m", map[string]string{"main.tf": keyed(`fileset(path.module, "fn/*")`), "fn/BUILD": ""}))
+	p.stops(fs.ErrNotExist, "plan")
+	p.write(".bazelignore", "live/.terraform\r\n")
+	p.want(0, "fn/BUILD", "plan")
 }

@@ -1,6 +1,7 @@
 package root
 
 import (
+	"cmp"
 	"fmt"
 	"io/fs"
 	"os"
@@ -17,12 +18,12 @@ import (
 
 // checkPaths stops a staged run whose configuration refers to a file that the plain tool would find, and the tree lacks.
 func (r *run) checkPaths() error {
-	if !r.isStaged() || r.repository() != mainRepository {
-		return nil
+	if err := r.checkOmittedBuildFiles(); err != nil || !r.isStaged() || r.repository() != mainRepository {
+		return err
 	}
 	var lines []string
 	for _, p := range r.config.Paths {
-		if missing := r.missingFile(p); missing != "" {
+		if missing := cmp.Or(r.missingFile(p), r.generatedFile(p)); missing != "" {
 			expression, _, _ := strings.Cut(p.Expression, "\n")
 			lines = append(lines, fmt.Sprintf("  %s:%d: %s refers to %s", p.File, p.Line, expression, missing))
 		}
@@ -40,6 +41,41 @@ func (r *run) checkPaths() error {
 	return fmt.Errorf("%w. With in_place = False this is a warning", err)
 }
 
+// checkOmittedBuildFiles stops if an expression would read a BUILD file that was left out of a remote module.
+func (r *run) checkOmittedBuildFiles() error {
+	for key, dir := range r.installed.verified {
+		for _, name := range r.installed.notes[key].Omitted {
+			file := filepath.Join(dir, name)
+			i := slices.IndexFunc(r.config.Paths, func(p gather.Path) bool { return r.covers(p, file) })
+			if i < 0 || exists(file) {
+				continue
+			}
+			p := r.config.Paths[i]
+			return fmt.Errorf("%s:%d: %s reads %s: %w.\nIt would become a package of this workspace. To install it, add to .bazelignore:\n    %s",
+				p.File, p.Line, p.Expression, r.show(file), fs.ErrNotExist, r.show(filepath.Join(r.dir, stage.DataFolder)))
+		}
+	}
+	return nil
+}
+
+// covers reports whether an expression is known to read a file.
+func (r *run) covers(p gather.Path, file string) bool {
+	name := relative(filepath.Join(r.base(), p.Name), file)
+	matches, _ := doublestar.Match(cmp.Or(p.Pattern, "**"), name)
+	return !p.Partial && filepath.IsLocal(name) && matches
+}
+
+// generatedFile returns a file of the launcher that an expression would read.
+func (r *run) generatedFile(p gather.Path) string {
+	entries, _ := os.ReadDir(r.dir)
+	for _, entry := range entries {
+		if strings.HasPrefix(entry.Name(), gather.GeneratedPrefix) && r.covers(p, filepath.Join(r.dir, entry.Name())) {
+			return entry.Name() + ", which only the staged tree has"
+		}
+	}
+	return ""
+}
+
 // missingFile returns a file that a path stands for in the checkout and not in the tree.
 func (r *run) missingFile(p gather.Path) (missing string) {
 	source, staged := filepath.Join(r.checkout, p.Name), r.staged(path.Join(mainRepository, p.Name))
@@ -50,7 +86,9 @@ func (r *run) missingFile(p gather.Path) (missing string) {
 	if !exists(staged) && (err == nil && p.Pattern == "" || !isWithin(r.staged("."), staged)) {
 		return p.Name
 	}
-	if err != nil || p.Partial || !info.IsDir() {
+	// These two do not fail on a missing file, so a computed path outside the modules needs all that it may mean.
+	isSilent := strings.HasPrefix(p.Expression, "fileset") || strings.HasPrefix(p.Expression, "fileexists")
+	if err != nil || p.Partial && (!isSilent || r.isPartOfModule(path.Join(mainRepository, p.Name))) || !info.IsDir() {
 		return ""
 	}
 	_ = walkPath(source, p.Pattern, func(name string, _ fs.FileInfo) error {

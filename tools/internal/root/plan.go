@@ -1,20 +1,13 @@
 package root
 
 import (
-	"archive/zip"
-	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
-	"path"
-	"slices"
-	"strings"
 	"time"
 
-	"rules_tf_mirror/tools/internal/gather"
 	"rules_tf_mirror/tools/internal/provider"
-	"rules_tf_mirror/tools/internal/stage"
 )
 
 // Suffixes of the files in plans/, after the name of the workspace.
@@ -95,7 +88,7 @@ func (r *run) apply() (int, error) {
 		return r.applyLine(r.line)
 	}
 	r.say("Applying the plan of %s.", made)
-	if saved == r.planFile(destroySuffix) {
+	if saved == r.planFile(destroySuffix) || readPlan(saved).destroys {
 		// People make such a plan to have a look, and forget it.
 		fmt.Fprint(r.Stderr, "It is a destroy plan. Enter yes to continue: ")
 		var answer string
@@ -115,12 +108,12 @@ func (r *run) apply() (int, error) {
 // applyLine runs apply. A plan file embeds its backend, whose local paths are relative to the directory of planning.
 func (r *run) applyLine(line commandLine) (int, error) {
 	if file := line.file(); file != "" {
-		staged, readable := madeInTree(file)
-		if readable && !staged && r.hasOverride() {
+		plan := readPlan(file)
+		if plan.readable && !plan.staged && r.hasOverride() {
 			return 0, fmt.Errorf("%w, so applying it would write the state to the wrong place.\n"+
 				"Apply it where it was made, or plan again: bazel run %s -- plan", errForeignPlan, r.Label)
 		}
-		if state := r.localState(); !readable && state != "" && r.Tool == provider.OpenTofu { // encrypted
+		if state := r.localState(); !plan.readable && state != "" && r.Tool == provider.OpenTofu { // encrypted
 			line = line.withDefaults(valueFlag("state", state))
 		}
 	}
@@ -136,21 +129,14 @@ func (r *run) usesStagedPlan() bool {
 	if saved, _ := r.savedPlan(); saved != "" {
 		return r.hasCurrentLegacyPlan()
 	}
-	staged, _ := madeInTree(r.line.file())
-	return staged && r.line.command == "apply"
+	return r.line.command == "apply" && readPlan(r.line.file()).staged
 }
 
-// madeInTree reports whether a plan file has the launcher's override, or a lock without hashes.
-func madeInTree(file string) (staged, readable bool) {
-	if contentOf(file) == "" {
-		return false, false
+// usesUnmarkedPlan reports whether the command applies a plan whose lock lacks stagedMark, as those of earlier releases do.
+func (r *run) usesUnmarkedPlan() bool {
+	saved, _ := r.savedPlan()
+	if plan := readPlan(cmp.Or(saved, r.line.file())); plan.readable {
+		return !plan.marked
 	}
-	plan, err := zip.OpenReader(file)
-	if err != nil {
-		return false, false
-	}
-	defer plan.Close()
-	lock, _ := fs.ReadFile(plan, stage.LockFile)
-	return bytes.Contains(lock, []byte("\nprovider ")) && !bytes.Contains(lock, []byte("hashes = ")) ||
-		slices.ContainsFunc(plan.File, func(f *zip.File) bool { return strings.HasPrefix(path.Base(f.Name), gather.GeneratedPrefix) }), true
+	return saved != "" && r.hasCurrentLegacyPlan()
 }

@@ -2,6 +2,7 @@ package root
 
 import (
 	"os"
+	"os/exec"
 	"testing"
 
 	"rules_tf_mirror/tests/testtools"
@@ -32,6 +33,9 @@ func TestSavedPlan(t *testing.T) {
 		p.Setenv("TF_CLI_ARGS_plan", "-destroy")
 		p.want(0, "1 to destroy", "plan")
 		p.stops(errDeclined, "apply", "-auto-approve")
+		const plans = workFolder + "/live+prod/plans/default"
+		p.must(os.Rename(plans+destroySuffix, plans+planSuffix)) // as earlier releases named it
+		p.stops(errDeclined, "apply")
 		p.stdin = "yes\n"
 		p.want(0, "1 destroyed", "apply")
 	})
@@ -79,6 +83,9 @@ func TestPlanAcrossModes(t *testing.T) {
 	p.InPlace = new(false)
 	p.stops(errForeignPlan, "apply", "in-place.tfplan")
 	p.ok("plan", "-out=staged.tfplan")
+	if exec.Command(p.program, "-chdir=live", "apply", "../staged.tfplan").Run() == nil {
+		t.Error("the plain tool applies a staged plan")
+	}
 	p.InPlace = nil
 	p.forget()
 	p.want(0, "1 added", "apply", "staged.tfplan")

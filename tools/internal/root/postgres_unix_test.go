@@ -4,6 +4,7 @@ package root
 
 import (
 	"bufio"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -77,5 +78,14 @@ func TestPostgres(t *testing.T) {
 		p.want(0, "1 to add", "plan")
 		p.plain("workspace", "delete", "blue")
 		p.stops(errWorkspaceGone, "plan")
+
+		// In a new checkout, an attribute that replaces the configuration's backend finds the state there.
+		p.forget()
+		p.must(os.RemoveAll("live/.terraform"))
+		p.write("live/backend.tf", backendBlock("pg", fmt.Sprintf("conn_str = %q\nschema_name = %q", connection, p.tool)))
+		p.useLocal("back.tfstate")
+		p.stops(errBypassedState, "plan")
+		p.ok("init", "-migrate-state", "-force-copy")
+		p.unchanged("-var=text=two")
 	})
 }

@@ -1,6 +1,7 @@
 package root
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -47,9 +48,8 @@ func (r *run) enter(ctx context.Context) (err error) {
 		return err
 	}
 	r.dir = r.source
-	base := r.checkout
 	if r.isStaged() {
-		r.dir, base = r.staged(r.Module), r.staged(r.repository())
+		r.dir = r.staged(r.Module)
 	}
 	shared := r.shared(digest(r.show(r.dir)))
 	if r.lease, err = acquire(ctx, shared, func() { r.say("Waiting for another run in %s", r.show(r.dir)) }); err != nil {
@@ -59,7 +59,10 @@ func (r *run) enter(ctx context.Context) (err error) {
 		return err
 	}
 	r.installed = r.readInstalled(shared + ".modules")
-	o := gather.Options{Base: base, Tests: true, Paths: r.line.plans(), Inputs: r.variables()}
+	o := gather.Options{Base: r.base(), Tests: true, Paths: r.line.plans(), Inputs: r.variables()}
+	o.Inputs.Workspace = r.workspace()
+	saved, _ := r.savedPlan()
+	o.Inputs.Planned = readPlan(cmp.Or(saved, r.line.file())).variables
 	if r.config, err = r.module.Load(r.dir, o, r.installed.install); err != nil {
 		return err
 	}
@@ -80,6 +83,14 @@ func (r *run) leave() error {
 	err := errors.Join(r.installed.noteWrites(), r.lease.release())
 	r.lease, r.installed = nil, nil
 	return err
+}
+
+// base returns the directory that stands for the root of the module's repository.
+func (r *run) base() string {
+	if r.isStaged() {
+		return r.staged(r.repository())
+	}
+	return r.checkout
 }
 
 // repository returns the first element of the module's runfiles path.

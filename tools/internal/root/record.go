@@ -3,8 +3,10 @@ package root
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/gather"
@@ -16,11 +18,12 @@ import (
 
 // backendNote is what the launcher knows about the record.
 type backendNote struct {
-	Dir       string // the working directory that its paths are relative to, below the workspace
-	Attribute string // digest of the backend attribute at the last successful init
-	Adopted   string // digest of the plain tool's backend, while the target follows that
-	Moved     bool   // the working directory has changed since then
-	Blocked   bool   // the backend is empty, and a run has stopped because of state elsewhere
+	Dir       string    // the working directory that its paths are relative to, below the workspace
+	Attribute string    // digest of the backend attribute at the last successful init
+	Moved     bool      // the working directory has changed since then
+	Plain     string    // where the plain tool's record had the state when it was last seen; see location
+	Follows   bool      // the target has no backend settings of its own, and takes the plain tool's
+	Bypassed  []backend // have state while this backend is empty, which has stopped a run
 }
 
 func (w workDir) recordFile() string { return filepath.Join(w.data(), defaultState) }
@@ -97,10 +100,14 @@ func (r *run) configureBackend(line commandLine) (commandLine, error) {
 		line, err = line.withDefaults(valueFlag("backend-config", file)), save(file, r.literalJSON(config))
 	}
 
-	switch others := r.otherStates(wanted.in(r.dir)); {
-	case migrates && (!found || note.Blocked) && len(others) > 1:
+	others := note.Bypassed
+	if !found {
+		others = r.otherStates(wanted.in(r.dir))
+	}
+	switch {
+	case migrates && len(others) > 1:
 		return line, r.bypassed(others)
-	case migrates && (!found || note.Blocked) && len(others) == 1:
+	case migrates && len(others) == 1:
 		err = errors.Join(err, r.writeRecord(others[0]))
 	case r.attribute != nil && (!found || reconfigures) && (exists(filepath.Join(r.dir, defaultState)) ||
 		exists(filepath.Join(r.dir, localDefaults["workspace_dir"]))):
@@ -135,21 +142,41 @@ func (r *run) givenSettings(line commandLine) (commandLine, settings) {
 	return line, given
 }
 
+// credentialSetting matches the backend settings that say who accesses the state, rather than where it is.
+var credentialSetting = regexp.MustCompile(`token|password|username|credential|secret$|(secret|access|private|client)_key|profile|role`)
+
+// location returns a digest of where a backend with absolute paths has its state.
+func (r *run) location(b backend) string {
+	if b.Type == local {
+		return digest(r.show(b.Config.text("path")))
+	}
+	config := b.Config.with(nil)
+	maps.DeleteFunc(config, func(name string, _ any) bool { return credentialSetting.MatchString(name) })
+	return digest(b.Type, config)
+}
+
 // adoptRecord copies the plain tool's record, which has the settings of a partial configuration. The target follows it
 // until it gets backend settings of its own.
 func (r *run) adoptRecord(line commandLine) (backendNote, error) {
 	note := r.backendNote()
-	if r.attribute != nil || line.has("backend-config", "force-copy", "migrate-state", "reconfigure") {
-		note.Adopted = ""
-		return note, nil
-	}
 	plain, found := readRecord(r.plainData(defaultState))
+	location := r.location(plain.in(r.source))
 	isFirst := !exists(r.recordFile()) && (note.Dir == "" || r.config.Backend != nil)
-	hasChanged := note.Adopted != "" && note.Adopted != digest(plain)
-	if !found || !isFirst && !hasChanged || plain.Type == local && r.source != r.packageDir {
+	hasChanged := note.Plain != "" && note.Plain != location ||
+		note.Follows && plain.Type != local && location == r.location(r.currentBackend()) // it may have new credentials
+	hasSettings := r.attribute != nil || line.has("backend-config", "force-copy", "migrate-state", "reconfigure")
+	note.Plain, note.Follows = location, (note.Follows || isFirst) && !hasSettings
+	switch {
+	case !found || hasSettings || !isFirst && !hasChanged || plain.Type == local && r.source != r.packageDir:
+		return note, nil
+	case !note.Follows && r.line.command != "init" && location != r.location(r.currentBackend()):
+		return note, fmt.Errorf("%w: plain %s has been initialized for another state than %s.\n"+
+			"To keep the target's:  bazel run %[3]s -- init\nTo change it:          bazel run %[3]s -- init -reconfigure -backend-config=…",
+			errBypassedState, r.Tool, r.Label)
+	case !note.Follows:
 		return note, nil
 	}
-	note = backendNote{Dir: r.show(r.source), Adopted: digest(plain)}
+	note = backendNote{Dir: r.show(r.source), Plain: location, Follows: true}
 	return note, errors.Join(os.RemoveAll(r.recordFile()), r.saveBackendNote(note), save(r.recordFile(), load(r.plainData(defaultState))))
 }
 
@@ -218,5 +245,7 @@ func includes(recorded, declared any) bool {
 
 // afterInit notes that the record is that of the declared backend.
 func (r *run) afterInit() error {
-	return r.saveBackendNote(backendNote{Dir: r.show(r.dir), Attribute: digest(r.Backend), Adopted: r.backendNote().Adopted})
+	note := r.backendNote()
+	note.Attribute, note.Moved, note.Bypassed = digest(r.Backend), false, nil
+	return r.saveBackendNote(note)
 }

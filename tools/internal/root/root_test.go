@@ -82,8 +82,10 @@ func TestVariableInModuleSource(t *testing.T) {
 		if exec.Command(p.program, "-chdir=live", "init", "-var=kind=SMALL").Run() != nil {
 			p.Skip("this version has no variables in module sources")
 		}
+		p.ok("plan", "-var=kind=SMALL", "-out=first.tfplan")
+		p.want(0, "1 added", "apply", "first.tfplan")
 		p.Values = p.runfile("values.json", `{"kind": "SMALL"}`)
-		p.ok("plan")
+		p.ok("plan", "-replace=module.db.terraform_data.it")
 		p.want(0, "1 added", "apply")
 		for _, line := range []string{"validate", "output", "show", "state list", "state pull"} {
 			p.ok(strings.Fields(line)...)

@@ -32,7 +32,7 @@ func (r *run) treeFiles() (map[string]string, error) {
 				if info.IsDir() {
 					return r.makeDirectory(path.Join(dir, name))
 				}
-				if !r.isOmitted(path.Join(dir, name)) && !gather.IsTest(info.Name(), r.Tool) {
+				if !r.isOmitted(path.Join(dir, name)) && !gather.IsTest(info.Name(), r.Tool) && !isResult(filepath.Join(source, name)) {
 					files[path.Join(dir, name)] = filepath.Join(source, name)
 				}
 				return nil

@@ -37,10 +37,14 @@ func TestPathsLeavingTheTree(t *testing.T) {
 	p.Deps = map[string]string{"zip": p.runfile("_main/lambda/fn.zip", "")}
 	p.write("teams/a.yaml", "")
 	p.write("teams/b.txt", "")
+	p.write("default/a", "")
+	p.write("live/site/example.tfstate", "")
 	p.write("net/terraform.tfstate", "")
 	for _, expression := range []string{
 		`fileset("${path.module}/../teams", "*.yaml")`, `fileset(path.module, "../teams/*")`, `fileexists("../teams/a.yaml")`,
 		`{ path = "../net/terraform.tfstate" }`, `"cat ${path.module}/../teams/a.yaml | wc"`, `file("../teams/${uuid()}")`,
+		`fileset("../${terraform.workspace}", "*")`, `fileset(".", "*.tf")`, `fileset(".", "site/**")`,
+		`[for name in ["teams"] : fileset("../${name}", "*")]`,
 	} {
 		p.write("live/main.tf", keyed(expression))
 		if message := p.stops(errPathLeavesTree, "plan"); !strings.Contains(message, "live/main.tf:1") {
@@ -59,8 +63,9 @@ func TestPathsLeavingTheTree(t *testing.T) {
 // A root whose state refers to the staged tree stays there until in_place is set.
 func TestStateWithStagedPaths(t *testing.T) {
 	for name, text := range map[string]string{
-		"path": keyed("abspath(path.module)"),
-		"file": "resource local_file f {\nfilename = \"out.txt\"\ncontent = \"\"\n}",
+		"path":             keyed("abspath(path.module)"),
+		"hash of the path": keyed("md5(abspath(path.module))"),
+		"file":             "resource local_file f {\nfilename = \"out.txt\"\ncontent = \"\"\n}",
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := withTerraform(t)

@@ -61,25 +61,41 @@ func (r *run) pullState(ctx context.Context) (s state, err error) {
 	return s, err
 }
 
-// refersToTree reports whether the state has a path of the staged tree, or the name of a file that was written there.
-// Running in place would then replace resources.
+// holds reports whether a managed resource contains one of some texts.
+func (s state) holds(texts ...string) bool {
+	for _, resource := range s.Resources {
+		contains := func(text string) bool { return bytes.Contains(resource.Instances, []byte(text)) }
+		if resource.Mode == "managed" && slices.ContainsFunc(texts, contains) {
+			return true
+		}
+	}
+	return false
+}
+
+// refersToTree reports whether the state has a path of the staged tree. Running in place would then replace resources.
 func (r *run) refersToTree(s state) bool {
 	staged := r.show(r.staged(".")) + "/"
 	needles := []string{staged, strings.ReplaceAll(staged, "/", `\\`), "../" + mainRepository + "/"}
 	if r.Module == mainRepository { // basename(abspath(path.root))
 		needles = append(needles, `"`+mainRepository)
 	}
-	listed := r.listedFiles()
+	return s.holds(needles...)
+}
+
+// dependsOnTree reports whether the state of a root that has been staged here names a file that was written in the
+// tree, or may have a value that is derived from the tree's absolute path.
+func (r *run) dependsOnTree(s state) bool {
+	listed, mayHidePath := r.listedFiles(), len(s.Resources) > 0 && !s.holds(filepath.ToSlash(r.source))
 	for _, name := range listFiles(r.staged(".")) {
-		if !listed[name] && !strings.HasPrefix(path.Base(name), gather.GeneratedPrefix) && path.Base(name) != stage.LockFile &&
-			!sameFile(r.staged(name), sourcePath(r.checkout, name)) {
-			quoted := encode(path.Base(name))
-			needles = append(needles, quoted, "/"+quoted[1:])
-		}
-	}
-	for _, resource := range s.Resources {
-		holds := func(needle string) bool { return bytes.Contains(resource.Instances, []byte(needle)) }
-		if resource.Mode == "managed" && slices.ContainsFunc(needles, holds) {
+		base := path.Base(name)
+		switch {
+		case gather.IsConfiguration(base, r.Tool):
+			text := load(r.staged(name))
+			if mayHidePath && strings.Count(text, "abspath(") > strings.Count(text, "basename(abspath(") {
+				return true
+			}
+		case listed[name], base == stage.LockFile, sameFile(r.staged(name), sourcePath(r.checkout, name)):
+		case s.holds(encode(base), "/"+encode(base)[1:]):
 			return true
 		}
 	}
