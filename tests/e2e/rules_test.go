@@ -1,10 +1,8 @@
 package e2e
 
 import (
-	"bytes"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"runtime"
@@ -230,74 +228,6 @@ genrule(name = "zip", outs = ["code.txt"], cmd = "printf code > $@")
 	run("1 added", "apply", "-no-color", plan)
 	run("2 destroyed", "destroy", "-no-color", "-auto-approve")
 	p.fail([]string{"Saved plan is stale"}, "run", "//live:prod", "--", "apply", "-no-color", plan)
-
-	p.wantTouched()
-}
-
-// wantTouched runs the script of docs/many-roots.md that prints which root modules a change touches.
-func (p *project) wantTouched() {
-	p.t.Helper()
-	page, err := os.ReadFile(filepath.Join(moduleDir, "docs", "many-roots.md"))
-	if err != nil {
-		p.t.Fatal(err)
-	}
-	_, script, _ := strings.Cut(string(page), "```bash\n# touched.sh\n")
-	script, _, found := strings.Cut(script, "```")
-	if !found {
-		p.t.Fatal("the page has no script touched.sh")
-	}
-	p.write("other/main.tf", "resource \"terraform_data\" \"it\" {}\n")
-	p.write("other/BUILD.bazel", `load("@rules_tf_mirror//tf:defs.bzl", "tf_module", "tf_root_module")
-
-tf_module(name = "other")
-
-tf_root_module(name = "root", module = ":other")
-`)
-	p.write(".gitignore", "bazel-*\n")
-	p.write("unused/notes.txt", "")
-	p.write("touched.sh", script)
-	bazel := filepath.Join(p.scratch, "path", "bazel")
-	if err := os.MkdirAll(filepath.Dir(bazel), 0o755); err != nil {
-		p.t.Fatal(err)
-	}
-	testtools.WriteScript(p.t, bazel, fmt.Sprintf("#!/bin/sh\nexec %s --nohome_rc --output_base=%s %s \"$@\"\n",
-		p.ws.Bazel, p.ws.OutputBase, strings.Join(p.ws.Startup, " ")))
-	sh := func(script string) string {
-		p.t.Helper()
-		cmd := exec.CommandContext(p.t.Context(), "bash", "-ec", script)
-		cmd.Dir = p.ws.Dir
-		cmd.Env = append(slices.Clone(p.ws.Env), "PATH="+filepath.Dir(bazel)+":"+os.Getenv("PATH"),
-			"GIT_CONFIG_GLOBAL=/dev/null", "GIT_AUTHOR_NAME=a", "GIT_AUTHOR_EMAIL=a@b.c", "GIT_COMMITTER_NAME=a",
-			"GIT_COMMITTER_EMAIL=a@b.c")
-		var wrong bytes.Buffer
-		cmd.Stderr = &wrong
-		out, err := cmd.Output()
-		if err != nil {
-			p.t.Fatalf("%s: %v\n%s", script, err, &wrong)
-		}
-		return string(out)
-	}
-	// A query wants Bazel's coverage tool, which a Bazel without the internet asks for again and again.
-	p.reg.Host("mirror.bazel.build")
-	sh("git init -q -b main; git add -A; git commit -qm before")
-	sh("if bash touched.sh no/branch; then exit 1; fi") // CI must not take that for no change
-	for change, want := range map[string]string{
-		"echo >> live/main.tf":                "//live:prod\n",
-		"git rm -q live/more.tf":              "//live:prod\n",
-		"echo >> other/BUILD.bazel":           "//other:root\n",
-		"echo >> lambda/BUILD.bazel":          "//live:prod\n",
-		"echo >> unused/notes.txt":            "",
-		"echo >> MODULE.bazel":                "//live:prod\n//other:root\n",
-		"git rm -q unused/notes.txt":          "",
-		"echo > 'live/a b.tf'":                "//live:prod\n",
-		"echo >> other/main.tf; echo >> a.md": "//other:root\n",
-	} {
-		sh("git checkout -qB change main; " + change + "; git add -A; git commit -qm change")
-		if got := sh("set -- main\n" + script); got != want {
-			p.t.Errorf("after %q: got %q, want %q", change, got, want)
-		}
-		sh("rm -f touched.txt")
-	}
 }
 
 // Many tests at once share the packages, and do not get in each other's way.

@@ -111,6 +111,7 @@ func newRootCommand(env *environment) *cobra.Command {
 	root.CompletionOptions.DisableDefaultCmd = true
 	root.PersistentFlags().Bool("quiet", false, "print errors only")
 	root.AddCommand(
+		newRootsCommand(env),
 		newFetchCommand(env), newGatherCommand(env), newHashCommand(env), newInstallCommand(env), newLockCommand(env),
 		newModuleCommand(env), newParseCommand(env), newResolveCommand(env), newRunCommand(env), newStageCommand(), newToolCommand(env),
 		newSchemaCommand(),

@@ -10,6 +10,15 @@ load(":version.bzl", "VERSION_ATTRS", "version_transition")
 
 visibility(["//tf/..."])
 
+_RootInfo = provider(doc = "A tf_root_module.", fields = {"runfiles": "Its runfiles, without those of its upstream roots."})
+
+# A root's version is not meant for its upstream roots.
+_upstream_transition = transition(
+    implementation = lambda settings, attr: {"//tf:version": "" if attr.version else settings["//tf:version"]},
+    inputs = ["//tf:version"],
+    outputs = ["//tf:version"],
+)
+
 def _places(backend):
     """Where the state of a backend is: that of the default workspace, and that of the others."""
     if "local" not in backend:
@@ -64,6 +73,12 @@ def _variables(ctx, module):
         params["values"] = runfile(files[-1])
     return params, ctx.runfiles(files).merge_all(runfiles)
 
+def _short_label(label):
+    return "//{}:{}".format(label.package, label.name)
+
+def _upstream(target, **fields):
+    return fields | {"label": _short_label(target.label), "launcher": runfile(target[DefaultInfo].files_to_run.executable)}
+
 def _tf_root_module_impl(ctx):
     module = ctx.attr.module[TfModuleInfo]
     if module.version and not ctx.attr.version:
@@ -77,32 +92,46 @@ def _tf_root_module_impl(ctx):
     mirror = mirror_of(ctx)
     files = depset(module.values, transitive = [module.sources]).to_list()
     packages = mirror.inputs.to_list()
+
+    # Every root has its own selection of packages, and an upstream root shares these runfiles.
+    index = ctx.actions.declare_file(ctx.label.name + ".mirror.json")
+    ctx.actions.symlink(output = index, target_file = mirror.index)
     params |= {
         "backend": ctx.attr.backend,
         "directories": depset([module.directory], transitive = transitive([ctx.attr.module], "dep_directories")).to_list(),
+        "env": ctx.attr.env,
         "files": [runfile(file) for file in files],
         "generated": [runfile(file) for file in files if not file.is_source or file.owner.repo_name],
         "in_place": json.decode(ctx.attr.in_place),
-        "label": "//{}:{}".format(ctx.label.package, ctx.label.name),
-        "mirror": runfile(mirror.index),
+        "label": _short_label(ctx.label),
+        "mirror": runfile(index),
         "mirror_files": {file.path: runfile(file) for file in packages},
         "module": module.directory,
         "module_label": module.label,
+        "upstream": [_upstream(target, after = True) for target in ctx.attr.after] + [
+            _upstream(target, variables = json.decode(variables))
+            for target, variables in zip(ctx.attr.tfvars_from, ctx.attr.tfvars_from_outputs)
+        ],
     }
+    own = tool_launcher(ctx, ctx.toolchains[TOOLCHAIN].tf, {"command": "root", "root": params}, files + packages + [index], runfiles)
+    upstream = [target[_RootInfo].runfiles for target in ctx.attr.after + ctx.attr.tfvars_from]
     return [
-        tool_launcher(ctx, ctx.toolchains[TOOLCHAIN].tf, {"command": "root", "root": params}, files + packages + [mirror.index], runfiles),
-        RunEnvironmentInfo(ctx.attr.env),
+        DefaultInfo(executable = own.files.to_list()[0], files = own.files, runfiles = own.default_runfiles.merge_all(upstream)),
+        _RootInfo(runfiles = own.default_runfiles),
     ]
 
 tf_root_module = rule(
     implementation = _tf_root_module_impl,
     attrs = NEEDS_ATTRS | VERSION_ATTRS | {
+        "after": attr.label_list(cfg = _upstream_transition, providers = [_RootInfo], doc = "Roots to apply first."),
         "backend": attr.string(doc = "Type and settings, as JSON."),
-        "env": attr.string_dict(doc = "Environment variables for `bazel run`."),
+        "env": attr.string_dict(doc = "Environment variables for terraform. The launcher sets them."),
         "in_place": attr.string(default = "null", values = ["false", "null", "true"]),
         "module": attr.label(mandatory = True, providers = [TfModuleInfo], doc = "The module to run."),
         "tfvars": attr.string(doc = "Values of variables, as JSON.", default = "{}"),
         "tfvars_deps": attr.label_keyed_string_dict(doc = "Names of variables whose value is the path of a target."),
+        "tfvars_from": attr.label_list(cfg = _upstream_transition, providers = [_RootInfo], doc = "Roots whose outputs it reads."),
+        "tfvars_from_outputs": attr.string_list(doc = "For each of those, the names of outputs by variable, as JSON."),
         "var_files": attr.label_list(allow_files = [".tfvars", ".tfvars.json"], doc = "Files with such values."),
     },
     cfg = version_transition,

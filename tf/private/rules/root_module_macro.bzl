@@ -4,6 +4,17 @@ load(":root_module.bzl", "shares_state", _tf_root_module = "tf_root_module")
 
 visibility(["//tf/..."])
 
+def _outputs_by_root(name, tfvars_from, assigned):
+    roots = {}
+    for variable, reference in tfvars_from.items():
+        root, _, output = str(reference).rpartition("#")
+        if not root or not output:
+            fail('{}: invalid reference {} in tfvars_from. Expected ROOT#OUTPUT, such as "//net:tf#vpc_id".'.format(name, repr(reference)))
+        if variable in assigned:
+            fail("{}: variable {} is in tfvars_from, and also in tfvars or tfvars_deps. Remove one.".format(name, repr(variable)))
+        roots.setdefault(native.package_relative_label(root), {})[variable] = output
+    return roots
+
 def tf_root_module(
         name,
         module,
@@ -17,6 +28,8 @@ def tf_root_module(
         in_place = None,
         providers = None,
         remote_modules = [],
+        after = [],
+        tfvars_from = {},
         **kwargs):
     """A root module: one executable for every terraform command.
 
@@ -44,6 +57,9 @@ def tf_root_module(
             tree, and fails where that is impossible. `False` always stages, and only warns of paths that leave the tree.
         providers: as for `tf_module`, plus those that only the state still uses. Sync keeps these until `--prune`.
         remote_modules: as for `tf_module`.
+        after: root modules that `@rules_tf_mirror//tf:roots` applies before this one (see docs/many-roots.md).
+        tfvars_from: variables whose value is another root's output, such as `{"vpc_id": "//net:tf#vpc_id"}`. It is read
+            from that root's state at run time, and implies the order. A sensitive output needs a sensitive variable.
         **kwargs: common attributes, such as `env`, `testonly` and `target_compatible_with`.
     """
     for other in native.existing_rules().values():
@@ -57,8 +73,10 @@ def tf_root_module(
     names = {}
     for variable, target in tfvars_deps.items():
         names.setdefault(native.package_relative_label(target), []).append(variable)
+    outputs = _outputs_by_root(name, tfvars_from, tfvars | tfvars_deps)
     _tf_root_module(
         name = name,
+        after = after,
         backend = json.encode(backend) if backend else None,
         in_place = json.encode(in_place),
         module = module,
@@ -67,6 +85,8 @@ def tf_root_module(
         tags = tags,
         tfvars = json.encode(tfvars),
         tfvars_deps = {target: " ".join(variables) for target, variables in names.items()},
+        tfvars_from = outputs.keys(),
+        tfvars_from_outputs = [json.encode(variables) for variables in outputs.values()],
         var_files = var_files,
         version = version,
         visibility = visibility,

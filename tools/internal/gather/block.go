@@ -20,7 +20,7 @@ var schemas = map[string]*hcl.BodySchema{
 	"test":      schema("", "run name", "provider name"),
 	"run":       schema("", "module"),
 	"terraform": schema("", "required_providers", "backend type", "cloud", "encryption"),
-	"variable":  schema("default type const ephemeral"),
+	"variable":  schema("default type const ephemeral sensitive"),
 	"locals":    schema(""),
 	"check":     schema("", "data type name"),
 	"provider":  schema("alias version"),

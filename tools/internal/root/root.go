@@ -21,6 +21,7 @@ import (
 	"rules_tf_mirror/tools/internal/params"
 	"rules_tf_mirror/tools/internal/process"
 	"rules_tf_mirror/tools/internal/provider"
+	"rules_tf_mirror/tools/internal/step"
 )
 
 // Kinds of errors with which a run stops rather than give another result than the plain tool.
@@ -59,6 +60,9 @@ type run struct {
 	source     string // the module's directory in the checkout, or packageDir if it is in another repository
 	packageDir string // the directory of the target's BUILD file
 
+	callerEnviron []string // without the target's env, which must not reach upstream roots
+	received      received
+
 	// Set by enter.
 
 	stagedBecause string // empty: the root runs in place
@@ -71,21 +75,34 @@ type run struct {
 
 // Run runs any command of terraform on a root module, and returns its exit code.
 func Run(ctx context.Context, in Invocation) (exitCode int, err error) {
-	r := &run{Invocation: in}
+	r := &run{Invocation: in, callerEnviron: os.Environ()}
+	defer func() { err = errors.Join(err, r.leave()) }()
+	for name, value := range in.Env {
+		if err := os.Setenv(name, value); err != nil {
+			return 0, fmt.Errorf("env of %s: %q: %w", in.Label, name, err)
+		}
+	}
+	if slices.Equal(in.Arguments, []string{step.Command}) {
+		return 0, r.serveStep(ctx)
+	}
 	if r.line, err = parse(in.Arguments, os.Getenv); err != nil {
 		return 0, err
 	}
 	if done, code, err := r.runWithoutModule(); done {
 		return code, err
 	}
+	if r.line.plans() || r.line.command == "apply" { // a plan file lacks the values of ephemeral variables
+		if err := r.readUpstream(ctx, false); err != nil {
+			return 0, err
+		}
+	}
 	if err := r.open(); err != nil {
 		return 0, err
 	}
-	defer func() { err = errors.Join(err, r.leave()) }()
 	if r.line.command == "init" {
 		return r.initByHand(ctx)
 	}
-	if err := r.prepare(ctx); err != nil {
+	if err := r.ready(ctx); err != nil {
 		return 0, err
 	}
 	switch {
@@ -142,7 +159,16 @@ func (r *run) open() (err error) {
 	r.source = cmp.Or(sourcePath(r.checkout, r.Module), r.packageDir)
 	r.workDir = newWorkDir(r.checkout, r.Label)
 	r.line.resolve(r.caller, r.source)
-	return r.create()
+	return errors.Join(r.create(), r.addUpstreamFile())
+}
+
+// ready does everything that precedes the user's command.
+func (r *run) ready(ctx context.Context) error {
+	if err := r.prepare(ctx); err != nil {
+		return err
+	}
+	// After an interrupt this process is about to exit, and would leave terraform running.
+	return errors.Join(r.bindUpstream(), ctx.Err())
 }
 
 // command prepares a run of terraform in the module's directory.

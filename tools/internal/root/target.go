@@ -37,6 +37,9 @@ type Target struct {
 	Deps        map[string]string `json:"deps"`         // tfvars_deps, by variable
 	Executables []string          `json:"executables"`  // those of Deps that have runfiles
 	DepRunfiles []string          `json:"dep_runfiles"` // their runfiles
+
+	Env      map[string]string `json:"env"`
+	Upstream []Upstream        `json:"upstream"`
 }
 
 // inputs are a target's files on this machine.

@@ -1,0 +1,117 @@
+//go:build unix
+
+package roots
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/testtools"
+)
+
+const service = `terraform {
+  required_providers {
+    random = { source = "` + host + `/acme/random" }
+    null   = { source = "` + host + `/acme/null" }
+  }
+}
+variable "parent" {}
+resource "random_pet" "it" { prefix = var.parent }
+resource "null_resource" "it" { triggers = { id = random_pet.it.id } }
+output "id" { value = random_pet.it.id }
+`
+
+// writeLayers writes roots in three layers, for Bazel and for Terragrunt. Each reads an output of the layer before.
+func (m monorepo) writeLayers(n int) {
+	m.write("service/main.tf", service)
+	m.write("service/BUILD.bazel", load+public+`tf_module(name = "service")`)
+	width := (n + 2) / 3
+	for i := range n {
+		dir, from := fmt.Sprintf("live/r%d", i), ""
+		unit := fmt.Sprintf(`terraform { source = "%s/units/%s//%[2]s" }`+"\n", m.top, dir)
+		if i >= width {
+			from = fmt.Sprintf(`tfvars_from = {"parent": "//live/r%d:tf#id"}`, i-width)
+			unit += fmt.Sprintf("dependency \"up\" { config_path = \"../r%d\" }\ninputs = { parent = dependency.up.outputs.id }\n", i-width)
+		}
+		m.write(dir+"/terragrunt.hcl", unit)
+		m.root(dir, fmt.Sprintf(`terraform {
+  backend "local" { path = "%s/state/%d.tfstate" }
+}
+variable "parent" { default = "top" }
+module "service" {
+  source = "../../service"
+  parent = var.parent
+}
+output "id" { value = module.service.id }`, m.top, i), `deps = ["//service"]`, from)
+	}
+}
+
+func (m monorepo) seconds(script string) float64 {
+	start := time.Now()
+	m.sh(0, script)
+	return time.Since(start).Seconds()
+}
+
+// BenchmarkPlan plans $ROOTS applied roots with the real random and null providers, beside $TERRAGRUNT. Both use the
+// same states and lock files. A fresh checkout keeps only the download caches: Bazel has no server and no output base.
+//
+//	go test -run '^$' -bench . -benchtime 1x ./tests/roots
+func BenchmarkPlan(b *testing.B) {
+	terragrunt, err := exec.LookPath(cmp.Or(os.Getenv("TERRAGRUNT"), "terragrunt"))
+	if err != nil {
+		b.Skip("no terragrunt: set TERRAGRUNT or put it on PATH")
+	}
+	m := newMonorepo(b, nil, host+"/acme/random:1.0.0", host+"/acme/null:1.0.0")
+	for _, name := range []string{"random", "null"} {
+		found, _ := filepath.Glob(testtools.Providers(b) + "/*/hashicorp/" + name + "/*/" + platform + "/terraform-provider-*")
+		binary, err := os.ReadFile(cmp.Or(found...))
+		m.must(err)
+		v := m.reg.Host(host).Provider("acme/"+name).Version("1.0.0", []string{platform})
+		v.Zip(platform).Files(registry.File{Name: v.ExecutableName(), Mode: 0o755, Content: binary, Deflate: true})
+	}
+	n := number("ROOTS", 60)
+	m.writeLayers(n)
+	m.sh(0, "terraform -chdir=service init; for d in live/*; do cp service/.terraform.lock.hcl $d; done; rm -r service/.terraform*")
+	// Terragrunt copies its source for every unit, so each gets one with nothing but its own files.
+	m.sh(0, `for d in live/*; do u=../units/$d; mkdir -p $u/$d; cp -R service $u; cp $d/main.tf $u/$d; done`)
+	ours := fmt.Sprintf("bazel run %s -- --jobs=%d ", target, runtime.NumCPU())
+	theirs := fmt.Sprintf("%s run --all --non-interactive --tf-path=terraform --provider-cache --provider-cache-dir=%s/providers "+
+		"--provider-cache-registry-names=%s --parallelism=%d ", terragrunt, m.top, host, runtime.NumCPU())
+	m.sh(0, ours+"apply --auto-approve")
+	m.commit()
+	m.sh(0, "cd live/r0; "+theirs+"-- init")
+	for b.Loop() {
+		m.sh(0, "bazel clean --expunge; git clean -qfdx live .bazel-tf")
+		m.reg.Reset()
+		for _, run := range []string{"fresh", "repeat"} {
+			a, z := m.seconds(ours+"plan --detailed-exitcode"), m.seconds("cd live; "+theirs+"-- plan -detailed-exitcode")
+			b.ReportMetric(a, run+"-s")
+			b.ReportMetric(z, run+"-terragrunt-s")
+			b.ReportMetric(z/a, run+"-speedup")
+		}
+		m.equal(m.reg.Counts()[registry.EndpointZip], 0)
+	}
+}
+
+// BenchmarkList selects among $ROOTS roots after an edit of one, on a warm server. It includes `bazel run`.
+func BenchmarkList(b *testing.B) {
+	m := newMonorepo(b, nil)
+	m.writeLayers(number("ROOTS", 1000))
+	list := "bazel run " + target + " -- list"
+	m.sh(0, list)
+	m.commit()
+	m.replace("live/r0/main.tf", `"top"`, `"other"`)
+	m.sh(0, list+"; "+list)
+	for b.Loop() {
+		out, _ := m.sh(0, list+" --changed=HEAD")
+		m.equal(strings.Count(out, "\n"), 3)
+	}
+}

@@ -1,0 +1,172 @@
+//go:build unix
+
+// Package roots tests and measures //tf:roots with the real Bazel, git and terraform.
+package roots
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/workspace"
+)
+
+const (
+	target   = "@rules_tf_mirror//tf:roots"
+	platform = runtime.GOOS + "_" + runtime.GOARCH
+	load     = `load("@rules_tf_mirror//tf:defs.bzl", "tf_module", "tf_root_module")` + "\n"
+	public   = `package(default_visibility = ["//visibility:public"])` + "\n"
+	host     = "registry.example.test"
+)
+
+// monorepo is a git repository with a Bazel workspace. Its commands find `bazel`, `terraform` and `roots` on PATH.
+type monorepo struct {
+	testing.TB
+	*workspace.Workspace
+	top string
+	reg *registry.Registry
+}
+
+func newMonorepo(t testing.TB, startup []string, mirror ...string) monorepo {
+	bazel, terraform := testtools.RequireBazel(t), testtools.Terraform(t)
+	top, err := filepath.EvalSymlinks(t.TempDir())
+	source, errSource := filepath.Abs("../..")
+	m := monorepo{TB: t, top: top, reg: registry.Start(t), Workspace: &workspace.Workspace{
+		Bazel: bazel, Dir: top + "/ws", Startup: startup, Env: []string{
+			"HOME=" + top, "PATH=" + top + "/bin:" + os.Getenv("PATH"), "CHECKPOINT_DISABLE=1", "BUILD_WORKSPACE_DIRECTORY=" + top + "/ws",
+		},
+	}}
+	for _, name := range []string{"BAZEL_OFFLINE_JAVABASE", "BAZELISK_HOME", "JAVA_HOME", "TMPDIR", "USE_BAZEL_VERSION"} {
+		if value, ok := os.LookupEnv(name); ok {
+			m.Env = append(m.Env, name+"="+value)
+		}
+	}
+	m.must(err, errSource, m.Connect(m.reg), os.Mkdir(top+"/bin", 0o755), os.Symlink(terraform, top+"/bin/terraform"))
+	testtools.WriteScript(t, top+"/bin/bazel", fmt.Sprintf("#!/bin/sh\nexec %q \"$@\"\n", bazel))
+	m.write("../.gitconfig", "[user]\nname = test\nemail = test@example.test\n")
+	m.write(".bazelrc", fmt.Sprintf("startup --output_base=%s/output --max_idle_secs=300 %s\ncommon --repository_cache=%[1]s/cache\n",
+		top, strings.Join(m.Startup, " ")))
+	m.write(".gitignore", "/bazel-*\n.terraform/\n.terragrunt-cache/\n*.tfstate*\n")
+	m.write("helper/BUILD.bazel", `exports_files(["tfmirror"])`)
+	m.write("helper/.gitignore", "tfmirror\n")
+	m.write("MODULE.bazel", workspace.Module{
+		Source: source, Mirror: mirror, Register: true, Attrs: []string{fmt.Sprintf("platforms = [%q]", platform)}, Deps: []string{
+			fmt.Sprintf("tf.local(terraform = %q)", terraform),
+			`helper = use_extension("@rules_tf_mirror//tf:extensions.bzl", "tfmirror")`,
+			fmt.Sprintf(`helper.local(binary = "//helper:tfmirror", platform = %q)`, platform),
+		},
+	}.String())
+	if out, err := exec.Command("go", "build", "-o", m.Path("helper/tfmirror"), source+"/tools/tfmirror").CombinedOutput(); err != nil {
+		t.Fatalf("go build: %v\n%s", err, out)
+	}
+	t.Cleanup(func() {
+		m.sh(0, "bazel shutdown")
+		m.must(workspace.RemoveAll(top))
+	})
+	m.sh(0, "git init -q")
+	return m
+}
+
+// in returns the monorepo for a subtest.
+func (m monorepo) in(t testing.TB) monorepo {
+	m.TB = t
+	return m
+}
+
+func (m monorepo) must(errs ...error) {
+	m.Helper()
+	if err := errors.Join(errs...); err != nil {
+		m.Fatal(err)
+	}
+}
+
+func (m monorepo) equal(got, want any) {
+	m.Helper()
+	if diff := cmp.Diff(want, got); diff != "" {
+		m.Fatalf("-want +got:\n%s", diff)
+	}
+}
+
+func (m monorepo) write(name, text string) { m.Helper(); m.must(m.Write(name, text)) }
+
+func (m monorepo) read(name string) string {
+	text, _ := os.ReadFile(m.Path(name))
+	return string(text)
+}
+
+func (m monorepo) replace(name, old, new string) {
+	m.write(name, strings.ReplaceAll(m.read(name), old, new))
+}
+
+// root writes the package of //dir:tf, with attributes of its tf_module and its tf_root_module.
+func (m monorepo) root(dir, configuration, module, root string) {
+	m.write(dir+"/main.tf", configuration+"\n")
+	m.write(dir+"/BUILD.bazel", load+public+
+		fmt.Sprintf("tf_module(name = \"module\", %s)\ntf_root_module(name = \"tf\", module = \":module\", %s)\n", module, root))
+}
+
+func (m monorepo) commit() { m.sh(0, "git add -A && git commit -q --allow-empty -m change") }
+
+func (m monorepo) command(script string) *exec.Cmd {
+	cmd := exec.Command("sh", "-ec", script)
+	cmd.Dir, cmd.Env = m.Dir, m.Env
+	return cmd
+}
+
+// sh runs a script that must end with an exit code.
+func (m monorepo) sh(code int, script string) (stdout, stderr string) {
+	m.Helper()
+	var log bytes.Buffer
+	cmd := m.command(script)
+	cmd.Stderr = &log
+	out, err := cmd.Output()
+	if cmd.ProcessState.ExitCode() != code {
+		m.Fatalf("%s: %v, want exit code %d\n%s%s", script, err, code, &log, out)
+	}
+	return string(out), log.String()
+}
+
+// result is what --json prints.
+type result struct {
+	Layers  [][]struct{ Label, Reason string }
+	Roots   []struct{ Label, Status string }
+	Deleted []string
+	Total   map[string]int
+}
+
+func (m monorepo) decode(text string) (r result) {
+	m.Helper()
+	m.must(json.Unmarshal([]byte(text), &r))
+	return r
+}
+
+func name(label string) string { return filepath.Base(strings.TrimSuffix(label, ":tf")) }
+
+// statuses returns a text such as "net=applied app=waiting".
+func (r result) statuses() string {
+	var all []string
+	for _, root := range r.Roots {
+		all = append(all, name(root.Label)+"="+root.Status)
+	}
+	return strings.Join(all, " ")
+}
+
+func (r result) listed() (names []string) {
+	for _, layer := range r.Layers {
+		for _, root := range layer {
+			names = append(names, name(root.Label))
+		}
+	}
+	return names
+}

@@ -1,0 +1,157 @@
+//go:build unix
+
+package roots
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+const secret = "correct-horse"
+
+// The subtests share a Bazel server, and each has its own directory.
+func TestRoots(t *testing.T) {
+	m := newMonorepo(t, []string{"--host_jvm_args=-XX:TieredStopAtLevel=1", "--host_jvm_args=-XX:+UseSerialGC"}, host+"/acme/unused:1.0.0")
+	m.reg.Host(host).Provider("acme/unused").Version("1.0.0", []string{platform})
+	m.sh(0, "bazel run --script_path="+m.top+"/bin/roots "+target)
+	t.Run("changed", func(t *testing.T) { testChanged(m.in(t)) }) // first: it counts downloads
+	t.Run("rollout", func(t *testing.T) { testRollout(m.in(t)) })
+	t.Run("failure", func(t *testing.T) { testFailure(m.in(t)) })
+	t.Run("interrupt", func(t *testing.T) { testInterrupt(m.in(t)) })
+}
+
+// want runs a command with --json, and checks the status of each root.
+func (m monorepo) want(code int, script, statuses string) result {
+	m.Helper()
+	out, log := m.sh(code, script+" --json")
+	r := m.decode(out)
+	if r.statuses() != statuses || strings.Contains(out+log, secret) {
+		m.Fatalf("%s: got %s, want %s and no secret\n%s%s", script, r.statuses(), statuses, log, out)
+	}
+	return r
+}
+
+func testRollout(m monorepo) {
+	m.root("live/net", `variable "zone" {}
+resource "terraform_data" "vpc" { input = "v1" }
+output "vpc" { value = { id = terraform_data.vpc.output, ports = [443], zone = var.zone, text = "$${literal}" } }
+output "login" {
+  value     = { password = join("-", ["correct", "horse"]) }
+  sensitive = true
+}`, "", `env = {"TF_VAR_zone": "east"}, providers = []`)
+	m.root("live/app", `variable "vpc" {}
+variable "login" {
+  type      = map(string)
+  sensitive = true
+  validation {
+    condition     = length(var.login.password) == 13
+    error_message = "Wrong length."
+  }
+}
+resource "terraform_data" "app" { triggers_replace = [var.vpc, var.login] }
+output "vpc" { value = var.vpc }`, "", `tfvars_from = {"vpc": "//live/net:tf#vpc", "login": "//live/net:tf#login"},
+env = {"TF_WORKSPACE": "blue"}`)
+	m.root("live/dns", `resource "terraform_data" "dns" {}`, "", `after = ["//live/app:tf"], in_place = False`)
+	wantVPC := func(id string) {
+		m.Helper()
+		out, _ := m.sh(0, "TF_WORKSPACE=blue terraform -chdir=live/app output -json vpc")
+		m.equal(out, `{"id":"`+id+`","ports":[443],"text":"${literal}","zone":"east"}`+"\n")
+	}
+
+	out, _ := m.sh(0, "cd live/dns; bazel run "+target+" -- list --json :tf ../net/...")
+	m.equal(m.decode(out).listed(), []string{"net", "dns"})
+	m.want(1, "echo no | roots apply //live/...", "net=planned app=waiting dns=planned")
+	m.want(1, "echo yes | roots apply //live/...", "net=applied app=planned dns=planned")
+	m.want(0, "yes yes | roots apply //live/...", "net=unchanged app=applied dns=applied")
+	wantVPC("v1")
+
+	// The saved plan of app has v1, and must not be applied once net has v2.
+	m.replace("live/net/main.tf", "v1", "v2")
+	m.write("live/app/more.tf", `resource "terraform_data" "more" {}`)
+	m.want(2, "roots plan //live/... --detailed-exitcode --out=plans", "net=planned app=planned dns=unchanged")
+	m.sh(1, "roots apply --auto-approve --out=plans")
+	m.sh(0, "rm -rf .bazel-tf; mv plans reviewed")
+	r := m.want(1, "roots apply --auto-approve --from=reviewed --out=next", "net=applied app=planned dns=unchanged")
+	m.equal(r.Total, map[string]int{"add": 1, "change": 1, "replace": 1, "destroy": 0})
+	wantVPC("v1")
+	m.want(0, "roots apply --auto-approve --from=next", "net=applied app=applied dns=unchanged")
+	wantVPC("v2")
+	m.sh(1, "grep -r "+secret+" next/summary.* next/manifest.json next/*.txt bazel-out/")
+
+	// The same holds for a single root's saved plan.
+	m.sh(0, "rm live/app/more.tf; bazel run //live/app:tf -- plan")
+	m.replace("live/net/main.tf", "horse", "mouse")
+	m.want(0, "roots apply --auto-approve //live/net:tf", "net=applied")
+	out, _ = m.sh(1, "bazel run //live/app:tf -- apply -no-color")
+	m.equal(strings.Contains(out, "must be replaced"), true)
+	m.replace("live/net/main.tf", "mouse", "horse-battery")
+	m.want(1, "roots apply --auto-approve //live/...", "net=applied app=failed dns=skipped") // a diagnostic about the secret
+	m.write("live/app/main.tf", "variable \"vpc\" {}\nvariable \"login\" { type = any }\noutput \"leak\" { value = var.login }\n")
+	m.want(1, "roots plan //live/app:tf", "app=failed")
+}
+
+func provisioner(command string) string {
+	return "resource \"terraform_data\" \"it\" {\nprovisioner \"local-exec\" { command = \"" + command + "\" }\n}"
+}
+
+func testFailure(m monorepo) {
+	m.root("fail/bad", provisioner("false"), "", "")
+	m.root("fail/unbuilt", "", `data = ["missing"]`, "")
+	m.root("fail/good", provisioner("true")+"\noutput \"id\" { value = 1 }", "", "")
+	m.root("fail/child", provisioner("true"), "", `after = ["//fail/bad:tf"]`)
+	m.root("fail/reader", `data "terraform_remote_state" "good" {
+  backend = "local"
+  config  = { path = "../good/terraform.tfstate" }
+}
+output "id" { value = data.terraform_remote_state.good.outputs.id }`, "", `after = ["//fail/good:tf"]`)
+	m.want(1, "roots apply --auto-approve //fail/...", "bad=failed good=applied unbuilt=failed child=skipped reader=applied")
+	m.want(1, "TF_CLI_ARGS_plan=-destroy roots plan //fail/good:tf", "good=failed")
+	for _, args := range []string{"plan --unknown", "plan --changed=", "list --changed=no/branch", "plan --out=fail", "apply --from=fail"} {
+		m.sh(1, "roots "+args)
+	}
+}
+
+func testInterrupt(m monorepo) {
+	m.root("stop/first", provisioner("true"), "", "")
+	for _, dir := range []string{"stop/a", "stop/b"} {
+		m.root(dir, provisioner("echo 1 > started; exec sleep 300"), "", `after = ["//stop/first:tf"]`)
+	}
+	m.root("stop/last", provisioner("true"), "", `after = ["//stop/a:tf"]`)
+	var out, log bytes.Buffer
+	cmd := m.command("exec bazel run " + target + " -- apply --auto-approve --jobs=2 --json //stop/...")
+	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = &out, &log, &syscall.SysProcAttr{Setpgid: true}
+	m.must(cmd.Start())
+	done := make(chan error, 1)
+	go func() { done <- cmd.Wait() }()
+	for len(done) == 0 { // as a terminal does for an impatient user
+		if m.read("stop/a/started") != "" && m.read("stop/b/started") != "" {
+			_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGINT)
+		}
+		time.Sleep(5 * time.Millisecond)
+	}
+	if <-done; strings.Count(log.String(), "Interrupt received") != 2 || strings.Contains(log.String(), "Two interrupts") {
+		m.Fatalf("each terraform must get one interrupt:\n%s", &log)
+	}
+	m.equal(cmd.ProcessState.ExitCode(), 130)
+	m.equal(m.decode(out.String()).statuses(), "first=applied a=interrupted b=interrupted last=skipped")
+	m.sh(0, "for d in stop/a stop/b; do grep tainted $d/terraform.tfstate; test ! -e $d/.terraform.tfstate.lock.info; done")
+}
+
+func TestWorkflow(t *testing.T) {
+	page, err := os.ReadFile("../../docs/many-roots.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, workflow, _ := strings.Cut(string(page), "```yaml\n")
+	workflow, _, _ = strings.Cut(workflow, "```")
+	cmd := exec.CommandContext(t.Context(), "go", "tool", "actionlint", "-")
+	cmd.Stdin = strings.NewReader(workflow)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+}

@@ -1,0 +1,129 @@
+package rollout
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"rules_tf_mirror/tools/internal/step"
+)
+
+// Approval decides what is applied.
+type Approval struct {
+	// Confirm is asked once for the initial plans, and again whenever roots had to be planned again.
+	Confirm func(again bool) bool
+	// Unreviewed approves everything, including roots whose backend saves no plans.
+	Unreviewed bool
+}
+
+// Apply applies the roots' plans in order. A plan that is made on the way needs another confirmation.
+func (r *Rollout) Apply(ctx context.Context, approval Approval) error {
+	for _, root := range r.Roots {
+		if root.Status == Failed && len(root.After) > 0 { // it may read something that an earlier root creates
+			root.Status = Waiting
+		}
+	}
+	needsApproval := func(root *Root) bool {
+		return root.Status == Planned && !root.approved && (len(root.plan.Plan) > 0 || approval.Unreviewed)
+	}
+	for again := false; ctx.Err() == nil; again = true {
+		pending := slices.ContainsFunc(r.Roots, needsApproval)
+		if !pending && again || pending && !approval.Unreviewed && !approval.Confirm(again) {
+			break
+		}
+		for _, root := range r.Roots {
+			root.approved = root.approved || needsApproval(root)
+		}
+		r.applyRound(ctx)
+	}
+	if slices.ContainsFunc(r.Roots, func(root *Root) bool { return !root.settled }) {
+		return ErrIncomplete
+	}
+	return nil
+}
+
+func (root *Root) isAbandoned() bool {
+	return root.Status == Failed || root.Status == Skipped || root.Status == Interrupted
+}
+
+// applyRound takes each root as far as it can go without another confirmation.
+func (r *Rollout) applyRound(ctx context.Context) {
+	open := slices.DeleteFunc(slices.Clone(r.Roots), func(root *Root) bool { return root.settled || root.isAbandoned() })
+	finished := map[*Root]chan struct{}{}
+	for _, root := range open {
+		finished[root] = make(chan struct{})
+	}
+	p := r.startProgress(len(open))
+	defer p.stop()
+	slots := make(chan struct{}, r.Jobs)
+	var group sync.WaitGroup
+	for _, root := range open {
+		group.Go(func() {
+			defer close(finished[root])
+			var log string
+			if r.awaitUpstream(root, finished) {
+				slots <- struct{}{}
+				log = r.advance(ctx, root)
+				<-slots
+			}
+			p.finish(root, log)
+		})
+	}
+	group.Wait()
+}
+
+// awaitUpstream waits for the roots before one, and reports whether all are settled.
+func (r *Rollout) awaitUpstream(root *Root, finished map[*Root]chan struct{}) bool {
+	ready := true
+	for _, other := range r.upstream(root) {
+		if done := finished[other]; done != nil {
+			<-done
+		}
+		if !other.settled {
+			ready, root.Note = false, "needs "+other.Label
+		}
+		if other.isAbandoned() {
+			root.Status = Skipped
+			break
+		}
+	}
+	return ready
+}
+
+// advance applies a root whose upstream roots are settled, or plans it again if their outputs have changed.
+func (r *Rollout) advance(ctx context.Context, root *Root) (log string) {
+	request := step.Request{Upstream: root.plan.Upstream}
+	switch {
+	case root.Status == Waiting:
+		return r.planAgain(ctx, root)
+	case root.Status == Unchanged:
+		request.Action = step.Check
+	case !root.approved:
+		root.Note = root.speculativeNote()
+		return ""
+	case len(root.plan.Plan) == 0:
+		request.Action = step.PlanAndApply
+	default:
+		request.Action, request.Plan = step.Apply, root.plan.Plan
+	}
+	response, log, ok := r.call(ctx, root, request)
+	if response.Stale {
+		return r.planAgain(ctx, root)
+	}
+	if ok {
+		root.settled, root.Note = true, ""
+		if root.Status == Planned {
+			root.Status = Applied
+		}
+	}
+	return log
+}
+
+func (r *Rollout) planAgain(ctx context.Context, root *Root) (log string) {
+	log = r.plan(ctx, root)
+	root.settled = root.Status == Unchanged
+	if root.Status == Planned && root.Note == "" {
+		root.Note = "new plan, with the current upstream outputs"
+	}
+	return log
+}

@@ -1,0 +1,141 @@
+package root
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"rules_tf_mirror/tools/internal/step"
+)
+
+// serveStep answers a request of //tf:roots or of a downstream root.
+func (r *run) serveStep(ctx context.Context) error {
+	var request step.Request
+	if err := json.NewDecoder(r.Stdin).Decode(&request); err != nil {
+		return fmt.Errorf("invalid request: %w", err)
+	}
+	responses := json.NewEncoder(r.Stdout)
+	r.Stdout = r.Stderr
+	response, err := r.runStep(ctx, request)
+	if errors.Is(err, errWaiting) {
+		response.Waiting = err.Error()
+	} else if err != nil {
+		return err
+	}
+	return responses.Encode(response)
+}
+
+func (r *run) stepPlanFile() string { return filepath.Join(r.Scratch, "tfplan") }
+
+// parseStep sets the command line that a request stands for.
+func (r *run) parseStep(request step.Request) (err error) {
+	args := map[step.Action][]string{
+		step.Outputs:      {"output"},
+		step.Check:        {"output"},
+		step.Plan:         {"plan", "-detailed-exitcode"},
+		step.Apply:        {"apply", r.stepPlanFile()},
+		step.PlanAndApply: {"apply", "-auto-approve"},
+	}[request.Action]
+	if args == nil {
+		return fmt.Errorf("%w: %q", errUnsupported, request.Action)
+	}
+	if r.line, err = parse(append(args, "-input=false", "-no-color"), os.Getenv); err != nil {
+		return err
+	}
+	// The environment reaches every root, and these flags are meant for one.
+	switch initLine, err := parse([]string{"init"}, os.Getenv); {
+	case err != nil:
+		return err
+	case initLine.has("migrate-state", "force-copy"), r.line.has("destroy", "state", "state-out"):
+		return fmt.Errorf("%w: -destroy, -state, -state-out, -migrate-state and -force-copy cannot apply to several roots. "+
+			"Remove them from TF_CLI_ARGS*", errUnsupported)
+	case request.Action == step.Apply:
+		return os.WriteFile(r.stepPlanFile(), request.Plan, 0o600)
+	}
+	return nil
+}
+
+func (r *run) runStep(ctx context.Context, request step.Request) (response step.Response, err error) {
+	if err := r.parseStep(request); err != nil {
+		return response, err
+	}
+	if request.Action != step.Outputs {
+		if err := r.readUpstream(ctx, true); err != nil {
+			return response, err
+		}
+	}
+	if stale := request.Upstream != r.received.digest; request.Action == step.Check || request.Action == step.Apply && stale {
+		return step.Response{Stale: stale}, nil
+	}
+	if err := r.open(); err != nil {
+		return response, err
+	}
+	if err := r.ready(ctx); err != nil {
+		return response, err
+	}
+	switch request.Action {
+	case step.Outputs:
+		response.Outputs, err = r.readOutputs(ctx)
+		return response, err
+	case step.Plan:
+		return r.planStep(ctx, request.JSON)
+	}
+	return response, r.failure(r.applyLine(r.line))
+}
+
+func (r *run) failure(code int, err error) error {
+	if err == nil && code != 0 {
+		return fmt.Errorf("%s %s exited with code %d", r.Tool, r.line.command, code)
+	}
+	return err
+}
+
+func (r *run) planStep(ctx context.Context, wantJSON bool) (response step.Response, err error) {
+	line, saves := r.line, !r.currentBackend().isHosted()
+	if saves {
+		line = line.with(valueFlag("out", r.stepPlanFile()))
+	}
+	code, err := r.terraform(line)
+	response = step.Response{Changes: code == 2, Upstream: r.received.digest}
+	if err != nil || code != 0 && !response.Changes {
+		return response, r.failure(code, err)
+	}
+	if !saves || !response.Changes && !wantJSON { // show would start every provider again
+		return response, nil
+	}
+	if response.Plan, err = os.ReadFile(r.stepPlanFile()); err != nil {
+		return response, err
+	}
+	response.JSON, err = r.outputJSON(ctx, "show", r.stepPlanFile())
+	return response, err
+}
+
+func (r *run) readOutputs(ctx context.Context) (outputs map[string]step.Output, err error) {
+	var text []byte
+	if s := (state{}); loadJSON(r.localState(), &s) && s.Encrypted == "" && s.Outputs != nil {
+		text = []byte(encode(s.Outputs))
+	} else if text, err = r.outputJSON(ctx, "output"); err != nil {
+		return nil, err
+	}
+	err = json.Unmarshal(text, &outputs)
+	return outputs, err
+}
+
+// outputJSON returns the object that a command prints with -json, without the warnings around it.
+func (r *run) outputJSON(ctx context.Context, command string, words ...string) (object json.RawMessage, err error) {
+	cmd := r.command(ctx, commandLine{command: command, flags: []flag{{name: "json"}, {name: "no-color"}}, words: words})
+	cmd.Stderr = r.Stderr
+	out, err := cmd.Output()
+	if err == nil {
+		start := max(0, bytes.Index(append([]byte("\n"), out...), []byte("\n{")))
+		err = json.NewDecoder(bytes.NewReader(out[start:])).Decode(&object)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s %s -json: %w", r.Tool, command, err)
+	}
+	return object, nil
+}

@@ -1,0 +1,88 @@
+// Package step is the protocol by which one process has a root module's launcher plan, apply or read outputs.
+//
+// The request is on standard input, the response on standard output and terraform's output on standard error. Plans and
+// outputs hold secrets, so they travel only through these pipes.
+package step
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+)
+
+// Command is the launcher's only argument.
+const Command = "tfmirror-step"
+
+// Action is what a request asks for.
+type Action string
+
+// The actions.
+const (
+	Outputs Action = "outputs"
+	Plan    Action = "plan"
+	Check   Action = "check" // only compares Upstream
+	Apply   Action = "apply"
+	// PlanAndApply applies without a review, for a backend that saves no plans.
+	PlanAndApply Action = "plan-and-apply"
+)
+
+// Request is one step for a root.
+type Request struct {
+	Action   Action
+	JSON     bool   // Plan: also return the JSON of a plan without changes
+	Plan     []byte // Apply: the plan file
+	Upstream string // Check and Apply: as planning returned it
+}
+
+// Response is the result of a step that did not fail.
+type Response struct {
+	Waiting string // names an input that does not exist; nothing was done
+	Stale   bool   // the upstream outputs differ from the request's; nothing was done
+
+	Outputs map[string]Output
+
+	Changes  bool
+	Plan     []byte // empty if the backend saves no plans
+	JSON     []byte
+	Upstream string // a digest of the upstream outputs; empty if there is no upstream root
+}
+
+// Output is a root module's output, as the state has it.
+type Output struct {
+	Value     json.RawMessage
+	Sensitive bool
+}
+
+// Call runs a step and returns what it printed. Canceling the context interrupts terraform once and waits for it, so
+// that it saves and unlocks the state.
+func Call(ctx context.Context, launcher string, environ []string, request Request) (response Response, log string, err error) {
+	input, err := json.Marshal(request)
+	if err != nil {
+		return response, "", err
+	}
+	// With a pipe, the death of this process would kill terraform at its next write.
+	file, err := os.CreateTemp("", "tf-log-")
+	if err != nil {
+		return response, "", err
+	}
+	defer os.Remove(file.Name())
+	defer file.Close()
+	cmd := exec.CommandContext(ctx, launcher, Command)
+	cmd.Env, cmd.Stdin, cmd.Stderr = environ, bytes.NewReader(input), file
+	interruptOnCancel(cmd)
+	out, err := cmd.Output()
+	printed, errLog := os.ReadFile(file.Name())
+	log = strings.Trim(string(printed), "\r\n")
+	// A step that has responded is complete, even if an interrupt came too late to stop it.
+	if invalid := json.Unmarshal(out, &response); invalid == nil {
+		return response, log, nil
+	} else if err == nil {
+		err = fmt.Errorf("invalid response from %s: %w", launcher, invalid)
+	}
+	return Response{}, log, errors.Join(err, errLog)
+}
