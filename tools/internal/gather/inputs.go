@@ -18,6 +18,7 @@ type Inputs struct {
 	Environ   []string             // TF_VAR_* and TF_ENCRYPTION count
 	Arguments []Argument           // the last one wins
 	Planned   map[string]cty.Value // of a saved plan; they count as arguments for variables without any other value
+	PlanWins  bool                 // Planned overrides all other values
 	Workspace string               // terraform.workspace; empty: unknown
 }
 
@@ -66,11 +67,6 @@ func (in *rootInputs) find(name string) (input, bool) {
 
 func (in *rootInputs) read() {
 	in.values = map[string]input{}
-	for name, value := range in.Inputs.Planned {
-		if in.module.variables[name]["default"] == nil {
-			in.values[name] = input{value, true}
-		}
-	}
 	for _, variable := range in.Inputs.Environ {
 		if assignment, ok := strings.CutPrefix(variable, "TF_VAR_"); ok {
 			in.assign(assignment, false)
@@ -89,6 +85,11 @@ func (in *rootInputs) read() {
 			in.assign(argument.Assignment, true)
 		} else {
 			in.readFile(argument.File, true)
+		}
+	}
+	for name, value := range in.Inputs.Planned {
+		if _, given := in.values[name]; in.Inputs.PlanWins || !given && in.module.variables[name]["default"] == nil {
+			in.values[name] = input{value, true}
 		}
 	}
 }

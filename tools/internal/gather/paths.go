@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/zclconf/go-cty/cty"
 )
 
 // Path is a relative file path that an expression refers to. The file need not exist.
@@ -86,6 +87,12 @@ func findPaths(f *hcl.File) (found []pathExpression) {
 				seen[node.Args[0]] = true
 				add(node, e)
 			}
+		case *hclsyntax.TupleConsExpr: // a loop may use its elements as paths
+			for _, element := range node.Exprs {
+				if text, _ := literal(element); strings.HasPrefix(text, "../") {
+					add(element, pathExpression{parts: templateParts(element), partial: true})
+				}
+			}
 		case *hclsyntax.TemplateExpr:
 			for i, part := range node.Parts {
 				if reference, ok := part.(*hclsyntax.ScopeTraversalExpr); ok && reference.Traversal.RootName() == "path" && !seen[node] {
@@ -110,8 +117,19 @@ func templateParts(expr hclsyntax.Expression) (parts []hclsyntax.Expression) {
 		if expr.Name == "abspath" && len(expr.Args) == 1 {
 			return templateParts(expr.Args[0])
 		}
+		if expr.Name == "dirname" && len(expr.Args) == 1 && isAbsolute(expr.Args[0]) {
+			return append(templateParts(expr.Args[0]), &hclsyntax.LiteralValueExpr{Val: cty.StringVal("/..")})
+		}
 	}
 	return []hclsyntax.Expression{expr}
+}
+
+// isAbsolute reports whether an expression is path.cwd, a call of abspath, or a directory above one of these.
+func isAbsolute(expr hclsyntax.Expression) bool {
+	if call, ok := expr.(*hclsyntax.FunctionCallExpr); ok {
+		return call.Name == "abspath" || call.Name == "dirname" && len(call.Args) == 1 && isAbsolute(call.Args[0])
+	}
+	return slices.Equal(symbols(expr), []symbol{{"path", "cwd"}})
 }
 
 // addPaths evaluates the paths of a module instance. All are relative to the root module, the working directory.
@@ -154,7 +172,7 @@ func (s *scope) knownPath(parts []hclsyntax.Expression, inText bool) (name strin
 	for _, part := range parts {
 		text, known := s.text(part)
 		if !known {
-			dir, _ := path.Split(name)
+			dir, _ := path.Split(name + s.knownPrefix(part))
 			return dir, false
 		}
 		if end := strings.IndexAny(text, " \t\r\n\"';&|)"); inText && name != "" && end >= 0 {
@@ -163,4 +181,12 @@ func (s *scope) knownPath(parts []hclsyntax.Expression, inText bool) (name strin
 		name += text
 	}
 	return name, true
+}
+
+// knownPrefix returns how an unknown string begins, as when a variable has the value "../${each.key}".
+func (s *scope) knownPrefix(expr hcl.Expression) string {
+	if value := s.evaluate(expr); value.Type() == cty.String && !value.IsKnown() {
+		return value.Range().StringPrefix()
+	}
+	return ""
 }

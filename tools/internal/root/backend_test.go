@@ -157,6 +157,8 @@ func TestWorkspaces(t *testing.T) {
 		p.plainApply()
 		p.want(0, "* staging", "workspace", "list")
 		p.unchanged()
+		p.write(".bazel-tf/live+prod/accepted/default", "") // an earlier release has run there
+		p.stops(errWorkspaceConflict, "plan")
 		p.ok("workspace", "new", "gone")
 		p.stops(errWorkspaceConflict, "plan")
 

@@ -63,6 +63,7 @@ func (r *run) enter(ctx context.Context) (err error) {
 	o.Inputs.Workspace = r.workspace()
 	saved, _ := r.savedPlan()
 	o.Inputs.Planned = readPlan(cmp.Or(saved, r.line.file())).variables
+	o.Inputs.PlanWins = saved == "" // the saved plan may be out of date
 	if r.config, err = r.module.Load(r.dir, o, r.installed.install); err != nil {
 		return err
 	}

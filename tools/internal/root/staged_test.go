@@ -38,13 +38,15 @@ func TestPathsLeavingTheTree(t *testing.T) {
 	p.write("teams/a.yaml", "")
 	p.write("teams/b.txt", "")
 	p.write("default/a", "")
+	p.write("live/locals.tf", `locals { computed = "${path.module}/../${terraform_data.keyed.id}" }`)
 	p.write("live/site/example.tfstate", "")
 	p.write("net/terraform.tfstate", "")
 	for _, expression := range []string{
 		`fileset("${path.module}/../teams", "*.yaml")`, `fileset(path.module, "../teams/*")`, `fileexists("../teams/a.yaml")`,
 		`{ path = "../net/terraform.tfstate" }`, `"cat ${path.module}/../teams/a.yaml | wc"`, `file("../teams/${uuid()}")`,
 		`fileset("../${terraform.workspace}", "*")`, `fileset(".", "*.tf")`, `fileset(".", "site/**")`,
-		`[for name in ["teams"] : fileset("../${name}", "*")]`,
+		`[for name in ["teams"] : fileset("../${name}", "*")]`, `[for dir in ["../teams"] : fileset(dir, "*")]`,
+		`fileset("${dirname(abspath(path.module))}/teams", "*")`, `fileset(local.computed, "*")`,
 	} {
 		p.write("live/main.tf", keyed(expression))
 		if message := p.stops(errPathLeavesTree, "plan"); !strings.Contains(message, "live/main.tf:1") {

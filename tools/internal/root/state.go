@@ -82,24 +82,23 @@ func (r *run) refersToTree(s state) bool {
 	return s.holds(needles...)
 }
 
-// dependsOnTree reports whether the state of a root that has been staged here names a file that was written in the
-// tree, or may have a value that is derived from the tree's absolute path.
+// dependsOnTree reports whether the resources of a root that has been staged here may depend on a file that was written
+// in the tree, or on a value that is derived from the tree's absolute path.
 func (r *run) dependsOnTree(s state) bool {
-	listed, mayHidePath := r.listedFiles(), len(s.Resources) > 0 && !s.holds(filepath.ToSlash(r.source))
+	var configuration strings.Builder
+	var written []string // as they end a quoted path
+	listed := r.listedFiles()
 	for _, name := range listFiles(r.staged(".")) {
-		base := path.Base(name)
-		switch {
-		case gather.IsConfiguration(base, r.Tool):
-			text := load(r.staged(name))
-			if mayHidePath && strings.Count(text, "abspath(") > strings.Count(text, "basename(abspath(") {
-				return true
-			}
-		case listed[name], base == stage.LockFile, sameFile(r.staged(name), sourcePath(r.checkout, name)):
-		case s.holds(encode(base), "/"+encode(base)[1:]):
-			return true
+		if base := path.Base(name); gather.IsConfiguration(base, r.Tool) {
+			configuration.WriteString(load(r.staged(name)))
+		} else if !listed[name] && base != stage.LockFile && !sameFile(r.staged(name), sourcePath(r.checkout, name)) {
+			written = append(written, encode(base), "/"+encode(base)[1:])
 		}
 	}
-	return false
+	text := configuration.String()
+	hidesPath := strings.Count(text, "abspath(") > strings.Count(text, "basename(abspath(") && !s.holds(filepath.ToSlash(r.source))
+	namesFile := slices.ContainsFunc(written, func(name string) bool { return strings.Contains(text, name) })
+	return len(s.Resources) > 0 && (hidesPath || namesFile || s.holds(written...))
 }
 
 func sameFile(a, b string) bool { return exists(b) && load(a) == load(b) }

@@ -24,7 +24,12 @@ func (r *run) managesWorkspaces() bool { return strings.HasPrefix(r.line.command
 
 // selections returns what the user has selected through this target and with the plain tool. Either may be empty.
 func (r *run) selections() (own, plain string) {
-	return readSelection(r.path("workspace")), readSelection(r.plainData(selectionFile))
+	own = readSelection(r.path("workspace"))
+	// Earlier releases ignored the plain tool's selection, and left this file empty when they ran in the default workspace.
+	if used := r.path("accepted", defaultWorkspace); own == "" && exists(used) && load(used) == "" {
+		own = defaultWorkspace
+	}
+	return own, readSelection(r.plainData(selectionFile))
 }
 
 // selectedWorkspace returns the workspace that counts without TF_WORKSPACE.
