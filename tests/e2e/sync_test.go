@@ -32,7 +32,7 @@ func TestSync(t *testing.T) {
 	p.reg.Reset()
 	p.pass("run", "--lockfile_mode=error", sync, "--", "--check")
 	p.wantSilence()
-	p.pass("run", "//live:tf", "--", "apply", "-auto-approve")
+	p.pass("run", "//live:tf", "--", "apply", "-auto-approve", "-no-color")
 
 	p.write("live/main.tf", "")
 	if err := os.RemoveAll(p.ws.Path("pet")); err != nil {

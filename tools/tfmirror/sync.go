@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -88,6 +89,7 @@ func newSyncCommand(env *environment) *cobra.Command {
 }
 
 func (s *syncRun) run(ctx context.Context) error {
+	defer debug.SetGCPercent(debug.SetGCPercent(300)) // parsing HCL produces much garbage and little live data
 	if err := s.load(ctx); err != nil {
 		return err
 	}

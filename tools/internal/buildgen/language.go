@@ -147,7 +147,11 @@ func (t *terraform) moduleRule(d *directory, name string, old *rule.Rule) *rule.
 	deps, testDeps := t.dependencies(d, old)
 	setList(r, old, "deps", list{values: deps})
 	setList(r, old, "test_deps", list{values: testDeps})
-	t.setPackages(r, old, d, nil)
+	var retained []string
+	if d.proxy != nil {
+		retained = t.retained(d.proxy)
+	}
+	t.setPackages(r, old, d, retained)
 	return r
 }
 

@@ -27,24 +27,30 @@ func (r *root) label() string { return "//" + r.pkg.pkg() + ":" + r.name }
 func (w *Workspace) findRoots() {
 	w.roots = nil
 	add := func(r *root) { w.roots, r.pkg.roots = append(w.roots, r), append(r.pkg.roots, r) }
-	used := map[*directory]bool{}
+	used, editable := map[*directory]int{}, map[*directory]int{}
 	for _, d := range w.all {
 		d.roots = nil
 		for _, text := range d.arguments("module") { // also of wrapper macros and in comprehensions
 			module, _ := w.lookUp(d, text)
-			used[module] = true
+			used[module]++
 		}
 		for _, r := range d.rulesOf(rootKind) {
 			module, name := w.lookUp(d, r.AttrString("module"))
 			if module != nil && !w.manages(module, name) {
 				module = nil
 			}
+			if d.writable && !isKept(r, "providers") {
+				editable[module]++
+			}
 			add(&root{pkg: d, name: r.Name(), rule: r, module: module})
 		}
 	}
 	for _, d := range w.modules {
+		if used[d] > editable[d] && len(d.rules) > 0 {
+			d.proxy = &root{pkg: d, name: d.name, rule: d.rules[0], module: d}
+		}
 		isRoot := d.read.HasBackend || settingsOf(d.config).isRoot(d.path)
-		if isRoot && d.isValid() && d.writable && !d.custom && !used[d] && !d.calls(rootKind) {
+		if isRoot && d.isValid() && d.writable && !d.custom && used[d] == 0 && !d.calls(rootKind) {
 			add(&root{pkg: d, name: d.freeName(rootName, rootName), module: d})
 		}
 	}
@@ -75,8 +81,13 @@ func (w *Workspace) retained(r *root) []string {
 
 // Retained returns the labels of root modules by the provider versions that only their state may need.
 func (w *Workspace) Retained() map[string][]string {
-	all := map[string][]string{}
-	for _, r := range w.roots {
+	all, roots := map[string][]string{}, slices.Clone(w.roots)
+	for _, d := range w.modules {
+		if d.proxy != nil {
+			roots = append(roots, d.proxy)
+		}
+	}
+	for _, r := range roots {
 		for _, entry := range w.retained(r) {
 			if _, version := gather.SplitEntry(entry); version != "" {
 				all[entry] = append(all[entry], r.label())

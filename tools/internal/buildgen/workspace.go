@@ -68,6 +68,8 @@ type directory struct {
 	custom bool         // the target's configuration may differ from the directory's, so it is left alone
 	read   *gather.Directory
 	data   []string
+	// proxy is set if the module has roots that sync cannot edit. Its own rule then remembers the providers they have used.
+	proxy *root
 
 	roots   []*root
 	groups  map[string][]string // files that other packages read, by filegroup
@@ -190,6 +192,10 @@ func (w *Workspace) Read(remote func(source, version string) *gather.Remote) (un
 	for i, read := range gather.ReadAll(paths, gather.Options{Tool: w.Tool, Base: w.abs(base), Tests: true, Paths: true, Remote: remote}) {
 		for j, call := range read.Local {
 			read.Local[j].File, read.Local[j].Dir = path.Join(base, call.File), path.Join(base, call.Dir)
+		}
+		for j, text := range read.Errors {
+			name, rest, _ := strings.Cut(text, ":")
+			read.Errors[j] = path.Join(base, name) + ":" + rest
 		}
 		for j, p := range read.Paths {
 			read.Paths[j].File, read.Paths[j].Name = path.Join(base, p.File), path.Join(base, p.Name)

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 
 	"github.com/hashicorp/hcl/v2"
 
@@ -29,24 +28,27 @@ type Directory struct {
 	entries map[provider.Address][]Entry
 }
 
-// maxReaders bounds memory: each reader has its own cache of called modules.
-const maxReaders = 4
+// Each reader has its own cache of parsed modules. These limits bound the memory.
+const (
+	maxReaders = 4
+	maxCached  = 100
+)
 
 // ReadAll reads directories concurrently. An error affects only the directories that load the faulty file. Modules that
 // the tool has installed are ignored, so every checkout gives the same result. All paths must be absolute.
 func ReadAll(dirs []string, o Options) []*Directory {
 	o.Install = func(Call) (Record, bool) { return Record{}, false }
 	all := make([]*Directory, len(dirs))
-	var next atomic.Int64
 	var readers sync.WaitGroup
-	for range min(runtime.GOMAXPROCS(0), maxReaders) {
+	count := min(runtime.GOMAXPROCS(0), maxReaders)
+	for reader := range count {
 		readers.Go(func() {
 			cache := map[string]*module{}
-			for i := next.Add(1) - 1; i < int64(len(dirs)); i = next.Add(1) - 1 {
+			for i := reader * len(dirs) / count; i < (reader+1)*len(dirs)/count; i++ { // neighbors tend to call the same modules
 				g := &gatherer{Options: o, modules: cache, entries: map[provider.Address][]Entry{}, remote: map[[2]string][]string{}}
 				all[i] = g.readDirectory(dirs[i])
-				for _, d := range g.diags {
-					delete(cache, filepath.Dir(d.Subject.Filename)) // the next caller has to see the diagnostic too
+				if len(g.diags) > 0 || len(cache) > maxCached { // the next caller of a module has to see its diagnostics too
+					clear(cache)
 				}
 			}
 		})
@@ -62,7 +64,7 @@ func (g *gatherer) readDirectory(dir string) *Directory {
 		g.unreadable(lockPath, err)
 		lock = &lockfile.DependencyLock{}
 	}
-	r, constraints := g.readRoot(dir, nil), map[provider.Address]provider.Constraint{}
+	r, constraints := g.readCachedRoot(dir), map[provider.Address]provider.Constraint{}
 	for a, wants := range r.wants {
 		constraints[a] = g.constraint(a, wants)
 		g.combine(a, wants, lock)
@@ -80,6 +82,22 @@ func (g *gatherer) readDirectory(dir string) *Directory {
 		Modules: g.sortedModules(), Unknown: g.missingRemote, entries: g.entries,
 		Warnings: g.messages(hcl.DiagWarning), Errors: g.messages(hcl.DiagError),
 	}
+}
+
+// readCachedRoot is readRoot, but a module without tests is parsed once for itself and its callers.
+func (g *gatherer) readCachedRoot(dir string) *root {
+	if len(g.listFiles(dir, testFile))+len(g.listFiles(filepath.Join(dir, "tests"), testFile)) > 0 {
+		return g.readRoot(dir, nil)
+	}
+	if g.modules[dir] == nil {
+		g.modules[dir] = g.readModule(dir, g.listFiles(dir, configurationFile), nil)
+	}
+	r := &root{
+		gatherer: g, dir: dir, installed: map[string]Record{}, seen: map[string]bool{dir: true},
+		wants: map[provider.Address][]Want{}, scope: g.rootScope(g.modules[dir], dir),
+	}
+	r.visit(g.modules[dir], moduleLocation{dir: dir, base: g.Base, scope: r.scope})
+	return r
 }
 
 // InTest reports whether a test file leads to the call.
