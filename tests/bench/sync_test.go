@@ -32,7 +32,8 @@ func syncWorkspace(b *testing.B, modules int) string {
 		}
 		return text.String()
 	}
-	write("manifest.json", `{"schema": 1, "tool": "terraform", "platforms": ["linux_amd64"], "mirror_json": "providers.json", "providers": []}`)
+	write("manifest.json",
+		`{"schema": 1, "tool": "terraform", "platforms": ["linux_amd64"], "mirror_json": "providers.json", "providers": []}`)
 	for i := range modules {
 		name, calls := fmt.Sprintf("team%d/m%d/", i/10, i%10), `module "shared" { source = "../../team0/m1" }`
 		if i%10 == 0 {
@@ -42,7 +43,8 @@ func syncWorkspace(b *testing.B, modules int) string {
 		}
 		write(name+"main.tf", calls+"\noutput \"script\" { value = file(\"${path.module}/start.tpl\") }\n"+
 			repeat(8, "resource \"random_pet\" \"p%[1]d\" {\n  prefix = \"${var.v%[1]d}-x\"\n  length = 2\n}\n\n"))
-		write(name+"variables.tf", repeat(8, "variable \"v%d\" {\n  type = string\n  default = \"a\"\n  description = \"A prefix.\"\n}\n\n"))
+		write(name+"variables.tf",
+			repeat(8, "variable \"v%d\" {\n  type = string\n  default = \"a\"\n  description = \"A prefix.\"\n}\n\n"))
 		write(name+"versions.tf", "terraform {\n  required_providers {\n    random = { version = \"3.6.0\" }\n  }\n}\n")
 		write(name+"start.tpl", "")
 	}
@@ -58,7 +60,8 @@ func BenchmarkSync(b *testing.B) {
 		b.Run(fmt.Sprint(modules), func(b *testing.B) {
 			for range b.N {
 				b.StopTimer()
-				cmd := exec.Command(helper, "sync", "--json", "--manifest=manifest.json", "--lockfile=MODULE.bazel.lock", "--extension", extension)
+				cmd := exec.Command(helper, "sync", "--json",
+					"--manifest=manifest.json", "--lockfile=MODULE.bazel.lock", "--extension", extension)
 				cmd.Dir, cmd.Stderr = syncWorkspace(b, modules), os.Stderr
 				b.StartTimer()
 				out, err := cmd.Output()

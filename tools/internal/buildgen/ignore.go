@@ -19,7 +19,8 @@ var (
 	toolDirectories = []string{".bazel-tf", ".terraform", ".terragrunt-cache"}
 
 	// Base names that are never data: state, plans, and the files of Bazel and Git.
-	neverData = regexp.MustCompile(`\.tfstate|tfplan(\.json)?$|^(plan\.out|\.git|\.terraform\.lock\.hcl|MODULE\.bazel\.lock|BUILD(\.bazel)?)$`)
+	neverData = regexp.MustCompile(`\.tfstate|tfplan(\.json)?$|` +
+		`^(plan\.out|\.git|\.terraform\.lock\.hcl|MODULE\.bazel\.lock|BUILD(\.bazel)?)$`)
 	// Base names that often hold secrets. They are data only if an expression names the file.
 	secret = regexp.MustCompile(`\.(tfvars(\.json)?|tfbackend|tfrc|bazelrc|env)$|^\.(env\..*|envrc|netrc|terraformrc|tofurc)$`)
 	// Paths in a module that describe the project. They are data only if an expression refers to them.

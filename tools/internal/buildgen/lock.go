@@ -81,7 +81,8 @@ func (w *Workspace) Requirements() Requirements {
 	r := Requirements{
 		Target: fmt.Sprintf("//%s:%s", w.lock.pkg.pkg(), w.lock.name),
 		Job: gather.Job{
-			Out: w.abs(w.MirrorJSON), Options: gather.Options{Tool: w.Tool, Tests: true}, Retained: w.Retained(), Partial: len(w.Problems) > 0,
+			Out: w.abs(w.MirrorJSON), Options: gather.Options{Tool: w.Tool, Tests: true},
+			Retained: w.Retained(), Partial: len(w.Problems) > 0,
 		},
 	}
 	paths, outside := w.requirements()
@@ -92,7 +93,8 @@ func (w *Workspace) Requirements() Requirements {
 	for _, name := range paths {
 		name = path.Join(w.lock.pkg.path, name)
 		if d := w.dirs[name]; d != nil && d.read != nil {
-			r.Job.Partial = r.Job.Partial || !d.isValid() || slices.ContainsFunc(d.read.Unknown, func(c gather.Call) bool { return c.Source != "" })
+			unresolved := slices.ContainsFunc(d.read.Unknown, func(c gather.Call) bool { return c.Source != "" })
+			r.Job.Partial = r.Job.Partial || !d.isValid() || unresolved
 			if !d.isValid() {
 				continue
 			}

@@ -51,7 +51,11 @@ func (w *Workspace) findRoots() {
 		}
 		isRoot := d.read.HasBackend || settingsOf(d.config).isRoot(d.path)
 		if isRoot && d.isValid() && d.writable && !d.custom && used[d] == 0 && !d.calls(rootKind) {
-			add(&root{pkg: d, name: d.freeName(rootName, rootName), module: d})
+			name := rootName
+			if w.dirs[path.Join(d.path, name)] != nil {
+				name += "_root" // the executable would collide with the outputs of packages in that directory
+			}
+			add(&root{pkg: d, name: d.freeName(name, name), module: d})
 		}
 	}
 }
