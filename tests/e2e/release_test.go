@@ -244,6 +244,9 @@ func checkEntry(t *testing.T, entry moduleEntry) {
 			t.Errorf("%s is not below %s", name, entry.prefix())
 		}
 	}
+	if !strings.Contains(entry.unpacked[entry.prefix()+"README.md"], `"rules_tf_mirror", version = "`+entry.version+`")`) {
+		t.Error("the README in the archive does not install this version")
+	}
 	module := entry.files["MODULE.bazel"]
 	if module != string(readFile(t, moduleDir, "MODULE.bazel")) {
 		t.Error("the archive has another MODULE.bazel than git")

@@ -1,19 +1,67 @@
 package e2e
 
 import (
+	"fmt"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
+
+	"rules_tf_mirror/tests/testtools"
 )
 
-// The files that docs/start.md has are a complete workspace.
+// The README, docs/start.md and docs/ci.md, followed literally, take a Terraform repository to a passing CI job.
+// Bazel fetches this module from a Git URL and builds the helper from source.
 func TestStart(t *testing.T) {
 	t.Parallel()
-	page := string(readFile(t, moduleDir, "docs", "start.md"))
-	m := walkthrough{project: newRunningProject(t, "terraform"), done: map[string]bool{}}
-	m.unpack() // nothing: the workspace is empty
-	m.follow(strings.NewReplacer("random", "demo", "hashicorp", "acme", "3.6", "1.0").Replace(page))
-	m.pass("test", "//...")
-	if plan := m.pass("run", "//live:prod", "--", "plan", "-no-color").Stdout; !strings.Contains(plan, "1 to add") {
-		t.Errorf("the plan adds nothing:\n%s", plan)
+	m := walkthrough{project: newRunningProject(t, "terraform")}
+	origin := filepath.Join(m.scratch, "origin")
+	commitCheckout(t, origin)
+	run(t, m.scratch, nil, "git", "clone", "--quiet", "file://"+filepath.ToSlash(origin), "rules_tf_mirror")
+
+	const commit = "git add --all && git -c user.name=x -c user.email=x@example.com commit --quiet --message=x"
+	m.unpack()
+	m.write("modules/pet/main.tf", required("~> 1.0")+"resource \"demo_pet\" \"pet\" { prefix=file(\"${path.module}/name.txt\") }\n")
+	m.write("modules/pet/name.txt", "my")
+	m.write("live/prod/main.tf", "terraform {\n  backend \"local\" {}\n}\nmodule \"pet\" { source = \"../../modules/pet\" }\n")
+	m.run("git init --quiet && " + commit + " && git update-ref refs/remotes/origin/main HEAD")
+
+	const shell = "(?s)```sh\n(.*?)```"
+	readme := string(readFile(t, moduleDir, "README.md"))
+	m.run(snippets(t, readme, shell)[0])
+	m.write("MODULE.bazel", m.read("MODULE.bazel")+snippets(t, readme, "(?s)```starlark\n(.*?)```")[0]+
+		fmt.Sprintf("tf.local(terraform = %q)\n", testtools.Terraform(t))) // the fixture registry cannot sign as HashiCorp
+
+	bazel := func(lines []string) (output string) {
+		for _, line := range lines {
+			args := strings.Fields(line)
+			output += m.pass(args[0], args[1:]...).Stdout
+		}
+		return output
 	}
+	start := string(readFile(t, moduleDir, "docs", "start.md"))
+	m.run(snippets(t, start, shell)[0] + "rm .bazelversion") // the test chooses the Bazel
+	m.setEnv("TF_CLI_ARGS_plan=-no-color")
+	if output := bazel(snippets(t, snippets(t, start, `(?s)(.*)\n## 5\.`)[0], `(?m)^    bazel (.*)`)); !strings.Contains(output, "1 to add") {
+		t.Errorf("want a plan with 1 to add, got:\n%s", output)
+	}
+
+	m.run(commit + " && git clean --quiet --force -dx")
+	output := bazel(snippets(t, string(readFile(t, moduleDir, "docs", "ci.md")), `- run: bazel (.*)`))
+	if got := len(testResult.FindAllString(output, -1)); got != 4 {
+		t.Errorf("CI ran %d tests, want fmt and validate of both modules:\n%s", got, output)
+	}
+	m.run("git diff --exit-code")
+}
+
+// snippets returns the first group of each match in a page. There must be one.
+func snippets(t *testing.T, page, pattern string) (found []string) {
+	t.Helper()
+	for _, match := range regexp.MustCompile(pattern).FindAllStringSubmatch(page, -1) {
+		found = append(found, match[1])
+	}
+	if len(found) == 0 {
+		t.Fatalf("the page has no match for %q", pattern)
+	}
+	return found
 }

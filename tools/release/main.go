@@ -28,10 +28,17 @@ func main() {
 	var r release
 	flag.StringVar(&r.tag, "tag", "", "`tag` of the release: v, and the version in MODULE.bazel")
 	flag.StringVar(&r.repository, "repository", os.Getenv("GITHUB_REPOSITORY"), "`OWNER/NAME` of the repository on GitHub")
-	flag.StringVar(&r.out, "out", ".", "`folder` to write into")
+	flag.StringVar(&r.out, "out", ".", "output `directory`")
 	names := flag.String("platforms", platforms, "`platforms` to build the helper for, separated by commas")
+	docs := flag.Bool("update-docs", false, "only mark the version as released in README.md and CHANGELOG.md")
 	flag.Parse()
-	if err := r.run(ctx, strings.Split(*names, ",")); err != nil {
+	var err error
+	if *docs {
+		err = updateDocs()
+	} else {
+		err = r.run(ctx, strings.Split(*names, ","))
+	}
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "release:", err)
 		os.Exit(1)
 	}
@@ -56,7 +63,7 @@ func checkGo() error {
 	}
 	match := toolchain.FindSubmatch(data)
 	if match == nil {
-		return errors.New("go.mod has no line with the toolchain, which says what to build with")
+		return errors.New("go.mod has no toolchain directive")
 	}
 	if pinned := string(match[1]); pinned != runtime.Version() {
 		return fmt.Errorf("this is %s, and go.mod pins %s. Run it again with GOTOOLCHAIN=%[2]s", runtime.Version(), pinned)
@@ -72,6 +79,9 @@ func (r release) run(ctx context.Context, platforms []string) error {
 	}
 	files, err := committedFiles(ctx)
 	if err != nil {
+		return err
+	}
+	if err := markReleased(files, version); err != nil {
 		return err
 	}
 	if err := os.MkdirAll(r.out, 0o755); err != nil {
@@ -96,11 +106,8 @@ func (r release) run(ctx context.Context, platforms []string) error {
 	return err
 }
 
-// check fails if the files must not be written from this checkout. It returns the version in MODULE.bazel.
-func (r release) check(ctx context.Context) (version string, err error) {
-	if strings.Count(r.repository, "/") != 1 {
-		return "", fmt.Errorf("--repository is %q, want OWNER/NAME as on GitHub", r.repository)
-	}
+// readVersion returns the version in MODULE.bazel.
+func readVersion() (string, error) {
 	module, err := os.ReadFile("MODULE.bazel")
 	if err != nil {
 		return "", fmt.Errorf("%w\nRun it in the root of the checkout", err)
@@ -109,7 +116,17 @@ func (r release) check(ctx context.Context) (version string, err error) {
 	if match == nil {
 		return "", errors.New("MODULE.bazel has no version")
 	}
-	version = string(match[1])
+	return string(match[1]), nil
+}
+
+// check fails if the files must not be written from this checkout. It returns the version in MODULE.bazel.
+func (r release) check(ctx context.Context) (version string, err error) {
+	if strings.Count(r.repository, "/") != 1 {
+		return "", fmt.Errorf("--repository is %q, want OWNER/NAME as on GitHub", r.repository)
+	}
+	if version, err = readVersion(); err != nil {
+		return "", err
+	}
 	if err := checkGo(); err != nil {
 		return "", err
 	}
