@@ -23,7 +23,7 @@ func TestMigrating(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	keep, move, _ := strings.Cut(string(page), "\n## Use the rules here\n")
+	keep, move, _ := strings.Cut(string(page), "\n## Replace the rules\n")
 	m := walkthrough{project: newRunningProject(t, "terraform"), done: map[string]bool{}}
 	m.offer("tflint", "0.53.0", testtools.StandIn(t, "tflint.sh"))
 	m.offer("terraform-docs", "0.19.0", testtools.StandIn(t, "terraform-docs.sh"))
