@@ -1,4 +1,4 @@
-"""Rules for BUILD files, and the providers of the hub's targets.
+"""Rules for BUILD files, and the Starlark providers that their targets return.
 
     load("@rules_tf_mirror//tf:defs.bzl", "tf_module", "tf_providers_lock", "tf_root_module")
 
@@ -9,7 +9,7 @@
         module = ":live",
     )
 
-    tf_providers_lock(name = "providers_lock")  # in the BUILD file of the workspace's root
+    tf_providers_lock(name = "providers_lock")  # in the top-level BUILD file
 """
 
 load(

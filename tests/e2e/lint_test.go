@@ -78,7 +78,7 @@ module "net" {
 	}
 
 	// README.md of a module. Folders without one get none.
-	p.fail([]string{"live/README.md is not current", "+<!-- BEGIN_TF_DOCS -->", "bazel run @tf_toolchains//:docs"},
+	p.fail([]string{"live/README.md is out of date", "+<!-- BEGIN_TF_DOCS -->", "bazel run @tf_toolchains//:docs"},
 		"test", "//live:live.docs")
 	if text := p.read("live/README.md"); text != "# Live\n" {
 		t.Errorf("the test has changed the file:\n%s", text)

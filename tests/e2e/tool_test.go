@@ -92,7 +92,7 @@ tf_root_module(name = "new", backend = {"local": {"path": "new"}}, module = ":li
 		}
 	}
 	p.replace("live/BUILD.bazel", `version = "1.10.5"`, `version = "1.2.3"`)
-	p.fail([]string{"there is no such terraform", "~> 1.9.0, 1.10.5, ~> 1.11.0"}, "run", "//live:new")
+	p.fail([]string{"terraform version is unavailable", "~> 1.9.0, 1.10.5, ~> 1.11.0"}, "run", "//live:new")
 	p.replace("live/BUILD.bazel", `backend = {"local": {"path": "old"}}, `, "")
 	p.replace("live/BUILD.bazel", `{"path": "new"}`, `{"path": "terraform.tfstate"}`)
 	p.fail([]string{`backend = {"local": {"path": "old.tfstate"}}`}, "build", "//live:old")

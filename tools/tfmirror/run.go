@@ -21,10 +21,10 @@ const codeNotRun = 1
 func newRunCommand(env *environment) *cobra.Command {
 	return &cobra.Command{
 		Use:   "run TARGET.params.json [ARGUMENT…]",
-		Short: "Run terraform or another tool as a Bazel target says",
-		Long: "run does what the parameter file of a Bazel target says: it formats, validates, tests, lints,\n" +
-			"documents, plans or applies. `bazel run` and `bazel test` call it. Arguments go to the tool, whose exit\n" +
-			"code is that of this command.",
+		Short: "Run Terraform or another tool for a Bazel target",
+		Long: "run executes the command in a Bazel target's parameter file: it formats, validates, tests, lints,\n" +
+			"documents, plans or applies. `bazel run` and `bazel test` invoke it. Arguments are passed to the tool,\n" +
+			"and its exit code is returned.",
 		DisableFlagParsing: true, // all flags are terraform's
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 || args[0] == "--help" || args[0] == "-h" {

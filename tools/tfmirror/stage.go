@@ -17,7 +17,7 @@ func newStageCommand() *cobra.Command {
 	var tool, files, mirror string
 	cmd := &cobra.Command{
 		Use:    "stage --module DIR --files FILE --mirror FILE --out DIR",
-		Short:  "Lay a module out for terraform, with its providers",
+		Short:  "Stage a module with its providers",
 		Args:   cobra.NoArgs,
 		Hidden: true, // people have no use for it
 		RunE: func(*cobra.Command, []string) (err error) {
@@ -36,12 +36,12 @@ func newStageCommand() *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&tool, "tool", string(provider.Terraform), "terraform or tofu")
 	f.StringVar(&m.Label, "label", "", "label of the module, for messages")
-	f.StringVar(&m.Dir, "module", "", "folder of the module below the root of the runfiles")
+	f.StringVar(&m.Dir, "module", "", "module directory, relative to the runfiles root")
 	f.StringVar(&files, "files", "", "list of files: a runfiles path, a tab and a path in each line")
 	f.StringVar(&mirror, "mirror", "", "list of packages, as JSON")
 	f.BoolVar(&m.Tests, "tests", false, "the files have tests")
 	f.BoolVar(&m.SchemaCache, "schema-cache", false, "link the recorded provider schemas")
-	f.StringVar(&m.Out, "out", "", "folder to write")
+	f.StringVar(&m.Out, "out", "", "output directory")
 	return cmd
 }
 

@@ -4,8 +4,8 @@ load(":build_file.bzl", "MANUAL", "by_platform", "no_match", "target_text", "too
 
 visibility(["//tf/..."])
 
-_NO_VERSION = """there is no such {} for this target platform. MODULE.bazel has these versions: {}.
-Add one to other_versions of tf.download, or the platform to platforms."""
+_NO_VERSION = """the requested {} version is unavailable for the target platform. MODULE.bazel declares: {}.
+Add the version to other_versions of tf.download, or the platform to platforms."""
 
 # The tools beside terraform: the type of their toolchain, and the file with their configuration.
 _EXTRAS = {

@@ -104,7 +104,7 @@ tf_mirror = rule(
     implementation = _tf_mirror_impl,
     attrs = {
         "checksums": attr.string(default = "{}", doc = "`sha256` and `signed` of each package by `source/version`, as JSON."),
-        "missing": attr.string_list(doc = "Why this mirror cannot be had. Such a target depends on no package."),
+        "missing": attr.string_list(doc = "Why this mirror is unavailable. Such a target depends on no package."),
         "modules": attr.label_keyed_string_dict(
             doc = "Remote modules. Each has a dict of `constraints`, `source`, `subdir` and `version`, as JSON.",
         ),
@@ -117,7 +117,7 @@ tf_mirror = rule(
         ),
         "refused_modules": attr.string(
             default = "[]",
-            doc = "Remote modules that cannot be had, as JSON: a list of dicts with `reason`, `source` and `version`.",
+            doc = "Unavailable remote modules, as JSON: a list of dicts with `reason`, `source` and `version`.",
         ),
         "schemas": attr.label_list(aspects = [schema_aspect], cfg = widen, doc = "Packages whose schemas tests may use."),
         "selected": attr.string(
@@ -175,5 +175,5 @@ def _tf_mirror_tree_impl(ctx):
 tf_mirror_tree = rule(
     implementation = _tf_mirror_tree_impl,
     attrs = {"mirror": attr.label(mandatory = True, providers = [TfMirrorInfo])},
-    doc = "A copy of a mirror in one folder. It takes the disk space of all packages once more.",
+    doc = "A copy of a mirror in one directory. It takes the disk space of all packages once more.",
 )

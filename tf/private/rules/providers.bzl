@@ -1,4 +1,4 @@
-"""What targets return, for rules of your own. Load it from `@rules_tf_mirror//tf:defs.bzl`."""
+"""Starlark providers for custom rules. Load them from `@rules_tf_mirror//tf:defs.bzl`."""
 
 visibility("public")  # the targets that return them are declared in generated repositories
 
@@ -10,7 +10,7 @@ TfPackageInfo = provider(
         "host": "string: host name of the registry, with the port unless it is 443.",
         "namespace": "string: the namespace.",
         "platform": "string: such as `linux_amd64`.",
-        "stamp": "File: changes with the package. It is beside `directory`.",
+        "stamp": "File: changes with the package. It is next to `directory`.",
         "type": "string: the provider's type, its name without the namespace.",
         "version": "string: canonical version.",
     },
@@ -21,7 +21,7 @@ TfMirrorInfo = provider(
     fields = {
         "index": "File: packages and remote modules as JSON, and why others are unavailable.",
         "inputs": "depset of File: the files that `index` refers to.",
-        "modules": "depset of File: the stamp of each remote module's package, beside its directory `module`.",
+        "modules": "depset of File: the stamp of each remote module's package, next to its directory `module`.",
         "packages": "list of TfPackageInfo: sorted by address and version.",
         "platform": "string: such as `linux_amd64`.",
         "schemas": "depset of File: recorded provider schemas, in a private format.",
@@ -29,7 +29,7 @@ TfMirrorInfo = provider(
 )
 
 TfModuleInfo = provider(
-    doc = "A terraform module: its own files, and what it calls.",
+    doc = "A terraform module: its files and its dependencies.",
     fields = {
         "default_data": "depset of File: optional. Undeclared files of it and its deps, for local tests only.",
         "dep_directories": "depset of string: optional. The `directory` of each transitive dep.",
@@ -37,19 +37,19 @@ TfModuleInfo = provider(
         "label": "string: the label of its target.",
         "sources": "depset of File: its configuration and data, and those of all modules that it calls.",
         "tests": "list of File: its own tests.",
-        "values": "list of File: its own files with values of variables.",
-        "version": "string: the terraform or tofu for its tests; empty if it is the usual one.",
+        "values": "list of File: its variable files.",
+        "version": "string: the terraform or tofu for its tests; empty for the default.",
     },
 )
 
 TfToolInfo = provider(
-    doc = """terraform, tofu, or a tool that goes with them. The toolchain `@rules_tf_mirror//tf:toolchain_type` has one
+    doc = """terraform, tofu, or a related tool. The toolchain `@rules_tf_mirror//tf:toolchain_type` has one
 as `tf`.""",
     fields = {
-        "file": "File: the program.",
-        "files": "dict of File: its configuration and its rulesets, by their paths beside the program.",
+        "file": "File: the binary.",
+        "files": "dict of File: its configuration and its rulesets, by path relative to the binary.",
         "name": "string: `terraform`, `tofu`, `tflint` or `terraform-docs`.",
-        "problem": "string: why there is no such program. It is empty if there is one.",
+        "problem": "string: why the tool is unavailable, or empty.",
         "version": "string: such as `1.9.5`; empty if it is not known.",
     },
 )

@@ -64,14 +64,14 @@ tf_tool = rule(
     implementation = _tf_tool_impl,
     attrs = {
         "config": attr.label(allow_single_file = True, doc = "Its configuration, for tflint and terraform-docs."),
-        "missing": attr.string(doc = "Why the tool cannot be had. Such a target depends on nothing."),
-        "program": attr.label(allow_single_file = True, doc = "The program itself."),
+        "missing": attr.string(doc = "Why the tool is unavailable. Such a target has no dependencies."),
+        "program": attr.label(allow_single_file = True, doc = "The binary."),
         "rulesets": attr.label_keyed_string_dict(doc = "tflint's rulesets, and where it looks for them."),
         "tool": attr.string(doc = "`terraform`, `tofu`, `tflint` or `terraform-docs`."),
         "version": attr.string(doc = "Its version, empty if that is not known."),
         "_helper": HOST_HELPER,
     },
-    doc = "A pinned program. As an executable it runs in the folder where people stand.",
+    doc = "A pinned binary, which runs in the caller's working directory.",
     executable = True,
     toolchains = [HELPER_TOOLCHAIN],
 )

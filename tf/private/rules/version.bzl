@@ -18,7 +18,7 @@ version_transition = transition(
 
 # For rules whose `cfg` is `version_transition`.
 VERSION_ATTRS = {
-    "version": attr.string(doc = "The version of terraform or tofu, if not the usual one."),
+    "version": attr.string(doc = "The version of terraform or tofu, if not the default."),
     "_allowlist_function_transition": attr.label(
         default = Label("@bazel_tools//tools/allowlists/function_transition_allowlist"),
     ),

@@ -34,7 +34,7 @@ func Lock(ctx context.Context, path string, waiting func()) (release func(), err
 		return nil, context.Cause(ctx)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("locking %s: %w; set HOME to a folder that can be written to", path, err)
+		return nil, fmt.Errorf("locking %s: %w; set HOME to a writable directory", path, err)
 	}
 	removeLeftovers(target)
 	return func() { _ = l.Close() }, nil

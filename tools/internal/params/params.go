@@ -67,7 +67,7 @@ func Find(started string, getenv func(string) string) (*Target, error) {
 func Open(params string, getenv func(string) string) (*Target, error) {
 	path, isParams := strings.CutSuffix(params, suffix)
 	if !isParams {
-		return nil, fmt.Errorf("%s is no parameter file, whose name ends in %s", params, suffix)
+		return nil, fmt.Errorf("invalid parameter file %s: expected the suffix %s", params, suffix)
 	}
 	path, err := filepath.Abs(path)
 	if err != nil {
@@ -126,7 +126,7 @@ func (t *Target) Decode(into any) error {
 func (t *Target) Workspace(name string) (string, error) {
 	root := t.getenv("BUILD_WORKSPACE_DIRECTORY")
 	if root == "" {
-		return "", fmt.Errorf("only Bazel knows the workspace of %s\nStart it with `bazel run`",
+		return "", fmt.Errorf("cannot determine the workspace of %s\nStart it with `bazel run`",
 			filepath.Base(t.path))
 	}
 	return filepath.Join(root, filepath.FromSlash(name)), nil

@@ -202,7 +202,7 @@ func (m *ociMirror) failure(ctx context.Context, err error, missing *fact.Error)
 		return fact.Errorf(fact.Unauthorized, "%s requires authentication, and no valid credentials are stored for its host\n"+
 			"Log in with `docker login HOST` or `podman login HOST`", m.name)
 	case status != 0:
-		return fact.Errorf(fact.Unreachable, "%s answers %s", m.name, client.StatusText(status))
+		return fact.Errorf(fact.Unreachable, "%s responded with %s", m.name, client.StatusText(status))
 	case errors.As(err, &request):
 		return fact.Errorf(fact.Unreachable, "%s: %w", m.name, request)
 	}

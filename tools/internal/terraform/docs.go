@@ -69,7 +69,7 @@ func (s *session) checkDocs(ctx context.Context) (int, error) {
 	}
 	if change := diff.Diff(name, before, "current", after); change != nil {
 		fmt.Fprintf(s.Stdout, "%s\n", change)
-		return 0, fmt.Errorf("%s is not current. Repair: bazel run @tf_toolchains//:docs", name)
+		return 0, fmt.Errorf("%s is out of date. To update it: bazel run @tf_toolchains//:docs", name)
 	}
 	return 0, nil
 }

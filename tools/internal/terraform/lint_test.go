@@ -41,7 +41,7 @@ func TestDocs(t *testing.T) {
 		return string(data)
 	}
 	p.want(1, "-old", "check-docs")
-	p.want(1, "live/README.md is not current. Repair: bazel run @tf_toolchains//:docs", "check-docs")
+	p.want(1, "live/README.md is out of date. To update it: bazel run @tf_toolchains//:docs", "check-docs")
 	if read("live/README.md") != text {
 		t.Error("the check has changed the file")
 	}
