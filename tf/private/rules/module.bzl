@@ -84,7 +84,7 @@ tf_module = rule(
         "deps": attr.label_list(providers = [TfModuleInfo], doc = "Modules that this one calls."),
         "srcs": attr.label_list(allow_files = True, doc = "The configuration."),
         "test_files": attr.string_list(doc = "The test files that the package has."),
-        "version": attr.string(doc = "The version of terraform or tofu for its tests, if not the usual one."),
+        "version": attr.string(doc = "The version of terraform or tofu for its tests, if not the default."),
     },
     doc = "A terraform module; see `tf_module` in //tf:defs.bzl.",
     provides = [TfModuleInfo],

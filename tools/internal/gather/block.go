@@ -202,7 +202,7 @@ func (g *gatherer) address(source, name string, at hcl.Range) (a provider.Addres
 // cannot be known here. Then ok is false, and a warning says what to do.
 func (g *gatherer) text(name string, expr hcl.Expression) (text string, ok bool) {
 	if text, ok = literal(expr); !ok {
-		g.report(hcl.DiagWarning, expr.Range(), "provider %q: this is no literal string, so it cannot be known here; "+
+		g.report(hcl.DiagWarning, expr.Range(), "provider %q: the value is not a literal string; "+
 			`write an entry by hand, such as "hashicorp/random:3.1.0"`, name)
 	}
 	return strings.Join(strings.Fields(text), " "), ok

@@ -98,7 +98,7 @@ func Gather(paths []string, o Options) (*Result, error) {
 	}
 	var missing []string
 	for _, c := range g.missingRemote {
-		why := fmt.Sprintf("is not installed, or not as it is called here; run `%s get` in %s", o.Tool, c.root)
+		why := fmt.Sprintf("is not installed, or has another source or version; run `%s get` in %s", o.Tool, c.root)
 		if o.Remote != nil {
 			why = "could not be resolved"
 		}
@@ -132,7 +132,7 @@ type Configuration struct {
 	// Calls of modules that could not be read. What those require is not in Constraints.
 
 	MissingLocal  []Call // there is no such directory
-	MissingRemote []Call // the module is not installed, or not as it is called here
+	MissingRemote []Call // the module is not installed, or has another source or version
 }
 
 // Call is a call of a module.

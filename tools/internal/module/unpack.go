@@ -91,7 +91,7 @@ func decompress(in io.Reader, kind string) (io.Reader, error) {
 	case "tar.xz":
 		return xz.NewReader(in)
 	}
-	return nil, fmt.Errorf("%s is no kind of archive", printable.Quote(kind, 20))
+	return nil, fmt.Errorf("unsupported archive format %s", printable.Quote(kind, 20))
 }
 
 type unpacker struct {
@@ -164,7 +164,7 @@ func (u *unpacker) zip(in *os.File) error {
 func (u *unpacker) prepareEntry(name string) (string, error) {
 	clean := path.Clean(name)
 	if !filepath.IsLocal(clean) || strings.Contains(name, `\`) {
-		return "", fmt.Errorf("the entry %s has no plain relative path as its name", printable.Quote(name, 100))
+		return "", fmt.Errorf("the entry %s does not have a plain relative path", printable.Quote(name, 100))
 	}
 	if u.files++; u.files > maxFiles {
 		return "", fmt.Errorf("it has more than %d files", maxFiles)

@@ -65,7 +65,7 @@ func Run(ctx context.Context, target *params.Target, args []string, terminal pro
 	}
 	command := commands[s.Command]
 	if command == nil {
-		return 0, fmt.Errorf("the parameter file asks for %q, which this tfmirror cannot do", s.Command)
+		return 0, fmt.Errorf("unknown command %q in the parameter file", s.Command)
 	}
 	if s.Program, err = target.Runfile(s.Program); err != nil {
 		return 0, err
