@@ -29,19 +29,18 @@ resource "null_resource" "it" { triggers = { id = random_pet.it.id } }
 output "id" { value = random_pet.it.id }
 `
 
-// writeLayers writes roots in three layers, for Bazel and for Terragrunt. Each reads an output of the layer before.
+// writeLayers writes roots in three layers, for Bazel and in ../live for Terragrunt. Each reads an output of the layer before.
 func (m monorepo) writeLayers(n int) {
 	m.write("service/main.tf", service)
 	m.write("service/BUILD.bazel", load+public+`tf_module(name = "service")`)
 	width := (n + 2) / 3
 	for i := range n {
-		dir, from := fmt.Sprintf("live/r%d", i), ""
-		unit := fmt.Sprintf(`terraform { source = "%s/units/%s//%[2]s" }`+"\n", m.top, dir)
+		dir, from, unit := fmt.Sprintf("live/r%d", i), "", ""
 		if i >= width {
 			from = fmt.Sprintf(`tfvars_from = {"parent": "//live/r%d:tf#id"}`, i-width)
-			unit += fmt.Sprintf("dependency \"up\" { config_path = \"../r%d\" }\ninputs = { parent = dependency.up.outputs.id }\n", i-width)
+			unit = fmt.Sprintf("dependency \"up\" { config_path = \"../r%d\" }\ninputs = { parent = dependency.up.outputs.id }\n", i-width)
 		}
-		m.write(dir+"/terragrunt.hcl", unit)
+		m.write("../"+dir+"/terragrunt.hcl", unit)
 		m.root(dir, fmt.Sprintf(`terraform {
   backend "local" { path = "%s/state/%d.tfstate" }
 }
@@ -80,19 +79,20 @@ func BenchmarkPlan(b *testing.B) {
 	n := number("ROOTS", 60)
 	m.writeLayers(n)
 	m.sh(0, "terraform -chdir=service init; for d in live/*; do cp service/.terraform.lock.hcl $d; done; rm -r service/.terraform*")
-	// Terragrunt copies its source for every unit, so each gets one with nothing but its own files.
-	m.sh(0, `for d in live/*; do u=../units/$d; mkdir -p $u/$d; cp -R service $u; cp $d/main.tf $u/$d; done`)
+	// Terragrunt runs in a copy of each unit, so the units contain the module.
+	m.sh(0, `for d in live/*; do cp -R service $d/.terraform.lock.hcl ../$d
+sed s,../../service,./service, $d/main.tf > ../$d/main.tf; done`)
 	ours := fmt.Sprintf("bazel run %s -- --jobs=%d ", target, runtime.NumCPU())
 	theirs := fmt.Sprintf("%s run --all --non-interactive --tf-path=terraform --provider-cache --provider-cache-dir=%s/providers "+
 		"--provider-cache-registry-names=%s --parallelism=%d ", terragrunt, m.top, host, runtime.NumCPU())
 	m.sh(0, ours+"apply --auto-approve")
 	m.commit()
-	m.sh(0, "cd live/r0; "+theirs+"-- init")
+	m.sh(0, "cd ../live/r0; "+theirs+"-- init")
 	for b.Loop() {
-		m.sh(0, "bazel clean --expunge; git clean -qfdx live .bazel-tf")
+		m.sh(0, "bazel clean --expunge; git clean -qfdx live .bazel-tf; rm -rf ../live/*/.terragrunt-cache ../live/*/.terraform")
 		m.reg.Reset()
 		for _, run := range []string{"fresh", "repeat"} {
-			a, z := m.seconds(ours+"plan --detailed-exitcode"), m.seconds("cd live; "+theirs+"-- plan -detailed-exitcode")
+			a, z := m.seconds(ours+"plan --detailed-exitcode"), m.seconds("cd ../live; "+theirs+"-- plan -detailed-exitcode")
 			b.ReportMetric(a, run+"-s")
 			b.ReportMetric(z, run+"-terragrunt-s")
 			b.ReportMetric(z/a, run+"-speedup")

@@ -83,9 +83,12 @@ func testRandomEdits(m monorepo) {
 	for _, file := range files {
 		m.write(file.name, file.text)
 	}
-	all := func(dir string) string { return fmt.Sprintf(`{ for f in fileset("%s", "**") : f => file("%[1]s/${f}") }`, dir) }
+	all := func(dir string) string {
+		return fmt.Sprintf(`{ for f in fileset("%s", "**") : f => file("%[1]s/${f}") }`, dir)
+	}
 	m.write("modules/a/BUILD.bazel", load+public+`tf_module(name = "a")`)
-	m.write("modules/a/main.tf", output("templates", all("${path.module}/templates"))+output("notes", `file("${path.module}/../notes.txt")`))
+	m.write("modules/a/main.tf", output("templates", all("${path.module}/templates"))+
+		output("notes", `file("${path.module}/../notes.txt")`))
 	m.root("c/caller", "module \"a\" { source = \"../../modules/a\" }\n"+output("a", "module.a"), `deps = ["//modules/a"]`, "")
 	m.root("c/linked", output("assets", all("assets")), "", "")
 	m.root("c/reader", "variable \"text\" { default = \"\" }\nlocals { env = \"prod\" }\n"+output("text", "var.text")+

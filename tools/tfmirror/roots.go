@@ -36,7 +36,7 @@ type rootsCommand struct {
 	buildFlags         []string
 	jobs               int
 
-	json, detailedExitCode, autoApprove bool
+	json, quiet, detailedExitCode, autoApprove bool
 }
 
 // newRootsCommand returns `tfmirror roots`, which //tf:roots runs.
@@ -91,6 +91,7 @@ func (c *rootsCommand) parse(cmd *cobra.Command, args []string) error {
 			return fmt.Errorf("--%s is empty", name)
 		}
 	}
+	c.quiet, _ = cmd.Flags().GetBool("quiet")
 	if !cmd.Flags().Changed("jobs") {
 		c.jobs = runtime.GOMAXPROCS(0)
 	}
@@ -119,6 +120,7 @@ func (c *rootsCommand) run(ctx context.Context) error {
 		return c.list(s)
 	}
 	r := &rollout.Rollout{Roots: slices.Concat(s.Layers...), Deleted: s.Deleted, Jobs: c.jobs, KeepJSON: c.out != "", Log: c.stderr}
+	r.Quiet = c.quiet && (c.verb == "plan" || c.autoApprove) // a prompt needs the plans
 	if r.Launchers, err = s.build(ctx); err != nil {
 		return err
 	}

@@ -13,6 +13,8 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/gitenv"
+	"rules_tf_mirror/tools/internal/lockfile"
+	"rules_tf_mirror/tools/internal/provider"
 )
 
 // diff is the difference between a commit and the working tree. Its paths are absolute, with slashes.
@@ -52,7 +54,7 @@ func readDiff(ctx context.Context, workspace, revision string) (*diff, error) {
 	}
 	d.top = path.Join(workspace, strings.TrimSpace(up))
 	if d.base, err = d.git(ctx, nil, "merge-base", "--end-of-options", revision, "HEAD"); err != nil {
-		return nil, fmt.Errorf("no merge base of %q and HEAD: %w\nFetch the revision and its history; actions/checkout needs fetch-depth: 0",
+		return nil, fmt.Errorf("no merge base of %q and HEAD: %w\nFetch its history; actions/checkout needs fetch-depth: 0",
 			revision, err)
 	}
 	d.base = strings.TrimSpace(d.base)
@@ -67,9 +69,8 @@ func readDiff(ctx context.Context, workspace, revision string) (*diff, error) {
 		d.status[path.Join(d.top, pair[1])] = pair[0]
 	}
 	for _, name := range list("ls-files", "-z", "--others", "--exclude-standard") {
-		target, _ := os.Readlink(path.Join(d.top, name))
-		if !strings.Contains(filepath.ToSlash(target), "/execroot/") { // Bazel's convenience symlinks
-			d.status[path.Join(d.top, name)] = added
+		if file := path.Join(d.top, name); !isByproduct(file) {
+			d.status[file] = added
 		}
 	}
 	for _, entry := range list("ls-files", "-z", "--stage", "--recurse-submodules") {
@@ -83,6 +84,16 @@ func readDiff(ctx context.Context, workspace, revision string) (*diff, error) {
 	}
 	d.changed, d.links = slices.Sorted(maps.Keys(d.status)), slices.Sorted(maps.Keys(d.targets))
 	return d, err
+}
+
+// isByproduct reports whether an untracked file is a convenience symlink of Bazel, or a lock that a launcher has generated.
+func isByproduct(file string) bool {
+	if path.Base(file) == ".terraform.lock.hcl" {
+		lock, err := lockfile.ReadDependencyLock(file, provider.Terraform)
+		return err == nil && len(lock.Generated) > 0
+	}
+	target, _ := os.Readlink(file)
+	return strings.Contains(filepath.ToSlash(target), "/execroot/")
 }
 
 func (d *diff) addLink(file string) {

@@ -123,6 +123,7 @@ func (c *Change) compareModuleFile(ctx context.Context, file string) {
 			call.DelAttr("mirror_json")
 		}
 		call.DelAttr("provider_locks") // they verify packages, and select none
+		call.DelAttr("tflint_config")
 	}
 	for _, named := range c.namedFiles(parsed) {
 		switch {

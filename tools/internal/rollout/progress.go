@@ -28,6 +28,9 @@ func (r *Rollout) startProgress(total int) *progress {
 			case <-p.stopped:
 				return
 			case <-ticks:
+				if p.Quiet {
+					continue
+				}
 				p.mutex.Lock()
 				fmt.Fprintf(p.Log, "[%d/%d] running: %s\n", p.done, p.total, strings.Join(slices.Sorted(maps.Keys(p.running)), " "))
 				p.mutex.Unlock()
@@ -42,7 +45,9 @@ func (p *progress) stop() { p.stopped <- struct{}{} }
 func (p *progress) finish(root *Root, log string) {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
-	p.done++
+	if p.done++; p.Quiet && root.Status != Failed && root.Status != Interrupted {
+		return
+	}
 	fmt.Fprintf(p.Log, "[%d/%d] %s: %s\n", p.done, p.total, root.Label, root.Status)
 	p.printLog(log)
 }

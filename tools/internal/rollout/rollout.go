@@ -52,6 +52,7 @@ type Rollout struct {
 	Launchers map[string]string // by label
 	Jobs      int
 	KeepJSON  bool // for Save
+	Quiet     bool // log only failures
 	Log       io.Writer
 
 	mutex   sync.Mutex // guards Log and running

@@ -133,7 +133,9 @@ func (r *Rollout) Restore(s *Saved) error {
 			content, _ := os.ReadFile(planPath(s.dir, root.Label, suffix)) // the checksum tells whether it may be missing
 			return content
 		}
-		root.plan = step.Response{Changes: saved.Status == Planned, Plan: read(planSuffix), JSON: read(jsonSuffix), Upstream: saved.Upstream}
+		root.plan = step.Response{
+			Changes: saved.Status == Planned, Plan: read(planSuffix), JSON: read(jsonSuffix), Upstream: saved.Upstream,
+		}
 		if root.log = string(read(logSuffix)); root.checksum() != saved.SHA256 {
 			return fmt.Errorf("%s: missing or modified since planning. Copy the whole directory, or plan again",
 				planPath(s.dir, root.Label, ".*"))
@@ -148,7 +150,7 @@ func (r *Rollout) Restore(s *Saved) error {
 		default:
 			root.Status, root.Note = Waiting, "no saved plan"
 		}
-		if root.Status == Planned {
+		if root.Status == Planned && !r.Quiet {
 			fmt.Fprintf(r.Log, "%s: saved plan\n", root.Label)
 			r.printLog(root.log)
 		}

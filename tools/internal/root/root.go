@@ -21,7 +21,6 @@ import (
 	"rules_tf_mirror/tools/internal/params"
 	"rules_tf_mirror/tools/internal/process"
 	"rules_tf_mirror/tools/internal/provider"
-	"rules_tf_mirror/tools/internal/step"
 )
 
 // Kinds of errors with which a run stops rather than give another result than the plain tool.
@@ -82,7 +81,7 @@ func Run(ctx context.Context, in Invocation) (exitCode int, err error) {
 			return 0, fmt.Errorf("env of %s: %q: %w", in.Label, name, err)
 		}
 	}
-	if slices.Equal(in.Arguments, []string{step.Command}) {
+	if r.isStep() {
 		return 0, r.serveStep(ctx)
 	}
 	if r.line, err = parse(in.Arguments, os.Getenv); err != nil {
@@ -175,6 +174,9 @@ func (r *run) ready(ctx context.Context) error {
 func (r *run) command(ctx context.Context, line commandLine) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, r.Program, line.withDefaults(r.variableFlags(line)...).args()...)
 	cmd.Dir = r.dir
+	if r.isStep() {
+		cmd.Cancel, cmd.WaitDelay = nil, stepGrace
+	}
 	cmd.Env = append(process.Environ("TF_CLI_ARGS", "TF_PLUGIN_CACHE_DIR="), "PWD="+r.dir, "TF_DATA_DIR="+r.data(), "TF_IN_AUTOMATION=1")
 	cmd.Env = append(cmd.Env, r.reattached(line)...)
 	if len(r.Executables) > 0 {

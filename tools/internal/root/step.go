@@ -7,13 +7,28 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/signal"
 	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
 
 	"rules_tf_mirror/tools/internal/step"
 )
 
+// stepGrace is how long init and other preparatory commands may go on after an interrupt. They lock a new state while they
+// create it. plan and apply get the signal instead, and are never killed.
+const stepGrace = 30 * time.Second
+
+func (r *run) isStep() bool { return slices.Equal(r.Arguments, []string{step.Command}) }
+
 // serveStep answers a request of //tf:roots or of a downstream root.
 func (r *run) serveStep(ctx context.Context) error {
+	// The process must outlive every terraform that it starts, and remove the plan from its scratch directory.
+	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	r.Foreground(true)
+	r.Foreground = func(bool) {}
 	var request step.Request
 	if err := json.NewDecoder(r.Stdin).Decode(&request); err != nil {
 		return fmt.Errorf("invalid request: %w", err)

@@ -9,8 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
-	"github.com/hashicorp/hcl/v2/hclwrite"
 	"github.com/zclconf/go-cty/cty"
 	ctyjson "github.com/zclconf/go-cty/cty/json"
 
@@ -139,5 +139,8 @@ func (r *run) exportSensitive(name string, variable gather.Variable, encoded []b
 	case !variable.Parsed && value.Type() == cty.String:
 		return os.Setenv("TF_VAR_"+name, value.AsString())
 	}
-	return os.Setenv("TF_VAR_"+name, string(hclwrite.TokensForValue(value.Value).Bytes()))
+	return os.Setenv("TF_VAR_"+name, jsonToHCL.Replace(string(encoded)))
 }
+
+// jsonToHCL escapes templates, and replaces the escapes that HCL lacks. hclwrite would turn a key "for" into a keyword.
+var jsonToHCL = strings.NewReplacer(`\\`, `\\`, `\b`, `\u0008`, `\f`, `\u000c`, `\/`, "/", "$", `\u0024`, "%", `\u0025`)

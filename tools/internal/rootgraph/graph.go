@@ -176,7 +176,7 @@ func (g *Graph) Layers(labels []string) (layers [][]Node, err error) {
 			}
 		}
 		if len(layer) == 0 {
-			return nil, fmt.Errorf("after and tfvars_from form a cycle among %s. To see it: bazel build %s", strings.Join(left, ", "), left[0])
+			return nil, fmt.Errorf("dependency cycle among %s. To see it: bazel build %s", strings.Join(left, ", "), left[0])
 		}
 		for _, node := range layer {
 			delete(pending, node.Label)

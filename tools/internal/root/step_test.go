@@ -1,0 +1,73 @@
+package root
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tools/internal/provider"
+	"rules_tf_mirror/tools/internal/step"
+)
+
+// step runs a step that must succeed.
+func (p *project) step(request step.Request) (response step.Response) {
+	p.Helper()
+	p.stdin = encode(request)
+	_, out, err := p.run(step.Command)
+	out = strings.TrimSpace(out)
+	if err != nil || json.Unmarshal([]byte(out[strings.LastIndex(out, "\n")+1:]), &response) != nil {
+		p.Fatalf("%s: %v\n%s", request.Action, err, out)
+	}
+	return response
+}
+
+// receive gives var.text an output of another root. tests/roots has real upstream roots.
+func (p *project) receive(value string, sensitive bool) {
+	p.Setenv("TF_VAR_text", "0")
+	p.runfile("net.json", encode(step.Response{Outputs: map[string]step.Output{"id": {Value: []byte(value), Sensitive: sensitive}}}))
+	testtools.WriteScript(p, p.top+"/prod.runfiles/net", "#!/bin/sh\ncat \"$0.json\"\n")
+	p.Upstream = []Upstream{{Label: "//net:tf", Launcher: "net", Variables: map[string]string{"text": "id"}}}
+}
+
+func TestSteps(t *testing.T) {
+	withBoth(t, func(p *project) {
+		p.write("live/main.tf", "variable \"text\" {\ntype = any\nsensitive = true\n}\n"+
+			"output \"it\" {\nvalue = var.text\nsensitive = true\n}\n")
+		if p.tool == provider.OpenTofu {
+			p.Setenv("TF_ENCRYPTION", `key_provider "pbkdf2" "it" {
+  passphrase = "sixteen characters"
+  iterations = 200000
+}
+method "aes_gcm" "it" { keys = key_provider.pbkdf2.it }
+state { method = method.aes_gcm.it }
+plan { method = method.aes_gcm.it }`)
+		}
+		const value = `{"for":["${a} %{b}\n\"",12345678901234567890,null]}`
+		p.receive(value, true)
+		plan := p.step(step.Request{Action: step.Plan})
+		apply := step.Request{Action: step.Apply, Plan: plan.Plan, Upstream: plan.Upstream}
+		if p.receive("1", true); !p.step(apply).Stale {
+			p.Error("the plan is not stale")
+		}
+		p.wantStates()
+		p.receive(value, true)
+		p.step(apply)
+		if got := p.step(step.Request{Action: step.Outputs}).Outputs["it"]; string(got.Value) != value || !got.Sensitive {
+			p.Errorf("got %s, sensitive: %t", got.Value, got.Sensitive)
+		}
+	})
+}
+
+func TestUpstreamOutputInFingerprint(t *testing.T) {
+	p := withTerraform(t)
+	p.receive(`"first"`, false)
+	p.want(0, "first", "plan")
+	p.receive(`"second"`, false)
+	p.prompts()
+	p.receive(`"first"`, false)
+	p.ok("apply")
+	p.Upstream[0].Variables["text"] = "missing"
+	p.stops(errWaiting, "plan")
+	p.ok("state", "list")
+}
