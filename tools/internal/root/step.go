@@ -134,6 +134,11 @@ func (r *run) readOutputs(ctx context.Context) (outputs map[string]step.Output, 
 	if s := (state{}); loadJSON(r.localState(), &s) && s.Encrypted == "" && s.Outputs != nil {
 		text = []byte(encode(s.Outputs))
 	} else if text, err = r.outputJSON(ctx, "output"); err != nil {
+		if r.currentBackend().isHosted() { // output fails for a workspace that has no state yet
+			if s, errPull := r.pullState(ctx); errPull == nil && s.isEmpty() {
+				return nil, nil
+			}
+		}
 		return nil, err
 	}
 	err = json.Unmarshal(text, &outputs)
