@@ -66,7 +66,8 @@ func BenchmarkAWS(b *testing.B) {
 		plainSeconds, plainMB := observe(os.Getpid(), b.N, func() { terraform(len(modules), check) })
 		bazelSeconds, bazelMB := observe(server, 3*b.N, func() { bazel(check) })
 		for unit, value := range map[string]float64{
-			"plain-s": plainSeconds, "plain-MB": plainMB, "bazel-s": bazelSeconds, "bazel-MB": bazelMB, "speedup": plainSeconds / bazelSeconds,
+			"plain-s": plainSeconds, "plain-MB": plainMB, "bazel-s": bazelSeconds, "bazel-MB": bazelMB,
+			"speedup": plainSeconds / bazelSeconds,
 		} {
 			b.ReportMetric(value, check+"-"+unit)
 		}
@@ -171,7 +172,7 @@ func observe(pid, runs int, run func()) (seconds, peakMB float64) {
 			select {
 			case <-done:
 				return
-			case <-time.After(50 * time.Millisecond):
+			case <-time.After(150 * time.Millisecond):
 				_, descendants := residentMB(pid)
 				peakMB = max(peakMB, descendants)
 			}
