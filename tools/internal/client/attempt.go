@@ -88,6 +88,10 @@ func (c *Client) do(ctx context.Context, t *task) error {
 func (c *Client) try(ctx context.Context, t *task, to target) error {
 	for retries := 0; ; retries++ {
 		a, err := c.attempt(ctx, t, to)
+		if err == nil && a.StatusCode < 300 && a.ContentLength > t.MaxBytes {
+			a.Body.Close()
+			return a.failure(tooLarge(t.MaxBytes))
+		}
 		if err == nil && t.accepts(a.StatusCode) {
 			if err = t.read(a); err == nil || a.Body.(*body).err == nil { // done, or the disk failed
 				return err

@@ -71,6 +71,9 @@ func TestDownload(t *testing.T) {
 			serve(w, r)
 			serve(w, r)
 		}, "", "size limit", 1},
+		{"declared too long", func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Length", "200001")
+		}, "", "size limit", 1},
 		{"cut off", func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Length", strconv.Itoa(len(content)))
 			w.Write(content[:len(content)/2])

@@ -109,6 +109,10 @@ func (e finalError) Error() string { return string(e) }
 
 func final(format string, args ...any) error { return finalError(fmt.Sprintf(format, args...)) }
 
+func tooLarge(limit int64) error {
+	return final("the response exceeds the size limit of %g MiB", float64(limit)/(1<<20))
+}
+
 var (
 	errTimeout  = errors.New("timed out before the response was complete")
 	errLate     = errors.New("timed out waiting for a response") // the limit is Options.Silence, which no user can set

@@ -148,7 +148,7 @@ func (b *body) Read(p []byte) (int, error) {
 	switch {
 	case b.left < 0:
 		n += int(b.left)
-		b.left, err = 0, final("the response exceeds the size limit of %g MiB", float64(b.most)/(1<<20))
+		b.left, err = 0, tooLarge(b.most)
 	case err != nil && b.ctx.Err() != nil:
 		err = context.Cause(b.ctx)
 	}

@@ -27,6 +27,11 @@ const (
 	maxBytes = 1 << 30
 )
 
+var (
+	errTooManyFiles = fmt.Errorf("the archive exceeds the limit of %d files", maxFiles)
+	errTooLarge     = fmt.Errorf("the archive exceeds the unpacked size limit of %d MiB", maxBytes>>20)
+)
+
 // unpack unpacks an archive into a folder.
 func unpack(archive, kind, dir string) error { return (&unpacker{}).unpack(archive, kind, dir) }
 
@@ -112,6 +117,8 @@ func (u *unpacker) tar(in io.Reader) error {
 			return nil
 		case err != nil && !errors.Is(err, tar.ErrInsecurePath): // names are checked below
 			return damaged(err)
+		case header.Size > u.left:
+			return errTooLarge
 		case header.Typeflag == tar.TypeReg:
 			err = u.write(header.Name, header.FileInfo().Mode(), archive)
 		case header.Typeflag == tar.TypeSymlink:
@@ -135,6 +142,9 @@ func (u *unpacker) zip(in *os.File) error {
 	archive, err := zip.NewReader(in, info.Size())
 	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
 		return damaged(err)
+	}
+	if err := checkDirectory(archive.File); err != nil {
+		return err
 	}
 	for _, entry := range archive.File {
 		if entry.Mode().IsDir() {
@@ -160,6 +170,23 @@ func (u *unpacker) zip(in *os.File) error {
 	return nil
 }
 
+// checkDirectory applies the limits to a zip's central directory, before anything is written.
+func checkDirectory(entries []*zip.File) error {
+	var files, size uint64
+	for _, entry := range entries {
+		if entry.Mode().IsDir() {
+			continue
+		}
+		if files++; files > maxFiles {
+			return errTooManyFiles
+		}
+		if size += min(entry.UncompressedSize64, maxBytes+1); size > maxBytes {
+			return errTooLarge
+		}
+	}
+	return nil
+}
+
 // prepareEntry returns where an entry is to be, and makes its folder.
 func (u *unpacker) prepareEntry(name string) (string, error) {
 	clean := path.Clean(name)
@@ -167,7 +194,7 @@ func (u *unpacker) prepareEntry(name string) (string, error) {
 		return "", fmt.Errorf("the entry %s does not have a plain relative path", printable.Quote(name, 100))
 	}
 	if u.files++; u.files > maxFiles {
-		return "", fmt.Errorf("it has more than %d files", maxFiles)
+		return "", errTooManyFiles
 	}
 	clean = strings.TrimPrefix(clean, u.prefix+"/")
 	return clean, u.root.MkdirAll(path.Dir(clean), 0o755)
@@ -199,7 +226,7 @@ func (u *unpacker) write(name string, mode fs.FileMode, content io.Reader) error
 	}
 	n, err := io.Copy(out, io.LimitReader(content, u.left+1))
 	if u.left -= n; u.left < 0 {
-		err = fmt.Errorf("its files have more than %d MiB", maxBytes>>20)
+		err = errTooLarge
 	}
 	if u.verbatim {
 		err = errors.Join(err, out.Chmod(mode.Perm()|0o400))

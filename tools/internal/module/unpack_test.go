@@ -1,6 +1,9 @@
 package module
 
 import (
+	"archive/zip"
+	"bytes"
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -63,4 +66,24 @@ func FuzzParseSource(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestZipLimitsPrecedeUnpacking(t *testing.T) {
+	for want, sizes := range map[error][]uint64{errTooLarge: {0, maxBytes, 1}, errTooManyFiles: make([]uint64, maxFiles+1)} {
+		var content bytes.Buffer
+		w := zip.NewWriter(&content)
+		for _, size := range sizes {
+			if _, err := w.CreateRaw(&zip.FileHeader{Name: "a", UncompressedSize64: size}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		archive, dir := filepath.Join(t.TempDir(), "a.zip"), t.TempDir()
+		if err := errors.Join(w.Close(), os.WriteFile(archive, content.Bytes(), 0o644)); err != nil {
+			t.Fatal(err)
+		}
+		err := unpack(archive, "zip", dir)
+		if written, _ := os.ReadDir(dir); !errors.Is(err, want) || len(written) > 0 {
+			t.Errorf("wrote %d files and returned %v, want %v", len(written), err, want)
+		}
+	}
 }

@@ -136,7 +136,7 @@ func (r *run) noPackage(ctx context.Context, release *Release) error {
 		}
 		listing = &source.Listing{}
 	}
-	for listed, platforms := range listing.Platforms {
+	for listed, platforms := range listing.Platforms() {
 		if v, err := provider.ParseVersion(listed); err == nil && v == release.Version && len(platforms) > 0 {
 			isConfigured := func(p provider.Platform) bool { return slices.Contains(r.Request.Platforms, p) }
 			if slices.ContainsFunc(platforms, isConfigured) {

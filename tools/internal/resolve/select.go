@@ -110,7 +110,7 @@ func (r *run) warnLacking(e *Entry) {
 			continue
 		}
 		var having []string
-		for version, platforms := range e.listing.Platforms {
+		for version, platforms := range e.listing.Platforms() {
 			if slices.Contains(platforms, platform) && version != e.selected.String() { // the registry has just denied that
 				having = append(having, version)
 			}

@@ -115,23 +115,23 @@ func parseVersions(body []byte) (*Listing, error) {
 		return nil, errTooManyVersions
 	}
 	listing := &Listing{
-		Platforms: map[string][]provider.Platform{}, Warnings: document.Warnings, protocols: map[string][]string{},
+		Versions: make([]string, len(document.Versions)), Warnings: document.Warnings, protocols: map[string][]string{},
 	}
-	var platforms []provider.Platform // shared by consecutive versions that list the same
+	start := 0 // of the current group
 	for i, v := range document.Versions {
-		listing.Versions = append(listing.Versions, v.Version)
+		listing.Versions[i] = v.Version
 		listing.protocols[v.Version] = v.Protocols
-		if i > 0 && len(v.Platforms) > 0 && slices.Equal(v.Platforms, document.Versions[i-1].Platforms) {
-			listing.addPlatforms(v.Version, platforms)
+		if i+1 < len(document.Versions) && slices.Equal(v.Platforms, document.Versions[i+1].Platforms) {
 			continue
 		}
-		platforms = nil
+		var platforms []provider.Platform
 		for _, p := range v.Platforms {
 			if platform, err := provider.ParsePlatform(p.OS + "_" + p.Arch); err == nil {
 				platforms = append(platforms, unique.Make(platform).Value())
 			}
 		}
-		listing.addPlatforms(v.Version, platforms)
+		listing.groups = append(listing.groups, versionGroup{listing.Versions[start : i+1], platforms})
+		start = i + 1
 	}
 	return listing, nil
 }

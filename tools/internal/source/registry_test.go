@@ -2,6 +2,7 @@ package source
 
 import (
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -372,7 +373,7 @@ func TestParseVersions(t *testing.T) {
 	}
 	listing, err := parseVersions([]byte(`{"versions":[{"version":"1.0.0","platforms":[{"os":"linux","arch":"amd64"},
 		null,{"os":"a b","arch":"c"},{"OS":"darwin","Arch":"arm64"}]}]}`))
-	if err != nil || !slices.Equal(listing.Platforms["1.0.0"], []provider.Platform{linux, darwin}) {
+	if err != nil || !slices.Equal(maps.Collect(listing.Platforms())["1.0.0"], []provider.Platform{linux, darwin}) {
 		t.Errorf("listing %+v, %v", listing, err)
 	}
 }

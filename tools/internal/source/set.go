@@ -147,7 +147,7 @@ func (s *Set) Versions(ctx context.Context, a provider.Address) (*Listing, error
 			group.Go(func() { listings[i], errs[i] = c.versions(ctx, a) })
 		}
 		group.Wait()
-		union := &Listing{Platforms: map[string][]provider.Platform{}}
+		union := &Listing{}
 		for i, listing := range listings {
 			if errs[i] != nil {
 				if fact.KindOf(errs[i]) != fact.NotFound {
@@ -157,9 +157,7 @@ func (s *Set) Versions(ctx context.Context, a provider.Address) (*Listing, error
 			}
 			union.Versions = append(union.Versions, listing.Versions...)
 			union.Warnings = append(union.Warnings, listing.Warnings...)
-			for version, platforms := range listing.Platforms {
-				union.addPlatforms(version, platforms)
-			}
+			union.groups = append(union.groups, listing.groups...)
 		}
 		if len(union.Versions) == 0 {
 			return union, notListed(a, candidates, errs)

@@ -2,6 +2,7 @@ package source
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
 	"testing"
 
@@ -147,7 +148,7 @@ func TestCombined(t *testing.T) {
 	wantError(t, err, fact.NoPackage, "none of the sources has "+widget+" 1.1.0 for plan9_386",
 		"the filesystem mirror", "the registry")
 	listing, err := s.Versions(t.Context(), address(t, widget))
-	if err != nil || len(listing.Platforms["1.2.0"]) != 2 {
+	if err != nil || len(maps.Collect(listing.Platforms())["1.2.0"]) != 2 {
 		t.Errorf("listing %+v, %v; want two platforms of 1.2.0", listing, err)
 	}
 }

@@ -12,8 +12,8 @@ package source
 import (
 	"context"
 	"fmt"
+	"iter"
 	"net/url"
-	"slices"
 
 	"rules_tf_mirror/tools/internal/fact"
 	"rules_tf_mirror/tools/internal/provider"
@@ -31,20 +31,30 @@ type source interface {
 
 // Listing is the version list of a provider.
 type Listing struct {
-	Versions  []string                       // as listed: unsorted, perhaps repeated, perhaps no versions
-	Platforms map[string][]provider.Platform // by listed version, where the source says it; for messages
-	Warnings  []string                       // for the user
+	Versions []string // as listed: unsorted, perhaps repeated, perhaps no versions
+	Warnings []string // for the user
 
+	groups    []versionGroup
 	protocols map[string][]string // plugin protocols by listed version, where the source says them
 }
 
-// addPlatforms keeps a reference to platforms and never modifies it.
-func (l *Listing) addPlatforms(version string, platforms []provider.Platform) {
-	if known := l.Platforms[version]; known != nil {
-		l.Platforms[version] = append(known, platforms...)
-	} else if len(platforms) > 0 {
-		l.Platforms[version] = slices.Clip(platforms)
+// Platforms yields the versions whose platforms the source lists, for messages. The slices are shared.
+func (l *Listing) Platforms() iter.Seq2[string, []provider.Platform] {
+	return func(yield func(string, []provider.Platform) bool) {
+		for _, g := range l.groups {
+			for _, version := range g.versions {
+				if len(g.platforms) > 0 && !yield(version, g.platforms) {
+					return
+				}
+			}
+		}
 	}
+}
+
+// versionGroup is a run of versions with the same platforms. Lists stay in memory, where a map by version is much larger.
+type versionGroup struct {
+	versions  []string
+	platforms []provider.Platform
 }
 
 // Package is what a source answers about the package of one platform.

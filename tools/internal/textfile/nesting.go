@@ -2,14 +2,20 @@ package textfile
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"regexp"
+	"strings"
 )
 
-// MaxDepth limits nesting. The HCL parsers recurse without a bound, and Go cannot recover from a stack overflow.
-const MaxDepth = 1000
+// HCL recurses and allocates without a bound, and Go cannot recover from a stack overflow or a failed allocation.
+const (
+	MaxDepth     = 1000      // levels of nesting
+	MaxOperators = 10_000    // chained operators, indexes and splats, each a level of the syntax tree
+	MaxTokens    = 2_000_000 // per file; each takes a few hundred bytes to parse
+)
 
-// CheckHCL checks the encoding and nesting depth of a file in HCL native syntax.
+// CheckHCL checks the encoding and limits of a file in HCL native syntax.
 func CheckHCL(text []byte) error {
 	if err := CheckEncoding(text); err != nil {
 		return err
@@ -17,7 +23,7 @@ func CheckHCL(text []byte) error {
 	return (&scanner{text: text}).check()
 }
 
-// CheckHCLJSON checks the encoding and nesting depth of a file in HCL's JSON syntax.
+// CheckHCLJSON checks the encoding and limits of a file in HCL's JSON syntax.
 func CheckHCLJSON(text []byte) error {
 	if err := CheckEncodingNoBOM(text); err != nil {
 		return err
@@ -25,31 +31,44 @@ func CheckHCLJSON(text []byte) error {
 	return (&scanner{text: text, json: true}).check()
 }
 
-// scanner measures nesting and leaves syntax errors to the parser. HCL's own lexer would double the cost of parsing.
+// scanner measures a file and leaves syntax errors to the parser. HCL's own lexer would double the cost of parsing.
 type scanner struct {
-	text []byte
-	at   int
-	json bool // strings have no interpolations
-	err  error
+	text     []byte
+	at       int
+	json     bool
+	tokens   int    // approximate
+	exceeded string // the limit that ended the scan
 }
 
 var (
-	heredoc   = regexp.MustCompile(`^<-?([\pL_][\pL\pN_-]*)\r?\n`)
-	directive = regexp.MustCompile(`^~?\s*(end)?(?:if|for)\b`)
+	heredoc    = regexp.MustCompile(`^<-?([\pL_][\pL\pN_-]*)\r?\n`)
+	assignment = regexp.MustCompile(`^\s*=`)
+	directive  = regexp.MustCompile(`^~?\s*(end)?(?:if|for)\b`)
 )
 
 func (s *scanner) check() error {
 	for s.more(0) {
 		s.code('{', 0)
 	}
-	return s.err
+	if s.exceeded != "" {
+		return fmt.Errorf("line %d exceeds the %s", Line(s.text, s.at), s.exceeded)
+	}
+	return nil
+}
+
+func (s *scanner) exceeds(format string, limit int) {
+	if s.exceeded == "" {
+		s.exceeded = fmt.Sprintf(format, limit)
+	}
 }
 
 func (s *scanner) more(depth int) bool {
-	if depth > MaxDepth && s.err == nil {
-		s.err = fmt.Errorf("line %d exceeds the nesting limit of %d levels", Line(s.text, s.at), MaxDepth)
+	if depth > MaxDepth {
+		s.exceeds("nesting limit of %d levels", MaxDepth)
+	} else if s.tokens > MaxTokens {
+		s.exceeds("limit of %d tokens per file; split the file", MaxTokens)
 	}
-	return s.err == nil && s.at < len(s.text)
+	return s.exceeded == "" && s.at < len(s.text)
 }
 
 func (s *scanner) accept(prefix string) bool {
@@ -66,55 +85,108 @@ func (s *scanner) until(delimiter string) []byte {
 	return before
 }
 
-// code scans to the closing bracket. The parser also recurses for each unary or conditional operator of an expression.
-func (s *scanner) code(bracket byte, depth int) {
-	for operators := 0; s.more(depth + operators); {
+// code scans to the closing bracket, and returns the longest chain of operators. The parser recurses for each unary or
+// conditional operator as for a bracket.
+func (s *scanner) code(bracket byte, depth int) (longest int) {
+	first, multiline := true, bracket != '{'
+	for nested, chain := 0, 0; s.more(depth + nested); {
 		c := s.text[s.at]
 		s.at++
+		if c == '\r' && s.accept("\n") {
+			c = '\n'
+		}
+		if c == ' ' || c == '\t' || s.json && c == '\n' {
+			continue
+		}
+		s.tokens++
 		switch {
+		case isWord(c):
+			start := s.at - 1
+			for s.at < len(s.text) && isWord(s.text[s.at]) {
+				s.at++
+			}
+			if first && string(s.text[start:s.at]) == "for" && !assignment.Match(s.text[s.at:]) {
+				multiline = true
+			}
+			first = false
 		case c == '(', c == '[', c == '{':
-			s.code(c, depth+operators+1)
+			chain += 1 + s.code(c, depth+nested+1)
 		case c == ')', c == ']', c == '}':
-			return
-		case c == '!', c == '-', c == '?':
-			operators++
-		case c == ',', c == '\n' && bracket == '{':
-			operators = 0
+			return longest
+		case c == '!' && !s.accept("="), c == '-', c == '?':
+			nested++
+			chain++
+		case c == ',', c == '\n' && !multiline:
+			nested, chain = 0, 0
+		case c == '"' && s.json:
+			s.jsonString()
 		case c == '"':
-			s.template("", depth+operators)
+			s.tokens += 2 // the text and the closing quote
+			chain += s.template("", depth+nested)
 		case c == '#', c == '/' && s.accept("/"):
 			s.at += len(s.until("\n"))
 		case c == '/' && s.accept("*"):
 			s.at += len(s.until("*/"))
 			s.accept("*/")
-		case c == '<':
-			if match := heredoc.FindSubmatch(s.text[s.at:]); match != nil {
-				s.template(string(match[1]), depth+operators)
-			}
+		case c == '<' && heredoc.Match(s.text[s.at:]):
+			chain += s.template(string(heredoc.FindSubmatch(s.text[s.at:])[1]), depth+nested)
+		case strings.IndexByte("+*/%<>!.", c) >= 0, strings.IndexByte("=&|", c) >= 0 && s.accept(string(c)):
+			chain++
+		}
+		if longest = max(longest, chain); longest > MaxOperators {
+			s.exceeds("limit of %d operators in one expression", MaxOperators)
 		}
 	}
+	return longest
 }
 
-// template scans to the end marker of a heredoc, or to the closing quote if marker is empty.
-func (s *scanner) template(marker string, depth int) {
+func isWord(c byte) bool {
+	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '_'
+}
+
+// template scans to the end marker of a heredoc, or to the closing quote if marker is empty. Its result is that of code.
+func (s *scanner) template(marker string, depth int) (longest int) {
 	for directives := 0; s.more(depth + directives); {
 		c := s.text[s.at]
 		s.at++
+		if c == '\n' || c == '$' || c == '%' {
+			s.tokens++
+		}
 		switch {
 		case marker == "" && (c == '"' || c == '\n'), c == '\n' && string(bytes.TrimSpace(s.until("\n"))) == marker:
-			return
+			return longest
 		case marker == "" && c == '\\':
 			s.at++
-		case s.json, c == '$' && s.accept("${"), c == '%' && s.accept("%{"): // literal text
+		case c == '$' && s.accept("${"), c == '%' && s.accept("%{"): // literal text
 		case c == '$' && s.accept("{"):
-			s.code('(', depth+directives+1)
+			longest = max(longest, s.code('(', depth+directives+1))
 		case c == '%' && s.accept("{"):
 			if match := directive.FindSubmatch(s.text[s.at:]); match != nil && match[1] == nil {
 				directives++
 			} else if match != nil && directives > 0 {
 				directives--
 			}
-			s.code('(', depth+directives+1)
+			longest = max(longest, s.code('(', depth+directives+1))
 		}
 	}
+	return longest
+}
+
+// jsonString scans to the closing quote. The decoded string is a template, and is checked if it is long enough to matter.
+func (s *scanner) jsonString() {
+	start := s.at - 1
+	for ; s.at < len(s.text) && s.text[s.at] != '"' && s.text[s.at] != '\n'; s.at++ {
+		if s.text[s.at] == '\\' {
+			s.at++
+		}
+	}
+	s.at = min(s.at+1, len(s.text))
+	if s.at-start <= MaxDepth {
+		return
+	}
+	var decoded string
+	_ = json.Unmarshal(s.text[start:s.at], &decoded) // the parser reports errors
+	inner := scanner{text: []byte(decoded), tokens: s.tokens}
+	inner.template("\n", 0) // no line equals this marker
+	s.tokens, s.exceeded = inner.tokens, inner.exceeded
 }

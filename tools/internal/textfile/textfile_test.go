@@ -61,7 +61,32 @@ func TestNesting(t *testing.T) {
 			}
 		}
 	}
-	if CheckHCLJSON([]byte(many(`{"a":`))) == nil || CheckHCLJSON([]byte(`["`+many("${[")+`"]`)) != nil {
-		t.Error("JSON nesting must count brackets outside strings only")
+	if CheckHCLJSON([]byte(many(`{"a":`))) == nil || CheckHCLJSON([]byte(`["`+many("{[")+`"]`)) != nil {
+		t.Error("JSON nesting must count brackets outside literal text only")
+	}
+}
+
+func TestChainsAndTokens(t *testing.T) {
+	chain := func(link string) string { return "a" + strings.Repeat(link, MaxOperators+1) }
+	half := strings.Repeat("+1", MaxOperators/2)
+	for _, long := range []string{
+		chain("[*]"), chain(".*.a"), chain("[a]"), chain("+1"), chain("/1"), chain("<1"), chain("||a"), chain("==a"), chain("!=a"),
+		`("${1` + half + `}")+1` + half, "{ # c\nfor a in b : a => " + chain("\n+1") + "}", "{for a in b : a => " + chain("\n?a:a") + "}",
+	} {
+		inJSON := `["\u0024{` + strings.NewReplacer(`"`, `\"`, "\n", `\n`).Replace(long) + `}"]`
+		if CheckHCL([]byte("a = "+long)) == nil || CheckHCLJSON([]byte(inJSON)) == nil {
+			t.Errorf("%.30q passes", long)
+		}
+	}
+	for _, wide := range []string{"[" + chain(",a[*].b+1") + "]", "{for = " + chain("\r\na = b.c") + "}", `"` + chain("${a.b}") + `"`} {
+		if err := CheckHCL([]byte("a = " + wide)); err != nil {
+			t.Errorf("%.30q: %v", wide, err)
+		}
+	}
+	for _, n := range []int{MaxTokens/2 - 2, MaxTokens / 2} {
+		list, over := []byte("["+strings.Repeat("10, ", n)+"1]"), n == MaxTokens/2
+		if (CheckHCL(list) != nil) != over || (CheckHCLJSON(list) != nil) != over {
+			t.Errorf("%d elements: want refusal %t", n, over)
+		}
 	}
 }
