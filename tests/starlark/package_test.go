@@ -301,3 +301,15 @@ func TestZipProblem(t *testing.T) {
 	})
 	fails(t, err, `has no file named "terraform-provider-widget…"`, "to the publisher")
 }
+
+func TestNetrcEncoding(t *testing.T) {
+	for text, want := range map[string]string{"": "", "# é\nmachine a": "", "\ufeffmachine a": "BOM", "\xff\xfem\x00": "UTF-16"} {
+		_, err := fetch(t, m{"download_url": "https://good.example/a.zip"}, nil, func(ctx *fakebazel.RepositoryContext) {
+			ctx.Members["os"] = fakebazel.ToStarlark(fakebazel.Struct{"name": linux.Name, "arch": linux.Arch, "environ": m{"HOME": "/home"}})
+			ctx.Files["/home/.netrc"] = text
+		})
+		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %q", text, err, want)
+		}
+	}
+}

@@ -18,8 +18,8 @@ _FAILED = """tfmirror {} failed with exit code {}:
 {}"""
 
 _STRICT_ENVIRONMENT = """Repository rules see no home directory, probably because of --experimental_strict_repo_env.
-That flag also hides tokens and proxy settings. Pass the variables that you need in .bazelrc, for example:
-    common --repo_env={} --repo_env=HTTPS_PROXY --repo_env=NO_PROXY --repo_env={}"""
+That flag also hides tokens, proxy settings and certificates. Pass the variables that you need in .bazelrc, for example:
+    common --repo_env={} --repo_env=HTTPS_PROXY --repo_env=NO_PROXY --repo_env=SSL_CERT_FILE --repo_env={}"""
 
 def environment_advice(ctx, example = "TF_TOKEN_app_terraform_io"):
     """Advice to add to a failure if Bazel hides the user's environment: a list of one text, or an empty one."""

@@ -4,9 +4,9 @@ The helper decides, and Bazel downloads what the helper wants to see. So `--down
 as for packages.
 """
 
-load("@bazel_tools//tools/build_defs/repo:utils.bzl", "get_auth")
 load("//tf/private:entries.bzl", "exact_version", "is_sha256")
 load("//tf/private:facts.bzl", "member")
+load("//tf/private:netrc.bzl", "netrc_auth")
 load("//tf/private:run_helper.bzl", "ask_helper")
 load(":update.bzl", "update_facts")
 
@@ -75,7 +75,7 @@ def _download(module_ctx, documents):
             url = document["url"],
             output = "tools/" + document["file"],
             allow_fail = True,
-            auth = get_auth(context, [document["url"]]),
+            auth = netrc_auth(context, [document["url"]]),
             block = False,
         )
         for document in documents

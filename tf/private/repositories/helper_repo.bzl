@@ -1,6 +1,6 @@
 """Repositories of the helper, `tfmirror`: a binary that somebody has built, or one that is built here."""
 
-load("@bazel_tools//tools/build_defs/repo:utils.bzl", "get_auth")
+load("//tf/private:netrc.bzl", "netrc_auth")
 load("//tf/private:run_helper.bzl", "environment_advice")
 load(":repo_metadata.bzl", "repo_metadata")
 
@@ -103,7 +103,7 @@ def _binary_repo_impl(repository_ctx):
         output = _ARCHIVE,
         sha256 = attr.sha256,
         allow_fail = True,
-        auth = get_auth(repository_ctx, [attr.url]),
+        auth = netrc_auth(repository_ctx, [attr.url]),
     )
     if not result.success:
         fail("\n".join([_NOT_DOWNLOADED.format(platform = attr.platform, url = attr.url)] + environment_advice(repository_ctx)))

@@ -1,6 +1,6 @@
 """The repository of a remote module's package. Bazel downloads it when a target needs it."""
 
-load("@bazel_tools//tools/build_defs/repo:utils.bzl", "get_auth")
+load("//tf/private:netrc.bzl", "netrc_auth")
 load("//tf/private:run_helper.bzl", "REQUEST", "run_helper")
 load(":package_repo.bzl", "take_fetched")
 load(":repo_metadata.bzl", "repo_metadata")
@@ -70,7 +70,7 @@ def _module_repo_impl(repository_ctx):
         sha256 = package["sha256"],
         allow_fail = True,
         # Archives of git hosts were found to be public.
-        auth = {} if "commit" in package else get_auth(repository_ctx, urls),
+        auth = {} if "commit" in package else netrc_auth(repository_ctx, urls),
     )
     if not result.success:
         package = _fetch(repository_ctx, package)

@@ -1,7 +1,7 @@
 """The repository of one package. Bazel downloads it when a target needs it, and never before."""
 
-load("@bazel_tools//tools/build_defs/repo:utils.bzl", "get_auth")
 load("//tf/private:facts.bzl", "package_key", "verified_key")
+load("//tf/private:netrc.bzl", "netrc_auth")
 load("//tf/private:run_helper.bzl", "REQUEST", "environment_advice", "run_helper")
 load(":repo_metadata.bzl", "repo_metadata")
 load(":unpack.bzl", "ARCHIVE", "BAD_PACKAGE", "unpack")
@@ -99,7 +99,7 @@ def download_package(repository_ctx, urls, sha256, source):
         output = ARCHIVE,
         sha256 = sha256,
         allow_fail = True,
-        auth = get_auth(repository_ctx, urls),
+        auth = netrc_auth(repository_ctx, urls),
     )
     if result.success:
         return None
