@@ -20,6 +20,7 @@ import (
 	"rules_tf_mirror/tools/internal/lock"
 	"rules_tf_mirror/tools/internal/lockfile"
 	"rules_tf_mirror/tools/internal/provider"
+	"rules_tf_mirror/tools/internal/resolve"
 )
 
 var (
@@ -50,6 +51,7 @@ func (d *deprecatedFlags) add(cmd *cobra.Command, env *environment) {
 	cmd.PreRun = func(*cobra.Command, []string) {
 		d.direct = !f.Changed("target")
 		for _, name := range deprecatedFlagNames {
+			env.legacyJSON = env.legacyJSON || f.Changed(name)
 			if quiet, _ := f.GetBool("quiet"); f.Changed(name) && !quiet {
 				env.say("warning: --%s is deprecated: %s", name, f.Lookup(name).Usage)
 			}
@@ -120,10 +122,57 @@ func (env *environment) translatePolicy(data []byte) []byte {
 	if used == nil {
 		return data
 	}
+	env.legacyJSON = true
 	policy["exceptions"] = fact.Encode(exceptions)
 	request["policy"] = fact.Encode(policy)
 	env.say(`warning: policy: replace the deprecated %s with "exceptions": %s`, strings.Join(used, ", "), policy["exceptions"])
 	return fact.Encode(request)
+}
+
+// useLegacyStatuses replaces "recorded" with "changed", and gives accepted unsigned versions the status "unsigned".
+func useLegacyStatuses(rows []lock.Row) {
+	for i, row := range rows {
+		switch {
+		case row.Tier == fact.UnsignedTier, row.Tier == fact.LockFile:
+			rows[i].Status = "unsigned"
+		case row.Status == lock.Recorded:
+			rows[i].Status = "changed"
+		}
+	}
+}
+
+// legacyResponse adds the successful platforms to providers[].packages.
+func legacyResponse(response *fact.Response, entries []*resolve.Entry) any {
+	type answer struct {
+		fact.Answer
+		Packages map[provider.Platform]any `json:"packages"`
+	}
+	type download struct {
+		fact.Package
+		Filename  string `json:"filename"`
+		Ephemeral bool   `json:"ephemeral"` // also if false
+	}
+	answers := make([]answer, len(entries))
+	for i, e := range entries {
+		packages := map[provider.Platform]any{}
+		answers[i] = answer{response.Providers[i], packages}
+		if e.Err != nil {
+			continue
+		}
+		for platform, p := range e.Release.Packages {
+			if packages[platform] = p; p.DownloadURL != "" {
+				packages[platform] = download{p, p.Filename, p.Ephemeral}
+			}
+		}
+		for platform, failure := range response.Providers[i].Packages {
+			packages[platform] = failure
+		}
+	}
+	response.Schema, response.Warnings = fact.Schema, fact.Warnings(response.Warnings)
+	return struct {
+		*fact.Response
+		Providers []answer `json:"providers"`
+	}{response, answers}
 }
 
 // providerLocks is the deprecated member "provider_locks" of a response: the content of the request's dependency lock files.

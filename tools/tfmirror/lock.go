@@ -222,6 +222,9 @@ func (env *environment) printLock(flags lockFlags, report *lock.Report, code int
 	}
 	var err error
 	if flags.json {
+		if env.legacyJSON {
+			useLegacyStatuses(report.Rows)
+		}
 		err = report.WriteJSON(env.stdout)
 	} else if !flags.quiet {
 		env.warn(report.Warnings)

@@ -65,7 +65,12 @@ func (env *environment) resolve(ctx context.Context, requestFile, responseFile, 
 		answer.ProviderLocks = readProviderLocks(request)
 	}
 	var out bytes.Buffer
-	if err := answer.Write(&out); err != nil {
+	if env.legacyJSON {
+		err = fact.Write(&out, legacyResponse(answer, result.Entries))
+	} else {
+		err = answer.Write(&out)
+	}
+	if err != nil {
 		return fail(codeInput, err)
 	}
 	return env.write(responseFile, out.Bytes())

@@ -78,6 +78,7 @@ type environment struct {
 	stdout, stderr io.Writer
 	network        http.RoundTripper // nil: the real one
 	foreground     func(bool)        // is told whether another program has the terminal
+	legacyJSON     bool              // the caller used a deprecated flag or field, and expects the output that went with it
 }
 
 // say writes a line for people to standard error.

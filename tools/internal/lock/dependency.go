@@ -251,6 +251,16 @@ func (r *run) noteMoves(d *dependencyLock) {
 	}
 }
 
+// noteRemovals reports the entries that a file has lost.
+func (r *run) noteRemovals(d *dependencyLock) {
+	for _, old := range d.file.Entries {
+		if !slices.ContainsFunc(d.entries, func(entry lockfile.Locked) bool { return entry.Provider == old.Provider }) {
+			r.report.warn("%s: removed %s %s, which the configuration in that directory does not require. "+
+				"To keep it, restore the file and add the provider to required_providers", d.path, old.Provider, old.Version)
+		}
+	}
+}
+
 // compareDependencyLock notes where a file is not what it should be.
 func (r *run) compareDependencyLock(d *dependencyLock) {
 	for _, old := range d.file.Entries {

@@ -86,7 +86,7 @@ func TestForeignHashes(t *testing.T) {
 		widget, right.Hashes[0], gadget)))
 	w.wantDifferences(w.run(w.withDependencyLock, check), hashKey, gadget, widget)
 	report := w.run(w.withDependencyLock)
-	wantText(t, describe(report), "removed h1:wrong=")
+	wantText(t, describe(report), "removed h1:wrong=", gadget+" 1.0.0", "required_providers")
 	_, hashes := w.locked(widget)
 	isRight := slices.Contains(hashes["h1"], right.Hashes[0].String()) && !slices.Contains(hashes["h1"], "h1:wrong=")
 	if !isRight || len(hashes["h9"]) != 1 {

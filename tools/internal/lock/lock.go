@@ -62,7 +62,7 @@ type Options struct {
 	// Remote is what is known about remote modules, as package gather asks for it.
 	Remote func(source, version string) *gather.Remote
 
-	// Offline checks the recorded provider facts against each other, without any request. Only with Compare.
+	// Offline checks the recorded provider facts against each other and the policy, without any request. Only with Compare.
 	Offline bool
 	// MirrorLock is the path of a dependency lock for all providers of the manifest, or empty. MirrorLockVersions chooses
 	// for it among several versions of a provider.
@@ -123,7 +123,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	r.trusted = r.trustedFacts()
 	request.Facts = r.trusted
 	r.result, err = resolve.Run(ctx, resolve.Options{
-		Request: &request, Source: o.Source, Reuse: r.reuse, Signers: r.committed, Step: o.Step,
+		Request: &request, Source: o.Source, Reuse: r.reuse, Recheck: o.Offline, Signers: r.committed, Step: o.Step,
 	})
 	if err != nil {
 		return nil, err
@@ -178,6 +178,7 @@ func (r *run) write() error {
 		}
 		wrote(changed, d.path)
 		r.noteMoves(d)
+		r.noteRemovals(d)
 	}
 	return nil
 }

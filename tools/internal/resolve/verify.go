@@ -19,7 +19,9 @@ func (r *run) verifyReleases(ctx context.Context) {
 		switch {
 		case release.Err != nil:
 		case release.isVerified():
-			release.Verdict.Verified = release.recorded
+			if release.Err = r.recheck(release); release.Err == nil {
+				release.Verdict.Verified = release.recorded
+			}
 		default:
 			open = append(open, release)
 		}
@@ -40,6 +42,21 @@ func (r *run) verifyReleases(ctx context.Context) {
 	for _, release := range open {
 		r.result.Warnings = append(r.result.Warnings, release.Verdict.Warnings...)
 	}
+}
+
+// recheck applies the policy to a version that was verified before, if Recheck is set.
+func (r *run) recheck(release *Release) error {
+	if !r.Recheck || release.recorded == nil {
+		return nil
+	}
+	signers, err := r.signersBefore(release.Source)
+	if err != nil {
+		return err
+	}
+	return trust.CheckRecorded(trust.Input{
+		Source: release.Source, Tool: r.Request.Tool, Version: release.Version, Packages: release.SHA256(),
+		Locks: r.lockedHashes(release), Signers: signers, Recorded: release.recorded, Policy: r.policy,
+	})
 }
 
 // isVerified reports whether the hashes of all packages were verified before.
