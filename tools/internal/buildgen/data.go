@@ -54,7 +54,11 @@ func (w *Workspace) collectData(d *directory) {
 		inherited := reader != d && reader.isValid() && !reader.custom && slices.Contains(reader.read.Paths, p)
 		if key := (gather.Path{Name: p.Name, Pattern: p.Pattern, Partial: p.Partial}); !inherited && !seen[key] {
 			seen[key] = true
-			w.addData(d, p.Name, w.referredFiles(d, p))
+			files := w.referredFiles(d, p)
+			if i := slices.IndexFunc(files, func(name string) bool { return !isLabel(name) || isReserved(name) }); i >= 0 {
+				w.warn("%s reads %q, which Bazel cannot provide to tests. Rename it: %s", p.File, files[i], pathLimits)
+			}
+			w.addData(d, p.Name, files)
 		}
 	}
 }
@@ -77,11 +81,11 @@ func (w *Workspace) referredFiles(d *directory, p gather.Path) []string {
 	})
 }
 
-// packageFiles returns the files below a directory, without subpackages and project files.
+// packageFiles returns the files below a directory, without project files and subpackages other than fixtures.
 func (w *Workspace) packageFiles(d *directory) []string {
 	return slices.DeleteFunc(w.filesBelow(d, false), func(name string) bool {
 		rel, _ := below(d.path, name)
-		return projectFile.MatchString(rel)
+		return projectFile.MatchString(rel) || isReserved(name) && !isReserved(d.path)
 	})
 }
 
@@ -92,7 +96,7 @@ func (w *Workspace) filesBelow(d *directory, subpackages bool) (files []string) 
 		}
 	}
 	for _, child := range d.children {
-		if subpackages || !child.isPackage {
+		if subpackages || !child.isPackage || settingsOf(child.config).isFixture(child.path) {
 			files = append(files, w.filesBelow(child, subpackages)...)
 		}
 	}

@@ -44,7 +44,7 @@ func extract(t *testing.T, files []txtar.File, newline string) string {
 	return dir
 }
 
-var position = regexp.MustCompile(`^\S+`)
+var position = regexp.MustCompile(`^("[^"]*"|\S+)`)
 
 // generate syncs against a mirror with two versions of hashicorp/random. It returns the written files and the findings.
 func generate(t *testing.T, dir string) (files, findings string) {
@@ -67,6 +67,9 @@ func generate(t *testing.T, dir string) (files, findings string) {
 	}
 	for _, problem := range w.Problems {
 		findings += "== problem " + position.FindString(problem) + "\n"
+	}
+	for _, warning := range w.Warnings {
+		findings += "== warning " + position.FindString(warning) + "\n"
 	}
 	for _, entry := range missing {
 		findings += "== missing " + entry + "\n"

@@ -37,6 +37,19 @@ func isLabel(name string) bool {
 	return utf8.ValidString(name) && !strings.ContainsAny(name, `:\`) && !strings.ContainsFunc(name, unicode.IsControl)
 }
 
+const pathLimits = "a path cannot contain colons or backslashes, or begin with external/"
+
+// isPackageName reports whether Bazel accepts a directory as a package. `//...` silently skips the others.
+func isPackageName(dir string) bool {
+	return isLabel(dir) && !strings.ContainsFunc(dir, func(r rune) bool { return r > unicode.MaxASCII })
+}
+
+// isReserved reports whether external repositories hide a path in Bazel's execution root.
+func isReserved(name string) bool {
+	_, ok := below("external", name)
+	return ok
+}
+
 // gitFiles returns what `git ls-files` lists, or nothing outside a repository. Directories end with a slash.
 func gitFiles(ctx context.Context, dir string, flags ...string) (map[string]bool, error) {
 	names := map[string]bool{}

@@ -63,6 +63,7 @@ func (t *terraform) Configure(c *config.Config, rel string, f *rule.File) {
 		case !doublestar.ValidatePattern(pattern):
 			t.Problems = append(t.Problems, fmt.Sprintf("%s: gazelle:%s: invalid pattern %q", f.Path, directive.Key, directive.Value))
 		case directive.Key == rootDirective:
+			t.rootPatterns = append(t.rootPatterns, pattern)
 			s.roots = append(slices.Clip(s.roots), pattern)
 		default:
 			s.fixtures = append(slices.Clip(s.fixtures), pattern, path.Join(pattern, "**"))

@@ -20,6 +20,7 @@ func (w *Workspace) findModules() {
 		if len(configuration) == 0 || settingsOf(d.config).isFixture(d.path) || w.holdsParentTests(d) {
 			continue
 		}
+		w.warnIfUntestable(d)
 		existing := d.rulesOf(moduleKind)
 		for _, r := range existing {
 			if w.describes(d, r, configuration) {
@@ -37,6 +38,17 @@ func (w *Workspace) findModules() {
 			d.name, d.isPackage = d.freeName(path.Base(d.path), "module"), true
 		}
 		w.modules = append(w.modules, d)
+	}
+}
+
+func (w *Workspace) warnIfUntestable(d *directory) {
+	switch {
+	case !isPackageName(d.path):
+		w.warn("%q gets no targets: Bazel package names are ASCII, without colons or backslashes. Rename the directory", d.path)
+	case isReserved(d.path):
+		w.warn("%q is not tested: Bazel reserves the top-level directory external. Rename that directory", d.path)
+	case strings.Contains(d.path, " "):
+		w.warn("%q cannot be tested: Bazel's test runner fails on a path with a space. Rename the directory", d.path)
 	}
 }
 

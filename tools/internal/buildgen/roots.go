@@ -60,6 +60,18 @@ func (w *Workspace) findRoots() {
 	}
 }
 
+// checkRootPatterns warns about a mistyped directive, whose roots would be missing from every plan.
+func (w *Workspace) checkRootPatterns() {
+	for _, pattern := range w.rootPatterns {
+		if d := w.dirs[pattern]; d != nil && d.name != "" {
+			continue // a directive in each root must not take quadratic time
+		}
+		if !slices.ContainsFunc(w.modules, func(d *directory) bool { return matchesAny([]string{pattern}, d.path) }) {
+			w.warn("%q of gazelle:%s matches no module. Write one pattern per directive, relative to its BUILD file", pattern, rootDirective)
+		}
+	}
+}
+
 // retained returns the providers that a root module has used and no longer requires. Its state may still need them.
 func (w *Workspace) retained(r *root) []string {
 	entries := attrStrings(r.rule, "providers")

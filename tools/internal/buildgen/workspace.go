@@ -49,6 +49,8 @@ type Workspace struct {
 	modules []*directory
 	roots   []*root
 	lock    lockTarget
+
+	rootPatterns []string // of all tf_root directives
 }
 
 // directory is a directory that is neither excluded nor ignored.
@@ -100,6 +102,7 @@ func Load(ctx context.Context, o Options) (*Workspace, error) {
 	}
 	w.dirs["."].isPackage = true
 	w.findModules()
+	w.checkRootPatterns()
 	w.findLockTarget()
 	return w, nil
 }
@@ -146,7 +149,7 @@ func (w *Workspace) visit(args walk.Walk2FuncArgs) {
 	d := add(".")
 	d.file, d.generated = args.File, args.GenFiles
 	d.isPackage = d.file != nil || slices.ContainsFunc(args.RegularFiles, args.Config.IsValidBuildFileName)
-	d.writable = args.Update && isLabel(d.path)
+	d.writable = args.Update && isPackageName(d.path)
 	for _, name := range args.Subdirs {
 		add(name)
 	}
