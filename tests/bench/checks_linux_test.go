@@ -36,7 +36,7 @@ func BenchmarkAWS(b *testing.B) {
 		b.Skip("AWS_MIRROR is not a mirror with hashicorp/aws")
 	}
 	binary := binaries[len(binaries)-1]
-	m := newMonorepo(b, binary, filepath.Base(filepath.Dir(filepath.Dir(binary))))
+	m := newMonorepo(b, "aws", binary, filepath.Base(filepath.Dir(filepath.Dir(binary))))
 	modules := m.addModules("aws", 10)
 	plain := b.TempDir() // neither command writes to it, so it stands for ten directories
 	m.must(os.CopyFS(plain, os.DirFS("testdata/aws")))
@@ -79,7 +79,7 @@ func BenchmarkAWS(b *testing.B) {
 
 // BenchmarkAnalysis loads and analyzes new modules with three checks each, in a server that has fetched all repositories.
 func BenchmarkAnalysis(b *testing.B) {
-	m := newMonorepo(b, "testdata/aws/main.tf", "1.0.0") // the provider is never started
+	m := newMonorepo(b, "aws", "testdata/aws/main.tf", "1.0.0") // the provider is never started
 	for _, count := range []int{1, 100, 1000} {
 		dir := fmt.Sprint("size", count)
 		m.addModules(dir, count)
@@ -90,14 +90,14 @@ func BenchmarkAnalysis(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 }
 
-// monorepo is a workspace whose filesystem mirror has one binary as hashicorp/aws.
+// monorepo is a workspace whose filesystem mirror has one binary as a provider of hashicorp.
 type monorepo struct {
 	*testing.B
 	ws      *workspace.Workspace
 	version string
 }
 
-func newMonorepo(b *testing.B, binary, version string) *monorepo {
+func newMonorepo(b *testing.B, name, binary, version string) *monorepo {
 	ws := &workspace.Workspace{Bazel: testtools.RequireBazel(b), Dir: b.TempDir(), OutputBase: b.TempDir(), Env: os.Environ()}
 	ws.RepositoryCache, ws.Startup = b.TempDir(), []string{"--max_idle_secs=900"}
 	m := &monorepo{b, ws, version}
@@ -107,7 +107,7 @@ func newMonorepo(b *testing.B, binary, version string) *monorepo {
 	source, err := filepath.Abs("../..")
 	m.must(err)
 	m.must(ws.Write("MODULE.bazel", workspace.Module{
-		Source: source, Mirror: []string{"hashicorp/aws:" + version}, Register: true,
+		Source: source, Mirror: []string{"hashicorp/" + name + ":" + version}, Register: true,
 		Attrs: []string{fmt.Sprintf("platforms = [%q]", hostPlatform)},
 		Deps: []string{
 			`tf.source(filesystem_mirror = "//mirror:BUILD.bazel")`,
@@ -119,7 +119,9 @@ func newMonorepo(b *testing.B, binary, version string) *monorepo {
 	m.must(os.Rename(buildHelper(b), ws.Path("tfmirror")))
 	m.must(ws.Write("BUILD.bazel", `exports_files(["tfmirror"])`))
 	m.must(ws.Write("mirror/BUILD.bazel", ""))
-	m.pack(binary, ws.Path(fmt.Sprintf("mirror/%s/terraform-provider-aws_%s_%s.zip", awsSource, version, hostPlatform)))
+	executable := "terraform-provider-" + name
+	archive := fmt.Sprintf("mirror/registry.terraform.io/hashicorp/%s/%s_%s_%s.zip", name, executable, version, hostPlatform)
+	m.pack(binary, executable, ws.Path(archive))
 	return m
 }
 
@@ -131,12 +133,12 @@ func (m *monorepo) must(err error) {
 }
 
 // pack writes an uncompressed provider package.
-func (m *monorepo) pack(binary, path string) {
+func (m *monorepo) pack(binary, name, path string) {
 	in, err := os.Open(binary)
 	m.must(errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o755)))
 	out, err := os.Create(path)
 	m.must(err)
-	archive, header := zip.NewWriter(out), &zip.FileHeader{Name: "terraform-provider-aws"}
+	archive, header := zip.NewWriter(out), &zip.FileHeader{Name: name}
 	header.SetMode(0o755)
 	entry, err := archive.CreateHeader(header)
 	m.must(err)

@@ -46,6 +46,7 @@ func ReadAll(dirs []string, o Options) []*Directory {
 			cache := map[string]*module{}
 			for i := reader * len(dirs) / count; i < (reader+1)*len(dirs)/count; i++ { // neighbors tend to call the same modules
 				g := &gatherer{Options: o, modules: cache, entries: map[provider.Address][]Entry{}, remote: map[[2]string][]string{}}
+				g.cacheRoots = true
 				all[i] = g.readDirectory(dirs[i])
 				if len(g.diags) > 0 || len(cache) > maxCached { // the next caller of a module has to see its diagnostics too
 					clear(cache)
@@ -64,7 +65,7 @@ func (g *gatherer) readDirectory(dir string) *Directory {
 		g.unreadable(lockPath, err)
 		lock = &lockfile.DependencyLock{}
 	}
-	r, constraints := g.readCachedRoot(dir), map[provider.Address]provider.Constraint{}
+	r, constraints := g.readRoot(dir, nil), map[provider.Address]provider.Constraint{}
 	for a, wants := range r.wants {
 		constraints[a] = g.constraint(a, wants)
 		g.combine(a, wants, lock)
@@ -82,22 +83,6 @@ func (g *gatherer) readDirectory(dir string) *Directory {
 		Modules: g.sortedModules(), Unknown: g.missingRemote, entries: g.entries,
 		Warnings: g.messages(hcl.DiagWarning), Errors: g.messages(hcl.DiagError),
 	}
-}
-
-// readCachedRoot is readRoot, but a module without tests is parsed once for itself and its callers.
-func (g *gatherer) readCachedRoot(dir string) *root {
-	if len(g.listFiles(dir, testFile))+len(g.listFiles(filepath.Join(dir, "tests"), testFile)) > 0 {
-		return g.readRoot(dir, nil)
-	}
-	if g.modules[dir] == nil {
-		g.modules[dir] = g.readModule(dir, g.listFiles(dir, configurationFile), nil)
-	}
-	r := &root{
-		gatherer: g, dir: dir, installed: map[string]Record{}, seen: map[string]bool{dir: true},
-		wants: map[provider.Address][]Want{}, scope: g.rootScope(g.modules[dir], dir),
-	}
-	r.visit(g.modules[dir], moduleLocation{dir: dir, base: g.Base, scope: r.scope})
-	return r
 }
 
 // InTest reports whether a test file leads to the call.

@@ -182,6 +182,8 @@ type gatherer struct {
 	entries map[provider.Address][]Entry
 	diags   hcl.Diagnostics
 
+	cacheRoots bool // in modules too, which the caller keeps small
+
 	missingLocal, missingRemote []Call
 	remote                      map[[2]string][]string // who calls it, by source and version
 }

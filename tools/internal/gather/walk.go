@@ -69,7 +69,8 @@ func (g *gatherer) readRoot(dir string, files []string) *root {
 		r.readInstalled()
 	}
 	var tests []string
-	if files == nil {
+	whole := files == nil
+	if whole {
 		if files = g.listFiles(dir, configurationFile); len(files) == 0 {
 			g.unreadable(dir, fmt.Errorf("%s finds no configuration files here", g.Tool))
 		}
@@ -80,10 +81,23 @@ func (g *gatherer) readRoot(dir string, files []string) *root {
 			}
 		}
 	}
-	m := g.readModule(dir, files, tests)
+	var m *module
+	if whole && len(tests) == 0 && g.cacheRoots {
+		m = g.cachedModule(dir)
+	} else {
+		m = g.readModule(dir, files, tests)
+	}
 	r.scope = g.rootScope(m, dir)
 	r.visit(m, moduleLocation{dir: dir, base: g.Base, way: []string{dir}, scope: r.scope})
 	return r
+}
+
+// cachedModule reads a directory once, without its tests.
+func (g *gatherer) cachedModule(dir string) *module {
+	if g.modules[dir] == nil {
+		g.modules[dir] = g.readModule(dir, g.listFiles(dir, configurationFile), nil)
+	}
+	return g.modules[dir]
 }
 
 // readInstalled reads which modules the tool has installed.
@@ -164,12 +178,9 @@ func (r *root) visit(m *module, p moduleLocation) {
 			continue
 		}
 		r.seen[real] = true
-		if r.modules[next.dir] == nil {
-			r.modules[next.dir] = r.readModule(next.dir, r.listFiles(next.dir, configurationFile), nil)
-		}
-		next.scope = p.scope.child(r.modules[next.dir], relative(r.dir, next.dir), c)
+		next.scope = p.scope.child(r.cachedModule(next.dir), relative(r.dir, next.dir), c)
 		computed := r.computed
-		r.visit(r.modules[next.dir], next)
+		r.visit(next.scope.module, next)
 		r.seen[real] = r.computed == computed // otherwise a call with other arguments may lead to other modules
 	}
 }

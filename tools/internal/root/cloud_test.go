@@ -31,7 +31,8 @@ func TestCloudBlock(t *testing.T) {
 	host := server.Listener.Addr().String()
 	p.must(save(p.top+"/cli.tfrc", fmt.Sprintf("credentials %q { token = \"test\" }\nhost %[1]q { services = { \"tfe.v2\" = %q } }",
 		host, server.URL+"/api/v2/")))
-	p.write("live/cloud.tf", fmt.Sprintf("terraform {\ncloud {\nhostname = %q\norganization = \"acme\"\nworkspaces { name = \"app\" }\n}\n}", host))
+	p.write("live/cloud.tf", fmt.Sprintf("terraform {\ncloud {\nhostname = %q\norganization = \"acme\"\nworkspaces { name = \"app\" }\n}\n}",
+		host))
 	for range 2 {
 		p.want(0, "1 to add", "plan")
 	}

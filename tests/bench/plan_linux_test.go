@@ -1,0 +1,48 @@
+package bench
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"rules_tf_mirror/tests/testtools"
+)
+
+// BenchmarkLauncher alternates `bazel run … -- plan` on a warm server with plain `terraform plan` in the same directory,
+// and reports the medians.
+func BenchmarkLauncher(b *testing.B) {
+	binaries, _ := filepath.Glob(filepath.Join(testtools.Providers(b), "*/hashicorp/random/*", hostPlatform, "terraform-provider-*"))
+	if len(binaries) == 0 {
+		b.Fatal("PROVIDERS lacks hashicorp/random")
+	}
+	b.Setenv("CHECKPOINT_DISABLE", "1")
+	m := newMonorepo(b, "random", binaries[0], "1.0.0")
+	m.must(m.ws.Write("live/main.tf", `resource "random_pet" "it" {}`))
+	m.must(m.ws.Write("live/BUILD.bazel", `load("@rules_tf_mirror//tf:defs.bzl", "tf_module", "tf_root_module")
+tf_module(name = "live")
+tf_root_module(name = "tf", module = ":live")`))
+	terraform := func(args ...string) time.Duration {
+		cmd := exec.CommandContext(b.Context(), testtools.Terraform(b), args...)
+		cmd.Dir, cmd.Env, cmd.Stderr = m.ws.Path("live"), []string{"HOME=" + b.TempDir(), "CHECKPOINT_DISABLE=1"}, os.Stderr
+		start := time.Now()
+		m.must(cmd.Run())
+		return time.Since(start)
+	}
+	terraform("init", "-plugin-dir=../mirror")
+	for range 10 {
+		m.bazel("run", "//live:tf", "--", "plan")
+	}
+	var plain, bazel []time.Duration
+	for b.Loop() {
+		plain, bazel = append(plain, terraform("plan")), append(bazel, m.bazel("run", "//live:tf", "--", "plan").Elapsed)
+	}
+	median := func(times []time.Duration) float64 {
+		return slices.Sorted(slices.Values(times))[len(times)/2].Seconds()
+	}
+	b.ReportMetric(median(plain), "plain-s")
+	b.ReportMetric(median(bazel)-median(plain), "added-s")
+	b.ReportMetric(0, "ns/op")
+}
