@@ -50,7 +50,7 @@ func TestRefusals(t *testing.T) {
 		{"acme/swapped", []string{swapped.SHA256(platform), swapped.SHA256("windows_amd64")}, false},
 		{"acme/replayed", []string{"no package of this version"}, false},
 		{"acme/nobody", []string{`exceptions = {"acme/nobody": ["unsigned"]}`}, false},
-		{"hashicorp/null", []string{key, `signers = {"registry.terraform.io/hashicorp": ["` + key + `"]}`}, false},
+		{"hashicorp/null", []string{key, `signers = {"hashicorp/null": ["` + key + `"]}`}, false},
 		{"acme/replaced", []string{replaced.SHA256(platform)}, true},
 		{"acme/parent", []string{"../../../escaped"}, true},
 		{"acme/link", []string{"symbolic link"}, true},
@@ -89,6 +89,6 @@ func TestRefusals(t *testing.T) {
 
 	// The lines that the errors name.
 	p.setAttribute(`exceptions = {"acme/nobody": ["unsigned"]}`)
-	p.setAttribute(`signers = {"registry.terraform.io/hashicorp": ["` + key + `"]}`)
+	p.setAttribute(`signers = {"hashicorp/null": ["` + key + `"]}`)
 	p.pass("build", target("acme/nobody"), target("hashicorp/null"))
 }

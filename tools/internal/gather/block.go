@@ -231,6 +231,8 @@ func reference(expr hcl.Expression) (names []string) {
 	path, _ := hclsyntax.ParseTraversalAbs([]byte(text), "", hcl.InitialPos)
 	if variables := expr.Variables(); len(variables) > 0 {
 		path = variables[0]
+	} else if keyword, diags := hcl.AbsTraversalForExpr(expr); !diags.HasErrors() { // as in null.east
+		path = keyword
 	}
 	for _, step := range path {
 		switch step := step.(type) {

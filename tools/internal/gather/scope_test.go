@@ -81,3 +81,11 @@ locals {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestAliasOfTheNullProvider(t *testing.T) {
+	t.Parallel()
+	c, err := Read(write(t, "terraform {\nrequired_providers {\nnull = { configuration_aliases = [null.east] }\n}\n}\n"), Options{})
+	if err != nil || !slices.Equal(c.Aliases["null"], []string{"east"}) {
+		t.Errorf("got %+v, %v", c, err)
+	}
+}
