@@ -38,6 +38,9 @@ include("//:more.MODULE.bazel")
 	"../scripts/a.py":  "old",
 	"../scripts/b.py":  "old",
 	"net-notes/readme": "old",
+	"env/key":          "old",
+	"env/policy":       "old",
+	"env/a.tfvars":     `policy = "../env/policy"`,
 	"net/main.tf":      "module \"vpc\" {\nsource = \"acme/vpc/aws\"\nversion = \"5.0.0\"\n}\n",
 	"pet/main.tf":      "resource \"random_pet\" \"it\" {}\ndata \"external\" \"it\" { program = [\"../../scripts/a.py\"] }\n",
 }
@@ -72,6 +75,9 @@ provider "registry.terraform.io/hashicorp/random" { version = "3.1.0" }`)
 			Attributes: []rootgraph.Attribute{{Name: "module", Text: pkg + ":m"}},
 		}
 	}
+	g.Rules["//net:tf"].Attributes = append(g.Rules["//net:tf"].Attributes, rootgraph.Attribute{Name: "env", Dict: []rootgraph.Entry{
+		{Key: "TF_VAR_key", Value: "../env/key"}, {Key: "TF_CLI_ARGS_plan", Value: "-var-file=env/a.tfvars"},
+	}})
 	facts := fact.Facts{}
 	facts.Set(fact.ResolveModuleKey(vpc, "5.0.0"), map[string]string{"version": "5.0.0"})
 	facts.Set(fact.ModuleCallsKey(vpc+"/5.0.0", ""), fact.ModuleCalls{
@@ -91,6 +97,9 @@ provider "registry.terraform.io/hashicorp/random" { version = "3.1.0" }`)
 		{"MODULE.bazel.lock", "{", "<", all},
 		{"providers.json", "6.0", "7.0", net},
 		{"providers.json", "main.tf", "versions.tf", ""},
+		{"env/key", "old", "new", net},
+		{"env/policy", "old", "new", net},
+		{"env/a.tfvars", "policy", "other", net},
 		{"ci.rc", "old", "new", all},
 		{"../lib/file", "old", "new", all},
 		{"../scripts/a.py", "old", "new", pet},

@@ -27,6 +27,10 @@ func (c *Change) configurationReason(g *rootgraph.Graph, root *rootgraph.Rule, d
 	dir, _ := c.directory(g, module)
 	o := c.options
 	o.Inputs.Arguments = c.variables(g, root)
+	env := root.Attribute("env").Dict
+	for _, entry := range env {
+		o.Inputs.Environ = append(slices.Clip(o.Inputs.Environ), entry.Key+"="+entry.Value)
+	}
 	uses, err := c.survey.Uses(filepath.FromSlash(dir), o)
 	if err != nil {
 		return unreadable
@@ -36,7 +40,7 @@ func (c *Change) configurationReason(g *rootgraph.Graph, root *rootgraph.Rule, d
 	}
 	slices.Sort(dirs)
 	dirs = slices.Compact(dirs)
-	paths := slices.Concat(dirs, c.mentionedPaths(dir, dirs, o.Inputs.Arguments))
+	paths := slices.Concat(dirs, c.mentionedPaths(dir, dirs, slices.Concat(o.Inputs.Arguments, c.envArguments(dir, env))))
 	for _, p := range uses.Paths {
 		paths = append(paths, c.path(p.Name))
 	}
@@ -63,6 +67,20 @@ func (c *Change) variables(g *rootgraph.Graph, root *rootgraph.Rule) (arguments 
 	return arguments
 }
 
+var varFileFlag = regexp.MustCompile(`-var-file[=\s]+["']?([^"'\s]+)`)
+
+// envArguments returns the values of a root's env, and the variable files that they name.
+func (c *Change) envArguments(dir string, env []rootgraph.Entry) (arguments []gather.Argument) {
+	for _, entry := range env {
+		arguments = append(arguments, gather.Argument{Assignment: entry.Key + "=" + entry.Value})
+		for _, match := range varFileFlag.FindAllStringSubmatch(entry.Value, -1) {
+			// The launcher also looks in the caller's directory, which is usually the workspace.
+			arguments = append(arguments, gather.Argument{File: path.Join(dir, match[1])}, gather.Argument{File: c.path(match[1])})
+		}
+	}
+	return arguments
+}
+
 // mentionedPaths returns every path in a root's text that leads out of a directory. Any string may reach a provider, a
 // script or a remote module as a path, relative to the root or to its own module.
 func (c *Change) mentionedPaths(root string, dirs []string, arguments []gather.Argument) (paths []string) {
@@ -77,6 +95,9 @@ func (c *Change) mentionedPaths(root string, dirs []string, arguments []gather.A
 	}
 	for _, argument := range arguments {
 		add(root, upwardPaths(argument.Assignment+readText(argument.File)))
+		if argument.File != "" {
+			paths = append(paths, argument.File)
+		}
 	}
 	for _, dir := range dirs {
 		names, known := c.mentions[dir]

@@ -35,6 +35,7 @@ func (r *Rollout) Apply(ctx context.Context, approval Approval) error {
 			root.approved = root.approved || needsApproval(root)
 		}
 		r.applyRound(ctx)
+		r.markProvisional()
 	}
 	if slices.ContainsFunc(r.Roots, func(root *Root) bool { return !root.settled }) {
 		return ErrIncomplete
@@ -94,7 +95,7 @@ func (r *Rollout) awaitUpstream(root *Root, finished map[*Root]chan struct{}) bo
 func (r *Rollout) advance(ctx context.Context, root *Root) (log string) {
 	request := step.Request{Upstream: root.plan.Upstream}
 	switch {
-	case root.Status == Waiting:
+	case root.Status == Waiting, root.outdated:
 		return r.planAgain(ctx, root)
 	case root.Status == Unchanged:
 		request.Action = step.Check

@@ -2,6 +2,7 @@
 package rollout
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -42,6 +43,7 @@ type Root struct {
 	plan     step.Response
 	log      string // of planning
 	approved bool   // this very plan
+	outdated bool   // by the time its turn comes, in a way that its launcher cannot detect
 	settled  bool   // applied, or unchanged with the final upstream outputs
 }
 
@@ -84,18 +86,41 @@ func (r *Rollout) Plan(ctx context.Context) {
 		})
 	}
 	_ = group.Wait() // failures are in the roots
+	r.markProvisional()
+}
+
+// markProvisional finds the plans that pending output changes may invalidate. A launcher compares only the outputs that
+// its root declares, whereas terraform_remote_state can read those of any earlier root.
+func (r *Rollout) markProvisional() {
+	changing := map[*Root][]string{} // the earlier roots, direct or not, with pending output changes
 	for _, root := range r.Roots {
+		var labels []string
 		for _, other := range r.upstream(root) {
-			if root.Note == "" && slices.ContainsFunc(other.Changes, Change.isOutput) {
-				root.Note = "provisional: outputs of " + other.Label + " will change"
+			labels = append(labels, changing[other]...)
+			if !other.settled && slices.ContainsFunc(other.Changes, Change.isOutput) {
+				labels = append(labels, other.Label)
+			}
+		}
+		slices.Sort(labels)
+		changing[root] = slices.Compact(labels)
+		reads := len(labels) > 0 && root.mayReadRemoteState()
+		for _, label := range changing[root] {
+			root.outdated = root.outdated || reads && !slices.Contains(root.Watched, label)
+			if root.Note == "" && (reads || slices.Contains(root.After, label)) {
+				root.Note = "provisional: outputs of " + label + " will change"
 			}
 		}
 	}
 }
 
+// mayReadRemoteState is true for an unchanged root without JSON: planning it again needs no confirmation if it stays unchanged.
+func (root *Root) mayReadRemoteState() bool {
+	return bytes.Contains(root.plan.JSON, []byte(`"terraform_remote_state"`)) || root.Status == Unchanged && len(root.plan.JSON) == 0
+}
+
 // plan replaces a root's plan, and returns what the user should see of it.
 func (r *Rollout) plan(ctx context.Context, root *Root) (log string) {
-	root.Note, root.Counts, root.Changes, root.approved = "", nil, nil, false
+	root.Note, root.Counts, root.Changes, root.approved, root.outdated = "", nil, nil, false, false
 	var ok bool
 	if root.plan, root.log, ok = r.call(ctx, root, step.Request{Action: step.Plan, JSON: r.KeepJSON}); !ok {
 		return root.log

@@ -80,6 +80,35 @@ func TestSavedPlans(t *testing.T) {
 	}
 }
 
+func TestRemoteStateOfIndirectUpstream(t *testing.T) {
+	const reader = `"configuration": {"root_module": {"resources": [{"mode": "data", "type": "terraform_remote_state"}]}}`
+	r := &Rollout{Jobs: 1, Log: io.Discard}
+	add := func(label, content string, after ...string) {
+		text := `{"format_version": "1.2", ` + content + "}"
+		root := planned(t, step.Response{Changes: true, Plan: []byte("plan"), JSON: []byte(text)}).Roots[0]
+		root.Node = rootgraph.Node{Label: label, After: after, Watched: after}
+		r.Roots = append(r.Roots, root)
+	}
+	add("net", `"output_changes": {"id": {"actions": ["update"]}}`)
+	add("direct", reader, "net")
+	add("indirect", reader, "direct")
+	add("ordered", `"variables": {}`, "direct")
+	r.markProvisional()
+	dir := t.TempDir()
+	must(t, r.Save(dir))
+	saved, err := Open(dir)
+	must(t, err)
+	for _, label := range saved.Labels() { // each alone, as in a CI matrix
+		root := &Root{Node: rootgraph.Node{Label: label}}
+		r.Roots = []*Root{root}
+		must(t, r.Restore(saved))
+		_ = r.Apply(t.Context(), Approval{Confirm: func(bool) bool { return true }}) // fails, for lack of a launcher
+		if discarded := len(root.plan.Plan) == 0; discarded != (label == "indirect") {
+			t.Errorf("%s: plan discarded: %t", label, discarded)
+		}
+	}
+}
+
 // Applying would make another plan than the one that was shown.
 func TestSpeculativePlanIsNotApplied(t *testing.T) {
 	r := planned(t, step.Response{Changes: true})

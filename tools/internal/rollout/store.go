@@ -41,6 +41,7 @@ type savedRoot struct {
 	Status   Status `json:"status"`
 	Upstream string `json:"upstream"`
 	SHA256   string `json:"sha256"` // of its files, so that the plan that is applied is the one that is shown
+	Outdated bool   `json:"outdated,omitempty"`
 }
 
 // planPath returns a root's file, such as live+prod@tf.tfplan. Different labels have different files.
@@ -114,7 +115,7 @@ func (r *Rollout) Save(dir string) (err error) {
 	}
 	s := Saved{Schema: 1, Roots: map[string]savedRoot{}, Deleted: r.Deleted}
 	for _, root := range r.Roots {
-		s.Roots[root.Label] = savedRoot{root.Status, root.plan.Upstream, root.checksum()}
+		s.Roots[root.Label] = savedRoot{root.Status, root.plan.Upstream, root.checksum(), root.outdated}
 		write(planPath(dir, root.Label, planSuffix), root.plan.Plan)
 		write(planPath(dir, root.Label, jsonSuffix), root.plan.JSON)
 		write(planPath(dir, root.Label, logSuffix), []byte(root.log))
@@ -140,6 +141,7 @@ func (r *Rollout) Restore(s *Saved) error {
 			return fmt.Errorf("%s: missing or modified since planning. Copy the whole directory, or plan again",
 				planPath(s.dir, root.Label, ".*"))
 		}
+		root.outdated = saved.Outdated
 		switch {
 		case saved.Status == Applied:
 			root.Status, root.Counts, root.Note, root.settled = Applied, &Counts{}, "by an earlier run", true
@@ -155,5 +157,6 @@ func (r *Rollout) Restore(s *Saved) error {
 			r.printLog(root.log)
 		}
 	}
+	r.markProvisional()
 	return nil
 }

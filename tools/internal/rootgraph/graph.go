@@ -30,7 +30,11 @@ type Attribute struct {
 	Name string   `json:"name"`
 	Text string   `json:"stringValue"`
 	List []string `json:"stringListValue"`
+	Dict []Entry  `json:"stringDictValue"`
 }
+
+// Entry is an element of a dictionary attribute.
+type Entry struct{ Key, Value string }
 
 // Attribute returns an attribute, which is empty if it is not set.
 func (r *Rule) Attribute(name string) Attribute {
@@ -150,13 +154,15 @@ func (g *Graph) Walk(labels []string, visit func(label string, rule *Rule) bool)
 type Node struct {
 	Label string   `json:"label"`
 	After []string `json:"after"` // the selected roots that precede it, directly or through others that are not selected
+
+	Watched []string `json:"-"` // its after attribute: the launcher compares all outputs of these roots
 }
 
 // Layers orders a selection of roots. Each depends only on roots of earlier layers.
 func (g *Graph) Layers(labels []string) (layers [][]Node, err error) {
 	pending := map[string]*Node{}
 	for _, label := range labels {
-		pending[label] = &Node{Label: label, After: []string{}}
+		pending[label] = &Node{Label: label, After: []string{}, Watched: g.Rules[label].Attribute("after").List}
 	}
 	for _, node := range pending {
 		g.Walk(g.Rules[node.Label].Inputs, func(label string, _ *Rule) bool {
