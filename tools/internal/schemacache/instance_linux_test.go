@@ -79,6 +79,9 @@ func TestCrashFailsWithStackTrace(t *testing.T) {
 	var log bytes.Buffer
 	o.Args, o.Log = []string{"validate", "-json"}, &log
 	s := Start(t.Context(), o)
+	if log.Len() > 0 {
+		t.Errorf("with -json, the log starts with %q", &log)
+	}
 	s.proxies[0].shared.kill()
 	got := run(t, testtools.Terraform(t), o, s.Environ())
 	s.Close()

@@ -24,7 +24,7 @@ type Options struct {
 	PluginDir string    // an unpacked mirror with one version of each provider
 	Schemas   string    // a directory with the output of Record at host/namespace/type; it need not exist
 	Scratch   string    // a private directory with a short path, for sockets
-	Log       io.Writer // gets a line for each recorded provider, and stack traces
+	Log       io.Writer // gets stack traces and, without -json, a line for each recorded provider
 }
 
 // Session is the set of proxies for one command.
@@ -52,12 +52,12 @@ func Start(ctx context.Context, o Options) *Session {
 	}
 	c, err := readConfiguration(o.Sources)
 	if err = errors.Join(err, checkInvocation(o.Args, o.Environ)); err != nil {
-		fmt.Fprintf(o.Log, "Schema cache: not used: %v\n", err)
+		s.report("not used: " + err.Error())
 		return s
 	}
 	for _, source := range sources {
 		if err := s.attach(ctx, source, c); err != nil {
-			fmt.Fprintf(o.Log, "Schema cache: not used for %s: %v\n", source, err)
+			s.report(fmt.Sprintf("not used for %s: %v", source, err))
 		}
 	}
 	return s
@@ -78,6 +78,13 @@ func (s *Session) Close() {
 		if crashes := p.close(); len(crashes) > 0 {
 			fmt.Fprintf(s.options.Log, "\nA provider crashed:\n\n%s\n", crashes)
 		}
+	}
+}
+
+// report logs a decision, unless that would corrupt JSON output: Bazel merges both streams into test.log.
+func (s *Session) report(decision string) {
+	if !slices.Contains(s.options.Args, "-json") {
+		fmt.Fprintln(s.options.Log, "Schema cache:", decision)
 	}
 }
 
@@ -117,7 +124,7 @@ func (s *Session) attach(ctx context.Context, source string, c *configuration) (
 	}
 	p.serve(listener)
 	s.proxies, s.attached[source] = append(s.proxies, p), config
-	fmt.Fprintln(o.Log, "Schema cache:", outcome)
+	s.report(outcome)
 	return nil
 }
 
