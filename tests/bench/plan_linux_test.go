@@ -35,14 +35,16 @@ tf_root_module(name = "tf", module = ":live")`))
 	for range 10 {
 		m.bazel("run", "//live:tf", "--", "plan")
 	}
-	var plain, bazel []time.Duration
+	var plain, bazel, build []time.Duration
 	for b.Loop() {
 		plain, bazel = append(plain, terraform("plan")), append(bazel, m.bazel("run", "//live:tf", "--", "plan").Elapsed)
+		build = append(build, m.bazel("build", "//live:tf").Elapsed)
 	}
 	median := func(times []time.Duration) float64 {
 		return slices.Sorted(slices.Values(times))[len(times)/2].Seconds()
 	}
 	b.ReportMetric(median(plain), "plain-s")
 	b.ReportMetric(median(bazel)-median(plain), "added-s")
+	b.ReportMetric(median(build), "null-build-s") // Bazel's own share
 	b.ReportMetric(0, "ns/op")
 }

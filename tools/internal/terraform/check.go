@@ -34,13 +34,9 @@ func (s *session) runStaged(ctx context.Context, args []string) (out []byte, cod
 	if err != nil {
 		return nil, 0, err
 	}
-	var log io.Writer = s.Stderr
-	if slices.Contains(args, "-json") { // Bazel merges both streams into test.log
-		log = io.Discard
-	}
 	cache := schemacache.Start(ctx, schemacache.Options{
 		Args: args, Environ: append(s.environment(), "PWD="+dir), Dir: dir, Sources: sources, PluginDir: plugins,
-		Schemas: filepath.Join(staged, stage.Schemas), Scratch: s.home, Log: log,
+		Schemas: filepath.Join(staged, stage.Schemas), Scratch: s.home, Log: s.Stderr,
 	})
 	defer cache.Close()
 	t := &moduleTest{s, dir, cache.Environ()}
