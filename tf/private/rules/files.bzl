@@ -41,7 +41,7 @@ def default_srcs():
     )
 
 def _is_excluded(name):
-    is_label = ":" not in name and "\\" not in name and "\r" not in name and "\n" not in name
+    is_label = not any([character in name for character in [":", "\\", "\t", "\r", "\n"]])
     return not is_label or name in _EXCLUDED or name.endswith(_EXCLUDED_SUFFIXES) or name.startswith(".env.") or ".tfstate" in name
 
 def default_data():
@@ -53,10 +53,8 @@ def default_data():
 
     # A glob descends into what it excludes, so the top level is filtered first.
     entries = [name.removeprefix(":") for name in native.glob(["*"], exclude_directories = 0, allow_empty = True)]
-    patterns = [
-        name + "/**/*"
-        for name in entries
-        if not _is_excluded(name) and "*" not in name and "?" not in name and (native.package_name() or not name.startswith("bazel-"))
-    ]
+    if not native.package_name():  # Bazel's own names
+        entries = [name for name in entries if name != "external" and not name.startswith("bazel-")]
+    patterns = [name + "/**/*" for name in entries if not _is_excluded(name) and "*" not in name and "?" not in name]
     files = native.glob(["*"] + patterns, allow_empty = True)
     return [file for file in files if not any([_is_excluded(name) for name in file.removeprefix(":").split("/")])]

@@ -28,9 +28,10 @@ func testBackendAttribute(p *project) {
 	p.useLocal("prod.tfstate")
 	p.stops(errBypassedState, "apply", "-auto-approve")
 	p.ok("state", "push", old)
-	p.unchanged()
+	p.want(0, "1 changed", "apply", "-auto-approve", "-var=text=newer")
 	p.forget()
-	p.unchanged()
+	p.ok("init", "-force-copy") // must not bring back the old state
+	p.unchanged("-var=text=newer")
 
 	// A second root module in the directory has a state of its own.
 	p.Label = "//live:dev"
@@ -52,6 +53,23 @@ func testBackendAttribute(p *project) {
 	if p.stops(errInit, "plan"); load(old) != before {
 		p.Errorf("the old state is now\n%s", load(old))
 	}
+}
+
+// An init that fails after recording its backend does not hide a later edit of the attribute.
+func TestAttributeAfterFailedInit(t *testing.T) {
+	p := withTerraform(t)
+	p.useProviders("random")
+	p.write("live/main.tf", backendBlock(local, "")+pet)
+	p.useLocal("prod.tfstate")
+	p.ok("apply", "-auto-approve")
+	p.forget()
+	p.write("live/main.tf", backendBlock(local, ""))
+	packages := p.mirror.Packages
+	p.mirror.Packages = nil
+	p.stops(errInit, "plan")
+	p.mirror.Packages = packages
+	p.useLocal("dev.tfstate")
+	p.stops(errInit, "plan")
 }
 
 func TestBypassedState(t *testing.T) {

@@ -214,7 +214,7 @@ func (r *run) initByHand(ctx context.Context) (int, error) {
 	if err := errors.Join(r.afterInit(), r.selectWorkspace()); err != nil {
 		return 0, err
 	}
-	if split(r.Arguments, false).enabled("reconfigure") { // the user has decided about the state, which TF_CLI_ARGS cannot do
+	if r.isTyped("reconfigure") { // the user has decided about the state
 		err = r.accept()
 	}
 	return 0, errors.Join(err, r.checkWorkspace(ctx))

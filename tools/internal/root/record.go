@@ -80,7 +80,7 @@ func (r *run) configureBackend(line commandLine) (commandLine, error) {
 		return line, err
 	}
 	record, found := readRecord(r.recordFile())
-	migrates, reconfigures := line.enabled("migrate-state") || line.enabled("force-copy"), line.enabled("reconfigure")
+	migrates, reconfigures := r.isTyped("migrate-state") || r.isTyped("force-copy"), line.enabled("reconfigure")
 	wanted := r.effectiveBackend()
 	wanted.Config = wanted.Config.with(given)
 	attributeChanged := note.Attribute != "" && note.Attribute != digest(r.Backend)
@@ -92,16 +92,18 @@ func (r *run) configureBackend(line commandLine) (commandLine, error) {
 	case r.isStaged() || r.config.Backend == nil:
 	case r.attribute != nil && (attributeChanged || note.Moved || !found || r.line.command == "init" || len(given) > 0 || reconfigures):
 		config = r.effectiveBackend().Config
+		note.Attribute = "unknown" // init may write the record, and then fail
 	case attributeChanged && wanted.Type != cloud:
 		config = settings{} // without any, init would keep the settings of the removed attribute
+		note.Attribute = "unknown"
 	}
 	if config != nil {
 		file := filepath.Join(r.Scratch, "backend.json")
-		line, err = line.withDefaults(valueFlag("backend-config", file)), save(file, r.literalJSON(config))
+		line, err = line.withDefaults(valueFlag("backend-config", file)), errors.Join(save(file, r.literalJSON(config)), r.saveBackendNote(note))
 	}
 
 	others := note.Bypassed
-	if !found {
+	if !found && !line.enabled("force-copy") { // the backend may have newer state, so terraform must ask
 		others = r.otherStates(wanted.in(r.dir))
 	}
 	switch {
@@ -116,6 +118,9 @@ func (r *run) configureBackend(line commandLine) (commandLine, error) {
 	}
 	return line, err
 }
+
+// isTyped reports whether a switch is on the command line itself. TF_CLI_ARGS* is no decision about one root's state.
+func (r *run) isTyped(name string) bool { return split(r.Arguments, false).enabled(name) }
 
 // givenSettings returns the settings of the -backend-config flags. The paths of a local backend are made to mean the
 // same from the working directory, so that state is never created in a staged tree.
