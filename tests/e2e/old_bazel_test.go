@@ -15,7 +15,7 @@ import (
 
 // What is tested with Bazel 7 as well, which records no facts. Most others are about facts, and are skipped there.
 var withoutFacts = []string{
-	"TestDevelopment", "TestManyTests", "TestMigrating", "TestModules", "TestOnline", "TestRootModule", "TestStart",
+	"TestDevelopment", "TestManyTests", "TestMigrating", "TestModules", "TestOnline", "TestRootModule", "TestModuleAttributes", "TestStart",
 	"TestFileEncodings", "TestWithoutFacts",
 }
 

@@ -46,6 +46,11 @@ func TestStart(t *testing.T) {
 		t.Errorf("want a plan with 1 to add, got:\n%s", output)
 	}
 
+	if !hasFacts() { // as start.md says of such versions
+		m.replace("BUILD.bazel", `name = "providers_lock",`, `name = "providers_lock",`+"\n    lock_files = True,")
+		m.pass("run", "//:providers_lock")
+		m.pass("mod", "deps")
+	}
 	m.run(commit + " && git clean --quiet --force -dx")
 	output := bazel(snippets(t, string(readFile(t, moduleDir, "docs", "ci.md")), `- run: bazel (.*)`))
 	if got := len(testResult.FindAllString(output, -1)); got != 4 {

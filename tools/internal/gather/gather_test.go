@@ -235,7 +235,7 @@ resource "git_x" "y" {}
 					got = append(got, e.Text+" <- "+strings.Join(e.WantedBy, "; "))
 				}
 				for _, w := range result.Warnings {
-					short, _, _ := strings.Cut(w, ", or not as")
+					short, _, _ := strings.Cut(w, ", or ")
 					warnings = append(warnings, short)
 				}
 				equal(t, got, c.entries)
