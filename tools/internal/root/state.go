@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path"
@@ -54,11 +55,21 @@ func (r *run) pullState(ctx context.Context) (s state, err error) {
 	if s = (state{}); err != nil {
 		return s, err
 	}
-	// Warnings may surround it, and nothing is printed for an empty backend.
-	if start := bytes.Index(append([]byte("\n"), out...), []byte("\n{")); start >= 0 {
-		err = json.NewDecoder(bytes.NewReader(out[start:])).Decode(&s)
+	if err := decodeOutput(out, &s); !errors.Is(err, errNoJSON) { // nothing is printed for an empty backend
+		return s, err
 	}
-	return s, err
+	return s, nil
+}
+
+var errNoJSON = errors.New("the output has no JSON object")
+
+// decodeOutput reads the JSON object that a command has printed. Warnings may surround it.
+func decodeOutput(out []byte, into any) error {
+	start := bytes.Index(append([]byte("\n"), out...), []byte("\n{"))
+	if start < 0 {
+		return errNoJSON
+	}
+	return json.NewDecoder(bytes.NewReader(out[start:])).Decode(into)
 }
 
 // holds reports whether a managed resource contains one of some texts.

@@ -1,7 +1,6 @@
 package root
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -151,8 +150,7 @@ func (r *run) outputJSON(ctx context.Context, command string, words ...string) (
 	cmd.Stderr = r.Stderr
 	out, err := cmd.Output()
 	if err == nil {
-		start := max(0, bytes.Index(append([]byte("\n"), out...), []byte("\n{")))
-		err = json.NewDecoder(bytes.NewReader(out[start:])).Decode(&object)
+		err = decodeOutput(out, &object)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s %s -json: %w", r.Tool, command, err)
