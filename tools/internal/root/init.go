@@ -53,7 +53,7 @@ func (r *run) initialize(ctx context.Context) error {
 	if err != nil || r.managesWorkspaces() && r.usesImplicitBackend() {
 		return err
 	}
-	out, err := r.command(ctx, full).CombinedOutput()
+	out, err := r.command(ctx, full, r.linkProviders()...).CombinedOutput()
 	code, err := process.ExitCode(err)
 	if err = errors.Join(err, r.selectWorkspace()); err != nil { // init may have selected another one
 		return err

@@ -64,6 +64,28 @@ func TestUserLock(t *testing.T) {
 	})
 }
 
+// init does not hash the packages that the launcher links, so the command that starts them must.
+func TestModifiedPackage(t *testing.T) {
+	withBoth(t, func(p *project) {
+		p.useProviders("random")
+		p.write("live/main.tf", pet)
+		p.ok("plan")
+		dirs, err := filepath.Glob(p.top + "/prod.runfiles/random/mirror/*/*/*/*/*")
+		p.must(err, save(dirs[0]+"/added", ""), os.RemoveAll(workFolder+"/live+prod"))
+		p.want(1, "checksums", "plan")
+	})
+}
+
+func TestPackageInAnotherOutputBase(t *testing.T) {
+	p := withTerraform(t)
+	p.useProviders("random")
+	p.write("live/main.tf", pet)
+	p.ok("plan")
+	p.must(os.Rename(p.top+"/prod.runfiles/random", p.top+"/prod.runfiles/moved"))
+	p.mirror.Packages[0].Stamp = p.runfile("moved/package.json", "")
+	p.want(0, "1 added", "apply")
+}
+
 func TestProviderOnlyInState(t *testing.T) {
 	withBoth(t, func(p *project) {
 		p.useProviders("random", "local")

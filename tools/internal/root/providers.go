@@ -1,8 +1,10 @@
 package root
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -97,6 +99,40 @@ func (r *run) pluginFlags() ([]flag, error) {
 	return flags, nil
 }
 
+// linkProviders installs the required packages as init does, and returns those that it has linked. init would hash each
+// five times, and the command that starts a provider verifies it against the lock file anyway.
+func (r *run) linkProviders() (linked []provider.Address) {
+	for a := range r.config.Constraints {
+		// init installs the others, as on Windows without symbolic links.
+		if choice := r.providers.offered[a]; choice != nil && !slices.Contains(r.providers.overridden, a) && r.linkPackage(choice) == nil {
+			linked = append(linked, a)
+		}
+	}
+	return linked
+}
+
+func (r *run) linkPackage(choice *stage.Choice) error {
+	mirror, err := choice.PluginDir()
+	dir := platformDir(mirror, choice.Locked)
+	if err != nil || dir == "" {
+		return cmp.Or(err, fs.ErrNotExist)
+	}
+	link := filepath.Join(r.data(), "providers", relative(mirror, dir))
+	if old, _ := os.Readlink(link); old == dir {
+		return nil
+	}
+	_ = os.Remove(link) // a copy stays, and makes Symlink fail
+	return errors.Join(os.MkdirAll(filepath.Dir(link), 0o755), os.Symlink(dir, link))
+}
+
+// lockedAddresses returns the providers of the lock file that terraform reads.
+func (p *providers) lockedAddresses() (all []provider.Address) {
+	for _, entry := range p.locked {
+		all = append(all, entry.Provider)
+	}
+	return all
+}
+
 // uninstalled returns the locked providers that init has not installed.
 func (r *run) uninstalled() (missing []provider.Address) {
 	for _, entry := range r.providers.locked {
@@ -119,19 +155,19 @@ func platformDir(mirror string, entry lockfile.Locked) string {
 	return ""
 }
 
-// reattached returns the variable that declares providers without a package as managed elsewhere, so that terraform
-// does not look for one. It never connects to them. There are two kinds:
+// reattached returns the variable that declares providers as managed elsewhere, so that terraform neither looks for
+// their packages nor hashes them. It never connects to them. Besides the unused ones, there are two kinds:
 //
 //   - init would try to install a provider under development.
 //   - Other commands want every provider of the lock file, even one that nothing uses. Plain init deletes such an
 //     entry, but another target or workspace may need it.
-func (r *run) reattached(line commandLine) []string {
+func (r *run) reattached(line commandLine, unused []provider.Address) []string {
 	attached, err := attachedProviders()
 	absent := slices.DeleteFunc(r.uninstalled(), func(a provider.Address) bool { return slices.Contains(r.providers.overridden, a) })
 	if line.command == "init" {
 		absent = r.providers.overridden
 	}
-	if err != nil || len(absent) == 0 {
+	if absent = slices.Concat(absent, unused); err != nil || len(absent) == 0 {
 		return nil
 	}
 	all := map[string]json.RawMessage{}

@@ -170,15 +170,15 @@ func (r *run) ready(ctx context.Context) error {
 	return errors.Join(r.bindUpstream(), ctx.Err())
 }
 
-// command prepares a run of terraform in the module's directory.
-func (r *run) command(ctx context.Context, line commandLine) *exec.Cmd {
+// command prepares a run of terraform in the module's directory. It must not need to start the unused providers.
+func (r *run) command(ctx context.Context, line commandLine, unused ...provider.Address) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, r.Program, line.withDefaults(r.variableFlags(line)...).args()...)
 	cmd.Dir = r.dir
 	if r.isStep() {
 		cmd.Cancel, cmd.WaitDelay = nil, stepGrace
 	}
 	cmd.Env = append(process.Environ("TF_CLI_ARGS", "TF_PLUGIN_CACHE_DIR="), "PWD="+r.dir, "TF_DATA_DIR="+r.data(), "TF_IN_AUTOMATION=1")
-	cmd.Env = append(cmd.Env, r.reattached(line)...)
+	cmd.Env = append(cmd.Env, r.reattached(line, unused)...)
 	if len(r.Executables) > 0 {
 		cmd.Env = append(cmd.Env, r.Launcher.RunfilesEnv()...)
 	}
@@ -199,10 +199,10 @@ func (r *run) terraform(line commandLine) (int, error) {
 	return code, err
 }
 
-// output runs a command that the user has not asked for, and returns its standard output.
-func (r *run) output(ctx context.Context, command string) ([]byte, error) {
+// output queries the backend with a command that the user has not asked for, and returns its standard output.
+func (r *run) output(ctx context.Context, command string, flags ...flag) ([]byte, error) {
 	var stderr bytes.Buffer
-	cmd := r.command(ctx, commandLine{command: command, flags: []flag{{name: "no-color"}}})
+	cmd := r.command(ctx, commandLine{command: command, flags: flags}.with(flag{name: "no-color"}), r.providers.lockedAddresses()...)
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {

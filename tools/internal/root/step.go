@@ -124,7 +124,7 @@ func (r *run) planStep(ctx context.Context, wantJSON bool) (response step.Respon
 	if response.Plan, err = os.ReadFile(r.stepPlanFile()); err != nil {
 		return response, err
 	}
-	response.JSON, err = r.outputJSON(ctx, "show", r.stepPlanFile())
+	response.JSON, err = r.showPlan(ctx)
 	return response, err
 }
 
@@ -132,7 +132,7 @@ func (r *run) readOutputs(ctx context.Context) (outputs map[string]step.Output, 
 	var text []byte
 	if s := (state{}); loadJSON(r.localState(), &s) && s.Encrypted == "" && s.Outputs != nil {
 		text = []byte(encode(s.Outputs))
-	} else if text, err = r.outputJSON(ctx, "output"); err != nil {
+	} else if text, err = r.output(ctx, "output", flag{name: "json"}); err != nil {
 		if r.currentBackend().isHosted() { // output fails for a workspace that has no state yet
 			if s, errPull := r.pullState(ctx); errPull == nil && s.isEmpty() {
 				return nil, nil
@@ -140,20 +140,20 @@ func (r *run) readOutputs(ctx context.Context) (outputs map[string]step.Output, 
 		}
 		return nil, err
 	}
-	err = json.Unmarshal(text, &outputs)
+	err = decodeOutput(text, &outputs)
 	return outputs, err
 }
 
-// outputJSON returns the object that a command prints with -json, without the warnings around it.
-func (r *run) outputJSON(ctx context.Context, command string, words ...string) (object json.RawMessage, err error) {
-	cmd := r.command(ctx, commandLine{command: command, flags: []flag{{name: "json"}, {name: "no-color"}}, words: words})
+// showPlan returns the JSON of the step's plan, without the warnings around it.
+func (r *run) showPlan(ctx context.Context) (object json.RawMessage, err error) {
+	cmd := r.command(ctx, commandLine{command: "show", flags: []flag{{name: "json"}, {name: "no-color"}}, words: []string{r.stepPlanFile()}})
 	cmd.Stderr = r.Stderr
 	out, err := cmd.Output()
 	if err == nil {
 		err = decodeOutput(out, &object)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s %s -json: %w", r.Tool, command, err)
+		return nil, fmt.Errorf("%s show -json: %w", r.Tool, err)
 	}
 	return object, nil
 }
