@@ -9,7 +9,9 @@ Install it, or let Bazel download it: tf.download(version = "1.9.5")."""
 
 def _local_tool_repo_impl(repository_ctx):
     attr = repository_ctx.attr
-    repository_ctx.getenv("PATH")  # another one is searched again
+    if not attr.path:
+        # Only for a search: with this dependency, a change of any variable can make Bazel analyze all users of the tool again.
+        repository_ctx.getenv("PATH")
     path = repository_ctx.path(attr.path) if attr.path else repository_ctx.which(attr.tool)
     if not path or not path.exists:
         fail(_NOT_FOUND.format(attr.tool, "at " + attr.path if attr.path else "on PATH"))
