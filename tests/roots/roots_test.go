@@ -21,6 +21,7 @@ func TestRoots(t *testing.T) {
 	m.sh(0, "bazel run --script_path="+m.top+"/bin/roots "+target)
 	t.Run("changed", func(t *testing.T) { testChanged(m.in(t)) }) // first: it counts downloads
 	t.Run("rollout", func(t *testing.T) { testRollout(m.in(t)) })
+	t.Run("remote state", func(t *testing.T) { testRemoteState(m.in(t)) })
 	t.Run("failure", func(t *testing.T) { testFailure(m.in(t)) })
 	t.Run("interrupt", func(t *testing.T) { testInterrupt(m.in(t)) })
 }

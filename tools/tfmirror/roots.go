@@ -119,9 +119,18 @@ func (c *rootsCommand) run(ctx context.Context) error {
 	if c.verb == "list" {
 		return c.list(s)
 	}
-	r := &rollout.Rollout{Roots: slices.Concat(s.Layers...), Deleted: s.Deleted, Jobs: c.jobs, KeepJSON: c.out != "", Log: c.stderr}
+	r := &rollout.Rollout{
+		Roots: slices.Concat(s.Layers...), Deleted: s.Deleted, Upstream: s.graph.Upstream(s.labels),
+		Jobs: c.jobs, KeepJSON: c.out != "", Log: c.stderr,
+	}
 	r.Quiet = c.quiet && (c.verb == "plan" || c.autoApprove) // a prompt needs the plans
-	if r.Launchers, err = s.build(ctx); err != nil {
+	if c.verb == "apply" || c.out != "" {
+		if r.ArchiveDir, err = os.MkdirTemp("", "tf-archives-"); err != nil {
+			return err
+		}
+		defer os.RemoveAll(r.ArchiveDir)
+	}
+	if r.Launchers, err = s.build(ctx, r.Targets()); err != nil {
 		return err
 	}
 	ctx = c.holdSignals(ctx)

@@ -123,11 +123,11 @@ func (c *rootsCommand) selectSaved(s *rootSelection) (err error) {
 	return nil
 }
 
-func (s *rootSelection) build(ctx context.Context) (launchers map[string]string, err error) {
+func (s *rootSelection) build(ctx context.Context, targets []string) (launchers map[string]string, err error) {
 	for _, label := range s.labels {
 		if len(s.graph.Rules[label].Attribute("args").List) > 0 {
 			return nil, fmt.Errorf("%s has args, which only `bazel run` passes. Use var_files, tfvars, or TF_CLI_ARGS_plan in env", label)
 		}
 	}
-	return s.bazel.Build(ctx, s.labels)
+	return s.bazel.Build(ctx, targets)
 }

@@ -114,6 +114,9 @@ func (g *gatherer) readBlock(m *module, block *hcl.Block) {
 			m.add(kind+strings.Join(to, "."), r, false)
 		}
 	default:
+		if label == ArchiveType {
+			m.readArchive(block)
+		}
 		r.name = localName(attribute("provider"), label)
 		m.add(block.Type+" "+strings.Join(block.Labels, "."), r, content.Attributes["provider"] != nil)
 	}

@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync"
 
@@ -50,36 +51,30 @@ func (root *Root) isAbandoned() bool {
 // applyRound takes each root as far as it can go without another confirmation.
 func (r *Rollout) applyRound(ctx context.Context) {
 	open := slices.DeleteFunc(slices.Clone(r.Roots), func(root *Root) bool { return root.settled || root.isAbandoned() })
-	finished := map[*Root]chan struct{}{}
-	for _, root := range open {
-		finished[root] = make(chan struct{})
-	}
-	p := r.startProgress(len(open))
-	defer p.stop()
+	round := r.startRound(open)
+	defer round.stop()
 	slots := make(chan struct{}, r.Jobs)
 	var group sync.WaitGroup
 	for _, root := range open {
 		group.Go(func() {
-			defer close(finished[root])
 			var log string
-			if r.awaitUpstream(root, finished) {
+			if round.awaitUpstream(root) {
 				slots <- struct{}{}
-				log = r.advance(ctx, root)
+				round.start(root)
+				log = round.advance(ctx, root)
 				<-slots
 			}
-			p.finish(root, log)
+			round.finish(root, log)
 		})
 	}
 	group.Wait()
 }
 
 // awaitUpstream waits for the roots before one, and reports whether all are settled.
-func (r *Rollout) awaitUpstream(root *Root, finished map[*Root]chan struct{}) bool {
+func (r *round) awaitUpstream(root *Root) bool {
 	ready := true
 	for _, other := range r.upstream(root) {
-		if done := finished[other]; done != nil {
-			<-done
-		}
+		r.await(other)
 		if !other.settled {
 			ready, root.Note = false, "needs "+other.Label
 		}
@@ -92,7 +87,7 @@ func (r *Rollout) awaitUpstream(root *Root, finished map[*Root]chan struct{}) bo
 }
 
 // advance applies a root whose upstream roots are settled, or plans it again if their outputs have changed.
-func (r *Rollout) advance(ctx context.Context, root *Root) (log string) {
+func (r *round) advance(ctx context.Context, root *Root) (log string) {
 	request := step.Request{Upstream: root.plan.Upstream}
 	switch {
 	case root.Status == Waiting, root.outdated:
@@ -105,8 +100,17 @@ func (r *Rollout) advance(ctx context.Context, root *Root) (log string) {
 	case len(root.plan.Plan) == 0:
 		request.Action = step.PlanAndApply
 	default:
-		request.Action, request.Plan = step.Apply, root.plan.Plan
+		request.Action, request.Plan, request.Archives = step.Apply, root.plan.Plan, root.plan.Archives
 	}
+	watched := slices.Sorted(maps.Keys(root.watched))
+	if request.Action != step.Check { // a round is long, and other runs may apply the upstream roots meanwhile
+		r.outputs.forget(slices.Concat(watched, r.Upstream[root.Label])...)
+		defer r.outputs.forget(root.Label)
+	}
+	if !maps.Equal(root.watched, r.outputs.digests(ctx, watched)) && ctx.Err() == nil {
+		return r.planAgain(ctx, root)
+	}
+	request.Known = r.outputs.read(ctx, r.Upstream[root.Label])
 	response, log, ok := r.call(ctx, root, request)
 	if response.Stale {
 		return r.planAgain(ctx, root)
@@ -120,7 +124,7 @@ func (r *Rollout) advance(ctx context.Context, root *Root) (log string) {
 	return log
 }
 
-func (r *Rollout) planAgain(ctx context.Context, root *Root) (log string) {
+func (r *round) planAgain(ctx context.Context, root *Root) (log string) {
 	log = r.plan(ctx, root)
 	root.settled = root.Status == Unchanged
 	if root.Status == Planned && root.Note == "" {

@@ -43,9 +43,7 @@ func count(changes []Change) *Counts {
 	return &Counts{Add: n["add"], Change: n["change"], Replace: n["replace"], Destroy: n["destroy"]}
 }
 
-func (root *Root) speculativeNote() string {
-	return "speculative plan; to apply: bazel run " + root.Label + " -- apply"
-}
+func (root *Root) changesOutputs() bool { return slices.ContainsFunc(root.Changes, Change.isOutput) }
 
 // summarize derives a root's result from its plan.
 func (root *Root) summarize() (err error) {
@@ -54,6 +52,9 @@ func (root *Root) summarize() (err error) {
 		root.Status, root.Counts = Unchanged, &Counts{}
 	case len(root.plan.Plan) == 0:
 		root.Status, root.Note = Planned, root.speculativeNote()
+		if changes, ok := readSpeculative(root.log); ok {
+			root.Changes, root.Counts = changes, count(changes)
+		}
 	default:
 		if root.Changes, err = readChanges(root.plan.JSON); err == nil {
 			root.Status, root.Counts = Planned, count(root.Changes)
@@ -78,10 +79,14 @@ func readChanges(text []byte) (changes []Change, err error) {
 			changes = append(changes, Change{Action: "output", Address: name})
 		}
 	}
+	return sortChanges(changes), nil
+}
+
+func sortChanges(changes []Change) []Change {
 	slices.SortFunc(changes, func(a, b Change) int {
 		return cmp.Or(slices.Index(actions, a.Action)-slices.Index(actions, b.Action), strings.Compare(a.Address, b.Address))
 	})
-	return changes, nil
+	return changes
 }
 
 func actionOf(resource *tfjson.ResourceChange) string {

@@ -2,16 +2,11 @@
 package rollout
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
-	"strings"
-	"sync"
-
-	"golang.org/x/sync/errgroup"
 
 	"rules_tf_mirror/tools/internal/rootgraph"
 	"rules_tf_mirror/tools/internal/step"
@@ -43,22 +38,39 @@ type Root struct {
 	plan     step.Response
 	log      string // of planning
 	approved bool   // this very plan
-	outdated bool   // by the time its turn comes, in a way that its launcher cannot detect
+	outdated bool   // see savedRoot
 	settled  bool   // applied, or unchanged with the final upstream outputs
+	// watched has digests of the outputs of all earlier roots at planning, by label. The launcher compares only the
+	// outputs that the target declares, whereas terraform_remote_state can read any.
+	watched map[string]string
 }
 
 // Rollout is a run over many roots.
 type Rollout struct {
-	Roots     []*Root           // each after those that it depends on
-	Deleted   []string          // labels of roots that no longer exist
-	Launchers map[string]string // by label
-	Jobs      int
-	KeepJSON  bool // for Save
-	Quiet     bool // log only failures
-	Log       io.Writer
+	Roots      []*Root  // each after those that it depends on
+	Deleted    []string // labels of roots that no longer exist
+	Upstream   rootgraph.Upstream
+	Launchers  map[string]string // of Targets, by label
+	ArchiveDir string            // a temporary directory, which Apply and Save need
+	Jobs       int
+	KeepJSON   bool // for Save
+	Quiet      bool // log only failures
+	Log        io.Writer
+}
 
-	mutex   sync.Mutex // guards Log and running
-	running map[string]bool
+func (r *Rollout) keepsPlans() bool { return r.ArchiveDir != "" }
+
+// Targets returns the labels of the selected roots and of those whose outputs are read, sorted.
+func (r *Rollout) Targets() (labels []string) {
+	for _, root := range r.Roots {
+		read := r.Upstream[root.Label]
+		if r.keepsPlans() {
+			read = r.Upstream.Transitive(root.Label)
+		}
+		labels = append(append(labels, root.Label), read...)
+	}
+	slices.Sort(labels)
+	return slices.Compact(labels)
 }
 
 // ErrIncomplete says that Apply has left some roots. The summary has the details.
@@ -73,67 +85,6 @@ func (r *Rollout) upstream(root *Root) []*Root {
 	return slices.DeleteFunc(slices.Clone(r.Roots), func(other *Root) bool { return !slices.Contains(root.After, other.Label) })
 }
 
-// Plan plans all roots. Planning changes no output, so it needs no order.
-func (r *Rollout) Plan(ctx context.Context) {
-	p := r.startProgress(len(r.Roots))
-	defer p.stop()
-	var group errgroup.Group
-	group.SetLimit(r.Jobs)
-	for _, root := range r.Roots {
-		group.Go(func() error {
-			p.finish(root, r.plan(ctx, root))
-			return nil
-		})
-	}
-	_ = group.Wait() // failures are in the roots
-	r.markProvisional()
-}
-
-// markProvisional finds the plans that pending output changes may invalidate. A launcher compares only the outputs that
-// its root declares, whereas terraform_remote_state can read those of any earlier root.
-func (r *Rollout) markProvisional() {
-	changing := map[*Root][]string{} // the earlier roots, direct or not, with pending output changes
-	for _, root := range r.Roots {
-		var labels []string
-		for _, other := range r.upstream(root) {
-			labels = append(labels, changing[other]...)
-			if !other.settled && slices.ContainsFunc(other.Changes, Change.isOutput) {
-				labels = append(labels, other.Label)
-			}
-		}
-		slices.Sort(labels)
-		changing[root] = slices.Compact(labels)
-		reads := len(labels) > 0 && root.mayReadRemoteState()
-		for _, label := range changing[root] {
-			root.outdated = root.outdated || reads && !slices.Contains(root.Watched, label)
-			if root.Note == "" && (reads || slices.Contains(root.After, label)) {
-				root.Note = "provisional: outputs of " + label + " will change"
-			}
-		}
-	}
-}
-
-// mayReadRemoteState is true for an unchanged root without JSON: planning it again needs no confirmation if it stays unchanged.
-func (root *Root) mayReadRemoteState() bool {
-	return bytes.Contains(root.plan.JSON, []byte(`"terraform_remote_state"`)) || root.Status == Unchanged && len(root.plan.JSON) == 0
-}
-
-// plan replaces a root's plan, and returns what the user should see of it.
-func (r *Rollout) plan(ctx context.Context, root *Root) (log string) {
-	root.Note, root.Counts, root.Changes, root.approved, root.outdated = "", nil, nil, false, false
-	var ok bool
-	if root.plan, root.log, ok = r.call(ctx, root, step.Request{Action: step.Plan, JSON: r.KeepJSON}); !ok {
-		return root.log
-	}
-	if err := root.summarize(); err != nil {
-		root.Status, root.Note = Failed, err.Error()
-	}
-	if root.Status == Unchanged && !strings.Contains(root.log, "Warning: ") {
-		return ""
-	}
-	return root.log
-}
-
 // call runs a step. Unless it succeeds, it sets the root's status.
 func (r *Rollout) call(ctx context.Context, root *Root, request step.Request) (response step.Response, log string, ok bool) {
 	launcher := r.Launchers[root.Label]
@@ -144,7 +95,6 @@ func (r *Rollout) call(ctx context.Context, root *Root, request step.Request) (r
 		root.Status, root.Note = Failed, "the build failed"
 		return response, "", false
 	}
-	defer r.track(root.Label)()
 	response, log, err := step.Call(ctx, launcher, nil, request)
 	switch {
 	case err != nil:

@@ -5,7 +5,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -28,6 +27,18 @@ func planned(t *testing.T, plan step.Response) *Rollout {
 	return &Rollout{Roots: []*Root{root}, Jobs: 1, Log: io.Discard}
 }
 
+// runIn returns a function that runs a tool in a directory, and returns its output.
+func runIn(t *testing.T, tool, dir string) func(args ...string) []byte {
+	return func(args ...string) []byte {
+		t.Helper()
+		cmd := exec.CommandContext(t.Context(), tool, append([]string{"-chdir=" + dir}, args...)...)
+		cmd.Env, cmd.Stderr = append(os.Environ(), "CHECKPOINT_DISABLE=1", "TF_CLI_CONFIG_FILE="+os.DevNull), t.Output()
+		out, err := cmd.Output()
+		must(t, err)
+		return out
+	}
+}
+
 func TestSummaryOfRealPlan(t *testing.T) {
 	dir := t.TempDir()
 	must(t, os.WriteFile(dir+"/main.tf", []byte(`variable "secret" { sensitive = true }
@@ -36,13 +47,7 @@ resource "terraform_data" "a_changed" { input = var.secret }
 resource "terraform_data" "replaced" { triggers_replace = var.secret }
 resource "terraform_data" "same" {}
 resource "terraform_data" "keyed" { for_each = toset([var.key]) }`), 0o600))
-	terraform := func(args ...string) []byte {
-		cmd := exec.CommandContext(t.Context(), testtools.Terraform(t), append([]string{"-chdir=" + dir}, args...)...)
-		cmd.Env = append(os.Environ(), "CHECKPOINT_DISABLE=1")
-		out, err := cmd.Output()
-		must(t, err)
-		return out
-	}
+	terraform := runIn(t, testtools.Terraform(t), dir)
 	terraform("apply", "-auto-approve", "-var=secret=hunter1", "-var=key=a|b\n</code><img>[x](y) @team `")
 	terraform("plan", "-out=plan", "-var=secret=hunter2", "-var=key=new")
 	r := planned(t, step.Response{Changes: true, Plan: []byte("plan"), JSON: terraform("show", "-json", "plan")})
@@ -64,47 +69,22 @@ resource "terraform_data" "keyed" { for_each = toset([var.key]) }`), 0o600))
 	}
 }
 
-func TestSavedPlans(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), "plans")
-	r := planned(t, step.Response{Changes: true, Plan: []byte("plan"), JSON: []byte(`{"format_version": "1.2"}`)})
-	must(t, Reserve(dir, false), r.Save(dir))
-	saved, err := Open(dir)
-	must(t, err)
-	must(t, r.Restore(saved), os.WriteFile(planPath(dir, "//live:tf", planSuffix), []byte("another plan"), 0o600))
-	if r.Restore(saved) == nil {
-		t.Error("an exchanged plan was accepted")
-	}
-	must(t, Reserve(dir, true))
-	if left, _ := os.ReadDir(dir); len(left) != 1 {
-		t.Errorf("want only .gitignore, got %v", left)
-	}
-}
-
-func TestRemoteStateOfIndirectUpstream(t *testing.T) {
+func TestProvisionalPlans(t *testing.T) {
 	const reader = `"configuration": {"root_module": {"resources": [{"mode": "data", "type": "terraform_remote_state"}]}}`
-	r := &Rollout{Jobs: 1, Log: io.Discard}
+	r := &Rollout{Upstream: rootgraph.Upstream{}}
 	add := func(label, content string, after ...string) {
 		text := `{"format_version": "1.2", ` + content + "}"
 		root := planned(t, step.Response{Changes: true, Plan: []byte("plan"), JSON: []byte(text)}).Roots[0]
-		root.Node = rootgraph.Node{Label: label, After: after, Watched: after}
-		r.Roots = append(r.Roots, root)
+		root.Label, r.Upstream[label], r.Roots = label, after, append(r.Roots, root)
 	}
 	add("net", `"output_changes": {"id": {"actions": ["update"]}}`)
-	add("direct", reader, "net")
+	add("direct", `"variables": {}`, "net")
 	add("indirect", reader, "direct")
 	add("ordered", `"variables": {}`, "direct")
 	r.markProvisional()
-	dir := t.TempDir()
-	must(t, r.Save(dir))
-	saved, err := Open(dir)
-	must(t, err)
-	for _, label := range saved.Labels() { // each alone, as in a CI matrix
-		root := &Root{Node: rootgraph.Node{Label: label}}
-		r.Roots = []*Root{root}
-		must(t, r.Restore(saved))
-		_ = r.Apply(t.Context(), Approval{Confirm: func(bool) bool { return true }}) // fails, for lack of a launcher
-		if discarded := len(root.plan.Plan) == 0; discarded != (label == "indirect") {
-			t.Errorf("%s: plan discarded: %t", label, discarded)
+	for _, root := range r.Roots {
+		if strings.Contains(root.Note, "net") != strings.HasSuffix(root.Label, "direct") {
+			t.Errorf("%s has the note %q", root.Label, root.Note)
 		}
 	}
 }

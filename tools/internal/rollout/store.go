@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -13,6 +14,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/fact"
+	"rules_tf_mirror/tools/internal/provider"
 	"rules_tf_mirror/tools/internal/step"
 	"rules_tf_mirror/tools/internal/tree"
 )
@@ -22,11 +24,14 @@ const (
 	manifestFile = "manifest.json"
 	summaryFile  = "summary.json"
 	markdownFile = "summary.md"
+	archivesDir  = "archives"
 
 	planSuffix = ".tfplan"
 	jsonSuffix = ".tfplan.json"
 	logSuffix  = ".txt"
 )
+
+var errModified = errors.New("missing or modified since planning. Copy the whole directory, or plan again")
 
 // Saved is a directory of plans.
 type Saved struct {
@@ -38,10 +43,12 @@ type Saved struct {
 }
 
 type savedRoot struct {
-	Status   Status `json:"status"`
-	Upstream string `json:"upstream"`
-	SHA256   string `json:"sha256"` // of its files, so that the plan that is applied is the one that is shown
-	Outdated bool   `json:"outdated,omitempty"`
+	Status   Status            `json:"status"`
+	Upstream string            `json:"upstream"`
+	SHA256   string            `json:"sha256"` // of its files, so that the plan that is applied is the one that is shown
+	Watched  map[string]string `json:"watched,omitempty"`
+	Archives map[string]string `json:"archives,omitempty"` // by output_path, the SHA-256 that names the file in archivesDir
+	Outdated bool              `json:"outdated,omitempty"` // by a pending output change; earlier releases wrote it instead of Watched
 }
 
 // planPath returns a root's file, such as live+prod@tf.tfplan. Different labels have different files.
@@ -95,7 +102,10 @@ func Reserve(dir string, replace bool) error {
 
 func (s *Saved) remove() error {
 	files := []string{filepath.Join(s.dir, manifestFile), filepath.Join(s.dir, summaryFile), filepath.Join(s.dir, markdownFile)}
-	for label := range s.Roots {
+	for label, root := range s.Roots {
+		for _, sum := range root.Archives {
+			files = append(files, archivePath(s.dir, sum))
+		}
 		files = append(files, planPath(s.dir, label, planSuffix), planPath(s.dir, label, jsonSuffix), planPath(s.dir, label, logSuffix))
 	}
 	for _, file := range files {
@@ -103,7 +113,26 @@ func (s *Saved) remove() error {
 			return err
 		}
 	}
+	_ = os.Remove(filepath.Join(s.dir, archivesDir)) // if it exists, and has no files of the user
 	return nil
+}
+
+func archivePath(dir, sum string) string { return filepath.Join(dir, archivesDir, filepath.Base(sum)) }
+
+// archives returns the verified archives of a root, as planning returned them.
+func (s *Saved) archives(label string) (map[string]string, error) {
+	copies := map[string]string{}
+	for name, want := range s.Roots[label].Archives {
+		file, err := filepath.Abs(archivePath(s.dir, want))
+		if err != nil {
+			return nil, err
+		}
+		if got, _ := provider.FileSHA256(file); got != want {
+			return nil, fmt.Errorf("%s: %w", file, errModified)
+		}
+		copies[name] = file
+	}
+	return copies, nil
 }
 
 // Save writes the plans and the summaries. The manifest comes last, and marks the directory as complete.
@@ -115,7 +144,12 @@ func (r *Rollout) Save(dir string) (err error) {
 	}
 	s := Saved{Schema: 1, Roots: map[string]savedRoot{}, Deleted: r.Deleted}
 	for _, root := range r.Roots {
-		s.Roots[root.Label] = savedRoot{root.Status, root.plan.Upstream, root.checksum(), root.outdated}
+		sums := map[string]string{}
+		for name, file := range root.plan.Archives {
+			sums[name] = filepath.Base(file)
+			err = cmp.Or(err, tree.CopyFile(file, archivePath(dir, sums[name]), 0o600))
+		}
+		s.Roots[root.Label] = savedRoot{root.Status, root.plan.Upstream, root.checksum(), root.watched, sums, root.outdated}
 		write(planPath(dir, root.Label, planSuffix), root.plan.Plan)
 		write(planPath(dir, root.Label, jsonSuffix), root.plan.JSON)
 		write(planPath(dir, root.Label, logSuffix), []byte(root.log))
@@ -134,14 +168,17 @@ func (r *Rollout) Restore(s *Saved) error {
 			content, _ := os.ReadFile(planPath(s.dir, root.Label, suffix)) // the checksum tells whether it may be missing
 			return content
 		}
+		archives, err := s.archives(root.Label)
+		if err != nil {
+			return err
+		}
 		root.plan = step.Response{
-			Changes: saved.Status == Planned, Plan: read(planSuffix), JSON: read(jsonSuffix), Upstream: saved.Upstream,
+			Changes: saved.Status == Planned, Plan: read(planSuffix), JSON: read(jsonSuffix), Upstream: saved.Upstream, Archives: archives,
 		}
 		if root.log = string(read(logSuffix)); root.checksum() != saved.SHA256 {
-			return fmt.Errorf("%s: missing or modified since planning. Copy the whole directory, or plan again",
-				planPath(s.dir, root.Label, ".*"))
+			return fmt.Errorf("%s: %w", planPath(s.dir, root.Label, ".*"), errModified)
 		}
-		root.outdated = saved.Outdated
+		root.watched, root.outdated = saved.Watched, saved.Outdated
 		switch {
 		case saved.Status == Applied:
 			root.Status, root.Counts, root.Note, root.settled = Applied, &Counts{}, "by an earlier run", true

@@ -70,7 +70,7 @@ func (r *Rollout) Markdown() string {
 	total := r.Summary().Total
 	fmt.Fprintf(&b, "## %d to destroy, %d to replace, %d to change, %d to add\n", total.Destroy, total.Replace, total.Change, total.Add)
 	if slices.ContainsFunc(r.Roots, func(root *Root) bool { return root.Counts == nil }) {
-		b.WriteString("\n**Incomplete:** roots without a saved plan are not counted.\n")
+		b.WriteString("\n**Incomplete:** the totals omit the roots that have no counts below.\n")
 	}
 	table := func(title string, rows [][]string) {
 		if len(rows) == 1 {

@@ -6,6 +6,8 @@ import (
 	"net/http/httptest"
 	"path"
 	"testing"
+
+	"rules_tf_mirror/tools/internal/step"
 )
 
 // A cloud block names its workspace, and its plans are not saved. The server has just enough for local execution.
@@ -35,6 +37,9 @@ func TestCloudBlock(t *testing.T) {
 		host))
 	for range 2 {
 		p.want(0, "1 to add", "plan")
+	}
+	if outputs := p.step(step.Request{Action: step.Outputs}).Outputs; outputs == nil || len(outputs) > 0 {
+		t.Errorf("a workspace without a state has the outputs %#v", outputs)
 	}
 	if plans := listFiles(workFolder + "/live+prod/plans"); len(plans) > 0 {
 		t.Errorf("saved %q", plans)

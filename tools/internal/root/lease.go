@@ -13,15 +13,18 @@ import (
 // a shared file waits until no other uses the directory.
 type lease struct {
 	preparing, using *flock.Flock
+	held             []*flock.Flock
 	// exclusive must be called before a shared file is changed.
 	exclusive func() error
 }
+
+const lockRetry = 10 * time.Millisecond
 
 func acquire(ctx context.Context, name string, waiting func()) (*lease, error) {
 	lock := func(l *flock.Flock) error {
 		notice := time.AfterFunc(time.Second, waiting)
 		defer notice.Stop()
-		_, err := l.TryLockContext(ctx, 10*time.Millisecond)
+		_, err := l.TryLockContext(ctx, lockRetry)
 		return err
 	}
 	l := &lease{preparing: flock.New(name + ".preparing"), using: flock.New(name + ".using")}
@@ -37,4 +40,17 @@ func (l *lease) share() error {
 	return errors.Join(l.using.Unlock(), l.using.RLock(), l.preparing.Unlock())
 }
 
-func (l *lease) release() error { return errors.Join(l.using.Close(), l.preparing.Close()) }
+// hold adds an exclusive lock, for a file that runs in other directories write too. It must follow share.
+func (l *lease) hold(ctx context.Context, name string) error {
+	lock := flock.New(name)
+	l.held = append(l.held, lock)
+	_, err := lock.TryLockContext(ctx, lockRetry)
+	return err
+}
+
+func (l *lease) release() (err error) {
+	for _, lock := range append(l.held, l.using, l.preparing) {
+		err = errors.Join(err, lock.Close())
+	}
+	return err
+}

@@ -91,7 +91,7 @@ func Run(ctx context.Context, in Invocation) (exitCode int, err error) {
 		return code, err
 	}
 	if r.line.plans() || r.line.command == "apply" { // a plan file lacks the values of ephemeral variables
-		if err := r.readUpstream(ctx, false); err != nil {
+		if err := r.readUpstream(ctx, nil); err != nil {
 			return 0, err
 		}
 	}

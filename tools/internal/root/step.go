@@ -78,7 +78,7 @@ func (r *run) runStep(ctx context.Context, request step.Request) (response step.
 		return response, err
 	}
 	if request.Action != step.Outputs {
-		if err := r.readUpstream(ctx, true); err != nil {
+		if err := r.readUpstream(ctx, request.Known); err != nil {
 			return response, err
 		}
 	}
@@ -91,12 +91,18 @@ func (r *run) runStep(ctx context.Context, request step.Request) (response step.
 	if err := r.ready(ctx); err != nil {
 		return response, err
 	}
-	switch request.Action {
-	case step.Outputs:
+	if request.Action == step.Outputs {
 		response.Outputs, err = r.readOutputs(ctx)
 		return response, err
-	case step.Plan:
-		return r.planStep(ctx, request.JSON)
+	}
+	if err := r.lockArchives(ctx); err != nil {
+		return response, err
+	}
+	if request.Action == step.Plan {
+		return r.planStep(ctx, request)
+	}
+	if err := errors.Join(r.restoreArchives(request.Archives), ctx.Err()); err != nil {
+		return response, err
 	}
 	return response, r.failure(r.applyLine(r.line))
 }
@@ -108,34 +114,48 @@ func (r *run) failure(code int, err error) error {
 	return err
 }
 
-func (r *run) planStep(ctx context.Context, wantJSON bool) (response step.Response, err error) {
+func (r *run) planStep(ctx context.Context, request step.Request) (response step.Response, err error) {
 	line, saves := r.line, !r.currentBackend().isHosted()
 	if saves {
 		line = line.with(valueFlag("out", r.stepPlanFile()))
 	}
 	code, err := r.terraform(line)
-	response = step.Response{Changes: code == 2, Upstream: r.received.digest}
+	response = step.Response{Changes: code == 2, Upstream: r.received.digest, Outputs: r.localOutputs()}
 	if err != nil || code != 0 && !response.Changes {
 		return response, r.failure(code, err)
 	}
-	if !saves || !response.Changes && !wantJSON { // show would start every provider again
+	if !saves || !response.Changes && !request.JSON { // show would start every provider again
 		return response, nil
 	}
 	if response.Plan, err = os.ReadFile(r.stepPlanFile()); err != nil {
 		return response, err
 	}
 	response.JSON, err = r.showPlan(ctx)
+	if err == nil && response.Changes && request.ArchiveDir != "" && len(r.config.Archives) > 0 {
+		response.Archives, err = r.saveArchives(response.JSON, request.ArchiveDir)
+	}
 	return response, err
 }
 
-func (r *run) readOutputs(ctx context.Context) (outputs map[string]step.Output, err error) {
-	var text []byte
-	if s := (state{}); loadJSON(r.localState(), &s) && s.Encrypted == "" && s.Outputs != nil {
-		text = []byte(encode(s.Outputs))
-	} else if text, err = r.output(ctx, "output", flag{name: "json"}); err != nil {
+// localOutputs returns the outputs in a local state file. They are nil for any other state, and for an encrypted one.
+func (r *run) localOutputs() step.OutputSet {
+	var s struct{ Outputs step.OutputSet }
+	if !loadJSON(r.localState(), &s) {
+		return nil
+	}
+	return s.Outputs
+}
+
+func (r *run) readOutputs(ctx context.Context) (step.OutputSet, error) {
+	outputs := r.localOutputs()
+	if outputs != nil {
+		return outputs, nil
+	}
+	text, err := r.output(ctx, "output", flag{name: "json"})
+	if err != nil {
 		if r.currentBackend().isHosted() { // output fails for a workspace that has no state yet
 			if s, errPull := r.pullState(ctx); errPull == nil && s.isEmpty() {
-				return nil, nil
+				return step.OutputSet{}, nil
 			}
 		}
 		return nil, err

@@ -37,34 +37,30 @@ type received struct {
 	digest string
 }
 
-// readUpstream reads the values of tfvars_from. With all, the digest also covers every output of the roots in after,
-// which the configuration may read through terraform_remote_state.
+// readUpstream reads the values of tfvars_from. In a step, the digest also covers every output of the roots in after,
+// which the configuration may read through terraform_remote_state. The states of known roots are not read again.
 //
 // It must precede enter, since an upstream root may need the lease of the same directory.
-func (r *run) readUpstream(ctx context.Context, all bool) error {
+func (r *run) readUpstream(ctx context.Context, known map[string]step.OutputSet) error {
 	r.received.values = map[string]step.Output{}
 	watched := map[string]step.Output{}
 	for _, upstream := range r.Upstream {
-		if !all && len(upstream.Variables) == 0 {
+		if !r.isStep() && len(upstream.Variables) == 0 {
 			continue
 		}
-		launcher, err := r.Launcher.Runfile(upstream.Launcher)
+		outputs, err := r.upstreamOutputs(ctx, upstream, known)
 		if err != nil {
 			return err
 		}
-		response, log, err := step.Call(ctx, launcher, r.callerEnviron, step.Request{Action: step.Outputs})
-		if err != nil {
-			return fmt.Errorf("cannot read the outputs of %s: %w\n%s", upstream.Label, err, log)
-		}
 		for _, variable := range slices.Sorted(maps.Keys(upstream.Variables)) {
 			name := upstream.Variables[variable]
-			output, found := response.Outputs[name]
+			output, found := outputs[name]
 			if !found {
 				return fmt.Errorf("%w: the state of %s has no output %q. Apply that root first", errWaiting, upstream.Label, name)
 			}
 			r.received.values[variable] = output
 		}
-		for name, output := range response.Outputs {
+		for name, output := range outputs {
 			if upstream.After {
 				watched[upstream.Label+"#"+name] = output
 			}
@@ -72,6 +68,21 @@ func (r *run) readUpstream(ctx context.Context, all bool) error {
 		r.received.digest = digest(r.received.values, watched)
 	}
 	return nil
+}
+
+func (r *run) upstreamOutputs(ctx context.Context, upstream Upstream, known map[string]step.OutputSet) (step.OutputSet, error) {
+	if outputs := known[upstream.Label]; outputs != nil {
+		return outputs, nil
+	}
+	launcher, err := r.Launcher.Runfile(upstream.Launcher)
+	if err != nil {
+		return nil, err
+	}
+	response, log, err := step.Call(ctx, launcher, r.callerEnviron, step.Request{Action: step.Outputs})
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the outputs of %s: %w\n%s", upstream.Label, err, log)
+	}
+	return response.Outputs, nil
 }
 
 // addUpstreamFile passes the values that are not sensitive. Every command gets the file, even if it is empty: whether a

@@ -65,7 +65,7 @@ func (b *Bazel) query(ctx context.Context, expression string) (rules []*Rule, er
 	err = withFile(expression, func(file string) error {
 		cmd := b.command(ctx, "query", "--query_file="+file, "--output=streamed_jsonproto", "--order_output=no", "--implicit_deps",
 			"--tool_deps", "--noconsistent_labels", "--noproto:default_values", "--noproto:locations",
-			"--proto:output_rule_attrs=after,args,env,module,srcs,tfvars,var_files")
+			"--proto:output_rule_attrs=args,env,module,srcs,tfvars,var_files")
 		cmd.Stdout, cmd.Stderr = &stdout, &stderr
 		return cmd.Run()
 	})

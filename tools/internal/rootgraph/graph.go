@@ -154,15 +154,13 @@ func (g *Graph) Walk(labels []string, visit func(label string, rule *Rule) bool)
 type Node struct {
 	Label string   `json:"label"`
 	After []string `json:"after"` // the selected roots that precede it, directly or through others that are not selected
-
-	Watched []string `json:"-"` // its after attribute: the launcher compares all outputs of these roots
 }
 
 // Layers orders a selection of roots. Each depends only on roots of earlier layers.
 func (g *Graph) Layers(labels []string) (layers [][]Node, err error) {
 	pending := map[string]*Node{}
 	for _, label := range labels {
-		pending[label] = &Node{Label: label, After: []string{}, Watched: g.Rules[label].Attribute("after").List}
+		pending[label] = &Node{Label: label, After: []string{}}
 	}
 	for _, node := range pending {
 		g.Walk(g.Rules[node.Label].Inputs, func(label string, _ *Rule) bool {

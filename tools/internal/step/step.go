@@ -33,10 +33,17 @@ const (
 
 // Request is one step for a root.
 type Request struct {
-	Action   Action
-	JSON     bool   // Plan: also return the JSON of a plan without changes
-	Plan     []byte // Apply: the plan file
-	Upstream string // Check and Apply: as planning returned it
+	Action Action
+	Known  map[string]OutputSet // outputs of upstream roots, by label; the launcher reads those that are missing
+
+	JSON       bool   // Plan: also return the JSON of a plan without changes
+	ArchiveDir string // Plan: where to copy the archives that planning writes; empty if the plan will not be applied
+
+	// As planning returned them.
+
+	Plan     []byte            // Apply
+	Archives map[string]string // Apply
+	Upstream string            // Check and Apply
 }
 
 // Response is the result of a step that did not fail.
@@ -44,13 +51,18 @@ type Response struct {
 	Waiting string // names an input that does not exist; nothing was done
 	Stale   bool   // the upstream outputs differ from the request's; nothing was done
 
-	Outputs map[string]Output
+	Outputs OutputSet // Plan returns them too if that needs no command; nil otherwise
 
 	Changes  bool
 	Plan     []byte // empty if the backend saves no plans
 	JSON     []byte
 	Upstream string // a digest of the upstream outputs; empty if there is no upstream root
+	// Archives has copies of the archives that planning has written, by output_path. A copy is named after its SHA-256.
+	Archives map[string]string
 }
+
+// OutputSet has the outputs of a root module, by name.
+type OutputSet map[string]Output
 
 // Output is a root module's output, as the state has it.
 type Output struct {

@@ -1,0 +1,61 @@
+package rollout
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"fmt"
+
+	"rules_tf_mirror/tools/internal/fact"
+	"rules_tf_mirror/tools/internal/once"
+	"rules_tf_mirror/tools/internal/step"
+)
+
+// outputCache reads a root's outputs once for all its dependents. They stay in memory.
+type outputCache struct {
+	launchers map[string]string
+	reads     once.Map[string, step.OutputSet]
+}
+
+// read returns outputs by label. It omits the roots whose state it cannot read: a launcher that needs their outputs
+// tries again, and reports the cause.
+func (c *outputCache) read(ctx context.Context, labels []string) map[string]step.OutputSet {
+	all := map[string]step.OutputSet{}
+	for _, label := range labels {
+		outputs, err := c.reads.Do(ctx, label, func(ctx context.Context) (step.OutputSet, error) {
+			response, _, err := step.Call(ctx, c.launchers[label], nil, step.Request{Action: step.Outputs})
+			return response.Outputs, err
+		})
+		if err == nil {
+			all[label] = outputs
+		}
+	}
+	return all
+}
+
+// offer takes outputs that came with a plan, unless a dependent has already read them.
+func (c *outputCache) offer(ctx context.Context, label string, outputs step.OutputSet) {
+	if outputs != nil {
+		_, _ = c.reads.Do(ctx, label, func(context.Context) (step.OutputSet, error) { return outputs, nil })
+	}
+}
+
+func (c *outputCache) forget(labels ...string) {
+	for _, label := range labels {
+		c.reads.Forget(label)
+	}
+}
+
+// digests is like read, with a digest in place of each root's outputs.
+func (c *outputCache) digests(ctx context.Context, labels []string) map[string]string {
+	all := map[string]string{}
+	for label, outputs := range c.read(ctx, labels) {
+		all[label] = fmt.Sprintf("%x", sha256.Sum256(fact.Encode(outputs)))
+	}
+	return all
+}
+
+// mayReadRemoteState is true for an unchanged root without JSON: planning it again needs no confirmation if it stays unchanged.
+func (root *Root) mayReadRemoteState() bool {
+	return bytes.Contains(root.plan.JSON, []byte(`"terraform_remote_state"`)) || root.Status == Unchanged && len(root.plan.JSON) == 0
+}
