@@ -59,33 +59,56 @@ func (m monorepo) seconds(script string) float64 {
 	return time.Since(start).Seconds()
 }
 
+// publish serves a real provider of an unpacked mirror as acme/NAME.
+func (m monorepo) publish(mirror, name string) {
+	found, _ := filepath.Glob(mirror + "/*/hashicorp/" + name + "/*/" + platform + "/terraform-provider-*")
+	binary, err := os.ReadFile(cmp.Or(found...))
+	m.must(err)
+	v := m.reg.Host(host).Provider("acme/"+name).Version("1.0.0", []string{platform})
+	v.Zip(platform).Files(registry.File{Name: v.ExecutableName(), Mode: 0o755, Content: binary, Deflate: true})
+}
+
 // BenchmarkPlan plans $ROOTS applied roots with the real random and null providers, beside $TERRAGRUNT. Both use the
 // same states and lock files. A fresh checkout keeps only the download caches: Bazel has no server and no output base.
+// In "aws" the roots also require that provider, so terraform verifies it and loads its schema. Nothing configures it.
 //
 //	go test -run '^$' -bench . -benchtime 1x ./tests/roots
 func BenchmarkPlan(b *testing.B) {
+	b.Run("small", func(b *testing.B) { benchmarkPlan(b, "") })
+	b.Run("aws", func(b *testing.B) {
+		if os.Getenv("AWS_MIRROR") == "" {
+			b.Skip("set AWS_MIRROR to an unpacked mirror with hashicorp/aws")
+		}
+		benchmarkPlan(b, os.Getenv("AWS_MIRROR"))
+	})
+}
+
+func benchmarkPlan(b *testing.B, awsMirror string) {
 	terragrunt, err := exec.LookPath(cmp.Or(os.Getenv("TERRAGRUNT"), "terragrunt"))
 	if err != nil {
 		b.Skip("no terragrunt: set TERRAGRUNT or put it on PATH")
 	}
 	m := newMonorepo(b, nil, host+"/acme/random:1.0.0", host+"/acme/null:1.0.0")
-	for _, name := range []string{"random", "null"} {
-		found, _ := filepath.Glob(testtools.Providers(b) + "/*/hashicorp/" + name + "/*/" + platform + "/terraform-provider-*")
-		binary, err := os.ReadFile(cmp.Or(found...))
-		m.must(err)
-		v := m.reg.Host(host).Provider("acme/"+name).Version("1.0.0", []string{platform})
-		v.Zip(platform).Files(registry.File{Name: v.ExecutableName(), Mode: 0o755, Content: binary, Deflate: true})
+	m.publish(testtools.Providers(b), "random")
+	m.publish(testtools.Providers(b), "null")
+	m.writeLayers(number("ROOTS", 60))
+	ours := fmt.Sprintf("bazel run %s -- --jobs=%d ", target, runtime.NumCPU())
+	m.sh(0, ours+"apply --auto-approve")
+	if awsMirror != "" {
+		m.publish(awsMirror, "aws")
+		m.replace("MODULE.bazel", `null:1.0.0"`, `null:1.0.0", "`+host+`/acme/aws:1.0.0"`)
+		m.replace("service/main.tf", "required_providers {", "required_providers {\naws = { source = \""+host+"/acme/aws\" }")
+		m.sh(0, "bazel build //live/r0:tf")
 	}
-	n := number("ROOTS", 60)
-	m.writeLayers(n)
 	m.sh(0, "terraform -chdir=service init; for d in live/*; do cp service/.terraform.lock.hcl $d; done; rm -r service/.terraform*")
 	// Terragrunt runs in a copy of each unit, so the units contain the module.
 	m.sh(0, `for d in live/*; do cp -R service $d/.terraform.lock.hcl ../$d
 sed s,../../service,./service, $d/main.tf > ../$d/main.tf; done`)
-	ours := fmt.Sprintf("bazel run %s -- --jobs=%d ", target, runtime.NumCPU())
 	theirs := fmt.Sprintf("%s run --all --non-interactive --tf-path=terraform --provider-cache --provider-cache-dir=%s/providers "+
 		"--provider-cache-registry-names=%s --parallelism=%d ", terragrunt, m.top, host, runtime.NumCPU())
-	m.sh(0, ours+"apply --auto-approve")
+	// The lower bound for any runner: as many plans, of a root that is already initialized and reads no outputs.
+	bare := fmt.Sprintf("ls live | TF_DATA_DIR=../../.bazel-tf/live+r0+tf/data xargs -P%d -I@ "+
+		"terraform -chdir=live/r0 plan -lock=false -detailed-exitcode", runtime.NumCPU())
 	m.commit()
 	m.sh(0, "cd ../live/r0; "+theirs+"-- init")
 	for b.Loop() {
@@ -97,6 +120,7 @@ sed s,../../service,./service, $d/main.tf > ../$d/main.tf; done`)
 			b.ReportMetric(z, run+"-terragrunt-s")
 			b.ReportMetric(z/a, run+"-speedup")
 		}
+		b.ReportMetric(m.seconds(bare), "terraform-only-s")
 		m.equal(m.reg.Counts()[registry.EndpointZip], 0)
 	}
 }
