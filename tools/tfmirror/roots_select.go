@@ -41,6 +41,10 @@ func (c *rootsCommand) selectRoots(ctx context.Context) (s *rootSelection, err e
 	if s.graph, err = s.bazel.Load(ctx, c.absolutePatterns()); err != nil {
 		return nil, err
 	}
+	if len(s.graph.Roots) == 0 && len(c.patterns) == 0 {
+		c.say("warning: the workspace has no tf_root_module. For a root module without a backend block, " +
+			"add `# gazelle:tf_root` to its BUILD file and run: bazel run @rules_tf_mirror//tf:sync")
+	}
 	switch s.labels = s.graph.Roots; {
 	case len(s.labels) == 0 && len(c.patterns) > 0:
 		err = fmt.Errorf("no tf_root_module matches %s", strings.Join(c.patterns, " "))

@@ -5,6 +5,7 @@ import (
 	"path"
 	"slices"
 
+	"github.com/bazelbuild/bazel-gazelle/label"
 	"github.com/bazelbuild/bazel-gazelle/rule"
 
 	"rules_tf_mirror/tools/internal/gather"
@@ -125,6 +126,7 @@ func (w *Workspace) exportVarFiles(r *root) {
 	for _, text := range attrStrings(r.rule, "var_files") {
 		d, name := w.lookUp(r.pkg, text)
 		if d == nil || !w.hasFile(path.Join(d.path, name)) {
+			w.warnIfIgnored(r, text)
 			continue
 		}
 		d.isPackage = d.isPackage || d.writable
@@ -139,5 +141,16 @@ func (w *Workspace) exportVarFiles(r *root) {
 		if d != r.pkg && !isExported {
 			d.exports = append(d.exports, name)
 		}
+	}
+}
+
+// warnIfIgnored reports a variable file that other checkouts will lack.
+func (w *Workspace) warnIfIgnored(r *root, text string) {
+	l, err := label.Parse(text)
+	if err != nil || l.Repo != "" {
+		return
+	}
+	if file := path.Join(".", l.Abs("", r.pkg.pkg()).Pkg, l.Name); w.isIgnored(file) {
+		w.warn("%s is in var_files of %s, but Git ignores it. Commit it with `git add -f`, or pass it with -var-file", file, r.label())
 	}
 }
