@@ -36,7 +36,7 @@ func (d *demo) withBazel(ctx context.Context, bazel string) error {
 	for _, s := range [][2]string{
 		{"Generate the BUILD files, and select, verify and lock the provider", "run @rules_tf_mirror//tf:sync"},
 		{"Test the module", "test //..."},
-		{"See what would change", "run //live:tf -- plan -no-color"},
+		{"Plan", "run //live:tf -- plan -no-color"},
 		{"Apply the saved plan", "run //live:tf -- apply -no-color"},
 	} {
 		if err := step(s[0], s[1]); err != nil {
@@ -44,7 +44,7 @@ func (d *demo) withBazel(ctx context.Context, bazel string) error {
 		}
 	}
 	d.stopRegistry()
-	err = step("From now on, the registry is down. Nothing has changed", "run //live:tf -- plan -no-color")
+	err = step("Plan again with the registry offline", "run //live:tf -- plan -no-color")
 	if err != nil {
 		return err
 	}

@@ -59,13 +59,13 @@ func (d *demo) withoutBazel(ctx context.Context) error {
 		return err
 	}
 	if d.terraform == "" {
-		fmt.Println("\nThere is no terraform here. `terraform init -plugin-dir=mirror` would work now.")
+		fmt.Println("\nterraform was not found. The mirror is ready for `terraform init -plugin-dir=mirror`.")
 		return nil
 	}
 	d.stopRegistry()
 	for _, s := range [][2]string{
-		{"From now on, the registry is down", "init -plugin-dir=" + filepath.Join(d.dir, "mirror")},
-		{"Is it valid?", "validate"},
+		{"Initialize with the registry offline", "init -plugin-dir=" + filepath.Join(d.dir, "mirror")},
+		{"Validate", "validate"},
 		{"Plan and apply", "apply -auto-approve"},
 	} {
 		if err := d.command(ctx, s[0], d.terraform, "-chdir=live "+s[1]+" -no-color"); err != nil {

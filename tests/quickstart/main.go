@@ -52,14 +52,14 @@ func main() {
 	log.SetFlags(0)
 	log.SetPrefix("quickstart: ")
 	verbose := flag.Bool("v", false, "show what Bazel prints")
-	keep := flag.Bool("keep", false, "leave the workspace, to go on with it")
+	keep := flag.Bool("keep", false, "keep the example workspace")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	fmt.Println("Looking for Bazel and terraform…")
 	bazel, err := testtools.Bazel(ctx)
 	if err != nil {
-		fmt.Printf("%v.\nSo this is the helper alone. With Bazel, each step is a part of the build.\n", err)
+		fmt.Printf("%v.\nRunning the helper without Bazel, which would run these steps as part of the build.\n", err)
 	}
 	if err := run(ctx, bazel, *verbose, *keep); err != nil {
 		log.Fatal(err)
@@ -74,12 +74,12 @@ func run(ctx context.Context, bazel string, verbose, keep bool) (err error) {
 	}
 	defer func() {
 		if keep {
-			fmt.Printf("\nThe workspace is yours: %s\n", filepath.Join(dir, example))
+			fmt.Printf("\nWorkspace kept at %s\n", filepath.Join(dir, example))
 		} else {
 			err = errors.Join(err, workspace.RemoveAll(dir))
 		}
 	}()
-	fmt.Println("Compiling a small provider for the example, some minutes the first time…")
+	fmt.Println("Compiling a small provider for the example; the first run takes a few minutes…")
 	reg, err := registry.New(registry.Options{Dir: dir})
 	if err != nil {
 		return err
@@ -91,7 +91,7 @@ func run(ctx context.Context, bazel string, verbose, keep bool) (err error) {
 	}
 	terraform, _ := exec.LookPath(cmp.Or(os.Getenv("TERRAFORM"), "terraform"))
 	d := &demo{dir: dir, reg: reg, verbose: verbose, terraform: terraform}
-	fmt.Println("An embedded registry plays " + registryHost + ".")
+	fmt.Println("A local test registry stands in for " + registryHost + ".")
 	if bazel == "" {
 		return d.withoutBazel(ctx)
 	}

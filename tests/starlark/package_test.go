@@ -267,18 +267,18 @@ func TestZipProblem(t *testing.T) {
 	t.Parallel()
 	good := zipOf(t, map[string]fs.FileMode{"a": 0o644, "b/c": 0o755, "b/": fs.ModeDir | 0o755, "..a/b..": 0o644})
 	for want, file := range map[string]string{
-		"":                                      good,
-		"is not a zip file":                     "<!doctype html>",
-		"is not a zip file ":                    "",
-		"is a damaged zip file, or is":          good + "x",
-		"is a damaged zip file, or is ":         "x" + good,
-		"is a damaged zip file":                 strings.Replace(good, "PK\x01\x02", "PK\x01\x03", 1),
-		`would be written elsewhere: "../a"`:    zipOf(t, map[string]fs.FileMode{"../a": 0o644}),
-		`would be written elsewhere: "a/../b"`:  zipOf(t, map[string]fs.FileMode{"a/../b": 0o644}),
-		`would be written elsewhere: "/a"`:      zipOf(t, map[string]fs.FileMode{"/a": 0o644}),
-		`would be written elsewhere: "C:a"`:     zipOf(t, map[string]fs.FileMode{"C:a": 0o644}),
-		`would be written elsewhere: "a\\..\\b`: zipOf(t, map[string]fs.FileMode{`a\..\b`: 0o644}),
-		`has a symbolic link: "a"`:              zipOf(t, map[string]fs.FileMode{"a": fs.ModeSymlink | 0o777}),
+		"":                                good,
+		"is not a zip file":               "<!doctype html>",
+		"is not a zip file ":              "",
+		"is a damaged zip file, or is":    good + "x",
+		"is a damaged zip file, or is ":   "x" + good,
+		"is a damaged zip file":           strings.Replace(good, "PK\x01\x02", "PK\x01\x03", 1),
+		`extraction directory: "../a"`:    zipOf(t, map[string]fs.FileMode{"../a": 0o644}),
+		`extraction directory: "a/../b"`:  zipOf(t, map[string]fs.FileMode{"a/../b": 0o644}),
+		`extraction directory: "/a"`:      zipOf(t, map[string]fs.FileMode{"/a": 0o644}),
+		`extraction directory: "C:a"`:     zipOf(t, map[string]fs.FileMode{"C:a": 0o644}),
+		`extraction directory: "a\\..\\b`: zipOf(t, map[string]fs.FileMode{`a\..\b`: 0o644}),
+		`has a symbolic link: "a"`:        zipOf(t, map[string]fs.FileMode{"a": fs.ModeSymlink | 0o777}),
 	} {
 		got, _ := call(t, "repositories/unpack.bzl", "zip_problem", file, len(file)).(string)
 		if want = strings.TrimSpace(want); !strings.Contains(got, want) || (want == "") != (got == "") {

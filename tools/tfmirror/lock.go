@@ -261,10 +261,10 @@ func (env *environment) summarize(flags lockFlags, report *lock.Report, code int
 	case flags.deprecated.offline:
 		lines = append(lines, "The recorded provider facts are consistent. No signature was verified.")
 	case flags.base != "":
-		lines = append(lines, fmt.Sprintf("Nothing differs. Versions verified: %d, unchanged since %s: %d.",
+		lines = append(lines, fmt.Sprintf("The lockfile is up to date. Versions verified: %d, unchanged since %s: %d.",
 			report.Asked, flags.base, unchanged))
 	case flags.check != "":
-		lines = append(lines, fmt.Sprintf("Nothing differs. Versions verified: %d.", report.Asked))
+		lines = append(lines, fmt.Sprintf("The lockfile is up to date. Versions verified: %d.", report.Asked))
 	default:
 		lines = append(lines, fmt.Sprintf("Versions verified: %d.", report.Asked))
 	}

@@ -82,7 +82,7 @@ func newSyncCommand(env *environment) *cobra.Command {
 	f.StringVar(&s.flags.extension, "extension", "", "id of the extension, as for lock")
 	f.StringVar(&s.modules, "modules", "", "facts about remote modules, as JSON, for a Bazel whose lockfile has none")
 	f.BoolVar(&s.check, "check", false, "write nothing and use no network; exit code 1 and a diff if a file is out of date")
-	f.BoolVar(&s.prune, "prune", false, "drop the providers that root modules no longer require; apply them first")
+	f.BoolVar(&s.prune, "prune", false, "drop the providers that root modules no longer require; apply those root modules first")
 	f.BoolVar(&s.flags.json, "json", false, "print the result as JSON, without progress output")
 	_ = errors.Join(cmd.MarkFlagRequired("manifest"), cmd.MarkFlagRequired("lockfile"), cmd.MarkFlagRequired("extension"))
 	return cmd

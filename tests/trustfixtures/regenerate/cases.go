@@ -145,10 +145,10 @@ func keyCases() []release {
 		signed("keys-empty", "R-AUTH-8, R-AUTH-23", "gpg_public_keys is an empty list").offer().refused("unsigned"),
 		signed("keys-missing", "R-AUTH-8, R-AUTH-23", "signing_keys is missing").offer().refused("unsigned").
 			but(func(r *release) { r.noKeys = true }),
-		signed("unreadable-key-first", "R-AUTH-8", "a truncated key entry stands before the good one").
+		signed("unreadable-key-first", "R-AUTH-8", "a truncated key entry precedes the good one").
 			offer(truncated, block(good)).
-			laxer(trustfixtures.Refused, "a bad entry is passed over; the good key decides"),
-		signed("unreadable-key-last", "", "a truncated key entry stands after the good one").
+			laxer(trustfixtures.Refused, "a bad entry is skipped; the good key decides"),
+		signed("unreadable-key-last", "", "a truncated key entry follows the good one").
 			offer(block(good), truncated),
 		signed("unreadable-key-only", "", "the only key entry is truncated").offer(truncated).refused("bad_key"),
 		signed("key-is-html", "", "the only key entry is a web page").offer("<!DOCTYPE html><title>Sign in</title>").
@@ -159,7 +159,7 @@ func keyCases() []release {
 			offer(block(other) + block(good)).refused("unknown_issuer"),
 		by("secret-key", "", "the registry publishes the signer's private key", signature{by: good}).
 			offer(secretBlock(good)).
-			stricter("secret_key", "everybody who reads the answer could have signed"),
+			stricter("secret_key", "any reader of the response could have signed"),
 		by("no-key-flags", "R-AUTH-13", "the key has no key flags", signature{by: flagless}).refused("bad_key"),
 		by("no-sign-flag", "R-AUTH-13", "the key is marked for certification only", signature{by: certifyOnly}).
 			refused("bad_key"),
@@ -234,13 +234,13 @@ func dateCases() []release {
 			signature{by: expired, at: later}).warning("has expired"),
 		by("expired-subkey", "R-AUTH-14", "the signing subkey has expired, the primary key has not",
 			signature{by: expiredSub, subkey: true}).warning("has expired"),
-		by("expired-key-beside-good", "", "an expired key stands before the good one", signature{by: good}).
+		by("expired-key-beside-good", "", "an expired key precedes the good one", signature{by: good}).
 			offer(block(expired), block(good)),
-		by("prolonged-old-copy-first", "", "an expired copy of the key stands before the prolonged one",
+		by("prolonged-old-copy-first", "", "an expired copy of the key precedes the prolonged one",
 			signature{by: prolongedKey, at: later}).offer(old, renewed),
-		by("prolonged-new-copy-first", "", "the prolonged copy of the key stands before the expired one",
+		by("prolonged-new-copy-first", "", "the prolonged copy of the key precedes the expired one",
 			signature{by: prolongedKey, at: later}).offer(renewed, old),
-		by("prolonged-one-block", "", "both copies stand in one block", signature{by: prolongedKey, at: later}).
+		by("prolonged-one-block", "", "both copies are in one block", signature{by: prolongedKey, at: later}).
 			offer(join(old, renewed)),
 		by("expired-signature", "R-AUTH-15", "the signature itself has expired",
 			signature{by: good, lifetime: 86400}).refused("expired_signature"),
@@ -276,14 +276,14 @@ func signatureCases() []release {
 			but(with([]byte(armored(openpgp.SignatureType, goodSig)))),
 		usualBy("empty-signature", "R-AUTH-9", "the signature file is empty").refused("bad_signature").
 			but(with([]byte{})),
-		usualBy("signature-404", "", "the signature is answered 404").refused("unsigned").but(with(nil)),
+		usualBy("signature-404", "", "the signature returns 404").refused("unsigned").but(with(nil)),
 		usualBy("html-signature", "", "the signature file is a web page").refused("bad_signature").
 			but(with([]byte("<!DOCTYPE html><title>Sign in</title>"))),
 		usualBy("signature-is-key", "", "the signature file is a public key").refused("bad_signature").
 			but(with(public(good))),
-		usualBy("several-signatures", "R-AUTH-10", "a signature by an unknown key stands before the good one").
+		usualBy("several-signatures", "R-AUTH-10", "a signature by an unknown key precedes the good one").
 			but(with(slices.Concat(otherSig, goodSig))),
-		usualBy("bad-signature-first", "R-AUTH-10", "a damaged signature by the signer stands before a good one").
+		usualBy("bad-signature-first", "R-AUTH-10", "a damaged signature by the signer precedes a good one").
 			but(with(slices.Concat(flipped, goodSig))).refused("tampered"),
 		usualBy("md5", "R-AUTH-17", "an MD5 digest").offer(block(rsa)).refused("bad_signature").
 			but(with(signWeak(rsa, crypto.MD5, 1, usual))),
@@ -292,9 +292,9 @@ func signatureCases() []release {
 			stricter("sha1", "SHA-1 collisions are practical; an exception accepts them"),
 		by("wrong-type", "", "a signature of the type that certifies a user id",
 			signature{by: good, kind: certification}).refused("bad_signature"),
-		by("critical-notation", "R-AUTH-16", "a critical notation that nobody knows",
+		by("critical-notation", "R-AUTH-16", "an unknown critical notation",
 			signature{by: good, notation: criticalNotation}).refused("bad_signature"),
-		usualBy("trust-signature-garbage", "R-AUTH-20", "the key's trust signature is no signature").
+		usualBy("trust-signature-garbage", "R-AUTH-20", "the key's trust signature is malformed").
 			refused("trust_signature").but(func(r *release) { r.trust = "garbage" }),
 		usualBy("trust-signature-by-other", "R-AUTH-20", "the key's trust signature is not by the partner key").
 			refused("trust_signature").but(func(r *release) {

@@ -93,7 +93,7 @@ func listCases() []release {
 			laxer(trustfixtures.Crash, crashes),
 		signedList("upper-case-hash", "R-AUTH-6", "hashes in upper case",
 			strings.Replace(usual, hash, strings.ToUpper(hash), 1)),
-		signedList("odd-line", "R-AUTH-7", "one line that is no hash and name", "Release 1.4.0 of widget\n"+usual),
+		signedList("odd-line", "R-AUTH-7", "one line that is not a hash and a name", "Release 1.4.0 of widget\n"+usual),
 		signedList("star-names", "R-AUTH-5", "names in sha256sum's binary form",
 			strings.ReplaceAll(usual, "  ", " *")).refused("other_release"),
 		signedList("dot-slash-names", "R-AUTH-5", "names begin with ./", strings.ReplaceAll(usual, "  ", "  ./")).
@@ -106,27 +106,27 @@ func listCases() []release {
 			r.terraform = trustfixtures.Crash
 			r.why = "the tools crash at a hash of more than 64 digits"
 		}),
-		signedList("same-line-twice", "R-AUTH-5", "the package's line stands twice", usual+line),
+		signedList("same-line-twice", "R-AUTH-5", "the package's line appears twice", usual+line),
 		signedList("two-hashes", "R-AUTH-5", "two lines give the package different hashes", usual+tamper(line)),
 		signedList("package-missing", "R-AUTH-5", "no line for the package's file name", without).refused("not_listed"),
-		signedList("other-platforms-zip", "", "linux_arm64's genuine package is answered for linux_amd64", usual).
+		signedList("other-platforms-zip", "", "linux_arm64's genuine package is returned for linux_amd64", usual).
 			but(answer(arm)).
 			stricter("wrong_package",
-				"the name looked up is ours, from the address and the platform, not the answer's"),
-		signedList("manifest-as-package", "", "the signed manifest is answered as the package", usual).
+				"the expected file name comes from the address and the platform, not from the response"),
+		signedList("manifest-as-package", "", "the signed manifest is returned as the package", usual).
 			but(answer(manifest)).
 			stricter("wrong_package", "the hash must be of the package's own line; "+
 				"terraform verifies any listed file and then cannot unpack this one").
 			but(func(r *release) { r.terraform = trustfixtures.NotAZip }),
-		signedList("older-release", "", "rollback: the signed list and package of 1.3.0 are answered for 1.4.0",
+		signedList("older-release", "", "rollback: the signed list and package of 1.3.0 are returned for 1.4.0",
 			list(trustfixtures.Type, "1.3.0")).but(answer(older)).
 			stricter("other_release", "a list without any line of the wanted version is of another release"),
 		signedList("other-provider", "", "replay: the signed list and package of another provider by the same key",
 			list("gadget", "1.4.0")).but(answer(gadget)).
 			stricter("other_name", "a list without any line of the wanted provider is of another release"),
-		signedList("other-shasum", "R-AUTH-1", "the answer's package is not the listed one", usual).
+		signedList("other-shasum", "R-AUTH-1", "the package in the response is not the listed one", usual).
 			but(func(r *release) { r.serve = older }).refused("wrong_package"),
-		signedList("sums-404", "", "SHA256SUMS is answered 404", usual).refused("unsigned").
+		signedList("sums-404", "", "SHA256SUMS returns 404", usual).refused("unsigned").
 			but(func(r *release) { r.noSums = true }),
 		signedList("empty-sums", "", "SHA256SUMS is empty, and signed so", "").refused("other_release"),
 	}

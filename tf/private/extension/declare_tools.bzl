@@ -6,7 +6,7 @@ load(":resolve_tools.bzl", "selected_tool", "tool_package")
 
 visibility(["//tf/..."])
 
-_NONE = """MODULE.bazel names no {0}. Add one of:
+_NONE = """MODULE.bazel declares no {0} binary. Add one of:
     tf.download(version = "1.9.5")  download and verify a release
     tf.local({0} = "/usr/bin/{0}")  use an installed binary"""
 

@@ -53,7 +53,7 @@ def zip_problem(tail, size):
             return "is a damaged zip file"
         name = tail[at + 46:at + 46 + _number(tail, at + 28)]
         if name.startswith("/") or "\\" in name or name[1:2] == ":" or ".." in name.split("/"):
-            return "has a file that would be written elsewhere: {}".format(repr(name[:100]))
+            return "has an entry outside the extraction directory: {}".format(repr(name[:100]))
         if _number(tail, at + 40) >> 12 == _LINK:
             return "has a symbolic link: {}".format(repr(name[:100]))
         at += 46 + len(name) + _number(tail, at + 30) + _number(tail, at + 32)

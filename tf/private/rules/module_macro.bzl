@@ -64,16 +64,16 @@ def tf_module(
         deps: `tf_module` targets of the modules that it calls by path.
         data: other files that it reads, such as templates. If it is omitted, checks get the package's other files except
             state, plans and common secret files. Checks with such files use no remote executor or remote cache.
-        version: the terraform or tofu for its checks, as listed in `other_versions` of `tf.download`.
-        tags: for all targets.
-        testonly: as for every rule.
-        visibility: of the module.
+        version: the Terraform or OpenTofu version for its checks, as listed in `other_versions` of `tf.download`.
+        tags: tags for the module and all its checks.
+        testonly: the standard Bazel attribute.
+        visibility: visibility of the module target.
         test_deps: `tf_module` targets that only its test files call. They may depend on this module.
         skip: checks not to declare, such as `["validate"]`.
         check_tags: more tags by check, such as `{"test": ["requires-network"]}`.
         providers: the only provider packages that its checks fetch, such as `["hashicorp/aws:6.46.0"]`, including those of
             its deps and tests. The list selects no version. Sync writes it. If it is omitted, the whole mirror is fetched.
-        remote_modules: likewise the remote modules, as `source` or `source/version`. It counts if `providers` is set.
+        remote_modules: the remote modules to fetch, as `source` or `source/version`. Ignored unless `providers` is set.
         **kwargs: common attributes, such as `target_compatible_with` and `exec_properties`. `env`, `env_inherit`, `flaky`,
             `local`, `size` and `timeout` go to the checks, and `args` to `<name>.test`. The default size is `medium` for
             `<name>.test` and `small` for the others.

@@ -38,7 +38,7 @@ TfModuleInfo = provider(
         "sources": "depset of File: its configuration and data, and those of all modules that it calls.",
         "tests": "list of File: its own tests.",
         "values": "list of File: its variable files.",
-        "version": "string: the terraform or tofu for its tests; empty for the default.",
+        "version": "string: the Terraform or OpenTofu version for its tests; empty for the default.",
     },
 )
 

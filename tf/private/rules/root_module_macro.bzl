@@ -50,9 +50,10 @@ def tf_root_module(
         tfvars: values of variables, of any type. They override `var_files`.
         tfvars_deps: variables whose value is the path of a target's output, such as `{"package": "//lambda:zip"}`. An
             executable comes with its runfiles.
-        version: the terraform or tofu to run, as listed in `other_versions` of `tf.download`. Required if the module has one.
-        tags: as for every rule.
-        visibility: as for every rule.
+        version: the Terraform or OpenTofu version to run, as listed in `other_versions` of `tf.download`.
+            Required if the module has one.
+        tags: the standard Bazel attribute.
+        visibility: the standard Bazel attribute.
         in_place: `True` runs in the source directory, even with `tfvars_deps` or with state that refers to the staged
             tree, and fails where that is impossible. `False` always stages, and only warns of paths that leave the tree.
         providers: as for `tf_module`, plus those that only the state still uses. Sync keeps these until `--prune`.

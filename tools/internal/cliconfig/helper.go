@@ -92,7 +92,7 @@ func (h *helper) ask(ctx context.Context, environ []string, host string) (Token,
 	}
 	token, _ := answer["token"].(string)
 	if token == "" {
-		return Token{absent: fmt.Sprintf("%s has none for %s", origin, host)}, nil
+		return Token{absent: fmt.Sprintf("%s returned no credentials for %s", origin, host)}, nil
 	}
 	return newToken(token, origin), nil
 }

@@ -150,7 +150,7 @@ func (p Package) check() error {
 	case p.Mirror != "":
 		alone := p == Package{Mirror: p.Mirror, SHA256: p.SHA256}
 		if !alone || !fs.ValidPath(p.Mirror) || strings.Contains(p.Mirror, `\`) {
-			return errors.New("mirror is not a path below the root of a filesystem mirror, or is not alone with sha256")
+			return errors.New("mirror is not a path below the root of a filesystem mirror, or is combined with fields other than sha256")
 		}
 		return nil
 	}
@@ -175,7 +175,7 @@ func (f Facts) Verified(a provider.Address, v provider.Version) (*Verified, erro
 		}
 	}
 	if fact.Tier.Signed() != (fact.Signer != "") {
-		return nil, malformed(key, fmt.Errorf("signer %q does not go with tier %q", fact.Signer, fact.Tier))
+		return nil, malformed(key, fmt.Errorf("signer %q is inconsistent with tier %q", fact.Signer, fact.Tier))
 	}
 	return &fact, nil
 }

@@ -105,8 +105,8 @@ var values = []struct{ kind, text, reason string }{
 	{"verified", `{"zh":{"linux_amd64":"x"},"other":[],"signer":"F00D","tier":"partner"}`, "64 lower-case hex digits"},
 	{"verified", `{"zh":{},"other":["x"],"signer":"F00D","tier":"partner"}`, "64 lower-case hex digits"},
 	{"verified", `{"zh":{"Linux":"` + sum + `"},"other":[],"signer":"F00D","tier":"partner"}`, "Linux"},
-	{"verified", `{"zh":{},"other":[],"signer":"F00D","tier":"unsigned"}`, "does not go with"},
-	{"verified", `{"zh":{},"other":[],"signer":"","tier":"official"}`, "does not go with"},
+	{"verified", `{"zh":{},"other":[],"signer":"F00D","tier":"unsigned"}`, "is inconsistent with"},
+	{"verified", `{"zh":{},"other":[],"signer":"","tier":"official"}`, "is inconsistent with"},
 
 	{"signer", `{"fingerprints":["F00D"],"tier":"partner"}`, ""},
 	{"signer", `{"fingerprints":"F00D"}`, "string"},

@@ -117,7 +117,7 @@ func (r *Request) check() error {
 	}
 	switch {
 	case len(r.Platforms) == 0:
-		return errors.New(`no platform is named; write for example "platforms": ["linux_amd64"]`)
+		return errors.New(`"platforms" is empty; for example, write "platforms": ["linux_amd64"]`)
 	case r.Providers == nil:
 		return errors.New(`the field "providers" is missing; an empty array is fine`)
 	}

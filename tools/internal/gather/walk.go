@@ -150,7 +150,7 @@ func (r *root) visit(m *module, p moduleLocation) {
 			next.dir = filepath.Join(p.dir, source)
 			record = Record{Key: next.key, Source: cleanLocal(source), Dir: relative(r.dir, next.dir)}
 			if r.Within != "" && !filepath.IsLocal(relative(r.Within, next.dir)) {
-				r.report(hcl.DiagError, c.at, "%s leads out of the package", next.address)
+				r.report(hcl.DiagError, c.at, "%s is outside the module package", next.address)
 				continue
 			}
 			if p.prefix == "" {

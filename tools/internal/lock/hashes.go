@@ -227,7 +227,7 @@ func (r *run) compute(
 	ctx context.Context, release *resolve.Release, platforms []provider.Platform, dir string,
 ) (map[provider.Platform]provider.Hash, error) {
 	if r.Offline && len(platforms) > 0 {
-		r.report.differ(r.Lockfile, release.String(), "a dependency lock file lacks h1: hashes, or has other ones than recorded")
+		r.report.differ(r.Lockfile, release.String(), "a dependency lock file lacks h1: hashes, or its hashes differ from the recorded ones")
 		return nil, nil
 	}
 	hashes := make([]provider.Hash, len(platforms))

@@ -96,7 +96,7 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 		current := level
 		result.Answers, level = append(result.Answers, current...), nil
 		if o.Step != nil && len(current) > 0 {
-			o.Step(fmt.Sprintf("resolving %d modules", len(current)))
+			o.Step(fmt.Sprintf("resolving remote modules (%d)", len(current)))
 		}
 		var group sync.WaitGroup
 		for _, a := range current {

@@ -43,7 +43,7 @@ func TestLevels(t *testing.T) {
 	result := w.Resolve([]string{net + " ~> 5.8", net + "//modules/more 5.8.1"}, func(o *module.Options) {
 		o.Step = func(text string) { steps = append(steps, text) }
 	})
-	if want := []string{"resolving 2 modules", "resolving 1 modules"}; !slices.Equal(steps, want) {
+	if want := []string{"resolving remote modules (2)", "resolving remote modules (1)"}; !slices.Equal(steps, want) {
 		t.Errorf("steps %q, want %q", steps, want)
 	}
 	for _, a := range result.Answers {

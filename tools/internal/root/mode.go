@@ -30,7 +30,7 @@ func (r *run) whyStaged() (string, error) {
 	case r.InPlace != nil:
 		return "", os.RemoveAll(r.path("staged")) // the state is inspected again if in_place is removed
 	case len(r.Deps) > 0:
-		return "it has tfvars_deps; in_place = True changes their paths", nil
+		return "it has tfvars_deps; in_place = True would change the paths in those variables", nil
 	case r.staysStaged():
 		return "its state may depend on paths there; set in_place = True and review the plan to change that", nil
 	}

@@ -84,10 +84,10 @@ func (r *run) apply() (int, error) {
 	if change, err := r.changeSincePlan(saved); err != nil {
 		return 0, err
 	} else if change != "" {
-		r.say("%s has changed since the plan of %s. Planning again.", change, made)
+		r.say("%s has changed since the plan was saved at %s. Planning again.", change, made)
 		return r.applyLine(r.line)
 	}
-	r.say("Applying the plan of %s.", made)
+	r.say("Applying the plan saved at %s.", made)
 	if saved == r.planFile(destroySuffix) || readPlan(saved).destroys {
 		// People make such a plan to have a look, and forget it.
 		fmt.Fprint(r.Stderr, "It is a destroy plan. Enter yes to continue: ")

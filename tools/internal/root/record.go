@@ -175,7 +175,7 @@ func (r *run) adoptRecord(line commandLine) (backendNote, error) {
 	case !found || hasSettings || !isFirst && !hasChanged || plain.Type == local && r.source != r.packageDir:
 		return note, nil
 	case !note.Follows && r.line.command != "init" && location != r.location(r.currentBackend()):
-		return note, fmt.Errorf("%w: plain %s has been initialized for another state than %s.\n"+
+		return note, fmt.Errorf("%w: plain %s and %s are initialized with backends that select different states.\n"+
 			"To keep the target's:  bazel run %[3]s -- init\nTo change it:          bazel run %[3]s -- init -reconfigure -backend-config=…",
 			errBypassedState, r.Tool, r.Label)
 	case !note.Follows:

@@ -313,7 +313,7 @@ func TestModuleRules(t *testing.T) {
 		}},
 		{"R-MOD-63", func(w *moduletest.World) { // and none outside of the package
 			link := w.Host("files.acme.dev").File("/x.zip", registry.Files{"a/main.tf": moduletest.Call("b", "../../b", "")}.Zip())
-			w.Refuses(link+"//a", fact.BadResponse, "leads out of the package")
+			w.Refuses(link+"//a", fact.BadResponse, "outside the module package")
 		}},
 		{"R-MOD-63", func(w *moduletest.World) { // only folders that are called count
 			link := w.Host("files.acme.dev").File("/x.zip", registry.Files{

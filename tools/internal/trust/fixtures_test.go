@@ -105,7 +105,7 @@ func TestTableOfDefects(t *testing.T) {
 	}
 	const head = `This module and terraform 1.11.4 agree on %d of %d releases. The table says why they differ on others.
 
-| Release | What is special | Ours | terraform 1.11.4 | Why they differ | Rules |
+| Release | Description | rules_tf_mirror | terraform 1.11.4 | Why they differ | Rules |
 | --- | --- | --- | --- | --- | --- |
 `
 	table := fmt.Sprintf(head, agree, len(trustfixtures.All())) + rows.String()
