@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
@@ -57,15 +56,6 @@ func (m monorepo) seconds(script string) float64 {
 	start := time.Now()
 	m.sh(0, script)
 	return time.Since(start).Seconds()
-}
-
-// publish serves a real provider of an unpacked mirror as acme/NAME.
-func (m monorepo) publish(mirror, name string) {
-	found, _ := filepath.Glob(mirror + "/*/hashicorp/" + name + "/*/" + platform + "/terraform-provider-*")
-	binary, err := os.ReadFile(cmp.Or(found...))
-	m.must(err)
-	v := m.reg.Host(host).Provider("acme/"+name).Version("1.0.0", []string{platform})
-	v.Zip(platform).Files(registry.File{Name: v.ExecutableName(), Mode: 0o755, Content: binary, Deflate: true})
 }
 
 // BenchmarkPlan plans $ROOTS applied roots with the real random and null providers, beside $TERRAGRUNT. Both use the

@@ -116,6 +116,18 @@ func (m monorepo) root(dir, configuration, module, root string) {
 		fmt.Sprintf("tf_module(name = \"module\", %s)\ntf_root_module(name = \"tf\", module = \":module\", %s)\n", module, root))
 }
 
+// publish serves a real provider of an unpacked mirror as acme/NAME.
+func (m monorepo) publish(mirror, name string) {
+	found, _ := filepath.Glob(mirror + "/*/hashicorp/" + name + "/*/" + platform + "/terraform-provider-*")
+	if len(found) == 0 {
+		m.Fatalf("%s lacks hashicorp/%s", mirror, name)
+	}
+	binary, err := os.ReadFile(found[0])
+	m.must(err)
+	v := m.reg.Host(host).Provider("acme/"+name).Version("1.0.0", []string{platform})
+	v.Zip(platform).Files(registry.File{Name: v.ExecutableName(), Mode: 0o755, Content: binary, Deflate: true})
+}
+
 func (m monorepo) commit() { m.sh(0, "git add -A && git commit -q --allow-empty -m change") }
 
 func (m monorepo) command(script string) *exec.Cmd {

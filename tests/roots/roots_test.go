@@ -22,6 +22,8 @@ func TestRoots(t *testing.T) {
 	t.Run("changed", func(t *testing.T) { testChanged(m.in(t)) }) // first: it counts downloads
 	t.Run("rollout", func(t *testing.T) { testRollout(m.in(t)) })
 	t.Run("remote state", func(t *testing.T) { testRemoteState(m.in(t)) })
+	t.Run("unsaved state", func(t *testing.T) { testUnsavedState(m.in(t)) })
+	t.Run("shared file", func(t *testing.T) { testSharedFile(m.in(t)) })
 	t.Run("failure", func(t *testing.T) { testFailure(m.in(t)) })
 	t.Run("interrupt", func(t *testing.T) { testInterrupt(m.in(t)) })
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"rules_tf_mirror/tools/internal/changed"
 	"rules_tf_mirror/tools/internal/fact"
 	"rules_tf_mirror/tools/internal/printable"
 	"rules_tf_mirror/tools/internal/rollout"
@@ -133,11 +134,17 @@ func (c *rootsCommand) run(ctx context.Context) error {
 	if r.Launchers, err = s.build(ctx, r.Targets()); err != nil {
 		return err
 	}
+	if c.out != "" || c.from != "" {
+		r.Revision = changed.Revision(ctx, c.workspace)
+	}
 	ctx = c.holdSignals(ctx)
 	if s.saved == nil {
 		r.Plan(ctx)
 	} else if err := r.Restore(s.saved); err != nil {
 		return err
+	} else if planned := s.saved.Revision; planned != "" && r.Revision != "" && planned != r.Revision {
+		c.say("warning: the plans were made at %s, and this checkout is at %s. Plans include the configuration, "+
+			"but scripts and other files are read from this checkout", planned, r.Revision)
 	}
 	if c.verb == "apply" {
 		err = r.Apply(ctx, c.approval(ctx, r))

@@ -114,8 +114,8 @@ func (g *gatherer) readBlock(m *module, block *hcl.Block) {
 			m.add(kind+strings.Join(to, "."), r, false)
 		}
 	default:
-		if label == ArchiveType {
-			m.readArchive(block)
+		if argument := OutputArgument(block.Type, label); argument != "" {
+			m.readWritten(block, argument)
 		}
 		r.name = localName(attribute("provider"), label)
 		m.add(block.Type+" "+strings.Join(block.Labels, "."), r, content.Attributes["provider"] != nil)

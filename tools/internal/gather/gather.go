@@ -123,7 +123,7 @@ type Configuration struct {
 	Records     []Record            // of all modules that could be read, by key; with Options.Records
 	Local       []Call              // calls by path, except those inside remote modules
 	Paths       []Path              // with Options.Paths
-	Archives    []string            // absolute paths that archive_file blocks write; of a computed one, the known directory
+	Written     []Written
 
 	// Values that Inputs.Arguments give to the variables that commands other than `plan` need too.
 
@@ -166,7 +166,7 @@ func Read(dir string, o Options) (*Configuration, error) {
 	}
 	c := &Configuration{
 		Constraints: constraints, Aliases: root.scope.module.aliases(), Backend: root.scope.backend(), Records: root.records,
-		Local: root.local, Paths: root.paths, Archives: root.archives, MissingLocal: g.missingLocal, MissingRemote: g.missingRemote,
+		Local: root.local, Paths: root.paths, Written: root.written, MissingLocal: g.missingLocal, MissingRemote: g.missingRemote,
 	}
 	c.Static, c.Ephemeral = root.scope.earlyValues()
 	if err := g.err(); err != nil {

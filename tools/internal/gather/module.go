@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
 
 	"rules_tf_mirror/tools/internal/provider"
 )
@@ -59,7 +58,7 @@ type module struct {
 	locals     hcl.Attributes
 	encryption hcl.Blocks
 	paths      []pathExpression // with Options.Paths
-	archives   []hclsyntax.Expression
+	written    []writtenExpression
 }
 
 // requirement is what one place in a module wants of a provider.

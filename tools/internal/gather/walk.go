@@ -38,7 +38,7 @@ type root struct {
 	computed  int    // how many calls with a computed source or version were followed
 	local     []Call
 	paths     []Path
-	archives  []string
+	written   []Written
 }
 
 // Record is what terraform records of a module in modules.json (R-MOD-37).
@@ -138,7 +138,7 @@ func (r *root) visit(m *module, p moduleLocation) {
 			Want{q.version, p.address, r.show(q.at.Filename), q.at.Start.Line, label})
 	}
 	r.addPaths(m, p.scope)
-	r.addArchives(m, p.scope)
+	r.addWritten(m, p.scope)
 	for _, address := range slices.Sorted(maps.Keys(m.calls)) {
 		c, next := m.calls[address], p
 		c.source, c.version = r.argument(c, "source", p.scope), r.argument(c, "version", p.scope)

@@ -76,10 +76,10 @@ func (r *round) awaitUpstream(root *Root) bool {
 	for _, other := range r.upstream(root) {
 		r.await(other)
 		if !other.settled {
-			ready, root.Note = false, "needs "+other.Label
+			ready, root.Note = false, "provisional: needs "+other.Label
 		}
 		if other.isAbandoned() {
-			root.Status = Skipped
+			root.Status, root.Note = Skipped, "needs "+other.Label
 			break
 		}
 	}
@@ -100,7 +100,7 @@ func (r *round) advance(ctx context.Context, root *Root) (log string) {
 	case len(root.plan.Plan) == 0:
 		request.Action = step.PlanAndApply
 	default:
-		request.Action, request.Plan, request.Archives = step.Apply, root.plan.Plan, root.plan.Archives
+		request.Action, request.Plan, request.Archives, request.Kept = step.Apply, root.plan.Plan, root.plan.Archives, root.plan.Kept
 	}
 	watched := slices.Sorted(maps.Keys(root.watched))
 	if request.Action != step.Check { // a round is long, and other runs may apply the upstream roots meanwhile
@@ -128,7 +128,7 @@ func (r *round) planAgain(ctx context.Context, root *Root) (log string) {
 	log = r.plan(ctx, root)
 	root.settled = root.Status == Unchanged
 	if root.Status == Planned && root.Note == "" {
-		root.Note = "new plan, with the current upstream outputs"
+		root.Note = "new plan, with the current upstream outputs and shared files"
 	}
 	return log
 }

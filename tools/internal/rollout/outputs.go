@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/fact"
 	"rules_tf_mirror/tools/internal/once"
@@ -57,5 +58,9 @@ func (c *outputCache) digests(ctx context.Context, labels []string) map[string]s
 
 // mayReadRemoteState is true for an unchanged root without JSON: planning it again needs no confirmation if it stays unchanged.
 func (root *Root) mayReadRemoteState() bool {
-	return bytes.Contains(root.plan.JSON, []byte(`"terraform_remote_state"`)) || root.Status == Unchanged && len(root.plan.JSON) == 0
+	return root.readsRemoteState() || root.Status == Unchanged && len(root.plan.JSON) == 0
+}
+
+func (root *Root) readsRemoteState() bool {
+	return bytes.Contains(root.plan.JSON, []byte(`"terraform_remote_state"`)) || strings.Contains(root.log, "data.terraform_remote_state.")
 }

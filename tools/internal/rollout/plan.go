@@ -69,6 +69,9 @@ var (
 func (r *round) findAwaited(ctx context.Context, root *Root, log string) {
 	var awaited string
 	for _, diagnostic := range strings.Split("\n"+log, "\nError: ")[1:] {
+		if summary, _, _ := strings.Cut(diagnostic, "\n"); strings.HasSuffix(summary, ": Unable to read remote state") {
+			continue // tofu adds it to the error that has the cause
+		}
 		if awaited = r.supplier(ctx, root, diagnostic); awaited == "" {
 			return
 		}
@@ -101,15 +104,22 @@ func (r *round) supplier(ctx context.Context, root *Root, diagnostic string) str
 
 // markProvisional notes which plans the pending output changes may invalidate.
 func (r *Rollout) markProvisional() {
-	changing := map[string]bool{}
+	var changing []string
 	for _, root := range r.Roots {
-		changing[root.Label] = !root.settled && root.changesOutputs()
-		read := r.Upstream[root.Label]
-		if root.mayReadRemoteState() {
-			read = r.Upstream.Transitive(root.Label)
+		if !root.settled && root.changesOutputs() {
+			changing = append(changing, root.Label)
 		}
-		if i := slices.IndexFunc(read, func(label string) bool { return changing[label] }); i >= 0 && root.Note == "" {
-			root.Note = "provisional: outputs of " + read[i] + " will change"
+	}
+	for _, root := range r.Roots {
+		if root.Note != "" || root.settled {
+			continue
+		}
+		upstream := r.Upstream.Transitive(root.Label)
+		if i := slices.IndexFunc(upstream, func(label string) bool { return slices.Contains(changing, label) }); i >= 0 {
+			root.Note = "provisional: outputs of " + upstream[i] + " will change"
+		} else if len(upstream) == 0 && root.readsRemoteState() &&
+			slices.ContainsFunc(changing, func(label string) bool { return label != root.Label }) {
+			root.Note = "unordered: list the roots that its terraform_remote_state reads in after"
 		}
 	}
 }

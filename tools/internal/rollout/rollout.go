@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/rootgraph"
 	"rules_tf_mirror/tools/internal/step"
@@ -53,8 +54,9 @@ type Rollout struct {
 	Launchers  map[string]string // of Targets, by label
 	ArchiveDir string            // a temporary directory, which Apply and Save need
 	Jobs       int
-	KeepJSON   bool // for Save
-	Quiet      bool // log only failures
+	KeepJSON   bool   // for Save
+	Revision   string // for Save
+	Quiet      bool   // log only failures
 	Log        io.Writer
 }
 
@@ -97,6 +99,10 @@ func (r *Rollout) call(ctx context.Context, root *Root, request step.Request) (r
 	}
 	response, log, err := step.Call(ctx, launcher, nil, request)
 	switch {
+	case response.Unsaved != "":
+		root.Status, root.Note = Failed, "the state was not saved: push "+response.Unsaved
+	case err != nil && strings.Contains("\n"+log, "\nError: Saved plan is stale"):
+		root.Status, root.Note = Failed, "the state has changed since planning; nothing was applied"
 	case err != nil:
 		root.Status, root.Note = Failed, fmt.Sprintf("%s: %v", request.Action, err)
 		if ctx.Err() != nil {

@@ -27,12 +27,23 @@ func planned(t *testing.T, plan step.Response) *Rollout {
 	return &Rollout{Roots: []*Root{root}, Jobs: 1, Log: io.Discard}
 }
 
+func withBoth(t *testing.T, test func(t *testing.T, tool string)) {
+	t.Run("terraform", func(t *testing.T) { test(t, testtools.Terraform(t)) })
+	t.Run("tofu", func(t *testing.T) { test(t, testtools.Tofu(t)) })
+}
+
+func command(t *testing.T, tool, dir string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(t.Context(), tool, append([]string{"-chdir=" + dir}, args...)...)
+	cmd.Env = append(os.Environ(), "CHECKPOINT_DISABLE=1", "TF_CLI_CONFIG_FILE="+os.DevNull)
+	return cmd
+}
+
 // runIn returns a function that runs a tool in a directory, and returns its output.
 func runIn(t *testing.T, tool, dir string) func(args ...string) []byte {
 	return func(args ...string) []byte {
 		t.Helper()
-		cmd := exec.CommandContext(t.Context(), tool, append([]string{"-chdir=" + dir}, args...)...)
-		cmd.Env, cmd.Stderr = append(os.Environ(), "CHECKPOINT_DISABLE=1", "TF_CLI_CONFIG_FILE="+os.DevNull), t.Output()
+		cmd := command(t, tool, dir, args...)
+		cmd.Stderr = t.Output()
 		out, err := cmd.Output()
 		must(t, err)
 		return out
@@ -80,13 +91,42 @@ func TestProvisionalPlans(t *testing.T) {
 	add("net", `"output_changes": {"id": {"actions": ["update"]}}`)
 	add("direct", `"variables": {}`, "net")
 	add("indirect", reader, "direct")
-	add("ordered", `"variables": {}`, "direct")
+	add("unordered", reader)
+	add("independent", `"variables": {}`)
 	r.markProvisional()
+	want := map[string]string{"direct": "provisional", "indirect": "provisional", "unordered": "unordered"}
 	for _, root := range r.Roots {
-		if strings.Contains(root.Note, "net") != strings.HasSuffix(root.Label, "direct") {
+		if kind, _, _ := strings.Cut(root.Note, ":"); kind != want[root.Label] {
 			t.Errorf("%s has the note %q", root.Label, root.Note)
 		}
 	}
+}
+
+func TestWaitingForRemoteState(t *testing.T) {
+	withBoth(t, func(t *testing.T, tool string) {
+		dir := t.TempDir()
+		must(t, os.WriteFile(dir+"/main.tf", []byte(`data "terraform_remote_state" "net" {
+  backend = "local"
+  config  = { path = "net.tfstate" }
+}
+output "id" { value = data.terraform_remote_state.net.outputs.id }`), 0o600))
+		const other = `{"version": 4, "outputs": {"other": {"value": 1, "type": "number"}}}`
+		for _, c := range []struct {
+			state, added string
+			want         Status
+		}{
+			{"", "id", Waiting}, {`{"version": 4}`, "id", Waiting}, {other, "id", Waiting}, {other, "name", Failed}, {"damaged", "id", Failed},
+		} {
+			must(t, os.WriteFile(dir+"/net.tfstate", []byte(c.state), 0o600))
+			log, _ := command(t, tool, dir, "plan", "-no-color").CombinedOutput()
+			net := &Root{Node: rootgraph.Node{Label: "net"}, Status: Planned, Changes: []Change{{Action: "output", Address: c.added}}}
+			app := &Root{Node: rootgraph.Node{Label: "app"}, Status: Failed}
+			r := &round{Rollout: &Rollout{Roots: []*Root{net, app}, Upstream: rootgraph.Upstream{"app": {"net"}}}}
+			if r.findAwaited(t.Context(), app, string(log)); app.Status != c.want {
+				t.Errorf("%+v: got %s for\n%s", c, app.Status, log)
+			}
+		}
+	})
 }
 
 // Applying would make another plan than the one that was shown.

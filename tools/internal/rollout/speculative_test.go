@@ -7,8 +7,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
-
-	"rules_tf_mirror/tests/testtools"
 )
 
 const everyAction = `resource "terraform_data" "changed" { input = "old\n  # terraform_data.fake will be destroyed\n" }
@@ -22,31 +20,29 @@ output "it" { value = { key = "old" } }
 
 // The text of a plan must give the same changes as its JSON.
 func TestSpeculativeCounts(t *testing.T) {
-	for name, find := range map[string]func(testing.TB) string{"terraform": testtools.Terraform, "tofu": testtools.Tofu} {
-		t.Run(name, func(t *testing.T) {
-			dir := t.TempDir()
-			run := runIn(t, find(t), dir)
-			compare := func(configuration string, n int, flags ...string) (text string) {
-				t.Helper()
-				must(t, os.WriteFile(dir+"/main.tf", []byte(configuration), 0o600))
-				text = string(run(append([]string{"plan", "-out=plan"}, flags...)...))
-				want, err := readChanges(run("show", "-json", "plan"))
-				must(t, err)
-				got, ok := readSpeculative(text)
-				if diff := cmp.Diff(want, got, cmpopts.IgnoreFields(Change{}, "Attributes")); !ok || diff != "" || len(got) != n {
-					t.Fatalf("want %d changes; -JSON +text:\n%s\n%s", n, diff, text)
-				}
-				return text
+	withBoth(t, func(t *testing.T, tool string) {
+		dir := t.TempDir()
+		run := runIn(t, tool, dir)
+		compare := func(configuration string, n int, flags ...string) (text string) {
+			t.Helper()
+			must(t, os.WriteFile(dir+"/main.tf", []byte(configuration), 0o600))
+			text = string(run(append([]string{"plan", "-out=plan"}, flags...)...))
+			want, err := readChanges(run("show", "-json", "plan"))
+			must(t, err)
+			got, ok := readSpeculative(text)
+			if diff := cmp.Diff(want, got, cmpopts.IgnoreFields(Change{}, "Attributes")); !ok || diff != "" || len(got) != n {
+				t.Fatalf("want %d changes; -JSON +text:\n%s\n%s", n, diff, text)
 			}
-			compare(everyAction, 7) // in color
-			run("apply", "plan")
-			compare(everyAction+`output "only" { value = 1 }`, 1, "-no-color")
-			run("taint", "terraform_data.tainted")
-			const moved = "moved {\nfrom = terraform_data.old\nto = terraform_data.new\n}"
-			text := compare(strings.ReplaceAll(everyAction, "old", "new")+moved, 8, "-no-color", "-replace=terraform_data.requested")
-			if changes, ok := readSpeculative(strings.ReplaceAll(text, "will be destroyed", "will go")); ok {
-				t.Errorf("an unknown heading gives %v", changes)
-			}
-		})
-	}
+			return text
+		}
+		compare(everyAction, 7) // in color
+		run("apply", "plan")
+		compare(everyAction+`output "only" { value = 1 }`, 1, "-no-color")
+		run("taint", "terraform_data.tainted")
+		const moved = "moved {\nfrom = terraform_data.old\nto = terraform_data.new\n}"
+		text := compare(strings.ReplaceAll(everyAction, "old", "new")+moved, 8, "-no-color", "-replace=terraform_data.requested")
+		if changes, ok := readSpeculative(strings.ReplaceAll(text, "will be destroyed", "will go")); ok {
+			t.Errorf("an unknown heading gives %v", changes)
+		}
+	})
 }

@@ -35,9 +35,10 @@ var errModified = errors.New("missing or modified since planning. Copy the whole
 
 // Saved is a directory of plans.
 type Saved struct {
-	Schema  int                  `json:"schema"`
-	Roots   map[string]savedRoot `json:"roots"`
-	Deleted []string             `json:"deleted"`
+	Schema   int                  `json:"schema"`
+	Roots    map[string]savedRoot `json:"roots"`
+	Deleted  []string             `json:"deleted"`
+	Revision string               `json:"revision,omitempty"` // of the checkout that was planned
 
 	dir string
 }
@@ -48,6 +49,7 @@ type savedRoot struct {
 	SHA256   string            `json:"sha256"` // of its files, so that the plan that is applied is the one that is shown
 	Watched  map[string]string `json:"watched,omitempty"`
 	Archives map[string]string `json:"archives,omitempty"` // by output_path, the SHA-256 that names the file in archivesDir
+	Kept     map[string]string `json:"kept,omitempty"`
 	Outdated bool              `json:"outdated,omitempty"` // by a pending output change; earlier releases wrote it instead of Watched
 }
 
@@ -142,14 +144,17 @@ func (r *Rollout) Save(dir string) (err error) {
 			err = tree.Write(file, content, 0o600)
 		}
 	}
-	s := Saved{Schema: 1, Roots: map[string]savedRoot{}, Deleted: r.Deleted}
+	s := Saved{Schema: 1, Roots: map[string]savedRoot{}, Deleted: r.Deleted, Revision: r.Revision}
 	for _, root := range r.Roots {
 		sums := map[string]string{}
 		for name, file := range root.plan.Archives {
 			sums[name] = filepath.Base(file)
 			err = cmp.Or(err, tree.CopyFile(file, archivePath(dir, sums[name]), 0o600))
 		}
-		s.Roots[root.Label] = savedRoot{root.Status, root.plan.Upstream, root.checksum(), root.watched, sums, root.outdated}
+		s.Roots[root.Label] = savedRoot{
+			Status: root.Status, Upstream: root.plan.Upstream, SHA256: root.checksum(), Watched: root.watched, Archives: sums,
+			Kept: root.plan.Kept, Outdated: root.outdated,
+		}
 		write(planPath(dir, root.Label, planSuffix), root.plan.Plan)
 		write(planPath(dir, root.Label, jsonSuffix), root.plan.JSON)
 		write(planPath(dir, root.Label, logSuffix), []byte(root.log))
@@ -173,7 +178,8 @@ func (r *Rollout) Restore(s *Saved) error {
 			return err
 		}
 		root.plan = step.Response{
-			Changes: saved.Status == Planned, Plan: read(planSuffix), JSON: read(jsonSuffix), Upstream: saved.Upstream, Archives: archives,
+			Changes: saved.Status == Planned, Plan: read(planSuffix), JSON: read(jsonSuffix), Upstream: saved.Upstream,
+			Archives: archives, Kept: saved.Kept,
 		}
 		if root.log = string(read(logSuffix)); root.checksum() != saved.SHA256 {
 			return fmt.Errorf("%s: %w", planPath(s.dir, root.Label, ".*"), errModified)

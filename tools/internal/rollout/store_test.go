@@ -23,6 +23,7 @@ func TestSavedPlans(t *testing.T) {
 	for _, modified := range []string{planPath(dir, "//live:tf", planSuffix), archivePath(dir, sumOf("zip"))} {
 		plan := step.Response{
 			Changes: true, Plan: []byte("plan"), JSON: []byte(emptyPlanJSON), Upstream: "1", Archives: map[string]string{"fn.zip": archive},
+			Kept: map[string]string{"kubeconfig": sumOf("text")},
 		}
 		must(t, Reserve(dir, false), planned(t, plan).Save(dir))
 		saved, err := Open(dir)

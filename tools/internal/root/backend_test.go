@@ -5,6 +5,8 @@ import (
 	"net/http/httptest"
 	"os"
 	"testing"
+
+	"rules_tf_mirror/tools/internal/step"
 )
 
 func (p *project) useLocal(path string) { p.Backend = encode(settings{local: settings{"path": path}}) }
@@ -165,8 +167,17 @@ func TestUnsavedState(t *testing.T) {
 	defer server.Close()
 	p.Backend = encode(settings{"http": settings{"address": server.URL}})
 	p.write("live/errored.tfstate", "")
-	p.want(1, "live/errored.2.tfstate", "apply", "-auto-approve")
-	p.wantStates("live/errored.2.tfstate")
+	p.want(1, "live/errored.prod.tfstate", "apply", "-auto-approve")
+	p.wantStates("live/errored.prod.tfstate")
+
+	// In place, terraform writes the same file for every target and every failure.
+	p.write("live/backend.tf", backendBlock("http", ""))
+	for _, p.Label = range []string{"//live:prod", "//live:dev"} {
+		p.want(1, "state push", "apply", "-auto-approve")
+	}
+	p.wantStates("live/errored.dev.tfstate", "live/errored.prod.tfstate", "live/errored.prod@2.tfstate", "live/errored.tfstate")
+	p.stdin = encode(step.Request{Action: step.Plan})
+	p.stops(errUnsavedState, step.Command)
 }
 
 func TestWorkspaces(t *testing.T) {

@@ -40,11 +40,15 @@ func (l *lease) share() error {
 	return errors.Join(l.using.Unlock(), l.using.RLock(), l.preparing.Unlock())
 }
 
-// hold adds an exclusive lock, for a file that runs in other directories write too. It must follow share.
-func (l *lease) hold(ctx context.Context, name string) error {
+// hold adds a lock for a file that terraform writes, possibly from other directories too. It must follow share.
+func (l *lease) hold(ctx context.Context, name string, exclusive bool) error {
 	lock := flock.New(name)
 	l.held = append(l.held, lock)
-	_, err := lock.TryLockContext(ctx, lockRetry)
+	take := lock.TryRLockContext
+	if exclusive {
+		take = lock.TryLockContext
+	}
+	_, err := take(ctx, lockRetry)
 	return err
 }
 

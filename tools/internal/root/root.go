@@ -61,6 +61,7 @@ type run struct {
 
 	callerEnviron []string // without the target's env, which must not reach upstream roots
 	received      received
+	unsaved       string // the file with a state that this run could not save
 
 	// Set by enter.
 
@@ -167,7 +168,7 @@ func (r *run) ready(ctx context.Context) error {
 		return err
 	}
 	// After an interrupt this process is about to exit, and would leave terraform running.
-	return errors.Join(r.bindUpstream(), ctx.Err())
+	return errors.Join(r.checkUnsavedState(), r.bindUpstream(), ctx.Err())
 }
 
 // command prepares a run of terraform in the module's directory. It must not need to start the unused providers.
@@ -193,7 +194,8 @@ func (r *run) terraform(line commandLine) (int, error) {
 	if code == 1 {
 		err = errors.Join(err, r.forgetInit())
 	}
-	if now := signature(unsaved); now != "" && (now != before || r.isStaged()) {
+	mayBeOwn := code != 0 && line.command != "plan" // another target may run in this directory
+	if now := signature(unsaved); now != "" && (now != before && mayBeOwn || r.isStaged()) {
 		err = errors.Join(err, r.keepUnsavedState(unsaved))
 	}
 	return code, err

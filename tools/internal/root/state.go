@@ -5,8 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
-	"os"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -113,21 +111,3 @@ func (r *run) dependsOnTree(s state) bool {
 }
 
 func sameFile(a, b string) bool { return exists(b) && load(a) == load(b) }
-
-// erroredState is where terraform leaves a state that the backend did not take. It is the only copy.
-const erroredState = "errored.tfstate"
-
-// keepUnsavedState moves such a state out of a staged tree, and says how to push it.
-func (r *run) keepUnsavedState(file string) (err error) {
-	if r.isStaged() {
-		kept := filepath.Join(r.packageDir, erroredState)
-		for n := 2; exists(kept); n++ {
-			kept = filepath.Join(r.packageDir, fmt.Sprintf("errored.%d.tfstate", n))
-		}
-		if err = os.Rename(file, kept); err == nil {
-			file = kept
-		}
-	}
-	r.say("\nThe state is in %s now. To write it to the backend:\nbazel run %s -- state push %[1]s", file, r.Label)
-	return err
-}

@@ -37,6 +37,9 @@ func (r *run) serveStep(ctx context.Context) error {
 	response, err := r.runStep(ctx, request)
 	if errors.Is(err, errWaiting) {
 		response.Waiting = err.Error()
+	} else if err != nil && r.unsaved != "" {
+		r.say("%v", err)
+		response.Unsaved = r.show(r.unsaved)
 	} else if err != nil {
 		return err
 	}
@@ -95,11 +98,14 @@ func (r *run) runStep(ctx context.Context, request step.Request) (response step.
 		response.Outputs, err = r.readOutputs(ctx)
 		return response, err
 	}
-	if err := r.lockArchives(ctx); err != nil {
+	if err := r.lockWritten(ctx); err != nil {
 		return response, err
 	}
 	if request.Action == step.Plan {
 		return r.planStep(ctx, request)
+	}
+	if r.isOverwritten(request.Kept) {
+		return step.Response{Stale: true}, nil
 	}
 	if err := errors.Join(r.restoreArchives(request.Archives), ctx.Err()); err != nil {
 		return response, err
@@ -131,8 +137,8 @@ func (r *run) planStep(ctx context.Context, request step.Request) (response step
 		return response, err
 	}
 	response.JSON, err = r.showPlan(ctx)
-	if err == nil && response.Changes && request.ArchiveDir != "" && len(r.config.Archives) > 0 {
-		response.Archives, err = r.saveArchives(response.JSON, request.ArchiveDir)
+	if err == nil && response.Changes && request.ArchiveDir != "" && len(r.config.Written) > 0 {
+		err = r.recordWritten(&response, request.ArchiveDir)
 	}
 	return response, err
 }

@@ -56,7 +56,8 @@ func (r *run) readUpstream(ctx context.Context, known map[string]step.OutputSet)
 			name := upstream.Variables[variable]
 			output, found := outputs[name]
 			if !found {
-				return fmt.Errorf("%w: the state of %s has no output %q. Apply that root first", errWaiting, upstream.Label, name)
+				return fmt.Errorf("%w: the state of %s has no output %q. Apply that root first, or correct the name",
+					errWaiting, upstream.Label, name)
 			}
 			r.received.values[variable] = output
 		}

@@ -43,13 +43,15 @@ type Request struct {
 
 	Plan     []byte            // Apply
 	Archives map[string]string // Apply
+	Kept     map[string]string // Apply
 	Upstream string            // Check and Apply
 }
 
-// Response is the result of a step that did not fail.
+// Response is the result of a step. A step that fails has none, unless it sets Unsaved.
 type Response struct {
 	Waiting string // names an input that does not exist; nothing was done
-	Stale   bool   // the upstream outputs differ from the request's; nothing was done
+	Stale   bool   // the upstream outputs or the kept files differ from the request's; nothing was done
+	Unsaved string // the file with a state that the backend did not take, relative to the workspace
 
 	Outputs OutputSet // Plan returns them too if that needs no command; nil otherwise
 
@@ -59,6 +61,7 @@ type Response struct {
 	Upstream string // a digest of the upstream outputs; empty if there is no upstream root
 	// Archives has copies of the archives that planning has written, by output_path. A copy is named after its SHA-256.
 	Archives map[string]string
+	Kept     map[string]string // by path, the SHA-256 of each managed file that the plan leaves as it is
 }
 
 // OutputSet has the outputs of a root module, by name.

@@ -4,7 +4,10 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
+
+	"github.com/gofrs/flock"
 
 	"rules_tf_mirror/tools/internal/gather"
 	"rules_tf_mirror/tools/internal/provider"
@@ -95,17 +98,19 @@ func TestArchiveLocks(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer r.lease.release()
-		if err := r.lockArchives(t.Context()); err != nil || len(r.lease.held) != 1 || !r.lease.held[0].Locked() {
-			t.Fatalf("%s holds %v: %v", name, r.lease.held, err)
+		err = r.lockWritten(t.Context())
+		i := slices.IndexFunc(r.lease.held, (*flock.Flock).Locked)
+		if err != nil || i < 0 {
+			t.Fatalf("%s has no exclusive lock: %v", name, err)
 		}
-		return r.lease.held[0].Path()
+		return r.lease.held[i].Path()
 	}
 	block := func(path string) string { return `data "archive_file" "it" { output_path = "` + path + `" }` }
 	first := lockOf("a/main.tf", block("../shared/new/f.zip"))
 	for name, configuration := range map[string]string{
 		"b/main.tf":      block("${abspath(path.module)}/../link/new/f.zip"),
 		"c/main.tf":      block(filepath.ToSlash(top) + "/shared/new/f.zip"),
-		"d/main.tf.json": `{"resource": {"archive_file": {"it": {"output_path": "${path.root}/../shared/new/f.zip"}}}}`,
+		"d/main.tf.json": `{"data": {"archive_file": {"it": {"output_path": "${path.root}/../shared/new/f.zip"}}}}`,
 	} {
 		if lockOf(name, configuration) != first {
 			t.Errorf("%s does not wait", configuration)
