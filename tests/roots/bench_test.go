@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -61,6 +62,7 @@ func (m monorepo) seconds(script string) float64 {
 // BenchmarkPlan plans $ROOTS applied roots with the real random and null providers, beside $TERRAGRUNT. Both use the
 // same states and lock files. A fresh checkout keeps only the download caches: Bazel has no server and no output base.
 // In "aws" the roots also require that provider, so terraform verifies it and loads its schema. Nothing configures it.
+// It reports medians.
 //
 //	go test -run '^$' -bench . -benchtime 1x ./tests/roots
 func BenchmarkPlan(b *testing.B) {
@@ -101,17 +103,24 @@ sed s,../../service,./service, $d/main.tf > ../$d/main.tf; done`)
 		"terraform -chdir=live/r0 plan -lock=false -detailed-exitcode", runtime.NumCPU())
 	m.commit()
 	m.sh(0, "cd ../live/r0; "+theirs+"-- init")
+	samples := map[string][]float64{}
+	record := func(unit string, value float64) { samples[unit] = append(samples[unit], value) }
 	for b.Loop() {
 		m.sh(0, "bazel clean --expunge; git clean -qfdx live .bazel-tf; rm -rf ../live/*/.terragrunt-cache ../live/*/.terraform")
 		m.reg.Reset()
 		for _, run := range []string{"fresh", "repeat"} {
 			a, z := m.seconds(ours+"plan --detailed-exitcode"), m.seconds("cd ../live; "+theirs+"-- plan -detailed-exitcode")
-			b.ReportMetric(a, run+"-s")
-			b.ReportMetric(z, run+"-terragrunt-s")
-			b.ReportMetric(z/a, run+"-speedup")
+			record(run+"-s", a)
+			record(run+"-terragrunt-s", z)
+			record(run+"-speedup", z/a)
 		}
-		b.ReportMetric(m.seconds(bare), "terraform-only-s")
+		record("terraform-only-s", m.seconds(bare))
 		m.equal(m.reg.Counts()[registry.EndpointZip], 0)
+	}
+	for unit, values := range samples {
+		b.Logf("%s: %.2f", unit, values)
+		slices.Sort(values)
+		b.ReportMetric(values[len(values)/2], unit)
 	}
 }
 

@@ -4,6 +4,7 @@
 package roots
 
 import (
+	"archive/zip"
 	"bytes"
 	"encoding/json"
 	"errors"
@@ -125,7 +126,16 @@ func (m monorepo) publish(mirror, name string) {
 	binary, err := os.ReadFile(found[0])
 	m.must(err)
 	v := m.reg.Host(host).Provider("acme/"+name).Version("1.0.0", []string{platform})
-	v.Zip(platform).Files(registry.File{Name: v.ExecutableName(), Mode: 0o755, Content: binary, Deflate: true})
+	// A file, since the registry hashes content in memory at every request.
+	file, err := os.Create(m.top + "/" + name + ".zip")
+	m.must(err)
+	archive, header := zip.NewWriter(file), &zip.FileHeader{Name: v.ExecutableName(), Method: zip.Deflate}
+	header.SetMode(0o755)
+	entry, err := archive.CreateHeader(header)
+	m.must(err)
+	_, err = entry.Write(binary)
+	m.must(err, archive.Close(), file.Close())
+	v.Zip(platform).RawFile(file.Name())
 }
 
 func (m monorepo) commit() { m.sh(0, "git add -A && git commit -q --allow-empty -m change") }
