@@ -89,9 +89,10 @@ func (r *Rollout) upstream(root *Root) []*Root {
 
 // call runs a step. Unless it succeeds, it sets the root's status.
 func (r *Rollout) call(ctx context.Context, root *Root, request step.Request) (response step.Response, log string, ok bool) {
+	const interruptedEarly = "interrupted before it started"
 	launcher := r.Launchers[root.Label]
 	if ctx.Err() != nil {
-		root.Status, root.Note = Skipped, "interrupted before it started"
+		root.Status, root.Note = Skipped, interruptedEarly
 		return response, "", false
 	} else if launcher == "" {
 		root.Status, root.Note = Failed, "the build failed"
@@ -101,6 +102,10 @@ func (r *Rollout) call(ctx context.Context, root *Root, request step.Request) (r
 	switch {
 	case response.Unsaved != "":
 		root.Status, root.Note = Failed, "the state was not saved: push "+response.Unsaved
+	case response.NotStarted && ctx.Err() != nil:
+		root.Status, root.Note, log = Skipped, interruptedEarly, ""
+	case response.NotStarted:
+		root.Status, root.Note = Failed, "nothing was applied"
 	case err != nil && strings.Contains("\n"+log, "\nError: Saved plan is stale"):
 		root.Status, root.Note = Failed, "the state has changed since planning; nothing was applied"
 	case err != nil:

@@ -176,8 +176,13 @@ func TestUnsavedState(t *testing.T) {
 		p.want(1, "state push", "apply", "-auto-approve")
 	}
 	p.wantStates("live/errored.dev.tfstate", "live/errored.prod.tfstate", "live/errored.prod@2.tfstate", "live/errored.tfstate")
-	p.stdin = encode(step.Request{Action: step.Plan})
-	p.stops(errUnsavedState, step.Command)
+	p.Label = "//live:prod"
+	for _, want := range []string{"live/errored.prod.tfstate", "live/errored.prod@2.tfstate", ""} {
+		if got := p.step(step.Request{Action: step.Plan}); got.Unsaved != want || got.Changes != (want == "") {
+			t.Errorf("unsaved: %q, want %q; planned: %t", got.Unsaved, want, got.Changes)
+		}
+		p.must(os.RemoveAll(want))
+	}
 }
 
 func TestWorkspaces(t *testing.T) {

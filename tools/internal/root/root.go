@@ -61,7 +61,8 @@ type run struct {
 
 	callerEnviron []string // without the target's env, which must not reach upstream roots
 	received      received
-	unsaved       string // the file with a state that this run could not save
+	unsaved       string // the file with a state that the backend lacks
+	applying      bool   // a step has started terraform apply
 
 	// Set by enter.
 

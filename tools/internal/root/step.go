@@ -35,12 +35,17 @@ func (r *run) serveStep(ctx context.Context) error {
 	responses := json.NewEncoder(r.Stdout)
 	r.Stdout = r.Stderr
 	response, err := r.runStep(ctx, request)
-	if errors.Is(err, errWaiting) {
+	switch {
+	case err == nil:
+	case errors.Is(err, errWaiting):
 		response.Waiting = err.Error()
-	} else if err != nil && r.unsaved != "" {
+	case r.unsaved != "":
 		r.say("%v", err)
 		response.Unsaved = r.show(r.unsaved)
-	} else if err != nil {
+	case r.line.command == "apply" && !r.applying:
+		r.say("%v", err)
+		response.NotStarted = true
+	default:
 		return err
 	}
 	return responses.Encode(response)
@@ -110,6 +115,7 @@ func (r *run) runStep(ctx context.Context, request step.Request) (response step.
 	if err := errors.Join(r.restoreArchives(request.Archives), ctx.Err()); err != nil {
 		return response, err
 	}
+	r.applying = true
 	return response, r.failure(r.applyLine(r.line))
 }
 

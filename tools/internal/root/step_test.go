@@ -59,6 +59,16 @@ plan { method = method.aes_gcm.it }`)
 	})
 }
 
+func TestApplyThatDoesNotStart(t *testing.T) {
+	p := withTerraform(t)
+	plan := p.step(step.Request{Action: step.Plan})
+	apply := step.Request{Action: step.Apply, Plan: plan.Plan, Archives: map[string]string{"function.zip": p.top + "/missing"}}
+	if response := p.step(apply); !response.NotStarted {
+		t.Errorf("got %+v", response)
+	}
+	p.wantStates()
+}
+
 func TestUpstreamOutputInFingerprint(t *testing.T) {
 	p := withTerraform(t)
 	p.receive(`"first"`, false)

@@ -1,8 +1,8 @@
 package root
 
 import (
-	"errors"
 	"fmt"
+	"io/fs"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -15,15 +15,10 @@ import (
 // of any target in the same working directory overwrites it.
 const erroredState = "errored.tfstate"
 
-var errUnsavedState = errors.New("an earlier run could not save its state")
-
-// unsavedFile returns where the target keeps its nth unsaved state.
-func (r *run) unsavedFile(n int) string {
+// unsavedStem begins the names of the target's unsaved states. Those after the first go on with "@" and a number.
+func (r *run) unsavedStem() string {
 	_, name, _ := strings.Cut(r.Label, ":")
-	if name = url.QueryEscape(name); n > 1 {
-		name += fmt.Sprintf("@%d", n)
-	}
-	return filepath.Join(r.packageDir, "errored."+name+".tfstate")
+	return "errored." + url.QueryEscape(name)
 }
 
 func (r *run) pushAdvice(file string) string {
@@ -32,13 +27,14 @@ func (r *run) pushAdvice(file string) string {
 
 // keepUnsavedState gives an erroredState the target's name, in its package.
 func (r *run) keepUnsavedState(file string) error {
-	n := 1
-	for exists(r.unsavedFile(n)) {
-		n++
+	stem := filepath.Join(r.packageDir, r.unsavedStem())
+	kept := stem + ".tfstate"
+	for n := 2; exists(kept); n++ {
+		kept = fmt.Sprintf("%s@%d.tfstate", stem, n)
 	}
-	err := os.Rename(file, r.unsavedFile(n))
+	err := os.Rename(file, kept)
 	if r.unsaved = file; err == nil {
-		r.unsaved = r.unsavedFile(n)
+		r.unsaved, err = kept, os.Chmod(kept, 0o600)
 	}
 	r.say("\nThe unsaved state is in %s. %s", r.show(r.unsaved), r.pushAdvice(r.unsaved))
 	if r.isStaged() {
@@ -53,12 +49,16 @@ func (r *run) keepUnsavedState(file string) error {
 // checkUnsavedState reports that planning would ignore resources that only an unsaved state has. A step stops, since
 // its plan may be applied unattended.
 func (r *run) checkUnsavedState() error {
-	file := r.unsavedFile(1)
-	if !exists(file) || !r.line.plans() && r.line.command != "apply" {
+	first, _ := fs.Glob(os.DirFS(r.packageDir), r.unsavedStem()+".tfstate")
+	later, _ := fs.Glob(os.DirFS(r.packageDir), r.unsavedStem()+"@*.tfstate")
+	names := append(first, later...)
+	if len(names) == 0 || !r.line.plans() && r.line.command != "apply" {
 		return nil
 	}
-	err := fmt.Errorf("%w, which is in %s. %s", errUnsavedState, r.show(file), r.pushAdvice(file))
+	file := filepath.Join(r.packageDir, names[0])
+	err := fmt.Errorf("an earlier run could not save its state, which is in %s. %s", r.show(file), r.pushAdvice(file))
 	if r.isStep() {
+		r.unsaved = file
 		return err
 	}
 	r.say("Warning: %v", err)

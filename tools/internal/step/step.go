@@ -47,11 +47,12 @@ type Request struct {
 	Upstream string            // Check and Apply
 }
 
-// Response is the result of a step. A step that fails has none, unless it sets Unsaved.
+// Response is the result of a step. A step that fails has none, unless it sets Unsaved or NotStarted.
 type Response struct {
-	Waiting string // names an input that does not exist; nothing was done
-	Stale   bool   // the upstream outputs or the kept files differ from the request's; nothing was done
-	Unsaved string // the file with a state that the backend did not take, relative to the workspace
+	Waiting    string // names an input that does not exist; nothing was done
+	Stale      bool   // the upstream outputs or the kept files differ from the request's; nothing was done
+	Unsaved    string // the file with a state that the backend did not take, relative to the workspace
+	NotStarted bool   // an apply has failed or was interrupted before terraform started
 
 	Outputs OutputSet // Plan returns them too if that needs no command; nil otherwise
 
