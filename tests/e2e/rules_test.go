@@ -213,7 +213,7 @@ genrule(name = "zip", outs = ["code.txt"], cmd = "printf code > $@")
 	run("demo_pet.pet", "state", "list")
 	run("1 to add", "plan", "-no-color")
 	p.write("live/prod.tfvars", "name = \"edited\"\n")
-	p.fail([]string{"The configuration has changed since the plan of", "edited a+b code"},
+	p.fail([]string{"configuration has changed", "edited a+b code"},
 		"run", "//live:prod", "--", "apply", "-no-color", "-input=false")
 	plan := filepath.Join(p.scratch, "prod.tfplan")
 	run("1 to add, 0 to change, 0 to destroy", "plan", "-no-color", "-out="+plan)
