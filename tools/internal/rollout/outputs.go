@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/fact"
@@ -47,13 +48,24 @@ func (c *outputCache) forget(labels ...string) {
 	}
 }
 
-// digests is like read, with a digest in place of each root's outputs.
+// digests returns a digest of each root's outputs, by label. It is empty if the state cannot be read.
 func (c *outputCache) digests(ctx context.Context, labels []string) map[string]string {
 	all := map[string]string{}
+	for _, label := range labels {
+		all[label] = ""
+	}
 	for label, outputs := range c.read(ctx, labels) {
 		all[label] = fmt.Sprintf("%x", sha256.Sum256(fact.Encode(outputs)))
 	}
 	return all
+}
+
+// watch returns the digests for Root.watched. The run may lack access to the state of a root that is not selected. A
+// selected root stays, so that a transient read error invalidates the plan instead of disabling the comparison.
+func (r *round) watch(ctx context.Context, root *Root) map[string]string {
+	watched := r.outputs.digests(ctx, r.Upstream.Transitive(root.Label))
+	maps.DeleteFunc(watched, func(label, digest string) bool { return digest == "" && r.selected(label) == nil })
+	return watched
 }
 
 // mayReadRemoteState is true for an unchanged root without JSON: planning it again needs no confirmation if it stays unchanged.

@@ -37,7 +37,7 @@ func (r *round) plan(ctx context.Context, root *Root) (log string) {
 	root.Note, root.Counts, root.Changes, root.watched, root.approved, root.outdated = "", nil, nil, nil, false, false
 	var watched map[string]string
 	if r.keepsPlans() { // before planning, so that a change during it counts
-		watched = r.outputs.digests(ctx, r.Upstream.Transitive(root.Label))
+		watched = r.watch(ctx, root)
 	}
 	var ok bool
 	root.plan, root.log, ok = r.call(ctx, root, step.Request{
@@ -89,8 +89,8 @@ func (r *round) supplier(ctx context.Context, root *Root, diagnostic string) str
 	}
 	supplies := func(c Change) bool { return c.isOutput() && (lacksState || c.Address == output[1]) }
 	for _, label := range slices.Backward(r.Upstream.Transitive(root.Label)) {
-		if i := slices.IndexFunc(r.Roots, func(other *Root) bool { return other.Label == label }); i >= 0 {
-			if r.await(r.Roots[i]); r.Roots[i].Status == Waiting || slices.ContainsFunc(r.Roots[i].Changes, supplies) {
+		if other := r.selected(label); other != nil {
+			if r.await(other); other.Status == Waiting || slices.ContainsFunc(other.Changes, supplies) {
 				return label
 			}
 		} else if lacksState {

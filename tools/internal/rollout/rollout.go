@@ -83,6 +83,14 @@ func (r *Rollout) Has(statuses ...Status) bool {
 	return slices.ContainsFunc(r.Roots, func(root *Root) bool { return slices.Contains(statuses, root.Status) })
 }
 
+// selected returns the root with a label, or nil if it is not selected.
+func (r *Rollout) selected(label string) *Root {
+	if i := slices.IndexFunc(r.Roots, func(root *Root) bool { return root.Label == label }); i >= 0 {
+		return r.Roots[i]
+	}
+	return nil
+}
+
 func (r *Rollout) upstream(root *Root) []*Root {
 	return slices.DeleteFunc(slices.Clone(r.Roots), func(other *Root) bool { return !slices.Contains(root.After, other.Label) })
 }

@@ -129,6 +129,26 @@ output "id" { value = data.terraform_remote_state.net.outputs.id }`), 0o600))
 	})
 }
 
+// Without launchers, no state is readable at planning. It becomes readable before the apply.
+func TestUnreadableUpstream(t *testing.T) {
+	for _, selected := range []bool{false, true} {
+		r := planned(t, step.Response{Changes: true, Plan: []byte("plan"), JSON: []byte(emptyPlanJSON)})
+		app := r.Roots[0]
+		r.Upstream = rootgraph.Upstream{app.Label: {"middle"}, "middle": {"net"}}
+		if selected {
+			r.Roots = append(r.Roots, &Root{Node: rootgraph.Node{Label: "net"}})
+		}
+		app.watched = (&round{Rollout: r, outputs: &outputCache{}}).watch(t.Context(), app)
+		applying := &round{Rollout: r, outputs: &outputCache{}}
+		applying.outputs.offer(t.Context(), "net", step.OutputSet{})
+		app.Status = Unchanged // so that advance compares with the offered outputs
+		applying.advance(t.Context(), app)
+		if discarded := len(app.plan.Plan) == 0; discarded != selected {
+			t.Errorf("selected: %t, plan discarded: %t", selected, discarded)
+		}
+	}
+}
+
 // Applying would make another plan than the one that was shown.
 func TestSpeculativePlanIsNotApplied(t *testing.T) {
 	r := planned(t, step.Response{Changes: true})
