@@ -179,9 +179,15 @@ func (w *Workspace) staleModules(d *directory) []*rule.Rule {
 
 // lookUp returns the package and name of a label that is written in a package. The package is nil if it was not walked.
 func (w *Workspace) lookUp(from *directory, text string) (*directory, string) {
+	dir, name := from.splitLabel(text)
+	return w.dirs[dir], name
+}
+
+// splitLabel returns the directory and the name of a label. Both are empty unless it is in the main repository.
+func (d *directory) splitLabel(text string) (dir, name string) {
 	l, err := label.Parse(text)
-	if err != nil || l.Repo != "" && l.Repo != "@" && l.Repo != from.config.RepoName {
-		return nil, ""
+	if err != nil || l.Repo != "" && l.Repo != "@" && l.Repo != d.config.RepoName {
+		return "", ""
 	}
-	return w.dirs[path.Clean(l.Abs("", from.pkg()).Pkg)], l.Name
+	return path.Clean(l.Abs("", d.pkg()).Pkg), l.Name
 }

@@ -2,10 +2,10 @@ package buildgen
 
 import (
 	"fmt"
+	"io/fs"
 	"path"
 	"slices"
 
-	"github.com/bazelbuild/bazel-gazelle/label"
 	"github.com/bazelbuild/bazel-gazelle/rule"
 
 	"rules_tf_mirror/tools/internal/gather"
@@ -146,11 +146,7 @@ func (w *Workspace) exportVarFiles(r *root) {
 
 // warnIfIgnored reports a variable file that other checkouts will lack.
 func (w *Workspace) warnIfIgnored(r *root, text string) {
-	l, err := label.Parse(text)
-	if err != nil || l.Repo != "" {
-		return
-	}
-	if file := path.Join(".", l.Abs("", r.pkg.pkg()).Pkg, l.Name); w.isIgnored(file) {
+	if file := path.Join(r.pkg.splitLabel(text)); fs.ValidPath(file) && w.isIgnored(file) {
 		w.warn("%s is in var_files of %s, but Git ignores it. Commit it with `git add -f`, or pass it with -var-file", file, r.label())
 	}
 }

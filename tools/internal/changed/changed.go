@@ -65,7 +65,7 @@ func (c *Change) Select(g *rootgraph.Graph) map[string]string {
 	}
 	for _, root := range g.Roots {
 		g.Walk([]string{root}, func(label string, rule *rootgraph.Rule) bool {
-			if selected[root] == "" && rule != nil && rule.Kind == rootgraph.RootKind {
+			if selected[root] == "" && rule.IsRoot() {
 				if _, known := own[label]; !known {
 					own[label] = c.reason(g, rule)
 				}
@@ -95,7 +95,7 @@ func (c *Change) reason(g *rootgraph.Graph, root *rootgraph.Rule) string {
 	g.Walk([]string{root.Label}, func(label string, rule *rootgraph.Rule) bool {
 		pkg := c.path(rootgraph.Package(label))
 		switch {
-		case file != "", rule != nil && rule != root && rule.Kind == rootgraph.RootKind:
+		case file != "", rule != root && rule.IsRoot():
 			return false
 		case rootgraph.IsExternal(label):
 			opaque = opaque || !implicitInput.MatchString(label)

@@ -19,7 +19,7 @@ type Directory struct {
 	HasBackend  bool
 	Local       []Call   // as in Configuration
 	Paths       []Path   // with Options.Paths
-	Outputs     []string // files that it writes, relative to it; with Options.Paths
+	Outputs     []string // files that it writes, relative to it
 	Modules     []Module // known remote modules, transitively
 	Unknown     []Call   // of other remote modules
 	Warnings    []string

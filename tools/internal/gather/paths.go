@@ -32,11 +32,6 @@ var (
 		"chart": true, "filename": true, "script": true, "source_dir": true, "source_file": true, "source_path": true,
 		"context": false, "path": false, "source": false, "working_dir": false, "workspace_dir": false,
 	}
-	// outputArguments name the file that a block writes.
-	outputArguments = map[string]string{
-		"data archive_file": "output_path", "resource archive_file": "output_path",
-		"resource local_file": "filename", "resource local_sensitive_file": "filename",
-	}
 )
 
 // pathExpression is an expression that may be a path.
@@ -45,7 +40,6 @@ type pathExpression struct {
 	pattern hcl.Expression         // of fileset
 	partial bool
 	inText  bool // the path is a word in a longer text, such as a command
-	output  bool // the module writes the file
 	at      hcl.Range
 	source  string
 }
@@ -68,9 +62,6 @@ func findPaths(f *hcl.File) (found []pathExpression) {
 		case *hclsyntax.Block:
 			for name, attribute := range node.Body.Attributes {
 				seen[attribute.Expr] = node.Type == "backend" || node.Type == "module" && name == "source"
-				if len(node.Labels) > 0 && outputArguments[node.Type+" "+node.Labels[0]] == name {
-					add(attribute.Expr, pathExpression{parts: templateParts(attribute.Expr), output: true})
-				}
 			}
 		case *hclsyntax.Attribute:
 			addArgument(node.Name, node.Expr)
@@ -136,7 +127,7 @@ func isAbsolute(expr hclsyntax.Expression) bool {
 func (r *root) addPaths(m *module, s *scope) {
 	for _, e := range m.paths {
 		name, complete := s.knownPath(e.parts, e.inText)
-		if e.output || name == "" || path.IsAbs(name) || filepath.IsAbs(name) || strings.HasPrefix(name, "~") {
+		if name == "" || path.IsAbs(name) || filepath.IsAbs(name) || strings.HasPrefix(name, "~") {
 			continue
 		}
 		p := Path{Partial: e.partial || !complete, File: r.show(e.at.Filename), Line: e.at.Start.Line, Expression: e.source}
@@ -152,19 +143,6 @@ func (r *root) addPaths(m *module, s *scope) {
 		p.Name = r.show(filepath.Join(r.dir, name))
 		r.paths = append(r.paths, p)
 	}
-}
-
-// outputs returns the files that the root module itself writes, relative to its directory.
-func (r *root) outputs() (names []string) {
-	for _, e := range r.scope.module.paths {
-		if !e.output {
-			continue
-		}
-		if name, complete := r.scope.knownPath(e.parts, false); complete && !path.IsAbs(name) {
-			names = append(names, name)
-		}
-	}
-	return names
 }
 
 // knownPath concatenates parts up to the first unknown one, and then returns the directory that is known.

@@ -1,6 +1,7 @@
 package gather
 
 import (
+	"path"
 	"path/filepath"
 
 	"github.com/hashicorp/hcl/v2"
@@ -9,8 +10,13 @@ import (
 
 // Written is a file that a well-known resource or data source writes.
 type Written struct {
-	File       string // absolute; of a computed path, the directory that is known
+	File       string // absolute; for a computed path, its known parent directory
 	ByPlanning bool
+}
+
+var outputArguments = map[string]string{
+	"data archive_file": "output_path", "resource archive_file": "output_path",
+	"resource local_file": "filename", "resource local_sensitive_file": "filename",
 }
 
 // OutputArgument returns the argument that names the file which a "resource" or "data" block writes. It is empty for most types.
@@ -41,7 +47,17 @@ func (m *module) readWritten(block *hcl.Block, argument string) {
 	}
 }
 
-// addWritten evaluates these paths for a module instance.
+// outputs returns the files that the root module itself writes, relative to its directory.
+func (r *root) outputs() (names []string) {
+	for _, e := range r.scope.module.written {
+		if name, complete := r.scope.knownPath(templateParts(e.path), false); complete && !path.IsAbs(name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// addWritten evaluates the paths that a module instance writes.
 func (r *root) addWritten(m *module, s *scope) {
 	for _, e := range m.written {
 		name, _ := s.knownPath(templateParts(e.path), false)

@@ -204,7 +204,7 @@ func (r *Report) WriteDifferences(w io.Writer, target string) error {
 	}
 	if len(r.Differences) > 0 {
 		fmt.Fprintf(&b, "`-` is the current content, `+` the expected one. An unexplained difference may indicate tampering.\n"+
-			"Otherwise run `%s`, and sync if it generates your BUILD files. Review the changes and commit them.\n", target)
+			"Otherwise run `%s`, and then sync if your BUILD files are generated. Review the changes and commit them.\n", target)
 	}
 	_, err := io.WriteString(w, b.String())
 	return err

@@ -14,14 +14,14 @@ var (
 	planTotals      = regexp.MustCompile(`(?m)^Plan: (?:\d+ to import, )?(\d+ to add, \d+ to change, \d+ to destroy)`)
 )
 
-// headingActions has values of Change.Action by how a heading goes on after the address.
+// headingActions maps the text after a heading's address to a Change.Action.
 var headingActions = map[string]string{
 	"will be created": "add", "will be updated": "change", "will be destroyed": "destroy", "will be imported": "import",
 	"must be replaced": "replace", "will be replaced": "replace", "is tainted": "replace",
 	"will no longer be managed": "forget", "will be removed from": "forget",
 }
 
-// readSpeculative returns the changes that the text of a plan shows. That text is no stable interface, so ok is false
+// readSpeculative returns the changes that the text of a plan shows. That text is not a stable interface, so ok is false
 // unless they add up to the plan's own totals.
 func readSpeculative(log string) (changes []Change, ok bool) {
 	log = colors.ReplaceAllString(log, "")
@@ -40,7 +40,7 @@ func readSpeculative(log string) (changes []Change, ok bool) {
 		changes = append(changes, Change{Action: "output", Address: heading[1]})
 	}
 	const format = "%d to add, %d to change, %d to destroy"
-	totals := fmt.Sprintf(format, 0, 0, 0) // are left out if only outputs change
+	totals := fmt.Sprintf(format, 0, 0, 0) // terraform omits them if only outputs change
 	if match := planTotals.FindStringSubmatch(log); match != nil {
 		totals = match[1]
 	} else if !strings.Contains(outputs, "new output values") {

@@ -11,11 +11,11 @@ import (
 	"rules_tf_mirror/tools/internal/tree"
 )
 
-// erroredState is where terraform leaves a state that the backend did not take. It is the only copy, and the next failure
+// erroredState is where terraform leaves a state that the backend did not store. It is the only copy, and the next failure
 // of any target in the same working directory overwrites it.
 const erroredState = "errored.tfstate"
 
-// unsavedStem begins the names of the target's unsaved states. Those after the first go on with "@" and a number.
+// unsavedStem is the file name prefix of the target's unsaved states. Later ones append "@" and a number.
 func (r *run) unsavedStem() string {
 	_, name, _ := strings.Cut(r.Label, ":")
 	return "errored." + url.QueryEscape(name)

@@ -21,8 +21,8 @@ import (
 // Roots that call the same module write the same files, if it has an archive_file or a local_file below path.module.
 // Applying one root after another with the plain tool gives each its own content. To get that result in steps:
 //
-//   - Steps that write the same file take turns.
-//   - What planning writes travels with the plan, which also serves an apply on another machine.
+//   - Steps that write the same file are serialized.
+//   - Archives that planning writes are saved with the plan, which also allows an apply on another machine.
 //   - A plan is stale if it leaves a file as it is, and another root has since overwritten that file.
 
 // lockWritten locks these files and erroredState until the lease ends. Plans that only read a file share its lock.

@@ -44,6 +44,9 @@ func (r *Rule) Attribute(name string) Attribute {
 	return Attribute{}
 }
 
+// IsRoot reports whether a rule, which may be nil, is a root module.
+func (r *Rule) IsRoot() bool { return r != nil && r.Kind == RootKind }
+
 // IsExternal reports whether a label is in another repository.
 func IsExternal(label string) bool { return strings.HasPrefix(label, "@") }
 
@@ -87,7 +90,7 @@ func (b *Bazel) Roots(ctx context.Context, patterns []string) ([]string, error) 
 
 func rootsAmong(rules []*Rule) (labels []string) {
 	for _, rule := range rules {
-		if rule.Kind == RootKind {
+		if rule.IsRoot() {
 			labels = append(labels, rule.Label)
 		}
 	}

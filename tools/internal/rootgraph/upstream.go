@@ -9,20 +9,18 @@ type Upstream map[string][]string
 func (g *Graph) Upstream(labels []string) Upstream {
 	u := Upstream{}
 	g.Walk(labels, func(label string, root *Rule) bool {
-		if root.isRoot() {
+		if root.IsRoot() {
 			g.Walk(root.Inputs, func(_ string, input *Rule) bool {
-				if input.isRoot() {
+				if input.IsRoot() {
 					u[label] = append(u[label], input.Label)
 				}
-				return !input.isRoot()
+				return !input.IsRoot()
 			})
 		}
 		return true
 	})
 	return u
 }
-
-func (r *Rule) isRoot() bool { return r != nil && r.Kind == RootKind }
 
 // Transitive returns all roots before one, the nearest first.
 func (u Upstream) Transitive(label string) (labels []string) {

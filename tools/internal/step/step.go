@@ -51,7 +51,7 @@ type Request struct {
 type Response struct {
 	Waiting    string // names an input that does not exist; nothing was done
 	Stale      bool   // the upstream outputs or the kept files differ from the request's; nothing was done
-	Unsaved    string // the file with a state that the backend did not take, relative to the workspace
+	Unsaved    string // the file with a state that the backend did not store, relative to the workspace
 	NotStarted bool   // an apply has failed or was interrupted before terraform started
 
 	Outputs OutputSet // Plan returns them too if that needs no command; nil otherwise
