@@ -4,7 +4,6 @@ package schedule
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"sync"
@@ -145,7 +144,7 @@ func (r *Rollout) call(ctx context.Context, root *Root, request step.Request) (r
 	case err != nil && tfcli.Log(log).RefusesStalePlan():
 		root.set(summary.Failed, "the state has changed since planning; nothing was applied")
 	case err != nil && ctx.Err() != nil:
-		root.set(summary.Interrupted, failureNote(request.Action, err, log))
+		root.set(summary.Interrupted, string(request.Action)+" was interrupted"+progress(request.Action, log))
 	case err != nil:
 		root.set(summary.Failed, failureNote(request.Action, err, log))
 	case response.Waiting != "":
@@ -154,15 +153,4 @@ func (r *Rollout) call(ctx context.Context, root *Root, request step.Request) (r
 		ok = true
 	}
 	return response, log, ok
-}
-
-func failureNote(action step.Action, err error, log string) string {
-	note := fmt.Sprintf("%s: %v", action, err)
-	switch {
-	case !action.Applies():
-		return note
-	case tfcli.Log(log).BeginsChanges():
-		return note + "; it may be partly applied"
-	}
-	return note + "; nothing was applied"
 }
