@@ -29,8 +29,10 @@ func TestWorkflowSyntax(t *testing.T) {
 
 // testWorkflows runs the jobs of the example in one checkout, which keeps the local states between them.
 func testWorkflows(m monorepo) {
-	if _, err := exec.LookPath("gpg"); err != nil || runtime.GOOS != "linux" {
-		m.Skip("the workflows need Linux and gpg")
+	for _, tool := range []string{"gpg", "jq"} {
+		if _, err := exec.LookPath(tool); err != nil || runtime.GOOS != "linux" {
+			m.Skip("the workflows need Linux and " + tool)
+		}
 	}
 	m.Cleanup(func() { m.sh(0, "gpgconf --kill all") })
 	m.sh(0, "git init -q --bare ../origin; git remote add origin ../origin; git push -q origin HEAD:refs/heads/main")
@@ -59,6 +61,7 @@ func testWorkflows(m monorepo) {
 
 	checkPreview(m)
 	checkCancellation(m)
+	checkIncompleteApplies(m)
 }
 
 // checkPreview previews a deleted stack, an invalid variable, and a change to a state that an apply has locked.
@@ -70,7 +73,8 @@ func checkPreview(m monorepo) {
 	m.sh(0, "git rm -rq stacks/app")
 	m.replace("stacks/db/dev.tfvars", `"dev"`, `"staging"`)
 	m.replace("stacks/db/prod.tfvars", "east", "west")
-	m.job("deploy", "preview", "").want(failed, "app:prod</code> | deleted", "db:dev</code> | failed", "db:prod</code> | planned")
+	m.job("deploy", "preview", "").want(failed, "app:prod</code> | deleted", "db:dev</code> | failed", "db:prod</code> | planned",
+		"Invalid value for variable")
 	m.write("stacks/db/BUILD.bazel", "invalid(")
 	m.job("deploy", "preview", "").want(failed, "Planning failed")
 	m.sh(0, "git reset -q --hard")
@@ -81,14 +85,41 @@ func checkCancellation(m monorepo) {
 	// GitHub's runners have Bazelisk from npm, whose wrapper does not wait for its child after an interrupt.
 	m.sh(0, "mv ../bin/bazel ../bin/bazelisk")
 	testtools.WriteScript(m.TB, m.top+"/bin/bazel", "#!/bin/sh\ntrap exit INT\nbazelisk \"$@\" &\nwait $!\n")
+	// The tag is that of an earlier version of the workflow, which listed no roots.
+	m.sh(0, `git push -qf origin "$(git commit-tree -m "$(git rev-parse HEAD)" "$(git mktree </dev/null)"):refs/tags/applied"`)
 	m.root("slow", provisioner("echo 1 > started; exec sleep 300"), "", "")
-	m.sh(0, "git add slow; git commit -qm slow")
+	m.sh(0, "git add slow; git rm -rq stacks/app; git commit -qm slow")
 	plan := m.job("deploy", "plan", "")
 	plan.want(succeeded, "slow:tf</code> | planned")
 	m.equal(plan.outputs, "roots=1\n")
+	m.equal(plan.deleted(), []string{"//stacks/app:dev", "//stacks/app:prod"})
 	m.job("deploy", "apply", "slow/started").want(cancelled)
 	m.sh(0, "grep tainted slow/terraform.tfstate; test ! -e slow/.terraform.tfstate.lock.info; test ! -e unsaved.gpg")
-	m.sh(2, "git ls-remote --exit-code origin applied")
+}
+
+// checkIncompleteApplies follows the cancelled apply with one that fails, and then rolls that one back by a force push.
+func checkIncompleteApplies(m monorepo) {
+	m.sh(0, "git rm -rq slow; git commit -qm 'Delete slow'")
+	m.root("broken", provisioner("false"), "", "")
+	m.replace("stacks/db/dev.tfvars", "east", "west")
+	m.sh(0, "git add broken; git commit -qam broken")
+	plan := m.job("deploy", "plan", "")
+	plan.want(succeeded, "broken:tf</code> | planned", "db:dev</code> | planned")
+	m.equal(plan.deleted(), []string{"//slow:tf", "//stacks/app:dev", "//stacks/app:prod"})
+	m.job("deploy", "apply", "").want(failed)
+
+	// No commit of the branch has the root broken or the zone west, but the states do.
+	m.sh(0, "git reset -q --hard HEAD^; grep tainted broken/terraform.tfstate; grep west stacks/db/dev.tfstate")
+	plan = m.job("deploy", "plan", "")
+	plan.want(succeeded, "db:dev</code> | planned")
+	m.equal(plan.deleted(), []string{"//broken:tf", "//slow:tf", "//stacks/app:dev", "//stacks/app:prod"})
+	m.job("deploy", "apply", "").want(succeeded)
+
+	// A deletion that both the tag and the comparison show is reported once, and the earlier ones no longer.
+	m.sh(0, "git rm -rq stacks/db; git commit -qm 'Delete db'")
+	plan = m.job("deploy", "plan", "")
+	plan.want(succeeded, "db:dev</code> | deleted")
+	m.equal(plan.deleted(), []string{"//stacks/db:dev", "//stacks/db:prod"})
 }
 
 // The conclusions of a job.
@@ -133,6 +164,15 @@ func (r jobResult) want(conclusion string, summaryTexts ...string) {
 			r.Errorf("the job's summary lacks %q:\n%s\n%s", text, r.summary, r.log)
 		}
 	}
+}
+
+// deleted returns the roots that the job's summary reports as deleted, above its table or in it.
+func (r jobResult) deleted() (labels []string) {
+	report := regexp.MustCompile("Deleted:.* `(//.+)`|<code>(//.+)</code> \\| deleted")
+	for _, match := range report.FindAllStringSubmatch(r.summary, -1) {
+		labels = append(labels, match[1]+match[2])
+	}
+	return labels
 }
 
 // job runs the scripts of a job as a runner does. It is cancelled when the file cancelOn appears.

@@ -40,6 +40,17 @@ jobs:
           applied=$(git tag --list applied --format='%(subject)')
           git merge-base --is-ancestor "$applied" HEAD 2>/dev/null || applied=
           bazel run "$ROOTS" -- plan ${applied:+"--changed=$applied"} --out=plans
+      # After an incomplete apply or a force push there is no commit to compare with, but the tag still lists the roots.
+      - name: Report the deleted roots that the summary lacks
+        if: ${{ !cancelled() }}
+        run: |
+          bazel run "$ROOTS" -- list >"$RUNNER_TEMP/known"
+          jq -r '.deleted[]' plans/summary.json >>"$RUNNER_TEMP/known"
+          git tag --list applied --format='%(body)' | while read -r root; do
+            if [[ $root == //* ]] && ! grep -qxF "$root" "$RUNNER_TEMP/known"; then
+              echo "* **Deleted:** \`$root\`. Its resources remain, unless another root has taken over its state."
+            fi
+          done | tee -a "$GITHUB_STEP_SUMMARY"
       - if: ${{ !cancelled() }}
         run: (cat plans/summary.md || echo "Planning failed. See the log.") >> "$GITHUB_STEP_SUMMARY"
       - id: count
@@ -58,6 +69,7 @@ jobs:
     permissions: { contents: write }
     steps:
       - uses: actions/checkout@v5
+        with: { fetch-depth: 0 }
       - uses: actions/setup-go@v6
         with: { go-version: "1.26", cache: false }
       - uses: actions/download-artifact@v5
@@ -66,7 +78,19 @@ jobs:
         env: { KEY: "${{ secrets.PLAN_KEY }}" }
       # The runner's bazel is a wrapper that exits at once on an interrupt. This script runs without it.
       - run: bazel run --script_path="$RUNNER_TEMP/roots" "$ROOTS"
-      - run: git push origin :refs/tags/applied
+      # GitHub refuses to tag a commit whose workflows have since changed. So the tag is on an empty commit, whose message is the record.
+      - name: Record that no commit is applied, and which roots may have resources
+        run: |
+          "$RUNNER_TEMP/roots" list >"$RUNNER_TEMP/current"
+          roots=$({
+            cat "$RUNNER_TEMP/current"
+            jq -r '.deleted[]' plans/summary.json
+            git tag --list applied --format='%(body)'
+          } | grep '^//' | sort -u)
+          git config user.name deploy
+          git config user.email deploy@example.com
+          record=$(printf 'The apply is incomplete\n\n%s\n' "$roots" | git commit-tree "$(git mktree </dev/null)")
+          git push --force origin "$record:refs/tags/applied"
       # A cancelled step is killed after ten seconds. So the apply runs in the background, in its own process group.
       - name: Apply
         run: |
@@ -86,11 +110,10 @@ jobs:
         run: |
           pid=$(cat "$RUNNER_TEMP/apply.pid") && kill -INT -- "-$pid" || exit 0
           tail --follow --pid="$pid" "$RUNNER_TEMP/apply.log"
-      # GitHub refuses to tag a commit whose workflows have since changed. So the tag is on an empty commit that names this one.
-      - name: Record the applied commit
+      - name: Record the applied commit and its roots
         run: |
-          empty=$(git mktree </dev/null)
-          record=$(git -c user.name=deploy -c user.email=deploy@example.com commit-tree -m "$(git rev-parse HEAD)" "$empty")
+          roots=$(cat "$RUNNER_TEMP/current")
+          record=$(printf '%s\n\n%s\n' "$(git rev-parse HEAD)" "$roots" | git commit-tree "$(git mktree </dev/null)")
           git push --force origin "$record:refs/tags/applied"
       - if: ${{ failure() }}
         run: echo "::error::The apply is incomplete. Fix any error in the log, then re-run all jobs to review the new plans."
