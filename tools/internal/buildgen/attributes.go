@@ -16,7 +16,7 @@ import (
 var environmentAttributes = []string{"backend_config", backendFiles, "tfvars", varFiles, "workspace"}
 
 // generated returns the value that the directive gives to an attribute, nil for none.
-func (w *Workspace) generated(r *root, attribute string) build.Expr {
+func (r *root) generated(t *tree, attribute string) build.Expr {
 	env := r.environment
 	files := map[string][]string{varFiles: env.VarFiles, backendFiles: env.BackendFiles}[attribute]
 	entries := map[string]map[string]string{"tfvars": env.Variables, "backend_config": env.BackendConfig}[attribute]
@@ -24,7 +24,7 @@ func (w *Workspace) generated(r *root, attribute string) build.Expr {
 	case len(files) > 0:
 		l := &build.ListExpr{}
 		for _, file := range files {
-			l.List = append(l.List, &build.StringExpr{Value: w.fileLabel(r.pkg, file)})
+			l.List = append(l.List, &build.StringExpr{Value: t.fileLabel(r.pkg, file)})
 		}
 		return l
 	case len(entries) > 0:
@@ -40,7 +40,7 @@ func (w *Workspace) generated(r *root, attribute string) build.Expr {
 }
 
 // attribute returns an attribute of a root as it is going to be written, nil if it is absent.
-func (w *Workspace) attribute(r *root, name string) build.Expr {
+func (r *root) attribute(t *tree, name string) build.Expr {
 	var old build.Expr
 	if r.rule != nil {
 		old = r.rule.Attr(name)
@@ -49,7 +49,7 @@ func (w *Workspace) attribute(r *root, name string) build.Expr {
 		return old
 	}
 	mark, _ := environment.MarkOf(r.rule)
-	generated := w.generated(r, name)
+	generated := r.generated(t, name)
 	if generated == nil && !slices.Contains(mark.Attributes, name) {
 		return old // hand-written
 	}

@@ -10,39 +10,40 @@ import (
 )
 
 // findBroken reports the roots that Bazel cannot build any more because an environment, or the default root, is gone.
-func (w *Workspace) findBroken() {
+func findBroken(t *tree, roots []*root, findings *Findings) (broken []string) {
 	report := func(r *root, format string, args ...any) {
-		w.Broken = append(w.Broken, r.label())
-		w.warn("%s cannot be built: %s", r.label(), fmt.Sprintf(format, args...))
+		broken = append(broken, r.label())
+		findings.warn("%s cannot be built: %s", r.label(), fmt.Sprintf(format, args...))
 	}
-	order, _ := w.writtenOrder()
-	for _, r := range w.roots {
-		if file := w.missingValues(r); file != "" {
+	order, _ := writtenOrder(t, roots)
+	for _, r := range roots {
+		if file := missingValues(t, r); file != "" {
 			report(r, "%s does not exist. Restore it, or delete the root", file)
 		}
 		for _, label := range order[r.label()] {
-			if w.isGone(r.pkg, label) {
+			if isGone(t, r.pkg, label) {
 				report(r, "it depends on %s, which does not exist. Name one of that package's environments", label)
 			}
 		}
 	}
+	return broken
 }
 
 // missingValues returns a variable or backend file of a generated root that does not exist.
-func (w *Workspace) missingValues(r *root) string {
+func missingValues(t *tree, r *root) string {
 	if _, isGenerated := environment.MarkOf(r.rule); !isGenerated {
 		return ""
 	}
 	for _, attribute := range []string{varFiles, backendFiles} {
-		labels, _ := w.fileLabels(r, attribute)
+		labels, _ := r.fileLabels(t, attribute)
 		for _, text := range labels {
 			dir, name := r.pkg.splitLabel(text)
-			isTarget := w.dirs[dir] != nil && w.dirs[dir].hasTarget(name)
+			isTarget := t.dirs[dir] != nil && t.dirs[dir].hasTarget(name)
 			file := path.Join(dir, name)
-			if dir == "" || isTarget || w.isIgnored(file) {
+			if dir == "" || isTarget || t.isIgnored(file) {
 				continue
 			}
-			if _, err := os.Stat(w.abs(file)); os.IsNotExist(err) {
+			if _, err := os.Stat(t.abs(file)); os.IsNotExist(err) {
 				return file
 			}
 		}
@@ -51,8 +52,8 @@ func (w *Workspace) missingValues(r *root) string {
 }
 
 // isGone reports whether a label names nothing, in a package with environments whose roots are all known.
-func (w *Workspace) isGone(from *directory, label string) bool {
-	d, name := w.lookUp(from, label)
+func isGone(t *tree, from *directory, label string) bool {
+	d, name := t.lookUp(from, label)
 	if d == nil || d.hasHiddenRoots || !d.hasEnvironments() {
 		return false
 	}

@@ -1,7 +1,6 @@
 package buildgen
 
 import (
-	"flag"
 	"fmt"
 	"maps"
 	"path"
@@ -33,30 +32,14 @@ func checksOf(c *config.Config) directedChecks {
 	return checks
 }
 
-// checksConfigurer reads the directives.
-type checksConfigurer struct{ *Workspace }
-
-func (checksConfigurer) RegisterFlags(*flag.FlagSet, string, *config.Config) {}
-
-func (checksConfigurer) CheckFlags(*flag.FlagSet, *config.Config) error { return nil }
-
-func (checksConfigurer) KnownDirectives() (keys []string) {
-	for _, directive := range checkDirectives {
-		keys = append(keys, directive.key)
-	}
-	return keys
-}
-
-func (w checksConfigurer) Configure(c *config.Config, rel string, f *rule.File) {
-	if f == nil {
-		return
-	}
+// configureChecks reads the directives of a BUILD file.
+func configureChecks(c *config.Config, rel string, f *rule.File, findings *Findings) {
 	checks := directedChecks{}
 	maps.Copy(checks, checksOf(c))
 	for _, directive := range checkDirectives {
 		labels, isSet, err := directive.read(f, rel)
 		if err != nil {
-			w.Problems = append(w.Problems, fmt.Sprintf("%s: gazelle:%s: %v", path.Join(rel, filepath.Base(f.Path)), directive.key, err))
+			findings.problem("%s: gazelle:%s: %v", path.Join(rel, filepath.Base(f.Path)), directive.key, err)
 			delete(checks, directive) // a typo must not remove checks
 		} else if isSet {
 			checks[directive] = labels
@@ -84,7 +67,7 @@ func (directive checkDirective) read(f *rule.File, pkg string) (labels []label.L
 }
 
 // setChecks applies the directives to the rules of a merged BUILD file, also to those that sync does not manage otherwise.
-func (w *Workspace) setChecks(d *directory) {
+func setChecks(d *directory, findings *Findings) {
 	for directive, labels := range checksOf(d.config) {
 		var values []string
 		for _, l := range labels {
@@ -93,10 +76,10 @@ func (w *Workspace) setChecks(d *directory) {
 		for _, r := range d.rulesOf(directive.kind) {
 			before := attrStrings(r, directive.attribute)
 			d.mergeList(r, directive.attribute, values)
-			w.warnOfRemovedChecks(d, directive, before, attrStrings(r, directive.attribute))
+			warnOfRemovedChecks(d, directive, before, attrStrings(r, directive.attribute), findings)
 		}
 		if len(labels) > 0 && d.hasUnreachableRule(directive) {
-			w.warn("//%s has a %s in a macro or comprehension, which gazelle:%s cannot edit. Set its %s",
+			findings.warn("//%s has a %s in a macro or comprehension, which gazelle:%s cannot edit. Set its %s",
 				d.pkg(), directive.kind, directive.key, directive.attribute)
 		}
 	}
@@ -114,11 +97,11 @@ func (d *directory) hasUnreachableRule(directive checkDirective) bool {
 	})
 }
 
-func (w *Workspace) warnOfRemovedChecks(d *directory, directive checkDirective, before, after []string) {
+func warnOfRemovedChecks(d *directory, directive checkDirective, before, after []string, findings *Findings) {
 	for _, text := range before {
 		isSame := func(other string) bool { return d.absolute(other) == d.absolute(text) }
 		if !slices.ContainsFunc(after, isSame) {
-			w.warn("%s is removed from %s where gazelle:%s omits it. To keep it in a rule, add a # keep comment",
+			findings.warn("%s is removed from %s where gazelle:%s omits it. To keep it in a rule, add a # keep comment",
 				d.absolute(text), directive.attribute, directive.key)
 		}
 	}
@@ -141,9 +124,9 @@ func (d *directory) mergeList(old *rule.Rule, attribute string, values []string)
 }
 
 // wire sets the attributes that name users' own checks and providers, in the merged file of a directory.
-func (w *Workspace) wire(d *directory, f *rule.File) {
+func (t *terraform) wire(d *directory, f *rule.File) {
 	merged := *d
 	merged.file = f
-	w.setChecks(&merged)
-	w.setBuiltProviders(&merged)
+	setChecks(&merged, t.findings)
+	t.packages.setBuiltProviders(&merged, t.findings)
 }

@@ -3,7 +3,6 @@ package buildgen
 import (
 	"bytes"
 	"cmp"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,26 +15,27 @@ import (
 )
 
 // findConflicts resolves the merge conflicts in generated lists, and names every conflict in place of its syntax error.
-func (w *Workspace) findConflicts() {
-	for _, d := range w.all {
+func findConflicts(t *tree, findings *Findings) (changes []Change) {
+	for _, d := range t.all {
 		if d.broken == "" {
 			continue
 		}
-		text, _ := os.ReadFile(w.abs(d.broken)) // the walk has reported an unreadable file
+		text, _ := os.ReadFile(t.abs(d.broken)) // the walk has reported an unreadable file
 		conflict := git.FindConflict(text)
 		if conflict == nil {
 			continue
 		}
 		advice := git.Unresolved
 		if resolved := d.resolve(conflict); resolved != nil {
-			w.Resolved = append(w.Resolved, Change{d.broken, text, resolved}.withOldNewlines())
+			changes = append(changes, Change{d.broken, text, resolved}.withOldNewlines())
 			advice = "merge conflict in generated lists; sync resolves it"
 		}
-		w.Problems = slices.DeleteFunc(w.Problems, func(problem string) bool {
+		findings.Problems = slices.DeleteFunc(findings.Problems, func(problem string) bool {
 			return strings.HasPrefix(filepath.ToSlash(problem), d.broken+":")
 		})
-		w.Problems = append(w.Problems, fmt.Sprintf("%s:%d: %s", d.broken, conflict.Line, advice))
+		findings.problem("%s:%d: %s", d.broken, conflict.Line, advice)
 	}
+	return changes
 }
 
 // resolve returns the BUILD file with the elements of both sides in each generated list, so that no pin is lost before

@@ -11,7 +11,7 @@ import (
 
 // editRoots writes what Gazelle's merger cannot: lists in their order, dictionaries, and comments. It comes last, since
 // Gazelle does not see these edits.
-func (w *Workspace) editRoots(d *directory, f *rule.File) {
+func (t *terraform) editRoots(d *directory, f *rule.File) {
 	f.Sync()
 	for _, call := range f.File.Rules("") {
 		i := slices.IndexFunc(d.roots, func(r *root) bool { return r.name == call.ExplicitName() })
@@ -20,7 +20,7 @@ func (w *Workspace) editRoots(d *directory, f *rule.File) {
 		}
 		r := d.roots[i]
 		if r.environment != nil {
-			w.editEnvironment(r, call)
+			t.editEnvironment(r, call)
 		}
 		if r.after != nil {
 			editAfter(r, call)
@@ -31,18 +31,19 @@ func (w *Workspace) editRoots(d *directory, f *rule.File) {
 	}
 }
 
-func (w *Workspace) editEnvironment(r *root, call *build.Rule) {
+func (t *terraform) editEnvironment(r *root, call *build.Rule) {
 	mark := environment.Mark{Target: r.environment.Target}
 	for _, name := range environmentAttributes {
-		if w.generated(r, name) != nil {
+		if r.generated(t.tree, name) != nil {
 			mark.Attributes = append(mark.Attributes, name)
 		}
-		old, value := call.Attr(name), w.attribute(r, name)
+		old, value := call.Attr(name), r.attribute(t.tree, name)
 		if value == old {
 			continue
 		}
 		if r.rule != nil {
-			w.warn("%s: %s changes to follow gazelle:%s. Review it; `# keep` protects a hand-written value", r.label(), name, environment.Keyword)
+			t.findings.warn("%s: %s changes to follow gazelle:%s. Review it; `# keep` protects a hand-written value",
+				r.label(), name, environment.Keyword)
 		}
 		setOrDelete(call, name, value)
 	}

@@ -14,8 +14,8 @@ import (
 )
 
 // fileLabels returns the labels in an attribute of a root, and whether these are all.
-func (w *Workspace) fileLabels(r *root, attribute string) (labels []string, isComplete bool) {
-	head, tail := splitSum(w.attribute(r, attribute))
+func (r *root) fileLabels(t *tree, attribute string) (labels []string, isComplete bool) {
+	head, tail := splitSum(r.attribute(t, attribute))
 	if tail == nil {
 		return nil, head == nil
 	}
@@ -28,12 +28,12 @@ func (w *Workspace) fileLabels(r *root, attribute string) (labels []string, isCo
 }
 
 // files returns the absolute paths of the files in an attribute, and whether the checkout has them all.
-func (w *Workspace) files(r *root, attribute string) (files []string, isComplete bool) {
-	labels, isComplete := w.fileLabels(r, attribute)
+func (r *root) files(t *tree, attribute string) (files []string, isComplete bool) {
+	labels, isComplete := r.fileLabels(t, attribute)
 	for _, text := range labels {
 		file := path.Join(r.pkg.splitLabel(text))
-		isComplete = isComplete && w.hasFile(file)
-		files = append(files, w.abs(file))
+		isComplete = isComplete && t.hasFile(file)
+		files = append(files, t.abs(file))
 	}
 	return files, isComplete
 }
@@ -82,20 +82,27 @@ func membersOf(e build.Expr) (members map[string]cty.Value, ok bool) {
 	return members, true
 }
 
+// evaluator finds the states of roots.
+type evaluator struct {
+	tree     *tree
+	values   statelink.Files
+	findings *Findings
+}
+
 // evaluate returns the state of a root with a valid module, and the states that it reads.
-func (w *Workspace) evaluate(r *root) *statelink.Evaluated {
+func (e evaluator) evaluate(r *root) *statelink.Evaluated {
 	if r.evaluated == nil {
 		described := statelink.Root{
-			Label: r.label(), Checkout: w.Dir, Dir: w.abs(r.module.path), PackageDir: w.abs(r.pkg.path),
+			Label: r.label(), Checkout: e.tree.top, Dir: e.tree.abs(r.module.path), PackageDir: e.tree.abs(r.pkg.path),
 			Deployment: r.module.read.Deployment,
 		}
-		w.describeValues(r, &described)
-		w.describeState(r, &described)
-		w.describeEnv(r, &described)
-		r.evaluated = statelink.Evaluate(described, w.values)
+		describeValues(e.tree, r, &described)
+		describeState(e.tree, r, &described)
+		describeEnv(e.tree, r, &described)
+		r.evaluated = statelink.Evaluate(described, e.values)
 		for _, file := range r.evaluated.Unreadable {
-			if name, _ := filepath.Rel(w.Dir, file); w.hasFile(filepath.ToSlash(name)) {
-				w.warn("%s cannot be parsed, so sync does not know the states that it leads to", filepath.ToSlash(name))
+			if name, _ := filepath.Rel(e.tree.top, file); e.tree.hasFile(filepath.ToSlash(name)) {
+				e.findings.warn("%s cannot be parsed, so sync does not know the states that it leads to", filepath.ToSlash(name))
 			}
 		}
 	}
@@ -103,18 +110,18 @@ func (w *Workspace) evaluate(r *root) *statelink.Evaluated {
 }
 
 // defaultState returns the state that a root without attributes would have.
-func (w *Workspace) defaultState(d *directory) statelink.State {
-	return w.evaluate(&root{pkg: d, module: d}).State
+func (e evaluator) defaultState(d *directory) statelink.State {
+	return e.evaluate(&root{pkg: d, module: d}).State
 }
 
-func (w *Workspace) describeValues(r *root, into *statelink.Root) {
-	files, areFilesKnown := w.files(r, varFiles)
+func describeValues(t *tree, r *root, into *statelink.Root) {
+	files, areFilesKnown := r.files(t, varFiles)
 	into.VarFiles = append(statelink.AutoLoaded(into.Dir, sorted(r.module.files)), files...)
-	variables, areVariablesKnown := membersOf(w.attribute(r, "tfvars"))
+	variables, areVariablesKnown := membersOf(r.attribute(t, "tfvars"))
 	into.Variables = variables
 	into.UnknownValues = !areFilesKnown || !areVariablesKnown
 	for _, attribute := range []string{"tfvars_deps", "tfvars_from"} {
-		computed, ok := membersOf(w.attribute(r, attribute))
+		computed, ok := membersOf(r.attribute(t, attribute))
 		into.UnknownValues = into.UnknownValues || !ok
 		for name := range computed {
 			variables[name] = cty.DynamicVal
@@ -122,17 +129,17 @@ func (w *Workspace) describeValues(r *root, into *statelink.Root) {
 	}
 }
 
-func (w *Workspace) describeState(r *root, into *statelink.Root) {
+func describeState(t *tree, r *root, into *statelink.Root) {
 	var areFilesKnown, areSettingsKnown bool
-	into.BackendFiles, areFilesKnown = w.files(r, backendFiles)
-	into.BackendConfig, areSettingsKnown = membersOf(w.attribute(r, "backend_config"))
-	backends, isBackendKnown := membersOf(w.attribute(r, "backend"))
+	into.BackendFiles, areFilesKnown = r.files(t, backendFiles)
+	into.BackendConfig, areSettingsKnown = membersOf(r.attribute(t, "backend_config"))
+	backends, isBackendKnown := membersOf(r.attribute(t, "backend"))
 	for kind, settings := range backends {
 		if isBackendKnown = settings.Type().IsObjectType(); isBackendKnown {
 			into.Backend = &config.Backend{Type: kind, Settings: settings.AsValueMap()}
 		}
 	}
-	workspace := w.attribute(r, "workspace")
+	workspace := r.attribute(t, "workspace")
 	if text, ok := workspace.(*build.StringExpr); ok {
 		into.Workspace = text.Value
 	}
@@ -140,8 +147,8 @@ func (w *Workspace) describeState(r *root, into *statelink.Root) {
 	into.UnknownState = slices.Contains([]bool{areFilesKnown, areSettingsKnown, isBackendKnown, isWorkspaceKnown}, false)
 }
 
-func (w *Workspace) describeEnv(r *root, into *statelink.Root) {
-	variables, isKnown := membersOf(w.attribute(r, "env"))
+func describeEnv(t *tree, r *root, into *statelink.Root) {
+	variables, isKnown := membersOf(r.attribute(t, "env"))
 	into.Env = map[string]string{}
 	for name, value := range variables {
 		if value.Type() == cty.String {

@@ -31,38 +31,51 @@ func (c Change) Diff() string {
 }
 
 // Generate returns the BUILD files that have to change. Call it once.
-func (w *Workspace) Generate() (changes []Change) {
-	t := &terraform{Workspace: w, usedGroups: map[string]bool{}}
+func (w *Workspace) Generate() []Change {
+	findings := &w.Findings
+	usedValues := exportValues(w.tree, w.roots, findings)
 	for _, r := range w.roots {
-		w.exportValues(r)
 		if r.module.isValid() { // its own remote modules may contradict the configuration
 			w.Problems = append(w.Problems, r.target.Config.Errors...)
 		}
 	}
+	data := dataCollector{tree: w.tree, usedValues: usedValues, mirrorJSON: w.MirrorJSON, findings: findings}
 	for _, d := range w.modules {
 		if d.custom || !d.writable || len(d.rules) == 1 && d.rules[0].ShouldKeep() {
 			continue
 		}
 		w.Problems, w.Warnings = append(w.Problems, d.read.Errors...), append(w.Warnings, d.read.Warnings...)
 		if d.isValid() {
-			w.collectData(d)
+			data.collect(d)
 		}
 	}
-	w.inferOrder()
-	w.findBroken()
-	w.suggestEnvironments()
-	for _, d := range w.all {
-		t.findUsedGroups(d)
+	newOrderer(w.tree, w.states, w.roots, path.Dir(w.MirrorJSON), findings).infer()
+	w.Broken = findBroken(w.tree, w.roots, findings)
+	advice := adviser{
+		tree: w.tree, states: w.states, modules: w.modules, roots: w.roots,
+		usedValues: usedValues, describedValues: w.describedValues, hasUnits: len(w.units) > 0, findings: findings,
 	}
+	advice.suggestEnvironments()
+	lang := &terraform{
+		tree: w.tree, roots: w.roots, packages: w.packages, usedGroups: findUsedGroups(w.tree), findings: findings,
+		lockRules: map[*directory][]*rule.Rule{w.lock.pkg: w.lock.rules(w.tree, w.modules, w.roots)},
+	}
+	changes := lang.generate()
+	w.Problems, w.Warnings = sorted(w.Problems), sorted(w.Warnings)
+	return changes
+}
+
+// generate returns the BUILD files that the rules change.
+func (t *terraform) generate() (changes []Change) {
 	// Generating looks at the existing rules of other packages, so nothing is merged before it is done.
-	results := make([]language.GenerateResult, len(w.all))
-	for i, d := range w.all {
+	results := make([]language.GenerateResult, len(t.tree.all))
+	for i, d := range t.tree.all {
 		if d.writable && d.isPackage {
-			results[i] = t.GenerateRules(language.GenerateArgs{Config: d.config, Dir: w.abs(d.path), Rel: d.pkg(), File: d.file})
+			results[i] = t.GenerateRules(language.GenerateArgs{Config: d.config, Dir: t.tree.abs(d.path), Rel: d.pkg(), File: d.file})
 		}
 	}
-	for i, d := range w.all {
-		hasWork := len(results[i].Gen)+len(results[i].Empty)+len(d.exports)+len(w.hiddenExports(d))+len(checksOf(d.config)) > 0
+	for i, d := range t.tree.all {
+		hasWork := len(results[i].Gen)+len(results[i].Empty)+len(d.exports)+len(hiddenExports(t.tree, d))+len(checksOf(d.config)) > 0
 		if d.writable && (hasWork || slices.ContainsFunc(d.roots, (*root).needsViewers)) {
 			if change, changed := t.merge(d, results[i]); changed {
 				changes = append(changes, change)
@@ -70,7 +83,6 @@ func (w *Workspace) Generate() (changes []Change) {
 		}
 		results[i] = language.GenerateResult{}
 	}
-	w.Problems, w.Warnings = sorted(w.Problems), sorted(w.Warnings)
 	return changes
 }
 
@@ -78,7 +90,7 @@ func (w *Workspace) Generate() (changes []Change) {
 func (t *terraform) merge(d *directory, result language.GenerateResult) (c Change, changed bool) {
 	f := d.file
 	if f == nil {
-		f = rule.EmptyFile(t.abs(path.Join(d.path, d.config.DefaultBuildFileName())), d.pkg())
+		f = rule.EmptyFile(t.tree.abs(path.Join(d.path, d.config.DefaultBuildFileName())), d.pkg())
 	}
 	before := f.Format()
 	infos, loads := t.Kinds(), t.ApparentLoads(d.config.ModuleToApparentName)
@@ -100,7 +112,7 @@ func (t *terraform) merge(d *directory, result language.GenerateResult) (c Chang
 		infos[symbol] = kinds[kind]
 	}
 	merger.MergeFile(f, result.Empty, result.Gen, merger.PreResolve, infos, nil)
-	t.updateExports(d, f)
+	updateExports(t.tree, d, f)
 	t.wire(d, f)
 	merger.FixLoads(f, loads)
 	t.editRoots(d, f)
@@ -128,10 +140,10 @@ func (w *Workspace) Write(changes []Change) error {
 	group.SetLimit(concurrentWrites)
 	for _, c := range changes {
 		group.Go(func() error {
-			if now, _ := os.ReadFile(w.abs(c.Path)); !bytes.Equal(now, c.Old) && !bytes.Equal(now, c.New) {
+			if now, _ := os.ReadFile(w.tree.abs(c.Path)); !bytes.Equal(now, c.Old) && !bytes.Equal(now, c.New) {
 				return fmt.Errorf("%s changed while sync was running. Run it again", c.Path)
 			}
-			_, err := fsutil.Update(w.abs(c.Path), c.New)
+			_, err := fsutil.Update(w.tree.abs(c.Path), c.New)
 			return err
 		})
 	}

@@ -67,16 +67,16 @@ func gitFiles(ctx context.Context, dir string, flags ...string) (map[string]bool
 }
 
 // ignoreOutputs hides the files that a module writes, unless they are committed. Other checkouts do not have them.
-func (w *Workspace) ignoreOutputs(d *directory) {
+func (t *tree) ignoreOutputs(d *directory) {
 	for _, name := range d.read.Outputs {
-		if name = path.Join(d.path, name); !w.tracked[name] {
-			w.ignored[name] = true
+		if name = path.Join(d.path, name); !t.tracked[name] {
+			t.ignored[name] = true
 		}
 	}
 }
 
-func (w *Workspace) isIgnored(name string) bool {
-	return name != "." && (w.ignored[name] || w.ignored[name+"/"] || w.isIgnored(path.Dir(name)))
+func (t *tree) isIgnored(name string) bool {
+	return name != "." && (t.ignored[name] || t.ignored[name+"/"] || t.isIgnored(path.Dir(name)))
 }
 
 // excludedDirectories returns the patterns of directories that are not walked.

@@ -14,83 +14,76 @@ import (
 )
 
 // findModules decides which directories are modules, and names their targets. Parents come before their children.
-func (w *Workspace) findModules() {
-	for _, d := range w.all {
-		configuration := w.configuration(d)
-		if len(configuration) == 0 || settingsOf(d.config).isFixture(d.path) || w.holdsParentTests(d) {
+func findModules(t *tree, findings *Findings) (modules []*directory) {
+	for _, d := range t.all {
+		if len(d.configuration) == 0 || settingsOf(d.config).isFixture(d.path) || holdsParentTests(t, d, findings) {
 			continue
 		}
-		w.warnIfUntestable(d)
+		warnIfUntestable(d, findings)
 		existing := d.rulesOf(moduleKind)
 		for _, r := range existing {
-			if w.describes(d, r, configuration) {
+			if describes(t, d, r) {
 				d.rules = append(d.rules, r)
 			}
 		}
 		switch {
 		case len(existing) > 0:
 			d.name, d.custom = slices.Concat(d.rules, existing)[0].Name(), len(d.rules) == 0
-		case d.calls(moduleKind) || w.isClaimed(path.Join(d.path, configuration[0])):
+		case d.calls(moduleKind) || isClaimed(t, path.Join(d.path, d.configuration[0])):
 			d.custom = true
 		case !d.writable:
 			continue
 		default:
 			d.name, d.isPackage = d.freeName(path.Base(d.path), "module"), true
 		}
-		w.modules = append(w.modules, d)
+		modules = append(modules, d)
 	}
+	return modules
 }
 
-func (w *Workspace) warnIfUntestable(d *directory) {
+func warnIfUntestable(d *directory, findings *Findings) {
 	switch {
 	case !isPackageName(d.path):
-		w.warn("%q gets no targets: Bazel package names are ASCII, without colons or backslashes. Rename the directory", d.path)
+		findings.warn("%q gets no targets: Bazel package names are ASCII, without colons or backslashes. Rename the directory", d.path)
 	case isReserved(d.path):
-		w.warn("%q is not tested: Bazel reserves the top-level directory external. Rename that directory", d.path)
+		findings.warn("%q is not tested: Bazel reserves the top-level directory external. Rename that directory", d.path)
 	case strings.Contains(d.path, " "):
-		w.warn("%q cannot be tested: Bazel's test runner fails on a path with a space. Rename the directory", d.path)
+		findings.warn("%q cannot be tested: Bazel's test runner fails on a path with a space. Rename the directory", d.path)
 	}
 }
 
-func (w *Workspace) configuration(d *directory) []string {
-	return slices.DeleteFunc(slices.Clone(d.files), func(name string) bool { return !config.IsConfiguration(name, w.Tool) })
-}
-
-func (w *Workspace) hasTestFiles(d *directory) bool {
-	return d != nil && slices.ContainsFunc(d.files, func(name string) bool { return config.IsTest(name, w.Tool) })
-}
-
-func (w *Workspace) hasTests(d *directory) bool {
-	return w.hasTestFiles(d) || w.hasTestFiles(w.dirs[path.Join(d.path, "tests")])
+func (d *directory) hasTests() bool {
+	isTests := func(child *directory) bool { return path.Base(child.path) == "tests" && child.hasTestFiles }
+	return d.hasTestFiles || slices.ContainsFunc(d.children, isTests)
 }
 
 // holdsParentTests reports whether d is the test directory of a module. As a package it would hide the tests.
-func (w *Workspace) holdsParentTests(d *directory) bool {
-	if path.Base(d.path) != "tests" || w.dirs[path.Dir(d.path)].name == "" || !w.hasTestFiles(d) {
+func holdsParentTests(t *tree, d *directory, findings *Findings) bool {
+	if path.Base(d.path) != "tests" || t.dirs[path.Dir(d.path)].name == "" || !d.hasTestFiles {
 		return false
 	}
 	if d.isPackage {
-		w.warn("%s has the test files of its parent, which cannot run them from another package. Delete its BUILD file", d.path)
+		findings.warn("%s has the test files of its parent, which cannot run them from another package. Delete its BUILD file", d.path)
 	}
 	return !d.isPackage
 }
 
 // describes reports whether the srcs of a rule are exactly the configuration of its directory.
-func (w *Workspace) describes(d *directory, r *rule.Rule, configuration []string) bool {
+func describes(t *tree, d *directory, r *rule.Rule) bool {
 	if r.Attr("srcs") == nil {
 		return true
 	}
 	for _, src := range r.AttrStrings("srcs") {
-		if !w.hasFile(path.Join(d.path, src)) {
+		if !t.hasFile(path.Join(d.path, src)) {
 			return false
 		}
 	}
-	return !slices.ContainsFunc(configuration, func(name string) bool { return !includes(r.Attr("srcs"), name) })
+	return !slices.ContainsFunc(d.configuration, func(name string) bool { return !includes(r.Attr("srcs"), name) })
 }
 
 // isClaimed reports whether a hand-written tf_module in a directory above has a file in its srcs.
-func (w *Workspace) isClaimed(name string) bool {
-	owner := w.owner(name)
+func isClaimed(t *tree, name string) bool {
+	owner := t.owner(name)
 	rel, _ := below(owner.path, name)
 	return slices.ContainsFunc(owner.rulesOf(moduleKind), func(r *rule.Rule) bool { return includes(r.Attr("srcs"), rel) })
 }
@@ -111,14 +104,14 @@ func (d *directory) isTaken(name string) bool {
 }
 
 // moduleLabel returns the target that provides a called directory. Bazel also finds a package through a symbolic link.
-func (w *Workspace) moduleLabel(from *directory, dir string) (label.Label, bool) {
+func (t *tree) moduleLabel(from *directory, dir string) (label.Label, bool) {
 	if l, ok := resolve.FindRuleWithOverride(from.config, resolve.ImportSpec{Lang: languageName, Imp: dir}, languageName); ok {
 		return l, true
 	}
-	d := w.dirs[dir]
+	d := t.dirs[dir]
 	if d != nil {
 		dir = d.pkg()
-	} else if d = w.dirs[w.real(dir)]; d == nil {
+	} else if d = t.dirs[t.real(dir)]; d == nil {
 		return label.NoLabel, false
 	}
 	return label.New("", dir, d.name), d.name != ""
@@ -126,21 +119,21 @@ func (w *Workspace) moduleLabel(from *directory, dir string) (label.Label, bool)
 
 // ownCalls returns the local calls that no dependency provides for: those of the module itself, of directories without a
 // target, and those whose source depends on the module's arguments.
-func (w *Workspace) ownCalls(d *directory) []config.Call {
+func (t *tree) ownCalls(d *directory) []config.Call {
 	return slices.DeleteFunc(slices.Clone(d.read.Local), func(call config.Call) bool {
-		caller := w.dirs[path.Dir(call.File)]
+		caller := t.dirs[path.Dir(call.File)]
 		return call.Dir == d.path || caller != d && caller.isValid() && caller.name != "" &&
 			slices.ContainsFunc(caller.read.Local, func(c config.Call) bool { return c.Dir == call.Dir && !c.InTest() })
 	})
 }
 
 // dependencies returns deps and test_deps. old is the existing rule or nil.
-func (w *Workspace) dependencies(d *directory, old *rule.Rule) (deps, testDeps []string) {
+func dependencies(t *tree, d *directory, old *rule.Rule) (deps, testDeps []string) {
 	written := map[string]string{} // the user's choice among the targets of a package
 	surviving := func(attribute string) (labels []string) {
 		for _, text := range attrStrings(old, attribute) {
-			target, name := w.lookUp(d, text)
-			if target == nil && strings.HasPrefix(text, "@") || target != nil && target.hasTarget(name) && !w.manages(target, name) {
+			target, name := t.lookUp(d, text)
+			if target == nil && strings.HasPrefix(text, "@") || target != nil && target.hasTarget(name) && !target.manages(name) {
 				labels = append(labels, text)
 			}
 			if target != nil && target.hasTarget(name) {
@@ -150,8 +143,8 @@ func (w *Workspace) dependencies(d *directory, old *rule.Rule) (deps, testDeps [
 		return labels
 	}
 	deps, testDeps = surviving("deps"), surviving("test_deps")
-	for _, call := range w.ownCalls(d) { // calls in tests come last
-		l, ok := w.moduleLabel(d, call.Dir)
+	for _, call := range t.ownCalls(d) { // calls in tests come last
+		l, ok := t.moduleLabel(d, call.Dir)
 		switch text := cmp.Or(written[call.Dir], l.String()); {
 		case !ok:
 		case !call.InTest():
@@ -164,23 +157,17 @@ func (w *Workspace) dependencies(d *directory, old *rule.Rule) (deps, testDeps [
 }
 
 // manages reports whether a target is a tf_module that stands for its directory.
-func (w *Workspace) manages(d *directory, name string) bool {
+func (d *directory) manages(name string) bool {
 	return name == d.name && !d.custom ||
-		slices.ContainsFunc(slices.Concat(d.rules, w.staleModules(d)), func(r *rule.Rule) bool { return r.Name() == name })
+		slices.ContainsFunc(slices.Concat(d.rules, d.staleModules()), func(r *rule.Rule) bool { return r.Name() == name })
 }
 
 // staleModules returns the tf_module rules of a directory that has no configuration any more.
-func (w *Workspace) staleModules(d *directory) []*rule.Rule {
-	if len(w.configuration(d)) > 0 && !settingsOf(d.config).isFixture(d.path) {
+func (d *directory) staleModules() []*rule.Rule {
+	if len(d.configuration) > 0 && !settingsOf(d.config).isFixture(d.path) {
 		return nil
 	}
 	return slices.DeleteFunc(d.rulesOf(moduleKind), func(r *rule.Rule) bool { return r.Attr("srcs") != nil || r.ShouldKeep() })
-}
-
-// lookUp returns the package and name of a label that is written in a package. The package is nil if it was not walked.
-func (w *Workspace) lookUp(from *directory, text string) (*directory, string) {
-	dir, name := from.splitLabel(text)
-	return w.dirs[dir], name
 }
 
 // splitLabel returns the directory and the name of a label. Both are empty unless it is in the main repository.

@@ -52,19 +52,33 @@ func isList(e build.Expr) bool {
 	return ok
 }
 
-// inferOrder decides on the inferred entries of after, and reports what it cannot order.
-func (w *Workspace) inferOrder() {
+// orderer puts roots after those whose states they read.
+type orderer struct {
+	tree     *tree
+	states   evaluator
+	roots    []*root
+	byLabel  map[string]*root
+	base     string // the directory that the files of references are relative to
+	findings *Findings
+}
+
+func newOrderer(t *tree, states evaluator, roots []*root, base string, findings *Findings) orderer {
 	byLabel := map[string]*root{}
-	for _, r := range w.roots {
+	for _, r := range roots {
 		byLabel[r.label()] = r
 	}
-	links, unresolved := w.findLinks()
-	order, earlier := w.writtenOrder()
+	return orderer{tree: t, states: states, roots: roots, byLabel: byLabel, base: base, findings: findings}
+}
+
+// infer decides on the inferred entries of after, and reports what it cannot order.
+func (o orderer) infer() {
+	links, unresolved := o.states.findLinks(o.roots)
+	order, earlier := writtenOrder(o.tree, o.roots)
 	var wanted, unordered []statelink.Link
 	for _, l := range links {
-		switch reader := byLabel[l.Reader]; reader.orderMode() {
+		switch reader := o.byLabel[l.Reader]; reader.orderMode() {
 		case writeOrder:
-			if !slices.Contains(order[l.Reader], l.Upstream) && w.canSee(reader, byLabel[l.Upstream]) {
+			if !slices.Contains(order[l.Reader], l.Upstream) && o.canSee(reader, o.byLabel[l.Upstream]) {
 				wanted = append(wanted, l)
 			}
 		case warnOfOrder:
@@ -77,19 +91,19 @@ func (w *Workspace) inferOrder() {
 	cyclic := order.Extend(confirmed)
 	cyclic = append(cyclic, order.Extend(added)...)
 	if len(cyclic) > 0 {
-		w.warn("these references form a cycle, so sync does not order them: %s. Write after by hand for the one that matters, "+
+		o.findings.warn("these references form a cycle, so sync does not order them: %s. Write after by hand for the one that matters, "+
 			"and mark the other root's after with `# keep`", describeLinks(cyclic))
 	}
-	doubtful := w.doubtfulLinks(earlier, unresolved, byLabel)
+	doubtful := o.doubtfulLinks(earlier, unresolved)
 	cyclic = append(cyclic, order.Extend(doubtful)...)
 	accepted := slices.DeleteFunc(slices.Concat(wanted, doubtful), func(l statelink.Link) bool { return slices.Contains(cyclic, l) })
-	w.applyOrder(accepted, byLabel)
-	w.reportReaders(order, unordered, unresolved, byLabel)
+	o.applyOrder(accepted)
+	o.reportReaders(order, unordered, unresolved)
 }
 
 // doubtfulLinks returns the earlier links that an unresolved reference may still mean. A missing order is worse than a
 // needless one.
-func (w *Workspace) doubtfulLinks(earlier map[statelink.Link]bool, all []statelink.Unresolved, byLabel map[string]*root) []statelink.Link {
+func (o orderer) doubtfulLinks(earlier map[statelink.Link]bool, all []statelink.Unresolved) []statelink.Link {
 	readsUnknown, readsForeign := map[string]bool{}, map[string]bool{}
 	for _, u := range all {
 		if u.IsStatic {
@@ -100,38 +114,38 @@ func (w *Workspace) doubtfulLinks(earlier map[statelink.Link]bool, all []stateli
 	}
 	var links []statelink.Link
 	for l := range earlier {
-		upstream := byLabel[l.Upstream]
+		upstream := o.byLabel[l.Upstream]
 		if upstream == nil || upstream.isReplaced {
 			continue
 		}
-		if readsUnknown[l.Reader] || readsForeign[l.Reader] && !w.hasKnownState(upstream) {
+		if readsUnknown[l.Reader] || readsForeign[l.Reader] && !o.states.hasKnownState(upstream) {
 			links = append(links, l)
 		}
 	}
 	return links
 }
 
-func (w *Workspace) hasKnownState(r *root) bool {
-	return r.module.isValid() && w.evaluate(r).State.Address.IsKnown()
+func (e evaluator) hasKnownState(r *root) bool {
+	return r.module.isValid() && e.evaluate(r).State.Address.IsKnown()
 }
 
-func (w *Workspace) findLinks() ([]statelink.Link, []statelink.Unresolved) {
-	if !slices.ContainsFunc(w.roots, func(r *root) bool { return r.module.isValid() && r.module.read.Deployment.ReadsState }) {
+func (e evaluator) findLinks(roots []*root) ([]statelink.Link, []statelink.Unresolved) {
+	if !slices.ContainsFunc(roots, func(r *root) bool { return r.module.isValid() && r.module.read.Deployment.ReadsState }) {
 		return nil, nil
 	}
 	var evaluated []*statelink.Evaluated
-	for _, r := range w.roots {
+	for _, r := range roots {
 		if r.module.isValid() && !r.isReplaced {
-			evaluated = append(evaluated, w.evaluate(r))
+			evaluated = append(evaluated, e.evaluate(r))
 		}
 	}
 	return statelink.Resolve(evaluated)
 }
 
 // writtenOrder returns the order that is not for sync to change, and the entries that it has inferred before.
-func (w *Workspace) writtenOrder() (order statelink.Order, inferred map[statelink.Link]bool) {
+func writtenOrder(t *tree, roots []*root) (order statelink.Order, inferred map[statelink.Link]bool) {
 	order, inferred = statelink.Order{}, map[statelink.Link]bool{}
-	for _, r := range w.roots {
+	for _, r := range roots {
 		for _, e := range elements(r.rule, "after") {
 			l := statelink.Link{Reader: r.label(), Upstream: r.pkg.fullLabel(e.Value)}
 			if isInferred(e) && r.orderMode() == writeOrder {
@@ -140,7 +154,7 @@ func (w *Workspace) writtenOrder() (order statelink.Order, inferred map[statelin
 				order.Add(l)
 			}
 		}
-		if outputs, ok := w.attribute(r, "tfvars_from").(*build.DictExpr); ok {
+		if outputs, ok := r.attribute(t, "tfvars_from").(*build.DictExpr); ok {
 			for _, entry := range outputs.List {
 				label, _, _ := strings.Cut(plain(entry.Value), "#")
 				order.Add(statelink.Link{Reader: r.label(), Upstream: r.pkg.fullLabel(label)})
@@ -151,14 +165,14 @@ func (w *Workspace) writtenOrder() (order statelink.Order, inferred map[statelin
 }
 
 // applyOrder gives the roots their entries.
-func (w *Workspace) applyOrder(links []statelink.Link, byLabel map[string]*root) {
-	for _, r := range w.roots {
+func (o orderer) applyOrder(links []statelink.Link) {
+	for _, r := range o.roots {
 		if r.orderMode() == writeOrder {
 			r.after = []string{}
 		}
 	}
 	for _, l := range links {
-		reader, upstream := byLabel[l.Reader], byLabel[l.Upstream]
+		reader, upstream := o.byLabel[l.Reader], o.byLabel[l.Upstream]
 		if slices.Contains(reader.after, l.Upstream) {
 			continue
 		}
@@ -187,7 +201,7 @@ func some(texts []string) string {
 }
 
 // reportReaders warns about unresolved references, and names the readers that no directive covers in one message.
-func (w *Workspace) reportReaders(order statelink.Order, links []statelink.Link, all []statelink.Unresolved, byLabel map[string]*root) {
+func (o orderer) reportReaders(order statelink.Order, links []statelink.Link, all []statelink.Unresolved) {
 	var readers []string
 	for _, l := range links {
 		if !order.Has(l) {
@@ -196,23 +210,23 @@ func (w *Workspace) reportReaders(order statelink.Order, links []statelink.Link,
 	}
 	var unresolved []statelink.Unresolved
 	for _, u := range all {
-		switch mode := byLabel[u.Reader].orderMode(); {
+		switch mode := o.byLabel[u.Reader].orderMode(); {
 		case mode == writeOrder:
-			u.File = path.Join(path.Dir(w.MirrorJSON), u.File)
+			u.File = path.Join(o.base, u.File)
 			unresolved = append(unresolved, u)
 		case mode == warnOfOrder && len(order[u.Reader]) == 0:
 			readers = append(readers, u.Reader)
 		}
 	}
-	w.reportUnresolved(unresolved)
+	o.reportUnresolved(unresolved)
 	if len(readers) > 0 {
-		w.warn("roots read other states with terraform_remote_state or tfe_outputs, and have no order: %s. "+
+		o.findings.warn("roots read other states with terraform_remote_state or tfe_outputs, and have no order: %s. "+
 			"To have after written, add to the top-level BUILD file:\n    # gazelle:%s", strings.Join(sorted(readers), ", "), orderDirective)
 	}
 }
 
 // reportUnresolved warns once. It abbreviates the references to states that are probably managed elsewhere.
-func (w *Workspace) reportUnresolved(all []statelink.Unresolved) {
+func (o orderer) reportUnresolved(all []statelink.Unresolved) {
 	if len(all) == 0 {
 		return
 	}
@@ -222,6 +236,6 @@ func (w *Workspace) reportUnresolved(all []statelink.Unresolved) {
 	if len(foreign) > most {
 		foreign = append(foreign[:most], fmt.Sprintf("and %d more", len(foreign)-most))
 	}
-	w.warn("sync cannot order these references. If a root of this workspace has the state, add it to the reader's after; "+
+	o.findings.warn("sync cannot order these references. If a root of this workspace has the state, add it to the reader's after; "+
 		"`# keep` on after ends this warning:\n    %s", strings.Join(slices.Concat(unknown, foreign), "\n    "))
 }

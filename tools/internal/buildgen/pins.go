@@ -3,7 +3,6 @@ package buildgen
 import (
 	"bytes"
 	"cmp"
-	"io/fs"
 	"path"
 	"path/filepath"
 	"slices"
@@ -27,7 +26,7 @@ func listsOf(r *rule.Rule) pin.Lists {
 // Lists returns what the existing modules and root modules list, by label.
 func (w *Workspace) Lists() map[string]pin.Lists {
 	all := map[string]pin.Lists{}
-	for _, d := range w.all {
+	for _, d := range w.tree.all {
 		for _, r := range slices.Concat(d.rulesOf(moduleKind), d.rulesOf(rootKind)) {
 			all[d.label(r.Name())] = listsOf(r)
 		}
@@ -60,14 +59,14 @@ func (w *Workspace) Targets(generating bool) (targets []*pin.Target) {
 		lists := listsOf(old)
 		t.IsGenerated = pkg.writable && !module.custom
 		isEditable := t.IsGenerated && (old == nil || !isKept(old, "providers") && (lists.Present || old.Attr("providers") == nil))
-		willList := generating && isEditable && (lists.Present || w.isStatic(module))
+		willList := generating && isEditable && (lists.Present || w.tree.isStatic(module))
 		t.Listed = willList || lists.HasVersions()
 		t.Kept = t.Listed && !isEditable
 		t.KeptEntries = pin.Lists{Providers: keptStrings(old, "providers"), Modules: keptStrings(old, "remote_modules")}
 	}
 	for _, d := range w.modules {
 		d.target = &pin.Target{
-			Dir: d.path, Config: d.read, HasHiddenRoots: d.proxy != nil, IgnoresLock: w.isIgnored(path.Join(d.path, ".terraform.lock.hcl")),
+			Dir: d.path, Config: d.read, HasHiddenRoots: d.proxy != nil, IgnoresLock: w.tree.isIgnored(path.Join(d.path, ".terraform.lock.hcl")),
 		}
 		if d.name != "" {
 			d.target.Label = d.label(d.name)
@@ -101,8 +100,7 @@ func (w *Workspace) Adopt() {
 
 // Repin is Generate for nothing but providers and remote_modules, in the rules that list versions.
 func (w *Workspace) Repin() (changes []Change) {
-	t := &terraform{Workspace: w}
-	for _, d := range w.all {
+	for _, d := range w.tree.all {
 		if d.file == nil || !d.writable {
 			continue
 		}
@@ -113,10 +111,10 @@ func (w *Workspace) Repin() (changes []Change) {
 			}
 			var retained []string
 			if holder != nil {
-				retained = w.retained(holder)
+				retained = w.packages.retained(holder)
 			}
 			r := rule.NewRule(old.Kind(), old.Name())
-			t.setPackages(r, old, module, target, retained)
+			w.packages.setPackages(r, old, module, target, retained)
 			rule.MergeRules(r, old, map[string]bool{"providers": true, "remote_modules": true}, d.file.Path)
 		}
 		for _, old := range d.rules {
@@ -133,17 +131,4 @@ func (w *Workspace) Repin() (changes []Change) {
 }
 
 // IsUnreadable reports whether a BUILD file that cannot be parsed hides the rules for a path.
-func (w *Workspace) IsUnreadable(name string) bool {
-	if d := w.dirs[name]; d != nil && d.name != "" {
-		return false
-	}
-	for ; fs.ValidPath(name); name = path.Dir(name) {
-		if d := w.dirs[name]; d != nil && d.broken != "" {
-			return true
-		}
-		if name == "." {
-			break
-		}
-	}
-	return false
-}
+func (w *Workspace) IsUnreadable(name string) bool { return w.tree.isUnreadable(name) }

@@ -16,7 +16,7 @@ import (
 
 // findPredecessors gives each new environment of a module the root that it continues, and whose pins it takes: one of
 // the same environment, or else a renamed one, or else the default root. Stale roots and deleted ones qualify.
-func (w *Workspace) findPredecessors(d *directory) {
+func (f environmentFinder) findPredecessors(d *directory) {
 	added := map[string]*root{}
 	for _, r := range d.roots {
 		if r.rule == nil && r.environment != nil {
@@ -28,7 +28,7 @@ func (w *Workspace) findPredecessors(d *directory) {
 	}
 	var defaultRoot *root
 	former := map[string]*root{}
-	for _, r := range slices.Concat(w.deletedRoots(d), d.roots) {
+	for _, r := range slices.Concat(f.deletedRoots(d), d.roots) {
 		switch {
 		case r.rule == nil, r.module != d:
 		case environment.HasDefaultName(r.name):
@@ -76,17 +76,17 @@ func pairByName(former, added map[string]*root) pin.Moves {
 }
 
 // deletedRoots returns the roots of a module that its BUILD file had in the last commit, and has no more.
-func (w *Workspace) deletedRoots(d *directory) (roots []*root) {
+func (f environmentFinder) deletedRoots(d *directory) (roots []*root) {
 	if len(d.rules) == 0 { // the module is new
 		return nil
 	}
-	f, err := rule.LoadData(d.file.Path, d.pkg(), w.committed()[d])
+	file, err := rule.LoadData(d.file.Path, d.pkg(), f.committed()[d])
 	if err != nil {
 		return nil
 	}
-	before := &directory{path: d.path, config: d.config, file: f}
+	before := &directory{path: d.path, config: d.config, file: file}
 	for _, r := range before.rulesOf(rootKind) {
-		if module, _ := w.lookUp(d, r.AttrString("module")); module == d && !d.hasTarget(r.Name()) {
+		if module, _ := f.tree.lookUp(d, r.AttrString("module")); module == d && !d.hasTarget(r.Name()) {
 			roots = append(roots, &root{pkg: d, name: r.Name(), rule: r, module: d, isFormer: true})
 		}
 	}
@@ -94,8 +94,8 @@ func (w *Workspace) deletedRoots(d *directory) (roots []*root) {
 }
 
 // readCommitted returns the BUILD files of the modules in the last commit, or nothing if there is none.
-func (w *Workspace) readCommitted(ctx context.Context) map[*directory][]byte {
-	repo, moduleFile, _ := git.Find(w.abs("MODULE.bazel"))
+func readCommitted(ctx context.Context, t *tree, modules []*directory) map[*directory][]byte {
+	repo, moduleFile, _ := git.Find(t.abs("MODULE.bazel"))
 	if repo == nil {
 		return nil
 	}
@@ -104,7 +104,7 @@ func (w *Workspace) readCommitted(ctx context.Context) map[*directory][]byte {
 		return nil
 	}
 	byName := map[string]*directory{}
-	for _, d := range w.modules {
+	for _, d := range modules {
 		if d.file != nil {
 			byName[path.Join(path.Dir(moduleFile), d.path, filepath.Base(d.file.Path))] = d
 		}

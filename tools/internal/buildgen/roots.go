@@ -1,7 +1,6 @@
 package buildgen
 
 import (
-	"cmp"
 	"path"
 	"slices"
 
@@ -10,7 +9,6 @@ import (
 	"rules_tf_mirror/tools/internal/config"
 	"rules_tf_mirror/tools/internal/environment"
 	"rules_tf_mirror/tools/internal/pin"
-	"rules_tf_mirror/tools/internal/provider"
 	"rules_tf_mirror/tools/internal/statelink"
 )
 
@@ -38,12 +36,12 @@ func (r *root) label() string { return "//" + r.pkg.pkg() + ":" + r.name }
 
 // findRoots collects the existing root modules, and adds those that are missing.
 func (w *Workspace) findRoots() {
-	used := w.countUses()
+	used := countUses(w.tree, &w.Findings)
 	readable, editable := map[*directory]int{}, map[*directory]int{}
-	for _, d := range w.all {
+	for _, d := range w.tree.all {
 		for _, r := range d.rulesOf(rootKind) {
-			module, name := w.lookUp(d, r.AttrString("module"))
-			if module != nil && !w.manages(module, name) {
+			module, name := w.tree.lookUp(d, r.AttrString("module"))
+			if module != nil && !module.manages(name) {
 				module = nil
 			}
 			readable[module]++
@@ -56,15 +54,19 @@ func (w *Workspace) findRoots() {
 	for _, d := range w.modules {
 		d.hasHiddenRoots = used[d] > readable[d]
 	}
-	decided := w.findEnvironments()
+	finder := environmentFinder{tree: w.tree, states: w.states, committed: w.committed, findings: &w.Findings}
+	found := finder.find(w.modules, w.environments)
+	w.describedValues = found.files
+	w.roots = separateStates(append(w.roots, found.added...), w.states, &w.Findings)
+	w.Replaced = findReplaced(w.roots, &w.Findings)
 	for _, d := range w.modules {
 		if used[d] > editable[d] && len(d.rules) > 0 {
 			d.proxy = &root{pkg: d, name: d.name, rule: d.rules[0], module: d}
 		}
-		hasRoots := decided[d] || used[d] > 0 || d.calls(rootKind)
+		hasRoots := found.decided[d] || used[d] > 0 || d.calls(rootKind)
 		if d.isRoot() && d.canGetRoots() && !hasRoots {
 			name := rootName
-			if w.dirs[path.Join(d.path, name)] != nil {
+			if w.tree.dirs[path.Join(d.path, name)] != nil {
 				name += "_root" // the executable would collide with the outputs of packages in that directory
 			}
 			w.addRoot(&root{pkg: d, name: d.freeName(name, name), module: d})
@@ -90,40 +92,15 @@ func (r *root) isEditable(attribute string) bool {
 }
 
 // checkRootPatterns warns about a mistyped directive, whose roots would be missing from every plan.
-func (w *Workspace) checkRootPatterns() {
-	for _, pattern := range w.rootPatterns {
-		if d := w.dirs[pattern]; d != nil && d.name != "" {
+func checkRootPatterns(t *tree, modules []*directory, patterns []string, findings *Findings) {
+	for _, pattern := range patterns {
+		if d := t.dirs[pattern]; d != nil && d.name != "" {
 			continue // a directive in each root must not take quadratic time
 		}
-		if !slices.ContainsFunc(w.modules, func(d *directory) bool { return matchesAny([]string{pattern}, d.path) }) {
-			w.warn("%q of gazelle:%s matches no module. Write one pattern per directive, relative to its BUILD file", pattern, rootDirective)
+		if !slices.ContainsFunc(modules, func(d *directory) bool { return matchesAny([]string{pattern}, d.path) }) {
+			findings.warn("%q of gazelle:%s matches no module. Write one pattern per directive, relative to its BUILD file", pattern, rootDirective)
 		}
 	}
-}
-
-// retained returns the providers that a root module has used and no longer requires. Its state may still need them.
-func (w *Workspace) retained(r *root) []string {
-	old := cmp.Or(r.predecessor, r).rule
-	entries := attrStrings(old, "providers")
-	switch {
-	case r.module == nil:
-		return nil
-	case r.module.read == nil: // all its files were deleted
-		return entries
-	case !r.target.IsValid():
-		return nil // neither its rule nor its entries are touched
-	case w.Prune && len(r.target.Config.Unknown) == 0 && !r.target.Config.HasUnresolved():
-		entries = keptStrings(old, "providers")
-	case old == nil || old.Attr("providers") == nil: // init also locks the providers of the state
-		for source, version := range r.module.read.Locked {
-			entries = append(entries, pin.Short(source, w.Tool)+":"+version)
-		}
-	}
-	return slices.DeleteFunc(entries, func(entry string) bool {
-		_, required := r.target.Config.Constraints[w.address(entry)]
-		_, isBuilt := w.Built()[w.address(entry)]
-		return required || isBuilt
-	})
 }
 
 // Retained returns the provider versions that no configuration accounts for. With each come the labels of the root
@@ -136,7 +113,7 @@ func (w *Workspace) Retained() map[string][]string {
 		}
 	}
 	for _, r := range roots {
-		for _, entry := range w.retained(r) {
+		for _, entry := range w.packages.retained(r) {
 			if _, version := config.SplitEntry(entry); version != "" {
 				all[entry] = append(all[entry], r.label())
 			}
@@ -148,11 +125,4 @@ func (w *Workspace) Retained() map[string][]string {
 		}
 	}
 	return all
-}
-
-// address returns the provider of an entry, or the zero value.
-func (w *Workspace) address(entry string) provider.Address {
-	source, _ := config.SplitEntry(entry)
-	a, _ := provider.ParseAddress(source, w.Tool)
-	return a
 }

@@ -11,16 +11,16 @@ import (
 	"rules_tf_mirror/tools/internal/statelink"
 )
 
-// separateStates withdraws the environments that would have the state of another root.
-func (w *Workspace) separateStates() {
-	if !slices.ContainsFunc(w.roots, func(r *root) bool { return r.environment != nil }) {
-		return
+// separateStates withdraws the environments that would have the state of another root. It returns the roots that remain.
+func separateStates(all []*root, e evaluator, findings *Findings) []*root {
+	if !slices.ContainsFunc(all, func(r *root) bool { return r.environment != nil }) {
+		return all
 	}
 	byState, states := map[string][]*root{}, statelink.Index{}
-	for _, r := range w.roots {
+	for _, r := range all {
 		if r.module.isValid() && !r.standsBesideEnvironments() {
-			states.Add(w.evaluate(r))
-			if key := w.stateKey(r, states); key != "" {
+			states.Add(e.evaluate(r))
+			if key := e.stateKey(r, states); key != "" {
 				byState[key] = append(byState[key], r)
 			}
 		}
@@ -33,10 +33,9 @@ func (w *Workspace) separateStates() {
 		for _, r := range roots {
 			withdrawn[r] = r.environment != nil
 		}
-		w.Errors = append(w.Errors, describeSharedState(roots))
+		findings.Errors = append(findings.Errors, describeSharedState(roots))
 	}
 	isDropped := func(r *root) bool { return withdrawn[r] && r.rule == nil }
-	w.roots = slices.DeleteFunc(w.roots, isDropped)
 	for r := range withdrawn {
 		if withdrawn[r] {
 			r.pkg.roots = slices.DeleteFunc(r.pkg.roots, isDropped)
@@ -44,6 +43,7 @@ func (w *Workspace) separateStates() {
 			r.evaluated = nil
 		}
 	}
+	return slices.DeleteFunc(all, isDropped)
 }
 
 func describeSharedState(roots []*root) string {
@@ -59,17 +59,17 @@ func describeSharedState(roots []*root) string {
 }
 
 // stateKey returns a text that two roots have in common only if they have one state. It is empty if nothing is known.
-func (w *Workspace) stateKey(r *root, states statelink.Index) string {
-	e := w.evaluate(r)
-	if labels := states.Find(e.State.Address); len(labels) > 0 {
+func (e evaluator) stateKey(r *root, states statelink.Index) string {
+	state := e.evaluate(r).State
+	if labels := states.Find(state.Address); len(labels) > 0 {
 		return labels[0]
 	}
-	if e.State.Type == "" || !cty.ObjectVal(e.State.Settings).IsWhollyKnown() {
+	if state.Type == "" || !cty.ObjectVal(state.Settings).IsWhollyKnown() {
 		return ""
 	}
 	// The backend is not understood, or the shell completes it. One module with the same inputs still has one state.
-	env, _ := membersOf(w.attribute(r, "env"))
-	return fmt.Sprintf("%q %q %#v %#v %q", r.module.path, e.State.Type, e.State.Settings, env, e.State.Address.Workspace)
+	env, _ := membersOf(r.attribute(e.tree, "env"))
+	return fmt.Sprintf("%q %q %#v %#v %q", r.module.path, state.Type, state.Settings, env, state.Address.Workspace)
 }
 
 func (d *directory) hasEnvironments() bool {
@@ -83,13 +83,14 @@ func (r *root) standsBesideEnvironments() bool {
 	return r.module == r.pkg && environment.IsDefaultRoot(r.rule) && r.pkg.hasEnvironments()
 }
 
-// findReplaced notes the default roots that stand beside generated environments.
-func (w *Workspace) findReplaced() {
-	for _, r := range w.roots {
+// findReplaced marks and returns the default roots that stand beside generated environments.
+func findReplaced(roots []*root, findings *Findings) (labels []string) {
+	for _, r := range roots {
 		if r.standsBesideEnvironments() {
 			r.isReplaced = true
-			w.Replaced = append(w.Replaced, r.label())
-			w.warn("%s", environment.Replaced(r.label()))
+			labels = append(labels, r.label())
+			findings.warn("%s", environment.Replaced(r.label()))
 		}
 	}
+	return labels
 }

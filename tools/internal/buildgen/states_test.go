@@ -66,7 +66,7 @@ func TestTofuBackendWithVariables(t *testing.T) {
 	w, err := Load(t.Context(), Options{Dir: c.dir, Tool: provider.OpenTofu})
 	check(t, err)
 	w.Read(nil)
-	links, _ := w.findLinks()
+	links, _ := w.states.findLinks(w.roots)
 	if got := describeLinks(links); got != "//app:prod reads //db:prod" || len(w.Errors) != 1 {
 		t.Errorf("links: %s, errors: %q", got, w.Errors)
 	}

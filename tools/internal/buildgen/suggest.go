@@ -15,23 +15,35 @@ import (
 	"rules_tf_mirror/tools/internal/tfcli"
 )
 
+// adviser suggests tf_environments directives. It changes nothing.
+type adviser struct {
+	tree            *tree
+	states          evaluator
+	modules         []*directory
+	roots           []*root
+	usedValues      map[string]bool // the variable and backend files of roots
+	describedValues map[string]bool // those of environments
+	hasUnits        bool            // of Terragrunt
+	findings        *Findings
+}
+
 // suggestion is the root modules that one directive would fit.
 type suggestion struct{ dirs, signs, files []string }
 
 // suggestEnvironments warns about the signs of environments that no root declares, once for each directive that would fit.
-func (w *Workspace) suggestEnvironments() {
-	unused := w.unusedValues()
-	byModule, shared := w.attributeValues(unused)
+func (a adviser) suggestEnvironments() {
+	unused := a.unusedValues()
+	byModule, shared := a.attributeValues(unused)
 	suggestions := map[string]suggestion{}
-	for _, d := range w.undeclaredModules() {
-		state := w.defaultState(d)
+	for _, d := range a.undeclaredModules() {
+		state := a.states.defaultState(d)
 		layout := environment.Layout{
 			Dir: d.path, Files: byModule[d], Shared: shared, Required: d.read.Deployment.Required,
 			PartialBackend: state.IsPartial(),
 			TaggedCloud:    state.IsTagged() && state.Type == tfcli.Cloud, PrefixedRemote: state.IsTagged() && state.Type == tfcli.Remote,
 			UsesWorkspace: d.read.Deployment.UsesWorkspace,
 		}
-		if len(w.units) > 0 && len(layout.Files) == 0 { // Terragrunt supplies the settings
+		if a.hasUnits && len(layout.Files) == 0 { // Terragrunt supplies the settings
 			layout.PartialBackend = false
 		}
 		signs := layout.Signs()
@@ -50,11 +62,11 @@ func (w *Workspace) suggestEnvironments() {
 		if len(s.files) > 0 {
 			found = append(found, "files that no root uses ("+some(s.files)+")")
 		}
-		w.warn("%s: found %s. Sync does not guess which values belong to which state, so it writes one root with the defaults. "+
+		a.findings.warn("%s: found %s. Sync does not guess which values belong to which state, so it writes one root with the defaults. "+
 			"For one root per environment, check this directive and add it to the BUILD file of %s; an empty one ends this warning:\n"+
 			"    # gazelle:%s %s", some(s.dirs), strings.Join(found, ", "), commonDirectory(s.dirs), environment.Keyword, value)
 	}
-	w.reportUnused(unused)
+	a.reportUnused(unused)
 }
 
 func commonDirectory(dirs []string) string {
@@ -68,12 +80,12 @@ func commonDirectory(dirs []string) string {
 }
 
 // undeclaredModules returns the modules under no directive whose only root says nothing about its values or its state.
-func (w *Workspace) undeclaredModules() (modules []*directory) {
+func (a adviser) undeclaredModules() (modules []*directory) {
 	roots := map[*directory][]*root{}
-	for _, r := range w.roots {
+	for _, r := range a.roots {
 		roots[r.module] = append(roots[r.module], r)
 	}
-	for _, d := range w.modules {
+	for _, d := range a.modules {
 		isCovered := settingsOf(d.config).environments != nil || d.hasTerragruntFile()
 		if d.isValid() && !isCovered && d.proxy == nil && len(roots[d]) == 1 && roots[d][0].isUndeclared() {
 			modules = append(modules, d)
@@ -88,9 +100,9 @@ func (r *root) isUndeclared() bool {
 }
 
 // unusedValues returns the variable and backend files that nothing refers to, except those of libraries and tests.
-func (w *Workspace) unusedValues() map[string]bool {
+func (a adviser) unusedValues() map[string]bool {
 	unused := map[string]bool{}
-	for _, d := range w.all {
+	for _, d := range a.tree.all {
 		s := settingsOf(d.config)
 		isSilenced := s.environments != nil && !s.environments.isEnabled()
 		if isSilenced || s.isFixture(d.path) || d.hasTerragruntFile() {
@@ -99,29 +111,29 @@ func (w *Workspace) unusedValues() map[string]bool {
 		for _, name := range d.files {
 			file := path.Join(d.path, name)
 			isLoaded := d.read != nil && config.IsAutoLoaded(name)
-			if environment.HoldsValues(file) && !isLoaded && !w.usedValues[file] && !w.describedValues[file] {
+			if environment.HoldsValues(file) && !isLoaded && !a.usedValues[file] && !a.describedValues[file] {
 				unused[file] = true
 			}
 		}
 	}
 	if len(unused) > 0 {
-		w.dropMentioned(unused)
+		a.dropMentioned(unused)
 	}
 	return unused
 }
 
 // dropMentioned removes the files that an expression reads, that env of a root names, or that are used through a link.
-func (w *Workspace) dropMentioned(files map[string]bool) {
-	for file := range w.usedValues {
-		delete(files, w.real(file))
+func (a adviser) dropMentioned(files map[string]bool) {
+	for file := range a.usedValues {
+		delete(files, a.tree.real(file))
 	}
-	for _, d := range w.modules {
+	for _, d := range a.modules {
 		for _, p := range d.read.Paths {
 			delete(files, p.Name)
 		}
 	}
-	for _, r := range w.roots {
-		env, ok := w.attribute(r, "env").(*build.DictExpr)
+	for _, r := range a.roots {
+		env, ok := r.attribute(a.tree, "env").(*build.DictExpr)
 		if !ok || r.module == nil {
 			continue
 		}
@@ -138,10 +150,10 @@ func (w *Workspace) dropMentioned(files map[string]bool) {
 
 // attributeValues assigns each file to the module that it is below, or else to those that it is named after. It removes
 // the files of libraries, and of modules whose roots sync cannot read.
-func (w *Workspace) attributeValues(files map[string]bool) (byModule map[*directory][]string, shared []string) {
+func (a adviser) attributeValues(files map[string]bool) (byModule map[*directory][]string, shared []string) {
 	byModule = map[*directory][]string{}
 	hasRoots, byName := map[*directory]bool{}, map[string][]*directory{}
-	for _, r := range w.roots {
+	for _, r := range a.roots {
 		if r.module != nil && !hasRoots[r.module] {
 			hasRoots[r.module] = true
 			byName[path.Base(r.module.path)] = append(byName[path.Base(r.module.path)], r.module)
@@ -152,7 +164,7 @@ func (w *Workspace) attributeValues(files map[string]bool) (byModule map[*direct
 		for _, word := range strings.FieldsFunc(file, func(c rune) bool { return c == '/' || c == '.' }) {
 			named = append(named, byName[word]...)
 		}
-		switch above := w.moduleAbove(file); {
+		switch above := a.moduleAbove(file); {
 		case hasRoots[above] && above.proxy == nil:
 			byModule[above] = append(byModule[above], file)
 		case len(named) > 0 && (above == nil || !hasRoots[above] && path.Dir(file) != above.path):
@@ -174,23 +186,23 @@ func (w *Workspace) attributeValues(files map[string]bool) (byModule map[*direct
 }
 
 // moduleAbove returns the nearest module that contains a file, or nil.
-func (w *Workspace) moduleAbove(file string) *directory {
+func (a adviser) moduleAbove(file string) *directory {
 	for file != "." {
-		if file = path.Dir(file); w.dirs[file].read != nil {
-			return w.dirs[file]
+		if file = path.Dir(file); a.tree.dirs[file].read != nil {
+			return a.tree.dirs[file]
 		}
 	}
 	return nil
 }
 
 // reportUnused names the files that no suggestion accounts for.
-func (w *Workspace) reportUnused(files map[string]bool) {
-	hasHiddenRoots := slices.ContainsFunc(w.modules, func(d *directory) bool { return d.proxy != nil })
-	if len(files) == 0 || len(w.roots) == 0 || hasHiddenRoots || len(w.units) > 0 {
+func (a adviser) reportUnused(files map[string]bool) {
+	hasHiddenRoots := slices.ContainsFunc(a.modules, func(d *directory) bool { return d.proxy != nil })
+	if len(files) == 0 || len(a.roots) == 0 || hasHiddenRoots || a.hasUnits {
 		return
 	}
 	names := slices.Sorted(maps.Keys(files))
-	w.warn("no root uses %s. Name such files in var_files or backend_files of a root or of a directive, or hide them with "+
+	a.findings.warn("no root uses %s. Name such files in var_files or backend_files of a root or of a directive, or hide them with "+
 		"gazelle:exclude. This directive would need envs=, unless it is in the BUILD file of one root module:\n    # gazelle:%s %s",
 		some(names), environment.Keyword, environment.SuggestShared(names))
 }

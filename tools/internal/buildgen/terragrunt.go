@@ -6,6 +6,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/lockfile"
 	"rules_tf_mirror/tools/internal/pin"
+	"rules_tf_mirror/tools/internal/provider"
 )
 
 const dependencyLock = ".terraform.lock.hcl"
@@ -30,9 +31,9 @@ func (d *directory) hasUnitsBelow() bool {
 }
 
 // findUnits reads the lock files of the Terragrunt units under the directive, and names the other units.
-func (w *Workspace) findUnits() {
+func findUnits(t *tree, tool provider.Tool, findings *Findings) (units []unit, hasUnreadLocks bool) {
 	var unmirrored, unlocked []string
-	for _, d := range w.all {
+	for _, d := range t.all {
 		s := settingsOf(d.config)
 		if !d.isUnit() || s.isFixture(d.path) {
 			continue
@@ -43,31 +44,35 @@ func (w *Workspace) findUnits() {
 			unmirrored = append(unmirrored, d.path)
 		case s.terragrunt == off:
 		case slices.Contains(d.files, dependencyLock):
-			u.entries = w.lockedEntries(path.Join(d.path, dependencyLock))
+			entries, err := lockedEntries(t.abs(path.Join(d.path, dependencyLock)), tool)
+			if err != nil {
+				findings.Errors = append(findings.Errors, err.Error())
+				hasUnreadLocks = true
+			}
+			u.entries = entries
 		default:
 			unlocked = append(unlocked, d.path)
 		}
-		w.units = append(w.units, u)
+		units = append(units, u)
 	}
 	if len(unmirrored) > 0 {
-		w.warn("Terragrunt units get no roots, and //tf:roots does not plan them: %s. To mirror the versions in their %s files, "+
+		findings.warn("Terragrunt units get no roots, and //tf:roots does not plan them: %s. To mirror the versions in their %s files, "+
 			"add to the top-level BUILD file:\n    # gazelle:%s", some(unmirrored), dependencyLock, terragruntDirective)
 	}
 	if len(unlocked) > 0 {
-		w.warn("Terragrunt units without a %s, whose providers may be missing from the mirror: %s. Run `terragrunt init` there, "+
+		findings.warn("Terragrunt units without a %s, whose providers may be missing from the mirror: %s. Run `terragrunt init` there, "+
 			"and commit that file", dependencyLock, some(unlocked))
 	}
+	return units, hasUnreadLocks
 }
 
-func (w *Workspace) lockedEntries(name string) (entries []string) {
-	lock, err := lockfile.ReadDependencyLock(w.abs(name), w.Tool)
+func lockedEntries(file string, tool provider.Tool) (entries []string, err error) {
+	lock, err := lockfile.ReadDependencyLock(file, tool)
 	if err != nil {
-		w.Errors = append(w.Errors, err.Error())
-		w.HasUnreadLocks = true
-		return nil
+		return nil, err
 	}
 	for source, version := range lock.Versions() {
-		entries = append(entries, pin.Short(source, w.Tool)+":"+version)
+		entries = append(entries, pin.Short(source, tool)+":"+version)
 	}
-	return entries
+	return entries, nil
 }

@@ -12,12 +12,13 @@ import (
 )
 
 // countUses returns how many calls may declare a root of each module, also through wrapper macros and in comprehensions.
-func (w *Workspace) countUses() map[*directory]int {
+func countUses(t *tree, findings *Findings) map[*directory]int {
+	macros := macroInspector{tree: t, wrappers: map[string]bool{}, findings: findings}
 	used := map[*directory]int{}
-	for _, d := range w.all {
+	for _, d := range t.all {
 		for _, call := range d.allCalls() {
 			if text := call.AttrString("module"); text != "" {
-				if module, name := w.lookUp(d, text); module != nil && w.declaresRoot(d, call, module, name) {
+				if module, name := t.lookUp(d, text); module != nil && macros.declaresRoot(d, call, module, name) {
 					used[module]++
 				}
 			}
@@ -26,11 +27,18 @@ func (w *Workspace) countUses() map[*directory]int {
 	return used
 }
 
+// macroInspector decides which calls may declare roots.
+type macroInspector struct {
+	tree     *tree
+	wrappers map[string]bool // by .bzl file: whether it may declare a root
+	findings *Findings
+}
+
 // inspection matches the names of rules that examine or package a module, and do not deploy it.
 var inspection = regexp.MustCompile(`(^|[._])(test|tests|docs?|\w*lint|fmt|format|validate|check|scan|package|publish|archive|tar|zip)$`)
 
 // declaresRoot reports whether a call whose module attribute names a target may be a tf_root_module.
-func (w *Workspace) declaresRoot(d *directory, call *build.Rule, module *directory, name string) bool {
+func (m macroInspector) declaresRoot(d *directory, call *build.Rule, module *directory, name string) bool {
 	if call.Kind() == rootKind || d.isKind(call.Kind(), rootKind) {
 		return true
 	}
@@ -42,14 +50,14 @@ func (w *Workspace) declaresRoot(d *directory, call *build.Rule, module *directo
 		return false
 	}
 	if dir, file := d.splitLabel(d.file.Loads[i].Name()); dir != "" {
-		return w.mentionsRoots(path.Join(dir, file))
+		return m.mentionsRoots(path.Join(dir, file))
 	}
 	// A macro of another repository cannot be read. A second root for its state would be worse than none.
 	if inspection.MatchString(call.Kind()) {
 		return false
 	}
 	if module.read != nil && module.isRoot() && !module.calls(rootKind) {
-		w.warn("%s in //%s may declare a root of %s, so sync adds none. If it does, add `# gazelle:alias_kind %[1]s %[4]s`; "+
+		m.findings.warn("%s in //%s may declare a root of %s, so sync adds none. If it does, add `# gazelle:alias_kind %[1]s %[4]s`; "+
 			"otherwise write the %[4]s", call.Kind(), d.pkg(), module.path, rootKind)
 	}
 	return true
@@ -68,12 +76,12 @@ func loadedSymbol(call *build.Rule) string {
 }
 
 // mentionsRoots reports whether a .bzl file, or one of the workspace that it loads, refers to tf_root_module.
-func (w *Workspace) mentionsRoots(name string) bool {
-	if known, ok := w.wrappers[name]; ok {
+func (m macroInspector) mentionsRoots(name string) bool {
+	if known, ok := m.wrappers[name]; ok {
 		return known
 	}
-	w.wrappers[name] = false // ends a cycle
-	text, err := os.ReadFile(w.abs(name))
+	m.wrappers[name] = false // ends a cycle
+	text, err := os.ReadFile(m.tree.abs(name))
 	found := err != nil || bytes.Contains(text, []byte(rootKind))
 	if f, err := build.ParseBzl(name, text); err == nil && !found {
 		found = slices.ContainsFunc(f.Stmt, func(statement build.Expr) bool {
@@ -81,10 +89,10 @@ func (w *Workspace) mentionsRoots(name string) bool {
 			if !ok {
 				return false
 			}
-			dir, file := w.owner(name).splitLabel(load.Module.Value)
-			return dir != "" && w.mentionsRoots(path.Join(dir, file))
+			dir, file := m.tree.owner(name).splitLabel(load.Module.Value)
+			return dir != "" && m.mentionsRoots(path.Join(dir, file))
 		})
 	}
-	w.wrappers[name] = found
+	m.wrappers[name] = found
 	return found
 }

@@ -1,7 +1,6 @@
 package buildgen
 
 import (
-	"fmt"
 	"io/fs"
 	"path"
 	"slices"
@@ -22,8 +21,8 @@ const (
 const exportsKind = "exports_files"
 
 // fileLabel returns the label of a file, as written in a package.
-func (w *Workspace) fileLabel(from *directory, file string) string {
-	owner := w.owner(file)
+func (t *tree) fileLabel(from *directory, file string) string {
+	owner := t.owner(file)
 	name, _ := below(owner.path, file)
 	if owner != from {
 		return owner.label(name)
@@ -34,37 +33,44 @@ func (w *Workspace) fileLabel(from *directory, file string) string {
 	return name
 }
 
-// exportValues makes the variable and backend files of a root module visible to it.
-func (w *Workspace) exportValues(r *root) {
-	for _, attribute := range []string{varFiles, backendFiles} {
-		labels, _ := w.fileLabels(r, attribute)
-		for _, text := range labels {
-			w.export(r, attribute, text)
+// exportValues makes the variable and backend files of root modules visible to them, and returns those files.
+func exportValues(t *tree, roots []*root, findings *Findings) map[string]bool {
+	used := map[string]bool{}
+	for _, r := range roots {
+		for _, attribute := range []string{varFiles, backendFiles} {
+			labels, _ := r.fileLabels(t, attribute)
+			for _, text := range labels {
+				if file := export(t, r, attribute, text, findings); file != "" {
+					used[file] = true
+				}
+			}
 		}
 	}
+	return used
 }
 
-func (w *Workspace) export(r *root, attribute, text string) {
-	d, name := w.lookUp(r.pkg, text)
-	if d == nil || !w.hasFile(path.Join(d.path, name)) {
-		w.warnIfIgnored(r, attribute, text)
-		return
+// export returns the file that a label names, or "" if the workspace lacks it.
+func export(t *tree, r *root, attribute, text string, findings *Findings) string {
+	d, name := t.lookUp(r.pkg, text)
+	if d == nil || !t.hasFile(path.Join(d.path, name)) {
+		warnIfIgnored(t, r, attribute, text, findings)
+		return ""
 	}
 	file := path.Join(d.path, name)
-	w.usedValues[file] = true
 	d.isPackage = d.isPackage || d.writable
-	if owner := w.owner(file); owner != d {
+	if owner := t.owner(file); owner != d {
 		name, _ = below(owner.path, file)
-		w.Problems = append(w.Problems, fmt.Sprintf(`%s: replace %q in %s with "//%s:%s"`, r.label(), text, attribute, owner.pkg(), name))
+		findings.problem(`%s: replace %q in %s with "//%s:%s"`, r.label(), text, attribute, owner.pkg(), name)
 		d = owner
 	}
 	if d == r.pkg || d.isExported(name) {
-		return
+		return file
 	}
 	d.exports = append(d.exports, name)
 	if !d.writable && r.environment != nil {
-		w.warn("%s uses %s, but sync cannot edit the BUILD file of //%s. Add the file to exports_files there", r.label(), file, d.pkg())
+		findings.warn("%s uses %s, but sync cannot edit the BUILD file of //%s. Add the file to exports_files there", r.label(), file, d.pkg())
 	}
+	return file
 }
 
 func (d *directory) isExported(name string) bool {
@@ -74,10 +80,10 @@ func (d *directory) isExported(name string) bool {
 }
 
 // warnIfIgnored reports a file that other checkouts will lack.
-func (w *Workspace) warnIfIgnored(r *root, attribute, text string) {
+func warnIfIgnored(t *tree, r *root, attribute, text string, findings *Findings) {
 	flag := map[string]string{varFiles: "-var-file", backendFiles: "-backend-config"}[attribute]
-	if file := path.Join(r.pkg.splitLabel(text)); fs.ValidPath(file) && w.isIgnored(file) {
-		w.warn("%s is in %s of %s, but Git ignores it. Commit it with `git add -f`, or pass it with %s", file, attribute, r.label(), flag)
+	if file := path.Join(r.pkg.splitLabel(text)); fs.ValidPath(file) && t.isIgnored(file) {
+		findings.warn("%s is in %s of %s, but Git ignores it. Commit it with `git add -f`, or pass it with %s", file, attribute, r.label(), flag)
 	}
 }
 
@@ -96,10 +102,10 @@ func (d *directory) valueExports() (lists []*build.ListExpr) {
 }
 
 // hiddenExports returns the exported files that now belong to a subpackage. Bazel would refuse the BUILD file.
-func (w *Workspace) hiddenExports(d *directory) (names []string) {
+func hiddenExports(t *tree, d *directory) (names []string) {
 	for _, l := range d.valueExports() {
 		for _, name := range build.Strings(l) {
-			if file := path.Join(d.path, name); fs.ValidPath(file) && w.owner(file) != d {
+			if file := path.Join(d.path, name); fs.ValidPath(file) && t.owner(file) != d {
 				names = append(names, name)
 			}
 		}
@@ -108,8 +114,8 @@ func (w *Workspace) hiddenExports(d *directory) (names []string) {
 }
 
 // updateExports adds the missing files to the package's list, or to a new one.
-func (w *Workspace) updateExports(d *directory, f *rule.File) {
-	hidden, lists := w.hiddenExports(d), d.valueExports()
+func updateExports(t *tree, d *directory, f *rule.File) {
+	hidden, lists := hiddenExports(t, d), d.valueExports()
 	for _, l := range lists {
 		l.List = slices.DeleteFunc(l.List, func(e build.Expr) bool { return slices.Contains(hidden, e.(*build.StringExpr).Value) })
 	}

@@ -39,11 +39,11 @@ func (r *root) canShow() bool {
 }
 
 // canSee reports whether a reader may depend on a root, and warns if not.
-func (w *Workspace) canSee(reader, upstream *root) bool {
+func (o orderer) canSee(reader, upstream *root) bool {
 	if upstream.isVisibleTo(reader.pkg) || upstream.canShow() {
 		return true
 	}
-	w.warn("%s reads the state of %s, whose visibility sync cannot edit. Extend it, and add that root to after",
+	o.findings.warn("%s reads the state of %s, whose visibility sync cannot edit. Extend it, and add that root to after",
 		reader.label(), upstream.label())
 	return false
 }
