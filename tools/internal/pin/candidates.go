@@ -44,7 +44,7 @@ func (p *Planner) choose(t *Target, use Use, mirrored []string) (chosen Use, isO
 	}
 	remembered := p.remembered(t, use)
 	use.Old = p.oldVersion(t, use, remembered)
-	if shared := p.sharedVersion(t, use); use.Allows(shared.Version) {
+	if shared := t.sharedVersion(use); use.Allows(shared.Version) {
 		use.Version = shared.Version
 		use.Cause = cmp.Or(shared.Cause, ByLockFile)
 		return use, false
@@ -85,7 +85,7 @@ func (p *Planner) candidates(t *Target, use Use, aim aim, c Candidates, mirrored
 }
 
 // sharedVersion returns the choice of a root's directory, if a lock file binds the root to it.
-func (p *Planner) sharedVersion(t *Target, use Use) Use {
+func (t *Target) sharedVersion(use Use) Use {
 	if t.Module == nil || use.Kind != Provider || !t.Module.sharesLock(use.Source) {
 		return Use{}
 	}

@@ -30,49 +30,12 @@ type MirrorOptions struct {
 
 // Mirror derives the mirror from the chosen versions.
 func (p *Planner) Mirror(o MirrorOptions) Mirror {
-	m := Mirror{Selections: p.handWrittenSelections()}
+	handWritten := p.handWrittenSelections()
 	if p.HandWritten {
-		return m
+		return Mirror{Selections: handWritten}
 	}
-	dirs, users := p.gathered()
-	m.Required = config.Merge(dirs, p.Now.Tool)
-
-	// Selections change only for a source that moves, or that needs a pin: another selection may spare that.
-	unsettled := p.moved()
-	draft, _ := p.selectEntries(users, unsettled, m.Selections, o)
-	for _, item := range p.pins(draft, o) {
-		unsettled[parseItem(item, p.Now.Tool).Source] = true
-	}
-	entries, selections := p.selectEntries(users, unsettled, m.Selections, o)
-	m.Selections = selections
-	m.Pins = p.pins(entries, o)
-	for _, item := range m.Pins {
-		if item.Module != "" {
-			m.Selections[parseItem(item, p.Now.Tool).Key()] = item.Version
-		}
-	}
-	return m
-}
-
-// gathered returns the configurations that mirror_json has entries for, and the versions in use for each entry.
-func (p *Planner) gathered() (dirs []*config.Directory, users map[Requirement][]string) {
-	users = map[Requirement][]string{}
-	for _, t := range p.Targets {
-		if !t.Gathered || !t.IsValid() {
-			continue
-		}
-		dir := *t.Config
-		dir.Locked = map[string]string{}
-		for _, use := range t.Uses {
-			if p.hasExactEntry(t, use) {
-				dir.Locked[use.Source] = use.Version
-				use.Constraint = use.Version
-			}
-			users[use.Requirement] = append(users[use.Requirement], only(use.Version)...)
-		}
-		dirs = append(dirs, &dir)
-	}
-	return dirs, users
+	b := mirrorBuilder{options: o, targets: p.Targets, now: p.Now, entries: p.Entries, locked: p.workspace, failed: p.failed}
+	return b.build(handWritten)
 }
 
 // handWrittenSelections returns what a merge or a requested version changes about entries that no target decides on.
@@ -98,30 +61,82 @@ func (p *Planner) handWrittenSelections() map[string]string {
 	return selections
 }
 
+// mirrorBuilder derives a generated mirror from targets whose versions are chosen.
+type mirrorBuilder struct {
+	options MirrorOptions
+	targets []*Target
+	now     *State
+	entries []Entry // of the manifest
+	locked  versionSets
+	failed  map[string]error // by source
+}
+
+// build returns the mirror, given the selections of hand-written entries.
+func (b mirrorBuilder) build(handWritten map[string]string) Mirror {
+	dirs, users := b.gathered()
+	required := config.Merge(dirs, b.now.Tool)
+
+	// Selections change only for a source that moves, or that needs a pin: another selection may spare that.
+	unsettled := moved(b.targets)
+	draft, _ := b.selectEntries(users, unsettled, handWritten)
+	for _, item := range b.pins(draft) {
+		unsettled[parseItem(item, b.now.Tool).Source] = true
+	}
+	entries, selections := b.selectEntries(users, unsettled, handWritten)
+	m := Mirror{Required: required, Pins: b.pins(entries), Selections: selections}
+	for _, item := range m.Pins {
+		if item.Module != "" {
+			m.Selections[parseItem(item, b.now.Tool).Key()] = item.Version
+		}
+	}
+	return m
+}
+
+// gathered returns the configurations that mirror_json has entries for, and the versions in use for each entry.
+func (b mirrorBuilder) gathered() (dirs []*config.Directory, users map[Requirement][]string) {
+	users = map[Requirement][]string{}
+	for _, t := range b.targets {
+		if !t.Gathered || !t.IsValid() {
+			continue
+		}
+		dir := *t.Config
+		dir.Locked = map[string]string{}
+		for _, use := range t.Uses {
+			if b.now.hasExactEntry(t, use) {
+				dir.Locked[use.Source] = use.Version
+				use.Constraint = use.Version
+			}
+			users[use.Requirement] = append(users[use.Requirement], only(use.Version)...)
+		}
+		dirs = append(dirs, &dir)
+	}
+	return dirs, users
+}
+
 // hasExactEntry reports whether a directory's entry is the version of its lock file instead of its constraint. A file
 // that Git ignores creates no such entry, because other checkouts could not reproduce it.
-func (p *Planner) hasExactEntry(t *Target, use Use) bool {
+func (s *State) hasExactEntry(t *Target, use Use) bool {
 	if use.Kind != Provider || use.Version == "" {
 		return false
 	}
 	isLocked := t.Config.Locked[use.Source] == use.Version || t.MovesLock()
 	if t.IgnoresLock && !t.WritesLock {
-		return isLocked && p.Now.hadExactEntry(t, use)
+		return isLocked && s.hadExactEntry(t, use)
 	}
 	return t.WritesLock || isLocked
 }
 
 // selectEntries returns all entries of the mirror except pins, and the selections with those of the gathered entries.
-func (p *Planner) selectEntries(
-	users map[Requirement][]string, unsettled map[string]bool, handWritten map[string]string, o MirrorOptions,
+func (b mirrorBuilder) selectEntries(
+	users map[Requirement][]string, unsettled map[string]bool, handWritten map[string]string,
 ) (entries []Entry, selections map[string]string) {
 	for r, versions := range users {
-		mayChange := unsettled[r.Source] && !o.Partial && p.failed[r.Source] == nil
-		entries = append(entries, Entry{r, p.selection(r, versions, mayChange), true})
+		mayChange := unsettled[r.Source] && !b.options.Partial && b.failed[r.Source] == nil
+		entries = append(entries, Entry{r, b.selection(r, versions, mayChange), true})
 	}
-	for _, e := range p.Entries {
+	for _, e := range b.entries {
 		_, isSelected := users[e.Requirement]
-		mayBeNeeded := o.Partial && e.Gathered && !p.Now.isPin(e.Requirement)
+		mayBeNeeded := b.options.Partial && e.Gathered && !b.now.isPin(e.Requirement)
 		switch {
 		case isSelected:
 		case !e.Gathered:
@@ -131,8 +146,8 @@ func (p *Planner) selectEntries(
 			entries = append(entries, e)
 		}
 	}
-	for _, text := range o.Retained {
-		r := ParseProvider(text, p.Now.Tool)
+	for _, text := range b.options.Retained {
+		r := ParseProvider(text, b.now.Tool)
 		entries = append(entries, Entry{r, r.Constraint, true})
 	}
 	selections = maps.Clone(handWritten)
@@ -145,8 +160,8 @@ func (p *Planner) selectEntries(
 }
 
 // selection returns the version of a gathered entry. The recorded one stays while a target of that entry uses it.
-func (p *Planner) selection(r Requirement, used []string, mayChange bool) string {
-	recorded := r.Newest(only(r.Selected(p.Now.Facts)))
+func (b mirrorBuilder) selection(r Requirement, used []string, mayChange bool) string {
+	recorded := r.Newest(only(r.Selected(b.now.Facts)))
 	if recorded != "" && (!mayChange || slices.Contains(used, recorded)) {
 		return recorded
 	}
@@ -154,9 +169,9 @@ func (p *Planner) selection(r Requirement, used []string, mayChange bool) string
 }
 
 // moved returns the sources of which a target changes its version, or was asked to.
-func (p *Planner) moved() map[string]bool {
+func moved(targets []*Target) map[string]bool {
 	sources := map[string]bool{}
-	for _, t := range p.Targets {
+	for _, t := range targets {
 		for _, use := range t.Uses {
 			if use.Cause == ByUpgrade || use.Old != "" && use.Old != use.Version {
 				sources[use.Source] = true
@@ -167,7 +182,7 @@ func (p *Planner) moved() map[string]bool {
 }
 
 // Moves reports whether any target changes a version, or was asked to.
-func (p *Planner) Moves() bool { return len(p.moved()) > 0 }
+func (p *Planner) Moves() bool { return len(moved(p.Targets)) > 0 }
 
 // IsNewest reports whether a selection is what the registry has just listed as the newest allowed provider version.
 func (p *Planner) IsNewest(key, version string) bool {

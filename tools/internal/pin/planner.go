@@ -93,7 +93,7 @@ func (p *Planner) chooseAll() map[Requirement]bool {
 				continue
 			}
 			t.Uses = nil
-			for _, use := range p.required(t) {
+			for _, use := range t.required(p.Now.Tool) {
 				use, isOpen := p.choose(t, use, mirrored[use.Source])
 				if isOpen && use.Kind == Provider {
 					open[use.Requirement] = true
@@ -109,7 +109,7 @@ func (p *Planner) chooseAll() map[Requirement]bool {
 }
 
 // required returns the uses of a target without versions.
-func (p *Planner) required(t *Target) (uses []Use) {
+func (t *Target) required(tool provider.Tool) (uses []Use) {
 	if !t.IsValid() {
 		return nil
 	}
@@ -117,7 +117,7 @@ func (p *Planner) required(t *Target) (uses []Use) {
 		uses = append(uses, Use{Requirement: OfProvider(a, t.Config.Constraints[a])})
 	}
 	for _, call := range t.Config.Calls {
-		if r := ParseModule(call.Source, call.Version, p.Now.Tool); r.Source != "" && call.Found != nil {
+		if r := ParseModule(call.Source, call.Version, tool); r.Source != "" && call.Found != nil {
 			uses = append(uses, Use{Requirement: r, Call: call})
 		}
 	}

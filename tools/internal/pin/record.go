@@ -9,35 +9,35 @@ import (
 )
 
 // pins returns the pins that mirror_json needs beside some entries.
-func (p *Planner) pins(entries []Entry, o MirrorOptions) []mirrorjson.Item {
+func (b mirrorBuilder) pins(entries []Entry) []mirrorjson.Item {
 	mirrored := versionSets{}
 	for _, e := range entries {
 		mirrored.add(e.Source, e.Version)
 	}
 	var items []mirrorjson.Item
 	decided := map[place]bool{}
-	for _, t := range p.Targets {
-		for _, use := range slices.Concat(t.Uses, p.unused(t, o)) {
+	for _, t := range b.targets {
+		for _, use := range slices.Concat(t.Uses, b.unused(t)) {
 			if use.Version == "" || t.follows() {
 				continue
 			}
 			decided[place{t.holder(), use.Source, use.Call.Site}] = true
 			versions := mirrored[use.Source]
 			isMirrored := slices.Contains(versions, use.Version)
-			isAmbiguous := o.PinUnnamed && len(versions) > 1 && p.isUnnamed(t, use)
-			if o.PinAll || !isMirrored || isAmbiguous || p.wouldStray(t, use, entries, versions) {
-				items = append(items, p.pinItem(t, use))
+			isAmbiguous := b.options.PinUnnamed && len(versions) > 1 && b.isUnnamed(t, use)
+			if b.options.PinAll || !isMirrored || isAmbiguous || b.wouldStray(t, use, entries, versions) {
+				items = append(items, b.pinItem(t, use))
 			}
 		}
 	}
-	return mirrorjson.Join(items, p.undecidedPins(decided, o))
+	return mirrorjson.Join(items, b.undecidedPins(decided))
 }
 
 // undecidedPins returns the recorded pins that have to stay because their targets or their sources could not be read.
-func (p *Planner) undecidedPins(decided map[place]bool, o MirrorOptions) (items []mirrorjson.Item) {
-	for _, item := range p.Now.MirrorJSON.Items {
-		source := parseItem(item, p.Now.Tool).Source
-		if !o.Partial && p.failed[source] == nil {
+func (b mirrorBuilder) undecidedPins(decided map[place]bool) (items []mirrorjson.Item) {
+	for _, item := range b.now.MirrorJSON.Items {
+		source := parseItem(item, b.now.Tool).Source
+		if !b.options.Partial && b.failed[source] == nil {
 			continue
 		}
 		item.WantedBy = slices.DeleteFunc(slices.Clone(item.WantedBy), func(who string) bool {
@@ -50,18 +50,18 @@ func (p *Planner) undecidedPins(decided map[place]bool, o MirrorOptions) (items 
 }
 
 // isUnnamed reports whether no list, lock file or entry names a directory with a provider: only its modules require that.
-func (p *Planner) isUnnamed(t *Target, use Use) bool {
-	if use.Kind != Provider || t.Listed || !t.Gathered || p.hasExactEntry(t, use) {
+func (b mirrorBuilder) isUnnamed(t *Target, use Use) bool {
+	if use.Kind != Provider || t.Listed || !t.Gathered || b.now.hasExactEntry(t, use) {
 		return false
 	}
-	return !slices.ContainsFunc(t.wants(use, p.Now.Tool), func(w config.Want) bool { return w.Module == "" })
+	return !slices.ContainsFunc(t.wants(use, b.now.Tool), func(w config.Want) bool { return w.Module == "" })
 }
 
 // wouldStray reports whether a run of the target would choose another version without a pin in the mirror.
-func (p *Planner) wouldStray(t *Target, use Use, entries []Entry, mirrored []string) bool {
+func (b mirrorBuilder) wouldStray(t *Target, use Use, entries []Entry, mirrored []string) bool {
 	c := Candidates{Entries: entries}
 	if use.Kind == Provider {
-		if !t.servesUnlisted() || p.hasExactEntry(t, use) {
+		if !t.servesUnlisted() || b.now.hasExactEntry(t, use) {
 			return false
 		}
 		c.Workspace = mirrored
@@ -71,25 +71,25 @@ func (p *Planner) wouldStray(t *Target, use Use, entries []Entry, mirrored []str
 }
 
 // unused returns the locked provider versions that a root lists, although no configuration was found to require them.
-func (p *Planner) unused(t *Target, o MirrorOptions) (uses []Use) {
-	if !t.IsRoot && !t.HasHiddenRoots || t.IsValid() && !o.KeepListed {
+func (b mirrorBuilder) unused(t *Target) (uses []Use) {
+	if !t.IsRoot && !t.HasHiddenRoots || t.IsValid() && !b.options.KeepListed {
 		return nil
 	}
-	for _, text := range p.Now.Lists[t.Label].Providers {
-		r := ParseProvider(text, p.Now.Tool)
-		if t.Find(r.Source, "").Source == "" && slices.Contains(p.workspace[r.Source], r.Constraint) {
+	for _, text := range b.now.Lists[t.Label].Providers {
+		r := ParseProvider(text, b.now.Tool)
+		if t.Find(r.Source, "").Source == "" && slices.Contains(b.locked[r.Source], r.Constraint) {
 			uses = append(uses, Use{Requirement: r, Version: r.Constraint})
 		}
 	}
 	return uses
 }
 
-func (p *Planner) pinItem(t *Target, use Use) mirrorjson.Item {
+func (b mirrorBuilder) pinItem(t *Target, use Use) mirrorjson.Item {
 	wantedBy := []string{mirrorjson.FormatPin(t.holder(), use.Call.Site)}
 	if use.Kind == Module {
 		return mirrorjson.Item{Module: use.Call.Found.Source, Version: use.Version, WantedBy: wantedBy}
 	}
-	return mirrorjson.Item{Entry: Short(use.Source, p.Now.Tool) + ":" + use.Version, WantedBy: wantedBy}
+	return mirrorjson.Item{Entry: Short(use.Source, b.now.Tool) + ":" + use.Version, WantedBy: wantedBy}
 }
 
 // isPin reports whether an entry of the manifest comes from a pin.
