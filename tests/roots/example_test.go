@@ -25,6 +25,7 @@ func TestExample(t *testing.T) {
 	checkGenerated(m)
 	m.commit()
 	checkReadme(m)
+	m.run("guides", testGuides)
 	m.run("workflows", testWorkflows)
 }
 
@@ -113,6 +114,7 @@ func checkReadme(m monorepo) {
 	table, _ := m.sh(0, plan)
 	m.shows("README.md", strings.TrimPrefix(table, "\n"))
 	m.shows("README.md", regexp.MustCompile(`(?m)^> $`).ReplaceAllString(quoted(m.read("plans/summary.md")), ">"))
+	checkJSON(m)
 	list, _ := m.sh(0, "bazel run "+target+" -- list --changed=HEAD")
 	m.shows("docs/many-roots.md", strings.ReplaceAll(list, "\t", "  "))
 
