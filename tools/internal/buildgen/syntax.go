@@ -178,3 +178,10 @@ func (l list) Merge(old build.Expr) build.Expr {
 	}
 	return merged
 }
+
+// sorted returns the distinct values in order, and never nil.
+func sorted(values []string) []string {
+	values = append([]string{}, values...)
+	slices.Sort(values)
+	return slices.Compact(values)
+}

@@ -8,9 +8,7 @@ package buildgen
 
 import (
 	"context"
-	"fmt"
 	"path"
-	"slices"
 	"strings"
 	"sync"
 
@@ -25,21 +23,6 @@ type Options struct {
 	Tool       provider.Tool
 	MirrorJSON string // the file that tf.download names; empty if all entries are hand-written
 	Prune      bool   // drop providers that root modules no longer require
-}
-
-// Findings are what the steps have to tell the user.
-type Findings struct {
-	Problems []string // what could not be read or generated; other directories are unaffected
-	Errors   []string // in directives, and in the environments that they describe
-	Warnings []string
-}
-
-func (f *Findings) problem(format string, args ...any) {
-	f.Problems = append(f.Problems, fmt.Sprintf(format, args...))
-}
-
-func (f *Findings) warn(format string, args ...any) {
-	f.Warnings = append(f.Warnings, fmt.Sprintf(format, args...))
 }
 
 // Workspace is the directories, BUILD files and configurations of a repository. It runs the steps, and keeps their results.
@@ -124,10 +107,3 @@ func (w *Workspace) setRead(d *directory, read *config.Directory) {
 
 // Counts returns the numbers of modules and of root modules.
 func (w *Workspace) Counts() (modules, roots int) { return len(w.modules), len(w.roots) }
-
-// sorted returns the distinct values in order, and never nil.
-func sorted(values []string) []string {
-	values = append([]string{}, values...)
-	slices.Sort(values)
-	return slices.Compact(values)
-}
