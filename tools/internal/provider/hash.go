@@ -70,23 +70,30 @@ const chunk = 1 << 20
 
 // hash1 returns what dirhash.Hash1 does, on all processors.
 func hash1(files []string, open func(string) (io.ReadCloser, error)) (string, error) {
+	return combine(files, func(name string) ([]byte, error) {
+		f, err := open(name)
+		if err != nil {
+			return nil, err
+		}
+		defer f.Close()
+		h := sha256.New()
+		_, err = io.Copy(h, f)
+		return h.Sum(nil), err
+	})
+}
+
+// combine returns the h1: hash of files, given a function that returns the SHA-256 of each.
+func combine(files []string, sum func(name string) ([]byte, error)) (string, error) {
 	files = slices.Sorted(slices.Values(files))
 	sums := make([][]byte, len(files))
 	var group errgroup.Group
 	group.SetLimit(min(runtime.GOMAXPROCS(0), 8)) // each may need two chunks
 	for i, name := range files {
-		group.Go(func() error {
+		group.Go(func() (err error) {
 			if strings.Contains(name, "\n") {
 				return errors.New("a file has a line break in its name")
 			}
-			f, err := open(name)
-			if err != nil {
-				return err
-			}
-			defer f.Close()
-			h := sha256.New()
-			_, err = io.Copy(h, f)
-			sums[i] = h.Sum(nil)
+			sums[i], err = sum(name)
 			return err
 		})
 	}
@@ -173,6 +180,20 @@ func HashDir(dir string) (Hash, error) {
 		return computed(dir, "", err)
 	}
 	h1, err := dirhash.HashDir(root, "", hash1)
+	return computed(dir, h1, err)
+}
+
+// HashDirWith is HashDir with a function that returns the SHA-256 of the file at a path.
+func HashDirWith(dir string, sum func(path string) ([]byte, error)) (Hash, error) {
+	root, err := filepath.EvalSymlinks(dir)
+	if err != nil {
+		return computed(dir, "", err)
+	}
+	files, err := dirhash.DirFiles(root, "")
+	if err != nil {
+		return computed(dir, "", err)
+	}
+	h1, err := combine(files, func(name string) ([]byte, error) { return sum(filepath.Join(root, name)) })
 	return computed(dir, h1, err)
 }
 

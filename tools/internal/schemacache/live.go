@@ -10,6 +10,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"sync"
 
 	"golang.org/x/sync/errgroup"
 
@@ -20,108 +21,106 @@ import (
 
 // LiveOptions describes how terraform would start its providers.
 type LiveOptions struct {
-	Packages map[string]string // verified directories, by host/namespace/type
-	Types    []string          // the resource and data source types to serve
-	Dir      string            // the working directory
-	Environ  []string
-	Scratch  string    // a private directory with a short path, for sockets
-	Shared   string    // a private directory for all roots of this run; empty if there is only one
-	Log      io.Writer // gets stack traces
+	Dir     string // the working directory
+	Environ []string
+	Scratch string    // a private directory with a short path, for sockets
+	Shared  string    // a private directory for all roots of this run; empty if there is only one
+	Log     io.Writer // gets stack traces
 }
 
-// Live is a set of proxies that serve part of the schemas that their providers report now.
+// Live is a set of proxies that serve part of the schemas that their providers report now. It must be closed.
+//
+// It needs all providers of a command: one that terraform starts would inherit TF_REATTACH_PROVIDERS.
 type Live struct {
-	Reattach string   // the value of TF_REATTACH_PROVIDERS
-	Offered  []string // those of LiveOptions.Types that a provider has
+	Reattach string   // the value of TF_REATTACH_PROVIDERS, after Serve
+	Offered  []string // those of the served types that a provider has
 
-	proxies []*proxy
-	log     io.Writer
+	options LiveOptions
+	proxies map[string]*proxy // by source
 }
 
-// StartLive starts a proxy for every package, or for none: a provider that terraform starts would inherit TF_REATTACH_PROVIDERS.
-func StartLive(ctx context.Context, o LiveOptions) (*Live, error) {
-	sockets, err := os.MkdirTemp(o.Scratch, "")
-	if err != nil {
-		return nil, err
-	}
+// NewLive returns an empty set.
+func NewLive(o LiveOptions) *Live { return &Live{options: o, proxies: map[string]*proxy{}} }
+
+// Add starts providers and requests their schemas. packages has verified directories, by host/namespace/type.
+func (l *Live) Add(ctx context.Context, packages map[string]string) error {
 	var group errgroup.Group
-	results := make(chan liveProxy, len(o.Packages))
-	for source := range o.Packages {
+	var mutex sync.Mutex
+	for source, dir := range packages {
 		group.Go(func() error {
-			p, err := startLiveProxy(ctx, source, o)
+			p, err := startLiveProxy(ctx, source, dir, l.options)
 			if err != nil {
 				return fmt.Errorf("%s: %w", source, err)
 			}
-			results <- p
+			mutex.Lock()
+			defer mutex.Unlock()
+			l.proxies[source] = p
 			return nil
 		})
 	}
-	err = group.Wait()
-	close(results)
-	live := &Live{log: o.Log}
+	return group.Wait()
+}
+
+// Serve starts serving some resource and data source types.
+func (l *Live) Serve(types []string) error {
+	sockets, err := os.MkdirTemp(l.options.Scratch, "")
+	if err != nil {
+		return err
+	}
 	attached := map[string]reattachConfig{}
-	for p := range results {
-		live.proxies = append(live.proxies, p.proxy)
-		live.Offered = append(live.Offered, p.offered...)
-		if err == nil {
-			attached[p.source], err = p.serve(filepath.Join(sockets, fmt.Sprint(len(live.proxies))))
+	for source, p := range l.proxies {
+		var offered []string
+		if p.schema, offered, err = p.schema.keep(types); err != nil {
+			return fmt.Errorf("%s: %w", source, err)
+		}
+		l.Offered = append(l.Offered, offered...)
+		if attached[source], err = p.serve(filepath.Join(sockets, fmt.Sprint(len(attached)+1))); err != nil {
+			return err
 		}
 	}
-	if err != nil {
-		live.Close()
-		return nil, err
-	}
 	text, _ := json.Marshal(attached) // strings and numbers always encode
-	live.Reattach = string(text)
-	return live, nil
+	l.Reattach = string(text)
+	return nil
 }
 
 // Release ends the provider processes after a command. terraform never disconnects, and `show` needs only the schemas.
 func (l *Live) Release() {
 	for _, p := range l.proxies {
-		p.release(l.log)
+		p.release(l.options.Log)
 	}
 }
 
 // Close ends the proxies and their processes, and waits for them.
 func (l *Live) Close() {
 	for _, p := range l.proxies {
-		p.close(l.log)
+		p.close(l.options.Log)
 	}
 }
 
-type liveProxy struct {
-	*proxy
-	source  string
-	offered []string
-}
-
-func startLiveProxy(ctx context.Context, source string, o LiveOptions) (p liveProxy, err error) {
-	binary, err := findIn(o.Packages[source], ".", source)
+// startLiveProxy returns a proxy with the whole schema, which does not serve yet.
+func startLiveProxy(ctx context.Context, source, dir string, o LiveOptions) (*proxy, error) {
+	binary, err := findIn(dir, ".", source)
 	if err != nil {
-		return p, err
+		return nil, err
 	}
 	first, err := startAsTerraform(binary, o)
 	if err != nil {
-		return p, err
+		return nil, err
 	}
-	served, err := currentSchema(ctx, first, source, binary, o)
-	if err == nil {
-		served, p.offered, err = served.keep(o.Types)
-	}
+	current, err := currentSchema(ctx, first, source, binary, o)
 	if err != nil {
 		first.kill()
-		return p, err
+		return nil, err
 	}
-	p.source = source
-	p.proxy = newProxy(first, func() (*instance, error) {
+	var p *proxy
+	p = newProxy(first, func() (*instance, error) {
 		next, err := startAsTerraform(binary, o)
 		if err != nil {
 			return nil, err
 		}
-		return next, next.prime(context.WithoutCancel(ctx), served)
+		return next, next.prime(context.WithoutCancel(ctx), p.schema)
 	})
-	p.schema = served
+	p.schema = current
 	return p, nil
 }
 

@@ -20,17 +20,30 @@ import (
 )
 
 // liveOptions has a package that notes its start, and becomes the provider that the working directory links to.
-func liveOptions(t *testing.T, source string) LiveOptions {
+func liveOptions(t *testing.T, source string) liveSetup {
 	scratch, err := os.MkdirTemp(process.TempDir(), "tf-")
 	must(t, err)
 	t.Cleanup(func() { os.RemoveAll(scratch) })
 	script := filepath.Join(t.TempDir(), "terraform-provider-"+path.Base(source))
 	testtools.WriteScript(t, script, "#!/bin/sh\necho start >>starts\nexec ./binary\n")
 	must(t, os.Truncate(script, MinBinarySize))
-	return LiveOptions{
-		Packages: map[string]string{source: filepath.Dir(script)}, Types: []string{"random_pet", "local_file"},
-		Scratch: scratch, Shared: t.TempDir(), Log: t.Output(),
+	return liveSetup{
+		LiveOptions: LiveOptions{Scratch: scratch, Shared: t.TempDir(), Log: t.Output()},
+		packages:    map[string]string{source: filepath.Dir(script)},
 	}
+}
+
+type liveSetup struct {
+	LiveOptions
+	packages map[string]string
+}
+
+func (s liveSetup) serve(t *testing.T) *Live {
+	live := NewLive(s.LiveOptions)
+	t.Cleanup(live.Close)
+	must(t, live.Add(t.Context(), s.packages))
+	must(t, live.Serve([]string{"random_pet", "local_file"}))
+	return live
 }
 
 func dirWithProvider(t *testing.T, name string) string {
@@ -42,13 +55,11 @@ func dirWithProvider(t *testing.T, name string) string {
 }
 
 func TestRootsShareOnlyStaticSchemas(t *testing.T) {
-	want := func(o LiveOptions, name, offered string, schemas int, environ ...string) {
+	want := func(o liveSetup, name, offered string, schemas int, environ ...string) {
 		t.Helper()
 		o.Dir = dirWithProvider(t, name)
 		o.Environ = append(environ, "PWD="+o.Dir)
-		live, err := StartLive(t.Context(), o)
-		must(t, err)
-		live.Close()
+		live := o.serve(t)
 		shared, _ := filepath.Glob(o.Shared + "/*.schema")
 		if got := fmt.Sprint(slices.Compact(live.Offered)); got != offered || len(shared) != schemas {
 			t.Errorf("%s with %q: types %s and %d shared schemas, want %s and %d", name, environ, got, len(shared), offered, schemas)
@@ -66,9 +77,7 @@ func TestRootsShareOnlyStaticSchemas(t *testing.T) {
 func TestStopStartsNoProvider(t *testing.T) {
 	o := liveOptions(t, random)
 	o.Dir = dirWithProvider(t, "random")
-	live, err := StartLive(t.Context(), o)
-	must(t, err)
-	defer live.Close()
+	live := o.serve(t)
 	var attached map[string]reattachConfig
 	must(t, json.Unmarshal([]byte(live.Reattach), &attached))
 	stop := func() {

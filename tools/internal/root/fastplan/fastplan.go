@@ -38,6 +38,7 @@ func (p *Planner) Run(ctx context.Context, line tfcli.CommandLine) (int, error) 
 			return 0, ctx.Err()
 		}
 		if err != nil {
+			p.Close()
 			t.Say("Fast plans are not used: %v", err)
 		}
 	}

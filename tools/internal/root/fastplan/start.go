@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/sync/errgroup"
+
 	"rules_tf_mirror/tools/internal/config"
 	"rules_tf_mirror/tools/internal/fsutil"
 	"rules_tf_mirror/tools/internal/process"
@@ -33,7 +35,7 @@ func onlyReads(line tfcli.CommandLine) bool {
 	return line.Command == "plan" || line.Command == "show" && line.File() != ""
 }
 
-// start starts the proxies for a command, or returns why there must be none. A root without providers has neither.
+// start starts the proxies for a command, or returns why they must be closed. A root without providers needs none.
 func (p *Planner) start(ctx context.Context, line tfcli.CommandLine) error {
 	if len(p.Config.Constraints) == 0 {
 		return nil
@@ -44,35 +46,56 @@ func (p *Planner) start(ctx context.Context, line tfcli.CommandLine) error {
 	if err := p.checkRoot(); err != nil {
 		return err
 	}
-	state, err := p.state(ctx, line)
-	if err != nil {
-		return err
+	if line.Command == "show" && !tfcli.ReadPlan(p.shownFile(line)).Readable {
+		return errors.New("the file is encrypted, or is not a plan")
 	}
-	packages, err := p.Runner.Providers.Verified(state)
+	t := p.Runner.Target
+	plain := p.Runner.Command(ctx, line)
+	p.proxies = schemacache.NewLive(schemacache.LiveOptions{
+		Dir: plain.Dir, Environ: plain.Env, Scratch: t.Scratch, Shared: t.Shared, Log: t.Stderr,
+	})
+	state, err := p.startProviders(ctx, line)
 	if err != nil {
 		return err
 	}
 	p.types = slices.Concat(p.Config.Types, state.Types(), builtInTypes)
-	t := p.Runner.Target
-	plain := p.Runner.Command(ctx, line)
-	proxies, err := schemacache.StartLive(ctx, schemacache.LiveOptions{
-		Packages: packages, Types: p.types,
-		Dir: plain.Dir, Environ: plain.Env, Scratch: t.Scratch, Shared: t.Shared, Log: t.Stderr,
-	})
-	if err != nil {
+	if err := p.proxies.Serve(p.types); err != nil {
 		return err
 	}
 	for _, name := range p.Config.Types {
-		if !slices.Contains(proxies.Offered, name) && !slices.Contains(builtInTypes, name) { // suggestions need all names
-			proxies.Close()
+		if !slices.Contains(p.proxies.Offered, name) && !slices.Contains(builtInTypes, name) { // suggestions need all names
 			return fmt.Errorf("no provider has the type %q", name)
 		}
 	}
 	if p.Config.HasAliases { // a process keeps the memory that its schema took, which would add to that of all the others
-		proxies.Release()
+		p.proxies.Release()
 	}
-	p.proxies = proxies
 	return nil
+}
+
+// startProviders starts the providers of the configuration while it reads the state, and then those that only the state needs.
+func (p *Planner) startProviders(ctx context.Context, line tfcli.CommandLine) (state tfcli.State, err error) {
+	var reading errgroup.Group
+	reading.Go(func() (err error) {
+		state, err = p.state(ctx, line)
+		return err
+	})
+	required := p.Runner.Providers.Required()
+	errStart := p.add(ctx, required)
+	if err := cmp.Or(reading.Wait(), errStart); err != nil {
+		return state, err
+	}
+	stateOnly := slices.DeleteFunc(state.Providers(), func(source string) bool { return slices.Contains(required, source) })
+	return state, p.add(ctx, stateOnly)
+}
+
+// add verifies providers, and starts them.
+func (p *Planner) add(ctx context.Context, sources []string) error {
+	packages, err := p.Runner.Providers.Verified(sources)
+	if err != nil {
+		return err
+	}
+	return p.proxies.Add(ctx, packages)
 }
 
 func checkInvocation(line tfcli.CommandLine, environ process.Env) error {
@@ -115,9 +138,9 @@ func (p *Planner) state(ctx context.Context, line tfcli.CommandLine) (tfcli.Stat
 		}
 		return state, nil
 	}
-	file := fsutil.Absolute(p.Runner.Dir, line.File())
-	if !tfcli.ReadPlan(file).Readable {
-		return tfcli.State{}, errors.New("the file is encrypted, or is not a plan")
-	}
-	return tfcli.ReadPlanStates(file)
+	return tfcli.ReadPlanStates(p.shownFile(line))
+}
+
+func (p *Planner) shownFile(line tfcli.CommandLine) string {
+	return fsutil.Absolute(p.Runner.Dir, line.File())
 }

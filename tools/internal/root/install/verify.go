@@ -6,24 +6,28 @@ import (
 	"runtime"
 	"slices"
 
+	"rules_tf_mirror/tools/internal/checkpoint"
 	"rules_tf_mirror/tools/internal/digest"
 	"rules_tf_mirror/tools/internal/fsutil"
 	"rules_tf_mirror/tools/internal/lockfile"
 	"rules_tf_mirror/tools/internal/provider"
-	"rules_tf_mirror/tools/internal/tfcli"
 )
 
 const builtIn = "terraform.io/builtin/terraform"
 
-// Verified returns the installed directories of the providers that the configuration and a state need, by source. It checks
-// them against the lock file as terraform does before it starts a provider.
-func (p *Providers) Verified(state tfcli.State) (map[string]string, error) {
-	needed := state.Providers()
+// Required returns the sources of the providers that the configuration needs.
+func (p *Providers) Required() (sources []string) {
 	for a := range p.required {
-		needed = append(needed, a.String())
+		sources = append(sources, a.String())
 	}
+	return sources
+}
+
+// Verified returns the installed directories of some providers, by source. It checks them against the lock file as terraform
+// does before it starts a provider.
+func (p *Providers) Verified(sources []string) (map[string]string, error) {
 	dirs := map[string]string{}
-	for _, source := range slices.Compact(slices.Sorted(slices.Values(needed))) {
+	for _, source := range slices.Compact(slices.Sorted(slices.Values(sources))) {
 		if source == builtIn {
 			continue
 		}
@@ -63,11 +67,23 @@ func (p *Providers) hashOnce(dir string) (hash provider.Hash, err error) {
 		files[name] = digest.Stat(filepath.Join(dir, name))
 	}
 	text, err := fsutil.Once(filepath.Join(p.t.RunDir(), digest.Of(dir, files)+".h1"), func() ([]byte, error) {
-		hash, err := provider.HashDir(dir)
+		hash, err := provider.HashDirWith(dir, p.fileSum)
 		return []byte(hash.String()), err
 	})
 	if err != nil {
 		return hash, err
 	}
 	return provider.ParseHash(string(text))
+}
+
+// fileSum returns the SHA-256 of a file, and keeps the checkpoints of a large one for the next run.
+func (p *Providers) fileSum(path string) ([]byte, error) {
+	note := p.t.Store.Shared(digest.Of(path) + ".checkpoints")
+	var earlier checkpoint.List
+	fsutil.LoadJSON(note, &earlier)
+	sum, current, err := checkpoint.SHA256(path, earlier)
+	if err != nil || len(current) == 1 {
+		return sum, err
+	}
+	return sum, fsutil.SaveJSON(note, current)
 }

@@ -1,0 +1,91 @@
+// Package checkpoint hashes a large file again on all processors.
+//
+// SHA-256 is sequential: each segment of a file starts from the state that the previous one leaves. With the states of an earlier
+// pass, all segments can be hashed at once. A result counts only if its segment started from the true state, so checkpoints need
+// no trust: every byte is read, and wrong ones cost only time.
+package checkpoint
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding"
+	"io"
+	"os"
+	"runtime"
+
+	"golang.org/x/sync/errgroup"
+)
+
+// List has the state of SHA-256 before each segment of a file.
+type List [][]byte
+
+const segmentSize = 16 << 20
+
+// SHA256 returns the SHA-256 of a file and its checkpoints. earlier may be any list.
+func SHA256(path string, earlier List) (sum []byte, current List, err error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer file.Close()
+	info, err := file.Stat()
+	if err != nil {
+		return nil, nil, err
+	}
+	return segments{content: file, length: info.Size(), size: segmentSize}.sum(earlier)
+}
+
+// segments divides content into parts of one size. The last one is shorter, and may be empty.
+type segments struct {
+	content      io.ReaderAt
+	length, size int64
+}
+
+func (s segments) count() int { return int(s.length/s.size) + 1 }
+
+func (s segments) sum(earlier List) (sum []byte, current List, err error) {
+	ends := s.advanceAll(earlier)
+	state, err := sha256.New().(encoding.BinaryMarshaler).MarshalBinary()
+	if err != nil {
+		return nil, nil, err
+	}
+	for i := range s.count() {
+		current = append(current, state)
+		isDone := ends[i] != nil && bytes.Equal(earlier[i], state)
+		if isDone {
+			state = ends[i]
+		} else if state, err = s.advance(i, state); err != nil {
+			return nil, nil, err
+		}
+	}
+	h := sha256.New()
+	err = h.(encoding.BinaryUnmarshaler).UnmarshalBinary(state)
+	return h.Sum(nil), current, err
+}
+
+// advanceAll returns the state after each segment. It is nil where the start is missing or invalid, or reading fails.
+func (s segments) advanceAll(starts List) List {
+	ends := make(List, s.count())
+	var group errgroup.Group
+	group.SetLimit(runtime.GOMAXPROCS(0))
+	for i := range min(len(starts), len(ends)) {
+		group.Go(func() (err error) {
+			ends[i], err = s.advance(i, starts[i])
+			return err
+		})
+	}
+	_ = group.Wait() // sum hashes those segments again
+	return ends
+}
+
+// advance returns the state after a segment.
+func (s segments) advance(i int, state []byte) ([]byte, error) {
+	h := sha256.New()
+	if err := h.(encoding.BinaryUnmarshaler).UnmarshalBinary(state); err != nil {
+		return nil, err
+	}
+	if _, err := io.Copy(h, io.NewSectionReader(s.content, int64(i)*s.size, s.size)); err != nil {
+		return nil, err
+	}
+	return h.(encoding.BinaryMarshaler).MarshalBinary()
+}
