@@ -144,7 +144,7 @@ def _source_repo_impl(repository_ctx):
     advice = environment_advice(repository_ctx, "GOPROXY")
     repository_ctx.report_progress("Building tfmirror")
     result = repository_ctx.execute(
-        [go, "build", "-trimpath", "-buildvcs=false", "-o", repository_ctx.path(program), "./tools/tfmirror"],
+        [go, "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", repository_ctx.path(program), "./tools/tfmirror"],
         environment = _ENVIRONMENT | (_scratch_caches(repository_ctx) if advice else {}),
         timeout = 1800,
         working_directory = str(root),
