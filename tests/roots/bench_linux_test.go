@@ -60,6 +60,7 @@ func BenchmarkFastPlans(b *testing.B) {
 	ours := fmt.Sprintf("bazel run %s %s -- --jobs=%d ", fastPlans, target, runtime.NumCPU())
 	m.sh(0, ours+"apply --auto-approve")
 	theirs := m.shareWithTerragrunt(terragrunt)
+	m.equal(strings.Contains(m.read("live/r0/.terraform.lock.hcl"), `"h1:`), true) // so both sides verify the package
 	m.commit()
 	m.sh(0, "cd ../live/r0; "+theirs+"-- init; cd ..; "+theirs+"-- init")
 	// Terragrunt's provider cache is an unpacked mirror.

@@ -3,6 +3,7 @@
 package roots
 
 import (
+	"io"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -60,16 +61,41 @@ func testFastPlans(m monorepo) {
 		m.must(err, syscall.Kill(-cmd.Process.Pid, signal))
 		m.equal(dir.Mode().Perm(), os.FileMode(0o700))
 		_ = cmd.Wait()
-		for field := range strings.FieldsSeq(m.read("fast/pids")) {
-			pid, err := strconv.Atoi(field)
-			m.must(err)
-			m.await("the end of process "+field, func() bool { return syscall.Kill(pid, 0) != nil })
-		}
-		m.await("the release of the lock", func() bool { return m.read("fast/.terraform.tfstate.lock.info") == "" })
+		m.awaitEndOfProbe()
 		if signal != syscall.SIGKILL {
 			m.equal(cmd.ProcessState.ExitCode(), 1)
 			left, _ := filepath.Glob(temp + "/*")
 			m.equal(left, []string(nil))
 		}
 	}
+	m.run("terminal", testFastPlanAtTerminal)
+}
+
+// awaitEndOfProbe waits until the provider and its program have ended, and the state is unlocked.
+func (m monorepo) awaitEndOfProbe() {
+	for field := range strings.FieldsSeq(m.read("fast/pids")) {
+		pid, err := strconv.Atoi(field)
+		m.must(err)
+		m.await("the end of process "+field, func() bool { return syscall.Kill(pid, 0) != nil })
+	}
+	m.await("the release of the lock", func() bool { return m.read("fast/.terraform.tfstate.lock.info") == "" })
+}
+
+// Ctrl-C reaches terraform once, so it shuts down gracefully.
+func testFastPlanAtTerminal(m monorepo) {
+	m.requireScript()
+	m.must(os.Remove(m.Path("fast/pids")))
+	var output strings.Builder
+	cmd := m.command("exec script -qec 'exec fast plan' " + os.DevNull)
+	cmd.Stdout = &output
+	keyboard, err := cmd.StdinPipe()
+	m.must(err, cmd.Start())
+	m.await("the data source", func() bool { return m.read("fast/pids") != "" })
+	_, err = io.WriteString(keyboard, "\x03")
+	m.must(err)
+	_ = cmd.Wait()
+	m.awaitEndOfProbe()
+	m.equal(cmd.ProcessState.ExitCode(), 1)
+	m.equal(strings.Count(output.String(), "Interrupt received"), 1)
+	m.equal(strings.Count(output.String(), "Two interrupts"), 0)
 }

@@ -101,11 +101,16 @@ func testFullDisk(m monorepo) {
 	}
 }
 
-// At a terminal, apply asks about a plan with flags, and about one for another account.
-func testTerminal(m monorepo) {
+// requireScript skips a test that needs a terminal, if there is no program to provide one.
+func (m monorepo) requireScript() {
 	if out, _ := exec.Command("script", "--version").Output(); !bytes.Contains(out, []byte("util-linux")) {
 		m.Skip("no script of util-linux on PATH")
 	}
+}
+
+// At a terminal, apply asks about a plan with flags, and about one for another account.
+func testTerminal(m monorepo) {
+	m.requireScript()
 	m.root("asks", "variable \"v\" { default = \"default\" }\nresource \"terraform_data\" \"it\" { input = var.v }", "data = []", "")
 	m.sh(0, "bazel build //asks:tf")
 	for _, c := range []struct{ plan, apply, want string }{

@@ -85,6 +85,7 @@ func TestFastPlans(t *testing.T) {
 	}
 	t.Run("same", func(t *testing.T) { withAllTools(t, withDemo(testSameAsPlainTool)) })
 	t.Run("refusal", func(t *testing.T) { withAllTools(t, withDemo(testMissingType)) })
+	t.Run("provider in state", func(t *testing.T) { withBoth(t, withDemo(testProviderInStateOnly)) })
 	t.Run("remote state", func(t *testing.T) { withDemo(testTypeInRemoteState)(withTerraform(t)) })
 	t.Run("errors", func(t *testing.T) { withDemo(testErrors)(withTerraform(t)) })
 	t.Run("plain", func(t *testing.T) { withDemo(testPlainPath)(withTerraform(t)) })
@@ -163,6 +164,21 @@ func testMissingType(p *project) {
 	p.wantCommands("fast-plan plan")
 	if fsutil.Load("live/terraform.tfstate") != complete {
 		p.Fatal("a plan has changed the state")
+	}
+}
+
+// A proxy serves that provider too, in place and in a staged tree.
+func testProviderInStateOnly(p *project) {
+	p.useProviders("random")
+	p.useFastPlans()
+	for _, p.InPlace = range []*bool{nil, new(false)} {
+		p.write("live/main.tf", demoFile+pet)
+		p.ok("apply", "-auto-approve")
+		p.write("live/main.tf", demoFile)
+		p.want(0, "0 to add, 0 to change, 1 to destroy", "plan")
+		p.want(0, "1 destroyed", "apply")
+		p.ok("destroy", "-auto-approve")
+		p.wantCommands("apply fast-plan apply destroy")
 	}
 }
 

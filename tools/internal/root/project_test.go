@@ -3,11 +3,13 @@ package root
 import (
 	"encoding/json"
 	"errors"
+	"flag"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -25,6 +27,8 @@ import (
 	"rules_tf_mirror/tools/internal/stage"
 	"rules_tf_mirror/tools/internal/tfcli"
 )
+
+var forceFastPlans = flag.Bool("fast-plans", false, "turn on fast plans in every test")
 
 // project is a checkout with the root module //live:prod, which tests run through the launcher and with the plain tool.
 type project struct {
@@ -58,7 +62,7 @@ func newProject(t *testing.T, tool provider.Tool, program string) *project {
 	// So deep that state which escapes the checkout stays in the test's directory.
 	p := &project{T: t, top: top, checkout: top + "/1/2/3/4/5/ws", tool: tool, program: program, Params: target.Params{
 		Label: "//live:prod", ModuleLabel: "//live:live", Module: "_main/live", Directories: []string{"_main/live"},
-		Mirror: "mirror.json", MirrorFiles: map[string]string{},
+		Mirror: "mirror.json", MirrorFiles: map[string]string{}, FastPlans: *forceFastPlans,
 	}}
 	p.must(err, os.Mkdir(top+"/plugins", 0o755), fsutil.Save(top+"/prod.params.json", "{}"),
 		fsutil.Save(top+"/cli.tfrc", `provider_installation { filesystem_mirror { path = "`+top+`/plugins" } }`))
@@ -122,6 +126,8 @@ func (p *project) useProviders(names ...string) {
 	}
 }
 
+var plainPathNotice = regexp.MustCompile(`Fast plans are not used.*`)
+
 // run does what `bazel run` does, with the default srcs.
 func (p *project) run(args ...string) (code int, out string, err error) {
 	p.Helper()
@@ -136,7 +142,9 @@ func (p *project) run(args ...string) (code int, out string, err error) {
 		}
 	}
 	p.runfile(p.Mirror, encode(p.mirror))
-	scratch := p.TempDir()
+	scratch, err := os.MkdirTemp(process.TempDir(), "tf-") // the paths of sockets are limited
+	p.must(err)
+	defer os.RemoveAll(scratch)
 	p.must(fsutil.Save(scratch+"/stdin", p.stdin))
 	launcher, errLauncher := params.Open(p.top+"/prod.params.json", os.Getenv)
 	stdin, errIn := os.Open(scratch + "/stdin")
@@ -148,7 +156,11 @@ func (p *project) run(args ...string) (code int, out string, err error) {
 		Params: attributes, Launcher: launcher, Tool: p.tool, Program: p.program, Shell: os.Environ(), Scratch: scratch,
 		Terminal: process.Terminal{Stdin: stdin, Stdout: stdout, Stderr: stdout, Foreground: func(bool) {}},
 	}, args)
-	return code, fsutil.Load(stdout.Name()), err
+	out = fsutil.Load(stdout.Name())
+	if notice := plainPathNotice.FindString(out); notice != "" {
+		p.Logf("%q: %s", args, notice)
+	}
+	return code, out, err
 }
 
 // want runs a command that must end with an exit code and print a text of the tool.
