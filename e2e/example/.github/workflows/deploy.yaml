@@ -19,8 +19,21 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with: { fetch-depth: 0 }
-      - uses: actions/setup-go@v6 # only with git_override
+      - &go
+        uses: actions/setup-go@v6 # only with git_override
+        id: go
         with: { go-version: "1.26", cache: false }
+      - &cache
+        uses: actions/cache@v5 # as in test.yaml; pull requests read the entry of main, and cannot write it
+        with:
+          path: |
+            ~/.cache/bazel-downloads/content_addressable
+            ~/.cache/go-build
+            ~/go/pkg/mod
+          key: downloads-${{ steps.go.outputs.go-version }}-${{ hashFiles('MODULE.bazel', 'MODULE.bazel.lock') }}
+          restore-keys: downloads-
+      - &bazelrc
+        run: echo "common --repository_cache=$HOME/.cache/bazel-downloads" >> ~/.bazelrc
       - run: bazel run "$ROOTS" -- plan --changed="refs/remotes/origin/$GITHUB_BASE_REF" --out=plans
       - if: ${{ !cancelled() }}
         run: (cat plans/summary.md || echo "Planning failed. See the log.") >> "$GITHUB_STEP_SUMMARY"
@@ -33,8 +46,9 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with: { fetch-depth: 0 }
-      - uses: actions/setup-go@v6
-        with: { go-version: "1.26", cache: false }
+      - *go
+      - *cache
+      - *bazelrc
       - name: Plan what has changed since the last complete apply
         run: |
           applied=$(git tag --list applied --format='%(subject)')
@@ -70,8 +84,9 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with: { fetch-depth: 0 }
-      - uses: actions/setup-go@v6
-        with: { go-version: "1.26", cache: false }
+      - *go
+      - *cache
+      - *bazelrc
       - uses: actions/download-artifact@v5
         with: { name: plans }
       - run: gpg --batch --passphrase "$KEY" --decrypt plans.gpg | tar x
