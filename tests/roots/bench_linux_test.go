@@ -79,6 +79,10 @@ func BenchmarkFastPlans(b *testing.B) {
 		m.in(b).sh(0, initialize+"; "+ourPlan)
 		m.in(b).compare(b, "", ourPlan, plainPlan)
 	})
+	b.Run("unrefreshed", func(b *testing.B) { // the provider sleeps for a second whenever it reads a bucket's versioning
+		m.in(b).sh(0, initialize+"; "+ourPlan)
+		m.in(b).compare(b, "", ourPlan+" -refresh=false", plainPlan+" -refresh=false")
+	})
 	b.Run("aliases", func(b *testing.B) {
 		m := m.in(b)
 		m.write("live/r0/aliases.tf", aliases(10))
