@@ -7,7 +7,7 @@ import (
 )
 
 // Once returns the content of a private file, which the first of several processes computes while the others wait.
-// Where files cannot be locked, each computes it.
+// Where files cannot be locked or written, each computes it.
 func Once(path string, compute func() ([]byte, error)) ([]byte, error) {
 	lock := flock.New(path + ".lock")
 	if err := lock.Lock(); err != nil {
@@ -21,5 +21,6 @@ func Once(path string, compute func() ([]byte, error)) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return content, Write(path, content, 0o600)
+	_ = Write(path, content, 0o600)
+	return content, nil
 }

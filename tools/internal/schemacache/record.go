@@ -1,7 +1,7 @@
 // Package schemacache spares terraform the schemas of resource types that a configuration does not use.
 //
 // Record saves a provider's schema once. Start runs the provider behind a gRPC proxy, to which terraform attaches through
-// TF_REATTACH_PROVIDERS. The proxy responds to schema requests itself and forwards all others unchanged. StartLive does the
+// TF_REATTACH_PROVIDERS. The proxy responds to schema requests itself and forwards all others unchanged. Live does the
 // same for plans, without a recording.
 package schemacache
 

@@ -82,8 +82,8 @@ func (p *Providers) fileSum(path string) ([]byte, error) {
 	var earlier checkpoint.List
 	fsutil.LoadJSON(note, &earlier)
 	sum, current, err := checkpoint.SHA256(path, earlier)
-	if err != nil || len(current) == 1 {
-		return sum, err
+	if len(current) > 1 {
+		_ = fsutil.SaveJSON(note, current) // they only save time
 	}
-	return sum, fsutil.SaveJSON(note, current)
+	return sum, err
 }
