@@ -71,6 +71,7 @@ func TestUserLock(t *testing.T) {
 // init does not hash the packages that the launcher links, so the command that starts them must.
 func TestModifiedPackage(t *testing.T) {
 	withBoth(t, func(p *project) {
+		p.mayFallBack = true
 		p.useProviders("random")
 		p.write("live/main.tf", pet)
 		p.ok("plan")
@@ -110,6 +111,7 @@ func TestProviderOnlyInState(t *testing.T) {
 
 func TestDevOverrides(t *testing.T) {
 	withBoth(t, func(p *project) {
+		p.mayFallBack = true
 		p.useProviders("random")
 		dirs, err := filepath.Glob(p.top + "/plugins/*/*/random/*/*")
 		p.must(err, fsutil.Save(p.top+"/cli.tfrc", `provider_installation { dev_overrides { "hashicorp/random" = "`+dirs[0]+`" } }`))

@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -40,6 +39,7 @@ type project struct {
 	mirror        stage.Mirror
 	omitted       []string // from srcs
 	stdin         string
+	mayFallBack   bool         // from fast plans to the plain path
 	downloads     atomic.Int32 // of remote modules
 }
 
@@ -126,8 +126,6 @@ func (p *project) useProviders(names ...string) {
 	}
 }
 
-var plainPathNotice = regexp.MustCompile(`Fast plans are not used.*`)
-
 // run does what `bazel run` does, with the default srcs.
 func (p *project) run(args ...string) (code int, out string, err error) {
 	p.Helper()
@@ -157,8 +155,8 @@ func (p *project) run(args ...string) (code int, out string, err error) {
 		Terminal: process.Terminal{Stdin: stdin, Stdout: stdout, Stderr: stdout, Foreground: func(bool) {}},
 	}, args)
 	out = fsutil.Load(stdout.Name())
-	if notice := plainPathNotice.FindString(out); notice != "" {
-		p.Logf("%q: %s", args, notice)
+	if *forceFastPlans && !p.mayFallBack && strings.Contains(out, "Fast plans are not used") {
+		p.Errorf("%q took the plain path:\n%s", args, out)
 	}
 	return code, out, err
 }

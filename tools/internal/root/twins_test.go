@@ -33,6 +33,7 @@ func withAllTools(t *testing.T, test func(*project)) {
 // useFastPlans sets the flag, and notes each plan, show and apply. A script "before-COMMAND" runs once before that command.
 func (p *project) useFastPlans() {
 	p.FastPlans = true
+	p.mayFallBack = true
 	wrapper := p.top + "/" + string(p.tool)
 	testtools.WriteScript(p, wrapper, fmt.Sprintf(`#!/bin/sh
 top=$(dirname "$0")
