@@ -15,7 +15,7 @@ import (
 // schemas say what is read of a file (""), of a test file ("test") and of each type of block. Everything else is the
 // tool's business.
 var schemas = map[string]*hcl.BodySchema{
-	"": schema("", "terraform", "provider name", "module name", "import", "check name", "variable name", "locals",
+	"": schema("", "terraform", "provider name", "module name", "import", "moved", "check name", "variable name", "locals",
 		"resource type name", "data type name", "ephemeral type name", "action type name"),
 	"test":      schema("", "run name", "provider name"),
 	"run":       schema("", "module"),
@@ -26,6 +26,7 @@ var schemas = map[string]*hcl.BodySchema{
 	"provider":  schema("alias version"),
 	"module":    schema("source version"),
 	"import":    schema("to provider"),
+	"moved":     schema("to"),
 	"resource":  schema("provider"),
 	"data":      schema("provider"),
 	"ephemeral": schema("provider"),
@@ -113,6 +114,8 @@ func (g *gatherer) readBlock(m *module, block *hcl.Block) {
 			r.name = localName(attribute("provider"), to[0])
 			m.add(kind+strings.Join(to, "."), r, false)
 		}
+	case "moved":
+		m.readMoved(attribute("to"))
 	default:
 		if argument := OutputArgument(block.Type, label); argument != "" {
 			m.readWritten(block, argument)

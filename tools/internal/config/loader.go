@@ -55,11 +55,12 @@ type Configuration struct {
 	Modules     []Module            // known remote modules, transitively
 	Written     []Written
 	Types       []string // of the resources, data sources and imports in all modules, sorted
+	MovedTypes  []string // to which moved blocks lead; no resource need have them any longer
 
-	HasAliases     bool // a provider block has an alias
-	StartsPrograms bool // its backend or state encryption has terraform start a program
+	HasAliases bool // a provider block has an alias
 
 	RemoteStates []StateAccess // of all modules
+	Encryption   []StateAccess // the key providers and methods of tofu's state encryption
 
 	// Values that Inputs.Arguments give to the variables that commands other than `plan` need too.
 
@@ -125,8 +126,8 @@ func (l *Loader) Read(dir string) (*Configuration, error) {
 		Constraints: r.constraints, Aliases: r.scope.module.aliases(), Backend: r.scope.backend(), Records: r.records,
 		Local: r.local, Paths: r.paths, Modules: sortedModules(r.remote), Written: r.written,
 		MissingLocal: r.missingLocal, MissingRemote: r.missingRemote,
-		Types: slices.Compact(slices.Sorted(slices.Values(r.types))), HasAliases: r.aliased, StartsPrograms: r.scope.startsPrograms(),
-		RemoteStates: r.states,
+		Types: slices.Compact(slices.Sorted(slices.Values(r.types))), MovedTypes: r.movedTo, HasAliases: r.aliased,
+		RemoteStates: r.states, Encryption: r.scope.encryption(),
 	}
 	c.Static, c.Ephemeral = r.scope.earlyValues()
 	if err := r.err(); err != nil {

@@ -58,6 +58,7 @@ type module struct {
 	encryption hcl.Blocks
 	paths      []pathExpression // with Options.Paths
 	written    []writtenExpression
+	movedTo    []string // resource types
 
 	references    map[string]referenceBlock // by address
 	usesWorkspace bool                      // it refers to terraform.workspace; with Options.Paths

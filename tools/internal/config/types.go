@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/hashicorp/hcl/v2"
 )
 
 // types returns the types of the module's resources, data sources and imports.
@@ -18,6 +20,17 @@ func (m *module) types() (types []string) {
 	return types
 }
 
+// readMoved notes the type in the `to` of a moved block, unless that is a module.
+func (m *module) readMoved(to hcl.Expression) {
+	names := reference(to)
+	for len(names) >= 2 && names[0] == "module" {
+		names = names[2:]
+	}
+	if len(names) >= 2 {
+		m.movedTo = append(m.movedTo, names[len(names)-2]) // "data" or "resource" may precede it
+	}
+}
+
 func (m *module) hasAliases() bool {
 	for address := range m.blocks {
 		if strings.HasPrefix(address, "provider ") && !strings.HasSuffix(address, ".") {
@@ -27,25 +40,23 @@ func (m *module) hasAliases() bool {
 	return false
 }
 
-// programBlocks may name a program: exec in the kubernetes backend, and the others in tofu's state encryption.
-var programBlocks = schema("", "exec", "key_provider type name", "method type name")
+var encryptionBlocks = schema("", "key_provider type name", "method type name")
 
-func (s *scope) startsPrograms() bool {
+func (s *scope) encryption() (all []StateAccess) {
 	for _, body := range s.staticBodies() {
-		content, _, _ := body.PartialContent(programBlocks)
+		content, _, _ := body.PartialContent(encryptionBlocks)
 		for _, block := range content.Blocks {
-			if block.Type == "exec" || block.Labels[0] == "external" {
-				return true
-			}
+			settings, _ := block.Body.JustAttributes() // nested blocks are the tool's business
+			all = append(all, StateAccess{Type: block.Labels[0], Settings: slices.Sorted(maps.Keys(settings))})
 		}
 	}
-	return false
+	return all
 }
 
-// StateAccess is how a terraform_remote_state reaches its state.
+// StateAccess is a means by which terraform reaches a state: a backend, a key provider or an encryption method.
 type StateAccess struct {
-	Backend            string   // the type; empty if it is not static
-	Settings           []string // the names in config
+	Type               string   // empty if it is not static
+	Settings           []string // their names
 	HasUnknownSettings bool
 }
 
@@ -60,7 +71,7 @@ func (m *module) remoteStates(s *scope) (all []StateAccess) {
 
 func (b referenceBlock) access(s *scope) (access StateAccess) {
 	if backend := b.arguments["backend"]; backend != nil {
-		access.Backend, _ = s.text(backend.Expr)
+		access.Type, _ = s.text(backend.Expr)
 	}
 	if config := b.arguments["config"]; config != nil {
 		settings := s.evaluateMembers(config.Expr)

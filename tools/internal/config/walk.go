@@ -41,6 +41,7 @@ type root struct {
 	paths     []Path
 	written   []Written
 	types     []string
+	movedTo   []string
 	aliased   bool
 	states    []StateAccess
 
@@ -153,6 +154,7 @@ func (r *root) visit(m *module, p moduleLocation) {
 	r.addPaths(m, p.scope)
 	r.addWritten(m, p.scope)
 	r.types = append(r.types, m.types()...)
+	r.movedTo = append(r.movedTo, m.movedTo...)
 	r.states = append(r.states, m.remoteStates(p.scope)...)
 	r.aliased = r.aliased || m.hasAliases()
 	for _, address := range slices.Sorted(maps.Keys(m.calls)) {

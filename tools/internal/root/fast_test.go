@@ -86,6 +86,8 @@ func TestFastPlans(t *testing.T) {
 	t.Run("same", func(t *testing.T) { withAllTools(t, withDemo(testSameAsPlainTool)) })
 	t.Run("refusal", func(t *testing.T) { withAllTools(t, withDemo(testMissingType)) })
 	t.Run("provider in state", func(t *testing.T) { withBoth(t, withDemo(testProviderInStateOnly)) })
+	t.Run("moved", func(t *testing.T) { withBoth(t, withDemo(testMovedToAbsentResource)) })
+	t.Run("old plan", func(t *testing.T) { withAllTools(t, withDemo(testShowOldPlan)) })
 	t.Run("remote state", func(t *testing.T) { withDemo(testTypeInRemoteState)(withTerraform(t)) })
 	t.Run("errors", func(t *testing.T) { withDemo(testErrors)(withTerraform(t)) })
 	t.Run("plain", func(t *testing.T) { withDemo(testPlainPath)(withTerraform(t)) })
@@ -180,6 +182,32 @@ func testProviderInStateOnly(p *project) {
 		p.ok("destroy", "-auto-approve")
 		p.wantCommands("apply fast-plan apply destroy")
 	}
+}
+
+// Only the moved block names the type.
+func testMovedToAbsentResource(p *project) {
+	testtools.SkipBefore(p.T, p.program, "1.10", "moved across types")
+	w := newTwins(p)
+	w.writeBoth("main.tf", demoFile)
+	w.initBare()
+	w.step("create demo_file.a")
+	w.writeBoth("main.tf", "provider \"demo\" {}\nmoved {\nfrom = demo_file.a\nto = demo_note.a\n}\n")
+	w.step("move demo_note.a")
+}
+
+// Only the plan has the type. The tool is slow to exit, so its refusal is seen while it runs.
+func testShowOldPlan(p *project) {
+	testtools.WriteScript(p, p.top+"/slow", "#!/bin/sh\n"+p.program+` "$@" || { sleep 0.3; exit 1; }`)
+	p.program = p.top + "/slow"
+	p.useFastPlans()
+	p.write("live/main.tf", demoFile+demoPet)
+	p.ok("plan", "-out=tfplan")
+	p.write("live/main.tf", demoFile)
+	code, out, err := p.run("show", "-json", "tfplan")
+	if code != 0 || err != nil || !strings.Contains(out, "demo_pet.it") || tfcli.Log(out).LacksSchema() {
+		p.Errorf("exit code %d, %v; want the whole plan and no refusal:\n%s", code, err, out)
+	}
+	p.wantCommands("fast-plan fast-show show")
 }
 
 func testTypeInRemoteState(p *project) {

@@ -64,7 +64,7 @@ func (p *Planner) runFast(ctx context.Context, line tfcli.CommandLine) (int, err
 	code, err := run(ctx, fast.runner, line)
 	held := fast.stderr.finish()
 	failed := code != 0 && code != tfcli.ExitChanges
-	refused := failed && tfcli.Log(held).LacksSchema()
+	refused := failed && fast.stderr.lacksSchema()
 	incomplete := !failed && p.lacksTypes(ctx, plans.written())
 	if !refused && !incomplete {
 		p.accept(held)
@@ -116,7 +116,7 @@ func (p *Planner) ShowPlan(ctx context.Context, file string) (json.RawMessage, e
 	}
 	object, err := fast.runner.ShowPlan(ctx, file)
 	held := fast.stderr.finish()
-	refused := err != nil && tfcli.Log(held).LacksSchema()
+	refused := err != nil && fast.stderr.lacksSchema()
 	if !refused || ctx.Err() != nil {
 		p.accept(held)
 		return object, err

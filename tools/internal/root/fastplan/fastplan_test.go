@@ -5,8 +5,10 @@ import (
 	"path/filepath"
 	"testing"
 
+	"rules_tf_mirror/tools/internal/config"
 	"rules_tf_mirror/tools/internal/fsutil"
 	"rules_tf_mirror/tools/internal/process"
+	"rules_tf_mirror/tools/internal/provider"
 	"rules_tf_mirror/tools/internal/tfcli"
 )
 
@@ -47,6 +49,29 @@ func TestBackendsThatMayStartPrograms(t *testing.T) {
 	} {
 		if got := mayStartProgram(accessTo(c.backend), process.Env{"HOME=" + c.home}, home); got != c.want {
 			t.Errorf("%v: got %t", c.backend, got)
+		}
+	}
+}
+
+func TestEncryptionThatMayStartPrograms(t *testing.T) {
+	for block, want := range map[string]bool{
+		`key_provider "pbkdf2" "it" {}`:                                  false,
+		`method "aes_gcm" "it" {}`:                                       false,
+		`key_provider "aws_kms" "it" { region = "here" }`:                false,
+		`key_provider "aws_kms" "it" { shared_config_files = ["here"] }`: true,
+		`key_provider "azure_vault" "it" {}`:                             true,
+		`method "external" "it" {}`:                                      true,
+	} {
+		dir := t.TempDir()
+		if err := fsutil.Save(filepath.Join(dir, "main.tf"), "terraform {\nencryption {\n"+block+"\n}\n}\n"); err != nil {
+			t.Fatal(err)
+		}
+		c, err := config.Read(dir, config.Options{Tool: provider.OpenTofu})
+		if err != nil || len(c.Encryption) != 1 {
+			t.Fatalf("%s: got %v, %v", block, c, err)
+		}
+		if got := mayStartProgram(c.Encryption[0], process.Env{"HOME=" + dir}, dir); got != want {
+			t.Errorf("%s: got %t", block, got)
 		}
 	}
 }

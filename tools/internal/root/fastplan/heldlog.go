@@ -7,10 +7,11 @@ import (
 	"time"
 
 	"rules_tf_mirror/tools/internal/fsutil"
+	"rules_tf_mirror/tools/internal/tfcli"
 )
 
 // firstDiagnostic matches the line with which an error starts, with and without color, and the banner of a crash.
-var firstDiagnostic = regexp.MustCompile(`(?m)^.*╷|^\n?(Error: |!!!!)`)
+var firstDiagnostic = regexp.MustCompile(`(?m)^.*╷|^\n?(Error: |Failed to marshal |!!!!)`)
 
 const followInterval = 100 * time.Millisecond
 
@@ -55,6 +56,9 @@ func (l *heldLog) follow(out io.Writer) {
 		}
 	}
 }
+
+// lacksSchema reports whether the command has missed a type, whether or not that has been passed on.
+func (l *heldLog) lacksSchema() bool { return tfcli.Log(fsutil.Load(l.file.Name())).LacksSchema() }
 
 // finish returns what has not been passed on.
 func (l *heldLog) finish() string {

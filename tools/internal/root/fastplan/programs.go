@@ -14,7 +14,7 @@ import (
 )
 
 func accessTo(b tfcli.Backend) config.StateAccess {
-	access := config.StateAccess{Backend: cmp.Or(b.Type, tfcli.Local)}
+	access := config.StateAccess{Type: cmp.Or(b.Type, tfcli.Local)}
 	for name, value := range b.Config {
 		if value != nil {
 			access.Settings = append(access.Settings, name)
@@ -23,14 +23,14 @@ func accessTo(b tfcli.Backend) config.StateAccess {
 	return access
 }
 
-// mayStartProgram is false for the backends that are known to get their credentials without one.
+// mayStartProgram is false for the backends, key providers and encryption methods that are known to work without one.
 func mayStartProgram(access config.StateAccess, environ process.Env, dir string) bool {
-	switch access.Backend {
-	case tfcli.Local, "consul", "http", "pg":
+	switch access.Type {
+	case tfcli.Local, "consul", "http", "pg", "openbao", "pbkdf2", "aes_gcm", "unencrypted":
 		return false
-	case "gcs":
+	case "gcs", "gcp_kms":
 		return environ.Get("GOOGLE_EXTERNAL_ACCOUNT_ALLOW_EXECUTABLES") == "1"
-	case "s3":
+	case "s3", "aws_kms":
 		isFileSetting := func(name string) bool { return strings.HasPrefix(name, "shared_") }
 		namesFiles := access.HasUnknownSettings || slices.ContainsFunc(access.Settings, isFileSetting)
 		return namesFiles || hasCredentialProcess(environ, dir)

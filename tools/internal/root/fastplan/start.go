@@ -58,7 +58,7 @@ func (p *Planner) start(ctx context.Context, line tfcli.CommandLine) error {
 	if err != nil {
 		return err
 	}
-	p.types = slices.Concat(p.Config.Types, state.Types(), builtInTypes)
+	p.types = slices.Concat(p.Config.Types, p.Config.MovedTypes, state.Types(), builtInTypes)
 	if err := p.proxies.Serve(p.types); err != nil {
 		return err
 	}
@@ -117,13 +117,11 @@ func (p *Planner) checkRoot() error {
 		return errors.New("the backend may plan remotely")
 	case len(overridden) > 0:
 		return fmt.Errorf("%s has a development override", overridden[0])
-	case p.Config.StartsPrograms:
-		return fmt.Errorf("a program of the backend or the state encryption would inherit %s", tfcli.ReattachVariable)
 	}
-	for _, b := range append([]config.StateAccess{accessTo(p.Backend.Current())}, p.Config.RemoteStates...) {
-		if mayStartProgram(b, p.Runner.Environ, p.Runner.Dir) {
-			name := cmp.Or(b.Backend, config.RemoteState)
-			return fmt.Errorf("the %s backend may start a program, which would inherit %s", name, tfcli.ReattachVariable)
+	for _, access := range append(slices.Concat(p.Config.Encryption, p.Config.RemoteStates), accessTo(p.Backend.Current())) {
+		if mayStartProgram(access, p.Runner.Environ, p.Runner.Dir) {
+			name := cmp.Or(access.Type, config.RemoteState)
+			return fmt.Errorf("%q may start a program to reach a state, which would inherit %s", name, tfcli.ReattachVariable)
 		}
 	}
 	return nil
