@@ -10,6 +10,7 @@ var knownErrors = []string{
 	// The state.
 	"Error acquiring the state lock",
 	"Error loading state",
+	"Error refreshing state",
 	"Failed to get existing workspaces",
 	"Backend configuration changed",
 	"Unable to find remote state",
@@ -26,9 +27,6 @@ var knownErrors = []string{
 	"Cannot import non-existent remote object",
 
 	// The configuration.
-	"Argument or block definition required",
-	"Unclosed configuration block",
-	"Invalid expression",
 	"Missing required argument",
 	"Unsupported argument",
 	"Unsupported attribute",
