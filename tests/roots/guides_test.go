@@ -73,7 +73,7 @@ func checkPrivate(m monorepo) {
 }
 
 func checkTrust(m monorepo) {
-	out, _ := m.sh(0, lockCommand+" -- --check=full")
+	out, _ := m.sh(0, "bazel run --lockfile_mode=off //:providers_lock -- --check=full")
 	m.shows("docs/trust.md", out)
 }
 
