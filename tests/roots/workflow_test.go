@@ -49,7 +49,7 @@ func testWorkflows(m monorepo) {
 	m.job("deploy", "plan", "").want(succeeded, "db:dev</code> | planned", "app:prod</code> | waiting")
 	m.write("checks/errored.tf.tfstate", "{}")
 	m.job("deploy", "apply", "").want(failed)
-	m.sh(0, `rm checks/errored.tf.tfstate; gpg --batch --passphrase '${{ secrets.PLAN_KEY }}' --decrypt unsaved.gpg | tar t | grep errored`)
+	checkUnsavedState(m)
 	m.job("deploy", "plan", "").want(succeeded, "db:dev</code> | unchanged", "app:prod</code> | planned")
 	m.job("deploy", "apply", "").want(succeeded)
 
@@ -60,8 +60,37 @@ func testWorkflows(m monorepo) {
 	m.equal(plan.outputs, "roots=0\n")
 
 	checkPreview(m)
+	checkOvertakenPlans(m)
 	checkCancellation(m)
 	checkIncompleteApplies(m)
+}
+
+// checkUnsavedState recovers a state on another runner, without the artifact. Nothing is planned until then.
+func checkUnsavedState(m monorepo) {
+	const decrypt = `gpg --batch --passphrase '${{ secrets.PLAN_KEY }}' --decrypt`
+	m.sh(0, "rm checks/errored.tf.tfstate; "+decrypt+" unsaved.gpg | tar t | grep errored")
+	m.job("deploy", "plan", "").want(failed)
+	m.sh(0, "test ! -e plans; git fetch origin refs/unsaved/states; git show FETCH_HEAD:unsaved.gpg | "+decrypt+" | tar x")
+	m.equal(m.read("checks/errored.tf.tfstate"), "{}")
+	m.sh(0, "rm checks/errored.tf.tfstate; git push origin :refs/unsaved/states")
+}
+
+// checkOvertakenPlans runs the apply job of an earlier run after that of a later one, which has changed another root.
+func checkOvertakenPlans(m monorepo) {
+	m.root("early", `resource "terraform_data" "it" {}`, "", "")
+	m.sh(0, "git add early; git commit -qm early")
+	m.job("deploy", "plan", "").want(succeeded, "early:tf</code> | planned")
+	m.root("late", `resource "terraform_data" "it" {}`, "", "")
+	m.sh(0, "cp plans.gpg ..; git rm -rq early; git add late; git commit -qm late")
+	m.job("deploy", "plan", "").want(succeeded, "late:tf</code> | planned")
+	m.job("deploy", "apply", "").want(succeeded)
+
+	m.sh(0, "git checkout -q HEAD^; mv ../plans.gpg .")
+	m.job("deploy", "apply", "").want(failed)
+	m.sh(0, "test ! -e early/terraform.tfstate; git checkout -q -")
+	tag, _ := m.sh(0, "git -C ../origin tag --list applied --format='%(subject)'")
+	head, _ := m.sh(0, "git rev-parse HEAD")
+	m.equal(tag, head)
 }
 
 // checkPreview previews a deleted stack, an invalid variable, and a change to a state that an apply has locked.
@@ -168,7 +197,7 @@ func (r jobResult) want(conclusion string, summaryTexts ...string) {
 
 // deleted returns the roots that the job's summary reports as deleted, above its table or in it.
 func (r jobResult) deleted() (labels []string) {
-	report := regexp.MustCompile("Deleted:.* `(//.+)`|<code>(//.+)</code> \\| deleted")
+	report := regexp.MustCompile("Deleted:.* `` (//.+) ``|<code>(//.+)</code> \\| deleted")
 	for _, match := range report.FindAllStringSubmatch(r.summary, -1) {
 		labels = append(labels, match[1]+match[2])
 	}

@@ -46,6 +46,15 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with: { fetch-depth: 0 }
+      - name: Stop while a state is unsaved, since a plan would create its resources again
+        run: |
+          unsaved=$(git ls-remote origin refs/unsaved/states)
+          [ -n "$unsaved" ] || exit 0
+          echo "::error::A backend has rejected a state. Recover it with the commands in this step's log."
+          echo "git fetch origin refs/unsaved/states && git show FETCH_HEAD:unsaved.gpg | gpg --decrypt | tar xv"
+          echo "bazel run ROOT -- state push FILE"
+          echo "git push origin :refs/unsaved/states"
+          exit 1
       - *go
       - *cache
       - *bazelrc
@@ -54,21 +63,23 @@ jobs:
           applied=$(git tag --list applied --format='%(subject)')
           git merge-base --is-ancestor "$applied" HEAD 2>/dev/null || applied=
           bazel run "$ROOTS" -- plan ${applied:+"--changed=$applied"} --out=plans
+          git tag --list applied --format='%(objectname)' >plans/tag
       # After an incomplete apply or a force push there is no commit to compare with, but the tag still lists the roots.
       - name: Report the deleted roots that the summary lacks
         if: ${{ !cancelled() }}
         run: |
+          [ -f plans/summary.json ] || exit 0
           bazel run "$ROOTS" -- list >"$RUNNER_TEMP/known"
           jq -r '.deleted[]' plans/summary.json >>"$RUNNER_TEMP/known"
           git tag --list applied --format='%(body)' | while read -r root; do
             if [[ $root == //* ]] && ! grep -qxF "$root" "$RUNNER_TEMP/known"; then
-              echo "* **Deleted:** \`$root\`. Its resources remain, unless another root has taken over its state."
+              echo "* **Deleted:** \`\` $root \`\`. Its resources remain, unless another root has taken over its state."
             fi
           done | tee -a "$GITHUB_STEP_SUMMARY"
       - if: ${{ !cancelled() }}
         run: (cat plans/summary.md || echo "Planning failed. See the log.") >> "$GITHUB_STEP_SUMMARY"
       - id: count
-        run: echo "roots=$(grep -c '"label":' plans/summary.json)" >> "$GITHUB_OUTPUT"
+        run: echo "roots=$(jq '.roots | length' plans/summary.json)" >> "$GITHUB_OUTPUT"
       - run: tar c plans | gpg --batch --passphrase "${KEY:?}" --symmetric --output plans.gpg
         env: { KEY: "${{ secrets.PLAN_KEY }}" }
       - uses: actions/upload-artifact@v5
@@ -84,9 +95,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with: { fetch-depth: 0 }
-      - *go
-      - *cache
-      - *bazelrc
+      - *go # but no cache, which jobs without approval can write
       - uses: actions/download-artifact@v5
         with: { name: plans }
       - run: gpg --batch --passphrase "$KEY" --decrypt plans.gpg | tar x
@@ -105,7 +114,10 @@ jobs:
           git config user.name deploy
           git config user.email deploy@example.com
           record=$(printf 'The apply is incomplete\n\n%s\n' "$roots" | git commit-tree "$(git mktree </dev/null)")
-          git push --force origin "$record:refs/tags/applied"
+          git push --force-with-lease="refs/tags/applied:$(cat plans/tag)" origin "$record:refs/tags/applied" || {
+            echo "::error::The push was refused. If an apply has started since these plans were made, re-run all jobs of the latest run."
+            exit 1
+          }
       # A cancelled step is killed after ten seconds. So the apply runs in the background, in its own process group.
       - name: Apply
         run: |
@@ -132,12 +144,16 @@ jobs:
           git push --force origin "$record:refs/tags/applied"
       - if: ${{ failure() }}
         run: echo "::error::The apply is incomplete. Fix any error in the log, then re-run all jobs to review the new plans."
-      - name: Encrypt the states that a backend rejected, which exist only on this runner
+      # A re-run removes artifacts, so a ref keeps the states too. Clones do not fetch it.
+      - name: Encrypt and keep the states that a backend rejected, which exist only on this runner
         if: ${{ !success() }}
         run: |
           find . -name 'errored*.tfstate' >"$RUNNER_TEMP/unsaved"
           [ -s "$RUNNER_TEMP/unsaved" ] || exit 0
+          echo "::error::A backend has rejected a state. Download the artifact unsaved-states before any re-run."
           tar c -T "$RUNNER_TEMP/unsaved" | gpg --batch --passphrase "${KEY:?}" --symmetric --output unsaved.gpg
+          tree=$(printf '100644 blob %s\tunsaved.gpg\n' "$(git hash-object -w --no-filters unsaved.gpg)" | git mktree)
+          git push origin "$(git commit-tree -m 'Unsaved states' "$tree"):refs/unsaved/states"
         env: { KEY: "${{ secrets.PLAN_KEY }}" }
       - if: ${{ !success() }}
         uses: actions/upload-artifact@v5
