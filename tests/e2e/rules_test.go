@@ -162,6 +162,23 @@ func TestRootModule(t *testing.T) {
 	}
 }
 
+// checkModifiedPackage changes a package in Bazel's cache before its hash is in any lock file, and repairs it as advised.
+func checkModifiedPackage(p *project) {
+	p.pass("build", "//live:prod")
+	binaries, err := filepath.Glob(p.ws.OutputBase + "/external/*/mirror/*/acme/demo/*/*/terraform-provider-demo*")
+	if err != nil || len(binaries) != 1 {
+		p.t.Fatalf("got the packages %q, %v", binaries, err)
+	}
+	if err := os.WriteFile(binaries[0], []byte("#!/bin/sh\n"), 0o755); err != nil {
+		p.t.Fatal(err)
+	}
+	p.fail([]string{"bazel fetch --force //live:prod"}, "run", "//live:prod", "--", "plan")
+	if _, err := os.Stat(p.ws.Path("live/.terraform.lock.hcl")); err == nil {
+		p.t.Error("the hash of the modified package was recorded")
+	}
+	p.pass("fetch", "--force", "//live:prod")
+}
+
 func testRootModule(t *testing.T, p *project) {
 	p.writeModule("live", required("~> 1.0")+`
 variable "texts" {
@@ -203,6 +220,7 @@ genrule(name = "zip", outs = ["code.txt"], cmd = "printf code > $@")
 			t.Fatalf("want %q: %s", words, result)
 		}
 	}
+	checkModifiedPackage(p)
 	run("1 to add", "plan", "-no-color")
 	run("1 added", "apply", "-no-color")
 	run("prod a+b code", "output", "all")

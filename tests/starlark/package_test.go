@@ -78,7 +78,7 @@ func commands(ctx *fakebazel.RepositoryContext) fakebazel.Exec {
 	return func(argv []string) (int, string) {
 		switch argv[0] {
 		case "sh": // copies the end of the archive
-			ctx.Files[ctx.Dir+"/tail"] = ctx.Files[ctx.Dir+"/package.zip"]
+			ctx.Files[ctx.Dir+"/package.zip.tail"] = ctx.Files[ctx.Dir+"/package.zip"]
 			return 0, " " + string(must(json.Marshal(len(ctx.Files[ctx.Dir+"/package.zip"])))) + "\n"
 		case "chmod":
 			return 0, ""
@@ -249,6 +249,7 @@ func TestFetchWithRemoteDownloader(t *testing.T) {
 	}
 	same(t, "files", []string{
 		ctx.Dir + "/BUILD.bazel", ctx.Dir + "/mirror/" + widgetSource + "/1.4.0/linux_amd64/" + program, ctx.Dir + "/package.json",
+		ctx.Dir + "/package.zip.tail",
 	}, slices.Sorted(keys(ctx.Files)))
 }
 

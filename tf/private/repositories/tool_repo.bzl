@@ -2,7 +2,7 @@
 
 load(":package_repo.bzl", "download_package")
 load(":repo_metadata.bzl", "repo_metadata")
-load(":unpack.bzl", "BAD_PACKAGE", "unpack", "untar")
+load(":unpack.bzl", "BAD_PACKAGE", "TAIL", "unpack", "untar")
 
 visibility(["//tf/..."])
 
@@ -24,6 +24,7 @@ def _tool_repo_impl(repository_ctx):
         problem = untar(repository_ctx, "bin", program)
     else:
         problem = unpack(repository_ctx, "bin", program, exact = True)
+        repository_ctx.delete(TAIL)
     if problem:
         fail(BAD_PACKAGE.format(title, problem))
     repository_ctx.file("BUILD.bazel", _BUILD.format(repr("bin/" + program)), executable = False)

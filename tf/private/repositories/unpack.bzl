@@ -13,6 +13,9 @@ ARCHIVE = "package.zip"
 BAD_PACKAGE = """{}: the package cannot be unpacked: it {}.
 Report this to the publisher, and choose another version."""
 
+# The end of the archive, with its table of contents. `unpack` leaves it, except on Windows.
+TAIL = "package.zip.tail"
+
 _TAIL_BYTES = 1024 * 1024
 
 # Prints the size of a file and copies its end. A package may have hundreds of megabytes, too many for Bazel's
@@ -85,9 +88,8 @@ def unpack(repository_ctx, directory, program, exact = False):
         tail = repository_ctx.read(ARCHIVE, watch = "no")
         size = len(tail)
     else:
-        size = int(_run(repository_ctx, ["sh", "-c", _COPY_TAIL, "sh", ARCHIVE, str(_TAIL_BYTES), "tail"]).strip())
-        tail = repository_ctx.read("tail", watch = "no")
-        repository_ctx.delete("tail")
+        size = int(_run(repository_ctx, ["sh", "-c", _COPY_TAIL, "sh", ARCHIVE, str(_TAIL_BYTES), TAIL]).strip())
+        tail = repository_ctx.read(TAIL, watch = "no")
     problem = zip_problem(tail, size)
     if problem:
         return problem

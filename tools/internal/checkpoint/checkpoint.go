@@ -7,6 +7,7 @@ package checkpoint
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"encoding"
 	"io"
@@ -22,7 +23,7 @@ type List [][]byte
 const segmentSize = 16 << 20
 
 // SHA256 returns the SHA-256 of a file and its checkpoints. earlier may be any list.
-func SHA256(path string, earlier List) (sum []byte, current List, err error) {
+func SHA256(ctx context.Context, path string, earlier List) (sum []byte, current List, err error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, nil, err
@@ -32,7 +33,7 @@ func SHA256(path string, earlier List) (sum []byte, current List, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	return segments{content: file, length: info.Size(), size: segmentSize}.sum(earlier)
+	return segments{content: file, length: info.Size(), size: segmentSize}.sum(ctx, earlier)
 }
 
 // segments divides content into parts of one size. The last one is shorter, and may be empty.
@@ -43,8 +44,8 @@ type segments struct {
 
 func (s segments) count() int { return int(s.length/s.size) + 1 }
 
-func (s segments) sum(earlier List) (sum []byte, current List, err error) {
-	ends := s.advanceAll(earlier)
+func (s segments) sum(ctx context.Context, earlier List) (sum []byte, current List, err error) {
+	ends := s.advanceAll(ctx, earlier)
 	state, err := sha256.New().(encoding.BinaryMarshaler).MarshalBinary()
 	if err != nil {
 		return nil, nil, err
@@ -54,7 +55,7 @@ func (s segments) sum(earlier List) (sum []byte, current List, err error) {
 		isDone := ends[i] != nil && bytes.Equal(earlier[i], state)
 		if isDone {
 			state = ends[i]
-		} else if state, err = s.advance(i, state); err != nil {
+		} else if state, err = s.advance(ctx, i, state); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -64,13 +65,13 @@ func (s segments) sum(earlier List) (sum []byte, current List, err error) {
 }
 
 // advanceAll returns the state after each segment. It is nil where the start is missing or invalid, or reading fails.
-func (s segments) advanceAll(starts List) List {
+func (s segments) advanceAll(ctx context.Context, starts List) List {
 	ends := make(List, s.count())
 	var group errgroup.Group
 	group.SetLimit(runtime.GOMAXPROCS(0))
 	for i := range min(len(starts), len(ends)) {
 		group.Go(func() (err error) {
-			ends[i], err = s.advance(i, starts[i])
+			ends[i], err = s.advance(ctx, i, starts[i])
 			return err
 		})
 	}
@@ -79,7 +80,10 @@ func (s segments) advanceAll(starts List) List {
 }
 
 // advance returns the state after a segment.
-func (s segments) advance(i int, state []byte) ([]byte, error) {
+func (s segments) advance(ctx context.Context, i int, state []byte) ([]byte, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
 	h := sha256.New()
 	if err := h.(encoding.BinaryUnmarshaler).UnmarshalBinary(state); err != nil {
 		return nil, err

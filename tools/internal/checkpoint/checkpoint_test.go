@@ -31,7 +31,7 @@ func (r *countingReader) ReadAt(buffer []byte, offset int64) (int, error) {
 func wantSum(t *testing.T, content []byte, earlier List) (current List, read int) {
 	t.Helper()
 	reader := &countingReader{ReaderAt: bytes.NewReader(content)}
-	sum, current, err := segments{content: reader, length: int64(len(content)), size: testSize}.sum(earlier)
+	sum, current, err := segments{content: reader, length: int64(len(content)), size: testSize}.sum(t.Context(), earlier)
 	if want := sha256.Sum256(content); err != nil || !bytes.Equal(sum, want[:]) {
 		t.Fatalf("%d bytes: got %x, %v; want %x", len(content), sum, err, want)
 	}
@@ -81,16 +81,16 @@ func TestCheckpointsNeverChangeTheHash(t *testing.T) {
 func TestFile(t *testing.T) {
 	content := bytes.Repeat([]byte("provider"), segmentSize/4+1)
 	path := filepath.Join(t.TempDir(), "binary")
-	if _, _, err := SHA256(path, nil); !errors.Is(err, os.ErrNotExist) {
+	if _, _, err := SHA256(t.Context(), path, nil); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("a missing file: %v", err)
 	}
-	if _, _, err := SHA256(t.TempDir(), nil); err == nil {
+	if _, _, err := SHA256(t.Context(), t.TempDir(), nil); err == nil {
 		t.Error("a directory has a hash")
 	}
 	if err := os.WriteFile(path, content, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	sum, checkpoints, err := SHA256(path, nil)
+	sum, checkpoints, err := SHA256(t.Context(), path, nil)
 	if want := sha256.Sum256(content); err != nil || !bytes.Equal(sum, want[:]) || len(checkpoints) != 3 {
 		t.Errorf("got %x, %d checkpoints, %v; want %x and 3", sum, len(checkpoints), err, want)
 	}

@@ -81,6 +81,34 @@ func TestModifiedPackage(t *testing.T) {
 	})
 }
 
+// A staged root's lock has no hashes, so the launcher checks its packages.
+func TestModifiedPackageOfStagedRoot(t *testing.T) {
+	withBoth(t, func(p *project) {
+		p.useProviders("random")
+		p.InPlace = new(false)
+		p.write("live/main.tf", pet)
+		p.ok("plan")
+		dirs, err := filepath.Glob(p.top + "/prod.runfiles/random/mirror/*/*/*/*/*")
+		p.must(err, fsutil.Save(dirs[0]+"/added", ""))
+		p.stops(install.ErrChecksum, "apply")
+		p.must(os.Remove(dirs[0] + "/added"))
+		p.want(0, "1 added", "apply")
+	})
+}
+
+func TestDamagedHashNote(t *testing.T) {
+	p := withTerraform(t)
+	p.useProviders("random")
+	p.write("live/main.tf", pet)
+	p.ok("plan")
+	want := fsutil.Load(lockPath)
+	notes, err := filepath.Glob(target.StoreName + "/.shared/*.h1.json")
+	p.must(err, fsutil.Save(notes[0], strings.Replace(fsutil.Load(notes[0]), "h1:", "h1:A", 1)))
+	if p.ok("plan"); fsutil.Load(lockPath) != want {
+		t.Errorf("the lock is now\n%s", fsutil.Load(lockPath))
+	}
+}
+
 func TestPackageInAnotherOutputBase(t *testing.T) {
 	p := withTerraform(t)
 	p.useProviders("random")

@@ -24,6 +24,8 @@ type Planner struct {
 	Runner  *runner.Runner
 	Backend *backend.Binding
 	Config  *config.Configuration
+	// Variables returns those of the root module, with the values that the command gives them.
+	Variables func() (map[string]config.Variable, error)
 
 	proxies *schemacache.Live // of the last command; nil if it took the plain path
 	types   []string          // that the proxies were asked to serve

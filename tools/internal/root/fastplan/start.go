@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -44,6 +45,9 @@ func (p *Planner) start(ctx context.Context, line tfcli.CommandLine) error {
 		return err
 	}
 	if err := p.checkRoot(); err != nil {
+		return err
+	}
+	if err := p.checkRepeatable(line); err != nil {
 		return err
 	}
 	if line.Command == "show" && !tfcli.ReadPlan(p.shownFile(line)).Readable {
@@ -91,7 +95,7 @@ func (p *Planner) startProviders(ctx context.Context, line tfcli.CommandLine) (s
 
 // add verifies providers, and starts them.
 func (p *Planner) add(ctx context.Context, sources []string) error {
-	packages, err := p.Runner.Providers.Verified(sources)
+	packages, err := p.Runner.Providers.Verified(ctx, sources)
 	if err != nil {
 		return err
 	}
@@ -109,6 +113,25 @@ func checkInvocation(line tfcli.CommandLine, environ process.Env) error {
 		}
 	}
 	return nil
+}
+
+// checkRepeatable refuses a command that may not get the same inputs if it has to run again, as from a pipe.
+func (p *Planner) checkRepeatable(line tfcli.CommandLine) error {
+	for _, f := range line.Only("var-file", "target-file", "exclude-file", "out", "generate-config-out") {
+		if file := fsutil.Absolute(p.Runner.Dir, f.Value); fsutil.Exists(file) && !fsutil.IsRegular(file) {
+			return fmt.Errorf("-%s is not a regular file", f.Name)
+		}
+	}
+	if line.Command != "plan" {
+		return nil
+	}
+	variables, err := p.Variables()
+	for _, name := range slices.Sorted(maps.Keys(variables)) {
+		if v := variables[name]; !v.Assigned && !v.Value.IsKnown() {
+			return fmt.Errorf("the variable %q has no value", name)
+		}
+	}
+	return err
 }
 
 func (p *Planner) checkRoot() error {

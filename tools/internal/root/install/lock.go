@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"rules_tf_mirror/tools/internal/digest"
 	"rules_tf_mirror/tools/internal/fsutil"
 	"rules_tf_mirror/tools/internal/lockfile"
 	"rules_tf_mirror/tools/internal/provider"
@@ -134,21 +133,4 @@ func (p *Providers) hashes(entry lockfile.Locked, choice *stage.Choice) ([]provi
 		hashes = append(hashes, provider.ZipHash(sum))
 	}
 	return hashes, nil
-}
-
-// packageHash returns the h1: hash of a package. It is computed once for a checkout: large providers take seconds.
-func (p *Providers) packageHash(choice *stage.Choice) (provider.Hash, error) {
-	cache := p.t.Store.Shared(digest.Of(choice.Source, choice.Version, choice.SHA256) + ".h1")
-	if hash, err := provider.ParseHash(fsutil.Load(cache)); err == nil {
-		return hash, nil
-	}
-	dir, err := choice.PluginDir()
-	if err != nil {
-		return provider.Hash{}, err
-	}
-	hash, err := p.hashOnce(platformDir(dir, choice.Locked))
-	if err != nil {
-		return hash, err
-	}
-	return hash, fsutil.Save(cache, hash.String())
 }

@@ -157,7 +157,7 @@ func (p *Providers) Locked() (all []provider.Address) {
 // Uninstalled returns the locked providers that init has not installed.
 func (p *Providers) Uninstalled() (missing []provider.Address) {
 	for _, entry := range p.locked {
-		if !fsutil.Exists(platformDir(p.t.Store.Data("providers"), entry)) {
+		if !fsutil.Exists(p.installedDir(entry)) {
 			missing = append(missing, entry.Provider)
 		}
 	}

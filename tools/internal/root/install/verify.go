@@ -1,13 +1,10 @@
 package install
 
 import (
+	"context"
 	"fmt"
-	"path/filepath"
-	"runtime"
 	"slices"
 
-	"rules_tf_mirror/tools/internal/checkpoint"
-	"rules_tf_mirror/tools/internal/digest"
 	"rules_tf_mirror/tools/internal/fsutil"
 	"rules_tf_mirror/tools/internal/lockfile"
 	"rules_tf_mirror/tools/internal/provider"
@@ -25,7 +22,7 @@ func (p *Providers) Required() (sources []string) {
 
 // Verified returns the installed directories of some providers, by source. It checks them against the lock file as terraform
 // does before it starts a provider.
-func (p *Providers) Verified(sources []string) (map[string]string, error) {
+func (p *Providers) Verified(ctx context.Context, sources []string) (map[string]string, error) {
 	dirs := map[string]string{}
 	for _, source := range slices.Compact(slices.Sorted(slices.Values(sources))) {
 		if source == builtIn {
@@ -35,55 +32,63 @@ func (p *Providers) Verified(sources []string) (map[string]string, error) {
 		if i < 0 {
 			return nil, fmt.Errorf("%s is not in the lock file", source)
 		}
-		dirs[source] = p.t.Store.Data("providers", source, p.locked[i].Version.String(), runtime.GOOS+"_"+runtime.GOARCH)
-		if err := p.verify(dirs[source], p.locked[i]); err != nil {
+		if dirs[source] = p.installedDir(p.locked[i]); dirs[source] == "" {
+			return nil, fmt.Errorf("%s is not installed", source)
+		}
+		if err := p.verify(ctx, p.locked[i]); err != nil {
 			return nil, err
 		}
 	}
 	return dirs, nil
 }
 
-func (p *Providers) verify(dir string, entry lockfile.Locked) error {
-	if !slices.ContainsFunc(entry.Hashes, provider.Hash.Compared) { // terraform accepts any package then
+// VerifyStaged checks the installed packages of a staged root. terraform does not, since its lock file has no hashes.
+func (p *Providers) VerifyStaged(ctx context.Context) error {
+	if !p.dir.IsStaged() {
 		return nil
 	}
-	hash, err := p.hashOnce(dir)
-	if err != nil {
-		return err
-	}
-	if !slices.Contains(entry.Hashes, hash) {
-		return fmt.Errorf("%w: %s %s is %s, which the lock file does not list", ErrChecksum, entry.Provider, entry.Version, hash)
+	for _, entry := range p.locked {
+		if !fsutil.Exists(p.installedDir(entry)) {
+			continue
+		}
+		if err := p.verify(ctx, entry); err != nil {
+			return err
+		}
 	}
 	return nil
 }
 
-// hashOnce hashes a package once for all roots of a run, and again if one of its files changes meanwhile.
-func (p *Providers) hashOnce(dir string) (hash provider.Hash, err error) {
-	if dir, err = filepath.EvalSymlinks(dir); err != nil {
-		return hash, err
+func (p *Providers) verify(ctx context.Context, entry lockfile.Locked) error {
+	accepted, err := p.acceptedHashes(entry)
+	if err != nil || !slices.ContainsFunc(accepted, provider.Hash.Compared) { // terraform accepts any package then
+		return err
 	}
-	files := map[string]string{}
-	for _, name := range fsutil.ListFiles(dir) {
-		files[name] = digest.Stat(filepath.Join(dir, name))
-	}
-	text, err := fsutil.Once(filepath.Join(p.t.RunDir(), digest.Of(dir, files)+".h1"), func() ([]byte, error) {
-		hash, err := provider.HashDirWith(dir, p.fileSum)
-		return []byte(hash.String()), err
-	})
+	hash, err := p.hashOnce(ctx, p.installedDir(entry))
 	if err != nil {
-		return hash, err
+		return err
 	}
-	return provider.ParseHash(string(text))
+	if !slices.Contains(accepted, hash) {
+		return fmt.Errorf("%w: %s %s is %s, which is not its locked hash.\n%s",
+			ErrChecksum, entry.Provider, entry.Version, hash, p.refetchAdvice())
+	}
+	return nil
 }
 
-// fileSum returns the SHA-256 of a file, and keeps the checkpoints of a large one for the next run.
-func (p *Providers) fileSum(path string) ([]byte, error) {
-	note := p.t.Store.Shared(digest.Of(path) + ".checkpoints")
-	var earlier checkpoint.List
-	fsutil.LoadJSON(note, &earlier)
-	sum, current, err := checkpoint.SHA256(path, earlier)
-	if len(current) > 1 {
-		_ = fsutil.SaveJSON(note, current) // they only save time
+// acceptedHashes returns those of an entry, or for a staged root the one that a lock file in the checkout would have.
+func (p *Providers) acceptedHashes(entry lockfile.Locked) ([]provider.Hash, error) {
+	choice := p.offered[entry.Provider]
+	if !p.dir.IsStaged() || choice == nil || choice.IsBuilt() {
+		return entry.Hashes, nil
 	}
-	return sum, err
+	hash, err := p.packageHash(choice)
+	return []provider.Hash{hash}, err
+}
+
+// installedDir is empty if init has not installed the package.
+func (p *Providers) installedDir(entry lockfile.Locked) string {
+	return platformDir(p.t.Store.Data("providers"), entry)
+}
+
+func (p *Providers) refetchAdvice() string {
+	return "To unpack it again: bazel fetch --force " + p.t.Label
 }

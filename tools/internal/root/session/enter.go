@@ -107,7 +107,7 @@ func (s *Session) populate() (err error) {
 		Providers: s.Providers, Grace: s.Grace,
 	}
 	s.Backend = backend.NewBinding(setup, s.Runner)
-	s.Planner = fastplan.Planner{Runner: s.Runner, Backend: s.Backend, Config: s.Config}
+	s.Planner = fastplan.Planner{Runner: s.Runner, Backend: s.Backend, Config: s.Config, Variables: s.Variables}
 	if err := s.writeLock(lastInit(t.Store).StateOnly); err != nil {
 		return err
 	}

@@ -92,6 +92,11 @@ func (s *Session) prepare(ctx context.Context) error {
 	if err := s.Dir.CheckPaths(s.Config.Paths); err != nil {
 		return err
 	}
+	if s.Line.PlansOrApplies() {
+		if err := s.Providers.VerifyStaged(ctx); err != nil {
+			return err
+		}
+	}
 	return s.Lease.Share()
 }
 

@@ -1,0 +1,36 @@
+package provider
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestCheckUnpacked(t *testing.T) {
+	t.Parallel()
+	binary := entry{name: "terraform-provider-a", content: strings.Repeat("code", 1000)}
+	license := entry{name: "docs/LICENSE", content: "text"}
+	whole := writeZip(t, binary, entry{name: "docs/"}, license)
+	archive, err := os.ReadFile(whole)
+	must(t, err)
+	tail := filepath.Join(t.TempDir(), "tail")
+	must(t, os.WriteFile(tail, archive[len(archive)-500:], 0o600))
+
+	for name, c := range map[string]struct {
+		files []entry
+		want  error
+	}{
+		"same":    {[]entry{binary, license}, nil},
+		"edited":  {[]entry{{name: binary.name, content: strings.Repeat("Code", 1000)}, license}, ErrModified},
+		"added":   {[]entry{binary, license, {name: "log"}}, ErrModified},
+		"missing": {[]entry{binary}, ErrModified},
+	} {
+		for _, contents := range []string{whole, tail} {
+			if err := CheckUnpacked(writeDir(t, c.files...), contents); !errors.Is(err, c.want) {
+				t.Errorf("%s, with %s: got %v, want %v", name, filepath.Base(contents), err, c.want)
+			}
+		}
+	}
+}
