@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -91,6 +92,7 @@ func TestFastPlans(t *testing.T) {
 	t.Run("remote state", func(t *testing.T) { withDemo(testTypeInRemoteState)(withTerraform(t)) })
 	t.Run("errors", func(t *testing.T) { withDemo(testErrors)(withTerraform(t)) })
 	t.Run("plain", func(t *testing.T) { withDemo(testPlainPath)(withTerraform(t)) })
+	t.Run("pipes", func(t *testing.T) { withDemo(testInputsThatAreReadOnce)(withTerraform(t)) })
 	t.Run("signal", func(t *testing.T) { withDemo(testSignalEndsPlan)(withTerraform(t)) })
 	t.Run("checks", func(t *testing.T) { withDemo(testApplyWithChecks)(withTerraform(t)) })
 	t.Run("programs", func(t *testing.T) { withDemo(testRemoteStateWithProgram)(withTerraform(t)) })
@@ -268,6 +270,23 @@ func testPlainPath(p *project) {
 	}
 	p.ok("destroy", "-auto-approve")
 	p.wantCommands("destroy")
+}
+
+// A second plan would not get them.
+func testInputsThatAreReadOnce(p *project) {
+	p.useFastPlans()
+	p.write("live/main.tf", strings.Replace(demoFile, `"one"`, "var.text", 1)+"variable \"text\" {}\n")
+	p.stdin = "typed\n"
+	p.want(0, `"typed"`, "plan")
+	p.want(0, `"given"`, "plan", "-var=text=given")
+	p.wantCommands("plan fast-plan")
+
+	p.write("live/main.tf", strings.Replace(demoFile, `"one"`, "var.text", 1)+`variable "text" { default = "default" }`)
+	p.must(exec.Command("mkfifo", "pipe").Run())
+	go func() { _ = os.WriteFile(p.checkout+"/pipe", []byte(`text = "piped"`), 0o600) }()
+	p.want(0, `"piped"`, "plan", "-var-file=pipe")
+	p.want(0, `"default"`, "plan")
+	p.wantCommands("plan fast-plan")
 }
 
 // The configuration makes terraform refuse a type, which without a signal starts the plain plan.
