@@ -51,7 +51,7 @@ jobs:
           unsaved=$(git ls-remote origin refs/unsaved/states)
           [ -n "$unsaved" ] || exit 0
           echo "::error::A backend has rejected a state. Recover it with the commands in this step's log."
-          echo "git fetch origin refs/unsaved/states && git show FETCH_HEAD:unsaved.gpg | gpg --decrypt | tar xv"
+          echo "git fetch origin refs/unsaved/states && git show FETCH_HEAD:unsaved.gpg | gpg --pinentry-mode loopback --decrypt | tar xv"
           echo "bazel run ROOT -- state push FILE"
           echo "git push origin :refs/unsaved/states"
           exit 1
@@ -143,7 +143,7 @@ jobs:
           record=$(printf '%s\n\n%s\n' "$(git rev-parse HEAD)" "$roots" | git commit-tree "$(git mktree </dev/null)")
           git push --force origin "$record:refs/tags/applied"
       - if: ${{ failure() }}
-        run: echo "::error::The apply is incomplete. Fix any error in the log, then re-run all jobs to review the new plans."
+        run: echo "::error::The apply is incomplete. Fix any error in the log, then re-run all jobs of the latest run to review the new plans."
       # A re-run removes artifacts, so a ref keeps the states too. Clones do not fetch it.
       - name: Encrypt and keep the states that a backend rejected, which exist only on this runner
         if: ${{ !success() }}
