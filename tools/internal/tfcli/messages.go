@@ -68,7 +68,8 @@ var (
 	wrongVersion = regexp.MustCompile(`Unsupported (Terraform|OpenTofu) Core version`)
 )
 
-var missingSchema = regexp.MustCompile(`(?i)no schema (available|found)|missing (resource )?schema|does not support (resource type|data source)`)
+var missingSchema = regexp.MustCompile(
+	`(?i)no schema (available|found)|missing (resource )?schema|does not support (resource type|data source)`)
 
 // LacksSchema reports whether a command has met a type that the provider's schema does not have.
 func (l Log) LacksSchema() bool {
