@@ -2,6 +2,7 @@ package provider
 
 import (
 	"archive/zip"
+	"context"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -25,7 +26,7 @@ type fileSum struct {
 
 // CheckUnpacked compares a directory with the table of contents of its zip. tail is a file with the end of the zip, or all of it.
 // This finds damage and edits, but not a forgery. It ignores names, which file systems may spell in other ways.
-func CheckUnpacked(dir, tail string) error {
+func CheckUnpacked(ctx context.Context, dir, tail string) error {
 	archive, err := zip.OpenReader(tail)
 	if err != nil {
 		return fmt.Errorf("%w: %s: %w", ErrModified, filepath.Base(tail), err)
@@ -47,7 +48,7 @@ func CheckUnpacked(dir, tail string) error {
 		return err
 	}
 	for _, name := range files {
-		sum, err := sumOf(filepath.Join(dir, name))
+		sum, err := sumOf(ctx, filepath.Join(dir, name))
 		if err != nil {
 			return err
 		}
@@ -62,12 +63,13 @@ func CheckUnpacked(dir, tail string) error {
 	return nil
 }
 
-func sumOf(path string) (fileSum, error) {
+func sumOf(ctx context.Context, path string) (fileSum, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return fileSum{}, err
 	}
 	defer file.Close()
+	defer context.AfterFunc(ctx, func() { file.Close() })() // ends the copying
 	crc := crc32.NewIEEE()
 	size, err := io.Copy(crc, file)
 	return fileSum{uint64(size), crc.Sum32()}, err

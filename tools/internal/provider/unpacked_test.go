@@ -28,7 +28,7 @@ func TestCheckUnpacked(t *testing.T) {
 		"missing": {[]entry{binary}, ErrModified},
 	} {
 		for _, contents := range []string{whole, tail} {
-			if err := CheckUnpacked(writeDir(t, c.files...), contents); !errors.Is(err, c.want) {
+			if err := CheckUnpacked(t.Context(), writeDir(t, c.files...), contents); !errors.Is(err, c.want) {
 				t.Errorf("%s, with %s: got %v, want %v", name, filepath.Base(contents), err, c.want)
 			}
 		}

@@ -19,7 +19,7 @@ const archiveTail = "package.zip.tail"
 type hashNote struct{ Hash, Digest string }
 
 // packageHash returns the h1: hash of a package. It is computed once for a checkout: large providers take seconds.
-func (p *Providers) packageHash(choice *stage.Choice) (provider.Hash, error) {
+func (p *Providers) packageHash(ctx context.Context, choice *stage.Choice) (provider.Hash, error) {
 	file := p.t.Store.Shared(digest.Of(choice.Source, choice.Version, choice.SHA256) + ".h1.json")
 	var note hashNote
 	if fsutil.LoadJSON(file, &note) && note.Digest == digest.Of(note.Hash) {
@@ -30,10 +30,10 @@ func (p *Providers) packageHash(choice *stage.Choice) (provider.Hash, error) {
 		return provider.Hash{}, err
 	}
 	dir := platformDir(mirror, choice.Locked)
-	if err := checkUnpacked(dir, filepath.Dir(mirror)); err != nil {
+	if err := checkUnpacked(ctx, dir, filepath.Dir(mirror)); err != nil {
 		return provider.Hash{}, fmt.Errorf("%s %s: %w.\n%s", choice.Source, choice.Version, err, p.refetchAdvice())
 	}
-	hash, err := p.hashOnce(context.Background(), dir)
+	hash, err := p.hashOnce(ctx, dir)
 	if err != nil {
 		return hash, err
 	}
@@ -41,12 +41,12 @@ func (p *Providers) packageHash(choice *stage.Choice) (provider.Hash, error) {
 }
 
 // checkUnpacked keeps the hash of a package that has changed in Bazel's caches out of lock files.
-func checkUnpacked(dir, repository string) error {
+func checkUnpacked(ctx context.Context, dir, repository string) error {
 	tail := filepath.Join(repository, archiveTail)
 	if !fsutil.Exists(tail) { // on Windows
 		return nil
 	}
-	return provider.CheckUnpacked(dir, tail)
+	return provider.CheckUnpacked(ctx, dir, tail)
 }
 
 // hashOnce hashes a package once for all roots of a run, and again if one of its files changes meanwhile.

@@ -1,6 +1,7 @@
 package install
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -24,7 +25,7 @@ const StagedMark = "bazel.invalid/root/staged"
 
 // WriteLock brings .terraform.lock.hcl of the working directory up to date. stateOnly is a result of StateOnly. With
 // mark, a staged lock is never empty.
-func (p *Providers) WriteLock(lease *workdir.Lease, stateOnly []string, mark bool) (err error) {
+func (p *Providers) WriteLock(ctx context.Context, lease *workdir.Lease, stateOnly []string, mark bool) (err error) {
 	var used []provider.Address
 	for _, a := range slices.SortedFunc(maps.Keys(p.offered), provider.Address.Compare) {
 		isNeeded := p.isRequired(a) || slices.Contains(stateOnly, a.String())
@@ -37,7 +38,7 @@ func (p *Providers) WriteLock(lease *workdir.Lease, stateOnly []string, mark boo
 		p.locked = p.stagedEntries(used, mark)
 		text = lockfile.Format(p.locked, p.t.Tool)
 	} else {
-		if p.locked, err = p.sharedEntries(used); err != nil {
+		if p.locked, err = p.sharedEntries(ctx, used); err != nil {
 			return err
 		}
 		if text, err = p.sharedText(); err != nil {
@@ -72,13 +73,13 @@ func (p *Providers) stagedEntries(used []provider.Address, mark bool) (entries [
 }
 
 // sharedEntries is for a file that the plain tool reads too. It gains what plain init would add, and loses nothing.
-func (p *Providers) sharedEntries(used []provider.Address) (entries []lockfile.Locked, err error) {
+func (p *Providers) sharedEntries(ctx context.Context, used []provider.Address) (entries []lockfile.Locked, err error) {
 	for _, a := range used {
 		entry, isPinned := p.pinned.Find(a)
 		if !isPinned {
 			entry = lockfile.Locked{Provider: a, Version: p.offered[a].Locked.Version, Constraints: p.required[a].Canonical()}
 		}
-		if entry.Hashes, err = p.hashes(entry, p.offered[a]); err != nil {
+		if entry.Hashes, err = p.hashes(ctx, entry, p.offered[a]); err != nil {
 			return nil, err
 		}
 		entries = append(entries, entry)
@@ -89,7 +90,7 @@ func (p *Providers) sharedEntries(used []provider.Address) (entries []lockfile.L
 		}
 		// The state may need this one, which only init can tell. It reports a mismatch then.
 		if choice := p.offered[entry.Provider]; choice != nil && len(entry.Hashes) > 0 {
-			if hashes, err := p.hashes(entry, choice); err == nil {
+			if hashes, err := p.hashes(ctx, entry, choice); err == nil {
 				entry.Hashes = hashes
 			}
 		}
@@ -112,11 +113,11 @@ func (p *Providers) sharedText() ([]byte, error) {
 
 // hashes returns the hashes of an entry as plain init would leave them. terraform can check an unpacked package only
 // by its h1: hash, so that is added if the entry has the hash of the package's archive, or none at all.
-func (p *Providers) hashes(entry lockfile.Locked, choice *stage.Choice) ([]provider.Hash, error) {
+func (p *Providers) hashes(ctx context.Context, entry lockfile.Locked, choice *stage.Choice) ([]provider.Hash, error) {
 	if choice.IsBuilt() {
 		return lockfile.BuiltHashes(), nil
 	}
-	h1, err := p.packageHash(choice)
+	h1, err := p.packageHash(ctx, choice)
 	if err != nil || slices.Contains(entry.Hashes, h1) {
 		return entry.Hashes, err
 	}

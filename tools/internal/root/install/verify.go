@@ -59,7 +59,7 @@ func (p *Providers) VerifyStaged(ctx context.Context) error {
 }
 
 func (p *Providers) verify(ctx context.Context, entry lockfile.Locked) error {
-	accepted, err := p.acceptedHashes(entry)
+	accepted, err := p.acceptedHashes(ctx, entry)
 	if err != nil || !slices.ContainsFunc(accepted, provider.Hash.Compared) { // terraform accepts any package then
 		return err
 	}
@@ -75,12 +75,12 @@ func (p *Providers) verify(ctx context.Context, entry lockfile.Locked) error {
 }
 
 // acceptedHashes returns those of an entry, or for a staged root the one that a lock file in the checkout would have.
-func (p *Providers) acceptedHashes(entry lockfile.Locked) ([]provider.Hash, error) {
+func (p *Providers) acceptedHashes(ctx context.Context, entry lockfile.Locked) ([]provider.Hash, error) {
 	choice := p.offered[entry.Provider]
 	if !p.dir.IsStaged() || choice == nil || choice.IsBuilt() {
 		return entry.Hashes, nil
 	}
-	hash, err := p.packageHash(choice)
+	hash, err := p.packageHash(ctx, choice)
 	return []provider.Hash{hash}, err
 }
 

@@ -34,7 +34,7 @@ func Enter(ctx context.Context, t *target.Root, request Request) (*Session, erro
 	}
 	s := &Session{Request: request, Target: t, Dir: dir, Lease: lease}
 	s.modules = install.OpenModules(t, dir, lease, shared+".modules", request.Line.Plans())
-	if err := s.populate(); err != nil {
+	if err := s.populate(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil
@@ -65,7 +65,7 @@ func findObstacle(t *target.Root) (string, error) {
 }
 
 // populate completes the working directory, and the session.
-func (s *Session) populate() (err error) {
+func (s *Session) populate(ctx context.Context) (err error) {
 	t := s.Target
 	if t.IsUpstream {
 		if err := detach(t); err != nil {
@@ -108,7 +108,7 @@ func (s *Session) populate() (err error) {
 	}
 	s.Backend = backend.NewBinding(setup, s.Runner)
 	s.Planner = fastplan.Planner{Runner: s.Runner, Backend: s.Backend, Config: s.Config, Variables: s.Variables}
-	if err := s.writeLock(lastInit(t.Store).StateOnly); err != nil {
+	if err := s.writeLock(ctx, lastInit(t.Store).StateOnly); err != nil {
 		return err
 	}
 	return s.modules.Record(s.Config.Records)
@@ -151,7 +151,7 @@ func (s *Session) load() (*config.Configuration, error) {
 	return s.Target.Contents.Load(s.Dir.Path(), options, s.modules.Install)
 }
 
-func (s *Session) writeLock(stateOnly []string) error {
+func (s *Session) writeLock(ctx context.Context, stateOnly []string) error {
 	mark := s.Backend.Written().Type == tfcli.Local && !s.Plan.Unmarked
-	return s.Providers.WriteLock(s.Lease, stateOnly, mark)
+	return s.Providers.WriteLock(ctx, s.Lease, stateOnly, mark)
 }

@@ -60,7 +60,7 @@ func (s *Session) inspectState(ctx context.Context, line tfcli.CommandLine, lock
 			return cmp.Or(compat.KeepStaged(t.Store), errNeedsTree)
 		}
 		note.StateOnly = s.Providers.StateOnly(state)
-		if err := s.writeLock(note.StateOnly); err != nil {
+		if err := s.writeLock(ctx, note.StateOnly); err != nil {
 			return err
 		}
 	}
