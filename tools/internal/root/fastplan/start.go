@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime/debug"
 	"slices"
 
 	"golang.org/x/sync/errgroup"
@@ -45,6 +46,7 @@ func (p *Planner) start(ctx context.Context, line tfcli.CommandLine) error {
 	}
 	if p.Config.HasAliases { // a process keeps the memory that its schema took, which would add to that of all the others
 		p.proxies.Release()
+		debug.FreeOSMemory() // as would this one
 	}
 	return nil
 }
