@@ -21,17 +21,20 @@ const storage = `terraform {
 provider "aws" {` + testtools.AWSSettings + `}
 variable "parent" {}
 resource "aws_s3_bucket" "it" { bucket_prefix = "bench-" }
-resource "aws_s3_bucket_versioning" "it" {
-  bucket = aws_s3_bucket.it.id
-  versioning_configuration { status = "Enabled" }
-}
-resource "aws_s3_object" "it" {
+` + versioning + `resource "aws_s3_object" "it" {
   count   = 7
   bucket  = "` + testtools.S3Bucket + `"
   key     = "${aws_s3_bucket.it.id}/${count.index}"
   content = var.parent
 }
 output "id" { value = aws_s3_bucket.it.id }
+`
+
+// versioning makes the provider sleep for over a second in each refresh, as a slow API would.
+const versioning = `resource "aws_s3_bucket_versioning" "it" {
+  bucket = aws_s3_bucket.it.id
+  versioning_configuration { status = "Enabled" }
+}
 `
 
 // aliases returns more configurations of the provider, each with a resource to create.
@@ -79,9 +82,15 @@ func BenchmarkFastPlans(b *testing.B) {
 		m.in(b).sh(0, initialize+"; "+ourPlan)
 		m.in(b).compare(b, "", ourPlan, plainPlan)
 	})
-	b.Run("unrefreshed", func(b *testing.B) { // the provider sleeps for a second whenever it reads a bucket's versioning
-		m.in(b).sh(0, initialize+"; "+ourPlan)
-		m.in(b).compare(b, "", ourPlan+" -refresh=false", plainPlan+" -refresh=false")
+	b.Run("unversioned", func(b *testing.B) {
+		m := m.in(b)
+		use := func(configuration string) {
+			m.write("service/main.tf", configuration)
+			m.sh(0, "bazel run "+fastPlans+" //live/r0:tf -- apply -auto-approve; "+initialize+"; "+ourPlan)
+		}
+		use(strings.NewReplacer(versioning, "", "count   = 7", "count   = 8").Replace(storage))
+		defer use(storage)
+		m.compare(b, "", ourPlan, plainPlan)
 	})
 	b.Run("aliases", func(b *testing.B) {
 		m := m.in(b)
