@@ -55,7 +55,7 @@ type Configuration struct {
 	Modules     []Module            // known remote modules, transitively
 	Written     []Written
 	Types       []string // of the resources, data sources and imports in all modules, sorted
-	MovedTypes  []string // to which moved blocks lead; no resource need have them any longer
+	MovedTypes  []string // the target types of moved blocks, whose resources may have been removed
 
 	HasAliases bool // a provider block has an alias
 

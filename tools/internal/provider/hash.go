@@ -175,12 +175,13 @@ func readAhead(from io.ReadCloser) io.ReadCloser {
 // HashDir returns the h1: hash of an unpacked package. Links to files count as files. A link to a directory and a
 // broken one are errors.
 func HashDir(dir string) (Hash, error) {
-	root, err := filepath.EvalSymlinks(dir)
-	if err != nil {
-		return computed(dir, "", err)
-	}
-	h1, err := dirhash.HashDir(root, "", hash1)
-	return computed(dir, h1, err)
+	return HashDirWith(dir, func(path string) ([]byte, error) {
+		sum, err := FileSHA256(path)
+		if err != nil {
+			return nil, err
+		}
+		return hex.DecodeString(sum)
+	})
 }
 
 // HashDirWith is HashDir with a function that returns the SHA-256 of the file at a path.

@@ -46,7 +46,7 @@ func (p *Planner) start(ctx context.Context, line tfcli.CommandLine) error {
 	}
 	if p.Config.HasAliases { // a process keeps the memory that its schema took, which would add to that of all the others
 		p.proxies.Release()
-		debug.FreeOSMemory() // as would this one
+		debug.FreeOSMemory() // the helper's copies of the full schemas
 	}
 	return nil
 }
