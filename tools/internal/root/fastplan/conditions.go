@@ -62,7 +62,7 @@ func checkInvocation(line tfcli.CommandLine, environ process.Env) error {
 // checkRepeatable refuses a command that may not get the same inputs if it has to run again, as from a pipe.
 func (p *Planner) checkRepeatable(line tfcli.CommandLine) error {
 	for _, f := range line.Only("var-file", "target-file", "exclude-file", "out", "generate-config-out") {
-		if file := fsutil.Absolute(p.Runner.Dir, f.Value); fsutil.Exists(file) && !fsutil.IsRegular(file) {
+		if isStream(fsutil.Absolute(p.Runner.Dir, f.Value)) {
 			return fmt.Errorf("-%s is not a regular file", f.Name)
 		}
 	}
@@ -76,6 +76,13 @@ func (p *Planner) checkRepeatable(line tfcli.CommandLine) error {
 		}
 	}
 	return err
+}
+
+// isStream reports whether opening a file twice may give different content. On macOS, /dev/stdin and /dev/fd/N keep their
+// offset even if they refer to a regular file.
+func isStream(file string) bool {
+	isDescriptor := file == "/dev/stdin" || strings.HasPrefix(file, "/dev/fd/")
+	return isDescriptor || fsutil.Exists(file) && !fsutil.IsRegular(file)
 }
 
 func (p *Planner) checkRoot() error {

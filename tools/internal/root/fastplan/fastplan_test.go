@@ -1,7 +1,9 @@
 package fastplan
 
 import (
+	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -72,6 +74,19 @@ func TestEncryptionThatMayStartPrograms(t *testing.T) {
 		}
 		if got := mayStartProgram(c.Encryption[0], process.Env{"HOME=" + dir}, dir); got != want {
 			t.Errorf("%s: got %t", block, got)
+		}
+	}
+}
+
+func TestDescriptorOfRegularFileIsStream(t *testing.T) {
+	file, err := os.Create(filepath.Join(t.TempDir(), "prod.tfvars"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	for name, want := range map[string]bool{file.Name(): false, file.Name() + ".new": false, fmt.Sprint("/dev/fd/", file.Fd()): true} {
+		if got := isStream(name); got != want {
+			t.Errorf("%s: got %t", name, got)
 		}
 	}
 }
