@@ -65,12 +65,13 @@ func TestFields(t *testing.T) {
 	pages := read(t, "json.md") + read(t, "trust.md")
 	name := regexp.MustCompile("json:\"([\\w.]+)|\\b(?:Kind|Tier|Status) += \"(\\w+)\"")
 	for _, file := range []string{
-		"internal/fact/error.go", "internal/fact/fact.go", "internal/fact/request.go", "internal/fact/response.go",
-		"internal/fact/tool.go", "tfmirror/tool.go",
-		"internal/fetch/fetch.go", "internal/mirrorjson/file.go", "internal/config/gather.go", "internal/lock/report.go",
+		"internal/format/fact/error.go", "internal/format/fact/fact.go", "internal/format/fact/request.go",
+		"internal/format/fact/response.go", "internal/format/fact/tool.go", "tfmirror/tool.go",
+		"internal/mirror/fetch/fetch.go", "internal/mirror/lock/report.go",
+		"internal/format/mirrorjson/file.go", "internal/format/config/gather.go",
 		"tfmirror/gather.go", "tfmirror/hash.go",
-		"internal/rollout/summary/result.go", "internal/rollout/selection/selection.go",
-		"internal/stateaddr/address.go", "internal/tfcli/changes.go", "internal/usercheck/results.go",
+		"internal/run/rollout/summary/result.go", "internal/run/rollout/selection/selection.go",
+		"internal/format/stateaddr/address.go", "internal/format/tfcli/changes.go", "internal/run/usercheck/results.go",
 	} {
 		for _, match := range name.FindAllStringSubmatch(read(t, filepath.Join("..", "tools", file)), -1) {
 			word := match[1] + match[2]

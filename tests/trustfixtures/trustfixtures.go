@@ -60,7 +60,7 @@ type Fixture struct {
 	Filename  string  `json:"filename,omitempty"` // in the answer for linux_amd64, if not the package's own
 	Serve     string  `json:"serve,omitempty"`    // the File that is answered for linux_amd64, if not the package's own
 	Ours      string  `json:"ours"`               // outcome for linux_amd64 with an empty policy and nothing recorded
-	Kind      string  `json:"kind,omitempty"`     // reason of our refusal, one of tools/internal/trust/alarms.go
+	Kind      string  `json:"kind,omitempty"`     // reason of our refusal, one of tools/internal/mirror/trust/alarms.go
 	Warns     string  `json:"warns,omitempty"`    // part of a warning that comes with acceptance
 	Terraform string  `json:"terraform"`          // outcome of terraform 1.11.4
 	Why       string  `json:"why,omitempty"`      // why the two outcomes differ

@@ -1,4 +1,4 @@
-"""Facts: the answers about providers that MODULE.bazel.lock records. tools/internal/fact describes their values.
+"""Facts: the answers about providers that MODULE.bazel.lock records. tools/internal/format/fact describes their values.
 
 They are read from the text of the lockfile, not from `module_ctx.facts`. A Bazel with another format of the
 lockfile hands over no facts, and then every verified hash and every signer would be forgotten.
@@ -64,7 +64,7 @@ def _module(repository):
 def facts_of_extension(text, extension = EXTENSION_ID):
     """The facts of this extension in a lockfile.
 
-    tools/internal/lockfile finds them by the same rules. What only this function took for an id of the extension
+    tools/internal/format/lockfile finds them by the same rules. What only this function took for an id of the extension
     would be believed without being checked by the lock target.
 
     Args:
@@ -91,7 +91,7 @@ def facts_of_extension(text, extension = EXTENSION_ID):
     return {key: value for key, value in found.items() if value != None}
 
 def _warn_if_undone(module_ctx, text):
-    notice = _in_output_base(module_ctx, "tfmirror_replaced_lockfile")  # see tools/internal/lockfile/server.go
+    notice = _in_output_base(module_ctx, "tfmirror_replaced_lockfile")  # see tools/internal/format/lockfile/server.go
     if notice.exists and module_ctx.read(notice, watch = "no") == text:
         print(_UNDONE)  # buildifier: disable=print
 

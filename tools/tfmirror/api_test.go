@@ -17,9 +17,9 @@ import (
 	"go.starlark.net/starlark"
 
 	"rules_tf_mirror/tests/starlark/fakebazel"
-	"rules_tf_mirror/tools/internal/fact"
-	"rules_tf_mirror/tools/internal/fetch"
-	"rules_tf_mirror/tools/internal/lock"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/fetch"
+	"rules_tf_mirror/tools/internal/mirror/lock"
 )
 
 const apiList = sourceRoot + "/tests/public_api.txt"
@@ -201,7 +201,7 @@ func (a *api) addJSON() {
 	for _, reason := range deprecatedAllowances {
 		a.add("json request.policy.allow_" + reason)
 	}
-	a.addMatches("error kind ", `Kind = "(\w+)"`, a.read("../internal/fact/error.go"))
+	a.addMatches("error kind ", `Kind = "(\w+)"`, a.read("../internal/format/fact/error.go"))
 }
 
 func (a *api) addFields(prefix string, t reflect.Type) {

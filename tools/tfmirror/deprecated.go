@@ -16,11 +16,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rules_tf_mirror/tools/internal/fact"
-	"rules_tf_mirror/tools/internal/lock"
-	"rules_tf_mirror/tools/internal/lockfile"
-	"rules_tf_mirror/tools/internal/provider"
-	"rules_tf_mirror/tools/internal/resolve"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/lock"
+	"rules_tf_mirror/tools/internal/mirror/resolve"
 )
 
 var (

@@ -10,8 +10,8 @@ import (
 
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tests/testtools"
-	"rules_tf_mirror/tools/internal/fact"
-	"rules_tf_mirror/tools/internal/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
 )
 
 func TestEnvironmentsReplaceDefaultRoot(t *testing.T) {

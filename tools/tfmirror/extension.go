@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rules_tf_mirror/tools/internal/fact"
-	"rules_tf_mirror/tools/internal/history"
-	"rules_tf_mirror/tools/internal/lockfile"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/workspace/history"
 )
 
 // silence returns how long a request of the extension may stay unanswered. With registered toolchains, every build waits.

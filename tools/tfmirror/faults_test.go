@@ -22,7 +22,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tools/internal/fact"
+	"rules_tf_mirror/tools/internal/format/fact"
 )
 
 // sweptCommands ask a registry for acme/widget. DIR is a folder.

@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rules_tf_mirror/tools/internal/client"
-	"rules_tf_mirror/tools/internal/fact"
-	"rules_tf_mirror/tools/internal/fetch"
-	"rules_tf_mirror/tools/internal/printable"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/fetch"
+	"rules_tf_mirror/tools/internal/support/client"
+	"rules_tf_mirror/tools/internal/support/printable"
 )
 
 // fetchFlags are the flags of `tfmirror fetch` and `tfmirror install`.

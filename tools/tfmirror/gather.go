@@ -10,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rules_tf_mirror/tools/internal/config"
-	"rules_tf_mirror/tools/internal/fact"
-	"rules_tf_mirror/tools/internal/fsutil"
-	"rules_tf_mirror/tools/internal/mirrorjson"
-	"rules_tf_mirror/tools/internal/pin"
-	"rules_tf_mirror/tools/internal/provider"
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // gatherFlags are the flags of `tfmirror gather`.

@@ -7,12 +7,12 @@ import (
 	"os"
 	"path/filepath"
 
-	"rules_tf_mirror/tools/internal/cliconfig"
-	"rules_tf_mirror/tools/internal/client"
-	"rules_tf_mirror/tools/internal/fact"
-	"rules_tf_mirror/tools/internal/fsutil"
-	"rules_tf_mirror/tools/internal/source"
-	"rules_tf_mirror/tools/internal/textfile"
+	"rules_tf_mirror/tools/internal/format/cliconfig"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/source"
+	"rules_tf_mirror/tools/internal/support/client"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
 // readRequest reads a request or manifest; `-` is standard input.

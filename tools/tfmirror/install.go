@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rules_tf_mirror/tools/internal/cliconfig"
-	"rules_tf_mirror/tools/internal/fact"
-	"rules_tf_mirror/tools/internal/fetch"
-	"rules_tf_mirror/tools/internal/provider"
+	"rules_tf_mirror/tools/internal/format/cliconfig"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/fetch"
 )
 
 // newInstallCommand returns `tfmirror install`.

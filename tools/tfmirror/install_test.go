@@ -18,8 +18,8 @@ import (
 
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tests/testtools"
-	"rules_tf_mirror/tools/internal/lockfile"
-	"rules_tf_mirror/tools/internal/provider"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/provider"
 )
 
 // shared is a plugin cache for a registry with a real provider, acme/demo 1.4.0 of registry.acme.dev.

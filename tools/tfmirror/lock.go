@@ -6,11 +6,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rules_tf_mirror/tools/internal/client"
-	"rules_tf_mirror/tools/internal/fact"
-	"rules_tf_mirror/tools/internal/lock"
-	"rules_tf_mirror/tools/internal/lockfile"
-	"rules_tf_mirror/tools/internal/syncer"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/mirror/lock"
+	"rules_tf_mirror/tools/internal/support/client"
+	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
 
 // lockFlags are the flags of `tfmirror lock`.

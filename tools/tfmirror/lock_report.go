@@ -8,12 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/fact"
-	"rules_tf_mirror/tools/internal/lock"
-	"rules_tf_mirror/tools/internal/pin"
-	"rules_tf_mirror/tools/internal/printable"
-	"rules_tf_mirror/tools/internal/provider"
-	"rules_tf_mirror/tools/internal/syncer"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/lock"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
 
 // people returns where text for people goes. Standard output has nothing but the object with --json.

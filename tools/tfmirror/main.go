@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"rules_tf_mirror/tools/internal/process"
+	"rules_tf_mirror/tools/internal/support/process"
 )
 
 // grace is how long a command may clean up after a signal. Ending it amid anything does no harm, because files appear

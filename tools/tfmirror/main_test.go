@@ -14,7 +14,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tools/internal/fact"
+	"rules_tf_mirror/tools/internal/format/fact"
 )
 
 // TestMain puts tfmirror on PATH: this test binary, started by that name.

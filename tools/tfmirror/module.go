@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rules_tf_mirror/tools/internal/client"
-	"rules_tf_mirror/tools/internal/fact"
-	"rules_tf_mirror/tools/internal/module"
-	"rules_tf_mirror/tools/internal/provider"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/support/client"
 )
 
 // moduleResponse is the answer of `module`.

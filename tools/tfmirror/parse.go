@@ -11,13 +11,13 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/spf13/cobra"
 
-	"rules_tf_mirror/tools/internal/fact"
-	"rules_tf_mirror/tools/internal/mirrorjson"
-	"rules_tf_mirror/tools/internal/module"
-	"rules_tf_mirror/tools/internal/printable"
-	"rules_tf_mirror/tools/internal/provider"
-	"rules_tf_mirror/tools/internal/textfile"
-	"rules_tf_mirror/tools/internal/tool"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/tool"
+	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
 // parseRequest is users' input that the extension needs parsed. All members are optional.

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tools/internal/fact"
-	"rules_tf_mirror/tools/internal/git"
-	"rules_tf_mirror/tools/internal/stage"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/support/git"
 )
 
 // take resolves the conflicts in files with some suffixes by taking a side, such as "--ours".

@@ -17,11 +17,11 @@ import (
 	goversion "github.com/hashicorp/go-version"
 
 	"rules_tf_mirror/tests/testtools"
-	"rules_tf_mirror/tools/internal/fact"
-	"rules_tf_mirror/tools/internal/lockfile"
-	"rules_tf_mirror/tools/internal/moduletest"
-	"rules_tf_mirror/tools/internal/pin"
-	"rules_tf_mirror/tools/internal/stage"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/run/stage"
 )
 
 var pinSequences = flag.Int("pin-sequences", 200, "number of random sequences in TestPinsProperty")

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"rules_tf_mirror/tools/internal/moduletest"
-	"rules_tf_mirror/tools/internal/stage"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
+	"rules_tf_mirror/tools/internal/run/stage"
 )
 
 // move renames a root's directory.

@@ -9,12 +9,12 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tools/internal/fact"
-	"rules_tf_mirror/tools/internal/lockfile"
-	"rules_tf_mirror/tools/internal/moduletest"
-	"rules_tf_mirror/tools/internal/outdated"
-	"rules_tf_mirror/tools/internal/provider"
-	"rules_tf_mirror/tools/internal/stage"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
+	"rules_tf_mirror/tools/internal/mirror/outdated"
+	"rules_tf_mirror/tools/internal/run/stage"
 )
 
 const (

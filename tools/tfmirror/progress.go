@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/term"
 
-	"rules_tf_mirror/tools/internal/printable"
+	"rules_tf_mirror/tools/internal/support/printable"
 )
 
 // progress tells people what a command is doing: on a terminal in one line that is drawn again, elsewhere in a line for

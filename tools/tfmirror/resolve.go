@@ -6,10 +6,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rules_tf_mirror/tools/internal/client"
-	"rules_tf_mirror/tools/internal/fact"
-	"rules_tf_mirror/tools/internal/lockfile"
-	"rules_tf_mirror/tools/internal/resolve"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/mirror/resolve"
+	"rules_tf_mirror/tools/internal/support/client"
 )
 
 // newResolveCommand returns `tfmirror resolve`, which the Bazel extension calls.

@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rules_tf_mirror/tools/internal/fact"
-	"rules_tf_mirror/tools/internal/params"
-	"rules_tf_mirror/tools/internal/printable"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/support/params"
+	"rules_tf_mirror/tools/internal/support/printable"
 )
 
 // version is the release of tfmirror. A release build sets it with -ldflags "-X main.version=…".

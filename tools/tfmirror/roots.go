@@ -11,11 +11,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rules_tf_mirror/tools/internal/config"
-	"rules_tf_mirror/tools/internal/fact"
-	"rules_tf_mirror/tools/internal/module"
-	"rules_tf_mirror/tools/internal/rollout"
-	"rules_tf_mirror/tools/internal/rollout/graph"
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/run/rollout"
+	"rules_tf_mirror/tools/internal/run/rollout/graph"
 )
 
 // Exit codes of `tfmirror roots` besides codeNotRun.

@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rules_tf_mirror/tools/internal/fsutil"
-	"rules_tf_mirror/tools/internal/schemacache"
-	"rules_tf_mirror/tools/internal/stage"
+	"rules_tf_mirror/tools/internal/run/schemacache"
+	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // newSchemaCommand returns `tfmirror schema`, the TfSchema action. Its output is empty if the provider cannot be recorded:

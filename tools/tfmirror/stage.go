@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rules_tf_mirror/tools/internal/provider"
-	"rules_tf_mirror/tools/internal/stage"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/run/stage"
 )
 
 // newStageCommand returns `tfmirror stage`, which actions of tf_module call.

@@ -13,9 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rules_tf_mirror/tools/internal/fact"
-	"rules_tf_mirror/tools/internal/printable"
-	"rules_tf_mirror/tools/internal/syncer"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
 
 const syncCommand = "bazel run @rules_tf_mirror//tf:sync"

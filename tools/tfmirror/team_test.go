@@ -17,16 +17,16 @@ import (
 	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tools/internal/buildgen"
-	"rules_tf_mirror/tools/internal/config"
-	"rules_tf_mirror/tools/internal/fact"
-	"rules_tf_mirror/tools/internal/git"
-	"rules_tf_mirror/tools/internal/lockfile"
-	"rules_tf_mirror/tools/internal/mirrorjson"
-	"rules_tf_mirror/tools/internal/moduletest"
-	"rules_tf_mirror/tools/internal/pin"
-	"rules_tf_mirror/tools/internal/provider"
-	"rules_tf_mirror/tools/internal/stage"
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/workspace/buildgen"
 )
 
 const (

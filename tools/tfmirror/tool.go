@@ -13,9 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rules_tf_mirror/tools/internal/fact"
-	"rules_tf_mirror/tools/internal/textfile"
-	"rules_tf_mirror/tools/internal/tool"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/tool"
+	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
 // toolResponse is the answer of `tool`. If documents are needed, the rest is not final.

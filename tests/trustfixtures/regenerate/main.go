@@ -2,7 +2,7 @@
 
 // Command regenerate writes the trust fixtures anew, with fresh keys: go run ./tests/trustfixtures/regenerate
 //
-// It removes fixtures that no case makes any more. Afterwards run the tests of tools/internal/trust with
+// It removes fixtures that no case makes any more. Afterwards run the tests of tools/internal/mirror/trust with
 // -update, which writes the table of defects.
 package main
 

@@ -38,7 +38,7 @@ def has_conflict(module_ctx, label):
     return all(["\n" + marker * 7 in text for marker in "<=>".elems()])
 
 def pins_json(config):
-    """The versions that files keep for single targets; see tools/internal/pin.
+    """The versions that files keep for single targets; see tools/internal/mirror/pin.
 
     Args:
         config: as `read_config` returns it.

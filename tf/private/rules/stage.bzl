@@ -23,7 +23,7 @@ def stage(ctx, module, mirror, files, flags = [], built = []):
         built: a list of the providers that Bazel builds.
 
     Returns:
-        The folder; tools/internal/stage says what is in it.
+        The folder; tools/internal/run/stage says what is in it.
     """
     out = ctx.actions.declare_directory(ctx.label.name + ".stage")
     list = ctx.actions.declare_file(ctx.label.name + ".files")

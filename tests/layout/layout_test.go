@@ -1,0 +1,85 @@
+// Package layout tests the structure of tools/internal, which docs/architecture.md describes.
+package layout
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+const (
+	toolsDir     = "../../tools"
+	importPrefix = "rules_tf_mirror/tools/internal/"
+)
+
+// mayImport lists, for each area, the other areas that it may import.
+var mayImport = map[string][]string{
+	"workspace": {"mirror", "format", "support"},
+	"run":       {"mirror", "format", "support"},
+	"mirror":    {"format", "support"},
+	"format":    {"support"},
+	"support":   {},
+}
+
+// goFiles parses the Go files below tools, and returns them by their path from there.
+func goFiles(t *testing.T) map[string]*ast.File {
+	t.Helper()
+	files := map[string]*ast.File{}
+	err := fs.WalkDir(os.DirFS(toolsDir), ".", func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.Name() == "testdata":
+			return fs.SkipDir
+		case strings.HasSuffix(name, ".go"):
+			files[name], err = parser.ParseFile(token.NewFileSet(), filepath.Join(toolsDir, name), nil, parser.ParseComments)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
+}
+
+// areaOf returns the first element of what follows prefix in name.
+func areaOf(name, prefix string) (area string, ok bool) {
+	rest, ok := strings.CutPrefix(name, prefix)
+	area, _, _ = strings.Cut(rest, "/")
+	return area, ok
+}
+
+func TestImportsGoOneWay(t *testing.T) {
+	for name, file := range goFiles(t) {
+		area, isInternal := areaOf(name, "internal/")
+		if !isInternal {
+			continue
+		}
+		allowed, isArea := mayImport[area]
+		if !isArea {
+			t.Errorf("tools/%s is in none of the areas of docs/architecture.md", name)
+			continue
+		}
+		for _, spec := range file.Imports {
+			imported, isOurs := areaOf(strings.Trim(spec.Path.Value, `"`), importPrefix)
+			if isOurs && imported != area && !slices.Contains(allowed, imported) {
+				t.Errorf("tools/%s imports %s, but %s may import only %q", name, spec.Path.Value, area, allowed)
+			}
+		}
+	}
+}
+
+func TestAreasAreDocumented(t *testing.T) {
+	files := goFiles(t)
+	for area := range mayImport {
+		if file := files["internal/"+area+"/doc.go"]; file == nil || file.Doc == nil {
+			t.Errorf("tools/internal/%s/doc.go has no package comment", area)
+		}
+	}
+}

@@ -1,0 +1,137 @@
+package config
+
+import (
+	"path/filepath"
+	"reflect"
+	"runtime"
+	"slices"
+	"sync"
+
+	"github.com/hashicorp/hcl/v2"
+
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/provider"
+)
+
+// Directory is what a directory requires when it is read as a root module.
+type Directory struct {
+	Constraints map[provider.Address]provider.Constraint
+	Built       map[provider.Address]provider.Constraint // with Options.Built; the other fields lack these providers
+	Wants       map[provider.Address][]Want
+	Locked      map[string]string // versions in its lock file, by source
+	Calls       []RemoteCall      // transitively
+	HasBackend  bool
+	Local       []Call   // as in Configuration
+	Paths       []Path   // with Options.Paths
+	Outputs     []string // files that it writes, relative to it
+	Modules     []Module // known remote modules, transitively
+	Unknown     []Call   // of other remote modules
+	Warnings    []string
+	Errors      []string // with file and line; if there are any, the other fields are incomplete
+
+	Deployment Deployment
+	// UnknownPaths has, with Options.Paths, the extension or "" of each file that a file function reads in an unknown directory.
+	UnknownPaths []string
+
+	job Job
+}
+
+// maxReaders bounds the memory: each has its own cache of parsed modules.
+const maxReaders = 4
+
+// Job is a root module to read. All paths must be absolute.
+type Job struct {
+	Dir     string
+	Files   []string // names; nil: all
+	Options Options
+}
+
+// ReadAll reads directories concurrently. An error affects only the directories that load the faulty file.
+func ReadAll(jobs []Job) []*Directory {
+	all := make([]*Directory, len(jobs))
+	var readers sync.WaitGroup
+	count := min(runtime.GOMAXPROCS(0), maxReaders)
+	for reader := range count {
+		readers.Go(func() {
+			var loader *Loader
+			for i := reader * len(jobs) / count; i < (reader+1)*len(jobs)/count; i++ { // neighbors tend to call the same modules
+				job := jobs[i]
+				if loader == nil || loader.Paths != job.Options.Paths {
+					loader = NewLoader(job.Options)
+				}
+				loader.Options = job.Options
+				r := loader.load(job.Dir, job.Files)
+				r.refuseRecursion()
+				all[i] = r.directory()
+				all[i].job = job
+			}
+		})
+	}
+	readers.Wait()
+	return all
+}
+
+// Again returns the job that reads the directory with other remote modules.
+func (d *Directory) Again(remote RemoteFunc) Job {
+	job := d.job
+	job.Options.Remote = remote
+	return job
+}
+
+// IsCurrent reports whether reading the directory with these remote modules would give the same result.
+func (d *Directory) IsCurrent(remote RemoteFunc) bool {
+	return !slices.ContainsFunc(d.Calls, func(call RemoteCall) bool { return !reflect.DeepEqual(remote(call), call.Found) })
+}
+
+// HasUnresolved reports whether a remote module with a static source could not be read.
+func (d *Directory) HasUnresolved() bool {
+	isNested := func(c RemoteCall) bool { return c.Found == nil && c.Site == nestedSite(c.Version) }
+	return slices.ContainsFunc(d.Unknown, func(c Call) bool { return c.Source != "" }) || slices.ContainsFunc(d.Calls, isNested)
+}
+
+func (r *root) refuseRecursion() {
+	for _, c := range r.local {
+		if c.Dir == c.root && !c.InTest() {
+			r.report(hcl.DiagError, c.at, "%s: the module calls itself recursively", c.Address)
+		}
+	}
+}
+
+func (r *root) directory() *Directory {
+	lockPath := filepath.Join(r.dir, ".terraform.lock.hcl")
+	lock, err := lockfile.ReadDependencyLock(lockPath, r.Tool)
+	if err != nil {
+		r.unreadable(lockPath, err)
+		lock = &lockfile.DependencyLock{}
+	}
+	for _, c := range r.missingLocal {
+		r.report(hcl.DiagError, c.at, "%s: there is no directory %s", c.Address, c.Dir)
+	}
+	d := &Directory{
+		Constraints: r.constraints, HasBackend: r.scope.module.backend != nil, Local: r.local, Paths: r.paths, Outputs: r.outputs(),
+		Modules: sortedModules(r.remote), Unknown: r.missingRemote, Wants: r.wants, Locked: lock.Versions(), Calls: r.calls,
+		Warnings: r.messages(hcl.DiagWarning), Errors: r.messages(hcl.DiagError),
+		Deployment: r.deployment(), UnknownPaths: r.unknownPaths,
+	}
+	d.separate(r.Built)
+	return d
+}
+
+// Merge returns the entries and modules of directories.
+func Merge(dirs []*Directory, tool provider.Tool) *Result {
+	var entries []Entry
+	remote := map[[2]string][]string{}
+	for _, d := range dirs {
+		for _, e := range d.entries() {
+			e.Source = e.address.String()
+			e.name = e.address.Short(tool)
+			e.Constraints = slices.Clone(e.Constraints) // merging sorts them in place
+			entries = append(entries, e)
+		}
+		for _, m := range d.Modules {
+			key := [2]string{m.Source, m.Version}
+			remote[key] = append(remote[key], m.WantedBy...)
+		}
+	}
+	return &Result{Entries: merge(entries), Modules: sortedModules(remote)}
+}

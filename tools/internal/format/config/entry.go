@@ -1,0 +1,133 @@
+package config
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+)
+
+// Entry is what the mirror must hold of a provider. There is one for each constraint that a root module comes to.
+type Entry struct {
+	Source      string   `json:"source"`      // host/namespace/type
+	Constraint  string   `json:"constraint"`  // of all modules together, canonical; empty: any version
+	Text        string   `json:"entry"`       // [host/]namespace/type[:constraint], as in MODULE.bazel
+	Constraints []Want   `json:"constraints"` // who wants what, by file and line
+	WantedBy    []string `json:"-"`           // the same without lines: "modules/vpc/main.tf: ~> 3.1"
+
+	address provider.Address
+	name    string // [host/]namespace/type
+}
+
+// Want is what one module says about a provider.
+type Want struct {
+	Text   string `json:"text"`   // the constraint as written; empty: any version
+	Module string `json:"module"` // such as module.net.module.vpc; empty: the root module
+	File   string `json:"file"`   // relative to Options.Base, with slashes
+	Line   int    `json:"line"`   // of the version, or of what implies the provider
+
+	label string // the file, in words that do not depend on where modules are installed
+}
+
+// String returns the want as Entry.WantedBy has it.
+func (w Want) String() string { return w.label + ": " + cmp.Or(w.Text, "any version") }
+
+// entries returns the constraint of a root module, and of all modules that it calls, on each provider. Root modules share
+// an entry only if they have the same one, so that an edit in one of them leaves the versions of the others alone.
+func (d *Directory) entries() (entries []Entry) {
+	for a, wanted := range d.Constraints {
+		constraint := wanted.Canonical()
+		if locked, err := provider.ParseVersion(d.Locked[a.String()]); err == nil && wanted.Allows(locked) {
+			constraint = locked.String()
+		}
+		entries = append(entries, Entry{Constraint: constraint, Constraints: d.Wants[a], address: a})
+	}
+	return entries
+}
+
+// merge sorts entries, joins those with the same provider and constraint, and completes them.
+func merge(entries []Entry) []Entry {
+	compare := func(x, y Entry) int {
+		return cmp.Or(x.address.Compare(y.address), strings.Compare(x.Constraint, y.Constraint))
+	}
+	slices.SortStableFunc(entries, compare)
+	merged := []Entry{}
+	for _, e := range entries {
+		if last := len(merged) - 1; last >= 0 && compare(merged[last], e) == 0 {
+			merged[last].Constraints = append(merged[last].Constraints, e.Constraints...)
+		} else {
+			merged = append(merged, e)
+		}
+	}
+	for i := range merged {
+		merged[i].complete()
+	}
+	return merged
+}
+
+// constraint returns what all wants of one root module come to. A contradiction is reported.
+func (g *gatherer) constraint(a provider.Address, wants []Want) provider.Constraint {
+	constraint, err := intersect(wants)
+	if err != nil {
+		var who []string
+		for _, w := range wants {
+			if w.Text != "" {
+				who = append(who, fmt.Sprintf("%q (%s:%d)", w.Text, w.File, w.Line))
+			}
+		}
+		at := hcl.Range{Filename: filepath.Join(g.Base, wants[0].File), Start: hcl.Pos{Line: wants[0].Line}}
+		g.report(hcl.DiagError, at, "%s: %v: %s", a, err, strings.Join(who, " and "))
+	}
+	return constraint
+}
+
+// intersect returns the constraint of all wants. It is an error if no version can meet it.
+func intersect(wants []Want) (provider.Constraint, error) {
+	var texts []string
+	for _, w := range wants {
+		if w.Text != "" && !slices.Contains(texts, w.Text) {
+			texts = append(texts, w.Text)
+		}
+	}
+	if len(texts) == 0 {
+		return provider.Any, nil
+	}
+	c, err := provider.ParseConstraint(strings.Join(texts, ", "))
+	if err == nil && !c.Satisfiable() {
+		err = errors.New("no version satisfies all constraints")
+	}
+	return c, err
+}
+
+// complete fills in what follows from the constraints.
+func (e *Entry) complete() {
+	slices.SortFunc(e.Constraints, compareWants)
+	e.Constraints = slices.Compact(e.Constraints)
+	e.Text, e.WantedBy = e.name, nil
+	if e.Constraint != "" {
+		e.Text += ":" + e.Constraint
+	}
+	for _, w := range e.Constraints {
+		e.WantedBy = append(e.WantedBy, w.String())
+	}
+	slices.Sort(e.WantedBy)
+	e.WantedBy = slices.Compact(e.WantedBy)
+}
+
+func compareWants(a, b Want) int {
+	return cmp.Or(cmp.Compare(a.label, b.label), cmp.Compare(a.Line, b.Line), cmp.Compare(a.Module, b.Module))
+}
+
+// SplitEntry splits [host[:port]/]namespace/type[:constraint].
+func SplitEntry(text string) (source, constraint string) {
+	if colon := strings.LastIndex(text, ":"); colon > strings.LastIndex(text, "/") {
+		return text[:colon], text[colon+1:]
+	}
+	return text, ""
+}

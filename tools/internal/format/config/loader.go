@@ -1,0 +1,163 @@
+// Package config reads root modules and all modules that they call: their providers, calls, backend, variables and paths.
+//
+// A Loader does the reading. Read, ReadAll and Gather use one for a single root, for many, and for their mirror entries.
+// Nothing is downloaded. Errors are what terraform refuses too. What cannot be known is a warning.
+package config
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/zclconf/go-cty/cty"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+)
+
+// Options say how configurations are read.
+type Options struct {
+	Tool    provider.Tool
+	Base    string // the folder that file names are relative to; empty: the working directory
+	DataDir string // TF_DATA_DIR; empty: .terraform
+	Tests   bool   // read test files of root modules too, as `terraform init` does
+	// Remote returns what is known about a remote module, nil if that is nothing. Others are read where the tool has
+	// installed them. Without this function all are.
+	Remote RemoteFunc
+	// Install installs the remote module of a call and returns its record, or false if it cannot. With this function
+	// modules.json is not read.
+	Install func(Call) (Record, bool)
+	// Inputs are values of the root module's variables, besides its auto-loaded variable files.
+	Inputs Inputs
+	// Paths has Read return the file paths that expressions refer to.
+	Paths bool
+	// Records has Read follow each call, and return what terraform records of it. Otherwise each directory is read once,
+	// however many calls lead there.
+	Records bool
+	// Within is the package that the modules are in. Calls that lead out of it are errors. Empty: none are.
+	Within string
+	// Built are kept apart from the other providers of a Directory.
+	Built BuiltProviders
+}
+
+// InstallNothing is an Options.Install that ignores installed modules, so that every checkout gives the same result.
+func InstallNothing(Call) (Record, bool) { return Record{}, false }
+
+// Configuration is what one root module requires, with all modules that it calls.
+type Configuration struct {
+	Constraints map[provider.Address]provider.Constraint
+	Aliases     map[string][]string // configuration_aliases of the root module by local name, as {"aws": ["east"]}
+	Backend     *Backend            // backend or cloud block of the root module; nil if there is none
+	Warnings    []string            // what cannot be known, such as a version in a variable
+	Records     []Record            // of all modules that could be read, by key; with Options.Records
+	Local       []Call              // calls by path, except those inside remote modules
+	Paths       []Path              // with Options.Paths
+	Modules     []Module            // known remote modules, transitively
+	Written     []Written
+	Types       []string // of the resources, data sources and imports in all modules, sorted
+	MovedTypes  []string // the target types of moved blocks, whose resources may have been removed
+
+	HasAliases bool // a provider block has an alias
+
+	RemoteStates []StateAccess // of all modules
+	Encryption   []StateAccess // the key providers and methods of tofu's state encryption
+
+	// Values that Inputs.Arguments give to the variables that commands other than `plan` need too.
+
+	Static    map[string]cty.Value // for module sources, the backend and state encryption
+	Ephemeral map[string]cty.Value // to apply a saved plan
+
+	// Calls of modules that could not be read. What those require is not in Constraints.
+
+	MissingLocal  []Call // there is no such directory
+	MissingRemote []Call // the module is not installed, or has another source or version
+}
+
+// Call is a call of a module.
+type Call struct {
+	Address string // such as module.net.module.vpc, or test.tests.main.run.setup in a test file
+	Key     string // in terraform's record of installed modules, such as net.vpc
+	File    string // where the call is, relative to Options.Base, with slashes
+	Line    int
+	Site    string // see RemoteCall
+	Source  string // as written; empty if it is computed
+	Version string // constraint as written
+	Dir     string // the directory that a local call names, relative to Options.Base; empty for others
+
+	root string // the directory of the root module, relative to Options.Base
+	at   hcl.Range
+}
+
+// InTest reports whether a test file leads to the call.
+func (c Call) InTest() bool { return strings.HasPrefix(c.Address, "test.") }
+
+// maxCached bounds the memory of a Loader.
+const maxCached = 100
+
+// Loader reads root modules, and parses the modules that they share only once. It is not safe for concurrent use.
+// Inputs and Remote may change between calls.
+type Loader struct {
+	Options
+	modules  map[string]*module  // by directory
+	mentions map[string][]string // by directory
+}
+
+// NewLoader returns a Loader. Options.Base must be absolute.
+func NewLoader(o Options) *Loader {
+	return &Loader{Options: o, modules: map[string]*module{}, mentions: map[string][]string{}}
+}
+
+// Read reads the root module in a directory and the modules that it calls. Modules that are not there are no error. The
+// error has a line for everything else that is wrong, with file and line.
+func Read(dir string, o Options) (c *Configuration, err error) {
+	if o.Base, err = filepath.Abs(o.Base); err != nil {
+		return nil, err
+	}
+	if dir, err = filepath.Abs(dir); err != nil {
+		return nil, err
+	}
+	return NewLoader(o).Read(dir)
+}
+
+// Read is the function Read for an absolute directory.
+func (l *Loader) Read(dir string) (*Configuration, error) {
+	r := l.load(dir, nil)
+	c := &Configuration{
+		Constraints: r.constraints, Aliases: r.scope.module.aliases(), Backend: r.scope.backend(), Records: r.records,
+		Local: r.local, Paths: r.paths, Modules: sortedModules(r.remote), Written: r.written,
+		MissingLocal: r.missingLocal, MissingRemote: r.missingRemote,
+		Types: slices.Compact(slices.Sorted(slices.Values(r.types))), MovedTypes: r.movedTo, HasAliases: r.aliased,
+		RemoteStates: r.states, Encryption: r.scope.encryption(),
+	}
+	c.Static, c.Ephemeral = r.scope.earlyValues()
+	if err := r.err(); err != nil {
+		return nil, err
+	}
+	c.Warnings = r.messages(hcl.DiagWarning)
+	return c, nil
+}
+
+// load reads a root module, or the named files of it, and follows its calls.
+func (l *Loader) load(dir string, files []string) *root {
+	r := (&gatherer{Options: l.Options, modules: l.modules}).readRoot(dir, files)
+	if len(r.diags) > 0 || len(l.modules) > maxCached { // the next caller of a module has to see its diagnostics too
+		clear(l.modules)
+	}
+	for a, wants := range r.wants {
+		r.constraints[a] = r.constraint(a, wants)
+	}
+	return r
+}
+
+// gatherer parses modules, and collects their diagnostics. Its paths are absolute.
+type gatherer struct {
+	Options
+	modules map[string]*module // by directory
+	diags   hcl.Diagnostics
+}
+
+func newGatherer(o Options) (*gatherer, error) {
+	base, err := filepath.Abs(o.Base)
+	o.Base = base
+	return &gatherer{Options: o, modules: map[string]*module{}}, err
+}

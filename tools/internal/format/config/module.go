@@ -1,0 +1,170 @@
+package config
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+)
+
+// Names of files. Hidden files and editors' copies have none of them.
+var (
+	configurationFile = fileName{
+		regexp.MustCompile(`^[^.].*\.tf(\.json)?$`), regexp.MustCompile(`^[^.].*\.tofu(\.json)?$`),
+	}
+	testFile = fileName{
+		regexp.MustCompile(`^[^.].*\.tftest\.(hcl|json)$`), regexp.MustCompile(`^[^.].*\.tofutest\.(hcl|json)$`),
+	}
+	overrideFile = regexp.MustCompile(`(^|_)override\.(tf|tofu)(\.json)?$`)
+)
+
+// GeneratedPrefix begins the names of the files that the rules add to a staged module. The tools read them last, and
+// this package does not read them.
+const GeneratedPrefix = "~bazel_"
+
+// fileName has the patterns of names that both tools read, and that tofu reads too.
+type fileName struct{ both, tofu *regexp.Regexp }
+
+func (f fileName) matches(name string, tool provider.Tool) bool {
+	return f.both.MatchString(name) || tool == provider.OpenTofu && f.tofu.MatchString(name)
+}
+
+// IsConfiguration reports whether the tool loads a file with this base name as part of a module.
+func IsConfiguration(name string, tool provider.Tool) bool {
+	return configurationFile.matches(name, tool)
+}
+
+// IsTest reports whether a file with this base name is a test file for the tool.
+func IsTest(name string, tool provider.Tool) bool { return testFile.matches(name, tool) }
+
+// module is what the files of one directory say about providers.
+type module struct {
+	requirements []requirement   // unless they are computed
+	calls        map[string]call // by address, such as module.vpc
+
+	backend  *hcl.Block             // or cloud; nil if there is none
+	required map[string]requirement // entries of required_providers, by local name
+	blocks   map[string]requirement // what other blocks need, by address, such as "resource aws_vpc.main"
+
+	variables  map[string]hcl.Attributes // arguments of variable blocks, by name
+	locals     hcl.Attributes
+	encryption hcl.Blocks
+	paths      []pathExpression // with Options.Paths
+	written    []writtenExpression
+	movedTo    []string // resource types
+
+	references    map[string]referenceBlock // by address
+	usesWorkspace bool                      // it refers to terraform.workspace; with Options.Paths
+}
+
+// requirement is what one place in a module wants of a provider.
+type requirement struct {
+	name     string           // local name
+	provider provider.Address // zero: the built-in one, or one that cannot be known
+	version  string           // constraint; empty: any version
+	aliases  []string         // of configuration_aliases
+	at       hcl.Range
+
+	sourceExpr, versionExpr hcl.Expression // of an entry of required_providers
+}
+
+// call is a module block.
+type call struct {
+	key             string // in terraform's record of installed modules
+	arguments       hcl.Attributes
+	source, version string // as evaluated for one instance of the caller; empty if absent or not static
+	at              hcl.Range
+}
+
+// listFiles returns the names of a directory's files of a kind. A directory that does not exist has none.
+func (g *gatherer) listFiles(dir string, kind fileName) (names []string) {
+	entries, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		g.unreadable(dir, err)
+	}
+	isFile := map[string]bool{}
+	for _, entry := range entries {
+		isFile[entry.Name()] = !entry.IsDir()
+	}
+	tofu := g.Tool == provider.OpenTofu
+	for name, ok := range isFile {
+		replaced := tofu && isFile[strings.Replace(name, ".tf", ".tofu", 1)] // main.tf by main.tofu
+		if ok && !strings.HasPrefix(name, GeneratedPrefix) && (kind.both.MatchString(name) && !replaced || tofu && kind.tofu.MatchString(name)) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// readModule reads files of a directory, and test files, whose names may have a folder.
+func (g *gatherer) readModule(dir string, names, tests []string) *module {
+	m := &module{
+		calls: map[string]call{}, required: map[string]requirement{}, blocks: map[string]requirement{},
+		variables: map[string]hcl.Attributes{},
+	}
+	slices.Sort(names)
+	for _, override := range []bool{false, true} { // override files come last, so that they replace what others said
+		for _, name := range names {
+			if overrideFile.MatchString(name) == override {
+				for _, block := range g.blocks(m, filepath.Join(dir, name), "") {
+					g.readBlock(m, block)
+				}
+			}
+		}
+	}
+	for _, name := range tests {
+		g.readTest(m, dir, name)
+	}
+	if !m.hasComputedProviders() {
+		m.requirements = g.evaluateProviders(m, literal)
+	}
+	return m
+}
+
+// aliases returns configuration_aliases by local name.
+func (m *module) aliases() map[string][]string {
+	all := map[string][]string{}
+	for name, r := range m.required {
+		if len(r.aliases) > 0 {
+			all[name] = r.aliases
+		}
+	}
+	return all
+}
+
+// readTest reads what a test file requires: the modules that its runs call. For tofu also the providers that it
+// configures. Neither tool needs what it only mocks.
+func (g *gatherer) readTest(m *module, dir, name string) {
+	test := "test." + strings.ReplaceAll(strings.TrimSuffix(name, ".tftest.hcl"), "/", ".")
+	for _, block := range g.blocks(m, filepath.Join(dir, name), "test") {
+		label := block.Labels[0]
+		switch {
+		case block.Type == "run":
+			for _, called := range g.content(block.Body, "run").Blocks {
+				m.calls[test+".run."+label] = readCall(test+"."+label, called)
+			}
+		case g.Tool == provider.OpenTofu:
+			m.add(test+" provider "+label, requirement{name: label, at: block.DefRange}, false)
+		}
+	}
+}
+
+// blocks returns the blocks of a module's file that its schema names.
+func (g *gatherer) blocks(m *module, path, schema string) hcl.Blocks {
+	f := g.parse(path)
+	if f == nil {
+		return nil
+	}
+	if g.Paths {
+		m.paths = append(m.paths, findPaths(f)...)
+		m.usesWorkspace = m.usesWorkspace || usesWorkspace(f)
+	}
+	return g.content(f.Body, schema).Blocks
+}

@@ -1,0 +1,113 @@
+package config
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+)
+
+// visitRemote adds what is recorded about a remote module and the modules it calls. It returns false if nothing is
+// recorded.
+func (r *root) visitRemote(c call, at moduleLocation) bool {
+	caller := at.prefix + relative(at.base, c.at.Filename) + ": " + at.address
+	seen := map[[2]string]bool{}
+	var visit func(source, version, site string) bool
+	visit = func(source, version, site string) bool {
+		asked := RemoteCall{
+			Source: source, Version: version, Site: site, Root: r.dir, Caller: caller, File: r.show(c.at.Filename), Line: c.versionLine(),
+		}
+		known := r.Remote(asked)
+		asked.Found = known
+		r.calls = append(r.calls, asked)
+		if known == nil {
+			return false
+		}
+		key := [2]string{known.Source, version}
+		if seen[key] {
+			return true
+		}
+		seen[key] = true
+		r.remote[key] = append(r.remote[key], caller)
+		for source, constraint := range known.Providers {
+			if a, err := provider.ParseAddress(source, r.Tool); err == nil {
+				r.wants[a] = append(r.wants[a],
+					Want{constraint, at.address, r.show(c.at.Filename), c.at.Start.Line, caller})
+			}
+		}
+		for _, m := range known.Modules {
+			visit(m.Source, m.Version, nestedSite(m.Version))
+		}
+		return true
+	}
+	return r.Remote != nil && c.source != "" && visit(c.source, c.version, c.site(at))
+}
+
+// sortedModules returns all remote modules.
+func sortedModules(remote map[[2]string][]string) []Module {
+	all := []Module{}
+	for called, callers := range remote {
+		slices.Sort(callers)
+		all = append(all, Module{called[0], called[1], slices.Compact(callers)})
+	}
+	slices.SortFunc(all, func(a, b Module) int {
+		return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.Version, b.Version))
+	})
+	return all
+}
+
+// Remote is what is known about a remote module.
+type Remote struct {
+	Source  string // as MODULE.bazel has it
+	Version string // of a registry module
+	Package string // its name in facts
+	fact.ModuleCalls
+}
+
+// Module is a remote module that is called by a configuration, or by another such module.
+type Module struct {
+	Source   string   `json:"module"` // as MODULE.bazel has it
+	Version  string   `json:"version,omitempty"`
+	WantedBy []string `json:"wanted_by"` // such as "live/main.tf: module.net"
+}
+
+// RemoteFunc returns what is known about the module of a call, nil if that is nothing.
+type RemoteFunc func(RemoteCall) *Remote
+
+// RemoteCall is a call of a remote module, in a configuration or in another remote module.
+type RemoteCall struct {
+	Source, Version string // as written
+	// Site tells the calls of one source in a root module apart: module.net, or ../app/module.net in a local module. Facts
+	// do not name the calls in a remote module, so these go by their constraint.
+	Site string
+	Root string // the absolute directory of the root module
+
+	// The module block in the workspace that leads to the call.
+
+	Caller string // as in Module.WantedBy
+	File   string // relative to Options.Base
+	Line   int
+
+	Found *Remote // what the RemoteFunc has returned
+}
+
+func (c call) site(at moduleLocation) string {
+	if at.prefix != "" {
+		return nestedSite(c.version)
+	}
+	return path.Join(at.scope.dir, "module."+c.key)
+}
+
+func nestedSite(constraint string) string {
+	return cmp.Or(strings.TrimSpace(constraint), "any version")
+}
+
+func (c call) versionLine() int {
+	if version := c.arguments["version"]; version != nil && version.Range.Filename == c.at.Filename {
+		return version.Range.Start.Line
+	}
+	return c.at.Start.Line
+}

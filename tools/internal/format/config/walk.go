@@ -1,0 +1,279 @@
+package config
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/go-version"
+	"github.com/hashicorp/hcl/v2"
+	tfaddr "github.com/hashicorp/terraform-registry-address"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+)
+
+// IsLocal reports whether a source is a path relative to the calling module (R-MOD-8).
+func IsLocal(source string) bool { return localSource.MatchString(source) }
+
+var localSource = regexp.MustCompile(`^\.\.?[/\\]`)
+
+// root is a root module while its calls are followed.
+type root struct {
+	*gatherer
+	dir       string
+	installed map[string]Record // by names of calls, joined with dots
+	records   []Record
+	seen      map[string]bool // real paths of directories
+	wants     map[provider.Address][]Want
+	scope     *scope // of the root module
+	computed  int    // how many calls with a computed source or version were followed
+	local     []Call
+	calls     []RemoteCall
+	paths     []Path
+	written   []Written
+	types     []string
+	movedTo   []string
+	aliased   bool
+	states    []StateAccess
+
+	tree         tree
+	revisited    int      // instances of modules that addPathsAgain has evaluated
+	unknownPaths []string // see Directory
+
+	constraints                 map[provider.Address]provider.Constraint
+	remote                      map[[2]string][]string // who calls a known remote module, by source and version
+	missingLocal, missingRemote []Call
+}
+
+// Record is what terraform records of a module in modules.json (R-MOD-37).
+type Record struct {
+	Key     string // names of the calls that lead to it, joined with dots
+	Source  string
+	Version string `json:",omitempty"` // of a registry's module
+	Dir     string // relative to the root module
+}
+
+// moduleLocation says how a module is reached. Its files are labelled with their path below base, after prefix. Below
+// an installed module the prefix is the call, such as "prod: module.vpc: ", because modules may be installed anywhere.
+type moduleLocation struct {
+	dir          string
+	key          string // in terraform's record of installed modules, such as net.vpc
+	address      string // such as module.net.module.vpc
+	base, prefix string
+	way          []string // real paths of the directories that lead here
+	scope        *scope
+}
+
+// readRoot reads a root module, or some files of it, and all modules that it calls.
+func (g *gatherer) readRoot(dir string, files []string) *root {
+	r := &root{
+		gatherer: g, dir: dir, installed: map[string]Record{}, seen: map[string]bool{dir: true},
+		wants: map[provider.Address][]Want{}, constraints: map[provider.Address]provider.Constraint{}, remote: map[[2]string][]string{},
+	}
+	if g.Install == nil {
+		r.readInstalled()
+	}
+	var tests []string
+	whole := files == nil
+	if whole {
+		if files = g.listFiles(dir, configurationFile); len(files) == 0 {
+			g.unreadable(dir, fmt.Errorf("%s finds no configuration files here", g.Tool))
+		}
+		if g.Tests {
+			tests = g.listFiles(dir, testFile)
+			for _, name := range g.listFiles(filepath.Join(dir, "tests"), testFile) {
+				tests = append(tests, "tests/"+name)
+			}
+		}
+	}
+	var m *module
+	if whole && len(tests) == 0 {
+		m = g.cachedModule(dir)
+	} else {
+		m = g.readModule(dir, files, tests)
+	}
+	r.scope = g.rootScope(m, dir)
+	r.tree = tree{dir: dir, modules: map[string]*module{dir: m}}
+	r.visit(m, moduleLocation{dir: dir, base: g.Base, way: []string{dir}, scope: r.scope})
+	return r
+}
+
+// cachedModule reads a directory once, without its tests.
+func (g *gatherer) cachedModule(dir string) *module {
+	if g.modules[dir] == nil {
+		g.modules[dir] = g.readModule(dir, g.listFiles(dir, configurationFile), nil)
+	}
+	return g.modules[dir]
+}
+
+// readInstalled reads which modules the tool has installed.
+func (r *root) readInstalled() {
+	list := filepath.Join(cmp.Or(r.DataDir, ".terraform"), "modules", "modules.json")
+	if !filepath.IsAbs(list) {
+		list = filepath.Join(r.dir, list)
+	}
+	records, err := ReadRecords(list)
+	if err != nil {
+		r.unreadable(list, err)
+	}
+	for _, m := range records {
+		r.installed[m.Key] = m
+	}
+}
+
+// ReadRecords reads a modules.json. A missing file has no records.
+func ReadRecords(path string) ([]Record, error) {
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	var file struct{ Modules []Record }
+	if err == nil {
+		err = json.Unmarshal(text, &file)
+	}
+	return file.Modules, err
+}
+
+// visit takes over what a module wants, and goes on to the modules that it calls. Each directory counts once, so
+// circles end.
+func (r *root) visit(m *module, p moduleLocation) {
+	for _, q := range r.requirements(m, p.scope) {
+		label := p.prefix + relative(p.base, q.at.Filename)
+		r.wants[q.provider] = append(r.wants[q.provider],
+			Want{q.version, p.address, r.show(q.at.Filename), q.at.Start.Line, label})
+	}
+	r.addPaths(m, p.scope)
+	r.addWritten(m, p.scope)
+	r.types = append(r.types, m.types()...)
+	r.movedTo = append(r.movedTo, m.movedTo...)
+	r.states = append(r.states, m.remoteStates(p.scope)...)
+	r.aliased = r.aliased || m.hasAliases()
+	for _, address := range slices.Sorted(maps.Keys(m.calls)) {
+		c, next := m.calls[address], p
+		c.source, c.version = r.argument(c, "source", p.scope), r.argument(c, "version", p.scope)
+		next.key = strings.TrimPrefix(p.key+"."+c.key, ".")
+		next.address = strings.TrimPrefix(p.address+"."+address, ".")
+		var record Record
+		if IsLocal(c.source) {
+			source := strings.ReplaceAll(c.source, `\`, "/")
+			next.dir = filepath.Join(p.dir, source)
+			record = Record{Key: next.key, Source: cleanLocal(source), Dir: relative(r.dir, next.dir)}
+			if r.Within != "" && !filepath.IsLocal(relative(r.Within, next.dir)) {
+				r.report(hcl.DiagError, c.at, "%s is outside the module package", next.address)
+				continue
+			}
+			if p.prefix == "" {
+				r.local = append(r.local, r.missing(c, next, r.show(next.dir)))
+			}
+		} else if r.visitRemote(c, next) || !r.locate(c, &next) {
+			continue
+		} else {
+			record = r.installed[next.key]
+		}
+		real, err := filepath.EvalSymlinks(next.dir)
+		if err != nil {
+			r.missingLocal = append(r.missingLocal, r.missing(c, next, r.show(next.dir)))
+			continue
+		}
+		if r.Records {
+			if strings.HasPrefix(address, "test.") { // a module of a test may call the module under test
+				next.way = nil
+			}
+			if slices.Contains(next.way, real) {
+				r.report(hcl.DiagError, c.at, "%s is a module that calls itself", next.address)
+				continue
+			}
+			r.records = append(r.records, record)
+			next.way = append(slices.Clip(next.way), real)
+		} else if r.seen[real] {
+			r.addPathsAgain(p.scope, c, next.dir)
+			continue
+		}
+		r.seen[real] = true
+		next.scope = p.scope.child(r.cachedModule(next.dir), relative(r.dir, next.dir), c)
+		r.tree.modules[next.dir] = next.scope.module
+		computed := r.computed
+		r.visit(next.scope.module, next)
+		r.seen[real] = r.computed == computed // otherwise a call with other arguments may lead to other modules
+	}
+}
+
+// argument returns the source or version of a call, which may use variables and locals.
+func (r *root) argument(c call, name string, s *scope) string {
+	attribute := c.arguments[name]
+	if attribute == nil {
+		return ""
+	}
+	if len(attribute.Expr.Variables()) > 0 {
+		r.computed++
+		s.require(attribute.Expr)
+	}
+	text, _ := s.text(attribute.Expr)
+	return text
+}
+
+// cleanLocal returns a path as terraform records it: "./a/c" for "./a//b/../c" (R-MOD-9).
+func cleanLocal(source string) string {
+	clean := path.Clean(source)
+	if !IsLocal(clean) {
+		clean = "./" + clean
+	}
+	return clean
+}
+
+// missing returns a call whose module cannot be read.
+func (r *root) missing(c call, at moduleLocation, dir string) Call {
+	return Call{at.address, at.key, r.show(c.at.Filename), c.at.Start.Line, c.site(at), c.source, c.version, dir, r.show(r.dir), c.at}
+}
+
+// locate finds the installed module of a call. There may be none, or another than the call wants now.
+func (r *root) locate(c call, next *moduleLocation) bool {
+	found, ok := r.installed[next.key]
+	if r.Install != nil {
+		found, ok = r.Install(r.missing(c, *next, ""))
+		r.installed[next.key] = found
+	}
+	if !ok || r.isOutdated(found, c) {
+		r.missingRemote = append(r.missingRemote, r.missing(c, *next, ""))
+		return false
+	}
+	if next.dir = found.Dir; !filepath.IsAbs(found.Dir) {
+		next.dir = filepath.Join(r.dir, found.Dir)
+	}
+	next.base, next.prefix = next.dir, below(r.show(r.dir), next.address)+": "
+	return true
+}
+
+// below names a module so that the name is right for several root modules: "envs/prod: module.vpc".
+func below(root, address string) string {
+	if root == "." {
+		return address
+	}
+	return root + ": " + address
+}
+
+// isOutdated reports whether a call now wants another module of a registry than is installed, or another version.
+func (g *gatherer) isOutdated(m Record, c call) bool {
+	wanted, err := version.NewConstraint(c.version)
+	have, err2 := version.NewVersion(m.Version)
+	return err == nil && err2 == nil && (!wanted.Check(have) || g.registrySource(m.Source) != g.registrySource(c.source))
+}
+
+// registrySource returns the source of a registry's module in one form, however it is written: "acme/net/aws//a" for
+// "acme/net/aws//./a/", with the host if that is not the tool's own.
+func (g *gatherer) registrySource(text string) string {
+	source, err := tfaddr.ParseModuleSource(text)
+	if err != nil {
+		return text
+	}
+	return strings.TrimPrefix(source.ForDisplay(), g.Tool.DefaultHost()+"/")
+}

@@ -1,0 +1,115 @@
+package fact
+
+import (
+	"cmp"
+	"errors"
+	"net/url"
+	"path"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+)
+
+// Module is a call of a remote module, by a configuration or by another module.
+type Module struct {
+	Source  string `json:"source"`            // as written
+	Version string `json:"version,omitempty"` // constraint as written; empty: any
+	// WantedBy says which configurations have the call, for messages.
+	WantedBy []string `json:"wanted_by,omitempty"`
+	// Gathered says that nobody but gather wrote the entry. `lock` replaces such entries when it gathers anew.
+	Gathered bool `json:"gathered,omitempty"`
+}
+
+// String returns the call as messages have it.
+func (m Module) String() string { return strings.TrimSpace(m.Source + " " + m.Version) }
+
+// ModulePackage is the value of a module/package/ fact: the archive with the files of one version or commit.
+type ModulePackage struct {
+	DownloadURL string `json:"download_url,omitempty"` // empty if only the helper can make the archive, with git
+	Ephemeral   bool   `json:"ephemeral,omitempty"`    // download_url lacks a secret part, which is new each time
+	Type        string `json:"type"`                   // of the archive: zip, tar, tar.gz, tar.bz2 or tar.xz
+	SHA256      string `json:"sha256"`                 // of the archive, lower-case hex
+	Content     string `json:"content"`                // h1: of the files, which stays when an archive is packed anew
+	StripPrefix string `json:"strip_prefix,omitempty"` // the folder at the top of the archive that is left out
+	Commit      string `json:"commit,omitempty"`       // of the repository
+	Repository  string `json:"repository,omitempty"`   // where a registry says that the commit is
+	Subdir      string `json:"subdir,omitempty"`       // where in the package a registry says that the module is
+}
+
+// ModuleCalls is the value of a module/calls/ fact: what one folder of a package needs from elsewhere, with the folders
+// that it calls.
+type ModuleCalls struct {
+	Tool      provider.Tool     `json:"tool"` // for which this is so
+	Modules   []Module          `json:"modules"`
+	Providers map[string]string `json:"providers"` // constraints by host/namespace/type; empty: any version
+}
+
+// ResolveModuleKey returns the key of the version of a registry's module that was selected for a constraint.
+func ResolveModuleKey(source, constraint string) string {
+	return "module/resolve/" + source + "/" + cmp.Or(constraint, "latest")
+}
+
+// ModulePackageKey returns the key of a package. name is "<source>/<version>" for a module of a registry, else the
+// source without subdirectory.
+func ModulePackageKey(name string) string { return "module/package/" + name }
+
+// ModuleCallsKey returns the key of what a folder of a package needs. The package's root is the folder "".
+func ModuleCallsKey(name, subdir string) string { return "module/calls/" + name + "//" + subdir }
+
+// IsRegistryModule reports whether a source is that of a module in a registry.
+func IsRegistryModule(source string) bool { return !strings.Contains(source, "://") }
+
+// ModuleSource returns the source that a module/ fact is about, without a folder.
+func ModuleSource(key string) string {
+	rest, isResolve := strings.CutPrefix(key, "module/resolve/")
+	name, isPackage := strings.CutPrefix(key, "module/package/")
+	folder, isCalls := strings.CutPrefix(key, "module/calls/")
+	if isCalls {
+		name = folder[:max(0, strings.LastIndex(folder, "//"))]
+	}
+	switch {
+	case isResolve:
+		return path.Dir(rest)
+	case (isPackage || isCalls) && IsRegistryModule(name):
+		return path.Dir(name)
+	case isPackage || isCalls:
+		return name
+	}
+	return ""
+}
+
+// SelectedModule returns the recorded version of a registry's module, empty if there is none.
+func (f Facts) SelectedModule(source, constraint string) (string, error) {
+	var s Selection
+	_, err := f.read(ResolveModuleKey(source, constraint), &s)
+	return s.Version, err
+}
+
+// ModulePackage returns a recorded package; ok is false if there is none.
+func (f Facts) ModulePackage(name string) (p ModulePackage, ok bool, err error) {
+	key := ModulePackageKey(name)
+	if ok, err = f.read(key, &p); !ok || err != nil {
+		return ModulePackage{}, false, err
+	}
+	err = malformed(key, p.check())
+	return p, err == nil, err
+}
+
+func (p ModulePackage) check() error {
+	u, err := url.Parse(p.DownloadURL)
+	switch {
+	case !provider.IsSHA256(p.SHA256) || !strings.HasPrefix(p.Content, "h1:") || p.Type == "":
+		return errors.New("it lacks a type, a sha256 of 64 lower-case hex digits, or an h1: hash of its content")
+	case p.DownloadURL == "" && p.Commit == "":
+		return errors.New("it has neither a download_url nor a commit")
+	case p.DownloadURL != "" && (err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.User != nil):
+		return errors.New("download_url is not an HTTP(S) URL without user")
+	}
+	return nil
+}
+
+// ModuleCalls returns what is recorded about a folder of a package; ok is false if that is nothing for this tool.
+func (f Facts) ModuleCalls(name, subdir string, tool provider.Tool) (c ModuleCalls, ok bool, err error) {
+	ok, err = f.read(ModuleCallsKey(name, subdir), &c)
+	return c, ok && err == nil && c.Tool == tool, err
+}

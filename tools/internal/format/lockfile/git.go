@@ -1,0 +1,90 @@
+package lockfile
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"regexp"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/printable"
+)
+
+// head is the revision that need not exist.
+const head = "HEAD"
+
+// Other names can mean a branch of somebody who wants to be the base.
+var fullName = regexp.MustCompile(`^(HEAD|refs/.+|[0-9a-f]{40}|[0-9a-f]{64})$`)
+
+// FactsAt returns the facts of an extension in the lockfile at path, as the git revision has it. A revision without the
+// file has none. The error for a revision that the clone lacks has the command that fetches it.
+func FactsAt(ctx context.Context, path, revision string, extension ID) (fact.Facts, error) {
+	b, err := bazelAt(ctx, path, revision)
+	if b == nil {
+		return fact.Facts{}, err
+	}
+	return b.Facts(extension)
+}
+
+// bazelAt reads the lockfile at path as the git revision has it. It is nil if the revision has no such file. For "HEAD"
+// it is also nil where there is no git, no repository, or no commit yet.
+func bazelAt(ctx context.Context, path, revision string) (*Bazel, error) {
+	if !fullName.MatchString(revision) {
+		return nil, fmt.Errorf("%q is ambiguous. Use a full name, such as refs/remotes/origin/main, "+
+			"or a full commit id", revision)
+	}
+	repo, name, err := git.Find(path)
+	if repo == nil {
+		if err == nil && revision != head {
+			err = fmt.Errorf("%s is not in a Git repository; omit --base to verify everything", path)
+		}
+		return nil, err
+	}
+	if revision == head {
+		repo = repo.Offline()
+	}
+	commit, err := repo.Line(ctx, "rev-parse", "--verify", "--quiet", revision+"^{commit}")
+	var exit *exec.ExitError
+	switch unknown := errors.As(err, &exit) && exit.ExitCode() == 1; {
+	case err == nil:
+	case revision == head && (unknown || errors.Is(err, exec.ErrNotFound)):
+		return nil, nil
+	case unknown:
+		shallow, _ := repo.Line(ctx, "rev-parse", "--is-shallow-repository")
+		return nil, unknownRevision(revision, shallow == "true")
+	default:
+		return nil, err
+	}
+	listed, err := repo.Line(ctx, "ls-tree", "--full-tree", commit, name)
+	if err != nil || len(listed) == 0 {
+		return nil, err
+	}
+	file := printable.Short(revision, 100) + ":" + name
+	if !strings.HasPrefix(listed, "100") {
+		return nil, fmt.Errorf("%s is not a regular file. Commit the lockfile itself, not a symlink", file)
+	}
+	text, err := repo.Line(ctx, "cat-file", "blob", commit+":"+name)
+	if err != nil {
+		return nil, err
+	}
+	return parseBazel(file, []byte(text))
+}
+
+// unknownRevision says that the clone lacks a revision, and which git command fetches it.
+func unknownRevision(revision string, shallow bool) error {
+	wanted := revision
+	if branch, ok := strings.CutPrefix(wanted, "refs/remotes/origin/"); ok {
+		wanted = branch + ":refs/remotes/origin/" + branch
+	} else if strings.HasPrefix(wanted, "refs/") {
+		wanted += ":" + wanted
+	}
+	command, reason := "git fetch origin ", ""
+	if shallow { // in a complete clone, --depth would cut the history off
+		command, reason = "git fetch --depth=1 origin ", ", which is shallow"
+	}
+	return errors.New(printable.Lines(fmt.Sprintf("revision %s is not in this clone%s; fetch it first:\n%s",
+		revision, reason, command+wanted)))
+}

@@ -1,0 +1,89 @@
+package lockfile
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// noticeFile, in the output base, is a copy of the lockfile that a server may write again. tf/private/facts.bzl warns
+// if it finds that content in the workspace.
+const noticeFile = "tfmirror_replaced_lockfile"
+
+// Server is the Bazel server of a `bazel run`.
+//
+// Before Bazel 8.8 and 9.3, a server whose last build changed the lockfile writes the same content again on `shutdown`,
+// `version`, or a change of startup options (bazelbuild/bazel#30347). That undoes any edit made in between.
+type Server struct{ outputBase, lockfile string }
+
+// FindServer returns the server that built an executable for the workspace of a lockfile, nil if there is none.
+func FindServer(executable, lockfile string) *Server {
+	for dir := executable; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if filepath.Base(dir) != "execroot" {
+			continue
+		}
+		outputBase := filepath.Dir(dir)
+		workspace, err := os.ReadFile(filepath.Join(outputBase, "DO_NOT_BUILD_HERE"))
+		if err == nil && filepath.Clean(strings.TrimSpace(string(workspace))) == filepath.Dir(lockfile) {
+			return &Server{outputBase, lockfile}
+		}
+	}
+	return nil
+}
+
+// ClearNotice withdraws what an earlier PrepareEdit left for the extension.
+func (s *Server) ClearNotice() { _ = os.Remove(filepath.Join(s.outputBase, noticeFile)) }
+
+// PrepareEdit shuts the server down if it could undo an edit of the lockfile. Failing that, it leaves a notice for the
+// extension, and returns an error that says what to run.
+func (s *Server) PrepareEdit(ctx context.Context, step func(text string)) error {
+	if !s.mayRewrite() {
+		return nil
+	}
+	cause := s.shutDown(ctx, step)
+	if cause == nil {
+		return nil
+	}
+	text, err := os.ReadFile(s.lockfile)
+	if err == nil {
+		_, err = fsutil.Update(filepath.Join(s.outputBase, noticeFile), text)
+	}
+	return errors.Join(fmt.Errorf("run `bazel mod deps` now, or the Bazel server may undo this update of MODULE.bazel.lock "+
+		"when it shuts down.\nIt could not be stopped beforehand: %w", cause), err)
+}
+
+func (s *Server) mayRewrite() bool {
+	var major, minor int
+	label, _ := os.ReadFile(filepath.Join(s.outputBase, "install", "build-label.txt"))
+	_, err := fmt.Sscanf(string(label), "%d.%d", &major, &minor)
+	if affected := err != nil || major == 8 && minor < 8 || major == 9 && minor < 3; !affected {
+		return false
+	}
+	started, errStarted := os.Stat(filepath.Join(s.outputBase, "lock")) // each client writes it first
+	written, errWritten := os.Stat(s.lockfile)
+	return errStarted != nil || errWritten != nil || !written.ModTime().Before(started.ModTime())
+}
+
+// shutDown stops the server, unless it is running another command. A lighter command would need the user's flags.
+func (s *Server) shutDown(ctx context.Context, step func(text string)) error {
+	for _, name := range []string{os.Getenv("BAZEL_REAL"), os.Getenv("BAZEL"), "bazel", "bazelisk"} {
+		client, err := exec.LookPath(name)
+		if err != nil {
+			continue
+		}
+		step("stopping the Bazel server, which would otherwise restore the old lockfile")
+		cmd := exec.CommandContext(ctx, client, "--output_base="+s.outputBase, "--noblock_for_lock", "shutdown")
+		cmd.Dir = filepath.Dir(s.lockfile)
+		if err := cmd.Run(); err != nil {
+			return fmt.Errorf("%s shutdown: %w", name, err)
+		}
+		return nil
+	}
+	return errors.New("bazel is not on PATH, and BAZEL is not set")
+}

@@ -1,0 +1,150 @@
+// Package mirrorjson reads and writes the file that mirror_json of tf.download names, usually providers.json.
+package mirrorjson
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/textfile"
+)
+
+// Item is how a mirror_json file holds an Entry or a Module. It has no line numbers, so that new comments do not make
+// it stale.
+//
+//	["acme/widget:1.4.0",
+//	 {"entry": "hashicorp/random:~> 3.1", "wanted_by": ["main.tf: ~> 3.1", "modules/a/versions.tf: any version"]},
+//	 {"module": "acme/net/aws", "version": "~> 5.8", "wanted_by": ["main.tf: module.net"]}]
+type Item struct {
+	Entry    string   `json:"entry,omitempty"`
+	Module   string   `json:"module,omitempty"` // a remote module instead of a provider
+	Version  string   `json:"version,omitempty"`
+	WantedBy []string `json:"wanted_by"`
+}
+
+// File is the content of a mirror_json file.
+type File struct {
+	manual []json.RawMessage // strings, as written
+	Items  []Item
+}
+
+// Parse reads a file. It treats a blank file as an empty list.
+func Parse(text []byte) (m File, err error) {
+	text = bytes.TrimPrefix(text, []byte(textfile.BOM))
+	if err := textfile.CheckEncoding(text); err != nil || len(bytes.TrimSpace(text)) == 0 {
+		return m, err
+	}
+	invalid := func(offset int64, cause string) error {
+		return fmt.Errorf("invalid mirror_json file: line %d: %s", textfile.Line(text, int(offset)), printable.Short(cause, 300))
+	}
+	if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(text, new(json.RawMessage))); ok {
+		if conflict := git.FindConflict(text); conflict != nil {
+			return m, fmt.Errorf("line %d: merge conflict; sync or the lock target resolves it", conflict.Line)
+		}
+		return m, invalid(syntax.Offset-1, syntax.Error())
+	}
+	list := json.NewDecoder(bytes.NewReader(text))
+	if first, _ := list.Token(); first != json.Delim('[') {
+		return m, invalid(list.InputOffset(), "expected a JSON array of entries")
+	}
+	for list.More() {
+		var element json.RawMessage
+		if err := list.Decode(&element); err != nil {
+			return m, err
+		}
+		if element[0] == '"' {
+			m.manual = append(m.manual, element)
+			continue
+		}
+		var g Item
+		decoder := json.NewDecoder(bytes.NewReader(element))
+		decoder.DisallowUnknownFields() // what is not understood must not be overwritten
+		if err := decoder.Decode(&g); err != nil || (g.Entry == "") == (g.Module == "") {
+			return m, invalid(list.InputOffset()-int64(len(element)),
+				`expected a string, or an object with "entry" or "module" and a "wanted_by" list; found `+string(element))
+		}
+		m.Items = append(m.Items, g)
+	}
+	return m, nil
+}
+
+// gatheredValues returns the gathered entries of a valid file in a form that is independent of layout and order.
+func gatheredValues(text []byte) (values []string) {
+	m, _ := Parse(text)
+	for _, g := range m.Items {
+		slices.Sort(g.WantedBy)
+		values = append(values, fmt.Sprintf("%q", g))
+	}
+	slices.Sort(values)
+	return values
+}
+
+// Manual returns the hand-written entries.
+func (f File) Manual() []string {
+	entries := make([]string, len(f.manual))
+	for i, raw := range f.manual {
+		_ = json.Unmarshal(raw, &entries[i]) // Parse has seen a string
+	}
+	return entries
+}
+
+// Format returns the text of the file. Hand-written entries come first, as they were written.
+func (f File) Format() []byte {
+	elements := []any{}
+	for _, element := range f.manual {
+		elements = append(elements, element)
+	}
+	for _, item := range f.Items {
+		elements = append(elements, item)
+	}
+	var out bytes.Buffer
+	_ = fact.Write(&out, elements) // strings always encode
+	return out.Bytes()
+}
+
+// FormatLike is Format with the line endings of an earlier text. Git may have checked that out with CRLF.
+func (f File) FormatLike(old []byte) []byte {
+	if bytes.Contains(old, []byte("\r\n")) {
+		return bytes.ReplaceAll(f.Format(), []byte("\n"), []byte("\r\n"))
+	}
+	return f.Format()
+}
+
+// Merge combines the two sides of a conflict. It has all their items, and the hand-written entries that neither has removed.
+func Merge(base, ours, theirs File) File {
+	merged := File{Items: slices.Concat(ours.Items, theirs.Items)}
+	for _, side := range []File{ours, theirs} {
+		for i, entry := range side.Manual() {
+			has := func(f File) bool { return slices.Contains(f.Manual(), entry) }
+			isRemoved := has(base) && has(ours) != has(theirs)
+			if !isRemoved && !has(merged) {
+				merged.manual = append(merged.manual, side.manual[i])
+			}
+		}
+	}
+	return merged
+}
+
+// AddTo puts the items into a manifest, in place of the gathered entries that it has.
+func (f File) AddTo(request *fact.Request) {
+	request.Providers = slices.DeleteFunc(request.Providers, func(e fact.Entry) bool { return e.Gathered })
+	request.Modules = slices.DeleteFunc(request.Modules, func(m fact.Module) bool { return m.Gathered })
+	for _, item := range f.Items {
+		if item.Module != "" {
+			request.Modules = append(request.Modules, fact.Module{
+				Source: item.Module, Version: item.Version, WantedBy: item.WantedBy, Gathered: true,
+			})
+			continue
+		}
+		entry := fact.NewEntry(config.SplitEntry(item.Entry))
+		entry.WantedBy = item.WantedBy
+		entry.Gathered = true
+		request.Providers = append(request.Providers, entry)
+	}
+}

@@ -1,0 +1,96 @@
+package fetch
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+)
+
+// Copy brings packages that Bazel has downloaded, verified and unpacked to a mirror or plugin cache. stamps are the
+// files package.json of their repositories. The options need no Request, Source or Target.
+func Copy(ctx context.Context, stamps []string, m *Mirror, o Options) (*Report, error) {
+	report := &Report{}
+	for _, stamp := range stamps {
+		p, err := readStamp(stamp)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", stamp, err)
+		}
+		report.Rows = append(report.Rows, &Row{
+			Source: p.Source.String(), Version: p.Version.String(), Platform: p.Platform.String(), SHA256: p.SHA256, pkg: p,
+		})
+	}
+	o.Target = m
+	return report, o.bring(ctx, report.Rows, func(_ context.Context, row *Row, work string) error {
+		return m.copy(row.pkg, filepath.Join(work, "package"))
+	})
+}
+
+// readStamp returns the package of a repository.
+func readStamp(stamp string) (p Package, err error) {
+	if stamp, err = filepath.EvalSymlinks(stamp); err != nil {
+		return p, err
+	}
+	text, err := os.ReadFile(stamp)
+	if err != nil {
+		return p, err
+	}
+	var content struct{ SHA256 string }
+	if err := json.Unmarshal(text, &content); err != nil {
+		return p, err
+	}
+	root := filepath.Join(filepath.Dir(stamp), "mirror")
+	found, err := filepath.Glob(filepath.Join(root, "*/*/*/*/*"))
+	if err != nil || len(found) != 1 {
+		return p, errors.Join(err, fmt.Errorf("found %d packages next to it, expected one", len(found)))
+	}
+	p.unpacked, p.SHA256 = found[0], content.SHA256
+	version := filepath.Dir(p.unpacked)
+	source, err := filepath.Rel(root, filepath.Dir(version))
+	if err != nil {
+		return p, err
+	}
+	var errs [3]error
+	p.Source, errs[0] = provider.ParseAddress(filepath.ToSlash(source), provider.Terraform)
+	p.Version, errs[1] = provider.ParseVersion(filepath.Base(version))
+	p.Platform, errs[2] = provider.ParsePlatform(filepath.Base(p.unpacked))
+	return p, errors.Join(errs[:]...)
+}
+
+// copy adds a package from its directory. Files share their blocks on the disk where the file system can do that. They
+// are never hard links: the tools write through those.
+func (m *Mirror) copy(p Package, work string) error {
+	if err := os.CopyFS(work, os.DirFS(p.unpacked)); err != nil {
+		return err
+	}
+	err := filepath.WalkDir(work, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		info, err := entry.Info()
+		if err != nil {
+			return err
+		}
+		mode := fs.FileMode(0o644)
+		if entry.IsDir() || info.Mode()&0o100 != 0 {
+			mode = 0o755
+		}
+		if err := os.Chmod(path, mode); err != nil || entry.IsDir() { // whatever the umask is
+			return err
+		}
+		f, err := os.OpenFile(path, os.O_RDWR, 0)
+		if err != nil {
+			return err
+		}
+		return errors.Join(f.Sync(), f.Close())
+	})
+	if err != nil {
+		return err
+	}
+	return m.install(p, work)
+}

@@ -1,0 +1,35 @@
+package lock
+
+import (
+	"maps"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/provider"
+)
+
+// lockBuilt gives each required provider that Bazel builds an entry without checksums, which no rebuild changes. It returns the
+// other required providers.
+func (r *run) lockBuilt(d *dependencyLock) map[provider.Address]provider.Constraint {
+	others := maps.Clone(d.required)
+	for a, version := range r.Built {
+		constraint, isRequired := d.required[a]
+		if !isRequired {
+			continue
+		}
+		delete(others, a)
+		old, found := d.file.Find(a)
+		if slices.ContainsFunc(old.Hashes, provider.Hash.Compared) {
+			r.report.warn("%s: a tf_provider replaces %s %s and its checksums. If it is a mock, set its testonly", d.path, a, old.Version)
+		}
+		if found && version.IsUnspecified() {
+			version = old.Version
+		}
+		if !version.IsUnspecified() { // otherwise the first plan adds it
+			d.entries = append(d.entries, lockfile.Locked{
+				Provider: a, Version: version, Constraints: constraint.Canonical(), Hashes: lockfile.BuiltHashes(),
+			})
+		}
+	}
+	return others
+}

@@ -1,0 +1,299 @@
+package lock
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/resolve"
+)
+
+// dependencyLock is a .terraform.lock.hcl that a run brings up to date. It has the providers that the configuration in
+// its folder requires and no other, because terraform init -lockfile=readonly wants exactly those.
+type dependencyLock struct {
+	path     string
+	required map[provider.Address]provider.Constraint
+	complete bool                     // required has everything; otherwise the file tells the rest
+	file     *lockfile.DependencyLock // as it was
+	entries  []lockfile.Locked        // as it is to be
+}
+
+// readConfigurations finds out what each dependency lock must have. One without a usable configuration is a problem,
+// and the others go on.
+func (r *run) readConfigurations() {
+	for _, path := range r.DependencyLocks {
+		c, err := config.Read(filepath.Dir(path), config.Options{
+			Tool: r.Request.Tool, Base: filepath.Dir(r.Lockfile), DataDir: r.DataDir, Tests: true, Remote: r.Remote,
+		})
+		if err == nil {
+			for _, call := range c.MissingLocal {
+				err = errors.Join(err,
+					fmt.Errorf("%s:%d: %s: there is no directory %s", call.File, call.Line, call.Address, call.Dir))
+			}
+		}
+		if err != nil {
+			r.report.problem("%s cannot be generated:\n%v", path, err)
+			continue
+		}
+		r.report.Warnings = append(r.report.Warnings, c.Warnings...)
+		for _, call := range c.MissingRemote {
+			if r.Check == Write {
+				r.report.warn("%s:%d: %s is not in MODULE.bazel, so the dependency lock file may lack its providers. Add a tf.module tag",
+					call.File, call.Line, call.Address)
+			}
+		}
+		r.dependencyLocks = append(r.dependencyLocks, &dependencyLock{
+			path: path, required: c.Constraints, complete: len(c.MissingRemote)+len(c.Warnings) == 0,
+		})
+	}
+}
+
+// readDependencyLocks reads the files. One that cannot be read is a problem, and the others go on.
+func (r *run) readDependencyLocks() {
+	r.dependencyLocks = slices.DeleteFunc(r.dependencyLocks, func(d *dependencyLock) bool {
+		var err error
+		if d.file, err = lockfile.ReadDependencyLock(d.path, r.Request.Tool); err != nil {
+			r.report.problem("%v", err)
+			return true
+		}
+		r.report.Warnings = append(r.report.Warnings, d.file.Warnings...)
+		return false
+	})
+}
+
+// updateDependencyLocks works out what the files should hold. A version for which that fails has its error then. The
+// entry of a provider with a failure stays as it is.
+func (r *run) updateDependencyLocks(ctx context.Context) error {
+	dir, err := os.MkdirTemp("", "tfmirror-lock-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	failed, users := r.failures(), map[*resolve.Release][]*dependencyLock{}
+	for _, d := range r.dependencyLocks {
+		if !d.complete {
+			d.requireLocked(r.result.Releases)
+		}
+		isComplete := true
+		published := r.lockBuilt(d)
+		for _, a := range slices.SortedFunc(maps.Keys(published), provider.Address.Compare) {
+			var release *resolve.Release
+			if !failed[a.String()] {
+				release = r.choose(d, a)
+			}
+			if release != nil {
+				users[release] = append(users[release], d)
+			}
+			isComplete = isComplete && release != nil
+		}
+		for _, old := range d.file.Entries {
+			// With a failure, what is not required may only be misspelled, and would lose its version.
+			_, isRequired := published[old.Provider]
+			_, isBuilt := r.Built[old.Provider]
+			if isRequired || !isComplete && !isBuilt {
+				d.entries = append(d.entries, old)
+			}
+		}
+	}
+	for _, release := range r.result.Releases {
+		if users[release] == nil {
+			continue
+		}
+		hashes, err := r.hashes(ctx, release, users[release], dir)
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		if err != nil {
+			release.Err = err
+			continue
+		}
+		for _, d := range users[release] {
+			d.set(release, hashes)
+		}
+	}
+	return nil
+}
+
+// requireLocked adds what the file says about the configuration: modules are often not installed in CI. What the
+// configuration says itself counts instead where no version fits the file any more.
+func (d *dependencyLock) requireLocked(releases []*resolve.Release) {
+	for _, old := range d.file.Entries {
+		constraint, err := provider.ParseOptionalConstraint(old.Constraints)
+		_, isRequired := d.required[old.Provider]
+		if err == nil && (!isRequired || chooseRelease(releases, nil, old.Provider, constraint) != nil) {
+			d.required[old.Provider] = constraint
+		}
+	}
+}
+
+// chooseRelease returns the release that pin.Choose picks for a constraint.
+func chooseRelease(releases []*resolve.Release, pins []pin.Entry, a provider.Address, c provider.Constraint) *resolve.Release {
+	var versions []string
+	for _, release := range releases {
+		if release.Source == a {
+			versions = append(versions, release.Version.String())
+		}
+	}
+	text, _ := pin.Choose(pin.OfProvider(a, c), pin.Candidates{Entries: pins, Workspace: versions})
+	version, _ := provider.ParseVersion(text)
+	return releaseOf(releases, a, version)
+}
+
+// releaseOf returns a version of a provider, nil if nothing selects it.
+func releaseOf(releases []*resolve.Release, a provider.Address, v provider.Version) *resolve.Release {
+	for _, release := range releases {
+		if release.Source == a && release.Version == v {
+			return release
+		}
+	}
+	return nil
+}
+
+// choose returns the version of a provider that a file is to have: that of Versions, or else the one
+// that it has, or that of an entry that is meant for it, or the newest. It is nil if MODULE.bazel
+// lacks an entry, which it names then.
+func (r *run) choose(d *dependencyLock, a provider.Address) *resolve.Release {
+	pinned, _ := provider.ParseVersion(r.Versions[d.path][a.String()])
+	if release := releaseOf(r.result.Releases, a, pinned); release != nil && d.required[a].Allows(pinned) {
+		return release
+	}
+	if release, decided := r.keepLocked(d, a); decided {
+		return release
+	}
+	required := d.required[a]
+	release := chooseRelease(r.result.Releases, r.pins(a), a, required)
+	if release == nil {
+		constraint, entry := required.Canonical(), a.Short(r.Request.Tool)
+		if constraint != "" {
+			entry += ":" + constraint
+		}
+		r.report.problem("%s: the configuration requires %s %s, and no entry in MODULE.bazel selects such a version.\n"+
+			"Add this line to mirror of tf.download:\n    %q,", d.path, a, cmp.Or(constraint, "in any version"), entry)
+	}
+	return release
+}
+
+// keepLocked returns the version that a file has, as long as the configuration allows it and nobody wants an upgrade.
+// terraform does the same. It is a problem if MODULE.bazel has replaced that version.
+func (r *run) keepLocked(d *dependencyLock, a provider.Address) (release *resolve.Release, decided bool) {
+	old, found := d.file.Find(a)
+	if !found || r.Upgrades(a) || !d.required[a].Allows(old.Version) {
+		return nil, false
+	}
+	if release := releaseOf(r.result.Releases, a, old.Version); release != nil {
+		return release, true
+	}
+	for _, e := range r.result.Entries {
+		if e.Address == a && e.Release != nil && e.Constraint.Allows(old.Version) {
+			entry := a.Short(r.Request.Tool)
+			r.report.problem("%s has %s %s, and MODULE.bazel selects %s. To keep that version, add to mirror of "+
+				"tf.download:\n    %q,\nTo upgrade: bazel run //:providers_lock -- --upgrade=%[2]s",
+				d.path, entry, old.Version, e.Release.Version, entry+":"+old.Version.String())
+			return nil, true
+		}
+	}
+	return nil, false
+}
+
+// pins returns the resolved entries of a provider.
+func (r *run) pins(a provider.Address) (pins []pin.Entry) {
+	for _, e := range r.result.Entries {
+		if e.Address == a && e.Release != nil {
+			pins = append(pins, pin.Entry{Requirement: pin.OfProvider(a, e.Constraint), Version: e.Release.Version.String()})
+		}
+	}
+	return pins
+}
+
+// find returns the file's entry of a version, which has no hashes if there is none.
+func (d *dependencyLock) find(release *resolve.Release) lockfile.Locked {
+	if old, _ := d.file.Find(release.Source); old.Version == release.Version {
+		return old
+	}
+	return lockfile.Locked{}
+}
+
+// set puts a version in the place of the provider's old one. The tools keep hashes of schemes that they do not know.
+func (d *dependencyLock) set(release *resolve.Release, hashes []provider.Hash) {
+	hashes = slices.Clone(hashes)
+	for _, hash := range d.find(release).Hashes {
+		if !hash.Compared() {
+			hashes = append(hashes, hash)
+		}
+	}
+	isOld := func(old lockfile.Locked) bool { return old.Provider == release.Source }
+	d.entries = append(slices.DeleteFunc(d.entries, isOld), lockfile.Locked{
+		Provider: release.Source, Version: release.Version,
+		Constraints: d.required[release.Source].Canonical(), Hashes: hashes,
+	})
+}
+
+// noteMoves says which providers of a root module have another version than before.
+func (r *run) noteMoves(d *dependencyLock) {
+	root, err := filepath.Rel(filepath.Dir(r.Lockfile), filepath.Dir(d.path))
+	if err != nil {
+		root = filepath.Dir(d.path)
+	}
+	for _, entry := range d.entries {
+		if old, found := d.file.Find(entry.Provider); found && old.Version != entry.Version {
+			name := filepath.ToSlash(root) + ": " + entry.Provider.Short(r.Request.Tool)
+			r.report.Upgrades = append(r.report.Upgrades, Upgrade{name, old.Version.String(), entry.Version.String()})
+		}
+	}
+}
+
+// noteRemovals reports the entries that a file has lost.
+func (r *run) noteRemovals(d *dependencyLock) {
+	for _, old := range d.file.Entries {
+		if !slices.ContainsFunc(d.entries, func(entry lockfile.Locked) bool { return entry.Provider == old.Provider }) {
+			r.report.warn("%s: removed %s %s, which the configuration in that directory does not require. "+
+				"To keep it, restore the file and add the provider to required_providers", d.path, old.Provider, old.Version)
+		}
+	}
+}
+
+// compareDependencyLock notes where a file is not what it should be.
+func (r *run) compareDependencyLock(d *dependencyLock) {
+	for _, old := range d.file.Entries {
+		if _, isRequired := d.required[old.Provider]; !isRequired {
+			r.report.differ(d.path, old.Provider.String(), "- the whole block: the configuration does not require it")
+		}
+	}
+	for _, entry := range d.entries {
+		old, found := d.file.Find(entry.Provider)
+		var lines []string
+		if found && old.Version != entry.Version {
+			lines = append(lines, "- version "+old.Version.String())
+		}
+		if old.Version != entry.Version {
+			lines = append(lines, "+ version "+entry.Version.String()) // and all hashes
+			old.Hashes, entry.Hashes = nil, nil
+		}
+		if old.Constraints != entry.Constraints {
+			lines = append(lines, fmt.Sprintf("- constraints %q", old.Constraints),
+				fmt.Sprintf("+ constraints %q", entry.Constraints))
+		}
+		for _, hash := range old.Hashes {
+			if !slices.Contains(entry.Hashes, hash) {
+				lines = append(lines, "- "+hash.String())
+			}
+		}
+		for _, hash := range entry.Hashes {
+			if !slices.Contains(old.Hashes, hash) {
+				lines = append(lines, "+ "+hash.String())
+			}
+		}
+		if len(lines) > 0 {
+			r.report.differ(d.path, entry.Provider.String(), lines...)
+		}
+	}
+}

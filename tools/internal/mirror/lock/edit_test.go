@@ -1,0 +1,311 @@
+package lock_test
+
+import (
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/lock"
+)
+
+// edit is what somebody may do to the facts of a lockfile in which widget is signed and gadget is not.
+type edit struct {
+	name    string
+	facts   map[string]string // an empty value deletes
+	old     string            // text to exchange in all facts
+	new     string
+	refused string // what a check without a base refuses; such a provider has no differences
+	found   []string
+}
+
+const (
+	linuxKey    = "package/" + widget + "/1.4.0/linux_amd64"
+	verifiedKey = "verified/" + widget + "/1.4.0"
+	signerKey   = "signer/" + widget
+)
+
+// edits returns what an attacker may try, with what a check finds.
+func edits(w *workspace) []edit {
+	facts := w.facts()
+	sha, forged := w.provider(widget).Version("1.4.0", nil).SHA256("linux_amd64"), strings.Repeat("e", 64)
+	signer, evil := w.reg.DefaultKey().Fingerprint(), strings.Repeat("AB", 20)
+	unavailable := map[string]string{linuxKey: `{"unavailable":true}`}
+	changed := func(key, old, new string) map[string]string {
+		return map[string]string{key: strings.ReplaceAll(string(facts[key]), old, new)}
+	}
+	unsigned := map[string]string{} // consistently for every platform
+	for _, platform := range four {
+		key := "package/" + gadget + "/2.0.0/" + platform
+		unsigned[key] = string(facts[key])
+	}
+	unsigned["verified/"+gadget+"/2.0.0"] = string(facts["verified/"+gadget+"/2.0.0"])
+	for i, platform := range four {
+		old, new := w.provider(gadget).Version("2.0.0", nil).SHA256(platform), strings.Repeat(string("abcd"[i]), 64)
+		for key, value := range unsigned {
+			unsigned[key] = strings.ReplaceAll(value, old, new)
+		}
+	}
+	later := map[string]string{ // believed as soon as somebody takes that version
+		"package/" + widget + "/1.5.0/linux_amd64": string(facts[linuxKey]),
+		"verified/" + widget + "/1.5.0":            string(facts[verifiedKey]),
+	}
+	gadgetKey := "verified/" + gadget + "/2.0.0"
+	claimed := strings.NewReplacer(`"signer":""`, `"signer":"`+evil+`"`, `"unsigned"`, `"partner"`)
+	added := changed(gadgetKey, `"other":[]`, `"other":["`+forged+`"]`)
+	return []edit{
+		{
+			name: "claimed signature", facts: map[string]string{gadgetKey: claimed.Replace(string(facts[gadgetKey]))},
+			found: []string{gadgetKey},
+		},
+		{name: "added hash", facts: added, refused: "gadget", found: []string{gadgetKey}},
+		{name: "address", facts: changed(linuxKey, "https://", "https://evil.example/"), found: []string{linuxKey}},
+		{name: "hash of a package", facts: changed(linuxKey, sha, forged), found: []string{linuxKey}},
+		{name: "platform taken away", facts: unavailable, found: []string{linuxKey}},
+		{name: "verified hash", old: sha, new: forged, refused: "widget", found: []string{linuxKey, verifiedKey}},
+		{name: "unsigned version", facts: unsigned, refused: "gadget", found: slices.Sorted(maps.Keys(unsigned))},
+		{name: "tier", facts: changed(verifiedKey, "community", "partner"), found: []string{verifiedKey}},
+		{name: "signer", old: signer, new: evil, refused: "widget", found: []string{signerKey, verifiedKey}},
+		{name: "one more signer", facts: changed(signerKey, `["`, `["`+evil+`","`), found: []string{signerKey}},
+		{name: "deleted signer", facts: map[string]string{signerKey: ""}, found: []string{signerKey}},
+		{name: "version that is not in use", facts: later, found: slices.Sorted(maps.Keys(later))},
+	}
+}
+
+func (w *workspace) apply(e edit) {
+	w.t.Helper()
+	w.edit(e.facts)
+	if e.old != "" {
+		w.write(strings.ReplaceAll(w.read(w.lockfile()), e.old, e.new))
+	}
+}
+
+// refused names the provider that a report refuses.
+func refused(report *lock.Report) string {
+	for _, row := range report.Rows {
+		if row.Error != nil {
+			return row.Source[strings.LastIndexByte(row.Source, '/')+1:]
+		}
+	}
+	return ""
+}
+
+// newSignedAndUnsigned has a locked workspace with widget, which is signed, and gadget, which is not.
+func newSignedAndUnsigned(t *testing.T) *workspace {
+	t.Helper()
+	w := newWorkspace(t, widget+":~> 1.0", gadget+":2.0.0")
+	w.provider(gadget).Version("2.0.0", four).Lie(registry.Lie{NoKeys: true})
+	w.manifest.Policy.Exceptions = map[string][]string{gadget: {"unsigned"}}
+	w.run()
+	w.reg.Reset()
+	return w
+}
+
+// A check notices every edit, whatever else was edited to go with it, and writes nothing.
+func TestEdits(t *testing.T) {
+	t.Parallel()
+	w := newSignedAndUnsigned(t)
+	good := w.read(w.lockfile())
+	for _, e := range edits(w) {
+		w.write(good)
+		w.apply(e)
+		edited := w.read(w.lockfile())
+		t.Log(e.name)
+		report := w.run(check)
+		if got := refused(report); got != e.refused {
+			t.Errorf("refused %q, want %q: %s", got, e.refused, describe(report))
+		}
+		if e.refused == "" {
+			w.wantDifferences(report, e.found...)
+		}
+		if w.read(w.lockfile()) != edited {
+			t.Error("the check wrote")
+		}
+	}
+}
+
+// With a base, a check asks about nothing but the edited facts. So it needs no registry where nothing was edited. It
+// names each edit, also where the registry gives no answers, withdrew the version, or knows only the publisher's next
+// key.
+func TestEditsSinceBase(t *testing.T) {
+	t.Parallel()
+	w := newSignedAndUnsigned(t)
+	w.commit()
+	good, all := w.read(w.lockfile()), edits(w)
+	spoilt := map[string]func(){
+		"a good registry":    func() {},
+		"a blocked registry": func() { w.reg.Host(host).Fail("", registry.Fault{Status: 403}) },
+		"a withdrawn version": func() {
+			for _, source := range []string{widget, gadget} {
+				w.provider(source).Fail(registry.EndpointDownload, registry.Fault{Status: 404})
+			}
+		},
+		"a new key": func() {
+			w.provider(widget).Version("1.4.0", four).Key(registry.NewKey(registry.KeyOptions{}))
+		},
+	}
+	for _, name := range []string{"a good registry", "a blocked registry", "a withdrawn version", "a new key"} {
+		spoilt[name]()
+		w.write(good)
+		report := w.run(checkSince("HEAD"))
+		w.wantRows(report, "widget 1.4.0 verified", "gadget 2.0.0 verified")
+		w.wantDifferences(report)
+		w.wantRequests(map[string]int{})
+		for _, e := range all {
+			w.write(good)
+			w.apply(e)
+			t.Log(name, e.name)
+			report := w.run(checkSince("HEAD"))
+			w.wantDifferences(report, e.found...)
+			if name == "a good registry" && refused(report) != "" {
+				t.Errorf("refused: %s", describe(report))
+			}
+		}
+		w.reg.Host(host).Recover()
+		w.provider(widget).Recover()
+		w.provider(gadget).Recover()
+		w.reg.Reset()
+	}
+}
+
+// Signers are those of the base: who deletes the lockfile and makes it anew gets no new first use.
+func TestSignersOfTheBase(t *testing.T) {
+	t.Parallel()
+	w := newWorkspace(t, widget+":~> 1.0")
+	w.run()
+	base := w.commit()
+	evil := registry.NewKey(registry.KeyOptions{Name: "Evil"})
+	w.provider(widget).Version("1.5.0", four).Key(evil)
+	w.write(emptyLock)
+	w.build() // it knows nothing of the commit
+	w.wantRows(w.run(checkSince(base)), "widget 1.5.0 refused: signer")
+
+	// The root module may allow the signer. Then the new version is named, since the lockfile chose it.
+	w.manifest.Policy.Signers = map[string][]string{widget: {evil.Fingerprint()}}
+	report := w.run(checkSince(base))
+	w.wantDifferences(report)
+	want := lock.Upgrade{Entry: widget + ":~> 1.0", Old: "1.4.0", New: "1.5.0"}
+	if !slices.Contains(report.Upgrades, want) {
+		t.Errorf("upgrades %v, want %v", report.Upgrades, want)
+	}
+}
+
+// After an upgrade Bazel may drop all facts. Signers that only git's HEAD knows count, and are recorded again.
+func TestSignersOfHead(t *testing.T) {
+	t.Parallel()
+	w := newWorkspace(t, widget+":~> 1.0")
+	w.run()
+	w.commit()
+	key := "signer/" + widget
+	signer := w.facts()[key]
+	w.provider(widget).Version("1.5.0", four).Key(registry.NewKey(registry.KeyOptions{}))
+	w.write(emptyLock)
+	report := w.run(check)
+	w.wantRows(report, "widget 1.5.0 refused: signer")
+	w.wantDifferences(report, key)
+	w.run()
+	if got := w.facts()[key]; !fact.Same(got, signer) {
+		t.Errorf("recorded %s, want %s", got, signer)
+	}
+}
+
+// A change that adds a provider is verified, and only that. A signer that the base does not know is named.
+func TestAddedProvider(t *testing.T) {
+	t.Parallel()
+	w := newWorkspace(t, widget+":1.4.0")
+	w.run()
+	w.commit()
+	w.want(widget+":1.4.0", gadget+":2.0.0")
+	w.build()
+	report := w.run(checkSince("HEAD"))
+	w.wantDifferences(report)
+	w.wantRequests(map[string]int{
+		registry.EndpointDiscovery: 1, registry.EndpointDownload: 4,
+		registry.EndpointSums: 1, registry.EndpointSignature: 1,
+	})
+	if report.Asked != 1 {
+		t.Errorf("%d versions were asked about, want 1", report.Asked)
+	}
+	wantText(t, describe(report), gadget+" is new, and signed by "+w.reg.DefaultKey().Fingerprint())
+
+	// Facts that the base has and nobody needs any more are no difference. Others that nobody needs may be poison.
+	w.want(gadget + ":2.0.0")
+	w.wantDifferences(w.run(checkSince("HEAD")))
+	poison := map[string]string{
+		"hash/" + widget + "/1.5.0":        `{"linux_amd64":"h1:x"}`,
+		"signer/" + host + "/acme/later":   `{"fingerprints":["` + strings.Repeat("AB", 20) + `"],"tier":"community"}`,
+		"tool/terraform/1.9.5/linux_amd64": `{"sha256":"` + strings.Repeat("e", 64) + `"}`,
+	}
+	w.edit(poison)
+	w.wantDifferences(w.run(checkSince("HEAD")), slices.Sorted(maps.Keys(poison))...)
+}
+
+// A mirror has no signatures. So only a base shows that nobody has signed what the lockfile says is signed.
+func TestMirror(t *testing.T) {
+	t.Parallel()
+	w := newWorkspace(t, widget+":1.4.0")
+	mirror := w.reg.Host("mirror.acme.dev").Mirror("/providers/", w.provider(widget))
+	w.manifest.Sources = []fact.Source{{Kind: "network_mirror", URL: mirror.URL()}}
+	w.run()
+	w.commit()
+	good := w.read(w.lockfile())
+	w.wantDifferences(w.run(check))
+	sha := w.provider(widget).Version("1.4.0", nil).SHA256("linux_amd64")
+	w.write(strings.ReplaceAll(good, sha, strings.Repeat("e", 64)))
+	w.wantRows(w.run(check), "widget 1.4.0 refused: content_changed")
+
+	evil := strings.Repeat("AB", 20)
+	w.write(strings.NewReplacer(
+		`"signer": ""`, `"signer": "`+evil+`"`, `"fingerprints": []`, `"fingerprints": ["`+evil+`"]`,
+		`"checksum"`, `"community"`,
+	).Replace(good))
+	report := w.run(check)
+	w.wantDifferences(report)
+	wantText(t, describe(report), "signature was not checked again")
+	w.wantDifferences(w.run(checkSince("HEAD")), signerKey, verifiedKey)
+}
+
+// A fact may change for a good reason. Then the registry confirms it.
+func TestChangedSinceBase(t *testing.T) {
+	t.Parallel()
+	w := newWorkspace(t, widget+":1.4.0")
+	w.platforms(append(four, "freebsd_amd64")...)
+	w.run()
+	w.commit()
+	w.provider(widget).Version("1.4.0", []string{"freebsd_amd64"}) // published later
+	w.run()
+	report := w.run(checkSince("HEAD"))
+	w.wantRows(report, "widget 1.4.0 verified")
+	w.wantDifferences(report)
+}
+
+// A base without a lockfile verifies everything. One that is not there is an error with the command that fetches it.
+func TestBaseWithoutLockfile(t *testing.T) {
+	t.Parallel()
+	w := newWorkspace(t, widget+":1.4.0")
+	text := w.read(w.lockfile())
+	w.write(text)
+	w.must(os.Remove(w.lockfile()))
+	w.writeFile(w.dir+"/README", "x")
+	w.commit()
+	w.write(text)
+	w.run()
+	report := w.run(checkSince("HEAD"))
+	w.wantDifferences(report)
+	if report.Asked != 1 {
+		t.Errorf("%d versions were asked about, want 1", report.Asked)
+	}
+	if _, err := w.try(checkSince("refs/remotes/origin/main")); err == nil || !strings.Contains(err.Error(), "git fetch") {
+		t.Errorf("error %v, want one with git fetch", err)
+	}
+	w.must(os.Rename(w.lockfile(), w.lockfile()+".other"))
+	if err := os.Symlink(w.lockfile()+".other", w.lockfile()); err != nil {
+		return // it needs a privilege on Windows
+	}
+	if _, err := w.try(checkSince("HEAD")); err == nil || !strings.Contains(err.Error(), "symbolic link") {
+		t.Errorf("error %v, want one about the symbolic link", err)
+	}
+}

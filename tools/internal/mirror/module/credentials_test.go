@@ -1,0 +1,62 @@
+package module_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
+)
+
+// With use_registry_credentials, the location is the URL of an archive of any name. Only the registry's host gets its token.
+func TestUseRegistryCredentials(t *testing.T) {
+	const token, call, other = "s3cr3t", acme + "/acme/net/aws", "files.acme.dev"
+	files := registry.Files{"main.tf": "# net"}
+	for name, test := range map[string]struct {
+		location, redirect string
+		use                bool
+		wantType           string
+		wantError          fact.Kind
+	}{
+		"own host":                 {location: "/package", use: true, wantType: "zip"},
+		"own host, not requested":  {location: "/package", wantError: fact.Unauthorized},
+		"public archive":           {location: "https://cdn.acme.dev/misnamed.zip", wantType: "tar.gz"},
+		"another host":             {location: "https://" + other + "/package", use: true, wantError: fact.Unauthorized},
+		"redirect to another host": {location: "/package", redirect: "https://" + other + "{path}", use: true, wantError: fact.Unauthorized},
+		"not an archive":           {location: "https://cdn.acme.dev/page", wantError: fact.BadResponse},
+		"not HTTP":                 {location: "git::https://cdn.acme.dev/net.git", use: true, wantError: fact.BadResponse},
+		"no location":              {use: true, wantError: fact.BadResponse},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := moduletest.New(t, provider.OpenTofu)
+			w.Environ = []string{"TF_TOKEN_registry_acme_dev=" + token}
+			for _, host := range []string{acme, other} {
+				w.Host(host).RequireAuth(registry.Auth{Token: token}, registry.EndpointModuleArchive).File("/package", files.Zip())
+			}
+			w.Host("cdn.acme.dev").File("/misnamed.zip", files.TarGz())
+			w.Host("cdn.acme.dev").File("/page", []byte("Sign in"))
+			w.Host(acme).Module("acme/net/aws").Version("1.0.0", "")
+			w.Host(acme).Fail(registry.EndpointModuleDownload, registry.Fault{
+				ContentType: "application/json", Body: fmt.Appendf(nil, `{"location": %q, "use_registry_credentials": %t}`, test.location, test.use),
+			})
+			if test.redirect != "" {
+				w.Host(acme).Fail(registry.EndpointModuleArchive, registry.Fault{Redirect: test.redirect})
+			}
+			if test.wantType == "" {
+				w.Refuses(call, test.wantError, "")
+				return
+			}
+			p := w.Package(call)
+			if p.Type != test.wantType || strings.Contains(string(fact.Encode(p)), token) {
+				t.Errorf("recorded %+v, want type %s", p, test.wantType)
+			}
+			if _, err := module.Fetch(t.Context(), w.Source, w.Tool, call+"/1.0.0", p, t.TempDir()); err != nil {
+				t.Errorf("fetching the recorded package: %v", err)
+			}
+		})
+	}
+}

@@ -1,0 +1,45 @@
+package module
+
+import (
+	"context"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/source"
+)
+
+// Known returns what facts say about remote modules, in the versions that they select for each constraint.
+func Known(facts fact.Facts, tool provider.Tool) config.RemoteFunc {
+	return func(call config.RemoteCall) *config.Remote {
+		s, _ := ParseSource(call.Source, tool)
+		selected, _ := facts.SelectedModule(s.Package, call.Version)
+		return KnownVersion(facts, tool, call.Source, selected)
+	}
+}
+
+// KnownVersion returns what facts say about a module, or nil. Only a registry module has a version.
+func KnownVersion(facts fact.Facts, tool provider.Tool, text, version string) *config.Remote {
+	s, err := ParseSource(text, tool)
+	if err != nil {
+		return nil
+	}
+	name := s.Package
+	if s.IsRegistry() {
+		name += "/" + version
+	}
+	calls, ok, err := facts.ModuleCalls(name, s.Subdir, tool)
+	if !ok || err != nil {
+		return nil
+	}
+	return &config.Remote{Source: s.Short(tool), Version: version, Package: name, ModuleCalls: calls}
+}
+
+// Versions lists the versions of a registry module.
+func Versions(ctx context.Context, set *source.Set, tool provider.Tool, text string) ([]string, error) {
+	s, err := ParseSource(text, tool)
+	if err != nil {
+		return nil, err
+	}
+	return set.ModuleVersions(ctx, source.Module{Host: s.registry.host, Path: s.registry.path})
+}

@@ -1,0 +1,109 @@
+package module_test
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
+)
+
+func redirect(w *moduletest.World, host, to string) string {
+	fault := registry.Fault{Status: http.StatusNoContent, Header: http.Header{"X-Terraform-Get": {to}}}
+	return w.Host(host).Fail(registry.EndpointModuleArchive, fault).File("/net", []byte("-"))
+}
+
+// Each source leads to the main.tf that `terraform get` installs.
+func TestSourcesAgreeWithTerraform(t *testing.T) {
+	w := moduletest.New(t, provider.Terraform)
+	repository := w.Host("git.acme.dev").Repository("org/net")
+	first := repository.Commit(registry.Files{"main.tf": "# first", "a/b/main.tf": "# nested"})
+	repository.TagAnnotated("0.25.0", first).Commit(registry.Files{"main.tf": "# second"})
+	git := "git::" + repository.URL()
+	page := w.Host("meta.acme.dev").File("/net", []byte(`<head><meta name="terraform-get" content="`+git+`//a?ref=0.25.0"/>`))
+	zip := w.Host("files.acme.dev").File("/net.zip", registry.Files{"main.tf": "# zip"}.Zip())
+	w.Host(acme).Module("acme/net/aws").Version("1.0.0", redirect(w, "one.acme.dev", zip))
+	sources := []string{acme + "/acme/net/aws", redirect(w, "two.acme.dev", page+"//b"), "git::https://org@git.acme.dev/org/net.git"}
+	for _, ref := range []string{"tags/0.25.0", "refs/tags/0.25.0", "heads/main", "origin/main", "origin/HEAD", strings.ToUpper(first)} {
+		sources = append(sources, git+"?ref="+ref)
+	}
+	dir, text := t.TempDir(), ""
+	for i, source := range sources {
+		text += moduletest.Call(fmt.Sprint("m", i), source, "")
+	}
+	if err := os.WriteFile(filepath.Join(dir, "main.tf"), []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if out, err := exec.CommandContext(t.Context(), w.Program(), "-chdir="+dir, "get", "-no-color").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	for i, source := range sources {
+		result := w.Resolve([]string{source})
+		p, installed := w.Package(source), filepath.Join(t.TempDir(), "module")
+		file, err := module.Fetch(t.Context(), w.Source, w.Tool, result.Answers[0].Name, p, t.TempDir())
+		if err == nil {
+			err = module.Install(file.Path, p, installed)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := os.ReadFile(filepath.Join(installed, p.Subdir, "main.tf"))
+		want, _ := os.ReadFile(filepath.Join(dir, ".terraform/modules", fmt.Sprint("m", i), "main.tf"))
+		if err != nil || string(got) != string(want) {
+			t.Errorf("%s: %q (%v), terraform has %q", source, got, err, want)
+		}
+	}
+}
+
+func TestBadRedirections(t *testing.T) {
+	w := moduletest.New(t, provider.Terraform)
+	w.Refuses(redirect(w, "loop.acme.dev", "https://loop.acme.dev/net"), fact.BadResponse, "10")
+	w.Refuses(w.Host("files.acme.dev").File("/net", []byte("<html>")), fact.BadResponse, "?archive=zip")
+}
+
+func TestUserNames(t *testing.T) {
+	for address, valid := range map[string]bool{
+		"A-Long-Organization-Name@dev.azure.com/a-long-organization-name/p/_git/net": true,
+
+		"me@bitbucket.org/acme/net.git": true, "me:pw@bitbucket.org/acme/net.git": false, "me@acme.dev/net?token=x": false,
+		strings.Repeat("a", 40) + "@github.com/acme/net.git": false,
+	} {
+		if s, err := module.ParseSource("git::https://"+address, provider.Terraform); (err == nil) != valid {
+			t.Errorf("%s: %v, %v", address, s, err)
+		}
+	}
+}
+
+// Git stands in for a failing archive, and the recorded fact does not depend on the host's state afterwards.
+func TestArchiveOutage(t *testing.T) {
+	for _, status := range []int{http.StatusTooManyRequests, http.StatusServiceUnavailable} {
+		w := moduletest.New(t, provider.Terraform)
+		host := w.Host("github.com")
+		host.Repository("acme/net").Commit(registry.Files{"main.tf": ""})
+		const source = "git::https://github.com/acme/net.git"
+		hosted := w.Package(source)
+		host.Fail(registry.EndpointModuleArchive, registry.Fault{Status: status, RetryAfter: "0"})
+		w.Facts = fact.Facts{}
+		packed := w.Package(source)
+		file, err := module.Fetch(t.Context(), w.Source, w.Tool, source, hosted, t.TempDir())
+		if err != nil || file.SHA256 != packed.SHA256 || packed.DownloadURL != "" || packed.Content != hosted.Content {
+			t.Errorf("%d: fetched %+v (%v), recorded %+v", status, file, err, packed)
+		}
+		hosted.Content = "h1:other"
+		if _, err := module.Fetch(t.Context(), w.Source, w.Tool, source, hosted, t.TempDir()); fact.KindOf(err) != fact.WrongChecksum {
+			t.Errorf("%d: other content: %v", status, err)
+		}
+		host.Recover()
+		if again := w.Package(source, moduletest.Again); again != packed {
+			t.Errorf("%d: %+v became %+v", status, packed, again)
+		}
+	}
+}

@@ -1,0 +1,213 @@
+// Package module resolves remote modules: which version a registry offers for a constraint, which archive has its files,
+// and what these need in turn.
+//
+// All modules of a level are asked for at once, and each question is asked once. What recorded facts answer is not
+// asked at all. A module that fails spoils no other, and leaves no fact.
+package module
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/source"
+	"rules_tf_mirror/tools/internal/support/once"
+	"rules_tf_mirror/tools/internal/support/printable"
+)
+
+// Options say what to resolve and with what.
+type Options struct {
+	Tool   provider.Tool
+	Calls  []fact.Module
+	Facts  fact.Facts // as recorded
+	Source *source.Set
+	// Archives is a folder for the archives that were fetched or made, each named by its SHA-256. Empty: none is kept.
+	Archives string
+	// Reuse reports whether a recorded fact may answer. If not, its question is asked again, and the answer must not
+	// contradict the fact. nil: all may.
+	Reuse func(key string) bool
+	// AcceptChange reports whether the packages of a source may have other content than recorded. nil: none may.
+	AcceptChange func(source string) bool
+	Shallow      bool              // the calls of the modules are not followed
+	Step         func(text string) // is told what begins, for people who wait; nil: nobody
+}
+
+// Result is what Run found out.
+type Result struct {
+	Answers []*Answer  // one for each call of the request, then those of nested calls
+	Facts   fact.Facts // every fact that answers them, old and new
+}
+
+// Answer is what became of a call.
+type Answer struct {
+	fact.Module
+	Name     string // of the package in facts; empty if that is not known
+	Selected string // version of a registry's module
+	Asked    bool   // somebody was asked for the package
+	Err      error
+
+	source Source
+	calls  fact.ModuleCalls
+}
+
+// maxLevels ends modules that call new versions of themselves for ever.
+const maxLevels = 32
+
+type run struct {
+	Options
+	work     string // scratch folder
+	versions once.Map[source.Module, []string]
+	packages once.Map[string, *modulePackage]
+
+	mu    sync.Mutex
+	facts fact.Facts
+}
+
+// Run resolves calls, and the calls of their modules. The error is one of the disk, or the cause of ctx's end. What goes
+// wrong with one module is in the result.
+func Run(ctx context.Context, o Options) (*Result, error) {
+	work, err := os.MkdirTemp(o.Archives, "tfmirror-") // archives are renamed, so it is on the same file system
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(work)
+	if work, err = filepath.Abs(work); err != nil {
+		return nil, err
+	}
+	r := &run{Options: o, work: work, facts: fact.Facts{}}
+	result := &Result{Facts: r.facts}
+	seen := map[string]bool{}
+	var level []*Answer
+	add := func(call fact.Module) {
+		if key := call.String(); !seen[key] {
+			seen[key] = true
+			level = append(level, &Answer{Module: call})
+		}
+	}
+	for _, call := range o.Calls {
+		add(call)
+	}
+	for range maxLevels {
+		current := level
+		result.Answers, level = append(result.Answers, current...), nil
+		if o.Step != nil && len(current) > 0 {
+			o.Step(fmt.Sprintf("resolving remote modules (%d)", len(current)))
+		}
+		var group sync.WaitGroup
+		for _, a := range current {
+			group.Go(func() { a.Err = a.describe(r.resolve(ctx, a)) })
+		}
+		group.Wait()
+		if ctx.Err() != nil {
+			return nil, context.Cause(ctx)
+		}
+		for _, a := range current {
+			for _, nested := range a.calls.Modules {
+				nested.WantedBy = []string{a.Module.String()}
+				add(nested)
+			}
+		}
+		if len(level) == 0 || o.Shallow {
+			return result, nil
+		}
+	}
+	return nil, fmt.Errorf("module calls exceed the limit of %d levels at %s", maxLevels, level[0].Source)
+}
+
+// Package returns the source without a folder; empty for one that cannot be read.
+func (a *Answer) Package() string { return a.source.Package }
+
+// describe puts the call, and who has it, before its error's text.
+func (a *Answer) describe(err error) error {
+	if err == nil {
+		return nil
+	}
+	kind := fact.Local
+	if known := (*fact.Error)(nil); errors.As(err, &known) {
+		kind = known.Kind
+	}
+	name := Shown(a.Module.String())
+	if len(a.WantedBy) > 0 {
+		name += " (wanted by " + strings.Join(a.WantedBy, "; ") + ")"
+	}
+	return fact.Errorf(kind, "module %s: %v", name, err)
+}
+
+func (r *run) reuse(key string) bool { return r.Reuse == nil || r.Reuse(key) }
+
+func (r *run) record(key string, value any) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.facts.Set(key, value)
+}
+
+func (r *run) resolve(ctx context.Context, a *Answer) (err error) {
+	if a.source, err = ParseSource(a.Source, r.Tool); err != nil {
+		return fact.Errorf(fact.BadAddress, "%w", err)
+	}
+	name := a.source.Package
+	switch {
+	case a.source.IsRegistry():
+		if a.Selected, err = r.selectVersion(ctx, a.source, a.Version); err != nil {
+			return err
+		}
+		name += "/" + a.Selected
+	case a.Version != "":
+		return fact.Errorf(fact.BadAddress,
+			"version applies only to registry modules. Put the tag or commit in the source, as in ?ref=v1.2.0")
+	}
+	p, err := r.packages.Do(ctx, name, func(ctx context.Context) (*modulePackage, error) {
+		return r.find(ctx, name, a.source, a.Selected)
+	})
+	if err != nil {
+		return err
+	}
+	a.Name, a.Asked = name, p.asked
+	a.calls, err = r.read(name, p, a.source.Subdir)
+	if err != nil {
+		return err
+	}
+	r.record(fact.ModulePackageKey(name), p.ModulePackage)
+	r.record(fact.ModuleCallsKey(name, a.source.Subdir), a.calls)
+	if a.source.IsRegistry() {
+		r.record(fact.ResolveModuleKey(a.source.Package, a.Version), fact.Selection{Version: a.Selected})
+	}
+	return nil
+}
+
+// selectVersion returns the recorded version for a constraint, or else the newest that is listed.
+func (r *run) selectVersion(ctx context.Context, s Source, constraint string) (string, error) {
+	recorded, err := r.Facts.SelectedModule(s.Package, constraint)
+	if err != nil {
+		return "", err
+	}
+	if recorded != "" && r.reuse(fact.ResolveModuleKey(s.Package, constraint)) {
+		return recorded, nil
+	}
+	m := source.Module{Host: s.registry.host, Path: s.registry.path}
+	listed, err := r.versions.Do(ctx, m, func(ctx context.Context) ([]string, error) {
+		return r.Source.ModuleVersions(ctx, m)
+	})
+	if err != nil {
+		return "", err
+	}
+	selected, err := Select(listed, constraint)
+	if err != nil {
+		return "", fact.Errorf(fact.BadConstraint, "%w", err)
+	}
+	if selected == "" {
+		newest, _ := Select(listed, "")
+		if newest == "" {
+			return "", fact.Errorf(fact.NoMatchingVersion, "no version is listed, or only prereleases")
+		}
+		return "", fact.Errorf(fact.NoMatchingVersion, "none of %d listed versions matches; the newest is %s",
+			len(listed), printable.Short(newest, 40))
+	}
+	return selected, nil
+}

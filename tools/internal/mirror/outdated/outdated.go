@@ -1,0 +1,153 @@
+// Package outdated compares the locked versions of providers, registry modules and tools with the published ones.
+package outdated
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+	"text/tabwriter"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/source"
+	"rules_tf_mirror/tools/internal/mirror/tool"
+	"rules_tf_mirror/tools/internal/support/printable"
+)
+
+// Row is a locked version of a source, with the roots that could move to the same version.
+type Row struct {
+	Kind    pin.Kind    `json:"kind"`
+	Source  string      `json:"source"`
+	Locked  string      `json:"locked"`
+	Allowed string      `json:"allowed"` // the newest that the constraints allow
+	Newest  string      `json:"newest"`
+	Roots   []string    `json:"roots"`
+	HeldBy  []Place     `json:"held_by"` // the constraints that exclude Newest
+	Error   *fact.Error `json:"error"`
+}
+
+// Report is the output of `lock --outdated --json`.
+type Report struct {
+	Schema   int      `json:"schema"`
+	Versions []Row    `json:"versions"`
+	Warnings []string `json:"warnings"`
+}
+
+// usage is a locked version with the constraints on it.
+type usage struct {
+	pin.Requirement
+	root, locked string
+	places       []Place
+}
+
+type listing struct {
+	versions []string
+	err      error
+}
+
+// Run sends one request for each source of a planner that has chosen its versions.
+func Run(ctx context.Context, p *pin.Planner, set *source.Set, workspace, mirrorJSON string) *Report {
+	usages := findUsages(p, readDeclarations(workspace, mirrorJSON, p.Now.Tool))
+	listings := map[string]*listing{}
+	var group sync.WaitGroup
+	for _, u := range usages {
+		if listings[u.Source] == nil {
+			l := &listing{}
+			listings[u.Source] = l
+			group.Go(func() { l.versions, l.err = list(ctx, set, p.Now.Tool, u.Requirement) })
+		}
+	}
+	group.Wait()
+	report := &Report{Schema: fact.Schema, Versions: []Row{}}
+	for _, u := range usages {
+		report.add(u, listings[u.Source])
+	}
+	slices.SortFunc(report.Versions, compareRows)
+	return report
+}
+
+func list(ctx context.Context, set *source.Set, t provider.Tool, r pin.Requirement) ([]string, error) {
+	switch r.Kind {
+	case pin.Module:
+		return module.Versions(ctx, set, t, r.Source)
+	case pin.Tool:
+		return tool.Options{Get: set.File}.Versions(ctx, r.Source)
+	}
+	a, _ := provider.ParseAddress(r.Source, t) // it is in normal form
+	found, err := set.Versions(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+	return found.Versions, nil
+}
+
+func compareRows(a, b Row) int {
+	return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Source, b.Source),
+		cmp.Compare(a.Locked, b.Locked), cmp.Compare(a.Allowed, b.Allowed))
+}
+
+func (r *Report) add(u usage, l *listing) {
+	row := Row{Kind: u.Kind, Source: u.Source, Locked: u.locked, HeldBy: []Place{}}
+	if l.err != nil {
+		row.Error = fact.Report(fact.Errorf(fact.KindOf(l.err), "%s: %w", u.Source, l.err))
+	} else {
+		row.Allowed = cmp.Or(u.Newest(l.versions), u.locked)
+		row.Newest = cmp.Or(pin.Requirement{Kind: u.Kind}.Newest(l.versions), row.Allowed)
+	}
+	i := slices.IndexFunc(r.Versions, func(other Row) bool { return compareRows(row, other) == 0 })
+	if i < 0 {
+		i = len(r.Versions)
+		r.Versions = append(r.Versions, row)
+	}
+	found := &r.Versions[i]
+	if !slices.Contains(found.Roots, u.root) {
+		found.Roots = append(found.Roots, u.root)
+	}
+	for _, place := range u.places {
+		holdsBack := row.Allowed != row.Newest && !pin.Requirement{Kind: u.Kind, Constraint: place.Constraint}.Allows(row.Newest)
+		if holdsBack && !slices.Contains(found.HeldBy, place) {
+			found.HeldBy = append(found.HeldBy, place)
+		}
+	}
+}
+
+// WriteTable writes the report for people.
+func (r *Report) WriteTable(w io.Writer, t provider.Tool) error {
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "source\tlocked\tallowed\tnewest\tused by\theld back by")
+	upgradable, held := 0, 0
+	for _, row := range r.Versions {
+		var places []string
+		for _, place := range row.HeldBy {
+			places = append(places, place.String())
+		}
+		cells := []string{pin.Short(row.Source, t), row.Locked, row.Allowed, row.Newest, some(row.Roots), some(places)}
+		for i, cell := range cells {
+			cells[i] = cmp.Or(printable.Line(cell), "-")
+		}
+		fmt.Fprintln(table, strings.Join(cells, "\t"))
+		newer := pin.Requirement{Kind: row.Kind}.Newest([]string{row.Locked, row.Allowed})
+		if row.Allowed != row.Locked && newer == row.Allowed && row.Error == nil { // the locked version may be withdrawn
+			upgradable++
+		}
+		if row.Allowed != row.Newest {
+			held++
+		}
+	}
+	fmt.Fprintf(table, "Versions: %d. Upgradable with --upgrade: %d. Held back by a constraint: %d.\n", len(r.Versions), upgradable, held)
+	return table.Flush()
+}
+
+func some(names []string) string {
+	const shown = 3
+	if len(names) <= shown {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
+}

@@ -1,0 +1,118 @@
+package outdated
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/bazelbuild/buildtools/build"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/textfile"
+)
+
+// Place is where a constraint is written.
+type Place struct {
+	File       string `json:"file"` // relative to the workspace; empty if it is in a dependency, or computed
+	Line       int    `json:"line"`
+	Constraint string `json:"constraint"`
+}
+
+// String returns the place for people.
+func (p Place) String() string {
+	if p.File == "" {
+		return p.Constraint
+	}
+	return fmt.Sprintf("%s:%d (%s)", p.File, p.Line, p.Constraint)
+}
+
+// findUsages returns the versions of the selected targets, and those of the entries that no target decides on.
+func findUsages(p *pin.Planner, declared declarations) (usages []usage) {
+	for _, t := range p.Targets {
+		if !t.IsReported() || !p.Upgrade.Selects(t) || p.HandWritten {
+			continue
+		}
+		for _, use := range t.Uses {
+			usages = append(usages, usage{use.Requirement, t.Name(), cmp.Or(use.Old, use.Version), placesOf(t, use, p.Now.Files)})
+		}
+	}
+	for _, e := range p.Entries {
+		if len(p.Upgrade.Roots) == 0 && (p.HandWritten || !e.Gathered) {
+			usages = append(usages, usage{e.Requirement, pin.EntryRoot, e.Version, []Place{declared.find(e.Requirement)}})
+		}
+	}
+	return usages
+}
+
+func placesOf(t *pin.Target, use pin.Use, f pin.Files) (places []Place) {
+	if use.Kind == pin.Module {
+		return []Place{{path.Join(f.MirrorDir, use.Call.File), use.Call.Line, use.Constraint}}
+	}
+	a, _ := provider.ParseAddress(use.Source, f.Tool)
+	for _, want := range t.Config.Wants[a] {
+		places = append(places, Place{path.Join(f.MirrorDir, want.File), want.Line, want.Text})
+	}
+	return places
+}
+
+// declarations are the places of hand-written entries. Bazel does not tell an extension where its tags are.
+type declarations map[pin.Requirement]Place
+
+func (d declarations) find(r pin.Requirement) Place {
+	return cmp.Or(d[r], Place{Constraint: r.Constraint})
+}
+
+func readDeclarations(workspace, mirrorJSON string, tool provider.Tool) declarations {
+	d := declarations{}
+	files := []string{"MODULE.bazel", mirrorJSON} // JSON is a Starlark expression
+	for i := 0; i < len(files); i++ {
+		text, _ := os.ReadFile(filepath.Join(workspace, files[i]))
+		parsed, err := build.ParseModule(files[i], bytes.TrimPrefix(text, []byte(textfile.BOM)))
+		if err != nil {
+			continue
+		}
+		build.Walk(parsed, func(expr build.Expr, stack []build.Expr) {
+			literal, ok := expr.(*build.StringExpr)
+			if !ok {
+				return
+			}
+			included := strings.TrimLeft(strings.Replace(literal.Value, ":", "/", 1), "/")
+			if strings.HasSuffix(included, ".MODULE.bazel") && !slices.Contains(files, included) {
+				files = append(files, included)
+			}
+			r := declaredBy(literal.Value, stack, tool)
+			d[r] = cmp.Or(d[r], Place{files[i], literal.Start.Line, r.Constraint})
+		})
+	}
+	return d
+}
+
+// declaredBy returns what a string requires, given the expressions around it.
+func declaredBy(text string, stack []build.Expr, tool provider.Tool) pin.Requirement {
+	var attribute, tag, source string
+	for _, outer := range stack {
+		switch outer := outer.(type) {
+		case *build.CallExpr:
+			tag = path.Ext(build.NewRule(outer).Kind())
+			source = build.NewRule(outer).AttrString("source")
+		case *build.AssignExpr:
+			attribute = build.FormatString(outer.LHS)
+		}
+	}
+	tools := map[string]string{
+		"version": string(tool), "other_versions": string(tool), "tflint_version": "tflint", "tfdoc_version": "terraform-docs",
+	}
+	switch {
+	case tag == ".module" && attribute == "version":
+		return pin.ParseModule(source, text, tool)
+	case tag == ".download" && tools[attribute] != "":
+		return pin.Requirement{Kind: pin.Tool, Source: tools[attribute], Constraint: strings.TrimSpace(text)}
+	}
+	return pin.ParseProvider(text, tool)
+}

@@ -1,0 +1,110 @@
+package pin
+
+import (
+	"cmp"
+	"encoding/json"
+	"path"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
+)
+
+// Entry is a line of the mirror, or a tool, with the version that is selected for it.
+type Entry struct {
+	Requirement
+	Version  string // empty if none is recorded
+	Gathered bool   // generated from the configurations, and not written by hand
+}
+
+var selectionPrefixes = map[Kind]string{Provider: "resolve/", Module: "module/resolve/", Tool: "resolve/tool/"}
+
+// Key returns the key of the fact that selects a version for the requirement.
+func (r Requirement) Key() string {
+	return selectionPrefixes[r.Kind] + r.Source + "/" + cmp.Or(r.Constraint, "latest")
+}
+
+// parseKey reverses Key.
+func parseKey(key string) (Requirement, bool) {
+	for _, kind := range []Kind{Tool, Module, Provider} {
+		if rest, ok := strings.CutPrefix(key, selectionPrefixes[kind]); ok {
+			return Requirement{kind, path.Dir(rest), strings.TrimSuffix(path.Base(rest), "latest")}, true
+		}
+	}
+	return Requirement{}, false
+}
+
+// Selected returns the version that facts select for the requirement, or "".
+func (r Requirement) Selected(facts fact.Facts) string {
+	var selection fact.Selection
+	_ = json.Unmarshal(facts[r.Key()], &selection) // locking reports a malformed fact
+	return cmp.Or(r.exact(), selection.Version)
+}
+
+// ParseProvider reads [host/]namespace/type[:constraint]. The source is empty if that is invalid.
+func ParseProvider(text string, tool provider.Tool) Requirement {
+	source, constraint := config.SplitEntry(text)
+	a, err := provider.ParseAddress(strings.TrimSpace(source), tool)
+	if err != nil {
+		return Requirement{}
+	}
+	return Requirement{Provider, a.String(), strings.TrimSpace(constraint)}
+}
+
+// ParseModule reads the source of a call. The source is empty unless it is a registry module, as only these have versions.
+func ParseModule(text, constraint string, tool provider.Tool) Requirement {
+	source, err := module.ParseSource(text, tool)
+	if err != nil || !source.IsRegistry() {
+		return Requirement{}
+	}
+	return Requirement{Module, source.Package, strings.TrimSpace(constraint)}
+}
+
+func parseItem(item mirrorjson.Item, tool provider.Tool) Requirement {
+	if item.Module != "" {
+		return ParseModule(item.Module, item.Version, tool)
+	}
+	return ParseProvider(item.Entry, tool)
+}
+
+// EntriesOf returns the valid entries of a manifest, and those of the modules that its hand-written modules call.
+func EntriesOf(request *fact.Request, facts fact.Facts) (entries []Entry) {
+	add := func(r Requirement, selected string, gathered bool) {
+		if r.Source != "" {
+			entries = append(entries, Entry{r, cmp.Or(r.Selected(facts), selected), gathered})
+		}
+	}
+	for _, e := range request.Providers {
+		r := ParseProvider(e.Source, request.Tool)
+		if e.Version != nil {
+			r.Constraint = strings.TrimSpace(*e.Version)
+		}
+		add(r, e.Selected, e.Gathered)
+	}
+	known := module.Known(facts, request.Tool)
+	seen := map[string]bool{}
+	for queue := slices.Clone(request.Modules); len(queue) > 0; queue = queue[1:] {
+		m := queue[0]
+		if seen[m.String()] {
+			continue
+		}
+		seen[m.String()] = !m.Gathered
+		add(ParseModule(m.Source, m.Version, request.Tool), "", m.Gathered)
+		if remote := known(config.RemoteCall{Source: m.Source, Version: m.Version}); remote != nil && !m.Gathered {
+			queue = append(queue, remote.Modules...)
+		}
+	}
+	for _, t := range request.Tools {
+		add(Requirement{Tool, t.Name, strings.TrimSpace(t.Version)}, "", false)
+	}
+	return entries
+}
+
+// Short returns a source without the tool's default host.
+func Short(source string, tool provider.Tool) string {
+	return strings.TrimPrefix(source, tool.DefaultHost()+"/")
+}

@@ -1,0 +1,97 @@
+package pin
+
+import (
+	"cmp"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+)
+
+// Merge is a merge, rebase or cherry-pick that is in progress, or the merge commit at HEAD. A nil Merge recovers nothing.
+type Merge struct {
+	Base, Ours, Theirs *State
+	Committed          *State          // nil while it is in progress
+	Edited             map[string]bool // directories whose configuration has changed since that commit
+}
+
+func (m *Merge) isInProgress() bool { return m != nil && m.Committed == nil }
+
+// sides are the versions of one pin in a merge.
+type sides struct {
+	base, ours, theirs []string
+	now                []string // in the working tree
+	mixed              []string // what now can also be through Git alone, which combines the files of both sides
+}
+
+func (m *Merge) sides(now []string, read func(*State) []string) sides {
+	return sides{base: read(m.Base), ours: read(m.Ours), theirs: read(m.Theirs), now: now}
+}
+
+// winner returns the version that a merge gives a pin, or "" to leave it as it is. The side that changed the pin wins, and
+// if both did, the newer allowed version.
+func (s sides) winner(r Requirement) string {
+	both := slices.Concat(s.ours, s.theirs)
+	isChangedSince := len(common(s.now, slices.Concat(both, s.mixed))) < len(s.now)
+	switch {
+	case isChangedSince:
+		return ""
+	case slices.Equal(s.ours, s.base):
+		return cmp.Or(r.Newest(s.theirs), r.Newest(s.ours))
+	case slices.Equal(s.theirs, s.base):
+		return cmp.Or(r.Newest(s.ours), r.Newest(s.theirs))
+	}
+	return r.Newest(both)
+}
+
+// recover returns a target's pin after the merge. now is its value in the working tree, and read finds it in a commit.
+// An edit after the merge commit has the same result as after any other commit: a looser constraint moves nothing, and a
+// stricter one does not go back to the version of a side.
+func (m *Merge) recover(t *Target, use Use, now []string, read func(*State, *Target, Use) []string) []string {
+	if m == nil {
+		return now
+	}
+	pinIn := func(s *State) []string { return read(s, t, use) }
+	isReconfigured := m.Edited[t.Dir] || slices.ContainsFunc(t.Config.Local, func(call config.Call) bool { return m.Edited[call.Dir] })
+	if isReconfigured && len(now) == 1 || m.isEdited(now, pinIn) {
+		return now
+	}
+	s := m.sides(now, pinIn)
+	if t.dependsOnEntries(use) { // one side's entry and the other's lockfile can give it the version of another root
+		s.mixed = slices.Concat(m.Ours.locked[use.Source], m.Theirs.locked[use.Source])
+	}
+	if version := s.winner(use.Requirement); version != "" {
+		return only(version)
+	}
+	return now
+}
+
+// isEdited reports whether a pin has changed since the merge was committed. A commit whose files contradict each other
+// tells nothing about that.
+func (m *Merge) isEdited(now []string, read func(*State) []string) bool {
+	isConflict := len(now) > 1
+	if m.Committed == nil || !m.Committed.isComplete || isConflict {
+		return false
+	}
+	committed := read(m.Committed)
+	return len(committed) > 0 && !slices.Equal(now, committed)
+}
+
+// Selections returns the entries whose versions the merge changes or supplies, by the keys of their facts.
+func (m *Merge) Selections(entries []Entry) map[string]string {
+	selections := map[string]string{}
+	if m == nil {
+		return selections
+	}
+	for _, e := range entries {
+		isNewer := m.Committed != nil && m.Ours.Facts[e.Key()] == nil && m.Theirs.Facts[e.Key()] == nil
+		isEdited := m.isEdited(only(e.Version), func(s *State) []string { return only(e.Selected(s.Facts)) })
+		if isNewer || isEdited {
+			continue
+		}
+		s := m.sides(only(e.Version), func(s *State) []string { return s.selected(e.Requirement, entries) })
+		if version := s.winner(e.Requirement); version != "" && version != e.Version {
+			selections[e.Key()] = version
+		}
+	}
+	return selections
+}

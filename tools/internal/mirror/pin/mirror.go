@@ -1,0 +1,191 @@
+package pin
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+)
+
+// Mirror is what mirror_json and the facts must say for every target to get its versions.
+//
+// The file has an entry for each constraint, and a fact selects its version. Only where that is not enough does the file
+// get a pin: an entry for one version, which names the targets that use it.
+type Mirror struct {
+	Required   *config.Result
+	Pins       []mirrorjson.Item
+	Selections map[string]string // versions, by the keys of their facts
+}
+
+// MirrorOptions say what a Mirror keeps besides the chosen versions.
+type MirrorOptions struct {
+	Partial    bool     // something could not be read, and may rely on any selection or pin
+	Retained   []string // entries that the file has for the state of roots
+	KeepListed bool     // a version that a root lists stays even if nothing requires it
+	PinAll     bool     // selections cannot be recorded, as with a Bazel without facts
+	PinUnnamed bool     // pin where several versions are mirrored, and nothing else tells which of them a directory has
+}
+
+// Mirror derives the mirror from the chosen versions.
+func (p *Planner) Mirror(o MirrorOptions) Mirror {
+	handWritten := p.handWrittenSelections()
+	if p.HandWritten {
+		return Mirror{Selections: handWritten}
+	}
+	b := mirrorBuilder{options: o, targets: p.Targets, now: p.Now, entries: p.Entries, locked: p.workspace, failed: p.failed}
+	return b.build(handWritten)
+}
+
+// handWrittenSelections returns what a merge or a requested version changes about entries that no target decides on.
+func (p *Planner) handWrittenSelections() map[string]string {
+	recovered := p.Merge.Selections(p.Entries)
+	selections := map[string]string{}
+	for _, e := range p.Entries {
+		if !p.isHandWritten(e) || e.exact() != "" {
+			continue
+		}
+		version := recovered[e.Key()]
+		if isUpgraded := p.Upgrade.names(e.Source) && len(p.Upgrade.Roots) == 0; isUpgraded {
+			requested := p.Upgrade.Sources[e.Source]
+			if requested == "" {
+				continue // locking selects the newest
+			}
+			version = cmp.Or(e.Newest(only(requested)), version, e.Version)
+		}
+		if version != "" {
+			selections[e.Key()] = version
+		}
+	}
+	return selections
+}
+
+// mirrorBuilder derives a generated mirror from targets whose versions are chosen.
+type mirrorBuilder struct {
+	options MirrorOptions
+	targets []*Target
+	now     *State
+	entries []Entry // of the manifest
+	locked  versionSets
+	failed  map[string]error // by source
+}
+
+// build returns the mirror, given the selections of hand-written entries.
+func (b mirrorBuilder) build(handWritten map[string]string) Mirror {
+	dirs, users := b.gathered()
+	required := config.Merge(dirs, b.now.Tool)
+
+	// Selections change only for a source that moves, or that needs a pin: another selection may spare that.
+	unsettled := moved(b.targets)
+	draft, _ := b.selectEntries(users, unsettled, handWritten)
+	for _, item := range b.pins(draft) {
+		unsettled[parseItem(item, b.now.Tool).Source] = true
+	}
+	entries, selections := b.selectEntries(users, unsettled, handWritten)
+	m := Mirror{Required: required, Pins: b.pins(entries), Selections: selections}
+	for _, item := range m.Pins {
+		if item.Module != "" {
+			m.Selections[parseItem(item, b.now.Tool).Key()] = item.Version
+		}
+	}
+	return m
+}
+
+// gathered returns the configurations that mirror_json has entries for, and the versions in use for each entry.
+func (b mirrorBuilder) gathered() (dirs []*config.Directory, users map[Requirement][]string) {
+	users = map[Requirement][]string{}
+	for _, t := range b.targets {
+		if !t.Gathered || !t.IsValid() {
+			continue
+		}
+		dir := *t.Config
+		dir.Locked = map[string]string{}
+		for _, use := range t.Uses {
+			if b.now.hasExactEntry(t, use) {
+				dir.Locked[use.Source] = use.Version
+				use.Constraint = use.Version
+			}
+			users[use.Requirement] = append(users[use.Requirement], only(use.Version)...)
+		}
+		dirs = append(dirs, &dir)
+	}
+	return dirs, users
+}
+
+// hasExactEntry reports whether a directory's entry is the version of its lock file instead of its constraint. A file
+// that Git ignores creates no such entry, because other checkouts could not reproduce it.
+func (s *State) hasExactEntry(t *Target, use Use) bool {
+	if use.Kind != Provider || use.Version == "" {
+		return false
+	}
+	isLocked := t.Config.Locked[use.Source] == use.Version || t.MovesLock()
+	if t.IgnoresLock && !t.WritesLock {
+		return isLocked && s.hadExactEntry(t, use)
+	}
+	return t.WritesLock || isLocked
+}
+
+// selectEntries returns all entries of the mirror except pins, and the selections with those of the gathered entries.
+func (b mirrorBuilder) selectEntries(
+	users map[Requirement][]string, unsettled map[string]bool, handWritten map[string]string,
+) (entries []Entry, selections map[string]string) {
+	for r, versions := range users {
+		mayChange := unsettled[r.Source] && !b.options.Partial && b.failed[r.Source] == nil
+		entries = append(entries, Entry{r, b.selection(r, versions, mayChange), true})
+	}
+	for _, e := range b.entries {
+		_, isSelected := users[e.Requirement]
+		mayBeNeeded := b.options.Partial && e.Gathered && !b.now.isPin(e.Requirement)
+		switch {
+		case isSelected:
+		case !e.Gathered:
+			e.Version = cmp.Or(handWritten[e.Key()], e.Version)
+			entries = append(entries, e)
+		case mayBeNeeded:
+			entries = append(entries, e)
+		}
+	}
+	for _, text := range b.options.Retained {
+		r := ParseProvider(text, b.now.Tool)
+		entries = append(entries, Entry{r, r.Constraint, true})
+	}
+	selections = maps.Clone(handWritten)
+	for _, e := range entries {
+		if e.Gathered && e.Version != "" && e.exact() == "" {
+			selections[e.Key()] = e.Version
+		}
+	}
+	return entries, selections
+}
+
+// selection returns the version of a gathered entry. The recorded one stays while a target of that entry uses it.
+func (b mirrorBuilder) selection(r Requirement, used []string, mayChange bool) string {
+	recorded := r.Newest(only(r.Selected(b.now.Facts)))
+	if recorded != "" && (!mayChange || slices.Contains(used, recorded)) {
+		return recorded
+	}
+	return cmp.Or(r.Newest(used), recorded)
+}
+
+// moved returns the sources of which a target changes its version, or was asked to.
+func moved(targets []*Target) map[string]bool {
+	sources := map[string]bool{}
+	for _, t := range targets {
+		for _, use := range t.Uses {
+			if use.Cause == ByUpgrade || use.Old != "" && use.Old != use.Version {
+				sources[use.Source] = true
+			}
+		}
+	}
+	return sources
+}
+
+// Moves reports whether any target changes a version, or was asked to.
+func (p *Planner) Moves() bool { return len(moved(p.Targets)) > 0 }
+
+// IsNewest reports whether a selection is what the registry has just listed as the newest allowed provider version.
+func (p *Planner) IsNewest(key, version string) bool {
+	r, _ := parseKey(key)
+	return r.Kind == Provider && p.published[r] == version
+}

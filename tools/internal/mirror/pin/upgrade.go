@@ -1,0 +1,136 @@
+package pin
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/mirror/module"
+)
+
+// Upgrade is what --upgrade and --root ask for. The zero value moves nothing.
+type Upgrade struct {
+	All     bool
+	Sources map[string]string // the wanted version of each source; empty: the newest allowed
+	Roots   []string          // absolute target patterns, of which those with a leading "-" subtract; none: every target
+}
+
+// IsRequested reports whether anything is to be upgraded.
+func (u Upgrade) IsRequested() bool { return u.All || len(u.Sources) > 0 }
+
+func (u Upgrade) names(source string) bool {
+	_, named := u.Sources[source]
+	return u.All || named
+}
+
+// Selects reports whether the patterns select a target.
+func (u Upgrade) Selects(t *Target) bool {
+	selected := len(u.Roots) == 0 || strings.HasPrefix(u.Roots[0], "-")
+	for _, pattern := range u.Roots {
+		if rest, subtracts := strings.CutPrefix(pattern, "-"); matches(rest, t) {
+			selected = !subtracts
+		}
+	}
+	return selected
+}
+
+// matches applies a target pattern. A package stands for all its targets.
+func matches(pattern string, t *Target) bool {
+	wantedPackage, wantedName, _ := strings.Cut(strings.TrimPrefix(pattern, "//"), ":")
+	pkg, name, hasName := strings.Cut(strings.TrimPrefix(t.Name(), "//"), ":")
+	if above, isRecursive := strings.CutSuffix(wantedPackage, "..."); isRecursive {
+		return strings.HasPrefix(pkg+"/", above)
+	}
+	isNamed := !hasName || slices.Contains([]string{"", "all", "*", name}, wantedName)
+	return isNamed && path.Clean(pkg) == path.Clean(wantedPackage)
+}
+
+// moves reports whether a target is to get another version of a source. A module moves with any of its roots, so that its
+// tests cover the new version, unless that would move a root which is not selected and shares no lock file.
+func (u Upgrade) moves(t *Target, source string) bool {
+	if !u.names(source) {
+		return false
+	}
+	return u.Selects(t) || slices.ContainsFunc(t.Roots, func(root *Target) bool {
+		isBound := root.follows() || t.sharesLock(source)
+		return u.Selects(root) && (isBound || !t.servesUnlisted())
+	})
+}
+
+// CheckPatterns fails for a pattern that matches nothing, which is probably a typo.
+func (u Upgrade) CheckPatterns(targets []*Target) error {
+	for _, pattern := range u.Roots {
+		if !slices.ContainsFunc(targets, func(t *Target) bool { return matches(strings.TrimPrefix(pattern, "-"), t) }) {
+			return fmt.Errorf("--root=%s matches no root module. For roots in a macro or comprehension, name their tf_module", pattern)
+		}
+	}
+	return nil
+}
+
+// CheckUpgrade fails if the chosen versions do not fulfil the request. The warnings name targets that stay behind.
+func (p *Planner) CheckUpgrade() (warnings []string, err error) {
+	for _, source := range slices.Sorted(maps.Keys(p.Upgrade.Sources)) {
+		version := p.Upgrade.Sources[source]
+		isScoped := len(p.Upgrade.Roots) > 0
+		cannotFail := version == "" && !isScoped
+		if cannotFail || p.failed[source] != nil {
+			continue
+		}
+		isTaken, behind := p.uptake(source, version)
+		flag := "--upgrade=" + strings.TrimSuffix(module.Shown(Short(source, p.Now.Tool))+":"+version, ":")
+		missesSelectedRoot := isScoped && len(behind) > 0
+		if !isTaken || missesSelectedRoot {
+			return nil, fmt.Errorf("%s: %s", flag, cmp.Or(strings.Join(behind, "; "), "no selected root module or entry allows it"))
+		}
+		for _, reason := range behind {
+			warnings = append(warnings, flag+": "+reason+", and stays as it is")
+		}
+	}
+	return warnings, p.checkLasts()
+}
+
+// uptake reports whether any selected target or entry takes an upgrade, and why other targets do not.
+func (p *Planner) uptake(source, version string) (isTaken bool, behind []string) {
+	isScoped := len(p.Upgrade.Roots) > 0
+	fits := func(r Requirement) bool { return r.Source == source && (version == "" || r.Allows(version)) }
+	if !isScoped {
+		isTaken = slices.ContainsFunc(p.Entries, func(e Entry) bool { return p.isHandWritten(e) && fits(e.Requirement) })
+	}
+	if p.HandWritten {
+		return isTaken, nil
+	}
+	for _, t := range p.Targets {
+		i := slices.IndexFunc(t.Uses, func(use Use) bool { return use.Source == source })
+		isAsked := p.Upgrade.Selects(t) && (isScoped || t.IsReported())
+		switch {
+		case i < 0 || !isAsked:
+		case t.keeps(t.Uses[i].Requirement, p.Now.Tool):
+			behind = append(behind, t.Name()+" keeps its version, as with a `# keep` comment")
+		case slices.ContainsFunc(t.Uses, func(use Use) bool { return fits(use.Requirement) }):
+			isTaken = true
+		default:
+			behind = append(behind, fmt.Sprintf("%s requires %q", t.Name(), t.Uses[i].Constraint))
+		}
+	}
+	return isTaken, behind
+}
+
+// checkLasts fails for a request that the next run would take for a side of the merge, and undo.
+func (p *Planner) checkLasts() error {
+	for _, t := range p.Targets {
+		for _, use := range t.Uses {
+			if use.Cause != ByUpgrade {
+				continue
+			}
+			next := highest(p.Merge.recover(t, use, only(use.Version), (*State).pinned))
+			if next != use.Version {
+				return fmt.Errorf("the merge gives %s %s %s. Run sync or the lock target and commit, then request %s",
+					t.Name(), Short(use.Source, p.Now.Tool), next, use.Version)
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,164 @@
+// Package resolve is the pipeline that every command runs: select a version for each entry, locate its packages, verify
+// the publisher's signed list, and record what was found as facts.
+//
+// What the recorded facts answer is not asked. All requests of a step are in flight together, so a cold run takes three
+// round trips: version lists, download answers, signed lists. With c constrained sources, p versions and q platforms it
+// makes c + p·q + 2p requests.
+//
+// A failure stays with its entry, or with one platform of it, and leaves no fact.
+package resolve
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/source"
+	"rules_tf_mirror/tools/internal/mirror/trust"
+)
+
+// Options say what to resolve and with what.
+type Options struct {
+	Request *fact.Request // its Facts are what is recorded
+	Source  *source.Set
+	// Reuse reports whether a recorded fact may answer. If not, its question is asked again, and the answer must not
+	// contradict the fact. nil: all may.
+	Reuse func(key string) bool
+	// Recheck applies the policy to reused facts too.
+	Recheck bool
+	// Signers are the facts that name the signers of a source if Request.Facts do not: those of an earlier revision of
+	// the lockfile.
+	Signers fact.Facts
+	Step    func(text string) // is told what begins, for people who wait; nil: nobody
+}
+
+// Result is what Run found out.
+type Result struct {
+	Entries  []*Entry   // one for each entry of the request
+	Releases []*Release // each version once, in the order of the entries
+	Facts    fact.Facts // every fact that answers the request, old and new
+	Warnings []string
+}
+
+// Entry is one entry of the request with its answer.
+type Entry struct {
+	fact.Entry
+	Address    provider.Address
+	Constraint provider.Constraint
+	Release    *Release // nil if no version could be selected
+	Err        error    // why the entry has no answer; that of Release if it failed
+
+	selected provider.Version
+	listing  *source.Listing // nil unless it was asked for
+}
+
+// Release is one version of a provider. Several entries may select the same one.
+type Release struct {
+	Source   provider.Address
+	Version  provider.Version
+	Packages map[provider.Platform]fact.Package    // as recorded or answered, Unavailable included
+	Failed   map[provider.Platform]error           // platforms without a package that can be used
+	Answers  map[provider.Platform]*source.Package // of platforms that were asked for in this run
+	Verdict  trust.Verdict                         // has Verified unless the version failed
+	Err      error                                 // why all of the version failed
+
+	recorded *fact.Verified               // nil if the version was never verified
+	verified map[provider.Platform]string // hashes that need not be verified again
+	evidence trust.Input                  // what the verdict is based on, if it was made in this run
+}
+
+// String names the version in messages.
+func (r *Release) String() string { return r.Source.String() + " " + r.Version.String() }
+
+// SHA256 returns the hashes of the packages that there are.
+func (r *Release) SHA256() map[provider.Platform]string {
+	hashes := map[provider.Platform]string{}
+	for platform, p := range r.Packages {
+		if !p.Unavailable {
+			hashes[platform] = p.SHA256
+		}
+	}
+	return hashes
+}
+
+// run is the state of one Run.
+type run struct {
+	Options
+	policy trust.Policy
+	locks  []*lockfile.DependencyLock // provider_locks
+	result *Result
+}
+
+// Run resolves a request. The error says that the request as a whole cannot be answered, or is the cause of ctx's end.
+// What goes wrong with one provider is in the result.
+func Run(ctx context.Context, o Options) (*Result, error) {
+	policy, err := trust.ParsePolicy(o.Request.Policy, o.Request.Tool)
+	if err != nil {
+		return nil, err
+	}
+	r := &run{Options: o, policy: policy, result: &Result{Facts: fact.Facts{}}}
+	r.readEntries()
+	r.readProviderLocks()
+
+	r.selectVersions(ctx)
+	r.locatePackages(ctx)
+	r.verifyReleases(ctx)
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
+	r.record()
+	return r.result, nil
+}
+
+// Select only selects a version for each entry. One that cannot be selected has an error.
+func Select(ctx context.Context, o Options) []*Entry {
+	r := &run{Options: o, result: &Result{Facts: fact.Facts{}}}
+	r.readEntries()
+	r.selectVersions(ctx)
+	return r.result.Entries
+}
+
+// Selected returns the version that was selected; ok is false if there is none.
+func (e *Entry) Selected() (v provider.Version, ok bool) { return e.selected, e.Err == nil }
+
+// readEntries parses the entries. What cannot be read is the error of its entry, not of the request.
+func (r *run) readEntries() {
+	for _, entry := range r.Request.Providers {
+		e := &Entry{Entry: entry}
+		r.result.Entries = append(r.result.Entries, e)
+		var err error
+		if e.Address, err = provider.ParseAddress(entry.Source, r.Request.Tool); err != nil {
+			e.Err = fact.Errorf(fact.BadAddress, "%w", err)
+		} else if entry.Version != nil {
+			if e.Constraint, err = provider.ParseConstraint(*entry.Version); err != nil {
+				e.Err = fact.Errorf(fact.BadConstraint, "%s: %w", entry.Source, err)
+			}
+		}
+	}
+}
+
+// reuse reports whether a recorded fact may answer.
+func (r *run) reuse(key string) bool { return r.Reuse == nil || r.Reuse(key) }
+
+// begin tells people who wait what is done now and how often, as in "locating %d packages".
+func (r *run) begin(step string, count int) {
+	if count > 0 && r.Step != nil {
+		r.Step(fmt.Sprintf(step, count))
+	}
+}
+
+func (r *run) warn(format string, args ...any) {
+	r.result.Warnings = append(r.result.Warnings, fmt.Sprintf(format, args...))
+}
+
+// parallel calls do for all items at once and waits.
+func parallel[T any](items []T, do func(T)) {
+	var group sync.WaitGroup
+	for _, item := range items {
+		group.Go(func() { do(item) })
+	}
+	group.Wait()
+}

@@ -1,0 +1,140 @@
+package resolve
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+)
+
+// selectVersions finds the version of each entry: its own if it is exact, the recorded one, the one that the provider
+// had under a constraint that is gone, or the newest listed one that the constraint allows.
+func (r *run) selectVersions(ctx context.Context) {
+	var open []*Entry
+	for _, e := range r.result.Entries {
+		if e.Err != nil {
+			continue
+		}
+		exact, isExact := e.Constraint.Exact()
+		recorded, isRecorded, err := r.Request.Facts.Selected(e.Address, e.Constraint)
+		switch {
+		case isExact && exact.IsUnspecified():
+			e.Err = fact.Errorf(fact.NoMatchingVersion,
+				"version 0.0.0 is never selected, as in terraform and tofu; use another version")
+		case isExact:
+			e.selected = exact
+		case err != nil:
+			e.Err = err
+		case isRecorded && r.reuse(fact.ResolveKey(e.Address, e.Constraint)):
+			e.selected = recorded
+		default:
+			open = append(open, e)
+		}
+	}
+	open = r.selectKept(open)
+	r.begin("selecting %d versions", len(open))
+	parallel(open, func(e *Entry) { e.listing, e.Err = r.Source.Versions(ctx, e.Address) })
+	for _, e := range open {
+		if e.Err == nil {
+			r.selectNewest(e)
+		}
+	}
+}
+
+// selectKept keeps versions: if a constraint was edited and still allows the provider's version, that version stays, as
+// with terraform. It returns the entries that still need one.
+func (r *run) selectKept(open []*Entry) []*Entry {
+	edited := map[provider.Address][]*Entry{}
+	for _, e := range open {
+		if r.reuse(fact.ResolveKey(e.Address, e.Constraint)) {
+			edited[e.Address] = append(edited[e.Address], e)
+		}
+	}
+	for a, entries := range edited {
+		inUse := func(key string, v provider.Version) bool {
+			return slices.ContainsFunc(r.result.Entries, func(other *Entry) bool {
+				return other.Address == a && other.Err == nil &&
+					(fact.ResolveKey(other.Address, other.Constraint) == key || key == "" && other.selected == v)
+			})
+		}
+		var constraints []provider.Constraint
+		for _, e := range entries {
+			constraints = append(constraints, e.Constraint)
+		}
+		for i, version := range provider.KeepVersions(r.Request.Facts.FormerVersions(a, inUse), constraints) {
+			entries[i].selected = version
+		}
+	}
+	return slices.DeleteFunc(open, func(e *Entry) bool { return !e.selected.IsUnspecified() })
+}
+
+func (r *run) selectNewest(e *Entry) {
+	r.result.Warnings = append(r.result.Warnings, e.listing.Warnings...)
+	s := provider.Select(e.listing.Versions, e.Constraint)
+	if len(s.Skipped) > 0 {
+		r.warn("%s: the list of versions has %d entries that are not versions, such as %q; skipped",
+			e.Address, len(s.Skipped), s.Skipped[0])
+	}
+	if e.selected = s.Version; !s.OK {
+		e.Err = noMatch(e, s)
+	}
+}
+
+// noMatch explains that the constraint allows no listed version.
+func noMatch(e *Entry, s provider.Selection) error {
+	if s.Listed == 0 {
+		return fact.Errorf(fact.NoMatchingVersion, "no version of %s is listed", e.Address)
+	}
+	hint := "change the constraint"
+	if len(s.Prereleases) > 0 &&
+		(s.Newest[0].IsPrerelease() || e.Constraint.Allows(s.Prereleases[0].Release())) {
+		hint = fmt.Sprintf("a prerelease is selected by its exact version only: write %q",
+			e.Address.String()+":"+s.Prereleases[0].String())
+	}
+	return fact.Errorf(fact.NoMatchingVersion, "none of %d listed versions matches %q; the newest listed: %s; %s",
+		s.Listed, e.Constraint, join(s.Newest), hint)
+}
+
+// warnLacking says that the newest matching version has no package for some platforms, and which version still has one.
+func (r *run) warnLacking(e *Entry) {
+	if e.listing == nil {
+		return
+	}
+	lacking := map[string][]provider.Platform{} // by the newest version that has them
+	for _, platform := range r.Request.Platforms {
+		if !e.Release.Packages[platform].Unavailable {
+			continue
+		}
+		var having []string
+		for version, platforms := range e.listing.Platforms() {
+			if slices.Contains(platforms, platform) && version != e.selected.String() { // the registry has just denied that
+				having = append(having, version)
+			}
+		}
+		newest := ""
+		if s := provider.Select(having, e.Constraint); s.OK {
+			newest = s.Version.String()
+		}
+		lacking[newest] = append(lacking[newest], platform)
+	}
+	for _, newest := range slices.Sorted(maps.Keys(lacking)) {
+		older := ""
+		if newest != "" {
+			older = "; the newest version that has one is " + newest
+		}
+		r.warn("%s: version %s was selected and has no package for %s%s",
+			e.Label(), e.selected, join(lacking[newest]), older)
+	}
+}
+
+func join[T fmt.Stringer](items []T) string {
+	var texts []string
+	for _, item := range items {
+		texts = append(texts, item.String())
+	}
+	return strings.Join(texts, ", ")
+}

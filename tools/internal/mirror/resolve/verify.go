@@ -1,0 +1,183 @@
+package resolve
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/source"
+	"rules_tf_mirror/tools/internal/mirror/trust"
+)
+
+// verifyReleases has package trust judge each version with a package whose hash was not verified before.
+func (r *run) verifyReleases(ctx context.Context) {
+	var open []*Release
+	for _, release := range r.result.Releases {
+		switch {
+		case release.Err != nil:
+		case release.isVerified():
+			if release.Err = r.recheck(release); release.Err == nil {
+				release.Verdict.Verified = release.recorded
+			}
+		default:
+			open = append(open, release)
+		}
+	}
+	r.begin("verifying %d versions", len(open))
+	parallel(open, func(release *Release) { r.verify(ctx, release) })
+
+	// Each was judged by the signers that were known before. A version without a signature is now held against those
+	// of the other versions, as the next run would do it.
+	for _, release := range open {
+		if release.Err == nil && !release.Verdict.Verified.Tier.Signed() {
+			if signers := r.signersInUse(release.Source); signers != nil {
+				release.evidence.Signers = signers
+				release.judge(ctx)
+			}
+		}
+	}
+	for _, release := range open {
+		r.result.Warnings = append(r.result.Warnings, release.Verdict.Warnings...)
+	}
+}
+
+// recheck applies the policy to a version that was verified before, if Recheck is set.
+func (r *run) recheck(release *Release) error {
+	if !r.Recheck || release.recorded == nil {
+		return nil
+	}
+	signers, err := r.signersBefore(release.Source)
+	if err != nil {
+		return err
+	}
+	return trust.CheckRecorded(trust.Input{
+		Source: release.Source, Tool: r.Request.Tool, Version: release.Version, Packages: release.SHA256(),
+		Locks: r.lockedHashes(release), Signers: signers, Recorded: release.recorded, Policy: r.policy,
+	})
+}
+
+// isVerified reports whether the hashes of all packages were verified before.
+func (r *Release) isVerified() bool {
+	for platform, hash := range r.SHA256() {
+		if r.verified[platform] != hash {
+			return false
+		}
+	}
+	return true
+}
+
+// verify fetches the signed list of a version and judges it.
+func (r *run) verify(ctx context.Context, release *Release) {
+	signers, err := r.signersBefore(release.Source)
+	if err != nil {
+		release.Err = err
+		return
+	}
+	// A mirror knows neither keys nor signed lists. Its answer counts only if no platform comes from a registry.
+	var answer *source.Package
+	for _, platform := range r.Request.Platforms {
+		if next := release.Answers[platform]; next != nil && (answer == nil || answer.Mirror != "") {
+			answer = next
+		}
+	}
+	sums, signature, err := r.Source.SignedList(ctx, answer)
+	if err != nil {
+		advice := ""
+		if r.Request.DownloaderConfig == "" {
+			advice = "\nIf this host is reachable only through an artifact proxy, pass Bazel's downloader " +
+				"configuration: tf.download(downloader_config = \"//:downloader.cfg\")"
+		}
+		release.Err = fact.Errorf(fact.KindOf(err), "the signed list of checksums cannot be fetched: %w%s", err, advice)
+		return
+	}
+	release.evidence = trust.Input{
+		Source: release.Source, Tool: r.Request.Tool, Version: release.Version,
+		Keys: answer.Keys, Sums: sums, Signature: signature, Mirror: answer.Mirror,
+		Locks: r.lockedHashes(release), Signers: signers, Recorded: r.contentBefore(release),
+		Policy: r.policy, Now: time.Now(),
+	}
+	release.judge(ctx)
+}
+
+// judge has package trust decide. A package that contradicts the signed list fails alone.
+func (r *Release) judge(ctx context.Context) {
+	r.evidence.Packages = r.SHA256()
+	r.Verdict = trust.Decide(ctx, r.evidence)
+	if r.Verdict.Err != nil {
+		r.Err = r.Verdict.Err
+		return
+	}
+	for platform, err := range r.Verdict.Packages {
+		r.Failed[platform] = err
+		delete(r.Packages, platform)
+	}
+}
+
+// contentBefore returns the hashes that are recorded for a version. If it was never verified, those of its package/
+// facts count: other content than recorded is never taken silently.
+func (r *run) contentBefore(release *Release) *fact.Verified {
+	if release.recorded != nil {
+		return release.recorded
+	}
+	before := &fact.Verified{ZH: map[provider.Platform]string{}, Tier: fact.UnsignedTier}
+	for _, platform := range r.Request.Platforms {
+		if p, ok, _ := r.Request.Facts.Package(release.Source, release.Version, platform); ok && !p.Unavailable {
+			before.ZH[platform] = p.SHA256
+		}
+	}
+	if len(before.ZH) == 0 {
+		return nil
+	}
+	return before
+}
+
+// signersBefore returns who signed a source before this run, nil if that is not known.
+func (r *run) signersBefore(a provider.Address) (*fact.Signer, error) {
+	recorded, err := r.Request.Facts.Signer(a)
+	if err != nil || recorded != nil && len(recorded.Fingerprints) > 0 {
+		return recorded, err
+	}
+	earlier, err := r.Signers.Signer(a)
+	return cmp.Or(earlier, recorded), err
+}
+
+// signersInUse returns who signed the versions of a source that are accepted, nil if nobody did.
+func (r *run) signersInUse(a provider.Address) *fact.Signer {
+	var signers *fact.Signer
+	for _, release := range r.result.Releases {
+		if v := release.Verdict.Verified; release.Source == a && v != nil && v.Signer != "" {
+			signers = signers.With(v.Signer, v.Tier)
+		}
+	}
+	return signers
+}
+
+// readProviderLocks reads the dependency locks whose hashes vouch for versions that nobody signs. One that is missing
+// or cannot be read vouches for nothing, and a warning says so: the run may be the one that is to write it.
+func (r *run) readProviderLocks() {
+	for _, path := range r.Request.ProviderLocks {
+		lock, err := lockfile.ReadDependencyLock(path, r.Request.Tool)
+		switch {
+		case err != nil:
+			r.warn("provider_locks: ignoring an invalid file: %v", err)
+		case lock.Missing:
+			r.warn("provider_locks: there is no file %s", path)
+		default:
+			r.locks = append(r.locks, lock)
+		}
+	}
+}
+
+// lockedHashes returns the entries of provider_locks for a version.
+func (r *run) lockedHashes(release *Release) []lockfile.Locked {
+	var found []lockfile.Locked
+	for _, lock := range r.locks {
+		if entry, ok := lock.Find(release.Source); ok && entry.Version == release.Version {
+			found = append(found, entry)
+		}
+	}
+	return found
+}

@@ -1,0 +1,149 @@
+package source
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/client"
+)
+
+// maxPackage is the size that a package may have.
+const maxPackage = 8 << 30
+
+// fetcher brings a package into dir. want is its SHA-256, empty to take any content. Errors are those of
+// client.Download.
+type fetcher func(ctx context.Context, dir, want string, progress client.Progress) (*client.File, error)
+
+// fileRequest returns a request for what an answer names: a package, a signed list or a signature. The tool's version
+// is not sent, and the token only if the file is on the server's own host and that asks for a login.
+func (s *server) fileRequest(u *url.URL, publicOnly bool) client.Request {
+	r := client.Request{
+		URL: u, Header: http.Header{"User-Agent": {s.userAgent()}}, File: true, PublicOnly: publicOnly, Redirects: 10,
+	}
+	if client.SameOrigin(u, &url.URL{Scheme: "https", Host: s.host}) {
+		r.Token = s.token.Reveal()
+	}
+	return r
+}
+
+// download returns how to fetch a package from a URL. OpenTofu tries as often.
+func (s *server) download(u *url.URL, publicOnly bool) fetcher {
+	r := s.fileRequest(u, publicOnly)
+	r.Retries, r.MaxBytes = 2, maxPackage
+	return func(ctx context.Context, dir, want string, progress client.Progress) (*client.File, error) {
+		return s.client.Download(ctx, r, dir, want, progress)
+	}
+}
+
+// copyFrom returns how to fetch a package from elsewhere than a URL. name is for messages.
+func copyFrom(name string, open func(context.Context) (io.ReadCloser, error)) fetcher {
+	return func(ctx context.Context, dir, want string, progress client.Progress) (*client.File, error) {
+		content, err := open(ctx)
+		if err != nil {
+			return nil, err
+		}
+		defer content.Close()
+		return client.Save(content, -1, name, dir, want, progress)
+	}
+}
+
+// Recorded returns a package as Package does, from a recorded fact, without asking.
+func (s *Set) Recorded(a provider.Address, v provider.Version, p provider.Platform, f fact.Package) *Package {
+	pkg := &Package{Fact: f, question: question{a, v, p}}
+	if u, err := url.Parse(f.DownloadURL); err == nil && f.DownloadURL != "" && !f.Ephemeral {
+		pkg.fetch = func(ctx context.Context, dir, want string, progress client.Progress) (*client.File, error) {
+			// The address was checked before it was recorded, and Bazel requests it too. So nobody else named it.
+			server := &server{session: s.configured().session}
+			return server.download(u, false)(ctx, dir, want, progress)
+		}
+	}
+	return pkg
+}
+
+// Download brings the package's zip into dir. It must have the SHA-256 of pkg.Fact. If its address is not known in
+// full, or is dead, the source is asked for it once more. An error of the local disk is no *fact.Error.
+func (s *Set) Download(ctx context.Context, pkg *Package, dir string, progress client.Progress) (*client.File, error) {
+	if pkg.fetch != nil {
+		file, err := pkg.fetch(ctx, dir, pkg.Fact.SHA256, progress)
+		if !isDead(err) {
+			return file, packageError(ctx, pkg.question, err)
+		}
+		s.packages.Forget(pkg.question)
+	}
+	now, err := s.locateAgain(ctx, pkg)
+	if err != nil {
+		return nil, err
+	}
+	file, err := now.fetch(ctx, dir, pkg.Fact.SHA256, progress)
+	return file, packageError(ctx, pkg.question, err)
+}
+
+// locateAgain asks where a package is now. The answer must name the same content.
+func (s *Set) locateAgain(ctx context.Context, known *Package) (*Package, error) {
+	q := known.question
+	pkg, err := s.Package(ctx, q.address, q.version, q.platform)
+	switch {
+	case err != nil && fact.KindOf(err) == fact.NoPackage:
+		return nil, fact.Errorf(fact.ContentChanged, "%s was published with sha256 %s and is no longer available\n"+
+			"Contact the publisher. The recorded fact remains usable while a cache has the package", q, known.Fact.SHA256)
+	case err != nil:
+		return nil, err
+	case pkg.Fact.SHA256 != known.Fact.SHA256:
+		return nil, fact.Errorf(fact.ContentChanged, "checksum mismatch for %s\nrecorded: sha256 %s\nnow:      sha256 %s\n"+
+			"A published version must not change. Contact the publisher",
+			q, known.Fact.SHA256, pkg.Fact.SHA256)
+	}
+	return pkg, nil
+}
+
+// isDead reports whether a new address may help.
+func isDead(err error) bool {
+	var refused *client.Error
+	if errors.As(err, &refused) {
+		switch refused.Status {
+		case http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound, http.StatusGone:
+			return true
+		}
+	}
+	return false
+}
+
+// packageError names the package in the error of a fetcher.
+func packageError(ctx context.Context, q question, err error) error {
+	var known *fact.Error
+	var mismatch *client.HashError
+	if errors.As(err, &mismatch) {
+		return fact.Errorf(fact.WrongChecksum, "%s: %w\n"+
+			"The download was discarded. If this persists, report the mismatch to the publisher", q, err)
+	}
+	if err = fileError(ctx, err); errors.As(err, &known) {
+		return fact.Errorf(known.Kind, "%s: %w", q, err)
+	}
+	return err
+}
+
+// fileError gives a failed request for a file its kind. Other errors stay as they are.
+func fileError(ctx context.Context, err error) error {
+	var refused *client.Error
+	switch {
+	case err != nil && ctx.Err() != nil:
+		return context.Cause(ctx)
+	case !errors.As(err, &refused):
+		return err
+	}
+	kind := fact.BadResponse
+	switch status := refused.Status; {
+	case status == 0, status >= 500, status == http.StatusTooManyRequests:
+		kind = fact.Unreachable
+	case status == http.StatusUnauthorized, status == http.StatusForbidden:
+		kind = fact.Unauthorized
+	case status == http.StatusNotFound, status == http.StatusGone:
+		kind = fact.NotFound
+	}
+	return fact.Errorf(kind, "%w", err)
+}

@@ -1,0 +1,94 @@
+package tool
+
+import (
+	"encoding/json"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+)
+
+// publisher says where the releases of a tool are. {version}, {os} and {arch} stand for those of a file, and {tar} for
+// "zip" on Windows and "tar.gz" elsewhere.
+type publisher struct {
+	index     string                         // address of the list of versions; empty: only exact versions can be had
+	versions  func([]byte) ([]string, error) // reads that list
+	dir       string                         // address of a release's files
+	archive   string                         // names of files there
+	sums      string
+	signature string // OpenPGP signature over sums; empty if there is none
+}
+
+var publishers = map[string]publisher{
+	"terraform": {
+		index: "https://releases.hashicorp.com/terraform/index.json", versions: hashicorpVersions,
+		dir:     "https://releases.hashicorp.com/terraform/{version}/",
+		archive: "terraform_{version}_{os}_{arch}.zip",
+		sums:    "terraform_{version}_SHA256SUMS", signature: "terraform_{version}_SHA256SUMS.sig",
+	},
+	"tofu": { // its .sig is cosign's and no OpenPGP signature (R-TOOL-12)
+		index: "https://get.opentofu.org/tofu/api.json", versions: opentofuVersions,
+		dir:     "https://github.com/opentofu/opentofu/releases/download/v{version}/",
+		archive: "tofu_{version}_{os}_{arch}.zip",
+		sums:    "tofu_{version}_SHA256SUMS", signature: "tofu_{version}_SHA256SUMS.gpgsig",
+	},
+	"tflint": { // R-TOOL-20
+		dir:     github("terraform-linters/tflint"),
+		archive: "tflint_{os}_{arch}.zip", sums: "checksums.txt",
+	},
+	"terraform-docs": { // R-TOOL-40
+		dir:     github("terraform-docs/terraform-docs"),
+		archive: "terraform-docs-v{version}-{os}-{arch}.{tar}", sums: "terraform-docs-v{version}.sha256sum",
+	},
+}
+
+func github(repository string) string {
+	return "https://github.com/" + repository + "/releases/download/v{version}/"
+}
+
+// rulesetName is the name of a tflint ruleset as a tool. It has the repository on GitHub, which is called like the
+// program.
+var rulesetName = regexp.MustCompile(`^tflint-ruleset/([\w.-]+/(tflint-ruleset-[\w.-]+))$`)
+
+func publisherOf(tool string) (p publisher, ok bool) {
+	if ruleset := rulesetName.FindStringSubmatch(tool); ruleset != nil { // R-TOOL-21
+		return publisher{dir: github(ruleset[1]), archive: ruleset[2] + "_{os}_{arch}.zip", sums: "checksums.txt"}, true
+	}
+	p, ok = publishers[tool]
+	return p, ok
+}
+
+// expand fills in a template for a version.
+func expand(template string, v provider.Version, p provider.Platform) string {
+	tar := "tar.gz"
+	if p.OS == "windows" {
+		tar = "zip"
+	}
+	return strings.NewReplacer("{version}", v.String(), "{os}", p.OS, "{arch}", p.Arch, "{tar}", tar).Replace(template)
+}
+
+func hashicorpVersions(index []byte) ([]string, error) {
+	var list struct{ Versions map[string]struct{} }
+	err := json.Unmarshal(index, &list)
+	return slices.Collect(maps.Keys(list.Versions)), err
+}
+
+func opentofuVersions(index []byte) ([]string, error) {
+	var list struct{ Versions []struct{ ID string } }
+	err := json.Unmarshal(index, &list)
+	var versions []string
+	for _, version := range list.Versions {
+		versions = append(versions, version.ID)
+	}
+	return versions, err
+}
+
+func githubVersion(document []byte) ([]string, error) {
+	var release struct {
+		Tag string `json:"tag_name"`
+	}
+	err := json.Unmarshal(document, &release)
+	return []string{strings.TrimPrefix(release.Tag, "v")}, err
+}

@@ -1,0 +1,74 @@
+package trust
+
+import (
+	"maps"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tests/trustfixtures/testkeys"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+)
+
+// renamed is a release whose signed list names the packages with another stem.
+func renamed(source provider.Address, stem string, key testkeys.Key) Input {
+	in := release(source, "1.0.0", key)
+	list := strings.ReplaceAll(string(in.Sums.Bytes), stemPrefix+"widget", stem)
+	in.Sums.Bytes, in.Signature.Bytes = []byte(list), key.Sign(list, signed)
+	return in
+}
+
+func TestThirdPartyUnderHashicorp(t *testing.T) {
+	t.Parallel()
+	key := testkeys.New("GitHub", made, never)
+	in := renamed(address("registry.opentofu.org/hashicorp/github"), stemPrefix+"github", key)
+	in.Tool = provider.OpenTofu
+	decide := func(changes ...func(*Input)) Verdict { return Decide(t.Context(), with(in, changes...)) }
+	if v := accepted(t, decide()); v.Verified.Tier != fact.Community || BuiltIn(in.Source) || len(thirdParty) != 76 {
+		t.Errorf("%+v", v.Verified)
+	}
+	keyless := func(in *Input) { in.Keys = nil }
+	warned(t, accepted(t, decide(keyless)), unsignedWarning)
+	refused(t, decide(keyless, func(in *Input) { in.Policy = policy(t, fact.Policy{Strict: true}) }), strictUnsigned)
+	refused(t, decide(func(in *Input) { in.Signers = signers(hashicorpFingerprint) }), signerChanged)
+	refused(t, decide(func(in *Input) { in.Source.Type = "aws" }), newOfficialKey, `{"hashicorp/aws": [`)
+	refused(t, decide(func(in *Input) { in.Source.Host = official.Host }), newOfficialKey)
+}
+
+func TestPackageNames(t *testing.T) {
+	t.Parallel()
+	key := testkeys.New("Acme", made, never)
+	accepted(t, Decide(t.Context(), renamed(acme, stemPrefix+"Widget", key)))
+	in := renamed(acme, "acme_plugin", key)
+	refused(t, Decide(t.Context(), in), otherName, exceptionLine(acme.String(), "filename"))
+	in.Policy = except(t, acme.String(), "filename")
+	if v := accepted(t, Decide(t.Context(), in)); !maps.Equal(v.Verified.ZH, in.Packages) {
+		t.Errorf("hashes %v", v.Verified.ZH)
+	}
+	// The exception still binds platform and version.
+	in.Packages = map[provider.Platform]string{linux: in.Packages[arm]}
+	refused(t, Decide(t.Context(), in), wrongPackage)
+	in.Version = version("1.0.1")
+	refused(t, Decide(t.Context(), in), otherRelease)
+}
+
+func TestDeprecatedPolicy(t *testing.T) {
+	t.Parallel()
+	key := testkeys.New("Acme", made, signed.AddDate(1, 0, 0))
+	early := release(acme, "1.0.0", key)
+	late := with(early, func(in *Input) { in.Signature.Bytes = key.Sign(string(in.Sums.Bytes), signed.AddDate(2, 0, 0)) })
+	for setting, accepts := range map[string][2]bool{"accept": {true, true}, "signed-before": {true, false}, "refuse": {}} {
+		for i, in := range []Input{early, late} {
+			if in.Policy = policy(t, fact.Policy{ExpiredKeys: setting}); accepts[i] {
+				accepted(t, Decide(t.Context(), in))
+			} else {
+				refused(t, Decide(t.Context(), in), expiredKeyRefused, setting)
+			}
+		}
+	}
+	if _, err := ParsePolicy(fact.Policy{ExpiredKeys: "never"}, provider.Terraform); err == nil {
+		t.Error("an unknown value of expired_keys is accepted")
+	}
+	early.Mirror, early.Policy = "a mirror", policy(t, fact.Policy{Strict: true})
+	refused(t, Decide(t.Context(), early), strictChecksum)
+}

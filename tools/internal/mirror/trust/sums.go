@@ -1,0 +1,83 @@
+package trust
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/printable"
+)
+
+// maxSums is the length in bytes of a SHA256SUMS that is read. The longest real one has some ten KiB.
+const maxSums = 256 << 10
+
+// stemPrefix and the provider type form the usual stem of a package's file name.
+const stemPrefix = "terraform-provider-"
+
+// sums is a SHA256SUMS as it concerns one version of one provider. Each line is a SHA-256 in hex, white space,
+// and the name of a file.
+//
+// A package's file is named terraform-provider-<type>_[v]<version>_<os>_<arch>.zip. Names are compared byte for
+// byte, as terraform and tofu do: a line for *<name> or ./<name>, which sha256sum also writes, is for another file.
+// Of two lines for one package, the first counts. Lines that have no hash and name are ignored.
+type sums struct {
+	packages map[provider.Platform]string // SHA-256 in lower-case hex
+	other    []string                     // hashes of all other files, sorted
+	names    map[string]string            // name of the first file with a hash
+}
+
+func readSums(document []byte, stem string, version provider.Version) *sums {
+	s := &sums{packages: map[provider.Platform]string{}, other: []string{}, names: map[string]string{}}
+	for line := range strings.Lines(string(document)) {
+		fields := strings.Fields(line)
+		if len(fields) < 2 || !provider.IsSHA256(strings.ToLower(fields[0])) {
+			continue
+		}
+		hash, name := strings.ToLower(fields[0]), fields[1]
+		s.names[hash] = cmp.Or(s.names[hash], name)
+		switch platform, ok := platformOf(name, stem, version); {
+		case ok && s.packages[platform] == "":
+			s.packages[platform] = hash
+		case !ok || s.packages[platform] != hash:
+			s.other = append(s.other, hash)
+		}
+	}
+	slices.Sort(s.other)
+	s.other = slices.Compact(s.other)
+	return s
+}
+
+// fileName returns the name of a package's file. platform may be a "*".
+func fileName(providerType string, version provider.Version, platform string) string {
+	return stemPrefix + providerType + "_" + version.String() + "_" + platform + ".zip"
+}
+
+// platformOf returns the platform of a package's file if the name has this stem and version.
+func platformOf(name, stem string, version provider.Version) (provider.Platform, bool) {
+	found, number, platform, ok := provider.SplitFilename(name)
+	return platform, ok && found == stem && number == version.String()
+}
+
+// onlyStem returns the stem that all packages of a version share, or "" if there is none or several.
+func (s *sums) onlyStem(version provider.Version) (only string) {
+	for _, name := range s.names {
+		if stem, number, _, ok := provider.SplitFilename(name); ok && number == version.String() {
+			if only != "" && only != stem {
+				return ""
+			}
+			only = stem
+		}
+	}
+	return only
+}
+
+// files names some files of the list, for messages.
+func (s *sums) files() string {
+	names := slices.Sorted(maps.Values(s.names))
+	if len(names) == 0 {
+		return "no file"
+	}
+	return printable.Short(strings.Join(names[:min(len(names), 3)], ", "), 300)
+}

@@ -1,0 +1,58 @@
+package check
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/rogpeppe/go-internal/diff"
+
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+var errUnformatted = errors.New("these files are not formatted. To format them: bazel run @tf_toolchains//:fmt")
+
+// checkFormat has `fmt` rewrite copies of the files, and shows the differences. `fmt -diff` would need a diff binary.
+func (s *session) checkFormat(ctx context.Context) (int, error) {
+	originals, dirs := map[string]string{}, []string{"."}
+	for _, file := range s.Files {
+		_, name, _ := strings.Cut(file, "/") // without the repository
+		original, err := s.target.Runfile(file)
+		if err == nil {
+			err = fsutil.Copy(original, filepath.Join(s.home, name))
+		}
+		if err != nil {
+			return 0, err
+		}
+		if originals[name] = original; !slices.Contains(dirs, "./"+path.Dir(name)) {
+			dirs = append(dirs, "./"+path.Dir(name))
+		}
+	}
+	var stderr strings.Builder
+	cmd := exec.CommandContext(ctx, s.Program, append([]string{"fmt", "-no-color"}, dirs...)...)
+	cmd.Dir, cmd.Env, cmd.Stderr = s.home, s.environment(), &stderr
+	changed, err := cmd.Output()
+	if err != nil {
+		return 0, fmt.Errorf("%s fmt failed: %w\n%s", s.Tool, err, &stderr)
+	}
+	for line := range strings.Lines(string(changed)) {
+		name := filepath.ToSlash(strings.TrimRight(line, "\r\n"))
+		if originals[name] == "" {
+			continue // a warning
+		}
+		before, errBefore := os.ReadFile(originals[name])
+		after, errAfter := os.ReadFile(filepath.Join(s.home, name))
+		if err := errors.Join(errBefore, errAfter); err != nil {
+			return 0, err
+		}
+		fmt.Fprintf(s.Stdout, "%s\n", diff.Diff(name, before, "formatted", after))
+		err = errUnformatted
+	}
+	return 0, err
+}

@@ -1,0 +1,36 @@
+// Package digest computes the digests by which a run notices changes. Saved plans record them, so their form is fixed.
+package digest
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"os"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+)
+
+// Of returns a hash of plain data.
+func Of(values ...any) string {
+	text, _ := json.Marshal(values) // plain data always encodes
+	return fmt.Sprintf("%x", sha256.Sum256(text))
+}
+
+// File returns the hash and the mode of a regular file. It is empty for anything else.
+func File(file string) string {
+	info, err := os.Stat(file)
+	if err != nil || !info.Mode().IsRegular() {
+		return ""
+	}
+	sum, _ := provider.FileSHA256(file)
+	return sum + info.Mode().String()
+}
+
+// Stat returns the size, modification time and mode of a file. It is empty if there is no such file.
+func Stat(file string) string {
+	info, err := os.Stat(file)
+	if err != nil {
+		return ""
+	}
+	return fmt.Sprint(info.Size(), info.ModTime().UnixNano(), info.Mode())
+}

@@ -1,0 +1,272 @@
+package changed
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/bazelbuild/buildtools/build"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/run/rollout/graph"
+)
+
+const extensionName = "tf_repositories"
+
+// pins is what has changed in the configuration of the whole workspace.
+type pins struct {
+	all      string            // a reason that holds for every root
+	reasons  map[string]string // by subject
+	ownNames []string          // of the main repository
+	named    []string          // files and directories that MODULE.bazel refers to
+	around   []string          // local repositories that enclose the workspace, and ignore it
+}
+
+// statements are the contents of a file by their subject: a provider, one version of it, a remote module, or anything.
+type statements map[string][]string
+
+const anything = ""
+
+func (s statements) add(subject string, value any) {
+	s[subject] = append(s[subject], string(fact.Encode(value)))
+}
+
+// providerSubject takes a source, with or without a constraint.
+func (c *Change) providerSubject(entry string) string {
+	dir, name := path.Split(entry)
+	name, _, _ = strings.Cut(name, ":")
+	if a, err := provider.ParseAddress(strings.TrimSpace(dir+name), c.options.Tool); err == nil {
+		return "provider " + a.String()
+	}
+	return anything
+}
+
+func (c *Change) moduleSubject(source string) string {
+	if parsed, err := module.ParseSource(source, c.options.Tool); err == nil {
+		return "module " + parsed.Package
+	}
+	return anything
+}
+
+// onlyVersion returns the one version of a provider that a root can use. It is empty if the mirror decides.
+func (c *Change) onlyVersion(root *graph.Rule, a provider.Address, constraint provider.Constraint) string {
+	if version, ok := constraint.Exact(); ok {
+		return version.String()
+	}
+	var versions []string
+	for _, entry := range root.Attribute("providers").List {
+		if subject := c.providerSubject(entry); subject == c.providerSubject(a.String()) || subject == anything {
+			_, version := config.SplitEntry(entry)
+			versions = append(versions, version)
+		}
+	}
+	if len(versions) != 1 {
+		return ""
+	}
+	if version, err := provider.ParseVersion(versions[0]); err != nil || version.String() != versions[0] {
+		return "" // a constraint
+	}
+	return versions[0]
+}
+
+func (c *Change) pinReason(root *graph.Rule, uses *config.Configuration, partial bool) (reason string) {
+	for _, a := range slices.SortedFunc(maps.Keys(uses.Constraints), provider.Address.Compare) {
+		subject := c.providerSubject(a.String())
+		if version := c.onlyVersion(root, a, uses.Constraints[a]); version != "" {
+			subject += " " + version
+		}
+		reason = cmp.Or(reason, c.pins.reasons[subject])
+	}
+	for _, m := range uses.Modules {
+		reason = cmp.Or(reason, c.pins.reasons[c.moduleSubject(m.Source)])
+	}
+	if reason == "" && partial && len(c.pins.reasons) > 0 {
+		return slices.Min(slices.Collect(maps.Values(c.pins.reasons))) + ", and the root may use it"
+	}
+	return reason
+}
+
+var rcImport = regexp.MustCompile(`(?m)^\s*(?:try-)?import\s+["']?(?:%workspace%/)?([^"'\s]+)`)
+
+func (c *Change) comparePins(ctx context.Context) {
+	c.pins.reasons = map[string]string{}
+	c.compareModuleFile(ctx, c.path("MODULE.bazel"))
+	c.compare(ctx, c.path("MODULE.bazel.lock"), c.readLockfile)
+	files := []string{c.path(".bazelrc")}
+	for i := 0; i < len(files); i++ {
+		for _, match := range rcImport.FindAllStringSubmatch(readText(files[i]), -1) {
+			if file := c.path(match[1]); !slices.Contains(files, file) {
+				files = append(files, file)
+			}
+		}
+	}
+	for _, name := range strings.Fields(".bazelversion .bazelignore REPO.bazel WORKSPACE WORKSPACE.bazel WORKSPACE.bzlmod") {
+		files = append(files, c.path(name))
+	}
+	c.pins.all = cmp.Or(c.pins.all, c.describe(c.within(append(files, c.pins.named...)...)), c.describe(c.changeAround()))
+}
+
+// compare notes the subjects about which a file says something else than it did.
+func (c *Change) compare(ctx context.Context, file string, read func(text string) statements) {
+	if changed := c.within(file); changed != file { // unchanged, or behind a link
+		c.pins.all = cmp.Or(c.pins.all, c.describe(changed))
+		return
+	}
+	old, now := read(c.before(ctx, file)), read(readText(file))
+	for _, subject := range slices.AppendSeq(slices.Collect(maps.Keys(old)), maps.Keys(now)) {
+		slices.Sort(old[subject])
+		slices.Sort(now[subject])
+		switch shown, _, _ := strings.Cut(subject, "?"); { // a query may hold a token
+		case slices.Equal(old[subject], now[subject]):
+		case subject == anything:
+			c.pins.all = cmp.Or(c.pins.all, c.describe(file))
+		default:
+			c.pins.reasons[subject] = shown + " changed in " + relative(c.workspace, file)
+		}
+	}
+}
+
+// compareModuleFile compares MODULE.bazel or a file that it includes, and the files that it names.
+func (c *Change) compareModuleFile(ctx context.Context, file string) {
+	c.compare(ctx, file, c.readModuleFile)
+	parsed := parseStarlark(file, readText(file))
+	for _, call := range parsed.Rules("module") {
+		c.pins.ownNames = []string{call.AttrString("name"), call.AttrString("repo_name")}
+	}
+	for _, call := range parsed.Rules("") {
+		if dir := call.AttrString("path"); dir != "" { // of a local repository
+			c.addRepository(dir)
+		}
+		if label := call.AttrString("mirror_json"); label != "" {
+			c.compare(ctx, c.labelFile(label, c.path("MODULE.bazel")), c.readMirrorJSON)
+			call.DelAttr("mirror_json")
+		}
+		call.DelAttr("provider_locks") // they verify packages, and select none
+		call.DelAttr("tflint_config")
+	}
+	for _, named := range c.namedFiles(parsed) {
+		switch {
+		case strings.HasSuffix(named, ".MODULE.bazel"):
+			c.compareModuleFile(ctx, named)
+		case strings.HasSuffix(named, ".bzl"): // an extension or a repository rule, which may read files
+			for _, loaded := range c.withLoads([]string{named}, readText, c.loads) {
+				c.pins.named = slices.Concat(c.pins.named, []string{loaded}, c.namedFiles(parseStarlark(loaded, readText(loaded))))
+			}
+		case isFile(named):
+			c.pins.named = append(c.pins.named, named)
+		default: // a target, such as a toolchain
+			c.pins.named = append(c.pins.named, path.Dir(named))
+		}
+	}
+}
+
+var labelSyntax = regexp.MustCompile(`^((@[@\w.-]*)?//|:)\S+$`)
+
+func (c *Change) namedFiles(parsed *build.File) (files []string) {
+	build.Walk(parsed, func(expr build.Expr, _ []build.Expr) {
+		if text, ok := expr.(*build.StringExpr); ok && labelSyntax.MatchString(text.Value) {
+			if file := c.labelFile(text.Value, parsed.Path); file != "" {
+				files = append(files, file)
+			}
+		}
+	})
+	return files
+}
+
+func (c *Change) readModuleFile(text string) statements {
+	s := statements{}
+	parsed := parseStarlark("MODULE.bazel", text)
+	build.Walk(parsed, func(expr build.Expr, _ []build.Expr) { *expr.Comment() = build.Comments{} })
+	var proxy string
+	var rest []string
+	for _, statement := range parsed.Stmt {
+		switch statement := statement.(type) {
+		case *build.CommentBlock:
+			continue
+		case *build.AssignExpr:
+			if strings.Contains(build.FormatString(statement.RHS), `"`+extensionName+`"`) {
+				proxy = build.FormatString(statement.LHS)
+			}
+		case *build.CallExpr:
+			tag := build.NewRule(statement)
+			if tag.Kind() == proxy+".module" {
+				s.add(c.moduleSubject(tag.AttrString("source")), build.FormatString(statement))
+				continue
+			}
+			if entries := tag.AttrStrings("mirror"); tag.Kind() == proxy+".download" && entries != nil {
+				for _, entry := range entries {
+					s.add(c.providerSubject(entry), entry)
+				}
+				tag.DelAttr("mirror")
+			}
+		}
+		rest = append(rest, build.FormatString(statement))
+	}
+	s.add(anything, rest)
+	return s
+}
+
+func (c *Change) readMirrorJSON(text string) statements {
+	file, err := mirrorjson.Parse([]byte(text))
+	if err != nil || strings.TrimSpace(text) == "" {
+		return statements{anything: {text}}
+	}
+	s := statements{}
+	for _, entry := range file.Manual() {
+		s.add(c.providerSubject(entry), entry)
+	}
+	for _, item := range file.Items {
+		if !item.IsPin() { // only for a pin does it matter who wants it
+			item.WantedBy = nil
+		}
+		if item.Module != "" {
+			s.add(c.moduleSubject(item.Module), item)
+		} else {
+			s.add(c.providerSubject(item.Entry), item)
+		}
+	}
+	return s
+}
+
+// planIndependent matches the keys of facts that no plan depends on.
+var planIndependent = regexp.MustCompile(`^(hash|retry|signer|verified)/|^(resolve/)?tool/(tflint|terraform-docs)`)
+
+func (c *Change) readLockfile(text string) statements {
+	var lock struct {
+		Facts            map[string]map[string]any
+		ModuleExtensions map[string]any
+	}
+	if json.Unmarshal([]byte(text), &lock) != nil {
+		return statements{anything: {text}}
+	}
+	s := statements{}
+	s.add(anything, lock.ModuleExtensions)
+	for extension, facts := range lock.Facts {
+		for key, value := range facts {
+			subject := anything
+			switch parts := strings.Split(key, "/"); {
+			case !strings.Contains(extension, "%"+extensionName):
+			case planIndependent.MatchString(key):
+				continue
+			case parts[0] == "module":
+				subject = c.moduleSubject(fact.ModuleSource(key))
+			case len(parts) > 4 && parts[1] != "tool" && (parts[0] == "resolve" || parts[0] == "package"):
+				subject = c.providerSubject(path.Join(parts[1:4]...))
+				if parts[0] == "package" && subject != anything {
+					s.add(subject+" "+parts[4], []any{key, value})
+				}
+			}
+			s.add(subject, []any{key, value})
+		}
+	}
+	return s
+}

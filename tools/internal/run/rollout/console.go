@@ -1,0 +1,110 @@
+package rollout
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/run/rollout/schedule"
+	"rules_tf_mirror/tools/internal/run/rollout/selection"
+	"rules_tf_mirror/tools/internal/run/rollout/summary"
+	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/process"
+)
+
+// Console is how a run talks to the user.
+type Console struct {
+	Stdin          io.Reader
+	Stdout, Stderr io.Writer
+	Say            func(format string, args ...any)
+	// Foreground is told that the run handles signals itself from now on.
+	Foreground func(bool)
+}
+
+// holdSignals returns a context that the first signal cancels. Later ones are ignored until the process exits, since a
+// second interrupt makes terraform exit with its state locked.
+func (c Command) holdSignals(ctx context.Context) context.Context {
+	ctx, cancel := context.WithCancel(ctx)
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, process.StopSignals()...)
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // Ctrl-C also ends a `tee` that reads the output
+	c.Foreground(true)
+	go func() {
+		defer cancel()
+		for range signals {
+			cancel()
+			c.Say("interrupted; waiting for the running roots to save and unlock their state")
+		}
+	}()
+	return ctx
+}
+
+func (c Command) approval(ctx context.Context, r *schedule.Rollout, cautions []string) schedule.Approval {
+	if c.AutoApprove { // which has no prompt
+		for _, caution := range cautions {
+			c.Say("warning: %s", caution)
+		}
+	}
+	question := "Apply the planned roots?"
+	if r.Destroys {
+		question = "Destroy all resources of the planned roots?"
+	}
+	if len(cautions) > 0 {
+		question = "These references may be to the selected roots:\n  " + strings.Join(cautions, "\n  ") + "\n" + question
+	}
+	input := bufio.NewReader(c.Stdin)
+	confirm := func(again bool) bool {
+		if c.AutoApprove {
+			if again {
+				c.Say("--auto-approve covers only the plans in %s. The new plans need a review; --out saves them", c.From)
+			}
+			return !again
+		}
+		fmt.Fprintf(c.Stderr, "\n%s\n%s Enter yes to continue: ", r.Summary().Table(), printable.Lines(question))
+		answer := make(chan string, 1)
+		go func() {
+			line, _ := input.ReadString('\n') // the end of the input declines
+			answer <- strings.TrimSpace(line)
+		}()
+		select {
+		case line := <-answer:
+			return line == "yes"
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return schedule.Approval{Confirm: confirm, Unreviewed: c.AutoApprove && c.From == ""}
+}
+
+func (c Command) report(r *schedule.Rollout) (err error) {
+	if c.JSON {
+		err = fact.Write(c.Stdout, r.Summary())
+	} else {
+		_, err = fmt.Fprint(c.Stdout, "\n", r.Summary().Table())
+	}
+	if c.Out != "" {
+		err = errors.Join(err, r.Save(c.Out))
+	}
+	return err
+}
+
+func (c Command) list(s *selection.Selection) error {
+	for _, label := range s.Deleted {
+		c.Say("warning: %s was deleted; %s", label, summary.DeletedNote)
+	}
+	if c.JSON {
+		return fact.Write(c.Stdout, s)
+	}
+	for _, root := range slices.Concat(s.Layers...) {
+		fmt.Fprintln(c.Stdout, strings.TrimSpace(root.Label+"\t"+printable.Line(root.Reason)))
+	}
+	return nil
+}

@@ -1,0 +1,175 @@
+package graph
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// Bazel runs Bazel in a workspace.
+type Bazel struct {
+	Client     string
+	Workspace  string
+	Startup    []string
+	BuildFlags []string
+	Stderr     io.Writer
+}
+
+// FindBazel returns the Bazel that has built an executable. `bazel run` releases the server before it starts one.
+func FindBazel(executable, workspace string) (*Bazel, error) {
+	b := &Bazel{Workspace: workspace}
+	if i := strings.LastIndex(filepath.ToSlash(executable), "/execroot/"); i >= 0 {
+		b.Startup = []string{"--output_base=" + asServerNamesIt(executable[:i])}
+	}
+	names := []string{os.Getenv("BAZEL"), os.Getenv("BAZEL_REAL"), "bazel", "bazelisk"}
+	if os.Getenv("BAZEL_REAL") != "" { // the launchers set it for the workspace's wrapper, which may add flags
+		names = slices.Insert(names, 0, filepath.Join(workspace, "tools", "bazel"))
+	}
+	for _, name := range names {
+		if client, err := exec.LookPath(name); err == nil {
+			b.Client, err = filepath.Abs(client)
+			return b, err
+		}
+	}
+	return nil, errors.New("bazel is not on PATH. Set BAZEL to its path")
+}
+
+// asServerNamesIt returns the path by which the running server was given an output base. Bazel derives the default of
+// --failure_detail_out from that path before it resolves symbolic links, and restarts the server if the option differs.
+func asServerNamesIt(outputBase string) string {
+	options, _ := os.ReadFile(filepath.Join(outputBase, "server", "cmdline")) // without a server, any path will do
+	for option := range strings.SplitSeq(string(options), "\x00") {
+		if file, ok := strings.CutPrefix(option, "--failure_detail_out="); ok && isSameDir(filepath.Dir(file), outputBase) {
+			return filepath.Dir(file)
+		}
+	}
+	return outputBase
+}
+
+func isSameDir(a, b string) bool { return fsutil.RealPath(a) == fsutil.RealPath(b) }
+
+func (b *Bazel) command(ctx context.Context, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, b.Client, slices.Concat(b.Startup, args)...)
+	cmd.Dir = b.Workspace
+	return cmd
+}
+
+// withFile calls use with a file that has a text, which may be too long for a command line. Its directory is temporary.
+func withFile(text string, use func(file string) error) error {
+	dir, err := os.MkdirTemp("", "tf-roots-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	file := filepath.Join(dir, "input")
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		return err
+	}
+	return use(file)
+}
+
+const queriedAttributes = "args,backend,backend_config,backend_files,data,env,module,providers,remote_modules,srcs,tags,tfvars," +
+	"var_files,workspace"
+
+// query returns the rules that an expression matches. A broken package is an error, since it may have roots.
+func (b *Bazel) query(ctx context.Context, expression string) (rules []*Rule, err error) {
+	var stdout, stderr bytes.Buffer
+	err = withFile(expression, func(file string) error {
+		cmd := b.command(ctx, "query", "--query_file="+file, "--output=streamed_jsonproto", "--order_output=no", "--implicit_deps",
+			"--tool_deps", "--noconsistent_labels", "--noproto:default_values", "--noproto:locations",
+			"--proto:output_rule_attrs="+queriedAttributes)
+		cmd.Stdout, cmd.Stderr = &stdout, &stderr
+		return cmd.Run()
+	})
+	if err != nil {
+		return nil, fmt.Errorf("bazel query: %w\n%s", err, &stderr)
+	}
+	for decoder := json.NewDecoder(&stdout); decoder.More(); {
+		var target struct{ Rule *Rule }
+		if err := decoder.Decode(&target); err != nil {
+			return nil, fmt.Errorf("invalid output of bazel query: %w", err)
+		}
+		if target.Rule != nil {
+			rules = append(rules, target.Rule)
+		}
+	}
+	return rules, nil
+}
+
+// Build builds roots in one invocation, and returns the launchers of those that succeeded, by label.
+func (b *Bazel) Build(ctx context.Context, labels []string) (launchers map[string]string, err error) {
+	if len(labels) == 0 {
+		return nil, nil
+	}
+	err = withFile(strings.Join(labels, "\n"), func(file string) error {
+		cmd := b.command(ctx, slices.Concat([]string{"build"}, b.BuildFlags, []string{
+			"--target_pattern_file=" + file, "--build_event_json_file=" + file + ".json", "--keep_going", "--show_result=0",
+			"--remote_download_outputs=toplevel",
+		})...)
+		cmd.Stdout, cmd.Stderr = b.Stderr, b.Stderr
+		const someTargetsFailed = 1
+		if err := cmd.Run(); err != nil && cmd.ProcessState.ExitCode() != someTargetsFailed {
+			return fmt.Errorf("bazel build: %w", err)
+		}
+		events, err := os.ReadFile(file + ".json")
+		if err == nil {
+			launchers, err = findLaunchers(events)
+		}
+		return err
+	})
+	return launchers, err
+}
+
+// buildEvent is the part of the Build Event Protocol that locates outputs. bazel-bin lacks roots that set a version.
+type buildEvent struct {
+	ID struct {
+		TargetCompleted struct{ Label, Aspect string }
+	}
+	Completed       struct{ Success bool }
+	WorkspaceInfo   struct{ LocalExecRoot string }
+	NamedSetOfFiles struct {
+		Files []struct {
+			Name       string
+			PathPrefix []string
+		}
+	}
+}
+
+func findLaunchers(events []byte) (map[string]string, error) {
+	var execRoot string
+	var built []string
+	files := map[string]string{}
+	for decoder := json.NewDecoder(bytes.NewReader(events)); decoder.More(); {
+		var event buildEvent
+		if err := decoder.Decode(&event); err != nil {
+			return nil, fmt.Errorf("invalid build event: %w", err)
+		}
+		if dir := event.WorkspaceInfo.LocalExecRoot; dir != "" {
+			execRoot = dir
+		}
+		if target := event.ID.TargetCompleted; event.Completed.Success && target.Aspect == "" {
+			built = append(built, strings.TrimLeft(target.Label, "@"))
+		}
+		for _, file := range event.NamedSetOfFiles.Files {
+			files[strings.TrimSuffix(file.Name, ".exe")] = path.Join(append(file.PathPrefix, file.Name)...)
+		}
+	}
+	launchers := map[string]string{}
+	for _, label := range built {
+		if file := files[Path(label)]; file != "" {
+			launchers[label] = filepath.Join(execRoot, file)
+		}
+	}
+	return launchers, nil
+}

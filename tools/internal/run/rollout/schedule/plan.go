@@ -1,0 +1,150 @@
+package schedule
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/rollout/step"
+	"rules_tf_mirror/tools/internal/run/rollout/summary"
+	"rules_tf_mirror/tools/internal/run/savedplan"
+)
+
+// Plan plans all roots. Planning changes no output, so a root need not wait for those before it.
+func (r *Rollout) Plan(ctx context.Context) {
+	round := r.startRound(r.Roots)
+	defer round.stop()
+	var group errgroup.Group
+	group.SetLimit(r.Jobs)
+	for _, root := range r.Roots {
+		group.Go(func() error {
+			round.start(root)
+			log := round.plan(ctx, root)
+			if root.Status == summary.Failed && !r.Destroys {
+				round.findAwaited(ctx, root, log)
+			}
+			if root.Status == summary.Failed && len(root.After) > 0 && !r.Destroys {
+				root.retry = afterUpstream
+			}
+			if root.Status == summary.Waiting { // terraform's error is expected, and the note names what is missing
+				log = ""
+			}
+			round.finish(root, log)
+			return nil
+		})
+	}
+	_ = group.Wait() // failures are in the roots
+	r.markProvisional()
+}
+
+// plan replaces a root's plan, and returns what the user should see of it.
+func (r *round) plan(ctx context.Context, root *Root) (log string) {
+	request := step.Request{Action: step.Plan, JSON: r.KeepJSON, ArchiveDir: r.ArchiveDir, Variables: tfcli.PlannedVariables(root.plan.JSON)}
+	if r.keepsPlans() { // before planning, so that a change during it counts
+		request.Earlier = r.versions(ctx, r.Upstream.Transitive(root.Label))
+	}
+	request.Known = r.states.read(ctx, r.Upstream[root.Label])
+	root.discardPlan()
+	var ok bool
+	if root.plan, root.log, ok = r.call(ctx, root, request); !ok {
+		root.plan.Record = savedplan.Record{Outcome: savedplan.Failed, State: root.State, Flags: root.located.Flags}
+		return root.log
+	}
+	r.states.offer(ctx, root.Label, root.plan.Reading)
+	if err := r.summarize(root); err != nil {
+		root.set(summary.Failed, err.Error())
+	}
+	if root.Status == summary.Unchanged && !tfcli.Log(root.log).HasWarning() {
+		return ""
+	}
+	return root.log
+}
+
+func (root *Root) discardPlan() {
+	root.plan = step.Response{}
+	root.log = ""
+	root.approved = false
+	root.Note = ""
+	root.Partial = false
+	root.Counts = nil
+	root.Changes = nil
+	root.Checks = nil
+}
+
+// markProvisional notes which plans the pending output changes may invalidate.
+func (r *Rollout) markProvisional() {
+	if r.Destroys { // each root is applied before its upstream roots change
+		return
+	}
+	var changing []string
+	for _, root := range r.Roots {
+		if !root.settled && root.changesOutputs() {
+			changing = append(changing, root.Label)
+		}
+	}
+	for _, root := range r.Roots {
+		if root.Note != "" || root.settled {
+			continue
+		}
+		upstream := r.Upstream.Transitive(root.Label)
+		if i := slices.IndexFunc(upstream, func(label string) bool { return slices.Contains(changing, label) }); i >= 0 {
+			root.Note = "provisional: outputs of " + upstream[i] + " will change"
+		} else if len(upstream) == 0 && root.readsRemoteState() &&
+			slices.ContainsFunc(changing, func(label string) bool { return label != root.Label }) {
+			root.Note = "unordered: it uses terraform_remote_state; add the roots that it reads to its after attribute"
+		}
+	}
+}
+
+func (root *Root) changesOutputs() bool {
+	return slices.ContainsFunc(root.Changes, tfcli.Change.IsOutput)
+}
+
+func (root *Root) readsRemoteState() bool {
+	return bytes.Contains(root.plan.JSON, []byte(`"terraform_remote_state"`)) || tfcli.Log(root.log).ReadsRemoteState()
+}
+
+// summarize derives a root's result from its plan.
+func (r *Rollout) summarize(root *Root) (err error) {
+	record := root.plan.Record
+	root.State = cmp.Or(record.State, root.State)
+	root.Partial = record.Flags.IsPartial()
+	switch {
+	case !root.plan.Changes:
+		root.Status = summary.Unchanged
+		root.Counts = &tfcli.Counts{}
+	case len(root.plan.Plan) == 0:
+		root.set(summary.Planned, r.speculativeNote(root))
+		root.readText(root.log)
+	default:
+		if root.Changes, err = tfcli.ReadChanges(root.plan.JSON); err != nil {
+			return err
+		}
+		root.Status = summary.Planned
+		root.Counts = tfcli.Count(root.Changes)
+	}
+	if root.Checks = root.plan.Checks.Override(r.overridesOf(root)); root.Checks.Block() {
+		root.Status = summary.Failed
+	}
+	return nil
+}
+
+// readText takes the changes from a log. They are unknown if it cannot be read.
+func (root *Root) readText(log string) {
+	var ok bool
+	root.Counts = nil
+	if root.Changes, ok = tfcli.ReadPlanText(log); ok {
+		root.Counts = tfcli.Count(root.Changes)
+	}
+}
+
+func (r *Rollout) speculativeNote(root *Root) string {
+	if r.Destroys {
+		return "speculative plan; to apply: bazel run " + root.Label + " -- destroy"
+	}
+	return "speculative plan; to apply: bazel run " + root.Label + " -- apply"
+}

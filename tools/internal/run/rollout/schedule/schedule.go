@@ -1,0 +1,156 @@
+// Package schedule plans and applies many root modules through their launchers, in dependency order.
+package schedule
+
+import (
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"sync"
+
+	"rules_tf_mirror/tools/internal/format/stateaddr"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/rollout/graph"
+	"rules_tf_mirror/tools/internal/run/rollout/step"
+	"rules_tf_mirror/tools/internal/run/rollout/summary"
+	"rules_tf_mirror/tools/internal/run/savedplan"
+	"rules_tf_mirror/tools/internal/run/usercheck"
+)
+
+// Root is a selected root module and its result.
+type Root struct {
+	summary.Result
+
+	plan     step.Response
+	log      string            // of planning
+	located  savedplan.Record  // what Locate has found
+	reviewed usercheck.Results // of the plan that --from has restored
+	approved bool              // this very plan
+	settled  bool              // applied, or unchanged with the final upstream states
+	retry    retry             // of a plan that has failed
+}
+
+// retry says whether Apply plans a failed root again.
+type retry int
+
+const (
+	never         retry = iota
+	afterUpstream       // is applied; the root may read something that it creates
+	always              // an earlier run has made the plan
+)
+
+// Rollout is a run over many roots.
+type Rollout struct {
+	Roots      []*Root  // each after those that it depends on
+	Deleted    []string // labels of roots that no longer exist
+	Upstream   graph.Upstream
+	Launchers  map[string]string // of Targets, by label
+	ArchiveDir string            // a temporary directory, which Apply and Save need
+	Shared     string            // a temporary directory for all steps
+	Destroys   bool              // plan with -destroy, and apply in reverse order
+	Overrides  []string          // names of plan checks
+	Jobs       int
+	KeepJSON   bool   // for Save
+	Revision   string // for Save
+	Quiet      bool   // log only failures
+	Log        io.Writer
+
+	unselected map[string]stateaddr.Address // of the upstream roots that are not selected, by label
+	applied    sync.Map                     // has the labels of the roots that this run has applied
+}
+
+func (r *Rollout) keepsPlans() bool { return r.ArchiveDir != "" }
+
+// Targets returns the labels of the selected roots and of those whose outputs are read, sorted.
+func (r *Rollout) Targets() (labels []string) {
+	for _, root := range r.Roots {
+		read := r.Upstream[root.Label]
+		if r.keepsPlans() {
+			read = r.Upstream.Transitive(root.Label)
+		}
+		labels = append(append(labels, root.Label), read...)
+	}
+	slices.Sort(labels)
+	return slices.Compact(labels)
+}
+
+// ErrIncomplete says that Apply has left some roots. The summary has the details.
+var ErrIncomplete = errors.New("not all roots were applied")
+
+// Summary returns the result so far.
+func (r *Rollout) Summary() summary.Summary {
+	var results []summary.Result
+	for _, root := range r.Roots {
+		results = append(results, root.Result)
+	}
+	return summary.New(results, r.Deleted)
+}
+
+// selected returns the root with a label, or nil if it is not selected.
+func (r *Rollout) selected(label string) *Root {
+	if i := slices.IndexFunc(r.Roots, func(root *Root) bool { return root.Label == label }); i >= 0 {
+		return r.Roots[i]
+	}
+	return nil
+}
+
+// predecessors returns the roots that must be settled before one is applied.
+func (r *Rollout) predecessors(root *Root) (roots []*Root) {
+	for _, other := range r.Roots {
+		first, second := other, root
+		if r.Destroys {
+			first, second = root, other
+		}
+		if slices.Contains(second.After, first.Label) {
+			roots = append(roots, other)
+		}
+	}
+	return roots
+}
+
+func (root *Root) set(status summary.Status, note string) {
+	root.Status = status
+	root.Note = note
+}
+
+// call runs a step. Unless it succeeds, it sets the root's status.
+func (r *Rollout) call(ctx context.Context, root *Root, request step.Request) (response step.Response, log string, ok bool) {
+	const interruptedEarly = "interrupted before it started"
+	launcher := r.Launchers[root.Label]
+	if ctx.Err() != nil {
+		root.set(summary.Skipped, interruptedEarly)
+		return response, "", false
+	} else if launcher == "" {
+		root.set(summary.Failed, "the build failed")
+		return response, "", false
+	}
+	request.Destroy = r.Destroys
+	request.Overrides = r.overridesOf(root)
+	request.Shared = r.Shared
+	response, log, err := step.Call(ctx, launcher, nil, request)
+	if response.Checks != nil {
+		root.Checks = response.Checks
+	}
+	switch {
+	case response.Unsaved != "":
+		root.set(summary.Failed, "the state was not saved: push "+response.Unsaved)
+	case response.Printed, err != nil && tfcli.Log(log).PrintsState():
+		root.set(summary.Failed, "the state was not saved: push the JSON in the log")
+	case response.NotStarted && ctx.Err() != nil:
+		root.set(summary.Skipped, interruptedEarly)
+		log = ""
+	case response.NotStarted:
+		root.set(summary.Failed, "nothing was applied")
+	case err != nil && tfcli.Log(log).RefusesStalePlan():
+		root.set(summary.Failed, "the state has changed since planning; nothing was applied")
+	case err != nil && ctx.Err() != nil:
+		root.set(summary.Interrupted, string(request.Action)+" was interrupted"+progress(request.Action, log))
+	case err != nil:
+		root.set(summary.Failed, failureNote(request.Action, err, log))
+	case response.Waiting != "":
+		root.set(summary.Waiting, response.Waiting)
+	default:
+		ok = true
+	}
+	return response, log, ok
+}

@@ -1,0 +1,93 @@
+package selection
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/run/rollout/graph"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// selectAll returns a selection with a root named tf in each package.
+func selectAll(t *testing.T, files map[string]string, packages ...string) *Selection {
+	s := &Selection{workspace: t.TempDir(), Graph: &graph.Graph{Rules: map[string]*graph.Rule{}}}
+	for name, text := range files {
+		if err := fsutil.Write(filepath.Join(s.workspace, name), []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, pkg := range packages {
+		s.Labels = append(s.Labels, pkg+":tf")
+		s.Graph.Rules[pkg+":m"] = &graph.Rule{Label: pkg + ":m", Kind: graph.ModuleKind}
+		s.Graph.Rules[pkg+":tf"] = &graph.Rule{
+			Label: pkg + ":tf", Kind: graph.RootKind, Inputs: []string{pkg + ":m"},
+			Attributes: []graph.Attribute{{Name: "module", Text: pkg + ":m"}},
+		}
+	}
+	s.Graph.Roots = s.Labels
+	return s
+}
+
+func TestReplacedRootIsRefused(t *testing.T) {
+	const old, dev = `tf_root_module(name = "tf", module = ":m")` + "\n", `tf_root_module(name = "dev", module = ":m", tags = ["dev"])`
+	mark := environment.Mark{Target: "dev", Attributes: []string{"var_files", "workspace"}}.String() + "\n"
+	for text, isRefused := range map[string]bool{
+		old + mark + dev: true,
+		strings.ReplaceAll(old+mark+dev, "\n", "\r\n"): true,
+		"# keep\n" + old + mark + dev:                  false,
+		old + dev:                                      false,
+	} {
+		if err := selectAll(t, map[string]string{"app/BUILD": text}, "//app").CheckRunnable(); (err != nil) != isRefused {
+			t.Errorf("%v for:\n%s", err, text)
+		}
+	}
+}
+
+func TestReaders(t *testing.T) {
+	reads := func(path string) string {
+		return "variable \"path\" {}\ndata \"terraform_remote_state\" \"it\" {\n  backend = \"local\"\n  config = { path = " + path + " }\n}\n"
+	}
+	s := selectAll(t, map[string]string{
+		"net/main.tf": "", "app/main.tf": reads("var.path"), "ordered/main.tf": reads(`"../net/terraform.tfstate"`),
+		"unknown/main.tf": reads("var.path"),
+	}, "//app", "//net", "//ordered", "//unknown")
+	app, ordered := s.Graph.Rules["//app:tf"], s.Graph.Rules["//ordered:tf"]
+	app.Attributes = append(app.Attributes, graph.Attribute{Name: "tfvars", Text: `{"path": "../net/terraform.tfstate"}`})
+	ordered.Inputs = append(ordered.Inputs, "//net:tf")
+	options := config.Options{Tool: provider.Terraform}
+
+	lines, err := s.Unresolved(Criteria{Options: func() (config.Options, error) { return options, nil }})
+	if err != nil || len(lines) != 2 || !strings.HasPrefix(lines[0], "unknown/main.tf:2") || !strings.Contains(lines[1], "//app:tf") {
+		t.Errorf("unresolved: %q, %v", lines, err)
+	}
+
+	s.Labels = []string{"//net:tf"}
+	s.reasons = map[string]string{"//net:tf": "changed"}
+	s.warnOfReaders(options)
+	for label, want := range map[string]bool{"//app:tf": true, "//unknown:tf": true, "//ordered:tf": false} {
+		if slices.ContainsFunc(s.Warnings, func(text string) bool { return strings.Contains(text, label) }) != want {
+			t.Errorf("%s is named: want %t in %q", label, want, s.Warnings)
+		}
+	}
+}
+
+func TestReadersOfUnknownState(t *testing.T) {
+	const reader = "data \"terraform_remote_state\" \"it\" {\n  backend = \"s3\"\n  config = { bucket = \"b\", key = \"net\" }\n}\n"
+	s := selectAll(t, map[string]string{
+		"net/main.tf": "terraform {\n  backend \"s3\" {}\n}\n", "known/main.tf": "", "app/main.tf": reader, "kept/main.tf": reader,
+		"kept/BUILD": "tf_root_module(\n    name = \"tf\",\n    after = [],  # keep\n)\n",
+	}, "//app", "//kept", "//known", "//net")
+	for changed, isNamed := range map[string]bool{"//net:tf": true, "//known:tf": false} {
+		s.Warnings = nil
+		s.reasons = map[string]string{changed: "changed"}
+		s.warnOfReaders(config.Options{Tool: provider.Terraform})
+		if text := strings.Join(s.Warnings, ""); strings.Contains(text, "//app:tf") != isNamed || strings.Contains(text, "//kept:tf") {
+			t.Errorf("%s: %q", changed, text)
+		}
+	}
+}

@@ -1,0 +1,188 @@
+package root
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/digest"
+	"rules_tf_mirror/tools/internal/run/root/compat"
+	"rules_tf_mirror/tools/internal/run/root/install"
+	"rules_tf_mirror/tools/internal/run/root/plancheck"
+	"rules_tf_mirror/tools/internal/run/root/session"
+	"rules_tf_mirror/tools/internal/run/root/target"
+	"rules_tf_mirror/tools/internal/run/root/workdir"
+	"rules_tf_mirror/tools/internal/run/savedplan"
+)
+
+var (
+	errForeignPlan = errors.New("the plan was not made in a staged tree")
+	errLostFlags   = errors.New("the last plan cannot be applied")
+)
+
+// lastPlan returns the plan that an apply without a plan file is about. It is nil if there is none.
+func lastPlan(t *target.Root, line tfcli.CommandLine) *savedplan.Saved {
+	if line.Command != "apply" || line.File() != "" {
+		return nil
+	}
+	return slotOf(t).Read()
+}
+
+// planToApply returns what the command's plan demands of the working directory.
+func planToApply(t *target.Root, line tfcli.CommandLine) (p session.Plan) {
+	if saved := lastPlan(t, line); saved != nil && saved.File != "" && !line.Typed().Has(tfcli.PlanningFlags...) {
+		p = session.Plan{PlanFile: tfcli.ReadPlan(saved.File), Tentative: true, Staged: saved.Tree != "" && saved.Tree == treeHash(t)}
+		p.Unmarked = p.Staged
+	} else {
+		p.PlanFile = tfcli.ReadPlan(line.File())
+		p.Staged = line.Command == "apply" && workdir.IsStagedPlan(p.PlanFile)
+	}
+	if p.Readable {
+		p.Unmarked = !strings.Contains(p.Lock, install.StagedMark)
+	}
+	return p
+}
+
+// apply removes the last plan once anything is applied. A plan that fails stays, so that a retry does not apply another
+// one unseen.
+func apply(ctx context.Context, s *session.Session) (result session.Result, err error) {
+	release := slotOf(s.Target).Claim()
+	line := s.Line
+	decision := savedplan.PlanAnew
+	if saved := lastPlan(s.Target, line); saved != nil {
+		if decision, line, err = followPlan(ctx, s, saved); err != nil || decision == savedplan.ApplyNothing {
+			return result, err
+		}
+	}
+	result, err = runApply(ctx, s, line)
+	if result.Code == 0 && err == nil {
+		return result, release()
+	}
+	if decision == savedplan.ApplySaved {
+		s.Target.Say("The plan is still saved. To make another one: bazel run %s -- plan", s.Target.Label)
+	}
+	return result, err
+}
+
+// followPlan decides what becomes of the last plan, and returns the command line for that.
+func followPlan(ctx context.Context, s *session.Session, saved *savedplan.Saved) (savedplan.Decision, tfcli.CommandLine, error) {
+	t := s.Target
+	line := s.Line
+	situation, err := assess(ctx, s, saved)
+	if err != nil {
+		return savedplan.Stop, line, err
+	}
+	made := saved.Made.Format(time.DateTime)
+	decision := savedplan.Decide(situation)
+	switch decision {
+	case savedplan.PlanAnew:
+		if saved.File != "" {
+			t.Say("%s. Planning again.", whyNot(situation, made))
+		}
+	case savedplan.Stop:
+		err = fmt.Errorf("%w. %s, and a new plan would lack %s.\n"+
+			"Pass them to apply, or plan again with what you want: bazel run %s -- plan",
+			errLostFlags, whyNot(situation, made), strings.Join(situation.Lost(), ", "), t.Label)
+	case savedplan.ApplyNothing:
+		t.Say("Nothing to apply: the plan made at %s with %s has no changes.", made, saved.Flags)
+	case savedplan.PlanAsBefore:
+		t.Say("Applying with the flags of the plan made at %s.", made)
+		line = line.Without(tfcli.PlanningFlags...).With(saved.Replay...)
+		err = confirm(ctx, s, saved, line)
+	case savedplan.ApplySaved:
+		t.Say("Applying the plan saved at %s.", made)
+		line = line.Without(tfcli.PlanningFlags...)
+		line.Words = []string{saved.File}
+		err = confirm(ctx, s, saved, line)
+	}
+	return decision, line, err
+}
+
+// assess compares the last plan with the present. It makes its file a private copy first.
+func assess(ctx context.Context, s *session.Session, saved *savedplan.Saved) (situation savedplan.Situation, err error) {
+	checkout := s.Target.Checkout
+	situation = savedplan.Situation{
+		Planned: saved.Record, Flags: savedplan.FlagsOf(s.Line, checkout), Typed: savedplan.FlagsOf(s.Line.Typed(), checkout),
+	}
+	if situation.Variables, err = shellVariables(s); err != nil {
+		return situation, err
+	}
+	if err := saved.CopyTo(scratchPlan(s.Target)); err != nil {
+		return situation, err
+	}
+	now := observe(s)
+	now.Local = observeLocal(s, saved.Arguments)
+	now.Plan = digest.File(saved.File)
+	if s.Plan.Staged {
+		now.Tree = saved.Tree
+	}
+	if now.Files, err = filesDigest(s, saved.Paths); err != nil {
+		return situation, err
+	}
+	if saved.StateVersion != "" {
+		if now.StateVersion, err = stateVersion(ctx, s); err != nil {
+			return situation, err
+		}
+	}
+	if saved.IsOld() {
+		variables, err := s.Variables()
+		if err != nil {
+			return situation, err
+		}
+		file := tfcli.ReadPlan(saved.File)
+		situation.Planned.State = s.Backend.AddressOfPlan(file)
+		situation.Planned.Flags = compat.Flags(saved.Record, file, variables)
+		situation.Planned.Outputs = now.Outputs
+	}
+	situation.Change = savedplan.Check(situation.Planned, now)
+	return situation, nil
+}
+
+func whyNot(situation savedplan.Situation, made string) string {
+	switch outcome := situation.Planned.Outcome; {
+	case outcome == savedplan.Failed:
+		return "The plan started at " + made + " has failed"
+	case outcome == savedplan.Elsewhere:
+		return "The plan made at " + made + " was one of //tf:roots, or had -out or -state"
+	case situation.Change == savedplan.None:
+		return "The plan made at " + made + " had other flags"
+	}
+	return fmt.Sprintf("%s has changed since the plan was saved at %s", situation.Change, made)
+}
+
+// runApply runs apply. A plan file embeds its backend, whose local paths are relative to the directory of planning.
+func runApply(ctx context.Context, s *session.Session, line tfcli.CommandLine) (session.Result, error) {
+	if err := checkPlanState(ctx, s); err != nil {
+		return session.Result{}, err
+	}
+	switch file := tfcli.ReadPlan(line.File()); {
+	case line.File() == "":
+	case file.Readable:
+		if s.Backend.HasOverride() && !workdir.IsStagedPlan(file) {
+			return session.Result{}, fmt.Errorf("%w, so applying it would write the state to the wrong place.\n"+
+				"Apply it where it was made, or plan again: bazel run %s -- plan", errForeignPlan, s.Target.Label)
+		}
+	case s.Target.Tool == provider.OpenTofu && s.Backend.LocalState() != "": // the plan is encrypted
+		line = line.WithDefaults(tfcli.Option("state", s.Backend.LocalState()))
+	}
+	return runAdmitted(ctx, s, line)
+}
+
+// runAdmitted is the only way to run apply or destroy.
+func runAdmitted(ctx context.Context, s *session.Session, line tfcli.CommandLine) (session.Result, error) {
+	build := buildOf(s.Target, line.File())
+	line, checks, err := plancheck.Admit(ctx, s, line)
+	if err == nil { // afterwards, since Bazel may rebuild during a check or a prompt
+		err = checkBuild(s.Target, build)
+	}
+	if err != nil {
+		return session.Result{Checks: checks}, err
+	}
+	result, err := s.Run(ctx, line)
+	result.Checks = checks
+	return result, err
+}

@@ -1,0 +1,208 @@
+package backend
+
+import (
+	"errors"
+	"path/filepath"
+
+	"rules_tf_mirror/tools/internal/format/stateaddr"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// facts are all that the decision about an init depends on.
+type facts struct {
+	Setup
+	note        note
+	record      tfcli.Record // the target's
+	initialized bool         // the target has a record file, possibly without a backend
+	plain       tfcli.Record // the plain tool's
+
+	line       tfcli.CommandLine // of init
+	byHand     bool              // init is the user's command
+	given      tfcli.Settings    // by -backend-config
+	isUpstream bool              // see target.Root
+	context    stateaddr.Context
+
+	hasDefaultState bool            // the working directory has state of the implicit backend
+	otherStates     []tfcli.Backend // see Binding.otherStates; only if the user migrates
+}
+
+// decision says what to record before init, and what to tell it.
+type decision struct {
+	adopt     bool           // copy the plain tool's record
+	moved     *tfcli.Backend // a local backend with absolute paths, whose working directory changes
+	record    tfcli.Record   // what init is to find
+	rewrite   bool           // record differs from the file
+	note      note
+	settings  tfcli.Settings // for -backend-config; with nil, init keeps the recorded ones
+	files     []string       // for -backend-config, before settings
+	overrides tfcli.Settings // for -backend-config, after the user's
+	flags     []tfcli.Flag
+}
+
+// errDiverged says that plain init has moved to another state than the one that the target was initialized with.
+var errDiverged = errors.New("diverged from the plain tool")
+
+// ambiguousSources says that a migration could start from several backends.
+type ambiguousSources []tfcli.Backend
+
+func (ambiguousSources) Error() string { return "several states to migrate" }
+
+// decide keeps the record true to where the state is, so that init stops at a change and at nothing else.
+func decide(f facts) (decision, error) {
+	d := decision{note: f.note, record: f.record}
+	d.note.Declared = f.Declared != nil
+	if f.Declared != nil {
+		return f.decideDeclared(d)
+	}
+	d, err := f.follow(d)
+	if err != nil {
+		return d, err
+	}
+	d = f.relocate(d)
+	d = f.chooseSettings(d)
+	return f.chooseSource(d)
+}
+
+// wanted returns the backend that init arrives at if it is given settings.
+func (f facts) wanted() tfcli.Backend { return f.Effective().With(f.given) }
+
+func (f facts) address(b tfcli.Backend) stateaddr.Address { return stateaddr.Of(b, f.context) }
+
+// outcome returns the backend that init arrives at, unless it stops for a change.
+func (f facts) outcome(d decision) tfcli.Backend {
+	isConfigured := d.settings != nil || len(f.given) > 0 || f.line.Enabled("reconfigure")
+	if d.record.Found && !isConfigured && f.agreesWith(d.record.Backend) {
+		return d.record.Backend
+	}
+	return f.Effective().With(d.settings).With(f.given).With(d.overrides)
+}
+
+// migrates ignores TF_CLI_ARGS*, which is no decision about one root's state.
+func (f facts) migrates() bool {
+	return f.line.Typed().Enabled("migrate-state") || f.line.Typed().Enabled("force-copy")
+}
+
+// follow takes over the plain tool's record, which has the settings of a partial configuration. The target follows it
+// until it gets backend settings of its own.
+func (f facts) follow(d decision) (decision, error) {
+	plain := f.identity(f.plain.In(f.Source))
+	d.note.Plain = plain
+	if f.Replacement != nil || f.line.Has("backend-config", "force-copy", "migrate-state", "reconfigure") {
+		d.note.Follows = false
+		return d, nil
+	}
+	hasRunImplicitly := f.note.Dir != "" && f.Block == nil
+	isFirst := !f.initialized && !hasRunImplicitly
+	if isFirst {
+		d.note.Follows = true
+	}
+	isForeignLocal := f.plain.Type == tfcli.Local && f.Source != f.Package
+	if !f.plain.Found || isForeignLocal {
+		return d, nil
+	}
+	plainHasMoved := f.note.Plain != "" && f.note.Plain != plain
+	agrees := plain == f.identity(f.record.In(f.Dir))
+	if !d.note.Follows {
+		if plainHasMoved && !agrees && !f.byHand {
+			return d, errDiverged
+		}
+		return d, nil
+	}
+	mayHaveNewCredentials := agrees && f.plain.Type != tfcli.Local
+	if isFirst || plainHasMoved || mayHaveNewCredentials {
+		return decision{adopt: true, record: f.plain, note: f.adoptedNote()}, nil
+	}
+	return d, nil
+}
+
+func (f facts) adoptedNote() note {
+	return note{Dir: fsutil.Relative(f.Checkout, f.Source), Plain: f.identity(f.plain.In(f.Source)), Follows: true}
+}
+
+// relocate makes the record valid for the working directory.
+func (f facts) relocate(d decision) decision {
+	from := f.Dir
+	if d.record.Found {
+		from = filepath.Join(f.Checkout, d.note.Dir)
+	}
+	d.note.Dir = fsutil.Relative(f.Checkout, f.Dir)
+	isLocal := d.record.Type == tfcli.Local
+	if from != f.Dir {
+		d.note.Moved = isLocal || f.Replacement != nil
+	}
+	if d.note.Moved && isLocal {
+		d.moved = new(d.record.In(from))
+		d.record = f.respell(*d.moved)
+		d.rewrite = true
+	}
+	return d
+}
+
+// respell records a local backend with its paths as the configuration spells them, where they mean the same.
+func (f facts) respell(absolute tfcli.Backend) tfcli.Record {
+	b := absolute.With(nil)
+	written := f.Effective()
+	for name := range tfcli.LocalDefaults {
+		if path := b.Config.Text(name); path == written.In(f.Dir).Config.Text(name) {
+			b.Config[name] = written.Config[name]
+		} else if fsutil.IsWithin(f.Checkout, path) {
+			b.Config[name] = fsutil.Relative(f.Dir, path)
+		}
+	}
+	needsNoRecord := f.isImplicit() && len(b.Config.With(nil)) == 0
+	return tfcli.Record{Backend: b, Found: !needsNoRecord}
+}
+
+// chooseSettings passes settings only where that is necessary. Any make init forget those that -backend-config has
+// once added.
+func (f facts) chooseSettings(d decision) decision {
+	edited := d.note.Attribute != "" && d.note.Attribute != f.Attributes
+	startsAnew := edited || !d.record.Found || f.line.Enabled("reconfigure")
+	onlyMoved := d.note.Moved && !startsAnew
+	userConfigures := f.byHand || len(f.given) > 0
+	switch {
+	case onlyMoved && f.agreesWith(d.record.Backend):
+		d.settings = d.record.Config.With(nil)
+	case f.HasOverride(), f.Block == nil: // an override file has the attribute's settings
+	case f.Replacement != nil:
+		if startsAnew || userConfigures || d.note.Moved {
+			d.settings = f.Effective().Config
+			d.note.Attribute = unknownAttributes
+		}
+	case edited && f.Block.Type != tfcli.Cloud:
+		d.settings = tfcli.Settings{} // without any, init would keep the settings of the removed attribute
+		d.note.Attribute = unknownAttributes
+	}
+	return d
+}
+
+// chooseSource sets the backend from which init migrates.
+func (f facts) chooseSource(d decision) (decision, error) {
+	if f.migrates() {
+		sources := d.note.Bypassed
+		if !d.record.Found && !f.line.Enabled("force-copy") { // the backend may have newer state, so terraform must ask
+			sources = f.otherStates
+		}
+		if len(sources) > 1 {
+			return d, ambiguousSources(sources)
+		}
+		if len(sources) == 1 {
+			return d.withRecord(sources[0]), nil
+		}
+	}
+	isFirstInit := !d.record.Found || f.line.With(d.flags...).Enabled("reconfigure")
+	sharesModule := f.Replacement != nil || f.Declared != nil
+	if isFirstInit && f.hasDefaultState && sharesModule {
+		// A first init moves or erases the default local state, which may be another root's. CheckState decides instead.
+		d.flags = []tfcli.Flag{tfcli.Option("reconfigure", "false")}
+		return d.withRecord(f.wanted().With(d.overrides)), nil
+	}
+	return d, nil
+}
+
+func (d decision) withRecord(b tfcli.Backend) decision {
+	d.record = tfcli.Record{Backend: b, Found: true}
+	d.rewrite = true
+	return d
+}

@@ -1,0 +1,135 @@
+package backend
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/digest"
+	"rules_tf_mirror/tools/internal/run/root/target"
+)
+
+// ErrContradiction says that a flag or a variable would take a declared root to another state.
+var ErrContradiction = errors.New("conflict with the declared state")
+
+// Declaration has backend_files and backend_config.
+type Declaration struct {
+	Files    []string
+	Settings tfcli.Settings // of both
+	Digest   string
+}
+
+func readDeclaration(t *target.Root) *Declaration {
+	if !t.IsDeclared() {
+		return nil
+	}
+	d := &Declaration{Files: t.BackendPaths}
+	var contents []string
+	for _, file := range d.Files {
+		d.Settings = d.Settings.With(tfcli.SettingsOf(config.ReadValues(file)))
+		contents = append(contents, digest.File(file))
+	}
+	d.Settings = d.Settings.With(t.BackendConfig)
+	d.Digest = digest.Of(contents, t.BackendConfig)
+	return d
+}
+
+// CheckDeclaration stops a declared root whose settings terraform would ignore, or whose command names another state.
+func (s Setup) CheckDeclaration(t *target.Root, line tfcli.CommandLine) error {
+	if s.Declared == nil {
+		return nil
+	}
+	hasSettings := len(s.Declared.Files)+len(s.Declared.Settings) > 0
+	hasBackend := s.Replacement != nil || s.Block != nil && s.Block.Type != tfcli.Cloud
+	if hasSettings && !hasBackend {
+		return fmt.Errorf("backend_files and backend_config of %s add to a backend block, and the module has none.\n"+
+			"Add one, such as `terraform { backend \"s3\" {} }`. With a cloud block, use the workspace attribute", t.Label)
+	}
+	namesStateFile := line.Has("state") || line.PlansOrApplies() && line.Has("state-out")
+	if namesStateFile && !t.IsUpstream {
+		return fmt.Errorf("%w: -state and -state-out would bypass the backend of %s. Remove them", ErrContradiction, t.Label)
+	}
+	return nil
+}
+
+// contradiction names the -backend-config settings that a declared root refuses.
+type contradiction []string
+
+func (contradiction) Error() string { return "contradicting settings" }
+
+var errNoBackend = errors.New("init would skip the backend")
+
+// decideDeclared takes the settings from the attributes at every init. The record only tells whether the state's address
+// has changed, at which init stops.
+func (f facts) decideDeclared(d decision) (decision, error) {
+	if names := f.contradictions(); len(names) > 0 {
+		if !f.isUpstream {
+			return d, contradiction(names)
+		}
+		d.overrides = tfcli.Settings{}
+		for _, name := range names {
+			d.overrides[name] = f.Effective().Config[name] // null restores the default
+		}
+	}
+	if f.line.Disabled("backend") && !f.byHand {
+		return d, errNoBackend
+	}
+	d.note.Follows = false
+	d = f.relocate(d)
+	if f.isImplicit() || f.Written().Type == tfcli.Cloud { // these take no settings
+		return d, nil
+	}
+	d.files = f.Declared.Files
+	d.settings = f.declaredSettings()
+	d.note.Attribute = unknownAttributes
+	keepsState := d.record.Found && f.address(d.record.Backend).Same(f.address(f.outcome(d)))
+	if keepsState && !f.line.Has("migrate-state", "force-copy") { // other settings, such as credentials, may change freely
+		d.flags = []tfcli.Flag{tfcli.Switch("reconfigure")}
+	}
+	return f.chooseSource(d)
+}
+
+// declaredSettings returns the settings of the attributes. Local paths are included, as they are for the working directory.
+func (s Setup) declaredSettings() tfcli.Settings {
+	effective := s.Effective()
+	if effective.Type == tfcli.Local || s.Replacement != nil {
+		return effective.Config
+	}
+	return s.Declared.Settings
+}
+
+// contradictions returns the given settings that differ from an attribute, or that move the state. The shell may supply
+// what the address lacks, such as a bucket or an endpoint.
+func (f facts) contradictions() (names []string) {
+	declared := f.declaredSettings()
+	for _, name := range slices.Sorted(maps.Keys(f.given)) {
+		given := tfcli.Settings{name: f.given[name]}
+		differs := declared[name] != nil && !declared.Includes(given)
+		if differs || f.moves(name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// moves reports whether a given setting changes an address that is known without it.
+func (f facts) moves(name string) bool {
+	with := f.address(f.wanted())
+	without := f.address(f.wanted().With(tfcli.Settings{name: f.Effective().Config[name]}))
+	changesServer := without.Server != "" && without.Server != with.Server
+	return without.IsKnown() && (without.Location != with.Location || changesServer)
+}
+
+// Contradicts reports whether a plan file writes another state than the declared one. Where the addresses are unknown, it
+// compares the declared settings.
+func (b *Binding) Contradicts(plan tfcli.PlanFile) bool {
+	planned := b.AddressOfPlan(plan)
+	own := b.Address()
+	if planned.Same(own) {
+		return false
+	}
+	return planned.Differs(own) || !plan.Backend.Config.Includes(withoutCredentials(b.declaredSettings()))
+}

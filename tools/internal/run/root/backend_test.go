@@ -1,0 +1,221 @@
+package root
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"testing"
+
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/rollout/step"
+	"rules_tf_mirror/tools/internal/run/root/backend"
+	"rules_tf_mirror/tools/internal/run/root/session"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+func (p *project) useLocal(path string) {
+	p.Backend = encode(tfcli.Settings{tfcli.Local: tfcli.Settings{"path": path}})
+}
+
+// Whatever becomes of the backend, no run begins a new state by accident, or touches the old one.
+func TestBackendAttribute(t *testing.T) {
+	for name, block := range map[string]string{"staged": "", "in place": backendBlock(tfcli.Local, "")} {
+		t.Run(name, func(t *testing.T) {
+			withBoth(t, func(p *project) {
+				p.write("live/backend.tf", block)
+				testBackendAttribute(p)
+			})
+		})
+	}
+}
+
+func testBackendAttribute(p *project) {
+	const old = "live/terraform.tfstate"
+	p.plainApply()
+	before := fsutil.Load(old)
+	p.useLocal("prod.tfstate")
+	p.stops(backend.ErrBypassedState, "apply", "-auto-approve")
+	p.ok("state", "push", old)
+	p.want(0, "1 changed", "apply", "-auto-approve", "-var=text=newer")
+	p.forget()
+	p.ok("init", "-force-copy") // must not bring back the old state
+	p.unchanged("-var=text=newer")
+
+	// A second root module in the directory has a state of its own.
+	p.Label = "//live:dev"
+	p.useLocal("dev.tfstate")
+	p.ok("init")
+	p.stops(backend.ErrBypassedState, "plan")
+	p.ok("init", "-reconfigure")
+	p.want(0, "1 added", "apply", "-auto-approve")
+
+	// A saved plan is for the backend that it was made with.
+	p.ok("plan", "-var=text=two")
+	p.useLocal("${1+1}.tfstate")
+	p.stops(session.ErrInit, "apply")
+	p.ok("init", "-migrate-state", "-force-copy")
+	p.stops(errLostFlags, "apply")
+	p.unchanged()
+	p.wantStates("live/${1+1}.tfstate", "live/dev.tfstate", "live/prod.tfstate", old)
+
+	p.Backend = ""
+	if p.stops(session.ErrInit, "plan"); fsutil.Load(old) != before {
+		p.Errorf("the old state is now\n%s", fsutil.Load(old))
+	}
+}
+
+// An init that fails after recording its backend does not hide a later edit of the attribute.
+func TestAttributeAfterFailedInit(t *testing.T) {
+	p := withTerraform(t)
+	p.useProviders("random")
+	p.write("live/main.tf", backendBlock(tfcli.Local, "")+pet)
+	p.useLocal("prod.tfstate")
+	p.ok("apply", "-auto-approve")
+	p.forget()
+	p.write("live/main.tf", backendBlock(tfcli.Local, ""))
+	packages := p.mirror.Packages
+	p.mirror.Packages = nil
+	p.stops(session.ErrInit, "plan")
+	p.mirror.Packages = packages
+	p.useLocal("dev.tfstate")
+	p.stops(session.ErrInit, "plan")
+}
+
+func TestBypassedState(t *testing.T) {
+	for name, arrange := range map[string]func(*project){
+		"named in the block": func(p *project) {
+			p.write("live/backend.tf", backendBlock(tfcli.Local, `path = "../states/live.json"`))
+			p.plainApply()
+		},
+		"named on the command line": func(p *project) { p.plain("apply", "-auto-approve", "-state=any-name") },
+		"beside the module":         func(p *project) { p.plainApply(); p.Label = "//envs:prod" },
+		"of a renamed target":       func(p *project) { p.ok("apply", "-auto-approve"); p.Label = "//live:renamed" },
+		"of a workspace":            func(p *project) { p.plain("workspace", "new", "blue"); p.plainApply() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := withTerraform(t)
+			arrange(p)
+			p.useLocal("new.tfstate")
+			p.stops(backend.ErrBypassedState, "plan")
+			p.ok("init", "-migrate-state", "-force-copy")
+			p.unchanged()
+		})
+	}
+}
+
+// Root modules of one package do not take each other's state.
+func TestTwoRoots(t *testing.T) {
+	p := withTerraform(t)
+	p.write("live/BUILD.bazel", `[tf_root_module(name = name) for name in ["staging", "prod"]]`)
+	for _, name := range []string{"staging", "prod"} {
+		p.Label = "//live:" + name
+		p.useLocal(name + ".tfstate")
+		p.want(0, "1 added", "apply", "-auto-approve")
+		p.ok("workspace", "new", "blue")
+		p.want(0, "1 added", "apply", "-auto-approve")
+	}
+}
+
+// The settings of a partial configuration are adopted from the plain tool, and survive changes of mode.
+func TestPartialBackend(t *testing.T) {
+	withBoth(t, func(p *project) {
+		p.write("live/backend.tf", backendBlock(tfcli.Local, ""))
+		p.write("live/prod.tfbackend", `path = "prod.tfstate"`)
+		p.want(0, "1 to add", "plan")
+		p.plain("init", "-backend-config=prod.tfbackend")
+		p.plain("apply", "-auto-approve")
+		for _, p.InPlace = range []*bool{nil, new(false), nil, new(false)} {
+			p.unchanged()
+		}
+		p.plain("init", "-reconfigure", "-backend-config=path=dev.tfstate")
+		p.want(0, "1 to add", "plan")
+		p.forget()
+		p.ok("init", "-backend-config=live/prod.tfbackend")
+		p.want(0, "1 changed", "apply", "-auto-approve", "-var=text=two")
+		p.wantStates("live/prod.tfstate")
+		p.plain("init", "-reconfigure", "-backend-config=path=test.tfstate")
+		p.stops(backend.ErrBypassedState, "plan")
+		p.ok("init")
+		p.unchanged("-var=text=two")
+	})
+}
+
+func TestEncryptedState(t *testing.T) {
+	p := withTofu(t)
+	p.write("live/encryption.tf", `variable "phrase" {}
+terraform {
+  encryption {
+    key_provider "pbkdf2" "k" {
+      passphrase = var.phrase
+      iterations = 200000
+    }
+    method "aes_gcm" "m" { keys = key_provider.pbkdf2.k }
+    state { method = method.aes_gcm.m }
+    plan { method = method.aes_gcm.m }
+  }
+}`)
+	p.Values = p.runfile("values.json", `{"phrase": "nothing that is secret", "text": "two"}`)
+	p.ok("plan", "-out=opaque.tfplan", "-var=text=three")
+	p.InPlace = new(false)
+	p.want(1, "Inconsistent dependency lock file", "apply", "opaque.tfplan")
+	p.InPlace = nil
+	p.ok("apply", "opaque.tfplan")
+	p.wantStates("live/terraform.tfstate")
+	p.useLocal("new.tfstate")
+	p.stops(backend.ErrBypassedState, "plan")
+	p.ok("init", "-migrate-state", "-force-copy")
+	p.want(0, "three", "output")
+}
+
+// A state that the backend did not take ends up in the package.
+func TestUnsavedState(t *testing.T) {
+	p := withTerraform(t)
+	server := httptest.NewServer(http.NotFoundHandler())
+	defer server.Close()
+	p.Backend = encode(tfcli.Settings{"http": tfcli.Settings{"address": server.URL}})
+	p.write("live/errored.tfstate", "")
+	p.want(1, "live/errored.prod.tfstate", "apply", "-auto-approve")
+	p.wantStates("live/errored.prod.tfstate")
+
+	// In place, terraform writes the same file for every target and every failure.
+	p.write("live/backend.tf", backendBlock("http", ""))
+	for _, p.Label = range []string{"//live:prod", "//live:dev"} {
+		p.want(1, "state push", "apply", "-auto-approve")
+	}
+	p.wantStates("live/errored.dev.tfstate", "live/errored.prod.tfstate", "live/errored.prod@2.tfstate", "live/errored.tfstate")
+	p.Label = "//live:prod"
+	for _, want := range []string{"live/errored.prod.tfstate", "live/errored.prod@2.tfstate", ""} {
+		if got := p.step(step.Request{Action: step.Plan}); got.Unsaved != want || got.Changes != (want == "") {
+			t.Errorf("unsaved: %q, want %q; planned: %t", got.Unsaved, want, got.Changes)
+		}
+		p.must(os.RemoveAll(want))
+	}
+}
+
+func TestWorkspaces(t *testing.T) {
+	withBoth(t, func(p *project) {
+		p.plain("workspace", "new", "staging")
+		p.plainApply()
+		p.want(0, "* staging", "workspace", "list")
+		p.unchanged()
+		p.write(".bazel-tf/live+prod/accepted/default", "") // an earlier release has run there
+		p.stops(backend.ErrWorkspaceConflict, "plan")
+		p.ok("workspace", "new", "gone")
+		p.stops(backend.ErrWorkspaceConflict, "plan")
+
+		// If the selected workspace is deleted, no command acts on another one.
+		p.must(os.RemoveAll("live/.terraform"))
+		p.want(0, "1 to add", "plan")
+		p.must(os.RemoveAll("live/terraform.tfstate.d/gone"))
+		p.ok("workspace", "list")
+		p.stops(backend.ErrWorkspaceGone, "plan")
+		p.stops(backend.ErrWorkspaceGone, "init")
+		p.Setenv("TF_WORKSPACE", "staging")
+		p.unchanged()
+		p.Setenv("TF_WORKSPACE", "")
+		p.write(".bazel-tf/live+prod/data/environment", "") // as a killed run leaves it
+		p.stops(backend.ErrWorkspaceGone, "destroy", "-auto-approve")
+		p.ok("workspace", "select", "staging")
+		p.unchanged()
+	})
+}

@@ -1,0 +1,69 @@
+package root
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/root/backend"
+	"rules_tf_mirror/tools/internal/run/root/session"
+	"rules_tf_mirror/tools/internal/run/root/target"
+	"rules_tf_mirror/tools/internal/support/process"
+)
+
+var errUnsupported = errors.New("unsupported command")
+
+func needsNoModule(line tfcli.CommandLine) bool {
+	return line.Has("help", "h") || slices.Contains([]string{"", "fmt", "login", "logout", "version"}, line.Command)
+}
+
+func runWithoutModule(in target.Invocation, environ process.Env, line tfcli.CommandLine, args []string) (code int, err error) {
+	cmd := exec.Command(in.Program, args...)
+	cmd.Env = environ
+	if line.Command == "fmt" && len(line.Words) == 0 && !line.Has("help", "h") {
+		_, dir, _ := strings.Cut(in.Module, "/")
+		if cmd.Dir, err = in.Launcher.Workspace(dir); err != nil {
+			return 0, err
+		}
+	}
+	return in.Run(cmd)
+}
+
+// checkSupported refuses the commands that would bypass the rules.
+func checkSupported(label string, line tfcli.CommandLine) error {
+	switch {
+	case line.Has("chdir"):
+		return fmt.Errorf("%w: %s always runs in its module's directory. Remove -chdir", errUnsupported, label)
+	case line.Command == "test":
+		return fmt.Errorf("%w: tf_module declares a target for the tests. Run it with `bazel test`", errUnsupported)
+	case line.Command == "init" && line.Enabled("upgrade"), line.Command == "get" && line.Enabled("update"):
+		return fmt.Errorf("%w: MODULE.bazel.lock pins providers and modules.\n"+
+			"To upgrade them: bazel run //:providers_lock -- --upgrade", errUnsupported)
+	case line.Command == "providers lock":
+		return fmt.Errorf("%w: `providers lock` would bypass the mirror.\nTo write .terraform.lock.hcl: bazel run //:providers_lock\n"+
+			"Its tf_providers_lock needs lock_files = True, and the module's directory in requirements", errUnsupported)
+	}
+	return nil
+}
+
+func initByHand(ctx context.Context, t *target.Root, line tfcli.CommandLine) (code int, err error) {
+	s, err := session.Enter(ctx, t, session.Request{Line: line})
+	if err != nil {
+		return 0, err
+	}
+	defer func() { err = errors.Join(err, s.Close()) }()
+	return s.InitByHand(ctx)
+}
+
+func manageWorkspaces(ctx context.Context, s *session.Session) (session.Result, error) {
+	result, err := s.Run(ctx, s.Line)
+	if err != nil {
+		return result, err
+	}
+	result.Code, err = backend.NoteSelection(s.Target, s.Line, result.Code)
+	return result, err
+}

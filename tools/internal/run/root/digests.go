@@ -1,0 +1,81 @@
+package root
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/digest"
+	"rules_tf_mirror/tools/internal/run/root/backend"
+	"rules_tf_mirror/tools/internal/run/root/compat"
+	"rules_tf_mirror/tools/internal/run/root/session"
+	"rules_tf_mirror/tools/internal/run/root/target"
+	"rules_tf_mirror/tools/internal/run/root/workdir"
+	"rules_tf_mirror/tools/internal/run/stage"
+)
+
+// configurationDigest covers the configuration, the variable files, more files that flags name, and the backend.
+func configurationDigest(s *session.Session, arguments []string) string {
+	t := s.Target
+	contents := map[string]string{}
+	for _, record := range append([]config.Record{{Dir: "."}}, s.Config.Records...) {
+		entries, _ := os.ReadDir(filepath.Join(s.Dir.Path(), record.Dir))
+		for _, entry := range entries {
+			name := filepath.Join(record.Dir, entry.Name())
+			if config.IsConfiguration(entry.Name(), t.Tool) || config.IsAutoLoaded(name) || name == stage.LockFile {
+				contents[name] = digest.File(filepath.Join(s.Dir.Path(), name))
+			}
+		}
+	}
+	var values []string
+	for _, file := range slices.Concat(t.VarPaths, arguments) {
+		values = append(values, digest.File(file))
+	}
+	record := t.Store.Record()
+	return digest.Of(t.Show(s.Dir.Path()), contents, values, s.Config.Records, record.Type, record.Config.With(nil))
+}
+
+// filesDigest covers the files in the module directories, the declared files, and others that expressions name.
+func filesDigest(s *session.Session, paths map[string][]string) (string, error) {
+	t := s.Target
+	type search struct{ top, pattern string }
+	searches := map[search]bool{{top: s.Dir.Path()}: true}
+	for _, record := range s.Config.Records {
+		searches[search{top: filepath.Join(s.Dir.Path(), record.Dir)}] = true
+	}
+	for _, file := range slices.AppendSeq(slices.Clip(t.DepPaths), maps.Values(t.Contents.Files)) {
+		searches[search{top: file}] = true
+	}
+	for name, patterns := range paths {
+		for _, pattern := range patterns {
+			searches[search{filepath.Join(t.Checkout, name), pattern}] = true
+		}
+	}
+	contents := map[string]string{}
+	for search := range searches {
+		err := workdir.WalkPath(search.top, search.pattern, func(name string) error {
+			file := filepath.Join(search.top, name)
+			if contents[t.Show(file)] != "" {
+				return nil
+			}
+			if isNamed := name == "."; isNamed || !workdir.IsResult(file) {
+				contents[t.Show(file)] = digest.File(file)
+			}
+			return nil
+		})
+		if err != nil {
+			return "", err
+		}
+	}
+	return digest.Of(contents), nil
+}
+
+// treeHash returns savedplan.Record.Tree.
+func treeHash(t *target.Root) string {
+	return compat.TreeHash(t, func(block *config.Backend) tfcli.Backend {
+		return backend.Setup{Block: block, Replacement: t.Replacement, Package: t.Package, Dir: t.Store.Staged(t.Module)}.Effective()
+	})
+}

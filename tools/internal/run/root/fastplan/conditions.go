@@ -1,0 +1,102 @@
+package fastplan
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/process"
+)
+
+// knownFlags neither name another state nor move errors to standard output, unlike `plan -state` and `plan -json`.
+var knownFlags = map[string][]string{
+	"plan": {
+		"compact-warnings", "concise", "consolidate-errors", "consolidate-warnings", "deprecation", "destroy", "detailed-exitcode",
+		"exclude", "exclude-file", "generate-config-out", "input", "lock", "lock-timeout", "no-color", "out", "parallelism", "refresh",
+		"refresh-only", "replace", "show-sensitive", "target", "target-file", "var", "var-file",
+	},
+	"show": {"json", "no-color", "show-sensitive", "var", "var-file"},
+}
+
+// onlyReads reports whether a command makes or shows a plan. No other may use the proxies.
+func onlyReads(line tfcli.CommandLine) bool {
+	return line.Command == "plan" || line.Command == "show" && line.File() != ""
+}
+
+// check returns why a command must take the plain path, as far as that is known before any provider starts.
+func (p *Planner) check(line tfcli.CommandLine) error {
+	if err := checkInvocation(line, p.Runner.Environ); err != nil {
+		return err
+	}
+	if err := p.checkRoot(); err != nil {
+		return err
+	}
+	if err := p.checkRepeatable(line); err != nil {
+		return err
+	}
+	if line.Command == "show" && !tfcli.ReadPlan(p.shownFile(line)).Readable {
+		return errors.New("the file is encrypted, or is not a plan")
+	}
+	return nil
+}
+
+func checkInvocation(line tfcli.CommandLine, environ process.Env) error {
+	if unknown := line.Without(knownFlags[line.Command]...).Flags; len(unknown) > 0 {
+		return fmt.Errorf("-%s is set", unknown[0].Name)
+	}
+	// terraform would lack the providers' logs, or has attached providers already.
+	for _, variable := range environ.Only("TF_LOG", tfcli.ReattachVariable+"=") {
+		if name, value, _ := strings.Cut(variable, "="); value != "" {
+			return fmt.Errorf("%s is set", name)
+		}
+	}
+	return nil
+}
+
+// checkRepeatable refuses a command that may not get the same inputs if it has to run again, as from a pipe.
+func (p *Planner) checkRepeatable(line tfcli.CommandLine) error {
+	for _, f := range line.Only("var-file", "target-file", "exclude-file", "out", "generate-config-out") {
+		if isStream(fsutil.Absolute(p.Runner.Dir, f.Value)) {
+			return fmt.Errorf("-%s is not a regular file", f.Name)
+		}
+	}
+	if line.Command != "plan" {
+		return nil
+	}
+	variables, err := p.Variables()
+	for _, name := range slices.Sorted(maps.Keys(variables)) {
+		if v := variables[name]; !v.Assigned && !v.Value.IsKnown() {
+			return fmt.Errorf("the variable %q has no value", name)
+		}
+	}
+	return err
+}
+
+// isStream reports whether opening a file twice may give different content. On macOS, /dev/stdin and /dev/fd/N keep their
+// offset even if they refer to a regular file.
+func isStream(file string) bool {
+	isDescriptor := file == "/dev/stdin" || strings.HasPrefix(file, "/dev/fd/")
+	return isDescriptor || fsutil.Exists(file) && !fsutil.IsRegular(file)
+}
+
+func (p *Planner) checkRoot() error {
+	switch overridden := p.Runner.Providers.Overridden; {
+	case p.Backend.Current().IsHosted():
+		return errors.New("the backend may plan remotely")
+	case len(overridden) > 0:
+		return fmt.Errorf("%s has a development override", overridden[0])
+	}
+	for _, access := range append(slices.Concat(p.Config.Encryption, p.Config.RemoteStates), accessTo(p.Backend.Current())) {
+		if mayStartProgram(access, p.Runner.Environ, p.Runner.Dir) {
+			name := cmp.Or(access.Type, config.RemoteState)
+			return fmt.Errorf("%q may start a program to reach a state, which would inherit %s", name, tfcli.ReattachVariable)
+		}
+	}
+	return nil
+}

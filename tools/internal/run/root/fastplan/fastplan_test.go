@@ -1,0 +1,92 @@
+package fastplan
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/process"
+)
+
+func TestPromptIsPassedOnAndDiagnosticIsHeld(t *testing.T) {
+	const prompt = "Open this URL:\nhttps://sso.example\n"
+	for _, diagnostic := range []string{"", "\nError: no schema\n", "\x1b[31m╷\x1b[0m\n│ Error: no schema\n"} {
+		terminal, out := io.Pipe()
+		log, err := holdLog(filepath.Join(t.TempDir(), "stderr"), out)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := log.file.WriteString(prompt + diagnostic); err != nil {
+			t.Fatal(err)
+		}
+		seen := make([]byte, 100)
+		n, _ := terminal.Read(seen)
+		if held := log.finish(); string(seen[:n]) != prompt || held != diagnostic {
+			t.Errorf("passed on %q and held %q, want %q and %q", seen[:n], held, prompt, diagnostic)
+		}
+	}
+}
+
+func TestBackendsThatMayStartPrograms(t *testing.T) {
+	home := t.TempDir()
+	if err := fsutil.Write(filepath.Join(home, ".aws", "credentials"), []byte("[a]\ncredential_process = a\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		backend tfcli.Backend
+		home    string
+		want    bool
+	}{
+		{tfcli.Backend{}, home, false},
+		{tfcli.Backend{Type: "s3", Config: tfcli.Settings{"key": "a", "shared_config_files": nil}}, t.TempDir(), false},
+		{tfcli.Backend{Type: "s3", Config: tfcli.Settings{"shared_credentials_file": "a"}}, t.TempDir(), true},
+		{tfcli.Backend{Type: "s3"}, home, true},
+		{tfcli.Backend{Type: "azurerm"}, home, true},
+	} {
+		if got := mayStartProgram(accessTo(c.backend), process.Env{"HOME=" + c.home}, home); got != c.want {
+			t.Errorf("%v: got %t", c.backend, got)
+		}
+	}
+}
+
+func TestEncryptionThatMayStartPrograms(t *testing.T) {
+	for block, want := range map[string]bool{
+		`key_provider "pbkdf2" "it" {}`:                                  false,
+		`method "aes_gcm" "it" {}`:                                       false,
+		`key_provider "aws_kms" "it" { region = "here" }`:                false,
+		`key_provider "aws_kms" "it" { shared_config_files = ["here"] }`: true,
+		`key_provider "azure_vault" "it" {}`:                             true,
+		`method "external" "it" {}`:                                      true,
+	} {
+		dir := t.TempDir()
+		if err := fsutil.Save(filepath.Join(dir, "main.tf"), "terraform {\nencryption {\n"+block+"\n}\n}\n"); err != nil {
+			t.Fatal(err)
+		}
+		c, err := config.Read(dir, config.Options{Tool: provider.OpenTofu})
+		if err != nil || len(c.Encryption) != 1 {
+			t.Fatalf("%s: got %v, %v", block, c, err)
+		}
+		if got := mayStartProgram(c.Encryption[0], process.Env{"HOME=" + dir}, dir); got != want {
+			t.Errorf("%s: got %t", block, got)
+		}
+	}
+}
+
+func TestDescriptorOfRegularFileIsStream(t *testing.T) {
+	file, err := os.Create(filepath.Join(t.TempDir(), "prod.tfvars"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	for name, want := range map[string]bool{file.Name(): false, file.Name() + ".new": false, fmt.Sprint("/dev/fd/", file.Fd()): true} {
+		if got := isStream(name); got != want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}

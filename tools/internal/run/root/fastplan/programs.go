@@ -1,0 +1,59 @@
+package fastplan
+
+import (
+	"cmp"
+	"os/user"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/process"
+)
+
+func accessTo(b tfcli.Backend) config.StateAccess {
+	access := config.StateAccess{Type: cmp.Or(b.Type, tfcli.Local)}
+	for name, value := range b.Config {
+		if value != nil {
+			access.Settings = append(access.Settings, name)
+		}
+	}
+	return access
+}
+
+// mayStartProgram is false for the backends, key providers and encryption methods that are known to work without one.
+func mayStartProgram(access config.StateAccess, environ process.Env, dir string) bool {
+	switch access.Type {
+	case tfcli.Local, "consul", "http", "pg", "openbao", "pbkdf2", "aes_gcm", "unencrypted":
+		return false
+	case "gcs", "gcp_kms":
+		return environ.Get("GOOGLE_EXTERNAL_ACCOUNT_ALLOW_EXECUTABLES") == "1"
+	case "s3", "aws_kms":
+		isFileSetting := func(name string) bool { return strings.HasPrefix(name, "shared_") }
+		namesFiles := access.HasUnknownSettings || slices.ContainsFunc(access.Settings, isFileSetting)
+		return namesFiles || hasCredentialProcess(environ, dir)
+	}
+	return true
+}
+
+// hasCredentialProcess looks at all AWS profiles, since one can take its credentials from another.
+func hasCredentialProcess(environ process.Env, dir string) bool {
+	home := environ.Get("HOME")
+	if home == "" {
+		if current, err := user.Current(); err == nil {
+			home = current.HomeDir
+		}
+	}
+	for variable, name := range map[string]string{"AWS_CONFIG_FILE": "config", "AWS_SHARED_CREDENTIALS_FILE": "credentials"} {
+		file := cmp.Or(environ.Get(variable), "~/.aws/"+name)
+		if below, isInHome := strings.CutPrefix(file, "~/"); isInHome {
+			file = filepath.Join(home, below)
+		}
+		if strings.Contains(strings.ToLower(fsutil.Load(fsutil.Absolute(dir, file))), "credential_process") {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,93 @@
+package fastplan
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/schemacache"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// builtInTypes are those of the provider inside terraform.
+var builtInTypes = []string{"terraform_data", "terraform_remote_state"}
+
+// start starts the proxies for a command, or returns why they must be closed. A root without providers needs none.
+func (p *Planner) start(ctx context.Context, line tfcli.CommandLine) error {
+	if len(p.Config.Constraints) == 0 {
+		return nil
+	}
+	if err := p.check(line); err != nil {
+		return err
+	}
+	t := p.Runner.Target
+	plain := p.Runner.Command(ctx, line)
+	p.proxies = schemacache.NewLive(schemacache.LiveOptions{
+		Dir: plain.Dir, Environ: plain.Env, Scratch: t.Scratch, Shared: t.Shared, Log: t.Stderr,
+	})
+	state, err := p.startProviders(ctx, line)
+	if err != nil {
+		return err
+	}
+	p.types = slices.Concat(p.Config.Types, p.Config.MovedTypes, state.Types(), builtInTypes)
+	if err := p.proxies.Serve(p.types); err != nil {
+		return err
+	}
+	for _, name := range p.Config.Types {
+		if !slices.Contains(p.proxies.Offered, name) && !slices.Contains(builtInTypes, name) { // suggestions need all names
+			return fmt.Errorf("no provider has the type %q", name)
+		}
+	}
+	if p.Config.HasAliases { // a process keeps the memory that its schema took, which would add to that of all the others
+		p.proxies.Release()
+		debug.FreeOSMemory() // the helper's copies of the full schemas
+	}
+	return nil
+}
+
+// startProviders starts the providers of the configuration while it reads the state, and then those that only the state needs.
+func (p *Planner) startProviders(ctx context.Context, line tfcli.CommandLine) (state tfcli.State, err error) {
+	var reading errgroup.Group
+	reading.Go(func() (err error) {
+		state, err = p.state(ctx, line)
+		return err
+	})
+	required := p.Runner.Providers.Required()
+	errStart := p.add(ctx, required)
+	if err := cmp.Or(reading.Wait(), errStart); err != nil {
+		return state, err
+	}
+	stateOnly := slices.DeleteFunc(state.Providers(), func(source string) bool { return slices.Contains(required, source) })
+	return state, p.add(ctx, stateOnly)
+}
+
+// add verifies providers, and starts them.
+func (p *Planner) add(ctx context.Context, sources []string) error {
+	packages, err := p.Runner.Providers.Verified(ctx, sources)
+	if err != nil {
+		return err
+	}
+	return p.proxies.Add(ctx, packages)
+}
+
+// state returns the state whose types a command needs.
+func (p *Planner) state(ctx context.Context, line tfcli.CommandLine) (tfcli.State, error) {
+	if line.Command == "plan" {
+		state, err := p.Backend.State(ctx)
+		if err != nil { // the plan reports the cause
+			return state, errors.New("the state cannot be read")
+		}
+		return state, nil
+	}
+	return tfcli.ReadPlanStates(p.shownFile(line))
+}
+
+func (p *Planner) shownFile(line tfcli.CommandLine) string {
+	return fsutil.Absolute(p.Runner.Dir, line.File())
+}

@@ -1,0 +1,94 @@
+package install
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+const builtIn = "terraform.io/builtin/terraform"
+
+// Required returns the sources of the providers that the configuration needs.
+func (p *Providers) Required() (sources []string) {
+	for a := range p.required {
+		sources = append(sources, a.String())
+	}
+	return sources
+}
+
+// Verified returns the installed directories of some providers, by source. It checks them against the lock file as terraform
+// does before it starts a provider.
+func (p *Providers) Verified(ctx context.Context, sources []string) (map[string]string, error) {
+	dirs := map[string]string{}
+	for _, source := range slices.Compact(slices.Sorted(slices.Values(sources))) {
+		if source == builtIn {
+			continue
+		}
+		i := slices.IndexFunc(p.locked, func(entry lockfile.Locked) bool { return entry.Provider.String() == source })
+		if i < 0 {
+			return nil, fmt.Errorf("%s is not in the lock file", source)
+		}
+		if dirs[source] = p.installedDir(p.locked[i]); dirs[source] == "" {
+			return nil, fmt.Errorf("%s is not installed", source)
+		}
+		if err := p.verify(ctx, p.locked[i]); err != nil {
+			return nil, err
+		}
+	}
+	return dirs, nil
+}
+
+// VerifyStaged checks the installed packages of a staged root. terraform does not, since its lock file has no hashes.
+func (p *Providers) VerifyStaged(ctx context.Context) error {
+	if !p.dir.IsStaged() {
+		return nil
+	}
+	for _, entry := range p.locked {
+		if !fsutil.Exists(p.installedDir(entry)) {
+			continue
+		}
+		if err := p.verify(ctx, entry); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *Providers) verify(ctx context.Context, entry lockfile.Locked) error {
+	accepted, err := p.acceptedHashes(ctx, entry)
+	if err != nil || !slices.ContainsFunc(accepted, provider.Hash.Compared) { // terraform accepts any package then
+		return err
+	}
+	hash, err := p.hashOnce(ctx, p.installedDir(entry))
+	if err != nil {
+		return err
+	}
+	if !slices.Contains(accepted, hash) {
+		return fmt.Errorf("%w: %s %s is %s, which is not its locked hash.\n%s",
+			ErrChecksum, entry.Provider, entry.Version, hash, p.refetchAdvice())
+	}
+	return nil
+}
+
+// acceptedHashes returns those of an entry, or for a staged root the one that a lock file in the checkout would have.
+func (p *Providers) acceptedHashes(ctx context.Context, entry lockfile.Locked) ([]provider.Hash, error) {
+	choice := p.offered[entry.Provider]
+	if !p.dir.IsStaged() || choice == nil || choice.IsBuilt() {
+		return entry.Hashes, nil
+	}
+	hash, err := p.packageHash(ctx, choice)
+	return []provider.Hash{hash}, err
+}
+
+// installedDir is empty if init has not installed the package.
+func (p *Providers) installedDir(entry lockfile.Locked) string {
+	return platformDir(p.t.Store.Data("providers"), entry)
+}
+
+func (p *Providers) refetchAdvice() string {
+	return "To unpack it again: bazel fetch --force " + p.t.Label
+}

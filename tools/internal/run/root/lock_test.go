@@ -1,0 +1,151 @@
+package root
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/run/digest"
+	"rules_tf_mirror/tools/internal/run/root/install"
+	"rules_tf_mirror/tools/internal/run/root/target"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+const (
+	lockPath = "live/.terraform.lock.hcl"
+	pet      = "resource \"random_pet\" \"pet\" {}\n"
+)
+
+func lockBlock(source, version, hash string) string {
+	return fmt.Sprintf("provider %q {\n  version = %q\n  hashes = [\n    %q,\n  ]\n}\n", source, version, hash)
+}
+
+// A generated lock has what plain init records, and pins nothing.
+func TestGeneratedLock(t *testing.T) {
+	p := withTerraform(t)
+	p.useProviders("random", "local")
+	p.write("live/main.tf", pet)
+	p.plain("init")
+	want := fsutil.Load(lockPath)
+	p.must(os.Remove(lockPath))
+	p.ok("plan")
+	p.write(lockPath, strings.Replace(fsutil.Load(lockPath), p.mirror.Packages[0].Version, "0.0.1", 1))
+	p.ok("plan")
+	lock, err := lockfile.ReadDependencyLock(lockPath, p.tool)
+	if p.must(err); lock.Entries != nil || string(lockfile.Format(lock.Generated, p.tool)) != want {
+		t.Errorf("got\n%s\nwant\n%s", fsutil.Load(lockPath), want)
+	}
+	p.mirror.Packages[0].Signed = []string{digest.Of("random"), digest.Of("another platform")}
+	if p.ok("plan"); strings.Count(fsutil.Load(lockPath), "zh:") != 2 {
+		t.Errorf("want the signed checksums in\n%s", fsutil.Load(lockPath))
+	}
+}
+
+// A user's lock gains this platform's h1: hash, and loses nothing.
+func TestUserLock(t *testing.T) {
+	withBoth(t, func(p *project) {
+		p.useProviders("random")
+		p.write("live/main.tf", pet)
+		random := p.mirror.Packages[0]
+		unused := "# Reviewed.\n" + lockBlock(p.tool.DefaultHost()+"/acme/unused", "1.0.0", "zh:"+digest.Of("unused"))
+		p.write(lockPath, unused+lockBlock(random.Source, random.Version, "zh:"+random.SHA256))
+		p.ok("init")
+		p.ok("plan")
+		p.want(0, "1 added", "apply")
+		if text := fsutil.Load(lockPath); !strings.HasPrefix(text, unused) || strings.Count(text, "h1:") != 1 || strings.Count(text, "zh:") != 2 {
+			p.Errorf("the lock is now\n%s", text)
+		}
+		p.write(lockPath, lockBlock(random.Source, random.Version, "zh:"+digest.Of("other content")))
+		p.stops(install.ErrChecksum, "plan")
+		older := lockBlock(random.Source, "0.0.1", "zh:"+digest.Of("older"))
+		p.write(lockPath, older)
+		if _, _, err := p.run("plan"); err == nil || fsutil.Load(lockPath) != older {
+			p.Errorf("%v, and the lock is now\n%s", err, fsutil.Load(lockPath))
+		}
+	})
+}
+
+// init does not hash the packages that the launcher links, so the command that starts them must.
+func TestModifiedPackage(t *testing.T) {
+	withBoth(t, func(p *project) {
+		p.mayFallBack = true
+		p.useProviders("random")
+		p.write("live/main.tf", pet)
+		p.ok("plan")
+		dirs, err := filepath.Glob(p.top + "/prod.runfiles/random/mirror/*/*/*/*/*")
+		p.must(err, fsutil.Save(dirs[0]+"/added", ""), os.RemoveAll(target.StoreName+"/live+prod"))
+		p.want(1, "checksums", "plan")
+	})
+}
+
+// A staged root's lock has no hashes, so the launcher checks its packages.
+func TestModifiedPackageOfStagedRoot(t *testing.T) {
+	withBoth(t, func(p *project) {
+		p.useProviders("random")
+		p.InPlace = new(false)
+		p.write("live/main.tf", pet)
+		p.ok("plan")
+		dirs, err := filepath.Glob(p.top + "/prod.runfiles/random/mirror/*/*/*/*/*")
+		p.must(err, fsutil.Save(dirs[0]+"/added", ""))
+		p.stops(install.ErrChecksum, "apply")
+		p.must(os.Remove(dirs[0] + "/added"))
+		p.want(0, "1 added", "apply")
+	})
+}
+
+func TestDamagedHashNote(t *testing.T) {
+	p := withTerraform(t)
+	p.useProviders("random")
+	p.write("live/main.tf", pet)
+	p.ok("plan")
+	want := fsutil.Load(lockPath)
+	notes, err := filepath.Glob(target.StoreName + "/.shared/*.h1.json")
+	p.must(err, fsutil.Save(notes[0], strings.Replace(fsutil.Load(notes[0]), "h1:", "h1:A", 1)))
+	if p.ok("plan"); fsutil.Load(lockPath) != want {
+		t.Errorf("the lock is now\n%s", fsutil.Load(lockPath))
+	}
+}
+
+func TestPackageInAnotherOutputBase(t *testing.T) {
+	p := withTerraform(t)
+	p.useProviders("random")
+	p.write("live/main.tf", pet)
+	p.ok("plan")
+	p.must(os.Rename(p.top+"/prod.runfiles/random", p.top+"/prod.runfiles/moved"))
+	p.mirror.Packages[0].Stamp = p.runfile("moved/package.json", "")
+	p.want(0, "1 added", "apply")
+}
+
+func TestProviderOnlyInState(t *testing.T) {
+	withBoth(t, func(p *project) {
+		p.useProviders("random", "local")
+		for _, p.InPlace = range []*bool{nil, new(false)} {
+			p.write("live/main.tf", pet)
+			p.ok("apply", "-auto-approve")
+			p.write("live/main.tf", "")
+			p.forget()
+			p.want(0, "random_pet.pet", "state", "list")
+			p.want(0, "1 to destroy", "plan")
+			p.want(0, "1 destroyed", "apply")
+			if p.unchanged(); fsutil.Exists(lockPath) {
+				p.Errorf("a lock remains:\n%s", fsutil.Load(lockPath))
+			}
+		}
+	})
+}
+
+func TestDevOverrides(t *testing.T) {
+	withBoth(t, func(p *project) {
+		p.mayFallBack = true
+		p.useProviders("random")
+		dirs, err := filepath.Glob(p.top + "/plugins/*/*/random/*/*")
+		p.must(err, fsutil.Save(p.top+"/cli.tfrc", `provider_installation { dev_overrides { "hashicorp/random" = "`+dirs[0]+`" } }`))
+		p.mirror.Packages = nil
+		p.write("live/main.tf", pet)
+		p.plain("apply", "-auto-approve")
+		p.unchanged()
+	})
+}

@@ -1,0 +1,92 @@
+// Package root runs terraform or tofu on a tf_root_module, so that it plans what the plain tool would. Bazel supplies the
+// binary, the providers and the remote modules.
+package root
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/rollout/step"
+	"rules_tf_mirror/tools/internal/run/root/plancheck"
+	"rules_tf_mirror/tools/internal/run/root/session"
+	"rules_tf_mirror/tools/internal/run/root/target"
+	"rules_tf_mirror/tools/internal/run/root/unsaved"
+	"rules_tf_mirror/tools/internal/run/savedplan"
+)
+
+// Run runs any command of terraform on a root module, and returns its exit code.
+func Run(ctx context.Context, in target.Invocation, args []string) (exitCode int, err error) {
+	environ, err := in.AddEnv(in.Shell)
+	if err != nil {
+		return 0, err
+	}
+	if slices.Equal(args, []string{step.Command}) {
+		return 0, serveStep(ctx, in, environ)
+	}
+	line, err := tfcli.Parse(args, environ.Get)
+	if err != nil {
+		return 0, err
+	}
+	if in.Overrides, line, err = plancheck.TakeOverrides(in.Params, line); err != nil {
+		return 0, err
+	}
+	if needsNoModule(line) {
+		return runWithoutModule(in, environ, line, args)
+	}
+	if err := checkSupported(in.Label, line); err != nil {
+		return 0, err
+	}
+	t, err := target.Open(in, environ)
+	if err != nil {
+		return 0, err
+	}
+	line = line.Resolve(t.Caller, t.Source)
+	if line.Command == "init" {
+		return initByHand(ctx, t, line)
+	}
+	return runCommand(ctx, t, line)
+}
+
+// runCommand reads the upstream roots, prepares the working directory and the backend, and runs the command.
+func runCommand(ctx context.Context, t *target.Root, line tfcli.CommandLine) (exitCode int, err error) {
+	if line.Command == "plan" { // however it fails, the last plan must not pass for its result
+		if err := slotOf(t).Begin(savedplan.FlagsOf(line, t.Checkout)); err != nil {
+			return 0, err
+		}
+	}
+	request := session.Request{Line: line, Plan: planToApply(t, line)}
+	received, err := receive(ctx, t, request)
+	if err != nil {
+		return 0, err
+	}
+	s, err := session.Open(ctx, t, request)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { err = errors.Join(err, s.Close()) }()
+	if err := received.Bind(s); err != nil {
+		return 0, err
+	}
+	if line.PlansOrApplies() {
+		announce(s, received)
+	}
+	var result session.Result
+	switch {
+	case line.Command == "plan":
+		result, err = plan(ctx, s)
+	case line.Command == "apply":
+		result, err = apply(ctx, s)
+	case line.Command == "destroy":
+		result, err = runAdmitted(ctx, s, line)
+	case line.ManagesWorkspaces():
+		result, err = manageWorkspaces(ctx, s)
+	default:
+		result, err = s.Run(ctx, line)
+	}
+	if err != nil {
+		return 0, err
+	}
+	return result.Code, unsaved.CopyForScripts(t, s.Dir, result.Unsaved)
+}

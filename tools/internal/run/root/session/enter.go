@@ -1,0 +1,157 @@
+package session
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/digest"
+	"rules_tf_mirror/tools/internal/run/root/backend"
+	"rules_tf_mirror/tools/internal/run/root/compat"
+	"rules_tf_mirror/tools/internal/run/root/fastplan"
+	"rules_tf_mirror/tools/internal/run/root/install"
+	"rules_tf_mirror/tools/internal/run/root/runner"
+	"rules_tf_mirror/tools/internal/run/root/target"
+	"rules_tf_mirror/tools/internal/run/root/workdir"
+)
+
+// Enter decides on the working directory, and puts into it what `terraform init` would download. It does not run init.
+func Enter(ctx context.Context, t *target.Root, request Request) (*Session, error) {
+	dir, err := chooseDir(t, request.Plan)
+	if err != nil {
+		return nil, err
+	}
+	name := t.Show(dir.Path())
+	shared := t.Store.Shared(digest.Of(name))
+	lease, err := workdir.Acquire(ctx, shared, func() { t.Say("Waiting for another run in %s", name) })
+	if err != nil {
+		return nil, err
+	}
+	s := &Session{Request: request, Target: t, Dir: dir, Lease: lease}
+	s.modules = install.OpenModules(t, dir, lease, shared+".modules", request.Line.Plans())
+	if err := s.populate(ctx); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
+}
+
+func chooseDir(t *target.Root, plan Plan) (workdir.Dir, error) {
+	obstacle, err := findObstacle(t)
+	if err != nil {
+		return nil, err
+	}
+	reason, err := workdir.Conditions{
+		InPlace: t.InPlace, Obstacle: obstacle, StagedPlan: plan.Staged, HasDeps: len(t.Deps) > 0, StagedState: compat.StaysStaged(t.Store),
+	}.WhyStaged()
+	if err != nil {
+		return nil, fmt.Errorf("%s %w", t.Label, err)
+	}
+	if reason == "" { // the state is inspected again if in_place is removed
+		err = compat.ForgetStaged(t.Store)
+	}
+	return workdir.New(t, reason), err
+}
+
+func findObstacle(t *target.Root) (string, error) {
+	if obstacle, err := workdir.Obstacle(t); err != nil || obstacle != "" {
+		return obstacle, err
+	}
+	return backend.Obstacle(t)
+}
+
+// populate completes the working directory, and the session.
+func (s *Session) populate(ctx context.Context) (err error) {
+	t := s.Target
+	if t.IsUpstream {
+		if err := detach(t); err != nil {
+			return err
+		}
+	}
+	if err := s.Dir.Update(s.Lease); err != nil {
+		return err
+	}
+	if s.Line.Plans() {
+		if err := runner.CheckVariables(t, s.Dir, s.Line); err != nil {
+			return err
+		}
+	}
+	if s.Config, err = s.load(); err != nil {
+		return err
+	}
+	s.Providers, err = install.SelectProviders(t, s.Dir, s.Config.Constraints)
+	if err := errors.Join(s.Dir.CheckCalls(s.Config.Local), err); err != nil { // the user sees both at once
+		return err
+	}
+	setup := backend.NewSetup(t, s.Dir, s.Config.Backend)
+	if err := setup.CheckDeclaration(t, s.Line); err != nil {
+		return err
+	}
+	override, err := setup.Override(t)
+	if err != nil {
+		return err
+	}
+	if err := s.Dir.Generate(s.Lease, "override", override); err != nil {
+		return err
+	}
+	variables, err := runner.WriteVariables(t, s.Dir, s.Lease, s.Config, setup.Written().Type)
+	if err != nil {
+		return err
+	}
+	s.Runner = &runner.Runner{
+		Target: t, Dir: s.Dir.Path(), DataDir: t.Store.Data(), Environ: setup.Environ(t, s.Line), Variables: variables,
+		Providers: s.Providers, Grace: s.Grace,
+	}
+	s.Backend = backend.NewBinding(setup, s.Runner)
+	s.Planner = fastplan.Planner{Runner: s.Runner, Backend: s.Backend, Config: s.Config, Variables: s.Variables}
+	if err := s.writeLock(ctx, lastInit(t.Store).StateOnly); err != nil {
+		return err
+	}
+	return s.modules.Record(s.Config.Records)
+}
+
+// detach gives a run that only reads the state a temporary data directory. If the shell has backend settings, an undeclared
+// root is read with those, whatever it is initialized with.
+func detach(t *target.Root) (err error) {
+	if t.Store, err = t.Store.Detach(filepath.Join(t.Scratch, "binding")); err != nil {
+		return err
+	}
+	line, err := initLine(t)
+	if err != nil || t.IsDeclared() || !line.Has("backend-config") {
+		return err
+	}
+	return os.RemoveAll(t.Store.Data(tfcli.RecordFile))
+}
+
+// Locate returns the address that a run would use. It leaves the root bound as it is.
+func Locate(ctx context.Context, t *target.Root, request Request) (address stateaddr.Address, err error) {
+	line, err := initLine(t)
+	if err != nil {
+		return address, err
+	}
+	s, err := Enter(ctx, t, request)
+	if err != nil {
+		return address, err
+	}
+	address, err = s.Backend.Predict(line)
+	return address, errors.Join(err, s.Close())
+}
+
+// load reads the configuration, and installs the remote modules that it calls.
+func (s *Session) load() (*config.Configuration, error) {
+	inputs := runner.Inputs(s.Target, s.Dir, s.Line)
+	inputs.Workspace = backend.Workspace(s.Target)
+	inputs.Planned = s.Plan.Variables
+	inputs.PlanWins = !s.Plan.Tentative
+	options := config.Options{Base: s.Dir.Base(), Tests: true, Paths: s.Line.Plans(), Inputs: inputs}
+	return s.Target.Contents.Load(s.Dir.Path(), options, s.modules.Install)
+}
+
+func (s *Session) writeLock(ctx context.Context, stateOnly []string) error {
+	mark := s.Backend.Written().Type == tfcli.Local && !s.Plan.Unmarked
+	return s.Providers.WriteLock(ctx, s.Lease, stateOnly, mark)
+}

@@ -1,0 +1,165 @@
+package session
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/root/backend"
+	"rules_tf_mirror/tools/internal/run/root/target"
+	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/process"
+)
+
+// ErrInit says that the automatic init has failed.
+var ErrInit = errors.New("initialization failed")
+
+// initLine returns the command line of the automatic init, with the flags of TF_CLI_ARGS* that concern the backend.
+func initLine(t *target.Root) (tfcli.CommandLine, error) {
+	line, err := tfcli.Parse([]string{"init"}, t.Environ.Get)
+	if t.IsDeclared() { // after an edit of its attributes, these would overwrite the new state with the old one
+		line = line.Without("force-copy", "migrate-state")
+	}
+	flags := line.Only("backend", "backend-config", "force-copy", "ignore-remote-version", "lock", "lock-timeout",
+		"migrate-state", "reconfigure", "var", "var-file")
+	return tfcli.Command("init").With(flags...).Resolve(t.Caller, t.Source), err
+}
+
+// initialize runs init unless nothing has changed for it. It prints nothing unless it fails.
+func (s *Session) initialize(ctx context.Context) error {
+	line, err := initLine(s.Target)
+	if err != nil {
+		return err
+	}
+	if err := backend.SelectWorkspace(s.Target, s.Line); err != nil {
+		return err
+	}
+	if last := lastInit(s.Target.Store); last.Inputs == s.initInputs(line) && len(last.StateOnly) == 0 {
+		return s.Backend.CheckWorkspace(ctx, s.Line)
+	}
+	full, err := s.beforeInit(ctx, line.With(tfcli.Switch("no-color"), tfcli.Option("input", "false")))
+	if err != nil {
+		return err
+	}
+	if s.Line.ManagesWorkspaces() && s.Backend.IsImplicit() {
+		return nil
+	}
+	if err := s.Backend.SelectForInit(s.Line); err != nil {
+		return err
+	}
+	out, err := s.Runner.Command(ctx, full, s.Providers.Link()...).CombinedOutput()
+	code, err := process.ExitCode(err)
+	if err != nil {
+		return err
+	}
+	if err := backend.SelectWorkspace(s.Target, s.Line); err != nil { // init may have selected another one
+		return err
+	}
+	lockDiffers := tfcli.Log(out).OnlyLockDiffers()
+	if code != 0 && !lockDiffers {
+		return s.initFailed(tfcli.Log(out))
+	}
+	if err := s.Backend.AfterInit(s.Line); err != nil {
+		return err
+	}
+	if err := s.Backend.CheckWorkspace(ctx, s.Line); err != nil {
+		return err
+	}
+	if s.Line.ManagesWorkspaces() || line.Disabled("backend") {
+		return nil
+	}
+	return s.inspectState(ctx, line, lockDiffers)
+}
+
+// initFailed reports a failure, except to the commands that can repair it.
+func (s *Session) initFailed(log tfcli.Log) error {
+	// A declared root would go on with its previous backend.
+	if s.Line.ManagesWorkspaces() && (s.Backend.Declared == nil || !log.AsksForMigration()) {
+		return nil
+	}
+	needsNoProviders := strings.HasPrefix(s.Line.Command, "state ") || s.Line.Command == "force-unlock"
+	if needsNoProviders && log.OnlyProvidersMissing() {
+		return nil
+	}
+	if s.Backend.Declared != nil && log.LacksWorkspace() {
+		return s.Backend.WorkspaceGone()
+	}
+	s.Target.Say("%s%s", log, stage.Hint([]byte(log)))
+	if !log.AsksForMigration() {
+		return ErrInit
+	}
+	from := ""
+	if file := filepath.Join(s.Dir.Path(), tfcli.DefaultState); fsutil.Exists(file) {
+		from = " from " + s.Target.Show(file)
+	}
+	return fmt.Errorf("%w.\nTo migrate the state%s: bazel run %s -- init -migrate-state\n"+
+		"If it is already migrated: bazel run %[3]s -- init -reconfigure", ErrInit, from, s.Target.Label)
+}
+
+// beforeInit prepares the data directory, and returns the complete command line.
+func (s *Session) beforeInit(ctx context.Context, line tfcli.CommandLine) (tfcli.CommandLine, error) {
+	plugins, err := s.Providers.InitFlags()
+	if err != nil {
+		return line, err
+	}
+	if err := forgetInit(s.Target.Store); err != nil {
+		return line, err
+	}
+	// With these records init downloads no module (R-MOD-46).
+	if err := fsutil.Save(s.Target.Store.Data(stage.ModulesFile), string(stage.FormatRecords(s.Config.Records))); err != nil {
+		return line, err
+	}
+	line = line.WithDefaults(plugins...).With(tfcli.Option("lockfile", "readonly"))
+	if line, err = s.Backend.BeforeInit(line, s.Line.Command == "init"); err != nil {
+		return line, err
+	}
+	if s.Backend.IsImplicit() { // whose init creates the selected workspace
+		return line, s.Backend.CheckWorkspace(ctx, s.Line)
+	}
+	return line, nil
+}
+
+// InitByHand runs the user's init, which may prompt. It follows Enter.
+func (s *Session) InitByHand(ctx context.Context) (int, error) {
+	t := s.Target
+	if err := backend.SelectWorkspace(t, s.Line); err != nil {
+		return 0, err
+	}
+	line, err := s.beforeInit(ctx, s.Line)
+	if err != nil {
+		return 0, err
+	}
+	var stderr bytes.Buffer
+	cmd := s.Runner.Command(context.WithoutCancel(ctx), line)
+	cmd.Stderr = &stderr
+	code, err := t.RunProtected(cmd)
+	if err != nil {
+		return 0, err
+	}
+	if tfcli.Log(stderr.String()).OnlyLockDiffers() { // the next command sees to the lock
+		code = 0
+		t.Say("\n%s is initialized.", t.Label)
+	} else {
+		fmt.Fprint(t.Stderr, &stderr, stage.Hint(stderr.Bytes()))
+	}
+	if code != 0 || line.Disabled("backend") {
+		return code, nil
+	}
+	if err := backend.SelectWorkspace(t, s.Line); err != nil {
+		return 0, err
+	}
+	if err := s.Backend.AfterInit(s.Line); err != nil {
+		return 0, err
+	}
+	if s.Line.Typed().Enabled("reconfigure") { // the user has decided about the state
+		if err := s.Backend.Accept(); err != nil {
+			return 0, err
+		}
+	}
+	return 0, s.Backend.CheckWorkspace(ctx, s.Line)
+}

@@ -1,0 +1,100 @@
+package session
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/digest"
+	"rules_tf_mirror/tools/internal/run/root/backend"
+	"rules_tf_mirror/tools/internal/run/root/compat"
+	"rules_tf_mirror/tools/internal/run/root/target"
+	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// errNeedsTree says that a session has to start again, in the staged tree.
+var errNeedsTree = errors.New("the state refers to the staged tree")
+
+// initNote is what the last automatic init has left.
+type initNote struct {
+	Inputs    string   // a digest; init is skipped while it stays the same
+	StateOnly []string // providers that the state needs and the configuration does not
+	InPlace   []string // workspaces that have run in place since the root was last staged
+}
+
+func lastInit(store target.Store) (note initNote) {
+	fsutil.LoadJSON(store.Binding("initialized"), &note)
+	return note
+}
+
+func (n initNote) save(store target.Store) error {
+	return fsutil.SaveJSON(store.Binding("initialized"), n)
+}
+
+// forgetInit makes the next command initialize again.
+func forgetInit(store target.Store) error {
+	note := lastInit(store)
+	note.Inputs = ""
+	return note.save(store)
+}
+
+// inspectState completes an init with what only the state can tell: which providers it needs, and whether it refers to
+// the staged tree.
+func (s *Session) inspectState(ctx context.Context, line tfcli.CommandLine, lockDiffers bool) error {
+	t := s.Target
+	note := lastInit(t.Store)
+	workspace := backend.Workspace(t)
+	mayStage := !s.Dir.IsStaged() && t.InPlace == nil
+	leavesTree := compat.WasStaged(t) && !slices.Contains(note.InPlace, workspace)
+	if lockDiffers || mayStage || len(note.StateOnly) > 0 {
+		state, err := s.Backend.State(ctx)
+		if err != nil {
+			return err
+		}
+		if mayStage && compat.NeedsTree(t, state, leavesTree) {
+			return cmp.Or(compat.KeepStaged(t.Store), errNeedsTree)
+		}
+		note.StateOnly = s.Providers.StateOnly(state)
+		if err := s.writeLock(ctx, note.StateOnly); err != nil {
+			return err
+		}
+	}
+	if s.Dir.IsStaged() {
+		note.InPlace = nil
+	} else if leavesTree {
+		note.InPlace = append(note.InPlace, workspace)
+		t.Say("%s was staged, and now runs in %s. To keep it staged, set in_place = False.", t.Label, t.Show(s.Dir.Path()))
+	}
+	note.Inputs = s.initInputs(line)
+	return note.save(t.Store)
+}
+
+// initInputs returns a digest of what init reads and of what it leaves.
+func (s *Session) initInputs(line tfcli.CommandLine) string {
+	t := s.Target
+	files := []string{
+		filepath.Join(t.Source, stage.LockFile), filepath.Join(s.Dir.Path(), stage.LockFile),
+		t.Store.Data(tfcli.RecordFile), t.PlainData(tfcli.RecordFile), t.Store.Data(stage.ModulesFile),
+	}
+	files = append(files, s.Runner.Variables.Static...)
+	for _, f := range line.Only("backend-config", "var-file") {
+		files = append(files, f.Value)
+	}
+	if s.Config.Backend != nil {
+		files = append(files, s.Config.Backend.File)
+	}
+	for i, file := range files {
+		files[i] = digest.File(file)
+	}
+	plugins, _ := s.Providers.InitFlags() // beforeInit reports the error
+	return digest.Of(
+		s.Dir.Path(), t.InPlace, t.ToolIdentity(), line.With(plugins...).Args(), files, t.Environ.Only("TF_CLOUD_", "TF_ENCRYPTION="),
+		s.Backend.Attributes, s.Backend.Written(), backend.Workspace(t), digest.Stat(s.Backend.LocalState()),
+		fmt.Sprint(s.Config.Constraints, s.Providers.Overridden, s.Providers.Uninstalled()), s.Config.Records,
+	)
+}

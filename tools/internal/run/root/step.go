@@ -1,0 +1,163 @@
+package root
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"syscall"
+	"time"
+
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/rollout/step"
+	"rules_tf_mirror/tools/internal/run/root/session"
+	"rules_tf_mirror/tools/internal/run/root/target"
+	"rules_tf_mirror/tools/internal/run/root/unsaved"
+	"rules_tf_mirror/tools/internal/run/root/upstream"
+	"rules_tf_mirror/tools/internal/run/root/written"
+	"rules_tf_mirror/tools/internal/support/process"
+)
+
+// stepGrace is how long init and other preparatory commands may go on after an interrupt. They lock a new state while they
+// create it. plan and apply get the signal instead, and are never killed.
+const stepGrace = 30 * time.Second
+
+// serveStep answers a request of //tf:roots or of a downstream root.
+func serveStep(ctx context.Context, in target.Invocation, environ process.Env) error {
+	// The process must outlive every terraform that it starts, and remove the plan from its scratch directory.
+	ctx, stop := signal.NotifyContext(ctx, process.StopSignals()...)
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // the caller may die
+	defer stop()
+	in.Foreground(true)
+	in.Foreground = func(bool) {}
+	var request step.Request
+	if err := json.NewDecoder(in.Stdin).Decode(&request); err != nil {
+		return fmt.Errorf("invalid request: %w", err)
+	}
+	responses := json.NewEncoder(in.Stdout)
+	in.Stdout = in.Stderr
+	response, err := runStep(ctx, in, environ, request)
+	switch {
+	case err == nil:
+	case errors.Is(err, upstream.ErrWaiting):
+		response = step.Response{Waiting: err.Error()}
+	case response.Unsaved != "", response.Printed, response.NotStarted:
+		in.Say("%v", err)
+	default:
+		return err
+	}
+	return responses.Encode(response)
+}
+
+// stepLine returns the command line that a request stands for.
+func stepLine(t *target.Root, request step.Request) (line tfcli.CommandLine, err error) {
+	args := map[step.Action][]string{
+		step.Locate:       {"plan"},
+		step.Outputs:      {"output"},
+		step.Check:        {"output"},
+		step.Plan:         {"plan", "-detailed-exitcode"},
+		step.Apply:        {"apply", scratchPlan(t)},
+		step.PlanAndApply: {"apply", "-auto-approve"},
+	}[request.Action]
+	if args == nil {
+		return line, fmt.Errorf("%w: %q", errUnsupported, request.Action)
+	}
+	if line, err = tfcli.Parse(append(args, "-input=false", "-no-color"), t.Environ.Get); err != nil {
+		return line, err
+	}
+	if request.Action == step.PlanAndApply { // it is to apply what the speculative plan has shown
+		planLine, err := tfcli.Parse([]string{"plan"}, t.Environ.Get)
+		if err != nil {
+			return line, err
+		}
+		line = line.Without(tfcli.PlanningFlags...).With(planLine.Only(tfcli.PlanningFlags...)...)
+	}
+	initLine, err := tfcli.Parse([]string{"init"}, t.Environ.Get)
+	if err != nil {
+		return line, err
+	}
+	// The environment reaches every root, and these flags are meant for one.
+	if initLine.Has("migrate-state", "force-copy") || line.Has("destroy", "state", "state-out") {
+		return line, fmt.Errorf("%w: -destroy, -state, -state-out, -migrate-state and -force-copy cannot apply to several roots. "+
+			"Remove them from TF_CLI_ARGS*", errUnsupported)
+	}
+	if request.Action.Applies() { // the summary takes from the log how far it has come
+		line = line.Without("json", "concise")
+	}
+	if request.Destroy && line.Has(tfcli.TargetingFlags...) {
+		return line, fmt.Errorf("%w: a targeted destroy would leave resources whose upstream roots are gone. "+
+			"Remove -target and -exclude from TF_CLI_ARGS*", errUnsupported)
+	}
+	if request.Destroy && line.Plans() {
+		line = line.With(tfcli.Switch("destroy"))
+	}
+	return line.Resolve(t.Caller, t.Source), nil
+}
+
+func runStep(ctx context.Context, in target.Invocation, environ process.Env, request step.Request) (response step.Response, err error) {
+	response.NotStarted = request.Action.Applies()
+	in.Overrides = request.Overrides
+	in.Shared = request.Shared
+	t, err := target.Open(in, environ)
+	if err != nil {
+		return response, err
+	}
+	t.IsUpstream = request.Action == step.Outputs || request.AsUpstream
+	line, err := stepLine(t, request)
+	if err != nil {
+		return response, err
+	}
+	switch request.Action {
+	case step.Locate:
+		return locateStep(ctx, t, line)
+	case step.Outputs:
+		return readStep(ctx, t, line)
+	case step.Apply:
+		if err := os.WriteFile(scratchPlan(t), request.Plan, 0o600); err != nil {
+			return response, err
+		}
+	}
+	received, err := upstream.Read(ctx, t, upstream.RequireAfter, request.Known)
+	if err != nil {
+		return response, err
+	}
+	if received.Missing != nil && !request.Destroy { // a root that is already destroyed needs no input
+		return response, received.Missing
+	}
+	s, err := session.Open(ctx, t, session.Request{Line: line, Plan: planToApply(t, line), Grace: stepGrace})
+	if err != nil {
+		return response, err
+	}
+	defer func() { err = errors.Join(err, s.Close()) }()
+	if file, err := unsaved.Check(t); err != nil { // the plan may be applied unattended
+		return step.Response{Unsaved: t.Show(file)}, err
+	}
+	if err := received.Bind(s); err != nil {
+		return response, err
+	}
+	if err := written.Lock(ctx, s); err != nil {
+		return response, err
+	}
+	now := observe(s)
+	now.Earlier = request.Earlier
+	if request.Action != step.Check {
+		announce(s, received)
+	}
+	if request.Action == step.Plan {
+		return planStep(ctx, s, request, now, received.Missing)
+	}
+	return applyStep(ctx, s, request, now)
+}
+
+func failedStep(s *session.Session, result session.Result, err error) (response step.Response, _ error) {
+	if result.Unsaved != "" {
+		response.Unsaved = s.Target.Show(result.Unsaved)
+	}
+	response.Checks = result.Checks
+	response.NotStarted = result.Checks.Block()
+	response.Printed = errors.Is(err, unsaved.ErrPrinted)
+	return response, cmp.Or(err, fmt.Errorf("%s %s exited with code %d", s.Target.Tool, s.Line.Command, result.Code))
+}

@@ -1,0 +1,50 @@
+package root
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/run/rollout/step"
+	"rules_tf_mirror/tools/internal/run/root/session"
+	"rules_tf_mirror/tools/internal/run/root/written"
+	"rules_tf_mirror/tools/internal/run/savedplan"
+)
+
+// applyStep applies a plan if it is current. now is what runStep has observed.
+func applyStep(ctx context.Context, s *session.Session, request step.Request, now savedplan.Record) (step.Response, error) {
+	notStarted := step.Response{NotStarted: request.Action.Applies()}
+	if request.Action != step.PlanAndApply {
+		change, err := checkStep(ctx, s, request, now)
+		if err != nil {
+			return notStarted, err
+		}
+		if change != savedplan.None || request.Action == step.Check {
+			return step.Response{Stale: change, Record: now}, nil
+		}
+	}
+	if err := cmp.Or(written.RestoreArchives(s.Dir, request.Archives), ctx.Err()); err != nil {
+		return notStarted, err
+	}
+	result, err := runApply(ctx, s, s.Line)
+	if err != nil || result.Code != 0 {
+		return failedStep(s, result, err)
+	}
+	return step.Response{Checks: result.Checks}, slotOf(s.Target).Clear()
+}
+
+func checkStep(ctx context.Context, s *session.Session, request step.Request, now savedplan.Record) (_ savedplan.Change, err error) {
+	planned := request.Record
+	if planned.IsOld() {
+		planned.State = s.Backend.AddressOfPlan(s.Plan.PlanFile)
+	}
+	now.Watched = request.Watched
+	now.Kept = written.Sums(s.Dir, slices.Collect(maps.Keys(planned.Kept)))
+	if planned.StateVersion != "" {
+		if now.StateVersion, err = stateVersion(ctx, s); err != nil {
+			return savedplan.None, err
+		}
+	}
+	return savedplan.Check(planned, now), nil
+}

@@ -1,0 +1,102 @@
+// Package target describes a tf_root_module for one run: its attributes, its files on this machine and its directory in
+// .bazel-tf.
+package target
+
+import (
+	"encoding/json"
+	"fmt"
+	"path"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/run/usercheck"
+	"rules_tf_mirror/tools/internal/support/process"
+)
+
+// MainRepository is the name of the workspace in runfiles paths.
+const MainRepository = "_main"
+
+// Params is a tf_root_module as its parameter file describes it. Files and directories are named by runfiles paths.
+type Params struct {
+	Label       string   `json:"label"`
+	ModuleLabel string   `json:"module_label"`
+	Module      string   `json:"module"`      // directory of the root module
+	Directories []string `json:"directories"` // of the root module and its transitive deps
+	Files       []string `json:"files"`       // their srcs and data
+	Generated   []string `json:"generated"`   // those of Files that the checkout does not have
+
+	Mirror      string            `json:"mirror"`       // index of the mirror
+	MirrorFiles map[string]string `json:"mirror_files"` // by the paths in the index
+
+	Backend string `json:"backend"` // JSON, as {"s3": {"bucket": "acme"}}; empty: that of the configuration
+	InPlace *bool  `json:"in_place"`
+
+	BackendFiles  []string       `json:"backend_files"`
+	BackendConfig tfcli.Settings `json:"backend_config"`
+	Workspace     string         `json:"workspace"`
+
+	VarFiles    []string          `json:"var_files"`
+	Values      string            `json:"values"`       // a file with tfvars and the staged paths of Deps; empty if there are none
+	Deps        map[string]string `json:"deps"`         // tfvars_deps, by variable
+	Executables []string          `json:"executables"`  // those of Deps that have runfiles
+	DepRunfiles []string          `json:"dep_runfiles"` // their runfiles
+
+	PlanChecks []usercheck.Check     `json:"plan_checks"`
+	Built      []stage.BuiltProvider `json:"built"`
+	BuiltData  []string              `json:"built_data"` // their runfiles
+
+	FastPlans bool `json:"fast_plans"`
+
+	Env      map[string]string `json:"env"`
+	Upstream []Upstream        `json:"upstream"`
+}
+
+// Upstream is a root in after or tfvars_from.
+type Upstream struct {
+	Label     string            `json:"label"`
+	Launcher  string            `json:"launcher"`
+	After     bool              `json:"after"`
+	Variables map[string]string `json:"variables"` // names of its outputs, by the variables that receive them
+}
+
+// IsDeclared reports whether the target declares its state.
+func (p *Params) IsDeclared() bool {
+	return p.Workspace != "" || len(p.BackendFiles) > 0 || len(p.BackendConfig) > 0
+}
+
+// Repository returns the first element of the module's runfiles path.
+func (p *Params) Repository() string {
+	name, _, _ := strings.Cut(p.Module, "/")
+	return name
+}
+
+// packageName returns the target's package as a path relative to the workspace.
+func (p *Params) packageName() string {
+	pkg, _, _ := strings.Cut(strings.TrimPrefix(p.Label, "//"), ":")
+	return path.Clean(pkg)
+}
+
+// AddEnv returns the caller's environment with the variables of the env attribute.
+func (p *Params) AddEnv(environ process.Env) (process.Env, error) {
+	for name, value := range p.Env {
+		if name == "" || strings.Contains(name, "=") {
+			return nil, fmt.Errorf("env of %s: invalid variable name %q", p.Label, name)
+		}
+		environ = environ.With(name, value)
+	}
+	return environ, nil
+}
+
+func (p *Params) parseBackend() (*tfcli.Backend, error) {
+	if p.Backend == "" {
+		return nil, nil
+	}
+	var types map[string]tfcli.Settings
+	if err := json.Unmarshal([]byte(p.Backend), &types); err == nil && len(types) == 1 {
+		for name, settings := range types {
+			return &tfcli.Backend{Type: name, Config: settings.With(nil)}, nil
+		}
+	}
+	return nil, fmt.Errorf("invalid backend attribute: expected one type with its settings, such as %s", `{"s3": {"bucket": "acme"}}`)
+}

@@ -1,0 +1,71 @@
+package target
+
+import (
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+)
+
+// SourcePath returns where a runfiles path is in the checkout. It is empty for another repository.
+func (t *Root) SourcePath(name string) string {
+	if repository, rest, _ := strings.Cut(name, "/"); repository == MainRepository {
+		return filepath.Join(t.Checkout, rest)
+	}
+	return ""
+}
+
+// Omits reports whether terraform would load a file that the target does not declare.
+func (t *Root) Omits(name string) bool {
+	switch dir, base := path.Dir(name), path.Base(name); {
+	case t.Contents.Files[name] != "":
+		return false
+	case config.IsConfiguration(base, t.Tool):
+		return slices.Contains(t.Directories, dir)
+	default:
+		return config.IsAutoLoaded(base) && dir == t.Module
+	}
+}
+
+// Includes reports whether a directory is in a directory of data, or below a module and in the same package.
+func (t *Root) Includes(name string) bool {
+	for ; name != path.Dir(name); name = path.Dir(name) {
+		if t.Contents.Files[name] != "" || slices.Contains(t.Directories, name) {
+			return true
+		}
+		if dir := t.SourcePath(name); dir == "" || BuildFile(dir) != "" {
+			return false
+		}
+	}
+	return false
+}
+
+// BuildFile returns the BUILD file of a directory, if it has one.
+func BuildFile(dir string) string {
+	for _, name := range []string{"BUILD.bazel", "BUILD"} {
+		if info, err := os.Stat(filepath.Join(dir, name)); err == nil && !info.IsDir() {
+			return filepath.Join(dir, name)
+		}
+	}
+	return ""
+}
+
+// AutoLoadedFiles returns the target's variable files under names that terraform loads by itself, in the same order.
+func (t *Root) AutoLoadedFiles() map[string]string {
+	files := map[string]string{}
+	for i, file := range t.VarPaths {
+		name := fmt.Sprintf("%s%d.auto.tfvars", config.GeneratedPrefix, 100+i)
+		if i == len(t.VarFiles) {
+			name = config.GeneratedPrefix + "values.auto.tfvars"
+		}
+		if strings.HasSuffix(file, ".json") {
+			name += ".json"
+		}
+		files[name] = file
+	}
+	return files
+}

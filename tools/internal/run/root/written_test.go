@@ -1,0 +1,72 @@
+package root
+
+import (
+	"os"
+	"testing"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/run/rollout/step"
+)
+
+// useFunction has the root call a module that zips var.text into its own directory, and uploads that to top/uploaded.
+func (p *project) useFunction() {
+	p.useProviders("archive")
+	p.Directories = append(p.Directories, "_main/function")
+	p.write("live/main.tf", "variable \"text\" {}\nmodule \"it\" {\nsource = \"../function\"\ntext = var.text\n}\n")
+	p.write("function/main.tf", `variable "text" {}
+data "archive_file" "it" {
+  type                    = "zip"
+  source_content          = var.text
+  source_content_filename = "main.py"
+  output_path             = "${path.module}/build/function.zip"
+}
+resource "terraform_data" "upload" {
+  triggers_replace = data.archive_file.it.output_sha256
+  provisioner "local-exec" { command = "cp ${data.archive_file.it.output_path} $HOME/uploaded" }
+}
+output "sum" { value = data.archive_file.it.output_sha256 }`)
+	p.write("live/outputs.tf", `output "sum" { value = module.it.sum }`)
+}
+
+func (p *project) planFunction(text string) step.Request {
+	p.Setenv("TF_VAR_text", text)
+	plan := p.step(step.Request{Action: step.Plan, ArchiveDir: p.TempDir()})
+	p.must(os.Unsetenv("TF_VAR_text"))
+	return step.Request{Action: step.Apply, Plan: plan.Plan, Archives: plan.Archives}
+}
+
+func (p *project) wantPlannedUpload(apply step.Request) {
+	p.Helper()
+	p.step(apply)
+	got, err := provider.FileSHA256(p.top + "/uploaded")
+	p.must(err)
+	if want := p.step(step.Request{Action: step.Outputs}).Reading.Outputs["sum"].Value; encode(got) != string(want) {
+		p.Errorf("uploaded %s, planned %s", got, want)
+	}
+}
+
+func TestArchiveOverwrittenByAnotherPlan(t *testing.T) {
+	withBoth(t, func(p *project) {
+		p.useFunction()
+		apply := p.planFunction("production")
+		p.planFunction("staging")
+		p.wantPlannedUpload(apply)
+	})
+}
+
+func TestArchiveInAnotherCheckout(t *testing.T) {
+	for _, inPlace := range []*bool{nil, new(false)} {
+		checkout := func() *project {
+			p := withTerraform(t)
+			p.InPlace = inPlace
+			p.useFunction()
+			return p
+		}
+		first := checkout()
+		apply := first.planFunction("production")
+		second := checkout()
+		second.must(os.RemoveAll(first.top))
+		second.wantPlannedUpload(apply)
+		second.wantStates("live/terraform.tfstate")
+	}
+}

@@ -1,0 +1,122 @@
+// Package savedplan records what a plan was made from, and decides whether it may still be applied.
+package savedplan
+
+import "rules_tf_mirror/tools/internal/format/stateaddr"
+
+// Outcome is how planning has ended.
+type Outcome string
+
+// The outcomes.
+const (
+	Changes     Outcome = "changes"
+	Empty       Outcome = "empty"
+	Failed      Outcome = "failed"      // or has not ended
+	Elsewhere   Outcome = "elsewhere"   // the user has named the file for the plan or the state
+	Speculative Outcome = "speculative" // a hosted backend has saved no plan
+)
+
+// Record describes a plan, of a single root or of //tf:roots. It has digests instead of values, which may be secret.
+// Check also takes the present circumstances in this form.
+type Record struct {
+	Outcome      Outcome           `json:",omitempty"`
+	State        stateaddr.Address `json:",omitzero"`
+	StateVersion string            `json:",omitempty"` // for an empty plan; terraform compares that of any other
+	Flags        Flags             `json:",omitempty"`
+	Variables    []string          `json:",omitempty"` // the TF_VAR_* variables that gave it values
+	Env          string            `json:",omitempty"` // the env attribute
+	Built        string            `json:",omitempty"` // the providers that Bazel builds
+	Accounts     Accounts          `json:",omitempty"`
+
+	Local
+	Upstream
+}
+
+// IsOld reports whether commit 827ffa8 or an earlier one has written the record, which then lacks all but the inputs.
+func (r Record) IsOld() bool { return r.Outcome == "" }
+
+// Local has the inputs of a plan that stays in its checkout. One that travels has none: it includes its configuration and
+// its variables, and the machine that applies it need not have them.
+type Local struct {
+	Plan          string              `json:",omitempty"`
+	Configuration string              `json:",omitempty"` // taken before planning, so that an edit during it counts
+	Environment   string              `json:",omitempty"`
+	Tool          string              `json:",omitempty"`
+	Files         string              `json:",omitempty"` // taken afterwards, since planning writes archives
+	Arguments     []string            `json:",omitempty"` // paths of the files that flags of `plan` named
+	Paths         map[string][]string `json:",omitempty"` // patterns by path below the workspace, of the files that expressions name
+	Tree          string              `json:"-"`          // all that commit d24c72c recorded
+}
+
+// Upstream has what other roots can change. A single root records only Outputs.
+type Upstream struct {
+	Outputs string            `json:",omitempty"` // of the roots in after and tfvars_from
+	Earlier map[string]string `json:",omitempty"` // the states of all earlier roots, by label; a data source can depend on any
+	Kept    map[string]string `json:",omitempty"` // by path, the SHA-256 of each managed file that the plan leaves as it is
+
+	// Earlier releases recorded these instead of Earlier.
+
+	Watched  map[string]string `json:",omitempty"` // the outputs of earlier roots
+	Outdated bool              `json:",omitempty"` // they were about to change
+}
+
+// Change is what makes a plan stale. It can begin a sentence that goes on with "has changed".
+type Change string
+
+// The results of Check.
+const (
+	None          Change = ""
+	OtherState    Change = "The backend or workspace"
+	NewerState    Change = "The state"
+	EnvAttribute  Change = "The env attribute"
+	Rebuilt       Change = "A tf_provider"
+	EarlierRoot   Change = "An upstream root"
+	SharedFile    Change = "A shared file"
+	Configuration Change = "The configuration"
+	Variable      Change = "A TF_VAR_* or TF_CLI_ARGS* variable"
+	Binary        Change = "The binary"
+	ModuleFile    Change = "A file of the module"
+)
+
+// Check reports whether a plan is current, and why not.
+func Check(planned, now Record) Change {
+	switch {
+	case planned.State.Differs(now.State):
+		return OtherState
+	case differsIfRecorded(planned.StateVersion, now.StateVersion):
+		return NewerState
+	case differsIfRecorded(planned.Env, now.Env):
+		return EnvAttribute
+	case differsIfRecorded(planned.Built, now.Built):
+		return Rebuilt
+	case planned.Outdated, planned.Outputs != now.Outputs:
+		return EarlierRoot
+	case anyDiffers(planned.Earlier, now.Earlier), anyDiffers(planned.Watched, now.Watched):
+		return EarlierRoot
+	case anyDiffers(now.Kept, planned.Kept): // a file that is missing now was not overwritten
+		return SharedFile
+	case planned.Tree != "" && planned.Tree == now.Tree:
+		return None
+	case planned.Configuration != now.Configuration, planned.Plan != now.Plan:
+		return Configuration
+	case planned.Environment != now.Environment:
+		return Variable
+	case planned.Tool != now.Tool:
+		return Binary
+	case planned.Files != now.Files:
+		return ModuleFile
+	}
+	return None
+}
+
+// differsIfRecorded compares a field that older records lack.
+func differsIfRecorded(planned, now string) bool { return planned != "" && planned != now }
+
+// anyDiffers reports whether all lacks an entry of some.
+func anyDiffers(some, all map[string]string) bool {
+	for key, value := range some {
+		if all[key] != value {
+			return true
+		}
+	}
+	return false
+}

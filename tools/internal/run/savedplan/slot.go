@@ -1,0 +1,147 @@
+package savedplan
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// Suffixes of a slot's files.
+const (
+	planSuffix    = ".tfplan"
+	destroySuffix = ".destroy.tfplan"
+	recordSuffix  = ".planned"
+)
+
+// Slot holds the last plan of one target and workspace, with its record.
+type Slot struct{ prefix string }
+
+// NewSlot returns the slot of a workspace in a target's directory of plans.
+func NewSlot(dir, workspace string) Slot { return Slot{filepath.Join(dir, workspace)} }
+
+// path returns the plan file. The name tells a destroy plan even if it is encrypted.
+func (s Slot) path(destroys bool) string {
+	if destroys {
+		return s.prefix + destroySuffix
+	}
+	return s.prefix + planSuffix
+}
+
+// Saved is the content of a slot.
+type Saved struct {
+	Record
+	File     string // empty unless the plan has changes, and is in the slot
+	Destroys bool   // by the name of File
+	Made     time.Time
+	// Replay has the flags of a speculative plan with their values. The slot is as private as a plan file.
+	Replay []tfcli.Flag
+}
+
+// recordFile is the format of a slot's record.
+type recordFile struct {
+	Record
+	Replay []tfcli.Flag `json:",omitempty"`
+}
+
+// Read returns the last plan, or nil if there is none.
+func (s Slot) Read() *Saved {
+	info, err := os.Stat(s.prefix + recordSuffix)
+	if err != nil {
+		return nil
+	}
+	var content recordFile
+	if text := fsutil.Load(s.prefix + recordSuffix); strings.HasPrefix(text, "h1:") {
+		content.Tree = text
+	} else {
+		fsutil.LoadJSON(s.prefix+recordSuffix, &content) // a damaged record matches nothing
+	}
+	saved := &Saved{Record: content.Record, Made: info.ModTime(), Replay: content.Replay}
+	for _, destroys := range []bool{false, true} {
+		if fsutil.Exists(s.path(destroys)) {
+			saved.File = s.path(destroys)
+			saved.Destroys = destroys
+		}
+	}
+	return saved
+}
+
+// Begin discards the last plan before a new one is made. Until Save, the slot says that planning has failed. Only a
+// successful plan releases the flags of an earlier one.
+func (s Slot) Begin(flags Flags) error {
+	if !flags.Restrain() {
+		flags = nil
+	}
+	if last := s.Read(); last != nil {
+		flags = slices.Concat(last.Flags.Except(flags), flags)
+	}
+	if len(flags) == 0 {
+		return s.Clear()
+	}
+	return s.Save(Saved{Record: Record{Outcome: Failed, Flags: flags}})
+}
+
+// Save replaces the slot's content. It copies the plan's File. If another run saves at the same time, the record may be
+// left with that run's file, which Check notices.
+func (s Slot) Save(plan Saved) error {
+	text, err := json.Marshal(recordFile{plan.Record, plan.Replay})
+	if err != nil {
+		return err
+	}
+	if err := fsutil.Write(s.prefix+recordSuffix, text, 0o600); err != nil {
+		return err
+	}
+	if err := s.remove(planSuffix, destroySuffix); err != nil || plan.File == "" {
+		return err
+	}
+	return copyPlan(plan.File, s.path(plan.Destroys))
+}
+
+// CopyTo makes File a copy that no other run can replace.
+func (s *Saved) CopyTo(file string) error {
+	if s.File == "" {
+		return nil
+	}
+	if err := copyPlan(s.File, file); err != nil {
+		return err
+	}
+	s.File = file
+	return nil
+}
+
+// copyPlan keeps the mode, which is part of the digest.
+func copyPlan(from, to string) error {
+	info, err := os.Stat(from)
+	if err != nil {
+		return err
+	}
+	return fsutil.CopyFile(from, to, info.Mode())
+}
+
+// Claim returns a function that clears the slot, unless another run has saved a plan since.
+func (s Slot) Claim() (release func() error) {
+	record := fsutil.Load(s.prefix + recordSuffix)
+	return func() error {
+		if fsutil.Load(s.prefix+recordSuffix) != record {
+			return nil
+		}
+		return s.Clear()
+	}
+}
+
+// Clear removes the plan and its record.
+func (s Slot) Clear() error { return s.remove(planSuffix, destroySuffix, recordSuffix) }
+
+func (s Slot) remove(suffixes ...string) error {
+	for _, suffix := range suffixes {
+		if err := os.RemoveAll(s.prefix + suffix); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,84 @@
+// Package schemacache spares terraform the schemas of resource types that a configuration does not use.
+//
+// Record saves a provider's schema once. Start runs the provider behind a gRPC proxy, to which terraform attaches through
+// TF_REATTACH_PROVIDERS. The proxy responds to schema requests itself and forwards all others unchanged. Live does the
+// same for plans, without a recording.
+package schemacache
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"time"
+
+	"rules_tf_mirror/tools/internal/support/process"
+)
+
+// MinBinarySize is the size in bytes from which a provider is worth recording. Providers with few types are half as large.
+const MinBinarySize = 50 << 20
+
+const recordTimeout = 5 * time.Minute
+
+// ErrUnsuitable is the kind of error for a package that is not started at all.
+var ErrUnsuitable = errors.New("the schema cache does not apply")
+
+// Record returns the content of a provider's schema file. source is host/namespace/type, below the unpacked mirror pluginDir.
+func Record(ctx context.Context, pluginDir, source string, minBinarySize int64) ([]byte, error) {
+	binary, err := findBinary(pluginDir, source)
+	if err != nil {
+		return nil, err
+	}
+	info, err := os.Stat(binary)
+	if err != nil {
+		return nil, err
+	}
+	if info.Size() < minBinarySize {
+		return nil, fmt.Errorf("%w: the provider is small", ErrUnsuitable)
+	}
+	scratch, err := os.MkdirTemp(process.TempDir(), "tf-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(scratch)
+	ctx, cancel := context.WithTimeout(ctx, recordTimeout)
+	defer cancel()
+	p, err := startInstance(ctx, binary, Options{Dir: scratch, Scratch: scratch, Environ: []string{"HOME=" + scratch}})
+	if err != nil {
+		return nil, err
+	}
+	defer p.kill()
+	s, err := p.schema(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return s.encode(), nil
+}
+
+// findBinary returns the absolute path of a provider's binary for this platform.
+func findBinary(pluginDir, source string) (string, error) {
+	return findIn(pluginDir, path.Join(source, "*", platform), source)
+}
+
+const platform = runtime.GOOS + "_" + runtime.GOARCH
+
+// findIn returns the only binary of a provider in the directories below top that match a pattern.
+func findIn(top, pattern, source string) (string, error) {
+	if runtime.GOOS == "windows" {
+		return "", fmt.Errorf("%w: providers do not use Unix sockets on Windows", ErrUnsuitable)
+	}
+	prefix := "terraform-provider-" + path.Base(source)
+	names, err := fs.Glob(os.DirFS(top), path.Join(pattern, prefix+"*"))
+	if err != nil || len(names) != 1 {
+		return "", fmt.Errorf("%w: found %d binaries for %s", ErrUnsuitable, len(names), platform)
+	}
+	if rest := strings.TrimPrefix(path.Base(names[0]), prefix); rest != "" && rest[0] != '_' && rest[0] != '.' {
+		return "", fmt.Errorf("%w: terraform would not run %s", ErrUnsuitable, names[0])
+	}
+	return filepath.Abs(filepath.Join(top, names[0]))
+}

@@ -1,0 +1,120 @@
+package stage
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+)
+
+// Mirror is what there is of providers for the target platform, and of remote modules.
+type Mirror struct {
+	Packages       []Package       `json:"packages"`
+	Omitted        []string        `json:"omitted"` // source/version of the packages that the target's `providers` leaves out
+	Refused        []Refusal       `json:"refused"`
+	Modules        []RemoteModule  `json:"modules"`
+	RefusedModules []RefusedModule `json:"refused_modules"`
+	Needs          []string        `json:"needs"` // the target's `providers` and `remote_modules`
+	Pins           []Pin           `json:"pins"`
+	Selected       []Selection     `json:"selected"`
+
+	Schemas map[string]string `json:"schemas"` // the output of `tfmirror schema`, by the package's stamp
+}
+
+// Selection is an entry of MODULE.bazel with the version that it has.
+type Selection struct {
+	Source     string `json:"source"` // host/namespace/type
+	Constraint string `json:"constraint"`
+	Version    string `json:"version"`
+}
+
+// Pin is a version that mirror_json records for some targets.
+type Pin struct {
+	Source   string   `json:"source"` // with its host
+	Version  string   `json:"version"`
+	WantedBy []string `json:"wanted_by"`
+}
+
+// Package is one unpacked package.
+type Package struct {
+	Source  string   `json:"source"` // host/namespace/type
+	Version string   `json:"version"`
+	Stamp   string   `json:"stamp"`  // a file beside the directory `mirror`
+	SHA256  string   `json:"sha256"` // of its archive
+	Signed  []string `json:"signed"` // every SHA-256 in the signed checksum file of its version
+
+	built *builtPackage // if so, it has no stamp and no checksums
+}
+
+// PluginDir returns a directory for -plugin-dir that has this package alone.
+func (p Package) PluginDir() (string, error) {
+	if p.IsBuilt() {
+		return p.built.mirror, nil
+	}
+	stamp, err := filepath.EvalSymlinks(p.Stamp) // a sandbox or a runfiles tree may have nothing else of the package
+	if err != nil {
+		return "", err
+	}
+	return filepath.Abs(filepath.Join(filepath.Dir(stamp), "mirror"))
+}
+
+// RemoteModule is the package of a remote module.
+type RemoteModule struct {
+	Source      string             `json:"source"`      // without a subdirectory, in its normal form
+	Version     string             `json:"version"`     // of a registry's module
+	Constraints []string           `json:"constraints"` // for which MODULE.bazel.lock selects this version
+	Archive     string             `json:"archive"`
+	Package     fact.ModulePackage `json:"package"`
+}
+
+// RefusedModule says why a call cannot be served.
+type RefusedModule struct {
+	Source  string `json:"source"`
+	Version string `json:"version"` // the constraint
+	Reason  string `json:"reason"`
+}
+
+// Refusal says why MODULE.bazel names a provider that is not there.
+type Refusal struct {
+	Source     string `json:"source"`     // empty: all providers
+	Version    string `json:"version"`    // empty: none could be selected
+	Constraint string `json:"constraint"` // for which none could be selected
+	FitsNone   bool   `json:"fits_none"`  // no published version meets the constraint
+	Reason     string `json:"reason"`
+}
+
+// concerns reports whether a module would get this version, or one for this constraint, if it were there: it accepts
+// that, and has nothing newer.
+func (r Refusal) concerns(c provider.Constraint, chosen provider.Version) bool {
+	if r.Version != "" {
+		v, err := provider.ParseVersion(r.Version)
+		return err == nil && c.Allows(v) && v.Compare(chosen) > 0
+	}
+	if r.FitsNone && !chosen.IsUnspecified() {
+		return false
+	}
+	terms := []string{"> " + chosen.String()}
+	for _, text := range []string{c.String(), r.Constraint} {
+		if text != "" {
+			terms = append(terms, text)
+		}
+	}
+	both, err := provider.ParseConstraint(strings.Join(terms, ", "))
+	return err != nil || both.Satisfiable()
+}
+
+// ReadMirror reads the index that a tf_mirror target writes. Its paths are relative to the execution root.
+func ReadMirror(path string) (m Mirror, err error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return m, err
+	}
+	if err := json.Unmarshal(text, &m); err != nil {
+		return m, fmt.Errorf("%s: %w", path, err)
+	}
+	return m, nil
+}

@@ -1,0 +1,112 @@
+package stage
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/mirror/module"
+)
+
+// ModulesFile is where terraform records the modules that it has installed, below its data folder.
+const ModulesFile = "modules/modules.json"
+
+// DataFolder is where modules.json is beside the configuration.
+const DataFolder = ".terraform"
+
+// Installer puts the package of a call into a directory. record has no Dir yet.
+type Installer func(record config.Record, pkg *RemoteModule, dir string) error
+
+// Unpack is the Installer for a directory that does not exist.
+func Unpack(_ config.Record, pkg *RemoteModule, dir string) error {
+	return module.Install(pkg.Archive, pkg.Package, dir)
+}
+
+// Load reads the configuration in a directory. It installs the remote modules that it calls, and those that they call,
+// where `terraform init` would.
+func (m *Module) Load(dir string, o config.Options, install Installer) (*config.Configuration, error) {
+	var installed []config.Record
+	var problems []error
+	o.Tool, o.Records = m.Tool, true
+	o.Install = func(call config.Call) (config.Record, bool) {
+		record, err := m.installModule(dir, call, installed, install)
+		if err != nil {
+			problems = append(problems, fmt.Errorf("%s:%d: %s: %w", call.File, call.Line, call.Address, err))
+		}
+		installed = append(installed, record)
+		return record, err == nil
+	}
+	c, err := config.Read(dir, o)
+	return c, errors.Join(append(problems, err)...)
+}
+
+// installModule installs the package of a call with all its files, below the call's key.
+func (m *Module) installModule(dir string, call config.Call, installed []config.Record, install Installer) (config.Record, error) {
+	record := config.Record{Key: call.Key}
+	if call.Source == "" {
+		return record, errors.New("the source is not known statically. Give its variables a value, or use a literal string")
+	}
+	if strings.ContainsAny(call.Key, `/\`) || strings.Trim(call.Key, ".") == "" {
+		return record, errors.New("invalid module name")
+	}
+	source, err := module.ParseSource(call.Source, m.Tool)
+	if err != nil {
+		return record, err
+	}
+	if isCalledBy(source, call.Key, installed) {
+		return record, errors.New("the module calls itself recursively")
+	}
+	pkg := m.findModule(source, call)
+	if pkg == nil {
+		return record, m.noModule(source, call)
+	}
+	record.Source, record.Version = source.String(), pkg.Version
+	files := packageDir(dir, call.Key)
+	if err := install(record, pkg, files); err != nil {
+		return record, err
+	}
+	subdir, err := module.Folder(files, path.Join(pkg.Package.Subdir, source.Subdir))
+	if err != nil {
+		return record, err
+	}
+	subdir, err = filepath.Rel(dir, subdir)
+	record.Dir = filepath.ToSlash(subdir)
+	return record, err
+}
+
+func packageDir(root, key string) string { return filepath.Join(root, DataFolder, "modules", key) }
+
+// isCalledBy reports whether a call is below one of the same source.
+func isCalledBy(source module.Source, key string, installed []config.Record) bool {
+	return slices.ContainsFunc(installed, func(r config.Record) bool {
+		return r.Source == source.String() && strings.HasPrefix(key, r.Key+".")
+	})
+}
+
+// noModule says why a call cannot be served, or which line does it.
+func (m *Module) noModule(source module.Source, call config.Call) error {
+	for _, refused := range m.Mirror.RefusedModules {
+		if other, err := module.ParseSource(refused.Source, m.Tool); err == nil && other.Package == source.Package &&
+			refused.Version == call.Version {
+			return errors.New(refused.Reason)
+		}
+	}
+	line := fmt.Sprintf("tf.module(source = %q", source.Short(m.Tool))
+	if call.Version != "" {
+		line += fmt.Sprintf(", version = %q", call.Version)
+	}
+	return fmt.Errorf("this remote module is missing from the target's remote_modules, or MODULE.bazel lacks:\n    %s)"+gathering, line)
+}
+
+// FormatRecords returns the modules.json that terraform would write, with the root module (R-MOD-37 and R-MOD-41).
+func FormatRecords(records []config.Record) []byte {
+	all := append([]config.Record{{Dir: "."}}, records...)
+	slices.SortFunc(all, func(a, b config.Record) int { return strings.Compare(a.Key, b.Key) })
+	text, _ := json.Marshal(map[string]any{"Modules": all}) // strings always encode
+	return text
+}

@@ -1,0 +1,79 @@
+package stage
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+)
+
+// listed returns the versions of a source in the target's providers or remote_modules.
+func (m *Module) listed(r pin.Requirement, available []string) []string {
+	// Needs lack the default hosts of both tools, and have providers in lower case.
+	r.Source = pin.Short(pin.Short(r.Source, provider.Terraform), provider.OpenTofu)
+	versions, _ := pin.Lists{Providers: m.Mirror.Needs, Modules: m.Mirror.Needs}.Versions(r, m.Tool)
+	for i, version := range versions {
+		if j := slices.IndexFunc(available, func(v string) bool { return strings.EqualFold(v, version) }); j >= 0 {
+			versions[i] = available[j]
+		}
+	}
+	return versions
+}
+
+// recorded returns the version that mirror_json pins for a root's label or a directory.
+func (m *Module) recorded(source, holder, site string) (versions []string) {
+	for _, p := range m.Mirror.Pins {
+		if p.Source == source && slices.Contains(p.WantedBy, mirrorjson.FormatPin(holder, site)) {
+			versions = append(versions, p.Version)
+		}
+	}
+	return versions
+}
+
+// directory returns the module's directory in its repository.
+func (m *Module) directory() string { return path.Dir(m.lockPath()) }
+
+// providerCandidates returns the versions that the target could use, apart from its lock file.
+func (m *Module) providerCandidates(r pin.Requirement, available []provider.Version) (c pin.Candidates) {
+	for _, v := range available {
+		c.Workspace = append(c.Workspace, v.String())
+	}
+	for _, e := range m.Mirror.Selected {
+		c.Entries = append(c.Entries, pin.Entry{
+			Requirement: pin.Requirement{Source: e.Source, Constraint: e.Constraint}, Version: e.Version,
+		})
+	}
+	c.Pinned = m.listed(r, c.Workspace)
+	c.Inherited = m.recorded(r.Source, m.directory(), "")
+	return c
+}
+
+// findModule returns the package for a call, among those that the target has fetched.
+func (m *Module) findModule(source module.Source, call config.Call) *RemoteModule {
+	r := pin.Requirement{Kind: pin.Module, Source: source.Package, Constraint: strings.TrimSpace(call.Version)}
+	var c pin.Candidates
+	packages := map[string]*RemoteModule{}
+	for i, candidate := range m.Mirror.Modules {
+		if candidate.Source != source.Package {
+			continue
+		}
+		packages[candidate.Version] = &m.Mirror.Modules[i]
+		if slices.Contains(candidate.Constraints, r.Constraint) {
+			c.Entries = append(c.Entries, pin.Entry{Requirement: r, Version: candidate.Version})
+		}
+	}
+	c.Workspace = m.listed(r, nil)
+	holder := m.directory()
+	if len(c.Workspace) > 0 {
+		holder = cmp.Or(m.Root, holder)
+	}
+	c.Pinned = m.recorded(r.Source, holder, call.Site)
+	version, _ := pin.Choose(r, c) // empty for a module outside registries
+	return packages[version]
+}

@@ -1,0 +1,200 @@
+package stage
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+)
+
+// LockFile is the name of a dependency lock file.
+const LockFile = ".terraform.lock.hcl"
+
+// Choice is the package that a module uses for a provider.
+type Choice struct {
+	Package
+	Locked lockfile.Locked // provider and version
+}
+
+// SelectPackages chooses a package of each provider.
+func (m *Module) SelectPackages(constraints map[provider.Address]provider.Constraint, lock *lockfile.DependencyLock) ([]*Choice, error) {
+	var chosen []*Choice
+	var problems []error
+	for _, a := range slices.SortedFunc(maps.Keys(constraints), provider.Address.Compare) {
+		pkg, problem := m.SelectPackage(a, constraints[a], lock)
+		chosen, problems = append(chosen, pkg), append(problems, problem)
+	}
+	return chosen, errors.Join(problems...)
+}
+
+// SelectPackage chooses as pin.Choose does. It never takes another version in place of one that is unavailable, and fails
+// if the lock file and the target's pin disagree: only sync can tell which of them counts.
+func (m *Module) SelectPackage(a provider.Address, c provider.Constraint, lock *lockfile.DependencyLock) (*Choice, error) {
+	if built := m.findBuilt(a); built != nil {
+		return m.acceptBuilt(built, c)
+	}
+	required, available := pin.OfProvider(a, c), m.Mirror.versions(a)
+	candidates := m.providerCandidates(required, available)
+	locked, isLocked := lock.Find(a)
+	if isLocked {
+		candidates.LockFile = []string{locked.Version.String()}
+	}
+	text, origin := pin.Choose(required, candidates)
+	version, _ := provider.ParseVersion(text)
+	pkg := m.findPackage(a, version)
+	pinned := cmp.Or(required.Newest(candidates.Pinned), required.Newest(candidates.Inherited))
+	switch {
+	case origin == pin.LockFile && pinned != "" && pinned != text && !slices.Contains(candidates.Pinned, text):
+		return nil, fmt.Errorf("%s has %s %s, and %s is pinned to %s.\nIf Git ignores that file, delete it. Otherwise run: %s",
+			m.lockPath(), a.Short(m.Tool), text, cmp.Or(m.Root, m.Label), pinned, syncCommand)
+	case origin == pin.LockFile && pkg == nil:
+		return nil, cmp.Or(m.refusal(a, version), m.notLocked(a, version, available))
+	case origin == pin.LockFile:
+		return pkg, nil
+	case pkg == nil && pinned != "":
+		exact, _ := provider.ParseConstraint(pinned)
+		return nil, cmp.Or(m.refusal(a, version), m.noPackage(a, exact, provider.Version{}, available))
+	case pkg == nil:
+		return nil, cmp.Or(m.refusal(a, version), m.noPackage(a, c, provider.Version{}, available))
+	}
+	if err := m.noPackage(a, c, version, available); err != nil && origin == pin.Workspace {
+		return nil, err
+	}
+	if isLocked {
+		return nil, fmt.Errorf("%s has %s %s, and the configuration requires %s.\n%s",
+			m.lockPath(), a.Short(m.Tool), locked.Version, c.Canonical(), newLock)
+	}
+	return pkg, nil
+}
+
+// StatePackage chooses a package of a provider that only the state may need: the locked version, or else the newest one
+// that the target has. It is nil if there is none.
+func (m *Module) StatePackage(a provider.Address, lock *lockfile.DependencyLock) (newest *Choice) {
+	if built := m.findBuilt(a); built != nil {
+		return built
+	}
+	if locked, ok := lock.Find(a); ok {
+		return m.findPackage(a, locked.Version)
+	}
+	for _, v := range m.Mirror.versions(a) {
+		newest = cmp.Or(m.findPackage(a, v), newest)
+	}
+	return newest
+}
+
+// versions returns the versions of a provider that have a package, fetched or not, in ascending order.
+func (m Mirror) versions(a provider.Address) (available []provider.Version) {
+	for _, pkg := range m.Packages {
+		if v, err := provider.ParseVersion(pkg.Version); err == nil && pkg.Source == a.String() {
+			available = append(available, v)
+		}
+	}
+	for _, name := range m.Omitted {
+		if v, err := provider.ParseVersion(path.Base(name)); err == nil && path.Dir(name) == a.String() {
+			available = append(available, v)
+		}
+	}
+	slices.SortFunc(available, provider.Version.Compare)
+	return available
+}
+
+// findPackage returns the package of a version, nil if there is none.
+func (m *Module) findPackage(a provider.Address, v provider.Version) *Choice {
+	for _, pkg := range m.Mirror.Packages {
+		if pkg.Source == a.String() && pkg.Version == v.String() {
+			return &Choice{pkg, lockfile.Locked{Provider: a, Version: v}}
+		}
+	}
+	return nil
+}
+
+const newLock = "To lock another version, remove the provider's block from that file. A lock target with lock_files does\n" +
+	"that, and writes the new version: bazel run //:providers_lock"
+
+// syncCommand updates BUILD files and mirror_json.
+const syncCommand = "bazel run @rules_tf_mirror//tf:sync"
+
+const gathering = "\nTo update mirror_json and the BUILD files: " + syncCommand
+
+// lockPath is the path of the module's lock file in the workspace.
+func (m *Module) lockPath() string {
+	_, dir, _ := strings.Cut(m.Dir+"/", "/")
+	return dir + LockFile
+}
+
+// DeclaredLock reads the module's own lock file. Those of modules that it calls mean nothing to terraform.
+func (m *Module) DeclaredLock() (*lockfile.DependencyLock, error) {
+	path, ok := m.Files[m.Dir+"/"+LockFile]
+	if !ok {
+		return &lockfile.DependencyLock{}, nil
+	}
+	return lockfile.ReadDependencyLock(path, m.Tool)
+}
+
+// refusal says why one version of a provider is not there. It is nil if nothing was refused.
+func (m *Module) refusal(a provider.Address, v provider.Version) error {
+	if slices.Contains(m.Mirror.Omitted, a.String()+"/"+v.String()) {
+		return fmt.Errorf("%s uses \"%s:%s\", which the target's providers attribute lacks.\nTo update it: %s",
+			m.Label, a.Short(m.Tool), v, syncCommand)
+	}
+	for _, r := range m.Mirror.Refused {
+		if r.Source == a.String() && r.Version == v.String() || r.Source == "" {
+			return errors.New(r.Reason)
+		}
+	}
+	return nil
+}
+
+// notLocked says that the locked version of a provider is not there, and how to go on.
+func (m *Module) notLocked(a provider.Address, locked provider.Version, listed []provider.Version) error {
+	return fmt.Errorf("%s has %s %s, and MODULE.bazel %s.\nTo keep that version, add to mirror of tf.download:\n    %q,\n"+
+		"%s -- --upgrade=%[2]s",
+		m.lockPath(), a.Short(m.Tool), locked, has(listed), a.Short(m.Tool)+":"+locked.String(), newLock)
+}
+
+// noPackage says why the newest version that a module accepts cannot be had, and which line adds one. It is nil if
+// chosen is that version. An unspecified one means that there is none at all.
+func (m *Module) noPackage(a provider.Address, c provider.Constraint, chosen provider.Version, listed []provider.Version) error {
+	for _, r := range m.Mirror.Refused {
+		if r.Source == a.String() && r.concerns(c, chosen) || r.Source == "" && chosen.IsUnspecified() {
+			return errors.New(r.Reason)
+		}
+	}
+	if !chosen.IsUnspecified() {
+		return nil
+	}
+	entry, wanted := a.Short(m.Tool), ""
+	if c.String() != "" {
+		wanted, entry = " "+c.Canonical(), entry+":"+c.Canonical()
+	}
+	return fmt.Errorf("%s requires %s%s, and MODULE.bazel %s.\nAdd to mirror of tf.download:\n    %q,"+gathering,
+		m.Label, a.Short(m.Tool), wanted, has(listed), entry)
+}
+
+func has(listed []provider.Version) string {
+	if len(listed) == 0 {
+		return "does not have it"
+	}
+	var versions []string
+	for _, v := range listed {
+		versions = append(versions, v.String())
+	}
+	return "has " + strings.Join(versions, ", ")
+}
+
+// LockText returns a lock that names versions and no hashes: Bazel has checked the packages, and terraform would hash
+// them again at each command.
+func LockText(packages []*Choice, tool provider.Tool) []byte {
+	var entries []lockfile.Locked
+	for _, pkg := range packages {
+		entries = append(entries, pkg.Locked)
+	}
+	return lockfile.Format(entries, tool)
+}

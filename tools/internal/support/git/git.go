@@ -1,0 +1,83 @@
+// Package git runs the user's git, and reads repositories with it.
+package git
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"time"
+
+	"rules_tf_mirror/tools/internal/support/printable"
+)
+
+// ofRepository are the variables by which git tells a hook where its repository is. Bazel may run in a hook, and they
+// would lead git to that repository, wherever it is to work.
+var ofRepository = []string{
+	"GIT_ALTERNATE_OBJECT_DIRECTORIES", "GIT_COMMON_DIR", "GIT_DIR", "GIT_IMPLICIT_WORK_TREE", "GIT_INDEX_FILE",
+	"GIT_NAMESPACE", "GIT_OBJECT_DIRECTORY", "GIT_PREFIX", "GIT_SHALLOW_FILE", "GIT_WORK_TREE",
+}
+
+// Environ returns the environment for a git that asks no question. The user's variables stay: git may need a proxy or
+// credentials.
+func Environ() []string {
+	environ := slices.DeleteFunc(os.Environ(), func(variable string) bool {
+		name, _, _ := strings.Cut(variable, "=")
+		return slices.Contains(ofRepository, name)
+	})
+	return append(environ, "LC_ALL=C", "GIT_TERMINAL_PROMPT=0", "GCM_INTERACTIVE=never")
+}
+
+// Runner runs git in a directory.
+type Runner struct {
+	Dir   string
+	Flags []string // before the command, such as -c NAME=VALUE
+	Env   []string // besides Environ
+	Input string   // standard input
+	// WaitDelay limits the wait for a process that git has started for a connection. 0: no limit.
+	WaitDelay time.Duration
+}
+
+// Error is a command that failed or could not be started.
+type Error struct {
+	Command string
+	Stderr  string // may hold the query of a URL
+	Err     error
+}
+
+// Error returns the command and what it printed.
+func (e *Error) Error() string {
+	return strings.TrimSuffix(fmt.Sprintf("git %s: %v: %s", e.Command, e.Err, printable.Message(e.Stderr)), ": ")
+}
+
+// Unwrap returns the error of package exec.
+func (e *Error) Unwrap() error { return e.Err }
+
+// Run returns the standard output of a command. The error is an *Error, or the cause of ctx's end.
+func (r Runner) Run(ctx context.Context, args ...string) (string, error) {
+	var stdout, stderr strings.Builder
+	cmd := exec.CommandContext(ctx, "git", slices.Concat([]string{"-C", r.Dir}, r.Flags, args)...)
+	cmd.Env = append(Environ(), r.Env...)
+	cmd.Stdout = &stdout
+	cmd.Stderr = &stderr
+	if r.Input != "" {
+		cmd.Stdin = strings.NewReader(r.Input)
+	}
+	cmd.WaitDelay = r.WaitDelay
+	err := cmd.Run()
+	if ctx.Err() != nil {
+		return "", context.Cause(ctx)
+	}
+	if err != nil {
+		return "", &Error{Command: args[0], Stderr: strings.TrimSpace(stderr.String()), Err: err}
+	}
+	return stdout.String(), nil
+}
+
+// Line is Run without the final newline.
+func (r Runner) Line(ctx context.Context, args ...string) (string, error) {
+	out, err := r.Run(ctx, args...)
+	return strings.TrimSuffix(out, "\n"), err
+}

@@ -1,0 +1,144 @@
+package buildgen
+
+import (
+	"cmp"
+	"maps"
+	"path"
+	"slices"
+
+	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/bazelbuild/buildtools/build"
+
+	"rules_tf_mirror/tools/internal/format/environment"
+)
+
+// environmentAttributes are those that a directive can set.
+var environmentAttributes = []string{"backend_config", backendFiles, "tfvars", varFiles, "workspace"}
+
+// generated returns the value that the directive gives to an attribute, nil for none.
+func (r *root) generated(t *tree, attribute string) build.Expr {
+	env := r.environment
+	files := map[string][]string{varFiles: env.VarFiles, backendFiles: env.BackendFiles}[attribute]
+	entries := map[string]map[string]string{"tfvars": env.Variables, "backend_config": env.BackendConfig}[attribute]
+	switch {
+	case len(files) > 0:
+		l := &build.ListExpr{}
+		for _, file := range files {
+			l.List = append(l.List, &build.StringExpr{Value: t.fileLabel(r.pkg, file)})
+		}
+		return l
+	case len(entries) > 0:
+		dict := &build.DictExpr{ForceMultiLine: len(entries) > 1}
+		for _, key := range slices.Sorted(maps.Keys(entries)) {
+			dict.List = append(dict.List, &build.KeyValueExpr{Key: &build.StringExpr{Value: key}, Value: &build.StringExpr{Value: entries[key]}})
+		}
+		return dict
+	case attribute == "workspace" && env.Workspace != "":
+		return &build.StringExpr{Value: env.Workspace}
+	}
+	return nil
+}
+
+// attribute returns an attribute of a root as it is going to be written, nil if it is absent.
+func (r *root) attribute(t *tree, name string) build.Expr {
+	var old build.Expr
+	if r.rule != nil {
+		old = r.rule.Attr(name)
+	}
+	if r.environment == nil || !r.isEditable(name) || !slices.Contains(environmentAttributes, name) {
+		return old
+	}
+	mark, _ := environment.MarkOf(r.rule)
+	generated := r.generated(t, name)
+	if generated == nil && !slices.Contains(mark.Attributes, name) {
+		return old // hand-written
+	}
+	return r.pkg.withKept(generated, old)
+}
+
+// withKept returns a generated value with the elements of the old one that have a `# keep` comment. It returns the old
+// value if that says the same, or is computed.
+func (d *directory) withKept(generated, old build.Expr) build.Expr {
+	switch old := old.(type) {
+	case nil:
+		return generated
+	case *build.StringExpr:
+		if text, ok := generated.(*build.StringExpr); ok && text.Value == old.Value {
+			return old
+		}
+		return generated
+	case *build.ListExpr:
+		var wanted []build.Expr
+		if l, ok := generated.(*build.ListExpr); ok {
+			wanted = l.List
+		}
+		merged := mergeElements(wanted, old.List, d.fileOf)
+		return choose(old, &build.ListExpr{List: merged}, len(merged), slices.Equal(merged, old.List))
+	case *build.DictExpr:
+		var wanted []*build.KeyValueExpr
+		if dict, ok := generated.(*build.DictExpr); ok {
+			wanted = dict.List
+		}
+		merged := mergeElements(wanted, old.List, func(e *build.KeyValueExpr) string { return plain(e.Key) })
+		return choose(old, &build.DictExpr{List: merged, ForceMultiLine: true}, len(merged), slices.Equal(merged, old.List))
+	}
+	return old
+}
+
+// fileOf returns the path that a label names, which stays the same when the file gets another package.
+func (d *directory) fileOf(label build.Expr) string {
+	return cmp.Or(path.Join(d.splitLabel(plain(label))), plain(label))
+}
+
+func choose(old, merged build.Expr, length int, isSame bool) build.Expr {
+	switch {
+	case isSame:
+		return old
+	case length == 0:
+		return nil
+	}
+	return merged
+}
+
+// mergeElements merges the elements of a list or a dictionary. A kept one wins over a generated one with its key. Since
+// the order of files matters, other kept ones stay last, or else behind the element that they followed.
+func mergeElements[E build.Expr](wanted, old []E, key func(E) string) []E {
+	last := len(old) - 1
+	for last >= 0 && hasKeep(old[last]) && !slices.ContainsFunc(wanted, func(e E) bool { return key(e) == key(old[last]) }) {
+		last--
+	}
+	merged := slices.Clone(wanted)
+	next := 0
+	for _, e := range old[:last+1] {
+		i := slices.IndexFunc(merged, func(other E) bool { return key(other) == key(e) })
+		switch {
+		case i >= 0:
+			if hasKeep(e) || plain(e) == plain(merged[i]) {
+				merged[i] = e // with its comments
+			}
+			next = i + 1
+		case hasKeep(e):
+			merged = slices.Insert(merged, next, e)
+			next++
+		case next < len(merged) && !slices.ContainsFunc(old, func(other E) bool { return key(other) == key(merged[next]) }):
+			next++ // a new element takes its place
+		}
+	}
+	return append(merged, old[last+1:]...)
+}
+
+func hasKeep(e build.Expr) bool {
+	entry, isEntry := e.(*build.KeyValueExpr)
+	return rule.ShouldKeep(e) || isEntry && rule.ShouldKeep(entry.Value)
+}
+
+// plain returns the text of an element without its comments.
+func plain(e build.Expr) string {
+	switch e := e.(type) {
+	case *build.StringExpr:
+		return e.Value
+	case *build.KeyValueExpr:
+		return plain(e.Key) + "=" + plain(e.Value)
+	}
+	return build.FormatString(e)
+}

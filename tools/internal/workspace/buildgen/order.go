@@ -1,0 +1,241 @@
+package buildgen
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/bazelbuild/buildtools/build"
+
+	"rules_tf_mirror/tools/internal/format/statelink"
+)
+
+const inferredComment = "# inferred"
+
+func isInferred(e build.Expr) bool {
+	return slices.ContainsFunc(e.Comment().Suffix, func(c build.Comment) bool { return strings.TrimSpace(c.Token) == inferredComment })
+}
+
+// fullLabel returns a label that is written in the package as //package:name, which is how roots are labelled.
+func (d *directory) fullLabel(text string) string {
+	dir, name := d.splitLabel(text)
+	if dir == "" {
+		return text
+	}
+	return (&directory{path: dir}).label(name)
+}
+
+// orderMode says what sync does about the states that a root reads.
+type orderMode int
+
+const (
+	ignoreOrder orderMode = iota
+	warnOfOrder
+	writeOrder
+)
+
+func (r *root) orderMode() orderMode {
+	s := settingsOf(r.pkg.config)
+	isComputed := r.rule != nil && r.rule.Attr("after") != nil && !isList(r.rule.Attr("after"))
+	switch {
+	case s.order == off, r.isReplaced, isComputed, !r.isEditable("after"), !r.module.isValid():
+		return ignoreOrder
+	case s.order == on, s.environments.isEnabled():
+		return writeOrder
+	}
+	return warnOfOrder
+}
+
+func isList(e build.Expr) bool {
+	_, ok := e.(*build.ListExpr)
+	return ok
+}
+
+// orderer puts roots after those whose states they read.
+type orderer struct {
+	tree     *tree
+	states   evaluator
+	roots    []*root
+	byLabel  map[string]*root
+	base     string // the directory that the files of references are relative to
+	findings *Findings
+}
+
+func newOrderer(t *tree, states evaluator, roots []*root, base string, findings *Findings) orderer {
+	byLabel := map[string]*root{}
+	for _, r := range roots {
+		byLabel[r.label()] = r
+	}
+	return orderer{tree: t, states: states, roots: roots, byLabel: byLabel, base: base, findings: findings}
+}
+
+// infer decides on the inferred entries of after, and reports what it cannot order.
+func (o orderer) infer() {
+	links, unresolved := o.states.findLinks(o.roots)
+	order, earlier := writtenOrder(o.tree, o.roots)
+	var wanted, unordered []statelink.Link
+	for _, l := range links {
+		switch reader := o.byLabel[l.Reader]; reader.orderMode() {
+		case writeOrder:
+			if !slices.Contains(order[l.Reader], l.Upstream) && o.canSee(reader, o.byLabel[l.Upstream]) {
+				wanted = append(wanted, l)
+			}
+		case warnOfOrder:
+			unordered = append(unordered, l)
+		}
+	}
+	// In a new cycle the earlier entries stay. Those that no reference confirms give way silently.
+	confirmed := slices.DeleteFunc(slices.Clone(wanted), func(l statelink.Link) bool { return !earlier[l] })
+	added := slices.DeleteFunc(slices.Clone(wanted), func(l statelink.Link) bool { return earlier[l] })
+	cyclic := order.Extend(confirmed)
+	cyclic = append(cyclic, order.Extend(added)...)
+	if len(cyclic) > 0 {
+		o.findings.warn("these references form a cycle, so sync does not order them: %s. Write after by hand for the one that matters, "+
+			"and mark the other root's after with `# keep`", describeLinks(cyclic))
+	}
+	doubtful := o.doubtfulLinks(earlier, unresolved)
+	cyclic = append(cyclic, order.Extend(doubtful)...)
+	accepted := slices.DeleteFunc(slices.Concat(wanted, doubtful), func(l statelink.Link) bool { return slices.Contains(cyclic, l) })
+	o.applyOrder(accepted)
+	o.reportReaders(order, unordered, unresolved)
+}
+
+// doubtfulLinks returns the earlier links that an unresolved reference may still mean. A missing order is worse than a
+// needless one.
+func (o orderer) doubtfulLinks(earlier map[statelink.Link]bool, all []statelink.Unresolved) []statelink.Link {
+	readsUnknown, readsForeign := map[string]bool{}, map[string]bool{}
+	for _, u := range all {
+		if u.IsStatic {
+			readsForeign[u.Reader] = true
+		} else {
+			readsUnknown[u.Reader] = true
+		}
+	}
+	var links []statelink.Link
+	for l := range earlier {
+		upstream := o.byLabel[l.Upstream]
+		if upstream == nil || upstream.isReplaced {
+			continue
+		}
+		if readsUnknown[l.Reader] || readsForeign[l.Reader] && !o.states.hasKnownState(upstream) {
+			links = append(links, l)
+		}
+	}
+	return links
+}
+
+func (e evaluator) hasKnownState(r *root) bool {
+	return r.module.isValid() && e.evaluate(r).State.Address.IsKnown()
+}
+
+func (e evaluator) findLinks(roots []*root) ([]statelink.Link, []statelink.Unresolved) {
+	if !slices.ContainsFunc(roots, func(r *root) bool { return r.module.isValid() && r.module.read.Deployment.ReadsState }) {
+		return nil, nil
+	}
+	var evaluated []*statelink.Evaluated
+	for _, r := range roots {
+		if r.module.isValid() && !r.isReplaced {
+			evaluated = append(evaluated, e.evaluate(r))
+		}
+	}
+	return statelink.Resolve(evaluated)
+}
+
+// writtenOrder returns the order that is not for sync to change, and the entries that it has inferred before.
+func writtenOrder(t *tree, roots []*root) (order statelink.Order, inferred map[statelink.Link]bool) {
+	order, inferred = statelink.Order{}, map[statelink.Link]bool{}
+	for _, r := range roots {
+		for _, e := range elements(r.rule, "after") {
+			l := statelink.Link{Reader: r.label(), Upstream: r.pkg.fullLabel(e.Value)}
+			if isInferred(e) && r.orderMode() == writeOrder {
+				inferred[l] = true
+			} else {
+				order.Add(l)
+			}
+		}
+		if outputs, ok := r.attribute(t, "tfvars_from").(*build.DictExpr); ok {
+			for _, entry := range outputs.List {
+				label, _, _ := strings.Cut(plain(entry.Value), "#")
+				order.Add(statelink.Link{Reader: r.label(), Upstream: r.pkg.fullLabel(label)})
+			}
+		}
+	}
+	return order, inferred
+}
+
+// applyOrder gives the roots their entries.
+func (o orderer) applyOrder(links []statelink.Link) {
+	for _, r := range o.roots {
+		if r.orderMode() == writeOrder {
+			r.after = []string{}
+		}
+	}
+	for _, l := range links {
+		reader, upstream := o.byLabel[l.Reader], o.byLabel[l.Upstream]
+		if slices.Contains(reader.after, l.Upstream) {
+			continue
+		}
+		reader.after = append(reader.after, l.Upstream)
+		if !upstream.isVisibleTo(reader.pkg) && upstream.canShow() {
+			upstream.viewers = append(upstream.viewers, reader.pkg.pkg())
+		}
+	}
+}
+
+func describeLinks(links []statelink.Link) string {
+	var texts []string
+	for _, l := range links {
+		texts = append(texts, l.String())
+	}
+	return strings.Join(sorted(texts), ", ")
+}
+
+// some joins the first few of distinct texts.
+func some(texts []string) string {
+	const most = 6
+	if texts = sorted(texts); len(texts) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(texts[:most], ", "), len(texts)-most)
+	}
+	return strings.Join(texts, ", ")
+}
+
+// reportReaders warns about unresolved references, and names the readers that no directive covers in one message.
+func (o orderer) reportReaders(order statelink.Order, links []statelink.Link, all []statelink.Unresolved) {
+	var readers []string
+	for _, l := range links {
+		if !order.Has(l) {
+			readers = append(readers, l.String())
+		}
+	}
+	var unresolved []statelink.Unresolved
+	for _, u := range all {
+		switch mode := o.byLabel[u.Reader].orderMode(); {
+		case mode == writeOrder:
+			u.File = path.Join(o.base, u.File)
+			unresolved = append(unresolved, u)
+		case mode == warnOfOrder && len(order[u.Reader]) == 0:
+			readers = append(readers, u.Reader)
+		}
+	}
+	o.reportUnresolved(unresolved)
+	if len(readers) > 0 {
+		o.findings.warn("roots read other states with terraform_remote_state or tfe_outputs, and have no order: %s. "+
+			"To have after written, add to the top-level BUILD file:\n    # gazelle:%s", strings.Join(sorted(readers), ", "), orderDirective)
+	}
+}
+
+// reportUnresolved warns once. It abbreviates the references to states that are probably managed elsewhere.
+func (o orderer) reportUnresolved(all []statelink.Unresolved) {
+	if len(all) == 0 {
+		return
+	}
+	const most = 10
+	unknown := statelink.Describe(slices.DeleteFunc(slices.Clone(all), func(u statelink.Unresolved) bool { return u.IsStatic }))
+	foreign := statelink.Describe(slices.DeleteFunc(slices.Clone(all), func(u statelink.Unresolved) bool { return !u.IsStatic }))
+	if len(foreign) > most {
+		foreign = append(foreign[:most], fmt.Sprintf("and %d more", len(foreign)-most))
+	}
+	o.findings.warn("sync cannot order these references. If a root of this workspace has the state, add it to the reader's after; "+
+		"`# keep` on after ends this warning:\n    %s", strings.Join(slices.Concat(unknown, foreign), "\n    "))
+}

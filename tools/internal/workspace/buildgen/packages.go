@@ -1,0 +1,110 @@
+package buildgen
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/bazelbuild/bazel-gazelle/rule"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+)
+
+// packageLister decides on the providers, remote modules and built providers that rules list.
+type packageLister struct {
+	tree  *tree
+	tool  provider.Tool
+	prune bool
+	built builtProviders
+}
+
+// isStatic reports whether the files in the checkout tell all providers and remote modules of a module.
+func (t *tree) isStatic(d *directory) bool {
+	return len(d.read.Warnings) == 0 &&
+		!slices.ContainsFunc(d.read.Unknown, func(c config.Call) bool { return c.Source == "" }) &&
+		!slices.ContainsFunc(d.read.Local, func(c config.Call) bool { return t.dirs[c.Dir] != nil && t.dirs[c.Dir].custom })
+}
+
+// setPackages sets providers and remote_modules of a rule for a target of the module in d. old is the existing rule or nil.
+func (p packageLister) setPackages(r, old *rule.Rule, d *directory, target *pin.Target, retained []string) {
+	previous := attrStrings(old, "providers")
+	providers, modules := append(p.providers(target, previous), retained...), []string{}
+	if !p.tree.isStatic(d) && (old == nil || old.Attr("providers") == nil) {
+		if old != nil && old.Attr("remote_modules") != nil {
+			r.SetAttr("remote_modules", list{values: old.AttrStrings("remote_modules"), explicit: true})
+		}
+		return // the target gets the whole mirror
+	}
+	for _, call := range target.Config.Calls {
+		if call.Found != nil {
+			modules = append(modules, pin.Short(call.Found.Package, p.tool))
+		}
+	}
+	if target.Config.HasUnresolved() || !p.tree.isStatic(d) { // what could not be read may need the previous entries
+		modules = append(modules, p.unreplaced(target, attrStrings(old, "remote_modules"))...)
+		for _, entry := range previous {
+			if _, required := target.Config.Constraints[p.address(entry)]; !required {
+				providers = append(providers, entry)
+			}
+		}
+	}
+	setList(r, old, "providers", list{values: providers, explicit: true})
+	setList(r, old, "remote_modules", list{values: modules})
+}
+
+// providers returns the entries for the versions of a target.
+func (p packageLister) providers(target *pin.Target, previous []string) (entries []string) {
+	for a := range target.Config.Constraints {
+		name := a.Short(p.tool)
+		use := target.Find(a.String(), "")
+		if use.Version != "" {
+			name += ":" + use.Version
+		} else if i := slices.IndexFunc(previous, func(entry string) bool { return p.address(entry) == a }); i >= 0 {
+			name = previous[i] // an outage must not erase the version that a root module has used
+		} else if use.IsNotFound {
+			continue // once listed, a misspelled source would be retained for the state
+		}
+		entries = append(entries, name)
+	}
+	return entries
+}
+
+// unreplaced returns the listed modules, except for the versions that a call has just left.
+func (p packageLister) unreplaced(target *pin.Target, listed []string) []string {
+	return slices.DeleteFunc(listed, func(name string) bool {
+		return slices.ContainsFunc(target.Uses, func(use pin.Use) bool { return name == pin.Short(use.Source, p.tool)+"/"+use.Old })
+	})
+}
+
+// retained returns the providers that a root module has used and no longer requires. Its state may still need them.
+func (p packageLister) retained(r *root) []string {
+	old := cmp.Or(r.predecessor, r).rule
+	entries := attrStrings(old, "providers")
+	switch {
+	case r.module == nil:
+		return nil
+	case r.module.read == nil: // all its files were deleted
+		return entries
+	case !r.target.IsValid():
+		return nil // neither its rule nor its entries are touched
+	case p.prune && len(r.target.Config.Unknown) == 0 && !r.target.Config.HasUnresolved():
+		entries = keptStrings(old, "providers")
+	case old == nil || old.Attr("providers") == nil: // init also locks the providers of the state
+		for source, version := range r.module.read.Locked {
+			entries = append(entries, pin.Short(source, p.tool)+":"+version)
+		}
+	}
+	return slices.DeleteFunc(entries, func(entry string) bool {
+		_, required := r.target.Config.Constraints[p.address(entry)]
+		_, isBuilt := p.built.versions[p.address(entry)]
+		return required || isBuilt
+	})
+}
+
+// address returns the provider of an entry, or the zero value.
+func (p packageLister) address(entry string) provider.Address {
+	source, _ := config.SplitEntry(entry)
+	a, _ := provider.ParseAddress(source, p.tool)
+	return a
+}

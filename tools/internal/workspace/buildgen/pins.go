@@ -1,0 +1,134 @@
+package buildgen
+
+import (
+	"bytes"
+	"cmp"
+	"path"
+	"path/filepath"
+	"slices"
+
+	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/bazelbuild/buildtools/build"
+
+	"rules_tf_mirror/tools/internal/mirror/pin"
+)
+
+func (d *directory) label(name string) string { return "//" + d.pkg() + ":" + name }
+
+func listsOf(r *rule.Rule) pin.Lists {
+	if r == nil {
+		return pin.Lists{}
+	}
+	_, isLiteral := r.Attr("providers").(*build.ListExpr)
+	return pin.Lists{Present: isLiteral, Providers: attrStrings(r, "providers"), Modules: attrStrings(r, "remote_modules")}
+}
+
+// Lists returns what the existing modules and root modules list, by label.
+func (w *Workspace) Lists() map[string]pin.Lists {
+	all := map[string]pin.Lists{}
+	for _, d := range w.tree.all {
+		for _, r := range slices.Concat(d.rulesOf(moduleKind), d.rulesOf(rootKind)) {
+			all[d.label(r.Name())] = listsOf(r)
+		}
+	}
+	for _, r := range w.roots {
+		if r.predecessor != nil { // a new environment continues that root
+			all[r.label()] = listsOf(r.predecessor.rule)
+		}
+	}
+	return all
+}
+
+// ParseLists is Lists for the text of a package's BUILD file. An invalid file lists nothing.
+func ParseLists(pkg string, text []byte) map[string]pin.Lists {
+	f, err := rule.LoadData("BUILD.bazel", pkg, text)
+	if err != nil {
+		return nil
+	}
+	all := map[string]pin.Lists{}
+	for _, r := range f.Rules {
+		all["//"+pkg+":"+r.Name()] = listsOf(r)
+	}
+	return all
+}
+
+// Targets returns the modules and then the root modules, for a pin.Planner. Unless rules are going to be generated, only
+// those that list versions already keep them there. Call it once, after Read.
+func (w *Workspace) Targets(generating bool) (targets []*pin.Target) {
+	describe := func(t *pin.Target, pkg, module *directory, old *rule.Rule) {
+		lists := listsOf(old)
+		t.IsGenerated = pkg.writable && !module.custom
+		isEditable := t.IsGenerated && (old == nil || !isKept(old, "providers") && (lists.Present || old.Attr("providers") == nil))
+		willList := generating && isEditable && (lists.Present || w.tree.isStatic(module))
+		t.Listed = willList || lists.HasVersions()
+		t.Kept = t.Listed && !isEditable
+		t.KeptEntries = pin.Lists{Providers: keptStrings(old, "providers"), Modules: keptStrings(old, "remote_modules")}
+	}
+	for _, d := range w.modules {
+		d.target = &pin.Target{
+			Dir: d.path, Config: d.read, HasHiddenRoots: d.proxy != nil, IgnoresLock: w.tree.isIgnored(path.Join(d.path, ".terraform.lock.hcl")),
+		}
+		if d.name != "" {
+			d.target.Label = d.label(d.name)
+		}
+		if d.proxy != nil {
+			d.proxy.target = d.target
+		}
+		describe(d.target, d, d, cmp.Or(d.rules...))
+		targets = append(targets, d.target)
+	}
+	for _, r := range w.roots {
+		r.target = &pin.Target{Label: r.label(), IsRoot: true}
+		if d := r.module; d != nil && d.target != nil {
+			r.target = &pin.Target{Label: r.label(), IsRoot: true, Dir: d.path, Module: d.target, Config: d.read}
+			describe(r.target, r.pkg, d, r.rule)
+			d.target.Roots = append(d.target.Roots, r.target)
+		}
+		targets = append(targets, r.target)
+	}
+	return targets
+}
+
+// Adopt takes over the configurations that the planner has read again with other remote modules.
+func (w *Workspace) Adopt() {
+	for _, d := range w.modules {
+		if d.read != d.target.Config {
+			w.setRead(d, d.target.Config)
+		}
+	}
+}
+
+// Repin is Generate for nothing but providers and remote_modules, in the rules that list versions.
+func (w *Workspace) Repin() (changes []Change) {
+	for _, d := range w.tree.all {
+		if d.file == nil || !d.writable {
+			continue
+		}
+		before := d.file.Format()
+		repin := func(old *rule.Rule, module *directory, target *pin.Target, holder *root) {
+			if old == nil || !target.Listed || !target.IsValid() {
+				return
+			}
+			var retained []string
+			if holder != nil {
+				retained = w.packages.retained(holder)
+			}
+			r := rule.NewRule(old.Kind(), old.Name())
+			w.packages.setPackages(r, old, module, target, retained)
+			rule.MergeRules(r, old, map[string]bool{"providers": true, "remote_modules": true}, d.file.Path)
+		}
+		for _, old := range d.rules {
+			repin(old, d, d.target, d.proxy)
+		}
+		for _, r := range d.roots {
+			repin(r.rule, r.module, r.target, r)
+		}
+		if text := d.file.Format(); !bytes.Equal(before, text) {
+			changes = append(changes, Change{path.Join(d.path, filepath.Base(d.file.Path)), d.file.Content, text}.withOldNewlines())
+		}
+	}
+	return changes
+}
+
+// IsUnreadable reports whether a BUILD file that cannot be parsed hides the rules for a path.
+func (w *Workspace) IsUnreadable(name string) bool { return w.tree.isUnreadable(name) }

@@ -1,0 +1,96 @@
+package buildgen
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/zclconf/go-cty/cty"
+
+	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/format/statelink"
+)
+
+// separateStates withdraws the environments that would have the state of another root. It returns the roots that remain.
+func separateStates(all []*root, e evaluator, findings *Findings) []*root {
+	if !slices.ContainsFunc(all, func(r *root) bool { return r.environment != nil }) {
+		return all
+	}
+	byState, states := map[string][]*root{}, statelink.Index{}
+	for _, r := range all {
+		if r.module.isValid() && !r.standsBesideEnvironments() {
+			states.Add(e.evaluate(r))
+			if key := e.stateKey(r, states); key != "" {
+				byState[key] = append(byState[key], r)
+			}
+		}
+	}
+	withdrawn := map[*root]bool{}
+	for _, roots := range byState {
+		if len(roots) < 2 || !slices.ContainsFunc(roots, func(r *root) bool { return r.environment != nil }) {
+			continue
+		}
+		for _, r := range roots {
+			withdrawn[r] = r.environment != nil
+		}
+		findings.Errors = append(findings.Errors, describeSharedState(roots))
+	}
+	isDropped := func(r *root) bool { return withdrawn[r] && r.rule == nil }
+	for r := range withdrawn {
+		if withdrawn[r] {
+			r.pkg.roots = slices.DeleteFunc(r.pkg.roots, isDropped)
+			r.environment = nil
+			r.evaluated = nil
+		}
+	}
+	return slices.DeleteFunc(all, isDropped)
+}
+
+func describeSharedState(roots []*root) string {
+	advice := "Give each its own, with workspace, backend_files or backend_config in gazelle:" + environment.Keyword
+	var labels []string
+	for _, r := range roots {
+		labels = append(labels, r.label())
+		if r.isFormer {
+			advice = "If the environment was renamed, delete " + r.label() + ", destroy nothing, and run sync again"
+		}
+	}
+	return fmt.Sprintf("%s would have one state, so sync does not write them. %s", strings.Join(labels, " and "), advice)
+}
+
+// stateKey returns a text that two roots have in common only if they have one state. It is empty if nothing is known.
+func (e evaluator) stateKey(r *root, states statelink.Index) string {
+	state := e.evaluate(r).State
+	if labels := states.Find(state.Address); len(labels) > 0 {
+		return labels[0]
+	}
+	if state.Type == "" || !cty.ObjectVal(state.Settings).IsWhollyKnown() {
+		return ""
+	}
+	// The backend is not understood, or the shell completes it. One module with the same inputs still has one state.
+	env, _ := membersOf(r.attribute(e.tree, "env"))
+	return fmt.Sprintf("%q %q %#v %#v %q", r.module.path, state.Type, state.Settings, env, state.Address.Workspace)
+}
+
+func (d *directory) hasEnvironments() bool {
+	return slices.ContainsFunc(d.roots, func(r *root) bool {
+		_, isMarked := environment.MarkOf(r.rule)
+		return r.module == d && (isMarked || r.environment != nil)
+	})
+}
+
+func (r *root) standsBesideEnvironments() bool {
+	return r.module == r.pkg && environment.IsDefaultRoot(r.rule) && r.pkg.hasEnvironments()
+}
+
+// findReplaced marks and returns the default roots that stand beside generated environments.
+func findReplaced(roots []*root, findings *Findings) (labels []string) {
+	for _, r := range roots {
+		if r.standsBesideEnvironments() {
+			r.isReplaced = true
+			labels = append(labels, r.label())
+			findings.warn("%s", environment.Replaced(r.label()))
+		}
+	}
+	return labels
+}

@@ -1,0 +1,208 @@
+package buildgen
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/bazelbuild/buildtools/build"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/format/statelink"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/support/process"
+)
+
+// adviser suggests tf_environments directives. It changes nothing.
+type adviser struct {
+	tree            *tree
+	states          evaluator
+	modules         []*directory
+	roots           []*root
+	usedValues      map[string]bool // the variable and backend files of roots
+	describedValues map[string]bool // those of environments
+	hasUnits        bool            // of Terragrunt
+	findings        *Findings
+}
+
+// suggestion is the root modules that one directive would fit.
+type suggestion struct{ dirs, signs, files []string }
+
+// suggestEnvironments warns about the signs of environments that no root declares, once for each directive that would fit.
+func (a adviser) suggestEnvironments() {
+	unused := a.unusedValues()
+	byModule, shared := a.attributeValues(unused)
+	suggestions := map[string]suggestion{}
+	for _, d := range a.undeclaredModules() {
+		state := a.states.defaultState(d)
+		layout := environment.Layout{
+			Dir: d.path, Files: byModule[d], Shared: shared, Required: d.read.Deployment.Required,
+			PartialBackend: state.IsPartial(),
+			TaggedCloud:    state.IsTagged() && state.Type == tfcli.Cloud, PrefixedRemote: state.IsTagged() && state.Type == tfcli.Remote,
+			UsesWorkspace: d.read.Deployment.UsesWorkspace,
+		}
+		if a.hasUnits && len(layout.Files) == 0 { // Terragrunt supplies the settings
+			layout.PartialBackend = false
+		}
+		signs := layout.Signs()
+		if len(signs)+len(layout.Files) == 0 {
+			continue
+		}
+		value, files := environment.Suggest(layout)
+		s := suggestions[value]
+		suggestions[value] = suggestion{append(s.dirs, d.path), append(s.signs, signs...), append(s.files, layout.Files...)}
+		for _, file := range files {
+			delete(unused, file)
+		}
+	}
+	for value, s := range suggestions {
+		found := sorted(s.signs)
+		if len(s.files) > 0 {
+			found = append(found, "files that no root uses ("+some(s.files)+")")
+		}
+		a.findings.warn("%s: found %s. Sync does not guess which values belong to which state, so it writes one root with the defaults. "+
+			"For one root per environment, check this directive and add it to the BUILD file of %s; an empty one ends this warning:\n"+
+			"    # gazelle:%s %s", some(s.dirs), strings.Join(found, ", "), commonDirectory(s.dirs), environment.Keyword, value)
+	}
+	a.reportUnused(unused)
+}
+
+func commonDirectory(dirs []string) string {
+	common := dirs[0]
+	for _, dir := range dirs {
+		for _, ok := below(common, dir); !ok; _, ok = below(common, dir) {
+			common = path.Dir(common)
+		}
+	}
+	return "//" + (&directory{path: common}).pkg()
+}
+
+// undeclaredModules returns the modules under no directive whose only root says nothing about its values or its state.
+func (a adviser) undeclaredModules() (modules []*directory) {
+	roots := map[*directory][]*root{}
+	for _, r := range a.roots {
+		roots[r.module] = append(roots[r.module], r)
+	}
+	for _, d := range a.modules {
+		isCovered := settingsOf(d.config).environments != nil || d.hasTerragruntFile()
+		if d.isValid() && !isCovered && d.proxy == nil && len(roots[d]) == 1 && roots[d][0].isUndeclared() {
+			modules = append(modules, d)
+		}
+	}
+	return modules
+}
+
+func (r *root) isUndeclared() bool {
+	isSet := func(name string) bool { return r.rule.Attr(name) != nil }
+	return r.rule == nil || !r.rule.ShouldKeep() && !slices.ContainsFunc(append([]string{"backend", "env"}, environmentAttributes...), isSet)
+}
+
+// unusedValues returns the variable and backend files that nothing refers to, except those of libraries and tests.
+func (a adviser) unusedValues() map[string]bool {
+	unused := map[string]bool{}
+	for _, d := range a.tree.all {
+		s := settingsOf(d.config)
+		isSilenced := s.environments != nil && !s.environments.isEnabled()
+		if isSilenced || s.isFixture(d.path) || d.hasTerragruntFile() {
+			continue
+		}
+		for _, name := range d.files {
+			file := path.Join(d.path, name)
+			isLoaded := d.read != nil && config.IsAutoLoaded(name)
+			if environment.HoldsValues(file) && !isLoaded && !a.usedValues[file] && !a.describedValues[file] {
+				unused[file] = true
+			}
+		}
+	}
+	if len(unused) > 0 {
+		a.dropMentioned(unused)
+	}
+	return unused
+}
+
+// dropMentioned removes the files that an expression reads, that env of a root names, or that are used through a link.
+func (a adviser) dropMentioned(files map[string]bool) {
+	for file := range a.usedValues {
+		delete(files, a.tree.real(file))
+	}
+	for _, d := range a.modules {
+		for _, p := range d.read.Paths {
+			delete(files, p.Name)
+		}
+	}
+	for _, r := range a.roots {
+		env, ok := r.attribute(a.tree, "env").(*build.DictExpr)
+		if !ok || r.module == nil {
+			continue
+		}
+		var environ process.Env
+		for _, entry := range env.List {
+			environ = append(environ, plain(entry))
+		}
+		for _, name := range statelink.FlagFiles(environ) {
+			delete(files, path.Join(r.module.path, name))
+			delete(files, path.Clean(name))
+		}
+	}
+}
+
+// attributeValues assigns each file to the module that it is below, or else to those that it is named after. It removes
+// the files of libraries, and of modules whose roots sync cannot read.
+func (a adviser) attributeValues(files map[string]bool) (byModule map[*directory][]string, shared []string) {
+	byModule = map[*directory][]string{}
+	hasRoots, byName := map[*directory]bool{}, map[string][]*directory{}
+	for _, r := range a.roots {
+		if r.module != nil && !hasRoots[r.module] {
+			hasRoots[r.module] = true
+			byName[path.Base(r.module.path)] = append(byName[path.Base(r.module.path)], r.module)
+		}
+	}
+	for _, file := range slices.Sorted(maps.Keys(files)) {
+		var named []*directory
+		for _, word := range strings.FieldsFunc(file, func(c rune) bool { return c == '/' || c == '.' }) {
+			named = append(named, byName[word]...)
+		}
+		switch above := a.moduleAbove(file); {
+		case hasRoots[above] && above.proxy == nil:
+			byModule[above] = append(byModule[above], file)
+		case len(named) > 0 && (above == nil || !hasRoots[above] && path.Dir(file) != above.path):
+			for _, d := range named {
+				byModule[d] = append(byModule[d], file)
+			}
+		case above != nil && (above.proxy != nil || !above.isValid() || path.Dir(file) == above.path):
+			delete(files, file)
+		default:
+			shared = append(shared, file)
+		}
+	}
+	if len(hasRoots) == 1 { // they can be of no other
+		for d := range hasRoots {
+			byModule[d] = append(byModule[d], shared...)
+		}
+	}
+	return byModule, shared
+}
+
+// moduleAbove returns the nearest module that contains a file, or nil.
+func (a adviser) moduleAbove(file string) *directory {
+	for file != "." {
+		if file = path.Dir(file); a.tree.dirs[file].read != nil {
+			return a.tree.dirs[file]
+		}
+	}
+	return nil
+}
+
+// reportUnused names the files that no suggestion accounts for.
+func (a adviser) reportUnused(files map[string]bool) {
+	hasHiddenRoots := slices.ContainsFunc(a.modules, func(d *directory) bool { return d.proxy != nil })
+	if len(files) == 0 || len(a.roots) == 0 || hasHiddenRoots || a.hasUnits {
+		return
+	}
+	names := slices.Sorted(maps.Keys(files))
+	a.findings.warn("no root uses %s. Name such files in var_files or backend_files of a root or of a directive, or hide them with "+
+		"gazelle:exclude. This directive would need envs=, unless it is in the BUILD file of one root module:\n    # gazelle:%s %s",
+		some(names), environment.Keyword, environment.SuggestShared(names))
+}

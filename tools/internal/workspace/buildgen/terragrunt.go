@@ -1,0 +1,78 @@
+package buildgen
+
+import (
+	"path"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+)
+
+const dependencyLock = ".terraform.lock.hcl"
+
+// unit is a directory that Terragrunt deploys. Its configuration is never evaluated.
+type unit struct {
+	dir     string
+	entries []string // of its lock file, under the directive
+}
+
+func (d *directory) hasTerragruntFile() bool {
+	return slices.Contains(d.files, "terragrunt.hcl") || slices.Contains(d.files, "terragrunt.hcl.json")
+}
+
+// isUnit excludes a directory whose terragrunt.hcl only holds what the units below it include.
+func (d *directory) isUnit() bool {
+	return d.hasTerragruntFile() && (slices.Contains(d.files, dependencyLock) || !d.hasUnitsBelow())
+}
+
+func (d *directory) hasUnitsBelow() bool {
+	return slices.ContainsFunc(d.children, func(child *directory) bool { return child.hasTerragruntFile() || child.hasUnitsBelow() })
+}
+
+// findUnits reads the lock files of the Terragrunt units under the directive, and names the other units.
+func findUnits(t *tree, tool provider.Tool, findings *Findings) (units []unit, hasUnreadLocks bool) {
+	var unmirrored, unlocked []string
+	for _, d := range t.all {
+		s := settingsOf(d.config)
+		if !d.isUnit() || s.isFixture(d.path) {
+			continue
+		}
+		u := unit{dir: d.path}
+		switch {
+		case s.terragrunt == unset:
+			unmirrored = append(unmirrored, d.path)
+		case s.terragrunt == off:
+		case slices.Contains(d.files, dependencyLock):
+			entries, err := lockedEntries(t.abs(path.Join(d.path, dependencyLock)), tool)
+			if err != nil {
+				findings.Errors = append(findings.Errors, err.Error())
+				hasUnreadLocks = true
+			}
+			u.entries = entries
+		default:
+			unlocked = append(unlocked, d.path)
+		}
+		units = append(units, u)
+	}
+	if len(unmirrored) > 0 {
+		findings.warn("Terragrunt units get no roots, and //tf:roots does not plan them: %s. To mirror the versions in their %s files, "+
+			"add to the top-level BUILD file:\n    # gazelle:%s", some(unmirrored), dependencyLock, terragruntDirective)
+	}
+	if len(unlocked) > 0 {
+		findings.warn("Terragrunt units without a %s, whose providers may be missing from the mirror: %s. Run `terragrunt init` there, "+
+			"and commit that file", dependencyLock, some(unlocked))
+	}
+	return units, hasUnreadLocks
+}
+
+func lockedEntries(file string, tool provider.Tool) (entries []string, err error) {
+	lock, err := lockfile.ReadDependencyLock(file, tool)
+	if err != nil {
+		return nil, err
+	}
+	for source, version := range lock.Versions() {
+		entries = append(entries, pin.Short(source, tool)+":"+version)
+	}
+	return entries, nil
+}

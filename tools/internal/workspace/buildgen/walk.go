@@ -1,0 +1,134 @@
+package buildgen
+
+import (
+	"bytes"
+	"context"
+	"flag"
+	"fmt"
+	"io"
+	"log"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	gazelle "github.com/bazelbuild/bazel-gazelle/config"
+	"github.com/bazelbuild/bazel-gazelle/resolve"
+	"github.com/bazelbuild/bazel-gazelle/walk"
+
+	"rules_tf_mirror/tools/internal/format/config"
+)
+
+// readTree walks a workspace, and shows each BUILD file to the configurer of directives.
+func readTree(ctx context.Context, o Options, directives gazelle.Configurer, findings *Findings) (*tree, error) {
+	tracked, err := gitFiles(ctx, o.Dir)
+	if err != nil {
+		return nil, err
+	}
+	ignored, err := gitFiles(ctx, o.Dir, "--others", "--ignored", "--exclude-standard", "--directory")
+	if err != nil {
+		return nil, err
+	}
+	t := &tree{top: o.Dir, dirs: map[string]*directory{}, tracked: tracked, ignored: ignored}
+	if err := t.walk(directives, findings); err != nil {
+		return nil, err
+	}
+	if t.dirs["."] == nil {
+		return nil, fmt.Errorf("a gazelle:exclude directive excludes all of %s", o.Dir)
+	}
+	slices.SortFunc(t.all, func(a, b *directory) int { return strings.Compare(a.pkg(), b.pkg()) })
+	for _, d := range t.all[1:] {
+		parent := t.dirs[path.Dir(d.path)]
+		parent.children = append(parent.children, d)
+	}
+	t.dirs["."].isPackage = true
+	for _, d := range t.all {
+		d.configuration = slices.DeleteFunc(slices.Clone(d.files), func(name string) bool { return !config.IsConfiguration(name, o.Tool) })
+		d.hasTestFiles = slices.ContainsFunc(d.files, func(name string) bool { return config.IsTest(name, o.Tool) })
+	}
+	return t, nil
+}
+
+// walking guards the global state of Gazelle.
+var walking sync.Mutex
+
+func (t *tree) walk(directives gazelle.Configurer, findings *Findings) error {
+	walking.Lock()
+	defer walking.Unlock()
+	defer filterLog()()
+	c, flags := gazelle.New(), flag.NewFlagSet("sync", flag.ContinueOnError)
+	configurers := []gazelle.Configurer{&gazelle.CommonConfigurer{}, &walk.Configurer{}, &resolve.Configurer{}, directives}
+	for _, configurer := range configurers {
+		configurer.RegisterFlags(flags, "update", c)
+	}
+	args := []string{"-repo_root", t.top}
+	for _, pattern := range excludedDirectories(t.ignored) {
+		args = append(args, "-exclude", pattern)
+	}
+	if err := flags.Parse(args); err != nil {
+		return err
+	}
+	for _, configurer := range configurers {
+		if err := configurer.CheckFlags(flags, c); err != nil {
+			return err
+		}
+	}
+	err := walk.Walk2(c, configurers, []string{t.top}, walk.VisitAllUpdateSubdirsMode, func(args walk.Walk2FuncArgs) walk.Walk2FuncResult {
+		t.visit(args)
+		return walk.Walk2FuncResult{}
+	})
+	if err != nil {
+		text := strings.ReplaceAll(err.Error(), t.top+string(filepath.Separator), "")
+		findings.Problems = append(findings.Problems, strings.Split(text, "\n")...)
+	}
+	return nil
+}
+
+// visit records a directory. With `generation_mode update_only`, args include the subdirectories without a BUILD file.
+func (t *tree) visit(args walk.Walk2FuncArgs) {
+	add := func(name string) *directory {
+		name = path.Join(".", args.Rel, name)
+		if t.dirs[name] == nil {
+			t.dirs[name] = &directory{path: name, config: args.Config}
+			t.all = append(t.all, t.dirs[name])
+		}
+		return t.dirs[name]
+	}
+	d := add(".")
+	d.file, d.generated = args.File, args.GenFiles
+	d.isPackage = d.file != nil || slices.ContainsFunc(args.RegularFiles, args.Config.IsValidBuildFileName)
+	if i := slices.IndexFunc(args.RegularFiles, args.Config.IsValidBuildFileName); i >= 0 && d.file == nil {
+		d.broken = path.Join(d.path, args.RegularFiles[i])
+	}
+	d.writable = args.Update && isPackageName(d.path) && !hasByteOrderMark(d.file)
+	for _, name := range args.Subdirs {
+		add(name)
+	}
+	for _, name := range args.RegularFiles {
+		if !t.ignored[path.Join(args.Rel, name)] {
+			parent := add(path.Dir(name))
+			parent.files = append(parent.files, path.Base(name))
+		}
+	}
+}
+
+// filterLog keeps Gazelle from warning about the directives of other languages.
+func filterLog() (restore func()) {
+	output, flags := log.Writer(), log.Flags()
+	log.SetFlags(0)
+	log.SetOutput(logFilter{output})
+	return func() {
+		log.SetOutput(output)
+		log.SetFlags(flags)
+	}
+}
+
+type logFilter struct{ io.Writer }
+
+func (f logFilter) Write(line []byte) (int, error) {
+	if _, name, ok := bytes.Cut(line, []byte("unknown directive: gazelle:")); ok && !bytes.HasPrefix(name, []byte("tf_")) {
+		return len(line), nil
+	}
+	return f.Writer.Write(line)
+}

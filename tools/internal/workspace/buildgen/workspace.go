@@ -1,0 +1,109 @@
+// Package buildgen generates the BUILD files of a Terraform repository. It is a Gazelle language with its own driver,
+// because rules list provider versions, which are known only once the whole workspace is read and locked:
+//
+//	Load → Read → Targets → (the caller pins and locks them) → Adopt → Generate → Write
+//
+// Paths are relative to the workspace, with slashes. The top directory is ".".
+package buildgen
+
+import (
+	"context"
+	"path"
+	"strings"
+	"sync"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/statelink"
+)
+
+// Options describe a workspace.
+type Options struct {
+	Dir        string // absolute, without symbolic links
+	Tool       provider.Tool
+	MirrorJSON string // the file that tf.download names; empty if all entries are hand-written
+	Prune      bool   // drop providers that root modules no longer require
+}
+
+// Workspace is the directories, BUILD files and configurations of a repository. It runs the steps, and keeps their results.
+type Workspace struct {
+	Options
+	Findings
+	Replaced []string // labels of default roots that stand beside generated environments
+	Broken   []string // labels of roots that refer to what an environment has left behind
+	Resolved []Change // BUILD files whose merge conflicts are all in generated lists
+
+	HasUnreadLocks bool // of Terragrunt units, whose versions must stay in the mirror
+
+	// Set by Load.
+	tree         *tree
+	modules      []*directory
+	environments []*environments
+	lock         lockTarget
+	packages     packageLister
+	states       evaluator
+	committed    func() map[*directory][]byte // BUILD files of modules
+
+	// Set by Read.
+	roots           []*root
+	units           []unit
+	describedValues map[string]bool // the variable and backend files of environments, also of those that are not written
+}
+
+// Load walks the workspace, and decides which directories are modules.
+func Load(ctx context.Context, o Options) (*Workspace, error) {
+	w := &Workspace{Options: o}
+	findings := &w.Findings
+	directives := &directivesConfigurer{findings: findings}
+	t, err := readTree(ctx, o, directives, findings)
+	if err != nil {
+		return nil, err
+	}
+	w.tree = t
+	w.modules = findModules(t, findings)
+	checkRootPatterns(t, w.modules, directives.rootPatterns, findings)
+	w.environments = directives.environments
+	w.lock = findLockTarget(t, o.MirrorJSON)
+	w.packages = packageLister{tree: t, tool: o.Tool, prune: o.Prune, built: findBuiltProviders(t, o.Tool, findings)}
+	w.states = evaluator{tree: t, values: statelink.Files{}, findings: findings}
+	w.committed = sync.OnceValue(func() map[*directory][]byte { return readCommitted(ctx, t, w.modules) })
+	w.Resolved = findConflicts(t, findings)
+	return w, nil
+}
+
+// Read reads the modules, and finds the root modules. Modules that the tool has installed are ignored.
+func (w *Workspace) Read(remote config.RemoteFunc) {
+	o := config.Options{
+		Tool: w.Tool, Tests: true, Paths: true, Remote: remote, Install: config.InstallNothing, Built: w.Built(),
+		Base: w.tree.abs(path.Dir(w.MirrorJSON)), // the file's wanted_by is relative to it
+	}
+	var jobs []config.Job
+	for _, d := range w.modules {
+		jobs = append(jobs, config.Job{Dir: w.tree.abs(d.path), Options: o})
+	}
+	for i, read := range config.ReadAll(jobs) {
+		w.setRead(w.modules[i], read)
+	}
+	w.findRoots()
+	w.units, w.HasUnreadLocks = findUnits(w.tree, w.Tool, &w.Findings)
+}
+
+// setRead gives a module its configuration, with paths relative to the workspace.
+func (w *Workspace) setRead(d *directory, read *config.Directory) {
+	base := path.Dir(w.MirrorJSON)
+	for i, call := range read.Local {
+		read.Local[i].File, read.Local[i].Dir = path.Join(base, call.File), path.Join(base, call.Dir)
+	}
+	for i, text := range read.Errors {
+		name, rest, _ := strings.Cut(text, ":")
+		read.Errors[i] = path.Join(base, name) + ":" + rest
+	}
+	for i, p := range read.Paths {
+		read.Paths[i].File, read.Paths[i].Name = path.Join(base, p.File), path.Join(base, p.Name)
+	}
+	d.read = read
+	w.tree.ignoreOutputs(d)
+}
+
+// Counts returns the numbers of modules and of root modules.
+func (w *Workspace) Counts() (modules, roots int) { return len(w.modules), len(w.roots) }

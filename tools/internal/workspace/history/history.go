@@ -1,0 +1,197 @@
+// Package history reads the versions that a workspace has in other commits.
+package history
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"strings"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/workspace/buildgen"
+)
+
+// Workspace says which files to read.
+type Workspace struct {
+	Lockfile   string // path of MODULE.bazel.lock
+	Extension  lockfile.ID
+	Tool       provider.Tool
+	MirrorJSON string        // relative to the workspace; may be empty
+	Targets    []*pin.Target // whose BUILD files and lock files count
+}
+
+// Merge returns the sides of the current merge. It is nil if there is none, or no Git.
+func (w Workspace) Merge(ctx context.Context) (*pin.Merge, error) {
+	repo, name, err := git.Find(w.Lockfile)
+	if repo == nil {
+		return nil, err
+	}
+	commits, err := repo.Offline().Merge(ctx)
+	if errors.Is(err, exec.ErrNotFound) {
+		return nil, nil
+	}
+	if commits == nil {
+		return nil, err
+	}
+	m := &pin.Merge{Base: pin.NewState(pin.Files{Tool: w.Tool}, nil)}
+	var group errgroup.Group
+	parsed := &buildFileCache{}
+	read := func(into **pin.State, commit string) {
+		if commit != "" {
+			group.Go(func() (err error) {
+				*into, err = w.read(ctx, repo.Offline(), name, commit, parsed)
+				return err
+			})
+		}
+	}
+	read(&m.Base, commits.Base)
+	read(&m.Ours, commits.Ours)
+	read(&m.Theirs, commits.Theirs)
+	read(&m.Committed, commits.Committed)
+	if commits.Committed != "" && len(w.Targets) > 0 {
+		group.Go(func() (err error) {
+			m.Edited, err = w.edited(ctx, repo.WorkTree(filepath.Join(repo.Dir, path.Dir(name))))
+			return err
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return nil, fmt.Errorf("the pins of the merged branches cannot be read: %w", err)
+	}
+	return m, nil
+}
+
+// edited returns the directories with uncommitted changes to their configuration.
+func (w Workspace) edited(ctx context.Context, workTree git.Runner) (map[string]bool, error) {
+	out, err := workTree.Run(ctx, "diff", "-z", "--name-only", "--no-renames", "--relative", "HEAD", "--")
+	dirs := map[string]bool{}
+	for name := range strings.SplitSeq(out, "\x00") {
+		if config.IsConfiguration(path.Base(name), w.Tool) {
+			dirs[path.Dir(name)] = true
+		}
+	}
+	return dirs, err
+}
+
+// At returns the versions in a revision.
+func (w Workspace) At(ctx context.Context, revision string) (*pin.State, error) {
+	repo, name, err := git.Find(w.Lockfile)
+	if repo == nil {
+		return pin.NewState(pin.Files{Tool: w.Tool}, nil), err
+	}
+	return w.read(ctx, repo, name, revision, &buildFileCache{})
+}
+
+const lockFile = ".terraform.lock.hcl"
+
+// buildFiles are in Bazel's order of precedence.
+var buildFiles = []string{"BUILD.bazel", "BUILD"}
+
+// buildFileCache parses each text of a package once. The commits of a merge differ in few of them.
+type buildFileCache struct{ parsers sync.Map }
+
+func (c *buildFileCache) lists(pkg string, text []byte) map[string]pin.Lists {
+	parse := sync.OnceValue(func() map[string]pin.Lists { return buildgen.ParseLists(pkg, text) })
+	first, _ := c.parsers.LoadOrStore([2]string{pkg, string(text)}, parse)
+	return first.(func() map[string]pin.Lists)()
+}
+
+// read takes a file that is missing or invalid in the revision for one that pins nothing.
+func (w Workspace) read(
+	ctx context.Context, repo *git.Repository, lockfileName, revision string, parsed *buildFileCache,
+) (*pin.State, error) {
+	tree, err := repo.Tree(ctx, revision)
+	if err != nil {
+		return nil, err
+	}
+	top := path.Dir(lockfileName)
+	moves := w.Moves(w.directories(tree, top))
+	former := map[string]string{} // the path that each directory had in the repository
+	for _, dir := range pin.Directories(w.Targets) {
+		former[dir] = path.Join(top, dir)
+	}
+	for old, dir := range moves {
+		former[dir] = path.Join(top, old)
+	}
+	mirrorName := path.Join(top, w.MirrorJSON)
+	wanted := []string{lockfileName, mirrorName}
+	for _, dir := range former {
+		for _, name := range append([]string{lockFile}, buildFiles...) {
+			wanted = append(wanted, path.Join(dir, name))
+		}
+	}
+	texts, err := repo.Files(ctx, tree, wanted)
+	if err != nil {
+		return nil, err
+	}
+	facts, errFacts := lockfile.ParseFacts(lockfileName, texts[lockfileName], w.Extension)
+	mirror, errMirror := mirrorjson.Parse(texts[mirrorName])
+	f := pin.Files{
+		Tool: w.Tool, Facts: facts, MirrorJSON: mirror, MirrorDir: path.Dir(w.MirrorJSON), Moves: moves,
+		Lists: map[string]pin.Lists{}, Locks: map[string]map[string]string{}, IsCorrupt: errFacts != nil || errMirror != nil,
+	}
+	for dir, old := range former {
+		for _, name := range buildFiles {
+			if text, ok := texts[path.Join(old, name)]; ok {
+				maps.Copy(f.Lists, parsed.lists(pin.Package(dir), text))
+				break
+			}
+		}
+		if text, ok := texts[path.Join(old, lockFile)]; ok {
+			if lock, err := lockfile.ParseDependencyLock(lockFile, text, w.Tool); err == nil {
+				f.Locks[dir] = lock.Versions()
+			}
+		}
+	}
+	return pin.NewState(f, nil), nil
+}
+
+// directories returns those of a tree that have a configuration or a BUILD file, relative to top.
+func (w Workspace) directories(tree git.Tree, top string) map[string]bool {
+	dirs := map[string]bool{}
+	for name := range tree {
+		if rel, isBelow := strings.CutPrefix(name, top+"/"); (isBelow || top == ".") && w.isSource(rel) {
+			dirs[path.Dir(rel)] = true
+		}
+	}
+	return dirs
+}
+
+// Supply completes a request of the extension, which runs before sync can. An entry from the other side of a merge gets
+// that side's version instead of the newest. The result is the evidence that was added to the facts, and must not be reused.
+func (w Workspace) Supply(ctx context.Context, request *fact.Request) (evidence fact.Facts, err error) {
+	m, err := w.Merge(ctx)
+	if m == nil {
+		return nil, err
+	}
+	evidence = m.Evidence(request.Facts)
+	maps.DeleteFunc(evidence, func(key string, _ json.RawMessage) bool { return request.Facts[key] != nil })
+	facts := maps.Clone(evidence)
+	calls := fact.Facts{} // to find the entries of nested modules
+	for _, known := range []fact.Facts{m.Theirs.Facts, m.Ours.Facts, request.Facts} {
+		maps.Copy(calls, known)
+	}
+	entries := pin.EntriesOf(request, calls)
+	for i, e := range entries {
+		entries[i].Version = e.Selected(request.Facts)
+	}
+	for key, version := range m.Selections(entries) {
+		facts.Set(key, fact.Selection{Version: version})
+	}
+	maps.Copy(facts, request.Facts)
+	request.Facts = facts
+	return evidence, nil
+}

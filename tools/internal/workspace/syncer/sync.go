@@ -1,0 +1,238 @@
+package syncer
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/lock"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+)
+
+// SyncOptions say what sync does.
+type SyncOptions struct {
+	Options
+	Modules      fact.Facts // about remote modules, for a Bazel whose lockfile has none
+	Check, Prune bool
+}
+
+// Report is the output of `sync --json`.
+type Report struct {
+	Schema           int                 `json:"schema"`
+	Modules          int                 `json:"modules"`
+	Roots            int                 `json:"roots"`
+	Changed          []string            `json:"changed"`
+	MissingProviders []string            `json:"missing_providers"`
+	MissingModules   []string            `json:"missing_modules"`
+	Retained         map[string][]string `json:"retained"`
+	Replaced         []string            `json:"replaced"`
+	Broken           []string            `json:"broken"`
+	Changes          []pin.Change        `json:"changes"`
+	Errors           []string            `json:"errors"`
+	Warnings         []string            `json:"warnings"`
+
+	Diffs       []string    `json:"-"` // of a check
+	Failures    []fact.Kind `json:"-"` // of providers and remote modules
+	HasProblems bool        `json:"-"` // a directory could not be read or generated, for another reason than a conflict
+}
+
+// Sync brings the generated files up to date, or compares them.
+func Sync(ctx context.Context, o SyncOptions) (*Report, error) {
+	defer debug.SetGCPercent(debug.SetGCPercent(300)) // parsing HCL produces much garbage and little live data
+	mirrorJSON := o.Lock.Request.MirrorJSON
+	if mirrorJSON != "" {
+		mirrorJSON = filepath.Join(filepath.Dir(o.Lock.Lockfile), mirrorJSON)
+	}
+	r, err := start(ctx, o.Options, mirrorJSON, !o.Check)
+	if err != nil {
+		return nil, err
+	}
+	defer r.release()
+	maps.Copy(r.facts, o.Modules)
+	if err := r.readForSync(ctx, o.Prune); err != nil {
+		return nil, err
+	}
+	report := &Report{Schema: fact.Schema, Changed: r.resolved}
+	if r.planner.HandWritten { // resolving them does not add them to MODULE.bazel
+		r.noteUnknown(report)
+	}
+	if err := r.choose(ctx); err != nil {
+		return nil, err
+	}
+	r.noteUnknown(report)
+	if err := r.lockIfNeeded(ctx, report); err != nil {
+		return nil, err
+	}
+	if err := r.generate(report); err != nil {
+		return nil, err
+	}
+	r.complete(report)
+	return report, nil
+}
+
+func (r *run) readForSync(ctx context.Context, prune bool) (err error) {
+	r.Lock.Step("reading the workspace")
+	if r.workspace, err = r.loadWorkspace(ctx, prune); err != nil {
+		return err
+	}
+	r.unread = len(r.workspace.Problems) > 0
+	r.workspace.Read(pin.Recorded(r.files(), r.dir))
+	r.unread = r.unread || r.workspace.HasUnreadLocks
+	paths, writesLockFiles := r.workspace.Requirements()
+	required := requirements{paths: paths}
+	if writesLockFiles {
+		required.lockFiles = lockFilesOf(paths)
+	}
+	targets, err := r.addRequirements(r.workspace.Targets(true), required)
+	if err != nil {
+		return err
+	}
+	if r.planner, err = r.newPlanner(ctx, targets); err != nil {
+		return err
+	}
+	if r.writes {
+		r.planner.Source = r.Lock.Source
+	}
+	return nil
+}
+
+func lockFilesOf(paths []string) (files []string) {
+	for _, name := range paths {
+		if info, err := os.Stat(name); err == nil && !info.IsDir() {
+			name = filepath.Dir(name)
+		}
+		files = append(files, filepath.Join(name, lockFile))
+	}
+	return distinct(files)
+}
+
+// noteUnknown reports the calls of remote modules that are not known.
+func (r *run) noteUnknown(report *Report) {
+	tool := r.Lock.Request.Tool
+	for _, t := range r.planner.Targets {
+		if !t.IsValid() {
+			continue
+		}
+		for _, call := range t.Config.Unknown {
+			if call.Source == "" {
+				report.Warnings = append(report.Warnings, notStatic(call))
+				continue
+			}
+			text := module.Shown(call.Source) // an invalid source may hold credentials
+			if source, err := module.ParseSource(call.Source, tool); err == nil {
+				text = source.Short(tool)
+			}
+			tag := fmt.Sprintf("tf.module(source = %q", text)
+			if call.Version != "" {
+				tag += fmt.Sprintf(", version = %q", call.Version)
+			}
+			report.MissingModules = append(report.MissingModules, tag+")")
+		}
+	}
+}
+
+func notStatic(call config.Call) string {
+	return fmt.Sprintf("%s:%d: the source of %s is not static, so its requirements are unknown", call.File, call.Line, call.Address)
+}
+
+// lockIfNeeded locks unless everything is recorded. A check names the files that are out of date instead.
+func (r *run) lockIfNeeded(ctx context.Context, report *Report) error {
+	plan := r.planMirror(true)
+	stale := r.staleLocks(plan)
+	if !r.writes {
+		report.Changed = append(report.Changed, stale...)
+		return nil
+	}
+	isUnlocked := r.Lock.Request.HasFacts && (plan.diff != "" || r.isUnverified(plan) || len(r.planner.Learned) > 0)
+	locked := &lock.Report{Rows: r.failedRows(nil)}
+	if isUnlocked || len(stale)+len(r.Lock.DependencyLocks) > 0 {
+		var err error
+		if locked, err = r.verify(ctx, plan); err != nil {
+			return err
+		}
+	}
+	for _, row := range locked.Rows {
+		if row.Error != nil {
+			report.Errors = append(report.Errors, row.Error.Message)
+			report.Failures = append(report.Failures, row.Error.Kind)
+		}
+	}
+	for _, name := range locked.Written {
+		report.Changed = append(report.Changed, r.relative(name))
+	}
+	report.Errors = append(report.Errors, locked.Problems...)
+	report.Warnings = slices.Concat(report.Warnings, locked.Warnings, r.Lock.Source.Warnings())
+	return nil
+}
+
+// generate writes mirror_json and the BUILD files, or compares them.
+func (r *run) generate(report *Report) error {
+	plan := r.planMirror(true)
+	if plan.diff != "" {
+		report.Changed = append(report.Changed, r.mirror.name)
+		report.Diffs = append(report.Diffs, plan.diff)
+	}
+	report.Retained = r.workspace.Retained()
+	changes := r.workspace.Generate()
+	for _, change := range changes {
+		report.Changed = append(report.Changed, change.Path)
+		if !r.writes {
+			report.Diffs = append(report.Diffs, change.Diff())
+		}
+	}
+	if !r.writes {
+		return nil
+	}
+	if err := r.writeMirror(plan); err != nil {
+		return err
+	}
+	return r.workspace.Write(changes)
+}
+
+func (r *run) complete(report *Report) {
+	w := r.workspace
+	for _, t := range r.planner.Targets {
+		if t.Label == "" && t.Gathered { // a kept requirement, which has no rule to report it
+			report.Errors = append(report.Errors, t.Config.Errors...)
+		}
+	}
+	report.Modules, report.Roots = w.Counts()
+	report.HasProblems = slices.ContainsFunc(w.Problems, func(text string) bool { return !strings.Contains(text, "merge conflict") })
+	report.Changes = r.planner.Changes()
+	report.Changed = distinct(report.Changed)
+	report.MissingProviders = distinct(r.planner.Missing(slices.Collect(maps.Keys(report.Retained))))
+	report.Retained = ofRoots(report.Retained)
+	report.MissingModules = distinct(report.MissingModules)
+	report.Errors = distinct(report.Errors, w.Problems, w.Errors)
+	report.Broken = distinct(w.Broken)
+	report.Replaced = distinct(w.Replaced)
+	report.Warnings = distinct(report.Warnings, w.Warnings, r.warnings, r.lockWarnings())
+}
+
+// ofRoots drops the Terragrunt units from the holders of retained versions: --prune does not concern them.
+func ofRoots(retained map[string][]string) map[string][]string {
+	roots := map[string][]string{}
+	for entry, holders := range retained {
+		for _, holder := range holders {
+			if strings.HasPrefix(holder, "//") {
+				roots[entry] = append(roots[entry], holder)
+			}
+		}
+	}
+	return roots
+}
+
+// distinct returns the values of lists in order, each once, and never nil.
+func distinct(lists ...[]string) []string {
+	values := append([]string{}, slices.Concat(lists...)...)
+	slices.Sort(values)
+	return slices.Compact(values)
+}

@@ -1,0 +1,119 @@
+package syncer
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
+)
+
+// ParseUpgrades reads the values of --upgrade and --root. Each upgrade is "all", or a tool, a module or a provider with an
+// optional ":VERSION". Patterns are relative to the working directory.
+func (o *LockOptions) ParseUpgrades(upgrades, roots []string) error {
+	o.Upgrade.Sources = map[string]string{}
+	top := realPath(filepath.Dir(o.Lock.Lockfile))
+	dir, err := filepath.Rel(top, realPath("."))
+	if err != nil || !filepath.IsLocal(dir) {
+		dir = "."
+	}
+	for _, pattern := range roots {
+		o.Upgrade.Roots = append(o.Upgrade.Roots, absolutePattern(pattern, filepath.ToSlash(dir)))
+	}
+	for _, text := range upgrades {
+		if err := o.addUpgrade(text); err != nil {
+			return fmt.Errorf("--upgrade=%s: %w", module.Shown(text), err)
+		}
+	}
+	return nil
+}
+
+func absolutePattern(pattern, dir string) string {
+	rest := strings.TrimPrefix(pattern, "-")
+	sign := strings.TrimSuffix(pattern, rest)
+	if rest = strings.TrimLeft(rest, "@"); strings.HasPrefix(rest, "//") {
+		return sign + rest
+	}
+	pkg, _, _ := strings.Cut(rest, ":")
+	return sign + "/" + path.Join("/", dir, pkg) + rest[len(pkg):]
+}
+
+// addUpgrade also tells package lock what to select anew, unless only some roots move.
+func (o *LockOptions) addUpgrade(text string) error {
+	isScoped := len(o.Upgrade.Roots) > 0
+	if text == "all" {
+		o.Upgrade.All = true
+		o.Lock.UpgradeAll = !isScoped
+		return nil
+	}
+	name, version, err := splitUpgrade(text, o.Lock.Request)
+	if err != nil {
+		return err
+	}
+	isTool := slices.ContainsFunc(o.Lock.Request.Tools, func(t fact.Tool) bool { return t.Name == name })
+	source := moduleSource(name, o.Lock.Request)
+	selectsAnew := !isScoped && version == ""
+	switch {
+	case isScoped && (isTool || !fact.IsRegistryModule(source)):
+		return errors.New("all root modules share it, so omit --root")
+	case isTool:
+		source = name
+		if selectsAnew {
+			o.Lock.UpgradeTools = append(o.Lock.UpgradeTools, name)
+		}
+	case source != "":
+		if selectsAnew {
+			o.Lock.UpgradeModules = append(o.Lock.UpgradeModules, source)
+		}
+	default:
+		a, err := provider.ParseAddress(name, o.Lock.Request.Tool)
+		if err != nil {
+			return err
+		}
+		source = a.String()
+		if !isScoped {
+			o.Lock.Upgrade = append(o.Lock.Upgrade, a)
+		}
+	}
+	if other, isNamed := o.Upgrade.Sources[source]; isNamed && other != version {
+		return errors.New("another --upgrade names the same source")
+	}
+	o.Upgrade.Sources[source] = version
+	return nil
+}
+
+// splitUpgrade splits SOURCE:VERSION. The colons of a URL separate nothing.
+func splitUpgrade(text string, request *fact.Request) (name, version string, err error) {
+	name, version = config.SplitEntry(text)
+	if name == text || !fact.IsRegistryModule(moduleSource(text, request)) {
+		return text, "", nil
+	}
+	v, err := provider.ParseVersion(strings.TrimPrefix(version, "v"))
+	if err != nil || v.IsUnspecified() {
+		return "", "", fmt.Errorf("expected an exact version, as in %s:1.2.3", module.Shown(name))
+	}
+	return name, v.String(), nil
+}
+
+// moduleSource returns the source of a remote module that --upgrade names, empty if that is none. Three names with
+// slashes may be those of a provider or a module.
+func moduleSource(text string, request *fact.Request) string {
+	source, err := module.ParseSource(text, request.Tool)
+	if err != nil {
+		return ""
+	}
+	isWanted := func(m fact.Module) bool {
+		wanted, err := module.ParseSource(m.Source, request.Tool)
+		return err == nil && wanted.Package == source.Package
+	}
+	if _, err := provider.ParseAddress(text, request.Tool); err == nil && !slices.ContainsFunc(request.Modules, isWanted) {
+		return ""
+	}
+	return source.Package
+}

@@ -1,0 +1,164 @@
+package syncer
+
+import (
+	"context"
+	"maps"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/mirror/lock"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+)
+
+// manifest returns the request with the entries of a plan.
+func (r *run) manifest(plan mirrorPlan) *fact.Request {
+	request := *r.Lock.Request
+	if !r.planner.HandWritten {
+		request.Providers = slices.Clone(request.Providers)
+		request.Modules = slices.Clone(request.Modules)
+		plan.file.AddTo(&request)
+	}
+	return &request
+}
+
+// lockOptions says how to verify and record a plan.
+func (r *run) lockOptions(plan mirrorPlan) lock.Options {
+	o, p := r.Lock, r.planner
+	o.Request = r.manifest(plan)
+	o.ModuleFacts = p.Learned
+	o.Evidence = p.Evidence
+	o.Built = r.workspace.Built()
+	o.KeepAll = plan.partial
+	o.Selections = maps.Clone(plan.selections)
+	for key, version := range plan.selections {
+		if p.IsNewest(key, version) {
+			o.Selections[key] = "" // the same list gives the same version, and its warnings
+		}
+	}
+	o.Remote = module.Known(p.Facts, o.Request.Tool)
+	if p.HandWritten {
+		return o
+	}
+	o.Versions = map[string]map[string]string{}
+	remotes := map[string]config.RemoteFunc{}
+	for _, t := range p.Targets {
+		name := r.lockPaths[t]
+		if name == "" && t.MovesLock() {
+			name = r.abs(path.Join(t.Dir, lockFile))
+			o.DependencyLocks = append(slices.Clip(o.DependencyLocks), name)
+		}
+		if name == "" {
+			continue
+		}
+		remotes[t.Dir] = p.Remote(t)
+		o.Versions[name] = map[string]string{}
+		for _, use := range t.Uses {
+			o.Versions[name][use.Source] = use.Version
+		}
+	}
+	selected := o.Remote
+	o.Remote = func(call config.RemoteCall) *config.Remote {
+		if pinned := remotes[r.relative(call.Root)]; pinned != nil {
+			return pinned(call)
+		}
+		return selected(call)
+	}
+	return o
+}
+
+// verify locks a plan, or checks it. Then it chooses again: a source that failed stays where it was, and targets follow
+// hand-written entries.
+func (r *run) verify(ctx context.Context, plan mirrorPlan) (*lock.Report, error) {
+	o, p := r.lockOptions(plan), r.planner
+	if server := lockfile.FindServer(r.Executable, o.Lockfile); server != nil && r.writes {
+		server.ClearNotice()
+		o.BeforeEdit = func() error { return server.PrepareEdit(ctx, o.Step) }
+	}
+	report, err := lock.Run(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	report.Rows = append(report.Rows, r.failedRows(report.Rows)...)
+	for _, row := range report.Rows {
+		if row.Error != nil {
+			p.Fail(row.Source, row.Error)
+		}
+	}
+	facts, _ := recordedFacts(r.Lock)
+	maps.Copy(p.Facts, facts)
+	p.Entries = pin.EntriesOf(r.Lock.Request, p.Facts)
+	if p.HandWritten {
+		r.rereadLockFiles()
+	} else if len(p.Failures()) == 0 {
+		return report, nil
+	}
+	return report, r.choose(ctx)
+}
+
+// failedRows returns the failures of the planner that locking has not reported again.
+func (r *run) failedRows(reported []lock.Row) (rows []lock.Row) {
+	failures := r.planner.Failures()
+	for _, source := range slices.Sorted(maps.Keys(failures)) {
+		shown := module.Shown(source)
+		if !slices.ContainsFunc(reported, func(row lock.Row) bool { return row.Source == shown && row.Error != nil }) {
+			rows = append(rows, lock.FailedRow(shown, failures[source]))
+		}
+	}
+	return rows
+}
+
+func (r *run) rereadLockFiles() {
+	for t, name := range r.lockPaths {
+		if file, err := lockfile.ReadDependencyLock(name, r.Lock.Request.Tool); err == nil {
+			t.Config.Locked = file.Versions()
+		}
+	}
+}
+
+// staleLocks returns the lockfile and the dependency lock files if they select other versions than the plan.
+func (r *run) staleLocks(plan mirrorPlan) (names []string) {
+	for key, version := range plan.selections {
+		if r.hasFacts && !fact.Same(r.facts[key], fact.Encode(fact.Selection{Version: version})) {
+			names = []string{filepath.Base(r.Lock.Lockfile)}
+		}
+	}
+	for _, t := range r.planner.Targets {
+		isUnlocked := func(use pin.Use) bool { return use.Kind == pin.Provider && t.Config.Locked[use.Source] != use.Version }
+		isMaintained := t.WritesLock && len(t.Config.Locked) > 0 && !t.IgnoresLock
+		if t.MovesLock() || isMaintained && slices.ContainsFunc(t.Uses, isUnlocked) {
+			names = append(names, path.Join(t.Dir, lockFile))
+		}
+	}
+	return names
+}
+
+// isUnverified reports whether an entry lacks its facts, or a merge has left facts that no entry needs.
+func (r *run) isUnverified(plan mirrorPlan) bool {
+	needed := map[string]bool{}
+	for _, e := range pin.EntriesOf(r.manifest(plan), r.facts) {
+		verified := "verified/" + e.Source + "/" + e.Version
+		if e.Kind == pin.Provider && r.facts[verified] == nil {
+			return true
+		}
+		needed[e.Key()] = true
+		needed[verified] = true
+	}
+	if r.planner.Merge == nil || plan.partial {
+		return false
+	}
+	for key := range r.facts {
+		if namesVersion.MatchString(key) && !needed[key] {
+			return true
+		}
+	}
+	return false
+}
+
+// namesVersion matches the keys of the facts that select a version, or say that it is verified.
+var namesVersion = regexp.MustCompile(`^(verified|(module/)?resolve)/`)
