@@ -8,7 +8,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -81,5 +83,25 @@ func TestAreasAreDocumented(t *testing.T) {
 		if file := files["internal/"+area+"/doc.go"]; file == nil || file.Doc == nil {
 			t.Errorf("tools/internal/%s/doc.go has no package comment", area)
 		}
+	}
+}
+
+// keyPrefix matches a string or pattern that starts as the key of a fact does.
+var keyPrefix = regexp.MustCompile(`^\^?\(?(resolve|package|verified|signer|hash|tool|module|retry)[/|]`)
+
+func TestOnlyFactSpellsKeys(t *testing.T) {
+	for name, file := range goFiles(t) {
+		if strings.HasPrefix(name, "internal/format/fact/") || strings.HasSuffix(name, "_test.go") {
+			continue
+		}
+		ast.Inspect(file, func(node ast.Node) bool {
+			if literal, ok := node.(*ast.BasicLit); ok && literal.Kind == token.STRING {
+				if text, _ := strconv.Unquote(literal.Value); keyPrefix.MatchString(text) {
+					t.Errorf("tools/%s spells a fact key, %s; use fact.Key", name, literal.Value)
+				}
+			}
+			_, isImport := node.(*ast.ImportSpec)
+			return !isImport
+		})
 	}
 }

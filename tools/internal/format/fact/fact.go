@@ -17,7 +17,6 @@
 package fact
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -82,31 +81,6 @@ type Signer struct {
 // Selection is the value of a resolve/ fact.
 type Selection struct {
 	Version string `json:"version"` // canonical
-}
-
-// ResolveKey returns the key of the version that was selected for a constraint.
-func ResolveKey(a provider.Address, c provider.Constraint) string {
-	return "resolve/" + a.String() + "/" + cmp.Or(c.String(), "latest")
-}
-
-// PackageKey returns the key of one package.
-func PackageKey(a provider.Address, v provider.Version, p provider.Platform) string {
-	return "package/" + a.String() + "/" + v.String() + "/" + p.String()
-}
-
-// VerifiedKey returns the key of what was verified about a version.
-func VerifiedKey(a provider.Address, v provider.Version) string {
-	return verifiedPrefix(a) + v.String()
-}
-
-func verifiedPrefix(a provider.Address) string { return "verified/" + a.String() + "/" }
-
-// SignerKey returns the key of a source's signers.
-func SignerKey(a provider.Address) string { return "signer/" + a.String() }
-
-// HashKey returns the key of the h1: hashes of a version.
-func HashKey(a provider.Address, v provider.Version) string {
-	return "hash/" + a.String() + "/" + v.String()
 }
 
 // Selected returns the recorded version for a constraint; ok is false if there is none.
@@ -191,12 +165,12 @@ func (f Facts) FormerVersions(a provider.Address, inUse func(key string, v provi
 	}
 	for key, raw := range f {
 		var selected Selection
-		if strings.HasPrefix(key, "resolve/"+a.String()+"/") && json.Unmarshal(raw, &selected) == nil {
+		if strings.HasPrefix(key, selectionPrefixes[OfProvider]+a.String()+"/") && json.Unmarshal(raw, &selected) == nil {
 			add(key, selected.Version)
 		}
 	}
 	for key, raw := range f {
-		if version, ok := strings.CutPrefix(key, verifiedPrefix(a)); ok && raw != nil {
+		if version, ok := strings.CutPrefix(key, VerifiedKeyOf(a.String(), "")); ok && raw != nil {
 			add("", version)
 		}
 	}
@@ -211,7 +185,7 @@ func (f Facts) Signer(a provider.Address) (*Signer, error) {
 		return &fact, err
 	}
 	var keys []string
-	prefix := verifiedPrefix(a)
+	prefix := VerifiedKeyOf(a.String(), "")
 	for key := range f {
 		if strings.HasPrefix(key, prefix) {
 			keys = append(keys, key)

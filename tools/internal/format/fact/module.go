@@ -1,10 +1,8 @@
 package fact
 
 import (
-	"cmp"
 	"errors"
 	"net/url"
-	"path"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -44,39 +42,8 @@ type ModuleCalls struct {
 	Providers map[string]string `json:"providers"` // constraints by host/namespace/type; empty: any version
 }
 
-// ResolveModuleKey returns the key of the version of a registry's module that was selected for a constraint.
-func ResolveModuleKey(source, constraint string) string {
-	return "module/resolve/" + source + "/" + cmp.Or(constraint, "latest")
-}
-
-// ModulePackageKey returns the key of a package. name is "<source>/<version>" for a module of a registry, else the
-// source without subdirectory.
-func ModulePackageKey(name string) string { return "module/package/" + name }
-
-// ModuleCallsKey returns the key of what a folder of a package needs. The package's root is the folder "".
-func ModuleCallsKey(name, subdir string) string { return "module/calls/" + name + "//" + subdir }
-
 // IsRegistryModule reports whether a source is that of a module in a registry.
 func IsRegistryModule(source string) bool { return !strings.Contains(source, "://") }
-
-// ModuleSource returns the source that a module/ fact is about, without a folder.
-func ModuleSource(key string) string {
-	rest, isResolve := strings.CutPrefix(key, "module/resolve/")
-	name, isPackage := strings.CutPrefix(key, "module/package/")
-	folder, isCalls := strings.CutPrefix(key, "module/calls/")
-	if isCalls {
-		name = folder[:max(0, strings.LastIndex(folder, "//"))]
-	}
-	switch {
-	case isResolve:
-		return path.Dir(rest)
-	case (isPackage || isCalls) && IsRegistryModule(name):
-		return path.Dir(name)
-	case isPackage || isCalls:
-		return name
-	}
-	return ""
-}
 
 // SelectedModule returns the recorded version of a registry's module, empty if there is none.
 func (f Facts) SelectedModule(source, constraint string) (string, error) {

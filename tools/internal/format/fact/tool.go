@@ -27,16 +27,6 @@ type ToolPackage struct {
 	Unavailable bool `json:"unavailable,omitempty"`
 }
 
-// ToolKey returns the key of a tool's archive for one platform.
-func ToolKey(name string, v provider.Version, p provider.Platform) string {
-	return "tool/" + name + "/" + v.String() + "/" + p.String()
-}
-
-// ResolveToolKey returns the key of the version of a tool that was selected for a constraint.
-func ResolveToolKey(name string, c provider.Constraint) string {
-	return "resolve/tool/" + name + "/" + c.String()
-}
-
 // SelectedTool returns the recorded version of a tool for a constraint; ok is false if there is none.
 func (f Facts) SelectedTool(name string, c provider.Constraint) (v provider.Version, ok bool, err error) {
 	return f.selected(ResolveToolKey(name, c), c)

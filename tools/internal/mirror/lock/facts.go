@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,25 +15,7 @@ import (
 
 // sourceOf returns the source of a provider or module that a key is about, or the name of a tool. It is "" for other
 // facts.
-func sourceOf(key string) string {
-	if strings.HasPrefix(key, "module/") {
-		return fact.ModuleSource(key)
-	}
-	if rest, ok := strings.CutPrefix(key, "tool/"); ok {
-		return path.Dir(path.Dir(rest)) // without version and platform
-	}
-	for _, prefix := range []string{"resolve/tool/", "retry/tool/"} {
-		if rest, ok := strings.CutPrefix(key, prefix); ok {
-			return path.Dir(rest)
-		}
-	}
-	parts := strings.SplitN(key, "/", 5)
-	kinds := []string{"resolve", "package", "verified", "signer", "hash", "retry"}
-	if len(parts) < 4 || !slices.Contains(kinds, parts[0]) {
-		return ""
-	}
-	return strings.Join(parts[1:4], "/")
-}
+func sourceOf(key string) string { return fact.ParseKey(key).Source }
 
 // failure returns why an entry has no answer, or lacks the package of a platform. A refusal comes first.
 func (r *run) failure(e *resolve.Entry) error {
@@ -90,11 +71,12 @@ func (r *run) wanted() fact.Facts {
 	}
 	wanted := fact.Facts{}
 	for key, raw := range r.own {
-		source := sourceOf(key)
-		isFormerSigner := strings.HasPrefix(key, "signer/") && !r.requires(source)
+		about := fact.ParseKey(key)
+		source := about.Source
+		isFormerSigner := about.Topic == fact.SignerTopic && !r.requires(source)
 		mayBeMisspelled := len(failed) > 0 && !answered[source]
-		mayBeNeeded := (r.KeepAll || mayBeMisspelled) && r.recorded[key] != nil && !strings.HasPrefix(key, "retry/")
-		if source == "" || failed[source] || isFormerSigner || mayBeNeeded {
+		mayBeNeeded := (r.KeepAll || mayBeMisspelled) && r.recorded[key] != nil && about.Topic != fact.RetryTopic
+		if about == (fact.Key{}) || failed[source] || isFormerSigner || mayBeNeeded {
 			wanted[key] = raw
 		}
 	}
@@ -143,15 +125,16 @@ func (r *run) compareFacts() {
 	gone, unverified := map[string][]string{}, map[string]int{} // by source
 	for _, key := range slices.Sorted(maps.Keys(union(r.recorded, wanted))) {
 		recorded, found := r.recorded[key], wanted[key]
+		topic := fact.ParseKey(key).Topic
 		var lines []string
 		switch {
-		case strings.HasPrefix(key, "retry/"), fact.Same(recorded, found):
+		case topic == fact.RetryTopic, fact.Same(recorded, found):
 			continue
 		case r.Base != "" && recorded != nil && fact.Same(recorded, r.committed[key]):
 			continue // who could change the base is trusted
-		case recorded == nil && strings.HasPrefix(key, "hash/") && len(r.DependencyLocks) == 0:
+		case recorded == nil && topic == fact.HashTopic && len(r.DependencyLocks) == 0:
 			continue // only a dependency lock needs it
-		case recorded == nil && strings.HasPrefix(key, "signer/") && !r.requires(sourceOf(key)):
+		case recorded == nil && topic == fact.SignerTopic && !r.requires(sourceOf(key)):
 			continue // the base may be newer, and know more providers
 		case recorded == nil && r.committed[key] != nil:
 			gone[sourceOf(key)] = append(gone[sourceOf(key)], key)
@@ -163,7 +146,7 @@ func (r *run) compareFacts() {
 			lines = []string{"- " + string(recorded), "nothing in MODULE.bazel needs it; the lock target removes it"}
 		default:
 			lines = changedLines(recorded, found)
-			if strings.HasPrefix(key, "hash/") && strings.HasPrefix(lines[0], "- ") {
+			if topic == fact.HashTopic && strings.HasPrefix(lines[0], "- ") {
 				lines = append(lines, "if a dependency lock has the same wrong hash, delete this fact before you run the "+
 					"lock target, which trusts a hash that both agree on")
 			}

@@ -324,12 +324,12 @@ func (r *run) readFacts(ctx context.Context) error {
 func (r *run) trustedFacts() fact.Facts {
 	trusted := fact.Facts{}
 	for key, raw := range r.committed {
-		if r.Base != "" || strings.HasPrefix(key, "signer/") {
+		if r.Base != "" || fact.ParseKey(key).Topic == fact.SignerTopic {
 			trusted[key] = raw
 		}
 	}
 	for key, raw := range r.recorded {
-		if r.Base == "" || strings.HasPrefix(key, "resolve/") || strings.HasPrefix(key, "module/resolve/") {
+		if r.Base == "" || fact.ParseKey(key).Topic == fact.SelectionTopic {
 			trusted[key] = raw
 		}
 	}
@@ -370,12 +370,12 @@ func (r *run) reuse(key string) bool {
 	if version, isDecided := r.Selections[key]; isDecided {
 		return version != ""
 	}
-	if strings.HasPrefix(key, "module/resolve/") {
-		return !r.UpgradeAll && !slices.Contains(r.UpgradeModules, sourceOf(key))
-	}
-	if strings.HasPrefix(key, "resolve/") {
-		a, _ := provider.ParseAddress(sourceOf(key), r.Request.Tool) // a tool has none
-		return !r.Upgrades(a) && !slices.Contains(r.UpgradeTools, sourceOf(key))
+	if about := fact.ParseKey(key); about.Topic == fact.SelectionTopic {
+		if about.Subject == fact.OfModule {
+			return !r.UpgradeAll && !slices.Contains(r.UpgradeModules, about.Source)
+		}
+		a, _ := provider.ParseAddress(about.Source, r.Request.Tool) // a tool has none
+		return !r.Upgrades(a) && !slices.Contains(r.UpgradeTools, about.Source)
 	}
 	return r.Offline || r.Base != "" && (r.recorded[key] == nil || fact.Same(r.recorded[key], r.trusted[key]))
 }

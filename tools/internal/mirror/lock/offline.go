@@ -5,7 +5,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -15,7 +14,8 @@ import (
 // pipeline makes no request. What is wrong goes into the report. Facts about tools and modules are set aside.
 func (r *run) checkRecorded() bool {
 	maps.DeleteFunc(r.recorded, func(key string, _ json.RawMessage) bool {
-		return strings.HasPrefix(strings.TrimPrefix(key, "resolve/"), "tool/") || strings.HasPrefix(key, "module/")
+		subject := fact.ParseKey(key).Subject
+		return subject == fact.OfTool || subject == fact.OfModule
 	})
 	for _, entry := range r.Request.Providers {
 		switch missing, err := r.missingFact(entry); {

@@ -7,18 +7,19 @@ package pin
 import (
 	"slices"
 
+	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/module"
 )
 
 // Kind is a provider, a remote module or a tool.
-type Kind string
+type Kind = fact.Subject
 
 // The values of Kind.
 const (
-	Provider Kind = "provider"
-	Module   Kind = "module"
-	Tool     Kind = "tool"
+	Provider = fact.OfProvider
+	Module   = fact.OfModule
+	Tool     = fact.OfTool
 )
 
 // Requirement is a constraint on a source.

@@ -3,7 +3,6 @@ package pin
 import (
 	"cmp"
 	"encoding/json"
-	"path"
 	"slices"
 	"strings"
 
@@ -21,21 +20,18 @@ type Entry struct {
 	Gathered bool   // generated from the configurations, and not written by hand
 }
 
-var selectionPrefixes = map[Kind]string{Provider: "resolve/", Module: "module/resolve/", Tool: "resolve/tool/"}
-
 // Key returns the key of the fact that selects a version for the requirement.
 func (r Requirement) Key() string {
-	return selectionPrefixes[r.Kind] + r.Source + "/" + cmp.Or(r.Constraint, "latest")
+	return fact.SelectionKey(r.Kind, r.Source, r.Constraint)
 }
 
 // parseKey reverses Key.
 func parseKey(key string) (Requirement, bool) {
-	for _, kind := range []Kind{Tool, Module, Provider} {
-		if rest, ok := strings.CutPrefix(key, selectionPrefixes[kind]); ok {
-			return Requirement{kind, path.Dir(rest), strings.TrimSuffix(path.Base(rest), "latest")}, true
-		}
+	about := fact.ParseKey(key)
+	if about.Topic != fact.SelectionTopic {
+		return Requirement{}, false
 	}
-	return Requirement{}, false
+	return Requirement{about.Subject, about.Source, about.Constraint}, true
 }
 
 // Selected returns the version that facts select for the requirement, or "".

@@ -22,14 +22,14 @@ func (m *Merge) Evidence(now fact.Facts) fact.Facts {
 			if !m.isLost(key, value, now) {
 				continue
 			}
-			kind, _, _ := strings.Cut(key, "/")
+			about := fact.ParseKey(key)
 			isNew := m.Base.Facts[key] == nil
-			isPackage := strings.HasPrefix(key, "module/package/")
-			isReference := isPackage && !fact.IsRegistryModule(fact.ModuleSource(key)) // that only this side has followed
+			isPackage := about.Subject == fact.OfModule && about.Topic == fact.PackageTopic
+			isReference := isPackage && !fact.IsRegistryModule(about.Source) // that only this side has followed
 			switch {
-			case isNew && kind == "verified":
+			case isNew && about.Topic == fact.VerifiedTopic:
 				evidence[key] = hashesOf(value)
-			case isNew && kind == "signer", isNew && isPackage, isReference:
+			case isNew && about.Topic == fact.SignerTopic, isNew && isPackage, isReference:
 				evidence[key] = value
 			}
 		}
@@ -61,9 +61,10 @@ func (m *Merge) CheckSigners(request *fact.Request) error {
 		return nil
 	}
 	for _, key := range slices.Sorted(maps.Keys(m.Ours.Facts)) {
-		source, isSigner := strings.CutPrefix(key, "signer/")
+		about := fact.ParseKey(key)
+		source := about.Source
 		isNamed := request.Policy.Signers[source] != nil || request.Policy.Signers[path.Dir(source)] != nil
-		if !isSigner || isNamed {
+		if about.Topic != fact.SignerTopic || isNamed {
 			continue
 		}
 		ours, theirs := m.Ours.signers(key), m.Theirs.signers(key)

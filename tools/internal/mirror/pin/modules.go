@@ -109,7 +109,9 @@ func (p *Planner) resolveModules(ctx context.Context, calls []fact.Module, facts
 		return nil
 	}
 	for key, value := range p.Facts {
-		if _, isSelection := parseKey(key); !isSelection && !p.followsReference(fact.ModuleSource(key)) {
+		about := fact.ParseKey(key)
+		mayChange := about.Subject == fact.OfModule && p.followsReference(about.Source)
+		if about.Topic != fact.SelectionTopic && !mayChange {
 			facts[key] = value
 		}
 	}

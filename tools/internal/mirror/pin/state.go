@@ -52,8 +52,8 @@ func NewState(f Files, manifest []Entry) *State {
 		if r, ok := parseKey(key); ok && !slices.ContainsFunc(manifest, func(e Entry) bool { return e.Source == r.Source }) {
 			s.entries = append(s.entries, Entry{Requirement: r, Version: r.Selected(f.Facts)})
 		}
-		if name := lockedName(key); name != "" {
-			s.locked.add(path.Dir(name), path.Base(name))
+		if about := fact.ParseKey(key); locksVersion(about) {
+			s.locked.add(about.Source, about.Version)
 		}
 	}
 	s.isComplete = !f.IsCorrupt
@@ -68,18 +68,12 @@ func NewState(f Files, manifest []Entry) *State {
 	return s
 }
 
-// lockedName returns source/version if a key says that this version is locked.
-func lockedName(key string) string {
-	if name, ok := strings.CutPrefix(key, "verified/"); ok {
-		return name
+// locksVersion reports whether a fact says that the version in its key is locked.
+func locksVersion(key fact.Key) bool {
+	if key.Subject == fact.OfProvider {
+		return key.Topic == fact.VerifiedTopic
 	}
-	if name, ok := strings.CutPrefix(key, "module/package/"); ok && fact.IsRegistryModule(name) {
-		return name
-	}
-	if name, ok := strings.CutPrefix(key, "tool/"); ok {
-		return path.Dir(name)
-	}
-	return ""
+	return key.Topic == fact.PackageTopic && key.Version != ""
 }
 
 func (s *State) addItem(item mirrorjson.Item, r Requirement) {

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/config"
@@ -142,7 +141,7 @@ func (r *run) staleLocks(plan mirrorPlan) (names []string) {
 func (r *run) isUnverified(plan mirrorPlan) bool {
 	needed := map[string]bool{}
 	for _, e := range pin.EntriesOf(r.manifest(plan), r.facts) {
-		verified := "verified/" + e.Source + "/" + e.Version
+		verified := fact.VerifiedKeyOf(e.Source, e.Version)
 		if e.Kind == pin.Provider && r.facts[verified] == nil {
 			return true
 		}
@@ -153,12 +152,14 @@ func (r *run) isUnverified(plan mirrorPlan) bool {
 		return false
 	}
 	for key := range r.facts {
-		if namesVersion.MatchString(key) && !needed[key] {
+		if namesVersion(fact.ParseKey(key)) && !needed[key] {
 			return true
 		}
 	}
 	return false
 }
 
-// namesVersion matches the keys of the facts that select a version, or say that it is verified.
-var namesVersion = regexp.MustCompile(`^(verified|(module/)?resolve)/`)
+// namesVersion reports whether a fact selects a version, or says that it is verified.
+func namesVersion(key fact.Key) bool {
+	return key.Topic == fact.SelectionTopic || key.Topic == fact.VerifiedTopic
+}

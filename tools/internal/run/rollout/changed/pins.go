@@ -237,8 +237,14 @@ func (c *Change) readMirrorJSON(text string) statements {
 	return s
 }
 
-// planIndependent matches the keys of facts that no plan depends on.
-var planIndependent = regexp.MustCompile(`^(hash|retry|signer|verified)/|^(resolve/)?tool/(tflint|terraform-docs)`)
+// isPlanIndependent reports whether no plan depends on a fact.
+func isPlanIndependent(key fact.Key) bool {
+	switch key.Topic {
+	case fact.HashTopic, fact.RetryTopic, fact.SignerTopic, fact.VerifiedTopic:
+		return true
+	}
+	return key.Subject == fact.OfTool && (strings.HasPrefix(key.Source, "tflint") || key.Source == "terraform-docs")
+}
 
 func (c *Change) readLockfile(text string) statements {
 	var lock struct {
@@ -253,16 +259,16 @@ func (c *Change) readLockfile(text string) statements {
 	for extension, facts := range lock.Facts {
 		for key, value := range facts {
 			subject := anything
-			switch parts := strings.Split(key, "/"); {
+			switch about := fact.ParseKey(key); {
 			case !strings.Contains(extension, "%"+extensionName):
-			case planIndependent.MatchString(key):
+			case isPlanIndependent(about):
 				continue
-			case parts[0] == "module":
-				subject = c.moduleSubject(fact.ModuleSource(key))
-			case len(parts) > 4 && parts[1] != "tool" && (parts[0] == "resolve" || parts[0] == "package"):
-				subject = c.providerSubject(path.Join(parts[1:4]...))
-				if parts[0] == "package" && subject != anything {
-					s.add(subject+" "+parts[4], []any{key, value})
+			case about.Subject == fact.OfModule:
+				subject = c.moduleSubject(about.Source)
+			case about.Subject == fact.OfProvider:
+				subject = c.providerSubject(about.Source)
+				if about.Topic == fact.PackageTopic && subject != anything {
+					s.add(subject+" "+about.Version, []any{key, value})
 				}
 			}
 			s.add(subject, []any{key, value})
