@@ -42,6 +42,8 @@ type PlanFile struct {
 	Workspace string
 
 	StateVersion string // of the state that it was made from
+	Prior        Prior
+	Losses       int // the objects that it destroys, replaces or forgets
 }
 
 // ReadPlan reads a plan file. Any other file gives the zero value.
@@ -78,7 +80,8 @@ func readPlan(archive *zip.Reader) PlanFile {
 	plan.Backend = Backend{Type: string(field(backend, 1)), Config: readSettings(field(field(backend, 2), 1))}
 	plan.Workspace = string(field(backend, 3))
 	plan.Flags = readFlags(message)
-	plan.StateVersion = readStateVersion(archive)
+	plan.StateVersion, plan.Prior = readPrior(archive)
+	plan.Losses = readLosses(message)
 	return plan
 }
 
@@ -110,9 +113,9 @@ func readFlags(message []byte) (names []string) {
 	return names
 }
 
-// readStateVersion combines two files: tfstate has the lineage and the serial, but is refreshed, and tfstate-prev has the
+// readPrior combines two files: tfstate has the lineage and the serial, but is refreshed, and tfstate-prev has the
 // stored content.
-func readStateVersion(archive *zip.Reader) string {
+func readPrior(archive *zip.Reader) (version string, prior Prior) {
 	read := func(name string) (s State) {
 		text, _ := fs.ReadFile(archive, name)
 		_ = json.Unmarshal(text, &s) // a missing one is empty
@@ -122,7 +125,9 @@ func readStateVersion(archive *zip.Reader) string {
 	stored := read("tfstate-prev")
 	stored.Lineage = refreshed.Lineage
 	stored.Serial = refreshed.Serial
-	return stored.Version()
+	prior = stored.Prior()
+	prior.Objects = min(prior.Objects, refreshed.Prior().Objects) // a plan cannot lose what has been deleted outside terraform
+	return stored.Version(), prior
 }
 
 // LacksHashes reports whether the plan's lock file has providers, and no hashes.

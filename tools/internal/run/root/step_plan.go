@@ -25,6 +25,7 @@ func planStep(
 	record.Flags = savedplan.FlagsOf(s.Line.Without("destroy"), s.Target.Checkout)
 	if request.Destroy {
 		if state, err := s.Backend.State(ctx); err != nil || state.IsEmpty() {
+			record.Prior = state.Prior()
 			return step.Response{Record: record}, err
 		}
 	}
@@ -41,6 +42,11 @@ func planStep(
 	response, err := plan(ctx, s, request, record)
 	if err != nil {
 		return response, err
+	}
+	if file := tfcli.ReadPlan(scratchPlan(s.Target)); file.Readable {
+		response.Record.Prior = file.Prior
+	} else if state, err := s.Backend.State(ctx); err == nil { // the token of a hosted backend may lack the permission
+		response.Record.Prior = state.Prior()
 	}
 	variables, err := shellVariables(s)
 	if err != nil {

@@ -1,7 +1,10 @@
 // Package savedplan records what a plan was made from, and decides whether it may still be applied.
 package savedplan
 
-import "rules_tf_mirror/tools/internal/format/stateaddr"
+import (
+	"rules_tf_mirror/tools/internal/format/stateaddr"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+)
 
 // Outcome is how planning has ended.
 type Outcome string
@@ -21,6 +24,7 @@ type Record struct {
 	Outcome      Outcome           `json:",omitempty"`
 	State        stateaddr.Address `json:",omitzero"`
 	StateVersion string            `json:",omitempty"` // for an empty plan; terraform compares that of any other
+	Prior        tfcli.Prior       `json:",omitzero"`
 	Flags        Flags             `json:",omitempty"`
 	Variables    []string          `json:",omitempty"` // the TF_VAR_* variables that gave it values
 	Env          string            `json:",omitempty"` // the env attribute

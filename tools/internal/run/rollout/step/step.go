@@ -97,6 +97,12 @@ type Response struct {
 	Changes  bool
 }
 
+// Extent tells whether a plan with these changes starts from an empty state, or loses all resources. Neither holds if the state
+// could not be read, or if an earlier release has saved the plan.
+func (r Response) Extent(changes []tfcli.Change) tfcli.Extent {
+	return r.Record.Prior.Extent(tfcli.Losses(changes))
+}
+
 // Call runs a step and returns what it printed. Canceling the context interrupts terraform once and waits for it, so
 // that it saves and unlocks the state.
 func Call(ctx context.Context, launcher string, environ []string, request Request) (response Response, log string, err error) {
