@@ -2,8 +2,6 @@ module rules_tf_mirror
 
 go 1.26.0
 
-toolchain go1.26.8
-
 require (
 	github.com/ProtonMail/go-crypto v1.5.2
 	github.com/apparentlymart/go-versions v1.0.3

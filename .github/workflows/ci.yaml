@@ -128,7 +128,8 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.mod
+          go-version: 1.26.x
+          check-latest: true
       - run: |
           export GOOS=${PLATFORM%/*} GOARCH=${PLATFORM#*/}
           go build ./...
@@ -154,14 +155,13 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.mod
+          go-version: 1.26.x
+          check-latest: true
       - run: |
           status=0
-          for file in $(grep -rl --include='*_test.go' '^func Fuzz' .); do
-            for target in $(sed -n 's/^func \(Fuzz[A-Za-z]*\).*/\1/p' "$file"); do
-              go test -run '^$' -fuzz "^$target\$" -fuzztime 10m -fuzzminimizetime 5s "$(dirname "$file")" || status=1
-            done
-          done
+          while IFS=: read -r file declaration; do
+            go test -run '^$' -fuzz "^${declaration#func }\$" -fuzztime 10m -fuzzminimizetime 5s "$(dirname "$file")" </dev/null || status=1
+          done < <(grep -ro --include='*_test.go' '^func Fuzz[A-Za-z0-9_]*' .)
           exit $status
       - name: What to add to the seeds
         if: failure()
@@ -174,7 +174,8 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.mod
+          go-version: 1.26.x
+          check-latest: true
       - run: go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./...
 
   passed:

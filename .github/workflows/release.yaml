@@ -12,22 +12,25 @@ permissions:
 
 jobs:
   other-machine:
-    # Builds all files. The next job must make the same bytes: release_prep.sh compares them.
+    # Builds all files with Go's latest patch release. The next job takes the same Go and must make the same bytes:
+    # release_prep.sh compares them.
     runs-on: macos-latest
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.mod
+          go-version: 1.26.x
+          check-latest: true
           cache: false
       - run: |
           go run ./tools/release --tag "$GITHUB_REF_NAME"
           shasum --algorithm 256 ./*.tar.gz | tee other-machine.sha256
+          go env GOVERSION | tee other-machine.goversion
       - uses: actions/upload-artifact@v5
         with:
           name: other-machine
-          path: other-machine.sha256
+          path: other-machine.*
 
   draft:
     needs: other-machine

@@ -7,8 +7,10 @@
 set -euo pipefail
 tag=$1
 version=${tag#v}
-GOTOOLCHAIN=$(sed -n 's/^toolchain //p' go.mod)
-export GOTOOLCHAIN
+
+# In release.yaml, an earlier job names the Go that it built with.
+go_version=$(find . -name other-machine.goversion -exec cat {} +)
+[[ -z $go_version ]] || export GOTOOLCHAIN=$go_version
 
 go run ./tools/release --tag "$tag" "${@:2}" >&2
 
@@ -29,7 +31,7 @@ cat <<END
 bazel_dep(name = "rules_tf_mirror", version = "$version")
 \`\`\`
 
-[Start](https://github.com/$GITHUB_REPOSITORY/tree/$tag#readme) shows the rest.
+[Start](https://github.com/$GITHUB_REPOSITORY/tree/$tag#readme) shows the rest. Built with $(go env GOVERSION).
 
 END
 # What CHANGELOG.md says about this version.

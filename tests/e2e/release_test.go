@@ -69,8 +69,7 @@ func TestRelease(t *testing.T) {
 	})
 	// The script compares its files with these. One empty Go cache is enough to make the two builds independent.
 	helper := fmt.Sprintf("tfmirror-%s-%s.tar.gz", r.tag(), hostPlatform())
-	toolchain := regexp.MustCompile(`(?m)^toolchain (.*)$`).FindSubmatch(readFile(t, second, "go.mod"))
-	run(t, second, []string{"GOCACHE=" + filepath.Join(scratch, "go_cache"), "GOTOOLCHAIN=" + string(toolchain[1]), "CGO_ENABLED=0"},
+	run(t, second, []string{"GOCACHE=" + filepath.Join(scratch, "go_cache"), "CGO_ENABLED=0"},
 		"go", "run", "-trimpath", "./tools/release", "--tag="+r.tag(), "--repository="+releaseOwner, platforms)
 	sums := ""
 	for _, name := range []string{helper, r.sources()} {

@@ -2,8 +2,8 @@
 //
 //	go run ./tools/release --tag v0.2.0 --repository OWNER/NAME --out dist
 //
-// They depend on the commit and on the repository's name, and on nothing else. So whoever runs this gets the same bytes
-// as the release has.
+// They depend on the commit, the repository's name and the version of Go, and on nothing else. So whoever runs this with
+// the Go that the release's notes name gets the same bytes as the release has.
 package main
 
 import (
@@ -15,7 +15,6 @@ import (
 	"os/signal"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"strings"
 )
 
@@ -50,26 +49,7 @@ type release struct {
 	out        string
 }
 
-var (
-	moduleVersion = regexp.MustCompile(`(?m)^    version = "(.*)",$`)
-	toolchain     = regexp.MustCompile(`(?m)^toolchain (\S+)$`)
-)
-
-// checkGo fails on another Go than the one that go.mod pins, since that would write other bytes.
-func checkGo() error {
-	data, err := os.ReadFile("go.mod")
-	if err != nil {
-		return err
-	}
-	match := toolchain.FindSubmatch(data)
-	if match == nil {
-		return errors.New("go.mod has no toolchain directive")
-	}
-	if pinned := string(match[1]); pinned != runtime.Version() {
-		return fmt.Errorf("this is %s, and go.mod pins %s. Run it again with GOTOOLCHAIN=%[2]s", runtime.Version(), pinned)
-	}
-	return nil
-}
+var moduleVersion = regexp.MustCompile(`(?m)^    version = "(.*)",$`)
 
 // run writes all files. It works in the root of the checkout, and takes what is committed there.
 func (r release) run(ctx context.Context, platforms []string) error {
@@ -125,9 +105,6 @@ func (r release) check(ctx context.Context) (version string, err error) {
 		return "", fmt.Errorf("--repository is %q, want OWNER/NAME as on GitHub", r.repository)
 	}
 	if version, err = readVersion(); err != nil {
-		return "", err
-	}
-	if err := checkGo(); err != nil {
 		return "", err
 	}
 	if r.tag != "v"+version {

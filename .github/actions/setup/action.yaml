@@ -9,7 +9,8 @@ runs:
   steps:
     - uses: actions/setup-go@v6
       with:
-        go-version-file: go.mod
+        go-version: 1.26.x
+        check-latest: true
     - name: Download and verify the tools
       # Tests would skip what is missing, so this step fails instead. The tests with the other tools need a POSIX system.
       shell: bash
