@@ -4,6 +4,7 @@ package stateaddr
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"fmt"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
@@ -16,6 +17,11 @@ type Address struct {
 	Server    string `json:"server,omitempty"`   // empty for the backend's default
 	Location  string `json:"location,omitempty"` // of this workspace's state on the server; empty if the address is unknown
 	Workspace string `json:"workspace"`
+	// Tenant is a digest of what a proxy routes by, such as the part of a Postgres user name that names a project.
+	Tenant string `json:"tenant,omitempty"`
+	// Former is a digest of Server and Location as commit a532746 computed them. The addresses that it has stored lack it, and
+	// so do those of the backends that are located as they were.
+	Former string `json:"former,omitempty"`
 }
 
 // SharedAdvice ends the message about two roots with one state.
@@ -33,11 +39,19 @@ type Context struct {
 func Of(b tfcli.Backend, c Context) Address {
 	c.Workspace = cmp.Or(c.Workspace, tfcli.DefaultWorkspace)
 	a := Address{Backend: b.Type, Workspace: c.Workspace}
+	s := source{b.Config, c}
 	if locate := locators[b.Type]; locate != nil {
-		a.Server, a.Location = locate(source{b.Config, c})
+		a.Server, a.Location = locate(s)
 	}
 	if !a.IsKnown() {
 		a.Server = ""
+		return a
+	}
+	if locate := formerLocators[b.Type]; locate != nil {
+		a.Former = shortDigest(locate(s))
+	}
+	if b.Type == postgres {
+		a.Tenant = postgresTenant(s)
 	}
 	return a
 }
@@ -47,7 +61,30 @@ func (a Address) IsKnown() bool { return a.Location != "" }
 
 // Same reports whether two addresses are known to name one state.
 func (a Address) Same(b Address) bool {
-	return a.IsKnown() && a.service() == b.service() && a.Server == b.Server && a.Location == b.Location
+	areKnown := a.IsKnown() && b.IsKnown()
+	if !areKnown || a.service() != b.service() {
+		return false
+	}
+	if a.Former == "" || b.Former == "" {
+		return a.formerPlace() == b.formerPlace()
+	}
+	// A proxy that routes by tenant needs one from every client. So the server is an ordinary one if a client names none.
+	haveTenants := a.Tenant != "" && b.Tenant != ""
+	if haveTenants && a.Tenant != b.Tenant {
+		return false
+	}
+	return a.Server == b.Server && a.Location == b.Location
+}
+
+func (a Address) formerPlace() string {
+	if a.Former != "" {
+		return a.Former
+	}
+	return shortDigest(a.Server, a.Location)
+}
+
+func shortDigest(first, second string) string {
+	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(first+"\x00"+second)))
 }
 
 // Differs reports whether two addresses are known to name different states.
@@ -71,6 +108,9 @@ func (a Address) String() string {
 	place := cmp.Or(a.Location, "at an unknown location")
 	if a.Server != "" {
 		place += " on " + a.Server
+	}
+	if a.Tenant != "" {
+		place += " for tenant " + a.Tenant
 	}
 	return fmt.Sprintf("%s %s (workspace %s)", a.Backend, place, a.Workspace)
 }

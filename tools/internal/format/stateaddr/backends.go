@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/url"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -22,7 +23,7 @@ var locators = map[string]func(source) (server, location string){
 	"consul":     locateConsul,
 	"gcs":        locateGCS,
 	"http":       locateHTTP,
-	"pg":         locatePostgres,
+	postgres:     locatePostgres,
 	"s3":         locateS3,
 }
 
@@ -83,19 +84,51 @@ func locateLocal(s source) (server, location string) {
 	return "", file
 }
 
-func locateS3(s source) (server, location string) {
-	endpoint := cmp.Or(s.get("endpoints.s3"), s.get("endpoint", "AWS_ENDPOINT_URL_S3", "AWS_S3_ENDPOINT", "AWS_ENDPOINT_URL"))
-	server = hostOf(endpoint)
-	for _, partition := range []string{"cn", "us-gov"} { // each has its own bucket names
-		if strings.HasPrefix(s.get("region", "AWS_REGION", "AWS_DEFAULT_REGION"), partition+"-") {
-			server = cmp.Or(server, "aws-"+partition)
+// awsPartitions has the partitions besides the commercial one, by the prefixes of their regions. Each has its own bucket names.
+var awsPartitions = map[string]string{
+	"cn-": "aws-cn", "us-gov-": "aws-us-gov", "us-iso-": "aws-iso", "us-isob-": "aws-iso-b", "eu-isoe-": "aws-iso-e",
+	"us-isof-": "aws-iso-f", "eusc-": "aws-eusc",
+}
+
+// awsEndpoint matches the regional, FIPS, dual-stack and VPC endpoints of S3, which all reach the buckets of their partition.
+var awsEndpoint = regexp.MustCompile(`^(?:bucket\.vpce-[\w-]+\.)?s3(?:-fips)?(?:\.dualstack)?(?:[.-]([a-z]+(?:-[a-z]+)+-\d+))?` +
+	`(?:\.vpce)?\.(?:amazonaws\.(?:com|com\.cn|eu)|c2s\.ic\.gov|sc2s\.sgov\.gov|cloud\.adc-e\.uk|csp\.hci\.ic\.gov)$`)
+
+func partitionOf(region string) string {
+	for prefix, partition := range awsPartitions {
+		if strings.HasPrefix(region, prefix) {
+			return partition
 		}
 	}
+	return ""
+}
+
+func (s source) s3Endpoint() string {
+	return hostOf(cmp.Or(s.get("endpoints.s3"), s.get("endpoint", "AWS_ENDPOINT_URL_S3", "AWS_S3_ENDPOINT", "AWS_ENDPOINT_URL")))
+}
+
+func (s source) s3Region() string { return s.get("region", "AWS_REGION", "AWS_DEFAULT_REGION") }
+
+func (s source) s3Location(workspacePrefix string) string {
 	key := s.get("key")
 	if key != "" && s.Workspace != tfcli.DefaultWorkspace {
-		key = path.Join(cmp.Or(s.get("workspace_key_prefix"), "env:"), s.Workspace, key)
+		key = path.Join(workspacePrefix, s.Workspace, key)
 	}
-	return server, join(s.get("bucket"), key)
+	return join(s.get("bucket"), key)
+}
+
+const defaultS3Prefix = "env:"
+
+func locateS3(s source) (server, location string) {
+	server = cmp.Or(s.s3Endpoint(), partitionOf(s.s3Region()))
+	if match := awsEndpoint.FindStringSubmatch(server); match != nil {
+		server = partitionOf(match[1])
+	}
+	prefix, isSet := s.settings["workspace_key_prefix"].(string) // an empty one counts
+	if !isSet {
+		prefix = defaultS3Prefix
+	}
+	return server, s.s3Location(prefix)
 }
 
 func locateGCS(s source) (server, location string) {
@@ -104,16 +137,34 @@ func locateGCS(s source) (server, location string) {
 }
 
 func locateAzure(s source) (server, location string) {
-	if cloud := s.get("environment", "ARM_ENVIRONMENT"); cloud != "public" {
-		server = cloud
+	cloud := strings.ToLower(s.get("environment", "ARM_ENVIRONMENT"))
+	if cloud == "public" || cloud == "global" {
+		cloud = ""
 	}
-	return server, join(s.get("storage_account_name"), s.get("container_name"), s.withWorkspace(s.get("key"), "env:"))
+	// The metadata host describes a cloud of its own, such as Azure Stack.
+	server = cmp.Or(hostOf(s.get("metadata_host", "ARM_METADATA_HOSTNAME", "ARM_METADATA_HOST")), cloud)
+	if server == "management.azure.com" {
+		server = ""
+	}
+	return server, s.azureLocation()
+}
+
+func (s source) azureLocation() string {
+	return join(s.get("storage_account_name"), s.get("container_name"), s.withWorkspace(s.get("key"), "env:"))
 }
 
 func locateConsul(s source) (server, location string) {
 	server = hostOf(s.get("address", "CONSUL_HTTP_ADDR"))
+	if server == "127.0.0.1:8500" || server == "localhost:8500" {
+		server = ""
+	}
 	if datacenter := s.get("datacenter"); datacenter != "" {
 		server += "/" + datacenter
+	}
+	for _, scope := range []string{"partition", "namespace"} { // each has its own keys
+		if name := s.Environ.Get("CONSUL_" + strings.ToUpper(scope)); name != "" && name != "default" {
+			server += "/" + scope + "=" + name
+		}
 	}
 	return server, s.withWorkspace(s.get("path"), "-env:")
 }
@@ -128,21 +179,6 @@ func locateHTTP(s source) (server, location string) {
 		return "", ""
 	}
 	return "", shown
-}
-
-// locatePostgres understands connection strings that are URLs, and libpq's variables.
-func locatePostgres(s source) (server, location string) {
-	u, err := url.Parse(cmp.Or(s.get("conn_str", "PG_CONN_STR"), "postgres://"))
-	if err != nil || !strings.HasPrefix(u.Scheme, "postgres") {
-		return "", ""
-	}
-	query := u.Query()
-	host := cmp.Or(query.Get("host"), u.Hostname(), s.Environ.Get("PGHOST"), "localhost")
-	port := cmp.Or(query.Get("port"), u.Port(), s.Environ.Get("PGPORT"), "5432")
-	database := cmp.Or(query.Get("dbname"), strings.TrimPrefix(u.Path, "/"), s.Environ.Get("PGDATABASE"))
-	schema := cmp.Or(s.get("schema_name", "PG_SCHEMA_NAME"), "terraform_remote_state")
-	table := cmp.Or(s.get("table_name", "PG_TABLE_NAME"), "states")
-	return host + ":" + port, join(database, schema+"."+table, s.Workspace)
 }
 
 // hosted locates a workspace of HCP Terraform, whose names have no case.

@@ -1,0 +1,104 @@
+package stateaddr
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// Reference returns the address as the -from flag of a root's init takes it, such as "s3:acme-state/app".
+func (a Address) Reference() string { return a.Backend + ":" + a.Location }
+
+var needsNoQuotes = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
+
+// MigrationCommand returns the command that copies the state at an address to that of a root. It works in any checkout.
+func MigrationCommand(label string, from Address) string {
+	quote := func(word string) string {
+		if needsNoQuotes.MatchString(word) {
+			return word
+		}
+		return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+	}
+	return fmt.Sprintf("bazel run %s -- init -migrate-state -from=%s", quote(label), quote(from.Reference()))
+}
+
+// MigrationAdvice says how a root gets the state from its old address. It must not be given while another root has that address,
+// since both roots would then manage the same resources.
+func MigrationAdvice(label string, from, to Address) string {
+	if !from.IsKnown() {
+		return fmt.Sprintf("To copy the state, save it with `state pull` at the old commit, then run: bazel run %s -- state push FILE", label)
+	}
+	advice := "To copy the state: " + MigrationCommand(label, from)
+	sharesServer := from.service() == to.service() && from.Server == to.Server && from.Tenant == to.Tenant
+	if from.Backend != tfcli.Local && !sharesServer {
+		advice += "\nAdd -from-config=NAME=VALUE for each other setting that the old backend needs, such as its region or endpoint"
+	}
+	return advice
+}
+
+// locationForms undo the locators. A group is named after the setting that it has, or is the workspace. The first match counts.
+var locationForms = map[string][]*regexp.Regexp{
+	tfcli.Local:  forms(`(?P<workspace_dir>.+\.d)/(?P<workspace>[^/]+)/terraform\.tfstate`, `(?P<path>.+)`),
+	tfcli.Cloud:  forms(`(?P<organization>[^/]+)/(?P<name>[^/]+)`),
+	tfcli.Remote: forms(`(?P<organization>[^/]+)/(?P<name>[^/]+)`),
+	"azurerm":    forms(`(?P<storage_account_name>[^/]+)/(?P<container_name>[^/]+)/(?P<key>.+?)(?:env:(?P<workspace>[^/]+))?`),
+	"consul":     forms(`(?P<path>.+?)(?:-env:(?P<workspace>[^/]+))?`),
+	"gcs":        forms(`(?P<bucket>[^/]+)/(?:(?P<prefix>.+)/)?(?P<workspace>[^/]+)\.tfstate`),
+	"http":       forms(`(?P<address>https?://.+)`),
+	postgres: forms(`[^/]+/(?P<schema_name>.+)\.states/(?P<workspace>[^/]+)`,
+		`[^/]+/(?P<schema_name>.+)\.(?P<table_name>[^./]+)/(?P<workspace>[^/]+)`),
+	"s3": forms(`(?P<bucket>[^/]+)/(?P<workspace_key_prefix>env:)/(?P<workspace>[^/]+)/(?P<key>.+)`, `(?P<bucket>[^/]+)/(?P<key>.+)`),
+}
+
+func forms(patterns ...string) (compiled []*regexp.Regexp) {
+	for _, pattern := range patterns {
+		compiled = append(compiled, regexp.MustCompile("^"+pattern+"$"))
+	}
+	return compiled
+}
+
+// Reach returns a backend and a workspace that have the state of a Reference. The backend has only the settings that locate the
+// state on its server.
+func Reach(reference, checkout string) (b tfcli.Backend, workspace string, err error) {
+	kind, location, _ := strings.Cut(reference, ":")
+	settings := parseLocation(kind, location)
+	if settings == nil {
+		return b, "", fmt.Errorf("invalid state address: expected a backend's type and the location that plan prints, such as %s",
+			"s3:BUCKET/KEY or local:stacks/db/prod.tfstate")
+	}
+	workspace = settings.Text("workspace")
+	if workspace == "" {
+		workspace = tfcli.DefaultWorkspace
+	}
+	delete(settings, "workspace")
+	b = tfcli.Backend{Type: kind, Config: settings}
+	switch {
+	case b.IsHosted(): // the remote backend reaches the workspaces of a cloud block too
+		workspaces := map[string]any{"name": settings["name"]}
+		b = tfcli.Backend{Type: tfcli.Remote, Config: tfcli.Settings{"organization": settings["organization"], "workspaces": workspaces}}
+	case kind == tfcli.Local:
+		for name := range settings {
+			settings[name] = fsutil.Absolute(checkout, settings.Text(name))
+		}
+	}
+	return b, workspace, nil
+}
+
+// parseLocation returns the groups of the first form that matches, or nil.
+func parseLocation(kind, location string) tfcli.Settings {
+	for _, form := range locationForms[kind] {
+		match := form.FindStringSubmatch(location)
+		if match == nil {
+			continue
+		}
+		settings := tfcli.Settings{}
+		for i, name := range form.SubexpNames()[1:] {
+			settings[name] = match[i+1]
+		}
+		return settings
+	}
+	return nil
+}
