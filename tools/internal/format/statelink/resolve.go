@@ -1,3 +1,4 @@
+// Package statelink finds out which root modules read the states of others, and orders them.
 package statelink
 
 import (
@@ -10,6 +11,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 )
@@ -31,18 +33,18 @@ type Unresolved struct {
 type service struct{ host, organization string }
 
 // Resolve returns the distinct links among roots, and the other references. A root's references to itself are neither.
-func Resolve(roots []*Evaluated) (links []Link, unresolved []Unresolved) {
-	index, services := Index{}, []service(nil)
+func Resolve(roots []*deployment.Evaluated) (links []Link, unresolved []Unresolved) {
+	index, services := deployment.Index{}, []service(nil)
 	for _, e := range roots {
 		index.Add(e)
-		if s, ok := e.State.service(); ok && !slices.Contains(services, s) {
+		if s, ok := serviceOf(e.State); ok && !slices.Contains(services, s) {
 			services = append(services, s)
 		}
 	}
 	seen := map[Link]bool{}
 	for _, e := range roots {
 		for _, r := range e.References {
-			addresses := addressesOf(r, e.context, services)
+			addresses := addressesOf(r, e.Context, services)
 			var labels []string
 			for _, a := range addresses {
 				labels = append(labels, index.Find(a)...)
@@ -73,7 +75,7 @@ func Resolve(roots []*Evaluated) (links []Link, unresolved []Unresolved) {
 	return links, unresolved
 }
 
-func (s State) service() (service, bool) {
+func serviceOf(s deployment.State) (service, bool) {
 	organization, _, _ := strings.Cut(s.Address.Location, "/")
 	return service{s.Address.Server, organization}, tfcli.Backend{Type: s.Type}.IsHosted() && s.Address.IsKnown()
 }
@@ -101,7 +103,7 @@ func addressesOf(r config.Reference, c stateaddr.Context, services []service) (a
 	if !settings.IsKnown() || settings.IsNull() || !isObject {
 		return nil
 	}
-	if a := locate(backend, settings.AsValueMap(), c).Address; a.IsKnown() {
+	if a := deployment.Locate(backend, settings.AsValueMap(), c).Address; a.IsKnown() {
 		addresses = append(addresses, a)
 	}
 	return addresses
@@ -109,8 +111,9 @@ func addressesOf(r config.Reference, c stateaddr.Context, services []service) (a
 
 // hostedAddresses tries the services of all roots, since a provider block chooses the host and the default organization.
 func hostedAddresses(organization string, c stateaddr.Context, services []service) (addresses []stateaddr.Address) {
-	for _, s := range append([]service{{organization: cmp.Or(organization, shellOrganization)}}, services...) {
-		if organization == "" || strings.EqualFold(s.organization, organization) || strings.EqualFold(s.organization, shellOrganization) {
+	const shell = deployment.ShellOrganization
+	for _, s := range append([]service{{organization: cmp.Or(organization, shell)}}, services...) {
+		if organization == "" || strings.EqualFold(s.organization, organization) || strings.EqualFold(s.organization, shell) {
 			backend := tfcli.Backend{Type: tfcli.Cloud, Config: tfcli.Settings{"hostname": s.host, "organization": s.organization}}
 			addresses = append(addresses, stateaddr.Of(backend, c))
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/bazelbuild/buildtools/build"
 
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/statelink"
 )
 
@@ -133,7 +134,7 @@ func (e evaluator) findLinks(roots []*root) ([]statelink.Link, []statelink.Unres
 	if !slices.ContainsFunc(roots, func(r *root) bool { return r.module.isValid() && r.module.read.Deployment.ReadsState }) {
 		return nil, nil
 	}
-	var evaluated []*statelink.Evaluated
+	var evaluated []*deployment.Evaluated
 	for _, r := range roots {
 		if r.module.isValid() && !r.isReplaced {
 			evaluated = append(evaluated, e.evaluate(r))
@@ -146,19 +147,16 @@ func (e evaluator) findLinks(roots []*root) ([]statelink.Link, []statelink.Unres
 func writtenOrder(t *tree, roots []*root) (order statelink.Order, inferred map[statelink.Link]bool) {
 	order, inferred = statelink.Order{}, map[statelink.Link]bool{}
 	for _, r := range roots {
+		upstream := r.describe(t).Upstream
 		for _, e := range elements(r.rule, "after") {
-			l := statelink.Link{Reader: r.label(), Upstream: r.pkg.fullLabel(e.Value)}
-			if isInferred(e) && r.orderMode() == writeOrder {
-				inferred[l] = true
-			} else {
-				order.Add(l)
+			i := slices.Index(upstream, r.pkg.fullLabel(e.Value))
+			if i >= 0 && isInferred(e) && r.orderMode() == writeOrder {
+				inferred[statelink.Link{Reader: r.label(), Upstream: upstream[i]}] = true
+				upstream = slices.Delete(upstream, i, i+1)
 			}
 		}
-		if outputs, ok := r.attribute(t, "tfvars_from").(*build.DictExpr); ok {
-			for _, entry := range outputs.List {
-				label, _, _ := strings.Cut(plain(entry.Value), "#")
-				order.Add(statelink.Link{Reader: r.label(), Upstream: r.pkg.fullLabel(label)})
-			}
+		for _, label := range upstream {
+			order.Add(statelink.Link{Reader: r.label(), Upstream: label})
 		}
 	}
 	return order, inferred

@@ -7,8 +7,8 @@ import (
 	"github.com/bazelbuild/bazel-gazelle/rule"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/environment"
-	"rules_tf_mirror/tools/internal/format/statelink"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
@@ -26,7 +26,7 @@ type root struct {
 	predecessor *root                    // of a new environment: the root that it continues
 	isFormer    bool                     // no directive describes it any more
 	isReplaced  bool
-	evaluated   *statelink.Evaluated
+	evaluated   *deployment.Evaluated
 
 	after   []string // inferred labels; nil leaves the attribute alone
 	viewers []string // packages that have to be added to its visibility

@@ -7,8 +7,8 @@ import (
 
 	"github.com/zclconf/go-cty/cty"
 
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/environment"
-	"rules_tf_mirror/tools/internal/format/statelink"
 )
 
 // separateStates withdraws the environments that would have the state of another root. It returns the roots that remain.
@@ -16,7 +16,7 @@ func separateStates(all []*root, e evaluator, findings *Findings) []*root {
 	if !slices.ContainsFunc(all, func(r *root) bool { return r.environment != nil }) {
 		return all
 	}
-	byState, states := map[string][]*root{}, statelink.Index{}
+	byState, states := map[string][]*root{}, deployment.Index{}
 	for _, r := range all {
 		if r.module.isValid() && !r.standsBesideEnvironments() {
 			states.Add(e.evaluate(r))
@@ -59,7 +59,7 @@ func describeSharedState(roots []*root) string {
 }
 
 // stateKey returns a text that two roots have in common only if they have one state. It is empty if nothing is known.
-func (e evaluator) stateKey(r *root, states statelink.Index) string {
+func (e evaluator) stateKey(r *root, states deployment.Index) string {
 	state := e.evaluate(r).State
 	if labels := states.Find(state.Address); len(labels) > 0 {
 		return labels[0]
@@ -68,7 +68,7 @@ func (e evaluator) stateKey(r *root, states statelink.Index) string {
 		return ""
 	}
 	// The backend is not understood, or the shell completes it. One module with the same inputs still has one state.
-	env, _ := membersOf(r.attribute(e.tree, "env"))
+	env := e.evaluate(r).Env
 	return fmt.Sprintf("%q %q %#v %#v %q", r.module.path, state.Type, state.Settings, env, state.Address.Workspace)
 }
 

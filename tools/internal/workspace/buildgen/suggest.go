@@ -9,8 +9,8 @@ import (
 	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/environment"
-	"rules_tf_mirror/tools/internal/format/statelink"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/process"
 )
@@ -141,7 +141,7 @@ func (a adviser) dropMentioned(files map[string]bool) {
 		for _, entry := range env.List {
 			environ = append(environ, plain(entry))
 		}
-		for _, name := range statelink.FlagFiles(environ) {
+		for _, name := range deployment.FlagFiles(environ) {
 			delete(files, path.Join(r.module.path, name))
 			delete(files, path.Clean(name))
 		}

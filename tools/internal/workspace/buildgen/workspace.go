@@ -13,8 +13,8 @@ import (
 	"sync"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/format/statelink"
 )
 
 // Options describe a workspace.
@@ -65,7 +65,7 @@ func Load(ctx context.Context, o Options) (*Workspace, error) {
 	w.environments = directives.environments
 	w.lock = findLockTarget(t, o.MirrorJSON)
 	w.packages = packageLister{tree: t, tool: o.Tool, prune: o.Prune, built: findBuiltProviders(t, o.Tool, findings)}
-	w.states = evaluator{tree: t, values: statelink.Files{}, findings: findings}
+	w.states = evaluator{tree: t, deployments: deployment.NewEvaluator(t.top, o.Tool), findings: findings}
 	w.committed = sync.OnceValue(func() map[*directory][]byte { return readCommitted(ctx, t, w.modules) })
 	w.Resolved = findConflicts(t, findings)
 	return w, nil
@@ -103,6 +103,7 @@ func (w *Workspace) setRead(d *directory, read *config.Directory) {
 	}
 	d.read = read
 	w.tree.ignoreOutputs(d)
+	w.states.deployments.SetModule(d.path, read.Deployment, d.files)
 }
 
 // Counts returns the numbers of modules and of root modules.

@@ -29,9 +29,10 @@ type Change struct {
 	// Caches.
 
 	loader      *config.Loader
-	definitions map[string]string   // by a package's directory
-	loads       map[string][]string // by file
-	values      map[string]bool     // the variable and backend files of all roots
+	queried     map[string]*graph.Graph // of the revision, by the patterns
+	definitions map[string]string       // by a package's directory
+	loads       map[string][]string     // by file
+	values      map[string]bool         // the variable and backend files of all roots
 }
 
 // Since compares a workspace with a revision. The options name the tool and what is known of remote modules.
@@ -44,7 +45,7 @@ func Since(ctx context.Context, workspace, revision string, o config.Options) (c
 	o.Install = config.InstallNothing
 	c = &Change{
 		workspace: filepath.ToSlash(o.Base), options: o, shrunk: map[string]string{},
-		definitions: map[string]string{}, loads: map[string][]string{}, loader: config.NewLoader(o),
+		definitions: map[string]string{}, loads: map[string][]string{}, loader: config.NewLoader(o), queried: map[string]*graph.Graph{},
 	}
 	if c.diff, err = readDiff(ctx, c.workspace, revision); err != nil {
 		return nil, err

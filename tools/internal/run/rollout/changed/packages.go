@@ -102,8 +102,8 @@ func (c *Change) definition(dir string) string {
 // Deleted returns the roots that the revision had and the workspace lacks. With an error the list may be incomplete.
 func (c *Change) Deleted(ctx context.Context, bazel *graph.Bazel, g *graph.Graph) ([]string, error) {
 	former, computed := c.formerRoots(ctx)
-	more, errBase := c.queryBase(ctx, *bazel, computed)
-	former = slices.DeleteFunc(append(former, more...), func(label string) bool { return slices.Contains(g.Roots, label) })
+	base, errBase := c.baseGraph(ctx, *bazel, computed)
+	former = slices.DeleteFunc(append(former, base.Roots...), func(label string) bool { return slices.Contains(g.Roots, label) })
 	remaining := map[string]bool{} // packages, which the graph's patterns may not cover
 	for _, label := range former {
 		if pkg := graph.Package(label); isPackage(c.path(pkg)) {
@@ -156,11 +156,8 @@ func (c *Change) formerRoots(ctx context.Context) (roots, computed []string) {
 	return roots, computed
 }
 
-// queryBase returns the roots that patterns match in a temporary copy of the revision.
-func (c *Change) queryBase(ctx context.Context, bazel graph.Bazel, patterns []string) (roots []string, err error) {
-	if len(patterns) == 0 {
-		return nil, nil
-	}
+// queryBase returns the rules that patterns match in a temporary copy of the revision.
+func (c *Change) queryBase(ctx context.Context, bazel graph.Bazel, patterns []string) (g *graph.Graph, err error) {
 	dir, err := os.MkdirTemp("", "tf-base-")
 	if err != nil {
 		return nil, err
@@ -171,7 +168,7 @@ func (c *Change) queryBase(ctx context.Context, bazel graph.Bazel, patterns []st
 	}
 	bazel.Workspace = filepath.Join(dir, "tree", relative(c.top, c.workspace))
 	bazel.Startup = []string{"--batch", "--output_base=" + filepath.Join(dir, "output")}
-	return bazel.Roots(ctx, patterns)
+	return bazel.Rules(ctx, patterns)
 }
 
 func removeReadOnly(dir string) error {

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/environment"
-	"rules_tf_mirror/tools/internal/format/statelink"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/process"
@@ -38,7 +38,7 @@ func (c *Change) flagFiles(dir string, root *graph.Rule) (files []string) {
 	if err != nil || c.Caller == "" {
 		caller = c.workspace
 	}
-	for _, name := range slices.Concat(statelink.FlagFiles(c.options.Inputs.Environ), statelink.FlagFiles(own)) {
+	for _, name := range slices.Concat(deployment.FlagFiles(c.options.Inputs.Environ), deployment.FlagFiles(own)) {
 		files = append(files, filepath.ToSlash(fsutil.Absolute(dir, name)), filepath.ToSlash(fsutil.Absolute(caller, name)))
 	}
 	return files

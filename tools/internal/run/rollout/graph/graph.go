@@ -27,10 +27,11 @@ type Rule struct {
 
 // Attribute is an attribute that a rule sets.
 type Attribute struct {
-	Name string   `json:"name"`
-	Text string   `json:"stringValue"`
-	List []string `json:"stringListValue"`
-	Dict []Entry  `json:"stringDictValue"`
+	Name    string   `json:"name"`
+	Text    string   `json:"stringValue"`
+	List    []string `json:"stringListValue"`
+	Dict    []Entry  `json:"stringDictValue"`
+	ByLabel []Entry  `json:"labelKeyedStringDictValue"`
 }
 
 // Entry is an element of a dictionary attribute.

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/run/rollout/changed"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
@@ -41,12 +42,14 @@ type Selection struct {
 	Layers  [][]summary.Result `json:"layers"`
 	Deleted []string           `json:"deleted"`
 
-	Graph    *graph.Graph `json:"-"`
-	Labels   []string     `json:"-"`
-	Warnings []string     `json:"-"`
+	Graph    *graph.Graph    `json:"-"`
+	Change   *changed.Change `json:"-"` // nil without Criteria.Changed
+	Labels   []string        `json:"-"`
+	Warnings []string        `json:"-"`
 
 	reasons   map[string]string
 	workspace string
+	evaluator *deployment.Evaluator
 }
 
 // Select queries Bazel for the roots that meet the criteria.
@@ -102,6 +105,7 @@ func (s *Selection) keepChanged(ctx context.Context, bazel *graph.Bazel, c Crite
 		return err
 	}
 	change.Caller = c.Caller
+	s.Change = change
 	s.reasons = change.Select(s.Graph)
 	s.Labels = slices.Sorted(maps.Keys(s.reasons))
 	s.warnOfUnusedValues(ctx, bazel, c, change)

@@ -1,4 +1,4 @@
-package statelink
+package deployment
 
 import (
 	"slices"
@@ -9,8 +9,8 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfcli"
 )
 
-// shellOrganization stands for the organization that TF_CLOUD_ORGANIZATION names at run time.
-const shellOrganization = "$TF_CLOUD_ORGANIZATION"
+// ShellOrganization stands for the organization that TF_CLOUD_ORGANIZATION names at run time.
+const ShellOrganization = "$TF_CLOUD_ORGANIZATION"
 
 // State is a backend with all its settings. It is zero if they are computed.
 type State struct {
@@ -19,8 +19,8 @@ type State struct {
 	Address  stateaddr.Address
 }
 
-// locate returns a state whose address is unknown if it depends on an unknown setting.
-func locate(backend string, settings map[string]cty.Value, c stateaddr.Context) State {
+// Locate returns a state whose address is unknown if it depends on an unknown setting.
+func Locate(backend string, settings map[string]cty.Value, c stateaddr.Context) State {
 	assuming := func(text string) stateaddr.Address {
 		known, _ := cty.Transform(cty.ObjectVal(settings), func(_ cty.Path, value cty.Value) (cty.Value, error) {
 			if !value.IsKnown() && (value.Type() == cty.String || value.Type() == cty.DynamicPseudoType) {

@@ -1,0 +1,100 @@
+// Package deployment describes a tf_root_module, and finds out without running anything which state it has and which states it reads.
+// Sync describes deployments from BUILD files and //tf:roots from Bazel's graph. Both evaluate and compare them here.
+//
+// Paths are relative to the workspace, with slashes. The top directory is ".".
+package deployment
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/zclconf/go-cty/cty"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/support/process"
+)
+
+// Deployment is a module with values for its variables and a place for its state.
+type Deployment struct {
+	Label    string   // //package:name
+	Module   string   // the directory of its configuration; empty if that is unknown
+	Upstream []string // labels in after and tfvars_from
+
+	// The sources of variables, from lowest to highest precedence. The module's auto-loaded files follow Env.
+
+	Env       map[string]string // its TF_CLI_ARGS* have flags, which come last
+	VarFiles  []string
+	Variables map[string]cty.Value
+	Computed  []string // the variables of tfvars_deps and tfvars_from, which get their values when the root runs
+
+	// What locates the state, from lowest to highest precedence.
+
+	Backend       *config.Backend // replaces the configuration's
+	BackendFiles  []string
+	BackendConfig map[string]cty.Value
+	Workspace     string
+
+	Abandoned []string // locations of the states that it leaves behind on purpose
+
+	UnknownValues bool // a variable file or the names of variables are computed
+	UnknownState  bool // an attribute that locates the state is computed
+}
+
+// Package returns the directory of a label's package.
+func Package(label string) string {
+	pkg, _, _ := strings.Cut(strings.TrimPrefix(label, "//"), ":")
+	return path.Clean(pkg)
+}
+
+// Name returns a label's target name.
+func Name(label string) string {
+	_, name, _ := strings.Cut(label, ":")
+	return name
+}
+
+// Label returns the label of a target in a directory.
+func Label(dir, name string) string {
+	if dir == "." {
+		dir = ""
+	}
+	return "//" + dir + ":" + name
+}
+
+// Files returns the files with values that the attributes name.
+func (d Deployment) Files() []string {
+	files := slices.Concat(d.VarFiles, d.BackendFiles)
+	for _, name := range FlagFiles(d.environ()) {
+		if !path.IsAbs(name) {
+			files = append(files, path.Join(d.Module, name))
+		}
+	}
+	return files
+}
+
+func (d Deployment) environ() (environ process.Env) {
+	for name, value := range d.Env {
+		environ = append(environ, name+"="+value)
+	}
+	return environ
+}
+
+// flags returns the flags that TF_CLI_ARGS* in env gives to a command.
+func (d Deployment) flags(command string, names ...string) []tfcli.Flag {
+	line, _ := tfcli.Parse([]string{command}, func(name string) string { return d.Env[name] }) // a run reports the error
+	return line.Only(names...)
+}
+
+// FlagFiles returns the files that TF_CLI_ARGS* names, as they are written.
+func FlagFiles(environ process.Env) (files []string) {
+	for _, command := range []string{"init", "plan", "apply", "destroy"} {
+		line, _ := tfcli.Parse([]string{command}, environ.Get) // a run reports the error
+		for _, flag := range line.Only("var-file", "backend-config", "target-file", "exclude-file") {
+			if flag.Name != "backend-config" || !strings.Contains(flag.Value, "=") {
+				files = append(files, flag.Value)
+			}
+		}
+	}
+	return files
+}
