@@ -140,9 +140,7 @@ func TestPartialBackend(t *testing.T) {
 	})
 }
 
-func TestEncryptedState(t *testing.T) {
-	p := withTofu(t)
-	p.write("live/encryption.tf", `variable "phrase" {}
+const encryption = `variable "phrase" {}
 terraform {
   encryption {
     key_provider "pbkdf2" "k" {
@@ -153,7 +151,12 @@ terraform {
     state { method = method.aes_gcm.m }
     plan { method = method.aes_gcm.m }
   }
-}`)
+}
+`
+
+func TestEncryptedState(t *testing.T) {
+	p := withTofu(t)
+	p.write("live/encryption.tf", encryption)
 	p.Values = p.runfile("values.json", `{"phrase": "nothing that is secret", "text": "two"}`)
 	p.ok("plan", "-out=opaque.tfplan", "-var=text=three")
 	p.InPlace = new(false)

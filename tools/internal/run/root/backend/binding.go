@@ -22,6 +22,8 @@ type Binding struct {
 	Setup
 	t      *target.Root
 	runner *runner.Runner
+
+	keepsLocalState bool // see facts
 }
 
 // NewBinding returns the binding of a target, which need not be initialized.
@@ -144,6 +146,7 @@ func (b *Binding) facts(line tfcli.CommandLine, byHand bool) facts {
 		isUpstream:      b.t.IsUpstream,
 		context:         b.context(),
 		hasDefaultState: b.hasDefaultState(),
+		keepsLocalState: b.keepsLocalState,
 	}
 	line = line.WithDefaults(b.added(line, byHand)...)
 	var paths []tfcli.Flag

@@ -24,6 +24,7 @@ type facts struct {
 	context    stateaddr.Context
 
 	hasDefaultState bool            // the working directory has state of the implicit backend
+	keepsLocalState bool            // the launcher migrates, so init must leave that state alone
 	otherStates     []tfcli.Backend // see Binding.otherStates; only if the user migrates
 }
 
@@ -193,7 +194,7 @@ func (f facts) chooseSource(d decision) (decision, error) {
 	}
 	isFirstInit := !d.record.Found || f.line.With(d.flags...).Enabled("reconfigure")
 	sharesModule := f.Replacement != nil || f.Declared != nil
-	if isFirstInit && f.hasDefaultState && sharesModule {
+	if isFirstInit && f.hasDefaultState && (sharesModule || f.keepsLocalState && !f.isImplicit()) {
 		// A first init moves or erases the default local state, which may be another root's. CheckState decides instead.
 		d.flags = []tfcli.Flag{tfcli.Option("reconfigure", "false")}
 		return d.withRecord(f.wanted().With(d.overrides)), nil

@@ -86,7 +86,7 @@ func (f facts) decideDeclared(d decision) (decision, error) {
 	d.settings = f.declaredSettings()
 	d.note.Attribute = unknownAttributes
 	keepsState := d.record.Found && f.address(d.record.Backend).Same(f.address(f.outcome(d)))
-	if keepsState && !f.line.Has("migrate-state", "force-copy") { // other settings, such as credentials, may change freely
+	if keepsState { // other settings, such as credentials, may change freely
 		d.flags = []tfcli.Flag{tfcli.Switch("reconfigure")}
 	}
 	return f.chooseSource(d)
@@ -119,7 +119,8 @@ func (f facts) contradictions() (names []string) {
 func (f facts) moves(name string) bool {
 	with := f.address(f.wanted())
 	without := f.address(f.wanted().With(tfcli.Settings{name: f.Effective().Config[name]}))
-	changesServer := without.Server != "" && without.Server != with.Server
+	namesServer := without.Server != "" || without.Tenant != "" || f.Effective().Config[name] != nil
+	changesServer := namesServer && without.Differs(with)
 	return without.IsKnown() && (without.Location != with.Location || changesServer)
 }
 

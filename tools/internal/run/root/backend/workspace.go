@@ -74,13 +74,31 @@ func Workspace(t *target.Root) string { return readSelections(t).effective() }
 
 // rememberLastUsed makes the workspace that a newly declared root has followed its own, so that leaving it is noticed.
 func (s *selections) rememberLastUsed(t *target.Root) error {
-	last := readSelection(t.Store.Data(tfcli.SelectionFile))
+	last := usedUndeclared(t)
 	hasLeft := last != "" && last != tfcli.DefaultWorkspace && last != s.declared
-	if s.own != "" || !hasLeft || readNote(t, t.Store).Declared {
+	if s.own != "" || !hasLeft {
 		return nil
 	}
 	s.own = last
 	return fsutil.Save(t.Store.Binding("workspace"), last)
+}
+
+// usedUndeclared returns the workspace of the root's last run, unless it has declared its state then.
+func usedUndeclared(t *target.Root) string {
+	if readNote(t, t.Store).Declared {
+		return ""
+	}
+	return readSelection(t.Store.Data(tfcli.SelectionFile))
+}
+
+// CheckSelection stops a migration whose workspace is in doubt. An edited workspace attribute is a reason to migrate.
+func (b *Binding) CheckSelection(line tfcli.CommandLine) error {
+	if b.Declared == nil {
+		return SelectWorkspace(b.t, line)
+	}
+	s := readSelections(b.t)
+	s.own = ""
+	return s.checkDeclared(b.t, line)
 }
 
 // checkDeclared stops a command that would use another workspace than the declared one.

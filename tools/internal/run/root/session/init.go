@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
@@ -34,6 +33,9 @@ func initLine(t *target.Root) (tfcli.CommandLine, error) {
 func (s *Session) initialize(ctx context.Context) error {
 	line, err := initLine(s.Target)
 	if err != nil {
+		return err
+	}
+	if err := s.Backend.InheritWorkspace(s.Line); err != nil {
 		return err
 	}
 	if err := backend.SelectWorkspace(s.Target, s.Line); err != nil {
@@ -89,20 +91,29 @@ func (s *Session) initFailed(log tfcli.Log) error {
 	if s.Backend.Declared != nil && log.LacksWorkspace() {
 		return s.Backend.WorkspaceGone()
 	}
-	s.Target.Say("%s%s", log, stage.Hint([]byte(log)))
 	if !log.AsksForMigration() {
+		s.Target.Say("%s%s", log, stage.Hint([]byte(log)))
 		return ErrInit
 	}
-	from := ""
-	if file := filepath.Join(s.Dir.Path(), tfcli.DefaultState); fsutil.Exists(file) {
-		from = " from " + s.Target.Show(file)
+	advice, err := s.Backend.ExplainChange()
+	if err != nil { // the log would advise a migration
+		return fmt.Errorf("%w, since the backend has changed: %w", ErrInit, err)
 	}
-	return fmt.Errorf("%w.\nTo migrate the state%s: bazel run %s -- init -migrate-state\n"+
-		"If it is already migrated: bazel run %[3]s -- init -reconfigure", ErrInit, from, s.Target.Label)
+	s.Target.Say("%s", log)
+	return fmt.Errorf("%w.\n%s", ErrInit, advice)
 }
 
-// beforeInit prepares the data directory, and returns the complete command line.
+// beforeInit is prepareInit for a workspace that has to exist.
 func (s *Session) beforeInit(ctx context.Context, line tfcli.CommandLine) (tfcli.CommandLine, error) {
+	line, err := s.prepareInit(line)
+	if err == nil && s.Backend.IsImplicit() { // whose init creates the selected workspace
+		err = s.Backend.CheckWorkspace(ctx, s.Line)
+	}
+	return line, err
+}
+
+// prepareInit prepares the data directory, and returns the complete command line.
+func (s *Session) prepareInit(line tfcli.CommandLine) (tfcli.CommandLine, error) {
 	plugins, err := s.Providers.InitFlags()
 	if err != nil {
 		return line, err
@@ -115,17 +126,27 @@ func (s *Session) beforeInit(ctx context.Context, line tfcli.CommandLine) (tfcli
 		return line, err
 	}
 	line = line.WithDefaults(plugins...).With(tfcli.Option("lockfile", "readonly"))
-	if line, err = s.Backend.BeforeInit(line, s.Line.Command == "init"); err != nil {
-		return line, err
-	}
-	if s.Backend.IsImplicit() { // whose init creates the selected workspace
-		return line, s.Backend.CheckWorkspace(ctx, s.Line)
-	}
-	return line, nil
+	return s.Backend.BeforeInit(line, s.Line.Command == "init")
 }
 
 // InitByHand runs the user's init, which may prompt. It follows Enter.
-func (s *Session) InitByHand(ctx context.Context) (int, error) {
+func (s *Session) InitByHand(ctx context.Context) (_ int, err error) {
+	if err := s.Backend.InheritWorkspace(s.Line); err != nil {
+		return 0, err
+	}
+	if !s.Backend.CopiesState(s.Line) {
+		return s.runInit(ctx)
+	}
+	if err := s.migrate(ctx); err != nil {
+		return 0, err
+	}
+	if s.Line, err = s.Backend.Release(s.Line); err != nil {
+		return 0, err
+	}
+	return s.runInit(ctx)
+}
+
+func (s *Session) runInit(ctx context.Context) (int, error) {
 	t := s.Target
 	if err := backend.SelectWorkspace(t, s.Line); err != nil {
 		return 0, err

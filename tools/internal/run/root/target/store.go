@@ -140,3 +140,9 @@ func (s Store) TargetName() string {
 	name := filepath.Base(s.own)
 	return name[strings.LastIndex(name, "+")+1:]
 }
+
+// Package returns the package of the store's target, relative to the workspace.
+func (s Store) Package() string {
+	name := filepath.Base(s.own)
+	return strings.NewReplacer("++", "+", "+", "/").Replace(name[:max(0, strings.LastIndex(name, "+"))])
+}

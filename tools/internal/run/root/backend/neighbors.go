@@ -1,0 +1,108 @@
+package backend
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"rules_tf_mirror/tools/internal/format/stateaddr"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/root/target"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// ErrInheritedWorkspace says that a new target has taken over the workspace of one that no longer exists.
+var ErrInheritedWorkspace = errors.New("the root module seems to have moved")
+
+// neighbor is another target that has run in this checkout.
+type neighbor struct {
+	label     string
+	exists    bool          // its BUILD file still has its name
+	backend   tfcli.Backend // as recorded
+	dir       string        // its working directory
+	workspace string        // the last one that it has used
+	selected  time.Time     // when the user selected that through the target; zero if they did not
+}
+
+func (b *Binding) neighbors() (all []neighbor) {
+	for _, store := range b.t.Store.Others() {
+		note := readNote(b.t, store)
+		if note.Dir == "" {
+			continue
+		}
+		pkg := store.Package()
+		build := fsutil.Load(target.BuildFile(filepath.Join(b.Checkout, pkg)))
+		n := neighbor{
+			label:     "//" + pkg + ":" + store.TargetName(),
+			exists:    strings.Contains(build, `"`+store.TargetName()+`"`) || strings.Contains(build, `'`+store.TargetName()+`'`),
+			backend:   store.Record().Backend,
+			dir:       filepath.Join(b.Checkout, note.Dir),
+			workspace: cmp.Or(readSelection(store.Binding("workspace")), readSelection(store.Data(tfcli.SelectionFile))),
+		}
+		if info, err := os.Stat(store.Binding("workspace")); err == nil && !note.Declared {
+			n.selected = info.ModTime()
+		}
+		all = append(all, n)
+	}
+	return all
+}
+
+// owner returns the label of another target that has last used an address in this checkout, if there is one.
+func (b *Binding) owner(address stateaddr.Address) string {
+	for _, n := range b.neighbors() {
+		c := b.context()
+		c.Dir = n.dir
+		c.Workspace = n.workspace
+		if n.exists && stateaddr.Of(n.backend, c).Same(address) {
+			return n.label
+		}
+	}
+	return ""
+}
+
+// InheritWorkspace gives an undeclared root, at its first run, the workspace that was selected before its directory was moved or its
+// target renamed. The plain tool's selection moves with the directory. Since the predecessor is a guess, the run stops.
+func (b *Binding) InheritWorkspace(line tfcli.CommandLine) error {
+	s := readSelections(b.t)
+	if hasRun := s.own != "" || b.note().Dir != ""; hasRun || b.Declared != nil {
+		return nil
+	}
+	var last neighbor
+	for _, n := range b.neighbors() {
+		if !n.exists && n.selected.After(last.selected) && b.maySucceed(n) {
+			last = n
+		}
+	}
+	if last.label == "" || last.workspace == s.stored() {
+		return nil
+	}
+	if err := fsutil.Save(b.t.Store.Binding("workspace"), last.workspace); err != nil {
+		return err
+	}
+	if line.ManagesWorkspaces() || s.variable != "" {
+		return nil
+	}
+	return fmt.Errorf("%w: %s is gone, and had the workspace %q selected. %s now has that one too.\n"+
+		"To keep it, run the command again. To use another: bazel run %[4]s -- workspace select NAME",
+		ErrInheritedWorkspace, last.label, last.workspace, b.t.Label)
+}
+
+// maySucceed reports whether this root may have the backend of a target that is gone.
+func (b *Binding) maySucceed(n neighbor) bool {
+	own := b.Effective().In(b.Dir)
+	if own.Type != tfcli.Local || n.backend.Type != tfcli.Local {
+		return b.agreesWith(n.backend)
+	}
+	ownFile := own.StateFile(n.workspace)
+	oldFile := n.backend.In(n.dir).StateFile(n.workspace)
+	if n.workspace != tfcli.DefaultWorkspace { // a new workspace has only its directory
+		ownFile = filepath.Dir(ownFile)
+		oldFile = filepath.Dir(oldFile)
+	}
+	hasMoved := fsutil.Exists(ownFile) && !fsutil.Exists(oldFile)
+	return ownFile == oldFile || hasMoved
+}
