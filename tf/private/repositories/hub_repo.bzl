@@ -103,6 +103,7 @@ def hub_build(description):
             packages = mirrors[platform],
             pins = json.encode(description["pins"]) if description.get("pins") else None,
             platform = platform,
+            provider_locks = description.get("manifest", {}).get("provider_locks") or None,
             refused = json.encode(refused[platform]),
             refused_modules = json.encode(description["refused_modules"]),
             selected = json.encode(description["selected"]),

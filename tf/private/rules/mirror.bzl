@@ -83,6 +83,7 @@ def _tf_mirror_impl(ctx):
         "needs": ctx.attr._needs[NeedsInfo].names,
         "omitted": [name for name in checksums if name not in fetched],
         "pins": json.decode(ctx.attr.pins),
+        "provider_locks": ctx.attr.provider_locks,
         "refused": json.decode(ctx.attr.refused),
         "refused_modules": json.decode(ctx.attr.refused_modules),
         "schemas": {stamp.path: schema.path for stamp, schema in schemas.items()},
@@ -113,6 +114,7 @@ tf_mirror = rule(
         "packages": attr.label_list(cfg = widen, providers = [TfPackageInfo], doc = "Packages of the platform."),
         "pins": attr.string(default = "[]", doc = "The pins in `mirror_json`, as JSON: dicts with `source`, `version` and `wanted_by`."),
         "platform": attr.string(),
+        "provider_locks": attr.string_list(doc = "Paths of the `provider_locks` of `tf.download`, which no run may replace."),
         "refused": attr.string(
             default = "[]",
             doc = """What cannot be had, as JSON: a list of dicts with `reason`, `source` (without it, of all providers), and

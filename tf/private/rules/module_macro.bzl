@@ -115,6 +115,7 @@ def tf_module(
         built_providers = built_providers,
         data = data,
         default_data = [file for file in files if file not in ambiguous],
+        providers = providers,
         tags = tags,
         test_files = [] if "test" in skip else native.glob(TEST_PATTERNS, allow_empty = True),
         testonly = testonly,

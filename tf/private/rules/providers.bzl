@@ -36,6 +36,7 @@ TfModuleInfo = provider(
         "dep_directories": "depset of string: optional. The `directory` of each transitive dep.",
         "directory": "string: its directory below the root of the runfiles, such as `_main/live/prod`.",
         "label": "string: the label of its target.",
+        "providers": "list of string: optional. Its `providers` attribute.",
         "sources": "depset of File: its configuration and data, and those of all modules that it calls.",
         "tests": "list of File: its own tests.",
         "values": "list of File: its variable files.",

@@ -133,6 +133,7 @@ def _tf_root_module_impl(ctx):
         "mirror_files": {file.path: runfile(file) for file in packages},
         "module": module.directory,
         "module_label": module.label,
+        "module_providers": getattr(module, "providers", []),
         "upstream": [_upstream(target, after = True) for target in ctx.attr.after] + [
             _upstream(target, variables = json.decode(variables))
             for target, variables in zip(ctx.attr.tfvars_from, ctx.attr.tfvars_from_outputs)

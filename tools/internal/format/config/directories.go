@@ -11,6 +11,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/wantedby"
 )
 
 // Directory is what a directory requires when it is read as a root module.
@@ -109,7 +110,7 @@ func (r *root) directory() *Directory {
 	}
 	d := &Directory{
 		Constraints: r.constraints, HasBackend: r.scope.module.backend != nil, Local: r.local, Paths: r.paths, Outputs: r.outputs(),
-		Modules: sortedModules(r.remote), Unknown: r.missingRemote, Wants: r.wants, Locked: lock.Versions(), Calls: r.calls,
+		Modules: sortedModules(r.remote), Unknown: r.missingRemote, Wants: r.wants, Locked: lock.VersionsFor(r.constraints), Calls: r.calls,
 		Warnings: r.messages(hcl.DiagWarning), Errors: r.messages(hcl.DiagError),
 		Deployment: r.deployment(), UnknownPaths: r.unknownPaths,
 	}
@@ -120,7 +121,7 @@ func (r *root) directory() *Directory {
 // Merge returns the entries and modules of directories.
 func Merge(dirs []*Directory, tool provider.Tool) *Result {
 	var entries []Entry
-	remote := map[[2]string][]string{}
+	remote := map[[2]string][]wantedby.Reason{}
 	for _, d := range dirs {
 		for _, e := range d.entries() {
 			e.Source = e.address.String()

@@ -11,15 +11,16 @@ import (
 	"github.com/hashicorp/hcl/v2"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/wantedby"
 )
 
 // Entry is what the mirror must hold of a provider. There is one for each constraint that a root module comes to.
 type Entry struct {
-	Source      string   `json:"source"`      // host/namespace/type
-	Constraint  string   `json:"constraint"`  // of all modules together, canonical; empty: any version
-	Text        string   `json:"entry"`       // [host/]namespace/type[:constraint], as in MODULE.bazel
-	Constraints []Want   `json:"constraints"` // who wants what, by file and line
-	WantedBy    []string `json:"-"`           // the same without lines: "modules/vpc/main.tf: ~> 3.1"
+	Source      string            `json:"source"`      // host/namespace/type
+	Constraint  string            `json:"constraint"`  // of all modules together, canonical; empty: any version
+	Text        string            `json:"entry"`       // [host/]namespace/type[:constraint], as in MODULE.bazel
+	Constraints []Want            `json:"constraints"` // who wants what, by file and line
+	WantedBy    []wantedby.Reason `json:"-"`           // the same without lines: "modules/vpc/main.tf: ~> 3.1"
 
 	address provider.Address
 	name    string // [host/]namespace/type
@@ -32,11 +33,11 @@ type Want struct {
 	File   string `json:"file"`   // relative to Options.Base, with slashes
 	Line   int    `json:"line"`   // of the version, or of what implies the provider
 
-	label string // the file, in words that do not depend on where modules are installed
+	label wantedby.Reason // the file, in words that do not depend on where modules are installed
 }
 
-// String returns the want as Entry.WantedBy has it.
-func (w Want) String() string { return w.label + ": " + cmp.Or(w.Text, "any version") }
+// Reason returns the want as Entry.WantedBy has it.
+func (w Want) Reason() wantedby.Reason { return w.label.Then(cmp.Or(w.Text, "any version")) }
 
 // entries returns the constraint of a root module, and of all modules that it calls, on each provider. Root modules share
 // an entry only if they have the same one, so that an edit in one of them leaves the versions of the others alone.
@@ -114,14 +115,13 @@ func (e *Entry) complete() {
 		e.Text += ":" + e.Constraint
 	}
 	for _, w := range e.Constraints {
-		e.WantedBy = append(e.WantedBy, w.String())
+		e.WantedBy = append(e.WantedBy, w.Reason())
 	}
-	slices.Sort(e.WantedBy)
-	e.WantedBy = slices.Compact(e.WantedBy)
+	e.WantedBy = wantedby.Distinct(e.WantedBy)
 }
 
 func compareWants(a, b Want) int {
-	return cmp.Or(cmp.Compare(a.label, b.label), cmp.Compare(a.Line, b.Line), cmp.Compare(a.Module, b.Module))
+	return cmp.Or(wantedby.Compare(a.label, b.label), cmp.Compare(a.Line, b.Line), cmp.Compare(a.Module, b.Module))
 }
 
 // SplitEntry splits [host[:port]/]namespace/type[:constraint].

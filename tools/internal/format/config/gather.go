@@ -10,6 +10,8 @@ import (
 	"slices"
 
 	"github.com/hashicorp/hcl/v2"
+
+	"rules_tf_mirror/tools/internal/format/wantedby"
 )
 
 // Result is what Gather found.
@@ -19,7 +21,7 @@ type Result struct {
 	Unknown  []Call   // of remote modules that could not be read
 	Warnings []string
 
-	Missing []string // calls whose modules are not installed, such as "envs/prod: module.vpc"
+	Missing []wantedby.Reason // calls whose modules are not installed, such as "envs/prod: module.vpc"
 }
 
 // Gather reads root modules (directories, or single .tf and .tf.json files) and the modules that they call. Of a provider

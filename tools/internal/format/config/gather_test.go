@@ -12,6 +12,7 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/wantedby"
 )
 
 // write puts the files of a txtar archive into a new directory. A text without files is main.tf.
@@ -54,7 +55,7 @@ func entries(t *testing.T, dir string, roots ...string) (lines []string) {
 		t.Fatal(err)
 	}
 	for _, e := range result.Entries {
-		lines = append(lines, e.Text+" <- "+strings.Join(e.WantedBy, "; "))
+		lines = append(lines, e.Text+" <- "+strings.Join(wantedby.Strings(e.WantedBy), "; "))
 	}
 	return lines
 }
@@ -232,7 +233,7 @@ resource "git_x" "y" {}
 				}
 				var got, warnings []string
 				for _, e := range result.Entries {
-					got = append(got, e.Text+" <- "+strings.Join(e.WantedBy, "; "))
+					got = append(got, e.Text+" <- "+strings.Join(wantedby.Strings(e.WantedBy), "; "))
 				}
 				for _, w := range result.Warnings {
 					short, _, _ := strings.Cut(w, ", or ")

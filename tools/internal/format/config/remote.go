@@ -8,12 +8,13 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/wantedby"
 )
 
 // visitRemote adds what is recorded about a remote module and the modules it calls. It returns false if nothing is
 // recorded.
 func (r *root) visitRemote(c call, at moduleLocation) bool {
-	caller := at.prefix + relative(at.base, c.at.Filename) + ": " + at.address
+	caller := at.prefix.Then(relative(at.base, c.at.Filename)).Then(at.address)
 	seen := map[[2]string]bool{}
 	var visit func(source, version, site string) bool
 	visit = func(source, version, site string) bool {
@@ -47,11 +48,10 @@ func (r *root) visitRemote(c call, at moduleLocation) bool {
 }
 
 // sortedModules returns all remote modules.
-func sortedModules(remote map[[2]string][]string) []Module {
+func sortedModules(remote map[[2]string][]wantedby.Reason) []Module {
 	all := []Module{}
 	for called, callers := range remote {
-		slices.Sort(callers)
-		all = append(all, Module{called[0], called[1], slices.Compact(callers)})
+		all = append(all, Module{called[0], called[1], wantedby.Distinct(callers)})
 	}
 	slices.SortFunc(all, func(a, b Module) int {
 		return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.Version, b.Version))
@@ -69,9 +69,9 @@ type Remote struct {
 
 // Module is a remote module that is called by a configuration, or by another such module.
 type Module struct {
-	Source   string   `json:"module"` // as MODULE.bazel has it
-	Version  string   `json:"version,omitempty"`
-	WantedBy []string `json:"wanted_by"` // such as "live/main.tf: module.net"
+	Source   string            `json:"module"` // as MODULE.bazel has it
+	Version  string            `json:"version,omitempty"`
+	WantedBy []wantedby.Reason `json:"wanted_by"` // such as "live/main.tf: module.net"
 }
 
 // RemoteFunc returns what is known about the module of a call, nil if that is nothing.
@@ -87,15 +87,15 @@ type RemoteCall struct {
 
 	// The module block in the workspace that leads to the call.
 
-	Caller string // as in Module.WantedBy
-	File   string // relative to Options.Base
+	Caller wantedby.Reason // as in Module.WantedBy
+	File   string          // relative to Options.Base
 	Line   int
 
 	Found *Remote // what the RemoteFunc has returned
 }
 
 func (c call) site(at moduleLocation) string {
-	if at.prefix != "" {
+	if at.prefix.Place != "" {
 		return nestedSite(c.version)
 	}
 	return path.Join(at.scope.dir, "module."+c.key)

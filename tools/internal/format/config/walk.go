@@ -19,6 +19,7 @@ import (
 	tfaddr "github.com/hashicorp/terraform-registry-address"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/wantedby"
 )
 
 // IsLocal reports whether a source is a path relative to the calling module (R-MOD-8).
@@ -50,7 +51,7 @@ type root struct {
 	unknownPaths []string // see Directory
 
 	constraints                 map[provider.Address]provider.Constraint
-	remote                      map[[2]string][]string // who calls a known remote module, by source and version
+	remote                      map[[2]string][]wantedby.Reason // who calls a known remote module, by source and version
 	missingLocal, missingRemote []Call
 }
 
@@ -63,21 +64,23 @@ type Record struct {
 }
 
 // moduleLocation says how a module is reached. Its files are labelled with their path below base, after prefix. Below
-// an installed module the prefix is the call, such as "prod: module.vpc: ", because modules may be installed anywhere.
+// an installed module the prefix is the call, such as "prod: module.vpc", because modules may be installed anywhere.
 type moduleLocation struct {
-	dir          string
-	key          string // in terraform's record of installed modules, such as net.vpc
-	address      string // such as module.net.module.vpc
-	base, prefix string
-	way          []string // real paths of the directories that lead here
-	scope        *scope
+	dir     string
+	key     string // in terraform's record of installed modules, such as net.vpc
+	address string // such as module.net.module.vpc
+	base    string
+	prefix  wantedby.Reason
+	way     []string // real paths of the directories that lead here
+	scope   *scope
 }
 
 // readRoot reads a root module, or some files of it, and all modules that it calls.
 func (g *gatherer) readRoot(dir string, files []string) *root {
 	r := &root{
 		gatherer: g, dir: dir, installed: map[string]Record{}, seen: map[string]bool{dir: true},
-		wants: map[provider.Address][]Want{}, constraints: map[provider.Address]provider.Constraint{}, remote: map[[2]string][]string{},
+		wants: map[provider.Address][]Want{}, constraints: map[provider.Address]provider.Constraint{},
+		remote: map[[2]string][]wantedby.Reason{},
 	}
 	if g.Install == nil {
 		r.readInstalled()
@@ -147,7 +150,7 @@ func ReadRecords(path string) ([]Record, error) {
 // circles end.
 func (r *root) visit(m *module, p moduleLocation) {
 	for _, q := range r.requirements(m, p.scope) {
-		label := p.prefix + relative(p.base, q.at.Filename)
+		label := p.prefix.Then(relative(p.base, q.at.Filename))
 		r.wants[q.provider] = append(r.wants[q.provider],
 			Want{q.version, p.address, r.show(q.at.Filename), q.at.Start.Line, label})
 	}
@@ -171,7 +174,7 @@ func (r *root) visit(m *module, p moduleLocation) {
 				r.report(hcl.DiagError, c.at, "%s is outside the module package", next.address)
 				continue
 			}
-			if p.prefix == "" {
+			if p.prefix.Place == "" {
 				r.local = append(r.local, r.missing(c, next, r.show(next.dir)))
 			}
 		} else if r.visitRemote(c, next) || !r.locate(c, &next) {
@@ -249,16 +252,16 @@ func (r *root) locate(c call, next *moduleLocation) bool {
 	if next.dir = found.Dir; !filepath.IsAbs(found.Dir) {
 		next.dir = filepath.Join(r.dir, found.Dir)
 	}
-	next.base, next.prefix = next.dir, below(r.show(r.dir), next.address)+": "
+	next.base, next.prefix = next.dir, below(r.show(r.dir), next.address)
 	return true
 }
 
 // below names a module so that the name is right for several root modules: "envs/prod: module.vpc".
-func below(root, address string) string {
+func below(root, address string) wantedby.Reason {
 	if root == "." {
-		return address
+		return wantedby.Reason{Place: address}
 	}
-	return root + ": " + address
+	return wantedby.Reason{Place: root, Detail: address}
 }
 
 // isOutdated reports whether a call now wants another module of a registry than is installed, or another version.

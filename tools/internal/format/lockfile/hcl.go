@@ -46,7 +46,7 @@ func parseDependencyLock(path string, text []byte, tool provider.Tool) (*Depende
 		return nil, &fs.PathError{Op: "read", Path: path, Err: err}
 	}
 	p := &hclParser{path: path, tool: tool}
-	d := &DependencyLock{Path: path, text: text}
+	d := &DependencyLock{Path: path, tool: tool, text: text}
 	syntax, diags := hclsyntax.ParseConfig(text, path, hcl.InitialPos)
 	p.diagnostics(diags)
 	if syntax != nil {
@@ -198,12 +198,9 @@ func (p *hclParser) hashes(a provider.Address, expr hcl.Expression) []provider.H
 	return sortedHashes(found)
 }
 
-// otherRegistry returns a warning for each entry of the other tool's default registry: this tool never looks at it.
+// otherRegistry returns a warning for each entry of the other tool's default registry: only its version counts.
 func (d *DependencyLock) otherRegistry(tool provider.Tool) []string {
-	other := provider.OpenTofu
-	if tool == provider.OpenTofu {
-		other = provider.Terraform
-	}
+	other := otherTool(tool)
 	var warnings []string
 	for _, e := range d.Entries {
 		own := e.Provider

@@ -10,6 +10,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/wantedby"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/support/textfile"
@@ -22,10 +23,10 @@ import (
 //	 {"entry": "hashicorp/random:~> 3.1", "wanted_by": ["main.tf: ~> 3.1", "modules/a/versions.tf: any version"]},
 //	 {"module": "acme/net/aws", "version": "~> 5.8", "wanted_by": ["main.tf: module.net"]}]
 type Item struct {
-	Entry    string   `json:"entry,omitempty"`
-	Module   string   `json:"module,omitempty"` // a remote module instead of a provider
-	Version  string   `json:"version,omitempty"`
-	WantedBy []string `json:"wanted_by"`
+	Entry    string            `json:"entry,omitempty"`
+	Module   string            `json:"module,omitempty"` // a remote module instead of a provider
+	Version  string            `json:"version,omitempty"`
+	WantedBy []wantedby.Reason `json:"wanted_by"`
 }
 
 // File is the content of a mirror_json file.
@@ -78,7 +79,7 @@ func Parse(text []byte) (m File, err error) {
 func gatheredValues(text []byte) (values []string) {
 	m, _ := Parse(text)
 	for _, g := range m.Items {
-		slices.Sort(g.WantedBy)
+		slices.SortFunc(g.WantedBy, wantedby.Compare)
 		values = append(values, fmt.Sprintf("%q", g))
 	}
 	slices.Sort(values)
@@ -138,12 +139,12 @@ func (f File) AddTo(request *fact.Request) {
 	for _, item := range f.Items {
 		if item.Module != "" {
 			request.Modules = append(request.Modules, fact.Module{
-				Source: item.Module, Version: item.Version, WantedBy: item.WantedBy, Gathered: true,
+				Source: item.Module, Version: item.Version, WantedBy: wantedby.Strings(item.WantedBy), Gathered: true,
 			})
 			continue
 		}
 		entry := fact.NewEntry(config.SplitEntry(item.Entry))
-		entry.WantedBy = item.WantedBy
+		entry.WantedBy = wantedby.Strings(item.WantedBy)
 		entry.Gathered = true
 		request.Providers = append(request.Providers, entry)
 	}

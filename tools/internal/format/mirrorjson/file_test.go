@@ -9,6 +9,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/wantedby"
 )
 
 const updated = `[
@@ -112,7 +113,7 @@ func TestRun(t *testing.T) {
 	if after, err := os.Stat(out); err != nil || !os.SameFile(before, after) {
 		t.Error("an unchanged file was replaced")
 	}
-	equal(t, o.Result.Entries[0].WantedBy, []string{"infra/main.tf: ~> 1.0"}) // relative to the file's folder
+	equal(t, wantedby.Strings(o.Result.Entries[0].WantedBy), []string{"infra/main.tf: ~> 1.0"}) // relative to the file's folder
 	run("infra", true, false)
 	run("empty", true, true)
 }

@@ -3,43 +3,22 @@ package mirrorjson
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/wantedby"
 )
-
-// Prefixes in wanted_by of the items that do not follow from the configurations.
-const (
-	statePrefix = "state of " // a provider that a root module no longer requires, but its state may
-	pinPrefix   = "pin of "   // a version that a root module or a directory keeps
-)
-
-// FormatPin returns the wanted_by of a pin. Only a call of a module has a site.
-func FormatPin(holder, site string) string {
-	if site == "" {
-		return pinPrefix + holder
-	}
-	return pinPrefix + holder + ": " + site
-}
-
-// ParsePin reverses FormatPin.
-func ParsePin(who string) (holder, site string, ok bool) {
-	rest, ok := strings.CutPrefix(who, pinPrefix)
-	holder, site, _ = strings.Cut(rest, ": ")
-	return holder, site, ok
-}
 
 // IsPin reports whether the item keeps a version for the targets that it names.
-func (i Item) IsPin() bool { return i.hasPrefix(pinPrefix) }
+func (i Item) IsPin() bool { return i.has(wantedby.Pin) }
 
 // IsRetained reports whether the item keeps a provider for the state of root modules.
-func (i Item) IsRetained() bool { return i.hasPrefix(statePrefix) }
+func (i Item) IsRetained() bool { return i.has(wantedby.State) }
 
 // IsRequired reports whether the item follows from the configurations.
 func (i Item) IsRequired() bool { return !i.IsPin() && !i.IsRetained() }
 
-func (i Item) hasPrefix(prefix string) bool {
-	return slices.ContainsFunc(i.WantedBy, func(who string) bool { return strings.HasPrefix(who, prefix) })
+func (i Item) has(kind wantedby.Kind) bool {
+	return slices.ContainsFunc(i.WantedBy, func(r wantedby.Reason) bool { return r.Kind == kind })
 }
 
 // Select returns the items of one kind, such as Item.IsPin.
@@ -62,7 +41,7 @@ func Required(r *config.Result) (items []Item) {
 func Retained(roots map[string][]string) (items []Item) {
 	for _, entry := range slices.Sorted(maps.Keys(roots)) {
 		for _, root := range roots[entry] {
-			items = append(items, Item{Entry: entry, WantedBy: []string{statePrefix + root}})
+			items = append(items, Item{Entry: entry, WantedBy: []wantedby.Reason{{Kind: wantedby.State, Place: root}}})
 		}
 	}
 	return Join(items)
@@ -82,8 +61,7 @@ func Join(lists ...[]Item) (joined []Item) {
 		}
 	}
 	for i := range joined {
-		slices.Sort(joined[i].WantedBy)
-		joined[i].WantedBy = slices.Compact(joined[i].WantedBy)
+		joined[i].WantedBy = wantedby.Distinct(joined[i].WantedBy)
 	}
 	return joined
 }

@@ -107,17 +107,10 @@ func Update(r *config.Result, old []byte) ([]byte, error) {
 
 // lost returns the recorded requirements that come from modules that are not installed.
 func lost(r *config.Result, recorded []Item) (lost []string) {
-	missing := map[string]bool{}
-	for _, module := range r.Missing {
-		missing[module] = true
-	}
 	for _, g := range recorded {
-		for _, wanted := range g.WantedBy {
-			for i, c := range wanted {
-				if (c == '.' || c == ':') && missing[wanted[:i]] {
-					lost = append(lost, g.Entry+g.Module+", wanted by "+wanted)
-					break
-				}
+		for _, reason := range g.WantedBy {
+			if slices.ContainsFunc(r.Missing, reason.IsBelow) {
+				lost = append(lost, fmt.Sprintf("%s%s, wanted by %s", g.Entry, g.Module, reason))
 			}
 		}
 	}

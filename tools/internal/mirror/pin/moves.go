@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/wantedby"
 )
 
 // Moves has the present path of each directory that has been moved, by its former path. Pins move with it.
@@ -70,8 +71,8 @@ func (f Files) Directories() map[string]bool {
 	dirs := map[string]bool{}
 	for _, item := range f.MirrorJSON.Select(func(item mirrorjson.Item) bool { return !item.IsRetained() }) {
 		for _, who := range item.WantedBy {
-			if holder, _, isPin := mirrorjson.ParsePin(who); isPin {
-				dirs[holderDirectory(holder)] = true
+			if who.Kind == wantedby.Pin {
+				dirs[holderDirectory(who.Place)] = true
 			} else {
 				dirs[f.directoryOf(who)] = true
 			}

@@ -6,6 +6,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/wantedby"
 )
 
 // pins returns the pins that mirror_json needs beside some entries.
@@ -40,9 +41,8 @@ func (b mirrorBuilder) undecidedPins(decided map[place]bool) (items []mirrorjson
 		if !b.options.Partial && b.failed[source] == nil {
 			continue
 		}
-		item.WantedBy = slices.DeleteFunc(slices.Clone(item.WantedBy), func(who string) bool {
-			holder, site, isPin := mirrorjson.ParsePin(who)
-			return !isPin || decided[place{holder, source, site}]
+		item.WantedBy = slices.DeleteFunc(slices.Clone(item.WantedBy), func(who wantedby.Reason) bool {
+			return who.Kind != wantedby.Pin || decided[place{who.Place, source, who.Detail}]
 		})
 		items = append(items, item)
 	}
@@ -85,7 +85,7 @@ func (b mirrorBuilder) unused(t *Target) (uses []Use) {
 }
 
 func (b mirrorBuilder) pinItem(t *Target, use Use) mirrorjson.Item {
-	wantedBy := []string{mirrorjson.FormatPin(t.holder(), use.Call.Site)}
+	wantedBy := []wantedby.Reason{{Kind: wantedby.Pin, Place: t.holder(), Detail: use.Call.Site}}
 	if use.Kind == Module {
 		return mirrorjson.Item{Module: use.Call.Found.Source, Version: use.Version, WantedBy: wantedBy}
 	}
@@ -102,7 +102,7 @@ func (s *State) hadExactEntry(t *Target, use Use) bool {
 	a, _ := provider.ParseAddress(use.Source, s.Tool)
 	entry := a.Short(s.Tool) + ":" + use.Version
 	return slices.ContainsFunc(s.MirrorJSON.Items, func(item mirrorjson.Item) bool {
-		isAbsent := func(w config.Want) bool { return !slices.Contains(item.WantedBy, w.String()) }
+		isAbsent := func(w config.Want) bool { return !slices.Contains(item.WantedBy, w.Reason()) }
 		return item.Entry == entry && !slices.ContainsFunc(t.Config.Wants[a], isAbsent)
 	})
 }

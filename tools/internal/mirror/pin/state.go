@@ -10,6 +10,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/wantedby"
 )
 
 // Files are what records versions in the working tree or in a commit.
@@ -82,12 +83,11 @@ func (s *State) addItem(item mirrorjson.Item, r Requirement) {
 		s.entries = append(s.entries, Entry{r, r.exact(), true})
 	}
 	for _, who := range item.WantedBy {
-		if holder, site, ok := mirrorjson.ParsePin(who); ok {
-			s.addRecord(place{s.Moves.holder(holder), r.Source, site}, r.Constraint)
+		if who.Kind == wantedby.Pin {
+			s.addRecord(place{s.Moves.holder(who.Place), r.Source, who.Detail}, r.Constraint)
 			continue
 		}
-		_, written, _ := strings.Cut(who, ": ")
-		if isExact && (Requirement{Constraint: written}).exact() == "" {
+		if isExact && (Requirement{Constraint: who.Detail}).exact() == "" {
 			continue // the version came from a lock file, which speaks for itself
 		}
 		at := s.placeOf(r, who)
@@ -97,11 +97,10 @@ func (s *State) addItem(item mirrorjson.Item, r Requirement) {
 }
 
 // placeOf returns where a wanted_by is: in a directory, and for a module at a file name and call.
-func (f Files) placeOf(r Requirement, who string) place {
+func (f Files) placeOf(r Requirement, who wantedby.Reason) place {
 	at := place{holder: f.directoryOf(who), source: r.Source}
 	if r.Kind == Module {
-		file, call, _ := strings.Cut(who, ": ")
-		at.site = path.Base(file) + ": " + call
+		at.site = path.Join(path.Base(who.Place), who.Detail)
 	}
 	return at
 }
@@ -123,9 +122,8 @@ func (s *State) addRecord(at place, version string) {
 func packageOf(label string) string { return label[:strings.LastIndex(label, ":")+1] }
 
 // directoryOf returns the directory of the file that a wanted_by names.
-func (f Files) directoryOf(who string) string {
-	file, _, _ := strings.Cut(who, ": ")
-	return path.Join(f.MirrorDir, path.Dir(file))
+func (f Files) directoryOf(who wantedby.Reason) string {
+	return path.Join(f.MirrorDir, path.Dir(who.Place))
 }
 
 // lockFile returns the version in the target's .terraform.lock.hcl.
@@ -225,7 +223,7 @@ func (s *State) implied(t *Target, use Use, existed bool) []string {
 	}
 	if len(named) == 0 {
 		for _, want := range t.wants(use, s.Tool) {
-			named = append(named, s.mentions[s.placeOf(use.Requirement, want.String())]...)
+			named = append(named, s.mentions[s.placeOf(use.Requirement, want.Reason())]...)
 		}
 	}
 	r := use.Requirement

@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/install"
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/git"
 )
 
 const (
@@ -66,6 +67,74 @@ func TestUserLock(t *testing.T) {
 			p.Errorf("%v, and the lock is now\n%s", err, fsutil.Load(lockPath))
 		}
 	})
+}
+
+// Plain init, as editors run it, leaves a lock file with the newest version.
+func TestLockAgainstPin(t *testing.T) {
+	p := withTerraform(t)
+	p.useProviders("random")
+	p.write("live/main.tf", pet)
+	random := p.mirror.Packages[0]
+	pins := []string{"hashicorp/random:" + random.Version}
+	newer := lockBlock(random.Source, "99.0.0", "zh:"+digest.Of("newer"))
+	runGit := func(args ...string) {
+		_, err := git.Runner{Dir: p.checkout}.Run(t.Context(), args...)
+		p.must(err)
+	}
+	stays := func(why string) {
+		p.write(lockPath, newer)
+		if _, _, err := p.run("plan"); err == nil || fsutil.Load(lockPath) != newer {
+			t.Errorf("%s: %v, and the lock is now\n%s", why, err, fsutil.Load(lockPath))
+		}
+	}
+	isReplaced := func(why string) {
+		p.write(lockPath, newer)
+		p.want(0, lockPath, "plan")
+		lock, err := lockfile.ReadDependencyLock(lockPath, p.tool)
+		if p.must(err); len(lock.Generated) != 1 || lock.Generated[0].Version.String() != random.Version {
+			t.Errorf("%s: the lock is now\n%s", why, fsutil.Load(lockPath))
+		}
+	}
+	p.mirror.Needs = pins
+	stays("outside Git")
+	runGit("init")
+	isReplaced("untracked")
+	p.mirror.Needs = nil
+	stays("without pins")
+	p.ModuleProviders = pins
+	isReplaced("a root in a macro")
+	p.mirror.ProviderLocks = []string{lockPath}
+	stays("in provider_locks")
+	p.mirror.ProviderLocks = nil
+	p.mirror.Needs = pins
+	runGit("add", lockPath)
+	stays("tracked")
+	runGit("rm", "--cached", lockPath)
+
+	agreeing := lockBlock(random.Source, random.Version, "zh:"+random.SHA256)
+	p.write(lockPath, agreeing)
+	if p.ok("plan"); lockfile.IsGenerated([]byte(fsutil.Load(lockPath))) {
+		t.Error("a file that agrees with the pins was replaced")
+	}
+	p.InPlace = new(false)
+	p.write(lockPath, newer)
+	if p.want(0, lockPath, "plan"); fsutil.Load(lockPath) != newer {
+		t.Error("a staged root has changed the checkout")
+	}
+}
+
+func TestLockOfOtherTool(t *testing.T) {
+	p := withTofu(t)
+	p.useProviders("random")
+	p.write("live/main.tf", pet)
+	random := p.mirror.Packages[0]
+	p.mirror.Omitted = []string{random.Source + "/99.0.0"} // the newest in the mirror
+	p.write(lockPath, lockBlock("registry.terraform.io/hashicorp/random", random.Version, "zh:"+digest.Of("another build")))
+	p.want(0, "1 added", "apply", "-auto-approve")
+	lock, err := lockfile.ReadDependencyLock(lockPath, p.tool)
+	if p.must(err); lock.Versions()[random.Source] != random.Version {
+		t.Errorf("the lock is now\n%s", fsutil.Load(lockPath))
+	}
 }
 
 // init does not hash the packages that the launcher links, so the command that starts them must.

@@ -9,6 +9,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/wantedby"
 )
 
 // Mirror is what there is of providers for the target platform, and of remote modules.
@@ -21,6 +22,7 @@ type Mirror struct {
 	Needs          []string        `json:"needs"` // the target's `providers` and `remote_modules`
 	Pins           []Pin           `json:"pins"`
 	Selected       []Selection     `json:"selected"`
+	ProviderLocks  []string        `json:"provider_locks"` // of tf.download, relative to the workspace
 
 	Schemas map[string]string `json:"schemas"` // the output of `tfmirror schema`, by the package's stamp
 }
@@ -34,9 +36,9 @@ type Selection struct {
 
 // Pin is a version that mirror_json records for some targets.
 type Pin struct {
-	Source   string   `json:"source"` // with its host
-	Version  string   `json:"version"`
-	WantedBy []string `json:"wanted_by"`
+	Source   string            `json:"source"` // with its host
+	Version  string            `json:"version"`
+	WantedBy []wantedby.Reason `json:"wanted_by"`
 }
 
 // Package is one unpacked package.

@@ -7,8 +7,9 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
-	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/wantedby"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
@@ -29,7 +30,7 @@ func (m *Module) listed(r pin.Requirement, available []string) []string {
 // recorded returns the version that mirror_json pins for a root's label or a directory.
 func (m *Module) recorded(source, holder, site string) (versions []string) {
 	for _, p := range m.Mirror.Pins {
-		if p.Source == source && slices.Contains(p.WantedBy, mirrorjson.FormatPin(holder, site)) {
+		if p.Source == source && slices.Contains(p.WantedBy, wantedby.Reason{Kind: wantedby.Pin, Place: holder, Detail: site}) {
 			versions = append(versions, p.Version)
 		}
 	}
@@ -52,6 +53,40 @@ func (m *Module) providerCandidates(r pin.Requirement, available []provider.Vers
 	c.Pinned = m.listed(r, c.Workspace)
 	c.Inherited = m.recorded(r.Source, m.directory(), "")
 	return c
+}
+
+// FindPinConflict returns an entry of a lock file that contradicts the target's pins, or nil. A target without any pin follows the file.
+func (m *Module) FindPinConflict(lock *lockfile.DependencyLock) *lockfile.Locked {
+	if !m.hasPins() {
+		return nil
+	}
+	for _, pkg := range m.Mirror.Packages {
+		a, _ := provider.ParseAddress(pkg.Source, m.Tool) // no lock file has an invalid one
+		locked, isLocked := lock.Pin(a)
+		if isLocked && m.findBuilt(a) == nil && !m.accepts(a, locked.Version) {
+			return &locked
+		}
+	}
+	return nil
+}
+
+func (m *Module) hasPins() bool {
+	record := wantedby.Reason{Kind: wantedby.Pin, Place: m.directory()}
+	isRecorded := slices.ContainsFunc(m.Mirror.Pins, func(p Pin) bool { return slices.Contains(p.WantedBy, record) })
+	return isRecorded || pin.Lists{Providers: slices.Concat(m.Mirror.Needs, m.Listed)}.HasVersions()
+}
+
+// accepts reports whether a version is among the target's pins of a provider, or else its module's, or else is in the mirror.
+func (m *Module) accepts(a provider.Address, version provider.Version) bool {
+	r := pin.OfProvider(a, provider.Any)
+	c := m.providerCandidates(r, m.Mirror.versions(a))
+	ofModule, _ := pin.Lists{Providers: m.Listed}.Versions(r, m.Tool)
+	for _, pins := range [][]string{c.Pinned, c.Inherited, ofModule} {
+		if len(pins) > 0 {
+			return slices.Contains(pins, version.String())
+		}
+	}
+	return slices.Contains(c.Workspace, version.String())
 }
 
 // findModule returns the package for a call, among those that the target has fetched.

@@ -42,7 +42,7 @@ func (m *Module) SelectPackage(a provider.Address, c provider.Constraint, lock *
 	}
 	required, available := pin.OfProvider(a, c), m.Mirror.versions(a)
 	candidates := m.providerCandidates(required, available)
-	locked, isLocked := lock.Find(a)
+	locked, isLocked := lock.Pin(a)
 	if isLocked {
 		candidates.LockFile = []string{locked.Version.String()}
 	}
@@ -52,7 +52,7 @@ func (m *Module) SelectPackage(a provider.Address, c provider.Constraint, lock *
 	pinned := cmp.Or(required.Newest(candidates.Pinned), required.Newest(candidates.Inherited))
 	switch {
 	case origin == pin.LockFile && pinned != "" && pinned != text && !slices.Contains(candidates.Pinned, text):
-		return nil, fmt.Errorf("%s has %s %s, and %s is pinned to %s.\nIf Git ignores that file, delete it. Otherwise run: %s",
+		return nil, fmt.Errorf("%s has %s %s, and %s is pinned to %s.\nIf Git does not track that file, delete it. Otherwise run: %s",
 			m.lockPath(), a.Short(m.Tool), text, cmp.Or(m.Root, m.Label), pinned, syncCommand)
 	case origin == pin.LockFile && pkg == nil:
 		return nil, cmp.Or(m.refusal(a, version), m.notLocked(a, version, available))
@@ -80,7 +80,7 @@ func (m *Module) StatePackage(a provider.Address, lock *lockfile.DependencyLock)
 	if built := m.findBuilt(a); built != nil {
 		return built
 	}
-	if locked, ok := lock.Find(a); ok {
+	if locked, ok := lock.Pin(a); ok {
 		return m.findPackage(a, locked.Version)
 	}
 	for _, v := range m.Mirror.versions(a) {
@@ -115,8 +115,8 @@ func (m *Module) findPackage(a provider.Address, v provider.Version) *Choice {
 	return nil
 }
 
-const newLock = "To lock another version, remove the provider's block from that file. A lock target with lock_files does\n" +
-	"that, and writes the new version: bazel run //:providers_lock"
+const newLock = "To lock another version, remove the provider's block from that file. Sync, or a lock target with lock_files,\n" +
+	"writes the new version: bazel run //:providers_lock"
 
 // syncCommand updates BUILD files and mirror_json.
 const syncCommand = "bazel run @rules_tf_mirror//tf:sync"

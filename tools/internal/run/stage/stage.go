@@ -49,6 +49,7 @@ type Module struct {
 	Dir    string            // of the module below src, such as _main/live/prod
 	Files  map[string]string // paths of files and folders by where they are to be below src
 	Mirror Mirror
+	Listed []string        // for a root module: the `providers` of its module
 	Built  []BuiltProvider // Run lays them out; other callers use AddBuilt
 	Tests  bool            // the files have tests, which may need more providers
 	Out    string

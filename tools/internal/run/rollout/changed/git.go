@@ -10,8 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/format/lockfile"
-	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
@@ -73,16 +71,13 @@ func readDiff(ctx context.Context, workspace, revision string) (*diff, error) {
 			d.addLink(file)
 		}
 	}
+	d.dropGeneratedLocks(ctx)
 	d.changed, d.links = slices.Sorted(maps.Keys(d.status)), slices.Sorted(maps.Keys(d.targets))
 	return d, err
 }
 
-// isByproduct reports whether an untracked file is a convenience symlink of Bazel, or a lock that a launcher has generated.
+// isByproduct reports whether an untracked file is a convenience symlink of Bazel.
 func isByproduct(file string) bool {
-	if path.Base(file) == ".terraform.lock.hcl" {
-		lock, err := lockfile.ReadDependencyLock(file, provider.Terraform)
-		return err == nil && len(lock.Generated) > 0
-	}
 	target, _ := os.Readlink(file)
 	return strings.Contains(filepath.ToSlash(target), "/execroot/")
 }

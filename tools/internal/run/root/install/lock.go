@@ -45,6 +45,10 @@ func (p *Providers) WriteLock(ctx context.Context, lease *workdir.Lease, stateOn
 			return err
 		}
 	}
+	if p.notice != "" {
+		p.t.Say("%s", p.notice)
+		p.notice = ""
+	}
 	file := filepath.Join(p.dir.Path(), stage.LockFile)
 	if fsutil.Load(file) == string(text) {
 		return nil

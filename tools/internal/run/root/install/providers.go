@@ -3,6 +3,7 @@
 package install
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"maps"
@@ -26,6 +27,7 @@ type Providers struct {
 	dir      workdir.Dir
 	required map[provider.Address]provider.Constraint
 	pinned   *lockfile.DependencyLock // the user's lock file
+	notice   string                   // why the file in the module's directory does not count, until WriteLock has said it
 	// offered has one version of every provider in the mirror: the state may need some that the configuration does not.
 	offered map[provider.Address]*stage.Choice
 	locked  []lockfile.Locked // in the lock file that terraform reads, after WriteLock
@@ -34,12 +36,14 @@ type Providers struct {
 }
 
 // SelectProviders chooses a package for each provider.
-func SelectProviders(t *target.Root, dir workdir.Dir, required map[provider.Address]provider.Constraint) (*Providers, error) {
-	pinned, err := dir.ReadLock()
+func SelectProviders(
+	ctx context.Context, t *target.Root, dir workdir.Dir, required map[provider.Address]provider.Constraint,
+) (*Providers, error) {
+	pinned, notice, err := readLock(ctx, t, dir)
 	if err != nil {
 		return nil, err
 	}
-	p := &Providers{t: t, dir: dir, required: required, pinned: pinned, offered: map[provider.Address]*stage.Choice{}}
+	p := &Providers{t: t, dir: dir, required: required, pinned: pinned, notice: notice, offered: map[provider.Address]*stage.Choice{}}
 	p.Overridden = overridden(t)
 	var problems []error
 	for _, a := range slices.SortedFunc(maps.Keys(required), provider.Address.Compare) {

@@ -83,7 +83,7 @@ func (s *Session) populate(ctx context.Context) (err error) {
 	if s.Config, err = s.load(); err != nil {
 		return err
 	}
-	s.Providers, err = install.SelectProviders(t, s.Dir, s.Config.Constraints)
+	s.Providers, err = install.SelectProviders(ctx, t, s.Dir, s.Config.Constraints)
 	if err := errors.Join(s.Dir.CheckCalls(s.Config.Local), err); err != nil { // the user sees both at once
 		return err
 	}

@@ -26,6 +26,8 @@ type Params struct {
 	Files       []string `json:"files"`       // their srcs and data
 	Generated   []string `json:"generated"`   // those of Files that the checkout does not have
 
+	ModuleProviders []string `json:"module_providers"` // that attribute of the module
+
 	Mirror      string            `json:"mirror"`       // index of the mirror
 	MirrorFiles map[string]string `json:"mirror_files"` // by the paths in the index
 

@@ -133,7 +133,7 @@ func (t *Root) locate(names []string) (files []string, err error) {
 }
 
 func (t *Root) locateContents() (m stage.Module, err error) {
-	m = stage.Module{Tool: t.Tool, Label: t.ModuleLabel, Root: t.Label, Dir: t.Module, Files: map[string]string{}}
+	m = stage.Module{Tool: t.Tool, Label: t.ModuleLabel, Root: t.Label, Dir: t.Module, Listed: t.ModuleProviders, Files: map[string]string{}}
 	index, err := t.Launcher.Runfile(t.Mirror)
 	if err != nil {
 		return m, err

@@ -1,0 +1,108 @@
+// Package wantedby has the elements of wanted_by, which say why a mirror_json file has an entry. They are stored as text for people:
+//
+//	live/main.tf: ~> 3.1             a file requires a provider
+//	live/main.tf: module.net         a file calls a remote module
+//	pin of //live:prod: module.net   a root module or a directory keeps a version
+//	state of //live:prod             only the state of a root module may still need a provider
+package wantedby
+
+import (
+	"slices"
+	"strings"
+)
+
+// Kind is the kind of a Reason.
+type Kind int
+
+// The values of Kind.
+const (
+	Required Kind = iota // follows from the configurations
+	Pin
+	State
+)
+
+var prefixes = [...]string{Required: "", Pin: "pin of ", State: "state of "}
+
+const separator = ": "
+
+// Reason is one element of wanted_by.
+type Reason struct {
+	Kind Kind
+	// Place is a file, relative to mirror_json. For Pin and State it is a label, or a directory of the workspace.
+	Place string
+	// Detail is a constraint, a module call, or the calls that lead to a constraint. The pin of a provider has none.
+	Detail string
+}
+
+// Parse reverses String. Every text is a Reason.
+func Parse(text string) (r Reason) {
+	for _, kind := range []Kind{Pin, State} {
+		if strings.HasPrefix(text, prefixes[kind]) {
+			r.Kind = kind
+		}
+	}
+	r.Place = strings.TrimPrefix(text, prefixes[r.Kind])
+	if place, detail, _ := strings.Cut(r.Place, separator); detail != "" {
+		r.Place = place
+		r.Detail = detail
+	}
+	return r
+}
+
+// String returns the text that is stored and printed.
+func (r Reason) String() string {
+	if r.Detail == "" {
+		return prefixes[r.Kind] + r.Place
+	}
+	return prefixes[r.Kind] + r.Place + separator + r.Detail
+}
+
+// MarshalText implements encoding.TextMarshaler.
+func (r Reason) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (r *Reason) UnmarshalText(text []byte) error {
+	*r = Parse(string(text))
+	return nil
+}
+
+// Then returns the reason with one more step, such as a call after its file. The first step is the Place.
+func (r Reason) Then(step string) Reason {
+	switch {
+	case r.Place == "":
+		r.Place = step
+	case r.Detail == "":
+		r.Detail = step
+	default:
+		r.Detail += separator + step
+	}
+	return r
+}
+
+// IsBelow reports whether the reason lies in an installed module, or in one that it calls. call ends with that module's address.
+func (r Reason) IsBelow(call Reason) bool {
+	steps, address := r.Place, call.Place // a root module at the top has no step of its own
+	if call.Detail != "" {
+		if r.Place != call.Place {
+			return false
+		}
+		steps, address = r.Detail, call.Detail
+	}
+	return strings.HasPrefix(steps+separator, address+separator) || strings.HasPrefix(steps, address+".")
+}
+
+// Compare orders reasons by their text.
+func Compare(a, b Reason) int { return strings.Compare(a.String(), b.String()) }
+
+// Distinct returns a sorted copy that has each reason once.
+func Distinct(reasons []Reason) []Reason {
+	return slices.Compact(slices.SortedFunc(slices.Values(reasons), Compare))
+}
+
+// Strings returns the texts of reasons, for messages.
+func Strings(reasons []Reason) (texts []string) {
+	for _, r := range reasons {
+		texts = append(texts, r.String())
+	}
+	return texts
+}

@@ -1,0 +1,39 @@
+package wantedby
+
+import "testing"
+
+func TestStoredText(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]Reason{
+		"live/main.tf: ~> 3.1":             {Required, "live/main.tf", "~> 3.1"},
+		"main.tf: module.net: any version": Reason{}.Then("main.tf").Then("module.net").Then("any version"),
+		"pin of //live:prod":               {Pin, "//live:prod", ""},
+		"pin of live: ../app/module.net":   {Pin, "live", "../app/module.net"},
+		"state of //:tf":                   {State, "//:tf", ""},
+		"edited by hand: ":                 {Required, "edited by hand: ", ""},
+		"":                                 {},
+	} {
+		if got := Parse(text); got != want || got.String() != text {
+			t.Errorf("%q: got %#v, printed as %q", text, got, got)
+		}
+	}
+}
+
+func TestIsBelow(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		reason, call string
+		want         bool
+	}{
+		{"prod: module.vpc: main.tf: ~> 1.0", "prod: module.vpc", true},
+		{"prod: module.vpc.module.nat: main.tf: ~> 1.0", "prod: module.vpc", true},
+		{"module.vpc: main.tf: ~> 1.0", "module.vpc", true},
+		{"prod: module.vpc2: main.tf: ~> 1.0", "prod: module.vpc", false},
+		{"dev: module.vpc: main.tf: ~> 1.0", "prod: module.vpc", false},
+		{"prod/main.tf: module.vpc", "prod: module.vpc", false},
+	} {
+		if got := Parse(c.reason).IsBelow(Parse(c.call)); got != c.want {
+			t.Errorf("%q below %q: %v", c.reason, c.call, got)
+		}
+	}
+}
