@@ -38,7 +38,7 @@ func TestFactsAnswer(t *testing.T) {
 		"source":   randomSource,
 		"version":  "3.1.3",
 		"platform": "linux_amd64",
-		"request":  "",
+		"request":  `{"host_block_only":true,"schema":1,"tool":"terraform"}`,
 		"package": `{"download_url":"https://releases.example/linux_amd64.zip","filename":"linux_amd64.zip","sha256":"` + sha(
 			"a",
 		) + `"}`,

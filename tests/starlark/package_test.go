@@ -122,7 +122,9 @@ func TestPackageRepository(t *testing.T) {
 		strings.Contains(build, "glob([") {
 		t.Errorf("BUILD file:\n%s", build)
 	}
-	_, err = fetch(t, m{"download_url": "https://bad.example/a.zip"}, nil, nil)
+	_, err = fetch(t, m{"download_url": "https://bad.example/a.zip"}, nil, func(ctx *fakebazel.RepositoryContext) {
+		ctx.Exec = func([]string) (int, string) { return 0, "" } // without a host block, the helper fetches nothing
+	})
 	fails(
 		t,
 		err,
@@ -152,6 +154,8 @@ func TestFetchByHelper(t *testing.T) {
 		"registry's host":        {m{"download_url": own}, nil, false, []string{own}, true},
 		"mirror's host":          {m{"download_url": foreign}, network, false, []string{foreign}, true},
 		"no lasting address":     {m{"download_url": "https://good.example/a.zip", "ephemeral": true}, nil, false, nil, true},
+		"no address":             {m{"ephemeral": true}, nil, false, nil, true},
+		"behind a host block":    {m{"download_url": foreign}, nil, false, []string{foreign}, true},
 		"file of a mirror":       {mirrored, []m{mirror}, true, []string{escaped}, false},
 		"file that is gone":      {mirrored, []m{mirror}, false, nil, true},
 		"mirror that is removed": {mirrored, nil, true, nil, true},

@@ -66,9 +66,10 @@ def refusal(config, source, version, platform, package, verified):
         A text that is the same for all platforms with this problem, None if the package may be fetched.
     """
     found, wanted = member(package, "sha256", ""), member(member(verified, "zh", {}), platform, "")
+    needs_no_url = member(package, "mirror", "") or member(package, "ephemeral", False) and "download_url" not in package
     if not is_sha256(found) or found != wanted:
         reason = "checksum mismatch: the recorded checksum is not the verified one. " + _RESTORE
-    elif "mirror" not in package and not member(package, "download_url", "").startswith(("https://", "http://")):
+    elif not needs_no_url and not member(package, "download_url", "").startswith(("https://", "http://")):
         reason = "its recorded URL does not begin with https:// or http://. " + _RESTORE
     else:
         reason = _tier_problem(config, source, version, member(verified, "tier", ""), member(verified, "signer", ""))

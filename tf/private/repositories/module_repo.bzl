@@ -55,7 +55,7 @@ def _fetch(repository_ctx, package):
     if problem:
         fail("{}: {}".format(attr.package_name, problem))
     if not repository_ctx.path("fetched/" + package["sha256"]).exists:
-        # The host's archive is unavailable, so the helper has packed the commit and verified its content.
+        # The recorded archive is unavailable, so the helper has packed the same files and verified their content.
         package = package | {"sha256": repository_ctx.path("fetched").readdir()[0].basename, "strip_prefix": "module", "type": "tar"}
     take_fetched(repository_ctx, package["sha256"], "archive." + package["type"], package["sha256"])
     return package

@@ -55,8 +55,9 @@ def fetch_request(request, source, package):
     """What the helper needs to know if it has to fetch a package in place of Bazel.
 
     That may be so for packages on the host of their registry or mirror, which may want its login, for those
-    without a lasting address, and for files of a mirror in the workspace. All others have no such attribute, so a
-    change of the configuration does not fetch them again.
+    without a lasting address, and for files of a mirror in the workspace. The helper fetches any other package only
+    for a user with a `host` block, who may be unable to reach the recorded URL. That takes fewer settings, so most
+    changes of the configuration do not fetch such a package again.
 
     Args:
         request: as `read_config` makes it.
@@ -64,14 +65,17 @@ def fetch_request(request, source, package):
         package: the `package/` fact.
 
     Returns:
-        JSON, or an empty text.
+        JSON, or an empty text if the helper is of no use.
     """
     host = source.split("/")[0]
     registry = request.get("hosts", {}).get(host, {}).get("providers.v1", "")
     hosts = [host, _host(registry)] + [_host(mirror.get("url", "")) for mirror in request.get("sources", [])]
     has_address = "download_url" in package and not package.get("ephemeral")
     if has_address and _host(package["download_url"]) not in hosts and request.get("installation") != "config":
-        return ""
+        if registry:  # tf.host wins over a host block
+            return ""
+        names = ["downloader_config", "schema", "tool"]
+        return json.encode({name: request[name] for name in names if name in request} | {"host_block_only": True})
     names = ["downloader_config", "hosts", "installation", "schema", "sources", "tool"]
     return json.encode({name: request[name] for name in names if name in request})
 
@@ -136,9 +140,9 @@ def _download(repository_ctx, package):
     elif not package.get("ephemeral"):  # the address of such a package works only with a secret part
         urls = [package["download_url"]]
     problem = download_package(repository_ctx, urls, package["sha256"], attr.source)
-    return _fetch(repository_ctx, package, request) if problem and request else problem
+    return _fetch(repository_ctx, package, request, problem) if problem and request else problem
 
-def _fetch(repository_ctx, package, request):
+def _fetch(repository_ctx, package, request, bazel_problem):
     """Gets the archive through the helper, which has the registry's login and can ask for a fresh address."""
     attr = repository_ctx.attr
 
@@ -157,8 +161,10 @@ def _fetch(repository_ctx, package, request):
     repository_ctx.delete(REQUEST)
     if problem:
         return problem
-    sha256 = package["sha256"]
-    take_fetched(repository_ctx, "content_addressable/sha256/{}/file".format(sha256), ARCHIVE, sha256)
+    path = "content_addressable/sha256/{}/file".format(package["sha256"])
+    if not repository_ctx.path("fetched/" + path).exists:  # the user has no host block
+        return bazel_problem
+    take_fetched(repository_ctx, path, ARCHIVE, package["sha256"])
     return None
 
 def _package_repo_impl(repository_ctx):

@@ -37,6 +37,7 @@ type Facts map[string]json.RawMessage
 // none. It has one of these forms:
 //
 //	{"download_url": "https://…", "filename": "…", "sha256": "…"}, with "ephemeral": true if a secret part is left out
+//	{"ephemeral": true, "filename": "…", "sha256": "…"}, if the URL came through a user's host block
 //	{"mirror": "<path below the root of a filesystem mirror>", "sha256": "…"}
 //	{"unavailable": true}
 type Package struct {
@@ -121,6 +122,8 @@ func (p Package) check() error {
 		return nil
 	case !provider.IsSHA256(p.SHA256):
 		return fmt.Errorf("sha256 is %s, not 64 lower-case hex digits", printable.Quote(p.SHA256, 80))
+	case p.LacksURL() && p.Mirror == "":
+		return nil
 	case p.Mirror != "":
 		alone := p == Package{Mirror: p.Mirror, SHA256: p.SHA256}
 		if !alone || !fs.ValidPath(p.Mirror) || strings.Contains(p.Mirror, `\`) {

@@ -24,7 +24,7 @@ func (m Module) String() string { return strings.TrimSpace(m.Source + " " + m.Ve
 // ModulePackage is the value of a module/package/ fact: the archive with the files of one version or commit.
 type ModulePackage struct {
 	DownloadURL string `json:"download_url,omitempty"` // empty if only the helper can make the archive, with git
-	Ephemeral   bool   `json:"ephemeral,omitempty"`    // download_url lacks a secret part, which is new each time
+	Ephemeral   bool   `json:"ephemeral,omitempty"`    // only the registry knows the full location; see LacksURL
 	Type        string `json:"type"`                   // of the archive: zip, tar, tar.gz, tar.bz2 or tar.xz
 	SHA256      string `json:"sha256"`                 // of the archive, lower-case hex
 	Content     string `json:"content"`                // h1: of the files, which stays when an archive is packed anew
@@ -67,7 +67,7 @@ func (p ModulePackage) check() error {
 	switch {
 	case !provider.IsSHA256(p.SHA256) || !strings.HasPrefix(p.Content, "h1:") || p.Type == "":
 		return errors.New("it lacks a type, a sha256 of 64 lower-case hex digits, or an h1: hash of its content")
-	case p.DownloadURL == "" && p.Commit == "":
+	case p.DownloadURL == "" && p.Commit == "" && !p.Ephemeral:
 		return errors.New("it has neither a download_url nor a commit")
 	case p.DownloadURL != "" && (err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.User != nil):
 		return errors.New("download_url is not an HTTP(S) URL without user")

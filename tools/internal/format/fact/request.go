@@ -31,6 +31,9 @@ type Request struct {
 	Sources      []Source        `json:"sources,omitempty"` // in the order in which they are asked
 	Hosts        map[string]Host `json:"hosts,omitempty"`   // in place of service discovery
 
+	// HostBlockOnly limits fetch to the providers whose registry has a host block in the user's CLI configuration.
+	HostBlockOnly bool `json:"host_block_only,omitempty"`
+
 	// ProviderLocks are paths of dependency locks whose hashes vouch for versions that nobody signs.
 	ProviderLocks []string `json:"provider_locks,omitempty"`
 	// DownloaderConfig is the path of the file that Bazel's downloader gets with --downloader_config.

@@ -12,6 +12,7 @@ import (
 	"io"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -93,7 +94,14 @@ func (r *Report) WriteJSON(w io.Writer) error {
 // Run fetches all packages of a request. The error says that the request as a whole cannot be answered, or is the cause
 // of ctx's end. What goes wrong with one package is in the report.
 func Run(ctx context.Context, o Options) (*Report, error) {
-	result, err := resolve.Run(ctx, resolve.Options{Request: o.Request, Source: o.Source, Step: o.Step})
+	request := *o.Request
+	if request.HostBlockOnly {
+		request.Providers = slices.DeleteFunc(slices.Clone(request.Providers), func(entry fact.Entry) bool {
+			a, err := provider.ParseAddress(entry.Source, request.Tool)
+			return err == nil && o.Source.ProviderBlock(a) == nil
+		})
+	}
+	result, err := resolve.Run(ctx, resolve.Options{Request: &request, Source: o.Source, Step: o.Step})
 	if err != nil {
 		return nil, err
 	}

@@ -83,13 +83,13 @@ func (r *run) wanted() fact.Facts {
 	for key, raw := range r.result.Facts {
 		switch {
 		case failed[sourceOf(key)]:
-		case sameEphemeral(r.recorded[key], raw):
+		case sameEphemeral(r.recorded[key], raw), r.keepsRecorded(key, raw):
 			wanted[key] = r.recorded[key]
 		default:
 			wanted[key] = raw
 		}
 	}
-	return wanted
+	return r.withoutPrivateURLs(wanted)
 }
 
 // sameEphemeral reports whether two facts about a package differ in nothing but an address that changes with each
@@ -122,15 +122,16 @@ func (r *run) compareFacts() {
 		return
 	}
 	failed, wanted := r.failures(), r.wanted()
+	current := r.withoutPrivateURLs(r.recorded)                 // those only get a warning
 	gone, unverified := map[string][]string{}, map[string]int{} // by source
 	for _, key := range slices.Sorted(maps.Keys(union(r.recorded, wanted))) {
-		recorded, found := r.recorded[key], wanted[key]
+		recorded, found := current[key], wanted[key]
 		topic := fact.ParseKey(key).Topic
 		var lines []string
 		switch {
 		case topic == fact.RetryTopic, fact.Same(recorded, found):
 			continue
-		case r.Base != "" && recorded != nil && fact.Same(recorded, r.committed[key]):
+		case r.Base != "" && recorded != nil && fact.Same(r.recorded[key], r.committed[key]):
 			continue // who could change the base is trusted
 		case recorded == nil && topic == fact.HashTopic && len(r.DependencyLocks) == 0:
 			continue // only a dependency lock needs it
@@ -143,9 +144,9 @@ func (r *run) compareFacts() {
 			unverified[sourceOf(key)]++
 			continue
 		case found == nil:
-			lines = []string{"- " + string(recorded), "nothing in MODULE.bazel needs it; the lock target removes it"}
+			lines = []string{"- " + string(shownFact(key, recorded)), "nothing in MODULE.bazel needs it; the lock target removes it"}
 		default:
-			lines = changedLines(recorded, found)
+			lines = r.changedFact(key, recorded, found)
 			if topic == fact.HashTopic && strings.HasPrefix(lines[0], "- ") {
 				lines = append(lines, "if a dependency lock has the same wrong hash, delete this fact before you run the "+
 					"lock target, which trusts a hash that both agree on")
@@ -174,9 +175,13 @@ func union(a, b fact.Facts) fact.Facts {
 	return all
 }
 
-// changedLines shows two values of a fact, member by member.
-func changedLines(old, new json.RawMessage) []string {
+// changedFact shows two values of a fact, member by member. A URL is shown in full only if a server has just supplied it.
+func (r *run) changedFact(key string, old, new json.RawMessage) []string {
 	left, right := members(old), members(new)
+	shownLeft, shownRight := members(shownFact(key, old)), right
+	if r.failures()[sourceOf(key)] || r.reuse(key) {
+		shownRight = members(shownFact(key, new))
+	}
 	names := maps.Clone(left)
 	maps.Copy(names, right)
 	var lines []string
@@ -185,10 +190,10 @@ func changedLines(old, new json.RawMessage) []string {
 			continue
 		}
 		if left[name] != "" {
-			lines = append(lines, "- "+name+left[name])
+			lines = append(lines, "- "+name+shownLeft[name])
 		}
 		if right[name] != "" {
-			lines = append(lines, "+ "+name+right[name])
+			lines = append(lines, "+ "+name+shownRight[name])
 		}
 	}
 	return lines

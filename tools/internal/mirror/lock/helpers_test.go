@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -56,6 +57,9 @@ type workspace struct {
 	dir      string
 	manifest fact.Request
 	ctx      context.Context // of runs
+
+	hosts     map[string]cliconfig.Host // the user's host blocks
+	transport http.RoundTripper         // nil: that of reg
 }
 
 // newWorkspace makes a workspace whose lockfile has no facts. An entry is source:constraint. The registry has
@@ -161,9 +165,12 @@ func (w *workspace) source(request *fact.Request) *source.Set {
 		getenv = func(string) string { return "" }
 		o = client.Options{Getenv: getenv, RoundTripper: w.reg.HTTPClient().Transport}
 	}
+	if w.transport != nil {
+		o.RoundTripper = w.transport
+	}
 	set, err := source.New(source.Options{
 		Request: request, Client: client.New(o), Getenv: getenv,
-		Config: func() *cliconfig.Config { return &cliconfig.Config{} },
+		Config: func() *cliconfig.Config { return &cliconfig.Config{Hosts: w.hosts} },
 	})
 	w.must(err)
 	return set

@@ -152,6 +152,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 		return nil, err
 	}
 	r.fillReport()
+	r.warnOfPrivateURLs()
 	if o.Check == Write {
 		return r.report, r.write()
 	}

@@ -52,7 +52,8 @@ func (r *run) moduleRow(a *module.Answer) Row {
 	}
 	found, _, _ := r.result.Facts.ModulePackage(a.Name)
 	row.Version, row.ZH, row.Status = cmp.Or(a.Selected, found.Commit), []string{found.SHA256}, Recorded
-	if key := fact.ModulePackageKey(a.Name); fact.Same(r.recorded[key], r.result.Facts[key]) {
+	if key := fact.ModulePackageKey(a.Name); fact.Same(r.recorded[key], r.result.Facts[key]) ||
+		r.keepsRecorded(key, r.result.Facts[key]) {
 		row.Status = Verified
 	}
 	return row

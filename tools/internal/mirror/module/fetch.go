@@ -24,8 +24,8 @@ import (
 // Fetch brings the archive of a recorded package into a folder. name is that of the fact. It is for archives that Bazel
 // cannot download itself: they need git, a login, or a link that is new each time.
 //
-// If a Git host's archive is temporarily unavailable, the result is instead a tar archive of the commit with the top
-// directory "module". It has the recorded content hash but a different SHA-256.
+// If a Git host's archive is temporarily unavailable, or the package was recorded with another host block, the result
+// may instead be a tar archive with the top directory "module". It has the recorded content hash but a different SHA-256.
 func Fetch(
 	ctx context.Context, set *source.Set, tool provider.Tool, name string, p fact.ModulePackage, dir string,
 ) (*client.File, error) {
@@ -50,6 +50,16 @@ func Fetch(
 }
 
 func fetch(
+	ctx context.Context, set *source.Set, tool provider.Tool, s Source, version string, p fact.ModulePackage, dir string,
+) (*client.File, error) {
+	if p.LacksURL() && s.isIndirect() || s.hostBlock(set) != nil {
+		return relocate(ctx, set, tool, s, version, p, dir)
+	}
+	return fetchRecorded(ctx, set, tool, s, version, p, dir)
+}
+
+// fetchRecorded fetches a package from its recorded location.
+func fetchRecorded(
 	ctx context.Context, set *source.Set, tool provider.Tool, s Source, version string, p fact.ModulePackage, dir string,
 ) (*client.File, error) {
 	g := &gitSource{url: p.Repository}

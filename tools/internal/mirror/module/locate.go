@@ -22,6 +22,7 @@ func (s Source) isIndirect() bool { return s.registry != nil || s.page != nil }
 func locate(
 	ctx context.Context, set *source.Set, tool provider.Tool, s Source, version string,
 ) (direct Source, public bool, err error) {
+	block := s.hostBlock(set)
 	subdir := ""
 	for hops := 0; s.isIndirect(); {
 		var location *source.ModuleLocation
@@ -33,6 +34,7 @@ func locate(
 		default:
 			hops++
 			location, err = set.ModuleRedirect(ctx, s.page, public)
+			err = block.Hide(err)
 		}
 		if err != nil {
 			return Source{}, false, err
@@ -42,7 +44,7 @@ func locate(
 			err = errors.New("it is another registry address")
 		}
 		if err != nil {
-			return Source{}, false, fact.Errorf(fact.BadResponse, "the server returned an unusable module source: %w", err)
+			return Source{}, false, fact.Errorf(fact.BadResponse, "the server returned an unusable module source: %w", block.Hide(err))
 		}
 		if public = public || location.Public; public {
 			if err := set.CheckPublic(ctx, u); err != nil {

@@ -25,6 +25,7 @@ import (
 type modulePackage struct {
 	fact.ModulePackage
 	asked bool                           // it was fetched in this run
+	host  string                         // of the repository or archive, if it was fetched
 	open  func() (dir string, err error) // returns the unpacked files
 }
 
@@ -40,6 +41,9 @@ func (r *run) find(ctx context.Context, name string, s Source, version string) (
 			if err != nil {
 				return "", err
 			}
+			if file.SHA256 != recorded.SHA256 { // Fetch has packed the files anew
+				return r.unpack(file.Path, fact.ModulePackage{Type: "tar", StripPrefix: packTop})
+			}
 			return r.unpack(file.Path, recorded)
 		})}, nil
 	}
@@ -47,15 +51,12 @@ func (r *run) find(ctx context.Context, name string, s Source, version string) (
 	if err != nil {
 		return nil, err
 	}
-	var found *modulePackage
-	if direct.git != nil {
-		found, err = r.fromGit(ctx, direct.git, public, recorded)
-	} else {
-		found, err = r.fromArchive(ctx, direct.archive, public, s.isIndirect())
-	}
+	block := s.hostBlock(r.Source)
+	found, err := r.fromLocation(ctx, direct, public, s.isIndirect(), recorded)
 	if err != nil {
-		return nil, err
+		return nil, block.Hide(err)
 	}
+	found.host = direct.host()
 	found.asked = true
 	if s.isIndirect() {
 		found.Subdir = direct.Subdir
@@ -66,7 +67,23 @@ func (r *run) find(ctx context.Context, name string, s Source, version string) (
 	if isRecorded && recorded.Content != found.Content && (r.AcceptChange == nil || !r.AcceptChange(s.Package)) {
 		return nil, changed(s, recorded, found.ModulePackage)
 	}
+	if block != nil {
+		found.ModulePackage = found.WithoutURL()
+		if isRecorded && r.isRepacked(ctx, s, version, recorded, found) {
+			found.ModulePackage = recorded
+		}
+	}
 	return found, nil
+}
+
+// fromLocation fetches a repository or an archive. isIndirect says that a server chose it.
+func (r *run) fromLocation(
+	ctx context.Context, direct Source, public, isIndirect bool, recorded fact.ModulePackage,
+) (*modulePackage, error) {
+	if direct.git != nil {
+		return r.fromGit(ctx, direct.git, public, recorded)
+	}
+	return r.fromArchive(ctx, direct.archive, public, isIndirect)
 }
 
 // changed is the alarm for other files under the same name.
@@ -143,7 +160,7 @@ func (r *run) downloadOffered(
 ) (*client.File, error) {
 	address, isRecorded := archiveURL(g.url, commit), recorded.Commit == commit
 	u, err := url.Parse(address)
-	if address == "" || err != nil || isRecorded && recorded.DownloadURL == "" {
+	if address == "" || err != nil || isRecorded && recorded.Type == "tar" {
 		return nil, err
 	}
 	file, err := r.download(ctx, source.ModuleArchive{URL: u, Public: public, Anonymous: true})
@@ -178,6 +195,11 @@ func packCommit(ctx context.Context, dir, work string) (*client.File, error) {
 	if err := fileModes(ctx, dir, "", modes); err != nil {
 		return nil, err
 	}
+	return packFiles(dir, modes, work)
+}
+
+// packFiles makes an archive of a directory. modes are those of fileModes.
+func packFiles(dir string, modes map[string]string, work string) (*client.File, error) {
 	out, err := os.CreateTemp(work, "pack-")
 	if err != nil {
 		return nil, err

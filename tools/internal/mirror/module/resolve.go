@@ -50,6 +50,7 @@ type Answer struct {
 	Name     string // of the package in facts; empty if that is not known
 	Selected string // version of a registry's module
 	Asked    bool   // somebody was asked for the package
+	Host     string // where the package was located, if it was asked for
 	Err      error
 
 	source Source
@@ -168,7 +169,7 @@ func (r *run) resolve(ctx context.Context, a *Answer) (err error) {
 	if err != nil {
 		return err
 	}
-	a.Name, a.Asked = name, p.asked
+	a.Name, a.Asked, a.Host = name, p.asked, p.host
 	a.calls, err = r.read(name, p, a.source.Subdir)
 	if err != nil {
 		return err

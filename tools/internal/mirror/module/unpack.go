@@ -58,6 +58,9 @@ func Install(archive string, p fact.ModulePackage, dir string) error {
 	if err := errors.Join(u.unpack(archive, p.Type, scratch), os.Chmod(scratch, 0o755)); err != nil {
 		return err
 	}
+	if err := checkContent(scratch, p); err != nil {
+		return err
+	}
 	return os.Rename(scratch, dir)
 }
 

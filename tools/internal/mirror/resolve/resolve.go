@@ -3,7 +3,7 @@
 //
 // What the recorded facts answer is not asked. All requests of a step are in flight together, so a cold run takes three
 // round trips: version lists, download answers, signed lists. With c constrained sources, p versions and q platforms it
-// makes c + p·q + 2p requests.
+// makes c + p·q + 2p requests. A registry that signs one list per platform takes more; see signedLists.
 //
 // A failure stays with its entry, or with one platform of it, and leaves no fact.
 package resolve

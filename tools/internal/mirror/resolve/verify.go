@@ -8,7 +8,6 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/mirror/source"
 	"rules_tf_mirror/tools/internal/mirror/trust"
 )
 
@@ -69,21 +68,15 @@ func (r *Release) isVerified() bool {
 	return true
 }
 
-// verify fetches the signed list of a version and judges it.
+// verify fetches the signed lists of a version and judges them.
 func (r *run) verify(ctx context.Context, release *Release) {
 	signers, err := r.signersBefore(release.Source)
 	if err != nil {
 		release.Err = err
 		return
 	}
-	// A mirror knows neither keys nor signed lists. Its answer counts only if no platform comes from a registry.
-	var answer *source.Package
-	for _, platform := range r.Request.Platforms {
-		if next := release.Answers[platform]; next != nil && (answer == nil || answer.Mirror != "") {
-			answer = next
-		}
-	}
-	sums, signature, err := r.Source.SignedList(ctx, answer)
+	responses := r.responses(release)
+	lists, err := r.signedLists(ctx, release, responses)
 	if err != nil {
 		advice := ""
 		if r.Request.DownloaderConfig == "" {
@@ -95,7 +88,7 @@ func (r *run) verify(ctx context.Context, release *Release) {
 	}
 	release.evidence = trust.Input{
 		Source: release.Source, Tool: r.Request.Tool, Version: release.Version,
-		Keys: answer.Keys, Sums: sums, Signature: signature, Mirror: answer.Mirror,
+		Keys: lists[0].Keys, Sums: lists[0].Sums, Signature: lists[0].Signature, OtherLists: lists[1:], Mirror: responses[0].Mirror,
 		Locks: r.lockedHashes(release), Signers: signers, Recorded: r.contentBefore(release),
 		Policy: r.policy, Now: time.Now(),
 	}

@@ -30,8 +30,9 @@ var (
 // service is where a registry of a host is.
 type service struct {
 	base       *url.URL
-	publicOnly bool   // the answer of a public host named base
-	withheld   string // why the host's token must not be sent there; empty: it may be
+	publicOnly bool       // the answer of a public host named base
+	block      *HostBlock // nil unless a host block named base
+	withheld   string     // why the host's token must not be sent there; empty: it may be
 }
 
 func discoveryURL(host string) *url.URL {
@@ -90,7 +91,7 @@ func (s *session) discover(
 	case err != nil:
 		return service{}, fact.Errorf(fact.NoRegistry, "%s %w", name, err)
 	}
-	return service{base, response.Public, withhold(response, u, base)}, nil
+	return service{base: base, publicOnly: response.Public, withheld: withhold(response, u, base)}, nil
 }
 
 // withhold decides whether the host's token may go to the service that its discovery document names. What the host

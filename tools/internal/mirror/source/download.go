@@ -36,7 +36,8 @@ func (s *server) download(u *url.URL, publicOnly bool) fetcher {
 	r := s.fileRequest(u, publicOnly)
 	r.Retries, r.MaxBytes = 2, maxPackage
 	return func(ctx context.Context, dir, want string, progress client.Progress) (*client.File, error) {
-		return s.client.Download(ctx, r, dir, want, progress)
+		file, err := s.client.Download(ctx, r, dir, want, progress)
+		return file, s.block.Hide(err)
 	}
 }
 
@@ -52,10 +53,12 @@ func copyFrom(name string, open func(context.Context) (io.ReadCloser, error)) fe
 	}
 }
 
-// Recorded returns a package as Package does, from a recorded fact, without asking.
+// Recorded returns a package as Package does, from a recorded fact, without asking. A user with a host block gets it through
+// that block, as from terraform, whatever URL is recorded.
 func (s *Set) Recorded(a provider.Address, v provider.Version, p provider.Platform, f fact.Package) *Package {
 	pkg := &Package{Fact: f, question: question{a, v, p}}
-	if u, err := url.Parse(f.DownloadURL); err == nil && f.DownloadURL != "" && !f.Ephemeral {
+	hasLastingURL := f.DownloadURL != "" && !f.Ephemeral
+	if u, err := url.Parse(f.DownloadURL); err == nil && hasLastingURL && s.ProviderBlock(a) == nil {
 		pkg.fetch = func(ctx context.Context, dir, want string, progress client.Progress) (*client.File, error) {
 			// The address was checked before it was recorded, and Bazel requests it too. So nobody else named it.
 			server := &server{session: s.configured().session}

@@ -65,7 +65,7 @@ func (r *registry) service(ctx context.Context, host string, token cliconfig.Tok
 				"Set services = { %q = \"https://%s%s\" }, or remove the block",
 				block.File, svchost.ForDisplay(host), err, r.kind.key, host, r.kind.path)
 		}
-		return service{base: base}, nil
+		return service{base: base, block: newHostBlock(host, base)}, nil
 	}
 	if isPublic(host) { // both have had this path since their beginning; that saves a round trip
 		return service{base: &url.URL{Scheme: "https", Host: host, Path: r.kind.path}}, nil
@@ -92,7 +92,7 @@ func (r *registry) versions(ctx context.Context, a provider.Address) (*Listing, 
 		return nil, fact.Errorf(fact.BadResponse, "%s responded to %s with %w", s.name, answer.endpoint, invalid)
 	}
 	if text := strings.Join(listing.Warnings, "; "); text != "" {
-		text = printable.Short(s.withoutToken(text), 400)
+		text = printable.Short(s.withoutSecrets(text), 400)
 		listing.Warnings = []string{a.String() + ": registry warning: " + text}
 	}
 	return listing, nil
@@ -252,7 +252,7 @@ func (s *server) readPackage(ctx context.Context, q question, answer *answer, do
 	}
 	pkg := &Package{
 		question: q, sums: document.SumsURL, signature: document.SignatureURL, base: answer.FinalURL,
-		public: answer.Public, fetch: s.download(u, answer.Public),
+		public: answer.Public, fetch: s.download(u, answer.Public), Host: u.Hostname(),
 	}
 	if pkg.Fact, err = s.record(q, u, document.Filename, document.Shasum); err != nil {
 		return nil, err
@@ -286,7 +286,9 @@ func (r *registry) document(ctx context.Context, pkg *Package, reference string)
 		if err != nil {
 			return trust.Document{}, err
 		}
-		return s.document(ctx, u, pkg.public)
+		document, err := s.document(ctx, u, pkg.public)
+		document.Shown = s.block.hideText(document.Shown)
+		return document, s.block.Hide(err)
 	})
 }
 

@@ -116,9 +116,12 @@ func (s *server) getParsed(ctx context.Context, limit int64, parse func([]byte),
 		Parse:      parse,
 	})
 	if err != nil {
-		return nil, requestError(ctx, err)
+		return nil, s.block.Hide(requestError(ctx, err))
 	}
 	a := &answer{response, describeAddress(u, response)}
+	if s.block != nil {
+		a.endpoint = fmt.Sprintf("%s (on %s, set by a host block)", strings.Join(segments, "/"), u.Host)
+	}
 	if a.Status != http.StatusOK && a.Status != http.StatusNoContent && a.Status != http.StatusNotFound {
 		return nil, s.refusal(a)
 	}
@@ -186,7 +189,7 @@ func (s *server) message(body []byte) string {
 			reasons = append(reasons, reason)
 		}
 	}
-	return printable.Short(s.withoutToken(strings.Join(reasons, "; ")), 200)
+	return printable.Short(s.withoutSecrets(strings.Join(reasons, "; ")), 200)
 }
 
 var notFoundPattern = regexp.MustCompile(`(?i)not[ _-]?(be )?found|not exist|n't exist|no such`)
@@ -200,6 +203,9 @@ func saysNotFound(message string) bool {
 	}
 	return true
 }
+
+// withoutSecrets removes the token and the URLs of a host block from a server's own words.
+func (s *server) withoutSecrets(text string) string { return s.block.hideEcho(s.withoutToken(text)) }
 
 // withoutToken removes the token that was sent from a text of an answer. One of less than six bytes is no secret, and
 // would be found in any text.

@@ -24,7 +24,7 @@ import (
 type Options struct {
 	Request *fact.Request
 	Client  *client.Client
-	Config  func() *cliconfig.Config // is called at most once, at the first question
+	Config  func() *cliconfig.Config // is called at most once, when it is first needed
 	Getenv  func(string) string
 }
 
@@ -35,6 +35,7 @@ type Set struct {
 	options    Options
 	methods    []cliconfig.Method // of the request, unless the CLI configuration names the sources
 	hosts      map[string]service // of the request
+	config     func() *cliconfig.Config
 	configured func() *configuration
 	asked      atomic.Bool
 
@@ -59,7 +60,8 @@ type candidate struct {
 
 // New returns a Set. The error says what is wrong with the sources or hosts of the request.
 func New(o Options) (*Set, error) {
-	s := &Set{options: o}
+	o.Config = sync.OnceValue(o.Config)
+	s := &Set{options: o, config: o.Config}
 	var err error
 	if s.methods, err = readSources(o.Request); err != nil {
 		return nil, err

@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"iter"
 	"net/url"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -51,6 +52,16 @@ func (l *Listing) Platforms() iter.Seq2[string, []provider.Platform] {
 	}
 }
 
+// PlatformsOf returns the platforms that the source lists for a version.
+func (l *Listing) PlatformsOf(v provider.Version) (all []provider.Platform) {
+	for text, platforms := range l.Platforms() {
+		if listed, err := provider.ParseVersion(text); err == nil && listed == v {
+			all = append(all, platforms...)
+		}
+	}
+	return all
+}
+
 // versionGroup is a run of versions with the same platforms. Lists stay in memory, where a map by version is much larger.
 type versionGroup struct {
 	versions  []string
@@ -63,6 +74,7 @@ type Package struct {
 	Keys     []trust.SigningKey
 	Hashes   map[provider.Platform][]provider.Hash // what tofu's registry says about all platforms; may be nil
 	Mirror   string                                // names the mirror that answered; empty: the provider's own registry
+	Host     string                                // where a registry locates the package, also if Fact has no URL
 	Warnings []string
 
 	question        question
@@ -70,6 +82,12 @@ type Package struct {
 	base            *url.URL // where these references start
 	public          bool     // the answer came from a public address
 	fetch           fetcher  // nil if only a new answer tells where the package is
+}
+
+// HasOwnList reports whether the URL of the package's SHA256SUMS names its platform, which suggests one list per platform.
+func (p *Package) HasOwnList() bool {
+	location, _, _ := strings.Cut(strings.ToLower(p.sums), "?")
+	return strings.Contains(location, p.question.platform.OS) && strings.Contains(location, p.question.platform.Arch)
 }
 
 // question asks for the package of one platform.
@@ -92,6 +110,9 @@ func (q question) filename() string {
 // isFilename reports whether a name has the package's version and platform. Package trust checks the provider's name,
 // in the signed list.
 func (q question) isFilename(name string) bool {
+	if platform, ok := provider.PlatformInFilename(name, q.version); ok {
+		return platform == q.platform
+	}
 	_, text, platform, ok := provider.SplitFilename(name)
 	v, err := provider.ParseVersion(text)
 	return ok && err == nil && v == q.version && platform == q.platform

@@ -116,6 +116,12 @@ var (
 		Found: "Signed by %s. Recorded in MODULE.bazel.lock: %s.",
 		Do:    "This is a key rotation or tampering. Confirm the key directly with the publisher, then allow it in MODULE.bazel:",
 	})
+	severalSigners = define(alarm{
+		Reason: "several_signers", Kind: fact.WrongSigner,
+		Says:  "verification failed: its platforms have different signers.",
+		Found: "SHA256SUMS for %s is signed by %s, and another by %s.",
+		Do:    "Report this to the publisher, or remove the platform from platforms.",
+	})
 	signerNotAllowed = define(alarm{
 		Reason: "signer_not_allowed", Kind: fact.WrongSigner,
 		Says:  "it is signed by a key that is not listed in signers.",
@@ -184,7 +190,7 @@ var (
 	otherName = define(alarm{
 		Reason: "other_name", Kind: fact.WrongChecksum,
 		Says:   "verification failed: the packages are not named after this provider.",
-		Found:  "Expected %s_* in SHA256SUMS, found %s_*.",
+		Found:  "Expected %s in SHA256SUMS, found %s.",
 		Do:     "Confirm on the publisher's release page that these files are this provider and not another one.",
 		Lifted: reasonFilename,
 	})

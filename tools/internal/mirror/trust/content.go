@@ -2,6 +2,7 @@ package trust
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,18 +13,10 @@ import (
 )
 
 // acceptList accepts the hashes in SHA256SUMS, if it is of this version and agrees with what is known.
-func (d *decision) acceptList(verified *fact.Verified) *Refusal {
-	usual := stemPrefix + d.Source.Type
-	list := readSums(d.Sums.Bytes, usual, d.Version)
-	if len(list.packages) == 0 {
-		stem := list.onlyStem(d.Version)
-		switch {
-		case stem == "", d.publisherOf(d.Source) != nil:
-			return d.refuse(otherRelease, fileName(d.Source.Type, d.Version, "*"), list.files())
-		case !strings.EqualFold(stem, usual) && !d.allows(reasonFilename): // may be another provider of the same signer
-			return d.refuse(otherName, usual, stem)
-		}
-		list = readSums(d.Sums.Bytes, stem, d.Version)
+func (d *decision) acceptList(ctx context.Context, verified *fact.Verified) *Refusal {
+	list, refusal := d.readLists(ctx, verified)
+	if refusal != nil {
+		return refusal
 	}
 	for _, lock := range d.Locks {
 		isUnknown := func(h provider.Hash) bool { return h.Scheme == provider.SchemeZip && list.names[h.Value] == "" }
@@ -75,8 +68,9 @@ func (d *decision) compareContent(now *fact.Verified) *Refusal {
 			changes = append(changes, fmt.Sprintf("%s changed from %s to %s", platform, before, after))
 		}
 	}
+	listed := slices.AppendSeq(slices.Clone(now.Other), maps.Values(now.ZH)) // an exception can make a file a package
 	for _, before := range d.Recorded.Other {
-		if !slices.Contains(now.Other, before) {
+		if !slices.Contains(listed, before) {
 			changes = append(changes, "a non-package file with checksum "+before+" was removed")
 		}
 	}

@@ -26,10 +26,14 @@ type sums struct {
 	packages map[provider.Platform]string // SHA-256 in lower-case hex
 	other    []string                     // hashes of all other files, sorted
 	names    map[string]string            // name of the first file with a hash
+	lines    []sumsLine                   // the first one of each name, in order
 }
+
+type sumsLine struct{ hash, name string }
 
 func readSums(document []byte, stem string, version provider.Version) *sums {
 	s := &sums{packages: map[provider.Platform]string{}, other: []string{}, names: map[string]string{}}
+	seen := map[string]bool{}
 	for line := range strings.Lines(string(document)) {
 		fields := strings.Fields(line)
 		if len(fields) < 2 || !provider.IsSHA256(strings.ToLower(fields[0])) {
@@ -37,6 +41,10 @@ func readSums(document []byte, stem string, version provider.Version) *sums {
 		}
 		hash, name := strings.ToLower(fields[0]), fields[1]
 		s.names[hash] = cmp.Or(s.names[hash], name)
+		if !seen[name] {
+			seen[name] = true
+			s.lines = append(s.lines, sumsLine{hash, name})
+		}
 		switch platform, ok := platformOf(name, stem, version); {
 		case ok && s.packages[platform] == "":
 			s.packages[platform] = hash
@@ -71,6 +79,17 @@ func (s *sums) onlyStem(version provider.Version) (only string) {
 		}
 	}
 	return only
+}
+
+// byPlatform returns the hashes of the files whose names have the version and a platform, in whatever form.
+func (s *sums) byPlatform(version provider.Version) map[provider.Platform][]string {
+	hashes := map[provider.Platform][]string{}
+	for _, line := range s.lines {
+		if platform, ok := provider.PlatformInFilename(line.name, version); ok {
+			hashes[platform] = append(hashes[platform], line.hash)
+		}
+	}
+	return hashes
 }
 
 // files names some files of the list, for messages.

@@ -4,7 +4,8 @@
 // # The chain
 //
 // source → allowed signer → signature over SHA256SUMS → the line of this package's own file name → sha256. The
-// bytes behind the sha256 are checked by whoever downloads them.
+// bytes behind the sha256 are checked by whoever downloads them. Each package is judged by the list that its own download
+// response names, and all lists of a version have one signer.
 //
 // # Who may sign
 //
@@ -68,6 +69,8 @@ type Input struct {
 	Sums      Document
 	Signature Document
 	Mirror    string // names the mirror that answered; then there are no keys and documents
+	// OtherLists are what the responses of some platforms name in place of Keys, Sums and Signature.
+	OtherLists []List
 
 	Locks    []lockfile.Locked // entries of provider_locks for this version
 	Signers  *fact.Signer      // who signed the source so far; nil at first use
@@ -133,7 +136,7 @@ func (d *decision) run(ctx context.Context) *Refusal {
 		if refusal := d.verifySignature(ctx, verified); refusal != nil {
 			return refusal
 		}
-		return d.acceptList(verified)
+		return d.acceptList(ctx, verified)
 	}
 	if refusal := d.judgeUnsigned(why, verified); refusal != nil {
 		return refusal
@@ -142,7 +145,7 @@ func (d *decision) run(ctx context.Context) *Refusal {
 	case d.usesRecordedHashes():
 		return d.acceptRecorded()
 	case len(d.Sums.Bytes) > 0 && verified.Tier != fact.LockFile: // a lock vouches for its own hashes only
-		return d.acceptList(verified)
+		return d.acceptList(ctx, verified)
 	}
 	return d.acceptAnswers(verified)
 }
