@@ -93,7 +93,7 @@ func TestHelperIsBuiltFromSource(t *testing.T) {
 		same(
 			t,
 			"watched",
-			[]string{"/module/go.mod", "/module/go.sum", "/module/tools/tfmirror", "/module/tools/internal"},
+			[]string{"/module/go.mod", "/module/go.sum", "/module/tools/internal", "/module/tools/tfmirror"},
 			ctx.Watched,
 		)
 		if build := ctx.Files[ctx.Dir+"/BUILD.bazel"]; !strings.Contains(build, `srcs = ["`+output+`"]`) {
@@ -130,7 +130,7 @@ func TestHelperOfRelease(t *testing.T) {
 			t.Fatal(err)
 		}
 		same(t, "repositories on "+host.Name, want, slices.Sorted(maps.Keys(repositories)))
-		if _, binary := repositories["tfmirror_host"].Attrs["platform"]; binary != (host.Arch == "amd64") {
+		if _, binary := repositories["tfmirror_host"].Attrs["url"]; binary != (host.Arch == "amd64") {
 			t.Errorf("%s: a binary is used: %v", host.Name, binary)
 		}
 	}

@@ -17,6 +17,7 @@ type Context struct {
 	Fetched  []string          // labels that path() was called for: their repositories are fetched
 	Exec     Exec              // plays the processes; nil: none may be started
 	Executed [][]string        // the argument lists of all processes
+	Environ  map[string]any    // the variables that were passed to the latest process
 
 	Members starlark.StringDict // fields and methods; a test may take some away
 }
@@ -89,6 +90,10 @@ func (c *Context) addCommon(host Host, environ map[string]any) {
 			argv = append(argv, Args{"": argument}.Text(""))
 		}
 		c.Executed = append(c.Executed, argv)
+		c.Environ = nil
+		if environment := a["environment"]; environment != nil {
+			c.Environ = ToGo(environment).(map[string]any)
+		}
 		if c.Exec == nil {
 			return nil, fmt.Errorf("no process may be started here: %s", strings.Join(argv, " "))
 		}

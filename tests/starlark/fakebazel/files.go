@@ -59,7 +59,7 @@ func (p filePath) Attr(name string) (starlark.Value, error) {
 			},
 		), nil
 	case "readdir":
-		return function(name, "", func(Args) (any, error) {
+		return function(name, "watch?", func(Args) (any, error) {
 			var list []any
 			for _, child := range children {
 				list = append(list, filePath{p.files, child})

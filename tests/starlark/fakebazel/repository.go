@@ -2,6 +2,7 @@ package fakebazel
 
 import (
 	"archive/zip"
+	"crypto/sha256"
 	"fmt"
 	"io"
 	"path"
@@ -30,8 +31,11 @@ func NewRepositoryContext(r Repository, host Host, environ map[string]any) *Repo
 	c.addCommon(host, environ)
 	c.Members["attr"] = ToStarlark(r.all)
 	c.Members["workspace_root"] = filePath{c.Files, "/ws"}
-	c.method("download", "url output sha256 allow_fail? auth?", func(a Args) (any, error) {
-		d := Download{SHA256: a.Text("sha256")}
+	c.method("download", "url output sha256? executable? allow_fail? auth?", func(a Args) (any, error) {
+		var d Download
+		if a["sha256"] != nil {
+			d.SHA256 = a.Text("sha256")
+		}
 		urls := a["url"]
 		if _, ok := urls.(starlark.String); ok {
 			urls = starlark.Tuple{urls}
@@ -49,7 +53,7 @@ func NewRepositoryContext(r Repository, host Host, environ map[string]any) *Repo
 		} else if a["allow_fail"] == nil {
 			return nil, fmt.Errorf("download failed: %s", strings.Join(d.URLs, " "))
 		}
-		return Struct{"success": success}, nil
+		return Struct{"success": success, "sha256": fmt.Sprintf("%x", sha256.Sum256([]byte(content)))}, nil
 	})
 	c.method("extract", "archive output", func(a Args) (any, error) {
 		return nil, c.extract(path.Join(c.Dir, a.Text("archive")), path.Join(c.Dir, a.Text("output")))

@@ -3,24 +3,28 @@
     @tfmirror_host//:tfmirror    for the machine that Bazel runs on
     @tfmirror_toolchains//:all   for all platforms that there is one for
 
-A release has prebuilt ones. On other systems, and in git, the helper is built from source. Nothing is downloaded or
-built before something needs it.
+A release has prebuilt ones. On other systems, and in git, the helper is built from source, and with
+`tfmirror.cached` only once per repository cache. Nothing is downloaded or built before something needs it.
 """
 
 load("//tf/private:prebuilt.bzl", "PREBUILT")
 load("//tf/private/repositories:build_file.bzl", "constraint_values", "target_text", "toolchain")
 load("//tf/private/repositories:helper_repo.bzl", "binary_repo", "local_binary_repo", "source_repo")
 load("//tf/private/repositories:repo_metadata.bzl", "repo_metadata")
-load(":helper_tags.bzl", "local")
+load(":helper_tags.bzl", "cached", "local")
 
 visibility(["//tf/..."])
 
 # Bazel has Java's names of processors, and platforms have Go's.
 _ARCHITECTURES = {"aarch64": "arm64", "x86_64": "amd64"}
 
-_NO_PLATFORM = """tfmirror.local: invalid platform "{}". Expected <os>_<arch>, such as "linux_amd64"."""
+_NO_PLATFORM = """tfmirror.{}: invalid platform "{}". Expected <os>_<arch>, such as "linux_amd64"."""
 
 _LOCAL_TWICE = """tfmirror.local names two binaries for {}: {} and {}. Keep one."""
+
+_CACHED_TWICE = "MODULE.bazel has more than one tfmirror.cached tag. Run tools/install of rules_tf_mirror again, which keeps one."
+
+_NO_CHECKSUM = """tfmirror.cached: invalid checksum "{}". Expected 64 hexadecimal digits. Run tools/install of rules_tf_mirror again."""
 
 def host_platform(os):
     """The platform of this machine, such as `linux_amd64`. `os` is that of a context."""
@@ -33,33 +37,63 @@ def _local_binaries(modules, host):
     for module in modules:
         for tag in module.tags.local if module.is_root else []:
             if tag.platform != host and not constraint_values(tag.platform):
-                fail(_NO_PLATFORM.format(tag.platform))
+                fail(_NO_PLATFORM.format("local", tag.platform))
             if tag.platform in binaries:
                 fail(_LOCAL_TWICE.format(tag.platform, binaries[tag.platform]["binary"], tag.binary))
             binaries[tag.platform] = {"binary": tag.binary}
     return binaries
 
+def _cached_tag(modules, host):
+    """The root module's `cached` tag, or None."""
+    tags = [tag for module in modules if module.is_root for tag in module.tags.cached]
+    if not tags:
+        return None
+    if len(tags) > 1:
+        fail(_CACHED_TWICE)
+    tag = tags[0]
+    for platform in tag.sha256:
+        if platform != host and not constraint_values(platform):
+            fail(_NO_PLATFORM.format("cached", platform))
+    for checksum in [tag.sources] + tag.sha256.values():
+        if len(checksum) != 64 or checksum.strip("0123456789abcdef"):
+            fail(_NO_CHECKSUM.format(checksum))
+    return tag
+
+def _compiled_helpers(tag, host):
+    """The attributes of `source_repo` for each platform that a `cached` tag records, and for the host."""
+    if not tag:
+        return {host: {}}
+    helpers = {host: {"sources": tag.sources}}
+    for platform, sha256 in tag.sha256.items():
+        url = "{}/tfmirror-{}-{}".format(tag.url, platform, sha256[:12]) if tag.url else ""
+        helpers[platform] = {"go": tag.go, "sha256": sha256, "sources": tag.sources, "url": url}
+    return helpers
+
 def _tfmirror_impl(module_ctx):
     host = host_platform(module_ctx.os)
     toolchains = {}
-    for platform, helper in (PREBUILT | _local_binaries(module_ctx.modules, host)).items():
+    compiled = _compiled_helpers(_cached_tag(module_ctx.modules, host), host)
+    for platform, helper in (compiled | PREBUILT | _local_binaries(module_ctx.modules, host)).items():
         name = "tfmirror_host" if platform == host else "tfmirror_" + platform
         if "binary" in helper:
             local_binary_repo(name = name, platform = platform, runs_here = platform == host, **helper)
-        else:
+        elif platform in PREBUILT:
             binary_repo(name = name, platform = platform, **helper)
-        toolchains[platform] = name
-    if host not in toolchains:
-        source_repo(name = "tfmirror_host")
+        else:
+            source_repo(name = name, platform = platform, **helper)
+
+        # The toolchain for all other platforms covers a host that Bazel has no name for.
+        if constraint_values(platform):
+            toolchains[platform] = name
     _toolchains_repo(name = "tfmirror_toolchains", helpers = toolchains)
     return module_ctx.extension_metadata(reproducible = True)
 
 tfmirror = module_extension(
     implementation = _tfmirror_impl,
     arch_dependent = True,
-    doc = "Provides the tfmirror helper. Use this extension only to supply your own binaries.",
+    doc = "Provides the tfmirror helper. `tools/install` writes its `cached` tag; `local` supplies your own binaries.",
     os_dependent = True,
-    tag_classes = {"local": local},
+    tag_classes = {"cached": cached, "local": local},
 )
 
 def helpers_build(helpers):

@@ -2,6 +2,26 @@
 
 visibility(["//tf/..."])
 
+cached = tag_class(
+    attrs = {
+        "go": attr.string(
+            doc = "The version of Go that built the helpers, such as `go1.26.8`. Only this version can fill the cache.",
+            mandatory = True,
+        ),
+        "sha256": attr.string_dict(
+            doc = "The checksum of the helper for each platform. On other platforms, every new output base compiles the helper.",
+            mandatory = True,
+        ),
+        "sources": attr.string(
+            doc = "The digest of the helper's sources. If the module has other sources, the checksums are ignored.",
+            mandatory = True,
+        ),
+        "url": attr.string(doc = "The URL of a directory that hosts the helpers. Without it, a cache miss needs Go."),
+    },
+    doc = """Records the checksums of the helper, so that it is compiled once per repository cache. `tools/install` writes this tag.
+Root module only. A release's prebuilt helpers and `tfmirror.local` take precedence.""",
+)
+
 local = tag_class(
     attrs = {
         "binary": attr.label(

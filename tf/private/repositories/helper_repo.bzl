@@ -2,11 +2,10 @@
 
 load("//tf/private:netrc.bzl", "netrc_auth")
 load("//tf/private:run_helper.bzl", "environment_advice")
+load(":helper_cache.bzl", "SOURCES", "has_sources", "restore", "stamp", "store")
 load(":repo_metadata.bzl", "repo_metadata")
 
 visibility(["//tf/..."])
-
-_SOURCES = ["tools/tfmirror", "tools/internal"]
 
 _ARCHIVE = "tfmirror.tar.gz"
 
@@ -25,6 +24,24 @@ Expected an executable built for {platform}."""
 
 _NO_GO = """building tfmirror, the helper of rules_tf_mirror, needs Go {version} or newer on PATH.
 Install it from https://go.dev/dl/ and run the command again. Or supply a binary with tfmirror.local."""
+
+_NO_GO_TO_CACHE = """tfmirror, the helper of rules_tf_mirror, is not in the repository cache{hosted}, and there is no go on PATH.
+Expected sha256 {sha256} for {platform}.
+Restore the cache, or install {go} from https://go.dev/dl/ and run the command again to fill it."""
+
+_NOT_CACHED = "tfmirror, the helper of rules_tf_mirror, is compiled in every new output base instead of being cached: {}"
+
+_OTHER_SOURCES = """the sources of rules_tf_mirror differ from those that tfmirror.cached in MODULE.bazel records.
+Run tools/install of rules_tf_mirror again. If you override or patch the module on purpose, remove that tag."""
+
+_OTHER_PLATFORM = """tfmirror.cached in MODULE.bazel has no checksum for {0}.
+Run tools/install of rules_tf_mirror again with --platform={0}."""
+
+_OTHER_GO = """tfmirror.cached in MODULE.bazel records {expected}, and this machine has {found}.
+Install {expected}, or set GOTOOLCHAIN=auto to let Go download it."""
+
+_OTHER_CHECKSUM = """this build does not have the checksum that tfmirror.cached in MODULE.bazel records for {platform}, {sha256}.
+Run tools/install of rules_tf_mirror again, with an official release of Go and without GOEXPERIMENT."""
 
 _FAILED = """cannot build tfmirror, the helper of rules_tf_mirror, with {go}:
 
@@ -55,7 +72,10 @@ alias(
 # What `go build` gets besides the environment of the client, from which it has GOPROXY and the like.
 _ENVIRONMENT = {
     "CGO_ENABLED": "0",
+    "GOAMD64": "v1",
     "GOARCH": "",  # that of this machine
+    "GOARM64": "v8.0",
+    "GOFIPS140": "off",
     "GOFLAGS": "-mod=readonly",
     "GOOS": "",
     "GOTOOLCHAIN": "local",
@@ -126,39 +146,101 @@ def _scratch_caches(repository_ctx):
     caches = {name: str(repository_ctx.path("scratch/" + name)) for name in ["GOCACHE", "GOPATH"] if name not in repository_ctx.os.environ}
     return caches | {"GOFLAGS": _ENVIRONMENT["GOFLAGS"] + " -modcacherw"}
 
+def _go_environment(repository_ctx):
+    return _ENVIRONMENT | (_scratch_caches(repository_ctx) if environment_advice(repository_ctx) else {})
+
+def _go_setting(repository_ctx, go, name, environment):
+    """What `go env` prints for a name. Empty if it fails."""
+    result = repository_ctx.execute([go, "env", name], environment = environment)
+    return result.stdout.strip() if result.return_code == 0 else ""
+
+def _select_toolchain(repository_ctx, go):
+    """The environment in which `go` is the recorded version, if Go may switch to it and can. Otherwise that of the installed one."""
+    installed = _go_environment(repository_ctx)
+    recorded = installed | {"GOTOOLCHAIN": repository_ctx.attr.go}
+    setting = _go_setting(repository_ctx, go, "GOTOOLCHAIN", {name: value for name, value in installed.items() if name != "GOTOOLCHAIN"})
+    if setting.endswith("auto") and _go_setting(repository_ctx, go, "GOVERSION", recorded):
+        return recorded
+    return installed
+
+def _minimum_go(repository_ctx, root):
+    return repository_ctx.read(root.get_child("go.mod"), watch = "no").partition("\ngo ")[2].partition("\n")[0]
+
+def _compile(repository_ctx, root, go, environment, linker_flags):
+    attr = repository_ctx.attr
+    system, _, architecture = attr.platform.partition("_")
+    output = repository_ctx.path(_program(attr.platform))
+    repository_ctx.report_progress("Building tfmirror")
+    result = repository_ctx.execute(
+        [go, "build", "-trimpath", "-buildvcs=false", "-ldflags=" + linker_flags, "-o", output, "./tools/tfmirror"],
+        environment = environment | ({"GOARCH": architecture, "GOOS": system} if attr.sha256 else {}),
+        timeout = 1800,
+        working_directory = str(root),
+    )
+    if result.return_code != 0:
+        stderr = (result.stderr or result.stdout).strip()
+        failure = _FAILED.format(go = go, root = root, stderr = stderr, version = _minimum_go(repository_ctx, root))
+        fail("\n".join([failure] + environment_advice(repository_ctx, "GOPROXY")))
+
+def _compile_uncached(repository_ctx, root):
+    go = repository_ctx.which("go")
+    if not go:
+        fail(_NO_GO.format(version = _minimum_go(repository_ctx, root)))
+    _compile(repository_ctx, root, go, _go_environment(repository_ctx), "-s -w")
+
+def _compile_for_cache(repository_ctx, root):
+    attr = repository_ctx.attr
+    go = repository_ctx.which("go")
+    if not go:
+        hosted = " or at " + attr.url if attr.url else ""
+        fail(_NO_GO_TO_CACHE.format(go = attr.go, hosted = hosted, platform = attr.platform, sha256 = attr.sha256))
+    environment = _select_toolchain(repository_ctx, go)
+    _compile(repository_ctx, root, go, environment, "-s -w -buildid=" + stamp(attr))
+    found = _go_setting(repository_ctx, go, "GOVERSION", environment)
+    if found != attr.go:
+        _warn_not_cached(_OTHER_GO.format(expected = attr.go, found = found))
+    elif not store(repository_ctx, _program(attr.platform)):
+        _warn_not_cached(_OTHER_CHECKSUM.format(platform = attr.platform, sha256 = attr.sha256))
+
+def _warn_not_cached(reason):
+    print(_NOT_CACHED.format(reason))  # buildifier: disable=print
+
 def _source_repo_impl(repository_ctx):
+    attr = repository_ctx.attr
     go_mod = repository_ctx.path(Label("//:go.mod"))
     root = go_mod.dirname
 
     # No more than what is compiled: this module's other files change all the time while it is worked on.
     repository_ctx.watch(go_mod)
     repository_ctx.watch(root.get_child("go.sum"))
-    for directory in _SOURCES:
-        repository_ctx.watch_tree(root.get_child(*directory.split("/")))
+    for directory in SOURCES:
+        repository_ctx.watch_tree(root.get_child(directory))
 
-    version = repository_ctx.read(go_mod, watch = "no").partition("\ngo ")[2].partition("\n")[0]
-    go = repository_ctx.which("go")
-    if not go:
-        fail(_NO_GO.format(version = version))
-    program = _program(repository_ctx.os.name.lower())
-    advice = environment_advice(repository_ctx, "GOPROXY")
-    repository_ctx.report_progress("Building tfmirror")
-    result = repository_ctx.execute(
-        [go, "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", repository_ctx.path(program), "./tools/tfmirror"],
-        environment = _ENVIRONMENT | (_scratch_caches(repository_ctx) if advice else {}),
-        timeout = 1800,
-        working_directory = str(root),
-    )
+    program = _program(attr.platform)
+    if not attr.sources:
+        _compile_uncached(repository_ctx, root)
+    elif not attr.sha256:
+        _warn_not_cached(_OTHER_PLATFORM.format(attr.platform))
+        _compile_uncached(repository_ctx, root)
+    elif not has_sources(repository_ctx, root, attr.sources):
+        _warn_not_cached(_OTHER_SOURCES)
+        _compile_uncached(repository_ctx, root)
+    elif not restore(repository_ctx, program):
+        _compile_for_cache(repository_ctx, root)
     repository_ctx.delete("scratch")
-    if result.return_code != 0:
-        failure = _FAILED.format(go = go, root = root, stderr = (result.stderr or result.stdout).strip(), version = version)
-        fail("\n".join([failure] + advice))
 
-    # The result depends on the Go of this machine.
+    # The result can depend on the Go of this machine. Besides, Bazel does not verify what its cache of repository contents holds.
     return _finish(repository_ctx, program, reproducible = False)
 
 source_repo = repository_rule(
     implementation = _source_repo_impl,
-    doc = """The helper, built by `go build` from this module's own sources for the machine that Bazel runs on. With
-rules_go, every user's build would ask for Go's release index.""",
+    attrs = {
+        "go": attr.string(doc = "The version of Go that built the recorded helper."),
+        "platform": attr.string(mandatory = True, doc = "Without `sha256`, that of the machine that Bazel runs on."),
+        "sha256": attr.string(doc = "Of the recorded helper."),
+        "sources": attr.string(doc = "The digest of the sources of the recorded helper."),
+        "url": attr.string(doc = "Where the recorded helper is hosted."),
+    },
+    doc = """The helper that `tfmirror.cached` records, from the repository cache. Otherwise `go build` compiles it from this module's
+own sources. With rules_go, every user's build would ask for Go's release index.""",
 )
