@@ -1,0 +1,76 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"debug/buildinfo"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+)
+
+const helperPrefix = "tfmirror-"
+
+// helper is a build of tools/tfmirror.
+type helper struct {
+	platform  string
+	goVersion string // that has built it, which go.mod's toolchain line does not tell
+	binary    []byte
+}
+
+func (h helper) sha256() string { return fmt.Sprintf("%x", sha256.Sum256(h.binary)) }
+
+// name is the file that tf/private/extension/helper.bzl looks for below the URL.
+func (h helper) name() string { return helperPrefix + h.platform + "-" + h.sha256()[:12] }
+
+// compiler builds the helper for a platform from the sources in dir, which have the digest.
+type compiler func(ctx context.Context, dir, digest, platform string) (helper, error)
+
+// compileHelper uses the flags and variables of tf/private/repositories/helper_repo.bzl, so that Bazel reproduces its bytes.
+func compileHelper(ctx context.Context, dir, digest, platform string) (helper, error) {
+	system, architecture, _ := strings.Cut(platform, "_")
+	output := filepath.Join(dir, helperPrefix+platform)
+	build := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false",
+		"-ldflags=-s -w -buildid=tfmirror/"+digest+"/"+platform, "-o", output, "./tools/tfmirror")
+	build.Dir = dir
+	build.Env = append(build.Environ(), "GOOS="+system, "GOARCH="+architecture,
+		"CGO_ENABLED=0", "GOAMD64=v1", "GOARM64=v8.0", "GOFIPS140=off", "GOFLAGS=-mod=readonly", "GOWORK=off")
+	if log, err := build.CombinedOutput(); err != nil {
+		return helper{}, fmt.Errorf("compiling the helper for %s: %w\n%s", platform, err, bytes.TrimSpace(log))
+	}
+	binary, err := os.ReadFile(output)
+	if err != nil {
+		return helper{}, err
+	}
+	info, err := buildinfo.Read(bytes.NewReader(binary))
+	if err != nil {
+		return helper{}, err
+	}
+	return helper{platform: platform, goVersion: info.GoVersion, binary: binary}, nil
+}
+
+// compileHelpers builds from a copy of the sources, so that nothing but the archive's files gets into a helper.
+func compileHelpers(ctx context.Context, compile compiler, s sources, platforms []string, progress io.Writer) ([]helper, error) {
+	dir, err := os.MkdirTemp("", moduleName)
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	if err := os.CopyFS(dir, s.files); err != nil {
+		return nil, err
+	}
+	fmt.Fprintf(progress, "Compiling the helper for %s. The first run takes a few minutes.\n", strings.Join(platforms, ", "))
+	var helpers []helper
+	for _, platform := range platforms {
+		built, err := compile(ctx, dir, s.digest(), platform)
+		if err != nil {
+			return nil, err
+		}
+		helpers = append(helpers, built)
+	}
+	return helpers, nil
+}

@@ -1,0 +1,213 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/git"
+)
+
+// distribution is what a workspace gets of a checkout.
+type distribution struct {
+	archive archive
+	digest  string
+	helpers []helper
+	url     string // where the user hosts the archive and the helpers; empty if the archive is committed
+}
+
+func install(ctx context.Context, o options, compile compiler, log io.Writer) error {
+	w, err := readWorkspace(o.dir)
+	if err != nil {
+		return err
+	}
+	next, notes, err := configure(w, o)
+	if err != nil {
+		return err
+	}
+	d, err := distribute(ctx, w.module, o, compile, log)
+	if err != nil {
+		return err
+	}
+	w.module.setArchive(d.archiveURL(), d.archive.integrity())
+	w.module.setHelpers(d.helpers, d.digest, d.url)
+	ignoreNotes, err := unignore(ctx, w)
+	if err != nil {
+		return err
+	}
+	edited, err := w.outputs()
+	if err != nil {
+		return err
+	}
+	changed, err := write(o.dir, append(d.outputs(), edited...), log)
+	if err != nil {
+		return err
+	}
+	if !changed {
+		fmt.Fprintln(log, "The workspace is up to date. Nothing changed.")
+	}
+	for _, note := range slices.Concat(notes, ignoreNotes, checkoutNotes(ctx, o.checkout), d.notes(o.dir)) {
+		fmt.Fprintf(log, "\n%s\n", note)
+	}
+	fmt.Fprintf(log, "\nNext, run this and commit all new files:\n\n    cd %s\n    %s\n", shellWord(o.dir), next)
+	return nil
+}
+
+// configure makes the edits that do not depend on the checkout. It returns the user's next command, and notes.
+func configure(w workspace, o options) (next string, notes []string, err error) {
+	setBazelOptions(w.bazelrc)
+	setIgnored(w.gitignore)
+	support := setBazelVersion(w.bazelversion)
+	if support == withoutFacts {
+		notes = append(notes, "Bazel before 8.6 does not record providers in MODULE.bazel.lock. Consider "+bazel8+" in .bazelversion.")
+	}
+	if len(w.bazelversion.changes) > 0 && usesWorkspaceFile(w.dir) {
+		notes = append(notes, "Bazel 8 reads WORKSPACE only with --enable_workspace, and Bazel 9 not at all. If you still need that file, "+
+			"use "+bazel8+" in .bazelversion and add `common --enable_workspace` to .bazelrc.")
+	}
+
+	m := w.module
+	m.addDependency()
+	if m.hasForeignHub() {
+		notes = append(notes, "Other rules provide @"+hub+", so no tf.download was added. To switch, follow docs/migrating.md.")
+		return "bazel mod deps", notes, nil
+	}
+	isNew := len(m.downloads()) == 0
+	if isNew {
+		err = m.addTool(o)
+	} else {
+		err = m.updateTool(o)
+	}
+	if err != nil {
+		return "", nil, err
+	}
+
+	usesSync := m.mirrorJSON() != ""
+	if isNew || !usesSync { // otherwise sync has placed the lock target, perhaps in another package
+		w.top.addLockTarget(m.repository())
+	}
+	sync := w.top.addAlias(m.repository(), "sync")
+	w.top.addAlias(m.repository(), "roots")
+	if usesSync {
+		return "bazel run " + sync, notes, nil
+	}
+	return "bazel run " + cmp.Or(w.top.lockLabel(), sync), notes, nil
+}
+
+func usesWorkspaceFile(dir string) bool {
+	return fsutil.Load(filepath.Join(dir, "WORKSPACE"))+fsutil.Load(filepath.Join(dir, "WORKSPACE.bazel")) != ""
+}
+
+// distribute packs the checkout, and compiles the helper for the platforms of this run and of earlier ones.
+func distribute(ctx context.Context, m module, o options, compile compiler, log io.Writer) (d distribution, err error) {
+	s, err := readSources(os.DirFS(o.checkout))
+	if err != nil {
+		return d, fmt.Errorf("reading the checkout %s: %w", o.checkout, err)
+	}
+	d.digest = s.digest()
+	if d.archive, err = s.pack(); err != nil {
+		return d, err
+	}
+	platforms, url := m.recorded()
+	d.url = *cmp.Or(o.url, &url)
+	platforms = slices.Concat(platforms, o.platforms, []string{"linux_amd64", runtime.GOOS + "_" + runtime.GOARCH})
+	slices.Sort(platforms)
+	d.helpers, err = compileHelpers(ctx, compile, s, slices.Compact(platforms), log)
+	return d, err
+}
+
+// archiveURL need not exist for a committed archive: --distdir finds a file by the last element of its URL.
+func (d distribution) archiveURL() string {
+	return cmp.Or(d.url, "file:///distdir/"+archiveDir) + "/" + d.archive.name()
+}
+
+// outputs returns the files of archiveDir. Its own .gitignore and .gitattributes override the user's patterns, such as *.gz.
+func (d distribution) outputs() (outputs []output) {
+	add := func(name string, content []byte) {
+		outputs = append(outputs, output{name: path.Join(archiveDir, name), content: content})
+	}
+	ignored := "!*\n"
+	if d.url != "" {
+		ignored += archivePrefix + "*\n" + helperPrefix + "*\n"
+	}
+	add(".gitignore", []byte(ignored))
+	add(".gitattributes", []byte("* text eol=lf\n*"+archiveSuffix+" binary !eol !filter\n"))
+	add(".go-version", []byte(goRelease.FindString(d.helpers[0].goVersion)+"\n")) // for actions/setup-go
+	add(d.archive.name(), d.archive)
+	if d.url != "" {
+		for _, h := range d.helpers {
+			add(h.name(), h.binary)
+		}
+	}
+	return outputs
+}
+
+var goRelease = regexp.MustCompile(`\d+\.\d+(\.\d+|rc\d+)?`)
+
+func (d distribution) notes(dir string) (notes []string) {
+	if built := d.helpers[0].goVersion; built != "go"+goRelease.FindString(built) {
+		notes = append(notes, fmt.Sprintf("%q is not an official release of Go. Only the same build of Go can fill a repository cache.", built))
+	}
+	if d.url == "" {
+		return notes
+	}
+	upload := fmt.Sprintf("Upload these files to %s/ before you push. Git ignores them.\n", d.url)
+	upload += "\n    " + filepath.Join(dir, archiveDir, d.archive.name())
+	for _, h := range d.helpers {
+		upload += "\n    " + filepath.Join(dir, archiveDir, h.name())
+	}
+	return append(notes, upload)
+}
+
+// unignore adds exceptions to .gitignore for the files that CI needs.
+func unignore(ctx context.Context, w workspace) (notes []string, err error) {
+	const inArchiveDir = archiveDir + "/.gitignore"
+	needed := []string{".bazelversion", "MODULE.bazel", "MODULE.bazel.lock", w.top.name}
+	if w.module.mirrorJSON() == "//:providers.json" {
+		needed = append(needed, "providers.json")
+	}
+	ignored, err := ignoredByGit(ctx, w.dir, append(needed, inArchiveDir, ".bazelrc"))
+	if err != nil {
+		return nil, err
+	}
+	if ignored[inArchiveDir] {
+		w.gitignore.ensureLine("!/" + archiveDir + "/")
+	}
+	for _, name := range needed {
+		if ignored[name] {
+			w.gitignore.ensureLine("!/" + name)
+		}
+	}
+	if ignored[".bazelrc"] { // it may be ignored because it holds credentials
+		notes = append(notes, "Git ignores .bazelrc, but every clone needs its --distdir line. Move private settings to ~/.bazelrc, then run: "+
+			"git add --force .bazelrc")
+	}
+	return notes, nil
+}
+
+// checkoutNotes warns if no commit has the sources of the archive.
+func checkoutNotes(ctx context.Context, checkout string) []string {
+	status, err := git.Runner{Dir: checkout}.Run(ctx, "status", "--porcelain", "--", "go.mod", "go.sum", "MODULE.bazel", "tf", "tools")
+	if err != nil || status == "" { // a checkout need not have a .git
+		return nil
+	}
+	return []string{"The checkout of rules_tf_mirror has uncommitted changes. The archive includes them."}
+}
+
+var plainWord = regexp.MustCompile(`^[\w./-]+$`)
+
+func shellWord(text string) string {
+	if plainWord.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}

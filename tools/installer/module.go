@@ -1,0 +1,193 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/bazelbuild/buildtools/build"
+	"github.com/bazelbuild/buildtools/labels"
+
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+const moduleName = "rules_tf_mirror"
+
+// module is MODULE.bazel, followed by the files that it includes. New statements go to MODULE.bazel.
+type module []starlark
+
+func readModule(dir string) (module, error) {
+	var m module
+	for names := []string{"MODULE.bazel"}; len(m) < len(names); {
+		file, err := readStarlark(dir, names[len(m)])
+		if err != nil {
+			return nil, err
+		}
+		m = append(m, file)
+		for _, include := range (module{file}).calls("include") {
+			label := labels.Parse(stringValue(include.argument(0, "label")))
+			name := path.Join(label.Package, label.Target)
+			if !filepath.IsLocal(name) || !fsutil.IsRegular(filepath.Join(dir, name)) {
+				return nil, fmt.Errorf("%s includes %q, which is not a file of the workspace", file.name, name)
+			}
+			if !slices.Contains(names, name) {
+				names = append(names, name)
+			}
+		}
+	}
+	if slices.ContainsFunc(m.calls("module"), func(c call) bool { return c.AttrString("name") == moduleName }) {
+		return nil, errors.New("the directory is a checkout of rules_tf_mirror. Pass the directory of your own workspace")
+	}
+	return m, nil
+}
+
+// calls returns the calls of some functions.
+func (m module) calls(functions ...string) (found []call) {
+	for _, file := range m {
+		for _, c := range file.calls() {
+			if slices.Contains(functions, c.Kind()) {
+				found = append(found, c)
+			}
+		}
+	}
+	return found
+}
+
+// dependencies returns the bazel_dep of this module, if there is one.
+func (m module) dependencies() []call {
+	return slices.DeleteFunc(m.calls("bazel_dep"), func(c call) bool { return c.AttrString("name") != moduleName })
+}
+
+func (m module) overrides() []call {
+	all := m.calls("archive_override", "git_override", "local_path_override", "multiple_version_override", "single_version_override")
+	return slices.DeleteFunc(all, func(c call) bool { return c.AttrString("module_name") != moduleName })
+}
+
+// repository is the name under which the workspace sees this module, with "@".
+func (m module) repository() string {
+	for _, dependency := range m.dependencies() {
+		if name := dependency.AttrString("repo_name"); name != "" {
+			return "@" + name
+		}
+	}
+	return "@" + moduleName
+}
+
+func (m module) extensionsFile() string { return m.repository() + "//tf:extensions.bzl" }
+
+// usages returns the use_extension calls for one of this module's extensions.
+func (m module) usages(extension string) []call {
+	file := m.extensionsFile()
+	return slices.DeleteFunc(m.calls("use_extension"), func(c call) bool {
+		return stringValue(c.argument(0, "extension_bzl_file")) != file || stringValue(c.argument(1, "extension_name")) != extension
+	})
+}
+
+// tags returns the tags of a class, whatever variables name the extension.
+func (m module) tags(extension, class string) (tags []call) {
+	for _, usage := range m.usages(extension) {
+		tags = append(tags, module{usage.file}.calls(usage.variable+"."+class)...)
+	}
+	return tags
+}
+
+// addTag appends a tag, to the file that already uses the extension if there is one. It returns that file and the variable.
+func (m module) addTag(extension, preferredVariable, tag string) (starlark, string) {
+	if usages := m.usages(extension); len(usages) > 0 && usages[0].variable != "" {
+		usage := usages[0]
+		usage.file.addParagraph(usage.variable + "." + tag)
+		return usage.file, usage.variable
+	}
+	variable := m[0].freeVariable(preferredVariable)
+	m[0].addParagraph(fmt.Sprintf("%s = use_extension(%q, %q)\n%[1]s.%[4]s", variable, m.extensionsFile(), extension, tag))
+	return m[0], variable
+}
+
+// addDependency adds the bazel_dep and an override where they are missing. setArchive completes the override.
+func (m module) addDependency() {
+	if len(m.dependencies()) == 0 {
+		m[0].addParagraph(fmt.Sprintf("bazel_dep(name = %q)", moduleName))
+		m[0].changed("added the bazel_dep on %s", moduleName)
+	}
+	if len(m.overrides()) == 0 {
+		const comment = "# Written by tools/install of rules_tf_mirror. Run it again to upgrade.\n"
+		m[0].addParagraph(comment + fmt.Sprintf("archive_override(module_name = %q)", moduleName))
+	}
+}
+
+// setArchive makes an archive the source of the rules. An earlier override is replaced where it stands, and keeps its patches.
+func (m module) setArchive(url, integrity string) {
+	for len(m.overrides()) > 1 { // Bazel rejects this, but a merge can leave it
+		extra := m.overrides()[1]
+		extra.remove()
+		extra.file.changed("removed a second override of %s", moduleName)
+	}
+	override := m.overrides()[0]
+	change := "set the archive_override to " + path.Base(url)
+	if override.Kind() != "archive_override" {
+		change = "replaced the " + override.Kind() + " with an archive_override"
+	}
+	isChanged := override.rewrite(func(r *build.Rule) {
+		r.SetKind("archive_override")
+		for _, name := range r.AttrKeys() {
+			isKept := slices.Contains([]string{"module_name", "integrity", "urls"}, name) || strings.HasPrefix(name, "patch")
+			if !isKept {
+				r.DelAttr(name)
+			}
+		}
+		r.SetAttr("integrity", quoted(integrity))
+		r.SetAttr("urls", &build.ListExpr{List: []build.Expr{quoted(url)}})
+	})
+	if isChanged {
+		override.file.changed("%s", change)
+	}
+}
+
+// recorded returns the platforms and the URL of the previous run.
+func (m module) recorded() (platforms []string, url string) {
+	for _, tag := range m.tags("tfmirror", "cached") {
+		url = tag.AttrString("url")
+		if checksums, ok := tag.Attr("sha256").(*build.DictExpr); ok {
+			for _, entry := range checksums.List {
+				platforms = append(platforms, stringValue(entry.Key))
+			}
+		}
+	}
+	return slices.DeleteFunc(platforms, func(name string) bool { return !platformName.MatchString(name) }), url
+}
+
+// setHelpers writes the tfmirror.cached tag. The URL is empty unless the helpers are hosted.
+func (m module) setHelpers(helpers []helper, digest, url string) {
+	tags := func() []call { return m.tags("tfmirror", "cached") }
+	for len(tags()) > 1 {
+		extra := tags()[1]
+		extra.remove()
+		extra.file.changed("removed a second tfmirror.cached tag")
+	}
+	if len(tags()) == 0 {
+		m.addTag("tfmirror", "tfmirror", "cached()")
+	}
+	checksums := &build.DictExpr{ForceMultiLine: true}
+	var platforms []string
+	for _, h := range helpers {
+		checksums.List = append(checksums.List, &build.KeyValueExpr{Key: quoted(h.platform), Value: quoted(h.sha256())})
+		platforms = append(platforms, h.platform)
+	}
+	tag := tags()[0]
+	isChanged := tag.rewrite(func(r *build.Rule) {
+		r.SetAttr("go", quoted(helpers[0].goVersion))
+		r.SetAttr("sha256", checksums)
+		r.SetAttr("sources", quoted(digest))
+		if url == "" {
+			r.DelAttr("url")
+		} else {
+			r.SetAttr("url", quoted(url))
+		}
+	})
+	if isChanged {
+		tag.file.changed("recorded the helper's checksums for %s, built with %s", strings.Join(platforms, ", "), helpers[0].goVersion)
+	}
+}

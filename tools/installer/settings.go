@@ -1,0 +1,114 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"strings"
+
+	"github.com/hashicorp/go-version"
+
+	"rules_tf_mirror/tools/internal/support/git"
+)
+
+// The releases of Bazel that replace an unsupported one.
+const (
+	bazel8 = "8.7.0"
+	bazel9 = "9.0.1"
+)
+
+// bazelSupport is how well the rules work with a release of Bazel.
+type bazelSupport int
+
+const (
+	supported    bazelSupport = iota // or unknown, such as "latest"
+	withoutFacts                     // see "Bazel versions" in docs/start.md
+	needsBazel8
+	needsBazel9
+)
+
+// supportOf judges a line of .bazelversion by bazel_compatibility of MODULE.bazel.
+func supportOf(line string) bazelSupport {
+	release, err := version.NewVersion(strings.NewReplacer(".x", ".999", ".*", ".999").Replace(line))
+	if err != nil {
+		return supported
+	}
+	isBelow := func(limit string) bool { return release.Core().LessThan(version.Must(version.NewVersion(limit))) }
+	switch {
+	case isBelow("7.4.0"):
+		return needsBazel8
+	case isBelow("8.5.0"):
+		return withoutFacts
+	case isBelow("8.6.0"):
+		return needsBazel8
+	case isBelow("9.0.0"):
+		return supported
+	case isBelow("9.0.1"):
+		return needsBazel9
+	}
+	return supported
+}
+
+// setBazelVersion keeps a version that the rules accept. Bazelisk reads only the first line.
+func setBazelVersion(file *document) bazelSupport {
+	line, _, _ := strings.Cut(file.text, "\n")
+	old := strings.TrimSpace(line)
+	if old == "" {
+		file.text = bazel9 + "\n" + file.text
+		file.changed("pinned Bazel %s", bazel9)
+		return supported
+	}
+	support := supportOf(old)
+	if replacement, ok := map[bazelSupport]string{needsBazel8: bazel8, needsBazel9: bazel9}[support]; ok {
+		file.text = strings.Replace(file.text, old, replacement, 1)
+		file.changed("changed Bazel %s, which the rules do not support, to %s", old, replacement)
+	}
+	return support
+}
+
+// setBazelOptions relies on Bazel to resolve a relative --distdir from the top of the workspace.
+func setBazelOptions(file *document) {
+	file.ensureLine("common --distdir=" + archiveDir)
+	if !strings.Contains(file.text, "--test_output") {
+		file.ensureLine("test --test_output=errors")
+	}
+}
+
+// setIgnored keeps outputs, states and plans out of Git.
+func setIgnored(file *document) {
+	for _, pattern := range []string{"/bazel-*", ".terraform/", "*.tfstate*", "*.tfplan"} {
+		file.ensureLine(pattern)
+	}
+}
+
+// ignoredByGit returns those of the names that Git would not add. The directory need not be in a repository yet.
+func ignoredByGit(ctx context.Context, dir string, names []string) (map[string]bool, error) {
+	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
+		return nil, nil
+	}
+	if _, err := exec.LookPath("git"); err != nil {
+		return nil, nil
+	}
+	runner := git.Runner{Dir: dir}
+	if _, err := runner.Run(ctx, "rev-parse", "--show-toplevel"); err != nil {
+		empty, err := os.MkdirTemp("", moduleName)
+		if err != nil {
+			return nil, err
+		}
+		defer os.RemoveAll(empty)
+		if _, err := (git.Runner{Dir: empty}).Run(ctx, "init", "--bare"); err != nil {
+			return nil, err
+		}
+		runner.Flags = []string{"--git-dir=" + empty, "--work-tree=."}
+	}
+	output, err := runner.Run(ctx, append([]string{"check-ignore", "--"}, names...)...)
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == 1 { // none is ignored
+		return nil, nil
+	}
+	ignored := map[string]bool{}
+	for line := range strings.Lines(output) {
+		ignored[strings.TrimSpace(line)] = true
+	}
+	return ignored, err
+}

@@ -1,0 +1,113 @@
+package main
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/bazelbuild/buildtools/build"
+
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+const (
+	lockRule   = "tf_providers_lock"
+	lockTarget = "providers_lock"
+)
+
+// The tag keeps an alias out of `bazel test //...`, like the target that it names.
+const aliasText = `alias(
+    name = %q,
+    actual = %q,
+    tags = ["manual"],
+)`
+
+// topPackage is the top-level BUILD file of a workspace.
+type topPackage struct {
+	starlark
+	dir string
+}
+
+// readTopPackage prefers BUILD.bazel, as Bazel does.
+func readTopPackage(dir string) (topPackage, error) {
+	name := "BUILD.bazel"
+	if !fsutil.IsRegular(filepath.Join(dir, name)) && fsutil.IsRegular(filepath.Join(dir, "BUILD")) {
+		name = "BUILD"
+	}
+	file, err := readStarlark(dir, name)
+	return topPackage{file, dir}, err
+}
+
+// isFree reports whether a new target can have a name. It would hide a source file of that name.
+func (p topPackage) isFree(name string) bool {
+	isTaken := fsutil.IsRegular(filepath.Join(p.dir, name))
+	for _, statement := range p.statements() {
+		build.Walk(statement, func(expression build.Expr, _ []build.Expr) {
+			// Any mention counts, since outputs, loops and macros declare targets too.
+			isTaken = isTaken || stringValue(expression) == name
+		})
+	}
+	return !isTaken
+}
+
+// addAlias declares //:name for a target of the rules if the name is free. It returns the shortest label of that target.
+func (p topPackage) addAlias(repository, name string) string {
+	actual := repository + "//tf:" + name
+	if p.isFree(name) {
+		p.addParagraph(fmt.Sprintf(aliasText, name, actual))
+		p.changed("added //:%s", name)
+	}
+	for _, c := range p.calls() {
+		if c.Kind() == "alias" && c.AttrString("actual") == actual {
+			return "//:" + c.AttrString("name")
+		}
+	}
+	return actual
+}
+
+// lockLabel returns the label of the lock target, or "" if the file has none.
+func (p topPackage) lockLabel() string {
+	for _, c := range p.calls() {
+		if c.Kind() == lockRule {
+			return "//:" + c.AttrString("name")
+		}
+	}
+	return ""
+}
+
+// addLockTarget serves those who list their providers in MODULE.bazel and never run sync.
+func (p topPackage) addLockTarget(repository string) {
+	if p.lockLabel() != "" || !p.isFree(lockTarget) {
+		return
+	}
+	if !slices.ContainsFunc(p.statements(), loadsLockRule) {
+		p.addLoad(fmt.Sprintf("load(%q, %q)\n", repository+"//tf:defs.bzl", lockRule))
+	}
+	p.addParagraph(fmt.Sprintf("%s(name = %q)", lockRule, lockTarget))
+	p.changed("added //:%s", lockTarget)
+}
+
+func loadsLockRule(statement build.Expr) bool {
+	load, ok := statement.(*build.LoadStmt)
+	return ok && slices.ContainsFunc(load.To, func(name *build.Ident) bool { return name.Name == lockRule })
+}
+
+// addLoad inserts a line before the first statement and its comments, but after a docstring or a header comment.
+func (p topPackage) addLoad(line string) {
+	for _, statement := range p.statements() {
+		switch statement.(type) {
+		case *build.CommentBlock, *build.StringExpr:
+			continue
+		case *build.LoadStmt:
+		default:
+			line += "\n"
+		}
+		start, _ := statement.Span()
+		if comments := statement.Comment().Before; len(comments) > 0 {
+			start = comments[0].Start
+		}
+		p.splice(start.Byte, start.Byte, line)
+		return
+	}
+	p.addParagraph(line[:len(line)-1])
+}
