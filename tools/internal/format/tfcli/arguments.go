@@ -14,7 +14,7 @@ import (
 
 // Flags of terraform and tofu that have a value, which may be the next argument. All others are switches.
 var (
-	inputFlags  = []string{"config", "exclude-file", "plugin-dir", "state", "target-file", "var-file"}
+	inputFlags  = []string{"config", "exclude-file", "plugin-dir", "policies", "state", "target-file", "var-file"}
 	outputFlags = []string{"backup", "backup-out", "generate-config-out", "json-into", "junit-xml", "out", "state-out"}
 	valueFlags  = slices.Concat(inputFlags, outputFlags, []string{
 		"backend-config", "cloud-run", "deprecation", "exclude", "filter", "from-module", "id", "invoke", "lock-timeout", "lockfile",

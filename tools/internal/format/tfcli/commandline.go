@@ -10,7 +10,8 @@ import (
 
 // PlanningFlags are the flags that affect the content of a plan.
 var PlanningFlags = []string{
-	"destroy", "exclude", "exclude-file", "invoke", "refresh", "refresh-only", "replace", "target", "target-file", "var", "var-file",
+	"destroy", "exclude", "exclude-file", "invoke", "minimal-refresh", "refresh", "refresh-only", "replace", "target", "target-file",
+	"var", "var-file",
 }
 
 // TargetingFlags are the planning flags that limit a plan to a part of the configuration.
@@ -55,6 +56,14 @@ func (l CommandLine) File() string {
 // Only returns the flags with these names.
 func (l CommandLine) Only(names ...string) []Flag {
 	return slices.DeleteFunc(slices.Clone(l.Flags), func(f Flag) bool { return !slices.Contains(names, f.Name) })
+}
+
+// Value returns the value of the flag that wins. It is empty if there is none.
+func (l CommandLine) Value(name string) (value string) {
+	for _, f := range l.Only(name) {
+		value = f.Value
+	}
+	return value
 }
 
 // Has reports whether there is a flag with one of these names.
@@ -103,6 +112,16 @@ func (l CommandLine) Plans() bool {
 
 // PlansOrApplies is Plans, and also true for applying a plan file.
 func (l CommandLine) PlansOrApplies() bool { return l.Plans() || l.Command == "apply" }
+
+// Destroys reports whether the command plans to destroy.
+func (l CommandLine) Destroys() bool { return l.Command == "destroy" || l.Enabled("destroy") }
+
+// WritesState reports whether the command may write the state of the selected workspace.
+func (l CommandLine) WritesState() bool {
+	return slices.Contains([]string{
+		"apply", "destroy", "import", "refresh", "state mv", "state push", "state replace-provider", "state rm", "taint", "untaint",
+	}, l.Command)
+}
 
 // ManagesWorkspaces reports whether it is a `workspace` command.
 func (l CommandLine) ManagesWorkspaces() bool { return strings.HasPrefix(l.Command, "workspace") }

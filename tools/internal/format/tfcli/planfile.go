@@ -44,6 +44,8 @@ type PlanFile struct {
 	StateVersion string // of the state that it was made from
 	Prior        Prior
 	Losses       int // the objects that it destroys, replaces or forgets
+
+	stored State
 }
 
 // ReadPlan reads a plan file. Any other file gives the zero value.
@@ -80,7 +82,8 @@ func readPlan(archive *zip.Reader) PlanFile {
 	plan.Backend = Backend{Type: string(field(backend, 1)), Config: readSettings(field(field(backend, 2), 1))}
 	plan.Workspace = string(field(backend, 3))
 	plan.Flags = readFlags(message)
-	plan.StateVersion, plan.Prior = readPrior(archive)
+	plan.stored, plan.Prior = readPrior(archive)
+	plan.StateVersion = plan.stored.Version()
 	plan.Losses = readLosses(message)
 	return plan
 }
@@ -115,19 +118,24 @@ func readFlags(message []byte) (names []string) {
 
 // readPrior combines two files: tfstate has the lineage and the serial, but is refreshed, and tfstate-prev has the
 // stored content.
-func readPrior(archive *zip.Reader) (version string, prior Prior) {
+func readPrior(archive *zip.Reader) (stored State, prior Prior) {
 	read := func(name string) (s State) {
 		text, _ := fs.ReadFile(archive, name)
 		_ = json.Unmarshal(text, &s) // a missing one is empty
 		return s
 	}
 	refreshed := read("tfstate")
-	stored := read("tfstate-prev")
+	stored = read("tfstate-prev")
 	stored.Lineage = refreshed.Lineage
 	stored.Serial = refreshed.Serial
 	prior = stored.Prior()
 	prior.Objects = min(prior.Objects, refreshed.Prior().Objects) // a plan cannot lose what has been deleted outside terraform
-	return stored.Version(), prior
+	return stored, prior
+}
+
+// IsFrom reports whether the plan was made from a state, by the lineage and the serial that apply compares.
+func (p PlanFile) IsFrom(s State) bool {
+	return p.Readable && p.stored.Lineage == s.Lineage && p.stored.Serial == s.Serial
 }
 
 // LacksHashes reports whether the plan's lock file has providers, and no hashes.

@@ -7,12 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/digest"
 	"rules_tf_mirror/tools/internal/run/root/compat"
 	"rules_tf_mirror/tools/internal/run/root/install"
-	"rules_tf_mirror/tools/internal/run/root/plancheck"
 	"rules_tf_mirror/tools/internal/run/root/session"
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/run/root/workdir"
@@ -20,8 +18,8 @@ import (
 )
 
 var (
-	errForeignPlan = errors.New("the plan was not made in a staged tree")
-	errLostFlags   = errors.New("the last plan cannot be applied")
+	errNewerState = errors.New("the state has changed since planning")
+	errLostFlags  = errors.New("the last plan cannot be applied")
 )
 
 // lastPlan returns the plan that an apply without a plan file is about. It is nil if there is none.
@@ -47,23 +45,32 @@ func planToApply(t *target.Root, line tfcli.CommandLine) (p session.Plan) {
 	return p
 }
 
-// apply removes the last plan once anything is applied. A plan that fails stays, so that a retry does not apply another
-// one unseen.
+// apply removes the last plan once anything is applied. If it makes a plan of its own, that is the last plan from then on, and
+// counts as failed until it is applied.
 func apply(ctx context.Context, s *session.Session) (result session.Result, err error) {
-	release := slotOf(s.Target).Claim()
+	t := s.Target
+	release := slotOf(t).Claim()
 	line := s.Line
 	decision := savedplan.PlanAnew
-	if saved := lastPlan(s.Target, line); saved != nil {
+	if saved := lastPlan(t, line); saved != nil {
 		if decision, line, err = followPlan(ctx, s, saved); err != nil || decision == savedplan.ApplyNothing {
 			return result, err
 		}
+	} else if line.File() != "" {
+		markExtent(t, s.Plan.Prior.Extent(s.Plan.Losses))
 	}
-	result, err = runApply(ctx, s, line)
+	if line.Plans() {
+		if _, err := discardLastPlan(s, savedplan.FlagsOf(line, t.Checkout)); err != nil {
+			return result, err
+		}
+		release = slotOf(t).Claim()
+	}
+	result, err = runAdmitted(ctx, s, line)
 	if result.Code == 0 && err == nil {
 		return result, release()
 	}
 	if decision == savedplan.ApplySaved {
-		s.Target.Say("The plan is still saved. To make another one: bazel run %s -- plan", s.Target.Label)
+		t.Say("The plan was not applied, or only in part. To make another one: bazel run %s -- plan", t.Label)
 	}
 	return result, err
 }
@@ -87,6 +94,9 @@ func followPlan(ctx context.Context, s *session.Session, saved *savedplan.Saved)
 		err = fmt.Errorf("%w. %s, and a new plan would lack %s.\n"+
 			"Pass them to apply, or plan again with what you want: bazel run %s -- plan",
 			errLostFlags, whyNot(situation, made), strings.Join(situation.Lost(), ", "), t.Label)
+	case savedplan.StopForReview:
+		err = fmt.Errorf("%w at %s, and a new plan could undo that change. Nothing was applied.\nReview a new plan: bazel run %s -- plan",
+			errNewerState, made, t.Label)
 	case savedplan.ApplyNothing:
 		t.Say("Nothing to apply: the plan made at %s with %s has no changes.", made, saved.Flags)
 	case savedplan.PlanAsBefore:
@@ -95,6 +105,7 @@ func followPlan(ctx context.Context, s *session.Session, saved *savedplan.Saved)
 		err = confirm(ctx, s, saved, line)
 	case savedplan.ApplySaved:
 		t.Say("Applying the plan saved at %s.", made)
+		markExtent(t, saved.Extent())
 		line = line.Without(tfcli.PlanningFlags...)
 		line.Words = []string{saved.File}
 		err = confirm(ctx, s, saved, line)
@@ -107,6 +118,7 @@ func assess(ctx context.Context, s *session.Session, saved *savedplan.Saved) (si
 	checkout := s.Target.Checkout
 	situation = savedplan.Situation{
 		Planned: saved.Record, Flags: savedplan.FlagsOf(s.Line, checkout), Typed: savedplan.FlagsOf(s.Line.Typed(), checkout),
+		AutoApprove: s.Line.Enabled("auto-approve"),
 	}
 	if situation.Variables, err = shellVariables(s); err != nil {
 		return situation, err
@@ -123,8 +135,8 @@ func assess(ctx context.Context, s *session.Session, saved *savedplan.Saved) (si
 	if now.Files, err = filesDigest(s, saved.Paths); err != nil {
 		return situation, err
 	}
-	if saved.StateVersion != "" {
-		if now.StateVersion, err = stateVersion(ctx, s); err != nil {
+	if saved.KnownVersion() != "" {
+		if now.StateVersion, err = stateVersion(ctx, s, saved); err != nil {
 			return situation, err
 		}
 	}
@@ -145,44 +157,11 @@ func assess(ctx context.Context, s *session.Session, saved *savedplan.Saved) (si
 func whyNot(situation savedplan.Situation, made string) string {
 	switch outcome := situation.Planned.Outcome; {
 	case outcome == savedplan.Failed:
-		return "The plan started at " + made + " has failed"
+		return "The plan started at " + made + " has failed, or belongs to an apply that was declined or has failed"
 	case outcome == savedplan.Elsewhere:
 		return "The plan made at " + made + " was one of //tf:roots, or had -out or -state"
 	case situation.Change == savedplan.None:
 		return "The plan made at " + made + " had other flags"
 	}
 	return fmt.Sprintf("%s has changed since the plan was saved at %s", situation.Change, made)
-}
-
-// runApply runs apply. A plan file embeds its backend, whose local paths are relative to the directory of planning.
-func runApply(ctx context.Context, s *session.Session, line tfcli.CommandLine) (session.Result, error) {
-	if err := checkPlanState(ctx, s); err != nil {
-		return session.Result{}, err
-	}
-	switch file := tfcli.ReadPlan(line.File()); {
-	case line.File() == "":
-	case file.Readable:
-		if s.Backend.HasOverride() && !workdir.IsStagedPlan(file) {
-			return session.Result{}, fmt.Errorf("%w, so applying it would write the state to the wrong place.\n"+
-				"Apply it where it was made, or plan again: bazel run %s -- plan", errForeignPlan, s.Target.Label)
-		}
-	case s.Target.Tool == provider.OpenTofu && s.Backend.LocalState() != "": // the plan is encrypted
-		line = line.WithDefaults(tfcli.Option("state", s.Backend.LocalState()))
-	}
-	return runAdmitted(ctx, s, line)
-}
-
-// runAdmitted is the only way to run apply or destroy.
-func runAdmitted(ctx context.Context, s *session.Session, line tfcli.CommandLine) (session.Result, error) {
-	build := buildOf(s.Target, line.File())
-	line, checks, err := plancheck.Admit(ctx, s, line)
-	if err == nil { // afterwards, since Bazel may rebuild during a check or a prompt
-		err = checkBuild(s.Target, build)
-	}
-	if err != nil {
-		return session.Result{Checks: checks}, err
-	}
-	result, err := s.Run(ctx, line)
-	result.Checks = checks
-	return result, err
 }

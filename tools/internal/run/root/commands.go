@@ -11,6 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/root/backend"
 	"rules_tf_mirror/tools/internal/run/root/session"
+	"rules_tf_mirror/tools/internal/run/root/statefile"
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/support/process"
 )
@@ -57,6 +58,29 @@ func initByHand(ctx context.Context, t *target.Root, line tfcli.CommandLine) (co
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
 	return s.InitByHand(ctx)
+}
+
+// runOnStateFile runs or refuses a command with -state or -state-out, unless it is to run as usual.
+func runOnStateFile(ctx context.Context, t *target.Root, line tfcli.CommandLine) (code int, isDone bool, err error) {
+	if line.Command == "plan" { // it writes no state, and runCommand records how it ends
+		return 0, false, nil
+	}
+	s, err := session.Enter(ctx, t, session.Request{Line: line.Without("state", "state-out")})
+	if err != nil {
+		return 0, false, err
+	}
+	defer func() { err = errors.Join(err, s.Close()) }()
+	kind := s.Backend.Written().Type
+	switch statefile.Decide(statefile.Root{IsDeclared: t.IsDeclared(), IsLocal: kind == tfcli.Local}, line) {
+	case statefile.Isolate:
+		code, err = statefile.Run(ctx, s, line)
+		return code, true, err
+	case statefile.Refuse:
+		return 0, true, fmt.Errorf("%w: `%s` works on the %s backend of %s, so it cannot take -state or -state-out. Remove them, "+
+			"also from TF_CLI_ARGS*.\nThese commands can work on a state file: %s",
+			backend.ErrContradiction, line.Command, kind, t.Label, strings.Join(statefile.Commands, ", "))
+	}
+	return 0, false, nil
 }
 
 func manageWorkspaces(ctx context.Context, s *session.Session) (session.Result, error) {

@@ -114,7 +114,7 @@ func TestOutputOfRootInAfter(t *testing.T) {
 	p.ok("plan")
 	after(`"second"`)
 	p.prompts()
-	after(`"first"`)
+	p.ok("plan")
 	p.want(0, "1 added", "apply")
 	p.runfile("net.json", "unreadable")
 	p.unchanged()

@@ -55,64 +55,40 @@ func observeLocal(s *session.Session, arguments []string) savedplan.Local {
 	}
 }
 
-// plannedVersion returns the version of the state from which a plan file was made.
-func plannedVersion(ctx context.Context, s *session.Session, file string) (string, error) {
-	if plan := tfcli.ReadPlan(file); plan.Readable {
-		return plan.StateVersion, nil
-	}
-	return stateVersion(ctx, s)
-}
-
-func stateVersion(ctx context.Context, s *session.Session) (string, error) {
-	state, err := s.Backend.State(ctx)
-	return state.Version(), err
-}
-
-// plan saves the plan for apply, unless the user saves it elsewhere. A hosted backend makes a speculative plan: it
-// would queue a saved one, and refuses it for a workspace that is connected to version control.
+// plan saves the plan for apply, unless the user saves it elsewhere.
 func plan(ctx context.Context, s *session.Session) (session.Result, error) {
-	if err := plancheck.CheckBackend(s); err != nil {
-		return session.Result{}, err
-	}
 	record, err := beginRecord(s)
 	if err != nil {
 		return session.Result{}, err
 	}
-	line := s.Line
-	switch {
-	case line.Has("out", "state"):
-		record.Outcome = savedplan.Elsewhere
-		line = plancheck.WithPlanFile(s.Target, line)
-	case s.Backend.Current().IsHosted():
-		record.Outcome = savedplan.Speculative
-	default:
-		record.Outcome = savedplan.Changes
-		line = line.With(tfcli.Switch("detailed-exitcode"), tfcli.Option("out", scratchPlan(s.Target)))
-	}
-	result, err := s.Run(ctx, line)
-	if err != nil || result.Code != 0 && result.Code != tfcli.ExitChanges {
-		return result, err
-	}
-	if record.Outcome == savedplan.Changes && result.Code == 0 {
-		record.Outcome = savedplan.Empty
+	made, err := makePlan(ctx, s, s.Line, record)
+	if err != nil || made.Outcome == savedplan.Failed {
+		return made.Result, err
 	}
 	if !s.Line.Enabled("detailed-exitcode") {
-		result.Code = 0
+		made.Result.Code = 0
 	}
-	if err := noteBuild(s.Target, plancheck.PlanFile(line), record); err != nil {
-		return result, err
+	switch {
+	case s.Line.Has("out", "state"):
+		made.Outcome = savedplan.Elsewhere
+	case made.File == "": // also an empty one is made again, since the service has inputs of its own
+		made.Outcome = savedplan.Speculative
 	}
-	checks, err := plancheck.Run(ctx, s, plancheck.PlanFile(line))
-	if err != nil {
-		return result, err
+	if err := keep(s, made); err != nil { // also a blocked plan, for an apply that overrides the check
+		return made.Result, err
 	}
-	if err := keep(ctx, s, record); err != nil { // also a blocked plan, for an apply that overrides the check
-		return result, err
-	}
-	if record.Outcome == savedplan.Changes && checks.String() == "" { // otherwise apply needs an override
+	if made.Outcome == savedplan.Changes && made.Result.Checks.String() == "" { // otherwise apply needs an override
 		s.Target.Say("\nTo apply this plan: bazel run %s -- apply", s.Target.Label)
 	}
-	return result, plancheck.Blocked(checks)
+	return made.Result, plancheck.Blocked(made.Result.Checks)
+}
+
+// discardLastPlan comes before every new plan, so that the last one cannot pass for its result, however it ends.
+func discardLastPlan(s *session.Session, flags savedplan.Flags) (variables []string, err error) {
+	if variables, err = shellVariables(s); err != nil {
+		return nil, err
+	}
+	return variables, slotOf(s.Target).Begin(flags, variables...)
 }
 
 // beginRecord records what is known before planning.
@@ -125,34 +101,29 @@ func beginRecord(s *session.Session) (record savedplan.Record, err error) {
 	}
 	record.Local = observeLocal(s, arguments)
 	record.Paths = s.Dir.CheckoutPaths(s.Config.Paths)
-	if record.Variables, err = shellVariables(s); err != nil {
-		return record, err
-	}
-	return record, slotOf(s.Target).Begin(record.Flags) // again, since the init of a hosted backend selects the workspace
+	record.Variables, err = discardLastPlan(s, record.Flags) // again, since the init of a hosted backend selects the workspace
+	return record, err
 }
 
-// keep completes the record of a successful plan, and saves it if a later apply needs it.
-func keep(ctx context.Context, s *session.Session, record savedplan.Record) (err error) {
+// keep saves a successful plan if a later apply needs it.
+func keep(s *session.Session, made newPlan) (err error) {
 	slot := slotOf(s.Target)
-	if !record.IsWorthKeeping() {
+	if !made.IsWorthKeeping() {
 		return slot.Clear()
 	}
-	saved := savedplan.Saved{Record: record}
-	switch file := scratchPlan(s.Target); record.Outcome {
+	saved := savedplan.Saved{Record: made.Record}
+	switch made.Outcome {
 	case savedplan.Elsewhere: // apply takes only the flags and variables from it
+		saved.StateVersion = ""
 		return slot.Save(saved)
 	case savedplan.Changes:
-		saved.File = file
+		saved.File = made.File
 		saved.Destroys = s.Line.Enabled("destroy")
-		saved.Plan = digest.File(file)
+		saved.Plan = digest.File(made.File)
 	case savedplan.Speculative:
 		saved.Replay = s.Line.Only(tfcli.PlanningFlags...)
-	case savedplan.Empty:
-		if saved.StateVersion, err = plannedVersion(ctx, s, file); err != nil {
-			return err
-		}
 	}
-	if saved.Files, err = filesDigest(s, record.Paths); err != nil {
+	if saved.Files, err = filesDigest(s, made.Paths); err != nil {
 		return err
 	}
 	return slot.Save(saved)

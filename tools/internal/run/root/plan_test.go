@@ -114,9 +114,11 @@ func TestLegacyPlan(t *testing.T) {
 	}
 	p.must(os.Symlink(p.checkout+"/live/main.tf", work+"src/_main/live/main.tf"))
 	p.write(work+"plans/default.planned", "h1:UoJWayVIBscTHrbtRlD8z/uDgID7zmCn+LEXDESS83I=")
+	p.must(os.CopyFS(p.top+"/plans", os.DirFS(work+"plans")))
 	p.write("live/main.tf", counter+"\n")
 	p.prompts()
 	p.write("live/main.tf", counter)
+	p.must(os.CopyFS(work+"plans", os.DirFS(p.top+"/plans")))
 	p.want(0, "1 added", "apply")
 	p.unchanged()
 	p.wantStates("live/terraform.tfstate")

@@ -10,7 +10,9 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/rollout/step"
 	"rules_tf_mirror/tools/internal/run/root/plancheck"
+	"rules_tf_mirror/tools/internal/run/root/runner"
 	"rules_tf_mirror/tools/internal/run/root/session"
+	"rules_tf_mirror/tools/internal/run/root/statefile"
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/run/root/unsaved"
 	"rules_tf_mirror/tools/internal/run/savedplan"
@@ -46,6 +48,11 @@ func Run(ctx context.Context, in target.Invocation, args []string) (exitCode int
 	if line.Command == "init" {
 		return initByHand(ctx, t, line)
 	}
+	if statefile.IsNamed(line) {
+		if code, isDone, err := runOnStateFile(ctx, t, line); isDone || err != nil {
+			return code, err
+		}
+	}
 	return runCommand(ctx, t, line)
 }
 
@@ -62,6 +69,9 @@ func runCommand(ctx context.Context, t *target.Root, line tfcli.CommandLine) (ex
 		return 0, err
 	}
 	s, err := session.Open(ctx, t, request)
+	if errors.Is(err, runner.ErrVariables) && line.Command == "apply" { // its own plan has failed
+		return 0, errors.Join(err, slotOf(t).Begin(savedplan.FlagsOf(line, t.Checkout)))
+	}
 	if err != nil {
 		return 0, err
 	}
@@ -80,6 +90,8 @@ func runCommand(ctx context.Context, t *target.Root, line tfcli.CommandLine) (ex
 		result, err = apply(ctx, s)
 	case line.Command == "destroy":
 		result, err = runAdmitted(ctx, s, line)
+	case line.WritesState():
+		result, err = runWriter(ctx, s, line)
 	case line.ManagesWorkspaces():
 		result, err = manageWorkspaces(ctx, s)
 	default:

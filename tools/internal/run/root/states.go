@@ -61,7 +61,7 @@ func announce(s *session.Session, received upstream.Received) {
 	}
 }
 
-// hasOpaquePlan reports whether the user has named a plan file whose backend cannot be read. With a local backend, runApply
+// hasOpaquePlan reports whether the user has named a plan file whose backend cannot be read. With a local backend, bindPlan
 // names the state itself.
 func hasOpaquePlan(s *session.Session) bool {
 	file := s.Line.File()

@@ -58,7 +58,7 @@ func stepLine(t *target.Root, request step.Request) (line tfcli.CommandLine, err
 		step.Locate:       {"plan"},
 		step.Outputs:      {"output"},
 		step.Check:        {"output"},
-		step.Plan:         {"plan", "-detailed-exitcode"},
+		step.Plan:         {"plan"},
 		step.Apply:        {"apply", scratchPlan(t)},
 		step.PlanAndApply: {"apply", "-auto-approve"},
 	}[request.Action]

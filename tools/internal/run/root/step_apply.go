@@ -27,14 +27,14 @@ func applyStep(ctx context.Context, s *session.Session, request step.Request, no
 	if err := cmp.Or(written.RestoreArchives(s.Dir, request.Archives), ctx.Err()); err != nil {
 		return notStarted, err
 	}
-	result, err := runApply(ctx, s, s.Line)
+	result, err := runAdmitted(ctx, s, s.Line)
 	if err != nil || result.Code != 0 {
 		return failedStep(s, result, err)
 	}
 	return step.Response{Checks: result.Checks}, slotOf(s.Target).Clear()
 }
 
-func checkStep(ctx context.Context, s *session.Session, request step.Request, now savedplan.Record) (_ savedplan.Change, err error) {
+func checkStep(ctx context.Context, s *session.Session, request step.Request, now savedplan.Record) (savedplan.Change, error) {
 	planned := request.Record
 	if planned.IsOld() {
 		planned.State = s.Backend.AddressOfPlan(s.Plan.PlanFile)
@@ -42,9 +42,11 @@ func checkStep(ctx context.Context, s *session.Session, request step.Request, no
 	now.Watched = request.Watched
 	now.Kept = written.Sums(s.Dir, slices.Collect(maps.Keys(planned.Kept)))
 	if planned.StateVersion != "" {
-		if now.StateVersion, err = stateVersion(ctx, s); err != nil {
+		state, err := s.Backend.State(ctx)
+		if err != nil {
 			return savedplan.None, err
 		}
+		now.StateVersion = state.Version()
 	}
 	return savedplan.Check(planned, now), nil
 }

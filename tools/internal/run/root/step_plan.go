@@ -6,7 +6,6 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/rollout/step"
-	"rules_tf_mirror/tools/internal/run/root/plancheck"
 	"rules_tf_mirror/tools/internal/run/root/session"
 	"rules_tf_mirror/tools/internal/run/root/upstream"
 	"rules_tf_mirror/tools/internal/run/root/written"
@@ -18,9 +17,6 @@ import (
 func planStep(
 	ctx context.Context, s *session.Session, request step.Request, record savedplan.Record, missing error,
 ) (step.Response, error) {
-	if err := plancheck.CheckBackend(s); err != nil {
-		return step.Response{}, err
-	}
 	record.Outcome = savedplan.Empty
 	record.Flags = savedplan.FlagsOf(s.Line.Without("destroy"), s.Target.Checkout)
 	if request.Destroy {
@@ -35,83 +31,44 @@ func planStep(
 	if err := upstream.KeepVariables(s, request.Variables); err != nil {
 		return step.Response{}, err
 	}
-	plan := planToFile
-	if s.Backend.Current().IsHosted() {
-		plan = planSpeculatively
-	}
-	response, err := plan(ctx, s, request, record)
+	variables, err := discardLastPlan(s, record.Flags)
 	if err != nil {
-		return response, err
+		return step.Response{}, err
 	}
-	if file := tfcli.ReadPlan(scratchPlan(s.Target)); file.Readable {
-		response.Record.Prior = file.Prior
-	} else if state, err := s.Backend.State(ctx); err == nil { // the token of a hosted backend may lack the permission
-		response.Record.Prior = state.Prior()
+	made, err := makePlan(ctx, s, s.Line.Without("out"), record) // TF_CLI_ARGS_plan would name one file for all roots
+	if err != nil || made.Outcome == savedplan.Failed {
+		return failedStep(s, made.Result, err)
 	}
-	variables, err := shellVariables(s)
+	response, err := respond(ctx, s, request, made)
 	if err != nil {
 		return response, err
 	}
 	// This plan supersedes the target's own.
-	return response, keep(ctx, s, savedplan.Record{Outcome: savedplan.Elsewhere, Flags: record.Flags, Variables: variables})
+	return response, keep(s, newPlan{Record: savedplan.Record{Outcome: savedplan.Elsewhere, Flags: record.Flags, Variables: variables}})
 }
 
-// runPlan runs plan with -detailed-exitcode.
-func runPlan(ctx context.Context, s *session.Session, line tfcli.CommandLine, record savedplan.Record) (step.Response, error) {
-	result, err := s.Run(ctx, line)
-	changes := result.Code == tfcli.ExitChanges
-	if err != nil || result.Code != 0 && !changes {
-		return failedStep(s, result, err)
+// respond packs a plan, so that another process or machine can show and apply it.
+func respond(ctx context.Context, s *session.Session, request step.Request, made newPlan) (response step.Response, err error) {
+	response = step.Response{Changes: made.hasChanges(), Record: made.Record, Checks: made.Result.Checks}
+	if made.Outcome == savedplan.Changes { // terraform compares it
+		response.Record.StateVersion = ""
 	}
-	if changes {
-		record.Outcome = savedplan.Changes
-	}
-	return step.Response{Changes: changes, Record: record}, nil
-}
-
-func planSpeculatively(ctx context.Context, s *session.Session, request step.Request, record savedplan.Record) (step.Response, error) {
-	if request.WillApply() {
-		if version, err := stateVersion(ctx, s); err == nil { // the token may lack the permission
-			record.StateVersion = version
-		}
-	}
-	response, err := runPlan(ctx, s, s.Line, record)
-	if response.Changes {
-		response.Record.Outcome = savedplan.Speculative
-	}
-	return response, err
-}
-
-func planToFile(ctx context.Context, s *session.Session, request step.Request, record savedplan.Record) (step.Response, error) {
-	file := scratchPlan(s.Target)
-	response, err := runPlan(ctx, s, s.Line.With(tfcli.Option("out", file)), record)
-	if err != nil {
-		return response, err
+	if made.File == "" {
+		return response, nil
 	}
 	if state := tfcli.ReadState(s.Backend.LocalState()); state.Outputs != nil {
 		if response.Reading, err = readingOf(s, state); err != nil {
 			return response, err
 		}
 	}
-	if !response.Changes && request.WillApply() {
-		if response.Record.StateVersion, err = plannedVersion(ctx, s, file); err != nil {
-			return response, err
-		}
-	}
 	needsJSON := response.Changes || request.JSON || len(s.Target.PlanChecks) > 0
-	if !needsJSON { // show would start every provider again
+	if !needsJSON {
 		return response, nil
 	}
-	if response.Plan, err = os.ReadFile(file); err != nil {
+	if response.Plan, err = os.ReadFile(made.File); err != nil {
 		return response, err
 	}
-	if response.JSON, err = s.Planner.ShowPlan(ctx, file); err != nil {
-		return response, err
-	}
-	if err := noteBuild(s.Target, file, record); err != nil {
-		return response, err
-	}
-	if response.Checks, err = plancheck.RunOnJSON(ctx, s, response.JSON); err != nil {
+	if response.JSON, err = made.show(ctx, s); err != nil {
 		return response, err
 	}
 	if !response.Changes || !request.WillApply() || len(s.Config.Written) == 0 {

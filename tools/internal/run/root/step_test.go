@@ -81,7 +81,7 @@ func TestUpstreamOutputInFingerprint(t *testing.T) {
 	p.want(0, "first", "plan")
 	p.receive(`"second"`, false)
 	p.prompts()
-	p.receive(`"first"`, false)
+	p.want(0, "second", "plan")
 	p.ok("apply")
 	p.Upstream[0].Variables["text"] = "later"
 	p.stops(upstream.ErrWaiting, "plan")

@@ -9,9 +9,10 @@ type Situation struct {
 
 	// Of the apply.
 
-	Flags     Flags
-	Typed     Flags // those of Flags that are not in TF_CLI_ARGS*
-	Variables []string
+	Flags       Flags
+	Typed       Flags // those of Flags that are not in TF_CLI_ARGS*
+	Variables   []string
+	AutoApprove bool
 }
 
 // Decision is what that apply does.
@@ -19,11 +20,12 @@ type Decision int
 
 // The decisions.
 const (
-	PlanAnew     Decision = iota // as terraform does, with the flags of the apply
-	ApplySaved                   // without planning
-	PlanAsBefore                 // with the flags of the speculative plan
-	ApplyNothing                 // the plan is empty
-	Stop                         // planning anew would lose flags or variables
+	PlanAnew      Decision = iota // as terraform does, with the flags of the apply
+	ApplySaved                    // without planning
+	PlanAsBefore                  // with the flags of the speculative plan
+	ApplyNothing                  // the plan is empty
+	Stop                          // planning anew would lose flags or variables
+	StopForReview                 // planning anew could undo someone else's change
 )
 
 // Lost names the plan's flags and variables that planning anew would lack.
@@ -32,31 +34,56 @@ func (s Situation) Lost() []string {
 	return slices.Concat(s.Planned.Flags.Except(s.Flags).Names(), slices.DeleteFunc(slices.Clone(s.Planned.Variables), isSet))
 }
 
-// Decide never replaces a plan with one that lacks its flags or variables, unless the user asks for that.
+// Decide never replaces a plan with one that lacks its flags or variables, unless the user asks for that. Nor does it let a new
+// plan undo someone else's change unseen.
 func Decide(s Situation) Decision {
-	if len(s.Typed) > 0 {
-		// -target or -refresh=false alone says nothing about the values.
-		dropsValues := s.Planned.Flags.Except(s.Flags).has(valueFlags...) && !s.Typed.has(valueFlags...)
-		if dropsValues && !s.Typed.has("destroy") {
-			return Stop
-		}
+	switch {
+	case len(s.Typed) > 0 && s.dropsValues():
+		return Stop
+	case len(s.Typed) > 0:
+		return PlanAnew
+	case len(s.Lost()) > 0:
+		return s.follow(Stop)
+	case s.needsReview():
+		return StopForReview
+	case s.addsFlags(), !s.hasPlanFile(): // planning anew loses nothing
 		return PlanAnew
 	}
-	losesSome := len(s.Lost()) > 0
-	addsFlags := len(s.Flags.Except(s.Planned.Flags)) > 0
-	switch isCurrent := s.Change == None; {
-	case addsFlags && !losesSome: // TF_CLI_ARGS_apply asks for another plan
-		return PlanAnew
-	case isCurrent && (s.Planned.Outcome == Changes || s.Planned.IsOld()):
+	return s.follow(PlanAnew)
+}
+
+// follow returns the decision that carries the last plan out, if it is current and has succeeded.
+func (s Situation) follow(otherwise Decision) Decision {
+	switch {
+	case s.Change != None:
+		return otherwise
+	case s.hasPlanFile():
 		return ApplySaved
-	case !losesSome:
-		return PlanAnew
-	case isCurrent && s.Planned.Outcome == Speculative:
+	case s.Planned.Outcome == Speculative:
 		return PlanAsBefore
-	case isCurrent && s.Planned.Outcome == Empty:
+	case s.Planned.Outcome == Empty:
 		return ApplyNothing
 	}
-	return Stop
+	return otherwise
+}
+
+func (s Situation) hasPlanFile() bool { return s.Planned.Outcome == Changes || s.Planned.IsOld() }
+
+// addsFlags reports whether TF_CLI_ARGS_apply asks for another plan.
+func (s Situation) addsFlags() bool { return len(s.Flags.Except(s.Planned.Flags)) > 0 }
+
+// dropsValues reports whether the typed flags say nothing about the values that the plan had, as -target alone does.
+func (s Situation) dropsValues() bool {
+	return s.Planned.Flags.Except(s.Flags).has(valueFlags...) && !s.Typed.has(valueFlags...) && !s.Typed.has("destroy")
+}
+
+// needsReview reports whether someone else's change of the state calls for a new plan that the user sees first.
+func (s Situation) needsReview() bool {
+	if s.Change != NewerState {
+		return false
+	}
+	isUnseen := s.AutoApprove && s.Planned.Outcome != Empty
+	return isUnseen || len(s.Planned.Flags) > 0
 }
 
 // IsWorthKeeping reports whether a successful plan matters to a later apply.

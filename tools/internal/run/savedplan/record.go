@@ -2,6 +2,8 @@
 package savedplan
 
 import (
+	"cmp"
+
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 )
@@ -13,7 +15,7 @@ type Outcome string
 const (
 	Changes     Outcome = "changes"
 	Empty       Outcome = "empty"
-	Failed      Outcome = "failed"      // or has not ended
+	Failed      Outcome = "failed"      // or has not ended; also the plan of an apply, until that succeeds
 	Elsewhere   Outcome = "elsewhere"   // the user has named the file for the plan or the state
 	Speculative Outcome = "speculative" // a hosted backend has saved no plan
 )
@@ -23,8 +25,9 @@ const (
 type Record struct {
 	Outcome      Outcome           `json:",omitempty"`
 	State        stateaddr.Address `json:",omitzero"`
-	StateVersion string            `json:",omitempty"` // for an empty plan; terraform compares that of any other
+	StateVersion string            `json:",omitempty"` // //tf:roots leaves that of a plan with changes to terraform
 	Prior        tfcli.Prior       `json:",omitzero"`
+	Losses       int               `json:",omitempty"` // the objects that it destroys, replaces or forgets, if that is known without its log
 	Flags        Flags             `json:",omitempty"`
 	Variables    []string          `json:",omitempty"` // the TF_VAR_* variables that gave it values
 	Env          string            `json:",omitempty"` // the env attribute
@@ -34,6 +37,12 @@ type Record struct {
 	Local
 	Upstream
 }
+
+// Extent tells whether the plan starts from an empty state, or loses all resources.
+func (r Record) Extent() tfcli.Extent { return r.Prior.Extent(r.Losses) }
+
+// KnownVersion returns the version that the state has unless someone else has changed it. It is empty if it is not recorded.
+func (r Record) KnownVersion() string { return cmp.Or(r.Written, r.StateVersion) }
 
 // IsOld reports whether commit 827ffa8 or an earlier one has written the record, which then lacks all but the inputs.
 func (r Record) IsOld() bool { return r.Outcome == "" }
@@ -48,6 +57,7 @@ type Local struct {
 	Files         string              `json:",omitempty"` // taken afterwards, since planning writes archives
 	Arguments     []string            `json:",omitempty"` // paths of the files that flags of `plan` named
 	Paths         map[string][]string `json:",omitempty"` // patterns by path below the workspace, of the files that expressions name
+	Written       string              `json:"-"`          // the version of the state that the root's own commands have written since
 	Tree          string              `json:"-"`          // all that commit d24c72c recorded
 }
 
@@ -71,6 +81,7 @@ const (
 	None          Change = ""
 	OtherState    Change = "The backend or workspace"
 	NewerState    Change = "The state"
+	OwnWrite      Change = "The state, which a command of this target has written,"
 	EnvAttribute  Change = "The env attribute"
 	Rebuilt       Change = "A tf_provider"
 	EarlierRoot   Change = "An upstream root"
@@ -86,8 +97,10 @@ func Check(planned, now Record) Change {
 	switch {
 	case planned.State.Differs(now.State):
 		return OtherState
-	case differsIfRecorded(planned.StateVersion, now.StateVersion):
+	case differsIfRecorded(planned.KnownVersion(), now.StateVersion):
 		return NewerState
+	case planned.Written != "":
+		return OwnWrite
 	case differsIfRecorded(planned.Env, now.Env):
 		return EnvAttribute
 	case differsIfRecorded(planned.Built, now.Built):

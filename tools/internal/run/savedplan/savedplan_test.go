@@ -37,6 +37,9 @@ func TestCheck(t *testing.T) {
 		"unknown address":   {func(_, now *Record) { now.State.Location = "" }, None},
 		"another account":   {func(_, now *Record) { now.Accounts = nil }, None},
 		"newer state":       {func(_, now *Record) { now.StateVersion = "l/2" }, NewerState},
+		"own write":         {func(planned, now *Record) { planned.Written, now.StateVersion = "l/2", "l/2" }, OwnWrite},
+		"own write undone":  {func(planned, _ *Record) { planned.Written = "l/1" }, OwnWrite},
+		"both have written": {func(planned, now *Record) { planned.Written, now.StateVersion = "l/2", "l/3" }, NewerState},
 		"env":               {func(_, now *Record) { now.Env = "2" }, EnvAttribute},
 		"outputs":           {func(_, now *Record) { now.Outputs = "2" }, EarlierRoot},
 		"earlier state":     {func(_, now *Record) { now.Earlier["net"] = "2" }, EarlierRoot},
@@ -95,8 +98,25 @@ func TestDecide(t *testing.T) {
 		{Speculative, current, "-target=a.b", "", false, PlanAsBefore},
 		{Speculative, stale, "-target=a.b", "", false, Stop},
 		{"", current, "", "", false, ApplySaved},
+		{Changes, stale, "-minimal-refresh", "", false, Stop},
+		{Changes, current, "", "-minimal-refresh", true, PlanAnew},
+		{Changes, current, "-policies=dir", "-policies other", true, ApplySaved},
+		{Failed, current, "-var=a=1", "-var=a=1", false, PlanAnew},
+		{Changes, OwnWrite, "", "-auto-approve", false, PlanAnew},
+		{Changes, OwnWrite, "-var=n=3", "", false, Stop},
+		{Empty, OwnWrite, "-var=n=3", "", false, Stop},
+		{Changes, NewerState, "", "", false, PlanAnew},
+		{Changes, NewerState, "", "-auto-approve", false, StopForReview},
+		{Changes, NewerState, "", "-auto-approve -var=a=1", false, StopForReview},
+		{Changes, NewerState, "", "-auto-approve -var=a=1", true, PlanAnew},
+		{Changes, NewerState, "-var=n=3", "", false, Stop},
+		{Changes, NewerState, "-var=a=1", "-var=a=1", false, StopForReview},
+		{Empty, NewerState, "", "-auto-approve", false, PlanAnew},
+		{Speculative, NewerState, "-target=a.b", "", false, Stop},
+		{"", NewerState, "", "-auto-approve", false, StopForReview},
 	} {
 		s := Situation{Planned: Record{Outcome: c.outcome, Flags: flags(t, c.plan)}, Change: c.change, Flags: flags(t, c.apply)}
+		s.AutoApprove = strings.Contains(c.apply, "-auto-approve")
 		if c.typed {
 			s.Typed = s.Flags
 		}

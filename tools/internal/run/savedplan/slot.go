@@ -17,6 +17,7 @@ const (
 	planSuffix    = ".tfplan"
 	destroySuffix = ".destroy.tfplan"
 	recordSuffix  = ".planned"
+	writtenSuffix = ".written" // has Local.Written; the record itself keeps its time, and the format of its release
 )
 
 // Slot holds the last plan of one target and workspace, with its record.
@@ -41,6 +42,8 @@ type Saved struct {
 	Made     time.Time
 	// Replay has the flags of a speculative plan with their values. The slot is as private as a plan file.
 	Replay []tfcli.Flag
+
+	text string // of the record
 }
 
 // recordFile is the format of a slot's record.
@@ -56,34 +59,53 @@ func (s Slot) Read() *Saved {
 		return nil
 	}
 	var content recordFile
-	if text := fsutil.Load(s.prefix + recordSuffix); strings.HasPrefix(text, "h1:") {
+	text := fsutil.Load(s.prefix + recordSuffix)
+	if strings.HasPrefix(text, "h1:") {
 		content.Tree = text
 	} else {
 		fsutil.LoadJSON(s.prefix+recordSuffix, &content) // a damaged record matches nothing
 	}
-	saved := &Saved{Record: content.Record, Made: info.ModTime(), Replay: content.Replay}
+	saved := &Saved{Record: content.Record, Made: info.ModTime(), Replay: content.Replay, text: text}
+	saved.Written = fsutil.Load(s.prefix + writtenSuffix)
 	for _, destroys := range []bool{false, true} {
 		if fsutil.Exists(s.path(destroys)) {
 			saved.File = s.path(destroys)
 			saved.Destroys = destroys
 		}
 	}
+	if saved.StateVersion == "" { // earlier releases have left these in the plan file
+		plan := tfcli.ReadPlan(saved.File)
+		saved.StateVersion = plan.StateVersion
+		saved.Prior = plan.Prior
+		saved.Losses = plan.Losses
+	}
 	return saved
 }
 
-// Begin discards the last plan before a new one is made. Until Save, the slot says that planning has failed. Only a
-// successful plan releases the flags of an earlier one.
-func (s Slot) Begin(flags Flags) error {
+// DependsOnState reports whether a change of the state matters to the next apply.
+func (s *Saved) DependsOnState() bool { return s.File != "" || s.StateVersion != "" }
+
+// NoteWrite makes a plan stale, because a command of its root has written a version of the state. It leaves a newer plan alone.
+func (s Slot) NoteWrite(plan *Saved, version string) error {
+	if fsutil.Load(s.prefix+recordSuffix) != plan.text {
+		return nil
+	}
+	return fsutil.Save(s.prefix+writtenSuffix, version)
+}
+
+// Begin discards the last plan before plan or apply makes a new one, with these flags and TF_VAR_* variables. Until Save or
+// Clear, the slot says that planning has failed. Only success releases the flags of an earlier plan.
+func (s Slot) Begin(flags Flags, variables ...string) error {
 	if !flags.Restrain() {
 		flags = nil
 	}
 	if last := s.Read(); last != nil {
 		flags = slices.Concat(last.Flags.Except(flags), flags)
 	}
-	if len(flags) == 0 {
+	if len(flags)+len(variables) == 0 {
 		return s.Clear()
 	}
-	return s.Save(Saved{Record: Record{Outcome: Failed, Flags: flags}})
+	return s.Save(Saved{Record: Record{Outcome: Failed, Flags: flags, Variables: variables}})
 }
 
 // Save replaces the slot's content. It copies the plan's File. If another run saves at the same time, the record may be
@@ -96,7 +118,7 @@ func (s Slot) Save(plan Saved) error {
 	if err := fsutil.Write(s.prefix+recordSuffix, text, 0o600); err != nil {
 		return err
 	}
-	if err := s.remove(planSuffix, destroySuffix); err != nil || plan.File == "" {
+	if err := s.remove(planSuffix, destroySuffix, writtenSuffix); err != nil || plan.File == "" {
 		return err
 	}
 	return copyPlan(plan.File, s.path(plan.Destroys))
@@ -135,7 +157,7 @@ func (s Slot) Claim() (release func() error) {
 }
 
 // Clear removes the plan and its record.
-func (s Slot) Clear() error { return s.remove(planSuffix, destroySuffix, recordSuffix) }
+func (s Slot) Clear() error { return s.remove(planSuffix, destroySuffix, recordSuffix, writtenSuffix) }
 
 func (s Slot) remove(suffixes ...string) error {
 	for _, suffix := range suffixes {

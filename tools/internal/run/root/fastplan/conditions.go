@@ -18,8 +18,8 @@ import (
 var knownFlags = map[string][]string{
 	"plan": {
 		"compact-warnings", "concise", "consolidate-errors", "consolidate-warnings", "deprecation", "destroy", "detailed-exitcode",
-		"exclude", "exclude-file", "generate-config-out", "input", "lock", "lock-timeout", "no-color", "out", "parallelism", "refresh",
-		"refresh-only", "replace", "show-sensitive", "target", "target-file", "var", "var-file",
+		"exclude", "exclude-file", "generate-config-out", "input", "lock", "lock-timeout", "minimal-refresh", "no-color", "out",
+		"parallelism", "refresh", "refresh-only", "replace", "show-sensitive", "target", "target-file", "var", "var-file",
 	},
 	"show": {"json", "no-color", "show-sensitive", "var", "var-file"},
 }

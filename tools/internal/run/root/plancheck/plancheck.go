@@ -1,5 +1,5 @@
-// Package plancheck runs the plan_checks of a root module. No verdict is ever stored for an apply to rely on: Admit runs the
-// present checks on the very file that is then applied.
+// Package plancheck runs the plan_checks of a root module. No verdict is ever stored for an apply to rely on: each apply runs the
+// present checks on the very file that it then applies.
 package plancheck
 
 import (
@@ -58,22 +58,6 @@ func CheckBackend(s *session.Session) error {
 	return fmt.Errorf("%w: %s has plan_checks, and HCP Terraform or the remote backend keeps its plans.\n"+
 		"Use that service's policies, and remove the attribute. An empty `# gazelle:tf_plan_checks` in its BUILD file makes sync do so",
 		ErrNoPlan, s.Target.Label)
-}
-
-// WithPlanFile makes a plan command write a file if checks need one.
-func WithPlanFile(t *target.Root, line tfcli.CommandLine) tfcli.CommandLine {
-	if len(t.PlanChecks) == 0 || PlanFile(line) != "" {
-		return line
-	}
-	return line.With(tfcli.Option("out", filepath.Join(t.Scratch, "unsaved.tfplan")))
-}
-
-// PlanFile returns the file that a plan command writes, if any.
-func PlanFile(line tfcli.CommandLine) (file string) {
-	for _, f := range line.Only("out") {
-		file = f.Value
-	}
-	return file
 }
 
 // Run runs all checks on a plan file. A check that crashes or cannot be started has failed.
