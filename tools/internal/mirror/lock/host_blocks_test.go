@@ -116,7 +116,8 @@ func (w *workspace) wantFetchable() {
 	w.must(err)
 	defer cache.Close()
 	report, err := fetch.Run(w.ctx, fetch.Options{
-		Request: &request, Source: w.source(&request), Target: cache, Jobs: 1, Step: func(string) {}, Progress: func(string, int64, int64) {},
+		Request: &request, Source: w.source(&request), Target: cache, Jobs: 1,
+		Step: func(string) {}, Progress: func(string, int64, int64) {},
 	})
 	w.must(err)
 	for _, row := range report.Rows {
@@ -187,7 +188,8 @@ func TestEditedArchiveBehindHostBlock(t *testing.T) {
 
 func TestRecordedHostBlockURLs(t *testing.T) {
 	t.Parallel()
-	for _, base := range []string{proxyBase, "http://127.0.0.1:5758/", "https://proxy.acme.dev:8443/", "https://cdn.example/" + login + "/"} {
+	bases := []string{proxyBase, "http://127.0.0.1:5758/", "https://proxy.acme.dev:8443/", "https://cdn.example/" + login + "/"}
+	for _, base := range bases {
 		w, p := withProxy(t)
 		w.run()
 		w.write(strings.ReplaceAll(w.read(w.lockfile()), "https://", base))

@@ -124,7 +124,8 @@ func checkContent(dir string, p fact.ModulePackage) error {
 	}
 	content, err := contentHash(dir)
 	if err == nil && content != p.Content {
-		err = errors.New("checksum mismatch: the archive does not have the recorded content. Restore MODULE.bazel.lock from version control")
+		err = errors.New("checksum mismatch: the archive does not have the recorded content. " +
+			"Restore MODULE.bazel.lock from version control")
 	}
 	return err
 }
