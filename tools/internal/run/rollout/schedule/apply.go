@@ -19,6 +19,8 @@ type Approval struct {
 	Confirm func(again bool) bool
 	// Unreviewed approves everything, including roots whose backend saves no plans.
 	Unreviewed bool
+	// Attended says that Confirm asks the user. Only then is a plan made again after someone else has changed its state.
+	Attended bool
 }
 
 // Apply applies the roots' plans in order. A plan that is made on the way needs another confirmation.
@@ -40,7 +42,7 @@ func (r *Rollout) Apply(ctx context.Context, approval Approval) error {
 		for _, root := range r.Roots {
 			root.approved = root.approved || needsApproval(root)
 		}
-		r.applyRound(ctx)
+		r.applyRound(ctx, approval)
 		r.markProvisional()
 	}
 	if slices.ContainsFunc(r.Roots, func(root *Root) bool { return !root.settled }) {
@@ -55,7 +57,7 @@ func (root *Root) isAbandoned() bool {
 }
 
 // applyRound takes each root as far as it can go without another confirmation.
-func (r *Rollout) applyRound(ctx context.Context) {
+func (r *Rollout) applyRound(ctx context.Context, approval Approval) {
 	open := slices.DeleteFunc(slices.Clone(r.Roots), func(root *Root) bool { return root.settled || root.isAbandoned() })
 	round := r.startRound(open)
 	defer round.stop()
@@ -67,7 +69,7 @@ func (r *Rollout) applyRound(ctx context.Context) {
 			if round.awaitPredecessors(root) {
 				slots <- struct{}{}
 				round.start(root)
-				log = round.advance(ctx, root)
+				log = round.advance(ctx, root, approval)
 				<-slots
 			}
 			round.finish(root, log)
@@ -99,7 +101,7 @@ func (r *round) awaitPredecessors(root *Root) bool {
 }
 
 // advance applies a root whose predecessors are settled, or plans it again if its plan is no longer current.
-func (r *round) advance(ctx context.Context, root *Root) (log string) {
+func (r *round) advance(ctx context.Context, root *Root, approval Approval) (log string) {
 	retry := root.retry
 	root.retry = never
 	switch {
@@ -115,6 +117,10 @@ func (r *round) advance(ctx context.Context, root *Root) (log string) {
 		return ""
 	}
 	log, change := r.execute(ctx, root)
+	if approval.Attended && root.isOvertaken(log) {
+		root.approved = false // even an equal plan may undo that change
+		change = savedplan.NewerState
+	}
 	if change == savedplan.None {
 		return log
 	}
@@ -125,6 +131,11 @@ func (r *round) advance(ctx context.Context, root *Root) (log string) {
 		root.set(summary.Failed, "its inputs keep changing; nothing was applied")
 	}
 	return log
+}
+
+// isOvertaken reports whether terraform has refused a plan without flags, because its state has changed. One with flags stays failed.
+func (root *Root) isOvertaken(log string) bool {
+	return root.Status == summary.Failed && tfcli.Log(log).RefusesStalePlan() && len(root.plan.Record.Flags) == 0
 }
 
 // execute applies an approved plan, or confirms an empty one, unless it is stale.
