@@ -11,7 +11,9 @@ import (
 // TestDeploy checks that the reviewed plan is applied to the right state. The subtests share a Bazel server.
 func TestDeploy(t *testing.T) {
 	m := newTestMonorepo(t)
-	m.run("827ffa8", testStoredFiles) // first: it checks every BUILD file
+	// These two come first: they check every BUILD file.
+	m.run("a532746", testStoredEnvironments)
+	m.run("827ffa8", testStoredFiles)
 	m.run("shared state", testSharedState)
 	m.run("data dependency", testDataDependency)
 	m.run("typos", testTypos)

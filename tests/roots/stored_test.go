@@ -13,9 +13,11 @@ import (
 	"strings"
 
 	"github.com/rogpeppe/go-internal/txtar"
+
+	"rules_tf_mirror/tests/testtools"
 )
 
-// storedVersion is the terraform that made the plans in testdata/827ffa8.txtar. No other version reads them.
+// storedVersion is the terraform that made the plans in testdata. No other version reads them.
 const storedVersion = "1.15.5"
 
 // storedRoots has the roots of that workspace with a saved plan, their states, and the value that the plan sets.
@@ -58,11 +60,14 @@ func toolDigest(m monorepo) string {
 	return fmt.Sprintf("%x", sha256.Sum256(text))
 }
 
-func restore(m monorepo) stored {
-	archive, err := txtar.ParseFile("testdata/827ffa8.txtar")
+// unpack writes the files that a commit has left.
+func (m monorepo) unpack(commit string) {
+	archive, err := txtar.ParseFile("testdata/" + commit + ".txtar")
 	m.must(err)
-	m.sh(0, "rm -rf .bazel-tf old old-plans")
-	local := strings.NewReplacer("WORKSPACE_DIR", m.Dir, "TOOL_DIGEST", toolDigest(m))
+	source, err := filepath.Abs("../..")
+	m.must(err)
+	local := strings.NewReplacer("WORKSPACE_DIR", m.Dir, "TOOL_DIGEST", toolDigest(m), "TOOL_FILE", testtools.Terraform(m.TB),
+		"SOURCE_DIR", source, "CACHE_DIR", m.top+"/expunged", "HOST_PLATFORM", platform)
 	for _, file := range archive.Files {
 		var name, encoding string
 		var mode fs.FileMode
@@ -73,22 +78,31 @@ func restore(m monorepo) stored {
 		case "line":
 			text = strings.TrimSuffix(text, "\n")
 		case "base64":
-			data, err := base64.StdEncoding.DecodeString(text)
+			data, err := base64.StdEncoding.DecodeString(string(file.Data))
 			m.must(err)
 			text = string(data)
 		}
 		m.write(name, text)
 		m.must(os.Chmod(m.Path(name), mode))
 	}
+}
+
+func restore(m monorepo) stored {
+	m.sh(0, "rm -rf .bazel-tf old old-plans")
+	m.unpack("827ffa8")
 	server := m.startHTTPStates()
 	server.put("prod", m.read("old/http.tfstate"))
 	return stored{m, server}
 }
 
-func restorePlans(m monorepo) stored {
+func (m monorepo) requireStoredVersion() {
 	if out, _ := m.sh(0, "terraform version"); !strings.HasPrefix(out, "Terraform v"+storedVersion+"\n") {
 		m.Skipf("the stored plan files need terraform %s", storedVersion)
 	}
+}
+
+func restorePlans(m monorepo) stored {
+	m.requireStoredVersion()
 	return restore(m)
 }
 
@@ -106,7 +120,7 @@ func (s stored) states() map[string]storedState {
 	states := map[string]storedState{}
 	files, _ := s.sh(0, "find . -name '*.tfstate'")
 	for _, file := range strings.Fields(files) {
-		if lineage := s.parseState(s.read(file)).Lineage; lineage != "" && !strings.Contains(s.read(file), `"backend"`) {
+		if lineage := s.parseState(s.read(file)).Lineage; lineage != "" && !strings.Contains(s.read(file), `"backend": {`) {
 			states[filepath.Clean(file)] = storedState{lineage, s.inputs(s.read(file))}
 		}
 	}
