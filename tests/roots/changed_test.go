@@ -51,6 +51,13 @@ tf_module(name = "module")
 	m.sh(0, "touch gen/src/a.py gen/src/b.py")
 	m.commit()
 
+	// Bazel would load the packages of a worktree, and fail for a file that only its branch has.
+	m.sh(0, "echo /.worktrees >> .git/info/exclude; git worktree add -q .worktrees/topic")
+	m.write(".worktrees/topic/c/user/BUILD.bazel", `load("//topic:defs.bzl", "stack")`)
+	out, _ := m.sh(0, "roots list")
+	m.equal([]bool{strings.Contains(out, "//c/user:tf"), strings.Contains(out, ".worktrees")}, []bool{true, false})
+	m.sh(0, "rm -rf .worktrees; git worktree prune")
+
 	m.sh(0, "rm -r gen/src/a.py c/linked")
 	m.replace("c/envs/names.bzl", `, "b"`, "")
 	r := m.changed()

@@ -33,14 +33,18 @@ func Find(file string) (repo *Repository, name string, err error) {
 	}
 }
 
-// WorkTree returns a runner for commands that list the files in an absolute directory of the working tree.
+// WorkTree returns a runner for commands that list the files in an absolute directory of the working tree. It starts no file system
+// monitor; older versions of git would take "false" for the name of one.
 func (r *Repository) WorkTree(dir string) Runner {
-	return Runner{Dir: dir, Flags: []string{"--git-dir", filepath.Join(r.Dir, ".git"), "--work-tree", r.Dir, "-c", "core.fsmonitor=false"}}
+	return Runner{Dir: dir, Flags: []string{"--git-dir", filepath.Join(r.Dir, ".git"), "--work-tree", r.Dir, "-c", "core.fsmonitor="}}
 }
+
+// NoFetch is the variable that keeps git from fetching missing objects.
+const NoFetch = "GIT_ALLOW_PROTOCOL=none"
 
 // Offline returns the repository with a git that fetches no missing objects.
 func (r Repository) Offline() *Repository {
-	r.Env = append(slices.Clip(r.Env), "GIT_ALLOW_PROTOCOL=none")
+	r.Env = append(slices.Clip(r.Env), NoFetch)
 	return &r
 }
 

@@ -22,6 +22,9 @@ type diff struct {
 	tracked []string
 	targets map[string]string // of symbolic links
 	links   []string          // the keys of targets, sorted
+
+	isOffline bool  // a partial clone has failed to fetch
+	unread    error // why before has lacked a file
 }
 
 // Statuses, as git prints them.
@@ -31,6 +34,9 @@ const (
 )
 
 func (d *diff) git(ctx context.Context, environ []string, args ...string) (string, error) {
+	if d.isOffline {
+		environ = append(slices.Clip(environ), git.NoFetch)
+	}
 	return git.Runner{Dir: d.top, Env: environ}.Run(ctx, args...)
 }
 
@@ -47,33 +53,25 @@ func readDiff(ctx context.Context, workspace, revision string) (*diff, error) {
 			revision, err)
 	}
 	d.base = strings.TrimSpace(d.base)
-	list := func(args ...string) []string {
-		var out string
-		if err == nil {
-			out, err = d.git(ctx, nil, args...)
-		}
-		return strings.FieldsFunc(out, func(r rune) bool { return r == 0 })
+	if err := d.compareTracked(ctx); err != nil {
+		return nil, err
 	}
-	for pair := range slices.Chunk(list("diff", "-z", "--name-status", "--no-renames", "--ignore-submodules=none", d.base, "--"), 2) {
-		d.status[path.Join(d.top, pair[1])] = pair[0]
+	untracked, err := d.git(ctx, nil, "ls-files", "-z", "--others", "--exclude-standard")
+	if err != nil {
+		return nil, err
 	}
-	for _, name := range list("ls-files", "-z", "--others", "--exclude-standard") {
+	for _, name := range splitNul(untracked) {
 		if file := path.Join(d.top, name); !isByproduct(file) {
 			d.status[file] = added
 		}
 	}
-	for _, entry := range list("ls-files", "-z", "--stage", "--recurse-submodules") {
-		_, name, _ := strings.Cut(entry, "\t")
-		file := path.Join(d.top, name)
-		d.tracked = append(d.tracked, file)
-		const symlinkMode = "120000"
-		if strings.HasPrefix(entry, symlinkMode) {
-			d.addLink(file)
-		}
+	if err := d.listTracked(ctx, d.top); err != nil {
+		return nil, err
 	}
+	d.prefetch(ctx, definitionFiles...)
 	d.dropGeneratedLocks(ctx)
 	d.changed, d.links = slices.Sorted(maps.Keys(d.status)), slices.Sorted(maps.Keys(d.targets))
-	return d, err
+	return d, nil
 }
 
 // isByproduct reports whether an untracked file is a convenience symlink of Bazel.
@@ -91,7 +89,7 @@ func (d *diff) addLink(file string) {
 	}
 }
 
-// before returns the text of a file in the base commit. It is empty if there is none.
+// before returns the text of a file in the base commit. It is empty if there is none, or if a partial clone lacks it.
 func (d *diff) before(ctx context.Context, file string) string {
 	switch d.status[file] {
 	case "":
@@ -99,12 +97,16 @@ func (d *diff) before(ctx context.Context, file string) string {
 	case added:
 		return ""
 	}
-	text, _ := d.git(ctx, nil, "cat-file", "blob", d.base+":"+relative(d.top, file))
+	text, err := d.git(ctx, nil, "cat-file", "blob", d.base+":"+relative(d.top, file))
+	if err != nil {
+		d.noteUnread(file, err)
+	}
 	return strings.TrimPrefix(text, byteOrderMark)
 }
 
 // export writes the files of the base commit to dir/tree.
 func (d *diff) export(ctx context.Context, dir string) error {
+	d.prefetch(ctx)
 	index := []string{"GIT_INDEX_FILE=" + filepath.Join(dir, "index"), "GIT_LFS_SKIP_SMUDGE=1"}
 	_, err := d.git(ctx, index, "read-tree", "--no-recurse-submodules", d.base)
 	if err == nil {

@@ -118,7 +118,7 @@ func (c *Change) Deleted(ctx context.Context, bazel *graph.Bazel, g *graph.Graph
 		former = slices.DeleteFunc(former, func(label string) bool { return slices.Contains(current, label) })
 	}
 	slices.Sort(former)
-	return slices.Compact(former), errBase
+	return slices.Compact(former), errors.Join(c.unread, errBase)
 }
 
 // formerRoots reads the affected BUILD files as the revision had them. It returns the roots with literal names, and

@@ -122,6 +122,9 @@ func (c *Change) compare(ctx context.Context, file string, read func(text string
 		return
 	}
 	old, now := read(c.before(ctx, file)), read(readText(file))
+	if c.unread != nil && !isFile(file) { // what it said is unknown
+		c.pins.all = cmp.Or(c.pins.all, c.describe(file))
+	}
 	for _, subject := range slices.AppendSeq(slices.Collect(maps.Keys(old)), maps.Keys(now)) {
 		slices.Sort(old[subject])
 		slices.Sort(now[subject])

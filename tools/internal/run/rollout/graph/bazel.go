@@ -24,6 +24,8 @@ type Bazel struct {
 	Startup    []string
 	BuildFlags []string
 	Stderr     io.Writer
+
+	DeletedPackages []string // queries do not see them
 }
 
 // FindBazel returns the Bazel that has built an executable. `bazel run` releases the server before it starts one.
@@ -89,6 +91,9 @@ func (b *Bazel) query(ctx context.Context, expression string) (rules []*Rule, er
 		cmd := b.command(ctx, "query", "--query_file="+file, "--output=streamed_jsonproto", "--order_output=no", "--implicit_deps",
 			"--tool_deps", "--noconsistent_labels", "--noproto:default_values", "--noproto:locations",
 			"--proto:output_rule_attrs="+queriedAttributes)
+		for some := range slices.Chunk(b.DeletedPackages, 200) { // the length of one argument is limited
+			cmd.Args = append(cmd.Args, "--deleted_packages="+strings.Join(some, ","))
+		}
 		cmd.Stdout, cmd.Stderr = &stdout, &stderr
 		return cmd.Run()
 	})

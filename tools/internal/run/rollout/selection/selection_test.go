@@ -1,6 +1,7 @@
 package selection
 
 import (
+	"errors"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/git"
 )
 
 // selectAll returns a selection with a root named tf in each package.
@@ -89,5 +91,55 @@ func TestReadersOfUnknownState(t *testing.T) {
 		if text := strings.Join(s.Warnings, ""); strings.Contains(text, "//app:tf") != isNamed || strings.Contains(text, "//kept:tf") {
 			t.Errorf("%s: %q", changed, text)
 		}
+	}
+}
+
+func TestUnusedTags(t *testing.T) {
+	for filters, want := range map[string]struct {
+		kept, warnings int
+		stopsDestroy   bool
+	}{
+		"-production":  {1, 0, false},
+		"-prod":        {2, 1, true},
+		"dev,-prod":    {1, 1, true},
+		"-manual":      {2, 0, false},
+		"manual":       {0, 1, false},
+		"-":            {2, 1, true},
+		"-dev,-manual": {1, 0, false},
+	} {
+		s := selectAll(t, nil, "//dev", "//production")
+		for _, label := range s.Labels {
+			rule := s.Graph.Rules[label]
+			rule.Attributes = append(rule.Attributes, graph.Attribute{Name: "tags", List: []string{graph.Package(label)}})
+		}
+		tags := strings.Split(filters, ",")
+		stops := errors.Is(s.CheckExclusions(tags), ErrUnknownTag)
+		if err := s.KeepTags(tags); err != nil || len(s.Labels) != want.kept || len(s.Warnings) != want.warnings || stops != want.stopsDestroy {
+			t.Errorf("%s: kept %q, warnings %q, stops %t, %v", filters, s.Labels, s.Warnings, stops, err)
+		}
+	}
+}
+
+func TestOtherCheckouts(t *testing.T) {
+	s := selectAll(t, map[string]string{
+		".gitignore": "/tmp/\n", "MODULE.bazel": "", "db/BUILD": "", "tmp/copy/MODULE.bazel": "", "example/MODULE.bazel": "",
+	})
+	run := git.Runner{Dir: s.workspace, Flags: []string{"-c", "user.name=a", "-c", "user.email=a"}}
+	for _, command := range []string{"init", "add .", "commit -m a", "worktree add tmp/topic", "clone . tmp/clone"} {
+		if _, err := run.Run(t.Context(), strings.Fields(command)...); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c := checkouts{workspace: s.workspace, patterns: []string{"//...", "-//tmp/topic/..."}}
+	if got := c.worktreePackages(t.Context()); !slices.Equal(got, []string{"tmp/topic/db"}) {
+		t.Errorf("deleted packages: %q", got)
+	}
+	own := []string{"//:tf", "//db:tf", "//example/db:tf", "//tmp/generated:tf"}
+	if got := c.dropRoots(t.Context(), append(slices.Clone(own), "//tmp/clone/db:tf", "//tmp/copy:tf")); !slices.Equal(got, own) {
+		t.Errorf("roots: %q", got)
+	}
+	c.patterns = []string{"//tmp/topic/db:all"}
+	if got := c.worktreePackages(t.Context()); got != nil {
+		t.Errorf("a pattern names the deleted packages %q", got)
 	}
 }

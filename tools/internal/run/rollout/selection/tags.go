@@ -1,12 +1,19 @@
 package selection
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/run/rollout/summary"
 )
+
+// excludeManual is Bazel's convention, which scripts pass whether or not a target has the tag.
+const excludeManual = "-manual"
+
+// ErrUnknownTag says that an excluding tag filter protects no root.
+var ErrUnknownTag = errors.New("--tags excludes a tag that no root module has")
 
 // KeepTags narrows the selection as Bazel's tag filters do: a root needs one of the plain tags, if there are any, and none
 // of those with a leading hyphen.
@@ -19,10 +26,10 @@ func (s *Selection) KeepTags(filters []string) error {
 		tag, excludes := strings.CutPrefix(filter, "-")
 		if excludes {
 			unwanted = append(unwanted, tag)
-			continue
+		} else {
+			wanted = append(wanted, tag)
 		}
-		wanted = append(wanted, tag)
-		if !slices.ContainsFunc(s.Graph.Roots, func(label string) bool { return s.hasTag(label, tag) }) {
+		if !s.isUsed(tag) && filter != excludeManual {
 			s.Warnings = append(s.Warnings, fmt.Sprintf("no root module that the patterns match has the tag %q", tag))
 		}
 	}
@@ -36,4 +43,27 @@ func (s *Selection) KeepTags(filters []string) error {
 
 func (s *Selection) hasTag(label string, tags ...string) bool {
 	return slices.ContainsFunc(s.Graph.Rules[label].Attribute("tags").List, func(tag string) bool { return slices.Contains(tags, tag) })
+}
+
+func (s *Selection) isUsed(tag string) bool {
+	return slices.ContainsFunc(s.Graph.Roots, func(label string) bool { return s.hasTag(label, tag) })
+}
+
+// CheckExclusions refuses an excluding filter that is probably misspelled. The selection must have all roots of the workspace.
+func (s *Selection) CheckExclusions(filters []string) error {
+	for _, filter := range filters {
+		tag, excludes := strings.CutPrefix(filter, "-")
+		if excludes && filter != excludeManual && !s.isUsed(tag) {
+			return fmt.Errorf("%w: %q. The roots have these tags: %q. Correct or remove it", ErrUnknownTag, tag, s.tags())
+		}
+	}
+	return nil
+}
+
+func (s *Selection) tags() (all []string) {
+	for _, label := range s.Graph.Roots {
+		all = append(all, s.Graph.Rules[label].Attribute("tags").List...)
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
 }

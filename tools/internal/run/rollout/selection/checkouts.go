@@ -1,0 +1,98 @@
+package selection
+
+import (
+	"cmp"
+	"context"
+	"io/fs"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/run/rollout/graph"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/git"
+)
+
+// checkouts finds the other checkouts in a workspace that Git ignores, such as the worktrees of an editor. Bazel takes their packages
+// for the workspace's own, and their roots have the same states as those. Directories are relative to the workspace, with slashes.
+type checkouts struct {
+	workspace string
+	patterns  []string // absolute; one that begins in such a checkout selects its roots
+}
+
+func (c checkouts) abs(dir string) string { return filepath.Join(c.workspace, filepath.FromSlash(dir)) }
+
+func (c checkouts) git(ctx context.Context, args ...string) (string, error) {
+	repo, _, err := git.Find(c.abs("MODULE.bazel"))
+	if repo == nil {
+		return "", cmp.Or(err, fs.ErrNotExist)
+	}
+	return repo.WorkTree(c.workspace).Run(ctx, args...)
+}
+
+func (c checkouts) isPassedOver(ctx context.Context, dir string) bool {
+	isNamed := slices.ContainsFunc(c.patterns, func(pattern string) bool {
+		return strings.HasPrefix(pattern, "//") && fsutil.IsWithin(dir, graph.Package(pattern))
+	})
+	if isNamed {
+		return false
+	}
+	// If Git ignores the whole workspace, as a repository in the home directory may, it says nothing about its parts.
+	return c.ignores(ctx, dir) && !c.ignores(ctx, ".")
+}
+
+func (c checkouts) ignores(ctx context.Context, dir string) bool {
+	_, err := c.git(ctx, "check-ignore", "--quiet", "--", "./"+dir)
+	return err == nil
+}
+
+var deletablePackage = regexp.MustCompile(`^[\w./@+=~ -]+$`)
+
+// worktreePackages returns the packages of the repository's other worktrees. Bazel must not even load them: they resolve labels in this
+// workspace, which may lack what their branch has.
+func (c checkouts) worktreePackages(ctx context.Context) (packages []string) {
+	list, _ := c.git(ctx, "worktree", "list", "--porcelain") // without Git there are none
+	for line := range strings.Lines(list) {
+		top, isPath := strings.CutPrefix(strings.TrimSpace(line), "worktree ")
+		if !isPath {
+			continue
+		}
+		dir := fsutil.Relative(fsutil.RealPath(c.workspace), fsutil.RealPath(top))
+		if dir != "." && filepath.IsLocal(dir) && c.isPassedOver(ctx, dir) {
+			packages = append(packages, c.packagesIn(dir)...)
+		}
+	}
+	return packages
+}
+
+func (c checkouts) packagesIn(dir string) (packages []string) {
+	_ = filepath.WalkDir(c.abs(dir), func(file string, entry fs.DirEntry, err error) error { // Bazel reports what is unreadable
+		if err != nil || entry.Name() != "BUILD" && entry.Name() != "BUILD.bazel" {
+			return nil
+		}
+		if pkg := fsutil.Relative(c.workspace, filepath.Dir(file)); deletablePackage.MatchString(pkg) {
+			packages = append(packages, pkg)
+		}
+		return nil
+	})
+	return packages
+}
+
+// dropRoots removes the roots of clones and copies. Their packages stay, since a root of this workspace may depend on one.
+func (c checkouts) dropRoots(ctx context.Context, labels []string) []string {
+	isForeign := map[string]bool{".": false}
+	var check func(dir string) bool
+	check = func(dir string) bool {
+		if _, isKnown := isForeign[dir]; !isKnown {
+			isForeign[dir] = check(path.Dir(dir)) || c.isTop(dir) && c.isPassedOver(ctx, dir)
+		}
+		return isForeign[dir]
+	}
+	return slices.DeleteFunc(labels, func(label string) bool { return check(path.Clean(graph.Package(label))) })
+}
+
+func (c checkouts) isTop(dir string) bool {
+	return fsutil.Exists(c.abs(dir+"/.git")) || fsutil.Exists(c.abs(dir+"/MODULE.bazel"))
+}
