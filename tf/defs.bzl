@@ -12,6 +12,7 @@
     tf_providers_lock(name = "providers_lock")  # in the top-level BUILD file
 """
 
+load("//tf/private/rules:archive_macro.bzl", _tf_module_archive = "tf_module_archive")
 load("//tf/private/rules:check_macros.bzl", _tf_check = "tf_check", _tf_provider = "tf_provider")
 load(
     "//tf/private/rules:mirror_macros.bzl",
@@ -32,6 +33,7 @@ load("//tf/private/rules:root_module_macro.bzl", _tf_root_module = "tf_root_modu
 
 tf_module = _tf_module
 tf_root_module = _tf_root_module
+tf_module_archive = _tf_module_archive
 tf_check = _tf_check
 tf_provider = _tf_provider
 rules_tf_toolchain = _rules_tf_toolchain

@@ -48,7 +48,7 @@ func TestReference(t *testing.T) {
 
 	doc, _ = readBzl(t, "tf/defs.bzl")
 	fmt.Fprintf(&page, "\n## Rules\n\n%s", doc)
-	for _, name := range []string{"module_macro", "root_module_macro", "check_macros", "mirror_macros"} {
+	for _, name := range []string{"module_macro", "root_module_macro", "archive_macro", "check_macros", "mirror_macros"} {
 		_, macros := readBzl(t, "tf/private/rules/"+name+".bzl")
 		writeMacros(&page, macros)
 	}

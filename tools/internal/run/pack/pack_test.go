@@ -1,0 +1,142 @@
+package pack
+
+import (
+	"archive/zip"
+	"bytes"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// newModule returns a module that calls a sibling, which reads a file of a generated directory.
+func newModule(t *testing.T) Module {
+	t.Helper()
+	dir := t.TempDir()
+	m := Module{Tool: provider.Terraform, Label: "//infra/app", Dir: "_main/infra/app", Files: map[string]string{}}
+	for name, text := range map[string]string{
+		"infra/app/main.tf": `module "net" { source = "../net" }
+output "text" { value = "${file("${path.module}/a.tftpl")} ${module.net.text}" }`,
+		"infra/app/a.tftpl":             "hello",
+		"infra/app/.terraform.lock.hcl": "",
+		"infra/net/main.tf":             `output "text" { value = file("${path.module}/../site/b.txt") }`,
+		"infra/site/b.txt":              "world",
+	} {
+		check(t, fsutil.Write(filepath.Join(dir, name), []byte(text), 0o644))
+		m.Files["_main/"+name] = filepath.Join(dir, name)
+	}
+	m.Files["_main/infra/site"] = filepath.Join(dir, "infra/site")
+	return m
+}
+
+func TestPlainToolsAcceptTheArchive(t *testing.T) {
+	t.Parallel()
+	for name, find := range map[string]func(testing.TB) string{"m.tar.gz": testtools.Terraform, "m.zip": testtools.Tofu} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			binary, archive := find(t), filepath.Join(t.TempDir(), name)
+			check(t, Write(newModule(t), archive))
+			plan := func(subdir, more string) (string, error) {
+				dir := t.TempDir()
+				text := `module "m" { source = "` + filepath.ToSlash(archive) + subdir + "\" }\n" + more
+				check(t, fsutil.Write(filepath.Join(dir, "main.tf"), []byte(text), 0o644))
+				if out, err := exec.CommandContext(t.Context(), binary, "-chdir="+dir, "init").CombinedOutput(); err != nil {
+					t.Fatalf("init: %v\n%s", err, out)
+				}
+				out, err := exec.CommandContext(t.Context(), binary, "-chdir="+dir, "plan", "-no-color").CombinedOutput()
+				return string(out), err
+			}
+			if out, err := plan("//infra/app", `output "o" { value = module.m.text }`); err != nil || !strings.Contains(out, `"hello world"`) {
+				t.Errorf("plan: %v\n%s", err, out)
+			}
+			if out, err := plan("", ""); err == nil || !strings.Contains(out, "//infra/app") {
+				t.Errorf("a source without the subdirectory is planned as an empty module: %v\n%s", err, out)
+			}
+		})
+	}
+}
+
+func TestReproducible(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"m.tar.gz", "m.zip"} {
+		other := newModule(t)
+		check(t, os.Chmod(other.Files["_main/infra/app/a.tftpl"], 0o755))
+		check(t, os.Chtimes(other.Files["_main/infra/app/a.tftpl"], time.Time{}, time.Unix(1e9, 0)))
+		var archives [][]byte
+		for _, m := range []Module{newModule(t), other} {
+			out := filepath.Join(t.TempDir(), name)
+			check(t, Write(m, out))
+			archives = append(archives, []byte(fsutil.Load(out)))
+		}
+		if len(archives[0]) == 0 || !bytes.Equal(archives[0], archives[1]) {
+			t.Errorf("%s depends on the location, modes or times of its files", name)
+		}
+	}
+}
+
+func TestContents(t *testing.T) {
+	t.Parallel()
+	undeclare := func(m *Module, name string) {
+		delete(m.Files, name)
+		m.Undeclared = append(m.Undeclared, name)
+	}
+	all := []string{"infra/app/a.tftpl", "infra/app/main.tf", "infra/net/main.tf", "infra/site/b.txt", "main.tf"}
+	for name, test := range map[string]struct {
+		edit  func(*Module)
+		files []string
+		err   error
+	}{
+		"paths of the repository": {edit: func(*Module) {}, files: all},
+		"unread undeclared file":  {edit: func(m *Module) { undeclare(m, "_main/infra/app/key.pem") }, files: all},
+		"prefix": {
+			edit:  func(m *Module) { m.StripPrefix = "infra/" },
+			files: []string{"app/a.tftpl", "app/main.tf", "main.tf", "net/main.tf", "site/b.txt"},
+		},
+		"module at the top": {
+			edit: func(m *Module) {
+				m.Dir, m.StripPrefix = "_main/infra/net", "infra/net"
+				m.Files = map[string]string{"_main/infra/net/net.tf": m.Files["_main/infra/net/main.tf"]}
+			},
+			files: []string{"net.tf"},
+		},
+		"prefix without a dependency": {edit: func(m *Module) { m.StripPrefix = "infra/app" }, err: ErrOutside},
+		"other repository":            {edit: func(m *Module) { m.Files["libs+/x"] = "x" }, err: ErrOutside},
+		"missing dependency":          {edit: func(m *Module) { delete(m.Files, "_main/infra/net/main.tf") }, err: stage.ErrMissingDeps},
+		"undeclared template":         {edit: func(m *Module) { undeclare(m, "_main/infra/app/a.tftpl") }, err: ErrUndeclared},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			m, out := newModule(t), filepath.Join(t.TempDir(), "m.zip")
+			test.edit(&m)
+			if err := Write(m, out); !errors.Is(err, test.err) {
+				t.Fatalf("got %v, want %v", err, test.err)
+			}
+			var files []string
+			if archive, err := zip.OpenReader(out); err == nil {
+				defer archive.Close()
+				for _, file := range archive.File {
+					files = append(files, file.Name)
+				}
+			}
+			if !slices.Equal(files, test.files) {
+				t.Errorf("got %q, want %q", files, test.files)
+			}
+		})
+	}
+}
