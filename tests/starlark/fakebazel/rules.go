@@ -15,6 +15,7 @@ var zeros = map[string]any{
 	"label":                   nil,
 	"label_list":              []any{},
 	"label_keyed_string_dict": map[string]any{},
+	"output":                  nil,
 	"string":                  "",
 	"string_dict":             map[string]any{},
 	"string_list":             []any{},
