@@ -11,7 +11,8 @@ import (
 // TestDeploy checks that the reviewed plan is applied to the right state. The subtests share a Bazel server.
 func TestDeploy(t *testing.T) {
 	m := newTestMonorepo(t)
-	// These two come first: they check every BUILD file.
+	// These come first: their sync reads every BUILD file.
+	m.run("migration", testMigrationRecipe)
 	m.run("a532746", testStoredEnvironments)
 	m.run("827ffa8", testStoredFiles)
 	m.run("shared state", testSharedState)

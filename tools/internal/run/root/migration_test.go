@@ -74,6 +74,24 @@ func TestRefusedMigration(t *testing.T) {
 	p.wantStates("live/old.tfstate", "live/taken.tfstate")
 }
 
+// The original of a copied root has never run in this checkout.
+func TestOwnerInBuildFile(t *testing.T) {
+	p := withTerraform(t)
+	p.write("live/backend.tf", backendBlock("local", ""))
+	p.write("original/main.tf", backendBlock("local", "")+counter)
+	p.write("original/BUILD", `tf_root_module(name = "tf", module = ":m", backend_config = {"path": "../shared.tfstate"})`)
+	p.BackendConfig = tfcli.Settings{"path": "../shared.tfstate"}
+	p.ok("apply", "-auto-approve")
+	p.BackendConfig = tfcli.Settings{"path": "own.tfstate"}
+	if message := p.stops(backend.ErrOtherOwner, "plan"); !strings.Contains(message, "//original:tf") {
+		t.Error(message)
+	}
+	p.stops(backend.ErrOtherOwner, "init", "-force-copy", "-from=local:shared.tfstate")
+	p.must(os.RemoveAll("original"))
+	p.ok("init", "-force-copy")
+	p.unchanged()
+}
+
 // Without .bazel-tf, the command line names the old state.
 func TestMigrationInFreshCheckout(t *testing.T) {
 	for name, declared := range map[string]tfcli.Settings{"declared": {"path": "new.tfstate"}, "undeclared": nil} {

@@ -104,6 +104,11 @@ func (b *Binding) bypassed(others []tfcli.Backend) error {
 	for _, other := range others {
 		places = append(places, cmp.Or(other.StateFile(Workspace(b.t)), fmt.Sprintf("the %s backend that plain %s uses", other.Type, b.t.Tool)))
 	}
+	if len(others) == 1 {
+		if err := b.CheckOwner(b.source(Guessed, others[0], Workspace(b.t))); err != nil {
+			return fmt.Errorf("%w: the backend of %s is empty, and %w", ErrBypassedState, b.t.Label, err)
+		}
+	}
 	migrate := "init -migrate-state"
 	if len(others) > 1 {
 		migrate = "state push FILE"

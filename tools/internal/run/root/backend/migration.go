@@ -151,17 +151,14 @@ func (b *Binding) recordedSource(wanted tfcli.Backend) (source Source, hasLeft b
 	return source, !keepsSettings || !keepsWorkspace
 }
 
-// CheckOwner refuses to copy a recorded state that another root has. Both would then manage the same resources.
+// CheckOwner refuses to copy a state that another root has. Both would then manage the same resources.
 func (b *Binding) CheckOwner(source Source) error {
-	if source.Origin != Recorded {
-		return nil
-	}
-	owner := b.owner(source.Address)
+	owner := b.owner(source)
 	if owner == "" {
 		return nil
 	}
-	return fmt.Errorf("%w: %s has last used %s, as has %s.\nTo leave it to %[4]s: bazel run %[2]s -- init -reconfigure",
-		ErrOtherOwner, b.t.Label, source.Address, owner)
+	return fmt.Errorf("%w: %s has %s.\nTo leave it there, and use the present backend of %s as it is: bazel run %[4]s -- init -reconfigure\n"+
+		"If it is the state of %[4]s, first delete %[2]s or give it another address", ErrOtherOwner, owner, source.Address, b.t.Label)
 }
 
 // ExplainChange returns the ways on for a root whose automatic init has stopped for a changed backend.

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -20,12 +19,13 @@ var ErrInheritedWorkspace = errors.New("the root module seems to have moved")
 
 // neighbor is another target that has run in this checkout.
 type neighbor struct {
-	label     string
-	exists    bool          // its BUILD file still has its name
-	backend   tfcli.Backend // as recorded
-	dir       string        // its working directory
-	workspace string        // the last one that it has used
-	selected  time.Time     // when the user selected that through the target; zero if they did not
+	label      string
+	exists     bool // its BUILD file still has its name
+	isDeclared bool
+	backend    tfcli.Backend // as recorded
+	dir        string        // its working directory
+	workspace  string        // the last one that it has used
+	selected   time.Time     // when the user selected that through the target; zero if they did not
 }
 
 func (b *Binding) neighbors() (all []neighbor) {
@@ -37,11 +37,12 @@ func (b *Binding) neighbors() (all []neighbor) {
 		pkg := store.Package()
 		build := fsutil.Load(target.BuildFile(filepath.Join(b.Checkout, pkg)))
 		n := neighbor{
-			label:     "//" + pkg + ":" + store.TargetName(),
-			exists:    strings.Contains(build, `"`+store.TargetName()+`"`) || strings.Contains(build, `'`+store.TargetName()+`'`),
-			backend:   store.Record().Backend,
-			dir:       filepath.Join(b.Checkout, note.Dir),
-			workspace: cmp.Or(readSelection(store.Binding("workspace")), readSelection(store.Data(tfcli.SelectionFile))),
+			label:      "//" + pkg + ":" + store.TargetName(),
+			exists:     strings.Contains(build, `"`+store.TargetName()+`"`) || strings.Contains(build, `'`+store.TargetName()+`'`),
+			isDeclared: note.Declared,
+			backend:    store.Record().Backend,
+			dir:        filepath.Join(b.Checkout, note.Dir),
+			workspace:  cmp.Or(readSelection(store.Binding("workspace")), readSelection(store.Data(tfcli.SelectionFile))),
 		}
 		if info, err := os.Stat(store.Binding("workspace")); err == nil && !note.Declared {
 			n.selected = info.ModTime()
@@ -49,19 +50,6 @@ func (b *Binding) neighbors() (all []neighbor) {
 		all = append(all, n)
 	}
 	return all
-}
-
-// owner returns the label of another target that has last used an address in this checkout, if there is one.
-func (b *Binding) owner(address stateaddr.Address) string {
-	for _, n := range b.neighbors() {
-		c := b.context()
-		c.Dir = n.dir
-		c.Workspace = n.workspace
-		if n.exists && stateaddr.Of(n.backend, c).Same(address) {
-			return n.label
-		}
-	}
-	return ""
 }
 
 // InheritWorkspace gives an undeclared root, at its first run, the workspace that was selected before its directory was moved or its
