@@ -32,7 +32,9 @@ type dataCollector struct {
 // collect finds the files that a module may read: those of its package, since many paths are computed, and those
 // elsewhere that it refers to.
 func (c dataCollector) collect(d *directory) {
-	c.addData(d, d.path, slices.DeleteFunc(c.tree.packageFiles(d), func(name string) bool { return c.isUnread(d, name) }))
+	own := c.tree.packageFiles(d)
+	programs := newProgramFilter(c.tree, d, own)
+	c.addData(d, d.path, slices.DeleteFunc(own, func(name string) bool { return c.isUnread(d, name, programs) }))
 	for _, name := range d.files {
 		if name = path.Join(d.path, name); c.tree.isLink(name) {
 			if target := c.tree.real(name); c.tree.hasFile(target) {
@@ -61,7 +63,7 @@ func (c dataCollector) collect(d *directory) {
 			seen[key] = true
 			c.warnIfOutside(p)
 			files := slices.DeleteFunc(c.referredFiles(d, p), func(name string) bool {
-				return p.Partial && c.isDocumentation(d, name) && !strings.HasSuffix(name, p.Extension)
+				return p.Partial && c.isAside(d, name, programs) && !strings.HasSuffix(name, p.Extension)
 			})
 			if i := slices.IndexFunc(files, func(name string) bool { return !isLabel(name) || isReserved(name) }); i >= 0 {
 				c.findings.warn("%s reads %q, which Bazel cannot provide to tests. Rename it: %s", p.File, files[i], pathLimits)
@@ -72,14 +74,15 @@ func (c dataCollector) collect(d *directory) {
 }
 
 // isUnread reports whether a file of a module's package is data only if an expression refers to it.
-func (c dataCollector) isUnread(d *directory, name string) bool {
+func (c dataCollector) isUnread(d *directory, name string, programs programFilter) bool {
 	mayBeRead := slices.ContainsFunc(d.read.UnknownPaths, func(extension string) bool { return strings.HasSuffix(name, extension) })
-	return c.usedValues[name] || c.isDocumentation(d, name) && !mayBeRead
+	return c.usedValues[name] || c.isAside(d, name, programs) && !mayBeRead
 }
 
-func (c dataCollector) isDocumentation(d *directory, name string) bool {
+// isAside reports whether a file of a module's package is documentation, or part of a program.
+func (c dataCollector) isAside(d *directory, name string, programs programFilter) bool {
 	rel, _ := below(d.path, name)
-	return documentation.MatchString(rel) && c.tree.owner(name) == d
+	return (documentation.MatchString(rel) || programs.isForeign(name)) && c.tree.owner(name) == d
 }
 
 // warnIfOutside reports a file that no attribute can give to a test.

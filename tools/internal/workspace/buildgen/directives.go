@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 
 	"github.com/bazelbuild/bazel-gazelle/config"
@@ -28,6 +29,7 @@ type settings struct {
 	roots, fixtures []string // patterns
 
 	environments *environments // nil if there is no directive
+	shortForm    bool          // that directive is written as tf:environments
 	order        toggle
 	terragrunt   toggle
 }
@@ -81,16 +83,21 @@ func (dc *directivesConfigurer) Configure(c *config.Config, rel string, f *rule.
 	}
 	for _, directive := range f.Directives {
 		if err := dc.configure(&s, path.Clean(rel), directive); err != nil {
-			dc.findings.Errors = append(dc.findings.Errors, fmt.Sprintf("%s: gazelle:%s: %v", name, directive.Key, err))
+			dc.findings.Errors = append(dc.findings.Errors, fmt.Sprintf("%s: %s: %v", name, spell(directive.Key), err))
 		}
+	}
+	if s.environments != nil && s.environments.dir == path.Clean(rel) {
+		s.shortForm = usesShortForm(f, environment.Keyword)
 	}
 	c.Exts[languageName] = s
 	configureChecks(c, rel, f, dc.findings)
 }
 
+var ourWords = regexp.MustCompile(`tf_|#\s*tf:`)
+
 // hasByteOrderMark reports whether a BUILD file with our rules or directives begins with one.
 func hasByteOrderMark(f *rule.File) bool {
-	return f != nil && bytes.HasPrefix(f.Content, []byte(textfile.BOM)) && bytes.Contains(f.Content, []byte("tf_"))
+	return f != nil && bytes.HasPrefix(f.Content, []byte(textfile.BOM)) && ourWords.Match(f.Content)
 }
 
 // configure applies a directive in the BUILD file of a directory.
@@ -100,7 +107,7 @@ func (dc *directivesConfigurer) configure(s *settings, dir string, directive rul
 		pattern := path.Join(globSyntax.ReplaceAllString(dir, `\$0`), directive.Value)
 		switch {
 		case !doublestar.ValidatePattern(pattern):
-			dc.findings.problem("%s: gazelle:%s: invalid pattern %q", dir, directive.Key, directive.Value)
+			dc.findings.problem("%s: %s: invalid pattern %q", dir, spell(directive.Key), directive.Value)
 		case directive.Key == rootDirective:
 			dc.rootPatterns = append(dc.rootPatterns, pattern)
 			s.roots = append(slices.Clip(s.roots), pattern)

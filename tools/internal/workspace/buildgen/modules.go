@@ -11,15 +11,22 @@ import (
 	"github.com/bazelbuild/bazel-gazelle/rule"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/workspace/buildeval"
 )
 
 // findModules decides which directories are modules, and names their targets. Parents come before their children.
 func findModules(t *tree, findings *Findings) (modules []*directory) {
+	var skipped skippedModules
 	for _, d := range t.all {
+		warnOfGeneratedSources(t, d, findings)
 		if len(d.configuration) == 0 || settingsOf(d.config).isFixture(d.path) || holdsParentTests(t, d, findings) {
 			continue
 		}
 		warnIfUntestable(d, findings)
+		if !d.isPackage && buildeval.HasBuildFile(t.abs(d.path)) { // a new BUILD.bazel would hide it
+			findings.warn("%s gets no targets: gazelle:build_file_name does not list the name of its BUILD file. Rename that file", d.path)
+			d.isPackage, d.writable = true, false
+		}
 		existing := d.rulesOf(moduleKind)
 		for _, r := range existing {
 			if describes(t, d, r) {
@@ -31,13 +38,27 @@ func findModules(t *tree, findings *Findings) (modules []*directory) {
 			d.name, d.custom = slices.Concat(d.rules, existing)[0].Name(), len(d.rules) == 0
 		case d.calls(moduleKind) || isClaimed(t, path.Join(d.path, d.configuration[0])):
 			d.custom = true
-		case !d.writable:
+		case !d.writable && (d.isPackage || !isPackageName(d.path)):
+			continue
+		case !d.isPackage && t.owner(d.path).broken != "":
+			findings.warn("%s gets no targets until %s can be read, whose rules may use its files", d.path, t.owner(d.path).broken)
+			d.writable = false
 			continue
 		default:
+			if c, isNeeded := t.boundaries.obstacle(d); isNeeded {
+				skipped.addClaimed(d.path, c)
+				d.writable = false
+				continue
+			}
+			if !d.writable {
+				skipped.updateOnly = append(skipped.updateOnly, d.path)
+				continue
+			}
 			d.name, d.isPackage = d.freeName(path.Base(d.path), "module"), true
 		}
 		modules = append(modules, d)
 	}
+	skipped.report(t, findings)
 	return modules
 }
 
@@ -100,7 +121,8 @@ func (d *directory) freeName(preferred, fallback string) string {
 }
 
 func (d *directory) isTaken(name string) bool {
-	return d.hasTarget(name) || slices.Contains(d.files, name)
+	isForGazelle := name == path.Base(d.path) && d.hasProgram() // it would silently skip a library whose name is taken
+	return d.hasTarget(name) || slices.Contains(d.files, name) || isForGazelle
 }
 
 // moduleLabel returns the target that provides a called directory. Bazel also finds a package through a symbolic link.

@@ -22,6 +22,8 @@ type tree struct {
 	dirs    map[string]*directory
 	tracked map[string]bool // by Git
 	ignored map[string]bool // by Git, or because a module writes them
+
+	boundaries *boundaries
 }
 
 // directory is a directory that is neither excluded nor ignored.

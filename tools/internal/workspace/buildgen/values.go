@@ -57,7 +57,9 @@ func export(t *tree, r *root, attribute, text string, findings *Findings) string
 		return ""
 	}
 	file := path.Join(d.path, name)
-	d.isPackage = d.isPackage || d.writable
+	if _, isNeeded := t.boundaries.obstacle(d); d.writable && !isNeeded {
+		d.isPackage = true
+	}
 	if owner := t.owner(file); owner != d {
 		name, _ = below(owner.path, file)
 		findings.problem(`%s: replace %q in %s with "//%s:%s"`, r.label(), text, attribute, owner.pkg(), name)

@@ -21,7 +21,7 @@ import (
 )
 
 // readTree walks a workspace, and shows each BUILD file to the configurer of directives.
-func readTree(ctx context.Context, o Options, directives gazelle.Configurer, findings *Findings) (*tree, error) {
+func readTree(ctx context.Context, o Options, directives *directivesConfigurer, findings *Findings) (*tree, error) {
 	tracked, err := gitFiles(ctx, o.Dir)
 	if err != nil {
 		return nil, err
@@ -31,11 +31,18 @@ func readTree(ctx context.Context, o Options, directives gazelle.Configurer, fin
 		return nil, err
 	}
 	t := &tree{top: o.Dir, dirs: map[string]*directory{}, tracked: tracked, ignored: ignored}
-	if err := t.walk(directives, findings); err != nil {
+	excluded, err := t.walk(nil, directives, findings)
+	if err == nil && len(excluded) > 0 { // Gazelle reads only its own form of the directive before it descends
+		t = &tree{top: o.Dir, dirs: map[string]*directory{}, tracked: tracked, ignored: ignored}
+		*findings = Findings{}
+		*directives = directivesConfigurer{findings: findings}
+		_, err = t.walk(excluded, directives, findings)
+	}
+	if err != nil {
 		return nil, err
 	}
 	if t.dirs["."] == nil {
-		return nil, fmt.Errorf("a gazelle:exclude directive excludes all of %s", o.Dir)
+		return nil, fmt.Errorf("an exclude directive excludes all of %s", o.Dir)
 	}
 	slices.SortFunc(t.all, func(a, b *directory) int { return strings.Compare(a.pkg(), b.pkg()) })
 	for _, d := range t.all[1:] {
@@ -43,6 +50,7 @@ func readTree(ctx context.Context, o Options, directives gazelle.Configurer, fin
 		parent.children = append(parent.children, d)
 	}
 	t.dirs["."].isPackage = true
+	t.boundaries = newBoundaries(t)
 	for _, d := range t.all {
 		d.configuration = slices.DeleteFunc(slices.Clone(d.files), func(name string) bool { return !config.IsConfiguration(name, o.Tool) })
 		d.hasTestFiles = slices.ContainsFunc(d.files, func(name string) bool { return config.IsTest(name, o.Tool) })
@@ -53,28 +61,31 @@ func readTree(ctx context.Context, o Options, directives gazelle.Configurer, fin
 // walking guards the global state of Gazelle.
 var walking sync.Mutex
 
-func (t *tree) walk(directives gazelle.Configurer, findings *Findings) error {
+// walk records the directories outside the excluded patterns, and returns the patterns of the tf:exclude directives in them.
+func (t *tree) walk(excluded []string, directives gazelle.Configurer, findings *Findings) ([]string, error) {
 	walking.Lock()
 	defer walking.Unlock()
 	defer filterLog()()
 	c, flags := gazelle.New(), flag.NewFlagSet("sync", flag.ContinueOnError)
-	configurers := []gazelle.Configurer{&gazelle.CommonConfigurer{}, &walk.Configurer{}, &resolve.Configurer{}, directives}
+	prefix := &prefixConfigurer{own: directives.KnownDirectives(), findings: findings, ignored: map[string]bool{}}
+	configurers := []gazelle.Configurer{prefix, &gazelle.CommonConfigurer{}, &walk.Configurer{}, &resolve.Configurer{}, directives}
 	for _, configurer := range configurers {
 		configurer.RegisterFlags(flags, "update", c)
 	}
 	args := []string{"-repo_root", t.top}
-	for _, pattern := range excludedDirectories(t.ignored) {
+	for _, pattern := range append(excludedDirectories(t.ignored), excluded...) {
 		args = append(args, "-exclude", pattern)
 	}
 	if err := flags.Parse(args); err != nil {
-		return err
+		return nil, err
 	}
 	for _, configurer := range configurers {
 		if err := configurer.CheckFlags(flags, c); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	err := walk.Walk2(c, configurers, []string{t.top}, walk.VisitAllUpdateSubdirsMode, func(args walk.Walk2FuncArgs) walk.Walk2FuncResult {
+		args.Update = args.Update && !prefix.ignored[args.Rel]
 		t.visit(args)
 		return walk.Walk2FuncResult{}
 	})
@@ -82,7 +93,7 @@ func (t *tree) walk(directives gazelle.Configurer, findings *Findings) error {
 		text := strings.ReplaceAll(err.Error(), t.top+string(filepath.Separator), "")
 		findings.Problems = append(findings.Problems, strings.Split(text, "\n")...)
 	}
-	return nil
+	return prefix.excluded, nil
 }
 
 // visit records a directory. With `generation_mode update_only`, args include the subdirectories without a BUILD file.
