@@ -151,6 +151,7 @@ def _tf_root_module_impl(ctx):
 tf_root_module = rule(
     implementation = _tf_root_module_impl,
     attrs = NEEDS_ATTRS | VERSION_ATTRS | {
+        "abandoned_states": attr.string_list(doc = "Locations of former states. Only //tf:roots and sync read it."),
         "after": attr.label_list(cfg = _upstream_transition, providers = [_RootInfo], doc = "Roots to apply first."),
         "backend": attr.string(doc = "Type and settings, as JSON."),
         "backend_config": attr.string(doc = "More settings of the backend, as JSON.", default = "{}"),

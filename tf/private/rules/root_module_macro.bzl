@@ -54,6 +54,7 @@ def tf_root_module(
         backend_config = {},
         plan_checks = [],
         built_providers = [],
+        abandoned_states = [],
         **kwargs):
     """A root module: one executable for every terraform command.
 
@@ -94,6 +95,8 @@ def tf_root_module(
         plan_checks: `tf_check` targets that get the path of each plan's JSON as their last argument. A failure fails `plan` and
             blocks `apply` and `destroy`, unless the command has `--override-check=NAME` (see docs/checks.md).
         built_providers: `tf_provider` targets besides those of the module, which the state may need. Sync keeps them until `--prune`.
+        abandoned_states: locations of states that this root leaves behind on purpose, such as `["acme-state/db/prod"]`.
+            Without it, `//tf:roots` refuses to start from an empty state after the address has changed (see docs/moving.md).
         **kwargs: common attributes, such as `env`, `testonly` and `target_compatible_with`.
     """
     if type(backend_config) != "dict":
@@ -107,6 +110,7 @@ def tf_root_module(
     declare_var_files_fmt(name, module, var_files, version, tags, kwargs)
     _tf_root_module(
         name = name,
+        abandoned_states = abandoned_states,
         after = after,
         backend = json.encode(backend) if backend else None,
         backend_config = json.encode(backend_config),

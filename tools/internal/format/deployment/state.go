@@ -2,6 +2,7 @@ package deployment
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/zclconf/go-cty/cty"
 
@@ -35,6 +36,45 @@ func Locate(backend string, settings map[string]cty.Value, c stateaddr.Context) 
 		s.Address = stateaddr.Address{}
 	}
 	return s
+}
+
+// Settings by which backends name a state, and the place of many states. None holds a credential.
+var (
+	namingSettings  = []string{"key", "name", "path", "prefix", "schema_name", "secret_suffix"}
+	placingSettings = []string{"bucket", "container_name", "namespace", "storage_account_name", "table_name", "workspace_key_prefix"}
+)
+
+// Outline returns the address, to compare it with that of the same root at another time. If the shell completes the backend, or the
+// backend is not understood, the location consists of the settings that the code has, such as "key=db/prod".
+func (s State) Outline() stateaddr.Address {
+	if s.Address.IsKnown() || s.Address.Backend == "" {
+		return s.Address
+	}
+	settings := tfcli.SettingsOf(s.Settings)
+	spell := func(names []string) (parts []string) {
+		for _, name := range names {
+			if value := settings.Text(name); value != "" {
+				parts = append(parts, name+"="+value)
+			}
+		}
+		return parts
+	}
+	parts := spell(namingSettings)
+	if s.Address.Workspace != tfcli.DefaultWorkspace {
+		parts = append(parts, "workspace="+s.Address.Workspace)
+	}
+	if len(parts) == 0 {
+		return s.Address
+	}
+	location := strings.Join(append(spell(placingSettings), parts...), ",")
+	return stateaddr.Address{Backend: s.Type, Location: location, Workspace: s.Address.Workspace}
+}
+
+// IsDetermined reports whether the code alone gives the address.
+func (s State) IsDetermined() bool {
+	organization, _, _ := strings.Cut(s.Address.Location, "/")
+	lacksServer := s.Type == "consul" && s.Address.Server == ""
+	return s.Address.IsKnown() && !strings.EqualFold(organization, ShellOrganization) && !lacksServer
 }
 
 // IsTagged reports whether a hosted backend leaves the choice of the workspace to the user.

@@ -25,6 +25,8 @@ type Environment struct {
 
 	OwnFiles []string // those that are not shared with other root modules or environments
 	Defect   string   // why it cannot be deployed; empty if it can
+
+	directive *Directive
 }
 
 // Lister returns the names of the files and of the subdirectories in a directory.
@@ -120,7 +122,7 @@ func (x expansion) locate(p Pattern, env string) string {
 func (x expansion) environment(name string) Environment {
 	e := Environment{
 		Name: name, Target: x.fill(cmp.Or(x.Target, envName), name), Workspace: x.fill(x.Workspace, name),
-		Variables: x.fillAll(x.Variables, name), BackendConfig: x.fillAll(x.BackendConfig, name),
+		Variables: x.fillAll(x.Variables, name), BackendConfig: x.fillAll(x.BackendConfig, name), directive: x.Directive,
 	}
 	var defects []string
 	for i, p := range x.patterns() {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/run/rollout/schedule"
 	"rules_tf_mirror/tools/internal/run/rollout/selection"
@@ -96,12 +97,18 @@ func (c Command) report(r *schedule.Rollout) (err error) {
 	return err
 }
 
-func (c Command) list(s *selection.Selection) error {
+func (c Command) list(s *selection.Selection, states codeStates) error {
 	for _, label := range s.Deleted {
 		c.Say("warning: %s was deleted; %s", label, summary.DeletedNote)
 	}
+	for _, shared := range states.shared {
+		c.Say("warning: %s", shared)
+	}
 	if c.JSON {
-		return fact.Write(c.Stdout, s)
+		return fact.Write(c.Stdout, struct {
+			*selection.Selection
+			Orphaned []deployment.Orphan `json:"orphaned,omitempty"`
+		}{s, states.Orphans})
 	}
 	for _, root := range slices.Concat(s.Layers...) {
 		fmt.Fprintln(c.Stdout, strings.TrimSpace(root.Label+"\t"+printable.Line(root.Reason)))

@@ -56,16 +56,20 @@ func (c Command) Run(ctx context.Context) (err error) {
 	if err := selected.KeepTags(c.Tags); err != nil {
 		return err
 	}
-	for _, warning := range selected.Warnings {
+	states, err := c.readStates(ctx, selected)
+	if err != nil {
+		return err
+	}
+	for _, warning := range slices.Concat(selected.Warnings, states.warnings) {
 		c.Say("warning: %s", warning)
 	}
 	if c.Verb == "list" {
-		return c.list(selected)
+		return c.list(selected, states)
 	}
 	if err := selected.CheckRunnable(); err != nil {
 		return err
 	}
-	r := c.newRollout(ctx, selected)
+	r := c.newRollout(ctx, selected, states)
 	if r.Shared, err = os.MkdirTemp("", "tf-run-"); err != nil {
 		return err
 	}
@@ -92,10 +96,16 @@ func (c Command) Run(ctx context.Context) (err error) {
 	return c.execute(ctx, r, saved, outside.unresolved)
 }
 
-func (c Command) newRollout(ctx context.Context, s *selection.Selection) *schedule.Rollout {
+func (c Command) newRollout(ctx context.Context, s *selection.Selection, states codeStates) *schedule.Rollout {
 	r := &schedule.Rollout{Deleted: s.Deleted, Upstream: s.Graph.Upstream(s.Labels), Jobs: c.Jobs, KeepJSON: c.Out != "", Log: c.Stderr}
 	r.Overrides = c.Overrides
+	r.Orphans = states.Orphans
+	r.SharedStates = states.shared
+	r.Base = states.base
 	for _, result := range slices.Concat(s.Layers...) {
+		if relocation, ok := states.Relocations[result.Label]; ok {
+			result.Former = &relocation
+		}
 		r.Roots = append(r.Roots, &schedule.Root{Result: result})
 	}
 	if r.Destroys = c.Verb == "destroy"; r.Destroys {

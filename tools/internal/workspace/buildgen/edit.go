@@ -47,6 +47,7 @@ func (t *terraform) editEnvironment(r *root, call *build.Rule) {
 		}
 		setOrDelete(call, name, value)
 	}
+	markKept(r, call)
 	setMark(call, mark)
 	if r.isEditable("tags") {
 		addString(call, "tags", r.environment.Name)

@@ -33,6 +33,7 @@ func (c Change) Diff() string {
 // Generate returns the BUILD files that have to change. Call it once.
 func (w *Workspace) Generate() []Change {
 	findings := &w.Findings
+	w.Orphans = w.past().reportStates(w.roots, w.states, findings)
 	usedValues := exportValues(w.tree, w.roots, findings)
 	for _, r := range w.roots {
 		if r.module.isValid() { // its own remote modules may contradict the configuration

@@ -25,6 +25,7 @@ type root struct {
 	environment *environment.Environment // set if a directive describes it
 	predecessor *root                    // of a new environment: the root that it continues
 	isFormer    bool                     // no directive describes it any more
+	kept        []environment.Setting    // the values that it has had before it moved
 	isReplaced  bool
 	evaluated   *deployment.Evaluated
 
@@ -57,7 +58,9 @@ func (w *Workspace) findRoots() {
 	finder := environmentFinder{tree: w.tree, states: w.states, committed: w.committed, findings: &w.Findings}
 	found := finder.find(w.modules, w.environments)
 	w.describedValues = found.files
-	w.roots = separateStates(append(w.roots, found.added...), w.states, &w.Findings)
+	w.roots = append(w.roots, found.added...)
+	keepMoved(w.roots, w.past(), w.states, &w.Findings)
+	w.roots = separateStates(w.roots, w.states, &w.Findings)
 	w.Replaced = findReplaced(w.roots, &w.Findings)
 	for _, d := range w.modules {
 		if used[d] > editable[d] && len(d.rules) > 0 {

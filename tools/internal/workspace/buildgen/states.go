@@ -51,6 +51,12 @@ func describeSharedState(roots []*root) string {
 	var labels []string
 	for _, r := range roots {
 		labels = append(labels, r.label())
+		if len(r.kept) > 0 {
+			advice = "If " + r.label() + " is a copy, delete its rule and run sync again. If it has moved, give the other root its own " +
+				"workspace or backend_config, marked `# keep`"
+		}
+	}
+	for _, r := range roots {
 		if r.isFormer {
 			advice = "If the environment was renamed, delete " + r.label() + ", destroy nothing, and run sync again"
 		}

@@ -29,9 +29,10 @@ type Options struct {
 type Workspace struct {
 	Options
 	Findings
-	Replaced []string // labels of default roots that stand beside generated environments
-	Broken   []string // labels of roots that refer to what an environment has left behind
-	Resolved []Change // BUILD files whose merge conflicts are all in generated lists
+	Replaced []string            // labels of default roots that stand beside generated environments
+	Broken   []string            // labels of roots that refer to what an environment has left behind
+	Orphans  []deployment.Orphan // states that have lost their root since the last commit
+	Resolved []Change            // BUILD files whose merge conflicts are all in generated lists
 
 	HasUnreadLocks bool // of Terragrunt units, whose versions must stay in the mirror
 
@@ -43,6 +44,7 @@ type Workspace struct {
 	packages     packageLister
 	states       evaluator
 	committed    func() map[*directory][]byte // BUILD files of modules
+	past         func() past                  // call it after the modules are read
 
 	// Set by Read.
 	roots           []*root
@@ -67,6 +69,13 @@ func Load(ctx context.Context, o Options) (*Workspace, error) {
 	w.packages = packageLister{tree: t, tool: o.Tool, prune: o.Prune, built: findBuiltProviders(t, o.Tool, findings)}
 	w.states = evaluator{tree: t, deployments: deployment.NewEvaluator(t.top, o.Tool), findings: findings}
 	w.committed = sync.OnceValue(func() map[*directory][]byte { return readCommitted(ctx, t, w.modules) })
+	w.past = sync.OnceValue(func() past {
+		p, err := readPast(ctx, t, o.Tool, w.states.deployments)
+		if err != nil {
+			findings.warn("state addresses are not compared with those of the last commit: %v", err)
+		}
+		return p
+	})
 	w.Resolved = findConflicts(t, findings)
 	return w, nil
 }

@@ -76,6 +76,18 @@ func (r *Rollout) sharer(root *Root) string {
 			return label
 		}
 	}
+	return r.unselectedSharer(root)
+}
+
+// unselectedSharer goes by the code, unless the shell has led the root to another location.
+func (r *Rollout) unselectedSharer(root *Root) string {
+	for _, shared := range r.SharedStates {
+		isOwn := slices.Contains(shared.Labels, root.Label) && root.State.Location == shared.State.Location
+		i := slices.IndexFunc(shared.Labels, func(label string) bool { return r.selected(label) == nil })
+		if isOwn && i >= 0 {
+			return shared.Labels[i]
+		}
+	}
 	return ""
 }
 

@@ -51,17 +51,27 @@ func (r *round) plan(ctx context.Context, root *Root) (log string) {
 	root.discardPlan()
 	var ok bool
 	if root.plan, root.log, ok = r.call(ctx, root, request); !ok {
-		root.plan.Record = savedplan.Record{Outcome: savedplan.Failed, State: root.State, Flags: root.located.Flags}
+		root.plan.Record = root.failedRecord()
+		if root.Status == summary.Failed && root.Former != nil { // terraform's advice may lead to an empty state
+			root.log += "\n\nThe state address has changed.\n" + r.explainRelocation(root)
+		}
 		return root.log
 	}
 	r.states.offer(ctx, root.Label, root.plan.Reading)
 	if err := r.summarize(root); err != nil {
 		root.set(summary.Failed, err.Error())
 	}
+	if refusal := r.checkRelocation(root); refusal != "" {
+		return refusal
+	}
 	if root.Status == summary.Unchanged && !tfcli.Log(root.log).HasWarning() {
 		return ""
 	}
 	return root.log
+}
+
+func (root *Root) failedRecord() savedplan.Record {
+	return savedplan.Record{Outcome: savedplan.Failed, State: root.State, Flags: root.located.Flags}
 }
 
 func (root *Root) discardPlan() {
@@ -70,6 +80,7 @@ func (root *Root) discardPlan() {
 	root.approved = false
 	root.Note = ""
 	root.Partial = false
+	root.Extent = tfcli.Extent{}
 	root.Counts = nil
 	root.Changes = nil
 	root.Checks = nil
@@ -126,6 +137,9 @@ func (r *Rollout) summarize(root *Root) (err error) {
 		}
 		root.Status = summary.Planned
 		root.Counts = tfcli.Count(root.Changes)
+	}
+	if root.plan.Changes {
+		root.Extent = root.plan.Extent(root.Changes)
 	}
 	if root.Checks = root.plan.Checks.Override(r.overridesOf(root)); root.Checks.Block() {
 		root.Status = summary.Failed

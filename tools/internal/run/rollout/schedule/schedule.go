@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
@@ -55,6 +56,10 @@ type Rollout struct {
 	Quiet      bool   // log only failures
 	Log        io.Writer
 
+	Orphans      []deployment.Orphan
+	SharedStates []deployment.Shared // according to the code of all roots, selected or not
+	Base         string              // the commit at which roots had their Former addresses
+
 	unselected map[string]stateaddr.Address // of the upstream roots that are not selected, by label
 	applied    sync.Map                     // has the labels of the roots that this run has applied
 }
@@ -83,7 +88,9 @@ func (r *Rollout) Summary() summary.Summary {
 	for _, root := range r.Roots {
 		results = append(results, root.Result)
 	}
-	return summary.New(results, r.Deleted)
+	s := summary.New(results, r.Deleted)
+	s.Orphaned = r.Orphans
+	return s
 }
 
 // selected returns the root with a label, or nil if it is not selected.

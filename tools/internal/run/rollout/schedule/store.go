@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
@@ -44,6 +45,9 @@ type Saved struct {
 	Deleted  []string             `json:"deleted"`
 	Revision string               `json:"revision,omitempty"` // of the checkout that was planned
 
+	Orphaned []deployment.Orphan `json:"orphaned,omitempty"`
+	Base     string              `json:"base,omitempty"` // as in Rollout
+
 	dir string
 }
 
@@ -56,6 +60,8 @@ type savedRoot struct {
 	Archives map[string]string `json:"archives,omitempty"` // by output_path, the SHA-256 that names the file in archivesDir
 	Record   *savedplan.Record `json:"record"`
 	Checks   usercheck.Results `json:"checks,omitempty"` // at planning; an apply runs them again
+
+	Former *deployment.Relocation `json:"former,omitempty"` // for an apply that has to plan again
 
 	// Schema 1 has these instead of Record.
 
@@ -163,7 +169,7 @@ func (r *Rollout) Save(dir string) (err error) {
 			err = fsutil.Write(file, content, 0o600)
 		}
 	}
-	s := Saved{Schema: schema, Roots: map[string]savedRoot{}, Deleted: r.Deleted, Revision: r.Revision}
+	s := Saved{Schema: schema, Roots: map[string]savedRoot{}, Deleted: r.Deleted, Revision: r.Revision, Orphaned: r.Orphans, Base: r.Base}
 	for _, root := range r.Roots {
 		sums := map[string]string{}
 		for name, file := range root.plan.Archives {
@@ -172,6 +178,7 @@ func (r *Rollout) Save(dir string) (err error) {
 		}
 		s.Roots[root.Label] = savedRoot{
 			Status: root.plannedStatus(), SHA256: root.checksum(), Archives: sums, Record: &root.plan.Record, Checks: root.plan.Checks,
+			Former: root.Former,
 		}
 		write(planPath(dir, root.Label, planSuffix), root.plan.Plan)
 		write(planPath(dir, root.Label, jsonSuffix), root.plan.JSON)
@@ -196,6 +203,8 @@ func (root *Root) plannedStatus() summary.Status {
 
 // Restore takes the place of Plan, and prints the saved plans. Apply plans the roots that have none.
 func (r *Rollout) Restore(s *Saved) error {
+	r.Orphans = s.Orphaned
+	r.Base = s.Base
 	for _, root := range r.Roots {
 		saved := s.Roots[root.Label]
 		read := func(suffix string) []byte {
@@ -207,6 +216,7 @@ func (r *Rollout) Restore(s *Saved) error {
 			return err
 		}
 		root.reviewed = saved.Checks
+		root.Former = saved.Former
 		root.plan = step.Response{
 			Changes: saved.Status == summary.Planned, Plan: read(planSuffix), JSON: read(jsonSuffix), Record: saved.record(),
 			Archives: archives, Checks: saved.Checks,

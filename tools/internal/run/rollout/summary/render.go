@@ -78,7 +78,18 @@ func (r Result) statusText() string {
 }
 
 func (r Result) noteText() string {
-	return strings.Join(slices.DeleteFunc([]string{r.Checks.String(), r.Note}, func(text string) bool { return text == "" }), "; ")
+	notes := []string{r.Checks.String(), r.Note, r.extentText()}
+	return strings.Join(slices.DeleteFunc(notes, func(text string) bool { return text == "" }), "; ")
+}
+
+func (r Result) extentText() string {
+	switch {
+	case r.StartsEmpty:
+		return "starts from an empty state"
+	case r.LosesAll:
+		return "loses all its resources"
+	}
+	return ""
 }
 
 func (r Result) stateText() string {
@@ -122,6 +133,9 @@ func (s Summary) Markdown() string {
 	if slices.ContainsFunc(s.Roots, func(root Result) bool { return root.Checks.String() != "" }) {
 		b.WriteString("\n**Checks:** some plans have failed a check. The notes below name it, and the log has its output.\n")
 	}
+	if slices.ContainsFunc(s.Roots, func(root Result) bool { return root.LosesAll }) {
+		b.WriteString("\n**Total loss:** some plans destroy, replace or forget every resource of their root. The notes below name them.\n")
+	}
 	table := func(title string, rows [][]string) {
 		if len(rows) == 1 {
 			return
@@ -138,9 +152,18 @@ func (s Summary) Markdown() string {
 		}
 	}
 	table("Destructive changes", s.changeRows(true))
+	table("States that no root has any more", s.orphanRows())
 	table("Roots", s.rows(code))
 	table("Other changes", s.changeRows(false))
 	return b.String()
+}
+
+func (s Summary) orphanRows() [][]string {
+	rows := [][]string{{"State", "Former root", "Continued by"}}
+	for _, orphan := range s.Orphaned {
+		rows = append(rows, []string{code(orphan.State.String()), code(orphan.Label), code(orphan.Successor)})
+	}
+	return rows
 }
 
 func (s Summary) changeRows(destructive bool) [][]string {

@@ -5,6 +5,7 @@ package summary
 import (
 	"slices"
 
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
@@ -36,6 +37,9 @@ type Result struct {
 	Checks  usercheck.Results `json:"checks,omitempty"`
 	Counts  *tfcli.Counts     `json:"counts,omitempty"` // nil if they are unknown
 	Changes []tfcli.Change    `json:"changes,omitempty"`
+
+	tfcli.Extent
+	Former *deployment.Relocation `json:"former,omitempty"` // set if its state had another address
 }
 
 // Summary is the result of a run.
@@ -44,6 +48,8 @@ type Summary struct {
 	Roots   []Result      `json:"roots"`
 	Deleted []string      `json:"deleted"`
 	Total   *tfcli.Counts `json:"total"`
+
+	Orphaned []deployment.Orphan `json:"orphaned,omitempty"`
 }
 
 // JSONFile is the name of a saved Summary.

@@ -1,0 +1,93 @@
+package schedule
+
+import (
+	"fmt"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/rollout/summary"
+)
+
+// hazard is why the plan of a root with a new address is refused.
+type hazard string
+
+const (
+	noHazard     hazard = ""
+	emptyState   hazard = "is empty"
+	foreignState hazard = "was another root's"
+)
+
+// hazardOf decides whether a plan creates or destroys resources because the state has not come along to the root's new address.
+func hazardOf(moved deployment.Relocation, prior tfcli.Prior, counts tfcli.Counts) hazard {
+	hasNothing := prior.Empty || prior.Objects == 0 && counts.Add > 0 // also if the state cannot be read
+	createsOrDestroys := counts.Add+counts.Replace+counts.Destroy > 0
+	switch {
+	case hasNothing:
+		return emptyState
+	case moved.TakenFrom != "" && createsOrDestroys:
+		return foreignState
+	}
+	return noHazard
+}
+
+// checkRelocation fails a root that has just been planned, if it has left its state behind. It returns the explanation.
+func (r *Rollout) checkRelocation(root *Root) (log string) {
+	if root.Former == nil || !root.plan.Changes || r.Destroys {
+		return ""
+	}
+	counts := tfcli.Counts{Add: 1} // a speculative plan whose text cannot be read may add anything
+	if root.Counts != nil {
+		counts = *root.Counts
+	}
+	found := hazardOf(*root.Former, root.plan.Record.Prior, counts)
+	if found == noHazard {
+		return ""
+	}
+	root.discardPlan()
+	root.plan.Record = root.failedRecord()
+	root.set(summary.Failed, fmt.Sprintf("its state was %s, and the new one %s; see the log", root.Former.State, found))
+	root.log = fmt.Sprintf("The new state of %s %s, so its plan would create or destroy resources only because the address has changed.\n%s",
+		root.Label, found, r.explainRelocation(root))
+	return root.log
+}
+
+// explainRelocation names both addresses of a root, and the ways to go on. It is empty if the address has not changed.
+func (r *Rollout) explainRelocation(root *Root) string {
+	if root.Former == nil {
+		return ""
+	}
+	former := *root.Former
+	var b strings.Builder
+	fmt.Fprintf(&b, "  before: %s, of %s\n  now:    %s\n", former.State, former.Label, root.State)
+	if former.TakenFrom != "" {
+		fmt.Fprintf(&b, "%s had the present address.\n", former.TakenFrom)
+	}
+	switch {
+	case former.Holder != "":
+		fmt.Fprintf(&b, "%s has the former address now. If the state is not its own, exchange the addresses.\n", former.Holder)
+	case former.TakenFrom != "":
+		b.WriteString("To keep the state where it is, restore the former address.\n")
+	default:
+		b.WriteString("To keep the state where it is, restore the former address. To migrate it, ")
+		b.WriteString(r.migration(root))
+	}
+	fmt.Fprintf(&b, "To start anew and leave the former resources alone, add to %s:\n    %s,", root.Label, former.Declaration())
+	return b.String()
+}
+
+// migration needs no record of the former backend, which a new checkout and a renamed target lack.
+func (r *Rollout) migration(root *Root) string {
+	former := root.Former
+	source := former.State.Location
+	steps := "run in the top directory of the checkout that has the file:\n"
+	if former.State.Backend != tfcli.Local {
+		source = "moved.tfstate"
+		steps = fmt.Sprintf("run at commit %s:\n    bazel run %s -- state pull > %s\nand with the present code:\n", r.Base, former.Label, source)
+	}
+	steps += fmt.Sprintf("    bazel run %s -- init -reconfigure\n    bazel run %[1]s -- state push %s\n", root.Label, source)
+	if workspace := root.State.Workspace; workspace != "" && workspace != tfcli.DefaultWorkspace {
+		steps += fmt.Sprintf("If the workspace does not exist, create it before the push, with `workspace new %s`.\n", workspace)
+	}
+	return steps
+}

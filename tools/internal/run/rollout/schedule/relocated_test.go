@@ -1,0 +1,65 @@
+package schedule
+
+import (
+	"errors"
+	"testing"
+
+	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/rollout/step"
+	"rules_tf_mirror/tools/internal/run/rollout/summary"
+	"rules_tf_mirror/tools/internal/run/savedplan"
+)
+
+func TestHazardOfNewAddress(t *testing.T) {
+	for name, c := range map[string]struct {
+		takenFrom string
+		prior     tfcli.Prior
+		counts    tfcli.Counts
+		want      hazard
+	}{
+		"empty":               {"", tfcli.Prior{Empty: true}, tfcli.Counts{Import: 1}, emptyState},
+		"unreadable":          {"", tfcli.Prior{}, tfcli.Counts{Add: 1}, emptyState},
+		"migrated and edited": {"", tfcli.Prior{Objects: 2}, tfcli.Counts{Add: 1, Destroy: 1}, noHazard},
+		"another root's":      {"//b:tf", tfcli.Prior{Objects: 2}, tfcli.Counts{Replace: 1}, foreignState},
+		"exchanged with it":   {"//b:tf", tfcli.Prior{Objects: 2}, tfcli.Counts{Change: 1}, noHazard},
+	} {
+		if got := hazardOf(deployment.Relocation{TakenFrom: c.takenFrom}, c.prior, c.counts); got != c.want {
+			t.Errorf("%s: got %q", name, got)
+		}
+	}
+}
+
+// An apply of the directory plans a failed root again, and has no base of its own.
+func TestRefusalIsSaved(t *testing.T) {
+	record := savedplan.Record{Prior: tfcli.Prior{Empty: true}}
+	r := planned(t, step.Response{Changes: true, Plan: []byte("plan"), JSON: []byte(emptyPlanJSON), Record: record})
+	root := r.Roots[0]
+	if !root.StartsEmpty {
+		t.Error("the result is not marked")
+	}
+	root.Former = &deployment.Relocation{Former: deployment.Former{Label: "//old:tf", State: stateaddr.Address{Backend: "s3", Location: "b/old"}}}
+	r.checkRelocation(root)
+	dir := t.TempDir()
+	must(t, r.Save(dir))
+	saved, err := Open(dir)
+	must(t, err)
+	later := planned(t, step.Response{})
+	must(t, later.Restore(saved))
+	if got := later.Roots[0]; got.Status != summary.Failed || len(got.plan.Plan) > 0 || *got.Former != *root.Former {
+		t.Errorf("restored: %+v", got)
+	}
+}
+
+func TestStateSharedWithUnselectedRoot(t *testing.T) {
+	state := stateaddr.Address{Backend: "s3", Location: "b/db"}
+	for location, isRefused := range map[string]bool{"b/db": true, "b/set-by-the-shell": false} {
+		r := planned(t, step.Response{})
+		r.Roots[0].State = stateaddr.Address{Backend: "s3", Server: "set-by-the-shell", Location: location}
+		r.SharedStates = []deployment.Shared{{State: state, Labels: []string{r.Roots[0].Label, "//db:tf"}}}
+		if err := r.CheckDistinct(); errors.Is(err, ErrSharedState) != isRefused {
+			t.Errorf("%s: %v", location, err)
+		}
+	}
+}

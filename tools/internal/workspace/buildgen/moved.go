@@ -1,0 +1,296 @@
+package buildgen
+
+import (
+	"fmt"
+	"maps"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/bazelbuild/buildtools/build"
+
+	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/textfile"
+)
+
+// The comment on a value that sync has kept for a moved root. It names that root, so that a copy of the rule can be told from it.
+const movedComment = "# keep: %s has moved"
+
+var movedSyntax = regexp.MustCompile(`^# keep: (//.*) has moved\s*$`)
+
+// displacement is a generated root that has had other values elsewhere: in another directory, or under another environment's name.
+type displacement struct {
+	*root
+	settings []environment.Setting // with those values
+	isMoved  bool                  // the last commit shows where from
+}
+
+// keepMoved lets generated roots keep their state when {dir}, {path} or {env} changes. Variables stay too, since they tend to name
+// resources. A copy gets the directive's values.
+func keepMoved(roots []*root, p past, e evaluator, findings *Findings) {
+	var displaced []displacement
+	settled := slices.Clone(roots)
+	for _, r := range roots {
+		if r.environment == nil || r.rule != nil && r.rule.ShouldKeep() {
+			continue
+		}
+		if d := p.displacementOf(r, e.tree); len(d.settings) > 0 {
+			displaced = append(displaced, d)
+			settled = slices.DeleteFunc(settled, func(other *root) bool { return other == r && !d.isMoved })
+		}
+	}
+	copies := map[*root]bool{}
+	for _, d := range displaced {
+		copies[d.root] = d.evidence(settled, p, e).isCopy()
+	}
+	for _, d := range displaced {
+		for _, s := range d.settings {
+			findSetting(d.pkg, d.rule, s).dropMovedComment()
+		}
+		if copies[d.root] {
+			continue
+		}
+		var lines []string
+		for _, s := range d.settings {
+			d.environment.Set(s)
+			lines = append(lines, s.String())
+		}
+		d.kept = d.settings
+		findings.warn("%s has moved, and keeps %s so that its state and resources stay the same. To follow gazelle:%s instead, "+
+			"delete what is marked `# keep`, run sync and migrate the state (see docs/moving.md)",
+			d.label(), strings.Join(lines, " "), environment.Keyword)
+	}
+}
+
+// displacementOf compares a root's values with the directive's. A new rule has those of the root that it continues.
+func (p past) displacementOf(r *root, t *tree) displacement {
+	former, isRenamed := p.predecessor(r, t)
+	d := displacement{root: r, isMoved: former != nil && former.Label != r.label()}
+	source := r.rule
+	if source == nil && former != nil {
+		source = former.rule
+	}
+	for _, s := range r.environment.Settings() {
+		old := findSetting(r.pkg, source, s)
+		if !old.isUsable(s, t) {
+			continue
+		}
+		isCommitted := former != nil && slices.Equal(old.values, findSetting(r.pkg, former.rule, s).values)
+		dropped := slices.DeleteFunc(slices.Clone(old.values), func(value string) bool { return slices.Contains(s.Values, value) })
+		fits := s.FitsOtherDirectory
+		if isRenamed {
+			fits = s.FitsOtherEnvironment
+		}
+		facts := settingFacts{
+			label: r.label(), isNewRule: r.rule == nil, keptFor: old.movedRoot(), isKept: old.isKept,
+			wouldChange: len(dropped) > 0, cameAlong: d.isMoved && isCommitted, fitsElsewhere: slices.ContainsFunc(dropped, fits),
+			isDirectiveEdited: isCommitted && p.isDirectiveEdited(r, s),
+		}
+		values := s.Values
+		if facts.isDisplaced() {
+			values = old.values
+		}
+		if facts.cameAlong && s.Attribute == environment.BackendConfigAttribute {
+			values = []string{p.rebaseLocalPath(s.Key, values[0], former, r, t)}
+		}
+		if !slices.Equal(values, s.Values) {
+			s.Values = values
+			d.settings = append(d.settings, s)
+		}
+	}
+	return d
+}
+
+// settingFacts decide whether a written setting is from another place of its root.
+type settingFacts struct {
+	label     string
+	isNewRule bool   // the setting is that of the committed rule
+	keptFor   string // the label in its movedComment
+	isKept    bool   // by any `# keep`
+
+	wouldChange       bool // the directive drops a value
+	cameAlong         bool // the root has moved since the last commit, which has this setting
+	fitsElsewhere     bool // the directive would give it to another directory; that also shows a move which is committed already
+	isDirectiveEdited bool // since the last commit, which has this setting
+}
+
+func (f settingFacts) isDisplaced() bool {
+	switch {
+	case f.keptFor != "":
+		return f.isNewRule || f.keptFor != f.label
+	case f.isKept && !f.isNewRule, !f.wouldChange:
+		return false
+	case f.cameAlong:
+		return true
+	}
+	return f.fitsElsewhere && !f.isDirectiveEdited
+}
+
+// predecessor returns the root of the last commit that a generated one continues. An environment counts as renamed only if its files
+// are: they have the content of files that are gone. Anything less could hand one environment's state to another.
+func (p past) predecessor(r *root, t *tree) (former *formerRoot, isRenamed bool) {
+	dir := p.moves.Former(r.pkg.path)
+	if former := p.roots[deployment.Label(dir, r.name)]; former != nil {
+		return former, false
+	}
+	var values []string
+	for _, name := range slices.Concat(r.environment.VarFiles, r.environment.BackendFiles) {
+		text, _ := textfile.Read(t.abs(name)) // an unreadable file is no evidence
+		values = append(values, significant(text))
+	}
+	matches := slices.DeleteFunc(slices.Clone(p.byPackage[dir]), func(f *formerRoot) bool { return !slices.Equal(f.values, values) })
+	if len(matches) != 1 || !slices.ContainsFunc(r.environment.OwnFiles, t.hasContent) {
+		return nil, false
+	}
+	return matches[0], true
+}
+
+// significant returns the text of a file without its spacing.
+func significant(text []byte) string {
+	return strings.Join(strings.Fields(strings.TrimPrefix(string(text), textfile.BOM)), " ")
+}
+
+func (t *tree) hasContent(name string) bool {
+	text, _ := textfile.Read(t.abs(name))
+	return significant(text) != ""
+}
+
+// isDirectiveEdited reports whether a root's directive spells a setting as none did in the last commit.
+func (p past) isDirectiveEdited(r *root, s environment.Setting) bool {
+	_, isChanged := p.buildFiles[settingsOf(r.module.config).environments.dir]
+	return isChanged && !slices.ContainsFunc(slices.Collect(maps.Values(p.buildFiles)), s.IsIn)
+}
+
+// rebaseLocalPath keeps a relative path pointing to a local state that lies outside the moved directory, and has stayed there.
+func (p past) rebaseLocalPath(key, value string, former *formerRoot, r *root, t *tree) string {
+	state := p.states.Addresses[former.Label]
+	_, isPath := tfcli.LocalDefaults[key]
+	isOutside := state.Backend == tfcli.Local && isPath && strings.HasPrefix(path.Clean(value), "../")
+	if !isOutside {
+		return value
+	}
+	file := filepath.Join(t.abs(deployment.Package(former.Label)), value)
+	if !fsutil.Exists(file) || filepath.Join(t.abs(r.pkg.path), value) == file {
+		return value
+	}
+	return fsutil.Relative(t.abs(r.pkg.path), file)
+}
+
+// copyEvidence is what tells a copied root from a moved one.
+type copyEvidence struct {
+	isMoved     bool // as in displacement
+	isNew       bool // the last commit lacks it
+	isLocal     bool // its state is a file, so that a copy has another address
+	hasTwin     bool // another root has the displaced values
+	sharesState bool // with that root
+}
+
+func (c copyEvidence) isCopy() bool {
+	if c.isMoved || !c.hasTwin {
+		return false
+	}
+	return c.sharesState || c.isNew || c.isLocal
+}
+
+func (d displacement) evidence(settled []*root, p past, e evaluator) copyEvidence {
+	c := copyEvidence{isMoved: d.isMoved, isNew: p.revision != nil && p.roots[d.label()] == nil}
+	if d.rule == nil || d.isMoved {
+		return c
+	}
+	asWritten := func(r *root) deployment.State {
+		return e.evaluate(&root{pkg: r.pkg, name: r.name, rule: r.rule, module: r.module}).State
+	}
+	own := asWritten(d.root)
+	c.isLocal = own.Type == tfcli.Local
+	for _, other := range settled {
+		differs := func(s environment.Setting) bool {
+			return !slices.Equal(findSetting(d.pkg, other.rule, s).values, s.Values)
+		}
+		if !slices.ContainsFunc(d.settings, differs) {
+			c.hasTwin = true
+			c.sharesState = c.sharesState || !own.Outline().Differs(asWritten(other).Outline())
+		}
+	}
+	return c
+}
+
+// writtenSetting is a setting in a rule. It is zero if the rule lacks it, or computes it.
+type writtenSetting struct {
+	values   []string
+	comments []*build.Comments // where the parser may have put the comment at the end of its line
+	isKept   bool
+}
+
+// findSetting reads a setting from a rule, which may be nil, as if that stood in a package.
+func findSetting(pkg *directory, r *rule.Rule, s environment.Setting) writtenSetting {
+	if r == nil || r.Attr(s.Attribute) == nil {
+		return writtenSetting{}
+	}
+	value := r.Attr(s.Attribute)
+	w := writtenSetting{comments: []*build.Comments{r.AttrComments(s.Attribute), value.Comment()}, isKept: isKept(r, s.Attribute)}
+	switch value := value.(type) {
+	case *build.StringExpr:
+		w.values = []string{value.Value}
+	case *build.ListExpr:
+		for _, element := range value.List {
+			w.values = append(w.values, pkg.fileOf(element))
+		}
+	case *build.DictExpr:
+		for _, entry := range value.List {
+			if text, ok := entry.Value.(*build.StringExpr); ok && plain(entry.Key) == s.Key {
+				return writtenSetting{[]string{text.Value}, []*build.Comments{entry.Comment(), text.Comment()}, w.isKept || hasKeep(entry)}
+			}
+		}
+	}
+	return w
+}
+
+// isUsable reports whether a root could go on with the setting.
+func (w writtenSetting) isUsable(s environment.Setting, t *tree) bool {
+	isMissing := func(name string) bool { return s.HasFiles() && !t.hasFile(name) }
+	return len(w.values) > 0 && !slices.ContainsFunc(w.values, isMissing)
+}
+
+// movedRoot returns the label in the setting's movedComment, or "".
+func (w writtenSetting) movedRoot() string {
+	for _, comments := range w.comments {
+		for _, comment := range comments.Suffix {
+			if groups := movedSyntax.FindStringSubmatch(comment.Token); groups != nil {
+				return groups[1]
+			}
+		}
+	}
+	return ""
+}
+
+func (w writtenSetting) dropMovedComment() {
+	for _, comments := range w.comments {
+		comments.Suffix = slices.DeleteFunc(comments.Suffix, func(c build.Comment) bool { return movedSyntax.MatchString(c.Token) })
+	}
+}
+
+// markKept writes the comments that protect the values which a moved root keeps.
+func markKept(r *root, call *build.Rule) {
+	mark := func(e build.Expr) {
+		e.Comment().Suffix = []build.Comment{{Token: fmt.Sprintf(movedComment, r.label())}}
+	}
+	for _, s := range r.kept {
+		switch value := call.Attr(s.Attribute).(type) {
+		case *build.StringExpr, *build.ListExpr:
+			mark(call.AttrDefn(s.Attribute))
+		case *build.DictExpr:
+			value.ForceMultiLine = true // on one line, the comment would protect the whole attribute
+			for _, entry := range value.List {
+				if plain(entry.Key) == s.Key {
+					mark(entry)
+				}
+			}
+		}
+	}
+}
