@@ -18,7 +18,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -392,21 +391,9 @@ func (p *project) dependency(name, version string) moduleEntry {
 // pathWithoutGo returns a folder with links to the programs of this machine, but for Go.
 func pathWithoutGo(t *testing.T) string {
 	t.Helper()
-	bin := t.TempDir()
-	for _, dir := range []string{"/bin", "/usr/bin"} {
-		entries, err := os.ReadDir(dir)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, entry := range entries {
-			link := filepath.Join(bin, entry.Name())
-			if slices.Contains([]string{"go", "gofmt"}, entry.Name()) {
-				continue
-			}
-			if err := os.Symlink(filepath.Join(dir, entry.Name()), link); err != nil && !errors.Is(err, fs.ErrExist) {
-				t.Fatal(err)
-			}
-		}
+	bin, err := workspace.PathWithoutGo(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
 	}
 	return bin
 }

@@ -30,6 +30,9 @@ func hasOnlyLoopback() bool {
 func WithoutNetwork(t *testing.T, body func(*testing.T), flags ...string) {
 	const marker = "TESTTOOLS_WITHOUT_NETWORK"
 	if os.Getenv(marker) != "" {
+		if err := enableLoopback(); err != nil {
+			t.Skipf("cannot enable the loopback interface: %v", err)
+		}
 		body(t)
 		return
 	}
