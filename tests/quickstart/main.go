@@ -1,5 +1,5 @@
-// Command quickstart shows the way from an empty workspace to an applied plan. An embedded registry serves a small
-// provider, and is gone for the second half.
+// Command quickstart shows the way from tools/install to an applied plan, and then a CI job that needs only the repository
+// cache. An embedded registry serves a small provider, and is gone for that job.
 //
 // Where no Bazel can be had, it does the same with the helper and terraform alone.
 package main
