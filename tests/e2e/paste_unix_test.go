@@ -23,7 +23,9 @@ func TestPasteIntoZsh(t *testing.T) {
 	for _, page := range []string{"README.md", "docs/start.md"} {
 		blocks := shellBlocks(string(readFile(t, moduleDir, page)))
 		top := t.TempDir()
-		commit := commitEmpty(t, filepath.Join(top, "rules_tf_mirror"))
+		if err := os.Mkdir(filepath.Join(top, "infrastructure"), 0o755); err != nil {
+			t.Fatal(err)
+		}
 		want, got := paste(t, top, blocks, "sh"), paste(t, top, blocks, zsh, "-f", "-i")
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("%s (-sh +zsh):\n%s", page, diff)
@@ -31,8 +33,8 @@ func TestPasteIntoZsh(t *testing.T) {
 		if !strings.Contains(got, "<bazel><test><//...>\n") {
 			t.Errorf("%s runs no tests:\n%s", page, got)
 		}
-		if page == "README.md" && !strings.Contains(got, `commit = "`+commit+`"`) {
-			t.Errorf("MODULE.bazel does not pin the clone's commit %s:\n%s", commit, got)
+		if !strings.Contains(got, "<install><../infrastructure>") {
+			t.Errorf("%s installs nothing:\n%s", page, got)
 		}
 	}
 }
@@ -57,26 +59,19 @@ func shellBlocks(page string) string {
 	return commands.String()
 }
 
-// commitEmpty creates a repository, and returns its only commit.
-func commitEmpty(t *testing.T, dir string) string {
-	t.Helper()
-	run(t, "", nil, "git", "init", "--quiet", dir)
-	run(t, dir, nil, "git", "-c", "user.name=x", "-c", "user.email=x@example.com", "commit", "--allow-empty", "--message="+dir)
-	return strings.TrimSpace(run(t, dir, nil, "git", "rev-parse", "HEAD"))
-}
-
 // paste feeds commands to a shell in a new repository below top, and returns a diff of what they wrote. Bazel, terraform and
 // the repository's scripts only record their arguments.
 func paste(t *testing.T, top, commands string, shell ...string) string {
 	t.Helper()
 	dir := filepath.Join(top, filepath.Base(shell[0]))
-	commitEmpty(t, dir)
+	run(t, "", nil, "git", "init", "--quiet", dir)
 	tools := filepath.Join(dir, "tools")
 	if err := os.Mkdir(tools, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"bazel", "terraform", "quickstart", "test"} {
-		testtools.WriteScript(t, filepath.Join(tools, name), "#!/bin/sh\n{ printf '<%s>' "+name+" \"$@\"; echo; } >>calls\n")
+	for _, name := range []string{"bazel", "terraform", "install", "quickstart", "test"} {
+		script := "#!/bin/sh\n{ printf '<%s>' " + name + " \"$@\"; echo; } >>'" + dir + "/calls'\n"
+		testtools.WriteScript(t, filepath.Join(tools, name), script)
 	}
 	cmd := exec.CommandContext(t.Context(), shell[0], append(shell[1:], "-e", "-s")...)
 	cmd.Dir = dir

@@ -10,14 +10,12 @@ import (
 	"rules_tf_mirror/tests/testtools"
 )
 
-// The README, docs/start.md and docs/ci.md, followed literally, take a Terraform repository to a passing CI job.
-// Bazel fetches this module from a Git URL and builds the helper from source.
+// docs/start.md and docs/ci.md, followed literally, take a Terraform repository to a passing CI job.
 func TestStart(t *testing.T) {
 	t.Parallel()
 	m := walkthrough{project: newRunningProject(t, "terraform")}
-	origin := filepath.Join(m.scratch, "origin")
-	commitCheckout(t, origin)
-	run(t, m.scratch, nil, "git", "clone", "--quiet", "file://"+filepath.ToSlash(origin), "rules_tf_mirror")
+	checkout := filepath.Join(m.scratch, "rules_tf_mirror")
+	commitCheckout(t, checkout)
 
 	const commit = "git add --all && git -c user.name=x -c user.email=x@example.com commit --quiet --message=x"
 	m.unpack()
@@ -27,10 +25,11 @@ func TestStart(t *testing.T) {
 	m.write("stacks/db/main.tf", "terraform {\n  backend \"local\" {}\n}\nmodule \"pet\" { source = \"../../modules/pet\" }\n")
 	m.run("git init --quiet && " + commit + " && git update-ref refs/remotes/origin/main HEAD")
 
-	const shell = "(?s)```sh\n(.*?)```"
-	readme := string(readFile(t, moduleDir, "README.md"))
-	m.run(snippets(t, readme, shell)[0])
-	m.write("MODULE.bazel", m.read("MODULE.bazel")+snippets(t, readme, "(?s)```starlark\n(.*?)```")[0]+
+	start := string(readFile(t, moduleDir, "docs", "start.md"))
+	install := snippets(t, start, `(?m)^    (\./tools/install .*)`)[0]
+	run(t, checkout, nil, "sh", "-c", strings.Replace(install, "../infrastructure", "../ws", 1))
+	m.run("rm .bazelversion") // the test chooses the Bazel
+	m.write("MODULE.bazel", m.read("MODULE.bazel")+
 		fmt.Sprintf("tf.local(terraform = %q)\n", testtools.Terraform(t))) // the fixture registry cannot sign as HashiCorp
 
 	bazel := func(lines []string) (output string) {
@@ -40,8 +39,6 @@ func TestStart(t *testing.T) {
 		}
 		return output
 	}
-	start := string(readFile(t, moduleDir, "docs", "start.md"))
-	m.run(snippets(t, start, shell)[0] + "rm .bazelversion") // the test chooses the Bazel
 	m.write("stacks/BUILD.bazel", snippets(t, start, "(?s)```starlark\n(.*?)```")[0])
 	m.setEnv("TF_CLI_ARGS_plan=-no-color")
 	if output := bazel(snippets(t, snippets(t, start, `(?s)(.*)\n## 5\.`)[0], `(?m)^    bazel (.*)`)); !strings.Contains(output, "1 to add") {

@@ -29,7 +29,7 @@ func TestExample(t *testing.T) {
 	m.run("workflows", testWorkflows)
 }
 
-// newExample returns a copy of the example. Only the sources of the binaries and the provider differ.
+// newExample returns an installed copy of the example. Only the sources of the binaries and the provider differ.
 func newExample(t *testing.T) monorepo {
 	providers := testtools.Providers(t)
 	m := newMonorepo(t, []string{"--host_jvm_args=-XX:TieredStopAtLevel=1", "--host_jvm_args=-XX:+UseSerialGC"})
@@ -41,9 +41,13 @@ func newExample(t *testing.T) monorepo {
 		m.write(name, m.readSource(exampleDir, name))
 	}
 	source, err := filepath.Abs("../..")
-	m.must(err, os.Chmod(m.Path("checks/no_provisioners.sh"), 0o755), os.Remove(m.Path(".bazelversion")))
+	m.must(err, os.Chmod(m.Path("checks/no_provisioners.sh"), 0o755))
+	_, err = m.Install(t.Context(), source)
+	m.must(err)
+	for _, name := range []string{".bazelrc", ".gitignore", "BUILD.bazel"} { // the example has what tools/install writes
+		m.equal(m.read(name), m.readSource(exampleDir, name))
+	}
 	m.write(".bazelrc", m.read(".bazelrc")+settings)
-	m.replace("MODULE.bazel", `"../.."`, fmt.Sprintf("%q", source))
 	m.write("MODULE.bazel", m.read("MODULE.bazel")+"tf.local("+binaries+
 		fmt.Sprintf("tf.download(platforms = [%q], signers = {\"hashicorp/random\": [%q]})\n", platform, m.reg.DefaultKey().Fingerprint()))
 	return m

@@ -165,6 +165,8 @@ var conditions = map[string]map[string]bool{
 	"${{ failure() }}":    {failed: true},
 	"${{ cancelled() }}":  {cancelled: true},
 	"${{ !cancelled() }}": {succeeded: true, failed: true},
+
+	"steps.cache.outputs.cache-hit != 'true'": {}, // TestInstall of tests/e2e fills a cache
 }
 
 type workflow struct {

@@ -11,9 +11,9 @@ import (
 func releasedDocs(version string) []replacement {
 	return []replacement{
 		{
-			"README.md", "This module is not in a Bazel registry yet. Pin a commit of it.",
+			"README.md", "This module is not in a Bazel registry yet. Install it from a clone.",
 			fmt.Sprintf("Add `bazel_dep(name = \"rules_tf_mirror\", version = %q)` to `MODULE.bazel`.\n", version) +
-				"Releases need no compiler on Linux, macOS and Windows (amd64 and arm64).\n\nAlternatively, pin a commit.",
+				"Releases need no compiler on Linux, macOS and Windows (amd64 and arm64).\n\nAlternatively, install it from a clone.",
 		},
 		{"CHANGELOG.md", "\n## " + version + " (unreleased)\n", "\n## " + version + "\n"},
 	}

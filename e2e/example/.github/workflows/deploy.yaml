@@ -19,19 +19,17 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with: { fetch-depth: 0 }
-      - &go
-        uses: actions/setup-go@v6 # only with git_override
-        id: go
-        with: { go-version: "1.26", cache: false }
       - &cache
         uses: actions/cache@v5 # as in test.yaml; pull requests read the entry of main, and cannot write it
+        id: cache
         with:
-          path: |
-            ~/.cache/bazel-downloads/content_addressable
-            ~/.cache/go-build
-            ~/go/pkg/mod
-          key: downloads-${{ steps.go.outputs.go-version }}-${{ hashFiles('MODULE.bazel', 'MODULE.bazel.lock') }}
+          path: ~/.cache/bazel-downloads/content_addressable
+          key: downloads-${{ hashFiles('MODULE.bazel', 'MODULE.bazel.lock') }}
           restore-keys: downloads-
+      - &go
+        if: steps.cache.outputs.cache-hit != 'true'
+        uses: actions/setup-go@v6 # compiles the helper for the cache
+        with: { go-version-file: .rules_tf_mirror/.go-version, cache: false }
       - &bazelrc
         run: echo "common --repository_cache=$HOME/.cache/bazel-downloads" >> ~/.bazelrc
       - run: bazel run "$ROOTS" -- plan --changed="refs/remotes/origin/$GITHUB_BASE_REF" --out=plans
@@ -55,9 +53,12 @@ jobs:
           echo "bazel run ROOT -- state push FILE"
           echo "git push origin :refs/unsaved/states"
           exit 1
-      - *go
       - *cache
+      - *go
       - *bazelrc
+      - name: Fill the cache for pull requests, also with what unchanged roots and tests need
+        if: steps.cache.outputs.cache-hit != 'true'
+        run: bazel build --nobuild --keep_going //... || echo "::warning::Some targets cannot be fetched, so the cache is incomplete."
       - name: Plan what has changed since the last complete apply
         run: |
           applied=$(git tag --list applied --format='%(subject)')
@@ -95,7 +96,8 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with: { fetch-depth: 0 }
-      - *go # but no cache, which jobs without approval can write
+      - uses: actions/setup-go@v6 # but no cache, which jobs without approval can write
+        with: { go-version-file: .rules_tf_mirror/.go-version, cache: false }
       - uses: actions/download-artifact@v5
         with: { name: plans }
       - run: gpg --batch --passphrase "$KEY" --decrypt plans.gpg | tar x
