@@ -121,7 +121,8 @@ const newLock = "To lock another version, remove the provider's block from that 
 // syncCommand updates BUILD files and mirror_json.
 const syncCommand = "bazel run @rules_tf_mirror//tf:sync"
 
-const gathering = "\nTo update mirror_json and the BUILD files: " + syncCommand
+const gathering = "\nTo update mirror_json and the BUILD files: " + syncCommand +
+	"\nSync cannot read generated files. If only those need the provider, add that string to the mirror_json file (providers.json) yourself."
 
 // lockPath is the path of the module's lock file in the workspace.
 func (m *Module) lockPath() string {
@@ -141,7 +142,8 @@ func (m *Module) DeclaredLock() (*lockfile.DependencyLock, error) {
 // refusal says why one version of a provider is not there. It is nil if nothing was refused.
 func (m *Module) refusal(a provider.Address, v provider.Version) error {
 	if slices.Contains(m.Mirror.Omitted, a.String()+"/"+v.String()) {
-		return fmt.Errorf("%s uses \"%s:%s\", which the target's providers attribute lacks.\nTo update it: %s",
+		return fmt.Errorf("%s uses \"%s:%s\", which the target's providers attribute lacks.\nTo update it: %s\n"+
+			"Sync cannot read generated files. If only those need the provider, add the entry to that attribute yourself.",
 			m.Label, a.Short(m.Tool), v, syncCommand)
 	}
 	for _, r := range m.Mirror.Refused {
