@@ -36,7 +36,9 @@ func parseConnectionURL(text string) map[string]string {
 	if err != nil {
 		return nil
 	}
-	parameters := map[string]string{"host": u.Hostname(), "port": u.Port(), "dbname": strings.TrimPrefix(u.Path, "/"), "user": u.User.Username()}
+	parameters := map[string]string{
+		"host": u.Hostname(), "port": u.Port(), "dbname": strings.TrimPrefix(u.Path, "/"), "user": u.User.Username(),
+	}
 	for name, values := range u.Query() {
 		parameters[name] = cmp.Or(values[0], parameters[name])
 	}

@@ -158,6 +158,13 @@ func TestMigrationOfEncryptedState(t *testing.T) {
 	}
 }
 
+// runIn makes the project the root in another directory.
+func (p *project) runIn(dir string) {
+	p.Label = "//" + dir + ":prod"
+	p.Module = "_main/" + dir
+	p.Directories = []string{p.Module}
+}
+
 // The plain tool's selection moves with the directory.
 func TestMovedDirectoryKeepsWorkspace(t *testing.T) {
 	p := withTerraform(t)
@@ -165,18 +172,40 @@ func TestMovedDirectoryKeepsWorkspace(t *testing.T) {
 	p.ok("apply", "-auto-approve")
 	p.ok("workspace", "new", "dev")
 	p.ok("apply", "-auto-approve", "-var=text=dev")
-	moveTo := func(dir string) {
-		p.Label = "//" + dir + ":prod"
-		p.Module = "_main/" + dir
-		p.Directories = []string{p.Module}
-	}
 	p.must(os.Rename("live", "web"))
 	p.write("unrelated/main.tf", counter)
-	moveTo("unrelated")
+	p.runIn("unrelated")
 	p.want(0, "(workspace default)", "plan")
-	moveTo("web")
+	p.runIn("web")
 	p.stops(backend.ErrInheritedWorkspace, "apply", "-auto-approve", "-var=text=dev")
 	p.unchanged("-var=text=dev")
 	p.ok("workspace", "select", "default")
+	p.unchanged()
+}
+
+// A pull moves the tracked files, and leaves the plain tool's data behind.
+func TestPulledMoveKeepsWorkspace(t *testing.T) {
+	p := withTerraform(t)
+	p.write("live/backend.tf", backendBlock("local", `workspace_dir = "../states"`))
+	p.plain("init")
+	p.plain("workspace", "new", "dev")
+	p.ok("apply", "-auto-approve")
+	p.must(os.RemoveAll("live/.terraform"), os.Rename("live", "web"))
+	p.runIn("web")
+	p.stops(backend.ErrInheritedWorkspace, "plan")
+	p.unchanged()
+}
+
+func TestMovedDirectoryWithPartialBackend(t *testing.T) {
+	p := withTerraform(t)
+	p.write("live/backend.tf", backendBlock("local", ""))
+	p.ok("init", "-backend-config=path=prod.tfstate")
+	p.ok("apply", "-auto-approve")
+	p.must(os.Rename("live", "web"))
+	p.runIn("web")
+	for range 2 {
+		p.stops(backend.ErrBypassedState, "apply", "-auto-approve")
+	}
+	p.ok("init", "-backend-config=path=prod.tfstate")
 	p.unchanged()
 }

@@ -25,7 +25,7 @@ type neighbor struct {
 	backend    tfcli.Backend // as recorded
 	dir        string        // its working directory
 	workspace  string        // the last one that it has used
-	selected   time.Time     // when the user selected that through the target; zero if they did not
+	selected   time.Time     // when the user selected that; zero if they did not
 }
 
 func (b *Binding) neighbors() (all []neighbor) {
@@ -44,12 +44,26 @@ func (b *Binding) neighbors() (all []neighbor) {
 			dir:        filepath.Join(b.Checkout, note.Dir),
 			workspace:  cmp.Or(readSelection(store.Binding("workspace")), readSelection(store.Data(tfcli.SelectionFile))),
 		}
-		if info, err := os.Stat(store.Binding("workspace")); err == nil && !note.Declared {
-			n.selected = info.ModTime()
+		if !note.Declared {
+			n.selected = selectionTime(store)
 		}
 		all = append(all, n)
 	}
 	return all
+}
+
+// selectionTime returns when the user chose the workspace of an undeclared root. A choice with the plain tool counts too: it stays behind
+// in the old directory if the move arrives with a pull.
+func selectionTime(store target.Store) time.Time {
+	if info, err := os.Stat(store.Binding("workspace")); err == nil {
+		return info.ModTime()
+	}
+	followed := store.Data(tfcli.SelectionFile)
+	info, err := os.Stat(followed)
+	if err != nil || readSelection(followed) == tfcli.DefaultWorkspace || store.Record().IsHosted() {
+		return time.Time{}
+	}
+	return info.ModTime()
 }
 
 // InheritWorkspace gives an undeclared root, at its first run, the workspace that was selected before its directory was moved or its
@@ -93,4 +107,29 @@ func (b *Binding) maySucceed(n neighbor) bool {
 	}
 	hasMoved := fsutil.Exists(ownFile) && !fsutil.Exists(oldFile)
 	return ownFile == oldFile || hasMoved
+}
+
+// CheckLostSettings stops the first automatic init of an undeclared root whose predecessor had its state through -backend-config. The
+// plain tool's record of such settings moves with the directory, and the target's does not.
+func (b *Binding) CheckLostSettings(line tfcli.CommandLine) error {
+	hasSettings := b.Declared != nil || b.Replacement != nil || line.Has("backend-config")
+	hasRecord := b.note().Dir != "" || tfcli.ReadRecord(b.t.PlainData(tfcli.RecordFile)).Found
+	if hasSettings || hasRecord {
+		return nil
+	}
+	own := b.addressIn(b.Dir, b.Effective(), Workspace(b.t))
+	for _, n := range b.neighbors() {
+		if n.exists || n.isDeclared || !b.agreesWith(n.backend) {
+			continue
+		}
+		former := b.addressIn(b.Dir, n.backend, Workspace(b.t))
+		file := n.backend.In(b.Dir).StateFile(Workspace(b.t))
+		mayHaveState := file == "" || fsutil.Exists(file)
+		if mayHaveState && own.IsKnown() && former.Differs(own) {
+			return fmt.Errorf("%w: %s is gone, and its -backend-config selected %s. If %s is that root module, it would now use %s.\n"+
+				"To repeat the settings: bazel run %[4]s -- init -backend-config=…\nTo do without them: bazel run %[4]s -- init",
+				ErrBypassedState, n.label, former, b.t.Label, own)
+		}
+	}
+	return nil
 }

@@ -50,9 +50,11 @@ func (b *Binding) addressIn(dir string, backend tfcli.Backend, workspace string)
 	return stateaddr.Of(backend, stateaddr.Context{Workspace: workspace, Environ: b.t.Shell, Dir: dir, Checkout: b.Checkout})
 }
 
-// writtenRoots returns the roots with literal names in the BUILD files of a checkout. It passes over hidden directories and other checkouts.
+// writtenRoots returns the roots with literal names in the BUILD files of a checkout. It passes over hidden and unreadable directories,
+// and other checkouts.
 func writtenRoots(checkout string) (roots []deployment.Deployment) {
-	_ = filepath.WalkDir(checkout+string(filepath.Separator), func(dir string, entry fs.DirEntry, err error) error { // it skips what is unreadable
+	top := checkout + string(filepath.Separator) // it may be a link
+	_ = filepath.WalkDir(top, func(dir string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.IsDir() {
 			return nil
 		}

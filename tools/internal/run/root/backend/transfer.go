@@ -119,7 +119,8 @@ func (r Remote) Write(ctx context.Context, state, replaced Snapshot) error {
 // CheckUnlocked fails while a run holds the state's lock. `state pull` ignores it, and would miss what that run creates. Of the
 // commands that take the lock, this one needs no configuration and writes nothing.
 func (r Remote) CheckUnlocked(ctx context.Context) error {
-	return r.run(ctx, tfcli.Command("untaint", "terraform_data.absent_from_every_state").With(tfcli.Switch("allow-missing")).With(r.locking...))
+	untaint := tfcli.Command("untaint", "terraform_data.absent_from_every_state").With(tfcli.Switch("allow-missing"))
+	return r.run(ctx, untaint.With(r.locking...))
 }
 
 // Others returns the other workspaces of the backend. The default one always exists, and counts only if it has a state.

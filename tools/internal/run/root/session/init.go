@@ -38,6 +38,9 @@ func (s *Session) initialize(ctx context.Context) error {
 	if err := s.Backend.InheritWorkspace(s.Line); err != nil {
 		return err
 	}
+	if err := s.Backend.CheckLostSettings(line); err != nil {
+		return err
+	}
 	if err := backend.SelectWorkspace(s.Target, s.Line); err != nil {
 		return err
 	}

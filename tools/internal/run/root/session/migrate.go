@@ -36,7 +36,8 @@ func (s *Session) migrate(ctx context.Context) error {
 		return err
 	}
 	if old == nil {
-		t.Say("There is nothing to copy: this checkout knows of no earlier state of %s. If there is one, name it with -from=TYPE:LOCATION.", t.Label)
+		t.Say("There is nothing to copy: this checkout knows of no earlier state of %s. "+
+			"If there is one, name it with -from=TYPE:LOCATION.", t.Label)
 		return nil
 	}
 	if old.state.IsEmpty() && old.Origin == backend.Named {
@@ -126,7 +127,9 @@ func transfer(ctx context.Context, from, to backend.Remote, replaced backend.Sna
 }
 
 // openDestination initializes the new backend in a temporary data directory, and reads the root's workspace.
-func (s *Session) openDestination(ctx context.Context) (remote backend.Remote, address stateaddr.Address, state backend.Snapshot, err error) {
+func (s *Session) openDestination(
+	ctx context.Context,
+) (remote backend.Remote, address stateaddr.Address, state backend.Snapshot, err error) {
 	trial, err := s.detached()
 	if err != nil {
 		return remote, address, state, err
