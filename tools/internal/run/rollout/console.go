@@ -82,7 +82,7 @@ func (c Command) approval(ctx context.Context, r *schedule.Rollout, cautions []s
 			return false
 		}
 	}
-	return schedule.Approval{Confirm: confirm, Unreviewed: c.AutoApprove && c.From == ""}
+	return schedule.Approval{Confirm: confirm, Unreviewed: c.AutoApprove && c.From == "", Attended: !c.AutoApprove}
 }
 
 func (c Command) report(r *schedule.Rollout) (err error) {
