@@ -70,12 +70,11 @@ func paste(t *testing.T, top, commands string, shell ...string) string {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"bazel", "terraform", "install", "quickstart", "test"} {
-		script := "#!/bin/sh\n{ printf '<%s>' " + name + " \"$@\"; echo; } >>'" + dir + "/calls'\n"
-		testtools.WriteScript(t, filepath.Join(tools, name), script)
+		testtools.WriteScript(t, filepath.Join(tools, name), "#!/bin/sh\n{ printf '<%s>' "+name+" \"$@\"; echo; } >>\"$CALLS\"\n")
 	}
 	cmd := exec.CommandContext(t.Context(), shell[0], append(shell[1:], "-e", "-s")...)
 	cmd.Dir = dir
-	cmd.Env = []string{"HOME=" + top, "PATH=" + tools + string(os.PathListSeparator) + os.Getenv("PATH")}
+	cmd.Env = []string{"HOME=" + top, "CALLS=" + dir + "/calls", "PATH=" + tools + string(os.PathListSeparator) + os.Getenv("PATH")}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // or zsh would read from the caller's terminal
 	cmd.Stdin = strings.NewReader(commands)
 	if out, err := cmd.CombinedOutput(); err != nil {
