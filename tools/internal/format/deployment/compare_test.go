@@ -46,7 +46,7 @@ func TestDifference(t *testing.T) {
 		"moved and edited":      {"//a:p=1", "//b:p=2 //b:new=3", moved, "1", "//b:p<//a:p"},
 		"moved and rewritten":   {"//x/a:p=1", "//y/a:p=2", nil, "1", "//y/a:p<//x/a:p"},
 		"renamed":               {"//a:p=1", "//a:q=1 //a:new=2", nil, "", ""},
-		"renamed and edited":    {"//a:dev=1 //a:prod=2", "//a:devel=3 //a:production=4", nil, "1 2", "//a:devel<//a:dev //a:production<//a:prod"},
+		"renamed and edited":    {"//a:dev=1 //a:prod=2", "//a:de=3 //a:pro=4", nil, "1 2", "//a:de<//a:dev //a:pro<//a:prod"},
 		"one of two renamed":    {"//a:p=1 //a:q=2", "//a:r=1", nil, "2", ""},
 		"copy gets its own key": {"//a:p=1 //b:p=1", "//a:p=1 //b:p=2", nil, "", ""},
 		"added":                 {"//a:p=1", "//a:p=1 //a:q=2", nil, "", ""},

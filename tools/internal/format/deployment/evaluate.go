@@ -123,7 +123,9 @@ func (e *Evaluator) Evaluate(d Deployment) *Evaluated {
 	result.Context = stateaddr.Context{Dir: filepath.Join(e.checkout, d.Module), Checkout: e.checkout, Environ: environ}
 	if isStateKnown {
 		backend = cmp.Or(d.Backend, backend, &config.Backend{Type: tfcli.Local})
-		own := stateaddr.Context{Dir: filepath.Join(e.checkout, Package(d.Label)), Checkout: e.checkout, Environ: environ, Workspace: workspace}
+		own := result.Context
+		own.Dir = filepath.Join(e.checkout, Package(d.Label))
+		own.Workspace = workspace
 		result.State = Locate(backend.Type, e.settings(d, backend), own)
 	}
 	return result

@@ -66,7 +66,9 @@ def bundle(name, dir, **kwargs):
 			if isWritten := strings.Contains(files, "== app/infra/aws/BUILD.bazel"); isWritten != (test.user == "") {
 				t.Errorf("BUILD file written: %t. Warnings: %q", isWritten, w.Warnings)
 			}
-			namesBoth := func(text string) bool { return strings.Contains(text, test.user) && strings.Contains(text, "app/infra/aws") }
+			namesBoth := func(text string) bool {
+				return strings.Contains(text, test.user) && strings.Contains(text, "app/infra/aws")
+			}
 			if slices.ContainsFunc(w.Warnings, namesBoth) != (test.user != "") {
 				t.Errorf("want a warning about %q, got %q", test.user, w.Warnings)
 			}

@@ -33,7 +33,8 @@ func managing(name string) string {
 
 func (c *checkout) commit() {
 	c.Helper()
-	runner := git.Runner{Dir: c.dir, Flags: []string{"-c", "user.name=a", "-c", "user.email=a"}, Env: []string{"GIT_CONFIG_GLOBAL=" + os.DevNull}}
+	runner := git.Runner{Dir: c.dir, Flags: []string{"-c", "user.name=a", "-c", "user.email=a"}}
+	runner.Env = []string{"GIT_CONFIG_GLOBAL=" + os.DevNull}
 	for _, command := range []string{"add -A", "commit -m a"} {
 		_, err := runner.Run(c.Context(), strings.Fields(command)...)
 		check(c.T, err)
@@ -133,7 +134,8 @@ func TestMovedRootKeepsFilesOfItsFormerParent(t *testing.T) {
 	for _, isCommitted := range []bool{false, true} {
 		c := newCheckout(t, files{
 			"BUILD.bazel":    directive + "var_files=../common.tfvars? var_files={env}.tfvars backend_files=../state.hcl\n",
-			"eu/BUILD.bazel": "", "eu/state.hcl": `bucket = "eu"`, "eu/common.tfvars": "", "us/BUILD.bazel": "", "us/state.hcl": `bucket = "us"`,
+			"eu/BUILD.bazel": "", "eu/state.hcl": `bucket = "eu"`, "eu/common.tfvars": "",
+			"us/BUILD.bazel": "", "us/state.hcl": `bucket = "us"`,
 			"eu/db/main.tf": stateAt("db") + managing("db"), "eu/db/prod.tfvars": "",
 		})
 		c.sync()

@@ -26,7 +26,8 @@ data "terraform_remote_state" "it" {
 		isKnown          bool
 	}{
 		{`tfvars = {"path": "x"}`, `{"name": "tfvars", "stringValue": "{\"path\": \"x\"}"}`, true},
-		{`tfvars_deps = {"path": ":x"}`, `{"name": "tfvars_deps", "labelKeyedStringDictValue": [{"key": "//app:x", "value": "path"}]}`, false},
+		{`tfvars_deps = {"path": ":x"}`, `{"name": "tfvars_deps",
+			"labelKeyedStringDictValue": [{"key": "//app:x", "value": "path"}]}`, false},
 		{`tfvars_from = {"path": "//net:tf#out"}`, `{"name": "tfvars_from", "stringListValue": ["//net:tf"]},
 			{"name": "tfvars_from_outputs", "stringListValue": ["{\"path\": \"out\"}"]}`, false},
 	} {

@@ -47,7 +47,7 @@ func (r *Rollout) checkRelocation(root *Root) (log string) {
 	root.discardPlan()
 	root.plan.Record = root.failedRecord()
 	root.set(summary.Failed, fmt.Sprintf("its state was %s, and the new one %s; see the log", root.Former.State, found))
-	root.log = fmt.Sprintf("The new state of %s %s, so its plan would create or destroy resources only because the address has changed.\n%s",
+	root.log = fmt.Sprintf("The new state of %s %s, so its plan would create or destroy resources only because it has moved.\n%s",
 		root.Label, found, r.explainRelocation(root))
 	return root.log
 }
@@ -83,11 +83,13 @@ func (r *Rollout) migration(root *Root) string {
 	steps := "run in the top directory of the checkout that has the file:\n"
 	if former.State.Backend != tfcli.Local {
 		source = "moved.tfstate"
-		steps = fmt.Sprintf("run at commit %s:\n    bazel run %s -- state pull > %s\nand with the present code:\n", r.Base, former.Label, source)
+		steps = fmt.Sprintf("run at commit %s:\n    bazel run %s -- state pull > %s\nand with the present code:\n",
+			r.Base, former.Label, source)
 	}
-	steps += fmt.Sprintf("    bazel run %s -- init -reconfigure\n    bazel run %[1]s -- state push %s\n", root.Label, source)
-	if workspace := root.State.Workspace; workspace != "" && workspace != tfcli.DefaultWorkspace {
-		steps += fmt.Sprintf("If the workspace does not exist, create it before the push, with `workspace new %s`.\n", workspace)
+	adopt := fmt.Sprintf("bazel run %s -- init -reconfigure", root.Label)
+	if workspace := root.State.Workspace; workspace != "" && workspace != tfcli.DefaultWorkspace { // init fails until it exists
+		adopt = fmt.Sprintf("TF_CLI_ARGS_init=\"$TF_CLI_ARGS_init -reconfigure\" bazel run %s -- workspace select -or-create %s",
+			root.Label, workspace)
 	}
-	return steps
+	return fmt.Sprintf("%s    %s\n    bazel run %s -- state push %s\n", steps, adopt, root.Label, source)
 }

@@ -39,7 +39,8 @@ func TestRefusalIsSaved(t *testing.T) {
 	if !root.StartsEmpty {
 		t.Error("the result is not marked")
 	}
-	root.Former = &deployment.Relocation{Former: deployment.Former{Label: "//old:tf", State: stateaddr.Address{Backend: "s3", Location: "b/old"}}}
+	old := stateaddr.Address{Backend: "s3", Location: "b/old"}
+	root.Former = &deployment.Relocation{Former: deployment.Former{Label: "//old:tf", State: old}}
 	r.checkRelocation(root)
 	dir := t.TempDir()
 	must(t, r.Save(dir))
