@@ -3,6 +3,7 @@ package rollout
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
@@ -41,6 +42,8 @@ func (c Command) readStates(ctx context.Context, selected *selection.Selection) 
 	if err != nil { // the change may be the repair of that revision
 		s.warnings = append(s.warnings, fmt.Sprintf("the former addresses of some roots are unknown: %v", err))
 	}
+	// The rule of a renamed environment stays until the user deletes it, and must not hide the rename.
+	evaluated = slices.DeleteFunc(evaluated, func(e *deployment.Evaluated) bool { return selected.Change.HasLostFiles(e.Deployment) })
 	s.base = selected.Change.Base()
 	s.Difference = deployment.Comparison{
 		Before: before, Now: deployment.SnapshotOf(evaluated), Moves: moves, Checkout: c.Bazel.Workspace,

@@ -144,7 +144,10 @@ func (p past) predecessor(r *root, t *tree) (former *formerRoot, isRenamed bool)
 		text, _ := textfile.Read(t.abs(name)) // an unreadable file is no evidence
 		values = append(values, significant(text))
 	}
-	matches := slices.DeleteFunc(slices.Clone(p.byPackage[dir]), func(f *formerRoot) bool { return !slices.Equal(f.values, values) })
+	matches := slices.DeleteFunc(slices.Clone(p.byPackage[dir]), func(f *formerRoot) bool {
+		goesOn := func(other *root) bool { return other.environment != nil && other.name == deployment.Name(f.Label) }
+		return !slices.Equal(f.values, values) || slices.ContainsFunc(r.pkg.roots, goesOn)
+	})
 	if len(matches) != 1 || !slices.ContainsFunc(r.environment.OwnFiles, t.hasContent) {
 		return nil, false
 	}

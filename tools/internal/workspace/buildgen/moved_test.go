@@ -222,6 +222,7 @@ func TestRenamedEnvironment(t *testing.T) {
 	c.roots("db", "backend_config", "live key db/prod")
 
 	c = rename("size = 1\n")
+	c.syncLeaving("b/db/prod>//db:live")
 	c.remove("db/BUILD.bazel")
 	c.syncLeaving("b/db/prod>//db:live")
 }

@@ -108,16 +108,22 @@ func (p past) lostValues(ctx context.Context, t *tree, d deployment.Deployment) 
 // reportStates names the states that have lost their root since the last commit, and those that modules share.
 func (p past) reportStates(roots []*root, e evaluator, findings *Findings) (orphans []deployment.Orphan) {
 	var evaluated []*deployment.Evaluated
+	isRetired := map[string]bool{}
 	for _, r := range roots {
 		evaluated = append(evaluated, e.evaluate(r))
+		isRetired[r.label()] = r.isFormer
 	}
 	for _, shared := range deployment.FindShared(evaluated) {
 		findings.warn("%s", shared)
 	}
+	// The rule of a renamed environment stays until the user deletes it, and must not hide the rename.
+	evaluated = slices.DeleteFunc(evaluated, func(root *deployment.Evaluated) bool { return isRetired[root.Label] })
 	comparison := deployment.Comparison{Before: p.states, Now: deployment.SnapshotOf(evaluated), Moves: p.moves, Checkout: e.tree.top}
 	for _, orphan := range comparison.Difference().Orphans {
 		module := e.tree.dirs[p.moves.Present(p.states.Modules[orphan.Label])]
-		if mayBeInMacro := module != nil && module.hasHiddenRoots && orphan.Successor == ""; !mayBeInMacro {
+		mayBeInMacro := module != nil && module.hasHiddenRoots
+		mayHaveRoot := mayBeInMacro || isRetired[orphan.Label]
+		if orphan.Successor != "" || !mayHaveRoot {
 			findings.warn("%s", orphan)
 			orphans = append(orphans, orphan)
 		}

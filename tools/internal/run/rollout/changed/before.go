@@ -38,6 +38,11 @@ func (c *Change) baseGraph(ctx context.Context, bazel graph.Bazel, patterns []st
 // Base returns the commit that the workspace is compared with.
 func (c *Change) Base() string { return c.base }
 
+// HasLostFiles reports whether the change has deleted a variable or backend file of a root, which then cannot be built.
+func (c *Change) HasLostFiles(d deployment.Deployment) bool {
+	return slices.ContainsFunc(slices.Concat(d.VarFiles, d.BackendFiles), func(name string) bool { return c.status[c.path(name)] == deleted })
+}
+
 // Before returns the roots that the revision had, and the directories that have moved since. The graph has all of today's roots, and the
 // evaluator is that of the working tree. With an error, roots may be missing.
 func (c *Change) Before(
