@@ -26,7 +26,8 @@ func TestStateFile(t *testing.T) {
 		p.VarFiles = []string{p.runfile("prod.tfvars", `text = "of prod"`)}
 		if p.tool == provider.OpenTofu {
 			p.write("key.txt", "sixteen characters")
-			p.write("live/key.tf", `locals { key = "${file("../key.txt")}${var.text}" }`+"\nterraform {\nencryption {\n"+encryptionBody("local.key")+"}\n}")
+			p.write("live/key.tf", `locals { key = "${file("../key.txt")}${var.text}" }`)
+			p.write("live/encryption.tf", "terraform {\nencryption {\n"+encryptionBody("local.key")+"}\n}")
 		}
 		p.ok("apply", "-auto-approve")
 		_, pulled, err := p.run("state", "pull")

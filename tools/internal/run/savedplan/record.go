@@ -27,7 +27,7 @@ type Record struct {
 	State        stateaddr.Address `json:",omitzero"`
 	StateVersion string            `json:",omitempty"` // //tf:roots leaves that of a plan with changes to terraform
 	Prior        tfcli.Prior       `json:",omitzero"`
-	Losses       int               `json:",omitempty"` // the objects that it destroys, replaces or forgets, if that is known without its log
+	Losses       int               `json:",omitempty"` // the objects that it destroys, replaces or forgets, if known
 	Flags        Flags             `json:",omitempty"`
 	Variables    []string          `json:",omitempty"` // the TF_VAR_* variables that gave it values
 	Env          string            `json:",omitempty"` // the env attribute
