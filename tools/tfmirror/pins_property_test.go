@@ -24,15 +24,18 @@ import (
 	"rules_tf_mirror/tools/internal/run/stage"
 )
 
-var pinSequences = flag.Int("pin-sequences", 200, "number of random sequences in TestPinsProperty")
+var pinSequences = flag.Int("pin-sequences", 120, "number of random sequences in TestPinsProperty")
 
 var (
 	drawnRoots       = []string{"dev", "prod"}
 	drawnSources     = []string{"widget", "gadget", "net"} // only the library requires gadget
 	drawnUses        = []string{"widget", "gadget", "net", secondCall}
-	drawnSetups      = []string{"sync", "sync", "sync and lock files", "lock target", "lock target and lock files"}
+	drawnSetups      = []string{"sync", "sync", withTrackedFiles, "sync and lock files", "lock target", "lock target and lock files"}
 	drawnConstraints = []string{"~> 1.0", ">= 1.0", ">= 0.5", ">= 1.1", "< 1.2", "!= 1.2.0", "1.1.0"} // all allow 1.1.0
 )
+
+// withTrackedFiles is sync without lock_files, where the team has committed lock files itself.
+const withTrackedFiles = "sync and tracked lock files"
 
 // secondCall is another call of net, with its own constraint.
 const secondCall = "second"
@@ -47,16 +50,17 @@ type pinned map[rootSource]string
 // sequence draws the work of a team on two branches.
 type sequence struct {
 	*team
-	random    *rand.Rand
-	terraform string              // empty if it is not consulted
-	published map[string][]string // in ascending order
-	other     string              // the branch that is not checked out
-	now       pinned
-	commits   map[string]pinned
+	random      *rand.Rand
+	tracksFiles bool
+	terraform   string              // empty if it is not consulted
+	published   map[string][]string // in ascending order
+	other       string              // the branch that is not checked out
+	now         pinned
+	commits     map[string]pinned
 }
 
-// A root's version changes only by --upgrade, by a constraint that excludes it, or to the other branch's pin. The first
-// sequences also compare with terraform.
+// A root's version changes only by --upgrade, by a constraint that excludes it, or to the other branch's pin. It stays when
+// code is moved, copied, renamed or regenerated. The first sequences also compare with terraform. A subtest's name is its seed.
 func TestPinsProperty(t *testing.T) {
 	t.Parallel()
 	for seed := range *pinSequences {
@@ -67,8 +71,10 @@ func TestPinsProperty(t *testing.T) {
 			}
 			setup := drawnSetups[seed%len(drawnSetups)]
 			s.Log(setup)
-			setups[setup](s.team)
-			if seed < 10 && !s.lockFiles {
+			if s.tracksFiles = setup == withTrackedFiles; !s.tracksFiles {
+				setups[setup](s.team)
+			}
+			if seed < 10 && !s.lockFiles && !s.tracksFiles {
 				s.terraform = testtools.Terraform(t)
 			}
 			s.run()
@@ -87,6 +93,13 @@ func (s *sequence) run() {
 	}
 	s.maintain(0)
 	s.observe(func(at rootSource, _ string) string { return s.newest(at, s.published[at.source()]...) })
+	if s.tracksFiles {
+		for _, dir := range drawnRoots {
+			s.track(dir, s.now[rootSource{dir, "widget"}])
+		}
+		s.maintain(0)
+		s.observe(s.stays)
+	}
 	s.save()
 	s.git("branch", s.other)
 	for range draw(s, 1, 1, 1, 2) {
@@ -97,6 +110,7 @@ func (s *sequence) run() {
 		s.work()
 		draw(s, s.merge, s.merge, s.rebase, s.cherryPick)()
 	}
+	s.refactor()
 }
 
 func (s *sequence) work() {

@@ -216,7 +216,7 @@ func TestPinsOfSharedModule(t *testing.T) {
 	w.expect("prod:tf", "net:1.0.0 widget:1.0.0")
 
 	// With a lock file they move together.
-	w.write("prod/"+stage.LockFile, lockText("1.1.0"))
+	w.track("prod", "1.1.0")
 	w.expectChanges(w.update(), "//prod:tf 1.0.0 1.1.0 lock_file")
 	w.publish("widget", "1.2.0")
 	w.upgrade("widget", "--root=//prod:canary")
@@ -248,7 +248,7 @@ func TestPinsWinOverIgnoredLockFile(t *testing.T) {
 	w.must(err)
 	_, err = w.staged("prod", "tf").SelectPackage(lock.Entries[0].Provider, provider.Any, lock)
 	if text := fmt.Sprint(err); !strings.Contains(text, "1.0.0") || !strings.Contains(text, "1.1.0") {
-		t.Errorf("a run does not name the difference: %v", err)
+		t.Errorf("a test does not name the difference: %v", err)
 	}
 	w.git("clean", "-fX") // as in another checkout
 	w.settled()

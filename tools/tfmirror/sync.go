@@ -170,6 +170,12 @@ func (s *syncRun) printSummary() {
 	for _, entry := range slices.Sorted(maps.Keys(r.Retained)) {
 		s.say("keeping %s for the state of %s; after applying, drop it with --prune", entry, strings.Join(r.Retained[entry], ", "))
 	}
+	for _, move := range r.Moved {
+		fmt.Fprintln(s.stdout, printable.Line(move.String()))
+	}
+	for _, label := range r.Restored {
+		fmt.Fprintln(s.stdout, printable.Line(label+" keeps the pins that were last committed"))
+	}
 	for _, change := range r.Changes {
 		fmt.Fprintln(s.stdout, change.Line(s.request.Tool))
 	}

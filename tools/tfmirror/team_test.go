@@ -299,6 +299,9 @@ func (w *team) versions(target string) map[string]string {
 	w.must(err)
 	lock, err := lockfile.ReadDependencyLock(w.path(dir+"/"+stage.LockFile), m.Tool)
 	w.must(err)
+	if m.FindPinConflict(lock) != nil && w.git("ls-files", lock.Path) == "" {
+		lock = &lockfile.DependencyLock{} // a run replaces it
+	}
 	choices, err := m.SelectPackages(c.Constraints, lock)
 	w.must(err)
 	for _, choice := range choices {

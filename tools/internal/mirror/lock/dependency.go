@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/lockfile"
@@ -78,17 +79,18 @@ func (r *run) updateDependencyLocks(ctx context.Context) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
+	entries := r.entries()
 	failed, users := r.failures(), map[*resolve.Release][]*dependencyLock{}
 	for _, d := range r.dependencyLocks {
 		if !d.complete {
-			d.requireLocked(r.result.Releases)
+			r.requireLocked(d, entries)
 		}
 		isComplete := true
 		published := r.lockBuilt(d)
 		for _, a := range slices.SortedFunc(maps.Keys(published), provider.Address.Compare) {
 			var release *resolve.Release
 			if !failed[a.String()] {
-				release = r.choose(d, a)
+				release = r.releaseFor(d, a, entries)
 			}
 			if release != nil {
 				users[release] = append(users[release], d)
@@ -124,28 +126,20 @@ func (r *run) updateDependencyLocks(ctx context.Context) error {
 }
 
 // requireLocked adds what the file says about the configuration: modules are often not installed in CI. What the
-// configuration says itself counts instead where no version fits the file any more.
-func (d *dependencyLock) requireLocked(releases []*resolve.Release) {
+// configuration says itself counts instead where the file's constraint is out of date.
+func (r *run) requireLocked(d *dependencyLock, entries []pin.Entry) {
 	for _, old := range d.file.Entries {
 		constraint, err := provider.ParseOptionalConstraint(old.Constraints)
-		_, isRequired := d.required[old.Provider]
-		if err == nil && (!isRequired || chooseRelease(releases, nil, old.Provider, constraint) != nil) {
+		if err != nil {
+			continue
+		}
+		decided := r.Versions[d.path][old.Provider.String()]
+		version, _ := pin.ChooseAmong(entries, pin.OfProvider(old.Provider, constraint), decided, "")
+		isCurrent := version != "" && cmp.Or(decided, version) == version
+		if _, isRequired := d.required[old.Provider]; !isRequired || isCurrent {
 			d.required[old.Provider] = constraint
 		}
 	}
-}
-
-// chooseRelease returns the release that pin.Choose picks for a constraint.
-func chooseRelease(releases []*resolve.Release, pins []pin.Entry, a provider.Address, c provider.Constraint) *resolve.Release {
-	var versions []string
-	for _, release := range releases {
-		if release.Source == a {
-			versions = append(versions, release.Version.String())
-		}
-	}
-	text, _ := pin.Choose(pin.OfProvider(a, c), pin.Candidates{Entries: pins, Workspace: versions})
-	version, _ := provider.ParseVersion(text)
-	return releaseOf(releases, a, version)
 }
 
 // releaseOf returns a version of a provider, nil if nothing selects it.
@@ -158,60 +152,37 @@ func releaseOf(releases []*resolve.Release, a provider.Address, v provider.Versi
 	return nil
 }
 
-// choose returns the version of a provider that a file is to have: that of Versions, or else the one
-// that it has, or that of an entry that is meant for it, or the newest. It is nil if MODULE.bazel
-// lacks an entry, which it names then.
-func (r *run) choose(d *dependencyLock, a provider.Address) *resolve.Release {
-	pinned, _ := provider.ParseVersion(r.Versions[d.path][a.String()])
-	if release := releaseOf(r.result.Releases, a, pinned); release != nil && d.required[a].Allows(pinned) {
-		return release
+// releaseFor returns the release that package pin gives a provider in a file. It is nil if MODULE.bazel lacks an entry, which it
+// names then.
+func (r *run) releaseFor(d *dependencyLock, a provider.Address, entries []pin.Entry) *resolve.Release {
+	var locked string
+	if old, found := d.file.Pin(a); found && !r.Upgrades(a) {
+		locked = old.Version.String()
 	}
-	if release, decided := r.keepLocked(d, a); decided {
-		return release
-	}
-	required := d.required[a]
-	release := chooseRelease(r.result.Releases, r.pins(a), a, required)
-	if release == nil {
-		constraint, entry := required.Canonical(), a.Short(r.Request.Tool)
-		if constraint != "" {
-			entry += ":" + constraint
-		}
+	required, name := pin.OfProvider(a, d.required[a]), a.Short(r.Request.Tool)
+	text, withholding := pin.ChooseAmong(entries, required, r.Versions[d.path][a.String()], locked)
+	switch {
+	case withholding != nil:
+		r.report.problem("%s has %s %s, and MODULE.bazel selects %s. To keep that version, add to mirror of "+
+			"tf.download:\n    %q,\nTo upgrade: bazel run //:providers_lock -- --upgrade=%[2]s",
+			d.path, name, locked, withholding.Version, name+":"+locked)
+	case text == "":
 		r.report.problem("%s: the configuration requires %s %s, and no entry in MODULE.bazel selects such a version.\n"+
-			"Add this line to mirror of tf.download:\n    %q,", d.path, a, cmp.Or(constraint, "in any version"), entry)
+			"Add this line to mirror of tf.download:\n    %q,",
+			d.path, a, cmp.Or(required.Constraint, "in any version"), strings.TrimSuffix(name+":"+required.Constraint, ":"))
 	}
-	return release
+	version, _ := provider.ParseVersion(text)
+	return releaseOf(r.result.Releases, a, version)
 }
 
-// keepLocked returns the version that a file has, as long as the configuration allows it and nobody wants an upgrade.
-// terraform does the same. It is a problem if MODULE.bazel has replaced that version.
-func (r *run) keepLocked(d *dependencyLock, a provider.Address) (release *resolve.Release, decided bool) {
-	old, found := d.file.Find(a)
-	if !found || r.Upgrades(a) || !d.required[a].Allows(old.Version) {
-		return nil, false
-	}
-	if release := releaseOf(r.result.Releases, a, old.Version); release != nil {
-		return release, true
-	}
+// entries returns the resolved entries of providers.
+func (r *run) entries() (entries []pin.Entry) {
 	for _, e := range r.result.Entries {
-		if e.Address == a && e.Release != nil && e.Constraint.Allows(old.Version) {
-			entry := a.Short(r.Request.Tool)
-			r.report.problem("%s has %s %s, and MODULE.bazel selects %s. To keep that version, add to mirror of "+
-				"tf.download:\n    %q,\nTo upgrade: bazel run //:providers_lock -- --upgrade=%[2]s",
-				d.path, entry, old.Version, e.Release.Version, entry+":"+old.Version.String())
-			return nil, true
+		if e.Release != nil {
+			entries = append(entries, pin.Entry{Requirement: pin.OfProvider(e.Address, e.Constraint), Version: e.Release.Version.String()})
 		}
 	}
-	return nil, false
-}
-
-// pins returns the resolved entries of a provider.
-func (r *run) pins(a provider.Address) (pins []pin.Entry) {
-	for _, e := range r.result.Entries {
-		if e.Address == a && e.Release != nil {
-			pins = append(pins, pin.Entry{Requirement: pin.OfProvider(a, e.Constraint), Version: e.Release.Version.String()})
-		}
-	}
-	return pins
+	return entries
 }
 
 // find returns the file's entry of a version, which has no hashes if there is none.
@@ -244,7 +215,7 @@ func (r *run) noteMoves(d *dependencyLock) {
 		root = filepath.Dir(d.path)
 	}
 	for _, entry := range d.entries {
-		if old, found := d.file.Find(entry.Provider); found && old.Version != entry.Version {
+		if old, found := d.file.Pin(entry.Provider); found && old.Version != entry.Version {
 			name := filepath.ToSlash(root) + ": " + entry.Provider.Short(r.Request.Tool)
 			r.report.Upgrades = append(r.report.Upgrades, Upgrade{name, old.Version.String(), entry.Version.String()})
 		}
@@ -254,7 +225,11 @@ func (r *run) noteMoves(d *dependencyLock) {
 // noteRemovals reports the entries that a file has lost.
 func (r *run) noteRemovals(d *dependencyLock) {
 	for _, old := range d.file.Entries {
-		if !slices.ContainsFunc(d.entries, func(entry lockfile.Locked) bool { return entry.Provider == old.Provider }) {
+		continues := func(entry lockfile.Locked) bool { // also under the address of the other tool
+			former, _ := d.file.Pin(entry.Provider)
+			return former.Provider == old.Provider
+		}
+		if !slices.ContainsFunc(d.entries, continues) {
 			r.report.warn("%s: removed %s %s, which the configuration in that directory does not require. "+
 				"To keep it, restore the file and add the provider to required_providers", d.path, old.Provider, old.Version)
 		}

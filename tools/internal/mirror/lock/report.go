@@ -59,6 +59,7 @@ type Report struct {
 	Changes     []pin.Change // by root; the caller sets them
 	Written     []string     // paths of the files that were changed
 	Problems    []string     // with dependency locks, in what was asked for
+	Facts       fact.Facts   // what the run records in the lockfile; nil if that is nothing
 }
 
 func (r *Report) warn(format string, args ...any) {
@@ -94,6 +95,9 @@ func (r *run) fillReport() {
 	}
 	r.reportTools()
 	r.reportModules()
+	if r.Check == Write && r.hasFacts {
+		r.report.Facts = r.wanted()
+	}
 }
 
 func (r *run) row(e *resolve.Entry) Row {

@@ -42,10 +42,11 @@ func findUsages(p *pin.Planner, declared declarations) (usages []usage) {
 			usages = append(usages, usage{use.Requirement, t.Name(), cmp.Or(use.Old, use.Version), placesOf(t, use, p.Now.Files)})
 		}
 	}
-	for _, e := range p.Entries {
-		if len(p.Upgrade.Roots) == 0 && (p.HandWritten || !e.Gathered) {
-			usages = append(usages, usage{e.Requirement, pin.EntryRoot, e.Version, []Place{declared.find(e.Requirement)}})
-		}
+	if len(p.Upgrade.Roots) > 0 {
+		return usages
+	}
+	for _, e := range p.HandWrittenEntries() {
+		usages = append(usages, usage{e.Requirement, pin.EntryRoot, e.Version, []Place{declared.find(e.Requirement)}})
 	}
 	return usages
 }

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
@@ -46,56 +45,10 @@ func (c Change) Line(tool provider.Tool) string {
 	return printable.Line(fmt.Sprintf("%s: %s: %s → %s (%s)", c.Root, name, c.Old, c.New, cause))
 }
 
-// oldVersion returns the version that a change is reported from.
-func (p *Planner) oldVersion(t *Target, use Use, c Candidates) string {
-	had := p.Now.pinned(t, use)
-	if listed, _ := p.Now.Lists[t.Label].Versions(use.Requirement, p.Now.Tool); len(listed) == 0 && len(c.LockFile) > 0 {
-		had = p.Now.lockFile(t, use)
-	}
-	if len(had) > 1 && p.Merge != nil {
-		had = p.Merge.Ours.pinned(t, use)
-	}
-	return p.Now.formerVersion(t, use, had)
-}
-
-// formerVersion picks one of the versions that a target had. A call that is new beside another had none.
-func (s *State) formerVersion(t *Target, use Use, had []string) string {
-	if allowed := use.Newest(had); allowed != "" {
-		return allowed
-	}
-	isNew := len(s.named(t, use)) == 0
-	belongsToOtherCall := slices.ContainsFunc(t.Config.Calls, func(other config.RemoteCall) bool {
-		return other.Source == use.Call.Source && other.Found != nil && slices.Contains(had, other.Found.Version)
-	})
-	if isNew && belongsToOtherCall {
-		return ""
-	}
-	return highest(had)
-}
-
-func (p *Planner) cause(t *Target, use Use, origin Origin) Cause {
-	followsUpgradedEntry := p.HandWritten && p.upgrades(t, use) && use.Version != use.Old
-	switch {
-	case origin == Requested, followsUpgradedEntry:
-		return ByUpgrade
-	case origin == LockFile && !slices.Contains(p.Now.lockFile(t, use), use.Version):
-		return ByMerge
-	case use.Old == "" || use.Old == use.Version:
-		return ""
-	case !use.Allows(use.Old):
-		return ByConstraint
-	case origin == LockFile:
-		return ByLockFile
-	case origin == Pinned && p.Merge != nil:
-		return ByMerge
-	}
-	return ByMirror
-}
-
 type changes []Change
 
 func (all *changes) add(root string, r Requirement, old, now string, cause Cause) {
-	if old == "" || now == "" || old == now {
+	if !isChange(old, now) {
 		return
 	}
 	change := Change{Root: root, Kind: r.Kind, Source: r.Source, Old: old, New: now, Cause: cause}
@@ -112,88 +65,77 @@ func (all changes) sorted() []Change {
 	return slices.Compact(all)
 }
 
-// Changes returns what the run changes. Entries must be those after locking.
-func (p *Planner) Changes() []Change {
+// Changes returns what the run changes, once it is concluded. head is the last commit, for hand-written entries; it may be nil.
+func (p *Planner) Changes(head *State) []Change {
 	all := changes{}
-	for _, t := range p.Targets {
-		if !t.IsReported() || t.Kept {
+	for _, t := range filter(p.Targets, (*Target).IsReported) {
+		if t.Kept {
 			continue
 		}
 		for _, use := range t.Uses {
 			all.add(t.Name(), use.Requirement, use.Old, use.Version, use.Cause)
-			for _, old := range p.unassigned(t, use) {
+			if p.Merge.isInProgress() { // a list has the versions of both sides
+				continue
+			}
+			for _, old := range p.Now.unassigned(t, use) {
 				all.add(t.Name(), use.Requirement, old, use.Version, ByMirror)
 			}
 		}
 	}
-	for _, e := range p.Entries {
-		if p.isHandWritten(e) {
-			old, cause := p.entryChange(e)
-			all.add(EntryRoot, e.Requirement, old, e.Version, cause)
-		}
+	for _, e := range p.HandWrittenEntries() {
+		old, cause := p.entryChange(e, head)
+		all.add(EntryRoot, e.Requirement, old, e.Version, cause)
 	}
 	return all.sorted()
 }
 
-// unassigned returns the listed versions of a module that a root loses because nothing told which of its calls had them.
-func (p *Planner) unassigned(t *Target, use Use) []string {
-	isUnknownCall := use.Kind == Module && len(p.Now.named(t, use)) == 0
-	if !isUnknownCall || p.Merge.isInProgress() {
-		return nil
-	}
-	listed, _ := p.Now.Lists[t.Label].Versions(use.Requirement, p.Now.Tool)
-	calls := slices.DeleteFunc(slices.Clone(t.Uses), func(other Use) bool { return other.Source != use.Source })
-	if len(calls) < len(listed) {
-		return nil // a call was deleted
-	}
-	return slices.DeleteFunc(listed, func(version string) bool {
-		isKnown := slices.ContainsFunc(calls, func(call Use) bool { return call.Version == version || call.Old == version })
-		return isKnown || !use.Allows(version)
-	})
-}
-
 // entryChange returns the version that a hand-written entry had, and the cause if it has another now. The extension selects
 // for an entry that the lockfile lacks before the run starts, so only the last commit tells what that entry had.
-func (p *Planner) entryChange(e Entry) (old string, cause Cause) {
-	old = e.Selected(p.Now.Facts)
-	switch {
-	case old != e.Version && p.Upgrade.names(e.Source):
-		return old, ByUpgrade
-	case old != e.Version:
+func (p *Planner) entryChange(e Entry, head *State) (old string, cause Cause) {
+	if old = e.Selected(p.Now.Facts); old != e.Version {
+		if p.Upgrade.names(e.Source) {
+			return old, ByUpgrade
+		}
 		return old, ByMerge
-	case p.Head == nil || slices.Contains(p.Head.locked[e.Source], e.Selected(p.Head.Facts)):
-		return old, ""
-	case p.Merge.isInProgress():
-		return highest(p.Head.selected(e.Requirement, p.Entries)), ByMerge
 	}
-	return highest(p.Head.selected(e.Requirement, p.Entries)), ByConstraint
+	if head == nil || head.locked.has(e.Source, e.Selected(head.Facts)) {
+		return old, ""
+	}
+	old = highest(head.selected(e.Requirement, p.Entries))
+	if p.Merge.isInProgress() {
+		return old, ByMerge
+	}
+	return old, ByConstraint
 }
 
 // ChangesSince compares the chosen versions with those of a revision.
 func (p *Planner) ChangesSince(base *State) []Change {
 	all := changes{}
-	for _, t := range p.Targets {
+	for _, t := range filter(p.Targets, (*Target).IsReported) {
 		for _, use := range t.Uses {
-			had := base.pinned(t, use)
-			if len(had) == 0 && t.Module != nil { // a renamed root must not hide a downgrade
-				had = base.renamed(t, use, p.Now)
-			}
-			old := cmp.Or(use.Newest(base.lockFile(t, use)), base.formerVersion(t, use, had), highest(base.lockFile(t, use)))
+			old := base.versionOf(t, use, p.Now)
 			cause := judge(use.Requirement, old, use.Version)
 			if cause == ByDowngrade && p.mirrorForces(t, use.Source, old) {
 				cause = ByMirror
 			}
-			if t.IsReported() {
-				all.add(t.Name(), use.Requirement, old, use.Version, cause)
-			}
+			all.add(t.Name(), use.Requirement, old, use.Version, cause)
 		}
 	}
-	for _, e := range p.Entries {
-		if old := highest(base.selected(e.Requirement, p.Entries)); p.isHandWritten(e) {
-			all.add(EntryRoot, e.Requirement, old, e.Version, judge(e.Requirement, old, e.Version))
-		}
+	for _, e := range p.HandWrittenEntries() {
+		old := highest(base.selected(e.Requirement, p.Entries))
+		all.add(EntryRoot, e.Requirement, old, e.Version, judge(e.Requirement, old, e.Version))
 	}
 	return all.sorted()
+}
+
+// versionOf returns the version that a use had in a revision.
+func (s *State) versionOf(t *Target, use Use, now *State) string {
+	had := s.pinned(t, use)
+	if len(had) == 0 && t.Module != nil { // a renamed root must not hide a downgrade
+		had = s.renamed(t, use, now)
+	}
+	locked := s.lockFile(t, use)
+	return cmp.Or(use.Newest(locked), s.formerVersion(t, use, had), highest(locked))
 }
 
 // renamed returns the lowest version among the rules of a root's package that are gone now.
@@ -213,7 +155,7 @@ func (p *Planner) mirrorForces(t *Target, source, old string) bool {
 	if !p.HandWritten {
 		return t.isCovered()
 	}
-	return !slices.ContainsFunc(p.Entries, func(e Entry) bool { return e.Source == source && e.Allows(old) })
+	return !slices.ContainsFunc(entriesFor(source, p.Entries), func(e Entry) bool { return e.Allows(old) })
 }
 
 func judge(r Requirement, old, now string) Cause {
@@ -229,28 +171,32 @@ func judge(r Requirement, old, now string) Cause {
 // IsStale reports whether the lists of a target have another version than it uses.
 func (p *Planner) IsStale(t *Target) bool {
 	return t.Listed && slices.ContainsFunc(t.Uses, func(use Use) bool {
-		listed, _ := p.Now.Lists[t.Label].Versions(use.Requirement, p.Now.Tool)
-		return use.Version != "" && len(listed) > 0 && !slices.Contains(listed, use.Version)
+		listed := p.Now.listed(t, use)
+		return len(listed) > 0 && len(without(only(use.Version), listed)) > 0
 	})
 }
 
 // Missing returns the provider entries that the targets need and the mirror lacks.
 func (p *Planner) Missing(retained []string) (missing []string) {
-	isMirrored := func(source, version string) bool {
-		return version != "" && (!p.HandWritten || slices.Contains(p.workspace[source], version))
-	}
-	for _, t := range p.Targets {
+	for _, t := range filter(p.Targets, func(t *Target) bool { return t.IsGenerated }) {
 		for _, use := range t.Uses {
-			if t.IsGenerated && use.Kind == Provider && !isMirrored(use.Source, use.Version) {
+			if use.Kind == Provider && !p.canMirror(use.Source, use.Version) {
 				missing = append(missing, strings.TrimSuffix(Short(use.Source, p.Now.Tool)+":"+cmp.Or(use.Version, use.Constraint), ":"))
 			}
 		}
 	}
 	for _, entry := range retained {
-		if r := ParseProvider(entry, p.Now.Tool); !isMirrored(r.Source, r.Constraint) {
+		if r := ParseProvider(entry, p.Now.Tool); !p.canMirror(r.Source, r.Constraint) {
 			missing = append(missing, entry)
 		}
 	}
 	slices.Sort(missing)
 	return slices.Compact(missing)
+}
+
+func (p *Planner) canMirror(source, version string) bool {
+	if p.HandWritten {
+		return p.workspace.has(source, version)
+	}
+	return version != ""
 }

@@ -8,9 +8,6 @@ import (
 func TestChoose(t *testing.T) {
 	t.Parallel()
 	v := strings.Fields
-	entry := func(constraint, version string) Entry {
-		return Entry{Requirement: Requirement{Constraint: constraint}, Version: version}
-	}
 	for _, c := range []struct {
 		Candidates
 		want   string
@@ -20,6 +17,8 @@ func TestChoose(t *testing.T) {
 		{Candidates{LockFile: v("1.0.0"), Pinned: v("1.1.0")}, "1.0.0", LockFile},
 		{Candidates{LockFile: v("2.0.0"), Pinned: v("1.0.0"), Inherited: v("1.1.0")}, "1.0.0", Pinned},
 		{Candidates{Inherited: v("1.9.0 1.10.0"), Workspace: v("1.11.0")}, "1.10.0", Inherited},
+		{Candidates{Inherited: v("1.0.0"), Untracked: v("1.1.0")}, "1.0.0", Inherited},
+		{Candidates{Untracked: v("1.0.0"), Workspace: v("1.1.0")}, "1.0.0", Untracked},
 		{Candidates{Entries: []Entry{entry("~> 1.0", "1.0.0"), entry(">= 1.0", "1.1.0")}}, "1.0.0", Entries},
 		{Candidates{Pinned: v("0.9.0"), Workspace: v("1.0.0 2.0.0"), Published: v("1.1.0")}, "1.0.0", Workspace},
 		{Candidates{Published: v("1.1.0 1.2.0-beta junk")}, "1.1.0", Published},

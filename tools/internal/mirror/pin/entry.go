@@ -20,6 +20,9 @@ type Entry struct {
 	Gathered bool   // generated from the configurations, and not written by hand
 }
 
+// needsSelection reports whether only a fact can tell the entry's version.
+func (e Entry) needsSelection() bool { return e.Version != "" && e.exact() == "" }
+
 // Key returns the key of the fact that selects a version for the requirement.
 func (r Requirement) Key() string {
 	return fact.SelectionKey(r.Kind, r.Source, r.Constraint)
@@ -90,7 +93,10 @@ func EntriesOf(request *fact.Request, facts fact.Facts) (entries []Entry) {
 		}
 		seen[m.String()] = !m.Gathered
 		add(ParseModule(m.Source, m.Version, request.Tool), "", m.Gathered)
-		if remote := known(config.RemoteCall{Source: m.Source, Version: m.Version}); remote != nil && !m.Gathered {
+		if m.Gathered { // what it calls is gathered too
+			continue
+		}
+		if remote := known(config.RemoteCall{Source: m.Source, Version: m.Version}); remote != nil {
 			queue = append(queue, remote.Modules...)
 		}
 	}

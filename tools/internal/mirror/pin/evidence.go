@@ -22,19 +22,28 @@ func (m *Merge) Evidence(now fact.Facts) fact.Facts {
 			if !m.isLost(key, value, now) {
 				continue
 			}
-			about := fact.ParseKey(key)
-			isNew := m.Base.Facts[key] == nil
-			isPackage := about.Subject == fact.OfModule && about.Topic == fact.PackageTopic
-			isReference := isPackage && !fact.IsRegistryModule(about.Source) // that only this side has followed
-			switch {
-			case isNew && about.Topic == fact.VerifiedTopic:
-				evidence[key] = hashesOf(value)
-			case isNew && about.Topic == fact.SignerTopic, isNew && isPackage, isReference:
-				evidence[key] = value
+			if kept := asEvidence(fact.ParseKey(key), value, m.Base.Facts[key] == nil); kept != nil {
+				evidence[key] = kept
 			}
 		}
 	}
 	return evidence
+}
+
+// asEvidence returns what verification must not contradict of a lost fact, or nil. isNew says that the base lacks the fact.
+func asEvidence(about fact.Key, value json.RawMessage, isNew bool) json.RawMessage {
+	isPackage := about.Subject == fact.OfModule && about.Topic == fact.PackageTopic
+	switch {
+	case isPackage && !fact.IsRegistryModule(about.Source): // a reference that only one side has followed
+		return value
+	case !isNew:
+		return nil
+	case isPackage, about.Topic == fact.SignerTopic:
+		return value
+	case about.Topic == fact.VerifiedTopic:
+		return hashesOf(value)
+	}
+	return nil
 }
 
 // isLost reports whether a side has changed a fact, and taking the other side's lockfile has undone that.
@@ -68,14 +77,23 @@ func (m *Merge) CheckSigners(request *fact.Request) error {
 			continue
 		}
 		ours, theirs := m.Ours.signers(key), m.Theirs.signers(key)
-		isNew := func(signers []string) bool { return len(signers) > 0 && !slices.Equal(signers, m.Base.signers(key)) }
-		if isNew(ours) && isNew(theirs) && len(common(ours, theirs)) == 0 {
+		if haveDiverged(m.Base.signers(key), ours, theirs) {
 			return fact.Errorf(fact.WrongSigner, "%s: the merged branches trust different signers: %s and %s.\n"+
 				"Confirm the keys with the publisher, and add the genuine ones to tf.download:\n    signers = {%[1]q: [\"FINGERPRINT\"]},",
 				source, strings.Join(ours, ", "), strings.Join(theirs, ", "))
 		}
 	}
 	return nil
+}
+
+// haveDiverged reports whether both sides have other signers than the base, and none in common.
+func haveDiverged(base, ours, theirs []string) bool {
+	for _, side := range [][]string{ours, theirs} {
+		if len(side) == 0 || slices.Equal(side, base) {
+			return false
+		}
+	}
+	return len(common(ours, theirs)) == 0
 }
 
 func (s *State) signers(key string) []string {

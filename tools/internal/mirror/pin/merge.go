@@ -44,15 +44,12 @@ func (s sides) winner(r Requirement) string {
 }
 
 // recover returns a target's pin after the merge. now is its value in the working tree, and read finds it in a commit.
-// An edit after the merge commit has the same result as after any other commit: a looser constraint moves nothing, and a
-// stricter one does not go back to the version of a side.
 func (m *Merge) recover(t *Target, use Use, now []string, read func(*State, *Target, Use) []string) []string {
 	if m == nil {
 		return now
 	}
 	pinIn := func(s *State) []string { return read(s, t, use) }
-	isReconfigured := m.Edited[t.Dir] || slices.ContainsFunc(t.Config.Local, func(call config.Call) bool { return m.Edited[call.Dir] })
-	if isReconfigured && len(now) == 1 || m.isEdited(now, pinIn) {
+	if m.isReconfigured(t, now) || m.isEdited(now, pinIn) {
 		return now
 	}
 	s := m.sides(now, pinIn)
@@ -65,15 +62,38 @@ func (m *Merge) recover(t *Target, use Use, now []string, read func(*State, *Tar
 	return now
 }
 
-// isEdited reports whether a pin has changed since the merge was committed. A commit whose files contradict each other
-// tells nothing about that.
+// isReconfigured reports whether a target with one pin was edited after the merge commit. That has the same result as after any other
+// commit: a looser constraint moves nothing, and a stricter one does not go back to the version of a side.
+func (m *Merge) isReconfigured(t *Target, now []string) bool {
+	if len(now) != 1 {
+		return false
+	}
+	return m.Edited[t.Dir] || slices.ContainsFunc(t.Config.Local, func(call config.Call) bool { return m.Edited[call.Dir] })
+}
+
+// isEdited reports whether a pin has changed since the merge was committed.
 func (m *Merge) isEdited(now []string, read func(*State) []string) bool {
-	isConflict := len(now) > 1
-	if m.Committed == nil || !m.Committed.isComplete || isConflict {
+	switch {
+	case m.Committed == nil:
+		return false
+	case !m.Committed.isComplete: // its files contradict each other
+		return false
+	case len(now) > 1: // a conflict
 		return false
 	}
 	committed := read(m.Committed)
 	return len(committed) > 0 && !slices.Equal(now, committed)
+}
+
+// isAfterMerge reports whether an entry was added or changed since the merge was committed.
+func (m *Merge) isAfterMerge(e Entry) bool {
+	if m.Committed == nil {
+		return false
+	}
+	if m.Ours.Facts[e.Key()] == nil && m.Theirs.Facts[e.Key()] == nil {
+		return true
+	}
+	return m.isEdited(only(e.Version), func(s *State) []string { return only(e.Selected(s.Facts)) })
 }
 
 // Selections returns the entries whose versions the merge changes or supplies, by the keys of their facts.
@@ -82,14 +102,9 @@ func (m *Merge) Selections(entries []Entry) map[string]string {
 	if m == nil {
 		return selections
 	}
-	for _, e := range entries {
-		isNewer := m.Committed != nil && m.Ours.Facts[e.Key()] == nil && m.Theirs.Facts[e.Key()] == nil
-		isEdited := m.isEdited(only(e.Version), func(s *State) []string { return only(e.Selected(s.Facts)) })
-		if isNewer || isEdited {
-			continue
-		}
+	for _, e := range slices.DeleteFunc(slices.Clone(entries), m.isAfterMerge) {
 		s := m.sides(only(e.Version), func(s *State) []string { return s.selected(e.Requirement, entries) })
-		if version := s.winner(e.Requirement); version != "" && version != e.Version {
+		if version := cmp.Or(s.winner(e.Requirement), e.Version); version != e.Version {
 			selections[e.Key()] = version
 		}
 	}

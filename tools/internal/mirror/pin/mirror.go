@@ -42,12 +42,12 @@ func (p *Planner) Mirror(o MirrorOptions) Mirror {
 func (p *Planner) handWrittenSelections() map[string]string {
 	recovered := p.Merge.Selections(p.Entries)
 	selections := map[string]string{}
-	for _, e := range p.Entries {
-		if !p.isHandWritten(e) || e.exact() != "" {
+	for _, e := range p.HandWrittenEntries() {
+		if e.exact() != "" {
 			continue
 		}
 		version := recovered[e.Key()]
-		if isUpgraded := p.Upgrade.names(e.Source) && len(p.Upgrade.Roots) == 0; isUpgraded {
+		if p.Upgrade.namesEverywhere(e.Source) {
 			requested := p.Upgrade.Sources[e.Source]
 			if requested == "" {
 				continue // locking selects the newest
@@ -95,10 +95,7 @@ func (b mirrorBuilder) build(handWritten map[string]string) Mirror {
 // gathered returns the configurations that mirror_json has entries for, and the versions in use for each entry.
 func (b mirrorBuilder) gathered() (dirs []*config.Directory, users map[Requirement][]string) {
 	users = map[Requirement][]string{}
-	for _, t := range b.targets {
-		if !t.Gathered || !t.IsValid() {
-			continue
-		}
+	for _, t := range filter(b.targets, (*Target).isGathered) {
 		dir := *t.Config
 		dir.Locked = map[string]string{}
 		for _, use := range t.Uses {
@@ -113,36 +110,22 @@ func (b mirrorBuilder) gathered() (dirs []*config.Directory, users map[Requireme
 	return dirs, users
 }
 
-// hasExactEntry reports whether a directory's entry is the version of its lock file instead of its constraint. A file
-// that Git ignores creates no such entry, because other checkouts could not reproduce it.
-func (s *State) hasExactEntry(t *Target, use Use) bool {
-	if use.Kind != Provider || use.Version == "" {
-		return false
-	}
-	isLocked := t.Config.Locked[use.Source] == use.Version || t.MovesLock()
-	if t.IgnoresLock && !t.WritesLock {
-		return isLocked && s.hadExactEntry(t, use)
-	}
-	return t.WritesLock || isLocked
-}
-
 // selectEntries returns all entries of the mirror except pins, and the selections with those of the gathered entries.
 func (b mirrorBuilder) selectEntries(
 	users map[Requirement][]string, unsettled map[string]bool, handWritten map[string]string,
 ) (entries []Entry, selections map[string]string) {
 	for r, versions := range users {
-		mayChange := unsettled[r.Source] && !b.options.Partial && b.failed[r.Source] == nil
+		mayChange := unsettled[r.Source] && !b.isUncertain(r.Source)
 		entries = append(entries, Entry{r, b.selection(r, versions, mayChange), true})
 	}
 	for _, e := range b.entries {
 		_, isSelected := users[e.Requirement]
-		mayBeNeeded := b.options.Partial && e.Gathered && !b.now.isPin(e.Requirement)
 		switch {
 		case isSelected:
 		case !e.Gathered:
 			e.Version = cmp.Or(handWritten[e.Key()], e.Version)
 			entries = append(entries, e)
-		case mayBeNeeded:
+		case b.options.Partial && !b.now.isPin(e.Requirement): // what could not be read may need it
 			entries = append(entries, e)
 		}
 	}
@@ -152,20 +135,25 @@ func (b mirrorBuilder) selectEntries(
 	}
 	selections = maps.Clone(handWritten)
 	for _, e := range entries {
-		if e.Gathered && e.Version != "" && e.exact() == "" {
+		if e.Gathered && e.needsSelection() {
 			selections[e.Key()] = e.Version
 		}
 	}
 	return entries, selections
 }
 
+// isUncertain reports whether the targets that use a source may not all be known.
+func (b mirrorBuilder) isUncertain(source string) bool {
+	return b.options.Partial || b.failed[source] != nil
+}
+
 // selection returns the version of a gathered entry. The recorded one stays while a target of that entry uses it.
 func (b mirrorBuilder) selection(r Requirement, used []string, mayChange bool) string {
 	recorded := r.Newest(only(r.Selected(b.now.Facts)))
-	if recorded != "" && (!mayChange || slices.Contains(used, recorded)) {
-		return recorded
+	if mayChange && !slices.Contains(used, recorded) {
+		return cmp.Or(r.Newest(used), recorded)
 	}
-	return cmp.Or(r.Newest(used), recorded)
+	return cmp.Or(recorded, r.Newest(used))
 }
 
 // moved returns the sources of which a target changes its version, or was asked to.
@@ -173,7 +161,7 @@ func moved(targets []*Target) map[string]bool {
 	sources := map[string]bool{}
 	for _, t := range targets {
 		for _, use := range t.Uses {
-			if use.Cause == ByUpgrade || use.Old != "" && use.Old != use.Version {
+			if use.Cause == ByUpgrade || cmp.Or(use.Old, use.Version) != use.Version {
 				sources[use.Source] = true
 			}
 		}
@@ -181,8 +169,8 @@ func moved(targets []*Target) map[string]bool {
 	return sources
 }
 
-// Moves reports whether any target changes a version, or was asked to.
-func (p *Planner) Moves() bool { return len(moved(p.Targets)) > 0 }
+// ChangesVersions reports whether any target changes a version, or was asked to.
+func (p *Planner) ChangesVersions() bool { return len(moved(p.Targets)) > 0 }
 
 // IsNewest reports whether a selection is what the registry has just listed as the newest allowed provider version.
 func (p *Planner) IsNewest(key, version string) bool {

@@ -63,20 +63,24 @@ func (p *Planner) settleModules(ctx context.Context) error {
 // openCalls returns the calls that need a request, and the selections of those whose version is decided.
 func (p *Planner) openCalls(asked map[string]bool) (calls []fact.Module, selections fact.Facts) {
 	selections = fact.Facts{}
-	for _, t := range p.Targets {
-		if t.Config == nil || p.Source == nil {
-			continue
-		}
+	if p.Source == nil {
+		return nil, selections
+	}
+	for _, t := range filter(p.Targets, (*Target).hasConfig) {
 		for _, call := range t.Config.Calls {
-			m := fact.Module{Source: call.Source, Version: call.Version, WantedBy: []string{fmt.Sprintf("%s:%d", call.File, call.Line)}}
 			version, isOpen := p.moduleVersion(t, call)
-			if !isOpen && version != "" {
-				m.Version = version
-			}
-			if asked[m.String()] || !isOpen && !p.lacks(call.Source, version) {
+			if isOpen {
+				version = ""
+			} else if !p.lacks(call.Source, version) {
 				continue
 			}
-			if !isOpen && version != "" {
+			m := fact.Module{
+				Source: call.Source, Version: cmp.Or(version, call.Version), WantedBy: []string{fmt.Sprintf("%s:%d", call.File, call.Line)},
+			}
+			if asked[m.String()] {
+				continue
+			}
+			if version != "" {
 				selections.Set(ParseModule(m.Source, version, p.Now.Tool).Key(), fact.Selection{Version: version})
 			}
 			asked[m.String()] = true
@@ -101,7 +105,7 @@ func (p *Planner) followsReference(source string) bool {
 	if fact.IsRegistryModule(source) || p.Learned[key] != nil {
 		return false
 	}
-	return p.Upgrade.names(source) && len(p.Upgrade.Roots) == 0 || p.Evidence[key] != nil
+	return p.Upgrade.namesEverywhere(source) || p.Evidence[key] != nil
 }
 
 func (p *Planner) resolveModules(ctx context.Context, calls []fact.Module, facts fact.Facts) error {
@@ -129,7 +133,7 @@ func (p *Planner) resolveModules(ctx context.Context, calls []fact.Module, facts
 	}
 	for _, a := range result.Answers {
 		if a.Err != nil {
-			p.Fail(cmp.Or(a.Package(), a.Source), a.Err)
+			p.failed[cmp.Or(a.Package(), a.Source)] = a.Err
 		} else {
 			p.published[ParseModule(a.Source, a.Version, p.Now.Tool)] = a.Selected
 		}
@@ -142,10 +146,10 @@ func (p *Planner) readStale(roots bool) int {
 	var stale []*Target
 	var jobs []config.Job
 	adopted := 0
-	for _, t := range p.Targets {
+	for _, t := range filter(p.Targets, (*Target).hasConfig) {
 		switch {
-		case t.IsRoot != roots || t.Config == nil || t.Config.IsCurrent(p.Remote(t)):
-		case t.Module != nil && t.Module.Config.IsCurrent(p.Remote(t)):
+		case t.IsRoot != roots, t.Config.IsCurrent(p.Remote(t)):
+		case t.IsRoot && t.Module.Config.IsCurrent(p.Remote(t)):
 			t.Config = t.Module.Config
 			adopted++
 		default:

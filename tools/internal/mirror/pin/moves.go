@@ -6,30 +6,31 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/dirmove"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/wantedby"
 )
 
-// Moves has the present path of each directory that has been moved, by its former path. Pins move with it.
-type Moves map[string]string
+// Renames has the present name of each renamed rule, by its former name.
+type Renames map[string]string
 
-// FindMoves pairs directories that are gone with new ones, where each has no other partner with as similar a path. Content
-// cannot tell: the environments of one service often have identical files.
-func FindMoves(gone, added []string) Moves {
-	moves := Moves{}
+// FindRenames pairs the rules of a package that are gone with new ones, where each has no other partner with as similar a name.
+func FindRenames(gone, added []string) Renames {
+	renames := Renames{}
 	for _, old := range gone {
 		if now := mostSimilar(old, added); now != "" && mostSimilar(now, gone) == old {
-			moves[old] = now
+			renames[old] = now
 		}
 	}
-	return moves
+	return renames
 }
 
-// mostSimilar returns the path that shares the longest beginning and end with name, or "" if several do.
-func mostSimilar(name string, paths []string) (found string) {
+// mostSimilar returns the one of others that shares the longest beginning and end with name, or "" if several do.
+func mostSimilar(name string, others []string) (found string) {
 	best := -1
-	for _, other := range paths {
-		switch shared := sharedEnds(name, other); {
+	for _, other := range others {
+		switch shared := dirmove.SharedEnds(name, other); {
 		case shared > best:
 			best = shared
 			found = other
@@ -40,16 +41,46 @@ func mostSimilar(name string, paths []string) (found string) {
 	return found
 }
 
-func sharedEnds(a, b string) int {
-	shorter := min(len(a), len(b))
-	var prefix, suffix int
-	for prefix < shorter && a[prefix] == b[prefix] {
-		prefix++
+// Unlisted returns the targets that are going to list their versions, and have no list to start from.
+func Unlisted(targets []*Target, lists map[string]Lists) []*Target {
+	return filter(targets, func(t *Target) bool { return t.Listed && lists[t.Label].isAbsent() })
+}
+
+// Restore returns, by label, what the Unlisted targets listed in an earlier revision. A target without a rule may have had another
+// name there: a regenerated tf_module is named after its directory.
+func Restore(targets []*Target, now, earlier map[string]Lists) map[string]Lists {
+	type group struct {
+		pkg    string
+		isRoot bool
 	}
-	for prefix+suffix < shorter && a[len(a)-1-suffix] == b[len(b)-1-suffix] {
-		suffix++
+	restored := map[string]Lists{}
+	added, gone := map[group][]string{}, map[group][]string{}
+	for _, t := range Unlisted(targets, now) {
+		_, hasRule := now[t.Label]
+		if lists := earlier[t.Label]; !lists.isAbsent() && lists.IsRoot == t.IsRoot {
+			restored[t.Label] = lists
+		} else if !hasRule {
+			g := group{packageOf(t.Label), t.IsRoot}
+			added[g] = append(added[g], t.Label)
+		}
 	}
-	return prefix + suffix
+	for label, lists := range earlier {
+		_, hasRule := now[label]
+		if !hasRule && !lists.isAbsent() && restored[label].isAbsent() {
+			g := group{packageOf(label), lists.IsRoot}
+			gone[g] = append(gone[g], label)
+		}
+	}
+	for g, labels := range added {
+		for range 2 { // the second round pairs two that are left
+			for old, label := range FindRenames(gone[g], labels) {
+				restored[label] = earlier[old]
+				gone[g] = without(gone[g], only(old))
+				labels = without(labels, only(label))
+			}
+		}
+	}
+	return restored
 }
 
 // Directories returns those of the targets' configurations and BUILD files.
@@ -60,25 +91,46 @@ func Directories(targets []*Target) []string {
 			dirs[t.Dir] = true
 		}
 		if t.Label != "" {
-			dirs[holderDirectory(t.Label)] = true
+			dirs[DirectoryOf(t.Label)] = true
 		}
 	}
 	return slices.Sorted(maps.Keys(dirs))
 }
 
-// Directories returns those that mirror_json names.
-func (f Files) Directories() map[string]bool {
-	dirs := map[string]bool{}
-	for _, item := range f.MirrorJSON.Select(func(item mirrorjson.Item) bool { return !item.IsRetained() }) {
-		for _, who := range item.WantedBy {
-			if who.Kind == wantedby.Pin {
-				dirs[holderDirectory(who.Place)] = true
-			} else {
-				dirs[f.directoryOf(who)] = true
+// Directories returns those that mirror_json names, each with a text that has its files and what they require. The text of one that
+// only holds pins is empty.
+func (f Files) Directories() map[string]string {
+	lines := map[string][]string{}
+	for _, item := range f.MirrorJSON.Items {
+		source := parseItem(item, f.Tool).Source
+		for _, reason := range item.WantedBy {
+			switch reason.Kind {
+			case wantedby.Pin:
+				dir := DirectoryOf(reason.Place)
+				lines[dir] = slices.Clip(lines[dir])
+			case wantedby.Required:
+				dir := f.directoryOf(reason)
+				lines[dir] = append(lines[dir], strings.Join([]string{path.Base(reason.Place), reason.Detail, source}, " "))
+			case wantedby.State:
 			}
 		}
 	}
+	dirs := map[string]string{}
+	for dir := range lines {
+		slices.Sort(lines[dir])
+		dirs[dir] = strings.Join(slices.Compact(lines[dir]), "\n")
+	}
 	return dirs
+}
+
+// DirectoriesAfter is Directories once mirror_json has gathered the targets.
+func (f Files) DirectoriesAfter(targets []*Target) map[string]string {
+	var configs []*config.Directory
+	for _, t := range filter(targets, (*Target).isGathered) {
+		configs = append(configs, t.Config)
+	}
+	f.MirrorJSON = mirrorjson.File{Items: mirrorjson.Required(config.Merge(configs, f.Tool))}
+	return f.Directories()
 }
 
 // Package returns the name of a directory's package.
@@ -89,8 +141,8 @@ func Package(dir string) string {
 	return dir
 }
 
-// holderDirectory returns the package of a label, or a directory itself.
-func holderDirectory(holder string) string {
+// DirectoryOf returns the directory of a label's package, or a directory itself.
+func DirectoryOf(holder string) string {
 	label, isLabel := strings.CutPrefix(holder, "//")
 	if !isLabel {
 		return holder
@@ -99,14 +151,17 @@ func holderDirectory(holder string) string {
 	return path.Clean(pkg)
 }
 
-// holder returns the present form of a label or a directory.
-func (m Moves) holder(old string) string {
-	now, isMoved := m[holderDirectory(old)]
+// packageOf returns a label up to and with its colon.
+func packageOf(label string) string { return label[:strings.LastIndex(label, ":")+1] }
+
+// presentHolder returns the present form of a label or a directory.
+func presentHolder(moves dirmove.Moves, old string) string {
+	now, isMoved := moves[DirectoryOf(old)]
 	switch {
 	case !isMoved:
 		return old
 	case strings.HasPrefix(old, "//"):
-		return "//" + Package(now) + old[len(packageOf(old))-1:]
+		return "//" + Package(now) + ":" + strings.TrimPrefix(old, packageOf(old))
 	}
 	return now
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/resolve"
 	"rules_tf_mirror/tools/internal/mirror/source"
 )
@@ -16,7 +15,6 @@ import (
 type Planner struct {
 	Targets  []*Target // each directory before its roots
 	Now      *State    // before the run
-	Head     *State    // the last commit, to report the changes of hand-written entries; may be nil
 	Merge    *Merge
 	Evidence fact.Facts // of the Merge
 	Upgrade  Upgrade
@@ -33,95 +31,113 @@ type Planner struct {
 	failed    map[string]error       // by source
 }
 
-// Plan sets the Uses of all targets. It may be called again after Fail, or with other Entries.
+// Plan sets the Uses of all targets.
 func (p *Planner) Plan(ctx context.Context) error {
-	if p.published == nil {
-		p.published = map[Requirement]string{}
-		p.failed = map[string]error{}
+	p.published = map[Requirement]string{}
+	p.failed = map[string]error{}
+	for _, t := range p.Targets {
+		t.Lock.yields = t.Lock.IsUntracked && p.Now.hasPins(t)
 	}
-	p.findLocked()
+	return p.plan(ctx)
+}
+
+// Outcome is what verifying a plan has shown.
+type Outcome struct {
+	Facts  fact.Facts       // as they are recorded now
+	Failed map[string]error // why sources could not be locked
+}
+
+// Conclude adapts the Uses to the outcome for a manifest: no target moves to a version that has failed, and targets follow hand-written
+// entries. Otherwise the plan stands.
+func (p *Planner) Conclude(ctx context.Context, manifest *fact.Request, o Outcome) error {
+	maps.Copy(p.Facts, o.Facts)
+	maps.Copy(p.failed, o.Failed)
+	p.Entries = EntriesOf(manifest, p.Facts)
+	if p.HandWritten || len(p.failed) > 0 {
+		return p.plan(ctx)
+	}
+	return nil
+}
+
+func (p *Planner) plan(ctx context.Context) error {
+	p.workspace = p.lockedVersions()
 	if err := p.settleModules(ctx); err != nil {
 		return err
 	}
-	if open := p.chooseAll(); len(open) > 0 && p.Source != nil && !p.HandWritten {
+	open := p.chooseAll()
+	if canQuery := p.Source != nil && !p.HandWritten; canQuery && len(open) > 0 {
 		p.listProviders(ctx, open)
 		p.chooseAll()
 	}
 	return context.Cause(ctx)
 }
 
-// Fail notes that a source could not be locked. No target moves to a new version of it then.
-func (p *Planner) Fail(source string, err error) { p.failed[source] = err }
-
 // Failures returns why sources could not be queried or locked.
 func (p *Planner) Failures() map[string]error { return p.failed }
 
-func (p *Planner) isHandWritten(e Entry) bool { return p.HandWritten || !e.Gathered }
-
-func (p *Planner) findLocked() {
-	p.workspace = versionSets{}
-	for _, e := range p.Entries {
-		p.workspace.add(e.Source, e.Version)
-	}
+// HandWrittenEntries returns the entries that no target decides on.
+func (p *Planner) HandWrittenEntries() []Entry {
 	if p.HandWritten {
-		return
+		return p.Entries
+	}
+	return filter(p.Entries, func(e Entry) bool { return !e.Gathered })
+}
+
+// lockedVersions returns the versions that the workspace has locked already, and those that lock files are about to add.
+func (p *Planner) lockedVersions() versionSets {
+	locked := versionsOf(p.Entries)
+	if p.HandWritten {
+		return locked
 	}
 	for source, versions := range p.Now.locked {
-		p.workspace.add(source, versions...)
+		locked.add(source, versions...)
 	}
 	for _, t := range p.Targets {
-		if t.Listed && !t.IsRoot && !t.IgnoresLock {
+		if p.sharesLockedVersions(t) {
 			for source, version := range p.Now.Locks[t.Dir] {
-				p.workspace.add(source, version)
+				locked.add(source, version)
 			}
 		}
 	}
+	return locked
 }
 
-// chooseAll sets the Uses, and returns the requirements for which a registry has to list versions.
+// sharesLockedVersions reports whether other targets may take the versions in a directory's lock file.
+func (p *Planner) sharesLockedVersions(t *Target) bool {
+	switch {
+	case t.IsRoot, !t.Listed, t.Lock.IsIgnored:
+		return false
+	case t.Lock.IsUntracked:
+		return p.Now.Lists[t.Label].isAbsent() // the directory is new, and adopts them
+	}
+	return true
+}
+
+// chooseAll sets the Uses, and returns the requirements for which a registry has to list versions. Libraries come last, because they
+// take what is mirrored for their callers.
 func (p *Planner) chooseAll() map[Requirement]bool {
 	open := map[Requirement]bool{}
-	mirrored := versionSets{}
-	for _, e := range p.Entries {
-		if p.isHandWritten(e) {
-			mirrored.add(e.Source, e.Version)
+	mirrored := versionsOf(p.HandWrittenEntries())
+	chooseFor := func(t *Target) {
+		t.Uses = nil
+		for _, use := range t.required(p.Now.Tool) {
+			use, isOpen := p.choose(t, use, mirrored[use.Source])
+			if isOpen && use.Kind == Provider {
+				open[use.Requirement] = true
+			}
+			t.Uses = append(t.Uses, use)
 		}
 	}
-	for _, covered := range []bool{false, true} {
-		for _, t := range p.Targets {
-			if t.isCovered() != covered {
-				continue
-			}
-			t.Uses = nil
-			for _, use := range t.required(p.Now.Tool) {
-				use, isOpen := p.choose(t, use, mirrored[use.Source])
-				if isOpen && use.Kind == Provider {
-					open[use.Requirement] = true
-				}
-				if !covered {
-					mirrored.add(use.Source, use.Version)
-				}
-				t.Uses = append(t.Uses, use)
-			}
+	for _, t := range slices.DeleteFunc(slices.Clone(p.Targets), (*Target).isCovered) {
+		chooseFor(t)
+		for _, use := range t.Uses {
+			mirrored.add(use.Source, use.Version)
 		}
+	}
+	for _, t := range filter(p.Targets, (*Target).isCovered) {
+		chooseFor(t)
 	}
 	return open
-}
-
-// required returns the uses of a target without versions.
-func (t *Target) required(tool provider.Tool) (uses []Use) {
-	if !t.IsValid() {
-		return nil
-	}
-	for _, a := range slices.SortedFunc(maps.Keys(t.Config.Constraints), provider.Address.Compare) {
-		uses = append(uses, Use{Requirement: OfProvider(a, t.Config.Constraints[a])})
-	}
-	for _, call := range t.Config.Calls {
-		if r := ParseModule(call.Source, call.Version, tool); r.Source != "" && call.Found != nil {
-			uses = append(uses, Use{Requirement: r, Call: call})
-		}
-	}
-	return uses
 }
 
 // listProviders finds the newest published versions, with one request per source.
@@ -135,7 +151,7 @@ func (p *Planner) listProviders(ctx context.Context, open map[Requirement]bool) 
 		if version, ok := e.Selected(); ok {
 			p.published[wanted[i]] = version.String()
 		} else {
-			p.Fail(wanted[i].Source, fact.Errorf(fact.KindOf(e.Err), "%s: %w", e.Label(), e.Err))
+			p.failed[wanted[i].Source] = fact.Errorf(fact.KindOf(e.Err), "%s: %w", e.Label(), e.Err)
 		}
 	}
 }

@@ -5,28 +5,21 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
-	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/wantedby"
 )
 
 // pins returns the pins that mirror_json needs beside some entries.
 func (b mirrorBuilder) pins(entries []Entry) []mirrorjson.Item {
-	mirrored := versionSets{}
-	for _, e := range entries {
-		mirrored.add(e.Source, e.Version)
-	}
+	mirrored := versionsOf(entries)
 	var items []mirrorjson.Item
 	decided := map[place]bool{}
-	for _, t := range b.targets {
+	for _, t := range slices.DeleteFunc(slices.Clone(b.targets), (*Target).follows) {
 		for _, use := range slices.Concat(t.Uses, b.unused(t)) {
-			if use.Version == "" || t.follows() {
+			if use.Version == "" {
 				continue
 			}
 			decided[place{t.holder(), use.Source, use.Call.Site}] = true
-			versions := mirrored[use.Source]
-			isMirrored := slices.Contains(versions, use.Version)
-			isAmbiguous := b.options.PinUnnamed && len(versions) > 1 && b.isUnnamed(t, use)
-			if b.options.PinAll || !isMirrored || isAmbiguous || b.wouldStray(t, use, entries, versions) {
+			if b.needsPin(t, use, entries, mirrored[use.Source]) {
 				items = append(items, b.pinItem(t, use))
 			}
 		}
@@ -34,50 +27,59 @@ func (b mirrorBuilder) pins(entries []Entry) []mirrorjson.Item {
 	return mirrorjson.Join(items, b.undecidedPins(decided))
 }
 
+// needsPin reports whether the entries, which select the mirrored versions, do not give a use its version.
+func (b mirrorBuilder) needsPin(t *Target, use Use, entries []Entry, mirrored []string) bool {
+	switch {
+	case b.options.PinAll, !slices.Contains(mirrored, use.Version):
+		return true
+	case use.Kind == Module:
+		return wouldStray(use, Candidates{Entries: entries})
+	case !t.servesUnlisted(), b.now.hasExactEntry(t, use): // a list or a lock file has the version
+		return false
+	case wouldStray(use, Candidates{Entries: entries, Workspace: mirrored}):
+		return true
+	}
+	isAmbiguous := len(mirrored) > 1 && b.isUnnamed(t, use)
+	return b.options.PinUnnamed && isAmbiguous
+}
+
+// wouldStray reports whether a run would choose another version among some candidates.
+func wouldStray(use Use, c Candidates) bool {
+	version, _ := Choose(use.Requirement, c)
+	return version != use.Version
+}
+
+// isUnnamed reports whether neither a list nor an entry names a directory with a provider: only its modules require that.
+func (b mirrorBuilder) isUnnamed(t *Target, use Use) bool {
+	if t.Listed || !t.Gathered {
+		return false
+	}
+	return !slices.ContainsFunc(t.wants(use, b.now.Tool), func(w config.Want) bool { return w.Module == "" })
+}
+
 // undecidedPins returns the recorded pins that have to stay because their targets or their sources could not be read.
 func (b mirrorBuilder) undecidedPins(decided map[place]bool) (items []mirrorjson.Item) {
 	for _, item := range b.now.MirrorJSON.Items {
 		source := parseItem(item, b.now.Tool).Source
-		if !b.options.Partial && b.failed[source] == nil {
+		if !b.isUncertain(source) {
 			continue
 		}
-		item.WantedBy = slices.DeleteFunc(slices.Clone(item.WantedBy), func(who wantedby.Reason) bool {
-			return who.Kind != wantedby.Pin || decided[place{who.Place, source, who.Detail}]
+		item.WantedBy = filter(item.WantedBy, func(reason wantedby.Reason) bool {
+			return reason.Kind == wantedby.Pin && !decided[place{reason.Place, source, reason.Detail}]
 		})
 		items = append(items, item)
 	}
 	return items
 }
 
-// isUnnamed reports whether no list, lock file or entry names a directory with a provider: only its modules require that.
-func (b mirrorBuilder) isUnnamed(t *Target, use Use) bool {
-	if use.Kind != Provider || t.Listed || !t.Gathered || b.now.hasExactEntry(t, use) {
-		return false
-	}
-	return !slices.ContainsFunc(t.wants(use, b.now.Tool), func(w config.Want) bool { return w.Module == "" })
-}
-
-// wouldStray reports whether a run of the target would choose another version without a pin in the mirror.
-func (b mirrorBuilder) wouldStray(t *Target, use Use, entries []Entry, mirrored []string) bool {
-	c := Candidates{Entries: entries}
-	if use.Kind == Provider {
-		if !t.servesUnlisted() || b.now.hasExactEntry(t, use) {
-			return false
-		}
-		c.Workspace = mirrored
-	}
-	version, _ := Choose(use.Requirement, c)
-	return version != use.Version
-}
-
 // unused returns the locked provider versions that a root lists, although no configuration was found to require them.
 func (b mirrorBuilder) unused(t *Target) (uses []Use) {
-	if !t.IsRoot && !t.HasHiddenRoots || t.IsValid() && !b.options.KeepListed {
+	if isRewritten := t.IsValid() && !b.options.KeepListed; isRewritten || !t.hasState() {
 		return nil
 	}
 	for _, text := range b.now.Lists[t.Label].Providers {
 		r := ParseProvider(text, b.now.Tool)
-		if t.Find(r.Source, "").Source == "" && slices.Contains(b.locked[r.Source], r.Constraint) {
+		if len(t.usesOf(r.Source)) == 0 && b.locked.has(r.Source, r.Constraint) {
 			uses = append(uses, Use{Requirement: r, Version: r.Constraint})
 		}
 	}
@@ -94,15 +96,5 @@ func (b mirrorBuilder) pinItem(t *Target, use Use) mirrorjson.Item {
 
 // isPin reports whether an entry of the manifest comes from a pin.
 func (s *State) isPin(r Requirement) bool {
-	return slices.ContainsFunc(s.MirrorJSON.Items, func(item mirrorjson.Item) bool { return item.IsPin() && parseItem(item, s.Tool) == r })
-}
-
-// hadExactEntry reports whether mirror_json has gathered a directory's requirement under the version that it uses.
-func (s *State) hadExactEntry(t *Target, use Use) bool {
-	a, _ := provider.ParseAddress(use.Source, s.Tool)
-	entry := a.Short(s.Tool) + ":" + use.Version
-	return slices.ContainsFunc(s.MirrorJSON.Items, func(item mirrorjson.Item) bool {
-		isAbsent := func(w config.Want) bool { return !slices.Contains(item.WantedBy, w.Reason()) }
-		return item.Entry == entry && !slices.ContainsFunc(t.Config.Wants[a], isAbsent)
-	})
+	return slices.ContainsFunc(s.items[r], mirrorjson.Item.IsPin)
 }

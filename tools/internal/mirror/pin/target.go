@@ -2,9 +2,9 @@ package pin
 
 import (
 	"cmp"
+	"maps"
 	"path"
 	"slices"
-	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -25,13 +25,13 @@ type Target struct {
 	Listed      bool  // its rule lists its versions, or is going to
 	Kept        bool  // that list cannot be edited
 	KeptEntries Lists // the elements with a `# keep` comment
+	Restored    Lists // what Git has of a list that is gone
 
 	// Only for directories.
 
 	HasHiddenRoots bool // in a macro or a comprehension
 	Gathered       bool // mirror_json has its requirements
-	WritesLock     bool // the lock target maintains its .terraform.lock.hcl
-	IgnoresLock    bool // Git ignores that file
+	Lock           Lock
 
 	Uses []Use // set by a Planner
 }
@@ -58,13 +58,27 @@ func (t *Target) holder() string {
 	return t.Dir
 }
 
+func (t *Target) hasConfig() bool { return t.Config != nil }
+
 // IsValid reports whether the configuration was read without errors.
-func (t *Target) IsValid() bool { return t.Config != nil && len(t.Config.Errors) == 0 }
+func (t *Target) IsValid() bool { return t.hasConfig() && len(t.Config.Errors) == 0 }
+
+func (t *Target) isGathered() bool { return t.Gathered && t.IsValid() }
+
+// providers returns the uses of providers that have a version.
+func (t *Target) providers() []Use {
+	return filter(t.Uses, func(use Use) bool { return use.Kind == Provider && use.Version != "" })
+}
+
+// usesOf returns the use of a provider, or those of all calls of a module.
+func (t *Target) usesOf(source string) []Use {
+	return filter(t.Uses, func(use Use) bool { return use.Source == source })
+}
 
 // Find returns the use of a provider, or of a module at a call site. It is zero if there is none.
 func (t *Target) Find(source, site string) Use {
-	for _, use := range t.Uses {
-		if use.Source == source && use.Call.Site == site {
+	for _, use := range t.usesOf(source) {
+		if use.Call.Site == site {
 			return use
 		}
 	}
@@ -77,13 +91,33 @@ func (t *Target) wants(use Use, tool provider.Tool) []config.Want {
 	return t.Config.Wants[a]
 }
 
+// required returns the uses of a target without versions.
+func (t *Target) required(tool provider.Tool) (uses []Use) {
+	if !t.IsValid() {
+		return nil
+	}
+	for _, a := range slices.SortedFunc(maps.Keys(t.Config.Constraints), provider.Address.Compare) {
+		uses = append(uses, Use{Requirement: OfProvider(a, t.Config.Constraints[a])})
+	}
+	for _, call := range t.resolvedCalls() {
+		if r := ParseModule(call.Source, call.Version, tool); r.Source != "" {
+			uses = append(uses, Use{Requirement: r, Call: call})
+		}
+	}
+	return uses
+}
+
+func (t *Target) resolvedCalls() []config.RemoteCall {
+	return filter(t.Config.Calls, func(call config.RemoteCall) bool { return call.Found != nil })
+}
+
 // dependsOnEntries reports whether neither a list nor a lock file tells the version of a use by itself.
 func (t *Target) dependsOnEntries(use Use) bool {
-	if use.Kind == Provider {
-		return !t.Listed && t.Config.Locked[use.Source] == ""
+	if !t.Listed {
+		return t.Config.Locked[use.Source] == ""
 	}
-	return !t.Listed || slices.ContainsFunc(t.Config.Calls, func(other config.RemoteCall) bool {
-		return other.Site != use.Call.Site && other.Found != nil && path.Dir(other.Found.Package) == use.Source
+	return slices.ContainsFunc(t.resolvedCalls(), func(other config.RemoteCall) bool {
+		return other.Site != use.Call.Site && path.Dir(other.Found.Package) == use.Source
 	})
 }
 
@@ -101,63 +135,20 @@ func (t *Target) follows() bool { return t.Module != nil && !t.Listed }
 
 // servesUnlisted reports whether a directory decides for a rule that gets the whole mirror.
 func (t *Target) servesUnlisted() bool {
-	return !t.IsRoot && (!t.Listed || t.HasHiddenRoots || slices.ContainsFunc(t.Roots, (*Target).follows))
+	switch {
+	case t.IsRoot:
+		return false
+	case !t.Listed, t.HasHiddenRoots:
+		return true
+	}
+	return slices.ContainsFunc(t.Roots, (*Target).follows)
 }
+
+// hasState reports whether a target is a root, or stands for roots that sync cannot edit.
+func (t *Target) hasState() bool { return t.IsRoot || t.HasHiddenRoots }
 
 // isCovered reports whether a directory is a library without entries of its own. It takes the providers of its callers.
-func (t *Target) isCovered() bool {
-	return !t.IsRoot && !t.Gathered && !t.HasHiddenRoots && len(t.Roots) == 0
-}
-
-// sharesLock reports whether one lock file decides on a provider for all roots of a directory.
-func (t *Target) sharesLock(source string) bool {
-	return t.WritesLock || !t.IgnoresLock && t.Config.Locked[source] != ""
-}
+func (t *Target) isCovered() bool { return !t.hasState() && !t.Gathered && len(t.Roots) == 0 }
 
 // IsReported reports whether messages name the target. The roots of a module stand for it.
 func (t *Target) IsReported() bool { return len(t.Roots) == 0 || t.HasHiddenRoots }
-
-// MovesLock reports whether the directory's lock file has to be rewritten for its versions to take effect.
-func (t *Target) MovesLock() bool {
-	return !t.IsRoot && slices.ContainsFunc(t.Uses, t.movesLock)
-}
-
-func (t *Target) movesLock(use Use) bool {
-	locked := t.Config.Locked[use.Source]
-	if locked == "" || use.Version == "" || locked == use.Version {
-		return false
-	}
-	return use.Cause == ByUpgrade || use.Cause == ByMerge && !t.IgnoresLock
-}
-
-// Lists are the providers and remote_modules attributes of a rule.
-type Lists struct {
-	Present            bool // providers is a literal list
-	Providers, Modules []string
-}
-
-// HasVersions reports whether the lists pin anything.
-func (l Lists) HasVersions() bool {
-	return len(l.Modules) > 0 || slices.ContainsFunc(l.Providers, func(entry string) bool {
-		_, version := config.SplitEntry(entry)
-		return version != ""
-	})
-}
-
-// Versions returns the listed versions of a source. isOpen says that the rule gets every version in the mirror.
-func (l Lists) Versions(r Requirement, tool provider.Tool) (versions []string, isOpen bool) {
-	entries, separator := l.Providers, ":"
-	if r.Kind == Module {
-		entries, separator = l.Modules, "/"
-	}
-	name := Short(r.Source, tool)
-	isOpen = !l.Present
-	for _, entry := range entries {
-		entry = Short(entry, tool)
-		isOpen = isOpen || strings.EqualFold(entry, name)
-		if end := strings.LastIndex(entry, separator); end >= 0 && strings.EqualFold(entry[:end], name) {
-			versions = append(versions, entry[end+1:])
-		}
-	}
-	return versions, isOpen
-}

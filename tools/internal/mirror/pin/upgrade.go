@@ -26,9 +26,15 @@ func (u Upgrade) names(source string) bool {
 	return u.All || named
 }
 
+// isScoped reports whether only some targets are to move.
+func (u Upgrade) isScoped() bool { return len(u.Roots) > 0 }
+
+// namesEverywhere reports whether a source is to move in the whole workspace, and so in hand-written entries too.
+func (u Upgrade) namesEverywhere(source string) bool { return u.names(source) && !u.isScoped() }
+
 // Selects reports whether the patterns select a target.
 func (u Upgrade) Selects(t *Target) bool {
-	selected := len(u.Roots) == 0 || strings.HasPrefix(u.Roots[0], "-")
+	selected := !u.isScoped() || strings.HasPrefix(u.Roots[0], "-")
 	for _, pattern := range u.Roots {
 		if rest, subtracts := strings.CutPrefix(pattern, "-"); matches(rest, t) {
 			selected = !subtracts
@@ -50,14 +56,21 @@ func matches(pattern string, t *Target) bool {
 
 // moves reports whether a target is to get another version of a source. A module moves with any of its roots, so that its
 // tests cover the new version, unless that would move a root which is not selected and shares no lock file.
-func (u Upgrade) moves(t *Target, source string) bool {
-	if !u.names(source) {
+func (u Upgrade) moves(t *Target, use Use) bool {
+	switch {
+	case !u.names(use.Source):
 		return false
+	case u.Selects(t):
+		return true
 	}
-	return u.Selects(t) || slices.ContainsFunc(t.Roots, func(root *Target) bool {
-		isBound := root.follows() || t.sharesLock(source)
-		return u.Selects(root) && (isBound || !t.servesUnlisted())
-	})
+	selected := filter(t.Roots, u.Selects)
+	switch {
+	case len(selected) == 0:
+		return false
+	case !t.servesUnlisted(), slices.ContainsFunc(selected, (*Target).follows):
+		return true
+	}
+	return use.Kind == Provider && t.sharesLock()
 }
 
 // CheckPatterns fails for a pattern that matches nothing, which is probably a typo.
@@ -74,14 +87,13 @@ func (u Upgrade) CheckPatterns(targets []*Target) error {
 func (p *Planner) CheckUpgrade() (warnings []string, err error) {
 	for _, source := range slices.Sorted(maps.Keys(p.Upgrade.Sources)) {
 		version := p.Upgrade.Sources[source]
-		isScoped := len(p.Upgrade.Roots) > 0
-		cannotFail := version == "" && !isScoped
-		if cannotFail || p.failed[source] != nil {
+		takesAny := version == "" && !p.Upgrade.isScoped()
+		if takesAny || p.failed[source] != nil {
 			continue
 		}
 		isTaken, behind := p.uptake(source, version)
 		flag := "--upgrade=" + strings.TrimSuffix(module.Shown(Short(source, p.Now.Tool))+":"+version, ":")
-		missesSelectedRoot := isScoped && len(behind) > 0
+		missesSelectedRoot := p.Upgrade.isScoped() && len(behind) > 0
 		if !isTaken || missesSelectedRoot {
 			return nil, fmt.Errorf("%s: %s", flag, cmp.Or(strings.Join(behind, "; "), "no selected root module or entry allows it"))
 		}
@@ -94,25 +106,25 @@ func (p *Planner) CheckUpgrade() (warnings []string, err error) {
 
 // uptake reports whether any selected target or entry takes an upgrade, and why other targets do not.
 func (p *Planner) uptake(source, version string) (isTaken bool, behind []string) {
-	isScoped := len(p.Upgrade.Roots) > 0
-	fits := func(r Requirement) bool { return r.Source == source && (version == "" || r.Allows(version)) }
-	if !isScoped {
-		isTaken = slices.ContainsFunc(p.Entries, func(e Entry) bool { return p.isHandWritten(e) && fits(e.Requirement) })
+	fits := func(r Requirement) bool { return version == "" || r.Allows(version) }
+	asked := filter(p.Targets, p.Upgrade.Selects)
+	if !p.Upgrade.isScoped() {
+		asked = filter(asked, (*Target).IsReported)
+		isTaken = slices.ContainsFunc(entriesFor(source, p.HandWrittenEntries()), func(e Entry) bool { return fits(e.Requirement) })
 	}
 	if p.HandWritten {
 		return isTaken, nil
 	}
-	for _, t := range p.Targets {
-		i := slices.IndexFunc(t.Uses, func(use Use) bool { return use.Source == source })
-		isAsked := p.Upgrade.Selects(t) && (isScoped || t.IsReported())
+	for _, t := range asked {
+		uses := t.usesOf(source)
 		switch {
-		case i < 0 || !isAsked:
-		case t.keeps(t.Uses[i].Requirement, p.Now.Tool):
+		case len(uses) == 0:
+		case t.keeps(uses[0].Requirement, p.Now.Tool):
 			behind = append(behind, t.Name()+" keeps its version, as with a `# keep` comment")
-		case slices.ContainsFunc(t.Uses, func(use Use) bool { return fits(use.Requirement) }):
+		case slices.ContainsFunc(uses, func(use Use) bool { return fits(use.Requirement) }):
 			isTaken = true
 		default:
-			behind = append(behind, fmt.Sprintf("%s requires %q", t.Name(), t.Uses[i].Constraint))
+			behind = append(behind, fmt.Sprintf("%s requires %q", t.Name(), uses[0].Constraint))
 		}
 	}
 	return isTaken, behind

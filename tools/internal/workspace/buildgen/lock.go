@@ -67,11 +67,16 @@ func (l lockTarget) requirements(t *tree, modules []*directory, roots []*root) (
 		rel, ok := below(l.pkg.path, d.path)
 		if _, isListed := slices.BinarySearch(listed, rel); !ok {
 			outside = append(outside, d.path)
-		} else if isListed || d.isValid() && (!covered[d.path] || d.hasTests() || len(d.read.Locked) > 0) {
+		} else if isListed || d.isValid() && (!covered[d.path] || d.hasTests() || t.hasUsersLock(d)) {
 			paths = append(paths, rel)
 		}
 	}
 	return sorted(paths), outside
+}
+
+// hasUsersLock reports whether a module has a lock file that other checkouts have too, or the workspace is not in Git yet.
+func (t *tree) hasUsersLock(d *directory) bool {
+	return len(d.read.Locked) > 0 && (t.tracked[path.Join(d.path, dependencyLock)] || !t.tracked["MODULE.bazel"])
 }
 
 // Requirements returns the absolute paths that the lock target gathers as Generate writes it, and whether it writes their

@@ -90,6 +90,8 @@ func (p packageLister) retained(r *root) []string {
 		return nil // neither its rule nor its entries are touched
 	case p.prune && len(r.target.Config.Unknown) == 0 && !r.target.Config.HasUnresolved():
 		entries = keptStrings(old, "providers")
+	case r.target.Restored.Present:
+		entries = slices.Clone(r.target.Restored.Providers)
 	case old == nil || old.Attr("providers") == nil: // init also locks the providers of the state
 		for source, version := range r.module.read.Locked {
 			entries = append(entries, pin.Short(source, p.tool)+":"+version)

@@ -20,7 +20,9 @@ func listsOf(r *rule.Rule) pin.Lists {
 		return pin.Lists{}
 	}
 	_, isLiteral := r.Attr("providers").(*build.ListExpr)
-	return pin.Lists{Present: isLiteral, Providers: attrStrings(r, "providers"), Modules: attrStrings(r, "remote_modules")}
+	return pin.Lists{
+		IsRoot: r.Attr("module") != nil, Present: isLiteral, Providers: attrStrings(r, "providers"), Modules: attrStrings(r, "remote_modules"),
+	}
 }
 
 // Lists returns what the existing modules and root modules list, by label.
@@ -64,9 +66,12 @@ func (w *Workspace) Targets(generating bool) (targets []*pin.Target) {
 		t.Kept = t.Listed && !isEditable
 		t.KeptEntries = pin.Lists{Providers: keptStrings(old, "providers"), Modules: keptStrings(old, "remote_modules")}
 	}
+	isCompared := slices.ContainsFunc(w.tree.all, func(d *directory) bool { return len(d.rulesOf(requirementsTestKind)) > 0 })
 	for _, d := range w.modules {
+		isIgnored := w.tree.isIgnored(path.Join(d.path, dependencyLock))
 		d.target = &pin.Target{
-			Dir: d.path, Config: d.read, HasHiddenRoots: d.proxy != nil, IgnoresLock: w.tree.isIgnored(path.Join(d.path, ".terraform.lock.hcl")),
+			Dir: d.path, Config: d.read, HasHiddenRoots: d.proxy != nil,
+			Lock: pin.Lock{IsIgnored: isIgnored, IsUntracked: isIgnored, IsCompared: isCompared},
 		}
 		if d.name != "" {
 			d.target.Label = d.label(d.name)

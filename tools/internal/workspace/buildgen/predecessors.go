@@ -40,7 +40,7 @@ func (f environmentFinder) findPredecessors(d *directory) {
 	for _, r := range added {
 		r.predecessor = defaultRoot
 	}
-	for _, pair := range []func(former, added map[string]*root) pin.Moves{pairByEnvironment, pairByName, pairByName} {
+	for _, pair := range []func(former, added map[string]*root) pin.Renames{pairByEnvironment, pairByName, pairByName} {
 		for old, now := range pair(former, added) {
 			added[now].predecessor = former[old]
 			delete(former, old)
@@ -50,8 +50,8 @@ func (f environmentFinder) findPredecessors(d *directory) {
 }
 
 // pairByEnvironment pairs roots that have one name, or else the tag of one environment.
-func pairByEnvironment(former, added map[string]*root) pin.Moves {
-	pairs := pin.Moves{}
+func pairByEnvironment(former, added map[string]*root) pin.Renames {
+	pairs := pin.Renames{}
 	for name, r := range added {
 		if former[name] != nil {
 			pairs[name] = name
@@ -71,8 +71,8 @@ func pairByEnvironment(former, added map[string]*root) pin.Moves {
 }
 
 // pairByName pairs the roots with the most similar names. A second call pairs two that are left.
-func pairByName(former, added map[string]*root) pin.Moves {
-	return pin.FindMoves(slices.Collect(maps.Keys(former)), slices.Collect(maps.Keys(added)))
+func pairByName(former, added map[string]*root) pin.Renames {
+	return pin.FindRenames(slices.Collect(maps.Keys(former)), slices.Collect(maps.Keys(added)))
 }
 
 // deletedRoots returns the roots of a module that its BUILD file had in the last commit, and has no more.

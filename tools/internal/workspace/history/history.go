@@ -32,6 +32,8 @@ type Workspace struct {
 	Tool       provider.Tool
 	MirrorJSON string        // relative to the workspace; may be empty
 	Targets    []*pin.Target // whose BUILD files and lock files count
+
+	offline bool // a partial clone fetches nothing
 }
 
 // Merge returns the sides of the current merge. It is nil if there is none, or no Git.
@@ -47,6 +49,7 @@ func (w Workspace) Merge(ctx context.Context) (*pin.Merge, error) {
 	if commits == nil {
 		return nil, err
 	}
+	w.offline = true
 	m := &pin.Merge{Base: pin.NewState(pin.Files{Tool: w.Tool}, nil)}
 	var group errgroup.Group
 	parsed := &buildFileCache{}
@@ -92,6 +95,9 @@ func (w Workspace) At(ctx context.Context, revision string) (*pin.State, error) 
 	if repo == nil {
 		return pin.NewState(pin.Files{Tool: w.Tool}, nil), err
 	}
+	if w.offline {
+		repo = repo.Offline()
+	}
 	return w.read(ctx, repo, name, revision, &buildFileCache{})
 }
 
@@ -118,13 +124,19 @@ func (w Workspace) read(
 		return nil, err
 	}
 	top := path.Dir(lockfileName)
-	moves := w.Moves(w.directories(tree, top))
+	changes, err := w.changesSince(ctx, revision, w.directories(tree, top))
+	if err != nil {
+		return nil, err
+	}
+	moves := changes.Moves
 	former := map[string]string{} // the path that each directory had in the repository
 	for _, dir := range pin.Directories(w.Targets) {
 		former[dir] = path.Join(top, dir)
 	}
 	for old, dir := range moves {
-		former[dir] = path.Join(top, old)
+		if former[dir] != "" {
+			former[dir] = path.Join(top, old)
+		}
 	}
 	mirrorName := path.Join(top, w.MirrorJSON)
 	wanted := []string{lockfileName, mirrorName}
@@ -140,7 +152,7 @@ func (w Workspace) read(
 	facts, errFacts := lockfile.ParseFacts(lockfileName, texts[lockfileName], w.Extension)
 	mirror, errMirror := mirrorjson.Parse(texts[mirrorName])
 	f := pin.Files{
-		Tool: w.Tool, Facts: facts, MirrorJSON: mirror, MirrorDir: path.Dir(w.MirrorJSON), Moves: moves,
+		Tool: w.Tool, Facts: facts, MirrorJSON: mirror, MirrorDir: path.Dir(w.MirrorJSON), Moves: moves, Deleted: changes.Deleted,
 		Lists: map[string]pin.Lists{}, Locks: map[string]map[string]string{}, IsCorrupt: errFacts != nil || errMirror != nil,
 	}
 	for dir, old := range former {
@@ -152,7 +164,8 @@ func (w Workspace) read(
 		}
 		if text, ok := texts[path.Join(old, lockFile)]; ok {
 			if lock, err := lockfile.ParseDependencyLock(lockFile, text, w.Tool); err == nil {
-				f.Locks[dir] = lock.Versions()
+				f.Locks[dir] = lock.VersionsFor(nil)
+				maps.Copy(f.Locks[dir], lock.Versions()) // a configuration may name the other tool's registry
 			}
 		}
 	}

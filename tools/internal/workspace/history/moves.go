@@ -1,30 +1,27 @@
 package history
 
 import (
-	"maps"
+	"context"
 	"os"
 	"path"
 	"path/filepath"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/dirmove"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
-// Moves finds the directories of the targets among those that the workspace had earlier.
-func (w Workspace) Moves(earlier map[string]bool) pin.Moves {
-	gone := maps.Clone(earlier)
-	var added []string
-	for _, dir := range pin.Directories(w.Targets) {
-		if !earlier[dir] {
-			added = append(added, dir)
-		}
-		delete(gone, dir)
+// changesSince compares the directories with those of a revision, unless that has all directories of the targets.
+func (w Workspace) changesSince(ctx context.Context, revision string, earlier map[string]bool) (*dirmove.Changes, error) {
+	if !slices.ContainsFunc(pin.Directories(w.Targets), func(dir string) bool { return !earlier[dir] }) {
+		return &dirmove.Changes{}, nil
 	}
-	if len(added) == 0 {
-		return nil
+	dir, err := filepath.Abs(filepath.Dir(w.Lockfile))
+	if err != nil {
+		return nil, err
 	}
-	return pin.FindMoves(slices.DeleteFunc(slices.Collect(maps.Keys(gone)), w.hasSources), added)
+	return dirmove.Workspace{Dir: dir, Tool: w.Tool, Offline: w.offline}.Since(ctx, revision)
 }
 
 // hasSources reports whether a directory still has a configuration or a BUILD file. Moving it leaves ignored files behind.

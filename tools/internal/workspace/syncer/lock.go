@@ -49,10 +49,14 @@ func Lock(ctx context.Context, o LockOptions) (*lock.Report, error) {
 		return nil, err
 	}
 	report.Warnings = slices.Concat(r.warnings, r.lockWarnings(), report.Warnings, o.Lock.Source.Warnings())
-	if r.planner.HandWritten && r.writes {
-		r.planner.Head, _ = r.history(nil).At(ctx, "HEAD") // there may be no commit
+	for _, move := range r.moves() {
+		report.Warnings = append(report.Warnings, move.String())
 	}
-	report.Changes = r.planner.Changes()
+	var head *pin.State
+	if r.planner.HandWritten && r.writes {
+		head, _ = r.history(nil).At(ctx, "HEAD") // there may be no commit
+	}
+	report.Changes = r.planner.Changes(head)
 	if o.Lock.Base != "" {
 		base, err := r.history(r.planner.Targets).At(ctx, o.Lock.Base)
 		if err != nil {

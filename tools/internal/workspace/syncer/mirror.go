@@ -97,7 +97,7 @@ func (r *run) planMirror(rewritesLists bool) mirrorPlan {
 	}
 	plan := r.deriveMirror(o, retained)
 	// A file that is up to date without the following pins stays as it is.
-	if plan.diff == "" && !r.planner.Moves() {
+	if plan.diff == "" && !r.planner.ChangesVersions() {
 		return plan
 	}
 	o.PinAll = !r.hasFacts && plan.diff != "" // such a Bazel selects all versions anew when the file changes

@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"maps"
 	"path"
+	"slices"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
@@ -54,7 +56,7 @@ func (r *run) addRequirements(targets []*pin.Target, required requirements) ([]*
 	for _, name := range required.lockFiles {
 		dir := path.Dir(r.relative(name))
 		if t := byDir[dir]; t != nil {
-			t.WritesLock = true
+			t.Lock.IsWritten = true
 			r.lockPaths[t] = name
 		}
 		if !r.isUnreadable(dir) {
@@ -68,7 +70,7 @@ func (r *run) isUnreadable(name string) bool {
 	return r.workspace != nil && r.workspace.IsUnreadable(name)
 }
 
-// newPlanner reads what the targets have had, in the working tree and on the sides of a merge.
+// newPlanner gathers what the targets have had: in the working tree, in the last commit, and on the sides of a merge.
 func (r *run) newPlanner(ctx context.Context, targets []*pin.Target) (*pin.Planner, error) {
 	merge, err := r.history(targets).Merge(ctx)
 	if err != nil {
@@ -78,15 +80,18 @@ func (r *run) newPlanner(ctx context.Context, targets []*pin.Target) (*pin.Plann
 		return nil, err
 	}
 	files := r.files()
-	files.Moves = r.history(targets).Moves(files.Directories())
+	if files.Locks, err = r.readLocks(ctx, targets); err != nil {
+		return nil, err
+	}
+	files.Lists = map[string]pin.Lists{}
 	if r.workspace != nil {
 		files.Lists = r.workspace.Lists()
 	}
-	files.Locks = map[string]map[string]string{}
+	r.recalled = r.history(targets).Recall(ctx, files, merge)
+	files.Moves = r.recalled.Moves
+	maps.Copy(files.Lists, r.recalled.Lists)
 	for _, t := range targets {
-		if t.Config != nil {
-			files.Locks[t.Dir] = t.Config.Locked
-		}
+		t.Restored = r.recalled.Lists[t.Label]
 	}
 	entries := pin.EntriesOf(r.Lock.Request, r.facts)
 	return &pin.Planner{
@@ -95,30 +100,79 @@ func (r *run) newPlanner(ctx context.Context, targets []*pin.Target) (*pin.Plann
 	}, nil
 }
 
+// readLocks returns the versions in the lock files of the targets by directory, and marks the files that Git does not track.
+func (r *run) readLocks(ctx context.Context, targets []*pin.Target) (map[string]map[string]string, error) {
+	versions := map[string]map[string]string{}
+	var files []string
+	for _, t := range targets {
+		if t.Config != nil && len(t.Config.Locked) > 0 {
+			versions[t.Dir] = t.Config.Locked
+			files = append(files, r.lockFileOf(t))
+		}
+	}
+	untracked, err := lockfile.Untracked(ctx, r.dir, files)
+	for _, t := range targets {
+		t.Lock.IsUntracked = untracked[r.lockFileOf(t)]
+	}
+	return versions, err
+}
+
+func (r *run) lockFileOf(t *pin.Target) string { return r.abs(path.Join(t.Dir, lockFile)) }
+
 // choose chooses the versions of all targets.
 func (r *run) choose(ctx context.Context) error {
-	if err := r.planner.Plan(ctx); err != nil {
-		return err
-	}
+	defer r.adopt()
+	return r.planner.Plan(ctx)
+}
+
+// adopt gives the workspace the configurations that the planner has read with the chosen remote modules.
+func (r *run) adopt() {
 	if r.workspace != nil {
 		r.workspace.Adopt()
 	}
-	return nil
 }
 
-// lockWarnings names the lock files that disagree with the versions of their roots, and stay as they are.
+// lockWarnings names the untracked lock files that disagree with the pins of their roots.
 func (r *run) lockWarnings() (warnings []string) {
 	for _, t := range r.planner.Targets {
-		dir := cmp.Or(t.Module, t)
-		if !dir.IgnoresLock || dir.WritesLock || dir.MovesLock() || !t.IsReported() {
+		if !t.IsReported() {
 			continue
 		}
-		for _, use := range t.Uses {
-			if locked := t.Config.Locked[use.Source]; locked != "" && use.Version != "" && locked != use.Version {
-				warnings = append(warnings, fmt.Sprintf("%s keeps %s %s. %s, which Git ignores, has %s: delete that file",
-					t.Name(), pin.Short(use.Source, r.Lock.Request.Tool), use.Version, path.Join(t.Dir, lockFile), locked))
-			}
+		for _, use := range t.Overruled() {
+			warnings = append(warnings, fmt.Sprintf("%s keeps %s %s. %s, which Git does not track, has %s: delete that file, or add it "+
+				"to Git to take its versions", t.Name(), pin.Short(use.Source, r.Lock.Request.Tool), use.Version,
+				path.Join(t.Dir, lockFile), t.Config.Locked[use.Source]))
 		}
 	}
 	return warnings
+}
+
+// Move is a directory that has moved, and keeps its versions.
+type Move struct {
+	From string `json:"from"`
+	To   string `json:"to"`
+}
+
+// String describes the move for people.
+func (m Move) String() string {
+	return fmt.Sprintf("%s has moved to %s, and keeps its versions", m.From, m.To)
+}
+
+// moves returns the directories that have moved since mirror_json was written.
+func (r *run) moves() []Move {
+	moves := []Move{}
+	for _, old := range slices.Sorted(maps.Keys(r.recalled.Moves)) {
+		moves = append(moves, Move{old, r.recalled.Moves[old]})
+	}
+	return moves
+}
+
+// restored returns the labels of the reported targets whose pins come from Git.
+func (r *run) restored() (labels []string) {
+	for _, t := range r.planner.Targets {
+		if t.IsReported() && t.Restored.HasVersions() {
+			labels = append(labels, t.Label)
+		}
+	}
+	return labels
 }

@@ -38,7 +38,8 @@ type run struct {
 	mirror    mirrorFile
 	workspace *buildgen.Workspace // nil if no BUILD file lists versions, or is going to
 	planner   *pin.Planner
-	lockPaths map[*pin.Target]string // of the lock files that are maintained
+	lockPaths map[*pin.Target]string // of the lock files that the lock target names
+	recalled  history.Recalled
 
 	unread   bool     // a BUILD file, or a mirror_json file that is not ours, cannot be read
 	resolved []string // BUILD files that had conflicts

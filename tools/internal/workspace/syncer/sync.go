@@ -36,12 +36,14 @@ type Report struct {
 	Replaced         []string            `json:"replaced"`
 	Broken           []string            `json:"broken"`
 	Changes          []pin.Change        `json:"changes"`
+	Moved            []Move              `json:"moved"`
+	Restored         []string            `json:"restored"` // targets whose rule was gone, and whose pins come from Git
 	Errors           []string            `json:"errors"`
 	Warnings         []string            `json:"warnings"`
 
 	Diffs       []string    `json:"-"` // of a check
 	Failures    []fact.Kind `json:"-"` // of providers and remote modules
-	HasProblems bool        `json:"-"` // a directory could not be read or generated, for another reason than a conflict
+	HasProblems bool        `json:"-"` // a directory could not be read or generated, and no conflict explains that
 }
 
 // Sync brings the generated files up to date, or compares them.
@@ -205,8 +207,10 @@ func (r *run) complete(report *Report) {
 		}
 	}
 	report.Modules, report.Roots = w.Counts()
-	report.HasProblems = slices.ContainsFunc(w.Problems, func(text string) bool { return !strings.Contains(text, "merge conflict") })
-	report.Changes = r.planner.Changes()
+	report.HasProblems = len(w.Problems) > 0 && !w.HasConflicts()
+	report.Changes = r.planner.Changes(nil)
+	report.Moved = r.moves()
+	report.Restored = distinct(r.restored())
 	report.Changed = distinct(report.Changed)
 	report.MissingProviders = distinct(r.planner.Missing(slices.Collect(maps.Keys(report.Retained))))
 	report.Retained = ofRoots(report.Retained)

@@ -1,6 +1,7 @@
 package syncer
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"path"
@@ -41,24 +42,19 @@ func (r *run) lockOptions(plan mirrorPlan) lock.Options {
 		}
 	}
 	o.Remote = module.Known(p.Facts, o.Request.Tool)
-	if p.HandWritten {
-		return o
-	}
 	o.Versions = map[string]map[string]string{}
 	remotes := map[string]config.RemoteFunc{}
 	for _, t := range p.Targets {
-		name := r.lockPaths[t]
-		if name == "" && t.MovesLock() {
-			name = r.abs(path.Join(t.Dir, lockFile))
-			o.DependencyLocks = append(slices.Clip(o.DependencyLocks), name)
-		}
-		if name == "" {
+		if !p.WritesLock(t) {
 			continue
 		}
-		remotes[t.Dir] = p.Remote(t)
-		o.Versions[name] = map[string]string{}
-		for _, use := range t.Uses {
-			o.Versions[name][use.Source] = use.Version
+		name := cmp.Or(r.lockPaths[t], r.lockFileOf(t))
+		if !t.Lock.IsWritten && !slices.Contains(o.DependencyLocks, name) {
+			o.DependencyLocks = append(slices.Clip(o.DependencyLocks), name)
+		}
+		o.Versions[name] = p.LockVersions(t)
+		if !p.HandWritten {
+			remotes[t.Dir] = p.Remote(t)
 		}
 	}
 	selected := o.Remote
@@ -71,10 +67,9 @@ func (r *run) lockOptions(plan mirrorPlan) lock.Options {
 	return o
 }
 
-// verify locks a plan, or checks it. Then it chooses again: a source that failed stays where it was, and targets follow
-// hand-written entries.
+// verify locks a plan, or checks it, and tells the planner the outcome.
 func (r *run) verify(ctx context.Context, plan mirrorPlan) (*lock.Report, error) {
-	o, p := r.lockOptions(plan), r.planner
+	o := r.lockOptions(plan)
 	if server := lockfile.FindServer(r.Executable, o.Lockfile); server != nil && r.writes {
 		server.ClearNotice()
 		o.BeforeEdit = func() error { return server.PrepareEdit(ctx, o.Step) }
@@ -84,20 +79,14 @@ func (r *run) verify(ctx context.Context, plan mirrorPlan) (*lock.Report, error)
 		return nil, err
 	}
 	report.Rows = append(report.Rows, r.failedRows(report.Rows)...)
+	outcome := pin.Outcome{Facts: report.Facts, Failed: map[string]error{}}
 	for _, row := range report.Rows {
 		if row.Error != nil {
-			p.Fail(row.Source, row.Error)
+			outcome.Failed[row.Source] = row.Error
 		}
 	}
-	facts, _ := recordedFacts(r.Lock)
-	maps.Copy(p.Facts, facts)
-	p.Entries = pin.EntriesOf(r.Lock.Request, p.Facts)
-	if p.HandWritten {
-		r.rereadLockFiles()
-	} else if len(p.Failures()) == 0 {
-		return report, nil
-	}
-	return report, r.choose(ctx)
+	defer r.adopt()
+	return report, r.planner.Conclude(ctx, r.Lock.Request, outcome)
 }
 
 // failedRows returns the failures of the planner that locking has not reported again.
@@ -112,14 +101,6 @@ func (r *run) failedRows(reported []lock.Row) (rows []lock.Row) {
 	return rows
 }
 
-func (r *run) rereadLockFiles() {
-	for t, name := range r.lockPaths {
-		if file, err := lockfile.ReadDependencyLock(name, r.Lock.Request.Tool); err == nil {
-			t.Config.Locked = file.Versions()
-		}
-	}
-}
-
 // staleLocks returns the lockfile and the dependency lock files if they select other versions than the plan.
 func (r *run) staleLocks(plan mirrorPlan) (names []string) {
 	for key, version := range plan.selections {
@@ -128,9 +109,7 @@ func (r *run) staleLocks(plan mirrorPlan) (names []string) {
 		}
 	}
 	for _, t := range r.planner.Targets {
-		isUnlocked := func(use pin.Use) bool { return use.Kind == pin.Provider && t.Config.Locked[use.Source] != use.Version }
-		isMaintained := t.WritesLock && len(t.Config.Locked) > 0 && !t.IgnoresLock
-		if t.MovesLock() || isMaintained && slices.ContainsFunc(t.Uses, isUnlocked) {
+		if t.HasStaleLock() {
 			names = append(names, path.Join(t.Dir, lockFile))
 		}
 	}

@@ -1,0 +1,81 @@
+package pin
+
+import (
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+)
+
+// A rule lists the versions of a remote module, but not which call has which. This file works that out from mirror_json.
+
+// ofCall returns which of the listed versions of a module is that of one call, or several if nothing tells. A call that
+// mirror_json does not know has been renamed or moved, if there is a version that no other call has.
+func (s *State) ofCall(t *Target, use Use, listed []string) []string {
+	if known := s.knownOfCall(t, use, listed); len(known) > 0 {
+		return known
+	}
+	unclaimed := listed
+	for _, call := range t.Config.Calls {
+		if r := ParseModule(call.Source, call.Version, s.Tool); r.Source == use.Source && call.Site != use.Call.Site {
+			unclaimed = without(unclaimed, s.knownOfCall(t, Use{Requirement: r, Call: call}, listed))
+		}
+	}
+	if use.Newest(unclaimed) == "" {
+		unclaimed = listed
+	}
+	if implied := common(s.implied(t, use, true), unclaimed); len(implied) > 0 {
+		return implied
+	}
+	return unclaimed
+}
+
+// knownOfCall returns the listed version that a pin or an entry gives a call by name.
+func (s *State) knownOfCall(t *Target, use Use, listed []string) []string {
+	known := common(slices.Concat(s.recorded(t, use), s.implied(t, use, false)), listed)
+	return known[:min(1, len(known))]
+}
+
+// isNewCall reports whether no entry of mirror_json names the call of a use.
+func (s *State) isNewCall(t *Target, use Use) bool {
+	return use.Kind == Module && len(s.named(t, use)) == 0
+}
+
+// ofRenamedCall returns the pins of the target's calls that are gone, if a use may be one of them.
+func (s *State) ofRenamedCall(t *Target, use Use) (versions []string) {
+	isMoved := s.Moves.Former(t.Dir) != t.Dir // a site has the path of its local module
+	if !isMoved && !s.isNewCall(t, use) {
+		return nil
+	}
+	for _, site := range s.sites[place{holder: t.holder(), source: use.Source}] {
+		if !slices.ContainsFunc(t.Config.Calls, func(call config.RemoteCall) bool { return call.Site == site }) {
+			versions = append(versions, s.records[place{t.holder(), use.Source, site}])
+		}
+	}
+	return versions
+}
+
+// formerVersion picks one of the versions that a target had. A call that is new beside another had none.
+func (s *State) formerVersion(t *Target, use Use, had []string) string {
+	if allowed := use.Newest(had); allowed != "" {
+		return allowed
+	}
+	hasOldVersion := func(other config.RemoteCall) bool {
+		return other.Source == use.Call.Source && slices.Contains(had, other.Found.Version)
+	}
+	if s.isNewCall(t, use) && slices.ContainsFunc(t.resolvedCalls(), hasOldVersion) {
+		return ""
+	}
+	return highest(had)
+}
+
+// unassigned returns the listed versions of a module that a root loses because nothing told which of its calls had them.
+func (s *State) unassigned(t *Target, use Use) []string {
+	listed, calls := s.listed(t, use), t.usesOf(use.Source)
+	if isCallDeleted := len(calls) < len(listed); isCallDeleted || !s.isNewCall(t, use) {
+		return nil
+	}
+	for _, call := range calls {
+		listed = without(listed, []string{call.Version, call.Old})
+	}
+	return filter(listed, use.Allows)
+}

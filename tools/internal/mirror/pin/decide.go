@@ -1,0 +1,150 @@
+package pin
+
+import (
+	"cmp"
+	"slices"
+)
+
+// situation is all that decides on the version of one requirement of a target.
+type situation struct {
+	Requirement
+
+	// What the target has had, with what a merge changes about it.
+	lockFile  []string // in a lock file that binds it
+	pinned    []string
+	inherited []string
+	untracked []string // in a lock file that does not bind it
+
+	inFile    string   // what lockFile was before the merge
+	old       string   // the version that a change is reported from
+	shared    decision // of its directory, if a lock file binds all roots to one version
+	isInMerge bool
+
+	isUpgraded bool
+	named      string // by --upgrade=SOURCE:VERSION
+
+	// What is available.
+	ofCallers []string // for a library: what is mirrored anyway
+	workspace []string
+	published string
+	isQueried bool // the registry has answered, or failed
+
+	handWritten *handWrittenMirror // nil if the mirror is generated
+}
+
+// handWrittenMirror limits a situation: the entries move, and the targets follow.
+type handWrittenMirror struct {
+	entries     []Entry
+	selected    string // for a call of a module
+	ignoresPins bool   // a rule that lists no versions takes that of an entry
+	writesLock  bool   // locking replaces a version in the lock file that the entries have left
+}
+
+// decision is the result of a situation.
+type decision struct {
+	version string
+	cause   Cause
+	isOpen  bool // the registry has to list its versions first
+}
+
+// aim is what a target is after. It decides which candidates the target has.
+type aim int
+
+const (
+	toStay          aim = iota // on the version that it has, while its constraints allow that
+	toEntries                  // of a hand-written mirror
+	toCallers                  // a library takes a version that is mirrored anyway
+	toNamedVersion             // --upgrade=SOURCE:VERSION
+	toNewestVersion            // --upgrade
+)
+
+// decide chooses a version, and says why it differs from the old one.
+func (s situation) decide() decision {
+	if s.Allows(s.shared.version) {
+		return decision{version: s.shared.version, cause: cmp.Or(s.shared.cause, ByLockFile)}
+	}
+	version, origin := Choose(s.Requirement, s.candidates())
+	needsList := s.aim() == toNewestVersion || origin == Nowhere
+	return decision{version: version, cause: s.cause(version, origin), isOpen: needsList && !s.isQueried}
+}
+
+func (s situation) aim() aim {
+	switch {
+	case s.handWritten != nil:
+		return toEntries
+	case s.Newest(s.ofCallers) != "":
+		return toCallers
+	case !s.isUpgraded:
+		return toStay
+	case s.named != "":
+		return toNamedVersion
+	}
+	return toNewestVersion
+}
+
+func (s situation) candidates() Candidates {
+	c := Candidates{
+		LockFile: s.lockFile, Pinned: s.pinned, Inherited: s.inherited, Untracked: s.untracked,
+		Workspace: s.workspace, Published: only(s.published),
+	}
+	switch s.aim() {
+	case toStay:
+		c.Published = append(c.Published, only(s.exact())...)
+	case toEntries:
+		return s.withinEntries()
+	case toCallers:
+		return Candidates{LockFile: s.lockFile, Pinned: common(s.pinned, s.ofCallers), Workspace: s.ofCallers}
+	case toNamedVersion:
+		c.Requested = only(s.named)
+	case toNewestVersion:
+		c.Requested = c.Published
+	}
+	return c
+}
+
+// withinEntries returns the candidates in a hand-written mirror.
+func (s situation) withinEntries() Candidates {
+	m := s.handWritten
+	if s.Kind == Module {
+		return Candidates{Pinned: only(m.selected), Published: only(s.published)}
+	}
+	c := Candidates{Entries: m.entries, Workspace: s.workspace}
+	if s.isUpgraded {
+		return c
+	}
+	c.LockFile = only(s.inFile)
+	if m.writesLock {
+		written, _ := ChooseAmong(m.entries, s.Requirement, "", s.inFile)
+		c.LockFile = common(c.LockFile, only(written))
+	}
+	if len(s.pinned)+len(s.inherited) == 0 {
+		c.Untracked = s.untracked
+	}
+	if !m.ignoresPins {
+		c.Pinned = common(s.pinned, s.workspace)
+		c.Inherited = common(s.inherited, s.workspace)
+	}
+	return c
+}
+
+func (s situation) cause(version string, origin Origin) Cause {
+	followsUpgradedEntry := s.isUpgraded && s.aim() == toEntries
+	isFromOtherSide := origin == LockFile && version != s.inFile
+	switch {
+	case origin == Requested:
+		return ByUpgrade
+	case isFromOtherSide:
+		return ByMerge
+	case slices.Contains([]string{"", version}, s.old):
+		return ""
+	case followsUpgradedEntry:
+		return ByUpgrade
+	case !s.Allows(s.old):
+		return ByConstraint
+	case origin == LockFile:
+		return ByLockFile
+	case origin == Pinned && s.isInMerge:
+		return ByMerge
+	}
+	return ByMirror
+}

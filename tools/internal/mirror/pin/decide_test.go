@@ -1,0 +1,144 @@
+package pin
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func entry(constraint, version string) Entry {
+	return Entry{Requirement: Requirement{Kind: Provider, Constraint: constraint}, Version: version}
+}
+
+var anyOne = Requirement{Kind: Provider, Constraint: "~> 1.0"}
+
+func TestDecide(t *testing.T) {
+	t.Parallel()
+	const v0, v1, v2, v3, excluded = "1.0.0", "1.1.0", "1.2.0", "1.3.0", "0.9.0"
+	v := func(versions ...string) []string { return versions }
+	entries := []Entry{entry("~> 1.0", v1), entry("1.2.0", v2)}
+	byHand := func(m handWrittenMirror) *handWrittenMirror {
+		m.entries = entries
+		return &m
+	}
+	type s = situation
+	for name, c := range map[string]struct {
+		situation
+		want decision
+	}{
+		"a tracked file wins":      {s{lockFile: v(v1), inFile: v1, pinned: v(v0), old: v0}, decision{v1, ByLockFile, false}},
+		"a stale file does not":    {s{lockFile: v(excluded), inFile: excluded, pinned: v(v0), old: v0}, decision{v0, "", false}},
+		"a pin beats plain init":   {s{untracked: v(v2), pinned: v(v0), old: v0}, decision{v0, "", false}},
+		"so does a sibling's pin":  {s{untracked: v(v2), inherited: v(v0, v1)}, decision{v1, "", false}},
+		"a new root adopts it":     {s{untracked: v(v0), workspace: v(v1)}, decision{v0, "", false}},
+		"as does an excluded pin":  {s{untracked: v(v0), pinned: v(excluded), old: excluded}, decision{v0, ByConstraint, false}},
+		"locked before published":  {s{workspace: v(v0, v1), published: v2, isQueried: true}, decision{v1, "", false}},
+		"nothing is known":         {s{}, decision{"", "", true}},
+		"the registry has failed":  {s{isQueried: true}, decision{"", "", false}},
+		"published":                {s{pinned: v(excluded), old: excluded, published: v2, isQueried: true}, decision{v2, ByConstraint, false}},
+		"an upgrade needs a list":  {s{isUpgraded: true, pinned: v(v0), old: v0}, decision{v0, "", true}},
+		"an upgrade beats a file":  {s{isUpgraded: true, lockFile: v(v0), published: v2, isQueried: true}, decision{v2, ByUpgrade, false}},
+		"a named version":          {s{isUpgraded: true, named: v0, pinned: v(v1), old: v1}, decision{v0, ByUpgrade, false}},
+		"named, but excluded":      {s{isUpgraded: true, named: excluded, pinned: v(v1), old: v1}, decision{v1, "", false}},
+		"roots share a file":       {s{shared: decision{version: v1}, pinned: v(v0), old: v0}, decision{v1, ByLockFile, false}},
+		"and its upgrade":          {s{shared: decision{version: v1, cause: ByUpgrade}, old: v0}, decision{v1, ByUpgrade, false}},
+		"the other side's pin":     {s{isInMerge: true, pinned: v(v1), old: v0}, decision{v1, ByMerge, false}},
+		"the other side's file":    {s{isInMerge: true, lockFile: v(v1), inFile: v0, old: v0}, decision{v1, ByMerge, false}},
+		"a library keeps its pin":  {s{ofCallers: v(v0, v1), pinned: v(v0), old: v0}, decision{v0, "", false}},
+		"until no caller has that": {s{ofCallers: v(v1), pinned: v(v0), old: v0}, decision{v1, ByMirror, false}},
+
+		"by hand: a pin stays":    {s{handWritten: byHand(handWrittenMirror{}), pinned: v(v2), old: v2}, decision{v2, "", false}},
+		"by hand: its entry left": {s{handWritten: byHand(handWrittenMirror{}), pinned: v(v0), old: v0}, decision{v1, ByMirror, false}},
+		"by hand: plain init":     {s{handWritten: byHand(handWrittenMirror{}), pinned: v(v0), untracked: v(v3)}, decision{v1, "", false}},
+		"by hand: no list":        {s{handWritten: byHand(handWrittenMirror{ignoresPins: true}), pinned: v(v2)}, decision{v1, "", false}},
+		"by hand: a file stays":   {s{handWritten: byHand(handWrittenMirror{}), inFile: v0, old: v0}, decision{v0, "", false}},
+		"by hand: an upgrade": {
+			s{handWritten: byHand(handWrittenMirror{}), isUpgraded: true, inFile: v0, old: v0}, decision{v1, ByUpgrade, false},
+		},
+	} {
+		c.Requirement = anyOne
+		if c.handWritten != nil {
+			c.workspace = v(v1, v2)
+		}
+		if got := c.decide(); got != c.want {
+			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
+		}
+	}
+}
+
+func TestChooseAmong(t *testing.T) {
+	t.Parallel()
+	entries := []Entry{entry("~> 1.1.0", "1.1.5"), entry("1.2.0", "1.2.0")}
+	for name, c := range map[string]struct {
+		decided, locked, want string
+		isWithheld            bool
+	}{
+		"no file":                  {"", "", "1.2.0", false},
+		"decided":                  {"1.1.5", "1.2.0", "1.1.5", false},
+		"decided, but unavailable": {"1.9.0", "1.1.5", "1.1.5", false},
+		"an entry could have it":   {"", "1.1.0", "1.1.0", true},
+		"no entry could":           {"", "1.0.0", "1.2.0", false},
+		"excluded":                 {"", "2.0.0", "1.2.0", false},
+	} {
+		if got, withholding := ChooseAmong(entries, anyOne, c.decided, c.locked); got != c.want || (withholding != nil) != c.isWithheld {
+			t.Errorf("%s: got %q and %v", name, got, withholding)
+		}
+	}
+}
+
+func TestEntryForm(t *testing.T) {
+	t.Parallel()
+	untracked, ignored := Lock{IsUntracked: true}, Lock{IsUntracked: true, IsIgnored: true}
+	for name, c := range map[string]struct {
+		entryForm
+		want bool
+	}{
+		"no file":                    {entryForm{isListed: true, wasExact: true}, false},
+		"lock_files":                 {entryForm{Lock: Lock{IsWritten: true}}, true},
+		"tracked":                    {entryForm{isLocked: true, isListed: true}, true},
+		"committed after sync":       {entryForm{isLocked: true, isListed: true, wasConstraint: true}, false},
+		"a test compares":            {entryForm{Lock: Lock{IsCompared: true}, isLocked: true, isListed: true, wasConstraint: true}, true},
+		"untracked":                  {entryForm{Lock: untracked, isLocked: true, isListed: true}, false},
+		"untracked, earlier release": {entryForm{Lock: untracked, isLocked: true, isListed: true, wasExact: true}, true},
+		"untracked, without pins":    {entryForm{Lock: untracked, isLocked: true}, true},
+		"ignored, without pins":      {entryForm{Lock: ignored, isLocked: true}, false},
+	} {
+		if got := c.isExact(); got != c.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
+
+func TestRestore(t *testing.T) {
+	t.Parallel()
+	earlier := map[string]Lists{"//a:docs": {}, "//a:old_name": {Present: true, Providers: []string{"module"}}}
+	for _, name := range []string{"dev", "prod"} {
+		earlier["//a:"+name] = Lists{IsRoot: true, Present: true, Providers: []string{name}}
+	}
+	for _, c := range []struct{ existing, regenerated, want string }{
+		{"", "a dev prod", "//a:a=module //a:dev=dev //a:prod=prod"},
+		{"old_name prod", "dev", "//a:dev=dev"},
+		{"old_name", "development live", "//a:development=dev //a:live=prod"},
+		{"old_name dev prod", "staging", ""},
+		{"old_name", "dev prod staging", "//a:dev=dev //a:prod=prod"},
+	} {
+		now := map[string]Lists{}
+		for name := range strings.FieldsSeq(c.existing) {
+			now["//a:"+name] = earlier["//a:"+name]
+		}
+		var targets []*Target
+		for name := range strings.FieldsSeq(c.regenerated) {
+			targets = append(targets, &Target{Label: "//a:" + name, IsRoot: name != "a", Listed: true})
+		}
+		restored := Restore(targets, now, earlier)
+		var got []string
+		for _, target := range targets {
+			if lists, ok := restored[target.Label]; ok {
+				got = append(got, fmt.Sprintf("%s=%s", target.Label, lists.Providers[0]))
+			}
+		}
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("%q beside %q: got %v", c.regenerated, c.existing, got)
+		}
+	}
+}

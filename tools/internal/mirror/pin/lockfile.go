@@ -1,0 +1,138 @@
+package pin
+
+import (
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+)
+
+// Lock says whose a directory's .terraform.lock.hcl is. The zero value is the user's file, if there is one. A file that a run has
+// generated has no versions, and so is like none.
+type Lock struct {
+	IsWritten   bool // by the lock target, which has lock_files
+	IsUntracked bool // other checkouts do not have it
+	IsIgnored   bool // by Git, so they never will
+	IsCompared  bool // a tf_requirements_test derives the directory's entries from it
+
+	yields bool // to the directory's pins; set by a Planner
+}
+
+// hasPins reports whether a directory or one of its roots records a provider version, or is going to.
+func (s *State) hasPins(dir *Target) bool {
+	if slices.ContainsFunc(append([]*Target{dir}, dir.Roots...), func(t *Target) bool { return t.Listed }) {
+		return true
+	}
+	return slices.ContainsFunc(dir.required(s.Tool), func(use Use) bool { return s.records[place{dir.Dir, use.Source, ""}] != "" })
+}
+
+// isBound reports whether a directory has a lock file that comes before its pins.
+func (t *Target) isBound() bool { return len(t.Config.Locked) > 0 && !t.Lock.yields }
+
+// sharesLock reports whether one lock file decides on the providers of all roots of a directory.
+func (t *Target) sharesLock() bool { return t.Lock.IsWritten || t.isBound() }
+
+// unlocked returns the providers of a directory that have another version than in its lock file, or are missing there.
+func (t *Target) unlocked() []Use {
+	return filter(t.providers(), func(use Use) bool { return t.Config.Locked[use.Source] != use.Version })
+}
+
+// movesLock reports whether a directory's lock file has to be rewritten for its versions to take effect. The user's file is kept
+// current. An untracked one is not sync's business, unless an upgrade would fail because of it.
+func (t *Target) movesLock() bool {
+	unlocked := t.unlocked()
+	if t.Lock.IsUntracked {
+		unlocked = filter(unlocked, func(use Use) bool { return use.Cause == ByUpgrade })
+	}
+	return len(unlocked) > 0 && t.isBound()
+}
+
+// HasStaleLock reports whether a check fails for the target's lock file.
+func (t *Target) HasStaleLock() bool {
+	if t.IsRoot || !t.IsValid() {
+		return false
+	}
+	if isShared := t.Lock.IsWritten && !t.Lock.IsIgnored; isShared {
+		return len(t.Config.Locked) > 0 && len(t.unlocked()) > 0
+	}
+	return t.movesLock()
+}
+
+// WritesLock reports whether locking has to bring the target's lock file up to date.
+func (p *Planner) WritesLock(t *Target) bool {
+	switch {
+	case t.Lock.IsWritten, t.HasStaleLock():
+		return true
+	case t.IsRoot, !t.IsValid(), !p.HandWritten:
+		return false
+	}
+	// Hand-written entries get their new versions only during locking.
+	return t.isBound() && slices.ContainsFunc(t.providers(), func(use Use) bool { return p.upgrades(t, use) })
+}
+
+// LockVersions returns the decided provider versions for a directory's lock file, by source. ChooseAmong supplies the others.
+func (p *Planner) LockVersions(t *Target) map[string]string {
+	versions := map[string]string{}
+	for _, use := range t.providers() {
+		followsEntries := t.servesUnlisted() || p.upgrades(t, use)
+		if !p.HandWritten || !followsEntries {
+			versions[use.Source] = use.Version
+		}
+	}
+	return versions
+}
+
+// Overruled returns the uses of a target for which its directory's untracked lock file has another version, and stays as it is.
+func (t *Target) Overruled() []Use {
+	if lock := t.directory().Lock; !lock.yields || lock.IsWritten {
+		return nil
+	}
+	return filter(t.providers(), func(use Use) bool { return isChange(t.Config.Locked[use.Source], use.Version) })
+}
+
+// entryForm is what decides whether mirror_json has a directory's provider under its version, or under its constraint.
+type entryForm struct {
+	Lock
+	isLocked      bool // the lock file has the version, or is about to
+	isListed      bool // so does the directory's rule
+	wasExact      bool
+	wasConstraint bool
+}
+
+// isExact decides so that generated files are the same in every checkout. Where the rules have the pins, neither an untracked file nor
+// committing it changes an entry.
+func (f entryForm) isExact() bool {
+	switch {
+	case f.IsWritten:
+		return true
+	case !f.isLocked:
+		return false
+	case f.IsIgnored:
+		return f.wasExact && !f.wasConstraint
+	case f.IsCompared, !f.isListed:
+		return true
+	case f.IsUntracked:
+		return f.wasExact && !f.wasConstraint
+	}
+	return f.wasExact || !f.wasConstraint
+}
+
+// hasExactEntry reports whether a directory's entry is the version of its lock file instead of its constraint.
+func (s *State) hasExactEntry(t *Target, use Use) bool {
+	if use.Kind != Provider || use.Version == "" {
+		return false
+	}
+	f := entryForm{Lock: t.Lock, isLocked: t.Config.Locked[use.Source] == use.Version || t.movesLock(), isListed: t.Listed}
+	if f.isLocked {
+		f.wasExact = s.hadEntry(t, use, use.Version)
+		f.wasConstraint = use.Constraint != use.Version && s.hadEntry(t, use, use.Constraint)
+	}
+	return f.isExact()
+}
+
+// hadEntry reports whether mirror_json has gathered all that a directory says about a provider under a constraint.
+func (s *State) hadEntry(t *Target, use Use, constraint string) bool {
+	return slices.ContainsFunc(s.items[Requirement{Provider, use.Source, constraint}], func(item mirrorjson.Item) bool {
+		return !slices.ContainsFunc(t.wants(use, s.Tool), func(w config.Want) bool { return !slices.Contains(item.WantedBy, w.Reason()) })
+	})
+}

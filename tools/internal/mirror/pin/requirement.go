@@ -1,0 +1,146 @@
+package pin
+
+import (
+	"errors"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
+)
+
+// Kind is a provider, a remote module or a tool.
+type Kind = fact.Subject
+
+// The values of Kind.
+const (
+	Provider = fact.OfProvider
+	Module   = fact.OfModule
+	Tool     = fact.OfTool
+)
+
+// Requirement is a constraint on a source.
+type Requirement struct {
+	Kind       Kind
+	Source     string // with its host and without a subdirectory, or the name of a tool
+	Constraint string // empty: any release
+}
+
+// OfProvider returns the requirement for a provider.
+func OfProvider(a provider.Address, c provider.Constraint) Requirement {
+	return Requirement{Provider, a.String(), c.Canonical()}
+}
+
+// Newest returns the newest allowed version, or "". An invalid constraint allows nothing.
+func (r Requirement) Newest(versions []string) string {
+	if len(versions) == 0 {
+		return ""
+	}
+	if r.Kind == Module {
+		newest, _ := module.Select(versions, r.Constraint)
+		return newest
+	}
+	c, err := provider.ParseOptionalConstraint(r.Constraint)
+	if err != nil {
+		return ""
+	}
+	if selection := provider.Select(versions, c); selection.OK {
+		return selection.Version.String()
+	}
+	return ""
+}
+
+// Allows reports whether the constraint allows a version.
+func (r Requirement) Allows(version string) bool { return r.Newest(only(version)) != "" }
+
+// exact returns the version that the constraint names, if it needs no fact to select it. Those of modules always do.
+func (r Requirement) exact() string {
+	if r.Kind == Module {
+		return ""
+	}
+	c, _ := provider.ParseOptionalConstraint(r.Constraint)
+	if version, ok := c.Exact(); ok {
+		return version.String()
+	}
+	return ""
+}
+
+// includes reports whether an entry's constraint is the required one. For a provider, a part of its conditions is enough.
+func (r Requirement) includes(constraint string) bool {
+	if constraint == r.Constraint {
+		return true
+	}
+	whole, errWhole := provider.ParseOptionalConstraint(r.Constraint)
+	part, errPart := provider.ParseOptionalConstraint(constraint)
+	if r.Kind != Provider || errors.Join(errWhole, errPart) != nil {
+		return false
+	}
+	return whole.Includes(part)
+}
+
+// only returns a list of one version, or none for "".
+func only(version string) []string {
+	if version == "" {
+		return nil
+	}
+	return []string{version}
+}
+
+// filter returns the elements for which a function is true.
+func filter[T any](all []T, keep func(T) bool) (kept []T) {
+	for _, element := range all {
+		if keep(element) {
+			kept = append(kept, element)
+		}
+	}
+	return kept
+}
+
+// common returns the versions that are in both lists.
+func common(a, b []string) []string {
+	return filter(a, func(version string) bool { return slices.Contains(b, version) })
+}
+
+// without returns the versions that are only in the first list.
+func without(a, b []string) []string {
+	return filter(a, func(version string) bool { return !slices.Contains(b, version) })
+}
+
+func compareVersions(a, b string) int {
+	x, _ := provider.ParseVersion(a)
+	y, _ := provider.ParseVersion(b)
+	return x.Compare(y)
+}
+
+// highest returns the highest version, allowed or not, or "".
+func highest(versions []string) string {
+	if len(versions) == 0 {
+		return ""
+	}
+	return slices.MaxFunc(versions, compareVersions)
+}
+
+// isChange reports whether there were two versions, and they differ.
+func isChange(old, now string) bool { return old != "" && now != "" && old != now }
+
+// versionSets has distinct versions by source.
+type versionSets map[string][]string
+
+func (s versionSets) add(source string, versions ...string) {
+	for _, version := range versions {
+		if version != "" && !s.has(source, version) {
+			s[source] = append(s[source], version)
+		}
+	}
+}
+
+func (s versionSets) has(source, version string) bool { return slices.Contains(s[source], version) }
+
+// versionsOf returns the selected versions of entries.
+func versionsOf(entries []Entry) versionSets {
+	s := versionSets{}
+	for _, e := range entries {
+		s.add(e.Source, e.Version)
+	}
+	return s
+}
