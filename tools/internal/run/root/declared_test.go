@@ -76,6 +76,12 @@ func TestDeclaredWorkspace(t *testing.T) {
 				p.ok("workspace", "select", "-or-create", "dev")
 				p.unchanged()
 				p.wantStates("live/terraform.tfstate.d/dev/terraform.tfstate", "live/terraform.tfstate.d/prod/terraform.tfstate")
+
+				p.Workspace = "qa"
+				p.ok("workspace", "select", "-or-create", "qa")
+				if !fsutil.Exists("live/terraform.tfstate.d/qa") {
+					p.Error("the workspace was not created")
+				}
 			})
 		})
 	}

@@ -156,6 +156,9 @@ func SelectWorkspace(t *target.Root, line tfcli.CommandLine) error {
 			"To use %[3]q: select it with plain %[4]s too, or delete %[6]s",
 			ErrWorkspaceConflict, t.Label, s.own, t.Tool, s.plain, t.Show(t.PlainData(tfcli.SelectionFile)))
 	}
+	if s.declared != "" && line.Enabled("or-create") { // terraform does not create the workspace that is selected already
+		return fsutil.Save(t.Store.Data(tfcli.SelectionFile), tfcli.DefaultWorkspace)
+	}
 	return fsutil.Save(t.Store.Data(tfcli.SelectionFile), s.stored())
 }
 
