@@ -40,6 +40,9 @@ func install(ctx context.Context, o options, compile compiler, log io.Writer) er
 	}
 	w.module.setArchive(d.archiveURL(), d.archive.integrity())
 	w.module.setHelpers(d.helpers, d.digest, d.url)
+	if err := os.MkdirAll(o.dir, 0o755); err != nil { // Git reports what it ignores only for a directory that exists
+		return err
+	}
 	ignoreNotes, err := unignore(ctx, w)
 	if err != nil {
 		return err

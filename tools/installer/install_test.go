@@ -265,7 +265,9 @@ func TestModuleFile(t *testing.T) {
 				strings.Replace(download, `"1.15.5"`, "\"1.11.5\",\n    use_tofu = True", 1) + cached},
 		},
 		"settings": {
-			before: files{".bazelrc": "\ufefftest --test_output=all\r\n", ".bazelversion": "6.5.0\r\n# why\r\n", ".gitignore": "*.tfplan\n.terraform/"},
+			before: files{
+				".bazelrc": "\ufefftest --test_output=all\r\n", ".bazelversion": "6.5.0\r\n# why\r\n", ".gitignore": "*.tfplan\n.terraform/",
+			},
 			want: files{
 				".bazelrc":      "\ufefftest --test_output=all\r\ncommon --distdir=.rules_tf_mirror\r\n",
 				".bazelversion": "8.7.0\r\n# why\r\n", ".gitignore": "*.tfplan\n.terraform/\n/bazel-*\n*.tfstate*\n",

@@ -84,9 +84,6 @@ func setIgnored(file *document) {
 
 // ignoredByGit returns those of the names that Git would not add. The directory need not be in a repository yet.
 func ignoredByGit(ctx context.Context, dir string, names []string) (map[string]bool, error) {
-	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
-		return nil, nil
-	}
 	if _, err := exec.LookPath("git"); err != nil {
 		return nil, nil
 	}
