@@ -1,11 +1,13 @@
 package e2e
 
 import (
+	"archive/zip"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -69,10 +71,36 @@ func TestMigrating(t *testing.T) {
 	if !strings.Contains(plan, `+ input  = "acme-prod"`) {
 		t.Errorf("the plan has no label:\n%s", plan)
 	}
+	if !strings.Contains(plan, `"../app/fn.zip v1"`) {
+		t.Errorf("the plan does not read the package by the path that the fork passes:\n%s", plan)
+	}
+	m.checkArchive()
 	for _, s := range steps(move) {
 		if s.old != "" && !m.done[s.text] {
 			t.Errorf("%s of neither example has what this replaces:\n%s", s.file, s.old)
 		}
+	}
+}
+
+// checkArchive builds what replaces the tarball of rules_tf.
+func (m *walkthrough) checkArchive() {
+	m.t.Helper()
+	m.write("dist/BUILD.bazel", `load("@rules_tf_mirror//tf:defs.bzl", "tf_module_archive")
+
+tf_module_archive(name = "live", module = "//live", out = "live.zip")
+`)
+	m.pass("build", "//dist:live")
+	archive, err := zip.OpenReader(m.outputs("//dist:live")[0])
+	if err != nil {
+		m.t.Fatal(err)
+	}
+	defer archive.Close()
+	var names []string
+	for _, file := range archive.File {
+		names = append(names, file.Name)
+	}
+	if want := []string{"app/fn.zip", "live/main.tf", "live/versions.tf.json", "main.tf"}; !slices.Equal(names, want) {
+		m.t.Errorf("the archive has %q, want %q", names, want)
 	}
 }
 

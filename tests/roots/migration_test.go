@@ -16,7 +16,7 @@ func testMigrationRecipe(m monorepo) {
 	_, section, _ := strings.Cut(m.readSource("../../docs/roots.md"), "## Migrating a backend\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	section = strings.ReplaceAll(section, "acme-state", testtools.S3Bucket)
-	directive := regexp.MustCompile(`# gazelle:.*`).FindString(section)
+	directive := regexp.MustCompile(`# (tf|gazelle):.*`).FindString(section)
 	commands := regexp.MustCompile(`(?m)^    bazel .*`).FindAllString(section, -1)
 	m.equal(len(commands), 5)
 	stored := func(keys ...string) (inputs []string) {
@@ -30,7 +30,7 @@ func testMigrationRecipe(m monorepo) {
 	m.Cleanup(func() { m.sh(0, "git reset -q --hard HEAD~; git clean -qfd; rm -rf .bazel-tf stacks") })
 	const resources = "variable \"env\" {}\nresource \"terraform_data\" \"db\" { input = var.env }\n"
 	m.write("BUILD.bazel", "")
-	m.write("stacks/BUILD.bazel", "# gazelle:tf_environments var_files={env}.tfvars backend_config=path={env}.tfstate\n")
+	m.write("stacks/BUILD.bazel", "# tf:environments var_files={env}.tfvars backend_config=path={env}.tfstate\n")
 	m.write("stacks/db/main.tf", "terraform {\n  backend \"local\" {}\n}\n"+resources)
 	for _, env := range []string{"dev", "prod"} {
 		m.write("stacks/db/"+env+".tfvars", `env = "`+env+`"`)

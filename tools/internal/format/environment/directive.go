@@ -1,4 +1,4 @@
-// Package environment knows the gazelle:tf_environments directive: its syntax, the environments that it gives to a root
+// Package environment knows the tf:environments directive: its syntax, the environments that it gives to a root
 // module, the comment that marks their rules, and the directive that would fit a layout.
 //
 // Paths are relative to the workspace, with slashes.

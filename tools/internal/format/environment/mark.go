@@ -13,12 +13,21 @@ import (
 type Mark struct {
 	Target     string // as the directive names it; the rule may have another name
 	Attributes []string
+	ShortForm  bool // the directive is written as tf:environments, and the comment names it so
 }
 
-var markSyntax = regexp.MustCompile(`^# Environment (\S+) of gazelle:` + Keyword + `(?:, which sets ([\w, ]+))?\.\s*$`)
+// ShortKeyword is the name of the directive as the manual and messages write it.
+const ShortKeyword = "tf:environments"
+
+var markSyntax = regexp.MustCompile(`^# Environment (\S+) of (` + ShortKeyword + `|gazelle:` + Keyword + `)` +
+	`(?:, which sets ([\w, ]+))?\.\s*$`)
 
 func (m Mark) String() string {
-	text := fmt.Sprintf("# Environment %s of gazelle:%s", m.Target, Keyword)
+	directive := "gazelle:" + Keyword
+	if m.ShortForm {
+		directive = ShortKeyword
+	}
+	text := fmt.Sprintf("# Environment %s of %s", m.Target, directive)
 	if len(m.Attributes) > 0 {
 		text += ", which sets " + strings.Join(m.Attributes, ", ")
 	}
@@ -31,7 +40,8 @@ func ParseMark(comment string) (m Mark, ok bool) {
 	if groups == nil {
 		return Mark{}, false
 	}
-	return Mark{groups[1], strings.Fields(strings.ReplaceAll(groups[2], ",", " "))}, true
+	attributes := strings.Fields(strings.ReplaceAll(groups[3], ",", " "))
+	return Mark{Target: groups[1], Attributes: attributes, ShortForm: groups[2] == ShortKeyword}, true
 }
 
 // MarkOf returns the mark of a rule, which may be nil.

@@ -39,7 +39,7 @@ func configureChecks(c *config.Config, rel string, f *rule.File, findings *Findi
 	for _, directive := range checkDirectives {
 		labels, isSet, err := directive.read(f, rel)
 		if err != nil {
-			findings.problem("%s: gazelle:%s: %v", path.Join(rel, filepath.Base(f.Path)), directive.key, err)
+			findings.problem("%s: %s: %v", path.Join(rel, filepath.Base(f.Path)), spell(directive.key), err)
 			delete(checks, directive) // a typo must not remove checks
 		} else if isSet {
 			checks[directive] = labels
@@ -79,8 +79,8 @@ func setChecks(d *directory, findings *Findings) {
 			warnOfRemovedChecks(d, directive, before, attrStrings(r, directive.attribute), findings)
 		}
 		if len(labels) > 0 && d.hasUnreachableRule(directive) {
-			findings.warn("//%s has a %s in a macro or comprehension, which gazelle:%s cannot edit. Set its %s",
-				d.pkg(), directive.kind, directive.key, directive.attribute)
+			findings.warn("//%s has a %s in a macro or comprehension, which %s cannot edit. Set its %s",
+				d.pkg(), directive.kind, spell(directive.key), directive.attribute)
 		}
 	}
 }
@@ -101,8 +101,8 @@ func warnOfRemovedChecks(d *directory, directive checkDirective, before, after [
 	for _, text := range before {
 		isSame := func(other string) bool { return d.absolute(other) == d.absolute(text) }
 		if !slices.ContainsFunc(after, isSame) {
-			findings.warn("%s is removed from %s where gazelle:%s omits it. To keep it in a rule, add a # keep comment",
-				d.absolute(text), directive.attribute, directive.key)
+			findings.warn("%s is removed from %s where %s omits it. To keep it in a rule, add a # keep comment",
+				d.absolute(text), directive.attribute, spell(directive.key))
 		}
 	}
 }

@@ -32,7 +32,7 @@ func (t *terraform) editRoots(d *directory, f *rule.File) {
 }
 
 func (t *terraform) editEnvironment(r *root, call *build.Rule) {
-	mark := environment.Mark{Target: r.environment.Target}
+	mark := environment.Mark{Target: r.environment.Target, ShortForm: settingsOf(r.pkg.config).shortForm}
 	for _, name := range environmentAttributes {
 		if r.generated(t.tree, name) != nil {
 			mark.Attributes = append(mark.Attributes, name)
@@ -42,8 +42,8 @@ func (t *terraform) editEnvironment(r *root, call *build.Rule) {
 			continue
 		}
 		if r.rule != nil {
-			t.findings.warn("%s: %s changes to follow gazelle:%s. Review it; `# keep` protects a hand-written value",
-				r.label(), name, environment.Keyword)
+			t.findings.warn("%s: %s changes to follow %s. Review it; `# keep` protects a hand-written value",
+				r.label(), name, environment.ShortKeyword)
 		}
 		setOrDelete(call, name, value)
 	}

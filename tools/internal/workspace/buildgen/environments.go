@@ -76,8 +76,8 @@ func (f environmentFinder) find(modules []*directory, directives []*environments
 			switch {
 			case !d.canGetRoots():
 			case d.hasHiddenRoots && isInherited && !d.hasEnvironments():
-				f.findings.warn("%s may have roots that sync cannot read, in a macro or a comprehension, so it does not inherit gazelle:%s. "+
-					"Repeat the directive in its BUILD file to apply it, or add an empty one", d.path, environment.Keyword)
+				f.findings.warn("%s may have roots that sync cannot read, in a macro or a comprehension, so it does not inherit %s. "+
+					"Repeat the directive in its BUILD file to apply it, or add an empty one", d.path, environment.ShortKeyword)
 			default:
 				found.added = append(found.added, f.addEnvironments(d, all[d], found.files)...)
 				found.decided[d] = len(all[d]) > 0 || f.needsEnvironment(d)
@@ -90,14 +90,14 @@ func (f environmentFinder) find(modules []*directory, directives []*environments
 // warnIfIneffective warns about what has no effect, and is probably mistyped.
 func warnIfIneffective(e *environments, findings *Findings) {
 	if len(e.modules) == 0 {
-		findings.warn("gazelle:%s in %s applies to no root module. For modules without a backend block, add `# gazelle:%s PATTERN`",
-			environment.Keyword, e.dir, rootDirective)
+		findings.warn("%s in %s applies to no root module. For modules without a backend block, add `# %s PATTERN`",
+			environment.ShortKeyword, e.dir, spell(rootDirective))
 		return
 	}
 	for _, directive := range e.directives {
 		for name := range directive.Variables {
 			if !slices.ContainsFunc(e.modules, func(d *directory) bool { return d.declares(name) }) {
-				findings.warn("gazelle:%s in %s sets the variable %q, which none of its root modules declares", environment.Keyword, e.dir, name)
+				findings.warn("%s in %s sets the variable %q, which none of its root modules declares", environment.ShortKeyword, e.dir, name)
 			}
 		}
 	}
@@ -194,9 +194,9 @@ func retire(roots map[string]*root, findings *Findings) {
 	for _, r := range roots {
 		if !r.rule.ShouldKeep() {
 			r.isFormer = true
-			findings.warn("%s is no longer an environment of gazelle:%s. If another root has its state now, delete it and destroy nothing. "+
+			findings.warn("%s is no longer an environment of %s. If another root has its state now, delete it and destroy nothing. "+
 				"To retire it, destroy its resources with its files in place. To maintain it by hand, delete the comment above it",
-				r.label(), environment.Keyword)
+				r.label(), environment.ShortKeyword)
 		}
 	}
 }
@@ -210,10 +210,10 @@ func (f environmentFinder) needsEnvironment(d *directory) bool {
 	const advice = "Add its files (those that roots share make no environment) or envs=NAME, or else an empty directive to its BUILD file"
 	switch {
 	case isNeeded && len(d.roots) == 0:
-		f.findings.warn("%s gets no root: it needs an environment, and gazelle:%s finds none. %s", d.path, environment.Keyword, advice)
+		f.findings.warn("%s gets no root: it needs an environment, and %s finds none. %s", d.path, environment.ShortKeyword, advice)
 	case !namesWorkspace && (hasDefaultRoot || len(d.roots) == 0):
-		f.findings.warn("%s has no environment of gazelle:%s, so its root has the default values and workspace. %s",
-			d.path, environment.Keyword, advice)
+		f.findings.warn("%s has no environment of %s, so its root has the default values and workspace. %s",
+			d.path, environment.ShortKeyword, advice)
 	}
 	return isNeeded
 }
@@ -223,8 +223,8 @@ func (f environmentFinder) addEnvironment(d *directory, env *environment.Environ
 	r := &root{pkg: d, name: env.Target, module: d, environment: env}
 	if i := slices.IndexFunc(d.roots, func(other *root) bool { return other.name == r.name && other.rule != nil }); i >= 0 {
 		if written := d.roots[i]; !written.rule.ShouldKeep() {
-			f.findings.warn("%s is hand-written, so gazelle:%s does not apply to it. Delete it to have it generated, or add `# keep` above it",
-				written.label(), environment.Keyword)
+			f.findings.warn("%s is hand-written, so %s does not apply to it. Delete it to have it generated, or add `# keep` above it",
+				written.label(), environment.ShortKeyword)
 		}
 		return nil
 	}

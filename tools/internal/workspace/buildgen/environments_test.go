@@ -17,7 +17,7 @@ import (
 
 const (
 	loadRules = `load("@rules_tf_mirror//tf:defs.bzl", "tf_module", "tf_root_module")` + "\n"
-	directive = "# gazelle:tf_environments "
+	directive = "# tf:environments "
 	inferring = "# gazelle:tf_infer_order\n"
 	partial   = "terraform {\n  backend \"s3\" {}\n}\n"
 	tagged    = "terraform {\n  cloud {\n    organization = \"acme\"\n    workspaces { tags = [\"a\"] }\n  }\n}\n"

@@ -62,9 +62,9 @@ func keepMoved(roots []*root, p past, e evaluator, findings *Findings) {
 			lines = append(lines, s.String())
 		}
 		d.kept = d.settings
-		findings.warn("%s has moved, and keeps %s so that its state and resources stay the same. To follow gazelle:%s instead, "+
+		findings.warn("%s has moved, and keeps %s so that its state and resources stay the same. To follow %s instead, "+
 			"delete what is marked `# keep`, run sync and migrate the state (see docs/moving.md)",
-			d.label(), strings.Join(lines, " "), environment.Keyword)
+			d.label(), strings.Join(lines, " "), environment.ShortKeyword)
 	}
 }
 

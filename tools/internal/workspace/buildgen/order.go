@@ -219,7 +219,7 @@ func (o orderer) reportReaders(order statelink.Order, links []statelink.Link, al
 	o.reportUnresolved(unresolved)
 	if len(readers) > 0 {
 		o.findings.warn("roots read other states with terraform_remote_state or tfe_outputs, and have no order: %s. "+
-			"To have after written, add to the top-level BUILD file:\n    # gazelle:%s", strings.Join(sorted(readers), ", "), orderDirective)
+			"To have after written, add to the top-level BUILD file:\n    # %s", strings.Join(sorted(readers), ", "), spell(orderDirective))
 	}
 }
 

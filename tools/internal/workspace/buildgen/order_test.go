@@ -7,7 +7,7 @@ func TestOrderOverTime(t *testing.T) {
 		"net/main.tf": stateAt("net"), "iam/main.tf": stateAt("iam"), "dns/main.tf": stateAt("dns"),
 		"app/main.tf": stateAt("app") + reads("net", `"net"`) + reads("self", `"app"`),
 	})
-	c.mentions(c.sync(), "//app:tf reads //net:tf", "tf_infer_order")
+	c.mentions(c.sync(), "//app:tf reads //net:tf", "tf:infer_order")
 	c.roots("app", "after", "tf")
 
 	c.write(files{"BUILD.bazel": inferring})

@@ -101,7 +101,7 @@ func checkRootPatterns(t *tree, modules []*directory, patterns []string, finding
 			continue // a directive in each root must not take quadratic time
 		}
 		if !slices.ContainsFunc(modules, func(d *directory) bool { return matchesAny([]string{pattern}, d.path) }) {
-			findings.warn("%q of gazelle:%s matches no module. Write one pattern per directive, relative to its BUILD file", pattern, rootDirective)
+			findings.warn("%q of %s matches no module. Write one pattern per directive, relative to its BUILD file", pattern, spell(rootDirective))
 		}
 	}
 }

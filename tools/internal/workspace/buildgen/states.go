@@ -47,7 +47,7 @@ func separateStates(all []*root, e evaluator, findings *Findings) []*root {
 }
 
 func describeSharedState(roots []*root) string {
-	advice := "Give each its own, with workspace, backend_files or backend_config in gazelle:" + environment.Keyword
+	advice := "Give each its own, with workspace, backend_files or backend_config in " + environment.ShortKeyword
 	var labels []string
 	for _, r := range roots {
 		labels = append(labels, r.label())

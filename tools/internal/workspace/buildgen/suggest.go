@@ -64,7 +64,7 @@ func (a adviser) suggestEnvironments() {
 		}
 		a.findings.warn("%s: found %s. Sync does not guess which values belong to which state, so it writes one root with the defaults. "+
 			"For one root per environment, check this directive and add it to the BUILD file of %s; an empty one ends this warning:\n"+
-			"    # gazelle:%s %s", some(s.dirs), strings.Join(found, ", "), commonDirectory(s.dirs), environment.Keyword, value)
+			"    # %s %s", some(s.dirs), strings.Join(found, ", "), commonDirectory(s.dirs), environment.ShortKeyword, value)
 	}
 	a.reportUnused(unused)
 }
@@ -203,6 +203,6 @@ func (a adviser) reportUnused(files map[string]bool) {
 	}
 	names := slices.Sorted(maps.Keys(files))
 	a.findings.warn("no root uses %s. Name such files in var_files or backend_files of a root or of a directive, or hide them with "+
-		"gazelle:exclude. This directive would need envs=, unless it is in the BUILD file of one root module:\n    # gazelle:%s %s",
-		some(names), environment.Keyword, environment.SuggestShared(names))
+		"tf:exclude. This directive would need envs=, unless it is in the BUILD file of one root module:\n    # %s %s",
+		some(names), environment.ShortKeyword, environment.SuggestShared(names))
 }

@@ -57,7 +57,7 @@ func (m macroInspector) declaresRoot(d *directory, call *build.Rule, module *dir
 		return false
 	}
 	if module.read != nil && module.isRoot() && !module.calls(rootKind) {
-		m.findings.warn("%s in //%s may declare a root of %s, so sync adds none. If it does, add `# gazelle:alias_kind %[1]s %[4]s`; "+
+		m.findings.warn("%s in //%s may declare a root of %s, so sync adds none. If it does, add `# tf:alias_kind %[1]s %[4]s`; "+
 			"otherwise write the %[4]s", call.Kind(), d.pkg(), module.path, rootKind)
 	}
 	return true

@@ -57,6 +57,6 @@ func (s *Selection) warnOfUnusedValues(ctx context.Context, bazel *graph.Bazel, 
 	}
 	if len(names) > 0 {
 		s.Warnings = append(s.Warnings, fmt.Sprintf("no root uses these changed files, so no plan has their values: %s. "+
-			"Name them in var_files or backend_files, or in a gazelle:%s directive", strings.Join(names, ", "), environment.Keyword))
+			"Name them in var_files or backend_files, or in a %s directive", strings.Join(names, ", "), environment.ShortKeyword))
 	}
 }

@@ -50,7 +50,7 @@ func (s *Selection) warnOfReaders(options config.Options) {
 	}
 	if slices.Sort(readers); len(readers) > 0 {
 		s.Warnings = append(s.Warnings, fmt.Sprintf("roots that use terraform_remote_state or tfe_outputs may keep outdated values, "+
-			"since only after selects and orders them: %s. Add `# gazelle:tf_infer_order` to the top-level BUILD file and run sync, "+
+			"since only after selects and orders them: %s. Add `# tf:infer_order` to the top-level BUILD file and run sync, "+
 			"or write after; `after = [],  # keep` says that there is no order", strings.Join(slices.Compact(readers), ", ")))
 	}
 }

@@ -69,7 +69,7 @@ func Select(ctx context.Context, bazel *graph.Bazel, c Criteria) (*Selection, er
 			return nil, fmt.Errorf("no tf_root_module matches %s", strings.Join(c.Patterns, " "))
 		}
 		s.Warnings = append(s.Warnings, "the workspace has no tf_root_module. For a root module without a backend block, "+
-			"add `# gazelle:tf_root` to its BUILD file and run: bazel run @rules_tf_mirror//tf:sync")
+			"add `# tf:root` to its BUILD file and run: bazel run @rules_tf_mirror//tf:sync")
 	}
 	switch {
 	case c.Changed != "":

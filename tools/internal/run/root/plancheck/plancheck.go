@@ -56,7 +56,7 @@ func CheckBackend(s *session.Session) error {
 		return nil
 	}
 	return fmt.Errorf("%w: %s has plan_checks, and HCP Terraform or the remote backend keeps its plans.\n"+
-		"Use that service's policies, and remove the attribute. An empty `# gazelle:tf_plan_checks` in its BUILD file makes sync do so",
+		"Use that service's policies, and remove the attribute. An empty `# tf:plan_checks` in its BUILD file makes sync do so",
 		ErrNoPlan, s.Target.Label)
 }
 
