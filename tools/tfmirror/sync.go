@@ -113,7 +113,7 @@ func (s *syncRun) print() error {
 		s.code = worse(s.code, codeInput)
 	}
 	if r.HasProblems {
-		messages = append(messages, "If a directory is not a module, add `# gazelle:tf_fixture DIRECTORY` to the top-level BUILD file.")
+		messages = append(messages, "If a directory is not a module, add `# tf:fixture DIRECTORY` to the top-level BUILD file.")
 	}
 	if differences := s.differences(); len(differences) > 0 {
 		messages, s.code = append(messages, differences...), worse(s.code, codeDifference)
