@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -63,7 +64,9 @@ func (w *Workspace) NewJob(ctx context.Context, dir string) (*Workspace, error) 
 	job.Dir = filepath.Join(dir, "checkout")
 	job.OutputBase = filepath.Join(dir, "output_base")
 	job.RepositoryCache = filepath.Join(dir, "repository_cache")
-	job.Env = append([]string{}, w.Env...)
+	job.Env = slices.Clone(w.Env)
+	// The default since Bazel 9. Tests could not use a PATH of PathWithoutGo, because the sandbox has its own /tmp.
+	job.Flags = append(slices.Clone(w.Flags), "--incompatible_strict_action_env")
 	return &job, git(ctx, w.Dir, "clone", "--quiet", ".", job.Dir)
 }
 
