@@ -4,6 +4,7 @@
 package buildeval
 
 import (
+	"errors"
 	"os"
 	"path"
 	"path/filepath"
@@ -32,6 +33,7 @@ type Workspace struct {
 	IsIgnored func(name string) bool
 
 	loaded map[string]starlark.StringDict // by path
+	parsed map[string]*syntax.File
 }
 
 var dialect = &syntax.FileOptions{Set: true, GlobalReassign: true, TopLevelControl: true}
@@ -40,7 +42,7 @@ var dialect = &syntax.FileOptions{Set: true, GlobalReassign: true, TopLevelContr
 const maxSteps = 50_000_000
 
 // Evaluate returns the uses in the BUILD file of a package. A statement that fails does not affect the others, and
-// contributes its literal strings and its globs.
+// contributes its literal strings, and the literal globs of it and of the macros that it was running.
 func (w *Workspace) Evaluate(pkg string, content []byte) ([]Use, error) {
 	f, err := dialect.Parse("BUILD", content, 0)
 	if err != nil {
@@ -52,8 +54,11 @@ func (w *Workspace) Evaluate(pkg string, content []byte) ([]Use, error) {
 		start, _ := statement.Span()
 		r.line = int(start.Line)
 		chunk := &syntax.File{Options: dialect, Path: f.Path, Stmts: []syntax.Stmt{statement}}
-		if starlark.ExecREPLChunk(chunk, thread, globals) != nil {
-			r.salvage(statement)
+		if err := starlark.ExecREPLChunk(chunk, thread, globals); err != nil {
+			r.record("", "", literals(statement))
+			for _, unfinished := range append(w.macroFiles(err), statement) {
+				r.recordLiteralGlobs(unfinished)
+			}
 		}
 	}
 	return r.uses, nil
@@ -98,6 +103,7 @@ func (w *Workspace) load(from, label string) starlark.StringDict {
 	}
 	if w.loaded == nil {
 		w.loaded = map[string]starlark.StringDict{}
+		w.parsed = map[string]*syntax.File{}
 	}
 	w.loaded[name] = nil // ends a cycle
 	content, err := os.ReadFile(w.abs(name))
@@ -108,6 +114,7 @@ func (w *Workspace) load(from, label string) starlark.StringDict {
 	if err != nil {
 		return nil
 	}
+	w.parsed[name] = f
 	names := w.environment(pkg, f)
 	program, err := starlark.FileProgram(f, names.Has)
 	if err != nil {
@@ -116,6 +123,19 @@ func (w *Workspace) load(from, label string) starlark.StringDict {
 	discarded := &recorder{pkg: pkg, files: &packageFiles{workspace: w, pkg: pkg}}
 	w.loaded[name], _ = program.Init(discarded.newThread(), names)
 	return w.loaded[name]
+}
+
+// macroFiles returns the .bzl files in the call stack of an error.
+func (w *Workspace) macroFiles(err error) (files []syntax.Node) {
+	var failure *starlark.EvalError
+	if errors.As(err, &failure) {
+		for _, frame := range failure.CallStack {
+			if f := w.parsed[frame.Pos.Filename()]; f != nil {
+				files = append(files, f)
+			}
+		}
+	}
+	return files
 }
 
 func (w *Workspace) abs(name string) string { return filepath.Join(w.Dir, filepath.FromSlash(name)) }
@@ -145,17 +165,22 @@ func (r *recorder) record(rule, attribute string, texts []string) {
 	}
 }
 
-// salvage records the literal strings of a statement that has failed, and what the literal patterns of its globs match.
-func (r *recorder) salvage(statement syntax.Stmt) {
-	r.record("", "", literals(statement))
-	syntax.Walk(statement, func(node syntax.Node) bool {
-		if call, ok := node.(*syntax.CallExpr); ok && len(call.Args) > 0 {
-			if callee, ok := call.Fn.(*syntax.Ident); ok && callee.Name == "glob" {
-				r.record("", GlobAttribute, r.files.match(literals(call.Args[0]), nil, false))
-			}
+// recordLiteralGlobs records what the literal patterns of the globs in some code match.
+func (r *recorder) recordLiteralGlobs(code syntax.Node) {
+	syntax.Walk(code, func(node syntax.Node) bool {
+		if call, ok := node.(*syntax.CallExpr); ok && len(call.Args) > 0 && isGlob(call.Fn) {
+			r.record("", GlobAttribute, r.files.match(literals(call.Args[0]), nil, false))
 		}
 		return true
 	})
+}
+
+func isGlob(function syntax.Expr) bool {
+	if member, ok := function.(*syntax.DotExpr); ok {
+		function = member.Name
+	}
+	name, ok := function.(*syntax.Ident)
+	return ok && name.Name == "glob"
 }
 
 func literals(root syntax.Node) (texts []string) {

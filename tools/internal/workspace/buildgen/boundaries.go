@@ -119,7 +119,11 @@ func (b *boundaries) readRules(d *directory) {
 	// A glob in a variable is also seen by the rule that gets it, which makes the better message.
 	slices.SortStableFunc(uses, func(x, y buildeval.Use) int { return cmp.Compare(min(len(y.Rule), 1), min(len(x.Rule), 1)) })
 	for _, use := range uses {
-		if r := rules[use.Line]; !d.followsPackages(r, use.Text) {
+		r := rules[use.Line]
+		if r != nil && r.Kind() == exportsKind {
+			use.Attribute = cmp.Or(use.Attribute, "srcs")
+		}
+		if !d.followsPackages(r, use.Text) {
 			b.addLabel(d.describeUser(r, use.Rule, use.Line), d, use.Text, use.Attribute)
 		}
 	}

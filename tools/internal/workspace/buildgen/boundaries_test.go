@@ -40,11 +40,16 @@ _r = rule(attrs = {"a": attr.label()} | other.attrs)
 def bundle(name, dir, **kwargs):
     pkg_tar(name = name + "_tar", srcs = native.glob([dir + "/**"]), **kwargs)
 ` + build + "load(\"//tools:m.bzl\", pack = \"bundle\")\npack(name = \"a\", dir = \"infra\")", "//app:a"},
-		"other package":   {build + "-- b/BUILD.bazel --\n" + `r(name = "b", srcs = ["//app:infra/aws/main.tf"])`, "//b:b"},
-		"load":            {build + "-- b/BUILD.bazel --\n" + `load("//app:infra/aws/defs.bzl", "X")`, "b/BUILD.bazel:1"},
-		"default of rule": {build + "-- app/r.bzl --\n" + `A = attr.label(default = Label(":infra/aws/init.sh"))`, "app/r.bzl:1"},
-		"MODULE.bazel":    {"-- MODULE.bazel --\n" + `pip.parse(lock = "//:app/infra/aws/init.sh")`, "MODULE.bazel:1"},
-		"go:embed":        {"-- app/a.go --\n//go:embed VERSION \"all:infra/*\"\nvar files embed.FS", "app/a.go"},
+		"failing macro": {
+			"-- app/m.bzl --\ndef m(name):\n    if versions.get() > 1:\n        native.filegroup(srcs = native.glob([\"**\"]))\n" +
+				build + "load(\":m.bzl\", \"m\")\nm(name = \"a\")", "//app:a",
+		},
+		"exported directory": {build + `exports_files(["infra"])`, "app/BUILD.bazel:1"},
+		"other package":      {build + "-- b/BUILD.bazel --\n" + `r(name = "b", srcs = ["//app:infra/aws/main.tf"])`, "//b:b"},
+		"load":               {build + "-- b/BUILD.bazel --\n" + `load("//app:infra/aws/defs.bzl", "X")`, "b/BUILD.bazel:1"},
+		"default of rule":    {build + "-- app/r.bzl --\n" + `A = attr.label(default = Label(":infra/aws/init.sh"))`, "app/r.bzl:1"},
+		"MODULE.bazel":       {"-- MODULE.bazel --\n" + `pip.parse(lock = "//:app/infra/aws/init.sh")`, "MODULE.bazel:1"},
+		"go:embed":           {"-- app/a.go --\n//go:embed VERSION \"all:infra/*\"\nvar files embed.FS", "app/a.go"},
 		"kept data": {
 			"-- app/main.tf --\n" + build + "tf_module(\n name = \"a\",\n data = [\n\"infra/aws/init.sh\",  # keep\n],\n)", "//app:a",
 		},
