@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rogpeppe/go-internal/txtar"
+
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/run/stage"
@@ -173,4 +175,24 @@ func TestMoveIsReported(t *testing.T) {
 	if got := w.syncReport(0).Moved; len(got) > 0 {
 		t.Errorf("moved again: %v", got)
 	}
+}
+
+// A workspace of the previous release is up to date, apart from a tracked lock file that it has left stale.
+func TestLockFilesOfFrozenWorkspace(t *testing.T) {
+	w := newTeam(t)
+	archive, err := txtar.ParseFile("testdata/frozen/a532746_lock_files.txtar")
+	w.must(err)
+	for _, file := range archive.Files {
+		w.write(file.Name, string(file.Data))
+	}
+	w.git("add", "--", ".", ":!untracked/"+stage.LockFile)
+	w.git("commit", "-m", "a")
+	report := w.syncReport(codeDifference, "--check")
+	if got := fmt.Sprint(report.Changed, report.Changes); got != "[stale/"+stage.LockFile+"] []" {
+		t.Errorf("out of date: %s", got)
+	}
+	w.git("rm", "stale/"+stage.LockFile)
+	w.sync(0, "--check")
+	w.expect("stacks/app:dev", "net:1.1.0 widget:1.1.0")
+	w.expect("stacks/app:prod", "net:1.0.0 widget:1.0.0")
 }
