@@ -28,9 +28,6 @@ type Changes struct {
 	Moves   Moves
 	Added   []string // sorted; without those that were moved there
 	Deleted []string // sorted; without those that have moved
-
-	workspace Workspace
-	now       listing
 }
 
 // Since compares the working tree, without the files that Git ignores, with a revision. Outside Git nothing has changed. It is an
@@ -53,7 +50,7 @@ func (w Workspace) Since(ctx context.Context, revision string) (*Changes, error)
 	if err != nil {
 		return nil, err
 	}
-	c := &Changes{Added: now.without(before), Deleted: before.without(now), workspace: w, now: now}
+	c := &Changes{Added: now.without(before), Deleted: before.without(now)}
 	if len(c.Added) == 0 || len(c.Deleted) == 0 {
 		return c, nil
 	}
@@ -68,25 +65,6 @@ func (w Workspace) Since(ctx context.Context, revision string) (*Changes, error)
 		c.Added = slices.DeleteFunc(c.Added, func(other string) bool { return other == dir })
 	}
 	return c, nil
-}
-
-// Copies returns, for each added directory that resembles an older one, the present path of that original. It reads all directories.
-func (c *Changes) Copies() map[string]string {
-	if len(c.Added) == 0 {
-		return nil
-	}
-	w := c.workspace
-	originals := c.now.contents(slices.Collect(maps.Keys(c.now)), w.Tool, w.read)
-	for _, dir := range c.Added {
-		delete(originals, dir)
-	}
-	copies := map[string]string{}
-	for dir, content := range c.now.contents(c.Added, w.Tool, w.read) {
-		if matches := bestMatches(dir, content, originals); len(matches) > 0 {
-			copies[dir] = matches[0]
-		}
-	}
-	return copies
 }
 
 func (w Workspace) read(name string) []byte {

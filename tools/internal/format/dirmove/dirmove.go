@@ -1,4 +1,4 @@
-// Package dirmove finds the directories of a workspace that were moved or copied. Versions and state addresses follow a move, so it
+// Package dirmove finds the directories of a workspace that were moved; a copy is only added. Versions and state addresses follow a move, so it
 // takes evidence: similar content. Paths are relative to the workspace, with slashes, and the top directory is ".".
 package dirmove
 

@@ -104,8 +104,8 @@ func TestSince(t *testing.T) {
 
 	changes, err := w.Since(t.Context(), "HEAD")
 	must(err)
-	const want = "map[a:y b:x] [dns2 queue] [legacy] map[dns2:dns]"
-	if got := fmt.Sprint(changes.Moves, changes.Added, changes.Deleted, changes.Copies()); got != want {
+	const want = "map[a:y b:x] [dns2 queue] [legacy]"
+	if got := fmt.Sprint(changes.Moves, changes.Added, changes.Deleted); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
