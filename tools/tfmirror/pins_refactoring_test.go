@@ -157,7 +157,7 @@ func (r *refactoring) renameEnvironment() {
 	r.move(dir+"/"+old+".tfvars", dir+"/"+now+".tfvars")
 	r.rename(dir+":"+old, dir+":"+now)
 	if way == "sync first" {
-		r.sync(0)
+		r.sync(codeInput) // the old root and the new one would have one state
 	}
 	r.deleteRoot(dir, old)
 	if way == "delete the BUILD file" {
