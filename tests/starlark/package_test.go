@@ -134,6 +134,15 @@ func TestPackageRepository(t *testing.T) {
 	)
 }
 
+// The helper is only tried for a host block, so its failure must not replace the advice.
+func TestDownloadAdviceWithFailingHelper(t *testing.T) {
+	t.Parallel()
+	_, err := fetch(t, m{"download_url": "https://bad.example/a.zip"}, nil, func(ctx *fakebazel.RepositoryContext) {
+		ctx.Exec = func([]string) (int, string) { return 3, "the proxy says no" }
+	})
+	fails(t, err, "https://bad.example/a.zip", "--upgrade="+widgetSource, "the proxy says no")
+}
+
 // What only the registry's login opens, what has no lasting address and what a mirror lacks is fetched by the helper,
 // after the caches were asked.
 func TestFetchByHelper(t *testing.T) {

@@ -33,18 +33,22 @@ type moduleAnswer struct {
 
 // newModuleCommand returns `tfmirror module`, which the Bazel extension and the repositories of modules call.
 func newModuleCommand(env *environment) *cobra.Command {
-	var request, response, archives, fetch string
+	var request, response, archives, fetch, extract, from, to string
 	var flags extensionFlags
 	cmd := &cobra.Command{
-		Use:   "module --request FILE (--response FILE | --fetch NAME) --archives DIR",
+		Use:   "module --request FILE ((--response FILE | --fetch NAME) --archives DIR | --extract NAME --from FILE --to DIR)",
 		Short: "Resolve remote modules, or fetch one",
 		Long: "module reads a JSON request, resolves its \"modules\" and those that they call, and writes a JSON response.\n" +
 			"Downloaded archives are stored in DIR, named by SHA-256. Failures of individual modules are reported in the\n" +
 			"response, with exit code 0.\n\n" +
-			"--fetch only downloads the archive of a recorded package into DIR.",
+			"--fetch only downloads the archive of a recorded package into DIR.\n" +
+			"--extract unpacks such an archive and verifies its files, without any request.",
 		Args:   cobra.NoArgs,
 		Hidden: true, // people have no use for it
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if extract != "" {
+				return env.extractModule(request, extract, from, to)
+			}
 			if request == "" || archives == "" || (response == "") == (fetch == "") {
 				return usagef("module needs --request, --archives, and one of --response and --fetch")
 			}
@@ -65,6 +69,9 @@ func newModuleCommand(env *environment) *cobra.Command {
 	cmd.Flags().StringVar(&response, "response", "", "file to write the response to; - is standard output")
 	cmd.Flags().StringVar(&archives, "archives", "", "directory for archives")
 	cmd.Flags().StringVar(&fetch, "fetch", "", "package to fetch, as its fact names it")
+	cmd.Flags().StringVar(&extract, "extract", "", "package to unpack, as its fact names it")
+	cmd.Flags().StringVar(&from, "from", "", "archive to unpack")
+	cmd.Flags().StringVar(&to, "to", "", "directory to create for the files")
 	flags.add(cmd)
 	return cmd
 }
@@ -104,14 +111,42 @@ func (env *environment) resolveModules(ctx context.Context, r *fact.Request, fla
 	return env.write(responseFile, out.Bytes())
 }
 
-// fetchModule brings the archive of a recorded package into a folder.
-func (env *environment) fetchModule(ctx context.Context, r *fact.Request, name, archives string) error {
+// recordedModule returns the fact of a package that the request must have.
+func recordedModule(r *fact.Request, name string) (fact.ModulePackage, error) {
 	recorded, ok, err := r.Facts.ModulePackage(name)
 	if err == nil && !ok {
 		err = fmt.Errorf("the request has no fact %s", fact.ModulePackageKey(name))
 	}
 	if err != nil {
-		return fail(codeInput, err)
+		return recorded, fail(codeInput, err)
+	}
+	return recorded, nil
+}
+
+// extractModule unpacks the archive of a recorded package and verifies its files.
+func (env *environment) extractModule(request, name, archive, dir string) error {
+	if request == "" || archive == "" || dir == "" {
+		return usagef("--extract needs --request, --from and --to")
+	}
+	r, err := env.readRequest(request)
+	if err != nil {
+		return err
+	}
+	recorded, err := recordedModule(r, name)
+	if err != nil {
+		return err
+	}
+	if err := module.Extract(archive, recorded, dir); err != nil {
+		return fail(codeOf(fact.KindOf(err)), err)
+	}
+	return nil
+}
+
+// fetchModule brings the archive of a recorded package into a folder.
+func (env *environment) fetchModule(ctx context.Context, r *fact.Request, name, archives string) error {
+	recorded, err := recordedModule(r, name)
+	if err != nil {
+		return err
 	}
 	set, err := env.newSource(r, client.Options{})
 	if err != nil {

@@ -32,9 +32,7 @@ def _cut_links(repository_ctx, lines):
     outside = {}
     for i in range(0, len(lines), 2):
         path = repository_ctx.path(lines[i])
-
-        # Bazel extracts an absolute link below the output directory, which is a path of this machine.
-        target = lines[i + 1].removeprefix(str(repository_ctx.path("module")))
+        target = lines[i + 1]
         if target.startswith("/") or not path.exists or not (str(path.realpath) + "/").startswith(top):
             outside[lines[i]] = target
     if outside:
@@ -42,18 +40,20 @@ def _cut_links(repository_ctx, lines):
     for link, target in outside.items():
         repository_ctx.file(link, target, executable = False, legacy_utf8 = False)
 
-def _fetch(repository_ctx, package):
-    """Gets the archive through the helper, which has git, credentials and fresh links. Returns the fact of what it got."""
+def _run_helper(repository_ctx, package, arguments):
     attr = repository_ctx.attr
     request = json.decode(attr.request) | {
         "facts": {"module/package/" + attr.package_name: package},
         "providers": [],
     }
-    arguments = ["--archives", "fetched", "--fetch", attr.package_name]
     problem = run_helper(repository_ctx, repository_ctx.workspace_root, "module", request, arguments)
     repository_ctx.delete(REQUEST)
     if problem:
         fail("{}: {}".format(attr.package_name, problem))
+
+def _fetch(repository_ctx, package):
+    """Gets the archive through the helper, which has git, credentials and fresh links. Returns the fact of what it got."""
+    _run_helper(repository_ctx, package, ["--archives", "fetched", "--fetch", repository_ctx.attr.package_name])
     if not repository_ctx.path("fetched/" + package["sha256"]).exists:
         # The recorded archive is unavailable, so the helper has packed the same files and verified their content.
         package = package | {"sha256": repository_ctx.path("fetched").readdir()[0].basename, "strip_prefix": "module", "type": "tar"}
@@ -74,11 +74,11 @@ def _module_repo_impl(repository_ctx):
     )
     if not result.success:
         package = _fetch(repository_ctx, package)
-        archive = "archive." + package["type"]
-    repository_ctx.extract(archive, output = "module", stripPrefix = package.get("strip_prefix", ""))
-    if not result.success:  # then `archive` may be a link
-        repository_ctx.delete(archive)
+        repository_ctx.delete("archive." + package["type"])  # it may be a link
         archive = "fetched/" + package["sha256"]
+
+    # The check of the lockfile may have confirmed only the content hash, so the helper compares the files with it.
+    _run_helper(repository_ctx, package, ["--extract", repository_ctx.attr.package_name, "--from", archive, "--to", "module"])
     if not repository_ctx.os.name.lower().startswith("windows"):
         result = repository_ctx.execute(["sh", "-c", _PROTECT])
         if result.return_code != 0:

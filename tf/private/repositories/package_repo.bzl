@@ -48,6 +48,9 @@ _NOT_DOWNLOADED = """cannot download it from {url}. See Bazel's warning above fo
 * Checksum mismatch: the lockfile was edited, or the publisher replaced the file. To find out which, run:
   bazel run //:providers_lock -- --check"""
 
+_TRYING_HELPER = """provider {}: {}
+Trying the host blocks of your CLI configuration, if there are any."""
+
 def _host(url):
     return url.partition("://")[2].partition("/")[0]
 
@@ -157,10 +160,14 @@ def _fetch(repository_ctx, package, request, bazel_problem):
         "providers": [{"source": attr.source, "version": attr.version}],
     }
     arguments = ["--repository_cache", "fetched"]
+    is_last_resort = request.get("host_block_only")
+    if is_last_resort and not repository_ctx.which("go"):
+        # If the helper is neither prebuilt nor cached, Bazel ends this rule with the error of the helper's repository.
+        print(_TRYING_HELPER.format(attr.source, bazel_problem))  # buildifier: disable=print
     problem = run_helper(repository_ctx, repository_ctx.workspace_root, "fetch", request, arguments)
     repository_ctx.delete(REQUEST)
     if problem:
-        return problem
+        return bazel_problem + "\n" + problem if is_last_resort else problem
     path = "content_addressable/sha256/{}/file".format(package["sha256"])
     if not repository_ctx.path("fetched/" + path).exists:  # the user has no host block
         return bazel_problem

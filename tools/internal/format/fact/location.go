@@ -49,29 +49,16 @@ func (f Facts) RemoveURL(key string) {
 	f.Set(key, members)
 }
 
-// SameContent reports whether a recorded package and one that was just found differ only in how they are obtained, where one
-// of them has no URL. Users with and without a host block share such facts.
+// SameContent reports whether a recorded provider package and one that was just found differ only in how they are obtained,
+// where one of them has no URL. Users with and without a host block share such facts.
 func SameContent(key string, recorded, found json.RawMessage) bool {
-	about := ParseKey(key)
-	if about.Topic != PackageTopic || recorded == nil || found == nil {
+	if about := ParseKey(key); about.Topic != PackageTopic || about.Subject != OfProvider || recorded == nil || found == nil {
 		return false
 	}
-	switch about.Subject {
-	case OfProvider:
-		var old, now Package
-		if strictUnmarshal(recorded, &old) != nil || old.check() != nil || strictUnmarshal(found, &now) != nil {
-			return false
-		}
-		return old.SHA256 == now.SHA256 && (old.LacksURL() || now.LacksURL() && old.Mirror == "")
-	case OfModule:
-		var old, now ModulePackage
-		if strictUnmarshal(recorded, &old) != nil || old.check() != nil || strictUnmarshal(found, &now) != nil {
-			return false
-		}
-		if old.LacksURL() {
-			return IsRegistryModule(about.Source) && old.Content == now.Content && old.Subdir == now.Subdir
-		}
-		return old.WithoutURL() == now // Bazel downloads by the recorded SHA-256, so the same content is not enough
+	var old, now Package
+	if strictUnmarshal(recorded, &old) != nil || old.check() != nil || strictUnmarshal(found, &now) != nil {
+		return false
 	}
-	return false
+	isUnambiguous := Same(recorded, Encode(old)) // Go ignores the case of member names, and Bazel does not
+	return isUnambiguous && old.SHA256 == now.SHA256 && (old.LacksURL() || now.LacksURL() && old.Mirror == "")
 }

@@ -30,7 +30,7 @@ type ModulePackage struct {
 	Content     string `json:"content"`                // h1: of the files, which stays when an archive is packed anew
 	StripPrefix string `json:"strip_prefix,omitempty"` // the folder at the top of the archive that is left out
 	Commit      string `json:"commit,omitempty"`       // of the repository
-	Repository  string `json:"repository,omitempty"`   // where a registry says that the commit is
+	Repository  string `json:"repository,omitempty"`   // where a registry said that the commit is; never contacted
 	Subdir      string `json:"subdir,omitempty"`       // where in the package a registry says that the module is
 }
 

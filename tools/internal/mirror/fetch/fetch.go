@@ -98,7 +98,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	if request.HostBlockOnly {
 		request.Providers = slices.DeleteFunc(slices.Clone(request.Providers), func(entry fact.Entry) bool {
 			a, err := provider.ParseAddress(entry.Source, request.Tool)
-			return err == nil && o.Source.ProviderBlock(a) == nil
+			return err == nil && len(o.Source.ProviderBlocks(a)) == 0
 		})
 	}
 	result, err := resolve.Run(ctx, resolve.Options{Request: &request, Source: o.Source, Step: o.Step})

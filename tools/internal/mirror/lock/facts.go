@@ -83,7 +83,7 @@ func (r *run) wanted() fact.Facts {
 	for key, raw := range r.result.Facts {
 		switch {
 		case failed[sourceOf(key)]:
-		case sameEphemeral(r.recorded[key], raw), r.keepsRecorded(key, raw):
+		case sameEphemeral(r.recorded[key], raw), fact.SameContent(key, r.recorded[key], raw):
 			wanted[key] = r.recorded[key]
 		default:
 			wanted[key] = raw

@@ -59,6 +59,7 @@ type workspace struct {
 	ctx      context.Context // of runs
 
 	hosts     map[string]cliconfig.Host // the user's host blocks
+	methods   *cliconfig.Installation   // the user's provider_installation block
 	transport http.RoundTripper         // nil: that of reg
 }
 
@@ -170,7 +171,7 @@ func (w *workspace) source(request *fact.Request) *source.Set {
 	}
 	set, err := source.New(source.Options{
 		Request: request, Client: client.New(o), Getenv: getenv,
-		Config: func() *cliconfig.Config { return &cliconfig.Config{Hosts: w.hosts} },
+		Config: func() *cliconfig.Config { return &cliconfig.Config{Hosts: w.hosts, Installation: w.methods} },
 	})
 	w.must(err)
 	return set

@@ -10,44 +10,32 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/source"
+	"rules_tf_mirror/tools/internal/support/printable"
 )
 
-// hostBlock returns the user's host block for the registry of a provider or module, or nil.
-func (r *run) hostBlock(about fact.Key) *source.HostBlock {
+// hostBlocks returns the user's blocks through which a provider or module may be located.
+func (r *run) hostBlocks(about fact.Key) []*source.HostBlock {
 	if about.Subject == fact.OfModule {
-		if !fact.IsRegistryModule(about.Source) {
-			return nil
-		}
 		host, _, _ := strings.Cut(about.Source, "/")
-		return r.Source.ModuleBlock(host)
+		if block := r.Source.ModuleBlock(host); block != nil && fact.IsRegistryModule(about.Source) {
+			return []*source.HostBlock{block}
+		}
+		return nil
 	}
 	a, err := provider.ParseAddress(about.Source, r.Request.Tool)
 	if err != nil {
 		return nil
 	}
-	return r.Source.ProviderBlock(a)
+	return r.Source.ProviderBlocks(a)
 }
 
-// servedHosts returns the hosts where packages were located in this run, by the keys of their facts.
-func (r *run) servedHosts() map[string]string {
-	hosts := map[string]string{}
-	for _, release := range r.result.Releases {
-		for platform, answer := range release.Answers {
-			hosts[fact.PackageKey(release.Source, release.Version, platform)] = answer.Host
-		}
-	}
-	for _, a := range r.modules {
-		hosts[fact.ModulePackageKey(a.Name)] = a.Host
-	}
-	return hosts
-}
-
-// privateURLs returns the keys of the facts with a URL that came through one of the user's host blocks. Earlier releases
+// privateURLs returns the keys of the facts with a URL that came through one of the user's blocks. Earlier releases
 // recorded those.
 func (r *run) privateURLs(facts fact.Facts) (keys []string) {
-	served := r.servedHosts()
 	for key := range facts {
-		if address := facts.URL(key); address != "" && r.hostBlock(fact.ParseKey(key)).Supplied(address, served[key]) {
+		address := facts.URL(key)
+		isSupplier := func(block *source.HostBlock) bool { return block.Supplied(address) }
+		if address != "" && slices.ContainsFunc(r.hostBlocks(fact.ParseKey(key)), isSupplier) {
 			keys = append(keys, key)
 		}
 	}
@@ -72,19 +60,55 @@ func (r *run) warnOfPrivateURLs() {
 	if len(sources) == 0 {
 		return
 	}
-	state := "has URLs that came through a host block of your CLI configuration; run the lock target to remove them"
+	state := "has URLs that came through a host or network_mirror block of your CLI configuration; " +
+		"run the lock target to remove them"
 	if r.Check == Write {
-		state = "had URLs that came through a host block of your CLI configuration; they were removed"
+		state = "had URLs that came through a host or network_mirror block of your CLI configuration; they were removed"
 	}
 	r.report.warn("MODULE.bazel.lock %s. If that block's URL contains credentials, change the login: "+
 		"version control keeps the old lockfile. Affected: %s", state, strings.Join(slices.Sorted(maps.Keys(sources)), ", "))
 }
 
-// keepsRecorded reports whether a recorded package stays, although it was found with or without a URL this time. Upgrading a
-// module by name records the archive that this user gets.
-func (r *run) keepsRecorded(key string, found json.RawMessage) bool {
-	isNamed := slices.Contains(r.UpgradeModules, sourceOf(key))
-	return !isNamed && fact.SameContent(key, r.recorded[key], found)
+// locatedThroughBlocks returns the keys of the packages that were located through one of the user's blocks in this run.
+func (r *run) locatedThroughBlocks() (keys []string) {
+	for _, release := range r.result.Releases {
+		for platform, answer := range release.Answers {
+			if answer.Fact.LacksURL() {
+				keys = append(keys, fact.PackageKey(release.Source, release.Version, platform))
+			}
+		}
+	}
+	for _, a := range r.modules {
+		if key := fact.ModulePackageKey(a.Name); a.Asked && len(r.hostBlocks(fact.ParseKey(key))) > 0 {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// warnOfUnconfirmedURLs names the hosts of recorded URLs that a check cannot compare with the registry's. It does not request
+// them: whoever edited one could serve the right bytes there, and would have chosen whom the check contacts.
+func (r *run) warnOfUnconfirmedURLs() {
+	recorded, unconfirmed := r.withoutPrivateURLs(r.recorded), map[string]bool{}
+	for _, key := range r.locatedThroughBlocks() {
+		address := recorded.URL(key)
+		if isInBase := r.Base != "" && address == r.committed.URL(key); address != "" && !isInBase {
+			unconfirmed[sourceOf(key)+" ("+shownURL(address)+")"] = true
+		}
+	}
+	if len(unconfirmed) > 0 {
+		r.report.warn("MODULE.bazel.lock has URLs that cannot be confirmed through the servers of your CLI configuration. "+
+			"Downloads from them are still verified. Review the hosts, or run the check without that configuration: %s",
+			strings.Join(slices.Sorted(maps.Keys(unconfirmed)), ", "))
+	}
+}
+
+// shownURL returns what may be printed of a recorded URL.
+func shownURL(text string) string {
+	if u, err := url.Parse(text); err == nil && u.Host != "" {
+		return "a URL on " + printable.Short(u.Hostname(), 253)
+	}
+	return "an invalid URL"
 }
 
 // shownFact returns a recorded fact for a difference. Its URL may have come through anyone's host block, so only the host is
@@ -97,10 +121,7 @@ func shownFact(key string, raw json.RawMessage) json.RawMessage {
 	}
 	for _, name := range []string{"download_url", "repository"} {
 		if text, ok := members[name].(string); ok {
-			members[name] = "an invalid URL"
-			if u, err := url.Parse(text); err == nil && u.Host != "" {
-				members[name] = "a URL on " + u.Hostname()
-			}
+			members[name] = shownURL(text)
 		}
 	}
 	return fact.Encode(members)

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -98,6 +99,7 @@ func (w *workspace) wantSteady() {
 	before := w.read(w.lockfile())
 	for _, report := range []*lock.Report{w.run(checkAll), w.run(), w.run(upgrade)} {
 		w.wantRows(report, "widget 1.4.0 verified", "aws 1.4.0 verified")
+		report.Warnings = slices.DeleteFunc(report.Warnings, func(text string) bool { return strings.Contains(text, "be confirmed") })
 		if text := describe(report); text != "" {
 			w.t.Errorf("unexpected report: %s", text)
 		}
@@ -133,7 +135,9 @@ func (w *workspace) wantFetchable() {
 		recorded.SHA256, recorded.Type, recorded.StripPrefix = file.SHA256, "tar", "module"
 	}
 	dir := filepath.Join(w.t.TempDir(), "net")
-	w.must(module.Install(file.Path, recorded, dir))
+	w.must(module.Extract(file.Path, recorded, dir))
+	dir, err = module.Folder(dir, recorded.Subdir)
+	w.must(err)
 	if got := w.read(filepath.Join(dir, "main.tf")); got != netFiles["main.tf"] {
 		w.t.Errorf("main.tf is %q", got)
 	}
@@ -158,12 +162,43 @@ func TestColleaguesShareLockfile(t *testing.T) {
 		// The second user's server packs the same files differently.
 		w.serveModule("net.zip", netFiles.Zip())
 		w.useHostBlock(!authorHasBlock)
+		p.only = !authorHasBlock
 		w.wantSteady()
 		w.wantFetchable()
 	}
 }
 
-// A host block must not let an edited module archive pass.
+// Servers differ in the top directory of an archive. The base revision has no facts, as for a new module.
+func TestColleaguesWithOtherTopDirectory(t *testing.T) {
+	t.Parallel()
+	serve := func(w *workspace, top, content string) {
+		w.reg.Host("files.acme.dev").File("/"+top+"a.tar.gz", registry.Files{top + "main.tf": content}.TarGz())
+		location := "https://files.acme.dev/" + top + "a.tar.gz"
+		if top != "" {
+			location += "//*"
+		}
+		w.reg.Host(host).Module("acme/net/aws").Version("1.4.0", location)
+	}
+	for _, tops := range [][2]string{{"", "net-1.4.0/"}, {"net-1.4.0/", ""}, {"net-1.4.0/", "net/"}} {
+		for _, authorHasBlock := range []bool{true, false} {
+			w, p := withProxy(t)
+			w.commit()
+			serve(w, tops[0], "# net")
+			w.useHostBlock(authorHasBlock)
+			w.run()
+			serve(w, tops[1], "# net")
+			w.useHostBlock(!authorHasBlock)
+			p.only = !authorHasBlock
+			w.wantDifferences(w.run(checkSince("HEAD")))
+			w.wantSteady()
+			w.wantFetchable()
+			serve(w, tops[1], "# other")
+			w.wantRows(w.run(check), "widget 1.4.0 verified", "aws 1.4.0 refused: content_changed")
+		}
+	}
+}
+
+// A check through a block confirms only the content hash, so an archive with other files must not be usable.
 func TestEditedArchiveBehindHostBlock(t *testing.T) {
 	t.Parallel()
 	w, _ := withProxy(t)
@@ -173,17 +208,104 @@ func TestEditedArchiveBehindHostBlock(t *testing.T) {
 	w.serveModule("other.tar.gz", other)
 	w.run(upgradeModule(netModule))
 	edited, _, _ := w.facts().ModulePackage(netModule + "/1.4.0")
-	edited.Content = genuine.Content
-	w.edit(map[string]string{netKey: string(fact.Encode(edited))})
 	w.serveModule("net.tar.gz", netFiles.TarGz())
 	w.useHostBlock(true)
-	w.wantDifferences(w.run(check), netKey)
+	w.wantRows(w.run(check), "widget 1.4.0 verified", "aws 1.4.0 refused: content_changed")
 
-	archive := filepath.Join(w.dir, "archive")
+	edited.Content = genuine.Content
+	archive, dir := filepath.Join(w.dir, "archive"), filepath.Join(w.dir, "net")
 	w.must(os.WriteFile(archive, other, 0o644))
-	if err := module.Install(archive, edited.WithoutURL(), filepath.Join(w.dir, "net")); err == nil {
-		t.Error("an archive with other content is installed")
+	for _, p := range []fact.ModulePackage{edited, edited.WithoutURL()} {
+		if err := module.Extract(archive, p, dir); fact.KindOf(err) != fact.WrongChecksum {
+			t.Errorf("%+v: %v", p, err)
+		}
+		if _, err := os.Stat(dir); err == nil {
+			t.Error("unverified files are left")
+		}
 	}
+}
+
+// Go ignores the case of member names and Bazel does not, so Bazel would not use the fact that the check has judged.
+func TestAmbiguousMembers(t *testing.T) {
+	t.Parallel()
+	w, _ := withProxy(t)
+	w.run()
+	for _, key := range []string{linuxKey, netKey} {
+		w.edit(map[string]string{key: strings.Replace(string(w.facts()[key]), "{", `{"Ephemeral": true,`, 1)})
+	}
+	w.useHostBlock(true)
+	w.wantDifferences(w.run(check), netKey, linuxKey)
+}
+
+func TestUnconfirmedURLs(t *testing.T) {
+	t.Parallel()
+	w, _ := withProxy(t)
+	w.run()
+	w.commit()
+	w.useHostBlock(true)
+	if text := describe(w.run(checkSince("HEAD"))); text != "" {
+		t.Errorf("unexpected report: %s", text)
+	}
+	for key, other := range map[string]string{linuxKey: "providers.example", netKey: "modules.example"} {
+		w.edit(map[string]string{key: strings.Replace(string(w.facts()[key]), w.facts().URL(key), "https://"+other+"/a.zip", 1)})
+	}
+	for _, o := range []option{check, checkSince("HEAD")} {
+		report := w.run(o)
+		w.wantDifferences(report)
+		wantText(t, describe(report), "providers.example", "modules.example")
+	}
+	w.useHostBlock(false)
+	w.wantDifferences(w.run(checkSince("HEAD")), netKey, linuxKey)
+}
+
+func TestUpgradeRecordsOwnArchive(t *testing.T) {
+	t.Parallel()
+	w, _ := withProxy(t)
+	w.run()
+	w.serveModule("net.zip", netFiles.Zip())
+	w.useHostBlock(true)
+	w.run(upgradeModule(netModule))
+	if p, _, _ := w.facts().ModulePackage(netModule + "/1.4.0"); p.Type != "zip" || !p.LacksURL() {
+		t.Errorf("recorded %+v", p)
+	}
+}
+
+func TestBlockThatReplacesDiscovery(t *testing.T) {
+	t.Parallel()
+	w, _ := withProxy(t)
+	w.run()
+	w.hosts = map[string]cliconfig.Host{host: {Services: map[string]any{
+		"providers.v1": "https://" + host + "/v1/providers/", "modules.v1": "https://" + host + "/v1/modules/",
+	}}}
+	w.wantSteady()
+}
+
+func TestLoginInPathOfUsersMirror(t *testing.T) {
+	t.Parallel()
+	w := newWorkspace(t, widget+":1.4.0")
+	w.reg.Host("proxy.acme.dev").Mirror("/repository/"+login+"/", w.provider(widget))
+	mirror := fact.Source{Kind: "network_mirror", URL: proxyBase}
+	w.manifest.Sources = []fact.Source{mirror}
+	w.run() // records the URLs, as earlier releases did for the user's own mirror
+	method, err := cliconfig.NewMethod(mirror, w.manifest.Tool)
+	w.must(err)
+	w.manifest.Sources, w.manifest.Installation = nil, "config"
+	w.methods = &cliconfig.Installation{Methods: []cliconfig.Method{method}}
+	report := w.run()
+	wantText(t, describe(report), "change the login")
+	wantNoLogin(t, describe(report)+w.read(w.lockfile()))
+
+	w.write(emptyLock)
+	w.want(widget+":1.4.0", widget+":9.0.0", gadget+":~> 2.0")
+	report = w.run()
+	if w.facts()[linuxKey] != nil || report.Rows[len(report.Rows)-1].Error == nil {
+		t.Errorf("no failure: %s", describe(report))
+	}
+	wantNoLogin(t, describe(report))
+	w.want(widget + ":1.4.0")
+	report = w.run()
+	w.wantRows(report, "widget 1.4.0 recorded")
+	wantNoLogin(t, describe(report)+w.read(w.lockfile()))
 }
 
 func TestRecordedHostBlockURLs(t *testing.T) {

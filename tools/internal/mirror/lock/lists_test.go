@@ -2,6 +2,7 @@ package lock_test
 
 import (
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -47,6 +48,32 @@ func TestListPerPlatform(t *testing.T) {
 		w.wantRows(w.run(w.withDependencyLock), "widget 2.0.0 verified")
 		if now := w.facts()[key]; !fact.Same(first, now) {
 			t.Errorf("for %v: %s, want %s", platforms, now, first)
+		}
+	}
+}
+
+// A refused request for an unused platform is no evidence that the publisher removed its package.
+func TestUnusedPlatformIsForbidden(t *testing.T) {
+	t.Parallel()
+	w, p := withProxy(t)
+	w.manifest.Modules = nil
+	w.want(widget + ":2.0.0")
+	v := w.provider(widget).Version("2.0.0", four)
+	for _, platform := range four {
+		w.signAlone(v, platform, v.Filename(platform), "/"+platform, w.reg.DefaultKey())
+	}
+	w.platforms("linux_amd64")
+	w.useHostBlock(true)
+	p.status = http.StatusForbidden
+	for _, failing := range []string{"/download/windows/", "/windows_amd64"} {
+		w.write(emptyLock)
+		p.failing = failing
+		w.wantRows(w.run(), "widget 2.0.0 recorded")
+		p.failing = ""
+		w.run()
+		p.failing = failing
+		if err := w.run(check).Rows[0].Error; err == nil || err.Kind != fact.Unauthorized {
+			t.Errorf("403 for %s: %v", failing, err)
 		}
 	}
 }

@@ -156,6 +156,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	if o.Check == Write {
 		return r.report, r.write()
 	}
+	r.warnOfUnconfirmedURLs()
 	r.compareFacts()
 	for _, d := range r.dependencyLocks {
 		r.compareDependencyLock(d)

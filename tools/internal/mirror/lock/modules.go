@@ -19,7 +19,7 @@ func (r *run) resolveModules(ctx context.Context) error {
 	maps.Copy(facts, r.ModuleFacts)
 	maps.Copy(facts, r.trusted)
 	result, err := module.Run(ctx, module.Options{
-		Tool: r.Request.Tool, Calls: r.Request.Modules, Facts: facts, Source: r.Source,
+		Tool: r.Request.Tool, Calls: r.Request.Modules, Facts: facts, Lockfile: r.recorded, Source: r.Source,
 		Reuse:        func(key string) bool { return r.trusted[key] == nil || r.reuse(key) }, // nil: it is a new one
 		AcceptChange: r.upgradesModule, Step: r.Step,
 	})
@@ -52,8 +52,7 @@ func (r *run) moduleRow(a *module.Answer) Row {
 	}
 	found, _, _ := r.result.Facts.ModulePackage(a.Name)
 	row.Version, row.ZH, row.Status = cmp.Or(a.Selected, found.Commit), []string{found.SHA256}, Recorded
-	if key := fact.ModulePackageKey(a.Name); fact.Same(r.recorded[key], r.result.Facts[key]) ||
-		r.keepsRecorded(key, r.result.Facts[key]) {
+	if key := fact.ModulePackageKey(a.Name); fact.Same(r.recorded[key], r.result.Facts[key]) {
 		row.Status = Verified
 	}
 	return row

@@ -52,17 +52,17 @@ func Fetch(
 func fetch(
 	ctx context.Context, set *source.Set, tool provider.Tool, s Source, version string, p fact.ModulePackage, dir string,
 ) (*client.File, error) {
-	if p.LacksURL() && s.isIndirect() || s.hostBlock(set) != nil {
+	if p.DownloadURL == "" && s.isIndirect() || s.hostBlock(set) != nil {
 		return relocate(ctx, set, tool, s, version, p, dir)
 	}
 	return fetchRecorded(ctx, set, tool, s, version, p, dir)
 }
 
-// fetchRecorded fetches a package from its recorded location.
+// fetchRecorded fetches a package from its recorded URL. Git contacts only the repository that the source or its registry
+// names, never a recorded one.
 func fetchRecorded(
 	ctx context.Context, set *source.Set, tool provider.Tool, s Source, version string, p fact.ModulePackage, dir string,
 ) (*client.File, error) {
-	g := &gitSource{url: p.Repository}
 	if p.DownloadURL != "" && !p.Ephemeral {
 		u, err := url.Parse(p.DownloadURL)
 		if err != nil {
@@ -72,9 +72,8 @@ func fetchRecorded(
 		if err == nil || p.Commit == "" || fact.KindOf(err) != fact.Unreachable {
 			return file, err
 		}
-		direct, _, errLocate := locate(ctx, set, tool, s, version)
-		if g = direct.git; g == nil {
-			return nil, errors.Join(err, errLocate)
+		if s.isIndirect() {
+			return relocate(ctx, set, tool, s, version, p, dir)
 		}
 	}
 	if p.Ephemeral {
@@ -88,9 +87,10 @@ func fetchRecorded(
 		archive := source.ModuleArchive{URL: direct.archive.url, Public: public, Login: direct.archive.login}
 		return set.DownloadModule(ctx, archive, dir, p.SHA256)
 	}
-	if s.git != nil {
-		g.url = s.git.url
+	if s.git == nil {
+		return nil, fact.Errorf(fact.ContentChanged, "a commit is recorded, but the source is not a repository")
 	}
+	g := &gitSource{url: s.git.url}
 	files, err := os.MkdirTemp(dir, "git-")
 	if err != nil {
 		return nil, err

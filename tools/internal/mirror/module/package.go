@@ -24,9 +24,9 @@ import (
 // modulePackage is the files of one version or commit.
 type modulePackage struct {
 	fact.ModulePackage
-	asked bool                           // it was fetched in this run
-	host  string                         // of the repository or archive, if it was fetched
-	open  func() (dir string, err error) // returns the unpacked files
+	asked  bool                           // it was fetched in this run
+	subdir string                         // where the module is in the unpacked files, whose layout may not be that of the fact
+	open   func() (dir string, err error) // returns the unpacked files
 }
 
 // find returns a package, as recorded or as its source has it now. The two must not contradict each other.
@@ -36,15 +36,8 @@ func (r *run) find(ctx context.Context, name string, s Source, version string) (
 		return nil, err
 	}
 	if isRecorded && r.reuse(fact.ModulePackageKey(name)) {
-		return &modulePackage{ModulePackage: recorded, open: sync.OnceValues(func() (string, error) {
-			file, err := Fetch(ctx, r.Source, r.Tool, name, recorded, r.work)
-			if err != nil {
-				return "", err
-			}
-			if file.SHA256 != recorded.SHA256 { // Fetch has packed the files anew
-				return r.unpack(file.Path, fact.ModulePackage{Type: "tar", StripPrefix: packTop})
-			}
-			return r.unpack(file.Path, recorded)
+		return &modulePackage{ModulePackage: recorded, subdir: recorded.Subdir, open: sync.OnceValues(func() (string, error) {
+			return r.openRecorded(ctx, name, recorded)
 		})}, nil
 	}
 	direct, public, err := locate(ctx, r.Source, r.Tool, s, version)
@@ -56,24 +49,57 @@ func (r *run) find(ctx context.Context, name string, s Source, version string) (
 	if err != nil {
 		return nil, block.Hide(err)
 	}
-	found.host = direct.host()
+	files, err := found.open()
+	if err != nil {
+		return nil, err
+	}
+	theirs, isInLockfile, _ := r.Lockfile.ModulePackage(name)
 	found.asked = true
 	if s.isIndirect() {
-		found.Subdir = direct.Subdir
+		found.Subdir, found.subdir = direct.Subdir, direct.Subdir
+		if found.Subdir != theirs.Subdir { // earlier releases recorded the pattern
+			found.Subdir = expandTop(files, found.Subdir)
+		}
 		if found.DownloadURL == "" {
 			found.Repository = withoutLogin(direct.git.url)
 		}
 	}
-	if isRecorded && recorded.Content != found.Content && (r.AcceptChange == nil || !r.AcceptChange(s.Package)) {
-		return nil, changed(s, recorded, found.ModulePackage)
-	}
 	if block != nil {
 		found.ModulePackage = found.WithoutURL()
-		if isRecorded && r.isRepacked(ctx, s, version, recorded, found) {
-			found.ModulePackage = recorded
-		}
+	}
+	if r.AcceptChange != nil && r.AcceptChange(s.Package) {
+		return found, nil
+	}
+	hasSameFiles := func(p fact.ModulePackage) bool {
+		isShared := s.IsRegistry() && (block != nil || p.LacksURL())
+		return isShared && findLayout(files, found.subdir, p) != nil
+	}
+	if isRecorded && recorded.Content != found.Content && !hasSameFiles(recorded) {
+		return nil, changed(s, recorded, found.ModulePackage)
+	}
+	// A colleague's server may pack the same files differently. That fact stays, and Extract holds its archive to them.
+	hasOtherCommit := theirs.Commit != "" && found.Commit != "" && theirs.Commit != found.Commit
+	if isInLockfile && !hasOtherCommit && hasSameFiles(theirs) {
+		found.ModulePackage = theirs
 	}
 	return found, nil
+}
+
+// openRecorded fetches a recorded package and returns its files.
+func (r *run) openRecorded(ctx context.Context, name string, p fact.ModulePackage) (string, error) {
+	file, err := Fetch(ctx, r.Source, r.Tool, name, p, r.work)
+	if err != nil {
+		return "", err
+	}
+	if file.SHA256 != p.SHA256 { // Fetch has packed the files anew
+		p.SHA256, p.Type, p.StripPrefix = file.SHA256, "tar", packTop
+	}
+	dir, err := os.MkdirTemp(r.work, "files-")
+	if err != nil {
+		return "", err
+	}
+	dir = filepath.Join(dir, packTop)
+	return dir, Extract(file.Path, p, dir)
 }
 
 // fromLocation fetches a repository or an archive. isIndirect says that a server chose it.
@@ -275,7 +301,7 @@ func (r *run) read(name string, p *modulePackage, subdir string) (fact.ModuleCal
 		return fact.ModuleCalls{}, err
 	}
 	top := dir
-	if dir, err = Folder(dir, path.Join(p.Subdir, subdir)); err != nil {
+	if dir, err = Folder(dir, path.Join(p.subdir, subdir)); err != nil {
 		return fact.ModuleCalls{}, err
 	}
 	c, err := config.Read(dir, config.Options{

@@ -1,10 +1,7 @@
 package module
 
 import (
-	"cmp"
 	"context"
-	"errors"
-	"net/url"
 	"os"
 	"path/filepath"
 
@@ -22,17 +19,6 @@ func (s Source) hostBlock(set *source.Set) *source.HostBlock {
 	return set.ModuleBlock(s.registry.host)
 }
 
-// host returns the host name of a repository or archive.
-func (s Source) host() string {
-	if s.archive != nil {
-		return s.archive.url.Hostname()
-	}
-	if u, err := url.Parse(s.git.url); err == nil {
-		return u.Hostname()
-	}
-	return ""
-}
-
 // relocate fetches a recorded package from where its registry locates it now. The fact may come from a colleague with
 // another host block, whose server packs the same files differently. In that case they are packed anew, as Fetch describes.
 func relocate(
@@ -48,26 +34,26 @@ func relocate(
 	}
 	defer os.RemoveAll(work)
 	r := &run{Options: Options{Source: set, Archives: work}, work: work}
-	if direct.git != nil && p.Commit != "" {
-		direct.git.ref = p.Commit // the tag may have moved
+	now, layout, err := r.findFiles(ctx, s, direct, public, p)
+	if err != nil && direct.git != nil && p.Commit != "" {
+		// The tag may have moved. The recorded commit comes second, because a check cannot always confirm it, and its
+		// submodules may be anywhere.
+		direct.git.ref = p.Commit
+		now, layout, err = r.findFiles(ctx, s, direct, public, p)
 	}
-	now, err := r.fromLocation(ctx, direct, public, true, p)
 	if err != nil {
-		return nil, s.hostBlock(set).Hide(err)
-	}
-	if now.Content != p.Content {
-		return nil, changed(s, p, now.ModulePackage)
+		return nil, err
 	}
 	if now.SHA256 == p.SHA256 {
 		file := &client.File{Path: filepath.Join(dir, p.SHA256), SHA256: p.SHA256}
 		return file, os.Rename(filepath.Join(work, p.SHA256), file.Path)
 	}
-	files, err := now.open()
+	if direct.git != nil && now.Content == p.Content {
+		return packCommit(ctx, layout.dir, dir)
+	}
+	files, err := layout.arrange(work)
 	if err != nil {
 		return nil, err
-	}
-	if direct.git != nil {
-		return packCommit(ctx, files, dir)
 	}
 	modes, err := diskModes(files)
 	if err != nil {
@@ -76,24 +62,23 @@ func relocate(
 	return packFiles(files, modes, dir)
 }
 
-// isRepacked reports whether a colleague without the host block has recorded another archive of the files that the block serves.
-// The lockfile may have been edited, so that archive is fetched to see.
-func (r *run) isRepacked(ctx context.Context, s Source, version string, recorded fact.ModulePackage, found *modulePackage) bool {
-	hasSameFiles := recorded.Content == found.Content && recorded.Subdir == found.Subdir
-	isPublic := !recorded.Ephemeral && !s.hostBlock(r.Source).Supplied(cmp.Or(recorded.DownloadURL, recorded.Repository), found.host)
-	if !hasSameFiles || !isPublic || recorded.WithoutURL() == found.ModulePackage {
-		return false
-	}
-	file, err := fetchRecorded(ctx, r.Source, r.Tool, s, version, recorded, r.work)
-	if err != nil || file.SHA256 != recorded.SHA256 {
-		return false
-	}
-	dir, err := r.unpack(file.Path, recorded)
+// findFiles fetches the repository or archive where a source is located, which must have the files of a recorded package.
+func (r *run) findFiles(ctx context.Context, s, direct Source, public bool, p fact.ModulePackage) (*modulePackage, *layout, error) {
+	now, err := r.fromLocation(ctx, direct, public, true, p)
 	if err != nil {
-		return false
+		return nil, nil, s.hostBlock(r.Source).Hide(err)
 	}
-	content, err := contentHash(dir)
-	return err == nil && content == found.Content
+	files, err := now.open()
+	if err != nil {
+		return nil, nil, err
+	}
+	if now.Content == p.Content {
+		return now, &layout{dir: files}, nil
+	}
+	if layout := findLayout(files, direct.Subdir, p); layout != nil {
+		return now, layout, nil
+	}
+	return nil, nil, changed(s, p, now.ModulePackage)
 }
 
 // diskModes is fileModes for an unpacked archive.
@@ -114,18 +99,4 @@ func diskModes(dir string) (map[string]string, error) {
 		}
 	}
 	return modes, nil
-}
-
-// checkContent compares unpacked files with a fact that has no URL. A check accepts such a fact for its content hash alone,
-// so its SHA-256 does not vouch for the files.
-func checkContent(dir string, p fact.ModulePackage) error {
-	if !p.LacksURL() {
-		return nil
-	}
-	content, err := contentHash(dir)
-	if err == nil && content != p.Content {
-		err = errors.New("checksum mismatch: the archive does not have the recorded content. " +
-			"Restore MODULE.bazel.lock from version control")
-	}
-	return err
 }

@@ -48,3 +48,23 @@ func TestRepositoryBehindHostBlock(t *testing.T) {
 		}
 	}
 }
+
+// The lockfile may have been edited, so Git goes where the registry says.
+func TestRecordedRepositoryIsNotContacted(t *testing.T) {
+	const name = "registry.acme.dev/acme/net/aws"
+	w := moduletest.New(t, provider.OpenTofu)
+	repository := w.Host("git.acme.dev").Repository("acme/net")
+	repository.Tag("v1", repository.Commit(registry.Files{"main.tf": ""}))
+	w.Host("registry.acme.dev").Module("acme/net/aws").Version("1.0.0", "git::"+repository.URL()+"?ref=v1")
+	recorded := w.Package(name + " 1.0.0")
+	recorded.Repository = w.Host("other.acme.dev").Repository("acme/empty").URL()
+	file, err := module.Fetch(t.Context(), w.Source, w.Tool, name+"/1.0.0", recorded, t.TempDir())
+	if err != nil || file.SHA256 != recorded.SHA256 {
+		t.Fatalf("%+v, %v", file, err)
+	}
+	for _, request := range w.Requests() {
+		if request.Host == "other.acme.dev" {
+			t.Errorf("requested %+v", request)
+		}
+	}
+}

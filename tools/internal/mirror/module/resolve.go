@@ -23,10 +23,12 @@ import (
 
 // Options say what to resolve and with what.
 type Options struct {
-	Tool   provider.Tool
-	Calls  []fact.Module
-	Facts  fact.Facts // as recorded
-	Source *source.Set
+	Tool  provider.Tool
+	Calls []fact.Module
+	Facts fact.Facts // as recorded
+	// Lockfile has the facts that colleagues recorded, if Facts are those of a base revision. They are not trusted. nil: Facts.
+	Lockfile fact.Facts
+	Source   *source.Set
 	// Archives is a folder for the archives that were fetched or made, each named by its SHA-256. Empty: none is kept.
 	Archives string
 	// Reuse reports whether a recorded fact may answer. If not, its question is asked again, and the answer must not
@@ -50,7 +52,6 @@ type Answer struct {
 	Name     string // of the package in facts; empty if that is not known
 	Selected string // version of a registry's module
 	Asked    bool   // somebody was asked for the package
-	Host     string // where the package was located, if it was asked for
 	Err      error
 
 	source Source
@@ -80,6 +81,9 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 	defer os.RemoveAll(work)
 	if work, err = filepath.Abs(work); err != nil {
 		return nil, err
+	}
+	if o.Lockfile == nil {
+		o.Lockfile = o.Facts
 	}
 	r := &run{Options: o, work: work, facts: fact.Facts{}}
 	result := &Result{Facts: r.facts}
@@ -169,7 +173,7 @@ func (r *run) resolve(ctx context.Context, a *Answer) (err error) {
 	if err != nil {
 		return err
 	}
-	a.Name, a.Asked, a.Host = name, p.asked, p.host
+	a.Name, a.Asked = name, p.asked
 	a.calls, err = r.read(name, p, a.source.Subdir)
 	if err != nil {
 		return err

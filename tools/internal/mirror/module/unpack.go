@@ -58,10 +58,24 @@ func Install(archive string, p fact.ModulePackage, dir string) error {
 	if err := errors.Join(u.unpack(archive, p.Type, scratch), os.Chmod(scratch, 0o755)); err != nil {
 		return err
 	}
-	if err := checkContent(scratch, p); err != nil {
+	return os.Rename(scratch, dir)
+}
+
+// Extract is Install for an archive that is used for the first time, and also compares the files with the content hash.
+// A check may have confirmed only that hash, so the SHA-256, type and prefix of the fact do not vouch for the files.
+func Extract(archive string, p fact.ModulePackage, dir string) error {
+	if err := Install(archive, p, dir); err != nil {
 		return err
 	}
-	return os.Rename(scratch, dir)
+	content, err := contentHash(dir)
+	if err == nil && content != p.Content {
+		err = fact.Errorf(fact.WrongChecksum, "checksum mismatch: the files of the recorded archive have %s, expected %s.\n"+
+			"MODULE.bazel.lock was edited; restore this module's entry from version control", content, p.Content)
+	}
+	if err != nil {
+		return errors.Join(err, os.RemoveAll(dir))
+	}
+	return nil
 }
 
 func (u *unpacker) unpack(archive, kind, dir string) error {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -78,7 +79,7 @@ func (r *Release) unqueriedPlatforms() []provider.Platform {
 }
 
 // remainingResponses queries the registry for the platforms of a version that have no response yet. Platforms that it does
-// not serve are left out, but an outage is an error: the recorded hashes must not depend on one.
+// not serve are left out, unless mayLeaveOut objects.
 func (r *run) remainingResponses(ctx context.Context, release *Release) ([]response, error) {
 	platforms := release.unqueriedPlatforms()
 	listing, err := r.Source.Versions(ctx, release.Source)
@@ -99,17 +100,29 @@ func (r *run) remainingResponses(ctx context.Context, release *Release) ([]respo
 			queries = append(queries, &query{response: response{platform: platform}})
 		}
 	}
-	parallel(queries, func(q *query) { q.Package, q.err = r.Source.Package(ctx, release.Source, release.Version, q.platform) })
+	parallel(queries, func(q *query) {
+		if q.Package, q.err = r.Source.Package(ctx, release.Source, release.Version, q.platform); q.err == nil {
+			_, _, q.err = r.Source.SignedList(ctx, q.Package)
+		}
+	})
 	var responses []response
 	for _, q := range queries {
-		if isOutage(q.err) {
-			return nil, q.err
+		isRecorded := release.recorded != nil && release.recorded.ZH[q.platform] != ""
+		if q.err != nil && !mayLeaveOut(fact.KindOf(q.err), isRecorded) {
+			return nil, fmt.Errorf("for %s: %w", q.platform, q.err)
 		}
 		if q.err == nil && q.Mirror == "" {
 			responses = append(responses, q.response)
 		}
 	}
 	return responses, nil
+}
+
+// mayLeaveOut reports whether verification goes on without an unused platform that failed. The hashes must not depend on an
+// outage. A recorded hash that is left out counts as removed by the publisher, which only "not found" is evidence of.
+func mayLeaveOut(failure fact.Kind, isRecorded bool) bool {
+	isGone := failure == fact.NotFound || failure == fact.NoPackage
+	return isGone || !isRecorded && failure != fact.Unreachable
 }
 
 func isOutage(err error) bool { return err != nil && fact.KindOf(err) == fact.Unreachable }

@@ -58,7 +58,7 @@ func copyFrom(name string, open func(context.Context) (io.ReadCloser, error)) fe
 func (s *Set) Recorded(a provider.Address, v provider.Version, p provider.Platform, f fact.Package) *Package {
 	pkg := &Package{Fact: f, question: question{a, v, p}}
 	hasLastingURL := f.DownloadURL != "" && !f.Ephemeral
-	if u, err := url.Parse(f.DownloadURL); err == nil && hasLastingURL && s.ProviderBlock(a) == nil {
+	if u, err := url.Parse(f.DownloadURL); err == nil && hasLastingURL && len(s.ProviderBlocks(a)) == 0 {
 		pkg.fetch = func(ctx context.Context, dir, want string, progress client.Progress) (*client.File, error) {
 			// The address was checked before it was recorded, and Bazel requests it too. So nobody else named it.
 			server := &server{session: s.configured().session}

@@ -13,10 +13,11 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 )
 
-// HostBlock is a registry that a host block of the user's CLI configuration declares. Its URL may have credentials in its
-// path, as for Nexus, or work only on this machine. The same goes for every URL that its responses lead to, so none of them
-// is recorded or printed. A nil HostBlock hides nothing.
+// HostBlock is a server that the user's CLI configuration declares, in a host or network_mirror block. Its URL may have
+// credentials in its path, as for Nexus, or work only on this machine. The same goes for every URL that its responses lead
+// to, so none of them is recorded or printed. A nil HostBlock hides nothing.
 type HostBlock struct {
+	host    string // that the server stands in for
 	base    *url.URL
 	secrets []string // what the path may hold of credentials, in each spelling, the longest first
 }
@@ -25,7 +26,7 @@ type HostBlock struct {
 const minSecret = 6
 
 // commonSegments are fixed parts of the paths of registries.
-var commonSegments = []string{"artifactory", "modules", "providers", "registry", "repository", "terraform"}
+var commonSegments = []string{"artifactory", "modules", "packages", "providers", "registry", "repository", "terraform"}
 
 // publicHosts serve the packages of the public registries. A URL on one of them works for everybody.
 var publicHosts = []string{"bitbucket.org", "github.com", "gitlab.com", "releases.hashicorp.com"}
@@ -45,23 +46,30 @@ func newHostBlock(host string, base *url.URL) *HostBlock {
 		return len(text) < minSecret || text == host || slices.Contains(commonSegments, text)
 	})
 	slices.SortFunc(secrets, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
-	return &HostBlock{base, secrets}
+	return &HostBlock{host, base, secrets}
 }
 
-// ProviderBlock returns the host block through which a provider's registry is queried, or nil.
-func (s *Set) ProviderBlock(a provider.Address) *HostBlock {
-	if _, isOverridden := s.hosts[a.Host]; isOverridden {
-		return nil
-	}
+// ProviderBlocks returns the blocks through which a provider may be located.
+func (s *Set) ProviderBlocks(a provider.Address) (blocks []*HostBlock) {
 	methods := s.methods
 	if installation := s.config().Installation; s.followsConfig() && installation != nil {
 		methods = installation.Methods
 	}
-	isDirect := func(m cliconfig.Method) bool { return m.Kind == cliconfig.Direct && m.Admits(a) }
-	if len(methods) > 0 && !slices.ContainsFunc(methods, isDirect) {
-		return nil
+	isDirect := len(methods) == 0
+	for _, m := range methods {
+		switch {
+		case !m.Admits(a):
+		case m.Kind == cliconfig.Direct:
+			isDirect = true
+		case m.Kind == cliconfig.NetworkMirror && s.followsConfig():
+			blocks = append(blocks, newHostBlock(a.Host, m.URL))
+		}
 	}
-	return s.hostBlock(a.Host, providerRegistry)
+	_, isOverridden := s.hosts[a.Host]
+	if block := s.hostBlock(a.Host, providerRegistry); block != nil && isDirect && !isOverridden {
+		blocks = append(blocks, block)
+	}
+	return blocks
 }
 
 // ModuleBlock returns the host block through which the module registry of a host is queried, or nil.
@@ -82,21 +90,21 @@ func (s *Set) hostBlock(host string, kind registryKind) *HostBlock {
 }
 
 // Supplied reports whether a recorded URL came through the block. That is so for a URL on the block's host, on loopback, or
-// with a secret of the block's path. served is the host where the block locates the same package now, if that is known.
-func (b *HostBlock) Supplied(recorded, served string) bool {
+// with a secret of the block's path. A block that names the registry's own host without a secret only replaces discovery, so
+// everybody gets the same URLs.
+func (b *HostBlock) Supplied(recorded string) bool {
 	u, err := url.Parse(recorded)
 	if b == nil || err != nil || u.Host == "" {
 		return false
 	}
 	host := strings.ToLower(u.Hostname())
-	if strings.EqualFold(host, b.base.Hostname()) || isLoopback(host) {
-		return true
-	}
-	if slices.Contains(publicHosts, host) {
-		return false
+	if strings.EqualFold(host, b.base.Hostname()) {
+		onlyReplacesDiscovery := strings.EqualFold(b.base.Host, b.host) && len(b.secrets) == 0
+		return !onlyReplacesDiscovery
 	}
 	isSecret := func(segment string) bool { return slices.Contains(b.secrets, segment) }
-	return strings.EqualFold(host, served) || slices.ContainsFunc(strings.Split(u.EscapedPath()+"/"+u.Path, "/"), isSecret)
+	hasSecret := slices.ContainsFunc(strings.Split(u.EscapedPath()+"/"+u.Path, "/"), isSecret)
+	return isLoopback(host) || hasSecret && !slices.Contains(publicHosts, host)
 }
 
 func isLoopback(host string) bool {

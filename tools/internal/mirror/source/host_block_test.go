@@ -16,21 +16,23 @@ func nexusBlock(t *testing.T) *HostBlock {
 
 func TestSupplied(t *testing.T) {
 	t.Parallel()
-	for _, test := range []struct {
-		recorded, served string
-		want             bool
-	}{
-		{"https://nexus.example/former-login/a.zip", "", true},
-		{"http://NEXUS.example:8081/a.zip", "", true},
-		{"http://[::1]:5758/a.zip", "", true},
-		{"https://files.example/s3cret+login=/a.zip", "", true},
-		{"https://files.example/s3cret%2blogin%3d/a.zip", "", true},
-		{"https://files.example/former-login/a.zip", "files.example", true},
-		{"https://files.example/registry.acme.dev/providers/a.zip", "nexus.example", false},
-		{"https://github.com/acme/a.zip", "github.com", false},
+	for recorded, want := range map[string]bool{
+		"https://nexus.example/former-login/a.zip":                true,
+		"http://NEXUS.example:8081/a.zip":                         true,
+		"http://[::1]:5758/a.zip":                                 true,
+		"https://files.example/s3cret+login=/a.zip":               true,
+		"https://files.example/s3cret%2blogin%3d/a.zip":           true,
+		"https://files.example/registry.acme.dev/providers/a.zip": false,
+		"https://github.com/acme/a.zip":                           false,
 	} {
-		if got := nexusBlock(t).Supplied(test.recorded, test.served); got != test.want {
-			t.Errorf("%s, now on %q: %v, want %v", test.recorded, test.served, got, test.want)
+		if got := nexusBlock(t).Supplied(recorded); got != want {
+			t.Errorf("%s: %v, want %v", recorded, got, want)
+		}
+	}
+	for path, want := range map[string]bool{"/v1/providers/": false, "/v1/providers/s3cret-login/": true} {
+		block := newHostBlock("registry.acme.dev", &url.URL{Scheme: "https", Host: "registry.acme.dev", Path: path})
+		if got := block.Supplied("https://registry.acme.dev/files/a.zip"); got != want {
+			t.Errorf("with %s on the registry's own host: %v, want %v", path, got, want)
 		}
 	}
 }

@@ -29,8 +29,9 @@ import (
 type networkMirror struct {
 	*session
 	base      *url.URL
-	host      string // of base, whose token counts
-	name      string // in messages
+	block     *HostBlock // nil unless the CLI configuration names the mirror
+	host      string     // of base, whose token counts
+	name      string     // in messages
 	documents once.Map[release, *versionDocument]
 	hashing   chan struct{} // bounds the archives that are downloaded at once only to be hashed
 }
@@ -53,9 +54,12 @@ type archive struct {
 	Hashes []string `json:"hashes"`
 }
 
-func newNetworkMirror(s *session, base *url.URL) *networkMirror {
+func newNetworkMirror(s *session, base *url.URL, isUsersOwn bool) *networkMirror {
 	m := &networkMirror{session: s, base: base, host: base.Host, hashing: make(chan struct{}, 4)}
 	m.name = "the network mirror " + printable.ShownURL(base)
+	if isUsersOwn {
+		m.name, m.block = "the network mirror on "+base.Host, newHostBlock("", base)
+	}
 	if host, err := provider.ParseHost(base.Host); err == nil {
 		m.host = host
 	}
@@ -76,7 +80,7 @@ func (m *networkMirror) get(ctx context.Context, a provider.Address, limit int64
 		return nil, nil, err
 	}
 	s := &server{
-		session: m.session, service: service{base: m.base}, name: m.name, host: m.host, token: token, redirects: 5,
+		session: m.session, service: service{base: m.base, block: m.block}, name: m.name, host: m.host, token: token, redirects: 5,
 	}
 	answer, err := s.getParsed(ctx, limit, parse, a.Host, a.Namespace, a.Type, name)
 	return s, answer, err
@@ -155,7 +159,7 @@ func (m *networkMirror) locate(ctx context.Context, q question) (*Package, error
 		return nil, context.Cause(ctx)
 	case err != nil && !errors.As(err, &known):
 		return nil, fact.Errorf(fact.BadResponse, "%s responded to %s for %s with %w",
-			m.name, document.answer.endpoint, q.platform, err)
+			m.name, document.answer.endpoint, q.platform, m.block.Hide(err))
 	}
 	return pkg, err
 }

@@ -252,7 +252,7 @@ func (s *server) readPackage(ctx context.Context, q question, answer *answer, do
 	}
 	pkg := &Package{
 		question: q, sums: document.SumsURL, signature: document.SignatureURL, base: answer.FinalURL,
-		public: answer.Public, fetch: s.download(u, answer.Public), Host: u.Hostname(),
+		public: answer.Public, fetch: s.download(u, answer.Public),
 	}
 	if pkg.Fact, err = s.record(q, u, document.Filename, document.Shasum); err != nil {
 		return nil, err

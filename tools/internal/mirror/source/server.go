@@ -120,7 +120,7 @@ func (s *server) getParsed(ctx context.Context, limit int64, parse func([]byte),
 	}
 	a := &answer{response, describeAddress(u, response)}
 	if s.block != nil {
-		a.endpoint = fmt.Sprintf("%s (on %s, set by a host block)", strings.Join(segments, "/"), u.Host)
+		a.endpoint = fmt.Sprintf("%s (on %s, set by the CLI configuration)", strings.Join(segments, "/"), u.Host)
 	}
 	if a.Status != http.StatusOK && a.Status != http.StatusNoContent && a.Status != http.StatusNotFound {
 		return nil, s.refusal(a)

@@ -92,7 +92,7 @@ func (s *Set) configure() *configuration {
 		next := candidate{c.registry, m}
 		switch m.Kind {
 		case cliconfig.NetworkMirror:
-			next.source = newNetworkMirror(session, m.URL)
+			next.source = newNetworkMirror(session, m.URL, s.followsConfig())
 		case cliconfig.FilesystemMirror:
 			next.source = newFilesystemMirror(m.Path, s.followsConfig(), session.tool)
 		case cliconfig.OCIMirror:

@@ -74,7 +74,6 @@ type Package struct {
 	Keys     []trust.SigningKey
 	Hashes   map[provider.Platform][]provider.Hash // what tofu's registry says about all platforms; may be nil
 	Mirror   string                                // names the mirror that answered; empty: the provider's own registry
-	Host     string                                // where a registry locates the package, also if Fact has no URL
 	Warnings []string
 
 	question        question
