@@ -80,6 +80,21 @@ jobs:
           bazel: 9.x
       - run: go test -timeout 75m ./tests/e2e
 
+  releases:
+    # The end-to-end tests on Bazel 8.7.0. One of them takes a lockfile to the newest Bazel 9 and back.
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+      - uses: ./.github/actions/setup
+        with:
+          bazel: 8.7.0
+      - run: |
+          export OTHER_BAZEL=$RUNNER_TEMP/bazel-9
+          printf '#!/bin/sh\nUSE_BAZEL_VERSION=9.x exec "%s" "$@"\n' "$BAZEL" >"$OTHER_BAZEL"
+          chmod +x "$OTHER_BAZEL"
+          go test -timeout 75m ./tests/e2e
+
   online:
     # Each week with the real registries, release sites, tools and bots. Other runs have replacements for them.
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
@@ -181,7 +196,7 @@ jobs:
   passed:
     # The one check that protects the branch. A job that is not for this event is skipped, which is all right.
     if: always()
-    needs: [test, windows, strict, online, build, race, fuzz, vulnerabilities]
+    needs: [test, windows, strict, releases, online, build, race, fuzz, vulnerabilities]
     runs-on: ubuntu-latest
     timeout-minutes: 5
     steps:
