@@ -22,15 +22,7 @@ var secondJobDir = flag.String("second-job", "", "for TestInstall's child proces
 // From tools/install, sync and a commit to a CI job that has only content_addressable: no Go and no network.
 func TestInstall(t *testing.T) {
 	t.Parallel()
-	testInstall(t, testtools.RequireBazel(t))
-}
-
-func TestInstallOnBazel8(t *testing.T) {
-	t.Parallel()
-	testInstall(t, testtools.Optional(t, "BAZEL_8"))
-}
-
-func testInstall(t *testing.T, bazel string) {
+	bazel := testtools.RequireBazel(t)
 	requireFacts(t)
 	if *secondJobDir != "" {
 		testtools.WithoutNetwork(t, func(t *testing.T) { secondJob(t, bazel, *secondJobDir) })
