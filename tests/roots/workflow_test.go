@@ -167,6 +167,7 @@ var conditions = map[string]map[string]bool{
 	"${{ !cancelled() }}": {succeeded: true, failed: true},
 
 	"steps.cache.outputs.cache-hit != 'true'": {}, // TestInstall of tests/e2e fills a cache
+	"steps.fill.outcome == 'success'":         {},
 }
 
 type workflow struct {

@@ -66,13 +66,20 @@ func (d *document) addParagraph(lines string) {
 }
 
 // ensureLine appends a line unless the document has it.
-func (d *document) ensureLine(line string) {
+func (d *document) ensureLine(line string) { d.ensureLineAt(line, len(d.text)) }
+
+// ensureLineAt is ensureLine for an offset, which is the start of a line or the end of the document.
+func (d *document) ensureLineAt(line string, offset int) {
 	for existing := range strings.Lines(d.text) {
 		if strings.TrimSpace(existing) == line {
 			return
 		}
 	}
-	d.add(line)
+	if offset < len(d.text) {
+		d.splice(offset, offset, line+"\n")
+	} else {
+		d.add(line)
+	}
 	d.changed("added %s", line)
 }
 

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"debug/buildinfo"
 	"fmt"
+	goversion "go/version"
 	"io"
 	"os"
 	"os/exec"
@@ -18,7 +19,7 @@ const helperPrefix = "tfmirror-"
 // helper is a build of tools/tfmirror.
 type helper struct {
 	platform  string
-	goVersion string // that has built it, which go.mod's toolchain line does not tell
+	goVersion string // that has built it
 	binary    []byte
 }
 
@@ -51,6 +52,15 @@ func compileHelper(ctx context.Context, dir, digest, platform string) (helper, e
 		return helper{}, err
 	}
 	return helper{platform: platform, goVersion: info.GoVersion, binary: binary}, nil
+}
+
+// checkGo refuses to replace the recorded version of Go with an older one, whose faults the helper would inherit.
+func checkGo(recorded, built string) error {
+	if goversion.Compare(built, recorded) >= 0 || !goversion.IsValid(built) {
+		return nil
+	}
+	return fmt.Errorf("MODULE.bazel records a helper built with %s, and this is the older %s. Run the command again with GOTOOLCHAIN=%[1]s, "+
+		"or delete the `go` line of tfmirror.cached to accept the older version", recorded, built)
 }
 
 // compileHelpers builds from a copy of the sources, so that nothing but the archive's files gets into a helper.

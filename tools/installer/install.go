@@ -80,8 +80,13 @@ func configure(w workspace, o options) (next string, notes []string, err error) 
 
 	m := w.module
 	m.addDependency()
+	if m.isPatched() {
+		notes = append(notes, "The override keeps its patches. If they change Go sources, every CI job needs Go and compiles the helper. "+
+			"To avoid that, apply them to your clone, remove them from the override, and install again.")
+	}
 	if m.hasForeignHub() {
-		notes = append(notes, "Other rules provide @"+hub+", so no tf.download was added. To switch, follow docs/migrating.md.")
+		notes = append(notes, "Other rules provide @"+hub+", so no tf.download was added, and --version and --tofu have no effect. "+
+			"To switch, follow docs/migrating.md.")
 		return "bazel mod deps", notes, nil
 	}
 	isNew := len(m.downloads()) == 0
@@ -124,8 +129,10 @@ func distribute(ctx context.Context, m module, o options, compile compiler, log 
 	d.url = *cmp.Or(o.url, &url)
 	platforms = slices.Concat(platforms, o.platforms, []string{"linux_amd64", runtime.GOOS + "_" + runtime.GOARCH})
 	slices.Sort(platforms)
-	d.helpers, err = compileHelpers(ctx, compile, s, slices.Compact(platforms), log)
-	return d, err
+	if d.helpers, err = compileHelpers(ctx, compile, s, slices.Compact(platforms), log); err != nil {
+		return d, err
+	}
+	return d, checkGo(m.recordedGo(), d.helpers[0].goVersion)
 }
 
 // archiveURL need not exist for a committed archive: --distdir finds a file by the last element of its URL.

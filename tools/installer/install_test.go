@@ -203,6 +203,20 @@ func TestModuleFile(t *testing.T) {
 			before: files{"MODULE.bazel": dependency + "# before\n" + git + "  # after\n" + download},
 			want:   files{"MODULE.bazel": dependency + "# before\n" + strings.TrimSpace(override) + "  # after\n" + download + cached},
 		},
+		"comments of replaced attributes": {
+			before: files{"MODULE.bazel": dependency + strings.Replace(git, "commit", "\n# Approved.\ncommit", 1) + "\n" + download},
+			want: files{
+				"MODULE.bazel": dependency + strings.Replace(override, "    integrity", "    # Approved.\n    integrity", 1) + download + cached,
+			},
+		},
+		"comment on a checksum": {
+			before: files{"MODULE.bazel": strings.Replace(fresh, `        "linux_amd64"`, "        # CI\n        \"linux_amd64\"", 1)},
+			want:   files{"MODULE.bazel": strings.Replace(fresh, `        "linux_amd64"`, "        # CI\n        \"linux_amd64\"", 1)},
+		},
+		"exceptions of .gitignore": {
+			before: files{".gitignore": "!keep\n!fixtures/*.tfstate\n"},
+			want:   files{".gitignore": "!keep\n*.tfstate*\n!fixtures/*.tfstate\n/bazel-*\n.terraform/\n*.tfplan\n"},
+		},
 		"local_path_override": {
 			before: files{"MODULE.bazel": dependency + `local_path_override(module_name = "rules_tf_mirror", path = "../r")` + "\n" + download},
 			want:   files{"MODULE.bazel": dependency + override + download + cached},
@@ -282,6 +296,20 @@ func TestModuleFile(t *testing.T) {
 				f.equal(name, want, f.text(name))
 			}
 		})
+	}
+}
+
+func TestRefusalsWriteNothing(t *testing.T) {
+	for name, before := range map[string]files{
+		"name in a variable": {"MODULE.bazel": "NAME = 'rules_tf_mirror'\nbazel_dep(name = NAME)\n"},
+		"no exact version":   {".terraform-version": "latest:^1.5\n"},
+		"newer recorded Go":  {"MODULE.bazel": strings.Replace(fresh, "go1.26.3", "go1.26.10", 1)},
+	} {
+		f := newFixture(t, before)
+		if _, err := f.run(); err == nil {
+			t.Errorf("%s: no error", name)
+		}
+		f.equal(name, before, f.files())
 	}
 }
 

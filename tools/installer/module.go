@@ -41,7 +41,20 @@ func readModule(dir string) (module, error) {
 	if slices.ContainsFunc(m.calls("module"), func(c call) bool { return c.AttrString("name") == moduleName }) {
 		return nil, errors.New("the directory is a checkout of rules_tf_mirror. Pass the directory of your own workspace")
 	}
-	return m, nil
+	return m, m.checkLiteralName()
+}
+
+// checkLiteralName refuses a module that keeps our name in a variable. Its bazel_dep would go unnoticed, and be added again.
+func (m module) checkLiteralName() error {
+	for _, file := range m {
+		for _, statement := range file.statements() {
+			if assignment, ok := statement.(*build.AssignExpr); ok && stringValue(assignment.RHS) == moduleName {
+				return fmt.Errorf("%s: the installer does not evaluate variables. Replace %s with %q, and run it again",
+					file.name, build.FormatString(assignment.LHS), moduleName)
+			}
+		}
+	}
+	return nil
 }
 
 // calls returns the calls of some functions.
@@ -64,6 +77,10 @@ func (m module) dependencies() []call {
 func (m module) overrides() []call {
 	all := m.calls("archive_override", "git_override", "local_path_override", "multiple_version_override", "single_version_override")
 	return slices.DeleteFunc(all, func(c call) bool { return c.AttrString("module_name") != moduleName })
+}
+
+func (m module) isPatched() bool {
+	return slices.ContainsFunc(m.overrides(), func(c call) bool { return c.Attr("patches") != nil })
 }
 
 // repository is the name under which the workspace sees this module, with "@".
@@ -132,14 +149,19 @@ func (m module) setArchive(url, integrity string) {
 	}
 	isChanged := override.rewrite(func(r *build.Rule) {
 		r.SetKind("archive_override")
+		var comments []build.Comment // of the attributes that go
 		for _, name := range r.AttrKeys() {
 			isKept := slices.Contains([]string{"module_name", "integrity", "urls"}, name) || strings.HasPrefix(name, "patch")
 			if !isKept {
+				attached := r.AttrDefn(name).Comment()
+				comments = slices.Concat(comments, attached.Before, attached.Suffix)
 				r.DelAttr(name)
 			}
 		}
 		r.SetAttr("integrity", quoted(integrity))
 		r.SetAttr("urls", &build.ListExpr{List: []build.Expr{quoted(url)}})
+		integrityComments := r.AttrDefn("integrity").Comment()
+		integrityComments.Before = append(integrityComments.Before, comments...)
 	})
 	if isChanged {
 		override.file.changed("%s", change)
@@ -150,13 +172,36 @@ func (m module) setArchive(url, integrity string) {
 func (m module) recorded() (platforms []string, url string) {
 	for _, tag := range m.tags("tfmirror", "cached") {
 		url = tag.AttrString("url")
-		if checksums, ok := tag.Attr("sha256").(*build.DictExpr); ok {
-			for _, entry := range checksums.List {
+		if dict, ok := tag.Attr("sha256").(*build.DictExpr); ok {
+			for _, entry := range dict.List {
 				platforms = append(platforms, stringValue(entry.Key))
 			}
 		}
 	}
 	return slices.DeleteFunc(platforms, func(name string) bool { return !platformName.MatchString(name) }), url
+}
+
+// recordedGo returns the version of Go of the previous run, or "".
+func (m module) recordedGo() string {
+	if tags := m.tags("tfmirror", "cached"); len(tags) > 0 {
+		return tags[0].AttrString("go")
+	}
+	return ""
+}
+
+// checksums returns the sha256 attribute for helpers. Entries keep the comments that they have in the old value.
+func checksums(helpers []helper, old build.Expr) *build.DictExpr {
+	comments := map[string]build.Comments{}
+	if dict, ok := old.(*build.DictExpr); ok {
+		for _, entry := range dict.List {
+			comments[stringValue(entry.Key)] = entry.Comments
+		}
+	}
+	dict := &build.DictExpr{ForceMultiLine: true}
+	for _, h := range helpers {
+		dict.List = append(dict.List, &build.KeyValueExpr{Comments: comments[h.platform], Key: quoted(h.platform), Value: quoted(h.sha256())})
+	}
+	return dict
 }
 
 // setHelpers writes the tfmirror.cached tag. The URL is empty unless the helpers are hosted.
@@ -170,16 +215,14 @@ func (m module) setHelpers(helpers []helper, digest, url string) {
 	if len(tags()) == 0 {
 		m.addTag("tfmirror", "tfmirror", "cached()")
 	}
-	checksums := &build.DictExpr{ForceMultiLine: true}
 	var platforms []string
 	for _, h := range helpers {
-		checksums.List = append(checksums.List, &build.KeyValueExpr{Key: quoted(h.platform), Value: quoted(h.sha256())})
 		platforms = append(platforms, h.platform)
 	}
 	tag := tags()[0]
 	isChanged := tag.rewrite(func(r *build.Rule) {
 		r.SetAttr("go", quoted(helpers[0].goVersion))
-		r.SetAttr("sha256", checksums)
+		r.SetAttr("sha256", checksums(helpers, r.Attr("sha256")))
 		r.SetAttr("sources", quoted(digest))
 		if url == "" {
 			r.DelAttr("url")

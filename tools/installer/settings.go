@@ -78,8 +78,20 @@ func setBazelOptions(file *document) {
 // setIgnored keeps outputs, states and plans out of Git.
 func setIgnored(file *document) {
 	for _, pattern := range []string{"/bazel-*", ".terraform/", "*.tfstate*", "*.tfplan"} {
-		file.ensureLine(pattern)
+		file.ensureLineAt(pattern, firstException(file.text, strings.Trim(pattern, "/*-")))
 	}
+}
+
+// firstException returns the offset of the first `!` line with a word, or else the end. Git obeys the last pattern that matches,
+// so a pattern after that line would cancel it.
+func firstException(text, word string) (offset int) {
+	for line := range strings.Lines(text) {
+		if strings.HasPrefix(line, "!") && strings.Contains(line, word) {
+			break
+		}
+		offset += len(line)
+	}
+	return offset
 }
 
 // ignoredByGit returns those of the names that Git would not add. The directory need not be in a repository yet.

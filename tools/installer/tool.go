@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -33,10 +32,16 @@ func (t tool) versionFor(dir string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if found, err := version.NewSemver(strings.TrimSpace(file.text)); err == nil {
-		return found.String(), nil
+	text := strings.TrimSpace(file.text)
+	if text == "" {
+		return t.defaultVersion, nil
 	}
-	return t.defaultVersion, nil
+	found, err := version.NewSemver(text)
+	if err != nil {
+		return "", fmt.Errorf("%s names no exact version. Pass the version of %s that you use, such as --version=%s",
+			t.versionFile, t.name, t.defaultVersion)
+	}
+	return found.String(), nil
 }
 
 func (m module) downloads() []call { return m.tags(providersExtension, "download") }
@@ -70,11 +75,13 @@ func (m module) addTool(o options) error {
 	if o.tofu {
 		chosen, useTofu = tofu, "    use_tofu = True,\n"
 	}
-	fallback, err := chosen.versionFor(o.dir)
-	if err != nil {
-		return err
+	number := o.version
+	if number == "" {
+		var err error
+		if number, err = chosen.versionFor(o.dir); err != nil {
+			return err
+		}
 	}
-	number := cmp.Or(o.version, fallback)
 	tag := fmt.Sprintf("download(\n    mirror_json = \"//:providers.json\",\n%s    version = %q,\n)", useTofu, number)
 	file, variable := m.addTag(providersExtension, "tf", tag)
 	if len(m.hubImports()) == 0 {

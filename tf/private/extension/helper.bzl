@@ -63,7 +63,7 @@ def _compiled_helpers(tag, host):
     """The attributes of `source_repo` for each platform that a `cached` tag records, and for the host."""
     if not tag:
         return {host: {}}
-    helpers = {host: {"sources": tag.sources}}
+    helpers = {host: {"go": tag.go, "sources": tag.sources}}
     for platform, sha256 in tag.sha256.items():
         url = "{}/tfmirror-{}-{}".format(tag.url, platform, sha256[:12]) if tag.url else ""
         helpers[platform] = {"go": tag.go, "sha256": sha256, "sources": tag.sources, "url": url}

@@ -186,7 +186,8 @@ def _compile_uncached(repository_ctx, root):
     go = repository_ctx.which("go")
     if not go:
         fail(_NO_GO.format(version = _minimum_go(repository_ctx, root)))
-    _compile(repository_ctx, root, go, _go_environment(repository_ctx), "-s -w")
+    environment = _select_toolchain(repository_ctx, go) if repository_ctx.attr.go else _go_environment(repository_ctx)
+    _compile(repository_ctx, root, go, environment, "-s -w")
 
 def _compile_for_cache(repository_ctx, root):
     attr = repository_ctx.attr

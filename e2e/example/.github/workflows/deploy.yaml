@@ -20,7 +20,7 @@ jobs:
       - uses: actions/checkout@v5
         with: { fetch-depth: 0 }
       - &cache
-        uses: actions/cache@v5 # as in test.yaml; pull requests read the entry of main, and cannot write it
+        uses: actions/cache/restore@v5 # as in test.yaml; pull requests read the entry of main, and cannot write it
         id: cache
         with:
           path: ~/.cache/bazel-downloads/content_addressable
@@ -57,8 +57,13 @@ jobs:
       - *go
       - *bazelrc
       - name: Fill the cache for pull requests, also with what unchanged roots and tests need
+        id: fill
         if: steps.cache.outputs.cache-hit != 'true'
-        run: bazel build --nobuild --keep_going //... || echo "::warning::Some targets cannot be fetched, so the cache is incomplete."
+        continue-on-error: true # an incomplete cache is not saved
+        run: bazel build --nobuild //...
+      - if: steps.fill.outcome == 'success'
+        uses: actions/cache/save@v5
+        with: { path: ~/.cache/bazel-downloads/content_addressable, key: "${{ steps.cache.outputs.cache-primary-key }}" }
       - name: Plan what has changed since the last complete apply
         run: |
           applied=$(git tag --list applied --format='%(subject)')
