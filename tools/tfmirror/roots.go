@@ -64,6 +64,7 @@ func newRootsCommand(env *environment) *cobra.Command {
 	f.BoolVar(&c.AutoApprove, "auto-approve", false, "apply, destroy: do not prompt; with --from, this approves only the saved plans")
 	f.BoolVar(&c.DetailedExitCode, "detailed-exitcode", false, "exit with 2 if changes are pending")
 	f.StringArrayVar(&c.Overrides, "override-check", nil, "proceed although the plan check `NAME` fails; //pkg:root=NAME is for one root")
+	f.BoolVar(&c.AllowRebuilt, "allow-rebuilt", false, "apply: proceed although Bazel has built other bytes than at planning")
 	f.StringArrayVar(&c.buildFlags, "build-flag", nil, "pass `FLAG` to the build of the roots, such as --config=ci")
 	f.StringArrayVar(&c.startupFlags, "startup-flag", nil, "pass `FLAG` to Bazel before the command, such as --bazelrc=ci.bazelrc")
 	f.StringSliceVar(&c.Tags, "tags", nil, "select the roots with one of these `TAGS`, and none of those that begin with a hyphen")
@@ -79,7 +80,9 @@ func (c *rootsCommand) parse(cmd *cobra.Command, args []string) error {
 		c.Verb, c.Patterns = args[0], args[1:]
 	}
 	foreign, known := map[string][]string{
-		"list": {"auto-approve", "detailed-exitcode", "from", "out", "override-check"}, "plan": {"auto-approve", "from"}, "apply": nil,
+		"list":    {"allow-rebuilt", "auto-approve", "detailed-exitcode", "from", "out", "override-check"},
+		"plan":    {"allow-rebuilt", "auto-approve", "from"},
+		"apply":   nil,
 		"destroy": {"changed", "detailed-exitcode", "from", "out"},
 	}[c.Verb]
 	if i := slices.IndexFunc(foreign, cmd.Flags().Changed); i >= 0 {

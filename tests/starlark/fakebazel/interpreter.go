@@ -103,7 +103,7 @@ func (i *Interpreter) predeclared() starlark.StringDict {
 	for kind := range zeros {
 		attrs[kind] = function(
 			"attr."+kind,
-			"default? doc? mandatory? providers? allow_single_file? allow_files? values? cfg?",
+			"default? doc? mandatory? providers? allow_single_file? allow_files? values? cfg? aspects?",
 			func(Args) (any, error) {
 				return Attribute(kind), nil
 			},

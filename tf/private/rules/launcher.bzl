@@ -15,7 +15,7 @@ HOST_HELPER = attr.label(allow_single_file = True, default = Label("@tfmirror_ho
 # The helper of the target platform, as `tfmirror`. A test may run on another machine than Bazel.
 HELPER_TOOLCHAIN = Label("//tf:helper_toolchain_type")
 
-def launcher(ctx, helper, params, files, runfiles = None):
+def launcher(ctx, helper, params, files, runfiles = None, name = None):
     """Declares the executable of a target.
 
     Args:
@@ -24,11 +24,12 @@ def launcher(ctx, helper, params, files, runfiles = None):
         params: what `<name>.params.json` holds, as a dict.
         files: a list of what the target needs besides.
         runfiles: more runfiles, if any.
+        name: of the executable, if not that of the target.
 
     Returns:
         DefaultInfo.
     """
-    name = ctx.label.name + (".exe" if helper.extension == "exe" else "")  # it may have slashes
+    name = (name or ctx.label.name) + (".exe" if helper.extension == "exe" else "")  # it may have slashes
     executable = ctx.actions.declare_file(name)
     file = ctx.actions.declare_file(name + ".params.json")
     ctx.actions.symlink(output = executable, target_file = helper, is_executable = True)

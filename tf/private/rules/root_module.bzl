@@ -1,19 +1,30 @@
 """Root modules: `tf_root_module` in //tf:defs.bzl."""
 
+load(
+    ":artifacts.bzl",
+    "arguments_aspect",
+    "fill",
+    "label_text",
+    "place_before_apply",
+    "place_contents",
+    "place_deps",
+    "place_env_files",
+)
 load(":built_provider.bzl", "BuiltProviderInfo", "built_provider_params", "built_provider_runfiles", "built_providers")
 load(":check.bzl", "CheckInfo")
 load(":fast_plans.bzl", "FAST_PLANS", "FastPlansInfo")
-load(":launcher.bzl", "HELPER_TOOLCHAIN", "runfile")
+load(":files.bzl", "CONFIGURATION", "LOCK_FILE", "VALUES")
+load(":launcher.bzl", "HELPER_TOOLCHAIN", "launcher", "runfile")
+load(":layout.bzl", "claim", "link", "new_layout", "place", "place_list")
 load(":module.bzl", "transitive")
 load(":needs.bzl", "NEEDS_ATTRS", "mirror_of")
 load(":providers.bzl", "TfModuleInfo")
+load(":root_reader.bzl", "RootInfo", "declare_reader")
 load(":stage.bzl", "TOOLCHAIN")
-load(":tool_rules.bzl", "tool_launcher")
+load(":tool_rules.bzl", "link_tool", "tool_launcher")
 load(":version.bzl", "VERSION_ATTRS", "version_transition")
 
 visibility(["//tf/..."])
-
-_RootInfo = provider(doc = "A tf_root_module.", fields = {"runfiles": "Its runfiles, without those of its upstream roots."})
 
 # A root's version is not meant for its upstream roots.
 _upstream_transition = transition(
@@ -44,40 +55,82 @@ def shares_state(backend, other):
         return "terraform.tfstate" in _places(named)
     return any([place in _places(other) for place in _places(backend)])
 
-def _file_of(ctx, target):
-    """The file whose path is the value of a variable."""
-    info = target[DefaultInfo]
-    files = info.files.to_list()
-    if len(files) == 1:
-        return files[0]
-    if not info.files_to_run.executable:
-        fail("tfvars_deps of {}: {} has {} files. It must have one file or be executable.".format(ctx.label, target.label, len(files)))
-    return info.files_to_run.executable
+def _is_deployed(file):
+    """Whether Bazel builds a file of the module, and it is not a part of the configuration."""
+    return not file.is_source and not file.basename.endswith(CONFIGURATION + VALUES + (LOCK_FILE,))
 
-def _variables(ctx, module):
-    """The launcher's parameters for var_files, tfvars and tfvars_deps, and their runfiles."""
-    params = {"dep_runfiles": [], "deps": {}, "executables": [], "var_files": [runfile(file) for file in ctx.files.var_files]}
-    files, runfiles = list(ctx.files.var_files), []
-    values = json.decode(ctx.attr.tfvars)
-    for target, names in ctx.attr.tfvars_deps.items():
-        file, info = _file_of(ctx, target), target[DefaultInfo]
-        files.append(file)
-        for name in names.split(" "):
-            params["deps"][name] = runfile(file)
-            values[name] = "../" * (module.directory.count("/") + 1) + runfile(file)  # in a staged tree
-        needed = [other for other in info.default_runfiles.files.to_list() if other != file]
-        if info.files_to_run.executable and needed:
-            params["executables"].append(runfile(file))
-            params["dep_runfiles"] += [runfile(other) for other in needed]
-            runfiles.append(info.default_runfiles)
-    if values:
-        files.append(ctx.actions.declare_file(ctx.label.name + ".tfvars.json"))
-        ctx.actions.write(files[-1], json.encode_indent(values, indent = "  ") + "\n")
-        params["values"] = runfile(files[-1])
-    return params, ctx.runfiles(files).merge_all(runfiles)
+def _claim_module(ctx, layout, files):
+    """Expressions name the files of a module by their paths, so none of them can move."""
+    for file in files:
+        if not claim(layout, {runfile(file): file}):
+            fail(("{} needs two builds of {}, which would both be {}.\n" +
+                  "Keep one in the module, and pass the other through tfvars_deps.").format(ctx.label, file.owner, file.short_path))
+
+def _values_file(ctx, module, shapes, paths):
+    """A list with the variable file for tfvars and tfvars_deps, if there are any."""
+    staged = ["../" * (module.directory.count("/") + 1) + path for path in paths]
+    values = json.decode(ctx.attr.tfvars) | {name: fill(shape, staged) for name, shape in shapes.items()}
+    if not values:
+        return []
+    file = ctx.actions.declare_file(ctx.label.name + ".tfvars.json")
+    ctx.actions.write(file, json.encode_indent(values, indent = "  ") + "\n")
+    return [file]
+
+def _deployed(ctx, layout, module, files):
+    """The launcher's parameters for what only plans and applies need, its runfiles, and the variable file of tfvars."""
+    artifacts = {}
+    for file in files:
+        if _is_deployed(file):
+            artifacts.setdefault(label_text(file.owner), []).append(runfile(file))
+    deps = place_deps(ctx, layout, artifacts)
+    before_apply, runfiles = place_before_apply(ctx, layout, artifacts)
+    contents = place_contents(ctx, layout)
+    shapes = json.decode(ctx.attr.tfvars_deps_shapes)
+    values = _values_file(ctx, module, shapes, deps.paths)
+    needed = {runfile(file): True for file in files if not _is_deployed(file)}
+    params = {
+        "artifacts": artifacts,
+        "before_apply": before_apply,
+        "deployed": [path for path in [runfile(file) for file in files] + deps.paths if path not in needed],
+        "deps": {name: fill(shape, deps.paths) for name, shape in shapes.items()},
+        "executables": deps.executables,
+        "texts": {name: runfile(file) for name, file in contents.items()},
+        "values": runfile(values[0]) if values else "",
+    }
+    return params, ctx.runfiles(contents.values()).merge_all([deps.runfiles, runfiles]), values
+
+def _settings(ctx, layout, how, var_files, artifacts):
+    """The launcher's parameters for the files that may select the state, and those files. `how` is `place` or `link`."""
+    backend_files = place_list(layout, ctx.files.backend_files, "backend_files", how)
+    var_files = place_list(layout, var_files, "var_files", how)
+    env_files = place_env_files(ctx, layout, how, artifacts)
+    params = {
+        "backend_files": [runfile(file) for file in backend_files],
+        "env_files": {call: [runfile(file) for file in files] for call, files in env_files.items()},
+        "var_files": [runfile(file) for file in var_files],
+    }
+    return params, backend_files + var_files + [file for files in env_files.values() for file in files]
+
+def _for_reading(ctx, layout, tool, files):
+    """The parameters that differ for a launcher that only reads the state, and its files. It is in the runfiles of another root."""
+    var_files = ctx.files.var_files
+    if tool.name != "tofu" and not all([file.is_source for file in var_files]):  # only tofu's backends can use variables
+        empty = ctx.actions.declare_file(ctx.label.name + ".files/empty.tfvars.json")
+        ctx.actions.write(empty, "{}\n")
+        var_files = [file if file.is_source else empty for file in var_files]
+    params, settings = _settings(ctx, layout, link, var_files, {})
+    needed = {runfile(file): link(layout, file, "module/" + runfile(file)) for file in files if not _is_deployed(file)}
+    params |= {
+        "artifacts": {},
+        "before_apply": [],
+        "executables": [],
+        "plan_checks": [],
+        "relocated": {path: runfile(file) for path, file in needed.items() if not file.is_source},
+    }
+    return params, settings + needed.values()
 
 def _own_tools(ctx, mirror):
-    """The launcher's parameters for plan_checks and built providers, and their runfiles."""
+    """The launcher's parameters for plan_checks and built providers, the runfiles of the providers, and those of the checks."""
     checks = {}
     for target in ctx.attr.plan_checks:
         check = target[CheckInfo]
@@ -91,13 +144,21 @@ def _own_tools(ctx, mirror):
         "built_data": [runfile(file) for file in data.files.to_list()],
         "plan_checks": [check.params for check in checks.values()],
     }
-    return params, ctx.runfiles([provider.binary for provider in built]).merge_all([data] + [check.runfiles for check in checks.values()])
+    providers = ctx.runfiles([provider.binary for provider in built]).merge(data)
+    return params, providers, ctx.runfiles().merge_all([check.runfiles for check in checks.values()])
 
 def _short_label(label):
     return "//{}:{}".format(label.package, label.name)
 
-def _upstream(target, **fields):
-    return fields | {"label": _short_label(target.label), "launcher": runfile(target[DefaultInfo].files_to_run.executable)}
+def _upstream(ctx):
+    """The launcher's parameters for after and tfvars_from, and the runfiles of the launchers that read those states."""
+    roles = [{"after": True} for _ in ctx.attr.after] + [{"variables": json.decode(names)} for names in ctx.attr.tfvars_from_outputs]
+    params, runfiles = [], []
+    for i, root in enumerate(ctx.attr.after + ctx.attr.tfvars_from):
+        reader = declare_reader(ctx, root, "{}.upstream/{}".format(ctx.label.name, i))
+        params.append(roles[i] | {"label": _short_label(root.label), "launcher": runfile(reader.files.to_list()[0])})
+        runfiles.append(reader.default_runfiles)
+    return params, runfiles
 
 def _tf_root_module_impl(ctx):
     module = ctx.attr.module[TfModuleInfo]
@@ -108,20 +169,26 @@ def _tf_root_module_impl(ctx):
             ctx.label.name,
             repr(module.version),
         ))
-    params, runfiles = _variables(ctx, module)
+    tool = ctx.toolchains[TOOLCHAIN].tf
+    if tool.problem:
+        return [tool_launcher(ctx, tool, {}), RootInfo(params = {"run": {"problem": tool.problem}}, runfiles = ctx.runfiles())]
     mirror = mirror_of(ctx)
-    tool_params, tool_runfiles = _own_tools(ctx, mirror)
-    runfiles = runfiles.merge(tool_runfiles)
+    tool_params, providers, checks = _own_tools(ctx, mirror)
     files = depset(module.values, transitive = [module.sources]).to_list()
+    layout = new_layout(ctx)
+    claim(layout, {runfile(file): file for file in providers.merge(checks).files.to_list()})
+    _claim_module(ctx, layout, files)
+    params, deployed, values = _deployed(ctx, layout, module, files)
+    settings_params, settings = _settings(ctx, layout, place, ctx.files.var_files, params["artifacts"])
+    upstream_params, upstream = _upstream(ctx)
     packages = mirror.inputs.to_list()
 
     # Every root has its own selection of packages, and an upstream root shares these runfiles.
     index = ctx.actions.declare_file(ctx.label.name + ".mirror.json")
     ctx.actions.symlink(output = index, target_file = mirror.index)
-    params |= tool_params | {
+    params |= tool_params | settings_params | {
         "backend": ctx.attr.backend,
         "backend_config": json.decode(ctx.attr.backend_config),
-        "backend_files": [runfile(file) for file in ctx.files.backend_files],
         "directories": depset([module.directory], transitive = transitive([ctx.attr.module], "dep_directories")).to_list(),
         "env": ctx.attr.env,
         "fast_plans": ctx.attr._fast_plans[FastPlansInfo].enabled,
@@ -134,37 +201,41 @@ def _tf_root_module_impl(ctx):
         "module": module.directory,
         "module_label": module.label,
         "module_providers": getattr(module, "providers", []),
-        "upstream": [_upstream(target, after = True) for target in ctx.attr.after] + [
-            _upstream(target, variables = json.decode(variables))
-            for target, variables in zip(ctx.attr.tfvars_from, ctx.attr.tfvars_from_outputs)
-        ],
+        "upstream": upstream_params,
         "workspace": ctx.attr.workspace,
     }
-    inputs = files + packages + ctx.files.backend_files + [index]
-    own = tool_launcher(ctx, ctx.toolchains[TOOLCHAIN].tf, {"command": "root", "root": params}, inputs, runfiles)
-    upstream = [target[_RootInfo].runfiles for target in ctx.attr.after + ctx.attr.tfvars_from]
+    job, links = link_tool(ctx, tool)
+    job["command"] = "root"
+    common = packages + links + values + [index]
+    reader_params, reader_files = _for_reading(ctx, layout, tool, files)
+    runfiles = ctx.runfiles().merge_all(upstream + [providers, checks, deployed])
+    helper = ctx.toolchains[HELPER_TOOLCHAIN].tfmirror
     return [
-        DefaultInfo(executable = own.files.to_list()[0], files = own.files, runfiles = own.default_runfiles.merge_all(upstream)),
-        _RootInfo(runfiles = own.default_runfiles),
+        launcher(ctx, helper, {"run": job | {"root": params}}, files + settings + common, runfiles),
+        RootInfo(params = {"run": job | {"root": params | reader_params}}, runfiles = ctx.runfiles(reader_files + common).merge(providers)),
     ]
 
 tf_root_module = rule(
     implementation = _tf_root_module_impl,
     attrs = NEEDS_ATTRS | VERSION_ATTRS | {
         "abandoned_states": attr.string_list(doc = "Locations of former states. Only //tf:roots and sync read it."),
-        "after": attr.label_list(cfg = _upstream_transition, providers = [_RootInfo], doc = "Roots to apply first."),
+        "after": attr.label_list(cfg = _upstream_transition, providers = [RootInfo], doc = "Roots to apply first."),
         "backend": attr.string(doc = "Type and settings, as JSON."),
         "backend_config": attr.string(doc = "More settings of the backend, as JSON.", default = "{}"),
         "backend_files": attr.label_list(allow_files = True, doc = "Files with more settings of the backend."),
+        "before_apply": attr.label_list(allow_files = True, aspects = [arguments_aspect], doc = "Executables to run before an apply."),
         "built_providers": attr.label_list(providers = [BuiltProviderInfo], doc = "Providers that Bazel builds."),
         "env": attr.string_dict(doc = "Environment variables for terraform. The launcher sets them."),
+        "env_files": attr.label_keyed_string_dict(allow_files = True, doc = "The calls in `env` that name each target, as JSON."),
         "in_place": attr.string(default = "null", values = ["false", "null", "true"]),
         "module": attr.label(mandatory = True, providers = [TfModuleInfo], doc = "The module to run."),
         "plan_checks": attr.label_list(providers = [CheckInfo], doc = "Checks that every plan must pass."),
         "state_selection": attr.string(doc = "All that selects the state besides `backend`, for the macro to compare."),
         "tfvars": attr.string(doc = "Values of variables, as JSON.", default = "{}"),
+        "tfvars_contents": attr.label_keyed_string_dict(allow_files = True, doc = "Names of variables whose value is the text of a file."),
         "tfvars_deps": attr.label_keyed_string_dict(allow_files = True, doc = "Names of variables whose value is the path of a target."),
-        "tfvars_from": attr.label_list(cfg = _upstream_transition, providers = [_RootInfo], doc = "Roots whose outputs it reads."),
+        "tfvars_deps_shapes": attr.string(default = "{}", doc = "Their values as JSON, with an index into tfvars_deps for each label."),
+        "tfvars_from": attr.label_list(cfg = _upstream_transition, providers = [RootInfo], doc = "Roots whose outputs it reads."),
         "tfvars_from_outputs": attr.string_list(doc = "For each of those, the names of outputs by variable, as JSON."),
         "var_files": attr.label_list(allow_files = [".tfvars", ".tfvars.json"], doc = "Files with such values."),
         "workspace": attr.string(doc = "The Terraform workspace."),

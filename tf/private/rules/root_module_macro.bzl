@@ -1,6 +1,8 @@
 """The `tf_root_module` macro."""
 
+load(":artifacts.bzl", "path_calls")
 load(":root_module.bzl", "shares_state", _tf_root_module = "tf_root_module")
+load(":root_reader.bzl", "tf_state_reader")
 load(":var_files_fmt.bzl", "declare_var_files_fmt")
 
 visibility(["//tf/..."])
@@ -12,9 +14,47 @@ def _outputs_by_root(name, tfvars_from, assigned):
         if not root or not output:
             fail('{}: invalid reference {} in tfvars_from. Expected ROOT#OUTPUT, such as "//net:tf#vpc_id".'.format(name, repr(reference)))
         if variable in assigned:
-            fail("{}: variable {} is in tfvars_from, and also in tfvars or tfvars_deps. Remove one.".format(name, repr(variable)))
+            fail("{}: variable {} is in tfvars_from, and also in another tfvars attribute. Remove one.".format(name, repr(variable)))
         roots.setdefault(native.package_relative_label(root), {})[variable] = output
     return roots
+
+def _label(name, attribute, variable, value):
+    if type(value) not in ["string", "Label"]:
+        expected = "a label, or a list or dict of labels" if attribute == "tfvars_deps" else "a label"
+        fail("{}: variable {} in {} must be {}. Found a {} in place of a label.".format(name, variable, attribute, expected, type(value)))
+    return native.package_relative_label(value)
+
+def _encode_deps(name, tfvars_deps):
+    """The variables by label, and the value of each variable with the index of a label in its place."""
+    names, indexes, shapes = {}, {}, {}
+
+    def index(variable, value):
+        label = _label(name, "tfvars_deps", variable, value)
+        names.setdefault(label, []).append(variable)
+        return indexes.setdefault(label, len(indexes))
+
+    for variable, value in tfvars_deps.items():
+        if type(value) in ["list", "tuple"]:
+            shapes[variable] = [index(variable, element) for element in value]
+        elif type(value) == "dict":
+            shapes[variable] = {key: index(variable, element) for key, element in value.items()}
+        else:
+            shapes[variable] = index(variable, value)
+    return {label: " ".join(variables) for label, variables in names.items()}, json.encode(shapes)
+
+def _encode_contents(name, tfvars_contents, assigned):
+    names = {}
+    for variable, value in tfvars_contents.items():
+        if variable in assigned:
+            fail("{}: variable {} is in tfvars_contents, and also in tfvars or tfvars_deps. Remove one.".format(name, repr(variable)))
+        names.setdefault(_label(name, "tfvars_contents", variable, value), []).append(variable)
+    return {label: " ".join(variables) for label, variables in names.items()}
+
+def _encode_env_files(env):
+    calls = {}
+    for call, label in path_calls(env if type(env) == "dict" else {}).items():
+        calls.setdefault(native.package_relative_label(label), []).append(call)
+    return {label: json.encode(texts) for label, texts in calls.items()}
 
 def _state_selection(workspace, backend_files, backend_config, env):
     """A text that is equal for two roots if these attributes are. Each but backend_config may be a select()."""
@@ -55,6 +95,8 @@ def tf_root_module(
         plan_checks = [],
         built_providers = [],
         abandoned_states = [],
+        tfvars_contents = {},
+        before_apply = [],
         **kwargs):
     """A root module: one executable for every terraform command.
 
@@ -76,7 +118,8 @@ def tf_root_module(
         var_files: variable files. The last one wins. `<name>.fmt` checks the format of those outside the module's directory.
         tfvars: values of variables, of any type. They override `var_files`.
         tfvars_deps: variables whose value is the path of a file or of a target's output, such as
-            `{"package": "//lambda:zip"}`. An executable comes with its runfiles.
+            `{"package": "//lambda:zip"}`. A list or a dict of labels gives a list or a map of paths. An executable comes with
+            its runfiles.
         version: the Terraform or OpenTofu version to run, as listed in `other_versions` of `tf.download`.
             Required if the module has one.
         tags: the standard Bazel attribute.
@@ -97,16 +140,19 @@ def tf_root_module(
         built_providers: `tf_provider` targets besides those of the module, which the state may need. Sync keeps them until `--prune`.
         abandoned_states: locations of states that this root leaves behind on purpose, such as `["acme-state/db/prod"]`.
             Without it, `//tf:roots` refuses to start from an empty state after the address has changed (see docs/moving.md).
-        **kwargs: common attributes, such as `env`, `testonly` and `target_compatible_with`.
+        tfvars_contents: variables whose value is the text of a file without its final newline, such as
+            `{"digest": "//app:image.digest"}`.
+        before_apply: executables that run in order after a plan is approved, and before it is applied, such as
+            `["//app:push"]`. They do not run for an empty plan or a destroy (see docs/artifacts.md).
+        **kwargs: common attributes, such as `env`, `testonly` and `target_compatible_with`. In `env`, `$(rootpath LABEL)` is
+            replaced with the absolute path of that file.
     """
     if type(backend_config) != "dict":
         fail('{}: backend_config must be a dict, such as {{"key": "prod"}}. For a file, use backend_files.'.format(name))
     selection = _state_selection(workspace, backend_files, backend_config, kwargs.get("env") or {})
     _check_own_state(name, backend, selection)
-    names = {}
-    for variable, target in tfvars_deps.items():
-        names.setdefault(native.package_relative_label(target), []).append(variable)
-    outputs = _outputs_by_root(name, tfvars_from, tfvars | tfvars_deps)
+    deps, shapes = _encode_deps(name, tfvars_deps)
+    outputs = _outputs_by_root(name, tfvars_from, tfvars | tfvars_deps | tfvars_contents)
     declare_var_files_fmt(name, module, var_files, version, tags, kwargs)
     _tf_root_module(
         name = name,
@@ -115,7 +161,9 @@ def tf_root_module(
         backend = json.encode(backend) if backend else None,
         backend_config = json.encode(backend_config),
         backend_files = backend_files,
+        before_apply = before_apply,
         built_providers = built_providers,
+        env_files = _encode_env_files(kwargs.get("env")),
         in_place = json.encode(in_place),
         module = module,
         plan_checks = plan_checks,
@@ -124,7 +172,9 @@ def tf_root_module(
         state_selection = selection,
         tags = tags,
         tfvars = json.encode(tfvars),
-        tfvars_deps = {target: " ".join(variables) for target, variables in names.items()},
+        tfvars_contents = _encode_contents(name, tfvars_contents, tfvars | tfvars_deps),
+        tfvars_deps = deps,
+        tfvars_deps_shapes = shapes,
         tfvars_from = outputs.keys(),
         tfvars_from_outputs = [json.encode(variables) for variables in outputs.values()],
         var_files = var_files,
@@ -132,4 +182,11 @@ def tf_root_module(
         visibility = visibility,
         workspace = workspace,
         **kwargs
+    )
+    tf_state_reader(
+        name = name + ".state_reader",
+        root = name,
+        tags = depset(["manual"] + list(tags or [])).to_list(),
+        testonly = kwargs.get("testonly"),
+        visibility = ["//visibility:private"],
     )

@@ -21,12 +21,24 @@ def tool_launcher(ctx, tool, params, files = [], runfiles = None):
     helper = ctx.toolchains[HELPER_TOOLCHAIN].tfmirror
     if tool.problem:
         return launcher(ctx, helper, {"run": {"problem": tool.problem}}, [])
+    tool_params, links = link_tool(ctx, tool)
+    return launcher(ctx, helper, {"run": params | tool_params}, files + links, runfiles)
+
+def link_tool(ctx, tool):
+    """Links the files of a tool into a directory of the target.
+
+    Args:
+        ctx: the context of the rule.
+        tool: TfToolInfo, without a problem.
+
+    Returns:
+        The parameters of `tfmirror run` that name the tool, and a list of the links.
+    """
     links = {}
     for path, file in ({tool.file.basename: tool.file} | tool.files).items():
         links[path] = ctx.actions.declare_file("{}.bin/{}".format(ctx.label.name, path))
         ctx.actions.symlink(output = links[path], target_file = file, is_executable = file == tool.file)
-    params = params | {"program": runfile(links[tool.file.basename]), "tool": tool.name}
-    return launcher(ctx, helper, {"run": params}, files + links.values(), runfiles)
+    return {"program": runfile(links[tool.file.basename]), "tool": tool.name}, links.values()
 
 def _failing_executable(ctx, problem):
     """An executable that cannot be built. Targets that only depend on it can."""

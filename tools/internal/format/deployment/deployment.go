@@ -27,7 +27,7 @@ type Deployment struct {
 	Env       map[string]string // its TF_CLI_ARGS* have flags, which come last
 	VarFiles  []string
 	Variables map[string]cty.Value
-	Computed  []string // the variables of tfvars_deps and tfvars_from, which get their values when the root runs
+	Computed  []string // the variables of tfvars_contents, tfvars_deps and tfvars_from, which get their values when the root runs
 
 	// What locates the state, from lowest to highest precedence.
 

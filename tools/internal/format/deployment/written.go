@@ -58,7 +58,7 @@ func (w Written) describeValues(d *Deployment) {
 	d.VarFiles, areFilesKnown = w.files("var_files")
 	d.Variables, areVariablesKnown = membersOf(w.Attribute("tfvars"))
 	d.UnknownValues = !areFilesKnown || !areVariablesKnown
-	for _, attribute := range []string{"tfvars_deps", "tfvars_from"} {
+	for _, attribute := range []string{"tfvars_contents", "tfvars_deps", "tfvars_from"} {
 		computed, ok := membersOf(w.Attribute(attribute))
 		d.UnknownValues = d.UnknownValues || !ok
 		for name := range computed {

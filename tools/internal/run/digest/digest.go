@@ -6,8 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-
-	"rules_tf_mirror/tools/internal/format/provider"
 )
 
 // Of returns a hash of plain data.
@@ -17,14 +15,7 @@ func Of(values ...any) string {
 }
 
 // File returns the hash and the mode of a regular file. It is empty for anything else.
-func File(file string) string {
-	info, err := os.Stat(file)
-	if err != nil || !info.Mode().IsRegular() {
-		return ""
-	}
-	sum, _ := provider.FileSHA256(file)
-	return sum + info.Mode().String()
-}
+func File(file string) string { return new(Cache).File(file) }
 
 // Stat returns the size, modification time and mode of a file. It is empty if there is no such file.
 func Stat(file string) string {

@@ -32,7 +32,7 @@ type Command struct {
 	Out, From string // directories of plans
 	Jobs      int
 
-	JSON, Quiet, DetailedExitCode, AutoApprove bool
+	JSON, Quiet, DetailedExitCode, AutoApprove, AllowRebuilt bool
 }
 
 // Run executes the command.
@@ -86,7 +86,7 @@ func (c Command) Run(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if r.Launchers, err = c.Bazel.Build(ctx, slices.Concat(r.Targets(), outside.dependents)); err != nil {
+	if r.Launchers, err = c.Bazel.BuildRoots(ctx, selected.Labels, slices.Concat(r.Unselected(), outside.dependents)); err != nil {
 		return err
 	}
 	ctx = c.holdSignals(ctx)
@@ -99,6 +99,7 @@ func (c Command) Run(ctx context.Context) (err error) {
 func (c Command) newRollout(ctx context.Context, s *selection.Selection, states codeStates) *schedule.Rollout {
 	r := &schedule.Rollout{Deleted: s.Deleted, Upstream: s.Graph.Upstream(s.Labels), Jobs: c.Jobs, KeepJSON: c.Out != "", Log: c.Stderr}
 	r.Overrides = c.Overrides
+	r.AllowRebuilt = c.AllowRebuilt
 	r.Orphans = states.Orphans
 	r.SharedStates = states.shared
 	r.Base = states.base

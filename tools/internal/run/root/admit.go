@@ -23,9 +23,10 @@ var errForeignPlan = errors.New("the plan was not made in a staged tree")
 // applyOnlyFlags are the flags of apply and destroy that plan lacks.
 var applyOnlyFlags = []string{"auto-approve", "backup", "state-out", "suppress-forget-errors"}
 
-// runAdmitted is the only way to run apply or destroy, for a single root and for //tf:roots.
-func runAdmitted(ctx context.Context, s *session.Session, line tfcli.CommandLine) (result session.Result, err error) {
-	line, checks, err := admit(ctx, s, line)
+// runAdmitted is the only way to run apply or destroy, for a single root and for //tf:roots. isSpeculated says that a
+// speculative plan of this command has shown changes, and is approved.
+func runAdmitted(ctx context.Context, s *session.Session, line tfcli.CommandLine, isSpeculated bool) (result session.Result, err error) {
+	line, checks, err := admit(ctx, s, line, isSpeculated)
 	switch {
 	case err != nil:
 	case line.Plans():
@@ -38,20 +39,38 @@ func runAdmitted(ctx context.Context, s *session.Session, line tfcli.CommandLine
 }
 
 // admit has everything that must be checked or run before an apply, in order. It returns the command to run.
-func admit(ctx context.Context, s *session.Session, line tfcli.CommandLine) (_ tfcli.CommandLine, checks usercheck.Results, err error) {
+func admit(
+	ctx context.Context, s *session.Session, line tfcli.CommandLine, isSpeculated bool,
+) (_ tfcli.CommandLine, checks usercheck.Results, err error) {
+	t := s.Target
 	if err := checkPlanState(ctx, s); err != nil {
 		return line, nil, err
 	}
 	if line, err = bindPlan(s, line); err != nil {
 		return line, nil, err
 	}
-	build := buildOf(s.Target, line.File())
-	if len(s.Target.PlanChecks) > 0 { // otherwise terraform itself may plan and prompt
-		if line, checks, err = review(ctx, s, line); err != nil {
-			return line, checks, err
+	if err := checkPlanFileArtifacts(s, line.File()); err != nil {
+		return line, nil, err
+	}
+	build := buildOf(t, line.File())
+	mayRunBefore := len(t.BeforeApply) > 0 && mayDeploy(line)
+	reviewed := review{line: line, deploys: isSpeculated}
+	if len(t.PlanChecks) > 0 || mayRunBefore && !isSpeculated { // otherwise terraform itself may plan and prompt
+		if reviewed, err = reviewPlan(ctx, s, line); err != nil {
+			return line, reviewed.checks, err
 		}
 	}
-	return line, checks, checkBuild(s.Target, build) // last, since Bazel may rebuild during a check or a prompt
+	// These come last, since Bazel may rebuild during a check or a prompt.
+	if err := checkBuild(t, build); err != nil {
+		return line, reviewed.checks, err
+	}
+	if err := checkNotRebuilt(s); err != nil {
+		return line, reviewed.checks, err
+	}
+	if mayRunBefore && reviewed.deploys {
+		err = runBeforeApply(ctx, t)
+	}
+	return reviewed.line, reviewed.checks, err
 }
 
 // bindPlan sees to it that a plan file writes the root's state. The file embeds its backend, whose local paths are relative to the
@@ -70,52 +89,69 @@ func bindPlan(s *session.Session, line tfcli.CommandLine) (tfcli.CommandLine, er
 	return line, nil
 }
 
-// review returns a command that applies a private plan file, which has passed the checks and is approved.
-func review(ctx context.Context, s *session.Session, line tfcli.CommandLine) (tfcli.CommandLine, usercheck.Results, error) {
+// review is a plan that has passed the checks and is approved.
+type review struct {
+	line    tfcli.CommandLine // applies a private copy of the plan, unless the backend saves no plans
+	checks  usercheck.Results
+	deploys bool // it has changes that before_apply must precede
+}
+
+// reviewPlan reviews the plan file of a command, or the plan that it would make.
+func reviewPlan(ctx context.Context, s *session.Session, line tfcli.CommandLine) (review, error) {
 	ctx, stop := signal.NotifyContext(ctx, process.StopSignals()...)
 	defer stop()
 	file := filepath.Join(s.Target.Scratch, "checked.tfplan")
 	if line.Command == "apply" && len(line.Words) == 1 {
-		checks, err := reviewCopy(ctx, s, line.File(), file)
-		return tfcli.Command("apply", file).With(line.Flags...), checks, err
+		return reviewCopy(ctx, s, line, file)
 	}
-	checks, err := reviewNewPlan(ctx, s, line, file)
-	return tfcli.Command("apply", file).With(line.Without(tfcli.PlanningFlags...).Flags...), checks, err
+	return reviewNewPlan(ctx, s, line, file)
 }
 
 // reviewCopy checks a copy of a plan file, because another run may replace the original.
-func reviewCopy(ctx context.Context, s *session.Session, original, file string) (usercheck.Results, error) {
+func reviewCopy(ctx context.Context, s *session.Session, line tfcli.CommandLine, file string) (r review, err error) {
+	r.line = tfcli.Command("apply", file).With(line.Flags...)
 	if err := plancheck.CheckBackend(s); err != nil {
-		return nil, err
+		return r, err
 	}
-	if err := fsutil.CopyFile(original, file, 0o600); err != nil {
-		return nil, err
+	if err := fsutil.CopyFile(line.File(), file, 0o600); err != nil {
+		return r, err
 	}
-	checks, err := plancheck.Run(ctx, s, file)
-	if err != nil {
-		return nil, err
+	if r.checks, err = plancheck.Run(ctx, s, file); err != nil {
+		return r, err
 	}
-	return checks, plancheck.Blocked(checks)
+	if err := plancheck.Blocked(r.checks); err != nil || len(s.Target.BeforeApply) == 0 {
+		return r, err
+	}
+	r.deploys, err = deploys(ctx, s, file)
+	return r, err
 }
 
-// reviewNewPlan plans and asks for approval in the place of a command that would do so itself.
-func reviewNewPlan(ctx context.Context, s *session.Session, line tfcli.CommandLine, file string) (usercheck.Results, error) {
-	planLine := line.Without(applyOnlyFlags...).With(tfcli.Option("out", file))
+// reviewNewPlan plans and asks for approval in the place of a command that would do so itself. With a hosted backend, the command
+// then plans and asks again, because only that plan can be applied.
+func reviewNewPlan(ctx context.Context, s *session.Session, line tfcli.CommandLine, file string) (r review, err error) {
+	r.line = line
+	planLine := line.Without(applyOnlyFlags...)
 	planLine.Command = "plan"
 	if line.Command == "destroy" {
 		planLine = planLine.With(tfcli.Switch("destroy"))
 	}
+	if !s.Backend.Current().IsHosted() {
+		planLine = planLine.With(tfcli.Option("out", file))
+		r.line = tfcli.Command("apply", file).With(line.Without(tfcli.PlanningFlags...).Flags...)
+	}
 	made, err := makePlan(ctx, s, planLine, observe(s))
-	checks := made.Result.Checks
+	r.checks = made.Result.Checks
+	r.deploys = len(made.BeforeApply) > 0
 	switch {
 	case err != nil:
-		return nil, err
+		return r, err
 	case made.Outcome == savedplan.Failed:
-		return nil, fmt.Errorf("%s plan exited with code %d. Nothing was applied", s.Target.Tool, made.Result.Code)
-	case checks.Block():
-		return checks, plancheck.Blocked(checks)
+		return r, fmt.Errorf("%s plan exited with code %d. Nothing was applied", s.Target.Tool, made.Result.Code)
+	case r.checks.Block():
+		return r, plancheck.Blocked(r.checks)
 	case made.hasChanges() && !line.Enabled("auto-approve"):
-		return checks, plancheck.Approve(ctx, s.Target, line)
+		announceBeforeApply(s.Target, made.Record)
+		return r, plancheck.Approve(ctx, s.Target, line)
 	}
-	return checks, nil
+	return r, nil
 }

@@ -65,7 +65,7 @@ func apply(ctx context.Context, s *session.Session) (result session.Result, err 
 		}
 		release = slotOf(t).Claim()
 	}
-	result, err = runAdmitted(ctx, s, line)
+	result, err = runAdmitted(ctx, s, line, false)
 	if result.Code == 0 && err == nil {
 		return result, release()
 	}
@@ -129,10 +129,16 @@ func assess(ctx context.Context, s *session.Session, saved *savedplan.Saved) (si
 	now := observe(s)
 	now.Local = observeLocal(s, saved.Arguments)
 	now.Plan = digest.File(saved.File)
+	if s.Target.AllowsRebuilt {
+		if err := checkArtifacts(s.Target, saved.Artifacts, now.Artifacts); err != nil {
+			return situation, err
+		}
+		now.Artifacts = saved.Artifacts
+	}
 	if s.Plan.Staged {
 		now.Tree = saved.Tree
 	}
-	if now.Files, err = filesDigest(s, saved.Paths); err != nil {
+	if now.Files, err = filesDigest(s, saved.Record); err != nil {
 		return situation, err
 	}
 	if saved.KnownVersion() != "" {
@@ -151,6 +157,7 @@ func assess(ctx context.Context, s *session.Session, saved *savedplan.Saved) (si
 		situation.Planned.Outputs = now.Outputs
 	}
 	situation.Change = savedplan.Check(situation.Planned, now)
+	situation.Rebuilt = saved.Artifacts.Changed(now.Artifacts)
 	return situation, nil
 }
 
@@ -162,6 +169,9 @@ func whyNot(situation savedplan.Situation, made string) string {
 		return "The plan made at " + made + " was one of //tf:roots, or had -out or -state"
 	case situation.Change == savedplan.None:
 		return "The plan made at " + made + " had other flags"
+	case situation.Change == savedplan.OtherArtifact:
+		return fmt.Sprintf("The plan saved at %s cannot be applied without --%s, because Bazel has since built other bytes for %s",
+			made, allowRebuiltFlag, someOf(situation.Rebuilt))
 	}
 	return fmt.Sprintf("%s has changed since the plan was saved at %s", situation.Change, made)
 }

@@ -14,6 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/session"
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/run/root/workdir"
+	"rules_tf_mirror/tools/internal/run/savedplan"
 	"rules_tf_mirror/tools/internal/run/stage"
 )
 
@@ -38,8 +39,9 @@ func configurationDigest(s *session.Session, arguments []string) string {
 	return digest.Of(t.Show(s.Dir.Path()), contents, values, s.Config.Records, record.Type, record.Config.With(nil))
 }
 
-// filesDigest covers the files in the module directories, the declared files, and others that expressions name.
-func filesDigest(s *session.Session, paths map[string][]string) (string, error) {
+// filesDigest covers the files in the module directories, the declared files, and others that expressions name. It leaves out the
+// artifacts, if the plan's record has them.
+func filesDigest(s *session.Session, planned savedplan.Record) (string, error) {
 	t := s.Target
 	type search struct{ top, pattern string }
 	searches := map[search]bool{{top: s.Dir.Path()}: true}
@@ -49,20 +51,24 @@ func filesDigest(s *session.Session, paths map[string][]string) (string, error) 
 	for _, file := range slices.AppendSeq(slices.Clip(t.DepPaths), maps.Values(t.Contents.Files)) {
 		searches[search{top: file}] = true
 	}
-	for name, patterns := range paths {
+	for name, patterns := range planned.Paths {
 		for _, pattern := range patterns {
 			searches[search{filepath.Join(t.Checkout, name), pattern}] = true
 		}
+	}
+	var artifacts map[string]bool
+	if planned.Artifacts != nil {
+		artifacts = artifactPaths(t)
 	}
 	contents := map[string]string{}
 	for search := range searches {
 		err := workdir.WalkPath(search.top, search.pattern, func(name string) error {
 			file := filepath.Join(search.top, name)
-			if contents[t.Show(file)] != "" {
+			if contents[t.Show(file)] != "" || isAtOrBelow(file, artifacts) {
 				return nil
 			}
 			if isNamed := name == "."; isNamed || !workdir.IsResult(file) {
-				contents[t.Show(file)] = digest.File(file)
+				contents[t.Show(file)] = t.Sums.File(file)
 			}
 			return nil
 		})
@@ -71,6 +77,31 @@ func filesDigest(s *session.Session, paths map[string][]string) (string, error) 
 		}
 	}
 	return digest.Of(contents), nil
+}
+
+// artifactPaths returns where the artifacts are: in the runfiles, and in the staged tree.
+func artifactPaths(t *target.Root) map[string]bool {
+	paths := map[string]bool{}
+	for _, names := range t.Artifacts {
+		for _, name := range names {
+			file, _ := t.Launcher.Runfile(name) // MeasureArtifacts has found it
+			paths[file] = true
+			paths[t.Store.Staged(name)] = true
+		}
+	}
+	for _, e := range t.Executables {
+		paths[t.Store.Staged(e.Path)+".runfiles"] = true
+	}
+	return paths
+}
+
+func isAtOrBelow(file string, paths map[string]bool) bool {
+	for ; file != filepath.Dir(file); file = filepath.Dir(file) {
+		if paths[file] {
+			return true
+		}
+	}
+	return false
 }
 
 // treeHash returns savedplan.Record.Tree.

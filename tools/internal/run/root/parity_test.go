@@ -43,7 +43,7 @@ func TestPartlyAppliedPlan(t *testing.T) {
 // A plan that refers to a built file is applied in a checkout where nothing has run.
 func TestBuiltFileInFreshCheckout(t *testing.T) {
 	p := withTerraform(t)
-	p.Deps = map[string]string{"zip": p.runfile("_main/lambda/fn.zip", "code")}
+	p.Deps = map[string]any{"zip": p.runfile("_main/lambda/fn.zip", "code")}
 	p.Values = p.runfile("prod.tfvars.json", `{"zip": "../lambda/fn.zip"}`)
 	p.write("live/main.tf",
 		"variable zip {}\nresource terraform_data fn {\nprovisioner \"local-exec\" { command = \"grep code ${var.zip}\" }\n}")

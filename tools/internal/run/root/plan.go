@@ -24,7 +24,7 @@ func observe(s *session.Session) savedplan.Record {
 	t := s.Target
 	return savedplan.Record{
 		State: s.Backend.Address(), Env: digest.Of(t.Env), Built: t.BuiltIdentity(), Accounts: savedplan.AccountsOf(t.Environ),
-		Upstream: savedplan.Upstream{Outputs: s.UpstreamDigest},
+		Artifacts: s.Artifacts, Upstream: savedplan.Upstream{Outputs: s.UpstreamDigest},
 	}
 }
 
@@ -65,6 +65,9 @@ func plan(ctx context.Context, s *session.Session) (session.Result, error) {
 	if err != nil || made.Outcome == savedplan.Failed {
 		return made.Result, err
 	}
+	if err := noteArtifacts(s, s.Line.Value("out")); err != nil {
+		return made.Result, err
+	}
 	if !s.Line.Enabled("detailed-exitcode") {
 		made.Result.Code = 0
 	}
@@ -77,6 +80,7 @@ func plan(ctx context.Context, s *session.Session) (session.Result, error) {
 	if err := keep(s, made); err != nil { // also a blocked plan, for an apply that overrides the check
 		return made.Result, err
 	}
+	announceBeforeApply(s.Target, made.Record)
 	if made.Outcome == savedplan.Changes && made.Result.Checks.String() == "" { // otherwise apply needs an override
 		s.Target.Say("\nTo apply this plan: bazel run %s -- apply", s.Target.Label)
 	}
@@ -123,7 +127,7 @@ func keep(s *session.Session, made newPlan) (err error) {
 	case savedplan.Speculative:
 		saved.Replay = s.Line.Only(tfcli.PlanningFlags...)
 	}
-	if saved.Files, err = filesDigest(s, made.Paths); err != nil {
+	if saved.Files, err = filesDigest(s, made.Record); err != nil {
 		return err
 	}
 	return slot.Save(saved)

@@ -53,6 +53,7 @@ func makePlan(ctx context.Context, s *session.Session, line tfcli.CommandLine, r
 	}
 	if p.hasChanges() {
 		markExtent(s.Target, p.Extent())
+		p.BeforeApply = beforeApplyOf(s.Target, line)
 	}
 	if err := noteBuild(s.Target, p.File, p.Record); err != nil {
 		return p, err

@@ -34,6 +34,9 @@ func Run(ctx context.Context, in target.Invocation, args []string) (exitCode int
 	if in.Overrides, line, err = plancheck.TakeOverrides(in.Params, line); err != nil {
 		return 0, err
 	}
+	if in.AllowsRebuilt, line, err = takeAllowRebuilt(line); err != nil {
+		return 0, err
+	}
 	if needsNoModule(line) {
 		return runWithoutModule(in, environ, line, args)
 	}
@@ -64,6 +67,11 @@ func runCommand(ctx context.Context, t *target.Root, line tfcli.CommandLine) (ex
 		}
 	}
 	request := session.Request{Line: line, Plan: planToApply(t, line)}
+	if line.PlansOrApplies() {
+		if request.Artifacts, err = t.MeasureArtifacts(); err != nil {
+			return 0, err
+		}
+	}
 	received, err := receive(ctx, t, request)
 	if err != nil {
 		return 0, err
@@ -79,6 +87,9 @@ func runCommand(ctx context.Context, t *target.Root, line tfcli.CommandLine) (ex
 	if err := received.Bind(s); err != nil {
 		return 0, err
 	}
+	if err := checkTexts(s); err != nil {
+		return 0, err
+	}
 	if line.PlansOrApplies() {
 		announce(s, received)
 	}
@@ -89,7 +100,7 @@ func runCommand(ctx context.Context, t *target.Root, line tfcli.CommandLine) (ex
 	case line.Command == "apply":
 		result, err = apply(ctx, s)
 	case line.Command == "destroy":
-		result, err = runAdmitted(ctx, s, line)
+		result, err = runAdmitted(ctx, s, line, false)
 	case line.WritesState():
 		result, err = runWriter(ctx, s, line)
 	case line.ManagesWorkspaces():

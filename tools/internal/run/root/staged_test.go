@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/run/root/workdir"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -37,7 +38,7 @@ func TestStagedTree(t *testing.T) {
 
 func TestPathsLeavingTheTree(t *testing.T) {
 	p := withTerraform(t)
-	p.Deps = map[string]string{"zip": p.runfile("_main/lambda/fn.zip", "")}
+	p.Deps = map[string]any{"zip": p.runfile("_main/lambda/fn.zip", "")}
 	p.write("teams/a.yaml", "")
 	p.write("teams/b.txt", "")
 	p.write("default/a", "")
@@ -92,7 +93,7 @@ func TestStateWithStagedPaths(t *testing.T) {
 func TestExecutableInPlace(t *testing.T) {
 	p := withTerraform(t)
 	tool := p.runfile("_main/tools/seed", "#!/bin/sh\ncat $0.runfiles/_main/rows $RUNFILES_DIR/_main/rows > seeded")
-	p.Deps, p.Executables, p.InPlace = map[string]string{"tool": tool}, []string{tool}, new(true)
+	p.Deps, p.Executables, p.InPlace = map[string]any{"tool": tool}, []target.Executable{{Path: tool, IsShared: true}}, new(true)
 	p.runfile("_main/rows", "3")
 	p.write("live/main.tf", "variable tool {}\nresource terraform_data seed {\nprovisioner \"local-exec\" { command = var.tool }\n}")
 	if p.ok("apply", "-auto-approve"); fsutil.Load("live/seeded") != "33" {

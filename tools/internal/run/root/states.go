@@ -47,6 +47,7 @@ func howToReadAfter(t *target.Root, line tfcli.CommandLine) upstream.After {
 
 func announce(s *session.Session, received upstream.Received) {
 	t := s.Target
+	warnOfBazelOutputs(s)
 	received.Announce(t)
 	files := s.Line.Only("state")
 	switch {

@@ -100,7 +100,12 @@ func stepLine(t *target.Root, request step.Request) (line tfcli.CommandLine, err
 func runStep(ctx context.Context, in target.Invocation, environ process.Env, request step.Request) (response step.Response, err error) {
 	response.NotStarted = request.Action.Applies()
 	in.Overrides = request.Overrides
+	in.AllowsRebuilt = request.AllowRebuilt
+	in.OnlyReadsState = request.Action == step.Locate || request.Action == step.Outputs
 	in.Shared = request.Shared
+	if in.OnlyReadsState {
+		in.Executables = nil
+	}
 	t, err := target.Open(in, environ)
 	if err != nil {
 		return response, err
@@ -127,7 +132,11 @@ func runStep(ctx context.Context, in target.Invocation, environ process.Env, req
 	if received.Missing != nil && !request.Destroy { // a root that is already destroyed needs no input
 		return response, received.Missing
 	}
-	s, err := session.Open(ctx, t, session.Request{Line: line, Plan: planToApply(t, line), Grace: stepGrace})
+	artifacts, err := t.MeasureArtifacts()
+	if err != nil {
+		return response, err
+	}
+	s, err := session.Open(ctx, t, session.Request{Line: line, Plan: planToApply(t, line), Artifacts: artifacts, Grace: stepGrace})
 	if err != nil {
 		return response, err
 	}
@@ -136,6 +145,9 @@ func runStep(ctx context.Context, in target.Invocation, environ process.Env, req
 		return step.Response{Unsaved: t.Show(file)}, err
 	}
 	if err := received.Bind(s); err != nil {
+		return response, err
+	}
+	if err := checkTexts(s); err != nil {
 		return response, err
 	}
 	if err := written.Lock(ctx, s); err != nil {
@@ -152,12 +164,21 @@ func runStep(ctx context.Context, in target.Invocation, environ process.Env, req
 	return applyStep(ctx, s, request, now)
 }
 
+// refusal is an error that has kept an apply from starting.
+type refusal interface {
+	error
+	reason() string // for the summary
+}
+
 func failedStep(s *session.Session, result session.Result, err error) (response step.Response, _ error) {
 	if result.Unsaved != "" {
 		response.Unsaved = s.Target.Show(result.Unsaved)
 	}
 	response.Checks = result.Checks
-	response.NotStarted = result.Checks.Block()
+	if refusal, ok := errors.AsType[refusal](err); ok {
+		response.Refusal = refusal.reason()
+	}
+	response.NotStarted = result.Checks.Block() || response.Refusal != ""
 	response.Printed = errors.Is(err, unsaved.ErrPrinted)
 	return response, cmp.Or(err, fmt.Errorf("%s %s exited with code %d", s.Target.Tool, s.Line.Command, result.Code))
 }

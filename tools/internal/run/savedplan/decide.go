@@ -4,8 +4,9 @@ import "slices"
 
 // Situation is what an `apply` without a plan file finds.
 type Situation struct {
-	Planned Record // the last plan of the root
-	Change  Change // the result of Check
+	Planned Record   // the last plan of the root
+	Change  Change   // the result of Check
+	Rebuilt []string // the labels of the artifacts that have changed
 
 	// Of the apply.
 

@@ -33,6 +33,8 @@ type Record struct {
 	Env          string            `json:",omitempty"` // the env attribute
 	Built        string            `json:",omitempty"` // the providers that Bazel builds
 	Accounts     Accounts          `json:",omitempty"`
+	Artifacts    Artifacts         `json:",omitzero"`
+	BeforeApply  []string          `json:",omitempty"` // the labels that run before it is applied
 
 	Local
 	Upstream
@@ -84,6 +86,7 @@ const (
 	OwnWrite      Change = "The state, which a command of this target has written,"
 	EnvAttribute  Change = "The env attribute"
 	Rebuilt       Change = "A tf_provider"
+	OtherArtifact Change = "A file that Bazel builds"
 	EarlierRoot   Change = "An upstream root"
 	SharedFile    Change = "A shared file"
 	Configuration Change = "The configuration"
@@ -105,6 +108,8 @@ func Check(planned, now Record) Change {
 		return EnvAttribute
 	case differsIfRecorded(planned.Built, now.Built):
 		return Rebuilt
+	case len(planned.Artifacts.Changed(now.Artifacts)) > 0:
+		return OtherArtifact
 	case planned.Outdated, planned.Outputs != now.Outputs:
 		return EarlierRoot
 	case anyDiffers(planned.Earlier, now.Earlier), anyDiffers(planned.Watched, now.Watched):

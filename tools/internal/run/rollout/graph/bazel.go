@@ -82,7 +82,7 @@ func withFile(text string, use func(file string) error) error {
 }
 
 const queriedAttributes = "abandoned_states,after,args,backend,backend_config,backend_files,data,env,module,providers,remote_modules," +
-	"srcs,tags,tfvars,tfvars_deps,tfvars_from,tfvars_from_outputs,var_files,workspace"
+	"srcs,tags,tfvars,tfvars_contents,tfvars_deps,tfvars_from,tfvars_from_outputs,var_files,workspace"
 
 // query returns the rules that an expression matches. A broken package is an error, since it may have roots.
 func (b *Bazel) query(ctx context.Context, expression string) (rules []*Rule, err error) {

@@ -58,7 +58,7 @@ func (g *Graph) Describe(root *Rule, tool provider.Tool) deployment.Deployment {
 	for _, entry := range root.Attribute("env").Dict {
 		d.Env[entry.Key] = entry.Value
 	}
-	for _, entry := range root.Attribute("tfvars_deps").ByLabel {
+	for _, entry := range slices.Concat(root.Attribute("tfvars_deps").ByLabel, root.Attribute("tfvars_contents").ByLabel) {
 		d.Computed = append(d.Computed, strings.Fields(entry.Value)...)
 	}
 	for _, outputs := range root.Attribute("tfvars_from_outputs").List {

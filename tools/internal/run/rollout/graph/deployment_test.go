@@ -28,6 +28,8 @@ data "terraform_remote_state" "it" {
 		{`tfvars = {"path": "x"}`, `{"name": "tfvars", "stringValue": "{\"path\": \"x\"}"}`, true},
 		{`tfvars_deps = {"path": ":x"}`, `{"name": "tfvars_deps",
 			"labelKeyedStringDictValue": [{"key": "//app:x", "value": "path"}]}`, false},
+		{`tfvars_contents = {"path": ":x"}`, `{"name": "tfvars_contents",
+			"labelKeyedStringDictValue": [{"key": "//app:x", "value": "path"}]}`, false},
 		{`tfvars_from = {"path": "//net:tf#out"}`, `{"name": "tfvars_from", "stringListValue": ["//net:tf"]},
 			{"name": "tfvars_from_outputs", "stringListValue": ["{\"path\": \"out\"}"]}`, false},
 	} {

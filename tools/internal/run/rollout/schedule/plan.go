@@ -84,6 +84,7 @@ func (root *Root) discardPlan() {
 	root.Counts = nil
 	root.Changes = nil
 	root.Checks = nil
+	root.BeforeApply = nil
 }
 
 // markProvisional notes which plans the pending output changes may invalidate.
@@ -124,6 +125,7 @@ func (r *Rollout) summarize(root *Root) (err error) {
 	record := root.plan.Record
 	root.State = cmp.Or(record.State, root.State)
 	root.Partial = record.Flags.IsPartial()
+	root.BeforeApply = record.BeforeApply
 	switch {
 	case !root.plan.Changes:
 		root.Status = summary.Unchanged

@@ -42,19 +42,20 @@ const (
 
 // Rollout is a run over many roots.
 type Rollout struct {
-	Roots      []*Root  // each after those that it depends on
-	Deleted    []string // labels of roots that no longer exist
-	Upstream   graph.Upstream
-	Launchers  map[string]string // of Targets, by label
-	ArchiveDir string            // a temporary directory, which Apply and Save need
-	Shared     string            // a temporary directory for all steps
-	Destroys   bool              // plan with -destroy, and apply in reverse order
-	Overrides  []string          // names of plan checks
-	Jobs       int
-	KeepJSON   bool   // for Save
-	Revision   string // for Save
-	Quiet      bool   // log only failures
-	Log        io.Writer
+	Roots        []*Root  // each after those that it depends on
+	Deleted      []string // labels of roots that no longer exist
+	Upstream     graph.Upstream
+	Launchers    map[string]string // of Targets, by label
+	ArchiveDir   string            // a temporary directory, which Apply and Save need
+	Shared       string            // a temporary directory for all steps
+	Destroys     bool              // plan with -destroy, and apply in reverse order
+	Overrides    []string          // names of plan checks
+	AllowRebuilt bool              // apply plans although Bazel has built other bytes since
+	Jobs         int
+	KeepJSON     bool   // for Save
+	Revision     string // for Save
+	Quiet        bool   // log only failures
+	Log          io.Writer
 
 	Orphans      []deployment.Orphan
 	SharedStates []deployment.Shared // according to the code of all roots, selected or not
@@ -77,6 +78,11 @@ func (r *Rollout) Targets() (labels []string) {
 	}
 	slices.Sort(labels)
 	return slices.Compact(labels)
+}
+
+// Unselected returns those of Targets whose state is only read.
+func (r *Rollout) Unselected() []string {
+	return slices.DeleteFunc(r.Targets(), func(label string) bool { return r.selected(label) != nil })
 }
 
 // ErrIncomplete says that Apply has left some roots. The summary has the details.
@@ -133,6 +139,7 @@ func (r *Rollout) call(ctx context.Context, root *Root, request step.Request) (r
 	}
 	request.Destroy = r.Destroys
 	request.Overrides = r.overridesOf(root)
+	request.AllowRebuilt = r.AllowRebuilt
 	request.Shared = r.Shared
 	response, log, err := step.Call(ctx, launcher, nil, request)
 	if response.Checks != nil {
@@ -146,6 +153,8 @@ func (r *Rollout) call(ctx context.Context, root *Root, request step.Request) (r
 	case response.NotStarted && ctx.Err() != nil:
 		root.set(summary.Skipped, interruptedEarly)
 		log = ""
+	case response.Refusal != "":
+		root.set(summary.Failed, response.Refusal+"; nothing was applied")
 	case response.NotStarted:
 		root.set(summary.Failed, "nothing was applied")
 	case err != nil && tfcli.Log(log).RefusesStalePlan():

@@ -42,11 +42,12 @@ func (a Action) Applies() bool { return a == Apply || a == PlanAndApply }
 
 // Request is one step for a root.
 type Request struct {
-	Action     Action
-	AsUpstream bool               // Locate: the address from which Outputs reads
-	Destroy    bool               // Plan and PlanAndApply
-	Overrides  []string           // the plan checks whose failure does not block
-	Known      map[string]Reading // of upstream roots, by label; the launcher reads those that are missing
+	Action       Action
+	AsUpstream   bool               // Locate: the address from which Outputs reads
+	Destroy      bool               // Plan and PlanAndApply
+	Overrides    []string           // the plan checks whose failure does not block
+	AllowRebuilt bool               // Apply and PlanAndApply: the artifacts may differ from those in Record
+	Known        map[string]Reading // of upstream roots, by label; the launcher reads those that are missing
 
 	Shared string // a private directory for all steps of the run
 
@@ -60,7 +61,7 @@ type Request struct {
 
 	// As planning returned them.
 
-	Record   savedplan.Record  // Check and Apply
+	Record   savedplan.Record  // Check, Apply and PlanAndApply
 	Plan     []byte            // Apply
 	Archives map[string]string // Apply
 }
@@ -84,6 +85,7 @@ type Response struct {
 	Unsaved    string           // the file with a state that the backend did not store, relative to the workspace
 	Printed    bool             // such a state is only in the log
 	NotStarted bool             // an apply has failed or was interrupted before terraform started
+	Refusal    string           // why, if the summary should tell
 
 	Checks  usercheck.Results // Plan and Apply; a plan that they block is still returned
 	Reading *Reading          // Plan returns it too if that needs no command

@@ -78,8 +78,15 @@ func (r Result) statusText() string {
 }
 
 func (r Result) noteText() string {
-	notes := []string{r.Checks.String(), r.Note, r.extentText()}
+	notes := []string{r.Checks.String(), r.Note, r.extentText(), r.beforeApplyText()}
 	return strings.Join(slices.DeleteFunc(notes, func(text string) bool { return text == "" }), "; ")
+}
+
+func (r Result) beforeApplyText() string {
+	if len(r.BeforeApply) == 0 {
+		return ""
+	}
+	return "before_apply: " + strings.Join(r.BeforeApply, ", ")
 }
 
 func (r Result) extentText() string {

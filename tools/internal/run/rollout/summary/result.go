@@ -38,6 +38,8 @@ type Result struct {
 	Counts  *tfcli.Counts     `json:"counts,omitempty"` // nil if they are unknown
 	Changes []tfcli.Change    `json:"changes,omitempty"`
 
+	BeforeApply []string `json:"before_apply,omitempty"` // the labels that run before its plan is applied
+
 	tfcli.Extent
 	Former *deployment.Relocation `json:"former,omitempty"` // set if its state had another address
 }

@@ -42,8 +42,11 @@ func (r *Runner) Command(ctx context.Context, line tfcli.CommandLine, unused ...
 	if absent := slices.Concat(r.Providers.Absent(line.Command), unused); len(absent) > 0 {
 		env = env.With(tfcli.ReattachVariable, tfcli.WithPlaceholders(env.Get(tfcli.ReattachVariable), absent))
 	}
-	if len(r.Target.Executables)+len(r.Target.BuiltData) > 0 {
-		env = append(env, r.Target.Launcher.RunfilesEnv()...)
+	switch t := r.Target; {
+	case len(t.BuiltData) > 0, len(t.Executables) > 0 && t.SharesRunfiles():
+		env = append(env, t.Launcher.RunfilesEnv()...)
+	case len(t.Executables) > 0: // each must look beside itself, and libraries prefer these variables
+		env = env.Without("RUNFILES_", "JAVA_RUNFILES=")
 	}
 	cmd.Env = env
 	return cmd

@@ -30,11 +30,8 @@ type Variables struct {
 // Inputs returns the values of a run for static evaluation, in the order of their precedence.
 func Inputs(t *target.Root, dir workdir.Dir, line tfcli.CommandLine) config.Inputs {
 	in := config.Inputs{Environ: t.Environ}
-	for _, file := range t.VarPaths {
+	for _, file := range variableFiles(t, dir) {
 		in.Arguments = append(in.Arguments, config.Argument{File: file})
-	}
-	for name, value := range dir.DepValues() {
-		in.Arguments = append(in.Arguments, config.Argument{Assignment: name + "=" + value.AsString()})
 	}
 	for _, f := range line.Flags {
 		switch f.Name {
@@ -47,13 +44,26 @@ func Inputs(t *target.Root, dir workdir.Dir, line tfcli.CommandLine) config.Inpu
 	return in
 }
 
+func depsFile(t *target.Root) string { return filepath.Join(t.Scratch, "deps.tfvars") }
+
+// variableFiles returns the target's variable files. The last one wins.
+func variableFiles(t *target.Root, dir workdir.Dir) []string {
+	if len(dir.DepValues()) == 0 {
+		return t.VarPaths
+	}
+	return append(slices.Clip(t.VarPaths), depsFile(t))
+}
+
+// WriteDeps writes the values of tfvars_deps, unless the target's own variable file has the right ones. It precedes Inputs.
+func WriteDeps(t *target.Root, dir workdir.Dir) error {
+	_, err := writeValues(depsFile(t), dir.DepValues())
+	return err
+}
+
 // WriteVariables writes the variable files of a run.
 func WriteVariables(t *target.Root, dir workdir.Dir, lease *workdir.Lease, c *config.Configuration, backendType string) (Variables, error) {
 	var v Variables
-	deps, err := writeValues(filepath.Join(t.Scratch, "deps.tfvars"), dir.DepValues())
-	if err != nil {
-		return v, err
-	}
+	var err error
 	if v.Static, err = writeValues(filepath.Join(t.Scratch, "static.tfvars"), c.Static); err != nil {
 		return v, err
 	}
@@ -66,7 +76,7 @@ func WriteVariables(t *target.Root, dir workdir.Dir, lease *workdir.Lease, c *co
 			autoLoaded[name] = fsutil.Load(file)
 		}
 	} else {
-		v.Planning = slices.Concat(t.VarPaths, deps)
+		v.Planning = variableFiles(t, dir)
 	}
 	return v, dir.Generate(lease, ".auto.tfvars", autoLoaded)
 }

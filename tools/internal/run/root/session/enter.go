@@ -75,6 +75,9 @@ func (s *Session) populate(ctx context.Context) (err error) {
 	if err := s.Dir.Update(s.Lease); err != nil {
 		return err
 	}
+	if err := runner.WriteDeps(t, s.Dir); err != nil {
+		return err
+	}
 	if s.Line.Plans() {
 		if err := runner.CheckVariables(t, s.Dir, s.Line); err != nil {
 			return err

@@ -16,6 +16,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/run/root/unsaved"
 	"rules_tf_mirror/tools/internal/run/root/workdir"
+	"rules_tf_mirror/tools/internal/run/savedplan"
 	"rules_tf_mirror/tools/internal/run/usercheck"
 )
 
@@ -23,6 +24,8 @@ import (
 type Request struct {
 	Line tfcli.CommandLine
 	Plan Plan // that the command may apply
+	// Artifacts are measured before any of them is staged, so that a concurrent build cannot go unnoticed.
+	Artifacts savedplan.Artifacts
 	// Grace is how long preparatory commands may go on after an interrupt.
 	Grace time.Duration
 }

@@ -39,10 +39,18 @@ type Params struct {
 	Workspace     string         `json:"workspace"`
 
 	VarFiles    []string          `json:"var_files"`
-	Values      string            `json:"values"`       // a file with tfvars and the staged paths of Deps; empty if there are none
-	Deps        map[string]string `json:"deps"`         // tfvars_deps, by variable
-	Executables []string          `json:"executables"`  // those of Deps that have runfiles
-	DepRunfiles []string          `json:"dep_runfiles"` // their runfiles
+	Values      string            `json:"values"`      // a file with tfvars and the staged paths of Deps; empty if there are none
+	Deps        map[string]any    `json:"deps"`        // tfvars_deps, by variable: a path, or a list or map of paths
+	Executables []Executable      `json:"executables"` // those of Deps that have runfiles
+	Texts       map[string]string `json:"texts"`       // tfvars_contents, by variable
+
+	BeforeApply []Executable        `json:"before_apply"`
+	Artifacts   map[string][]string `json:"artifacts"` // by label, the files that must be the same for a plan and its apply
+	Deployed    []string            `json:"deployed"`  // those of Files and Deps that reading the state does not need
+	Relocated   map[string]string   `json:"relocated"` // where the runfiles have those of Generated that are not at their own path
+
+	// OnlyReadsState says that the run does without Deployed and Texts, which Bazel may not have built.
+	OnlyReadsState bool `json:"-"`
 
 	PlanChecks []usercheck.Check     `json:"plan_checks"`
 	Built      []stage.BuiltProvider `json:"built"`
@@ -50,8 +58,9 @@ type Params struct {
 
 	FastPlans bool `json:"fast_plans"`
 
-	Env      map[string]string `json:"env"`
-	Upstream []Upstream        `json:"upstream"`
+	Env      map[string]string   `json:"env"`
+	EnvFiles map[string][]string `json:"env_files"` // by the text in Env that stands for them, such as $(rootpath //app:config)
+	Upstream []Upstream          `json:"upstream"`
 }
 
 // Upstream is a root in after or tfvars_from.
@@ -79,13 +88,22 @@ func (p *Params) packageName() string {
 	return path.Clean(pkg)
 }
 
-// AddEnv returns the caller's environment with the variables of the env attribute.
-func (p *Params) AddEnv(environ process.Env) (process.Env, error) {
-	for name, value := range p.Env {
-		if name == "" || strings.Contains(name, "=") {
-			return nil, fmt.Errorf("env of %s: invalid variable name %q", p.Label, name)
+// AddEnv returns the caller's environment with the variables of the env attribute. terraform does not run in the runfiles, so
+// the paths of files are absolute.
+func (in *Invocation) AddEnv(environ process.Env) (process.Env, error) {
+	var expansions []string
+	for call, names := range in.EnvFiles {
+		files, err := in.locate(names)
+		if err != nil {
+			return nil, err
 		}
-		environ = environ.With(name, value)
+		expansions = append(expansions, call, strings.Join(files, " "))
+	}
+	for name, value := range in.Env {
+		if name == "" || strings.Contains(name, "=") {
+			return nil, fmt.Errorf("env of %s: invalid variable name %q", in.Label, name)
+		}
+		environ = environ.With(name, strings.NewReplacer(expansions...).Replace(value))
 	}
 	return environ, nil
 }

@@ -29,7 +29,8 @@ type Invocation struct {
 	Scratch  string      // a private directory that is removed afterwards
 	Shared   string      // one that all roots of a run of //tf:roots have; empty otherwise
 
-	Overrides []string // the plan checks whose failure does not block this run
+	Overrides     []string // the plan checks whose failure does not block this run
+	AllowsRebuilt bool     // an apply may use other artifacts than its plan
 }
 
 // RunDir returns a private directory that lasts as long as the user's command.
@@ -68,9 +69,11 @@ type Root struct {
 
 	Contents     stage.Module   // with tfvars_deps among its files
 	VarPaths     []string       // variable files; the last one wins
-	DepPaths     []string       // of DepRunfiles
+	DepPaths     []string       // the runfiles of Executables
 	Replacement  *tfcli.Backend // the backend attribute; nil if there is none
 	BackendPaths []string       // of BackendFiles
+
+	Sums digest.Cache
 
 	// IsUpstream says that the run only reads the state for another root, whose shell variables it has.
 	IsUpstream bool
@@ -87,11 +90,19 @@ func Open(in Invocation, environ process.Env) (t *Root, err error) {
 	}
 	t.Package = filepath.Join(t.Checkout, t.packageName())
 	t.Source = cmp.Or(t.SourcePath(t.Module), t.Package)
+	t.Store = NewStore(t.Checkout, t.Label)
 	if t.Contents, err = t.locateContents(); err != nil {
 		return nil, err
 	}
 	if t.VarPaths, err = t.locate(append(slices.Clip(t.VarFiles), t.Values)); err != nil {
 		return nil, err
+	}
+	if len(t.Texts) > 0 {
+		file, err := t.writeTexts()
+		if err != nil {
+			return nil, err
+		}
+		t.VarPaths = append(t.VarPaths, file)
 	}
 	if slices.ContainsFunc(t.Upstream, func(u Upstream) bool { return len(u.Variables) > 0 }) {
 		// Every command gets the file, even if it stays empty: whether a root is staged depends on its variable files.
@@ -100,8 +111,12 @@ func Open(in Invocation, environ process.Env) (t *Root, err error) {
 			return nil, err
 		}
 	}
-	if t.DepPaths, err = t.locate(t.DepRunfiles); err != nil {
-		return nil, err
+	for _, e := range t.Executables {
+		files, err := t.locate(slices.Collect(maps.Values(e.Runfiles)))
+		if err != nil {
+			return nil, err
+		}
+		t.DepPaths = append(t.DepPaths, files...)
 	}
 	if t.Replacement, err = t.parseBackend(); err != nil {
 		return nil, err
@@ -109,7 +124,6 @@ func Open(in Invocation, environ process.Env) (t *Root, err error) {
 	if t.BackendPaths, err = t.locate(t.BackendFiles); err != nil {
 		return nil, err
 	}
-	t.Store = NewStore(t.Checkout, t.Label)
 	if err := t.Store.Create(); err != nil {
 		return nil, fmt.Errorf("%s needs a writable checkout, for %s and for what `%s init` writes in the module: %w",
 			t.Label, StoreName, t.Tool, err)
@@ -118,12 +132,12 @@ func Open(in Invocation, environ process.Env) (t *Root, err error) {
 }
 
 // locate finds runfiles, and skips empty names.
-func (t *Root) locate(names []string) (files []string, err error) {
+func (in *Invocation) locate(names []string) (files []string, err error) {
 	for _, name := range names {
 		if name == "" {
 			continue
 		}
-		file, err := t.Launcher.Runfile(name)
+		file, err := in.Launcher.Runfile(name)
 		if err != nil {
 			return nil, err
 		}
@@ -154,8 +168,10 @@ func (t *Root) locateContents() (m stage.Module, err error) {
 	for _, name := range t.Files {
 		m.Files[name] = t.SourcePath(name)
 	}
-	for _, name := range slices.AppendSeq(slices.Clip(t.Generated), maps.Values(t.Deps)) {
-		if m.Files[name], err = t.Launcher.Runfile(name); err != nil {
+	for _, name := range slices.Concat(t.Generated, t.DepFiles()) {
+		if t.IsLeftOut(name) {
+			m.Files[name] = t.Store.Staged(name) // where an earlier run may have left it
+		} else if m.Files[name], err = t.Launcher.Runfile(cmp.Or(t.Relocated[name], name)); err != nil {
 			return m, err
 		}
 	}

@@ -26,6 +26,8 @@ const StoreName = ".bazel-tf"
 //
 //	plans/         the saved plan of each workspace, and its record
 //	built/         a mirror of links for each build of a tf_provider
+//	artifacts/     for each encrypted plan file, the digests of what Bazel had built
+//	runfiles/      the trees of the executables in tfvars_deps that cannot use the target's own
 //	src/           the staged tree, and the files of tfvars_deps
 //	files, copied  the names of the files that were put there, and digests of their sources
 //

@@ -2,7 +2,6 @@ package workdir
 
 import (
 	"fmt"
-	"maps"
 	"path/filepath"
 	"slices"
 
@@ -26,7 +25,7 @@ func (inPlace) CheckPaths([]config.Path) error { return nil }
 
 // Update copies only tfvars_deps, so that their paths are the same on every machine.
 func (d inPlace) Update(lease *Lease) error {
-	return tree{d.t, lease}.update(map[string]string{}, slices.Collect(maps.Values(d.t.Deps)))
+	return tree{d.t, lease}.update(map[string]string{}, d.t.DepFiles())
 }
 
 // Generate refuses any file: the plain tool and other targets would load it too.
@@ -38,11 +37,7 @@ func (d inPlace) Generate(_ *Lease, kind string, files map[string]string) error 
 }
 
 func (d inPlace) DepValues() map[string]cty.Value {
-	values := map[string]cty.Value{}
-	for name, file := range d.t.Deps {
-		values[name] = cty.StringVal(fsutil.Relative(d.Path(), d.t.Store.Staged(file)))
-	}
-	return values
+	return d.t.DepValues(func(name string) string { return fsutil.Relative(d.Path(), d.t.Store.Staged(name)) })
 }
 
 func (d inPlace) ReadLock() (*lockfile.DependencyLock, error) {

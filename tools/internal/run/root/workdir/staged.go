@@ -31,7 +31,18 @@ func (d staged) Announce()    { d.t.Say("Staged in %s because %s.", d.t.Show(d.P
 func (staged) DepValues() map[string]cty.Value                 { return nil }
 func (staged) CheckoutPaths([]config.Path) map[string][]string { return nil }
 func (d staged) ReadLock() (*lockfile.DependencyLock, error)   { return d.t.Contents.DeclaredLock() }
-func (d staged) CheckCalls(calls []config.Call) error          { return checkCalls(d.t, calls) }
+
+// CheckCalls also gives init an empty module in place of one in a generated directory that the run leaves out.
+func (d staged) CheckCalls(calls []config.Call) error {
+	for _, call := range calls {
+		if name := path.Join(d.t.Repository(), call.Dir); d.t.IsLeftOut(name) {
+			if err := makeDirectory(d.t.Store.Staged(name)); err != nil {
+				return err
+			}
+		}
+	}
+	return checkCalls(d.t, calls)
+}
 
 // Update copies the declared files, and the others in the module directories.
 func (d staged) Update(lease *Lease) error {

@@ -41,7 +41,7 @@ type tree struct {
 // update makes the tree have some files, whose sources are given by name, and the declared files and directories.
 func (t tree) update(files map[string]string, declared []string) error {
 	isDeclared := map[string]bool{}
-	for _, top := range declared {
+	for _, top := range slices.DeleteFunc(declared, t.IsLeftOut) {
 		err := fsutil.Walk(t.Contents.Files[top], func(name string, info fs.FileInfo) error {
 			if !info.IsDir() {
 				files[path.Join(top, name)] = filepath.Join(t.Contents.Files[top], name)
@@ -54,6 +54,7 @@ func (t tree) update(files map[string]string, declared []string) error {
 		}
 	}
 	maps.DeleteFunc(files, func(name, _ string) bool { return IsBazelFile(path.Base(name)) || t.isManaged(name) })
+	maps.DeleteFunc(files, func(name, _ string) bool { return t.IsLeftOut(name) })
 	if len(files) == 0 {
 		return nil
 	}
@@ -73,7 +74,12 @@ func (t tree) isManaged(name string) bool {
 }
 
 func (t tree) removeOthers(files map[string]string, listed map[string]bool) error {
+	names := slices.Collect(maps.Keys(files))
 	for name := range listed {
+		if t.IsLeftOut(name) { // the next plan need not copy it again
+			names = append(names, name)
+			continue
+		}
 		if files[name] != "" || t.isManaged(name) {
 			continue
 		}
@@ -84,19 +90,31 @@ func (t tree) removeOthers(files map[string]string, listed map[string]bool) erro
 			return err
 		}
 	}
-	return fsutil.Save(t.Store.Path("files"), strings.Join(slices.Sorted(maps.Keys(files)), "\n")+"\n")
+	slices.Sort(names)
+	return fsutil.Save(t.Store.Path("files"), strings.Join(names, "\n")+"\n")
 }
 
 func (t tree) copyFiles(files map[string]string, listed, isDeclared map[string]bool) error {
 	var before map[string]string
 	fsutil.LoadJSON(t.Store.Path("copied"), &before)
 	now := map[string]string{}
+	for name, note := range before {
+		if t.IsLeftOut(name) {
+			now[name] = note
+		}
+	}
 	for name, from := range files {
-		now[name] = digest.File(from)
+		now[name] = t.Sums.File(from)
 		// Up to commit 827ffa8 the note had the size and the time. They are trusted once, for a file that terraform may have written.
 		hasOldNote := before[name] == digest.Stat(from) && !isDeclared[name]
 		changed := now[name] != before[name] && !hasOldNote
-		if err := t.copyFile(from, t.Store.Staged(name), changed, listed[name]); err != nil {
+		var err error
+		if changed && t.IsDeployed(name) { // the old copy is neither terraform's, nor worth hashing
+			err = t.replace(from, t.Store.Staged(name))
+		} else {
+			err = t.copyFile(from, t.Store.Staged(name), changed, listed[name])
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -116,9 +134,17 @@ func (t tree) copyFile(from, to string, changed, listed bool) error {
 		if mayBeWritten && !config.IsConfiguration(info.Name(), t.Tool) {
 			return nil
 		}
-		if digest.File(to) == digest.File(from) {
+		if digest.File(to) == t.Sums.File(from) {
 			return nil
 		}
+	}
+	return t.replace(from, to)
+}
+
+func (t tree) replace(from, to string) error {
+	info, err := os.Stat(from)
+	if err != nil {
+		return err
 	}
 	if err := t.lease.Exclusive(); err != nil {
 		return err
@@ -129,17 +155,36 @@ func (t tree) copyFile(from, to string, changed, listed bool) error {
 	return fsutil.CopyFile(from, to, info.Mode())
 }
 
-// linkRunfiles gives each executable of tfvars_deps its runfiles, which are among those of this target.
+// dontFollow is the file that keeps //... from descending into the links beside it.
+const dontFollow = "DONT_FOLLOW_SYMLINKS_WHEN_TRAVERSING_THIS_DIRECTORY_VIA_A_RECURSIVE_TARGET_PATTERN"
+
+// makeRunfiles creates the tree of one executable, whole or not at all, unless it exists.
+func (t tree) makeRunfiles(e target.Executable, dir string) error {
+	if fsutil.Exists(dir) {
+		return nil
+	}
+	if err := t.LinkRunfiles(e, dir+".new"); err != nil {
+		return err
+	}
+	return os.Rename(dir+".new", dir)
+}
+
+// linkRunfiles gives each executable of tfvars_deps its runfiles. These are the target's own, unless one of them needs a path that
+// another file has there.
 func (t tree) linkRunfiles() error {
-	for _, name := range t.Executables {
-		link := t.Store.Staged(name) + ".runfiles"
+	for _, e := range t.Executables {
+		link := t.Store.Staged(e.Path) + ".runfiles"
 		runfiles := t.Launcher.RunfilesDir()
+		if !e.IsShared {
+			runfiles = filepath.Join(t.Store.Path("runfiles"), digest.Of(runfiles, e))
+			if err := t.makeRunfiles(e, runfiles); err != nil {
+				return err
+			}
+		}
 		if old, _ := os.Readlink(link); old == runfiles || runfiles == "" {
 			continue
 		}
-		// Without this file //... would descend into the runfiles.
-		marker := filepath.Join(filepath.Dir(link), "DONT_FOLLOW_SYMLINKS_WHEN_TRAVERSING_THIS_DIRECTORY_VIA_A_RECURSIVE_TARGET_PATTERN")
-		if err := fsutil.Save(marker, ""); err != nil {
+		if err := fsutil.Save(filepath.Join(filepath.Dir(link), dontFollow), ""); err != nil {
 			return err
 		}
 		if err := os.RemoveAll(link); err != nil {

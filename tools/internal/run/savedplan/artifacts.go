@@ -1,0 +1,77 @@
+package savedplan
+
+import (
+	"archive/zip"
+	"bytes"
+	"encoding/json"
+	"io/fs"
+	"maps"
+	"os"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// Artifacts has a digest of each input that Bazel builds and an apply can read, by label. It is nil in the records of earlier
+// releases, and empty for a root that has no such input.
+type Artifacts map[string]string
+
+// Changed returns the labels whose bytes are not the planned ones, sorted. It includes those that were added or removed.
+func (planned Artifacts) Changed(now Artifacts) (labels []string) {
+	if planned == nil {
+		return nil
+	}
+	both := maps.Clone(planned)
+	maps.Copy(both, now)
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(both)), func(label string) bool { return planned[label] == now[label] })
+}
+
+// artifactsEntry is the member of a plan file that has its Artifacts. A plan file is a zip archive, in which terraform and tofu
+// ignore the members that they do not know.
+const artifactsEntry = "rules_tf_mirror/artifacts.json"
+
+// Embed adds the digests to a plan file that is not encrypted, so that they reach any machine that applies it.
+func (planned Artifacts) Embed(plan string) error {
+	content, err := os.ReadFile(plan)
+	if err != nil {
+		return err
+	}
+	original, err := zip.NewReader(bytes.NewReader(content), int64(len(content)))
+	if err != nil {
+		return err
+	}
+	var extended bytes.Buffer
+	archive := zip.NewWriter(&extended)
+	for _, member := range original.File {
+		if err := archive.Copy(member); err != nil {
+			return err
+		}
+	}
+	entry, err := archive.Create(artifactsEntry)
+	if err != nil {
+		return err
+	}
+	if err := json.NewEncoder(entry).Encode(planned); err != nil {
+		return err
+	}
+	if err := archive.Close(); err != nil {
+		return err
+	}
+	info, err := os.Stat(plan)
+	if err != nil {
+		return err
+	}
+	return fsutil.Write(fsutil.RealPath(plan), extended.Bytes(), info.Mode())
+}
+
+// EmbeddedArtifacts returns what Embed has added to a plan file, or nil.
+func EmbeddedArtifacts(plan string) (planned Artifacts) {
+	archive, err := zip.OpenReader(plan)
+	if err != nil {
+		return nil
+	}
+	defer archive.Close()
+	text, _ := fs.ReadFile(archive, artifactsEntry)
+	_ = json.Unmarshal(text, &planned) // the plain tool's plans have none
+	return planned
+}
