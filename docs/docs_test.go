@@ -113,7 +113,7 @@ func TestLinks(t *testing.T) {
 // A block that begins with the name of a file of the example has paragraphs of that file.
 func TestExcerpts(t *testing.T) {
 	t.Parallel()
-	excerpt := regexp.MustCompile("(?ms)^```\\w+\n# (e2e/example/\\S+)\n(.*?)\n```$")
+	excerpt := regexp.MustCompile("(?ms)^```\\w+\n# (e2e/\\S+)\n(.*?)\n```$")
 	found := 0
 	for _, page := range manual() {
 		for _, match := range excerpt.FindAllStringSubmatch(read(t, page), -1) {
@@ -143,7 +143,7 @@ func TestCommandsHaveNoComments(t *testing.T) {
 
 // manual returns the paths of all pages.
 func manual() (pages []string) {
-	for _, pattern := range []string{"*.md", "../*.md", "../e2e/example/*.md"} {
+	for _, pattern := range []string{"*.md", "../*.md", "../e2e/example/*.md", "../e2e/artifacts/*.md"} {
 		found, _ := filepath.Glob(pattern) // the patterns are valid
 		pages = append(pages, found...)
 	}

@@ -37,7 +37,7 @@ func newExample(t *testing.T) monorepo {
 	m.must(os.Mkdir(m.top+"/disk", 0o755), os.Symlink("disk", m.top+"/output"))
 	settings := strings.Replace(m.read(".bazelrc"), m.top+"/cache", m.top+"/.cache/bazel-downloads", 1)
 	_, binaries, _ := strings.Cut(m.read("MODULE.bazel"), "tf.local(")
-	for _, name := range m.exampleFiles() {
+	for _, name := range m.filesOf(exampleDir) {
 		m.write(name, m.readSource(exampleDir, name))
 	}
 	source, err := filepath.Abs("../..")
@@ -53,10 +53,10 @@ func newExample(t *testing.T) monorepo {
 	return m
 }
 
-// exampleFiles leaves out what a run in the example's own directory has written.
-func (m monorepo) exampleFiles() (names []string) {
+// filesOf lists an example, without what a run in its own directory has written.
+func (m monorepo) filesOf(dir string) (names []string) {
 	leftover := regexp.MustCompile(`^\.?bazel-|^plans$|^\.terraform|\.tfstate|^MODULE\.bazel\.lock$`)
-	m.must(fs.WalkDir(os.DirFS(exampleDir), ".", func(name string, entry fs.DirEntry, err error) error {
+	m.must(fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err

@@ -1,0 +1,177 @@
+//go:build unix
+
+package roots
+
+import (
+	"archive/tar"
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	ociregistry "github.com/google/go-containerregistry/pkg/registry"
+)
+
+const artifactsDir = "../../e2e/artifacts"
+
+// The example deploys a package and an image from a second clone, and only those that were planned.
+func TestArtifactsExample(t *testing.T) {
+	server := httptest.NewServer(ociregistry.New(ociregistry.Logger(log.New(io.Discard, "", 0))))
+	defer server.Close()
+	address := server.Listener.Addr().String()
+	m := newArtifactsExample(t, address)
+	commands := regexp.MustCompile(`(?m)^    bazel .*`).FindAllString(m.read("README.md"), -1)
+	m.equal(len(commands), 3)
+	plan, apply, list := commands[0], commands[1], commands[2]
+
+	m.commit()
+	m.sh(0, "bazel run //:sync; git diff --exit-code -- '*BUILD.bazel' providers.json")
+	m.commit()
+	table, _ := m.sh(0, plan)
+	m.shows("docs/artifacts.md", strings.TrimPrefix(table, "\n"))
+	m.equal(repositories(m, address), 0)
+	program := m.read("app/hello.sh")
+	m.write("app/hello.sh", program+"echo again\n")
+	selected, _ := m.sh(0, list+" --json")
+	m.equal(m.decode(selected).listed(), []string{"service"})
+
+	moveToClone(&m)
+	m.write("app/hello.sh", program+"echo again\n")
+	result, _ := m.sh(1, apply+" --json //stacks/service:all")
+	refused := m.decode(result)
+	m.equal(refused.statuses(), "service=failed")
+	m.equal(strings.Contains(refused.Roots[0].Note, "//app:image "), true)
+	m.equal(repositories(m, address), 0)
+	m.equal(m.read("stacks/service/terraform.tfstate"), "")
+
+	m.write("app/hello.sh", program)
+	result, applied := m.sh(0, apply+" --json")
+	m.equal(m.decode(result).statuses(), "dns=applied service=applied")
+	m.equal(strings.Contains(applied, `(local-exec): echo "Hello, world"`), true)
+	image, _ := m.sh(0, "terraform -chdir=stacks/service output -raw image")
+	m.equal(pullProgram(m, image), program)
+
+	m.run("two builds", testTwoBuilds)
+}
+
+// newArtifactsExample returns a copy of the example with local binaries, and the address of the test's registry.
+func newArtifactsExample(t *testing.T, address string) monorepo {
+	m := newMonorepo(t, []string{"--host_jvm_args=-XX:TieredStopAtLevel=1", "--host_jvm_args=-XX:+UseSerialGC"})
+	settings := m.read(".bazelrc")
+	_, binaries, _ := strings.Cut(m.read("MODULE.bazel"), "tf.local(")
+	for _, name := range m.filesOf(artifactsDir) {
+		m.write(name, strings.ReplaceAll(m.readSource(artifactsDir, name), "localhost:5001", address))
+	}
+	source, err := filepath.Abs("../..")
+	m.must(err, os.Chmod(m.Path("tools/image.sh"), 0o755))
+	m.replace("MODULE.bazel", `"../.."`, `"`+source+`"`)
+	m.write("MODULE.bazel", m.read("MODULE.bazel")+"tf.local("+binaries+`tf.download(platforms = ["`+platform+"\"])\n")
+	m.write(".bazelrc", settings)
+	return m
+}
+
+// moveToClone continues in another clone with another output base, which gets only the plans.
+func moveToClone(m *monorepo) {
+	m.sh(0, "bazel shutdown; git clone -q . ../clone; cp -R plans ../clone; cp helper/tfmirror ../clone/helper")
+	m.Dir = m.top + "/clone"
+	m.replace(".bazelrc", m.top+"/output", m.top+"/output-of-clone")
+}
+
+// fromRegistry returns the response to a request of the distribution API.
+func fromRegistry(m monorepo, address, path string) []byte {
+	response, err := http.Get("http://" + address + "/v2/" + path)
+	m.must(err)
+	defer response.Body.Close()
+	m.equal(response.StatusCode, http.StatusOK)
+	body, err := io.ReadAll(response.Body)
+	m.must(err)
+	return body
+}
+
+func repositories(m monorepo, address string) int {
+	var catalog struct{ Repositories []string }
+	m.must(json.Unmarshal(fromRegistry(m, address, "_catalog"), &catalog))
+	return len(catalog.Repositories)
+}
+
+// pullProgram returns the first file of an image. The registry has verified the digests of its blobs.
+func pullProgram(m monorepo, reference string) string {
+	address, digest, _ := strings.Cut(reference, "/hello@")
+	text := fromRegistry(m, address, "hello/manifests/"+digest)
+	m.equal(fmt.Sprintf("sha256:%x", sha256.Sum256(text)), digest)
+	var manifest struct{ Layers []struct{ Digest string } }
+	m.must(json.Unmarshal(text, &manifest))
+	archive := tar.NewReader(bytes.NewReader(fromRegistry(m, address, "hello/blobs/"+manifest.Layers[0].Digest)))
+	_, err := archive.Next()
+	m.must(err)
+	program, err := io.ReadAll(archive)
+	m.must(err)
+	return string(program)
+}
+
+// twoBuilds has rules that build a target for another CPU, and that append a file of their runfiles to $LOG.
+const twoBuilds = `_cpu = transition(
+    implementation = lambda _, attr: {"//command_line_option:define": ["cpu=" + attr.cpu]},
+    inputs = [], outputs = ["//command_line_option:define"],
+)
+for_cpu = rule(lambda ctx: DefaultInfo(files = depset(ctx.files.src)), attrs = {"src": attr.label(cfg = _cpu), "cpu": attr.string()})
+
+def _site(ctx):
+    out = ctx.actions.declare_directory(ctx.label.name)
+    ctx.actions.run_shell(outputs = [out], command = "echo %s > %s/cpu" % (ctx.var["cpu"], out.path))
+    return DefaultInfo(files = depset([out]))
+
+site = rule(_site)
+
+def _report(ctx):
+    out = ctx.actions.declare_file(ctx.label.name + ".sh")
+    file = "${RUNFILES_DIR:-$0.runfiles}/_main/" + ctx.files.data[0].short_path
+    ctx.actions.write(out, '#!/bin/sh\necho $WORD $(cat %s/cpu) "$@" >> $LOG\n' % file, True)
+    return [DefaultInfo(executable = out, runfiles = ctx.runfiles(ctx.files.data)), RunEnvironmentInfo({"WORD": "push"})]
+
+report = rule(_report, executable = True, attrs = {"data": attr.label_list()})
+`
+
+// Builds of one target for two CPUs stay apart in every attribute, and reading a root's state builds nothing that it deploys.
+func testTwoBuilds(m monorepo) {
+	m = m.withEnv("LOG=" + m.top + "/log")
+	m.write("cpus/rules.bzl", twoBuilds)
+	m.write("cpus/BUILD.bazel", `load(":rules.bzl", "for_cpu", "report", "site")`+"\n"+public+`
+site(name = "site")
+genrule(name = "zip", outs = ["fn.zip"], cmd = "echo $(cpu) > $@")
+genrule(name = "broken", outs = ["broken.tfvars"], cmd = "exit 1")
+genrule(name = "broken_data", outs = ["broken.bin"], cmd = "exit 1")
+[(
+    for_cpu(name = cpu, cpu = cpu, src = ":zip"),
+    for_cpu(name = cpu + "_site", cpu = cpu, src = ":site"),
+    report(name = cpu + "_push", data = [cpu + "_site"], args = ["'to %s'" % cpu, "$(location :%s_site)" % cpu]),
+) for cpu in ["amd", "arm"]]
+`)
+	m.root("first", `output "id" { value = 1 }`, `data = ["//cpus:broken_data"]`, `var_files = ["//cpus:broken"],
+		tfvars_deps = {"a": "//cpus:broken"}, tfvars_contents = {"b": "//cpus:broken"}, before_apply = ["//cpus:broken_data"]`)
+	m.root("second", `variable "list" {}
+variable "map" {}
+variable "text" {}
+resource "terraform_data" "it" {
+  provisioner "local-exec" {
+    command = "${var.map.amd}; ${var.map.arm}; echo $(cat ${join(" ", var.list)} $FILE) ${var.text} ${var.list[1]} >> $LOG"
+  }
+}`, "", `after = ["//first:tf"], before_apply = ["//cpus:amd_push", "//cpus:arm_push"], env = {"FILE": "$(rootpath //cpus:amd)"},
+		tfvars_deps = {"list": ["//cpus:amd", "//cpus:arm"], "map": {"amd": "//cpus:amd_push", "arm": "//cpus:arm_push"}},
+		tfvars_contents = {"text": "//cpus:amd"}`)
+	m.sh(0, "bazel run //:roots -- apply --auto-approve //second:tf")
+	m.equal(strings.Split(m.read("../log"), "\n"), []string{
+		"push amd to amd cpus/site", "push arm to arm cpus/site", "amd", "arm", "amd arm amd amd ../../_main/cpus/fn.zip", "",
+	})
+	_, log := m.sh(0, "bazel run //second:tf -- plan -detailed-exitcode")
+	m.equal(strings.Contains(log, "State of //first:tf"), true)
+}
