@@ -65,6 +65,7 @@ func (f Former) token() string {
 type Orphan struct {
 	Former
 	Successor string `json:"successor,omitempty"` // the root that continues it, with another address
+	Uncertain bool   `json:"uncertain,omitempty"` // as in Relocation
 }
 
 // String returns a warning.
@@ -72,6 +73,10 @@ func (o Orphan) String() string {
 	text := fmt.Sprintf("no root has the state %s any more, which %s had", o.State, o.Label)
 	if o.Successor == "" {
 		return text + ". Its resources remain"
+	}
+	if o.Uncertain {
+		return fmt.Sprintf("%s. Its resources remain. If %s is that root under a new name, give it the former address, or migrate the "+
+			"state (see docs/moving.md). If it is unrelated, add to it: %s", text, o.Successor, o.Declaration())
 	}
 	return fmt.Sprintf("%s. %s has another address now, and would create the resources again. Give it the former one, or migrate the "+
 		"state (see docs/moving.md). To start anew, add to it: %s", text, o.Successor, o.Declaration())
@@ -82,6 +87,8 @@ type Relocation struct {
 	Former
 	Holder    string `json:"holder,omitempty"`     // a root that has the former address now
 	TakenFrom string `json:"taken_from,omitempty"` // another root that had the present address
+	Rival     string `json:"rival,omitempty"`      // another new root that may just as well continue the former one
+	Uncertain bool   `json:"uncertain,omitempty"`  // nothing relates the two roots, except that one came when the other went
 }
 
 // Difference is what has happened to the states of a workspace.
@@ -102,24 +109,33 @@ func (c Comparison) Difference() Difference {
 	holdersNow, holdersBefore := c.Now.holders(), c.Before.holders()
 	isLeft := func(old string) bool { return len(holdersNow(c.Before.Addresses[old])) == 0 && !c.isAbandoned(old) }
 	predecessors := c.predecessors(isLeft)
+	guesses := c.guesses(predecessors, isLeft)
+	maps.Copy(predecessors, guesses)
 	d := Difference{Relocations: map[string]Relocation{}}
-	successors, accounted := map[string]string{}, map[string]bool{}
+	successors, accounted := map[string][]string{}, map[string]bool{}
 	for _, label := range slices.Sorted(maps.Keys(predecessors)) {
 		old := predecessors[label]
 		before, now := c.Before.Addresses[old], c.Now.Addresses[label]
-		stays := func(other string) bool { return other != label && c.Before.Addresses[other].Same(before) }
+		stays := func(other string) bool { return other != label && other != old && c.Before.Addresses[other].Same(before) }
 		wasCopy := slices.ContainsFunc(holdersNow(before), stays) // it has shared the address with a root that keeps it
 		if !before.Differs(now) || wasCopy || c.hasMovedAlong(old, label) || c.isAbandoned(old) {
 			accounted[old] = true
 			continue
 		}
 		others := slices.DeleteFunc(holdersBefore(now), func(other string) bool { return other == old })
-		d.Relocations[label] = Relocation{Former: Former{old, before}, Holder: first(holdersNow(before)), TakenFrom: first(others)}
-		successors[old] = label
+		d.Relocations[label] = Relocation{
+			Former: Former{old, before}, Holder: first(holdersNow(before)), TakenFrom: first(others), Uncertain: guesses[label] != "",
+		}
+		successors[old] = append(successors[old], label)
+	}
+	for label, r := range d.Relocations {
+		r.Rival = first(slices.DeleteFunc(slices.Clone(successors[r.Label]), func(other string) bool { return other == label }))
+		d.Relocations[label] = r
 	}
 	for _, old := range c.Before.labels() {
 		if state := c.Before.Addresses[old]; state.IsKnown() && isLeft(old) && !accounted[old] {
-			d.Orphans = append(d.Orphans, Orphan{Former: Former{old, state}, Successor: successors[old]})
+			successor := first(successors[old])
+			d.Orphans = append(d.Orphans, Orphan{Former: Former{old, state}, Successor: successor, Uncertain: guesses[successor] != ""})
 		}
 	}
 	return d
@@ -163,10 +179,55 @@ func (c Comparison) predecessors(isLeft func(old string) bool) map[string]string
 		}
 		related := slices.DeleteFunc(slices.Clone(gone), func(old string) bool { return !c.areRelated(old, label) })
 		if len(related) > 0 {
-			pairs[label] = slices.MaxFunc(related, func(a, b string) int { return likeness(a, label) - likeness(b, label) })
+			pairs[label] = mostAlike(related, label)
 		}
 	}
 	return pairs
+}
+
+// guesses pairs the new roots that remain with the states that remain. No file tells a directory that was renamed and rewritten from
+// one that was deleted while another was added, so the user has to.
+func (c Comparison) guesses(predecessors map[string]string, isLeft func(old string) bool) map[string]string {
+	isContinued := map[string]bool{}
+	for _, old := range predecessors {
+		isContinued[old] = true
+	}
+	gone := slices.DeleteFunc(c.Before.labels(), func(old string) bool {
+		return isContinued[old] || !c.Before.Addresses[old].IsKnown() || !isLeft(old)
+	})
+	pairs, holdersBefore := map[string]string{}, c.Before.holders()
+	for _, label := range c.Now.labels() {
+		now := c.Now.Addresses[label]
+		if predecessors[label] != "" || len(holdersBefore(now)) > 0 {
+			continue
+		}
+		candidates := slices.DeleteFunc(slices.Clone(gone), func(old string) bool {
+			return !c.Before.Addresses[old].Differs(now) || !c.mayHaveResources(old, label)
+		})
+		if len(candidates) > 0 {
+			pairs[label] = mostAlike(candidates, label)
+		}
+	}
+	return pairs
+}
+
+// mayHaveResources looks for a former root's local state where it was, and where it would be had it moved to the package of a label.
+func (c Comparison) mayHaveResources(old, label string) bool {
+	state := c.Before.Addresses[old]
+	if state.Backend != tfcli.Local {
+		return true
+	}
+	file := c.file(state)
+	moved := filepath.Join(c.Checkout, Package(label), fsutil.Relative(filepath.Join(c.Checkout, Package(old)), file))
+	return !tfcli.ReadState(file).IsEmpty() || !tfcli.ReadState(moved).IsEmpty()
+}
+
+func (c Comparison) file(local stateaddr.Address) string {
+	return fsutil.Absolute(c.Checkout, filepath.FromSlash(local.Location))
+}
+
+func mostAlike(former []string, label string) string {
+	return slices.MaxFunc(former, func(a, b string) int { return likeness(a, label) - likeness(b, label) })
 }
 
 // likeness ranks an equal name above any similar one.
@@ -191,8 +252,7 @@ func (c Comparison) hasMovedAlong(old, label string) bool {
 	if before.Backend != tfcli.Local || now.Backend != tfcli.Local {
 		return false
 	}
-	file := func(a stateaddr.Address) string { return fsutil.Absolute(c.Checkout, filepath.FromSlash(a.Location)) }
-	pathBefore := fsutil.Relative(filepath.Join(c.Checkout, Package(old)), file(before))
-	pathNow := fsutil.Relative(filepath.Join(c.Checkout, Package(label)), file(now))
-	return pathBefore == pathNow && !fsutil.Exists(file(before))
+	pathBefore := fsutil.Relative(filepath.Join(c.Checkout, Package(old)), c.file(before))
+	pathNow := fsutil.Relative(filepath.Join(c.Checkout, Package(label)), c.file(now))
+	return pathBefore == pathNow && !fsutil.Exists(c.file(before))
 }

@@ -41,7 +41,10 @@ func TestDifference(t *testing.T) {
 		"abandoned earlier":     {"//a:p=2", "//a:p=3 abandoned=1", nil, "2", "//a:p<//a:p"},
 		"unknown now":           {"//a:p=1", "//a:p=", nil, "", ""},
 		"unknown before":        {"//a:p=", "//a:p=1", nil, "", ""},
-		"deleted and unrelated": {"//a:p=1", "//b:p=2", nil, "1", ""},
+		"deleted and unrelated": {"//a:p=1", "//b:p=2", nil, "1", "//b:p<//a:p"},
+		"declared unrelated":    {"//a:p=1", "//b:p=2 abandoned=1", nil, "", ""},
+		"deleted":               {"//a:p=1 //b:p=2", "//b:p=2", nil, "1", ""},
+		"edited and unrelated":  {"//a:p=1", "//a:p=2 //b:p=3", nil, "1", "//a:p<//a:p"},
 		"moved":                 {"//a:p=1", "//b:p=1", moved, "", ""},
 		"moved and edited":      {"//a:p=1", "//b:p=2 //b:new=3", moved, "1", "//b:p<//a:p"},
 		"moved and rewritten":   {"//x/a:p=1", "//y/a:p=2", nil, "1", "//y/a:p<//x/a:p"},
@@ -75,5 +78,17 @@ func TestRootMovedToAnotherPackage(t *testing.T) {
 	now.Modules = map[string]string{"//live:a": "a"}
 	if got := (Comparison{Before: before, Now: now}).Difference().Relocations["//live:a"].Label; got != "//a:p" {
 		t.Errorf("it continues %q", got)
+	}
+}
+
+func TestSeveralSuccessors(t *testing.T) {
+	d := Comparison{Before: snapshot("//a:p=1 //b:p=2"), Now: snapshot("//a:q=3 //a:r=4 //c:p=5")}.Difference()
+	var got []string
+	for _, label := range slices.Sorted(maps.Keys(d.Relocations)) {
+		r := d.Relocations[label]
+		got = append(got, fmt.Sprintf("%s<%s %s %t", label, r.Label, r.Rival, r.Uncertain))
+	}
+	if want := []string{"//a:q<//a:p //a:r false", "//a:r<//a:p //a:q false", "//c:p<//b:p  true"}; !slices.Equal(got, want) {
+		t.Errorf("got %q", got)
 	}
 }

@@ -79,21 +79,29 @@ func locatePostgres(s source) (server, location string) {
 	return host + ":" + cmp.Or(c["port"], "5432"), join(database, schema+"."+table, s.Workspace)
 }
 
-// Hosted services put many databases of one name behind one proxy, which routes by a suffix of the user name, as in
-// postgres.PROJECT or admin@SERVER, or by an option. The rest of a user name is a credential: plan and apply often differ in it.
+// Hosted services put many databases of one name behind one proxy, which routes by a part of the user name or by an option. The rest
+// of a user name is a credential: plan and apply often differ in it. On an ordinary server that is all of it, as in ci.plan.
 var (
-	tenantOfUser    = regexp.MustCompile(`[.@|]([^.@|]+)$`)
 	tenantOfOptions = regexp.MustCompile(`\b(?:cluster|endpoint|project|reference)=(\S+)`)
+
+	proxyHost         = regexp.MustCompile(`(?i)\.(?:pooler\.supabase\.com|psdb\.cloud)$`)
+	tenantBehindProxy = regexp.MustCompile(`\.([^.|]+)(?:\|.*)?$`)
+
+	// These show a proxy on any host: postgres.PROJECT, USER.PROJECT with the shape of Supabase's IDs, and USER@SERVER.
+	tenantOfUser = regexp.MustCompile(`^postgres\.([^.@]+)$|\.([a-z]{20})$|@([^.@]+)$`)
 )
 
 func postgresTenant(s source) string {
 	c := s.connection()
 	match := tenantOfOptions.FindStringSubmatch(c["options"])
+	if match == nil && proxyHost.MatchString(c["host"]) {
+		match = tenantBehindProxy.FindStringSubmatch(c["user"])
+	}
 	if match == nil {
 		match = tenantOfUser.FindStringSubmatch(c["user"])
 	}
 	if match == nil {
 		return ""
 	}
-	return shortDigest(postgres, match[1])
+	return shortDigest(postgres, cmp.Or(match[1:]...))
 }

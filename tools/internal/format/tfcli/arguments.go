@@ -17,8 +17,9 @@ var (
 	inputFlags  = []string{"config", "exclude-file", "plugin-dir", "policies", "state", "target-file", "var-file"}
 	outputFlags = []string{"backup", "backup-out", "generate-config-out", "json-into", "junit-xml", "out", "state-out"}
 	valueFlags  = slices.Concat(inputFlags, outputFlags, []string{
-		"backend-config", "cloud-run", "deprecation", "exclude", "filter", "from-module", "id", "invoke", "lock-timeout", "lockfile",
-		"module-depth", "override-check", "parallelism", "platform", "replace", "target", "test-directory", "type", "var",
+		"backend-config", "cloud-run", "deprecation", "exclude", "filter", "from", "from-config", "from-module", "id", "invoke",
+		"lock-timeout", "lockfile", "module-depth", "override-check", "parallelism", "platform", "replace", "target", "test-directory",
+		"type", "var",
 	})
 )
 

@@ -34,7 +34,7 @@ func (c Command) readStates(ctx context.Context, selected *selection.Selection) 
 	}
 	evaluator := selected.Evaluator(options.Tool)
 	evaluated := evaluator.EvaluateAll(whole.Deployments(options.Tool))
-	s.shared = deployment.FindShared(evaluated)
+	s.shared = evaluator.FindShared(evaluated)
 	if selected.Change == nil {
 		return s, nil
 	}

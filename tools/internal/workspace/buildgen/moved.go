@@ -33,14 +33,14 @@ type displacement struct {
 
 // keepMoved lets generated roots keep their state when {dir}, {path} or {env} changes. Variables stay too, since they tend to name
 // resources. A copy gets the directive's values.
-func keepMoved(roots []*root, p past, e evaluator, findings *Findings) {
+func keepMoved(roots []*root, directives []*environments, p past, e evaluator, findings *Findings) {
 	var displaced []displacement
 	settled := slices.Clone(roots)
 	for _, r := range roots {
 		if r.environment == nil || r.rule != nil && r.rule.ShouldKeep() {
 			continue
 		}
-		if d := p.displacementOf(r, e.tree); len(d.settings) > 0 {
+		if d := p.displacementOf(r, directives, e.tree); len(d.settings) > 0 {
 			displaced = append(displaced, d)
 			settled = slices.DeleteFunc(settled, func(other *root) bool { return other == r && !d.isMoved })
 		}
@@ -69,7 +69,7 @@ func keepMoved(roots []*root, p past, e evaluator, findings *Findings) {
 }
 
 // displacementOf compares a root's values with the directive's. A new rule has those of the root that it continues.
-func (p past) displacementOf(r *root, t *tree) displacement {
+func (p past) displacementOf(r *root, directives []*environments, t *tree) displacement {
 	former, isRenamed := p.predecessor(r, t)
 	d := displacement{root: r, isMoved: former != nil && former.Label != r.label()}
 	source := r.rule
@@ -86,6 +86,10 @@ func (p past) displacementOf(r *root, t *tree) displacement {
 		fits := s.FitsOtherDirectory
 		if isRenamed {
 			fits = s.FitsOtherEnvironment
+		}
+		if isAsFound := isCommitted || former == nil && p.revision != nil; isAsFound {
+			fitsOwn := fits
+			fits = func(value string) bool { return fitsOwn(value) || t.fitsOtherDirective(r, s, value, directives) }
 		}
 		facts := settingFacts{
 			label: r.label(), isNewRule: r.rule == nil, keptFor: old.movedRoot(), isKept: old.isKept,
@@ -107,6 +111,25 @@ func (p past) displacementOf(r *root, t *tree) displacement {
 	return d
 }
 
+// fitsOtherDirective reports whether a directive that does not apply to a root would give a value to its environment in another
+// directory. If it gave the value to this directory, the root has stayed, and the directives have changed.
+func (t *tree) fitsOtherDirective(r *root, s environment.Setting, value string, all []*environments) bool {
+	fits := func(other environment.Setting) bool {
+		return other.Attribute == s.Attribute && other.Key == s.Key && !slices.Contains(other.Values, value) && other.FitsOtherDirectory(value)
+	}
+	describes := func(env environment.Environment) bool {
+		return env.Name == r.environment.Name && slices.ContainsFunc(env.Settings(), fits)
+	}
+	for _, e := range all {
+		for _, directive := range e.directives {
+			if e != settingsOf(r.module.config).environments && slices.ContainsFunc(directive.Expand(r.module.path, t.list), describes) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // settingFacts decide whether a written setting is from another place of its root.
 type settingFacts struct {
 	label     string
@@ -116,7 +139,7 @@ type settingFacts struct {
 
 	wouldChange       bool // the directive drops a value
 	cameAlong         bool // the root has moved since the last commit, which has this setting
-	fitsElsewhere     bool // the directive would give it to another directory; that also shows a move which is committed already
+	fitsElsewhere     bool // a directive would give it to another directory; that also shows a move which is committed already
 	isDirectiveEdited bool // since the last commit, which has this setting
 }
 
@@ -133,22 +156,24 @@ func (f settingFacts) isDisplaced() bool {
 }
 
 // predecessor returns the root of the last commit that a generated one continues. An environment counts as renamed only if its files
-// are: they have the content of files that are gone. Anything less could hand one environment's state to another.
+// are: they have the content of files that are gone, and no others have it. Anything less could hand one environment's state to another.
 func (p past) predecessor(r *root, t *tree) (former *formerRoot, isRenamed bool) {
 	dir := p.moves.Former(r.pkg.path)
 	if former := p.roots[deployment.Label(dir, r.name)]; former != nil {
+		if dir != r.pkg.path && !p.provesMove(r, former, t) {
+			return nil, false
+		}
 		return former, false
 	}
-	var values []string
-	for _, name := range slices.Concat(r.environment.VarFiles, r.environment.BackendFiles) {
-		text, _ := textfile.Read(t.abs(name)) // an unreadable file is no evidence
-		values = append(values, significant(text))
-	}
+	values := t.valuesOf(r)
 	matches := slices.DeleteFunc(slices.Clone(p.byPackage[dir]), func(f *formerRoot) bool {
 		goesOn := func(other *root) bool { return other.environment != nil && other.name == deployment.Name(f.Label) }
 		return !slices.Equal(f.values, values) || slices.ContainsFunc(r.pkg.roots, goesOn)
 	})
 	if len(matches) != 1 || !slices.ContainsFunc(r.environment.OwnFiles, t.hasContent) {
+		return nil, false
+	}
+	if hasStayed := dir == r.pkg.path; len(p.heirs(r.pkg, matches[0], t)) > 1 || !hasStayed && !p.intact[r.pkg.path] {
 		return nil, false
 	}
 	return matches[0], true

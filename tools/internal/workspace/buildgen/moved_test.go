@@ -154,11 +154,22 @@ func TestMovedRootKeepsFilesOfItsFormerParent(t *testing.T) {
 }
 
 func TestMoveBelowAnotherDirective(t *testing.T) {
-	c := deployed(t, byPath, inBucket, "db")
-	c.write(files{"team/BUILD.bazel": directive + "var_files={env}.tfvars backend_config=key=team-{env}-{dir}\n"})
-	c.move("db", "team/db")
-	c.syncLeaving("")
-	c.roots("team/db", "backend_config", "prod key db/prod")
+	const byTeam = directive + "var_files={env}.tfvars backend_config=key=team-{env}-{dir}\n"
+	for _, isCommitted := range []bool{false, true} {
+		c := deployed(t, byPath, inBucket, "db")
+		c.write(files{"team/BUILD.bazel": byTeam})
+		c.move("db", "team/db")
+		if isCommitted {
+			c.commit()
+		}
+		c.syncLeaving("")
+		c.roots("team/db", "backend_config", "prod key db/prod")
+	}
+
+	c := deployed(t, byPath, inBucket, "team/db") // here the directive is new, and the root has stayed
+	c.write(files{"team/BUILD.bazel": byTeam})
+	c.commit()
+	c.syncLeaving("b/team/db/prod>//team/db:prod")
 }
 
 func TestCopyGetsItsOwnAddress(t *testing.T) {
@@ -246,7 +257,8 @@ func TestEditedAddressIsNamed(t *testing.T) {
 	c.replace("shared/backend", `"linked"`, `"newer"`)
 	c.remove("gone")
 	c.write(files{"unrelated/main.tf": stateAt("unrelated") + managing("unrelated")})
-	c.syncLeaving("b/block/default.tfstate>//block:tf b/file>//file:tf b/gone/default.tfstate b/linked/default.tfstate>//linked:tf")
+	c.syncLeaving("b/block/default.tfstate>//block:tf b/file>//file:tf b/gone/default.tfstate>//unrelated:tf " +
+		"b/linked/default.tfstate>//linked:tf")
 }
 
 func TestModulesWithOneStateGetAWarning(t *testing.T) {

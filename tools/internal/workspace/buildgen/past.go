@@ -21,6 +21,7 @@ type past struct {
 	roots      map[string]*formerRoot
 	byPackage  map[string][]*formerRoot
 	moves      dirmove.Moves
+	intact     map[string]bool // whether a moved directory has its former configuration, by its present path
 	states     deployment.Snapshot
 }
 
@@ -28,7 +29,7 @@ type past struct {
 type formerRoot struct {
 	deployment.Deployment
 	rule   *rule.Rule
-	values []string // the content of its variable and backend files, if one of them is gone
+	values []string // the content of its variable and backend files, if one of them is gone or its package has moved
 }
 
 // readPast takes the roots of unchanged BUILD files from the tree.
@@ -41,6 +42,12 @@ func readPast(ctx context.Context, t *tree, tool provider.Tool, now *deployment.
 	}
 	if p.moves, err = p.revision.Moves(ctx); err != nil {
 		return past{}, err
+	}
+	p.intact = map[string]bool{}
+	for from, to := range p.moves {
+		if p.intact[to], err = p.revision.IsIntact(ctx, from, to); err != nil {
+			return past{}, err
+		}
 	}
 	p.roots = map[string]*formerRoot{}
 	p.byPackage = map[string][]*formerRoot{}
@@ -89,13 +96,13 @@ func (t *tree) hasBuildFile(dir string) bool {
 	return t.isRegular(path.Join(dir, "BUILD.bazel")) || t.isRegular(path.Join(dir, "BUILD"))
 }
 
-// lostValues returns formerRoot.values. A file that has moved with its directory is not gone.
+// lostValues returns formerRoot.values.
 func (p past) lostValues(ctx context.Context, t *tree, d deployment.Deployment) (values []string, err error) {
 	names := slices.Concat(d.VarFiles, d.BackendFiles)
 	isGone := func(name string) bool {
 		return p.revision.Has(name) && !t.hasFile(path.Join(p.moves.Present(path.Dir(name)), path.Base(name)))
 	}
-	if !slices.ContainsFunc(names, isGone) {
+	if _, isMoved := p.moves[deployment.Package(d.Label)]; !isMoved && !slices.ContainsFunc(names, isGone) {
 		return nil, nil
 	}
 	texts, err := p.revision.Read(ctx, names)
@@ -105,16 +112,20 @@ func (p past) lostValues(ctx context.Context, t *tree, d deployment.Deployment) 
 	return values, err
 }
 
-// reportStates names the states that have lost their root since the last commit, and those that modules share.
+// reportStates names the states that have lost their root since the last commit, and those that roots share.
 func (p past) reportStates(roots []*root, e evaluator, findings *Findings) (orphans []deployment.Orphan) {
 	var evaluated []*deployment.Evaluated
-	isRetired := map[string]bool{}
+	isRetired, byLabel := map[string]bool{}, map[string]*root{}
 	for _, r := range roots {
 		evaluated = append(evaluated, e.evaluate(r))
 		isRetired[r.label()] = r.isFormer
+		byLabel[r.label()] = r
 	}
-	for _, shared := range deployment.FindShared(evaluated) {
+	for _, shared := range e.deployments.FindShared(evaluated) {
 		findings.warn("%s", shared)
+	}
+	for _, copied := range deployment.FindCopied(e.tree.top, e.deployments.StateFiles(evaluated)) {
+		findings.warn("%s", copied)
 	}
 	// The rule of a renamed environment stays until the user deletes it, and must not hide the rename.
 	evaluated = slices.DeleteFunc(evaluated, func(root *deployment.Evaluated) bool { return isRetired[root.Label] })
@@ -123,9 +134,14 @@ func (p past) reportStates(roots []*root, e evaluator, findings *Findings) (orph
 		module := e.tree.dirs[p.moves.Present(p.states.Modules[orphan.Label])]
 		mayBeInMacro := module != nil && module.hasHiddenRoots
 		mayHaveRoot := mayBeInMacro || isRetired[orphan.Label]
-		if orphan.Successor != "" || !mayHaveRoot {
+		if isContinued := orphan.Successor != "" && !orphan.Uncertain; mayHaveRoot && !isContinued {
+			continue
+		}
+		orphans = append(orphans, orphan)
+		if question := p.question(byLabel[orphan.Successor], orphan, e); question != "" {
+			findings.Errors = append(findings.Errors, question)
+		} else {
 			findings.warn("%s", orphan)
-			orphans = append(orphans, orphan)
 		}
 	}
 	return orphans

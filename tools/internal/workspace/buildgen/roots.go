@@ -59,7 +59,7 @@ func (w *Workspace) findRoots() {
 	found := finder.find(w.modules, w.environments)
 	w.describedValues = found.files
 	w.roots = append(w.roots, found.added...)
-	keepMoved(w.roots, w.past(), w.states, &w.Findings)
+	keepMoved(w.roots, w.environments, w.past(), w.states, &w.Findings)
 	w.roots = separateStates(w.roots, w.states, &w.Findings)
 	w.Replaced = findReplaced(w.roots, &w.Findings)
 	for _, d := range w.modules {

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/module"
@@ -35,6 +36,7 @@ type Report struct {
 	Retained         map[string][]string `json:"retained"`
 	Replaced         []string            `json:"replaced"`
 	Broken           []string            `json:"broken"`
+	Orphaned         []deployment.Orphan `json:"orphaned"`
 	Changes          []pin.Change        `json:"changes"`
 	Moved            []Move              `json:"moved"`
 	Restored         []string            `json:"restored"` // targets whose rule was gone, and whose pins come from Git
@@ -218,6 +220,7 @@ func (r *run) complete(report *Report) {
 	report.Errors = distinct(report.Errors, w.Problems, w.Errors)
 	report.Broken = distinct(w.Broken)
 	report.Replaced = distinct(w.Replaced)
+	report.Orphaned = append([]deployment.Orphan{}, w.Orphans...)
 	report.Warnings = distinct(report.Warnings, w.Warnings, r.warnings, r.lockWarnings())
 }
 

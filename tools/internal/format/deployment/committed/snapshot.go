@@ -7,6 +7,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/deployment"
@@ -48,8 +49,11 @@ func (r *Revision) inputs(d deployment.Deployment) []string {
 	if d.Module == "" {
 		return nil
 	}
-	isLoaded := func(base string) bool { return config.IsConfiguration(base, r.Tool) || config.IsAutoLoaded(base) }
-	return append(r.list(d.Module, isLoaded), d.Files()...)
+	return append(r.list(d.Module, r.isLoaded), d.Files()...)
+}
+
+func (r *Revision) isLoaded(base string) bool {
+	return config.IsConfiguration(base, r.Tool) || config.IsAutoLoaded(base)
 }
 
 func (r *Revision) export(ctx context.Context, names []string, dir string) error {
@@ -114,4 +118,20 @@ func (r *Revision) content(dir string, files map[string][]byte, isSource func(ba
 		return nil
 	}
 	return map[string]dirmove.Content{dir: dirmove.NewContent(files, r.Tool)}
+}
+
+// IsIntact reports whether a directory has the configuration that another had in the revision, apart from spacing.
+func (r *Revision) IsIntact(ctx context.Context, from, to string) (bool, error) {
+	words := func(text []byte) []string { return strings.Fields(strings.TrimPrefix(string(text), textfile.BOM)) }
+	texts, err := r.Read(ctx, r.list(from, r.isLoaded))
+	before, now := map[string][]string{}, map[string][]string{}
+	for name, text := range texts {
+		before[path.Base(name)] = words(text)
+	}
+	for _, name := range r.list(to, r.isLoaded) {
+		if text, err := textfile.Read(r.abs(name)); err == nil {
+			now[path.Base(name)] = words(text)
+		}
+	}
+	return maps.EqualFunc(before, now, slices.Equal), err
 }
