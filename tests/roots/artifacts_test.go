@@ -118,16 +118,16 @@ func pullProgram(m monorepo, reference string) string {
 	return string(program)
 }
 
-// twoBuilds has rules that build a target for another CPU, and that append a file of their runfiles to $LOG.
-const twoBuilds = `_cpu = transition(
-    implementation = lambda _, attr: {"//command_line_option:define": ["cpu=" + attr.cpu]},
-    inputs = [], outputs = ["//command_line_option:define"],
+// twoBuilds has rules that build a target in another compilation mode, and that append a file of their runfiles to $LOG.
+const twoBuilds = `_mode = transition(
+    implementation = lambda _, attr: {"//command_line_option:compilation_mode": attr.mode},
+    inputs = [], outputs = ["//command_line_option:compilation_mode"],
 )
-for_cpu = rule(lambda ctx: DefaultInfo(files = depset(ctx.files.src)), attrs = {"src": attr.label(cfg = _cpu), "cpu": attr.string()})
+for_mode = rule(lambda ctx: DefaultInfo(files = depset(ctx.files.src)), attrs = {"src": attr.label(cfg = _mode), "mode": attr.string()})
 
 def _site(ctx):
     out = ctx.actions.declare_directory(ctx.label.name)
-    ctx.actions.run_shell(outputs = [out], command = "echo %s > %s/cpu" % (ctx.var["cpu"], out.path))
+    ctx.actions.run_shell(outputs = [out], command = "echo %s > %s/mode" % (ctx.var["COMPILATION_MODE"], out.path))
     return DefaultInfo(files = depset([out]))
 
 site = rule(_site)
@@ -135,42 +135,42 @@ site = rule(_site)
 def _report(ctx):
     out = ctx.actions.declare_file(ctx.label.name + ".sh")
     file = "${RUNFILES_DIR:-$0.runfiles}/_main/" + ctx.files.data[0].short_path
-    ctx.actions.write(out, '#!/bin/sh\necho $WORD $(cat %s/cpu) "$@" >> $LOG\n' % file, True)
+    ctx.actions.write(out, '#!/bin/sh\necho $WORD $(cat %s/mode) "$@" >> $LOG\n' % file, True)
     return [DefaultInfo(executable = out, runfiles = ctx.runfiles(ctx.files.data)), RunEnvironmentInfo({"WORD": "push"})]
 
 report = rule(_report, executable = True, attrs = {"data": attr.label_list()})
 `
 
-// Builds of one target for two CPUs stay apart in every attribute, and reading a root's state builds nothing that it deploys.
+// Builds of one target in two configurations stay apart in every attribute, and reading a root's state builds nothing that it deploys.
 func testTwoBuilds(m monorepo) {
 	m = m.withEnv("LOG=" + m.top + "/log")
-	m.write("cpus/rules.bzl", twoBuilds)
-	m.write("cpus/BUILD.bazel", `load(":rules.bzl", "for_cpu", "report", "site")`+"\n"+public+`
+	m.write("modes/rules.bzl", twoBuilds)
+	m.write("modes/BUILD.bazel", `load(":rules.bzl", "for_mode", "report", "site")`+"\n"+public+`
 site(name = "site")
-genrule(name = "zip", outs = ["fn.zip"], cmd = "echo $(cpu) > $@")
+genrule(name = "zip", outs = ["fn.zip"], cmd = "echo $(COMPILATION_MODE) > $@")
 genrule(name = "broken", outs = ["broken.tfvars"], cmd = "exit 1")
-genrule(name = "broken_data", outs = ["broken.bin"], cmd = "exit 1")
+genrule(name = "broken_data", outs = ["broken.bin"], executable = True, cmd = "exit 1")
 [(
-    for_cpu(name = cpu, cpu = cpu, src = ":zip"),
-    for_cpu(name = cpu + "_site", cpu = cpu, src = ":site"),
-    report(name = cpu + "_push", data = [cpu + "_site"], args = ["'to %s'" % cpu, "$(location :%s_site)" % cpu]),
-) for cpu in ["amd", "arm"]]
+    for_mode(name = mode, mode = mode, src = ":zip"),
+    for_mode(name = mode + "_site", mode = mode, src = ":site"),
+    report(name = mode + "_push", data = [mode + "_site"], args = ["'to %s'" % mode, "$(location :%s_site)" % mode]),
+) for mode in ["dbg", "opt"]]
 `)
-	m.root("first", `output "id" { value = 1 }`, `data = ["//cpus:broken_data"]`, `var_files = ["//cpus:broken"],
-		tfvars_deps = {"a": "//cpus:broken"}, tfvars_contents = {"b": "//cpus:broken"}, before_apply = ["//cpus:broken_data"]`)
+	m.root("first", `output "id" { value = 1 }`, `data = ["//modes:broken_data"]`, `var_files = ["//modes:broken"],
+		tfvars_deps = {"a": "//modes:broken"}, tfvars_contents = {"b": "//modes:broken"}, before_apply = ["//modes:broken_data"]`)
 	m.root("second", `variable "list" {}
 variable "map" {}
 variable "text" {}
 resource "terraform_data" "it" {
   provisioner "local-exec" {
-    command = "${var.map.amd}; ${var.map.arm}; echo $(cat ${join(" ", var.list)} $FILE) ${var.text} ${var.list[1]} >> $LOG"
+    command = "${var.map.dbg}; ${var.map.opt}; echo $(cat ${join(" ", var.list)} $FILE) ${var.text} ${var.list[1]} >> $LOG"
   }
-}`, "", `after = ["//first:tf"], before_apply = ["//cpus:amd_push", "//cpus:arm_push"], env = {"FILE": "$(rootpath //cpus:amd)"},
-		tfvars_deps = {"list": ["//cpus:amd", "//cpus:arm"], "map": {"amd": "//cpus:amd_push", "arm": "//cpus:arm_push"}},
-		tfvars_contents = {"text": "//cpus:amd"}`)
+}`, "", `after = ["//first:tf"], before_apply = ["//modes:dbg_push", "//modes:opt_push"], env = {"FILE": "$(rootpath //modes:dbg)"},
+		tfvars_deps = {"list": ["//modes:dbg", "//modes:opt"], "map": {"dbg": "//modes:dbg_push", "opt": "//modes:opt_push"}},
+		tfvars_contents = {"text": "//modes:dbg"}`)
 	m.sh(0, "bazel run //:roots -- apply --auto-approve //second:tf")
 	m.equal(strings.Split(m.read("../log"), "\n"), []string{
-		"push amd to amd cpus/site", "push arm to arm cpus/site", "amd", "arm", "amd arm amd amd ../../_main/cpus/fn.zip", "",
+		"push dbg to dbg modes/site", "push opt to opt modes/site", "dbg", "opt", "dbg opt dbg dbg ../../_main/modes/fn.zip", "",
 	})
 	_, log := m.sh(0, "bazel run //second:tf -- plan -detailed-exitcode")
 	m.equal(strings.Contains(log, "State of //first:tf"), true)

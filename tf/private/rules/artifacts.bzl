@@ -78,7 +78,7 @@ def _executable(layout, target, file, artifacts):
         runfiles = layout.ctx.runfiles(placed.values())
     for path, other in files.items():
         is_downloaded = other.is_source and other.owner.repo_name  # such as a JDK, which may be that of the machine
-        if not is_downloaded:
+        if not is_downloaded and not getattr(other, "is_symlink", False):  # a link may dangle, and its target is a runfile too
             owner = label_text(other.owner)
             artifacts.setdefault(label if owner == label else "{} (in the runfiles of {})".format(owner, label), []).append(paths[path])
     params = {

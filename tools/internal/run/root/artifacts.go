@@ -80,7 +80,7 @@ func artifactsNote(t *target.Root, plan string) string {
 // noteArtifacts ties the artifacts to a plan file that the user has named, since it has no record.
 func noteArtifacts(s *session.Session, plan string) error {
 	switch {
-	case len(s.Artifacts) == 0, !fsutil.IsRegular(plan):
+	case len(s.Artifacts) == 0, !fsutil.IsRegular(plan), fsutil.IsWithin(s.Target.Scratch, plan):
 		return nil
 	case tfcli.ReadPlan(plan).Readable:
 		return s.Artifacts.Embed(plan)

@@ -94,6 +94,16 @@ func TestEncryptedPlanKeepsItsArtifacts(t *testing.T) {
 	p.logged()
 }
 
+func TestPlanFileKeepsProviderBesideArtifacts(t *testing.T) {
+	p := withTerraform(t)
+	p.usePackage("v1")
+	p.write("live/random.tf", usesBuilt)
+	p.build("first")
+	p.ok("plan", "-out=file")
+	p.build("second")
+	p.stops(errRebuilt, "apply", "file")
+}
+
 func TestSavedPlanKeepsItsArtifacts(t *testing.T) {
 	p := withTerraform(t)
 	p.usePackage("v1")

@@ -65,9 +65,6 @@ func plan(ctx context.Context, s *session.Session) (session.Result, error) {
 	if err != nil || made.Outcome == savedplan.Failed {
 		return made.Result, err
 	}
-	if err := noteArtifacts(s, s.Line.Value("out")); err != nil {
-		return made.Result, err
-	}
 	if !s.Line.Enabled("detailed-exitcode") {
 		made.Result.Code = 0
 	}

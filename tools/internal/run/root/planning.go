@@ -55,6 +55,9 @@ func makePlan(ctx context.Context, s *session.Session, line tfcli.CommandLine, r
 		markExtent(s.Target, p.Extent())
 		p.BeforeApply = beforeApplyOf(s.Target, line)
 	}
+	if err := noteArtifacts(s, p.File); err != nil { // first, since it changes the file
+		return p, err
+	}
 	if err := noteBuild(s.Target, p.File, p.Record); err != nil {
 		return p, err
 	}
