@@ -28,9 +28,6 @@ func (c Copied) String() string {
 		c[0].Path, c[0].Label, c[1].Path, c[1].Label)
 }
 
-// Involves reports whether one of the files is that of a root.
-func (c Copied) Involves(label string) bool { return c[0].Label == label || c[1].Label == label }
-
 // StateFiles returns the files in which roots may have their local states.
 func (e *Evaluator) StateFiles(all []*Evaluated) (files []StateFile) {
 	for _, root := range all {
@@ -77,19 +74,23 @@ func FindCopied(checkout string, files []StateFile) (copied []Copied) {
 	return copied
 }
 
-// objectsOf identifies the managed objects of a state, whatever their names. All encrypted states seem to have the same.
+// objectsOf identifies the managed objects of a state, whatever their names. An encrypted state shows only whether it is an exact copy.
 func objectsOf(state tfcli.State) map[string]bool {
 	if state.Encrypted != "" {
-		return map[string]bool{"": true}
+		return map[string]bool{state.Encrypted: true}
 	}
 	objects := map[string]bool{}
 	for _, resource := range state.Resources {
-		var instances []struct{ Attributes struct{ ID any } }
+		var instances []struct{ Attributes map[string]any }
 		if resource.Mode != "managed" || json.Unmarshal(resource.Instances, &instances) != nil {
 			continue
 		}
 		for _, instance := range instances {
-			objects[fmt.Sprint(resource.Type, " ", instance.Attributes.ID)] = true
+			identity := instance.Attributes["id"]
+			if identity == nil {
+				identity = instance.Attributes
+			}
+			objects[fmt.Sprint(resource.Type, " ", identity)] = true
 		}
 	}
 	return objects

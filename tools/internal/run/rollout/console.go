@@ -104,6 +104,9 @@ func (c Command) list(s *selection.Selection, states codeStates) error {
 	for _, shared := range states.shared {
 		c.Say("warning: %s", shared)
 	}
+	for _, copied := range states.copied {
+		c.Say("warning: %s", copied)
+	}
 	if c.JSON {
 		return fact.Write(c.Stdout, struct {
 			*selection.Selection

@@ -102,11 +102,13 @@ func (c Command) newRollout(ctx context.Context, s *selection.Selection, states 
 	r.AllowRebuilt = c.AllowRebuilt
 	r.Orphans = states.Orphans
 	r.SharedStates = states.shared
+	r.CopiedStates = states.copied
 	r.Base = states.base
 	for _, result := range slices.Concat(s.Layers...) {
 		if relocation, ok := states.Relocations[result.Label]; ok {
 			result.Former = &relocation
 		}
+		result.FormerUnknown = states.unread[result.Label]
 		r.Roots = append(r.Roots, &schedule.Root{Result: result})
 	}
 	if r.Destroys = c.Verb == "destroy"; r.Destroys {

@@ -14,7 +14,9 @@ import (
 type codeStates struct {
 	deployment.Difference
 	shared   []deployment.Shared
-	base     string // the commit of the Difference
+	copied   []deployment.Copied
+	unread   map[string]bool // the roots that may have had an address which the base does not tell
+	base     string          // the commit of the Difference
 	warnings []string
 }
 
@@ -35,15 +37,19 @@ func (c Command) readStates(ctx context.Context, selected *selection.Selection) 
 	evaluator := selected.Evaluator(options.Tool)
 	evaluated := evaluator.EvaluateAll(whole.Deployments(options.Tool))
 	s.shared = evaluator.FindShared(evaluated)
+	s.copied = deployment.FindCopied(c.Bazel.Workspace, evaluator.StateFiles(evaluated))
 	if selected.Change == nil {
 		return s, nil
 	}
 	before, moves, err := selected.Change.Before(ctx, c.Bazel, whole, evaluator)
 	if err != nil { // the change may be the repair of that revision
 		s.warnings = append(s.warnings, fmt.Sprintf("the former addresses of some roots are unknown: %v", err))
+		s.unread = map[string]bool{}
+		for _, label := range selected.Labels {
+			s.unread[label] = before.Addresses[label].Backend == ""
+		}
 	}
-	// The rule of a renamed environment stays until the user deletes it, and must not hide the rename.
-	evaluated = slices.DeleteFunc(evaluated, func(e *deployment.Evaluated) bool { return selected.Change.HasLostFiles(e.Deployment) })
+	evaluated = withoutRenamed(evaluated, before, selected)
 	s.base = selected.Change.Base()
 	s.Difference = deployment.Comparison{
 		Before: before, Now: deployment.SnapshotOf(evaluated), Moves: moves, Checkout: c.Bazel.Workspace,
@@ -54,12 +60,26 @@ func (c Command) readStates(ctx context.Context, selected *selection.Selection) 
 	return s, nil
 }
 
+// withoutRenamed drops the rules of environments that may have been renamed. Such a rule stays until the user deletes it, and must not
+// hide the rename.
+func withoutRenamed(all []*deployment.Evaluated, before deployment.Snapshot, selected *selection.Selection) []*deployment.Evaluated {
+	hasNewRoot := map[string]bool{}
+	for _, e := range all {
+		if _, existed := before.Addresses[e.Label]; !existed {
+			hasNewRoot[deployment.Package(e.Label)] = true
+		}
+	}
+	return slices.DeleteFunc(all, func(e *deployment.Evaluated) bool {
+		return selected.Change.HasLostFiles(e.Deployment) || hasNewRoot[deployment.Package(e.Label)] && selected.IsRetired(e.Label)
+	})
+}
+
 // wholeGraph falls back on the graph of the patterns: a broken package elsewhere must not stop this run.
 func (c Command) wholeGraph(ctx context.Context, selected *selection.Selection) (g *graph.Graph, isWhole bool) {
 	if len(c.Patterns) == 0 {
 		return selected.Graph, true
 	}
-	whole, err := c.Bazel.Load(ctx, nil)
+	whole, err := selection.All(ctx, c.Bazel)
 	if err != nil {
 		return selected.Graph, false
 	}

@@ -162,3 +162,6 @@ func findParams(started string) (target string, data []byte, err error) {
 	}
 	return "", nil, nil
 }
+
+// Path returns the path of the target's executable.
+func (t *Target) Path() string { return t.path }

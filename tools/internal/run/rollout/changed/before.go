@@ -58,7 +58,7 @@ func (c *Change) Before(
 		return deployment.Snapshot{}, nil, err
 	}
 	moves, err := revision.Moves(ctx)
-	return before, moves, errors.Join(errQuery, err)
+	return before, moves, errors.Join(c.unread, errQuery, err)
 }
 
 // formerDeployments describes each root of the revision in the cheapest way: by today's rule if its definition has not changed, else by

@@ -47,6 +47,9 @@ func FindBazel(executable, workspace string) (*Bazel, error) {
 	return nil, errors.New("bazel is not on PATH. Set BAZEL to its path")
 }
 
+// IsOutput reports whether a path is in an output base.
+func IsOutput(file string) bool { return strings.Contains(filepath.ToSlash(file), "/execroot/") }
+
 // asServerNamesIt returns the path by which the running server was given an output base. Bazel derives the default of
 // --failure_detail_out from that path before it resolves symbolic links, and restarts the server if the option differs.
 func asServerNamesIt(outputBase string) string {

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
 
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/run/rollout/step"
 	"rules_tf_mirror/tools/internal/run/rollout/summary"
@@ -45,7 +47,7 @@ func (r *Rollout) Locate(ctx context.Context) {
 	}
 }
 
-// CheckDistinct fails the roots that share a state with another selected root or an upstream root. If there are any, it
+// CheckDistinct fails the roots that share a state with another root, or whose local state has a copy. If there are any, it
 // skips the others.
 func (r *Rollout) CheckDistinct() error {
 	var errs []error
@@ -53,6 +55,14 @@ func (r *Rollout) CheckDistinct() error {
 		if other := r.sharer(root); other != "" && !root.settled {
 			root.set(summary.Failed, "it has the same state as "+other)
 			errs = append(errs, fmt.Errorf("  %s: %s", root.Label, root.State))
+		}
+	}
+	if len(errs) > 0 {
+		errs = append(errs, errors.New(stateaddr.SharedAdvice))
+	}
+	for _, copied := range r.CopiedStates {
+		if r.failCopies(copied) {
+			errs = append(errs, errors.New(copied.String()))
 		}
 	}
 	if len(errs) == 0 {
@@ -63,7 +73,18 @@ func (r *Rollout) CheckDistinct() error {
 			root.set(summary.Skipped, "other roots share a state")
 		}
 	}
-	return fmt.Errorf("%w, so the run has stopped:\n%w\n%s", ErrSharedState, errors.Join(errs...), stateaddr.SharedAdvice)
+	return fmt.Errorf("%w, so the run has stopped:\n%w", ErrSharedState, errors.Join(errs...))
+}
+
+// failCopies fails the selected roots that have one of two files, and reports whether there are any.
+func (r *Rollout) failCopies(copied deployment.Copied) (found bool) {
+	for i, file := range copied {
+		if root := r.selected(file.Label); root != nil && !root.settled {
+			root.set(summary.Failed, "its state has the same resources as that of "+copied[1-i].Label)
+			found = true
+		}
+	}
+	return found
 }
 
 // sharer returns the label of a root with the same state. It is empty if there is none.
@@ -79,16 +100,32 @@ func (r *Rollout) sharer(root *Root) string {
 	return r.unselectedSharer(root)
 }
 
-// unselectedSharer goes by the code, unless the shell has led the root to another location.
+// unselectedSharer returns a root that is not selected, and that the code gives the same state.
 func (r *Rollout) unselectedSharer(root *Root) string {
 	for _, shared := range r.SharedStates {
-		isOwn := slices.Contains(shared.Labels, root.Label) && root.State.Location == shared.State.Location
-		i := slices.IndexFunc(shared.Labels, func(label string) bool { return r.selected(label) == nil })
-		if isOwn && i >= 0 {
+		i := slices.IndexFunc(shared.Labels, func(label string) bool {
+			return r.selected(label) == nil && stillShares(shared, root.State, r.unselected[label])
+		})
+		if i >= 0 && slices.Contains(shared.Labels, root.Label) {
 			return shared.Labels[i]
 		}
 	}
 	return ""
+}
+
+// stillShares decides whether two roots with one state in the code have one in this run, where the shell and selected workspaces count.
+// The user may take such roots apart for each run: those of one module by a workspace, and any by the name of the state.
+func stillShares(shared deployment.Shared, own, other stateaddr.Address) bool {
+	name := func(a stateaddr.Address) string { return a.Location[strings.Index(a.Location, "/")+1:] } // without the bucket
+	isAsWritten := own.Location == shared.State.Location
+	hasOtherName := own.Workspace == shared.State.Workspace && name(own) != name(shared.State)
+	switch {
+	case shared.IsDefault:
+		return isAsWritten && !own.Differs(other)
+	case isAsWritten:
+		return true
+	}
+	return own.IsKnown() && !hasOtherName && !own.Differs(other)
 }
 
 // InUse returns those of some other roots that have resources. It fails if a state cannot be read.

@@ -64,6 +64,9 @@ func (r *round) plan(ctx context.Context, root *Root) (log string) {
 	if refusal := r.checkRelocation(root); refusal != "" {
 		return refusal
 	}
+	if refusal := r.checkUnread(root); refusal != "" {
+		return refusal
+	}
 	if root.Status == summary.Unchanged && !tfcli.Log(root.log).HasWarning() {
 		return ""
 	}

@@ -59,15 +59,16 @@ type Rollout struct {
 
 	Orphans      []deployment.Orphan
 	SharedStates []deployment.Shared // according to the code of all roots, selected or not
+	CopiedStates []deployment.Copied // likewise
 	Base         string              // the commit at which roots had their Former addresses
 
-	unselected map[string]stateaddr.Address // of the upstream roots that are not selected, by label
+	unselected map[string]stateaddr.Address // of the Targets that are not selected, by label
 	applied    sync.Map                     // has the labels of the roots that this run has applied
 }
 
 func (r *Rollout) keepsPlans() bool { return r.ArchiveDir != "" }
 
-// Targets returns the labels of the selected roots and of those whose outputs are read, sorted.
+// Targets returns the labels of the selected roots, of those whose outputs are read and of those that may share their states, sorted.
 func (r *Rollout) Targets() (labels []string) {
 	for _, root := range r.Roots {
 		read := r.Upstream[root.Label]
@@ -75,6 +76,11 @@ func (r *Rollout) Targets() (labels []string) {
 			read = r.Upstream.Transitive(root.Label)
 		}
 		labels = append(append(labels, root.Label), read...)
+		for _, shared := range r.SharedStates {
+			if slices.Contains(shared.Labels, root.Label) {
+				labels = append(labels, shared.Labels...)
+			}
+		}
 	}
 	slices.Sort(labels)
 	return slices.Compact(labels)

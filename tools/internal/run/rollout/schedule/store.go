@@ -61,7 +61,8 @@ type savedRoot struct {
 	Record   *savedplan.Record `json:"record"`
 	Checks   usercheck.Results `json:"checks,omitempty"` // at planning; an apply runs them again
 
-	Former *deployment.Relocation `json:"former,omitempty"` // for an apply that has to plan again
+	Former        *deployment.Relocation `json:"former,omitempty"` // for an apply that has to plan again
+	FormerUnknown bool                   `json:"former_unknown,omitempty"`
 
 	// Schema 1 has these instead of Record.
 
@@ -178,7 +179,7 @@ func (r *Rollout) Save(dir string) (err error) {
 		}
 		s.Roots[root.Label] = savedRoot{
 			Status: root.plannedStatus(), SHA256: root.checksum(), Archives: sums, Record: &root.plan.Record, Checks: root.plan.Checks,
-			Former: root.Former,
+			Former: root.Former, FormerUnknown: root.FormerUnknown,
 		}
 		write(planPath(dir, root.Label, planSuffix), root.plan.Plan)
 		write(planPath(dir, root.Label, jsonSuffix), root.plan.JSON)
@@ -217,6 +218,7 @@ func (r *Rollout) Restore(s *Saved) error {
 		}
 		root.reviewed = saved.Checks
 		root.Former = saved.Former
+		root.FormerUnknown = saved.FormerUnknown
 		root.plan = step.Response{
 			Changes: saved.Status == summary.Planned, Plan: read(planSuffix), JSON: read(jsonSuffix), Record: saved.record(),
 			Archives: archives, Checks: saved.Checks,

@@ -96,3 +96,20 @@ func (c checkouts) dropRoots(ctx context.Context, labels []string) []string {
 func (c checkouts) isTop(dir string) bool {
 	return fsutil.Exists(c.abs(dir+"/.git")) || fsutil.Exists(c.abs(dir+"/MODULE.bazel"))
 }
+
+// load returns the graph of the patterns, without the roots of other checkouts.
+func (c checkouts) load(ctx context.Context, bazel *graph.Bazel) (*graph.Graph, error) {
+	own := *bazel
+	own.DeletedPackages = c.worktreePackages(ctx)
+	g, err := own.Load(ctx, c.patterns)
+	if err != nil {
+		return nil, err
+	}
+	g.Roots = c.dropRoots(ctx, g.Roots)
+	return g, nil
+}
+
+// All returns the graph of all roots of a workspace, without those of other checkouts in it.
+func All(ctx context.Context, bazel *graph.Bazel) (*graph.Graph, error) {
+	return checkouts{workspace: bazel.Workspace}.load(ctx, bazel)
+}

@@ -3,15 +3,18 @@ package selection
 import (
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
 	"github.com/bazelbuild/buildtools/build"
 
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/run/rollout/changed"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // replaced returns the selected roots that stand beside generated environments. Only the BUILD file has the comments that tell.
@@ -23,6 +26,25 @@ func (s *Selection) replaced() (labels []string) {
 		}
 	}
 	return labels
+}
+
+// IsRetired reports whether a root was generated for an environment that no directive describes any more.
+func (s *Selection) IsRetired(label string) bool {
+	buildFile := func(dir string) *rule.File { return s.buildFile(deployment.Label(dir, "")) }
+	return environment.IsRetired(deployment.Package(label), deployment.Name(label), buildFile, s.list)
+}
+
+func (s *Selection) list(dir string) (files, dirs []string) {
+	dir = filepath.Join(s.workspace, filepath.FromSlash(dir))
+	entries, _ := os.ReadDir(dir) // a pattern may name a directory that does not exist
+	for _, entry := range entries {
+		if fsutil.IsRegular(filepath.Join(dir, entry.Name())) {
+			files = append(files, entry.Name())
+		} else {
+			dirs = append(dirs, entry.Name())
+		}
+	}
+	return files, dirs
 }
 
 // hasKeptOrder reports whether `# keep` says that a root's after is complete, as it does to sync.

@@ -55,13 +55,10 @@ type Selection struct {
 // Select queries Bazel for the roots that meet the criteria.
 func Select(ctx context.Context, bazel *graph.Bazel, c Criteria) (*Selection, error) {
 	others := checkouts{workspace: bazel.Workspace, patterns: c.absolutePatterns(bazel.Workspace)}
-	own := *bazel
-	own.DeletedPackages = others.worktreePackages(ctx)
-	g, err := own.Load(ctx, others.patterns)
+	g, err := others.load(ctx, bazel)
 	if err != nil {
 		return nil, err
 	}
-	g.Roots = others.dropRoots(ctx, g.Roots)
 	s := &Selection{Schema: 1, Layers: [][]summary.Result{}, Deleted: []string{}, Graph: g, Labels: g.Roots}
 	s.workspace = bazel.Workspace
 	if len(g.Roots) == 0 {

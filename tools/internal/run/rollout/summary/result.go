@@ -41,7 +41,8 @@ type Result struct {
 	BeforeApply []string `json:"before_apply,omitempty"` // the labels that run before its plan is applied
 
 	tfcli.Extent
-	Former *deployment.Relocation `json:"former,omitempty"` // set if its state had another address
+	Former        *deployment.Relocation `json:"former,omitempty"`         // set if its state had another address
+	FormerUnknown bool                   `json:"former_unknown,omitempty"` // the base of --changed cannot be read
 }
 
 // Summary is the result of a run.

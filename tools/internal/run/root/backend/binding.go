@@ -101,6 +101,9 @@ func (b *Binding) BeforeInit(line tfcli.CommandLine, byHand bool) (tfcli.Command
 	for _, file := range d.files {
 		files = append(files, tfcli.Option("backend-config", file))
 	}
+	if b.Declared != nil && b.Written().Type == tfcli.Cloud { // which refuses the flag; see decideCloud
+		f.line = f.line.Without("reconfigure")
+	}
 	return f.line.WithDefaults(slices.Concat(files, before)...).With(slices.Concat(after, d.flags)...), nil
 }
 

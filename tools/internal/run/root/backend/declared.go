@@ -79,7 +79,10 @@ func (f facts) decideDeclared(d decision) (decision, error) {
 	}
 	d.note.Follows = false
 	d = f.relocate(d)
-	if f.isImplicit() || f.Written().Type == tfcli.Cloud { // these take no settings
+	if f.Written().Type == tfcli.Cloud {
+		return f.decideCloud(d), nil
+	}
+	if f.isImplicit() { // it takes no settings
 		return d, nil
 	}
 	d.files = f.Declared.Files
@@ -90,6 +93,15 @@ func (f facts) decideDeclared(d decision) (decision, error) {
 		d.flags = []tfcli.Flag{tfcli.Switch("reconfigure")}
 	}
 	return f.chooseSource(d)
+}
+
+// decideCloud keeps init from migrating to a cloud block, which it does for all workspaces of the recorded or the implicit backend, and
+// without a flag. It migrates nothing from one cloud block to another.
+func (f facts) decideCloud(d decision) decision {
+	if !d.record.Found && f.hasDefaultState || f.line.Enabled("reconfigure") {
+		return d.withRecord(f.Effective())
+	}
+	return d
 }
 
 // declaredSettings returns the settings of the attributes. Local paths are included, as they are for the working directory.

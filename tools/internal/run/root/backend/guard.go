@@ -18,8 +18,11 @@ import (
 // ErrBypassedState says that a run would ignore an existing state.
 var ErrBypassedState = errors.New("existing state would be bypassed")
 
-// CheckState stops a run whose backend is empty while the plain tool has state for the module elsewhere.
+// CheckState stops a run whose backend is empty while the plain tool has state for the module elsewhere, or whose state is a copy.
 func (b *Binding) CheckState(ctx context.Context, line tfcli.CommandLine) error {
+	if err := b.checkCopy(line); err != nil {
+		return err
+	}
 	if file := b.LocalState(); file != "" && b.t.Store.Contains(file) {
 		b.t.Say("Warning: the state is in %s, and would be lost with %s.\nTo move it: bazel run %s -- init -migrate-state -backend-config=path=%s",
 			b.t.Show(file), target.StoreName, b.t.Label, filepath.Join(b.Package, filepath.Base(file)))

@@ -2,6 +2,7 @@ package backend
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -46,12 +47,21 @@ type Source struct {
 }
 
 // CopiesState reports whether the user's init is a migration that the launcher carries out. terraform's own copies every
-// workspace, also over the newer state of a root that has already moved. Its migration to a cloud block takes no flag.
+// workspace, also over the newer state of a root that has already moved.
 func (b *Binding) CopiesState(line tfcli.CommandLine) bool {
 	if line.Has(fromFlag, fromConfigFlag) {
 		return true
 	}
-	return b.Declared != nil && asksForMigration(line) && b.Written().Type != tfcli.Cloud
+	return b.Declared != nil && asksForMigration(line) || b.movesToCloud(line)
+}
+
+// movesToCloud reports whether terraform would offer to migrate a declared root's workspaces to a cloud block.
+func (b *Binding) movesToCloud(line tfcli.CommandLine) bool {
+	if b.Declared == nil || b.Written().Type != tfcli.Cloud || line.Enabled("reconfigure") || line.Disabled("backend") {
+		return false
+	}
+	record := b.t.Store.Record()
+	return record.Found && record.Type != tfcli.Cloud || !record.Found && b.hasDefaultState()
 }
 
 func asksForMigration(line tfcli.CommandLine) bool {
@@ -61,7 +71,7 @@ func asksForMigration(line tfcli.CommandLine) bool {
 // Sources returns the states that a migration may start from. A recorded one comes before the guessed ones.
 func (b *Binding) Sources(line tfcli.CommandLine) ([]Source, error) {
 	switch {
-	case !asksForMigration(line):
+	case !asksForMigration(line) && !b.movesToCloud(line):
 		return nil, fmt.Errorf("%w: -from and -from-config need -migrate-state", ErrMigration)
 	case line.Typed().Enabled("reconfigure"), line.Disabled("backend"):
 		return nil, fmt.Errorf("%w: -reconfigure and -backend=false exclude a migration. Remove them", ErrMigration)
@@ -152,8 +162,21 @@ func (b *Binding) recordedSource(wanted tfcli.Backend) (source Source, hasLeft b
 }
 
 // CheckOwner refuses to copy a state that another root has. Both would then manage the same resources.
-func (b *Binding) CheckOwner(source Source) error {
-	owner := b.owner(source)
+func (b *Binding) CheckOwner(source Source) error { return b.ownedBy(b.owner(source), source) }
+
+// CheckAllOwners is CheckOwner before a copy, which is worth asking Bazel too.
+func (b *Binding) CheckAllOwners(ctx context.Context, source Source) error {
+	if err := b.CheckOwner(source); err != nil {
+		return err
+	}
+	owner, err := b.queriedOwner(ctx, source)
+	if err != nil {
+		b.t.Say("Warning: cannot tell whether a root that a macro declares has %s: %v", source.Address, err)
+	}
+	return b.ownedBy(owner, source)
+}
+
+func (b *Binding) ownedBy(owner string, source Source) error {
 	if owner == "" {
 		return nil
 	}

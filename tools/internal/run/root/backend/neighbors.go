@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
@@ -38,7 +37,7 @@ func (b *Binding) neighbors() (all []neighbor) {
 		build := fsutil.Load(target.BuildFile(filepath.Join(b.Checkout, pkg)))
 		n := neighbor{
 			label:      "//" + pkg + ":" + store.TargetName(),
-			exists:     strings.Contains(build, `"`+store.TargetName()+`"`) || strings.Contains(build, `'`+store.TargetName()+`'`),
+			exists:     mayDeclare(build, store.TargetName()),
 			isDeclared: note.Declared,
 			backend:    store.Record().Backend,
 			dir:        filepath.Join(b.Checkout, note.Dir),

@@ -76,9 +76,9 @@ func localStates(dir string) (found []tfcli.Backend) {
 // isOwned reports whether another target uses a state file. A renamed target leaves its store behind, so the BUILD file
 // must still have its name.
 func (b *Binding) isOwned(file string) bool {
-	build := fsutil.Load(target.BuildFile(b.Package)) + fsutil.Load(target.BuildFile(b.Source))
+	ofPackage, ofSource := fsutil.Load(target.BuildFile(b.Package)), fsutil.Load(target.BuildFile(b.Source))
 	for _, other := range b.t.Store.Others() {
-		if !strings.Contains(build, `"`+other.TargetName()+`"`) {
+		if !mayDeclare(ofPackage, other.TargetName()) && !mayDeclare(ofSource, other.TargetName()) {
 			continue
 		}
 		if dir := readNote(b.t, other).Dir; dir != "" && other.Record().In(filepath.Join(b.Checkout, dir)).StateFile(Workspace(b.t)) == file {

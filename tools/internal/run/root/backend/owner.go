@@ -1,6 +1,7 @@
 package backend
 
 import (
+	"context"
 	"io/fs"
 	"path"
 	"path/filepath"
@@ -12,6 +13,8 @@ import (
 	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/rollout/graph"
+	"rules_tf_mirror/tools/internal/run/rollout/selection"
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -28,8 +31,7 @@ func (b *Binding) owner(source Source) string {
 			continue
 		}
 		isWritten[e.Label] = true
-		backend := tfcli.Backend{Type: e.State.Type, Config: tfcli.SettingsOf(e.State.Settings)}
-		if b.addressIn(filepath.Join(b.Checkout, deployment.Package(e.Label)), backend, e.State.Address.Workspace).Same(source.Address) {
+		if b.addressOf(e).Same(source.Address) {
 			return e.Label
 		}
 	}
@@ -43,6 +45,39 @@ func (b *Binding) owner(source Source) string {
 		}
 	}
 	return ""
+}
+
+// queriedOwner is owner for the roots that only Bazel can tell, such as those of macros.
+func (b *Binding) queriedOwner(ctx context.Context, source Source) (string, error) {
+	if b.t.Launcher == nil || !source.Address.IsKnown() {
+		return "", nil
+	}
+	executable := b.t.Launcher.Path()
+	if !graph.IsOutput(executable) { // it was started through bazel-bin
+		executable = filepath.Join(fsutil.RealPath(filepath.Dir(executable)), filepath.Base(executable))
+	}
+	if !graph.IsOutput(executable) {
+		return "", nil
+	}
+	bazel, err := graph.FindBazel(executable, b.Checkout)
+	if err != nil {
+		return "", err
+	}
+	g, err := selection.All(ctx, bazel)
+	if err != nil {
+		return "", err
+	}
+	for _, e := range deployment.NewEvaluator(b.Checkout, b.t.Tool).EvaluateAll(g.Deployments(b.t.Tool)) {
+		if e.Label != b.t.Label && e.State.Address.IsKnown() && b.addressOf(e).Same(source.Address) {
+			return e.Label, nil
+		}
+	}
+	return "", nil
+}
+
+func (b *Binding) addressOf(e *deployment.Evaluated) stateaddr.Address {
+	backend := tfcli.Backend{Type: e.State.Type, Config: tfcli.SettingsOf(e.State.Settings)}
+	return b.addressIn(filepath.Join(b.Checkout, deployment.Package(e.Label)), backend, e.State.Address.Workspace)
 }
 
 // addressIn returns the address that another root would have in this shell.

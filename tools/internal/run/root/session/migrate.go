@@ -64,7 +64,7 @@ func (s *Session) chooseSource(ctx context.Context, sources []backend.Source) (f
 		if source.Origin == backend.Guessed && i < len(sources)-1 {
 			return nil, s.Backend.Ambiguous(sources[i:])
 		}
-		if err := s.Backend.CheckOwner(source); err != nil {
+		if err := s.Backend.CheckAllOwners(ctx, source); err != nil {
 			return nil, err
 		}
 		old := &oldState{Source: source}

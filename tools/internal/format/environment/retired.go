@@ -1,0 +1,50 @@
+package environment
+
+import (
+	"path"
+	"regexp"
+	"slices"
+
+	"github.com/bazelbuild/bazel-gazelle/rule"
+)
+
+var directiveSyntax = regexp.MustCompile(`^#\s*(?:gazelle:tf_|tf:(?:tf_)?)environments(?:\s+(.*?))?\s*$`)
+
+// IsRetired reports whether a root in a directory was generated for an environment that no directive describes any more. Sync leaves
+// such a rule for the user to delete. buildFile returns the BUILD file of a directory, or an empty one.
+func IsRetired(dir, name string, buildFile func(dir string) *rule.File, list Lister) bool {
+	rules := buildFile(dir).Rules
+	i := slices.IndexFunc(rules, func(r *rule.Rule) bool { return r.Name() == name })
+	if i < 0 || rules[i].ShouldKeep() {
+		return false
+	}
+	mark, isMarked := MarkOf(rules[i])
+	if !isMarked {
+		return false
+	}
+	owner := dir
+	values := directivesIn(buildFile(owner))
+	for len(values) == 0 && owner != "." {
+		owner = path.Dir(owner)
+		values = directivesIn(buildFile(owner))
+	}
+	return !slices.ContainsFunc(values, func(value string) bool {
+		if value == "" {
+			return false
+		}
+		directive, err := Parse(owner, value)
+		isOwn := func(e Environment) bool { return e.Target == mark.Target }
+		return err != nil || slices.ContainsFunc(directive.Expand(dir, list), isOwn) // an invalid directive retires nothing
+	})
+}
+
+func directivesIn(f *rule.File) (values []string) {
+	for _, statement := range f.File.Stmt {
+		for _, comment := range slices.Concat(statement.Comment().Before, statement.Comment().After) {
+			if groups := directiveSyntax.FindStringSubmatch(comment.Token); groups != nil {
+				values = append(values, groups[1])
+			}
+		}
+	}
+	return values
+}
