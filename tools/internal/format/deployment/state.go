@@ -70,6 +70,14 @@ func (s State) Outline() stateaddr.Address {
 	return stateaddr.Address{Backend: s.Type, Location: location, Workspace: s.Address.Workspace}
 }
 
+// IsOutline reports whether an address that Outline has returned lacks a part of the location, so that no backend can be derived from it.
+func IsOutline(a stateaddr.Address) bool {
+	setting, _, isSpelled := strings.Cut(a.Location, "=")
+	isSettings := isSpelled && slices.Contains(slices.Concat(namingSettings, placingSettings, []string{"workspace"}), setting)
+	organization, _, _ := strings.Cut(a.Location, "/")
+	return !a.IsKnown() || isSettings || strings.EqualFold(organization, ShellOrganization)
+}
+
 // IsDetermined reports whether the code alone gives the address.
 func (s State) IsDetermined() bool {
 	organization, _, _ := strings.Cut(s.Address.Location, "/")

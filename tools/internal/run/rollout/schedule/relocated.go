@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/rollout/summary"
 )
@@ -69,7 +70,7 @@ func (r *Rollout) explainRelocation(root *Root) string {
 	case former.TakenFrom != "":
 		b.WriteString("To keep the state where it is, restore the former address.\n")
 	default:
-		b.WriteString("To keep the state where it is, restore the former address. To migrate it, ")
+		b.WriteString("To keep the state where it is, restore the former address.\n")
 		b.WriteString(r.migration(root))
 	}
 	fmt.Fprintf(&b, "To start anew and leave the former resources alone, add to %s:\n    %s,", root.Label, former.Declaration())
@@ -78,18 +79,24 @@ func (r *Rollout) explainRelocation(root *Root) string {
 
 // migration needs no record of the former backend, which a new checkout and a renamed target lack.
 func (r *Rollout) migration(root *Root) string {
-	former := root.Former
-	source := former.State.Location
-	steps := "run in the top directory of the checkout that has the file:\n"
-	if former.State.Backend != tfcli.Local {
-		source = "moved.tfstate"
-		steps = fmt.Sprintf("run at commit %s:\n    bazel run %s -- state pull > %s\nand with the present code:\n",
-			r.Base, former.Label, source)
+	former := root.Former.State
+	if deployment.IsOutline(former) {
+		return r.migrationByFile(root)
 	}
+	advice := stateaddr.MigrationAdvice(root.Label, former, root.State) + "\n"
+	if former.Backend == tfcli.Local {
+		advice += "Run it in the checkout that has the former state's file.\n"
+	}
+	return advice
+}
+
+// migrationByFile is for a former state that only the former code can reach.
+func (r *Rollout) migrationByFile(root *Root) string {
 	adopt := fmt.Sprintf("bazel run %s -- init -reconfigure", root.Label)
 	if workspace := root.State.Workspace; workspace != "" && workspace != tfcli.DefaultWorkspace { // init fails until it exists
 		adopt = fmt.Sprintf("TF_CLI_ARGS_init=\"$TF_CLI_ARGS_init -reconfigure\" bazel run %s -- workspace select -or-create %s",
 			root.Label, workspace)
 	}
-	return fmt.Sprintf("%s    %s\n    bazel run %s -- state push %s\n", steps, adopt, root.Label, source)
+	return fmt.Sprintf("To copy the state, run at commit %s:\n    bazel run %s -- state pull > moved.tfstate\n"+
+		"and with the present code:\n    %s\n    bazel run %s -- state push moved.tfstate\n", r.Base, root.Former.Label, adopt, root.Label)
 }

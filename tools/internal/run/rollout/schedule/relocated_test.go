@@ -2,6 +2,8 @@ package schedule
 
 import (
 	"errors"
+	"regexp"
+	"slices"
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
@@ -27,6 +29,33 @@ func TestHazardOfNewAddress(t *testing.T) {
 	} {
 		if got := hazardOf(deployment.Relocation{TakenFrom: c.takenFrom}, c.prior, c.counts); got != c.want {
 			t.Errorf("%s: got %q", name, got)
+		}
+	}
+}
+
+func TestAdvisedMigration(t *testing.T) {
+	byFile := []string{"state pull > moved.tfstate", "init -reconfigure", "state push moved.tfstate"}
+	for name, c := range map[string]struct {
+		backend, location, holder string
+		want                      []string
+	}{
+		"remote":                    {"s3", "b/env=prod", "", []string{"init -migrate-state -from=s3:b/env=prod"}},
+		"local":                     {"local", "db/prod.tfstate", "", []string{"init -migrate-state -from=local:db/prod.tfstate"}},
+		"bucket from the shell":     {"s3", "key=db/prod", "", byFile},
+		"organization in the shell": {"cloud", deployment.ShellOrganization + "/db", "", byFile},
+		"only a workspace":          {"kubernetes", "workspace=prod", "", byFile},
+		"unknown":                   {"oss", "", "", byFile},
+		"another root's now":        {"s3", "b/old", "//other:tf", nil},
+	} {
+		former := deployment.Former{Label: "//old:tf", State: stateaddr.Address{Backend: c.backend, Location: c.location}}
+		r := planned(t, step.Response{})
+		r.Roots[0].Former = &deployment.Relocation{Former: former, Holder: c.holder}
+		var got []string
+		for _, command := range regexp.MustCompile(`bazel run \S+ -- (.*)`).FindAllStringSubmatch(r.explainRelocation(r.Roots[0]), -1) {
+			got = append(got, command[1])
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }
