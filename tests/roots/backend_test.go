@@ -48,13 +48,29 @@ func (s *httpStates) put(key, state string) {
 	s.states[key] = state
 }
 
+// below returns the states whose paths begin with a directory, by URL.
+func (s *httpStates) below(dir string) map[string]string {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	states := map[string]string{}
+	for key, text := range s.states {
+		if strings.HasPrefix(key, dir+"/") {
+			states[s.url+"/"+key] = text
+		}
+	}
+	return states
+}
+
 // state is what the tests read of a state file.
 type state struct {
 	Lineage   string
 	Resources []struct {
 		Mode, Name string
 		Instances  []struct {
-			Attributes struct{ Input struct{ Value string } }
+			Attributes struct {
+				ID    string
+				Input struct{ Value string }
+			}
 		}
 	}
 }

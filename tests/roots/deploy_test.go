@@ -12,7 +12,8 @@ import (
 func TestDeploy(t *testing.T) {
 	m := newTestMonorepo(t)
 	// These come first: their sync reads every BUILD file.
-	m.run("migration", testMigrationRecipe)
+	m.run("recipes", testRecipes)
+	m.run("refactoring model", testRefactoringModel)
 	m.run("a532746", testStoredEnvironments)
 	m.run("827ffa8", testStoredFiles)
 	m.run("shared state", testSharedState)
@@ -22,7 +23,7 @@ func TestDeploy(t *testing.T) {
 	m.run("caller ends", testCallerEnds)
 	m.run("full disk", testFullDisk)
 	m.run("terminal", testTerminal)
-	m.run("model", testModel)
+	m.run("command model", testModel)
 	m.run("wrapper", testWrapper)
 	m.run("fast plans", testFastPlans)
 	m.run("s3", testS3) // last: it switches to tofu

@@ -14,8 +14,8 @@ import (
 )
 
 var (
-	modelCount = flag.Int("model.count", 25, "number of sequences of the model test")
-	modelSeed  = flag.Uint64("model.seed", 1, "seed of its first sequence")
+	modelCount = flag.Int("model.count", 12, "number of sequences of each model test")
+	modelSeed  = flag.Uint64("model.seed", 1, "seed of the first sequence")
 )
 
 const modelSteps = 10
@@ -91,7 +91,7 @@ type sequence struct {
 type modelPlan struct {
 	shown  string // the resource's input afterwards
 	flag   string // the value of -var=n
-	failed bool   // with a variable flag
+	failed bool   // or was declined, with a variable flag
 }
 
 func (s *sequence) pick(choices ...string) string { return choices[s.random.IntN(len(choices))] }
@@ -108,8 +108,10 @@ func (s *sequence) step() {
 	switch n := s.random.IntN(100); {
 	case n < 32:
 		s.plan(s.current)
-	case n < 62:
+	case n < 56:
 		s.apply(s.current)
+	case n < 62:
+		s.decline(s.current)
 	case n < 78:
 		s.edit()
 	case n < 86:
@@ -246,6 +248,15 @@ func (s *sequence) apply(root string) {
 	if strings.Contains(output, "Apply complete") {
 		delete(s.plans, root)
 	}
+}
+
+// decline answers no to an apply that plans by itself. That counts as a failed plan with its flags.
+func (s *sequence) decline(root string) {
+	code, output := s.execute("", "echo no | "+launcher(root)+" apply -no-color -var=n=declined")
+	if code != 1 {
+		s.fail("exit code %d:\n%s", code, output)
+	}
+	s.plans[root] = modelPlan{failed: true}
 }
 
 // applyAll must bring every root up to date, whatever has been left over.
