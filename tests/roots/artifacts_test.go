@@ -57,7 +57,7 @@ func TestArtifactsExample(t *testing.T) {
 	result, applied := m.sh(0, apply+" --json")
 	m.equal(m.decode(result).statuses(), "dns=applied service=applied")
 	m.equal(strings.Contains(applied, `(local-exec): echo "Hello, world"`), true)
-	image, _ := m.sh(0, "terraform -chdir=stacks/service output -raw image")
+	image, _ := m.sh(0, "terraform output -state=stacks/service/terraform.tfstate -raw image")
 	m.equal(pullProgram(m, image), program)
 
 	m.run("two builds", testTwoBuilds)
