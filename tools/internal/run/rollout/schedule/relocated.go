@@ -64,11 +64,17 @@ func (r *Rollout) explainRelocation(root *Root) string {
 	if former.TakenFrom != "" {
 		fmt.Fprintf(&b, "%s had the present address.\n", former.TakenFrom)
 	}
+	if former.Uncertain {
+		fmt.Fprintf(&b, "The files do not show whether %s is new, or is %s under another name.\n", root.Label, former.Label)
+	}
 	switch {
 	case former.Holder != "":
 		fmt.Fprintf(&b, "%s has the former address now. If the state is not its own, exchange the addresses.\n", former.Holder)
 	case former.TakenFrom != "":
 		b.WriteString("To keep the state where it is, restore the former address.\n")
+	case former.Rival != "":
+		fmt.Fprintf(&b, "%s is new too, and only one root can have that state. Give the former address to the one that continues it.\n",
+			former.Rival)
 	default:
 		b.WriteString("To keep the state where it is, restore the former address.\n")
 		b.WriteString(r.migration(root))
