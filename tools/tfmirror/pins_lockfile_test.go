@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -151,6 +152,53 @@ func TestRegeneratedBuildFile(t *testing.T) {
 		t.Errorf("restored %s", got)
 	}
 	w.expectClean()
+}
+
+func TestUnusedProviderMakesLockFileStale(t *testing.T) {
+	w := newTeam(t).start()
+	w.publish("gadget", "1.0.0")
+	w.write(prodLock, "# This file is maintained automatically by \"terraform init\".\n")
+	w.commit()
+	w.sync(codeDifference, "--check")
+	w.root("prod", "gadget", "~> 1.0", "widget", "~> 1.0")
+	w.update()
+	w.expectLocked(prodLock, "gadget:1.0.0 widget:1.0.0")
+	both := w.read(prodLock)
+
+	w.root("prod", "widget", ">= 1.0")
+	w.update()
+	w.expectLocked(prodLock, "gadget:1.0.0 widget:1.0.0") // for the state
+	w.sync(0, "--prune")
+	w.settled()
+	w.expectLocked(prodLock, "widget:1.0.0")
+	w.write(prodLock, both)
+	if changed := w.syncReport(codeDifference, "--check").Changed; !slices.Equal(changed, []string{prodLock}) {
+		t.Errorf("out of date: %v", changed)
+	}
+}
+
+func TestLinkedLockFileIsNotRewritten(t *testing.T) {
+	w := newTeam(t).start()
+	w.publish("gadget", "1.0.0")
+	w.track("prod", "1.0.0")
+	w.root("prod", "gadget", "~> 1.0", "widget", "~> 1.0")
+	w.update()
+	link := "dev/" + stage.LockFile
+	if err := os.Symlink("../"+prodLock, w.path(link)); err != nil {
+		t.Skip(err)
+	}
+	w.commit()
+	w.update()
+	w.root("dev", "widget", "~> 1.1")
+	w.commit()
+	w.sync(codeInput)
+	w.lock(codeInput, "--upgrade")
+	w.expectClean()
+
+	w.remove(link)
+	w.write(link, w.read(prodLock))
+	w.expectChanges(w.update(), "//dev:tf 1.0.0 1.1.0 constraint")
+	w.expectLocked(prodLock, "gadget:1.0.0 widget:1.0.0")
 }
 
 func TestMovesNeedEvidence(t *testing.T) {

@@ -174,7 +174,13 @@ func (s *syncRun) printSummary() {
 		fmt.Fprintln(s.stdout, printable.Line(move.String()))
 	}
 	for _, label := range r.Restored {
-		fmt.Fprintln(s.stdout, printable.Line(label+" keeps the pins that were last committed"))
+		fmt.Fprintln(s.stdout, printable.Line(label+" gets its pins back from the last commit and from the mirror"))
+	}
+	for _, rename := range r.Renamed {
+		fmt.Fprintln(s.stdout, printable.Line(rename.String()))
+	}
+	for _, first := range r.FirstPins {
+		fmt.Fprintln(s.stdout, first.Line(s.request.Tool))
 	}
 	for _, change := range r.Changes {
 		fmt.Fprintln(s.stdout, change.Line(s.request.Tool))

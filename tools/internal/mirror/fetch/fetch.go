@@ -13,7 +13,6 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
@@ -22,6 +21,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/resolve"
 	"rules_tf_mirror/tools/internal/mirror/source"
+	"rules_tf_mirror/tools/internal/mirror/trust"
 )
 
 // Options say what to fetch and with what. All fields are needed.
@@ -217,19 +217,29 @@ func (o Options) download(ctx context.Context, row *Row, work string) error {
 		from = o.Source.Recorded(p.Source, p.Version, p.Platform, row.release.Packages[p.Platform])
 	}
 	zip, err := o.Source.Download(ctx, from, work, func(received, total int64) { o.Progress(p.String(), received, total) })
+	if known := (*fact.Error)(nil); errors.As(err, &known) {
+		return namedError{err}
+	}
 	if err != nil {
 		return err
 	}
 	return o.Target.Add(ctx, p, zip.Path)
 }
 
-// describe gives an error of the disk its kind, and names the package if the text does not.
+// namedError is an error that names its package already.
+type namedError struct{ error }
+
+// Unwrap returns the error itself.
+func (e namedError) Unwrap() error { return e.error }
+
+// describe gives an error of the disk its kind, and names the package unless the error does.
 func (p Package) describe(err error) *fact.Error {
 	kind := fact.Local
 	if known := (*fact.Error)(nil); errors.As(err, &known) {
 		kind = known.Kind
 	}
-	if !strings.Contains(err.Error(), p.Source.String()) {
+	var refusal *trust.Refusal
+	if isNamed := errors.As(err, &namedError{}) || errors.As(err, &refusal); !isNamed {
 		err = fmt.Errorf("%s: %w", p, err)
 	}
 	return fact.Report(fact.Errorf(kind, "%w", err))

@@ -86,6 +86,7 @@ func (r *run) updateDependencyLocks(ctx context.Context) error {
 			r.requireLocked(d, entries)
 		}
 		isComplete := true
+		pinning := map[provider.Address]bool{} // may be the other tool's addresses, which stay until set replaces them
 		published := r.lockBuilt(d)
 		for _, a := range slices.SortedFunc(maps.Keys(published), provider.Address.Compare) {
 			var release *resolve.Release
@@ -96,12 +97,14 @@ func (r *run) updateDependencyLocks(ctx context.Context) error {
 				users[release] = append(users[release], d)
 			}
 			isComplete = isComplete && release != nil
+			if old, found := d.file.Pin(a); found {
+				pinning[old.Provider] = true
+			}
 		}
 		for _, old := range d.file.Entries {
 			// With a failure, what is not required may only be misspelled, and would lose its version.
-			_, isRequired := published[old.Provider]
 			_, isBuilt := r.Built[old.Provider]
-			if isRequired || !isComplete && !isBuilt {
+			if pinning[old.Provider] || !isComplete && !isBuilt {
 				d.entries = append(d.entries, old)
 			}
 		}
@@ -201,7 +204,13 @@ func (d *dependencyLock) set(release *resolve.Release, hashes []provider.Hash) {
 			hashes = append(hashes, hash)
 		}
 	}
-	isOld := func(old lockfile.Locked) bool { return old.Provider == release.Source }
+	replaced := []provider.Address{release.Source}
+	if old, found := d.file.Pin(release.Source); found {
+		if _, isRequired := d.required[old.Provider]; !isRequired { // the other tool's entry
+			replaced = append(replaced, old.Provider)
+		}
+	}
+	isOld := func(old lockfile.Locked) bool { return slices.Contains(replaced, old.Provider) }
 	d.entries = append(slices.DeleteFunc(d.entries, isOld), lockfile.Locked{
 		Provider: release.Source, Version: release.Version,
 		Constraints: d.required[release.Source].Canonical(), Hashes: hashes,
@@ -225,11 +234,16 @@ func (r *run) noteMoves(d *dependencyLock) {
 // noteRemovals reports the entries that a file has lost.
 func (r *run) noteRemovals(d *dependencyLock) {
 	for _, old := range d.file.Entries {
-		continues := func(entry lockfile.Locked) bool { // also under the address of the other tool
+		if slices.ContainsFunc(d.entries, func(entry lockfile.Locked) bool { return entry.Provider == old.Provider }) {
+			continue
+		}
+		continues := func(entry lockfile.Locked) bool { // under the address of the other tool
 			former, _ := d.file.Pin(entry.Provider)
 			return former.Provider == old.Provider
 		}
-		if !slices.ContainsFunc(d.entries, continues) {
+		if i := slices.IndexFunc(d.entries, continues); i >= 0 {
+			r.report.warn("%s: replaced %s with %s, which is its address for %s", d.path, old.Provider, d.entries[i].Provider, r.Request.Tool)
+		} else {
 			r.report.warn("%s: removed %s %s, which the configuration in that directory does not require. "+
 				"To keep it, restore the file and add the provider to required_providers", d.path, old.Provider, old.Version)
 		}

@@ -3,6 +3,7 @@ package lock
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/mirror/resolve"
+	"rules_tf_mirror/tools/internal/mirror/trust"
 )
 
 // sourceOf returns the source of a provider or module that a key is about, or the name of a tool. It is "" for other
@@ -27,12 +29,18 @@ func (r *run) failure(e *resolve.Entry) error {
 		err := e.Release.Failed[platform]
 		if err != nil && (first == nil || fact.KindOf(err).Refused() && !fact.KindOf(first).Refused()) {
 			first = err
-			if !strings.Contains(err.Error(), e.Address.String()) {
+			if !namesPackage(err) {
 				first = fact.Errorf(fact.KindOf(err), "%s for %s: %w", e.Release, platform, err)
 			}
 		}
 	}
 	return first
+}
+
+// namesPackage reports whether an error is about one package, and so names it.
+func namesPackage(err error) bool {
+	var refusal *trust.Refusal
+	return errors.As(err, &refusal) || fact.KindOf(err) == fact.NoPackage
 }
 
 // failures returns the sources and tools with a failure.

@@ -44,6 +44,7 @@ type handWrittenMirror struct {
 type decision struct {
 	version string
 	cause   Cause
+	origin  Origin
 	isOpen  bool // the registry has to list its versions first
 }
 
@@ -61,11 +62,11 @@ const (
 // decide chooses a version, and says why it differs from the old one.
 func (s situation) decide() decision {
 	if s.Allows(s.shared.version) {
-		return decision{version: s.shared.version, cause: cmp.Or(s.shared.cause, ByLockFile)}
+		return decision{version: s.shared.version, cause: cmp.Or(s.shared.cause, ByLockFile), origin: LockFile}
 	}
 	version, origin := Choose(s.Requirement, s.candidates())
 	needsList := s.aim() == toNewestVersion || origin == Nowhere
-	return decision{version: version, cause: s.cause(version, origin), isOpen: needsList && !s.isQueried}
+	return decision{version: version, cause: s.cause(version, origin), origin: origin, isOpen: needsList && !s.isQueried}
 }
 
 func (s situation) aim() aim {

@@ -13,6 +13,7 @@ func (p *Planner) choose(t *Target, use Use, mirrored []string) (chosen Use, isO
 	use.Old = s.old
 	use.Version = d.version
 	use.Cause = d.cause
+	use.origin = d.origin
 	if err := p.failed[use.Source]; err != nil {
 		use.IsNotFound = fact.KindOf(err) == fact.NotFound
 	}
@@ -63,10 +64,13 @@ func (p *Planner) pinned(t *Target, use Use) []string {
 	return p.Merge.recover(t, use, p.Now.pinned(t, use), (*State).pinned)
 }
 
-// inherited returns the pins of the roots of a target's module, or else the module's own.
+// inherited returns the pins of the roots of a target's module, or else the module's own. A root without a rule passes nothing on:
+// mirror_json has a pin only for one that differs from the others.
 func (p *Planner) inherited(t *Target, use Use) (versions []string) {
 	for _, root := range t.directory().Roots {
-		versions = append(versions, p.pinned(root, use)...)
+		if p.Now.hasRule(root) {
+			versions = append(versions, p.pinned(root, use)...)
+		}
 	}
 	if len(versions) > 0 {
 		return versions
@@ -85,6 +89,9 @@ func (t *Target) sharedDecision(source string) decision {
 
 // oldVersion returns the version that a change is reported from.
 func (p *Planner) oldVersion(t *Target, use Use, isLocked bool) string {
+	if lost := p.Now.lostVersion(t, use); lost != "" {
+		return lost
+	}
 	had := p.Now.pinned(t, use)
 	if isLocked && len(p.Now.listed(t, use)) == 0 {
 		had = p.Now.lockFile(t, use)

@@ -13,6 +13,9 @@ type Lists struct {
 	IsRoot             bool
 	Present            bool // providers is a literal list
 	Providers, Modules []string
+
+	Former     string // the label of the rule that has these lists, if that is another one or gone
+	IsRecalled bool   // they come from a commit, so the working tree may know better
 }
 
 // HasVersions reports whether the lists pin anything.

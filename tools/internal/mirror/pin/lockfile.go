@@ -1,6 +1,7 @@
 package pin
 
 import (
+	"maps"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/config"
@@ -14,8 +15,13 @@ type Lock struct {
 	IsUntracked bool // other checkouts do not have it
 	IsIgnored   bool // by Git, so they never will
 	IsCompared  bool // a tf_requirements_test derives the directory's entries from it
+	IsEmpty     bool // it is the user's, and has no providers yet
+	IsLinked    bool // another directory has the same file, through a symbolic link
 
-	yields bool // to the directory's pins; set by a Planner
+	// Set by a Planner.
+
+	yields     bool // to the directory's pins
+	hasSurplus bool // a provider that neither the configuration nor a state needs
 }
 
 // hasPins reports whether a directory or one of its roots records a provider version, or is going to.
@@ -26,8 +32,11 @@ func (s *State) hasPins(dir *Target) bool {
 	return slices.ContainsFunc(dir.required(s.Tool), func(use Use) bool { return s.records[place{dir.Dir, use.Source, ""}] != "" })
 }
 
+// hasLock reports whether a directory has a lock file that no run has generated.
+func (t *Target) hasLock() bool { return len(t.Config.Locked) > 0 || t.Lock.IsEmpty }
+
 // isBound reports whether a directory has a lock file that comes before its pins.
-func (t *Target) isBound() bool { return len(t.Config.Locked) > 0 && !t.Lock.yields }
+func (t *Target) isBound() bool { return t.hasLock() && !t.Lock.yields }
 
 // sharesLock reports whether one lock file decides on the providers of all roots of a directory.
 func (t *Target) sharesLock() bool { return t.Lock.IsWritten || t.isBound() }
@@ -52,10 +61,46 @@ func (t *Target) HasStaleLock() bool {
 	if t.IsRoot || !t.IsValid() {
 		return false
 	}
+	if t.Lock.hasSurplus {
+		return true
+	}
 	if isShared := t.Lock.IsWritten && !t.Lock.IsIgnored; isShared {
-		return len(t.Config.Locked) > 0 && len(t.unlocked()) > 0
+		return t.hasLock() && len(t.unlocked()) > 0
 	}
 	return t.movesLock()
+}
+
+// FindSurplus marks the tracked lock files that have a provider which nothing needs, because `init -lockfile=readonly` rejects them.
+// retained has the labels of the roots whose states may need an entry. Call it after Plan.
+func (p *Planner) FindSurplus(retained map[string][]string) {
+	inStates := map[string][]string{} // sources, by label
+	for entry, labels := range retained {
+		for _, label := range labels {
+			inStates[label] = append(inStates[label], ParseProvider(entry, p.Now.Tool).Source)
+		}
+	}
+	for _, dir := range filter(p.Targets, (*Target).knowsAllOfLock) {
+		surplus := slices.Collect(maps.Keys(dir.Config.Locked))
+		for _, t := range append([]*Target{dir}, dir.Roots...) {
+			surplus = without(surplus, inStates[t.Label])
+			surplus = filter(surplus, func(source string) bool { return len(t.usesOf(source)) == 0 })
+		}
+		dir.Lock.hasSurplus = len(surplus) > 0
+	}
+}
+
+// knowsAllOfLock reports whether t is a directory with a tracked lock file, and all that may need a provider in that file is known.
+func (t *Target) knowsAllOfLock() bool {
+	switch {
+	case t.IsRoot, !t.IsValid():
+		return false
+	case t.Lock.IsUntracked, t.Lock.IsLinked:
+		return false
+	case len(t.Config.Unknown) > 0, len(t.Config.Warnings) > 0, t.Config.HasUnresolved():
+		return false
+	}
+	keepsOwnList := func(t *Target) bool { return !t.Listed || t.Kept } // so nothing tells what its state has
+	return !slices.ContainsFunc(append([]*Target{t}, t.Roots...), keepsOwnList)
 }
 
 // WritesLock reports whether locking has to bring the target's lock file up to date.
@@ -90,6 +135,32 @@ func (t *Target) Overruled() []Use {
 	return filter(t.providers(), func(use Use) bool { return isChange(t.Config.Locked[use.Source], use.Version) })
 }
 
+// entryRule says when mirror_json has a directory's provider under the version of its lock file, instead of its constraint.
+type entryRule int
+
+const (
+	always           entryRule = iota
+	ifLocked                   // the lock file has the version, or is about to
+	ifStillExact               // as ifLocked, if mirror_json has it under the version alone
+	unlessConstraint           // as ifLocked, unless mirror_json has it under the constraint alone
+)
+
+// entryRule decides so that generated files are the same in every checkout. Where the rules have the pins, neither an untracked file nor
+// committing it changes an entry.
+func (l Lock) entryRule(isListed bool) entryRule {
+	switch {
+	case l.IsWritten:
+		return always
+	case l.IsIgnored:
+		return ifStillExact
+	case l.IsCompared, !isListed:
+		return ifLocked
+	case l.IsUntracked:
+		return ifStillExact
+	}
+	return unlessConstraint
+}
+
 // entryForm is what decides whether mirror_json has a directory's provider under its version, or under its constraint.
 type entryForm struct {
 	Lock
@@ -99,22 +170,20 @@ type entryForm struct {
 	wasConstraint bool
 }
 
-// isExact decides so that generated files are the same in every checkout. Where the rules have the pins, neither an untracked file nor
-// committing it changes an entry.
+// isExact applies the entryRule.
 func (f entryForm) isExact() bool {
-	switch {
-	case f.IsWritten:
-		return true
-	case !f.isLocked:
-		return false
-	case f.IsIgnored:
-		return f.wasExact && !f.wasConstraint
-	case f.IsCompared, !f.isListed:
-		return true
-	case f.IsUntracked:
-		return f.wasExact && !f.wasConstraint
+	wasOnlyExact := f.wasExact && !f.wasConstraint
+	wasOnlyConstraint := f.wasConstraint && !f.wasExact
+	switch f.entryRule(f.isListed) {
+	case ifLocked:
+		return f.isLocked
+	case ifStillExact:
+		return f.isLocked && wasOnlyExact
+	case unlessConstraint:
+		return f.isLocked && !wasOnlyConstraint
+	case always:
 	}
-	return f.wasExact || !f.wasConstraint
+	return true
 }
 
 // hasExactEntry reports whether a directory's entry is the version of its lock file instead of its constraint.

@@ -41,6 +41,10 @@ func mostSimilar(name string, others []string) (found string) {
 	return found
 }
 
+// NamesResemble reports whether one name looks like a variant of another, as prod does of production. Three quarters of the shorter one
+// must begin or end the other.
+func NamesResemble(a, b string) bool { return 4*dirmove.SharedEnds(a, b) >= 3*min(len(a), len(b)) }
+
 // Unlisted returns the targets that are going to list their versions, and have no list to start from.
 func Unlisted(targets []*Target, lists map[string]Lists) []*Target {
 	return filter(targets, func(t *Target) bool { return t.Listed && lists[t.Label].isAbsent() })
@@ -54,14 +58,21 @@ func Restore(targets []*Target, now, earlier map[string]Lists) map[string]Lists 
 		isRoot bool
 	}
 	restored := map[string]Lists{}
+	restore := func(label, former string) {
+		lists := earlier[former]
+		lists.Former = former
+		lists.IsRecalled = true
+		restored[label] = lists
+	}
 	added, gone := map[group][]string{}, map[group][]string{}
+	byLabel := map[string]*Target{}
 	for _, t := range Unlisted(targets, now) {
-		_, hasRule := now[t.Label]
 		if lists := earlier[t.Label]; !lists.isAbsent() && lists.IsRoot == t.IsRoot {
-			restored[t.Label] = lists
-		} else if !hasRule {
+			restore(t.Label, t.Label)
+		} else if t.mayHaveHadOtherName(now) {
 			g := group{packageOf(t.Label), t.IsRoot}
 			added[g] = append(added[g], t.Label)
+			byLabel[t.Label] = t
 		}
 	}
 	for label, lists := range earlier {
@@ -74,13 +85,32 @@ func Restore(targets []*Target, now, earlier map[string]Lists) map[string]Lists 
 	for g, labels := range added {
 		for range 2 { // the second round pairs two that are left
 			for old, label := range FindRenames(gone[g], labels) {
-				restored[label] = earlier[old]
-				gone[g] = without(gone[g], only(old))
-				labels = without(labels, only(label))
+				if byLabel[label].mayContinue(old) {
+					restore(label, old)
+					gone[g] = without(gone[g], only(old))
+					labels = without(labels, only(label))
+				}
 			}
 		}
 	}
 	return restored
+}
+
+// mayHaveHadOtherName reports whether a target is being regenerated. A root that joins the rules of a package is new, unless package
+// buildgen has found the one that it continues.
+func (t *Target) mayHaveHadOtherName(now map[string]Lists) bool {
+	if _, hasRule := now[t.Label]; hasRule {
+		return false
+	}
+	_, hasModuleRule := now[t.directory().Label]
+	return !hasModuleRule || t.isOnlyRoot()
+}
+
+// mayContinue reports whether a target can be a rule of its package that is gone. An environment with files of its own is not just any
+// that is left over.
+func (t *Target) mayContinue(label string) bool {
+	pkg := packageOf(label)
+	return !t.HasOwnFiles || NamesResemble(strings.TrimPrefix(label, pkg), strings.TrimPrefix(t.Label, pkg))
 }
 
 // Directories returns those of the targets' configurations and BUILD files.

@@ -20,3 +20,14 @@ func TestFindRenames(t *testing.T) {
 		}
 	}
 }
+
+func TestNamesResemble(t *testing.T) {
+	t.Parallel()
+	for pair, want := range map[string]bool{
+		"prod production": true, "stage staging": true, "eu prod-eu": true, "dev qa": false, "prod-eu prod-us": false, "dev demo": false,
+	} {
+		if a, b, _ := strings.Cut(pair, " "); NamesResemble(a, b) != want {
+			t.Errorf("%s: want %t", pair, want)
+		}
+	}
+}

@@ -137,35 +137,97 @@ func (s *State) listed(t *Target, use Use) []string {
 	return versions
 }
 
-// pinned returns the version that a target has, apart from its lock file. There are several if its list is ambiguous, as
-// after a conflict.
+// hasRule reports whether there are lists for a target, even if they are absent from its rule.
+func (s *State) hasRule(t *Target) bool {
+	_, hasRule := s.Lists[t.Label]
+	return hasRule
+}
+
+// pinned returns the version that a target has, apart from its lock file: that of its list, or else of a pin in mirror_json, or else of
+// an entry. There are several if its list is ambiguous, as after a conflict.
 func (s *State) pinned(t *Target, use Use) []string {
-	lists, hasRule := s.Lists[t.Label]
-	listed, isOpen := lists.Versions(use.Requirement, s.Tool)
-	switch {
-	case len(listed) > 1 && use.Kind == Module:
-		return s.ofCall(t, use, listed)
-	case len(listed) > 0, !isOpen:
-		return listed
+	if newer := s.newerThanRecalled(t, use); len(newer) > 0 {
+		return newer
+	}
+	if versions, isDecided := s.ofList(t, use); isDecided {
+		return versions
 	}
 	if recorded := s.recorded(t, use); len(recorded) > 0 {
 		return recorded
 	}
+	return s.ofEntries(t, use)
+}
+
+// newerThanRecalled returns the version that the working tree has in place of a list from a commit, as after an uncommitted upgrade.
+func (s *State) newerThanRecalled(t *Target, use Use) []string {
+	lists := s.Lists[t.Label]
+	if !lists.IsRecalled {
+		return nil
+	}
+	holder := t.holder()
+	if t.IsRoot {
+		holder = lists.Former
+	}
+	if version := s.records[place{holder, use.Source, use.Call.Site}]; version != "" {
+		return only(version)
+	}
+	listed := s.listed(t, use)
+	if len(listed) != 1 {
+		return nil
+	}
+	isPinnedUnderOtherName := s.records[place{packageOf(t.Label), use.Source, use.Call.Site}] == listed[0]
+	if hasLeft := s.needsPin(use.Source, listed[0]) && !isPinnedUnderOtherName; hasLeft {
+		return s.implied(t.directory(), use, true)
+	}
+	return nil
+}
+
+// needsPin reports whether a target can have a version only with a pin in mirror_json, because no other entry selects it.
+func (s *State) needsPin(source, version string) bool {
+	return !slices.ContainsFunc(entriesFor(source, s.entries), func(e Entry) bool { return e.Version == version && !s.isPin(e.Requirement) })
+}
+
+// lostVersion returns the one version in a list from a commit, if the working tree does not lock that any more.
+func (s *State) lostVersion(t *Target, use Use) string {
+	listed := s.listed(t, use)
+	if !s.Lists[t.Label].IsRecalled || len(listed) != 1 {
+		return ""
+	}
+	if s.locked.has(use.Source, listed[0]) {
+		return ""
+	}
+	return listed[0]
+}
+
+// ofList returns the versions that a target's list gives a use. A complete list decides even if it lacks the source.
+func (s *State) ofList(t *Target, use Use) (versions []string, isDecided bool) {
+	listed, isOpen := s.Lists[t.Label].Versions(use.Requirement, s.Tool)
+	switch {
+	case len(listed) == 0:
+		return nil, !isOpen
+	case len(listed) > 1 && use.Kind == Module:
+		return s.ofCall(t, use, listed), true
+	}
+	return listed, true
+}
+
+// ofEntries returns the version of a target that records none.
+func (s *State) ofEntries(t *Target, use Use) []string {
 	switch {
 	case t.Label == "": // nothing tells whether a directory without a rule is new
 		return s.implied(t, use, true)
 	case !t.IsRoot:
-		return s.implied(t, use, hasRule)
-	case hasRule:
+		return s.implied(t, use, s.hasRule(t))
+	case s.hasRule(t): // a root that lists nothing follows its module
 		return s.pinned(t.Module, use)
 	}
-	return nil
+	return nil // a new root
 }
 
 // recorded returns the pin of a use in mirror_json, also if its root or its call has been renamed.
 func (s *State) recorded(t *Target, use Use) []string {
 	holders := []string{t.holder()}
-	if t.IsRoot {
+	if mayBeRenamed := s.hasRule(t) || t.isOnlyRoot(); t.IsRoot && mayBeRenamed {
 		holders = append(holders, packageOf(t.Label))
 	}
 	for _, holder := range holders {

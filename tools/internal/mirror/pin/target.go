@@ -26,6 +26,7 @@ type Target struct {
 	Kept        bool  // that list cannot be edited
 	KeptEntries Lists // the elements with a `# keep` comment
 	Restored    Lists // what Git has of a list that is gone
+	HasOwnFiles bool  // it is an environment with variable or backend files, which tell it from others
 
 	// Only for directories.
 
@@ -45,6 +46,8 @@ type Use struct {
 	Cause   Cause             // of a difference between the two
 
 	IsNotFound bool // the registry has no such source
+
+	origin Origin // of Version
 }
 
 // Name returns the label, or else the directory.
@@ -143,6 +146,9 @@ func (t *Target) servesUnlisted() bool {
 	}
 	return slices.ContainsFunc(t.Roots, (*Target).follows)
 }
+
+// isOnlyRoot reports whether t is a root, and its module has no other.
+func (t *Target) isOnlyRoot() bool { return t.Module != nil && len(t.Module.Roots) == 1 }
 
 // hasState reports whether a target is a root, or stands for roots that sync cannot edit.
 func (t *Target) hasState() bool { return t.IsRoot || t.HasHiddenRoots }

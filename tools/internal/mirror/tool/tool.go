@@ -8,6 +8,7 @@ package tool
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -50,7 +51,8 @@ func Resolve(ctx context.Context, o Options) (answers []*Answer, facts fact.Fact
 		} else {
 			a.Err = o.resolve(ctx, a, publisher, facts)
 		}
-		if a.Err != nil && !strings.HasPrefix(a.Err.Error(), wanted.Name) {
+		var refusal *trust.Refusal // which names the tool
+		if a.Err != nil && !errors.As(a.Err, &refusal) {
 			a.Err = fact.Errorf(fact.KindOf(a.Err), "%s %s: %w", wanted.Name, wanted.Version, a.Err)
 		}
 		answers = append(answers, a)

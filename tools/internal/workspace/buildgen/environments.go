@@ -40,6 +40,7 @@ type environmentFinder struct {
 	tree      *tree
 	states    evaluator
 	committed func() map[*directory][]byte // BUILD files of modules
+	past      func() past
 	findings  *Findings
 }
 

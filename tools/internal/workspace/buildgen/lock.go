@@ -2,11 +2,14 @@ package buildgen
 
 import (
 	"cmp"
+	"context"
 	"path"
 	"slices"
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
 	"github.com/bazelbuild/buildtools/build"
+
+	"rules_tf_mirror/tools/internal/format/lockfile"
 )
 
 // lockTarget is the tf_providers_lock of the workspace.
@@ -15,7 +18,8 @@ type lockTarget struct {
 	name string
 	rule *rule.Rule // nil for a new one
 
-	mirrorJSON string // of Options
+	mirrorJSON string                 // of Options
+	untracked  func() map[string]bool // lock files; call it after the modules are read
 }
 
 // findLockTarget prefers the target that writes mirror_json, then one at the top, from where all modules can be named.
@@ -26,7 +30,7 @@ func findLockTarget(t *tree, mirrorJSON string) lockTarget {
 		for _, r := range d.rulesOf(lockKind) {
 			file := r.AttrString("mirror_json")
 			if path.Join(d.path, file) == mirrorJSON || l.rule == nil && (mirrorJSON == "" || d == top && file == "") {
-				l = lockTarget{d, r.Name(), r, mirrorJSON}
+				l = lockTarget{pkg: d, name: r.Name(), rule: r, mirrorJSON: mirrorJSON}
 			}
 		}
 	}
@@ -67,16 +71,28 @@ func (l lockTarget) requirements(t *tree, modules []*directory, roots []*root) (
 		rel, ok := below(l.pkg.path, d.path)
 		if _, isListed := slices.BinarySearch(listed, rel); !ok {
 			outside = append(outside, d.path)
-		} else if isListed || d.isValid() && (!covered[d.path] || d.hasTests() || t.hasUsersLock(d)) {
+		} else if isListed || d.isValid() && (!covered[d.path] || d.hasTests() || l.hasUsersLock(t, d)) {
 			paths = append(paths, rel)
 		}
 	}
 	return sorted(paths), outside
 }
 
-// hasUsersLock reports whether a module has a lock file that other checkouts have too, or the workspace is not in Git yet.
-func (t *tree) hasUsersLock(d *directory) bool {
-	return len(d.read.Locked) > 0 && (t.tracked[path.Join(d.path, dependencyLock)] || !t.tracked["MODULE.bazel"])
+// hasUsersLock reports whether a module has a lock file that other checkouts have too, or the workspace is not in Git.
+func (l lockTarget) hasUsersLock(t *tree, d *directory) bool {
+	return len(d.read.Locked) > 0 && !l.untracked()[t.abs(path.Join(d.path, dependencyLock))]
+}
+
+// findUntrackedLocks returns the absolute paths of the modules' lock files that Git does not track.
+func findUntrackedLocks(ctx context.Context, t *tree, modules []*directory) map[string]bool {
+	var files []string
+	for _, d := range modules {
+		if len(d.read.Locked) > 0 {
+			files = append(files, t.abs(path.Join(d.path, dependencyLock)))
+		}
+	}
+	untracked, _ := lockfile.Untracked(ctx, t.top, files) // choosing versions asks again, and fails
+	return untracked
 }
 
 // Requirements returns the absolute paths that the lock target gathers as Generate writes it, and whether it writes their

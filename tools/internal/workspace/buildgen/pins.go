@@ -35,7 +35,10 @@ func (w *Workspace) Lists() map[string]pin.Lists {
 	}
 	for _, r := range w.roots {
 		if r.predecessor != nil { // a new environment continues that root
-			all[r.label()] = listsOf(r.predecessor.rule)
+			lists := listsOf(r.predecessor.rule)
+			lists.Former = r.predecessor.label()
+			lists.IsRecalled = !slices.Contains(r.pkg.roots, r.predecessor)
+			all[r.label()] = lists
 		}
 	}
 	return all
@@ -86,6 +89,7 @@ func (w *Workspace) Targets(generating bool) (targets []*pin.Target) {
 		r.target = &pin.Target{Label: r.label(), IsRoot: true}
 		if d := r.module; d != nil && d.target != nil {
 			r.target = &pin.Target{Label: r.label(), IsRoot: true, Dir: d.path, Module: d.target, Config: d.read}
+			r.target.HasOwnFiles = r.environment != nil && len(r.environment.OwnFiles) > 0
 			describe(r.target, r.pkg, d, r.rule)
 			d.target.Roots = append(d.target.Roots, r.target)
 		}

@@ -1,17 +1,21 @@
 package buildgen
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
 
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
 // findPredecessors gives each new environment of a module the root that it continues, and whose pins it takes: one of
@@ -40,13 +44,43 @@ func (f environmentFinder) findPredecessors(d *directory) {
 	for _, r := range added {
 		r.predecessor = defaultRoot
 	}
-	for _, pair := range []func(former, added map[string]*root) pin.Renames{pairByEnvironment, pairByName, pairByName} {
-		for old, now := range pair(former, added) {
-			added[now].predecessor = former[old]
-			delete(former, old)
-			delete(added, now)
+	continues := func(now string, old *root) {
+		added[now].predecessor = old
+		delete(former, old.name)
+		delete(added, now)
+	}
+	for old, now := range pairByEnvironment(former, added) {
+		continues(now, former[old])
+	}
+	for now, r := range added {
+		if renamed, isRenamed := f.past().predecessor(r, f.tree); isRenamed {
+			name := deployment.Name(renamed.Label)
+			continues(now, cmp.Or(former[name], &root{pkg: d, name: name, rule: renamed.rule, module: d, isFormer: true}))
 		}
 	}
+	for range 2 { // the second round pairs two that are left
+		for old, now := range pin.FindRenames(slices.Collect(maps.Keys(former)), slices.Collect(maps.Keys(added))) {
+			if !f.areUnrelated(former[old], added[now]) {
+				continues(now, former[old])
+			}
+		}
+	}
+}
+
+// areUnrelated reports whether a new environment has nothing in common with one whose files are gone: neither the name, nor the content
+// of the files apart from that name. Without files to compare, the directive alone has changed, and that is how one is renamed.
+func (f environmentFinder) areUnrelated(old, now *root) bool {
+	p := f.past()
+	committed := p.roots[deployment.Label(p.moves.Former(old.pkg.path), old.name)]
+	if committed == nil || len(committed.values) == 0 {
+		return false
+	}
+	hasSameValues := func(name, text string) bool {
+		content, _ := textfile.Read(f.tree.abs(name)) // an unreadable file is no evidence
+		return significant(content) == strings.ReplaceAll(text, old.name, now.name)
+	}
+	files := slices.Concat(now.environment.VarFiles, now.environment.BackendFiles)
+	return !pin.NamesResemble(old.name, now.name) && !slices.EqualFunc(files, committed.values, hasSameValues)
 }
 
 // pairByEnvironment pairs roots that have one name, or else the tag of one environment.
@@ -68,11 +102,6 @@ func pairByEnvironment(former, added map[string]*root) pin.Renames {
 		}
 	}
 	return pairs
-}
-
-// pairByName pairs the roots with the most similar names. A second call pairs two that are left.
-func pairByName(former, added map[string]*root) pin.Renames {
-	return pin.FindRenames(slices.Collect(maps.Keys(former)), slices.Collect(maps.Keys(added)))
 }
 
 // deletedRoots returns the roots of a module that its BUILD file had in the last commit, and has no more.

@@ -55,7 +55,7 @@ func (w *Workspace) findRoots() {
 	for _, d := range w.modules {
 		d.hasHiddenRoots = used[d] > readable[d]
 	}
-	finder := environmentFinder{tree: w.tree, states: w.states, committed: w.committed, findings: &w.Findings}
+	finder := environmentFinder{tree: w.tree, states: w.states, committed: w.committed, past: w.past, findings: &w.Findings}
 	found := finder.find(w.modules, w.environments)
 	w.describedValues = found.files
 	w.roots = append(w.roots, found.added...)

@@ -66,6 +66,7 @@ func Load(ctx context.Context, o Options) (*Workspace, error) {
 	checkRootPatterns(t, w.modules, directives.rootPatterns, findings)
 	w.environments = directives.environments
 	w.lock = findLockTarget(t, o.MirrorJSON)
+	w.lock.untracked = sync.OnceValue(func() map[string]bool { return findUntrackedLocks(ctx, t, w.modules) })
 	w.packages = packageLister{tree: t, tool: o.Tool, prune: o.Prune, built: findBuiltProviders(t, o.Tool, findings)}
 	w.states = evaluator{tree: t, deployments: deployment.NewEvaluator(t.top, o.Tool), findings: findings}
 	w.committed = sync.OnceValue(func() map[*directory][]byte { return readCommitted(ctx, t, w.modules) })

@@ -18,7 +18,7 @@ type Recalled struct {
 	Moves dirmove.Moves        // of the directories that mirror_json names
 }
 
-// maxRevisions limits how many commits that delete files Recall looks behind.
+// maxRevisions limits how many commits that delete files or rules Recall looks behind.
 const maxRevisions = 10
 
 // Recall finds the pins of rules that are gone, and where directories have moved. It reads HEAD, and what was committed before a
@@ -115,8 +115,8 @@ func described(dirs map[string]string) map[string]dirmove.Content {
 // maxPaths keeps a command line within the limit of Windows.
 const maxPaths = 200
 
-// beforeDeletion returns the parent of the last commit up to a revision that deletes one of some paths. It is empty unless that commit
-// is newer than the last change of mirror_json, or else of the lockfile.
+// beforeDeletion returns the parent of the last commit up to a revision that deletes or edits one of some paths. It is empty unless
+// that commit is newer than the last change of mirror_json, or else of the lockfile.
 func (w Workspace) beforeDeletion(ctx context.Context, revision string, paths []string) string {
 	repo, lockfileName, _ := git.Find(w.Lockfile)
 	if repo == nil || len(paths) == 0 {
@@ -131,7 +131,7 @@ func (w Workspace) beforeDeletion(ctx context.Context, revision string, paths []
 	if synced == "" {
 		return ""
 	}
-	args := []string{"--diff-filter=D", synced + ".." + revision, "--"}
+	args := []string{"--diff-filter=DM", synced + ".." + revision, "--"}
 	for _, name := range paths[:min(len(paths), maxPaths)] {
 		args = append(args, literal(name))
 	}

@@ -7,11 +7,13 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
 const lockFile = ".terraform.lock.hcl"
@@ -100,21 +102,58 @@ func (r *run) newPlanner(ctx context.Context, targets []*pin.Target) (*pin.Plann
 	}, nil
 }
 
-// readLocks returns the versions in the lock files of the targets by directory, and marks the files that Git does not track.
+// readLocks returns the versions in the lock files of the targets by directory, and notes whose those files are.
 func (r *run) readLocks(ctx context.Context, targets []*pin.Target) (map[string]map[string]string, error) {
 	versions := map[string]map[string]string{}
+	var owners []*pin.Target
 	var files []string
 	for _, t := range targets {
-		if t.Config != nil && len(t.Config.Locked) > 0 {
+		if t.Config == nil {
+			continue
+		}
+		if len(t.Config.Locked) > 0 {
 			versions[t.Dir] = t.Config.Locked
+		}
+		if text, err := textfile.Read(r.lockFileOf(t)); err == nil && !lockfile.IsGenerated(text) {
+			owners = append(owners, t)
 			files = append(files, r.lockFileOf(t))
 		}
 	}
 	untracked, err := lockfile.Untracked(ctx, r.dir, files)
-	for _, t := range targets {
-		t.Lock.IsUntracked = untracked[r.lockFileOf(t)]
+	if err != nil {
+		return nil, err
 	}
-	return versions, err
+	r.lockUsers = map[string][]string{}
+	for _, t := range owners {
+		file := realPath(r.lockFileOf(t))
+		r.lockUsers[file] = distinct(r.lockUsers[file], []string{t.Dir})
+	}
+	for _, t := range owners {
+		name := r.lockFileOf(t)
+		if len(t.Config.Locked) > 0 {
+			t.Lock.IsUntracked = untracked[name]
+		} else {
+			t.Lock.IsEmpty = !untracked[name]
+		}
+		t.Lock.IsLinked = len(r.lockUsers[realPath(name)]) > 1
+	}
+	return versions, nil
+}
+
+// checkLinkedLocks refuses to rewrite the user's lock file for one of several directories that have it. That would drop the providers of
+// the others, and change their versions.
+func (r *run) checkLinkedLocks() error {
+	for _, t := range r.planner.Targets {
+		if !t.Lock.IsLinked || t.Lock.IsWritten {
+			continue
+		}
+		if r.planner.WritesLock(t) {
+			return fmt.Errorf("%s needs other versions in its %s, but these directories share that file through a symbolic link: %s. "+
+				"Replace each link with a copy of the file, and run this command again",
+				t.Dir, lockFile, strings.Join(r.lockUsers[realPath(r.lockFileOf(t))], ", "))
+		}
+	}
+	return nil
 }
 
 func (r *run) lockFileOf(t *pin.Target) string { return r.abs(path.Join(t.Dir, lockFile)) }
@@ -165,6 +204,30 @@ func (r *run) moves() []Move {
 		moves = append(moves, Move{old, r.recalled.Moves[old]})
 	}
 	return moves
+}
+
+// Rename is a new root that continues another of its package, and keeps its versions.
+type Rename struct {
+	From string `json:"from"`
+	To   string `json:"to"`
+}
+
+// String describes the rename for people.
+func (r Rename) String() string {
+	return fmt.Sprintf("%s continues %s, and keeps its pins", r.To, r.From)
+}
+
+// renames returns the roots that have the pins of a rule with another name.
+func (r *run) renames() []Rename {
+	renames := []Rename{}
+	for _, t := range r.planner.Targets {
+		lists := r.planner.Now.Lists[t.Label]
+		isRenamed := t.IsRoot && cmp.Or(lists.Former, t.Label) != t.Label
+		if isRenamed && lists.HasVersions() {
+			renames = append(renames, Rename{lists.Former, t.Label})
+		}
+	}
+	return renames
 }
 
 // restored returns the labels of the reported targets whose pins come from Git.

@@ -39,6 +39,7 @@ type run struct {
 	workspace *buildgen.Workspace // nil if no BUILD file lists versions, or is going to
 	planner   *pin.Planner
 	lockPaths map[*pin.Target]string // of the lock files that the lock target names
+	lockUsers map[string][]string    // directories, by the real path of their lock file
 	recalled  history.Recalled
 
 	unread   bool     // a BUILD file, or a mirror_json file that is not ours, cannot be read

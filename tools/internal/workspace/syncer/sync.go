@@ -40,6 +40,8 @@ type Report struct {
 	Changes          []pin.Change        `json:"changes"`
 	Moved            []Move              `json:"moved"`
 	Restored         []string            `json:"restored"` // targets whose rule was gone, and whose pins come from Git
+	Renamed          []Rename            `json:"renamed"`
+	FirstPins        []pin.FirstPin      `json:"first_pins"`
 	Errors           []string            `json:"errors"`
 	Warnings         []string            `json:"warnings"`
 
@@ -72,6 +74,7 @@ func Sync(ctx context.Context, o SyncOptions) (*Report, error) {
 		return nil, err
 	}
 	r.noteUnknown(report)
+	r.planner.FindSurplus(r.workspace.Retained())
 	if err := r.lockIfNeeded(ctx, report); err != nil {
 		return nil, err
 	}
@@ -209,9 +212,11 @@ func (r *run) complete(report *Report) {
 		}
 	}
 	report.Modules, report.Roots = w.Counts()
-	report.HasProblems = len(w.Problems) > 0 && !w.HasConflicts()
+	report.HasProblems = len(w.Problems) > 0 && !w.HasOnlyConflicts()
 	report.Changes = r.planner.Changes(nil)
 	report.Moved = r.moves()
+	report.Renamed = r.renames()
+	report.FirstPins = r.planner.FirstPins()
 	report.Restored = distinct(r.restored())
 	report.Changed = distinct(report.Changed)
 	report.MissingProviders = distinct(r.planner.Missing(slices.Collect(maps.Keys(report.Retained))))

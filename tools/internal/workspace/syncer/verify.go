@@ -69,6 +69,9 @@ func (r *run) lockOptions(plan mirrorPlan) lock.Options {
 
 // verify locks a plan, or checks it, and tells the planner the outcome.
 func (r *run) verify(ctx context.Context, plan mirrorPlan) (*lock.Report, error) {
+	if err := r.checkLinkedLocks(); err != nil {
+		return nil, err
+	}
 	o := r.lockOptions(plan)
 	if server := lockfile.FindServer(r.Executable, o.Lockfile); server != nil && r.writes {
 		server.ClearNotice()

@@ -1,0 +1,98 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+const appBuildFile = "stacks/app/BUILD.bazel"
+
+// newStack commits the environments dev and prod with widget 1.0.0, and then upgrades one to 1.1.0.
+func newStack(t *testing.T, upgraded string) *team {
+	w := newTeam(t)
+	w.publish("widget", "1.0.0")
+	w.stack("stacks/app", "widget", "~> 1.0")
+	w.sync(0)
+	w.commit()
+	w.publish("widget", "1.1.0")
+	w.lock(0, "--upgrade", "--root=//stacks/app:"+upgraded)
+	return w
+}
+
+func TestPinsOfDeletedRules(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		lose      func(*team)
+		firstPins int
+	}{
+		"file after an uncommitted upgrade": {lose: func(w *team) { w.remove(appBuildFile) }},
+		"rule after an uncommitted upgrade": {lose: func(w *team) { w.deleteRoot("stacks/app", "dev") }},
+		"rule in a commit": {lose: func(w *team) {
+			w.commit()
+			w.deleteRoot("stacks/app", "prod")
+			w.commit()
+		}},
+		"file in a shallow clone": {firstPins: 1, lose: func(w *team) {
+			w.commit()
+			w.remove(appBuildFile)
+			w.commit()
+			w.clone("--depth=1")
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newStack(t, "dev")
+			c.lose(w)
+			if r := w.syncReport(0); len(r.FirstPins) != c.firstPins || len(r.Changes) > 0 {
+				t.Errorf("first pins %v, changes %v", r.FirstPins, r.Changes)
+			}
+			w.expect("stacks/app:dev", "widget:1.1.0")
+			w.expect("stacks/app:prod", "widget:1.0.0")
+		})
+	}
+}
+
+func TestRestoredPinThatIsNoLongerLocked(t *testing.T) {
+	w := newTeam(t).start()
+	w.upgrade("widget")
+	w.remove("dev/BUILD.bazel")
+	w.expectChanges(w.update(), "//dev:tf 1.0.0 1.1.0 mirror")
+}
+
+// dev is replaced. The new environment has the pin of dev if it is related, and otherwise that of prod.
+func TestRenamedEnvironmentsNeedEvidence(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ name, value, upgraded, deleted, want string }{
+		{"qa", "other", "prod", "rule", "1.1.0"},
+		{"qa", "other", "dev", "file", "1.0.0"},
+		{"qa", "qa", "prod", "rule", "1.0.0"},
+		{"qa", "dev", "dev", "file", "1.1.0"},
+		{"development", "other", "prod", "file", "1.0.0"},
+	} {
+		t.Run(fmt.Sprint(c), func(t *testing.T) {
+			w := newStack(t, c.upgraded)
+			w.commit()
+			w.remove("stacks/app/dev.tfvars")
+			w.write("stacks/app/"+c.name+".tfvars", fmt.Sprintf("env = %q\n", c.value))
+			w.deleteRoot("stacks/app", "dev")
+			if c.deleted == "file" {
+				w.remove(appBuildFile)
+			}
+			if r := w.syncReport(0); len(r.Renamed)+len(r.FirstPins) != 1 {
+				t.Errorf("renamed %v, first pins %v", r.Renamed, r.FirstPins)
+			}
+			w.expect("stacks/app:"+c.name, "widget:"+c.want)
+		})
+	}
+}
+
+func TestConflictDoesNotExplainOtherDirectories(t *testing.T) {
+	w := newTeam(t).start()
+	w.write("dev/more.tf", "<<<<<<< ours\nlocals {}\n=======\n>>>>>>> theirs\n")
+	for _, text := range []string{"", "oops(\n"} {
+		w.write("prod/more.tf", text)
+		if out := w.sync(codeInput); strings.Contains(out, "tf:fixture") != (text != "") {
+			t.Errorf("with %q:\n%s", text, out)
+		}
+	}
+}
