@@ -416,3 +416,19 @@ func TestKeptVersion(t *testing.T) {
 	w.run(of)
 	want("1.5.0")
 }
+
+func TestEntryOfOtherToolStaysUntilReplaced(t *testing.T) {
+	t.Parallel()
+	const own, other = "registry.terraform.io/acme/widget", "registry.opentofu.org/acme/widget"
+	for want, lie := range map[string]registry.Lie{own: {}, other: {WrongZip: true}} {
+		w := newWorkspace(t, own+":1.4.0")
+		w.provider(own).Version("1.4.0", four).LieAbout("linux_arm64", lie)
+		w.writeFile(w.dependencyLock(), fmt.Sprintf("provider %q {\n  version = \"1.4.0\"\n}\n", other))
+		w.run(w.withDependencyLock)
+		file, err := lockfile.ReadDependencyLock(w.dependencyLock(), provider.Terraform)
+		w.must(err)
+		if diff := cmp.Diff(map[string]string{want: "1.4.0"}, file.Versions()); diff != "" {
+			t.Error(diff)
+		}
+	}
+}
