@@ -20,6 +20,9 @@ var (
 
 const modelSteps = 10
 
+// withoutCollection saves the many short runs of terraform the time of their garbage collector.
+var withoutCollection = []string{"GOGC=off", "GOMEMLIMIT=512MiB"}
+
 // modelStates has the only file that each root may write.
 var modelStates = map[string]string{
 	"net":  "model/net/net.tfstate",
@@ -61,6 +64,7 @@ tf_root_module(
 //   - What is applied is what was last shown, with the flags of the last plan.
 //   - A run that stops changes no state.
 func testModel(m monorepo) {
+	m = m.withEnv(withoutCollection...)
 	m.root("model/net", fmt.Sprintf(modelModule, ` path = "net.tfstate" `), "data = []", "")
 	m.write("model/app/main.tf", fmt.Sprintf(modelModule, ""))
 	m.write("model/app/prod.tfbackend", `workspace_dir = "prod.d"`)

@@ -34,6 +34,7 @@ const (
 //
 // Bazel takes longer than all else, so the sequences advance in batches that share each run of sync and //tf:roots.
 func testRefactoringModel(m monorepo) {
+	m = m.withEnv(withoutCollection...)
 	m.borrow("teams")
 	m.write("BUILD.bazel", "")
 	m.sh(0, "bazel run --script_path="+m.top+"/bin/sync-roots @rules_tf_mirror//tf:sync")
@@ -169,13 +170,18 @@ func advisedInit(label, log string) string {
 
 // followAdvice runs the advised init of each failed root. It applies the root before the next one's turn.
 func (t *team) followAdvice(r result, log string) error {
-	for _, label := range t.failed(r) {
+	failed := t.failed(r)
+	for i, label := range failed {
 		advice := advisedInit(label, log)
 		if advice == "" {
 			continue
 		}
 		launcher := "bazel-bin/" + strings.Replace(strings.TrimPrefix(label, "//"), ":", "/", 1)
-		for _, script := range []string{"yes yes | " + launcher + " " + advice, launcher + " apply -auto-approve"} {
+		scripts := []string{"yes yes | " + launcher + " " + advice}
+		if i < len(failed)-1 { // the next run applies the last one
+			scripts = append(scripts, launcher+" apply -auto-approve")
+		}
+		for _, script := range scripts {
 			t.note("%s", script)
 			code, output := t.try(script)
 			if err := t.observe(); err != nil || code != 0 {
