@@ -45,6 +45,7 @@ jobs:
         if: runner.os == 'Linux'
       - run: ./tools/quickstart
       - run: ./tools/test
+      - run: ./tools/test --slow
 
   windows:
     # The scripts are for a POSIX shell. Here the Go tests run, and Bazel builds and runs what users load.
