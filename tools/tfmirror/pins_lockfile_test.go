@@ -136,6 +136,9 @@ func TestTrackedGeneratedLockFilePinsNothing(t *testing.T) {
 	w.commit()
 	w.expectChanges(w.update())
 	w.expectClean()
+
+	w.write(prodLock, lockText("1.1.0")) // as plain init rewrites it
+	w.expectChanges(w.update())
 }
 
 func TestRegeneratedBuildFile(t *testing.T) {

@@ -16,6 +16,8 @@ const pathsPerCommand = 100
 
 // Untracked returns those of some dependency lock files that Git does not track. Such a file is in one checkout only, so it must not
 // decide on versions. Outside Git, and in a workspace that the enclosing repository ignores, there are none. Paths are absolute.
+//
+// A file also counts if what Git tracks is a generated one. Plain `terraform init` has then replaced it, and dropped the mark.
 func Untracked(ctx context.Context, workspace string, files []string) (map[string]bool, error) {
 	byRepository := map[string]map[string]string{} // files by their names there; a submodule has its own
 	repositories := map[string]*git.Repository{}
@@ -63,6 +65,13 @@ func untrackedIn(ctx context.Context, repo *git.Repository, workspace string, fi
 		for name := range strings.SplitSeq(out, "\x00") {
 			tracked[name] = true
 		}
+		generated, err := generatedInIndex(ctx, repo, chunk)
+		if err != nil {
+			return nil, err
+		}
+		for _, name := range generated {
+			delete(tracked, name)
+		}
 	}
 	for name, file := range files {
 		if !tracked[name] {
@@ -73,6 +82,16 @@ func untrackedIn(ctx context.Context, repo *git.Repository, workspace string, fi
 		return nil, nil
 	}
 	return untracked, nil
+}
+
+// generatedInIndex returns the files that Git tracks with the mark of a generated lock.
+func generatedInIndex(ctx context.Context, repo *git.Repository, patterns []string) ([]string, error) {
+	search := []string{"grep", "--cached", "--no-color", "-l", "-z", "-F", "-e", generatedMark, "--"}
+	out, err := repo.WorkTree(repo.Dir).Run(ctx, append(search, patterns...)...)
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == 1 { // no file matches
+		return nil, nil
+	}
+	return strings.Split(out, "\x00"), err
 }
 
 // ignores reports whether a repository ignores a directory below its top.
