@@ -77,6 +77,9 @@ func configure(w workspace, o options) (next string, notes []string, err error) 
 		notes = append(notes, "Bazel 8 reads WORKSPACE only with --enable_workspace, and Bazel 9 not at all. If you still need that file, "+
 			"use "+bazel8+" in .bazelversion and add `common --enable_workspace` to .bazelrc.")
 	}
+	if withoutBzlmod.MatchString(w.bazelrc.text) {
+		notes = append(notes, ".bazelrc turns Bzlmod off, and the rules need it. Remove that flag.")
+	}
 
 	m := w.module
 	m.addDependency()
@@ -102,6 +105,10 @@ func configure(w workspace, o options) (next string, notes []string, err error) 
 	usesSync := m.mirrorJSON() != ""
 	if isNew || !usesSync { // otherwise sync has placed the lock target, perhaps in another package
 		w.top.addLockTarget(m.repository())
+		if w.top.lockLabel() == "" {
+			notes = append(notes, "The name "+lockTarget+" is taken, so no lock target was added. Declare a "+lockRule+
+				" with another name, and use that in your workflows.")
+		}
 	}
 	sync := w.top.addAlias(m.repository(), "sync")
 	w.top.addAlias(m.repository(), "roots")
@@ -110,6 +117,8 @@ func configure(w workspace, o options) (next string, notes []string, err error) 
 	}
 	return "bazel run " + cmp.Or(w.top.lockLabel(), sync), notes, nil
 }
+
+var withoutBzlmod = regexp.MustCompile(`(?m)^[^#\n]*(--noenable_bzlmod|--enable_bzlmod=(false|no|0))\b`)
 
 func usesWorkspaceFile(dir string) bool {
 	return fsutil.Load(filepath.Join(dir, "WORKSPACE"))+fsutil.Load(filepath.Join(dir, "WORKSPACE.bazel")) != ""
@@ -210,7 +219,7 @@ func checkoutNotes(ctx context.Context, checkout string) []string {
 	if err != nil || status == "" { // a checkout need not have a .git
 		return nil
 	}
-	return []string{"The checkout of rules_tf_mirror has uncommitted changes. The archive includes them."}
+	return []string{"The checkout of rules_tf_mirror has uncommitted changes. The archive has its sources as they are on disk."}
 }
 
 var plainWord = regexp.MustCompile(`^[\w./-]+$`)

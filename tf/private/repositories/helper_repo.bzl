@@ -26,7 +26,7 @@ _NO_GO = """building tfmirror, the helper of rules_tf_mirror, needs Go {version}
 Install it from https://go.dev/dl/ and run the command again. Or supply a binary with tfmirror.local."""
 
 _NO_GO_TO_CACHE = """tfmirror, the helper of rules_tf_mirror, is not in the repository cache{hosted}, and there is no go on PATH.
-Expected sha256 {sha256} for {platform}.
+Expected sha256 {sha256} for {platform}. A cached file with other content counts as missing.
 Restore the cache, or install {go} from https://go.dev/dl/ and run the command again to fill it."""
 
 _NOT_CACHED = "tfmirror, the helper of rules_tf_mirror, is compiled in every new output base instead of being cached: {}"
@@ -182,10 +182,14 @@ def _compile(repository_ctx, root, go, environment, linker_flags):
         failure = _FAILED.format(go = go, root = root, stderr = stderr, version = _minimum_go(repository_ctx, root))
         fail("\n".join([failure] + environment_advice(repository_ctx, "GOPROXY")))
 
-def _compile_uncached(repository_ctx, root):
+def _compile_uncached(repository_ctx, root, reason = None):
+    """Compiles the helper. `reason` says why a `cached` tag does not apply."""
     go = repository_ctx.which("go")
     if not go:
-        fail(_NO_GO.format(version = _minimum_go(repository_ctx, root)))
+        because = "\nThe cached helper is not used, because " + reason if reason else ""
+        fail(_NO_GO.format(version = _minimum_go(repository_ctx, root)) + because)
+    if reason:
+        _warn_not_cached(reason)
     environment = _select_toolchain(repository_ctx, go) if repository_ctx.attr.go else _go_environment(repository_ctx)
     _compile(repository_ctx, root, go, environment, "-s -w")
 
@@ -221,11 +225,9 @@ def _source_repo_impl(repository_ctx):
     if not attr.sources:
         _compile_uncached(repository_ctx, root)
     elif not attr.sha256:
-        _warn_not_cached(_OTHER_PLATFORM.format(attr.platform))
-        _compile_uncached(repository_ctx, root)
+        _compile_uncached(repository_ctx, root, reason = _OTHER_PLATFORM.format(attr.platform))
     elif not has_sources(repository_ctx, root, attr.sources):
-        _warn_not_cached(_OTHER_SOURCES)
-        _compile_uncached(repository_ctx, root)
+        _compile_uncached(repository_ctx, root, reason = _OTHER_SOURCES)
     elif not restore(repository_ctx, program):
         _compile_for_cache(repository_ctx, root)
     repository_ctx.delete("scratch")
