@@ -116,7 +116,9 @@ func (c Comparison) Difference() Difference {
 	for _, label := range slices.Sorted(maps.Keys(predecessors)) {
 		old := predecessors[label]
 		before, now := c.Before.Addresses[old], c.Now.Addresses[label]
-		stays := func(other string) bool { return other != label && other != old && c.Before.Addresses[other].Same(before) }
+		stays := func(other string) bool {
+			return other != label && other != old && c.Before.Addresses[other].Same(before)
+		}
 		wasCopy := slices.ContainsFunc(holdersNow(before), stays) // it has shared the address with a root that keeps it
 		if !before.Differs(now) || wasCopy || c.hasMovedAlong(old, label) || c.isAbandoned(old) {
 			accounted[old] = true

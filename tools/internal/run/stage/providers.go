@@ -122,7 +122,7 @@ const newLock = "To lock another version, remove the provider's block from that 
 const syncCommand = "bazel run @rules_tf_mirror//tf:sync"
 
 const gathering = "\nTo update mirror_json and the BUILD files: " + syncCommand +
-	"\nSync cannot read generated files. If only those need the provider, add that string to the mirror_json file (providers.json) yourself."
+	"\nSync cannot read generated files. If only those need the provider, add that string to the mirror_json file (providers.json) yourself"
 
 // lockPath is the path of the module's lock file in the workspace.
 func (m *Module) lockPath() string {
@@ -143,7 +143,7 @@ func (m *Module) DeclaredLock() (*lockfile.DependencyLock, error) {
 func (m *Module) refusal(a provider.Address, v provider.Version) error {
 	if slices.Contains(m.Mirror.Omitted, a.String()+"/"+v.String()) {
 		return fmt.Errorf("%s uses \"%s:%s\", which the target's providers attribute lacks.\nTo update it: %s\n"+
-			"Sync cannot read generated files. If only those need the provider, add the entry to that attribute yourself.",
+			"Sync cannot read generated files. If only those need the provider, add the entry to that attribute yourself",
 			m.Label, a.Short(m.Tool), v, syncCommand)
 	}
 	for _, r := range m.Mirror.Refused {

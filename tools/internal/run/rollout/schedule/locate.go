@@ -50,22 +50,22 @@ func (r *Rollout) Locate(ctx context.Context) {
 // CheckDistinct fails the roots that share a state with another root, or whose local state has a copy. If there are any, it
 // skips the others.
 func (r *Rollout) CheckDistinct() error {
-	var errs []error
+	var lines []string
 	for _, root := range r.Roots {
 		if other := r.sharer(root); other != "" && !root.settled {
 			root.set(summary.Failed, "it has the same state as "+other)
-			errs = append(errs, fmt.Errorf("  %s: %s", root.Label, root.State))
+			lines = append(lines, fmt.Sprintf("  %s: %s", root.Label, root.State))
 		}
 	}
-	if len(errs) > 0 {
-		errs = append(errs, errors.New(stateaddr.SharedAdvice))
+	if len(lines) > 0 {
+		lines = append(lines, stateaddr.SharedAdvice)
 	}
 	for _, copied := range r.CopiedStates {
 		if r.failCopies(copied) {
-			errs = append(errs, errors.New(copied.String()))
+			lines = append(lines, copied.String())
 		}
 	}
-	if len(errs) == 0 {
+	if len(lines) == 0 {
 		return nil
 	}
 	for _, root := range r.Roots {
@@ -73,7 +73,7 @@ func (r *Rollout) CheckDistinct() error {
 			root.set(summary.Skipped, "other roots share a state")
 		}
 	}
-	return fmt.Errorf("%w, so the run has stopped:\n%w", ErrSharedState, errors.Join(errs...))
+	return fmt.Errorf("%w, so the run has stopped:\n%s", ErrSharedState, strings.Join(lines, "\n"))
 }
 
 // failCopies fails the selected roots that have one of two files, and reports whether there are any.
