@@ -110,6 +110,14 @@ func (h *helperMachine) fetch(t *testing.T) (helper string, warnings []string, e
 	return ctx.Files[ctx.Dir+"/tfmirror"], i.Printed, err
 }
 
+// Without Go, the error says why the cached helper does not apply.
+func TestMissingChecksumWithoutGo(t *testing.T) {
+	t.Parallel()
+	machine := helperMachine{tag: m{"sha256": m{}}}
+	_, _, err := machine.fetch(t)
+	fails(t, err, "--platform=linux_amd64")
+}
+
 func TestCachedHelper(t *testing.T) {
 	t.Parallel()
 	const otherGo, files = "go1.27.1", "https://files.example.com"
@@ -132,7 +140,7 @@ func TestCachedHelper(t *testing.T) {
 		"another Go and a warm cache":  {helperMachine{installed: otherGo, cache: warm}, recordedHelper, false},
 		"edited sources":               {helperMachine{installed: recordedGo, cache: warm, edited: true}, unrecorded, true},
 		"edited sources, cold":         {helperMachine{installed: recordedGo, edited: true}, unrecorded, true},
-		"edited sources without Go":    {helperMachine{cache: warm, edited: true}, "", true},
+		"edited sources without Go":    {helperMachine{cache: warm, edited: true}, "", false},
 		"no checksum for the platform": {helperMachine{installed: recordedGo, cache: warm, tag: m{"sha256": m{}}}, unrecorded, true},
 		"wrong checksum": {
 			helperMachine{installed: recordedGo, cache: warm, tag: m{"sha256": m{"linux_amd64": checksum("x")}}}, recordedHelper, true,
