@@ -118,7 +118,7 @@ func configure(w workspace, o options) (next string, notes []string, err error) 
 	return "bazel run " + cmp.Or(w.top.lockLabel(), sync), notes, nil
 }
 
-var withoutBzlmod = regexp.MustCompile(`(?m)^[^#\n]*(--noenable_bzlmod|--enable_bzlmod=(false|no|0))\b`)
+var withoutBzlmod = regexp.MustCompile(`(?m)^(common|build|run|test)\s[^#\n]*(--noenable_bzlmod|--enable_bzlmod=(false|no|0))\b`)
 
 func usesWorkspaceFile(dir string) bool {
 	return fsutil.Load(filepath.Join(dir, "WORKSPACE"))+fsutil.Load(filepath.Join(dir, "WORKSPACE.bazel")) != ""

@@ -213,6 +213,10 @@ func TestModuleFile(t *testing.T) {
 			before: files{"MODULE.bazel": strings.Replace(fresh, `        "linux_amd64"`, "        # CI\n        \"linux_amd64\"", 1)},
 			want:   files{"MODULE.bazel": strings.Replace(fresh, `        "linux_amd64"`, "        # CI\n        \"linux_amd64\"", 1)},
 		},
+		"comment after the checksums": {
+			before: files{"MODULE.bazel": strings.Replace(fresh, "    },", "        # no more\n    },", 1)},
+			want:   files{"MODULE.bazel": strings.Replace(fresh, "    },", "        # no more\n    },", 1)},
+		},
 		"exceptions of .gitignore": {
 			before: files{".gitignore": "!keep\n!fixtures/*.tfstate\n"},
 			want:   files{".gitignore": "!keep\n*.tfstate*\n!fixtures/*.tfstate\n/bazel-*\n.terraform/\n*.tfplan\n"},

@@ -192,12 +192,13 @@ func (m module) recordedGo() string {
 // checksums returns the sha256 attribute for helpers. Entries keep the comments that they have in the old value.
 func checksums(helpers []helper, old build.Expr) *build.DictExpr {
 	comments := map[string]build.Comments{}
-	if dict, ok := old.(*build.DictExpr); ok {
-		for _, entry := range dict.List {
+	dict := &build.DictExpr{ForceMultiLine: true}
+	if oldDict, ok := old.(*build.DictExpr); ok {
+		dict.End = oldDict.End // with the comments after the last entry
+		for _, entry := range oldDict.List {
 			comments[stringValue(entry.Key)] = entry.Comments
 		}
 	}
-	dict := &build.DictExpr{ForceMultiLine: true}
 	for _, h := range helpers {
 		dict.List = append(dict.List, &build.KeyValueExpr{Comments: comments[h.platform], Key: quoted(h.platform), Value: quoted(h.sha256())})
 	}
