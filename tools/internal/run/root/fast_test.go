@@ -199,7 +199,7 @@ func testMovedToAbsentResource(p *project) {
 
 // Only the plan has the type. The tool is slow to exit, so its refusal is seen while it runs.
 func testShowOldPlan(p *project) {
-	testtools.WriteScript(p, p.top+"/slow", "#!/bin/sh\n"+p.program+` "$@" || { sleep 0.3; exit 1; }`)
+	testtools.WriteScript(p, p.top+"/slow", "#!/bin/sh\n"+p.program+` "$@" || { code=$?; sleep 0.3; exit $code; }`)
 	p.program = p.top + "/slow"
 	p.useFastPlans()
 	p.write("live/main.tf", demoFile+demoPet)
