@@ -187,8 +187,8 @@ func (c Comparison) predecessors(isLeft func(old string) bool) map[string]string
 	return pairs
 }
 
-// guesses pairs the new roots that remain with the states that remain. No file tells a directory that was renamed and rewritten from
-// one that was deleted while another was added, so the user has to.
+// guesses pairs the new roots that remain with the states that roots of the same name have left. No file tells a directory that was
+// renamed and rewritten from one that was deleted while another was added, so the user has to.
 func (c Comparison) guesses(predecessors map[string]string, isLeft func(old string) bool) map[string]string {
 	isContinued := map[string]bool{}
 	for _, old := range predecessors {
@@ -204,7 +204,7 @@ func (c Comparison) guesses(predecessors map[string]string, isLeft func(old stri
 			continue
 		}
 		candidates := slices.DeleteFunc(slices.Clone(gone), func(old string) bool {
-			return !c.Before.Addresses[old].Differs(now) || !c.mayHaveResources(old, label)
+			return Name(old) != Name(label) || !c.Before.Addresses[old].Differs(now) || !c.mayHaveResources(old, label)
 		})
 		if len(candidates) > 0 {
 			pairs[label] = mostAlike(candidates, label)
