@@ -31,6 +31,7 @@ type Command struct {
 	Bazel     *graph.Bazel
 	Out, From string // directories of plans
 	Jobs      int
+	Recorded  *Recorded // nil outside `roots ci plan`
 
 	JSON, Quiet, DetailedExitCode, AutoApprove, AllowRebuilt bool
 }

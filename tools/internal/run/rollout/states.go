@@ -3,9 +3,13 @@ package rollout
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/format/deployment/committed"
+	"rules_tf_mirror/tools/internal/format/dirmove"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/run/rollout/selection"
 )
@@ -20,7 +24,15 @@ type codeStates struct {
 	warnings []string
 }
 
-// readStates evaluates all roots of the workspace. With --changed it compares them with the base.
+// Recorded is what CI knows of earlier applies. It is a "before" also for a run without --changed.
+type Recorded struct {
+	Roots  deployment.Snapshot
+	Commit string // of the last apply, complete or not; empty if it is unknown
+	// Observe receives the two snapshots that the run compares.
+	Observe func(before, now deployment.Snapshot)
+}
+
+// readStates evaluates all roots of the workspace. It compares them with the base of --changed and with CI's record.
 func (c Command) readStates(ctx context.Context, selected *selection.Selection) (s codeStates, err error) {
 	if c.Verb == "list" && selected.Change == nil {
 		return s, nil
@@ -38,26 +50,76 @@ func (c Command) readStates(ctx context.Context, selected *selection.Selection) 
 	evaluated := evaluator.EvaluateAll(whole.Deployments(options.Tool))
 	s.shared = evaluator.FindShared(evaluated)
 	s.copied = deployment.FindCopied(c.Bazel.Workspace, evaluator.StateFiles(evaluated))
-	if selected.Change == nil {
+
+	comparison := deployment.Comparison{Checkout: c.Bazel.Workspace}
+	var unreadable error
+	switch {
+	case selected.Change != nil:
+		s.base = selected.Change.Base()
+		comparison.Before, comparison.Moves, unreadable = selected.Change.Before(ctx, c.Bazel, whole, evaluator)
+	case c.Recorded != nil:
+		s.base = c.Recorded.Commit
+		comparison.Moves, unreadable = movesSince(ctx, committed.Workspace{Dir: c.Bazel.Workspace, Tool: options.Tool}, s.base)
+	default:
 		return s, nil
 	}
-	before, moves, err := selected.Change.Before(ctx, c.Bazel, whole, evaluator)
-	if err != nil { // the change may be the repair of that revision
-		s.warnings = append(s.warnings, fmt.Sprintf("the former addresses of some roots are unknown: %v", err))
-		s.unread = map[string]bool{}
-		for _, label := range selected.Labels {
-			s.unread[label] = before.Addresses[label].Backend == ""
+	if c.Recorded != nil {
+		comparison.Before = c.Recorded.over(comparison.Before)
+		c.Recorded.Observe(comparison.Before, deployment.SnapshotOf(evaluated))
+		if isWhole {
+			selected.Deleted = withDeleted(selected.Deleted, c.Recorded.Roots, whole)
 		}
 	}
-	evaluated = withoutRenamed(evaluated, before, selected)
-	s.base = selected.Change.Base()
-	s.Difference = deployment.Comparison{
-		Before: before, Now: deployment.SnapshotOf(evaluated), Moves: moves, Checkout: c.Bazel.Workspace,
-	}.Difference()
+	if unreadable != nil { // the change may be the repair of that revision
+		s.warnings = append(s.warnings, fmt.Sprintf("the former addresses of some roots are unknown: %v", unreadable))
+		s.unread = map[string]bool{}
+		for _, label := range selected.Labels {
+			s.unread[label] = comparison.Before.Addresses[label].Backend == ""
+		}
+	}
+	comparison.Now = deployment.SnapshotOf(withoutRenamed(evaluated, comparison.Before, selected))
+	s.Difference = comparison.Difference()
 	for _, orphan := range s.Orphans {
 		s.warnings = append(s.warnings, orphan.String())
 	}
 	return s, nil
+}
+
+// movesSince finds no move if a force push has removed the commit. Roots are then paired by their names and modules.
+func movesSince(ctx context.Context, workspace committed.Workspace, commit string) (dirmove.Moves, error) {
+	if commit == "" {
+		return nil, nil
+	}
+	revision, err := workspace.At(ctx, commit)
+	if revision == nil {
+		return nil, err
+	}
+	return revision.Moves(ctx)
+}
+
+// over completes the record with what the code of the base says. The record wins, since it has what was applied.
+func (r *Recorded) over(base deployment.Snapshot) deployment.Snapshot {
+	s := deployment.Snapshot{Addresses: map[string]stateaddr.Address{}, Modules: map[string]string{}}
+	maps.Copy(s.Addresses, base.Addresses)
+	maps.Copy(s.Modules, base.Modules)
+	for label, address := range r.Roots.Addresses {
+		if _, isInBase := s.Addresses[label]; address.Backend != "" || !isInBase {
+			s.Addresses[label] = address
+			s.Modules[label] = r.Roots.Modules[label]
+		}
+	}
+	return s
+}
+
+// withDeleted adds the recorded roots that no longer exist. No commit may have had them.
+func withDeleted(deleted []string, recorded deployment.Snapshot, whole *graph.Graph) []string {
+	for label := range recorded.Addresses {
+		if !slices.Contains(whole.Roots, label) {
+			deleted = append(deleted, label)
+		}
+	}
+	slices.Sort(deleted)
+	return slices.Compact(deleted)
 }
 
 // withoutRenamed drops the rules of environments that may have been renamed. Such a rule stays until the user deletes it, and must not
@@ -70,7 +132,8 @@ func withoutRenamed(all []*deployment.Evaluated, before deployment.Snapshot, sel
 		}
 	}
 	return slices.DeleteFunc(all, func(e *deployment.Evaluated) bool {
-		return selected.Change.HasLostFiles(e.Deployment) || hasNewRoot[deployment.Package(e.Label)] && selected.IsRetired(e.Label)
+		hasLostFiles := selected.Change != nil && selected.Change.HasLostFiles(e.Deployment)
+		return hasLostFiles || hasNewRoot[deployment.Package(e.Label)] && selected.IsRetired(e.Label)
 	})
 }
 
