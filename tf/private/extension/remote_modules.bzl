@@ -101,6 +101,7 @@ def find_packages(calls, tool, default_host, facts):
                 for other in member(needs, "modules", [])
             ]
         level = nested
+    missing += [call for call in level if (call.source, call.version) not in seen]  # the helper then names the limit
     return struct(missing = missing, packages = packages)
 
 def _retry_key(source, version):

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
 
+	"rules_tf_mirror/tools/internal/format/config/functions"
 	"rules_tf_mirror/tools/internal/format/provider"
 )
 
@@ -128,7 +129,7 @@ func (d Deployment) Evaluate(v Values) (backend *Backend, references []Reference
 
 func (d Deployment) rootScope(v Values) *scope {
 	s := newScope(d.tree.modules[d.tree.dir], ".")
-	s.functions = referenceFunctions(d.tree.dir)
+	s.functions = functions.Table{Dir: d.tree.dir}
 	s.inputs = &rootInputs{values: map[string]input{}}
 	for name := range s.module.variables {
 		if value, given := v.Variables[name]; given {

@@ -95,7 +95,13 @@ func (in *rootInputs) read() {
 }
 
 func (in *rootInputs) readFile(path string, isArgument bool) {
-	for name, value := range ReadValues(path) {
+	values := ReadValues(path)
+	if values == nil {
+		if err := ExceededLimit(path); err != nil { // the tool reads such a file, so the defaults would be wrong
+			in.unreadable(path, err)
+		}
+	}
+	for name, value := range values {
 		in.values[name] = input{value, isArgument}
 	}
 }

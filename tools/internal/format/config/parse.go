@@ -1,6 +1,7 @@
 package config
 
 import (
+	"io/fs"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
@@ -13,25 +14,12 @@ import (
 
 // parse reads a file in native or JSON syntax. It reports errors and returns nil if there are any.
 func (g *gatherer) parse(path string) *hcl.File {
-	isJSON, check := strings.HasSuffix(path, ".json"), textfile.CheckHCL
-	if isJSON {
-		check = textfile.CheckHCLJSON
-	}
-	text, err := textfile.Read(path)
-	if err == nil {
-		err = check(text)
-	}
+	text, err := readChecked(path)
 	if err != nil {
 		g.unreadable(path, err)
 		return nil
 	}
-	var f *hcl.File
-	var diags hcl.Diagnostics
-	if isJSON {
-		f, diags = json.Parse(text, path)
-	} else {
-		f, diags = hclsyntax.ParseConfig(text, path, hcl.InitialPos)
-	}
+	f, diags := parseText(text, path)
 	if diags.HasErrors() {
 		if conflict := git.FindConflict(text); conflict != nil {
 			g.report(hcl.DiagError, hcl.Range{Filename: path, Start: hcl.Pos{Line: conflict.Line}}, git.Unresolved)
@@ -42,4 +30,27 @@ func (g *gatherer) parse(path string) *hcl.File {
 		return nil
 	}
 	return f
+}
+
+// readChecked reads a file, and checks its encoding and limits. An error is an *fs.PathError.
+func readChecked(path string) ([]byte, error) {
+	text, err := textfile.Read(path)
+	if err != nil {
+		return nil, err
+	}
+	check := textfile.CheckHCL
+	if strings.HasSuffix(path, ".json") {
+		check = textfile.CheckHCLJSON
+	}
+	if err := check(text); err != nil {
+		return nil, &fs.PathError{Op: "read", Path: path, Err: err}
+	}
+	return text, nil
+}
+
+func parseText(text []byte, path string) (*hcl.File, hcl.Diagnostics) {
+	if strings.HasSuffix(path, ".json") {
+		return json.Parse(text, path)
+	}
+	return hclsyntax.ParseConfig(text, path, hcl.InitialPos)
 }

@@ -6,18 +6,27 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/hashicorp/hcl/v2"
+
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/wantedby"
 )
+
+// MaxRemoteLevels limits how deep remote modules may call each other.
+const MaxRemoteLevels = 32
 
 // visitRemote adds what is recorded about a remote module and the modules it calls. It returns false if nothing is
 // recorded.
 func (r *root) visitRemote(c call, at moduleLocation) bool {
 	caller := at.prefix.Then(relative(at.base, c.at.Filename)).Then(at.address)
 	seen := map[[2]string]bool{}
-	var visit func(source, version, site string) bool
-	visit = func(source, version, site string) bool {
+	var visit func(source, version, site string, level int) bool
+	visit = func(source, version, site string, level int) bool {
+		if level > MaxRemoteLevels {
+			r.report(hcl.DiagError, c.at, "the remote modules below %s exceed the limit of %d levels at %s", at.address, MaxRemoteLevels, source)
+			return false
+		}
 		asked := RemoteCall{
 			Source: source, Version: version, Site: site, Root: r.dir, Caller: caller, File: r.show(c.at.Filename), Line: c.versionLine(),
 		}
@@ -40,11 +49,11 @@ func (r *root) visitRemote(c call, at moduleLocation) bool {
 			}
 		}
 		for _, m := range known.Modules {
-			visit(m.Source, m.Version, nestedSite(m.Version))
+			visit(m.Source, m.Version, nestedSite(m.Version), level+1)
 		}
 		return true
 	}
-	return r.Remote != nil && c.source != "" && visit(c.source, c.version, c.site(at))
+	return r.Remote != nil && c.source != "" && visit(c.source, c.version, c.site(at), 1)
 }
 
 // sortedModules returns all remote modules.

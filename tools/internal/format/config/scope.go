@@ -1,11 +1,16 @@
 package config
 
 import (
+	"slices"
+
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/ext/typeexpr"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
 	"github.com/zclconf/go-cty/cty/convert"
 	"github.com/zclconf/go-cty/cty/function"
+
+	"rules_tf_mirror/tools/internal/format/config/functions"
 )
 
 // scope evaluates expressions of one module instance before planning: variables, locals and paths are known, and
@@ -21,7 +26,7 @@ type scope struct {
 	arguments hcl.Attributes
 	inputs    *rootInputs
 
-	functions map[string]function.Function // besides those of static evaluation
+	functions functions.Table
 }
 
 // symbol is a reference such as var.region.
@@ -30,6 +35,7 @@ type symbol struct{ kind, name string }
 var (
 	workspaceSymbol = symbol{"terraform", "workspace"}
 	tofuWorkspace   = symbol{"tofu", "workspace"} // another name for it
+	cwdSymbol       = symbol{"path", "cwd"}
 )
 
 func newScope(m *module, dir string) *scope {
@@ -65,12 +71,15 @@ func (s *scope) evaluate(expr hcl.Expression) cty.Value {
 		}
 		objects[sym.kind][sym.name] = s.lookUp(sym)
 	}
-	context := &hcl.EvalContext{Variables: map[string]cty.Value{}, Functions: functionsOf(expr)}
-	for name := range context.Functions {
-		if f, ok := s.functions[name]; ok {
-			context.Functions[name] = f
+	context := &hcl.EvalContext{Variables: map[string]cty.Value{}, Functions: map[string]function.Function{}}
+	visitExpression(expr, func(node hclsyntax.Node) {
+		if call, ok := node.(*hclsyntax.FunctionCallExpr); ok {
+			context.Functions[call.Name] = s.functions.Lookup(call.Name)
+			if objects[cwdSymbol.kind] != nil && inspectsWorkingDirectory(call) {
+				objects[cwdSymbol.kind][cwdSymbol.name] = cty.UnknownVal(cty.String)
+			}
 		}
-	}
+	})
 	for kind, members := range objects {
 		context.Variables[kind] = cty.ObjectVal(members)
 	}
@@ -79,6 +88,13 @@ func (s *scope) evaluate(expr hcl.Expression) cty.Value {
 		return cty.DynamicVal
 	}
 	return value
+}
+
+// inspectsWorkingDirectory reports whether a call depends on the text of path.cwd, as basename(path.cwd) does. Its value here,
+// ".", is right only as the start of a path.
+func inspectsWorkingDirectory(call *hclsyntax.FunctionCallExpr) bool {
+	keepsPaths := slices.Contains([]string{"coalesce", "file", "format", "join", "templatefile", "try"}, call.Name)
+	return !keepsPaths && slices.Contains(symbols(call), cwdSymbol)
 }
 
 // text evaluates an expression to a string. ok is false if it is unknown or null.

@@ -26,8 +26,9 @@ module "two" {
   source = "./pick"
   name   = replace("T.W.O", "/\\./", "")
 }
+module "directory" { source = "./${basename(path.cwd)}" }
 module "cycle" { source = local.loop }
-module "unsupported" { source = try(sha1("a"), "./fallback") }
+module "unsupported" { source = try(uuid(), "./fallback") }
 -- pick/main.tf.json --
 {"variable": {"name": {}}, "module": {"it": {"source": "../${lower(var.name)}"}}}
 -- terraform.tfvars --
@@ -46,8 +47,8 @@ d = "auto"
 	for _, call := range c.MissingLocal {
 		dirs = append(dirs, call.Dir)
 	}
-	if want := []string{"default-optional-auto-flag", "two"}; !slices.Equal(dirs, want) || len(c.MissingRemote) != 2 {
-		t.Errorf("calls of %q and %d unknown ones, want %q and 2", dirs, len(c.MissingRemote), want)
+	if want := []string{"default-optional-auto-flag", "two"}; !slices.Equal(dirs, want) || len(c.MissingRemote) != 3 {
+		t.Errorf("calls of %q and %d unknown ones, want %q and 3", dirs, len(c.MissingRemote), want)
 	}
 	if names := slices.Collect(maps.Keys(c.Static)); !slices.Equal(names, []string{"d"}) {
 		t.Errorf("init gets %q, want d", names)

@@ -3,11 +3,9 @@ package config
 import (
 	"errors"
 	"os"
-	"strings"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
-	"github.com/hashicorp/hcl/v2/json"
 	"github.com/zclconf/go-cty/cty"
 
 	"rules_tf_mirror/tools/internal/support/textfile"
@@ -28,8 +26,7 @@ func bodyValues(body hcl.Body, evaluate func(hcl.Expression) cty.Value) map[stri
 	return values
 }
 
-// CheckVariableFile returns why the tools cannot read a variable file. It passes over a pipe, which can be read only once,
-// and over a file beyond the limits of package textfile.
+// CheckVariableFile returns why a variable file cannot be read. It passes over a pipe, which can be read only once.
 func CheckVariableFile(path string) error {
 	info, err := os.Stat(path)
 	switch {
@@ -37,31 +34,27 @@ func CheckVariableFile(path string) error {
 		return err
 	case info.IsDir():
 		return errors.New(path + " is a directory")
-	case !info.Mode().IsRegular(), info.Size() > textfile.MaxJSONBytes:
+	case !info.Mode().IsRegular():
 		return nil
 	}
-	text, err := os.ReadFile(path)
+	text, err := readChecked(path)
 	if err != nil {
 		return err
 	}
-	if err := textfile.CheckEncoding(text); err != nil {
-		return errors.New(path + ": " + err.Error())
-	}
-	var f *hcl.File
-	var diags hcl.Diagnostics
-	switch isJSON := strings.HasSuffix(path, ".json"); {
-	case isJSON && textfile.CheckHCLJSON(text) == nil:
-		f, diags = json.Parse(text, path)
-	case !isJSON && textfile.CheckHCL(text) == nil:
-		f, diags = hclsyntax.ParseConfig(text, path, hcl.InitialPos)
-	default:
-		return nil
-	}
+	f, diags := parseText(text, path)
 	if !diags.HasErrors() {
 		_, diags = f.Body.JustAttributes()
 	}
 	if diags.HasErrors() { // the detail may quote a value
 		return errors.New(diags[0].Subject.String() + ": " + diags[0].Summary)
+	}
+	return nil
+}
+
+// ExceededLimit returns the limit that a variable file or a backend configuration file exceeds, or nil.
+func ExceededLimit(path string) error {
+	if limit, ok := errors.AsType[textfile.LimitError](CheckVariableFile(path)); ok {
+		return limit
 	}
 	return nil
 }

@@ -143,6 +143,9 @@ func (e *Evaluator) read(name string) map[string]cty.Value {
 	return e.values[name]
 }
 
+// ExceededLimit returns the limit that a file of Evaluated.Unreadable exceeds, or nil if there is another cause.
+func (e *Evaluator) ExceededLimit(name string) error { return config.ExceededLimit(e.file(name)) }
+
 func (e *Evaluator) unreadable(names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return e.read(name) != nil })
 }

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 
+	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/source"
@@ -58,9 +59,6 @@ type Answer struct {
 	calls  fact.ModuleCalls
 }
 
-// maxLevels ends modules that call new versions of themselves for ever.
-const maxLevels = 32
-
 type run struct {
 	Options
 	work     string // scratch folder
@@ -98,7 +96,7 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 	for _, call := range o.Calls {
 		add(call)
 	}
-	for range maxLevels {
+	for range config.MaxRemoteLevels {
 		current := level
 		result.Answers, level = append(result.Answers, current...), nil
 		if o.Step != nil && len(current) > 0 {
@@ -122,7 +120,11 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 			return result, nil
 		}
 	}
-	return nil, fmt.Errorf("module calls exceed the limit of %d levels at %s", maxLevels, level[0].Source)
+	for _, a := range level {
+		a.Err = a.describe(fmt.Errorf("module calls exceed the limit of %d levels", config.MaxRemoteLevels))
+	}
+	result.Answers = append(result.Answers, level...)
+	return result, nil
 }
 
 // Package returns the source without a folder; empty for one that cannot be read.

@@ -31,6 +31,13 @@ func CheckHCLJSON(text []byte) error {
 	return (&scanner{text: text, json: true}).check()
 }
 
+// CheckTemplate checks the limits of an HCL template.
+func CheckTemplate(text []byte) error {
+	s := &scanner{text: text}
+	s.template("\n", 0) // no line equals this marker
+	return s.err()
+}
+
 // scanner measures a file and leaves syntax errors to the parser. HCL's own lexer would double the cost of parsing.
 type scanner struct {
 	text     []byte
@@ -50,8 +57,12 @@ func (s *scanner) check() error {
 	for s.more(0) {
 		s.code('{', 0)
 	}
+	return s.err()
+}
+
+func (s *scanner) err() error {
 	if s.exceeded != "" {
-		return fmt.Errorf("line %d exceeds the %s", Line(s.text, s.at), s.exceeded)
+		return LimitError(fmt.Sprintf("line %d exceeds the %s", Line(s.text, s.at), s.exceeded))
 	}
 	return nil
 }

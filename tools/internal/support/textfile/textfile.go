@@ -20,6 +20,11 @@ const (
 	MaxJSONBytes = 32 << 20
 )
 
+// LimitError names the limit that a file exceeds.
+type LimitError string
+
+func (e LimitError) Error() string { return string(e) }
+
 // BOM is the UTF-8 byte order mark.
 const BOM = "\ufeff"
 
@@ -36,7 +41,8 @@ func Read(path string) ([]byte, error) {
 	defer f.Close()
 	text, err := io.ReadAll(io.LimitReader(f, int64(limit)+1))
 	if len(text) > limit {
-		return nil, &fs.PathError{Op: "read", Path: path, Err: fmt.Errorf("the file exceeds the size limit of %d MiB", limit>>20)}
+		exceeded := LimitError(fmt.Sprintf("the file exceeds the size limit of %d MiB", limit>>20))
+		return nil, &fs.PathError{Op: "read", Path: path, Err: exceeded}
 	}
 	return text, err
 }

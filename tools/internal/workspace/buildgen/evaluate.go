@@ -43,7 +43,9 @@ func (e evaluator) evaluate(r *root) *deployment.Evaluated {
 	if r.evaluated == nil {
 		r.evaluated = e.deployments.Evaluate(r.describe(e.tree))
 		for _, file := range r.evaluated.Unreadable {
-			if e.tree.hasFile(file) {
+			if err := e.deployments.ExceededLimit(file); err != nil {
+				e.findings.problem("%s: %v", file, err)
+			} else if e.tree.hasFile(file) {
 				e.findings.warn("%s cannot be parsed, so sync does not know the states that it leads to", file)
 			}
 		}

@@ -1,0 +1,3 @@
+locals {
+  template = "Hello, $${title(name)}"
+}
