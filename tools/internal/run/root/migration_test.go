@@ -5,6 +5,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
@@ -207,5 +208,36 @@ func TestMovedDirectoryWithPartialBackend(t *testing.T) {
 		p.stops(backend.ErrBypassedState, "apply", "-auto-approve")
 	}
 	p.ok("init", "-backend-config=path=prod.tfstate")
+	p.unchanged()
+}
+
+// Another run applies while the state is being copied.
+func TestMigrationOfChangingState(t *testing.T) {
+	p := withTerraform(t)
+	p.plain("apply", "-auto-approve", "-state=../old")
+	p.plain("apply", "-auto-approve", "-state=../old", "-state-out=../newer", "-var=text=newer")
+	var hasApplied atomic.Bool
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if fsutil.Exists("live/terraform.tfstate") {
+			hasApplied.Store(true)
+		}
+		http.ServeFile(w, r, map[bool]string{false: "old", true: "newer"}[hasApplied.Load()])
+	}))
+	defer server.Close()
+	migrate := []string{"init", "-force-copy", "-from=http:" + server.URL + "/state"}
+	p.stops(backend.ErrMigration, migrate...)
+	p.wantStates()
+	p.ok(migrate...)
+	p.unchanged("-var=text=newer")
+}
+
+// At its first init, terraform would offer to migrate the workspaces onto themselves.
+func TestRenamedTargetWithLocalBackend(t *testing.T) {
+	p := withTerraform(t)
+	p.write("live/backend.tf", backendBlock("local", ""))
+	p.ok("workspace", "new", "dev")
+	p.ok("apply", "-auto-approve")
+	p.Label = "//live:renamed"
+	p.stops(backend.ErrInheritedWorkspace, "plan")
 	p.unchanged()
 }

@@ -12,7 +12,7 @@ import (
 // facts are all that the decision about an init depends on.
 type facts struct {
 	Setup
-	note        note
+	note        Note
 	record      tfcli.Record // the target's
 	initialized bool         // the target has a record file, possibly without a backend
 	plain       tfcli.Record // the plain tool's
@@ -25,7 +25,7 @@ type facts struct {
 
 	hasDefaultState bool            // the working directory has state of the implicit backend
 	keepsLocalState bool            // the launcher migrates, so init must leave that state alone
-	otherStates     []tfcli.Backend // see Binding.otherStates; only if the user migrates
+	otherStates     []tfcli.Backend // see OtherStates; only if the user migrates
 }
 
 // decision says what to record before init, and what to tell it.
@@ -34,7 +34,7 @@ type decision struct {
 	moved     *tfcli.Backend // a local backend with absolute paths, whose working directory changes
 	record    tfcli.Record   // what init is to find
 	rewrite   bool           // record differs from the file
-	note      note
+	note      Note
 	settings  tfcli.Settings // for -backend-config; with nil, init keeps the recorded ones
 	files     []string       // for -backend-config, before settings
 	overrides tfcli.Settings // for -backend-config, after the user's
@@ -73,7 +73,7 @@ func (f facts) address(b tfcli.Backend) stateaddr.Address { return stateaddr.Of(
 // outcome returns the backend that init arrives at, unless it stops for a change.
 func (f facts) outcome(d decision) tfcli.Backend {
 	isConfigured := d.settings != nil || len(f.given) > 0 || f.line.Enabled("reconfigure")
-	if d.record.Found && !isConfigured && f.agreesWith(d.record.Backend) {
+	if d.record.Found && !isConfigured && f.AgreesWith(d.record.Backend) {
 		return d.record.Backend
 	}
 	return f.Effective().With(d.settings).With(f.given).With(d.overrides)
@@ -87,7 +87,7 @@ func (f facts) migrates() bool {
 // follow takes over the plain tool's record, which has the settings of a partial configuration. The target follows it
 // until it gets backend settings of its own.
 func (f facts) follow(d decision) (decision, error) {
-	plain := f.identity(f.plain.In(f.Source))
+	plain := f.Identity(f.plain.In(f.Source))
 	d.note.Plain = plain
 	if f.Replacement != nil || f.line.Has("backend-config", "force-copy", "migrate-state", "reconfigure") {
 		d.note.Follows = false
@@ -103,7 +103,7 @@ func (f facts) follow(d decision) (decision, error) {
 		return d, nil
 	}
 	plainHasMoved := f.note.Plain != "" && f.note.Plain != plain
-	agrees := plain == f.identity(f.record.In(f.Dir))
+	agrees := plain == f.Identity(f.record.In(f.Dir))
 	if !d.note.Follows {
 		if plainHasMoved && !agrees && !f.byHand {
 			return d, errDiverged
@@ -117,8 +117,8 @@ func (f facts) follow(d decision) (decision, error) {
 	return d, nil
 }
 
-func (f facts) adoptedNote() note {
-	return note{Dir: fsutil.Relative(f.Checkout, f.Source), Plain: f.identity(f.plain.In(f.Source)), Follows: true}
+func (f facts) adoptedNote() Note {
+	return Note{Dir: fsutil.Relative(f.Checkout, f.Source), Plain: f.Identity(f.plain.In(f.Source)), Follows: true}
 }
 
 // relocate makes the record valid for the working directory.
@@ -163,7 +163,7 @@ func (f facts) chooseSettings(d decision) decision {
 	onlyMoved := d.note.Moved && !startsAnew
 	userConfigures := f.byHand || len(f.given) > 0
 	switch {
-	case onlyMoved && f.agreesWith(d.record.Backend):
+	case onlyMoved && f.AgreesWith(d.record.Backend):
 		d.settings = d.record.Config.With(nil)
 	case f.HasOverride(), f.Block == nil: // an override file has the attribute's settings
 	case f.Replacement != nil:
@@ -193,13 +193,24 @@ func (f facts) chooseSource(d decision) (decision, error) {
 		}
 	}
 	isFirstInit := !d.record.Found || f.line.With(d.flags...).Enabled("reconfigure")
-	sharesModule := f.Replacement != nil || f.Declared != nil
-	if isFirstInit && f.hasDefaultState && (sharesModule || f.keepsLocalState && !f.isImplicit()) {
-		// A first init moves or erases the default local state, which may be another root's. CheckState decides instead.
+	if isFirstInit && f.hasDefaultState && f.sparesDefaultState() {
 		d.flags = []tfcli.Flag{tfcli.Option("reconfigure", "false")}
 		return d.withRecord(f.wanted().With(d.overrides)), nil
 	}
 	return d, nil
+}
+
+// sparesDefaultState reports whether a first init must not move or erase the state of the implicit backend.
+func (f facts) sparesDefaultState() bool {
+	if f.Replacement != nil || f.Declared != nil { // it may be another root's; guard.CheckState decides instead
+		return true
+	}
+	if f.isImplicit() {
+		return false
+	}
+	wanted := f.wanted().In(f.Dir)
+	isInPlace := wanted.Type == tfcli.Local && wanted.Config.Includes(tfcli.Backend{Type: tfcli.Local}.In(f.Dir).Config)
+	return f.keepsLocalState || isInPlace // init would ask to migrate the workspaces onto themselves
 }
 
 func (d decision) withRecord(b tfcli.Backend) decision {

@@ -55,7 +55,7 @@ func (s situation) facts(t *testing.T) facts {
 		f.Declared = &Declaration{Settings: settings(s.declared)}
 	}
 	if f.initialized {
-		f.note = note{Dir: "live", Follows: s.follows, Plain: f.identity(f.record.Backend)}
+		f.note = Note{Dir: "live", Follows: s.follows, Plain: f.Identity(f.record.Backend)}
 	}
 	return f
 }

@@ -12,9 +12,6 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/target"
 )
 
-// ErrContradiction says that a flag or a variable would take a declared root to another state.
-var ErrContradiction = errors.New("conflict with the declared state")
-
 // Declaration has backend_files and backend_config.
 type Declaration struct {
 	Files    []string
@@ -134,15 +131,4 @@ func (f facts) moves(name string) bool {
 	namesServer := without.Server != "" || without.Tenant != "" || f.Effective().Config[name] != nil
 	changesServer := namesServer && without.Differs(with)
 	return without.IsKnown() && (without.Location != with.Location || changesServer)
-}
-
-// Contradicts reports whether a plan file writes another state than the declared one. Where the addresses are unknown, it
-// compares the declared settings.
-func (b *Binding) Contradicts(plan tfcli.PlanFile) bool {
-	planned := b.AddressOfPlan(plan)
-	own := b.Address()
-	if planned.Same(own) {
-		return false
-	}
-	return planned.Differs(own) || !plan.Backend.Config.Includes(withoutCredentials(b.declaredSettings()))
 }

@@ -9,9 +9,9 @@ import (
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
-// mayDeclare reports whether the text of a BUILD file may declare a target. A comprehension or a macro may take the name from any list.
+// MayDeclare reports whether the text of a BUILD file may declare a target. A comprehension or a macro may take the name from any list.
 // The tags and the single values of a call with another name do not count: a renamed root often keeps its former name there.
-func mayDeclare(text, name string) (found bool) {
+func MayDeclare(text, name string) (found bool) {
 	file, err := build.ParseBuild("BUILD", []byte(strings.TrimPrefix(text, textfile.BOM)))
 	if err != nil {
 		return strings.Contains(text, name)

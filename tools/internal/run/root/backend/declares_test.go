@@ -13,7 +13,7 @@ func TestMayDeclare(t *testing.T) {
 		`root("prod")`: true,
 		``:             false,
 	} {
-		if got := mayDeclare(text, "prod"); got != want {
+		if got := MayDeclare(text, "prod"); got != want {
 			t.Errorf("%s: got %t", text, got)
 		}
 	}

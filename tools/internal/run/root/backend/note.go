@@ -7,8 +7,8 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// note is what the launcher knows about terraform's backend record.
-type note struct {
+// Note is what the launcher knows about terraform's backend record.
+type Note struct {
 	Dir       string          // the working directory that its paths are relative to, below the workspace
 	Attribute string          // Setup.Attributes at the last successful init
 	Moved     bool            // the working directory has changed since then
@@ -19,10 +19,11 @@ type note struct {
 	Added     []tfcli.Flag    `json:",omitempty"` // the -backend-config flags that the user has given to init of a declared root
 }
 
-// unknownAttributes is note.Attribute during an init, which may write the record and then fail.
+// unknownAttributes is Note.Attribute during an init, which may write the record and then fail.
 const unknownAttributes = "unknown"
 
-func readNote(t *target.Root, store target.Store) (n note) {
+// ReadNote returns the note in the store of any target of the checkout.
+func ReadNote(t *target.Root, store target.Store) (n Note) {
 	fsutil.LoadJSON(store.Binding("backend.json"), &n)
 	if n.Dir == "" && store.Record().Found {
 		n.Dir = compat.RecordDir(t, store)
@@ -30,8 +31,19 @@ func readNote(t *target.Root, store target.Store) (n note) {
 	return n
 }
 
-func (b *Binding) note() note { return readNote(b.t, b.t.Store) }
+// OwnNote returns the note of a target.
+func OwnNote(t *target.Root) Note { return ReadNote(t, t.Store) }
 
-func (b *Binding) saveNote(n note) error {
-	return fsutil.SaveJSON(b.t.Store.Binding("backend.json"), n)
+// HasRun reports whether the target has been initialized in this checkout.
+func (n Note) HasRun() bool { return n.Dir != "" }
+
+func saveNote(t *target.Root, n Note) error {
+	return fsutil.SaveJSON(t.Store.Binding("backend.json"), n)
+}
+
+// NoteBypassed has the next `init -migrate-state` take one of some backends as its source.
+func NoteBypassed(t *target.Root, others []tfcli.Backend) error {
+	n := OwnNote(t)
+	n.Bypassed = others
+	return saveNote(t, n)
 }

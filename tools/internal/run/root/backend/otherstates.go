@@ -1,6 +1,8 @@
 package backend
 
 import (
+	"cmp"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -12,27 +14,27 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// otherStates returns the backends besides own that may have the state of this root, with absolute paths.
-func (b *Binding) otherStates(own tfcli.Backend) (others []tfcli.Backend) {
+// OtherStates returns the backends besides own that may have the state of this root, with absolute paths.
+func OtherStates(b *Binding, own tfcli.Backend) (others []tfcli.Backend) {
 	if b.Replacement == nil && b.Declared == nil && !b.Staged {
 		return nil // terraform finds what the plain tool finds
 	}
 	plain := tfcli.Backend{Type: tfcli.Local}
 	if b.Declared == nil { // otherwise the plain tool's backend is likely another environment's
-		plain = tfcli.ReadRecord(b.t.PlainData(tfcli.RecordFile)).Backend
+		plain = tfcli.ReadRecord(b.Target.PlainData(tfcli.RecordFile)).Backend
 	}
-	if b.Replacement != nil && plain.Type != tfcli.Local && !b.agreesWith(plain) {
+	if b.Replacement != nil && plain.Type != tfcli.Local && !b.AgreesWith(plain) {
 		others = append(others, plain)
 	}
-	workspace := Workspace(b.t)
+	workspace := Workspace(b.Target)
 	seen := map[string]bool{own.StateFile(workspace): true}
-	for _, candidate := range slices.Concat([]tfcli.Backend{plain.In(b.Source)}, b.candidatesIn(b.Source), b.candidatesIn(b.Package)) {
+	for _, candidate := range slices.Concat([]tfcli.Backend{plain.In(b.Source)}, candidatesIn(b, b.Source), candidatesIn(b, b.Package)) {
 		file := candidate.StateFile(workspace)
 		if seen[file] {
 			continue
 		}
 		seen[file] = true
-		if !tfcli.ReadState(file).IsEmpty() && !b.isOwned(file) {
+		if !tfcli.ReadState(file).IsEmpty() && !isOwned(b.Target, file) {
 			others = append(others, candidate)
 		}
 	}
@@ -40,15 +42,15 @@ func (b *Binding) otherStates(own tfcli.Backend) (others []tfcli.Backend) {
 }
 
 // candidatesIn returns the backends that may have left a local state in a directory.
-func (b *Binding) candidatesIn(dir string) []tfcli.Backend {
-	candidates := []tfcli.Backend{b.configured().In(dir), tfcli.Backend{Type: tfcli.Local}.In(dir)}
+func candidatesIn(b *Binding, dir string) []tfcli.Backend {
+	candidates := []tfcli.Backend{b.Configured().In(dir), tfcli.Backend{Type: tfcli.Local}.In(dir)}
 	if b.Replacement == nil {
 		return candidates
 	}
 	candidates = append(candidates, localStates(dir)...)
 	entries, _ := os.ReadDir(dir)
 	for _, entry := range entries {
-		if sub := filepath.Join(dir, entry.Name()); entry.IsDir() && target.BuildFile(sub) == "" && !b.t.Contents.IsModule(sub) {
+		if sub := filepath.Join(dir, entry.Name()); entry.IsDir() && target.BuildFile(sub) == "" && !b.Target.Contents.IsModule(sub) {
 			candidates = append(candidates, localStates(sub)...)
 		}
 	}
@@ -75,15 +77,31 @@ func localStates(dir string) (found []tfcli.Backend) {
 
 // isOwned reports whether another target uses a state file. A renamed target leaves its store behind, so the BUILD file
 // must still have its name.
-func (b *Binding) isOwned(file string) bool {
-	ofPackage, ofSource := fsutil.Load(target.BuildFile(b.Package)), fsutil.Load(target.BuildFile(b.Source))
-	for _, other := range b.t.Store.Others() {
-		if !mayDeclare(ofPackage, other.TargetName()) && !mayDeclare(ofSource, other.TargetName()) {
+func isOwned(t *target.Root, file string) bool {
+	ofPackage, ofSource := fsutil.Load(target.BuildFile(t.Package)), fsutil.Load(target.BuildFile(t.Source))
+	for _, other := range t.Store.Others() {
+		if !MayDeclare(ofPackage, other.TargetName()) && !MayDeclare(ofSource, other.TargetName()) {
 			continue
 		}
-		if dir := readNote(b.t, other).Dir; dir != "" && other.Record().In(filepath.Join(b.Checkout, dir)).StateFile(Workspace(b.t)) == file {
+		if dir := ReadNote(t, other).Dir; dir != "" && other.Record().In(filepath.Join(t.Checkout, dir)).StateFile(Workspace(t)) == file {
 			return true
 		}
 	}
 	return false
+}
+
+// Bypassed returns the error for a backend that is empty while others have state.
+func Bypassed(t *target.Root, others []tfcli.Backend) error {
+	var places []string
+	for _, other := range others {
+		places = append(places, cmp.Or(other.StateFile(Workspace(t)), fmt.Sprintf("the %s backend that plain %s uses", other.Type, t.Tool)))
+	}
+	migrate := "init -migrate-state"
+	if len(others) > 1 {
+		migrate = "state push FILE"
+	}
+	return fmt.Errorf("%w: the backend of %s is empty, but there is state in:\n  %s\n"+
+		"To copy it to this backend:            bazel run %[2]s -- %[4]s\n"+
+		"If it belongs to another root module:  bazel run %[2]s -- init -reconfigure",
+		ErrBypassedState, t.Label, strings.Join(places, "\n  "), migrate)
 }

@@ -24,7 +24,7 @@ func Obstacle(t *target.Root) (string, error) {
 		return "", err
 	}
 	s := Setup{Block: block, Replacement: t.Replacement, Declared: readDeclaration(t)}
-	kind := s.configured().Type
+	kind := s.Configured().Type
 	if s.Replacement != nil {
 		if !s.completesBlock() {
 			return fmt.Sprintf("its backend attribute needs an override file; an empty `backend %q {}` block avoids that", s.Replacement.Type), nil
@@ -57,16 +57,16 @@ func (s Setup) dropped() []string {
 }
 
 // WarnOfDropped names the block's settings that the backend attribute takes away, such as use_lockfile.
-func (b *Binding) WarnOfDropped() {
-	if names := b.dropped(); len(names) > 0 {
-		b.t.Say("Warning: the backend attribute of %s drops these settings of the backend block: %s. "+
-			"To keep them, use backend_config instead.", b.t.Label, strings.Join(names, ", "))
+func (s Setup) WarnOfDropped(t *target.Root) {
+	if names := s.dropped(); len(names) > 0 {
+		t.Say("Warning: the backend attribute of %s drops these settings of the backend block: %s. "+
+			"To keep them, use backend_config instead.", t.Label, strings.Join(names, ", "))
 	}
 }
 
 // HasOverride reports whether a generated file replaces the configuration's backend. That file is never in the checkout.
 func (s Setup) HasOverride() bool {
-	return s.Staged && (s.Replacement != nil || s.configured().Type == tfcli.Local)
+	return s.Staged && (s.Replacement != nil || s.Configured().Type == tfcli.Local)
 }
 
 // Override returns that file by its name, or none.

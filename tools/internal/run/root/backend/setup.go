@@ -1,7 +1,9 @@
 // Package backend binds a root module to its state: the backend and the workspace.
 //
 // Setup is what the user has written. decide compares that with what earlier runs have recorded and with what the shell
-// gives, and is a pure function. Binding collects these facts, and carries the decision out.
+// gives, and is a pure function. Init collects these facts, and carries the decision out. Binding tells the result.
+//
+// Packages guard, migration and neighbors build on it.
 package backend
 
 import (
@@ -9,6 +11,7 @@ import (
 	"maps"
 	"path/filepath"
 	"regexp"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/tfcli"
@@ -44,8 +47,8 @@ func NewSetup(t *target.Root, dir workdir.Dir, block *config.Backend) Setup {
 	return s
 }
 
-// configured returns what the configuration says.
-func (s Setup) configured() tfcli.Backend {
+// Configured returns what the configuration says.
+func (s Setup) Configured() tfcli.Backend {
 	if s.Block == nil {
 		return tfcli.Backend{Type: tfcli.Local, Config: tfcli.Settings{}}
 	}
@@ -62,7 +65,7 @@ func (s Setup) Written() tfcli.Backend {
 
 func (s Setup) base() tfcli.Backend {
 	if s.Replacement == nil {
-		return s.configured()
+		return s.Configured()
 	}
 	b := *s.Replacement
 	if b.Type == tfcli.Local { // several root modules of a package may have local state
@@ -94,8 +97,8 @@ func (s Setup) rebase(dir, path string) string {
 // isImplicit reports whether terraform sees no backend block.
 func (s Setup) isImplicit() bool { return s.Block == nil && !s.Staged }
 
-// agreesWith reports whether a backend has every setting that the user has written.
-func (s Setup) agreesWith(b tfcli.Backend) bool {
+// AgreesWith reports whether a backend has every setting that the user has written.
+func (s Setup) AgreesWith(b tfcli.Backend) bool {
 	wanted := s.Effective()
 	if s.isImplicit() || wanted.Type != b.Type {
 		return false
@@ -108,16 +111,50 @@ func (s Setup) agreesWith(b tfcli.Backend) bool {
 // credentialSetting matches the backend settings that say who accesses the state, rather than where it is.
 var credentialSetting = regexp.MustCompile(`token|password|username|credential|secret$|(secret|access|private|client)_key|profile|role`)
 
-// identity returns a digest of a backend with absolute paths, without its credentials. .bazel-tf stores these digests.
-func (s Setup) identity(b tfcli.Backend) string {
+// Identity returns a digest of a backend with absolute paths, without its credentials. .bazel-tf stores these digests.
+func (s Setup) Identity(b tfcli.Backend) string {
 	if b.Type == tfcli.Local {
 		return digest.Of(fsutil.Relative(s.Checkout, b.Config.Text("path")))
 	}
-	return digest.Of(b.Type, withoutCredentials(b.Config))
+	return digest.Of(b.Type, WithoutCredentials(b.Config))
 }
 
-func withoutCredentials(all tfcli.Settings) tfcli.Settings {
+// WithoutCredentials returns the settings that say where a state is.
+func WithoutCredentials(all tfcli.Settings) tfcli.Settings {
 	settings := all.With(nil)
 	maps.DeleteFunc(settings, func(name string, _ any) bool { return credentialSetting.MatchString(name) })
 	return settings
+}
+
+// HasDefaultState reports whether the working directory has state of the implicit backend.
+func (s Setup) HasDefaultState() bool {
+	implicit := tfcli.Backend{Type: tfcli.Local}.In(s.Dir)
+	return !tfcli.ReadState(implicit.Config.Text("path")).IsEmpty() || fsutil.Exists(implicit.Config.Text("workspace_dir"))
+}
+
+// readFlags returns the settings of -backend-config flags. The paths of a local backend are made to mean the same from
+// the working directory, so that state is never created in a staged tree. paths has the flags for that.
+func (s Setup) readFlags(flags []tfcli.Flag, caller string) (settings tfcli.Settings, paths []tfcli.Flag) {
+	isLocal := s.Written().Type == tfcli.Local
+	for _, f := range flags {
+		name, value, isPair := strings.Cut(f.Value, "=")
+		more := tfcli.Settings{name: value}
+		if !isPair {
+			more = tfcli.SettingsOf(config.ReadValues(f.Value))
+		}
+		for name := range tfcli.LocalDefaults {
+			path := more.Text(name)
+			if !isLocal || path == "" {
+				continue
+			}
+			dir := s.Package
+			if isPair && fsutil.Existing(path, caller, dir) != fsutil.Absolute(dir, path) {
+				dir = caller
+			}
+			more[name] = s.rebase(dir, path)
+			paths = append(paths, tfcli.Option("backend-config", name+"="+more.Text(name)))
+		}
+		settings = settings.With(more)
+	}
+	return settings, paths
 }

@@ -2,11 +2,7 @@ package backend
 
 import (
 	"cmp"
-	"context"
-	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -15,12 +11,6 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/process"
-)
-
-// Errors about the selected workspace.
-var (
-	ErrWorkspaceConflict = errors.New("conflicting workspace selections")
-	ErrWorkspaceGone     = errors.New("the selected workspace does not exist")
 )
 
 // selections are the ways in which a workspace has been selected. Each may be empty.
@@ -34,19 +24,20 @@ type selections struct {
 	hosted string // by the init of a hosted backend, from its block
 }
 
-func readSelection(file string) string { return strings.TrimSpace(fsutil.Load(file)) }
+// ReadSelection returns the workspace that a file names, or "".
+func ReadSelection(file string) string { return strings.TrimSpace(fsutil.Load(file)) }
 
 func readSelections(t *target.Root) selections {
 	s := selections{
 		variable: t.Environ.Get("TF_WORKSPACE"),
-		own:      cmp.Or(readSelection(t.Store.Binding("workspace")), compat.Workspace(t.Store)),
-		plain:    readSelection(t.PlainData(tfcli.SelectionFile)),
+		own:      cmp.Or(ReadSelection(t.Store.Binding("workspace")), compat.Workspace(t.Store)),
+		plain:    ReadSelection(t.PlainData(tfcli.SelectionFile)),
 	}
 	if t.IsDeclared() {
 		s.declared = cmp.Or(t.Workspace, t.Env["TF_WORKSPACE"], tfcli.DefaultWorkspace)
 	}
 	if t.Store.Record().IsHosted() {
-		s.hosted = readSelection(t.Store.Data(tfcli.SelectionFile))
+		s.hosted = ReadSelection(t.Store.Data(tfcli.SelectionFile))
 	}
 	return s
 }
@@ -85,20 +76,20 @@ func (s *selections) rememberLastUsed(t *target.Root) error {
 
 // usedUndeclared returns the workspace of the root's last run, unless it has declared its state then.
 func usedUndeclared(t *target.Root) string {
-	if readNote(t, t.Store).Declared {
+	if OwnNote(t).Declared {
 		return ""
 	}
-	return readSelection(t.Store.Data(tfcli.SelectionFile))
+	return ReadSelection(t.Store.Data(tfcli.SelectionFile))
 }
 
 // CheckSelection stops a migration whose workspace is in doubt. An edited workspace attribute is a reason to migrate.
-func (b *Binding) CheckSelection(line tfcli.CommandLine) error {
-	if b.Declared == nil {
-		return SelectWorkspace(b.t, line)
+func CheckSelection(t *target.Root, line tfcli.CommandLine) error {
+	if !t.IsDeclared() {
+		return SelectWorkspace(t, line)
 	}
-	s := readSelections(b.t)
+	s := readSelections(t)
 	s.own = ""
-	return s.checkDeclared(b.t, line)
+	return s.checkDeclared(t, line)
 }
 
 // checkDeclared stops a command that would use another workspace than the declared one.
@@ -133,9 +124,9 @@ func (s Setup) Environ(t *target.Root, line tfcli.CommandLine) process.Env {
 }
 
 // SelectForInit is SelectWorkspace before init, which fails for a workspace that `workspace new` has yet to create.
-func (b *Binding) SelectForInit(line tfcli.CommandLine) error {
-	if b.Declared != nil && line.ManagesWorkspaces() {
-		return fsutil.Save(b.t.Store.Data(tfcli.SelectionFile), tfcli.DefaultWorkspace)
+func SelectForInit(t *target.Root, line tfcli.CommandLine) error {
+	if t.IsDeclared() && line.ManagesWorkspaces() {
+		return fsutil.Save(t.Store.Data(tfcli.SelectionFile), tfcli.DefaultWorkspace)
 	}
 	return nil
 }
@@ -171,67 +162,26 @@ func NoteSelection(t *target.Root, line tfcli.CommandLine, code int) (int, error
 		return 0, fsutil.Save(file, tfcli.DefaultWorkspace)
 	case code != 0:
 	case line.SelectsWorkspace():
-		return 0, fsutil.Save(file, readSelection(t.Store.Data(tfcli.SelectionFile)))
+		return 0, fsutil.Save(file, ReadSelection(t.Store.Data(tfcli.SelectionFile)))
 	}
 	return code, nil
 }
 
-// CheckWorkspace stops the user's command if the selected workspace was deleted. terraform would create it again, empty.
-func (b *Binding) CheckWorkspace(ctx context.Context, line tfcli.CommandLine) error {
-	s := readSelections(b.t)
-	if line.ManagesWorkspaces() {
-		return nil
+// HasSelected reports whether a workspace was selected through the target.
+func HasSelected(t *target.Root) bool { return readSelections(t).own != "" }
+
+// StoredWorkspace returns the workspace that counts without TF_WORKSPACE.
+func StoredWorkspace(t *target.Root) string { return readSelections(t).stored() }
+
+// LastWorkspace returns the workspace that a root has used before its attributes were edited.
+func LastWorkspace(t *target.Root) string {
+	if !t.IsDeclared() || !OwnNote(t).HasRun() {
+		return Workspace(t)
 	}
-	if b.mayLackWorkspace(s) {
-		found, err := b.hasWorkspace(ctx, s.effective())
-		if err != nil {
-			return err
-		}
-		if !found {
-			return errors.Join(b.WorkspaceGone(), b.block(b.otherStates(b.Current())))
-		}
-	}
-	if s.declared == "" {
-		return nil
-	}
-	return fsutil.Save(b.t.Store.Binding("workspace"), s.declared)
+	return cmp.Or(readSelections(t).own, usedUndeclared(t), Workspace(t))
 }
 
-// mayLackWorkspace reports whether the workspace has to be looked up. TF_WORKSPACE asks for creating it.
-func (b *Binding) mayLackWorkspace(s selections) bool {
-	switch {
-	case s.effective() == tfcli.DefaultWorkspace:
-		return false
-	case s.declared != "":
-		return b.Current().Type != tfcli.Cloud // see Environ
-	}
-	return s.variable == "" && !b.Current().IsHosted()
-}
-
-// WorkspaceGone returns the error for a selected workspace that does not exist.
-func (b *Binding) WorkspaceGone() error {
-	name := Workspace(b.t)
-	if b.Declared != nil {
-		return fmt.Errorf("%w: %q.\nTo create it: bazel run %s -- workspace new %s", ErrWorkspaceGone, name, b.t.Label, name)
-	}
-	return fmt.Errorf("%w: %q.\nTo select another: bazel run %s -- workspace select default", ErrWorkspaceGone, name, b.t.Label)
-}
-
-func (b *Binding) hasWorkspace(ctx context.Context, name string) (bool, error) {
-	if file := b.LocalState(); file != "" {
-		return fsutil.Exists(filepath.Dir(file)), nil
-	}
-	list, err := b.runner.Query(ctx, "workspace list")
-	if err != nil {
-		return false, fmt.Errorf("cannot use the selected workspace %q: %w", name, err)
-	}
-	return tfcli.Log(list).ListsWorkspace(name), nil
-}
-
-// AnnounceWorkspace names the workspace wherever there is more than the default one.
-func (b *Binding) AnnounceWorkspace() {
-	others, _ := os.ReadDir(b.Current().Config.Text("workspace_dir"))
-	if name := Workspace(b.t); name != tfcli.DefaultWorkspace || len(others) > 0 {
-		b.t.Say("Workspace: %s", name)
-	}
+// Remember makes a workspace the one that was selected through the target.
+func Remember(t *target.Root, workspace string) error {
+	return fsutil.Save(t.Store.Binding("workspace"), workspace)
 }

@@ -110,6 +110,7 @@ func (s *Session) populate(ctx context.Context) (err error) {
 		Providers: s.Providers, Grace: s.Grace,
 	}
 	s.Backend = backend.NewBinding(setup, s.Runner)
+	s.init = backend.NewInit(s.Backend)
 	s.Planner = fastplan.Planner{Runner: s.Runner, Backend: s.Backend, Config: s.Config, Variables: s.Variables}
 	if err := s.writeLock(ctx, lastInit(t.Store).StateOnly); err != nil {
 		return err
@@ -140,7 +141,10 @@ func Locate(ctx context.Context, t *target.Root, request Request) (address state
 	if err != nil {
 		return address, err
 	}
-	address, err = s.Backend.Predict(line)
+	predicted, err := s.init.Predict(line, false)
+	if err == nil {
+		address = s.Backend.AddressOf(predicted, backend.Workspace(t))
+	}
 	return address, errors.Join(err, s.Close())
 }
 

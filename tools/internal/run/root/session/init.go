@@ -9,6 +9,8 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/root/backend"
+	"rules_tf_mirror/tools/internal/run/root/guard"
+	"rules_tf_mirror/tools/internal/run/root/migration"
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/run/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -35,17 +37,17 @@ func (s *Session) initialize(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := s.Backend.InheritWorkspace(s.Line); err != nil {
+	if err := guard.InheritWorkspace(s.Backend, s.Line); err != nil {
 		return err
 	}
-	if err := s.Backend.CheckLostSettings(line); err != nil {
+	if err := guard.CheckLostSettings(s.Backend, line); err != nil {
 		return err
 	}
 	if err := backend.SelectWorkspace(s.Target, s.Line); err != nil {
 		return err
 	}
 	if last := lastInit(s.Target.Store); last.Inputs == s.initInputs(line) && len(last.StateOnly) == 0 {
-		return s.Backend.CheckWorkspace(ctx, s.Line)
+		return guard.CheckWorkspace(ctx, s.Backend, s.Line)
 	}
 	full, err := s.beforeInit(ctx, line.With(tfcli.Switch("no-color"), tfcli.Option("input", "false")))
 	if err != nil {
@@ -54,7 +56,7 @@ func (s *Session) initialize(ctx context.Context) error {
 	if s.Line.ManagesWorkspaces() && s.Backend.IsImplicit() {
 		return nil
 	}
-	if err := s.Backend.SelectForInit(s.Line); err != nil {
+	if err := backend.SelectForInit(s.Target, s.Line); err != nil {
 		return err
 	}
 	out, err := s.Runner.Command(ctx, full, s.Providers.Link()...).CombinedOutput()
@@ -69,10 +71,10 @@ func (s *Session) initialize(ctx context.Context) error {
 	if code != 0 && !lockDiffers {
 		return s.initFailed(tfcli.Log(out))
 	}
-	if err := s.Backend.AfterInit(s.Line); err != nil {
+	if err := s.init.After(s.Line); err != nil {
 		return err
 	}
-	if err := s.Backend.CheckWorkspace(ctx, s.Line); err != nil {
+	if err := guard.CheckWorkspace(ctx, s.Backend, s.Line); err != nil {
 		return err
 	}
 	if s.Line.ManagesWorkspaces() || line.Disabled("backend") {
@@ -92,13 +94,13 @@ func (s *Session) initFailed(log tfcli.Log) error {
 		return nil
 	}
 	if s.Backend.Declared != nil && log.LacksWorkspace() {
-		return s.Backend.WorkspaceGone()
+		return guard.WorkspaceGone(s.Target)
 	}
 	if !log.AsksForMigration() {
 		s.Target.Say("%s%s", log, stage.Hint([]byte(log)))
 		return ErrInit
 	}
-	advice, err := s.Backend.ExplainChange()
+	advice, err := migration.ExplainChange(s.Backend)
 	if err != nil { // the log would advise a migration
 		return fmt.Errorf("%w, since the backend has changed: %w", ErrInit, err)
 	}
@@ -110,7 +112,7 @@ func (s *Session) initFailed(log tfcli.Log) error {
 func (s *Session) beforeInit(ctx context.Context, line tfcli.CommandLine) (tfcli.CommandLine, error) {
 	line, err := s.prepareInit(line)
 	if err == nil && s.Backend.IsImplicit() { // whose init creates the selected workspace
-		err = s.Backend.CheckWorkspace(ctx, s.Line)
+		err = guard.CheckWorkspace(ctx, s.Backend, s.Line)
 	}
 	return line, err
 }
@@ -129,21 +131,21 @@ func (s *Session) prepareInit(line tfcli.CommandLine) (tfcli.CommandLine, error)
 		return line, err
 	}
 	line = line.WithDefaults(plugins...).With(tfcli.Option("lockfile", "readonly"))
-	return s.Backend.BeforeInit(line, s.Line.Command == "init")
+	return s.init.Before(line, s.Line.Command == "init")
 }
 
 // InitByHand runs the user's init, which may prompt. It follows Enter.
 func (s *Session) InitByHand(ctx context.Context) (_ int, err error) {
-	if err := s.Backend.InheritWorkspace(s.Line); err != nil {
+	if err := guard.InheritWorkspace(s.Backend, s.Line); err != nil {
 		return 0, err
 	}
-	if !s.Backend.CopiesState(s.Line) {
+	if !migration.IsRequested(s.Backend, s.Line) {
 		return s.runInit(ctx)
 	}
 	if err := s.migrate(ctx); err != nil {
 		return 0, err
 	}
-	if s.Line, err = s.Backend.Release(s.Line); err != nil {
+	if s.Line, err = s.init.Release(migration.WithoutFlags(s.Line)); err != nil {
 		return 0, err
 	}
 	return s.runInit(ctx)
@@ -177,13 +179,13 @@ func (s *Session) runInit(ctx context.Context) (int, error) {
 	if err := backend.SelectWorkspace(t, s.Line); err != nil {
 		return 0, err
 	}
-	if err := s.Backend.AfterInit(s.Line); err != nil {
+	if err := s.init.After(s.Line); err != nil {
 		return 0, err
 	}
 	if s.Line.Typed().Enabled("reconfigure") { // the user has decided about the state
-		if err := s.Backend.Accept(); err != nil {
+		if err := guard.Accept(s.Backend); err != nil {
 			return 0, err
 		}
 	}
-	return 0, s.Backend.CheckWorkspace(ctx, s.Line)
+	return 0, guard.CheckWorkspace(ctx, s.Backend, s.Line)
 }

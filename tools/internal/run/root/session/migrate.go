@@ -10,24 +10,25 @@ import (
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/root/backend"
+	"rules_tf_mirror/tools/internal/run/root/migration"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // oldState is a source of a migration that has been read.
 type oldState struct {
-	backend.Source
-	remote backend.Remote
-	state  backend.Snapshot
+	migration.Source
+	remote migration.Remote
+	state  migration.Snapshot
 }
 
 // migrate copies the state of the root's own workspace to its backend. It leaves the old state as it is, and the root bound as it
 // was: the init that follows a successful copy binds it.
 func (s *Session) migrate(ctx context.Context) error {
 	t := s.Target
-	if err := s.Backend.CheckSelection(s.Line); err != nil {
+	if err := backend.CheckSelection(t, s.Line); err != nil {
 		return err
 	}
-	sources, err := s.Backend.Sources(s.Line)
+	sources, err := migration.Sources(s.Backend, s.Line)
 	if err != nil {
 		return err
 	}
@@ -40,7 +41,7 @@ func (s *Session) migrate(ctx context.Context) error {
 			"If there is one, name it with -from=TYPE:LOCATION.", t.Label)
 		return nil
 	}
-	if old.state.IsEmpty() && old.Origin == backend.Named {
+	if old.state.IsEmpty() && old.Origin == migration.Named {
 		return fmt.Errorf("%w: there is nothing to copy, since %s is empty. Correct -from", backend.ErrMigration, old.Address)
 	}
 	if old.state.IsEmpty() {
@@ -59,16 +60,16 @@ func (s *Session) migrate(ctx context.Context) error {
 }
 
 // chooseSource returns the source that has a state, or else the first one. It is nil if there are none.
-func (s *Session) chooseSource(ctx context.Context, sources []backend.Source) (first *oldState, err error) {
+func (s *Session) chooseSource(ctx context.Context, sources []migration.Source) (first *oldState, err error) {
 	for i, source := range sources {
-		if source.Origin == backend.Guessed && i < len(sources)-1 {
-			return nil, s.Backend.Ambiguous(sources[i:])
+		if source.Origin == migration.Guessed && i < len(sources)-1 {
+			return nil, migration.Ambiguous(s.Backend, sources[i:])
 		}
-		if err := s.Backend.CheckAllOwners(ctx, source); err != nil {
+		if err := migration.CheckAllOwners(ctx, s.Target, source); err != nil {
 			return nil, err
 		}
 		old := &oldState{Source: source}
-		if old.remote, old.state, err = s.Backend.Open(ctx, source, s.Line, s.Config.Records); err != nil {
+		if old.remote, old.state, err = migration.Open(ctx, s.Backend, source, s.Line, s.Config.Records); err != nil {
 			return nil, fmt.Errorf("%w: cannot read %s: %w", backend.ErrMigration, source.Address, err)
 		}
 		if !old.state.IsEmpty() {
@@ -84,16 +85,17 @@ func (s *Session) chooseSource(ctx context.Context, sources []backend.Source) (f
 func (s *Session) copyState(ctx context.Context, old *oldState) error {
 	t := s.Target
 	destination, address, present, err := s.openDestination(ctx)
-	switch {
-	case err != nil:
+	if err != nil {
 		return fmt.Errorf("%w: cannot read the new backend: %w", backend.ErrMigration, err)
-	case present.Equal(old.state):
+	}
+	switch migration.Decide(old.Origin, old.state, present) {
+	case migration.AlreadyCopied:
 		t.Say("There is nothing to copy: %s already has the state of %s.", address, old.Address)
 		return nil
-	case present.HasResources() && old.Origin == backend.Guessed:
+	case migration.LeaveAlone:
 		t.Say("There is nothing to copy: %s already has resources. %s is left alone.", address, old.Address)
 		return nil
-	case present.HasResources():
+	case migration.Refuse:
 		return fmt.Errorf("%w: %s already has resources, and may be newer than %s.\nTo use it as it is: bazel run %s -- init -reconfigure",
 			backend.ErrMigration, address, old.Address, t.Label)
 	}
@@ -103,38 +105,22 @@ func (s *Session) copyState(ctx context.Context, old *oldState) error {
 			return fmt.Errorf("%w: the copy was not confirmed. -force-copy skips the question", backend.ErrMigration)
 		}
 	}
-	if err := transfer(ctx, old.remote, destination, present); err != nil {
+	if err := migration.Transfer(ctx, old.remote, destination, present); err != nil {
 		return fmt.Errorf("%w: %w", backend.ErrMigration, err)
 	}
 	t.Say("Copied the state from %s to %s. The old state is unchanged; delete it when no checkout uses it any more.", old.Address, address)
 	return nil
 }
 
-// transfer reads the state again, since a run may have ended while the user was asked.
-func transfer(ctx context.Context, from, to backend.Remote, replaced backend.Snapshot) error {
-	if err := ctx.Err(); err != nil {
-		return err
-	}
-	ctx = context.WithoutCancel(ctx) // a killed command would keep its lock
-	if err := from.CheckUnlocked(ctx); err != nil {
-		return err
-	}
-	state, err := from.Read(ctx)
-	if err != nil {
-		return err
-	}
-	return to.Write(ctx, state, replaced)
-}
-
 // openDestination initializes the new backend in a temporary data directory, and reads the root's workspace.
 func (s *Session) openDestination(
 	ctx context.Context,
-) (remote backend.Remote, address stateaddr.Address, state backend.Snapshot, err error) {
+) (remote migration.Remote, address stateaddr.Address, state migration.Snapshot, err error) {
 	trial, err := s.detached()
 	if err != nil {
 		return remote, address, state, err
 	}
-	line, err := trial.Backend.Release(s.Line)
+	line, err := trial.init.Release(migration.WithoutFlags(s.Line))
 	if err != nil {
 		return remote, address, state, err
 	}
@@ -147,7 +133,7 @@ func (s *Session) openDestination(
 	}
 	// init may fail for the providers, which are not needed. If it fails for the backend, so does reading the state.
 	log, errInit := trial.Runner.Command(ctx, line, s.Providers.Locked()...).CombinedOutput()
-	remote = backend.NewRemote(trial.Runner, workspace, s.Line)
+	remote = migration.NewRemote(trial.Runner, workspace, s.Line)
 	if state, err = remote.Read(ctx); err != nil && errInit != nil {
 		err = errors.Join(err, errors.New(string(log)))
 	}
@@ -163,8 +149,9 @@ func (s *Session) detached() (_ *Session, err error) {
 	r := *s.Runner
 	r.Target = &t
 	r.DataDir = t.Store.Data()
+	binding := backend.NewBinding(s.Backend.Setup, &r)
 	return &Session{
 		Request: s.Request, Target: &t, Dir: s.Dir, Config: s.Config, Providers: s.Providers, Runner: &r,
-		Backend: backend.NewBinding(s.Backend.Setup, &r),
+		Backend: binding, init: backend.NewInit(binding),
 	}, nil
 }

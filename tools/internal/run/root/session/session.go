@@ -11,6 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/root/backend"
 	"rules_tf_mirror/tools/internal/run/root/fastplan"
+	"rules_tf_mirror/tools/internal/run/root/guard"
 	"rules_tf_mirror/tools/internal/run/root/install"
 	"rules_tf_mirror/tools/internal/run/root/runner"
 	"rules_tf_mirror/tools/internal/run/root/target"
@@ -52,6 +53,7 @@ type Session struct {
 
 	UpstreamDigest string // of the outputs that the run has read from other roots
 
+	init    *backend.Init
 	modules *install.Modules
 }
 
@@ -73,17 +75,17 @@ func Open(ctx context.Context, t *target.Root, request Request) (*Session, error
 }
 
 func (s *Session) prepare(ctx context.Context) error {
-	s.Backend.WarnOfDropped()
+	s.Backend.WarnOfDropped(s.Target)
 	if err := s.initialize(ctx); err != nil {
 		return err
 	}
 	s.Dir.Announce()
 	if !s.Line.ManagesWorkspaces() {
-		if err := s.Backend.CheckState(ctx, s.Line); err != nil {
+		if err := guard.CheckState(ctx, s.Backend, s.Line); err != nil {
 			return err
 		}
 		if !s.Line.PlansOrApplies() { // these name the whole address
-			s.Backend.AnnounceWorkspace()
+			guard.AnnounceWorkspace(s.Backend)
 		}
 	}
 	if err := s.checkSpelling(ctx); err != nil {

@@ -1,0 +1,191 @@
+package backend
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/root/target"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// Init carries out what decide has decided for `terraform init`.
+type Init struct {
+	binding *Binding
+	target  *target.Root
+
+	keepsLocalState bool // see facts
+}
+
+// NewInit returns the Init of a binding.
+func NewInit(b *Binding) *Init { return &Init{binding: b, target: b.Target} }
+
+// Predict returns the backend that an init would arrive at, with absolute paths. It changes nothing.
+func (i *Init) Predict(line tfcli.CommandLine, byHand bool) (tfcli.Backend, error) {
+	f := i.facts(line, byHand)
+	d, err := decide(f)
+	if err != nil {
+		return tfcli.Backend{}, explain(i.target, err)
+	}
+	return f.outcome(d).In(f.Dir), nil
+}
+
+// Release makes the next init leave the recorded backend without migrating anything, and returns its command line. Settings that an
+// earlier init has added are kept.
+func (i *Init) Release(line tfcli.CommandLine) (tfcli.CommandLine, error) {
+	i.keepsLocalState = true
+	if i.binding.Declared != nil {
+		if err := fsutil.Save(i.target.Store.Binding("workspace"), Workspace(i.target)); err != nil {
+			return line, err
+		}
+		return line, os.RemoveAll(i.target.Store.Data(tfcli.RecordFile))
+	}
+	d, err := decide(i.facts(line, true))
+	keepsRecord := err == nil && d.record.Found && i.binding.AgreesWith(d.record.Backend)
+	if keepsRecord && !line.Has("backend-config") {
+		return line, nil
+	}
+	if i.binding.Written().Type != tfcli.Cloud { // which refuses the flag
+		line = line.With(tfcli.Switch("reconfigure"))
+	}
+	return line, os.RemoveAll(i.target.Store.Data(tfcli.RecordFile))
+}
+
+// Before prepares the record for an init, and adds the backend's settings to its command line.
+func (i *Init) Before(line tfcli.CommandLine, byHand bool) (tfcli.CommandLine, error) {
+	f := i.facts(line, byHand)
+	d, err := decide(f)
+	if err != nil {
+		return line, explain(i.target, err)
+	}
+	if err := write(i.target, f, d); err != nil {
+		return line, err
+	}
+	before, err := settingsFlag(i.target, "backend.json", d.settings)
+	if err != nil {
+		return line, err
+	}
+	after, err := settingsFlag(i.target, "overrides.json", d.overrides)
+	if err != nil {
+		return line, err
+	}
+	var files []tfcli.Flag
+	for _, file := range d.files {
+		files = append(files, tfcli.Option("backend-config", file))
+	}
+	if i.binding.Declared != nil && i.binding.Written().Type == tfcli.Cloud { // which refuses the flag; see decideCloud
+		f.line = f.line.Without("reconfigure")
+	}
+	return f.line.WithDefaults(slices.Concat(files, before)...).With(slices.Concat(after, d.flags)...), nil
+}
+
+// settingsFlag writes a file for -backend-config, unless the settings are nil.
+func settingsFlag(t *target.Root, name string, settings tfcli.Settings) ([]tfcli.Flag, error) {
+	if settings == nil {
+		return nil, nil
+	}
+	file := filepath.Join(t.Scratch, name)
+	return []tfcli.Flag{tfcli.Option("backend-config", file)}, fsutil.Save(file, settings.LiteralJSON(t.Tool))
+}
+
+// After notes that the record is that of the Setup. line is the user's command.
+func (i *Init) After(line tfcli.CommandLine) error {
+	n := OwnNote(i.target)
+	n.Attribute = i.binding.Attributes
+	n.Moved = false
+	n.Bypassed = nil
+	n.Added = i.added(line, line.Command == "init")
+	return saveNote(i.target, n)
+}
+
+// added returns Note.Added for an init. As with terraform, they last until init is given others, or -reconfigure.
+func (i *Init) added(line tfcli.CommandLine, byHand bool) []tfcli.Flag {
+	typed := line.Typed()
+	switch {
+	case i.binding.Declared == nil:
+		return nil
+	case byHand && (typed.Has("backend-config") || typed.Enabled("reconfigure")):
+		return typed.Only("backend-config")
+	}
+	return OwnNote(i.target).Added
+}
+
+func (i *Init) facts(line tfcli.CommandLine, byHand bool) facts {
+	f := facts{
+		Setup:           i.binding.Setup,
+		note:            OwnNote(i.target),
+		record:          i.target.Store.Record(),
+		initialized:     fsutil.Exists(i.target.Store.Data(tfcli.RecordFile)),
+		plain:           tfcli.ReadRecord(i.target.PlainData(tfcli.RecordFile)),
+		byHand:          byHand,
+		isUpstream:      i.target.IsUpstream,
+		context:         i.binding.context(Workspace(i.target)),
+		hasDefaultState: i.binding.HasDefaultState(),
+		keepsLocalState: i.keepsLocalState,
+	}
+	line = line.WithDefaults(i.added(line, byHand)...)
+	var paths []tfcli.Flag
+	f.given, paths = i.binding.readFlags(line.Only("backend-config"), i.target.Caller)
+	f.line = line.With(paths...)
+	if f.migrates() {
+		f.otherStates = OtherStates(i.binding, f.wanted().In(i.binding.Dir))
+	}
+	return f
+}
+
+// write stores a decision. In this order the record and its note agree, wherever the run is killed.
+func write(t *target.Root, f facts, d decision) error {
+	file := t.Store.Data(tfcli.RecordFile)
+	if d.adopt {
+		if err := os.RemoveAll(file); err != nil {
+			return err
+		}
+		if err := saveNote(t, f.adoptedNote()); err != nil {
+			return err
+		}
+		if err := fsutil.CopyFile(t.PlainData(tfcli.RecordFile), file, 0o600); err != nil {
+			return err
+		}
+	}
+	if d.moved != nil { // absolute paths are right in both directories
+		if err := tfcli.WriteRecord(file, *d.moved); err != nil {
+			return err
+		}
+	}
+	if err := saveNote(t, d.note); err != nil {
+		return err
+	}
+	switch {
+	case !d.rewrite:
+		return nil
+	case d.record.Found:
+		return tfcli.WriteRecord(file, d.record.Backend)
+	default:
+		return os.RemoveAll(file)
+	}
+}
+
+// explain turns an error of decide into a message with the fix.
+func explain(t *target.Root, err error) error {
+	if sources, ok := errors.AsType[ambiguousSources](err); ok {
+		return Bypassed(t, sources)
+	}
+	if names, ok := errors.AsType[contradiction](err); ok {
+		return fmt.Errorf("%w: with this -backend-config for %s, %s would differ from its attributes or use another state.\n"+
+			"Remove that from the command line and TF_CLI_ARGS*. If an earlier init has added it: bazel run %[3]s -- init -reconfigure",
+			ErrContradiction, strings.Join(names, ", "), t.Label)
+	}
+	if errors.Is(err, errNoBackend) {
+		return fmt.Errorf("%w: -backend=false would skip the backend of %s. Remove it from TF_CLI_ARGS*", ErrContradiction, t.Label)
+	}
+	if errors.Is(err, errDiverged) {
+		return fmt.Errorf("%w: plain %s and %s are initialized with backends that select different states.\n"+
+			"To keep the target's:  bazel run %[3]s -- init\nTo change it:          bazel run %[3]s -- init -reconfigure -backend-config=…",
+			ErrBypassedState, t.Tool, t.Label)
+	}
+	return err
+}

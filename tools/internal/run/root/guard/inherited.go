@@ -1,0 +1,79 @@
+package guard
+
+import (
+	"fmt"
+	"path/filepath"
+
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/root/backend"
+	"rules_tf_mirror/tools/internal/run/root/neighbors"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// InheritWorkspace gives an undeclared root, at its first run, the workspace that was selected before its directory was moved or its
+// target renamed. The plain tool's selection moves with the directory. Since the predecessor is a guess, the run stops.
+func InheritWorkspace(b *backend.Binding, line tfcli.CommandLine) error {
+	hasRun := backend.HasSelected(b.Target) || backend.OwnNote(b.Target).HasRun()
+	if hasRun || b.Declared != nil {
+		return nil
+	}
+	var last neighbors.Run
+	for _, n := range neighbors.Runs(b.Target) {
+		if !n.Exists && n.Selected.After(last.Selected) && maySucceed(b, n) {
+			last = n
+		}
+	}
+	if last.Label == "" || last.Workspace == backend.StoredWorkspace(b.Target) {
+		return nil
+	}
+	if err := backend.Remember(b.Target, last.Workspace); err != nil {
+		return err
+	}
+	if line.ManagesWorkspaces() || b.Target.Environ.Get("TF_WORKSPACE") != "" {
+		return nil
+	}
+	return fmt.Errorf("%w: %s is gone, and had the workspace %q selected. %s now has that one too.\n"+
+		"To keep it, run the command again. To use another: bazel run %[4]s -- workspace select NAME",
+		backend.ErrInheritedWorkspace, last.Label, last.Workspace, b.Target.Label)
+}
+
+// maySucceed reports whether this root may have the backend of a target that is gone.
+func maySucceed(b *backend.Binding, n neighbors.Run) bool {
+	own := b.Effective().In(b.Dir)
+	if own.Type != tfcli.Local || n.Backend.Type != tfcli.Local {
+		return b.AgreesWith(n.Backend)
+	}
+	ownFile := own.StateFile(n.Workspace)
+	oldFile := n.Backend.In(n.Dir).StateFile(n.Workspace)
+	if n.Workspace != tfcli.DefaultWorkspace { // a new workspace has only its directory
+		ownFile = filepath.Dir(ownFile)
+		oldFile = filepath.Dir(oldFile)
+	}
+	hasMoved := fsutil.Exists(ownFile) && !fsutil.Exists(oldFile)
+	return ownFile == oldFile || hasMoved
+}
+
+// CheckLostSettings stops the first automatic init of an undeclared root whose predecessor had its state through -backend-config. The
+// plain tool's record of such settings moves with the directory, and the target's does not.
+func CheckLostSettings(b *backend.Binding, line tfcli.CommandLine) error {
+	hasSettings := b.Declared != nil || b.Replacement != nil || line.Has("backend-config")
+	hasRecord := backend.OwnNote(b.Target).HasRun() || tfcli.ReadRecord(b.Target.PlainData(tfcli.RecordFile)).Found
+	if hasSettings || hasRecord {
+		return nil
+	}
+	own := neighbors.AddressIn(b.Target, b.Dir, b.Effective(), backend.Workspace(b.Target))
+	for _, n := range neighbors.Runs(b.Target) {
+		if n.Exists || n.IsDeclared || !b.AgreesWith(n.Backend) {
+			continue
+		}
+		former := neighbors.AddressIn(b.Target, b.Dir, n.Backend, backend.Workspace(b.Target))
+		file := n.Backend.In(b.Dir).StateFile(backend.Workspace(b.Target))
+		mayHaveState := file == "" || fsutil.Exists(file)
+		if mayHaveState && own.IsKnown() && former.Differs(own) {
+			return fmt.Errorf("%w: %s is gone, and its -backend-config selected %s. If %s is that root module, it would now use %s.\n"+
+				"To repeat the settings: bazel run %[4]s -- init -backend-config=…\nTo do without them: bazel run %[4]s -- init",
+				backend.ErrBypassedState, n.Label, former, b.Target.Label, own)
+		}
+	}
+	return nil
+}
