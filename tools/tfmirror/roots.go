@@ -5,9 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"runtime"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -16,6 +18,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/run/rollout"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
+	"rules_tf_mirror/tools/internal/support/terminal"
 )
 
 // Exit codes of `tfmirror roots` besides codeNotRun.
@@ -24,6 +27,8 @@ const (
 	codeInterrupted = 130
 )
 
+const rootsTarget = "bazel run @rules_tf_mirror//tf:roots"
+
 // rootsCommand has the flags of `tfmirror roots`.
 type rootsCommand struct {
 	rollout.Command
@@ -31,35 +36,50 @@ type rootsCommand struct {
 
 	workspace, manifest, modules string
 	buildFlags, startupFlags     []string
+	noColor                      bool
 }
 
 // newRootsCommand returns `tfmirror roots`, which //tf:roots runs.
 func newRootsCommand(env *environment) *cobra.Command {
 	c := &rootsCommand{env: env}
 	cmd := &cobra.Command{
-		Use:   "roots list|plan|apply|destroy [PATTERN…]",
+		Use:   "roots COMMAND [PATTERN…]",
 		Short: "List, plan, apply or destroy many root modules in dependency order",
-		Long: "Run it as `bazel run @rules_tf_mirror//tf:roots -- plan`. Patterns are Bazel's, and default to //...\n" +
-			"destroy needs a pattern.\n\n" +
-			"Exit codes: 0 success, 1 an error or an incomplete apply, 2 pending changes (with --detailed-exitcode), 130 interrupted.",
+		Long: `Runs many root modules in dependency order. Patterns are Bazel's, and default to //...
+
+Commands:
+  list      print the selected roots
+  graph     print their order, as Mermaid or DOT
+  plan      plan them in parallel
+  apply     plan them, prompt, and apply in order
+  destroy   destroy them, dependents first; needs a pattern
+  output    print their outputs
+
+Flags may have one hyphen, as in terraform: -auto-approve.
+
+Exit codes: 0 success, 1 an error or an incomplete apply, 2 pending changes
+(with --detailed-exitcode), 130 interrupted.`,
+		Example: "  " + rootsTarget + " -- plan --changed=main --diff --out=plans\n  " + rootsTarget + " -- apply --from=plans",
+		// terraform's flags have one hyphen. Besides, a drift check must not take the exit code of a usage error for changes.
+		DisableFlagParsing: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			err := c.parse(cmd, args)
-			if err == nil {
-				err = c.run(cmd.Context())
-			}
+			err := c.execute(cmd, args)
 			if _, hasCode := errors.AsType[*failure](err); err != nil && !hasCode {
 				return fail(codeNotRun, err)
 			}
 			return err
 		},
 	}
-	// A drift check must not take a usage error for changes.
-	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return fail(codeNotRun, err) })
 	f := cmd.Flags()
 	f.StringVar(&c.Changed, "changed", "", "select the roots affected by changes since the merge base with `REVISION`")
 	f.BoolVar(&c.JSON, "json", false, "print the result as JSON")
 	f.IntVar(&c.Jobs, "jobs", 0, "run `N` roots at a time (default: the number of CPUs)")
 	f.StringVar(&c.Out, "out", "", "write the plans, their JSON and a Markdown summary to `DIR`")
+	f.BoolVar(&c.Diff, "diff", false, "add each plan's text to the summary of --out and --json, with sensitive values masked")
+	f.StringVar(&c.Format, "format", "mermaid", "graph: print `FORMAT`, mermaid or dot")
+	f.BoolVar(&c.ShowSensitive, "show-sensitive", false, "output --json: include the values of sensitive outputs")
+	f.BoolVar(&c.noColor, "no-color", false, "print no colors, as with NO_COLOR")
+	addTerraformFlags(cmd)
 	f.StringVar(&c.From, "from", "", "apply: use the plans that --out wrote to `DIR`")
 	f.BoolVar(&c.AutoApprove, "auto-approve", false, "apply, destroy: do not prompt; with --from, this approves only the saved plans")
 	f.BoolVar(&c.DetailedExitCode, "detailed-exitcode", false, "exit with 2 if changes are pending")
@@ -75,18 +95,55 @@ func newRootsCommand(env *environment) *cobra.Command {
 	return cmd
 }
 
+func (c *rootsCommand) execute(cmd *cobra.Command, args []string) error {
+	args, err := withTwoHyphens(cmd, args)
+	if err != nil {
+		return err
+	}
+	if err := cmd.Flags().Parse(args); err != nil {
+		return err
+	}
+	if help, _ := cmd.Flags().GetBool("help"); help {
+		return cmd.Help()
+	}
+	if err := c.parse(cmd, cmd.Flags().Args()); err != nil {
+		return err
+	}
+	if c.Flags, err = terraformFlags(cmd); err != nil {
+		return err
+	}
+	return c.run(cmd.Context())
+}
+
+// flagVerbs has the commands that take a flag, unless all do.
+var flagVerbs = map[string][]string{
+	"allow-rebuilt":     {"apply", "destroy"},
+	"auto-approve":      {"apply", "destroy"},
+	"changed":           {"list", "graph", "output", "plan", "apply"},
+	"detailed-exitcode": {"plan", "apply"},
+	"diff":              {"plan", "apply", "destroy"},
+	"format":            {"graph"},
+	"from":              {"apply"},
+	"json":              {"list", "output", "plan", "apply", "destroy"},
+	"lock":              {"plan", "apply", "destroy"},
+	"lock-timeout":      {"plan", "apply", "destroy"},
+	"out":               {"plan", "apply"},
+	"override-check":    {"plan", "apply", "destroy"},
+	"parallelism":       {"plan", "apply", "destroy"},
+	"show-sensitive":    {"output"},
+}
+
 func (c *rootsCommand) parse(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 {
 		c.Verb, c.Patterns = args[0], args[1:]
 	}
-	foreign, known := map[string][]string{
-		"list":    {"allow-rebuilt", "auto-approve", "detailed-exitcode", "from", "out", "override-check"},
-		"plan":    {"allow-rebuilt", "auto-approve", "from"},
-		"apply":   nil,
-		"destroy": {"changed", "detailed-exitcode", "from", "out"},
-	}[c.Verb]
-	if i := slices.IndexFunc(foreign, cmd.Flags().Changed); i >= 0 {
-		return fmt.Errorf("%s does not take --%s", c.Verb, foreign[i])
+	if verbs := []string{"list", "graph", "plan", "apply", "destroy", "output"}; !slices.Contains(verbs, c.Verb) || c.workspace == "" {
+		return fmt.Errorf("usage: %s -- %s [PATTERN…]", rootsTarget, strings.Join(verbs, "|"))
+	}
+	for _, name := range slices.Sorted(maps.Keys(flagVerbs)) {
+		if cmd.Flags().Changed(name) && !slices.Contains(flagVerbs[name], c.Verb) {
+			return fmt.Errorf("%s does not take --%s", c.Verb, name)
+		}
 	}
 	for _, name := range []string{"changed", "from", "out"} { // an unset variable in CI must not widen the run
 		if flag := cmd.Flag(name); flag.Changed && flag.Value.String() == "" {
@@ -101,8 +158,10 @@ func (c *rootsCommand) parse(cmd *cobra.Command, args []string) error {
 		c.Jobs = runtime.GOMAXPROCS(0)
 	}
 	switch {
-	case !known || c.workspace == "":
-		return errors.New("usage: bazel run @rules_tf_mirror//tf:roots -- list|plan|apply|destroy [PATTERN…]")
+	case c.Format != "mermaid" && c.Format != "dot":
+		return fmt.Errorf("--format=%s: expected mermaid or dot", c.Format)
+	case c.ShowSensitive && !c.JSON:
+		return errors.New("--show-sensitive needs --json")
 	case c.Verb == "destroy" && len(c.Patterns) == 0:
 		return errors.New("destroy needs a pattern, such as //live/dev:all")
 	case c.Jobs < 1:
@@ -119,10 +178,16 @@ func (c *rootsCommand) run(ctx context.Context) (err error) {
 	}
 	c.Bazel.BuildFlags = c.buildFlags
 	c.Bazel.Startup = append(c.Bazel.Startup, c.startupFlags...)
-	c.Bazel.Stderr = c.env.stderr
+	stdout, stderr := terminal.New(c.env.stdout), terminal.New(c.env.stderr)
+	if c.noColor {
+		stdout.Color = false
+		stderr.Color = false
+	}
+	c.env.stderr = stderr // messages must not run into the status line
+	c.Bazel.Stderr = stderr
 	c.Caller = os.Getenv("BUILD_WORKING_DIRECTORY")
 	c.Options = c.readOptions
-	c.Console = rollout.Console{Stdin: c.env.stdin, Stdout: c.env.stdout, Stderr: c.env.stderr, Say: c.env.say, Foreground: c.env.foreground}
+	c.Console = rollout.Console{Stdin: c.env.stdin, Stdout: stdout, Stderr: stderr, Say: c.env.say, Foreground: c.env.foreground}
 	switch err := c.Run(ctx); {
 	case errors.Is(err, rollout.ErrInterrupted):
 		return fail(codeInterrupted, nil)

@@ -19,16 +19,26 @@ import (
 	"rules_tf_mirror/tools/internal/run/rollout/summary"
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/support/process"
+	"rules_tf_mirror/tools/internal/support/terminal"
 )
 
 // Console is how a run talks to the user.
 type Console struct {
 	Stdin          io.Reader
-	Stdout, Stderr io.Writer
+	Stdout, Stderr *terminal.Screen
 	Say            func(format string, args ...any)
 	// Foreground is told that the run handles signals itself from now on.
 	Foreground func(bool)
 }
+
+// busy shows at a terminal what the run is doing, until idle is called.
+func (c Command) busy(activity string) {
+	if !c.Quiet {
+		c.Stderr.Busy(activity)
+	}
+}
+
+func (c Command) idle() { c.Stderr.SetStatus(nil) }
 
 // holdSignals returns a context that the first signal cancels. Later ones are ignored until the process exits, since a
 // second interrupt makes terraform exit with its state locked.
@@ -69,7 +79,7 @@ func (c Command) approval(ctx context.Context, r *schedule.Rollout, cautions []s
 			}
 			return !again
 		}
-		fmt.Fprintf(c.Stderr, "\n%s\n%s Enter yes to continue: ", r.Summary().Table(), printable.Lines(question))
+		fmt.Fprintf(c.Stderr, "\n%s\n%s Enter yes to continue: ", table(r, c.Stderr), printable.Lines(question))
 		answer := make(chan string, 1)
 		go func() {
 			line, _ := input.ReadString('\n') // the end of the input declines
@@ -85,11 +95,26 @@ func (c Command) approval(ctx context.Context, r *schedule.Rollout, cautions []s
 	return schedule.Approval{Confirm: confirm, Unreviewed: c.AutoApprove && c.From == "", Attended: !c.AutoApprove}
 }
 
+func table(r *schedule.Rollout, screen *terminal.Screen) string {
+	return r.Summary().Table(screen.Width(), screen.Color)
+}
+
+// failure names the first failed roots, since a long table may have pushed them off the screen.
+func failure(result summary.Summary) error {
+	const most = 5
+	labels := result.Labels(summary.Failed)
+	if len(labels) > most {
+		labels = append(labels[:most], fmt.Sprintf("and %d more", len(labels)-most))
+	}
+	return fmt.Errorf("some roots failed: %s", strings.Join(labels, " "))
+}
+
 func (c Command) report(r *schedule.Rollout) (err error) {
+	c.idle()
 	if c.JSON {
 		err = fact.Write(c.Stdout, r.Summary())
 	} else {
-		_, err = fmt.Fprint(c.Stdout, "\n", r.Summary().Table())
+		_, err = fmt.Fprint(c.Stdout, "\n", table(r, c.Stdout))
 	}
 	if c.Out != "" {
 		err = errors.Join(err, r.Save(c.Out))
@@ -98,6 +123,7 @@ func (c Command) report(r *schedule.Rollout) (err error) {
 }
 
 func (c Command) list(s *selection.Selection, states codeStates) error {
+	c.idle()
 	for _, label := range s.Deleted {
 		c.Say("warning: %s was deleted; %s", label, summary.DeletedNote)
 	}

@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 
+	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/rollout/changed"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/run/rollout/schedule"
@@ -25,15 +26,17 @@ var (
 type Command struct {
 	selection.Criteria
 	Console
-	Verb      string   // list, plan, apply or destroy
+	Verb      string   // list, graph, output, plan, apply or destroy
 	Tags      []string // as for --build_tag_filters
 	Overrides []string // names of plan checks
 	Bazel     *graph.Bazel
 	Out, From string // directories of plans
 	Jobs      int
-	Recorded  *Recorded // nil outside `roots ci plan`
+	Recorded  *Recorded    // nil outside `roots ci plan`
+	Flags     []tfcli.Flag // for terraform
+	Format    string       // of graph: mermaid or dot
 
-	JSON, Quiet, DetailedExitCode, AutoApprove, AllowRebuilt bool
+	JSON, Quiet, DetailedExitCode, AutoApprove, AllowRebuilt, Diff, ShowSensitive bool
 }
 
 // Run executes the command.
@@ -50,6 +53,8 @@ func (c Command) Run(ctx context.Context) (err error) {
 		}
 		c.Planned = &selection.Planned{Dir: c.From, Labels: saved.Labels(), Deleted: saved.Deleted}
 	}
+	c.busy("Finding the roots")
+	defer c.idle()
 	selected, err := selection.Select(ctx, c.Bazel, c.Criteria)
 	if err != nil {
 		return err
@@ -64,8 +69,15 @@ func (c Command) Run(ctx context.Context) (err error) {
 	for _, warning := range slices.Concat(selected.Warnings, states.warnings) {
 		c.Say("warning: %s", warning)
 	}
-	if c.Verb == "list" {
+	switch c.Verb {
+	case "list":
 		return c.list(selected, states)
+	case "graph":
+		return c.graph(selected)
+	}
+	c.busy("Building the roots")
+	if c.Verb == "output" {
+		return c.output(ctx, selected)
 	}
 	if err := selected.CheckRunnable(); err != nil {
 		return err
@@ -100,6 +112,8 @@ func (c Command) Run(ctx context.Context) (err error) {
 func (c Command) newRollout(ctx context.Context, s *selection.Selection, states codeStates) *schedule.Rollout {
 	r := &schedule.Rollout{Deleted: s.Deleted, Upstream: s.Graph.Upstream(s.Labels), Jobs: c.Jobs, KeepJSON: c.Out != "", Log: c.Stderr}
 	r.Overrides = c.Overrides
+	r.Flags = c.Flags
+	r.Diff = c.Diff
 	r.AllowRebuilt = c.AllowRebuilt
 	r.Orphans = states.Orphans
 	r.SharedStates = states.shared
@@ -125,7 +139,9 @@ func (c Command) newRollout(ctx context.Context, s *selection.Selection, states 
 
 // execute plans and applies. cautions are shown with the prompt.
 func (c Command) execute(ctx context.Context, r *schedule.Rollout, saved *schedule.Saved, cautions []string) error {
+	c.busy("Locating the states")
 	r.Locate(ctx)
+	c.idle()
 	if err := r.CheckDistinct(); err != nil {
 		return errors.Join(err, c.report(r))
 	}
@@ -151,7 +167,7 @@ func (c Command) execute(ctx context.Context, r *schedule.Rollout, saved *schedu
 	case r.IsBlocked():
 		return errors.New("some plans have failed a check. Correct the cause and plan again, or pass --override-check=NAME to this command")
 	case result.Has(summary.Failed):
-		return errors.New("some roots failed")
+		return failure(result)
 	case c.DetailedExitCode && result.Has(summary.Planned, summary.Waiting):
 		return ErrPending
 	}

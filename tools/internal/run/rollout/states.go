@@ -34,7 +34,7 @@ type Recorded struct {
 
 // readStates evaluates all roots of the workspace. It compares them with the base of --changed and with CI's record.
 func (c Command) readStates(ctx context.Context, selected *selection.Selection) (s codeStates, err error) {
-	if c.Verb == "list" && selected.Change == nil {
+	if onlyReads := slices.Contains([]string{"list", "graph", "output"}, c.Verb); onlyReads && selected.Change == nil {
 		return s, nil
 	}
 	options, err := c.Options()

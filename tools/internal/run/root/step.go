@@ -68,6 +68,10 @@ func stepLine(t *target.Root, request step.Request) (line tfcli.CommandLine, err
 	if line, err = tfcli.Parse(append(args, "-input=false", "-no-color"), t.Environ.Get); err != nil {
 		return line, err
 	}
+	line = line.With(request.Flags...)
+	if request.Diff {
+		line = line.Without("json", "show-sensitive")
+	}
 	if request.Action == step.PlanAndApply { // it is to apply what the speculative plan has shown
 		planLine, err := tfcli.Parse([]string{"plan"}, t.Environ.Get)
 		if err != nil {
@@ -119,7 +123,7 @@ func runStep(ctx context.Context, in target.Invocation, environ process.Env, req
 	case step.Locate:
 		return locateStep(ctx, t, line)
 	case step.Outputs:
-		return readStep(ctx, t, line)
+		return readStep(ctx, t, line, request.Listing)
 	case step.Apply:
 		if err := os.WriteFile(scratchPlan(t), request.Plan, 0o600); err != nil {
 			return response, err

@@ -23,7 +23,7 @@ func locateStep(ctx context.Context, t *target.Root, line tfcli.CommandLine) (st
 	return step.Response{Record: record}, err
 }
 
-func readStep(ctx context.Context, t *target.Root, line tfcli.CommandLine) (response step.Response, err error) {
+func readStep(ctx context.Context, t *target.Root, line tfcli.CommandLine, listing step.Listing) (response step.Response, err error) {
 	request := session.Request{Line: line, Grace: stepGrace}
 	s, err := session.Open(ctx, t, request)
 	if errors.Is(err, backend.ErrWorkspaceGone) && t.IsDeclared() { // it has yet to be created, and so has no state
@@ -46,7 +46,27 @@ func readStep(ctx context.Context, t *target.Root, line tfcli.CommandLine) (resp
 	case s.Backend.Current().IsHosted(): // the token may have access to the outputs alone
 		response.Reading, err = readOutputsOnly(ctx, s)
 	}
-	return response, err
+	if err != nil || len(response.Reading.Outputs) == 0 { // terraform would print a warning
+		return response, err
+	}
+	return withListing(ctx, s, response, listing)
+}
+
+// withListing adds what `terraform output` prints.
+func withListing(ctx context.Context, s *session.Session, response step.Response, listing step.Listing) (step.Response, error) {
+	switch listing {
+	case step.AsText:
+		text, err := s.Runner.Query(ctx, "output")
+		response.OutputText = string(text)
+		return response, err
+	case step.AsJSON:
+		text, err := s.Runner.Query(ctx, "output", tfcli.Switch("json"))
+		if err == nil {
+			err = tfcli.DecodeOutput(text, &response.TypedOutputs)
+		}
+		return response, err
+	}
+	return response, nil
 }
 
 func readOutputsOnly(ctx context.Context, s *session.Session) (*step.Reading, error) {

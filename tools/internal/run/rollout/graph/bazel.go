@@ -13,9 +13,14 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/terminal"
 )
+
+// slow is how long a command may run before its output is shown.
+const slow = 10 * time.Second
 
 // Bazel runs Bazel in a workspace.
 type Bazel struct {
@@ -97,7 +102,9 @@ func (b *Bazel) query(ctx context.Context, expression string) (rules []*Rule, er
 		for some := range slices.Chunk(b.DeletedPackages, 200) { // the length of one argument is limited
 			cmd.Args = append(cmd.Args, "--deleted_packages="+strings.Join(some, ","))
 		}
-		cmd.Stdout, cmd.Stderr = &stdout, &stderr
+		held := terminal.Hold(b.Stderr, slow)
+		defer held.End(false) // the error has the text
+		cmd.Stdout, cmd.Stderr = &stdout, io.MultiWriter(&stderr, held)
 		return cmd.Run()
 	})
 	if err != nil {
@@ -125,9 +132,12 @@ func (b *Bazel) Build(ctx context.Context, labels []string) (launchers map[strin
 			"--target_pattern_file=" + file, "--build_event_json_file=" + file + ".json", "--keep_going", "--show_result=0",
 			"--remote_download_outputs=toplevel",
 		})...)
-		cmd.Stdout, cmd.Stderr = b.Stderr, b.Stderr
+		held := terminal.Hold(b.Stderr, slow)
+		cmd.Stdout, cmd.Stderr = held, held
+		err := cmd.Run()
+		held.End(err != nil)
 		const someTargetsFailed = 1
-		if err := cmd.Run(); err != nil && cmd.ProcessState.ExitCode() != someTargetsFailed {
+		if err != nil && cmd.ProcessState.ExitCode() != someTargetsFailed {
 			return fmt.Errorf("bazel build: %w", err)
 		}
 		events, err := os.ReadFile(file + ".json")

@@ -95,7 +95,8 @@ func (r *round) awaitPredecessors(root *Root) bool {
 		}
 	}
 	if unsettled != nil && root.Status != summary.Failed {
-		root.Note = "provisional: needs " + unsettled.Label
+		root.Provisional = true
+		root.Note = summary.ProvisionalNote + "needs " + unsettled.Label
 	}
 	return unsettled == nil
 }
@@ -104,6 +105,7 @@ func (r *round) awaitPredecessors(root *Root) bool {
 func (r *round) advance(ctx context.Context, root *Root, approval Approval) (log string) {
 	retry := root.retry
 	root.retry = never
+	root.Provisional = false
 	switch {
 	case retry == afterUpstream && !slices.ContainsFunc(r.Upstream.Transitive(root.Label), r.hasApplied):
 		return "" // it would fail again
@@ -173,6 +175,7 @@ func (r *round) settle(root *Root, action step.Action, log string) {
 	root.Note = ""
 	if action == step.PlanAndApply { // it has made its own plan
 		root.readText(log)
+		root.Diff = ""
 	}
 	if action.Applies() {
 		root.Status = summary.Applied

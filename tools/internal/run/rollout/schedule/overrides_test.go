@@ -6,6 +6,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/run/rollout/summary"
 	"rules_tf_mirror/tools/internal/run/usercheck"
+	"rules_tf_mirror/tools/internal/support/terminal"
 )
 
 func TestOverrideScope(t *testing.T) {
@@ -40,7 +41,7 @@ func TestUnusedOverrides(t *testing.T) {
 func TestBlockedDestroyStartsNoRoot(t *testing.T) {
 	app := &Root{Result: summary.Result{Status: summary.Planned}}
 	database := &Root{Result: summary.Result{Status: summary.Failed, Checks: usercheck.Results{{Name: "policy", Status: usercheck.Failed}}}}
-	r := &Rollout{Roots: []*Root{app, database}, Destroys: true, Jobs: 1, Quiet: true, Log: t.Output()}
+	r := &Rollout{Roots: []*Root{app, database}, Destroys: true, Jobs: 1, Quiet: true, Log: terminal.New(t.Output())}
 	if err := r.Apply(t.Context(), Approval{Unreviewed: true}); err == nil || app.approved {
 		t.Errorf("got %v, approved: %t", err, app.approved)
 	}

@@ -48,6 +48,7 @@ func (r *round) plan(ctx context.Context, root *Root) (log string) {
 		request.Earlier = r.versions(ctx, r.Upstream.Transitive(root.Label))
 	}
 	request.Known = r.states.read(ctx, r.Upstream[root.Label])
+	request.Diff = r.Diff
 	root.discardPlan()
 	var ok bool
 	if root.plan, root.log, ok = r.call(ctx, root, request); !ok {
@@ -67,6 +68,9 @@ func (r *round) plan(ctx context.Context, root *Root) (log string) {
 	if refusal := r.checkUnread(root); refusal != "" {
 		return refusal
 	}
+	if r.Diff && root.plan.Changes {
+		r.addDiff(ctx, root)
+	}
 	if root.Status == summary.Unchanged && !tfcli.Log(root.log).HasWarning() {
 		return ""
 	}
@@ -83,6 +87,8 @@ func (root *Root) discardPlan() {
 	root.approved = false
 	root.Note = ""
 	root.Partial = false
+	root.Provisional = false
+	root.Diff = ""
 	root.Extent = tfcli.Extent{}
 	root.Counts = nil
 	root.Changes = nil
@@ -102,15 +108,16 @@ func (r *Rollout) markProvisional() {
 		}
 	}
 	for _, root := range r.Roots {
-		if root.Note != "" || root.settled {
+		if root.settled {
 			continue
 		}
 		upstream := r.Upstream.Transitive(root.Label)
 		if i := slices.IndexFunc(upstream, func(label string) bool { return slices.Contains(changing, label) }); i >= 0 {
-			root.Note = "provisional: outputs of " + upstream[i] + " will change"
+			root.Provisional = true
+			root.Note = cmp.Or(root.Note, summary.ProvisionalNote+"outputs of "+upstream[i]+" will change")
 		} else if len(upstream) == 0 && root.readsRemoteState() &&
 			slices.ContainsFunc(changing, func(label string) bool { return label != root.Label }) {
-			root.Note = "unordered: it uses terraform_remote_state; add the roots that it reads to its after attribute"
+			root.Note = cmp.Or(root.Note, "unordered: it uses terraform_remote_state; add the roots that it reads to its after attribute")
 		}
 	}
 }

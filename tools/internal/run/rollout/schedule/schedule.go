@@ -4,7 +4,6 @@ package schedule
 import (
 	"context"
 	"errors"
-	"io"
 	"slices"
 	"sync"
 
@@ -16,6 +15,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/rollout/summary"
 	"rules_tf_mirror/tools/internal/run/savedplan"
 	"rules_tf_mirror/tools/internal/run/usercheck"
+	"rules_tf_mirror/tools/internal/support/terminal"
 )
 
 // Root is a selected root module and its result.
@@ -29,6 +29,8 @@ type Root struct {
 	approved bool              // this very plan
 	settled  bool              // applied, or unchanged with the final upstream states
 	retry    retry             // of a plan that has failed
+
+	isStreamed bool // the log of its last step is on the screen
 }
 
 // retry says whether Apply plans a failed root again.
@@ -52,10 +54,12 @@ type Rollout struct {
 	Overrides    []string          // names of plan checks
 	AllowRebuilt bool              // apply plans although Bazel has built other bytes since
 	Jobs         int
-	KeepJSON     bool   // for Save
-	Revision     string // for Save
-	Quiet        bool   // log only failures
-	Log          io.Writer
+	KeepJSON     bool         // for Save
+	Revision     string       // for Save
+	Quiet        bool         // log only failures
+	Diff         bool         // give each result the text of its plan
+	Flags        []tfcli.Flag // for terraform
+	Log          *terminal.Screen
 
 	Orphans      []deployment.Orphan
 	SharedStates []deployment.Shared // according to the code of all roots, selected or not
@@ -98,7 +102,9 @@ var ErrIncomplete = errors.New("not all roots were applied")
 func (r *Rollout) Summary() summary.Summary {
 	var results []summary.Result
 	for _, root := range r.Roots {
-		results = append(results, root.Result)
+		result := root.Result
+		result.Provisional = root.Provisional && root.isPending()
+		results = append(results, result)
 	}
 	s := summary.New(results, r.Deleted)
 	s.Orphaned = r.Orphans
@@ -127,19 +133,33 @@ func (r *Rollout) predecessors(root *Root) (roots []*Root) {
 	return roots
 }
 
+// isPending reports whether the root has a plan that is yet to be applied or confirmed.
+func (root *Root) isPending() bool {
+	return !root.settled && (root.Status == summary.Planned || root.Status == summary.Unchanged)
+}
+
 func (root *Root) set(status summary.Status, note string) {
 	root.Status = status
 	root.Note = note
 }
 
+// runStep streams applies. Plans are easier to read in one piece.
+func (r *Rollout) runStep(ctx context.Context, root *Root, request step.Request) (step.Response, string, error) {
+	if root.isStreamed = request.Action.Applies() && !r.Quiet; !root.isStreamed {
+		return step.Call(ctx, r.Launchers[root.Label], nil, request)
+	}
+	live := stream(r.Log, root.Label)
+	defer live.Close()
+	return step.Stream(ctx, r.Launchers[root.Label], nil, request, live)
+}
+
 // call runs a step. Unless it succeeds, it sets the root's status.
 func (r *Rollout) call(ctx context.Context, root *Root, request step.Request) (response step.Response, log string, ok bool) {
 	const interruptedEarly = "interrupted before it started"
-	launcher := r.Launchers[root.Label]
 	if ctx.Err() != nil {
 		root.set(summary.Skipped, interruptedEarly)
 		return response, "", false
-	} else if launcher == "" {
+	} else if r.Launchers[root.Label] == "" {
 		root.set(summary.Failed, "the build failed")
 		return response, "", false
 	}
@@ -147,7 +167,8 @@ func (r *Rollout) call(ctx context.Context, root *Root, request step.Request) (r
 	request.Overrides = r.overridesOf(root)
 	request.AllowRebuilt = r.AllowRebuilt
 	request.Shared = r.Shared
-	response, log, err := step.Call(ctx, launcher, nil, request)
+	request.Flags = r.Flags
+	response, log, err := r.runStep(ctx, root, request)
 	if response.Checks != nil {
 		root.Checks = response.Checks
 	}

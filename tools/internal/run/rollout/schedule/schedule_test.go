@@ -15,6 +15,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/rollout/step"
 	"rules_tf_mirror/tools/internal/run/rollout/summary"
 	"rules_tf_mirror/tools/internal/run/savedplan"
+	"rules_tf_mirror/tools/internal/support/terminal"
 )
 
 func must(t *testing.T, errs ...error) {
@@ -26,7 +27,7 @@ func must(t *testing.T, errs ...error) {
 
 func planned(t *testing.T, plan step.Response) *Rollout {
 	root := &Root{Result: summary.Result{Node: graph.Node{Label: "//live:tf"}}, plan: plan}
-	r := &Rollout{Roots: []*Root{root}, Jobs: 1, Log: io.Discard}
+	r := &Rollout{Roots: []*Root{root}, Jobs: 1, Log: terminal.New(io.Discard)}
 	must(t, r.summarize(root))
 	return r
 }

@@ -230,8 +230,7 @@ func (r *Rollout) Restore(s *Saved) error {
 			return fmt.Errorf("%s: %w", root.Label, err)
 		}
 		if root.Checks.Block() || root.Status == summary.Planned && !r.Quiet {
-			fmt.Fprintf(r.Log, "%s: saved plan\n", root.Label)
-			r.printLog(root.log)
+			fmt.Fprintf(r.Log, "%s: saved plan\n%s", root.Label, formatLog(r.Log, root.log))
 		}
 	}
 	r.markProvisional()

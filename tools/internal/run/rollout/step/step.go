@@ -9,6 +9,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"strings"
@@ -49,6 +50,10 @@ type Request struct {
 	AllowRebuilt bool               // Apply and PlanAndApply: the artifacts may differ from those in Record
 	Known        map[string]Reading // of upstream roots, by label; the launcher reads those that are missing
 
+	Flags   []tfcli.Flag // for terraform, from the command line; none of them affects the content of a plan
+	Diff    bool         // Plan: the text of the plan will be published
+	Listing Listing      // Outputs: also return what `terraform output` prints
+
 	Shared string // a private directory for all steps of the run
 
 	// The present values of these fields of savedplan.Upstream.
@@ -64,6 +69,22 @@ type Request struct {
 	Record   savedplan.Record  // Check, Apply and PlanAndApply
 	Plan     []byte            // Apply
 	Archives map[string]string // Apply
+}
+
+// Listing is a format of `terraform output`.
+type Listing string
+
+// The formats.
+const (
+	AsText Listing = "text"
+	AsJSON Listing = "json"
+)
+
+// TypedOutput is an output as `terraform output -json` prints it.
+type TypedOutput struct {
+	Sensitive bool            `json:"sensitive"`
+	Type      json.RawMessage `json:"type,omitempty"`
+	Value     json.RawMessage `json:"value,omitempty"`
 }
 
 // WillApply reports whether the plan may be applied, by this run or a later one.
@@ -90,6 +111,9 @@ type Response struct {
 	Checks  usercheck.Results // Plan and Apply; a plan that they block is still returned
 	Reading *Reading          // Plan returns it too if that needs no command
 
+	OutputText   string                 // for AsText
+	TypedOutputs map[string]TypedOutput // for AsJSON
+
 	// Record describes the plan. Locate returns State, Flags and Accounts, and a stale plan the present State.
 	Record savedplan.Record
 	Plan   []byte // empty if the backend saves no plans
@@ -108,6 +132,12 @@ func (r Response) Extent(changes []tfcli.Change) tfcli.Extent {
 // Call runs a step and returns what it printed. Canceling the context interrupts terraform once and waits for it, so
 // that it saves and unlocks the state.
 func Call(ctx context.Context, launcher string, environ []string, request Request) (response Response, log string, err error) {
+	return Stream(ctx, launcher, environ, request, io.Discard)
+}
+
+// Stream is Call, and also writes to live what the step prints. live must neither block nor fail.
+func Stream(ctx context.Context, launcher string, environ []string, request Request, live io.Writer) (Response, string, error) {
+	var response Response
 	input, err := json.Marshal(request)
 	if err != nil {
 		return response, "", err
@@ -118,9 +148,9 @@ func Call(ctx context.Context, launcher string, environ []string, request Reques
 	cmd.Env = environ
 	cmd.Stdin = bytes.NewReader(input)
 	cmd.Stdout = &stdout
-	cmd.Stderr = &stderr
+	cmd.Stderr = io.MultiWriter(&stderr, live)
 	err = run(ctx, cmd)
-	log = strings.Trim(stderr.String(), "\r\n")
+	log := strings.Trim(stderr.String(), "\r\n")
 	// A step that has responded is complete, even if an interrupt came too late to stop it.
 	if invalid := json.Unmarshal(stdout.Bytes(), &response); invalid == nil {
 		return response, log, nil

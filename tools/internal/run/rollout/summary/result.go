@@ -1,5 +1,5 @@
-// Package summary reports a run over many roots: as JSON, as a table and as Markdown. It has no values of resources,
-// variables or outputs.
+// Package summary reports a run over many roots: as JSON, as a table, as Markdown and as a graph. Apart from Result.Diff, it has no
+// values of resources, variables or outputs.
 package summary
 
 import (
@@ -10,6 +10,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/run/usercheck"
+	"rules_tf_mirror/tools/internal/support/terminal"
 )
 
 // Status says how far a root has come.
@@ -26,6 +27,16 @@ const (
 	Interrupted Status = "interrupted"
 )
 
+// IsFailure reports whether a step of the root has gone wrong.
+func (s Status) IsFailure() bool { return s == Failed || s == Interrupted }
+
+// Style returns the color of the status.
+func (s Status) Style() terminal.Style {
+	return map[Status]terminal.Style{
+		Planned: terminal.Yellow, Waiting: terminal.Cyan, Applied: terminal.Green, Failed: terminal.BoldRed, Interrupted: terminal.BoldRed,
+	}[s]
+}
+
 // Result is a selected root module, and what has become of it.
 type Result struct {
 	graph.Node
@@ -37,6 +48,9 @@ type Result struct {
 	Checks  usercheck.Results `json:"checks,omitempty"`
 	Counts  *tfcli.Counts     `json:"counts,omitempty"` // nil if they are unknown
 	Changes []tfcli.Change    `json:"changes,omitempty"`
+
+	Provisional bool   `json:"provisional,omitempty"` // it will be planned again after an upstream root is applied
+	Diff        string `json:"diff,omitempty"`        // the plan as terraform renders it; only with --diff
 
 	BeforeApply []string `json:"before_apply,omitempty"` // the labels that run before its plan is applied
 
@@ -65,6 +79,16 @@ func New(results []Result, deleted []string) Summary {
 		changes = append(changes, result.Changes...)
 	}
 	return Summary{Schema: 1, Roots: append([]Result{}, results...), Deleted: append([]string{}, deleted...), Total: tfcli.Count(changes)}
+}
+
+// Labels returns the roots that have a status.
+func (s Summary) Labels(status Status) (labels []string) {
+	for _, root := range s.Roots {
+		if root.Status == status {
+			labels = append(labels, root.Label)
+		}
+	}
+	return labels
 }
 
 // Has reports whether any root has one of the statuses.

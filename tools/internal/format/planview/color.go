@@ -1,0 +1,50 @@
+package planview
+
+import (
+	"regexp"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/support/terminal"
+)
+
+var markerStyles = map[rune]terminal.Style{
+	'+': terminal.Green, '-': terminal.Red, '.': terminal.Red, '~': terminal.Yellow, '<': terminal.Cyan, '=': terminal.Cyan,
+}
+
+// highlights has terraform's styles. Each is for the first group of its pattern.
+var highlights = []struct {
+	pattern *regexp.Regexp
+	style   terminal.Style
+}{
+	{regexp.MustCompile(`^ {1,2}# .* (destroyed|replaced)\b[^"]*$`), terminal.BoldRed},
+	{regexp.MustCompile(`^ {1,2}(# (?:[^\s"(]|"(?:[^"\\]|\\.)*")+) `), terminal.Bold},
+	{regexp.MustCompile(`^ *(# \(\d+ unchanged .* hidden\))$`), terminal.Gray},
+	{regexp.MustCompile(` (# forces replacement)$`), terminal.Red},
+	{regexp.MustCompile(`^(?:[^"]|"(?:[^"\\]|\\.)*")* (->) `), terminal.Yellow},
+	{regexp.MustCompile(`^(Error:) `), terminal.BoldRed},
+	{regexp.MustCompile(`^(Warning:) `), terminal.Yellow},
+	{regexp.MustCompile(`^(Plan:) `), terminal.Bold},
+	{regexp.MustCompile(`^(No changes\.|(?:Apply|Destroy) complete!.*|Outputs:$)`), terminal.Green},
+}
+
+// Colored returns the line with colors. Its text must be printable.
+func (l Line) Colored() string {
+	text := l.Text
+	if l.Marker != "" {
+		text = text[l.start:]
+	}
+	for _, h := range highlights {
+		if at := h.pattern.FindStringSubmatchIndex(text); at != nil && !l.isString {
+			text = text[:at[2]] + h.style.Paint(text[at[2]:at[3]]) + text[at[3]:]
+		}
+	}
+	if l.Marker == "" {
+		return text
+	}
+	var b strings.Builder
+	b.WriteString(l.Text[:l.markerAt])
+	for _, symbol := range l.Marker {
+		b.WriteString(markerStyles[symbol].Paint(string(symbol)))
+	}
+	return b.String() + " " + text
+}

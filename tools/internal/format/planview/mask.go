@@ -1,0 +1,135 @@
+package planview
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+const masked = "(sensitive value)"
+
+// Shorter secrets occur by chance, and masking those places would disclose them.
+const (
+	minInsideString = 6 // characters, to be masked as a part of another string
+	minNumber       = 4 // digits
+)
+
+var (
+	stringLiteral = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+	token         = regexp.MustCompile(stringLiteral.String() + `|[\w.-]+`)
+	assignment    = regexp.MustCompile(`^(` + token.String() + `)( +=.*)`)
+	blockHeader   = regexp.MustCompile(`^.{4}(resource|data|action|ephemeral) "`)
+	echoedOutput  = regexp.MustCompile(`^.{8}output += `)
+)
+
+// attributeColumn is where the names of a resource's own attributes begin.
+const attributeColumn = 8
+
+// Mask hides the copies of secrets in a plan that Extract has returned.
+func (s *Secrets) Mask(plan string) string {
+	m := masker{Secrets: s, inside: s.replacer()}
+	var kept []string
+	for _, line := range s.withoutEchoes(Lines(plan)) {
+		kept = append(kept, line.Text[:line.start]+m.mask(line))
+	}
+	return strings.Join(kept, "\n")
+}
+
+// withoutEchoes hides the whole output of a terraform_data with a sensitive input, including keys, Booleans and short values.
+func (s *Secrets) withoutEchoes(lines []Line) (kept []Line) {
+	echoes := false
+	isInOutput := false
+	for _, line := range lines {
+		if address := line.Address(); address != "" || line.IsHeading() {
+			echoes = s.echoes[address]
+		}
+		if isInOutput { // up to its closing bracket, which is in the attribute's column
+			isInOutput = line.start != attributeColumn || line.isString
+			continue
+		}
+		if name := echoedOutput.FindString(line.Text); echoes && name != "" {
+			isInOutput = opensValue.MatchString(line.Text)
+			if value := line.Text[len(name):]; value != unknown {
+				line.Text = name + masked
+			}
+		}
+		kept = append(kept, line)
+	}
+	return kept
+}
+
+const unknown = "(known after apply)"
+
+var opensValue = regexp.MustCompile(`([{\[(]|<<-EOT)( # .*)?$`)
+
+// replacer masks secrets inside a text, the longest first.
+func (s *Secrets) replacer() *strings.Replacer {
+	var pairs []string
+	for _, secret := range slices.SortedFunc(maps.Keys(s.values), func(a, b string) int { return cmp.Compare(len(b), len(a)) }) {
+		if len(secret) >= minInsideString {
+			quoted := strconv.Quote(secret) // as in JSON or a script
+			pairs = append(pairs, secret, masked, quoted[1:len(quoted)-1], masked)
+		}
+	}
+	return strings.NewReplacer(pairs...)
+}
+
+type masker struct {
+	*Secrets
+	inside *strings.Replacer
+}
+
+// mask returns what follows the marker of a line.
+func (m masker) mask(line Line) string {
+	text := line.Text[line.start:]
+	switch {
+	case line.isString && m.values[strings.TrimSpace(text)]:
+		return masked
+	case line.isString:
+		return m.inside.Replace(text)
+	case line.IsHeading(), line.Address() != "", blockHeader.MatchString(line.Text):
+		return text
+	}
+	parts := assignment.FindStringSubmatch(text)
+	if parts == nil {
+		return m.maskValues(text)
+	}
+	key, value := parts[1], m.maskValues(parts[2])
+	name := strings.Trim(key, `"`)
+	isSecretEntry := m.keys[name] && value != parts[2]
+	switch {
+	case line.start <= attributeColumn: // the schema or the configuration has that name
+	case isSecretEntry, m.values[name] && len(name) >= minInsideString:
+		key = masked
+	default:
+		key = m.maskValues(key)
+	}
+	return key + value
+}
+
+func (m masker) maskValues(text string) string {
+	return token.ReplaceAllStringFunc(text, func(word string) string {
+		value, err := strconv.Unquote(word)
+		switch {
+		case err == nil && m.values[value]:
+			return masked
+		case err == nil:
+			if hidden := m.inside.Replace(value); hidden != value {
+				return strconv.Quote(hidden)
+			}
+		case strings.HasPrefix(word, `"`): // an escape that Go does not have
+			return m.inside.Replace(word)
+		case m.values[word] && isLongNumber(word):
+			return masked
+		}
+		return word
+	})
+}
+
+func isLongNumber(word string) bool {
+	_, err := strconv.ParseFloat(word, 64)
+	return err == nil && len(word) >= minNumber
+}
