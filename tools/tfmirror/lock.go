@@ -33,12 +33,17 @@ func newLockCommand(env *environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "lock --manifest FILE --lockfile MODULE.bazel.lock --extension ID",
 		Short: "Re-verify all providers and update the lockfile",
-		Long: "lock reads a manifest (@tf_toolchains//:manifest.json) and the facts in MODULE.bazel.lock, queries the\n" +
-			"registries again, verifies the publishers' signatures, and updates the lockfile. It downloads a provider\n" +
-			"package only if a dependency lock file needs an h1: hash that is not recorded.\n\n" +
-			"--check writes nothing and fails on any difference; run it in CI. With --base, facts that are unchanged\n" +
-			"since that Git revision are trusted without a request.\n\n" +
-			"A provider that fails verification or is unreachable keeps its recorded facts and does not affect others.\n\n" + exitCodes,
+		Long: `Queries the registries again, verifies the publishers' signatures, and updates
+MODULE.bazel.lock. It downloads a provider package only if a dependency lock
+file needs an h1: hash that is not recorded.
+
+--check writes nothing and fails on any difference; run it in CI. With --base,
+facts that are unchanged since that Git revision are trusted without a request.
+
+A provider that fails verification or is unreachable keeps its recorded facts
+and does not affect others.
+
+` + exitCodes,
 		Example: "  bazel run //:providers_lock\n" +
 			"  bazel run //:providers_lock -- --upgrade=hashicorp/random\n" +
 			"  bazel run --lockfile_mode=off //:providers_lock -- --check --base refs/remotes/origin/main",

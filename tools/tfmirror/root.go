@@ -156,6 +156,9 @@ func runCommand(ctx context.Context, env *environment) error {
 		}
 	}
 	root := newRootCommand(env)
+	if target != nil {
+		root.SetHelpFunc(printTargetHelp)
+	}
 	root.SetArgs(append(own, env.args[1:]...))
 	return root.ExecuteContext(ctx)
 }

@@ -39,9 +39,13 @@ func newSyncCommand(env *environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sync --manifest FILE --lockfile MODULE.bazel.lock --extension ID",
 		Short: "Generate BUILD files from Terraform configurations, and lock what they require",
-		Long: "sync writes a tf_module for each directory with a configuration, a tf_root_module for each backend, the lock\n" +
-			"target and the mirror_json file, and locks new providers and remote modules. Without a mirror_json file it\n" +
-			"prints the entries that MODULE.bazel lacks. An invalid directory is reported and does not affect others.\n\n" + exitCodes,
+		Long: `Writes a tf_module for each directory with a configuration, a tf_root_module
+for each backend, the lock target and the mirror_json file, and locks new
+providers and remote modules. Without a mirror_json file it prints the entries
+that MODULE.bazel lacks. An invalid directory is reported and does not affect
+others.
+
+` + exitCodes,
 		Example: "  " + syncCommand + "\n  " + syncCommand + " -- --check",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -41,10 +41,11 @@ func Extract(log string) string {
 			current = next
 			hasBody = false
 			isOpen = next != totals
-		case !isOpen, traceLine.MatchString(line.Text):
-		case line.IsHeading() && current == drift && !hasBody: // its explanation
-		case line.IsHeading() && current == outputs:
+		case traceLine.MatchString(line.Text):
+		case line.IsHeading() && current >= totals: // other programs may print anything from here on
 			return tidy(plan.String())
+		case !isOpen:
+		case line.IsHeading() && current == drift && !hasBody: // its explanation
 		case line.IsHeading():
 			isOpen = false
 		default:

@@ -25,14 +25,20 @@ var (
 	echoedOutput  = regexp.MustCompile(`^.{8}output += `)
 )
 
-// attributeColumn is where the names of a resource's own attributes begin.
-const attributeColumn = 8
+// The columns in which the names of outputs, and of a resource's own attributes, begin.
+const (
+	outputColumn    = 4
+	attributeColumn = 8
+)
 
 // Mask hides the copies of secrets in a plan that Extract has returned.
 func (s *Secrets) Mask(plan string) string {
-	m := masker{Secrets: s, inside: s.replacer()}
+	m := masker{Secrets: s, inside: s.replacer(), nameColumn: attributeColumn}
 	var kept []string
 	for _, line := range s.withoutEchoes(Lines(plan)) {
+		if headings[outputs].MatchString(line.Text) {
+			m.nameColumn = outputColumn
+		}
 		kept = append(kept, line.Text[:line.start]+m.mask(line))
 	}
 	return strings.Join(kept, "\n")
@@ -47,11 +53,11 @@ func (s *Secrets) withoutEchoes(lines []Line) (kept []Line) {
 			echoes = s.echoes[address]
 		}
 		if isInOutput { // up to its closing bracket, which is in the attribute's column
-			isInOutput = line.start != attributeColumn || line.isString
+			isInOutput = line.start > attributeColumn || line.isString || opensValue(line)
 			continue
 		}
 		if name := echoedOutput.FindString(line.Text); echoes && name != "" {
-			isInOutput = opensValue.MatchString(line.Text)
+			isInOutput = opensValue(line)
 			if value := line.Text[len(name):]; value != unknown {
 				line.Text = name + masked
 			}
@@ -63,7 +69,12 @@ func (s *Secrets) withoutEchoes(lines []Line) (kept []Line) {
 
 const unknown = "(known after apply)"
 
-var opensValue = regexp.MustCompile(`([{\[(]|<<-EOT)( # .*)?$`)
+var opening = regexp.MustCompile(`([{\[(]|<<-EOT)( # .*)?$`)
+
+// opensValue reports whether a value goes on in the next line.
+func opensValue(line Line) bool {
+	return opening.MatchString(stringLiteral.ReplaceAllString(line.Text, `""`))
+}
 
 // replacer masks secrets inside a text, the longest first.
 func (s *Secrets) replacer() *strings.Replacer {
@@ -79,7 +90,8 @@ func (s *Secrets) replacer() *strings.Replacer {
 
 type masker struct {
 	*Secrets
-	inside *strings.Replacer
+	inside     *strings.Replacer
+	nameColumn int
 }
 
 // mask returns what follows the marker of a line.
@@ -101,7 +113,7 @@ func (m masker) mask(line Line) string {
 	name := strings.Trim(key, `"`)
 	isSecretEntry := m.keys[name] && value != parts[2]
 	switch {
-	case line.start <= attributeColumn: // the schema or the configuration has that name
+	case line.start <= m.nameColumn: // the schema or the configuration has that name
 	case isSecretEntry, m.values[name] && len(name) >= minInsideString:
 		key = masked
 	default:

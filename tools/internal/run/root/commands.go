@@ -19,13 +19,19 @@ import (
 var errUnsupported = errors.New("unsupported command")
 
 func needsNoModule(line tfcli.CommandLine) bool {
-	return line.Has("help", "h") || slices.Contains([]string{"", "fmt", "login", "logout", "version"}, line.Command)
+	return asksForHelp(line) || slices.Contains([]string{"", "fmt", "login", "logout", "version"}, line.Command)
 }
 
 func runWithoutModule(in target.Invocation, environ process.Env, line tfcli.CommandLine, args []string) (code int, err error) {
+	if line.Command == "" && asksForHelp(line) {
+		return 0, printUsage(in)
+	}
+	if asksForHelp(line) && slices.Contains([]string{"plan", "apply", "destroy"}, line.Command) {
+		defer fmt.Fprint(in.Stdout, ownFlags)
+	}
 	cmd := exec.Command(in.Program, args...)
 	cmd.Env = environ
-	if line.Command == "fmt" && len(line.Words) == 0 && !line.Has("help", "h") {
+	if line.Command == "fmt" && len(line.Words) == 0 && !asksForHelp(line) {
 		_, dir, _ := strings.Cut(in.Module, "/")
 		if cmd.Dir, err = in.Launcher.Workspace(dir); err != nil {
 			return 0, err

@@ -51,6 +51,8 @@ func TestCommandsWithoutModule(t *testing.T) {
 		p.stops(errUnsupported, strings.Fields(line)...)
 	}
 	p.want(0, "[global options] plan", "plan", "-help")
+	p.want(0, "-allow-rebuilt", "apply", "-help")
+	p.want(0, "bazel run "+p.Label+" -- COMMAND", "--help")
 	p.write("live/main.tf", strings.Replace(counter, "= var", "=   var", 1))
 	if p.ok("fmt"); fsutil.Load("live/main.tf") != counter {
 		t.Error("the checkout is not formatted")

@@ -1,0 +1,38 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// runAsTarget runs a command line as a Bazel target with these arguments of its own does.
+func runAsTarget(t *testing.T, own, args string) (code int, output string) {
+	t.Chdir(t.TempDir())
+	text, err := json.Marshal(map[string]any{"args": strings.Fields(own)})
+	if err := errors.Join(err, os.WriteFile("target", nil, 0o755), os.WriteFile("target.params.json", text, 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	var out bytes.Buffer
+	code = execute(t.Context(), &environment{args: strings.Fields("./target " + args), stdout: &out, stderr: &out})
+	return code, out.String()
+}
+
+func TestHelpOfTargets(t *testing.T) {
+	internal := regexp.MustCompile(`tfmirror |--(manifest|lockfile|extension|modules|workspace|gather|requirement|target|dependency-lock)\s`)
+	for _, c := range []struct{ own, args, usage, flag string }{
+		{"sync --manifest m --lockfile l --extension e --modules f", "--help", syncCommand, "--prune"},
+		{"lock --manifest m --lockfile l --extension e --target //infra:lock", "-h", "bazel run //infra:lock", "--upgrade"},
+		{"roots --workspace . --manifest m --modules f", "--help", rootsTarget, "--lock-timeout"},
+		{"roots --workspace . --manifest m --modules f", "plan -help", rootsTarget, "--quiet"},
+	} {
+		code, help := runAsTarget(t, c.own, c.args)
+		if code != 0 || !strings.HasPrefix(help, "Usage: "+c.usage+" -- ") || !strings.Contains(help, c.flag) || internal.MatchString(help) {
+			t.Errorf("%s %s: exit code %d\n%s", c.own, c.args, code, help)
+		}
+	}
+}
