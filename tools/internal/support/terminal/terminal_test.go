@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"rules_tf_mirror/tests/testtools"
 )
 
 func TestLogHasNoEscapeSequences(t *testing.T) {
@@ -17,6 +19,26 @@ func TestLogHasNoEscapeSequences(t *testing.T) {
 	s.SetStatus(nil)
 	if log.String() != "text\n" || s.Width() != 0 {
 		t.Errorf("got %q, width %d", &log, s.Width())
+	}
+}
+
+func TestTerminalFollowsEnvironment(t *testing.T) {
+	for _, c := range []struct {
+		term, noColor string
+		color, status bool
+	}{{"xterm", "", true, true}, {"xterm", "1", false, true}, {"dumb", "", false, false}} {
+		t.Setenv("TERM", c.term)
+		t.Setenv("NO_COLOR", c.noColor)
+		file, shown := testtools.OpenTerminal(t, 10)
+		s := New(file)
+		width := s.Width()
+		s.SetStatus(func(int) string { return "0123456789 and more" })
+		s.SetStatus(nil)
+		fmt.Fprint(s, s.Paint(Red, "text"))
+		text := shown()
+		if width != 10 || strings.Contains(text, "\x1b[31m") != c.color || strings.Contains(text, "012345678…") != c.status {
+			t.Errorf("%+v: width %d, %q", c, width, text)
+		}
 	}
 }
 

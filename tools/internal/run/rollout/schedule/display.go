@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"rules_tf_mirror/tools/internal/format/planview"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/rollout/summary"
 	"rules_tf_mirror/tools/internal/support/printable"
@@ -17,6 +16,15 @@ import (
 // heartbeat is how often a log gets the status, which a terminal always shows.
 const heartbeat = 15 * time.Second
 
+// manyRoots is the number above which a terminal only counts the unchanged roots, and repeats the errors at the end.
+const manyRoots = 20
+
+// Limits of that repetition.
+const (
+	maxReminders  = 5
+	reminderLines = 12
+)
+
 // display shows the progress of a round: which roots are running, and the result and plan of each in one piece.
 type display struct {
 	screen  *terminal.Screen
@@ -24,7 +32,8 @@ type display struct {
 	quiet   bool
 	stopped chan struct{}
 
-	printing sync.Mutex // keeps the results in the order of their numbers
+	printing  sync.Mutex // keeps the results in the order of their numbers
+	reminders []string   // the ends of the failed roots' logs
 
 	mutex   sync.Mutex // guards the fields below. The screen reads them, so it is not held while writing
 	running []running  // the oldest first
@@ -63,6 +72,20 @@ func (d *display) beat() {
 func (d *display) stop() {
 	close(d.stopped)
 	d.screen.SetStatus(nil)
+	fmt.Fprint(d.screen, strings.Join(d.reminders, ""))
+}
+
+// isCrowded reports whether early results scroll far out of view.
+func (d *display) isCrowded() bool { return d.total > manyRoots && d.screen.HasStatus() && !d.quiet }
+
+func (d *display) remind(label, log string) {
+	if len(d.reminders) == maxReminders || log == "" || tfcli.Log(log).PrintsState() { // a part of a state must not pass for the whole
+		return
+	}
+	lines := strings.Split(log, "\n")
+	end := strings.Join(lines[max(len(lines)-reminderLines, 0):], "\n")
+	heading := d.screen.Paint(terminal.BoldRed, printable.Line(label)+" has failed above")
+	d.reminders = append(d.reminders, heading+". Its log ends:\n"+formatLog(d.screen, end))
 }
 
 // status names as many running roots as fit a width. Zero is no limit.
@@ -112,6 +135,12 @@ func (d *display) finish(root *Root, log string) {
 	if d.quiet && !root.Status.IsFailure() {
 		return
 	}
+	if isRoutine := root.Status == summary.Unchanged && log == ""; isRoutine && d.isCrowded() {
+		return
+	}
+	if root.Status == summary.Failed && d.isCrowded() {
+		d.remind(root.Label, log)
+	}
 	if root.isStreamed && !tfcli.Log(log).PrintsState() { // a state is repeated without prefixes
 		log = ""
 	}
@@ -129,38 +158,4 @@ func (d *display) count(root *Root) int {
 	}
 	d.done++
 	return d.done
-}
-
-// formatLog returns a log as a paragraph.
-func formatLog(screen *terminal.Screen, log string) string {
-	if log == "" {
-		return ""
-	}
-	if tfcli.Log(log).PrintsState() { // the only copy of a state must not be altered
-		return "\n" + log + "\n\n"
-	}
-	var b strings.Builder
-	format := lineFormatter(screen)
-	for line := range strings.SplitSeq(log, "\n") {
-		b.WriteString(format(line) + "\n")
-	}
-	return "\n" + b.String() + "\n"
-}
-
-// lineFormatter returns a function that makes the consecutive lines of one log fit for a screen.
-func lineFormatter(screen *terminal.Screen) func(line string) string {
-	if !screen.Color {
-		return printable.Lines
-	}
-	var scanner planview.Scanner
-	return func(line string) string { return scanner.Next(printable.Lines(line)).Colored() }
-}
-
-// stream returns a writer that prints each line at once, with its root.
-func stream(screen *terminal.Screen, label string) *terminal.Follower {
-	prefix := screen.Paint(terminal.Cyan, "["+printable.Line(label)+"]")
-	format := lineFormatter(screen)
-	return terminal.Follow(func(line string) {
-		fmt.Fprintln(screen, strings.TrimRight(prefix+" "+format(line), " "))
-	})
 }

@@ -3,9 +3,6 @@ package summary
 import (
 	"fmt"
 	"slices"
-	"strings"
-
-	"rules_tf_mirror/tools/internal/format/tfcli"
 )
 
 const (
@@ -81,7 +78,7 @@ func (s Summary) failures() section {
 func (s Summary) orphans() section {
 	t := table("States that no root has any more", "State", "Former root", "Continued by")
 	for _, orphan := range s.Orphaned {
-		t.add(alarming, code(orphan.State.String(), wideRoom), code(orphan.Label, wideRoom), code(orphan.Successor, nameRoom))
+		t.add(alarming, code(orphan.State.String(), noteRoom), code(orphan.Label, noteRoom), code(orphan.Successor, noteRoom))
 	}
 	return t
 }
@@ -129,48 +126,11 @@ func (s Summary) order() section {
 	return section{title: "Order", rows: []row{{text: "```mermaid\n" + Mermaid(roots) + "```\n", rank: overview}}}
 }
 
-func (s Summary) destructiveChanges() section {
-	return s.changes("Destructive changes", alarming, tfcli.Change.IsDestructive)
-}
-
-func (s Summary) otherChanges() section {
-	t := s.changes("Other changes", detail, func(c tfcli.Change) bool { return !c.IsDestructive() })
-	if slices.ContainsFunc(s.Roots, func(root Result) bool { return root.Diff != "" }) { // which shows them better
-		return collapsed(t.title, t)
-	}
-	return t
-}
-
-// changes lists the first change of every root before the second of any is considered.
-func (s Summary) changes(title string, rank rank, matches func(tfcli.Change) bool) section {
-	t := table(title, "Root", "Action", "Address", "Attributes")
-	var depths []int // of each row within its root
-	for _, root := range s.Roots {
-		depth := 0
-		for _, c := range root.Changes {
-			if matches(c) {
-				t.add(rank, code(root.Label, wideRoom), c.Action, code(c.Address, wideRoom), code(strings.Join(c.Attributes, ", "), nameRoom))
-				depths = append(depths, depth)
-				depth++
-			}
-		}
-	}
-	byDepth := make([]int, len(depths))
-	for i := range byDepth {
-		byDepth[i] = i
-	}
-	slices.SortStableFunc(byDepth, func(a, b int) int { return depths[a] - depths[b] })
-	for turn, i := range byDepth {
-		t.rows[i].turn = turn
-	}
-	return t
-}
-
 func (s Summary) states() section {
 	t := table("", "Root", "State")
 	for _, root := range s.Roots {
 		if state := root.stateText(); state != "" {
-			t.add(detail, code(root.Label, labelRoom), code(state, 2*wideRoom))
+			t.add(detail, code(root.Label, labelRoom), code(state, 2*noteRoom))
 		}
 	}
 	return collapsed("States", t)

@@ -13,8 +13,9 @@ const maxCell = 2000
 
 // The longest words, in characters, with which a table still fits 900 pixels. A browser does not break a label at its slashes.
 const (
+	rowRoom   = 80 // for all columns of code together
 	labelRoom = 36
-	wideRoom  = 32 // for a note or an address
+	noteRoom  = 28
 	nameRoom  = 20 // for attributes
 )
 
@@ -36,7 +37,7 @@ func code(text string, room int) string {
 		for i, piece := range pieces {
 			pieces[i] = escape(piece)
 		}
-		words = append(words, strings.Join(pieces, "<br>"))
+		words = append(words, strings.Join(pieces, "</code><br><code>")) // GitHub hides a <br> within code
 	}
 	return "<code>" + strings.Join(words, " ") + "</code>"
 }
@@ -77,7 +78,7 @@ func prose(text string) string {
 	for i, word := range words {
 		if !plainWord.MatchString(word) {
 			bare := strings.TrimRight(word, ",;")
-			words[i] = code(bare, wideRoom) + word[len(bare):]
+			words[i] = code(bare, noteRoom) + word[len(bare):]
 		}
 	}
 	return strings.Join(words, " ")

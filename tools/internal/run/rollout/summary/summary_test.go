@@ -99,6 +99,14 @@ func TestTextStaysText(t *testing.T) {
 	}
 }
 
+func TestLongWordsAreBroken(t *testing.T) {
+	const label = "//teams/platform/services/checkout/europe:production"
+	want := "| <code>//teams/platform/services/checkout/</code><br><code>europe:production</code> | planned |"
+	if text := New([]Result{planned(label, 1, "add")}, nil).Markdown(); !strings.Contains(text, want) {
+		t.Errorf("%q is not in:\n%s", want, text)
+	}
+}
+
 func TestGraphs(t *testing.T) {
 	roots := []Result{{Node: graph.Node{Label: "//net_a:tf"}}, {Node: graph.Node{Label: `//_b_/"<\`, After: []string{"//net_a:tf"}}}}
 	want := []string{`flowchart LR

@@ -24,20 +24,23 @@ type tableRow struct {
 	state, note   string
 }
 
-// layout returns the cells of a row, and a text for the lines below it.
-type layout func(tableRow) (cells []string, below string)
+// arranged is a row in one of the layouts.
+type arranged struct {
+	cells  []string
+	beside string // it follows the cells if there is room, and otherwise goes below
+	below  string
+}
 
 // layouts lists the forms of the table, the widest first. The narrower ones omit the state, which each plan names.
-var layouts = []layout{
-	func(r tableRow) ([]string, string) {
-		return slices.Concat([]string{r.label, r.status}, r.counts, []string{r.state, r.note}), ""
+var layouts = []func(tableRow) arranged{
+	func(r tableRow) arranged {
+		return arranged{cells: slices.Concat([]string{r.label, r.status}, r.counts, []string{r.state, r.note})}
 	},
-	func(r tableRow) ([]string, string) {
-		return slices.Concat([]string{r.label, r.status}, r.counts), r.note
+	func(r tableRow) arranged {
+		return arranged{cells: slices.Concat([]string{r.label, r.status}, r.counts), below: r.note}
 	},
-	func(r tableRow) ([]string, string) { return []string{r.label, r.status, r.changes}, r.note },
-	func(r tableRow) ([]string, string) {
-		return []string{r.label, r.status}, joinNonEmpty("; ", r.changes, r.note)
+	func(r tableRow) arranged {
+		return arranged{cells: []string{r.label, r.status}, beside: r.changes, below: r.note}
 	},
 }
 
@@ -95,34 +98,37 @@ func (s Summary) tableRows(folds bool) []tableRow {
 }
 
 // align returns the rows in columns, and the width that these need.
-func align(rows []tableRow, layout layout, width int) (text string, needed int) {
+func align(rows []tableRow, layout func(tableRow) arranged, width int) (text string, needed int) {
 	const gap, statusColumn = 2, 1
-	header, _ := layout(rows[0])
-	widths := make([]int, len(header))
+	widths := make([]int, len(layout(rows[0]).cells))
 	for _, row := range rows {
-		cells, _ := layout(row)
-		for i, cell := range cells {
-			widths[i] = max(widths[i], length(cell))
+		for i, cell := range layout(row).cells {
+			widths[i] = max(widths[i], length(cell)+gap)
 		}
+	}
+	for _, w := range widths {
+		needed += w
 	}
 	var b strings.Builder
 	for n, row := range rows {
-		cells, below := layout(row)
+		a := layout(row)
 		line := ""
-		for i, cell := range cells {
-			padding := strings.Repeat(" ", widths[i]-length(cell)+gap)
+		for i, cell := range a.cells {
+			padding := strings.Repeat(" ", widths[i]-length(cell))
 			if i == statusColumn {
 				cell = row.style.Paint(cell)
 			}
 			line += cell + padding
 		}
-		b.WriteString(strings.TrimRight(line, " ") + "\n")
-		if n > 0 {
-			b.WriteString(wrap(below, "  ", width))
+		if needed+length(a.beside) <= width {
+			line += a.beside
+		} else {
+			a.below = joinNonEmpty("; ", a.beside, a.below)
 		}
-	}
-	for _, w := range widths {
-		needed += w + gap
+		b.WriteString(strings.TrimRight(line, " ") + "\n")
+		if n > 0 { // not the header
+			b.WriteString(wrap(a.below, "  ", width))
+		}
 	}
 	return b.String(), needed - gap
 }
