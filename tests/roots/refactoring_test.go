@@ -3,7 +3,6 @@
 package roots
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -21,12 +20,13 @@ import (
 const (
 	changesPerTeam = 2
 	teamsPerBatch  = 25
-	// A run may stop for a copy's key, also that of another team, and the next one for a state that has to be migrated.
-	runsPerChange = 3
+	// A run may stop for a copy's key, also that of another team, the next one for a missing workspace, and the third for a state
+	// that has to be migrated.
+	runsPerChange = 4
 )
 
-// testRefactoringModel draws sequences of refactorings. After each, sync runs and CI applies what has changed. If that stops, the user
-// corrects the copy's key or runs the printed init. The invariants hold after every command, whatever its exit code:
+// testRefactoringModel draws sequences of refactorings. After each, sync runs and each team applies in its way. If that stops, the user
+// corrects the copy's key or runs the printed command. The invariants hold after every command, whatever its exit code:
 //
 //   - No resource is created or destroyed because code has moved: each deployment has one resource, for ever.
 //   - No state goes back to an earlier revision.
@@ -97,22 +97,6 @@ func (b batch) sync() {
 	b.commit()
 }
 
-func (b batch) apply(base string) (r result, log string) {
-	script := "roots apply --auto-approve --json --changed=" + base
-	for _, t := range b.teams {
-		t.note("sync; roots apply --changed")
-		script += " //" + t.dir() + "/..."
-	}
-	var stderr bytes.Buffer
-	cmd := b.command(script)
-	cmd.Stderr = &stderr
-	out, err := cmd.Output()
-	if json.Unmarshal(out, &r) != nil {
-		b.Fatalf("%s: %v\n%s", script, err, &stderr)
-	}
-	return r, stderr.String()
-}
-
 // each takes a step for all teams in parallel, and ends the test with the histories of those for which it fails.
 func (b batch) each(step func(*team) error) {
 	var group errgroup.Group
@@ -157,10 +141,10 @@ func (t *team) correctCopy() {
 	}
 }
 
-// advisedInit returns the arguments of the first init that a log advises for a root, or "". A migration comes before other advice.
-func advisedInit(label, log string) string {
-	for _, flag := range []string{"-migrate-state", "-reconfigure"} {
-		command := regexp.MustCompile(`bazel run ` + regexp.QuoteMeta(label) + ` -- (init ` + flag + `.*)`)
+// advisedCommand returns the arguments of the first command that a log advises for a root, or "". A migration comes before other advice.
+func advisedCommand(label, log string) string {
+	for _, start := range []string{"init -migrate-state", "init -reconfigure", "workspace new"} {
+		command := regexp.MustCompile(`bazel run ` + regexp.QuoteMeta(label) + ` -- (` + start + `.*)`)
 		if match := command.FindStringSubmatch(log); match != nil {
 			return match[1]
 		}
@@ -168,18 +152,17 @@ func advisedInit(label, log string) string {
 	return ""
 }
 
-// followAdvice runs the advised init of each failed root. It applies the root before the next one's turn.
+// followAdvice runs the advised command of each failed root. It applies the root before the next one's turn.
 func (t *team) followAdvice(r result, log string) error {
 	failed := t.failed(r)
 	for i, label := range failed {
-		advice := advisedInit(label, log)
+		advice := advisedCommand(label, log)
 		if advice == "" {
 			continue
 		}
-		launcher := "bazel-bin/" + strings.Replace(strings.TrimPrefix(label, "//"), ":", "/", 1)
-		scripts := []string{"yes yes | " + launcher + " " + advice}
-		if i < len(failed)-1 { // the next run applies the last one
-			scripts = append(scripts, launcher+" apply -auto-approve")
+		scripts := []string{"yes yes | " + launcherOf(label) + " " + advice}
+		if i < len(failed)-1 && strings.HasPrefix(advice, "init") { // the next run applies the last one
+			scripts = append(scripts, launcherOf(label)+" apply -auto-approve")
 		}
 		for _, script := range scripts {
 			t.note("%s", script)

@@ -20,6 +20,16 @@ const (
 	layouts
 )
 
+// practice is how a team applies its changes.
+type practice int
+
+const (
+	changedRoots practice = iota // with //tf:roots and --changed
+	allRoots                     // with //tf:roots, which is given no earlier commit
+	singleRoots                  // with the target of each root
+	practices
+)
+
 // team is one sequence of the refactoring model. It has its own directory and states, and shares the repository with other teams.
 type team struct {
 	monorepo
@@ -28,10 +38,11 @@ type team struct {
 	history []string
 	server  *httpStates
 
-	layout  layout
-	stacks  []*stack
-	names   int  // how many it has made up
-	mayStop bool // the present change needs more than sync
+	layout   layout
+	practice practice
+	stacks   []*stack
+	names    int  // how many it has made up
+	mayStop  bool // the present change needs more than sync
 
 	mistaken *stack              // a copy that still has the key of its original
 	known    map[string]resource // what the states had after the last command, by location
@@ -64,13 +75,14 @@ func newTeam(m monorepo, server *httpStates, seed uint64) *team {
 	t := &team{
 		monorepo: m, server: server, seed: seed, random: rand.New(rand.NewPCG(seed, 1)),
 		layout: layout(seed % uint64(layouts)), ids: map[string]string{},
+		practice: practice((seed + seed/3 + seed/12) % uint64(practices)), // so that it meets each layout and each first refactoring
 	}
 	s := &stack{dir: path.Join(t.dir(), t.newName("db")), envs: []string{"dev", "prod"}}
 	if t.layout == keyInBlock {
 		s.envs = []string{"terraform"}
 	}
 	t.stacks = []*stack{s}
-	t.note("create %s in layout %d", s.dir, t.layout)
+	t.note("create %s in layout %d with practice %d", s.dir, t.layout, t.practice)
 	t.writeDirective()
 	t.nameDeployments(s)
 	t.giveOwnState(s)

@@ -78,8 +78,8 @@ func (o Orphan) String() string {
 		return fmt.Sprintf("%s. Its resources remain. If %s is that root under a new name, give it the former address, or migrate the "+
 			"state (see docs/moving.md). If it is unrelated, add to it: %s", text, o.Successor, o.Declaration())
 	}
-	return fmt.Sprintf("%s. %s has another address now, and would create the resources again. Give it the former one, or migrate the "+
-		"state (see docs/moving.md). To start anew, add to it: %s", text, o.Successor, o.Declaration())
+	return fmt.Sprintf("%s. %s has another address now. If you have migrated the state, delete the former one. If not, migrate it or "+
+		"restore the address (see docs/moving.md). To start anew, add to it: %s", text, o.Successor, o.Declaration())
 }
 
 // Relocation says that a root, possibly under another label, had another address.
@@ -95,6 +95,7 @@ type Relocation struct {
 type Difference struct {
 	Orphans     []Orphan
 	Relocations map[string]Relocation // by the present label
+	Renamed     map[string]string     // the present labels of the roots that have kept their state under another label, by the former
 }
 
 // Comparison compares two snapshots of a workspace.
@@ -111,7 +112,7 @@ func (c Comparison) Difference() Difference {
 	predecessors := c.predecessors(isLeft)
 	guesses := c.guesses(predecessors, isLeft)
 	maps.Copy(predecessors, guesses)
-	d := Difference{Relocations: map[string]Relocation{}}
+	d := Difference{Relocations: map[string]Relocation{}, Renamed: c.renamed(predecessors)}
 	successors, accounted := map[string][]string{}, map[string]bool{}
 	for _, label := range slices.Sorted(maps.Keys(predecessors)) {
 		old := predecessors[label]
@@ -141,6 +142,26 @@ func (c Comparison) Difference() Difference {
 		}
 	}
 	return d
+}
+
+// renamed finds the labels that are gone, and whose state a root with a new label has.
+func (c Comparison) renamed(predecessors map[string]string) map[string]string {
+	holdersNow := c.Now.holders()
+	isGone := func(old string) bool { _, exists := c.Now.Addresses[old]; return !exists }
+	renamed := map[string]string{}
+	for _, old := range c.Before.labels() {
+		for _, label := range holdersNow(c.Before.Addresses[old]) {
+			if _, existed := c.Before.Addresses[label]; !existed && isGone(old) {
+				renamed[old] = label
+			}
+		}
+	}
+	for label, old := range predecessors {
+		if isGone(old) && c.hasMovedAlong(old, label) {
+			renamed[old] = label
+		}
+	}
+	return renamed
 }
 
 func first(labels []string) string {

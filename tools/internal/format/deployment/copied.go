@@ -38,8 +38,7 @@ func (e *Evaluator) StateFiles(all []*Evaluated) (files []StateFile) {
 		if isFixed := root.Workspace != "" || len(root.BackendFiles)+len(root.BackendConfig) > 0; isFixed {
 			continue
 		}
-		backend := tfcli.Backend{Type: tfcli.Local, Config: tfcli.SettingsOf(root.State.Settings)}
-		backend = backend.In(filepath.Join(e.checkout, Package(root.Label)))
+		backend := root.State.Backend().In(filepath.Join(e.checkout, Package(root.Label)))
 		for _, workspace := range namesIn(backend.Config.Text("workspace_dir")) { // the user may select any
 			files = append(files, StateFile{root.Label, fsutil.Relative(e.checkout, backend.StateFile(workspace))})
 		}
@@ -53,7 +52,7 @@ func FindCopied(checkout string, files []StateFile) (copied []Copied) {
 	type read struct {
 		StateFile
 		realPath string
-		objects  map[string]bool
+		state    tfcli.State
 	}
 	byLineage := map[string][]read{}
 	for _, file := range files {
@@ -62,16 +61,21 @@ func FindCopied(checkout string, files []StateFile) (copied []Copied) {
 		if state.Lineage == "" {
 			continue
 		}
-		own := read{file, realPath, objectsOf(state)}
+		own := read{file, realPath, state}
 		for _, other := range byLineage[state.Lineage] {
-			overlaps := slices.ContainsFunc(slices.Collect(maps.Keys(own.objects)), func(object string) bool { return other.objects[object] })
-			if overlaps && other.Label != file.Label && other.realPath != realPath {
+			if other.Label != file.Label && other.realPath != realPath && Overlap(state, other.state) {
 				copied = append(copied, Copied{other.StateFile, file})
 			}
 		}
 		byLineage[state.Lineage] = append(byLineage[state.Lineage], own)
 	}
 	return copied
+}
+
+// Overlap reports whether two states manage one object.
+func Overlap(a, b tfcli.State) bool {
+	objects := objectsOf(a)
+	return slices.ContainsFunc(slices.Collect(maps.Keys(objectsOf(b))), func(object string) bool { return objects[object] })
 }
 
 // objectsOf identifies the managed objects of a state, whatever their names. An encrypted state shows only whether it is an exact copy.

@@ -73,6 +73,11 @@ func (d Deployment) Files() []string {
 	return files
 }
 
+// FixesWorkspace reports whether the attributes leave the user no choice of the workspace.
+func (d Deployment) FixesWorkspace() bool {
+	return d.Workspace != "" || d.Env["TF_WORKSPACE"] != "" || len(d.BackendFiles)+len(d.BackendConfig) > 0
+}
+
 func (d Deployment) environ() (environ process.Env) {
 	for name, value := range d.Env {
 		environ = append(environ, name+"="+value)

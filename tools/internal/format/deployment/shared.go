@@ -38,13 +38,18 @@ func (e *Evaluator) FindShared(all []*Evaluated) (shared []Shared) {
 		if first(labels) != root.Label {
 			continue
 		}
-		conflicts := func(label string) bool { return !e.areAliases(root.Deployment, byLabel[label]) }
-		setsState := func(label string) bool { return byLabel[label].Module != root.Module || byLabel[label].namesState() }
+		conflicts := func(label string) bool { return !e.AreAliases(root.Deployment, byLabel[label]) }
+		setsState := func(label string) bool { return !LeaveStateToUser(root.Deployment, byLabel[label]) }
 		if slices.ContainsFunc(labels[1:], conflicts) {
 			shared = append(shared, Shared{State: root.State.Address, Labels: labels, IsDefault: !slices.ContainsFunc(labels, setsState)})
 		}
 	}
 	return shared
+}
+
+// LeaveStateToUser reports whether two roots are of one module, and no attribute has a say in their addresses.
+func LeaveStateToUser(a, b Deployment) bool {
+	return a.Module == b.Module && !a.namesState() && !b.namesState()
 }
 
 // namesState reports whether an attribute has a say in the address.
@@ -53,9 +58,9 @@ func (d Deployment) namesState() bool {
 	return hasSettings || d.Workspace != "" || d.Env["TF_WORKSPACE"] != ""
 }
 
-// areAliases reports whether two roots are ways to run one deployment, as with other credentials or another version of the tool.
+// AreAliases reports whether two roots are ways to run one deployment, as with other credentials or another version of the tool.
 // In one package they need an env of their own to be loaded at all, so what that sets is deliberate.
-func (e *Evaluator) areAliases(a, b Deployment) bool {
+func (e *Evaluator) AreAliases(a, b Deployment) bool {
 	if a.Module != b.Module {
 		return false
 	}

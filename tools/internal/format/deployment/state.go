@@ -38,6 +38,11 @@ func Locate(backend string, settings map[string]cty.Value, c stateaddr.Context) 
 	return s
 }
 
+// Backend returns the type and the settings.
+func (s State) Backend() tfcli.Backend {
+	return tfcli.Backend{Type: s.Type, Config: tfcli.SettingsOf(s.Settings)}
+}
+
 // Settings by which backends name a state, and the place of many states. None holds a credential.
 var (
 	namingSettings  = []string{"key", "name", "path", "prefix", "schema_name", "secret_suffix"}

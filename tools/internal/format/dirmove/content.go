@@ -59,6 +59,11 @@ func (c Content) resembles(other Content) bool {
 	return overlap(c.objects, other.objects) >= minOverlap && overlap(c.code, other.code) >= minOverlap
 }
 
+// SharesObjects reports whether two directories manage mostly the same resources and modules, however they are written.
+func (c Content) SharesObjects(other Content) bool {
+	return len(c.objects) > 0 && overlap(c.objects, other.objects) >= minOverlap
+}
+
 // overlap is 1 for equal sets and 0 for disjoint ones.
 func overlap(a, b set) float64 {
 	if len(a)+len(b) == 0 {

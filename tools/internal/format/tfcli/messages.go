@@ -119,3 +119,8 @@ func (l Log) MissingInputs() (missing []MissingInput) {
 	}
 	return missing
 }
+
+var missingBucket = regexp.MustCompile(`NoSuchBucket|S3 bucket "[^"]*" does not exist|bucket doesn't exist|ContainerNotFound`)
+
+// LacksBucket reports whether the bucket or the container of a backend does not exist.
+func (l Log) LacksBucket() bool { return missingBucket.MatchString(string(l)) }

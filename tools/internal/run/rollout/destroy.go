@@ -30,6 +30,9 @@ func (c Command) survey(ctx context.Context, selected *selection.Selection) (s s
 	if err := all.CheckExclusions(c.Tags); err != nil {
 		return s, err
 	}
+	if err := selected.CheckLookalikes(c.Tags); err != nil {
+		return s, err
+	}
 	upstream := all.Graph.Upstream(all.Labels)
 	isSelected := func(label string) bool { return slices.Contains(selected.Labels, label) }
 	for _, label := range all.Labels {

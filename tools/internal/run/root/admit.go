@@ -55,7 +55,13 @@ func admit(
 	build := buildOf(t, line.File())
 	mayRunBefore := len(t.BeforeApply) > 0 && mayDeploy(line)
 	reviewed := review{line: line, deploys: isSpeculated}
-	if len(t.PlanChecks) > 0 || mayRunBefore && !isSpeculated { // otherwise terraform itself may plan and prompt
+	needsPlan := len(t.PlanChecks) > 0 || mayRunBefore && !isSpeculated
+	if !needsPlan && !isSpeculated {
+		if needsPlan, err = mayHarmTwin(ctx, s, line); err != nil {
+			return line, nil, err
+		}
+	}
+	if needsPlan { // otherwise terraform itself may plan and prompt
 		if reviewed, err = reviewPlan(ctx, s, line); err != nil {
 			return line, reviewed.checks, err
 		}

@@ -65,9 +65,6 @@ func plan(ctx context.Context, s *session.Session) (session.Result, error) {
 	if err != nil || made.Outcome == savedplan.Failed {
 		return made.Result, err
 	}
-	if !s.Line.Enabled("detailed-exitcode") {
-		made.Result.Code = 0
-	}
 	switch {
 	case s.Line.Has("out", "state"):
 		made.Outcome = savedplan.Elsewhere
@@ -76,6 +73,9 @@ func plan(ctx context.Context, s *session.Session) (session.Result, error) {
 	}
 	if err := keep(s, made); err != nil { // also a blocked plan, for an apply that overrides the check
 		return made.Result, err
+	}
+	if !s.Line.Enabled("detailed-exitcode") {
+		made.Result.Code = 0
 	}
 	announceBeforeApply(s.Target, made.Record)
 	if made.Outcome == savedplan.Changes && made.Result.Checks.String() == "" { // otherwise apply needs an override
@@ -109,7 +109,8 @@ func beginRecord(s *session.Session) (record savedplan.Record, err error) {
 // keep saves a successful plan if a later apply needs it.
 func keep(s *session.Session, made newPlan) (err error) {
 	slot := slotOf(s.Target)
-	if !made.IsWorthKeeping() {
+	showsChanges := made.Outcome == savedplan.Speculative && made.hasChanges() // apply has to know if they are outdated
+	if !made.IsWorthKeeping() && !showsChanges {
 		return slot.Clear()
 	}
 	saved := savedplan.Saved{Record: made.Record}

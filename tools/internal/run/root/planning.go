@@ -2,6 +2,7 @@ package root
 
 import (
 	"context"
+	"errors"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/root/plancheck"
@@ -52,6 +53,9 @@ func makePlan(ctx context.Context, s *session.Session, line tfcli.CommandLine, r
 		return p, err
 	}
 	if p.hasChanges() {
+		if err := p.checkPlanned(ctx, s, line); err != nil {
+			return p, errors.Join(err, p.withdraw())
+		}
 		markExtent(s.Target, p.Extent())
 		p.BeforeApply = beforeApplyOf(s.Target, line)
 	}

@@ -2,9 +2,11 @@ package root
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/root/guard"
 	"rules_tf_mirror/tools/internal/run/root/session"
 	"rules_tf_mirror/tools/internal/run/savedplan"
 )
@@ -15,10 +17,14 @@ const afterthoughtLimit = 20 * time.Second
 // stateVersion returns the present version of the state, for comparison with a saved plan.
 func stateVersion(ctx context.Context, s *session.Session, saved *savedplan.Saved) (string, error) {
 	state, err := s.Backend.State(ctx)
-	if err == nil && tfcli.ReadPlan(saved.File).IsFrom(state) { // the plan's copy of it may have been pruned
-		return saved.StateVersion, nil
+	return versionOf(state, saved), err
+}
+
+func versionOf(state tfcli.State, saved *savedplan.Saved) string {
+	if tfcli.ReadPlan(saved.File).IsFrom(state) { // the plan's copy of it may have been pruned
+		return saved.StateVersion
 	}
-	return state.Version(), err
+	return state.Version()
 }
 
 // runWriter runs a command that may write the state. If it does, the saved plan is stale, and apply can tell that from someone
@@ -29,9 +35,9 @@ func runWriter(ctx context.Context, s *session.Session, line tfcli.CommandLine) 
 	if saved == nil || !saved.DependsOnState() {
 		return s.Run(ctx, line)
 	}
-	before, err := stateVersion(ctx, s, saved)
+	before, err := s.Backend.State(ctx)
 	known := saved.KnownVersion()
-	if isOvertaken := known != "" && known != before; err != nil || isOvertaken {
+	if isOvertaken := known != "" && known != versionOf(before, saved); err != nil || isOvertaken {
 		return s.Run(ctx, line)
 	}
 	result, err := s.Run(ctx, line)
@@ -40,11 +46,24 @@ func runWriter(ctx context.Context, s *session.Session, line tfcli.CommandLine) 
 	}
 	ctx, cancel := context.WithTimeout(ctx, afterthoughtLimit)
 	defer cancel()
-	after, err := stateVersion(ctx, s, saved)
-	if err != nil || after == before {
+	after, err := s.Backend.State(ctx)
+	if err != nil || versionOf(after, saved) == versionOf(before, saved) || !explains(line, result, before, after) {
 		return result, nil
 	}
-	return result, slot.NoteWrite(saved, after)
+	return result, slot.NoteWrite(saved, versionOf(after, saved))
+}
+
+// singleWriters are the commands that store the state once, and only if they succeed.
+var singleWriters = []string{"import", "state mv", "state replace-provider", "state rm", "taint", "untaint"}
+
+// explains reports whether a command accounts for all that has happened to a state. Another run may write it just before the command
+// gets the lock, or just after it. Each write raises the serial.
+func explains(line tfcli.CommandLine, result session.Result, before, after tfcli.State) bool {
+	if !slices.Contains(singleWriters, line.Command) {
+		return true
+	}
+	isNext := after.Lineage == before.Lineage && after.Serial == before.Serial+1
+	return result.Code == 0 && (isNext || before.IsEmpty())
 }
 
 // mayHaveOutdatedPlan reports whether a saved plan is left after a command, and a new version of the state would be that command's.
@@ -59,9 +78,18 @@ func mayHaveOutdatedPlan(line tfcli.CommandLine, result session.Result) bool {
 // runUnplanned runs an apply or a destroy that plans by itself. Its plan is not available, so the state has to show the extent.
 func runUnplanned(ctx context.Context, s *session.Session, line tfcli.CommandLine) (session.Result, error) {
 	prior := priorOf(ctx, s, line)
+	isFirst := prior.Empty && !line.Destroys()
+	if isFirst {
+		if err := guard.CheckFormer(ctx, s.Backend, s.Config.Records); err != nil {
+			return session.Result{}, err
+		}
+	}
 	extent := prior.Extent(evidentLosses(prior, line))
 	markExtent(s.Target, extent)
 	result, err := runWriter(ctx, s, line)
+	if isFirst && err == nil && result.Code == 0 {
+		return result, guard.NoteSole(s.Backend)
+	}
 	mayHaveLostAll := prior.Objects > 0 && !extent.LosesAll
 	if err != nil || result.Code != 0 || !mayHaveLostAll {
 		return result, err

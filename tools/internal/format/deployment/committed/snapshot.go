@@ -16,9 +16,20 @@ import (
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
-// Snapshot evaluates deployments, described as the revision had them, with the revision's files. The evaluator is that of the working
-// tree, and serves those whose files have not changed.
+// Snapshot returns the addresses that Evaluate finds.
 func (r *Revision) Snapshot(ctx context.Context, former []deployment.Deployment, now *deployment.Evaluator) (deployment.Snapshot, error) {
+	evaluated, err := r.Evaluate(ctx, former, now)
+	if err != nil {
+		return deployment.Snapshot{}, err
+	}
+	return deployment.SnapshotOf(evaluated), nil
+}
+
+// Evaluate evaluates deployments, described as the revision had them, with the revision's files. The evaluator is that of the working
+// tree, and serves those whose files have not changed.
+func (r *Revision) Evaluate(
+	ctx context.Context, former []deployment.Deployment, now *deployment.Evaluator,
+) ([]*deployment.Evaluated, error) {
 	var same, touched []deployment.Deployment
 	var names []string
 	for _, d := range former {
@@ -31,17 +42,17 @@ func (r *Revision) Snapshot(ctx context.Context, former []deployment.Deployment,
 	}
 	evaluated := now.EvaluateAll(same)
 	if len(touched) == 0 {
-		return deployment.SnapshotOf(evaluated), nil
+		return evaluated, nil
 	}
 	dir, err := os.MkdirTemp("", "tf-revision-")
 	if err != nil {
-		return deployment.Snapshot{}, err
+		return nil, err
 	}
 	defer os.RemoveAll(dir)
 	if err := r.export(ctx, names, dir); err != nil {
-		return deployment.Snapshot{}, err
+		return nil, err
 	}
-	return deployment.SnapshotOf(append(evaluated, now.From(dir).EvaluateAll(touched)...)), nil
+	return append(evaluated, now.From(dir).EvaluateAll(touched)...), nil
 }
 
 // inputs returns the files that a deployment's address may depend on. Called modules have no say in it.

@@ -44,6 +44,8 @@ func (r *Rollout) Plan(ctx context.Context) {
 // plan replaces a root's plan, and returns what the user should see of it.
 func (r *round) plan(ctx context.Context, root *Root) (log string) {
 	request := step.Request{Action: step.Plan, JSON: r.KeepJSON, ArchiveDir: r.ArchiveDir, Variables: tfcli.PlannedVariables(root.plan.JSON)}
+	request.Base = r.Base
+	request.IsRelocated = root.Former != nil
 	if r.keepsPlans() { // before planning, so that a change during it counts
 		request.Earlier = r.versions(ctx, r.Upstream.Transitive(root.Label))
 	}

@@ -120,6 +120,17 @@ func TestUnusedTags(t *testing.T) {
 	}
 }
 
+func TestLookalikeTags(t *testing.T) {
+	for filter, stops := range map[string]bool{"-prod": true, "-PRD": true, "-production-eu": true, "-production": false, "-staging": false} {
+		s := selectAll(t, nil, "//app")
+		rule := s.Graph.Rules[s.Labels[0]]
+		rule.Attributes = append(rule.Attributes, graph.Attribute{Name: "tags", List: []string{"production"}})
+		if err := s.CheckLookalikes([]string{filter}); errors.Is(err, ErrUnknownTag) != stops {
+			t.Errorf("%s: %v", filter, err)
+		}
+	}
+}
+
 func TestOtherCheckouts(t *testing.T) {
 	s := selectAll(t, map[string]string{
 		".gitignore": "/tmp/\n", "MODULE.bazel": "", "db/BUILD": "", "tmp/copy/MODULE.bazel": "", "example/MODULE.bazel": "",

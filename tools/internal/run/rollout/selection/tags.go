@@ -3,6 +3,7 @@ package selection
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -58,6 +59,36 @@ func (s *Selection) CheckExclusions(filters []string) error {
 		}
 	}
 	return nil
+}
+
+// CheckLookalikes refuses an excluding filter that no root of the patterns has, while a selected one has a longer or shorter spelling of
+// it. Another team's "prod" must not make -prod pass for a filter that spares "production".
+func (s *Selection) CheckLookalikes(filters []string) error {
+	for _, filter := range filters {
+		tag, excludes := strings.CutPrefix(filter, "-")
+		if !excludes || filter == excludeManual || s.isUsed(tag) {
+			continue
+		}
+		for _, label := range s.Labels {
+			for _, other := range s.Graph.Rules[label].Attribute("tags").List {
+				if abbreviates(tag, other) || abbreviates(other, tag) {
+					return fmt.Errorf("%w among those that the patterns match: %q. %s has %q, and would be destroyed. Correct or remove the filter",
+						ErrUnknownTag, tag, label, other)
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// abbreviates reports whether a word begins like another and only leaves out letters, as "prd" does with "Production".
+func abbreviates(short, long string) bool {
+	letters := strings.Split(short, "")
+	for i, letter := range letters {
+		letters[i] = regexp.QuoteMeta(letter)
+	}
+	matches, _ := regexp.MatchString("(?i)^"+strings.Join(letters, ".*"), long) // invalid UTF-8 matches nothing
+	return short != "" && matches
 }
 
 func (s *Selection) tags() (all []string) {

@@ -56,6 +56,9 @@ type Request struct {
 
 	Shared string // a private directory for all steps of the run
 
+	Base        string // Plan: the commit that the run compares with
+	IsRelocated bool   // Plan: the run knows a former address of the root, and judges the plan itself
+
 	// The present values of these fields of savedplan.Upstream.
 
 	Earlier, Watched map[string]string

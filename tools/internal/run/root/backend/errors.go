@@ -12,6 +12,7 @@ var (
 	ErrInheritedWorkspace = errors.New("the root module seems to have moved")
 	ErrMigration          = errors.New("the state was not migrated")
 	ErrOtherOwner         = errors.New("the old state belongs to another root module")
+	ErrSharedState        = errors.New("root modules share a state")
 	ErrWorkspaceConflict  = errors.New("conflicting workspace selections")
 	ErrWorkspaceGone      = errors.New("the selected workspace does not exist")
 )

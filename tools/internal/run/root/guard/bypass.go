@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/root/backend"
 	"rules_tf_mirror/tools/internal/run/root/migration"
@@ -16,8 +17,8 @@ import (
 )
 
 // CheckState stops a run whose backend is empty while the plain tool has state for the module elsewhere, or whose state is a copy.
-func CheckState(ctx context.Context, b *backend.Binding, line tfcli.CommandLine) error {
-	if err := checkCopy(b, line); err != nil {
+func CheckState(ctx context.Context, b *backend.Binding, line tfcli.CommandLine, modules []config.Record) error {
+	if err := checkCopy(ctx, b, line, modules); err != nil {
 		return err
 	}
 	if file := b.LocalState(); file != "" && b.Target.Store.Contains(file) {

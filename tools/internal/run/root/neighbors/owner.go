@@ -72,8 +72,7 @@ func ownerAmong(t *target.Root, roots []deployment.Deployment, address stateaddr
 }
 
 func addressOf(t *target.Root, e *deployment.Evaluated) stateaddr.Address {
-	written := tfcli.Backend{Type: e.State.Type, Config: tfcli.SettingsOf(e.State.Settings)}
-	return AddressIn(t, filepath.Join(t.Checkout, deployment.Package(e.Label)), written, e.State.Address.Workspace)
+	return AddressIn(t, filepath.Join(t.Checkout, deployment.Package(e.Label)), e.State.Backend(), e.State.Address.Workspace)
 }
 
 // AddressIn returns the address that a root with another working directory would have in the target's shell.

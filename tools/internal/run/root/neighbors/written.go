@@ -2,14 +2,18 @@ package neighbors
 
 import (
 	"io/fs"
+	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
+	"github.com/bazelbuild/bazel-gazelle/rule"
 	"github.com/bazelbuild/buildtools/build"
 	"github.com/bazelbuild/buildtools/labels"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -33,9 +37,13 @@ func Written(checkout string) (roots []deployment.Deployment) {
 	return roots
 }
 
-func rootsOfPackage(checkout, pkg string) (roots []deployment.Deployment) {
+func rootsOfPackage(checkout, pkg string) []deployment.Deployment {
+	isFile := func(name string) bool { return fsutil.IsRegular(filepath.Join(checkout, name)) }
+	return rootsIn(pkg, fsutil.Load(target.BuildFile(filepath.Join(checkout, pkg))), isFile)
+}
+
+func rootsIn(pkg, text string, isFile func(name string) bool) (roots []deployment.Deployment) {
 	const kind = "tf_root_module"
-	text := fsutil.Load(target.BuildFile(filepath.Join(checkout, pkg)))
 	if !strings.Contains(text, kind) {
 		return nil
 	}
@@ -50,12 +58,49 @@ func rootsOfPackage(checkout, pkg string) (roots []deployment.Deployment) {
 		}
 		return path.Clean(parsed.Package), parsed.Target
 	}
-	isFile := func(name string) bool { return fsutil.IsRegular(filepath.Join(checkout, name)) }
-	for _, rule := range file.Rules(kind) {
-		if name := rule.ExplicitName(); name != "" {
-			written := deployment.Written{Label: deployment.Label(pkg, name), Attribute: rule.Attr, Split: split, IsFile: isFile}
+	for _, call := range file.Rules(kind) {
+		if name := call.ExplicitName(); name != "" {
+			written := deployment.Written{Label: deployment.Label(pkg, name), Attribute: call.Attr, Split: split, IsFile: isFile}
 			roots = append(roots, written.Describe())
 		}
 	}
 	return roots
+}
+
+// Own returns the target as its BUILD file has it. found is false unless the literals there tell its module and its state.
+func Own(t *target.Root) (own deployment.Deployment, found bool) {
+	own, found = named(rootsOfPackage(t.Checkout, deployment.Package(t.Label)), t.Label)
+	return own, found && own.Module != "" && !own.UnknownState
+}
+
+func named(roots []deployment.Deployment, label string) (root deployment.Deployment, found bool) {
+	if i := slices.IndexFunc(roots, func(d deployment.Deployment) bool { return d.Label == label }); i >= 0 {
+		return roots[i], true
+	}
+	return root, false
+}
+
+// isLeftOver reports whether a root is one that sync leaves for the user to delete, after its environment was renamed or has replaced it.
+func isLeftOver(checkout, label string) bool {
+	buildFile := func(dir string) *rule.File {
+		file, err := rule.LoadFile(target.BuildFile(filepath.Join(checkout, dir)), dir)
+		if err != nil {
+			return rule.EmptyFile("", dir)
+		}
+		return file
+	}
+	list := func(dir string) (files, dirs []string) {
+		entries, _ := os.ReadDir(filepath.Join(checkout, dir)) // a pattern may name a directory that does not exist
+		for _, entry := range entries {
+			if fsutil.IsRegular(filepath.Join(checkout, dir, entry.Name())) {
+				files = append(files, entry.Name())
+			} else {
+				dirs = append(dirs, entry.Name())
+			}
+		}
+		return files, dirs
+	}
+	pkg, name := deployment.Package(label), deployment.Name(label)
+	isReplaced := environment.HasDefaultName(name) && environment.IsReplaced(buildFile(pkg), name)
+	return isReplaced || environment.IsRetired(pkg, name, buildFile, list)
 }

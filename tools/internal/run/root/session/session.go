@@ -81,7 +81,7 @@ func (s *Session) prepare(ctx context.Context) error {
 	}
 	s.Dir.Announce()
 	if !s.Line.ManagesWorkspaces() {
-		if err := guard.CheckState(ctx, s.Backend, s.Line); err != nil {
+		if err := guard.CheckState(ctx, s.Backend, s.Line, s.Config.Records); err != nil {
 			return err
 		}
 		if !s.Line.PlansOrApplies() { // these name the whole address

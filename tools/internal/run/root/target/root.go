@@ -29,6 +29,9 @@ type Invocation struct {
 	Scratch  string      // a private directory that is removed afterwards
 	Shared   string      // one that all roots of a run of //tf:roots have; empty otherwise
 
+	Base        string // the commit that //tf:roots compares with; empty without --changed
+	IsRelocated bool   // //tf:roots knows the former address of the root, and judges the plan itself
+
 	Overrides     []string // the plan checks whose failure does not block this run
 	AllowsRebuilt bool     // an apply may use other artifacts than its plan
 }

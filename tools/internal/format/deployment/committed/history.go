@@ -1,0 +1,60 @@
+package committed
+
+import (
+	"context"
+	"path"
+	"path/filepath"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/dirmove"
+	"rules_tf_mirror/tools/internal/support/textfile"
+)
+
+// Commit returns the id of the revision.
+func (r *Revision) Commit() string { return r.commit }
+
+// Earlier returns the revision before the last commit that has changed a package's BUILD file or one of some paths. A merge counts as
+// one commit. It is nil at the beginning of the history, also that of a shallow clone.
+func (r *Revision) Earlier(ctx context.Context, pkg string, paths []string) (*Revision, error) {
+	args := []string{"rev-list", "--max-count=1", "--first-parent", r.commit, "--"}
+	for _, name := range append(buildFilesIn(pkg), paths...) {
+		if filepath.IsLocal(name) {
+			args = append(args, ":(literal)"+path.Join(r.prefix, name))
+		}
+	}
+	commit, err := r.repo.Line(ctx, args...)
+	if err != nil || commit == "" {
+		return nil, err
+	}
+	return r.At(ctx, commit+"^")
+}
+
+func buildFilesIn(pkg string) (names []string) {
+	for _, base := range buildFiles {
+		names = append(names, path.Join(pkg, base))
+	}
+	return names
+}
+
+// BuildFile returns the text that a package's BUILD file has in the revision, or nil.
+func (r *Revision) BuildFile(ctx context.Context, pkg string) ([]byte, error) {
+	names := buildFilesIn(pkg)
+	texts, err := r.Read(ctx, names)
+	for _, name := range names {
+		if text, ok := texts[name]; ok {
+			return text, nil
+		}
+	}
+	return nil, err
+}
+
+// HasObjectsOf reports whether a directory manages mostly the resources that another had in the revision, whatever their arguments.
+func (r *Revision) HasObjectsOf(ctx context.Context, dir, former string) (bool, error) {
+	isConfiguration := func(base string) bool { return config.IsConfiguration(base, r.Tool) }
+	before, err := r.Read(ctx, r.list(former, isConfiguration))
+	now := map[string][]byte{}
+	for _, name := range r.list(dir, isConfiguration) {
+		now[name], _ = textfile.Read(r.abs(name)) // an unreadable file is no evidence
+	}
+	return dirmove.NewContent(now, r.Tool).SharesObjects(dirmove.NewContent(before, r.Tool)), err
+}

@@ -1,0 +1,85 @@
+package guard
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/digest"
+	"rules_tf_mirror/tools/internal/run/root/backend"
+	"rules_tf_mirror/tools/internal/run/root/neighbors"
+	"rules_tf_mirror/tools/internal/run/root/target"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// FindTwin returns another root that has, or may have, the state of a target which is about to change resources in it. It returns nil
+// without reading the checkout if the target has had that state to itself before.
+func FindTwin(ctx context.Context, b *backend.Binding) (*neighbors.Twin, error) {
+	t := b.Target
+	if IsSole(b) {
+		return nil, nil
+	}
+	var roots []deployment.Deployment
+	if _, isWritten := neighbors.Own(t); isWritten {
+		roots = neighbors.Written(t.Checkout)
+	} else if t.Shared == "" {
+		var err error
+		if roots, err = neighbors.Queried(ctx, t); err != nil {
+			t.Say("Warning: cannot tell whether another root has the state of %s: %v", t.Label, err)
+		}
+	}
+	if twin := neighbors.FindTwin(b, roots); twin != nil || len(roots) == 0 {
+		return twin, nil
+	}
+	return nil, NoteSole(b)
+}
+
+// IsSole reports whether there is no need to look for a twin. //tf:roots compares the addresses that the code determines.
+func IsSole(b *backend.Binding) bool {
+	t := b.Target
+	hasWrittenWorkspace := t.IsDeclared() || backend.Workspace(t) == tfcli.DefaultWorkspace
+	isCompared := t.Shared != "" && hasWrittenWorkspace && b.AddressOf(b.Effective(), backend.Workspace(t)).IsKnown()
+	return isCompared || fsutil.Load(soleFile(t)) == stateIdentity(b)
+}
+
+// NoteSole notes that the state is the target's own: no other root has it, or the target has been the first to apply to it. A later copy is a new
+// target, which has no such note.
+func NoteSole(b *backend.Binding) error { return fsutil.Save(soleFile(b.Target), stateIdentity(b)) }
+
+func soleFile(t *target.Root) string { return t.Store.Binding("sole") }
+
+func stateIdentity(b *backend.Binding) string {
+	return digest.Of(b.Identity(b.Current()), b.Address())
+}
+
+// Impact is what a plan with changes does to a state that has resources.
+type Impact struct {
+	Loses      bool // it destroys, replaces or forgets some
+	RemovesAll bool // the configuration has none of them
+}
+
+// CheckTwin stops a plan that would change the resources of another root. A twin that is only possible, such as one with the same key
+// in a bucket that the shell names, takes more evidence: the plan is that of a copy.
+func CheckTwin(ctx context.Context, b *backend.Binding, twin neighbors.Twin, impact Impact) error {
+	t := b.Target
+	isShared := twin.IsCertain || impact.RemovesAll
+	if !isShared && impact.Loses {
+		var err error
+		if isShared, err = neighbors.IsAddedBeside(ctx, t, cmp.Or(t.Base, "HEAD"), twin.Label); err != nil {
+			t.Say("Warning: cannot tell from Git whether %s is a copy of %s: %v", t.Label, twin.Label, err)
+		}
+	}
+	switch {
+	case !isShared:
+		return nil
+	case twin.IsCertain:
+		return fmt.Errorf("%w: %s and %s both have %s, so each would destroy the resources of the other.\n"+
+			"If one is a copy, give it its own key, path or workspace. If one replaces the other, delete the other",
+			backend.ErrSharedState, t.Label, twin.Label, b.Address())
+	}
+	return fmt.Errorf("%w: %s would destroy resources in %s, and the code gives %s the same settings.\n"+
+		"If one is a copy, give it its own key, path or workspace. If they have different states, write what tells them apart into "+
+		"backend_config or workspace", backend.ErrSharedState, t.Label, b.Address(), twin.Label)
+}

@@ -1,0 +1,122 @@
+package neighbors
+
+import (
+	"context"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/format/deployment/committed"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/root/backend"
+	"rules_tf_mirror/tools/internal/run/root/target"
+	"rules_tf_mirror/tools/internal/run/stage"
+)
+
+// Twin is a root with another module or other values that has the target's state, or may have it.
+type Twin struct {
+	Label     string
+	IsCertain bool // otherwise the shell or the selected workspace may tell the two apart
+}
+
+// FindTwin compares the target with all roots, itself among them. It prefers a certain twin, and returns nil if there is none.
+func FindTwin(b *backend.Binding, roots []deployment.Deployment) (twin *Twin) {
+	t := b.Target
+	described, found := named(roots, t.Label)
+	if !found {
+		return nil
+	}
+	evaluator := deployment.NewEvaluator(t.Checkout, t.Tool)
+	all := evaluator.EvaluateAll(roots)
+	own := evaluator.Evaluate(described)
+	actual := b.Address()
+	runs := Runs(t)
+	for _, other := range all {
+		if other.Label == t.Label || other.State.Type != own.State.Type {
+			continue
+		}
+		l := likeness{
+			hasSameCode:   other.State.Outline().Same(own.State.Outline()),
+			isDetermined:  own.State.IsDetermined() && other.State.IsDetermined(),
+			isAsWritten:   actual.Location == own.State.Address.Location,
+			isCompleted:   t.Store.Record().Config.Includes(own.State.Backend().Config),
+			isLeftToUser:  deployment.LeaveStateToUser(own.Deployment, other.Deployment),
+			isInitialized: !other.State.Address.IsKnown() && isInitializedWith(t, other, runs, actual),
+		}
+		if !l.isPossible() || evaluator.AreAliases(own.Deployment, other.Deployment) || isLeftOver(t.Checkout, other.Label) {
+			continue
+		}
+		twin = &Twin{Label: other.Label, IsCertain: l.isCertain()}
+		if twin.IsCertain {
+			break
+		}
+	}
+	return twin
+}
+
+// likeness is what the states of the target and another root have in common.
+type likeness struct {
+	hasSameCode   bool // as far as the code gives their addresses
+	isDetermined  bool // it gives all of both
+	isAsWritten   bool // the target uses the location in its code
+	isCompleted   bool // or it has the code's settings, and the user's besides
+	isLeftToUser  bool // see deployment.LeaveStateToUser
+	isInitialized bool // the other root's init in this checkout has led to the target's state
+}
+
+func (l likeness) isCertain() bool {
+	if l.isLeftToUser {
+		return false
+	}
+	return l.isInitialized || l.hasSameCode && l.isDetermined && l.isAsWritten
+}
+
+func (l likeness) isPossible() bool {
+	usesCode := l.isAsWritten || l.isCompleted
+	return l.isInitialized || l.hasSameCode && usesCode
+}
+
+// isInitializedWith looks at the last run of a root, or else at what the plain tool has recorded, which `cp -R` copies.
+func isInitializedWith(t *target.Root, root *deployment.Evaluated, runs []Run, address stateaddr.Address) bool {
+	var last Run
+	dir := filepath.Join(t.Checkout, root.Module)
+	if i := slices.IndexFunc(runs, func(r Run) bool { return r.Label == root.Label }); i >= 0 {
+		last = runs[i]
+	} else if dir != t.Source && !root.FixesWorkspace() {
+		data := filepath.Join(dir, stage.DataFolder)
+		last.Backend = tfcli.ReadRecord(filepath.Join(data, tfcli.RecordFile)).Backend
+		last.Workspace = backend.ReadSelection(filepath.Join(data, tfcli.SelectionFile))
+	}
+	isCurrent := last.Backend.Config.Includes(root.State.Backend().Config)
+	return isCurrent && AddressIn(t, dir, last.Backend, last.Workspace).Same(address)
+}
+
+// IsAddedBeside reports whether a revision has another root and lacks the target, also under a former label.
+func IsAddedBeside(ctx context.Context, t *target.Root, revision, other string) (bool, error) {
+	r, err := committed.Workspace{Dir: t.Checkout, Tool: t.Tool}.At(ctx, revision)
+	if r == nil {
+		return false, err
+	}
+	before, err := writtenAt(ctx, r)
+	if err != nil {
+		return false, err
+	}
+	_, hadOwn := named(before, t.Label)
+	_, hadOther := named(before, other)
+	if hadOwn || !hadOther {
+		return false, nil
+	}
+	evaluator := deployment.NewEvaluator(t.Checkout, t.Tool)
+	was, err := r.Snapshot(ctx, before, evaluator)
+	now := deployment.SnapshotOf(evaluator.EvaluateAll(Written(t.Checkout)))
+	count := func(s deployment.Snapshot) (n int) {
+		for _, address := range s.Addresses {
+			if address == now.Addresses[t.Label] {
+				n++
+			}
+		}
+		return n
+	}
+	return count(now) > count(was), err
+}
