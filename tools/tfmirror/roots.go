@@ -35,6 +35,7 @@ type rootsCommand struct {
 	env *environment
 
 	workspace, manifest, modules string
+	configuration, status        string
 	buildFlags, startupFlags     []string
 	noColor                      bool
 }
@@ -88,7 +89,9 @@ Exit codes: 0 success, 1 an error or an incomplete apply, 2 pending changes
 	f.StringArrayVar(&c.buildFlags, "build-flag", nil, "pass `FLAG` to the build of the roots, such as --config=ci")
 	f.StringArrayVar(&c.startupFlags, "startup-flag", nil, "pass `FLAG` to Bazel before the command, such as --bazelrc=ci.bazelrc")
 	f.StringSliceVar(&c.Tags, "tags", nil, "select the roots with one of these `TAGS`, and none of those that begin with a hyphen")
-	for name, value := range map[string]*string{"workspace": &c.workspace, "manifest": &c.manifest, "modules": &c.modules} {
+	for name, value := range map[string]*string{
+		"workspace": &c.workspace, "manifest": &c.manifest, "modules": &c.modules, "configuration": &c.configuration, "status": &c.status,
+	} {
 		f.StringVar(value, name, "", "set by //tf:roots")
 		f.Lookup(name).Hidden = true
 	}
@@ -176,7 +179,10 @@ func (c *rootsCommand) run(ctx context.Context) (err error) {
 	if c.Bazel, err = graph.FindBazel(c.env.args[0], c.workspace); err != nil {
 		return err
 	}
-	c.Bazel.BuildFlags = c.buildFlags
+	if c.Invocation, err = c.Bazel.ReadInvocation(c.configuration, c.status); err != nil {
+		return err
+	}
+	c.Bazel.BuildFlags = slices.Concat(c.Invocation.Flags, c.buildFlags) // the last one wins
 	c.Bazel.Startup = append(c.Bazel.Startup, c.startupFlags...)
 	stdout, stderr := terminal.New(c.env.stdout), terminal.New(c.env.stderr)
 	if c.noColor {

@@ -4,8 +4,10 @@ visibility(["//tf/..."])
 
 _FLAG = "//tf:version"
 
+VersionInfo = provider(doc = "The value of `//tf:version`.", fields = {"version": "string"})
+
 version_flag = rule(
-    implementation = lambda ctx: [],
+    implementation = lambda ctx: [VersionInfo(version = ctx.build_setting_value)],
     build_setting = config.string(flag = True),
     doc = "A version as `version` or `other_versions` of tf.download has it. Empty: the one in `version`.",
 )

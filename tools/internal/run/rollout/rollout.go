@@ -36,6 +36,8 @@ type Command struct {
 	Flags     []tfcli.Flag // for terraform
 	Format    string       // of graph: mermaid or dot
 
+	Invocation *graph.Invocation // the `bazel run` of this command
+
 	JSON, Quiet, DetailedExitCode, AutoApprove, AllowRebuilt, Diff, ShowSensitive bool
 }
 
@@ -55,6 +57,9 @@ func (c Command) Run(ctx context.Context) (err error) {
 	}
 	c.busy("Finding the roots")
 	defer c.idle()
+	if c.Verb != "list" && c.Verb != "graph" {
+		c.Invocation.Options = c.Bazel.Options(ctx, c.Invocation.ID)
+	}
 	selected, err := selection.Select(ctx, c.Bazel, c.Criteria)
 	if err != nil {
 		return err
@@ -80,6 +85,9 @@ func (c Command) Run(ctx context.Context) (err error) {
 		return c.output(ctx, selected)
 	}
 	if err := selected.CheckRunnable(); err != nil {
+		return err
+	}
+	if err := c.checkConfiguration(ctx, selected); err != nil {
 		return err
 	}
 	r := c.newRollout(ctx, selected, states)

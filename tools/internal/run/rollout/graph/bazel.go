@@ -31,13 +31,16 @@ type Bazel struct {
 	Stderr     io.Writer
 
 	DeletedPackages []string // queries do not see them
+
+	outputBase string // empty if it is unknown
 }
 
 // FindBazel returns the Bazel that has built an executable. `bazel run` releases the server before it starts one.
 func FindBazel(executable, workspace string) (*Bazel, error) {
 	b := &Bazel{Workspace: workspace}
 	if i := strings.LastIndex(filepath.ToSlash(executable), "/execroot/"); i >= 0 {
-		b.Startup = []string{"--output_base=" + asServerNamesIt(executable[:i])}
+		b.outputBase = asServerNamesIt(executable[:i])
+		b.Startup = []string{"--output_base=" + b.outputBase}
 	}
 	names := []string{os.Getenv("BAZEL"), os.Getenv("BAZEL_REAL"), "bazel", "bazelisk"}
 	if os.Getenv("BAZEL_REAL") != "" { // the launchers set it for the workspace's wrapper, which may add flags
@@ -89,8 +92,8 @@ func withFile(text string, use func(file string) error) error {
 	return use(file)
 }
 
-const queriedAttributes = "abandoned_states,after,args,backend,backend_config,backend_files,data,env,module,providers,remote_modules," +
-	"srcs,tags,tfvars,tfvars_contents,tfvars_deps,tfvars_from,tfvars_from_outputs,var_files,workspace"
+const queriedAttributes = "abandoned_states,after,args,backend,backend_config,backend_files,before_apply,data,env,module,providers," +
+	"remote_modules,srcs,tags,tfvars,tfvars_contents,tfvars_deps,tfvars_from,tfvars_from_outputs,var_files,workspace"
 
 // query returns the rules that an expression matches. A broken package is an error, since it may have roots.
 func (b *Bazel) query(ctx context.Context, expression string) (rules []*Rule, err error) {
@@ -123,10 +126,21 @@ func (b *Bazel) query(ctx context.Context, expression string) (rules []*Rule, er
 }
 
 // Build builds roots in one invocation, and returns the launchers of those that succeeded, by label.
-func (b *Bazel) Build(ctx context.Context, labels []string) (launchers map[string]string, err error) {
+func (b *Bazel) Build(ctx context.Context, labels []string) (map[string]string, error) {
 	if len(labels) == 0 {
 		return nil, nil
 	}
+	built, err := b.build(ctx, labels)
+	launchers := map[string]string{}
+	for _, label := range built.labels {
+		if file := built.files[Path(label)]; file != "" {
+			launchers[label] = filepath.Join(built.execRoot, file)
+		}
+	}
+	return launchers, err
+}
+
+func (b *Bazel) build(ctx context.Context, labels []string) (built outputs, err error) {
 	err = withFile(strings.Join(labels, "\n"), func(file string) error {
 		cmd := b.command(ctx, slices.Concat([]string{"build"}, b.BuildFlags, []string{
 			"--target_pattern_file=" + file, "--build_event_json_file=" + file + ".json", "--keep_going", "--show_result=0",
@@ -142,11 +156,11 @@ func (b *Bazel) Build(ctx context.Context, labels []string) (launchers map[strin
 		}
 		events, err := os.ReadFile(file + ".json")
 		if err == nil {
-			launchers, err = findLaunchers(events)
+			built, err = readOutputs(events)
 		}
 		return err
 	})
-	return launchers, err
+	return built, err
 }
 
 // buildEvent is the part of the Build Event Protocol that locates outputs. bazel-bin lacks roots that set a version.
@@ -164,30 +178,29 @@ type buildEvent struct {
 	}
 }
 
-func findLaunchers(events []byte) (map[string]string, error) {
-	var execRoot string
-	var built []string
-	files := map[string]string{}
+// outputs is what a build has produced.
+type outputs struct {
+	execRoot string
+	labels   []string          // of the targets that succeeded
+	files    map[string]string // paths below execRoot, by their short paths without .exe
+}
+
+func readOutputs(events []byte) (outputs, error) {
+	o := outputs{files: map[string]string{}}
 	for decoder := json.NewDecoder(bytes.NewReader(events)); decoder.More(); {
 		var event buildEvent
 		if err := decoder.Decode(&event); err != nil {
-			return nil, fmt.Errorf("invalid build event: %w", err)
+			return o, fmt.Errorf("invalid build event: %w", err)
 		}
 		if dir := event.WorkspaceInfo.LocalExecRoot; dir != "" {
-			execRoot = dir
+			o.execRoot = dir
 		}
 		if target := event.ID.TargetCompleted; event.Completed.Success && target.Aspect == "" {
-			built = append(built, strings.TrimLeft(target.Label, "@"))
+			o.labels = append(o.labels, strings.TrimLeft(target.Label, "@"))
 		}
 		for _, file := range event.NamedSetOfFiles.Files {
-			files[strings.TrimSuffix(file.Name, ".exe")] = path.Join(append(file.PathPrefix, file.Name)...)
+			o.files[strings.TrimSuffix(file.Name, ".exe")] = path.Join(append(file.PathPrefix, file.Name)...)
 		}
 	}
-	launchers := map[string]string{}
-	for _, label := range built {
-		if file := files[Path(label)]; file != "" {
-			launchers[label] = filepath.Join(execRoot, file)
-		}
-	}
-	return launchers, nil
+	return o, nil
 }
