@@ -6,7 +6,6 @@ import (
 	"context"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/config"
@@ -92,14 +91,11 @@ func (c *Change) Select(g *graph.Graph) map[string]string {
 	return selected
 }
 
-// implicitInput matches the external targets that every root depends on.
-var implicitInput = regexp.MustCompile(`@bazel_tools//|//tf/private/|//tf:fast_plans$|toolchain_type$`)
-
 // hasExternalInput reports whether another repository may supply a part of a root's configuration. The tools of checks and
 // built providers supply none.
 func hasExternalInput(g *graph.Graph, root *graph.Rule) (found bool) {
 	g.Walk(root.Inputs, func(label string, rule *graph.Rule) bool {
-		found = found || graph.IsExternal(label) && !implicitInput.MatchString(label)
+		found = found || graph.IsForeign(label)
 		return rule != nil && !rule.IsRoot() && rule.Kind != "tf_check" && rule.Kind != "tf_provider"
 	})
 	return found
@@ -139,7 +135,7 @@ func (c *Change) reason(g *graph.Graph, root *graph.Rule) string {
 	if file = cmp.Or(file, c.withinModules(dirs, dirs)); file != "" {
 		return c.describe(file)
 	}
-	return c.configurationReason(g, root, dirs, opaque)
+	return cmp.Or(c.configurationReason(g, root, dirs, opaque), c.libraryReason(g, root))
 }
 
 // directory returns where a module's configuration is, and whether a rule generates some of it.

@@ -3,7 +3,6 @@ package changed
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"maps"
 	"path"
 	"regexp"
@@ -14,7 +13,6 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
@@ -29,6 +27,11 @@ type pins struct {
 	ownNames []string          // of the main repository
 	named    []string          // files and directories that MODULE.bazel refers to
 	around   []string          // local repositories that enclose the workspace, and ignore it
+
+	libraries     string   // a reason that holds for the roots that other extensions and repository rules can affect
+	libraryFiles  []string // what those read
+	modules       []string // the names of the repositories of bazel_dep
+	needLibraries bool     // our extension reads a file of theirs
 }
 
 // statements are the contents of a file by their subject: a provider, one version of it, a remote module, or anything.
@@ -113,6 +116,10 @@ func (c *Change) comparePins(ctx context.Context) {
 		files = append(files, c.path(name))
 	}
 	c.pins.all = cmp.Or(c.pins.all, c.describe(c.within(append(files, c.pins.named...)...)), c.describe(c.changeAround()))
+	c.pins.libraries = cmp.Or(c.pins.libraries, c.describe(c.changedLibraryFile()))
+	if c.pins.needLibraries {
+		c.pins.all = cmp.Or(c.pins.all, c.pins.libraries)
+	}
 }
 
 // compare notes the subjects about which a file says something else than it did.
@@ -132,6 +139,8 @@ func (c *Change) compare(ctx context.Context, file string, read func(text string
 		case slices.Equal(old[subject], now[subject]):
 		case subject == anything:
 			c.pins.all = cmp.Or(c.pins.all, c.describe(file))
+		case subject == libraries:
+			c.pins.libraries = cmp.Or(c.pins.libraries, c.describe(file))
 		default:
 			c.pins.reasons[subject] = shown + " changed in " + relative(c.workspace, file)
 		}
@@ -150,19 +159,29 @@ func (c *Change) compareModuleFile(ctx context.Context, file string) {
 			c.addRepository(dir)
 		}
 		if label := call.AttrString("mirror_json"); label != "" {
+			c.pins.needLibraries = c.pins.needLibraries || c.isDeclaredRepository(label)
 			c.compare(ctx, c.labelFile(label, c.path("MODULE.bazel")), c.readMirrorJSON)
 			call.DelAttr("mirror_json")
 		}
 		call.DelAttr("provider_locks") // they verify packages, and select none
 		call.DelAttr("tflint_config")
 	}
-	for _, named := range c.namedFiles(parsed) {
+	others, rest := splitLibraries(parsed)
+	c.noteRepositories(rest)
+	for _, named := range c.namedFiles(others) {
+		if !isFile(named) { // a target, or a file that was deleted
+			named = path.Dir(named)
+		}
+		c.pins.libraryFiles = append(c.pins.libraryFiles, named)
+	}
+	for _, named := range c.namedFiles(rest) {
 		switch {
 		case strings.HasSuffix(named, ".MODULE.bazel"):
 			c.compareModuleFile(ctx, named)
 		case strings.HasSuffix(named, ".bzl"): // an extension or a repository rule, which may read files
 			for _, loaded := range c.withLoads([]string{named}, readText, c.loads) {
-				c.pins.named = slices.Concat(c.pins.named, []string{loaded}, c.namedFiles(parseStarlark(loaded, readText(loaded))))
+				c.pins.named = append(c.pins.named, loaded)
+				c.pins.libraryFiles = append(c.pins.libraryFiles, c.namedFiles(parseStarlark(loaded, readText(loaded)))...)
 			}
 		case isFile(named):
 			c.pins.named = append(c.pins.named, named)
@@ -183,99 +202,4 @@ func (c *Change) namedFiles(parsed *build.File) (files []string) {
 		}
 	})
 	return files
-}
-
-func (c *Change) readModuleFile(text string) statements {
-	s := statements{}
-	parsed := parseStarlark("MODULE.bazel", text)
-	build.Walk(parsed, func(expr build.Expr, _ []build.Expr) { *expr.Comment() = build.Comments{} })
-	var proxy string
-	var rest []string
-	for _, statement := range parsed.Stmt {
-		switch statement := statement.(type) {
-		case *build.CommentBlock:
-			continue
-		case *build.AssignExpr:
-			if strings.Contains(build.FormatString(statement.RHS), `"`+extensionName+`"`) {
-				proxy = build.FormatString(statement.LHS)
-			}
-		case *build.CallExpr:
-			tag := build.NewRule(statement)
-			if tag.Kind() == proxy+".module" {
-				s.add(c.moduleSubject(tag.AttrString("source")), build.FormatString(statement))
-				continue
-			}
-			if entries := tag.AttrStrings("mirror"); tag.Kind() == proxy+".download" && entries != nil {
-				for _, entry := range entries {
-					s.add(c.providerSubject(entry), entry)
-				}
-				tag.DelAttr("mirror")
-			}
-		}
-		rest = append(rest, build.FormatString(statement))
-	}
-	s.add(anything, rest)
-	return s
-}
-
-func (c *Change) readMirrorJSON(text string) statements {
-	file, err := mirrorjson.Parse([]byte(text))
-	if err != nil || strings.TrimSpace(text) == "" {
-		return statements{anything: {text}}
-	}
-	s := statements{}
-	for _, entry := range file.Manual() {
-		s.add(c.providerSubject(entry), entry)
-	}
-	for _, item := range file.Items {
-		if !item.IsPin() { // only for a pin does it matter who wants it
-			item.WantedBy = nil
-		}
-		if item.Module != "" {
-			s.add(c.moduleSubject(item.Module), item)
-		} else {
-			s.add(c.providerSubject(item.Entry), item)
-		}
-	}
-	return s
-}
-
-// isPlanIndependent reports whether no plan depends on a fact.
-func isPlanIndependent(key fact.Key) bool {
-	switch key.Topic {
-	case fact.HashTopic, fact.RetryTopic, fact.SignerTopic, fact.VerifiedTopic:
-		return true
-	}
-	return key.Subject == fact.OfTool && (strings.HasPrefix(key.Source, "tflint") || key.Source == "terraform-docs")
-}
-
-func (c *Change) readLockfile(text string) statements {
-	var lock struct {
-		Facts            map[string]map[string]any
-		ModuleExtensions map[string]any
-	}
-	if json.Unmarshal([]byte(text), &lock) != nil {
-		return statements{anything: {text}}
-	}
-	s := statements{}
-	s.add(anything, lock.ModuleExtensions)
-	for extension, facts := range lock.Facts {
-		for key, value := range facts {
-			subject := anything
-			switch about := fact.ParseKey(key); {
-			case !strings.Contains(extension, "%"+extensionName):
-			case isPlanIndependent(about):
-				continue
-			case about.Subject == fact.OfModule:
-				subject = c.moduleSubject(about.Source)
-			case about.Subject == fact.OfProvider:
-				subject = c.providerSubject(about.Source)
-				if about.Topic == fact.PackageTopic && subject != anything {
-					s.add(subject+" "+about.Version, []any{key, value})
-				}
-			}
-			s.add(subject, []any{key, value})
-		}
-	}
-	return s
 }

@@ -1,0 +1,115 @@
+package changed
+
+import (
+	"encoding/json"
+	"strings"
+
+	"github.com/bazelbuild/buildtools/build"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+)
+
+func (c *Change) readModuleFile(text string) statements {
+	s := statements{}
+	parsed := parseStarlark("MODULE.bazel", text)
+	build.Walk(parsed, func(expr build.Expr, _ []build.Expr) { *expr.Comment() = build.Comments{} })
+	others, parsed := splitLibraries(parsed)
+	s.add(libraries, build.FormatString(others))
+	var proxy string
+	var rest []string
+	for _, statement := range parsed.Stmt {
+		switch statement := statement.(type) {
+		case *build.CommentBlock:
+			continue
+		case *build.AssignExpr:
+			if strings.Contains(build.FormatString(statement.RHS), `"`+extensionName+`"`) {
+				proxy = build.FormatString(statement.LHS)
+			}
+		case *build.CallExpr:
+			tag := build.NewRule(statement)
+			if tag.Kind() == proxy+".module" {
+				s.add(c.moduleSubject(tag.AttrString("source")), build.FormatString(statement))
+				continue
+			}
+			if entries := tag.AttrStrings("mirror"); tag.Kind() == proxy+".download" && entries != nil {
+				for _, entry := range entries {
+					s.add(c.providerSubject(entry), entry)
+				}
+				tag.DelAttr("mirror")
+			}
+		}
+		rest = append(rest, build.FormatString(statement))
+	}
+	s.add(anything, rest)
+	return s
+}
+
+func (c *Change) readMirrorJSON(text string) statements {
+	file, err := mirrorjson.Parse([]byte(text))
+	if err != nil || strings.TrimSpace(text) == "" {
+		return statements{anything: {text}}
+	}
+	s := statements{}
+	for _, entry := range file.Manual() {
+		s.add(c.providerSubject(entry), entry)
+	}
+	for _, item := range file.Items {
+		if !item.IsPin() { // only for a pin does it matter who wants it
+			item.WantedBy = nil
+		}
+		if item.Module != "" {
+			s.add(c.moduleSubject(item.Module), item)
+		} else {
+			s.add(c.providerSubject(item.Entry), item)
+		}
+	}
+	return s
+}
+
+// isPlanIndependent reports whether no plan depends on a fact.
+func isPlanIndependent(key fact.Key) bool {
+	switch key.Topic {
+	case fact.HashTopic, fact.RetryTopic, fact.SignerTopic, fact.VerifiedTopic:
+		return true
+	}
+	return key.Subject == fact.OfTool && (strings.HasPrefix(key.Source, "tflint") || key.Source == "terraform-docs")
+}
+
+func (c *Change) readLockfile(text string) statements {
+	var lock struct {
+		Facts            map[string]map[string]any
+		ModuleExtensions map[string]any
+	}
+	if json.Unmarshal([]byte(text), &lock) != nil {
+		return statements{anything: {text}}
+	}
+	s := statements{}
+	for extension, result := range lock.ModuleExtensions {
+		if strings.Contains(extension, "//tf:extensions.bzl%") {
+			s.add(anything, []any{extension, result})
+		} else {
+			s.add(libraries, []any{extension, result})
+		}
+	}
+	for extension, facts := range lock.Facts {
+		for key, value := range facts {
+			subject := anything
+			switch about := fact.ParseKey(key); {
+			case !strings.Contains(extension, "%"+extensionName):
+				subject = libraries
+			case isPlanIndependent(about):
+				continue
+			case about.Subject == fact.OfModule:
+				subject = c.moduleSubject(about.Source)
+			case about.Subject == fact.OfProvider:
+				subject = c.providerSubject(about.Source)
+				if about.Topic == fact.PackageTopic && subject != anything {
+					s.add(subject+" "+about.Version, []any{key, value})
+				}
+			}
+			s.add(subject, []any{key, value})
+		}
+	}
+	return s
+}
