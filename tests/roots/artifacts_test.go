@@ -61,6 +61,7 @@ func TestArtifactsExample(t *testing.T) {
 	m.equal(pullProgram(m, image), program)
 
 	m.run("two builds", testTwoBuilds)
+	m.run("build flags", testBuildFlags)
 }
 
 // newArtifactsExample returns a copy of the example with local binaries, and the address of the test's registry.
@@ -148,16 +149,20 @@ func testTwoBuilds(m monorepo) {
 	m.write("modes/BUILD.bazel", `load(":rules.bzl", "for_mode", "report", "site")`+"\n"+public+`
 site(name = "site")
 genrule(name = "zip", outs = ["fn.zip"], cmd = "echo $(COMPILATION_MODE) > $@")
+genrule(name = "same", outs = ["same.txt"], cmd = "echo same > $@")
+config_setting(name = "is_opt", values = {"compilation_mode": "opt"})
 genrule(name = "broken", outs = ["broken.tfvars"], cmd = "exit 1")
 genrule(name = "broken_data", outs = ["broken.bin"], executable = True, cmd = "exit 1")
 [(
     for_mode(name = mode, mode = mode, src = ":zip"),
+    for_mode(name = mode + "_same", mode = mode, src = ":same"),
     for_mode(name = mode + "_site", mode = mode, src = ":site"),
     report(name = mode + "_push", data = [mode + "_site"], args = ["'to %s'" % mode, "$(location :%s_site)" % mode]),
 ) for mode in ["dbg", "opt"]]
 `)
 	m.root("first", `output "id" { value = 1 }`, `data = ["//modes:broken_data"]`, `var_files = ["//modes:broken"],
-		tfvars_deps = {"a": "//modes:broken"}, tfvars_contents = {"b": "//modes:broken"}, before_apply = ["//modes:broken_data"]`)
+		tfvars_deps = {"a": "//modes:broken", "c": "BUILD.bazel"}, tfvars_contents = {"b": "//modes:broken"},
+		before_apply = ["//modes:broken_data"]`)
 	m.root("second", `variable "list" {}
 variable "map" {}
 variable "text" {}
@@ -165,7 +170,8 @@ resource "terraform_data" "it" {
   provisioner "local-exec" {
     command = "${var.map.dbg}; ${var.map.opt}; echo $(cat ${join(" ", var.list)} $FILE) ${var.text} ${var.list[1]} >> $LOG"
   }
-}`, "", `after = ["//first:tf"], before_apply = ["//modes:dbg_push", "//modes:opt_push"], env = {"FILE": "$(rootpath //modes:dbg)"},
+}`, `data = ["//modes:dbg_same", "//modes:opt_same"]`, `after = ["//first:tf"], before_apply = ["//modes:dbg_push", "//modes:opt_push"],
+		env = select({"//modes:is_opt": {"FILE": "$(rootpath //modes:broken)"}, "//conditions:default": {"FILE": "$(rootpath //modes:dbg)"}}),
 		tfvars_deps = {"list": ["//modes:dbg", "//modes:opt"], "map": {"dbg": "//modes:dbg_push", "opt": "//modes:opt_push"}},
 		tfvars_contents = {"text": "//modes:dbg"}`)
 	m.sh(0, "bazel run //:roots -- apply --auto-approve //second:tf")
@@ -174,4 +180,28 @@ resource "terraform_data" "it" {
 	})
 	_, log := m.sh(0, "bazel run //second:tf -- plan -detailed-exitcode")
 	m.equal(strings.Contains(log, "State of //first:tf"), true)
+}
+
+// The roots are built with the flags of `bazel run`, or the run stops, unless no flag can change them.
+func testBuildFlags(m monorepo) {
+	m.write("flags/flag.bzl", `flag = rule(lambda ctx: [], build_setting = config.string(flag = True))`)
+	m.write("flags/BUILD.bazel", `load(":flag.bzl", "flag")`+"\n"+`flag(name = "tier", build_setting_default = "")`)
+	m.root("moded", `variable "mode" {}`+"\n"+`output "mode" { value = var.mode }`, "", `tfvars_contents = {"mode": "//modes:zip"}`)
+	m.root("unmoded", `output "id" { value = 1 }`, "", `after = ["//moded:tf"]`)
+	m.write(".bazelrc", m.read(".bazelrc")+"build --nobuild_runfile_links\nrun --build_runfile_links\n"+
+		"build:release -c opt --stamp --embed_label=1.2.3 --define=a=b --copt=-O3 --action_env=A=b --//flags:tier=prod\n")
+
+	_, log := m.sh(1, "bazel run --config=release //:roots -- apply --auto-approve //moded:tf --build-flag=--compilation_mode=opt")
+	_, log, _ = strings.Cut(log, "which has set ")
+	m.equal(regexp.MustCompile(`--[^ ,]+`).FindAllString(strings.Split(log, ".\n")[0], -1), []string{
+		"--//flags:tier", "--action_env", "--action_env=A", "--copt", "--define=a", "--embed_label", "--stamp",
+	})
+	m.equal(m.read("moded/terraform.tfstate"), "")
+
+	m.sh(0, "bazel run --config=release --script_path=../script //:roots; ../script plan //unmoded:tf")
+	m.sh(1, "../script plan //moded:tf")
+	m.sh(0, "../script apply --auto-approve //moded:tf --build-flag=--config=release")
+	mode, _ := m.sh(0, "terraform output -state=moded/terraform.tfstate -raw mode")
+	m.equal(mode, "opt")
+	m.sh(0, "bazel run //:roots -- plan --detailed-exitcode //moded:tf --build-flag=--config=release")
 }

@@ -123,7 +123,7 @@ def place_deps(ctx, layout, artifacts):
         artifacts: dict of the paths to record with a plan, by label. It gets more entries.
 
     Returns:
-        A struct: `paths` in the order of the attribute, the parameters of its `executables`, and `runfiles`.
+        A struct: `paths` in the order of the attribute, the parameters of its `executables`, `runfiles`, and the `sources` among its files.
     """
 
     # Of two files with one path the last keeps it, as it did when Bazel decided. These paths are in users' states.
@@ -140,6 +140,7 @@ def place_deps(ctx, layout, artifacts):
         executables = executables,
         paths = [runfile(files[target]) for target in ctx.attr.tfvars_deps],
         runfiles = ctx.runfiles(files.values()).merge_all(runfiles),
+        sources = [file for file in files.values() if file.is_source],
     )
 
 def place_before_apply(ctx, layout, artifacts):
@@ -199,8 +200,9 @@ def place_env_files(ctx, layout, how, artifacts):
         A dict of lists of File, by the text of each call.
     """
     expansions = {}
+    chosen = path_calls(ctx.attr.env)
     for target, calls in ctx.attr.env_files.items():
-        for call in json.decode(calls):
+        for call in [call for call in json.decode(calls) if call in chosen]:
             is_plural = call.partition(" ")[0].endswith("s")
             files = target[DefaultInfo].files.to_list() if is_plural else [executable_of(ctx, "env", target)]
             directory = "{}.env{}".format(directory_for(target.label), "s" if is_plural else "")
@@ -208,7 +210,4 @@ def place_env_files(ctx, layout, how, artifacts):
             for file in expansions[call]:
                 if not file.is_source:
                     artifacts.setdefault(label_text(target.label), []).append(runfile(file))
-    for call in path_calls(ctx.attr.env):
-        if call not in expansions:
-            fail("env of {} has {} in a select(). Move the select() to an alias, and name the alias in env.".format(ctx.label, call))
     return expansions

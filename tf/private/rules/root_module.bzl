@@ -59,12 +59,14 @@ def _is_deployed(file):
     """Whether Bazel builds a file of the module, and it is not a part of the configuration."""
     return not file.is_source and not file.basename.endswith(CONFIGURATION + VALUES + (LOCK_FILE,))
 
-def _claim_module(ctx, layout, files):
-    """Expressions name the files of a module by their paths, so none of them can move."""
+def _claim_module(layout, files):
+    """Expressions name the files of a module by their paths, so none can move. Returns the pairs of builds that share a path."""
+    twins = []
     for file in files:
         if not claim(layout, {runfile(file): file}):
-            fail(("{} needs two builds of {}, which would both be {}.\n" +
-                  "Keep one in the module, and pass the other through tfvars_deps.").format(ctx.label, file.owner, file.short_path))
+            links = place_list(layout, [layout.owners[runfile(file)], file], "twins/{}".format(len(twins)), link)
+            twins.append(struct(label = label_text(file.owner), links = links))
+    return twins
 
 def _values_file(ctx, module, shapes, paths):
     """A list with the variable file for tfvars and tfvars_deps, if there are any."""
@@ -77,7 +79,7 @@ def _values_file(ctx, module, shapes, paths):
     return [file]
 
 def _deployed(ctx, layout, module, files):
-    """The launcher's parameters for what only plans and applies need, its runfiles, and the variable file of tfvars."""
+    """The launcher's parameters for what plans and applies need, its runfiles, the variable file of tfvars, and sources in tfvars_deps."""
     artifacts = {}
     for file in files:
         if _is_deployed(file):
@@ -87,7 +89,7 @@ def _deployed(ctx, layout, module, files):
     contents = place_contents(ctx, layout)
     shapes = json.decode(ctx.attr.tfvars_deps_shapes)
     values = _values_file(ctx, module, shapes, deps.paths)
-    needed = {runfile(file): True for file in files if not _is_deployed(file)}
+    needed = {runfile(file): True for file in files + deps.sources if not _is_deployed(file)}
     params = {
         "artifacts": artifacts,
         "before_apply": before_apply,
@@ -97,7 +99,7 @@ def _deployed(ctx, layout, module, files):
         "texts": {name: runfile(file) for name, file in contents.items()},
         "values": runfile(values[0]) if values else "",
     }
-    return params, ctx.runfiles(contents.values()).merge_all([deps.runfiles, runfiles]), values
+    return params, ctx.runfiles(contents.values()).merge_all([deps.runfiles, runfiles]), values, deps.sources
 
 def _settings(ctx, layout, how, var_files, artifacts):
     """The launcher's parameters for the files that may select the state, and those files. `how` is `place` or `link`."""
@@ -177,8 +179,8 @@ def _tf_root_module_impl(ctx):
     files = depset(module.values, transitive = [module.sources]).to_list()
     layout = new_layout(ctx)
     claim(layout, {runfile(file): file for file in providers.merge(checks).files.to_list()})
-    _claim_module(ctx, layout, files)
-    params, deployed, values = _deployed(ctx, layout, module, files)
+    twins = _claim_module(layout, files)
+    params, deployed, values, sources = _deployed(ctx, layout, module, files)
     settings_params, settings = _settings(ctx, layout, place, ctx.files.var_files, params["artifacts"])
     upstream_params, upstream = _upstream(ctx)
     packages = mirror.inputs.to_list()
@@ -201,14 +203,15 @@ def _tf_root_module_impl(ctx):
         "module": module.directory,
         "module_label": module.label,
         "module_providers": getattr(module, "providers", []),
+        "twins": [{"label": twin.label, "paths": [runfile(file) for file in twin.links]} for twin in twins],
         "upstream": upstream_params,
         "workspace": ctx.attr.workspace,
     }
     job, links = link_tool(ctx, tool)
     job["command"] = "root"
     common = packages + links + values + [index]
-    reader_params, reader_files = _for_reading(ctx, layout, tool, files)
-    runfiles = ctx.runfiles().merge_all(upstream + [providers, checks, deployed])
+    reader_params, reader_files = _for_reading(ctx, layout, tool, files + sources)
+    runfiles = ctx.runfiles([file for twin in twins for file in twin.links]).merge_all(upstream + [providers, checks, deployed])
     helper = ctx.toolchains[HELPER_TOOLCHAIN].tfmirror
     return [
         launcher(ctx, helper, {"run": job | {"root": params}}, files + settings + common, runfiles),

@@ -52,7 +52,9 @@ def _encode_contents(name, tfvars_contents, assigned):
 
 def _encode_env_files(env):
     calls = {}
-    for call, label in path_calls(env if type(env) == "dict" else {}).items():
+
+    # A macro can see the branches of a select() only in its text. Bazel builds just the files of the chosen one.
+    for call, label in path_calls(env if type(env) == "dict" else {"": str(env)}).items():
         calls.setdefault(native.package_relative_label(label), []).append(call)
     return {label: json.encode(texts) for label, texts in calls.items()}
 

@@ -97,6 +97,8 @@ func followPlan(ctx context.Context, s *session.Session, saved *savedplan.Saved)
 	case savedplan.StopForReview:
 		err = fmt.Errorf("%w at %s, and a new plan could undo that change. Nothing was applied.\nReview a new plan: bazel run %s -- plan",
 			errNewerState, made, t.Label)
+	case savedplan.StopRebuilt:
+		err = &rebuiltError{situation.Rebuilt}
 	case savedplan.ApplyNothing:
 		t.Say("Nothing to apply: the plan made at %s with %s has no changes.", made, saved.Flags)
 	case savedplan.PlanAsBefore:

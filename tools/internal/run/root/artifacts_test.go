@@ -11,6 +11,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/run/rollout/step"
 	"rules_tf_mirror/tools/internal/run/root/target"
+	"rules_tf_mirror/tools/internal/run/savedplan"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -109,15 +110,42 @@ func TestSavedPlanKeepsItsArtifacts(t *testing.T) {
 	p.usePackage("v1")
 	p.ok("plan", "-var=round=1")
 	p.runfile(packageFile, "v2")
-	if message := p.stops(errLostFlags, "apply"); !strings.Contains(message, "//app:zip") {
-		t.Errorf("the label is not named: %s", message)
-	}
+	p.refusesRebuilt("//app:zip", "apply")
+	p.refusesRebuilt("//app:zip", "apply", "-auto-approve", "-var=round=1")
 	p.Setenv("TF_CLI_ARGS_apply", allow)
 	p.stops(errAllowRebuilt, "apply")
 	p.must(os.Unsetenv("TF_CLI_ARGS_apply"))
 	p.logged()
 	p.ok("apply", allow)
 	p.logged("apply v2")
+
+	p.ok("plan")
+	p.runfile(packageFile, "v3")
+	p.refusesRebuilt("//app:zip", "apply", "-auto-approve")
+	p.refusesRebuilt("//app:zip", "apply", "-auto-approve")
+	p.ok("plan")
+	p.runfile(packageFile, "v3") // a reproducible build
+	p.ok("apply")
+	p.logged("apply v3")
+}
+
+func TestPlanKeepsArgumentsOfBeforeApply(t *testing.T) {
+	p := withTerraform(t)
+	p.usePackage("v1")
+	p.usePush()
+	p.ok("plan")
+	p.BeforeApply[0].Args = []string{"staging"}
+	p.refusesRebuilt(savedplan.BeforeApplySettings, "apply")
+	p.logged()
+}
+
+func TestTwoBuildsAtOnePath(t *testing.T) {
+	p := withTerraform(t)
+	p.usePackage("v1")
+	p.Twins = []target.Twin{{Label: "//app:zip", Paths: [2]string{p.runfile("0/fn.zip", "v1"), p.runfile("1/fn.zip", "v1")}}}
+	p.ok("plan")
+	p.runfile("1/fn.zip", "v2")
+	p.stops(target.ErrTwins, "plan")
 }
 
 func TestStepsKeepTheirArtifacts(t *testing.T) {

@@ -16,6 +16,9 @@ import (
 // releases, and empty for a root that has no such input.
 type Artifacts map[string]string
 
+// BeforeApplySettings is the key in Artifacts for the order, arguments and environment of before_apply. Older records lack it.
+const BeforeApplySettings = "the args and env of before_apply"
+
 // Changed returns the labels whose bytes are not the planned ones, sorted. It includes those that were added or removed.
 func (planned Artifacts) Changed(now Artifacts) (labels []string) {
 	if planned == nil {
@@ -23,6 +26,9 @@ func (planned Artifacts) Changed(now Artifacts) (labels []string) {
 	}
 	both := maps.Clone(planned)
 	maps.Copy(both, now)
+	if planned[BeforeApplySettings] == "" || now[BeforeApplySettings] == "" { // the labels show whether there is an executable
+		delete(both, BeforeApplySettings)
+	}
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(both)), func(label string) bool { return planned[label] == now[label] })
 }
 

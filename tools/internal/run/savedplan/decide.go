@@ -27,6 +27,7 @@ const (
 	ApplyNothing                  // the plan is empty
 	Stop                          // planning anew would lose flags or variables
 	StopForReview                 // planning anew could undo someone else's change
+	StopRebuilt                   // other bytes would be deployed than those that were reviewed
 )
 
 // Lost names the plan's flags and variables that planning anew would lack.
@@ -39,6 +40,8 @@ func (s Situation) Lost() []string {
 // plan undo someone else's change unseen.
 func Decide(s Situation) Decision {
 	switch {
+	case s.isRebuilt():
+		return StopRebuilt
 	case len(s.Typed) > 0 && s.dropsValues():
 		return Stop
 	case len(s.Typed) > 0:
@@ -69,6 +72,12 @@ func (s Situation) follow(otherwise Decision) Decision {
 }
 
 func (s Situation) hasPlanFile() bool { return s.Planned.Outcome == Changes || s.Planned.IsOld() }
+
+// isRebuilt reports whether the apply asks for the last plan, whose artifacts Bazel has replaced. Repeating its flags asks for no other.
+func (s Situation) isRebuilt() bool {
+	wantsAnother := s.Change == OtherState || s.addsFlags() || len(s.Typed) > 0 && len(s.Lost()) > 0
+	return len(s.Rebuilt) > 0 && s.hasPlanFile() && !wantsAnother
+}
 
 // addsFlags reports whether TF_CLI_ARGS_apply asks for another plan.
 func (s Situation) addsFlags() bool { return len(s.Flags.Except(s.Planned.Flags)) > 0 }

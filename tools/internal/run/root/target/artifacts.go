@@ -81,7 +81,22 @@ func (t *Root) MeasureArtifacts() (map[string]string, error) {
 			digests[label] = sums[names[0]]
 		}
 	}
-	return digests, nil
+	if len(t.BeforeApply) > 0 {
+		digests[beforeApplyKey] = t.beforeApplySettings()
+	}
+	return digests, t.compareTwins()
+}
+
+// beforeApplyKey is savedplan.BeforeApplySettings.
+const beforeApplyKey = "the args and env of before_apply"
+
+// beforeApplySettings covers what a select() can change besides the bytes, such as the registry in the arguments of a push.
+func (t *Root) beforeApplySettings() string {
+	var settings []any
+	for _, e := range t.BeforeApply {
+		settings = append(settings, e.Label, e.Args, e.Env)
+	}
+	return digest.Of(settings...)
 }
 
 // addSums hashes a runfile, which may be a directory.
@@ -130,4 +145,36 @@ func (t *Root) readText(name string) (string, error) {
 		return strings.TrimSuffix(line, "\r"), nil
 	}
 	return text, nil
+}
+
+// ErrTwins says that a path of a module stands for two different files.
+var ErrTwins = errors.New("two different builds have one path")
+
+// Twin is a file of a module that Bazel builds in two configurations. The runfiles have only one of the builds at its path.
+type Twin struct {
+	Label string    `json:"label"`
+	Paths [2]string `json:"paths"` // of links to both builds
+}
+
+// compareTwins accepts builds with the same bytes, since it does not matter which of them Bazel keeps.
+func (t *Root) compareTwins() error {
+	for _, twin := range t.Twins {
+		var digests [2]string
+		for i, top := range twin.Paths {
+			sums := map[string]string{}
+			if err := t.addSums(sums, top); err != nil {
+				return fmt.Errorf("cannot read %s: %w", twin.Label, err)
+			}
+			contents := map[string]string{}
+			for name, sum := range sums {
+				contents[name[len(top):]] = sum
+			}
+			digests[i] = digest.Of(contents)
+		}
+		if digests[0] != digests[1] {
+			return fmt.Errorf("%w: %s needs %s in two configurations.\nKeep one in the module, and pass the other through tfvars_deps",
+				ErrTwins, t.Label, twin.Label)
+		}
+	}
+	return nil
 }

@@ -48,6 +48,7 @@ type Params struct {
 	Artifacts   map[string][]string `json:"artifacts"` // by label, the files that must be the same for a plan and its apply
 	Deployed    []string            `json:"deployed"`  // those of Files and Deps that reading the state does not need
 	Relocated   map[string]string   `json:"relocated"` // where the runfiles have those of Generated that are not at their own path
+	Twins       []Twin              `json:"twins"`
 
 	// OnlyReadsState says that the run does without Deployed and Texts, which Bazel may not have built.
 	OnlyReadsState bool `json:"-"`
