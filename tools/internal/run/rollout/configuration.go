@@ -13,7 +13,11 @@ var errOtherConfiguration = errors.New("the roots would not be built with the fl
 
 // checkConfiguration stops a run whose roots would be built otherwise than the user has asked for, if that can change one of them.
 func (c Command) checkConfiguration(ctx context.Context, s *selection.Selection) error {
-	root, input := s.Graph.ConfigurableInput(s.Labels)
+	planned, read := s.Labels, []string(nil)
+	if c.Verb == "output" {
+		planned, read = nil, s.Labels
+	}
+	root, input := s.Graph.ConfigurableInput(planned, read)
 	if root == "" {
 		return nil
 	}

@@ -81,13 +81,13 @@ func (c Command) Run(ctx context.Context) (err error) {
 		return c.graph(selected)
 	}
 	c.busy("Building the roots")
+	if err := c.checkConfiguration(ctx, selected); err != nil {
+		return err
+	}
 	if c.Verb == "output" {
 		return c.output(ctx, selected)
 	}
 	if err := selected.CheckRunnable(); err != nil {
-		return err
-	}
-	if err := c.checkConfiguration(ctx, selected); err != nil {
 		return err
 	}
 	r := c.newRollout(ctx, selected, states)

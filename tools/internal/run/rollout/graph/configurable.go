@@ -36,19 +36,18 @@ func (g *Graph) builtAmong(labels []string) (found string) {
 	return found
 }
 
-// ConfigurableInput is BuiltInput for a run, which also reads the states of upstream roots. It is about the first root that has one.
-func (g *Graph) ConfigurableInput(labels []string) (root, input string) {
-	for _, label := range labels {
+// ConfigurableInput is BuiltInput for a run that plans some roots, and only reads the states of others. It returns the first root that
+// has such an input.
+func (g *Graph) ConfigurableInput(planned, read []string) (root, input string) {
+	for _, label := range planned {
 		if input := g.BuiltInput(g.Rules[label]); input != "" {
 			return label, input
 		}
 	}
-	upstream := g.Upstream(labels)
-	for _, label := range slices.Sorted(maps.Keys(upstream)) {
-		for _, earlier := range upstream[label] {
-			if input := g.builtAmong(g.readerInputs(g.Rules[earlier])); input != "" {
-				return label, input
-			}
+	upstream := slices.Concat(slices.Collect(maps.Values(g.Upstream(planned)))...)
+	for _, label := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(read, upstream)))) {
+		if input := g.builtAmong(g.readerInputs(g.Rules[label])); input != "" {
+			return label, input
 		}
 	}
 	return "", ""

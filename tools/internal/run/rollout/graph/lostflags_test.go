@@ -65,7 +65,7 @@ func TestConfigurableInput(t *testing.T) {
 		"//:plain": "", "//:after_deploys": "", "//:deploys": "//:zip", "//:selects": "//:opt", "//:after_selects": "//:opt",
 		"//:by_system": "@bazel_tools//src/conditions:linux",
 	} {
-		if _, got := g.ConfigurableInput([]string{root}); got != want {
+		if _, got := g.ConfigurableInput([]string{root}, nil); got != want {
 			t.Errorf("%s: got %q, want %q", root, got, want)
 		}
 	}
