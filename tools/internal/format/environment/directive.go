@@ -1,10 +1,11 @@
 // Package environment knows the tf:environments directive: its syntax, the environments that it gives to a root
-// module, the comment that marks their rules, and the directive that would fit a layout.
+// module, the comment that marks their rules, and the names of the files that hold values.
 //
 // Paths are relative to the workspace, with slashes.
 package environment
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path"
@@ -15,13 +16,6 @@ import (
 
 // Keyword is the name of the directive.
 const Keyword = "tf_environments"
-
-// Placeholders.
-const (
-	envName = "{env}"
-	dirName = "{dir}"
-	dirPath = "{path}"
-)
 
 // Directive is one tf_environments directive. Its values have placeholders.
 type Directive struct {
@@ -42,18 +36,22 @@ type Pattern struct {
 	Optional bool
 }
 
-var (
-	validName   = regexp.MustCompile(`^\w[\w.+@-]*$`)
-	placeholder = regexp.MustCompile(`\{[^{}]*\}|<[^<>]*>`)
-)
+var validName = regexp.MustCompile(`^\w[\w.+@-]*$`)
 
 // Parse reads the value of a directive in the BUILD file of a directory.
 func Parse(dir, text string) (*Directive, error) {
 	d := &Directive{Dir: dir, Variables: map[string]string{}, BackendConfig: map[string]string{}}
-	if strings.ContainsAny(text, `"'`) || strings.Contains(text, "=[") {
-		return nil, errors.New("values are strings without quotes or spaces. Put other values into a variable or backend file")
+	words, err := splitWords(text)
+	if err != nil {
+		return nil, err
 	}
-	for _, word := range strings.Fields(text) {
+	for _, word := range words {
+		if found := blank.FindString(word); found != "" {
+			return nil, fmt.Errorf("%s stands for what sync could not find out. Replace it with what your deployments use", found)
+		}
+		if strings.Contains(word, "=[") {
+			return nil, errors.New("values are strings. Put other values into a variable or backend file")
+		}
 		key, value, _ := strings.Cut(word, "=")
 		if err := d.set(key, value); err != nil {
 			return nil, fmt.Errorf("%s: %w", key, err)
@@ -88,14 +86,9 @@ func (d *Directive) set(key, value string) (err error) {
 		return errors.New("unknown key. The keys are backend_config, backend_files, envs, name, tfvars, var_files and workspace")
 	}
 	if value == "" {
-		return fmt.Errorf("no value. Write %s=VALUE, without spaces", key)
+		return fmt.Errorf("no value. Write %s=VALUE, and quote a value with spaces", key)
 	}
-	for _, found := range placeholder.FindAllString(value, -1) {
-		if !slices.Contains([]string{envName, dirName, dirPath}, found) {
-			return fmt.Errorf("unknown placeholder %s. Use %s, %s or %s, or * in a file name", found, envName, dirName, dirPath)
-		}
-	}
-	return err
+	return cmp.Or(checkPlaceholders(value), err)
 }
 
 func (d *Directive) addNames(list string) error {

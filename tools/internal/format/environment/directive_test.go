@@ -10,6 +10,11 @@ func TestInvalidDirectives(t *testing.T) {
 		"workspace={env}":                               "envs=",
 		"var_files=common.tfvars":                       "{env}",
 		"envs=dev, prod":                                "envs",
+		`envs=a workspace="b`:                           "quote",
+		`envs=a tfvars=b='["c"]'`:                       "strings",
+		"envs=<NAMES>":                                  "<NAMES>",
+		"envs=a <STATE>":                                "<STATE>",
+		"envs=a workspace={path[x]}":                    "{path[x]}",
 		"envs=a/b":                                      "a/b",
 		"envs=a workspace":                              "workspace",
 		"envs=a workspace=a workspace=b":                "workspace",
@@ -25,6 +30,40 @@ func TestInvalidDirectives(t *testing.T) {
 	} {
 		if _, err := Parse(".", text); err == nil || !strings.Contains(err.Error(), cause) || strings.Contains(err.Error(), "hush") {
 			t.Errorf("%s: got %v, want an error with %q", text, err, cause)
+		}
+	}
+}
+
+func TestValues(t *testing.T) {
+	const defect = "incomplete"
+	for word, want := range map[string]string{
+		`backend_config=key="West Europe/{env}"`:    "West Europe/dev",
+		`backend_config="key=West Europe/{env}"`:    "West Europe/dev",
+		`'backend_config=key=say "a"'`:              `say "a"`,
+		`backend_config=key=""`:                     "",
+		`backend_config=key=a\b`:                    `a\b`,
+		"backend_config=key=" + Quote(`it's "a b"`): `it's "a b"`,
+		"backend_config=key={parent}-{dir}":         "eu-db",
+		"backend_config=key={path[0]}/{path[2]}":    "shop/db",
+		"backend_config=key={path}":                 "shop/eu/db",
+		"backend_config=key={path[3]}":              defect,
+	} {
+		d, err := Parse("live", "envs=dev "+word)
+		if err != nil {
+			t.Fatalf("%s: %v", word, err)
+		}
+		env := d.Expand("live/shop/eu/db", nil)[0]
+		if env.Defect != "" {
+			if want != defect {
+				t.Errorf("%s: %s", word, env.Defect)
+			}
+			continue
+		}
+		if got := env.BackendConfig["key"]; got != want {
+			t.Errorf("%s: got %q, want %q", word, got, want)
+		}
+		if s := env.Settings(); want != "" && (!s[0].IsIn([]byte("# tf:environments envs=dev "+word+"\r\n")) || !s[0].FitsOtherDirectory(want)) {
+			t.Errorf("%s: the setting is not recognized", word)
 		}
 	}
 }

@@ -27,6 +27,7 @@ type Environment struct {
 	Defect   string   // why it cannot be deployed; empty if it can
 
 	directive *Directive
+	root      string
 }
 
 // Lister returns the names of the files and of the subdirectories in a directory.
@@ -57,6 +58,23 @@ func (d *Directive) Expand(root string, list Lister) (all []Environment) {
 	return slices.DeleteFunc(slices.Clone(all), func(e Environment) bool {
 		return slices.ContainsFunc(all, func(other Environment) bool { return len(other.Name) < len(e.Name) && other.covers(e) })
 	})
+}
+
+// Omitted returns the files that the environment lacks without being incomplete, and that another Lister shows: optional ones, and
+// further matches of *.
+func (e Environment) Omitted(list Lister) (files []string) {
+	x := expansion{e.directive, e.root, list}
+	for _, p := range x.patterns() {
+		if !p.Optional && !strings.Contains(p.Path, "*") {
+			continue
+		}
+		for _, m := range glob(list, ".", x.locate(p, e.Name)) {
+			if !slices.Contains(e.VarFiles, m.file) && !slices.Contains(e.BackendFiles, m.file) {
+				files = append(files, m.file)
+			}
+		}
+	}
+	return files
 }
 
 // covers reports whether e uses all the files that were found of another environment.
@@ -98,16 +116,7 @@ func (x expansion) isOwn(p Pattern) bool {
 
 func (x expansion) namesRoot(p Pattern) bool {
 	isInside := !strings.HasPrefix(p.Path, "//") && fs.ValidPath(path.Clean(p.Path))
-	return p.varies() && (isInside || strings.Contains(p.Path, dirName) || strings.Contains(p.Path, dirPath))
-}
-
-// fill replaces the placeholders.
-func (x expansion) fill(text, env string) string {
-	below := "."
-	if x.root != x.Dir {
-		below = strings.TrimPrefix(x.root, x.Dir+"/")
-	}
-	return strings.NewReplacer(envName, env, dirName, path.Base(x.root), dirPath, below).Replace(text)
+	return p.varies() && (isInside || directoryPlaceholder.MatchString(p.Path))
 }
 
 // locate returns a pattern relative to the workspace.
@@ -122,7 +131,7 @@ func (x expansion) locate(p Pattern, env string) string {
 func (x expansion) environment(name string) Environment {
 	e := Environment{
 		Name: name, Target: x.fill(cmp.Or(x.Target, envName), name), Workspace: x.fill(x.Workspace, name),
-		Variables: x.fillAll(x.Variables, name), BackendConfig: x.fillAll(x.BackendConfig, name), directive: x.Directive,
+		Variables: x.fillAll(x.Variables, name), BackendConfig: x.fillAll(x.BackendConfig, name), directive: x.Directive, root: x.root,
 	}
 	var defects []string
 	for i, p := range x.patterns() {
@@ -152,8 +161,8 @@ func (x expansion) environment(name string) Environment {
 	if !validName.MatchString(e.Target) {
 		defects = append(defects, fmt.Sprintf("%q is not a valid target name", e.Target))
 	}
-	if x.root == "." && strings.Contains(fmt.Sprint(x.Workspace, x.Variables, x.BackendConfig), dirName) {
-		defects = append(defects, "the top-level directory has no name for "+dirName)
+	if placeholder := x.namelessPlaceholder(); placeholder != "" {
+		defects = append(defects, "its path has no directory name for "+placeholder)
 	}
 	e.Defect = strings.Join(defects, "; ")
 	return e

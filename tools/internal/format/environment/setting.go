@@ -1,7 +1,6 @@
 package environment
 
 import (
-	"fmt"
 	"maps"
 	"path"
 	"regexp"
@@ -77,7 +76,11 @@ func (s Setting) HasFiles() bool {
 
 // String returns the setting in the syntax of a directive.
 func (s Setting) String() string {
-	return fmt.Sprint(s.prefix(), strings.Join(s.Values, " "+s.prefix()))
+	var words []string
+	for _, value := range s.Values {
+		words = append(words, s.prefix()+Quote(value))
+	}
+	return strings.Join(words, " ")
 }
 
 func (s Setting) prefix() string {
@@ -89,7 +92,11 @@ func (s Setting) prefix() string {
 
 // IsIn reports whether a directive in the text of a BUILD file spells the setting as the present one does.
 func (s Setting) IsIn(buildFile []byte) bool {
-	words := strings.Fields(string(buildFile))
+	var words []string
+	for line := range strings.Lines(string(buildFile)) {
+		found, _ := splitWords(line) // a line with an open quote is no directive
+		words = append(words, found...)
+	}
 	return !slices.ContainsFunc(s.templates, func(template string) bool {
 		return !slices.Contains(words, s.prefix()+template) && !slices.Contains(words, s.prefix()+template+"?")
 	})
@@ -102,7 +109,10 @@ func (s Setting) FitsOtherDirectory(value string) bool { return s.fits(value, re
 func (s Setting) FitsOtherEnvironment(value string) bool { return s.fits(value, ".+") }
 
 func (s Setting) fits(value, env string) bool {
-	wildcards := []string{regexp.QuoteMeta(envName), env, regexp.QuoteMeta(dirName), "[^/]+", regexp.QuoteMeta(dirPath), ".+"}
+	wildcards := []string{regexp.QuoteMeta(envName), env, regexp.QuoteMeta(dirPath), ".+"}
+	for _, placeholder := range directoryPlaceholder.FindAllString(strings.Join(s.templates, " "), -1) {
+		wildcards = append(wildcards, regexp.QuoteMeta(placeholder), "[^/]+") // the first entry for {path} wins
+	}
 	if s.HasFiles() {
 		wildcards = append(wildcards, `\*`, "[^/]*")
 	}
