@@ -26,6 +26,7 @@ func TestEnvironmentsReplaceDefaultRoot(t *testing.T) {
 	w.publish("net", "1.1.0")
 	w.root("other", "widget", ">= 1.1", "net", ">= 1.1")
 	w.sync(0)
+	w.commit()
 
 	w.write("app/BUILD.bazel", "# gazelle:tf_environments envs=dev,prod workspace={env}\n\n"+w.read("app/BUILD.bazel"))
 	w.sync(0)
@@ -40,6 +41,28 @@ func TestEnvironmentsReplaceDefaultRoot(t *testing.T) {
 	w.expect("app:prod", "net:1.0.0 widget:1.0.0")
 	if got := strings.Count(w.read("app/BUILD.bazel"), "gone:1.0.0"); got != 2 {
 		t.Errorf("%d roots keep the provider of the old state, want 2", got)
+	}
+}
+
+func TestUncommittedDefaultRootIsRemoved(t *testing.T) {
+	w := newTeam(t)
+	for _, name := range []string{"widget", "gone", "net"} {
+		w.publish(name, "1.0.0")
+	}
+	w.root("app", "widget", "~> 1.0", "gone", "1.0.0", "net", "~> 1.0")
+	w.commit()
+	w.sync(0)
+	w.root("app", "widget", "~> 1.0", "net", "~> 1.0")
+	w.publish("widget", "1.1.0")
+	w.publish("net", "1.1.0")
+	w.write("app/BUILD.bazel", w.read("app/BUILD.bazel")+"# tf:environments envs=dev,prod workspace={env}\n")
+	w.sync(0)
+	w.settled()
+	w.expect("app:dev", "net:1.0.0 widget:1.0.0")
+	w.expect("app:prod", "net:1.0.0 widget:1.0.0")
+	text := w.read("app/BUILD.bazel")
+	if strings.Contains(text, `"tf"`) || strings.Count(text, "gone:1.0.0") != 2 || !strings.Contains(text, "envs=dev,prod") {
+		t.Errorf("want the directive, and only two roots, which keep the provider of the old state:\n%s", text)
 	}
 }
 
@@ -115,7 +138,7 @@ func TestTerragruntLocksAreMirrored(t *testing.T) {
 	expect("1.0.0", false)
 }
 
-// The commands are those of docs/environments.md.
+// The commands are those of docs/reference/directives.md.
 func TestTerragruntRunsOffline(t *testing.T) {
 	terragrunt, terraform := testtools.Optional(t, "TERRAGRUNT"), testtools.Terraform(t)
 	w := newTeam(t)

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
+
+	"rules_tf_mirror/tools/internal/format/typo"
 )
 
 var directiveSyntax = regexp.MustCompile(`^#\s*(?:gazelle:tf_|tf:(?:tf_)?)environments(?:\s+(.*?))?\s*$`)
@@ -23,10 +25,13 @@ func IsRetired(dir, name string, buildFile func(dir string) *rule.File, list Lis
 		return false
 	}
 	owner := dir
-	values := directivesIn(buildFile(owner))
-	for len(values) == 0 && owner != "." {
+	values, isMisspelled := directivesIn(buildFile(owner))
+	for len(values) == 0 && !isMisspelled && owner != "." {
 		owner = path.Dir(owner)
-		values = directivesIn(buildFile(owner))
+		values, isMisspelled = directivesIn(buildFile(owner))
+	}
+	if isMisspelled {
+		return false
 	}
 	return !slices.ContainsFunc(values, func(value string) bool {
 		if value == "" {
@@ -38,7 +43,7 @@ func IsRetired(dir, name string, buildFile func(dir string) *rule.File, list Lis
 	})
 }
 
-func directivesIn(f *rule.File) (values []string) {
+func directivesIn(f *rule.File) (values []string, isMisspelled bool) {
 	for _, statement := range f.File.Stmt {
 		for _, comment := range slices.Concat(statement.Comment().Before, statement.Comment().After) {
 			if groups := directiveSyntax.FindStringSubmatch(comment.Token); groups != nil {
@@ -46,5 +51,10 @@ func directivesIn(f *rule.File) (values []string) {
 			}
 		}
 	}
-	return values
+	return values, IsMisspelled(typo.Find(f.File))
+}
+
+// IsMisspelled reports whether one of the mistakes of a BUILD file is meant as this directive.
+func IsMisspelled(mistakes []typo.Mistake) bool {
+	return slices.ContainsFunc(mistakes, func(m typo.Mistake) bool { return "tf:"+m.Meant == ShortKeyword })
 }

@@ -17,6 +17,7 @@ func TestIsRetired(t *testing.T) {
 		"by a file":        {"# gazelle:tf_environments var_files={env}.tfvars workspace={env}\r\n", generated, false},
 		"renamed":          {"# tf:environments envs=live workspace={env}", generated, true},
 		"nearer directive": {"# tf:environments envs=prod workspace={env}", "# tf:environments\n\n" + generated, true},
+		"misspelled":       {"# tf:enviroments envs=prod workspace={env}", generated, false},
 		"kept":             {"", "# keep\n" + generated, false},
 		"hand-written":     {"", call, false},
 	} {

@@ -24,9 +24,10 @@ func (l Link) String() string { return l.Reader + " reads " + l.Upstream }
 // Unresolved is a reference that does not lead to exactly one root.
 type Unresolved struct {
 	config.Reference
-	Reader   string
-	IsStatic bool // the state that it names is known
-	Why      string
+	Reader    string
+	IsStatic  bool // the state that it names is known
+	Why       string
+	Locations []string // of the states that it may name; they have no credentials
 }
 
 // service is an organization of HCP Terraform, or of a similar host.
@@ -52,6 +53,9 @@ func Resolve(roots []*deployment.Evaluated) (links []Link, unresolved []Unresolv
 			slices.Sort(labels)
 			labels = slices.Compact(labels)
 			u := Unresolved{Reference: r, Reader: e.Label, IsStatic: len(addresses) > 0}
+			for _, a := range addresses {
+				u.Locations = append(u.Locations, a.Location)
+			}
 			switch {
 			case slices.Contains(labels, e.Label):
 				continue

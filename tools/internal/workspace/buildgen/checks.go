@@ -12,6 +12,8 @@ import (
 	"github.com/bazelbuild/bazel-gazelle/label"
 	"github.com/bazelbuild/bazel-gazelle/rule"
 	"github.com/bazelbuild/buildtools/build"
+
+	"rules_tf_mirror/tools/internal/format/typo"
 )
 
 // checkDirective sets an attribute of all rules of a kind in a tree.
@@ -40,6 +42,9 @@ func configureChecks(c *config.Config, rel string, f *rule.File, findings *Findi
 		labels, isSet, err := directive.read(f, rel)
 		if err != nil {
 			findings.problem("%s: %s: %v", path.Join(rel, filepath.Base(f.Path)), spell(directive.key), err)
+		}
+		isMisspelled := slices.ContainsFunc(mistakesOf(c), func(m typo.Mistake) bool { return spell(m.Meant) == spell(directive.key) })
+		if err != nil || isMisspelled {
 			delete(checks, directive) // a typo must not remove checks
 		} else if isSet {
 			checks[directive] = labels

@@ -14,14 +14,16 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 
 	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/format/statelink"
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
 const (
-	rootDirective       = "tf_root"
-	fixtureDirective    = "tf_fixture"
-	orderDirective      = "tf_infer_order"
-	terragruntDirective = "tf_terragrunt"
+	rootDirective          = "tf_root"
+	fixtureDirective       = "tf_fixture"
+	orderDirective         = "tf_infer_order"
+	terragruntDirective    = "tf_terragrunt"
+	externalStateDirective = "tf_external_state"
 )
 
 // settings are the directives that apply to a directory.
@@ -32,6 +34,8 @@ type settings struct {
 	shortForm    bool          // that directive is written as tf:environments
 	order        toggle
 	terragrunt   toggle
+
+	externalStates []statelink.External
 }
 
 // toggle is the value of a Boolean directive.
@@ -63,7 +67,7 @@ func (*directivesConfigurer) RegisterFlags(*flag.FlagSet, string, *config.Config
 func (*directivesConfigurer) CheckFlags(*flag.FlagSet, *config.Config) error { return nil }
 
 func (*directivesConfigurer) KnownDirectives() []string {
-	keys := []string{rootDirective, fixtureDirective, environment.Keyword, orderDirective, terragruntDirective}
+	keys := []string{rootDirective, fixtureDirective, environment.Keyword, orderDirective, externalStateDirective, terragruntDirective}
 	for _, directive := range checkDirectives {
 		keys = append(keys, directive.key)
 	}
@@ -78,13 +82,15 @@ func (dc *directivesConfigurer) Configure(c *config.Config, rel string, f *rule.
 	name := path.Join(rel, filepath.Base(f.Path))
 	if hasByteOrderMark(f) { // it may hide a directive
 		dc.findings.Errors = append(dc.findings.Errors, name+" begins with a byte order mark, which Bazel rejects. Remove it")
-		s.environments = &environments{dir: path.Clean(rel), invalid: true}
-		dc.environments = append(dc.environments, s.environments)
+		dc.environmentsIn(&s, path.Clean(rel)).invalid = true
 	}
 	for _, directive := range f.Directives {
 		if err := dc.configure(&s, path.Clean(rel), directive); err != nil {
 			dc.findings.Errors = append(dc.findings.Errors, fmt.Sprintf("%s: %s: %v", name, spell(directive.Key), err))
 		}
+	}
+	if environment.IsMisspelled(mistakesOf(c)) {
+		dc.environmentsIn(&s, path.Clean(rel)).invalid = true
 	}
 	if s.environments != nil && s.environments.dir == path.Clean(rel) {
 		s.shortForm = usesShortForm(f, environment.Keyword)
@@ -115,17 +121,27 @@ func (dc *directivesConfigurer) configure(s *settings, dir string, directive rul
 			s.fixtures = append(slices.Clip(s.fixtures), pattern, path.Join(pattern, "**"))
 		}
 	case environment.Keyword:
-		if s.environments == nil || s.environments.dir != dir {
-			s.environments = &environments{dir: dir}
-			dc.environments = append(dc.environments, s.environments)
+		err = dc.environmentsIn(s, dir).add(directive.Value)
+	case externalStateDirective:
+		var pattern statelink.External
+		if pattern, err = statelink.ParseExternal(directive.Value); err == nil {
+			s.externalStates = append(slices.Clip(s.externalStates), pattern)
 		}
-		err = s.environments.add(directive.Value)
 	case orderDirective:
 		s.order, err = parseToggle(directive.Value)
 	case terragruntDirective:
 		s.terragrunt, err = parseToggle(directive.Value)
 	}
 	return err
+}
+
+// environmentsIn returns the environments of a directory's own directives, which replace the inherited ones.
+func (dc *directivesConfigurer) environmentsIn(s *settings, dir string) *environments {
+	if s.environments == nil || s.environments.dir != dir {
+		s.environments = &environments{dir: dir}
+		dc.environments = append(dc.environments, s.environments)
+	}
+	return s.environments
 }
 
 func parseToggle(value string) (toggle, error) {

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/environment"
-	"rules_tf_mirror/tools/internal/format/tfcli"
 )
 
 // environments are the tf_environments directives of one BUILD file. Without any, they disable the inherited ones.
@@ -205,16 +204,15 @@ func retire(roots map[string]*root, findings *Findings) {
 // needsEnvironment reports whether a module for which the directive finds no environment cannot do with a default root.
 func (f environmentFinder) needsEnvironment(d *directory) bool {
 	state := f.states.defaultState(d)
-	namesWorkspace := tfcli.Backend{Type: state.Type}.IsHosted() && state.Address.IsKnown()
-	isNeeded := state.IsPartial() || state.IsTagged() || d.read.Deployment.UsesWorkspace && !namesWorkspace
+	isNeeded := state.IsPartial() || state.IsTagged() || d.read.Deployment.UsesWorkspace && !namesWorkspace(state)
 	hasDefaultRoot := slices.ContainsFunc(d.roots, func(r *root) bool { return environment.IsDefaultRoot(r.rule) && r.isUndeclared() })
-	const advice = "Add its files (those that roots share make no environment) or envs=NAME, or else an empty directive to its BUILD file"
+	const fix = "Add its files (those that roots share make no environment) or envs=NAME, or else an empty directive to its BUILD file"
 	switch {
 	case isNeeded && len(d.roots) == 0:
-		f.findings.warn("%s gets no root: it needs an environment, and %s finds none. %s", d.path, environment.ShortKeyword, advice)
-	case !namesWorkspace && (hasDefaultRoot || len(d.roots) == 0):
+		f.findings.warn("%s gets no root: it needs an environment, and %s finds none. %s", d.path, environment.ShortKeyword, fix)
+	case !namesWorkspace(state) && (hasDefaultRoot || len(d.roots) == 0):
 		f.findings.warn("%s has no environment of %s, so its root has the default values and workspace. %s",
-			d.path, environment.ShortKeyword, advice)
+			d.path, environment.ShortKeyword, fix)
 	}
 	return isNeeded
 }

@@ -191,7 +191,8 @@ func TestEnvironmentLayouts(t *testing.T) {
 func TestEnvironmentsOverTime(t *testing.T) {
 	const attributes = "var_files tfvars workspace tags"
 	c := newCheckout(t, files{"db/main.tf": stateAt("db") + `variable "stage" {}`, "values/dev.tfvars": "", "values/prod.tfvars": ""})
-	c.mentions(c.sync(), directive+"var_files=../values/{env}.tfvars workspace={env}")
+	c.mentions(c.sync(), directive+"envs=dev,prod var_files=../values/{env}.tfvars <STATE>")
+	c.commit()
 
 	c.write(files{"db/BUILD.bazel": directive + "var_files=../values/{env}.tfvars workspace={env}\n\n" + c.read("db/BUILD.bazel")})
 	c.sync()
@@ -236,40 +237,4 @@ tf_root_module(name = "prod", module = ":db", workspace = "live")
 tf_root_module(name = "test", module = ":db", env = {"TF_WORKSPACE": "qa"})`})
 	c.mentions(c.sync(), "//db:prod", "//db:test and //db:qa")
 	c.roots("db", "workspace version", "prod live", "test", "dev dev 1.9.5")
-}
-
-// Each suggested directive has to give the environments.
-func TestSuggestions(t *testing.T) {
-	for want, layout := range map[string]files{
-		"var_files={env}.tfvars backend_files={env}.s3.tfbackend": {
-			"db/main.tf": partial, "db/dev.tfvars": "", "db/prod.tfvars": "",
-			"db/dev.s3.tfbackend": `key = "dev"`, "db/prod.s3.tfbackend": `key = "prod"`,
-		},
-		"backend_files={env}.*.s3.tfbackend tfvars=environment={env}": {
-			"db/main.tf": partial + `variable "environment" {}`, "db/dev.12.s3.tfbackend": `key = "a"`, "db/prod.34.s3.tfbackend": `key = "b"`,
-		},
-		"var_files=../values/{env}/common.tfvars var_files=../values/{env}/{dir}.tfvars workspace={dir}-{env}": {
-			"db/main.tf": tagged, "web/main.tf": tagged, "values/dev/db.tfvars": "", "values/prod/db.tfvars": "",
-			"values/dev/web.tfvars": "", "values/prod/web.tfvars": "", "values/dev/common.tfvars": "", "values/prod/common.tfvars": "",
-		},
-		"var_files=envs/{env}.tfvars backend_files=backend-{env}.conf": {
-			"db/main.tf": partial, "db/envs/dev.tfvars": "", "db/envs/prod.tfvars": "",
-			"db/backend-dev.conf": `key = "dev"`, "db/backend-prod.conf": `key = "prod"`,
-		},
-		"envs=dev,prod workspace={env}": {"db/main.tf": stateAt("db") + `output "o" { value = terraform.workspace }`},
-	} {
-		t.Run(want, func(t *testing.T) {
-			c := newCheckout(t, layout)
-			if findings := c.sync(); len(c.last.Warnings) != 1 || !strings.HasSuffix(findings, directive+want) {
-				t.Fatal(findings)
-			}
-			c.write(files{"BUILD.bazel": directive + "\n"})
-			if findings := c.sync(); findings != "" {
-				t.Errorf("with an empty directive: %s", findings)
-			}
-			c.write(files{"BUILD.bazel": directive + want + "\n"})
-			c.sync()
-			c.roots("db", "", "tf", "dev", "prod")
-		})
-	}
 }

@@ -33,6 +33,7 @@ func (c Change) Diff() string {
 // Generate returns the BUILD files that have to change. Call it once.
 func (w *Workspace) Generate() []Change {
 	findings := &w.Findings
+	w.removeReplaced()
 	w.Orphans = w.past().reportStates(w.roots, w.states, findings)
 	usedValues := exportValues(w.tree, w.roots, findings)
 	for _, r := range w.roots {
@@ -52,8 +53,11 @@ func (w *Workspace) Generate() []Change {
 	}
 	newOrderer(w.tree, w.states, w.roots, path.Dir(w.MirrorJSON), findings).infer()
 	w.Broken = findBroken(w.tree, w.roots, findings)
+	values := newValueReader(w.tree)
+	reviewEnvironments(w.tree, w.roots, values, findings)
+	warnOfDefaultWorkspace(w.roots, w.states, findings)
 	advice := adviser{
-		tree: w.tree, states: w.states, modules: w.modules, roots: w.roots,
+		tree: w.tree, states: w.states, values: values, modules: w.modules, roots: w.roots,
 		usedValues: usedValues, describedValues: w.describedValues, hasUnits: len(w.units) > 0, findings: findings,
 	}
 	advice.suggestEnvironments()
@@ -111,6 +115,9 @@ func (t *terraform) merge(d *directory, result language.GenerateResult) (c Chang
 		}
 		r.SetKind(symbol)
 		infos[symbol] = kinds[kind]
+	}
+	for _, r := range d.removedRoots {
+		d.deleteRule(r)
 	}
 	merger.MergeFile(f, result.Empty, result.Gen, merger.PreResolve, infos, nil)
 	updateExports(t.tree, d, f)

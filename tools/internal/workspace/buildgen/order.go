@@ -2,6 +2,7 @@ package buildgen
 
 import (
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -74,6 +75,9 @@ func newOrderer(t *tree, states evaluator, roots []*root, base string, findings 
 // infer decides on the inferred entries of after, and reports what it cannot order.
 func (o orderer) infer() {
 	links, unresolved := o.states.findLinks(o.roots)
+	unresolved = slices.DeleteFunc(unresolved, func(u statelink.Unresolved) bool {
+		return u.IsExternal(settingsOf(o.byLabel[u.Reader].pkg.config).externalStates)
+	})
 	order, earlier := writtenOrder(o.tree, o.roots)
 	var wanted, unordered []statelink.Link
 	for _, l := range links {
@@ -189,15 +193,6 @@ func describeLinks(links []statelink.Link) string {
 	return strings.Join(sorted(texts), ", ")
 }
 
-// some joins the first few of distinct texts.
-func some(texts []string) string {
-	const most = 6
-	if texts = sorted(texts); len(texts) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(texts[:most], ", "), len(texts)-most)
-	}
-	return strings.Join(texts, ", ")
-}
-
 // reportReaders warns about unresolved references, and names the readers that no directive covers in one message.
 func (o orderer) reportReaders(order statelink.Order, links []statelink.Link, all []statelink.Unresolved) {
 	var readers []string
@@ -223,17 +218,26 @@ func (o orderer) reportReaders(order statelink.Order, links []statelink.Link, al
 	}
 }
 
-// reportUnresolved warns once. It abbreviates the references to states that are probably managed elsewhere.
+// reportUnresolved warns of the references whose state is unknown, and names each known state that no root has once.
 func (o orderer) reportUnresolved(all []statelink.Unresolved) {
-	if len(all) == 0 {
-		return
+	unknown := slices.DeleteFunc(slices.Clone(all), func(u statelink.Unresolved) bool { return u.IsStatic })
+	if len(unknown) > 0 {
+		o.findings.warn("sync cannot order these references. If a root of this workspace has the state, add it to the reader's after; "+
+			"`# keep` on after ends this warning:\n    %s", strings.Join(statelink.Describe(unknown), "\n    "))
 	}
-	const most = 10
-	unknown := statelink.Describe(slices.DeleteFunc(slices.Clone(all), func(u statelink.Unresolved) bool { return u.IsStatic }))
-	foreign := statelink.Describe(slices.DeleteFunc(slices.Clone(all), func(u statelink.Unresolved) bool { return !u.IsStatic }))
-	if len(foreign) > most {
-		foreign = append(foreign[:most], fmt.Sprintf("and %d more", len(foreign)-most))
+	readers := map[string][]string{}
+	for _, u := range all {
+		if u.IsStatic {
+			readers[u.Locations[0]] = append(readers[u.Locations[0]], fmt.Sprintf("%s:%d (%s)", u.File, u.Line, u.Reader))
+		}
 	}
-	o.findings.warn("sync cannot order these references. If a root of this workspace has the state, add it to the reader's after; "+
-		"`# keep` on after ends this warning:\n    %s", strings.Join(slices.Concat(unknown, foreign), "\n    "))
+	var lines []string
+	for _, location := range slices.Sorted(maps.Keys(readers)) {
+		lines = append(lines, fmt.Sprintf("%s, read by %s", location, o.findings.list(readers[location])))
+	}
+	if len(lines) > 0 {
+		o.findings.warn("no root is known to have these states. Correct a misspelled one, or add its root to the reader's after and mark that "+
+			"with `# keep`. For a state of another repository, add `# %s LOCATION` to the top-level BUILD file:\n    %s",
+			spell(externalStateDirective), strings.Join(lines, "\n    "))
+	}
 }

@@ -2,6 +2,7 @@ package buildgen
 
 import (
 	"flag"
+	"fmt"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -11,6 +12,8 @@ import (
 	"github.com/bazelbuild/bazel-gazelle/config"
 	"github.com/bazelbuild/bazel-gazelle/rule"
 	"github.com/bmatcuk/doublestar/v4"
+
+	"rules_tf_mirror/tools/internal/format/typo"
 )
 
 // Gazelle's directives that can also be addressed to sync alone.
@@ -19,10 +22,7 @@ const (
 	ignoreDirective  = "ignore"
 )
 
-var (
-	sharedDirectives = []string{excludeDirective, ignoreDirective, "alias_kind", "map_kind", "resolve", "resolve_regexp"}
-	directiveComment = regexp.MustCompile(`^#\s*(gazelle|tf):(\w+)\s*(.*?)\s*$`)
-)
+var directiveComment = regexp.MustCompile(`^#\s*(gazelle|tf):(\w+)\s*(.*?)\s*$`)
 
 // spell returns a directive as the manual writes it, such as tf:root for the key tf_root.
 func spell(key string) string { return "tf:" + strings.TrimPrefix(key, "tf_") }
@@ -43,13 +43,24 @@ func (*prefixConfigurer) CheckFlags(*flag.FlagSet, *config.Config) error { retur
 
 func (*prefixConfigurer) KnownDirectives() []string { return nil }
 
-func (p *prefixConfigurer) Configure(_ *config.Config, rel string, f *rule.File) {
+func (p *prefixConfigurer) Configure(c *config.Config, rel string, f *rule.File) {
 	if f == nil {
 		return
 	}
 	file := path.Join(rel, filepath.Base(f.Path))
 	var directives []rule.Directive
+	mistakes := typo.Find(f.File)
+	for _, m := range mistakes {
+		p.findings.Errors = append(p.findings.Errors, fmt.Sprintf("%s:%d: %s", file, m.Line, m))
+		if m.Meant == ignoreDirective {
+			p.ignored[rel] = true
+		}
+	}
+	c.Exts[mistakesExtension] = mistakes
 	for _, comment := range directiveComments(f) {
+		if slices.ContainsFunc(mistakes, func(m typo.Mistake) bool { return m.Line == comment.line }) {
+			continue
+		}
 		if comment.prefix == "gazelle" {
 			directives = append(directives, comment.Directive)
 			continue
@@ -72,9 +83,18 @@ func (p *prefixConfigurer) Configure(_ *config.Config, rel string, f *rule.File)
 	f.Directives = directives
 }
 
+const mistakesExtension = languageName + "_mistakes"
+
+// mistakesOf returns the near misses of directives in the BUILD file that is being configured. Each counts as an invalid directive of
+// its kind, so that nothing is generated as if it were absent.
+func mistakesOf(c *config.Config) []typo.Mistake {
+	mistakes, _ := c.Exts[mistakesExtension].([]typo.Mistake)
+	return mistakes
+}
+
 // keyOf returns the Gazelle key for a name after `tf:`, or "".
 func (p *prefixConfigurer) keyOf(name string) string {
-	if slices.Contains(sharedDirectives, name) {
+	if slices.Contains(typo.Shared, name) {
 		return name
 	}
 	if key := "tf_" + strings.TrimPrefix(name, "tf_"); slices.Contains(p.own, key) {
@@ -85,7 +105,7 @@ func (p *prefixConfigurer) keyOf(name string) string {
 
 func (p *prefixConfigurer) warnOfUnknown(file, name string) {
 	var known []string
-	for _, key := range slices.Concat(p.own, sharedDirectives) {
+	for _, key := range slices.Concat(p.own, typo.Shared) {
 		known = append(known, spell(key))
 	}
 	p.findings.warn("%s: unknown directive tf:%s. The directives are: %s", file, name, strings.Join(sorted(known), ", "))
@@ -94,6 +114,7 @@ func (p *prefixConfigurer) warnOfUnknown(file, name string) {
 // writtenDirective is a directive of either form.
 type writtenDirective struct {
 	prefix string
+	line   int
 	rule.Directive
 }
 
@@ -102,7 +123,7 @@ func directiveComments(f *rule.File) (all []writtenDirective) {
 	for _, statement := range f.File.Stmt {
 		for _, comment := range slices.Concat(statement.Comment().Before, statement.Comment().After) {
 			if groups := directiveComment.FindStringSubmatch(comment.Token); groups != nil {
-				all = append(all, writtenDirective{groups[1], rule.Directive{Key: groups[2], Value: groups[3]}})
+				all = append(all, writtenDirective{groups[1], comment.Start.Line, rule.Directive{Key: groups[2], Value: groups[3]}})
 			}
 		}
 	}

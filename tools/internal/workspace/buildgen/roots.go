@@ -61,7 +61,6 @@ func (w *Workspace) findRoots() {
 	w.roots = append(w.roots, found.added...)
 	keepMoved(w.roots, w.environments, w.past(), w.states, &w.Findings)
 	w.roots = separateStates(w.roots, w.states, &w.Findings)
-	w.Replaced = findReplaced(w.roots, &w.Findings)
 	for _, d := range w.modules {
 		if used[d] > editable[d] && len(d.rules) > 0 {
 			d.proxy = &root{pkg: d, name: d.name, rule: d.rules[0], module: d}
@@ -109,7 +108,8 @@ func checkRootPatterns(t *tree, modules []*directory, patterns []string, finding
 // Retained returns the provider versions that no configuration accounts for. With each come the labels of the root
 // modules whose state may need it, and the directories of the Terragrunt units that lock it.
 func (w *Workspace) Retained() map[string][]string {
-	all, roots := map[string][]string{}, slices.Clone(w.roots)
+	all, isRemovable := map[string][]string{}, w.removable() // their environments retain the same
+	roots := slices.DeleteFunc(slices.Clone(w.roots), func(r *root) bool { return isRemovable[r] })
 	for _, d := range w.modules {
 		if d.proxy != nil {
 			roots = append(roots, d.proxy)

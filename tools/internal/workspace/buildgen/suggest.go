@@ -11,14 +11,15 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/environment"
-	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/process"
+	"rules_tf_mirror/tools/internal/workspace/advice"
 )
 
 // adviser suggests tf_environments directives. It changes nothing.
 type adviser struct {
 	tree            *tree
 	states          evaluator
+	values          valueReader
 	modules         []*directory
 	roots           []*root
 	usedValues      map[string]bool // the variable and backend files of roots
@@ -27,56 +28,35 @@ type adviser struct {
 	findings        *Findings
 }
 
-// suggestion is the root modules that one directive would fit.
-type suggestion struct{ dirs, signs, files []string }
-
-// suggestEnvironments warns about the signs of environments that no root declares, once for each directive that would fit.
+// suggestEnvironments warns about the signs of environments that no root declares, once for each directive that it suggests.
 func (a adviser) suggestEnvironments() {
 	unused := a.unusedValues()
 	byModule, shared := a.attributeValues(unused)
-	suggestions := map[string]suggestion{}
+	var modules []advice.Module
 	for _, d := range a.undeclaredModules() {
-		state := a.states.defaultState(d)
-		layout := environment.Layout{
-			Dir: d.path, Files: byModule[d], Shared: shared, Required: d.read.Deployment.Required,
-			PartialBackend: state.IsPartial(),
-			TaggedCloud:    state.IsTagged() && state.Type == tfcli.Cloud, PrefixedRemote: state.IsTagged() && state.Type == tfcli.Remote,
-			UsesWorkspace: d.read.Deployment.UsesWorkspace,
+		if m := a.observe(d, byModule[d], shared); m.NeedsAdvice() {
+			modules = append(modules, m)
 		}
-		if a.hasUnits && len(layout.Files) == 0 { // Terragrunt supplies the settings
-			layout.PartialBackend = false
+	}
+	isRoot := map[string]bool{}
+	var heirs []string // of a new directive above them
+	for _, d := range a.modules {
+		isRoot[d.path] = d.isRoot() || len(d.roots) > 0
+		if d.isRoot() && settingsOf(d.config).environments == nil {
+			heirs = append(heirs, d.path)
 		}
-		signs := layout.Signs()
-		if len(signs)+len(layout.Files) == 0 {
-			continue
-		}
-		value, files := environment.Suggest(layout)
-		s := suggestions[value]
-		suggestions[value] = suggestion{append(s.dirs, d.path), append(s.signs, signs...), append(s.files, layout.Files...)}
-		for _, file := range files {
+	}
+	if len(modules) > 0 {
+		addSurroundings(a.tree, modules, isRoot)
+	}
+	suggestions := advice.Suggest(modules, a.tree.list)
+	a.findings.Warnings = append(a.findings.Warnings, advice.Warnings(suggestions, heirs, a.findings.list)...)
+	for _, s := range suggestions {
+		for _, file := range s.Files {
 			delete(unused, file)
 		}
 	}
-	for value, s := range suggestions {
-		found := sorted(s.signs)
-		if len(s.files) > 0 {
-			found = append(found, "files that no root uses ("+some(s.files)+")")
-		}
-		a.findings.warn("%s: found %s. Sync does not guess which values belong to which state, so it writes one root with the defaults. "+
-			"For one root per environment, check this directive and add it to the BUILD file of %s; an empty one ends this warning:\n"+
-			"    # %s %s", some(s.dirs), strings.Join(found, ", "), commonDirectory(s.dirs), environment.ShortKeyword, value)
-	}
 	a.reportUnused(unused)
-}
-
-func commonDirectory(dirs []string) string {
-	common := dirs[0]
-	for _, dir := range dirs {
-		for _, ok := below(common, dir); !ok; _, ok = below(common, dir) {
-			common = path.Dir(common)
-		}
-	}
-	return "//" + (&directory{path: common}).pkg()
 }
 
 // undeclaredModules returns the modules under no directive whose only root says nothing about its values or its state.
@@ -148,7 +128,7 @@ func (a adviser) dropMentioned(files map[string]bool) {
 	}
 }
 
-// attributeValues assigns each file to the module that it is below, or else to those that it is named after. It removes
+// attributeValues assigns each file to the module that it is below, or else to the one that it is named after. It removes
 // the files of libraries, and of modules whose roots sync cannot read.
 func (a adviser) attributeValues(files map[string]bool) (byModule map[*directory][]string, shared []string) {
 	byModule = map[*directory][]string{}
@@ -164,13 +144,12 @@ func (a adviser) attributeValues(files map[string]bool) (byModule map[*directory
 		for _, word := range strings.FieldsFunc(file, func(c rune) bool { return c == '/' || c == '.' }) {
 			named = append(named, byName[word]...)
 		}
+		named = slices.Compact(named)
 		switch above := a.moduleAbove(file); {
 		case hasRoots[above] && above.proxy == nil:
 			byModule[above] = append(byModule[above], file)
-		case len(named) > 0 && (above == nil || !hasRoots[above] && path.Dir(file) != above.path):
-			for _, d := range named {
-				byModule[d] = append(byModule[d], file)
-			}
+		case len(named) == 1 && (above == nil || !hasRoots[above] && path.Dir(file) != above.path):
+			byModule[named[0]] = append(byModule[named[0]], file)
 		case above != nil && (above.proxy != nil || !above.isValid() || path.Dir(file) == above.path):
 			delete(files, file)
 		default:
@@ -181,6 +160,7 @@ func (a adviser) attributeValues(files map[string]bool) (byModule map[*directory
 		for d := range hasRoots {
 			byModule[d] = append(byModule[d], shared...)
 		}
+		return byModule, nil
 	}
 	return byModule, shared
 }
@@ -202,7 +182,11 @@ func (a adviser) reportUnused(files map[string]bool) {
 		return
 	}
 	names := slices.Sorted(maps.Keys(files))
+	var unused []advice.File
+	for _, name := range names {
+		unused = append(unused, advice.File{Path: name, Values: a.values.read(name)})
+	}
 	a.findings.warn("no root uses %s. Name such files in var_files or backend_files of a root or of a directive, or hide them with "+
-		"tf:exclude. This directive would need envs=, unless it is in the BUILD file of one root module:\n    # %s %s",
-		some(names), environment.ShortKeyword, environment.SuggestShared(names))
+		"tf:exclude. Their paths do not tell which modules they belong to. For a directive, fill in the parts in angle brackets:\n    # %s %s",
+		a.findings.list(names), environment.ShortKeyword, advice.SuggestForUnused(unused))
 }

@@ -57,11 +57,11 @@ func findUnits(t *tree, tool provider.Tool, findings *Findings) (units []unit, h
 	}
 	if len(unmirrored) > 0 {
 		findings.warn("Terragrunt units get no roots, and //tf:roots does not plan them: %s. To mirror the versions in their %s files, "+
-			"add to the top-level BUILD file:\n    # %s", some(unmirrored), dependencyLock, spell(terragruntDirective))
+			"add to the top-level BUILD file:\n    # %s", findings.list(unmirrored), dependencyLock, spell(terragruntDirective))
 	}
 	if len(unlocked) > 0 {
 		findings.warn("Terragrunt units without a %s, whose providers may be missing from the mirror: %s. Run `terragrunt init` there, "+
-			"and commit that file", dependencyLock, some(unlocked))
+			"and commit that file", dependencyLock, findings.list(unlocked))
 	}
 	return units, hasUnreadLocks
 }

@@ -53,9 +53,10 @@ type directory struct {
 	// hasHiddenRoots is set if a macro or a comprehension may declare roots of the module, whose states are unknown.
 	hasHiddenRoots bool
 
-	roots   []*root
-	groups  map[string][]string // files that other packages read, by filegroup
-	exports []string            // variable and backend files that roots of other packages use
+	roots        []*root
+	removedRoots []*rule.Rule
+	groups       map[string][]string // files that other packages read, by filegroup
+	exports      []string            // variable and backend files that roots of other packages use
 }
 
 func (t *tree) abs(name string) string { return filepath.Join(t.top, filepath.FromSlash(name)) }

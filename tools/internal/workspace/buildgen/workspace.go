@@ -19,10 +19,12 @@ import (
 
 // Options describe a workspace.
 type Options struct {
-	Dir        string // absolute, without symbolic links
-	Tool       provider.Tool
-	MirrorJSON string // the file that tf.download names; empty if all entries are hand-written
-	Prune      bool   // drop providers that root modules no longer require
+	Dir         string // absolute, without symbolic links
+	Tool        provider.Tool
+	MirrorJSON  string // the file that tf.download names; empty if all entries are hand-written
+	Prune       bool   // drop providers that root modules no longer require
+	ToolVersion string // of the default toolchain; empty if it is unknown
+	Unabridged  bool   // messages have whole lists
 }
 
 // Workspace is the directories, BUILD files and configurations of a repository. It runs the steps, and keeps their results.
@@ -30,6 +32,7 @@ type Workspace struct {
 	Options
 	Findings
 	Replaced []string            // labels of default roots that stand beside generated environments
+	Removed  []string            // labels of those that had nothing to lose, and are deleted
 	Broken   []string            // labels of roots that refer to what an environment has left behind
 	Orphans  []deployment.Orphan // states that have lost their root since the last commit
 	Resolved []Change            // BUILD files whose merge conflicts are all in generated lists
@@ -44,7 +47,8 @@ type Workspace struct {
 	packages     packageLister
 	states       evaluator
 	committed    func() map[*directory][]byte // BUILD files of modules
-	past         func() past                  // call it after the modules are read
+	hasCommit    func() bool
+	past         func() past // call it after the modules are read
 
 	// Set by Read.
 	roots           []*root
@@ -61,6 +65,7 @@ func Load(ctx context.Context, o Options) (*Workspace, error) {
 	if err != nil {
 		return nil, err
 	}
+	findings.isUnabridged = o.Unabridged
 	w.tree = t
 	w.modules = findModules(t, findings)
 	checkRootPatterns(t, w.modules, directives.rootPatterns, findings)
@@ -70,6 +75,7 @@ func Load(ctx context.Context, o Options) (*Workspace, error) {
 	w.packages = packageLister{tree: t, tool: o.Tool, prune: o.Prune, built: findBuiltProviders(t, o.Tool, findings)}
 	w.states = evaluator{tree: t, deployments: deployment.NewEvaluator(t.top, o.Tool), findings: findings}
 	w.committed = sync.OnceValue(func() map[*directory][]byte { return readCommitted(ctx, t, w.modules) })
+	w.hasCommit = sync.OnceValue(func() bool { return mayHaveCommit(ctx, t) })
 	w.past = sync.OnceValue(func() past {
 		p, err := readPast(ctx, t, o.Tool, w.states.deployments)
 		if err != nil {

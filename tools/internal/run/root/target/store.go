@@ -5,13 +5,14 @@ import (
 	"path/filepath"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // StoreName is the directory of the workspace where root modules keep plans and data. Plans have secrets in clear text.
-const StoreName = ".bazel-tf"
+const StoreName = deployment.StoreName
 
 // Store is the private directory of one target, such as .bazel-tf/live+prod. These files bind it to a state:
 //
@@ -36,8 +37,7 @@ type Store struct{ top, own, binding string }
 
 // NewStore returns the store of a target, which need not exist.
 func NewStore(checkout, label string) Store {
-	name := strings.NewReplacer("+", "++", "/", "+", ":", "+").Replace(strings.TrimLeft(label, "/:"))
-	return storeIn(filepath.Join(checkout, StoreName), name)
+	return storeIn(filepath.Join(checkout, StoreName), deployment.StoreOf(label))
 }
 
 func storeIn(top, name string) Store {

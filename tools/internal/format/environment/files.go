@@ -1,0 +1,31 @@
+package environment
+
+import (
+	"path"
+	"regexp"
+	"strings"
+)
+
+var backendFile = regexp.MustCompile(`\.tfbackend$|((^|[/._-])backends?([/._-].*)?|^state/.*)\.(hcl|conf|config|cfg)$|` +
+	`(^|[/.])backend([._-][^/]*)?\.tfvars$|^backends/.*\.tfvars$`)
+
+// IsBackendFile reports whether a path looks like that of a file for -backend-config.
+func IsBackendFile(name string) bool {
+	nearest := path.Join(path.Base(path.Dir(name)), path.Base(name))
+	isTerraform := strings.Contains(name, ".tftest.") || strings.Contains(name, ".tfmock.") || path.Base(name) == ".terraform.lock.hcl"
+	return backendFile.MatchString(nearest) && !isTerraform && path.Base(name) != "terragrunt.hcl"
+}
+
+// IsVarFile reports whether a path is that of a variable file.
+func IsVarFile(name string) bool { return path.Ext(strings.TrimSuffix(name, ".json")) == ".tfvars" }
+
+var sample = regexp.MustCompile(`(^|[/._-])(example|sample|template)[._-][^/]*$|(^|/)(tests|testdata|examples?|fixtures)/`)
+
+// HoldsValues reports whether a path looks like that of a variable or backend file, and not like a sample or the input of a test.
+func HoldsValues(name string) bool {
+	switch path.Ext(name) {
+	case ".tf", ".md": // most files, and the expressions are slow
+		return false
+	}
+	return (IsVarFile(name) || IsBackendFile(name)) && !sample.MatchString(name)
+}

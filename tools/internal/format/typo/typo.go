@@ -1,0 +1,155 @@
+// Package typo finds the comments of a BUILD file that are meant as directives of sync, and would have no effect.
+//
+// A comment that is clearly addressed to sync, such as `# tf:enviroments`, counts if its name resembles a directive's. One that may be
+// prose or belong to another tool, such as `# tf: root …` or `# gazelle:root …`, counts only if its value suits that directive too.
+package typo
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/agext/levenshtein"
+	"github.com/bazelbuild/buildtools/build"
+)
+
+// Mistake is a comment that misses a directive.
+type Mistake struct {
+	Line  int
+	Meant string // the name of the directive, such as "root"
+
+	written     string // the comment without its value, which may be secret
+	isGazelle   bool   // it has Gazelle's prefix
+	isMisplaced bool   // it is spelled correctly, inside or after a statement
+}
+
+// String returns the cause and the fix.
+func (m Mistake) String() string {
+	if m.isMisplaced {
+		return fmt.Sprintf("%s has no effect inside a rule or after one. Move it to a line of its own, between the rules", m.written)
+	}
+	prefix := "tf:"
+	if m.isGazelle && own[m.Meant] != nil {
+		prefix = "gazelle:tf_"
+	}
+	return fmt.Sprintf("%q is not a directive. Did you mean `# %s%s`?", m.written, prefix, m.Meant)
+}
+
+var (
+	settingsValue = regexp.MustCompile(`^["']?(envs|name|workspace|var_files|backend_files|tfvars|backend_config)=`)
+	toggleValue   = regexp.MustCompile(`^(true|false)?$`)
+	pathValue     = regexp.MustCompile(`^\S*[/*]\S*$`)
+	labelsValue   = regexp.MustCompile(`^((//|:|@)\S+\s*)+$`)
+)
+
+const environments = "environments"
+
+// own has the directives of sync, each with the values that are unlikely to be prose.
+var own = map[string]*regexp.Regexp{
+	environments: settingsValue, "root": pathValue, "fixture": pathValue, "external_state": pathValue,
+	"infer_order": toggleValue, "terragrunt": toggleValue, "checks": labelsValue, "plan_checks": labelsValue,
+}
+
+// Shared are those of Gazelle's directives that can also be addressed to sync alone.
+var Shared = []string{"exclude", "ignore", "alias_kind", "map_kind", "resolve", "resolve_regexp"}
+
+// Find returns the mistakes in a BUILD file, in order.
+func Find(f *build.File) (mistakes []Mistake) {
+	isRead := map[build.Position]bool{} // like Gazelle, sync reads only top-level comments
+	for _, statement := range f.Stmt {
+		for _, comment := range slices.Concat(statement.Comment().Before, statement.Comment().After) {
+			isRead[comment.Start] = true
+		}
+	}
+	build.Walk(f, func(e build.Expr, _ []build.Expr) {
+		for _, comment := range commentsOf(e) {
+			if m, isMistake := examine(comment.Token, isRead[comment.Start]); isMistake {
+				m.Line = comment.Start.Line
+				mistakes = append(mistakes, m)
+			}
+		}
+	})
+	slices.SortFunc(mistakes, func(a, b Mistake) int { return a.Line - b.Line })
+	return mistakes
+}
+
+func commentsOf(e build.Expr) []build.Comment {
+	comments := slices.Concat(e.Comment().Before, e.Comment().Suffix, e.Comment().After)
+	if call, ok := e.(*build.CallExpr); ok {
+		comments = append(comments, call.End.Before...)
+	}
+	return comments
+}
+
+var (
+	// attempt splits a comment into what resembles Gazelle's prefix, what resembles ours, a name, and the rest.
+	attempt = regexp.MustCompile(`(?i)^#+\s*(?:(g\w+)\s*:+\s*)?(tf\s*:+\s*(?:tf_)?|tf[_.-])?([a-z][\w-]*)(.*)$`)
+	// wellFormed matches the start of a directive. Its groups are the prefix and the name.
+	wellFormed = regexp.MustCompile(`^#\s*(gazelle:tf_|tf:tf_|tf:)(\w+)(?:$|[^\w=:-]|:\S)`)
+)
+
+func isDirective(comment string) bool {
+	groups := wellFormed.FindStringSubmatch(comment)
+	if groups == nil {
+		return false
+	}
+	return own[groups[2]] != nil || groups[1] == "tf:" && slices.Contains(Shared, groups[2])
+}
+
+func examine(comment string, isRead bool) (m Mistake, isMistake bool) {
+	groups := attempt.FindStringSubmatch(strings.TrimSpace(comment))
+	if groups == nil {
+		return Mistake{}, false
+	}
+	tool, marker, name, rest := strings.ToLower(groups[1]), strings.ToLower(groups[2]), strings.ToLower(groups[3]), groups[4]
+	isForOtherTool := tool != "" && !resembles(tool, "gazelle")
+	if isForOtherTool || tool+marker == "" {
+		return Mistake{}, false
+	}
+	value := strings.TrimSpace(strings.TrimLeft(rest, ":="))
+	m = Mistake{Meant: nearest(name), isGazelle: tool != ""}
+	m.written = strings.TrimLeft(strings.TrimSuffix(groups[0], strings.TrimLeft(rest, ":=")), "# \t")
+	if isDirective(comment) {
+		m.isMisplaced = true
+		return m, !isRead
+	}
+	isAddressed := marker != "" && tool != "" || strings.HasPrefix(marker, "tf:") && !strings.ContainsAny(marker, " \t")
+	if isAddressed && m.Meant == "" && settingsValue.MatchString(value) {
+		m.Meant = environments
+	}
+	if isAddressed {
+		return m, m.Meant != ""
+	}
+	return m, own[m.Meant] != nil && own[m.Meant].MatchString(value)
+}
+
+// nearest returns the directive that a name resembles, or "". No two directives are near enough for a name to resemble both.
+func nearest(name string) string {
+	name = strings.ReplaceAll(name, "-", "_")
+	if name == "env" || name == "envs" {
+		return environments
+	}
+	for directive := range own {
+		if resembles(name, directive) {
+			return directive
+		}
+	}
+	if i := slices.IndexFunc(Shared, func(directive string) bool { return resembles(name, directive) }); i >= 0 {
+		return Shared[i]
+	}
+	return ""
+}
+
+// resembles allows one wrong letter, and two if they are swapped or the word is long. The second never turns include into exclude.
+func resembles(written, word string) bool {
+	const longWord = 7
+	switch levenshtein.Distance(written, word, nil) {
+	case 0, 1:
+		return true
+	case 2:
+		isSwap := slices.Equal(slices.Sorted(slices.Values([]byte(written))), slices.Sorted(slices.Values([]byte(word))))
+		return isSwap || len(word) >= longWord && written[0] == word[0]
+	}
+	return false
+}
