@@ -111,13 +111,15 @@ func checkReadme(m monorepo) {
 	before, _ := m.sh(0, serverPID)
 	_, log := m.sh(0, apply)
 	m.equal(strings.Contains(log, "Error:"), false)
+	for line := range strings.Lines(m.block("README.md", "log")) {
+		m.equal(strings.Contains(log, line), true)
+	}
 	after, _ := m.sh(0, serverPID)
 	m.equal(after, before)
 
 	m.replace("stacks/db/prod.tfvars", "east", "west")
-	table, _ := m.sh(0, plan)
-	m.shows("README.md", strings.TrimPrefix(table, "\n"))
-	m.shows("README.md", regexp.MustCompile(`(?m)^> $`).ReplaceAllString(quoted(m.read("plans/summary.md")), ">"))
+	m.shows("README.md", strings.TrimPrefix(m.atTerminal("NO_COLOR=1 "+plan), "\n"))
+	m.shows("README.md", quoted(withoutRandomParts(m.read("plans/summary.md"))))
 	checkJSON(m)
 	list, _ := m.sh(0, "bazel run "+target+" -- list --changed=HEAD")
 	m.shows("docs/many-roots.md", strings.ReplaceAll(list, "\t", "  "))
@@ -132,9 +134,25 @@ func checkReadme(m monorepo) {
 
 func quoted(markdown string) (quote string) {
 	for line := range strings.Lines(markdown) {
-		quote += "> " + line
+		quote += strings.TrimSpace("> "+line) + "\n"
 	}
 	return quote
+}
+
+// withoutRandomParts gives the example's resources the IDs and names that the manual shows.
+func withoutRandomParts(text string) string {
+	text = regexp.MustCompile(`[0-9a-f-]{36}`).ReplaceAllString(text, "cc903999-f0a1-2c65-46e4-baaa46365e97")
+	return regexp.MustCompile(`-prod-[0-9a-f]{4}`).ReplaceAllString(text, "-prod-3f9a")
+}
+
+// atTerminal returns the standard output of a script, in a terminal of 80 columns.
+func (m monorepo) atTerminal(script string) string {
+	terminal, shown := testtools.OpenTerminal(m.TB, 80)
+	cmd := m.command(script)
+	cmd.Stdout = terminal
+	cmd.Stderr = m.Output()
+	m.must(cmd.Run())
+	return shown()
 }
 
 // shows checks that a page has a text.

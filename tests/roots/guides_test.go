@@ -38,6 +38,7 @@ func checkJSON(m monorepo) {
 	m.must(json.Unmarshal([]byte(withoutComments), &shown))
 	m.must(json.Unmarshal([]byte(m.read("plans/summary.json")), &saved))
 	saved["roots"] = saved["roots"].([]any)[:1]
+	delete(saved["roots"].([]any)[0].(map[string]any), "diff") // the page shows a plan without --diff
 	m.equal(shown, saved)
 }
 

@@ -4,6 +4,7 @@ package roots
 
 import (
 	"bytes"
+	"encoding/json"
 	"strings"
 	"syscall"
 	"testing"
@@ -75,13 +76,17 @@ env = {"TF_WORKSPACE": "blue"}`)
 	m.equal(m.decode(out).listed(), []string{"net", "dns"})
 	m.want(1, "echo no | roots apply //live/...", "net=planned app=waiting dns=planned")
 	m.want(1, "echo yes | roots apply //live/...", "net=applied app=planned dns=planned")
-	m.want(0, "yes yes | roots apply //live/...", "net=unchanged app=applied dns=applied")
+	m.want(0, "yes yes | roots apply //live/... -lock-timeout=1m -parallelism 2", "net=unchanged app=applied dns=applied")
 	wantVPC("v1")
+	checkOutputsAndGraph(m)
 
 	// The saved plan of app has v1, and must not be applied once net has v2.
 	m.replace("live/net/main.tf", "v1", "v2")
 	m.write("live/app/more.tf", `resource "terraform_data" "more" {}`)
-	m.want(2, "roots plan //live/... --detailed-exitcode --out=plans", "net=planned app=planned dns=unchanged")
+	m.want(2, "roots plan //live/... -detailed-exitcode --diff --out=plans", "net=planned app=planned dns=unchanged")
+	for _, text := range []string{`"v1" -> "v2"`, "| unchanged (provisional) |", "```mermaid"} {
+		m.equal(strings.Contains(m.read("plans/summary.md"), text), true)
+	}
 	m.sh(1, "roots apply --auto-approve --out=plans")
 	m.sh(0, "rm -rf .bazel-tf; mv plans reviewed")
 	r := m.want(1, "roots apply --auto-approve --from=reviewed --out=next", "net=applied app=planned dns=unchanged")
@@ -89,6 +94,7 @@ env = {"TF_WORKSPACE": "blue"}`)
 	wantVPC("v1")
 	m.want(0, "roots apply --auto-approve --from=next", "net=applied app=applied dns=unchanged")
 	wantVPC("v2")
+	m.sh(1, `grep '"v2"' next/summary.*`)
 	m.sh(1, "grep -r "+secret+" next/summary.* next/manifest.json next/*.txt bazel-out/")
 
 	// The same holds for a single root's saved plan.
@@ -101,6 +107,28 @@ env = {"TF_WORKSPACE": "blue"}`)
 	m.want(1, "roots apply --auto-approve //live/...", "net=applied app=failed dns=skipped") // a diagnostic about the secret
 	m.write("live/app/main.tf", "variable \"vpc\" {}\nvariable \"login\" { type = any }\noutput \"leak\" { value = var.login }\n")
 	m.want(1, "roots plan //live/app:tf", "app=failed")
+}
+
+func checkOutputsAndGraph(m monorepo) {
+	plain, _ := m.sh(0, "terraform -chdir=live/net output -no-color")
+	out, _ := m.sh(0, "roots output //live/net:tf //live/dns:tf")
+	m.equal(out, "//live/net:tf\n"+plain+"\n//live/dns:tf\n(no outputs)\n")
+
+	var want map[string]any
+	plain, _ = m.sh(0, "terraform -chdir=live/net output -json")
+	m.must(json.Unmarshal([]byte(plain), &want))
+	for _, flag := range []string{"--show-sensitive", ""} {
+		var got struct {
+			Roots []struct{ Outputs map[string]any }
+		}
+		out, _ = m.sh(0, "roots output --json //live/net:tf "+flag)
+		m.must(json.Unmarshal([]byte(out), &got))
+		m.equal(got.Roots[0].Outputs, want)
+		want["login"] = map[string]any{"sensitive": true}
+	}
+
+	out, _ = m.sh(0, "roots graph --format=dot //live/...")
+	m.equal(strings.Count(out, " -> "), 2)
 }
 
 // A variable file that is not among the module's sources has a format check too.

@@ -46,7 +46,8 @@ func newRootsCommand(env *environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "roots COMMAND [PATTERN…]",
 		Short: "List, plan, apply or destroy many root modules in dependency order",
-		Long: `Runs many root modules in dependency order. Patterns are Bazel's, and default to //...
+		Long: `Runs many root modules in dependency order. Patterns are Bazel's; the default
+is //...
 
 Commands:
   list      print the selected roots

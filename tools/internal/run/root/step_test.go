@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/run/root/upstream"
 	"rules_tf_mirror/tools/internal/run/savedplan"
+	"rules_tf_mirror/tools/internal/support/process"
 )
 
 // step runs a step that must succeed.
@@ -63,6 +64,14 @@ plan { method = method.aes_gcm.it }`)
 			p.Errorf("got %s, sensitive: %t", got.Value, got.Sensitive)
 		}
 	})
+}
+
+func TestFlagsOfStep(t *testing.T) {
+	root := &target.Root{Environ: process.Env{"TF_CLI_ARGS_plan=-lock=true -show-sensitive -json"}}
+	line, err := stepLine(root, step.Request{Action: step.Plan, Diff: true, Flags: []tfcli.Flag{tfcli.Option("lock", "false")}})
+	if err != nil || !line.Disabled("lock") || line.Has("show-sensitive", "json") {
+		t.Errorf("got %q, %v", line.Args(), err)
+	}
 }
 
 func TestApplyThatDoesNotStart(t *testing.T) {
