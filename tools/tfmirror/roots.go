@@ -186,7 +186,7 @@ func (c *rootsCommand) run(ctx context.Context) (err error) {
 	c.Bazel.BuildFlags = slices.Concat(c.Invocation.Flags, c.buildFlags) // the last one wins
 	c.Bazel.Startup = append(c.Bazel.Startup, c.startupFlags...)
 	stdout, stderr := terminal.New(c.env.stdout), terminal.New(c.env.stderr)
-	if c.noColor {
+	if c.noColor || shellDisablesColor() {
 		stdout.Color = false
 		stderr.Color = false
 	}

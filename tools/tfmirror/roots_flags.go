@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
@@ -30,6 +31,14 @@ func terraformFlags(cmd *cobra.Command) (flags []tfcli.Flag, err error) {
 		}
 	}
 	return flags, nil
+}
+
+// shellDisablesColor reports whether TF_CLI_ARGS* has -no-color. Each root reports an invalid value.
+func shellDisablesColor() bool {
+	return slices.ContainsFunc([]string{"plan", "apply"}, func(command string) bool {
+		line, _ := tfcli.Parse([]string{command}, os.Getenv)
+		return line.Has("no-color")
+	})
 }
 
 // withTwoHyphens rewrites -name as --name, and refuses the flags of terraform that the command does not have.

@@ -27,6 +27,11 @@ var highlights = []struct {
 	{regexp.MustCompile(`^(No changes\.|(?:Apply|Destroy) complete!.*|Outputs:$)`), terminal.Green},
 }
 
+var colorCode = regexp.MustCompile("\x1b\\[[0-9;]*m")
+
+// WithoutColors returns a log of a hosted backend as -no-color would have printed it.
+func WithoutColors(log string) string { return colorCode.ReplaceAllString(log, "") }
+
 // Colored returns the line with colors. Its text must be printable.
 func (l Line) Colored() string {
 	text := l.Text

@@ -66,7 +66,7 @@ var resourceHeading = regexp.MustCompile(`^ {1,2}# ((?:[^\s"(]|"(?:[^"\\]|\\.)*"
 
 // Address returns the resource whose change begins with this line. It is empty for other lines.
 func (l Line) Address() string {
-	if match := resourceHeading.FindStringSubmatch(l.Text); match != nil {
+	if match := resourceHeading.FindStringSubmatch(l.Text); match != nil && strings.Contains(match[1], ".") { // not "Warning:"
 		return match[1]
 	}
 	return ""

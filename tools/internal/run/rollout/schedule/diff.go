@@ -10,11 +10,12 @@ import (
 // addDiff gives a root the text of its plan, as others may see it.
 func (r *round) addDiff(ctx context.Context, root *Root) {
 	secrets := planview.NewSecrets()
-	if len(root.plan.JSON) > 0 { // a hosted backend gives none
-		if err := secrets.AddPlan(root.plan.JSON); err != nil {
-			root.set(summary.Failed, err.Error())
-			return
-		}
+	log := root.log
+	if isHosted := len(root.plan.JSON) == 0; isHosted {
+		log = planview.WithoutColors(log)
+	} else if err := secrets.AddPlan(root.plan.JSON); err != nil {
+		root.set(summary.Failed, err.Error())
+		return
 	}
 	for _, reading := range r.states.read(ctx, r.Upstream.Transitive(root.Label)) {
 		for _, output := range reading.Outputs {
@@ -23,5 +24,5 @@ func (r *round) addDiff(ctx context.Context, root *Root) {
 			}
 		}
 	}
-	root.Diff = secrets.Mask(planview.Extract(root.log))
+	root.Diff = secrets.Mask(planview.Extract(log))
 }
