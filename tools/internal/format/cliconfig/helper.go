@@ -81,6 +81,9 @@ func (h *helper) ask(ctx context.Context, environ []string, host string) (Token,
 	if ctx.Err() != nil {
 		return Token{}, context.Cause(ctx)
 	}
+	if errors.Is(err, exec.ErrWaitDelay) { // it has exited with 0
+		err = nil
+	}
 	var answer map[string]any
 	if err == nil && json.Unmarshal(output, &answer) != nil {
 		err = errors.New("it did not print one JSON object")
