@@ -2,8 +2,10 @@ package bench
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"rules_tf_mirror/tests/registry"
@@ -80,6 +82,51 @@ func TestModuleRequests(t *testing.T) {
 	j.rememberModules(t)
 	if n, _ := j.run(t, j.command(t, j.helper, moduleRequest)); n != 0 {
 		t.Errorf("%d requests with facts", n)
+	}
+}
+
+// Sync sends no request for modules that are locked, whatever else changes.
+func TestSyncRequests(t *testing.T) {
+	t.Parallel()
+	const locked = 300
+	j := &job{reg: registry.Start(t), dir: t.TempDir(), helper: buildHelper(t)}
+	call := func(i int) string {
+		name, archive := fmt.Sprint("m", i), registry.Files{"main.tf": fmt.Sprint("# ", i)}.TarGz()
+		switch {
+		case i%100 == 1:
+			repository := j.reg.Host("github.com").Repository("acme/" + name)
+			repository.Commit(registry.Files{"main.tf": ""})
+			return fmt.Sprintf("module %q { source = %q }\n", name, "git::"+repository.URL())
+		case i%2 == 0:
+			return fmt.Sprintf("module %q { source = %q }\n", name, j.reg.Host("files.acme.dev").File("/"+name+".tgz", archive))
+		}
+		j.reg.Host("registry.acme.dev").Module("acme/"+name+"/aws").Version("1.0.0", "").Archive(archive, 0)
+		return fmt.Sprintf("module %q { source = %q }\n", name, "registry.acme.dev/acme/"+name+"/aws")
+	}
+	addRoot := func(name string, calls ...string) (requests int) {
+		if err := os.Mkdir(filepath.Join(j.dir, name), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		j.write(t, name+"/main.tf", "terraform {\n  backend \"local\" {}\n}\n"+strings.Join(calls, ""))
+		requests, _ = j.run(t, j.command(t, j.helper, "sync --manifest manifest.json --lockfile MODULE.bazel.lock --extension "+extension))
+		return requests
+	}
+	j.writeJSON(t, "manifest.json", map[string]any{
+		"schema": 1, "tool": "terraform", "platforms": platforms, "providers": []string{}, "mirror_json": "providers.json", "has_facts": true,
+	})
+	j.write(t, "MODULE.bazel.lock", "{\n  \"lockFileVersion\": 26,\n  \"moduleExtensions\": {},\n  \"facts\": {}\n}\n")
+	var calls []string
+	for i := range locked {
+		calls = append(calls, call(i))
+	}
+	if n := addRoot("first", calls...); n < locked {
+		t.Fatalf("locking %d modules took %d requests", locked, n)
+	}
+	if n := addRoot("second", calls[:4]...); n != 0 {
+		t.Errorf("a root with locked modules took %d requests: %v", n, j.reg.Counts())
+	}
+	if n := addRoot("third", call(locked)); n != 1 {
+		t.Errorf("a root with one new archive took %d requests: %v", n, j.reg.Counts())
 	}
 }
 

@@ -86,6 +86,12 @@ func (r *Repository) Tag(name, commit string) *Repository {
 	return r
 }
 
+// Branch makes the branch, or moves it to that commit.
+func (r *Repository) Branch(name, commit string) *Repository {
+	r.mustGit(nil, "update-ref", "refs/heads/"+name, commit)
+	return r
+}
+
 // TagAnnotated is Tag for a tag that is an object of its own: git lists its commit as "<name>^{}".
 func (r *Repository) TagAnnotated(name, commit string) *Repository {
 	r.mustGit(nil, "tag", "--force", "--annotate", "--message="+name, name, commit)

@@ -30,8 +30,10 @@ def environment_advice(ctx, example = "TF_TOKEN_app_terraform_io"):
 
 def _with_absolute_paths(request, root):
     """A request with the paths of this machine. Before, they are below the workspace, whose path is `root`."""
+    local_tool = request.get("local_tool", "")
     absolute = {
         "downloader_config": "{}/{}".format(root, request.get("downloader_config")),
+        "local_tool": "{}/{}".format(root, local_tool[2:]) if local_tool.startswith("./") else local_tool,
         "provider_locks": ["{}/{}".format(root, path) for path in request.get("provider_locks", [])],
         "tool_key": "{}/{}".format(root, request.get("tool_key")),
         "sources": [

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/cliconfig"
 	"rules_tf_mirror/tools/internal/format/fact"
@@ -83,6 +84,10 @@ func resolvePaths(request *fact.Request, lockfile string) {
 	}
 	resolve(&request.DownloaderConfig)
 	resolve(&request.ToolKey)
+	if path, isInWorkspace := strings.CutPrefix(request.LocalTool, "./"); isInWorkspace {
+		request.LocalTool = path
+		resolve(&request.LocalTool)
+	}
 	for i := range request.Sources {
 		resolve(&request.Sources[i].Path)
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"path/filepath"
 
 	"github.com/spf13/cobra"
 
@@ -152,12 +151,8 @@ func (env *environment) fetchModule(ctx context.Context, r *fact.Request, name, 
 	if err != nil {
 		return err
 	}
-	file, err := module.Fetch(ctx, set, r.Tool, name, recorded, archives)
-	if err != nil {
+	if _, err := module.Fetch(ctx, set, r.Tool, name, recorded, archives); err != nil {
 		return fail(codeOf(fact.KindOf(err)), err)
-	}
-	if err := os.Rename(file.Path, filepath.Join(archives, file.SHA256)); err != nil {
-		return fail(codeInput, err)
 	}
 	return nil
 }

@@ -109,7 +109,7 @@ func TestModuleSources(t *testing.T) {
 		"git::https://org@dev.azure.com/org/p/_git/r":   "git::https://org@dev.azure.com/org/p/_git/r",
 		"registry.terraform.io/acme/net/aws":            "registry.terraform.io/acme/net/aws",
 		"acme/net/aws//sub/":                            "acme/net/aws//sub",
-		"s3::https://s3.acme.dev/net.zip":               "s3::https://s3.acme.dev/net.zip", // fails alone, later
+		"ftp::https://s3.acme.dev/net.zip":              "ftp::https://s3.acme.dev/net.zip", // fails alone, later
 	} {
 		var got parseResponse
 		err := got.addSources(parseRequest{Tool: provider.Terraform, ModuleSources: []string{source}})

@@ -84,6 +84,7 @@ func (s *syncRun) run(ctx context.Context) error {
 	if o.Lock, err = s.lockOptions(s.flags, s.shown); err != nil {
 		return err
 	}
+	o.Lock.KeepModules = true // the lock target verifies them again
 	if s.modules != "" {
 		text, err := os.ReadFile(s.modules)
 		if err == nil {

@@ -161,6 +161,11 @@ def _local_tool(modules, tool):
             found = found or "PATH"
     return found
 
+def _tool_for_helper(local_tool):
+    """The program of `tf.local` as a request has it. A file of the workspace begins with "./"."""
+    label = local_tool.removeprefix("@@")
+    return "./" + label.replace(":", "/").lstrip("/") if label.startswith("//") else local_tool
+
 def _without_empty(members):
     return {name: value for name, value in members.items() if value}
 
@@ -235,6 +240,7 @@ def read_config(module_ctx, facts):
         "tool_version": exact_version(settings.get("version", "")),
     }
     local_tool = _local_tool(module_ctx.modules, tool)
+    request["local_tool"] = _tool_for_helper(local_tool or "")
     wanted = settings.get("other_versions", []) if local_tool else _versions(settings)
     versions = [struct(constraint = version, name = tool) for version in {version: None for version in wanted}]
     extras = read_extras(module_ctx, settings)

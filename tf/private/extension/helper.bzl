@@ -7,6 +7,7 @@ A release has prebuilt ones. On other systems, and in git, the helper is built f
 `tfmirror.cached` only once per repository cache. Nothing is downloaded or built before something needs it.
 """
 
+load("//tf/private:host.bzl", "host_platform")
 load("//tf/private:prebuilt.bzl", "PREBUILT")
 load("//tf/private/repositories:build_file.bzl", "constraint_values", "target_text", "toolchain")
 load("//tf/private/repositories:helper_repo.bzl", "binary_repo", "local_binary_repo", "source_repo")
@@ -15,9 +16,6 @@ load(":helper_tags.bzl", "cached", "local")
 
 visibility(["//tf/..."])
 
-# Bazel has Java's names of processors, and platforms have Go's.
-_ARCHITECTURES = {"aarch64": "arm64", "x86_64": "amd64"}
-
 _NO_PLATFORM = """tfmirror.{}: invalid platform "{}". Expected <os>_<arch>, such as "linux_amd64"."""
 
 _LOCAL_TWICE = """tfmirror.local names two binaries for {}: {} and {}. Keep one."""
@@ -25,12 +23,6 @@ _LOCAL_TWICE = """tfmirror.local names two binaries for {}: {} and {}. Keep one.
 _CACHED_TWICE = "MODULE.bazel has more than one tfmirror.cached tag. Run tools/install of rules_tf_mirror again, which keeps one."
 
 _NO_CHECKSUM = """tfmirror.cached: invalid checksum "{}". Expected 64 hexadecimal digits. Run tools/install of rules_tf_mirror again."""
-
-def host_platform(os):
-    """The platform of this machine, such as `linux_amd64`. `os` is that of a context."""
-    name = os.name.lower()
-    system = "darwin" if name.startswith("mac") else name.partition(" ")[0]
-    return "{}_{}".format(system, _ARCHITECTURES.get(os.arch, os.arch))
 
 def _local_binaries(modules, host):
     binaries = {}

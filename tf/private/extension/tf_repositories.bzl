@@ -8,9 +8,9 @@ If everything is recorded, no process is started and nobody is asked.
 load("//tf/private:facts.bzl", "member", "package_key", "read_facts", "selected_version", "verified_key", "workspace_root")
 load("//tf/private:run_helper.bzl", "environment_advice")
 load("//tf/private/repositories:hub_repo.bzl", "hub_repo")
-load("//tf/private/repositories:module_repo.bzl", "module_repo")
 load("//tf/private/repositories:package_repo.bzl", "fetch_request", "package_repo")
 load(":config.bzl", "read_config")
+load(":declare_modules.bzl", "declare_modules")
 load(":declare_tools.bzl", "declare_extras", "declare_programs")
 load(":mirror_json.bzl", "pins_json")
 load(":remote_modules.bzl", "modules_json", "resolve_modules")
@@ -153,25 +153,6 @@ def _tool_versions(config, facts, programs):
     pairs = [[tool.constraint, selected_tool(tool, facts)] for tool in config.versions]
     return ([["", ""]] if "" in programs else []) + [pair for pair in pairs if pair[1]]
 
-def _declare_modules(config, packages, facts):
-    """Declares a repository per remote module, and returns how the hub shows them."""
-    shown = []
-    needed = ["downloader_config", "hosts", "platforms", "schema", "tool"]
-    for name, package in sorted(packages.items()):
-        repository = "module_{}".format("%x" % (hash(name) % 4294967296))
-        fact = facts["module/package/" + name]
-        module_repo(
-            name = repository,
-            package = json.encode(fact),
-            package_name = name,
-            request = json.encode({key: config.request[key] for key in needed if key in config.request}),
-        )
-        shown.append({
-            "label": "@{}//:package".format(repository),
-            "module": package | {"subdir": member(fact, "subdir", "")},
-        })
-    return shown
-
 def _declare(config, facts, has_facts, plan, tool_errors, modules):
     """Declares a repository per package and program, and the hub."""
     names = _repository_names(plan.repositories)
@@ -204,7 +185,7 @@ def _declare(config, facts, has_facts, plan, tool_errors, modules):
         "extras": declare_extras(config, facts, tool_errors),
         "manifest": manifest,
         "module_facts": {key: value for key, value in modules.facts.items() if key.startswith("module/")},
-        "modules": _declare_modules(config, modules.packages, modules.facts),
+        "modules": declare_modules(config, modules.packages, modules.facts),
         "packages": [package | {"repo": names.get(key)} for key, package in sorted(plan.packages.items())],
         "pins": pins_json(config),
         "platforms": config.platforms,
@@ -257,10 +238,10 @@ def tf_repositories_impl(module_ctx):
     recorded = read_facts(module_ctx, root) if has_facts else {}
     config = read_config(module_ctx, recorded)
     tools = resolve_tools(module_ctx, config, root, recorded)
-    modules = resolve_modules(module_ctx, config, root, tools.facts)
     selected = selected_tool(config.versions[0], tools.facts) if config.versions and not config.local_tool else None
     if selected:
-        config.request["tool_version"] = selected  # registries are told it
+        config.request["tool_version"] = selected  # registries are told it, and it fetches some modules
+    modules = resolve_modules(module_ctx, config, root, tools.facts)
     answer = resolve_providers(module_ctx, config, root, modules.facts, modules.silent)
     facts = answer.facts
 

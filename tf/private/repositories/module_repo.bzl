@@ -1,9 +1,11 @@
 """The repository of a remote module's package. Bazel downloads it when a target needs it."""
 
+load("//tf/private:host.bzl", "host_platform")
 load("//tf/private:netrc.bzl", "netrc_auth")
 load("//tf/private:run_helper.bzl", "REQUEST", "run_helper")
-load(":package_repo.bzl", "take_fetched")
+load(":package_repo.bzl", "download_package", "take_fetched")
 load(":repo_metadata.bzl", "repo_metadata")
+load(":unpack.bzl", "TAIL", "unpack")
 
 visibility(["//tf/..."])
 
@@ -40,32 +42,34 @@ def _cut_links(repository_ctx, lines):
     for link, target in outside.items():
         repository_ctx.file(link, target, executable = False, legacy_utf8 = False)
 
-def _run_helper(repository_ctx, package, arguments):
+def _run_helper(repository_ctx, package, arguments, settings = {}):
+    """Runs `tfmirror module`. Returns what went wrong, else None."""
     attr = repository_ctx.attr
-    request = json.decode(attr.request) | {
+    request = json.decode(attr.request) | settings | {
         "facts": {"module/package/" + attr.package_name: package},
         "providers": [],
     }
     problem = run_helper(repository_ctx, repository_ctx.workspace_root, "module", request, arguments)
     repository_ctx.delete(REQUEST)
+    return problem
+
+def _check(repository_ctx, problem):
     if problem:
-        fail("{}: {}".format(attr.package_name, problem))
+        fail("{}: {}".format(repository_ctx.attr.package_name, problem))
 
-def _fetch(repository_ctx, package):
-    """Gets the archive through the helper, which has git, credentials and fresh links. Returns the fact of what it got."""
-    _run_helper(repository_ctx, package, ["--archives", "fetched", "--fetch", repository_ctx.attr.package_name])
-    if not repository_ctx.path("fetched/" + package["sha256"]).exists:
-        # The recorded archive is unavailable, so the helper has packed the same files and verified their content.
-        package = package | {"sha256": repository_ctx.path("fetched").readdir()[0].basename, "strip_prefix": "module", "type": "tar"}
-    take_fetched(repository_ctx, package["sha256"], "archive." + package["type"], package["sha256"])
-    return package
+def _packed(package, sha256):
+    """The fact of a package whose files the helper has packed."""
+    return package | {"sha256": sha256, "strip_prefix": "module", "type": "tar"}
 
-def _module_repo_impl(repository_ctx):
-    package = json.decode(repository_ctx.attr.package)
+def _extract(repository_ctx, package, archive):
+    """Unpacks an archive. The check of the lockfile may have confirmed only the content hash, so the helper compares the files."""
+    return _run_helper(repository_ctx, package, ["--extract", repository_ctx.attr.package_name, "--from", archive, "--to", "module"])
+
+def _download(repository_ctx, package, urls):
+    """Installs a package through Bazel's downloader, which without a URL asks only its caches. Returns the archive, or None."""
     archive = "archive." + package["type"]
-    urls = [package["download_url"]] if "download_url" in package and not package.get("ephemeral") else []
     result = repository_ctx.download(
-        url = urls,  # without one Bazel asks only its caches
+        url = urls,
         output = archive,
         sha256 = package["sha256"],
         allow_fail = True,
@@ -73,12 +77,54 @@ def _module_repo_impl(repository_ctx):
         auth = {} if "commit" in package else netrc_auth(repository_ctx, urls),
     )
     if not result.success:
-        package = _fetch(repository_ctx, package)
-        repository_ctx.delete("archive." + package["type"])  # it may be a link
-        archive = "fetched/" + package["sha256"]
+        return None
+    problem = _extract(repository_ctx, package, archive)
+    if problem and not urls:  # such a checksum is only a cache key, which a check cannot always confirm
+        repository_ctx.delete(archive)
+        return None
+    _check(repository_ctx, problem)
+    return archive
 
-    # The check of the lockfile may have confirmed only the content hash, so the helper compares the files with it.
-    _run_helper(repository_ctx, package, ["--extract", repository_ctx.attr.package_name, "--from", archive, "--to", "module"])
+def _download_tool(repository_ctx):
+    """Unpacks the terraform or tofu that builds use, if it has to fetch the package. Returns settings for the helper."""
+    release = json.decode(repository_ctx.attr.tool or "{}").get(host_platform(repository_ctx.os))
+    if not release:
+        return {}
+    tool = json.decode(repository_ctx.attr.request)["tool"]
+    _check(repository_ctx, download_package(repository_ctx, [release["download_url"]], release["sha256"], tool))
+    program = tool + (".exe" if repository_ctx.os.name.lower().startswith("windows") else "")
+    _check(repository_ctx, unpack(repository_ctx, "tool", program, exact = True))
+    repository_ctx.delete(TAIL)
+    return {"local_tool": str(repository_ctx.path("tool/" + program))}
+
+def _fetch(repository_ctx, package):
+    """Installs a package through the helper, which has git, credentials and fresh links. Returns its fact and archive."""
+    arguments = ["--archives", "fetched", "--fetch", repository_ctx.attr.package_name]
+    _check(repository_ctx, _run_helper(repository_ctx, package, arguments, _download_tool(repository_ctx)))
+    repository_ctx.delete("tool")
+    if not repository_ctx.path("fetched/" + package["sha256"]).exists:
+        # The recorded archive is unavailable, so the helper has packed the same files and verified their content.
+        package = _packed(package, repository_ctx.path("fetched").readdir()[0].basename)
+    take_fetched(repository_ctx, package["sha256"], "archive." + package["type"], package["sha256"])
+    repository_ctx.delete("archive." + package["type"])  # it may be a link
+    archive = "fetched/" + package["sha256"]
+    _check(repository_ctx, _extract(repository_ctx, package, archive))
+    return package, archive
+
+def _install(repository_ctx, package):
+    """Unpacks a package into `module`. Returns the fact and the path of the archive that it came from."""
+    attempts = [(package, [package["download_url"]] if "download_url" in package and not package.get("ephemeral") else [])]
+    if package.get("packed_sha256", package["sha256"]) != package["sha256"]:
+        # The cache has this one if the server has packed the files anew. It comes first, since it needs no network.
+        attempts.insert(0, (_packed(package, package["packed_sha256"]), []))
+    for attempt, urls in attempts:
+        archive = _download(repository_ctx, attempt, urls)
+        if archive:
+            return attempt, archive
+    return _fetch(repository_ctx, package)
+
+def _module_repo_impl(repository_ctx):
+    package, archive = _install(repository_ctx, json.decode(repository_ctx.attr.package))
     if not repository_ctx.os.name.lower().startswith("windows"):
         result = repository_ctx.execute(["sh", "-c", _PROTECT])
         if result.return_code != 0:
@@ -100,6 +146,7 @@ module_repo = repository_rule(
         "package": attr.string(doc = "The `module/package/` fact, as JSON."),
         "package_name": attr.string(doc = "The name of the package in facts."),
         "request": attr.string(doc = "What the helper needs to know to fetch it, as JSON."),
+        "tool": attr.string(doc = "If terraform or tofu fetches the package: its `tool/` facts by platform, as JSON."),
     },
     doc = "One version of a remote module: its archive, and for rules of users its files in the directory `module`.",
 )

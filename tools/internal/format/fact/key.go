@@ -99,6 +99,16 @@ func ModulePackageKey(name string) string { return "module/package/" + name }
 // ModuleCallsKey returns the key of what a folder of a package needs. The package's root is the folder "".
 func ModuleCallsKey(name, subdir string) string { return "module/calls/" + name + "//" + subdir }
 
+// CutModuleCallsKey is the inverse of ModuleCallsKey. ok is false for other keys.
+func CutModuleCallsKey(key string) (name, subdir string, ok bool) {
+	rest, ok := strings.CutPrefix(key, "module/calls/")
+	i := strings.LastIndex(rest, "//")
+	if !ok || i < 0 {
+		return "", "", false
+	}
+	return rest[:i], rest[i+len("//"):], true
+}
+
 // ParseKey reads a key. It does not validate the source, version or constraint.
 func ParseKey(text string) Key {
 	for _, subject := range []Subject{OfTool, OfModule} {

@@ -23,7 +23,7 @@ func (m Module) String() string { return strings.TrimSpace(m.Source + " " + m.Ve
 
 // ModulePackage is the value of a module/package/ fact: the archive with the files of one version or commit.
 type ModulePackage struct {
-	DownloadURL string `json:"download_url,omitempty"` // empty if only the helper can make the archive, with git
+	DownloadURL string `json:"download_url,omitempty"` // empty if only the helper can make the archive
 	Ephemeral   bool   `json:"ephemeral,omitempty"`    // only the registry knows the full location; see LacksURL
 	Type        string `json:"type"`                   // of the archive: zip, tar, tar.gz, tar.bz2 or tar.xz
 	SHA256      string `json:"sha256"`                 // of the archive, lower-case hex
@@ -32,6 +32,13 @@ type ModulePackage struct {
 	Commit      string `json:"commit,omitempty"`       // of the repository
 	Repository  string `json:"repository,omitempty"`   // where a registry said that the commit is; never contacted
 	Subdir      string `json:"subdir,omitempty"`       // where in the package a registry says that the module is
+
+	// Getter is the kind of source, such as s3, if terraform or tofu fetches the package.
+	Getter string `json:"getter,omitempty"`
+	// PackedSHA256 is that of the tar archive which the helper makes of the files. It stays when a server packs them anew.
+	PackedSHA256 string `json:"packed_sha256,omitempty"`
+	// PlainLinks says that the archive has links, which become regular files as with terraform. Earlier releases kept them.
+	PlainLinks bool `json:"plain_links,omitempty"`
 }
 
 // ModuleCalls is the value of a module/calls/ fact: what one folder of a package needs from elsewhere, with the folders
@@ -67,7 +74,9 @@ func (p ModulePackage) check() error {
 	switch {
 	case !provider.IsSHA256(p.SHA256) || !strings.HasPrefix(p.Content, "h1:") || p.Type == "":
 		return errors.New("it lacks a type, a sha256 of 64 lower-case hex digits, or an h1: hash of its content")
-	case p.DownloadURL == "" && p.Commit == "" && !p.Ephemeral:
+	case p.PackedSHA256 != "" && !provider.IsSHA256(p.PackedSHA256):
+		return errors.New("packed_sha256 is not 64 lower-case hex digits")
+	case p.DownloadURL+p.Commit+p.Getter == "" && !p.Ephemeral:
 		return errors.New("it has neither a download_url nor a commit")
 	case p.DownloadURL != "" && (err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.User != nil):
 		return errors.New("download_url is not an HTTP(S) URL without user")

@@ -12,6 +12,9 @@ import (
 // Schema is the version of request and response. New optional fields do not change it.
 const Schema = 1
 
+// ToolOnPath is the LocalTool of tf.local(from_path = True).
+const ToolOnPath = "PATH"
+
 // Request says which providers are wanted, for which platforms, and what is known already. `resolve` and `fetch` read
 // it, and `lock` as its manifest.
 type Request struct {
@@ -40,6 +43,9 @@ type Request struct {
 	DownloaderConfig string `json:"downloader_config,omitempty"`
 	// ToolKey is the path of the public key that signs Tools, in place of the built-in one.
 	ToolKey string `json:"tool_key,omitempty"`
+	// LocalTool is the binary of tf.local, which fetches some modules: a path, a label of another repository, or ToolOnPath.
+	// In a manifest, a path that begins with "./" is relative to the workspace.
+	LocalTool string `json:"local_tool,omitempty"`
 
 	// HasFacts says in a manifest that this Bazel records facts. So lock notices if somebody removed all of them.
 	HasFacts bool `json:"has_facts,omitempty"`

@@ -225,6 +225,30 @@ func TestEditedArchiveBehindHostBlock(t *testing.T) {
 	}
 }
 
+// Without a URL, the checksum is that of an archive which the helper makes, so every colleague notices an edit of it.
+func TestEditedChecksumWithoutURL(t *testing.T) {
+	t.Parallel()
+	w, _ := withProxy(t)
+	w.useHostBlock(true)
+	w.run()
+	genuine, _, _ := w.facts().ModulePackage(netModule + "/1.4.0")
+	edited := genuine
+	edited.SHA256 = strings.Repeat("a", 64)
+	w.edit(map[string]string{netKey: string(fact.Encode(edited))})
+	for _, hasBlock := range []bool{false, true} {
+		w.useHostBlock(hasBlock)
+		w.wantDifferences(w.run(check), netKey)
+	}
+	earlier := fact.ModulePackage{Ephemeral: true, Type: "tar.gz", SHA256: edited.SHA256, Content: genuine.Content}
+	for _, p := range []fact.ModulePackage{edited, earlier} {
+		w.edit(map[string]string{netKey: string(fact.Encode(p))})
+		w.run()
+		if repaired, _, _ := w.facts().ModulePackage(netModule + "/1.4.0"); repaired != genuine {
+			t.Errorf("%+v became %+v, want %+v", p, repaired, genuine)
+		}
+	}
+}
+
 // Go ignores the case of member names and Bazel does not, so Bazel would not use the fact that the check has judged.
 func TestAmbiguousMembers(t *testing.T) {
 	t.Parallel()
@@ -265,7 +289,7 @@ func TestUpgradeRecordsOwnArchive(t *testing.T) {
 	w.serveModule("net.zip", netFiles.Zip())
 	w.useHostBlock(true)
 	w.run(upgradeModule(netModule))
-	if p, _, _ := w.facts().ModulePackage(netModule + "/1.4.0"); p.Type != "zip" || !p.LacksURL() {
+	if p, _, _ := w.facts().ModulePackage(netModule + "/1.4.0"); p.SHA256 != p.PackedSHA256 || !p.LacksURL() {
 		t.Errorf("recorded %+v", p)
 	}
 }

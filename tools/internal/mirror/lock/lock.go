@@ -65,6 +65,8 @@ type Options struct {
 	KeepAll bool
 	// ModuleFacts are about remote modules that the lockfile lacks. Somebody was asked for them just now.
 	ModuleFacts fact.Facts
+	// KeepModules takes the recorded packages of remote modules as they are, instead of downloading them again.
+	KeepModules bool
 	// Remote is what is known about remote modules, as package config asks for it.
 	Remote config.RemoteFunc
 	// Built are not resolved. Dependency locks have them without checksums.

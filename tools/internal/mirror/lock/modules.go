@@ -20,8 +20,7 @@ func (r *run) resolveModules(ctx context.Context) error {
 	maps.Copy(facts, r.trusted)
 	result, err := module.Run(ctx, module.Options{
 		Tool: r.Request.Tool, Calls: r.Request.Modules, Facts: facts, Lockfile: r.recorded, Source: r.Source,
-		Reuse:        func(key string) bool { return r.trusted[key] == nil || r.reuse(key) }, // nil: it is a new one
-		AcceptChange: r.upgradesModule, Step: r.Step,
+		Reuse: r.reusesModule, AcceptChange: r.upgradesModule, Renew: r.Check == Write, Step: r.Step,
 	})
 	if err != nil {
 		return err
@@ -34,6 +33,14 @@ func (r *run) resolveModules(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// reusesModule reports whether a fact about a module is taken without a request.
+func (r *run) reusesModule(key string) bool {
+	isNew := r.trusted[key] == nil // so it is one of ModuleFacts
+	isPackage := fact.ParseKey(key).Topic == fact.PackageTopic
+	isInDoubt := r.Evidence[key] != nil || r.ModuleFacts[key] != nil
+	return isNew || r.reuse(key) || r.KeepModules && isPackage && !isInDoubt
 }
 
 // upgradesModule reports whether the packages of a module's source may have other files than before. Tags and branches
@@ -69,6 +76,10 @@ func (r *run) reportModules() {
 			continue
 		}
 		done[a.Name] = true
+		if a.Repaired {
+			r.report.warn("module %s was locked with other files than terraform installs: Git LFS pointers, or an archive's links. "+
+				"The lock target corrects that; review the next plan of the root modules that call it", module.Shown(a.Name))
+		}
 		if a.Asked || r.ModuleFacts[fact.ModulePackageKey(a.Name)] != nil {
 			r.report.Asked++
 		}

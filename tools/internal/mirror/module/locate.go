@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/url"
 	"path"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -17,44 +18,74 @@ const maxHops = 10
 // isIndirect reports whether a server chooses the repository or archive.
 func (s Source) isIndirect() bool { return s.registry != nil || s.page != nil }
 
-// locate follows a registry and X-Terraform-Get redirections to a repository or an archive. The Subdir of the result is
-// the one that the servers chose. public reports whether a public host supplied the address.
-func locate(
-	ctx context.Context, set *source.Set, tool provider.Tool, s Source, version string,
-) (direct Source, public bool, err error) {
+// location is the repository or archive where a source is now. Its Subdir is the one that servers chose.
+type location struct {
+	Source
+	called  Source // what was located
+	version string // of called, if that is in a registry
+	public  bool   // a public host supplied the address
+
+	recorded fact.ModulePackage // may be empty
+	replays  bool               // the files are wanted as recorded, even if an earlier release got them wrong
+}
+
+// locate returns the location of a source, if it is safe to fetch.
+func (r *run) locate(ctx context.Context, s Source, version string) (location, error) {
+	at, err := follow(ctx, r.Source, r.Tool, s, version)
+	if err == nil && at.usesCloudCredentials() {
+		err = r.confirmCallers(ctx, s.Package, map[string]bool{})
+	}
+	return at, err
+}
+
+// usesCloudCredentials reports whether fetching may send credentials that are not tied to a host.
+func (s Source) usesCloudCredentials() bool { return s.getter != nil || s.git != nil && s.git.isHelped }
+
+// follow follows a registry and X-Terraform-Get redirections to a repository or an archive.
+func follow(ctx context.Context, set *source.Set, tool provider.Tool, s Source, version string) (at location, err error) {
+	at = location{called: s, version: version}
 	block := s.hostBlock(set)
 	subdir := ""
 	for hops := 0; s.isIndirect(); {
-		var location *source.ModuleLocation
+		var next *source.ModuleLocation
 		switch {
 		case s.IsRegistry():
-			location, err = set.ModuleLocation(ctx, source.Module{Host: s.registry.host, Path: s.registry.path}, version)
+			next, err = set.ModuleLocation(ctx, source.Module{Host: s.registry.host, Path: s.registry.path}, version)
 		case hops == maxHops:
 			err = fact.Errorf(fact.BadResponse, "the source exceeds the limit of %d X-Terraform-Get redirections", maxHops)
 		default:
 			hops++
-			location, err = set.ModuleRedirect(ctx, s.page, public)
+			next, err = set.ModuleRedirect(ctx, s.page, at.public)
 			err = block.Hide(err)
 		}
 		if err != nil {
-			return Source{}, false, err
+			return at, err
 		}
 		var u *url.URL
-		if s, u, err = parseLocation(location, tool); err == nil && s.IsRegistry() {
+		if s, u, err = parseLocation(next, tool); err == nil && s.IsRegistry() {
 			err = errors.New("it is another registry address")
 		}
 		if err != nil {
-			return Source{}, false, fact.Errorf(fact.BadResponse, "the server returned an unusable module source: %w", block.Hide(err))
+			return at, fact.Errorf(fact.BadResponse, "the server returned an unusable module source: %w", block.Hide(err))
 		}
-		if public = public || location.Public; public {
-			if err := set.CheckPublic(ctx, u); err != nil {
-				return Source{}, false, err
+		if at.public = at.public || next.Public; at.public {
+			if err := checkPublic(ctx, set, u); err != nil {
+				return at, err
 			}
 		}
 		subdir = path.Join(s.Subdir, subdir)
 	}
 	s.Subdir = subdir
-	return s, public, nil
+	at.Source = s
+	return at, nil
+}
+
+// checkPublic fails if a location that a public host has named leads into the user's network.
+func checkPublic(ctx context.Context, set *source.Set, u *url.URL) error {
+	if hasChecksumFile(u) {
+		return fact.Errorf(fact.BadResponse, "the server returned a location with checksum=file:, which only private registries may")
+	}
+	return set.CheckPublic(ctx, u)
 }
 
 func parseLocation(location *source.ModuleLocation, tool provider.Tool) (Source, *url.URL, error) {
@@ -62,4 +93,25 @@ func parseLocation(location *source.ModuleLocation, tool provider.Tool) (Source,
 		return Source{archive: &archiveSource{url: location.Archive, login: location.Login}}, location.Archive, nil
 	}
 	return parseSource(location.Source, tool)
+}
+
+// atCommit returns the location with a commit in place of its branch or tag. ok is false if it is not a repository.
+func (at location) atCommit(commit string) (_ location, ok bool) {
+	switch {
+	case !commitPattern.MatchString(commit):
+		return at, false
+	case at.git != nil:
+		g := *at.git
+		g.ref = commit
+		at.git = &g
+		return at, true
+	case at.getter != nil && at.getter.name == "hg":
+		g, query := *at.getter, at.getter.url.Query()
+		query.Set("rev", commit)
+		g.address, _, _ = strings.Cut(g.address, "?")
+		g.address += "?" + query.Encode()
+		at.getter = &g
+		return at, true
+	}
+	return at, false
 }

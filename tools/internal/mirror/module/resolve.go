@@ -6,6 +6,7 @@
 package module
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,8 +38,10 @@ type Options struct {
 	Reuse func(key string) bool
 	// AcceptChange reports whether the packages of a source may have other content than recorded. nil: none may.
 	AcceptChange func(source string) bool
-	Shallow      bool              // the calls of the modules are not followed
-	Step         func(text string) // is told what begins, for people who wait; nil: nobody
+	// Renew replaces a checksum without a URL that cannot be confirmed. A check has to accept it.
+	Renew   bool
+	Shallow bool              // the calls of the modules are not followed
+	Step    func(text string) // is told what begins, for people who wait; nil: nobody
 }
 
 // Result is what Run found out.
@@ -53,6 +56,7 @@ type Answer struct {
 	Name     string // of the package in facts; empty if that is not known
 	Selected string // version of a registry's module
 	Asked    bool   // somebody was asked for the package
+	Repaired bool   // the recorded package had other files than the tools install: LFS pointers, or links of an archive
 	Err      error
 
 	source Source
@@ -64,26 +68,40 @@ type run struct {
 	work     string // scratch folder
 	versions once.Map[source.Module, []string]
 	packages once.Map[string, *modulePackage]
+	binaries once.Map[provider.Tool, string]
+	gates    sync.Map // of *gate, by host
+
+	checkSSH  sync.Once
+	hasOwnSSH bool
+
+	confirmed  sync.Map // keys of calls that were read from a package which this run fetched
+	freshCalls once.Map[string, fact.ModuleCalls]
 
 	mu    sync.Mutex
 	facts fact.Facts
 }
 
-// Run resolves calls, and the calls of their modules. The error is one of the disk, or the cause of ctx's end. What goes
-// wrong with one module is in the result.
-func Run(ctx context.Context, o Options) (*Result, error) {
-	work, err := os.MkdirTemp(o.Archives, "tfmirror-") // archives are renamed, so it is on the same file system
+// newRun creates the scratch directory, which the caller removes.
+func newRun(o Options) (*run, error) {
+	parent, err := filepath.Abs(cmp.Or(o.Archives, os.TempDir())) // archives are renamed, so it is on the same file system
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(work)
-	if work, err = filepath.Abs(work); err != nil {
-		return nil, err
-	}
+	work, err := os.MkdirTemp(parent, "tfmirror-")
 	if o.Lockfile == nil {
 		o.Lockfile = o.Facts
 	}
-	r := &run{Options: o, work: work, facts: fact.Facts{}}
+	return &run{Options: o, work: work, facts: fact.Facts{}}, err
+}
+
+// Run resolves calls, and the calls of their modules. The error is one of the disk, or the cause of ctx's end. What goes
+// wrong with one module is in the result.
+func Run(ctx context.Context, o Options) (*Result, error) {
+	r, err := newRun(o)
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(r.work)
 	result := &Result{Facts: r.facts}
 	seen := map[string]bool{}
 	var level []*Answer
@@ -154,20 +172,26 @@ func (r *run) record(key string, value any) {
 	r.facts.Set(key, value)
 }
 
-func (r *run) resolve(ctx context.Context, a *Answer) (err error) {
+// choose reads the source of a call and selects its version. It returns the name of the package.
+func (r *run) choose(ctx context.Context, a *Answer) (name string, err error) {
 	if a.source, err = ParseSource(a.Source, r.Tool); err != nil {
-		return fact.Errorf(fact.BadAddress, "%w", err)
+		return "", fact.Errorf(fact.BadAddress, "%w", err)
 	}
-	name := a.source.Package
 	switch {
 	case a.source.IsRegistry():
-		if a.Selected, err = r.selectVersion(ctx, a.source, a.Version); err != nil {
-			return err
-		}
-		name += "/" + a.Selected
+		a.Selected, err = r.selectVersion(ctx, a.source, a.Version)
+		return a.source.Package + "/" + a.Selected, err
 	case a.Version != "":
-		return fact.Errorf(fact.BadAddress,
+		return "", fact.Errorf(fact.BadAddress,
 			"version applies only to registry modules. Put the tag or commit in the source, as in ?ref=v1.2.0")
+	}
+	return a.source.Package, nil
+}
+
+func (r *run) resolve(ctx context.Context, a *Answer) error {
+	name, err := r.choose(ctx, a)
+	if err != nil {
+		return err
 	}
 	p, err := r.packages.Do(ctx, name, func(ctx context.Context) (*modulePackage, error) {
 		return r.find(ctx, name, a.source, a.Selected)
@@ -175,7 +199,7 @@ func (r *run) resolve(ctx context.Context, a *Answer) (err error) {
 	if err != nil {
 		return err
 	}
-	a.Name, a.Asked = name, p.asked
+	a.Name, a.Asked, a.Repaired = name, p.asked, p.repaired
 	a.calls, err = r.read(name, p, a.source.Subdir)
 	if err != nil {
 		return err

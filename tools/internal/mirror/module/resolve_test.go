@@ -82,7 +82,7 @@ func TestLevels(t *testing.T) {
 // Where the archive of a host is not the commit, or needs a login, it is made with git.
 func TestPackages(t *testing.T) {
 	w := moduletest.New(t, provider.Terraform)
-	files := registry.Files{"main.tf": "", "run.sh*": "#!/bin/sh\n", "link.tf@": "main.tf"}
+	files := registry.Files{"main.tf": "", "run.sh*": "#!/bin/sh\n", "link@": "main.tf"}
 	public := w.Host("github.com").Repository("acme/public")
 	commit := public.Commit(files)
 	public.TagAnnotated("v1.2.0", commit)
@@ -120,10 +120,11 @@ func TestPackages(t *testing.T) {
 		t.Errorf("made again: %+v, %v", file, err)
 	}
 
+	asFiles := registry.Files{"main.tf": "", "run.sh*": "#!/bin/sh\n", "link": "main.tf"}
 	for _, archive := range []struct {
 		name string
 		data []byte
-	}{{"net.zip", files.Zip()}, {"net.tgz", files.TarGz()}} {
+	}{{"net.zip", files.Zip()}, {"net.tgz", asFiles.TarGz()}} {
 		p = w.Package(w.Host("files.acme.dev").File("/"+archive.name, archive.data))
 		if p.Content != content || !strings.HasSuffix(p.DownloadURL, archive.name) {
 			t.Errorf("%s: %+v, want content %s", archive.name, p, content)
@@ -131,7 +132,7 @@ func TestPackages(t *testing.T) {
 	}
 
 	// A link that expires is not recorded, and a new one leads to the same content.
-	w.Host(acme).Module("acme/kept/aws").Version("1.0.0", "").Archive(files.TarGz(), time.Minute)
+	w.Host(acme).Module("acme/kept/aws").Version("1.0.0", "").Archive(asFiles.TarGz(), time.Minute)
 	p = w.Package(acme + "/acme/kept/aws")
 	if !p.Ephemeral || p.Content != content {
 		t.Errorf("an expiring link: %+v", p)

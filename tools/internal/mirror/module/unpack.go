@@ -12,12 +12,11 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"runtime"
 	"strings"
 
 	"github.com/ulikunitz/xz"
 
-	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
@@ -35,56 +34,13 @@ var (
 // unpack unpacks an archive into a folder.
 func unpack(archive, kind, dir string) error { return (&unpacker{}).unpack(archive, kind, dir) }
 
-// Install unpacks a package into dir, which must not exist. Files get the modes that `terraform init` gives them: those
-// of the archive, or for a git repository those of a checkout.
-func Install(archive string, p fact.ModulePackage, dir string) error {
-	sum, err := provider.FileSHA256(archive)
-	if err != nil {
-		return err
-	}
-	if sum != p.SHA256 {
-		return fmt.Errorf("checksum mismatch: %s has SHA-256 %s, expected %s.\nRun `bazel fetch --force //...` to fetch it again",
-			archive, sum, p.SHA256)
-	}
-	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
-		return err
-	}
-	scratch, err := os.MkdirTemp(filepath.Dir(dir), ".tfmirror-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(scratch)
-	u := &unpacker{verbatim: p.Commit == "", prefix: p.StripPrefix}
-	if err := errors.Join(u.unpack(archive, p.Type, scratch), os.Chmod(scratch, 0o755)); err != nil {
-		return err
-	}
-	return os.Rename(scratch, dir)
-}
-
-// Extract is Install for an archive that is used for the first time, and also compares the files with the content hash.
-// A check may have confirmed only that hash, so the SHA-256, type and prefix of the fact do not vouch for the files.
-func Extract(archive string, p fact.ModulePackage, dir string) error {
-	if err := Install(archive, p, dir); err != nil {
-		return err
-	}
-	content, err := contentHash(dir)
-	if err == nil && content != p.Content {
-		err = fact.Errorf(fact.WrongChecksum, "checksum mismatch: the files of the recorded archive have %s, expected %s.\n"+
-			"MODULE.bazel.lock was edited; restore this module's entry from version control", content, p.Content)
-	}
-	if err != nil {
-		return errors.Join(err, os.RemoveAll(dir))
-	}
-	return nil
-}
-
 func (u *unpacker) unpack(archive, kind, dir string) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
-	u.root, u.left = root, maxBytes
+	u.root, u.left, u.modes = root, maxBytes, modes{}
 	in, err := os.Open(archive)
 	if err != nil {
 		return err
@@ -117,8 +73,12 @@ func decompress(in io.Reader, kind string) (io.Reader, error) {
 }
 
 type unpacker struct {
-	verbatim bool   // keep the archive's modes and empty directories
-	prefix   string // top-level directory to strip
+	verbatim   bool   // keep the archive's modes and empty directories
+	plainLinks bool   // write links as the tools do: empty files for tar, files that hold the target for zip (R-MOD-56)
+	prefix     string // top-level directory to strip
+
+	modes    modes // of what was written
+	hasLinks bool  // symbolic or hard ones
 
 	root  *os.Root
 	files int
@@ -138,17 +98,29 @@ func (u *unpacker) tar(in io.Reader) error {
 			return errTooLarge
 		case header.Typeflag == tar.TypeReg:
 			err = u.write(header.Name, header.FileInfo().Mode(), archive)
-		case header.Typeflag == tar.TypeSymlink:
-			err = u.link(header.Name, header.Linkname)
 		case header.Typeflag == tar.TypeDir:
 			err = u.directory(header.Name)
-		default:
+		case header.Typeflag == tar.TypeXGlobalHeader:
 			err = nil
+		default:
+			err = u.special(header, archive)
 		}
 		if err != nil {
 			return err
 		}
 	}
+}
+
+// special unpacks a tar entry that is neither a file nor a directory.
+func (u *unpacker) special(header *tar.Header, content io.Reader) error {
+	u.hasLinks = true
+	switch {
+	case u.plainLinks:
+		return u.write(header.Name, header.FileInfo().Mode(), content)
+	case header.Typeflag == tar.TypeSymlink:
+		return u.link(header.Name, header.Linkname)
+	}
+	return nil
 }
 
 func (u *unpacker) zip(in *os.File) error {
@@ -174,7 +146,9 @@ func (u *unpacker) zip(in *os.File) error {
 		if err != nil {
 			return damaged(err)
 		}
-		if entry.Mode()&fs.ModeSymlink != 0 {
+		isLink := entry.Mode()&fs.ModeSymlink != 0
+		u.hasLinks = u.hasLinks || isLink
+		if isLink && !u.plainLinks {
 			target, _ := io.ReadAll(io.LimitReader(content, 4096))
 			err = u.link(entry.Name, string(target))
 		} else {
@@ -206,8 +180,13 @@ func checkDirectory(entries []*zip.File) error {
 
 // prepareEntry returns where an entry is to be, and makes its folder.
 func (u *unpacker) prepareEntry(name string) (string, error) {
-	clean := path.Clean(name)
-	if !filepath.IsLocal(clean) || strings.Contains(name, `\`) {
+	clean := path.Clean(strings.TrimLeft(name, "/"))
+	// A backslash is part of a name, as with the tools. On Windows they make directories, so the content hash would differ.
+	if strings.Contains(name, `\`) && runtime.GOOS == "windows" {
+		return "", fmt.Errorf("the entry %s has a backslash, which gives other files on Windows than elsewhere. "+
+			"Pack the archive with slashes", printable.Quote(name, 100))
+	}
+	if !filepath.IsLocal(clean) || !filepath.IsLocal(strings.ReplaceAll(clean, `\`, "/")) {
 		return "", fmt.Errorf("the entry %s does not have a plain relative path", printable.Quote(name, 100))
 	}
 	if u.files++; u.files > maxFiles {
@@ -224,6 +203,9 @@ func (u *unpacker) directory(name string) error {
 	name, err := u.prepareEntry(name)
 	if err != nil {
 		return err
+	}
+	if name != "." {
+		u.modes[name] = fs.ModeDir
 	}
 	return u.root.MkdirAll(name, 0o755)
 }
@@ -246,7 +228,8 @@ func (u *unpacker) write(name string, mode fs.FileMode, content io.Reader) error
 		err = errTooLarge
 	}
 	if u.verbatim {
-		err = errors.Join(err, out.Chmod(mode.Perm()|0o400))
+		u.modes[name] = mode.Perm() | 0o400
+		err = errors.Join(err, out.Chmod(u.modes[name]))
 	}
 	return errors.Join(err, out.Close())
 }
@@ -258,6 +241,7 @@ func (u *unpacker) link(name, target string) error {
 		return err
 	}
 	u.links = append(u.links, name)
+	u.modes[name] = fs.ModeSymlink
 	return u.root.Symlink(target, name)
 }
 

@@ -26,7 +26,8 @@ type World struct {
 	Source  *source.Set // of the last run
 	Environ []string    // variables for the CLI configuration, such as tokens
 
-	Downloader string // text of a downloader configuration
+	Downloader string       // text of a downloader configuration
+	Request    fact.Request // says which binary fetches sources such as s3::
 }
 
 // New returns a world without modules. Programs that the test starts are in it too.
@@ -59,8 +60,10 @@ func (w *World) forget() {
 	if err != nil {
 		w.Fatal(err)
 	}
+	request := w.Request
+	request.Tool = w.Tool
 	set, err := source.New(source.Options{
-		Request: &fact.Request{Tool: w.Tool}, Getenv: getenv,
+		Request: &request, Getenv: getenv,
 		Config: func() *cliconfig.Config { return cliconfig.Load(w.Tool, cliconfig.ThisSystem(w.Environ)) },
 		Client: client.New(client.Options{RoundTripper: w.HTTPClient().Transport, Getenv: getenv, Rewrites: rewrites}),
 	})

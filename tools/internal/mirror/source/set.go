@@ -73,6 +73,9 @@ func New(o Options) (*Set, error) {
 	return s, nil
 }
 
+// Request returns the request that the Set serves.
+func (s *Set) Request() *fact.Request { return s.options.Request }
+
 // followsConfig reports whether the CLI configuration names the sources.
 func (s *Set) followsConfig() bool { return s.options.Request.Installation == "config" }
 

@@ -102,7 +102,7 @@ func TestModuleRules(t *testing.T) {
 		{"R-MOD-14", normalizes("git@h.dev:o/r.git//a?ref=v1&depth=1", "git::ssh://git@h.dev/o/r.git//a?depth=1&ref=v1")},
 		{"R-MOD-14", normalizes("git::https://h.dev/o/r?ref=v1&depth=1", "git::https://h.dev/o/r?ref=v1&depth=1")},
 		{"R-MOD-15", refuses("not a local path", "Github.com/o/r")},
-		{"R-MOD-16", refuses("unsupported s", "GIT::https://h.dev/r", "ssh://git@h.dev/r", "hg::https://h.dev/r")},
+		{"R-MOD-16", refuses("unsupported s", "GIT::https://h.dev/r", "ssh://git@h.dev/r", "zip::https://h.dev/r")},
 		{"R-MOD-16", func(w *moduletest.World) {
 			w.Refuses(w.Host("github.com").Repository("o/r").URL(), fact.NotFound, "git::")
 		}},
@@ -128,7 +128,7 @@ func TestModuleRules(t *testing.T) {
 		{"R-MOD-18", func(w *moduletest.World) {
 			w.Refuses(w.Host("h.dev").File("/x.zip", files.Zip())+"?archive=false", fact.BadResponse, "?archive=zip")
 		}},
-		{"R-MOD-19", refuses("s3::", "s3::https://s3.eu-west-1.amazonaws.com/b/k.zip")},
+		{"R-MOD-19", refuses("contains credentials", "s3::https://h.dev/b/k.zip?aws_access_key_id=a&aws_access_key_secret=b")},
 		{"R-MOD-20", refuses("absolute paths", "/abs/mod")},
 		{"R-MOD-24", func(w *moduletest.World) { // any case, and anything behind the answer
 			host := publish(w, "1.0.0")

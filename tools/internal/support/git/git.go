@@ -8,9 +8,9 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
-	"time"
 
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/process"
 )
 
 // ofRepository are the variables by which git tells a hook where its repository is. Bazel may run in a hook, and they
@@ -36,8 +36,8 @@ type Runner struct {
 	Flags []string // before the command, such as -c NAME=VALUE
 	Env   []string // besides Environ
 	Input string   // standard input
-	// WaitDelay limits the wait for a process that git has started for a connection. 0: no limit.
-	WaitDelay time.Duration
+	// Spool is a directory for the output of commands that open connections; see process.Capture. Empty: pipes are used.
+	Spool string
 }
 
 // Error is a command that failed or could not be started.
@@ -57,23 +57,30 @@ func (e *Error) Unwrap() error { return e.Err }
 
 // Run returns the standard output of a command. The error is an *Error, or the cause of ctx's end.
 func (r Runner) Run(ctx context.Context, args ...string) (string, error) {
-	var stdout, stderr strings.Builder
 	cmd := exec.CommandContext(ctx, "git", slices.Concat([]string{"-C", r.Dir}, r.Flags, args)...)
 	cmd.Env = append(Environ(), r.Env...)
-	cmd.Stdout = &stdout
-	cmd.Stderr = &stderr
 	if r.Input != "" {
 		cmd.Stdin = strings.NewReader(r.Input)
 	}
-	cmd.WaitDelay = r.WaitDelay
-	err := cmd.Run()
+	stdout, stderr, err := r.capture(cmd)
 	if ctx.Err() != nil {
 		return "", context.Cause(ctx)
 	}
 	if err != nil {
-		return "", &Error{Command: args[0], Stderr: strings.TrimSpace(stderr.String()), Err: err}
+		return "", &Error{Command: args[0], Stderr: strings.TrimSpace(stderr), Err: err}
 	}
-	return stdout.String(), nil
+	return stdout, nil
+}
+
+func (r Runner) capture(cmd *exec.Cmd) (string, string, error) {
+	if r.Spool != "" {
+		return process.Capture(cmd, r.Spool)
+	}
+	var stdout, stderr strings.Builder
+	cmd.Stdout = &stdout
+	cmd.Stderr = &stderr
+	err := cmd.Run()
+	return stdout.String(), stderr.String(), err
 }
 
 // Line is Run without the final newline.

@@ -1,0 +1,49 @@
+"""A repository for each package of a remote module."""
+
+load("//tf/private:facts.bzl", "member")
+load("//tf/private/repositories:module_repo.bzl", "module_repo")
+load(":resolve_tools.bzl", "tool_package")
+
+visibility(["//tf/..."])
+
+# The members of a request that the helper needs to fetch any package, and those for one that terraform or tofu fetches.
+_SETTINGS = ["downloader_config", "hosts", "platforms", "schema", "tool"]
+_TOOL_SETTINGS = ["local_tool", "tool_key", "tool_version"]
+
+def _tool_releases(config, facts):
+    """The verified archives of the downloaded terraform or tofu, by platform."""
+    version = config.request.get("tool_version")
+    if config.local_tool or not version:
+        return {}
+    releases = {platform: tool_package(config, config.versions[0], version, platform, facts) for platform in config.platforms}
+    return {platform: release for platform, release in releases.items() if member(release, "sha256", "")}
+
+def declare_modules(config, packages, facts):
+    """Declares a repository per remote module.
+
+    Args:
+        config: as `read_config` returns it.
+        packages: as `find_packages` returns them.
+        facts: all that are known about modules and tools.
+
+    Returns:
+        Modules as `hub_build` takes them.
+    """
+    shown = []
+    for name, package in sorted(packages.items()):
+        repository = "module_{}".format("%x" % (hash(name) % 4294967296))
+        fact = facts["module/package/" + name]
+        needs_tool = member(fact, "getter", "")
+        settings = _SETTINGS + (_TOOL_SETTINGS if needs_tool else [])
+        module_repo(
+            name = repository,
+            package = json.encode(fact),
+            package_name = name,
+            request = json.encode({key: config.request[key] for key in settings if key in config.request}),
+            tool = json.encode(_tool_releases(config, facts)) if needs_tool else "",
+        )
+        shown.append({
+            "label": "@{}//:package".format(repository),
+            "module": package | {"subdir": member(fact, "subdir", "")},
+        })
+    return shown

@@ -1,0 +1,78 @@
+package module
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+)
+
+// read returns what the module in a folder of a package needs from elsewhere.
+func (r *run) read(name string, p *modulePackage, subdir string) (fact.ModuleCalls, error) {
+	recorded, ok, err := r.Facts.ModuleCalls(name, subdir, r.Tool)
+	if err != nil || ok && !p.asked {
+		return recorded, err
+	}
+	dir, err := p.open()
+	if err != nil {
+		return fact.ModuleCalls{}, err
+	}
+	calls, err := r.readFiles(dir, path.Join(p.subdir, subdir))
+	if err == nil && p.asked {
+		r.confirmed.Store(fact.ModuleCallsKey(name, subdir), true)
+	}
+	return calls, err
+}
+
+func (r *run) readFiles(top, subdir string) (fact.ModuleCalls, error) {
+	dir, err := Folder(top, subdir)
+	if err != nil {
+		return fact.ModuleCalls{}, err
+	}
+	c, err := config.Read(dir, config.Options{
+		Tool: r.Tool, Base: dir, DataDir: filepath.Join(r.work, "none"), Within: top,
+	})
+	if err != nil {
+		return fact.ModuleCalls{}, fact.Errorf(fact.BadResponse, "its configuration cannot be read:\n%w", err)
+	}
+	calls := fact.ModuleCalls{Tool: r.Tool, Modules: []fact.Module{}, Providers: map[string]string{}}
+	for a, constraint := range c.Constraints {
+		calls.Providers[a.String()] = constraint.Canonical()
+	}
+	for _, call := range c.MissingLocal {
+		return calls, fact.Errorf(fact.BadResponse, "%s:%d: directory %s does not exist", call.File, call.Line, call.Dir)
+	}
+	for _, call := range c.MissingRemote {
+		s, err := ParseSource(call.Source, r.Tool)
+		if err != nil {
+			return calls, fact.Errorf(fact.BadAddress, "%s:%d: the source of %s: %w", call.File, call.Line, call.Address, err)
+		}
+		nested := fact.Module{Source: s.String(), Version: call.Version}
+		if !slices.ContainsFunc(calls.Modules, func(m fact.Module) bool { return m.String() == nested.String() }) {
+			calls.Modules = append(calls.Modules, nested)
+		}
+	}
+	return calls, nil
+}
+
+// Folder returns a folder of an unpacked package. "*" stands for the only folder there, as in direct sources of
+// archives that have one at the top (R-MOD-32).
+func Folder(dir, subdir string) (string, error) {
+	path := filepath.Join(dir, filepath.FromSlash(subdir))
+	if _, err := os.Stat(path); err != nil && strings.ContainsAny(subdir, "*[") {
+		found, _ := fs.Glob(os.DirFS(dir), subdir)
+		if len(found) != 1 {
+			return "", fact.Errorf(fact.NotFound, "%s matches %d directories in the package; expected one", subdir, len(found))
+		}
+		path = filepath.Join(dir, filepath.FromSlash(found[0]))
+	}
+	if info, err := os.Stat(path); err != nil || !info.IsDir() {
+		return "", fact.Errorf(fact.NotFound, "the package has no directory %s", subdir)
+	}
+	return path, nil
+}

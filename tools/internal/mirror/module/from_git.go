@@ -1,0 +1,142 @@
+package module
+
+import (
+	"context"
+	"errors"
+	"net/url"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/source"
+	"rules_tf_mirror/tools/internal/support/client"
+)
+
+// fromGit fetches a commit. Where the host has an archive with the same files for everybody, Bazel is to take that one.
+// Otherwise the archive is made here, each time with the same bytes (R-MOD-52).
+func (r *run) fromGit(ctx context.Context, at location) (*fetched, error) {
+	m, err := r.openRemote(ctx, at.git)
+	if err != nil {
+		return nil, err
+	}
+	commit, err := m.findCommit(ctx, r.work)
+	if err != nil {
+		return nil, err
+	}
+	var p *fetched
+	var offered *client.File
+	group, groupCtx := errgroup.WithContext(ctx)
+	group.Go(func() (err error) {
+		p, err = r.fromCommit(groupCtx, m, commit, at)
+		return err
+	})
+	group.Go(func() (err error) {
+		offered, err = r.downloadOffered(groupCtx, at, commit)
+		return err
+	})
+	err = group.Wait()
+	if err == nil && commit == "" { // only the checkout knew it
+		offered, err = r.downloadOffered(ctx, at, p.Commit)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if offered != nil {
+		p.DownloadURL, p.Type, p.SHA256 = archiveURL(at.git.url, p.Commit), "tar.gz", offered.SHA256
+		if r.isContent(offered.Path, &p.ModulePackage) {
+			p.archive = offered
+			return p, nil
+		}
+		p.DownloadURL = ""
+	}
+	return p, r.usePacked(ctx, p)
+}
+
+// fromCommit checks out and hashes a commit.
+func (r *run) fromCommit(ctx context.Context, m *remote, commit string, at location) (*fetched, error) {
+	dir, err := os.MkdirTemp(r.work, "git-")
+	if err != nil {
+		return nil, err
+	}
+	p := &fetched{dir: dir, modes: func(ctx context.Context) (modes, error) {
+		found, _, err := m.fileModes(ctx, dir)
+		return found, err
+	}}
+	if p.Commit, err = m.checkout(ctx, commit, dir); err != nil {
+		return nil, err
+	}
+	if p.Content, err = contentHash(dir); err != nil {
+		return nil, err
+	}
+	if at.replays && p.Content == at.recorded.Content { // earlier releases recorded pointers
+		return p, nil
+	}
+	if usesLFS, err := hasPointers(dir); err != nil || !usesLFS {
+		return p, err
+	}
+	if err := m.fetchLFS(ctx, dir); err != nil {
+		return nil, err
+	}
+	p.former = p.Content
+	p.Content, err = contentHash(dir)
+	return p, err
+}
+
+// downloadOffered downloads the archive that a git host has for everybody. It returns nil if there is none.
+//
+// A recorded commit keeps its kind of archive, so that an outage neither rewrites the lockfile nor shows as a difference.
+func (r *run) downloadOffered(ctx context.Context, at location, commit string) (*client.File, error) {
+	address, isRecorded := archiveURL(at.git.url, commit), at.recorded.Commit == commit
+	isPacked := isRecorded && at.recorded.Type == "tar"
+	wasTried := at.replays && at.recorded.DownloadURL != ""
+	u, err := url.Parse(address)
+	if address == "" || err != nil || isPacked || wasTried {
+		return nil, err
+	}
+	file, err := r.download(ctx, source.ModuleArchive{URL: u, Public: at.public, Anonymous: true})
+	if kind := fact.KindOf(err); err != nil && (kind == fact.NotFound || kind == fact.Unauthorized) {
+		return nil, nil // it is private, and git has a login
+	}
+	if refused := (*client.Error)(nil); errors.As(err, &refused) && (refused.Attempts == 0 || !isRecorded) {
+		return nil, nil // the host is blocked, rate-limited or failing, and git may have another way
+	}
+	return file, err
+}
+
+// isContent reports whether the archive of a git host has the files of the commit, below a folder that it notes.
+func (r *run) isContent(archive string, p *fact.ModulePackage) bool {
+	p.StripPrefix = ""
+	dir, _, err := r.unpack(archive, *p)
+	if err != nil {
+		return false
+	}
+	tops, err := os.ReadDir(dir)
+	if err != nil || len(tops) != 1 {
+		return false
+	}
+	p.StripPrefix = tops[0].Name()
+	content, err := contentHash(filepath.Join(dir, p.StripPrefix))
+	return err == nil && content == p.Content
+}
+
+// archiveURL returns where a host serves the files of a commit to everybody, empty if it does not (R-MOD-51).
+func archiveURL(repository, commit string) string {
+	u, err := url.Parse(repository)
+	if err != nil || commit == "" || u.Scheme != "https" || u.User != nil || u.RawQuery != "" {
+		return ""
+	}
+	name := strings.TrimSuffix(strings.Trim(u.Path, "/"), ".git")
+	switch u.Host {
+	case "github.com":
+		return "https://github.com/" + name + "/archive/" + commit + ".tar.gz"
+	case "gitlab.com":
+		return "https://gitlab.com/" + name + "/-/archive/" + commit + "/" + path.Base(name) + "-" + commit + ".tar.gz"
+	case "bitbucket.org":
+		return "https://bitbucket.org/" + name + "/get/" + commit + ".tar.gz"
+	}
+	return ""
+}

@@ -1,0 +1,227 @@
+package module_test
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
+)
+
+func configureGit(w *moduletest.World, text string) {
+	must(w, os.WriteFile(filepath.Join(os.Getenv("HOME"), ".gitconfig"), []byte(text), 0o644))
+}
+
+// addProgram puts a shell script on PATH.
+func addProgram(w *moduletest.World, name, script string) {
+	dir := w.TempDir()
+	testtools.WriteScript(w, filepath.Join(dir, name), "#!/bin/sh\n"+script+"\n")
+	w.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
+}
+
+func TestGitAgrees(t *testing.T) {
+	withBothTools(t, func(w *moduletest.World) {
+		host := w.Host("github.com")
+		repository := host.Repository("acme/net")
+		tagged := repository.Commit(registry.Files{"main.tf": "# tag"})
+		repository.TagAnnotated("v1", tagged).Branch("v1", repository.Commit(registry.Files{"main.tf": "# branch"}))
+		repository.Commit(registry.Files{
+			"a/main.tf": "", "run.sh*": "", "b@": "a", "gone@": "nowhere", `back\slash`: "",
+			"a.bat": "1\n2\n", "hidden": "", "version": "$Format:%H$", "id": "$Id$", "a.up": "text",
+			".gitattributes": "*.bat eol=crlf\nhidden export-ignore\nversion export-subst\nid ident\n*.up filter=up\n",
+			".gitmodules":    "[submodule \"part\"]\n path = part\n url = ../part.git\n",
+			"part/":          host.Repository("acme/part").Commit(registry.Files{"main.tf": "# part", "x*": ""}),
+		})
+		addProgram(w, "git-remote-codecommit", `exec git remote-https "$1" `+repository.URL())
+		configureGit(w, "[filter \"up\"]\nsmudge = tr a-z A-Z\nclean = tr A-Z a-z\n[url \"codecommit::xx-test-1://\"]\ninsteadOf = https://git.acme.dev/\n")
+		agree(w, "github.com/acme/net//b", "github.com/acme/net?ref=v1", "github.com/acme/net?ref=v1&depth=1",
+			"git::codecommit::xx-test-1://team@net?ref=v1", "git::https://git.acme.dev/net?ref=v1")
+	})
+}
+
+func TestGitRefusals(t *testing.T) {
+	w := moduletest.New(t, provider.Terraform)
+	repository := w.Host("git.acme.dev").Repository("infra/net")
+	first := repository.Commit(registry.Files{"main.tf": "# first"})
+	repository.Tag("main", first).Tag("v1", first).Branch("v1", repository.Commit(registry.Files{"main.tf": ""}))
+	w.Refuses("git::"+repository.URL()+"?ref=main", fact.BadAddress, "ambiguous")
+	w.Refuses("git::"+repository.URL()+"?ref=v1&depth=2", fact.BadAddress, "ambiguous")
+	w.Refuses("git::absent::xx://net", fact.Local, "git-remote-absent")
+	for _, source := range []string{
+		"git::ext::sh://x", "git::file://h/tmp/r", "git::file:///tmp/r", "git::a::file://h/r", "hg::file://h/r", "s3::git::https://h/r",
+		"git::gcrypt::https://token@h.dev/r", "git::codecommit://a:password@r", "oci://h.dev/r",
+	} {
+		w.Refuses(source, fact.BadAddress, "")
+	}
+}
+
+// lfsFiles returns files of which fn.zip is in Git LFS, on a server that has it.
+func lfsFiles(t testing.TB, content string) registry.Files {
+	id := sum([]byte(content))
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodGet {
+			fmt.Fprint(w, content)
+			return
+		}
+		w.Header().Set("Content-Type", "application/vnd.git-lfs+json")
+		actions := map[string]any{"download": map[string]string{"href": "http://" + r.Host + "/object"}}
+		_ = json.NewEncoder(w).Encode(map[string]any{"objects": []any{map[string]any{"oid": id, "size": len(content), "actions": actions}}})
+	}))
+	t.Cleanup(server.Close)
+	pointer := fmt.Sprintf("version https://git-lfs.github.com/spec/v1\noid sha256:%s\nsize %d\n", id, len(content))
+	return registry.Files{
+		"main.tf": "", "fn.zip": pointer, "untracked.txt": pointer,
+		".gitattributes": "*.zip filter=lfs -text\n", ".lfsconfig": "[lfs]\nurl = " + server.URL + "\n",
+	}
+}
+
+func TestLFS(t *testing.T) {
+	needProgram(t, "git-lfs")
+	w := withTool(t, provider.Terraform)
+	host, files := w.Host("github.com"), lfsFiles(t, "the code")
+	commit := host.Repository("acme/fn").Commit(files)
+	host.Repository("acme/outer").Commit(registry.Files{
+		"main.tf": "", "fn/": commit, ".gitmodules": "[submodule \"fn\"]\n path = fn\n url = ../fn.git\n",
+	})
+	const source = "git::https://github.com/acme/fn.git"
+	configureGit(w, "[filter \"lfs\"]\nprocess = git-lfs filter-process\nrequired = true\n")
+	agree(w, source, "github.com/acme/outer")
+	want := w.Package(source)
+
+	configureGit(w, "")
+	t.Setenv("GIT_LFS_SKIP_SMUDGE", "1")
+	earlier := want
+	earlier.Content = w.Package(w.Host("files.acme.dev").File("/pointers.zip", files.Zip())).Content
+	earlier.SHA256 = sum(nil)
+	if dir, _ := install(w, source, earlier); snapshot(t, dir)["fn.zip"] != snapshot(t, dir)["untracked.txt"] {
+		t.Errorf("a fact with pointers installs %q", snapshot(t, dir))
+	}
+	w.Facts.Set(fact.ModulePackageKey(source), earlier)
+	if a := w.Resolve([]string{source}, moduletest.Again).Answers[0]; !a.Repaired || w.Package(source) != want {
+		t.Errorf("%+v, want %+v (%v)", w.Package(source), want, a.Err)
+	}
+
+	files["fn.zip"] = lfsFiles(t, "on another server")["fn.zip"]
+	t.Setenv("GIT_LFS_SKIP_DOWNLOAD_ERRORS", "1")
+	if err := w.Resolve([]string{source + "?ref=" + host.Repository("acme/fn").Commit(files)}).Answers[0].Err; err == nil {
+		t.Error("an object that the server lacks stays a pointer")
+	}
+	addProgram(w, "git-lfs", "exit 1")
+	w.Refuses(source, fact.Local, `"fn.zip"`, moduletest.Again)
+}
+
+// Neither the user's default hash nor that of the repository matters.
+func TestSHA256(t *testing.T) {
+	w := moduletest.New(t, provider.Terraform)
+	repository := w.Host("git.acme.dev").Repository("infra/net")
+	commit := repository.Commit(registry.Files{"main.tf": ""})
+	dir := t.TempDir()
+	must(t, os.WriteFile(filepath.Join(dir, "main.tf"), nil, 0o644))
+	configureGit(w, fmt.Sprintf("[user]\nname = a\nemail = a@acme.dev\n[url %q]\ninsteadOf = https://new.acme.dev/net\n", dir))
+	t.Setenv("GIT_DEFAULT_HASH", "sha256")
+	for _, args := range []string{"init", "add main.tf", "commit -m a"} {
+		run(t, dir, "git", strings.Fields(args)...)
+	}
+	long := strings.TrimSpace(run(t, dir, "git", "rev-parse", "HEAD"))
+	for source, want := range map[string]string{repository.URL(): commit, "https://new.acme.dev/net": long} {
+		for _, ref := range []string{"", "?ref=" + want[:10]} {
+			if p := w.Package("git::" + source + ref); p.Commit != want {
+				t.Errorf("%s%s: %+v, want commit %s", source, ref, p, want)
+			}
+		}
+	}
+}
+
+// A registry's location may have a key. A process that ssh leaves behind keeps git's output open.
+func TestSSHKeyAndControlMaster(t *testing.T) {
+	w := moduletest.New(t, provider.Terraform)
+	dir := t.TempDir()
+	repository := w.Host("git.acme.dev").Repository("infra/net")
+	commit := repository.Commit(registry.Files{"main.tf": ""})
+	run(t, dir, "git", "clone", "--bare", repository.URL(), "net")
+	addProgram(w, "ssh", fmt.Sprintf(`[ "$3" = -i ] && [ "$(cat "$4")" = s3cret ] || exit 1
+(while [ -d %[1]q ]; do sleep 0.2; done) <&- >&2 &
+exec git upload-pack %[1]q/net`, dir))
+	key := base64.StdEncoding.EncodeToString([]byte("s3cret"))
+	w.Host(acme).Module("acme/net/aws").Version("1.0.0", "git::ssh://git@git.acme.dev/net?sshkey="+key)
+	p := w.Package(acme + "/acme/net/aws")
+	if p.Commit != commit || p.Repository != "ssh://git@git.acme.dev/net" {
+		t.Errorf("recorded %+v", p)
+	}
+	install(w, acme+"/acme/net/aws/1.0.0", p)
+}
+
+// The login of a registry's location is all that the user has.
+func TestLoginFromRegistry(t *testing.T) {
+	w := moduletest.New(t, provider.Terraform)
+	host := w.Host("git.acme.dev").RequireAuth(registry.Auth{User: "ci", Password: "s3cret"}, registry.EndpointGit)
+	host.Repository("infra/net").Commit(registry.Files{"main.tf": ""})
+	published := w.Host(acme).Module("acme/net/aws")
+	published.Version("1.0.0", "git::https://ci:s3cret@git.acme.dev/infra/net")
+	p := w.Package(acme + "/acme/net/aws")
+	host.Repository("infra/net").Commit(registry.Files{"main.tf": "# moved"})
+	if _, sha256 := install(w, acme+"/acme/net/aws/1.0.0", p); sha256 != p.SHA256 || strings.Contains(fmt.Sprint(p), "s3cret") {
+		t.Errorf("fetched %s for %+v", sha256, p)
+	}
+	published.Version("2.0.0", "git::https://s3cret@git.acme.dev/infra/net")
+	if err := w.Resolve([]string{acme + "/acme/net/aws 2.0.0"}).Answers[0].Err; err == nil || strings.Contains(err.Error(), "s3cret") {
+		t.Errorf("a wrong token: %v", err)
+	}
+}
+
+func TestBusyHost(t *testing.T) {
+	w := moduletest.New(t, provider.Terraform)
+	host := w.Host("git.acme.dev")
+	repository := host.Repository("infra/net")
+	commit := repository.Commit(registry.Files{"main.tf": ""})
+	var sources []string
+	for i := range 12 {
+		sources = append(sources, fmt.Sprintf("git::%s?ref=%s&depth=%d", repository.URL(), commit, i))
+	}
+	for _, fault := range []registry.Fault{{Status: 401}, {Status: 429}, {Status: 502}} {
+		host.FailNext(registry.EndpointGit, 1, fault)
+	}
+	host.SetLatency(100 * time.Millisecond)
+	for _, a := range w.Resolve(sources).Answers {
+		must(t, a.Err)
+	}
+	if n := w.MaxInFlight(); n > 8 {
+		t.Errorf("%d requests at once", n)
+	}
+
+	// A silent host is not waited for once per module.
+	host.Fail(registry.EndpointGit, registry.Fault{Hang: true})
+	t.Setenv("GIT_HTTP_LOW_SPEED_TIME", "1")
+	for range 3 {
+		sources = append(sources, sources[len(sources)-1]+"0")
+	}
+	w.Resolve(sources, moduletest.Again)
+	if n := w.Count(registry.Filter{Endpoint: registry.EndpointGit}); n >= len(sources) {
+		t.Errorf("%d requests for %d modules", n, len(sources))
+	}
+}
+
+// The lockfile may have been edited, so its URL gets no credentials.
+func TestRecordedURLGetsNoLogin(t *testing.T) {
+	w := moduletest.New(t, provider.Terraform)
+	archive := registry.Files{"main.tf": ""}.Zip()
+	source := w.Host("files.acme.dev").File("/net.zip", archive)
+	p := w.Package(source)
+	p.DownloadURL = w.Host("other.acme.dev").File("/net.zip", archive)
+	_, err := module.Fetch(t.Context(), w.Source, w.Tool, source, p, t.TempDir())
+	if n := w.Count(registry.Filter{Host: "other.acme.dev"}); err != nil || n > 0 {
+		t.Errorf("%d requests, %v", n, err)
+	}
+}

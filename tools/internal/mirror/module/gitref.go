@@ -1,0 +1,93 @@
+package module
+
+import (
+	"context"
+	"regexp"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/support/printable"
+)
+
+// commitPattern matches a full commit in a repository with SHA-1 or SHA-256.
+var commitPattern = regexp.MustCompile(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
+
+var (
+	// revisionPattern matches what only a clone can resolve: an abbreviated commit, git describe output, or v1.0~1.
+	revisionPattern = regexp.MustCompile(`(^|-g)[0-9a-fA-F]{4,64}$|[~^]`)
+	trackingPattern = regexp.MustCompile(`^(?:(?:refs/)?remotes/)?origin(?:/(.+))?$`)
+)
+
+// remoteRefs returns the server's refs that `git checkout ref` could mean in a fresh clone, which is how Terraform
+// resolves it, in the order of gitrevisions(7). An annotated tag is peeled to its commit.
+func remoteRefs(ref string) (names []string) {
+	if ref == "" {
+		return []string{"HEAD"}
+	}
+	for _, prefix := range []string{"", "refs/", "refs/tags/", "refs/heads/"} {
+		names = append(names, prefix+ref+"^{}", prefix+ref)
+	}
+	switch match := trackingPattern.FindStringSubmatch(ref); {
+	case match == nil:
+		return names
+	case match[1] == "", match[1] == "HEAD":
+		return append(names, "HEAD")
+	default:
+		return append(names, "refs/heads/"+match[1])
+	}
+}
+
+// findCommit returns the commit that a branch or tag is at now. A full commit needs no request. Of a shortened one only
+// a clone knows the rest; then the result is empty.
+func (m *remote) findCommit(ctx context.Context, dir string) (string, error) {
+	if commitPattern.MatchString(m.ref) {
+		return m.ref, nil
+	}
+	wanted := remoteRefs(m.ref)
+	out, err := m.connect(ctx, dir, append([]string{"ls-remote", "--symref", "--", m.url, "HEAD"}, wanted...)...)
+	if err != nil {
+		return "", err
+	}
+	commits, defaultBranch := parseRefs(out)
+	branch, tag := commits["refs/heads/"+m.ref], commits["refs/tags/"+m.ref]
+	if isBoth := branch != "" && tag != "" && branch != tag; isBoth {
+		return m.chooseRef(branch, tag, defaultBranch == m.ref)
+	}
+	for _, name := range wanted {
+		if commit := commits[name]; commit != "" {
+			return commit, nil
+		}
+	}
+	if revisionPattern.MatchString(m.ref) {
+		return "", nil
+	}
+	return "", fact.Errorf(fact.NotFound, "the repository has no branch, tag or commit %s", printable.Quote(m.ref, 100))
+}
+
+// parseRefs reads the output of ls-remote --symref. An annotated tag has its commit.
+func parseRefs(out string) (commits map[string]string, defaultBranch string) {
+	commits = map[string]string{}
+	for line := range strings.Lines(out) {
+		value, name, _ := strings.Cut(strings.TrimSpace(line), "\t")
+		if branch, isSymbolic := strings.CutPrefix(value, "ref: refs/heads/"); isSymbolic && name == "HEAD" {
+			defaultBranch = branch
+		} else if commitPattern.MatchString(value) {
+			commits[strings.TrimSuffix(name, "^{}")] = value // the peeled entry follows its tag
+		}
+	}
+	return commits, defaultBranch
+}
+
+// chooseRef returns the commit that the tools check out for a ref that is both a branch and a tag (R-MOD-17). If their
+// clone has a local branch and the tag, earlier releases take the branch and later ones the tag.
+func (g *gitSource) chooseRef(branch, tag string, isDefaultBranch bool) (string, error) {
+	switch {
+	case g.depth == 1: // the clone has only the branch
+		return branch, nil
+	case g.depth < 1 && !isDefaultBranch:
+		return tag, nil
+	}
+	ref := printable.Short(g.ref, 100)
+	return "", fact.Errorf(fact.BadAddress, "ref %s is ambiguous: the branch is at %s and the tag at %s, and releases of terraform and "+
+		"tofu choose differently.\nWrite ref=refs/heads/%[1]s or ref=refs/tags/%[1]s, without depth", ref, branch, tag)
+}

@@ -1,0 +1,54 @@
+package module
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+)
+
+// Install unpacks a package into dir, which must not exist. Files get the modes that `terraform init` gives them: those
+// of the archive, or for a git repository those of a checkout.
+func Install(archive string, p fact.ModulePackage, dir string) error {
+	sum, err := provider.FileSHA256(archive)
+	if err != nil {
+		return err
+	}
+	if sum != p.SHA256 {
+		return fmt.Errorf("checksum mismatch: %s has SHA-256 %s, expected %s.\nRun `bazel fetch --force //...` to fetch it again",
+			archive, sum, p.SHA256)
+	}
+	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
+		return err
+	}
+	scratch, err := os.MkdirTemp(filepath.Dir(dir), ".tfmirror-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(scratch)
+	u := &unpacker{verbatim: p.Commit == "", plainLinks: p.PlainLinks, prefix: p.StripPrefix}
+	if err := errors.Join(u.unpack(archive, p.Type, scratch), os.Chmod(scratch, 0o755)); err != nil {
+		return err
+	}
+	return os.Rename(scratch, dir)
+}
+
+// Extract is Install for an archive that is used for the first time, and also compares the files with the content hash.
+// A check may have confirmed only that hash, so the SHA-256, type and prefix of the fact do not vouch for the files.
+func Extract(archive string, p fact.ModulePackage, dir string) error {
+	if err := Install(archive, p, dir); err != nil {
+		return err
+	}
+	content, err := contentHash(dir)
+	if err == nil && content != p.Content {
+		err = fact.Errorf(fact.WrongChecksum, "checksum mismatch: the files of the recorded archive have %s, expected %s.\n"+
+			"MODULE.bazel.lock was edited; restore this module's entry from version control", content, p.Content)
+	}
+	if err != nil {
+		return errors.Join(err, os.RemoveAll(dir))
+	}
+	return nil
+}
