@@ -2,7 +2,9 @@ package starlark_test
 
 import (
 	"encoding/json"
+	"io/fs"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -146,4 +148,60 @@ func TestGatheredModules(t *testing.T) {
 	same(t, "manifest", any(l{m{
 		"gathered": true, "source": "acme/net/aws//sub", "version": "~> 5.8", "wanted_by": l{"live/main.tf: module.net"},
 	}}), e.hub()["manifest"].(m)["modules"])
+}
+
+// A module's repository asks the caches, then its URL, then the helper, which may need the terraform that builds use.
+func TestModuleRepository(t *testing.T) {
+	t.Parallel()
+	const source = "https://files.acme.dev/x.zip"
+	for name, test := range map[string]struct {
+		fact        m
+		cached      string // the checksum that the repository cache has; the files of "c" are wrong
+		wantArchive string
+		wantTool    any
+	}{
+		"by its URL":       {fact: m{"download_url": source, "sha256": sha("d"), "packed_sha256": sha("b")}, wantArchive: "archive.zip"},
+		"repacked, cached": {fact: m{"download_url": source, "packed_sha256": sha("b")}, cached: sha("b"), wantArchive: "archive.tar"},
+		"repacked":         {fact: m{"download_url": source, "packed_sha256": sha("b")}, wantArchive: "fetched/" + sha("b")},
+		"edited checksum":  {fact: m{"ephemeral": true, "sha256": sha("c")}, cached: sha("c"), wantArchive: "fetched/" + sha("b")},
+		"getter, cached":   {fact: m{"getter": "s3"}, cached: sha("e"), wantArchive: "archive.zip"},
+		"getter":           {fact: m{"getter": "s3"}, wantArchive: "fetched/" + sha("b"), wantTool: "/tool/terraform"},
+	} {
+		facts, fact := recordedTool("1.9.5"), m{"type": "zip", "sha256": sha("e"), "content": "h1:x"}
+		maps.Copy(fact, test.fact)
+		facts["module/package/"+source] = fact
+		facts["module/calls/"+source+"//"] = m{"tool": "terraform", "modules": l{}, "providers": m{}}
+		tags := map[string][]m{"download": {{"platforms": l{"linux_amd64"}, "version": "1.9.5"}}, "module": {{"source": source}}}
+		e := (&evaluation{t: t, modules: []fakebazel.Module{{Root: true, Tags: tags}}, facts: facts}).run()
+		i := slices.IndexFunc(e.interpreter.Declared, func(r fakebazel.Repository) bool { return r.Attrs["package_name"] == source })
+		ctx := fakebazel.NewRepositoryContext(e.interpreter.Declared[i], linux, nil)
+		ctx.Labels[helperLabel] = helperFile
+		ctx.Serve = func(d fakebazel.Download) (string, bool) {
+			isServed := len(d.URLs) > 0 && (d.URLs[0] != source || d.SHA256 == sha("d"))
+			return zipOf(t, map[string]fs.FileMode{"terraform": 0o644}), isServed || d.SHA256 == test.cached
+		}
+		var tool any
+		ctx.Exec = func(argv []string) (int, string) {
+			var request m
+			_ = json.Unmarshal([]byte(ctx.Files[ctx.Dir+"/request.json"]), &request) // only the helper has one
+			switch {
+			case slices.Contains(argv, "--fetch"):
+				if path, ok := request["local_tool"].(string); ok && ctx.Files[path] != "" {
+					tool = strings.TrimPrefix(path, ctx.Dir)
+				}
+				ctx.Files[ctx.Dir+"/fetched/"+sha("b")] = "tar"
+			case slices.Contains(argv, "--extract") && strings.Contains(ctx.Files[ctx.Dir+"/request.json"], sha("c")):
+				return 4, "other files"
+			case slices.Contains(argv, "package.zip"):
+				return commands(ctx)(argv)
+			}
+			return 0, ""
+		}
+		if _, err := e.interpreter.Call(e.interpreter.Declared[i].Implementation, ctx); err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		if build := ctx.Files[ctx.Dir+"/BUILD.bazel"]; !strings.Contains(build, `archive = "`+test.wantArchive+`"`) || tool != test.wantTool {
+			t.Errorf("%s: the helper got the tool %v, and the BUILD file is\n%s", name, tool, build)
+		}
+	}
 }

@@ -41,6 +41,8 @@ func (p filePath) Attr(name string) (starlark.Value, error) {
 	switch name {
 	case "basename":
 		return starlark.String(path.Base(p.name)), nil
+	case "realpath": // there are no links
+		return p, nil
 	case "dirname":
 		return filePath{p.files, path.Dir(p.name)}, nil
 	case "exists":
