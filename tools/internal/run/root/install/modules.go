@@ -33,6 +33,14 @@ type packageNote struct {
 	Omitted []string          // BUILD files, which would make the package a part of //...
 }
 
+// contentOf identifies the files of a package. The hash alone does not tell a link from a file that holds its target.
+func contentOf(pkg *stage.RemoteModule) string {
+	if pkg.Package.PlainLinks {
+		return pkg.Package.Content + " with plain links"
+	}
+	return pkg.Package.Content
+}
+
 // OpenModules reads what is installed. All targets with this working directory must name the same notesFile.
 func OpenModules(t *target.Root, dir workdir.Dir, lease *workdir.Lease, notesFile string, plans bool) *Modules {
 	m := &Modules{
@@ -69,7 +77,7 @@ func (m *Modules) Install(record config.Record, pkg *stage.RemoteModule, dir str
 		old.Dir = record.Dir
 		return old == record
 	})
-	sameContent := note.Content == pkg.Package.Content
+	sameContent := note.Content == contentOf(pkg)
 	if sameCall && sameContent && m.isIntact(note, dir) {
 		m.verified[record.Key] = dir
 		return nil

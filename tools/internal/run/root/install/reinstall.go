@@ -29,7 +29,7 @@ func (m *Modules) reinstall(record config.Record, pkg *stage.RemoteModule, dir s
 			return err
 		}
 	}
-	note := packageNote{Content: pkg.Package.Content, Files: map[string]string{}, Omitted: omitted}
+	note := packageNote{Content: contentOf(pkg), Files: map[string]string{}, Omitted: omitted}
 	var names []string
 	for _, name := range fsutil.ListFiles(fresh) {
 		note.Files[name] = "unverified"
