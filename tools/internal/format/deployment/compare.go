@@ -31,6 +31,12 @@ func SnapshotOf(all []*Evaluated) Snapshot {
 	return s
 }
 
+// AccountsFor reports whether a root has a state or has abandoned it. The state is given as by Former.Location.
+func (s Snapshot) AccountsFor(location string) bool {
+	hasIt := func(a stateaddr.Address) bool { return Former{State: a}.Location() == location }
+	return slices.Contains(s.Abandoned, location) || slices.ContainsFunc(slices.Collect(maps.Values(s.Addresses)), hasIt)
+}
+
 func (s Snapshot) labels() []string { return slices.Sorted(maps.Keys(s.Addresses)) }
 
 // holders returns a function that finds the roots with an address.
@@ -52,9 +58,10 @@ type Former struct {
 }
 
 // Declaration returns the attribute by which a root starts without this state.
-func (f Former) Declaration() string { return fmt.Sprintf("abandoned_states = [%q]", f.token()) }
+func (f Former) Declaration() string { return fmt.Sprintf("abandoned_states = [%q]", f.Location()) }
 
-func (f Former) token() string {
+// Location returns the state as abandoned_states names it.
+func (f Former) Location() string {
 	if f.State.IsKnown() {
 		return f.State.Location
 	}
@@ -172,7 +179,7 @@ func first(labels []string) string {
 }
 
 func (c Comparison) isAbandoned(old string) bool {
-	return slices.Contains(c.Now.Abandoned, Former{State: c.Before.Addresses[old]}.token())
+	return slices.Contains(c.Now.Abandoned, Former{State: c.Before.Addresses[old]}.Location())
 }
 
 // predecessors returns, by the present label, the root that each one continues. That is the root of the same name in the directory that

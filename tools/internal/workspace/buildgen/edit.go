@@ -48,6 +48,7 @@ func (t *terraform) editEnvironment(r *root, call *build.Rule) {
 		setOrDelete(call, name, value)
 	}
 	markKept(r, call)
+	markUnproven(r, call)
 	setMark(call, mark)
 	if r.isEditable("tags") {
 		addString(call, "tags", r.environment.Name)

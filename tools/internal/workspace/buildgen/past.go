@@ -140,9 +140,11 @@ func (p past) reportStates(roots []*root, e evaluator, findings *Findings) (orph
 		orphans = append(orphans, orphan)
 		if question := p.question(byLabel[orphan.Successor], orphan, e); question != "" {
 			findings.Errors = append(findings.Errors, question)
+			byLabel[orphan.Successor].unproven = orphan.Location()
 		} else {
 			findings.warn("%s", orphan)
 		}
 	}
+	repeatQuestions(roots, comparison.Now, findings)
 	return orphans
 }

@@ -26,6 +26,7 @@ type root struct {
 	predecessor *root                    // of a new environment: the root that it continues
 	isFormer    bool                     // no directive describes it any more
 	kept        []environment.Setting    // the values that it has had before it moved
+	unproven    string                   // the location of a state that may be its own; see unprovenComment
 	isReplaced  bool
 	evaluated   *deployment.Evaluated
 

@@ -2,9 +2,12 @@ package buildgen
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/environment"
@@ -99,4 +102,45 @@ func (t *tree) keptLine(s environment.Setting) string {
 		return fmt.Sprintf("%q: %q,  # keep: in %s", s.Key, s.Values[0], s.Attribute)
 	}
 	return fmt.Sprintf("%s = %q,  # keep", s.Attribute, s.Values[0])
+}
+
+// The comment on a rule whose question is open. HEAD no longer shows the former root once that rule is committed.
+const unprovenComment = "# Sync fails until a root has the state %q again, or abandoned_states names it."
+
+var unprovenSyntax = regexp.MustCompile(`^# Sync fails until a root has the state (".*") again, or abandoned_states names it\.\s*$`)
+
+// repeatQuestions fails for the roots that an earlier sync has asked about, until the code has the answer.
+func repeatQuestions(roots []*root, now deployment.Snapshot, findings *Findings) {
+	for _, r := range roots {
+		if r.rule == nil || r.environment == nil || r.unproven != "" {
+			continue
+		}
+		location := unprovenLocation(r.rule.Comments())
+		if location == "" || now.AccountsFor(location) {
+			continue
+		}
+		r.unproven = location
+		findings.Errors = append(findings.Errors, fmt.Sprintf("sync cannot tell whether %s continues the root that had the state %s.\n"+
+			"If it does, give it that address, marked `# keep`. If it is new, or you have migrated the state, add to it:\n"+
+			"    abandoned_states = [%[2]q],", r.label(), location))
+	}
+}
+
+func unprovenLocation(comments []string) string {
+	for _, comment := range comments {
+		if groups := unprovenSyntax.FindStringSubmatch(comment); groups != nil {
+			location, _ := strconv.Unquote(groups[1]) // an invalid one names nothing
+			return location
+		}
+	}
+	return ""
+}
+
+// markUnproven writes or removes the unprovenComment.
+func markUnproven(r *root, call *build.Rule) {
+	comments := call.Call.Comment()
+	comments.Before = slices.DeleteFunc(comments.Before, func(c build.Comment) bool { return unprovenSyntax.MatchString(c.Token) })
+	if r.unproven != "" {
+		comments.Before = slices.Insert(comments.Before, 0, build.Comment{Token: fmt.Sprintf(unprovenComment, r.unproven)})
+	}
 }

@@ -49,6 +49,19 @@ func TestSimilarDirectoryDoesNotTakeAState(t *testing.T) {
 	}
 }
 
+func TestUnprovenMoveOutlastsItsCommit(t *testing.T) {
+	c := deployed(t, byPath, inBucket, "db")
+	c.move("db", "pg")
+	c.remove("pg/BUILD.bazel")
+	c.write(files{"pg/prod.tfvars": "size = 4\n"})
+	c.syncAsking("b/db/prod")
+	c.commit()
+	c.syncAsking("b/db/prod")
+	c.replace("pg/BUILD.bazel", `{"key": "pg/prod"},`, `{"key": "db/prod"},  # keep`)
+	c.syncLeaving("b/pg/prod>//pg:prod")
+	c.mentions(c.read("pg/BUILD.bazel"), "!b/db/prod")
+}
+
 func TestSplitEnvironment(t *testing.T) {
 	c := deployed(t, byPath, inBucket, "db")
 	c.move("db/prod.tfvars", "db/eu.tfvars")
