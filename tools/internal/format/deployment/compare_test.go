@@ -92,3 +92,14 @@ func TestSeveralSuccessors(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestRenamed(t *testing.T) {
+	at := func(key string) stateaddr.Address { return stateaddr.Address{Backend: "s3", Location: "b/" + key} }
+	renamed := Comparison{
+		Before: Snapshot{Addresses: map[string]stateaddr.Address{"//db:prod": at("db"), "//app:prod": at("app"), "//dns:prod": at("dns")}},
+		Now:    Snapshot{Addresses: map[string]stateaddr.Address{"//pg:prod": at("db"), "//dns:prod": at("dns"), "//copy:prod": at("dns")}},
+	}.Difference().Renamed
+	if len(renamed) != 1 || renamed["//db:prod"] != "//pg:prod" {
+		t.Errorf("renamed: %v", renamed)
+	}
+}

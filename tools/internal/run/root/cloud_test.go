@@ -54,7 +54,7 @@ func TestCloudBlock(t *testing.T) {
 	if outputs := p.step(step.Request{Action: step.Outputs}).Reading.Outputs; outputs == nil || len(outputs) > 0 {
 		t.Errorf("a workspace without a state has the outputs %#v", outputs)
 	}
-	if plans := fsutil.ListFiles(target.StoreName + "/live+prod/plans"); len(plans) > 0 {
+	if plans := fsutil.ListFiles(target.StoreName + "/live+prod/plans"); strings.Join(plans, " ") != "app.planned" { // only the record
 		t.Errorf("saved %q", plans)
 	}
 	p.check("true")

@@ -5,8 +5,11 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/root/runner"
+	"rules_tf_mirror/tools/internal/run/root/session"
 	"rules_tf_mirror/tools/internal/run/root/target"
+	"rules_tf_mirror/tools/internal/run/savedplan"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -113,4 +116,34 @@ method "aes_gcm" "it" { keys = key_provider.pbkdf2.it }
 state { method = method.aes_gcm.it }
 plan { method = method.aes_gcm.it }
 `
+}
+
+func TestWriteDuringOwnCommand(t *testing.T) {
+	before := tfcli.State{Lineage: "a", Serial: 4, Outputs: tfcli.Outputs{"it": {}}}
+	for name, c := range map[string]struct {
+		code  int
+		after tfcli.State
+		isOwn bool
+	}{
+		"one write":      {0, tfcli.State{Lineage: "a", Serial: 5}, true},
+		"two writes":     {0, tfcli.State{Lineage: "a", Serial: 6}, false},
+		"other lineage":  {0, tfcli.State{Lineage: "b", Serial: 5}, false},
+		"failed command": {1, tfcli.State{Lineage: "a", Serial: 5}, false},
+	} {
+		if got := explains(tfcli.Command("import"), session.Result{Code: c.code}, before, c.after); got != c.isOwn {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
+
+// apply needs the version of the state to notice someone else's change.
+func TestHostedPlanIsRecorded(t *testing.T) {
+	p := withTerraform(t)
+	p.useCloud()
+	p.want(0, "1 to add", "plan")
+	saved := savedplan.NewSlot(target.NewStore(p.checkout, p.Label).Plans(), "app").Read()
+	if saved == nil || saved.Outcome != savedplan.Speculative || saved.StateVersion == "" {
+		t.Errorf("saved: %+v", saved)
+	}
+	p.want(0, "1 added", "apply", "-auto-approve")
 }

@@ -20,6 +20,7 @@ const StoreName = deployment.StoreName
 //	workspace      the workspace that was selected through this target, or last declared
 //	backend.json   what the recorded backend was initialized from
 //	accepted/      for each workspace, the backend that is known to be the right one
+//	sole           a digest of the state that no other root is known to have
 //	initialized    a digest of the inputs of the last `init`
 //	staged         exists if the state refers to the staged tree
 //
