@@ -1,9 +1,6 @@
 package tfcli
 
-import (
-	"encoding/json"
-	"regexp"
-)
+import "regexp"
 
 // Extent marks the plans that concern a root as a whole. Code that has lost its state gives one, as does code that has got the
 // state of another root.
@@ -22,8 +19,8 @@ type Prior struct {
 func (s State) Prior() Prior {
 	prior := Prior{Empty: s.IsEmpty()}
 	for _, resource := range s.Resources {
-		var instances []json.RawMessage
-		if resource.Mode == "managed" && json.Unmarshal(resource.Instances, &instances) == nil {
+		var instances []struct{}
+		if resource.Mode == "managed" && unmarshalState(resource.Instances, &instances) == nil {
 			prior.Objects += len(instances)
 		}
 	}

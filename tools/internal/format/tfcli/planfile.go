@@ -3,7 +3,6 @@ package tfcli
 import (
 	"archive/zip"
 	"bytes"
-	"encoding/json"
 	"io/fs"
 	"os"
 	"path"
@@ -121,7 +120,7 @@ func readFlags(message []byte) (names []string) {
 func readPrior(archive *zip.Reader) (stored State, prior Prior) {
 	read := func(name string) (s State) {
 		text, _ := fs.ReadFile(archive, name)
-		_ = json.Unmarshal(text, &s) // a missing one is empty
+		_ = unmarshalState(text, &s) // a missing one is empty
 		return s
 	}
 	refreshed := read("tfstate")

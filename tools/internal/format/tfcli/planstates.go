@@ -2,7 +2,6 @@ package tfcli
 
 import (
 	"archive/zip"
-	"encoding/json"
 	"io/fs"
 )
 
@@ -19,10 +18,24 @@ func ReadPlanStates(file string) (both State, err error) {
 			return both, err
 		}
 		var state State
-		if err := json.Unmarshal(text, &state); err != nil {
+		if err := unmarshalState(text, &state); err != nil {
 			return both, err
 		}
 		both.Resources = append(both.Resources, state.Resources...)
 	}
 	return both, nil
+}
+
+// PlanStateSize returns the bytes of the state that a plan file was made from. It is zero for an encrypted plan.
+func PlanStateSize(file string) int64 {
+	archive, err := zip.OpenReader(file)
+	if err != nil {
+		return 0
+	}
+	defer archive.Close()
+	info, err := fs.Stat(archive, "tfstate-prev")
+	if err != nil {
+		return 0
+	}
+	return info.Size()
 }
