@@ -57,6 +57,7 @@ func connect(cmd *exec.Cmd, mutualTLS bool) (*instance, error) {
 		HandshakeConfig: handshake, Cmd: cmd, SkipHostEnv: true, Stderr: &p.crash, AutoMTLS: mutualTLS,
 		VersionedPlugins: map[int]plugin.PluginSet{5: {}, 6: {}},
 		AllowedProtocols: []plugin.Protocol{plugin.ProtocolGRPC},
+		GRPCDialOptions:  []grpc.DialOption{grpc.WithStaticStreamWindowSize(flowWindow), grpc.WithStaticConnWindowSize(flowWindow)},
 		Logger:           hclog.New(&hclog.LoggerOptions{Level: hclog.Off}),
 	})
 	p.kill = client.Kill

@@ -3,7 +3,6 @@ package schemacache
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -91,7 +90,8 @@ func (p *proxy) serve(socket string) (reattachConfig, error) {
 		return config, err
 	}
 	p.server = grpc.NewServer(grpc.UnknownServiceHandler(p.handle), grpc.StatsHandler(connectionTagger{}),
-		grpc.MaxRecvMsgSize(math.MaxInt32), grpc.WaitForHandlers(true))
+		grpc.MaxRecvMsgSize(math.MaxInt32), grpc.WaitForHandlers(true), grpc.ForceServerCodecV2(rawCodec{}),
+		grpc.StaticStreamWindowSize(flowWindow), grpc.StaticConnWindowSize(flowWindow))
 	go p.server.Serve(listener) // terraform reports a failure to connect
 	return config, nil
 }
@@ -184,43 +184,6 @@ func (p *proxy) route(connection *stats.ConnTagInfo, method string) (w *worker, 
 	p.dedicated[connection] = w
 	p.shared = nil
 	return w, false
-}
-
-func respond(stream grpc.ServerStream, encoded []byte) error {
-	var message opaque
-	if err := stream.RecvMsg(&message); err != nil {
-		return err
-	}
-	message.ProtoReflect().SetUnknown(encoded)
-	return stream.SendMsg(&message)
-}
-
-// forward relays a unary or streaming call, with its status.
-func forward(caller grpc.ServerStream, conn *grpc.ClientConn, method string) error {
-	callee, err := conn.NewStream(caller.Context(), &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}, method)
-	if err != nil {
-		return err
-	}
-	go func() {
-		if relay(caller.RecvMsg, callee.SendMsg) == nil { // a failure also ends the other direction, which reports it
-			_ = callee.CloseSend()
-		}
-	}()
-	return relay(callee.RecvMsg, caller.SendMsg)
-}
-
-func relay(receive, send func(any) error) error {
-	for {
-		var message opaque
-		if err := receive(&message); errors.Is(err, io.EOF) {
-			return nil
-		} else if err != nil {
-			return err
-		}
-		if err := send(&message); err != nil {
-			return err
-		}
-	}
 }
 
 // connectionTagger puts the identity of a connection into the context of its calls. Unix socket peers have no address.
