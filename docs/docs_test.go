@@ -143,7 +143,7 @@ func TestCommandsHaveNoComments(t *testing.T) {
 
 // manual returns the paths of all pages.
 func manual() (pages []string) {
-	for _, pattern := range []string{"*.md", "../*.md", "../e2e/example/*.md", "../e2e/artifacts/*.md"} {
+	for _, pattern := range []string{"*.md", "reference/*.md", "../*.md", "../e2e/example/*.md", "../e2e/artifacts/*.md"} {
 		found, _ := filepath.Glob(pattern) // the patterns are valid
 		pages = append(pages, found...)
 	}

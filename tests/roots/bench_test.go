@@ -60,7 +60,7 @@ func (m monorepo) shareWithTerragrunt(terragrunt string) string {
 	m.sh(0, `for d in live/*; do cp -R service $d/.terraform.lock.hcl ../$d
 sed s,../../service,./service, $d/main.tf > ../$d/main.tf; done`)
 	return fmt.Sprintf("%s run --all --non-interactive --tf-path=terraform --provider-cache --provider-cache-dir=%s/providers "+
-		"--provider-cache-registry-names=%s --parallelism=%d ", terragrunt, m.top, host, runtime.NumCPU())
+		"--provider-cache-registry-names=%s ", terragrunt, m.top, host)
 }
 
 // samples has the values of each unit, one for each round.
@@ -85,7 +85,7 @@ func (m monorepo) seconds(script string) float64 {
 // BenchmarkPlan plans $ROOTS applied roots with the real random and null providers, beside $TERRAGRUNT. Both use the
 // same states and lock files. A fresh checkout keeps only the download caches: Bazel has no server and no output base.
 // In "aws" the roots also require that provider, so terraform verifies it and loads its schema. Nothing configures it.
-// It reports medians.
+// Fast plans are off. It reports medians.
 //
 //	go test -run '^$' -bench . -benchtime 1x ./tests/roots
 func BenchmarkPlan(b *testing.B) {
@@ -107,7 +107,7 @@ func benchmarkPlan(b *testing.B, awsMirror string) {
 	m.publish(testtools.Providers(b), "random")
 	m.publish(testtools.Providers(b), "null")
 	m.writeLayers(number("ROOTS", 60))
-	ours := fmt.Sprintf("bazel run %s -- --jobs=%d ", target, runtime.NumCPU())
+	ours := fmt.Sprintf("bazel run %s %s -- --jobs=%d ", noFastPlans, target, runtime.NumCPU())
 	m.sh(0, ours+"apply --auto-approve")
 	if awsMirror != "" {
 		m.publish(awsMirror, "aws")
@@ -115,7 +115,7 @@ func benchmarkPlan(b *testing.B, awsMirror string) {
 		m.replace("service/main.tf", "required_providers {", "required_providers {\naws = { source = \""+host+"/acme/aws\" }")
 		m.sh(0, "bazel build //live/r0:tf")
 	}
-	theirs := m.shareWithTerragrunt(terragrunt)
+	theirs := fmt.Sprintf("%s--parallelism=%d ", m.shareWithTerragrunt(terragrunt), runtime.NumCPU())
 	// The lower bound for any runner: as many plans, of a root that is already initialized and reads no outputs.
 	bare := fmt.Sprintf("ls live | TF_DATA_DIR=../../.bazel-tf/live+r0+tf/data xargs -P%d -I@ "+
 		"terraform -chdir=live/r0 plan -lock=false -detailed-exitcode", runtime.NumCPU())

@@ -13,7 +13,10 @@ import (
 	"rules_tf_mirror/tests/testtools"
 )
 
-const fastPlans = "--@rules_tf_mirror//tf:fast_plans"
+const (
+	fastPlans   = "--@rules_tf_mirror//tf:fast_plans"
+	noFastPlans = "--no@rules_tf_mirror//tf:fast_plans"
+)
 
 // probe notes the proxy's socket, and the process IDs of its provider and itself.
 const probe = `terraform {
@@ -36,14 +39,14 @@ func testFastPlans(m monorepo) {
 	temp, err := os.MkdirTemp("/tmp", "")
 	m.must(err)
 	defer os.RemoveAll(temp)
-	m = m.withEnv("TMPDIR=" + temp)
+	m = m.withEnv("TMPDIR="+temp, "TFMIRROR_FAST_PLANS=always") // the provider is small
 	for _, c := range []struct {
 		script string
 		isFast bool
 	}{
-		{"roots plan //fast:tf", false},
-		{"roots plan //fast:tf --build-flag=" + fastPlans, true},
-		{"bazel run " + fastPlans + " " + target + " -- plan //fast:tf", true},
+		{"roots plan //fast:tf --build-flag=" + fastPlans + "=false", false},
+		{"bazel run " + noFastPlans + " " + target + " -- plan //fast:tf", false},
+		{"roots plan //fast:tf", true},
 	} {
 		m.sh(0, c.script)
 		m.equal(m.read("fast/socket") != "", c.isFast)

@@ -7,7 +7,7 @@ FastPlansInfo = provider(doc = "The value of `//tf:fast_plans`.", fields = {"ena
 fast_plans_flag = rule(
     implementation = lambda ctx: [FastPlansInfo(enabled = ctx.build_setting_value)],
     build_setting = config.bool(flag = True),
-    doc = "Whether `plan` and `show` of root modules skip the schemas of unused types.",
+    doc = "Whether `plan` and `show` of root modules skip the schemas of unused types, where that pays.",
 )
 
 FAST_PLANS = attr.label(default = Label("//tf:fast_plans"))

@@ -99,6 +99,7 @@ func (g *gatherer) readBlock(m *module, block *hcl.Block) {
 		alias, _ := literal(attribute("alias"))
 		r.name, r.at = label, attribute("version").Range()
 		r.version, _ = g.text(label, attribute("version"), literal)
+		m.addProviderBlock(label, alias, block.Body)
 		m.add("provider "+label+"."+alias, r, r.version != "")
 	case "import":
 		// For terraform the block counts only if this module does not have the resource, and never for a resource of a

@@ -57,7 +57,7 @@ type Configuration struct {
 	Types       []string // of the resources, data sources and imports in all modules, sorted
 	MovedTypes  []string // the target types of moved blocks, whose resources may have been removed
 
-	HasAliases bool // a provider block has an alias
+	ProviderConfigurations []ProviderConfiguration // of all modules; with Options.Records
 
 	RemoteStates []StateAccess // of all modules
 	Encryption   []StateAccess // the key providers and methods of tofu's state encryption
@@ -126,7 +126,7 @@ func (l *Loader) Read(dir string) (*Configuration, error) {
 		Constraints: r.constraints, Aliases: r.scope.module.aliases(), Backend: r.scope.backend(), Records: r.records,
 		Local: r.local, Paths: r.paths, Modules: sortedModules(r.remote), Written: r.written,
 		MissingLocal: r.missingLocal, MissingRemote: r.missingRemote,
-		Types: slices.Compact(slices.Sorted(slices.Values(r.types))), MovedTypes: r.movedTo, HasAliases: r.aliased,
+		Types: slices.Compact(slices.Sorted(slices.Values(r.types))), MovedTypes: r.movedTo, ProviderConfigurations: r.providers,
 		RemoteStates: r.states, Encryption: r.scope.encryption(),
 	}
 	c.Static, c.Ephemeral = r.scope.earlyValues()

@@ -59,6 +59,7 @@ type module struct {
 	paths      []pathExpression // with Options.Paths
 	written    []writtenExpression
 	movedTo    []string // resource types
+	providers  []providerBlock
 
 	references    map[string]referenceBlock // by address
 	usesWorkspace bool                      // it refers to terraform.workspace; with Options.Paths

@@ -16,10 +16,11 @@ import (
 // scope evaluates expressions of one module instance before planning: variables, locals and paths are known, and
 // everything else is unknown.
 type scope struct {
-	module *module
-	dir    string // path.module
-	values map[symbol]cty.Value
-	static map[symbol]bool // needed to load the configuration or the state
+	module  *module
+	dir     string // path.module
+	address string // such as "module.net."; empty for the root module
+	values  map[symbol]cty.Value
+	static  map[symbol]bool // needed to load the configuration or the state
 
 	// Variables get their values from the arguments of a call, or in the root module from inputs.
 	caller    *scope
@@ -45,6 +46,7 @@ func newScope(m *module, dir string) *scope {
 func (s *scope) child(m *module, dir string, c call) *scope {
 	child := newScope(m, dir)
 	child.caller, child.arguments = s, c.arguments
+	child.address = s.address + "module." + c.key + "."
 	child.functions = s.functions
 	child.values[workspaceSymbol] = s.lookUp(workspaceSymbol)
 	return child

@@ -31,15 +31,6 @@ func (m *module) readMoved(to hcl.Expression) {
 	}
 }
 
-func (m *module) hasAliases() bool {
-	for address := range m.blocks {
-		if strings.HasPrefix(address, "provider ") && !strings.HasSuffix(address, ".") {
-			return true
-		}
-	}
-	return false
-}
-
 var encryptionBlocks = schema("", "key_provider type name", "method type name")
 
 func (s *scope) encryption() (all []StateAccess) {

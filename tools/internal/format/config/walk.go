@@ -43,7 +43,7 @@ type root struct {
 	written   []Written
 	types     []string
 	movedTo   []string
-	aliased   bool
+	providers []ProviderConfiguration
 	states    []StateAccess
 
 	tree         tree
@@ -149,7 +149,8 @@ func ReadRecords(path string) ([]Record, error) {
 // visit takes over what a module wants, and goes on to the modules that it calls. Each directory counts once, so
 // circles end.
 func (r *root) visit(m *module, p moduleLocation) {
-	for _, q := range r.requirements(m, p.scope) {
+	required := r.requirements(m, p.scope)
+	for _, q := range required {
 		label := p.prefix.Then(relative(p.base, q.at.Filename))
 		r.wants[q.provider] = append(r.wants[q.provider],
 			Want{q.version, p.address, r.show(q.at.Filename), q.at.Start.Line, label})
@@ -159,7 +160,9 @@ func (r *root) visit(m *module, p moduleLocation) {
 	r.types = append(r.types, m.types()...)
 	r.movedTo = append(r.movedTo, m.movedTo...)
 	r.states = append(r.states, m.remoteStates(p.scope)...)
-	r.aliased = r.aliased || m.hasAliases()
+	if r.Records { // otherwise some instances of modules are not visited
+		r.providers = append(r.providers, p.scope.providerConfigurations(required, r.Tool)...)
+	}
 	for _, address := range slices.Sorted(maps.Keys(m.calls)) {
 		c, next := m.calls[address], p
 		c.source, c.version = r.argument(c, "source", p.scope), r.argument(c, "version", p.scope)

@@ -10,6 +10,7 @@ import (
 
 	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/run/root/fastplan"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -81,6 +82,7 @@ func testAWS(p *project, binary string) {
 	}
 	p.useBinary("aws", binary)
 	w := newTwins(p)
+	p.Setenv(fastplan.ModeVariable, "") // this provider needs no override
 	w.writeBoth("main.tf", awsBucket+awsRemoved)
 	// What init would leave, but for a hash that takes seconds in each command.
 	w.write("bare/.terraform.lock.hcl", `provider "`+w.tool.DefaultHost()+`/hashicorp/aws" { version = "1.0.0" }`)

@@ -20,6 +20,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/digest"
+	"rules_tf_mirror/tools/internal/run/root/fastplan"
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/run/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -27,7 +28,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
-var forceFastPlans = flag.Bool("fast-plans", false, "turn on fast plans in every test")
+var forceFastPlans = flag.Bool("fast-plans", false, "use fast plans in every test, although its providers are small")
 
 // project is a checkout with the root module //live:prod, which tests run through the launcher and with the plain tool.
 type project struct {
@@ -62,7 +63,7 @@ func newProject(t *testing.T, tool provider.Tool, program string) *project {
 	// So deep that state which escapes the checkout stays in the test's directory.
 	p := &project{T: t, top: top, checkout: top + "/1/2/3/4/5/ws", tool: tool, program: program, Params: target.Params{
 		Label: "//live:prod", ModuleLabel: "//live:live", Module: "_main/live", Directories: []string{"_main/live"},
-		Mirror: "mirror.json", MirrorFiles: map[string]string{}, FastPlans: *forceFastPlans,
+		Mirror: "mirror.json", MirrorFiles: map[string]string{}, FastPlans: true,
 	}}
 	p.must(err, os.Mkdir(top+"/plugins", 0o755), fsutil.Save(top+"/prod.params.json", "{}"),
 		fsutil.Save(top+"/cli.tfrc", `provider_installation { filesystem_mirror { path = "`+top+`/plugins" } }`))
@@ -71,6 +72,9 @@ func newProject(t *testing.T, tool provider.Tool, program string) *project {
 	t.Setenv("TF_CLI_CONFIG_FILE", top+"/cli.tfrc")
 	t.Setenv("CHECKPOINT_DISABLE", "1")
 	t.Setenv("BUILD_WORKSPACE_DIRECTORY", p.checkout)
+	if *forceFastPlans {
+		t.Setenv(fastplan.ModeVariable, "always")
+	}
 	t.Chdir(p.checkout)
 	return p
 }

@@ -19,6 +19,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/digest"
+	"rules_tf_mirror/tools/internal/run/root/fastplan"
 	"rules_tf_mirror/tools/internal/run/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/process"
@@ -33,6 +34,7 @@ func withAllTools(t *testing.T, test func(*project)) {
 // useFastPlans sets the flag, and notes each plan, show and apply. A script "before-COMMAND" runs once before that command.
 func (p *project) useFastPlans() {
 	p.FastPlans = true
+	p.Setenv(fastplan.ModeVariable, "always")
 	p.mayFallBack = true
 	wrapper := p.top + "/" + string(p.tool)
 	testtools.WriteScript(p, wrapper, fmt.Sprintf(`#!/bin/sh

@@ -1,22 +1,20 @@
 // Package fastplan runs `plan` and `show` against the proxies of package schemacache, which spare terraform the schemas of the
-// types that a root does not use. Whenever that could change the result, it leaves the command to the plain path.
+// types that a root does not use. Whenever that could change the result, or would not pay, it silently leaves
+// the command to the plain path.
 package fastplan
 
 import (
 	"context"
 	"encoding/json"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync/atomic"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/tfcli"
-	"rules_tf_mirror/tools/internal/run/digest"
 	"rules_tf_mirror/tools/internal/run/root/backend"
 	"rules_tf_mirror/tools/internal/run/root/runner"
 	"rules_tf_mirror/tools/internal/run/schemacache"
-	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // Planner runs the foreground commands of a root. Without Params.FastPlans it adds nothing to its Runner. It must be closed.
@@ -34,20 +32,40 @@ type Planner struct {
 // Run runs any command in the foreground, and returns its exit code. A signal reaches terraform, and does not kill it.
 func (p *Planner) Run(ctx context.Context, line tfcli.CommandLine) (int, error) {
 	p.Close()
-	if t := p.Runner.Target; t.FastPlans && onlyReads(line) {
-		err := p.start(ctx, line)
-		if ctx.Err() != nil { // this process is about to exit, and would leave terraform running
-			return 0, ctx.Err()
-		}
-		if err != nil {
-			p.Close()
-			t.Say("Fast plans are not used: %v", err)
-		}
+	if !p.Runner.Target.FastPlans || !onlyReads(line) {
+		return run(ctx, p.Runner, line)
 	}
+	err := p.start(ctx, line)
+	if ctx.Err() != nil { // this process is about to exit, and would leave terraform running
+		return 0, ctx.Err()
+	}
+	if err != nil {
+		p.Close()
+		p.explain(err)
+	}
+	plans := p.outputs(line, "out")
+	defer func() { p.noteStateSize(plans.written()) }()
 	if p.proxies == nil {
 		return run(ctx, p.Runner, line)
 	}
 	return p.runFast(ctx, line)
+}
+
+// ModeVariable names the environment variable that reports or overrides the decision for the proxies.
+const ModeVariable = "TFMIRROR_FAST_PLANS"
+
+// The values of ModeVariable.
+const (
+	explain = "explain" // say why the proxies are not used
+	always  = "always"  // also use them where they are safe, but do not pay
+)
+
+func (p *Planner) mode() string { return p.Runner.Target.Environ.Get(ModeVariable) }
+
+func (p *Planner) explain(reason error) {
+	if mode := p.mode(); mode == explain || mode == always {
+		p.Runner.Target.Say("Fast plans are not used: %v", reason)
+	}
 }
 
 func run(ctx context.Context, r *runner.Runner, line tfcli.CommandLine) (int, error) {
@@ -167,36 +185,4 @@ func (p *Planner) attach() (*attempt, error) {
 	r.Target = &t
 	r.Environ = r.Environ.With(tfcli.ReattachVariable, p.proxies.Reattach)
 	return a, nil
-}
-
-// outputs has the files that a command may write, each with its digest.Stat from before.
-type outputs map[string]string
-
-func (p *Planner) outputs(line tfcli.CommandLine, flags ...string) outputs {
-	files := outputs{}
-	for _, f := range line.Only(flags...) {
-		file := fsutil.Absolute(p.Runner.Dir, f.Value)
-		files[file] = digest.Stat(file)
-	}
-	return files
-}
-
-// written returns the regular files that the command has written.
-func (o outputs) written() (files []string) {
-	for file, before := range o {
-		if info, err := os.Lstat(file); err == nil && info.Mode().IsRegular() && digest.Stat(file) != before {
-			files = append(files, file)
-		}
-	}
-	return files
-}
-
-// discard removes the files that the command has written.
-func (o outputs) discard() error {
-	for _, file := range o.written() {
-		if err := os.Remove(file); err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/schemacache"
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -22,6 +23,11 @@ var builtInTypes = []string{"terraform_data", "terraform_remote_state"}
 func (p *Planner) start(ctx context.Context, line tfcli.CommandLine) error {
 	if len(p.Config.Constraints) == 0 {
 		return nil
+	}
+	if p.mode() != always {
+		if err := checkBenefit(p.workload()); err != nil {
+			return err
+		}
 	}
 	if err := p.check(line); err != nil {
 		return err
@@ -44,7 +50,9 @@ func (p *Planner) start(ctx context.Context, line tfcli.CommandLine) error {
 			return fmt.Errorf("no provider has the type %q", name)
 		}
 	}
-	if p.Config.HasAliases { // a process keeps the memory that its schema took, which would add to that of all the others
+	isAdditional := func(c config.ProviderConfiguration) bool { return !c.IsDefault }
+	if slices.ContainsFunc(p.Config.ProviderConfigurations, isAdditional) {
+		// a process keeps the memory that its schema took, which would add to that of all the others
 		p.proxies.Release()
 		debug.FreeOSMemory() // the helper's copies of the full schemas
 	}

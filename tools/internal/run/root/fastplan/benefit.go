@@ -1,0 +1,74 @@
+package fastplan
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/provider"
+)
+
+// The proxies save the work on a large schema, and two starts of each provider. Both grow with the size of its package.
+const (
+	// minPackageBytes is the size from which that outweighs reading the state beforehand.
+	minPackageBytes = 100 << 20
+	// packageBytesPerStateByte gives the size of the state up to which it outweighs passing every object through a proxy.
+	packageBytesPerStateByte = 50
+)
+
+// Why the proxies would cost more than they save.
+var (
+	errSmallProviders = errors.New("no provider is large enough to gain from the proxy")
+	errLargeState     = errors.New("the state is too large to gain from the proxy")
+	errStaggered      = errors.New("provider configurations that wait for each other would all stay in memory")
+)
+
+// workload has what decides whether the proxies pay.
+type workload struct {
+	packageBytes   map[provider.Address]int64 // of the providers that the configuration requires
+	configurations []config.ProviderConfiguration
+	stateBytes     int64 // zero if it is unknown, as for a remote state before its first plan
+}
+
+// checkBenefit returns why a plan would be slower or larger with the proxies.
+func checkBenefit(w workload) error {
+	largest := largestOf(w.packageBytes)
+	switch {
+	case largest < minPackageBytes:
+		return errSmallProviders
+	case w.stateBytes > largest/packageBytesPerStateByte:
+		return fmt.Errorf("%w (%d MiB)", errLargeState, w.stateBytes>>20)
+	case w.lingeringBytes() > largest: // one more process takes the place of the full schema in terraform's memory
+		return errStaggered
+	}
+	return nil
+}
+
+// lingeringBytes estimates, in sizes of packages, the processes that only the proxies keep. terraform ends a process when it is
+// done with its configuration, so it may never run more than the largest group that starts together. It does not tell
+// an attached provider when it is done.
+func (w workload) lingeringBytes() int64 {
+	groups := map[string]int64{}
+	implicit := maps.Clone(w.packageBytes) // the providers without a default block
+	for _, c := range w.configurations {
+		groups[c.WaitsFor] += w.packageBytes[c.Provider]
+		if c.IsDefault {
+			delete(implicit, c.Provider)
+		}
+	}
+	groups[""] += sumOf(implicit)
+	return sumOf(groups) - largestOf(groups)
+}
+
+func largestOf[K comparable](sizes map[K]int64) int64 {
+	return slices.Max(append(slices.Collect(maps.Values(sizes)), 0))
+}
+
+func sumOf[K comparable](sizes map[K]int64) (total int64) {
+	for _, size := range sizes {
+		total += size
+	}
+	return total
+}
