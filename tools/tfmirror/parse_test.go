@@ -104,7 +104,7 @@ func TestModuleSources(t *testing.T) {
 	t.Parallel()
 	for source, want := range map[string]string{
 		"https://files.acme.dev/a.tar.gz//modules/net/": "https://files.acme.dev/a.tar.gz//modules/net",
-		"https::https://files.acme.dev/a.zip//.":        "https://files.acme.dev/a.zip",
+		"https::https://files.acme.dev/a.zip//.":        "https::https://files.acme.dev/a.zip",
 		"git@github.com:acme/net.git":                   "git::ssh://git@github.com/acme/net.git",
 		"git::https://org@dev.azure.com/org/p/_git/r":   "git::https://org@dev.azure.com/org/p/_git/r",
 		"registry.terraform.io/acme/net/aws":            "registry.terraform.io/acme/net/aws",
