@@ -59,6 +59,32 @@ func TestRestoredPinThatIsNoLongerLocked(t *testing.T) {
 	w.expectChanges(w.update(), "//dev:tf 1.0.0 1.1.0 mirror")
 }
 
+// Other entries still select the committed version, and may have the new one already.
+func TestRegeneratingKeepsUncommittedUpgrade(t *testing.T) {
+	t.Parallel()
+	for name, others := range map[string][]string{
+		"its entry moves":          {">= 1.0"},
+		"its entry stays":          {"~> 1.0"},
+		"another entry has it too": {"~> 1.0", ">= 1.1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newTeam(t).start()
+			w.root("prod", "widget", others[0], "net", others[0])
+			for _, constraint := range others[1:] {
+				w.root("next", "widget", constraint, "net", constraint)
+			}
+			w.update()
+			w.commit()
+			w.lock(0, "--upgrade", "--root=//dev")
+			w.remove("dev/BUILD.bazel")
+			w.remove("prod/BUILD.bazel")
+			w.update()
+			w.expect("dev", "net:1.1.0 widget:1.1.0")
+			w.expect("prod", "net:1.0.0 widget:1.0.0")
+		})
+	}
+}
+
 // dev is replaced. The new environment has the pin of dev if it is related, and otherwise that of prod.
 func TestRenamedEnvironmentsNeedEvidence(t *testing.T) {
 	t.Parallel()

@@ -51,7 +51,7 @@ func (w *team) clone(flags ...string) {
 func (s *sequence) refactor() {
 	r := &refactoring{sequence: s, roots: map[string]map[string]string{}}
 	targets := []string{"dev:tf", "prod:tf"}
-	steps := []func(){r.moveDirectory, r.moveDirectory, r.copyDirectory, r.freshCheckout}
+	steps := []func(){r.moveDirectory, r.moveDirectory, r.copyDirectory, r.upgradeAfterMove, r.freshCheckout}
 	if s.usesSync() {
 		s.stack("stacks/app", "widget", "~> 1.0", "net", "~> 1.0")
 		s.sync(0)
@@ -59,7 +59,8 @@ func (s *sequence) refactor() {
 		s.release("net")
 		s.lock(0, "--upgrade", "--root=//stacks/app:dev")
 		targets = append(targets, "stacks/app:dev", "stacks/app:prod")
-		steps = append(steps, r.renameEnvironment, r.regenerateBuildFile, r.regenerateBuildFile, r.plainInit)
+		steps = append(steps, r.renameEnvironment, r.regenerateBuildFile, r.regenerateBuildFile, r.regenerateAfterUpgrade,
+			r.plainInit, r.initOverGenerated)
 	}
 	for _, target := range targets {
 		r.roots[target] = s.versions(target)
@@ -176,6 +177,58 @@ func (r *refactoring) regenerateBuildFile() {
 	}
 	r.remove(dir + "/BUILD.bazel")
 	r.maintainQuietly()
+}
+
+// upgradeRoot gives a root the newest versions, and commits nothing.
+func (r *refactoring) upgradeRoot(dir, name string) {
+	r.Log("upgrade", dir, name)
+	r.lock(0, "--upgrade", "--root=//"+dir+":"+name)
+	for target := range r.roots {
+		if strings.HasPrefix(target, dir+":") { // they may share a lock file
+			r.roots[target] = r.versions(target)
+		}
+	}
+}
+
+// upgradeAfterMove upgrades a root while Git does not know its new directory.
+func (r *refactoring) upgradeAfterMove() {
+	old, name := r.drawRoot()
+	now := path.Join(path.Dir(old), r.newName(path.Base(old)))
+	r.Log("move", old, now)
+	r.move(old, now)
+	r.rename(old, now)
+	r.maintain(0)
+	r.upgradeRoot(now, name)
+	r.commit()
+	r.expectChanges(r.maintain(0, "--json"))
+}
+
+// regenerateAfterUpgrade loses lists that Git does not have.
+func (r *refactoring) regenerateAfterUpgrade() {
+	dir, name := r.drawRoot()
+	r.upgradeRoot(dir, name)
+	r.Log("regenerate", dir)
+	r.remove(dir + "/BUILD.bazel")
+	r.sync(0)
+}
+
+// initOverGenerated has plain init rewrite a generated lock file that was committed by accident, and commits that too.
+func (r *refactoring) initOverGenerated() {
+	dir, _ := r.drawRoot()
+	file := dir + "/" + stage.LockFile
+	if r.read(file) != "" {
+		return
+	}
+	r.Log("init over a generated file", dir)
+	newest := lockText(r.newest(rootSource{dir, "widget"}, r.published["widget"]...))
+	r.write(file, generatedHeader+newest)
+	r.commit()
+	r.write(file, initHeader+newest)
+	r.git("add", file)
+	r.maintainQuietly()
+	r.expectUnchanged()
+	r.git("rm", "-f", file)
+	r.sync(0)
 }
 
 // plainInit leaves a lock file with the newest version, which changes no generated file.

@@ -68,6 +68,11 @@ func IsGenerated(text []byte) bool {
 	return bytes.HasPrefix(bytes.TrimPrefix(text, []byte(textfile.BOM)), []byte(generatedMark))
 }
 
+// HasToolHeader reports whether a dependency lock begins as terraform and tofu write it. One whose mark was deleted by hand does not.
+func HasToolHeader(text []byte) bool {
+	return bytes.HasPrefix(bytes.TrimPrefix(text, []byte(textfile.BOM)), []byte("# This file is maintained automatically"))
+}
+
 // FormatGenerated returns a dependency lock that is marked as generated.
 func FormatGenerated(entries []Locked, tool provider.Tool) []byte {
 	_, blocks, _ := bytes.Cut(Format(entries, tool), []byte("\n\n"))

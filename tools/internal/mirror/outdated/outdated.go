@@ -51,8 +51,8 @@ type listing struct {
 	err      error
 }
 
-// Run sends one request for each source of a planner that has chosen its versions.
-func Run(ctx context.Context, p *pin.Planner, set *source.Set, workspace, mirrorJSON string) *Report {
+// Run sends one request for each source of a plan.
+func Run(ctx context.Context, p *pin.Plan, set *source.Set, workspace, mirrorJSON string) *Report {
 	usages := findUsages(p, readDeclarations(workspace, mirrorJSON, p.Now.Tool))
 	listings := map[string]*listing{}
 	var group sync.WaitGroup

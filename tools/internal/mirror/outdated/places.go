@@ -33,7 +33,7 @@ func (p Place) String() string {
 }
 
 // findUsages returns the versions of the selected targets, and those of the entries that no target decides on.
-func findUsages(p *pin.Planner, declared declarations) (usages []usage) {
+func findUsages(p *pin.Plan, declared declarations) (usages []usage) {
 	for _, t := range p.Targets {
 		if !t.IsReported() || !p.Upgrade.Selects(t) || p.HandWritten {
 			continue

@@ -3,9 +3,11 @@ package pin
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
@@ -65,8 +67,9 @@ func (all changes) sorted() []Change {
 	return slices.Compact(all)
 }
 
-// Changes returns what the run changes, once it is concluded. head is the last commit, for hand-written entries; it may be nil.
-func (p *Planner) Changes(head *State) []Change {
+// Changes returns what the run changes. Hand-written entries are compared between head, the last commit, and the facts that the run has
+// recorded. Both may be nil.
+func (p *Plan) Changes(head *State, recorded fact.Facts) []Change {
 	all := changes{}
 	for _, t := range filter(p.Targets, (*Target).IsReported) {
 		if t.Kept {
@@ -82,8 +85,11 @@ func (p *Planner) Changes(head *State) []Change {
 			}
 		}
 	}
-	for _, e := range p.HandWrittenEntries() {
-		old, cause := p.entryChange(e, head)
+	facts := maps.Clone(p.chooser.catalog.Facts)
+	maps.Copy(facts, recorded)
+	entries := EntriesOf(p.Manifest, facts)
+	for _, e := range p.handWritten(entries) {
+		old, cause := p.entryChange(e, entries, head)
 		all.add(EntryRoot, e.Requirement, old, e.Version, cause)
 	}
 	return all.sorted()
@@ -91,7 +97,7 @@ func (p *Planner) Changes(head *State) []Change {
 
 // entryChange returns the version that a hand-written entry had, and the cause if it has another now. The extension selects
 // for an entry that the lockfile lacks before the run starts, so only the last commit tells what that entry had.
-func (p *Planner) entryChange(e Entry, head *State) (old string, cause Cause) {
+func (p *Plan) entryChange(e Entry, entries []Entry, head *State) (old string, cause Cause) {
 	if old = e.Selected(p.Now.Facts); old != e.Version {
 		if p.Upgrade.names(e.Source) {
 			return old, ByUpgrade
@@ -101,7 +107,7 @@ func (p *Planner) entryChange(e Entry, head *State) (old string, cause Cause) {
 	if head == nil || head.locked.has(e.Source, e.Selected(head.Facts)) {
 		return old, ""
 	}
-	old = highest(head.selected(e.Requirement, p.Entries))
+	old = highest(head.selected(e.Requirement, entries))
 	if p.Merge.isInProgress() {
 		return old, ByMerge
 	}
@@ -109,7 +115,7 @@ func (p *Planner) entryChange(e Entry, head *State) (old string, cause Cause) {
 }
 
 // ChangesSince compares the chosen versions with those of a revision.
-func (p *Planner) ChangesSince(base *State) []Change {
+func (p *Plan) ChangesSince(base *State) []Change {
 	all := changes{}
 	for _, t := range filter(p.Targets, (*Target).IsReported) {
 		for _, use := range t.Uses {
@@ -121,8 +127,9 @@ func (p *Planner) ChangesSince(base *State) []Change {
 			all.add(t.Name(), use.Requirement, old, use.Version, cause)
 		}
 	}
-	for _, e := range p.HandWrittenEntries() {
-		old := highest(base.selected(e.Requirement, p.Entries))
+	entries := EntriesOf(p.Manifest, p.Now.Facts)
+	for _, e := range p.handWritten(entries) {
+		old := highest(base.selected(e.Requirement, entries))
 		all.add(EntryRoot, e.Requirement, old, e.Version, judge(e.Requirement, old, e.Version))
 	}
 	return all.sorted()
@@ -141,7 +148,7 @@ func (s *State) versionOf(t *Target, use Use, now *State) string {
 // renamed returns the lowest version among the rules of a root's package that are gone now.
 func (s *State) renamed(t *Target, use Use, now *State) (versions []string) {
 	for label, lists := range s.Lists {
-		if _, exists := now.Lists[label]; !exists && packageOf(label) == packageOf(t.Label) {
+		if _, exists := now.Lists[label]; !exists && PackageOf(label) == PackageOf(t.Label) {
 			listed, _ := lists.Versions(use.Requirement, s.Tool)
 			versions = append(versions, listed...)
 		}
@@ -151,11 +158,11 @@ func (s *State) renamed(t *Target, use Use, now *State) (versions []string) {
 }
 
 // mirrorForces reports whether a target has no say in losing a version.
-func (p *Planner) mirrorForces(t *Target, source, old string) bool {
+func (p *Plan) mirrorForces(t *Target, source, old string) bool {
 	if !p.HandWritten {
 		return t.isCovered()
 	}
-	return !slices.ContainsFunc(entriesFor(source, p.Entries), func(e Entry) bool { return e.Allows(old) })
+	return !slices.ContainsFunc(entriesFor(source, p.chooser.entries), func(e Entry) bool { return e.Allows(old) })
 }
 
 func judge(r Requirement, old, now string) Cause {
@@ -169,15 +176,15 @@ func judge(r Requirement, old, now string) Cause {
 }
 
 // IsStale reports whether the lists of a target have another version than it uses.
-func (p *Planner) IsStale(t *Target) bool {
+func (s *State) IsStale(t *Target) bool {
 	return t.Listed && slices.ContainsFunc(t.Uses, func(use Use) bool {
-		listed := p.Now.listed(t, use)
+		listed := s.listed(t, use)
 		return len(listed) > 0 && len(without(only(use.Version), listed)) > 0
 	})
 }
 
 // Missing returns the provider entries that the targets need and the mirror lacks.
-func (p *Planner) Missing(retained []string) (missing []string) {
+func (p *Plan) Missing(retained []string) (missing []string) {
 	for _, t := range filter(p.Targets, func(t *Target) bool { return t.IsGenerated }) {
 		for _, use := range t.Uses {
 			if use.Kind == Provider && !p.canMirror(use.Source, use.Version) {
@@ -194,9 +201,9 @@ func (p *Planner) Missing(retained []string) (missing []string) {
 	return slices.Compact(missing)
 }
 
-func (p *Planner) canMirror(source, version string) bool {
+func (p *Plan) canMirror(source, version string) bool {
 	if p.HandWritten {
-		return p.workspace.has(source, version)
+		return p.chooser.locked.has(source, version)
 	}
 	return version != ""
 }

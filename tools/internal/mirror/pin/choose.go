@@ -1,9 +1,9 @@
 // Package pin decides which versions of providers and remote modules each root module uses. It writes no file.
 //
-//  1. Gather. A State says which versions each Target has, in the working tree or on a side of a Merge. For each requirement of a
-//     target, a Planner collects that and all else that matters in a situation (gather.go).
-//  2. Choose. A situation decides on a version by itself (decide.go), in the order of precedence of Choose.
-//  3. Record. The Mirror is what mirror_json and the facts must say for those versions, and Changes are what people are told.
+//  1. Gather. An Input has the targets, and a State says which versions they have, in the working tree or on a side of a Merge. A
+//     Catalog adds what registries know. For each requirement of a target, all that matters goes into a situation (gather.go).
+//  2. Choose. A situation decides on a version by itself (decide.go), in the order of precedence of Choose. The result is a Plan.
+//  3. Record. The Mirror is what mirror_json and the facts must say for a Plan, and Changes are what people are told.
 //
 // Package syncer then has the versions verified, and writes the files.
 package pin
@@ -64,7 +64,7 @@ func entriesFor(source string, entries []Entry) []Entry {
 	return filter(entries, func(e Entry) bool { return e.Source == source })
 }
 
-// ChooseAmong is Choose for a lock file, which can have only a version of the mirror's entries. decided is what a Planner has chosen,
+// ChooseAmong is Choose for a lock file, which can have only a version of the mirror's entries. decided is what a Plan has chosen,
 // and locked what the file has; both may be empty.
 //
 // A locked version that the mirror lacks stays while an entry would allow it, because nothing has asked for another. That entry is

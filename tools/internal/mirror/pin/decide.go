@@ -29,15 +29,14 @@ type situation struct {
 	published string
 	isQueried bool // the registry has answered, or failed
 
-	handWritten *handWrittenMirror // nil if the mirror is generated
+	handWritten *handWrittenMirror // nil for a module, and if the mirror is generated
 }
 
 // handWrittenMirror limits a situation: the entries move, and the targets follow.
 type handWrittenMirror struct {
 	entries     []Entry
-	selected    string // for a call of a module
-	ignoresPins bool   // a rule that lists no versions takes that of an entry
-	writesLock  bool   // locking replaces a version in the lock file that the entries have left
+	ignoresPins bool // a rule that lists no versions takes that of an entry
+	writesLock  bool // locking replaces a version in the lock file that the entries have left
 }
 
 // decision is the result of a situation.
@@ -106,9 +105,6 @@ func (s situation) candidates() Candidates {
 // withinEntries returns the candidates in a hand-written mirror.
 func (s situation) withinEntries() Candidates {
 	m := s.handWritten
-	if s.Kind == Module {
-		return Candidates{Pinned: only(m.selected), Published: only(s.published)}
-	}
 	c := Candidates{Entries: m.entries, Workspace: s.workspace}
 	if s.isUpgraded {
 		return c

@@ -31,11 +31,11 @@ func (f FirstPin) Line(tool provider.Tool) string {
 }
 
 // FirstPins returns the versions that roots have taken from others, if the workspace has locked several that they allow.
-func (p *Planner) FirstPins() []FirstPin {
+func (p *Plan) FirstPins() []FirstPin {
 	all := []FirstPin{}
 	for _, t := range filter(p.Targets, (*Target).hasState) {
 		for _, use := range filter(t.Uses, Use.isBorrowed) {
-			others := without(filter(p.workspace[use.Source], use.Allows), only(use.Version))
+			others := without(filter(p.chooser.locked[use.Source], use.Allows), only(use.Version))
 			slices.SortFunc(others, compareVersions)
 			if len(others) > 0 {
 				all = append(all, FirstPin{t.Name(), use.Source, use.Version, use.origin == Inherited, slices.Compact(others)})

@@ -26,7 +26,8 @@ func (l Lists) HasVersions() bool {
 	})
 }
 
-func (l Lists) isAbsent() bool { return !l.Present && !l.HasVersions() }
+// IsAbsent reports whether there is no list to start from.
+func (l Lists) IsAbsent() bool { return !l.Present && !l.HasVersions() }
 
 // Versions returns the listed versions of a source. isOpen says that the rule gets every version in the mirror.
 func (l Lists) Versions(r Requirement, tool provider.Tool) (versions []string, isOpen bool) {

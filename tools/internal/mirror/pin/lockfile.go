@@ -6,6 +6,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/provider"
 )
 
 // Lock says whose a directory's .terraform.lock.hcl is. The zero value is the user's file, if there is one. A file that a run has
@@ -18,7 +19,7 @@ type Lock struct {
 	IsEmpty     bool // it is the user's, and has no providers yet
 	IsLinked    bool // another directory has the same file, through a symbolic link
 
-	// Set by a Planner.
+	// Set by NewPlan and FindSurplus.
 
 	yields     bool // to the directory's pins
 	hasSurplus bool // a provider that neither the configuration nor a state needs
@@ -30,6 +31,19 @@ func (s *State) hasPins(dir *Target) bool {
 		return true
 	}
 	return slices.ContainsFunc(dir.required(s.Tool), func(use Use) bool { return s.records[place{dir.Dir, use.Source, ""}] != "" })
+}
+
+// LockContradicts reports whether a directory's lock file has a version other than those that it or one of its roots lists.
+func (t *Target) LockContradicts(lists map[string]Lists, tool provider.Tool) bool {
+	for _, holder := range append([]*Target{t}, t.Roots...) {
+		for source, version := range t.Config.Locked {
+			listed, _ := lists[holder.Label].Versions(Requirement{Kind: Provider, Source: source}, tool)
+			if len(listed) > 0 && !slices.Contains(listed, version) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // hasLock reports whether a directory has a lock file that no run has generated.
@@ -46,14 +60,23 @@ func (t *Target) unlocked() []Use {
 	return filter(t.providers(), func(use Use) bool { return t.Config.Locked[use.Source] != use.Version })
 }
 
-// movesLock reports whether a directory's lock file has to be rewritten for its versions to take effect. The user's file is kept
-// current. An untracked one is not sync's business, unless an upgrade would fail because of it.
+// movesLock reports whether a directory's lock file has to be rewritten. The user's file is kept current. An untracked one follows only
+// an upgrade, which it would otherwise prevent, or undo once it is added to Git.
 func (t *Target) movesLock() bool {
-	unlocked := t.unlocked()
-	if t.Lock.IsUntracked {
-		unlocked = filter(unlocked, func(use Use) bool { return use.Cause == ByUpgrade })
+	switch {
+	case !t.hasLock():
+		return false
+	case !t.Lock.IsUntracked:
+		return len(t.unlocked()) > 0
+	case !slices.ContainsFunc(t.unlocked(), func(use Use) bool { return use.Cause == ByUpgrade }):
+		return false
+	case !t.Lock.yields:
+		return true
+	case t.Lock.IsIgnored, t.Lock.IsLinked:
+		return false
 	}
-	return len(unlocked) > 0 && t.isBound()
+	fitsNoFile := func(root *Target) bool { return !maps.Equal(root.LockVersions(), t.LockVersions()) }
+	return !slices.ContainsFunc(t.Roots, fitsNoFile)
 }
 
 // HasStaleLock reports whether a check fails for the target's lock file.
@@ -71,15 +94,15 @@ func (t *Target) HasStaleLock() bool {
 }
 
 // FindSurplus marks the tracked lock files that have a provider which nothing needs, because `init -lockfile=readonly` rejects them.
-// retained has the labels of the roots whose states may need an entry. Call it after Plan.
-func (p *Planner) FindSurplus(retained map[string][]string) {
+// retained has the labels of the roots whose states may need an entry. Call it after NewPlan.
+func FindSurplus(targets []*Target, retained map[string][]string, tool provider.Tool) {
 	inStates := map[string][]string{} // sources, by label
 	for entry, labels := range retained {
 		for _, label := range labels {
-			inStates[label] = append(inStates[label], ParseProvider(entry, p.Now.Tool).Source)
+			inStates[label] = append(inStates[label], ParseProvider(entry, tool).Source)
 		}
 	}
-	for _, dir := range filter(p.Targets, (*Target).knowsAllOfLock) {
+	for _, dir := range filter(targets, (*Target).knowsAllOfLock) {
 		surplus := slices.Collect(maps.Keys(dir.Config.Locked))
 		for _, t := range append([]*Target{dir}, dir.Roots...) {
 			surplus = without(surplus, inStates[t.Label])
@@ -104,32 +127,20 @@ func (t *Target) knowsAllOfLock() bool {
 }
 
 // WritesLock reports whether locking has to bring the target's lock file up to date.
-func (p *Planner) WritesLock(t *Target) bool {
-	switch {
-	case t.Lock.IsWritten, t.HasStaleLock():
-		return true
-	case t.IsRoot, !t.IsValid(), !p.HandWritten:
-		return false
-	}
-	// Hand-written entries get their new versions only during locking.
-	return t.isBound() && slices.ContainsFunc(t.providers(), func(use Use) bool { return p.upgrades(t, use) })
-}
+func (t *Target) WritesLock() bool { return t.Lock.IsWritten || t.HasStaleLock() }
 
-// LockVersions returns the decided provider versions for a directory's lock file, by source. ChooseAmong supplies the others.
-func (p *Planner) LockVersions(t *Target) map[string]string {
+// LockVersions returns the provider versions for a directory's lock file, by source.
+func (t *Target) LockVersions() map[string]string {
 	versions := map[string]string{}
 	for _, use := range t.providers() {
-		followsEntries := t.servesUnlisted() || p.upgrades(t, use)
-		if !p.HandWritten || !followsEntries {
-			versions[use.Source] = use.Version
-		}
+		versions[use.Source] = use.Version
 	}
 	return versions
 }
 
 // Overruled returns the uses of a target for which its directory's untracked lock file has another version, and stays as it is.
 func (t *Target) Overruled() []Use {
-	if lock := t.directory().Lock; !lock.yields || lock.IsWritten {
+	if dir := t.Directory(); !dir.Lock.yields || dir.WritesLock() {
 		return nil
 	}
 	return filter(t.providers(), func(use Use) bool { return isChange(t.Config.Locked[use.Source], use.Version) })

@@ -14,51 +14,25 @@ import (
 // The file has an entry for each constraint, and a fact selects its version. Only where that is not enough does the file
 // get a pin: an entry for one version, which names the targets that use it.
 type Mirror struct {
-	Required   *config.Result
-	Pins       []mirrorjson.Item
+	File       mirrorjson.File
 	Selections map[string]string // versions, by the keys of their facts
 }
 
 // MirrorOptions say what a Mirror keeps besides the chosen versions.
 type MirrorOptions struct {
-	Partial    bool     // something could not be read, and may rely on any selection or pin
-	Retained   []string // entries that the file has for the state of roots
-	KeepListed bool     // a version that a root lists stays even if nothing requires it
-	PinAll     bool     // selections cannot be recorded, as with a Bazel without facts
-	PinUnnamed bool     // pin where several versions are mirrored, and nothing else tells which of them a directory has
+	Partial    bool              // something could not be read, and may rely on any entry, selection or pin
+	Retained   []mirrorjson.Item // entries for the state of roots
+	KeepListed bool              // a version that a root lists stays even if nothing requires it
 }
 
 // Mirror derives the mirror from the chosen versions.
-func (p *Planner) Mirror(o MirrorOptions) Mirror {
-	handWritten := p.handWrittenSelections()
+func (p *Plan) Mirror(o MirrorOptions) Mirror {
+	c := p.chooser
 	if p.HandWritten {
-		return Mirror{Selections: handWritten}
+		return Mirror{Selections: c.selections}
 	}
-	b := mirrorBuilder{options: o, targets: p.Targets, now: p.Now, entries: p.Entries, locked: p.workspace, failed: p.failed}
-	return b.build(handWritten)
-}
-
-// handWrittenSelections returns what a merge or a requested version changes about entries that no target decides on.
-func (p *Planner) handWrittenSelections() map[string]string {
-	recovered := p.Merge.Selections(p.Entries)
-	selections := map[string]string{}
-	for _, e := range p.HandWrittenEntries() {
-		if e.exact() != "" {
-			continue
-		}
-		version := recovered[e.Key()]
-		if p.Upgrade.namesEverywhere(e.Source) {
-			requested := p.Upgrade.Sources[e.Source]
-			if requested == "" {
-				continue // locking selects the newest
-			}
-			version = cmp.Or(e.Newest(only(requested)), version, e.Version)
-		}
-		if version != "" {
-			selections[e.Key()] = version
-		}
-	}
-	return selections
+	b := mirrorBuilder{options: o, targets: p.Targets, now: p.Now, entries: c.entries, locked: c.locked, failed: c.catalog.Failed}
+	return b.build(c.selections, p.HasFacts)
 }
 
 // mirrorBuilder derives a generated mirror from targets whose versions are chosen.
@@ -72,24 +46,50 @@ type mirrorBuilder struct {
 }
 
 // build returns the mirror, given the selections of hand-written entries.
-func (b mirrorBuilder) build(handWritten map[string]string) Mirror {
+func (b mirrorBuilder) build(handWritten map[string]string, hasFacts bool) Mirror {
 	dirs, users := b.gathered()
-	required := config.Merge(dirs, b.now.Tool)
+	required := mirrorjson.Required(config.Merge(dirs, b.now.Tool))
+	if b.options.Partial {
+		required = mirrorjson.Join(required, b.now.MirrorJSON.Select(mirrorjson.Item.IsRequired))
+	}
 
 	// Selections change only for a source that moves, or that needs a pin: another selection may spare that.
 	unsettled := moved(b.targets)
+	isMoving := len(unsettled) > 0
 	draft, _ := b.selectEntries(users, unsettled, handWritten)
-	for _, item := range b.pins(draft) {
+	for _, item := range b.pins(draft).upTo(toRun) {
 		unsettled[parseItem(item, b.now.Tool).Source] = true
 	}
 	entries, selections := b.selectEntries(users, unsettled, handWritten)
-	m := Mirror{Required: required, Pins: b.pins(entries), Selections: selections}
-	for _, item := range m.Pins {
+
+	file := b.compose(slices.Concat(required, b.options.Retained), b.pins(entries), isMoving, hasFacts)
+	for _, item := range file.Select(mirrorjson.Item.IsPin) {
 		if item.Module != "" {
-			m.Selections[parseItem(item, b.now.Tool).Key()] = item.Version
+			selections[parseItem(item, b.now.Tool).Key()] = item.Version
 		}
 	}
-	return m
+	return Mirror{File: file, Selections: selections}
+}
+
+// compose returns the file with some items and pins. While no version moves, one that is up to date with fewer pins stays as it is.
+func (b mirrorBuilder) compose(items []mirrorjson.Item, pins pinSet, isMoving, hasFacts bool) mirrorjson.File {
+	with := func(limit purpose) mirrorjson.File {
+		file := b.now.MirrorJSON
+		file.Items = slices.Concat(items, pins.upTo(limit))
+		return file
+	}
+	if !isMoving {
+		old := b.now.MirrorJSON.Format()
+		for _, limit := range []purpose{toRegenerate, toEdit, toRun} {
+			if file := with(limit); mirrorjson.Diff("", old, file.Format()) == "" {
+				return file
+			}
+		}
+	}
+	if hasFacts {
+		return with(toRegenerate)
+	}
+	return with(toReselect)
 }
 
 // gathered returns the configurations that mirror_json has entries for, and the versions in use for each entry.
@@ -129,8 +129,8 @@ func (b mirrorBuilder) selectEntries(
 			entries = append(entries, e)
 		}
 	}
-	for _, text := range b.options.Retained {
-		r := ParseProvider(text, b.now.Tool)
+	for _, item := range b.options.Retained {
+		r := parseItem(item, b.now.Tool)
 		entries = append(entries, Entry{r, r.Constraint, true})
 	}
 	selections = maps.Clone(handWritten)
@@ -167,13 +167,4 @@ func moved(targets []*Target) map[string]bool {
 		}
 	}
 	return sources
-}
-
-// ChangesVersions reports whether any target changes a version, or was asked to.
-func (p *Planner) ChangesVersions() bool { return len(moved(p.Targets)) > 0 }
-
-// IsNewest reports whether a selection is what the registry has just listed as the newest allowed provider version.
-func (p *Planner) IsNewest(key, version string) bool {
-	r, _ := parseKey(key)
-	return r.Kind == Provider && p.published[r] == version
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
@@ -14,15 +15,14 @@ import (
 // maxRounds ends modules that keep calling new ones. Each level of calls takes a round to resolve and one to read.
 const maxRounds = 2 * 32
 
-// Remote returns what the remote modules of a target require, in the versions that it uses.
-func (p *Planner) Remote(t *Target) config.RemoteFunc {
+// remote returns what the remote modules of a target require, in the versions that it uses.
+func (c chooser) remote(t *Target) config.RemoteFunc {
 	return func(call config.RemoteCall) *config.Remote {
-		version, _ := p.moduleVersion(t, call)
-		return module.KnownVersion(p.Facts, p.Now.Tool, call.Source, version)
+		return module.KnownVersion(c.catalog.Facts, c.Now.Tool, call.Source, c.chooseCall(t, call).Version)
 	}
 }
 
-// Recorded is Remote for directories, from the pins in a mirror_json file and the selections in facts alone.
+// Recorded is Plan.Remote for directories, from the pins in a mirror_json file and the selections in facts alone.
 func Recorded(f Files, workspace string) config.RemoteFunc {
 	s := NewState(f, nil)
 	return func(call config.RemoteCall) *config.Remote {
@@ -34,25 +34,25 @@ func Recorded(f Files, workspace string) config.RemoteFunc {
 	}
 }
 
-func (p *Planner) moduleVersion(t *Target, call config.RemoteCall) (version string, isOpen bool) {
-	r := ParseModule(call.Source, call.Version, p.Now.Tool)
+// chooseCall returns the use of a call. It is zero for a module outside registries, which has no versions.
+func (c chooser) chooseCall(t *Target, call config.RemoteCall) Use {
+	r := ParseModule(call.Source, call.Version, c.Now.Tool)
 	if r.Source == "" {
-		return "", false
+		return Use{}
 	}
-	use, isOpen := p.choose(t, Use{Requirement: r, Call: call}, nil)
-	return use.Version, isOpen
+	return c.choose(t, Use{Requirement: r, Call: call}, nil)
 }
 
 // settleModules resolves and reads until each Config has the module versions of its target, which decide its providers.
-func (p *Planner) settleModules(ctx context.Context) error {
+func settleModules(ctx context.Context, c chooser) error {
 	asked := map[string]bool{}
 	for range maxRounds {
-		calls, selections := p.openCalls(asked)
-		if err := p.resolveModules(ctx, calls, selections); err != nil {
+		calls, selections := openCalls(c, asked)
+		if err := c.catalog.resolveModules(ctx, calls, selections, c.Upgrade); err != nil {
 			return err
 		}
-		directories := p.readStale(false)
-		roots := p.readStale(true)
+		directories := readStale(c, false)
+		roots := readStale(c, true)
 		if len(calls)+directories+roots == 0 {
 			return nil
 		}
@@ -61,17 +61,21 @@ func (p *Planner) settleModules(ctx context.Context) error {
 }
 
 // openCalls returns the calls that need a request, and the selections of those whose version is decided.
-func (p *Planner) openCalls(asked map[string]bool) (calls []fact.Module, selections fact.Facts) {
+func openCalls(c chooser, asked map[string]bool) (calls []fact.Module, selections fact.Facts) {
 	selections = fact.Facts{}
-	if p.Source == nil {
+	if c.catalog.Source == nil {
 		return nil, selections
 	}
-	for _, t := range filter(p.Targets, (*Target).hasConfig) {
+	for _, t := range filter(c.Targets, (*Target).hasConfig) {
 		for _, call := range t.Config.Calls {
-			version, isOpen := p.moduleVersion(t, call)
-			if isOpen {
+			use := c.chooseCall(t, call)
+			version := use.Version
+			switch {
+			case c.catalog.OnlyDeclared && !c.declares(use.Requirement, call):
+				continue
+			case use.isOpen:
 				version = ""
-			} else if !p.lacks(call.Source, version) {
+			case !c.catalog.lacks(call.Source, version, c.Upgrade):
 				continue
 			}
 			m := fact.Module{
@@ -81,7 +85,7 @@ func (p *Planner) openCalls(asked map[string]bool) (calls []fact.Module, selecti
 				continue
 			}
 			if version != "" {
-				selections.Set(ParseModule(m.Source, version, p.Now.Tool).Key(), fact.Selection{Version: version})
+				selections.Set(ParseModule(m.Source, version, c.Now.Tool).Key(), fact.Selection{Version: version})
 			}
 			asked[m.String()] = true
 			calls = append(calls, m)
@@ -90,71 +94,28 @@ func (p *Planner) openCalls(asked map[string]bool) (calls []fact.Module, selecti
 	return calls, selections
 }
 
-// lacks reports whether a package has to be downloaded: it is unknown, or its tag or branch is to be followed.
-func (p *Planner) lacks(text, version string) bool {
-	parsed, _ := module.ParseSource(text, p.Now.Tool) // resolving reports an invalid one
-	if p.failed[cmp.Or(parsed.Package, text)] != nil {
-		return false
+// declares reports whether the manifest has an entry for a call. Without versions, only a recorded package tells.
+func (c chooser) declares(r Requirement, call config.RemoteCall) bool {
+	if r.Source == "" {
+		return call.Found != nil
 	}
-	return p.followsReference(parsed.Package) || module.KnownVersion(p.Facts, p.Now.Tool, text, version) == nil
-}
-
-// followsReference reports whether a source without versions may get other content. That concerns all its callers.
-func (p *Planner) followsReference(source string) bool {
-	key := fact.ModulePackageKey(source)
-	if fact.IsRegistryModule(source) || p.Learned[key] != nil {
-		return false
-	}
-	return p.Upgrade.namesEverywhere(source) || p.Evidence[key] != nil
-}
-
-func (p *Planner) resolveModules(ctx context.Context, calls []fact.Module, facts fact.Facts) error {
-	if len(calls) == 0 {
-		return nil
-	}
-	for key, value := range p.Facts {
-		about := fact.ParseKey(key)
-		mayChange := about.Subject == fact.OfModule && p.followsReference(about.Source)
-		if about.Topic != fact.SelectionTopic && !mayChange {
-			facts[key] = value
-		}
-	}
-	result, err := module.Run(ctx, module.Options{
-		Tool: p.Now.Tool, Calls: calls, Facts: facts, Source: p.Source, Shallow: true, Step: p.Step,
-	})
-	if err != nil {
-		return err
-	}
-	for key, value := range result.Facts {
-		if _, isSelection := parseKey(key); !isSelection && !fact.Same(facts[key], value) {
-			p.Facts[key] = value
-			p.Learned[key] = value
-		}
-	}
-	for _, a := range result.Answers {
-		if a.Err != nil {
-			p.failed[cmp.Or(a.Package(), a.Source)] = a.Err
-		} else {
-			p.published[ParseModule(a.Source, a.Version, p.Now.Tool)] = a.Selected
-		}
-	}
-	return nil
+	return slices.ContainsFunc(c.entries, func(e Entry) bool { return e.Requirement == r })
 }
 
 // readStale reads the roots, or the directories, that were read with other modules than they use. It returns their number.
-func (p *Planner) readStale(roots bool) int {
+func readStale(c chooser, roots bool) int {
 	var stale []*Target
 	var jobs []config.Job
 	adopted := 0
-	for _, t := range filter(p.Targets, (*Target).hasConfig) {
+	for _, t := range filter(c.Targets, (*Target).hasConfig) {
 		switch {
-		case t.IsRoot != roots, t.Config.IsCurrent(p.Remote(t)):
-		case t.IsRoot && t.Module.Config.IsCurrent(p.Remote(t)):
+		case t.IsRoot != roots, t.Config.IsCurrent(c.remote(t)):
+		case t.IsRoot && t.Module.Config.IsCurrent(c.remote(t)):
 			t.Config = t.Module.Config
 			adopted++
 		default:
 			stale = append(stale, t)
-			jobs = append(jobs, t.Config.Again(p.Remote(t)))
+			jobs = append(jobs, t.Config.Again(c.remote(t)))
 		}
 	}
 	for i, read := range config.ReadAll(jobs) {

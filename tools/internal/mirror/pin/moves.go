@@ -1,7 +1,6 @@
 package pin
 
 import (
-	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -44,88 +43,6 @@ func mostSimilar(name string, others []string) (found string) {
 // NamesResemble reports whether one name looks like a variant of another, as prod does of production. Three quarters of the shorter one
 // must begin or end the other.
 func NamesResemble(a, b string) bool { return 4*dirmove.SharedEnds(a, b) >= 3*min(len(a), len(b)) }
-
-// Unlisted returns the targets that are going to list their versions, and have no list to start from.
-func Unlisted(targets []*Target, lists map[string]Lists) []*Target {
-	return filter(targets, func(t *Target) bool { return t.Listed && lists[t.Label].isAbsent() })
-}
-
-// Restore returns, by label, what the Unlisted targets listed in an earlier revision. A target without a rule may have had another
-// name there: a regenerated tf_module is named after its directory.
-func Restore(targets []*Target, now, earlier map[string]Lists) map[string]Lists {
-	type group struct {
-		pkg    string
-		isRoot bool
-	}
-	restored := map[string]Lists{}
-	restore := func(label, former string) {
-		lists := earlier[former]
-		lists.Former = former
-		lists.IsRecalled = true
-		restored[label] = lists
-	}
-	added, gone := map[group][]string{}, map[group][]string{}
-	byLabel := map[string]*Target{}
-	for _, t := range Unlisted(targets, now) {
-		if lists := earlier[t.Label]; !lists.isAbsent() && lists.IsRoot == t.IsRoot {
-			restore(t.Label, t.Label)
-		} else if t.mayHaveHadOtherName(now) {
-			g := group{packageOf(t.Label), t.IsRoot}
-			added[g] = append(added[g], t.Label)
-			byLabel[t.Label] = t
-		}
-	}
-	for label, lists := range earlier {
-		_, hasRule := now[label]
-		if !hasRule && !lists.isAbsent() && restored[label].isAbsent() {
-			g := group{packageOf(label), lists.IsRoot}
-			gone[g] = append(gone[g], label)
-		}
-	}
-	for g, labels := range added {
-		for range 2 { // the second round pairs two that are left
-			for old, label := range FindRenames(gone[g], labels) {
-				if byLabel[label].mayContinue(old) {
-					restore(label, old)
-					gone[g] = without(gone[g], only(old))
-					labels = without(labels, only(label))
-				}
-			}
-		}
-	}
-	return restored
-}
-
-// mayHaveHadOtherName reports whether a target is being regenerated. A root that joins the rules of a package is new, unless package
-// buildgen has found the one that it continues.
-func (t *Target) mayHaveHadOtherName(now map[string]Lists) bool {
-	if _, hasRule := now[t.Label]; hasRule {
-		return false
-	}
-	_, hasModuleRule := now[t.directory().Label]
-	return !hasModuleRule || t.isOnlyRoot()
-}
-
-// mayContinue reports whether a target can be a rule of its package that is gone. An environment with files of its own is not just any
-// that is left over.
-func (t *Target) mayContinue(label string) bool {
-	pkg := packageOf(label)
-	return !t.HasOwnFiles || NamesResemble(strings.TrimPrefix(label, pkg), strings.TrimPrefix(t.Label, pkg))
-}
-
-// Directories returns those of the targets' configurations and BUILD files.
-func Directories(targets []*Target) []string {
-	dirs := map[string]bool{}
-	for _, t := range targets {
-		if t.Dir != "" {
-			dirs[t.Dir] = true
-		}
-		if t.Label != "" {
-			dirs[DirectoryOf(t.Label)] = true
-		}
-	}
-	return slices.Sorted(maps.Keys(dirs))
-}
 
 // Directories returns those that mirror_json names, each with a text that has its files and what they require. The text of one that
 // only holds pins is empty.
@@ -181,8 +98,8 @@ func DirectoryOf(holder string) string {
 	return path.Clean(pkg)
 }
 
-// packageOf returns a label up to and with its colon.
-func packageOf(label string) string { return label[:strings.LastIndex(label, ":")+1] }
+// PackageOf returns a label up to and with its colon.
+func PackageOf(label string) string { return label[:strings.LastIndex(label, ":")+1] }
 
 // presentHolder returns the present form of a label or a directory.
 func presentHolder(moves dirmove.Moves, old string) string {
@@ -191,7 +108,7 @@ func presentHolder(moves dirmove.Moves, old string) string {
 	case !isMoved:
 		return old
 	case strings.HasPrefix(old, "//"):
-		return "//" + Package(now) + ":" + strings.TrimPrefix(old, packageOf(old))
+		return "//" + Package(now) + ":" + strings.TrimPrefix(old, PackageOf(old))
 	}
 	return now
 }

@@ -8,39 +8,89 @@ import (
 	"rules_tf_mirror/tools/internal/format/wantedby"
 )
 
-// pins returns the pins that mirror_json needs beside some entries.
-func (b mirrorBuilder) pins(entries []Entry) []mirrorjson.Item {
-	mirrored := versionsOf(entries)
+// purpose says what a pin in mirror_json is needed for. Earlier releases wrote only the first ones.
+type purpose int
+
+const (
+	toRun        purpose = iota // the entries do not give the target its version
+	toEdit                      // several versions are mirrored, and no entry names the directory, so an edit would lose its version
+	toRegenerate                // only the target's list has its version, and Git may not have that list
+	toReselect                  // a Bazel without facts selects all versions anew when the file changes
+)
+
+// pinSet has the possible pins of mirror_json, in the order of their targets.
+type pinSet []possiblePin
+
+type possiblePin struct {
+	item    mirrorjson.Item
+	purpose purpose
+}
+
+// upTo returns the pins for a purpose and those before it.
+func (s pinSet) upTo(limit purpose) []mirrorjson.Item {
 	var items []mirrorjson.Item
+	for _, pin := range s {
+		if pin.purpose <= limit {
+			items = append(items, pin.item)
+		}
+	}
+	return mirrorjson.Join(items)
+}
+
+// pins returns the pins that mirror_json may need beside some entries.
+func (b mirrorBuilder) pins(entries []Entry) (pins pinSet) {
+	mirrored := versionsOf(entries)
 	decided := map[place]bool{}
 	for _, t := range slices.DeleteFunc(slices.Clone(b.targets), (*Target).follows) {
 		for _, use := range slices.Concat(t.Uses, b.unused(t)) {
-			if use.Version == "" {
-				continue
-			}
-			decided[place{t.holder(), use.Source, use.Call.Site}] = true
-			if b.needsPin(t, use, entries, mirrored[use.Source]) {
-				items = append(items, b.pinItem(t, use))
+			if use.Version != "" {
+				decided[place{t.holder(), use.Source, use.Call.Site}] = true
+				pins = append(pins, possiblePin{b.pinItem(t, use), b.purposeOf(t, use, entries, mirrored[use.Source])})
 			}
 		}
 	}
-	return mirrorjson.Join(items, b.undecidedPins(decided))
+	for _, item := range b.undecidedPins(decided) {
+		pins = append(pins, possiblePin{item, toRun})
+	}
+	return pins
 }
 
-// needsPin reports whether the entries, which select the mirrored versions, do not give a use its version.
-func (b mirrorBuilder) needsPin(t *Target, use Use, entries []Entry, mirrored []string) bool {
+// purposeOf says what the pin of a use is needed for beside some entries, which select the mirrored versions.
+func (b mirrorBuilder) purposeOf(t *Target, use Use, entries []Entry, mirrored []string) purpose {
 	switch {
-	case b.options.PinAll, !slices.Contains(mirrored, use.Version):
-		return true
+	case !slices.Contains(mirrored, use.Version):
+		return toRun
 	case use.Kind == Module:
-		return wouldStray(use, Candidates{Entries: entries})
+		if wouldStray(use, Candidates{Entries: entries}) {
+			return toRun
+		}
 	case !t.servesUnlisted(), b.now.hasExactEntry(t, use): // a list or a lock file has the version
-		return false
 	case wouldStray(use, Candidates{Entries: entries, Workspace: mirrored}):
-		return true
+		return toRun
+	case len(mirrored) > 1 && b.isUnnamed(t, use):
+		return toEdit
 	}
-	isAmbiguous := len(mirrored) > 1 && b.isUnnamed(t, use)
-	return b.options.PinUnnamed && isAmbiguous
+	if b.isOnlyListed(t, use, entries) {
+		return toRegenerate
+	}
+	return toReselect
+}
+
+// isOnlyListed reports whether a target would get another version from its directory's entry, if its list were gone.
+func (b mirrorBuilder) isOnlyListed(t *Target, use Use, entries []Entry) bool {
+	dir := t.Directory()
+	ofDirectory := dir.Find(use.Source, use.Call.Site)
+	switch {
+	case len(t.usesOf(use.Source)) == 0: // nothing is known of the requirement, so a pin stays as it is
+		return slices.Contains(b.now.firstRecord([]string{t.holder()}, use), use.Version)
+	case !t.Listed, !dir.Gathered:
+		return false
+	case ofDirectory.Version != use.Version:
+		return true
+	case b.now.hasExactEntry(dir, ofDirectory):
+		return false
+	}
+	return wouldStray(ofDirectory, Candidates{Entries: entries})
 }
 
 // wouldStray reports whether a run would choose another version among some candidates.

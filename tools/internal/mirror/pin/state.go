@@ -24,6 +24,7 @@ type Files struct {
 	Moves      dirmove.Moves                // since MirrorJSON was written; Lists and Locks have the present paths
 	Deleted    []string                     // the directories of a commit that are gone, and have not moved
 	IsCorrupt  bool                         // the lockfile or mirror_json cannot be parsed
+	Head       *State                       // the last commit, if the working tree has recalled Lists
 }
 
 // State answers which versions the targets have in some Files.
@@ -114,7 +115,7 @@ func (f Files) placeOf(r Requirement, reason wantedby.Reason) place {
 func (s *State) addRecord(at place, version string) {
 	holders := []string{at.holder}
 	if _, exists := s.Lists[at.holder]; !exists && strings.HasPrefix(at.holder, "//") {
-		holders = append(holders, packageOf(at.holder))
+		holders = append(holders, PackageOf(at.holder))
 	}
 	for _, holder := range holders {
 		s.records[place{holder, at.source, at.site}] = version
@@ -158,47 +159,6 @@ func (s *State) pinned(t *Target, use Use) []string {
 	return s.ofEntries(t, use)
 }
 
-// newerThanRecalled returns the version that the working tree has in place of a list from a commit, as after an uncommitted upgrade.
-func (s *State) newerThanRecalled(t *Target, use Use) []string {
-	lists := s.Lists[t.Label]
-	if !lists.IsRecalled {
-		return nil
-	}
-	holder := t.holder()
-	if t.IsRoot {
-		holder = lists.Former
-	}
-	if version := s.records[place{holder, use.Source, use.Call.Site}]; version != "" {
-		return only(version)
-	}
-	listed := s.listed(t, use)
-	if len(listed) != 1 {
-		return nil
-	}
-	isPinnedUnderOtherName := s.records[place{packageOf(t.Label), use.Source, use.Call.Site}] == listed[0]
-	if hasLeft := s.needsPin(use.Source, listed[0]) && !isPinnedUnderOtherName; hasLeft {
-		return s.implied(t.directory(), use, true)
-	}
-	return nil
-}
-
-// needsPin reports whether a target can have a version only with a pin in mirror_json, because no other entry selects it.
-func (s *State) needsPin(source, version string) bool {
-	return !slices.ContainsFunc(entriesFor(source, s.entries), func(e Entry) bool { return e.Version == version && !s.isPin(e.Requirement) })
-}
-
-// lostVersion returns the one version in a list from a commit, if the working tree does not lock that any more.
-func (s *State) lostVersion(t *Target, use Use) string {
-	listed := s.listed(t, use)
-	if !s.Lists[t.Label].IsRecalled || len(listed) != 1 {
-		return ""
-	}
-	if s.locked.has(use.Source, listed[0]) {
-		return ""
-	}
-	return listed[0]
-}
-
 // ofList returns the versions that a target's list gives a use. A complete list decides even if it lacks the source.
 func (s *State) ofList(t *Target, use Use) (versions []string, isDecided bool) {
 	listed, isOpen := s.Lists[t.Label].Versions(use.Requirement, s.Tool)
@@ -227,16 +187,24 @@ func (s *State) ofEntries(t *Target, use Use) []string {
 // recorded returns the pin of a use in mirror_json, also if its root or its call has been renamed.
 func (s *State) recorded(t *Target, use Use) []string {
 	holders := []string{t.holder()}
-	if mayBeRenamed := s.hasRule(t) || t.isOnlyRoot(); t.IsRoot && mayBeRenamed {
-		holders = append(holders, packageOf(t.Label))
+	if mayBeRenamed := s.hasRule(t) || t.IsOnlyRoot(); t.IsRoot && mayBeRenamed {
+		holders = append(holders, PackageOf(t.Label))
 	}
+	if recorded := s.firstRecord(holders, use); len(recorded) > 0 {
+		return recorded
+	}
+	if use.Kind == Module {
+		return s.ofRenamedCall(t, use)
+	}
+	return nil
+}
+
+// firstRecord returns the pin of a use for the first of some holders that has one.
+func (s *State) firstRecord(holders []string, use Use) []string {
 	for _, holder := range holders {
 		if version := s.records[place{holder, use.Source, use.Call.Site}]; version != "" {
 			return only(version)
 		}
-	}
-	if use.Kind == Module {
-		return s.ofRenamedCall(t, use)
 	}
 	return nil
 }

@@ -34,7 +34,7 @@ type Target struct {
 	Gathered       bool // mirror_json has its requirements
 	Lock           Lock
 
-	Uses []Use // set by a Planner
+	Uses []Use // set by NewPlan
 }
 
 // Use is the version of a provider in a target, or that of one call of a remote module.
@@ -48,6 +48,7 @@ type Use struct {
 	IsNotFound bool // the registry has no such source
 
 	origin Origin // of Version
+	isOpen bool   // the choice depends on a list of versions that has not been requested
 }
 
 // Name returns the label, or else the directory.
@@ -124,8 +125,8 @@ func (t *Target) dependsOnEntries(use Use) bool {
 	})
 }
 
-// directory returns the target that owns the configuration and the lock file.
-func (t *Target) directory() *Target { return cmp.Or(t.Module, t) }
+// Directory returns the target that owns the configuration and the lock file.
+func (t *Target) Directory() *Target { return cmp.Or(t.Module, t) }
 
 // keeps reports whether the target's version of a source cannot be rewritten.
 func (t *Target) keeps(r Requirement, tool provider.Tool) bool {
@@ -147,8 +148,8 @@ func (t *Target) servesUnlisted() bool {
 	return slices.ContainsFunc(t.Roots, (*Target).follows)
 }
 
-// isOnlyRoot reports whether t is a root, and its module has no other.
-func (t *Target) isOnlyRoot() bool { return t.Module != nil && len(t.Module.Roots) == 1 }
+// IsOnlyRoot reports whether t is a root, and its module has no other.
+func (t *Target) IsOnlyRoot() bool { return t.Module != nil && len(t.Module.Roots) == 1 }
 
 // hasState reports whether a target is a root, or stands for roots that sync cannot edit.
 func (t *Target) hasState() bool { return t.IsRoot || t.HasHiddenRoots }

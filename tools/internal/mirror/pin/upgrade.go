@@ -32,6 +32,25 @@ func (u Upgrade) isScoped() bool { return len(u.Roots) > 0 }
 // namesEverywhere reports whether a source is to move in the whole workspace, and so in hand-written entries too.
 func (u Upgrade) namesEverywhere(source string) bool { return u.names(source) && !u.isScoped() }
 
+// seeksNewest reports whether the hand-written entries of a source are to select their newest versions.
+func (u Upgrade) seeksNewest(source string) bool {
+	return u.namesEverywhere(source) && u.Sources[source] == ""
+}
+
+// moveOf returns the version that a hand-written entry is to select, given that of a merge and the newest one; each may be empty. It
+// is empty if locking decides: the entry stays then, or gets the newest version in an upgrade.
+func (u Upgrade) moveOf(e Entry, merged, newest string) string {
+	switch {
+	case u.seeksNewest(e.Source):
+		return newest
+	case u.namesEverywhere(e.Source):
+		return cmp.Or(e.Newest(only(u.Sources[e.Source])), merged, e.Version)
+	case e.Version == "":
+		return cmp.Or(merged, newest)
+	}
+	return merged
+}
+
 // Selects reports whether the patterns select a target.
 func (u Upgrade) Selects(t *Target) bool {
 	selected := !u.isScoped() || strings.HasPrefix(u.Roots[0], "-")
@@ -84,11 +103,11 @@ func (u Upgrade) CheckPatterns(targets []*Target) error {
 }
 
 // CheckUpgrade fails if the chosen versions do not fulfil the request. The warnings name targets that stay behind.
-func (p *Planner) CheckUpgrade() (warnings []string, err error) {
+func (p *Plan) CheckUpgrade() (warnings []string, err error) {
 	for _, source := range slices.Sorted(maps.Keys(p.Upgrade.Sources)) {
 		version := p.Upgrade.Sources[source]
 		takesAny := version == "" && !p.Upgrade.isScoped()
-		if takesAny || p.failed[source] != nil {
+		if takesAny || p.chooser.catalog.Failed[source] != nil {
 			continue
 		}
 		isTaken, behind := p.uptake(source, version)
@@ -105,7 +124,7 @@ func (p *Planner) CheckUpgrade() (warnings []string, err error) {
 }
 
 // uptake reports whether any selected target or entry takes an upgrade, and why other targets do not.
-func (p *Planner) uptake(source, version string) (isTaken bool, behind []string) {
+func (p *Plan) uptake(source, version string) (isTaken bool, behind []string) {
 	fits := func(r Requirement) bool { return version == "" || r.Allows(version) }
 	asked := filter(p.Targets, p.Upgrade.Selects)
 	if !p.Upgrade.isScoped() {
@@ -131,16 +150,16 @@ func (p *Planner) uptake(source, version string) (isTaken bool, behind []string)
 }
 
 // checkLasts fails for a request that the next run would take for a side of the merge, and undo.
-func (p *Planner) checkLasts() error {
-	for _, t := range p.Targets {
+func (in Input) checkLasts() error {
+	for _, t := range in.Targets {
 		for _, use := range t.Uses {
 			if use.Cause != ByUpgrade {
 				continue
 			}
-			next := highest(p.Merge.recover(t, use, only(use.Version), (*State).pinned))
+			next := highest(in.Merge.recover(t, use, only(use.Version), (*State).pinned))
 			if next != use.Version {
 				return fmt.Errorf("the merge gives %s %s %s. Run sync or the lock target and commit, then request %s",
-					t.Name(), Short(use.Source, p.Now.Tool), next, use.Version)
+					t.Name(), Short(use.Source, in.Now.Tool), next, use.Version)
 			}
 		}
 	}

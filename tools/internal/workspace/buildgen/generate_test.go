@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/rogpeppe/go-internal/txtar"
 
+	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
@@ -58,11 +59,11 @@ func generate(t *testing.T, dir string) (files, findings string) {
 
 func generateWorkspace(t *testing.T, dir string) (w *Workspace, files, findings string) {
 	t.Helper()
-	var entries []pin.Entry
+	manifest := &fact.Request{Tool: provider.Terraform}
 	for constraint, version := range map[string]string{"~> 3.1": "3.1.3", "": "3.6.0"} {
-		entries = append(entries, pin.Entry{
-			Requirement: pin.ParseProvider("hashicorp/random:"+constraint, provider.Terraform), Version: version,
-		})
+		entry := fact.NewEntry("hashicorp/random", constraint)
+		entry.Selected = version
+		manifest.Providers = append(manifest.Providers, entry)
 	}
 	w, err := Load(t.Context(), Options{Dir: dir, Tool: provider.Terraform, MirrorJSON: "third_party/providers.json"})
 	check(t, err)
@@ -71,9 +72,10 @@ func generateWorkspace(t *testing.T, dir string) (w *Workspace, files, findings 
 	for _, d := range w.modules {
 		now.Locks[d.path] = d.read.Locked
 	}
-	planner := &pin.Planner{Targets: w.Targets(true), Now: pin.NewState(now, entries), Entries: entries, HandWritten: true}
-	check(t, planner.Plan(t.Context()))
-	missing := planner.Missing(slices.Collect(maps.Keys(w.Retained())))
+	in := pin.Input{Targets: w.Targets(true), Now: pin.NewState(now, pin.EntriesOf(manifest, nil)), Manifest: manifest, HandWritten: true}
+	plan, err := pin.NewPlan(t.Context(), in, pin.NewCatalog(provider.Terraform, nil))
+	check(t, err)
+	missing := plan.Missing(slices.Collect(maps.Keys(w.Retained())))
 	changes := w.Generate()
 	check(t, w.Write(changes))
 	for _, c := range changes {

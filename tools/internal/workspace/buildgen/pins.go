@@ -57,7 +57,7 @@ func ParseLists(pkg string, text []byte) map[string]pin.Lists {
 	return all
 }
 
-// Targets returns the modules and then the root modules, for a pin.Planner. Unless rules are going to be generated, only
+// Targets returns the modules and then the root modules, for a pin.Input. Unless rules are going to be generated, only
 // those that list versions already keep them there. Call it once, after Read.
 func (w *Workspace) Targets(generating bool) (targets []*pin.Target) {
 	describe := func(t *pin.Target, pkg, module *directory, old *rule.Rule) {
@@ -98,7 +98,7 @@ func (w *Workspace) Targets(generating bool) (targets []*pin.Target) {
 	return targets
 }
 
-// Adopt takes over the configurations that the planner has read again with other remote modules.
+// Adopt takes over the configurations that choosing versions has read again with other remote modules.
 func (w *Workspace) Adopt() {
 	for _, d := range w.modules {
 		if d.read != d.target.Config {

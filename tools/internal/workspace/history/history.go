@@ -130,7 +130,7 @@ func (w Workspace) read(
 	}
 	moves := changes.Moves
 	former := map[string]string{} // the path that each directory had in the repository
-	for _, dir := range pin.Directories(w.Targets) {
+	for _, dir := range directoriesOf(w.Targets) {
 		former[dir] = path.Join(top, dir)
 	}
 	for old, dir := range moves {
@@ -190,7 +190,7 @@ func (w Workspace) Supply(ctx context.Context, request *fact.Request) (evidence 
 	if m == nil {
 		return nil, err
 	}
-	evidence = m.Evidence(request.Facts)
+	evidence = Evidence(m, request.Facts)
 	maps.DeleteFunc(evidence, func(key string, _ json.RawMessage) bool { return request.Facts[key] != nil })
 	facts := maps.Clone(evidence)
 	calls := fact.Facts{} // to find the entries of nested modules

@@ -9,12 +9,11 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/dirmove"
-	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
 // changesSince compares the directories with those of a revision, unless that has all directories of the targets.
 func (w Workspace) changesSince(ctx context.Context, revision string, earlier map[string]bool) (*dirmove.Changes, error) {
-	if !slices.ContainsFunc(pin.Directories(w.Targets), func(dir string) bool { return !earlier[dir] }) {
+	if !slices.ContainsFunc(directoriesOf(w.Targets), func(dir string) bool { return !earlier[dir] }) {
 		return &dirmove.Changes{}, nil
 	}
 	dir, err := filepath.Abs(filepath.Dir(w.Lockfile))

@@ -16,6 +16,7 @@ import (
 type Recalled struct {
 	Lists map[string]pin.Lists // of the rules that are gone, by label
 	Moves dirmove.Moves        // of the directories that mirror_json names
+	Head  *pin.State           // nil unless something is lost
 }
 
 // maxRevisions limits how many commits that delete files or rules Recall looks behind.
@@ -41,11 +42,16 @@ func (w Workspace) Recall(ctx context.Context, now pin.Files, merge *pin.Merge) 
 		if err != nil { // there may be no commit
 			break
 		}
+		s.found.Head = cmp.Or(s.found.Head, state)
 		s.takeMoves(state)
 		s.takeLists(state)
 		revision = w.beforeDeletion(ctx, revision, s.lostPaths())
 	}
 	s.takeUncommittedMoves(now)
+	isRecalled := func(lists pin.Lists) bool { return lists.IsRecalled } // by package buildgen, for a renamed environment
+	if s.found.Head == nil && slices.ContainsFunc(slices.Collect(maps.Values(now.Lists)), isRecalled) {
+		s.found.Head, _ = w.At(ctx, "HEAD")
+	}
 	return s.found
 }
 
@@ -60,7 +66,7 @@ type search struct {
 // lostPaths returns the directories and BUILD files that have not been found yet.
 func (s *search) lostPaths() []string {
 	paths := slices.Collect(maps.Keys(s.gone))
-	for _, t := range pin.Unlisted(s.targets, s.lists) {
+	for _, t := range unlisted(s.targets, s.lists) {
 		for _, name := range buildFiles {
 			paths = append(paths, path.Join(pin.DirectoryOf(t.Label), name))
 		}
@@ -82,7 +88,7 @@ func (s *search) takeMoves(state *pin.State) {
 }
 
 func (s *search) takeLists(state *pin.State) {
-	restored := pin.Restore(s.targets, s.lists, state.Lists)
+	restored := restore(s.targets, s.lists, state.Lists)
 	maps.Copy(s.found.Lists, restored)
 	maps.Copy(s.lists, restored)
 }

@@ -1,7 +1,6 @@
 package syncer
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,17 +34,19 @@ func Lock(ctx context.Context, o LockOptions) (*lock.Report, error) {
 	if err := r.readForLock(ctx, o); err != nil {
 		return nil, err
 	}
-	if o.MirrorJSON != "" && !o.Lock.Offline {
-		r.planner.Source = o.Lock.Source
+	r.catalog.OnlyDeclared = r.input.HandWritten
+	if canRecord := r.hasFacts || !r.input.HandWritten; canRecord && !o.Lock.Offline {
+		r.catalog.Source = o.Lock.Source
 	}
-	if err := r.chooseForLock(ctx); err != nil {
-		return nil, err
-	}
-	report, err := r.verify(ctx, r.planMirror(r.repins()))
+	c, err := r.chooseForLock(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if err := r.repin(report); err != nil {
+	report, c, err := r.verify(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	if err := r.repin(c, report); err != nil {
 		return nil, err
 	}
 	report.Warnings = slices.Concat(r.warnings, r.lockWarnings(), report.Warnings, o.Lock.Source.Warnings())
@@ -53,16 +54,16 @@ func Lock(ctx context.Context, o LockOptions) (*lock.Report, error) {
 		report.Warnings = append(report.Warnings, move.String())
 	}
 	var head *pin.State
-	if r.planner.HandWritten && r.writes {
+	if r.input.HandWritten && r.writes {
 		head, _ = r.history(nil).At(ctx, "HEAD") // there may be no commit
 	}
-	report.Changes = r.planner.Changes(head)
+	report.Changes = c.plan.Changes(head, report.Facts)
 	if o.Lock.Base != "" {
-		base, err := r.history(r.planner.Targets).At(ctx, o.Lock.Base)
+		base, err := r.history(r.input.Targets).At(ctx, o.Lock.Base)
 		if err != nil {
 			return nil, err
 		}
-		report.Changes = r.planner.ChangesSince(base)
+		report.Changes = c.plan.ChangesSince(base)
 	}
 	return report, nil
 }
@@ -76,11 +77,12 @@ func Outdated(ctx context.Context, o LockOptions) (*outdated.Report, error) {
 	if err := r.readForLock(ctx, o); err != nil {
 		return nil, err
 	}
-	if err := r.chooseForLock(ctx); err != nil {
+	c, err := r.chooseForLock(ctx)
+	if err != nil {
 		return nil, err
 	}
 	o.Lock.Step("listing versions")
-	report := outdated.Run(ctx, r.planner, o.Lock.Source, r.dir, o.Lock.Request.MirrorJSON)
+	report := outdated.Run(ctx, c.plan, o.Lock.Source, r.dir, o.Lock.Request.MirrorJSON)
 	report.Warnings = distinct(r.warnings, report.Warnings, o.Lock.Source.Warnings())
 	return report, context.Cause(ctx)
 }
@@ -103,11 +105,7 @@ func (r *run) readForLock(ctx context.Context, o LockOptions) (err error) {
 	if err := o.Upgrade.CheckPatterns(targets); err != nil {
 		return err
 	}
-	if r.planner, err = r.newPlanner(ctx, targets); err != nil {
-		return err
-	}
-	r.planner.Upgrade = o.Upgrade
-	return nil
+	return r.gather(ctx, targets, o.Upgrade)
 }
 
 // syncedWorkspace returns the workspace if its BUILD files list versions, or those of a requirement may.
@@ -140,13 +138,14 @@ func (r *run) noteUnread(problem string) {
 }
 
 // chooseForLock chooses versions. It fails if a gathered configuration is invalid, or an upgrade cannot be done as asked.
-func (r *run) chooseForLock(ctx context.Context) error {
-	if err := r.choose(ctx); err != nil {
-		return err
+func (r *run) chooseForLock(ctx context.Context) (choice, error) {
+	c, err := r.choose(ctx)
+	if err != nil {
+		return c, err
 	}
 	var problems []string
-	for _, t := range r.planner.Targets {
-		if !cmp.Or(t.Module, t).Gathered || r.planner.HandWritten {
+	for _, t := range r.input.Targets {
+		if !t.Directory().Gathered || r.input.HandWritten {
 			continue
 		}
 		problems = append(problems, t.Config.Errors...)
@@ -157,24 +156,17 @@ func (r *run) chooseForLock(ctx context.Context) error {
 		}
 	}
 	if len(problems) > 0 {
-		return errors.New(strings.Join(distinct(problems), "\n"))
+		return c, errors.New(strings.Join(distinct(problems), "\n"))
 	}
-	warnings, err := r.planner.CheckUpgrade()
+	warnings, err := c.plan.CheckUpgrade()
 	r.warnings = append(r.warnings, warnings...)
-	return err
-}
-
-// repins reports whether the lists in BUILD files have to be written.
-func (r *run) repins() bool {
-	p := r.planner
-	return r.workspace != nil && (p.Upgrade.IsRequested() || len(r.resolved) > 0 || slices.ContainsFunc(p.Targets, p.IsStale))
+	return c, err
 }
 
 // repin writes mirror_json and the lists, or notes how they differ.
-func (r *run) repin(report *lock.Report) error {
-	plan := r.planMirror(r.repins())
+func (r *run) repin(c choice, report *lock.Report) error {
 	var changes []buildgen.Change
-	if r.repins() {
+	if c.writesLists {
 		changes = r.workspace.Repin()
 	}
 	var differences []lock.Difference
@@ -182,11 +174,14 @@ func (r *run) repin(report *lock.Report) error {
 		lines := strings.Split(strings.TrimSuffix(diff, "\n"), "\n")[2:] // without the names of the files
 		differences = append(differences, lock.Difference{File: file, Name: name, Lines: lines})
 	}
-	if plan.diff != "" {
-		add(r.mirror.path, "requirements", plan.diff)
+	if c.diff != "" {
+		add(r.mirror.path, "requirements", c.diff)
 	}
 	for _, change := range changes {
 		add(r.abs(change.Path), "pins", change.Diff())
+	}
+	for _, name := range r.unmarked {
+		differences = append(differences, lock.Difference{File: r.abs(name), Name: "mark", Lines: []string{"+ the mark of a generated file"}})
 	}
 	if !r.writes {
 		report.Differences = append(differences, report.Differences...)
@@ -195,7 +190,7 @@ func (r *run) repin(report *lock.Report) error {
 	for _, d := range differences {
 		report.Written = append(report.Written, d.File)
 	}
-	if err := r.writeMirror(plan); err != nil || len(changes) == 0 {
+	if err := r.writeMirror(c); err != nil || len(changes) == 0 {
 		return err
 	}
 	return r.workspace.Write(changes)

@@ -73,72 +73,38 @@ func (r *run) resolveMirror(ctx context.Context, conflict *git.Conflict) error {
 	return nil
 }
 
-// mirrorPlan is the mirror that holds the chosen versions.
-type mirrorPlan struct {
-	file       mirrorjson.File
-	diff       string // empty if mirror_json is up to date
-	selections map[string]string
-	partial    bool
-}
-
-// planMirror derives the mirror. Unless BUILD files are rewritten, what they list and what the file retains stays.
-func (r *run) planMirror(rewritesLists bool) mirrorPlan {
-	old := r.mirror.file
-	o := pin.MirrorOptions{Partial: r.isPartial(), KeepListed: !rewritesLists}
-	var retained []mirrorjson.Item
-	if rewritesLists {
-		retained = mirrorjson.Retained(r.workspace.Retained())
+// retained returns the entries for the state of roots. Unless all BUILD files are rewritten, those of the file stay.
+func (r *run) retained(c choice) []mirrorjson.Item {
+	recorded := r.mirror.file.Select(mirrorjson.Item.IsRetained)
+	if !c.writesLists {
+		return mirrorjson.Join(recorded)
 	}
-	if !rewritesLists || o.Partial {
-		retained = mirrorjson.Join(retained, old.Select(mirrorjson.Item.IsRetained))
+	listed := mirrorjson.Retained(r.workspace.Retained())
+	if c.isPartial {
+		return mirrorjson.Join(listed, recorded)
 	}
-	for _, item := range retained {
-		o.Retained = append(o.Retained, item.Entry)
-	}
-	plan := r.deriveMirror(o, retained)
-	// A file that is up to date without the following pins stays as it is.
-	if plan.diff == "" && !r.planner.ChangesVersions() {
-		return plan
-	}
-	o.PinAll = !r.hasFacts && plan.diff != "" // such a Bazel selects all versions anew when the file changes
-	o.PinUnnamed = true
-	return r.deriveMirror(o, retained)
-}
-
-func (r *run) deriveMirror(o pin.MirrorOptions, retained []mirrorjson.Item) mirrorPlan {
-	m := r.planner.Mirror(o)
-	plan := mirrorPlan{file: r.mirror.file, selections: m.Selections, partial: o.Partial}
-	if r.planner.HandWritten {
-		return plan
-	}
-	required := mirrorjson.Required(m.Required)
-	if o.Partial {
-		required = mirrorjson.Join(required, r.mirror.file.Select(mirrorjson.Item.IsRequired))
-	}
-	plan.file.Items = slices.Concat(required, retained, m.Pins)
-	plan.diff = mirrorjson.Diff(r.mirror.name, r.mirror.text, plan.file.Format())
-	return plan
+	return listed
 }
 
 // isPartial reports whether something that may need an entry or a fact could not be read.
 func (r *run) isPartial() bool {
-	if r.unread || r.planner.HandWritten {
+	if r.unread || r.input.HandWritten {
 		return r.unread
 	}
-	return slices.ContainsFunc(r.planner.Targets, func(t *pin.Target) bool {
-		needsMirror := t.Gathered || r.planner.Now.Lists[t.Label].HasVersions()
+	return slices.ContainsFunc(r.input.Targets, func(t *pin.Target) bool {
+		needsMirror := t.Gathered || r.input.Now.Lists[t.Label].HasVersions()
 		isIncomplete := t.Config != nil && (!t.IsValid() || t.Config.HasUnresolved())
 		return needsMirror && isIncomplete
 	})
 }
 
-func (r *run) writeMirror(plan mirrorPlan) error {
-	if r.mirror.path == "" || plan.diff == "" && len(r.mirror.text) > 0 {
+func (r *run) writeMirror(c choice) error {
+	if r.mirror.path == "" || c.diff == "" && len(r.mirror.text) > 0 {
 		return nil
 	}
 	if now, _ := mirrorjson.Read(r.mirror.path); !bytes.Equal(now, r.mirror.text) {
 		return fmt.Errorf("%s changed while this command was running. Run it again", r.mirror.name)
 	}
-	_, err := fsutil.Update(r.mirror.path, plan.file.FormatLike(r.mirror.text))
+	_, err := fsutil.Update(r.mirror.path, c.File.FormatLike(r.mirror.text))
 	return err
 }

@@ -7,16 +7,12 @@ import (
 	"maps"
 	"path"
 	"slices"
-	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
-	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/mirror/pin"
-	"rules_tf_mirror/tools/internal/support/textfile"
+	"rules_tf_mirror/tools/internal/workspace/history"
 )
-
-const lockFile = ".terraform.lock.hcl"
 
 // requirements are the root modules of the lock target.
 type requirements struct {
@@ -72,118 +68,76 @@ func (r *run) isUnreadable(name string) bool {
 	return r.workspace != nil && r.workspace.IsUnreadable(name)
 }
 
-// newPlanner gathers what the targets have had: in the working tree, in the last commit, and on the sides of a merge.
-func (r *run) newPlanner(ctx context.Context, targets []*pin.Target) (*pin.Planner, error) {
+// gather sets the input and the catalog: what the targets have had in the working tree, in the last commit, and on the sides of a merge.
+func (r *run) gather(ctx context.Context, targets []*pin.Target, upgrade pin.Upgrade) error {
 	merge, err := r.history(targets).Merge(ctx)
 	if err != nil {
 		r.warnings = append(r.warnings, err.Error())
 	}
-	if err := merge.CheckSigners(r.Lock.Request); err != nil {
-		return nil, err
+	request := r.Lock.Request
+	if err := history.CheckSigners(merge, request); err != nil {
+		return err
 	}
 	files := r.files()
-	if files.Locks, err = r.readLocks(ctx, targets); err != nil {
-		return nil, err
-	}
 	files.Lists = map[string]pin.Lists{}
 	if r.workspace != nil {
 		files.Lists = r.workspace.Lists()
 	}
-	r.recalled = r.history(targets).Recall(ctx, files, merge)
-	files.Moves = r.recalled.Moves
-	maps.Copy(files.Lists, r.recalled.Lists)
+	recalled := r.history(targets).Recall(ctx, files, merge)
+	files.Moves = recalled.Moves
+	files.Head = recalled.Head
+	maps.Copy(files.Lists, recalled.Lists)
 	for _, t := range targets {
-		t.Restored = r.recalled.Lists[t.Label]
+		t.Restored = recalled.Lists[t.Label]
 	}
-	entries := pin.EntriesOf(r.Lock.Request, r.facts)
-	return &pin.Planner{
-		Targets: targets, Now: pin.NewState(files, entries), Merge: merge, Evidence: merge.Evidence(r.facts),
-		Entries: entries, HandWritten: r.mirror.path == "", Facts: maps.Clone(r.facts), Learned: fact.Facts{}, Step: r.Lock.Step,
-	}, nil
-}
-
-// readLocks returns the versions in the lock files of the targets by directory, and notes whose those files are.
-func (r *run) readLocks(ctx context.Context, targets []*pin.Target) (map[string]map[string]string, error) {
-	versions := map[string]map[string]string{}
-	var owners []*pin.Target
-	var files []string
-	for _, t := range targets {
-		if t.Config == nil {
-			continue
-		}
-		if len(t.Config.Locked) > 0 {
-			versions[t.Dir] = t.Config.Locked
-		}
-		if text, err := textfile.Read(r.lockFileOf(t)); err == nil && !lockfile.IsGenerated(text) {
-			owners = append(owners, t)
-			files = append(files, r.lockFileOf(t))
-		}
+	if files.Locks, err = r.readLocks(ctx, targets, files.Lists); err != nil {
+		return err
 	}
-	untracked, err := lockfile.Untracked(ctx, r.dir, files)
-	if err != nil {
-		return nil, err
+	r.input = pin.Input{
+		Targets: targets, Now: pin.NewState(files, pin.EntriesOf(request, r.facts)), Merge: merge, Upgrade: upgrade,
+		Manifest: request, HasFacts: r.hasFacts, HandWritten: r.mirror.path == "",
 	}
-	r.lockUsers = map[string][]string{}
-	for _, t := range owners {
-		file := realPath(r.lockFileOf(t))
-		r.lockUsers[file] = distinct(r.lockUsers[file], []string{t.Dir})
-	}
-	for _, t := range owners {
-		name := r.lockFileOf(t)
-		if len(t.Config.Locked) > 0 {
-			t.Lock.IsUntracked = untracked[name]
-		} else {
-			t.Lock.IsEmpty = !untracked[name]
-		}
-		t.Lock.IsLinked = len(r.lockUsers[realPath(name)]) > 1
-	}
-	return versions, nil
-}
-
-// checkLinkedLocks refuses to rewrite the user's lock file for one of several directories that have it. That would drop the providers of
-// the others, and change their versions.
-func (r *run) checkLinkedLocks() error {
-	for _, t := range r.planner.Targets {
-		if !t.Lock.IsLinked || t.Lock.IsWritten {
-			continue
-		}
-		if r.planner.WritesLock(t) {
-			return fmt.Errorf("%s needs other versions in its %s, but these directories share that file through a symbolic link: %s. "+
-				"Replace each link with a copy of the file, and run this command again",
-				t.Dir, lockFile, strings.Join(r.lockUsers[realPath(r.lockFileOf(t))], ", "))
-		}
-	}
+	r.catalog = pin.NewCatalog(request.Tool, r.facts)
+	r.catalog.Evidence = history.Evidence(merge, r.facts)
+	r.catalog.Step = r.Lock.Step
 	return nil
 }
 
-func (r *run) lockFileOf(t *pin.Target) string { return r.abs(path.Join(t.Dir, lockFile)) }
-
-// choose chooses the versions of all targets.
-func (r *run) choose(ctx context.Context) error {
-	defer r.adopt()
-	return r.planner.Plan(ctx)
+// choice is the versions of all targets, and the mirror that holds them.
+type choice struct {
+	plan *pin.Plan
+	pin.Mirror
+	diff        string // empty if mirror_json is up to date
+	isPartial   bool   // something that may need an entry or a fact could not be read
+	writesLists bool   // in BUILD files
 }
 
-// adopt gives the workspace the configurations that the planner has read with the chosen remote modules.
-func (r *run) adopt() {
+// choose makes the choice for the input.
+func (r *run) choose(ctx context.Context) (choice, error) {
+	plan, err := pin.NewPlan(ctx, r.input, r.catalog)
+	if err != nil {
+		return choice{}, err
+	}
 	if r.workspace != nil {
 		r.workspace.Adopt()
 	}
+	c := choice{plan: plan, isPartial: r.isPartial(), writesLists: r.writesLists()}
+	c.Mirror = plan.Mirror(pin.MirrorOptions{Partial: c.isPartial, KeepListed: !c.writesLists, Retained: r.retained(c)})
+	if !plan.HandWritten {
+		c.diff = mirrorjson.Diff(r.mirror.name, r.mirror.text, c.File.Format())
+	}
+	return c, nil
 }
 
-// lockWarnings names the untracked lock files that disagree with the pins of their roots.
-func (r *run) lockWarnings() (warnings []string) {
-	for _, t := range r.planner.Targets {
-		if !t.IsReported() {
-			continue
-		}
-		for _, use := range t.Overruled() {
-			warnings = append(warnings, fmt.Sprintf("%s keeps %s %s. %s, which Git does not track, has %s: delete that file, or add it "+
-				"to Git to take its versions", t.Name(), pin.Short(use.Source, r.Lock.Request.Tool), use.Version,
-				path.Join(t.Dir, lockFile), t.Config.Locked[use.Source]))
-		}
+// writesLists reports whether the lists in BUILD files are written. The lock target leaves them alone unless a version changes.
+func (r *run) writesLists() bool {
+	switch {
+	case r.workspace == nil:
+		return false
+	case r.generates, r.input.Upgrade.IsRequested(), len(r.resolved) > 0:
+		return true
 	}
-	return warnings
+	return slices.ContainsFunc(r.input.Targets, r.input.Now.IsStale)
 }
 
 // Move is a directory that has moved, and keeps its versions.
@@ -200,8 +154,8 @@ func (m Move) String() string {
 // moves returns the directories that have moved since mirror_json was written.
 func (r *run) moves() []Move {
 	moves := []Move{}
-	for _, old := range slices.Sorted(maps.Keys(r.recalled.Moves)) {
-		moves = append(moves, Move{old, r.recalled.Moves[old]})
+	for _, old := range slices.Sorted(maps.Keys(r.input.Now.Moves)) {
+		moves = append(moves, Move{old, r.input.Now.Moves[old]})
 	}
 	return moves
 }
@@ -220,8 +174,8 @@ func (r Rename) String() string {
 // renames returns the roots that have the pins of a rule with another name.
 func (r *run) renames() []Rename {
 	renames := []Rename{}
-	for _, t := range r.planner.Targets {
-		lists := r.planner.Now.Lists[t.Label]
+	for _, t := range r.input.Targets {
+		lists := r.input.Now.Lists[t.Label]
 		isRenamed := t.IsRoot && cmp.Or(lists.Former, t.Label) != t.Label
 		if isRenamed && lists.HasVersions() {
 			renames = append(renames, Rename{lists.Former, t.Label})
@@ -232,7 +186,7 @@ func (r *run) renames() []Rename {
 
 // restored returns the labels of the reported targets whose pins come from Git.
 func (r *run) restored() (labels []string) {
-	for _, t := range r.planner.Targets {
+	for _, t := range r.input.Targets {
 		if t.IsReported() && t.Restored.HasVersions() {
 			labels = append(labels, t.Label)
 		}

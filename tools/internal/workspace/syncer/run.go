@@ -1,6 +1,6 @@
 // Package syncer has the steps that sync and the lock target share:
 //
-//	load the files → read the configurations → choose versions → verify and lock them → write mirror_json and BUILD files
+//	gather (plan.go, lockfiles.go) → choose versions → verify and lock them (verify.go) → write mirror_json and BUILD files
 //
 // Versions reach mirror_json and BUILD files last, so a failed or interrupted upgrade leaves every pin as it was.
 package syncer
@@ -29,21 +29,23 @@ type Options struct {
 // run is a workspace while it is brought up to date.
 type run struct {
 	Options
-	dir     string // absolute, without symbolic links
-	writes  bool
-	release func() // ends the exclusive use of mirror_json
+	dir       string // absolute, without symbolic links
+	writes    bool
+	generates bool   // BUILD files, as sync does
+	release   func() // ends the exclusive use of mirror_json
 
 	facts     fact.Facts // as recorded before the run
 	hasFacts  bool       // Bazel records them
 	mirror    mirrorFile
 	workspace *buildgen.Workspace // nil if no BUILD file lists versions, or is going to
-	planner   *pin.Planner
+	input     pin.Input
+	catalog   *pin.Catalog
 	lockPaths map[*pin.Target]string // of the lock files that the lock target names
 	lockUsers map[string][]string    // directories, by the real path of their lock file
-	recalled  history.Recalled
 
 	unread   bool     // a BUILD file, or a mirror_json file that is not ours, cannot be read
 	resolved []string // BUILD files that had conflicts
+	unmarked []string // generated lock files that had lost their mark
 	warnings []string
 }
 

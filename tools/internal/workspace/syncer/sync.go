@@ -62,26 +62,28 @@ func Sync(ctx context.Context, o SyncOptions) (*Report, error) {
 		return nil, err
 	}
 	defer r.release()
+	r.generates = true
 	maps.Copy(r.facts, o.Modules)
 	if err := r.readForSync(ctx, o.Prune); err != nil {
 		return nil, err
 	}
-	report := &Report{Schema: fact.Schema, Changed: r.resolved}
-	if r.planner.HandWritten { // resolving them does not add them to MODULE.bazel
+	report := &Report{Schema: fact.Schema, Changed: slices.Concat(r.resolved, r.unmarked)}
+	if r.input.HandWritten { // resolving them does not add them to MODULE.bazel
 		r.noteUnknown(report)
 	}
-	if err := r.choose(ctx); err != nil {
+	c, err := r.choose(ctx)
+	if err != nil {
 		return nil, err
 	}
 	r.noteUnknown(report)
-	r.planner.FindSurplus(r.workspace.Retained())
-	if err := r.lockIfNeeded(ctx, report); err != nil {
+	pin.FindSurplus(r.input.Targets, r.workspace.Retained(), o.Lock.Request.Tool)
+	if c, err = r.lockIfNeeded(ctx, c, report); err != nil {
 		return nil, err
 	}
-	if err := r.generate(report); err != nil {
+	if err := r.generate(c, report); err != nil {
 		return nil, err
 	}
-	r.complete(report)
+	r.complete(c.plan, report)
 	return report, nil
 }
 
@@ -102,11 +104,11 @@ func (r *run) readForSync(ctx context.Context, prune bool) (err error) {
 	if err != nil {
 		return err
 	}
-	if r.planner, err = r.newPlanner(ctx, targets); err != nil {
+	if err := r.gather(ctx, targets, pin.Upgrade{}); err != nil {
 		return err
 	}
 	if r.writes {
-		r.planner.Source = r.Lock.Source
+		r.catalog.Source = r.Lock.Source
 	}
 	return nil
 }
@@ -124,7 +126,7 @@ func lockFilesOf(paths []string) (files []string) {
 // noteUnknown reports the calls of remote modules that are not known.
 func (r *run) noteUnknown(report *Report) {
 	tool := r.Lock.Request.Tool
-	for _, t := range r.planner.Targets {
+	for _, t := range r.input.Targets {
 		if !t.IsValid() {
 			continue
 		}
@@ -151,19 +153,19 @@ func notStatic(call config.Call) string {
 }
 
 // lockIfNeeded locks unless everything is recorded. A check names the files that are out of date instead.
-func (r *run) lockIfNeeded(ctx context.Context, report *Report) error {
-	plan := r.planMirror(true)
-	stale := r.staleLocks(plan)
+func (r *run) lockIfNeeded(ctx context.Context, c choice, report *Report) (choice, error) {
+	stale := r.staleLocks(c)
 	if !r.writes {
 		report.Changed = append(report.Changed, stale...)
-		return nil
+		report.Changes = c.plan.Changes(nil, nil)
+		return c, nil
 	}
-	isUnlocked := r.Lock.Request.HasFacts && (plan.diff != "" || r.isUnverified(plan) || len(r.planner.Learned) > 0)
+	isUnlocked := r.Lock.Request.HasFacts && (c.diff != "" || r.isUnverified(c) || len(r.catalog.Learned) > 0)
 	locked := &lock.Report{Rows: r.failedRows(nil)}
 	if isUnlocked || len(stale)+len(r.Lock.DependencyLocks) > 0 {
 		var err error
-		if locked, err = r.verify(ctx, plan); err != nil {
-			return err
+		if locked, c, err = r.verify(ctx, c); err != nil {
+			return c, err
 		}
 	}
 	for _, row := range locked.Rows {
@@ -177,15 +179,15 @@ func (r *run) lockIfNeeded(ctx context.Context, report *Report) error {
 	}
 	report.Errors = append(report.Errors, locked.Problems...)
 	report.Warnings = slices.Concat(report.Warnings, locked.Warnings, r.Lock.Source.Warnings())
-	return nil
+	report.Changes = c.plan.Changes(nil, locked.Facts)
+	return c, nil
 }
 
 // generate writes mirror_json and the BUILD files, or compares them.
-func (r *run) generate(report *Report) error {
-	plan := r.planMirror(true)
-	if plan.diff != "" {
+func (r *run) generate(c choice, report *Report) error {
+	if c.diff != "" {
 		report.Changed = append(report.Changed, r.mirror.name)
-		report.Diffs = append(report.Diffs, plan.diff)
+		report.Diffs = append(report.Diffs, c.diff)
 	}
 	report.Retained = r.workspace.Retained()
 	changes := r.workspace.Generate()
@@ -198,28 +200,27 @@ func (r *run) generate(report *Report) error {
 	if !r.writes {
 		return nil
 	}
-	if err := r.writeMirror(plan); err != nil {
+	if err := r.writeMirror(c); err != nil {
 		return err
 	}
 	return r.workspace.Write(changes)
 }
 
-func (r *run) complete(report *Report) {
+func (r *run) complete(plan *pin.Plan, report *Report) {
 	w := r.workspace
-	for _, t := range r.planner.Targets {
+	for _, t := range r.input.Targets {
 		if t.Label == "" && t.Gathered { // a kept requirement, which has no rule to report it
 			report.Errors = append(report.Errors, t.Config.Errors...)
 		}
 	}
 	report.Modules, report.Roots = w.Counts()
 	report.HasProblems = len(w.Problems) > 0 && !w.HasOnlyConflicts()
-	report.Changes = r.planner.Changes(nil)
 	report.Moved = r.moves()
 	report.Renamed = r.renames()
-	report.FirstPins = r.planner.FirstPins()
+	report.FirstPins = plan.FirstPins()
 	report.Restored = distinct(r.restored())
 	report.Changed = distinct(report.Changed)
-	report.MissingProviders = distinct(r.planner.Missing(slices.Collect(maps.Keys(report.Retained))))
+	report.MissingProviders = distinct(plan.Missing(slices.Collect(maps.Keys(report.Retained))))
 	report.Retained = ofRoots(report.Retained)
 	report.MissingModules = distinct(report.MissingModules)
 	report.Errors = distinct(report.Errors, w.Problems, w.Errors)

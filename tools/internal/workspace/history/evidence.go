@@ -1,4 +1,4 @@
-package pin
+package history
 
 import (
 	"encoding/json"
@@ -8,18 +8,19 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
 // Evidence returns what one side has recorded about signers and content, and the given facts lack. It answers no question
 // and makes nothing acceptable: verification only has to agree with it.
-func (m *Merge) Evidence(now fact.Facts) fact.Facts {
+func Evidence(m *pin.Merge, now fact.Facts) fact.Facts {
 	evidence := fact.Facts{}
 	if m == nil {
 		return evidence
 	}
-	for _, side := range []*State{m.Theirs, m.Ours} {
+	for _, side := range []*pin.State{m.Theirs, m.Ours} {
 		for key, value := range side.Facts {
-			if !m.isLost(key, value, now) {
+			if !isLost(m, key, value, now) {
 				continue
 			}
 			if kept := asEvidence(fact.ParseKey(key), value, m.Base.Facts[key] == nil); kept != nil {
@@ -47,7 +48,7 @@ func asEvidence(about fact.Key, value json.RawMessage, isNew bool) json.RawMessa
 }
 
 // isLost reports whether a side has changed a fact, and taking the other side's lockfile has undone that.
-func (m *Merge) isLost(key string, value json.RawMessage, now fact.Facts) bool {
+func isLost(m *pin.Merge, key string, value json.RawMessage, now fact.Facts) bool {
 	base := m.Base.Facts[key]
 	if m.Committed != nil && !fact.Same(m.Committed.Facts[key], base) {
 		return false // the merge commit has it, so it was removed later
@@ -65,7 +66,7 @@ func hashesOf(value json.RawMessage) json.RawMessage {
 }
 
 // CheckSigners fails if each side has come to trust another key for a provider, unless the policy names its signers.
-func (m *Merge) CheckSigners(request *fact.Request) error {
+func CheckSigners(m *pin.Merge, request *fact.Request) error {
 	if m == nil {
 		return nil
 	}
@@ -76,8 +77,8 @@ func (m *Merge) CheckSigners(request *fact.Request) error {
 		if about.Topic != fact.SignerTopic || isNamed {
 			continue
 		}
-		ours, theirs := m.Ours.signers(key), m.Theirs.signers(key)
-		if haveDiverged(m.Base.signers(key), ours, theirs) {
+		ours, theirs := signers(m.Ours, key), signers(m.Theirs, key)
+		if haveDiverged(signers(m.Base, key), ours, theirs) {
 			return fact.Errorf(fact.WrongSigner, "%s: the merged branches trust different signers: %s and %s.\n"+
 				"Confirm the keys with the publisher, and add the genuine ones to tf.download:\n    signers = {%[1]q: [\"FINGERPRINT\"]},",
 				source, strings.Join(ours, ", "), strings.Join(theirs, ", "))
@@ -93,10 +94,10 @@ func haveDiverged(base, ours, theirs []string) bool {
 			return false
 		}
 	}
-	return len(common(ours, theirs)) == 0
+	return !slices.ContainsFunc(ours, func(signer string) bool { return slices.Contains(theirs, signer) })
 }
 
-func (s *State) signers(key string) []string {
+func signers(s *pin.State, key string) []string {
 	var signer fact.Signer
 	_ = json.Unmarshal(s.Facts[key], &signer) // an absent fact has none
 	return signer.Fingerprints

@@ -1,0 +1,132 @@
+package pin
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/resolve"
+	"rules_tf_mirror/tools/internal/mirror/source"
+)
+
+// Catalog is what a run learns from registries. No other part of the package sends requests.
+type Catalog struct {
+	Source   *source.Set // nil: no request is sent
+	Step     func(text string)
+	Evidence fact.Facts // of a merge
+	// OnlyDeclared leaves a call of a remote module unresolved unless the manifest has it.
+	OnlyDeclared bool
+
+	// Facts say what remote modules require. Those that the run has resolved are in Learned too.
+	Facts, Learned fact.Facts
+	Failed         map[string]error // why sources could not be queried or verified; no target is upgraded to them
+
+	tool      provider.Tool
+	published map[string]string // the newest allowed version, by the key of a requirement
+}
+
+// NewCatalog returns one that knows the recorded facts.
+func NewCatalog(tool provider.Tool, recorded fact.Facts) *Catalog {
+	c := &Catalog{Facts: fact.Facts{}, Learned: fact.Facts{}, Failed: map[string]error{}, tool: tool, published: map[string]string{}}
+	maps.Copy(c.Facts, recorded)
+	return c
+}
+
+// newest returns the newest published version that a requirement allows. isKnown says that the registry has answered, or failed.
+func (c *Catalog) newest(r Requirement) (version string, isKnown bool) {
+	if c.Failed[r.Source] != nil {
+		return "", true
+	}
+	version, isKnown = c.published[r.Key()]
+	return version, isKnown
+}
+
+// IsNewest reports whether a selection is what the registry has just listed as the newest allowed provider version.
+func (c *Catalog) IsNewest(key, version string) bool {
+	return fact.ParseKey(key).Subject == Provider && c.published[key] == version
+}
+
+// listProviders finds the newest published versions of the providers among some requirements, with one request per source.
+func (c *Catalog) listProviders(ctx context.Context, open []Requirement) {
+	wanted := filter(open, func(r Requirement) bool {
+		_, isKnown := c.newest(r)
+		return r.Kind == Provider && !isKnown
+	})
+	if c.Source == nil || len(wanted) == 0 {
+		return
+	}
+	slices.SortFunc(wanted, func(a, b Requirement) int {
+		return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.Constraint, b.Constraint))
+	})
+	wanted = slices.Compact(wanted)
+	request := &fact.Request{Tool: c.tool}
+	for _, r := range wanted {
+		request.Providers = append(request.Providers, fact.NewEntry(r.Source, r.Constraint))
+	}
+	for i, e := range resolve.Select(ctx, resolve.Options{Request: request, Source: c.Source, Step: c.Step}) {
+		if version, ok := e.Selected(); ok {
+			c.published[wanted[i].Key()] = version.String()
+		} else {
+			c.Failed[wanted[i].Source] = fact.Errorf(fact.KindOf(e.Err), "%s: %w", e.Label(), e.Err)
+		}
+	}
+}
+
+// lacks reports whether a package has to be downloaded: it is unknown, or its tag or branch is to be followed.
+func (c *Catalog) lacks(text, version string, upgrade Upgrade) bool {
+	parsed, _ := module.ParseSource(text, c.tool) // resolving reports an invalid one
+	if c.Failed[cmp.Or(parsed.Package, text)] != nil {
+		return false
+	}
+	return c.followsReference(parsed.Package, upgrade) || module.KnownVersion(c.Facts, c.tool, text, version) == nil
+}
+
+// followsReference reports whether a source without versions may get other content. That concerns all its callers.
+func (c *Catalog) followsReference(source string, upgrade Upgrade) bool {
+	key := fact.ModulePackageKey(source)
+	switch {
+	case fact.IsRegistryModule(source), c.Learned[key] != nil:
+		return false
+	case c.Evidence[key] != nil:
+		return true
+	}
+	return upgrade.namesEverywhere(source)
+}
+
+// resolveModules learns about the packages of some calls. facts has the selections of those whose version is decided.
+func (c *Catalog) resolveModules(ctx context.Context, calls []fact.Module, facts fact.Facts, upgrade Upgrade) error {
+	if len(calls) == 0 {
+		return nil
+	}
+	for key, value := range c.Facts {
+		about := fact.ParseKey(key)
+		mayChange := about.Subject == fact.OfModule && c.followsReference(about.Source, upgrade)
+		if about.Topic != fact.SelectionTopic && !mayChange {
+			facts[key] = value
+		}
+	}
+	result, err := module.Run(ctx, module.Options{
+		Tool: c.tool, Calls: calls, Facts: facts, Source: c.Source, Shallow: true, Step: c.Step,
+	})
+	if err != nil {
+		return err
+	}
+	for key, value := range result.Facts {
+		if _, isSelection := parseKey(key); !isSelection && !fact.Same(facts[key], value) {
+			c.Facts[key] = value
+			c.Learned[key] = value
+		}
+	}
+	for _, a := range result.Answers {
+		if a.Err != nil {
+			c.Failed[cmp.Or(a.Package(), a.Source)] = a.Err
+		} else {
+			c.published[ParseModule(a.Source, a.Version, c.tool).Key()] = a.Selected
+		}
+	}
+	return nil
+}
