@@ -99,6 +99,7 @@ def hub_build(description):
             "tf_available_mirror",
             name = "available_" + platform,
             checksums = json.encode(checksums[platform]),
+            mirror_json = description.get("manifest", {}).get("mirror_json"),
             modules = {module["label"]: json.encode(module["module"]) for module in description["modules"]},
             packages = mirrors[platform],
             pins = json.encode(description["pins"]) if description.get("pins") else None,

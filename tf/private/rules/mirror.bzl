@@ -80,6 +80,7 @@ def _tf_mirror_impl(ctx):
             description | {"archive": module.archive.path, "package": module.package, "stamp": module.stamp.path}
             for module, description in modules
         ],
+        "mirror_json": ctx.attr.mirror_json,
         "needs": ctx.attr._needs[NeedsInfo].names,
         "omitted": [name for name in checksums if name not in fetched],
         "pins": json.decode(ctx.attr.pins),
@@ -107,6 +108,7 @@ tf_mirror = rule(
     implementation = _tf_mirror_impl,
     attrs = {
         "checksums": attr.string(default = "{}", doc = "`sha256` and `signed` of each package by `source/version`, as JSON."),
+        "mirror_json": attr.string(doc = "Path of the `mirror_json` file that sync maintains, for messages."),
         "missing": attr.string_list(doc = "Why this mirror is unavailable. Such a target depends on no package."),
         "modules": attr.label_keyed_string_dict(
             doc = "Remote modules. Each has a dict of `constraints`, `source`, `subdir` and `version`, as JSON.",

@@ -164,7 +164,10 @@ func (r *run) releaseFor(d *dependencyLock, a provider.Address, entries []pin.En
 	}
 	required, name := pin.OfProvider(a, d.required[a]), a.Short(r.Request.Tool)
 	text, withholding := pin.ChooseAmong(entries, required, r.Versions[d.path][a.String()], locked)
-	switch {
+	switch isLacking := withholding != nil || text == ""; {
+	case isLacking && r.Request.MirrorJSON != "":
+		r.report.problem("%s needs %s, which %s lacks. Run sync, or the lock target that has mirror_json",
+			d.path, strings.TrimSpace(name+" "+cmp.Or(locked, required.Constraint)), r.Request.MirrorJSON)
 	case withholding != nil:
 		r.report.problem("%s has %s %s, and MODULE.bazel selects %s. To keep that version, add to mirror of "+
 			"tf.download:\n    %q,\nTo upgrade: bazel run //:providers_lock -- --upgrade=%[2]s",

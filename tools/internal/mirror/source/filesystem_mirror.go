@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -60,7 +61,7 @@ func (m *filesystemMirror) versions(_ context.Context, a provider.Address) (*Lis
 		return nil, err
 	}
 	if len(found[a]) == 0 {
-		return nil, fact.Errorf(fact.NotFound, "%s has no %s\n%s", m.name, a, m.howToAdd())
+		return nil, fact.Errorf(fact.NotFound, "%s has no %s\n%s", m.name, a, m.howToAdd(a))
 	}
 	listing := &Listing{}
 	for _, s := range found[a] {
@@ -69,9 +70,27 @@ func (m *filesystemMirror) versions(_ context.Context, a provider.Address) (*Lis
 	return listing, nil
 }
 
-func (m *filesystemMirror) howToAdd() string {
-	return fmt.Sprintf("To add it, run this in a module that requires it: %s providers mirror -platform=OS_ARCH %s",
-		m.tool, m.root)
+func (m *filesystemMirror) howToAdd(a provider.Address) string {
+	return fmt.Sprintf("To add it, run this in a module that requires it: %s providers mirror -platform=OS_ARCH %s\n"+
+		"If no registry has it, put its zip at %s/terraform-provider-%s_VERSION_OS_ARCH.zip in that directory, or declare its program "+
+		"with tf_provider", m.tool, m.root, a, a.Type)
+}
+
+// howToPack needs no registry: an unpacked package is often an in-house provider.
+func (m *filesystemMirror) howToPack(q question, dir string) string {
+	inShell := func(name string) string {
+		return "'" + strings.ReplaceAll(filepath.Join(m.root, filepath.FromSlash(name)), "'", `'\''`) + "'"
+	}
+	program := "terraform-provider-" + q.address.Type
+	if names, _ := fs.Glob(os.DirFS(filepath.Join(m.root, filepath.FromSlash(dir))), program+"*"); len(names) > 0 {
+		program = names[0]
+	}
+	return fmt.Sprintf("To create the zip:\n    (cd %s && zip -qr - .) > %s\n"+
+		"Or use the program as it is, on that platform only. Add this to the BUILD file of the mirror's directory, and run sync:\n"+
+		"    load(\"@rules_tf_mirror//tf:defs.bzl\", \"tf_provider\")\n"+
+		"    tf_provider(name = %q, binary = %q, source = %q, version = %q)",
+		inShell(dir), inShell(path.Join(dir, "../..", q.filename())),
+		q.address.Type+"_provider", path.Join(dir, program), q.address.String(), q.version.String())
 }
 
 func (m *filesystemMirror) locate(_ context.Context, q question) (*Package, error) {
@@ -87,15 +106,14 @@ func (m *filesystemMirror) locate(_ context.Context, q question) (*Package, erro
 	}
 	switch {
 	case chosen == nil:
-		return nil, fact.Errorf(fact.NoPackage, "%s has no package of %s\n%s", m.name, q, m.howToAdd())
+		return nil, fact.Errorf(fact.NoPackage, "%s has no package of %s\n%s", m.name, q, m.howToAdd(q.address))
 	case m.private:
 		return nil, fact.Errorf(fact.BadConfig, "%s has %s, but a lockfile cannot record a machine-local path\n"+
 			"Move the directory into the workspace and declare it with tf.source(filesystem_mirror = ...), or exclude "+
 			"the provider in provider_installation", m.name, q)
 	case !chosen.packed:
 		return nil, fact.Errorf(fact.BadConfig, "%s has %s only unpacked, but a zip is required\nfound:    %s\n"+
-			"expected: %s next to the version directory. Run `%s providers mirror` to create it",
-			m.name, q, chosen.path, q.filename(), m.tool)
+			"expected: %s next to the version directory\n%s", m.name, q, chosen.path, q.filename(), m.howToPack(q, chosen.path))
 	case printable.Line(chosen.path) != chosen.path || strings.Contains(chosen.path, `\`):
 		return nil, fact.Errorf(fact.BadConfig, "%s has %s in a file whose name cannot be recorded\nfound:    %q\n"+
 			"expected: %s", m.name, q, chosen.path, q.filename())

@@ -6,7 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -166,5 +169,30 @@ func TestFilesystemRefused(t *testing.T) {
 			wantError(t, err, test.kind, test.parts...)
 			w.wantCounts(map[string]int{})
 		})
+	}
+}
+
+// TestFilesystemAdviceToPack runs the command that the refusal of an unpacked package prints.
+func TestFilesystemAdviceToPack(t *testing.T) {
+	t.Parallel()
+	if _, err := exec.LookPath("zip"); err != nil || runtime.GOOS == "windows" {
+		t.Skip("zip and sh are required")
+	}
+	const mirror, unpacked = "it's a $mirror", widget + "/1.2.0/linux_amd64"
+	w := newWorld(t).file(mirror+"/"+unpacked+"/terraform-provider-widget_v1.2.0", "program")
+	root := filepath.Join(w.home, mirror)
+	_, _, err := find(t, w.set(request(filesystem(root))), widget+":1.2.0")
+	wantError(t, err, fact.BadConfig, `binary = "`+unpacked+`/terraform-provider-widget_v1.2.0"`)
+	command := regexp.MustCompile(`\(cd .*`).FindString(err.Error())
+	if out, err := exec.CommandContext(t.Context(), "sh", "-c", command).CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v\n%s", command, err, out)
+	}
+	if _, _, err := find(t, w.set(request(filesystem(root))), widget+":1.2.0"); err != nil {
+		t.Fatal(err)
+	}
+	want, errDir := provider.HashDir(filepath.Join(root, unpacked))
+	got, errZip := provider.HashUnpacked(filepath.Join(root, widget, "terraform-provider-widget_1.2.0_linux_amd64.zip"))
+	if err := errors.Join(errDir, errZip); err != nil || got != want {
+		t.Errorf("the zip has %v, and the directory %v: %v", got, want, err)
 	}
 }

@@ -23,6 +23,7 @@ type Mirror struct {
 	Pins           []Pin           `json:"pins"`
 	Selected       []Selection     `json:"selected"`
 	ProviderLocks  []string        `json:"provider_locks"` // of tf.download, relative to the workspace
+	MirrorJSON     string          `json:"mirror_json"`    // likewise; empty if the entries are hand-written
 
 	Schemas map[string]string `json:"schemas"` // the output of `tfmirror schema`, by the package's stamp
 }

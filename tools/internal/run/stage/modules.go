@@ -100,7 +100,11 @@ func (m *Module) noModule(source module.Source, call config.Call) error {
 	if call.Version != "" {
 		line += fmt.Sprintf(", version = %q", call.Version)
 	}
-	return fmt.Errorf("this remote module is missing from the target's remote_modules, or MODULE.bazel lacks:\n    %s)"+gathering, line)
+	if m.Mirror.MirrorJSON != "" {
+		return fmt.Errorf("this remote module is missing from the target's remote_modules, or from %s.\n%s\nSync cannot read generated "+
+			"files. If only those call the module, add to MODULE.bazel:\n    %s)", m.Mirror.MirrorJSON, m.Mirror.gathering(), line)
+	}
+	return fmt.Errorf("this remote module is missing from the target's remote_modules, or MODULE.bazel lacks:\n    %s)"+thenSync, line)
 }
 
 // FormatRecords returns the modules.json that terraform would write, with the root module (R-MOD-37 and R-MOD-41).

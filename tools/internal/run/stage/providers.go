@@ -121,8 +121,17 @@ const newLock = "To lock another version, remove the provider's block from that 
 // syncCommand updates BUILD files and mirror_json.
 const syncCommand = "bazel run @rules_tf_mirror//tf:sync"
 
-const gathering = "\nTo update mirror_json and the BUILD files: " + syncCommand +
-	"\nSync cannot read generated files. If only those need the provider, add that string to the mirror_json file (providers.json) yourself"
+// thenSync follows the advice to add a hand-written entry.
+const thenSync = "\nThen, if your BUILD files are generated, run: " + syncCommand
+
+// gathering returns the advice for an entry that a generated mirror lacks.
+func (m Mirror) gathering() string {
+	return fmt.Sprintf("To update %s and the BUILD files, run: %s\nIf you do not use sync, run the lock target instead.",
+		m.MirrorJSON, syncCommand)
+}
+
+// entriesFile returns the name of the file that has the entries of the mirror.
+func (m Mirror) entriesFile() string { return cmp.Or(m.MirrorJSON, "MODULE.bazel") }
 
 // lockPath is the path of the module's lock file in the workspace.
 func (m *Module) lockPath() string {
@@ -156,9 +165,13 @@ func (m *Module) refusal(a provider.Address, v provider.Version) error {
 
 // notLocked says that the locked version of a provider is not there, and how to go on.
 func (m *Module) notLocked(a provider.Address, locked provider.Version, listed []provider.Version) error {
-	return fmt.Errorf("%s has %s %s, and MODULE.bazel %s.\nTo keep that version, add to mirror of tf.download:\n    %q,\n"+
-		"%s -- --upgrade=%[2]s",
-		m.lockPath(), a.Short(m.Tool), locked, has(listed), a.Short(m.Tool)+":"+locked.String(), newLock)
+	name := a.Short(m.Tool)
+	problem := fmt.Sprintf("%s has %s %s, and %s %s.", m.lockPath(), name, locked, m.Mirror.entriesFile(), has(listed))
+	if m.Mirror.MirrorJSON != "" {
+		return fmt.Errorf("%s\n%s\nIf Git does not track that lock file, delete it first", problem, m.Mirror.gathering())
+	}
+	return fmt.Errorf("%s\nTo keep that version, add to mirror of tf.download:\n    %q,\n%s -- --upgrade=%s",
+		problem, name+":"+locked.String(), newLock, name)
 }
 
 // noPackage says why the newest version that a module accepts cannot be had, and which line adds one. It is nil if
@@ -176,8 +189,12 @@ func (m *Module) noPackage(a provider.Address, c provider.Constraint, chosen pro
 	if c.String() != "" {
 		wanted, entry = " "+c.Canonical(), entry+":"+c.Canonical()
 	}
-	return fmt.Errorf("%s requires %s%s, and MODULE.bazel %s.\nAdd to mirror of tf.download:\n    %q,"+gathering,
-		m.Label, a.Short(m.Tool), wanted, has(listed), entry)
+	problem := fmt.Sprintf("%s requires %s%s, and %s %s.", m.Label, a.Short(m.Tool), wanted, m.Mirror.entriesFile(), has(listed))
+	if m.Mirror.MirrorJSON != "" {
+		return fmt.Errorf("%s\n%s\nSync cannot read generated files. If only those need the provider, add %q to the list in %s yourself",
+			problem, m.Mirror.gathering(), entry, m.Mirror.MirrorJSON)
+	}
+	return fmt.Errorf("%s\nAdd to mirror of tf.download:\n    %q,"+thenSync, problem, entry)
 }
 
 func has(listed []provider.Version) string {

@@ -138,6 +138,9 @@ func TestProblems(t *testing.T) {
 		{requiring("acme/demo", "3.0.0"), Mirror{Packages: packages}, []string{
 			"//live:live requires acme/demo 3.0.0, and MODULE.bazel has 1.4.0, 1.10.0, 2.0.0.", `"acme/demo:3.0.0",`,
 		}},
+		{requiring("acme/demo", "3.0.0"), Mirror{Packages: packages, MirrorJSON: "deps/providers.json"}, []string{
+			"deps/providers.json has 1.4.0", syncCommand,
+		}},
 		{requiring("registry.acme.dev:8443/acme/x", "~> 1.0"), Mirror{}, []string{
 			"requires registry.acme.dev:8443/acme/x ~> 1.0, and MODULE.bazel does not have it.",
 			`"registry.acme.dev:8443/acme/x:~> 1.0",`,
