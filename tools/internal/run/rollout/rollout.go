@@ -114,7 +114,7 @@ func (c Command) Run(ctx context.Context) (err error) {
 	if err := outside.checkUnused(ctx, r); err != nil {
 		return err
 	}
-	return c.execute(ctx, r, saved, outside.unresolved)
+	return c.execute(ctx, r, states, saved, outside.unresolved)
 }
 
 func (c Command) newRollout(ctx context.Context, s *selection.Selection, states codeStates) *schedule.Rollout {
@@ -146,10 +146,11 @@ func (c Command) newRollout(ctx context.Context, s *selection.Selection, states 
 }
 
 // execute plans and applies. cautions are shown with the prompt.
-func (c Command) execute(ctx context.Context, r *schedule.Rollout, saved *schedule.Saved, cautions []string) error {
+func (c Command) execute(ctx context.Context, r *schedule.Rollout, states codeStates, saved *schedule.Saved, cautions []string) error {
 	c.busy("Locating the states")
 	r.Locate(ctx)
 	c.idle()
+	states.markRelocated(r.Roots)
 	if err := r.CheckDistinct(); err != nil {
 		return errors.Join(err, c.report(r))
 	}

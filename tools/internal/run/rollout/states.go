@@ -3,12 +3,10 @@ package rollout
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/deployment/committed"
-	"rules_tf_mirror/tools/internal/format/dirmove"
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/run/rollout/selection"
@@ -19,17 +17,10 @@ type codeStates struct {
 	deployment.Difference
 	shared   []deployment.Shared
 	copied   []deployment.Copied
-	unread   map[string]bool // the roots that may have had an address which the base does not tell
-	base     string          // the commit of the Difference
+	unread   map[string]bool              // the roots that may have had an address which the base does not tell
+	base     string                       // the commit of the Difference
+	located  map[string]stateaddr.Address // those of Recorded.Located for which the code gives no reason to change
 	warnings []string
-}
-
-// Recorded is what CI knows of earlier applies. It is a "before" also for a run without --changed.
-type Recorded struct {
-	Roots  deployment.Snapshot
-	Commit string // of the last apply, complete or not; empty if it is unknown
-	// Observe receives the two snapshots that the run compares.
-	Observe func(before, now deployment.Snapshot)
 }
 
 // readStates evaluates all roots of the workspace. It compares them with the base of --changed and with CI's record.
@@ -79,47 +70,13 @@ func (c Command) readStates(ctx context.Context, selected *selection.Selection) 
 	}
 	comparison.Now = deployment.SnapshotOf(withoutRenamed(evaluated, comparison.Before, selected))
 	s.Difference = comparison.Difference()
+	if c.Recorded != nil {
+		s.located = c.Recorded.stillLocated(comparison.Now)
+	}
 	for _, orphan := range s.Orphans {
 		s.warnings = append(s.warnings, orphan.String())
 	}
 	return s, nil
-}
-
-// movesSince finds no move if a force push has removed the commit. Roots are then paired by their names and modules.
-func movesSince(ctx context.Context, workspace committed.Workspace, commit string) (dirmove.Moves, error) {
-	if commit == "" {
-		return nil, nil
-	}
-	revision, err := workspace.At(ctx, commit)
-	if revision == nil {
-		return nil, err
-	}
-	return revision.Moves(ctx)
-}
-
-// over completes the record with what the code of the base says. The record wins, since it has what was applied.
-func (r *Recorded) over(base deployment.Snapshot) deployment.Snapshot {
-	s := deployment.Snapshot{Addresses: map[string]stateaddr.Address{}, Modules: map[string]string{}}
-	maps.Copy(s.Addresses, base.Addresses)
-	maps.Copy(s.Modules, base.Modules)
-	for label, address := range r.Roots.Addresses {
-		if _, isInBase := s.Addresses[label]; address.Backend != "" || !isInBase {
-			s.Addresses[label] = address
-			s.Modules[label] = r.Roots.Modules[label]
-		}
-	}
-	return s
-}
-
-// withDeleted adds the recorded roots that no longer exist. No commit may have had them.
-func withDeleted(deleted []string, recorded deployment.Snapshot, whole *graph.Graph) []string {
-	for label := range recorded.Addresses {
-		if !slices.Contains(whole.Roots, label) {
-			deleted = append(deleted, label)
-		}
-	}
-	slices.Sort(deleted)
-	return slices.Compact(deleted)
 }
 
 // withoutRenamed drops the rules of environments that may have been renamed. Such a rule stays until the user deletes it, and must not
