@@ -13,6 +13,7 @@ import (
 
 	"github.com/bazelbuild/buildtools/build"
 	gocmp "github.com/google/go-cmp/cmp"
+	"github.com/spf13/cobra"
 )
 
 const (
@@ -59,12 +60,7 @@ func TestReference(t *testing.T) {
 
 	page.WriteString("\n## tfmirror\n\n    bazel run @rules_tf_mirror//tools:tfmirror -- --help\n")
 	root := newRootCommand(&environment{stdin: os.Stdin, stdout: io.Discard, stderr: io.Discard})
-	for _, command := range root.Commands() {
-		if command.Hidden {
-			continue
-		}
-		fmt.Fprintf(&page, "\n### tfmirror %s\n\n```text\n%s\n\n%s```\n", command.Name(), command.Long, command.UsageString())
-	}
+	writeCommands(&page, root)
 
 	if *update {
 		if err := os.WriteFile(referencePage, []byte(page.String()), 0o644); err != nil {
@@ -77,6 +73,18 @@ func TestReference(t *testing.T) {
 	}
 	if diff := gocmp.Diff(string(old), page.String()); diff != "" {
 		t.Errorf("docs/reference.md is stale. Run: go test ./tools/tfmirror -run TestReference -update\n%s", diff)
+	}
+}
+
+// writeCommands describes the commands below one.
+func writeCommands(page *strings.Builder, parent *cobra.Command) {
+	for _, command := range parent.Commands() {
+		if command.Hidden {
+			continue
+		}
+		about := cmp.Or(command.Long, command.Short)
+		fmt.Fprintf(page, "\n### %s\n\n```text\n%s\n\n%s```\n", command.CommandPath(), about, command.UsageString())
+		writeCommands(page, command)
 	}
 }
 

@@ -56,6 +56,7 @@ Commands:
   apply     plan them, prompt, and apply in order
   destroy   destroy them, dependents first; needs a pattern
   output    print their outputs
+  ci        run a step of a deployment pipeline; see ci --help
 
 Flags may have one hyphen, as in terraform: -auto-approve.
 
@@ -96,6 +97,7 @@ Exit codes: 0 success, 1 an error or an incomplete apply, 2 pending changes
 		f.StringVar(value, name, "", "set by //tf:roots")
 		f.Lookup(name).Hidden = true
 	}
+	cmd.AddCommand(newCICommand(c, cmd))
 	return cmd
 }
 

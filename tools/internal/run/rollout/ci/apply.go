@@ -1,0 +1,146 @@
+package ci
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"time"
+
+	"rules_tf_mirror/tools/internal/run/rollout"
+	"rules_tf_mirror/tools/internal/run/rollout/ci/detached"
+	"rules_tf_mirror/tools/internal/run/rollout/ci/record"
+)
+
+const planAgain = "Run the whole pipeline again for the latest commit, and review the new plans"
+
+// stopTimeout leaves one of the five minutes that GitHub gives a cancelled job for keeping unsaved states.
+const stopTimeout = 4 * time.Minute
+
+// ErrFailed says that the detached process has failed. It has printed the cause.
+var ErrFailed = errors.New("the apply has failed")
+
+// ErrOtherCommit says that the checkout is not the one that was planned.
+var ErrOtherCommit = errors.New("the plans are for another commit")
+
+// sharedDir is in Git's directory, which every step of a job finds and no artifact includes.
+func (j Job) sharedDir(ctx context.Context) (detached.Dir, error) {
+	dir, err := j.git().Line(ctx, "rev-parse", "--absolute-git-dir")
+	return detached.Dir(filepath.Join(dir, "tf-apply-"+j.Name)), err
+}
+
+// Apply starts a command that calls ApplyDetached, and shows its output. When ctx ends, it interrupts the apply and leaves the rest to
+// Stop.
+func (j Job) Apply(ctx context.Context, cmd *exec.Cmd) error {
+	if j.Key == "" {
+		return j.show(ErrNoKey)
+	}
+	dir, err := j.sharedDir(ctx)
+	if err != nil {
+		return err
+	}
+	code, err := dir.Run(ctx, cmd, j.Stdout)
+	switch {
+	case err != nil && ctx.Err() != nil:
+		j.Say("interrupted; terraform is saving its states in the background. To wait for that, run `ci stop`")
+		return rollout.ErrInterrupted
+	case err != nil:
+		return err
+	case code == 0:
+		return dir.Remove()
+	}
+	if err := j.keepUnsaved(context.WithoutCancel(ctx)); err != nil {
+		return j.show(err) // the directory stays, so that Stop tries again
+	}
+	return errors.Join(ErrFailed, dir.Remove())
+}
+
+// Stop interrupts an apply that a cancelled step has left, waits for it, and keeps its unsaved states. Without one it does nothing.
+func (j Job) Stop(ctx context.Context) error {
+	dir, err := j.sharedDir(ctx)
+	if err != nil || !dir.Exists() {
+		return err
+	}
+	limited, cancel := context.WithTimeout(ctx, stopTimeout)
+	defer cancel()
+	running := dir.Stop(limited, j.Stdout)
+	if running != nil {
+		running = fmt.Errorf("%w. If the runner ends it, a state may stay locked and lack the resources that the log shows", running)
+	}
+	// One root that hangs must not cost the states of the others.
+	if err := errors.Join(running, j.keepUnsaved(context.WithoutCancel(ctx))); err != nil {
+		return j.show(err)
+	}
+	return dir.Remove()
+}
+
+// ApplyDetached applies the encrypted plans if they are approved and current, and records that.
+func (j Job) ApplyDetached(ctx context.Context) error {
+	dir, err := j.sharedDir(ctx)
+	if err != nil {
+		return err
+	}
+	ctx, leave, err := dir.Enter(ctx)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	return j.show(j.apply(ctx))
+}
+
+func (j Job) apply(ctx context.Context) error {
+	p, err := j.unseal()
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(p.dir)
+	if p.Roots == 0 {
+		j.announce("No root is affected, so there is nothing to apply.")
+		return nil
+	}
+	store := record.Store{Remote: j.Service.Writable(j.origin()), Name: p.Name}
+	started, err := j.start(ctx, store, &p)
+	if err != nil {
+		return fmt.Errorf("nothing was applied: %w", err)
+	}
+	if err := j.Roots(ctx, Request{Verb: "apply", Patterns: p.Patterns, From: p.dir}); err != nil {
+		j.announce("The apply is incomplete. Fix any error in the log. " + planAgain + ".")
+		return err
+	}
+	if _, err := store.Swap(context.WithoutCancel(ctx), started, p.Completed); err != nil {
+		return fmt.Errorf("all plans are applied, but that is not recorded, so the next run plans every root: %w", err)
+	}
+	j.announce(fmt.Sprintf("Commit %s is applied.", p.Completed.Commit))
+	return nil
+}
+
+// start checks that the plans may be applied, and records an incomplete apply, since the runner may vanish at any time from now on.
+func (j Job) start(ctx context.Context, store record.Store, p *plans) (v record.Version, err error) {
+	approval, err := j.Service.Approval(ctx, p.id)
+	if err != nil {
+		return v, err
+	}
+	p.Started.Approval = approval
+	p.Completed.Approval = approval
+	head, err := j.head(ctx)
+	if err != nil {
+		return v, err
+	}
+	if head != p.Started.Commit {
+		return v, fmt.Errorf("%w, %s, and this checkout is at %s. Review and approve the plans of the latest commit",
+			ErrOtherCommit, p.Started.Commit, head)
+	}
+	if err := checkSaved(ctx, store.Remote); err != nil {
+		return v, err
+	}
+	v, err = store.Swap(ctx, p.Version, p.Started)
+	if errors.Is(err, record.ErrOvertaken) {
+		return v, fmt.Errorf("%w. %s", err, planAgain)
+	}
+	if err == nil {
+		j.Say("approved by %s", approval)
+	}
+	return v, err
+}

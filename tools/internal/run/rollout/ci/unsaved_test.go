@@ -1,0 +1,123 @@
+//go:build unix
+
+package ci
+
+import (
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"rules_tf_mirror/tools/internal/run/rollout"
+	"rules_tf_mirror/tools/internal/run/rollout/ci/forge"
+	"rules_tf_mirror/tools/internal/run/rollout/ci/record"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+const (
+	stateFile = "stacks/my db/errored.prod@2.tfstate"
+	state     = `{"password": "secret"}`
+)
+
+// TestMain is also the detached process. Its backend rejects a state, either at once or after an interrupt.
+func TestMain(m *testing.M) {
+	mode := os.Getenv("DETACHED_APPLY")
+	if mode == "" {
+		os.Exit(m.Run())
+	}
+	j := Job{
+		Workspace: ".", Artifacts: ".", Name: record.DefaultName, Key: testKey, Stdout: os.Stdout, Say: func(string, ...any) {},
+		Service: forge.Detect(nil, forge.Options{Approved: idOf([]byte(fsutil.Load(plansFile)))}),
+		Roots: func(ctx context.Context, _ Request) error {
+			os.Stdout.WriteString("before the interrupt\n")
+			if mode == "hang" && fsutil.Save("started", "1") == nil {
+				<-ctx.Done()
+				time.Sleep(200 * time.Millisecond) // so that a Stop that does not wait finds no state
+			}
+			os.Stdout.WriteString("after the interrupt\n")
+			return errors.Join(errApply, fsutil.Save(stateFile, state))
+		},
+	}
+	if j.ApplyDetached(context.Background()) != nil {
+		os.Exit(1)
+	}
+}
+
+func detachedCommand(j Job, mode string) *exec.Cmd {
+	self, _ := os.Executable()
+	cmd := exec.Command(self)
+	cmd.Dir = j.Workspace
+	cmd.Env = append(os.Environ(), "DETACHED_APPLY="+mode)
+	return cmd
+}
+
+// recovers checks that a new checkout gets the state, and returns the commands.
+func (p *pipeline) recovers(file string) string {
+	p.Helper()
+	j := p.job()
+	p.log.Reset()
+	p.must(j.Recover(p.Context(), file))
+	p.equal(fsutil.Load(filepath.Join(j.Workspace, stateFile)), state)
+	return strings.ReplaceAll(p.log.String(), j.Workspace, "")
+}
+
+func TestCancelledApply(t *testing.T) {
+	p := newPipeline(t)
+	j := p.approved(p.plan())
+	p.must(j.Stop(t.Context())) // a job that was cancelled before its apply
+	ctx, cancel := context.WithCancel(t.Context())
+	go func() {
+		defer cancel()
+		for ctx.Err() == nil && !fsutil.Exists(filepath.Join(j.Workspace, "started")) {
+			time.Sleep(10 * time.Millisecond)
+		}
+	}()
+	p.fails(j.Apply(ctx, detachedCommand(j, "hang")), rollout.ErrInterrupted)
+	p.must(j.Stop(t.Context()))
+	p.equal(strings.Count(p.log.String(), "before the interrupt"), 1)
+	p.equal(strings.Count(p.log.String(), "after the interrupt"), 1)
+
+	_, err := p.tryPlan(p.job(), Selection{})
+	p.fails(err, ErrUnsaved)
+	commands := p.recovers("")
+	p.equal(strings.Contains(commands, "bazel run '//stacks/my db:prod' -- state push '/"+stateFile+"'"), true)
+	p.sh("cd dev; " + commands[strings.Index(commands, "git push"):])
+	p.equal(p.plan().Changed, "")
+}
+
+func TestUnsavedStatesAreNeverReplaced(t *testing.T) {
+	p := newPipeline(t)
+	j := p.approved(p.plan())
+	p.fails(j.Apply(t.Context(), detachedCommand(j, "fail")), ErrFailed)
+	p.must(j.Stop(t.Context()))
+	p.equal(p.sh("git -C origin for-each-ref --format='%(refname)' refs/unsaved"), "refs/unsaved/states")
+	p.equal(strings.Contains(p.sh("git -C origin cat-file --batch-all-objects --batch"), "secret"), false)
+
+	other := p.job()
+	p.must(fsutil.Save(filepath.Join(other.Workspace, "errored.top.tfstate"), "{}"))
+	p.must(other.keepUnsaved(t.Context()))
+	commands := p.recovers("")
+	p.equal(strings.Count(commands, "git push origin :refs/unsaved/"), 2)
+	p.equal(strings.Contains(commands, "bazel run //:top -- state push"), true)
+
+	local := p.job()
+	p.must(fsutil.Save(filepath.Join(local.Workspace, stateFile), "another state"))
+	p.equal(local.Recover(t.Context(), "") != nil, true)
+	p.equal(fsutil.Load(filepath.Join(local.Workspace, stateFile)), "another state")
+}
+
+func TestUnsavedStateWithoutRef(t *testing.T) {
+	p := newPipeline(t)
+	p.sh(`printf '#!/bin/sh\ncase $1 in refs/unsaved/*) exit 1; esac\n' >origin/hooks/update; chmod +x origin/hooks/update`)
+	j := p.approved(p.plan())
+	p.fails(j.Apply(t.Context(), detachedCommand(j, "fail")), ErrUnsaved)
+	p.recovers(j.artifact(record.UnsavedFile))
+
+	p.sh("rm origin/hooks/update")
+	p.must(j.Stop(t.Context()))
+	p.recovers("")
+}
