@@ -3,31 +3,47 @@
 package roots
 
 import (
-	"maps"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"runtime"
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
-	"go.yaml.in/yaml/v4"
-
+	"rules_tf_mirror/tests/forges"
 	"rules_tf_mirror/tests/testtools"
 )
 
+const (
+	testWorkflow   = exampleDir + "/.github/workflows/test.yaml"
+	deployWorkflow = exampleDir + "/.github/workflows/deploy.yaml"
+	// tagWorkflow is the last deployment workflow that kept its record in a tag. Users have copies of it.
+	tagWorkflow = "testdata/deploy-with-tag.yaml"
+)
+
+var (
+	push        = trigger{event: "push"}
+	pullRequest = trigger{event: "pull_request"}
+
+	approved = forges.State{
+		Rules: []string{"required_reviewers"}, Reviews: []forges.Review{{State: "approved", Environment: "production", User: forges.Reviewer}},
+	}
+)
+
 func TestWorkflowSyntax(t *testing.T) {
-	workflows := exampleDir + "/.github/workflows/"
-	cmd := exec.CommandContext(t.Context(), "go", "tool", "actionlint", workflows+"test.yaml", workflows+"deploy.yaml")
+	cmd := exec.CommandContext(t.Context(), "go", "tool", "actionlint", testWorkflow, deployWorkflow)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
+	m := monorepo{TB: t}
+	m.shows("docs/ci.md", m.readSource(testWorkflow))
+	if lines := strings.Count(m.readSource(deployWorkflow), "\n"); lines > 80 {
+		t.Errorf("deploy.yaml has %d lines. Move logic into `roots ci`, where users need not maintain it", lines)
+	}
 }
 
-// testWorkflows runs the jobs of the example in one checkout, which keeps the local states between them.
+// testWorkflows follows a team from the workflow with the tag to today's, to GitLab, and back.
 func testWorkflows(m monorepo) {
 	for _, tool := range []string{"gpg", "jq"} {
 		if _, err := exec.LookPath(tool); err != nil || runtime.GOOS != "linux" {
@@ -35,237 +51,145 @@ func testWorkflows(m monorepo) {
 		}
 	}
 	m.Cleanup(func() { m.sh(0, "gpgconf --kill all") })
-	m.sh(0, "git init -q --bare ../origin; git remote add origin ../origin; git push -q origin HEAD:refs/heads/main")
+	m.sh(0, "git init -q --bare ../origin.git; git remote add origin ../origin.git; git push -q origin HEAD:refs/heads/main")
 	// As GitHub does once the workflows of all branches differ from those of the commit.
-	testtools.WriteScript(m.TB, m.top+"/origin/hooks/update", "#!/bin/sh\n! git cat-file -e \"$3:.github/workflows\" 2>/dev/null\n")
+	testtools.WriteScript(m.TB, m.top+"/origin.git/hooks/update", "#!/bin/sh\n! git cat-file -e \"$3:.github/workflows\" 2>/dev/null\n")
+	testtools.WriteScript(m.TB, m.top+"/bin/sudo", "#!/bin/sh\n") // a test must not change the kernel's settings
+	r := runner{m, forges.Start(m.TB, forges.State{})}
 
-	m.job("test", "test", "").want(succeeded)
-	cached := regexp.MustCompile(`~/\.cache/bazel-downloads\S*`).FindString(m.read(".github/workflows/test.yaml"))
-	m.equal(cached != "", true)
-	m.sh(0, `find `+cached+` -type f -exec cmp -s {} ../random.zip \; -print | grep -q .`)
-	m.sh(1, "find "+cached+" | grep terraform-provider")
+	checkMergeQueue(r)
+	checkSwitchDuringApply(r)
+	checkMissingApproval(r)
+	checkPreview(r)
+	checkCancellation(r)
+	checkRerun(r)
+	checkGitLab(r)
+	checkSwitchBack(r)
+}
 
+// checkMergeQueue runs the tests on a merge commit that no branch of the checkout has.
+func checkMergeQueue(r runner) {
+	r.sh(0, `git checkout -q "$(git commit-tree -m queued -p HEAD -p "$(git commit-tree -m change -p HEAD HEAD^{tree})" HEAD^{tree})"`)
+	r.gitHub(testWorkflow, "test", trigger{event: "merge_group"}).want(succeeded)
+	r.sh(0, "git checkout -q -")
+	cached := regexp.MustCompile(`~/\.cache/bazel-downloads\S*`).FindString(r.readSource(testWorkflow))
+	r.equal(cached != "", true)
+	r.sh(0, `find `+cached+` -type f -exec cmp -s {} ../random.zip \; -print | grep -q .`)
+	r.sh(1, "find "+cached+" | grep terraform-provider")
+}
+
+// checkSwitchDuringApply leaves an incomplete apply and an unsaved state of the earlier workflow to today's.
+func checkSwitchDuringApply(r runner) {
 	// The first run plans all roots. The app waits for the database, so its plans need a second review.
-	m.job("deploy", "plan", "").want(succeeded, "db:dev</code> | planned", "app:prod</code> | waiting")
-	m.write("checks/errored.tf.tfstate", "{}")
-	m.job("deploy", "apply", "").want(failed)
-	checkUnsavedState(m)
-	m.job("deploy", "plan", "").want(succeeded, "db:dev</code> | unchanged", "app:prod</code> | planned")
-	m.job("deploy", "apply", "").want(succeeded)
+	r.gitHub(tagWorkflow, "plan", push).want(succeeded, "db:dev</code> | planned", "app:prod</code> | waiting")
+	r.write("rejected/errored.tf.tfstate", `{"version": 4, "serial": 3, "lineage": "only-on-the-runner", "resources": [],
+		"outputs": {"id": {"type": "string", "value": "recovered"}}}`)
+	r.gitHub(tagWorkflow, "apply", push).want(failed)
+	r.sh(0, "rm -r rejected")
+
+	r.gitHub(deployWorkflow, "plan", push).want(failed, "ci recover")
+	r.sh(0, "test ! -e plans")
+	r.root("rejected", "", "", "")
+	commands, _ := r.sh(0, "PLAN_KEY="+planKey+" bazel run "+target+" -- ci recover")
+	r.sh(0, commands)
+	r.sh(0, "grep recovered rejected/terraform.tfstate; test ! -e rejected/errored.tf.tfstate; rm -r rejected")
+}
+
+// checkMissingApproval deploys in a repository whose environment is missing.
+func checkMissingApproval(r runner) {
+	plan := r.gitHub(deployWorkflow, "plan", push).want(succeeded, "db:dev</code> | unchanged", "app:prod</code> | planned", "-f plans=")
+	r.gitHub(deployWorkflow, "apply", trigger{event: "push", outputs: plan.outputs}).want(skipped)
+	r.gitHub(deployWorkflow, "apply", trigger{event: "push", isForced: true}).want(failed)
+	r.sh(1, "cat stacks/app/*.tfstate | grep terraform_data")
+
+	dispatch := trigger{event: "workflow_dispatch", plans: regexp.MustCompile(`-f plans=(\w+)`).FindStringSubmatch(plan.summary)[1]}
+	r.gitHub(deployWorkflow, "plan", dispatch).want(skipped)
+	r.gitHub(deployWorkflow, "apply", dispatch).want(succeeded)
+	r.sh(0, "grep terraform_data stacks/app/prod.tfstate; git -C ../origin.git show refs/applied/default:record.json | grep app/prod.tfstate")
 
 	// A push that affects no root needs no approval.
-	m.sh(0, "git commit -q --allow-empty -m nothing")
-	plan := m.job("deploy", "plan", "")
-	plan.want(succeeded)
-	m.equal(plan.outputs, "roots=0\n")
-
-	checkPreview(m)
-	checkOvertakenPlans(m)
-	checkCancellation(m)
-	checkIncompleteApplies(m)
-}
-
-// checkUnsavedState recovers a state on another runner, without the artifact. Nothing is planned until then.
-func checkUnsavedState(m monorepo) {
-	const decrypt = `gpg --batch --passphrase '${{ secrets.PLAN_KEY }}' --decrypt`
-	m.sh(0, "rm checks/errored.tf.tfstate; "+decrypt+" unsaved.gpg | tar t | grep errored")
-	m.job("deploy", "plan", "").want(failed)
-	m.sh(0, "test ! -e plans; git fetch origin refs/unsaved/states; git show FETCH_HEAD:unsaved.gpg | "+decrypt+" | tar x")
-	m.equal(m.read("checks/errored.tf.tfstate"), "{}")
-	m.sh(0, "rm checks/errored.tf.tfstate; git push origin :refs/unsaved/states")
-}
-
-// checkOvertakenPlans runs the apply job of an earlier run after that of a later one, which has changed another root.
-func checkOvertakenPlans(m monorepo) {
-	m.root("early", `resource "terraform_data" "it" {}`, "", "")
-	m.sh(0, "git add early; git commit -qm early")
-	m.job("deploy", "plan", "").want(succeeded, "early:tf</code> | planned")
-	m.root("late", `resource "terraform_data" "it" {}`, "", "")
-	m.sh(0, "cp plans.gpg ..; git rm -rq early; git add late; git commit -qm late")
-	m.job("deploy", "plan", "").want(succeeded, "late:tf</code> | planned")
-	m.job("deploy", "apply", "").want(succeeded)
-
-	m.sh(0, "git checkout -q HEAD^; mv ../plans.gpg .")
-	m.job("deploy", "apply", "").want(failed)
-	m.sh(0, "test ! -e early/terraform.tfstate; git checkout -q -")
-	tag, _ := m.sh(0, "git -C ../origin tag --list applied --format='%(subject)'")
-	head, _ := m.sh(0, "git rev-parse HEAD")
-	m.equal(tag, head)
+	r.api.Set(approved)
+	r.sh(0, "git commit -q --allow-empty -m nothing")
+	r.equal(r.gitHub(deployWorkflow, "plan", push).want(succeeded).outputs, "")
 }
 
 // checkPreview previews a deleted stack, an invalid variable, and a change to a state that an apply has locked.
-func checkPreview(m monorepo) {
-	state, err := os.OpenFile(m.Path("stacks/db/prod.tfstate"), os.O_RDWR, 0)
-	m.must(err)
+func checkPreview(r runner) {
+	state, err := os.OpenFile(r.Path("stacks/db/prod.tfstate"), os.O_RDWR, 0)
+	r.must(err)
 	defer state.Close()
-	m.must(syscall.FcntlFlock(state.Fd(), syscall.F_SETLK, &syscall.Flock_t{Type: syscall.F_WRLCK}))
-	m.sh(0, "git rm -rq stacks/app")
-	m.replace("stacks/db/dev.tfvars", `"dev"`, `"staging"`)
-	m.replace("stacks/db/prod.tfvars", "east", "west")
-	m.job("deploy", "preview", "").want(failed, "app:prod</code> | deleted", "db:dev</code> | failed", "db:prod</code> | planned",
-		"Invalid value for variable")
-	m.write("stacks/db/BUILD.bazel", "invalid(")
-	m.job("deploy", "preview", "").want(failed, "Planning failed")
-	m.sh(0, "git reset -q --hard")
-}
-
-// checkCancellation cancels the apply of a new root, which is the only one that differs from the tag.
-func checkCancellation(m monorepo) {
-	// GitHub's runners have Bazelisk from npm, whose wrapper does not wait for its child after an interrupt.
-	m.sh(0, "mv ../bin/bazel ../bin/bazelisk")
-	testtools.WriteScript(m.TB, m.top+"/bin/bazel", "#!/bin/sh\ntrap exit INT\nbazelisk \"$@\" &\nwait $!\n")
-	// The tag is that of an earlier version of the workflow, which listed no roots.
-	m.sh(0, `git push -qf origin "$(git commit-tree -m "$(git rev-parse HEAD)" "$(git mktree </dev/null)"):refs/tags/applied"`)
-	m.root("slow", provisioner("echo 1 > started; exec sleep 300"), "", "")
-	m.sh(0, "git add slow; git rm -rq stacks/app; git commit -qm slow")
-	plan := m.job("deploy", "plan", "")
-	plan.want(succeeded, "slow:tf</code> | planned")
-	m.equal(plan.outputs, "roots=1\n")
-	m.equal(plan.deleted(), []string{"//stacks/app:dev", "//stacks/app:prod"})
-	m.job("deploy", "apply", "slow/started").want(cancelled)
-	m.sh(0, "grep tainted slow/terraform.tfstate; test ! -e slow/.terraform.tfstate.lock.info; test ! -e unsaved.gpg")
-}
-
-// checkIncompleteApplies follows the cancelled apply with one that fails, and then rolls that one back by a force push.
-func checkIncompleteApplies(m monorepo) {
-	m.sh(0, "git rm -rq slow; git commit -qm 'Delete slow'")
-	m.root("broken", provisioner("false"), "", "")
-	m.replace("stacks/db/dev.tfvars", "east", "west")
-	m.sh(0, "git add broken; git commit -qam broken")
-	plan := m.job("deploy", "plan", "")
-	plan.want(succeeded, "broken:tf</code> | planned", "db:dev</code> | planned")
-	m.equal(plan.deleted(), []string{"//slow:tf", "//stacks/app:dev", "//stacks/app:prod"})
-	m.job("deploy", "apply", "").want(failed)
-
-	// No commit of the branch has the root broken or the zone west, but the states do.
-	m.sh(0, "git reset -q --hard HEAD^; grep tainted broken/terraform.tfstate; grep west stacks/db/dev.tfstate")
-	plan = m.job("deploy", "plan", "")
-	plan.want(succeeded, "db:dev</code> | planned")
-	m.equal(plan.deleted(), []string{"//broken:tf", "//slow:tf", "//stacks/app:dev", "//stacks/app:prod"})
-	m.job("deploy", "apply", "").want(succeeded)
-
-	// A deletion that both the tag and the comparison show is reported once, and the earlier ones no longer.
-	m.sh(0, "git rm -rq stacks/db; git commit -qm 'Delete db'")
-	plan = m.job("deploy", "plan", "")
-	plan.want(succeeded, "db:dev</code> | deleted")
-	m.equal(plan.deleted(), []string{"//stacks/db:dev", "//stacks/db:prod"})
-}
-
-// The conclusions of a job.
-const (
-	succeeded = "success"
-	failed    = "failure"
-	cancelled = "cancelled"
-)
-
-// conditions has the conclusions so far with which a step runs.
-var conditions = map[string]map[string]bool{
-	"":                    {succeeded: true},
-	"${{ !success() }}":   {failed: true, cancelled: true},
-	"${{ failure() }}":    {failed: true},
-	"${{ cancelled() }}":  {cancelled: true},
-	"${{ !cancelled() }}": {succeeded: true, failed: true},
-
-	"steps.cache.outputs.cache-hit != 'true'": {}, // TestInstall of tests/e2e fills a cache
-	"steps.fill.outcome == 'success'":         {},
-}
-
-type workflow struct {
-	Env  map[string]string
-	Jobs map[string]struct {
-		Env   map[string]string
-		Steps []struct {
-			If, Run string
-			Env     map[string]string
-		}
+	r.must(syscall.FcntlFlock(state.Fd(), syscall.F_SETLK, &syscall.Flock_t{Type: syscall.F_WRLCK}))
+	preview := func(texts ...string) {
+		job := r.gitHub(deployWorkflow, "plan", pullRequest).want(failed, texts...)
+		r.equal(len(r.api.Comments()), 1)
+		r.equal(strings.Contains(r.api.Comments()[0].Body, strings.TrimSpace(job.summary)), true)
 	}
+	r.sh(0, "git rm -rq stacks/app")
+	r.replace("stacks/db/dev.tfvars", `"dev"`, `"staging"`)
+	r.replace("stacks/db/prod.tfvars", "east", "west")
+	preview("app:prod</code> | deleted", "db:dev</code> | plan failed", "db:prod</code> | planned", "Invalid value for variable")
+	r.write("stacks/db/BUILD.bazel", "invalid(")
+	preview("Planning failed")
+	r.sh(0, "git reset -q --hard")
 }
 
-type jobResult struct {
-	testing.TB
-	conclusion, summary, outputs, log string
+// slowRoot has a provisioner that hangs the first time. It writes its environment.
+var slowRoot = provisioner("test -e started || { env > env; mv env started; exec sleep 300; }")
+
+func (r runner) wantInterrupted(dir string) {
+	r.sh(0, "cd "+dir+"; grep tainted terraform.tfstate; test ! -e .terraform.tfstate.lock.info; test ! -e ../unsaved.gpg")
+	r.sh(1, "grep -e "+planKey+" -e "+forges.Token+" "+dir+"/started")
 }
 
-func (r jobResult) want(conclusion string, summaryTexts ...string) {
-	r.Helper()
-	if r.conclusion != conclusion {
-		r.Fatalf("the job ended with %s, want %s:\n%s", r.conclusion, conclusion, r.log)
-	}
-	for _, text := range summaryTexts {
-		if !strings.Contains(r.summary, text) {
-			r.Errorf("the job's summary lacks %q:\n%s\n%s", text, r.summary, r.log)
-		}
-	}
+// checkCancellation cancels the apply of a new root, which is the only one that differs from the record.
+func checkCancellation(r runner) {
+	r.root("slow", slowRoot, "", "")
+	r.sh(0, "git add slow; git rm -rq stacks/app stacks/db; git commit -qm slow")
+	plan := r.gitHub(deployWorkflow, "plan", push).want(succeeded, "slow:tf</code> | planned")
+	r.equal(len(plan.deleted()), 4)
+	r.gitHub(deployWorkflow, "apply", trigger{event: "push", outputs: plan.outputs, cancelOn: "slow/started"}).want(cancelled)
+	r.wantInterrupted("slow")
+
+	// A re-run of the apply job alone has the plans of before.
+	r.gitHub(deployWorkflow, "apply", trigger{event: "push", outputs: plan.outputs}).want(failed, "an apply has started since")
 }
 
-// deleted returns the roots that the job's summary reports as deleted, above its table or in it.
-func (r jobResult) deleted() (labels []string) {
-	report := regexp.MustCompile("Deleted:.* `` (//.+) ``|<code>(//.+)</code> \\| deleted")
-	for _, match := range report.FindAllStringSubmatch(r.summary, -1) {
-		labels = append(labels, match[1]+match[2])
-	}
-	return labels
+// checkRerun follows the cancelled apply. No base is left to compare with, and a force push removes its commit too.
+func checkRerun(r runner) {
+	r.write("slow/backend.tf", "terraform {\n  backend \"local\" { path = \"elsewhere.tfstate\" }\n}\n")
+	r.sh(0, "rm -rf slow/.bazel-tf slow/.terraform; git add slow/backend.tf; git commit -q --amend -m 'Move the state'")
+	r.sh(0, "mv slow/terraform.tfstate ..") // as with a remote backend, terraform must not find the former state by itself
+	plan := r.gitHub(deployWorkflow, "plan", push).want(failed, "slow:tf</code> | its state was local slow/terraform.tfstate")
+	r.equal(plan.deleted(), []string{"//stacks/app:dev", "//stacks/app:prod", "//stacks/db:dev", "//stacks/db:prod"})
+	r.sh(0, "test ! -e plans.gpg")
 }
 
-// job runs the scripts of a job as a runner does. It is cancelled when the file cancelOn appears.
-func (m monorepo) job(file, name, cancelOn string) jobResult {
-	var w workflow
-	m.must(yaml.Unmarshal([]byte(m.read(".github/workflows/"+file+".yaml")), &w))
-	m.sh(0, "git fetch -q --force --prune --prune-tags origin; rm -rf plans unsaved.gpg")
-	if name != "apply" { // which downloads it
-		m.sh(0, "rm -f plans.gpg")
-	}
-	temp := m.TempDir()
-	log, err := os.Create(filepath.Join(temp, "log"))
-	m.must(err)
-	defer log.Close()
-	conclusion := succeeded
-	for _, step := range w.Jobs[name].Steps {
-		m.equal(conditions[step.If] != nil, true)
-		if step.Run == "" || !conditions[step.If][conclusion] {
-			continue
-		}
-		env := map[string]string{
-			"RUNNER_TEMP": temp, "GITHUB_STEP_SUMMARY": temp + "/summary", "GITHUB_OUTPUT": temp + "/outputs", "GITHUB_BASE_REF": "main",
-		}
-		for _, level := range []map[string]string{w.Env, w.Jobs[name].Env, step.Env} {
-			maps.Copy(env, level) // the expression of a secret serves as its value
-		}
-		cmd := exec.Command("bash", "--noprofile", "--norc", "-eo", "pipefail", "-c", step.Run)
-		cmd.Dir = m.Dir
-		cmd.Env = append(cmd.Env, m.Env...)
-		for key, value := range env {
-			cmd.Env = append(cmd.Env, key+"="+value)
-		}
-		cmd.Stdout, cmd.Stderr = log, log
-		cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // a runner has no terminal
-		if outcome := m.step(cmd, cancelOn); conclusion == succeeded {
-			conclusion = outcome
-		}
-		if conclusion == cancelled {
-			cancelOn = ""
-		}
-	}
-	summary, _ := os.ReadFile(temp + "/summary") // not every job has these
-	outputs, _ := os.ReadFile(temp + "/outputs")
-	return jobResult{TB: m.TB, conclusion: conclusion, summary: string(summary), outputs: string(outputs), log: m.readSource(log.Name())}
+// checkGitLab previews, refuses a job that is not manual, cancels an apply, and completes it in another pipeline.
+func checkGitLab(r runner) {
+	r.api.Set(forges.State{})
+	r.sh(0, "git rm -rq slow; git commit -qm 'Delete slow'")
+	r.root("late", slowRoot, "", `abandoned_states = ["slow/terraform.tfstate"]`) // or the record makes it a renamed slow
+	r.sh(0, "git add late; git commit -qm late")
+	r.gitLab("preview", pullRequest).want(succeeded, "late:tf</code> | planned")
+	r.equal(len(r.api.Comments()), 1)
+
+	r.gitLab("plan", push).want(succeeded, "late:tf</code> | planned", "slow:tf</code> | deleted")
+	r.gitLab("apply", trigger{event: "push", isForced: true}).want(failed)
+	r.sh(0, "test ! -e late/started")
+	r.gitLab("apply", trigger{event: "push", cancelOn: "late/started"}).want(cancelled)
+	r.wantInterrupted("late")
+
+	r.equal(len(r.gitLab("plan", push).want(succeeded, "late:tf</code> | planned").deleted()), 5)
+	r.gitLab("apply", push).want(succeeded)
+	r.sh(1, "grep tainted late/terraform.tfstate")
+	r.sh(1, "git -C ../origin.git show refs/applied/default:record.json | grep //slow")
 }
 
-// step runs a script. A cancellation interrupts only its shell.
-func (m monorepo) step(cmd *exec.Cmd, cancelOn string) (conclusion string) {
-	m.must(cmd.Start())
-	done := make(chan error, 1)
-	go func() { done <- cmd.Wait() }()
-	for len(done) == 0 {
-		if cancelOn != "" && m.read(cancelOn) != "" {
-			m.must(cmd.Process.Signal(os.Interrupt))
-			<-done
-			return cancelled
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
-	if <-done != nil {
-		return failed
-	}
-	return succeeded
+// checkSwitchBack runs the earlier workflow again. The tag is gone, so it plans every root.
+func checkSwitchBack(r runner) {
+	plan := r.gitHub(tagWorkflow, "plan", push).want(succeeded, "late:tf</code> | unchanged")
+	r.gitHub(tagWorkflow, "apply", trigger{event: "push", outputs: plan.outputs}).want(succeeded)
+	tag, _ := r.sh(0, "git -C ../origin.git tag --list applied --format='%(subject)'")
+	head, _ := r.sh(0, "git rev-parse HEAD")
+	r.equal(tag, head)
 }

@@ -1,0 +1,70 @@
+# Tests and previews merge requests, and applies the default branch once a person has approved its plans.
+# Set-up: docs/deploying-in-ci.md of rules_tf_mirror.
+workflow:
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event"
+    - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
+default:
+  image: $BAZEL_IMAGE # with Git, Go, and Bazelisk as bazel
+variables:
+  GIT_DEPTH: "0"
+
+.roots:
+  id_tokens:
+    AWS_ID_TOKEN: { aud: sts.amazonaws.com }
+  before_script:
+    - env -u PLAN_KEY -u REPO_TOKEN bazel run --script_path=.git/roots @rules_tf_mirror//tf:roots
+    # Terraform exchanges this token for the role in the variable AWS_ROLE_ARN.
+    - |
+      if [ -n "$AWS_ROLE_ARN" ]; then
+        export AWS_WEB_IDENTITY_TOKEN_FILE="$PWD/.git/aws-id-token"
+        printf %s "$AWS_ID_TOKEN" > "$AWS_WEB_IDENTITY_TOKEN_FILE"
+      fi
+
+test:
+  stage: test
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event"
+  script:
+    - bazel run --lockfile_mode=off //:providers_lock -- --check --base "$CI_MERGE_REQUEST_DIFF_BASE_SHA" --forbid-downgrade
+    - bazel run --lockfile_mode=error //:sync -- --check
+    - bazel test --lockfile_mode=error //...
+
+preview:
+  extends: .roots
+  stage: deploy
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event"
+  script:
+    - .git/roots ci preview --diff --lock=false --changed="$CI_MERGE_REQUEST_DIFF_BASE_SHA"
+  artifacts: { when: always, expose_as: plans, paths: [plans/summary.md] }
+
+plan:
+  extends: .roots
+  stage: deploy
+  rules:
+    - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
+  resource_group: production
+  environment: { name: plan, action: prepare } # for the variables of this job
+  script:
+    - .git/roots ci plan --diff --lock-timeout=5m
+  artifacts: { when: always, paths: [plans.gpg, plans/summary.md] }
+
+apply:
+  extends: .roots
+  stage: deploy
+  needs: [plan]
+  rules:
+    - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
+      when: manual
+  resource_group: production
+  environment: production
+  interruptible: false
+  cache: [] # which jobs without approval can write
+  variables:
+    RUNNER_AFTER_SCRIPT_TIMEOUT: 5m
+  script:
+    - .git/roots ci apply --lock-timeout=5m
+  after_script: # also runs after a cancellation, and waits until terraform has saved its states
+    - .git/roots ci stop
+  artifacts: { when: on_failure, paths: [unsaved.gpg] }
