@@ -45,7 +45,8 @@ func TestGitAgrees(t *testing.T) {
 			"part/":          host.Repository("acme/part").Commit(registry.Files{"main.tf": "# part", "x*": ""}),
 		})
 		addProgram(w, "git-remote-codecommit", `exec git remote-https "$1" `+repository.URL())
-		configureGit(w, "[filter \"up\"]\nsmudge = tr a-z A-Z\nclean = tr A-Z a-z\n[url \"codecommit::xx-test-1://\"]\ninsteadOf = https://git.acme.dev/\n")
+		configureGit(w, "[filter \"up\"]\nsmudge = tr a-z A-Z\nclean = tr A-Z a-z\n"+
+			"[url \"codecommit::xx-test-1://\"]\ninsteadOf = https://git.acme.dev/\n")
 		agree(w, "github.com/acme/net//b", "github.com/acme/net?ref=v1", "github.com/acme/net?ref=v1&depth=1",
 			"git::codecommit::xx-test-1://team@net?ref=v1", "git::https://git.acme.dev/net?ref=v1")
 	})
