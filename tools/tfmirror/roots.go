@@ -76,7 +76,7 @@ Exit codes: 0 success, 1 an error or an incomplete apply, 2 pending changes
 	f := cmd.Flags()
 	f.StringVar(&c.Changed, "changed", "", "select the roots affected by changes since the merge base with `REVISION`")
 	f.BoolVar(&c.JSON, "json", false, "print the result as JSON")
-	f.IntVar(&c.Jobs, "jobs", 0, "run `N` roots at a time (default: the number of CPUs)")
+	f.IntVar(&c.Jobs, "jobs", 0, "run `N` roots at a time (default: the number of CPUs, doubled up to 4)")
 	f.StringVar(&c.Out, "out", "", "write the plans, their JSON and a Markdown summary to `DIR`")
 	f.BoolVar(&c.Diff, "diff", false, "add each plan's text to the summary of --out and --json, with sensitive values masked")
 	f.StringVar(&c.Format, "format", "mermaid", "graph: print `FORMAT`, mermaid or dot")
@@ -161,7 +161,7 @@ func (c *rootsCommand) parse(cmd *cobra.Command, args []string) error {
 	}
 	c.Quiet, _ = cmd.Flags().GetBool("quiet")
 	if !cmd.Flags().Changed("jobs") {
-		c.Jobs = runtime.GOMAXPROCS(0)
+		c.Jobs = defaultJobs(runtime.GOMAXPROCS(0))
 	}
 	switch {
 	case c.Format != "mermaid" && c.Format != "dot":
@@ -223,3 +223,6 @@ func (c *rootsCommand) readOptions() (o config.Options, err error) {
 	}
 	return config.Options{Tool: request.Tool, Remote: module.Known(facts, request.Tool), Inputs: config.Inputs{Environ: os.Environ()}}, nil
 }
+
+// defaultJobs gives a small machine more roots than CPUs, because roots mostly wait for cloud APIs. Memory limits that number.
+func defaultJobs(cpus int) int { return max(cpus, min(2*cpus, 4)) }
