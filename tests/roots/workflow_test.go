@@ -159,7 +159,7 @@ func checkRerun(r runner) {
 	r.write("slow/backend.tf", "terraform {\n  backend \"local\" { path = \"elsewhere.tfstate\" }\n}\n")
 	r.sh(0, "rm -rf slow/.bazel-tf slow/.terraform; git add slow/backend.tf; git commit -q --amend -m 'Move the state'")
 	r.sh(0, "mv slow/terraform.tfstate ..") // as with a remote backend, terraform must not find the former state by itself
-	plan := r.gitHub(deployWorkflow, "plan", push).want(failed, "slow:tf</code> | its state was local slow/terraform.tfstate")
+	plan := r.gitHub(deployWorkflow, "plan", push).want(failed, "slow:tf</code> | its state was local <code>slow/terraform.tfstate")
 	r.equal(plan.deleted(), []string{"//stacks/app:dev", "//stacks/app:prod", "//stacks/db:dev", "//stacks/db:prod"})
 	r.sh(0, "test ! -e plans.gpg")
 }
