@@ -19,7 +19,7 @@ var schemas = map[string]*hcl.BodySchema{
 		"resource type name", "data type name", "ephemeral type name", "action type name"),
 	"test":      schema("", "run name", "provider name"),
 	"run":       schema("", "module"),
-	"terraform": schema("", "required_providers", "backend type", "cloud", "encryption"),
+	"terraform": schema("required_version", "required_providers", "backend type", "cloud", "encryption"),
 	"variable":  schema("default type const ephemeral sensitive"),
 	"locals":    schema(""),
 	"check":     schema("", "data type name"),
@@ -67,6 +67,7 @@ func (g *gatherer) readBlock(m *module, block *hcl.Block) {
 	r := requirement{at: block.DefRange}
 	switch block.Type {
 	case "terraform":
+		m.readToolRequirement(content.Attributes["required_version"])
 		for _, required := range content.Blocks {
 			if required.Type == "encryption" {
 				m.encryption = append(m.encryption, required)

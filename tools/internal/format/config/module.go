@@ -53,6 +53,8 @@ type module struct {
 	required map[string]requirement // entries of required_providers, by local name
 	blocks   map[string]requirement // what other blocks need, by address, such as "resource aws_vpc.main"
 
+	toolRequirements []ToolRequirement // their files are absolute
+
 	variables  map[string]hcl.Attributes // arguments of variable blocks, by name
 	locals     hcl.Attributes
 	encryption hcl.Blocks

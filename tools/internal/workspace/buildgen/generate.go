@@ -56,6 +56,7 @@ func (w *Workspace) Generate() []Change {
 	values := newValueReader(w.tree)
 	reviewEnvironments(w.tree, w.roots, values, findings)
 	warnOfDefaultWorkspace(w.roots, w.states, findings)
+	checkToolVersions(w.modules, w.roots, w.Options, findings)
 	advice := adviser{
 		tree: w.tree, states: w.states, values: values, modules: w.modules, roots: w.roots,
 		usedValues: usedValues, describedValues: w.describedValues, hasUnits: len(w.units) > 0, findings: findings,

@@ -21,10 +21,10 @@ import (
 type Options struct {
 	Dir         string // absolute, without symbolic links
 	Tool        provider.Tool
-	MirrorJSON  string // the file that tf.download names; empty if all entries are hand-written
-	Prune       bool   // drop providers that root modules no longer require
-	ToolVersion string // of the default toolchain; empty if it is unknown
-	Unabridged  bool   // messages have whole lists
+	MirrorJSON  string        // the file that tf.download names; empty if all entries are hand-written
+	Prune       bool          // drop providers that root modules no longer require
+	ToolVersion func() string // of the default toolchain; nil or empty if it is unknown
+	Unabridged  bool          // messages have whole lists
 }
 
 // Workspace is the directories, BUILD files and configurations of a repository. It runs the steps, and keeps their results.

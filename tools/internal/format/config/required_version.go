@@ -1,0 +1,62 @@
+package config
+
+import (
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/go-version"
+	"github.com/hashicorp/hcl/v2"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+)
+
+// ToolRequirement is a required_version.
+type ToolRequirement struct {
+	Constraint string
+	File       string // relative to Options.Base
+	Line       int
+}
+
+// tofuIgnoresTerraform is the first release of OpenTofu that takes required_version in .tf files to be meant for Terraform.
+var tofuIgnoresTerraform = version.Must(version.NewVersion("1.12.0"))
+
+// Excludes reports whether the tool refuses the module in a version. An invalid version or constraint excludes nothing.
+func (r ToolRequirement) Excludes(tool provider.Tool, toolVersion string) bool {
+	v, err := version.NewVersion(toolVersion)
+	if err != nil {
+		return false
+	}
+	v = v.Core() // a prerelease counts as its release
+	isTofuFile := filepath.Ext(strings.TrimSuffix(r.File, ".json")) == ".tofu"
+	if tool == provider.OpenTofu && !isTofuFile && v.GreaterThanOrEqual(tofuIgnoresTerraform) {
+		return false
+	}
+	constraint, err := version.NewConstraint(r.Constraint)
+	return err == nil && !constraint.Check(v)
+}
+
+// readToolRequirement reads the attribute, which may be nil. That of an override file replaces those of all other files.
+func (m *module) readToolRequirement(attribute *hcl.Attribute) {
+	if attribute == nil {
+		return
+	}
+	file := attribute.Range.Filename
+	if overrideFile.MatchString(filepath.Base(file)) {
+		m.toolRequirements = slices.DeleteFunc(m.toolRequirements, func(r ToolRequirement) bool { return r.File != file })
+	}
+	if text, ok := literal(attribute.Expr); ok {
+		m.toolRequirements = append(m.toolRequirements, ToolRequirement{text, file, attribute.Range.Start.Line})
+	}
+}
+
+func (r *root) toolRequirements() (all []ToolRequirement) {
+	for _, dir := range slices.Sorted(maps.Keys(r.tree.modules)) {
+		for _, required := range r.tree.modules[dir].toolRequirements {
+			required.File = relative(r.Base, required.File)
+			all = append(all, required)
+		}
+	}
+	return all
+}
