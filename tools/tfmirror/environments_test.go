@@ -56,13 +56,28 @@ func TestUncommittedDefaultRootIsRemoved(t *testing.T) {
 	w.publish("widget", "1.1.0")
 	w.publish("net", "1.1.0")
 	w.write("app/BUILD.bazel", w.read("app/BUILD.bazel")+"# tf:environments envs=dev,prod workspace={env}\n")
-	w.sync(0)
+	if out := w.sync(0); !strings.Contains(out, "//app:tf") {
+		t.Errorf("the removed root is not named:\n%s", out)
+	}
 	w.settled()
 	w.expect("app:dev", "net:1.0.0 widget:1.0.0")
 	w.expect("app:prod", "net:1.0.0 widget:1.0.0")
 	text := w.read("app/BUILD.bazel")
 	if strings.Contains(text, `"tf"`) || strings.Count(text, "gone:1.0.0") != 2 || !strings.Contains(text, "envs=dev,prod") {
 		t.Errorf("want the directive, and only two roots, which keep the provider of the old state:\n%s", text)
+	}
+}
+
+func TestJSONHasWholeWarnings(t *testing.T) {
+	w := newTeam(t)
+	for _, dir := range strings.Fields("a b c d e f g last") {
+		w.write(dir+"/main.tf", "terraform {\n  backend \"s3\" {}\n}\n")
+	}
+	if out := w.sync(0); strings.Contains(out, "g, last") {
+		t.Errorf("the text has the whole list:\n%s", out)
+	}
+	if out := w.sync(0, "--json"); !strings.Contains(out, "g, last") {
+		t.Errorf("the JSON lacks a module:\n%s", out)
 	}
 }
 

@@ -80,7 +80,7 @@ func (s *syncRun) run(ctx context.Context) error {
 		return err
 	}
 	s.flags.lockfile = filepath.Join(dir, filepath.Base(s.flags.lockfile))
-	o := syncer.SyncOptions{Options: syncer.Options{Executable: s.args[0]}, Check: s.check, Prune: s.prune}
+	o := syncer.SyncOptions{Options: syncer.Options{Executable: s.args[0], Unabridged: s.flags.json}, Check: s.check, Prune: s.prune}
 	if o.Lock, err = s.lockOptions(s.flags, s.shown); err != nil {
 		return err
 	}
@@ -167,13 +167,16 @@ func (s *syncRun) differences() (messages []string) {
 }
 
 func (s *syncRun) printSummary() {
-	r, verb := s.report, "written"
+	r, verb, removed := s.report, "written", "is removed"
 	if s.check {
-		verb = "out of date"
+		verb, removed = "out of date", "would be removed"
 	}
 	s.warn(r.Warnings)
 	for _, entry := range slices.Sorted(maps.Keys(r.Retained)) {
 		s.say("keeping %s for the state of %s; after applying, drop it with --prune", entry, strings.Join(r.Retained[entry], ", "))
+	}
+	for _, label := range r.Removed {
+		fmt.Fprintln(s.stdout, printable.Line(label+" "+removed+": environments replace it, and it was never committed, edited or run"))
 	}
 	for _, move := range r.Moved {
 		fmt.Fprintln(s.stdout, printable.Line(move.String()))

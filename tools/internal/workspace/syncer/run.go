@@ -10,6 +10,7 @@ import (
 	"maps"
 	"path"
 	"path/filepath"
+	"sync"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
@@ -24,6 +25,7 @@ import (
 type Options struct {
 	Lock       lock.Options // its Lockfile is at the top of the workspace
 	Executable string       // as started, to find the Bazel server
+	Unabridged bool         // warnings have whole lists
 }
 
 // run is a workspace while it is brought up to date.
@@ -87,7 +89,8 @@ func recordedFacts(o lock.Options) (facts fact.Facts, hasFacts bool) {
 
 // loadWorkspace reads the BUILD files, after resolving the conflicts in their generated lists.
 func (r *run) loadWorkspace(ctx context.Context, prune bool) (*buildgen.Workspace, error) {
-	o := buildgen.Options{Dir: r.dir, Tool: r.Lock.Request.Tool, MirrorJSON: r.mirror.name, Prune: prune}
+	o := buildgen.Options{Dir: r.dir, Tool: r.Lock.Request.Tool, MirrorJSON: r.mirror.name, Prune: prune, Unabridged: r.Unabridged}
+	o.ToolVersion = sync.OnceValue(func() string { return toolVersion(ctx, r.Lock.Request) })
 	for {
 		w, err := buildgen.Load(ctx, o)
 		if err != nil || !r.writes || len(w.Resolved) == 0 {

@@ -35,6 +35,7 @@ type Report struct {
 	MissingModules   []string            `json:"missing_modules"`
 	Retained         map[string][]string `json:"retained"`
 	Replaced         []string            `json:"replaced"`
+	Removed          []string            `json:"removed"`
 	Broken           []string            `json:"broken"`
 	Orphaned         []deployment.Orphan `json:"orphaned"`
 	Changes          []pin.Change        `json:"changes"`
@@ -226,6 +227,7 @@ func (r *run) complete(plan *pin.Plan, report *Report) {
 	report.Errors = distinct(report.Errors, w.Problems, w.Errors)
 	report.Broken = distinct(w.Broken)
 	report.Replaced = distinct(w.Replaced)
+	report.Removed = distinct(w.Removed)
 	report.Orphaned = append([]deployment.Orphan{}, w.Orphans...)
 	report.Warnings = distinct(report.Warnings, w.Warnings, r.warnings, r.lockWarnings())
 }
