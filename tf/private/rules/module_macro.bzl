@@ -14,6 +14,7 @@ load(
 )
 load(":module.bzl", _tf_module = "tf_module")
 load(":module_tests.bzl", "tf_check_test", "tf_docs_test", "tf_fmt_test", "tf_lint_test", "tf_module_test")
+load(":needs.bzl", "ALL_MODULES", "EVERYTHING")
 
 visibility(["//tf/..."])
 
@@ -63,12 +64,12 @@ def tf_module(
     | `<name>.fmt` | `terraform fmt -check`. `bazel run @tf_toolchains//:fmt` formats the files. |
     | `<name>.validate` | `terraform validate` |
     | `<name>.test` | `terraform test`, if there are test files. It fails if they have no `run` block. |
-    | `<name>.lint` | tflint, if `tf.download` has a `tflint_version` |
+    | `<name>.lint` | tflint, if `tf.download` has a `tflint_version`. The module's own `.tflint.hcl` replaces `tflint_config`. |
     | `<name>.docs` | whether `README.md` is current, if `tf.download` has a `tfdoc_version` |
     | `<name>.<check>` | each `tf_check` in `checks` |
 
-    Checks are hermetic, and have no network unless they are tagged `requires-network`. On macOS, the sandbox cannot
-    block the network of checks that start plugins: all but `.fmt` and `.docs`. Each provider has the version in
+    Checks are hermetic, and have no network unless they are tagged `requires-network`. Where the sandbox cannot
+    block the network, they still do not get the machine's cloud role (see docs/modules.md). Each provider has the version in
     the module's `.terraform.lock.hcl`; else the one in `providers`; else that of the mirror entry with the module's own
     constraint; else the newest one in the mirror that the module and its deps allow.
 
@@ -154,7 +155,15 @@ def tf_module(
     for suffix, label in custom.items():
         declare(suffix, tf_check_test, check = label, deps = test_deps, **with_mirror)
     if CONFIG.lint:
-        declare("lint", tf_lint_test, **module)
+        declare(
+            "lint",
+            tf_lint_test,
+            files = native.glob([".tflint.hcl", ".tflint.json"], allow_empty = True),
+            providers = [],
+            remote_modules = [ALL_MODULES] if providers in [None, [EVERYTHING]] else remote_modules,
+            tool = CONFIG.tool,
+            **module
+        )
     docs = native.glob(["README.md", ".terraform-docs.yml"], allow_empty = True)
     if CONFIG.docs and "README.md" in docs:
         declare("docs", tf_docs_test, files = docs, **module)

@@ -43,7 +43,7 @@ def _test(ctx, toolchain, params, files, default_data = None, runfiles = None):
     requirements = _network(ctx, params["command"])
     if default_data:  # no pattern catches every secret
         requirements["no-remote"] = "1"
-    params = params | {"env": ctx.attr.env.keys() + ctx.attr.env_inherit}
+    params = params | {"env": ctx.attr.env.keys() + ctx.attr.env_inherit, "requires_network": "requires-network" in ctx.attr.tags}
     return [
         tool_launcher(ctx, ctx.toolchains[toolchain].tf, params, files, runfiles),
         testing.ExecutionInfo(requirements),
@@ -126,11 +126,15 @@ tf_fmt_test = rule(
     toolchains = [TOOLCHAIN, HELPER_TOOLCHAIN],
 )
 
-def _file_check(ctx, type, command):
+def _file_check(ctx, type, command, with_remote_modules = False):
     """A test that needs no terraform and no providers: a tool looks at a module and at those that it calls."""
     module, default_data = ctx.attr.module[TfModuleInfo], _default_data(ctx, [ctx.attr.module])
     files = depset(module.values + ctx.files.files, transitive = [module.sources, default_data]).to_list()
     params = {"command": command, "files": [runfile(file) for file in files], "module": module.directory}
+    if with_remote_modules:
+        staged = stage(ctx, module, mirror_of(ctx), depset(files), ["--no-providers"], tool = ctx.attr.tool)
+        params["stage"] = runfile(staged)
+        files = files + [staged]
     return _test(ctx, type, params, files, default_data)
 
 _CHECK_ATTRS = _MODULE_ATTRS | {"files": attr.label_list(allow_files = True, doc = "More files of the module.")}
@@ -139,8 +143,11 @@ _TFLINT = Label("//tf:tflint_toolchain_type")
 _DOCS = Label("//tf:docs_toolchain_type")
 
 tf_lint_test = rule(
-    implementation = lambda ctx: _file_check(ctx, _TFLINT, "lint"),
-    attrs = _CHECK_ATTRS,
+    implementation = lambda ctx: _file_check(ctx, _TFLINT, "lint", with_remote_modules = bool(ctx.attr.remote_modules)),
+    attrs = NEEDS_ATTRS | _CHECK_ATTRS | {
+        "tool": attr.string(doc = "`terraform` or `tofu`. Its toolchain would download it."),
+        "_helper": HOST_HELPER,
+    },
     doc = "Runs tflint.",
     test = True,
     toolchains = [_TFLINT, HELPER_TOOLCHAIN],

@@ -11,7 +11,7 @@ TOOLCHAIN = Label("//tf:toolchain_type")
 def _line(file):
     return "{}\t{}".format(runfile(file), file.path)
 
-def stage(ctx, module, mirror, files, flags = [], built = []):
+def stage(ctx, module, mirror, files, flags = [], built = [], tool = None):
     """Lays a module out for terraform, with its providers and a lock.
 
     Args:
@@ -21,6 +21,7 @@ def stage(ctx, module, mirror, files, flags = [], built = []):
         files: depset of files.
         flags: more arguments of `tfmirror stage`.
         built: a list of the providers that Bazel builds.
+        tool: `terraform` or `tofu`, for a rule without `TOOLCHAIN`.
 
     Returns:
         The folder; tools/internal/run/stage says what is in it.
@@ -33,7 +34,7 @@ def stage(ctx, module, mirror, files, flags = [], built = []):
     ctx.actions.write(list, lines)
     args = ctx.actions.args()
     args.add("stage")
-    args.add("--tool", ctx.toolchains[TOOLCHAIN].tf.name)
+    args.add("--tool", tool or ctx.toolchains[TOOLCHAIN].tf.name)
     args.add("--label", module.label)
     args.add("--module", module.directory)
     args.add("--files", list)

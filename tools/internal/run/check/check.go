@@ -68,6 +68,9 @@ func (s *session) environment() []string {
 			return strings.HasPrefix(name, "TF_") && !strings.HasPrefix(name, "TF_LOG") && !slices.Contains(s.Env, name)
 		})
 	}
+	if !s.RequiresNetwork {
+		environ = withoutCloudRole(environ, s.Env)
+	}
 	defaults := []string{"TF_CLI_CONFIG_FILE=" + os.DevNull, "TF_IN_AUTOMATION=1", "TF_INPUT=0", "CHECKPOINT_DISABLE=1"}
 	return slices.Concat(defaults, environ, []string{"HOME=" + s.home})
 }

@@ -30,6 +30,8 @@ type Job struct {
 	Anchors []string `json:"anchors"` // source files of the module, if its tests directory is a package
 	Env     []string `json:"env"`     // names of the variables that the test's attributes set
 
+	RequiresNetwork bool `json:"requires_network"` // the test has that tag
+
 	Check usercheck.Check `json:"check"`
 	Root  target.Params   `json:"root"`
 

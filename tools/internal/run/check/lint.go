@@ -3,7 +3,9 @@ package check
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"strings"
 
@@ -17,9 +19,9 @@ import (
 func (s *session) linkFiles() (root, module string, err error) {
 	src := filepath.Join(s.home, stage.Sources)
 	for _, name := range s.Files {
-		path, err := s.target.Runfile(name)
+		file, err := s.target.Runfile(name)
 		if err == nil {
-			err = fsutil.Link(path, filepath.Join(src, filepath.FromSlash(name)))
+			err = fsutil.Link(file, filepath.Join(src, filepath.FromSlash(name)))
 		}
 		if err != nil {
 			return "", "", err
@@ -35,7 +37,17 @@ func (s *session) lint(ctx context.Context) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	config, rulesets := s.tflintSettings()
+	dir := filepath.Join(root, module)
+	if err := s.installRemoteModules(dir); err != nil {
+		return 0, err
+	}
+	own := ownLintConfig(dir)
+	if own != "" {
+		if err := s.checkRulesets(own, path.Join(module, filepath.Base(own))); err != nil {
+			return 0, err
+		}
+	}
+	config, rulesets := s.tflintSettings(own)
 	args := append([]string{config, "--chdir=" + module, "--format=compact"}, s.arguments...)
 	cmd := exec.CommandContext(ctx, s.Program, args...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = root, s.Stdout, s.Stderr
@@ -43,15 +55,31 @@ func (s *session) lint(ctx context.Context) (int, error) {
 	return process.ExitCode(cmd.Run())
 }
 
-// tflint runs tflint for people, where they stand.
-func (s *session) tflint() (int, error) {
-	config, rulesets := s.tflintSettings()
-	return s.runInTerminal(append([]string{config}, s.arguments...), rulesets)
+// installRemoteModules only warns of a module that cannot be staged: unless call_module_type is "all", tflint needs no remote module.
+func (s *session) installRemoteModules(dir string) error {
+	if s.Stage == "" {
+		return nil
+	}
+	staged, err := s.target.Runfile(s.Stage)
+	if err != nil {
+		return err
+	}
+	if problem := stage.ReadProblem(staged); problem != nil {
+		fmt.Fprintf(s.Stderr, "Warning: tflint gets no remote modules: %v\n", problem)
+		return nil
+	}
+	return stage.InstallModules(staged, dir)
 }
 
-// tflintSettings returns an argument and a variable. They name the configuration and the rulesets, which are beside the
-// program as tflint wants them (R-TOOL-26).
-func (s *session) tflintSettings() (config, rulesets string) {
-	dir := filepath.Dir(s.Program)
-	return "--config=" + filepath.Join(dir, "tflint.hcl"), "TFLINT_PLUGIN_DIR=" + dir
+// tflint runs tflint for people, where they stand.
+func (s *session) tflint() (code int, err error) {
+	var own string
+	if dir := lintedDirectory(s.arguments); dir != "" {
+		if dir, err = filepath.Abs(dir); err != nil {
+			return 0, err
+		}
+		own = ownLintConfig(dir)
+	}
+	config, rulesets := s.tflintSettings(own)
+	return s.runInTerminal(append([]string{config}, s.arguments...), rulesets)
 }

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"errors"
 	"os"
 	"strings"
 	"testing"
@@ -20,6 +21,35 @@ func TestLint(t *testing.T) {
 	p.want(0, "", "lint", "--minimum-failure-severity=error")
 	t.Chdir(p.workspace)
 	p.want(2, finding, "tool", "--chdir=live", "--format=compact")
+}
+
+func TestLintWithOwnConfiguration(t *testing.T) {
+	if os.Getenv("TFLINT") == "" {
+		t.Skip("TFLINT is not set")
+	}
+	p := newProject(t, "tflint", os.Getenv("TFLINT"))
+	p.config = "tflint.hcl"
+	p.write("tflint.hcl", "config {\n  disabled_by_default = true\n}\nrule \"terraform_comment_syntax\" { enabled = true }\n")
+	p.write("live/main.tf", `variable "BadName" {}`)
+	p.want(0, "", "lint")
+	p.write("live/.tflint.hcl", `rule "terraform_naming_convention" { enabled = true }`)
+	p.want(2, "terraform_naming_convention", "lint")
+	t.Chdir(p.workspace)
+	p.want(2, "terraform_naming_convention", "tool", "--chdir", "live")
+	p.write("live/.tflint.hcl", "plugin \"aws\" {\nenabled = true\nsource = \"github.com/acme/tflint-ruleset-aws\"\nversion = \"1.0.0\"\n}\n")
+	if _, _, err := p.run("lint"); !errors.Is(err, errNoRuleset) {
+		t.Errorf("got %v", err)
+	}
+}
+
+// By default tflint ignores remote modules, so one that is not in the mirror is no failure.
+func TestLintWithoutRemoteModule(t *testing.T) {
+	program, _ := testtools.TFLint(t)
+	p := newProject(t, "tflint", program)
+	p.config = "tflint.hcl"
+	p.write("tflint.hcl", "config {\n  disabled_by_default = true\n}\nrule \"terraform_comment_syntax\" { enabled = true }\n")
+	p.write("live/main.tf", `module "vpc" { source = "acme/vpc/aws" }`)
+	p.want(0, "tf.module(", "lint")
 }
 
 func TestDocs(t *testing.T) {
