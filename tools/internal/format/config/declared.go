@@ -60,3 +60,26 @@ func ReadOutputs(dir string, o Options) (names []string, err error) {
 	slices.Sort(names)
 	return slices.Compact(names), g.err()
 }
+
+// ReadConfiguredAliases returns the aliases of the provider blocks in a directory, by the local name of the provider.
+func ReadConfiguredAliases(dir string, o Options) (map[string][]string, error) {
+	g, err := newGatherer(o)
+	if err != nil {
+		return nil, err
+	}
+	aliases := map[string][]string{}
+	for _, name := range g.listFiles(dir, configurationFile) {
+		f := g.parse(filepath.Join(dir, name))
+		if f == nil {
+			continue
+		}
+		content, _, _ := f.Body.PartialContent(schema("", "provider name")) // the tool reports an invalid block
+		for _, block := range content.Blocks {
+			if attribute := g.content(block.Body, "provider").Attributes["alias"]; attribute != nil {
+				alias, _ := literal(attribute.Expr)
+				aliases[block.Labels[0]] = append(aliases[block.Labels[0]], alias)
+			}
+		}
+	}
+	return aliases, g.err()
+}

@@ -177,6 +177,28 @@ func testChecks(t *testing.T, p *project) {
 	p.want(1, "Add to deps of //live:live", "validate")
 }
 
+// The module configures two of its aliases itself, and leaves the third to its caller.
+func TestAliases(t *testing.T) {
+	withBoth(t, func(t *testing.T, p *project) {
+		p.write("live/main.tf", `terraform {
+  required_providers {
+    terraform = {
+      source                = "terraform.io/builtin/terraform"
+      configuration_aliases = [terraform.east, terraform.west, terraform.north]
+    }
+  }
+}
+provider "terraform" { alias = "east" }
+resource "terraform_data" "east" { provider = terraform.east }
+resource "terraform_data" "north" { provider = terraform.north }
+`)
+		p.write("live/west.tf.json", `{"provider": {"terraform": [{"alias": "west"}]}}`)
+		p.want(0, "The configuration is valid", "validate")
+		p.write("live/north.tf", `provider "terraform" { alias = "north" }`)
+		p.want(0, "The configuration is valid", "validate")
+	})
+}
+
 // What terraform cannot know about Bazel stands behind its errors.
 func TestHints(t *testing.T) { withBoth(t, testHints) }
 

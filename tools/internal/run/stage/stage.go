@@ -151,7 +151,7 @@ func (m *Module) completeConfiguration(dir string, c *config.Configuration) erro
 	if m.Tests {
 		return nil
 	}
-	return writeAliases(dir, c.Aliases)
+	return m.writeAliases(dir, c.Aliases)
 }
 
 // linkProviders links packages, and locks them for the module in a directory.
@@ -187,15 +187,25 @@ func (m *Module) linkSchema(pkg Package) error {
 // validate it alone. An override file could not add them.
 const aliasesFile = "~bazel_aliases.tf.json"
 
-func writeAliases(dir string, aliases map[string][]string) error {
+// writeAliases leaves out the aliases that the module configures itself, which would be duplicates.
+func (m *Module) writeAliases(dir string, aliases map[string][]string) error {
 	if len(aliases) == 0 {
 		return nil
+	}
+	configured, err := config.ReadConfiguredAliases(dir, config.Options{Tool: m.Tool, Base: m.Out})
+	if err != nil {
+		return err
 	}
 	blocks := map[string][]map[string]string{}
 	for name, all := range aliases {
 		for _, alias := range all {
-			blocks[name] = append(blocks[name], map[string]string{"alias": alias})
+			if !slices.Contains(configured[name], alias) {
+				blocks[name] = append(blocks[name], map[string]string{"alias": alias})
+			}
 		}
+	}
+	if len(blocks) == 0 {
+		return nil
 	}
 	return writeJSON(filepath.Join(dir, aliasesFile), map[string]any{"provider": blocks})
 }
