@@ -64,12 +64,12 @@ def tf_module(
     | `<name>.fmt` | `terraform fmt -check`. `bazel run @tf_toolchains//:fmt` formats the files. |
     | `<name>.validate` | `terraform validate` |
     | `<name>.test` | `terraform test`, if there are test files. It fails if they have no `run` block. |
-    | `<name>.lint` | tflint, if `tf.download` has a `tflint_version`. The module's own `.tflint.hcl` replaces `tflint_config`. |
+    | `<name>.lint` | tflint, if `tf.download` has a `tflint_version` |
     | `<name>.docs` | whether `README.md` is current, if `tf.download` has a `tfdoc_version` |
     | `<name>.<check>` | each `tf_check` in `checks` |
 
-    Checks are hermetic, and have no network unless they are tagged `requires-network`. Where the sandbox cannot
-    block the network, they still do not get the machine's cloud role (see docs/modules.md). Each provider has the version in
+    Checks are hermetic, and have no network unless they are tagged `requires-network`. On macOS, the sandbox cannot
+    block the network of checks that start plugins: all but `.fmt` and `.docs`. Each provider has the version in
     the module's `.terraform.lock.hcl`; else the one in `providers`; else that of the mirror entry with the module's own
     constraint; else the newest one in the mirror that the module and its deps allow.
 
