@@ -121,12 +121,16 @@ func TestUnusedTags(t *testing.T) {
 }
 
 func TestLookalikeTags(t *testing.T) {
-	for filter, stops := range map[string]bool{"-prod": true, "-PRD": true, "-production-eu": true, "-production": false, "-staging": false} {
+	for pair, stops := range map[[2]string]bool{
+		{"-prod", "production"}: true, {"-PRD", "production"}: true, {"-production-eu", "production"}: true, {"-QA", "qa"}: true,
+		{"-production", "production"}: false, {"-staging", "production"}: false, {"-prod", "preprod"}: false, {"-prod", "pr"}: false,
+	} {
+		filter, tag := pair[0], pair[1]
 		s := selectAll(t, nil, "//app")
 		rule := s.Graph.Rules[s.Labels[0]]
-		rule.Attributes = append(rule.Attributes, graph.Attribute{Name: "tags", List: []string{"production"}})
+		rule.Attributes = append(rule.Attributes, graph.Attribute{Name: "tags", List: []string{tag}})
 		if err := s.CheckLookalikes([]string{filter}); errors.Is(err, ErrUnknownTag) != stops {
-			t.Errorf("%s: %v", filter, err)
+			t.Errorf("%s with %s: %v", filter, tag, err)
 		}
 	}
 }

@@ -3,7 +3,6 @@ package selection
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -81,14 +80,16 @@ func (s *Selection) CheckLookalikes(filters []string) error {
 	return nil
 }
 
-// abbreviates reports whether a word begins like another and only leaves out letters, as "prd" does with "Production".
+// minAbbreviation keeps a tag such as "pr" from passing for "prod".
+const minAbbreviation = 3
+
+var withoutVowels = strings.NewReplacer("a", "", "e", "", "i", "", "o", "", "u", "")
+
+// abbreviates reports whether a word is the beginning of another or of its consonants, as "prod" and "prd" are of "Production".
 func abbreviates(short, long string) bool {
-	letters := strings.Split(short, "")
-	for i, letter := range letters {
-		letters[i] = regexp.QuoteMeta(letter)
-	}
-	matches, _ := regexp.MatchString("(?i)^"+strings.Join(letters, ".*"), long) // invalid UTF-8 matches nothing
-	return short != "" && matches
+	short, long = strings.ToLower(short), strings.ToLower(long)
+	isBeginning := strings.HasPrefix(long, short) || strings.HasPrefix(withoutVowels.Replace(long), short)
+	return short == long || isBeginning && len(short) >= minAbbreviation
 }
 
 func (s *Selection) tags() (all []string) {
