@@ -124,7 +124,9 @@ func (r recipes) wantUnchanged(command string, locations map[string]string) {
 	r.Helper()
 	out, _ := r.sh(0, command+" --json")
 	got := map[string]string{}
-	for _, root := range r.decode(out).Roots {
+	result := r.decode(out)
+	r.equal(len(result.Deleted), 0) // a root that keeps its state under another label is not deleted
+	for _, root := range result.Roots {
 		got[root.Label] = strings.TrimPrefix(root.State.Location, testtools.S3Bucket+"/")
 	}
 	r.equal(got, locations)

@@ -164,7 +164,7 @@ func (c Comparison) renamed(predecessors map[string]string) map[string]string {
 		}
 	}
 	for label, old := range predecessors {
-		if isGone(old) && c.hasMovedAlong(old, label) {
+		if isGone(old) && c.hasMovedAlong(old, label) && !c.isAbandoned(old) {
 			renamed[old] = label
 		}
 	}

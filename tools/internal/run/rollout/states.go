@@ -70,6 +70,7 @@ func (c Command) readStates(ctx context.Context, selected *selection.Selection) 
 	}
 	comparison.Now = deployment.SnapshotOf(withoutRenamed(evaluated, comparison.Before, selected))
 	s.Difference = comparison.Difference()
+	selected.Deleted = slices.DeleteFunc(selected.Deleted, func(label string) bool { return s.Renamed[label] != "" })
 	if c.Recorded != nil {
 		s.located = c.Recorded.stillLocated(comparison.Now)
 	}
