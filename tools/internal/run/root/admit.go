@@ -32,7 +32,7 @@ func runAdmitted(ctx context.Context, s *session.Session, line tfcli.CommandLine
 	case line.Plans():
 		result, err = runUnplanned(ctx, s, line)
 	default:
-		result, err = runWriter(ctx, s, line)
+		result, err = runPlanned(ctx, s, line)
 	}
 	result.Checks = checks
 	return result, err

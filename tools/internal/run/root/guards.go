@@ -18,11 +18,11 @@ func (p *newPlan) checkPlanned(ctx context.Context, s *session.Session, line tfc
 		return nil
 	case p.Prior.Empty:
 		return guard.CheckFormer(ctx, s.Backend, s.Config.Records)
-	case p.Prior.Objects == 0:
+	case p.Prior.Objects == 0, p.Losses == 0 && guard.HasOnlyPossibleTwin(s.Backend):
 		return nil
 	}
 	twin, err := guard.FindTwin(ctx, s.Backend)
-	if twin == nil {
+	if twin == nil || err != nil {
 		return err
 	}
 	impact := guard.Impact{Loses: p.Losses > 0}
@@ -35,7 +35,9 @@ func (p *newPlan) checkPlanned(ctx context.Context, s *session.Session, line tfc
 		if err != nil {
 			return err
 		}
-		impact.RemovesAll = tfcli.Count(changes).Destroy >= p.Prior.Objects
+		counts := tfcli.Count(changes)
+		impact.RemovesAll = counts.Destroy >= p.Prior.Objects
+		impact.Creates = counts.Add > 0
 	}
 	return guard.CheckTwin(ctx, s.Backend, *twin, impact)
 }
@@ -54,9 +56,13 @@ func mayHarmTwin(ctx context.Context, s *session.Session, line tfcli.CommandLine
 	if !line.Plans() || guard.IsSole(s.Backend) || priorOf(ctx, s, line).Objects == 0 {
 		return false, nil
 	}
+	tellsImpact := !s.Backend.Current().IsHosted() // a speculative plan does not
+	if guard.HasOnlyPossibleTwin(s.Backend) {
+		return tellsImpact, nil
+	}
 	twin, err := guard.FindTwin(ctx, s.Backend)
-	if twin == nil {
+	if twin == nil || err != nil {
 		return false, err
 	}
-	return twin.IsCertain || !s.Backend.Current().IsHosted(), nil // a speculative plan does not tell its impact
+	return twin.IsCertain || tellsImpact, nil
 }

@@ -226,8 +226,10 @@ func TestMigrationOfChangingState(t *testing.T) {
 	defer server.Close()
 	migrate := []string{"init", "-force-copy", "-from=http:" + server.URL + "/state"}
 	p.stops(backend.ErrMigration, migrate...)
-	p.wantStates()
-	p.ok(migrate...)
+	p.wantStates("live/terraform.tfstate")
+	p.stops(backend.ErrMigration, migrate...)
+	p.ok("init", "-reconfigure")
+	p.ok("state", "push", "-force", "newer")
 	p.unchanged("-var=text=newer")
 }
 

@@ -75,6 +75,25 @@ func mayHaveOutdatedPlan(line tfcli.CommandLine, result session.Result) bool {
 	return result.Unsaved == "" && !line.Has("lock-timeout")
 }
 
+// runPlanned applies a plan file.
+func runPlanned(ctx context.Context, s *session.Session, line tfcli.CommandLine) (session.Result, error) {
+	isFirst := startsOwnState(ctx, s, tfcli.ReadPlan(line.File()))
+	result, err := runWriter(ctx, s, line)
+	if isFirst && err == nil && result.Code == 0 {
+		return result, guard.NoteSole(s.Backend)
+	}
+	return result, err
+}
+
+// startsOwnState reports whether a plan is the first that is applied to the target's state.
+func startsOwnState(ctx context.Context, s *session.Session, plan tfcli.PlanFile) bool {
+	if !plan.Readable {
+		return !guard.IsSole(s.Backend) && priorOf(ctx, s, s.Line).Empty
+	}
+	isOwn := !s.Line.Has("state", "state-out") && !s.Backend.AddressOfPlan(plan).Differs(s.Backend.Address())
+	return isOwn && plan.Prior.Empty
+}
+
 // runUnplanned runs an apply or a destroy that plans by itself. Its plan is not available, so the state has to show the extent.
 func runUnplanned(ctx context.Context, s *session.Session, line tfcli.CommandLine) (session.Result, error) {
 	prior := priorOf(ctx, s, line)

@@ -26,7 +26,19 @@ func (r *Revision) Earlier(ctx context.Context, pkg string, paths []string) (*Re
 	if err != nil || commit == "" {
 		return nil, err
 	}
-	return r.At(ctx, commit+"^")
+	earlier, err := r.At(ctx, commit+"^")
+	if earlier != nil {
+		earlier.next = commit
+	}
+	return earlier, err
+}
+
+// Next returns the commit that follows a revision which Earlier has returned. It is nil for any other.
+func (r *Revision) Next(ctx context.Context) (*Revision, error) {
+	if r.next == "" {
+		return nil, nil
+	}
+	return r.At(ctx, r.next)
 }
 
 func buildFilesIn(pkg string) (names []string) {

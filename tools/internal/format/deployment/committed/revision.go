@@ -31,6 +31,7 @@ type Revision struct {
 	Workspace
 	repo   *git.Repository
 	commit string
+	next   string // see Next
 	prefix string // of the workspace in the repository; empty or with a final slash
 
 	changed map[string]change   // by file

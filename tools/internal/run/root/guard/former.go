@@ -19,6 +19,9 @@ import (
 
 // CheckFormer stops a root that starts from an empty state, if Git shows that it had another address and that state still has resources.
 // A fresh checkout and a renamed target have no record of it.
+//
+// A former state that cannot be read stops only the author of the change. A committed change may have been finished years ago, and a
+// workspace that the user selects may never have existed there.
 func CheckFormer(ctx context.Context, b *backend.Binding, modules []config.Record) error {
 	t := b.Target
 	described, isWritten := neighbors.Own(t)
@@ -46,7 +49,14 @@ func CheckFormer(ctx context.Context, b *backend.Binding, modules []config.Recor
 		if source.Address.Same(b.Address()) {
 			continue
 		}
-		if hasResources, doubt := inspect(ctx, b, source, modules); hasResources || doubt != nil {
+		hasResources, doubt := inspect(ctx, b, source, modules)
+		isSelected := !t.IsDeclared() && !former.FixesWorkspace() && backend.Workspace(t) != tfcli.DefaultWorkspace
+		switch {
+		case doubt != nil && (former.IsCommitted || isSelected):
+			t.Say("Warning: the state of %s is empty. At commit %.12s it had %s, which cannot be read: %v\n"+
+				"If that state has resources, migrate it before you apply. To silence this warning, add to the root: %s",
+				t.Label, former.Commit, source.Address, doubt, deployment.Former{State: former.State.Outline()}.Declaration())
+		case doubt != nil || hasResources:
 			return leftBehind(b, former, source.Address, doubt)
 		}
 	}

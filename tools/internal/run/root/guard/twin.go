@@ -4,13 +4,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/digest"
 	"rules_tf_mirror/tools/internal/run/root/backend"
 	"rules_tf_mirror/tools/internal/run/root/neighbors"
-	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -23,17 +24,21 @@ func FindTwin(ctx context.Context, b *backend.Binding) (*neighbors.Twin, error) 
 	}
 	var roots []deployment.Deployment
 	if _, isWritten := neighbors.Own(t); isWritten {
-		roots = neighbors.Written(t.Checkout)
+		roots = neighbors.Candidates(b)
 	} else if t.Shared == "" {
 		var err error
 		if roots, err = neighbors.Queried(ctx, t); err != nil {
 			t.Say("Warning: cannot tell whether another root has the state of %s: %v", t.Label, err)
 		}
 	}
-	if twin := neighbors.FindTwin(b, roots); twin != nil || len(roots) == 0 {
+	switch twin := neighbors.FindTwin(b, roots); {
+	case twin == nil && len(roots) > 0:
+		return nil, NoteSole(b)
+	case twin != nil && !twin.IsCertain:
+		return twin, note(b, doubtNote)
+	default:
 		return twin, nil
 	}
-	return nil, NoteSole(b)
 }
 
 // IsSole reports whether there is no need to look for a twin. //tf:roots compares the addresses that the code determines.
@@ -41,14 +46,37 @@ func IsSole(b *backend.Binding) bool {
 	t := b.Target
 	hasWrittenWorkspace := t.IsDeclared() || backend.Workspace(t) == tfcli.DefaultWorkspace
 	isCompared := t.Shared != "" && hasWrittenWorkspace && b.AddressOf(b.Effective(), backend.Workspace(t)).IsKnown()
-	return isCompared || fsutil.Load(soleFile(t)) == stateIdentity(b)
+	return isCompared || isNoted(b, soleNote)
 }
 
 // NoteSole notes that the state is the target's own: no other root has it, or the target has been the first to apply to it. A later copy is a new
 // target, which has no such note.
-func NoteSole(b *backend.Binding) error { return fsutil.Save(soleFile(b.Target), stateIdentity(b)) }
+func NoteSole(b *backend.Binding) error { return note(b, soleNote) }
 
-func soleFile(t *target.Root) string { return t.Store.Binding("sole") }
+// HasOnlyPossibleTwin reports whether an earlier search has found a twin that is not certain. Such a twin stops only a plan with losses,
+// so no other plan needs another search.
+func HasOnlyPossibleTwin(b *backend.Binding) bool { return isNoted(b, doubtNote) }
+
+// The files in a target's store that list states, one on each line, since the user may switch between workspaces.
+const (
+	soleNote  = "sole"
+	doubtNote = "possible-twin"
+)
+
+func noted(b *backend.Binding, name string) []string {
+	return strings.Fields(fsutil.Load(b.Target.Store.Binding(name)))
+}
+
+func isNoted(b *backend.Binding, name string) bool {
+	return slices.Contains(noted(b, name), stateIdentity(b))
+}
+
+func note(b *backend.Binding, name string) error {
+	if isNoted(b, name) {
+		return nil
+	}
+	return fsutil.Save(b.Target.Store.Binding(name), strings.Join(append(noted(b, name), stateIdentity(b)), "\n"))
+}
 
 func stateIdentity(b *backend.Binding) string {
 	return digest.Of(b.Identity(b.Current()), b.Address())
@@ -58,14 +86,15 @@ func stateIdentity(b *backend.Binding) string {
 type Impact struct {
 	Loses      bool // it destroys, replaces or forgets some
 	RemovesAll bool // the configuration has none of them
+	Creates    bool // it has others
 }
 
 // CheckTwin stops a plan that would change the resources of another root. A twin that is only possible, such as one with the same key
 // in a bucket that the shell names, takes more evidence: the plan is that of a copy.
 func CheckTwin(ctx context.Context, b *backend.Binding, twin neighbors.Twin, impact Impact) error {
 	t := b.Target
-	isShared := twin.IsCertain || impact.RemovesAll
-	if !isShared && impact.Loses {
+	isShared := twin.IsCertain || !twin.IsElsewhere && impact.RemovesAll && impact.Creates
+	if !isShared && !twin.IsElsewhere && impact.Loses {
 		var err error
 		if isShared, err = neighbors.IsAddedBeside(ctx, t, cmp.Or(t.Base, "HEAD"), twin.Label); err != nil {
 			t.Say("Warning: cannot tell from Git whether %s is a copy of %s: %v", t.Label, twin.Label, err)
@@ -73,6 +102,10 @@ func CheckTwin(ctx context.Context, b *backend.Binding, twin neighbors.Twin, imp
 	}
 	switch {
 	case !isShared:
+		if impact.RemovesAll || twin.IsElsewhere && impact.Loses {
+			t.Say("Warning: %s destroys resources in %s, and the code gives %s the same settings. Check that they are not that root's.",
+				t.Label, b.Address(), twin.Label)
+		}
 		return nil
 	case twin.IsCertain:
 		return fmt.Errorf("%w: %s and %s both have %s, so each would destroy the resources of the other.\n"+
@@ -81,5 +114,6 @@ func CheckTwin(ctx context.Context, b *backend.Binding, twin neighbors.Twin, imp
 	}
 	return fmt.Errorf("%w: %s would destroy resources in %s, and the code gives %s the same settings.\n"+
 		"If one is a copy, give it its own key, path or workspace. If they have different states, write what tells them apart into "+
-		"backend_config or workspace", backend.ErrSharedState, t.Label, b.Address(), twin.Label)
+		"backend_config or workspace, or run init of %[4]s with its own settings in this checkout",
+		backend.ErrSharedState, t.Label, b.Address(), twin.Label)
 }

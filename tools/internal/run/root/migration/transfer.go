@@ -3,10 +3,12 @@ package migration
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 )
+
+// ErrUnconfirmed says that a state has been copied, and that the old one may have changed meanwhile.
+var ErrUnconfirmed = errors.New("the state is copied, but the copy may be outdated")
 
 // Decision is what becomes of an old state that is not empty.
 type Decision int
@@ -34,7 +36,8 @@ func Decide(origin Origin, old, present Snapshot) Decision {
 
 // Transfer copies a state. It reads it again, since a run may have ended while the user was asked.
 //
-// No command of terraform holds a lock for another, so a run may also start during the copy. The copy is then taken back.
+// No command of terraform holds a lock for another, so a run may also start during the copy. Both states are then kept, since
+// a run may have written to either.
 func Transfer(ctx context.Context, from, to Remote, replaced Snapshot) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -44,6 +47,11 @@ func Transfer(ctx context.Context, from, to Remote, replaced Snapshot) error {
 	if err != nil {
 		return err
 	}
+	if !replaced.IsEmpty() { // Write has to force the push, so terraform would not notice
+		if present, err := to.Read(ctx); err != nil || !present.Equal(replaced) {
+			return cmp.Or(err, errors.New("another run has changed the new state. Nothing was copied. Run this command again"))
+		}
+	}
 	if err := to.Write(ctx, state, replaced); err != nil {
 		return err
 	}
@@ -51,11 +59,17 @@ func Transfer(ctx context.Context, from, to Remote, replaced Snapshot) error {
 	if err == nil && after.Equal(state) {
 		return nil
 	}
-	err = cmp.Or(err, errors.New("another run has changed the old state during the copy"))
-	if errClear := to.clear(ctx); errClear != nil {
-		return fmt.Errorf("%w.\nThe new state may be outdated. Delete it, and run this command again: %w", err, errClear)
-	}
-	return fmt.Errorf("%w.\nThe new state is empty again. Repeat this command when no other run uses the old one", err)
+	return fmt.Errorf("%w: %w", ErrUnconfirmed, cmp.Or(err, errors.New("another run has changed the old state during the copy")))
+}
+
+// ChoiceAdvice returns the ways on for a root whose old and new states differ, and both have resources.
+func ChoiceAdvice(label string) string {
+	return fmt.Sprintf("To use the new state as it is: bazel run %s -- init -reconfigure\n"+
+		"To replace it with the old one, save that with `state pull > old.tfstate` at the former code. Then, with the present code:\n"+
+		"    bazel run %[1]s -- init -reconfigure\n"+
+		"    bazel run %[1]s -- state pull > replaced.tfstate\n"+
+		"    bazel run %[1]s -- state push -force old.tfstate\n"+
+		"Import any resource that only replaced.tfstate has. Both files hold secrets, so delete them afterwards", label)
 }
 
 func (r Remote) readUnlocked(ctx context.Context) (Snapshot, error) {
@@ -63,17 +77,4 @@ func (r Remote) readUnlocked(ctx context.Context) (Snapshot, error) {
 		return Snapshot{}, err
 	}
 	return r.Read(ctx)
-}
-
-// clear replaces the state with an empty one.
-func (r Remote) clear(ctx context.Context) error {
-	written, err := r.Read(ctx)
-	if err != nil {
-		return err
-	}
-	text, err := json.Marshal(map[string]any{"version": 4, "lineage": written.Lineage, "serial": written.Serial + 1})
-	if err != nil {
-		return err
-	}
-	return r.Write(ctx, Snapshot{text: text}, written)
 }

@@ -38,6 +38,11 @@ func (s Search) Formers(ctx context.Context) (formers []Former, err error) {
 	last := s.Root
 	for i := 0; revision != nil && i < maxRevisions; i++ {
 		was, hasLeft, errFind := findPredecessor(ctx, revision, own, evaluator)
+		if hasLeft && was.Label != last.Label {
+			if hasCoexisted, err := outlives(ctx, revision, was, evaluator); hasCoexisted || err != nil {
+				return formers, err
+			}
+		}
 		switch {
 		case errFind != nil:
 			return formers, errFind
@@ -53,6 +58,23 @@ func (s Search) Formers(ctx context.Context) (formers []Former, err error) {
 		revision, err = revision.Earlier(ctx, deployment.Package(last.Label), append(last.Files(), path.Join(last.Module, s.BackendFile)))
 	}
 	return formers, err
+}
+
+// outlives reports whether a root of a revision still has its files and its state after the next commit. A root that this commit has
+// added does not continue it then, although the working tree may lack it.
+func outlives(ctx context.Context, revision *committed.Revision, root *deployment.Evaluated, now *deployment.Evaluator) (bool, error) {
+	next, err := revision.Next(ctx)
+	if next == nil {
+		return false, err
+	}
+	pkg := deployment.Package(root.Label)
+	text, err := next.BuildFile(ctx, pkg)
+	same, found := named(rootsIn(pkg, string(text), next.Has), root.Label)
+	if !found || slices.ContainsFunc(same.Files(), func(name string) bool { return !next.Has(name) }) {
+		return false, err
+	}
+	evaluated, err := next.Evaluate(ctx, []deployment.Deployment{same}, now)
+	return err == nil && evaluated[0].State.Outline() == root.State.Outline(), err
 }
 
 // lacksOnlyRule reports whether a revision has the files of a root, but no rule for it, as when a change is committed before sync.

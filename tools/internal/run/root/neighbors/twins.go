@@ -16,11 +16,12 @@ import (
 
 // Twin is a root with another module or other values that has the target's state, or may have it.
 type Twin struct {
-	Label     string
-	IsCertain bool // otherwise the shell or the selected workspace may tell the two apart
+	Label       string
+	IsCertain   bool // otherwise the shell or the selected workspace may tell the two apart
+	IsElsewhere bool // despite its code, it has last used another state in this checkout
 }
 
-// FindTwin compares the target with all roots, itself among them. It prefers a certain twin, and returns nil if there is none.
+// FindTwin compares the target with all roots, itself among them. It prefers the likeliest twin, and returns nil if there is none.
 func FindTwin(b *backend.Binding, roots []deployment.Deployment) (twin *Twin) {
 	t := b.Target
 	described, found := named(roots, t.Label)
@@ -36,18 +37,23 @@ func FindTwin(b *backend.Binding, roots []deployment.Deployment) (twin *Twin) {
 		if other.Label == t.Label || other.State.Type != own.State.Type {
 			continue
 		}
+		last, isCurrent := lastState(t, other, runs)
 		l := likeness{
 			hasSameCode:   other.State.Outline().Same(own.State.Outline()),
 			isDetermined:  own.State.IsDetermined() && other.State.IsDetermined(),
 			isAsWritten:   actual.Location == own.State.Address.Location,
+			isOnServer:    actual.Server == own.State.Address.Server,
 			isCompleted:   t.Store.Record().Config.Includes(own.State.Backend().Config),
 			isLeftToUser:  deployment.LeaveStateToUser(own.Deployment, other.Deployment),
-			isInitialized: !other.State.Address.IsKnown() && isInitializedWith(t, other, runs, actual),
+			isInitialized: !other.State.Address.IsKnown() && isCurrent && last.Same(actual),
+			isElsewhere:   (isCurrent || !other.FixesWorkspace()) && last.Differs(actual),
 		}
 		if !l.isPossible() || evaluator.AreAliases(own.Deployment, other.Deployment) || isLeftOver(t.Checkout, other.Label) {
 			continue
 		}
-		twin = &Twin{Label: other.Label, IsCertain: l.isCertain()}
+		if twin == nil || !l.isElsewhere {
+			twin = &Twin{Label: other.Label, IsCertain: l.isCertain(), IsElsewhere: l.isElsewhere}
+		}
 		if twin.IsCertain {
 			break
 		}
@@ -60,16 +66,18 @@ type likeness struct {
 	hasSameCode   bool // as far as the code gives their addresses
 	isDetermined  bool // it gives all of both
 	isAsWritten   bool // the target uses the location in its code
+	isOnServer    bool // and the server
 	isCompleted   bool // or it has the code's settings, and the user's besides
 	isLeftToUser  bool // see deployment.LeaveStateToUser
 	isInitialized bool // the other root's init in this checkout has led to the target's state
+	isElsewhere   bool // or to another one
 }
 
 func (l likeness) isCertain() bool {
-	if l.isLeftToUser {
+	if l.isLeftToUser || l.isElsewhere {
 		return false
 	}
-	return l.isInitialized || l.hasSameCode && l.isDetermined && l.isAsWritten
+	return l.isInitialized || l.hasSameCode && l.isDetermined && l.isAsWritten && l.isOnServer
 }
 
 func (l likeness) isPossible() bool {
@@ -77,19 +85,34 @@ func (l likeness) isPossible() bool {
 	return l.isInitialized || l.hasSameCode && usesCode
 }
 
-// isInitializedWith looks at the last run of a root, or else at what the plain tool has recorded, which `cp -R` copies.
-func isInitializedWith(t *target.Root, root *deployment.Evaluated, runs []Run, address stateaddr.Address) bool {
-	var last Run
-	dir := filepath.Join(t.Checkout, root.Module)
+// lastState returns the address that a root has last used in this checkout, or zero. isCurrent says that it agrees with the root's code.
+func lastState(t *target.Root, root *deployment.Evaluated, runs []Run) (address stateaddr.Address, isCurrent bool) {
+	last := lastRun(t, root.Deployment, runs)
+	if len(last.Backend.Config) == 0 {
+		return address, false
+	}
+	return last.address(t), last.Backend.Config.Includes(root.State.Backend().Config)
+}
+
+// lastRun falls back on what the plain tool has recorded, which `cp -R` copies.
+func lastRun(t *target.Root, root deployment.Deployment, runs []Run) (last Run) {
 	if i := slices.IndexFunc(runs, func(r Run) bool { return r.Label == root.Label }); i >= 0 {
-		last = runs[i]
-	} else if dir != t.Source && !root.FixesWorkspace() {
-		data := filepath.Join(dir, stage.DataFolder)
+		return runs[i]
+	}
+	if last.Dir = filepath.Join(t.Checkout, root.Module); last.Dir != t.Source && !root.FixesWorkspace() {
+		data := filepath.Join(last.Dir, stage.DataFolder)
 		last.Backend = tfcli.ReadRecord(filepath.Join(data, tfcli.RecordFile)).Backend
 		last.Workspace = backend.ReadSelection(filepath.Join(data, tfcli.SelectionFile))
 	}
-	isCurrent := last.Backend.Config.Includes(root.State.Backend().Config)
-	return isCurrent && AddressIn(t, dir, last.Backend, last.Workspace).Same(address)
+	return last
+}
+
+// address returns the state that the run would have in the target's shell. TF_WORKSPACE leaves no record, and reaches every root.
+func (r Run) address(t *target.Root) stateaddr.Address {
+	if selected := t.Shell.Get("TF_WORKSPACE"); selected != "" && !r.IsDeclared {
+		r.Workspace = selected
+	}
+	return AddressIn(t, r.Dir, r.Backend, r.Workspace)
 }
 
 // IsAddedBeside reports whether a revision has another root and lacks the target, also under a former label.

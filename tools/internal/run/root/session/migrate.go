@@ -96,8 +96,8 @@ func (s *Session) copyState(ctx context.Context, old *oldState) error {
 		t.Say("There is nothing to copy: %s already has resources. %s is left alone.", address, old.Address)
 		return nil
 	case migration.Refuse:
-		return fmt.Errorf("%w: %s already has resources, and may be newer than %s.\nTo use it as it is: bazel run %s -- init -reconfigure",
-			backend.ErrMigration, address, old.Address, t.Label)
+		return fmt.Errorf("%w: %s already has resources, and may be newer than %s.\n%s",
+			backend.ErrMigration, address, old.Address, migration.ChoiceAdvice(t.Label))
 	}
 	if !s.Line.Enabled("force-copy") {
 		question := fmt.Sprintf("The state will be copied from %s to %s.", old.Address, address)
@@ -105,7 +105,12 @@ func (s *Session) copyState(ctx context.Context, old *oldState) error {
 			return fmt.Errorf("%w: the copy was not confirmed. -force-copy skips the question", backend.ErrMigration)
 		}
 	}
-	if err := migration.Transfer(ctx, old.remote, destination, present); err != nil {
+	switch err := migration.Transfer(ctx, old.remote, destination, present); {
+	case errors.Is(err, migration.ErrUnconfirmed):
+		return fmt.Errorf("%w: %w.\nBoth states are kept. Do not apply %s yet. When no run uses the old state, run this command again. "+
+			"Unless it says that the new address already has the state of the old one, choose between them.\n%s",
+			backend.ErrMigration, err, t.Label, migration.ChoiceAdvice(t.Label))
+	case err != nil:
 		return fmt.Errorf("%w: %w", backend.ErrMigration, err)
 	}
 	t.Say("Copied the state from %s to %s. The old state is unchanged; delete it when no checkout uses it any more.", old.Address, address)

@@ -1,0 +1,157 @@
+package root
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"sync"
+	"testing"
+
+	"rules_tf_mirror/tools/internal/run/rollout/step"
+	"rules_tf_mirror/tools/internal/run/root/backend"
+	"rules_tf_mirror/tools/internal/run/root/migration"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// Other runs write to both states right after the copy.
+func TestOvertakenMigration(t *testing.T) {
+	p := withTerraform(t)
+	var mutex sync.Mutex
+	states := map[string]string{}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		mutex.Lock()
+		defer mutex.Unlock()
+		text, exists := states[r.URL.Path]
+		switch body, _ := io.ReadAll(r.Body); {
+		case r.Method == http.MethodPost && r.URL.Path == "/new" && !exists:
+			states["/old"] = strings.ReplaceAll(states["/old"], `"one"`, `"two"`)
+			states["/new"] = strings.Replace(string(body), `"name": "it"`, `"name": "of_other_run"`, 1)
+		case r.Method == http.MethodPost:
+			states[r.URL.Path] = string(body)
+		case exists:
+			_, _ = io.WriteString(w, text)
+		default:
+			http.NotFound(w, r)
+		}
+	}))
+	defer server.Close()
+	p.write("live/backend.tf", backendBlock("http", ""))
+	p.rule("address", server.URL+"/old", "")
+	p.ok("apply", "-auto-approve")
+	p.rule("address", server.URL+"/new", "")
+	migrate := []string{"init", "-force-copy", "-from=http:" + server.URL + "/old"}
+	p.stops(migration.ErrUnconfirmed, migrate...)
+	p.stops(backend.ErrMigration, migrate...)
+
+	// The steps that both errors print.
+	p.rule("address", server.URL+"/old", "")
+	code, old, err := p.run("state", "pull")
+	if code != 0 || err != nil {
+		t.Fatal(code, err, old)
+	}
+	p.write("old.tfstate", old[strings.Index(old, "{"):])
+	p.rule("address", server.URL+"/new", "")
+	p.ok("init", "-reconfigure")
+	p.want(0, "of_other_run", "state", "pull")
+	p.ok("state", "push", "-force", "old.tfstate")
+	p.unchanged("-var=text=two")
+}
+
+func TestUnreadableFormerState(t *testing.T) {
+	p := withTerraform(t)
+	p.write("live/backend.tf", backendBlock("http", `address = "`+p.serveStates()+`/old"`))
+	p.rule("", "", "")
+	p.commit()
+	p.write("live/backend.tf", backendBlock("local", ""))
+	p.stops(backend.ErrBypassedState, "plan")
+	p.commit()
+	p.want(0, "abandoned_states", "plan")
+	p.Setenv("TF_WORKSPACE", "pr-123")
+	p.want(0, "abandoned_states", "plan")
+}
+
+func TestDeletedRootIsContinuedOnlyInOneChange(t *testing.T) {
+	const legacy = `tf_root_module(name = "legacy", module = ":m", backend_config = {"path": "../legacy.tfstate"})` + "\n"
+	for name, hasCoexisted := range map[string]bool{"side by side": true, "at once": false} {
+		t.Run(name, func(t *testing.T) {
+			p := withTerraform(t)
+			p.write("live/backend.tf", backendBlock("local", ""))
+			p.write("legacy.tfstate", `{"version": 4, "serial": 3, "lineage": "x", "resources": [
+				{"mode": "managed", "type": "terraform_data", "name": "it", "instances": [{"attributes": {"id": "1"}}]}]}`)
+			p.rule("path", "../prod.tfstate", "")
+			own := fsutil.Load("live/BUILD")
+			p.write("live/BUILD", legacy)
+			p.commit()
+			if hasCoexisted {
+				p.write("live/BUILD", legacy+own)
+				p.commit()
+			}
+			p.write("live/BUILD", own)
+			p.commit()
+			if hasCoexisted {
+				p.want(0, "1 to add", "plan")
+			} else {
+				p.stops(backend.ErrBypassedState, "plan")
+			}
+		})
+	}
+}
+
+func TestTeardownBesidePossibleTwin(t *testing.T) {
+	p := withTerraform(t)
+	block := backendBlock("local", `workspace_dir = "../states"`+"\n"+`path = "../default.tfstate"`)
+	p.write("live/main.tf", block+counter)
+	p.rule("", "", "")
+	p.commit()
+	p.must(os.CopyFS("dev", os.DirFS("live")))
+	p.runIn("dev")
+	for _, workspace := range []string{"dev", "qa"} {
+		p.must(os.MkdirAll("states/"+workspace, 0o755))
+		p.Setenv("TF_WORKSPACE", workspace)
+		p.ok("plan")
+		p.ok("apply")
+	}
+	p.Setenv("TF_WORKSPACE", "dev")
+	p.want(0, "1 destroyed", "destroy", "-auto-approve")
+
+	p.commit()
+	p.forget()
+	p.Setenv("TF_WORKSPACE", "qa")
+	p.write("dev/main.tf", block)
+	p.want(0, "//live:prod", "plan") // in a warning
+}
+
+func TestTwinThatUsesAnotherState(t *testing.T) {
+	p := withTerraform(t)
+	p.write("live/main.tf", backendBlock("local", `path = "../dev.tfstate"`)+counter)
+	p.rule("", "", "")
+	p.must(os.CopyFS("dev", os.DirFS("live")))
+	p.runIn("dev")
+	p.plainApply()
+	p.stops(backend.ErrSharedState, "plan", "-var=text=two")
+	p.runIn("live")
+	p.ok("init", "-backend-config=path=../prod.tfstate")
+	p.runIn("dev")
+	p.want(0, "1 to change", "plan", "-var=text=two")
+}
+
+// The roots of one run of //tf:roots share one evaluation of the checkout.
+func TestTwinSearchOfManyRoots(t *testing.T) {
+	p := withTerraform(t)
+	block := backendBlock("local", `workspace_dir = "../states"`+"\n"+`path = "../default.tfstate"`)
+	p.Setenv("TF_WORKSPACE", "prod")
+	p.write("live/main.tf", block+counter)
+	p.rule("", "", "")
+	p.plainApply()
+	p.runIn("copy")
+	p.write("copy/main.tf", block+keyed("1"))
+	p.rule("", "", "")
+	shared := t.TempDir()
+	p.stdin = encode(step.Request{Action: step.Plan, Shared: shared})
+	p.stops(backend.ErrSharedState, step.Command)
+	if !fsutil.Exists(shared + "/outlines.json") {
+		t.Error("the evaluation is not shared")
+	}
+}
