@@ -79,7 +79,8 @@ func (m monorepo) readSource(elements ...string) string {
 // checkGenerated has sync write the committed files again from nothing.
 func checkGenerated(m monorepo) {
 	generated := []string{"providers.json", "modules/name/BUILD.bazel", "stacks/app/BUILD.bazel", "stacks/db/BUILD.bazel"}
-	m.sh(0, "rm -f "+strings.Join(generated, " ")+"; bazel run @rules_tf_mirror//tf:sync")
+	report, _ := m.sh(0, "rm -f "+strings.Join(generated, " ")+"; bazel run @rules_tf_mirror//tf:sync")
+	m.shows("README.md", report)
 	for _, name := range append(generated, "BUILD.bazel") {
 		if *updateExample {
 			m.must(os.WriteFile(filepath.Join(exampleDir, name), []byte(m.read(name)), 0o644))
@@ -100,7 +101,9 @@ func checkReadme(m monorepo) {
 	m.equal(len(passed), 4)
 	for _, match := range passed {
 		m.shows("docs/modules.md", "| `"+match[1]+"` |")
+		m.shows("README.md", match[0])
 	}
+	m.shows("README.md", regexp.MustCompile(`Executed .*`).FindString(results))
 	m.write("stacks/db/script.tf", provisioner("true"))
 	results, _ = m.sh(3, "bazel test //stacks/db:db.no_provisioners")
 	m.equal(strings.Contains(results, "script.tf:2:"), true)
@@ -119,7 +122,8 @@ func checkReadme(m monorepo) {
 
 	m.replace("stacks/db/prod.tfvars", "east", "west")
 	m.shows("README.md", strings.TrimPrefix(m.atTerminal("NO_COLOR=1 "+plan), "\n"))
-	m.shows("README.md", quoted(withoutRandomParts(m.read("plans/summary.md"))))
+	beginning, _, _ := strings.Cut(m.read("plans/summary.md"), "\n<details><summary>Other changes")
+	m.shows("README.md", quoted(withoutRandomParts(beginning)))
 	checkJSON(m)
 	list, _ := m.sh(0, "bazel run "+target+" -- list --changed=HEAD")
 	m.shows("docs/many-roots.md", strings.ReplaceAll(list, "\t", "  "))
