@@ -58,8 +58,8 @@ recorded providers only after `bazel run //:providers_lock -- --upgrade`.
 # Lockfile
 
 Results are stored as facts in MODULE.bazel.lock; docs/json.md lists them. After a merge conflict, take either side and
-run `bazel mod deps`. Bazel before 8.5 has no facts and records the generated repositories instead; there, one failing
-entry fails the whole extension.
+run sync or the lock target. Bazel before 8.5 has no facts and records the generated repositories instead; there, one
+failing entry fails the whole extension.
 """
 
 load("//tf/private/extension:helper.bzl", _tfmirror = "tfmirror")

@@ -141,7 +141,7 @@ def tf_root_module(
             blocks `apply` and `destroy`, unless the command has `--override-check=NAME` (see docs/checks.md).
         built_providers: `tf_provider` targets besides those of the module, which the state may need. Sync keeps them until `--prune`.
         abandoned_states: locations of states that this root leaves behind on purpose, such as `["acme-state/db/prod"]`.
-            Without it, `//tf:roots` refuses to start from an empty state after the address has changed (see docs/moving.md).
+            Without it, a plan refuses to start from an empty state after the address has changed (see docs/moving.md).
         tfvars_contents: variables whose value is the text of a file without its final newline, such as
             `{"digest": "//app:image.digest"}`.
         before_apply: executables that run in order after a plan is approved, and before it is applied, such as
