@@ -21,9 +21,11 @@ func layoutOf(m Module) layout {
 	if l.names = namesOf(m.Dir, own(varFiles), own(backendFiles)); l.names == nil {
 		l = layout{names: namesOf(m.Dir, varFiles, backendFiles)}
 	}
-	l.values = provenValues(m, completeFamilies(m.Dir, varFiles, l.names), l.areOwn)
+	if values := l.usable(completeFamilies(m.Dir, varFiles, l.names)); !contradict(values) { // no file tells their order
+		l.values = values
+	}
 	if backends := completeFamilies(m.Dir, backendFiles, l.names); len(backends) == 1 {
-		l.backends = backends
+		l.backends = l.usable(backends)
 	}
 	l.otherValues = without(varFiles, l.values)
 	l.otherBackends = without(backendFiles, l.backends)
@@ -42,21 +44,13 @@ func namesOf(dir string, varFiles, backendFiles []File) []string {
 	return namesOfValues(dir, varFiles)
 }
 
-// provenValues returns the families that belong into the directive: the module's own, and shared ones that it cannot do without. None
-// does if they contradict each other, since no file tells their order.
-func provenValues(m Module, all []family, areNamesOwn bool) []family {
-	owned := slices.DeleteFunc(slices.Clone(all), family.isShared)
-	isNeeded := func(f family) bool {
-		return slices.ContainsFunc(m.Required, func(name string) bool {
-			return setInAll([]family{f}, name) && !setInAll(owned, name) && !slices.Contains(m.Preset, name)
-		})
+// usable returns the families that belong into the directive. A shared one may be another module's, even if it sets a variable that
+// this one requires. It is offered only if the environments are named after it, and so are a question themselves.
+func (l layout) usable(all []family) []family {
+	if !l.areOwn && len(all) == 1 {
+		return all
 	}
-	isOnlyOne := !areNamesOwn && len(all) == 1
-	proven := slices.DeleteFunc(slices.Clone(all), func(f family) bool { return f.isShared() && !isNeeded(f) && !isOnlyOne })
-	if contradict(proven) {
-		return nil
-	}
-	return proven
+	return slices.DeleteFunc(all, family.isShared)
 }
 
 // setInAll reports whether each environment gets a variable from one of some families.

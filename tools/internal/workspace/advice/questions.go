@@ -10,12 +10,16 @@ func fileQuestions(m Module, l layout) (questions []Question) {
 	if len(l.otherValues) > 0 {
 		questions = append(questions, Question{varFile, "which variable files are passed, and in which order", pathsOf(l.otherValues)})
 	}
-	known := slices.Concat(filesOf(l.values), l.otherValues)
-	if scripts := m.scriptsThat(func(s Script) bool { return s.passesOtherFile(known) }); len(scripts) > 0 {
+	passesVarFile := func(s Script) bool { return s.passesOtherFile(s.VarFiles, m.Dir, l.values) }
+	if scripts := m.scriptsThat(passesVarFile); len(scripts) > 0 {
 		questions = append(questions, Question{varFile, "the file that a script passes with -var-file", scripts})
 	}
 	if len(l.otherBackends) > 0 {
 		questions = append(questions, Question{backendFile, "which backend files are passed, and in which order", pathsOf(l.otherBackends)})
+	}
+	passesBackendFile := func(s Script) bool { return s.passesOtherFile(s.BackendFiles, m.Dir, l.backends) }
+	if scripts := m.scriptsThat(passesBackendFile); len(scripts) > 0 {
+		questions = append(questions, Question{backendFile, "the file or setting that a script passes with -backend-config", scripts})
 	}
 	return questions
 }
@@ -59,7 +63,8 @@ func stateQuestions(m Module, l layout, users map[string]int) (questions []Quest
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(scripts)) {
-		questions = append(questions, Question{"backend_config=" + name + "=<VALUE>", "what a script passes with -backend-config", scripts[name]})
+		const text = "what a script passes with -backend-config. Leave out a secret"
+		questions = append(questions, Question{"backend_config=" + name + "=<VALUE>", text, scripts[name]})
 	}
 	backendFiles, signs := filesOf(l.backends), workspaceSigns(m, l)
 	isUnknown := func(f File) bool { return f.State == "" }
@@ -93,18 +98,33 @@ func workspaceSigns(m Module, l layout) []string {
 }
 
 func variableQuestions(m Module, l layout) (questions []Question) {
+	const text = "the values that come from no file. Leave out a secret, and pass it as TF_VAR_NAME"
+	isOverridden := func(name string) bool {
+		return slices.Contains(m.Preset, name) || l.areOwn && setInAll(l.values, name)
+	}
 	for _, name := range m.Variables {
 		sets := func(f File) bool { return f.sets(name) }
 		hasValue := slices.Contains(m.Preset, name) || setInAll(l.values, name) || slices.ContainsFunc(l.otherValues, sets)
 		namesEnvironment := environmentVariable.MatchString(name) && !slices.ContainsFunc(filesOf(l.values), sets)
 		scripts := m.scriptsThat(func(s Script) bool {
-			return slices.Contains(s.Flags, name) || !hasValue && slices.Contains(s.Exports, name)
+			return slices.Contains(s.Flags, name) || !isOverridden(name) && slices.Contains(s.Exports, name)
 		})
 		needsValue := slices.Contains(m.Required, name) || namesEnvironment
 		if len(scripts) > 0 || needsValue && !hasValue {
-			const text = "the values that come from no file. Leave out a secret, and pass it as TF_VAR_NAME"
 			questions = append(questions, Question{"tfvars=" + name + "=<VALUE>", text, scripts})
 		}
 	}
+	computesName := func(s Script) bool { return slices.Contains(s.Flags, anyName) || slices.Contains(s.Exports, anyName) }
+	if scripts := m.scriptsThat(computesName); len(scripts) > 0 && len(m.Variables) > 0 {
+		questions = append(questions, Question{"tfvars=" + anyName + "=<VALUE>", text, scripts})
+	}
 	return questions
+}
+
+func argumentQuestions(m Module) []Question {
+	scripts := m.scriptsThat(func(s Script) bool { return s.PassesMore })
+	if len(scripts) == 0 {
+		return nil
+	}
+	return []Question{{"<ARGUMENTS>", "the values or state settings in a script's other arguments, or in the files that it writes", scripts}}
 }

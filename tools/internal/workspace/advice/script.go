@@ -8,58 +8,99 @@ import (
 	"strings"
 )
 
-// Script is what a pipeline, a Makefile or a shell script seems to pass to Terraform. It is found by searching the text, so it only
-// ever raises questions, and proves nothing.
+// Script is what a pipeline, a Makefile or a program seems to pass to Terraform. It is found by searching the text, so it only ever
+// raises questions, and proves nothing. What the search does not understand is recorded too, so that it raises one.
 type Script struct {
 	Path             string
 	SelectsWorkspace bool
-	Flags            []string // the variables of -var, which override files
-	Exports          []string // the variables of TF_VAR_*, which files override
-	Settings         []string // those of -backend-config that locate a state
-	VarFiles         []string // base names, with * for what is computed
+	Flags            []string // the variables of -var, which override files; anyName for those that the text does not name
+	Exports          []string // the variables of TF_VAR_*, which files override; likewise
+	Settings         []string // those of -backend-config, except credentials
+	VarFiles         []FileArgument
+	BackendFiles     []FileArgument
+	PassesMore       bool // such as $ARGS, -state, or a file that it writes for Terraform to load
 }
 
-var scriptName = regexp.MustCompile(`(?i)^[^.]+$|\.(sh|bash|zsh|ps1|bat|cmd|mk|py|rb|rake|groovy|just|env|toml|ya?ml)$|` +
-	`^(jenkins|make)file|^\.envrc$`)
+// FileArgument is a path in a script.
+type FileArgument struct {
+	Text string // with «name» for each part that is computed
+	Line int    // of its command or list
+}
+
+// anyName stands for the name of a variable that a script computes.
+const anyName = "<NAME>"
+
+// noScript matches the names of prose, data, media, and the files of Terraform and Bazel. Any other file may start a deployment.
+var noScript = regexp.MustCompile(`(?i)\.(md|mdx|rst|adoc|txt|html?|css|csv|log|lock|sum|map|snap|patch|diff|` +
+	`svg|png|jpe?g|gif|ico|webp|pdf|mp4|woff2?|ttf|zip|gz|tgz|xz|jar|exe|so|` +
+	`(tf|tofu|tfvars)(\.json)?|tfbackend|tfstate|backup|tfplan|(lock|tftest|tfmock)\.hcl|bzl|bazel)$|` +
+	`^\.\w*ignore$|^(\.gitattributes|\.editorconfig|codeowners|license|readme|package-lock\.json)$`)
 
 // MayBeScript reports whether a file with this base name is worth searching.
-func MayBeScript(name string) bool { return scriptName.MatchString(name) }
+func MayBeScript(name string) bool { return !noScript.MatchString(name) }
 
 var (
 	// Most files have none of these words, and searching for them is much faster than the expressions.
-	toolWords = strings.Fields("erraform ERRAFORM tofu Tofu TOFU tfvars TF_VAR_ TF_WORKSPACE TF_CLI_ARGS -backend-config -var-file")
+	toolWords = []string{
+		"erraform", "ERRAFORM", "tofu", "Tofu", "TOFU", "erragrunt", "tfvars", "tfbackend", "-backend-config", "-var-file",
+		" -var ", " -var=", "TF_VAR_", "TF_WORKSPACE", "TF_CLI_ARGS", "TF_HTTP_", "TF_CLOUD_", "TF_STATE_",
+	}
 
-	computed = regexp.MustCompile(`\$?\{\{.*?\}\}|\$?\{\w[^{}\n]*\}|\$\([^()\n]*\)|\$\w+`)
-
-	workspaceUse = regexp.MustCompile(`(?m)workspace["', ]+(select|new)\b|TF_WORKSPACE|^[ \t-]*(\w+[_-])?workspace:[ \t]*\S`)
-	flagUse      = regexp.MustCompile(`-var[ ="',\\]+(?:f["'])?([\w-]+)=`)
-	exportUse    = regexp.MustCompile(`TF_VAR_(\w+)`)
-	settingUse   = regexp.MustCompile(`backend[-_]config[ =:"',\\|\n]+(?:f["'])?(\w+) *=`)
-	varFileUse   = regexp.MustCompile(`var[-_]file[ =:"',\\]+(?:f["'])?([\w*./"'-]*[\w*])`)
+	workspaceUse = regexp.MustCompile(`(?im)(workspace|(terraform|tofu) env)["', ]+(select|new)\b|TF_WORKSPACE|--workspace\b|` +
+		`(select|set|new|create)_?workspace|(^|[{(,])[ \t"'-]*[\w-]*workspace(_?name)?["']?[ \t]*[:=][ \t]*\S`)
+	exportUse = regexp.MustCompile(`TF_VAR_(\w*[$%{]?)`)
+	// otherInput matches the ways to a value or a state that are no arguments: files that Terraform loads by itself, the environment
+	// variables of backends, and the inputs of Azure's pipeline tasks.
+	otherInput = regexp.MustCompile(`(\.auto|\bterraform)\.tfvars|(override|backend)\.tf\b|` +
+		`TF_(HTTP_ADDRESS|STATE_NAME|CLOUD_(ORGANIZATION|HOSTNAME))|PG_(CONN_STR|SCHEMA_NAME)|\bbackend(AzureRm|AWS|GCP)\w+`)
 )
 
 // ReadScript searches the text of a file. ok is false if it has nothing to do with Terraform.
 func ReadScript(name string, content []byte) (s Script, ok bool) {
-	if !slices.ContainsFunc(toolWords, func(word string) bool { return bytes.Contains(content, []byte(word)) }) {
+	mentionsTool := slices.ContainsFunc(toolWords, func(word string) bool { return bytes.Contains(content, []byte(word)) })
+	if !mentionsTool || bytes.IndexByte(content, 0) >= 0 {
 		return Script{}, false
 	}
-	text := computed.ReplaceAllString(string(content), "*")
-	s = Script{
-		Path: name, SelectsWorkspace: workspaceUse.MatchString(text), Flags: captures(flagUse, text), Exports: captures(exportUse, text),
+	s = Script{Path: name, SelectsWorkspace: workspaceUse.Match(content), PassesMore: otherInput.Match(content)}
+	for _, groups := range exportUse.FindAllStringSubmatch(string(content), -1) {
+		s.Exports = append(s.Exports, variableName(groups[1]))
 	}
-	s.Settings = slices.DeleteFunc(captures(settingUse, text), func(name string) bool { return !slices.Contains(locatingSettings, name) })
-	for _, file := range captures(varFileUse, text) {
-		s.VarFiles = append(s.VarFiles, path.Base(strings.NewReplacer(`"`, "", "'", "").Replace(file)))
+	lines := logicalLines(string(content))
+	for i, line := range lines {
+		for _, a := range slices.Concat(flagArguments(line), inputArguments(line, lines[i+1:])) {
+			s.add(a, i)
+		}
+		s.PassesMore = s.PassesMore || hasUnknownArgument(line)
 	}
 	return s, true
 }
 
-func captures(expression *regexp.Regexp, text string) (found []string) {
-	for _, groups := range expression.FindAllStringSubmatch(text, -1) {
-		found = append(found, groups[1])
+var (
+	plainName  = regexp.MustCompile(`^[\w-]+$`)
+	credential = regexp.MustCompile(`^((access|secret)_key|(\w+_)?(token|password)|client_secret|credentials|username|http_auth)$`)
+)
+
+func variableName(text string) string {
+	if plainName.MatchString(text) {
+		return text
 	}
-	slices.Sort(found)
-	return slices.Compact(found)
+	return anyName
+}
+
+func (s *Script) add(a argument, line int) {
+	name, _, isAssignment := strings.Cut(a.value, "=")
+	switch {
+	case a.flag == varFileFlag:
+		s.VarFiles = append(s.VarFiles, FileArgument{path.Clean(a.value), line})
+	case a.flag == varFlag && isAssignment:
+		s.Flags = append(s.Flags, variableName(name))
+	case a.flag == varFlag:
+		s.Flags = append(s.Flags, anyName)
+	case !isAssignment:
+		s.BackendFiles = append(s.BackendFiles, FileArgument{path.Clean(a.value), line})
+	case !credential.MatchString(name): // no directive should have one
+		s.Settings = append(s.Settings, variableName(name))
+	}
 }
 
 // scriptsThat returns the paths of the module's scripts that meet a condition.
@@ -72,12 +113,42 @@ func (m Module) scriptsThat(meets func(Script) bool) (paths []string) {
 	return paths
 }
 
-// passesOtherFile reports whether the script has a -var-file that is none of some files.
-func (s Script) passesOtherFile(files []File) bool {
-	return slices.ContainsFunc(s.VarFiles, func(pattern string) bool {
-		return !slices.ContainsFunc(files, func(f File) bool {
-			matches, _ := path.Match(pattern, path.Base(f.Path)) // its only special character is *
+// passesOtherFile reports whether some families fail to account for one of a script's arguments. A family gives a deployment one file,
+// so it does not account for both $ENV.tfvars and $SIZE.tfvars.
+func (s Script) passesOtherFile(arguments []FileArgument, dir string, all []family) bool {
+	taken := make([][]FileArgument, len(all))
+	for _, a := range arguments {
+		matches := a.matcher(dir, path.Dir(s.Path), ".")
+		i := slices.IndexFunc(all, func(f family) bool { return slices.ContainsFunc(f.all(), matches) })
+		if i < 0 || slices.ContainsFunc(taken[i], a.mayAddTo) {
+			return true
+		}
+		taken[i] = append(taken[i], a)
+	}
+	return false
+}
+
+// mayAddTo reports whether one deployment may get both files.
+func (a FileArgument) mayAddTo(b FileArgument) bool {
+	return a.Text != b.Text && (a.Line == b.Line || computedPart.MatchString(a.Text+b.Text))
+}
+
+// matcher returns a test for the files that the argument may name from one of some directories. A name that is all computed says
+// nothing, and matches no file.
+func (a FileArgument) matcher(dirs ...string) func(File) bool {
+	pattern := computedPart.ReplaceAllString(a.Text, "*")
+	if strings.Trim(path.Base(pattern), "*.") == "" {
+		return func(File) bool { return false }
+	}
+	rest, isAnywhere := strings.CutPrefix(pattern, "*/")
+	return func(f File) bool {
+		starts := slices.Clone(dirs)
+		for dir := path.Dir(f.Path); isAnywhere && dir != "."; dir = path.Dir(dir) {
+			starts = append(starts, dir)
+		}
+		return !path.IsAbs(rest) && slices.ContainsFunc(starts, func(dir string) bool {
+			matches, _ := path.Match(path.Join(dir, rest), f.Path) // a malformed pattern matches nothing
 			return matches
 		})
-	})
+	}
 }

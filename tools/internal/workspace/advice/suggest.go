@@ -50,7 +50,10 @@ func suggest(m Module, l layout, users map[string]int, list environment.Lister) 
 	case !slices.Equal(found, l.names): // the patterns would also match a sample, or no file makes an environment
 		words = slices.Insert(words, 0, "envs="+strings.Join(l.names, ","))
 	}
-	questions = slices.Concat(questions, fileQuestions(m, l), stateQuestions(m, l, users), variableQuestions(m, l))
+	if offered := filesOf(slices.Concat(l.values, l.backends)); !l.areOwn && len(offered) > 0 {
+		questions = append(questions, Question{"envs=<NAMES>", "whether these files are this module's, or another's", pathsOf(offered)})
+	}
+	questions = slices.Concat(questions, fileQuestions(m, l), stateQuestions(m, l, users), variableQuestions(m, l), argumentQuestions(m))
 	for _, q := range questions {
 		if !slices.Contains(words, q.Blank) {
 			words = append(words, q.Blank)

@@ -112,7 +112,16 @@ func TestSuggest(t *testing.T) {
 		"a shared file of another module": {module: partial, files: values + backends + "~v/dev.tfvars other=1", want: both},
 		"shared files that it needs": {
 			module: Module{IsPartial: true, Required: []string{"zone"}}, files: backends + "~v/dev.tfvars zone=1; ~v/prod.tfvars zone=2",
-			want: "var_files=../v/{env}.tfvars backend_files={env}.s3.tfbackend",
+			want: "backend_files={env}.s3.tfbackend var_files=<FILE>",
+		},
+		"shared files and an export": {
+			module: Module{IsPartial: true, Required: []string{"zone"}},
+			files:  backends + "~v/net-dev.tfvars zone=1; ~v/net-prod.tfvars zone=2",
+			script: "export TF_VAR_zone=3", want: "backend_files={env}.s3.tfbackend var_files=<FILE> tfvars=zone=<VALUE>",
+		},
+		"shared backend files": {
+			module: partial, files: values + "~v/net-dev.tfbackend key=a; ~v/net-prod.tfbackend key=b",
+			want: "var_files={env}.tfvars backend_files=<FILE>",
 		},
 		"a required variable": {
 			module: Module{IsPartial: true, Required: []string{"zone"}}, files: values + backends, want: both + " tfvars=zone=<VALUE>",
