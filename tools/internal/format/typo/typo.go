@@ -64,7 +64,11 @@ func Find(f *build.File) (mistakes []Mistake) {
 	}
 	build.Walk(f, func(e build.Expr, _ []build.Expr) {
 		for _, comment := range commentsOf(e) {
-			if m, isMistake := examine(comment.Token, isRead[comment.Start]); isMistake {
+			m, isMistake := examine(comment.Token, isRead[comment.Start])
+			if !isMistake && !isDirective(comment.Token) {
+				m, isMistake = examineLoosely(comment.Token)
+			}
+			if isMistake {
 				m.Line = comment.Start.Line
 				mistakes = append(mistakes, m)
 			}
@@ -83,8 +87,9 @@ func commentsOf(e build.Expr) []build.Comment {
 }
 
 var (
-	// attempt splits a comment into what resembles Gazelle's prefix, what resembles ours, a name, and the rest.
-	attempt = regexp.MustCompile(`(?i)^#+\s*(?:(g\w+)\s*:+\s*)?(tf\s*:+\s*(?:tf_)?|tf[_.-])?([a-z][\w-]*)(.*)$`)
+	// attempt splits a comment into what resembles Gazelle's prefix, what resembles ours, a name, and the rest. It does not
+	// match after a second #, which disables a directive.
+	attempt = regexp.MustCompile(`(?i)^#\s*(?:(g\w+)\s*:+\s*)?(tf\s*:+\s*(?:tf_)?|tf[_.-])?([a-z][\w-]*)(.*)$`)
 	// wellFormed matches the start of a directive. Its groups are the prefix and the name.
 	wellFormed = regexp.MustCompile(`^#\s*(gazelle:tf_|tf:tf_|tf:)(\w+)(?:$|[^\w=:-]|:\S)`)
 )
@@ -122,6 +127,25 @@ func examine(comment string, isRead bool) (m Mistake, isMistake bool) {
 		return m, m.Meant != ""
 	}
 	return m, own[m.Meant] != nil && own[m.Meant].MatchString(value)
+}
+
+// looseAttempt splits a comment into any names of the tools with any punctuation, a name, and a value.
+var looseAttempt = regexp.MustCompile(`(?i)^#\s*((?:@?(?:gazelle|terraform|(?:open)?tofu|(?:rules_)?tf(?:_?mirror)?)[\s:_./-]*)*)` +
+	`([a-z][\w-]*)(?:[\s:=]+(.*))?$`)
+
+// examineLoosely finds the comments whose prefix is wrong or lacks its colon, such as `# terraform:environments envs=a`.
+func examineLoosely(comment string) (m Mistake, isMistake bool) {
+	groups := looseAttempt.FindStringSubmatch(strings.TrimSpace(comment))
+	if groups == nil {
+		return Mistake{}, false
+	}
+	prefix, name, value := strings.ToLower(groups[1]), groups[2], groups[3]
+	m = Mistake{Meant: nearest(strings.ToLower(name)), written: groups[1] + name, isGazelle: strings.HasPrefix(prefix, "gazelle")}
+	// "Terraform root envs/prod" is prose, and gazelle:root is another tool's. Settings and names with an underscore are neither.
+	isUnmistakable := m.Meant == environments || prefix != "" && strings.Contains(m.Meant, "_")
+	isOneWord := strings.Contains(prefix, ":") && !strings.ContainsAny(prefix, " \t")
+	isAddressed := m.isGazelle && strings.Contains(prefix, "tf") || !m.isGazelle && isOneWord
+	return m, (isUnmistakable || isAddressed) && own[m.Meant] != nil && own[m.Meant].MatchString(value)
 }
 
 // nearest returns the directive that a name resembles, or "". No two directives are near enough for a name to resemble both.
