@@ -5,7 +5,6 @@
 package environment
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"path"
@@ -46,13 +45,10 @@ func Parse(dir, text string) (*Directive, error) {
 		return nil, err
 	}
 	for _, word := range words {
-		if found := blank.FindString(word); found != "" {
-			return nil, fmt.Errorf("%s stands for what sync could not find out. Replace it with what your deployments use", found)
+		if err := checkSyntax(word); err != nil {
+			return nil, err
 		}
-		if strings.Contains(word, "=[") {
-			return nil, errors.New("values are strings. Put other values into a variable or backend file")
-		}
-		key, value, _ := strings.Cut(word, "=")
+		key, value, _ := strings.Cut(unquote(word), "=")
 		if err := d.set(key, value); err != nil {
 			return nil, fmt.Errorf("%s: %w", key, err)
 		}
@@ -88,7 +84,7 @@ func (d *Directive) set(key, value string) (err error) {
 	if value == "" {
 		return fmt.Errorf("no value. Write %s=VALUE, and quote a value with spaces", key)
 	}
-	return cmp.Or(checkPlaceholders(value), err)
+	return err
 }
 
 func (d *Directive) addNames(list string) error {

@@ -11,7 +11,10 @@ func TestInvalidDirectives(t *testing.T) {
 		"var_files=common.tfvars":                       "{env}",
 		"envs=dev, prod":                                "envs",
 		`envs=a workspace="b`:                           "quote",
-		`envs=a tfvars=b='["c"]'`:                       "strings",
+		`envs=a workspace="<WORKSPACE>"`:                "<WORKSPACE>",
+		`envs=a workspace="a {evn}"`:                    "{evn}",
+		`envs=a tfvars=b={c="d"}`:                       "placeholder",
+		`envs=a tfvars=b=["c"]`:                         "strings",
 		"envs=<NAMES>":                                  "<NAMES>",
 		"envs=a <STATE>":                                "<STATE>",
 		"envs=a workspace={path[x]}":                    "{path[x]}",
@@ -37,16 +40,19 @@ func TestInvalidDirectives(t *testing.T) {
 func TestValues(t *testing.T) {
 	const defect = "incomplete"
 	for word, want := range map[string]string{
-		`backend_config=key="West Europe/{env}"`:    "West Europe/dev",
-		`backend_config="key=West Europe/{env}"`:    "West Europe/dev",
-		`'backend_config=key=say "a"'`:              `say "a"`,
-		`backend_config=key=""`:                     "",
-		`backend_config=key=a\b`:                    `a\b`,
-		"backend_config=key=" + Quote(`it's "a b"`): `it's "a b"`,
-		"backend_config=key={parent}-{dir}":         "eu-db",
-		"backend_config=key={path[0]}/{path[2]}":    "shop/db",
-		"backend_config=key={path}":                 "shop/eu/db",
-		"backend_config=key={path[3]}":              defect,
+		`backend_config=key="West Europe/{env}"`:       "West Europe/dev",
+		`backend_config="key=West Europe/{env}"`:       "West Europe/dev",
+		`'backend_config=key=say "a"'`:                 `say "a"`,
+		`backend_config=key="Ops <ops@example.com>"`:   "Ops <ops@example.com>",
+		`backend_config=key='[a]=[b]'`:                 "[a]=[b]",
+		`backend_config=key='{"a": {}, "b": "{env}"}'`: `{"a": {}, "b": "dev"}`,
+		`backend_config=key=""`:                        "",
+		`backend_config=key=a\b`:                       `a\b`,
+		"backend_config=key=" + Quote(`it's "a b"`):    `it's "a b"`,
+		"backend_config=key={parent}-{dir}":            "eu-db",
+		"backend_config=key={path[0]}/{path[2]}":       "shop/db",
+		"backend_config=key={path}":                    "shop/eu/db",
+		"backend_config=key={path[3]}":                 defect,
 	} {
 		d, err := Parse("live", "envs=dev "+word)
 		if err != nil {

@@ -20,12 +20,14 @@ var (
 	// directoryPlaceholder matches those that depend on the module's directory. Its group is the index in {path[0]}.
 	directoryPlaceholder = regexp.MustCompile(`\{(?:dir|parent|path(?:\[(\d{1,3})\])?)\}`)
 	anyPlaceholder       = regexp.MustCompile(`\{[^{}]*\}`)
+	namedPlaceholder     = regexp.MustCompile(`\{[\w\[\]-]+\}`)
 	// blank matches what a suggested directive has in place of the unknown.
-	blank = regexp.MustCompile(`<[^<>]*>`)
+	blank    = regexp.MustCompile(`<[^<>]*>`)
+	ownBlank = regexp.MustCompile(`<[A-Z]+>`)
 )
 
-func checkPlaceholders(value string) error {
-	for _, found := range anyPlaceholder.FindAllString(value, -1) {
+func checkPlaceholders(all []string) error {
+	for _, found := range all {
 		if found != envName && !directoryPlaceholder.MatchString(found) {
 			return fmt.Errorf("unknown placeholder %s. Use %s, %s, %s, %s or {path[0]}, or * in a file name",
 				found, envName, dirName, parentName, dirPath)
@@ -40,7 +42,10 @@ func (x expansion) fill(text, env string) string {
 		if placeholder == envName {
 			return env
 		}
-		return x.directory(placeholder)
+		if directoryPlaceholder.MatchString(placeholder) {
+			return x.directory(placeholder)
+		}
+		return placeholder // it was quoted
 	})
 }
 

@@ -95,7 +95,9 @@ func (s Setting) IsIn(buildFile []byte) bool {
 	var words []string
 	for line := range strings.Lines(string(buildFile)) {
 		found, _ := splitWords(line) // a line with an open quote is no directive
-		words = append(words, found...)
+		for _, word := range found {
+			words = append(words, unquote(word))
+		}
 	}
 	return !slices.ContainsFunc(s.templates, func(template string) bool {
 		return !slices.Contains(words, s.prefix()+template) && !slices.Contains(words, s.prefix()+template+"?")
