@@ -26,6 +26,8 @@ func TestSuggestions(t *testing.T) {
 		"terraform.workspace": {files{"db/more.tf": readsWorkspace}, both + " workspace=<WORKSPACE>"},
 		"a pipeline":          {files{".github/workflows/a.yml": "run: terraform workspace select a"}, both + " workspace=<WORKSPACE>"},
 		"another's pipeline":  {files{"web/main.tf": stateAt("web"), "web/Makefile": "terraform workspace select a"}, both},
+		"a package script":    {files{"package.json": `{"up": "terraform workspace select $ENV"}`}, both + " workspace=<WORKSPACE>"},
+		"prose":               {files{"README.md": "terraform workspace select a"}, both},
 		"an ignored file":     {files{".gitignore": "keys.tfvars", "db/keys.tfvars": ""}, both + " var_files=<FILE>"},
 		"no bucket":           {files{"db/dev.s3.tfbackend": `key = "dev"`}, both + " backend_config=<NAME>=<VALUE>"},
 	} {
@@ -120,6 +122,16 @@ func TestReplacedRootIsRemoved(t *testing.T) {
 				t.Errorf("replaced: %q, removed: %q", c.last.Replaced, c.last.Removed)
 			}
 		})
+	}
+}
+
+func TestRemovedRootNamesItsState(t *testing.T) {
+	for settings, want := range map[string]string{"backend_config=prefix={env}": "b/live/default.tfstate", "workspace=default": "!b/live"} {
+		c := newCheckout(t, files{"db/main.tf": stateAt("live")})
+		c.sync()
+		c.write(files{"BUILD.bazel": directive + "envs=dev " + settings + "\n"})
+		c.mentions(c.sync(), want)
+		c.roots("db", "", "dev")
 	}
 }
 

@@ -222,6 +222,25 @@ func (w *Workspace) removeReplaced() {
 	}
 	w.roots = slices.DeleteFunc(w.roots, func(r *root) bool { return isRemoved[r] })
 	w.Replaced = findReplaced(w.roots, &w.Findings)
+	if left := statesLeftBehind(isRemoved, w.roots, w.states); len(left) > 0 {
+		w.warn("environments replace a default root, and none has its state: %s. If plain Terraform has deployed into that state, "+
+			"give it to an environment before you apply", w.list(left))
+	}
+}
+
+// statesLeftBehind describes the known remote states of removed roots that no root of their module takes over. Sync cannot see
+// whether they exist.
+func statesLeftBehind(removed map[*root]bool, others []*root, e evaluator) (left []string) {
+	for r := range removed {
+		address := e.evaluate(r).State.Address
+		hasIt := func(other *root) bool {
+			return other.module == r.module && e.evaluate(other).State.Address.Same(address)
+		}
+		if address.IsKnown() && address.Backend != "local" && !slices.ContainsFunc(others, hasIt) {
+			left = append(left, address.String()+" of "+r.label())
+		}
+	}
+	return left
 }
 
 // deleteRule deletes a rule of the directory's BUILD file. The directives and other comments that adjoin it stay.
