@@ -2,7 +2,10 @@ package planview
 
 import (
 	"cmp"
+	"encoding/base64"
+	"encoding/json"
 	"maps"
+	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -34,12 +37,17 @@ const (
 // Mask hides the copies of secrets in a plan that Extract has returned.
 func (s *Secrets) Mask(plan string) string {
 	m := masker{Secrets: s, inside: s.replacer(), nameColumn: attributeColumn}
-	var kept []string
-	for _, line := range s.withoutEchoes(Lines(plan)) {
+	lines := s.withoutEchoes(Lines(plan))
+	var texts []string
+	for _, line := range lines {
 		if headings[outputs].MatchString(line.Text) {
 			m.nameColumn = outputColumn
 		}
-		kept = append(kept, line.Text[:line.start]+m.mask(line))
+		texts = append(texts, m.mask(line))
+	}
+	var kept []string
+	for i, text := range withoutPredecessors(lines, texts) {
+		kept = append(kept, lines[i].Text[:lines[i].start]+text)
 	}
 	return strings.Join(kept, "\n")
 }
@@ -81,11 +89,22 @@ func (s *Secrets) replacer() *strings.Replacer {
 	var pairs []string
 	for _, secret := range slices.SortedFunc(maps.Keys(s.values), func(a, b string) int { return cmp.Compare(len(b), len(a)) }) {
 		if len(secret) >= minInsideString {
-			quoted := strconv.Quote(secret) // as in JSON or a script
-			pairs = append(pairs, secret, masked, quoted[1:len(quoted)-1], masked)
+			for _, form := range encodings(secret) {
+				pairs = append(pairs, form, masked)
+			}
 		}
 	}
 	return strings.NewReplacer(pairs...)
+}
+
+// encodings returns a secret as it is, quoted for a script, and as jsonencode, urlencode and base64encode return it.
+func encodings(secret string) []string {
+	quoted := strconv.Quote(secret)
+	inJSON, _ := json.Marshal(secret) // every string has one
+	return []string{
+		secret, quoted[1 : len(quoted)-1], string(inJSON[1 : len(inJSON)-1]), url.QueryEscape(secret),
+		base64.StdEncoding.EncodeToString([]byte(secret)),
+	}
 }
 
 type masker struct {
@@ -107,9 +126,9 @@ func (m masker) mask(line Line) string {
 	}
 	parts := assignment.FindStringSubmatch(text)
 	if parts == nil {
-		return m.maskValues(text)
+		return m.maskChange(text)
 	}
-	key, value := parts[1], m.maskValues(parts[2])
+	key, value := parts[1], m.maskChange(parts[2])
 	name := strings.Trim(key, `"`)
 	isSecretEntry := m.keys[name] && value != parts[2]
 	switch {

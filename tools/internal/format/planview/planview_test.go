@@ -146,3 +146,58 @@ func TestShortSecretsMatchOnlyWholeStrings(t *testing.T) {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }
+
+const dependent = `
+variable "keeps" {
+  type    = number
+  default = 1
+}
+data "terraform_remote_state" "db" {
+  backend = "local"
+  config  = { path = "db.tfstate" }
+}
+locals { password = data.terraform_remote_state.db.outputs.password }
+resource "terraform_data" "removed" {
+  count = var.keeps
+  input = [local.password, base64encode(local.password)]
+}
+output "plain" { value = local.password }
+output "url" { value = "postgres://app:${urlencode(local.password)}@db" }
+output "list" { value = ["kept", local.password] }
+output "script" { value = "kept\nlogin ${local.password}\n" }
+output "public" { value = var.keeps }
+`
+
+func TestRotatedUpstreamOutput(t *testing.T) {
+	for name, find := range map[string]func(testing.TB) string{"terraform": testtools.Terraform, "tofu": testtools.Tofu} {
+		t.Run(name, func(t *testing.T) {
+			cmd := exec.CommandContext(t.Context(), "sh", "-ec", `
+				rotate() {
+					echo '{"version": 4, "outputs": {"password": {"type": "string", "sensitive": true, "value": "'$1'"}}}' >db.tfstate
+				}
+				printf %s "$1" >main.tf
+				rotate HUSH-old!; "$0" apply -auto-approve >/dev/null
+				rotate HUSH-new!; "$0" plan -no-color -out=plan -var=keeps=0`, find(t), dependent)
+			cmd.Dir = t.TempDir()
+			cmd.Env = append(os.Environ(), "CHECKPOINT_DISABLE=1", "TF_CLI_CONFIG_FILE="+os.DevNull)
+			log, err := cmd.CombinedOutput()
+			if err != nil {
+				t.Fatalf("%v\n%s", err, log)
+			}
+			planFile, _ := os.ReadFile(cmd.Dir + "/plan")
+			plan := Extract(string(log))
+			check := func(public string) {
+				t.Helper()
+				hasOthers := strings.Contains(public, "1 -> 0") && strings.Contains(public, `"kept"`)
+				if regexp.MustCompile("HUSH|SFVTSC").MatchString(public) || !hasOthers {
+					t.Errorf("want all values but the passwords:\n%s", public)
+				}
+			}
+			secrets := NewSecrets()
+			secrets.AddJSON([]byte(`"HUSH-new!"`))
+			check(secrets.Mask(plan[strings.Index(plan, "Changes to Outputs"):])) // these have both sides
+			secrets.AddPrevious(planFile, []string{"password"})
+			check(secrets.Mask(plan))
+		})
+	}
+}

@@ -1,9 +1,12 @@
 package schedule
 
 import (
+	"bytes"
 	"context"
+	"slices"
 
 	"rules_tf_mirror/tools/internal/format/planview"
+	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/rollout/summary"
 )
 
@@ -17,12 +20,25 @@ func (r *round) addDiff(ctx context.Context, root *Root) {
 		root.set(summary.Failed, err.Error())
 		return
 	}
-	for _, reading := range r.states.read(ctx, r.Upstream.Transitive(root.Label)) {
-		for _, output := range reading.Outputs {
+	readsStates := tfcli.Log(log).ReadsRemoteState() || bytes.Contains(root.plan.JSON, []byte(`"terraform_remote_state"`))
+	upstream := r.Upstream.Transitive(root.Label)
+	readings := r.states.read(ctx, upstream)
+	var sensitive []string
+	for _, label := range upstream {
+		reading, isRead := readings[label]
+		if mayUse := readsStates || slices.Contains(r.Upstream[root.Label], label); mayUse && !isRead {
+			root.Diff = "# The plan is only in the log. It may have sensitive outputs of " + label + ", whose state cannot be read."
+			return
+		}
+		for name, output := range reading.Outputs {
 			if output.Sensitive {
 				secrets.AddJSON(output.Value)
+				sensitive = append(sensitive, name)
 			}
 		}
+	}
+	if readsStates {
+		secrets.AddPrevious(root.plan.Plan, sensitive)
 	}
 	root.Diff = secrets.Mask(planview.Extract(log))
 }

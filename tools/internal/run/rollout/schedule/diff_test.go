@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"strings"
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
@@ -20,5 +21,16 @@ func TestDiffMasksUpstreamOutputs(t *testing.T) {
 	r.addDiff(t.Context(), root)
 	if want := "Changes to Outputs:\n  + url = \"(sensitive value)@db.internal\""; root.Diff != want {
 		t.Errorf("got %q, want %q", root.Diff, want)
+	}
+}
+
+func TestDiffNeedsUpstreamOutputs(t *testing.T) {
+	r := &round{Rollout: planned(t, step.Response{Changes: true}), states: &stateCache{}}
+	root := r.Roots[0]
+	r.Upstream = graph.Upstream{root.Label: {"//unbuilt:tf"}}
+	root.log = "Changes to Outputs:\n  + password = \"hunter2\"\n"
+	r.addDiff(t.Context(), root)
+	if strings.Contains(root.Diff, "hunter2") || !strings.Contains(root.Diff, "//unbuilt:tf") {
+		t.Errorf("want no value, and the root that cannot be read: %q", root.Diff)
 	}
 }
