@@ -56,12 +56,16 @@ apply:
   needs: [plan]
   rules:
     - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
-      when: manual
+      when: manual # with the variable PLANS_ID, as the log of plan says
   resource_group: production
   environment: production
   interruptible: false
   cache: [] # which jobs without approval can write
+  id_tokens:
+    AWS_ID_TOKEN: { aud: production } # which the role that can write requires, and the job plan lacks
+  timeout: 3h # ci apply interrupts terraform in time, also if the runner allows less
   variables:
+    RUNNER_SCRIPT_TIMEOUT: 170m # leaves time for after_script and the artifact
     RUNNER_AFTER_SCRIPT_TIMEOUT: 5m
   script:
     - .git/roots ci apply --lock-timeout=5m

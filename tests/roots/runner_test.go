@@ -29,6 +29,9 @@ const (
 
 const planKey = "the-key-of-the-plans"
 
+// deployed is the branch that follows the checkout. Pull requests are for main, which stays at the first commit.
+const deployed = "deployed"
+
 // runner runs the scripts of GitHub's and GitLab's jobs in one checkout, which keeps the local states between them.
 type runner struct {
 	monorepo
@@ -38,7 +41,7 @@ type runner struct {
 // trigger is what starts a job.
 type trigger struct {
 	event    string // GitHub's name for it
-	plans    string // the input of a dispatch
+	plans    string // the ID that a person enters for a dispatch or a manual job
 	outputs  string // of the plan job
 	cancelOn string // a file; the job is cancelled when it appears
 	isForced bool   // the job starts whatever its condition or rule says, as in an edited workflow
@@ -118,7 +121,8 @@ type workflow struct {
 // prepare cleans the checkout, and returns a temporary directory and the job's log in it.
 func (r runner) prepare(job string) (temp string, log *os.File) {
 	r.sh(0, "git fetch -q --force --prune --prune-tags origin; rm -rf plans unsaved.gpg")
-	if job != "apply" { // which downloads it
+	r.sh(0, `git -C ../origin.git fetch -q --no-tags "$PWD" +HEAD:refs/heads/`+deployed) // its hook would refuse a push
+	if job != "apply" {                                                                  // which downloads it
 		r.sh(0, "rm -f plans.gpg")
 	}
 	temp = r.TempDir()
@@ -149,7 +153,7 @@ func (r runner) gitHub(file, name string, t trigger) jobResult {
 			continue
 		}
 		env := append(r.api.GitHubEnv(), "RUNNER_TEMP="+temp, "GITHUB_STEP_SUMMARY="+temp+"/summary", "GITHUB_OUTPUT="+temp+"/outputs",
-			"GITHUB_BASE_REF=main", "GITHUB_EVENT_NAME="+t.event, "GITHUB_EVENT_PATH="+temp+"/event")
+			"GITHUB_BASE_REF=main", "GITHUB_REF_NAME="+deployed, "GITHUB_EVENT_NAME="+t.event, "GITHUB_EVENT_PATH="+temp+"/event")
 		for _, level := range []map[string]string{w.Env, job.Env, step.Env} {
 			for key, value := range level {
 				env = append(env, key+"="+expand.Replace(value))
@@ -189,6 +193,7 @@ func (r runner) gitLab(name string, t trigger) jobResult {
 	}
 	if t.event == "push" {
 		maps.Copy(variables, map[string]string{"PLAN_KEY": planKey, "AWS_ROLE_ARN": "made-up", "AWS_ID_TOKEN": "made-up"})
+		maps.Copy(variables, map[string]string{"CI_COMMIT_BRANCH": deployed, "PLANS_ID": t.plans})
 	}
 	if job.Rules[0].When == "manual" && !t.isForced {
 		variables["CI_JOB_MANUAL"] = "true"

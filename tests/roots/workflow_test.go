@@ -164,7 +164,7 @@ func checkRerun(r runner) {
 	r.sh(0, "test ! -e plans.gpg")
 }
 
-// checkGitLab previews, refuses a job that is not manual, cancels an apply, and completes it in another pipeline.
+// checkGitLab previews, refuses a job that is not manual or lacks the ID, cancels an apply, and completes it in another pipeline.
 func checkGitLab(r runner) {
 	r.api.Set(forges.State{})
 	r.sh(0, "git rm -rq slow; git commit -qm 'Delete slow'")
@@ -173,14 +173,19 @@ func checkGitLab(r runner) {
 	r.gitLab("preview", pullRequest).want(succeeded, "late:tf</code> | planned")
 	r.equal(len(r.api.Comments()), 1)
 
-	r.gitLab("plan", push).want(succeeded, "late:tf</code> | planned", "slow:tf</code> | deleted")
-	r.gitLab("apply", trigger{event: "push", isForced: true}).want(failed)
+	approval := func(plan jobResult) trigger {
+		return trigger{event: "push", plans: regexp.MustCompile(`PLANS_ID=(\w+)`).FindStringSubmatch(plan.log)[1]}
+	}
+	plan := r.gitLab("plan", push).want(succeeded, "late:tf</code> | planned", "slow:tf</code> | deleted")
+	r.gitLab("apply", trigger{event: "push", plans: approval(plan).plans, isForced: true}).want(failed)
+	r.gitLab("apply", push).want(failed)
 	r.sh(0, "test ! -e late/started")
-	r.gitLab("apply", trigger{event: "push", cancelOn: "late/started"}).want(cancelled)
+	r.gitLab("apply", trigger{event: "push", plans: approval(plan).plans, cancelOn: "late/started"}).want(cancelled)
 	r.wantInterrupted("late")
 
-	r.equal(len(r.gitLab("plan", push).want(succeeded, "late:tf</code> | planned").deleted()), 5)
-	r.gitLab("apply", push).want(succeeded)
+	plan = r.gitLab("plan", push).want(succeeded, "late:tf</code> | planned")
+	r.equal(len(plan.deleted()), 5)
+	r.gitLab("apply", approval(plan)).want(succeeded)
 	r.sh(1, "grep tainted late/terraform.tfstate")
 	r.sh(1, "git -C ../origin.git show refs/applied/default:record.json | grep //slow")
 }

@@ -61,9 +61,8 @@ func newCICommand(roots *rootsCommand, rootsCmd *cobra.Command) *cobra.Command {
 	available.Lookup("detached").Hidden = true
 	available.AddFlagSet(rootsCmd.Flags())
 	for _, step := range c.steps() {
-		child := &cobra.Command{Use: step.use, Short: step.short, Args: step.args, RunE: func(cmd *cobra.Command, args []string) error {
-			return c.run(cmd.Context(), step, args)
-		}}
+		child := &cobra.Command{Use: step.use, Short: step.short, DisableFlagParsing: true} // terraform's flags have one hyphen
+		child.RunE = func(cmd *cobra.Command, args []string) error { return c.execute(cmd, step, args) }
 		for _, name := range step.flags {
 			child.Flags().AddFlag(available.Lookup(name))
 		}
@@ -125,6 +124,23 @@ func (c *ciCommand) steps() []ciStep {
 	}}
 }
 
+func (c *ciCommand) execute(cmd *cobra.Command, step ciStep, args []string) error {
+	args, err := withTwoHyphens(cmd, args)
+	if err == nil {
+		err = cmd.Flags().Parse(args)
+	}
+	if help, _ := cmd.Flags().GetBool("help"); help {
+		return cmd.Help()
+	}
+	if err == nil && step.args != nil {
+		err = step.args(cmd, cmd.Flags().Args())
+	}
+	if err != nil {
+		return fail(codeNotRun, err)
+	}
+	return c.run(cmd.Context(), step, cmd.Flags().Args())
+}
+
 func (c *ciCommand) run(ctx context.Context, step ciStep, args []string) error {
 	job, err := c.job()
 	if err == nil {
@@ -147,7 +163,7 @@ func (c *ciCommand) job() (job ci.Job, err error) {
 		return job, err
 	}
 	job = ci.Job{
-		Workspace: c.roots.workspace, Artifacts: ".", Name: c.name, Key: os.Getenv(ci.KeyVariable),
+		Workspace: c.roots.workspace, Artifacts: ".", Name: c.name, Environment: c.Environment, Key: os.Getenv(ci.KeyVariable),
 		Service: forge.Detect(os.Environ(), c.Options), Roots: c.runRoots, Stdout: c.roots.env.stdout, Say: c.roots.env.say,
 	}
 	// Bazel, terraform and provisioners inherit the environment, and some of them log it.
@@ -160,6 +176,7 @@ func (c *ciCommand) runRoots(ctx context.Context, r ci.Request) (err error) {
 	c.roots.From = r.From
 	c.roots.AutoApprove = r.From != ""
 	c.roots.Recorded = r.Recorded
+	c.roots.OnUnsaved = r.OnUnsaved
 	if err := c.roots.parse(c.rootsCmd, append([]string{r.Verb}, r.Patterns...)); err != nil {
 		return err
 	}

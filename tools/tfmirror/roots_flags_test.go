@@ -58,3 +58,15 @@ func TestRefusedFlagsOfRoots(t *testing.T) {
 		}
 	}
 }
+
+func TestCIFlagsWithOneHyphen(t *testing.T) {
+	for args, want := range map[string]string{
+		"ci apply -lock-timeout 5m -parallelism=2 -name=a/b": `invalid --name "a/b"`,
+		"ci plan -var-file=x.tfvars":                         "var_files",
+		"ci stop //...":                                      "//...",
+	} {
+		if code, message := runAsTarget(t, "roots --workspace .", args); code != codeNotRun || !strings.Contains(message, want) {
+			t.Errorf("%s: exit code %d, want 1 and %q:\n%s", args, code, want, message)
+		}
+	}
+}

@@ -6,7 +6,7 @@ on:
     inputs:
       run: { description: ID of the run that made the plans, required: true }
       plans: { description: ID of the plans, required: true }
-concurrency: deploy-${{ github.ref }}
+concurrency: ${{ github.workflow }}-${{ github.ref }}
 jobs:
   plan:
     if: github.event_name != 'workflow_dispatch'
@@ -15,7 +15,7 @@ jobs:
     outputs: { review: "${{ steps.plan.outputs.review }}" }
     steps:
       - uses: actions/checkout@v5
-        with: { fetch-depth: 0 }
+        with: { fetch-depth: 0, persist-credentials: "${{ github.event_name == 'push' }}" } # no token for a pull request's providers
       - uses: actions/cache/restore@v5 # as in test.yaml; pull requests read the entry of main
         id: cache
         with:
@@ -64,9 +64,9 @@ jobs:
       - uses: actions/download-artifact@v5
         with: { name: plans, run-id: "${{ inputs.run || github.run_id }}", github-token: "${{ github.token }}" }
       - run: bazel run --script_path="$RUNNER_TEMP/roots" @rules_tf_mirror//tf:roots
-      - if: vars.AWS_REGION != '' # this role can write, and trusts only the environment production
+      - if: vars.AWS_REGION != '' # this role can write, trusts only the environment production, and allows sessions of six hours
         uses: aws-actions/configure-aws-credentials@v5
-        with: { role-to-assume: "${{ vars.APPLY_ROLE }}", aws-region: "${{ vars.AWS_REGION }}" }
+        with: { role-to-assume: "${{ vars.APPLY_ROLE }}", aws-region: "${{ vars.AWS_REGION }}", role-duration-seconds: 21600 }
       - id: apply
         run: exec "$RUNNER_TEMP/roots" ci apply --lock-timeout=5m
         env: *secrets

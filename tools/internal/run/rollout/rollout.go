@@ -22,6 +22,9 @@ var (
 	ErrPending     = errors.New("changes are pending") // only with DetailedExitCode
 )
 
+// Unsaved is a state that a root's backend did not store.
+type Unsaved = schedule.Unsaved
+
 // Command is one run.
 type Command struct {
 	selection.Criteria
@@ -35,6 +38,8 @@ type Command struct {
 	Recorded  *Recorded    // nil outside `roots ci plan`
 	Flags     []tfcli.Flag // for terraform
 	Format    string       // of graph: mermaid or dot
+
+	OnUnsaved func(Unsaved) // nil outside `roots ci apply`
 
 	Invocation *graph.Invocation // the `bazel run` of this command
 
@@ -122,6 +127,7 @@ func (c Command) newRollout(ctx context.Context, s *selection.Selection, states 
 	r.Overrides = c.Overrides
 	r.Flags = c.Flags
 	r.Diff = c.Diff
+	r.OnUnsaved = c.OnUnsaved
 	r.AllowRebuilt = c.AllowRebuilt
 	r.Orphans = states.Orphans
 	r.SharedStates = states.shared

@@ -22,9 +22,6 @@ const stopTimeout = 4 * time.Minute
 // ErrFailed says that the detached process has failed. It has printed the cause.
 var ErrFailed = errors.New("the apply has failed")
 
-// ErrOtherCommit says that the checkout is not the one that was planned.
-var ErrOtherCommit = errors.New("the plans are for another commit")
-
 // sharedDir is in Git's directory, which every step of a job finds and no artifact includes.
 func (j Job) sharedDir(ctx context.Context) (detached.Dir, error) {
 	dir, err := j.git().Line(ctx, "rev-parse", "--absolute-git-dir")
@@ -87,6 +84,9 @@ func (j Job) ApplyDetached(ctx context.Context) error {
 		return err
 	}
 	defer leave()
+	if err := dir.Reserve(); err != nil {
+		return j.show(fmt.Errorf("nothing was applied, because there is no room for an unsaved state: %w", err))
+	}
 	return j.show(j.apply(ctx))
 }
 
@@ -96,16 +96,27 @@ func (j Job) apply(ctx context.Context) error {
 		return err
 	}
 	defer os.RemoveAll(p.dir)
+	if err := j.checkPipeline(p.ticket); err != nil {
+		return fmt.Errorf("nothing was applied: %w", err)
+	}
+	store := record.Store{Remote: j.Service.Writable(j.origin()), Name: p.Name}
 	if p.Roots == 0 {
+		if err := store.Check(ctx, p.Version); err != nil { // that apply may have changed what this commit describes
+			return fmt.Errorf("%w. %s", err, planAgain)
+		}
 		j.announce("No root is affected, so there is nothing to apply.")
 		return nil
 	}
-	store := record.Store{Remote: j.Service.Writable(j.origin()), Name: p.Name}
+	dir, err := j.sharedDir(ctx)
+	if err != nil {
+		return err
+	}
 	started, err := j.start(ctx, store, &p)
 	if err != nil {
 		return fmt.Errorf("nothing was applied: %w", err)
 	}
-	if err := j.Roots(ctx, Request{Verb: "apply", Patterns: p.Patterns, From: p.dir}); err != nil {
+	keep := func(state rollout.Unsaved) { j.keepAtOnce(context.WithoutCancel(ctx), dir, started, state) }
+	if err := j.runInTime(ctx, Request{Verb: "apply", Patterns: p.Patterns, From: p.dir, OnUnsaved: keep}); err != nil {
 		j.announce("The apply is incomplete. Fix any error in the log. " + planAgain + ".")
 		return err
 	}
@@ -116,6 +127,20 @@ func (j Job) apply(ctx context.Context) error {
 	return nil
 }
 
+// runInTime interrupts the roots while they can still save their states.
+func (j Job) runInTime(ctx context.Context, r Request) error {
+	if deadline := j.Service.Deadline(); !deadline.IsZero() {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadline(ctx, deadline)
+		defer cancel()
+	}
+	err := j.Roots(ctx, r)
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		j.announce("The apply was interrupted, because the job was about to time out. Give it a longer `timeout`.")
+	}
+	return err
+}
+
 // start checks that the plans may be applied, and records an incomplete apply, since the runner may vanish at any time from now on.
 func (j Job) start(ctx context.Context, store record.Store, p *plans) (v record.Version, err error) {
 	approval, err := j.Service.Approval(ctx, p.id)
@@ -124,13 +149,8 @@ func (j Job) start(ctx context.Context, store record.Store, p *plans) (v record.
 	}
 	p.Started.Approval = approval
 	p.Completed.Approval = approval
-	head, err := j.head(ctx)
-	if err != nil {
+	if err := j.checkCommit(ctx, store.Remote, p.ticket); err != nil {
 		return v, err
-	}
-	if head != p.Started.Commit {
-		return v, fmt.Errorf("%w, %s, and this checkout is at %s. Review and approve the plans of the latest commit",
-			ErrOtherCommit, p.Started.Commit, head)
 	}
 	if err := checkSaved(ctx, store.Remote); err != nil {
 		return v, err

@@ -30,18 +30,20 @@ type Request struct {
 	Changed   string
 	Out, From string
 	Recorded  *rollout.Recorded
+	OnUnsaved func(rollout.Unsaved)
 }
 
 // Job is what all steps need.
 type Job struct {
-	Workspace string // absolute
-	Artifacts string // the directory of the encrypted files, which the pipeline uploads and downloads
-	Name      string // of the record and the comment
-	Key       string
-	Service   forge.Service
-	Roots     func(context.Context, Request) error
-	Stdout    io.Writer
-	Say       func(format string, args ...any)
+	Workspace   string // absolute
+	Artifacts   string // the directory of the encrypted files, which the pipeline uploads and downloads
+	Name        string // of the record and the comment
+	Environment string // whose reviewers approve
+	Key         string
+	Service     forge.Service
+	Roots       func(context.Context, Request) error
+	Stdout      io.Writer
+	Say         func(format string, args ...any)
 }
 
 var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]*$`)

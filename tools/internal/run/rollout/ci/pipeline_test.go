@@ -90,8 +90,8 @@ func (p *pipeline) job() Job {
 	dir := p.TempDir()
 	p.sh("git clone -q --no-local origin " + dir)
 	return Job{
-		Workspace: dir, Artifacts: dir, Name: record.DefaultName, Key: testKey, Service: forge.Detect(nil, forge.Options{}),
-		Stdout: p.log, Say: p.Logf,
+		Workspace: dir, Artifacts: dir, Name: record.DefaultName, Environment: "production", Key: testKey,
+		Service: forge.Detect(nil, forge.Options{}), Stdout: p.log, Say: p.Logf,
 	}
 }
 

@@ -71,8 +71,12 @@ func (j Job) plan(ctx context.Context, s Selection) error {
 	if err != nil {
 		return err
 	}
+	base := ""
+	if last.Complete {
+		base = last.Commit
+	}
 	id, err := j.seal(s.Out, ticket{
-		Name: j.Name, Patterns: s.Patterns, Roots: len(planning.Summary.Roots),
+		Name: j.Name, Environment: j.Environment, Base: base, Patterns: s.Patterns, Roots: len(planning.Summary.Roots),
 		Version: version, Started: last.Started(planning), Completed: last.Completed(planning),
 	})
 	if err != nil {

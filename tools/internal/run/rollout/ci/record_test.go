@@ -74,6 +74,9 @@ func TestRefusedPlans(t *testing.T) {
 	j = p.approved(first)
 	j.Key = "another key"
 	refuse(j, sealed.ErrUnreadable)
+	j = p.approved(first)
+	j.Environment = "dev"
+	refuse(j, ErrOtherPipeline)
 
 	p.apply(second, errApply)
 	refuse(p.approved(first), record.ErrOvertaken)
@@ -86,6 +89,42 @@ func TestRefusedPlans(t *testing.T) {
 	fourth := p.plan()
 	p.commit()
 	refuse(p.approved(fourth), ErrOtherCommit)
+}
+
+func TestBranchMovesBeforeApproval(t *testing.T) {
+	for name, c := range map[string]struct {
+		script string
+		want   error
+	}{
+		"revert":             {"git revert --no-edit HEAD", ErrSuperseded},
+		"force push":         {"git reset --hard HEAD^", ErrSuperseded},
+		"other code":         {"touch main.tf README.md; git add .; git commit -m code", ErrSuperseded},
+		"prose of the plans": {"git rm planned.md; git commit -m prose", ErrSuperseded},
+		"other prose":        {"touch README.md; git add .; git commit -m prose", nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newPipeline(t)
+			p.apply(p.plan(), nil)
+			p.sh("cd dev; touch planned.md; git add .")
+			p.commit()
+			j := p.approved(p.plan())
+			p.sh("cd dev; " + c.script + "; git push -f origin main")
+			if c.want == nil {
+				j.Roots = func(context.Context, Request) error { return nil }
+			}
+			p.fails(j.apply(t.Context()), c.want)
+		})
+	}
+}
+
+func TestNothingToApplyAfterAnotherApply(t *testing.T) {
+	p := newPipeline(t)
+	change := p.plan()
+	p.states = nil
+	revert := p.plan()
+	p.must(p.approved(revert).apply(t.Context()))
+	p.apply(change, nil)
+	p.fails(p.approved(revert).apply(t.Context()), record.ErrOvertaken)
 }
 
 func TestRecordThatCannotBeWritten(t *testing.T) {
@@ -174,7 +213,11 @@ func TestNamedRecordsAreSeparate(t *testing.T) {
 	j.Name = "dev"
 	dev, err := p.tryPlan(j, Selection{Patterns: []string{"//dev/..."}})
 	p.must(err)
-	p.apply(dev, nil)
+	p.fails(p.approved(dev).apply(t.Context()), ErrOtherPipeline)
+	j = p.approved(dev)
+	j.Name = "dev"
+	j.Roots = func(context.Context, Request) error { return nil }
+	p.must(j.apply(t.Context()))
 	p.apply(whole, nil)
 	p.equal(p.sh("git -C origin for-each-ref --format='%(refname)' refs/applied"), "refs/applied/default\nrefs/applied/dev")
 }

@@ -20,9 +20,11 @@ const (
 
 // ticket is what Apply needs besides the plans. It is encrypted with them, so only a job with the key can have written it.
 type ticket struct {
-	Name     string   `json:"name"`
-	Patterns []string `json:"patterns,omitempty"`
-	Roots    int      `json:"roots"`
+	Name        string   `json:"name"`
+	Environment string   `json:"environment,omitempty"`
+	Base        string   `json:"base,omitempty"` // the last commit that was completely applied
+	Patterns    []string `json:"patterns,omitempty"`
+	Roots       int      `json:"roots"`
 
 	Version   record.Version `json:"version"` // of the record when the plans were made
 	Started   record.Record  `json:"started"`

@@ -5,15 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/run/rollout"
+	"rules_tf_mirror/tools/internal/run/rollout/ci/detached"
 	"rules_tf_mirror/tools/internal/run/rollout/ci/record"
 	"rules_tf_mirror/tools/internal/run/rollout/ci/sealed"
 	"rules_tf_mirror/tools/internal/run/root/unsaved"
 	"rules_tf_mirror/tools/internal/support/fsutil"
-	"rules_tf_mirror/tools/internal/support/printable"
 )
 
 const recoverCommand = "bazel run @rules_tf_mirror//tf:roots -- ci recover"
@@ -31,9 +32,53 @@ func checkSaved(ctx context.Context, remote record.Remote) error {
 		ErrUnsaved, strings.Join(refs, " and "), KeyVariable, recoverCommand)
 }
 
+// keepAtOnce pushes a state while other roots are still running, since the job may not live to see their end.
+func (j Job) keepAtOnce(ctx context.Context, dir detached.Dir, started record.Version, state rollout.Unsaved) {
+	dir.Release() // the disk may be full, and Git needs room for a commit
+	if state.File != "" {
+		if content := j.load(state.File); content != "" && j.pushState(ctx, state.File, content) == nil {
+			_ = dir.Note(noteOf(state.File, content)) // at worst, keepUnsaved pushes it again
+		}
+		return // after a failure, keepUnsaved tries again and reports the cause
+	}
+	if state.Printed != nil && j.pushState(ctx, unsaved.Name(state.Label), string(state.Printed)) == nil {
+		return
+	}
+	j.announce("**A state is only in this job's log.** Save its JSON in a file, and write that to the backend with `state push`.")
+	if err := j.Service.Writable(j.origin()).MarkInLog(ctx, started); err != nil {
+		j.Say("warning: nothing stops the next run from creating its resources again: %v", err)
+	}
+}
+
+func (j Job) load(name string) string { return fsutil.Load(filepath.Join(j.Workspace, name)) }
+
+func noteOf(name, content string) string { return filepath.ToSlash(name) + "\x00" + content }
+
+func (j Job) pushState(ctx context.Context, name, content string) error {
+	var archive bytes.Buffer
+	if err := sealed.WriteFrom(&archive, j.Key, []string{name}, func(string) ([]byte, error) { return []byte(content), nil }); err != nil {
+		return err
+	}
+	return j.pushArchive(ctx, archive.Bytes())
+}
+
+func (j Job) pushArchive(ctx context.Context, archive []byte) error {
+	ref, err := j.Service.Writable(j.origin()).KeepUnsaved(ctx, archive)
+	if err == nil {
+		j.announce(fmt.Sprintf("**A backend has rejected a state.** It is kept in `%s`, and nothing is planned until it is recovered. "+
+			"Set `%s` in your checkout, and run:\n\n    %s", ref, KeyVariable, recoverCommand))
+	}
+	return err
+}
+
 // keepUnsaved encrypts the states that exist only on this runner. A re-run removes artifacts, so a ref keeps them too.
 func (j Job) keepUnsaved(ctx context.Context) error {
-	names := unsaved.Find(j.Workspace)
+	dir, err := j.sharedDir(ctx)
+	if err != nil {
+		return err
+	}
+	dir.Release()
+	names := slices.DeleteFunc(unsaved.Find(j.Workspace), func(name string) bool { return dir.HasNote(noteOf(name, j.load(name))) })
 	if len(names) == 0 {
 		return nil
 	}
@@ -45,7 +90,7 @@ func (j Job) keepUnsaved(ctx context.Context) error {
 		return err
 	}
 	errArtifact := fsutil.Write(j.artifact(record.UnsavedFile), archive.Bytes(), 0o644)
-	ref, errRef := j.Service.Writable(j.origin()).KeepUnsaved(ctx, archive.Bytes())
+	errRef := j.pushArchive(ctx, archive.Bytes())
 	switch {
 	case errRef != nil && errArtifact != nil:
 		return fmt.Errorf("the states in %s exist only on this runner: %w", strings.Join(names, ", "), errors.Join(errRef, errArtifact))
@@ -53,73 +98,5 @@ func (j Job) keepUnsaved(ctx context.Context) error {
 		return fmt.Errorf("%w, and no ref keeps it: %w\nNothing stops the next run from creating its resources again. Before any re-run, "+
 			"download the artifact with %s, and run:\n%s %[3]s", ErrUnsaved, errRef, record.UnsavedFile, recoverCommand)
 	}
-	j.announce(fmt.Sprintf("**A backend has rejected a state.** It is kept in `%s`, and nothing is planned until it is recovered. "+
-		"Set `%s` in your checkout, and run:\n\n    %s", ref, KeyVariable, recoverCommand))
 	return nil
-}
-
-// Recover decrypts unsaved states into the workspace, and prints the commands that save them. It reads the refs, unless a file is given.
-func (j Job) Recover(ctx context.Context, file string) error {
-	if j.Key == "" {
-		return ErrNoKey
-	}
-	if file != "" {
-		archive, err := os.ReadFile(file)
-		if err != nil {
-			return err
-		}
-		return j.restore(file, archive)
-	}
-	refs, err := j.origin().UnsavedRefs(ctx)
-	if err != nil {
-		return err
-	}
-	if len(refs) == 0 {
-		j.Say("the repository holds no unsaved state")
-	}
-	for _, ref := range refs {
-		archive, err := j.origin().ReadUnsaved(ctx, ref)
-		if err != nil {
-			return err
-		}
-		if err := j.restore(ref, archive); err != nil {
-			return err
-		}
-		fmt.Fprintf(j.Stdout, "# Once these states are pushed, delete the encrypted copy, so that CI plans again:\ngit push origin %s\n",
-			shellWord(":"+ref))
-	}
-	return nil
-}
-
-func (j Job) restore(source string, archive []byte) error {
-	dir, err := sealed.Extract(bytes.NewReader(archive), j.Key)
-	if err != nil {
-		return fmt.Errorf("cannot decrypt %s with %s: %w", source, KeyVariable, err)
-	}
-	defer os.RemoveAll(dir)
-	for _, name := range fsutil.ListFiles(dir) {
-		from, to := filepath.Join(dir, name), filepath.Join(j.Workspace, name)
-		if fsutil.Exists(to) && fsutil.Load(to) != fsutil.Load(from) {
-			return fmt.Errorf("%s has another state than %s. Push or move that file, and run this command again", to, source)
-		}
-		if err := fsutil.CopyFile(from, to, 0o600); err != nil {
-			return err
-		}
-		label := unsaved.Label(name)
-		if label == "" {
-			fmt.Fprintln(j.Stdout, "# The name of this file does not tell its root. Replace ROOT:")
-			label = "ROOT"
-		}
-		fmt.Fprintf(j.Stdout, "bazel run %s -- state push %s && rm %[2]s\n", shellWord(label), shellWord(to))
-	}
-	return nil
-}
-
-// shellWord quotes a word of a command that the user is to paste.
-func shellWord(word string) string {
-	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/:._@%+-"
-	if strings.Trim(word, plain) == "" {
-		return word
-	}
-	return "'" + strings.ReplaceAll(printable.Line(word), "'", `'\''`) + "'"
 }

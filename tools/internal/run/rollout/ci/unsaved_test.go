@@ -30,7 +30,8 @@ func TestMain(m *testing.M) {
 		os.Exit(m.Run())
 	}
 	j := Job{
-		Workspace: ".", Artifacts: ".", Name: record.DefaultName, Key: testKey, Stdout: os.Stdout, Say: func(string, ...any) {},
+		Workspace: ".", Artifacts: ".", Name: record.DefaultName, Environment: "production", Key: testKey,
+		Stdout: os.Stdout, Say: func(string, ...any) {},
 		Service: forge.Detect(nil, forge.Options{Approved: idOf([]byte(fsutil.Load(plansFile)))}),
 		Roots: func(ctx context.Context, _ Request) error {
 			os.Stdout.WriteString("before the interrupt\n")
@@ -85,6 +86,9 @@ func TestCancelledApply(t *testing.T) {
 	p.fails(err, ErrUnsaved)
 	commands := p.recovers("")
 	p.equal(strings.Contains(commands, "bazel run '//stacks/my db:prod' -- state push '/"+stateFile+"'"), true)
+	p.sh("cd dev; bazel() { false; }; " + commands + "true")
+	_, err = p.tryPlan(p.job(), Selection{})
+	p.fails(err, ErrUnsaved)
 	p.sh("cd dev; " + commands[strings.Index(commands, "git push"):])
 	p.equal(p.plan().Changed, "")
 }
@@ -120,4 +124,53 @@ func TestUnsavedStateWithoutRef(t *testing.T) {
 	p.sh("rm origin/hooks/update")
 	p.must(j.Stop(t.Context()))
 	p.recovers("")
+}
+
+// The job may end while other roots are running.
+func TestStateIsKeptWhenItsRootFails(t *testing.T) {
+	const label, file = "//stacks/my db:prod", "stacks/my db/errored.prod.tfstate"
+	for name, c := range map[string]struct {
+		state          rollout.Unsaved
+		ref, recovered string
+	}{
+		"file":    {rollout.Unsaved{Label: label, File: file}, "refs/unsaved/states", state},
+		"printed": {rollout.Unsaved{Label: label, Printed: []byte(state)}, "refs/unsaved/states", state},
+		"garbled": {rollout.Unsaved{Label: label}, record.InLogRef, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newPipeline(t)
+			j := p.approved(p.plan())
+			p.must(os.Mkdir(filepath.Join(j.Workspace, ".git/tf-apply-default"), 0o700))
+			refs := func() string { return p.sh("git -C origin for-each-ref --format='%(refname)' refs/unsaved") }
+			j.Roots = func(_ context.Context, r Request) error {
+				if c.state.File != "" {
+					p.must(fsutil.Save(filepath.Join(j.Workspace, file), state))
+				}
+				r.OnUnsaved(c.state)
+				p.equal(refs(), c.ref)
+				return errApply
+			}
+			p.fails(j.apply(t.Context()), errApply)
+			p.must(j.keepUnsaved(t.Context()))
+			p.equal(refs(), c.ref)
+
+			local := p.job()
+			_, err := p.tryPlan(local, Selection{})
+			p.fails(err, ErrUnsaved)
+			p.must(local.Recover(t.Context(), ""))
+			p.equal(local.load(file), c.recovered)
+		})
+	}
+}
+
+func TestApplyEndsBeforeItsJob(t *testing.T) {
+	p := newPipeline(t)
+	plans := p.plan()
+	j := p.approved(plans)
+	j.Service = forge.Detect([]string{
+		"GITLAB_CI=true", "CI_JOB_MANUAL=true", "PLANS_ID=" + idOf(plans.archive), "CI_COMMIT_BRANCH=main", "CI_JOB_TIMEOUT=3600",
+		"CI_JOB_STARTED_AT=" + time.Now().Add(-55*time.Minute).Format(time.RFC3339),
+	}, forge.Options{})
+	j.Roots = func(ctx context.Context, _ Request) error { return ctx.Err() }
+	p.fails(j.apply(t.Context()), context.DeadlineExceeded)
 }

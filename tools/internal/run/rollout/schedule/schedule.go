@@ -60,6 +60,7 @@ type Rollout struct {
 	Diff         bool         // give each result the text of its plan
 	Flags        []tfcli.Flag // for terraform
 	Log          *terminal.Screen
+	OnUnsaved    func(Unsaved) // may be nil. It is called as soon as the root fails, also concurrently
 
 	Orphans      []deployment.Orphan
 	SharedStates []deployment.Shared // according to the code of all roots, selected or not
@@ -175,8 +176,10 @@ func (r *Rollout) call(ctx context.Context, root *Root, request step.Request) (r
 	switch {
 	case response.Unsaved != "":
 		root.set(summary.Failed, "the state was not saved: push "+response.Unsaved)
+		r.reportUnsaved(Unsaved{Label: root.Label, File: response.Unsaved})
 	case response.Printed, err != nil && tfcli.Log(log).PrintsState():
 		root.set(summary.Failed, "the state was not saved: push the JSON in the log")
+		r.reportUnsaved(Unsaved{Label: root.Label, Printed: printedState(log)})
 	case response.NotStarted && ctx.Err() != nil:
 		root.set(summary.Skipped, interruptedEarly)
 		log = ""

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -18,6 +19,13 @@ func Find(workspace string) []string {
 	return slices.DeleteFunc(fsutil.ListFiles(workspace), func(name string) bool {
 		return !fileName.MatchString(filepath.Base(name)) || !fsutil.IsRegular(filepath.Join(workspace, name))
 	})
+}
+
+// Name is the inverse of Label.
+func Name(label string) string {
+	_, local, _ := strings.Cut(label, "//")
+	dir, target, _ := strings.Cut(local, ":")
+	return path.Join(dir, "errored."+url.QueryEscape(target)+".tfstate")
 }
 
 // Label returns the target whose state a file of Find has. It is empty if the name does not tell.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"rules_tf_mirror/tools/internal/run/rollout/ci/record"
 	"rules_tf_mirror/tools/internal/support/process"
@@ -26,6 +27,10 @@ type Service interface {
 	RequestApproval(ctx context.Context, plans string) (string, error)
 	// Approval says who has approved the plans with an ID, and how. After any error they must not be applied.
 	Approval(ctx context.Context, plans string) (string, error)
+	// Branch returns the branch that the job deploys. It is empty for a tag, and if the service does not tell.
+	Branch() string
+	// Deadline returns when to interrupt an apply, because the service will end the job without warning. It is zero if there is no need.
+	Deadline() time.Time
 	// Writable returns a remote with the job's credentials for pushing.
 	Writable(record.Remote) record.Remote
 }
@@ -47,12 +52,21 @@ func Detect(env process.Env, o Options) Service {
 	return other{approved: o.Approved}
 }
 
+// footer names the commit, since a comment stays as it is when a later job fails before planning.
+func footer(commit, log string) string {
+	return fmt.Sprintf("\nFor commit %s. [Log](%s)\n", commit, log)
+}
+
 // other is any other service. Its pipeline asks a person for the ID of the plans.
 type other struct{ approved string }
 
 func (other) Summarize(string) error { return nil }
 
 func (other) Comment(context.Context, string, string) error { return nil }
+
+func (other) Branch() string { return "" }
+
+func (other) Deadline() time.Time { return time.Time{} }
 
 func (other) Writable(r record.Remote) record.Remote { return r }
 

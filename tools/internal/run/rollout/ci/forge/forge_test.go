@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"rules_tf_mirror/tests/forges"
 	"rules_tf_mirror/tools/internal/run/rollout/ci/record"
@@ -75,6 +76,9 @@ func TestApprovalWithoutReviewers(t *testing.T) {
 	started := func(name string, sender forges.Account, id string) process.Env {
 		return gitHubEnv(t, server, name, map[string]any{"sender": sender, "inputs": map[string]string{"run": "41", "plans": id}})
 	}
+	manual := func(variables ...string) process.Env {
+		return slices.Concat([]string{"GITLAB_CI=true", "CI_JOB_MANUAL=true"}, variables)
+	}
 	for name, c := range map[string]struct {
 		env  process.Env
 		flag string
@@ -85,8 +89,11 @@ func TestApprovalWithoutReviewers(t *testing.T) {
 		"dispatch without ID":  {started("workflow_dispatch", forges.Reviewer, ""), "", ErrNotApproved},
 		"dispatch by a bot":    {started("workflow_dispatch", forges.Job, plans), "", ErrNotApproved},
 		"another event":        {started("push", forges.Reviewer, plans), "", ErrNotApproved},
-		"manual job":           {append(server.GitLabEnv(), "CI_JOB_MANUAL=true"), "", nil},
-		"automatic job":        {server.GitLabEnv(), plans, ErrNotApproved},
+		"manual job":           {manual("PLANS_ID=" + plans), "", nil},
+		"delayed job":          {manual(), "", ErrNotApproved},
+		"replaced by a retry":  {manual("PLANS_ID=fedcba9876543210"), "", ErrNotApproved},
+		"played by a bot":      {manual("PLANS_ID="+plans, "GITLAB_USER_LOGIN=project_5_bot_0a1b"), "", ErrNotApproved},
+		"automatic job":        {append(server.GitLabEnv(), "PLANS_ID="+plans), plans, ErrNotApproved},
 		"other service":        {nil, plans, nil},
 		"other plans":          {nil, "fedcba9876543210", ErrNotApproved},
 		"no flag":              {nil, "", ErrNotApproved},
@@ -98,13 +105,31 @@ func TestApprovalWithoutReviewers(t *testing.T) {
 	}
 }
 
+func TestGitLabDeadline(t *testing.T) {
+	start := time.Date(2026, 1, 2, 3, 0, 0, 0, time.UTC)
+	for variables, want := range map[string]time.Time{
+		"":                    {},
+		"CI_JOB_TIMEOUT=3600": start.Add(50 * time.Minute),
+		"CI_JOB_TIMEOUT=720":  start.Add(9 * time.Minute),
+		"CI_JOB_TIMEOUT=3600 RUNNER_SCRIPT_TIMEOUT=170m":  start.Add(50 * time.Minute),
+		"CI_JOB_TIMEOUT=10800 RUNNER_SCRIPT_TIMEOUT=170m": start.Add(160 * time.Minute),
+	} {
+		env := strings.Fields("GITLAB_CI=true CI_JOB_STARTED_AT=2026-01-02T03:00:00Z " + variables)
+		if got := Detect(env, Options{}).Deadline(); !got.Equal(want) {
+			t.Errorf("%s: %v, want %v", variables, got, want)
+		}
+	}
+}
+
 func TestOneComment(t *testing.T) {
 	quoted := forges.Comment{Author: forges.Reviewer, Body: "<!-- rules_tf_mirror: default -->\nquoted"}
 	others := append(slices.Repeat([]forges.Comment{{Author: forges.Job, Body: "of another workflow"}}, 120), quoted)
 	server := forges.Start(t, forges.State{})
 	for name, env := range map[string]process.Env{
-		"GitHub": gitHubEnv(t, server, "pull_request", map[string]any{"pull_request": map[string]int{"number": 7}}),
-		"GitLab": append(server.GitLabEnv(), TokenVariable+"="+forges.Token),
+		"GitHub": gitHubEnv(t, server, "pull_request", map[string]any{
+			"pull_request": map[string]any{"number": 7, "head": map[string]string{"sha": "c0ffee"}},
+		}),
+		"GitLab": append(server.GitLabEnv(), TokenVariable+"="+forges.Token, "CI_COMMIT_SHA=c0ffee"),
 	} {
 		server.Set(forges.State{Comments: slices.Clone(others)})
 		for _, c := range [][2]string{{"default", "first"}, {"prod", "of prod"}, {"default", "second"}} {
@@ -115,6 +140,9 @@ func TestOneComment(t *testing.T) {
 		got := server.Comments()
 		if len(got) != len(others)+2 || !slices.Equal(got[:len(others)], others) {
 			t.Fatalf("%s: want two new comments and no other change, got %v", name, got[len(others)-1:])
+		}
+		if body := got[len(others)].Body; !strings.Contains(body, "c0ffee") {
+			t.Errorf("%s: the comment lacks its commit: %s", name, body)
 		}
 		if added := got[len(others):]; !strings.Contains(added[0].Body, "second") || !strings.Contains(added[1].Body, "of prod") {
 			t.Errorf("%s: %v", name, added)

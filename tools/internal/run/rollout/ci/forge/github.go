@@ -11,6 +11,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"rules_tf_mirror/tools/internal/run/rollout/ci/record"
 	"rules_tf_mirror/tools/internal/support/process"
@@ -42,7 +43,10 @@ func newGitHub(env process.Env, environment string) gitHub {
 type event struct {
 	Sender      account
 	Inputs      struct{ Plans string }
-	PullRequest struct{ Number int } `json:"pull_request"`
+	PullRequest struct {
+		Number int
+		Head   struct{ SHA string }
+	} `json:"pull_request"`
 }
 
 func (g gitHub) event() (e event, err error) {
@@ -70,6 +74,16 @@ func (g gitHub) Summarize(markdown string) error {
 	return g.appendTo("GITHUB_STEP_SUMMARY", markdown+"\n")
 }
 
+func (g gitHub) Branch() string {
+	if g.env.Get("GITHUB_REF_TYPE") == "tag" {
+		return ""
+	}
+	return g.env.Get("GITHUB_REF_NAME")
+}
+
+// Deadline is zero, since a timeout cancels the job, which still runs `ci stop`.
+func (gitHub) Deadline() time.Time { return time.Time{} }
+
 // Writable changes nothing, since actions/checkout has configured the job's token.
 func (gitHub) Writable(r record.Remote) record.Remote { return r }
 
@@ -87,7 +101,7 @@ func (g gitHub) Comment(ctx context.Context, name, markdown string) error {
 	return thread{
 		api: g.api, path: fmt.Sprintf("%s/issues/%d/comments", g.repository, e.PullRequest.Number),
 		editMethod: http.MethodPatch, editPath: g.repository + "/issues/comments", isOwn: isOwn,
-	}.write(ctx, name, fmt.Sprintf("%s\n[Log](%s)\n", markdown, run))
+	}.write(ctx, name, markdown+footer(e.PullRequest.Head.SHA, run))
 }
 
 // hasReviewers reports whether jobs of the environment wait for a review.

@@ -1,12 +1,16 @@
 package forge
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"fmt"
 	"net/http"
+	"regexp"
 	"slices"
 	"strconv"
+	"strings"
+	"time"
 
 	"rules_tf_mirror/tools/internal/run/rollout/ci/record"
 	"rules_tf_mirror/tools/internal/support/process"
@@ -17,6 +21,16 @@ type gitLab struct {
 	api
 	env process.Env
 }
+
+// plansVariable has the ID that a person enters when starting the job. Starting alone proves too little: a timer also counts as manual,
+// and a retry of the plan job replaces the plans.
+const plansVariable = "PLANS_ID"
+
+// botLogin matches the accounts of access tokens, and the default names of service accounts.
+var botLogin = regexp.MustCompile(`^((project|group)_\d+_bot|service_account_)`)
+
+// timeToSave is what terraform gets between an interrupt and the end of the job, unless the job is short.
+const timeToSave = 10 * time.Minute
 
 func newGitLab(env process.Env) gitLab {
 	return gitLab{api{env.Get("CI_API_V4_URL"), env.Get(TokenVariable)}, env}
@@ -36,20 +50,44 @@ func (g gitLab) Comment(ctx context.Context, name, markdown string) error {
 		return err
 	}
 	notes := fmt.Sprintf("/projects/%s/merge_requests/%s/notes", g.env.Get("CI_MERGE_REQUEST_PROJECT_ID"), request)
+	commit := cmp.Or(g.env.Get("CI_MERGE_REQUEST_SOURCE_BRANCH_SHA"), g.env.Get("CI_COMMIT_SHA")) // the latter may be a merge result
 	return thread{
 		api: g.api, path: notes, editMethod: http.MethodPut, editPath: notes, isOwn: func(c comment) bool { return c.Author.ID == self.ID },
-	}.write(ctx, name, fmt.Sprintf("%s\n[Log](%s)\n", markdown, g.env.Get("CI_JOB_URL")))
+	}.write(ctx, name, markdown+footer(commit, g.env.Get("CI_JOB_URL")))
 }
 
-func (gitLab) RequestApproval(context.Context, string) (string, error) {
-	return "To approve these plans, run the manual job of this pipeline.", nil
+func (gitLab) RequestApproval(_ context.Context, plans string) (string, error) {
+	return fmt.Sprintf("To approve these plans, open the manual job of this pipeline, and run it with the variable %s=%s",
+		plansVariable, plans), nil
 }
 
-func (g gitLab) Approval(context.Context, string) (string, error) {
-	if g.env.Get("CI_JOB_MANUAL") != "true" {
+func (g gitLab) Approval(_ context.Context, plans string) (string, error) {
+	login := g.env.Get("GITLAB_USER_LOGIN")
+	switch {
+	case g.env.Get("CI_JOB_MANUAL") != "true":
 		return "", fmt.Errorf("%w: this job has started by itself. Give it `when: manual`", ErrNotApproved)
+	case botLogin.MatchString(login):
+		return "", fmt.Errorf("%w: %s, which has started this job, is not a person's account", ErrNotApproved, login)
+	case strings.TrimSpace(g.env.Get(plansVariable)) != plans:
+		return "", fmt.Errorf("%w: the variable %s does not have their ID. Review the latest plan job, and run this job again with the ID "+
+			"at the end of its log", ErrNotApproved, plansVariable)
 	}
-	return g.env.Get("GITLAB_USER_LOGIN") + ", by starting the job", nil
+	return login + ", by starting the job", nil
+}
+
+func (g gitLab) Branch() string { return g.env.Get("CI_COMMIT_BRANCH") }
+
+// Deadline precedes the job's timeout, after which neither after_script runs nor an artifact is uploaded, and also that of its script.
+func (g gitLab) Deadline() time.Time {
+	start, errStart := time.Parse(time.RFC3339, g.env.Get("CI_JOB_STARTED_AT"))
+	limit, errLimit := time.ParseDuration(g.env.Get("CI_JOB_TIMEOUT") + "s")
+	if errStart != nil || errLimit != nil {
+		return time.Time{}
+	}
+	if script, _ := time.ParseDuration(g.env.Get("RUNNER_SCRIPT_TIMEOUT")); script > 0 {
+		limit = min(limit, script)
+	}
+	return start.Add(limit - min(timeToSave, limit/4))
 }
 
 // Writable passes the token in Git's environment. In a URL, it would be in arguments and error messages.

@@ -63,3 +63,13 @@ func (r Remote) commit(ctx context.Context, subject, parent, file, content strin
 	}
 	return g.Line(ctx, args...)
 }
+
+// Tip fetches the commit of a branch, and returns it. It is empty if the branch does not exist.
+func (r Remote) Tip(ctx context.Context, branch string) (string, error) {
+	ref := "refs/heads/" + branch
+	objects, err := r.list(ctx, ref)
+	if err != nil || objects[ref] == "" {
+		return "", err
+	}
+	return objects[ref], r.fetch(ctx, ref)
+}

@@ -93,15 +93,20 @@ func (s Store) readRef(ctx context.Context, object string) (r Record, err error)
 		err, s.Ref())
 }
 
+// Check returns ErrOvertaken unless the record still has a version.
+func (s Store) Check(ctx context.Context, old Version) error {
+	now, err := s.version(ctx)
+	if err == nil && now != old {
+		return ErrOvertaken
+	}
+	return err
+}
+
 // Swap replaces the record if it still has a version, and else returns ErrOvertaken. It deletes the tag in the same push, so that an
 // earlier workflow refuses its pending plans and then plans every root.
 func (s Store) Swap(ctx context.Context, old Version, r Record) (Version, error) {
-	now, err := s.version(ctx)
-	if err != nil {
+	if err := s.Check(ctx, old); err != nil {
 		return old, err
-	}
-	if now != old {
-		return old, ErrOvertaken
 	}
 	if old.Ref != "" {
 		if err := s.fetch(ctx, s.Ref()); err != nil {

@@ -15,6 +15,14 @@ const (
 	unsavedRef    = unsavedPrefix + "states" // which earlier workflows also write and obey
 )
 
+// InLogRef holds no archive. It says that a state is only in the log of a job.
+const InLogRef = unsavedPrefix + "in-log"
+
+// MarkInLog pushes InLogRef. It reuses the commit of a record, and so needs no space on the disk.
+func (r Remote) MarkInLog(ctx context.Context, v Version) error {
+	return r.push(ctx, []string{"--force"}, v.Ref+":"+InLogRef)
+}
+
 // UnsavedRefs returns the refs that hold unsaved states, sorted.
 func (r Remote) UnsavedRefs(ctx context.Context) ([]string, error) {
 	objects, err := r.list(ctx, unsavedPrefix+"*")

@@ -21,6 +21,11 @@ var ErrUnreadable = errors.New("the key is not the one that encrypted it, or the
 
 // Write archives files, which are named relative to a directory.
 func Write(w io.Writer, key, dir string, names []string) error {
+	return WriteFrom(w, key, names, func(name string) ([]byte, error) { return os.ReadFile(filepath.Join(dir, name)) })
+}
+
+// WriteFrom is Write for files that need not be on a disk.
+func WriteFrom(w io.Writer, key string, names []string, read func(name string) ([]byte, error)) error {
 	config := &packet.Config{DefaultCipher: packet.CipherAES256, DefaultCompressionAlgo: packet.CompressionZLIB}
 	plaintext, err := openpgp.SymmetricallyEncrypt(w, []byte(key), &openpgp.FileHints{IsBinary: true}, config)
 	if err != nil {
@@ -28,7 +33,7 @@ func Write(w io.Writer, key, dir string, names []string) error {
 	}
 	archive := tar.NewWriter(plaintext)
 	for _, name := range names {
-		content, err := os.ReadFile(filepath.Join(dir, name))
+		content, err := read(name)
 		if err != nil {
 			return err
 		}
