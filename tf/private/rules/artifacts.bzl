@@ -169,12 +169,25 @@ def place_before_apply(ctx, layout, artifacts):
         runfiles += [needed, ctx.runfiles([file])]
     return executables, ctx.runfiles().merge_all(runfiles)
 
-def place_contents(ctx, layout):
+def add_generated(by_label, originals, placed):
+    """Adds the paths of those files that Bazel builds.
+
+    Args:
+        by_label: dict of lists of paths. It gets more entries.
+        originals: list of File.
+        placed: the same files, as the runfiles have them.
+    """
+    for original, file in zip(originals, placed):
+        if not original.is_source:
+            by_label.setdefault(label_text(original.owner), []).append(runfile(file))
+
+def place_contents(ctx, layout, included):
     """Places the files of `tfvars_contents`.
 
     Args:
         ctx: the context of the root.
         layout: of the root.
+        included: dict of the paths of generated files whose content is a part of a plan, by label. It gets more entries.
 
     Returns:
         A dict of File, by variable.
@@ -184,7 +197,9 @@ def place_contents(ctx, layout):
         files = target[DefaultInfo].files.to_list()
         if len(files) != 1 or files[0].is_directory:
             fail("tfvars_contents of {}: {} must have exactly one file, which is not a directory.".format(ctx.label, target.label))
-        contents |= {name: _place_for(layout, target, files[0]) for name in names.split(" ")}
+        file = _place_for(layout, target, files[0])
+        add_generated(included, files, [file])
+        contents |= {name: file for name in names.split(" ")}
     return contents
 
 def place_env_files(ctx, layout, how, artifacts):

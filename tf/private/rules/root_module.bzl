@@ -2,6 +2,7 @@
 
 load(
     ":artifacts.bzl",
+    "add_generated",
     "arguments_aspect",
     "fill",
     "label_text",
@@ -86,7 +87,10 @@ def _deployed(ctx, layout, module, files):
             artifacts.setdefault(label_text(file.owner), []).append(runfile(file))
     deps = place_deps(ctx, layout, artifacts)
     before_apply, runfiles = place_before_apply(ctx, layout, artifacts)
-    contents = place_contents(ctx, layout)
+    included = {}
+    configuration = [file for file in files if not _is_deployed(file)]
+    add_generated(included, configuration, configuration)
+    contents = place_contents(ctx, layout, included)
     shapes = json.decode(ctx.attr.tfvars_deps_shapes)
     values = _values_file(ctx, module, shapes, deps.paths)
     needed = {runfile(file): True for file in files + deps.sources if not _is_deployed(file)}
@@ -96,15 +100,18 @@ def _deployed(ctx, layout, module, files):
         "deployed": [path for path in [runfile(file) for file in files] + deps.paths if path not in needed],
         "deps": {name: fill(shape, deps.paths) for name, shape in shapes.items()},
         "executables": deps.executables,
+        "included": included,
         "texts": {name: runfile(file) for name, file in contents.items()},
         "values": runfile(values[0]) if values else "",
     }
     return params, ctx.runfiles(contents.values()).merge_all([deps.runfiles, runfiles]), values, deps.sources
 
-def _settings(ctx, layout, how, var_files, artifacts):
+def _settings(ctx, layout, how, var_files, artifacts, included):
     """The launcher's parameters for the files that may select the state, and those files. `how` is `place` or `link`."""
     backend_files = place_list(layout, ctx.files.backend_files, "backend_files", how)
-    var_files = place_list(layout, var_files, "var_files", how)
+    originals = var_files
+    var_files = place_list(layout, originals, "var_files", how)
+    add_generated(included, originals, var_files)
     env_files = place_env_files(ctx, layout, how, artifacts)
     params = {
         "backend_files": [runfile(file) for file in backend_files],
@@ -120,12 +127,13 @@ def _for_reading(ctx, layout, tool, files):
         empty = ctx.actions.declare_file(ctx.label.name + ".files/empty.tfvars.json")
         ctx.actions.write(empty, "{}\n")
         var_files = [file if file.is_source else empty for file in var_files]
-    params, settings = _settings(ctx, layout, link, var_files, {})
+    params, settings = _settings(ctx, layout, link, var_files, {}, {})
     needed = {runfile(file): link(layout, file, "module/" + runfile(file)) for file in files if not _is_deployed(file)}
     params |= {
         "artifacts": {},
         "before_apply": [],
         "executables": [],
+        "included": {},
         "plan_checks": [],
         "relocated": {path: runfile(file) for path, file in needed.items() if not file.is_source},
     }
@@ -181,7 +189,7 @@ def _tf_root_module_impl(ctx):
     claim(layout, {runfile(file): file for file in providers.merge(checks).files.to_list()})
     twins = _claim_module(layout, files)
     params, deployed, values, sources = _deployed(ctx, layout, module, files)
-    settings_params, settings = _settings(ctx, layout, place, ctx.files.var_files, params["artifacts"])
+    settings_params, settings = _settings(ctx, layout, place, ctx.files.var_files, params["artifacts"], params["included"])
     upstream_params, upstream = _upstream(ctx)
     packages = mirror.inputs.to_list()
 

@@ -23,10 +23,15 @@ var errForeignPlan = errors.New("the plan was not made in a staged tree")
 // applyOnlyFlags are the flags of apply and destroy that plan lacks.
 var applyOnlyFlags = []string{"auto-approve", "backup", "state-out", "suppress-forget-errors"}
 
-// runAdmitted is the only way to run apply or destroy, for a single root and for //tf:roots. isSpeculated says that a
-// speculative plan of this command has shown changes, and is approved.
-func runAdmitted(ctx context.Context, s *session.Session, line tfcli.CommandLine, isSpeculated bool) (result session.Result, err error) {
-	line, checks, err := admit(ctx, s, line, isSpeculated)
+// history is what is known about the plan of a command from the time when it was made.
+type history struct {
+	record       savedplan.Record // it tells what an encrypted plan file does not; may be empty
+	isSpeculated bool             // a speculative plan has shown changes, and is approved
+}
+
+// runAdmitted is the only way to run apply or destroy, for a single root and for //tf:roots.
+func runAdmitted(ctx context.Context, s *session.Session, line tfcli.CommandLine, past history) (result session.Result, err error) {
+	line, checks, err := admit(ctx, s, line, past)
 	switch {
 	case err != nil:
 	case line.Plans():
@@ -40,7 +45,7 @@ func runAdmitted(ctx context.Context, s *session.Session, line tfcli.CommandLine
 
 // admit has everything that must be checked or run before an apply, in order. It returns the command to run.
 func admit(
-	ctx context.Context, s *session.Session, line tfcli.CommandLine, isSpeculated bool,
+	ctx context.Context, s *session.Session, line tfcli.CommandLine, past history,
 ) (_ tfcli.CommandLine, checks usercheck.Results, err error) {
 	t := s.Target
 	if err := checkPlanState(ctx, s); err != nil {
@@ -54,15 +59,15 @@ func admit(
 	}
 	build := buildOf(t, line.File())
 	mayRunBefore := len(t.BeforeApply) > 0 && mayDeploy(line)
-	reviewed := review{line: line, deploys: isSpeculated}
-	needsPlan := len(t.PlanChecks) > 0 || mayRunBefore && !isSpeculated
-	if !needsPlan && !isSpeculated {
+	reviewed := review{line: line, deploys: past.isSpeculated, startsFrom: past.record.StartsFrom}
+	needsPlan := len(t.PlanChecks) > 0 || mayRunBefore && !past.isSpeculated
+	if !needsPlan && !past.isSpeculated {
 		if needsPlan, err = mayHarmTwin(ctx, s, line); err != nil {
 			return line, nil, err
 		}
 	}
 	if needsPlan { // otherwise terraform itself may plan and prompt
-		if reviewed, err = reviewPlan(ctx, s, line); err != nil {
+		if reviewed, err = reviewPlan(ctx, s, line, past.record); err != nil {
 			return line, reviewed.checks, err
 		}
 	}
@@ -73,10 +78,13 @@ func admit(
 	if err := checkNotRebuilt(s); err != nil {
 		return line, reviewed.checks, err
 	}
-	if mayRunBefore && reviewed.deploys {
-		err = runBeforeApply(ctx, t)
+	if !mayRunBefore || !reviewed.deploys {
+		return reviewed.line, reviewed.checks, nil
 	}
-	return reviewed.line, reviewed.checks, err
+	if isStale(ctx, s, reviewed) {
+		return line, reviewed.checks, &staleError{t.Label}
+	}
+	return reviewed.line, reviewed.checks, runBeforeApply(ctx, t)
 }
 
 // bindPlan sees to it that a plan file writes the root's state. The file embeds its backend, whose local paths are relative to the
@@ -100,22 +108,27 @@ type review struct {
 	line    tfcli.CommandLine // applies a private copy of the plan, unless the backend saves no plans
 	checks  usercheck.Results
 	deploys bool // it has changes that before_apply must precede
+
+	startsFrom string // the version of its state, if that is recorded
 }
 
 // reviewPlan reviews the plan file of a command, or the plan that it would make.
-func reviewPlan(ctx context.Context, s *session.Session, line tfcli.CommandLine) (review, error) {
+func reviewPlan(ctx context.Context, s *session.Session, line tfcli.CommandLine, record savedplan.Record) (review, error) {
 	ctx, stop := signal.NotifyContext(ctx, process.StopSignals()...)
 	defer stop()
 	file := filepath.Join(s.Target.Scratch, "checked.tfplan")
 	if line.Command == "apply" && len(line.Words) == 1 {
-		return reviewCopy(ctx, s, line, file)
+		return reviewCopy(ctx, s, line, file, record)
 	}
 	return reviewNewPlan(ctx, s, line, file)
 }
 
 // reviewCopy checks a copy of a plan file, because another run may replace the original.
-func reviewCopy(ctx context.Context, s *session.Session, line tfcli.CommandLine, file string) (r review, err error) {
+func reviewCopy(
+	ctx context.Context, s *session.Session, line tfcli.CommandLine, file string, record savedplan.Record,
+) (r review, err error) {
 	r.line = tfcli.Command("apply", file).With(line.Flags...)
+	r.startsFrom = record.StartsFrom
 	if err := plancheck.CheckBackend(s); err != nil {
 		return r, err
 	}
@@ -128,7 +141,9 @@ func reviewCopy(ctx context.Context, s *session.Session, line tfcli.CommandLine,
 	if err := plancheck.Blocked(r.checks); err != nil || len(s.Target.BeforeApply) == 0 {
 		return r, err
 	}
-	r.deploys, err = deploys(ctx, s, file)
+	if r.deploys = len(record.BeforeApply) > 0; !r.deploys {
+		r.deploys, err = deploys(ctx, s, file)
+	}
 	return r, err
 }
 
@@ -148,6 +163,7 @@ func reviewNewPlan(ctx context.Context, s *session.Session, line tfcli.CommandLi
 	made, err := makePlan(ctx, s, planLine, observe(s))
 	r.checks = made.Result.Checks
 	r.deploys = len(made.BeforeApply) > 0
+	r.startsFrom = made.StartsFrom
 	switch {
 	case err != nil:
 		return r, err

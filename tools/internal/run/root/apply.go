@@ -20,6 +20,7 @@ import (
 var (
 	errNewerState = errors.New("the state has changed since planning")
 	errLostFlags  = errors.New("the last plan cannot be applied")
+	errOutdated   = errors.New("the last plan is out of date")
 )
 
 // lastPlan returns the plan that an apply without a plan file is about. It is nil if there is none.
@@ -52,11 +53,16 @@ func apply(ctx context.Context, s *session.Session) (result session.Result, err 
 	release := slotOf(t).Claim()
 	line := s.Line
 	decision := savedplan.PlanAnew
+	var past history
 	if saved := lastPlan(t, line); saved != nil {
 		if decision, line, err = followPlan(ctx, s, saved); err != nil || decision == savedplan.ApplyNothing {
 			return result, err
 		}
+		if decision == savedplan.ApplySaved {
+			past.record = saved.Record
+		}
 	} else if line.File() != "" {
+		past.record = notedRecord(t, line.File())
 		markExtent(t, s.Plan.Prior.Extent(s.Plan.Losses))
 	}
 	if line.Plans() {
@@ -65,7 +71,7 @@ func apply(ctx context.Context, s *session.Session) (result session.Result, err 
 		}
 		release = slotOf(t).Claim()
 	}
-	result, err = runAdmitted(ctx, s, line, false)
+	result, err = runAdmitted(ctx, s, line, past)
 	if result.Code == 0 && err == nil {
 		return result, release()
 	}
@@ -99,14 +105,22 @@ func followPlan(ctx context.Context, s *session.Session, saved *savedplan.Saved)
 			errNewerState, made, t.Label)
 	case savedplan.StopRebuilt:
 		err = &rebuiltError{situation.Rebuilt}
+	case savedplan.StopOutdated:
+		err = fmt.Errorf("%w. %s, and --%s covers only what Bazel builds. Nothing was applied.\nPlan again: bazel run %s -- plan",
+			errOutdated, whyNot(situation, made), allowRebuiltFlag, t.Label)
 	case savedplan.ApplyNothing:
 		t.Say("Nothing to apply: the plan made at %s with %s has no changes.", made, saved.Flags)
 	case savedplan.PlanAsBefore:
 		t.Say("Applying with the flags of the plan made at %s.", made)
+		warnOfRebuilt(t, situation.Rebuilt)
 		line = line.Without(tfcli.PlanningFlags...).With(saved.Replay...)
 		err = confirm(ctx, s, saved, line)
 	case savedplan.ApplySaved:
 		t.Say("Applying the plan saved at %s.", made)
+		warnOfRebuilt(t, situation.Rebuilt)
+		if kept := saved.Included.Changed(includedDigests(t)); len(kept) > 0 {
+			t.Say("The plan keeps the values that it has from the earlier build of %s.", someOf(kept))
+		}
 		markExtent(t, saved.Extent())
 		line = line.Without(tfcli.PlanningFlags...)
 		line.Words = []string{saved.File}
@@ -120,7 +134,7 @@ func assess(ctx context.Context, s *session.Session, saved *savedplan.Saved) (si
 	checkout := s.Target.Checkout
 	situation = savedplan.Situation{
 		Planned: saved.Record, Flags: savedplan.FlagsOf(s.Line, checkout), Typed: savedplan.FlagsOf(s.Line.Typed(), checkout),
-		AutoApprove: s.Line.Enabled("auto-approve"),
+		AutoApprove: s.Line.Enabled("auto-approve"), AllowsRebuilt: s.Target.AllowsRebuilt, IsAttended: isAttended(s.Target, s.Line),
 	}
 	if situation.Variables, err = shellVariables(s); err != nil {
 		return situation, err
@@ -131,11 +145,17 @@ func assess(ctx context.Context, s *session.Session, saved *savedplan.Saved) (si
 	now := observe(s)
 	now.Local = observeLocal(s, saved.Arguments)
 	now.Plan = digest.File(saved.File)
+	if saved.Included == nil && now.Included != nil { // an earlier release has counted them as configuration
+		now.Configuration = configurationDigest(s, saved.Local)
+	}
+	if saved.Destroys {
+		now.Artifacts = artifactsOfDestroy(s, saved.Artifacts)
+		now.Included = saved.Included
+	}
+	situation.Rebuilt = saved.RebuiltIn(now)
 	if s.Target.AllowsRebuilt {
-		if err := checkArtifacts(s.Target, saved.Artifacts, now.Artifacts); err != nil {
-			return situation, err
-		}
 		now.Artifacts = saved.Artifacts
+		now.Included = saved.Included
 	}
 	if s.Plan.Staged {
 		now.Tree = saved.Tree
@@ -159,7 +179,6 @@ func assess(ctx context.Context, s *session.Session, saved *savedplan.Saved) (si
 		situation.Planned.Outputs = now.Outputs
 	}
 	situation.Change = savedplan.Check(situation.Planned, now)
-	situation.Rebuilt = saved.Artifacts.Changed(now.Artifacts)
 	return situation, nil
 }
 

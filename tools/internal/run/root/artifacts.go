@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -52,14 +51,30 @@ func takeAllowRebuilt(line tfcli.CommandLine) (isAllowed bool, rest tfcli.Comman
 
 // checkArtifacts refuses other bytes than the planned ones, unless the user allows them.
 func checkArtifacts(t *target.Root, planned, now savedplan.Artifacts) error {
-	switch labels := planned.Changed(now); {
-	case len(labels) == 0:
-	case t.AllowsRebuilt:
-		t.Say("Warning: applying with other bytes than at planning: %s.", someOf(labels))
-	default:
+	labels := planned.Changed(now)
+	if len(labels) > 0 && !t.AllowsRebuilt {
 		return &rebuiltError{labels}
 	}
+	warnOfRebuilt(t, labels)
 	return nil
+}
+
+func warnOfRebuilt(t *target.Root, labels []string) {
+	if len(labels) > 0 {
+		t.Say("Warning: applying with other bytes than at planning: %s.", someOf(labels))
+	}
+}
+
+// artifactsOfDestroy returns the present artifacts, except that those of before_apply count as unchanged, since it does not run.
+// The others may configure a provider, or be run by a provisioner.
+func artifactsOfDestroy(s *session.Session, planned savedplan.Artifacts) savedplan.Artifacts {
+	now := maps.Clone(s.Artifacts)
+	for _, label := range s.Target.OnlyForBeforeApply() {
+		if now[label] != "" && planned[label] != "" {
+			now[label] = planned[label]
+		}
+	}
+	return now
 }
 
 // checkNotRebuilt notices a build that has ended during this run, as it can while a prompt waits.
@@ -78,14 +93,26 @@ func artifactsNote(t *target.Root, plan string) string {
 }
 
 // noteArtifacts ties the artifacts to a plan file that the user has named, since it has no record.
-func noteArtifacts(s *session.Session, plan string) error {
+func noteArtifacts(s *session.Session, plan string, record savedplan.Record) error {
 	switch {
 	case len(s.Artifacts) == 0, !fsutil.IsRegular(plan), fsutil.IsWithin(s.Target.Scratch, plan):
 		return nil
 	case tfcli.ReadPlan(plan).Readable:
 		return s.Artifacts.Embed(plan)
 	}
-	return fsutil.SaveJSON(artifactsNote(s.Target, plan), s.Artifacts)
+	note := artifactsNote(s.Target, plan)
+	return errors.Join(fsutil.SaveJSON(note, s.Artifacts),
+		fsutil.SaveJSON(note+recordNoteSuffix, savedplan.Record{BeforeApply: record.BeforeApply, StartsFrom: record.StartsFrom}))
+}
+
+const recordNoteSuffix = ".planned"
+
+// notedRecord returns what before_apply has to know about an encrypted plan file of this checkout.
+func notedRecord(t *target.Root, plan string) (record savedplan.Record) {
+	if len(t.BeforeApply) > 0 && fsutil.IsRegular(plan) {
+		fsutil.LoadJSON(artifactsNote(t, plan)+recordNoteSuffix, &record)
+	}
+	return record
 }
 
 // checkPlanFileArtifacts is checkArtifacts for a plan file that the user has named.
@@ -102,6 +129,9 @@ func checkPlanFileArtifacts(s *session.Session, plan string) error {
 		t.Say("Warning: the plan file has no digests of what Bazel builds, so a rebuilt file goes unnoticed. " +
 			"The plans of `//tf:roots -- plan --out` have them, also if they are encrypted.")
 	}
+	if s.Plan.Destroys {
+		return checkArtifacts(t, planned, artifactsOfDestroy(s, planned))
+	}
 	return checkArtifacts(t, planned, s.Artifacts)
 }
 
@@ -114,37 +144,4 @@ func checkTexts(s *session.Session) error {
 		}
 	}
 	return nil
-}
-
-// warnOfBazelOutputs names the expressions that read what an earlier build has left behind a convenience symlink.
-func warnOfBazelOutputs(s *session.Session) {
-	var lines []string
-	for _, p := range s.Config.Paths {
-		if passesBazelLink(s.Target.Checkout, p.Name) {
-			lines = append(lines, fmt.Sprintf("  %s:%d: %s", p.File, p.Line, p.Name))
-		}
-	}
-	if len(lines) == 0 {
-		return
-	}
-	slices.Sort(lines)
-	s.Target.Say("Warning: the configuration reads outputs of Bazel that this run does not build, so they may be out of date:\n%s\n"+
-		"Use a variable for each path, and name its target in tfvars_deps of %s.", strings.Join(slices.Compact(lines), "\n"), s.Target.Label)
-}
-
-// passesBazelLink reports whether a path below the workspace leads through a convenience symlink, whatever --symlink_prefix is.
-// The usual ones count before they exist.
-func passesBazelLink(checkout, name string) bool {
-	elements := strings.Split(name, "/")
-	if elements[0] == "bazel-bin" || elements[0] == "bazel-out" {
-		return true
-	}
-	dir := checkout
-	for _, element := range elements {
-		dir = filepath.Join(dir, element)
-		if destination, _ := os.Readlink(dir); strings.Contains(filepath.ToSlash(destination), "/execroot/") {
-			return true
-		}
-	}
-	return false
 }

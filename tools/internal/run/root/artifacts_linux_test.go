@@ -6,6 +6,7 @@ import (
 	"os"
 	"testing"
 
+	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/run/rollout/step"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -54,4 +55,19 @@ func TestArtifactIsHashedOnce(t *testing.T) {
 			t.Errorf("%s: want one read, and a second one for the copy", name)
 		}
 	}
+}
+
+func TestRebuiltPlanIsReplacedAtTerminal(t *testing.T) {
+	p := withTerraform(t)
+	p.Setenv("CI", "")
+	terminal, shown := testtools.OpenTerminal(t, 80)
+	defer shown()
+	p.terminal = terminal
+	p.usePackage("v1")
+	p.ok("plan")
+	p.runfile(packageFile, "v2")
+	p.refusesRebuilt("//app:zip", "apply", "-auto-approve")
+	p.write("live/main.tf", "variable zip {}") // the new plan is empty, so nobody has to answer
+	p.want(0, "0 added", "apply")
+	p.logged()
 }

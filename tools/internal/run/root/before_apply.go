@@ -30,6 +30,37 @@ func (e *beforeApplyError) Error() string {
 }
 func (e *beforeApplyError) Unwrap() error { return e.err }
 
+// staleError refuses a plan file that terraform would refuse only after before_apply.
+type staleError struct{ root string }
+
+func (e *staleError) reason() string { return errNewerState.Error() }
+func (e *staleError) Error() string {
+	return fmt.Sprintf("the plan is stale: %s. before_apply has not run, and nothing was applied.\nPlan again: bazel run %s -- plan",
+		e.reason(), e.root)
+}
+func (e *staleError) Unwrap() error { return errNewerState }
+
+// isStale reports whether the state is known to have changed since a plan file was made. terraform has the last word.
+func isStale(ctx context.Context, s *session.Session, r review) bool {
+	if r.line.File() == "" || s.Line.Has("state") { // the -state of bindPlan is the root's
+		return false
+	}
+	plan := tfcli.ReadPlan(r.line.File())
+	if plan.Readable && s.Backend.AddressOfPlan(plan).Differs(s.Backend.Address()) {
+		return false
+	}
+	state, err := s.Backend.State(ctx)
+	switch {
+	case err != nil: // apply uses the backend in the plan file, which may work
+		return false
+	case !plan.Readable:
+		return r.startsFrom != "" && r.startsFrom != state.Version()
+	case state.IsEmpty() && state.Serial <= 1: // a backend may create it, with a new lineage
+		return plan.StateVersion != state.Version()
+	}
+	return !plan.IsFrom(state)
+}
+
 // mayDeploy reports whether a command that plans can deploy anything.
 func mayDeploy(line tfcli.CommandLine) bool { return !line.Destroys() && !line.Enabled("refresh-only") }
 

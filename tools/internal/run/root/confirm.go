@@ -34,13 +34,17 @@ func confirm(ctx context.Context, s *session.Session, saved *savedplan.Saved, li
 	if len(doubts) == 0 {
 		return nil
 	}
-	isAttended := term.IsTerminal(int(t.Stdin.Fd())) && t.Environ.Get("CI") == "" && !line.Enabled("auto-approve")
 	terraformAsks := line.File() == ""
-	if asks := destroys || isAttended && !terraformAsks; !asks {
+	if asks := destroys || isAttended(t, line) && !terraformAsks; !asks {
 		t.Say("%s", strings.Join(doubts, " "))
 		return nil
 	}
 	return ask(ctx, t, strings.Join(doubts, " "))
+}
+
+// isAttended reports whether someone at a terminal answers the questions of an apply.
+func isAttended(t *target.Root, line tfcli.CommandLine) bool {
+	return term.IsTerminal(int(t.Stdin.Fd())) && t.Environ.Get("CI") == "" && !line.Enabled("auto-approve")
 }
 
 func ask(ctx context.Context, t *target.Root, reason string) error {

@@ -18,25 +18,72 @@ import (
 	"rules_tf_mirror/tools/internal/run/stage"
 )
 
-// configurationDigest covers the configuration, the variable files, more files that flags name, and the backend.
-func configurationDigest(s *session.Session, arguments []string) string {
+// configurationDigest covers the configuration, the variable files, more files that flags name, and the backend. It leaves out
+// the generated files among them, if the plan's record has those.
+func configurationDigest(s *session.Session, planned savedplan.Local) string {
 	t := s.Target
+	included := includedPaths(t, planned)
 	contents := map[string]string{}
 	for _, record := range append([]config.Record{{Dir: "."}}, s.Config.Records...) {
 		entries, _ := os.ReadDir(filepath.Join(s.Dir.Path(), record.Dir))
 		for _, entry := range entries {
 			name := filepath.Join(record.Dir, entry.Name())
+			if included[filepath.Join(s.Dir.Path(), name)] {
+				continue
+			}
 			if config.IsConfiguration(entry.Name(), t.Tool) || config.IsAutoLoaded(name) || name == stage.LockFile {
 				contents[name] = digest.File(filepath.Join(s.Dir.Path(), name))
 			}
 		}
 	}
 	var values []string
-	for _, file := range slices.Concat(t.VarPaths, arguments) {
-		values = append(values, digest.File(file))
+	for _, file := range slices.Concat(t.VarPaths, planned.Arguments) {
+		switch {
+		case included[file]:
+		case len(included) > 0 && file == t.TextsFile():
+			values = append(values, textsDigest(t, included))
+		default:
+			values = append(values, digest.File(file))
+		}
 	}
 	record := t.Store.Record()
 	return digest.Of(t.Show(s.Dir.Path()), contents, values, s.Config.Records, record.Type, record.Config.With(nil))
+}
+
+// textsDigest covers tfvars_contents without the content of its generated files.
+func textsDigest(t *target.Root, included map[string]bool) string {
+	contents := map[string]string{}
+	for variable, name := range t.Texts {
+		if file, _ := t.Launcher.Runfile(name); !included[file] { // Open has read it
+			contents[variable] = digest.File(file)
+		}
+	}
+	return digest.Of(t.Texts, contents)
+}
+
+// includedDigests returns savedplan.Local.Included. It is nil for a root that has no such file.
+func includedDigests(t *target.Root) savedplan.Artifacts {
+	if len(t.Included) == 0 {
+		return nil
+	}
+	digests := savedplan.Artifacts{}
+	for label, names := range t.Included {
+		var contents []string
+		for _, name := range names {
+			file, _ := t.Launcher.Runfile(name) // Open has found it
+			contents = append(contents, digest.File(file))
+		}
+		digests[label] = digest.Of(contents)
+	}
+	return digests
+}
+
+// includedPaths returns where the files are that a record has in Included.
+func includedPaths(t *target.Root, planned savedplan.Local) map[string]bool {
+	if planned.Included == nil {
+		return map[string]bool{}
+	}
+	return pathsOf(t, t.Included)
 }
 
 // filesDigest covers the files in the module directories, the declared files, and others that expressions name. It leaves out the
@@ -56,9 +103,9 @@ func filesDigest(s *session.Session, planned savedplan.Record) (string, error) {
 			searches[search{filepath.Join(t.Checkout, name), pattern}] = true
 		}
 	}
-	var artifacts map[string]bool
+	artifacts := includedPaths(t, planned.Local)
 	if planned.Artifacts != nil {
-		artifacts = artifactPaths(t)
+		maps.Copy(artifacts, artifactPaths(t))
 	}
 	contents := map[string]string{}
 	for search := range searches {
@@ -79,16 +126,22 @@ func filesDigest(s *session.Session, planned savedplan.Record) (string, error) {
 	return digest.Of(contents), nil
 }
 
-// artifactPaths returns where the artifacts are: in the runfiles, and in the staged tree.
-func artifactPaths(t *target.Root) map[string]bool {
+// pathsOf returns where built files are: in the runfiles, and in the staged tree.
+func pathsOf(t *target.Root, byLabel map[string][]string) map[string]bool {
 	paths := map[string]bool{}
-	for _, names := range t.Artifacts {
+	for _, names := range byLabel {
 		for _, name := range names {
-			file, _ := t.Launcher.Runfile(name) // MeasureArtifacts has found it
+			file, _ := t.Launcher.Runfile(name) // Open or MeasureArtifacts has found it
 			paths[file] = true
 			paths[t.Store.Staged(name)] = true
 		}
 	}
+	return paths
+}
+
+// artifactPaths returns where the artifacts are.
+func artifactPaths(t *target.Root) map[string]bool {
+	paths := pathsOf(t, t.Artifacts)
 	for _, e := range t.Executables {
 		paths[t.Store.Staged(e.Path)+".runfiles"] = true
 	}

@@ -47,12 +47,14 @@ func scratchPlan(t *target.Root) string { return filepath.Join(t.Scratch, "tfpla
 
 // observeLocal returns the inputs that are known before planning. arguments are the files that flags name.
 func observeLocal(s *session.Session, arguments []string) savedplan.Local {
-	return savedplan.Local{
-		Configuration: configurationDigest(s, arguments),
-		Environment:   digest.Of(s.Runner.Environ.Only("TF_VAR_", "TF_CLI_ARGS")),
-		Tool:          digest.Of(s.Target.ToolIdentity(), s.Providers.Overridden),
-		Arguments:     arguments,
+	local := savedplan.Local{
+		Included:    includedDigests(s.Target),
+		Environment: digest.Of(s.Runner.Environ.Only("TF_VAR_", "TF_CLI_ARGS")),
+		Tool:        digest.Of(s.Target.ToolIdentity(), s.Providers.Overridden),
+		Arguments:   arguments,
 	}
+	local.Configuration = configurationDigest(s, local)
+	return local
 }
 
 // plan saves the plan for apply, unless the user saves it elsewhere.

@@ -57,9 +57,12 @@ func makePlan(ctx context.Context, s *session.Session, line tfcli.CommandLine, r
 			return p, errors.Join(err, p.withdraw())
 		}
 		markExtent(s.Target, p.Extent())
-		p.BeforeApply = beforeApplyOf(s.Target, line)
+		if p.BeforeApply = beforeApplyOf(s.Target, line); p.BeforeApply != nil {
+			p.StartsFrom = p.StateVersion
+		}
+		warnOfStoredPaths(s, p.File)
 	}
-	if err := noteArtifacts(s, p.File); err != nil { // first, since it changes the file
+	if err := noteArtifacts(s, p.File, p.Record); err != nil { // first, since it changes the file
 		return p, err
 	}
 	if err := noteBuild(s.Target, p.File, p.Record); err != nil {

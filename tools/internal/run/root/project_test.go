@@ -1,6 +1,7 @@
 package root
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"flag"
@@ -40,6 +41,7 @@ type project struct {
 	mirror        stage.Mirror
 	omitted       []string // from srcs
 	stdin         string
+	terminal      *os.File     // takes the place of stdin
 	mayFallBack   bool         // from fast plans to the plain path
 	downloads     atomic.Int32 // of remote modules
 }
@@ -156,7 +158,7 @@ func (p *project) run(args ...string) (code int, out string, err error) {
 	defer stdout.Close()
 	code, err = Run(p.Context(), target.Invocation{
 		Params: attributes, Launcher: launcher, Tool: p.tool, Program: p.program, Shell: os.Environ(), Scratch: scratch,
-		Terminal: process.Terminal{Stdin: stdin, Stdout: stdout, Stderr: stdout, Foreground: func(bool) {}},
+		Terminal: process.Terminal{Stdin: cmp.Or(p.terminal, stdin), Stdout: stdout, Stderr: stdout, Foreground: func(bool) {}},
 	}, args)
 	out = fsutil.Load(stdout.Name())
 	if *forceFastPlans && !p.mayFallBack && strings.Contains(out, "Fast plans are not used") {

@@ -100,7 +100,7 @@ func runCommand(ctx context.Context, t *target.Root, line tfcli.CommandLine) (ex
 	case line.Command == "apply":
 		result, err = apply(ctx, s)
 	case line.Command == "destroy":
-		result, err = runAdmitted(ctx, s, line, false)
+		result, err = runAdmitted(ctx, s, line, history{})
 	case line.WritesState():
 		result, err = runWriter(ctx, s, line)
 	case line.ManagesWorkspaces():

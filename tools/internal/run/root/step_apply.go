@@ -15,6 +15,9 @@ import (
 // applyStep applies a plan if it is current. now is what runStep has observed.
 func applyStep(ctx context.Context, s *session.Session, request step.Request, now savedplan.Record) (step.Response, error) {
 	notStarted := step.Response{NotStarted: request.Action.Applies()}
+	if request.Destroy {
+		now.Artifacts = artifactsOfDestroy(s, request.Record.Artifacts)
+	}
 	if request.Action.Applies() { // an empty plan deploys nothing, whatever has been built
 		if err := checkArtifacts(s.Target, request.Record.Artifacts, now.Artifacts); err != nil {
 			return failedStep(s, session.Result{}, err)
@@ -33,7 +36,7 @@ func applyStep(ctx context.Context, s *session.Session, request step.Request, no
 	if err := cmp.Or(written.RestoreArchives(s.Dir, request.Archives), ctx.Err()); err != nil {
 		return notStarted, err
 	}
-	result, err := runAdmitted(ctx, s, s.Line, request.Action == step.PlanAndApply)
+	result, err := runAdmitted(ctx, s, s.Line, history{record: request.Record, isSpeculated: request.Action == step.PlanAndApply})
 	if err != nil || result.Code != 0 {
 		return failedStep(s, result, err)
 	}

@@ -32,6 +32,13 @@ func (planned Artifacts) Changed(now Artifacts) (labels []string) {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(both)), func(label string) bool { return planned[label] == now[label] })
 }
 
+// RebuiltIn returns the labels of all generated inputs of a plan whose bytes have changed, sorted.
+func (r Record) RebuiltIn(now Record) []string {
+	labels := slices.Concat(r.Artifacts.Changed(now.Artifacts), r.Included.Changed(now.Included))
+	slices.Sort(labels)
+	return slices.Compact(labels)
+}
+
 // artifactsEntry is the member of a plan file that has its Artifacts. A plan file is a zip archive, in which terraform and tofu
 // ignore the members that they do not know.
 const artifactsEntry = "rules_tf_mirror/artifacts.json"

@@ -26,3 +26,25 @@ func TestChangedArtifacts(t *testing.T) {
 		}
 	}
 }
+
+func TestDecideAfterRebuild(t *testing.T) {
+	flags := Flags{{Name: "var", Digest: "1"}}
+	for name, c := range map[string]struct {
+		Situation
+		want Decision
+	}{
+		"unattended":              {Situation{Change: OtherArtifact}, StopRebuilt},
+		"attended":                {Situation{Change: OtherArtifact, IsAttended: true}, PlanAnew},
+		"attended, losing flags":  {Situation{Change: OtherArtifact, IsAttended: true, Planned: Record{Flags: flags}}, StopRebuilt},
+		"allowed":                 {Situation{AllowsRebuilt: true}, ApplySaved},
+		"allowed, with its flags": {Situation{AllowsRebuilt: true, Planned: Record{Flags: flags}, Flags: flags, Typed: flags}, ApplySaved},
+		"allowed, edited":         {Situation{AllowsRebuilt: true, Change: Configuration}, StopOutdated},
+		"allowed, edited, asking": {Situation{AllowsRebuilt: true, Change: Configuration, IsAttended: true}, PlanAnew},
+	} {
+		c.Planned.Outcome = Changes
+		c.Rebuilt = []string{"//:a"}
+		if got := Decide(c.Situation); got != c.want {
+			t.Errorf("%s: got %d, want %d", name, got, c.want)
+		}
+	}
+}

@@ -5,8 +5,8 @@ import "slices"
 // Situation is what an `apply` without a plan file finds.
 type Situation struct {
 	Planned Record   // the last plan of the root
-	Change  Change   // the result of Check
-	Rebuilt []string // the labels of the artifacts that have changed
+	Change  Change   // the result of Check; with AllowsRebuilt, apart from Rebuilt
+	Rebuilt []string // the labels of the generated inputs that have changed
 
 	// Of the apply.
 
@@ -14,6 +14,9 @@ type Situation struct {
 	Typed       Flags // those of Flags that are not in TF_CLI_ARGS*
 	Variables   []string
 	AutoApprove bool
+
+	AllowsRebuilt bool
+	IsAttended    bool // someone at a terminal would be asked about a new plan
 }
 
 // Decision is what that apply does.
@@ -28,6 +31,7 @@ const (
 	Stop                          // planning anew would lose flags or variables
 	StopForReview                 // planning anew could undo someone else's change
 	StopRebuilt                   // other bytes would be deployed than those that were reviewed
+	StopOutdated                  // other bytes are allowed, but the plan is stale for another reason too
 )
 
 // Lost names the plan's flags and variables that planning anew would lack.
@@ -40,7 +44,12 @@ func (s Situation) Lost() []string {
 // plan undo someone else's change unseen.
 func Decide(s Situation) Decision {
 	switch {
-	case s.isRebuilt():
+	case s.isRebuilt() && s.AllowsRebuilt && s.Change == None:
+		return ApplySaved
+	case s.isRebuilt() && !s.canReviewAnother():
+		if s.AllowsRebuilt {
+			return StopOutdated
+		}
 		return StopRebuilt
 	case len(s.Typed) > 0 && s.dropsValues():
 		return Stop
@@ -78,6 +87,9 @@ func (s Situation) isRebuilt() bool {
 	wantsAnother := s.Change == OtherState || s.addsFlags() || len(s.Typed) > 0 && len(s.Lost()) > 0
 	return len(s.Rebuilt) > 0 && s.hasPlanFile() && !wantsAnother
 }
+
+// canReviewAnother reports whether a new plan would have all flags of the last one, and be seen before it is applied.
+func (s Situation) canReviewAnother() bool { return s.IsAttended && len(s.Lost()) == 0 }
 
 // addsFlags reports whether TF_CLI_ARGS_apply asks for another plan.
 func (s Situation) addsFlags() bool { return len(s.Flags.Except(s.Planned.Flags)) > 0 }

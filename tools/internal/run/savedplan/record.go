@@ -35,6 +35,7 @@ type Record struct {
 	Accounts     Accounts          `json:",omitempty"`
 	Artifacts    Artifacts         `json:",omitzero"`
 	BeforeApply  []string          `json:",omitempty"` // the labels that run before it is applied
+	StartsFrom   string            `json:",omitempty"` // the version of the state, which those must not find changed
 
 	Local
 	Upstream
@@ -54,6 +55,7 @@ func (r Record) IsOld() bool { return r.Outcome == "" }
 type Local struct {
 	Plan          string              `json:",omitempty"`
 	Configuration string              `json:",omitempty"` // taken before planning, so that an edit during it counts
+	Included      Artifacts           `json:",omitempty"` // generated values and configuration; Configuration and Files then omit them
 	Environment   string              `json:",omitempty"`
 	Tool          string              `json:",omitempty"`
 	Files         string              `json:",omitempty"` // taken afterwards, since planning writes archives
@@ -108,7 +110,7 @@ func Check(planned, now Record) Change {
 		return EnvAttribute
 	case differsIfRecorded(planned.Built, now.Built):
 		return Rebuilt
-	case len(planned.Artifacts.Changed(now.Artifacts)) > 0:
+	case len(planned.RebuiltIn(now)) > 0:
 		return OtherArtifact
 	case planned.Outdated, planned.Outputs != now.Outputs:
 		return EarlierRoot

@@ -53,7 +53,7 @@ func lostValues(run, built, byDefault map[string]string) (lost []string) {
 	all := maps.Clone(run)
 	maps.Copy(all, byDefault)
 	for name := range all {
-		if run[name] != byDefault[name] && !isCovered(run[name], built[name], byDefault[name]) {
+		if run[name] != byDefault[name] && !isCovered(name, run[name], built[name], byDefault[name]) {
 			lost = append(lost, name)
 		}
 	}
@@ -61,11 +61,11 @@ func lostValues(run, built, byDefault map[string]string) (lost []string) {
 }
 
 // isCovered reports whether a build has a value of the invocation, or one that the user has put in its place. Repeated flags, such as
-// --copt, add to a list and replace nothing.
-func isCovered(run, built, byDefault string) bool {
+// --copt, add to a list and replace nothing. --platforms is a list that the last flag replaces.
+func isCovered(name, run, built, byDefault string) bool {
 	if built == byDefault {
 		return false
 	}
 	elements, isList := strings.CutPrefix(run, "[")
-	return !isList || strings.Contains(built, strings.TrimSuffix(elements, "]"))
+	return !isList || name == "--platforms" || strings.Contains(built, strings.TrimSuffix(elements, "]"))
 }

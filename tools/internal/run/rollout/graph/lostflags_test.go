@@ -33,6 +33,8 @@ func TestLostFlags(t *testing.T) {
 		{"", "//:flag=x", "//:flag=x", true, "//:flag"},
 		{"copt=[-a]", "copt=[-b]", "copt=[]", true, "copt"},
 		{"copt=[-a]", "copt=[-a,-b]", "copt=[]", true, ""},
+		{"--platforms=[a]", "--platforms=[b]", "--platforms=[]", true, ""},
+		{"--platforms=[a]", "--platforms=[]", "--platforms=[]", true, "--platforms"},
 		{"mode=opt", "", "", false, unnamedOption},
 		{"mode=opt", "mode=opt", "", false, ""},
 		{"", "mode=opt", "", false, ""},

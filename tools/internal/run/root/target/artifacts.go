@@ -15,6 +15,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"rules_tf_mirror/tools/internal/run/digest"
+	"rules_tf_mirror/tools/internal/run/savedplan"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -82,13 +83,29 @@ func (t *Root) MeasureArtifacts() (map[string]string, error) {
 		}
 	}
 	if len(t.BeforeApply) > 0 {
-		digests[beforeApplyKey] = t.beforeApplySettings()
+		digests[savedplan.BeforeApplySettings] = t.beforeApplySettings()
 	}
 	return digests, t.compareTwins()
 }
 
-// beforeApplyKey is savedplan.BeforeApplySettings.
-const beforeApplyKey = "the args and env of before_apply"
+// OnlyForBeforeApply returns the keys of MeasureArtifacts that terraform itself has no use for.
+func (p *Params) OnlyForBeforeApply() []string {
+	isUsed := map[string]bool{}
+	used := slices.Concat(p.Generated, p.DepFiles(), slices.Concat(slices.Collect(maps.Values(p.EnvFiles))...))
+	for _, e := range p.Executables {
+		used = slices.AppendSeq(used, maps.Values(e.Runfiles))
+	}
+	for _, name := range used {
+		isUsed[name] = true
+	}
+	labels := []string{savedplan.BeforeApplySettings}
+	for label, names := range p.Artifacts {
+		if !slices.ContainsFunc(names, func(name string) bool { return isUsed[name] }) {
+			labels = append(labels, label)
+		}
+	}
+	return labels
+}
 
 // beforeApplySettings covers what a select() can change besides the bytes, such as the registry in the arguments of a push.
 func (t *Root) beforeApplySettings() string {
@@ -124,9 +141,11 @@ func (t *Root) writeTexts() (file string, err error) {
 			}
 		}
 	}
-	file = filepath.Join(t.Scratch, "tfvars_contents.tfvars.json")
-	return file, fsutil.SaveJSON(file, values)
+	return t.TextsFile(), fsutil.SaveJSON(t.TextsFile(), values)
 }
+
+// TextsFile returns the variable file for tfvars_contents.
+func (t *Root) TextsFile() string { return filepath.Join(t.Scratch, "tfvars_contents.tfvars.json") }
 
 func (t *Root) readText(name string) (string, error) {
 	file, err := t.Launcher.Runfile(name)

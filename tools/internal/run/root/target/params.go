@@ -46,6 +46,7 @@ type Params struct {
 
 	BeforeApply []Executable        `json:"before_apply"`
 	Artifacts   map[string][]string `json:"artifacts"` // by label, the files that must be the same for a plan and its apply
+	Included    map[string][]string `json:"included"`  // by label, the generated files whose content is a part of a plan
 	Deployed    []string            `json:"deployed"`  // those of Files and Deps that reading the state does not need
 	Relocated   map[string]string   `json:"relocated"` // where the runfiles have those of Generated that are not at their own path
 	Twins       []Twin              `json:"twins"`
