@@ -14,6 +14,10 @@ import (
 var (
 	word   = regexp.MustCompile(`(?:"[^"]*"|'[^']*'|[^\s\v\pZ\x{85}"'])+`)
 	quoted = regexp.MustCompile(`"[^"]*"|'[^']*'`)
+
+	singleQuoted = regexp.MustCompile(`'[^']*'`)
+	// shellVariable matches what is left of a pipeline's command line, rather than any dollar sign in a value.
+	shellVariable = regexp.MustCompile(`(?i)\$[{(]+\w*[})]*|\$\w*(env|stage|workspace)\w*`)
 )
 
 // splitWords splits the value of a directive at white space outside quotes. Unlike in a shell, a backslash is an
@@ -35,6 +39,10 @@ func checkSyntax(word string) error {
 	bare := quoted.ReplaceAllString(word, "…")
 	if found := cmp.Or(ownBlank.FindString(word), blank.FindString(bare)); found != "" {
 		return fmt.Errorf("%s stands for what sync could not find out. Replace it with what your deployments use", found)
+	}
+	if found := shellVariable.FindString(singleQuoted.ReplaceAllString(word, "…")); found != "" {
+		return fmt.Errorf("%s is not expanded, since no shell reads a directive. Write %s for the environment, or put a literal $ in "+
+			"single quotes", found, envName)
 	}
 	if strings.Contains(bare, "=[") {
 		return errors.New("values are strings. Put other values into a variable or backend file")

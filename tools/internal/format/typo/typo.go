@@ -22,12 +22,16 @@ type Mistake struct {
 	written     string // the comment without its value, which may be secret
 	isGazelle   bool   // it has Gazelle's prefix
 	isMisplaced bool   // it is spelled correctly, inside or after a statement
+	isWrapped   bool   // it continues the directive in the line above
 }
 
 // String returns the cause and the fix.
 func (m Mistake) String() string {
 	if m.isMisplaced {
 		return fmt.Sprintf("%s has no effect inside a rule or after one. Move it to a line of its own, between the rules", m.written)
+	}
+	if m.isWrapped {
+		return "tf:environments cannot continue on a second line. Join the lines, or disable this one with a second #"
 	}
 	prefix := "tf:"
 	if m.isGazelle && own[m.Meant] != nil {
@@ -57,9 +61,14 @@ var Shared = []string{"exclude", "ignore", "alias_kind", "map_kind", "resolve", 
 // Find returns the mistakes in a BUILD file, in order.
 func Find(f *build.File) (mistakes []Mistake) {
 	isRead := map[build.Position]bool{} // like Gazelle, sync reads only top-level comments
+	var previous build.Comment
 	for _, statement := range f.Stmt {
 		for _, comment := range slices.Concat(statement.Comment().Before, statement.Comment().After) {
 			isRead[comment.Start] = true
+			if continues(comment, previous) {
+				mistakes = append(mistakes, Mistake{Line: comment.Start.Line, Meant: environments, isWrapped: true})
+			}
+			previous = comment
 		}
 	}
 	build.Walk(f, func(e build.Expr, _ []build.Expr) {
@@ -76,6 +85,13 @@ func Find(f *build.File) (mistakes []Mistake) {
 	})
 	slices.SortFunc(mistakes, func(a, b Mistake) int { return a.Line - b.Line })
 	return mistakes
+}
+
+// continues reports whether a comment has further settings for a tf:environments directly above it.
+func continues(comment, previous build.Comment) bool {
+	groups := wellFormed.FindStringSubmatch(previous.Token)
+	isBelow := groups != nil && groups[2] == environments && comment.Start.Line == previous.Start.Line+1
+	return isBelow && settingsValue.MatchString(strings.TrimSpace(strings.TrimPrefix(comment.Token, "#")))
 }
 
 func commentsOf(e build.Expr) []build.Comment {

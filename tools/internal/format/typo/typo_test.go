@@ -17,6 +17,7 @@ func TestFind(t *testing.T) {
 			"# gazelle:terraform_environments envs=a", "# tofu envs var_files={env}.tfvars", "# tfmirror:enviroments tfvars=key=hush",
 			"# tf::environments", "# tf:environments: envs=a", "# tf:enviornments tfvars=key=hush\r\n",
 			"a(\n    # tf:environments envs=a\n    name = \"a\",\n)", "a(\n    name = \"a\",\n    # tf:environments envs=a\n)",
+			"# tf:environments envs=a\n#   tfvars=key=hush",
 			"a()  # gazelle:tf_environments envs=a",
 		},
 		"root": {
@@ -34,6 +35,7 @@ func TestFind(t *testing.T) {
 			"# tf: a comment", "# tf: root modules are below", "# TF: environments", "# tf_check(", "# tf_root_module(", "# root a/b",
 			"## tf:environments envs=a", "# # tf:environments envs=a", "##gazelle:tf_root a/b", "### tf:enviroments", "a()  ## tf:ignore",
 			"# Terraform root envs/prod", "# Terraform environments", "# terraform environments are below", "# Terragrunt",
+			"# tf:environments envs=a\n## tfvars=a=b", "## tf:environments envs=a\n#   tfvars=a=b",
 			"# Environment dev of tf:environments.", "# tf_check //a:b scans all", "a(\n    # gazelle:ignore\n)",
 		},
 	} {

@@ -46,6 +46,9 @@ var (
 		" -var ", " -var=", "TF_VAR_", "TF_WORKSPACE", "TF_CLI_ARGS", "TF_HTTP_", "TF_CLOUD_", "TF_STATE_",
 	}
 
+	// runnerConfig matches the files of services that run nothing but Terraform, and so need not name it.
+	runnerConfig = regexp.MustCompile(`(^|/)\.?(atlantis|digger|env0|spacelift|terrateam|terramate)[./]`)
+
 	workspaceUse = regexp.MustCompile(`(?im)(workspace|(terraform|tofu) env)["', ]+(select|new)\b|TF_WORKSPACE|--workspace\b|` +
 		`(select|set|new|create)_?workspace|(^|[{(,])[ \t"'-]*[\w-]*workspace(_?name)?["']?[ \t]*[:=][ \t]*\S`)
 	exportUse = regexp.MustCompile(`TF_VAR_(\w*[$%{]?)`)
@@ -58,7 +61,8 @@ var (
 // ReadScript searches the text of a file. ok is false if it has nothing to do with Terraform.
 func ReadScript(name string, content []byte) (s Script, ok bool) {
 	mentionsTool := slices.ContainsFunc(toolWords, func(word string) bool { return bytes.Contains(content, []byte(word)) })
-	if !mentionsTool || bytes.IndexByte(content, 0) >= 0 {
+	isForTool := mentionsTool || runnerConfig.MatchString(name)
+	if !isForTool || bytes.IndexByte(content, 0) >= 0 {
 		return Script{}, false
 	}
 	s = Script{Path: name, SelectsWorkspace: workspaceUse.Match(content), PassesMore: otherInput.Match(content)}

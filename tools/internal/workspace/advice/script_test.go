@@ -27,6 +27,7 @@ func TestScripts(t *testing.T) {
 			"terraform init -backend-config=$ENV.tfbackend -backend-config=$REGION.tfbackend",
 			"terraform:\n  backend_config_file: |\n    db/dev.tfbackend\n    eu.hcl",
 			"terraform:\n  backend_config: ${{ secrets.BACKEND }}",
+			"terraform init -backend-config=./env-${env_name}.remote",
 			"- terraform\n- -backend-config\n- eu.hcl",
 		},
 		"backend_config=key=<VALUE> backend_config=region=<VALUE>": {
@@ -60,7 +61,7 @@ func TestScripts(t *testing.T) {
 			"terraform apply $ARGS", `terraform "$command" "$@"`, "$(TERRAFORM) init $(FLAGS) # terraform", "terraform apply -state=a",
 			"tofu apply -auto-approve -target=a.b", "TF_CLI_ARGS_plan: ${{ vars.FLAGS }}", `export TF_CLI_ARGS="$FLAGS"`,
 			"cp big.tfvars db/big.auto.tfvars", "export TF_HTTP_ADDRESS=$URL", `run(["terraform", "apply", *extra])`,
-			"$TERRAFORM -chdir=db plan $$FLAGS", "terraform.exe plan %FLAGS%",
+			"terraform:\n  backendAzureRmKey: a", "$TERRAFORM -chdir=db plan $$FLAGS", "terraform.exe plan %FLAGS%",
 		},
 	} {
 		for _, text := range scripts {

@@ -1,6 +1,7 @@
 package buildgen
 
 import (
+	"fmt"
 	"io/fs"
 	"os"
 	"slices"
@@ -36,6 +37,21 @@ func reviewEnvironments(t *tree, roots []*root, values valueReader, findings *Fi
 		}
 		findings.warn("%s matches %s but %s, so the plans of %s lack its values. %s",
 			file, environment.ShortKeyword, cause, findings.list(labels), fix)
+	}
+}
+
+// rejectOversizedValues reports the variable files that a plan would refuse for their size.
+func rejectOversizedValues(roots []*root, e evaluator, findings *Findings) {
+	var files []string
+	for _, r := range roots {
+		if r.module.isValid() {
+			files = append(files, slices.Concat(autoLoaded(r.module), r.describe(e.tree).VarFiles)...)
+		}
+	}
+	for _, file := range sorted(files) {
+		if err := e.deployments.ExceededLimit(file); err != nil {
+			findings.Errors = append(findings.Errors, fmt.Sprintf("%s: %v", file, err))
+		}
 	}
 }
 

@@ -57,6 +57,7 @@ func (w *Workspace) Generate() []Change {
 	reviewEnvironments(w.tree, w.roots, values, findings)
 	warnOfDefaultWorkspace(w.roots, w.states, findings)
 	checkToolVersions(w.modules, w.roots, w.Options, findings)
+	rejectOversizedValues(w.roots, w.states, &w.Findings)
 	advice := adviser{
 		tree: w.tree, states: w.states, values: values, modules: w.modules, roots: w.roots,
 		usedValues: usedValues, describedValues: w.describedValues, hasUnits: len(w.units) > 0, findings: findings,
