@@ -89,7 +89,8 @@ func describe(e *Entry) error {
 		text = e.Label() + ": " + text
 	}
 	if len(e.WantedBy) > 0 {
-		text += " (wanted by " + strings.Join(e.WantedBy, "; ") + ")"
+		cause, _, _ := strings.Cut(text, "\n") // further lines are advice, which must stay fit to paste
+		text = cause + " (wanted by " + strings.Join(e.WantedBy, "; ") + ")" + text[len(cause):]
 	}
 	return fact.Errorf(fact.KindOf(e.Err), "%s", text)
 }
