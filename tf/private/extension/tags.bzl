@@ -64,8 +64,9 @@ module's `README.md`, and `tf_module` tests that it is up to date. Ignored outsi
         ),
         "tflint_config": attr.label(
             allow_single_file = [".hcl"],
-            doc = """The TFLint configuration for all modules, such as `//:.tflint.hcl`. Bazel downloads its rulesets, including
-disabled ones, which TFLint still loads. Defaults to the `recommended` preset. Ignored outside the root module.""",
+            doc = """The TFLint configuration of modules without their own `.tflint.hcl`, such as `//:.tflint.hcl`. Bazel downloads
+its rulesets, including disabled ones, which TFLint still loads. A module's own file can use only these rulesets.
+Defaults to the `recommended` preset. Ignored outside the root module.""",
         ),
         "tflint_version": attr.string(
             doc = """Exact version of TFLint, such as `0.64.0`. Adds a lint test to each `tf_module`. Ignored outside the root
