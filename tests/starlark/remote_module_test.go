@@ -192,6 +192,8 @@ func TestModuleRepository(t *testing.T) {
 				ctx.Files[ctx.Dir+"/fetched/"+sha("b")] = "tar"
 			case slices.Contains(argv, "--extract") && strings.Contains(ctx.Files[ctx.Dir+"/request.json"], sha("c")):
 				return 4, "other files"
+			case slices.Contains(argv, "--extract"):
+				ctx.Files[ctx.Dir+"/"+argv[len(argv)-1]] = `{"warnings": []}`
 			case slices.Contains(argv, "package.zip"):
 				return commands(ctx)(argv)
 			}

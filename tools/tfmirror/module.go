@@ -30,6 +30,12 @@ type moduleAnswer struct {
 	Error   *fact.Error `json:"error"`
 }
 
+// extractResponse is the answer of `module --extract`.
+type extractResponse struct {
+	Schema   int      `json:"schema"`
+	Warnings []string `json:"warnings"`
+}
+
 // newModuleCommand returns `tfmirror module`, which the Bazel extension and the repositories of modules call.
 func newModuleCommand(env *environment) *cobra.Command {
 	var request, response, archives, fetch, extract, from, to string
@@ -41,12 +47,12 @@ func newModuleCommand(env *environment) *cobra.Command {
 			"Downloaded archives are stored in DIR, named by SHA-256. Failures of individual modules are reported in the\n" +
 			"response, with exit code 0.\n\n" +
 			"--fetch only downloads the archive of a recorded package into DIR.\n" +
-			"--extract unpacks such an archive and verifies its files, without any request.",
+			"--extract unpacks such an archive and verifies its files, without any request. Its --response has only warnings.",
 		Args:   cobra.NoArgs,
 		Hidden: true, // people have no use for it
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if extract != "" {
-				return env.extractModule(request, extract, from, to)
+				return env.extractModule(request, extract, from, to, response)
 			}
 			if request == "" || archives == "" || (response == "") == (fetch == "") {
 				return usagef("module needs --request, --archives, and one of --response and --fetch")
@@ -123,7 +129,7 @@ func recordedModule(r *fact.Request, name string) (fact.ModulePackage, error) {
 }
 
 // extractModule unpacks the archive of a recorded package and verifies its files.
-func (env *environment) extractModule(request, name, archive, dir string) error {
+func (env *environment) extractModule(request, name, archive, dir, responseFile string) error {
 	if request == "" || archive == "" || dir == "" {
 		return usagef("--extract needs --request, --from and --to")
 	}
@@ -138,7 +144,15 @@ func (env *environment) extractModule(request, name, archive, dir string) error 
 	if err := module.Extract(archive, recorded, dir); err != nil {
 		return fail(codeOf(fact.KindOf(err)), err)
 	}
-	return nil
+	if responseFile == "" {
+		return nil
+	}
+	var out bytes.Buffer
+	answer := extractResponse{fact.Schema, fact.Warnings(module.PointerWarnings(name, recorded, dir))}
+	if err := fact.Write(&out, answer); err != nil {
+		return fail(codeInput, err)
+	}
+	return env.write(responseFile, out.Bytes())
 }
 
 // fetchModule brings the archive of a recorded package into a folder.

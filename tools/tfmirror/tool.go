@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/tool"
-	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
 // toolResponse is the answer of `tool`. If documents are needed, the rest is not final.
@@ -100,12 +100,9 @@ func (env *environment) tool(ctx context.Context, flags extensionFlags, requestF
 
 // readToolKey returns the key that signs the tools of a request, empty for the built-in one.
 func readToolKey(request *fact.Request) (string, error) {
-	if request.ToolKey == "" {
-		return "", nil
-	}
-	key, err := readText(request.ToolKey, textfile.CheckEncoding)
+	key, err := module.ReadToolKey(request.ToolKey)
 	if err != nil {
-		return "", usagef("tool_key: %w", err)
+		return "", usagef("%w", err)
 	}
-	return string(bytes.TrimPrefix(key, []byte(textfile.BOM))), nil
+	return key, nil
 }

@@ -9,6 +9,8 @@ load(":unpack.bzl", "TAIL", "unpack")
 
 visibility(["//tf/..."])
 
+_RESPONSE = "extracted.json"
+
 _BUILD = """load("{rules}", "tf_remote_module")
 
 package(default_visibility = ["//visibility:public"])
@@ -63,7 +65,13 @@ def _packed(package, sha256):
 
 def _extract(repository_ctx, package, archive):
     """Unpacks an archive. The check of the lockfile may have confirmed only the content hash, so the helper compares the files."""
-    return _run_helper(repository_ctx, package, ["--extract", repository_ctx.attr.package_name, "--from", archive, "--to", "module"])
+    arguments = ["--extract", repository_ctx.attr.package_name, "--from", archive, "--to", "module", "--response", _RESPONSE]
+    problem = _run_helper(repository_ctx, package, arguments)
+    if not problem:
+        for warning in json.decode(repository_ctx.read(_RESPONSE, watch = "no"))["warnings"]:
+            print("WARNING: " + warning)  # buildifier: disable=print
+        repository_ctx.delete(_RESPONSE)
+    return problem
 
 def _download(repository_ctx, package, urls):
     """Installs a package through Bazel's downloader, which without a URL asks only its caches. Returns the archive, or None."""

@@ -29,6 +29,7 @@ func (r *root) visitRemote(c call, at moduleLocation) bool {
 		}
 		asked := RemoteCall{
 			Source: source, Version: version, Site: site, Root: r.dir, Caller: caller, File: r.show(c.at.Filename), Line: c.versionLine(),
+			IsNested: level > 1,
 		}
 		known := r.Remote(asked)
 		asked.Found = known
@@ -93,6 +94,8 @@ type RemoteCall struct {
 	// do not name the calls in a remote module, so these go by their constraint.
 	Site string
 	Root string // the absolute directory of the root module
+	// IsNested says that the call comes from the facts of a remote module, not from a file.
+	IsNested bool
 
 	// The module block in the workspace that leads to the call.
 

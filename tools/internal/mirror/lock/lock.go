@@ -65,6 +65,8 @@ type Options struct {
 	KeepAll bool
 	// ModuleFacts are about remote modules that the lockfile lacks. Somebody was asked for them just now.
 	ModuleFacts fact.Facts
+	// DirectModules are the calls of remote modules that do not come from facts. nil: all of the request.
+	DirectModules []fact.Module
 	// KeepModules takes the recorded packages of remote modules as they are, instead of downloading them again.
 	KeepModules bool
 	// Remote is what is known about remote modules, as package config asks for it.

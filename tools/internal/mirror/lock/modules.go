@@ -19,7 +19,7 @@ func (r *run) resolveModules(ctx context.Context) error {
 	maps.Copy(facts, r.ModuleFacts)
 	maps.Copy(facts, r.trusted)
 	result, err := module.Run(ctx, module.Options{
-		Tool: r.Request.Tool, Calls: r.Request.Modules, Facts: facts, Lockfile: r.recorded, Source: r.Source,
+		Tool: r.Request.Tool, Calls: r.Request.Modules, Direct: r.DirectModules, Facts: facts, Lockfile: r.recorded, Source: r.Source,
 		Reuse: r.reusesModule, AcceptChange: r.upgradesModule, Renew: r.Check == Write, Step: r.Step,
 	})
 	if err != nil {

@@ -53,7 +53,7 @@ func (r *run) downloadBinary(ctx context.Context, request *fact.Request) (string
 	if request.ToolVersion == "" {
 		return "", fact.Errorf(fact.BadConfig, "no version of it is selected. Set version in tf.download, or add tf.local")
 	}
-	key, err := readToolKey(request.ToolKey)
+	key, err := ReadToolKey(request.ToolKey)
 	if err != nil {
 		return "", err
 	}
@@ -89,13 +89,17 @@ func (r *run) downloadBinary(ctx context.Context, request *fact.Request) (string
 	return path, os.Chmod(path, 0o755)
 }
 
-func readToolKey(path string) (string, error) {
+// ReadToolKey returns the key in a tool_key file, or nothing for the built-in one.
+func ReadToolKey(path string) (string, error) {
 	if path == "" {
 		return "", nil
 	}
 	key, err := textfile.Read(path)
 	if err != nil {
 		return "", fact.Errorf(fact.BadConfig, "tool_key: %w", err)
+	}
+	if err := textfile.CheckEncoding(key); err != nil {
+		return "", fact.Errorf(fact.BadConfig, "tool_key: %s: %w", path, err)
 	}
 	return strings.TrimPrefix(string(key), textfile.BOM), nil
 }

@@ -24,7 +24,7 @@ func (r *run) read(name string, p *modulePackage, subdir string) (fact.ModuleCal
 	}
 	calls, err := r.readFiles(dir, path.Join(p.subdir, subdir))
 	if err == nil && p.asked {
-		r.confirmed.Store(fact.ModuleCallsKey(name, subdir), true)
+		r.confirmed.Store(fact.ModuleCallsKey(name, subdir), calls)
 	}
 	return calls, err
 }

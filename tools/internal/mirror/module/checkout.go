@@ -20,12 +20,14 @@ func (m *remote) checkout(ctx context.Context, commit, dir string) (string, erro
 		return "", err
 	}
 	at := cmp.Or(commit, m.ref)
-	full, err := m.run(ctx, dir, "rev-parse", "--verify", "--quiet", at+"^{commit}")
+	full, err := m.run(ctx, dir, "rev-list", "--ignore-missing", "--max-count=1", at+"^{commit}", "--")
 	if err != nil {
+		return "", err
+	}
+	if full = strings.TrimSpace(full); !commitPattern.MatchString(full) {
 		return "", fact.Errorf(fact.NotFound, "commit %s was not found in the repository.\n"+
 			"Choose another ref, or contact the publisher", at)
 	}
-	full = strings.TrimSpace(full)
 	if _, err := m.run(ctx, dir, "checkout", "--quiet", "--detach", full, "--"); err != nil {
 		return "", fact.Errorf(fact.Local, "%w", err)
 	}

@@ -1,6 +1,7 @@
 package module
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"path"
@@ -9,71 +10,85 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 )
 
-// confirmCallers fails if a fact says that a module calls a package, and that module, as its own source has it now, does not.
-// Whoever edits the lockfile could otherwise choose the host that gets the user's cloud credentials. seen ends cycles.
-func (r *run) confirmCallers(ctx context.Context, pkg string, seen map[string]bool) error {
-	if seen[pkg] {
+// confirmCalled fails unless the configuration leads to a package. Whoever edits the lockfile could otherwise choose the host that
+// gets the user's cloud credentials.
+//
+// It walks from the top down, and fetches a module only once the configuration, or a module fetched before, has called it. Facts
+// merely say which branches are worth the download.
+func (r *run) confirmCalled(ctx context.Context, pkg string) error {
+	if slices.Contains(r.packagesOf(r.Direct), pkg) {
 		return nil
 	}
-	seen[pkg] = true
-	for _, key := range r.callersOf(ctx, pkg) {
-		caller := fact.ParseKey(key)
-		if err := r.confirmCallers(ctx, caller.Source, seen); err != nil {
-			return err
-		}
-		if r.isConfirmed(key, pkg) {
-			continue
-		}
-		calls, err := r.freshCalls.Do(ctx, key, func(ctx context.Context) (fact.ModuleCalls, error) { return r.readAfresh(ctx, key) })
-		if err != nil {
-			return fact.Errorf(fact.KindOf(err), "cannot confirm that %s calls it: %w", Shown(caller.Source), err)
-		}
-		if !r.hasCall(calls.Modules, pkg) {
-			return fact.Errorf(fact.ContentChanged, "MODULE.bazel.lock says that %s calls it, but that module does not.\n"+
-				"Restore the lockfile from version control. If that module has changed, accept the change:\n"+
-				"    bazel run //:providers_lock -- '--upgrade=%s'", Shown(caller.Source), caller.Source)
+	var failure error
+	open := r.leadingTo(pkg)
+	for queue := slices.Clone(r.Direct); len(queue) > 0; queue = queue[1:] {
+		for _, key := range r.keysOf(queue[0], open) {
+			calls, err := r.callsNow(ctx, key)
+			called := r.packagesOf(calls.Modules)
+			if slices.Contains(called, pkg) {
+				return nil
+			}
+			caller := fact.ParseKey(key).Source
+			if err != nil {
+				failure = cmp.Or[error](failure, fact.Errorf(fact.KindOf(err), "cannot confirm that %s calls it: %w", Shown(caller), err))
+			} else if !slices.Contains(called, open[key]) {
+				failure = cmp.Or(failure, refuted(caller, open[key]))
+			}
+			delete(open, key)
+			queue = append(queue, calls.Modules...)
 		}
 	}
-	return nil
+	return cmp.Or[error](failure, fact.Errorf(fact.ContentChanged,
+		"only MODULE.bazel.lock says that the configuration calls it.\nRestore the lockfile from version control"))
 }
 
-// callersOf returns the keys of the facts, trusted or not, that have a call of a package.
-func (r *run) callersOf(ctx context.Context, pkg string) []string {
+// refuted is the error for a recorded call that the module does not have.
+func refuted(caller, called string) error {
+	return fact.Errorf(fact.ContentChanged, "MODULE.bazel.lock says that %s calls %s, but that module does not.\n"+
+		"Restore the lockfile from version control. If that module has changed, accept the change:\n"+
+		"    bazel run //:providers_lock -- '--upgrade=%s'", Shown(caller), Shown(called), caller)
+}
+
+// leadingTo returns the keys of the calls facts, trusted or not, that lead to a package, each with the next package on the way.
+func (r *run) leadingTo(pkg string) map[string]string {
 	r.mu.Lock()
-	all := []fact.Facts{r.Facts, r.Lockfile, maps.Clone(r.facts)}
+	all := []fact.Facts{r.Facts, r.Lockfile, r.Hints, maps.Clone(r.facts)}
 	r.mu.Unlock()
-	calls := map[string][]fact.Module{}
+	callers := map[string][]string{}
 	for _, facts := range all {
 		for key := range facts {
-			calls[key] = append(calls[key], r.callsAt(facts, key).Modules...)
+			for _, called := range r.packagesOf(r.callsAt(facts, key).Modules) {
+				callers[called] = append(callers[called], key)
+			}
 		}
 	}
-	keys := slices.Sorted(maps.Keys(calls))
-	if !r.Shallow { // otherwise the calls of the request are only a part
-		keys = r.reachable(ctx, calls)
-	}
-	return slices.DeleteFunc(keys, func(key string) bool { return !r.hasCall(calls[key], pkg) })
-}
-
-// reachable returns the keys of the calls facts that the request leads to. Others are left over, and their sources may be gone.
-func (r *run) reachable(ctx context.Context, calls map[string][]fact.Module) (keys []string) {
-	for queue := slices.Clone(r.Calls); len(queue) > 0; queue = queue[1:] {
-		a := &Answer{Module: queue[0]}
-		name, err := r.choose(ctx, a)
-		if key := fact.ModuleCallsKey(name, a.source.Subdir); err == nil && !slices.Contains(keys, key) {
-			keys = append(keys, key)
-			queue = append(queue, calls[key]...)
+	next := map[string]string{}
+	for queue := []string{pkg}; len(queue) > 0; queue = queue[1:] {
+		for _, key := range callers[queue[0]] {
+			if next[key] == "" {
+				next[key] = queue[0]
+				queue = append(queue, fact.ParseKey(key).Source)
+			}
 		}
 	}
-	return keys
+	return next
 }
 
-// isConfirmed reports whether this run has read a call from a package that it fetched anew.
-func (r *run) isConfirmed(key, pkg string) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	_, isFresh := r.confirmed.Load(key)
-	return isFresh && r.hasCall(r.callsAt(r.facts, key).Modules, pkg)
+// keysOf returns those of some keys that are about a call. Root modules may use different versions that its constraint allows.
+func (r *run) keysOf(call fact.Module, among map[string]string) []string {
+	s, err := ParseSource(call.Source, r.Tool)
+	if err != nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(among)), func(key string) bool {
+		name := s.Package
+		if s.IsRegistry() {
+			recorded, _, _ := fact.CutModuleCallsKey(key)
+			allowed, _ := Select([]string{path.Base(recorded)}, call.Version)
+			name += "/" + allowed
+		}
+		return key != fact.ModuleCallsKey(name, s.Subdir)
+	})
 }
 
 // callsAt returns the calls in a fact; none if it is about something else.
@@ -86,11 +101,21 @@ func (r *run) callsAt(facts fact.Facts, key string) fact.ModuleCalls {
 	return calls
 }
 
-func (r *run) hasCall(calls []fact.Module, pkg string) bool {
-	return slices.ContainsFunc(calls, func(m fact.Module) bool {
-		s, _ := ParseSource(m.Source, r.Tool)
-		return s.Package == pkg
-	})
+func (r *run) packagesOf(calls []fact.Module) (packages []string) {
+	for _, call := range calls {
+		if s, err := ParseSource(call.Source, r.Tool); err == nil {
+			packages = append(packages, s.Package)
+		}
+	}
+	return packages
+}
+
+// callsNow returns the calls that a fact is about, from a package that this run has fetched.
+func (r *run) callsNow(ctx context.Context, key string) (fact.ModuleCalls, error) {
+	if calls, isRead := r.confirmed.Load(key); isRead {
+		return calls.(fact.ModuleCalls), nil
+	}
+	return r.freshCalls.Do(ctx, key, func(ctx context.Context) (fact.ModuleCalls, error) { return r.readAfresh(ctx, key) })
 }
 
 // readAfresh returns the calls that a fact is about, from where the source is located now.

@@ -25,7 +25,8 @@ func Fetch(
 	if err != nil {
 		return nil, fact.Errorf(fact.BadAddress, "module %s: %w", Shown(name), err)
 	}
-	r, err := newRun(Options{Tool: tool, Source: set, Archives: dir})
+	// A build trusts the lockfile, which also names the binary that would get the credentials.
+	r, err := newRun(Options{Tool: tool, Direct: []fact.Module{{Source: s.Package}}, Source: set, Archives: dir})
 	if err != nil {
 		return nil, err
 	}

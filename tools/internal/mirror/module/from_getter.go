@@ -22,7 +22,7 @@ import (
 
 // fromGetter has terraform or tofu fetch a package, with the user's credentials, and packs its files.
 func (r *run) fromGetter(ctx context.Context, g *getterSource) (*fetched, error) {
-	dir, err := r.get(ctx, g)
+	dir, err := r.gate(g.url.Hostname()).retry(ctx, func() (string, error) { return r.get(ctx, g) })
 	if err != nil {
 		return nil, err
 	}
@@ -65,11 +65,11 @@ func (r *run) get(ctx context.Context, g *getterSource) (string, error) {
 	if err := os.WriteFile(filepath.Join(scratch, "main.tf"), call.Bytes(), 0o600); err != nil {
 		return "", err
 	}
-	gate := r.gate(g.url.Hostname())
-	if err := gate.enter(ctx); err != nil {
+	leave, err := r.gate(g.url.Hostname()).enter(ctx)
+	if err != nil {
 		return "", err
 	}
-	defer gate.leave()
+	defer leave()
 	cmd := exec.CommandContext(ctx, binary, "-chdir="+scratch, "get", "-no-color")
 	cmd.Env = process.Env(os.Environ()).Without("TF_CLI_ARGS", "TF_DATA_DIR=", "TF_WORKSPACE=", "TF_LOG").With("CHECKPOINT_DISABLE", "1")
 	_, said, err := process.Capture(cmd, r.work)
@@ -106,6 +106,7 @@ var (
 	getPreamble     = regexp.MustCompile(`(?s)^.*Could not download module "package".*?source code from "[^"]*": `)
 	getUnauthorized = regexp.MustCompile(`(?i)\b40[13]\b|credential|AccessDenied|unauthorized|authorization`)
 	getNotFound     = regexp.MustCompile(`(?i)\b404\b|NoSuch(Key|Bucket)|not found|doesn't exist|unknown revision`)
+	getTransient    = regexp.MustCompile(`(?i)(code:?|error) (408|429|5\d\d)\b|\bEOF\b|connection reset|handshake timeout|SlowDown`)
 )
 
 func (r *run) getError(said string) error {
@@ -119,7 +120,11 @@ func (r *run) getError(said string) error {
 	case getNotFound.MatchString(said):
 		kind = fact.NotFound
 	}
-	return fact.Errorf(kind, "%s get failed: %s", r.Tool, printable.Short(said, 600))
+	err := fact.Errorf(kind, "%s get failed: %s", r.Tool, printable.Short(said, 600))
+	if kind == fact.Unreachable && getTransient.MatchString(said) {
+		return &transientError{error: err}
+	}
+	return err
 }
 
 // takeChangeset returns the revision of a Mercurial checkout, and removes the history, which is no part of the package.

@@ -23,7 +23,7 @@ func (r *run) fromGit(ctx context.Context, at location) (*fetched, error) {
 	if err != nil {
 		return nil, err
 	}
-	commit, err := m.findCommit(ctx, r.work)
+	commit, hiddenTag, err := m.findCommit(ctx, r.work)
 	if err != nil {
 		return nil, err
 	}
@@ -45,6 +45,7 @@ func (r *run) fromGit(ctx context.Context, at location) (*fetched, error) {
 	if err != nil {
 		return nil, err
 	}
+	p.hiddenTag = hiddenTag
 	if offered != nil {
 		p.DownloadURL, p.Type, p.SHA256 = archiveURL(at.git.url, p.Commit), "tar.gz", offered.SHA256
 		if r.isContent(offered.Path, &p.ModulePackage) {
@@ -75,7 +76,7 @@ func (r *run) fromCommit(ctx context.Context, m *remote, commit string, at locat
 	if at.replays && p.Content == at.recorded.Content { // earlier releases recorded pointers
 		return p, nil
 	}
-	if usesLFS, err := hasPointers(dir); err != nil || !usesLFS {
+	if pointers, err := findPointers(dir); err != nil || len(pointers) == 0 {
 		return p, err
 	}
 	if err := m.fetchLFS(ctx, dir); err != nil {

@@ -209,7 +209,9 @@ func TestRecordedCallsAreConfirmed(t *testing.T) {
 			if isShallow && source != planted {
 				continue
 			}
-			answers := w.Resolve([]string{call}, func(o *module.Options) { o.Shallow = isShallow }).Answers
+			answers := w.Resolve([]string{call}, func(o *module.Options) {
+				o.Shallow, o.Direct = isShallow, []fact.Module{{Source: outer}}
+			}).Answers
 			err := answers[len(answers)-1].Err
 			if n := w.Count(registry.Filter{Host: "other.acme.dev"}); fact.KindOf(err) != fact.ContentChanged || n > 0 {
 				t.Errorf("%s: %d requests, %v", source, n, err)
@@ -217,7 +219,51 @@ func TestRecordedCallsAreConfirmed(t *testing.T) {
 		}
 	}
 
+	// Modules that only facts name are not fetched to confirm a call, even if they call each other.
+	other := listed(w.Host("another.acme.dev"), registry.Files{"main.tf": moduletest.Call("a", genuine, "")})
+	calls := func(caller string, sources ...string) {
+		value := fact.ModuleCalls{Tool: w.Tool}
+		for _, source := range sources {
+			value.Modules = append(value.Modules, fact.Module{Source: source})
+		}
+		w.Facts.Set(fact.ModuleCallsKey(caller, ""), value)
+	}
+	for direct, call := range map[string]string{genuine: genuine, outer: other} {
+		calls(outer, planted)
+		calls(planted, other)
+		calls(other, planted, genuine)
+		err := w.Resolve([]string{call}, moduletest.Again, func(o *module.Options) {
+			o.Shallow, o.Direct = true, []fact.Module{{Source: direct}}
+		}).Answers[0].Err
+		n := w.Count(registry.Filter{Host: "other.acme.dev"}) + w.Count(registry.Filter{Host: "another.acme.dev"})
+		if (err == nil) != (call == genuine) || n > 0 {
+			t.Errorf("from %s: %d requests, %v", direct, n, err)
+		}
+	}
+
 	// A fact that nothing needs any more does not stand in the way.
 	w.Facts.Set(fact.ModuleCallsKey(outer, ""), fact.ModuleCalls{Tool: w.Tool, Modules: []fact.Module{{Source: genuine}}})
 	w.Package(genuine, moduletest.Again)
+}
+
+// The confirmation passes through a registry module in a version that is not the newest.
+func TestNestedCallIsConfirmed(t *testing.T) {
+	w := withTool(t, provider.Terraform)
+	host, published := w.Host("files.acme.dev"), w.Host(acme).Module("acme/net/aws")
+	inner := listed(host, bucketFiles)
+	middle := host.File("/middle.zip", registry.Files{"main.tf": moduletest.Call("a", inner, "")}.Zip())
+	published.Version("1.0.0", host.File("/outer.zip", registry.Files{"main.tf": moduletest.Call("a", middle, "")}.Zip()))
+	w.Package(acme + "/acme/net/aws ~> 1.0")
+	published.Version("1.1.0", host.File("/newer.zip", bucketFiles.Zip()))
+	w.Package(inner, func(o *module.Options) {
+		o.Direct, o.Facts, o.Hints = []fact.Module{{Source: acme + "/acme/net/aws", Version: "~> 1.0"}}, fact.Facts{}, o.Facts
+	})
+}
+
+func TestGetIsRetried(t *testing.T) {
+	w := withTool(t, provider.Terraform)
+	host := w.Host("files.acme.dev")
+	source := listed(host, bucketFiles)
+	host.FailNext(registry.EndpointModuleArchive, 1, registry.Fault{Status: 503})
+	w.Package(source)
 }

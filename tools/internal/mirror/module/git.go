@@ -87,10 +87,11 @@ func (m remote) with(variables ...string) *remote {
 
 // run runs a command once.
 func (m *remote) run(ctx context.Context, dir string, args ...string) (string, error) {
-	if err := m.gate.enter(ctx); err != nil {
+	leave, err := m.gate.enter(ctx)
+	if err != nil {
 		return "", err
 	}
-	defer m.gate.leave()
+	defer leave()
 	runner := m.runner
 	runner.Dir = dir
 	out, err := runner.Run(ctx, args...)
@@ -105,33 +106,8 @@ func (m *remote) run(ctx context.Context, dir string, args ...string) (string, e
 
 // connect runs a command that contacts the server, and repeats it while its failure may pass.
 func (m *remote) connect(ctx context.Context, dir string, args ...string) (string, error) {
-	for attempt := 1; ; attempt++ {
-		out, err := m.run(ctx, dir, args...)
-		if err == nil {
-			m.gate.answered.Store(true)
-		}
-		failure, isTransient := errors.AsType[*transientError](err)
-		if !isTransient || attempt == maxAttempts {
-			return out, err
-		}
-		if failure.isStall && !m.gate.answered.Load() { // otherwise each of its modules would wait in turn
-			m.gate.silence.Store(&err)
-			return "", err
-		}
-		if err := pause(ctx, attempt); err != nil {
-			return "", err
-		}
-	}
+	return m.gate.retry(ctx, func() (string, error) { return m.run(ctx, dir, args...) })
 }
-
-// transientError is a failure that another attempt may not have.
-type transientError struct {
-	error
-	isStall bool
-}
-
-// Unwrap returns the failure, which has a kind.
-func (e *transientError) Unwrap() error { return e.error }
 
 // What git, curl and ssh print, by cause.
 var (

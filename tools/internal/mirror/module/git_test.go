@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -59,6 +60,12 @@ func TestGitRefusals(t *testing.T) {
 	repository.Tag("main", first).Tag("v1", first).Branch("v1", repository.Commit(registry.Files{"main.tf": ""}))
 	w.Refuses("git::"+repository.URL()+"?ref=main", fact.BadAddress, "ambiguous")
 	w.Refuses("git::"+repository.URL()+"?ref=v1&depth=2", fact.BadAddress, "ambiguous")
+	shallow := "git::" + repository.URL() + "?ref=v1&depth=1"
+	atTag := w.Package("git::" + repository.URL() + "?ref=v1")
+	name := w.Resolve([]string{shallow}).Answers[0].Name
+	w.Facts.Set(fact.ModulePackageKey(name), atTag)
+	w.Refuses(shallow, fact.ContentChanged, "both a tag and a branch", moduletest.Again)
+	w.Refuses("git::"+repository.URL()+"?ref=abcdef12", fact.NotFound, "")
 	w.Refuses("git::absent::xx://net", fact.Local, "git-remote-absent")
 	for _, source := range []string{
 		"git::ext::sh://x", "git::file://h/tmp/r", "git::file:///tmp/r", "git::a::file://h/r", "hg::file://h/r", "s3::git::https://h/r",
@@ -101,12 +108,26 @@ func TestLFS(t *testing.T) {
 	agree(w, source, "github.com/acme/outer")
 	want := w.Package(source)
 
+	// The module's own exclusions count, and the user's do not.
+	sparse := maps.Clone(files)
+	sparse[".lfsconfig"] += "fetchexclude = *.zip\n"
+	host.Repository("acme/sparse").Commit(sparse)
+	agree(w, "github.com/acme/sparse")
+	configureGit(w, "[lfs]\nfetchexclude = *.zip\nfetchinclude = docs\n")
+	if got := w.Package(source, moduletest.Upgrade); got != want {
+		t.Errorf("with the user's exclusions: %+v, want %+v", got, want)
+	}
+
 	configureGit(w, "")
 	t.Setenv("GIT_LFS_SKIP_SMUDGE", "1")
 	earlier := want
 	earlier.Content = w.Package(w.Host("files.acme.dev").File("/pointers.zip", files.Zip())).Content
 	earlier.SHA256 = sum(nil)
-	if dir, _ := install(w, source, earlier); snapshot(t, dir)["fn.zip"] != snapshot(t, dir)["untracked.txt"] {
+	dir, _ := install(w, source, earlier)
+	if warnings := module.PointerWarnings(source, earlier, dir); len(warnings) != 1 || !strings.Contains(warnings[0], "fn.zip") {
+		t.Errorf("warnings %q", warnings)
+	}
+	if snapshot(t, dir)["fn.zip"] != snapshot(t, dir)["untracked.txt"] {
 		t.Errorf("a fact with pointers installs %q", snapshot(t, dir))
 	}
 	w.Facts.Set(fact.ModulePackageKey(source), earlier)

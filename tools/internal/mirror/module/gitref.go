@@ -38,30 +38,33 @@ func remoteRefs(ref string) (names []string) {
 }
 
 // findCommit returns the commit that a branch or tag is at now. A full commit needs no request. Of a shortened one only
-// a clone knows the rest; then the result is empty.
-func (m *remote) findCommit(ctx context.Context, dir string) (string, error) {
+// a clone knows the rest; then the result is empty. hiddenTag is the commit of a tag that has lost to a branch of its name.
+func (m *remote) findCommit(ctx context.Context, dir string) (commit, hiddenTag string, err error) {
 	if commitPattern.MatchString(m.ref) {
-		return m.ref, nil
+		return m.ref, "", nil
 	}
 	wanted := remoteRefs(m.ref)
 	out, err := m.connect(ctx, dir, append([]string{"ls-remote", "--symref", "--", m.url, "HEAD"}, wanted...)...)
 	if err != nil {
-		return "", err
+		return "", "", err
 	}
 	commits, defaultBranch := parseRefs(out)
 	branch, tag := commits["refs/heads/"+m.ref], commits["refs/tags/"+m.ref]
 	if isBoth := branch != "" && tag != "" && branch != tag; isBoth {
-		return m.chooseRef(branch, tag, defaultBranch == m.ref)
+		if commit, err = m.chooseRef(branch, tag, defaultBranch == m.ref); commit == branch {
+			hiddenTag = tag
+		}
+		return commit, hiddenTag, err
 	}
 	for _, name := range wanted {
 		if commit := commits[name]; commit != "" {
-			return commit, nil
+			return commit, "", nil
 		}
 	}
 	if revisionPattern.MatchString(m.ref) {
-		return "", nil
+		return "", "", nil
 	}
-	return "", fact.Errorf(fact.NotFound, "the repository has no branch, tag or commit %s", printable.Quote(m.ref, 100))
+	return "", "", fact.Errorf(fact.NotFound, "the repository has no branch, tag or commit %s", printable.Quote(m.ref, 100))
 }
 
 // parseRefs reads the output of ls-remote --symref. An annotated tag has its commit.

@@ -25,10 +25,20 @@ func isPointer(path string) bool {
 	return bytes.HasPrefix(text, []byte("version http")) && bytes.Contains(text, []byte("\noid sha256:"))
 }
 
-// hasPointers reports whether a checkout has a file that looks like a Git LFS pointer.
-func hasPointers(dir string) (bool, error) {
+// findPointers returns the files of a package that look like Git LFS pointers.
+func findPointers(dir string) ([]string, error) {
 	names, err := listFiles(dir)
-	return slices.ContainsFunc(names, func(name string) bool { return isPointer(filepath.Join(dir, name)) }), err
+	return slices.DeleteFunc(names, func(name string) bool { return !isPointer(filepath.Join(dir, name)) }), err
+}
+
+// PointerWarnings returns a warning if a Git module, installed in dir, has a pointer in place of a file. Earlier releases locked those.
+func PointerWarnings(name string, p fact.ModulePackage, dir string) []string {
+	pointers, _ := findPointers(dir) // what cannot be listed fails elsewhere
+	if p.Commit == "" || len(pointers) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("module %s is locked with a Git LFS pointer in place of %s. Unless the module intends that, "+
+		"lock the real file, and review the next plan:\n    bazel run //:providers_lock", Shown(name), printable.Quote(pointers[0], 200))}
 }
 
 // fetchLFS replaces the Git LFS pointers of a checkout and its submodules with their files. That must not depend on the user's
@@ -67,11 +77,26 @@ func (m *remote) smudge(ctx context.Context, dir string) error {
 			return err
 		}
 	}
+	include, exclude := m.lfsSetting(ctx, dir, "lfs.fetchinclude"), m.lfsSetting(ctx, dir, "lfs.fetchexclude")
 	_, err = m.with("GIT_LFS_SKIP_SMUDGE=0", "GIT_LFS_SKIP_DOWNLOAD_ERRORS=0").connect(ctx, dir,
 		"-c", "filter.lfs.process=git lfs filter-process", "-c", "filter.lfs.required=true", "-c", "lfs.skipdownloaderrors=false",
-		"checkout", "--quiet", "--", ".")
+		"-c", "lfs.fetchinclude="+include, "-c", "lfs.fetchexclude="+exclude, "checkout", "--quiet", "--", ".")
 	if err != nil {
 		return fmt.Errorf("files in Git LFS: %w", err)
 	}
+	if include != "" || exclude != "" { // the publisher wants pointers, and terraform leaves them too
+		return nil
+	}
+	for _, name := range pointers {
+		if isPointer(filepath.Join(dir, name)) {
+			return fact.Errorf(fact.Local, "git-lfs did not download %s; check its settings with `git lfs env`", printable.Quote(name, 200))
+		}
+	}
 	return nil
+}
+
+// lfsSetting returns what the .lfsconfig of a repository sets, regardless of the user's configuration.
+func (m *remote) lfsSetting(ctx context.Context, dir, name string) string {
+	value, _ := m.run(ctx, dir, "config", "--file", ".lfsconfig", "--get", name) // fails if it is not set
+	return strings.TrimSpace(value)
 }

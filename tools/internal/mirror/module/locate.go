@@ -33,7 +33,7 @@ type location struct {
 func (r *run) locate(ctx context.Context, s Source, version string) (location, error) {
 	at, err := follow(ctx, r.Source, r.Tool, s, version)
 	if err == nil && at.usesCloudCredentials() {
-		err = r.confirmCallers(ctx, s.Package, map[string]bool{})
+		err = r.confirmCalled(ctx, s.Package)
 	}
 	return at, err
 }

@@ -26,6 +26,8 @@ type fetched struct {
 	archive *client.File
 	modes   func(context.Context) (modes, error)
 	former  string // the content hash that earlier releases gave it, with LFS pointers and links; empty if it has neither
+
+	hiddenTag string // the commit of a tag with the name of the branch, which earlier releases took instead
 }
 
 // find returns a package, as recorded or as its source has it now. The two must not contradict each other.
@@ -64,6 +66,9 @@ func (r *run) find(ctx context.Context, name string, s Source, version string) (
 	}
 	isFormer := isRecorded && recorded.Content == now.former
 	if isRecorded && recorded.Content != now.Content && !isFormer && !hasSameFiles(recorded) {
+		if now.hiddenTag != "" && now.hiddenTag == recorded.Commit {
+			return nil, lockedAtTag(s, now)
+		}
 		return nil, changed(s, recorded, now.ModulePackage)
 	}
 	// A colleague's server may pack the same files differently. That fact stays, and Extract holds its archive to them.
@@ -144,6 +149,14 @@ func (r *run) isPlausible(theirs, served fact.ModulePackage) bool {
 	}
 	// Earlier releases recorded the archive of the colleague's server, which nobody else can tell from an edit.
 	return !r.Renew || !isSameKind
+}
+
+// lockedAtTag is the error for a fact that has the tag of a ref for which the tools take the branch.
+func lockedAtTag(s Source, now *fetched) error {
+	return fact.Errorf(fact.ContentChanged, "The ref is both a tag and a branch. The tag is locked, but with depth=1 terraform and tofu "+
+		"install the branch.\ntag:    commit %s\nbranch: commit %s\n"+
+		"To keep the tag, remove depth from the source. To take the branch:\n"+
+		"    bazel run //:providers_lock -- '--upgrade=%s'", now.hiddenTag, now.Commit, s.Package)
 }
 
 // changed is the alarm for other files under the same name.

@@ -27,7 +27,10 @@ import (
 type Options struct {
 	Tool  provider.Tool
 	Calls []fact.Module
-	Facts fact.Facts // as recorded
+	// Direct has the calls that the configuration itself has, if Calls has others that only facts name. nil: Calls.
+	Direct []fact.Module
+	Facts  fact.Facts // as recorded
+	Hints  fact.Facts // more facts, which only tell through which modules Direct may lead to a call
 	// Lockfile has the facts that colleagues recorded, if Facts are those of a base revision. They are not trusted. nil: Facts.
 	Lockfile fact.Facts
 	Source   *source.Set
@@ -74,7 +77,7 @@ type run struct {
 	checkSSH  sync.Once
 	hasOwnSSH bool
 
-	confirmed  sync.Map // keys of calls that were read from a package which this run fetched
+	confirmed  sync.Map // of fact.ModuleCalls that were read from a package which this run fetched, by key
 	freshCalls once.Map[string, fact.ModuleCalls]
 
 	mu    sync.Mutex
@@ -90,6 +93,9 @@ func newRun(o Options) (*run, error) {
 	work, err := os.MkdirTemp(parent, "tfmirror-")
 	if o.Lockfile == nil {
 		o.Lockfile = o.Facts
+	}
+	if o.Direct == nil {
+		o.Direct = o.Calls
 	}
 	return &run{Options: o, work: work, facts: fact.Facts{}}, err
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/module"
 )
 
 // A rule lists the versions of a remote module, but not which call has which. This file works that out from mirror_json.
@@ -78,4 +80,25 @@ func (s *State) unassigned(t *Target, use Use) []string {
 		listed = without(listed, []string{call.Version, call.Old})
 	}
 	return filter(listed, use.Allows)
+}
+
+// DirectCalls returns the calls of remote modules that the workspace's own files have. mirror_json also repeats the calls that facts
+// name, so a gathered entry counts only if no fact explains it. The result is never nil.
+func (in Input) DirectCalls() []fact.Module {
+	normal := func(source string) string {
+		s, _ := module.ParseSource(source, in.Now.Tool)
+		return s.Package
+	}
+	direct, isListed, isNested := []fact.Module{}, map[[2]string]bool{}, map[string]bool{}
+	for _, t := range filter(in.Targets, (*Target).hasConfig) {
+		for _, call := range t.Config.Calls {
+			if key := [2]string{call.Source, call.Version}; call.IsNested {
+				isNested[normal(call.Source)] = true
+			} else if !isListed[key] {
+				isListed[key] = true
+				direct = append(direct, fact.Module{Source: call.Source, Version: call.Version})
+			}
+		}
+	}
+	return append(direct, filter(in.Manifest.Modules, func(m fact.Module) bool { return !m.Gathered || !isNested[normal(m.Source)] })...)
 }

@@ -26,6 +26,7 @@ type Catalog struct {
 	Failed         map[string]error // why sources could not be queried or verified; no target is upgraded to them
 
 	tool      provider.Tool
+	direct    []fact.Module     // see Input.DirectCalls
 	published map[string]string // the newest allowed version, by the key of a requirement
 }
 
@@ -110,7 +111,7 @@ func (c *Catalog) resolveModules(ctx context.Context, calls []fact.Module, facts
 		}
 	}
 	result, err := module.Run(ctx, module.Options{
-		Tool: c.tool, Calls: calls, Facts: facts, Source: c.Source, Shallow: true, Step: c.Step,
+		Tool: c.tool, Calls: calls, Direct: c.direct, Facts: facts, Hints: c.Facts, Source: c.Source, Shallow: true, Step: c.Step,
 	})
 	if err != nil {
 		return err

@@ -32,6 +32,7 @@ func NewPlan(ctx context.Context, in Input, catalog *Catalog) (*Plan, error) {
 	for _, t := range in.Targets {
 		t.Lock.yields = t.Lock.IsUntracked && in.Now.hasPins(t)
 	}
+	catalog.direct = in.DirectCalls()
 	entries, selections := selectEntries(ctx, in, catalog)
 	c := chooser{Input: in, catalog: catalog, entries: entries, selections: selections, locked: lockedVersions(in, entries)}
 	if err := settleModules(ctx, c); err != nil {

@@ -40,6 +40,21 @@ func Lock(ctx context.Context, path string, waiting func()) (release func(), err
 	return func() { _ = l.Close() }, nil
 }
 
+// TakeSlot waits until fewer than n runs of the same user hold a slot of a name. It only limits load, so it returns without a slot
+// if files cannot be locked, or when ctx ends.
+func TakeSlot(ctx context.Context, name string, n int) (release func()) {
+	prefix := filepath.Join(lockFolder(), fmt.Sprintf("tfmirror-%x", sha256.Sum256([]byte(name))))
+	for ; ctx.Err() == nil; time.Sleep(50 * time.Millisecond) {
+		for slot := range n {
+			l := flock.New(fmt.Sprintf("%s.%d.lock", prefix, slot))
+			if held, err := l.TryLock(); held || err != nil {
+				return func() { _ = l.Close() }
+			}
+		}
+	}
+	return func() {}
+}
+
 // removeLeftovers removes what a killed Update has left beside a file. The caller has its lock.
 func removeLeftovers(target string) {
 	entries, _ := os.ReadDir(filepath.Dir(target))

@@ -32,6 +32,7 @@ func (r *run) lockOptions(c choice) lock.Options {
 	o := r.Lock
 	o.Request = r.manifest(c)
 	o.ModuleFacts = r.catalog.Learned
+	o.DirectModules = r.input.DirectCalls()
 	o.Evidence = r.catalog.Evidence
 	o.Built = r.workspace.Built()
 	o.KeepAll = c.isPartial
