@@ -177,6 +177,7 @@ func (c *ciCommand) runRoots(ctx context.Context, r ci.Request) (err error) {
 	c.roots.AutoApprove = r.From != ""
 	c.roots.Recorded = r.Recorded
 	c.roots.OnUnsaved = r.OnUnsaved
+	c.roots.Lease = r.Lease
 	if err := c.roots.parse(c.rootsCmd, append([]string{r.Verb}, r.Patterns...)); err != nil {
 		return err
 	}

@@ -40,6 +40,7 @@ type Command struct {
 	Format    string       // of graph: mermaid or dot
 
 	OnUnsaved func(Unsaved) // nil outside `roots ci apply`
+	Lease     string        // see step.Request
 
 	Invocation *graph.Invocation // the `bazel run` of this command
 
@@ -128,6 +129,7 @@ func (c Command) newRollout(ctx context.Context, s *selection.Selection, states 
 	r.Flags = c.Flags
 	r.Diff = c.Diff
 	r.OnUnsaved = c.OnUnsaved
+	r.Lease = c.Lease
 	r.AllowRebuilt = c.AllowRebuilt
 	r.Orphans = states.Orphans
 	r.SharedStates = states.shared

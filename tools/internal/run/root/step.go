@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/gofrs/flock"
+
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/rollout/step"
 	"rules_tf_mirror/tools/internal/run/root/session"
@@ -36,6 +38,13 @@ func serveStep(ctx context.Context, in target.Invocation, environ process.Env) e
 	var request step.Request
 	if err := json.NewDecoder(in.Stdin).Decode(&request); err != nil {
 		return fmt.Errorf("invalid request: %w", err)
+	}
+	if request.Lease != "" {
+		lease := flock.New(request.Lease)
+		if err := lease.RLock(); err != nil {
+			return err
+		}
+		defer lease.Close()
 	}
 	responses := json.NewEncoder(in.Stdout)
 	in.Stdout = in.Stderr

@@ -116,7 +116,8 @@ func (j Job) apply(ctx context.Context) error {
 		return fmt.Errorf("nothing was applied: %w", err)
 	}
 	keep := func(state rollout.Unsaved) { j.keepAtOnce(context.WithoutCancel(ctx), dir, started, state) }
-	if err := j.runInTime(ctx, Request{Verb: "apply", Patterns: p.Patterns, From: p.dir, OnUnsaved: keep}); err != nil {
+	request := Request{Verb: "apply", Patterns: p.Patterns, From: p.dir, OnUnsaved: keep, Lease: dir.Lease()}
+	if err := j.runInTime(ctx, request); err != nil {
 		j.announce("The apply is incomplete. Fix any error in the log. " + planAgain + ".")
 		return err
 	}

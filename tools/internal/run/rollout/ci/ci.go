@@ -31,6 +31,7 @@ type Request struct {
 	Out, From string
 	Recorded  *rollout.Recorded
 	OnUnsaved func(rollout.Unsaved)
+	Lease     string
 }
 
 // Job is what all steps need.

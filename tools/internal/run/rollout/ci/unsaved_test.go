@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gofrs/flock"
+
 	"rules_tf_mirror/tools/internal/run/rollout"
 	"rules_tf_mirror/tools/internal/run/rollout/ci/forge"
 	"rules_tf_mirror/tools/internal/run/rollout/ci/record"
@@ -29,11 +31,17 @@ func TestMain(m *testing.M) {
 	if mode == "" {
 		os.Exit(m.Run())
 	}
+	if mode == "root" {
+		os.Exit(outliveParent(os.Args[1]))
+	}
 	j := Job{
 		Workspace: ".", Artifacts: ".", Name: record.DefaultName, Environment: "production", Key: testKey,
 		Stdout: os.Stdout, Say: func(string, ...any) {},
 		Service: forge.Detect(nil, forge.Options{Approved: idOf([]byte(fsutil.Load(plansFile)))}),
-		Roots: func(ctx context.Context, _ Request) error {
+		Roots: func(ctx context.Context, r Request) error {
+			if mode == "killed" {
+				return startRoot(r.Lease)
+			}
 			os.Stdout.WriteString("before the interrupt\n")
 			if mode == "hang" && fsutil.Save("started", "1") == nil {
 				<-ctx.Done()
@@ -46,6 +54,27 @@ func TestMain(m *testing.M) {
 	if j.ApplyDetached(context.Background()) != nil {
 		os.Exit(1)
 	}
+}
+
+func startRoot(lease string) error {
+	cmd := detachedCommand(Job{}, "root")
+	cmd.Args = append(cmd.Args, lease)
+	return cmd.Run()
+}
+
+// outliveParent kills the detached process, as the kernel does when memory runs out, and then leaves an unsaved state.
+func outliveParent(lease string) (code int) {
+	lock := flock.New(lease)
+	defer lock.Close()
+	parent, err := os.FindProcess(os.Getppid())
+	if err != nil || lock.RLock() != nil || parent.Kill() != nil {
+		return 1
+	}
+	time.Sleep(300 * time.Millisecond) // so that an Apply that does not wait finds no state
+	if fsutil.Save(stateFile, state) != nil {
+		return 1
+	}
+	return 0
 }
 
 func detachedCommand(j Job, mode string) *exec.Cmd {
@@ -91,6 +120,15 @@ func TestCancelledApply(t *testing.T) {
 	p.fails(err, ErrUnsaved)
 	p.sh("cd dev; " + commands[strings.Index(commands, "git push"):])
 	p.equal(p.plan().Changed, "")
+}
+
+func TestKilledApplyWaitsForItsRoots(t *testing.T) {
+	p := newPipeline(t)
+	j := p.approved(p.plan())
+	p.fails(j.Apply(t.Context(), detachedCommand(j, "killed")), ErrFailed)
+	_, err := p.tryPlan(p.job(), Selection{})
+	p.fails(err, ErrUnsaved)
+	p.recovers("")
 }
 
 func TestUnsavedStatesAreNeverReplaced(t *testing.T) {

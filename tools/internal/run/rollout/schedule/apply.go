@@ -154,6 +154,7 @@ func (r *round) execute(ctx context.Context, root *Root) (log string, stale save
 		r.states.forget(slices.Concat(earlier, r.Upstream[root.Label])...)
 		defer r.states.forget(root.Label)
 	}
+	request.Lease = r.Lease
 	request.Earlier = r.versions(ctx, earlier)
 	request.Watched = r.states.outputDigests(ctx, slices.Collect(maps.Keys(request.Record.Watched)))
 	request.Known = r.states.read(ctx, r.Upstream[root.Label])

@@ -61,6 +61,7 @@ type Rollout struct {
 	Flags        []tfcli.Flag // for terraform
 	Log          *terminal.Screen
 	OnUnsaved    func(Unsaved) // may be nil. It is called as soon as the root fails, also concurrently
+	Lease        string        // see step.Request
 
 	Orphans      []deployment.Orphan
 	SharedStates []deployment.Shared // according to the code of all roots, selected or not

@@ -55,6 +55,7 @@ type Request struct {
 	Listing Listing      // Outputs: also return what `terraform output` prints
 
 	Shared string // a private directory for all steps of the run
+	Lease  string // a file that the step keeps a shared lock on, so that a CI job can wait for it if the caller is killed
 
 	Base        string // Plan: the commit that the run compares with
 	IsRelocated bool   // Plan: the run knows a former address of the root, and judges the plan itself

@@ -24,7 +24,7 @@ import (
 type Dir string
 
 const (
-	lockFile = "lock" // the process holds it
+	lockFile = "lock" // the process shares it with those that it starts
 	logFile  = "log"
 	stopFile = "stop" // asks the process to stop, and has the number of bytes of the log that were shown
 )
@@ -38,6 +38,9 @@ func (d Dir) path(name string) string { return filepath.Join(string(d), name) }
 
 // Exists reports whether a process was started, and its end has not been dealt with.
 func (d Dir) Exists() bool { return fsutil.Exists(d.path(logFile)) }
+
+// Lease is a file. The process counts as running while any other holds a shared lock on it, since those outlive a killed parent.
+func (d Dir) Lease() string { return d.path(lockFile) }
 
 // Remove follows the end of the process.
 func (d Dir) Remove() error { return os.RemoveAll(string(d)) }
@@ -63,7 +66,7 @@ func (d Dir) Run(ctx context.Context, cmd *exec.Cmd, output io.Writer) (code int
 	}
 	done := make(chan error, 1)
 	go func() { done <- cmd.Wait() }()
-	shown, err := d.follow(ctx, output, 0, func() bool { return len(done) > 0 })
+	shown, err := d.follow(ctx, output, 0, func() bool { return len(done) > 0 && !d.isRunning() })
 	if err != nil {
 		return 0, errors.Join(err, fsutil.Save(d.path(stopFile), strconv.FormatInt(shown, 10)))
 	}
@@ -126,7 +129,7 @@ func (d Dir) follow(ctx context.Context, output io.Writer, offset int64, hasEnde
 // Enter is called by the process. The context ends when the process is asked to stop. leave says that it has ended.
 func (d Dir) Enter(ctx context.Context) (_ context.Context, leave func(), err error) {
 	lock := flock.New(d.path(lockFile))
-	if err := lock.Lock(); err != nil {
+	if err := lock.RLock(); err != nil {
 		return nil, nil, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
