@@ -167,6 +167,29 @@ func TestGeneratedLockFileThatInitHasRewritten(t *testing.T) {
 	w.expectChanges(w.update(), "//prod:tf 1.0.0 1.1.0 lock_file")
 }
 
+func TestFormerlyGeneratedLockFileStaysTheUsers(t *testing.T) {
+	w := newTeam(t).start()
+	for _, header := range []string{generatedHeader, initHeader} {
+		w.write(prodLock, header+lockText("1.0.0"))
+		w.commit()
+	}
+	w.sync(0)
+	w.commit()
+	w.replace("prod/BUILD.bazel", "widget:1.0.0", "widget:1.1.0")
+	w.expectChanges(w.update(), "//prod:tf 1.1.0 1.0.0 lock_file")
+	w.expectClean()
+}
+
+func TestFailedRunRestoresNoMark(t *testing.T) {
+	w := newTeam(t).start()
+	w.write(prodLock, generatedHeader+lockText("1.1.0"))
+	w.commit()
+	w.write(prodLock, initHeader+lockText("1.1.0"))
+	w.commit()
+	w.lock(codeInput, "--upgrade="+sourceNamed("widget")+":9.0.0")
+	w.expectClean()
+}
+
 // Git does not track the lock file of a moved or copied directory yet. Adding it must not undo an upgrade.
 func TestUpgradeBeforeLockFileIsAdded(t *testing.T) {
 	t.Parallel()

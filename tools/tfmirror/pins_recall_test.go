@@ -25,9 +25,10 @@ func TestPinsOfDeletedRules(t *testing.T) {
 	for name, c := range map[string]struct {
 		lose      func(*team)
 		firstPins int
+		changes   int // only a pin would prove that dev had the version of its entry
 	}{
-		"file after an uncommitted upgrade": {lose: func(w *team) { w.remove(appBuildFile) }},
-		"rule after an uncommitted upgrade": {lose: func(w *team) { w.deleteRoot("stacks/app", "dev") }},
+		"file after an uncommitted upgrade": {changes: 1, lose: func(w *team) { w.remove(appBuildFile) }},
+		"rule after an uncommitted upgrade": {changes: 1, lose: func(w *team) { w.deleteRoot("stacks/app", "dev") }},
 		"rule in a commit": {lose: func(w *team) {
 			w.commit()
 			w.deleteRoot("stacks/app", "prod")
@@ -43,13 +44,67 @@ func TestPinsOfDeletedRules(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := newStack(t, "dev")
 			c.lose(w)
-			if r := w.syncReport(0); len(r.FirstPins) != c.firstPins || len(r.Changes) > 0 {
+			if r := w.syncReport(0); len(r.FirstPins) != c.firstPins || len(r.Changes) != c.changes {
 				t.Errorf("first pins %v, changes %v", r.FirstPins, r.Changes)
 			}
 			w.expect("stacks/app:dev", "widget:1.1.0")
 			w.expect("stacks/app:prod", "widget:1.0.0")
 		})
 	}
+}
+
+// A run rewrites mirror_json while prod has no rule. Another root may keep its version locked.
+func TestPinsOfAbsentRules(t *testing.T) {
+	t.Parallel()
+	const fromCommit = "//stacks/app:prod 1.1.0 1.0.0 last_commit"
+	for name, c := range map[string]struct {
+		run     func(*team)
+		changes []string
+	}{
+		"lock without the file": {run: func(w *team) {
+			w.remove(appBuildFile)
+			w.lock(0)
+		}},
+		"lock without the rule, and commit": {run: func(w *team) {
+			w.deleteRoot("stacks/app", "prod")
+			w.lock(0)
+			w.commit()
+		}},
+		"sync without the environment": {changes: []string{fromCommit}, run: func(w *team) {
+			w.remove("stacks/app/prod.tfvars")
+			w.deleteRoot("stacks/app", "prod")
+			w.sync(0)
+			w.git("checkout", "stacks/app/prod.tfvars")
+		}},
+		"an upgrade leaves the same files": {changes: []string{fromCommit}, run: func(w *team) {
+			w.lock(0, "--upgrade", "--root=//stacks/app:prod")
+			w.deleteRoot("stacks/app", "prod")
+		}},
+	} {
+		for _, constraint := range []string{"< 1.1", ">= 1.1"} {
+			t.Run(name+" "+constraint, func(t *testing.T) {
+				w := newStack(t, "dev")
+				w.root("other", "widget", constraint)
+				w.sync(0)
+				w.commit()
+				c.run(w)
+				w.expectChanges(w.sync(0, "--json"), c.changes...)
+				w.expect("stacks/app:dev", "widget:1.1.0")
+				w.expect("stacks/app:prod", "widget:1.0.0")
+				w.settled()
+			})
+		}
+	}
+}
+
+func TestUpgradeWhileRuleIsAbsentIsReported(t *testing.T) {
+	w := newStack(t, "dev")
+	w.commit()
+	w.deleteRoot("stacks/app", "dev")
+	w.publish("widget", "1.2.0")
+	w.root("other", "widget", "1.1.0")
+	w.lock(0, "--upgrade")
+	w.expectChanges(w.sync(0, "--json"), "//stacks/app:dev 1.1.0 1.2.0 mirror")
 }
 
 func TestRestoredPinThatIsNoLongerLocked(t *testing.T) {

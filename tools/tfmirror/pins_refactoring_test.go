@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/run/stage"
 )
 
@@ -60,7 +61,7 @@ func (s *sequence) refactor() {
 		s.lock(0, "--upgrade", "--root=//stacks/app:dev")
 		targets = append(targets, "stacks/app:dev", "stacks/app:prod")
 		steps = append(steps, r.renameEnvironment, r.regenerateBuildFile, r.regenerateBuildFile, r.regenerateAfterUpgrade,
-			r.plainInit, r.initOverGenerated)
+			r.runWithoutRule, r.runWithoutRule, r.plainInit, r.initOverGenerated)
 	}
 	for _, target := range targets {
 		r.roots[target] = s.versions(target)
@@ -203,12 +204,42 @@ func (r *refactoring) upgradeAfterMove() {
 	r.expectChanges(r.maintain(0, "--json"))
 }
 
-// regenerateAfterUpgrade loses lists that Git does not have.
+// regenerateAfterUpgrade loses lists that Git does not have. A root goes back to its committed version only if sync says so.
 func (r *refactoring) regenerateAfterUpgrade() {
 	dir, name := r.drawRoot()
+	committed := maps.Clone(r.roots)
 	r.upgradeRoot(dir, name)
 	r.Log("regenerate", dir)
 	r.remove(dir + "/BUILD.bazel")
+	for _, c := range r.changes(r.sync(0, "--json")) {
+		target := strings.TrimPrefix(c.Root, "//")
+		for use, version := range r.versions(target) {
+			isOfSource := c.Source == sourceNamed(rootSource{name: use}.source())
+			isUndone := c.Old == r.roots[target][use] && version == committed[target][use]
+			if c.Cause == pin.ByLastCommit && isOfSource && isUndone {
+				r.roots[target][use] = version
+			}
+		}
+	}
+}
+
+// runWithoutRule has mirror_json rewritten while an environment has no rule.
+func (r *refactoring) runWithoutRule() {
+	dir, name, _ := strings.Cut(draw(r.sequence, r.environments()...), ":")
+	way := draw(r.sequence, "lock without the rule", "lock without the BUILD file", "sync without the environment")
+	r.Log(way, dir, name)
+	r.deleteRoot(dir, name)
+	switch variables := dir + "/" + name + ".tfvars"; way {
+	case "lock without the rule":
+		r.lock(0)
+	case "lock without the BUILD file":
+		r.remove(dir + "/BUILD.bazel")
+		r.lock(0)
+	default:
+		r.remove(variables)
+		r.sync(0)
+		r.git("checkout", variables)
+	}
 	r.sync(0)
 }
 

@@ -20,9 +20,10 @@ const (
 	ByUpgrade    Cause = "upgrade"    // requested; since a base revision, any rise that nothing forced
 	ByConstraint Cause = "constraint" // it excludes the old version
 	ByMerge      Cause = "merge"
-	ByLockFile   Cause = "lock_file" // .terraform.lock.hcl has the new version
-	ByMirror     Cause = "mirror"    // it has no entry for the old version any more
-	ByDowngrade  Cause = "downgrade" // since a base revision, and nothing forced it
+	ByLockFile   Cause = "lock_file"   // .terraform.lock.hcl has the new version
+	ByMirror     Cause = "mirror"      // it has no entry for the old version any more
+	ByLastCommit Cause = "last_commit" // its rule was gone, and only Git has its pin
+	ByDowngrade  Cause = "downgrade"   // since a base revision, and nothing forced it
 )
 
 // Change is a version of a target, or of a hand-written entry, that differs from the one before.

@@ -89,6 +89,7 @@ func (in Input) past(t *Target, use Use) situation {
 		s.untracked = in.Now.lockFile(t, use)
 	}
 	s.old = in.oldVersion(t, use, len(s.lockFile) > 0)
+	s.isInDoubt = in.Now.recollect(t, use).isInDoubt()
 	return s
 }
 
@@ -110,7 +111,7 @@ func (in Input) inherited(t *Target, use Use) (versions []string) {
 
 // oldVersion returns the version that a change is reported from.
 func (in Input) oldVersion(t *Target, use Use, isLocked bool) string {
-	if lost := in.Now.lostVersion(t, use); lost != "" {
+	if lost := in.Now.recollect(t, use).old(); lost != "" {
 		return lost
 	}
 	had := in.Now.pinned(t, use)

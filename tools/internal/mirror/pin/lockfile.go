@@ -18,6 +18,7 @@ type Lock struct {
 	IsCompared  bool // a tf_requirements_test derives the directory's entries from it
 	IsEmpty     bool // it is the user's, and has no providers yet
 	IsLinked    bool // another directory has the same file, through a symbolic link
+	HasLostMark bool // it is a generated one that plain init has rewritten, so its versions do not count
 
 	// Set by NewPlan and FindSurplus.
 
@@ -33,17 +34,17 @@ func (s *State) hasPins(dir *Target) bool {
 	return slices.ContainsFunc(dir.required(s.Tool), func(use Use) bool { return s.records[place{dir.Dir, use.Source, ""}] != "" })
 }
 
-// LockContradicts reports whether a directory's lock file has a version other than those that it or one of its roots lists.
-func (t *Target) LockContradicts(lists map[string]Lists, tool provider.Tool) bool {
+// ContradictedPins returns the entries in the lists of a directory and its roots for which its lock file has another version.
+func (t *Target) ContradictedPins(lists map[string]Lists, tool provider.Tool) (entries []string) {
 	for _, holder := range append([]*Target{t}, t.Roots...) {
 		for source, version := range t.Config.Locked {
 			listed, _ := lists[holder.Label].Versions(Requirement{Kind: Provider, Source: source}, tool)
 			if len(listed) > 0 && !slices.Contains(listed, version) {
-				return true
+				entries = append(entries, source+":"+highest(listed))
 			}
 		}
 	}
-	return false
+	return entries
 }
 
 // hasLock reports whether a directory has a lock file that no run has generated.

@@ -23,6 +23,7 @@ type MirrorOptions struct {
 	Partial    bool              // something could not be read, and may rely on any entry, selection or pin
 	Retained   []mirrorjson.Item // entries for the state of roots
 	KeepListed bool              // a version that a root lists stays even if nothing requires it
+	KeepAbsent bool              // the pin of a root without a rule stays, because sync may generate that rule again
 }
 
 // Mirror derives the mirror from the chosen versions.

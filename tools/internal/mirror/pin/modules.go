@@ -119,6 +119,9 @@ func readStale(c chooser, roots bool) int {
 		}
 	}
 	for i, read := range config.ReadAll(jobs) {
+		if stale[i].Lock.HasLostMark {
+			clear(read.Locked)
+		}
 		stale[i].Config = read
 	}
 	return len(stale) + adopted

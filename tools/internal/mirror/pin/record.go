@@ -49,7 +49,7 @@ func (b mirrorBuilder) pins(entries []Entry) (pins pinSet) {
 			}
 		}
 	}
-	for _, item := range b.undecidedPins(decided) {
+	for _, item := range slices.Concat(b.undecidedPins(decided), b.absentPins()) {
 		pins = append(pins, possiblePin{item, toRun})
 	}
 	return pins
@@ -118,6 +118,36 @@ func (b mirrorBuilder) undecidedPins(decided map[place]bool) (items []mirrorjson
 			return reason.Kind == wantedby.Pin && !decided[place{reason.Place, source, reason.Detail}]
 		})
 		items = append(items, item)
+	}
+	return items
+}
+
+// absentPins returns the recorded pins of the roots that have no rule, in the directories that still have a target.
+func (b mirrorBuilder) absentPins() (items []mirrorjson.Item) {
+	if !b.options.KeepAbsent {
+		return nil
+	}
+	isPresent, dirs := map[string]bool{}, map[string]bool{}
+	for _, t := range b.targets {
+		hasOwnRule := b.now.hasRule(t) && !b.now.Lists[t.Label].IsRecalled // an environment is a target even without one
+		isPresent[t.holder()] = !t.IsRoot || hasOwnRule
+		dirs[t.Dir] = true
+	}
+	for _, item := range b.now.MirrorJSON.Items {
+		if b.isUncertain(parseItem(item, b.now.Tool).Source) { // undecidedPins has them
+			continue
+		}
+		var absent []wantedby.Reason
+		for _, reason := range item.WantedBy {
+			reason.Place = presentHolder(b.now.Moves, reason.Place)
+			isAbsent := dirs[DirectoryOf(reason.Place)] && !isPresent[reason.Place]
+			if reason.Kind == wantedby.Pin && isAbsent {
+				absent = append(absent, reason)
+			}
+		}
+		if item.WantedBy = absent; len(absent) > 0 {
+			items = append(items, item)
+		}
 	}
 	return items
 }

@@ -147,7 +147,7 @@ func (s *State) hasRule(t *Target) bool {
 // pinned returns the version that a target has, apart from its lock file: that of its list, or else of a pin in mirror_json, or else of
 // an entry. There are several if its list is ambiguous, as after a conflict.
 func (s *State) pinned(t *Target, use Use) []string {
-	if newer := s.newerThanRecalled(t, use); len(newer) > 0 {
+	if newer := s.recollect(t, use).newer(); len(newer) > 0 {
 		return newer
 	}
 	if versions, isDecided := s.ofList(t, use); isDecided {

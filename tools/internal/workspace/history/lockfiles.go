@@ -2,9 +2,11 @@ package history
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
@@ -25,11 +27,31 @@ func (w Workspace) MovedLocks(ctx context.Context) map[string]bool {
 	return dirs
 }
 
-// ReplacesGenerated reports whether a lock file was a generated one in the last commit where it had another text.
-func ReplacesGenerated(ctx context.Context, file string, text []byte) bool {
+// HasLostMark reports whether plain init has rewritten a target's committed generated lock file, which would now override pins. A file
+// that agreed with the pins when it was committed without the mark has become the user's.
+func (w Workspace) HasLostMark(ctx context.Context, t *pin.Target, file string, text []byte, lists map[string]pin.Lists) bool {
+	contradicted := t.ContradictedPins(lists, w.Tool)
+	if len(contradicted) == 0 {
+		return false
+	}
+	commit, wasGenerated := replacedText(ctx, file, text)
+	if !wasGenerated || commit == "" {
+		return wasGenerated
+	}
+	w.offline = true
+	w.Targets = append([]*pin.Target{t}, t.Roots...)
+	then, err := w.At(ctx, commit)
+	if err != nil {
+		return false
+	}
+	return slices.ContainsFunc(t.ContradictedPins(then.Lists, w.Tool), func(entry string) bool { return slices.Contains(contradicted, entry) })
+}
+
+// replacedText returns the commit that gave a lock file its text, if there is one yet, and whether it was a generated file before.
+func replacedText(ctx context.Context, file string, text []byte) (replacedIn string, wasGenerated bool) {
 	repo, name, _ := git.Find(file)
 	if repo == nil {
-		return false
+		return "", false
 	}
 	repo = repo.Offline()
 	// What Git cannot supply is no evidence.
@@ -37,8 +59,9 @@ func ReplacesGenerated(ctx context.Context, file string, text []byte) bool {
 	withoutCR := strings.NewReplacer("\r\n", "\n").Replace
 	for commit := range strings.FieldsSeq(commits) {
 		if old, _ := repo.Run(ctx, "cat-file", "blob", commit+":"+name); withoutCR(old) != withoutCR(string(text)) {
-			return lockfile.IsGenerated([]byte(old))
+			return replacedIn, lockfile.IsGenerated([]byte(old))
 		}
+		replacedIn = commit
 	}
-	return false
+	return "", false
 }

@@ -190,6 +190,9 @@ func (r *run) repin(c choice, report *lock.Report) error {
 	for _, d := range differences {
 		report.Written = append(report.Written, d.File)
 	}
+	if err := r.restoreMarks(); err != nil {
+		return err
+	}
 	if err := r.writeMirror(c); err != nil || len(changes) == 0 {
 		return err
 	}

@@ -11,7 +11,6 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/textfile"
-	"rules_tf_mirror/tools/internal/workspace/history"
 )
 
 const lockFile = ".terraform.lock.hcl"
@@ -26,11 +25,9 @@ func (r *run) readLocks(ctx context.Context, targets []*pin.Target, lists map[st
 		}
 		text, err := textfile.Read(r.lockFileOf(t))
 		switch {
-		case err != nil, lockfile.IsGenerated(text), slices.Contains(r.unmarked, path.Join(t.Dir, lockFile)):
-		case r.hasLostMark(ctx, t, text, lists):
-			if err := r.restoreMark(t, text); err != nil {
-				return nil, err
-			}
+		case err != nil, lockfile.IsGenerated(text):
+		case slices.Contains(r.unmarked, path.Join(t.Dir, lockFile)), r.hasLostMark(ctx, t, text, lists):
+			r.discardLock(t)
 		default:
 			owners = append(owners, t)
 		}
@@ -41,31 +38,40 @@ func (r *run) readLocks(ctx context.Context, targets []*pin.Target, lists map[st
 	return versions, r.describeLocks(ctx, owners)
 }
 
-// hasLostMark reports whether plain init has rewritten a committed generated lock file, which would now override pins.
+// hasLostMark reports whether a lock file that looks like the user's is a generated one.
 func (r *run) hasLostMark(ctx context.Context, t *pin.Target, text []byte, lists map[string]pin.Lists) bool {
-	switch {
-	case t.Lock.IsWritten, !lockfile.HasToolHeader(text), !t.LockContradicts(lists, r.Lock.Request.Tool):
+	if t.Lock.IsWritten || !lockfile.HasToolHeader(text) {
 		return false
 	}
-	return history.ReplacesGenerated(ctx, r.lockFileOf(t), text)
+	return r.history(nil).HasLostMark(ctx, t, r.lockFileOf(t), text, lists)
 }
 
-// restoreMark makes a lock file a generated one again, so that it pins nothing in any checkout. A check only notes the file.
-func (r *run) restoreMark(t *pin.Target, text []byte) error {
+// discardLock treats a target's lock file as a generated one, and notes it for restoreMarks.
+func (r *run) discardLock(t *pin.Target) {
+	t.Lock.HasLostMark = true
+	clear(t.Config.Locked)
 	name := path.Join(t.Dir, lockFile)
+	if slices.Contains(r.unmarked, name) {
+		return
+	}
 	r.unmarked = append(r.unmarked, name)
 	r.warnings = append(r.warnings, name+" was generated, and plain init has dropped its mark. Sync restores the mark, and the roots "+
 		"keep their pins. To take the versions of that file instead, delete the restored first line and commit")
-	clear(t.Config.Locked)
-	if !r.writes {
-		return nil
+}
+
+// restoreMarks makes the discarded lock files generated ones again, so that they pin nothing in any checkout.
+func (r *run) restoreMarks() error {
+	tool := r.Lock.Request.Tool
+	for _, name := range r.unmarked {
+		lock, err := lockfile.ReadDependencyLock(r.abs(name), tool)
+		if err != nil {
+			return err
+		}
+		if _, err := fsutil.Update(r.abs(name), lockfile.FormatGenerated(lock.Entries, tool)); err != nil {
+			return err
+		}
 	}
-	lock, err := lockfile.ParseDependencyLock(name, text, r.Lock.Request.Tool)
-	if err != nil {
-		return err
-	}
-	_, err = fsutil.Update(r.lockFileOf(t), lockfile.FormatGenerated(lock.Entries, r.Lock.Request.Tool))
-	return err
+	return nil
 }
 
 // describeLocks completes the Lock of targets that have a lock file which no run has generated.

@@ -122,7 +122,9 @@ func (r *run) choose(ctx context.Context) (choice, error) {
 		r.workspace.Adopt()
 	}
 	c := choice{plan: plan, isPartial: r.isPartial(), writesLists: r.writesLists()}
-	c.Mirror = plan.Mirror(pin.MirrorOptions{Partial: c.isPartial, KeepListed: !c.writesLists, Retained: r.retained(c)})
+	c.Mirror = plan.Mirror(pin.MirrorOptions{
+		Partial: c.isPartial, KeepListed: !c.writesLists, KeepAbsent: !r.generates, Retained: r.retained(c),
+	})
 	if !plan.HandWritten {
 		c.diff = mirrorjson.Diff(r.mirror.name, r.mirror.text, c.File.Format())
 	}

@@ -201,6 +201,9 @@ func (r *run) generate(c choice, report *Report) error {
 	if !r.writes {
 		return nil
 	}
+	if err := r.restoreMarks(); err != nil {
+		return err
+	}
 	if err := r.writeMirror(c); err != nil {
 		return err
 	}
