@@ -55,6 +55,11 @@ var teamKey = sync.OnceValue(func() *registry.Key { return registry.NewKey(regis
 
 func newTeam(t *testing.T) *team {
 	t.Parallel()
+	return newSerialTeam(t)
+}
+
+// newSerialTeam is for tests that change the environment of the process.
+func newSerialTeam(t *testing.T) *team {
 	w := &team{T: t, reg: registry.Start(t), dir: t.TempDir(), modules: map[string]string{}}
 	w.write("MODULE.bazel", "")
 	w.write(bazelLock, emptyBazelLock)

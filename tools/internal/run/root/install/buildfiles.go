@@ -52,7 +52,8 @@ func (m *Modules) CheckPaths(paths []config.Path) error {
 				continue
 			}
 			p := paths[i]
-			return fmt.Errorf("%s:%d: %s reads %s: %w.\nIt would become a package of this workspace. To install it, add to .bazelignore:\n    %s",
+			return fmt.Errorf("%s:%d: %s reads %s: %w.\nThe module has this file, but it was left out, because Bazel would take its "+
+				"directory for a package of this workspace. To install it, add to .bazelignore:\n    %s",
 				p.File, p.Line, p.Expression, m.t.Show(file), fs.ErrNotExist, m.t.Show(filepath.Join(m.dir.Path(), stage.DataFolder)))
 		}
 	}

@@ -127,7 +127,7 @@ func CheckVariables(t *target.Root, dir workdir.Dir, line tfcli.CommandLine) err
 	}
 	for _, file := range files {
 		if err := config.CheckVariableFile(file); err != nil {
-			return fmt.Errorf("%w: %w.\nCorrect the variable file or its path, which is relative to your working directory", ErrVariables, err)
+			return fmt.Errorf("%w: %w.\nCorrect the variable file or its path. That of -var-file is relative to your working directory", ErrVariables, err)
 		}
 	}
 	for _, f := range line.Only("var") {
