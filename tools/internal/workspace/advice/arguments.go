@@ -51,9 +51,11 @@ var (
 	// inputKey matches the names that actions, tasks and libraries have for the flags. Its groups are in the order of inputFlags.
 	inputKey = regexp.MustCompile(`(?i)(?:^|[^\w.-])(?:\w[\w-]*?)??` +
 		`(?:(vars?[-_]?files?|variables?[-_]?files?)|(backend[-_]?configs?(?:[-_]?files?)?)|` +
-		`((?:\b|[-_]|tf)(?:variables|vars?)))["']?[ \t]*[:=]`)
+		`((?:\b|[-_]|tf)(?:variables|vars)|(?:\b|(?:tf|terraform)_?)var))["']?[ \t]*[:=]`)
 	inputFlags = []string{varFileFlag, backendFlag, varFlag}
 	assignment = regexp.MustCompile(`^([\w-]+)\s*[:=]`)
+	// declaration matches the start of a block that declares an input of a workflow. No backend has such a setting.
+	declaration = regexp.MustCompile(`^\s*(type|required|description|default):`)
 )
 
 // inputArguments returns the entries of an input such as `backend_config: |`, in its line and in the block below it.
@@ -65,7 +67,11 @@ func inputArguments(line string, following []string) (all []argument) {
 				flag = name
 			}
 		}
-		for i, text := range slices.Concat([]string{line[at[1]:]}, blockBelow(line, following)) {
+		texts := slices.Concat([]string{line[at[1]:]}, blockBelow(line, following))
+		if flag != varFlag && declaration.MatchString(strings.Join(texts, "\n")) {
+			continue
+		}
+		for i, text := range texts {
 			for _, entry := range entries(text) {
 				// The variables of a pipeline's own have that key too, with values of many lines.
 				isPartOfValue := flag == varFlag && i > 0 && !strings.HasPrefix(entry, "«")
@@ -112,6 +118,13 @@ var (
 	// computedWord matches a word that may expand to any flags.
 	computedWord = regexp.MustCompile(`^(«\w*»)+[,\]}]*$|^([$*+]|\.\.\.)`)
 )
+
+// planning matches a plan, or an apply with nothing but flags, and so without a saved plan.
+var planning = regexp.MustCompile(`(?:(?:terraform|tofu|terragrunt)[\w.]*|»)(?:,? +-chdir=\S+)?,? +` +
+	`(?:plan(?:$|[\s,;\]])|apply(?:,? +(?:-var,? +\S+|-\S+))*\s*(?:$|[;&|>#)\]}]))`)
+
+// makesPlan reports whether a line has a command that reads variables.
+func makesPlan(line string) bool { return planning.MatchString(unquote.Replace(line)) }
 
 // hasUnknownArgument reports whether a command has a flag that no directive can stand for, or arguments that the text does not show.
 func hasUnknownArgument(line string) bool {

@@ -35,6 +35,7 @@ type File struct {
 	Values   map[string]string // in any notation that tells different values apart; nil if it is unreadable or not in every checkout
 	IsShared bool              // its path does not tie it to this module alone
 	State    string            // the state that the module has with this file as -backend-config; empty if that is unknown
+	Excess   string            // says which size limit it exceeds, if any
 }
 
 // locatingSettings are the settings of backends that have a part in the address of a state.

@@ -3,25 +3,53 @@ package advice
 import (
 	"maps"
 	"slices"
+	"strings"
 )
 
-func fileQuestions(m Module, l layout) (questions []Question) {
-	const varFile, backendFile = "var_files=<FILE>", "backend_files=<FILE>"
-	if len(l.otherValues) > 0 {
-		questions = append(questions, Question{varFile, "which variable files are passed, and in which order", pathsOf(l.otherValues)})
+// fileKind is what the questions about variable files and backend files differ in.
+type fileKind struct {
+	key, flag string
+	families  []family
+	others    []File
+	arguments func(Script) []FileArgument
+}
+
+func fileKinds(l layout) []fileKind {
+	return []fileKind{
+		{"var_files=", varFileFlag, l.values, l.otherValues, func(s Script) []FileArgument { return s.VarFiles }},
+		{"backend_files=", backendFlag, l.backends, l.otherBackends, func(s Script) []FileArgument { return s.BackendFiles }},
 	}
-	passesVarFile := func(s Script) bool { return s.passesOtherFile(s.VarFiles, m.Dir, l.values) }
-	if scripts := m.scriptsThat(passesVarFile); len(scripts) > 0 {
-		questions = append(questions, Question{varFile, "the file that a script passes with -var-file", scripts})
+}
+
+// ask returns the questions about further files, and adds their blanks to the words of a directive. A later file overrides an earlier
+// one, so a blank stands where a script has the file. Failing that, it precedes the files of the environments, as shared files do.
+func (k fileKind) ask(m Module, words []string) (withBlanks []string, questions []Question) {
+	blank, evidence := k.key+"<FILE>", pathsOf(k.others)
+	var at sides
+	for _, s := range m.Scripts {
+		if shown, exist := s.otherFiles(k.arguments(s), m.Dir, k.families); exist {
+			evidence = append(evidence, s.Path)
+			at = sides{at.before || shown.before, at.after || shown.after}
+		}
 	}
-	if len(l.otherBackends) > 0 {
-		questions = append(questions, Question{backendFile, "which backend files are passed, and in which order", pathsOf(l.otherBackends)})
+	if len(evidence) == 0 {
+		return words, nil
 	}
-	passesBackendFile := func(s Script) bool { return s.passesOtherFile(s.BackendFiles, m.Dir, l.backends) }
-	if scripts := m.scriptsThat(passesBackendFile); len(scripts) > 0 {
-		questions = append(questions, Question{backendFile, "the file or setting that a script passes with -backend-config", scripts})
+	text := "what else is passed with -" + k.flag + ", or instead. Later files override earlier ones, so check the order"
+	questions = []Question{{blank, text, evidence}}
+	for _, f := range k.others {
+		if f.Excess != "" {
+			questions = append(questions, Question{blank, "no root can use this file, because " + f.Excess, []string{f.Path}})
+		}
 	}
-	return questions
+	first := slices.IndexFunc(words, func(word string) bool { return strings.HasPrefix(word, k.key) })
+	if first >= 0 && (at.before || !at.after) {
+		words = slices.Insert(words, first, blank)
+	}
+	if at.after {
+		words = append(words, blank)
+	}
+	return words, questions
 }
 
 // stateFacts are what is known about the states of a module's environments.
@@ -99,15 +127,15 @@ func workspaceSigns(m Module, l layout) []string {
 
 func variableQuestions(m Module, l layout) (questions []Question) {
 	const text = "the values that come from no file. Leave out a secret, and pass it as TF_VAR_NAME"
-	isOverridden := func(name string) bool {
-		return slices.Contains(m.Preset, name) || l.areOwn && setInAll(l.values, name)
+	isOverridden := func(name string, s Script) bool {
+		return slices.Contains(m.Preset, name) || l.areOwn && !s.OmitsVarFiles && setInAll(l.values, name)
 	}
 	for _, name := range m.Variables {
 		sets := func(f File) bool { return f.sets(name) }
 		hasValue := slices.Contains(m.Preset, name) || setInAll(l.values, name) || slices.ContainsFunc(l.otherValues, sets)
 		namesEnvironment := environmentVariable.MatchString(name) && !slices.ContainsFunc(filesOf(l.values), sets)
 		scripts := m.scriptsThat(func(s Script) bool {
-			return slices.Contains(s.Flags, name) || !isOverridden(name) && slices.Contains(s.Exports, name)
+			return slices.Contains(s.Flags, name) || !isOverridden(name, s) && slices.Contains(s.Exports, name)
 		})
 		needsValue := slices.Contains(m.Required, name) || namesEnvironment
 		if len(scripts) > 0 || needsValue && !hasValue {
@@ -121,10 +149,16 @@ func variableQuestions(m Module, l layout) (questions []Question) {
 	return questions
 }
 
-func argumentQuestions(m Module) []Question {
-	scripts := m.scriptsThat(func(s Script) bool { return s.PassesMore })
-	if len(scripts) == 0 {
-		return nil
+func argumentQuestions(m Module, l layout) (questions []Question) {
+	ask := func(text string, meets func(Script) bool) {
+		if scripts := m.scriptsThat(meets); len(scripts) > 0 {
+			questions = append(questions, Question{"<ARGUMENTS>", text, scripts})
+		}
 	}
-	return []Question{{"<ARGUMENTS>", "the values or state settings in a script's other arguments, or in the files that it writes", scripts}}
+	files := filesOf(slices.Concat(l.values, l.backends))
+	ask("the values or state settings in a script's other arguments, or in the files that it writes",
+		func(s Script) bool { return s.PassesMore || s.mayWrite(files) })
+	ask("whether var_files is right, since a script plans or applies without -var-file",
+		func(s Script) bool { return s.OmitsVarFiles && len(l.values) > 0 })
+	return questions
 }

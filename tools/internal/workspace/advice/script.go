@@ -18,7 +18,9 @@ type Script struct {
 	Settings         []string // those of -backend-config, except credentials
 	VarFiles         []FileArgument
 	BackendFiles     []FileArgument
-	PassesMore       bool // such as $ARGS, -state, or a file that it writes for Terraform to load
+	PassesMore       bool                // such as $ARGS, -state, or a file that it writes for Terraform to load
+	OmitsVarFiles    bool                // it plans or applies, and passes no variable file
+	Handles          map[string][]string // by extension, the base names of files that it uses other than as arguments
 }
 
 // FileArgument is a path in a script.
@@ -49,8 +51,8 @@ var (
 	// runnerConfig matches the files of services that run nothing but Terraform, and so need not name it.
 	runnerConfig = regexp.MustCompile(`(^|/)\.?(atlantis|digger|env0|spacelift|terrateam|terramate)[./]`)
 
-	workspaceUse = regexp.MustCompile(`(?im)(workspace|(terraform|tofu) env)["', ]+(select|new)\b|TF_WORKSPACE|--workspace\b|` +
-		`(select|set|new|create)_?workspace|(^|[{(,])[ \t"'-]*[\w-]*workspace(_?name)?["']?[ \t]*[:=][ \t]*\S`)
+	workspaceUse = regexp.MustCompile(`(?im)(workspace|(terraform|tofu) env)["', ]+(select|new)\b|(^|[^_])TF_WORKSPACE|--workspace\b|` +
+		`(select|set|new|create)_?workspace|(^|[{(,])[ \t"'-]*[\w-]*workspace(_?name)?["']?[ \t]*[:=][ \t]*["']?[^\s"'/.]`) // not a path
 	exportUse = regexp.MustCompile(`TF_VAR_(\w*[$%{]?)`)
 	// otherInput matches the ways to a value or a state that are no arguments: files that Terraform loads by itself, the environment
 	// variables of backends, and the inputs of Azure's pipeline tasks.
@@ -70,12 +72,19 @@ func ReadScript(name string, content []byte) (s Script, ok bool) {
 		s.Exports = append(s.Exports, variableName(groups[1]))
 	}
 	lines := logicalLines(string(content))
+	names, plans := nameCounts{}, false
 	for i, line := range lines {
-		for _, a := range slices.Concat(flagArguments(line), inputArguments(line, lines[i+1:])) {
+		arguments := slices.Concat(flagArguments(line), inputArguments(line, lines[i+1:]))
+		for _, a := range arguments {
 			s.add(a, i)
 		}
 		s.PassesMore = s.PassesMore || hasUnknownArgument(line)
+		if !inertLine.MatchString(line) {
+			names.add(line, arguments)
+			plans = plans || makesPlan(line)
+		}
 	}
+	s.Handles, s.OmitsVarFiles = names.byExtension(), plans && len(s.VarFiles) == 0
 	return s, true
 }
 
@@ -115,44 +124,4 @@ func (m Module) scriptsThat(meets func(Script) bool) (paths []string) {
 		}
 	}
 	return paths
-}
-
-// passesOtherFile reports whether some families fail to account for one of a script's arguments. A family gives a deployment one file,
-// so it does not account for both $ENV.tfvars and $SIZE.tfvars.
-func (s Script) passesOtherFile(arguments []FileArgument, dir string, all []family) bool {
-	taken := make([][]FileArgument, len(all))
-	for _, a := range arguments {
-		matches := a.matcher(dir, path.Dir(s.Path), ".")
-		i := slices.IndexFunc(all, func(f family) bool { return slices.ContainsFunc(f.all(), matches) })
-		if i < 0 || slices.ContainsFunc(taken[i], a.mayAddTo) {
-			return true
-		}
-		taken[i] = append(taken[i], a)
-	}
-	return false
-}
-
-// mayAddTo reports whether one deployment may get both files.
-func (a FileArgument) mayAddTo(b FileArgument) bool {
-	return a.Text != b.Text && (a.Line == b.Line || computedPart.MatchString(a.Text+b.Text))
-}
-
-// matcher returns a test for the files that the argument may name from one of some directories. A name that is all computed says
-// nothing, and matches no file.
-func (a FileArgument) matcher(dirs ...string) func(File) bool {
-	pattern := computedPart.ReplaceAllString(a.Text, "*")
-	if strings.Trim(path.Base(pattern), "*.") == "" {
-		return func(File) bool { return false }
-	}
-	rest, isAnywhere := strings.CutPrefix(pattern, "*/")
-	return func(f File) bool {
-		starts := slices.Clone(dirs)
-		for dir := path.Dir(f.Path); isAnywhere && dir != "."; dir = path.Dir(dir) {
-			starts = append(starts, dir)
-		}
-		return !path.IsAbs(rest) && slices.ContainsFunc(starts, func(dir string) bool {
-			matches, _ := path.Match(path.Join(dir, rest), f.Path) // a malformed pattern matches nothing
-			return matches
-		})
-	}
 }

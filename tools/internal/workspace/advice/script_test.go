@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Whatever a script passes beyond the files of the environments leaves a blank.
+// Whatever a script passes beyond the files of the environments leaves a blank. A key has the blanks at the end, or the whole directive.
 func TestScripts(t *testing.T) {
 	const complete = "var_files={env}.tfvars backend_files={env}.tfbackend"
 	for blanks, scripts := range map[string][]string{
@@ -19,13 +19,25 @@ func TestScripts(t *testing.T) {
 			`{"up": "terraform apply -var-file=\"$ENV.tfvars\" -auto-approve",`,
 			"variables:\n  TF_VAR_other: 1\nsize: 1",
 			"terraform init -backend-config=secret_key=$KEY",
+			"terraform plan -var-file=${{ github.workspace }}/db/$ENV.tfvars",
+			"# Reads prod.tfvars\npaths:\n- 'db/*.tfvars'\nrun: test -f $ENV.tfvars && terraform plan -var-file=\"$ENV\".tfvars",
+			"terraform apply -auto-approve saved.plan",
+			"inputs:\n  tf-backend-config-file:\n    type: string\n    required: true\n  var-file:\n    description: For terraform",
+			"_TF_WORKSPACE: /workspace/terraform\nrun: cd $_TF_WORKSPACE",
+			"terraform:\n  env:\n    MAPPED_ENV_VAR: $(plan.changed)",
 		},
 		"backend_files=<FILE>": {
 			"terraform init -backend-config=$ENV.tfbackend -backend-config=../ci/eu.properties",
 			`terraform init -backend-config=$ENV.tfbackend -backend-config="$STATE_KEY_ARG"`,
-			"terraform init -backend-config=../ci/$ENV.tfbackend",
-			"terraform init -backend-config=$ENV.tfbackend -backend-config=$REGION.tfbackend",
 			"terraform:\n  backend_config_file: |\n    db/dev.tfbackend\n    eu.hcl",
+		},
+		"var_files={env}.tfvars backend_files=<FILE> backend_files={env}.tfbackend backend_files=<FILE>": {
+			"terraform init -backend-config=$ENV.tfbackend -backend-config=$REGION.tfbackend",
+		},
+		"var_files={env}.tfvars backend_files=<FILE> backend_files={env}.tfbackend": {
+			"terraform init -backend-config=eu.hcl -backend-config=$ENV.tfbackend",
+			"terraform init -backend-config=../ci/$ENV.tfbackend",
+			"terraform init -backend-config=$HOME/$ENV.tfbackend",
 			"terraform:\n  backend_config: ${{ secrets.BACKEND }}",
 			"terraform init -backend-config=./env-${env_name}.remote",
 			"- terraform\n- -backend-config\n- eu.hcl",
@@ -40,20 +52,31 @@ func TestScripts(t *testing.T) {
 		"backend_config=<NAME>=<VALUE>": {`terraform init -backend-config="$k=$v"`},
 		"var_files=<FILE>": {
 			`terraform plan -var-file=$ENV.tfvars -var-file="$SIZING_FILE"`,
-			"terraform plan -var-file=$ENV.tfvars -var-file=$SIZE.tfvars",
-			"terraform plan -var-file=dev.tfvars -var-file=prod.tfvars",
-			"terraform plan -var-file=../$ENV.tfvars",
-			"terraform plan -var-file=/etc/$ENV.tfvars",
 			"terraform:\n  var_files:\n  - db/dev.tfvars\n  - big.tfvars",
 		},
+		"var_files=<FILE> " + complete: {
+			"terraform plan -var-file=global.tfvars -var-file=$ENV.tfvars\nterraform apply -var-file=global.tfvars -var-file=$ENV.tfvars",
+			"terraform plan -var-file=$SHARED -var-file=$ENV.tfvars",
+			"terraform plan -var-file=../$ENV.tfvars",
+			"terraform plan -var-file=/etc/$ENV.tfvars",
+			"terraform plan -var-file=$CONF_DIR/$ENV.tfvars",
+			"terraform plan -var-file=$CONF_DIR/prod.tfvars",
+		},
+		"var_files=<FILE> " + complete + " var_files=<FILE>": {
+			"terraform plan -var-file=global.tfvars -var-file=$ENV.tfvars -var-file=local.tfvars",
+			"terraform plan -var-file=$SIZE.tfvars -var-file=$ENV.tfvars",
+			"terraform plan -var-file=dev.tfvars -var-file=prod.tfvars",
+		},
+		"tfvars=size=<VALUE> <ARGUMENTS>": {"export TF_VAR_size=5\nterraform apply", `{"up": "terraform apply -var \"size=5\""}`},
 		"tfvars=size=<VALUE>": {
 			"uses: dflook/terraform-apply\nwith:\n  variables: |\n    other = 1\n    size = 5",
-			`{"up": "terraform apply -var \"size=5\""}`,
+			`{"up": "terraform apply -var-file=$ENV.tfvars -var \"size=5\""}`,
 			`terraform.apply(var={"size": 5})`,
 			"terraform:\n  tf_vars:\n    size: 5",
 		},
 		"tfvars=<NAME>=<VALUE>": {
-			`terraform plan -var "$pair"`, `terraform plan -var "$k=$v"`, "export TF_VAR_$name=1", "export TF_VAR_db_$name=1",
+			`terraform plan -var-file=$ENV.tfvars -var "$pair"`, `terraform plan -var-file=$ENV.tfvars -var "$k=$v"`,
+			"export TF_VAR_$name=1", "export TF_VAR_db_$name=1",
 			"terraform:\n  variables: ${{ inputs.all }}",
 		},
 		"workspace=<WORKSPACE>": {"$TF workspace select a # terraform", `terraform({ workspace: "a" })`, "terraform.set_workspace(a)"},
@@ -62,6 +85,11 @@ func TestScripts(t *testing.T) {
 			"tofu apply -auto-approve -target=a.b", "TF_CLI_ARGS_plan: ${{ vars.FLAGS }}", `export TF_CLI_ARGS="$FLAGS"`,
 			"cp big.tfvars db/big.auto.tfvars", "export TF_HTTP_ADDRESS=$URL", `run(["terraform", "apply", *extra])`,
 			"terraform:\n  backendAzureRmKey: a", "$TERRAFORM -chdir=db plan $$FLAGS", "terraform.exe plan %FLAGS%",
+			"sed -i s/app/app-$REGION/ $ENV.tfbackend\nterraform init -backend-config=$ENV.tfbackend",
+			`echo "size = 5" >>"$ENV.tfvars" && terraform plan -var-file=$ENV.tfvars`,
+			"aws s3 cp s3://conf/$ENV.tfvars .", "envsubst <in | tee db/prod.tfvars", "sed -i s/a/b/ *.tfvars",
+			"- run: cp a db/$ENV.tfvars\n- with:\n    var_file: db/$ENV.tfvars",
+			"terraform plan -out saved.plan", "terraform apply -auto-approve",
 		},
 	} {
 		for _, text := range scripts {
@@ -70,7 +98,11 @@ func TestScripts(t *testing.T) {
 				file("db/dev.tfvars"), file("db/prod.tfvars"), file("db/dev.tfbackend key=a"), file("db/prod.tfbackend key=b"),
 			}}
 			got := Suggest([]Module{m}, listerOf(pathsOf(m.Files)))[0].Directive
-			if want := strings.TrimSpace(complete + " " + blanks); !ok || got != want {
+			want := blanks
+			if !strings.Contains(blanks, "{env}") {
+				want = strings.TrimSpace(complete + " " + blanks)
+			}
+			if !ok || got != want {
 				t.Errorf("%s\ngot  %s\nwant %s", text, got, want)
 			}
 		}

@@ -53,7 +53,12 @@ func suggest(m Module, l layout, users map[string]int, list environment.Lister) 
 	if offered := filesOf(slices.Concat(l.values, l.backends)); !l.areOwn && len(offered) > 0 {
 		questions = append(questions, Question{"envs=<NAMES>", "whether these files are this module's, or another's", pathsOf(offered)})
 	}
-	questions = slices.Concat(questions, fileQuestions(m, l), stateQuestions(m, l, users), variableQuestions(m, l), argumentQuestions(m))
+	for _, kind := range fileKinds(l) {
+		var asked []Question
+		words, asked = kind.ask(m, words)
+		questions = append(questions, asked...)
+	}
+	questions = slices.Concat(questions, stateQuestions(m, l, users), variableQuestions(m, l), argumentQuestions(m, l))
 	for _, q := range questions {
 		if !slices.Contains(words, q.Blank) {
 			words = append(words, q.Blank)

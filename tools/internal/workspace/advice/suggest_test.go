@@ -84,9 +84,10 @@ func TestSuggest(t *testing.T) {
 		"values alone":        {files: values, want: "var_files={env}.tfvars <STATE>"},
 		"one variable file":   {files: "db/dns.tfvars size=1", want: "envs=<NAMES> var_files=<FILE> <STATE>"},
 		"parts of one":        {files: "db/dns.tfvars zone=1; db/net.tfvars size=1", want: "envs=<NAMES> var_files=<FILE> <STATE>"},
-		"a common file":       {module: partial, files: values + backends + "db/common.tfvars size=3", want: listed + " var_files=<FILE>"},
+		"a common file":       {module: partial, files: values + backends + "db/common.tfvars size=3", want: "envs=dev,prod var_files=<FILE> " + both},
 		"a common backend": {
-			module: partial, files: values + backends + "db/common.s3.tfbackend bucket=a", want: listed + " backend_files=<FILE>",
+			module: partial, files: values + backends + "db/common.s3.tfbackend bucket=a",
+			want: "envs=dev,prod var_files={env}.tfvars backend_files=<FILE> backend_files={env}.s3.tfbackend",
 		},
 		"other names": {
 			module: partial, files: backends + "db/development.tfvars; db/production.tfvars",
@@ -107,7 +108,7 @@ func TestSuggest(t *testing.T) {
 			want: "var_files=../v/{env}/{env}.tfvars envs=<NAMES> " + settingBlank,
 		},
 		"a shared file that may be passed": {
-			module: partial, files: values + backends + "~v/dev.tfvars zone=1", want: both + " var_files=<FILE>",
+			module: partial, files: values + backends + "~v/dev.tfvars zone=1", want: "var_files=<FILE> " + both,
 		},
 		"a shared file of another module": {module: partial, files: values + backends + "~v/dev.tfvars other=1", want: both},
 		"shared files that it needs": {
@@ -132,17 +133,22 @@ func TestSuggest(t *testing.T) {
 
 		"a script that agrees": {
 			module: partial, files: values + backends, want: both,
-			script: `TF_VAR_size=1 terraform plan -var-file="$DIR/${{ matrix.env }}.tfvars" -var other=1 -backend-config=access_key=$KEY`,
+			script: `TF_VAR_size=1 terraform plan -var-file="$PWD/${{ matrix.env }}.tfvars" -var other=1 -backend-config=access_key=$KEY`,
+		},
+		"a script's directory for each environment": {
+			module: partial, files: backends + "db/dev/a.tfvars size=1; db/prod/a.tfvars size=2", script: "tofu plan -var-file=$E/a.tfvars",
+			want: "var_files={env}/a.tfvars backend_files={env}.s3.tfbackend",
 		},
 		"a script's workspace": {
 			module: partial, files: values + backends, script: "tofu workspace select $1", want: both + " workspace=<WORKSPACE>",
 		},
 		"a script's flag": {
-			module: partial, files: values + backends, script: `terraform plan -var="size=$N"`, want: both + " tfvars=size=<VALUE>",
+			module: partial, files: values + backends, script: `terraform plan -var-file=$E.tfvars -var="size=$N"`,
+			want: both + " tfvars=size=<VALUE>",
 		},
 		"a script's export": {module: partial, files: values + backends, script: "TF_VAR_zone: a", want: both + " tfvars=zone=<VALUE>"},
 		"a script's file": {
-			module: partial, files: values + backends, script: "terraform -var-file ci.json", want: both + " var_files=<FILE>",
+			module: partial, files: values + backends, script: "terraform -var-file ci.json", want: "var_files=<FILE> " + both,
 		},
 		"a script's key": {
 			module: partial, files: values + backends, script: `terraform init -backend-config="key=$K"`, want: both + " backend_config=key=<VALUE>",

@@ -29,7 +29,7 @@ func TestSuggestions(t *testing.T) {
 		"a package script":    {files{"package.json": `{"up": "terraform workspace select $ENV"}`}, both + " workspace=<WORKSPACE>"},
 		"Atlantis":            {files{"atlantis.yaml": "projects:\n- dir: db\n  workspace: prod"}, both + " workspace=<WORKSPACE>"},
 		"prose":               {files{"README.md": "terraform workspace select a"}, both},
-		"an ignored file":     {files{".gitignore": "keys.tfvars", "db/keys.tfvars": ""}, both + " var_files=<FILE>"},
+		"an ignored file":     {files{".gitignore": "keys.tfvars", "db/keys.tfvars": ""}, "var_files=<FILE> " + both},
 		"no bucket":           {files{"db/dev.s3.tfbackend": `key = "dev"`}, both + " backend_config=<NAME>=<VALUE>"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -54,6 +54,11 @@ func TestSuggestions(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestSuggestionNamesOversizedFile(t *testing.T) {
+	c := newCheckout(t, files{"db/main.tf": partial, "db/dev.tfvars": "", "db/prod.tfvars": strings.Repeat("#", 9<<20)})
+	c.mentions(c.sync(), "8 MiB (seen: db/prod.tfvars)")
 }
 
 func TestDoubtfulEnvironments(t *testing.T) {

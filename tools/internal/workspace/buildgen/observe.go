@@ -1,6 +1,7 @@
 package buildgen
 
 import (
+	"errors"
 	"maps"
 	"path"
 	"slices"
@@ -38,6 +39,15 @@ func (v valueReader) read(name string) map[string]string {
 	}
 	v.values[name] = texts
 	return texts
+}
+
+// excess says which size limit a file exceeds, if any.
+func (v valueReader) excess(name string) string {
+	var limit textfile.LimitError
+	if _, err := textfile.Read(v.tree.abs(name)); errors.As(err, &limit) {
+		return limit.Error()
+	}
+	return ""
 }
 
 // textOf returns a primitive value as a directive would spell it, and any other in Go's syntax.
@@ -87,6 +97,9 @@ func (a adviser) observe(d *directory, own, shared []string) advice.Module {
 		f := &m.Files[i]
 		if f.Values = a.values.read(f.Path); m.IsBackendFile(*f) {
 			f.State = a.stateWith(d, f.Path)
+		}
+		if f.Values == nil {
+			f.Excess = a.values.excess(f.Path)
 		}
 	}
 	for _, name := range autoLoaded(d) {
