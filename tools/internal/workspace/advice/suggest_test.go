@@ -84,7 +84,9 @@ func TestSuggest(t *testing.T) {
 		"values alone":        {files: values, want: "var_files={env}.tfvars <STATE>"},
 		"one variable file":   {files: "db/dns.tfvars size=1", want: "envs=<NAMES> var_files=<FILE> <STATE>"},
 		"parts of one":        {files: "db/dns.tfvars zone=1; db/net.tfvars size=1", want: "envs=<NAMES> var_files=<FILE> <STATE>"},
-		"a common file":       {module: partial, files: values + backends + "db/common.tfvars size=3", want: "envs=dev,prod var_files=<FILE> " + both},
+		"a common file": {
+			module: partial, files: values + backends + "db/common.tfvars size=3", want: "envs=dev,prod var_files=<FILE> " + both,
+		},
 		"a common backend": {
 			module: partial, files: values + backends + "db/common.s3.tfbackend bucket=a",
 			want: "envs=dev,prod var_files={env}.tfvars backend_files=<FILE> backend_files={env}.s3.tfbackend",
