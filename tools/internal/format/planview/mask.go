@@ -34,10 +34,12 @@ const (
 	attributeColumn = 8
 )
 
-// Mask hides the copies of secrets in a plan that Extract has returned.
+// Mask hides the copies of secrets in a plan that Extract has returned. The values that it replaces by a secret become secrets too.
 func (s *Secrets) Mask(plan string) string {
+	lines := Lines(plan)
+	s.addReplaced(lines)
+	lines = s.withoutEchoes(lines)
 	m := masker{Secrets: s, inside: s.replacer(), nameColumn: attributeColumn}
-	lines := s.withoutEchoes(Lines(plan))
 	var texts []string
 	for _, line := range lines {
 		if headings[outputs].MatchString(line.Text) {

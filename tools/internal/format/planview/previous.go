@@ -5,94 +5,68 @@ import (
 	"bytes"
 	"encoding/json"
 	"io/fs"
-	"regexp"
 	"slices"
-	"strings"
 )
 
-// AddPrevious adds the values that terraform_remote_state had for some outputs at the last apply. After a rotation, the upstream root no
-// longer has them, and its dependents still use them. Only the plan's file tells, unless it is encrypted.
-func (s *Secrets) AddPrevious(planFile []byte, outputs []string) {
+// AddPrevious adds the outputs that terraform_remote_state had at the last apply, and that may have been sensitive: those with one of
+// the given names, and those that the plan no longer reads, since no upstream root tells what they were. Resources still have these
+// values, without a mark. Only the plan's file has them, unless it is encrypted.
+func (s *Secrets) AddPrevious(planFile []byte, sensitive []string) {
 	archive, err := zip.NewReader(bytes.NewReader(planFile), int64(len(planFile)))
-	if err != nil || len(outputs) == 0 {
+	if err != nil {
 		return
 	}
+	current := remoteOutputs(archive, "tfstate")
+	for _, old := range remoteOutputs(archive, "tfstate-prev") {
+		if slices.Contains(sensitive, old.name) || !slices.ContainsFunc(current, old.livesOnIn) {
+			s.AddJSON([]byte(old.value))
+		}
+	}
+}
+
+// remoteOutput is an output that terraform_remote_state has read.
+type remoteOutput struct {
+	location    string // of its state. A data source can be renamed, or pointed elsewhere
+	name, value string
+}
+
+func (o remoteOutput) livesOnIn(other remoteOutput) bool {
+	return o.name == other.name && (o.location == other.location || o.value == other.value)
+}
+
+type remoteState struct {
+	Backend, Workspace, Config json.RawMessage
+	Outputs                    struct{ Value map[string]json.RawMessage }
+}
+
+// remoteOutputs reads one of the states in a plan's file.
+func remoteOutputs(archive fs.FS, stateFile string) (all []remoteOutput) {
 	var state struct {
 		Resources []struct {
 			Type      string
 			Instances json.RawMessage
 		}
 	}
-	if text, err := fs.ReadFile(archive, "tfstate-prev"); err != nil || json.Unmarshal(text, &state) != nil {
-		return
+	if text, err := fs.ReadFile(archive, stateFile); err != nil || json.Unmarshal(text, &state) != nil {
+		return nil
 	}
 	for _, resource := range state.Resources {
-		var instances []struct {
-			Attributes struct {
-				Outputs struct{ Value map[string]json.RawMessage }
-			}
-		}
+		var instances []struct{ Attributes remoteState }
 		if resource.Type != "terraform_remote_state" || json.Unmarshal(resource.Instances, &instances) != nil {
 			continue
 		}
 		for _, instance := range instances {
-			for _, name := range outputs {
-				s.AddJSON(instance.Attributes.Outputs.Value[name])
+			read := instance.Attributes
+			location := compact([]any{read.Backend, read.Workspace, read.Config})
+			for name, value := range read.Outputs.Value {
+				all = append(all, remoteOutput{location: location, name: name, value: compact(value)})
 			}
 		}
 	}
+	return all
 }
 
-var (
-	scalar       = stringLiteral.String() + `|-?\d[\w.+-]*`
-	scalarChange = regexp.MustCompile(`^( += |)(` + scalar + `) -> (` + scalar + `)(.*)$`)
-	scalarEntry  = regexp.MustCompile(`^((?:` + token.String() + `) += |)(?:` + scalar + `)(.*)$`)
-)
-
-// maskChange hides both sides of "a -> b" if either has a secret, as terraform does. The other is usually its previous or next value.
-func (m masker) maskChange(text string) string {
-	hidden := m.maskValues(text)
-	parts := scalarChange.FindStringSubmatch(text)
-	if hidden == text || parts == nil || m.maskValues(parts[2]) == m.maskValues(parts[3]) {
-		return hidden
-	}
-	return parts[1] + masked + " -> " + masked + parts[4]
-}
-
-// place is what a removed line has in common with the added one that takes its place.
-type place struct {
-	resource, column int
-	name             string // empty in a list and in a heredoc
-	isString         bool
-}
-
-// withoutPredecessors is maskChange for heredocs, lists and sets, which have a line for each side. texts has the masked lines.
-func withoutPredecessors(lines []Line, texts []string) []string {
-	places := make([]place, len(lines))
-	gainsSecret := map[place]bool{}
-	resource := 0
-	for i, line := range lines {
-		if line.Address() != "" || line.IsHeading() {
-			resource++
-		}
-		text := line.Text[line.start:]
-		places[i] = place{resource: resource, column: line.markerAt, isString: line.isString}
-		if parts := assignment.FindStringSubmatch(text); parts != nil && !line.isString {
-			places[i].name = parts[1]
-		}
-		if line.Marker == "+" && texts[i] != text {
-			gainsSecret[places[i]] = true
-		}
-	}
-	texts = slices.Clone(texts)
-	for i, line := range lines {
-		switch {
-		case line.Marker != "-", !gainsSecret[places[i]], strings.Contains(texts[i], masked):
-		case line.isString:
-			texts[i] = masked
-		default:
-			texts[i] = scalarEntry.ReplaceAllString(texts[i], "${1}"+masked+"${2}")
-		}
-	}
-	return texts
+func compact(value any) string {
+	text, _ := json.Marshal(value) // it came from JSON
+	return string(text)
 }

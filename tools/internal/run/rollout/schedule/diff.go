@@ -37,8 +37,6 @@ func (r *round) addDiff(ctx context.Context, root *Root) {
 			}
 		}
 	}
-	if readsStates {
-		secrets.AddPrevious(root.plan.Plan, sensitive)
-	}
+	secrets.AddPrevious(root.plan.Plan, sensitive) // also if the root no longer reads any state
 	root.Diff = secrets.Mask(planview.Extract(log))
 }

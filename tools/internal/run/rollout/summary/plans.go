@@ -1,6 +1,8 @@
 package summary
 
 import (
+	"strings"
+
 	"rules_tf_mirror/tools/internal/format/planview"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
@@ -51,7 +53,7 @@ func planRows(root Result) (rows []row) {
 		case address != "", line.IsHeading():
 			current = otherPlan
 		}
-		text := printable.Short(line.Text, maxPlanLine)
+		text := planLine(line.Text)
 		if gutter := gutters[line.Marker]; gutter != "" && text[0] == ' ' {
 			text = gutter + text[1:]
 		}
@@ -59,4 +61,13 @@ func planRows(root Result) (rows []row) {
 		counts[current]++
 	}
 	return rows
+}
+
+// planLine keeps the indentation, and IPv6 ranges such as ::/0. A workflow may print the summary, but a command has a second "::".
+func planLine(text string) string {
+	rest := strings.TrimLeft(text, " ")
+	if strings.Count(rest, "::") == 1 {
+		rest = strings.TrimPrefix(rest, "::")
+	}
+	return text[:len(text)-len(rest)] + printable.Short(rest, maxPlanLine)
 }

@@ -155,3 +155,13 @@ func TestTableFitsAnyWidth(t *testing.T) {
 		t.Errorf("a log has %d of the unchanged roots", got)
 	}
 }
+
+func TestPlanLineKeepsAddresses(t *testing.T) {
+	for line, want := range map[string]string{
+		"    ::/0": "    ::/0", "    ::ffff:0:0/96\x1b": "    ::ffff:0:0/96 ", "    ::error::x": "    : :error::x", "": "",
+	} {
+		if got := planLine(line); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
