@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"rules_tf_mirror/tools/internal/run/rollout"
@@ -115,10 +116,18 @@ func (j Job) apply(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("nothing was applied: %w", err)
 	}
-	keep := func(state rollout.Unsaved) { j.keepAtOnce(context.WithoutCancel(ctx), dir, started, state) }
+	var hasUnsaved atomic.Bool
+	keep := func(state rollout.Unsaved) {
+		hasUnsaved.Store(true)
+		j.keepAtOnce(context.WithoutCancel(ctx), dir, started, state)
+	}
 	request := Request{Verb: "apply", Patterns: p.Patterns, From: p.dir, OnUnsaved: keep, Lease: dir.Lease()}
 	if err := j.runInTime(ctx, request); err != nil {
-		j.announce("The apply is incomplete. Fix any error in the log. " + planAgain + ".")
+		first := "Fix any error in the log. "
+		if hasUnsaved.Load() {
+			first = "First recover the unsaved state with `" + recoverCommand + "`. " + first
+		}
+		j.announce("The apply is incomplete. " + first + planAgain + ".")
 		return err
 	}
 	if _, err := store.Swap(context.WithoutCancel(ctx), started, p.Completed); err != nil {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -90,6 +91,9 @@ func (j Job) keepUnsaved(ctx context.Context) error {
 		return err
 	}
 	errArtifact := fsutil.Write(j.artifact(record.UnsavedFile), archive.Bytes(), 0o644)
+	if j.areKept(ctx, names) { // an earlier job has left them in this checkout
+		return nil
+	}
 	errRef := j.pushArchive(ctx, archive.Bytes())
 	switch {
 	case errRef != nil && errArtifact != nil:
@@ -99,4 +103,26 @@ func (j Job) keepUnsaved(ctx context.Context) error {
 			"download the artifact with %s, and run:\n%s %[3]s", ErrUnsaved, errRef, record.UnsavedFile, recoverCommand)
 	}
 	return nil
+}
+
+// areKept reports whether the refs already have these files as they are. A ref that cannot be read has none.
+func (j Job) areKept(ctx context.Context, names []string) bool {
+	missing := slices.Clone(names)
+	refs, _ := j.origin().UnsavedRefs(ctx)
+	for _, ref := range refs {
+		archive, err := j.origin().ReadUnsaved(ctx, ref)
+		if err != nil {
+			continue
+		}
+		dir, err := sealed.Extract(bytes.NewReader(archive), j.Key)
+		if err != nil {
+			continue
+		}
+		defer os.RemoveAll(dir)
+		missing = slices.DeleteFunc(missing, func(name string) bool {
+			kept := fsutil.Load(filepath.Join(dir, name))
+			return kept != "" && kept == j.load(name)
+		})
+	}
+	return len(missing) == 0
 }

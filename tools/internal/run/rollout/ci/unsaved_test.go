@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -139,11 +140,17 @@ func TestUnsavedStatesAreNeverReplaced(t *testing.T) {
 	p.equal(p.sh("git -C origin for-each-ref --format='%(refname)' refs/unsaved"), "refs/unsaved/states")
 	p.equal(strings.Contains(p.sh("git -C origin cat-file --batch-all-objects --batch"), "secret"), false)
 
+	p.fails(j.Apply(t.Context(), detachedCommand(j, "fail")), ErrFailed) // refused, in a checkout that still has the file
+	p.equal(p.sh("git -C origin for-each-ref --format='%(refname)' refs/unsaved"), "refs/unsaved/states")
+
 	other := p.job()
+	p.must(fsutil.Save(filepath.Join(other.Workspace, stateFile), state))
 	p.must(fsutil.Save(filepath.Join(other.Workspace, "errored.top.tfstate"), "{}"))
 	p.must(other.keepUnsaved(t.Context()))
 	commands := p.recovers("")
-	p.equal(strings.Count(commands, "git push origin :refs/unsaved/"), 2)
+	p.equal(strings.Count(commands, "git push origin"), 1)
+	p.equal(strings.Count(commands, " :refs/unsaved/"), 2)
+	p.equal(strings.Count(commands, "-- state push"), 2)
 	p.equal(strings.Contains(commands, "bazel run //:top -- state push"), true)
 
 	local := p.job()
@@ -161,7 +168,29 @@ func TestUnsavedStateWithoutRef(t *testing.T) {
 
 	p.sh("rm origin/hooks/update")
 	p.must(j.Stop(t.Context()))
+	p.equal(strings.Contains(p.log.String(), "before the interrupt"), false)
 	p.recovers("")
+}
+
+func TestRecoveryCanBeRepeated(t *testing.T) {
+	p := newPipeline(t)
+	for _, content := range []string{state, "a later state"} {
+		j := p.job()
+		p.must(fsutil.Save(filepath.Join(j.Workspace, stateFile), content))
+		p.must(j.keepUnsaved(t.Context()))
+	}
+	local := p.job()
+	var commands strings.Builder
+	var advice []string
+	local.Stdout = &commands
+	local.Say = func(format string, _ ...any) { advice = append(advice, format) }
+	for _, hasConflict := range []bool{true, false} { // both refs have the same file
+		commands.Reset()
+		p.equal(local.Recover(t.Context(), "") != nil, hasConflict)
+		p.sh("cd dev; bazel() { true; }; " + commands.String())
+	}
+	p.equal(slices.Contains(advice, refusedPush), true)
+	p.equal(p.sh("git -C origin for-each-ref refs/unsaved"), "")
 }
 
 // The job may end while other roots are running.

@@ -67,8 +67,9 @@ func (d Dir) Run(ctx context.Context, cmd *exec.Cmd, output io.Writer) (code int
 	done := make(chan error, 1)
 	go func() { done <- cmd.Wait() }()
 	shown, err := d.follow(ctx, output, 0, func() bool { return len(done) > 0 && !d.isRunning() })
+	errSave := fsutil.Save(d.path(stopFile), strconv.FormatInt(shown, 10)) // after the end, it only keeps Stop from repeating the log
 	if err != nil {
-		return 0, errors.Join(err, fsutil.Save(d.path(stopFile), strconv.FormatInt(shown, 10)))
+		return 0, errors.Join(err, errSave)
 	}
 	return process.ExitCode(<-done)
 }
