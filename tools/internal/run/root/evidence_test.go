@@ -155,3 +155,33 @@ func TestTwinSearchOfManyRoots(t *testing.T) {
 		t.Error("the evaluation is not shared")
 	}
 }
+
+func TestCopyOfRootThatHasSwitched(t *testing.T) {
+	block := backendBlock("local", `workspace_dir = "../states"`+"\n"+`path = "../a.tfstate"`)
+	start := func(t *testing.T, command ...string) *project {
+		p := withTerraform(t)
+		p.write("live/main.tf", block+counter+keyed("1"))
+		p.rule("", "", "")
+		p.ok("apply", "-auto-approve")
+		p.commit()
+		p.ok(command...)
+		p.runIn("copy")
+		p.write("copy/main.tf", block+counter)
+		p.rule("", "", "")
+		p.stops(backend.ErrSharedState, "apply", "-auto-approve")
+		return p
+	}
+	t.Run("workspace", func(t *testing.T) {
+		p := start(t, "workspace", "new", "scratch")
+		p.commit()
+		p.write("copy/main.tf", block+`resource "terraform_data" "other" {}`)
+		p.stops(backend.ErrSharedState, "apply", "-auto-approve")
+		p.write("live/BUILD", `tf_root_module(name = "prod", module = ":m", workspace = "scratch")`)
+		p.want(0, "2 to destroy", "plan")
+	})
+	t.Run("settings", func(t *testing.T) {
+		p := start(t, "init", "-reconfigure", "-backend-config=path=../b.tfstate")
+		p.write("live/BUILD", `tf_root_module(name = "prod", module = ":m", backend_config = {"path": "../b.tfstate"})`)
+		p.want(0, "1 to destroy", "plan")
+	})
+}

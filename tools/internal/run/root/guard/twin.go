@@ -93,27 +93,30 @@ type Impact struct {
 // in a bucket that the shell names, takes more evidence: the plan is that of a copy.
 func CheckTwin(ctx context.Context, b *backend.Binding, twin neighbors.Twin, impact Impact) error {
 	t := b.Target
-	isShared := twin.IsCertain || !twin.IsElsewhere && impact.RemovesAll && impact.Creates
-	if !isShared && !twin.IsElsewhere && impact.Loses {
-		var err error
-		if isShared, err = neighbors.IsAddedBeside(ctx, t, cmp.Or(t.Base, "HEAD"), twin.Label); err != nil {
-			t.Say("Warning: cannot tell from Git whether %s is a copy of %s: %v", t.Label, twin.Label, err)
-		}
-	}
-	switch {
-	case !isShared:
-		if impact.RemovesAll || twin.IsElsewhere && impact.Loses {
-			t.Say("Warning: %s destroys resources in %s, and the code gives %s the same settings. Check that they are not that root's.",
-				t.Label, b.Address(), twin.Label)
-		}
-		return nil
-	case twin.IsCertain:
+	if twin.IsCertain {
 		return fmt.Errorf("%w: %s and %s both have %s, so each would destroy the resources of the other.\n"+
 			"If one is a copy, give it its own key, path or workspace. If one replaces the other, delete the other",
 			backend.ErrSharedState, t.Label, twin.Label, b.Address())
 	}
-	return fmt.Errorf("%w: %s would destroy resources in %s, and the code gives %s the same settings.\n"+
-		"If one is a copy, give it its own key, path or workspace. If they have different states, write what tells them apart into "+
-		"backend_config or workspace, or run init of %[4]s with its own settings in this checkout",
-		backend.ErrSharedState, t.Label, b.Address(), twin.Label)
+	if !impact.Loses {
+		return nil
+	}
+	isNew, err := neighbors.IsAddedBeside(ctx, t, cmp.Or(t.Base, "HEAD"), twin.Among)
+	if err != nil {
+		t.Say("Warning: cannot tell from Git whether %s is a copy of %s: %v", t.Label, twin.Label, err)
+	}
+	const stop = "%w: %s would destroy resources in %s, and the code gives %s the same settings.\n" +
+		"If one is a copy, give it its own key, path or workspace. If they have different states, write what tells them apart into " +
+		"backend_config or workspace"
+	switch {
+	case isNew: // the other root may have applied to this state before it was initialized with other settings
+		return fmt.Errorf(stop, backend.ErrSharedState, t.Label, b.Address(), twin.Label)
+	case impact.RemovesAll && impact.Creates && !twin.IsElsewhere:
+		return fmt.Errorf(stop+", or run init of %[4]s with its own -backend-config in this checkout",
+			backend.ErrSharedState, t.Label, b.Address(), twin.Label)
+	case impact.RemovesAll || twin.IsElsewhere || twin.HasSwitched:
+		t.Say("Warning: %s destroys resources in %s, and the code gives %s the same settings. Check that they are not that root's.",
+			t.Label, b.Address(), twin.Label)
+	}
+	return nil
 }

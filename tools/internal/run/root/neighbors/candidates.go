@@ -41,8 +41,11 @@ func Candidates(b *backend.Binding) (roots []deployment.Deployment) {
 	actual, runs := b.Address(), Runs(t)
 	for i, other := range all {
 		hasSameCode := i == own || other.Outline.Same(all[own].Outline)
-		if !hasSameCode && !lastRun(t, deployment.Deployment{Label: other.Label, Module: other.Module}, runs).address(t).Same(actual) {
-			continue
+		if !hasSameCode {
+			last := lastRun(t, deployment.Deployment{Label: other.Label, Module: other.Module}, runs)
+			if !AddressIn(t, last.Dir, last.Backend, actual.Workspace).Same(actual) {
+				continue
+			}
 		}
 		if root, found := named(rootsOfPackage(t.Checkout, deployment.Package(other.Label)), other.Label); found {
 			roots = append(roots, root)

@@ -17,8 +17,10 @@ import (
 // Twin is a root with another module or other values that has the target's state, or may have it.
 type Twin struct {
 	Label       string
-	IsCertain   bool // otherwise the shell or the selected workspace may tell the two apart
-	IsElsewhere bool // despite its code, it has last used another state in this checkout
+	IsCertain   bool     // otherwise the shell or the selected workspace may tell the two apart
+	IsElsewhere bool     // despite its code, it is initialized with other settings in this checkout
+	HasSwitched bool     // it has another workspace selected
+	Among       []string // the labels of all possible twins
 }
 
 // FindTwin compares the target with all roots, itself among them. It prefers the likeliest twin, and returns nil if there is none.
@@ -33,11 +35,12 @@ func FindTwin(b *backend.Binding, roots []deployment.Deployment) (twin *Twin) {
 	own := evaluator.Evaluate(described)
 	actual := b.Address()
 	runs := Runs(t)
+	var labels []string
 	for _, other := range all {
 		if other.Label == t.Label || other.State.Type != own.State.Type {
 			continue
 		}
-		last, isCurrent := lastState(t, other, runs)
+		last, nearest, isCurrent := lastState(t, other, runs, actual.Workspace)
 		l := likeness{
 			hasSameCode:   other.State.Outline().Same(own.State.Outline()),
 			isDetermined:  own.State.IsDetermined() && other.State.IsDetermined(),
@@ -45,15 +48,18 @@ func FindTwin(b *backend.Binding, roots []deployment.Deployment) (twin *Twin) {
 			isOnServer:    actual.Server == own.State.Address.Server,
 			isCompleted:   t.Store.Record().Config.Includes(own.State.Backend().Config),
 			isLeftToUser:  deployment.LeaveStateToUser(own.Deployment, other.Deployment),
-			isInitialized: !other.State.Address.IsKnown() && isCurrent && last.Same(actual),
-			isElsewhere:   (isCurrent || !other.FixesWorkspace()) && last.Differs(actual),
+			isInitialized: !other.State.Address.IsKnown() && isCurrent && nearest.Same(actual),
+			isElsewhere:   (isCurrent || !other.FixesWorkspace()) && nearest.Differs(actual),
+			hasSwitched:   last.Differs(nearest),
 		}
 		if !l.isPossible() || evaluator.AreAliases(own.Deployment, other.Deployment) || isLeftOver(t.Checkout, other.Label) {
 			continue
 		}
+		labels = append(labels, other.Label)
 		if twin == nil || !l.isElsewhere {
-			twin = &Twin{Label: other.Label, IsCertain: l.isCertain(), IsElsewhere: l.isElsewhere}
+			twin = &Twin{Label: other.Label, IsCertain: l.isCertain(), IsElsewhere: l.isElsewhere, HasSwitched: l.hasSwitched}
 		}
+		twin.Among = labels
 		if twin.IsCertain {
 			break
 		}
@@ -69,12 +75,13 @@ type likeness struct {
 	isOnServer    bool // and the server
 	isCompleted   bool // or it has the code's settings, and the user's besides
 	isLeftToUser  bool // see deployment.LeaveStateToUser
-	isInitialized bool // the other root's init in this checkout has led to the target's state
+	isInitialized bool // the other root's init in this checkout has led to the target's backend
 	isElsewhere   bool // or to another one
+	hasSwitched   bool // it has another workspace selected, which says nothing about who owns the target's
 }
 
 func (l likeness) isCertain() bool {
-	if l.isLeftToUser || l.isElsewhere {
+	if l.isLeftToUser || l.isElsewhere || l.hasSwitched {
 		return false
 	}
 	return l.isInitialized || l.hasSameCode && l.isDetermined && l.isAsWritten && l.isOnServer
@@ -85,13 +92,19 @@ func (l likeness) isPossible() bool {
 	return l.isInitialized || l.hasSameCode && usesCode
 }
 
-// lastState returns the address that a root has last used in this checkout, or zero. isCurrent says that it agrees with the root's code.
-func lastState(t *target.Root, root *deployment.Evaluated, runs []Run) (address stateaddr.Address, isCurrent bool) {
-	last := lastRun(t, root.Deployment, runs)
-	if len(last.Backend.Config) == 0 {
-		return address, false
+// lastState returns the address that a root has last used in this checkout, or zero. nearest is the one that it would have after
+// selecting a workspace, if it can. isCurrent says that they agree with the root's code.
+func lastState(t *target.Root, root *deployment.Evaluated, runs []Run, workspace string) (last, nearest stateaddr.Address, isCurrent bool) {
+	run := lastRun(t, root.Deployment, runs)
+	if len(run.Backend.Config) == 0 {
+		return last, nearest, false
 	}
-	return last.address(t), last.Backend.Config.Includes(root.State.Backend().Config)
+	last = run.address(t)
+	nearest = last
+	if !root.FixesWorkspace() {
+		nearest = AddressIn(t, run.Dir, run.Backend, workspace)
+	}
+	return last, nearest, run.Backend.Config.Includes(root.State.Backend().Config)
 }
 
 // lastRun falls back on what the plain tool has recorded, which `cp -R` copies.
@@ -115,8 +128,8 @@ func (r Run) address(t *target.Root) stateaddr.Address {
 	return AddressIn(t, r.Dir, r.Backend, r.Workspace)
 }
 
-// IsAddedBeside reports whether a revision has another root and lacks the target, also under a former label.
-func IsAddedBeside(ctx context.Context, t *target.Root, revision, other string) (bool, error) {
+// IsAddedBeside reports whether a revision has one of some other roots and lacks the target, also under a former label.
+func IsAddedBeside(ctx context.Context, t *target.Root, revision string, others []string) (bool, error) {
 	r, err := committed.Workspace{Dir: t.Checkout, Tool: t.Tool}.At(ctx, revision)
 	if r == nil {
 		return false, err
@@ -126,7 +139,7 @@ func IsAddedBeside(ctx context.Context, t *target.Root, revision, other string) 
 		return false, err
 	}
 	_, hadOwn := named(before, t.Label)
-	_, hadOther := named(before, other)
+	hadOther := slices.ContainsFunc(before, func(d deployment.Deployment) bool { return slices.Contains(others, d.Label) })
 	if hadOwn || !hadOther {
 		return false, nil
 	}
