@@ -46,6 +46,15 @@ func (b *Binding) context(workspace string) stateaddr.Context {
 	return stateaddr.Context{Workspace: workspace, Environ: b.Target.Environ, Dir: b.Dir, Checkout: b.Checkout}
 }
 
+// isAsWritten reports whether the initialized backend has its states where the code alone would have them.
+func (b *Binding) isAsWritten() bool {
+	recorded := b.Target.Store.Record().Backend
+	isSame := func(workspace string) bool {
+		return b.AddressOf(recorded, workspace).Same(b.AddressOf(b.Effective(), workspace))
+	}
+	return isSame(tfcli.DefaultWorkspace) && isSame("other") // some settings locate only the other workspaces
+}
+
 // IsImplicit reports whether neither the configuration nor the record has a backend.
 func (b *Binding) IsImplicit() bool { return b.isImplicit() && !b.Target.Store.Record().Found }
 

@@ -97,6 +97,7 @@ func (i *Init) After(line tfcli.CommandLine) error {
 	n := OwnNote(i.target)
 	n.Attribute = i.binding.Attributes
 	n.Moved = false
+	n.AsWritten = i.binding.isAsWritten()
 	n.Bypassed = nil
 	n.Added = i.added(line, line.Command == "init")
 	return saveNote(i.target, n)

@@ -15,6 +15,7 @@ type Note struct {
 	Plain     string          // the identity of the plain tool's backend when it was last seen
 	Follows   bool            // the target has no backend settings of its own, and takes the plain tool's
 	Declared  bool            `json:",omitempty"` // the target has declared its state at the last init
+	AsWritten bool            `json:",omitempty"` // no -backend-config has changed where the states are
 	Bypassed  []tfcli.Backend // have state while this backend is empty, which has stopped a run
 	Added     []tfcli.Flag    `json:",omitempty"` // the -backend-config flags that the user has given to init of a declared root
 }

@@ -52,28 +52,3 @@ func maySucceed(b *backend.Binding, n neighbors.Run) bool {
 	hasMoved := fsutil.Exists(ownFile) && !fsutil.Exists(oldFile)
 	return ownFile == oldFile || hasMoved
 }
-
-// CheckLostSettings stops the first automatic init of an undeclared root whose predecessor had its state through -backend-config. The
-// plain tool's record of such settings moves with the directory, and the target's does not.
-func CheckLostSettings(b *backend.Binding, line tfcli.CommandLine) error {
-	hasSettings := b.Declared != nil || b.Replacement != nil || line.Has("backend-config")
-	hasRecord := backend.OwnNote(b.Target).HasRun() || tfcli.ReadRecord(b.Target.PlainData(tfcli.RecordFile)).Found
-	if hasSettings || hasRecord {
-		return nil
-	}
-	own := neighbors.AddressIn(b.Target, b.Dir, b.Effective(), backend.Workspace(b.Target))
-	for _, n := range neighbors.Runs(b.Target) {
-		if n.Exists || n.IsDeclared || !b.AgreesWith(n.Backend) {
-			continue
-		}
-		former := neighbors.AddressIn(b.Target, b.Dir, n.Backend, backend.Workspace(b.Target))
-		file := n.Backend.In(b.Dir).StateFile(backend.Workspace(b.Target))
-		mayHaveState := file == "" || fsutil.Exists(file)
-		if mayHaveState && own.IsKnown() && former.Differs(own) {
-			return fmt.Errorf("%w: %s is gone, and its -backend-config selected %s. If %s is that root module, it would now use %s.\n"+
-				"To repeat the settings: bazel run %[4]s -- init -backend-config=…\nTo do without them: bazel run %[4]s -- init",
-				backend.ErrBypassedState, n.Label, former, b.Target.Label, own)
-		}
-	}
-	return nil
-}

@@ -15,13 +15,14 @@ import (
 
 // Run is another target that has run in this checkout.
 type Run struct {
-	Label      string
-	Exists     bool // its BUILD file still has its name
-	IsDeclared bool
-	Backend    tfcli.Backend // as recorded
-	Dir        string        // its working directory
-	Workspace  string        // the last one that it has used
-	Selected   time.Time     // when the user selected that; zero if they did not
+	Label       string
+	Exists      bool // its BUILD file still has its name
+	IsDeclared  bool
+	IsAsWritten bool          // see backend.Note
+	Backend     tfcli.Backend // as recorded
+	Dir         string        // its working directory
+	Workspace   string        // the last one that it has used
+	Selected    time.Time     // when the user selected that; zero if they did not
 }
 
 // Runs returns the other targets that have run in the checkout.
@@ -34,12 +35,13 @@ func Runs(t *target.Root) (all []Run) {
 		pkg := store.Package()
 		build := fsutil.Load(target.BuildFile(filepath.Join(t.Checkout, pkg)))
 		n := Run{
-			Label:      "//" + pkg + ":" + store.TargetName(),
-			Exists:     backend.MayDeclare(build, store.TargetName()),
-			IsDeclared: note.Declared,
-			Backend:    store.Record().Backend,
-			Dir:        filepath.Join(t.Checkout, note.Dir),
-			Workspace:  cmp.Or(backend.ReadSelection(store.Binding("workspace")), backend.ReadSelection(store.Data(tfcli.SelectionFile))),
+			Label:       "//" + pkg + ":" + store.TargetName(),
+			Exists:      backend.MayDeclare(build, store.TargetName()),
+			IsDeclared:  note.Declared,
+			IsAsWritten: note.AsWritten,
+			Backend:     store.Record().Backend,
+			Dir:         filepath.Join(t.Checkout, note.Dir),
+			Workspace:   cmp.Or(backend.ReadSelection(store.Binding("workspace")), backend.ReadSelection(store.Data(tfcli.SelectionFile))),
 		}
 		if !note.Declared {
 			n.Selected = selectionTime(store)

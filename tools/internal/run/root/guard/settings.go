@@ -1,0 +1,70 @@
+package guard
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/root/backend"
+	"rules_tf_mirror/tools/internal/run/root/neighbors"
+)
+
+// CheckLostSettings stops the first automatic init of an undeclared root whose predecessor had its state through -backend-config. The
+// plain tool's record of such settings moves with the directory, and the target's does not.
+func CheckLostSettings(b *backend.Binding, line tfcli.CommandLine) error {
+	t := b.Target
+	hasSettings := b.Declared != nil || b.Replacement != nil || line.Has("backend-config")
+	hasRecord := backend.OwnNote(t).HasRun() || tfcli.ReadRecord(t.PlainData(tfcli.RecordFile)).Found
+	if hasSettings || hasRecord {
+		return nil
+	}
+	own := neighbors.AddressIn(t, b.Dir, b.Effective(), backend.Workspace(t))
+	var ofPackage, others []string
+	for _, n := range neighbors.Runs(t) {
+		former, isLeft := stateLeftBy(b, n, own)
+		if !isLeft {
+			continue
+		}
+		if text := fmt.Sprintf("  %s had %s", n.Label, former); deployment.Package(n.Label) == deployment.Package(t.Label) {
+			ofPackage = append(ofPackage, text+", and was in this package")
+		} else {
+			others = append(others, text)
+		}
+	}
+	if len(ofPackage)+len(others) == 0 {
+		return nil
+	}
+	const found = "these targets are gone, and -backend-config selected their states:\n%s\n" +
+		"If %s is one of these root modules, it would now use %s.\n"
+	if tfcli.ReadState(b.Effective().In(b.Dir).StateFile(backend.Workspace(t))).HasResources() {
+		if len(ofPackage) > 0 {
+			t.Say("Warning: "+found+"To repeat the settings: bazel run %[2]s -- init -reconfigure -backend-config=…",
+				strings.Join(ofPackage, "\n"), t.Label, own)
+		}
+		return nil
+	}
+	return fmt.Errorf("%w: "+found+
+		"To repeat the settings: bazel run %[3]s -- init -backend-config=…\nTo do without them: bazel run %[3]s -- init",
+		backend.ErrBypassedState, strings.Join(slices.Concat(ofPackage, others), "\n"), t.Label, own)
+}
+
+// stateLeftBy returns the state that the target would have with the -backend-config of a run. isLeft says that the run's target is
+// gone, and that this state is not own, may have resources and belongs to no present root.
+func stateLeftBy(b *backend.Binding, n neighbors.Run, own stateaddr.Address) (former stateaddr.Address, isLeft bool) {
+	t := b.Target
+	hadUserSettings := !n.IsDeclared && !n.IsAsWritten
+	if n.Exists || !hadUserSettings || !b.AgreesWith(n.Backend) {
+		return former, false
+	}
+	former = neighbors.AddressIn(t, b.Dir, n.Backend, backend.Workspace(t))
+	file := n.Backend.In(b.Dir).StateFile(backend.Workspace(t))
+	isEmpty := file != "" && tfcli.ReadState(file).IsEmpty()
+	if isEmpty || !own.IsKnown() || !former.Differs(own) {
+		return former, false
+	}
+	last := neighbors.AddressIn(t, b.Dir, n.Backend, n.Workspace)
+	return former, neighbors.LastOwner(t, last) == "" && neighbors.WrittenOwner(t, last) == ""
+}
