@@ -20,6 +20,8 @@ type Path struct {
 	// Extension is that of the file that a file function reads, if the expression ends with it.
 	Extension string
 	IsState   bool // the expression ends with .tfstate
+	// IsRequired says that the module fails without the file, whoever calls it and with whichever values.
+	IsRequired bool
 
 	File       string // that has the expression, relative to Options.Base
 	Line       int
@@ -39,13 +41,14 @@ var (
 
 // pathExpression is an expression that may be a path.
 type pathExpression struct {
-	parts   []hclsyntax.Expression // concatenated
-	pattern hcl.Expression         // of fileset
-	partial bool
-	isRead  bool // by a file function, and not an archive that the configuration writes
-	inText  bool // the path is a word in a longer text, such as a command
-	at      hcl.Range
-	source  string
+	parts      []hclsyntax.Expression // concatenated
+	pattern    hcl.Expression         // of fileset
+	partial    bool
+	isRead     bool // by a file function, and not an archive that the configuration writes
+	isRequired bool // see Path
+	inText     bool // the path is a word in a longer text, such as a command
+	at         hcl.Range
+	source     string
 }
 
 // findPaths returns the arguments of file functions, the values of path arguments, and whatever follows a ${path.*}.
@@ -61,7 +64,9 @@ func findPaths(f *hcl.File) (found []pathExpression) {
 			add(value, pathExpression{parts: templateParts(value), partial: !whole})
 		}
 	}
+	optional := map[*hclsyntax.FunctionCallExpr]bool{}
 	visitBody(f.Body, func(node hclsyntax.Node) {
+		markOptional(node, optional)
 		switch node := node.(type) {
 		case *hclsyntax.Block:
 			for name, attribute := range node.Body.Attributes {
@@ -76,6 +81,7 @@ func findPaths(f *hcl.File) (found []pathExpression) {
 		case *hclsyntax.FunctionCallExpr:
 			if len(node.Args) > 0 && slices.Contains(fileFunctions, node.Name) {
 				e := pathExpression{parts: templateParts(node.Args[0]), isRead: !isArchive(node.Args[0])}
+				e.isRequired = !optional[node] && node.Name != "fileexists" && node.Name != "fileset" && isFixedInModule(e.parts)
 				if node.Name == "fileset" && len(node.Args) == 2 {
 					e.pattern = node.Args[1]
 				}
@@ -162,6 +168,7 @@ func (r *root) addPaths(m *module, s *scope) {
 		}
 		p := Path{Partial: e.partial || !complete, File: r.show(e.at.Filename), Line: e.at.Start.Line, Expression: e.source}
 		p.Extension = e.extension()
+		p.IsRequired = e.isRequired && complete
 		p.IsState = e.finalExtension() == ".tfstate"
 		if e.pattern != nil && complete {
 			pattern, known := s.text(e.pattern)

@@ -119,12 +119,21 @@ func (m Module) checkComplete(staged string) error {
 		rel := strings.TrimPrefix(name, m.repository()+"/")
 		i := slices.IndexFunc(c.Paths, func(p config.Path) bool { return mayRead(p, rel) })
 		if i >= 0 && !fsutil.Exists(filepath.Join(staged, name)) {
-			return fmt.Errorf("%w: %s:%d may read %s. An archive has only declared files, since others may hold secrets.\n"+
-				"List the files that this module reads in data of its tf_module, or run: bazel run @rules_tf_mirror//tf:sync",
-				ErrUndeclared, c.Paths[i].File, c.Paths[i].Line, rel)
+			return undeclared(c.Paths[i], rel)
+		}
+	}
+	for _, p := range c.Paths { // Undeclared has nothing of a module with data, nor of other packages
+		if p.IsRequired && !fsutil.Exists(filepath.Join(base, filepath.FromSlash(p.Name))) {
+			return undeclared(p, p.Name)
 		}
 	}
 	return nil
+}
+
+func undeclared(p config.Path, file string) error {
+	return fmt.Errorf("%w: %s:%d may read %s. An archive has only declared files, since others may hold secrets.\n"+
+		"List the files that this module reads in data of its tf_module, or run: bazel run @rules_tf_mirror//tf:sync",
+		ErrUndeclared, p.File, p.Line, file)
 }
 
 func mayRead(p config.Path, file string) bool {

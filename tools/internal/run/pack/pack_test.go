@@ -112,6 +112,7 @@ func TestContents(t *testing.T) {
 			edit: func(m *Module) {
 				m.Dir, m.StripPrefix = "_main/infra/net", "infra/net"
 				m.Files = map[string]string{"_main/infra/net/net.tf": m.Files["_main/infra/net/main.tf"]}
+				check(t, fsutil.Save(m.Files["_main/infra/net/net.tf"], `output "text" { value = "world" }`))
 			},
 			files: []string{"net.tf"},
 		},
@@ -138,5 +139,28 @@ func TestContents(t *testing.T) {
 				t.Errorf("got %q, want %q", files, test.files)
 			}
 		})
+	}
+}
+
+// Bazel does not list the other files of a module that has data.
+func TestFileThatDataLacks(t *testing.T) {
+	t.Parallel()
+	for expression, want := range map[string]error{
+		`file("${path.module}/new.txt")`:                                             ErrUndeclared,
+		`templatefile("${path.module}/../other/new.tftpl", {})`:                      ErrUndeclared,
+		`[for x in yamldecode(file("${path.module}/new.yaml")) : x]`:                 ErrUndeclared,
+		`try(file("${path.module}/new.txt"), "")`:                                    nil,
+		`fileexists("${path.module}/new.txt") ? file("${path.module}/new.txt") : ""`: nil,
+		`[for x in [] : file("${path.module}/new.txt")]`:                             nil,
+		`file("${path.module}/${var.name}")`:                                         nil,
+		`file("${path.root}/of_caller.txt")`:                                         nil,
+		`file("of_caller.txt")`:                                                      nil,
+	} {
+		m, file := newModule(t), filepath.Join(t.TempDir(), "more.tf")
+		check(t, fsutil.Save(file, "variable \"name\" { default = \"new.txt\" }\nlocals { a = "+expression+" }\n"))
+		m.Files["_main/infra/net/more.tf"] = file
+		if err := Write(m, filepath.Join(t.TempDir(), "m.zip")); !errors.Is(err, want) {
+			t.Errorf("%s: got %v, want %v", expression, err, want)
+		}
 	}
 }
