@@ -59,7 +59,10 @@ func TestRenamedRootsWithBackendConfig(t *testing.T) {
 	if message := p.stops(backend.ErrBypassedState, "plan"); strings.Contains(message, "b.tfstate") {
 		t.Errorf("the state of a present root is offered:\n%s", message)
 	}
+	p.must(os.Rename("deployed/terraform.tfstate", "a/terraform.tfstate")) // resources do not clear a target of the same package
 	rename("a")
+	p.stops(backend.ErrBypassedState, "plan")
+	p.must(os.Remove("a/terraform.tfstate"))
 	p.ok("init", setting("a"))
 	p.runIn("new")
 	p.want(0, "1 to add", "plan")

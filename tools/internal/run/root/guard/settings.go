@@ -34,21 +34,17 @@ func CheckLostSettings(b *backend.Binding, line tfcli.CommandLine) error {
 			others = append(others, text)
 		}
 	}
-	if len(ofPackage)+len(others) == 0 {
-		return nil
-	}
-	const found = "these targets are gone, and -backend-config selected their states:\n%s\n" +
-		"If %s is one of these root modules, it would now use %s.\n"
 	if tfcli.ReadState(b.Effective().In(b.Dir).StateFile(backend.Workspace(t))).HasResources() {
-		if len(ofPackage) > 0 {
-			t.Say("Warning: "+found+"To repeat the settings: bazel run %[2]s -- init -reconfigure -backend-config=…",
-				strings.Join(ofPackage, "\n"), t.Label, own)
-		}
+		others = nil // a root with resources of its own is taken only for a target of its package
+	}
+	candidates := slices.Concat(ofPackage, others)
+	if len(candidates) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w: "+found+
+	return fmt.Errorf("%w: these targets are gone, and -backend-config selected their states:\n%s\n"+
+		"If %s is one of these root modules, it would now use %s.\n"+
 		"To repeat the settings: bazel run %[3]s -- init -backend-config=…\nTo do without them: bazel run %[3]s -- init",
-		backend.ErrBypassedState, strings.Join(slices.Concat(ofPackage, others), "\n"), t.Label, own)
+		backend.ErrBypassedState, strings.Join(candidates, "\n"), t.Label, own)
 }
 
 // stateLeftBy returns the state that the target would have with the -backend-config of a run. isLeft says that the run's target is
