@@ -12,7 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
-// The releases of Bazel that replace an unsupported one.
+// The releases of Bazel that replace an unsupported one. A new workspace gets the first, which the tests run.
 const (
 	bazel8 = "8.7.0"
 	bazel9 = "9.0.1"
@@ -55,8 +55,8 @@ func setBazelVersion(file *document) bazelSupport {
 	line, _, _ := strings.Cut(file.text, "\n")
 	old := strings.TrimSpace(line)
 	if old == "" {
-		file.text = bazel9 + "\n" + file.text
-		file.changed("pinned Bazel %s", bazel9)
+		file.text = bazel8 + "\n" + file.text
+		file.changed("pinned Bazel %s", bazel8)
 		return supported
 	}
 	support := supportOf(old)
