@@ -36,7 +36,7 @@ func (s *session) runStaged(ctx context.Context, args []string) (out []byte, cod
 	}
 	cache := schemacache.Start(ctx, schemacache.Options{
 		Args: args, Environ: append(s.environment(), "PWD="+dir), Dir: dir, Sources: sources, PluginDir: plugins,
-		Schemas: filepath.Join(staged, stage.Schemas), Scratch: s.home, Log: s.Stderr,
+		Schemas: filepath.Join(staged, stage.Schemas), Scratch: s.home, Log: s.Stderr, Inert: metadataOff,
 	})
 	defer cache.Close()
 	t := &moduleTest{s, dir, cache.Environ()}

@@ -18,6 +18,7 @@ import (
 type Options struct {
 	Args      []string // the command and its arguments
 	Environ   []string
+	Inert     []string  // variables, with their values, that Environ may have without an effect on any schema
 	Dir       string    // the working directory
 	Sources   string    // contains Dir and every module that it calls
 	PluginDir string    // an unpacked mirror with one version of each provider
@@ -98,7 +99,8 @@ func (s *Session) attach(ctx context.Context, source string, c *configuration) (
 		}
 	}()
 	outcome := "used for " + source
-	if i := slices.IndexFunc(o.Environ, mayAffectSchema); i >= 0 {
+	needsRefresh := func(variable string) bool { return mayAffectSchema(variable) && !slices.Contains(o.Inert, variable) }
+	if i := slices.IndexFunc(o.Environ, needsRefresh); i >= 0 {
 		name, _, _ := strings.Cut(o.Environ[i], "=")
 		outcome = fmt.Sprintf("refreshed for %s, because %s is set", source, name)
 		if served, err = first.schema(ctx); err != nil {
