@@ -46,7 +46,7 @@ func testFastPlans(m monorepo) {
 	}{
 		{"roots plan //fast:tf --build-flag=" + fastPlans + "=false", false},
 		{"bazel run " + noFastPlans + " " + target + " -- plan //fast:tf", false},
-		{"roots plan //fast:tf", true},
+		{"bazel run " + target + " -- plan //fast:tf", true},
 	} {
 		m.sh(0, c.script)
 		m.equal(m.read("fast/socket") != "", c.isFast)

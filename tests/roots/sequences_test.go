@@ -113,7 +113,7 @@ func testWrapper(m monorepo) {
 	m.write("prod.bazelrc", "build --define=env=prod")
 	m.write("tools/BUILD.bazel", "")
 	testtools.WriteScript(m.TB, m.Path("tools/bazel"), "#!/bin/sh\nexec \"$BAZEL_REAL\" --bazelrc=prod.bazelrc \"$@\"\n")
-	m.want(0, "BAZEL_REAL="+m.top+"/bin/bazel roots apply --auto-approve //wrapped:tf", "wrapped=applied")
+	m.want(0, "BAZEL_REAL="+m.top+"/bin/bazel tools/bazel run "+target+" -- apply --auto-approve //wrapped:tf", "wrapped=applied")
 	m.equal(m.inputs(m.read("wrapped/terraform.tfstate")), "prod")
 	m.want(0, "roots plan //wrapped:tf --startup-flag=--bazelrc=prod.bazelrc", "wrapped=unchanged")
 }
