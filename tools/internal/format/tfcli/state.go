@@ -48,6 +48,17 @@ func (s State) IsEmpty() bool {
 	return len(s.Resources) == 0 && len(s.Outputs) == 0 && s.Encrypted == ""
 }
 
+// Size returns the bytes of the objects and the outputs.
+func (s State) Size() (size int64) {
+	for _, resource := range s.Resources {
+		size += int64(len(resource.Instances))
+	}
+	for _, output := range s.Outputs {
+		size += int64(len(output.Value))
+	}
+	return size
+}
+
 // Version changes whenever the state does. All empty states have the same, since some backends make one up at each read.
 func (s State) Version() string {
 	if s.IsEmpty() {

@@ -72,7 +72,10 @@ func TestFastPlansOnlyWhereTheyPay(t *testing.T) {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, state) }))
 		defer server.Close()
 		p.write("live/main.tf", demoFile+backendBlock("http", `address = "`+server.URL+`"`))
-		p.plansSilently("fast-plan") // its size is not known yet
 		p.plansSilently("plan")
+		p.plansSilently("plan")
+		state = `{"version": 4, "serial": 2, "lineage": "a", "resources": []}`
+		p.plansSilently("plan") // which notices that the state has shrunk
+		p.plansSilently("fast-plan")
 	})
 }

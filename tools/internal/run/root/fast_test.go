@@ -154,6 +154,14 @@ func testMissingType(p *project) {
 	p.wantCommands("fast-plan plan")
 
 	race()
+	p.stdin = encode(step.Request{Action: step.Plan, Shared: p.TempDir()})
+	if _, log, err := p.run(step.Command); err != nil || strings.Count(log, "Plan:") != 1 {
+		p.Fatalf("%v; want only the second plan in the log of //tf:roots:\n%s", err, log)
+	}
+	p.stdin = ""
+	p.wantCommands("fast-plan plan show")
+
+	race()
 	p.Setenv("TF_CLI_ARGS_plan", "-target=demo_file.a")
 	if response := p.step(step.Request{Action: step.Plan, JSON: true}); !strings.Contains(string(response.JSON), "demo_pet.it") {
 		p.Fatalf("the plan has lost a resource: %s", response.JSON)

@@ -3,6 +3,7 @@
 package schemacache
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -10,9 +11,12 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/status"
 
 	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -93,5 +97,25 @@ func TestStopStartsNoProvider(t *testing.T) {
 	stop()
 	if starts := fsutil.Load(o.Dir + "/starts"); starts != "start\n" {
 		t.Errorf("the provider was started more than once: %q", starts)
+	}
+}
+
+// gRPC replaces a connection that has no open call for half an hour, and a configured process belongs to its connection.
+func TestOutputStreamKeepsTheConnectionBusy(t *testing.T) {
+	o := liveOptions(t, random)
+	o.Dir = dirWithProvider(t, "random")
+	var attached map[string]reattachConfig
+	must(t, json.Unmarshal([]byte(o.serve(t).Reattach), &attached))
+	conn, err := grpc.NewClient("unix:"+attached[random].Addr.String, grpc.WithTransportCredentials(insecure.NewCredentials()))
+	must(t, err)
+	defer conn.Close()
+	ctx, cancel := context.WithCancel(t.Context())
+	stream, err := conn.NewStream(ctx, &grpc.StreamDesc{ServerStreams: true}, stdioMethod)
+	must(t, err)
+	protocol := attached[random].ProtocolVersion
+	must(t, conn.Invoke(t.Context(), service(protocol)+schemaMethod[protocol], &opaque{}, &opaque{}))
+	time.AfterFunc(100*time.Millisecond, cancel)
+	if err := stream.RecvMsg(&opaque{}); status.Code(err) != codes.Canceled {
+		t.Errorf("the stream has ended with %v, want it open until the client cancels it", err)
 	}
 }

@@ -31,6 +31,9 @@ var stateless = []string{
 // stopMethod is the name of the request that follows an interrupt, by protocol version.
 var stopMethod = map[int]string{5: "Stop", 6: "StopProvider"}
 
+// stdioMethod is go-plugin's stream of a provider's output, which stays open as long as terraform uses the provider.
+const stdioMethod = "/plugin.GRPCStdio/StreamStdio"
+
 // proxy serves one provider. Terraform opens a connection wherever it would have started a process. Connections share one
 // unconfigured process. The first to call a method that is not stateless, such as ConfigureProvider, keeps it for itself,
 // and the others get a new one when they need it.
@@ -131,7 +134,10 @@ func (p *proxy) handle(_ any, stream grpc.ServerStream) error {
 	method, isProvider := strings.CutPrefix(fullMethod, service(p.protocol))
 	connection := stream.Context().Value(connectionTagger{}).(*stats.ConnTagInfo)
 	switch {
-	case !isProvider: // go-plugin's optional services, for logs and shutdown
+	case fullMethod == stdioMethod: // without an open call, gRPC replaces an idle connection, and the new one has no configured process
+		<-stream.Context().Done()
+		return nil
+	case !isProvider: // go-plugin's other optional services
 		return status.Error(codes.Unimplemented, fullMethod)
 	case method == schemaMethod[p.protocol]:
 		return respond(stream, p.schema.provider)

@@ -14,8 +14,9 @@ import (
 const (
 	// minPackageBytes is the size from which that outweighs reading the state beforehand.
 	minPackageBytes = 100 << 20
-	// packageBytesPerStateByte gives the size of the state up to which it outweighs passing every object through a proxy.
-	packageBytesPerStateByte = 50
+	// packageBytesPerStateByte gives the size of the state up to which it outweighs passing every object through a proxy. At
+	// this ratio, the benchmark large-provider-large-state takes almost a quarter more memory than the plain tool.
+	packageBytesPerStateByte = 95
 )
 
 // Why the proxies would cost more than they save.

@@ -6,6 +6,7 @@ package fastplan
 import (
 	"context"
 	"encoding/json"
+	"os"
 	"path/filepath"
 	"slices"
 	"sync/atomic"
@@ -15,6 +16,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/backend"
 	"rules_tf_mirror/tools/internal/run/root/runner"
 	"rules_tf_mirror/tools/internal/run/schemacache"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // Planner runs the foreground commands of a root. Without Params.FastPlans it adds nothing to its Runner. It must be closed.
@@ -44,7 +46,11 @@ func (p *Planner) Run(ctx context.Context, line tfcli.CommandLine) (int, error) 
 		p.explain(err)
 	}
 	plans := p.outputs(line, "out")
-	defer func() { p.noteStateSize(plans.written()) }()
+	defer func() {
+		for _, plan := range plans.written() {
+			p.noteStateSize(tfcli.PlanStateSize(plan))
+		}
+	}()
 	if p.proxies == nil {
 		return run(ctx, p.Runner, line)
 	}
@@ -81,12 +87,19 @@ func (p *Planner) runFast(ctx context.Context, line tfcli.CommandLine) (int, err
 	if err != nil {
 		return 0, err
 	}
+	stdout, err := fast.holdStdout()
+	if err != nil {
+		fast.stderr.finish()
+		return 0, err
+	}
 	code, err := run(ctx, fast.runner, line)
 	held := fast.stderr.finish()
+	printed := stdout()
 	failed := code != 0 && code != tfcli.ExitChanges
 	refused := failed && fast.stderr.lacksSchema()
 	incomplete := !failed && p.lacksTypes(ctx, plans.written())
 	if !refused && !incomplete {
+		_, _ = p.Runner.Target.Stdout.WriteString(printed)
 		p.accept(held)
 		return code, err
 	}
@@ -170,6 +183,23 @@ type attempt struct {
 	runner   *runner.Runner
 	stderr   *heldLog
 	signaled atomic.Bool // no context tells of a signal while terraform is in the foreground
+}
+
+// holdStdout keeps the plan of an attempt out of the log of //tf:roots, whose summary quotes it. finish returns what was held back.
+func (a *attempt) holdStdout() (finish func() string, err error) {
+	t := a.runner.Target
+	if t.Shared == "" {
+		return func() string { return "" }, nil
+	}
+	file, err := os.Create(filepath.Join(t.Scratch, "stdout"))
+	if err != nil {
+		return nil, err
+	}
+	t.Stdout = file
+	return func() string {
+		file.Close()
+		return fsutil.Load(file.Name())
+	}, nil
 }
 
 func (p *Planner) attach() (*attempt, error) {

@@ -41,6 +41,11 @@ func (p *Planner) start(ctx context.Context, line tfcli.CommandLine) error {
 	if err != nil {
 		return err
 	}
+	if line.Command == "plan" {
+		if err := p.checkStateSize(state); err != nil {
+			return err
+		}
+	}
 	p.types = slices.Concat(p.Config.Types, p.Config.MovedTypes, state.Types(), builtInTypes)
 	if err := p.proxies.Serve(p.types); err != nil {
 		return err

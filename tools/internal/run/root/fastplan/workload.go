@@ -21,12 +21,18 @@ func (p *Planner) workload() workload {
 	return w
 }
 
-// noteStateSize spares the next plan the download of a state that proves too large.
-func (p *Planner) noteStateSize(plans []string) {
-	if p.Backend.LocalState() != "" {
-		return
+// checkStateSize repeats the decision once the state has been read. A fresh checkout has no note of a remote state's size.
+func (p *Planner) checkStateSize(state tfcli.State) error {
+	p.noteStateSize(state.Size())
+	if p.mode() == always {
+		return nil
 	}
-	for _, plan := range plans {
-		_ = fsutil.SaveJSON(p.Runner.Target.Store.Path(stateSizeNote), tfcli.PlanStateSize(plan)) // it only saves time
+	return checkBenefit(p.workload())
+}
+
+// noteStateSize spares the next plan the download of a state that is too large. Zero stands for an unknown size.
+func (p *Planner) noteStateSize(size int64) {
+	if p.Backend.LocalState() == "" && size > 0 {
+		_ = fsutil.SaveJSON(p.Runner.Target.Store.Path(stateSizeNote), size) // it only saves time
 	}
 }
