@@ -185,3 +185,33 @@ func TestCopyOfRootThatHasSwitched(t *testing.T) {
 		p.want(0, "1 to destroy", "plan")
 	})
 }
+
+// possibleTwins is a block whose roots a selected workspace may tell apart.
+var possibleTwins = backendBlock("local", `workspace_dir = "../states"`+"\n"+`path = "../default.tfstate"`)
+
+func TestNewRootRepairsItsFailedApply(t *testing.T) {
+	p := withTerraform(t)
+	p.write("live/main.tf", possibleTwins+counter)
+	p.rule("", "", "")
+	p.commit()
+	p.runIn("staging")
+	p.write("staging/main.tf", possibleTwins+"resource \"terraform_data\" \"it\" {\nprovisioner \"local-exec\" { command = \"false\" }\n}\n")
+	p.rule("", "", "")
+	p.ok("workspace", "new", "staging")
+	p.want(1, "", "apply", "-auto-approve")
+	p.want(0, "1 destroyed", "destroy", "-auto-approve")
+}
+
+func TestCopyOfRootThatHasMoved(t *testing.T) {
+	p := withTerraform(t)
+	p.Setenv("TF_WORKSPACE", "prod")
+	p.write("live/main.tf", possibleTwins+counter+keyed("1"))
+	p.rule("", "", "")
+	p.plainApply()
+	p.commit()
+	p.moveTo("app")
+	p.runIn("copy")
+	p.write("copy/main.tf", possibleTwins+counter)
+	p.rule("", "", "")
+	p.stops(backend.ErrSharedState, "apply", "-auto-approve")
+}

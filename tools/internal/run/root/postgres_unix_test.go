@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/rollout/step"
 	"rules_tf_mirror/tools/internal/run/root/backend"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -92,4 +93,20 @@ func TestPostgres(t *testing.T) {
 		p.ok("init", "-migrate-state", "-force-copy")
 		p.unchanged("-var=text=two")
 	})
+}
+
+// //tf:roots compares only the addresses that the code determines, so the root has to look for its original by itself.
+func TestCopyAmongManyRootsWithConnectionFromShell(t *testing.T) {
+	t.Setenv("PG_CONN_STR", startPostgres(t))
+	p := withTerraform(t)
+	block := backendBlock("pg", `schema_name = "app"`)
+	p.write("live/main.tf", block+counter+keyed("1"))
+	p.rule("", "", "")
+	p.plainApply()
+	p.commit()
+	p.runIn("copy")
+	p.write("copy/main.tf", block+counter)
+	p.rule("", "", "")
+	p.stdin = encode(step.Request{Action: step.Plan, Shared: t.TempDir()})
+	p.stops(backend.ErrSharedState, step.Command)
 }

@@ -5,7 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/run/root/backend"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // addLocalRoot makes the project a new root with a local backend.
@@ -66,4 +68,89 @@ func TestRenamedRootsWithBackendConfig(t *testing.T) {
 	p.ok("init", setting("a"))
 	p.runIn("new")
 	p.want(0, "1 to add", "plan")
+}
+
+// deployAt applies a root to a state that only the target's init names.
+func (p *project) deployAt(name string) {
+	p.ok("init", "-reconfigure", p.stateSetting(name))
+	p.ok("apply", "-auto-approve", "-var=text="+name)
+}
+
+func (p *project) stateSetting(name string) string {
+	return "-backend-config=path=" + p.top + "/" + name + ".tfstate"
+}
+
+func (p *project) moveTo(dir string) {
+	p.must(os.Rename(deployment.Package(p.Label), dir))
+	p.runIn(dir)
+}
+
+func TestMovedRootKeepsItsStop(t *testing.T) {
+	for name, c := range map[string]struct {
+		block         string
+		before, after func(*project)
+	}{
+		"plain init for an editor": {before: func(p *project) { p.plain("init") }},
+		"overridden setting":       {block: `path = "../dev.tfstate"`},
+		"failed init":              {after: func(p *project) { p.want(1, "", "init", "-backend-config=missing.hcl") }},
+		"init without the backend": {after: func(p *project) { p.ok("init", "-backend=false") }},
+		"move that arrives with a pull": {block: `path = "../dev.tfstate"`, after: func(p *project) {
+			p.must(os.Rename("svc", "old"), os.CopyFS("svc", os.DirFS("old")), os.RemoveAll("old"))
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := withTerraform(t)
+			p.addLocalRoot("app", c.block)
+			if c.before != nil {
+				c.before(p)
+			}
+			p.deployAt("prod")
+			p.moveTo("svc")
+			if c.after != nil {
+				c.after(p)
+			}
+			p.stops(backend.ErrBypassedState, "apply", "-auto-approve")
+			p.ok("init", "-reconfigure", p.stateSetting("prod"))
+			p.unchanged("-var=text=prod")
+		})
+	}
+}
+
+func TestSwappedDirectories(t *testing.T) {
+	p := withTerraform(t)
+	if fsutil.DirectoryID(p.checkout) == "" {
+		t.Skip("this file system does not record when a directory was created")
+	}
+	for _, dir := range []string{"a", "b"} {
+		p.addLocalRoot(dir, "")
+		p.deployAt(dir)
+	}
+	p.must(os.Rename("b", "old"), os.CopyFS("b", os.DirFS("old")), os.RemoveAll("old")) // as a checkout of another branch may do
+	p.unchanged("-var=text=b")
+
+	p.must(os.Rename("a", "swap"), os.Rename("b", "a"), os.Rename("swap", "b"))
+	for dir, former := range map[string]string{"a": "b", "b": "a"} {
+		p.runIn(dir)
+		message := p.stops(backend.ErrBypassedState, "apply", "-auto-approve")
+		if !strings.Contains(message, "/"+former+".tfstate") || strings.Contains(message, "/"+dir+".tfstate") {
+			t.Errorf("want only the state of %s:\n%s", former, message)
+		}
+		p.ok("init", p.stateSetting(former))
+		p.unchanged("-var=text=" + former)
+	}
+}
+
+func TestRootsThatMoveTogetherKeepTheirWorkspaces(t *testing.T) {
+	p := withTerraform(t)
+	for _, selection := range [][2]string{{"a", "prod"}, {"b", "default"}} {
+		p.addLocalRoot("infra/"+selection[0], `workspace_dir = "`+p.top+`/states"`)
+		p.ok("workspace", "select", "-or-create", selection[1])
+		p.ok("apply", "-auto-approve")
+	}
+	p.must(os.Rename("infra", "stacks"))
+	p.runIn("stacks/a")
+	p.stops(backend.ErrInheritedWorkspace, "apply", "-auto-approve")
+	p.unchanged()
+	p.runIn("stacks/b")
+	p.unchanged()
 }

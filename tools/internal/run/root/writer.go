@@ -79,10 +79,32 @@ func mayHaveOutdatedPlan(line tfcli.CommandLine, result session.Result) bool {
 func runPlanned(ctx context.Context, s *session.Session, line tfcli.CommandLine) (session.Result, error) {
 	isFirst := startsOwnState(ctx, s, tfcli.ReadPlan(line.File()))
 	result, err := runWriter(ctx, s, line)
-	if isFirst && err == nil && result.Code == 0 {
-		return result, guard.NoteSole(s.Backend)
+	if isFirst && err == nil {
+		return result, claimState(ctx, s, result)
 	}
 	return result, err
+}
+
+// runEditor runs a command such as import, which writes the state without a plan.
+func runEditor(ctx context.Context, s *session.Session, line tfcli.CommandLine) (session.Result, error) {
+	mayFill := line.Command == "import" || line.Command == "state push"
+	isFirst := mayFill && !guard.IsSole(s.Backend) && priorOf(ctx, s, line).Empty
+	result, err := runWriter(ctx, s, line)
+	if isFirst && err == nil {
+		return result, claimState(ctx, s, result)
+	}
+	return result, err
+}
+
+// claimState follows a command that has started from an empty state. The state is the target's own once the command has put something
+// into it, even if it has then failed.
+func claimState(ctx context.Context, s *session.Session, result session.Result) error {
+	ctx, cancel := context.WithTimeout(ctx, afterthoughtLimit)
+	defer cancel()
+	if result.Code != 0 && (result.Unsaved != "" || priorOf(ctx, s, s.Line).Objects == 0) {
+		return nil
+	}
+	return guard.NoteSole(s.Backend)
 }
 
 // startsOwnState reports whether a plan is the first that is applied to the target's state.
@@ -106,8 +128,8 @@ func runUnplanned(ctx context.Context, s *session.Session, line tfcli.CommandLin
 	extent := prior.Extent(evidentLosses(prior, line))
 	markExtent(s.Target, extent)
 	result, err := runWriter(ctx, s, line)
-	if isFirst && err == nil && result.Code == 0 {
-		return result, guard.NoteSole(s.Backend)
+	if isFirst && err == nil {
+		return result, claimState(ctx, s, result)
 	}
 	mayHaveLostAll := prior.Objects > 0 && !extent.LosesAll
 	if err != nil || result.Code != 0 || !mayHaveLostAll {

@@ -80,7 +80,8 @@ func localStates(dir string) (found []tfcli.Backend) {
 func isOwned(t *target.Root, file string) bool {
 	ofPackage, ofSource := fsutil.Load(target.BuildFile(t.Package)), fsutil.Load(target.BuildFile(t.Source))
 	for _, other := range t.Store.Others() {
-		if !MayDeclare(ofPackage, other.TargetName()) && !MayDeclare(ofSource, other.TargetName()) {
+		isDeclared := MayDeclare(ofPackage, other.TargetName()) || MayDeclare(ofSource, other.TargetName())
+		if !isDeclared || other.IsRetired() {
 			continue
 		}
 		if dir := ReadNote(t, other).Dir; dir != "" && other.Record().In(filepath.Join(t.Checkout, dir)).StateFile(Workspace(t)) == file {

@@ -1,9 +1,13 @@
 package guard
 
 import (
+	"cmp"
 	"fmt"
+	"path"
 	"path/filepath"
+	"slices"
 
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/root/backend"
 	"rules_tf_mirror/tools/internal/run/root/neighbors"
@@ -17,13 +21,14 @@ func InheritWorkspace(b *backend.Binding, line tfcli.CommandLine) error {
 	if hasRun || b.Declared != nil {
 		return nil
 	}
-	var last neighbors.Run
-	for _, n := range neighbors.Runs(b.Target) {
-		if !n.Exists && n.Selected.After(last.Selected) && maySucceed(b, n) {
-			last = n
-		}
+	candidates := slices.DeleteFunc(goneTargets(b), func(n neighbors.Run) bool { return n.Selected.IsZero() || !maySucceed(b, n) })
+	if len(candidates) == 0 {
+		return nil
 	}
-	if last.Label == "" || last.Workspace == backend.StoredWorkspace(b.Target) {
+	last := slices.MaxFunc(candidates, func(m, n neighbors.Run) int {
+		return cmp.Or(cmp.Compare(closeness(b, m), closeness(b, n)), m.Selected.Compare(n.Selected))
+	})
+	if last.Workspace == backend.StoredWorkspace(b.Target) {
 		return nil
 	}
 	if err := backend.Remember(b.Target, last.Workspace); err != nil {
@@ -37,11 +42,22 @@ func InheritWorkspace(b *backend.Binding, line tfcli.CommandLine) error {
 		backend.ErrInheritedWorkspace, last.Label, last.Workspace, b.Target.Label)
 }
 
+// closeness ranks the targets that a root may continue, for when several have moved at once.
+func closeness(b *backend.Binding, n neighbors.Run) int {
+	switch {
+	case sharesDirectory(b, n):
+		return 2
+	case path.Base(deployment.Package(n.Label)) == path.Base(deployment.Package(b.Target.Label)):
+		return 1
+	}
+	return 0
+}
+
 // maySucceed reports whether this root may have the backend of a target that is gone.
 func maySucceed(b *backend.Binding, n neighbors.Run) bool {
 	own := b.Effective().In(b.Dir)
 	if own.Type != tfcli.Local || n.Backend.Type != tfcli.Local {
-		return b.AgreesWith(n.Backend)
+		return hadSameBlock(b, n)
 	}
 	ownFile := own.StateFile(n.Workspace)
 	oldFile := n.Backend.In(n.Dir).StateFile(n.Workspace)
@@ -50,5 +66,5 @@ func maySucceed(b *backend.Binding, n neighbors.Run) bool {
 		oldFile = filepath.Dir(oldFile)
 	}
 	hasMoved := fsutil.Exists(ownFile) && !fsutil.Exists(oldFile)
-	return ownFile == oldFile || hasMoved
+	return ownFile == oldFile || hasMoved || n.IsMovedHere && fsutil.Exists(ownFile)
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/root/backend"
@@ -17,24 +16,27 @@ import (
 func CheckLostSettings(b *backend.Binding, line tfcli.CommandLine) error {
 	t := b.Target
 	hasSettings := b.Declared != nil || b.Replacement != nil || line.Has("backend-config")
-	hasRecord := backend.OwnNote(t).HasRun() || tfcli.ReadRecord(t.PlainData(tfcli.RecordFile)).Found
-	if hasSettings || hasRecord {
+	if hasSettings || backend.HasSettled(t) {
 		return nil
 	}
-	own := neighbors.AddressIn(t, b.Dir, b.Effective(), backend.Workspace(t))
+	predicted, err := backend.NewInit(b).Predict(line, false)
+	if err != nil {
+		return err
+	}
+	own := neighbors.AddressIn(t, b.Dir, predicted, backend.Workspace(t))
 	var ofPackage, others []string
-	for _, n := range neighbors.Runs(t) {
+	for _, n := range goneTargets(b) {
 		former, isLeft := stateLeftBy(b, n, own)
 		if !isLeft {
 			continue
 		}
-		if text := fmt.Sprintf("  %s had %s", n.Label, former); deployment.Package(n.Label) == deployment.Package(t.Label) {
-			ofPackage = append(ofPackage, text+", and was in this package")
+		if text := fmt.Sprintf("  %s had %s", n.Label, former); sharesDirectory(b, n) {
+			ofPackage = append(ofPackage, text+", and was in this directory")
 		} else {
 			others = append(others, text)
 		}
 	}
-	if tfcli.ReadState(b.Effective().In(b.Dir).StateFile(backend.Workspace(t))).HasResources() {
+	if tfcli.ReadState(predicted.StateFile(backend.Workspace(t))).HasResources() {
 		others = nil // a root with resources of its own is taken only for a target of its package
 	}
 	candidates := slices.Concat(ofPackage, others)
@@ -47,12 +49,13 @@ func CheckLostSettings(b *backend.Binding, line tfcli.CommandLine) error {
 		backend.ErrBypassedState, strings.Join(candidates, "\n"), t.Label, own)
 }
 
-// stateLeftBy returns the state that the target would have with the -backend-config of a run. isLeft says that the run's target is
-// gone, and that this state is not own, may have resources and belongs to no present root.
+// stateLeftBy returns the state that the target would have with the -backend-config of a target that is gone. isLeft says that this
+// state is not own, may have resources and belongs to no present root.
 func stateLeftBy(b *backend.Binding, n neighbors.Run, own stateaddr.Address) (former stateaddr.Address, isLeft bool) {
 	t := b.Target
 	hadUserSettings := !n.IsDeclared && !n.IsAsWritten
-	if n.Exists || !hadUserSettings || !b.AgreesWith(n.Backend) {
+	isPlainRecordKept := n.Follows && tfcli.ReadRecord(t.PlainData(tfcli.RecordFile)).Found // which is then the user's latest choice
+	if !hadUserSettings || isPlainRecordKept || !hadSameBlock(b, n) {
 		return former, false
 	}
 	former = neighbors.AddressIn(t, b.Dir, n.Backend, backend.Workspace(t))

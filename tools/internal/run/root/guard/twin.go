@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/digest"
 	"rules_tf_mirror/tools/internal/run/root/backend"
@@ -45,8 +46,14 @@ func FindTwin(ctx context.Context, b *backend.Binding) (*neighbors.Twin, error) 
 func IsSole(b *backend.Binding) bool {
 	t := b.Target
 	hasWrittenWorkspace := t.IsDeclared() || backend.Workspace(t) == tfcli.DefaultWorkspace
-	isCompared := t.Shared != "" && hasWrittenWorkspace && b.AddressOf(b.Effective(), backend.Workspace(t)).IsKnown()
-	return isCompared || isNoted(b, soleNote)
+	return isNoted(b, soleNote) || t.Shared != "" && hasWrittenWorkspace && isDetermined(b)
+}
+
+// isDetermined reports whether the code gives the whole address, without any variable of the shell.
+func isDetermined(b *backend.Binding) bool {
+	t := b.Target
+	address := stateaddr.Of(b.Effective(), stateaddr.Context{Workspace: backend.Workspace(t), Dir: b.Dir, Checkout: b.Checkout})
+	return deployment.State{Type: b.Effective().Type, Address: address}.IsDetermined()
 }
 
 // NoteSole notes that the state is the target's own: no other root has it, or the target has been the first to apply to it. A later copy is a new
@@ -101,7 +108,7 @@ func CheckTwin(ctx context.Context, b *backend.Binding, twin neighbors.Twin, imp
 	if !impact.Loses {
 		return nil
 	}
-	isNew, err := neighbors.IsAddedBeside(ctx, t, cmp.Or(t.Base, "HEAD"), twin.Among)
+	isNew, err := neighbors.IsAddedBeside(ctx, t, cmp.Or(t.Base, "HEAD"))
 	if err != nil {
 		t.Say("Warning: cannot tell from Git whether %s is a copy of %s: %v", t.Label, twin.Label, err)
 	}

@@ -16,9 +16,12 @@ import (
 // Run is another target that has run in this checkout.
 type Run struct {
 	Label       string
-	Exists      bool // its BUILD file still has its name
+	Exists      bool // its BUILD file still has its name, and is not that of another directory
+	IsMovedHere bool // its directory has become the target's package
 	IsDeclared  bool
 	IsAsWritten bool          // see backend.Note
+	Follows     bool          // likewise
+	Written     string        // likewise
 	Backend     tfcli.Backend // as recorded
 	Dir         string        // its working directory
 	Workspace   string        // the last one that it has used
@@ -27,18 +30,24 @@ type Run struct {
 
 // Runs returns the other targets that have run in the checkout.
 func Runs(t *target.Root) (all []Run) {
+	directory := fsutil.DirectoryID(t.Package)
 	for _, store := range t.Store.Others() {
 		note := backend.ReadNote(t, store)
-		if !note.HasRun() {
+		wasHere := directory != "" && store.Directory() == directory
+		if !note.HasRun() || store.IsRetired() && !wasHere {
 			continue
 		}
 		pkg := store.Package()
 		build := fsutil.Load(target.BuildFile(filepath.Join(t.Checkout, pkg)))
+		isMovedHere := wasHere && (store.IsRetired() || filepath.Join(t.Checkout, pkg) != t.Package)
 		n := Run{
 			Label:       "//" + pkg + ":" + store.TargetName(),
-			Exists:      backend.MayDeclare(build, store.TargetName()),
+			Exists:      backend.MayDeclare(build, store.TargetName()) && !isMovedHere,
+			IsMovedHere: isMovedHere,
 			IsDeclared:  note.Declared,
 			IsAsWritten: note.AsWritten,
+			Follows:     note.Follows,
+			Written:     note.Written,
 			Backend:     store.Record().Backend,
 			Dir:         filepath.Join(t.Checkout, note.Dir),
 			Workspace:   cmp.Or(backend.ReadSelection(store.Binding("workspace")), backend.ReadSelection(store.Data(tfcli.SelectionFile))),

@@ -17,10 +17,9 @@ import (
 // Twin is a root with another module or other values that has the target's state, or may have it.
 type Twin struct {
 	Label       string
-	IsCertain   bool     // otherwise the shell or the selected workspace may tell the two apart
-	IsElsewhere bool     // despite its code, it is initialized with other settings in this checkout
-	HasSwitched bool     // it has another workspace selected
-	Among       []string // the labels of all possible twins
+	IsCertain   bool // otherwise the shell or the selected workspace may tell the two apart
+	IsElsewhere bool // despite its code, it is initialized with other settings in this checkout
+	HasSwitched bool // it has another workspace selected
 }
 
 // FindTwin compares the target with all roots, itself among them. It prefers the likeliest twin, and returns nil if there is none.
@@ -35,7 +34,6 @@ func FindTwin(b *backend.Binding, roots []deployment.Deployment) (twin *Twin) {
 	own := evaluator.Evaluate(described)
 	actual := b.Address()
 	runs := Runs(t)
-	var labels []string
 	for _, other := range all {
 		if other.Label == t.Label || other.State.Type != own.State.Type {
 			continue
@@ -55,11 +53,9 @@ func FindTwin(b *backend.Binding, roots []deployment.Deployment) (twin *Twin) {
 		if !l.isPossible() || evaluator.AreAliases(own.Deployment, other.Deployment) || isLeftOver(t.Checkout, other.Label) {
 			continue
 		}
-		labels = append(labels, other.Label)
 		if twin == nil || !l.isElsewhere {
 			twin = &Twin{Label: other.Label, IsCertain: l.isCertain(), IsElsewhere: l.isElsewhere, HasSwitched: l.hasSwitched}
 		}
-		twin.Among = labels
 		if twin.IsCertain {
 			break
 		}
@@ -109,7 +105,7 @@ func lastState(t *target.Root, root *deployment.Evaluated, runs []Run, workspace
 
 // lastRun falls back on what the plain tool has recorded, which `cp -R` copies.
 func lastRun(t *target.Root, root deployment.Deployment, runs []Run) (last Run) {
-	if i := slices.IndexFunc(runs, func(r Run) bool { return r.Label == root.Label }); i >= 0 {
+	if i := slices.IndexFunc(runs, func(r Run) bool { return r.Label == root.Label && r.Exists }); i >= 0 {
 		return runs[i]
 	}
 	if last.Dir = filepath.Join(t.Checkout, root.Module); last.Dir != t.Source && !root.FixesWorkspace() {
@@ -128,8 +124,9 @@ func (r Run) address(t *target.Root) stateaddr.Address {
 	return AddressIn(t, r.Dir, r.Backend, r.Workspace)
 }
 
-// IsAddedBeside reports whether a revision has one of some other roots and lacks the target, also under a former label.
-func IsAddedBeside(ctx context.Context, t *target.Root, revision string, others []string) (bool, error) {
+// IsAddedBeside reports whether a revision lacks the target, and has roots with its address, but fewer than there are now. They are
+// counted, because the same change may have moved them.
+func IsAddedBeside(ctx context.Context, t *target.Root, revision string) (bool, error) {
 	r, err := committed.Workspace{Dir: t.Checkout, Tool: t.Tool}.At(ctx, revision)
 	if r == nil {
 		return false, err
@@ -138,9 +135,7 @@ func IsAddedBeside(ctx context.Context, t *target.Root, revision string, others 
 	if err != nil {
 		return false, err
 	}
-	_, hadOwn := named(before, t.Label)
-	hadOther := slices.ContainsFunc(before, func(d deployment.Deployment) bool { return slices.Contains(others, d.Label) })
-	if hadOwn || !hadOther {
+	if _, hadOwn := named(before, t.Label); hadOwn {
 		return false, nil
 	}
 	evaluator := deployment.NewEvaluator(t.Checkout, t.Tool)
@@ -154,5 +149,5 @@ func IsAddedBeside(ctx context.Context, t *target.Root, revision string, others 
 		}
 		return n
 	}
-	return count(now) > count(was), err
+	return count(was) > 0 && count(now) > count(was), err
 }

@@ -15,6 +15,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/compat"
 	"rules_tf_mirror/tools/internal/run/root/fastplan"
 	"rules_tf_mirror/tools/internal/run/root/install"
+	"rules_tf_mirror/tools/internal/run/root/neighbors"
 	"rules_tf_mirror/tools/internal/run/root/runner"
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/run/root/workdir"
@@ -22,6 +23,9 @@ import (
 
 // Enter decides on the working directory, and puts into it what `terraform init` would download. It does not run init.
 func Enter(ctx context.Context, t *target.Root, request Request) (*Session, error) {
+	if err := neighbors.FollowDirectory(t); err != nil {
+		return nil, err
+	}
 	dir, err := chooseDir(t, request.Plan)
 	if err != nil {
 		return nil, err

@@ -23,6 +23,7 @@ const StoreName = deployment.StoreName
 //	sole           a digest of the state that no other root is known to have
 //	initialized    a digest of the inputs of the last `init`
 //	staged         exists if the state refers to the staged tree
+//	directory      the fsutil.DirectoryID of the package at the last run
 //
 // The others are:
 //
@@ -47,7 +48,41 @@ func storeIn(top, name string) Store {
 }
 
 // bindingFiles are the names in Binding.
-var bindingFiles = []string{"data", "workspace", "backend.json", "accepted", "initialized", "staged"}
+var bindingFiles = []string{"data", "workspace", "backend.json", "accepted", "initialized", "staged", "sole", directoryFile}
+
+const directoryFile = "directory"
+
+// Directory identifies the directory in which the target has last run. It is empty if that is unknown.
+func (s Store) Directory() string { return fsutil.Load(s.Binding(directoryFile)) }
+
+// NoteDirectory sets what Directory returns.
+func (s Store) NoteDirectory(id string) error { return fsutil.Save(s.Binding(directoryFile), id) }
+
+// retiredMark separates a target's name from the Directory in the name of a retired store.
+const retiredMark = "@before-move-"
+
+// Retire moves the binding to a store that no target has.
+func (s Store) Retire() error {
+	retired := storeIn(s.top, filepath.Base(s.own)+retiredMark+s.Directory())
+	if err := retired.NoteDirectory(s.Directory()); err != nil {
+		return err
+	}
+	for _, name := range bindingFiles {
+		if name == directoryFile || !fsutil.Exists(s.Binding(name)) { // that file stays, so that an interrupted run is repeated
+			continue
+		}
+		if err := os.RemoveAll(retired.Binding(name)); err != nil {
+			return err
+		}
+		if err := os.Rename(s.Binding(name), retired.Binding(name)); err != nil {
+			return err
+		}
+	}
+	return s.Create()
+}
+
+// IsRetired reports whether Retire has made the store.
+func (s Store) IsRetired() bool { return strings.Contains(filepath.Base(s.own), retiredMark) }
 
 // Detach returns the store with a copy of its binding in a temporary directory, so that a run leaves the target bound as
 // it was.
@@ -140,7 +175,7 @@ func (s Store) Others() (others []Store) {
 
 // TargetName returns the name of the store's target, without its package.
 func (s Store) TargetName() string {
-	name := filepath.Base(s.own)
+	name, _, _ := strings.Cut(filepath.Base(s.own), retiredMark)
 	return name[strings.LastIndex(name, "+")+1:]
 }
 

@@ -1,0 +1,36 @@
+package neighbors
+
+import (
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/run/root/target"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// FollowDirectory keeps an undeclared root from using the settings of a directory that has had its path before. The plain tool's record
+// moves with the directory, and a target's stays with the label. So after a swap the target starts as a new one, and what it had becomes
+// the record of a target that is gone.
+func FollowDirectory(t *target.Root) error {
+	last, now := t.Store.Directory(), fsutil.DirectoryID(t.Package)
+	if last == now {
+		return nil
+	}
+	if last != "" && !t.IsDeclared() && hasTakenPlaceOf(t, last) {
+		if err := t.Store.Retire(); err != nil {
+			return err
+		}
+	}
+	return t.Store.NoteDirectory(now)
+}
+
+// hasTakenPlaceOf tells a move from a directory that was merely written again, as by a checkout of another branch.
+func hasTakenPlaceOf(t *target.Root, last string) bool {
+	if slices.ContainsFunc(Runs(t), func(r Run) bool { return r.IsMovedHere }) {
+		return true
+	}
+	return slices.ContainsFunc(Written(t.Checkout), func(d deployment.Deployment) bool {
+		return fsutil.DirectoryID(filepath.Join(t.Checkout, deployment.Package(d.Label))) == last
+	})
+}
