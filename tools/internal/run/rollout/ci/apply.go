@@ -116,13 +116,18 @@ func (j Job) apply(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("nothing was applied: %w", err)
 	}
-	var hasUnsaved atomic.Bool
+	var hasUnsaved, hasUntraced atomic.Bool
 	keep := func(state rollout.Unsaved) {
 		hasUnsaved.Store(true)
-		j.keepAtOnce(context.WithoutCancel(ctx), dir, started, state)
+		if j.keepAtOnce(context.WithoutCancel(ctx), dir, started, state) {
+			hasUntraced.Store(true)
+		}
 	}
-	request := Request{Verb: "apply", Patterns: p.Patterns, From: p.dir, OnUnsaved: keep, Lease: dir.Lease()}
-	if err := j.runInTime(ctx, request); err != nil {
+	err = j.runInTime(ctx, Request{Verb: "apply", Patterns: p.Patterns, From: p.dir, OnUnsaved: keep, Lease: dir.Lease()})
+	if !hasUntraced.Load() {
+		j.confirmSaved(context.WithoutCancel(ctx), store, started)
+	}
+	if err != nil {
 		first := "Fix any error in the log. "
 		if hasUnsaved.Load() {
 			first = "First recover the unsaved state with `" + recoverCommand + "`. " + first
@@ -169,8 +174,9 @@ func (j Job) start(ctx context.Context, store record.Store, p *plans) (v record.
 	if errors.Is(err, record.ErrOvertaken) {
 		return v, fmt.Errorf("%w. %s", err, planAgain)
 	}
-	if err == nil {
-		j.Say("approved by %s", approval)
+	if err != nil {
+		return v, err
 	}
-	return v, err
+	j.Say("approved by %s", approval)
+	return v, store.BeginApply(context.WithoutCancel(ctx), v)
 }

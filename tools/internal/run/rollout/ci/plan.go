@@ -60,11 +60,15 @@ func (j Job) plan(ctx context.Context, s Selection) error {
 	if j.Key == "" {
 		return ErrNoKey
 	}
-	last, version, err := record.Store{Remote: j.origin(), Name: j.Name}.Read(ctx)
+	store := record.Store{Remote: j.origin(), Name: j.Name}
+	last, version, err := store.Read(ctx)
 	if err != nil {
 		return err
 	}
 	if err := checkSaved(ctx, j.origin()); err != nil {
+		return err
+	}
+	if err := checkFinished(ctx, store); err != nil {
 		return err
 	}
 	planning, err := j.planSince(ctx, last, s)

@@ -153,6 +153,9 @@ func TestOverlappingApplies(t *testing.T) {
 	p := newPipeline(t)
 	j := p.approved(p.plan())
 	j.Roots = func(context.Context, Request) error {
+		_, err := p.tryPlan(p.job(), Selection{})
+		p.fails(err, ErrUnfinished)
+		p.sh("git -C origin update-ref -d refs/applying/default") // someone takes the running job for a killed one
 		p.apply(p.plan(), errApply)
 		return nil
 	}

@@ -33,22 +33,43 @@ func checkSaved(ctx context.Context, remote record.Remote) error {
 		ErrUnsaved, strings.Join(refs, " and "), KeyVariable, recoverCommand)
 }
 
-// keepAtOnce pushes a state while other roots are still running, since the job may not live to see their end.
-func (j Job) keepAtOnce(ctx context.Context, dir detached.Dir, started record.Version, state rollout.Unsaved) {
+// ErrUnfinished says that an apply has not confirmed that its states are safe.
+var ErrUnfinished = errors.New("the last apply has not confirmed that its states are saved")
+
+// checkFinished stops a run after a job that was killed, or could not push an unsaved state.
+func checkFinished(ctx context.Context, store record.Store) error {
+	if isApplying, err := store.IsApplying(ctx); err != nil || !isApplying {
+		return err
+	}
+	return fmt.Errorf("%w, so a new plan could create its resources again. If that job is still running, wait for it. Otherwise follow "+
+		"docs/recovery.md to check its log and its artifacts, and then run:\n%s", ErrUnfinished, deletion(store.ApplyingRef()))
+}
+
+// confirmSaved ends an apply whose roots have all stopped, unless a state is still only on this runner.
+func (j Job) confirmSaved(ctx context.Context, store record.Store, started record.Version) {
+	if j.keepUnsaved(ctx) != nil { // the step tries again, and reports the cause
+		return
+	}
+	if err := store.EndApply(ctx, started); err != nil {
+		j.Say("warning: no state is lost, but the next run stops until you run `%s`: %v", deletion(store.ApplyingRef()), err)
+	}
+}
+
+// keepAtOnce pushes a state while other roots are still running, since the job may not live to see their end. It reports whether
+// neither a file nor a ref tells of the state.
+func (j Job) keepAtOnce(ctx context.Context, dir detached.Dir, started record.Version, state rollout.Unsaved) (isUntraced bool) {
 	dir.Release() // the disk may be full, and Git needs room for a commit
 	if state.File != "" {
 		if content := j.load(state.File); content != "" && j.pushState(ctx, state.File, content) == nil {
 			_ = dir.Note(noteOf(state.File, content)) // at worst, keepUnsaved pushes it again
 		}
-		return // after a failure, keepUnsaved tries again and reports the cause
+		return false // after a failure, keepUnsaved tries again and reports the cause
 	}
 	if state.Printed != nil && j.pushState(ctx, unsaved.Name(state.Label), string(state.Printed)) == nil {
-		return
+		return false
 	}
 	j.announce("**A state is only in this job's log.** Save its JSON in a file, and write that to the backend with `state push`.")
-	if err := j.Service.Writable(j.origin()).MarkInLog(ctx, started); err != nil {
-		j.Say("warning: nothing stops the next run from creating its resources again: %v", err)
-	}
+	return j.Service.Writable(j.origin()).MarkInLog(ctx, started) != nil
 }
 
 func (j Job) load(name string) string { return fsutil.Load(filepath.Join(j.Workspace, name)) }
@@ -99,8 +120,8 @@ func (j Job) keepUnsaved(ctx context.Context) error {
 	case errRef != nil && errArtifact != nil:
 		return fmt.Errorf("the states in %s exist only on this runner: %w", strings.Join(names, ", "), errors.Join(errRef, errArtifact))
 	case errRef != nil:
-		return fmt.Errorf("%w, and no ref keeps it: %w\nNothing stops the next run from creating its resources again. Before any re-run, "+
-			"download the artifact with %s, and run:\n%s %[3]s", ErrUnsaved, errRef, record.UnsavedFile, recoverCommand)
+		return fmt.Errorf("%w, and no ref keeps it: %w\nDo not re-run this job, since that deletes its artifacts. "+
+			"Download the artifact with %s, and run:\n%s %[3]s", ErrUnsaved, errRef, record.UnsavedFile, recoverCommand)
 	}
 	return nil
 }

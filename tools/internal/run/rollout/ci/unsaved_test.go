@@ -43,6 +43,9 @@ func TestMain(m *testing.M) {
 			if mode == "killed" {
 				return startRoot(r.Lease)
 			}
+			if mode == "vanished" {
+				os.Exit(1)
+			}
 			os.Stdout.WriteString("before the interrupt\n")
 			if mode == "hang" && fsutil.Save("started", "1") == nil {
 				<-ctx.Done()
@@ -132,6 +135,28 @@ func TestKilledApplyWaitsForItsRoots(t *testing.T) {
 	p.recovers("")
 }
 
+// A runner that is lost, or a container that is stopped, leaves neither a state nor a report.
+func TestVanishedApplyStopsItsPipeline(t *testing.T) {
+	p := newPipeline(t)
+	plans := p.plan()
+	for range 2 { // a re-run is refused, and must not clear the stop
+		j := p.approved(plans)
+		p.fails(j.Apply(t.Context(), detachedCommand(j, "vanished")), ErrFailed)
+		_, err := p.tryPlan(p.job(), Selection{})
+		p.fails(err, ErrUnfinished)
+	}
+	other := p.job()
+	other.Name = "other"
+	_, err := p.tryPlan(other, Selection{})
+	p.must(err)
+
+	_, err = p.tryPlan(p.job(), Selection{})
+	p.sh("cd dev; " + err.Error()[strings.Index(err.Error(), "git push"):])
+	p.apply(p.plan(), errApply) // a failure that leaves every state saved stops nothing
+	p.apply(p.plan(), nil)
+	p.equal(p.sh("git -C origin for-each-ref refs/applying"), "")
+}
+
 func TestUnsavedStatesAreNeverReplaced(t *testing.T) {
 	p := newPipeline(t)
 	j := p.approved(p.plan())
@@ -165,6 +190,8 @@ func TestUnsavedStateWithoutRef(t *testing.T) {
 	j := p.approved(p.plan())
 	p.fails(j.Apply(t.Context(), detachedCommand(j, "fail")), ErrUnsaved)
 	p.recovers(j.artifact(record.UnsavedFile))
+	_, err := p.tryPlan(p.job(), Selection{})
+	p.fails(err, ErrUnfinished)
 
 	p.sh("rm origin/hooks/update")
 	p.must(j.Stop(t.Context()))
