@@ -335,7 +335,7 @@ func (g *gate) changeRegistry() {
 		change()
 		g.write("MODULE.bazel.lock", g.good)
 		g.reg.Reset()
-		g.start(g.ws.Dir, 0, []string{"verified: 0, unchanged since " + g.base + ": 2"}, g.since...)
+		g.start(g.ws.Dir, 0, []string{"verified: 0. Unchanged since " + g.base + ": 2"}, g.since...)
 		g.wantSilence()
 	}
 	g.exchange(g.widget.SHA256("linux_amd64"), strings.Repeat("e", 64))
@@ -368,7 +368,7 @@ func (g *gate) addProvider() {
 	g.reg.Reset()
 	result := g.pass("run", "--lockfile_mode=off", "//:providers_lock", "--", "--check", "--base", g.base)
 	newSigner := terraformHost + "/acme/null is new, and signed by " + g.key.Fingerprint()
-	if !strings.Contains(result.Stderr, newSigner) || !strings.Contains(result.Stdout, "verified: 1, unchanged") {
+	if !strings.Contains(result.Stderr, newSigner) || !strings.Contains(result.Stdout, "verified: 1. Unchanged") {
 		g.t.Errorf("want the new signer: %s", result)
 	}
 	g.wantRequests(map[string]int{

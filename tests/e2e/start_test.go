@@ -45,7 +45,7 @@ func TestStart(t *testing.T) {
 		t.Errorf("want a plan with 1 to add, got:\n%s", output)
 	}
 
-	if !hasFacts() { // as start.md says of such versions
+	if !hasFacts() { // as install.md says of such versions
 		m.replace("BUILD.bazel", `name = "providers_lock",`, `name = "providers_lock",`+"\n    lock_files = True,")
 		m.pass("run", "//:providers_lock")
 		m.pass("mod", "deps")

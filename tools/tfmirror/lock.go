@@ -64,14 +64,14 @@ and does not affect others.
 	f.StringVar(&flags.extension, "extension", "",
 		"id of the extension, such as @@rules_tf_mirror+//tf:extensions.bzl%tf_repositories")
 	f.StringVar(&flags.check, "check", "",
-		"compare instead of writing; --check=full also recomputes the h1: hashes of dependency lock files")
+		"compare instead of writing; the `MODE` full also recomputes the h1: hashes of dependency lock files")
 	f.Lookup("check").NoOptDefVal = "facts"
 	f.StringVar(&flags.base, "base", "",
-		"with --check: Git revision whose facts are trusted, such as refs/remotes/origin/main, or a commit id")
+		"with --check: the Git `REVISION` whose facts are trusted, such as refs/remotes/origin/main, or a commit id")
 	f.StringArrayVar(&flags.upgrade, "upgrade", nil,
-		"select the latest versions of everything, or of one provider, module or tool: --upgrade=SOURCE[:VERSION]; repeatable")
+		"select the latest versions of everything, or with --upgrade=`SOURCE`[:VERSION] of one provider, module or tool; repeatable")
 	f.Lookup("upgrade").NoOptDefVal = "all"
-	f.StringArrayVar(&flags.roots, "root", nil, "with --upgrade or --outdated: only these root modules, such as //live/dev/...; repeatable")
+	f.StringArrayVar(&flags.roots, "root", nil, "with --upgrade or --outdated: only the roots that match this `PATTERN`, such as //live/dev/...; repeatable")
 	f.BoolVar(&flags.outdated, "outdated", false, "list locked, newest allowed and newest versions; write nothing")
 	f.BoolVar(&flags.forbidDowngrade, "forbid-downgrade", false, "with --base: exit code 1 for a downgrade that no constraint forces")
 	f.StringArrayVar(&flags.dependencyLocks, "dependency-lock", nil,

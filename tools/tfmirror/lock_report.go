@@ -94,7 +94,7 @@ func (env *environment) summarize(flags lockFlags, report *lock.Report, tool pro
 	case flags.deprecated.offline:
 		lines = append(lines, "The recorded provider facts are consistent. No signature was verified.")
 	case flags.base != "":
-		lines = append(lines, fmt.Sprintf("The lockfile is up to date. Versions verified: %d, unchanged since %s: %d.",
+		lines = append(lines, fmt.Sprintf("The lockfile is up to date. Versions verified: %d. Unchanged since %s: %d.",
 			report.Asked, flags.base, unchanged))
 	case flags.check != "":
 		lines = append(lines, fmt.Sprintf("The lockfile is up to date. Versions verified: %d.", report.Asked))

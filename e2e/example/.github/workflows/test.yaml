@@ -17,7 +17,7 @@ jobs:
       - if: steps.cache.outputs.cache-hit != 'true'
         uses: actions/setup-go@v6 # compiles the helper for the cache
         with: { go-version-file: .rules_tf_mirror/.go-version, cache: false }
-      - run: sudo sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0 # or tests have a network on Ubuntu 24.04
+      - run: sudo sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0 # lets Bazel sandbox the tests on Ubuntu 24.04
       - run: echo "common --repository_cache=$HOME/.cache/bazel-downloads" >> ~/.bazelrc
       - run: bazel run --lockfile_mode=off //:providers_lock -- --check --base refs/remotes/origin/main --forbid-downgrade
       - run: bazel run --lockfile_mode=error //:sync -- --check

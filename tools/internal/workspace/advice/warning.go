@@ -40,7 +40,7 @@ func describe(group []Suggestion, roots []string, list List) string {
 		found = append(found, "files that no root uses ("+list(files)+")")
 	}
 	lines := []string{fmt.Sprintf("%s: found %s.", list(dirs), strings.Join(found, ", ")),
-		"Without a directive, sync writes one root with the defaults. An empty directive says that this is right."}
+		"Without a directive, sync writes one root with the defaults. To confirm that, add the directive below without any settings."}
 	action := "For one root per environment, add this directive"
 	if len(questions) > 0 {
 		lines = append(lines, "The files do not tell:")

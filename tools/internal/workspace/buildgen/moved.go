@@ -20,9 +20,10 @@ import (
 )
 
 // The comment on a value that sync has kept for a moved root. It names that root, so that a copy of the rule can be told from it.
-const movedComment = "# keep: %s has moved"
+const movedComment = "# keep: set before the move to %s"
 
-var movedSyntax = regexp.MustCompile(`^# keep: (//.*) has moved\s*$`)
+// movedSyntax also matches the earlier form, "# keep: LABEL has moved".
+var movedSyntax = regexp.MustCompile(`^# keep: (?:(//.*) has moved|set before the move to (//.*\S))\s*$`)
 
 // displacement is a generated root that has had other values elsewhere: in another directory, or under another environment's name.
 type displacement struct {
@@ -290,7 +291,7 @@ func (w writtenSetting) movedRoot() string {
 	for _, comments := range w.comments {
 		for _, comment := range comments.Suffix {
 			if groups := movedSyntax.FindStringSubmatch(comment.Token); groups != nil {
-				return groups[1]
+				return groups[1] + groups[2]
 			}
 		}
 	}

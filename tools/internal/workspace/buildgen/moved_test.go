@@ -74,6 +74,11 @@ func TestMovedDirectoryKeepsItsAddress(t *testing.T) {
 		"no BUILD file":     func(c *checkout) { c.remove("data/pg/BUILD.bazel") },
 		"BUILD regenerated": func(c *checkout) { c.sync(); c.commit(); c.remove("data/pg/BUILD.bazel") },
 		"moved twice":       func(c *checkout) { c.move("data/pg", "x"); c.sync(); c.commit(); c.move("x", "data/pg") },
+		"earlier comment": func(c *checkout) {
+			c.sync()
+			earlier := strings.ReplaceAll(c.read("data/pg/BUILD.bazel"), "set before the move to //data/pg:prod", "//data/pg:prod has moved")
+			c.write(files{"data/pg/BUILD.bazel": earlier})
+		},
 		"CRLF": func(c *checkout) {
 			c.sync()
 			c.write(files{"data/pg/BUILD.bazel": crlf(c.read("data/pg/BUILD.bazel"))})
@@ -100,7 +105,7 @@ func TestMovedRootFollowsTheDirectiveOnRequest(t *testing.T) {
 	c := deployed(t, byPath, inBucket, "db")
 	c.move("db", "pg")
 	c.syncLeaving("")
-	c.replace("pg/BUILD.bazel", `"key": "db/prod",  # keep: //pg:prod has moved`, "")
+	c.replace("pg/BUILD.bazel", `"key": "db/prod",  # keep: set before the move to //pg:prod`, "")
 	c.syncLeaving("b/db/prod>//pg:prod")
 	c.roots("pg", "backend_config", "prod key pg/prod")
 	c.replace("pg/BUILD.bazel", `name = "prod",`, `name = "prod", abandoned_states = ["b/db/prod"],`)

@@ -176,7 +176,7 @@ func (r *Rollout) call(ctx context.Context, root *Root, request step.Request) (r
 	}
 	switch {
 	case response.Unsaved != "":
-		root.set(summary.Failed, "the state was not saved: push "+response.Unsaved)
+		root.set(summary.Failed, "the backend has not stored the state, which is in "+response.Unsaved)
 		r.reportUnsaved(Unsaved{Label: root.Label, File: response.Unsaved})
 	case response.Printed, err != nil && tfcli.Log(log).PrintsState():
 		root.set(summary.Failed, "the state was not saved: push the JSON in the log")

@@ -63,10 +63,10 @@ func planRows(root Result) (rows []row) {
 	return rows
 }
 
-// planLine keeps the indentation, and IPv6 ranges such as ::/0. A workflow may print the summary, but a command has a second "::".
+// planLine keeps the indentation, and IPv6 ranges such as ::/0. A workflow may print the summary, but a command has a name and a second "::".
 func planLine(text string) string {
 	rest := strings.TrimLeft(text, " ")
-	if strings.Count(rest, "::") == 1 {
+	if strings.Count(rest, "::") == 1 || strings.HasPrefix(rest, "::/") {
 		rest = strings.TrimPrefix(rest, "::")
 	}
 	return text[:len(text)-len(rest)] + printable.Short(rest, maxPlanLine)
