@@ -75,9 +75,7 @@ func (env *environment) printLock(flags lockFlags, report *lock.Report, tool pro
 func (env *environment) summarize(flags lockFlags, report *lock.Report, tool provider.Tool, code int) error {
 	var lines []string
 	for _, u := range report.Upgrades {
-		isSame := func(c pin.Change) bool {
-			return c.Old == u.Old && c.New == u.New && strings.Contains(u.Entry, pin.Short(c.Source, tool))
-		}
+		isSame := func(c pin.Change) bool { return c.Source == u.Source && c.Old == u.Old && c.New == u.New }
 		if !slices.ContainsFunc(report.Changes, isSame) {
 			lines = append(lines, fmt.Sprintf("%s: %s → %s", u.Entry, u.Old, u.New))
 		}

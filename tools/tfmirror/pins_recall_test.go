@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"path"
 	"strings"
 	"testing"
 )
@@ -105,6 +106,38 @@ func TestUpgradeWhileRuleIsAbsentIsReported(t *testing.T) {
 	w.root("other", "widget", "1.1.0")
 	w.lock(0, "--upgrade")
 	w.expectChanges(w.sync(0, "--json"), "//stacks/app:dev 1.1.0 1.2.0 mirror")
+}
+
+// The mirror no longer has the version of what was removed, so only Git tells that it comes back with another.
+func TestRemovedRootReturnsWithOtherVersion(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ removed, want string }{
+		"an environment":      {"stacks/app/prod.tfvars", "[//stacks/app:prod 1.0.0 1.1.0]"},
+		"its pin is recalled": {"stacks/app/dev.tfvars", "[]"}, // the removal has not changed mirror_json
+		"a directory":         {"stacks/app", "[//stacks/app:prod 1.0.0 1.1.0]"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newStack(t, "dev")
+			w.root("other", "widget", ">= 1.1")
+			w.sync(0)
+			w.commit()
+			w.git("tag", "before")
+			w.deleteRoot("stacks/app", strings.TrimSuffix(path.Base(c.removed), ".tfvars"))
+			w.remove(c.removed)
+			w.sync(0)
+			w.commit()
+			w.git("checkout", "before", "--", c.removed, ":!"+appBuildFile)
+			var got []string
+			for _, first := range w.syncReport(0).FirstPins {
+				if first.Former != "" {
+					got = append(got, first.Root, first.Former, first.Version)
+				}
+			}
+			if fmt.Sprint(got) != c.want {
+				t.Errorf("got %v, want %s", got, c.want)
+			}
+		})
+	}
 }
 
 func TestRestoredPinThatIsNoLongerLocked(t *testing.T) {

@@ -4,15 +4,16 @@ import (
 	"maps"
 	"slices"
 
+	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
 )
 
 // lockBuilt gives each required provider that Bazel builds an entry without checksums, which no rebuild changes. It returns the
 // other required providers.
-func (r *run) lockBuilt(d *dependencyLock) map[provider.Address]provider.Constraint {
+func (d *dependencyLock) lockBuilt(built config.BuiltProviders, report *Report) []provider.Address {
 	others := maps.Clone(d.required)
-	for a, version := range r.Built {
+	for a, version := range built {
 		constraint, isRequired := d.required[a]
 		if !isRequired {
 			continue
@@ -20,7 +21,7 @@ func (r *run) lockBuilt(d *dependencyLock) map[provider.Address]provider.Constra
 		delete(others, a)
 		old, found := d.file.Find(a)
 		if slices.ContainsFunc(old.Hashes, provider.Hash.Compared) {
-			r.report.warn("%s: a tf_provider replaces %s %s and its checksums. If it is a mock, set its testonly", d.path, a, old.Version)
+			report.warn("%s: a tf_provider replaces %s %s and its checksums. If it is a mock, set its testonly", d.path, a, old.Version)
 		}
 		if found && version.IsUnspecified() {
 			version = old.Version
@@ -31,5 +32,5 @@ func (r *run) lockBuilt(d *dependencyLock) map[provider.Address]provider.Constra
 			})
 		}
 	}
-	return others
+	return slices.SortedFunc(maps.Keys(others), provider.Address.Compare)
 }

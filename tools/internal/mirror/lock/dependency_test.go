@@ -405,7 +405,7 @@ func TestKeptVersion(t *testing.T) {
 	w.wantDifferences(w.run(of, check))
 	moves := w.run(of, upgrade).Upgrades
 	want("1.5.0")
-	if moved := (lock.Upgrade{Entry: "root: " + widget, Old: "1.4.0", New: "1.5.0"}); !slices.Contains(moves, moved) {
+	if moved := (lock.Upgrade{Entry: "root: " + widget, Source: widget, Old: "1.4.0", New: "1.5.0"}); !slices.Contains(moves, moved) {
 		t.Errorf("upgrades %v, want %v", moves, moved)
 	}
 	w.want(widget + ":~> 1.4.0") // the locked version is gone

@@ -187,7 +187,7 @@ func TestSignersOfTheBase(t *testing.T) {
 	w.manifest.Policy.Signers = map[string][]string{widget: {evil.Fingerprint()}}
 	report := w.run(checkSince(base))
 	w.wantDifferences(report)
-	want := lock.Upgrade{Entry: widget + ":~> 1.0", Old: "1.4.0", New: "1.5.0"}
+	want := lock.Upgrade{Entry: widget + ":~> 1.0", Source: widget, Old: "1.4.0", New: "1.5.0"}
 	if !slices.Contains(report.Upgrades, want) {
 		t.Errorf("upgrades %v, want %v", report.Upgrades, want)
 	}

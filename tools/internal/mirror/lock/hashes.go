@@ -2,47 +2,46 @@ package lock
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
-
-	"golang.org/x/sync/errgroup"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/resolve"
-	"rules_tf_mirror/tools/internal/mirror/source"
-	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// downloads is the number of packages that are fetched at once for their h1: hashes.
-const downloads = 8
+// hasher finds the hashes that dependency locks have of a release.
+type hasher struct {
+	o          Options
+	known      memory
+	downloader downloader
+	learned    fact.Facts // gets the hash/ facts
+	report     *Report
+}
 
 // hashes returns the hashes of a version for all dependency locks that have it.
 //
 // The zh: hashes are those of the verified list. The h1: hashes are recorded by platform, in hash/ facts. They come
 // from the registry (tofu's names them), or from the package, which is downloaded once for that.
-func (r *run) hashes(
-	ctx context.Context, release *resolve.Release, users []*dependencyLock, dir string,
+func (h hasher) hashes(
+	ctx context.Context, release *resolve.Release, users []*dependencyLock,
 ) ([]provider.Hash, error) {
 	var hashes []provider.Hash
 	verified := release.Verdict.Verified
 	for _, hash := range slices.Concat(slices.Collect(maps.Values(verified.ZH)), verified.Other) {
 		hashes = append(hashes, provider.ZipHash(hash))
 	}
-	locked, err := r.lockedHashes(release, users, hashes)
+	locked, err := h.lockedHashes(release, users, hashes)
 	if err != nil {
 		return nil, err
 	}
-	onlyFiles := !r.hasFacts || r.Offline && r.recorded[fact.HashKey(release.Source, release.Version)] == nil
-	if onlyFiles && r.Check != CompareAll && len(locked) == len(users) && filesAgree(release, locked) {
-		hashes = append(hashes, locked[0].Hashes...) // the files themselves are the only memory
+	allFilesAgree := len(locked) == len(users) && filesAgree(release, locked)
+	if allFilesAgree && h.trustsFiles(release) {
+		hashes = append(hashes, locked[0].Hashes...)
 	} else {
-		known, err := r.unpackedHashes(ctx, release, locked, dir)
+		known, err := h.unpackedHashes(ctx, release, locked)
 		if err != nil {
 			return nil, err
 		}
@@ -52,9 +51,20 @@ func (r *run) hashes(
 	return slices.Compact(hashes), nil
 }
 
+// trustsFiles reports whether the dependency locks themselves are the only memory of a release's h1: hashes.
+func (h hasher) trustsFiles(release *resolve.Release) bool {
+	switch {
+	case h.o.Check == CompareAll:
+		return false
+	case !h.known.hasFacts:
+		return true
+	}
+	return h.o.Offline && h.known.recorded[fact.HashKey(release.Source, release.Version)] == nil
+}
+
 // lockedHashes returns the entries of a version that have h1: hashes, and of their hashes these. The zh: hashes must be
 // verified ones.
-func (r *run) lockedHashes(
+func (h hasher) lockedHashes(
 	release *resolve.Release, users []*dependencyLock, verified []provider.Hash,
 ) (locked []lockfile.Locked, err error) {
 	for _, d := range users {
@@ -64,7 +74,7 @@ func (r *run) lockedHashes(
 			switch {
 			case hash.Scheme == provider.SchemeDir:
 				unpacked = append(unpacked, hash)
-			case hash.Compared() && !slices.Contains(verified, hash) && !r.wasRecorded(release, hash.Value):
+			case hash.Compared() && !slices.Contains(verified, hash) && !h.wasRecorded(release, hash.Value):
 				return nil, fact.Errorf(fact.ContentChanged, "%s: %s lists %s, which is not in the publisher's SHA256SUMS.\n"+
 					"The release was republished, or the entry came from another source. Check with the publisher.\n"+
 					"If SHA256SUMS is correct, delete the provider block and run this again", release, old.Position, hash)
@@ -86,32 +96,34 @@ func filesAgree(release *resolve.Release, locked []lockfile.Locked) bool {
 
 // wasRecorded reports whether the hash belongs to the earlier content of this version. After an accepted change,
 // dependency locks still have such hashes.
-func (r *run) wasRecorded(release *resolve.Release, hash string) bool {
-	before, err := r.trusted.Verified(release.Source, release.Version)
-	return err == nil && before != nil &&
-		(slices.Contains(before.Other, hash) || slices.Contains(slices.Collect(maps.Values(before.ZH)), hash))
+func (h hasher) wasRecorded(release *resolve.Release, hash string) bool {
+	before, err := h.known.trusted.Verified(release.Source, release.Version)
+	if err != nil || before == nil {
+		return false
+	}
+	return slices.Contains(before.Other, hash) || slices.Contains(slices.Collect(maps.Values(before.ZH)), hash)
 }
 
 // unpackedHashes returns the h1: hashes of a version by platform, and records them. locked are those that the files
 // have.
-func (r *run) unpackedHashes(
-	ctx context.Context, release *resolve.Release, locked []lockfile.Locked, dir string,
+func (h hasher) unpackedHashes(
+	ctx context.Context, release *resolve.Release, locked []lockfile.Locked,
 ) (map[provider.Platform]provider.Hash, error) {
-	known, err := r.recordedHashes(release, locked)
+	known, err := h.recordedHashes(release, locked)
 	if err != nil {
 		return nil, err
 	}
-	if r.Request.Tool == provider.OpenTofu {
+	if h.o.Request.Tool == provider.OpenTofu {
 		maps.Copy(known, registryHashes(release))
 	}
-	missing, others := r.missingPlatforms(release, known)
-	computed, err := r.compute(ctx, release, missing, dir)
+	missing, others := h.missingPlatforms(release, known)
+	computed, err := h.compute(ctx, release, missing)
 	if err != nil {
 		return nil, err
 	}
 	maps.Copy(known, computed)
-	if r.Check == Write || !r.hasFacts {
-		if err := r.checkForeignHashes(ctx, release, locked, known, others, dir); err != nil {
+	if h.o.Check == Write || !h.known.hasFacts {
+		if err := h.checkForeignHashes(ctx, release, locked, known, others); err != nil {
 			return nil, err
 		}
 	}
@@ -119,18 +131,18 @@ func (r *run) unpackedHashes(
 	for platform, hash := range known {
 		texts[platform] = hash.String()
 	}
-	if r.hasFacts {
-		r.result.Facts.Set(fact.HashKey(release.Source, release.Version), texts)
+	if h.known.hasFacts {
+		h.learned.Set(fact.HashKey(release.Source, release.Version), texts)
 	}
 	return known, nil
 }
 
 // missingPlatforms returns the platforms whose h1: hash is needed and not known, and the others that are not known. The
 // lockfile may name platforms that are not configured. In a check they are what is to be checked.
-func (r *run) missingPlatforms(
+func (h hasher) missingPlatforms(
 	release *resolve.Release, known map[provider.Platform]provider.Hash,
 ) (missing, others []provider.Platform) {
-	recorded, _ := r.recorded.Hashes(release.Source, release.Version)
+	recorded, _ := h.known.recorded.Hashes(release.Source, release.Version)
 	for platform := range release.Verdict.Verified.ZH {
 		_, isConfigured := release.Packages[platform]
 		switch {
@@ -146,16 +158,16 @@ func (r *run) missingPlatforms(
 
 // checkForeignHashes looks at the other platforms if the files have hashes that are not known: somebody locked
 // platforms that are not configured, which become known then, or the hash is wrong.
-func (r *run) checkForeignHashes(
+func (h hasher) checkForeignHashes(
 	ctx context.Context, release *resolve.Release, locked []lockfile.Locked, known map[provider.Platform]provider.Hash,
-	others []provider.Platform, dir string,
+	others []provider.Platform,
 ) error {
 	isUnknown := func(hash provider.Hash) bool { return !slices.Contains(slices.Collect(maps.Values(known)), hash) }
 	hasUnknown := func(old lockfile.Locked) bool { return slices.ContainsFunc(old.Hashes, isUnknown) }
 	if !slices.ContainsFunc(locked, hasUnknown) {
 		return nil
 	}
-	computed, err := r.compute(ctx, release, others, dir)
+	computed, err := h.compute(ctx, release, others)
 	if err != nil {
 		return err
 	}
@@ -167,8 +179,8 @@ func (r *run) checkForeignHashes(
 	}
 	for _, old := range locked {
 		for _, hash := range old.Hashes {
-			if r.Check == Write && isUnknown(hash) {
-				r.report.warn("%s: removed %s, which matches no package of %s", old.Position, hash, release)
+			if h.o.Check == Write && isUnknown(hash) {
+				h.report.warn("%s: removed %s, which matches no package of %s", old.Position, hash, release)
 			}
 		}
 	}
@@ -177,15 +189,15 @@ func (r *run) checkForeignHashes(
 
 // recordedHashes returns the h1: hashes of the version's present content that are recorded and trusted. Those that
 // contradict a file are not: somebody may have edited one of the two.
-func (r *run) recordedHashes(
+func (h hasher) recordedHashes(
 	release *resolve.Release, locked []lockfile.Locked,
 ) (map[provider.Platform]provider.Hash, error) {
 	hashes := map[provider.Platform]provider.Hash{}
-	before, _ := r.trusted.Verified(release.Source, release.Version)
-	if r.Check == CompareAll || before == nil {
+	before, _ := h.known.trusted.Verified(release.Source, release.Version)
+	if h.o.Check == CompareAll || before == nil {
 		return hashes, nil
 	}
-	texts, err := r.trusted.Hashes(release.Source, release.Version)
+	texts, err := h.known.trusted.Hashes(release.Source, release.Version)
 	if err != nil {
 		return nil, err
 	}
@@ -221,68 +233,13 @@ func registryHashes(release *resolve.Release) map[provider.Platform]provider.Has
 	return found
 }
 
-// compute downloads packages and returns the h1: hashes of what they unpack to. Platforms that the registry has no
-// package for are left out.
-func (r *run) compute(
-	ctx context.Context, release *resolve.Release, platforms []provider.Platform, dir string,
+// compute returns the h1: hashes of some platforms from their packages. An offline check reports that it cannot.
+func (h hasher) compute(
+	ctx context.Context, release *resolve.Release, platforms []provider.Platform,
 ) (map[provider.Platform]provider.Hash, error) {
-	if r.Offline && len(platforms) > 0 {
-		r.report.differ(r.Lockfile, release.String(), "a dependency lock file lacks h1: hashes, or its hashes differ from the recorded ones")
+	if h.o.Offline && len(platforms) > 0 {
+		h.report.differ(h.o.Lockfile, release.String(), "a dependency lock file lacks h1: hashes, or its hashes differ from the recorded ones")
 		return nil, nil
 	}
-	hashes := make([]provider.Hash, len(platforms))
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(downloads)
-	for i, platform := range platforms {
-		group.Go(func() error {
-			pkg, err := r.packageOf(ctx, release, platform)
-			if err != nil && fact.KindOf(err) == fact.NoPackage {
-				return nil
-			}
-			if err != nil {
-				return err
-			}
-			zip, err := r.Source.Download(ctx, pkg, dir, func(received, total int64) {
-				r.Progress(fmt.Sprintf("%s %s", release, platform), received, total)
-			})
-			if err != nil {
-				return err
-			}
-			defer os.Remove(zip.Path)
-			hashes[i], err = provider.HashUnpacked(zip.Path)
-			if err != nil && !fsutil.IsDisk(err) {
-				err = fact.Errorf(fact.WrongChecksum, "%s for %s: the package cannot be unpacked: %w\nReport this to the publisher",
-					release, platform, errors.Unwrap(err)) // without the path
-			}
-			return err
-		})
-	}
-	if err := group.Wait(); err != nil {
-		return nil, err
-	}
-	found := map[provider.Platform]provider.Hash{}
-	for i, platform := range platforms {
-		if hashes[i] != (provider.Hash{}) {
-			found[platform] = hashes[i]
-		}
-	}
-	return found, nil
-}
-
-// packageOf returns the package of a platform, configured or not, which must be the verified one.
-func (r *run) packageOf(
-	ctx context.Context, release *resolve.Release, platform provider.Platform,
-) (*source.Package, error) {
-	if answer := release.Answers[platform]; answer != nil {
-		return answer, nil
-	}
-	if recorded, ok := release.Packages[platform]; ok {
-		return r.Source.Recorded(release.Source, release.Version, platform, recorded), nil
-	}
-	answer, err := r.Source.Package(ctx, release.Source, release.Version, platform)
-	if err == nil && answer.Fact.SHA256 != release.Verdict.Verified.ZH[platform] {
-		err = fact.Errorf(fact.WrongChecksum, "%s: the registry's package for %s has sha256 %s, which differs from "+
-			"the verified checksum. Report this to the publisher", release, platform, answer.Fact.SHA256)
-	}
-	return answer, err
+	return h.downloader.hashPackages(ctx, release, platforms)
 }

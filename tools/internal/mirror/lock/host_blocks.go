@@ -14,28 +14,28 @@ import (
 )
 
 // hostBlocks returns the user's blocks through which a provider or module may be located.
-func (r *run) hostBlocks(about fact.Key) []*source.HostBlock {
+func hostBlocks(o Options, about fact.Key) []*source.HostBlock {
 	if about.Subject == fact.OfModule {
 		host, _, _ := strings.Cut(about.Source, "/")
-		if block := r.Source.ModuleBlock(host); block != nil && fact.IsRegistryModule(about.Source) {
+		if block := o.Source.ModuleBlock(host); block != nil && fact.IsRegistryModule(about.Source) {
 			return []*source.HostBlock{block}
 		}
 		return nil
 	}
-	a, err := provider.ParseAddress(about.Source, r.Request.Tool)
+	a, err := provider.ParseAddress(about.Source, o.Request.Tool)
 	if err != nil {
 		return nil
 	}
-	return r.Source.ProviderBlocks(a)
+	return o.Source.ProviderBlocks(a)
 }
 
 // privateURLs returns the keys of the facts with a URL that came through one of the user's blocks. Earlier releases
 // recorded those.
-func (r *run) privateURLs(facts fact.Facts) (keys []string) {
+func privateURLs(o Options, facts fact.Facts) (keys []string) {
 	for key := range facts {
 		address := facts.URL(key)
 		isSupplier := func(block *source.HostBlock) bool { return block.Supplied(address) }
-		if address != "" && slices.ContainsFunc(r.hostBlocks(fact.ParseKey(key)), isSupplier) {
+		if address != "" && slices.ContainsFunc(hostBlocks(o, fact.ParseKey(key)), isSupplier) {
 			keys = append(keys, key)
 		}
 	}
@@ -43,18 +43,18 @@ func (r *run) privateURLs(facts fact.Facts) (keys []string) {
 }
 
 // withoutPrivateURLs returns a copy of facts without the URLs that privateURLs finds.
-func (r *run) withoutPrivateURLs(facts fact.Facts) fact.Facts {
+func withoutPrivateURLs(o Options, facts fact.Facts) fact.Facts {
 	facts = maps.Clone(facts)
-	for _, key := range r.privateURLs(facts) {
+	for _, key := range privateURLs(o, facts) {
 		facts.RemoveURL(key)
 	}
 	return facts
 }
 
 // warnOfPrivateURLs tells the user to change credentials that the lockfile has disclosed.
-func (r *run) warnOfPrivateURLs() {
+func warnOfPrivateURLs(o Options, recorded fact.Facts, report *Report) {
 	sources := map[string]bool{}
-	for _, key := range r.privateURLs(r.recorded) {
+	for _, key := range privateURLs(o, recorded) {
 		sources[sourceOf(key)] = true
 	}
 	if len(sources) == 0 {
@@ -62,24 +62,24 @@ func (r *run) warnOfPrivateURLs() {
 	}
 	state := "has URLs that came through a host or network_mirror block of your CLI configuration; " +
 		"run the lock target to remove them"
-	if r.Check == Write {
+	if o.Check == Write {
 		state = "had URLs that came through a host or network_mirror block of your CLI configuration; they were removed"
 	}
-	r.report.warn("MODULE.bazel.lock %s. If that block's URL contains credentials, change the login: "+
+	report.warn("MODULE.bazel.lock %s. If that block's URL contains credentials, change the login: "+
 		"version control keeps the old lockfile. Affected: %s", state, strings.Join(slices.Sorted(maps.Keys(sources)), ", "))
 }
 
 // locatedThroughBlocks returns the keys of the packages that were located through one of the user's blocks in this run.
-func (r *run) locatedThroughBlocks() (keys []string) {
-	for _, release := range r.result.Releases {
+func locatedThroughBlocks(o Options, found answers) (keys []string) {
+	for _, release := range found.Releases {
 		for platform, answer := range release.Answers {
 			if answer.Fact.LacksURL() {
 				keys = append(keys, fact.PackageKey(release.Source, release.Version, platform))
 			}
 		}
 	}
-	for _, a := range r.modules {
-		if key := fact.ModulePackageKey(a.Name); a.Asked && len(r.hostBlocks(fact.ParseKey(key))) > 0 {
+	for _, a := range found.modules {
+		if key := fact.ModulePackageKey(a.Name); a.Asked && len(hostBlocks(o, fact.ParseKey(key))) > 0 {
 			keys = append(keys, key)
 		}
 	}
@@ -88,16 +88,16 @@ func (r *run) locatedThroughBlocks() (keys []string) {
 
 // warnOfUnconfirmedURLs names the hosts of recorded URLs that a check cannot compare with the registry's. It does not request
 // them: whoever edited one could serve the right bytes there, and would have chosen whom the check contacts.
-func (r *run) warnOfUnconfirmedURLs() {
-	recorded, unconfirmed := r.withoutPrivateURLs(r.recorded), map[string]bool{}
-	for _, key := range r.locatedThroughBlocks() {
+func warnOfUnconfirmedURLs(o Options, known memory, found answers, report *Report) {
+	recorded, unconfirmed := withoutPrivateURLs(o, known.recorded), map[string]bool{}
+	for _, key := range locatedThroughBlocks(o, found) {
 		address := recorded.URL(key)
-		if isInBase := r.Base != "" && address == r.committed.URL(key); address != "" && !isInBase {
+		if isInBase := o.Base != "" && address == known.committed.URL(key); address != "" && !isInBase {
 			unconfirmed[sourceOf(key)+" ("+shownURL(address)+")"] = true
 		}
 	}
 	if len(unconfirmed) > 0 {
-		r.report.warn("MODULE.bazel.lock has URLs that cannot be confirmed through the servers of your CLI configuration. "+
+		report.warn("MODULE.bazel.lock has URLs that cannot be confirmed through the servers of your CLI configuration. "+
 			"Downloads from them are still verified. Review the hosts, or run the check without that configuration: %s",
 			strings.Join(slices.Sorted(maps.Keys(unconfirmed)), ", "))
 	}

@@ -161,7 +161,7 @@ func TestUpgrade(t *testing.T) {
 	w.must(err)
 	report := w.run(func(o *lock.Options) { o.Upgrade = []provider.Address{address} })
 	w.wantRows(report, "widget 1.5.0 recorded", "gadget 2.0.0 verified")
-	want := []lock.Upgrade{{Entry: widget + ":~> 1.0", Old: "1.4.0", New: "1.5.0"}}
+	want := []lock.Upgrade{{Entry: widget + ":~> 1.0", Source: widget, Old: "1.4.0", New: "1.5.0"}}
 	if !slices.Equal(report.Upgrades, want) {
 		t.Errorf("upgrades %v, want %v", report.Upgrades, want)
 	}

@@ -49,7 +49,7 @@ func TestModules(t *testing.T) {
 	w.wantDifferences(w.run(checkSince("HEAD")))
 	w.wantRequests(map[string]int{})
 
-	want := lock.Upgrade{Entry: netModule + " ~> 1.0", Old: "1.4.0", New: "1.5.0"}
+	want := lock.Upgrade{Entry: netModule + " ~> 1.0", Source: netModule, Old: "1.4.0", New: "1.5.0"}
 	if report := w.run(upgradeModule(netModule)); !slices.Equal(report.Upgrades, []lock.Upgrade{want}) {
 		t.Errorf("upgrades %v, want %v", report.Upgrades, want)
 	}
@@ -63,7 +63,7 @@ func TestModules(t *testing.T) {
 		w.wantRows(report, "aws 1.5.0 verified", "base.git?ref=v1  refused: content_changed")
 		wantText(t, describe(report), "recorded: commit "+old, "now:      commit "+now)
 	}
-	want = lock.Upgrade{Entry: "git::https://github.com/acme/base.git?ref=v1", Old: old, New: now}
+	want = lock.Upgrade{Entry: tagged, Source: tagged, Old: old, New: now}
 	if report := w.run(upgradeModule(tagged)); !slices.Equal(report.Upgrades, []lock.Upgrade{want}) {
 		t.Errorf("upgrades %v, want %v", report.Upgrades, want)
 	}

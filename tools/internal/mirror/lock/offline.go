@@ -1,9 +1,7 @@
 package lock
 
 import (
-	"encoding/json"
 	"errors"
-	"maps"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/fact"
@@ -11,26 +9,22 @@ import (
 )
 
 // checkRecorded reports whether the recorded facts answer all provider entries and agree with each other, so that the
-// pipeline makes no request. What is wrong goes into the report. Facts about tools and modules are set aside.
-func (r *run) checkRecorded() bool {
-	maps.DeleteFunc(r.recorded, func(key string, _ json.RawMessage) bool {
-		subject := fact.ParseKey(key).Subject
-		return subject == fact.OfTool || subject == fact.OfModule
-	})
-	for _, entry := range r.Request.Providers {
-		switch missing, err := r.missingFact(entry); {
+// pipeline makes no request. What is wrong goes into the report.
+func checkRecorded(o Options, recorded fact.Facts, report *Report) bool {
+	for _, entry := range o.Request.Providers {
+		switch missing, err := missingFact(entry, o.Request, recorded); {
 		case err != nil:
-			r.report.Rows = append(r.report.Rows, Row{Source: entry.Source, ZH: []string{}, Error: fact.Report(err), Status: statusOf(err)})
+			report.Rows = append(report.Rows, FailedRow(entry.Source, err))
 		case missing != "":
-			r.report.differ(r.Lockfile, missing, "not recorded")
+			report.differ(o.Lockfile, missing, "not recorded")
 		}
 	}
-	return len(r.report.Rows)+len(r.report.Differences) == 0
+	return len(report.Rows)+len(report.Differences) == 0
 }
 
 // missingFact returns the key of the first fact that an entry lacks, or an error if its facts contradict each other.
-func (r *run) missingFact(entry fact.Entry) (key string, err error) {
-	a, err := provider.ParseAddress(entry.Source, r.Request.Tool)
+func missingFact(entry fact.Entry, request *fact.Request, recorded fact.Facts) (key string, err error) {
+	a, err := provider.ParseAddress(entry.Source, request.Tool)
 	var c provider.Constraint
 	if err == nil && entry.Version != nil {
 		c, err = provider.ParseConstraint(*entry.Version)
@@ -40,12 +34,12 @@ func (r *run) missingFact(entry fact.Entry) (key string, err error) {
 	}
 	v, ok := c.Exact()
 	if !ok {
-		if v, ok, err = r.recorded.Selected(a, c); !ok {
+		if v, ok, err = recorded.Selected(a, c); !ok {
 			return fact.ResolveKey(a, c), err
 		}
 	}
-	verified, errVerified := r.recorded.Verified(a, v)
-	signers, errSigners := r.recorded.Signer(a)
+	verified, errVerified := recorded.Verified(a, v)
+	signers, errSigners := recorded.Signer(a)
 	if err := errors.Join(errVerified, errSigners); err != nil || verified == nil {
 		return fact.VerifiedKey(a, v), err
 	}
@@ -53,8 +47,8 @@ func (r *run) missingFact(entry fact.Entry) (key string, err error) {
 	if verified.Signer != "" && !slices.Contains(signers.Fingerprints, verified.Signer) {
 		return "", fact.Errorf(fact.WrongSigner, "%s %s: %s is not a recorded signer of the provider"+restore, a, v, verified.Signer)
 	}
-	for _, platform := range r.Request.Platforms {
-		p, ok, err := r.recorded.Package(a, v, platform)
+	for _, platform := range request.Platforms {
+		p, ok, err := recorded.Package(a, v, platform)
 		if !ok {
 			return fact.PackageKey(a, v, platform), err
 		}

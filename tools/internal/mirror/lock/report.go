@@ -3,15 +3,12 @@ package lock
 import (
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 	"text/tabwriter"
 
 	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/pin"
-	"rules_tf_mirror/tools/internal/mirror/resolve"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
@@ -47,7 +44,11 @@ type Difference struct {
 
 // Upgrade is an entry that has another version than before, or than in the base revision. So is a provider of a
 // root module, whose path is in Entry then.
-type Upgrade struct{ Entry, Old, New string }
+type Upgrade struct {
+	Entry    string // for people
+	Source   string // as in a pin.Change
+	Old, New string
+}
 
 // Report is what Run found out and did.
 type Report struct {
@@ -74,51 +75,12 @@ func (r *Report) differ(file, name string, lines ...string) {
 	r.Differences = append(r.Differences, Difference{File: file, Name: name, Lines: lines})
 }
 
-// fillReport puts the result into the order of the manifest.
-func (r *run) fillReport() {
-	r.report.Warnings = append(r.result.Warnings, r.report.Warnings...)
-	done := map[*resolve.Release]bool{}
-	for _, e := range r.result.Entries {
-		if e.Release == nil || !done[e.Release] {
-			r.report.Rows = append(r.report.Rows, r.row(e))
-		}
-		if e.Release != nil {
-			done[e.Release] = true
-			r.noteUpgrade(e)
-		}
-	}
-	for _, release := range r.result.Releases {
-		if len(release.Answers) > 0 {
-			r.report.Asked++
-		}
-		r.noteSigner(release)
-	}
-	r.reportTools()
-	r.reportModules()
-	if r.Check == Write && r.hasFacts {
-		r.report.Facts = r.wanted()
-	}
-}
-
-func (r *run) row(e *resolve.Entry) Row {
-	row := Row{Source: e.Entry.Source, ZH: []string{}, WantedBy: e.WantedBy}
-	if e.Address != (provider.Address{}) {
-		row.Source = e.Address.String()
-	}
-	if e.Release != nil {
-		row.Version = e.Release.Version.String()
-	}
-	if err := r.failure(e); err != nil {
-		row.Error, row.Status = fact.Report(err), statusOf(err)
-		return row
-	}
-	v := e.Release.Verdict.Verified
-	row.Signer, row.Tier, row.Status = v.Signer, v.Tier, Recorded
-	row.ZH = slices.Compact(slices.Sorted(maps.Values(v.ZH)))
-	if key := fact.VerifiedKey(e.Address, e.Release.Version); fact.Same(r.recorded[key], r.result.Facts[key]) {
-		row.Status = Verified
-	}
-	return row
+// describe adds what verification has found. learned are the facts about modules that were requested before the run.
+func (r *Report) describe(known memory, found answers, learned fact.Facts) {
+	r.Warnings = append(found.Warnings, r.Warnings...)
+	r.describeProviders(known, found)
+	r.describeTools(known, found)
+	r.describeModules(known, found, learned)
 }
 
 // FailedRow describes a source for which no version could be chosen.
@@ -131,40 +93,6 @@ func statusOf(err error) Status {
 		return Refused
 	}
 	return Unavailable
-}
-
-// before returns the facts with which selected versions are compared. In a check those are of the base revision:
-// whoever edits the lockfile can select an older version, which is as genuine as the newest.
-func (r *run) before() fact.Facts {
-	if r.Base != "" {
-		return r.committed
-	}
-	return r.recorded
-}
-
-// noteUpgrade says which version an entry had before.
-func (r *run) noteUpgrade(e *resolve.Entry) {
-	if e.Gathered {
-		return // its roots are reported, and need not have its version
-	}
-	old, ok, err := r.before().Selected(e.Address, e.Constraint)
-	if r.failure(e) == nil && err == nil && ok && old != e.Release.Version {
-		r.report.Upgrades = append(r.report.Upgrades, Upgrade{e.Label(), old.String(), e.Release.Version.String()})
-	}
-}
-
-// noteSigner names the signer of a source that nobody has signed before, as far as is known.
-func (r *run) noteSigner(release *resolve.Release) {
-	if release.Err != nil || r.result.Facts[fact.SignerKey(release.Source)] == nil {
-		return // signers of official providers are built in, and have no fact
-	}
-	trusted, errTrusted := r.trusted.Signer(release.Source)
-	committed, errCommitted := r.committed.Signer(release.Source)
-	signer := release.Verdict.Verified.Signer
-	if trusted == nil && committed == nil && errTrusted == nil && errCommitted == nil && signer != "" {
-		r.report.warn("%s is new, and signed by %s. The key is trusted on first use; compare it with the publisher's fingerprint",
-			release.Source, signer)
-	}
 }
 
 // WriteJSON writes the report as one JSON object.

@@ -2,7 +2,6 @@ package lock
 
 import (
 	"context"
-	"maps"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/fact"
@@ -10,28 +9,22 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/tool"
 )
 
-// resolveTools does for terraform or tofu itself what the pipeline does for providers. Its facts become part of the
-// result.
-func (r *run) resolveTools(ctx context.Context) {
-	if len(r.Request.Tools) == 0 || !r.hasFacts || r.Offline {
-		return
+// verifyTools does for terraform or tofu itself what the pipeline does for providers.
+func verifyTools(ctx context.Context, o Options, known memory) ([]*tool.Answer, fact.Facts) {
+	if o.Step != nil {
+		o.Step("verifying " + o.Request.Tools[0].Name)
 	}
-	if r.Step != nil {
-		r.Step("verifying " + r.Request.Tools[0].Name)
-	}
-	request := *r.Request
-	request.Facts = r.trusted
-	answers, facts := tool.Resolve(ctx, tool.Options{
-		Request: &request, Key: r.ToolKey, Get: r.Source.File, Reuse: r.reuse,
+	request := *o.Request
+	request.Facts = known.trusted
+	return tool.Resolve(ctx, tool.Options{
+		Request: &request, Key: o.ToolKey, Get: o.Source.File, Reuse: known.reuse(o),
 		// What differs from the base revision is compared with what the publisher signs now, not with the base.
-		AcceptChange: func(name string) bool { return r.Base != "" || slices.Contains(r.UpgradeTools, name) },
+		AcceptChange: func(name string) bool { return o.Base != "" || slices.Contains(o.UpgradeTools, name) },
 	})
-	maps.Copy(r.result.Facts, facts)
-	r.tools = answers
 }
 
 // toolRow describes a tool as the row of a provider does. The signer is empty if nobody was asked.
-func (r *run) toolRow(a *tool.Answer) Row {
+func toolRow(a *tool.Answer, recorded fact.Facts, found answers) Row {
 	row := Row{Source: a.Name, ZH: []string{}, Status: Verified, Signer: a.Verdict.Signer}
 	if a.Selected != (provider.Version{}) {
 		row.Version = a.Selected.String()
@@ -40,12 +33,12 @@ func (r *run) toolRow(a *tool.Answer) Row {
 		row.Error, row.Status = fact.Report(a.Err), statusOf(a.Err)
 		return row
 	}
-	for _, platform := range r.Request.Platforms {
+	for _, platform := range found.platforms {
 		key := fact.ToolKey(a.Name, a.Selected, platform)
-		if !fact.Same(r.recorded[key], r.result.Facts[key]) {
+		if !fact.Same(recorded[key], found.Facts[key]) {
 			row.Status = Recorded
 		}
-		if p, _, _ := r.result.Facts.Tool(a.Name, a.Selected, platform); !p.Unavailable {
+		if p, _, _ := found.Facts.Tool(a.Name, a.Selected, platform); !p.Unavailable {
 			row.Tier, row.ZH = p.Tier, append(row.ZH, p.SHA256)
 		}
 	}
@@ -53,19 +46,19 @@ func (r *run) toolRow(a *tool.Answer) Row {
 	return row
 }
 
-// reportTools adds the tools to the report.
-func (r *run) reportTools() {
-	for _, a := range r.tools {
-		r.report.Rows = append(r.report.Rows, r.toolRow(a))
-		r.report.Warnings = append(r.report.Warnings, a.Verdict.Warnings...)
+// describeTools adds the tools.
+func (r *Report) describeTools(known memory, found answers) {
+	for _, a := range found.tools {
+		r.Rows = append(r.Rows, toolRow(a, known.recorded, found))
+		r.Warnings = append(r.Warnings, a.Verdict.Warnings...)
 		if a.Verdict.Tier != "" {
-			r.report.Asked++
+			r.Asked++
 		}
 		constraint, _ := provider.ParseConstraint(a.Version)
-		old, ok, err := r.before().SelectedTool(a.Name, constraint)
-		if a.Err == nil && err == nil && ok && old != a.Selected {
+		old, ok, err := known.before.SelectedTool(a.Name, constraint)
+		if hadVersion := err == nil && ok; hadVersion && a.Err == nil && old != a.Selected {
 			label := a.Name + " " + a.Version
-			r.report.Upgrades = append(r.report.Upgrades, Upgrade{label, old.String(), a.Selected.String()})
+			r.Upgrades = append(r.Upgrades, Upgrade{label, a.Name, old.String(), a.Selected.String()})
 		}
 	}
 }

@@ -116,7 +116,7 @@ func TestUpgradeTool(t *testing.T) {
 		w.wantRows(w.run(signed), "terraform 1.9.5 verified")
 		report := w.run(signed, how)
 		w.wantRows(report, "terraform 1.10.0 recorded")
-		upgraded := lock.Upgrade{Entry: "terraform ~> 1.9", Old: "1.9.5", New: "1.10.0"}
+		upgraded := lock.Upgrade{Entry: "terraform ~> 1.9", Source: "terraform", Old: "1.9.5", New: "1.10.0"}
 		if len(report.Upgrades) != 1 || report.Upgrades[0] != upgraded {
 			t.Errorf("%s: upgrades %v", name, report.Upgrades)
 		}

@@ -38,7 +38,7 @@ func findUsages(p *pin.Plan, declared declarations) (usages []usage) {
 		if !t.IsReported() || !p.Upgrade.Selects(t) || p.HandWritten {
 			continue
 		}
-		for _, use := range t.Uses {
+		for _, use := range p.Versions[t] {
 			usages = append(usages, usage{use.Requirement, t.Name(), cmp.Or(use.Old, use.Version), placesOf(t, use, p.Now.Files)})
 		}
 	}

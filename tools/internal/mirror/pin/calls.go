@@ -71,8 +71,8 @@ func (s *State) formerVersion(t *Target, use Use, had []string) string {
 }
 
 // unassigned returns the listed versions of a module that a root loses because nothing told which of its calls had them.
-func (s *State) unassigned(t *Target, use Use) []string {
-	listed, calls := s.listed(t, use), t.usesOf(use.Source)
+func (s *State) unassigned(t *Target, use Use, calls Uses) []string {
+	listed := s.listed(t, use)
 	if isCallDeleted := len(calls) < len(listed); isCallDeleted || !s.isNewCall(t, use) {
 		return nil
 	}

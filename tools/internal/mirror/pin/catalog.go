@@ -13,37 +13,41 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/source"
 )
 
-// Catalog is what a run learns from registries. No other part of the package sends requests.
+// Answers are what is known from registries.
+type Answers struct {
+	Facts     fact.Facts        // say what remote modules require
+	Failed    map[string]error  // why sources could not be queried or verified; no target is upgraded to them
+	published map[string]string // the newest allowed version, by the key of a requirement
+}
+
+// newest returns the newest published version that a requirement allows. isKnown says that the registry has answered, or failed.
+func (a Answers) newest(r Requirement) (version string, isKnown bool) {
+	if a.Failed[r.Source] != nil {
+		return "", true
+	}
+	version, isKnown = a.published[r.Key()]
+	return version, isKnown
+}
+
+// Catalog queries registries, and adds to the maps of its Answers. No other part of the package sends requests.
 type Catalog struct {
+	Answers
+	Learned fact.Facts // those of Facts that the run has resolved
+
 	Source   *source.Set // nil: no request is sent
 	Step     func(text string)
 	Evidence fact.Facts // of a merge
 	// OnlyDeclared leaves a call of a remote module unresolved unless the manifest has it.
 	OnlyDeclared bool
 
-	// Facts say what remote modules require. Those that the run has resolved are in Learned too.
-	Facts, Learned fact.Facts
-	Failed         map[string]error // why sources could not be queried or verified; no target is upgraded to them
-
-	tool      provider.Tool
-	direct    []fact.Module     // see Input.DirectCalls
-	published map[string]string // the newest allowed version, by the key of a requirement
+	tool provider.Tool
 }
 
 // NewCatalog returns one that knows the recorded facts.
 func NewCatalog(tool provider.Tool, recorded fact.Facts) *Catalog {
-	c := &Catalog{Facts: fact.Facts{}, Learned: fact.Facts{}, Failed: map[string]error{}, tool: tool, published: map[string]string{}}
-	maps.Copy(c.Facts, recorded)
-	return c
-}
-
-// newest returns the newest published version that a requirement allows. isKnown says that the registry has answered, or failed.
-func (c *Catalog) newest(r Requirement) (version string, isKnown bool) {
-	if c.Failed[r.Source] != nil {
-		return "", true
-	}
-	version, isKnown = c.published[r.Key()]
-	return version, isKnown
+	answers := Answers{Facts: fact.Facts{}, Failed: map[string]error{}, published: map[string]string{}}
+	maps.Copy(answers.Facts, recorded)
+	return &Catalog{Answers: answers, Learned: fact.Facts{}, tool: tool}
 }
 
 // IsNewest reports whether a selection is what the registry has just listed as the newest allowed provider version.
@@ -98,8 +102,9 @@ func (c *Catalog) followsReference(source string, upgrade Upgrade) bool {
 	return upgrade.namesEverywhere(source)
 }
 
-// resolveModules learns about the packages of some calls. facts has the selections of those whose version is decided.
-func (c *Catalog) resolveModules(ctx context.Context, calls []fact.Module, facts fact.Facts, upgrade Upgrade) error {
+// resolveModules learns about the packages of some calls. facts has the selections of those whose version is decided, and direct
+// is Input.DirectCalls.
+func (c *Catalog) resolveModules(ctx context.Context, calls, direct []fact.Module, facts fact.Facts, upgrade Upgrade) error {
 	if len(calls) == 0 {
 		return nil
 	}
@@ -111,7 +116,7 @@ func (c *Catalog) resolveModules(ctx context.Context, calls []fact.Module, facts
 		}
 	}
 	result, err := module.Run(ctx, module.Options{
-		Tool: c.tool, Calls: calls, Direct: c.direct, Facts: facts, Hints: c.Facts, Source: c.Source, Shallow: true, Step: c.Step,
+		Tool: c.tool, Calls: calls, Direct: direct, Facts: facts, Hints: c.Facts, Source: c.Source, Shallow: true, Step: c.Step,
 	})
 	if err != nil {
 		return err

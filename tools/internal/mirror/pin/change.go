@@ -76,17 +76,17 @@ func (p *Plan) Changes(head *State, recorded fact.Facts) []Change {
 		if t.Kept {
 			continue
 		}
-		for _, use := range t.Uses {
+		for _, use := range p.Versions[t] {
 			all.add(t.Name(), use.Requirement, use.Old, use.Version, use.Cause)
 			if p.Merge.isInProgress() { // a list has the versions of both sides
 				continue
 			}
-			for _, old := range p.Now.unassigned(t, use) {
+			for _, old := range p.Now.unassigned(t, use, p.Versions[t].of(use.Source)) {
 				all.add(t.Name(), use.Requirement, old, use.Version, ByMirror)
 			}
 		}
 	}
-	facts := maps.Clone(p.chooser.catalog.Facts)
+	facts := maps.Clone(p.answers.Facts)
 	maps.Copy(facts, recorded)
 	entries := EntriesOf(p.Manifest, facts)
 	for _, e := range p.handWritten(entries) {
@@ -119,7 +119,7 @@ func (p *Plan) entryChange(e Entry, entries []Entry, head *State) (old string, c
 func (p *Plan) ChangesSince(base *State) []Change {
 	all := changes{}
 	for _, t := range filter(p.Targets, (*Target).IsReported) {
-		for _, use := range t.Uses {
+		for _, use := range p.Versions[t] {
 			old := base.versionOf(t, use, p.Now)
 			cause := judge(use.Requirement, old, use.Version)
 			if cause == ByDowngrade && p.mirrorForces(t, use.Source, old) {
@@ -163,7 +163,7 @@ func (p *Plan) mirrorForces(t *Target, source, old string) bool {
 	if !p.HandWritten {
 		return t.isCovered()
 	}
-	return !slices.ContainsFunc(entriesFor(source, p.chooser.entries), func(e Entry) bool { return e.Allows(old) })
+	return !slices.ContainsFunc(entriesFor(source, p.entries), func(e Entry) bool { return e.Allows(old) })
 }
 
 func judge(r Requirement, old, now string) Cause {
@@ -176,18 +176,20 @@ func judge(r Requirement, old, now string) Cause {
 	return ByUpgrade
 }
 
-// IsStale reports whether the lists of a target have another version than it uses.
-func (s *State) IsStale(t *Target) bool {
-	return t.Listed && slices.ContainsFunc(t.Uses, func(use Use) bool {
-		listed := s.listed(t, use)
-		return len(listed) > 0 && len(without(only(use.Version), listed)) > 0
+// HasStaleLists reports whether the lists of any target have another version than it uses.
+func (p *Plan) HasStaleLists() bool {
+	return slices.ContainsFunc(p.Targets, func(t *Target) bool {
+		return t.Listed && slices.ContainsFunc(p.Versions[t], func(use Use) bool {
+			listed := p.Now.listed(t, use)
+			return len(listed) > 0 && len(without(only(use.Version), listed)) > 0
+		})
 	})
 }
 
 // Missing returns the provider entries that the targets need and the mirror lacks.
 func (p *Plan) Missing(retained []string) (missing []string) {
 	for _, t := range filter(p.Targets, func(t *Target) bool { return t.IsGenerated }) {
-		for _, use := range t.Uses {
+		for _, use := range p.Versions[t] {
 			if use.Kind == Provider && !p.canMirror(use.Source, use.Version) {
 				missing = append(missing, strings.TrimSuffix(Short(use.Source, p.Now.Tool)+":"+cmp.Or(use.Version, use.Constraint), ":"))
 			}
@@ -204,7 +206,7 @@ func (p *Plan) Missing(retained []string) (missing []string) {
 
 func (p *Plan) canMirror(source, version string) bool {
 	if p.HandWritten {
-		return p.chooser.locked.has(source, version)
+		return p.locked.has(source, version)
 	}
 	return version != ""
 }

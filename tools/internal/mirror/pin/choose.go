@@ -1,14 +1,13 @@
 // Package pin decides which versions of providers and remote modules each root module uses. It writes no file.
 //
 //  1. Gather. An Input has the targets, and a State says which versions they have, in the working tree or on a side of a Merge. A
-//     Catalog adds what registries know. For each requirement of a target, all that matters goes into a situation (gather.go).
-//  2. Choose. A situation decides on a version by itself (decide.go), in the order of precedence of Choose. The result is a Plan.
+//     Catalog adds the Answers of registries, and the configurations are read with their remote modules (modules.go).
+//  2. Choose. chooseAll is a pure function from all that to Versions. It describes each requirement of a target as a situation
+//     (gather.go), which decides by itself (decide.go), in the order of precedence of Choose. A Plan holds the result.
 //  3. Record. The Mirror is what mirror_json and the facts must say for a Plan, and Changes are what people are told.
 //
 // Package syncer then has the versions verified, and writes the files.
 package pin
-
-import "slices"
 
 // Candidates are the versions that a root module could use, in order of precedence.
 type Candidates struct {
@@ -62,25 +61,4 @@ func (r Requirement) meantFor(entries []Entry) (versions []string) {
 
 func entriesFor(source string, entries []Entry) []Entry {
 	return filter(entries, func(e Entry) bool { return e.Source == source })
-}
-
-// ChooseAmong is Choose for a lock file, which can have only a version of the mirror's entries. decided is what a Plan has chosen,
-// and locked what the file has; both may be empty.
-//
-// A locked version that the mirror lacks stays while an entry would allow it, because nothing has asked for another. That entry is
-// returned too, and needs the user's attention.
-func ChooseAmong(entries []Entry, r Requirement, decided, locked string) (version string, withholding *Entry) {
-	entries = entriesFor(r.Source, entries)
-	mirrored := versionsOf(entries)[r.Source]
-	c := Candidates{Requested: common(only(decided), mirrored), LockFile: only(locked), Entries: entries, Workspace: mirrored}
-	version, origin := Choose(r, c)
-	if origin != LockFile || slices.Contains(mirrored, version) {
-		return version, nil
-	}
-	if i := slices.IndexFunc(entries, func(e Entry) bool { return e.Allows(locked) }); i >= 0 {
-		return version, &entries[i]
-	}
-	c.LockFile = nil
-	version, _ = Choose(r, c)
-	return version, nil
 }

@@ -40,6 +40,11 @@ type handWrittenMirror struct {
 	writesLock  bool // locking replaces a version in the lock file that the entries have left
 }
 
+// admits reports whether an entry has a version or would allow it. Nothing has asked for another one then.
+func (m handWrittenMirror) admits(source, version string) bool {
+	return slices.ContainsFunc(entriesFor(source, m.entries), func(e Entry) bool { return e.Version == version || e.Allows(version) })
+}
+
 // decision is the result of a situation.
 type decision struct {
 	version string
@@ -67,6 +72,21 @@ func (s situation) decide() decision {
 	version, origin := Choose(s.Requirement, s.candidates())
 	needsList := s.aim() == toNewestVersion || origin == Nowhere
 	return decision{version: version, cause: s.cause(version, origin), origin: origin, isOpen: needsList && !s.isQueried}
+}
+
+// ForLockFile returns the version that a lock file is to have, once the entries are verified. That is the planned one if an entry has it.
+//
+// Otherwise the file follows the entries as in a hand-written mirror: a Plan lacks the providers that only the file names, and the
+// selections of a Bazel without facts. The version in the file may stay although no entry has it. Each version may be empty.
+func ForLockFile(r Requirement, verified []Entry, planned, inFile string) string {
+	s := situation{
+		Requirement: r, inFile: inFile, workspace: versionsOf(verified)[r.Source],
+		handWritten: &handWrittenMirror{entries: verified, writesLock: true},
+	}
+	if slices.Contains(s.workspace, planned) {
+		s.shared.version = planned
+	}
+	return s.decide().version
 }
 
 func (s situation) aim() aim {
@@ -110,10 +130,8 @@ func (s situation) withinEntries() Candidates {
 	if s.isUpgraded {
 		return c
 	}
-	c.LockFile = only(s.inFile)
-	if m.writesLock {
-		written, _ := ChooseAmong(m.entries, s.Requirement, "", s.inFile)
-		c.LockFile = common(c.LockFile, only(written))
+	if !m.writesLock || m.admits(s.Source, s.inFile) {
+		c.LockFile = only(s.inFile)
 	}
 	if len(s.pinned)+len(s.inherited) == 0 {
 		c.Untracked = s.untracked

@@ -70,22 +70,19 @@ func TestDecide(t *testing.T) {
 	}
 }
 
-func TestChooseAmong(t *testing.T) {
+func TestForLockFile(t *testing.T) {
 	t.Parallel()
 	entries := []Entry{entry("~> 1.1.0", "1.1.5"), entry("1.2.0", "1.2.0")}
-	for name, c := range map[string]struct {
-		decided, locked, want string
-		isWithheld            bool
-	}{
-		"no file":                  {"", "", "1.2.0", false},
-		"decided":                  {"1.1.5", "1.2.0", "1.1.5", false},
-		"decided, but unavailable": {"1.9.0", "1.1.5", "1.1.5", false},
-		"an entry could have it":   {"", "1.1.0", "1.1.0", true},
-		"no entry could":           {"", "1.0.0", "1.2.0", false},
-		"excluded":                 {"", "2.0.0", "1.2.0", false},
+	for name, c := range map[string]struct{ decided, locked, want string }{
+		"no file":                  {"", "", "1.2.0"},
+		"decided":                  {"1.1.5", "1.2.0", "1.1.5"},
+		"decided, but unavailable": {"1.9.0", "1.1.5", "1.1.5"},
+		"an entry could have it":   {"", "1.1.0", "1.1.0"},
+		"no entry could":           {"", "1.0.0", "1.2.0"},
+		"excluded":                 {"", "2.0.0", "1.2.0"},
 	} {
-		if got, withholding := ChooseAmong(entries, anyOne, c.decided, c.locked); got != c.want || (withholding != nil) != c.isWithheld {
-			t.Errorf("%s: got %q and %v", name, got, withholding)
+		if got := ForLockFile(anyOne, entries, c.decided, c.locked); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }

@@ -10,35 +10,46 @@ import (
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
-// FirstPin is a version that a root without a pin has taken, where it could have had another. The root may be new, or may have lost its
-// rule in a commit that the checkout lacks.
+// FirstPin is a version that a root without a pin has taken, where it could have had another. The root may be new, may have been removed
+// and restored, or may have lost its rule in a commit that the checkout lacks.
 type FirstPin struct {
 	Root        string   `json:"root"`
 	Source      string   `json:"source"`
 	Version     string   `json:"version"`
-	IsInherited bool     `json:"inherited"` // from its module; otherwise it is the newest that the workspace has locked
-	Others      []string `json:"others"`    // the locked versions that its constraints allow too
+	IsInherited bool     `json:"inherited"`        // from its module
+	Others      []string `json:"others"`           // the locked versions that its constraints allow too
+	Former      string   `json:"former,omitempty"` // the version that it had when a commit removed it, if that is another one
+
+	origin Origin
 }
 
 // Line describes the pin for people.
 func (f FirstPin) Line(tool provider.Tool) string {
-	from := "the workspace"
-	if f.IsInherited {
-		from = "its module"
+	origins := map[Origin]string{LockFile: "its lock file", Untracked: "its lock file", Inherited: "its module", Published: "the registry"}
+	var notes []string
+	if f.Former != "" {
+		notes = append(notes, "it had "+f.Former+" when it was removed")
 	}
-	return printable.Line(fmt.Sprintf("%s has no pin of %s, and takes %s from %s (also locked: %s)",
-		f.Root, Short(f.Source, tool), f.Version, from, strings.Join(f.Others, ", ")))
+	if len(f.Others) > 0 {
+		notes = append(notes, "also locked: "+strings.Join(f.Others, ", "))
+	}
+	return printable.Line(fmt.Sprintf("%s has no pin of %s, and takes %s from %s (%s)",
+		f.Root, Short(f.Source, tool), f.Version, cmp.Or(origins[f.origin], "the workspace"), strings.Join(notes, "; ")))
 }
 
-// FirstPins returns the versions that roots have taken from others, if the workspace has locked several that they allow.
-func (p *Plan) FirstPins() []FirstPin {
+// NewRoots returns the roots that have no rule, and continue none.
+func (p *Plan) NewRoots() []*Target {
+	return filter(p.Targets, func(t *Target) bool { return t.IsRoot && !p.Now.hasRule(t) })
+}
+
+// FirstPins returns the versions that roots have taken from others if the workspace has locked several that they allow, and those that
+// differ from what a new root had before it was removed. beforeRemoval has those revisions, by label.
+func (p *Plan) FirstPins(beforeRemoval map[string]*State) []FirstPin {
 	all := []FirstPin{}
 	for _, t := range filter(p.Targets, (*Target).hasState) {
-		for _, use := range filter(t.Uses, Use.isBorrowed) {
-			others := without(filter(p.chooser.locked[use.Source], use.Allows), only(use.Version))
-			slices.SortFunc(others, compareVersions)
-			if len(others) > 0 {
-				all = append(all, FirstPin{t.Name(), use.Source, use.Version, use.origin == Inherited, slices.Compact(others)})
+		for _, use := range filter(p.Versions[t], Use.isFirst) {
+			if first := p.firstPin(t, use, beforeRemoval[t.Label]); first.Former != "" || len(first.Others) > 0 {
+				all = append(all, first)
 			}
 		}
 	}
@@ -46,7 +57,22 @@ func (p *Plan) FirstPins() []FirstPin {
 	return all
 }
 
-// isBorrowed reports whether a use had no version, and has that of another target.
-func (use Use) isBorrowed() bool {
-	return use.Old == "" && slices.Contains([]Origin{Inherited, Workspace}, use.origin)
+// firstPin describes a use that had no version. beforeRemoval may be nil.
+func (p *Plan) firstPin(t *Target, use Use, beforeRemoval *State) FirstPin {
+	first := FirstPin{
+		Root: t.Name(), Source: use.Source, Version: use.Version, IsInherited: use.origin == Inherited, Others: []string{}, origin: use.origin,
+	}
+	if isBorrowed := use.origin == Inherited || use.origin == Workspace; isBorrowed {
+		first.Others = append(first.Others, without(filter(p.locked[use.Source], use.Allows), only(use.Version))...)
+		slices.SortFunc(first.Others, compareVersions)
+	}
+	if beforeRemoval != nil {
+		if former := beforeRemoval.versionOf(t, use, p.Now); isChange(former, use.Version) {
+			first.Former = former
+		}
+	}
+	return first
 }
+
+// isFirst reports whether a use had no version, and no pin gives it one.
+func (use Use) isFirst() bool { return use.Old == "" && use.origin != Pinned }

@@ -6,47 +6,81 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 )
 
-// chooser gathers the situation of each use, and has it decided.
+// chooser is all that has been gathered. Choosing from it sends no request, reads no file and changes nothing.
 type chooser struct {
 	Input
-	catalog    *Catalog
-	entries    []Entry           // of the manifest, after selectEntries
-	selections map[string]string // that move hand-written entries
-	locked     versionSets       // in the workspace
+	answers Answers
+	entries []Entry     // of the manifest, after selectEntries
+	locked  versionSets // in the workspace
 }
 
-// choose completes a use. mirrored are the versions that other targets have.
-func (c chooser) choose(t *Target, use Use, mirrored []string) Use {
-	if t.follows() {
-		return c.choose(t.Module, use, nil)
+func newChooser(in Input, entries []Entry, answers Answers) chooser {
+	return chooser{Input: in, answers: answers, entries: entries, locked: lockedVersions(in, entries)}
+}
+
+// earlier is what has been chosen before a target's turn. Only providers depend on it.
+type earlier struct {
+	versions Versions
+	mirrored versionSets // for hand-written entries, and for targets other than libraries
+}
+
+// chooseAll returns the versions of all targets. Libraries come last, because they take what is mirrored for their callers.
+func (c chooser) chooseAll() Versions {
+	chosen := earlier{versions: Versions{}, mirrored: versionsOf(c.handWritten(c.entries))}
+	for _, t := range except(c.Targets, (*Target).isCovered) {
+		chosen.versions[t] = c.chooseTarget(t, chosen)
+		for _, use := range chosen.versions[t] {
+			chosen.mirrored.add(use.Source, use.Version)
+		}
 	}
-	s := c.gather(t, use, mirrored)
+	for _, t := range filter(c.Targets, (*Target).isCovered) {
+		chosen.versions[t] = c.chooseTarget(t, chosen)
+	}
+	return chosen.versions
+}
+
+func (c chooser) chooseTarget(t *Target, chosen earlier) (uses Uses) {
+	for _, use := range t.required(c.Now.Tool) {
+		uses = append(uses, c.choose(t, use, chosen))
+	}
+	return uses
+}
+
+// choose returns a use with its version.
+func (c chooser) choose(t *Target, use Use, chosen earlier) Use {
+	if t.follows() {
+		t = t.Module
+	}
+	s := c.gather(t, use, chosen)
 	d := s.decide()
 	use.Old = s.old
 	use.Version = d.version
 	use.Cause = d.cause
 	use.origin = d.origin
 	use.isOpen = d.isOpen
-	if err := c.catalog.Failed[use.Source]; err != nil {
+	if err := c.answers.Failed[use.Source]; err != nil {
 		use.IsNotFound = fact.KindOf(err) == fact.NotFound
 	}
 	return use
 }
 
-// gather describes the situation of a use. The directory of a root must have its Uses already.
-func (c chooser) gather(t *Target, use Use, mirrored []string) situation {
+// gather describes the situation of a use.
+func (c chooser) gather(t *Target, use Use, chosen earlier) situation {
 	s := c.past(t, use)
 	s.named = c.Upgrade.Sources[use.Source]
 	s.workspace = c.locked[use.Source]
-	s.published, s.isQueried = c.catalog.newest(use.Requirement)
-	if c.catalog.Failed[use.Source] == nil {
+	s.published, s.isQueried = c.answers.newest(use.Requirement)
+	if c.answers.Failed[use.Source] == nil {
 		s.isUpgraded = c.upgrades(t, use)
 	}
 	switch {
 	case use.Kind == Provider:
-		s.shared = t.sharedDecision(use.Source)
+		if t.Module != nil && t.Module.sharesLock() {
+			ofDirectory := chosen.versions[t.Module].Find(use.Source, "")
+			s.shared = decision{version: ofDirectory.Version, cause: ofDirectory.Cause}
+		}
 		if t.isCovered() {
-			s.ofCallers = mirrored
+			s.ofCallers = chosen.mirrored[use.Source]
 		}
 		if c.HandWritten {
 			s.handWritten = &handWrittenMirror{entries: c.entries, ignoresPins: t.servesUnlisted(), writesLock: t.Directory().Lock.IsWritten}
@@ -64,7 +98,7 @@ func (c chooser) selected(r Requirement) string {
 	if i := slices.IndexFunc(c.entries, func(e Entry) bool { return e.Requirement == r }); i >= 0 {
 		return c.entries[i].Version
 	}
-	return r.Selected(c.catalog.Facts)
+	return r.Selected(c.answers.Facts)
 }
 
 // upgrades reports whether --upgrade asks for a use, and it can move.
@@ -122,13 +156,4 @@ func (in Input) oldVersion(t *Target, use Use, isLocked bool) string {
 		had = in.Merge.Ours.pinned(t, use)
 	}
 	return in.Now.formerVersion(t, use, had)
-}
-
-// sharedDecision returns the choice of a root's directory for a provider, if a lock file binds the root to it.
-func (t *Target) sharedDecision(source string) decision {
-	if t.Module == nil || !t.Module.sharesLock() {
-		return decision{}
-	}
-	use := t.Module.Find(source, "")
-	return decision{version: use.Version, cause: use.Cause}
 }

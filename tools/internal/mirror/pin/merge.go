@@ -102,7 +102,7 @@ func (m *Merge) Selections(entries []Entry) map[string]string {
 	if m == nil {
 		return selections
 	}
-	for _, e := range slices.DeleteFunc(slices.Clone(entries), m.isAfterMerge) {
+	for _, e := range except(entries, m.isAfterMerge) {
 		s := m.sides(only(e.Version), func(s *State) []string { return s.selected(e.Requirement, entries) })
 		if version := cmp.Or(s.winner(e.Requirement), e.Version); version != e.Version {
 			selections[e.Key()] = version

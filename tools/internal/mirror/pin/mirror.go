@@ -28,22 +28,24 @@ type MirrorOptions struct {
 
 // Mirror derives the mirror from the chosen versions.
 func (p *Plan) Mirror(o MirrorOptions) Mirror {
-	c := p.chooser
 	if p.HandWritten {
-		return Mirror{Selections: c.selections}
+		return Mirror{Selections: p.selections}
 	}
-	b := mirrorBuilder{options: o, targets: p.Targets, now: p.Now, entries: c.entries, locked: c.locked, failed: c.catalog.Failed}
-	return b.build(c.selections, p.HasFacts)
+	b := mirrorBuilder{
+		options: o, targets: p.Targets, versions: p.Versions, now: p.Now, entries: p.entries, locked: p.locked, failed: p.answers.Failed,
+	}
+	return b.build(p.selections, p.HasFacts)
 }
 
 // mirrorBuilder derives a generated mirror from targets whose versions are chosen.
 type mirrorBuilder struct {
-	options MirrorOptions
-	targets []*Target
-	now     *State
-	entries []Entry // of the manifest
-	locked  versionSets
-	failed  map[string]error // by source
+	options  MirrorOptions
+	targets  []*Target
+	versions Versions
+	now      *State
+	entries  []Entry // of the manifest
+	locked   versionSets
+	failed   map[string]error // by source
 }
 
 // build returns the mirror, given the selections of hand-written entries.
@@ -55,7 +57,7 @@ func (b mirrorBuilder) build(handWritten map[string]string, hasFacts bool) Mirro
 	}
 
 	// Selections change only for a source that moves, or that needs a pin: another selection may spare that.
-	unsettled := moved(b.targets)
+	unsettled := b.versions.moved()
 	isMoving := len(unsettled) > 0
 	draft, _ := b.selectEntries(users, unsettled, handWritten)
 	for _, item := range b.pins(draft).upTo(toRun) {
@@ -99,8 +101,8 @@ func (b mirrorBuilder) gathered() (dirs []*config.Directory, users map[Requireme
 	for _, t := range filter(b.targets, (*Target).isGathered) {
 		dir := *t.Config
 		dir.Locked = map[string]string{}
-		for _, use := range t.Uses {
-			if b.now.hasExactEntry(t, use) {
+		for _, use := range b.versions[t] {
+			if b.hasExactEntry(t, use) {
 				dir.Locked[use.Source] = use.Version
 				use.Constraint = use.Version
 			}
@@ -155,17 +157,4 @@ func (b mirrorBuilder) selection(r Requirement, used []string, mayChange bool) s
 		return cmp.Or(r.Newest(used), recorded)
 	}
 	return cmp.Or(recorded, r.Newest(used))
-}
-
-// moved returns the sources of which a target changes its version, or was asked to.
-func moved(targets []*Target) map[string]bool {
-	sources := map[string]bool{}
-	for _, t := range targets {
-		for _, use := range t.Uses {
-			if use.Cause == ByUpgrade || cmp.Or(use.Old, use.Version) != use.Version {
-				sources[use.Source] = true
-			}
-		}
-	}
-	return sources
 }

@@ -15,10 +15,10 @@ import (
 // maxRounds ends modules that keep calling new ones. Each level of calls takes a round to resolve and one to read.
 const maxRounds = 2 * 32
 
-// remote returns what the remote modules of a target require, in the versions that it uses.
-func (c chooser) remote(t *Target) config.RemoteFunc {
+// Remote returns what the remote modules of a target require, in the versions that it uses.
+func (c chooser) Remote(t *Target) config.RemoteFunc {
 	return func(call config.RemoteCall) *config.Remote {
-		return module.KnownVersion(c.catalog.Facts, c.Now.Tool, call.Source, c.chooseCall(t, call).Version)
+		return module.KnownVersion(c.answers.Facts, c.Now.Tool, call.Source, c.chooseCall(t, call).Version)
 	}
 }
 
@@ -40,15 +40,16 @@ func (c chooser) chooseCall(t *Target, call config.RemoteCall) Use {
 	if r.Source == "" {
 		return Use{}
 	}
-	return c.choose(t, Use{Requirement: r, Call: call}, nil)
+	return c.choose(t, Use{Requirement: r, Call: call}, earlier{})
 }
 
 // settleModules resolves and reads until each Config has the module versions of its target, which decide its providers.
-func settleModules(ctx context.Context, c chooser) error {
+func settleModules(ctx context.Context, c chooser, catalog *Catalog) error {
+	direct := c.DirectCalls()
 	asked := map[string]bool{}
 	for range maxRounds {
-		calls, selections := openCalls(c, asked)
-		if err := c.catalog.resolveModules(ctx, calls, selections, c.Upgrade); err != nil {
+		calls, selections := openCalls(c, catalog, asked)
+		if err := catalog.resolveModules(ctx, calls, direct, selections, c.Upgrade); err != nil {
 			return err
 		}
 		directories := readStale(c, false)
@@ -61,9 +62,9 @@ func settleModules(ctx context.Context, c chooser) error {
 }
 
 // openCalls returns the calls that need a request, and the selections of those whose version is decided.
-func openCalls(c chooser, asked map[string]bool) (calls []fact.Module, selections fact.Facts) {
+func openCalls(c chooser, catalog *Catalog, asked map[string]bool) (calls []fact.Module, selections fact.Facts) {
 	selections = fact.Facts{}
-	if c.catalog.Source == nil {
+	if catalog.Source == nil {
 		return nil, selections
 	}
 	for _, t := range filter(c.Targets, (*Target).hasConfig) {
@@ -71,11 +72,11 @@ func openCalls(c chooser, asked map[string]bool) (calls []fact.Module, selection
 			use := c.chooseCall(t, call)
 			version := use.Version
 			switch {
-			case c.catalog.OnlyDeclared && !c.declares(use.Requirement, call):
+			case catalog.OnlyDeclared && !c.declares(use.Requirement, call):
 				continue
 			case use.isOpen:
 				version = ""
-			case !c.catalog.lacks(call.Source, version, c.Upgrade):
+			case !catalog.lacks(call.Source, version, c.Upgrade):
 				continue
 			}
 			m := fact.Module{
@@ -109,13 +110,13 @@ func readStale(c chooser, roots bool) int {
 	adopted := 0
 	for _, t := range filter(c.Targets, (*Target).hasConfig) {
 		switch {
-		case t.IsRoot != roots, t.Config.IsCurrent(c.remote(t)):
-		case t.IsRoot && t.Module.Config.IsCurrent(c.remote(t)):
+		case t.IsRoot != roots, t.Config.IsCurrent(c.Remote(t)):
+		case t.IsRoot && t.Module.Config.IsCurrent(c.Remote(t)):
 			t.Config = t.Module.Config
 			adopted++
 		default:
 			stale = append(stale, t)
-			jobs = append(jobs, t.Config.Again(c.remote(t)))
+			jobs = append(jobs, t.Config.Again(c.Remote(t)))
 		}
 	}
 	for i, read := range config.ReadAll(jobs) {

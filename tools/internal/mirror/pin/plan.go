@@ -2,9 +2,7 @@ package pin
 
 import (
 	"context"
-	"slices"
 
-	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
 )
 
@@ -21,35 +19,43 @@ type Input struct {
 	HandWritten bool
 }
 
-// Plan is an Input whose targets have their Uses.
+// Plan is an Input with the chosen versions. Its Targets are copies of those of the input, in the same order, and their configurations
+// are read with the chosen remote modules.
 type Plan struct {
-	Input
-	chooser chooser
+	chooser
+	Versions Versions
+
+	selections map[string]string // that move hand-written entries, by the keys of their facts
 }
 
-// NewPlan chooses the versions of all targets. It asks the catalog only where the input does not decide.
+// NewPlan chooses the versions of all targets, and leaves the input as it is. It has the catalog query a registry only where the input
+// does not decide.
 func NewPlan(ctx context.Context, in Input, catalog *Catalog) (*Plan, error) {
-	for _, t := range in.Targets {
-		t.Lock.yields = t.Lock.IsUntracked && in.Now.hasPins(t)
-	}
-	catalog.direct = in.DirectCalls()
+	in.Targets = ownTargets(in)
 	entries, selections := selectEntries(ctx, in, catalog)
-	c := chooser{Input: in, catalog: catalog, entries: entries, selections: selections, locked: lockedVersions(in, entries)}
-	if err := settleModules(ctx, c); err != nil {
+	c := newChooser(in, entries, catalog.Answers)
+	if err := settleModules(ctx, c, catalog); err != nil {
 		return nil, err
 	}
-	if open := c.chooseAll(); len(open) > 0 {
+	versions := c.chooseAll()
+	if open := versions.open(); len(open) > 0 && !in.HandWritten {
 		catalog.listProviders(ctx, open)
-		c.chooseAll()
+		versions = c.chooseAll()
 	}
-	return &Plan{in, c}, context.Cause(ctx)
+	return &Plan{c, versions, selections}, context.Cause(ctx)
 }
 
-// Remote returns what the remote modules of a target require, in the versions that it uses.
-func (p *Plan) Remote(t *Target) config.RemoteFunc { return p.chooser.remote(t) }
+// ownTargets returns copies of the targets for a plan, which know whether their lock files yield to their pins.
+func ownTargets(in Input) []*Target {
+	targets := cloneTargets(in.Targets)
+	for _, t := range targets {
+		t.Lock.yields = t.Lock.IsUntracked && in.Now.hasPins(t)
+	}
+	return targets
+}
 
 // HandWrittenEntries returns the entries that no target decides on.
-func (p *Plan) HandWrittenEntries() []Entry { return p.handWritten(p.chooser.entries) }
+func (p *Plan) HandWrittenEntries() []Entry { return p.handWritten(p.entries) }
 
 func (in Input) handWritten(entries []Entry) []Entry {
 	if in.HandWritten {
@@ -114,29 +120,4 @@ func (s *State) sharesLockedVersions(t *Target) bool {
 		return s.Lists[t.Label].IsAbsent() // the directory is new, and adopts them
 	}
 	return true
-}
-
-// chooseAll sets the Uses, and returns the requirements for which a registry has to list versions. Libraries come last, because they
-// take what is mirrored for their callers.
-func (c chooser) chooseAll() (open []Requirement) {
-	mirrored := versionsOf(c.handWritten(c.entries))
-	chooseFor := func(t *Target) {
-		t.Uses = t.required(c.Now.Tool)
-		for i, use := range t.Uses {
-			t.Uses[i] = c.choose(t, use, mirrored[use.Source])
-			if t.Uses[i].isOpen && !c.HandWritten {
-				open = append(open, use.Requirement)
-			}
-		}
-	}
-	for _, t := range slices.DeleteFunc(slices.Clone(c.Targets), (*Target).isCovered) {
-		chooseFor(t)
-		for _, use := range t.Uses {
-			mirrored.add(use.Source, use.Version)
-		}
-	}
-	for _, t := range filter(c.Targets, (*Target).isCovered) {
-		chooseFor(t)
-	}
-	return open
 }

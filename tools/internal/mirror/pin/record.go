@@ -41,8 +41,8 @@ func (s pinSet) upTo(limit purpose) []mirrorjson.Item {
 func (b mirrorBuilder) pins(entries []Entry) (pins pinSet) {
 	mirrored := versionsOf(entries)
 	decided := map[place]bool{}
-	for _, t := range slices.DeleteFunc(slices.Clone(b.targets), (*Target).follows) {
-		for _, use := range slices.Concat(t.Uses, b.unused(t)) {
+	for _, t := range except(b.targets, (*Target).follows) {
+		for _, use := range slices.Concat(b.versions[t], b.unused(t)) {
 			if use.Version != "" {
 				decided[place{t.holder(), use.Source, use.Call.Site}] = true
 				pins = append(pins, possiblePin{b.pinItem(t, use), b.purposeOf(t, use, entries, mirrored[use.Source])})
@@ -64,7 +64,7 @@ func (b mirrorBuilder) purposeOf(t *Target, use Use, entries []Entry, mirrored [
 		if wouldStray(use, Candidates{Entries: entries}) {
 			return toRun
 		}
-	case !t.servesUnlisted(), b.now.hasExactEntry(t, use): // a list or a lock file has the version
+	case !t.servesUnlisted(), b.hasExactEntry(t, use): // a list or a lock file has the version
 	case wouldStray(use, Candidates{Entries: entries, Workspace: mirrored}):
 		return toRun
 	case len(mirrored) > 1 && b.isUnnamed(t, use):
@@ -79,15 +79,15 @@ func (b mirrorBuilder) purposeOf(t *Target, use Use, entries []Entry, mirrored [
 // isOnlyListed reports whether a target would get another version from its directory's entry, if its list were gone.
 func (b mirrorBuilder) isOnlyListed(t *Target, use Use, entries []Entry) bool {
 	dir := t.Directory()
-	ofDirectory := dir.Find(use.Source, use.Call.Site)
+	ofDirectory := b.versions[dir].Find(use.Source, use.Call.Site)
 	switch {
-	case len(t.usesOf(use.Source)) == 0: // nothing is known of the requirement, so a pin stays as it is
+	case len(b.versions[t].of(use.Source)) == 0: // nothing is known of the requirement, so a pin stays as it is
 		return slices.Contains(b.now.firstRecord([]string{t.holder()}, use), use.Version)
 	case !t.Listed, !dir.Gathered:
 		return false
 	case ofDirectory.Version != use.Version:
 		return true
-	case b.now.hasExactEntry(dir, ofDirectory):
+	case b.hasExactEntry(dir, ofDirectory):
 		return false
 	}
 	return wouldStray(ofDirectory, Candidates{Entries: entries})
@@ -153,13 +153,13 @@ func (b mirrorBuilder) absentPins() (items []mirrorjson.Item) {
 }
 
 // unused returns the locked provider versions that a root lists, although no configuration was found to require them.
-func (b mirrorBuilder) unused(t *Target) (uses []Use) {
+func (b mirrorBuilder) unused(t *Target) (uses Uses) {
 	if isRewritten := t.IsValid() && !b.options.KeepListed; isRewritten || !t.hasState() {
 		return nil
 	}
 	for _, text := range b.now.Lists[t.Label].Providers {
 		r := ParseProvider(text, b.now.Tool)
-		if len(t.usesOf(r.Source)) == 0 && b.locked.has(r.Source, r.Constraint) {
+		if len(b.versions[t].of(r.Source)) == 0 && b.locked.has(r.Source, r.Constraint) {
 			uses = append(uses, Use{Requirement: r, Version: r.Constraint})
 		}
 	}

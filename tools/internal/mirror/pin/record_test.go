@@ -34,12 +34,16 @@ func TestRecollection(t *testing.T) {
 
 func TestPurposeOf(t *testing.T) {
 	t.Parallel()
-	uses := func(version string) []Use { return []Use{{Requirement: anyOne, Version: version}} }
+	versions := Versions{}
+	using := func(version string, t *Target) *Target {
+		versions[t] = Uses{{Requirement: anyOne, Version: version}}
+		return t
+	}
 	directory := func(version string, isListed bool) *Target {
-		return &Target{Config: &config.Directory{}, Gathered: true, Listed: isListed, Uses: uses(version)}
+		return using(version, &Target{Config: &config.Directory{}, Gathered: true, Listed: isListed})
 	}
 	root := func(version, ofModule string) *Target {
-		return &Target{Config: &config.Directory{}, IsRoot: true, Listed: true, Uses: uses(version), Module: directory(ofModule, true)}
+		return using(version, &Target{Config: &config.Directory{}, IsRoot: true, Listed: true, Module: directory(ofModule, true)})
 	}
 	both := []string{older, newer}
 	for name, c := range map[string]struct {
@@ -55,8 +59,8 @@ func TestPurposeOf(t *testing.T) {
 		"no list, and no entry names it": {directory(newer, false), both, toEdit},
 		"no list, and only one version":  {directory(newer, false), only(newer), toReselect},
 	} {
-		b := mirrorBuilder{now: NewState(Files{}, nil)}
-		if got := b.purposeOf(c.target, c.target.Uses[0], []Entry{entry(anyOne.Constraint, newer)}, c.mirrored); got != c.want {
+		b := mirrorBuilder{now: NewState(Files{}, nil), versions: versions}
+		if got := b.purposeOf(c.target, versions[c.target][0], []Entry{entry(anyOne.Constraint, newer)}, c.mirrored); got != c.want {
 			t.Errorf("%s: got %d, want %d", name, got, c.want)
 		}
 	}
@@ -108,11 +112,9 @@ func TestMovesLock(t *testing.T) {
 		"ignored, and so not ours": {Lock{IsUntracked: true, IsIgnored: true, yields: true}, upgraded, upgraded, false},
 		"linked":                   {Lock{IsUntracked: true, IsLinked: true, yields: true}, upgraded, upgraded, false},
 	} {
-		dir := &Target{
-			Config: &config.Directory{Locked: map[string]string{anyOne.Source: older}}, Lock: c.lock, Uses: c.dir,
-			Roots: []*Target{{Uses: c.other}},
-		}
-		if got := dir.movesLock(); got != c.want {
+		root := &Target{}
+		dir := &Target{Config: &config.Directory{Locked: map[string]string{anyOne.Source: older}}, Lock: c.lock, Roots: []*Target{root}}
+		if got := (Versions{dir: c.dir, root: c.other}).movesLock(dir); got != c.want {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}

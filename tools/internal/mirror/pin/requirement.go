@@ -96,6 +96,11 @@ func filter[T any](all []T, keep func(T) bool) (kept []T) {
 	return kept
 }
 
+// except returns the elements for which a function is false.
+func except[T any](all []T, drop func(T) bool) []T {
+	return filter(all, func(element T) bool { return !drop(element) })
+}
+
 // common returns the versions that are in both lists.
 func common(a, b []string) []string {
 	return filter(a, func(version string) bool { return slices.Contains(b, version) })

@@ -33,22 +33,6 @@ type Target struct {
 	HasHiddenRoots bool // in a macro or a comprehension
 	Gathered       bool // mirror_json has its requirements
 	Lock           Lock
-
-	Uses []Use // set by NewPlan
-}
-
-// Use is the version of a provider in a target, or that of one call of a remote module.
-type Use struct {
-	Requirement
-	Call    config.RemoteCall // of a module
-	Version string            // empty if none could be chosen, or the module is not in a registry
-	Old     string            // empty if the target had none
-	Cause   Cause             // of a difference between the two
-
-	IsNotFound bool // the registry has no such source
-
-	origin Origin // of Version
-	isOpen bool   // the choice depends on a list of versions that has not been requested
 }
 
 // Name returns the label, or else the directory.
@@ -68,26 +52,6 @@ func (t *Target) hasConfig() bool { return t.Config != nil }
 func (t *Target) IsValid() bool { return t.hasConfig() && len(t.Config.Errors) == 0 }
 
 func (t *Target) isGathered() bool { return t.Gathered && t.IsValid() }
-
-// providers returns the uses of providers that have a version.
-func (t *Target) providers() []Use {
-	return filter(t.Uses, func(use Use) bool { return use.Kind == Provider && use.Version != "" })
-}
-
-// usesOf returns the use of a provider, or those of all calls of a module.
-func (t *Target) usesOf(source string) []Use {
-	return filter(t.Uses, func(use Use) bool { return use.Source == source })
-}
-
-// Find returns the use of a provider, or of a module at a call site. It is zero if there is none.
-func (t *Target) Find(source, site string) Use {
-	for _, use := range t.usesOf(source) {
-		if use.Call.Site == site {
-			return use
-		}
-	}
-	return Use{}
-}
 
 // wants returns what the target's configuration says about a provider.
 func (t *Target) wants(use Use, tool provider.Tool) []config.Want {
@@ -159,3 +123,22 @@ func (t *Target) isCovered() bool { return !t.hasState() && !t.Gathered && len(t
 
 // IsReported reports whether messages name the target. The roots of a module stand for it.
 func (t *Target) IsReported() bool { return len(t.Roots) == 0 || t.HasHiddenRoots }
+
+// withRoots returns a directory and its roots.
+func (t *Target) withRoots() []*Target { return append([]*Target{t}, t.Roots...) }
+
+// cloneTargets returns copies that refer to each other as the targets do.
+func cloneTargets(targets []*Target) (clones []*Target) {
+	cloneOf := map[*Target]*Target{}
+	for _, t := range targets {
+		clone := *t
+		clone.Module = cloneOf[t.Module]
+		clone.Roots = nil
+		if clone.Module != nil {
+			clone.Module.Roots = append(clone.Module.Roots, &clone)
+		}
+		cloneOf[t] = &clone
+		clones = append(clones, &clone)
+	}
+	return clones
+}

@@ -107,7 +107,7 @@ func (p *Plan) CheckUpgrade() (warnings []string, err error) {
 	for _, source := range slices.Sorted(maps.Keys(p.Upgrade.Sources)) {
 		version := p.Upgrade.Sources[source]
 		takesAny := version == "" && !p.Upgrade.isScoped()
-		if takesAny || p.chooser.catalog.Failed[source] != nil {
+		if takesAny || p.answers.Failed[source] != nil {
 			continue
 		}
 		isTaken, behind := p.uptake(source, version)
@@ -135,7 +135,7 @@ func (p *Plan) uptake(source, version string) (isTaken bool, behind []string) {
 		return isTaken, nil
 	}
 	for _, t := range asked {
-		uses := t.usesOf(source)
+		uses := p.Versions[t].of(source)
 		switch {
 		case len(uses) == 0:
 		case t.keeps(uses[0].Requirement, p.Now.Tool):
@@ -150,16 +150,16 @@ func (p *Plan) uptake(source, version string) (isTaken bool, behind []string) {
 }
 
 // checkLasts fails for a request that the next run would take for a side of the merge, and undo.
-func (in Input) checkLasts() error {
-	for _, t := range in.Targets {
-		for _, use := range t.Uses {
+func (p *Plan) checkLasts() error {
+	for _, t := range p.Targets {
+		for _, use := range p.Versions[t] {
 			if use.Cause != ByUpgrade {
 				continue
 			}
-			next := highest(in.Merge.recover(t, use, only(use.Version), (*State).pinned))
+			next := highest(p.Merge.recover(t, use, only(use.Version), (*State).pinned))
 			if next != use.Version {
 				return fmt.Errorf("the merge gives %s %s %s. Run sync or the lock target and commit, then request %s",
-					t.Name(), Short(use.Source, in.Now.Tool), next, use.Version)
+					t.Name(), Short(use.Source, p.Now.Tool), next, use.Version)
 			}
 		}
 	}

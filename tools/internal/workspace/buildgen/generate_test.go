@@ -75,6 +75,7 @@ func generateWorkspace(t *testing.T, dir string) (w *Workspace, files, findings 
 	in := pin.Input{Targets: w.Targets(true), Now: pin.NewState(now, pin.EntriesOf(manifest, nil)), Manifest: manifest, HandWritten: true}
 	plan, err := pin.NewPlan(t.Context(), in, pin.NewCatalog(provider.Terraform, nil))
 	check(t, err)
+	w.Adopt(plan)
 	missing := plan.Missing(slices.Collect(maps.Keys(w.Retained())))
 	changes := w.Generate()
 	check(t, w.Write(changes))

@@ -17,6 +17,8 @@ type packageLister struct {
 	tool  provider.Tool
 	prune bool
 	built builtProviders
+
+	versions pin.Versions // set by Adopt
 }
 
 // isStatic reports whether the files in the checkout tell all providers and remote modules of a module.
@@ -57,7 +59,7 @@ func (p packageLister) setPackages(r, old *rule.Rule, d *directory, target *pin.
 func (p packageLister) providers(target *pin.Target, previous []string) (entries []string) {
 	for a := range target.Config.Constraints {
 		name := a.Short(p.tool)
-		use := target.Find(a.String(), "")
+		use := p.versions[target].Find(a.String(), "")
 		if use.Version != "" {
 			name += ":" + use.Version
 		} else if i := slices.IndexFunc(previous, func(entry string) bool { return p.address(entry) == a }); i >= 0 {
@@ -73,7 +75,7 @@ func (p packageLister) providers(target *pin.Target, previous []string) (entries
 // unreplaced returns the listed modules, except for the versions that a call has just left.
 func (p packageLister) unreplaced(target *pin.Target, listed []string) []string {
 	return slices.DeleteFunc(listed, func(name string) bool {
-		return slices.ContainsFunc(target.Uses, func(use pin.Use) bool { return name == pin.Short(use.Source, p.tool)+"/"+use.Old })
+		return slices.ContainsFunc(p.versions[target], func(use pin.Use) bool { return name == pin.Short(use.Source, p.tool)+"/"+use.Old })
 	})
 }
 

@@ -98,12 +98,21 @@ func (w *Workspace) Targets(generating bool) (targets []*pin.Target) {
 	return targets
 }
 
-// Adopt takes over the configurations that choosing versions has read again with other remote modules.
-func (w *Workspace) Adopt() {
-	for _, d := range w.modules {
+// Adopt takes over the versions of a plan whose input begins with Targets, and the configurations that it has read again with other
+// remote modules.
+func (w *Workspace) Adopt(plan *pin.Plan) {
+	w.packages.versions = plan.Versions
+	for i, d := range w.modules {
+		d.target = plan.Targets[i]
+		if d.proxy != nil {
+			d.proxy.target = d.target
+		}
 		if d.read != d.target.Config {
 			w.setRead(d, d.target.Config)
 		}
+	}
+	for i, r := range w.roots {
+		r.target = plan.Targets[len(w.modules)+i]
 	}
 }
 

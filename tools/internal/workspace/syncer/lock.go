@@ -9,9 +9,12 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/outdated"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/workspace/buildgen"
 )
 
@@ -26,148 +29,162 @@ type LockOptions struct {
 // Lock verifies everything again and updates the files that record versions, or compares them. Of BUILD files it edits
 // only the lists that have versions already.
 func Lock(ctx context.Context, o LockOptions) (*lock.Report, error) {
-	r, err := start(ctx, o.Options, o.MirrorJSON, o.Lock.Check == lock.Write)
+	writes := o.Lock.Check == lock.Write
+	release, err := reserve(ctx, o.Options, o.MirrorJSON, writes)
 	if err != nil {
 		return nil, err
 	}
-	defer r.release()
-	if err := r.readForLock(ctx, o); err != nil {
-		return nil, err
-	}
-	r.catalog.OnlyDeclared = r.input.HandWritten
-	if canRecord := r.hasFacts || !r.input.HandWritten; canRecord && !o.Lock.Offline {
-		r.catalog.Source = o.Lock.Source
-	}
-	c, err := r.chooseForLock(ctx)
+	defer release()
+	g, err := gatherForLock(ctx, o, writes)
 	if err != nil {
 		return nil, err
 	}
-	report, c, err := r.verify(ctx, c)
+	catalog := newCatalog(g)
+	catalog.OnlyDeclared = g.input.HandWritten
+	if canRecord := g.hasFacts || !g.input.HandWritten; canRecord && !o.Lock.Offline {
+		catalog.Source = o.Lock.Source
+	}
+	c, warnings, err := chooseForLock(ctx, g, catalog)
 	if err != nil {
 		return nil, err
 	}
-	if err := r.repin(c, report); err != nil {
+	report, c, err := verify(ctx, g, catalog, c)
+	if err != nil {
 		return nil, err
 	}
-	report.Warnings = slices.Concat(r.warnings, r.lockWarnings(), report.Warnings, o.Lock.Source.Warnings())
-	for _, move := range r.moves() {
+	if err := repin(g, c, writes, report); err != nil {
+		return nil, err
+	}
+	report.Warnings = slices.Concat(g.warnings, warnings, overruledLocks(c.plan), report.Warnings, o.Lock.Source.Warnings())
+	for _, move := range movesOf(c.plan) {
 		report.Warnings = append(report.Warnings, move.String())
 	}
-	var head *pin.State
-	if r.input.HandWritten && r.writes {
-		head, _ = r.history(nil).At(ctx, "HEAD") // there may be no commit
-	}
-	report.Changes = c.plan.Changes(head, report.Facts)
-	if o.Lock.Base != "" {
-		base, err := r.history(r.input.Targets).At(ctx, o.Lock.Base)
-		if err != nil {
-			return nil, err
-		}
-		report.Changes = c.plan.ChangesSince(base)
+	if report.Changes, err = changesOf(ctx, g.checkout, c.plan, report.Facts); err != nil {
+		return nil, err
 	}
 	return report, nil
 }
 
+// changesOf returns the changes since the base revision, or else those of a run that has recorded some facts.
+func changesOf(ctx context.Context, co checkout, plan *pin.Plan, recorded fact.Facts) ([]pin.Change, error) {
+	if co.Lock.Base != "" {
+		base, err := co.history(plan.Targets).At(ctx, co.Lock.Base)
+		if err != nil {
+			return nil, err
+		}
+		return plan.ChangesSince(base), nil
+	}
+	var head *pin.State
+	if plan.HandWritten && co.Lock.Check == lock.Write {
+		head, _ = co.history(nil).At(ctx, "HEAD") // there may be no commit
+	}
+	return plan.Changes(head, recorded), nil
+}
+
 // Outdated compares the locked versions with the published ones. It writes nothing.
 func Outdated(ctx context.Context, o LockOptions) (*outdated.Report, error) {
-	r, err := start(ctx, o.Options, o.MirrorJSON, false)
+	g, err := gatherForLock(ctx, o, false)
 	if err != nil {
 		return nil, err
 	}
-	if err := r.readForLock(ctx, o); err != nil {
-		return nil, err
-	}
-	c, err := r.chooseForLock(ctx)
+	c, warnings, err := chooseForLock(ctx, g, newCatalog(g))
 	if err != nil {
 		return nil, err
 	}
 	o.Lock.Step("listing versions")
-	report := outdated.Run(ctx, c.plan, o.Lock.Source, r.dir, o.Lock.Request.MirrorJSON)
-	report.Warnings = distinct(r.warnings, report.Warnings, o.Lock.Source.Warnings())
+	report := outdated.Run(ctx, c.plan, o.Lock.Source, g.dir, o.Lock.Request.MirrorJSON)
+	report.Warnings = distinct(g.warnings, warnings, report.Warnings, o.Lock.Source.Warnings())
 	return report, context.Cause(ctx)
 }
 
-func (r *run) readForLock(ctx context.Context, o LockOptions) (err error) {
+func gatherForLock(ctx context.Context, o LockOptions, writes bool) (gathered, error) {
+	co, err := open(ctx, o.Options, o.MirrorJSON)
+	if err != nil {
+		return gathered{}, err
+	}
 	required := requirements{paths: o.Requirements, lockFiles: o.Lock.DependencyLocks}
 	if o.MirrorJSON == "" {
 		for _, name := range required.lockFiles {
 			required.paths = append(required.paths, filepath.Dir(name))
 		}
 	}
+	r := syncedRules(ctx, co, required.paths, writes)
 	var targets []*pin.Target
-	if r.workspace = r.syncedWorkspace(ctx, required.paths); r.workspace != nil {
-		r.workspace.Read(pin.Recorded(r.files(), r.dir))
+	if r.workspace != nil {
+		r.workspace.Read(pin.Recorded(co.files(), co.dir))
 		targets = r.workspace.Targets(false)
 	}
-	if targets, err = r.addRequirements(targets, required); err != nil {
-		return err
-	}
-	if err := o.Upgrade.CheckPatterns(targets); err != nil {
-		return err
-	}
-	return r.gather(ctx, targets, o.Upgrade)
-}
-
-// syncedWorkspace returns the workspace if its BUILD files list versions, or those of a requirement may.
-func (r *run) syncedWorkspace(ctx context.Context, required []string) *buildgen.Workspace {
-	if r.mirror.path == "" && r.Lock.Request.MirrorJSON != "" {
-		return nil // the pins belong to the lock target that writes that file
-	}
-	w, err := r.loadWorkspace(ctx, false)
+	s, err := findScope(co, r, targets, required)
 	if err != nil {
-		r.noteUnread(err.Error())
-		return nil
+		return gathered{}, err
 	}
-	isUnreadable := func(name string) bool { return w.IsUnreadable(r.relative(name)) }
-	hasVersions := len(w.Built()) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(w.Lists())), pin.Lists.HasVersions)
-	if !hasVersions && !slices.ContainsFunc(required, isUnreadable) {
-		return nil
+	if err := o.Upgrade.CheckPatterns(s.targets); err != nil {
+		return gathered{}, err
 	}
-	for _, problem := range w.Problems {
-		r.noteUnread(problem)
-	}
-	return w
+	return gather(ctx, co, r, s, o.Upgrade)
 }
 
-// noteUnread keeps the run from pruning a generated mirror.
-func (r *run) noteUnread(problem string) {
-	if r.mirror.path != "" {
-		r.unread = true
+// syncedRules returns the rules, which have a workspace if they list versions, or those of a requirement may.
+func syncedRules(ctx context.Context, co checkout, required []string, writes bool) rules {
+	if other := co.Lock.Request.MirrorJSON; other != "" && co.mirror.path == "" {
+		// The pins belong to the lock target that writes that file. The manifest lacks its entries if it has a conflict.
+		text, _ := mirrorjson.Read(co.abs(other))
+		return rules{hasUnread: git.FindConflict(text) != nil}
+	}
+	r, err := loadRules(ctx, co, writes, false)
+	isHidden := func(name string) bool { return r.hides(co.relative(name)) }
+	var problems []string
+	switch {
+	case err != nil:
+		problems = []string{err.Error()}
+	case listsVersions(r.workspace), slices.ContainsFunc(required, isHidden):
+		problems = r.workspace.Problems
+	default:
+		r.workspace = nil
+	}
+	if co.mirror.path == "" { // only a generated mirror is pruned
+		return r
+	}
+	for _, problem := range problems {
+		r.hasUnread = true
 		r.warnings = append(r.warnings, problem+". Until this is fixed, its roots are not upgraded and nothing is pruned")
 	}
+	return r
+}
+
+func listsVersions(w *buildgen.Workspace) bool {
+	return len(w.Built()) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(w.Lists())), pin.Lists.HasVersions)
 }
 
 // chooseForLock chooses versions. It fails if a gathered configuration is invalid, or an upgrade cannot be done as asked.
-func (r *run) chooseForLock(ctx context.Context) (choice, error) {
-	c, err := r.choose(ctx)
-	if err != nil {
-		return c, err
+func chooseForLock(ctx context.Context, g gathered, catalog *pin.Catalog) (c choice, warnings []string, err error) {
+	if c, err = choose(ctx, g, catalog, lockCommand); err != nil {
+		return c, nil, err
 	}
 	var problems []string
-	for _, t := range r.input.Targets {
-		if !t.Directory().Gathered || r.input.HandWritten {
+	for _, t := range c.plan.Targets {
+		if !t.Directory().Gathered || c.plan.HandWritten {
 			continue
 		}
 		problems = append(problems, t.Config.Errors...)
-		r.warnings = append(r.warnings, t.Config.Warnings...)
+		warnings = append(warnings, t.Config.Warnings...)
 		for _, call := range t.Config.Unknown {
-			r.warnings = append(r.warnings,
+			warnings = append(warnings,
 				fmt.Sprintf("%s:%d: %s could not be resolved. Its providers are not gathered", call.File, call.Line, call.Address))
 		}
 	}
 	if len(problems) > 0 {
-		return c, errors.New(strings.Join(distinct(problems), "\n"))
+		return c, nil, errors.New(strings.Join(distinct(problems), "\n"))
 	}
-	warnings, err := c.plan.CheckUpgrade()
-	r.warnings = append(r.warnings, warnings...)
-	return c, err
+	behind, err := c.plan.CheckUpgrade()
+	return c, append(warnings, behind...), err
 }
 
 // repin writes mirror_json and the lists, or notes how they differ.
-func (r *run) repin(c choice, report *lock.Report) error {
+func repin(g gathered, c choice, writes bool, report *lock.Report) error {
 	var changes []buildgen.Change
 	if c.writesLists {
-		changes = r.workspace.Repin()
+		changes = g.rules.workspace.Repin()
 	}
 	var differences []lock.Difference
 	add := func(file, name, diff string) {
@@ -175,26 +192,26 @@ func (r *run) repin(c choice, report *lock.Report) error {
 		differences = append(differences, lock.Difference{File: file, Name: name, Lines: lines})
 	}
 	if c.diff != "" {
-		add(r.mirror.path, "requirements", c.diff)
+		add(g.mirror.path, "requirements", c.diff)
 	}
 	for _, change := range changes {
-		add(r.abs(change.Path), "pins", change.Diff())
+		add(g.abs(change.Path), "pins", change.Diff())
 	}
-	for _, name := range r.unmarked {
-		differences = append(differences, lock.Difference{File: r.abs(name), Name: "mark", Lines: []string{"+ the mark of a generated file"}})
+	for _, name := range g.locks.unmarked {
+		differences = append(differences, lock.Difference{File: g.abs(name), Name: "mark", Lines: []string{"+ the mark of a generated file"}})
 	}
-	if !r.writes {
+	if !writes {
 		report.Differences = append(differences, report.Differences...)
 		return nil
 	}
 	for _, d := range differences {
 		report.Written = append(report.Written, d.File)
 	}
-	if err := r.restoreMarks(); err != nil {
+	if err := g.locks.restoreMarks(g.checkout); err != nil {
 		return err
 	}
-	if err := r.writeMirror(c); err != nil || len(changes) == 0 {
+	if err := g.mirror.write(c); err != nil || len(changes) == 0 {
 		return err
 	}
-	return r.workspace.Write(changes)
+	return g.rules.workspace.Write(changes)
 }

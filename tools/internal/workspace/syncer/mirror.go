@@ -9,102 +9,86 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
-	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/workspace/history"
 )
 
 // mirrorFile is the mirror_json file as it was read. It is zero if the run maintains none.
 type mirrorFile struct {
-	path string
-	name string // relative to the workspace
-	text []byte
-	file mirrorjson.File // with both sides of a conflict
+	path         string
+	name         string // relative to the workspace
+	text         []byte
+	file         mirrorjson.File // with both sides of a conflict
+	isConflicted bool
 }
 
-func (r *run) readMirror(ctx context.Context, name string) error {
-	if name == "" {
-		if other := r.Lock.Request.MirrorJSON; other != "" { // the manifest lacks the entries of a conflicted file
-			text, _ := mirrorjson.Read(r.abs(other))
-			r.unread = git.FindConflict(text) != nil
-		}
-		return nil
-	}
-	text, err := mirrorjson.Read(name)
+func readMirror(ctx context.Context, path, name string, past history.Workspace) (mirrorFile, error) {
+	text, err := mirrorjson.Read(path)
 	if err != nil {
-		return err
+		return mirrorFile{}, err
 	}
-	r.mirror = mirrorFile{path: name, name: r.relative(name), text: text}
+	m := mirrorFile{path: path, name: name, text: text}
 	if conflict := git.FindConflict(text); conflict != nil {
-		return r.resolveMirror(ctx, conflict)
+		past.MirrorJSON = name
+		m.isConflicted = true
+		m.file, err = mergeSides(ctx, conflict, past)
+		return m, err
 	}
-	if r.mirror.file, err = mirrorjson.Parse(text); err != nil {
-		return fmt.Errorf("%s: %w", name, err)
+	if m.file, err = mirrorjson.Parse(text); err != nil {
+		return m, fmt.Errorf("%s: %w", path, err)
 	}
-	return nil
+	return m, nil
 }
 
-// resolveMirror merges the sides of a conflict, and adds them to the manifest: the extension has read nothing of the file.
-func (r *run) resolveMirror(ctx context.Context, conflict *git.Conflict) error {
-	merge, err := r.history(nil).Merge(ctx)
+// mergeSides resolves a conflict in mirror_json.
+func mergeSides(ctx context.Context, conflict *git.Conflict, past history.Workspace) (mirrorjson.File, error) {
+	merge, err := past.Merge(ctx)
 	if err != nil {
-		return err
-	}
-	if merge != nil {
-		r.mirror.file = mirrorjson.Merge(merge.Base.MirrorJSON, merge.Ours.MirrorJSON, merge.Theirs.MirrorJSON)
+		return mirrorjson.File{}, err
 	}
 	// The markers also serve where Git records no merge, as after `git stash pop`. Their sides need not be valid JSON.
 	ours, errOurs := mirrorjson.Parse(conflict.Ours)
 	theirs, errTheirs := mirrorjson.Parse(conflict.Theirs)
 	isValid := errOurs == nil && errTheirs == nil
 	switch {
-	case isValid && merge == nil:
-		r.mirror.file = mirrorjson.Merge(mirrorjson.File{}, ours, theirs)
-	case isValid && merge.Committed != nil:
-		r.mirror.file = mirrorjson.Merge(merge.Base.MirrorJSON, ours, theirs)
+	case merge == nil && isValid:
+		return mirrorjson.Merge(mirrorjson.File{}, ours, theirs), nil
 	case merge == nil:
-		return fmt.Errorf("%s:%d: merge conflict; take either side, and run this command again", r.mirror.name, conflict.Line)
+		return mirrorjson.File{}, fmt.Errorf("%s:%d: merge conflict; take either side, and run this command again",
+			past.MirrorJSON, conflict.Line)
+	case merge.Committed != nil && isValid:
+		return mirrorjson.Merge(merge.Base.MirrorJSON, ours, theirs), nil
 	}
-	request := r.Lock.Request
-	r.mirror.file.AddTo(request)
-	for _, entry := range r.mirror.file.Manual() {
+	return mirrorjson.Merge(merge.Base.MirrorJSON, merge.Ours.MirrorJSON, merge.Theirs.MirrorJSON), nil
+}
+
+// withGathered returns a copy of a manifest that has the gathered entries of a file in place of its own.
+func withGathered(manifest *fact.Request, file mirrorjson.File) *fact.Request {
+	request := *manifest
+	request.Providers = slices.Clone(request.Providers)
+	request.Modules = slices.Clone(request.Modules)
+	file.AddTo(&request)
+	return &request
+}
+
+// withAllEntries is withGathered for a file with a conflict, of which the extension has not even read the hand-written entries.
+func withAllEntries(manifest *fact.Request, file mirrorjson.File) *fact.Request {
+	request := withGathered(manifest, file)
+	for _, entry := range file.Manual() {
 		request.Providers = append(request.Providers, fact.NewEntry(config.SplitEntry(entry)))
 	}
-	return nil
+	return request
 }
 
-// retained returns the entries for the state of roots. Unless all BUILD files are rewritten, those of the file stay.
-func (r *run) retained(c choice) []mirrorjson.Item {
-	recorded := r.mirror.file.Select(mirrorjson.Item.IsRetained)
-	if !c.writesLists {
-		return mirrorjson.Join(recorded)
-	}
-	listed := mirrorjson.Retained(r.workspace.Retained())
-	if c.isPartial {
-		return mirrorjson.Join(listed, recorded)
-	}
-	return listed
-}
-
-// isPartial reports whether something that may need an entry or a fact could not be read.
-func (r *run) isPartial() bool {
-	if r.unread || r.input.HandWritten {
-		return r.unread
-	}
-	return slices.ContainsFunc(r.input.Targets, func(t *pin.Target) bool {
-		needsMirror := t.Gathered || r.input.Now.Lists[t.Label].HasVersions()
-		isIncomplete := t.Config != nil && (!t.IsValid() || t.Config.HasUnresolved())
-		return needsMirror && isIncomplete
-	})
-}
-
-func (r *run) writeMirror(c choice) error {
-	if r.mirror.path == "" || c.diff == "" && len(r.mirror.text) > 0 {
+// write gives the file the content of a choice.
+func (m mirrorFile) write(c choice) error {
+	if isCurrent := c.diff == "" && len(m.text) > 0; isCurrent || m.path == "" {
 		return nil
 	}
-	if now, _ := mirrorjson.Read(r.mirror.path); !bytes.Equal(now, r.mirror.text) {
-		return fmt.Errorf("%s changed while this command was running. Run it again", r.mirror.name)
+	if now, _ := mirrorjson.Read(m.path); !bytes.Equal(now, m.text) {
+		return fmt.Errorf("%s changed while this command was running. Run it again", m.name)
 	}
-	_, err := fsutil.Update(r.mirror.path, c.File.FormatLike(r.mirror.text))
+	_, err := fsutil.Update(m.path, c.File.FormatLike(m.text))
 	return err
 }

@@ -1,10 +1,8 @@
 package syncer
 
 import (
-	"cmp"
 	"context"
 	"maps"
-	"path"
 	"path/filepath"
 	"slices"
 
@@ -16,64 +14,14 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
-// manifest returns the request with the entries of a choice.
-func (r *run) manifest(c choice) *fact.Request {
-	request := *r.Lock.Request
-	if !r.input.HandWritten {
-		request.Providers = slices.Clone(request.Providers)
-		request.Modules = slices.Clone(request.Modules)
-		c.File.AddTo(&request)
-	}
-	return &request
-}
-
-// lockOptions says how to verify and record a choice.
-func (r *run) lockOptions(c choice) lock.Options {
-	o := r.Lock
-	o.Request = r.manifest(c)
-	o.ModuleFacts = r.catalog.Learned
-	o.DirectModules = r.input.DirectCalls()
-	o.Evidence = r.catalog.Evidence
-	o.Built = r.workspace.Built()
-	o.KeepAll = c.isPartial
-	o.Selections = maps.Clone(c.Selections)
-	for key, version := range c.Selections {
-		if r.catalog.IsNewest(key, version) {
-			o.Selections[key] = "" // the same list gives the same version, and its warnings
-		}
-	}
-	o.Remote = module.Known(r.catalog.Facts, o.Request.Tool)
-	o.Versions = map[string]map[string]string{}
-	remotes := map[string]config.RemoteFunc{}
-	for _, t := range r.input.Targets {
-		if !t.WritesLock() {
-			continue
-		}
-		name := cmp.Or(r.lockPaths[t], r.lockFileOf(t))
-		if !t.Lock.IsWritten && !slices.Contains(o.DependencyLocks, name) {
-			o.DependencyLocks = append(slices.Clip(o.DependencyLocks), name)
-		}
-		o.Versions[name] = t.LockVersions()
-		remotes[t.Dir] = c.plan.Remote(t)
-	}
-	selected := o.Remote
-	o.Remote = func(call config.RemoteCall) *config.Remote {
-		if pinned := remotes[r.relative(call.Root)]; pinned != nil {
-			return pinned(call)
-		}
-		return selected(call)
-	}
-	return o
-}
-
 // verify locks a choice, or checks it, and returns the choice to write. That is the same one unless a source fails: no target may move
 // to a version that is not locked, so the choice is then made without that source.
-func (r *run) verify(ctx context.Context, c choice) (*lock.Report, choice, error) {
-	if err := r.checkLinkedLocks(); err != nil {
+func verify(ctx context.Context, g gathered, catalog *pin.Catalog, c choice) (*lock.Report, choice, error) {
+	if err := g.locks.checkLinks(g.checkout, c.staleLocks); err != nil {
 		return nil, c, err
 	}
-	o := r.lockOptions(c)
-	if server := lockfile.FindServer(r.Executable, o.Lockfile); server != nil && r.writes {
+	o := lockOptions(g, catalog, c)
+	if server := lockfile.FindServer(g.Executable, o.Lockfile); server != nil && o.Check == lock.Write {
 		server.ClearNotice()
 		o.BeforeEdit = func() error { return server.PrepareEdit(ctx, o.Step) }
 	}
@@ -81,22 +29,63 @@ func (r *run) verify(ctx context.Context, c choice) (*lock.Report, choice, error
 	if err != nil {
 		return nil, c, err
 	}
-	report.Rows = append(report.Rows, r.failedRows(report.Rows)...)
-	failedBefore := len(r.catalog.Failed)
+	report.Rows = append(report.Rows, failedRows(catalog.Failed, report.Rows)...)
+	failedBefore := len(catalog.Failed)
 	for _, row := range report.Rows {
 		if row.Error != nil {
-			r.catalog.Failed[row.Source] = row.Error
+			catalog.Failed[row.Source] = row.Error
 		}
 	}
-	if len(r.catalog.Failed) > failedBefore {
-		c, err = r.choose(ctx)
+	if len(catalog.Failed) > failedBefore {
+		g.input = c.plan.Input // has the configurations that the workspace has adopted
+		c, err = choose(ctx, g, catalog, c.command)
 	}
 	return report, c, err
 }
 
+// lockOptions says how to verify and record a choice.
+func lockOptions(g gathered, catalog *pin.Catalog, c choice) lock.Options {
+	o := g.Lock
+	o.Request = c.manifest
+	o.ModuleFacts = catalog.Learned
+	o.DirectModules = c.plan.DirectCalls()
+	o.Evidence = catalog.Evidence
+	o.Built = g.rules.workspace.Built()
+	o.KeepAll = c.isPartial
+	o.Selections = maps.Clone(c.Selections)
+	for key, version := range c.Selections {
+		if catalog.IsNewest(key, version) {
+			o.Selections[key] = "" // the same list gives the same version, and its warnings
+		}
+	}
+	o.DependencyLocks = slices.Clone(g.scope.dependencyLocks)
+	o.Versions = map[string]map[string]string{}
+	remotes := map[string]config.RemoteFunc{}
+	for _, t := range c.plan.Targets {
+		if !c.writesLock(t) {
+			continue
+		}
+		name := g.lockFileOf(t)
+		if t.Lock.IsWritten {
+			name = g.scope.lockPaths[t.Dir]
+		} else if !slices.Contains(o.DependencyLocks, name) {
+			o.DependencyLocks = append(o.DependencyLocks, name)
+		}
+		o.Versions[name] = c.plan.Versions[t].LockVersions()
+		remotes[t.Dir] = c.plan.Remote(t)
+	}
+	selected := module.Known(catalog.Facts, o.Request.Tool)
+	o.Remote = func(call config.RemoteCall) *config.Remote {
+		if pinned := remotes[g.relative(call.Root)]; pinned != nil {
+			return pinned(call)
+		}
+		return selected(call)
+	}
+	return o
+}
+
 // failedRows returns the failures of the catalog that locking has not reported again.
-func (r *run) failedRows(reported []lock.Row) (rows []lock.Row) {
-	failures := r.catalog.Failed
+func failedRows(failures map[string]error, reported []lock.Row) (rows []lock.Row) {
 	for _, source := range slices.Sorted(maps.Keys(failures)) {
 		shown := module.Shown(source)
 		if !slices.ContainsFunc(reported, func(row lock.Row) bool { return row.Source == shown && row.Error != nil }) {
@@ -106,36 +95,47 @@ func (r *run) failedRows(reported []lock.Row) (rows []lock.Row) {
 	return rows
 }
 
-// staleLocks returns the lockfile and the dependency lock files if they select other versions than a choice.
-func (r *run) staleLocks(c choice) (names []string) {
+// staleFiles returns the lockfile and the dependency lock files if they select other versions than a choice.
+func staleFiles(co checkout, c choice) (names []string) {
 	for key, version := range c.Selections {
-		if r.hasFacts && !fact.Same(r.facts[key], fact.Encode(fact.Selection{Version: version})) {
-			names = []string{filepath.Base(r.Lock.Lockfile)}
+		if co.hasFacts && !fact.Same(co.facts[key], fact.Encode(fact.Selection{Version: version})) {
+			names = []string{filepath.Base(co.Lock.Lockfile)}
 		}
 	}
-	for _, t := range r.input.Targets {
-		if t.HasStaleLock() {
-			names = append(names, path.Join(t.Dir, lockFile))
-		}
+	for _, t := range c.staleLocks {
+		names = append(names, lockFileName(t))
 	}
 	return names
 }
 
+// needsLocking reports whether sync has anything to record.
+func needsLocking(g gathered, catalog *pin.Catalog, c choice) bool {
+	switch {
+	case len(g.scope.dependencyLocks) > 0, len(staleFiles(g.checkout, c)) > 0:
+		return true
+	case !g.Lock.Request.HasFacts:
+		return false
+	case c.diff != "", len(catalog.Learned) > 0:
+		return true
+	}
+	return isUnverified(c, g.facts)
+}
+
 // isUnverified reports whether an entry lacks its facts, or a merge has left facts that no entry needs.
-func (r *run) isUnverified(c choice) bool {
+func isUnverified(c choice, facts fact.Facts) bool {
 	needed := map[string]bool{}
-	for _, e := range pin.EntriesOf(r.manifest(c), r.facts) {
+	for _, e := range pin.EntriesOf(c.manifest, facts) {
 		verified := fact.VerifiedKeyOf(e.Source, e.Version)
-		if e.Kind == pin.Provider && r.facts[verified] == nil {
+		if e.Kind == pin.Provider && facts[verified] == nil {
 			return true
 		}
 		needed[e.Key()] = true
 		needed[verified] = true
 	}
-	if r.input.Merge == nil || c.isPartial {
+	if c.plan.Merge == nil || c.isPartial {
 		return false
 	}
-	for key := range r.facts {
+	for key := range facts {
 		if namesVersion(fact.ParseKey(key)) && !needed[key] {
 			return true
 		}

@@ -1,0 +1,120 @@
+package lock
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+)
+
+// compareFacts notes where the recorded facts are not the wanted ones.
+func compareFacts(o Options, known memory, found answers, wanted fact.Facts, report *Report) {
+	if !known.hasFacts {
+		return
+	}
+	failed := found.failures()
+	current := withoutPrivateURLs(o, known.recorded)            // those only get a warning
+	gone, unverified := map[string][]string{}, map[string]int{} // by source
+	for _, key := range keysOfBoth(known.recorded, wanted) {
+		about := fact.ParseKey(key)
+		isMissing, isUnwanted := current[key] == nil, wanted[key] == nil
+		isAsInBase := o.Base != "" && fact.Same(known.recorded[key], known.committed[key])
+		switch {
+		case about.Topic == fact.RetryTopic, fact.Same(current[key], wanted[key]):
+		case !isMissing && isAsInBase: // who could change the base is trusted
+		case isMissing && isOptional(about, o, found):
+		case isMissing && known.committed[key] != nil:
+			gone[about.Source] = append(gone[about.Source], key)
+		case isUnwanted && failed[about.Source]:
+			unverified[about.Source]++
+		case isUnwanted:
+			report.differ(o.Lockfile, key, "- "+string(shownFact(key, current[key])),
+				"nothing in MODULE.bazel needs it; the lock target removes it")
+		default:
+			isFromServer := !failed[about.Source] && !known.reuse(o)(key)
+			report.differ(o.Lockfile, key, changedFact(key, current[key], wanted[key], isFromServer)...)
+		}
+	}
+	for _, source := range slices.Sorted(maps.Keys(unverified)) {
+		report.differ(o.Lockfile, source,
+			fmt.Sprintf("not in %s, and could not be verified (facts: %d); see the error", o.Base, unverified[source]))
+	}
+	for _, source := range slices.Sorted(maps.Keys(gone)) {
+		name, revision := source, cmp.Or(o.Base, "HEAD")
+		if len(gone[source]) == 1 {
+			name = gone[source][0]
+		}
+		report.differ(o.Lockfile, name, fmt.Sprintf("missing, but present in %s (facts: %d)", revision, len(gone[source])),
+			fmt.Sprintf("`git checkout %s -- %s` restores the facts; the lock target would resolve them from scratch",
+				revision, filepath.Base(o.Lockfile)))
+	}
+}
+
+// isOptional reports whether the lockfile may lack a wanted fact.
+func isOptional(about fact.Key, o Options, found answers) bool {
+	if about.Topic == fact.HashTopic { // only a dependency lock needs it
+		return len(o.DependencyLocks) == 0
+	}
+	return about.Topic == fact.SignerTopic && !found.requires(about.Source) // the base may be newer, and know more providers
+}
+
+func keysOfBoth[V any](a, b map[string]V) []string {
+	keys := slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b))
+	slices.Sort(keys)
+	return slices.Compact(keys)
+}
+
+// changedFact shows two values of a fact, member by member. A URL is shown in full only if a server has just supplied it.
+func changedFact(key string, old, now json.RawMessage, isFromServer bool) (lines []string) {
+	left, right := members(old), members(now)
+	shownLeft, shownRight := members(shownFact(key, old)), right
+	if !isFromServer {
+		shownRight = members(shownFact(key, now))
+	}
+	hasWrongMember := false
+	for _, name := range keysOfBoth(left, right) {
+		if left[name] == right[name] {
+			continue
+		}
+		if left[name] != "" {
+			lines = append(lines, "- "+name+shownLeft[name])
+			hasWrongMember = true
+		}
+		if right[name] != "" {
+			lines = append(lines, "+ "+name+shownRight[name])
+		}
+	}
+	if hasWrongMember && fact.ParseKey(key).Topic == fact.HashTopic {
+		lines = append(lines, "if a dependency lock has the same wrong hash, delete this fact before you run the "+
+			"lock target, which trusts a hash that both agree on")
+	}
+	return lines
+}
+
+// members returns the members of a fact, those of objects in it as zh.linux_amd64. A value that is no object is one
+// member without a name.
+func members(raw json.RawMessage) map[string]string {
+	flat := map[string]string{}
+	var object map[string]json.RawMessage
+	if raw == nil || json.Unmarshal(raw, &object) != nil {
+		if raw != nil {
+			flat[""] = string(raw)
+		}
+		return flat
+	}
+	for name, value := range object {
+		var inner map[string]json.RawMessage
+		if json.Unmarshal(value, &inner) != nil || inner == nil {
+			flat[name] = ": " + string(fact.Encode(value))
+			continue
+		}
+		for key, value := range inner {
+			flat[name+"."+key] = ": " + string(value)
+		}
+	}
+	return flat
+}

@@ -1,0 +1,166 @@
+package lock
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/provider"
+)
+
+// memory is what earlier runs have recorded.
+type memory struct {
+	hasFacts        bool // the Bazel that wrote the lockfile knows facts
+	hasRepositories bool // the lockfile has generated repositories of the extension
+
+	recorded  fact.Facts // of the lockfile
+	committed fact.Facts // of the base revision, else of git's HEAD
+	own       fact.Facts // trusted, without Selections and Evidence
+	trusted   fact.Facts // what the pipeline is given
+
+	// before has the selections with which versions are compared. In a check those are of the base revision: whoever edits the
+	// lockfile can select an older version, which is as genuine as the newest.
+	before fact.Facts
+}
+
+// readMemory reads the lockfile, and the one of the base revision. Without a base, git's HEAD is a second memory for signers.
+func readMemory(ctx context.Context, o Options, report *Report) (memory, error) {
+	m, err := readLockfile(o, report)
+	if err != nil {
+		return m, err
+	}
+	m.committed, err = lockfile.FactsAt(ctx, o.Lockfile, cmp.Or(o.Base, "HEAD"), o.Extension)
+	switch {
+	case err != nil && o.Base != "":
+		return m, err
+	case err != nil:
+		report.warn("the committed lockfile cannot be read, so its signers are ignored: %v", err)
+	}
+	m.before = m.recorded
+	if o.Base != "" {
+		m.before = m.committed
+	}
+	m.own = trustedFacts(m.recorded, m.committed, o.Base != "")
+	if !m.hasFacts {
+		maps.Copy(m.own, selectionsOf(o.Request))
+	}
+	m.trusted = withDecisions(m.own, o)
+	return m, nil
+}
+
+// readLockfile returns the memory of the lockfile alone. An offline check sets the facts about tools and modules aside.
+func readLockfile(o Options, report *Report) (memory, error) {
+	file, err := lockfile.ReadBazel(o.Lockfile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return memory{}, fmt.Errorf("%s does not exist; run bazel mod deps to create it", o.Lockfile)
+	}
+	if err != nil {
+		return memory{}, err
+	}
+	m := memory{hasFacts: file.HasFacts(), hasRepositories: file.HasRepositories(o.Extension)}
+	if m.recorded, err = file.Facts(o.Extension); err != nil {
+		return m, err
+	}
+	needsFacts := o.Offline || len(o.DependencyLocks)+len(o.mirrorLocks()) == 0
+	switch {
+	case !m.hasFacts && o.Request.HasFacts:
+		return m, fmt.Errorf("%s has no \"facts\", which this Bazel always writes.\n"+
+			"Restore the file from version control, or delete it and run bazel mod deps", o.Lockfile)
+	case !m.hasFacts && needsFacts:
+		return m, fmt.Errorf("%s has no facts: Bazel records them from 8.5 on.\n"+
+			"Upgrade Bazel, or write dependency lock files instead (lock_files = True on the lock target)", o.Lockfile)
+	case m.hasFacts && m.hasRepositories && o.Check != Write:
+		report.differ(o.Lockfile, "moduleExtensions", "contains repositories of rules_tf_mirror, which Bazel would "+
+			"use unverified; only Bazel before 8.5 writes such entries, and the lock target removes them")
+	}
+	if o.Offline {
+		maps.DeleteFunc(m.recorded, func(key string, _ json.RawMessage) bool {
+			subject := fact.ParseKey(key).Subject
+			return subject == fact.OfTool || subject == fact.OfModule
+		})
+	}
+	return m, nil
+}
+
+// trustedFacts returns those of the lockfile, or of the base revision. The lockfile selects the versions in any case. Signers that only
+// git's HEAD knows count too, and so get back into the lockfile.
+func trustedFacts(recorded, committed fact.Facts, hasBase bool) fact.Facts {
+	trusted := fact.Facts{}
+	for key, raw := range committed {
+		if hasBase || fact.ParseKey(key).Topic == fact.SignerTopic {
+			trusted[key] = raw
+		}
+	}
+	for key, raw := range recorded {
+		if !hasBase || fact.ParseKey(key).Topic == fact.SelectionTopic {
+			trusted[key] = raw
+		}
+	}
+	return trusted
+}
+
+// selectionsOf returns the selections that the manifest of a Bazel without facts has.
+func selectionsOf(request *fact.Request) fact.Facts {
+	selections := fact.Facts{}
+	for _, entry := range request.Providers {
+		a, errAddress := provider.ParseAddress(entry.Source, request.Tool)
+		text := ""
+		if entry.Version != nil {
+			text = *entry.Version
+		}
+		c, errConstraint := provider.ParseOptionalConstraint(text)
+		if isValid := errors.Join(errAddress, errConstraint) == nil; isValid && entry.Selected != "" {
+			selections.Set(fact.ResolveKey(a, c), fact.Selection{Version: entry.Selected})
+		}
+	}
+	return selections
+}
+
+// withDecisions adds Selections to facts. Evidence is added only where everything is verified again.
+func withDecisions(facts fact.Facts, o Options) fact.Facts {
+	facts = maps.Clone(facts)
+	if o.Check == Write {
+		maps.Copy(facts, o.Evidence)
+	}
+	for key, version := range o.Selections {
+		if version != "" {
+			facts.Set(key, fact.Selection{Version: version})
+		}
+	}
+	return facts
+}
+
+// reuse returns the function that reports whether a trusted fact is taken without a request. One of the base revision is, unless the
+// lockfile says something else.
+func (m memory) reuse(o Options) func(key string) bool {
+	return func(key string) bool {
+		if version, isDecided := o.Selections[key]; isDecided {
+			return version != ""
+		}
+		switch about := fact.ParseKey(key); {
+		case about.Topic == fact.SelectionTopic:
+			return !selectsAnew(o, about)
+		case o.Offline:
+			return true
+		case o.Base == "":
+			return false
+		}
+		return m.recorded[key] == nil || fact.Same(m.recorded[key], m.trusted[key])
+	}
+}
+
+// selectsAnew reports whether an upgrade drops a selection.
+func selectsAnew(o Options, selection fact.Key) bool {
+	if selection.Subject == fact.OfModule {
+		return o.UpgradeAll || slices.Contains(o.UpgradeModules, selection.Source)
+	}
+	a, _ := provider.ParseAddress(selection.Source, o.Request.Tool) // a tool has none
+	return o.Upgrades(a) || slices.Contains(o.UpgradeTools, selection.Source)
+}

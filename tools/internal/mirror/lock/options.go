@@ -1,0 +1,150 @@
+package lock
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/source"
+)
+
+// Check says whether to compare instead of writing.
+type Check int
+
+// The values of Check.
+const (
+	Write      Check = iota // record
+	Compare                 // compare with what is recorded
+	CompareAll              // compare, and compute every h1: hash of the dependency locks anew
+)
+
+// Options say what to lock and with what.
+type Options struct {
+	Request         *fact.Request // the manifest
+	Lockfile        string        // path of MODULE.bazel.lock
+	Extension       lockfile.ID
+	Check           Check
+	Base            string             // git revision whose facts are trusted; only with a check
+	UpgradeAll      bool               // select all versions anew
+	Upgrade         []provider.Address // select the versions of these sources anew
+	UpgradeTools    []string           // the same for tools, which may also have changed
+	UpgradeModules  []string           // the same for remote modules, by their sources without a folder
+	DependencyLocks []string           // paths of dependency locks, each in the folder of its root module
+	DataDir         string             // TF_DATA_DIR, where modules of these are installed; empty: .terraform
+	// Versions are those that a pin.Plan gives dependency locks, by path and source. See pin.ForLockFile.
+	Versions map[string]map[string]string
+	// Selections replace the recorded ones, by key, and win over an upgrade. An empty version is selected anew.
+	Selections map[string]string
+	// Evidence are facts of another branch. They answer nothing, and verification must not contradict them.
+	Evidence fact.Facts
+	// KeepAll prunes no fact, because the manifest may be incomplete.
+	KeepAll bool
+	// ModuleFacts are about remote modules that the lockfile lacks. Somebody was asked for them just now.
+	ModuleFacts fact.Facts
+	// DirectModules are the calls of remote modules that do not come from facts. nil: all of the request.
+	DirectModules []fact.Module
+	// KeepModules takes the recorded packages of remote modules as they are, instead of downloading them again.
+	KeepModules bool
+	// Remote is what is known about remote modules, as package config asks for it.
+	Remote config.RemoteFunc
+	// Built are not resolved. Dependency locks have them without checksums.
+	Built config.BuiltProviders
+
+	// Offline checks the recorded provider facts against each other and the policy, without any request. Only with Compare.
+	Offline bool
+	// MirrorLock is the path of a dependency lock for all providers of the manifest, or empty. MirrorLockVersions chooses
+	// for it among several versions of a provider.
+	MirrorLock         string
+	MirrorLockVersions map[provider.Address]provider.Version
+	// BeforeEdit is called if the lockfile is about to change. Its error becomes a warning. It may be nil.
+	BeforeEdit func() error
+
+	ToolKey  string // armored key that signs the tools, in place of the built-in one; or empty
+	Source   *source.Set
+	Step     func(text string)                        // is told what begins
+	Waiting  func(path string)                        // is told that another run has the file's lock
+	Progress func(what string, received, total int64) // is told how downloads for h1: hashes go on
+}
+
+// Upgrades reports whether a provider is to get a newer version.
+func (o Options) Upgrades(a provider.Address) bool {
+	return o.UpgradeAll || slices.Contains(o.Upgrade, a)
+}
+
+// mirrorLocks returns MirrorLock as a list of at most one path.
+func (o Options) mirrorLocks() []string {
+	if o.MirrorLock == "" {
+		return nil
+	}
+	return []string{o.MirrorLock}
+}
+
+// validate refuses combinations that have no meaning.
+func (o Options) validate() error {
+	upgrades := o.UpgradeAll || len(o.Upgrade)+len(o.UpgradeTools)+len(o.UpgradeModules) > 0
+	switch {
+	case upgrades && o.Check != Write:
+		return errors.New("--upgrade and --check are mutually exclusive")
+	case o.Base != "" && o.Check == Write:
+		return errors.New("--base requires --check")
+	case o.Base != "" && isLink(o.Lockfile):
+		return fmt.Errorf("%s is a symbolic link, which --base cannot follow in git; commit the file itself", o.Lockfile)
+	case len(o.Request.Facts) > 0:
+		return errors.New(`the manifest has "facts"; lock takes those of the lockfile, so remove the field`)
+	}
+	var wanted []provider.Address
+	for _, entry := range o.Request.Providers {
+		if a, err := provider.ParseAddress(entry.Source, o.Request.Tool); err == nil {
+			wanted = append(wanted, a)
+		}
+	}
+	for _, a := range o.Upgrade {
+		if !slices.Contains(wanted, a) {
+			return fmt.Errorf("the manifest has no provider %s%s", a, similar(a, wanted))
+		}
+	}
+	named := []string{o.Lockfile}
+	for _, path := range append(o.mirrorLocks(), o.DependencyLocks...) {
+		if slices.ContainsFunc(named, func(other string) bool { return sameFile(other, path) }) {
+			return fmt.Errorf("--lockfile and --dependency-lock name one file twice, %s.\n"+
+				"A dependency lock is a file like .terraform.lock.hcl", path)
+		}
+		named = append(named, path)
+	}
+	return nil
+}
+
+// similar proposes the providers that have the type of a wrong address.
+func similar(wrong provider.Address, all []provider.Address) string {
+	text := ""
+	for i, a := range all {
+		if isFirst := slices.Index(all, a) == i; isFirst && a.Type == wrong.Type {
+			text += "\nDid you mean --upgrade=" + a.String()
+		}
+	}
+	return text
+}
+
+func isLink(path string) bool {
+	info, err := os.Lstat(path)
+	return err == nil && info.Mode()&fs.ModeSymlink != 0
+}
+
+// sameFile reports whether two paths lead to one file, which need not exist.
+func sameFile(a, b string) bool {
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	if errA == nil && errB == nil {
+		return os.SameFile(infoA, infoB)
+	}
+	a, errA = filepath.Abs(a)
+	b, errB = filepath.Abs(b)
+	return errA == nil && errB == nil && a == b
+}

@@ -1,0 +1,75 @@
+package lock
+
+import (
+	"maps"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/resolve"
+)
+
+// describeProviders adds the providers in the order of the manifest.
+func (r *Report) describeProviders(known memory, found answers) {
+	done := map[*resolve.Release]bool{}
+	for _, e := range found.Entries {
+		if e.Release == nil || !done[e.Release] {
+			r.Rows = append(r.Rows, providerRow(e, known.recorded, found))
+		}
+		done[e.Release] = true
+		if !e.Gathered && found.failure(e) == nil { // the roots of a gathered entry are reported, and need not have its version
+			r.noteUpgrade(e, known.before)
+		}
+	}
+	for _, release := range found.Releases {
+		if len(release.Answers) > 0 {
+			r.Asked++
+		}
+		if hasFirstSigner(release, known, found.Facts) {
+			r.warn("%s is new, and signed by %s. The key is trusted on first use; compare it with the publisher's fingerprint",
+				release.Source, release.Verdict.Verified.Signer)
+		}
+	}
+}
+
+func providerRow(e *resolve.Entry, recorded fact.Facts, found answers) Row {
+	row := Row{Source: e.Entry.Source, ZH: []string{}, WantedBy: e.WantedBy}
+	if e.Address != (provider.Address{}) {
+		row.Source = e.Address.String()
+	}
+	if e.Release != nil {
+		row.Version = e.Release.Version.String()
+	}
+	if err := found.failure(e); err != nil {
+		row.Error, row.Status = fact.Report(err), statusOf(err)
+		return row
+	}
+	v := e.Release.Verdict.Verified
+	row.Signer, row.Tier, row.Status = v.Signer, v.Tier, Recorded
+	row.ZH = slices.Compact(slices.Sorted(maps.Values(v.ZH)))
+	if key := fact.VerifiedKey(e.Address, e.Release.Version); fact.Same(recorded[key], found.Facts[key]) {
+		row.Status = Verified
+	}
+	return row
+}
+
+// noteUpgrade says which version an entry had before.
+func (r *Report) noteUpgrade(e *resolve.Entry, before fact.Facts) {
+	old, ok, err := before.Selected(e.Address, e.Constraint)
+	if hadVersion := err == nil && ok; hadVersion && old != e.Release.Version {
+		r.Upgrades = append(r.Upgrades, Upgrade{e.Label(), e.Address.String(), old.String(), e.Release.Version.String()})
+	}
+}
+
+// hasFirstSigner reports whether a release is signed, and no signer of its source was known.
+func hasFirstSigner(release *resolve.Release, known memory, verified fact.Facts) bool {
+	if release.Err != nil || verified[fact.SignerKey(release.Source)] == nil {
+		return false // signers of official providers are built in, and have no fact
+	}
+	lacksSigner := func(facts fact.Facts) bool {
+		signers, err := facts.Signer(release.Source)
+		return signers == nil && err == nil
+	}
+	isNew := lacksSigner(known.trusted) && lacksSigner(known.committed)
+	return isNew && release.Verdict.Verified.Signer != ""
+}

@@ -1,0 +1,117 @@
+// Package syncer has the steps that sync and the lock target share. Each returns a value for the next:
+//
+//  1. open reads the facts and mirror_json into a checkout.
+//  2. gather adds the targets, their lock files and what Git knows about them.
+//  3. choose makes a choice: the versions of all targets, and the mirror that holds them.
+//  4. verify has the choice verified and locked.
+//  5. Sync or Lock writes mirror_json and the BUILD files.
+//
+// Versions reach mirror_json and BUILD files last, so a failed or interrupted upgrade leaves every pin as it was.
+package syncer
+
+import (
+	"context"
+	"maps"
+	"path"
+	"path/filepath"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/mirror/lock"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/workspace/history"
+)
+
+// Options are what sync and the lock target have in common.
+type Options struct {
+	Lock       lock.Options // its Lockfile is at the top of the workspace
+	Executable string       // as started, to find the Bazel server
+	Unabridged bool         // warnings have whole lists
+}
+
+// checkout is a workspace, with what its lockfile and mirror_json record before the run.
+type checkout struct {
+	Options
+	dir      string // absolute, without symbolic links
+	facts    fact.Facts
+	hasFacts bool // Bazel records them
+	mirror   mirrorFile
+}
+
+// reserve keeps other runs from writing mirror_json, if this one is going to.
+func reserve(ctx context.Context, o Options, mirrorJSON string, writes bool) (release func(), err error) {
+	if mirrorJSON == "" || !writes {
+		return func() {}, nil
+	}
+	return fsutil.Lock(ctx, mirrorJSON, func() { o.Lock.Waiting(mirrorJSON) })
+}
+
+// open reads the facts and mirror_json. Its path is empty if the entries are hand-written.
+func open(ctx context.Context, o Options, mirrorJSON string) (checkout, error) {
+	co := checkout{Options: o, dir: realPath(filepath.Dir(o.Lock.Lockfile))}
+	co.facts, co.hasFacts = recordedFacts(o.Lock)
+	if mirrorJSON == "" {
+		return co, nil
+	}
+	var err error
+	if co.mirror, err = readMirror(ctx, mirrorJSON, co.relative(mirrorJSON), co.history(nil)); err != nil {
+		return checkout{}, err
+	}
+	if co.mirror.isConflicted {
+		co.Lock.Request = withAllEntries(o.Lock.Request, co.mirror.file)
+	}
+	return co, nil
+}
+
+// recordedFacts returns what the lockfile says. Locking reports an error in it. A Bazel without facts has its selections
+// in the manifest.
+func recordedFacts(o lock.Options) (facts fact.Facts, hasFacts bool) {
+	facts = fact.Facts{}
+	for _, e := range pin.EntriesOf(o.Request, nil) {
+		if e.Version != e.Selected(nil) {
+			facts.Set(e.Key(), fact.Selection{Version: e.Version})
+		}
+	}
+	file, err := lockfile.ReadBazel(o.Lockfile)
+	if err != nil {
+		return facts, o.Request.HasFacts
+	}
+	recorded, _ := file.Facts(o.Extension)
+	maps.Copy(facts, recorded)
+	return facts, o.Request.HasFacts || file.HasFacts()
+}
+
+// files returns what records versions, apart from BUILD files and lock files.
+func (co checkout) files() pin.Files {
+	return pin.Files{Tool: co.Lock.Request.Tool, Facts: co.facts, MirrorJSON: co.mirror.file, MirrorDir: path.Dir(co.mirror.name)}
+}
+
+func (co checkout) history(targets []*pin.Target) history.Workspace {
+	return history.Workspace{
+		Lockfile: co.Lock.Lockfile, Extension: co.Lock.Extension, Tool: co.Lock.Request.Tool, MirrorJSON: co.mirror.name, Targets: targets,
+	}
+}
+
+// relative returns a path relative to the workspace, with slashes. Links inside the workspace stay as they are.
+func (co checkout) relative(name string) string {
+	top, _ := filepath.Abs(filepath.Dir(co.Lock.Lockfile))
+	name, _ = filepath.Abs(name)
+	if rel, err := filepath.Rel(co.dir, name); err == nil && filepath.IsLocal(rel) {
+		return filepath.ToSlash(rel)
+	}
+	rel, _ := filepath.Rel(top, name)
+	return filepath.ToSlash(rel)
+}
+
+func (co checkout) abs(name string) string { return filepath.Join(co.dir, filepath.FromSlash(name)) }
+
+func (co checkout) lockFileOf(t *pin.Target) string { return co.abs(lockFileName(t)) }
+
+func realPath(name string) string {
+	name, _ = filepath.Abs(name)
+	if target, err := filepath.EvalSymlinks(name); err == nil {
+		return target
+	}
+	return name
+}

@@ -1,0 +1,91 @@
+package syncer
+
+import (
+	"context"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+)
+
+// command is the one that a choice is made for.
+type command int
+
+const (
+	lockCommand command = iota // edits only the lists that have versions already
+	syncCommand                // generates the rules
+)
+
+// choice is the versions of all targets, and the mirror that holds them.
+type choice struct {
+	command command
+	plan    *pin.Plan
+	pin.Mirror
+	manifest    *fact.Request // with the entries of the mirror
+	diff        string        // empty if mirror_json is up to date
+	staleLocks  []*pin.Target // the directories whose lock files have to be rewritten
+	isPartial   bool          // something that may need an entry or a fact could not be read
+	writesLists bool          // in BUILD files
+}
+
+// choose makes the choice, and hands its versions to the workspace.
+func choose(ctx context.Context, g gathered, catalog *pin.Catalog, cmd command) (choice, error) {
+	plan, err := pin.NewPlan(ctx, g.input, catalog)
+	if err != nil {
+		return choice{}, err
+	}
+	c := choice{command: cmd, plan: plan, manifest: plan.Manifest, staleLocks: plan.StaleLocks()}
+	c.isPartial = g.rules.hasUnread || hasIncompleteTarget(plan)
+	if w := g.rules.workspace; w != nil {
+		w.Adopt(plan)
+		c.writesLists = cmd == syncCommand || changesLists(plan, g.rules)
+	}
+	var retained map[string][]string
+	if c.writesLists {
+		retained = g.rules.workspace.Retained()
+	}
+	if cmd == syncCommand {
+		c.staleLocks = append(c.staleLocks, plan.SurplusLocks(retained)...)
+	}
+	c.Mirror = plan.Mirror(pin.MirrorOptions{
+		Partial: c.isPartial, KeepListed: !c.writesLists, KeepAbsent: cmd == lockCommand, Retained: c.retainedItems(retained, g.mirror.file),
+	})
+	if !plan.HandWritten {
+		c.manifest = withGathered(plan.Manifest, c.File)
+		c.diff = mirrorjson.Diff(g.mirror.name, g.mirror.text, c.File.Format())
+	}
+	return c, nil
+}
+
+// changesLists reports whether the lock target writes the lists in BUILD files. It leaves them alone unless a version changes.
+func changesLists(plan *pin.Plan, r rules) bool {
+	return plan.Upgrade.IsRequested() || len(r.resolved) > 0 || plan.HasStaleLists()
+}
+
+// hasIncompleteTarget reports whether a configuration that needs a generated mirror could not be read in full.
+func hasIncompleteTarget(plan *pin.Plan) bool {
+	return !plan.HandWritten && slices.ContainsFunc(plan.Targets, func(t *pin.Target) bool {
+		if needsMirror := t.Gathered || plan.Now.Lists[t.Label].HasVersions(); !needsMirror || t.Config == nil {
+			return false
+		}
+		return !t.IsValid() || t.Config.HasUnresolved()
+	})
+}
+
+// retainedItems returns the entries for the state of roots. Unless all BUILD files are rewritten, those of the old file stay.
+func (c choice) retainedItems(listed map[string][]string, old mirrorjson.File) []mirrorjson.Item {
+	recorded := old.Select(mirrorjson.Item.IsRetained)
+	switch {
+	case !c.writesLists:
+		return mirrorjson.Join(recorded)
+	case c.isPartial:
+		return mirrorjson.Join(mirrorjson.Retained(listed), recorded)
+	}
+	return mirrorjson.Retained(listed)
+}
+
+// writesLock reports whether locking has to bring a target's lock file up to date.
+func (c choice) writesLock(t *pin.Target) bool {
+	return t.Lock.IsWritten || slices.Contains(c.staleLocks, t)
+}

@@ -1,0 +1,185 @@
+package syncer
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/lock"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/workspace/buildgen"
+)
+
+// Report is the output of `sync --json`.
+type Report struct {
+	Schema           int                 `json:"schema"`
+	Modules          int                 `json:"modules"`
+	Roots            int                 `json:"roots"`
+	Changed          []string            `json:"changed"`
+	MissingProviders []string            `json:"missing_providers"`
+	MissingModules   []string            `json:"missing_modules"`
+	Retained         map[string][]string `json:"retained"`
+	Replaced         []string            `json:"replaced"`
+	Removed          []string            `json:"removed"`
+	Broken           []string            `json:"broken"`
+	Orphaned         []deployment.Orphan `json:"orphaned"`
+	Changes          []pin.Change        `json:"changes"`
+	Moved            []Move              `json:"moved"`
+	Restored         []string            `json:"restored"` // targets whose rule was gone, and whose pins come from Git
+	Renamed          []Rename            `json:"renamed"`
+	FirstPins        []pin.FirstPin      `json:"first_pins"`
+	Errors           []string            `json:"errors"`
+	Warnings         []string            `json:"warnings"`
+
+	Diffs       []string    `json:"-"` // of a check
+	Failures    []fact.Kind `json:"-"` // of providers and remote modules
+	HasProblems bool        `json:"-"` // a directory could not be read or generated, and no conflict explains that
+}
+
+// addUnknown reports the calls of remote modules that are not known.
+func (r *Report) addUnknown(in pin.Input) {
+	tool := in.Now.Tool
+	for _, t := range in.Targets {
+		if !t.IsValid() {
+			continue
+		}
+		for _, call := range t.Config.Unknown {
+			if call.Source == "" {
+				r.Warnings = append(r.Warnings, notStatic(call))
+				continue
+			}
+			text := module.Shown(call.Source) // an invalid source may hold credentials
+			if source, err := module.ParseSource(call.Source, tool); err == nil {
+				text = source.Short(tool)
+			}
+			tag := fmt.Sprintf("tf.module(source = %q", text)
+			if call.Version != "" {
+				tag += fmt.Sprintf(", version = %q", call.Version)
+			}
+			r.MissingModules = append(r.MissingModules, tag+")")
+		}
+	}
+}
+
+func notStatic(call config.Call) string {
+	return fmt.Sprintf("%s:%d: the source of %s is not static, so its requirements are unknown", call.File, call.Line, call.Address)
+}
+
+// addLocked reports what locking has done.
+func (r *Report) addLocked(co checkout, locked *lock.Report) {
+	for _, row := range locked.Rows {
+		if row.Error != nil {
+			r.Errors = append(r.Errors, row.Error.Message)
+			r.Failures = append(r.Failures, row.Error.Kind)
+		}
+	}
+	for _, name := range locked.Written {
+		r.Changed = append(r.Changed, co.relative(name))
+	}
+	r.Errors = append(r.Errors, locked.Problems...)
+	r.Warnings = slices.Concat(r.Warnings, locked.Warnings, co.Lock.Source.Warnings())
+}
+
+// complete adds what the plan and the generated workspace tell, and sorts the lists.
+func (r *Report) complete(plan *pin.Plan, w *buildgen.Workspace) {
+	for _, t := range plan.Targets {
+		if t.Label == "" && t.Gathered { // a kept requirement, which has no rule to report it
+			r.Errors = append(r.Errors, t.Config.Errors...)
+		}
+	}
+	r.Modules, r.Roots = w.Counts()
+	r.HasProblems = len(w.Problems) > 0 && !w.HasOnlyConflicts()
+	r.Moved = movesOf(plan)
+	r.Renamed = renamesOf(plan)
+	r.Restored = distinct(restoredOf(plan))
+	r.Changed = distinct(r.Changed)
+	r.MissingProviders = distinct(plan.Missing(slices.Collect(maps.Keys(r.Retained))))
+	r.Retained = ofRoots(r.Retained)
+	r.MissingModules = distinct(r.MissingModules)
+	r.Errors = distinct(r.Errors, w.Problems, w.Errors)
+	r.Broken = distinct(w.Broken)
+	r.Replaced = distinct(w.Replaced)
+	r.Removed = distinct(w.Removed)
+	r.Orphaned = append([]deployment.Orphan{}, w.Orphans...)
+	r.Warnings = distinct(r.Warnings, w.Warnings, overruledLocks(plan))
+}
+
+// Move is a directory that has moved, and keeps its versions.
+type Move struct {
+	From string `json:"from"`
+	To   string `json:"to"`
+}
+
+// String describes the move for people.
+func (m Move) String() string {
+	return fmt.Sprintf("%s has moved to %s, and keeps its versions", m.From, m.To)
+}
+
+// movesOf returns the directories that have moved since mirror_json was written.
+func movesOf(plan *pin.Plan) []Move {
+	moves := []Move{}
+	for _, old := range slices.Sorted(maps.Keys(plan.Now.Moves)) {
+		moves = append(moves, Move{old, plan.Now.Moves[old]})
+	}
+	return moves
+}
+
+// Rename is a new root that continues another of its package, and keeps its versions.
+type Rename struct {
+	From string `json:"from"`
+	To   string `json:"to"`
+}
+
+// String describes the rename for people.
+func (r Rename) String() string {
+	return fmt.Sprintf("%s continues %s, and keeps its pins", r.To, r.From)
+}
+
+// renamesOf returns the roots that have the pins of a rule with another name.
+func renamesOf(plan *pin.Plan) []Rename {
+	renames := []Rename{}
+	for _, t := range plan.Targets {
+		lists := plan.Now.Lists[t.Label]
+		isRenamed := t.IsRoot && cmp.Or(lists.Former, t.Label) != t.Label
+		if isRenamed && lists.HasVersions() {
+			renames = append(renames, Rename{lists.Former, t.Label})
+		}
+	}
+	return renames
+}
+
+// restoredOf returns the labels of the reported targets whose pins come from Git.
+func restoredOf(plan *pin.Plan) (labels []string) {
+	for _, t := range plan.Targets {
+		if t.IsReported() && t.Restored.HasVersions() {
+			labels = append(labels, t.Label)
+		}
+	}
+	return labels
+}
+
+// ofRoots drops the Terragrunt units from the holders of retained versions: --prune does not concern them.
+func ofRoots(retained map[string][]string) map[string][]string {
+	roots := map[string][]string{}
+	for entry, holders := range retained {
+		for _, holder := range holders {
+			if strings.HasPrefix(holder, "//") {
+				roots[entry] = append(roots[entry], holder)
+			}
+		}
+	}
+	return roots
+}
+
+// distinct returns the values of lists in order, each once, and never nil.
+func distinct(lists ...[]string) []string {
+	values := append([]string{}, slices.Concat(lists...)...)
+	slices.Sort(values)
+	return slices.Compact(values)
+}
