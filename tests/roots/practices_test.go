@@ -74,7 +74,7 @@ func (b batch) applySingly() (r result, log string) {
 	return r, strings.Join(logs, "")
 }
 
-// roots returns the labels of the team. Sync writes no rule for a copy that has the key of its original.
+// roots returns the labels of the team. Sync may write no rule for a root that has the key of another.
 func (t *team) roots() (labels []string) {
 	for _, s := range t.stacks {
 		names := s.envs

@@ -270,3 +270,16 @@ func TestModulesWithOneStateGetAWarning(t *testing.T) {
 	c := newCheckout(t, files{"db/main.tf": stateAt("db"), "cache/main.tf": stateAt("db"), "a/main.tf": partial, "b/main.tf": partial})
 	c.mentions(c.sync(), "//cache:tf and //db:tf", "!//a:tf and")
 }
+
+// Without the original's rule, a run would take the copy for the moved original.
+func TestOriginalGetsItsRuleBackBesideItsCopy(t *testing.T) {
+	c := deployed(t, "backend_config=key=app/{env} var_files={env}.tfvars", inBucket, "db")
+	c.copy("db", "copy")
+	c.remove("db/BUILD.bazel")
+	c.sync()
+	if len(c.last.Errors) == 0 {
+		t.Error("the shared state is no error")
+	}
+	c.roots("db", "backend_config", "prod key app/prod")
+	c.roots("copy", "backend_config", "prod key app/prod")
+}

@@ -31,7 +31,7 @@ func separateStates(all []*root, e evaluator, findings *Findings) []*root {
 			continue
 		}
 		for _, r := range roots {
-			withdrawn[r] = r.environment != nil
+			withdrawn[r] = r.environment != nil && !mayBeOriginal(r, roots)
 		}
 		findings.Errors = append(findings.Errors, describeSharedState(roots))
 	}
@@ -44,6 +44,13 @@ func separateStates(all []*root, e evaluator, findings *Findings) []*root {
 		}
 	}
 	return slices.DeleteFunc(all, isDropped)
+}
+
+// mayBeOriginal reports whether a root without a rule may own the state that a root of another module has, which may be its copy. Its
+// rule has to be written then: a run stops only for roots that it sees, and the copy alone would destroy the resources.
+func mayBeOriginal(r *root, sharing []*root) bool {
+	mayBeCopy := func(other *root) bool { return other.rule != nil && other.module != r.module && len(other.kept) == 0 }
+	return r.rule == nil && slices.ContainsFunc(sharing, mayBeCopy)
 }
 
 func describeSharedState(roots []*root) string {
@@ -61,7 +68,7 @@ func describeSharedState(roots []*root) string {
 			advice = "If the environment was renamed, delete " + r.label() + ", destroy nothing, and run sync again"
 		}
 	}
-	return fmt.Sprintf("%s would have one state, so sync does not write them. %s", strings.Join(labels, " and "), advice)
+	return fmt.Sprintf("%s would have one state, and destroy each other's resources. %s", strings.Join(labels, " and "), advice)
 }
 
 // stateKey returns a text that two roots have in common only if they have one state. It is empty if nothing is known.
