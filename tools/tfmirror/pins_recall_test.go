@@ -140,6 +140,26 @@ func TestRemovedRootReturnsWithOtherVersion(t *testing.T) {
 	}
 }
 
+func TestRemovedRootReturnsToUpgradedLockFile(t *testing.T) {
+	w := newStack(t, "dev")
+	w.track("stacks/app", "1.0.0")
+	w.sync(0)
+	w.commit()
+	w.git("tag", "before")
+	w.deleteRoot("stacks/app", "prod")
+	w.remove("stacks/app/prod.tfvars")
+	w.sync(0)
+	w.commit()
+	w.lock(0, "--upgrade")
+	w.root("other", "widget", ">= 1.1") // after a change of mirror_json, the pin is not recalled
+	w.sync(0)
+	w.commit()
+	w.git("checkout", "before", "--", "stacks/app/prod.tfvars")
+	if first := w.syncReport(0).FirstPins; len(first) != 1 || first[0].Former != "1.0.0" || first[0].Version != "1.1.0" {
+		t.Errorf("got %+v, want the change of prod from 1.0.0 to 1.1.0", first)
+	}
+}
+
 func TestRestoredPinThatIsNoLongerLocked(t *testing.T) {
 	w := newTeam(t).start()
 	w.upgrade("widget")

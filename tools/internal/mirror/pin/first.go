@@ -47,7 +47,10 @@ func (p *Plan) NewRoots() []*Target {
 func (p *Plan) FirstPins(beforeRemoval map[string]*State) []FirstPin {
 	all := []FirstPin{}
 	for _, t := range filter(p.Targets, (*Target).hasState) {
-		for _, use := range filter(p.Versions[t], Use.isFirst) {
+		isUnannounced := func(use Use) bool { // a lock file gives a root that returns an old version that it never had
+			return use.isFirst() || beforeRemoval[t.Label] != nil && use.Old == use.Version
+		}
+		for _, use := range filter(p.Versions[t], isUnannounced) {
 			if first := p.firstPin(t, use, beforeRemoval[t.Label]); first.Former != "" || len(first.Others) > 0 {
 				all = append(all, first)
 			}
