@@ -215,3 +215,33 @@ func TestCopyOfRootThatHasMoved(t *testing.T) {
 	p.rule("", "", "")
 	p.stops(backend.ErrSharedState, "apply", "-auto-approve")
 }
+
+func TestRefusedPlanClaimsNoState(t *testing.T) {
+	p := withTerraform(t)
+	for dir, resources := range map[string]string{"live": counter, "copy": keyed("1")} {
+		p.runIn(dir)
+		p.write(dir+"/main.tf", possibleTwins+resources)
+		p.rule("", "", "")
+		p.ok("plan", "-out="+dir+".tfplan")
+	}
+	p.runIn("live")
+	p.ok("apply", "live.tfplan")
+	p.runIn("copy")
+	p.want(1, "", "apply", "copy.tfplan")
+	p.stops(backend.ErrSharedState, "apply", "-auto-approve")
+}
+
+func TestMovedRootBesideNewSibling(t *testing.T) {
+	p := withTerraform(t)
+	p.Setenv("TF_WORKSPACE", "prod")
+	p.write("live/main.tf", possibleTwins+counter+keyed("var.text"))
+	p.rule("", "", "")
+	p.plainApply()
+	p.commit()
+	p.runIn("qa")
+	p.write("qa/main.tf", possibleTwins+`resource "terraform_data" "other" {}`)
+	p.rule("", "", "")
+	p.runIn("live")
+	p.moveTo("app")
+	p.want(0, "1 to destroy", "plan", "-var=text=two")
+}

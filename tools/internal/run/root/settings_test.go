@@ -154,3 +154,30 @@ func TestRootsThatMoveTogetherKeepTheirWorkspaces(t *testing.T) {
 	p.runIn("stacks/b")
 	p.unchanged()
 }
+
+// The directory is another one then, but nothing shows that it is another root's.
+func TestDirectoryReplacedByItsCopy(t *testing.T) {
+	for name, replace := range map[string]func(*project){
+		"beside a backup": func(p *project) { p.must(os.Rename("app", "app.bak"), os.CopyFS("app", os.DirFS("app.bak"))) },
+		"after a trial": func(p *project) {
+			p.must(os.CopyFS("next", os.DirFS("app")))
+			p.runIn("next")
+			p.ok("init")
+			p.must(os.RemoveAll("app"))
+			p.moveTo("app")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := withTerraform(t)
+			if fsutil.DirectoryID(p.checkout) == "" {
+				t.Skip("this file system does not record when a directory was created")
+			}
+			p.addLocalRoot("app", "")
+			p.deployAt("prod")
+			replace(p)
+			p.stops(backend.ErrBypassedState, "apply", "-auto-approve")
+			p.ok("init", p.stateSetting("prod"))
+			p.unchanged("-var=text=prod")
+		})
+	}
+}

@@ -101,8 +101,15 @@ func runEditor(ctx context.Context, s *session.Session, line tfcli.CommandLine) 
 func claimState(ctx context.Context, s *session.Session, result session.Result) error {
 	ctx, cancel := context.WithTimeout(ctx, afterthoughtLimit)
 	defer cancel()
-	if result.Code != 0 && (result.Unsaved != "" || priorOf(ctx, s, s.Line).Objects == 0) {
+	if result.Code == 0 {
+		return guard.NoteSole(s.Backend)
+	}
+	mayBeOthers := result.Unsaved != "" || s.Line.Has("lock-timeout") // another run may have written while this one waited
+	if mayBeOthers || priorOf(ctx, s, s.Line).Objects == 0 {
 		return nil
+	}
+	if twin, err := guard.FindTwin(ctx, s.Backend); err != nil || twin == nil || twin.IsCertain {
+		return err
 	}
 	return guard.NoteSole(s.Backend)
 }
@@ -113,7 +120,7 @@ func startsOwnState(ctx context.Context, s *session.Session, plan tfcli.PlanFile
 		return !guard.IsSole(s.Backend) && priorOf(ctx, s, s.Line).Empty
 	}
 	isOwn := !s.Line.Has("state", "state-out") && !s.Backend.AddressOfPlan(plan).Differs(s.Backend.Address())
-	return isOwn && plan.Prior.Empty
+	return isOwn && plan.Prior.Empty && !guard.IsSole(s.Backend) && priorOf(ctx, s, s.Line).Empty // or the plan is stale
 }
 
 // runUnplanned runs an apply or a destroy that plans by itself. Its plan is not available, so the state has to show the extent.

@@ -21,7 +21,7 @@ func InheritWorkspace(b *backend.Binding, line tfcli.CommandLine) error {
 	if hasRun || b.Declared != nil {
 		return nil
 	}
-	candidates := slices.DeleteFunc(goneTargets(b), func(n neighbors.Run) bool { return n.Selected.IsZero() || !maySucceed(b, n) })
+	candidates := predecessors(b, func(n neighbors.Run) bool { return !n.Selected.IsZero() && maySucceed(b, n) })
 	if len(candidates) == 0 {
 		return nil
 	}
@@ -37,7 +37,7 @@ func InheritWorkspace(b *backend.Binding, line tfcli.CommandLine) error {
 	if line.ManagesWorkspaces() || b.Target.Environ.Get("TF_WORKSPACE") != "" {
 		return nil
 	}
-	return fmt.Errorf("%w: %s is gone, and had the workspace %q selected. %s now has that one too.\n"+
+	return fmt.Errorf("%w: %s is gone or has moved, and had the workspace %q selected. %s now has that one too.\n"+
 		"To keep it, run the command again. To use another: bazel run %[4]s -- workspace select NAME",
 		backend.ErrInheritedWorkspace, last.Label, last.Workspace, b.Target.Label)
 }

@@ -8,17 +8,24 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/neighbors"
 )
 
-// goneTargets returns the targets that have run in this checkout and that a new one may continue. If one of the same name has run in
-// this very directory, it is the only candidate.
-func goneTargets(b *backend.Binding) []neighbors.Run {
-	gone := slices.DeleteFunc(neighbors.Runs(b.Target), func(n neighbors.Run) bool { return n.Exists })
-	certain := slices.DeleteFunc(slices.Clone(gone), func(n neighbors.Run) bool {
-		return !n.IsMovedHere || deployment.Name(n.Label) != deployment.Name(b.Target.Label)
-	})
-	if len(certain) > 0 {
-		return certain
+// predecessors returns the runs of targets that are gone, that a new target may continue, and for which hasChosen holds.
+//
+// If a target of the same name has run in this very directory, its choice is the one that the plain tool would have. If it has made
+// none, the directory may be a copy that has replaced the original, so what this label has had still counts.
+func predecessors(b *backend.Binding, hasChosen func(neighbors.Run) bool) []neighbors.Run {
+	label := b.Target.Label
+	isCertain := func(n neighbors.Run) bool { return n.IsMovedHere && deployment.Name(n.Label) == deployment.Name(label) }
+	runs := neighbors.Runs(b.Target)
+	keep := func(matches func(neighbors.Run) bool) []neighbors.Run {
+		return slices.DeleteFunc(slices.Clone(runs), func(n neighbors.Run) bool { return n.Exists || !hasChosen(n) || !matches(n) })
 	}
-	return gone
+	switch certain := keep(isCertain); {
+	case len(certain) > 0:
+		return certain
+	case slices.ContainsFunc(runs, isCertain):
+		return keep(func(n neighbors.Run) bool { return n.Label == label })
+	}
+	return keep(func(neighbors.Run) bool { return true })
 }
 
 // hadSameBlock reports whether a run may have started from the target's backend block. -backend-config may have overridden any setting.
@@ -26,7 +33,8 @@ func hadSameBlock(b *backend.Binding, n neighbors.Run) bool {
 	if n.Backend.Type != b.Effective().Type {
 		return false
 	}
-	return n.Written == b.WrittenIdentity() || b.AgreesWith(n.Backend) || sharesDirectory(b, n)
+	hasEqualBlock := b.Block != nil && n.Written == b.WrittenIdentity()
+	return hasEqualBlock || b.AgreesWith(n.Backend) || sharesDirectory(b, n)
 }
 
 func sharesDirectory(b *backend.Binding, n neighbors.Run) bool {

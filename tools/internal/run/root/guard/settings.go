@@ -25,7 +25,7 @@ func CheckLostSettings(b *backend.Binding, line tfcli.CommandLine) error {
 	}
 	own := neighbors.AddressIn(t, b.Dir, predicted, backend.Workspace(t))
 	var ofPackage, others []string
-	for _, n := range goneTargets(b) {
+	for _, n := range predecessors(b, func(n neighbors.Run) bool { return !n.IsDeclared && !n.IsAsWritten }) {
 		former, isLeft := stateLeftBy(b, n, own)
 		if !isLeft {
 			continue
@@ -43,7 +43,7 @@ func CheckLostSettings(b *backend.Binding, line tfcli.CommandLine) error {
 	if len(candidates) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w: these targets are gone, and -backend-config selected their states:\n%s\n"+
+	return fmt.Errorf("%w: these targets are gone or have moved, and -backend-config selected their states:\n%s\n"+
 		"If %s is one of these root modules, it would now use %s.\n"+
 		"To repeat the settings: bazel run %[3]s -- init -backend-config=…\nTo do without them: bazel run %[3]s -- init",
 		backend.ErrBypassedState, strings.Join(candidates, "\n"), t.Label, own)
@@ -53,9 +53,8 @@ func CheckLostSettings(b *backend.Binding, line tfcli.CommandLine) error {
 // state is not own, may have resources and belongs to no present root.
 func stateLeftBy(b *backend.Binding, n neighbors.Run, own stateaddr.Address) (former stateaddr.Address, isLeft bool) {
 	t := b.Target
-	hadUserSettings := !n.IsDeclared && !n.IsAsWritten
 	isPlainRecordKept := n.Follows && tfcli.ReadRecord(t.PlainData(tfcli.RecordFile)).Found // which is then the user's latest choice
-	if !hadUserSettings || isPlainRecordKept || !hadSameBlock(b, n) {
+	if isPlainRecordKept || !hadSameBlock(b, n) {
 		return former, false
 	}
 	former = neighbors.AddressIn(t, b.Dir, n.Backend, backend.Workspace(t))

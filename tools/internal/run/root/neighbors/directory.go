@@ -1,6 +1,7 @@
 package neighbors
 
 import (
+	"context"
 	"path/filepath"
 	"slices"
 
@@ -12,17 +13,15 @@ import (
 // FollowDirectory keeps an undeclared root from using the settings of a directory that has had its path before. The plain tool's record
 // moves with the directory, and a target's stays with the label. So after a swap the target starts as a new one, and what it had becomes
 // the record of a target that is gone.
-func FollowDirectory(t *target.Root) error {
+func FollowDirectory(ctx context.Context, t *target.Root) error {
 	last, now := t.Store.Directory(), fsutil.DirectoryID(t.Package)
-	if last == now {
+	switch {
+	case last == now:
 		return nil
+	case last == "" || t.IsDeclared() || !hasTakenPlaceOf(t, last):
+		return t.Store.NoteDirectory(now)
 	}
-	if last != "" && !t.IsDeclared() && hasTakenPlaceOf(t, last) {
-		if err := t.Store.Retire(); err != nil {
-			return err
-		}
-	}
-	return t.Store.NoteDirectory(now)
+	return t.Store.Retire(ctx, now)
 }
 
 // hasTakenPlaceOf tells a move from a directory that was merely written again, as by a checkout of another branch.

@@ -28,21 +28,23 @@ type Run struct {
 	Selected    time.Time     // when the user selected that; zero if they did not
 }
 
-// Runs returns the other targets that have run in the checkout.
+// Runs returns the other targets that have run in the checkout, and what the target itself had before its directory was replaced.
 func Runs(t *target.Root) (all []Run) {
 	directory := fsutil.DirectoryID(t.Package)
 	for _, store := range t.Store.Others() {
 		note := backend.ReadNote(t, store)
+		pkg := store.Package()
+		label := "//" + pkg + ":" + store.TargetName()
 		wasHere := directory != "" && store.Directory() == directory
-		if !note.HasRun() || store.IsRetired() && !wasHere {
+		concernsOthers := store.IsRetired() && !wasHere && label != t.Label
+		if !note.HasRun() || concernsOthers {
 			continue
 		}
-		pkg := store.Package()
 		build := fsutil.Load(target.BuildFile(filepath.Join(t.Checkout, pkg)))
 		isMovedHere := wasHere && (store.IsRetired() || filepath.Join(t.Checkout, pkg) != t.Package)
 		n := Run{
-			Label:       "//" + pkg + ":" + store.TargetName(),
-			Exists:      backend.MayDeclare(build, store.TargetName()) && !isMovedHere,
+			Label:       label,
+			Exists:      backend.MayDeclare(build, store.TargetName()) && !isMovedHere && !store.IsRetired(),
 			IsMovedHere: isMovedHere,
 			IsDeclared:  note.Declared,
 			IsAsWritten: note.AsWritten,

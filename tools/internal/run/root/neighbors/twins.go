@@ -124,7 +124,7 @@ func (r Run) address(t *target.Root) stateaddr.Address {
 	return AddressIn(t, r.Dir, r.Backend, r.Workspace)
 }
 
-// IsAddedBeside reports whether a revision lacks the target, and has roots with its address, but fewer than there are now. They are
+// IsAddedBeside reports whether a revision lacks the target, also in a directory that has moved, and has roots with its address, but fewer than there are now. They are
 // counted, because the same change may have moved them.
 func IsAddedBeside(ctx context.Context, t *target.Root, revision string) (bool, error) {
 	r, err := committed.Workspace{Dir: t.Checkout, Tool: t.Tool}.At(ctx, revision)
@@ -136,6 +136,13 @@ func IsAddedBeside(ctx context.Context, t *target.Root, revision string) (bool, 
 		return false, err
 	}
 	if _, hadOwn := named(before, t.Label); hadOwn {
+		return false, nil
+	}
+	moves, err := r.Moves(ctx)
+	if err != nil {
+		return false, err
+	}
+	if _, hadOwn := named(before, deployment.Label(moves.Former(deployment.Package(t.Label)), deployment.Name(t.Label))); hadOwn {
 		return false, nil
 	}
 	evaluator := deployment.NewEvaluator(t.Checkout, t.Tool)

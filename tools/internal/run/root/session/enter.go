@@ -23,7 +23,7 @@ import (
 
 // Enter decides on the working directory, and puts into it what `terraform init` would download. It does not run init.
 func Enter(ctx context.Context, t *target.Root, request Request) (*Session, error) {
-	if err := neighbors.FollowDirectory(t); err != nil {
+	if err := neighbors.FollowDirectory(ctx, t); err != nil {
 		return nil, err
 	}
 	dir, err := chooseDir(t, request.Plan)

@@ -1,6 +1,7 @@
 package target
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"strings"
@@ -61,14 +62,22 @@ func (s Store) NoteDirectory(id string) error { return fsutil.Save(s.Binding(dir
 // retiredMark separates a target's name from the Directory in the name of a retired store.
 const retiredMark = "@before-move-"
 
-// Retire moves the binding to a store that no target has.
-func (s Store) Retire() error {
+// Retire moves the binding to a store that no target has, and notes the target's new directory. An interrupted call can be repeated.
+func (s Store) Retire(ctx context.Context, directory string) error {
+	release, err := fsutil.Lock(ctx, s.Binding(directoryFile), func() {})
+	if err != nil {
+		return err
+	}
+	defer release()
+	if s.Directory() == directory { // another run has been faster
+		return nil
+	}
 	retired := storeIn(s.top, filepath.Base(s.own)+retiredMark+s.Directory())
 	if err := retired.NoteDirectory(s.Directory()); err != nil {
 		return err
 	}
 	for _, name := range bindingFiles {
-		if name == directoryFile || !fsutil.Exists(s.Binding(name)) { // that file stays, so that an interrupted run is repeated
+		if name == directoryFile || len(fsutil.ListFiles(s.Binding(name))) == 0 { // Create makes an empty data directory
 			continue
 		}
 		if err := os.RemoveAll(retired.Binding(name)); err != nil {
@@ -78,7 +87,10 @@ func (s Store) Retire() error {
 			return err
 		}
 	}
-	return s.Create()
+	if err := s.Create(); err != nil {
+		return err
+	}
+	return s.NoteDirectory(directory)
 }
 
 // IsRetired reports whether Retire has made the store.
