@@ -162,7 +162,7 @@ func TestDirectoryReplacedByItsCopy(t *testing.T) {
 		"after a trial": func(p *project) {
 			p.must(os.CopyFS("next", os.DirFS("app")))
 			p.runIn("next")
-			p.ok("init")
+			p.ok("init", "-backend=false")
 			p.must(os.RemoveAll("app"))
 			p.moveTo("app")
 		},
@@ -180,4 +180,22 @@ func TestDirectoryReplacedByItsCopy(t *testing.T) {
 			p.unchanged("-var=text=prod")
 		})
 	}
+}
+
+// A URL with a query has no known address.
+func TestMovedRootWithUnknownAddress(t *testing.T) {
+	p := withTerraform(t)
+	server := p.serveStates()
+	p.write("live/backend.tf", backendBlock("http", `address = "`+server+`/dev?a=1"`))
+	p.rule("", "", "")
+	p.ok("init")
+	p.moveTo("app")
+	p.want(0, "1 to add", "plan")
+	setting := "-backend-config=address=" + server + "/prod?a=1"
+	p.ok("init", "-reconfigure", setting)
+	p.ok("apply", "-auto-approve")
+	p.moveTo("svc")
+	p.stops(backend.ErrBypassedState, "plan")
+	p.ok("init", setting)
+	p.unchanged()
 }

@@ -37,7 +37,7 @@ func InheritWorkspace(b *backend.Binding, line tfcli.CommandLine) error {
 	if line.ManagesWorkspaces() || b.Target.Environ.Get("TF_WORKSPACE") != "" {
 		return nil
 	}
-	return fmt.Errorf("%w: %s is gone or has moved, and had the workspace %q selected. %s now has that one too.\n"+
+	return fmt.Errorf("%w: before the move, %s had the workspace %q selected. %s now uses that workspace.\n"+
 		"To keep it, run the command again. To use another: bazel run %[4]s -- workspace select NAME",
 		backend.ErrInheritedWorkspace, last.Label, last.Workspace, b.Target.Label)
 }

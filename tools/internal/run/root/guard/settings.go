@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/root/backend"
 	"rules_tf_mirror/tools/internal/run/root/neighbors"
@@ -25,11 +24,8 @@ func CheckLostSettings(b *backend.Binding, line tfcli.CommandLine) error {
 	}
 	own := neighbors.AddressIn(t, b.Dir, predicted, backend.Workspace(t))
 	var ofPackage, others []string
-	for _, n := range predecessors(b, func(n neighbors.Run) bool { return !n.IsDeclared && !n.IsAsWritten }) {
-		former, isLeft := stateLeftBy(b, n, own)
-		if !isLeft {
-			continue
-		}
+	for _, n := range predecessors(b, func(n neighbors.Run) bool { return hasLeftState(b, n, predicted) }) {
+		former := neighbors.AddressIn(t, b.Dir, n.Backend, backend.Workspace(t))
 		if text := fmt.Sprintf("  %s had %s", n.Label, former); sharesDirectory(b, n) {
 			ofPackage = append(ofPackage, text+", and was in this directory")
 		} else {
@@ -49,20 +45,24 @@ func CheckLostSettings(b *backend.Binding, line tfcli.CommandLine) error {
 		backend.ErrBypassedState, strings.Join(candidates, "\n"), t.Label, own)
 }
 
-// stateLeftBy returns the state that the target would have with the -backend-config of a target that is gone. isLeft says that this
-// state is not own, may have resources and belongs to no present root.
-func stateLeftBy(b *backend.Binding, n neighbors.Run, own stateaddr.Address) (former stateaddr.Address, isLeft bool) {
+// hasLeftState reports whether the -backend-config of a target that is gone would give the new target another state than own, which may
+// have resources and belongs to no present root.
+func hasLeftState(b *backend.Binding, n neighbors.Run, own tfcli.Backend) bool {
 	t := b.Target
+	hadUserSettings := !n.IsDeclared && !n.IsAsWritten
 	isPlainRecordKept := n.Follows && tfcli.ReadRecord(t.PlainData(tfcli.RecordFile)).Found // which is then the user's latest choice
-	if isPlainRecordKept || !hadSameBlock(b, n) {
-		return former, false
+	if !hadUserSettings || isPlainRecordKept || !hadSameBlock(b, n) {
+		return false
 	}
-	former = neighbors.AddressIn(t, b.Dir, n.Backend, backend.Workspace(t))
+	former := neighbors.AddressIn(t, b.Dir, n.Backend, backend.Workspace(t))
+	if !former.IsKnown() { // only the settings can be compared, which is too little to stop a root elsewhere
+		return sharesDirectory(b, n) && !own.Config.Includes(backend.WithoutCredentials(n.Backend.Config))
+	}
 	file := n.Backend.In(b.Dir).StateFile(backend.Workspace(t))
 	isEmpty := file != "" && tfcli.ReadState(file).IsEmpty()
-	if isEmpty || !own.IsKnown() || !former.Differs(own) {
-		return former, false
+	if isEmpty || !former.Differs(neighbors.AddressIn(t, b.Dir, own, backend.Workspace(t))) {
+		return false
 	}
 	last := neighbors.AddressIn(t, b.Dir, n.Backend, n.Workspace)
-	return former, neighbors.LastOwner(t, last) == "" && neighbors.WrittenOwner(t, last) == ""
+	return neighbors.LastOwner(t, last) == "" && neighbors.WrittenOwner(t, last) == ""
 }
