@@ -35,7 +35,7 @@ func (j Job) Recover(ctx context.Context, file string) error {
 		return err
 	}
 	if len(refs) == 0 {
-		j.Say("the repository holds no unsaved state")
+		j.Say("the repository holds no unsaved state. A job that was killed cannot push one; in that case follow %s", killedJobSteps)
 	}
 	if i := slices.Index(refs, record.InLogRef); i >= 0 {
 		j.Say("a state is only in the log of the failed apply job. Save its JSON in a file, and write that to the backend with "+

@@ -36,13 +36,15 @@ func checkSaved(ctx context.Context, remote record.Remote) error {
 // ErrUnfinished says that an apply has not confirmed that its states are safe.
 var ErrUnfinished = errors.New("the last apply has not confirmed that its states are saved")
 
+const killedJobSteps = "docs/reference/recovery.md#if-the-job-was-killed"
+
 // checkFinished stops a run after a job that was killed, or could not push an unsaved state.
 func checkFinished(ctx context.Context, store record.Store) error {
 	if isApplying, err := store.IsApplying(ctx); err != nil || !isApplying {
 		return err
 	}
-	return fmt.Errorf("%w, so a new plan could create its resources again. If that job is still running, wait for it. Otherwise follow "+
-		"docs/recovery.md to check its log and its artifacts, and then run:\n%s", ErrUnfinished, deletion(store.ApplyingRef()))
+	return fmt.Errorf("%w, so a new plan could create its resources again. If that job is still running, wait for it. Otherwise check "+
+		"its states as %s says, and then run:\n%s", ErrUnfinished, killedJobSteps, deletion(store.ApplyingRef()))
 }
 
 // confirmSaved ends an apply whose roots have all stopped, unless a state is still only on this runner.
