@@ -211,44 +211,6 @@ func (p past) rebaseLocalPath(key, value string, former *formerRoot, r *root, t 
 	return fsutil.Relative(t.abs(r.pkg.path), file)
 }
 
-// copyEvidence is what tells a copied root from a moved one.
-type copyEvidence struct {
-	isMoved     bool // as in displacement
-	isNew       bool // the last commit lacks it
-	isLocal     bool // its state is a file, so that a copy has another address
-	hasTwin     bool // another root has the displaced values
-	sharesState bool // with that root
-}
-
-func (c copyEvidence) isCopy() bool {
-	if c.isMoved || !c.hasTwin {
-		return false
-	}
-	return c.sharesState || c.isNew || c.isLocal
-}
-
-func (d displacement) evidence(settled []*root, p past, e evaluator) copyEvidence {
-	c := copyEvidence{isMoved: d.isMoved, isNew: p.revision != nil && p.roots[d.label()] == nil}
-	if d.rule == nil || d.isMoved {
-		return c
-	}
-	asWritten := func(r *root) deployment.State {
-		return e.evaluate(&root{pkg: r.pkg, name: r.name, rule: r.rule, module: r.module}).State
-	}
-	own := asWritten(d.root)
-	c.isLocal = own.Type == tfcli.Local
-	for _, other := range settled {
-		differs := func(s environment.Setting) bool {
-			return !slices.Equal(findSetting(d.pkg, other.rule, s).values, s.Values)
-		}
-		if !slices.ContainsFunc(d.settings, differs) {
-			c.hasTwin = true
-			c.sharesState = c.sharesState || !own.Outline().Differs(asWritten(other).Outline())
-		}
-	}
-	return c
-}
-
 // writtenSetting is a setting in a rule. It is zero if the rule lacks it, or computes it.
 type writtenSetting struct {
 	values   []string

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -282,4 +283,37 @@ func TestOriginalGetsItsRuleBackBesideItsCopy(t *testing.T) {
 	}
 	c.roots("db", "backend_config", "prod key app/prod")
 	c.roots("copy", "backend_config", "prod key app/prod")
+}
+
+func TestCopyBesideOriginalWithoutRule(t *testing.T) {
+	for name, c := range map[string]struct {
+		before    func(*checkout)
+		isCertain bool
+	}{
+		"uncommitted": {func(*checkout) {}, true},
+		"committed":   {(*checkout).commit, true},
+		"the original is rewritten": {func(c *checkout) { // or it has moved, and a new root has taken its place
+			c.write(files{"db/main.tf": inBucket + managing("other")})
+			c.commit()
+		}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := deployed(t, byPath, inBucket, "db")
+			w.copy("db", "cache")
+			w.remove("db/BUILD.bazel")
+			c.before(w)
+			for range 2 { // a repeated sync does not decide the question
+				if w.sync(); len(w.last.Errors) == 0 != c.isCertain {
+					t.Fatalf("errors: %q", w.last.Errors)
+				}
+			}
+			w.roots("db", "backend_config", "prod key db/prod")
+			if !c.isCertain {
+				attribute := regexp.MustCompile(`(?s)    backend_config = {.*?},\n`)
+				w.write(files{"cache/BUILD.bazel": attribute.ReplaceAllString(w.read("cache/BUILD.bazel"), "")})
+				w.sync()
+			}
+			w.roots("cache", "backend_config", "prod key cache/prod")
+		})
+	}
 }

@@ -23,6 +23,8 @@ type past struct {
 	moves      dirmove.Moves
 	intact     map[string]bool // whether a moved directory has its former configuration, by its present path
 	states     deployment.Snapshot
+
+	hasLostOnlyRule func(*root) bool // see lostOnlyRule
 }
 
 // formerRoot is a root in the last commit.
@@ -43,6 +45,7 @@ func readPast(ctx context.Context, t *tree, tool provider.Tool, now *deployment.
 	if p.moves, err = p.revision.Moves(ctx); err != nil {
 		return past{}, err
 	}
+	p.hasLostOnlyRule = func(r *root) bool { return lostOnlyRule(ctx, p.revision, r) }
 	p.intact = map[string]bool{}
 	for from, to := range p.moves {
 		if p.intact[to], err = p.revision.IsIntact(ctx, from, to); err != nil {

@@ -30,8 +30,10 @@ func separateStates(all []*root, e evaluator, findings *Findings) []*root {
 		if len(roots) < 2 || !slices.ContainsFunc(roots, func(r *root) bool { return r.environment != nil }) {
 			continue
 		}
+		showsConflict := slices.ContainsFunc(roots, func(r *root) bool { return mayBeOriginal(r, roots) })
 		for _, r := range roots {
-			withdrawn[r] = r.environment != nil && !mayBeOriginal(r, roots)
+			isWritten := showsConflict && (r.rule == nil || len(r.kept) > 0)
+			withdrawn[r] = r.environment != nil && !isWritten
 		}
 		findings.Errors = append(findings.Errors, describeSharedState(roots))
 	}
@@ -49,7 +51,7 @@ func separateStates(all []*root, e evaluator, findings *Findings) []*root {
 // mayBeOriginal reports whether a root without a rule may own the state that a root of another module has, which may be its copy. Its
 // rule has to be written then: a run stops only for roots that it sees, and the copy alone would destroy the resources.
 func mayBeOriginal(r *root, sharing []*root) bool {
-	mayBeCopy := func(other *root) bool { return other.rule != nil && other.module != r.module && len(other.kept) == 0 }
+	mayBeCopy := func(other *root) bool { return other.rule != nil && other.module != r.module }
 	return r.rule == nil && slices.ContainsFunc(sharing, mayBeCopy)
 }
 
@@ -59,8 +61,8 @@ func describeSharedState(roots []*root) string {
 	for _, r := range roots {
 		labels = append(labels, r.label())
 		if len(r.kept) > 0 {
-			advice = "If " + r.label() + " is a copy, delete its rule and run sync again. If it has moved, give the other root its own " +
-				"workspace or backend_config, marked `# keep`"
+			advice = "If " + r.label() + " is a copy, delete the attribute " + r.kept[0].Attribute + " from its rule, and run sync again. " +
+				"If it has moved, give the other root its own workspace or backend_config, marked `# keep`"
 		}
 	}
 	for _, r := range roots {
