@@ -206,6 +206,11 @@ func (t *team) move(s *stack) {
 	}
 	t.do("mkdir -p %s; git mv %s %s", path.Dir(dir), s.dir, dir)
 	s.dir = dir
+	// The new target follows plain init. If the key has changed since, it stops, as the plain tool does.
+	record := t.read(dir + "/.terraform/terraform.tfstate")
+	if t.layout == keyInBlock && record != "" && !strings.Contains(record, "/"+s.key+`"`) {
+		t.mayStop = true
+	}
 }
 
 // copy adds deployments. A key in the block is mostly forgotten.
