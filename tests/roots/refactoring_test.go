@@ -90,11 +90,28 @@ func (b batch) deploy(base string) {
 // sync may refuse the environments of a copy that has the key of its original.
 func (b batch) sync() {
 	code, output := b.try("sync-roots")
+	if b.confirmMoves(output) {
+		code, output = b.try("sync-roots")
+	}
 	hasMistake := slices.ContainsFunc(b.teams, func(t *team) bool { return t.mistaken != nil })
 	if isRefusal := code == 2 && hasMistake; code != 0 && !isRefusal {
 		b.Fatalf("sync: exit code %d. A directory teams/tN is that of seed N.\n%s", code, output)
 	}
 	b.commit()
+}
+
+// moveQuestion is what sync asks after a root was moved, edited and stripped of its BUILD file at once.
+var moveQuestion = regexp.MustCompile(`(?s)sync cannot tell whether //(\S+):(\S+) continues .*?abandoned_states = \["(.*?)"\]`)
+
+// confirmMoves gives each root that sync asks about its former address, and reports whether there was any.
+func (b batch) confirmMoves(output string) bool {
+	questions := moveQuestion.FindAllStringSubmatch(output, -1)
+	for _, question := range questions {
+		file, name, address := question[1]+"/BUILD.bazel", question[2], question[3]
+		setting := regexp.MustCompile(`(name = "` + name + `",\s+backend_config = ).*`)
+		b.write(file, setting.ReplaceAllString(b.read(file), `$1{"address": "`+address+`"},  # keep`))
+	}
+	return len(questions) > 0
 }
 
 // each takes a step for all teams in parallel, and ends the test with the histories of those for which it fails.

@@ -162,16 +162,12 @@ func (t *team) change(isFirst bool) {
 	if t.oneIn(4) {
 		t.plainInit(s)
 	}
-	before := *s
 	refactorings[choice](s)
 	if t.oneIn(3) {
 		t.edit(t.stacks[len(t.stacks)-1])
 	}
 	if t.oneIn(4) {
-		bare := t.stacks[t.random.IntN(len(t.stacks))]
-		t.do("rm %s/BUILD.bazel", bare.dir)
-		isUnproven := bare == s && s.dir != before.dir && s.revision != before.revision // neither the rule nor the files show the move
-		t.mayStop = t.mayStop || isUnproven
+		t.do("rm %s/BUILD.bazel", t.stacks[t.random.IntN(len(t.stacks))].dir)
 	}
 	if t.oneIn(5) { // before sync, which then cannot see what was there
 		t.do("git add -A %s; git commit -qm early %[1]s", t.dir())
