@@ -1,13 +1,9 @@
 package buildgen
 
 import (
-	"context"
 	"slices"
 
-	"github.com/bazelbuild/bazel-gazelle/rule"
-
 	"rules_tf_mirror/tools/internal/format/deployment"
-	"rules_tf_mirror/tools/internal/format/deployment/committed"
 	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 )
@@ -39,9 +35,6 @@ func (d displacement) evidence(settled []*root, p past, e evaluator) copyEvidenc
 	own := asWritten(d.root)
 	c.isLocal = own.Type == tfcli.Local
 	for _, other := range settled {
-		if other.rule == nil && d.hasValuesOf(other) && p.revision != nil && p.hasLostOnlyRule(other) {
-			return copyEvidence{hasTwin: true, sharesState: true}
-		}
 		differs := func(s environment.Setting) bool {
 			return !slices.Equal(findSetting(d.pkg, other.rule, s).values, s.Values)
 		}
@@ -53,31 +46,22 @@ func (d displacement) evidence(settled []*root, p past, e evaluator) copyEvidenc
 	return c
 }
 
-// hasValuesOf reports whether the directive gives the displaced values to another root.
-func (d displacement) hasValuesOf(other *root) bool {
-	if other.environment == nil {
+// copiesRootWithoutRule reports whether the displaced values belong to a root that has lost nothing but its rule.
+func (d displacement) copiesRootWithoutRule(roots []*root, displaced []displacement, p past) bool {
+	if d.rule == nil || d.isMoved || p.revision == nil {
 		return false
 	}
-	lacks := func(s environment.Setting) bool {
-		return !slices.ContainsFunc(other.environment.Settings(), func(given environment.Setting) bool { return given.String() == s.String() })
-	}
-	return !slices.ContainsFunc(d.settings, lacks)
-}
-
-// lostOnlyRule reports whether a root without a rule has had one, in the last commit or before its BUILD file was last changed, and still
-// has the configuration of that time. Such a root has not moved away. What Git cannot supply is no evidence.
-func lostOnlyRule(ctx context.Context, head *committed.Revision, r *root) bool {
-	hasRule := func(revision *committed.Revision) bool {
-		text, _ := revision.BuildFile(ctx, r.pkg.path)
-		file, err := rule.LoadData("BUILD.bazel", r.pkg.pkg(), text)
-		return err == nil && slices.ContainsFunc(file.Rules, func(other *rule.Rule) bool { return other.Name() == r.name })
-	}
-	revision := head
-	if !hasRule(head) {
-		if revision, _ = head.Earlier(ctx, r.pkg.path, nil); revision == nil || !hasRule(revision) {
+	return slices.ContainsFunc(roots, func(other *root) bool {
+		if other.rule != nil || other.environment == nil {
 			return false
 		}
-	}
-	isIntact, err := revision.IsIntact(ctx, r.module.path, r.module.path)
-	return isIntact && err == nil
+		values := other.environment.Settings()
+		if i := slices.IndexFunc(displaced, func(o displacement) bool { return o.root == other }); i >= 0 {
+			values = slices.Concat(displaced[i].settings, values)
+		}
+		lacks := func(s environment.Setting) bool {
+			return !slices.ContainsFunc(values, func(value environment.Setting) bool { return value.String() == s.String() })
+		}
+		return !slices.ContainsFunc(d.settings, lacks) && p.findLostRule(other) != nil
+	})
 }

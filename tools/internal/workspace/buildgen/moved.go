@@ -1,6 +1,7 @@
 package buildgen
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path"
@@ -37,18 +38,22 @@ type displacement struct {
 func keepMoved(roots []*root, directives []*environments, p past, e evaluator, findings *Findings) {
 	var displaced []displacement
 	settled := slices.Clone(roots)
+	var lost map[*root]*rule.Rule
+	if p.revision != nil {
+		lost = p.findKeptRules(roots)
+	}
 	for _, r := range roots {
 		if r.environment == nil || r.rule != nil && r.rule.ShouldKeep() {
 			continue
 		}
-		if d := p.displacementOf(r, directives, e.tree); len(d.settings) > 0 {
+		if d := p.displacementOf(r, lost[r], directives, e.tree); len(d.settings) > 0 {
 			displaced = append(displaced, d)
 			settled = slices.DeleteFunc(settled, func(other *root) bool { return other == r && !d.isMoved })
 		}
 	}
 	copies := map[*root]bool{}
 	for _, d := range displaced {
-		copies[d.root] = d.evidence(settled, p, e).isCopy()
+		copies[d.root] = d.evidence(settled, p, e).isCopy() || d.copiesRootWithoutRule(roots, displaced, p)
 	}
 	for _, d := range displaced {
 		for _, s := range d.settings {
@@ -69,12 +74,13 @@ func keepMoved(roots []*root, directives []*environments, p past, e evaluator, f
 	}
 }
 
-// displacementOf compares a root's values with the directive's. A new rule has those of the root that it continues.
-func (p past) displacementOf(r *root, directives []*environments, t *tree) displacement {
+// displacementOf compares a root's values with the directive's. A new rule has those of the root that it continues, or
+// else those of its lost rule, which may be nil.
+func (p past) displacementOf(r *root, lost *rule.Rule, directives []*environments, t *tree) displacement {
 	former, isRenamed := p.predecessor(r, t)
 	d := displacement{root: r, isMoved: former != nil && former.Label != r.label()}
-	source := r.rule
-	if source == nil && former != nil {
+	source := cmp.Or(r.rule, lost)
+	if r.rule == nil && former != nil {
 		source = former.rule
 	}
 	for _, s := range r.environment.Settings() {

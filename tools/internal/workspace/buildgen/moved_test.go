@@ -74,7 +74,13 @@ func TestMovedDirectoryKeepsItsAddress(t *testing.T) {
 		"rewritten":         func(c *checkout) { c.write(files{"data/pg/main.tf": inBucket + managing("other")}) },
 		"no BUILD file":     func(c *checkout) { c.remove("data/pg/BUILD.bazel") },
 		"BUILD regenerated": func(c *checkout) { c.sync(); c.commit(); c.remove("data/pg/BUILD.bazel") },
-		"moved twice":       func(c *checkout) { c.move("data/pg", "x"); c.sync(); c.commit(); c.move("x", "data/pg") },
+		"BUILD deleted in a commit": func(c *checkout) {
+			c.sync()
+			c.commit()
+			c.remove("data/pg/BUILD.bazel")
+			c.commit()
+		},
+		"moved twice": func(c *checkout) { c.move("data/pg", "x"); c.sync(); c.commit(); c.move("x", "data/pg") },
 		"earlier comment": func(c *checkout) {
 			c.sync()
 			earlier := strings.ReplaceAll(c.read("data/pg/BUILD.bazel"), "set before the move to //data/pg:prod", "//data/pg:prod has moved")
@@ -316,4 +322,35 @@ func TestCopyBesideOriginalWithoutRule(t *testing.T) {
 			w.roots("cache", "backend_config", "prod key cache/prod")
 		})
 	}
+}
+
+func TestCopyOfMovedRootWithoutRule(t *testing.T) {
+	for _, isCommitted := range []bool{false, true} {
+		c := deployed(t, byPath, inBucket, "db")
+		c.move("db", "pg")
+		c.sync()
+		c.commit()
+		c.copy("pg", "cache")
+		c.remove("pg/BUILD.bazel")
+		if isCommitted {
+			c.commit()
+		}
+		c.syncLeaving("")
+		c.roots("pg", "backend_config", "prod key db/prod")
+		c.roots("cache", "backend_config", "prod key cache/prod")
+	}
+}
+
+func TestKeyThatWasGivenUpIsNotRecalled(t *testing.T) {
+	c := deployed(t, byPath, inBucket, "db")
+	c.move("db", "pg")
+	c.sync()
+	c.commit()
+	c.replace("pg/BUILD.bazel", `"key": "db/prod",  # keep: set before the move to //pg:prod`, "")
+	c.sync()
+	c.commit()
+	c.remove("pg/BUILD.bazel")
+	c.commit()
+	c.sync()
+	c.roots("pg", "backend_config", "prod key pg/prod")
 }

@@ -24,7 +24,9 @@ type past struct {
 	intact     map[string]bool // whether a moved directory has its former configuration, by its present path
 	states     deployment.Snapshot
 
-	hasLostOnlyRule func(*root) bool // see lostOnlyRule
+	// These search the history before the last commit.
+	findLostRule  func(*root) *rule.Rule             // see lostRule
+	findKeptRules func([]*root) map[*root]*rule.Rule // see lostKeptRules
 }
 
 // formerRoot is a root in the last commit.
@@ -45,7 +47,8 @@ func readPast(ctx context.Context, t *tree, tool provider.Tool, now *deployment.
 	if p.moves, err = p.revision.Moves(ctx); err != nil {
 		return past{}, err
 	}
-	p.hasLostOnlyRule = func(r *root) bool { return lostOnlyRule(ctx, p.revision, r) }
+	p.findLostRule = func(r *root) *rule.Rule { return lostRule(ctx, p.revision, r) }
+	p.findKeptRules = func(roots []*root) map[*root]*rule.Rule { return p.lostKeptRules(ctx, roots) }
 	p.intact = map[string]bool{}
 	for from, to := range p.moves {
 		if p.intact[to], err = p.revision.IsIntact(ctx, from, to); err != nil {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"path"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/dirmove"
@@ -39,6 +41,31 @@ func (r *Revision) Next(ctx context.Context) (*Revision, error) {
 		return nil, nil
 	}
 	return r.At(ctx, r.next)
+}
+
+// PackagesThatHad returns those of some packages in whose BUILD file a commit has changed or deleted a line that matches a pattern.
+func (r *Revision) PackagesThatHad(ctx context.Context, pattern string, packages []string) (map[string]bool, error) {
+	const packagesPerCommand = 200
+	found := map[string]bool{}
+	for some := range slices.Chunk(packages, packagesPerCommand) {
+		args := []string{
+			"log", "-z", "--format=", "--name-only", "--no-show-signature", "--no-renames", "--no-textconv", "--diff-filter=DM",
+			"-G" + pattern, r.commit, "--",
+		}
+		for _, pkg := range some {
+			for _, name := range buildFilesIn(pkg) {
+				args = append(args, ":(literal)"+path.Join(r.prefix, name))
+			}
+		}
+		names, err := r.repo.Run(ctx, args...)
+		if err != nil {
+			return found, err
+		}
+		for name := range strings.FieldsFuncSeq(names, func(c rune) bool { return c == 0 }) {
+			found[path.Dir(strings.TrimPrefix(name, r.prefix))] = true
+		}
+	}
+	return found, nil
 }
 
 func buildFilesIn(pkg string) (names []string) {
