@@ -230,18 +230,3 @@ func TestRefusedPlanClaimsNoState(t *testing.T) {
 	p.want(1, "", "apply", "copy.tfplan")
 	p.stops(backend.ErrSharedState, "apply", "-auto-approve")
 }
-
-func TestMovedRootBesideNewSibling(t *testing.T) {
-	p := withTerraform(t)
-	p.Setenv("TF_WORKSPACE", "prod")
-	p.write("live/main.tf", possibleTwins+counter+keyed("var.text"))
-	p.rule("", "", "")
-	p.plainApply()
-	p.commit()
-	p.runIn("qa")
-	p.write("qa/main.tf", possibleTwins+`resource "terraform_data" "other" {}`)
-	p.rule("", "", "")
-	p.runIn("live")
-	p.moveTo("app")
-	p.want(0, "1 to destroy", "plan", "-var=text=two")
-}

@@ -199,3 +199,21 @@ func TestMovedRootWithUnknownAddress(t *testing.T) {
 	p.ok("init", setting)
 	p.unchanged()
 }
+
+func TestDirectoryInTheNameOfAnotherKeepsItsWorkspace(t *testing.T) {
+	p := withTerraform(t)
+	if fsutil.DirectoryID(p.checkout) == "" {
+		t.Skip("this file system does not record when a directory was created")
+	}
+	p.addLocalRoot("app", "")
+	p.ok("workspace", "new", "prod")
+	p.ok("apply", "-auto-approve")
+	p.addLocalRoot("next", "")
+	p.ok("apply", "-auto-approve")
+	p.must(os.Rename("app", "old"))
+	p.moveTo("app")
+	p.unchanged()
+	p.runIn("old")
+	p.stops(backend.ErrInheritedWorkspace, "plan")
+	p.unchanged()
+}

@@ -11,7 +11,8 @@ import (
 // predecessors returns the runs of targets that are gone, that a new target may continue, and for which hasChosen holds.
 //
 // If a target of the same name has run in this very directory, its choice is the one that the plain tool would have. If it has made
-// none, the directory may be a copy that has replaced the original, so what this label has had still counts.
+// none, the directory may be a copy that has replaced the original, so what this label has had still counts, unless the
+// original lives on elsewhere.
 func predecessors(b *backend.Binding, hasChosen func(neighbors.Run) bool) []neighbors.Run {
 	label := b.Target.Label
 	isCertain := func(n neighbors.Run) bool { return n.IsMovedHere && deployment.Name(n.Label) == deployment.Name(label) }
@@ -23,7 +24,7 @@ func predecessors(b *backend.Binding, hasChosen func(neighbors.Run) bool) []neig
 	case len(certain) > 0:
 		return certain
 	case slices.ContainsFunc(runs, isCertain):
-		return keep(func(n neighbors.Run) bool { return n.Label == label })
+		return keep(func(n neighbors.Run) bool { return n.Label == label && !n.HasMovedAway })
 	}
 	return keep(func(neighbors.Run) bool { return true })
 }

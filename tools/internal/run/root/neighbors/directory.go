@@ -26,10 +26,12 @@ func FollowDirectory(ctx context.Context, t *target.Root) error {
 
 // hasTakenPlaceOf tells a move from a directory that was merely written again, as by a checkout of another branch.
 func hasTakenPlaceOf(t *target.Root, last string) bool {
-	if slices.ContainsFunc(Runs(t), func(r Run) bool { return r.IsMovedHere }) {
-		return true
-	}
-	return slices.ContainsFunc(Written(t.Checkout), func(d deployment.Deployment) bool {
-		return fsutil.DirectoryID(filepath.Join(t.Checkout, deployment.Package(d.Label))) == last
+	return slices.ContainsFunc(Runs(t), func(r Run) bool { return r.IsMovedHere }) || isPackageOfRoot(t.Checkout, last)
+}
+
+// isPackageOfRoot takes a fsutil.DirectoryID.
+func isPackageOfRoot(checkout, directory string) bool {
+	return slices.ContainsFunc(Written(checkout), func(d deployment.Deployment) bool {
+		return fsutil.DirectoryID(filepath.Join(checkout, deployment.Package(d.Label))) == directory
 	})
 }

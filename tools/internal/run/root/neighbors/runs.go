@@ -15,17 +15,18 @@ import (
 
 // Run is another target that has run in this checkout.
 type Run struct {
-	Label       string
-	Exists      bool // its BUILD file still has its name, and is not that of another directory
-	IsMovedHere bool // its directory has become the target's package
-	IsDeclared  bool
-	IsAsWritten bool          // see backend.Note
-	Follows     bool          // likewise
-	Written     string        // likewise
-	Backend     tfcli.Backend // as recorded
-	Dir         string        // its working directory
-	Workspace   string        // the last one that it has used
-	Selected    time.Time     // when the user selected that; zero if they did not
+	Label        string
+	Exists       bool // its BUILD file still has its name, and is not that of another directory
+	IsMovedHere  bool // its directory has become the target's package
+	HasMovedAway bool // it is what the target itself had, and its directory is another root's package now
+	IsDeclared   bool
+	IsAsWritten  bool          // see backend.Note
+	Follows      bool          // likewise
+	Written      string        // likewise
+	Backend      tfcli.Backend // as recorded
+	Dir          string        // its working directory
+	Workspace    string        // the last one that it has used
+	Selected     time.Time     // when the user selected that; zero if they did not
 }
 
 // Runs returns the other targets that have run in the checkout, and what the target itself had before its directory was replaced.
@@ -43,16 +44,17 @@ func Runs(t *target.Root) (all []Run) {
 		build := fsutil.Load(target.BuildFile(filepath.Join(t.Checkout, pkg)))
 		isMovedHere := wasHere && (store.IsRetired() || filepath.Join(t.Checkout, pkg) != t.Package)
 		n := Run{
-			Label:       label,
-			Exists:      backend.MayDeclare(build, store.TargetName()) && !isMovedHere && !store.IsRetired(),
-			IsMovedHere: isMovedHere,
-			IsDeclared:  note.Declared,
-			IsAsWritten: note.AsWritten,
-			Follows:     note.Follows,
-			Written:     note.Written,
-			Backend:     store.Record().Backend,
-			Dir:         filepath.Join(t.Checkout, note.Dir),
-			Workspace:   cmp.Or(backend.ReadSelection(store.Binding("workspace")), backend.ReadSelection(store.Data(tfcli.SelectionFile))),
+			Label:        label,
+			Exists:       backend.MayDeclare(build, store.TargetName()) && !isMovedHere && !store.IsRetired(),
+			IsMovedHere:  isMovedHere,
+			HasMovedAway: store.IsRetired() && !wasHere && isPackageOfRoot(t.Checkout, store.Directory()),
+			IsDeclared:   note.Declared,
+			IsAsWritten:  note.AsWritten,
+			Follows:      note.Follows,
+			Written:      note.Written,
+			Backend:      store.Record().Backend,
+			Dir:          filepath.Join(t.Checkout, note.Dir),
+			Workspace:    cmp.Or(backend.ReadSelection(store.Binding("workspace")), backend.ReadSelection(store.Data(tfcli.SelectionFile))),
 		}
 		if !note.Declared {
 			n.Selected = selectionTime(store)

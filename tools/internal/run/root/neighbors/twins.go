@@ -124,8 +124,8 @@ func (r Run) address(t *target.Root) stateaddr.Address {
 	return AddressIn(t, r.Dir, r.Backend, r.Workspace)
 }
 
-// IsAddedBeside reports whether a revision lacks the target, also in a directory that has moved, and has roots with its address, but fewer than there are now. They are
-// counted, because the same change may have moved them.
+// IsAddedBeside reports whether a revision lacks the target, and has roots with its address, but fewer than there are now. They are
+// counted, because the same change may have moved them. Git cannot tell a moved root from its copy, so that one counts as added too.
 func IsAddedBeside(ctx context.Context, t *target.Root, revision string) (bool, error) {
 	r, err := committed.Workspace{Dir: t.Checkout, Tool: t.Tool}.At(ctx, revision)
 	if r == nil {
@@ -136,13 +136,6 @@ func IsAddedBeside(ctx context.Context, t *target.Root, revision string) (bool, 
 		return false, err
 	}
 	if _, hadOwn := named(before, t.Label); hadOwn {
-		return false, nil
-	}
-	moves, err := r.Moves(ctx)
-	if err != nil {
-		return false, err
-	}
-	if _, hadOwn := named(before, deployment.Label(moves.Former(deployment.Package(t.Label)), deployment.Name(t.Label))); hadOwn {
 		return false, nil
 	}
 	evaluator := deployment.NewEvaluator(t.Checkout, t.Tool)
