@@ -354,3 +354,16 @@ func TestKeyThatWasGivenUpIsNotRecalled(t *testing.T) {
 	c.sync()
 	c.roots("pg", "backend_config", "prod key pg/prod")
 }
+
+func TestNewRootInThePlaceOfOneThatHasMovedOn(t *testing.T) {
+	c := deployed(t, byPath, partial, "db")
+	for _, move := range [][2]string{{"db", "pg"}, {"pg", "svc"}} {
+		c.move(move[0], move[1])
+		c.sync()
+		c.commit()
+	}
+	c.write(files{"pg/main.tf": c.read("svc/main.tf"), "pg/prod.tfvars": "size = 1\n"})
+	c.syncLeaving("")
+	c.roots("pg", "backend_config", "prod key pg/prod")
+	c.roots("svc", "backend_config", "prod key db/prod")
+}

@@ -25,7 +25,7 @@ type past struct {
 	states     deployment.Snapshot
 
 	// These search the history before the last commit.
-	findLostRule  func(*root) *rule.Rule             // see lostRule
+	findLostRule  func(*root) *rule.Rule             // see lostRules
 	findKeptRules func([]*root) map[*root]*rule.Rule // see lostKeptRules
 }
 
@@ -47,7 +47,8 @@ func readPast(ctx context.Context, t *tree, tool provider.Tool, now *deployment.
 	if p.moves, err = p.revision.Moves(ctx); err != nil {
 		return past{}, err
 	}
-	p.findLostRule = func(r *root) *rule.Rule { return lostRule(ctx, p.revision, r) }
+	lost := lostRules{head: p.revision, deletions: map[string]deletion{}}
+	p.findLostRule = func(r *root) *rule.Rule { return lost.find(ctx, r) }
 	p.findKeptRules = func(roots []*root) map[*root]*rule.Rule { return p.lostKeptRules(ctx, roots) }
 	p.intact = map[string]bool{}
 	for from, to := range p.moves {

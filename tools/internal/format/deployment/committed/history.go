@@ -87,6 +87,11 @@ func (r *Revision) BuildFile(ctx context.Context, pkg string) ([]byte, error) {
 	return nil, err
 }
 
+// HasConfiguration reports whether a directory is a module in the revision.
+func (r *Revision) HasConfiguration(dir string) bool {
+	return slices.ContainsFunc(r.list(dir, func(base string) bool { return config.IsConfiguration(base, r.Tool) }), r.Has)
+}
+
 // HasObjectsOf reports whether a directory manages mostly the resources that another had in the revision, whatever their arguments.
 func (r *Revision) HasObjectsOf(ctx context.Context, dir, former string) (bool, error) {
 	isConfiguration := func(base string) bool { return config.IsConfiguration(base, r.Tool) }
