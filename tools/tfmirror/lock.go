@@ -71,7 +71,8 @@ and does not affect others.
 	f.StringArrayVar(&flags.upgrade, "upgrade", nil,
 		"select the latest versions of everything, or with --upgrade=`SOURCE`[:VERSION] of one provider, module or tool; repeatable")
 	f.Lookup("upgrade").NoOptDefVal = "all"
-	f.StringArrayVar(&flags.roots, "root", nil, "with --upgrade or --outdated: only the roots that match this `PATTERN`, such as //live/dev/...; repeatable")
+	f.StringArrayVar(&flags.roots, "root", nil,
+		"with --upgrade or --outdated: only the roots that match this `PATTERN`, such as //live/dev/...; repeatable")
 	f.BoolVar(&flags.outdated, "outdated", false, "list locked, newest allowed and newest versions; write nothing")
 	f.BoolVar(&flags.forbidDowngrade, "forbid-downgrade", false, "with --base: exit code 1 for a downgrade that no constraint forces")
 	f.StringArrayVar(&flags.dependencyLocks, "dependency-lock", nil,
