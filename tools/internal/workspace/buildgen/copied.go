@@ -62,6 +62,6 @@ func (d displacement) copiesRootWithoutRule(roots []*root, displaced []displacem
 		lacks := func(s environment.Setting) bool {
 			return !slices.ContainsFunc(values, func(value environment.Setting) bool { return value.String() == s.String() })
 		}
-		return !slices.ContainsFunc(d.settings, lacks) && p.findLostRule(other) != nil
+		return !slices.ContainsFunc(d.settings, lacks) && p.findLostRule(other).isIntact
 	})
 }

@@ -3,6 +3,7 @@ package buildgen
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
 
@@ -29,22 +30,28 @@ func (l lostRules) deletionIn(ctx context.Context, pkg string) deletion {
 	return d
 }
 
-// find returns the rule that a root has had in the last commit, or before its BUILD file was last changed. It is nil unless the root has
-// lost nothing else: its files have stayed, and its configuration is the same. Otherwise it may be a new root in a moved one's place.
-func (l lostRules) find(ctx context.Context, r *root) *rule.Rule {
+// lostRule is the rule that a root has had. It is zero if there was none.
+type lostRule struct {
+	rule     *rule.Rule
+	isIntact bool // the module has the configuration that it had then; otherwise it may be a new one in a moved one's place
+}
+
+// find returns the rule that a root has had in the last commit, or before its BUILD file was last changed while its files stayed.
+func (l lostRules) find(ctx context.Context, r *root) lostRule {
 	revision, lost := l.head, ruleIn(ctx, l.head, r)
 	if lost == nil {
 		d := l.deletionIn(ctx, r.pkg.path)
 		isGone := func(name string) bool { return !d.after.Has(name) }
 		if d.after == nil || !d.after.HasConfiguration(r.module.path) || slices.ContainsFunc(r.environment.OwnFiles, isGone) {
-			return nil
+			return lostRule{}
 		}
 		revision, lost = d.before, ruleIn(ctx, d.before, r)
 	}
-	if isIntact, err := revision.IsIntact(ctx, r.module.path, r.module.path); !isIntact || err != nil {
-		return nil
+	if lost == nil {
+		return lostRule{}
 	}
-	return lost
+	isIntact, err := revision.IsIntact(ctx, r.module.path, r.module.path)
+	return lostRule{rule: lost, isIntact: isIntact && err == nil}
 }
 
 func ruleIn(ctx context.Context, revision *committed.Revision, r *root) *rule.Rule {
@@ -61,7 +68,7 @@ func ruleIn(ctx context.Context, revision *committed.Revision, r *root) *rule.Ru
 
 // lostKeptRules returns the lost rule of each environment whose deleted rule may have kept a value, if that deletion is committed.
 // One search of the history spares the many new roots of a first sync their own.
-func (p past) lostKeptRules(ctx context.Context, roots []*root) map[*root]*rule.Rule {
+func (p past) lostKeptRules(ctx context.Context, roots []*root, findings *Findings) map[*root]*rule.Rule {
 	missing := slices.DeleteFunc(slices.Clone(roots), func(r *root) bool {
 		return r.environment == nil || r.rule != nil || p.roots[r.label()] != nil
 	})
@@ -69,12 +76,20 @@ func (p past) lostKeptRules(ctx context.Context, roots []*root) map[*root]*rule.
 	for _, r := range missing {
 		packages = append(packages, r.pkg.path)
 	}
-	hadKept, _ := p.revision.PackagesThatHad(ctx, "# keep", slices.Compact(packages))
+	hadKept, err := p.revision.PackagesThatHad(ctx, "# keep", slices.Compact(packages))
 	rules := map[*root]*rule.Rule{}
+	var unchecked []string
 	for _, r := range missing {
 		if hadKept[r.pkg.path] {
-			rules[r] = p.findLostRule(r)
+			rules[r] = p.findLostRule(r).rule
+		} else if p.revision.HasConfiguration(r.module.path) && len(p.byPackage[r.pkg.path]) == 0 {
+			unchecked = append(unchecked, r.label())
 		}
+	}
+	if len(unchecked) > 0 && (err != nil || p.revision.IsShallow(ctx)) {
+		findings.warn("this clone lacks a part of the history, so sync cannot tell whether these new rules replace deleted ones that had "+
+			"kept an earlier state address: %s. If one of them has moved before, delete its rule and run sync in a full clone",
+			strings.Join(unchecked, ", "))
 	}
 	return rules
 }

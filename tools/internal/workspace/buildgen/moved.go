@@ -31,24 +31,29 @@ type displacement struct {
 	*root
 	settings []environment.Setting // with those values
 	isMoved  bool                  // the last commit shows where from
+	isKnown  bool                  // it has this root, here or there
 }
 
 // keepMoved lets generated roots keep their state when {dir}, {path} or {env} changes. Variables stay too, since they tend to name
-// resources. A copy gets the directive's values.
+// resources. A copy gets the directive's values. If its original has moved too, nothing tells the two apart: both keep the values,
+// and separateStates asks.
 func keepMoved(roots []*root, directives []*environments, p past, e evaluator, findings *Findings) {
 	var displaced []displacement
 	settled := slices.Clone(roots)
 	var lost map[*root]*rule.Rule
 	if p.revision != nil {
-		lost = p.findKeptRules(roots)
+		lost = p.findKeptRules(roots, findings)
 	}
 	for _, r := range roots {
 		if r.environment == nil || r.rule != nil && r.rule.ShouldKeep() {
 			continue
 		}
-		if d := p.displacementOf(r, lost[r], directives, e.tree); len(d.settings) > 0 {
+		d := p.displacementOf(r, lost[r], directives, e.tree)
+		r.isNewcomer = !d.isKnown
+		if len(d.settings) > 0 {
+			r.isNewcomer = !d.isMoved
 			displaced = append(displaced, d)
-			settled = slices.DeleteFunc(settled, func(other *root) bool { return other == r && !d.isMoved })
+			settled = slices.DeleteFunc(settled, func(other *root) bool { return other == r })
 		}
 	}
 	copies := map[*root]bool{}
@@ -74,11 +79,22 @@ func keepMoved(roots []*root, directives []*environments, p past, e evaluator, f
 	}
 }
 
+// keepsAddress reports whether a generated root has a part of its state address from before a move.
+func (r *root) keepsAddress() bool {
+	locatesState := func(s environment.Setting) bool {
+		return s.Attribute != environment.VarFilesAttribute && s.Attribute != environment.VariablesAttribute
+	}
+	wasKeptEarlier := func(s environment.Setting) bool {
+		return locatesState(s) && findSetting(r.pkg, r.rule, s).movedRoot() == r.label()
+	}
+	return r.environment != nil && (slices.ContainsFunc(r.kept, locatesState) || slices.ContainsFunc(r.environment.Settings(), wasKeptEarlier))
+}
+
 // displacementOf compares a root's values with the directive's. A new rule has those of the root that it continues, or
 // else those of its lost rule, which may be nil.
 func (p past) displacementOf(r *root, lost *rule.Rule, directives []*environments, t *tree) displacement {
 	former, isRenamed := p.predecessor(r, t)
-	d := displacement{root: r, isMoved: former != nil && former.Label != r.label()}
+	d := displacement{root: r, isKnown: former != nil, isMoved: former != nil && former.Label != r.label()}
 	source := cmp.Or(r.rule, lost)
 	if r.rule == nil && former != nil {
 		source = former.rule

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -78,6 +77,13 @@ func TestMovedDirectoryKeepsItsAddress(t *testing.T) {
 			c.sync()
 			c.commit()
 			c.remove("data/pg/BUILD.bazel")
+			c.commit()
+		},
+		"BUILD deleted in a commit, and an edit": func(c *checkout) {
+			c.sync()
+			c.commit()
+			c.remove("data/pg/BUILD.bazel")
+			c.write(files{"data/pg/main.tf": inBucket + managing("other")})
 			c.commit()
 		},
 		"moved twice": func(c *checkout) { c.move("data/pg", "x"); c.sync(); c.commit(); c.move("x", "data/pg") },
@@ -315,8 +321,7 @@ func TestCopyBesideOriginalWithoutRule(t *testing.T) {
 			}
 			w.roots("db", "backend_config", "prod key db/prod")
 			if !c.isCertain {
-				attribute := regexp.MustCompile(`(?s)    backend_config = {.*?},\n`)
-				w.write(files{"cache/BUILD.bazel": attribute.ReplaceAllString(w.read("cache/BUILD.bazel"), "")})
+				w.resetRule("cache")
 				w.sync()
 			}
 			w.roots("cache", "backend_config", "prod key cache/prod")

@@ -25,8 +25,8 @@ type past struct {
 	states     deployment.Snapshot
 
 	// These search the history before the last commit.
-	findLostRule  func(*root) *rule.Rule             // see lostRules
-	findKeptRules func([]*root) map[*root]*rule.Rule // see lostKeptRules
+	findLostRule  func(*root) lostRule                          // see lostRules
+	findKeptRules func([]*root, *Findings) map[*root]*rule.Rule // see lostKeptRules
 }
 
 // formerRoot is a root in the last commit.
@@ -48,8 +48,8 @@ func readPast(ctx context.Context, t *tree, tool provider.Tool, now *deployment.
 		return past{}, err
 	}
 	lost := lostRules{head: p.revision, deletions: map[string]deletion{}}
-	p.findLostRule = func(r *root) *rule.Rule { return lost.find(ctx, r) }
-	p.findKeptRules = func(roots []*root) map[*root]*rule.Rule { return p.lostKeptRules(ctx, roots) }
+	p.findLostRule = func(r *root) lostRule { return lost.find(ctx, r) }
+	p.findKeptRules = func(roots []*root, f *Findings) map[*root]*rule.Rule { return p.lostKeptRules(ctx, roots, f) }
 	p.intact = map[string]bool{}
 	for from, to := range p.moves {
 		if p.intact[to], err = p.revision.IsIntact(ctx, from, to); err != nil {

@@ -27,6 +27,7 @@ type root struct {
 	isFormer    bool                     // no directive describes it any more
 	kept        []environment.Setting    // the values that it has had before it moved
 	unproven    string                   // the location of a state that may be its own; see unprovenComment
+	isNewcomer  bool                     // the last commit has no root with its values
 	isReplaced  bool
 	evaluated   *deployment.Evaluated
 

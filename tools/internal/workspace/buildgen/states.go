@@ -9,6 +9,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 )
 
 // separateStates withdraws the environments that would have the state of another root. It returns the roots that remain.
@@ -16,17 +17,8 @@ func separateStates(all []*root, e evaluator, findings *Findings) []*root {
 	if !slices.ContainsFunc(all, func(r *root) bool { return r.environment != nil }) {
 		return all
 	}
-	byState, states := map[string][]*root{}, deployment.Index{}
-	for _, r := range all {
-		if r.module.isValid() && !r.standsBesideEnvironments() {
-			states.Add(e.evaluate(r))
-			if key := e.stateKey(r, states); key != "" {
-				byState[key] = append(byState[key], r)
-			}
-		}
-	}
 	withdrawn := map[*root]bool{}
-	for _, roots := range byState {
+	for _, roots := range e.groupByState(all) {
 		if len(roots) < 2 || !slices.ContainsFunc(roots, func(r *root) bool { return r.environment != nil }) {
 			continue
 		}
@@ -35,7 +27,7 @@ func separateStates(all []*root, e evaluator, findings *Findings) []*root {
 			isWritten := showsConflict && (r.rule == nil || len(r.kept) > 0)
 			withdrawn[r] = r.environment != nil && !isWritten
 		}
-		findings.Errors = append(findings.Errors, describeSharedState(roots))
+		findings.Errors = append(findings.Errors, e.describeSharedState(roots))
 	}
 	isDropped := func(r *root) bool { return withdrawn[r] && r.rule == nil }
 	for r := range withdrawn {
@@ -48,6 +40,34 @@ func separateStates(all []*root, e evaluator, findings *Findings) []*root {
 	return slices.DeleteFunc(all, isDropped)
 }
 
+// groupByState groups the roots that have one state.
+//
+// Roots of different modules whose address the shell completes may have different states. They count as sharing one if a move explains
+// their equal settings: one of them has kept its address, and the last commit does not have them side by side.
+func (e evaluator) groupByState(all []*root) map[string][]*root {
+	all = slices.DeleteFunc(slices.Clone(all), func(r *root) bool { return !r.module.isValid() || r.standsBesideEnvironments() })
+	isKept, hasNewcomer := map[stateaddr.Address]bool{}, map[stateaddr.Address]bool{}
+	for _, r := range all {
+		if state := e.evaluate(r).State; !state.Address.IsKnown() && state.Outline().IsKnown() {
+			outline := state.Outline()
+			isKept[outline] = isKept[outline] || r.keepsAddress()
+			hasNewcomer[outline] = hasNewcomer[outline] || r.isNewcomer
+		}
+	}
+	byState, states := map[string][]*root{}, deployment.Index{}
+	for _, r := range all {
+		states.Add(e.evaluate(r))
+		key := e.stateKey(r, states)
+		if outline := e.evaluate(r).State.Outline(); isKept[outline] && hasNewcomer[outline] {
+			key = outline.String()
+		}
+		if key != "" {
+			byState[key] = append(byState[key], r)
+		}
+	}
+	return byState
+}
+
 // mayBeOriginal reports whether a root without a rule may own the state that a root of another module has, which may be its copy. Its
 // rule has to be written then: a run stops only for roots that it sees, and the copy alone would destroy the resources.
 func mayBeOriginal(r *root, sharing []*root) bool {
@@ -55,22 +75,33 @@ func mayBeOriginal(r *root, sharing []*root) bool {
 	return r.rule == nil && slices.ContainsFunc(sharing, mayBeCopy)
 }
 
-func describeSharedState(roots []*root) string {
-	advice := "Give each its own, with workspace, backend_files or backend_config in " + environment.ShortKeyword
+func (e evaluator) describeSharedState(roots []*root) string {
 	var labels []string
 	for _, r := range roots {
 		labels = append(labels, r.label())
-		if len(r.kept) > 0 {
-			advice = "If " + r.label() + " is a copy, delete the attribute " + r.kept[0].Attribute + " from its rule, and run sync again. " +
-				"If it has moved, give the other root its own workspace or backend_config, marked `# keep`"
-		}
 	}
-	for _, r := range roots {
-		if r.isFormer {
-			advice = "If the environment was renamed, delete " + r.label() + ", destroy nothing, and run sync again"
-		}
+	return fmt.Sprintf("%s would have one state, and destroy each other's resources. %s", strings.Join(labels, " and "), e.adviseOn(roots))
+}
+
+// adviseOn says how to separate roots that share a state.
+func (e evaluator) adviseOn(roots []*root) string {
+	if i := slices.IndexFunc(roots, func(r *root) bool { return r.isFormer }); i >= 0 {
+		return "If the environment was renamed, delete " + roots[i].label() + ", destroy nothing, and run sync again"
 	}
-	return fmt.Sprintf("%s would have one state, and destroy each other's resources. %s", strings.Join(labels, " and "), advice)
+	keepers := slices.DeleteFunc(slices.Clone(roots), func(r *root) bool { return !r.keepsAddress() })
+	if len(keepers) == 0 {
+		return "Give each its own, with workspace, backend_files or backend_config in " + environment.ShortKeyword
+	}
+	const reset = "delete the attributes that " + environment.ShortKeyword + " generates from its rule, and run sync again"
+	advice := "Decide which of them is the copy or the new root, " + reset
+	if len(keepers) == 1 {
+		advice = "If " + keepers[0].label() + " is a copy, " + reset +
+			". If it has moved, give the other root its own workspace or backend_config, marked `# keep`"
+	}
+	if !e.evaluate(keepers[0]).State.Address.IsKnown() {
+		advice += ". If your shell gives them different states, mark the equal setting with a plain `# keep` in each rule"
+	}
+	return advice
 }
 
 // stateKey returns a text that two roots have in common only if they have one state. It is empty if nothing is known.

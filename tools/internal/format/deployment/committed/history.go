@@ -15,6 +15,12 @@ import (
 // Commit returns the id of the revision.
 func (r *Revision) Commit() string { return r.commit }
 
+// IsShallow reports whether the clone lacks the beginning of the history.
+func (r *Revision) IsShallow(ctx context.Context) bool {
+	answer, _ := r.repo.Line(ctx, "rev-parse", "--is-shallow-repository")
+	return answer == "true"
+}
+
 // Earlier returns the revision before the last commit that has changed a package's BUILD file or one of some paths. A merge counts as
 // one commit. It is nil at the beginning of the history, also that of a shallow clone.
 func (r *Revision) Earlier(ctx context.Context, pkg string, paths []string) (*Revision, error) {

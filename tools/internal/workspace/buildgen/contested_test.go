@@ -1,0 +1,111 @@
+package buildgen
+
+import (
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tools/internal/support/git"
+)
+
+// resetRule follows sync's advice for a copy or a new root.
+func (c *checkout) resetRule(pkg string) {
+	attribute := regexp.MustCompile(`(?s)    backend_config = {.*?},\n`)
+	c.write(files{pkg + "/BUILD.bazel": attribute.ReplaceAllString(c.read(pkg+"/BUILD.bazel"), "")})
+}
+
+// In each history, the root at svc has had the key db/prod first, and sync cannot tell that from the files.
+func TestContestedAddress(t *testing.T) {
+	moveAndCommit := func(c *checkout, from, to string) {
+		c.move(from, to)
+		c.sync()
+		c.commit()
+	}
+	for name, history := range map[string]struct {
+		newcomer string
+		change   func(*checkout)
+	}{
+		"copy with the name of its moved original": {"eu/db", func(c *checkout) {
+			c.copy("db", "eu/db")
+			c.write(files{"eu/db/prod.tfvars": "size = 1\n"})
+			c.move("db", "svc")
+		}},
+		"two copies in a commit": {"cache", func(c *checkout) {
+			c.copy("db", "cache")
+			c.move("db", "svc")
+			c.commit()
+		}},
+		"new files in the commit of a second move": {"pg", func(c *checkout) {
+			moveAndCommit(c, "db", "pg")
+			c.move("pg", "svc")
+			c.sync()
+			c.write(files{"pg/main.tf": c.read("svc/main.tf"), "pg/prod.tfvars": "size = 1\n"})
+			c.commit()
+		}},
+		"copy beside an edited original without its rule": {"cache", func(c *checkout) {
+			moveAndCommit(c, "db", "svc")
+			c.copy("svc", "cache")
+			c.remove("svc/BUILD.bazel")
+			c.write(files{"svc/main.tf": c.read("svc/main.tf") + "locals {}\n"})
+			c.commit()
+		}},
+	} {
+		for layout, backend := range map[string]string{"whole address": inBucket, "bucket from the shell": partial} {
+			t.Run(name+"/"+layout, func(t *testing.T) {
+				c := deployed(t, byPath, backend, "db")
+				history.change(c)
+				c.syncAsking("//svc:prod", "//"+history.newcomer+":prod")
+				c.resetRule(history.newcomer)
+				if c.sync(); len(c.last.Errors) > 0 {
+					t.Errorf("errors: %q", c.last.Errors)
+				}
+				c.roots("svc", "backend_config", "prod key db/prod")
+				c.roots(history.newcomer, "backend_config", "prod key "+history.newcomer+"/prod")
+			})
+		}
+	}
+}
+
+func TestNewRootAtTheFirstPathOfAMovedOne(t *testing.T) {
+	for _, backend := range []string{inBucket, partial} {
+		c := deployed(t, byPath, backend, "db")
+		c.move("db", "svc")
+		c.sync()
+		c.commit()
+		c.write(files{"db/main.tf": backend + managing("other"), "db/prod.tfvars": ""})
+		c.syncAsking("//svc:prod", "//db:prod")
+		c.replace("db/BUILD.bazel", `{"key": "db/prod"},`, `{"key": "db2/prod"},  # keep`)
+		c.syncLeaving("")
+	}
+}
+
+func TestEqualKeysInBucketsFromTheShell(t *testing.T) {
+	c := deployed(t, "var_files={env}.tfvars backend_config=key={dir}/{env}\n", partial, "eu/db", "us/db")
+	c.move("eu/db", "eu/pg")
+	c.syncLeaving("")
+	c.commit()
+	c.syncLeaving("")
+	c.roots("eu/pg", "backend_config", "prod key db/prod")
+
+	c.write(files{"ap/db/main.tf": partial + managing("db"), "ap/db/prod.tfvars": ""})
+	c.syncAsking("//ap/db:prod", "//eu/pg:prod")
+	c.replace("eu/pg/BUILD.bazel", "# keep: set before the move to //eu/pg:prod", "# keep")
+	c.syncLeaving("")
+	c.roots("eu/pg", "backend_config", "prod key db/prod")
+}
+
+func TestShallowCloneNamesTheRulesThatItCannotRecall(t *testing.T) {
+	c := deployed(t, byPath, inBucket, "db", "app")
+	c.move("db", "pg")
+	c.sync()
+	c.commit()
+	c.remove("pg/BUILD.bazel")
+	c.commit()
+	clone := &checkout{T: t, dir: filepath.Join(t.TempDir(), "clone")}
+	_, err := git.Runner{Dir: c.dir}.Run(t.Context(), "clone", "--depth=1", "--no-local", ".", clone.dir)
+	check(t, err)
+	clone.write(files{"new/main.tf": inBucket + managing("new"), "new/prod.tfvars": "", "app/dev.tfvars": ""})
+	clone.sync()
+	clone.mentions(strings.Join(clone.last.Warnings, "\n"), "//pg:prod", "!//new:prod", "!//app:dev")
+}
