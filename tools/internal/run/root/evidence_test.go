@@ -216,6 +216,34 @@ func TestCopyOfRootThatHasMoved(t *testing.T) {
 	p.stops(backend.ErrSharedState, "apply", "-auto-approve")
 }
 
+func TestCopyWhoseOutlineDoesNotShowItsState(t *testing.T) {
+	for name, block := range map[string]func(*project) string{
+		"URL with a query": func(p *project) string { return backendBlock("http", `address = "`+p.serveStates()+`/s?key=db"`) },
+		"directory of workspaces": func(p *project) string {
+			p.Setenv("TF_WORKSPACE", "prod")
+			return backendBlock("local", `workspace_dir = "../states"`)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := withTerraform(t)
+			block := block(p)
+			p.write("live/main.tf", block+counter+keyed("1"))
+			p.rule("", "", "")
+			p.ok("apply", "-auto-approve")
+			p.commit()
+			p.runIn("copy")
+			p.write("copy/main.tf", block+counter)
+			p.rule("", "", "")
+			p.stops(backend.ErrSharedState, "apply", "-auto-approve")
+			p.runIn("live")
+			p.unchanged()
+			p.runIn("copy")
+			p.stdin = encode(step.Request{Action: step.Plan, Shared: t.TempDir()})
+			p.stops(backend.ErrSharedState, step.Command)
+		})
+	}
+}
+
 func TestRefusedPlanClaimsNoState(t *testing.T) {
 	p := withTerraform(t)
 	for dir, resources := range map[string]string{"live": counter, "copy": keyed("1")} {

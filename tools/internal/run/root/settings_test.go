@@ -166,6 +166,13 @@ func TestDirectoryReplacedByItsCopy(t *testing.T) {
 			p.must(os.RemoveAll("app"))
 			p.moveTo("app")
 		},
+		"after a trial, beside a backup": func(p *project) {
+			p.must(os.CopyFS("next", os.DirFS("app")))
+			p.runIn("next")
+			p.ok("plan")
+			p.must(os.Rename("app", "app.bak"))
+			p.moveTo("app")
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := withTerraform(t)
@@ -190,6 +197,7 @@ func TestMovedRootWithUnknownAddress(t *testing.T) {
 	p.rule("", "", "")
 	p.ok("init")
 	p.moveTo("app")
+	p.write("app/backend.tf", backendBlock("http", `address = "`+server+`/dev?a=2"`))
 	p.want(0, "1 to add", "plan")
 	setting := "-backend-config=address=" + server + "/prod?a=1"
 	p.ok("init", "-reconfigure", setting)
@@ -200,20 +208,30 @@ func TestMovedRootWithUnknownAddress(t *testing.T) {
 	p.unchanged()
 }
 
-func TestDirectoryInTheNameOfAnotherKeepsItsWorkspace(t *testing.T) {
-	p := withTerraform(t)
-	if fsutil.DirectoryID(p.checkout) == "" {
-		t.Skip("this file system does not record when a directory was created")
+// Nothing tells a copy beside its backup from another root that has taken over the name.
+func TestDirectoryInTheNameOfAnother(t *testing.T) {
+	for workspace, trial := range map[string][]string{"default": {"apply", "-auto-approve"}, "prod": {"plan"}} {
+		t.Run(workspace, func(t *testing.T) {
+			p := withTerraform(t)
+			if fsutil.DirectoryID(p.checkout) == "" {
+				t.Skip("this file system does not record when a directory was created")
+			}
+			states := `workspace_dir = "` + p.top + `/states"`
+			p.addLocalRoot("app", states)
+			p.ok("workspace", "new", "prod")
+			p.ok("apply", "-auto-approve")
+			p.addLocalRoot("next", states)
+			p.ok(trial...)
+			p.must(os.Rename("app", "old"))
+			p.moveTo("app")
+			for range 2 {
+				p.stops(backend.ErrInheritedWorkspace, "apply", "-auto-approve")
+			}
+			p.ok("workspace", "select", workspace)
+			p.unchanged()
+			p.runIn("old")
+			p.stops(backend.ErrInheritedWorkspace, "plan")
+			p.unchanged()
+		})
 	}
-	p.addLocalRoot("app", "")
-	p.ok("workspace", "new", "prod")
-	p.ok("apply", "-auto-approve")
-	p.addLocalRoot("next", "")
-	p.ok("apply", "-auto-approve")
-	p.must(os.Rename("app", "old"))
-	p.moveTo("app")
-	p.unchanged()
-	p.runIn("old")
-	p.stops(backend.ErrInheritedWorkspace, "plan")
-	p.unchanged()
 }

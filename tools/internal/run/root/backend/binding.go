@@ -49,6 +49,9 @@ func (b *Binding) context(workspace string) stateaddr.Context {
 // isAsWritten reports whether the initialized backend has its states where the code alone would have them.
 func (b *Binding) isAsWritten() bool {
 	recorded := b.Target.Store.Record().Backend
+	if !b.AddressOf(recorded, tfcli.DefaultWorkspace).IsKnown() {
+		return b.Effective().Config.Includes(WithoutCredentials(recorded.Config))
+	}
 	isSame := func(workspace string) bool {
 		return b.AddressOf(recorded, workspace).Same(b.AddressOf(b.Effective(), workspace))
 	}

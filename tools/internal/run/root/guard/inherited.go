@@ -31,6 +31,9 @@ func InheritWorkspace(b *backend.Binding, line tfcli.CommandLine) error {
 	if last.Workspace == backend.StoredWorkspace(b.Target) {
 		return nil
 	}
+	if isContested(b, last) {
+		return askForWorkspace(b, line, last)
+	}
 	if err := backend.Remember(b.Target, last.Workspace); err != nil {
 		return err
 	}
@@ -40,6 +43,23 @@ func InheritWorkspace(b *backend.Binding, line tfcli.CommandLine) error {
 	return fmt.Errorf("%w: before the move, %s had the workspace %q selected. %s now uses that workspace.\n"+
 		"To keep it, run the command again. To use another: bazel run %[4]s -- workspace select NAME",
 		backend.ErrInheritedWorkspace, last.Label, last.Workspace, b.Target.Label)
+}
+
+// isContested reports whether the directory of a selection lives on elsewhere, and the one in its place has run without a selection.
+// That is either a copy beside a backup, or another root that has taken over the name.
+func isContested(b *backend.Binding, selection neighbors.Run) bool {
+	return selection.HasMovedAway && slices.ContainsFunc(neighbors.Runs(b.Target), func(n neighbors.Run) bool { return hasRunHere(b, n) })
+}
+
+// askForWorkspace stops every command that does not choose a workspace.
+func askForWorkspace(b *backend.Binding, line tfcli.CommandLine, last neighbors.Run) error {
+	if line.SelectsWorkspace() || b.Target.Environ.Get("TF_WORKSPACE") != "" {
+		return nil
+	}
+	return fmt.Errorf("%w: %s had the workspace %q selected, and another directory has taken its place.\n"+
+		"If that is a copy of the former one: bazel run %[2]s -- workspace select %[3]s\n"+
+		"If it is a different root module: bazel run %[2]s -- workspace select %[4]s",
+		backend.ErrInheritedWorkspace, b.Target.Label, last.Workspace, tfcli.DefaultWorkspace)
 }
 
 // closeness ranks the targets that a root may continue, for when several have moved at once.

@@ -11,11 +11,9 @@ import (
 // predecessors returns the runs of targets that are gone, that a new target may continue, and for which hasChosen holds.
 //
 // If a target of the same name has run in this very directory, its choice is the one that the plain tool would have. If it has made
-// none, the directory may be a copy that has replaced the original, so what this label has had still counts, unless the
-// original lives on elsewhere.
+// none, the directory may be a copy that has replaced the original, so what this label has had still counts.
 func predecessors(b *backend.Binding, hasChosen func(neighbors.Run) bool) []neighbors.Run {
-	label := b.Target.Label
-	isCertain := func(n neighbors.Run) bool { return n.IsMovedHere && deployment.Name(n.Label) == deployment.Name(label) }
+	isCertain := func(n neighbors.Run) bool { return hasRunHere(b, n) }
 	runs := neighbors.Runs(b.Target)
 	keep := func(matches func(neighbors.Run) bool) []neighbors.Run {
 		return slices.DeleteFunc(slices.Clone(runs), func(n neighbors.Run) bool { return n.Exists || !hasChosen(n) || !matches(n) })
@@ -24,9 +22,14 @@ func predecessors(b *backend.Binding, hasChosen func(neighbors.Run) bool) []neig
 	case len(certain) > 0:
 		return certain
 	case slices.ContainsFunc(runs, isCertain):
-		return keep(func(n neighbors.Run) bool { return n.Label == label && !n.HasMovedAway })
+		return keep(func(n neighbors.Run) bool { return n.Label == b.Target.Label })
 	}
 	return keep(func(neighbors.Run) bool { return true })
+}
+
+// hasRunHere reports whether a run was that of a target of the same name, in the directory that has become the target's package.
+func hasRunHere(b *backend.Binding, n neighbors.Run) bool {
+	return n.IsMovedHere && deployment.Name(n.Label) == deployment.Name(b.Target.Label)
 }
 
 // hadSameBlock reports whether a run may have started from the target's backend block. -backend-config may have overridden any setting.

@@ -117,7 +117,8 @@ func CheckTwin(ctx context.Context, b *backend.Binding, twin neighbors.Twin, imp
 		"backend_config or workspace"
 	switch {
 	case isNew: // the other root may have applied to this state before it was initialized with other settings
-		return fmt.Errorf(stop, backend.ErrSharedState, t.Label, b.Address(), twin.Label)
+		return fmt.Errorf(stop+". If %[2]s has only moved, make that a change of its own",
+			backend.ErrSharedState, t.Label, b.Address(), twin.Label)
 	case impact.RemovesAll && impact.Creates && !twin.IsElsewhere:
 		return fmt.Errorf(stop+", or run init of %[4]s with its own -backend-config in this checkout",
 			backend.ErrSharedState, t.Label, b.Address(), twin.Label)

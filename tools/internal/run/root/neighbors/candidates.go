@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
-	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/run/root/backend"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -14,7 +13,7 @@ import (
 // outlined is what the processes of one run of //tf:roots share about a root.
 type outlined struct {
 	Label, Module string
-	Outline       stateaddr.Address
+	Traits        traits
 }
 
 // Candidates returns the written roots that FindTwin has to compare. Under //tf:roots, only one process reads the whole checkout.
@@ -26,7 +25,7 @@ func Candidates(b *backend.Binding) (roots []deployment.Deployment) {
 	text, err := fsutil.Once(filepath.Join(t.Shared, "outlines.json"), func() ([]byte, error) {
 		var all []outlined
 		for _, e := range deployment.NewEvaluator(t.Checkout, t.Tool).EvaluateAll(Written(t.Checkout)) {
-			all = append(all, outlined{Label: e.Label, Module: e.Module, Outline: e.State.Outline()})
+			all = append(all, outlined{Label: e.Label, Module: e.Module, Traits: traitsOf(t, e)})
 		}
 		return json.Marshal(all)
 	})
@@ -40,7 +39,7 @@ func Candidates(b *backend.Binding) (roots []deployment.Deployment) {
 	}
 	actual, runs := b.Address(), Runs(t)
 	for i, other := range all {
-		hasSameCode := i == own || other.Outline.Same(all[own].Outline)
+		hasSameCode := i == own || other.Traits.match(all[own].Traits, actual.Workspace)
 		if !hasSameCode {
 			last := lastRun(t, deployment.Deployment{Label: other.Label, Module: other.Module}, runs)
 			if !AddressIn(t, last.Dir, last.Backend, actual.Workspace).Same(actual) {

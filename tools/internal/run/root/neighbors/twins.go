@@ -32,6 +32,7 @@ func FindTwin(b *backend.Binding, roots []deployment.Deployment) (twin *Twin) {
 	evaluator := deployment.NewEvaluator(t.Checkout, t.Tool)
 	all := evaluator.EvaluateAll(roots)
 	own := evaluator.Evaluate(described)
+	ownTraits := traitsOf(t, own)
 	actual := b.Address()
 	runs := Runs(t)
 	for _, other := range all {
@@ -40,7 +41,7 @@ func FindTwin(b *backend.Binding, roots []deployment.Deployment) (twin *Twin) {
 		}
 		last, nearest, isCurrent := lastState(t, other, runs, actual.Workspace)
 		l := likeness{
-			hasSameCode:   other.State.Outline().Same(own.State.Outline()),
+			hasSameCode:   traitsOf(t, other).match(ownTraits, actual.Workspace),
 			isDetermined:  own.State.IsDetermined() && other.State.IsDetermined(),
 			isAsWritten:   actual.Location == own.State.Address.Location,
 			isOnServer:    actual.Server == own.State.Address.Server,
@@ -139,11 +140,16 @@ func IsAddedBeside(ctx context.Context, t *target.Root, revision string) (bool, 
 		return false, nil
 	}
 	evaluator := deployment.NewEvaluator(t.Checkout, t.Tool)
-	was, err := r.Snapshot(ctx, before, evaluator)
-	now := deployment.SnapshotOf(evaluator.EvaluateAll(Written(t.Checkout)))
-	count := func(s deployment.Snapshot) (n int) {
-		for _, address := range s.Addresses {
-			if address == now.Addresses[t.Label] {
+	was, err := r.Evaluate(ctx, before, evaluator)
+	now := evaluator.EvaluateAll(Written(t.Checkout))
+	own := slices.IndexFunc(now, func(e *deployment.Evaluated) bool { return e.Label == t.Label })
+	if own < 0 {
+		return false, err
+	}
+	traits, workspace := traitsOf(t, now[own]), backend.Workspace(t)
+	count := func(roots []*deployment.Evaluated) (n int) {
+		for _, root := range roots {
+			if other := traitsOf(t, root); other == traits || other.match(traits, workspace) {
 				n++
 			}
 		}

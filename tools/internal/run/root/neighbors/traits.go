@@ -1,0 +1,38 @@
+package neighbors
+
+import (
+	"path/filepath"
+
+	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/format/stateaddr"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/digest"
+	"rules_tf_mirror/tools/internal/run/root/target"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// traits are what a root's code says about its state, and what a copy of the root therefore has too.
+type traits struct {
+	Outline      stateaddr.Address
+	URL          string // a digest of an http address that no outline shows, since it may hold a secret
+	WorkspaceDir string // of a local backend whose workspace the user selects
+}
+
+func traitsOf(t *target.Root, root *deployment.Evaluated) traits {
+	found := traits{Outline: root.State.Outline()}
+	settings := root.State.Backend().Config
+	if url := settings.Text("address"); root.State.Type == "http" && url != "" && !found.Outline.IsKnown() {
+		found.URL = digest.Of(url)
+	}
+	if dir := settings.Text("workspace_dir"); root.State.Type == tfcli.Local && dir != "" && !root.FixesWorkspace() {
+		found.WorkspaceDir = fsutil.Absolute(filepath.Join(t.Checkout, deployment.Package(root.Label)), dir)
+	}
+	return found
+}
+
+// match reports whether two roots would have one state if the user gave them the same settings and selected the same workspace.
+func (a traits) match(b traits, workspace string) bool {
+	sharesURL := a.URL != "" && a.URL == b.URL
+	sharesWorkspaces := a.WorkspaceDir != "" && a.WorkspaceDir == b.WorkspaceDir && workspace != tfcli.DefaultWorkspace
+	return a.Outline.Same(b.Outline) || sharesURL || sharesWorkspaces
+}
