@@ -36,7 +36,7 @@ func (r *run) locatePackages(ctx context.Context) {
 			questions = append(questions, &question{release: e.Release, platform: platform})
 		}
 	}
-	r.begin("locating %d packages", len(questions))
+	r.begin("locating %d package", len(questions))
 	parallel(questions, func(q *question) {
 		q.answer, q.err = r.Source.Package(ctx, q.release.Source, q.release.Version, q.platform)
 	})

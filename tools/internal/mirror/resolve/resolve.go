@@ -143,8 +143,11 @@ func (r *run) readEntries() {
 // reuse reports whether a recorded fact may answer.
 func (r *run) reuse(key string) bool { return r.Reuse == nil || r.Reuse(key) }
 
-// begin tells people who wait what is done now and how often, as in "locating %d packages".
+// begin tells people who wait what is done now and how often, as in "locating %d package". It adds the plural ending.
 func (r *run) begin(step string, count int) {
+	if count > 1 {
+		step += "s"
+	}
 	if count > 0 && r.Step != nil {
 		r.Step(fmt.Sprintf(step, count))
 	}

@@ -36,7 +36,7 @@ func (r *run) selectVersions(ctx context.Context) {
 		}
 	}
 	open = r.selectKept(open)
-	r.begin("selecting %d versions", len(open))
+	r.begin("selecting %d version", len(open))
 	parallel(open, func(e *Entry) { e.listing, e.Err = r.Source.Versions(ctx, e.Address) })
 	for _, e := range open {
 		if e.Err == nil {

@@ -25,7 +25,7 @@ func (r *run) verifyReleases(ctx context.Context) {
 			open = append(open, release)
 		}
 	}
-	r.begin("verifying %d versions", len(open))
+	r.begin("verifying %d version", len(open))
 	parallel(open, func(release *Release) { r.verify(ctx, release) })
 
 	// Each was judged by the signers that were known before. A version without a signature is now held against those
