@@ -81,7 +81,7 @@ func (c Command) approval(ctx context.Context, r *schedule.Rollout, cautions []s
 			}
 			return !again
 		}
-		fmt.Fprintf(c.Stderr, "\n%s\n%s Enter yes to continue: ", table(r, c.Stderr), printable.Lines(question))
+		fmt.Fprintf(c.Stderr, "\n%s%s\n%s Enter yes to continue: ", table(r, c.Stderr), r.Reminders(), printable.Lines(question))
 		answer := make(chan string, 1)
 		go func() {
 			line, _ := input.ReadString('\n') // the end of the input declines
@@ -118,6 +118,7 @@ func (c Command) report(r *schedule.Rollout) (err error) {
 	} else {
 		_, err = fmt.Fprint(c.Stdout, "\n", table(r, c.Stdout))
 	}
+	fmt.Fprint(c.Stderr, r.Reminders())
 	if c.Out != "" {
 		err = errors.Join(err, r.Save(c.Out))
 	}

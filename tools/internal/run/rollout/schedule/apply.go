@@ -59,6 +59,9 @@ func (root *Root) isAbandoned() bool {
 // applyRound takes each root as far as it can go without another confirmation.
 func (r *Rollout) applyRound(ctx context.Context, approval Approval) {
 	open := slices.DeleteFunc(slices.Clone(r.Roots), func(root *Root) bool { return root.settled || root.isAbandoned() })
+	if len(open) > 0 && len(open) < len(r.Roots) && !r.Quiet { // which explains why the count starts again
+		fmt.Fprintf(r.Log, "Continuing with %d of %d roots\n", len(open), len(r.Roots))
+	}
 	round := r.startRound(open)
 	defer round.stop()
 	slots := make(chan struct{}, r.Jobs)

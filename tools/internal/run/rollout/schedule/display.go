@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -19,12 +20,6 @@ const heartbeat = 15 * time.Second
 // manyRoots is the number above which a terminal only counts the unchanged roots, and repeats the errors at the end.
 const manyRoots = 20
 
-// Limits of that repetition.
-const (
-	maxReminders  = 5
-	reminderLines = 12
-)
-
 // display shows the progress of a round: which roots are running, and the result and plan of each in one piece.
 type display struct {
 	screen  *terminal.Screen
@@ -32,8 +27,7 @@ type display struct {
 	quiet   bool
 	stopped chan struct{}
 
-	printing  sync.Mutex // keeps the results in the order of their numbers
-	reminders []string   // the ends of the failed roots' logs
+	printing sync.Mutex // keeps the results in the order of their numbers
 
 	mutex   sync.Mutex // guards the fields below. The screen reads them, so it is not held while writing
 	running []running  // the oldest first
@@ -72,21 +66,10 @@ func (d *display) beat() {
 func (d *display) stop() {
 	close(d.stopped)
 	d.screen.SetStatus(nil)
-	fmt.Fprint(d.screen, strings.Join(d.reminders, ""))
 }
 
 // isCrowded reports whether early results scroll far out of view.
 func (d *display) isCrowded() bool { return d.total > manyRoots && d.screen.HasStatus() && !d.quiet }
-
-func (d *display) remind(label, log string) {
-	if len(d.reminders) == maxReminders || log == "" || tfcli.Log(log).PrintsState() { // a part of a state must not pass for the whole
-		return
-	}
-	lines := strings.Split(log, "\n")
-	end := strings.Join(lines[max(len(lines)-reminderLines, 0):], "\n")
-	heading := d.screen.Paint(terminal.BoldRed, printable.Line(label)+" has failed above")
-	d.reminders = append(d.reminders, heading+". Its log ends:\n"+formatLog(d.screen, end))
-}
 
 // status names as many running roots as fit a width. Zero is no limit.
 func (d *display) status(width int) string {
@@ -139,7 +122,7 @@ func (d *display) finish(root *Root, log string) {
 		return
 	}
 	if root.Status == summary.Failed && d.isCrowded() {
-		d.remind(root.Label, log)
+		root.reminder = cmp.Or(endOf(log), root.reminder)
 	}
 	if root.isStreamed && !tfcli.Log(log).PrintsState() { // a state is repeated without prefixes
 		log = ""

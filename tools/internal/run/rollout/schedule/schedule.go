@@ -30,7 +30,8 @@ type Root struct {
 	settled  bool              // applied, or unchanged with the final upstream states
 	retry    retry             // of a plan that has failed
 
-	isStreamed bool // the log of its last step is on the screen
+	isStreamed bool   // the log of its last step is on the screen
+	reminder   string // the end of the log of a failure that has scrolled out of view
 }
 
 // retry says whether Apply plans a failed root again.

@@ -21,7 +21,7 @@ func (s Summary) plans() (sections []section) {
 		if root.Diff == "" {
 			continue
 		}
-		plan := section{rows: planRows(root), omitted: "\n# %d lines are omitted. The log has the whole plan.\n"}
+		plan := section{rows: planRows(root), omitted: "\n# Lines omitted: %d. The log has the whole plan.\n"}
 		var text []byte
 		for _, r := range plan.rows {
 			text = append(text, r.text...)
