@@ -1,6 +1,7 @@
 package buildgen
 
 import (
+	"fmt"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -11,7 +12,7 @@ import (
 
 // resetRule follows sync's advice for a copy or a new root.
 func (c *checkout) resetRule(pkg string) {
-	attribute := regexp.MustCompile(`(?s)    backend_config = {.*?},\n`)
+	attribute := regexp.MustCompile(`(?s)    (backend_config|tfvars) = {.*?},\n`)
 	c.write(files{pkg + "/BUILD.bazel": attribute.ReplaceAllString(c.read(pkg+"/BUILD.bazel"), "")})
 }
 
@@ -67,6 +68,58 @@ func TestContestedAddress(t *testing.T) {
 	}
 }
 
+// withoutAddress has the layouts in which no comparison of addresses shows that two roots have kept the same values.
+var withoutAddress = []struct{ directive, backend, attribute, format string }{
+	{"backend_config=address=http://h/?key={path}/{env}", "terraform {\n  backend \"http\" {}\n}\n", "backend_config",
+		"prod address http://h/?key=%s/prod"},
+	{"backend_config=path={env}.tfstate tfvars=name={dir}", onDisk, "tfvars", "prod name %s"},
+}
+
+func TestCopyOfAMovedRootWithoutAddress(t *testing.T) {
+	for _, layout := range withoutAddress {
+		c := deployed(t, "var_files={env}.tfvars "+layout.directive+"\n", layout.backend, "db")
+		c.copy("db", "eu/db")
+		c.move("db", "svc")
+		c.syncAsking("//svc:prod", "//eu/db:prod")
+		c.move("eu/db", "cache")
+		c.write(files{"cache/prod.tfvars": "size = 1\n"})
+		c.syncAsking("//svc:prod", "//cache:prod")
+		c.resetRule("cache")
+		c.syncLeaving("")
+		c.roots("svc", layout.attribute, fmt.Sprintf(layout.format, "db"))
+		c.roots("cache", layout.attribute, fmt.Sprintf(layout.format, "cache"))
+	}
+}
+
+// The directive gives the copy the very key that the original keeps.
+func TestCopyWithTheNameAndTheKeyOfItsMovedOriginal(t *testing.T) {
+	c := deployed(t, "var_files={env}.tfvars backend_config=key={dir}/{env}\n", inBucket, "db")
+	c.copy("db", "eu/db")
+	c.move("db", "svc")
+	c.syncAsking("//svc:prod", "//eu/db:prod")
+	c.resetRule("eu/db")
+	c.syncAsking("//svc:prod", "//eu/db:prod")
+	c.replace("eu/db/BUILD.bazel", `name = "prod",`, `name = "prod",`+"\n"+`backend_config = {"key": "eu/db/prod"},  # keep`)
+	c.syncLeaving("")
+	c.roots("svc", "backend_config", "prod key db/prod")
+}
+
+func TestOtherModuleInTheCommitOfASecondMove(t *testing.T) {
+	for _, layout := range withoutAddress {
+		c := deployed(t, "var_files={env}.tfvars "+layout.directive+"\n", layout.backend, "db")
+		c.move("db", "pg")
+		c.sync()
+		c.commit()
+		c.move("pg", "svc")
+		c.sync()
+		c.write(files{"pg/main.tf": layout.backend + managing("other"), "pg/prod.tfvars": ""})
+		c.commit()
+		c.syncLeaving("")
+		c.roots("svc", layout.attribute, fmt.Sprintf(layout.format, "db"))
+		c.roots("pg", layout.attribute, fmt.Sprintf(layout.format, "pg"))
+	}
+}
+
 func TestNewRootAtTheFirstPathOfAMovedOne(t *testing.T) {
 	for _, backend := range []string{inBucket, partial} {
 		c := deployed(t, byPath, backend, "db")
@@ -86,7 +139,12 @@ func TestEqualKeysInBucketsFromTheShell(t *testing.T) {
 	c.syncLeaving("")
 	c.commit()
 	c.syncLeaving("")
+	c.remove("eu/pg/BUILD.bazel")
+	c.syncLeaving("")
 	c.roots("eu/pg", "backend_config", "prod key db/prod")
+	c.move(".git", "../archived.git")
+	c.syncLeaving("")
+	c.move("../archived.git", ".git")
 
 	c.write(files{"ap/db/main.tf": partial + managing("db"), "ap/db/prod.tfvars": ""})
 	c.syncAsking("//ap/db:prod", "//eu/pg:prod")

@@ -1,6 +1,7 @@
 package buildgen
 
 import (
+	"cmp"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
@@ -62,6 +63,39 @@ func (d displacement) copiesRootWithoutRule(roots []*root, displaced []displacem
 		lacks := func(s environment.Setting) bool {
 			return !slices.ContainsFunc(values, func(value environment.Setting) bool { return value.String() == s.String() })
 		}
-		return !slices.ContainsFunc(d.settings, lacks) && p.findLostRule(other).isIntact
+		return !slices.ContainsFunc(d.settings, lacks) && p.findLostRule(other, other.pkg.path).isIntact
 	})
+}
+
+// movedTwin returns one of the moved roots whose rule has the displaced values too, or nil.
+func (d displacement) movedTwin(moved []displacement) *displacement {
+	if d.rule == nil || d.isMoved {
+		return nil
+	}
+	for _, other := range moved {
+		lacks := func(s environment.Setting) bool {
+			return !slices.Equal(findSetting(d.pkg, cmp.Or(other.rule, other.former.rule), s).values, s.Values)
+		}
+		if other.name == d.name && !slices.ContainsFunc(d.settings, lacks) {
+			return &other
+		}
+	}
+	return nil
+}
+
+// ownerOfRecalled returns the root that has moved on with the values of a deleted rule, if another module has taken its place.
+func (d displacement) ownerOfRecalled(lost lostRule, settled []*root) *root {
+	if lost.rule == nil || lost.isIntact {
+		return nil
+	}
+	for _, other := range settled {
+		lacks := func(s environment.Setting) bool {
+			written := findSetting(d.pkg, other.rule, s)
+			return written.movedRoot() != other.label() || !slices.Equal(written.values, s.Values)
+		}
+		if other.name == d.name && !slices.ContainsFunc(d.settings, lacks) {
+			return other
+		}
+	}
+	return nil
 }

@@ -2,12 +2,14 @@ package buildgen
 
 import (
 	"context"
+	"path"
 	"slices"
 	"strings"
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
 
 	"rules_tf_mirror/tools/internal/format/deployment/committed"
+	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
 // lostRules finds the rules that environments without one have had. What Git cannot supply is no evidence.
@@ -37,25 +39,35 @@ type lostRule struct {
 }
 
 // find returns the rule that a root has had in the last commit, or before its BUILD file was last changed while its files stayed.
-func (l lostRules) find(ctx context.Context, r *root) lostRule {
-	revision, lost := l.head, ruleIn(ctx, l.head, r)
+// pkg is the path of its package in the last commit.
+func (l lostRules) find(ctx context.Context, r *root, pkg string) lostRule {
+	module := relocate(r.module.path, r.pkg.path, pkg)
+	revision, lost := l.head, ruleIn(ctx, l.head, pkg, r)
 	if lost == nil {
-		d := l.deletionIn(ctx, r.pkg.path)
-		isGone := func(name string) bool { return !d.after.Has(name) }
-		if d.after == nil || !d.after.HasConfiguration(r.module.path) || slices.ContainsFunc(r.environment.OwnFiles, isGone) {
+		d := l.deletionIn(ctx, pkg)
+		isGone := func(name string) bool { return !d.after.Has(relocate(name, r.pkg.path, pkg)) }
+		if d.after == nil || !d.after.HasConfiguration(module) || slices.ContainsFunc(r.environment.OwnFiles, isGone) {
 			return lostRule{}
 		}
-		revision, lost = d.before, ruleIn(ctx, d.before, r)
+		revision, lost = d.before, ruleIn(ctx, d.before, pkg, r)
 	}
 	if lost == nil {
 		return lostRule{}
 	}
-	isIntact, err := revision.IsIntact(ctx, r.module.path, r.module.path)
+	isIntact, err := revision.IsIntact(ctx, module, r.module.path)
 	return lostRule{rule: lost, isIntact: isIntact && err == nil}
 }
 
-func ruleIn(ctx context.Context, revision *committed.Revision, r *root) *rule.Rule {
-	text, _ := revision.BuildFile(ctx, r.pkg.path)
+// relocate returns the path that a name would have if a directory had another path.
+func relocate(name, dir, other string) string {
+	if rest, isBelow := strings.CutPrefix(name+"/", dir+"/"); isBelow {
+		return path.Join(other, rest)
+	}
+	return name
+}
+
+func ruleIn(ctx context.Context, revision *committed.Revision, pkg string, r *root) *rule.Rule {
+	text, _ := revision.BuildFile(ctx, pkg)
 	file, err := rule.LoadData("BUILD.bazel", r.pkg.pkg(), text)
 	if err != nil {
 		return nil
@@ -66,9 +78,25 @@ func ruleIn(ctx context.Context, revision *committed.Revision, r *root) *rule.Ru
 	return nil
 }
 
-// lostKeptRules returns the lost rule of each environment whose deleted rule may have kept a value, if that deletion is committed.
+// movedWithoutRules returns the former path of a root's package, if the last commit has the same files there, but no root.
+func (p past) movedWithoutRules(ctx context.Context, r *root, t *tree) (pkg string, isMoved bool) {
+	pkg = p.moves.Former(r.pkg.path)
+	if !p.intact[r.pkg.path] || len(p.byPackage[pkg]) > 0 {
+		return "", false
+	}
+	for _, name := range r.environment.OwnFiles {
+		former := relocate(name, r.pkg.path, pkg)
+		before, _ := p.revision.Read(ctx, []string{former})
+		if now, _ := textfile.Read(t.abs(name)); significant(now) != significant(before[former]) {
+			return "", false
+		}
+	}
+	return pkg, true
+}
+
+// lostKeptRules returns the lost rule of each environment that may have to keep a value of it, if its deletion is committed.
 // One search of the history spares the many new roots of a first sync their own.
-func (p past) lostKeptRules(ctx context.Context, roots []*root, findings *Findings) map[*root]*rule.Rule {
+func (p past) lostKeptRules(ctx context.Context, roots []*root, t *tree, findings *Findings) map[*root]lostRule {
 	missing := slices.DeleteFunc(slices.Clone(roots), func(r *root) bool {
 		return r.environment == nil || r.rule != nil || p.roots[r.label()] != nil
 	})
@@ -77,12 +105,15 @@ func (p past) lostKeptRules(ctx context.Context, roots []*root, findings *Findin
 		packages = append(packages, r.pkg.path)
 	}
 	hadKept, err := p.revision.PackagesThatHad(ctx, "# keep", slices.Compact(packages))
-	rules := map[*root]*rule.Rule{}
+	rules := map[*root]lostRule{}
 	var unchecked []string
 	for _, r := range missing {
-		if hadKept[r.pkg.path] {
-			rules[r] = p.findLostRule(r).rule
-		} else if p.revision.HasConfiguration(r.module.path) && len(p.byPackage[r.pkg.path]) == 0 {
+		switch former, isMoved := p.movedWithoutRules(ctx, r, t); {
+		case isMoved:
+			rules[r] = p.findLostRule(r, former)
+		case hadKept[r.pkg.path]:
+			rules[r] = p.findLostRule(r, r.pkg.path)
+		case p.revision.HasConfiguration(r.module.path) && len(p.byPackage[r.pkg.path]) == 0:
 			unchecked = append(unchecked, r.label())
 		}
 	}

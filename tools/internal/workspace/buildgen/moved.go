@@ -2,16 +2,13 @@ package buildgen
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
-	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/environment"
@@ -20,27 +17,20 @@ import (
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
-// The comment on a value that sync has kept for a moved root. It names that root, so that a copy of the rule can be told from it.
-const movedComment = "# keep: set before the move to %s"
-
-// movedSyntax also matches the earlier form, "# keep: LABEL has moved".
-var movedSyntax = regexp.MustCompile(`^# keep: (?:(//.*) has moved|set before the move to (//.*\S))\s*$`)
-
 // displacement is a generated root that has had other values elsewhere: in another directory, or under another environment's name.
 type displacement struct {
 	*root
 	settings []environment.Setting // with those values
+	former   *formerRoot           // this root in the last commit, here or there; may be nil
 	isMoved  bool                  // the last commit shows where from
-	isKnown  bool                  // it has this root, here or there
 }
 
 // keepMoved lets generated roots keep their state when {dir}, {path} or {env} changes. Variables stay too, since they tend to name
-// resources. A copy gets the directive's values. If its original has moved too, nothing tells the two apart: both keep the values,
-// and separateStates asks.
+// resources. A copy gets the directive's values. If its original has moved too, nothing tells the two apart, and separateStates asks.
 func keepMoved(roots []*root, directives []*environments, p past, e evaluator, findings *Findings) {
-	var displaced []displacement
+	var displaced, moved []displacement
 	settled := slices.Clone(roots)
-	var lost map[*root]*rule.Rule
+	var lost map[*root]lostRule
 	if p.revision != nil {
 		lost = p.findKeptRules(roots, findings)
 	}
@@ -48,17 +38,30 @@ func keepMoved(roots []*root, directives []*environments, p past, e evaluator, f
 		if r.environment == nil || r.rule != nil && r.rule.ShouldKeep() {
 			continue
 		}
-		d := p.displacementOf(r, lost[r], directives, e.tree)
-		r.isNewcomer = !d.isKnown
+		d := p.displacementOf(r, lost[r].rule, directives, e.tree)
+		r.isNewcomer = p.revision != nil && d.isNewcomer()
 		if len(d.settings) > 0 {
-			r.isNewcomer = !d.isMoved
 			displaced = append(displaced, d)
+		}
+		hasJustMoved := d.isMoved && len(r.keptEarlier()) == 0
+		if hasJustMoved {
+			moved = append(moved, d)
+		}
+		if len(d.settings) > 0 || hasJustMoved {
 			settled = slices.DeleteFunc(settled, func(other *root) bool { return other == r })
 		}
 	}
 	copies := map[*root]bool{}
 	for _, d := range displaced {
 		copies[d.root] = d.evidence(settled, p, e).isCopy() || d.copiesRootWithoutRule(roots, displaced, p)
+		if owner := d.ownerOfRecalled(lost[d.root], settled); owner != nil {
+			copies[d.root] = true
+			findings.warn("%s counts as a new root, because %s keeps the values of its deleted rule", d.label(), owner.label())
+		}
+		if original := d.movedTwin(moved); original != nil && !copies[d.root] {
+			d.origin = original.former.Label
+			original.origin = original.former.Label
+		}
 	}
 	for _, d := range displaced {
 		for _, s := range d.settings {
@@ -73,28 +76,26 @@ func keepMoved(roots []*root, directives []*environments, p past, e evaluator, f
 			lines = append(lines, s.String())
 		}
 		d.kept = d.settings
+		if d.origin != "" {
+			continue
+		}
 		findings.warn("%s has moved, and keeps %s so that its state and resources stay the same. To follow %s instead, "+
 			"delete what is marked `# keep`, run sync and migrate the state (see docs/moving.md)",
 			d.label(), strings.Join(lines, " "), environment.ShortKeyword)
 	}
 }
 
-// keepsAddress reports whether a generated root has a part of its state address from before a move.
-func (r *root) keepsAddress() bool {
-	locatesState := func(s environment.Setting) bool {
-		return s.Attribute != environment.VarFilesAttribute && s.Attribute != environment.VariablesAttribute
-	}
-	wasKeptEarlier := func(s environment.Setting) bool {
-		return locatesState(s) && findSetting(r.pkg, r.rule, s).movedRoot() == r.label()
-	}
-	return r.environment != nil && (slices.ContainsFunc(r.kept, locatesState) || slices.ContainsFunc(r.environment.Settings(), wasKeptEarlier))
+// isNewcomer reports whether the last commit lacks the root, or has it with a rule that has come from elsewhere.
+func (d displacement) isNewcomer() bool {
+	hasForeignRule := d.rule != nil && len(d.settings) > 0 && !d.isMoved
+	return d.former == nil || hasForeignRule
 }
 
 // displacementOf compares a root's values with the directive's. A new rule has those of the root that it continues, or
 // else those of its lost rule, which may be nil.
 func (p past) displacementOf(r *root, lost *rule.Rule, directives []*environments, t *tree) displacement {
 	former, isRenamed := p.predecessor(r, t)
-	d := displacement{root: r, isKnown: former != nil, isMoved: former != nil && former.Label != r.label()}
+	d := displacement{root: r, former: former, isMoved: former != nil && former.Label != r.label()}
 	source := cmp.Or(r.rule, lost)
 	if r.rule == nil && former != nil {
 		source = former.rule
@@ -231,79 +232,4 @@ func (p past) rebaseLocalPath(key, value string, former *formerRoot, r *root, t 
 		return value
 	}
 	return fsutil.Relative(t.abs(r.pkg.path), file)
-}
-
-// writtenSetting is a setting in a rule. It is zero if the rule lacks it, or computes it.
-type writtenSetting struct {
-	values   []string
-	comments []*build.Comments // where the parser may have put the comment at the end of its line
-	isKept   bool
-}
-
-// findSetting reads a setting from a rule, which may be nil, as if that stood in a package.
-func findSetting(pkg *directory, r *rule.Rule, s environment.Setting) writtenSetting {
-	if r == nil || r.Attr(s.Attribute) == nil {
-		return writtenSetting{}
-	}
-	value := r.Attr(s.Attribute)
-	w := writtenSetting{comments: []*build.Comments{r.AttrComments(s.Attribute), value.Comment()}, isKept: isKept(r, s.Attribute)}
-	switch value := value.(type) {
-	case *build.StringExpr:
-		w.values = []string{value.Value}
-	case *build.ListExpr:
-		for _, element := range value.List {
-			w.values = append(w.values, pkg.fileOf(element))
-		}
-	case *build.DictExpr:
-		for _, entry := range value.List {
-			if text, ok := entry.Value.(*build.StringExpr); ok && plain(entry.Key) == s.Key {
-				return writtenSetting{[]string{text.Value}, []*build.Comments{entry.Comment(), text.Comment()}, w.isKept || hasKeep(entry)}
-			}
-		}
-	}
-	return w
-}
-
-// isUsable reports whether a root could go on with the setting.
-func (w writtenSetting) isUsable(s environment.Setting, t *tree) bool {
-	isMissing := func(name string) bool { return s.HasFiles() && !t.hasFile(name) }
-	return len(w.values) > 0 && !slices.ContainsFunc(w.values, isMissing)
-}
-
-// movedRoot returns the label in the setting's movedComment, or "".
-func (w writtenSetting) movedRoot() string {
-	for _, comments := range w.comments {
-		for _, comment := range comments.Suffix {
-			if groups := movedSyntax.FindStringSubmatch(comment.Token); groups != nil {
-				return groups[1] + groups[2]
-			}
-		}
-	}
-	return ""
-}
-
-func (w writtenSetting) dropMovedComment() {
-	for _, comments := range w.comments {
-		comments.Suffix = slices.DeleteFunc(comments.Suffix, func(c build.Comment) bool { return movedSyntax.MatchString(c.Token) })
-	}
-}
-
-// markKept writes the comments that protect the values which a moved root keeps.
-func markKept(r *root, call *build.Rule) {
-	mark := func(e build.Expr) {
-		e.Comment().Suffix = []build.Comment{{Token: fmt.Sprintf(movedComment, r.label())}}
-	}
-	for _, s := range r.kept {
-		switch value := call.Attr(s.Attribute).(type) {
-		case *build.StringExpr, *build.ListExpr:
-			mark(call.AttrDefn(s.Attribute))
-		case *build.DictExpr:
-			value.ForceMultiLine = true // on one line, the comment would protect the whole attribute
-			for _, entry := range value.List {
-				if plain(entry.Key) == s.Key {
-					mark(entry)
-				}
-			}
-		}
-	}
 }

@@ -86,6 +86,20 @@ func TestMovedDirectoryKeepsItsAddress(t *testing.T) {
 			c.write(files{"data/pg/main.tf": inBucket + managing("other")})
 			c.commit()
 		},
+		"moved again after BUILD was deleted in a commit": func(c *checkout) {
+			c.move("data/pg", "x")
+			c.sync()
+			c.commit()
+			c.remove("x/BUILD.bazel")
+			c.commit()
+			c.move("x", "data/pg")
+		},
+		"BUILD deleted in a commit before the move": func(c *checkout) {
+			c.move("data/pg", "db")
+			c.remove("db/BUILD.bazel")
+			c.commit()
+			c.move("db", "data/pg")
+		},
 		"moved twice": func(c *checkout) { c.move("data/pg", "x"); c.sync(); c.commit(); c.move("x", "data/pg") },
 		"earlier comment": func(c *checkout) {
 			c.sync()

@@ -25,8 +25,8 @@ type past struct {
 	states     deployment.Snapshot
 
 	// These search the history before the last commit.
-	findLostRule  func(*root) lostRule                          // see lostRules
-	findKeptRules func([]*root, *Findings) map[*root]*rule.Rule // see lostKeptRules
+	findLostRule  func(r *root, pkg string) lostRule          // see lostRules
+	findKeptRules func([]*root, *Findings) map[*root]lostRule // see lostKeptRules
 }
 
 // formerRoot is a root in the last commit.
@@ -48,8 +48,8 @@ func readPast(ctx context.Context, t *tree, tool provider.Tool, now *deployment.
 		return past{}, err
 	}
 	lost := lostRules{head: p.revision, deletions: map[string]deletion{}}
-	p.findLostRule = func(r *root) lostRule { return lost.find(ctx, r) }
-	p.findKeptRules = func(roots []*root, f *Findings) map[*root]*rule.Rule { return p.lostKeptRules(ctx, roots, f) }
+	p.findLostRule = func(r *root, pkg string) lostRule { return lost.find(ctx, r, pkg) }
+	p.findKeptRules = func(roots []*root, f *Findings) map[*root]lostRule { return p.lostKeptRules(ctx, roots, t, f) }
 	p.intact = map[string]bool{}
 	for from, to := range p.moves {
 		if p.intact[to], err = p.revision.IsIntact(ctx, from, to); err != nil {

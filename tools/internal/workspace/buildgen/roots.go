@@ -28,6 +28,7 @@ type root struct {
 	kept        []environment.Setting    // the values that it has had before it moved
 	unproven    string                   // the location of a state that may be its own; see unprovenComment
 	isNewcomer  bool                     // the last commit has no root with its values
+	origin      string                   // the label of a former root whose rule both this one and another have
 	isReplaced  bool
 	evaluated   *deployment.Evaluated
 

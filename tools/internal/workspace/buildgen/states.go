@@ -40,7 +40,7 @@ func separateStates(all []*root, e evaluator, findings *Findings) []*root {
 	return slices.DeleteFunc(all, isDropped)
 }
 
-// groupByState groups the roots that have one state.
+// groupByState groups the roots that have one state, or one origin.
 //
 // Roots of different modules whose address the shell completes may have different states. They count as sharing one if a move explains
 // their equal settings: one of them has kept its address, and the last commit does not have them side by side.
@@ -58,7 +58,10 @@ func (e evaluator) groupByState(all []*root) map[string][]*root {
 	for _, r := range all {
 		states.Add(e.evaluate(r))
 		key := e.stateKey(r, states)
-		if outline := e.evaluate(r).State.Outline(); isKept[outline] && hasNewcomer[outline] {
+		switch outline := e.evaluate(r).State.Outline(); {
+		case r.origin != "":
+			key = "rule of " + r.origin
+		case isKept[outline] && hasNewcomer[outline]:
 			key = outline.String()
 		}
 		if key != "" {
@@ -79,6 +82,11 @@ func (e evaluator) describeSharedState(roots []*root) string {
 	var labels []string
 	for _, r := range roots {
 		labels = append(labels, r.label())
+	}
+	if origin := roots[0].origin; origin != "" {
+		return fmt.Sprintf("%s have the values of %s, and sync cannot tell which of them is its copy. In the rule of the copy, delete the "+
+			"attributes that %s generates, and run sync again. If neither is a copy, mark those attributes `# keep`",
+			strings.Join(labels, " and "), origin, environment.ShortKeyword)
 	}
 	return fmt.Sprintf("%s would have one state, and destroy each other's resources. %s", strings.Join(labels, " and "), e.adviseOn(roots))
 }

@@ -69,7 +69,8 @@ func (r *Rollout) explainRelocation(root *Root) string {
 	}
 	switch {
 	case former.Holder != "":
-		fmt.Fprintf(&b, "%s has the former address now. If the state is not its own, exchange the addresses.\n", former.Holder)
+		fmt.Fprintf(&b, "%s has the former address now. If that state is rightly its own, and %s is a copy or a new root, start anew.\n"+
+			"Only if the state belongs to %[2]s, exchange the addresses.\n", former.Holder, root.Label)
 	case former.TakenFrom != "":
 		b.WriteString("To keep the state where it is, restore the former address.\n")
 	case former.Rival != "":

@@ -1,0 +1,110 @@
+package buildgen
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+
+	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/bazelbuild/buildtools/build"
+
+	"rules_tf_mirror/tools/internal/format/environment"
+)
+
+// The comment on a value that sync has kept for a moved root. It names that root, so that a copy of the rule can be told from it.
+const movedComment = "# keep: set before the move to %s"
+
+// movedSyntax also matches the earlier form, "# keep: LABEL has moved".
+var movedSyntax = regexp.MustCompile(`^# keep: (?:(//.*) has moved|set before the move to (//.*\S))\s*$`)
+
+// writtenSetting is a setting in a rule. It is zero if the rule lacks it, or computes it.
+type writtenSetting struct {
+	values   []string
+	comments []*build.Comments // where the parser may have put the comment at the end of its line
+	isKept   bool
+}
+
+// findSetting reads a setting from a rule, which may be nil, as if that stood in a package.
+func findSetting(pkg *directory, r *rule.Rule, s environment.Setting) writtenSetting {
+	if r == nil || r.Attr(s.Attribute) == nil {
+		return writtenSetting{}
+	}
+	value := r.Attr(s.Attribute)
+	w := writtenSetting{comments: []*build.Comments{r.AttrComments(s.Attribute), value.Comment()}, isKept: isKept(r, s.Attribute)}
+	switch value := value.(type) {
+	case *build.StringExpr:
+		w.values = []string{value.Value}
+	case *build.ListExpr:
+		for _, element := range value.List {
+			w.values = append(w.values, pkg.fileOf(element))
+		}
+	case *build.DictExpr:
+		for _, entry := range value.List {
+			if text, ok := entry.Value.(*build.StringExpr); ok && plain(entry.Key) == s.Key {
+				return writtenSetting{[]string{text.Value}, []*build.Comments{entry.Comment(), text.Comment()}, w.isKept || hasKeep(entry)}
+			}
+		}
+	}
+	return w
+}
+
+// isUsable reports whether a root could go on with the setting.
+func (w writtenSetting) isUsable(s environment.Setting, t *tree) bool {
+	isMissing := func(name string) bool { return s.HasFiles() && !t.hasFile(name) }
+	return len(w.values) > 0 && !slices.ContainsFunc(w.values, isMissing)
+}
+
+// movedRoot returns the label in the setting's movedComment, or "".
+func (w writtenSetting) movedRoot() string {
+	for _, comments := range w.comments {
+		for _, comment := range comments.Suffix {
+			if groups := movedSyntax.FindStringSubmatch(comment.Token); groups != nil {
+				return groups[1] + groups[2]
+			}
+		}
+	}
+	return ""
+}
+
+func (w writtenSetting) dropMovedComment() {
+	for _, comments := range w.comments {
+		comments.Suffix = slices.DeleteFunc(comments.Suffix, func(c build.Comment) bool { return movedSyntax.MatchString(c.Token) })
+	}
+}
+
+// markKept writes the comments that protect the values which a moved root keeps.
+func markKept(r *root, call *build.Rule) {
+	mark := func(e build.Expr) {
+		e.Comment().Suffix = []build.Comment{{Token: fmt.Sprintf(movedComment, r.label())}}
+	}
+	for _, s := range r.kept {
+		switch value := call.Attr(s.Attribute).(type) {
+		case *build.StringExpr, *build.ListExpr:
+			mark(call.AttrDefn(s.Attribute))
+		case *build.DictExpr:
+			value.ForceMultiLine = true // on one line, the comment would protect the whole attribute
+			for _, entry := range value.List {
+				if plain(entry.Key) == s.Key {
+					mark(entry)
+				}
+			}
+		}
+	}
+}
+
+// keptEarlier returns the settings for which an earlier sync has kept another value for this very root.
+func (r *root) keptEarlier() []environment.Setting {
+	if r.environment == nil {
+		return nil
+	}
+	return slices.DeleteFunc(r.environment.Settings(), func(s environment.Setting) bool {
+		return findSetting(r.pkg, r.rule, s).movedRoot() != r.label()
+	})
+}
+
+// keepsAddress reports whether a root has a part of its state address from before a move.
+func (r *root) keepsAddress() bool {
+	return slices.ContainsFunc(slices.Concat(r.kept, r.keptEarlier()), func(s environment.Setting) bool {
+		return s.Attribute != environment.VarFilesAttribute && s.Attribute != environment.VariablesAttribute
+	})
+}
