@@ -238,6 +238,9 @@ func TestCopyWhoseOutlineDoesNotShowItsState(t *testing.T) {
 			p.runIn("live")
 			p.unchanged()
 			p.runIn("copy")
+			if name == "URL with a query" { // which leaves no doubt, also once the copy is no longer new
+				p.commit()
+			}
 			p.stdin = encode(step.Request{Action: step.Plan, Shared: t.TempDir()})
 			p.stops(backend.ErrSharedState, step.Command)
 		})

@@ -224,13 +224,43 @@ func TestDirectoryInTheNameOfAnother(t *testing.T) {
 			p.ok(trial...)
 			p.must(os.Rename("app", "old"))
 			p.moveTo("app")
-			for range 2 {
-				p.stops(backend.ErrInheritedWorkspace, "apply", "-auto-approve")
-			}
+			p.stops(backend.ErrInheritedWorkspace, "apply", "-auto-approve")
+			p.want(1, "", "workspace", "select", "typo")
+			p.stops(backend.ErrInheritedWorkspace, "apply", "-auto-approve")
 			p.ok("workspace", "select", workspace)
 			p.unchanged()
 			p.runIn("old")
 			p.stops(backend.ErrInheritedWorkspace, "plan")
+			p.unchanged()
+		})
+	}
+}
+
+func TestMovedRootWithSettingsAndAWorkspace(t *testing.T) {
+	for name, move := range map[string]func(*project){
+		"moved": func(p *project) { p.moveTo("svc") },
+		"replaced by its copy": func(p *project) {
+			p.must(os.CopyFS("next", os.DirFS("app")))
+			p.runIn("next")
+			p.ok("plan")
+			p.must(os.Rename("app", "app.bak"))
+			p.moveTo("app")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := withTerraform(t)
+			if fsutil.DirectoryID(p.checkout) == "" {
+				t.Skip("this file system does not record when a directory was created")
+			}
+			setting := "-backend-config=workspace_dir=" + p.top + "/states"
+			p.addLocalRoot("app", "")
+			p.ok("init", setting)
+			p.ok("workspace", "new", "prod")
+			p.ok("apply", "-auto-approve")
+			move(p)
+			p.stops(backend.ErrInheritedWorkspace, "apply", "-auto-approve")
+			p.ok("init", setting)
+			p.ok("workspace", "select", "prod")
 			p.unchanged()
 		})
 	}

@@ -2,6 +2,7 @@ package guard
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"path"
 	"path/filepath"
@@ -14,11 +15,20 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
+// contestedNote is the file in a target's store with a workspace that the target may have, until the user selects one.
+const contestedNote = "contested-workspace"
+
 // InheritWorkspace gives an undeclared root, at its first run, the workspace that was selected before its directory was moved or its
 // target renamed. The plain tool's selection moves with the directory. Since the predecessor is a guess, the run stops.
 func InheritWorkspace(b *backend.Binding, line tfcli.CommandLine) error {
-	hasRun := backend.HasSelected(b.Target) || backend.OwnNote(b.Target).HasRun()
-	if hasRun || b.Declared != nil {
+	if b.Declared != nil || backend.HasSelected(b.Target) {
+		return nil
+	}
+	contested := b.Target.Store.Binding(contestedNote)
+	if former := backend.ReadSelection(contested); former != "" {
+		return askForWorkspace(b, line, former)
+	}
+	if backend.OwnNote(b.Target).HasRun() {
 		return nil
 	}
 	candidates := predecessors(b, func(n neighbors.Run) bool { return !n.Selected.IsZero() && maySucceed(b, n) })
@@ -32,7 +42,7 @@ func InheritWorkspace(b *backend.Binding, line tfcli.CommandLine) error {
 		return nil
 	}
 	if isContested(b, last) {
-		return askForWorkspace(b, line, last)
+		return errors.Join(fsutil.Save(contested, last.Workspace), askForWorkspace(b, line, last.Workspace))
 	}
 	if err := backend.Remember(b.Target, last.Workspace); err != nil {
 		return err
@@ -51,15 +61,17 @@ func isContested(b *backend.Binding, selection neighbors.Run) bool {
 	return selection.HasMovedAway && slices.ContainsFunc(neighbors.Runs(b.Target), func(n neighbors.Run) bool { return hasRunHere(b, n) })
 }
 
-// askForWorkspace stops every command that does not choose a workspace.
-func askForWorkspace(b *backend.Binding, line tfcli.CommandLine, last neighbors.Run) error {
-	if line.SelectsWorkspace() || b.Target.Environ.Get("TF_WORKSPACE") != "" {
+// askForWorkspace stops a command that would use the state of a workspace which the user has not chosen.
+func askForWorkspace(b *backend.Binding, line tfcli.CommandLine, former string) error {
+	isSetUp := line.ManagesWorkspaces() || line.Command == "init"
+	isChosen := b.Target.Environ.Get("TF_WORKSPACE") != "" || backend.StoredWorkspace(b.Target) == former
+	if isSetUp || isChosen {
 		return nil
 	}
 	return fmt.Errorf("%w: %s had the workspace %q selected, and another directory has taken its place.\n"+
 		"If that is a copy of the former one: bazel run %[2]s -- workspace select %[3]s\n"+
 		"If it is a different root module: bazel run %[2]s -- workspace select %[4]s",
-		backend.ErrInheritedWorkspace, b.Target.Label, last.Workspace, tfcli.DefaultWorkspace)
+		backend.ErrInheritedWorkspace, b.Target.Label, former, tfcli.DefaultWorkspace)
 }
 
 // closeness ranks the targets that a root may continue, for when several have moved at once.
@@ -86,5 +98,6 @@ func maySucceed(b *backend.Binding, n neighbors.Run) bool {
 		oldFile = filepath.Dir(oldFile)
 	}
 	hasMoved := fsutil.Exists(ownFile) && !fsutil.Exists(oldFile)
-	return ownFile == oldFile || hasMoved || n.IsMovedHere && fsutil.Exists(ownFile)
+	hasStayed := sharesDirectory(b, n) && fsutil.Exists(oldFile) // as with a workspace_dir from -backend-config
+	return ownFile == oldFile || hasMoved || hasStayed || n.IsMovedHere && fsutil.Exists(ownFile)
 }

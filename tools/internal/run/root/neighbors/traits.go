@@ -32,7 +32,8 @@ func traitsOf(t *target.Root, root *deployment.Evaluated) traits {
 
 // match reports whether two roots would have one state if the user gave them the same settings and selected the same workspace.
 func (a traits) match(b traits, workspace string) bool {
-	sharesURL := a.URL != "" && a.URL == b.URL
 	sharesWorkspaces := a.WorkspaceDir != "" && a.WorkspaceDir == b.WorkspaceDir && workspace != tfcli.DefaultWorkspace
-	return a.Outline.Same(b.Outline) || sharesURL || sharesWorkspaces
+	return a.Outline.Same(b.Outline) || a.sharesURL(b) || sharesWorkspaces
 }
+
+func (a traits) sharesURL(b traits) bool { return a.URL != "" && a.URL == b.URL }

@@ -40,8 +40,11 @@ func FindTwin(b *backend.Binding, roots []deployment.Deployment) (twin *Twin) {
 			continue
 		}
 		last, nearest, isCurrent := lastState(t, other, runs, actual.Workspace)
+		otherTraits := traitsOf(t, other)
+		usesItsCode := isCurrent || last == stateaddr.Address{}
 		l := likeness{
-			hasSameCode:   traitsOf(t, other).match(ownTraits, actual.Workspace),
+			hasSameCode:   otherTraits.match(ownTraits, actual.Workspace),
+			hasSameURL:    otherTraits.sharesURL(ownTraits) && usesItsCode,
 			isDetermined:  own.State.IsDetermined() && other.State.IsDetermined(),
 			isAsWritten:   actual.Location == own.State.Address.Location,
 			isOnServer:    actual.Server == own.State.Address.Server,
@@ -67,7 +70,8 @@ func FindTwin(b *backend.Binding, roots []deployment.Deployment) (twin *Twin) {
 // likeness is what the states of the target and another root have in common.
 type likeness struct {
 	hasSameCode   bool // as far as the code gives their addresses
-	isDetermined  bool // it gives all of both
+	hasSameURL    bool // which is all of both, although no address shows it
+	isDetermined  bool // the code gives all of both
 	isAsWritten   bool // the target uses the location in its code
 	isOnServer    bool // and the server
 	isCompleted   bool // or it has the code's settings, and the user's besides
@@ -81,7 +85,8 @@ func (l likeness) isCertain() bool {
 	if l.isLeftToUser || l.isElsewhere || l.hasSwitched {
 		return false
 	}
-	return l.isInitialized || l.hasSameCode && l.isDetermined && l.isAsWritten && l.isOnServer
+	hasSameAddress := l.hasSameCode && l.isDetermined && l.isAsWritten && l.isOnServer
+	return l.isInitialized || hasSameAddress || l.hasSameURL && l.isCompleted
 }
 
 func (l likeness) isPossible() bool {
