@@ -259,6 +259,7 @@ func TestMovedRootWithSettingsAndAWorkspace(t *testing.T) {
 			p.ok("apply", "-auto-approve")
 			move(p)
 			p.stops(backend.ErrInheritedWorkspace, "apply", "-auto-approve")
+			p.stops(backend.ErrBypassedState, "workspace", "select", "prod")
 			p.ok("init", setting)
 			p.ok("workspace", "select", "prod")
 			p.unchanged()

@@ -91,6 +91,37 @@ func TestCopyOfAMovedRootWithoutAddress(t *testing.T) {
 	}
 }
 
+func TestUneditedCopyOfAMovedRootWithoutAddress(t *testing.T) {
+	for _, layout := range withoutAddress {
+		c := deployed(t, "var_files={env}.tfvars "+layout.directive+"\n", layout.backend, "db")
+		c.copy("db", "a")
+		c.move("db", "z")
+		c.syncAsking("//a:prod", "//z:prod")
+		c.remove("a")
+		c.syncLeaving("")
+		c.copy("z", "db2") // which Git takes for the moved one
+		c.sync()
+		c.roots("z", layout.attribute, fmt.Sprintf(layout.format, "db"))
+		c.roots("db2", layout.attribute, fmt.Sprintf(layout.format, "db2"))
+	}
+}
+
+func TestRuleIsRecalledBesideANamesakeInAnotherBucket(t *testing.T) {
+	c := deployed(t, "var_files={env}.tfvars backend_config=key={dir}/{env}\n", inBucket, "eu/db")
+	c.write(files{"us/db/main.tf": strings.Replace(inBucket, `"b"`, `"us"`, 1) + managing("db"), "us/db/prod.tfvars": ""})
+	c.sync()
+	c.commit()
+	c.move("eu/db", "eu/pg")
+	c.move("us/db", "us/pg")
+	c.syncLeaving("")
+	c.commit()
+	c.remove("eu/pg/BUILD.bazel")
+	c.write(files{"eu/pg/main.tf": inBucket + managing("other")})
+	c.commit()
+	c.syncLeaving("")
+	c.roots("eu/pg", "backend_config", "prod key db/prod")
+}
+
 // The directive gives the copy the very key that the original keeps.
 func TestCopyWithTheNameAndTheKeyOfItsMovedOriginal(t *testing.T) {
 	c := deployed(t, "var_files={env}.tfvars backend_config=key={dir}/{env}\n", inBucket, "db")

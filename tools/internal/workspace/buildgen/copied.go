@@ -1,8 +1,9 @@
 package buildgen
 
 import (
-	"cmp"
 	"slices"
+
+	"github.com/bazelbuild/bazel-gazelle/rule"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/environment"
@@ -30,10 +31,7 @@ func (d displacement) evidence(settled []*root, p past, e evaluator) copyEvidenc
 	if d.rule == nil || d.isMoved {
 		return c
 	}
-	asWritten := func(r *root) deployment.State {
-		return e.evaluate(&root{pkg: r.pkg, name: r.name, rule: r.rule, module: r.module}).State
-	}
-	own := asWritten(d.root)
+	own := e.stateWith(d.root, d.rule)
 	c.isLocal = own.Type == tfcli.Local
 	for _, other := range settled {
 		differs := func(s environment.Setting) bool {
@@ -41,7 +39,7 @@ func (d displacement) evidence(settled []*root, p past, e evaluator) copyEvidenc
 		}
 		if !slices.ContainsFunc(d.settings, differs) {
 			c.hasTwin = true
-			c.sharesState = c.sharesState || !own.Outline().Differs(asWritten(other).Outline())
+			c.sharesState = c.sharesState || !own.Outline().Differs(e.stateWith(other, other.rule).Outline())
 		}
 	}
 	return c
@@ -67,35 +65,58 @@ func (d displacement) copiesRootWithoutRule(roots []*root, displaced []displacem
 	})
 }
 
-// movedTwin returns one of the moved roots whose rule has the displaced values too, or nil.
-func (d displacement) movedTwin(moved []displacement) *displacement {
+// copiesKeeper reports whether the comments on the displaced values name another root, which still keeps them.
+func (d displacement) copiesKeeper(settled []*root) bool {
+	return slices.ContainsFunc(settled, func(other *root) bool {
+		namesAnother := func(s environment.Setting) bool { return findSetting(d.pkg, d.rule, s).movedRoot() != other.label() }
+		return !slices.ContainsFunc(d.settings, namesAnother) && d.isKeptBy(other)
+	})
+}
+
+// isKeptBy reports whether an earlier sync has kept the displaced values for another root.
+func (d displacement) isKeptBy(other *root) bool {
+	return !slices.ContainsFunc(d.settings, func(s environment.Setting) bool {
+		written := findSetting(d.pkg, other.rule, s)
+		return written.movedRoot() != other.label() || !slices.Equal(written.values, s.Values)
+	})
+}
+
+// rivalAmong returns one of the roots that have arrived since the last commit whose rule has the displaced values too, or nil.
+func (d displacement) rivalAmong(arrived []displacement) *root {
 	if d.rule == nil || d.isMoved {
 		return nil
 	}
-	for _, other := range moved {
-		lacks := func(s environment.Setting) bool {
-			return !slices.Equal(findSetting(d.pkg, cmp.Or(other.rule, other.former.rule), s).values, s.Values)
+	for _, other := range arrived {
+		source := other.rule
+		if source == nil {
+			source = other.former.rule
 		}
-		if other.name == d.name && !slices.ContainsFunc(d.settings, lacks) {
-			return &other
+		lacks := func(s environment.Setting) bool { return !slices.Equal(findSetting(d.pkg, source, s).values, s.Values) }
+		if other.root != d.root && other.name == d.name && !slices.ContainsFunc(d.settings, lacks) {
+			return other.root
 		}
 	}
 	return nil
 }
 
 // ownerOfRecalled returns the root that has moved on with the values of a deleted rule, if another module has taken its place.
-func (d displacement) ownerOfRecalled(lost lostRule, settled []*root) *root {
+func (d displacement) ownerOfRecalled(lost lostRule, settled []*root, e evaluator) *root {
 	if lost.rule == nil || lost.isIntact {
 		return nil
 	}
+	own := e.stateWith(d.root, lost.rule)
 	for _, other := range settled {
-		lacks := func(s environment.Setting) bool {
-			written := findSetting(d.pkg, other.rule, s)
-			return written.movedRoot() != other.label() || !slices.Equal(written.values, s.Values)
+		if other.name != d.name || !d.isKeptBy(other) {
+			continue
 		}
-		if other.name == d.name && !slices.ContainsFunc(d.settings, lacks) {
+		if own.Type == tfcli.Local || !own.Outline().Differs(e.stateWith(other, other.rule).Outline()) {
 			return other
 		}
 	}
 	return nil
+}
+
+// stateWith returns the state that a rule gives a root, whatever its directive says.
+func (e evaluator) stateWith(r *root, written *rule.Rule) deployment.State {
+	return e.evaluate(&root{pkg: r.pkg, name: r.name, rule: written, module: r.module}).State
 }

@@ -1,6 +1,7 @@
 package buildgen
 
 import (
+	"cmp"
 	"context"
 	"path"
 	"slices"
@@ -108,12 +109,12 @@ func (p past) lostKeptRules(ctx context.Context, roots []*root, t *tree, finding
 	rules := map[*root]lostRule{}
 	var unchecked []string
 	for _, r := range missing {
-		switch former, isMoved := p.movedWithoutRules(ctx, r, t); {
-		case isMoved:
-			rules[r] = p.findLostRule(r, former)
-		case hadKept[r.pkg.path]:
-			rules[r] = p.findLostRule(r, r.pkg.path)
-		case p.revision.HasConfiguration(r.module.path) && len(p.byPackage[r.pkg.path]) == 0:
+		former, isMoved := p.movedWithoutRules(ctx, r, t)
+		if isMoved || hadKept[r.pkg.path] {
+			rules[r] = p.findLostRule(r, cmp.Or(former, r.pkg.path))
+		}
+		hasOnlyFiles := isMoved || p.revision.HasConfiguration(r.module.path) && len(p.byPackage[r.pkg.path]) == 0
+		if hasOnlyFiles && rules[r].rule == nil {
 			unchecked = append(unchecked, r.label())
 		}
 	}

@@ -28,7 +28,7 @@ type displacement struct {
 // keepMoved lets generated roots keep their state when {dir}, {path} or {env} changes. Variables stay too, since they tend to name
 // resources. A copy gets the directive's values. If its original has moved too, nothing tells the two apart, and separateStates asks.
 func keepMoved(roots []*root, directives []*environments, p past, e evaluator, findings *Findings) {
-	var displaced, moved []displacement
+	var displaced, arrived []displacement
 	settled := slices.Clone(roots)
 	var lost map[*root]lostRule
 	if p.revision != nil {
@@ -44,8 +44,8 @@ func keepMoved(roots []*root, directives []*environments, p past, e evaluator, f
 			displaced = append(displaced, d)
 		}
 		hasJustMoved := d.isMoved && len(r.keptEarlier()) == 0
-		if hasJustMoved {
-			moved = append(moved, d)
+		if isAdded := p.revision != nil && d.former == nil && r.rule != nil && len(d.settings) > 0; hasJustMoved || isAdded {
+			arrived = append(arrived, d)
 		}
 		if len(d.settings) > 0 || hasJustMoved {
 			settled = slices.DeleteFunc(settled, func(other *root) bool { return other == r })
@@ -53,14 +53,14 @@ func keepMoved(roots []*root, directives []*environments, p past, e evaluator, f
 	}
 	copies := map[*root]bool{}
 	for _, d := range displaced {
-		copies[d.root] = d.evidence(settled, p, e).isCopy() || d.copiesRootWithoutRule(roots, displaced, p)
-		if owner := d.ownerOfRecalled(lost[d.root], settled); owner != nil {
+		copies[d.root] = d.evidence(settled, p, e).isCopy() || d.copiesRootWithoutRule(roots, displaced, p) || d.copiesKeeper(settled)
+		if owner := d.ownerOfRecalled(lost[d.root], settled, e); owner != nil {
 			copies[d.root] = true
 			findings.warn("%s counts as a new root, because %s keeps the values of its deleted rule", d.label(), owner.label())
 		}
-		if original := d.movedTwin(moved); original != nil && !copies[d.root] {
-			d.origin = original.former.Label
-			original.origin = original.former.Label
+		if rival := d.rivalAmong(arrived); rival != nil && !copies[d.root] {
+			d.origin = cmp.Or(rival.origin, rival.label())
+			rival.origin = d.origin
 		}
 	}
 	for _, d := range displaced {

@@ -28,7 +28,7 @@ type root struct {
 	kept        []environment.Setting    // the values that it has had before it moved
 	unproven    string                   // the location of a state that may be its own; see unprovenComment
 	isNewcomer  bool                     // the last commit has no root with its values
-	origin      string                   // the label of a former root whose rule both this one and another have
+	origin      string                   // is equal for roots that have come with one rule, and of which only one can be the original
 	isReplaced  bool
 	evaluated   *deployment.Evaluated
 

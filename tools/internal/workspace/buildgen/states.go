@@ -60,7 +60,7 @@ func (e evaluator) groupByState(all []*root) map[string][]*root {
 		key := e.stateKey(r, states)
 		switch outline := e.evaluate(r).State.Outline(); {
 		case r.origin != "":
-			key = "rule of " + r.origin
+			key = "origin " + r.origin
 		case isKept[outline] && hasNewcomer[outline]:
 			key = outline.String()
 		}
@@ -83,10 +83,10 @@ func (e evaluator) describeSharedState(roots []*root) string {
 	for _, r := range roots {
 		labels = append(labels, r.label())
 	}
-	if origin := roots[0].origin; origin != "" {
-		return fmt.Sprintf("%s have the values of %s, and sync cannot tell which of them is its copy. In the rule of the copy, delete the "+
-			"attributes that %s generates, and run sync again. If neither is a copy, mark those attributes `# keep`",
-			strings.Join(labels, " and "), origin, environment.ShortKeyword)
+	if roots[0].origin != "" {
+		return fmt.Sprintf("%s have the same values from before a move, and sync cannot tell which of them is a copy. In the rule of the "+
+			"copy, delete the attributes that %s generates, and run sync again. If none is a copy, mark those attributes `# keep`",
+			strings.Join(labels, " and "), environment.ShortKeyword)
 	}
 	return fmt.Sprintf("%s would have one state, and destroy each other's resources. %s", strings.Join(labels, " and "), e.adviseOn(roots))
 }

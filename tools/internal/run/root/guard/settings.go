@@ -1,6 +1,7 @@
 package guard
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -25,7 +26,7 @@ func CheckLostSettings(b *backend.Binding, line tfcli.CommandLine) error {
 	own := neighbors.AddressIn(t, b.Dir, predicted, backend.Workspace(t))
 	var ofPackage, others []string
 	for _, n := range predecessors(b, func(n neighbors.Run) bool { return hasLeftState(b, n, predicted) }) {
-		former := neighbors.AddressIn(t, b.Dir, n.Backend, backend.Workspace(t))
+		former := neighbors.AddressIn(t, b.Dir, n.Backend, comparedWorkspace(b, n))
 		if text := fmt.Sprintf("  %s had %s", n.Label, former); sharesDirectory(b, n) {
 			ofPackage = append(ofPackage, text+", and was in this directory")
 		} else {
@@ -54,15 +55,25 @@ func hasLeftState(b *backend.Binding, n neighbors.Run, own tfcli.Backend) bool {
 	if !hadUserSettings || isPlainRecordKept || !hadSameBlock(b, n) {
 		return false
 	}
-	former := neighbors.AddressIn(t, b.Dir, n.Backend, backend.Workspace(t))
+	workspace := comparedWorkspace(b, n)
+	former := neighbors.AddressIn(t, b.Dir, n.Backend, workspace)
 	if !former.IsKnown() { // only the settings can be compared, which is too little to stop a root elsewhere
 		return sharesDirectory(b, n) && !own.Config.Includes(backend.WithoutCredentials(n.Backend.Config))
 	}
-	file := n.Backend.In(b.Dir).StateFile(backend.Workspace(t))
+	file := n.Backend.In(b.Dir).StateFile(workspace)
 	isEmpty := file != "" && tfcli.ReadState(file).IsEmpty()
-	if isEmpty || !former.Differs(neighbors.AddressIn(t, b.Dir, own, backend.Workspace(t))) {
+	if isEmpty || !former.Differs(neighbors.AddressIn(t, b.Dir, own, workspace)) {
 		return false
 	}
 	last := neighbors.AddressIn(t, b.Dir, n.Backend, n.Workspace)
 	return neighbors.LastOwner(t, last) == "" && neighbors.WrittenOwner(t, last) == ""
+}
+
+// comparedWorkspace returns the workspace in which the target would continue a run. Some settings locate only those besides the default.
+func comparedWorkspace(b *backend.Binding, n neighbors.Run) string {
+	workspace := backend.Workspace(b.Target)
+	if isOpen := workspace == tfcli.DefaultWorkspace && !backend.HasSelected(b.Target); isOpen && isContested(b, n) {
+		return cmp.Or(n.Workspace, workspace)
+	}
+	return workspace
 }
