@@ -247,6 +247,23 @@ func TestCopyWhoseOutlineDoesNotShowItsState(t *testing.T) {
 	}
 }
 
+func TestNoMigrationIsAdvisedFromTheURLOfAnotherRoot(t *testing.T) {
+	p := withTerraform(t)
+	server := p.serveStates()
+	block := func(name string) string { return backendBlock("http", `address = "`+server+"/"+name+`?a=1"`) }
+	p.write("live/main.tf", block("live")+counter)
+	p.rule("", "", "")
+	p.ok("apply", "-auto-approve")
+	p.runIn("copy")
+	p.write("copy/main.tf", block("live")+keyed("1"))
+	p.rule("", "", "")
+	p.stops(backend.ErrSharedState, "plan")
+	p.write("copy/main.tf", block("copy")+keyed("1"))
+	p.stops(backend.ErrOtherOwner, "plan")
+	p.ok("init", "-reconfigure")
+	p.want(0, "1 to add, 0 to change, 0 to destroy", "plan")
+}
+
 func TestRefusedPlanClaimsNoState(t *testing.T) {
 	p := withTerraform(t)
 	for dir, resources := range map[string]string{"live": counter, "copy": keyed("1")} {

@@ -14,7 +14,7 @@ import (
 // CheckOwner refuses to copy a state that another root has. Both would then manage the same resources.
 func CheckOwner(t *target.Root, source Source) error {
 	if !source.Address.IsKnown() {
-		return nil
+		return ownedBy(t, neighbors.URLOwner(t, source.backend), source)
 	}
 	owner := neighbors.WrittenOwner(t, source.Address)
 	if owner == "" && source.Origin != Named { // the user knows better than a record that may be outdated

@@ -18,6 +18,20 @@ func WrittenOwner(t *target.Root, address stateaddr.Address) string {
 	return ownerAmong(t, Written(t.Checkout), address)
 }
 
+// URLOwner is WrittenOwner for an http backend whose address is unknown.
+func URLOwner(t *target.Root, b tfcli.Backend) string {
+	wanted := traits{URL: digestOfURL(b)}
+	if wanted.URL == "" {
+		return ""
+	}
+	for _, e := range deployment.NewEvaluator(t.Checkout, t.Tool).EvaluateAll(Written(t.Checkout)) {
+		if e.Label != t.Label && traitsOf(t, e).sharesURL(wanted) {
+			return e.Label
+		}
+	}
+	return ""
+}
+
 // LastOwner is WrittenOwner for the roots of macros, and those that the shell completes. Their last run in this checkout tells.
 func LastOwner(t *target.Root, address stateaddr.Address) string {
 	isWritten := map[string]bool{}

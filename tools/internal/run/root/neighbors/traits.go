@@ -21,13 +21,21 @@ type traits struct {
 func traitsOf(t *target.Root, root *deployment.Evaluated) traits {
 	found := traits{Outline: root.State.Outline()}
 	settings := root.State.Backend().Config
-	if url := settings.Text("address"); root.State.Type == "http" && url != "" && !found.Outline.IsKnown() {
-		found.URL = digest.Of(url)
+	if !found.Outline.IsKnown() {
+		found.URL = digestOfURL(root.State.Backend())
 	}
 	if dir := settings.Text("workspace_dir"); root.State.Type == tfcli.Local && dir != "" && !root.FixesWorkspace() {
 		found.WorkspaceDir = fsutil.Absolute(filepath.Join(t.Checkout, deployment.Package(root.Label)), dir)
 	}
 	return found
+}
+
+// digestOfURL returns "" unless a backend is of the type http and has an address.
+func digestOfURL(b tfcli.Backend) string {
+	if url := b.Config.Text("address"); b.Type == "http" && url != "" {
+		return digest.Of(url)
+	}
+	return ""
 }
 
 // match reports whether two roots would have one state if the user gave them the same settings and selected the same workspace.
