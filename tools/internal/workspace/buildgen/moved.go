@@ -28,57 +28,79 @@ type displacement struct {
 // keepMoved lets generated roots keep their state when {dir}, {path} or {env} changes. Variables stay too, since they tend to name
 // resources. A copy gets the directive's values. If its original has moved too, nothing tells the two apart, and separateStates asks.
 func keepMoved(roots []*root, directives []*environments, p past, e evaluator, findings *Findings) {
-	var displaced, arrived []displacement
-	settled := slices.Clone(roots)
-	var lost map[*root]lostRule
+	m := p.findMovements(roots, directives, e.tree, findings)
+	copies := m.findCopies(roots, p, e, findings)
+	for _, d := range m.displaced {
+		for _, s := range d.settings {
+			findSetting(d.pkg, d.rule, s).dropMovedComment()
+		}
+		if !copies[d.root] {
+			d.keep(findings)
+		}
+	}
+}
+
+// movements sorts the roots by what has happened to them.
+type movements struct {
+	displaced []displacement // those with other values than the directive's
+	arrived   []displacement // those that have moved, or were added with such a rule, since the last commit and the last sync
+	settled   []*root        // all others
+	lost      map[*root]lostRule
+}
+
+func (p past) findMovements(roots []*root, directives []*environments, t *tree, findings *Findings) (m movements) {
 	if p.revision != nil {
-		lost = p.findKeptRules(roots, findings)
+		m.lost = p.findKeptRules(roots, findings)
 	}
 	for _, r := range roots {
 		if r.environment == nil || r.rule != nil && r.rule.ShouldKeep() {
+			m.settled = append(m.settled, r)
 			continue
 		}
-		d := p.displacementOf(r, lost[r].rule, directives, e.tree)
+		d := p.displacementOf(r, m.lost[r].rule, directives, t)
 		r.isNewcomer = p.revision != nil && d.isNewcomer()
-		if len(d.settings) > 0 {
-			displaced = append(displaced, d)
-		}
+		isDisplaced := len(d.settings) > 0
 		hasJustMoved := d.isMoved && len(r.keptEarlier()) == 0
-		if isAdded := p.revision != nil && d.former == nil && r.rule != nil && len(d.settings) > 0; hasJustMoved || isAdded {
-			arrived = append(arrived, d)
+		isAddedWithRule := p.revision != nil && d.former == nil && r.rule != nil
+		if isDisplaced {
+			m.displaced = append(m.displaced, d)
 		}
-		if len(d.settings) > 0 || hasJustMoved {
-			settled = slices.DeleteFunc(settled, func(other *root) bool { return other == r })
+		if hasJustMoved || isDisplaced && isAddedWithRule {
+			m.arrived = append(m.arrived, d)
+		}
+		if !isDisplaced && !hasJustMoved {
+			m.settled = append(m.settled, r)
 		}
 	}
+	return m
+}
+
+// findCopies returns the displaced roots whose values are another root's. It gives one origin to those of which that is in doubt.
+func (m movements) findCopies(roots []*root, p past, e evaluator, findings *Findings) map[*root]bool {
 	copies := map[*root]bool{}
-	for _, d := range displaced {
-		copies[d.root] = d.evidence(settled, p, e).isCopy() || d.copiesRootWithoutRule(roots, displaced, p) || d.copiesKeeper(settled)
-		if owner := d.ownerOfRecalled(lost[d.root], settled, e); owner != nil {
+	for _, d := range m.displaced {
+		copies[d.root] = d.evidence(m.settled, p, e).isCopy() || d.copiesRootWithoutRule(roots, m.displaced, p) || d.copiesKeeper(m.settled)
+		if owner := d.ownerOfRecalled(m.lost[d.root], m.settled, e); owner != nil {
 			copies[d.root] = true
 			findings.warn("%s counts as a new root, because %s keeps the values of its deleted rule", d.label(), owner.label())
 		}
-		if rival := d.rivalAmong(arrived); rival != nil && !copies[d.root] {
+		if rival := d.rivalAmong(m.arrived); rival != nil && !copies[d.root] {
 			d.origin = cmp.Or(rival.origin, rival.label())
 			rival.origin = d.origin
 		}
 	}
-	for _, d := range displaced {
-		for _, s := range d.settings {
-			findSetting(d.pkg, d.rule, s).dropMovedComment()
-		}
-		if copies[d.root] {
-			continue
-		}
-		var lines []string
-		for _, s := range d.settings {
-			d.environment.Set(s)
-			lines = append(lines, s.String())
-		}
-		d.kept = d.settings
-		if d.origin != "" {
-			continue
-		}
+	return copies
+}
+
+// keep gives the root its displaced values.
+func (d displacement) keep(findings *Findings) {
+	var lines []string
+	for _, s := range d.settings {
+		d.environment.Set(s)
+		lines = append(lines, s.String())
+	}
+	d.kept = d.settings
+	if d.origin == "" {
 		findings.warn("%s has moved, and keeps %s so that its state and resources stay the same. To follow %s instead, "+
 			"delete what is marked `# keep`, run sync and migrate the state (see docs/moving.md)",
 			d.label(), strings.Join(lines, " "), environment.ShortKeyword)
