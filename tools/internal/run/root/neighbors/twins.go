@@ -151,10 +151,10 @@ func IsAddedBeside(ctx context.Context, t *target.Root, revision string) (bool, 
 	if own < 0 {
 		return false, err
 	}
-	traits, workspace := traitsOf(t, now[own]), backend.Workspace(t)
+	ownTraits, workspace := traitsOf(t, now[own]), backend.Workspace(t)
 	count := func(roots []*deployment.Evaluated) (n int) {
 		for _, root := range roots {
-			if other := traitsOf(t, root); other == traits || other.match(traits, workspace) {
+			if other := traitsOf(t, root); other == ownTraits || other.match(ownTraits, workspace) {
 				n++
 			}
 		}
