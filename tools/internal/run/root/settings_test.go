@@ -85,6 +85,15 @@ func (p *project) moveTo(dir string) {
 	p.runIn(dir)
 }
 
+// replaceByTriedCopy plans a copy of app, and puts it in the place of app, which stays as a backup.
+func (p *project) replaceByTriedCopy() {
+	p.must(os.CopyFS("next", os.DirFS("app")))
+	p.runIn("next")
+	p.ok("plan")
+	p.must(os.Rename("app", "app.bak"))
+	p.moveTo("app")
+}
+
 func TestMovedRootKeepsItsStop(t *testing.T) {
 	for name, c := range map[string]struct {
 		block         string
@@ -166,13 +175,7 @@ func TestDirectoryReplacedByItsCopy(t *testing.T) {
 			p.must(os.RemoveAll("app"))
 			p.moveTo("app")
 		},
-		"after a trial, beside a backup": func(p *project) {
-			p.must(os.CopyFS("next", os.DirFS("app")))
-			p.runIn("next")
-			p.ok("plan")
-			p.must(os.Rename("app", "app.bak"))
-			p.moveTo("app")
-		},
+		"after a trial, beside a backup": (*project).replaceByTriedCopy,
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := withTerraform(t)
@@ -238,14 +241,8 @@ func TestDirectoryInTheNameOfAnother(t *testing.T) {
 
 func TestMovedRootWithSettingsAndAWorkspace(t *testing.T) {
 	for name, move := range map[string]func(*project){
-		"moved": func(p *project) { p.moveTo("svc") },
-		"replaced by its copy": func(p *project) {
-			p.must(os.CopyFS("next", os.DirFS("app")))
-			p.runIn("next")
-			p.ok("plan")
-			p.must(os.Rename("app", "app.bak"))
-			p.moveTo("app")
-		},
+		"moved":                func(p *project) { p.moveTo("svc") },
+		"replaced by its copy": (*project).replaceByTriedCopy,
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := withTerraform(t)

@@ -106,6 +106,22 @@ func TestUneditedCopyOfAMovedRootWithoutAddress(t *testing.T) {
 	}
 }
 
+func TestRootsWithEqualValuesThatAreNoCopies(t *testing.T) {
+	layout := withoutAddress[1]
+	c := deployed(t, "var_files={env}.tfvars "+layout.directive+"\n", layout.backend, "db")
+	c.copy("db", "a")
+	c.move("db", "z")
+	c.syncAsking("//a:prod", "//z:prod")
+	for _, pkg := range []string{"a", "z"} {
+		c.replace(pkg+"/BUILD.bazel", `{"name": "db"},`, `{"name": "db"},  # keep`)
+	}
+	if c.sync(); len(c.last.Errors) > 0 {
+		t.Errorf("errors: %q", c.last.Errors)
+	}
+	c.roots("a", "tfvars", "prod name db")
+	c.roots("z", "tfvars", "prod name db")
+}
+
 func TestRuleIsRecalledBesideANamesakeInAnotherBucket(t *testing.T) {
 	c := deployed(t, "var_files={env}.tfvars backend_config=key={dir}/{env}\n", inBucket, "eu/db")
 	c.write(files{"us/db/main.tf": strings.Replace(inBucket, `"b"`, `"us"`, 1) + managing("db"), "us/db/prod.tfvars": ""})

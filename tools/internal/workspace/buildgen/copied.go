@@ -34,10 +34,7 @@ func (d displacement) evidence(settled []*root, p past, e evaluator) copyEvidenc
 	own := e.stateWith(d.root, d.rule)
 	c.isLocal = own.Type == tfcli.Local
 	for _, other := range settled {
-		differs := func(s environment.Setting) bool {
-			return !slices.Equal(findSetting(d.pkg, other.rule, s).values, s.Values)
-		}
-		if !slices.ContainsFunc(d.settings, differs) {
+		if d.isWrittenIn(other.rule) {
 			c.hasTwin = true
 			c.sharesState = c.sharesState || !own.Outline().Differs(e.stateWith(other, other.rule).Outline())
 		}
@@ -65,20 +62,28 @@ func (d displacement) copiesRootWithoutRule(roots []*root, displaced []displacem
 	})
 }
 
-// copiesKeeper reports whether the comments on the displaced values name another root, which still keeps them.
-func (d displacement) copiesKeeper(settled []*root) bool {
-	return slices.ContainsFunc(settled, func(other *root) bool {
-		namesAnother := func(s environment.Setting) bool { return findSetting(d.pkg, d.rule, s).movedRoot() != other.label() }
-		return !slices.ContainsFunc(d.settings, namesAnother) && d.isKeptBy(other)
-	})
+// isWrittenIn reports whether a rule, which may be nil, has all the displaced values.
+func (d displacement) isWrittenIn(written *rule.Rule) bool {
+	lacks := func(s environment.Setting) bool {
+		return !slices.Equal(findSetting(d.pkg, written, s).values, s.Values)
+	}
+	return !slices.ContainsFunc(d.settings, lacks)
+}
+
+// isMarkedFor reports whether a rule's comments on all the displaced settings name a root.
+func (d displacement) isMarkedFor(written *rule.Rule, r *root) bool {
+	namesAnother := func(s environment.Setting) bool { return findSetting(d.pkg, written, s).movedRoot() != r.label() }
+	return !slices.ContainsFunc(d.settings, namesAnother)
 }
 
 // isKeptBy reports whether an earlier sync has kept the displaced values for another root.
 func (d displacement) isKeptBy(other *root) bool {
-	return !slices.ContainsFunc(d.settings, func(s environment.Setting) bool {
-		written := findSetting(d.pkg, other.rule, s)
-		return written.movedRoot() != other.label() || !slices.Equal(written.values, s.Values)
-	})
+	return d.isMarkedFor(other.rule, other) && d.isWrittenIn(other.rule)
+}
+
+// copiesKeeper reports whether the comments on the displaced values name another root, which still keeps them.
+func (d displacement) copiesKeeper(settled []*root) bool {
+	return slices.ContainsFunc(settled, func(other *root) bool { return d.isMarkedFor(d.rule, other) && d.isKeptBy(other) })
 }
 
 // rivalAmong returns one of the roots that have arrived since the last commit whose rule has the displaced values too, or nil.
@@ -91,8 +96,7 @@ func (d displacement) rivalAmong(arrived []displacement) *root {
 		if source == nil {
 			source = other.former.rule
 		}
-		lacks := func(s environment.Setting) bool { return !slices.Equal(findSetting(d.pkg, source, s).values, s.Values) }
-		if other.root != d.root && other.name == d.name && !slices.ContainsFunc(d.settings, lacks) {
+		if other.root != d.root && other.name == d.name && d.isWrittenIn(source) {
 			return other.root
 		}
 	}
