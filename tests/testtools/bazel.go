@@ -115,7 +115,9 @@ func buildBazelisk(ctx context.Context) (string, error) {
 
 // moduleRoot returns the directory of this module's go.mod.
 func moduleRoot() (string, error) {
-	out, err := exec.Command("go", "env", "GOMOD").Output()
+	cmd := exec.Command("go", "env", "GOMOD")
+	cmd.Dir, cmd.Env = startDir, startEnviron
+	out, err := cmd.Output()
 	if err != nil {
 		return "", fmt.Errorf("go env GOMOD: %w", err)
 	}

@@ -13,6 +13,7 @@ import (
 // variable the test is skipped, in CI too.
 func StartBazelRemote(t testing.TB, env []string) string {
 	t.Helper()
+	Long(t)
 	program := os.Getenv("BAZEL_REMOTE")
 	if program == "" {
 		t.Skip("BAZEL_REMOTE names no bazel-remote; tests/bazel_remote/go.mod says how to build it")

@@ -11,6 +11,7 @@ import (
 func TFLint(t testing.TB) (tflint, ruleset string) {
 	t.Helper()
 	if path := os.Getenv("TFLINT"); path != "" {
+		Long(t)
 		if ruleset = os.Getenv("TFLINT_RULESET"); ruleset == "" {
 			ruleset = filepath.Join(t.TempDir(), "tflint-ruleset-terraform")
 			WriteScript(t, ruleset, "#!/bin/sh\nexec '"+path+"' --act-as-bundled-plugin\n")
@@ -26,6 +27,7 @@ func TFLint(t testing.TB) (tflint, ruleset string) {
 func TerraformDocs(t testing.TB) string {
 	t.Helper()
 	if path := os.Getenv("TERRAFORM_DOCS"); path != "" {
+		Long(t)
 		return path
 	}
 	return StandIn(t, "terraform-docs.sh")

@@ -28,6 +28,7 @@ func hasOnlyLoopback() bool {
 
 // WithoutNetwork runs the body of a top-level test in a child process, whose network namespace has only loopback.
 func WithoutNetwork(t *testing.T, body func(*testing.T), flags ...string) {
+	Long(t)
 	const marker = "TESTTOOLS_WITHOUT_NETWORK"
 	if os.Getenv(marker) != "" {
 		if err := enableLoopback(); err != nil {
@@ -56,6 +57,7 @@ func WithoutNetwork(t *testing.T, body func(*testing.T), flags ...string) {
 
 // StartIsolatedS3 is StartS3 for the aws provider. It skips the test unless the network namespace has only loopback.
 func StartIsolatedS3(t testing.TB) *S3 {
+	Long(t)
 	if !hasOnlyLoopback() {
 		t.Skip("this needs a network namespace that has only loopback: run it under `unshare -rn`")
 	}

@@ -26,6 +26,7 @@ type S3 struct{ URL string }
 // StartS3 starts $WEED for the duration of a test. It skips the test if that is unset.
 func StartS3(t testing.TB) *S3 {
 	t.Helper()
+	Long(t)
 	weed := os.Getenv("WEED")
 	if weed == "" {
 		t.Skip("WEED is not set")

@@ -16,6 +16,7 @@ import (
 // Terraform returns the path of the real terraform: $TERRAFORM, else `terraform` on PATH.
 func Terraform(t testing.TB) string {
 	t.Helper()
+	Long(t)
 	if path := lookUp("TERRAFORM", "terraform"); path != "" {
 		return path
 	}
@@ -26,6 +27,7 @@ func Terraform(t testing.TB) string {
 // Tofu returns the path of the real tofu, $TOFU. Without that variable the test is skipped, in CI too.
 func Tofu(t testing.TB) string {
 	t.Helper()
+	Long(t)
 	path := os.Getenv("TOFU")
 	if path == "" {
 		t.Skip("TOFU names no tofu binary")
@@ -36,6 +38,7 @@ func Tofu(t testing.TB) string {
 // OldestTerraform returns the path of the oldest supported terraform, $TERRAFORM_OLDEST. It skips the test if that is unset.
 func OldestTerraform(t testing.TB) string {
 	t.Helper()
+	Long(t)
 	path := os.Getenv("TERRAFORM_OLDEST")
 	if path == "" {
 		t.Skip("TERRAFORM_OLDEST is not set")
@@ -47,6 +50,7 @@ func OldestTerraform(t testing.TB) string {
 // providers. It skips the test if that is unset.
 func Providers(t testing.TB) string {
 	t.Helper()
+	Long(t)
 	dir := os.Getenv("PROVIDERS")
 	if dir == "" {
 		t.Skip("PROVIDERS is not set")
@@ -70,6 +74,7 @@ var findBazel = sync.OnceValues(func() (string, error) { return Bazel(context.Ba
 // RequireBazel returns the path of a Bazel; see Bazel.
 func RequireBazel(t testing.TB) string {
 	t.Helper()
+	Long(t)
 	path, err := findBazel()
 	if err != nil {
 		missing(t, err.Error())
