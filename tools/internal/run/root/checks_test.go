@@ -3,7 +3,9 @@ package root
 import (
 	"context"
 	"os"
+	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"rules_tf_mirror/tests/testtools"
@@ -11,6 +13,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/plancheck"
 	"rules_tf_mirror/tools/internal/run/usercheck"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/process"
 )
 
 const (
@@ -69,8 +72,12 @@ func TestPlanCheckAtApply(t *testing.T) {
 	}
 	p.check("kill -INT $PPID; exec sleep 60")
 	p.stops(context.Canceled, "apply", override)
-	p.check("kill -HUP $$")
-	p.stops(context.Canceled, "apply", override)
+	p.check("kill -HUP $$; exit 2")
+	if slices.Contains(process.StopSignals(), os.Signal(syscall.SIGHUP)) {
+		p.stops(context.Canceled, "apply", override)
+	} else { // under nohup, the check survives
+		p.stops(plancheck.ErrBlocked, "apply")
+	}
 	p.PlanChecks[0].Tool = "missing"
 	p.stops(plancheck.ErrBlocked, "apply")
 	p.stops(plancheck.ErrOverride, "apply", "--override-check=other")

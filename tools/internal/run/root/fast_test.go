@@ -69,11 +69,8 @@ resource "demo_file" "b" {
 )
 
 func buildDemo(t *testing.T) string {
-	binary, err := testtools.BuildProvider(t.Context(), t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	return binary
+	testtools.Long(t)
+	return testtools.Provider(t)
 }
 
 func TestFastPlans(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/rollout/step"
 	"rules_tf_mirror/tools/internal/run/root/backend"
@@ -20,6 +21,7 @@ import (
 
 // startPostgres starts a server that listens on a private socket only, and returns its connection string.
 func startPostgres(t *testing.T) string {
+	testtools.Long(t)
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb") // Debian keeps it off the PATH
 	if path, err := exec.LookPath("initdb"); err == nil {
 		found = append(found, path)
