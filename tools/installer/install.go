@@ -73,6 +73,9 @@ func configure(w workspace, o options) (next string, notes []string, err error) 
 	if support == withoutFacts {
 		notes = append(notes, "Bazel before 8.6 does not record providers in MODULE.bazel.lock. Consider "+bazel8+" in .bazelversion.")
 	}
+	if support == crashesOnFileURL {
+		notes = append(notes, "Bazel 9.1.0 can crash while it adds the helper to its cache. Use 9.1.1 or later in .bazelversion.")
+	}
 	if len(w.bazelversion.changes) > 0 && usesWorkspaceFile(w.dir) {
 		notes = append(notes, "Bazel 8 reads WORKSPACE only with --enable_workspace, and Bazel 9 not at all. If you still need that file, "+
 			"use "+bazel8+" in .bazelversion and add `common --enable_workspace` to .bazelrc.")

@@ -458,10 +458,12 @@ func TestFailureChangesNothing(t *testing.T) {
 
 func TestBazelSupport(t *testing.T) {
 	for want, lines := range map[bazelSupport][]string{
-		supported:    {"8.6.0", "8.x", "9.0.1", "9.1.0rc1", "9.*", "10.0.0-pre.20260101.1", "latest", "acme/8.7.0", bazel8, bazel9},
+		supported:    {"8.6.0", "8.x", "9.0.1", "9.1.1rc1", "9.1.x", "9.*", "10.0.0-pre.20260101.1", "latest", "acme/8.7.0", bazel8, bazel9},
 		withoutFacts: {"7.4.0", "7.x", "8.4.2"},
 		needsBazel8:  {"6.x", "7.3.2", "8.5.0", "8.5.1"},
 		needsBazel9:  {"9.0.0", "9.0.0rc3"},
+
+		crashesOnFileURL: {"9.1.0", "9.1.0rc1"},
 	} {
 		for _, line := range lines {
 			if got := supportOf(line); got != want {
@@ -476,5 +478,13 @@ func TestBazelSupport(t *testing.T) {
 	compatibility := module{own}.calls("module")[0].AttrStrings("bazel_compatibility")
 	if diff := cmp.Diff([]string{">=7.4.0", "-8.5.0", "-8.5.1", "-9.0.0"}, compatibility); diff != "" {
 		t.Errorf("bazel_compatibility has changed, so supportOf must change too:\n%s", diff)
+	}
+}
+
+func TestWarningAboutBazel910(t *testing.T) {
+	for version, want := range map[string]bool{"9.0.1": false, "9.1.0": true, "9.1.1": false} {
+		f := newFixture(t, files{"MODULE.bazel": "", ".bazelversion": version + "\n"})
+		f.equal("warning for "+version, want, strings.Contains(f.install(), "9.1.0"))
+		f.equal(".bazelversion", version+"\n", f.text(".bazelversion"))
 	}
 }

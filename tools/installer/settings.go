@@ -24,11 +24,12 @@ type bazelSupport int
 const (
 	supported    bazelSupport = iota // or unknown, such as "latest"
 	withoutFacts                     // see "Bazel versions" in docs/install.md
+	crashesOnFileURL
 	needsBazel8
 	needsBazel9
 )
 
-// supportOf judges a line of .bazelversion by bazel_compatibility of MODULE.bazel.
+// supportOf judges a line of .bazelversion by bazel_compatibility of MODULE.bazel, and by known bugs.
 func supportOf(line string) bazelSupport {
 	release, err := version.NewVersion(strings.NewReplacer(".x", ".999", ".*", ".999").Replace(line))
 	if err != nil {
@@ -46,6 +47,10 @@ func supportOf(line string) bazelSupport {
 		return supported
 	case isBelow("9.0.1"):
 		return needsBazel9
+	case isBelow("9.1.0"):
+		return supported
+	case isBelow("9.1.1"): // https://github.com/bazelbuild/bazel/issues/29500
+		return crashesOnFileURL
 	}
 	return supported
 }
