@@ -3,24 +3,39 @@ package provider
 import (
 	"regexp"
 	"strings"
+	"unicode"
 )
 
-var packageName = regexp.MustCompile(`^([\pL\pN][\pL\pN\pM_.-]{0,199})_v?([^_]+)_([a-z0-9]+)_([a-z0-9]+)\.zip$`)
+var packageName = regexp.MustCompile(`^(.+)_v?([^_]+)_([a-z0-9]+)_([a-z0-9]+)\.zip$`)
 
 // SplitFilename parses <stem>_[v]<version>_<os>_<arch>.zip. The stem is normally terraform-provider-<type>.
 func SplitFilename(name string) (stem, version string, platform Platform, ok bool) {
 	match := packageName.FindStringSubmatch(name)
-	if match == nil {
+	if match == nil || !isName(match[1], "_.-", 200) {
 		return "", "", Platform{}, false
 	}
 	return match[1], match[2], Platform{OS: match[3], Arch: match[4]}, true
+}
+
+// isName reports whether text has at most limit characters: a letter or number, then letters, numbers, marks and punctuation.
+// A regular expression for this takes megabytes to compile, because it repeats the Unicode tables for each character.
+func isName(text, punctuation string, limit int) bool {
+	characters := []rune(text)
+	if len(characters) == 0 || len(characters) > limit {
+		return false
+	}
+	for _, c := range characters[1:] {
+		if !unicode.In(c, unicode.L, unicode.N, unicode.M) && !strings.ContainsRune(punctuation, c) {
+			return false
+		}
+	}
+	return unicode.In(characters[0], unicode.L, unicode.N)
 }
 
 // platformWords matches a platform in a free-form name. Only a list of systems tells 1.2.3-rc1-linux from 1.2.3-linux-amd64.
 const platformWords = `(aix|android|darwin|dragonfly|freebsd|illumos|linux|netbsd|openbsd|plan9|solaris|windows)[-_.]([a-z0-9]+)`
 
 var (
-	plainName      = regexp.MustCompile(`^[\pL\pN][\pL\pN\pM_.+-]{0,254}$`)
 	wordBoundary   = regexp.MustCompile(`(^|[-_]|\D\.)v?$`)
 	anotherVersion = regexp.MustCompile(`\d\.\d+\.\d`)
 	platformAfter  = regexp.MustCompile(`^[-_.]` + platformWords + `([-_.]|$)`)
@@ -34,7 +49,7 @@ func PlatformInFilename(name string, v Version) (Platform, bool) {
 		return platform, true
 	}
 	before, after, found := strings.Cut(strings.ToLower(name), strings.ToLower(v.String()))
-	if !found || !plainName.MatchString(name) {
+	if !found || !isName(name, "_.+-", 255) {
 		return Platform{}, false
 	}
 	if !wordBoundary.MatchString(before) || anotherVersion.MatchString(before) {

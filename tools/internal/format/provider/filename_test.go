@@ -1,6 +1,7 @@
 package provider_test
 
 import (
+	"strings"
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -25,6 +26,8 @@ func TestPlatformInFilename(t *testing.T) {
 		{"w-dev1.2.3-linux-amd64.zip", "1.2.3", ""},
 		{"../w-1.2.3-linux-amd64.zip", "1.2.3", ""},
 		{"w-1.2.3.zip", "1.2.3", ""},
+		{strings.Repeat("é", 237) + "-1.2.3-linux-amd64", "1.2.3", "linux_amd64"},
+		{strings.Repeat("é", 238) + "-1.2.3-linux-amd64", "1.2.3", ""},
 	} {
 		v, err := provider.ParseVersion(test.version)
 		if err != nil {
@@ -36,6 +39,19 @@ func TestPlatformInFilename(t *testing.T) {
 		}
 		if got != test.want {
 			t.Errorf("%s for version %s: platform %q, want %q", test.name, test.version, got, test.want)
+		}
+	}
+}
+
+func TestStemOfFilename(t *testing.T) {
+	t.Parallel()
+	for stem, want := range map[string]bool{
+		"terraform-provider-a_b.c": true, "7": true, "e\u0301": true, strings.Repeat("é", 200): true,
+		"": false, "-a": false, "\u0301e": false, "a+b": false, "a/b": false, "a\nb": false, "a\xff": false, strings.Repeat("é", 201): false,
+	} {
+		got, _, _, ok := provider.SplitFilename(stem + "_1.2.3_linux_amd64.zip")
+		if ok != want || ok && got != stem {
+			t.Errorf("stem %q: got %q, %t; want %t", stem, got, ok, want)
 		}
 	}
 }
