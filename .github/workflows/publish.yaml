@@ -34,7 +34,8 @@ jobs:
             https://bcr.bazel.build/modules/rules_tf_mirror/metadata.json)
           case $status in
             200) ;;
-            404) jq --null-input --arg name "$GITHUB_ACTOR" '{maintainers: [{github: $name, name: $name}]}' >published.json ;;
+            404) jq --null-input --arg name "$GITHUB_ACTOR" --argjson id "$GITHUB_ACTOR_ID" \
+              '{maintainers: [{github: $name, github_user_id: $id, name: $name}]}' >published.json ;;
             *) echo "The registry answers $status" >&2 && exit 1 ;;
           esac
           jq --slurpfile published published.json '.maintainers = $published[0].maintainers' \
