@@ -14,12 +14,15 @@ variables:
     AWS_ID_TOKEN: { aud: sts.amazonaws.com }
   before_script:
     - env -u PLAN_KEY -u REPO_TOKEN bazel run --script_path=.git/roots @rules_tf_mirror//tf:roots
-    # Terraform exchanges this token for the role in the variable AWS_ROLE_ARN.
+    # Terraform exchanges this token for the role in the variable AWS_ROLE_ARN. Later jobs reuse the checkout, so it is kept elsewhere.
     - |
       if [ -n "$AWS_ROLE_ARN" ]; then
-        export AWS_WEB_IDENTITY_TOKEN_FILE="$PWD/.git/aws-id-token"
+        mkdir -m 700 "/tmp/id-token-$CI_JOB_ID"
+        export AWS_WEB_IDENTITY_TOKEN_FILE="/tmp/id-token-$CI_JOB_ID/aws"
         printf %s "$AWS_ID_TOKEN" > "$AWS_WEB_IDENTITY_TOKEN_FILE"
       fi
+  after_script:
+    - rm -rf "/tmp/id-token-$CI_JOB_ID"
 
 test:
   stage: test
@@ -70,5 +73,7 @@ apply:
   script:
     - .git/roots ci apply --lock-timeout=5m
   after_script: # also runs after a cancellation, and waits until terraform has saved its states
-    - .git/roots ci stop
+    - .git/roots ci stop || status=$?
+    - rm -rf "/tmp/id-token-$CI_JOB_ID"
+    - exit "${status:-0}"
   artifacts: { when: on_failure, paths: [unsaved.gpg] }

@@ -3,6 +3,7 @@ package forges
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -31,7 +32,18 @@ var (
 type Comment struct {
 	Author Account
 	Body   string
+	// IsHidden marks a note that the token may not read. GitLab removes it from its page, which is then short.
+	IsHidden bool
 }
+
+// Fault makes a gateway respond with 502.
+type Fault int
+
+// Faults. After ResponseLost, the request has had its effect.
+const (
+	RequestLost Fault = iota + 1
+	ResponseLost
+)
 
 // Review is a decision about run 42.
 type Review struct {
@@ -44,18 +56,25 @@ type State struct {
 	Rules    []string // the types of the protection rules of the environment production; nil if it does not exist
 	Reviews  []Review
 	Comments []Comment
-	Status   int // if it is not 0, the response to every request
+	Status   int           // if it is not 0, the response to every request
+	Faults   map[int]Fault // by the number of the request, from 1
 }
 
 // Server has GitHub's API at URL, and GitLab's at URL/api/v4.
 type Server struct {
 	URL string
 
-	mutex sync.Mutex
-	state State
+	mutex    sync.Mutex
+	state    State
+	requests int
 }
 
 type object = map[string]any
+
+type page struct {
+	comments []object
+	next     string // URL
+}
 
 // Start returns a server that stops with the test.
 func Start(t testing.TB, state State) *Server {
@@ -77,6 +96,15 @@ func Start(t testing.TB, state State) *Server {
 	} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			status, body := s.respond(r, handle)
+			if p, ok := body.(page); ok {
+				body = p.comments
+				if p.next != "" {
+					w.Header().Set("Link", "<"+p.next+`>; rel="next"`)
+				}
+			}
+			if status == http.StatusServiceUnavailable {
+				w.Header().Set("Retry-After", "0")
+			}
 			w.WriteHeader(status)
 			_ = json.NewEncoder(w).Encode(body) // the client reports a broken response
 		})
@@ -120,11 +148,17 @@ func (s *Server) GitLabEnv() []string {
 func (s *Server) respond(r *http.Request, handle func(*http.Request) (int, any)) (int, any) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
+	s.requests++
 	switch {
 	case r.Header.Get("Authorization") != "Bearer "+Token:
 		return http.StatusUnauthorized, nil
 	case s.state.Status != 0:
 		return s.state.Status, nil
+	case s.state.Faults[s.requests] == RequestLost:
+		return http.StatusBadGateway, nil
+	case s.state.Faults[s.requests] == ResponseLost:
+		handle(r)
+		return http.StatusBadGateway, nil
 	}
 	return handle(r)
 }
@@ -154,13 +188,17 @@ func (s *Server) reviews(*http.Request) (int, any) {
 
 func (s *Server) list(r *http.Request) (int, any) {
 	size, _ := strconv.Atoi(r.FormValue("per_page"))
-	page, _ := strconv.Atoi(r.FormValue("page"))
-	comments := []object{}
-	for i := (page - 1) * size; i < min(page*size, len(s.state.Comments)); i++ {
-		c := s.state.Comments[i]
-		comments = append(comments, object{"id": i, "body": c.Body, "user": c.Author, "author": c.Author})
+	number, _ := strconv.Atoi(r.FormValue("page"))
+	p := page{comments: []object{}}
+	for i := (number - 1) * size; i < min(number*size, len(s.state.Comments)); i++ {
+		if c := s.state.Comments[i]; !c.IsHidden {
+			p.comments = append(p.comments, object{"id": i, "body": c.Body, "user": c.Author, "author": c.Author})
+		}
 	}
-	return http.StatusOK, comments
+	if number*size < len(s.state.Comments) {
+		p.next = fmt.Sprintf("%s%s?per_page=%d&page=%d", s.URL, r.URL.Path, size, number+1)
+	}
+	return http.StatusOK, p
 }
 
 func (s *Server) write(r *http.Request) (int, any) {
@@ -173,6 +211,6 @@ func (s *Server) write(r *http.Request) (int, any) {
 		s.state.Comments[id].Body = comment.Body
 		return http.StatusOK, nil
 	}
-	s.state.Comments = append(s.state.Comments, Comment{Job, comment.Body})
+	s.state.Comments = append(s.state.Comments, Comment{Author: Job, Body: comment.Body})
 	return http.StatusCreated, nil
 }

@@ -3,6 +3,7 @@
 package roots
 
 import (
+	"crypto/rand"
 	"encoding/json"
 	"maps"
 	"os"
@@ -27,7 +28,10 @@ const (
 	skipped   = "skipped"
 )
 
-const planKey = "the-key-of-the-plans"
+const (
+	planKey = "the-key-of-the-plans"
+	idToken = "the-token-for-the-cloud"
+)
 
 // deployed is the branch that follows the checkout. Pull requests are for main, which stays at the first commit.
 const deployed = "deployed"
@@ -78,8 +82,10 @@ func (r jobResult) deleted() (labels []string) {
 
 // holds evaluates the conditions that the workflows have, given the job's conclusion so far.
 func (r runner) holds(condition string, t trigger, conclusion string) bool {
-	const applyCondition = "${{ !failure() && !cancelled() && " +
-		"(needs.plan.outputs.review == 'true' || github.event_name == 'workflow_dispatch') }}"
+	const (
+		planCondition  = "github.event_name != 'workflow_dispatch' || (inputs.plans == '' && github.ref == 'refs/heads/main')"
+		applyCondition = "${{ !failure() && !cancelled() && (needs.plan.outputs.review == 'true' || inputs.plans != '') }}"
+	)
 	isFine := conclusion == succeeded
 	result, isKnown := map[string]bool{
 		"":                    isFine,
@@ -90,15 +96,16 @@ func (r runner) holds(condition string, t trigger, conclusion string) bool {
 
 		"${{ !success() && steps.apply.outcome != 'skipped' }}": !isFine,
 
-		"github.event_name == 'push'":              isFine && t.event == "push",
-		"github.event_name == 'pull_request'":      isFine && t.event == "pull_request",
-		"github.event_name != 'workflow_dispatch'": t.event != "workflow_dispatch",
-		"needs.plan.outputs.roots != '0'":          t.outputs != "roots=0\n",
-		applyCondition:                             t.outputs == "review=true\n" || t.event == "workflow_dispatch",
+		"github.event_name == 'push'":         isFine && t.event == "push",
+		"github.event_name == 'pull_request'": isFine && t.event == "pull_request",
+		"github.event_name != 'pull_request'": isFine && t.event != "pull_request",
+		planCondition:                         t.event != "workflow_dispatch" || t.plans == "",
+		"needs.plan.outputs.roots != '0'":     t.outputs != "roots=0\n",
+		applyCondition:                        t.outputs == "review=true\n" || t.plans != "",
 
 		// TestInstall of tests/e2e fills a cache.
-		"steps.cache.outputs.cache-hit != 'true'":                                false,
-		"github.event_name == 'push' && steps.cache.outputs.cache-hit != 'true'": false,
+		"steps.cache.outputs.cache-hit != 'true'":                                        false,
+		"github.event_name != 'pull_request' && steps.cache.outputs.cache-hit != 'true'": false,
 	}[condition]
 	if !isKnown {
 		r.Fatalf("unknown condition %q", condition)
@@ -191,8 +198,9 @@ func (r runner) gitLab(name string, t trigger) jobResult {
 	variables := map[string]string{
 		"CI_MERGE_REQUEST_DIFF_BASE_SHA": strings.TrimSpace(base), "CI_PROJECT_URL": r.top + "/origin", "REPO_TOKEN": forges.Token,
 	}
+	variables["CI_JOB_ID"] = rand.Text()
 	if t.event == "push" {
-		maps.Copy(variables, map[string]string{"PLAN_KEY": planKey, "AWS_ROLE_ARN": "made-up", "AWS_ID_TOKEN": "made-up"})
+		maps.Copy(variables, map[string]string{"PLAN_KEY": planKey, "AWS_ROLE_ARN": "made-up", "AWS_ID_TOKEN": idToken})
 		maps.Copy(variables, map[string]string{"CI_COMMIT_BRANCH": deployed, "PLANS_ID": t.plans})
 	}
 	if job.Rules[0].When == "manual" && !t.isForced {
@@ -204,7 +212,12 @@ func (r runner) gitLab(name string, t trigger) jobResult {
 	}
 	terminate := func(shell *os.Process) error { return syscall.Kill(-shell.Pid, syscall.SIGTERM) }
 	conclusion := r.script(strings.Join(slices.Concat(jobs[job.Extends].Before, job.Script), "\n"), env, log, t.cancelOn, terminate)
+	if job.After == nil {
+		job.After = jobs[job.Extends].After
+	}
+	r.sh(1, "grep -rqs "+idToken+" .git") // a job that is killed runs no after_script
 	r.equal(r.script(strings.Join(job.After, "\n"), env, log, "", nil), succeeded)
+	r.sh(0, "test ! -e /tmp/id-token-"+variables["CI_JOB_ID"])
 	return jobResult{TB: r.TB, conclusion: conclusion, summary: r.read("plans/summary.md"), log: r.readSource(log.Name())}
 }
 

@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 
+	"go.yaml.in/yaml/v4"
+
 	"rules_tf_mirror/tests/forges"
 	"rules_tf_mirror/tests/testtools"
 )
@@ -23,8 +25,9 @@ const (
 )
 
 var (
-	push        = trigger{event: "push"}
-	pullRequest = trigger{event: "pull_request"}
+	push          = trigger{event: "push"}
+	pullRequest   = trigger{event: "pull_request"}
+	emptyDispatch = trigger{event: "workflow_dispatch"}
 
 	approved = forges.State{
 		Rules: []string{"required_reviewers"}, Reviews: []forges.Review{{State: "approved", Environment: "production", User: forges.Reviewer}},
@@ -41,6 +44,23 @@ func TestWorkflowSyntax(t *testing.T) {
 	if lines := strings.Count(m.readSource(deployWorkflow), "\n"); lines > 80 {
 		t.Errorf("deploy.yaml has %d lines. Move logic into `roots ci`, where users need not maintain it", lines)
 	}
+}
+
+// A commit that a workflow has pushed starts no run, so a person has to be able to start one.
+func TestDispatchWithoutInputsPlans(t *testing.T) {
+	r := runner{monorepo: monorepo{TB: t}}
+	var w struct {
+		On struct {
+			Dispatch struct {
+				Inputs map[string]struct{ Required bool }
+			} `yaml:"workflow_dispatch"`
+		}
+		Jobs map[string]struct{ If string }
+	}
+	r.must(yaml.Unmarshal([]byte(r.readSource(deployWorkflow)), &w))
+	r.equal(w.On.Dispatch.Inputs, map[string]struct{ Required bool }{"run": {}, "plans": {}})
+	r.equal(r.holds(w.Jobs["plan"].If, emptyDispatch, succeeded), true)
+	r.equal(r.holds(w.Jobs["apply"].If, emptyDispatch, succeeded), false)
 }
 
 // testWorkflows follows a team from the workflow with the tag to today's, to GitLab, and back.
@@ -102,9 +122,14 @@ func checkMissingApproval(r runner) {
 	r.gitHub(deployWorkflow, "apply", trigger{event: "push", isForced: true}).want(failed)
 	r.sh(1, "cat stacks/app/*.tfstate | grep terraform_data")
 
-	dispatch := trigger{event: "workflow_dispatch", plans: regexp.MustCompile(`-f plans=(\w+)`).FindStringSubmatch(plan.summary)[1]}
-	r.gitHub(deployWorkflow, "plan", dispatch).want(skipped)
-	r.gitHub(deployWorkflow, "apply", dispatch).want(succeeded)
+	approval := func(plan jobResult) trigger {
+		return trigger{event: "workflow_dispatch", plans: regexp.MustCompile(`-f plans=(\w+)`).FindStringSubmatch(plan.summary)[1]}
+	}
+	r.sh(0, "git commit -q --allow-empty -m 'Release [skip ci]'")
+	r.gitHub(deployWorkflow, "apply", approval(plan)).want(failed, "another commit")
+	plan = r.gitHub(deployWorkflow, "plan", emptyDispatch).want(succeeded, "app:prod</code> | planned")
+	r.gitHub(deployWorkflow, "plan", approval(plan)).want(skipped)
+	r.gitHub(deployWorkflow, "apply", approval(plan)).want(succeeded)
 	r.sh(0, "grep terraform_data stacks/app/prod.tfstate; git -C ../origin.git show refs/applied/default:record.json | grep app/prod.tfstate")
 
 	// A push that affects no root needs no approval.

@@ -2,20 +2,21 @@
 on:
   pull_request:
   push: { branches: [main] }
-  workflow_dispatch: # approves plans if the environment has no required reviewers
+  workflow_dispatch: # without inputs, plans main. With them, approves plans if the environment has no required reviewers
     inputs:
-      run: { description: ID of the run that made the plans, required: true }
-      plans: { description: ID of the plans, required: true }
+      run: { description: ID of the run that made the plans }
+      plans: { description: ID of the plans to approve }
 concurrency: ${{ github.workflow }}-${{ github.ref }}
 jobs:
   plan:
-    if: github.event_name != 'workflow_dispatch'
+    if: github.event_name != 'workflow_dispatch' || (inputs.plans == '' && github.ref == 'refs/heads/main')
     runs-on: ubuntu-latest
     permissions: { contents: read, actions: read, pull-requests: write, id-token: write }
     outputs: { review: "${{ steps.plan.outputs.review }}" }
     steps:
       - uses: actions/checkout@v5
-        with: { fetch-depth: 0, persist-credentials: "${{ github.event_name == 'push' }}" } # no token for a pull request's providers
+        # no token for a pull request's providers
+        with: { fetch-depth: 0, persist-credentials: "${{ github.event_name != 'pull_request' }}" }
       - uses: actions/cache/restore@v5 # as in test.yaml; pull requests read the entry of main
         id: cache
         with:
@@ -27,7 +28,7 @@ jobs:
         with: { go-version-file: .rules_tf_mirror/.go-version, cache: false }
       - run: echo "common --repository_cache=$HOME/.cache/bazel-downloads" >> ~/.bazelrc
       - id: fill # also with what unchanged roots and tests need
-        if: github.event_name == 'push' && steps.cache.outputs.cache-hit != 'true'
+        if: github.event_name != 'pull_request' && steps.cache.outputs.cache-hit != 'true'
         continue-on-error: true # an incomplete cache is not saved
         run: bazel build --nobuild //...
       - if: steps.fill.outcome == 'success'
@@ -37,22 +38,22 @@ jobs:
       - if: vars.AWS_REGION != '' # OIDC. Both roles are read-only, since pull requests run unreviewed code
         uses: aws-actions/configure-aws-credentials@v5
         with:
-          role-to-assume: ${{ github.event_name == 'push' && vars.PLAN_ROLE || vars.PREVIEW_ROLE }}
+          role-to-assume: ${{ github.event_name != 'pull_request' && vars.PLAN_ROLE || vars.PREVIEW_ROLE }}
           aws-region: ${{ vars.AWS_REGION }}
       - if: github.event_name == 'pull_request'
         run: exec "$RUNNER_TEMP/roots" ci preview --diff --lock=false --changed="refs/remotes/origin/$GITHUB_BASE_REF"
         env: { REPO_TOKEN: "${{ github.token }}" }
       - id: plan
-        if: github.event_name == 'push'
+        if: github.event_name != 'pull_request'
         run: exec "$RUNNER_TEMP/roots" ci plan --diff --lock-timeout=5m
         env: &secrets { PLAN_KEY: "${{ secrets.PLAN_KEY }}", REPO_TOKEN: "${{ github.token }}" }
-      - if: github.event_name == 'push'
+      - if: github.event_name != 'pull_request'
         uses: actions/upload-artifact@v5
         with: { name: plans, path: plans.gpg, overwrite: true }
 
   apply:
     needs: plan
-    if: ${{ !failure() && !cancelled() && (needs.plan.outputs.review == 'true' || github.event_name == 'workflow_dispatch') }}
+    if: ${{ !failure() && !cancelled() && (needs.plan.outputs.review == 'true' || inputs.plans != '') }}
     runs-on: ubuntu-latest
     environment: production
     permissions: { contents: write, actions: read, id-token: write }
@@ -62,7 +63,7 @@ jobs:
       - uses: actions/setup-go@v6 # but no cache, which jobs without approval can write
         with: { go-version-file: .rules_tf_mirror/.go-version, cache: false }
       - uses: actions/download-artifact@v5
-        with: { name: plans, run-id: "${{ inputs.run || github.run_id }}", github-token: "${{ github.token }}" }
+        with: { name: plans, run-id: "${{ inputs.plans && inputs.run || github.run_id }}", github-token: "${{ github.token }}" }
       - run: bazel run --script_path="$RUNNER_TEMP/roots" @rules_tf_mirror//tf:roots
       - if: vars.AWS_REGION != '' # this role can write, trusts only the environment production, and allows sessions of six hours
         uses: aws-actions/configure-aws-credentials@v5

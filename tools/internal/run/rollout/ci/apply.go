@@ -124,10 +124,14 @@ func (j Job) apply(ctx context.Context) error {
 		}
 	}
 	err = j.runInTime(ctx, Request{Verb: "apply", Patterns: p.Patterns, From: p.dir, OnUnsaved: keep, Lease: dir.Lease()})
+	errConfirm := fmt.Errorf("%w, because a state is only in this job's log", ErrUnfinished)
 	if !hasUntraced.Load() {
-		j.confirmSaved(context.WithoutCancel(ctx), store, started)
+		errConfirm = j.confirmSaved(context.WithoutCancel(ctx), store, started)
 	}
 	if err != nil {
+		if errConfirm != nil {
+			j.Say("warning: %v", errConfirm)
+		}
 		first := "Fix any error in the log. "
 		if hasUnsaved.Load() {
 			first = "First recover the unsaved state with `" + recoverCommand + "`. " + first
@@ -135,10 +139,15 @@ func (j Job) apply(ctx context.Context) error {
 		j.announce("The apply is incomplete. " + first + planAgain + ".")
 		return err
 	}
-	if _, err := store.Swap(context.WithoutCancel(ctx), started, p.Completed); err != nil {
+	errRecord := j.recordComplete(context.WithoutCancel(ctx), store, started, p.Completed)
+	return errors.Join(errRecord, j.checkNoneLeft(), errConfirm) // a job that stops later plans must not succeed
+}
+
+func (j Job) recordComplete(ctx context.Context, store record.Store, started record.Version, completed record.Record) error {
+	if _, err := store.Swap(ctx, started, completed); err != nil {
 		return fmt.Errorf("all plans are applied, but that is not recorded, so the next run plans every root: %w", err)
 	}
-	j.announce(fmt.Sprintf("Commit %s is applied.", p.Completed.Commit))
+	j.announce(fmt.Sprintf("Commit %s is applied.", completed.Commit))
 	return nil
 }
 
@@ -175,8 +184,11 @@ func (j Job) start(ctx context.Context, store record.Store, p *plans) (v record.
 		return v, fmt.Errorf("%w. %s", err, planAgain)
 	}
 	if err != nil {
-		return v, err
+		return v, fmt.Errorf("%w. Then run this job again", err)
 	}
 	j.Say("approved by %s", approval)
-	return v, store.BeginApply(context.WithoutCancel(ctx), v)
+	if err := store.BeginApply(context.WithoutCancel(ctx), v); err != nil {
+		return v, fmt.Errorf("cannot write %s: %w\n%s", store.ApplyingRef(), err, planAgain)
+	}
+	return v, nil
 }

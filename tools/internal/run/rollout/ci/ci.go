@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"time"
 
 	"rules_tf_mirror/tools/internal/run/rollout"
 	"rules_tf_mirror/tools/internal/run/rollout/ci/forge"
@@ -19,6 +20,9 @@ import (
 
 // KeyVariable has the passphrase for plans and unsaved states.
 const KeyVariable = "PLAN_KEY"
+
+// minKeyLength keeps a key from being guessed offline by someone who has downloaded the encrypted plans.
+const minKeyLength = 32
 
 // ErrNoKey says that a step needs the key.
 var ErrNoKey = fmt.Errorf("%s is empty or not set. It encrypts plans and unsaved states; see docs/deploying-in-ci.md", KeyVariable)
@@ -45,6 +49,8 @@ type Job struct {
 	Roots       func(context.Context, Request) error
 	Stdout      io.Writer
 	Say         func(format string, args ...any)
+
+	backoff time.Duration // see record.Remote
 }
 
 var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]*$`)
@@ -59,7 +65,9 @@ func CheckName(name string) error {
 
 func (j Job) git() git.Runner { return git.Runner{Dir: j.Workspace} }
 
-func (j Job) origin() record.Remote { return record.Remote{Git: j.git(), Name: "origin"} }
+func (j Job) origin() record.Remote {
+	return j.Service.Readable(record.Remote{Git: j.git(), Name: "origin", Backoff: j.backoff})
+}
 
 func (j Job) head(ctx context.Context) (string, error) {
 	return j.git().Line(ctx, "rev-parse", "--verify", "HEAD")

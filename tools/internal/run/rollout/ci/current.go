@@ -18,7 +18,8 @@ var (
 	ErrSuperseded    = errors.New("the branch has moved since these plans were made")
 )
 
-const approveLatest = "Review and approve the plans of the latest commit"
+const approveLatest = "Review and approve the plans of the latest commit. If that commit has no run, start one; see " +
+	"docs/deploying-in-ci.md#when-the-branch-moves-before-the-approval"
 
 // checkPipeline keeps the approval of one environment from applying the plans of another.
 func (j Job) checkPipeline(t ticket) error {

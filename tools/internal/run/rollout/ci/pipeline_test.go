@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -91,7 +92,7 @@ func (p *pipeline) job() Job {
 	p.sh("git clone -q --no-local origin " + dir)
 	return Job{
 		Workspace: dir, Artifacts: dir, Name: record.DefaultName, Environment: "production", Key: testKey,
-		Service: forge.Detect(nil, forge.Options{}), Stdout: p.log, Say: p.Logf,
+		Service: forge.Detect(nil, forge.Options{}), Stdout: p.log, Say: p.Logf, backoff: time.Millisecond,
 	}
 }
 

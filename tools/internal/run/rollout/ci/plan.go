@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/run/rollout"
@@ -59,6 +60,10 @@ func (j Job) plan(ctx context.Context, s Selection) error {
 	}
 	if j.Key == "" {
 		return ErrNoKey
+	}
+	if utf8.RuneCountInString(j.Key) < minKeyLength {
+		j.Say("warning: %s has fewer than %d characters, so anyone who can download %s may guess it and read the secrets in the plans. "+
+			"Replace it with the output of `openssl rand -base64 32`", KeyVariable, minKeyLength, plansFile)
 	}
 	store := record.Store{Remote: j.origin(), Name: j.Name}
 	last, version, err := store.Read(ctx)

@@ -143,8 +143,7 @@ func TestRaceForTheRecord(t *testing.T) {
 	p := newPipeline(t)
 	p.apply(p.plan(), nil)
 	j := p.approved(p.plan())
-	p.sh(fmt.Sprintf(`cd %s; printf '#!/bin/sh\ngit -C %s/origin update-ref refs/applied/default refs/applied/default^\n' >.git/hooks/pre-push
-		chmod +x .git/hooks/pre-push`, j.Workspace, p.top))
+	p.intercept(j, "receive-pack", `git -C "$1" update-ref refs/applied/default refs/applied/default^`)
 	p.fails(j.apply(t.Context()), record.ErrOvertaken)
 }
 
@@ -223,6 +222,20 @@ func TestNamedRecordsAreSeparate(t *testing.T) {
 	p.must(j.apply(t.Context()))
 	p.apply(whole, nil)
 	p.equal(p.sh("git -C origin for-each-ref --format='%(refname)' refs/applied"), "refs/applied/default\nrefs/applied/dev")
+}
+
+func TestShortKeyGetsAWarning(t *testing.T) {
+	p := newPipeline(t)
+	for length, want := range map[int]int{31: 1, 32: 0} {
+		j := p.job()
+		j.Key = strings.Repeat("x", length)
+		var said strings.Builder
+		j.Say = func(format string, args ...any) { fmt.Fprintf(&said, format, args...) }
+		_, err := p.tryPlan(j, Selection{})
+		p.must(err)
+		p.equal(strings.Count(said.String(), "warning: "+KeyVariable), want)
+		p.equal(strings.Contains(said.String(), j.Key), false)
+	}
 }
 
 func TestNoPlanWithoutRecordOrKey(t *testing.T) {

@@ -48,13 +48,25 @@ func checkFinished(ctx context.Context, store record.Store) error {
 }
 
 // confirmSaved ends an apply whose roots have all stopped, unless a state is still only on this runner.
-func (j Job) confirmSaved(ctx context.Context, store record.Store, started record.Version) {
+func (j Job) confirmSaved(ctx context.Context, store record.Store, started record.Version) error {
 	if j.keepUnsaved(ctx) != nil { // the step tries again, and reports the cause
-		return
+		return fmt.Errorf("%w, because a state could not be pushed", ErrUnfinished)
 	}
 	if err := store.EndApply(ctx, started); err != nil {
-		j.Say("warning: no state is lost, but the next run stops until you run `%s`: %v", deletion(store.ApplyingRef()), err)
+		return fmt.Errorf("%w: %w\nNo state is lost, but nothing is planned until you run:\n%s",
+			ErrUnfinished, err, deletion(store.ApplyingRef()))
 	}
+	return nil
+}
+
+// checkNoneLeft fails a job whose roots have succeeded in a checkout with an unsaved state, since the ref of that state stops later plans.
+func (j Job) checkNoneLeft() error {
+	names := unsaved.Find(j.Workspace)
+	if len(names) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%w: the checkout has %s. Set %s in your checkout, and run:\n%s",
+		ErrUnsaved, strings.Join(names, " and "), KeyVariable, recoverCommand)
 }
 
 // keepAtOnce pushes a state while other roots are still running, since the job may not live to see their end. It reports whether

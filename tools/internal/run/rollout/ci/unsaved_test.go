@@ -30,6 +30,7 @@ const (
 func TestMain(m *testing.M) {
 	mode := os.Getenv("DETACHED_APPLY")
 	if mode == "" {
+		os.Unsetenv("GIT_SSL_CAINFO") // it would override the authority of a test's server
 		os.Exit(m.Run())
 	}
 	if mode == "root" {
@@ -37,7 +38,7 @@ func TestMain(m *testing.M) {
 	}
 	j := Job{
 		Workspace: ".", Artifacts: ".", Name: record.DefaultName, Environment: "production", Key: testKey,
-		Stdout: os.Stdout, Say: func(string, ...any) {},
+		Stdout: os.Stdout, Say: func(string, ...any) {}, backoff: time.Millisecond,
 		Service: forge.Detect(nil, forge.Options{Approved: idOf([]byte(fsutil.Load(plansFile)))}),
 		Roots: func(ctx context.Context, r Request) error {
 			if mode == "killed" {

@@ -31,7 +31,9 @@ type Service interface {
 	Branch() string
 	// Deadline returns when to interrupt an apply, because the service will end the job without warning. It is zero if there is no need.
 	Deadline() time.Time
-	// Writable returns a remote with the job's credentials for pushing.
+	// Readable returns a remote with the settings that Git needs to reach the service.
+	Readable(record.Remote) record.Remote
+	// Writable adds the job's credentials for pushing to a readable remote.
 	Writable(record.Remote) record.Remote
 }
 
@@ -67,6 +69,8 @@ func (other) Comment(context.Context, string, string) error { return nil }
 func (other) Branch() string { return "" }
 
 func (other) Deadline() time.Time { return time.Time{} }
+
+func (other) Readable(r record.Remote) record.Remote { return r }
 
 func (other) Writable(r record.Remote) record.Remote { return r }
 

@@ -51,7 +51,7 @@ func TestGitHubReview(t *testing.T) {
 		"other environment":      {forges.State{Rules: protected, Reviews: review("approved", "staging", forges.Reviewer)}, true, false},
 		"approved by a bot":      {forges.State{Rules: protected, Reviews: review("approved", "production", forges.Job)}, true, false},
 		"no permission":          {forges.State{Rules: protected, Reviews: approved, Status: http.StatusForbidden}, false, false},
-		"outage":                 {forges.State{Rules: protected, Reviews: approved, Status: http.StatusBadGateway}, false, false},
+		"outage":                 {forges.State{Rules: protected, Reviews: approved, Status: http.StatusServiceUnavailable}, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			env := gitHubEnv(t, forges.Start(t, c.state), "push", nil)
@@ -154,17 +154,21 @@ func TestGitLabTokenReachesGit(t *testing.T) {
 	passwords := make(chan string, 10)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, password, _ := r.BasicAuth()
+		if strings.HasPrefix(r.URL.Path, "/elsewhere") {
+			t.Error("Git has followed a redirect with the token")
+			return
+		}
 		passwords <- password
 		http.Redirect(w, r, "/elsewhere"+r.URL.RequestURI(), http.StatusFound)
 	}))
 	defer server.Close()
 	env := process.Env{"GITLAB_CI=true", "CI_PROJECT_URL=" + server.URL + "/acme/infra", TokenVariable + "=" + forges.Token}
-	remote := Detect(env, Options{}).Writable(record.Remote{Git: git.Runner{Dir: t.TempDir()}, Name: "origin"})
+	remote := Detect(env, Options{}).Writable(record.Remote{Git: git.Runner{Dir: t.TempDir()}, Name: "origin", Backoff: time.Millisecond})
 	_, err := remote.UnsavedRefs(t.Context())
 	if err == nil || strings.Contains(err.Error()+remote.Name, forges.Token) {
 		t.Errorf("want an error without the token, got %v", err)
 	}
-	if len(passwords) != 1 || <-passwords != forges.Token {
-		t.Error("want one request, with the token")
+	if len(passwords) == 0 || <-passwords != forges.Token {
+		t.Error("want a request with the token")
 	}
 }

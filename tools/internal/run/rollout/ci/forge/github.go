@@ -34,7 +34,7 @@ const (
 
 func newGitHub(env process.Env, environment string) gitHub {
 	return gitHub{
-		api: api{env.Get("GITHUB_API_URL"), env.Get(TokenVariable)}, env: env,
+		api: api{url: env.Get("GITHUB_API_URL"), token: env.Get(TokenVariable)}, env: env,
 		repository: "/repos/" + env.Get("GITHUB_REPOSITORY"), environment: environment,
 	}
 }
@@ -84,6 +84,8 @@ func (g gitHub) Branch() string {
 // Deadline is zero, since a timeout cancels the job, which still runs `ci stop`.
 func (gitHub) Deadline() time.Time { return time.Time{} }
 
+func (gitHub) Readable(r record.Remote) record.Remote { return r }
+
 // Writable changes nothing, since actions/checkout has configured the job's token.
 func (gitHub) Writable(r record.Remote) record.Remote { return r }
 
@@ -94,8 +96,11 @@ func (g gitHub) Comment(ctx context.Context, name, markdown string) error {
 	}
 	isOwn := func(c comment) bool { return c.User.Type == bot }
 	var self account
-	if g.get(ctx, "/user", &self) == nil { // which refuses the tokens of jobs and apps
+	switch err := g.get(ctx, "/user", &self); {
+	case err == nil:
 		isOwn = func(c comment) bool { return c.User.ID == self.ID }
+	case statusOf(err) == 0: // a refusal is expected for the tokens of jobs and apps
+		return err
 	}
 	run := fmt.Sprintf("%s/%s/actions/runs/%s", g.env.Get("GITHUB_SERVER_URL"), g.env.Get("GITHUB_REPOSITORY"), g.env.Get("GITHUB_RUN_ID"))
 	return thread{
@@ -114,11 +119,13 @@ func (g gitHub) hasReviewers(ctx context.Context) (bool, error) {
 		Rules []rule `json:"protection_rules"`
 	}
 	err := g.get(ctx, g.repository+"/environments/"+url.PathEscape(g.environment), &environment)
-	if response, ok := errors.AsType[*statusError](err); ok && response.status == http.StatusNotFound {
+	switch {
+	case statusOf(err) == http.StatusNotFound:
 		return false, nil
-	}
-	if err != nil {
+	case statusOf(err) == http.StatusForbidden:
 		return false, fmt.Errorf("cannot read the environment %s, which takes the permission `actions: read`: %w", g.environment, err)
+	case err != nil:
+		return false, fmt.Errorf("cannot read the environment %s: %w", g.environment, err)
 	}
 	return slices.ContainsFunc(environment.Rules, func(r rule) bool { return r.Type == "required_reviewers" && len(r.Reviewers) > 0 }), nil
 }

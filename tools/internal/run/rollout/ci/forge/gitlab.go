@@ -33,7 +33,7 @@ var botLogin = regexp.MustCompile(`^((project|group)_\d+_bot|service_account_)`)
 const timeToSave = 10 * time.Minute
 
 func newGitLab(env process.Env) gitLab {
-	return gitLab{api{env.Get("CI_API_V4_URL"), env.Get(TokenVariable)}, env}
+	return gitLab{api{url: env.Get("CI_API_V4_URL"), token: env.Get(TokenVariable), authority: env.Get("CI_SERVER_TLS_CA_FILE")}, env}
 }
 
 // Summarize does nothing, since a job has only its log and its artifacts.
@@ -90,23 +90,32 @@ func (g gitLab) Deadline() time.Time {
 	return start.Add(limit - min(timeToSave, limit/4))
 }
 
-// Writable passes the token in Git's environment. In a URL, it would be in arguments and error messages.
+// Readable trusts the server as the runner did when it cloned. A job's container does not have a private authority.
+func (g gitLab) Readable(r record.Remote) record.Remote {
+	if g.authority == "" {
+		return r
+	}
+	return g.withSetting(r, "http.sslCAInfo", g.authority)
+}
+
+// Writable passes the token in Git's environment. In a URL, it would be in arguments and error messages. The header takes precedence over
+// the job's own token in the URL of the remote, which may be the only address of the server that the runner can reach.
 func (g gitLab) Writable(r record.Remote) record.Remote {
 	if g.token == "" { // the project may allow the job's own token to push
 		return r
 	}
-	r.Name = g.env.Get("CI_PROJECT_URL") + ".git"
-	settings := [][2]string{
-		{"http.extraHeader", "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte("oauth2:"+g.token))},
-		{"http.followRedirects", "false"},
+	address, _ := r.Git.Line(context.Background(), "remote", "get-url", r.Name)
+	if !strings.HasPrefix(address, "https://") && !strings.HasPrefix(address, "http://") { // SSH cannot carry the token
+		r.Name = g.env.Get("CI_PROJECT_URL") + ".git"
 	}
-	count, _ := strconv.Atoi(g.env.Get("GIT_CONFIG_COUNT")) // the job's own settings stay
-	r.Git.Env = slices.Clone(r.Git.Env)
-	for _, setting := range settings {
-		r.Git.Env = append(r.Git.Env,
-			fmt.Sprintf("GIT_CONFIG_KEY_%d=%s", count, setting[0]), fmt.Sprintf("GIT_CONFIG_VALUE_%d=%s", count, setting[1]))
-		count++
-	}
-	r.Git.Env = append(r.Git.Env, fmt.Sprintf("GIT_CONFIG_COUNT=%d", count))
+	r = g.withSetting(r, "http.extraHeader", "Authorization: Basic "+base64.StdEncoding.EncodeToString([]byte("oauth2:"+g.token)))
+	return g.withSetting(r, "http.followRedirects", "false")
+}
+
+// withSetting adds to Git's configuration. The job's own settings stay.
+func (g gitLab) withSetting(r record.Remote, key, value string) record.Remote {
+	count, _ := strconv.Atoi(cmp.Or(process.Env(r.Git.Env).Get("GIT_CONFIG_COUNT"), g.env.Get("GIT_CONFIG_COUNT")))
+	r.Git.Env = append(slices.Clip(r.Git.Env), fmt.Sprintf("GIT_CONFIG_KEY_%d=%s", count, key),
+		fmt.Sprintf("GIT_CONFIG_VALUE_%d=%s", count, value), fmt.Sprintf("GIT_CONFIG_COUNT=%d", count+1))
 	return r
 }

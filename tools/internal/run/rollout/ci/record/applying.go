@@ -1,6 +1,9 @@
 package record
 
-import "context"
+import (
+	"context"
+	"errors"
+)
 
 // ApplyingRef exists from before an apply changes anything until all its states are in their backends or in refs. A job that is killed
 // can report nothing, so the ref that it leaves is its report.
@@ -14,10 +17,14 @@ func (s Store) IsApplying(ctx context.Context) (bool, error) {
 
 // BeginApply pushes ApplyingRef, for the version that Swap has just written.
 func (s Store) BeginApply(ctx context.Context, started Version) error {
-	return s.push(ctx, []string{"--force"}, started.Ref+":"+s.ApplyingRef())
+	return s.push(ctx, update{ref: s.ApplyingRef(), to: started.Ref, isForced: true})
 }
 
 // EndApply deletes ApplyingRef, unless another apply has replaced it.
 func (s Store) EndApply(ctx context.Context, started Version) error {
-	return s.push(ctx, []string{"--force-with-lease=" + s.ApplyingRef() + ":" + started.Ref}, ":"+s.ApplyingRef())
+	err := s.push(ctx, update{ref: s.ApplyingRef(), from: started.Ref})
+	if errors.Is(err, errMoved) {
+		return nil
+	}
+	return err
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"rules_tf_mirror/tools/internal/support/git"
 )
@@ -14,10 +15,20 @@ import (
 type Remote struct {
 	Git  git.Runner
 	Name string // or URL
+	// Backoff is the pause after a first failed attempt, and doubles with each further one. 0: a second.
+	Backoff time.Duration
 }
 
 // list returns the objects of the refs that match, by ref.
-func (r Remote) list(ctx context.Context, patterns ...string) (map[string]string, error) {
+func (r Remote) list(ctx context.Context, patterns ...string) (objects map[string]string, err error) {
+	err = r.retry(ctx, func() error {
+		objects, err = r.listOnce(ctx, patterns...)
+		return err
+	})
+	return objects, err
+}
+
+func (r Remote) listOnce(ctx context.Context, patterns ...string) (map[string]string, error) {
 	out, err := r.Git.Run(ctx, slices.Concat([]string{"ls-remote", "--refs", r.Name}, patterns)...)
 	objects := map[string]string{}
 	for line := range strings.Lines(out) {
@@ -29,14 +40,10 @@ func (r Remote) list(ctx context.Context, patterns ...string) (map[string]string
 
 // fetch gets the objects of a ref, and changes no local ref.
 func (r Remote) fetch(ctx context.Context, ref string) error {
-	_, err := r.Git.Run(ctx, "fetch", "--quiet", "--no-tags", "--no-recurse-submodules", "--refmap=", r.Name, ref)
-	return err
-}
-
-func (r Remote) push(ctx context.Context, flags []string, refspecs ...string) error {
-	command := []string{"push", "--quiet", "--no-follow-tags", "--no-recurse-submodules"}
-	_, err := r.Git.Run(ctx, slices.Concat(command, flags, []string{r.Name}, refspecs)...)
-	return err
+	return r.retry(ctx, func() error {
+		_, err := r.Git.Run(ctx, "fetch", "--quiet", "--no-tags", "--no-recurse-submodules", "--refmap=", r.Name, ref)
+		return err
+	})
 }
 
 // commit makes a commit of one file. It has none of the repository's files, since GitHub refuses a job's push of a commit whose

@@ -121,25 +121,16 @@ func (s Store) Swap(ctx context.Context, old Version, r Record) (Version, error)
 	if err != nil {
 		return old, err
 	}
-	flags := []string{"--force-with-lease=" + s.Ref() + ":" + old.Ref}
-	refspecs := []string{commit + ":" + s.Ref()}
+	updates := []update{{ref: s.Ref(), from: old.Ref, to: commit}}
 	if old.Tag != "" {
-		flags = append(flags, "--atomic", "--force-with-lease="+tagRef+":"+old.Tag)
-		refspecs = append(refspecs, ":"+tagRef)
+		updates = append(updates, update{ref: tagRef, from: old.Tag})
 	}
-	if err := s.push(ctx, flags, refspecs...); err != nil {
-		return s.afterFailedPush(ctx, old, commit, err)
+	switch err := s.push(ctx, updates...); {
+	case errors.Is(err, errMoved):
+		return old, ErrOvertaken
+	case err != nil:
+		return old, fmt.Errorf("cannot write %s: %w\nCheck that the server is available, and that the job may push to the repository",
+			s.Ref(), err)
 	}
 	return Version{Ref: commit}, nil
-}
-
-// afterFailedPush tells a lost response and a lost race from a refusal.
-func (s Store) afterFailedPush(ctx context.Context, old Version, commit string, cause error) (Version, error) {
-	switch now, err := s.version(ctx); {
-	case err != nil, now == old:
-		return old, fmt.Errorf("cannot write %s: %w\nThe job needs permission to push to the repository", s.Ref(), cause)
-	case now.Ref == commit:
-		return now, nil
-	}
-	return old, ErrOvertaken
 }

@@ -2,6 +2,7 @@ package record
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -20,7 +21,7 @@ const InLogRef = unsavedPrefix + "in-log"
 
 // MarkInLog pushes InLogRef. It reuses the commit of a record, and so needs no space on the disk.
 func (r Remote) MarkInLog(ctx context.Context, v Version) error {
-	return r.push(ctx, []string{"--force"}, v.Ref+":"+InLogRef)
+	return r.push(ctx, update{ref: InLogRef, to: v.Ref, isForced: true})
 }
 
 // UnsavedRefs returns the refs that hold unsaved states, sorted.
@@ -37,7 +38,7 @@ func (r Remote) KeepUnsaved(ctx context.Context, archive []byte) (ref string, er
 		return "", err
 	}
 	for _, ref = range []string{unsavedRef, unsavedPrefix + commit} {
-		if err = r.push(ctx, nil, commit+":"+ref); err == nil {
+		if err = r.push(ctx, update{ref: ref, to: commit}); !errors.Is(err, errMoved) {
 			break
 		}
 	}
