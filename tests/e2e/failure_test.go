@@ -10,7 +10,7 @@ import (
 )
 
 // A registry that fails spoils only what uses it, and is asked again by the next command. One that does not answer
-// delays builds by ten seconds at most.
+// delays builds by two attempts, of ten seconds at most.
 func TestFailures(t *testing.T) {
 	t.Parallel()
 	p := newProject(t, workspace.Module{Mirror: []string{"acme/null:3.2.1"}, Register: true})
@@ -19,9 +19,12 @@ func TestFailures(t *testing.T) {
 
 	host := p.reg.Host(acmeHost).Fail("", registry.Fault{Hang: true})
 	p.replace("MODULE.bazel", `"acme/null:3.2.1",`, `"acme/null:3.2.1", "registry.acme.dev/acme/widget:~> 1.4",`)
+	p.reg.Reset()
 	result := p.pass("build", "//hello")
-	if result.Elapsed > 25*time.Second { // ten, and what a busy machine adds
-		t.Errorf("a silent registry delays a build that does not need it by %s", result.Elapsed)
+	// The second attempt starts when the first is given up, and gets less time. Unlike the command's duration, that hardly depends on load.
+	attempts := p.reg.Select(registry.Filter{Host: acmeHost, NotEndpoint: registry.EndpointConnect})
+	if len(attempts) != 2 || attempts[1].Time.Sub(attempts[0].Time).Abs() > 14*time.Second {
+		t.Errorf("a silent registry delays a build that does not need it: got %+v, want two attempts, ten seconds apart", attempts)
 	}
 	if n := strings.Count(result.Stderr, "WARNING: "); n != 1 {
 		t.Errorf("%d warnings, want one: %s", n, result)
