@@ -60,18 +60,9 @@ type job struct {
 	helper string
 }
 
-func buildHelper(t testing.TB) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), "tfmirror")
-	if out, err := exec.Command("go", "build", "-o", path, "rules_tf_mirror/tools/tfmirror").CombinedOutput(); err != nil {
-		t.Fatalf("go build: %v\n%s", err, out)
-	}
-	return path
-}
-
 func newJob(t testing.TB, providers int, platforms []string) *job {
 	t.Helper()
-	j := &job{reg: registry.Start(t), dir: t.TempDir(), helper: buildHelper(t)}
+	j := &job{reg: registry.Start(t), dir: t.TempDir(), helper: testtools.Helper(t)}
 	var entries []map[string]string
 	var required strings.Builder
 	for i := range providers {
@@ -221,7 +212,7 @@ func BenchmarkHash(b *testing.B) {
 	if folder == "" || len(programs) != 1 {
 		b.Skip("TFMIRROR_BENCH_PROVIDER names no folder of a provider")
 	}
-	j := &job{reg: registry.Start(b), dir: b.TempDir(), helper: buildHelper(b)}
+	j := &job{reg: registry.Start(b), dir: b.TempDir(), helper: testtools.Helper(b)}
 	zip := filepath.Join(j.dir, "package.zip")
 	j.run(b, j.command(b, "zip", "-q -j "+zip+" "+programs[0]))
 	j.measure(b, "sha256sum", "sha256sum", programs[0])

@@ -116,7 +116,7 @@ func newMonorepo(b *testing.B, name, binary, version string) *monorepo {
 			fmt.Sprintf(`helper.local(binary = "//:tfmirror", platform = %q)`, hostPlatform),
 		},
 	}.String()))
-	m.must(os.Rename(buildHelper(b), ws.Path("tfmirror")))
+	testtools.CopyProgram(b, testtools.Helper(b), ws.Path("tfmirror"))
 	m.must(ws.Write("BUILD.bazel", `exports_files(["tfmirror"])`))
 	m.must(ws.Write("mirror/BUILD.bazel", ""))
 	executable := "terraform-provider-" + name

@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"rules_tf_mirror/tests/testtools"
 )
 
 // environmentsWorkspace writes stacks of about 100 lines, with a variable file and a backend file per environment. Each
@@ -49,7 +51,7 @@ func environmentsWorkspace(b *testing.B, stacks, environments int) string {
 //	go test -run '^$' -bench Environments -benchtime 1x ./tests/bench
 func BenchmarkEnvironments(b *testing.B) {
 	const roots = 1000
-	helper := buildHelper(b)
+	helper := testtools.Helper(b)
 	for _, environments := range []int{1, 4} {
 		b.Run(fmt.Sprintf("%dx%d", roots/environments, environments), func(b *testing.B) {
 			for range b.N {

@@ -88,8 +88,9 @@ func TestModuleRequests(t *testing.T) {
 // Sync sends no request for modules that are locked, whatever else changes.
 func TestSyncRequests(t *testing.T) {
 	t.Parallel()
+	testtools.Long(t)
 	const locked = 300
-	j := &job{reg: registry.Start(t), dir: t.TempDir(), helper: buildHelper(t)}
+	j := &job{reg: registry.Start(t), dir: t.TempDir(), helper: testtools.Helper(t)}
 	call := func(i int) string {
 		name, archive := fmt.Sprint("m", i), registry.Files{"main.tf": fmt.Sprint("# ", i)}.TarGz()
 		switch {

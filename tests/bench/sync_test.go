@@ -12,6 +12,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"rules_tf_mirror/tests/testtools"
 )
 
 // syncWorkspace writes modules of three .tf files, about 100 lines, and a template. Of every ten, one is a root module
@@ -55,7 +57,7 @@ func syncWorkspace(b *testing.B, modules int) string {
 //
 //	go test -run '^$' -bench Sync -benchtime 1x ./tests/bench
 func BenchmarkSync(b *testing.B) {
-	helper := buildHelper(b)
+	helper := testtools.Helper(b)
 	for _, modules := range []int{1000, 10000} {
 		b.Run(fmt.Sprint(modules), func(b *testing.B) {
 			for range b.N {

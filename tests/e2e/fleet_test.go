@@ -22,6 +22,7 @@ func TestFleet(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := newRunningProject(t, "terraform", "acme/demo:~> 1.0", "acme/null:3.2.1")
+	p.useDefaultServer() // bazel-remote knows only SHA-256
 	remote := testtools.StartBazelRemote(t, p.ws.Env)
 	p.write(".bazelrc", fmt.Sprintf(`common --remote_cache=%s
 common --experimental_remote_downloader=%[1]s

@@ -21,9 +21,6 @@ import (
 // The platforms that are resolved when a tag names none.
 var defaultPlatforms = registry.Platforms("darwin_amd64", "darwin_arm64", "linux_amd64", "linux_arm64", "windows_amd64")
 
-// A server runs for seconds only. It takes half the time if its JVM optimizes little.
-var shortLivedJVM = []string{"--host_jvm_args=-Xmx1g", "--host_jvm_args=-XX:TieredStopAtLevel=1", "--host_jvm_args=-XX:+UseSerialGC"}
-
 const (
 	terraformHost = "registry.terraform.io"
 	acmeHost      = "registry.acme.dev"
@@ -50,7 +47,7 @@ type project struct {
 }
 
 // newProject makes a workspace with the module text and a lock target. The registry has the providers of stock.
-// The workspace uses the helper that TestMain built, which saves linking it in every output base.
+// The workspace uses the helper that all tests share, which saves linking it in every output base.
 func newProject(t *testing.T, module workspace.Module) *project {
 	t.Helper()
 	if runtime.GOOS == "windows" { // the binary would need the suffix .exe
@@ -63,9 +60,7 @@ func newProject(t *testing.T, module workspace.Module) *project {
 	p.write("prebuilt/BUILD.bazel", `exports_files(["tfmirror"])`+"\n")
 	p.write("prebuilt/.gitignore", "tfmirror\n")
 	// A symlink would dangle in the sandbox, which has its own /tmp.
-	if err := os.Link(builtHelper, p.ws.Path("prebuilt/tfmirror")); err != nil {
-		t.Fatal(err)
-	}
+	testtools.CopyProgram(t, testtools.Helper(t), p.ws.Path("prebuilt/tfmirror"))
 	return p
 }
 
@@ -83,7 +78,7 @@ func newSourceProject(t *testing.T, module workspace.Module) *project {
 		Dir:             filepath.Join(scratch, "ws"),
 		RepositoryCache: filepath.Join(scratch, "repository_cache"),
 		Env:             environment(scratch),
-		Startup:         slices.Clone(shortLivedJVM),
+		Startup:         workspace.ShortLived(),
 		Flags:           strings.Fields(os.Getenv("BAZEL_FLAGS")),
 	}
 	if err := p.ws.Connect(reg); err != nil {
@@ -154,6 +149,11 @@ func (p *project) setDown(down bool) {
 		p.reg.Host(host).SetDown(down)
 		p.reg.Host("releases." + host).SetDown(down)
 	}
+}
+
+// useDefaultServer removes the startup options that make a server cheaper.
+func (p *project) useDefaultServer() {
+	p.ws.Startup = slices.DeleteFunc(p.ws.Startup, func(option string) bool { return slices.Contains(workspace.ShortLived(), option) })
 }
 
 // setEnv adds a variable to the environment of the following commands.

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -21,6 +20,7 @@ var secondJobDir = flag.String("second-job", "", "for TestInstall's child proces
 
 // From tools/install, sync and a commit to a CI job that has only content_addressable: no Go and no network.
 func TestInstall(t *testing.T) {
+	testtools.KeepInShortRun(t)
 	t.Parallel()
 	bazel := testtools.RequireBazel(t)
 	requireFacts(t)
@@ -51,7 +51,7 @@ func (p *project) must(err error) {
 func bareProject(t *testing.T, bazel, scratch string) *project {
 	return &project{t: t, scratch: scratch, ws: &workspace.Workspace{
 		Bazel: bazel, Dir: filepath.Join(scratch, "my infrastructure"), RepositoryCache: filepath.Join(scratch, "repository_cache"),
-		Env: environment(scratch), Startup: slices.Clone(shortLivedJVM), Flags: strings.Fields(os.Getenv("BAZEL_FLAGS")),
+		Env: environment(scratch), Startup: workspace.ShortLived(), Flags: strings.Fields(os.Getenv("BAZEL_FLAGS")),
 	}}
 }
 
@@ -61,7 +61,7 @@ func newInstalledProject(t *testing.T, bazel string) *project {
 	p.reg = registry.Start(t)
 	p.must(p.ws.Connect(p.reg))
 	p.newOutputBase("developer")
-	p.must(workspace.ServeDemo(t.Context(), p.reg.Host(terraformHost), defaultPlatforms))
+	p.must(workspace.ServeDemo(p.reg.Host(terraformHost), defaultPlatforms))
 	p.reg.Tool("terraform").Version("1.11.4", defaultPlatforms).Program(hostPlatform(), testtools.Terraform(t))
 
 	p.write(".gitignore", "*.gz\n*.lock\n")

@@ -10,62 +10,40 @@ package e2e
 
 import (
 	"fmt"
+	"net/url"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"strings"
 	"testing"
 )
 
 var (
-	moduleDir   string   // this repository
-	builtHelper string   // the tfmirror binary that workspaces share
-	goEnv       []string // Go's caches, which are its module proxy too, so that no build of the helper reaches out
+	moduleDir string   // this repository
+	goEnv     []string // Go's caches, which are its module proxy too, so that no build of the helper reaches out
 )
 
 func TestMain(m *testing.M) {
-	if err := runTests(m); err != nil {
+	if err := prepare(); err != nil {
 		fmt.Fprintln(os.Stderr, "e2e:", err)
 		os.Exit(1)
 	}
+	m.Run()
 }
 
-func runTests(m *testing.M) error {
-	dir, err := os.MkdirTemp("", "tfmirror")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	if err := prepare(dir); err != nil {
-		return err
-	}
-	m.Run() // package testing exits with its result when TestMain returns
-	return nil
-}
-
-// prepare finds the repository and builds the helper in dir. The flags are those of helper_repo.bzl, so Bazel's own builds
-// of the helper hit Go's cache.
-func prepare(dir string) error {
+// prepare finds the repository and Go's caches.
+func prepare() error {
 	var err error
 	if moduleDir, err = filepath.Abs("../.."); err != nil {
 		return err
-	}
-	builtHelper = filepath.Join(dir, "tfmirror")
-	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", builtHelper, "rules_tf_mirror/tools/tfmirror")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		return fmt.Errorf("go build of the helper: %w\n%s", err, out)
 	}
 	out, err := exec.Command("go", "env", "GOCACHE", "GOMODCACHE").Output()
 	if err != nil {
 		return err
 	}
-	dirs := strings.Fields(string(out))
-	goEnv = []string{
-		"GOCACHE=" + dirs[0],
-		"GOMODCACHE=" + dirs[1],
-		"GOPROXY=file://" + filepath.ToSlash(dirs[1]) + "/cache/download",
-		"GONOSUMDB=*",
-	}
+	cache, modules, _ := strings.Cut(strings.TrimSpace(string(out)), "\n")
+	proxy := url.URL{Scheme: "file", Path: path.Join("/", filepath.ToSlash(modules), "cache/download")}
+	goEnv = []string{"GOCACHE=" + cache, "GOMODCACHE=" + modules, "GOPROXY=" + proxy.String(), "GONOSUMDB=*"}
 	return nil
 }

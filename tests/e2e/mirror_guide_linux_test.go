@@ -58,7 +58,7 @@ func newMirrorOnlyProject(t *testing.T, declaration string) *project {
 	p.reg = registry.Start(t)
 	p.must(p.ws.Connect(p.reg))
 	p.newOutputBase("developer")
-	p.must(workspace.ServeDemo(t.Context(), p.reg.Host(terraformHost), defaultPlatforms))
+	p.must(workspace.ServeDemo(p.reg.Host(terraformHost), defaultPlatforms))
 	p.reg.Host(acmeHost).Provider("acme/widget").Version("1.4.0", defaultPlatforms)
 	p.reg.Tool("terraform").Version("1.15.5", defaultPlatforms)
 

@@ -14,7 +14,7 @@ import (
 // What is tested with Bazel 7 as well, which records no facts. Most others are about facts, and are skipped there.
 var withoutFacts = []string{
 	"TestDevelopment", "TestManyTests", "TestMigrating", "TestModules", "TestOnline", "TestRootModule", "TestModuleAttributes", "TestStart",
-	"TestFileEncodings", "TestWithoutFacts",
+	"TestFileEncodings", "TestRootModuleWithTofu", "TestWithoutFacts",
 }
 
 // hasFacts reports whether the Bazel that runs the tests records facts.
@@ -26,6 +26,7 @@ var hasFacts = sync.OnceValue(func() bool {
 // requireFacts skips a test that the Bazel is too old for.
 func requireFacts(t *testing.T) {
 	t.Helper()
+	testtools.Long(t)
 	name, _, _ := strings.Cut(t.Name(), "/")
 	if !slices.Contains(withoutFacts, name) && !hasFacts() {
 		t.Skip("this Bazel records no facts")

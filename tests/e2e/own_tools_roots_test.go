@@ -3,7 +3,6 @@ package e2e
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -75,11 +74,7 @@ func (p *project) shell(script string) string {
 // checkBuiltProvider rebuilds a provider that one of two roots uses.
 func (p *project) checkBuiltProvider() {
 	p.t.Helper()
-	binary, err := testtools.BuildProvider(p.t.Context(), filepath.Join(os.TempDir(), "rules_tf_mirror-demo"))
-	if err != nil {
-		p.t.Fatal(err)
-	}
-	p.shell("mkdir provider && cp '" + binary + "' provider/binary")
+	p.shell("mkdir provider && cp '" + testtools.Provider(p.t) + "' provider/binary")
 	p.write("provider/source.txt", "first")
 	p.write("provider/BUILD.bazel", `load("@rules_tf_mirror//tf:defs.bzl", "tf_provider")
 

@@ -59,7 +59,7 @@ func TestRelease(t *testing.T) {
 	}
 	testtools.WriteScript(t, filepath.Join(bin, "bazel"), fmt.Sprintf(
 		"#!/bin/sh\nexec '%s' --output_user_root='%s' --max_idle_secs=5 %s \"$@\"\n",
-		bazel, filepath.Join(scratch, "user_root"), strings.Join(shortLivedJVM, " "),
+		bazel, filepath.Join(scratch, "user_root"), strings.Join(workspace.ShortLived(), " "),
 	))
 	t.Cleanup(func() {
 		if err := workspace.RemoveAll(filepath.Join(scratch, "user_root")); err != nil {
@@ -318,7 +318,7 @@ func install(t *testing.T, files string, entry moduleEntry) {
 		Dir:        filepath.Join(scratch, "smoke"),
 		OutputBase: filepath.Join(scratch, "output_base"),
 		Env:        append(environment(scratch), "PATH="+pathWithoutGo(t)),
-		Startup:    shortLivedJVM,
+		Startup:    workspace.ShortLived(),
 	}
 	p := &project{t: t, ws: ws, scratch: scratch}
 	for name, content := range entry.unpacked {

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"os"
 	"slices"
 	"testing"
 	"time"
@@ -9,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tests/workspace"
 )
 
@@ -16,10 +16,7 @@ import (
 // signers survive, and the registry is not queried again.
 func TestLockfileAcrossReleases(t *testing.T) {
 	t.Parallel()
-	otherBazel := os.Getenv("OTHER_BAZEL")
-	if otherBazel == "" {
-		t.Skip("OTHER_BAZEL is not set")
-	}
+	otherBazel := testtools.Optional(t, "OTHER_BAZEL")
 	p := newProject(t, workspace.Module{Mirror: []string{"acme/null:3.2.1", acmeHost + "/acme/widget:~> 1.4"}})
 	p.lock(0, nil)
 	p.pass("build", mirror)

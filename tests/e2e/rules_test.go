@@ -32,7 +32,7 @@ func newRunningProject(t *testing.T, tool string, mirror ...string) *project {
 	p := newProject(t, workspace.Module{
 		Mirror: mirror, Attrs: attrs, Deps: []string{fmt.Sprintf("tf.local(%s = %q)", tool, program)}, Register: true,
 	})
-	if err := workspace.ServeDemo(t.Context(), p.reg.Host(host), registry.Platforms(hostPlatform())); err != nil {
+	if err := workspace.ServeDemo(p.reg.Host(host), registry.Platforms(hostPlatform())); err != nil {
 		t.Fatal(err)
 	}
 	return p
@@ -153,13 +153,14 @@ run "pet" {
 
 // A root module is planned, applied and destroyed. Its state stays where terraform would have it.
 func TestRootModule(t *testing.T) {
+	testtools.KeepInShortRun(t)
 	t.Parallel()
-	for _, tool := range []string{"terraform", "tofu"} {
-		t.Run(tool, func(t *testing.T) {
-			t.Parallel()
-			testRootModule(t, newRunningProject(t, tool, "acme/demo:~> 1.0"))
-		})
-	}
+	testRootModule(t, newRunningProject(t, "terraform", "acme/demo:~> 1.0"))
+}
+
+func TestRootModuleWithTofu(t *testing.T) {
+	t.Parallel()
+	testRootModule(t, newRunningProject(t, "tofu", "acme/demo:~> 1.0"))
 }
 
 // checkModifiedPackage changes a package in Bazel's cache before its hash is in any lock file, and repairs it as advised.

@@ -19,11 +19,9 @@ func TestLargeProvider(t *testing.T) {
 	t.Parallel()
 	const size = 51 << 20
 	p := newRunningProject(t, "terraform", "acme/demo:3.0.0")
-	binary, err := testtools.BuildProvider(t.Context(), t.TempDir())
-	if err == nil {
-		err = os.Truncate(binary, size)
-	}
-	if err != nil {
+	binary := filepath.Join(t.TempDir(), "provider")
+	testtools.CopyProgram(t, testtools.Provider(t), binary)
+	if err := os.Truncate(binary, size); err != nil {
 		t.Fatal(err)
 	}
 	for source, file := range map[string]registry.File{"acme/demo": {Path: binary}, "acme/broken": {Size: size}} {

@@ -13,11 +13,12 @@ import (
 	"rules_tf_mirror/tests/testtools"
 )
 
-// Settings that are common in a .bazelrc. The subtests share a server.
+// Settings that are common in a .bazelrc. The subtests share a server, which has Bazel's default options.
 func TestSettings(t *testing.T) {
 	t.Parallel()
 	testtools.SkipBefore(t, testtools.Terraform(t), "1.7", "mock_provider")
 	shared := newRunningProject(t, "terraform", "acme/demo:1.0.0")
+	shared.useDefaultServer()
 	shared.writeModule("live", required("1.0.0")+"\nresource \"demo_pet\" \"pet\" {}\n")
 	shared.write("live/pet.tftest.hcl", "run \"pet\" {}\n")
 	subtest := func(name string, test func(*project)) {

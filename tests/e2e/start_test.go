@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -12,6 +13,9 @@ import (
 
 // docs/start.md and docs/ci.md, followed literally, take a Terraform repository to a passing CI job.
 func TestStart(t *testing.T) {
+	if runtime.GOOS != "linux" { // in place of TestInstall
+		testtools.KeepInShortRun(t)
+	}
 	t.Parallel()
 	m := walkthrough{project: newRunningProject(t, "terraform")}
 	checkout := filepath.Join(m.scratch, "rules_tf_mirror")

@@ -86,6 +86,9 @@ func TestTofu(t *testing.T) {
 
 // testWith leads the provider through its life. TestTerraformApply of tests/registry has it under another address.
 func testWith(t *testing.T, program string) {
+	if testing.Short() {
+		t.Skip("long test") // as testtools.Long, which is in the other Go module
+	}
 	w := &workspace{T: t, program: program, dir: t.TempDir()}
 	w.write("main.tf", mainTF)
 

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+
+	"rules_tf_mirror/tests/testtools"
 )
 
 const (
@@ -21,14 +23,13 @@ const (
 // withoutBazel does with the helper what a build does.
 func (d *demo) withoutBazel(ctx context.Context) error {
 	d.dir = filepath.Join(d.dir, example)
-	helper := filepath.Join(d.dir, "tfmirror")
-	build := exec.CommandContext(ctx, "go", "build", "-o", helper, "rules_tf_mirror/tools/tfmirror")
-	if out, err := build.CombinedOutput(); err != nil {
-		return fmt.Errorf("go build: %w\n%s", err, out)
+	helper, err := testtools.BuiltHelper()
+	if err != nil {
+		return err
 	}
 	text := fmt.Sprintf(request, runtime.GOOS+"_"+runtime.GOARCH)
 	lockfile := filepath.Join(d.dir, "MODULE.bazel.lock")
-	err := errors.Join(
+	err = errors.Join(
 		os.MkdirAll(filepath.Join(d.dir, "live"), 0o755),
 		os.WriteFile(filepath.Join(d.dir, "live", "main.tf"), []byte(configuration), 0o644),
 		os.WriteFile(filepath.Join(d.dir, "request.json"), []byte(text+"}\n"), 0o644),

@@ -86,16 +86,28 @@ func run(ctx context.Context, bazel string, verbose, keep bool) (err error) {
 	}
 	defer reg.Close()
 	platforms := registry.Platforms("darwin_amd64", "darwin_arm64", "linux_amd64", "linux_arm64", "windows_amd64")
-	if err := workspace.ServeDemo(ctx, reg.Host(registryHost), platforms); err != nil {
+	if err := workspace.ServeDemo(reg.Host(registryHost), platforms); err != nil {
 		return err
 	}
-	terraform, _ := exec.LookPath(cmp.Or(os.Getenv("TERRAFORM"), "terraform"))
-	d := &demo{dir: dir, reg: reg, verbose: verbose, terraform: terraform}
+	d := &demo{dir: dir, reg: reg, verbose: verbose, terraform: findTerraform()}
 	fmt.Println("A local test registry stands in for " + registryHost + ".")
 	if bazel == "" {
 		return d.withoutBazel(ctx)
 	}
 	return d.withBazel(ctx, bazel)
+}
+
+// findTerraform returns the path of terraform, or "". It follows links, because one in /tmp dangles in Bazel's sandbox.
+func findTerraform() string {
+	path, err := exec.LookPath(cmp.Or(os.Getenv("TERRAFORM"), "terraform"))
+	if err != nil {
+		return ""
+	}
+	// The link of a version manager leads to a program that has to see the link's name.
+	if target, err := filepath.EvalSymlinks(path); err == nil && strings.HasPrefix(filepath.Base(target), "terraform") {
+		return target
+	}
+	return path
 }
 
 // demo is where one run works.

@@ -136,18 +136,10 @@ func TestTerraformInit(t *testing.T) {
 func TestTerraformApply(t *testing.T) {
 	t.Parallel()
 	terraform(t) // skips before anything is built
-	path, err := testtools.BuildProvider(t.Context(), t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	program, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
 	reg := registry.Start(t)
 	here := runtime.GOOS + "_" + runtime.GOARCH
 	v := reg.Host("registry.acme.dev").Provider("acme/demo").Key(rsaKey()).Version("1.0.0", registry.Platforms(here)).Protocols("6.0")
-	v.Zip(here).Files(registry.File{Name: v.ExecutableName(), Mode: 0o755, Content: program, Deflate: true})
+	v.Zip(here).Files(registry.File{Name: v.ExecutableName(), Mode: 0o755, Path: testtools.Provider(t)})
 
 	dir := t.TempDir()
 	write(t, filepath.Join(dir, "main.tf"), `terraform {

@@ -19,12 +19,15 @@ import (
 	"testing"
 
 	ociregistry "github.com/google/go-containerregistry/pkg/registry"
+
+	"rules_tf_mirror/tests/workspace"
 )
 
 const artifactsDir = "../../e2e/artifacts"
 
 // The example deploys a package and an image from a second clone, and only those that were planned.
 func TestArtifactsExample(t *testing.T) {
+	t.Parallel()
 	server := httptest.NewServer(ociregistry.New(ociregistry.Logger(log.New(io.Discard, "", 0))))
 	defer server.Close()
 	address := server.Listener.Addr().String()
@@ -66,7 +69,7 @@ func TestArtifactsExample(t *testing.T) {
 
 // newArtifactsExample returns a copy of the example with local binaries, and the address of the test's registry.
 func newArtifactsExample(t *testing.T, address string) monorepo {
-	m := newMonorepo(t, []string{"--host_jvm_args=-XX:TieredStopAtLevel=1", "--host_jvm_args=-XX:+UseSerialGC"})
+	m := newMonorepo(t, workspace.ShortLived())
 	settings := m.read(".bazelrc")
 	_, binaries, _ := strings.Cut(m.read("MODULE.bazel"), "tf.local(")
 	for _, name := range m.filesOf(artifactsDir) {

@@ -10,6 +10,7 @@ import (
 
 // TestDeploy checks that the reviewed plan is applied to the right state. The subtests share a Bazel server.
 func TestDeploy(t *testing.T) {
+	t.Parallel()
 	m := newTestMonorepo(t)
 	// These come first: their sync reads every BUILD file.
 	m.run("recipes", testRecipes)

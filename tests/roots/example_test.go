@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/workspace"
 )
 
 const exampleDir = "../../e2e/example"
@@ -21,6 +22,7 @@ var updateExample = flag.Bool("update", false, "write the files that sync genera
 
 // The example works as its README says, its workflows deploy it, and the manual shows what it prints.
 func TestExample(t *testing.T) {
+	t.Parallel()
 	m := newExample(t)
 	checkGenerated(m)
 	m.commit()
@@ -32,7 +34,7 @@ func TestExample(t *testing.T) {
 // newExample returns an installed copy of the example. Only the sources of the binaries and the provider differ.
 func newExample(t *testing.T) monorepo {
 	providers := testtools.Providers(t)
-	m := newMonorepo(t, []string{"--host_jvm_args=-XX:TieredStopAtLevel=1", "--host_jvm_args=-XX:+UseSerialGC"})
+	m := newMonorepo(t, workspace.ShortLived())
 	m.publishAs(m.reg.Host("registry.terraform.io").Provider("hashicorp/random").Version("3.9.0", []string{platform}), providers, "random")
 	m.must(os.Mkdir(m.top+"/disk", 0o755), os.Symlink("disk", m.top+"/output"))
 	settings := strings.Replace(m.read(".bazelrc"), m.top+"/cache", m.top+"/.cache/bazel-downloads", 1)

@@ -11,9 +11,11 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"runtime"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -30,6 +32,17 @@ const (
 	public   = `package(default_visibility = ["//visibility:public"])` + "\n"
 	host     = "registry.example.test"
 )
+
+// Under nohup or in the background of a script, the tests inherit signals as ignored, and would pass that on to the commands
+// that they interrupt. A signal that has a handler here is reset for those.
+func TestMain(m *testing.M) {
+	for _, ignorable := range []os.Signal{syscall.SIGHUP, syscall.SIGINT} {
+		if signal.Ignored(ignorable) {
+			signal.Notify(make(chan os.Signal, 1), ignorable)
+		}
+	}
+	m.Run()
+}
 
 // monorepo is a git repository with a Bazel workspace. Its commands find `bazel`, `terraform` and `roots` on PATH.
 type monorepo struct {
@@ -68,9 +81,7 @@ func newMonorepo(t testing.TB, startup []string, mirror ...string) monorepo {
 			fmt.Sprintf(`helper.local(binary = "//helper:tfmirror", platform = %q)`, platform),
 		},
 	}.String())
-	if out, err := exec.Command("go", "build", "-o", m.Path("helper/tfmirror"), source+"/tools/tfmirror").CombinedOutput(); err != nil {
-		t.Fatalf("go build: %v\n%s", err, out)
-	}
+	testtools.CopyProgram(t, testtools.Helper(t), m.Path("helper/tfmirror"))
 	t.Cleanup(func() {
 		m.sh(0, "bazel shutdown")
 		m.must(workspace.RemoveAll(top))

@@ -9,13 +9,15 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"rules_tf_mirror/tests/workspace"
 )
 
 const secret = "correct-horse"
 
 // newTestMonorepo returns a monorepo with the `roots` command, and a Bazel server that is tuned for a short life.
 func newTestMonorepo(t testing.TB) monorepo {
-	m := newMonorepo(t, []string{"--host_jvm_args=-XX:TieredStopAtLevel=1", "--host_jvm_args=-XX:+UseSerialGC"}, host+"/acme/unused:1.0.0")
+	m := newMonorepo(t, workspace.ShortLived(), host+"/acme/unused:1.0.0")
 	m.reg.Host(host).Provider("acme/unused").Version("1.0.0", []string{platform})
 	m.sh(0, "bazel run --script_path="+m.top+"/bin/roots "+target)
 	return m
@@ -23,6 +25,7 @@ func newTestMonorepo(t testing.TB) monorepo {
 
 // The subtests share a Bazel server, and each has its own directory.
 func TestRoots(t *testing.T) {
+	t.Parallel()
 	m := newTestMonorepo(t)
 	t.Run("changed", func(t *testing.T) { testChanged(m.in(t)) }) // first: it counts downloads
 	t.Run("rollout", func(t *testing.T) { testRollout(m.in(t)) })

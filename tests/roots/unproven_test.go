@@ -10,6 +10,7 @@ import (
 
 // TestUnprovenMoves applies changes whose files do not prove a move, in a fresh checkout as CI has it.
 func TestUnprovenMoves(t *testing.T) {
+	t.Parallel()
 	m := newTestMonorepo(t)
 	const apply = "rm -rf .bazel-tf; roots apply --auto-approve --changed=HEAD //unproven/..."
 	const sync = "bazel run @rules_tf_mirror//tf:sync"

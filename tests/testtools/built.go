@@ -37,6 +37,16 @@ func Provider(t testing.TB) string {
 	return mustBuild(t, BuiltProvider)
 }
 
+// CopyProgram copies a program to a path, for a test that changes it or needs it in a Bazel workspace.
+func CopyProgram(t testing.TB, program, path string) {
+	t.Helper()
+	content, err := os.ReadFile(program)
+	if err != nil {
+		t.Fatal(err)
+	}
+	WriteScript(t, path, string(content))
+}
+
 func mustBuild(t testing.TB, built func() (string, error)) string {
 	t.Helper()
 	path, err := built()
