@@ -44,8 +44,8 @@ jobs:
       - run: sudo apt-get update && sudo apt-get install --yes zsh
         if: runner.os == 'Linux'
       - run: ./tools/quickstart
-      - run: ./tools/test
-      - run: ./tools/test --slow
+      - run: TEST_RESULTS=$RUNNER_TEMP/results ./tools/test
+      - run: TEST_RESULTS=$RUNNER_TEMP/results ./tools/test --slow
 
   windows:
     # The scripts are for a POSIX shell. Here the Go tests run, and Bazel builds and runs what users load.

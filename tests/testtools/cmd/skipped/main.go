@@ -1,5 +1,5 @@
-// Command skipped reads files of `go test -json` events, and prints one line that names every skipped test and why.
-// --also adds something that was skipped as a whole.
+// Command skipped reads files of `go test -json` events, and prints one line that counts the long tests that were left out, and
+// names every other skipped test and why.
 package main
 
 import (
@@ -14,27 +14,32 @@ func main() {
 	log.SetFlags(0)
 	log.SetPrefix("skipped: ")
 	also := flag.String("also", "", "something else that was skipped, with the reason")
+	list := flag.Bool("list", false, "print instead the package and name of each top-level test that was skipped, wholly or in part")
 	flag.Parse()
 
-	var skipped []string
-	if *also != "" {
-		skipped = append(skipped, *also)
-	}
+	var all []skip
 	for _, name := range flag.Args() {
 		file, err := os.Open(name)
 		if err != nil {
 			log.Fatal(err)
 		}
-		found, err := skips(file)
+		found, err := readSkips(file)
 		file.Close()
 		if err != nil {
 			log.Fatalf("%s: %v", name, err)
 		}
-		skipped = append(skipped, found...)
+		all = append(all, found...)
 	}
-	if len(skipped) == 0 {
-		fmt.Println("Skipped: nothing.")
+	if *list {
+		fmt.Println(strings.Join(topLevel(all), "\n"))
 		return
 	}
-	fmt.Printf("Skipped: %s.\n", strings.Join(skipped, "; "))
+	texts := describe(all)
+	if *also != "" {
+		texts = append(texts, *also)
+	}
+	if len(texts) == 0 {
+		texts = []string{"nothing"}
+	}
+	fmt.Printf("Skipped: %s.\n", strings.Join(texts, "; "))
 }

@@ -7,8 +7,10 @@ import (
 	"io"
 	"path"
 	"regexp"
-	"sort"
+	"slices"
 	"strings"
+
+	"rules_tf_mirror/tests/testtools"
 )
 
 // event is the part of a `go test -json` line (cmd/test2json) that is used here.
@@ -16,18 +18,19 @@ type event struct {
 	Action, Package, Test, Output string
 }
 
+// skip is a skipped test or subtest.
+type skip struct{ pkg, test, reason string }
+
 // Where the test framework says t.Skip was called: "    file_test.go:12: the reason".
 var reasonLine = regexp.MustCompile(`^\s+\S+\.go:\d+: (.*)`)
 
-// skips returns sorted texts, "package.Test: reason". Tests of a package that are skipped for one reason share a text.
-func skips(r io.Reader) ([]string, error) {
-	reasons := map[string]string{}    // by package and test
-	names := map[[2]string][]string{} // tests by package and reason
+func readSkips(r io.Reader) (skips []skip, err error) {
+	reasons := map[string]string{} // by package and test
 	for decoder := json.NewDecoder(r); ; {
 		var e event
 		err := decoder.Decode(&e)
 		if errors.Is(err, io.EOF) {
-			break
+			return skips, nil
 		}
 		if err != nil {
 			return nil, err
@@ -40,15 +43,42 @@ func skips(r io.Reader) ([]string, error) {
 				reasons[id] = strings.TrimSpace(match[1])
 			}
 		case e.Action == "skip":
-			key := [2]string{path.Base(e.Package), reasons[id]}
-			names[key] = append(names[key], e.Test)
+			skips = append(skips, skip{e.Package, e.Test, reasons[id]})
 		}
 	}
-	var texts []string
+}
+
+// topLevel returns a sorted "package Test" for each top-level test that the skips belong to.
+func topLevel(skips []skip) (tests []string) {
+	for _, s := range skips {
+		name, _, _ := strings.Cut(s.test, "/")
+		tests = append(tests, s.pkg+" "+name)
+	}
+	slices.Sort(tests)
+	return slices.Compact(tests)
+}
+
+// describe returns the number of long tests, and then sorted texts, "package.Test: reason". Tests of a package that are skipped
+// for one reason share a text.
+func describe(skips []skip) (texts []string) {
+	var long []skip
+	names := map[[2]string][]string{} // tests by package and reason
+	for _, s := range skips {
+		if s.reason == testtools.LongReason {
+			long = append(long, s)
+			continue
+		}
+		key := [2]string{path.Base(s.pkg), s.reason}
+		names[key] = append(names[key], s.test)
+	}
 	for key, tests := range names {
-		sort.Strings(tests)
+		slices.Sort(tests)
 		texts = append(texts, fmt.Sprintf("%s.%s: %s", key[0], strings.Join(tests, ","), key[1]))
 	}
-	sort.Strings(texts)
-	return texts, nil
+	slices.Sort(texts)
+	if n := len(topLevel(long)); n > 0 {
+		const format = "%d long tests (real tools, seeded models, faults, scale), which tools/test --all runs"
+		texts = slices.Insert(texts, 0, fmt.Sprintf(format, n))
+	}
+	return texts
 }
