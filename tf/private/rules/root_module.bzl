@@ -134,6 +134,7 @@ def _for_reading(ctx, layout, tool, files):
         "before_apply": [],
         "executables": [],
         "included": {},
+        "is_reader": True,
         "plan_checks": [],
         "relocated": {path: runfile(file) for path, file in needed.items() if not file.is_source},
     }

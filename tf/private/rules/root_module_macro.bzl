@@ -2,7 +2,7 @@
 
 load(":artifacts.bzl", "path_calls")
 load(":root_module.bzl", "shares_state", _tf_root_module = "tf_root_module")
-load(":root_reader.bzl", "tf_state_reader")
+load(":root_reader.bzl", "reader_tags", "tf_state_reader")
 load(":var_files_fmt.bzl", "declare_var_files_fmt")
 
 visibility(["//tf/..."])
@@ -188,7 +188,7 @@ def tf_root_module(
     tf_state_reader(
         name = name + ".state_reader",
         root = name,
-        tags = depset(["manual"] + list(tags or [])).to_list(),
+        tags = reader_tags(tags),
         testonly = kwargs.get("testonly"),
         visibility = ["//visibility:private"],
     )

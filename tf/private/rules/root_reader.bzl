@@ -12,6 +12,24 @@ RootInfo = provider(
     },
 )
 
+# The tags that tell Bazel how to build. A reader has no other tag of its root, so that a query by tag finds only the root.
+_BUILD_TAGS = [
+    "block-network",
+    "local",
+    "no-cache",
+    "no-local",
+    "no-remote",
+    "no-remote-cache",
+    "no-remote-cache-upload",
+    "no-remote-exec",
+    "no-sandbox",
+    "requires-network",
+]
+
+def reader_tags(root_tags):
+    """The tags of the reader of a root that has these."""
+    return ["manual"] + [tag for tag in _BUILD_TAGS if tag in (root_tags or [])]
+
 def declare_reader(ctx, root, name = None):
     """Declares a launcher that reads the state of a root.
 

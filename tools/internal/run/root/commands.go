@@ -18,6 +18,11 @@ import (
 
 var errUnsupported = errors.New("unsupported command")
 
+func refuseAsReader(label string) error {
+	return fmt.Errorf("%w: this target only reads the state of %s for other roots. Run that root instead: bazel run %[2]s -- COMMAND",
+		errUnsupported, label)
+}
+
 func needsNoModule(line tfcli.CommandLine) bool {
 	return asksForHelp(line) || slices.Contains([]string{"", "fmt", "login", "logout", "version"}, line.Command)
 }

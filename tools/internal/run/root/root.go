@@ -27,6 +27,9 @@ func Run(ctx context.Context, in target.Invocation, args []string) (exitCode int
 	if slices.Equal(args, []string{step.Command}) {
 		return 0, serveStep(ctx, in, environ)
 	}
+	if in.IsReader {
+		return 0, refuseAsReader(in.Label)
+	}
 	line, err := tfcli.Parse(args, environ.Get)
 	if err != nil {
 		return 0, err

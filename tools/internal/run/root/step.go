@@ -118,6 +118,9 @@ func runStep(ctx context.Context, in target.Invocation, environ process.Env, req
 	in.Shared = request.Shared
 	in.Base = request.Base
 	in.IsRelocated = request.IsRelocated
+	if in.IsReader && !in.OnlyReadsState {
+		return response, refuseAsReader(in.Label)
+	}
 	if in.OnlyReadsState {
 		in.Executables = nil
 	}

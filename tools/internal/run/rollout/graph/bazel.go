@@ -145,6 +145,7 @@ func (b *Bazel) build(ctx context.Context, labels []string) (built outputs, err 
 		cmd := b.command(ctx, slices.Concat([]string{"build"}, b.BuildFlags, []string{
 			"--target_pattern_file=" + file, "--build_event_json_file=" + file + ".json", "--keep_going", "--show_result=0",
 			"--remote_download_outputs=toplevel",
+			"--build_tag_filters=", // one in .bazelrc would skip the readers, which lack the tags of their roots
 		})...)
 		held := terminal.Hold(b.Stderr, slow)
 		cmd.Stdout, cmd.Stderr = held, held

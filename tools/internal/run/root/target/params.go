@@ -51,6 +51,9 @@ type Params struct {
 	Relocated   map[string]string   `json:"relocated"` // where the runfiles have those of Generated that are not at their own path
 	Twins       []Twin              `json:"twins"`
 
+	// IsReader says that this is not the root's own executable, but one that reads its state for other roots. It lacks the plan
+	// checks and some variables.
+	IsReader bool `json:"is_reader"`
 	// OnlyReadsState says that the run does without Deployed and Texts, which Bazel may not have built.
 	OnlyReadsState bool `json:"-"`
 
