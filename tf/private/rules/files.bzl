@@ -6,7 +6,7 @@ CONFIGURATION = (".tf", ".tf.json", ".tofu", ".tofu.json")
 VALUES = (".tfvars", ".tfvars.json")
 TEST_FILES = (".tftest.hcl", ".tftest.json", ".tofutest.hcl", ".tofutest.json")
 MOCKS = (".tfmock.hcl", ".tfmock.json")
-QUERIES = (".tfquery.hcl",)
+QUERIES = (".tfquery.hcl", ".tfquery.json")
 LOCK_FILE = ".terraform.lock.hcl"
 
 # Where terraform looks for test files.

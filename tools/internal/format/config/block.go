@@ -18,7 +18,7 @@ var schemas = map[string]*hcl.BodySchema{
 	"": schema("", "terraform", "provider name", "module name", "import", "moved", "check name", "variable name", "locals",
 		"resource type name", "data type name", "ephemeral type name", "action type name"),
 	"test":      schema("", "run name", "provider name"),
-	"run":       schema("", "module"),
+	"run":       schema("", "module", "variables"),
 	"terraform": schema("required_version", "required_providers", "backend type", "cloud", "encryption"),
 	"variable":  schema("default type const ephemeral sensitive"),
 	"locals":    schema(""),
@@ -130,7 +130,7 @@ func (g *gatherer) readBlock(m *module, block *hcl.Block) {
 
 func readCall(key string, block *hcl.Block) call {
 	arguments, _ := block.Body.JustAttributes() // nested blocks are the tool's business
-	return call{key: key, arguments: arguments, at: block.DefRange}
+	return call{key: key, arguments: withEnabled(arguments, block.Body), at: block.DefRange}
 }
 
 // merged applies the attributes of an override file to those of the original block.

@@ -37,6 +37,12 @@ func (m *module) addProviderBlock(name, alias string, body hcl.Body) {
 
 var repetitionSchema = schema("for_each")
 
+// repetition returns the block's for_each, if it has one. An override file cannot change it.
+func (b providerBlock) repetition() hcl.Attributes {
+	content, _, _ := b.bodies[0].PartialContent(repetitionSchema)
+	return content.Attributes
+}
+
 // providerConfigurations returns those of a module instance with these requirements.
 func (s *scope) providerConfigurations(required []requirement, tool provider.Tool) (all []ProviderConfiguration) {
 	for _, block := range s.module.providers {
@@ -55,8 +61,7 @@ func (s *scope) providerConfigurations(required []requirement, tool provider.Too
 			})
 		}
 		c.WaitsFor = strings.Join(slices.Sorted(maps.Keys(awaited.names)), " ")
-		content, _, _ := block.bodies[0].PartialContent(repetitionSchema)
-		for range everyInstance(s, content.Attributes) {
+		for range everyInstance(s, block.repetition()) {
 			all = append(all, c)
 		}
 	}

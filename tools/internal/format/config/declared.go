@@ -1,11 +1,16 @@
 package config
 
 import (
+	"bytes"
+	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 
 	"github.com/hashicorp/hcl/v2/ext/typeexpr"
 	"github.com/zclconf/go-cty/cty"
+
+	"rules_tf_mirror/tools/internal/format/provider"
 )
 
 // Variable is an input variable of a root module.
@@ -39,6 +44,28 @@ func ReadVariables(dir string, o Options) (map[string]Variable, error) {
 		variables[name] = v
 	}
 	return variables, g.err()
+}
+
+// ReadEphemeral returns the names of a module's ephemeral variables, sorted. files has the paths of its files by base name, so the
+// module need not be in one directory yet. Reading the module reports invalid files.
+func ReadEphemeral(files map[string]string, tool provider.Tool) (names []string) {
+	g := &gatherer{Options: Options{Tool: tool}}
+	isFile := map[string]bool{}
+	for name := range files {
+		isFile[name] = true
+	}
+	isEphemeral := map[string]bool{}
+	for _, name := range readingOrder(g.selectFiles(isFile, configurationFile)) {
+		if text, _ := os.ReadFile(files[name]); !bytes.Contains(text, []byte("ephemeral")) { // which spares parsing most files
+			continue
+		}
+		for _, block := range g.blocks(nil, files[name], "").OfType("variable") {
+			if attribute := g.content(block.Body, "variable").Attributes["ephemeral"]; attribute != nil {
+				isEphemeral[block.Labels[0]] = isTrue(attribute)
+			}
+		}
+	}
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(isEphemeral)), func(name string) bool { return !isEphemeral[name] })
 }
 
 // ReadOutputs returns the names of the outputs that the module in an absolute directory declares.

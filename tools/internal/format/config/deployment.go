@@ -60,7 +60,8 @@ func (m *module) readReference(block *hcl.Block) {
 	}
 	content, _, _ := block.Body.PartialContent(referenceSchema)
 	address := strings.Join(block.Labels, ".")
-	m.references[address] = referenceBlock{block.Labels, merged(m.references[address].arguments, content.Attributes), block.DefRange}
+	arguments := merged(m.references[address].arguments, withEnabled(content.Attributes, block.Body))
+	m.references[address] = referenceBlock{block.Labels, arguments, block.DefRange}
 }
 
 func usesWorkspace(f *hcl.File) (found bool) {

@@ -3,13 +3,11 @@ package config
 import (
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/ext/typeexpr"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
-	"github.com/hashicorp/hcl/v2/json"
 	"github.com/zclconf/go-cty/cty"
 )
 
@@ -132,53 +130,4 @@ func (in *rootInputs) assign(assignment string, isArgument bool) {
 		}
 	}
 	in.values[name] = input{value, isArgument}
-}
-
-// earlyValues returns Configuration.Static and Configuration.Ephemeral. All calls must have been followed.
-func (s *scope) earlyValues() (static, ephemeral map[string]cty.Value) {
-	if len(s.inputs.Inputs.Arguments)+len(s.inputs.Inputs.Planned) == 0 {
-		return nil, nil
-	}
-	for _, body := range s.staticBodies() {
-		visitBody(body, func(node hclsyntax.Node) {
-			if reference, ok := node.(*hclsyntax.ScopeTraversalExpr); ok {
-				s.require(reference)
-			}
-		})
-	}
-	static, ephemeral = map[string]cty.Value{}, map[string]cty.Value{}
-	for name, declared := range s.module.variables {
-		is := func(flag string) bool {
-			return declared[flag] != nil && constant(declared[flag].Expr).RawEquals(cty.True)
-		}
-		into := ephemeral
-		if s.static[symbol{"var", name}] || is("const") {
-			into = static
-		} else if !is("ephemeral") {
-			continue
-		}
-		if given, _ := s.inputs.find(name); given.isArgument && given.value.IsWhollyKnown() {
-			into[name] = given.value
-		}
-	}
-	return static, ephemeral
-}
-
-// staticBodies returns the settings that tofu evaluates before it opens the state.
-func (s *scope) staticBodies() (bodies []hcl.Body) {
-	for _, block := range append(slices.Clip(s.module.encryption), s.module.backend) {
-		if block != nil {
-			bodies = append(bodies, block.Body)
-		}
-	}
-	for _, variable := range s.inputs.Inputs.Environ {
-		if text, ok := strings.CutPrefix(variable, "TF_ENCRYPTION="); ok {
-			f, diags := json.Parse([]byte(text), "")
-			if diags.HasErrors() {
-				f, _ = hclsyntax.ParseConfig([]byte(text), "", hcl.InitialPos)
-			}
-			bodies = append(bodies, f.Body)
-		}
-	}
-	return bodies
 }

@@ -67,9 +67,27 @@ func isTestAddress(address string) bool { return Call{Address: address}.InTest()
 // oneInstance is a repetition that disregards count and for_each.
 func oneInstance(s *scope, _ hcl.Attributes) []*scope { return []*scope{s} }
 
-// everyInstance is a repetition that evaluates count and for_each. If they are unknown, one instance stands for all.
+// enabledArgument is the key of tofu's lifecycle.enabled among the arguments of a block.
+const enabledArgument = "lifecycle.enabled"
+
+var lifecycleSchema, enabledSchema = schema("", "lifecycle"), schema("enabled")
+
+// withEnabled adds that argument, if a block has it.
+func withEnabled(arguments hcl.Attributes, body hcl.Body) hcl.Attributes {
+	content, _, _ := body.PartialContent(lifecycleSchema)
+	for _, block := range content.Blocks {
+		if lifecycle, _, _ := block.Body.PartialContent(enabledSchema); lifecycle.Attributes["enabled"] != nil {
+			arguments = merged(arguments, hcl.Attributes{enabledArgument: lifecycle.Attributes["enabled"]})
+		}
+	}
+	return arguments
+}
+
+// everyInstance is a repetition that evaluates count, for_each and enabled. If they are unknown, one instance stands for all.
 func everyInstance(s *scope, arguments hcl.Attributes) (scopes []*scope) {
 	switch {
+	case arguments[enabledArgument] != nil && s.evaluate(arguments[enabledArgument].Expr).RawEquals(cty.False):
+		return nil
 	case arguments["count"] != nil:
 		count, err := convert.Convert(s.evaluate(arguments["count"].Expr), cty.Number)
 		if err != nil || !count.IsKnown() || count.IsNull() {

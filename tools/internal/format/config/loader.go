@@ -58,13 +58,16 @@ type Configuration struct {
 	MovedTypes  []string // the target types of moved blocks, whose resources may have been removed
 
 	ProviderConfigurations []ProviderConfiguration // of all modules; with Options.Records
+	OpenInstances          []OpenInstances         // likewise
 
 	RemoteStates []StateAccess // of all modules
 	Encryption   []StateAccess // the key providers and methods of tofu's state encryption
 
-	// Values that Inputs.Arguments give to the variables that commands other than `plan` need too.
+	EncryptsState bool // tofu writes the state with those, by a block or by TF_ENCRYPTION
 
-	Static    map[string]cty.Value // for module sources, the backend and state encryption
+	// Values that Inputs.Arguments give to the variables that commands other than `plan` need too; with Options.Records.
+
+	Static    map[string]cty.Value // to load the configuration and open the state
 	Ephemeral map[string]cty.Value // to apply a saved plan
 
 	// Calls of modules that could not be read. What those require is not in Constraints.
@@ -127,7 +130,8 @@ func (l *Loader) Read(dir string) (*Configuration, error) {
 		Local: r.local, Paths: r.paths, Modules: sortedModules(r.remote), Written: r.written,
 		MissingLocal: r.missingLocal, MissingRemote: r.missingRemote,
 		Types: slices.Compact(slices.Sorted(slices.Values(r.types))), MovedTypes: r.movedTo, ProviderConfigurations: r.providers,
-		RemoteStates: r.states, Encryption: r.scope.encryption(),
+		RemoteStates: r.states, Encryption: r.scope.encryption(), OpenInstances: r.open,
+		EncryptsState: l.Tool == provider.OpenTofu && r.scope.encryptsState(),
 	}
 	c.Static, c.Ephemeral = r.scope.earlyValues()
 	if err := r.err(); err != nil {

@@ -96,6 +96,11 @@ func (g *gatherer) listFiles(dir string, kind fileName) (names []string) {
 	for _, entry := range entries {
 		isFile[entry.Name()] = !entry.IsDir()
 	}
+	return g.selectFiles(isFile, kind)
+}
+
+// selectFiles returns the files of a kind among the entries of a directory.
+func (g *gatherer) selectFiles(isFile map[string]bool, kind fileName) (names []string) {
 	tofu := g.Tool == provider.OpenTofu
 	for name, ok := range isFile {
 		replaced := tofu && isFile[strings.Replace(name, ".tf", ".tofu", 1)] // main.tf by main.tofu
@@ -112,14 +117,9 @@ func (g *gatherer) readModule(dir string, names, tests []string) *module {
 		calls: map[string]call{}, required: map[string]requirement{}, blocks: map[string]requirement{},
 		variables: map[string]hcl.Attributes{},
 	}
-	slices.Sort(names)
-	for _, override := range []bool{false, true} { // override files come last, so that they replace what others said
-		for _, name := range names {
-			if overrideFile.MatchString(name) == override {
-				for _, block := range g.blocks(m, filepath.Join(dir, name), "") {
-					g.readBlock(m, block)
-				}
-			}
+	for _, name := range readingOrder(names) {
+		for _, block := range g.blocks(m, filepath.Join(dir, name), "") {
+			g.readBlock(m, block)
 		}
 	}
 	for _, name := range tests {
@@ -129,6 +129,19 @@ func (g *gatherer) readModule(dir string, names, tests []string) *module {
 		m.requirements = g.evaluateProviders(m, literal)
 	}
 	return m
+}
+
+// readingOrder puts override files last, so that they replace what others said.
+func readingOrder(names []string) []string {
+	var primary, overrides []string
+	for _, name := range slices.Sorted(slices.Values(names)) {
+		if overrideFile.MatchString(name) {
+			overrides = append(overrides, name)
+		} else {
+			primary = append(primary, name)
+		}
+	}
+	return append(primary, overrides...)
 }
 
 // aliases returns configuration_aliases by local name.
@@ -150,8 +163,14 @@ func (g *gatherer) readTest(m *module, dir, name string) {
 		label := block.Labels[0]
 		switch {
 		case block.Type == "run":
-			for _, called := range g.content(block.Body, "run").Blocks {
-				m.calls[test+".run."+label] = readCall(test+"."+label, called)
+			parts := g.content(block.Body, "run").Blocks
+			for _, called := range parts.OfType("module") {
+				c := readCall(test+"."+label, called)
+				for _, variables := range parts.OfType("variables") { // they are the arguments of the call
+					arguments, _ := variables.Body.JustAttributes()
+					c.arguments = merged(arguments, c.arguments)
+				}
+				m.calls[test+".run."+label] = c
 			}
 		case g.Tool == provider.OpenTofu:
 			m.add(test+" provider "+label, requirement{name: label, at: block.DefRange}, false)

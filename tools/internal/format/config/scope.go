@@ -155,16 +155,20 @@ func (s *scope) variable(name string) cty.Value {
 // require marks everything that an expression depends on as static, up to the variables of the root module.
 func (s *scope) require(expr hcl.Expression) {
 	for _, sym := range symbols(expr) {
-		if s.static[sym] {
-			continue
-		}
-		s.static[sym] = true
-		if local := s.module.locals[sym.name]; sym.kind == "local" && local != nil {
-			s.require(local.Expr)
-		}
-		if argument := s.arguments[sym.name]; sym.kind == "var" && argument != nil {
-			s.caller.require(argument.Expr)
-		}
+		s.requireSymbol(sym)
+	}
+}
+
+func (s *scope) requireSymbol(sym symbol) {
+	if s.static[sym] {
+		return
+	}
+	s.static[sym] = true
+	if local := s.module.locals[sym.name]; sym.kind == "local" && local != nil {
+		s.require(local.Expr)
+	}
+	if argument := s.arguments[sym.name]; sym.kind == "var" && argument != nil {
+		s.caller.require(argument.Expr)
 	}
 }
 

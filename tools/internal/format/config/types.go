@@ -34,7 +34,7 @@ func (m *module) readMoved(to hcl.Expression) {
 var encryptionBlocks = schema("", "key_provider type name", "method type name")
 
 func (s *scope) encryption() (all []StateAccess) {
-	for _, body := range s.staticBodies() {
+	for _, body := range s.encryptionBodies() {
 		content, _, _ := body.PartialContent(encryptionBlocks)
 		for _, block := range content.Blocks {
 			settings, _ := block.Body.JustAttributes() // nested blocks are the tool's business

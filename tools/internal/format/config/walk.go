@@ -44,6 +44,7 @@ type root struct {
 	types     []string
 	movedTo   []string
 	providers []ProviderConfiguration
+	open      []OpenInstances
 	states    []StateAccess
 
 	tree         tree
@@ -162,6 +163,8 @@ func (r *root) visit(m *module, p moduleLocation) {
 	r.states = append(r.states, m.remoteStates(p.scope)...)
 	if r.Records { // otherwise some instances of modules are not visited
 		r.providers = append(r.providers, p.scope.providerConfigurations(required, r.Tool)...)
+		r.open = append(r.open, p.scope.openInstances()...)
+		p.scope.requireAtLoading()
 	}
 	for _, address := range slices.Sorted(maps.Keys(m.calls)) {
 		c, next := m.calls[address], p

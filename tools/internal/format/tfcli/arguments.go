@@ -3,6 +3,7 @@
 package tfcli
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,7 +15,7 @@ import (
 
 // Flags of terraform and tofu that have a value, which may be the next argument. All others are switches.
 var (
-	inputFlags  = []string{"config", "exclude-file", "plugin-dir", "policies", "state", "target-file", "var-file"}
+	inputFlags  = []string{"config", "exclude-file", "module", "plan", "plugin-dir", "policies", "state", "target-file", "var-file"}
 	outputFlags = []string{"backup", "backup-out", "generate-config-out", "json-into", "junit-xml", "out", "state-out"}
 	valueFlags  = slices.Concat(inputFlags, outputFlags, []string{
 		"backend-config", "cloud-run", "deprecation", "exclude", "filter", "from", "from-config", "from-module", "id", "invoke",
@@ -22,6 +23,12 @@ var (
 		"type", "var",
 	})
 )
+
+// switches has the flags that have no value in one command, although they have one in others.
+var switches = map[string][]string{"console": {"plan"}, "show": {"config", "state"}}
+
+// aliases has other names of commands. All but env are tofu's.
+var aliases = map[string]string{"env": "workspace", "state ls": "state list", "state move": "state mv", "state remove": "state rm"}
 
 // Commands whose last argument is a file, and commands that have subcommands.
 var (
@@ -31,30 +38,37 @@ var (
 
 // Parse reads a command line, with what TF_CLI_ARGS and TF_CLI_ARGS_<command> add to it.
 func Parse(args []string, getenv func(string) string) (CommandLine, error) {
-	line := split(args, false)
+	line := split(args, "")
 	if len(line.Words) > 0 {
-		line.Command, line.Words = line.Words[0], line.Words[1:]
-	}
-	if line.Command == "env" {
-		line.Command = "workspace"
+		line.Command, line.Words = cmp.Or(aliases[line.Words[0]], line.Words[0]), line.Words[1:]
 	}
 	if len(line.Words) > 0 && slices.Contains(commandGroups, line.Command) {
 		line.Command, line.Words = line.Command+" "+line.Words[0], line.Words[1:]
 	}
 	for _, name := range []string{"TF_CLI_ARGS", "TF_CLI_ARGS_" + strings.NewReplacer(" ", "_", "-", "_").Replace(line.Command)} {
-		words, err := shellwords.Parse(getenv(name))
+		more, err := ParseFlags(line.Command, getenv(name))
 		if err != nil {
 			return line, fmt.Errorf("%s: %w", name, err)
 		}
-		more := split(words, true)
 		line.Flags = append(more.Flags, line.Flags...)
 		line.Words = append(more.Words, line.Words...)
 	}
+	line.Command = cmp.Or(aliases[line.Command], line.Command)
 	return line, nil
 }
 
-// split separates flags from positional arguments.
-func split(args []string, fromEnvironment bool) (line CommandLine) {
+// ParseFlags reads the value of a TF_CLI_ARGS* variable for a command.
+func ParseFlags(command, text string) (CommandLine, error) {
+	words, err := shellwords.Parse(text)
+	line := split(words, command)
+	for i := range line.Flags {
+		line.Flags[i].FromEnvironment = true
+	}
+	return line, err
+}
+
+// split separates flags from positional arguments. If no command is given, it is the first of those.
+func split(args []string, command string) (line CommandLine) {
 	for i := 0; i < len(args); i++ {
 		if args[i] == "--" {
 			line.Words = append(line.Words, args[i+1:]...)
@@ -63,11 +77,13 @@ func split(args []string, fromEnvironment bool) (line CommandLine) {
 		isID := len(line.Words) == 2 && line.Words[0] == "import" // which may begin with a hyphen
 		if !strings.HasPrefix(args[i], "-") || args[i] == "-" || isID {
 			line.Words = append(line.Words, args[i])
+			command = cmp.Or(command, args[i])
 			continue
 		}
-		f := Flag{FromEnvironment: fromEnvironment}
+		var f Flag
 		f.Name, f.Value, f.HasValue = strings.Cut(strings.TrimLeft(args[i], "-"), "=")
-		if !f.HasValue && slices.Contains(valueFlags, f.Name) && i+1 < len(args) {
+		takesValue := slices.Contains(valueFlags, f.Name) && !slices.Contains(switches[command], f.Name)
+		if !f.HasValue && takesValue && i+1 < len(args) {
 			i++
 			f.Value, f.HasValue = args[i], true
 		}
@@ -96,11 +112,8 @@ func (l CommandLine) Resolve(caller, module string) CommandLine {
 }
 
 func (l CommandLine) namesInput(f Flag) bool {
-	switch f.Name {
-	case "backend-config":
+	if f.Name == "backend-config" {
 		return !strings.Contains(f.Value, "=")
-	case "plan": // a file for graph, and a switch for console
-		return l.Command != "console"
 	}
-	return slices.Contains(inputFlags, f.Name)
+	return slices.Contains(inputFlags, f.Name) && !slices.Contains(switches[l.Command], f.Name)
 }

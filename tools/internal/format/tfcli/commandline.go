@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
 )
 
@@ -103,6 +104,19 @@ func (l CommandLine) With(flags ...Flag) CommandLine {
 func (l CommandLine) WithDefaults(flags ...Flag) CommandLine {
 	l.Flags = slices.Concat(flags, l.Flags)
 	return l
+}
+
+// VariableArguments returns the -var and -var-file flags, in order.
+func (l CommandLine) VariableArguments() (arguments []config.Argument) {
+	for _, f := range l.Flags {
+		switch f.Name {
+		case "var":
+			arguments = append(arguments, config.Argument{Assignment: f.Value})
+		case "var-file":
+			arguments = append(arguments, config.Argument{File: f.Value})
+		}
+	}
+	return arguments
 }
 
 // Plans reports whether the command evaluates the configuration anew.

@@ -52,14 +52,15 @@ const (
 	firstDestructiveAction = 5 // delete; the later ones replace or forget
 )
 
-var dataAddress = regexp.MustCompile(`^(module\.[^.\[]+(\[(\d+|"([^"\\]|\\.)*")\])?\.)*data\.`)
+// unmanagedAddress matches data sources, and the ephemeral resources that tofu lists with an action of their own.
+var unmanagedAddress = regexp.MustCompile(`^(module\.[^.\[]+(\[(\d+|"([^"\\]|\\.)*")\])?\.)*(data|ephemeral)\.`)
 
 // readLosses is Losses for the message Plan. It spares a run of `show -json`, which would start every provider again.
 func readLosses(message []byte) (n int) {
 	for _, resource := range fields(message, resourceChangesField) {
 		action := field(field(resource, changeField), actionField)
 		isDestructive := len(action) == 1 && action[0] >= firstDestructiveAction
-		if isDestructive && !dataAddress.Match(field(resource, addressField)) {
+		if isDestructive && !unmanagedAddress.Match(field(resource, addressField)) {
 			n++
 		}
 	}

@@ -32,6 +32,19 @@ func (l Log) AsksForMigration() bool { return l.has("-migrate-state") || l.has("
 // FoundEncryptedState reports whether a state exists that the command could not decrypt.
 func (l Log) FoundEncryptedState() bool { return l.has("encrypted") }
 
+// FailsToDecrypt reports whether tofu has no key for a state or a plan, or the wrong one.
+func (l Log) FailsToDecrypt() bool { return strings.Contains(l.unwrapped(), "decryption failed") }
+
+var unsetVariable = regexp.MustCompile(`Failed to request input from user for variable var\.([\w-]+)`)
+
+// UnsetVariable returns the first variable that tofu needs while loading, and that has no value. It is empty if there is none.
+func (l Log) UnsetVariable() string {
+	if match := unsetVariable.FindStringSubmatch(l.unwrapped()); match != nil {
+		return match[1]
+	}
+	return ""
+}
+
 // HasWarning reports whether there is a warning.
 func (l Log) HasWarning() bool { return l.has("Warning: ") }
 

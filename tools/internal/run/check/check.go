@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/schemacache"
 	"rules_tf_mirror/tools/internal/run/stage"
 	"rules_tf_mirror/tools/internal/support/process"
@@ -34,25 +35,31 @@ func (s *session) runStaged(ctx context.Context, args []string) (out []byte, cod
 	if err != nil {
 		return nil, 0, err
 	}
+	environ := append(s.environment(), "PWD="+dir)
+	initFlags, err := s.prepareLoading(dir, environ, args)
+	if err != nil {
+		return nil, 0, err
+	}
 	cache := schemacache.Start(ctx, schemacache.Options{
-		Args: args, Environ: append(s.environment(), "PWD="+dir), Dir: dir, Sources: sources, PluginDir: plugins,
+		Args: args, Environ: environ, Dir: dir, Sources: sources, PluginDir: plugins,
 		Schemas: filepath.Join(staged, stage.Schemas), Scratch: s.home, Log: s.Stderr, Inert: metadataOff,
 	})
 	defer cache.Close()
 	t := &moduleTest{s, dir, cache.Environ()}
-	if err := t.init(ctx, plugins); err != nil {
+	if err := t.init(ctx, plugins, initFlags); err != nil {
 		return nil, 0, err
 	}
 	return t.show(args...)
 }
 
-func (t *moduleTest) init(ctx context.Context, plugins string) error {
-	args := []string{"init", "-no-color", "-backend=false", "-input=false", "-lockfile=readonly"}
+func (t *moduleTest) init(ctx context.Context, plugins string, flags []string) error {
+	args := append([]string{"init", "-no-color", "-backend=false", "-input=false", "-lockfile=readonly"}, flags...)
 	if _, err := os.Stat(plugins); err == nil { // some modules have none
 		args = append(args, "-plugin-dir="+plugins)
 	}
 	var out bytes.Buffer
-	if err := t.run(ctx, &out, args...); err != nil {
+	// tofu would add its own registry's entry for a provider of registry.terraform.io/hashicorp, which nothing needs.
+	if err := t.run(ctx, &out, args...); err != nil && !tfcli.Log(out.String()).OnlyLockDiffers() {
 		return fmt.Errorf("%s init failed: %w\n%s%s", t.Tool, err, out.Bytes(), stage.Hint(out.Bytes()))
 	}
 	return nil

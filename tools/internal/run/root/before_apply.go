@@ -61,8 +61,10 @@ func isStale(ctx context.Context, s *session.Session, r review) bool {
 	return !plan.IsFrom(state)
 }
 
-// mayDeploy reports whether a command that plans can deploy anything.
-func mayDeploy(line tfcli.CommandLine) bool { return !line.Destroys() && !line.Enabled("refresh-only") }
+// mayDeploy reports whether a command that plans can deploy anything. -invoke makes a refresh-only plan.
+func mayDeploy(line tfcli.CommandLine) bool {
+	return !line.Destroys() && !line.Enabled("refresh-only") && !line.Has("invoke")
+}
 
 // beforeApplyOf returns the labels that run before a plan with changes is applied. line is the command that has made it.
 func beforeApplyOf(t *target.Root, line tfcli.CommandLine) (labels []string) {

@@ -49,7 +49,8 @@ func (m *Module) Load(dir string, o config.Options, install Installer) (*config.
 func (m *Module) installModule(dir string, call config.Call, installed []config.Record, install Installer) (config.Record, error) {
 	record := config.Record{Key: call.Key}
 	if call.Source == "" {
-		return record, errors.New("the source is not known statically. Give its variables a value, or use a literal string")
+		return record, errors.New("the source is not known statically. Give its variables a value, or use a literal string. " +
+			"For a module's tests, the value must be a default or in an automatically loaded variable file")
 	}
 	if strings.ContainsAny(call.Key, `/\`) || strings.Trim(call.Key, ".") == "" {
 		return record, errors.New("invalid module name")

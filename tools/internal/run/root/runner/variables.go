@@ -33,14 +33,7 @@ func Inputs(t *target.Root, dir workdir.Dir, line tfcli.CommandLine) config.Inpu
 	for _, file := range variableFiles(t, dir) {
 		in.Arguments = append(in.Arguments, config.Argument{File: file})
 	}
-	for _, f := range line.Flags {
-		switch f.Name {
-		case "var":
-			in.Arguments = append(in.Arguments, config.Argument{Assignment: f.Value})
-		case "var-file":
-			in.Arguments = append(in.Arguments, config.Argument{File: f.Value})
-		}
-	}
+	in.Arguments = append(in.Arguments, line.VariableArguments()...)
 	return in
 }
 
