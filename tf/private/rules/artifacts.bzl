@@ -123,7 +123,7 @@ def place_deps(ctx, layout, artifacts):
         artifacts: dict of the paths to record with a plan, by label. It gets more entries.
 
     Returns:
-        A struct: `paths` in the order of the attribute, the parameters of its `executables`, `runfiles`, and the `sources` among its files.
+        A struct: `paths` in the order of the attribute, the parameters of its `executables`, its `files`, and `runfiles`.
     """
 
     # Of two files with one path the last keeps it, as it did when Bazel decided. These paths are in users' states.
@@ -138,9 +138,9 @@ def place_deps(ctx, layout, artifacts):
             runfiles.append(needed)
     return struct(
         executables = executables,
+        files = files.values(),
         paths = [runfile(files[target]) for target in ctx.attr.tfvars_deps],
         runfiles = ctx.runfiles(files.values()).merge_all(runfiles),
-        sources = [file for file in files.values() if file.is_source],
     )
 
 def place_before_apply(ctx, layout, artifacts):

@@ -79,8 +79,14 @@ def _values_file(ctx, module, shapes, paths):
     ctx.actions.write(file, json.encode_indent(values, indent = "  ") + "\n")
     return [file]
 
-def _deployed(ctx, layout, module, files):
-    """The launcher's parameters for what plans and applies need, its runfiles, the variable file of tfvars, and sources in tfvars_deps."""
+def _needed_for_reading(tool, files, deps):
+    """Those files of a module and of tfvars_deps that reading the state needs."""
+    if tool.name == "tofu":  # its state encryption and its backend may read any
+        return files + deps
+    return [file for file in files if not _is_deployed(file)] + [file for file in deps if file.is_source]
+
+def _deployed(ctx, layout, tool, module, files):
+    """The launcher's parameters for what plans and applies need, its runfiles, the variable file of tfvars, and a reader's files."""
     artifacts = {}
     for file in files:
         if _is_deployed(file):
@@ -93,7 +99,8 @@ def _deployed(ctx, layout, module, files):
     contents = place_contents(ctx, layout, included)
     shapes = json.decode(ctx.attr.tfvars_deps_shapes)
     values = _values_file(ctx, module, shapes, deps.paths)
-    needed = {runfile(file): True for file in files + deps.sources if not _is_deployed(file)}
+    for_reading = _needed_for_reading(tool, files, deps.files)
+    needed = {runfile(file): True for file in for_reading}
     params = {
         "artifacts": artifacts,
         "before_apply": before_apply,
@@ -104,7 +111,7 @@ def _deployed(ctx, layout, module, files):
         "texts": {name: runfile(file) for name, file in contents.items()},
         "values": runfile(values[0]) if values else "",
     }
-    return params, ctx.runfiles(contents.values()).merge_all([deps.runfiles, runfiles]), values, deps.sources
+    return params, ctx.runfiles(contents.values()).merge_all([deps.runfiles, runfiles]), values, for_reading
 
 def _settings(ctx, layout, how, var_files, artifacts, included):
     """The launcher's parameters for the files that may select the state, and those files. `how` is `place` or `link`."""
@@ -128,7 +135,7 @@ def _for_reading(ctx, layout, tool, files):
         ctx.actions.write(empty, "{}\n")
         var_files = [file if file.is_source else empty for file in var_files]
     params, settings = _settings(ctx, layout, link, var_files, {}, {})
-    needed = {runfile(file): link(layout, file, "module/" + runfile(file)) for file in files if not _is_deployed(file)}
+    needed = {runfile(file): link(layout, file, "module/" + runfile(file)) for file in files}
     params |= {
         "artifacts": {},
         "before_apply": [],
@@ -189,7 +196,7 @@ def _tf_root_module_impl(ctx):
     layout = new_layout(ctx)
     claim(layout, {runfile(file): file for file in providers.merge(checks).files.to_list()})
     twins = _claim_module(layout, files)
-    params, deployed, values, sources = _deployed(ctx, layout, module, files)
+    params, deployed, values, for_reading = _deployed(ctx, layout, tool, module, files)
     settings_params, settings = _settings(ctx, layout, place, ctx.files.var_files, params["artifacts"], params["included"])
     upstream_params, upstream = _upstream(ctx)
     packages = mirror.inputs.to_list()
@@ -219,7 +226,7 @@ def _tf_root_module_impl(ctx):
     job, links = link_tool(ctx, tool)
     job["command"] = "root"
     common = packages + links + values + [index]
-    reader_params, reader_files = _for_reading(ctx, layout, tool, files + sources)
+    reader_params, reader_files = _for_reading(ctx, layout, tool, for_reading)
     runfiles = ctx.runfiles([file for twin in twins for file in twin.links]).merge_all(upstream + [providers, checks, deployed])
     helper = ctx.toolchains[HELPER_TOOLCHAIN].tfmirror
     return [

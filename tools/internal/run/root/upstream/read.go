@@ -2,6 +2,7 @@
 package upstream
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -103,9 +104,20 @@ func read(ctx context.Context, t *target.Root, u target.Upstream, known map[stri
 	}
 	response, log, err := step.Call(ctx, launcher, t.Shell, step.Request{Action: step.Outputs})
 	if err != nil {
-		return step.Reading{}, fmt.Errorf("cannot read the outputs of %s: %w\n%s", u.Label, err, log)
+		return step.Reading{}, fmt.Errorf("cannot read the outputs of %s: %w\n%s%s", u.Label, err, log, variableHint(u.Label, tfcli.Log(log)))
 	}
 	return *response.Reading, nil
+}
+
+// variableHint explains a failure for lack of a variable. The caller's flags are not passed on: the same variable may select
+// another state there.
+func variableHint(label string, log tfcli.Log) string {
+	name := log.UnsetVariable()
+	if name == "" && !log.FailsToDecrypt() {
+		return ""
+	}
+	return fmt.Sprintf("\n-var and -var-file do not reach an upstream root. Set TF_VAR_%s, or add the file to var_files of %s",
+		cmp.Or(name, "<name>"), label)
 }
 
 // CheckDistinct stops a root that would take its own state for that of an upstream root.
