@@ -55,10 +55,15 @@ func (u workspaceUse) mayBeMissing() bool {
 	return !u.isVariable && !u.backend.IsHosted()
 }
 
+// NamesWorkspace reports whether the target or TF_WORKSPACE names the workspace, which may be a new one.
+func NamesWorkspace(t *target.Root) bool {
+	return t.IsDeclared() || t.Environ.Get("TF_WORKSPACE") != ""
+}
+
 // WorkspaceGone returns the error for a selected workspace that does not exist.
 func WorkspaceGone(t *target.Root) error {
 	name := backend.Workspace(t)
-	if t.IsDeclared() {
+	if NamesWorkspace(t) {
 		return fmt.Errorf("%w: %q.\nTo create it: bazel run %s -- workspace new %s", backend.ErrWorkspaceGone, name, t.Label, name)
 	}
 	return fmt.Errorf("%w: %q.\nTo select another: bazel run %s -- workspace select default", backend.ErrWorkspaceGone, name, t.Label)

@@ -59,8 +59,7 @@ func (s *Session) initialize(ctx context.Context) error {
 	if err := backend.SelectForInit(s.Target, s.Line); err != nil {
 		return err
 	}
-	out, err := s.Runner.Command(ctx, full, s.Providers.Link()...).CombinedOutput()
-	code, err := process.ExitCode(err)
+	out, code, err := s.runQuietly(ctx, full)
 	if err != nil {
 		return err
 	}
@@ -83,6 +82,21 @@ func (s *Session) initialize(ctx context.Context) error {
 	return s.inspectState(ctx, line, lockDiffers)
 }
 
+// runQuietly runs the automatic init. In a directory that is initialized, the plain tool creates the workspace that TF_WORKSPACE
+// names with any command but init, which then has to do without it.
+func (s *Session) runQuietly(ctx context.Context, line tfcli.CommandLine) (out []byte, code int, err error) {
+	unused := s.Providers.Link()
+	out, err = s.Runner.Command(ctx, line, unused...).CombinedOutput()
+	mayCreate := !s.Target.IsDeclared() && s.Target.Environ.Get("TF_WORKSPACE") != "" && !s.Backend.Written().IsHosted()
+	if err != nil && mayCreate && tfcli.Log(out).LacksWorkspace() {
+		cmd := s.Runner.Command(ctx, line, unused...)
+		cmd.Env = append(cmd.Env, "TF_WORKSPACE="+tfcli.DefaultWorkspace)
+		out, err = cmd.CombinedOutput()
+	}
+	code, err = process.ExitCode(err)
+	return out, code, err
+}
+
 // initFailed reports a failure, except to the commands that can repair it.
 func (s *Session) initFailed(log tfcli.Log) error {
 	// A declared root would go on with its previous backend.
@@ -93,7 +107,7 @@ func (s *Session) initFailed(log tfcli.Log) error {
 	if needsNoProviders && log.OnlyProvidersMissing() {
 		return nil
 	}
-	if s.Backend.Declared != nil && log.LacksWorkspace() {
+	if guard.NamesWorkspace(s.Target) && log.LacksWorkspace() {
 		return guard.WorkspaceGone(s.Target)
 	}
 	if !log.AsksForMigration() {
