@@ -20,6 +20,7 @@ func TestDeploy(t *testing.T) {
 	m.run("shared state", testSharedState)
 	m.run("data dependency", testDataDependency)
 	m.run("typos", testTypos)
+	m.run("tags", testTags)
 	m.run("destroy", testDestroy)
 	m.run("caller ends", testCallerEnds)
 	m.run("full disk", testFullDisk)

@@ -87,7 +87,7 @@ env = {"TF_WORKSPACE": "blue"}`)
 	m.replace("live/net/main.tf", "v1", "v2")
 	m.write("live/app/more.tf", `resource "terraform_data" "more" {}`)
 	m.want(2, "roots plan //live/... -detailed-exitcode --diff --out=plans", "net=planned app=planned dns=unchanged")
-	for _, text := range []string{`"v1" -> "v2"`, "| unchanged (provisional) |", "```mermaid"} {
+	for _, text := range []string{`"v1" -> "v2"`, "| may change |", "```mermaid"} {
 		m.equal(strings.Contains(m.read("plans/summary.md"), text), true)
 	}
 	m.sh(1, "roots apply --auto-approve --out=plans")

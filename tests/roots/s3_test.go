@@ -59,6 +59,7 @@ func testS3(m monorepo) {
 		m.replace("MODULE.bazel", "tf.download(", "tf.download(use_tofu = True,")
 		m.replace("MODULE.bazel", fmt.Sprintf("terraform = %q", testtools.Terraform(m.TB)), fmt.Sprintf("tofu = %q", tofu))
 		deployToS3(m, second.in(m.TB), server, "tofu")
+		m.run("encryption", testEncryption)
 	})
 }
 

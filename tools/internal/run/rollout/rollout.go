@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/rollout/changed"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
@@ -73,6 +74,11 @@ func (c Command) Run(ctx context.Context) (err error) {
 	if err := selected.KeepTags(c.Tags); err != nil {
 		return err
 	}
+	if c.DetailedExitCode { // a check for drift that selects nothing would always pass
+		if err := selected.CheckWanted(ctx, c.Bazel, c.Tags); err != nil {
+			return err
+		}
+	}
 	states, err := c.readStates(ctx, selected)
 	if err != nil {
 		return err
@@ -135,6 +141,8 @@ func (c Command) newRollout(ctx context.Context, s *selection.Selection, states 
 	r.SharedStates = states.shared
 	r.CopiedStates = states.copied
 	r.Base = states.base
+	r.Omitted = max(states.roots-len(s.Labels), 0)
+	r.HasSharedKey = c.Verb != "destroy" && states.tool == provider.OpenTofu && os.Getenv("TF_ENCRYPTION") != ""
 	for _, result := range slices.Concat(s.Layers...) {
 		if relocation, ok := states.Relocations[result.Label]; ok {
 			result.Former = &relocation

@@ -7,6 +7,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/deployment/committed"
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/run/rollout/selection"
@@ -20,6 +21,8 @@ type codeStates struct {
 	unread   map[string]bool              // the roots that may have had an address which the base does not tell
 	base     string                       // the commit of the Difference
 	located  map[string]stateaddr.Address // those of Recorded.Located for which the code gives no reason to change
+	roots    int                          // in the workspace
+	tool     provider.Tool
 	warnings []string
 }
 
@@ -37,6 +40,8 @@ func (c Command) readStates(ctx context.Context, selected *selection.Selection) 
 		s.warnings = append(s.warnings, "states are not compared with those of the roots outside the patterns, because a package "+
 			"cannot be loaded. To see which: bazel query //...")
 	}
+	s.roots = len(whole.Roots)
+	s.tool = options.Tool
 	evaluator := selected.Evaluator(options.Tool)
 	evaluated := evaluator.EvaluateAll(whole.Deployments(options.Tool))
 	s.shared = evaluator.FindShared(evaluated)

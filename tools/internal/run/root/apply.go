@@ -33,7 +33,8 @@ func lastPlan(t *target.Root, line tfcli.CommandLine) *savedplan.Saved {
 
 // planToApply returns what the command's plan demands of the working directory.
 func planToApply(t *target.Root, line tfcli.CommandLine) (p session.Plan) {
-	if saved := lastPlan(t, line); saved != nil && saved.File != "" && !line.Typed().Has(tfcli.PlanningFlags...) {
+	saved := lastPlan(t, line)
+	if saved != nil && saved.File != "" && !saved.Ephemeral.Strip(line.Typed()).Has(tfcli.PlanningFlags...) {
 		p = session.Plan{PlanFile: tfcli.ReadPlan(saved.File), Tentative: true, Staged: saved.Tree != "" && saved.Tree == treeHash(t)}
 		p.Unmarked = p.Staged
 	} else {
@@ -66,7 +67,7 @@ func apply(ctx context.Context, s *session.Session) (result session.Result, err 
 		markExtent(t, s.Plan.Prior.Extent(s.Plan.Losses))
 	}
 	if line.Plans() {
-		if _, err := discardLastPlan(s, savedplan.FlagsOf(line, t.Checkout)); err != nil {
+		if _, err := discardLastPlan(s, flagsOf(t, line)); err != nil {
 			return result, err
 		}
 		release = slotOf(t).Claim()
@@ -93,7 +94,7 @@ func followPlan(ctx context.Context, s *session.Session, saved *savedplan.Saved)
 	decision := savedplan.Decide(situation)
 	switch decision {
 	case savedplan.PlanAnew:
-		if saved.File != "" {
+		if saved.File != "" && !saved.OnlyEncrypts() {
 			t.Say("%s. Planning again.", whyNot(situation, made))
 		}
 	case savedplan.Stop:
@@ -108,12 +109,15 @@ func followPlan(ctx context.Context, s *session.Session, saved *savedplan.Saved)
 	case savedplan.StopOutdated:
 		err = fmt.Errorf("%w. %s, and --%s covers only what Bazel builds. Nothing was applied.\nPlan again: bazel run %s -- plan",
 			errOutdated, whyNot(situation, made), allowRebuiltFlag, t.Label)
+	case savedplan.StopMissing:
+		err = &missingError{saved.Missing(situation.Variables)}
 	case savedplan.ApplyNothing:
-		t.Say("Nothing to apply: the plan made at %s with %s has no changes.", made, saved.Flags)
+		t.Say("Nothing to apply: the plan made at %s with %s has no changes.", made, strings.Join(situation.Lost(), ", "))
 	case savedplan.PlanAsBefore:
 		t.Say("Applying with the flags of the plan made at %s.", made)
 		warnOfRebuilt(t, situation.Rebuilt)
-		line = line.Without(tfcli.PlanningFlags...).With(saved.Replay...)
+		_, renewing := saved.Ephemeral.Split(line)
+		line = line.Without(tfcli.PlanningFlags...).With(saved.Replay...).With(renewing...)
 		err = confirm(ctx, s, saved, line)
 	case savedplan.ApplySaved:
 		t.Say("Applying the plan saved at %s.", made)
@@ -132,21 +136,23 @@ func followPlan(ctx context.Context, s *session.Session, saved *savedplan.Saved)
 // assess compares the last plan with the present. It makes its file a private copy first.
 func assess(ctx context.Context, s *session.Session, saved *savedplan.Saved) (situation savedplan.Situation, err error) {
 	checkout := s.Target.Checkout
+	typed, renewing := saved.Ephemeral.Split(s.Line.Typed())
 	situation = savedplan.Situation{
-		Planned: saved.Record, Flags: savedplan.FlagsOf(s.Line, checkout), Typed: savedplan.FlagsOf(s.Line.Typed(), checkout),
+		Planned: saved.Record, Flags: savedplan.FlagsOf(saved.Ephemeral.Strip(s.Line), checkout),
+		Typed: savedplan.FlagsOf(typed, checkout), Renewing: savedplan.FlagsOf(tfcli.CommandLine{Flags: renewing}, checkout),
 		AutoApprove: s.Line.Enabled("auto-approve"), AllowsRebuilt: s.Target.AllowsRebuilt, IsAttended: isAttended(s.Target, s.Line),
 	}
-	if situation.Variables, err = shellVariables(s); err != nil {
+	if situation.Variables, err = presentVariables(s); err != nil {
 		return situation, err
 	}
 	if err := saved.CopyTo(scratchPlan(s.Target)); err != nil {
 		return situation, err
 	}
 	now := observe(s)
-	now.Local = observeLocal(s, saved.Arguments)
+	now.Local = observeLocal(s, saved.Arguments, saved.Ephemeral)
 	now.Plan = digest.File(saved.File)
 	if saved.Included == nil && now.Included != nil { // an earlier release has counted them as configuration
-		now.Configuration = configurationDigest(s, saved.Local)
+		now.Configuration = configurationDigest(s, saved.Local, saved.Ephemeral)
 	}
 	if saved.Destroys {
 		now.Artifacts = artifactsOfDestroy(s, saved.Artifacts)

@@ -16,14 +16,18 @@ import (
 
 var errDeclined = errors.New("apply canceled")
 
-// confirm asks before a plan is applied that the user may have made only to have a look, or for another account. Scripts
-// are asked only about a destroy plan. line is the command that would apply it.
+// confirm asks before a plan is applied that loses resources, or that the user may have made only to have a look or for another
+// account. Scripts are asked only about a destroy plan. line is the command that would apply it.
 func confirm(ctx context.Context, s *session.Session, saved *savedplan.Saved, line tfcli.CommandLine) error {
 	t := s.Target
 	var doubts []string
 	destroys := saved.Destroys || s.Plan.Destroys || line.Enabled("destroy")
 	if destroys {
 		doubts = append(doubts, "It is a destroy plan.")
+	} else if saved.Losses == 1 {
+		doubts = append(doubts, "It destroys, replaces or forgets 1 resource.")
+	} else if saved.Losses > 1 {
+		doubts = append(doubts, fmt.Sprintf("It destroys, replaces or forgets %d resources.", saved.Losses))
 	}
 	if len(saved.Flags) > 0 {
 		doubts = append(doubts, fmt.Sprintf("It was made with %s.", saved.Flags))

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/tfcli"
@@ -20,7 +21,7 @@ import (
 
 // configurationDigest covers the configuration, the variable files, more files that flags name, and the backend. It leaves out
 // the generated files among them, if the plan's record has those.
-func configurationDigest(s *session.Session, planned savedplan.Local) string {
+func configurationDigest(s *session.Session, planned savedplan.Local, ephemeral savedplan.Ephemeral) string {
 	t := s.Target
 	included := includedPaths(t, planned)
 	contents := map[string]string{}
@@ -28,11 +29,12 @@ func configurationDigest(s *session.Session, planned savedplan.Local) string {
 		entries, _ := os.ReadDir(filepath.Join(s.Dir.Path(), record.Dir))
 		for _, entry := range entries {
 			name := filepath.Join(record.Dir, entry.Name())
-			if included[filepath.Join(s.Dir.Path(), name)] {
-				continue
-			}
-			if config.IsConfiguration(entry.Name(), t.Tool) || config.IsAutoLoaded(name) || name == stage.LockFile {
-				contents[name] = digest.File(filepath.Join(s.Dir.Path(), name))
+			switch file := filepath.Join(s.Dir.Path(), name); {
+			case included[file]:
+			case config.IsAutoLoaded(name) && len(ephemeral) > 0:
+				addValues(contents, name, ephemeral.VariableFile(file))
+			case config.IsConfiguration(entry.Name(), t.Tool), config.IsAutoLoaded(name), name == stage.LockFile:
+				contents[name] = digest.File(file)
 			}
 		}
 	}
@@ -43,11 +45,18 @@ func configurationDigest(s *session.Session, planned savedplan.Local) string {
 		case len(included) > 0 && file == t.TextsFile():
 			values = append(values, textsDigest(t, included))
 		default:
-			values = append(values, digest.File(file))
+			values = append(values, ephemeral.VariableFile(file))
 		}
 	}
 	record := t.Store.Record()
 	return digest.Of(t.Show(s.Dir.Path()), contents, values, s.Config.Records, record.Type, record.Config.With(nil))
+}
+
+// addValues leaves out a variable file that has only ephemeral values, so that it may come and go.
+func addValues(contents map[string]string, name, values string) {
+	if values != "" {
+		contents[name] = values
+	}
 }
 
 // textsDigest covers tfvars_contents without the content of its generated files.
@@ -114,7 +123,10 @@ func filesDigest(s *session.Session, planned savedplan.Record) (string, error) {
 			if contents[t.Show(file)] != "" || isAtOrBelow(file, artifacts) {
 				return nil
 			}
-			if isNamed := name == "."; isNamed || !workdir.IsResult(file) {
+			switch isNamed := name == "."; {
+			case len(planned.Ephemeral) > 0 && strings.HasSuffix(strings.TrimSuffix(file, ".json"), ".tfvars"):
+				addValues(contents, t.Show(file), planned.Ephemeral.VariableFile(file))
+			case isNamed, !workdir.IsResult(file):
 				contents[t.Show(file)] = t.Sums.File(file)
 			}
 			return nil

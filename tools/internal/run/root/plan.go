@@ -2,9 +2,7 @@ package root
 
 import (
 	"context"
-	"maps"
 	"path/filepath"
-	"slices"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/digest"
@@ -24,36 +22,28 @@ func observe(s *session.Session) savedplan.Record {
 	t := s.Target
 	return savedplan.Record{
 		State: s.Backend.Address(), Env: digest.Of(t.Env), Built: t.BuiltIdentity(), Accounts: savedplan.AccountsOf(t.Environ),
-		Artifacts: s.Artifacts, Upstream: savedplan.Upstream{Outputs: s.UpstreamDigest},
+		Artifacts: s.Artifacts, Upstream: savedplan.Upstream{Outputs: s.UpstreamDigest}, Ephemeral: t.Ephemeral,
 	}
 }
 
-// shellVariables returns the TF_VAR_* variables of the caller that the module declares.
-func shellVariables(s *session.Session) (names []string, err error) {
-	if len(s.Target.Shell.Only("TF_VAR_")) == 0 {
-		return nil, nil
-	}
-	declared, err := s.Variables()
-	for _, name := range slices.Sorted(maps.Keys(declared)) {
-		if len(s.Target.Shell.Only("TF_VAR_"+name+"=")) > 0 {
-			names = append(names, "TF_VAR_"+name)
-		}
-	}
-	return names, err
+// flagsOf returns the flags that the record of a new plan has.
+func flagsOf(t *target.Root, line tfcli.CommandLine) savedplan.Flags {
+	return savedplan.FlagsOf(t.Ephemeral.Strip(line), t.Checkout)
 }
 
 // scratchPlan returns the plan file of this run. No other run can replace it.
 func scratchPlan(t *target.Root) string { return filepath.Join(t.Scratch, "tfplan") }
 
 // observeLocal returns the inputs that are known before planning. arguments are the files that flags name.
-func observeLocal(s *session.Session, arguments []string) savedplan.Local {
+func observeLocal(s *session.Session, arguments []string, ephemeral savedplan.Ephemeral) savedplan.Local {
+	resolve := func(line tfcli.CommandLine) tfcli.CommandLine { return line.Resolve(s.Target.Caller, s.Target.Source) }
 	local := savedplan.Local{
 		Included:    includedDigests(s.Target),
-		Environment: digest.Of(s.Runner.Environ.Only("TF_VAR_", "TF_CLI_ARGS")),
+		Environment: digest.Of(ephemeral.Environment(s.Runner.Environ, resolve)),
 		Tool:        digest.Of(s.Target.ToolIdentity(), s.Providers.Overridden),
 		Arguments:   arguments,
 	}
-	local.Configuration = configurationDigest(s, local)
+	local.Configuration = configurationDigest(s, local, ephemeral)
 	return local
 }
 
@@ -88,7 +78,7 @@ func plan(ctx context.Context, s *session.Session) (session.Result, error) {
 
 // discardLastPlan comes before every new plan, so that the last one cannot pass for its result, however it ends.
 func discardLastPlan(s *session.Session, flags savedplan.Flags) (variables []string, err error) {
-	if variables, err = shellVariables(s); err != nil {
+	if variables, err = recordedVariables(s); err != nil {
 		return nil, err
 	}
 	return variables, slotOf(s.Target).Begin(flags, variables...)
@@ -97,12 +87,12 @@ func discardLastPlan(s *session.Session, flags savedplan.Flags) (variables []str
 // beginRecord records what is known before planning.
 func beginRecord(s *session.Session) (record savedplan.Record, err error) {
 	record = observe(s)
-	record.Flags = savedplan.FlagsOf(s.Line, s.Target.Checkout)
+	record.Flags = flagsOf(s.Target, s.Line)
 	var arguments []string
-	for _, f := range s.Line.Only("var-file", "target-file", "exclude-file") {
+	for _, f := range record.Ephemeral.Strip(s.Line).Only("var-file", "target-file", "exclude-file") {
 		arguments = append(arguments, f.Value)
 	}
-	record.Local = observeLocal(s, arguments)
+	record.Local = observeLocal(s, arguments, record.Ephemeral)
 	record.Paths = s.Dir.CheckoutPaths(s.Config.Paths)
 	record.Variables, err = discardLastPlan(s, record.Flags) // again, since the init of a hosted backend selects the workspace
 	return record, err
@@ -116,16 +106,16 @@ func keep(s *session.Session, made newPlan) (err error) {
 		return slot.Clear()
 	}
 	saved := savedplan.Saved{Record: made.Record}
-	switch made.Outcome {
-	case savedplan.Elsewhere: // apply takes only the flags and variables from it
+	switch {
+	case made.Outcome == savedplan.Elsewhere: // apply takes only the flags and variables from it
 		saved.StateVersion = ""
 		return slot.Save(saved)
-	case savedplan.Changes:
+	case made.Outcome == savedplan.Changes, made.OnlyEncrypts():
 		saved.File = made.File
 		saved.Destroys = s.Line.Enabled("destroy")
 		saved.Plan = digest.File(made.File)
-	case savedplan.Speculative:
-		saved.Replay = s.Line.Only(tfcli.PlanningFlags...)
+	case made.Outcome == savedplan.Speculative:
+		saved.Replay = made.Ephemeral.Strip(s.Line).Only(tfcli.PlanningFlags...)
 	}
 	if saved.Files, err = filesDigest(s, made.Record); err != nil {
 		return err

@@ -49,6 +49,7 @@ func makePlan(ctx context.Context, s *session.Session, line tfcli.CommandLine, r
 	if p.Outcome = p.outcome(); p.Outcome == savedplan.Failed {
 		return p, nil
 	}
+	p.Encrypts = s.Config.EncryptsState && !line.Destroys()
 	if err := p.measure(ctx, s, line); err != nil {
 		return p, err
 	}

@@ -15,7 +15,6 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/statefile"
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/run/root/unsaved"
-	"rules_tf_mirror/tools/internal/run/savedplan"
 )
 
 // Run runs any command of terraform on a root module, and returns its exit code.
@@ -65,7 +64,7 @@ func Run(ctx context.Context, in target.Invocation, args []string) (exitCode int
 // runCommand reads the upstream roots, prepares the working directory and the backend, and runs the command.
 func runCommand(ctx context.Context, t *target.Root, line tfcli.CommandLine) (exitCode int, err error) {
 	if line.Command == "plan" { // however it fails, the last plan must not pass for its result
-		if err := slotOf(t).Begin(savedplan.FlagsOf(line, t.Checkout)); err != nil {
+		if err := slotOf(t).Begin(flagsOf(t, line)); err != nil {
 			return 0, err
 		}
 	}
@@ -81,7 +80,7 @@ func runCommand(ctx context.Context, t *target.Root, line tfcli.CommandLine) (ex
 	}
 	s, err := session.Open(ctx, t, request)
 	if errors.Is(err, runner.ErrVariables) && line.Command == "apply" { // its own plan has failed
-		return 0, errors.Join(err, slotOf(t).Begin(savedplan.FlagsOf(line, t.Checkout)))
+		return 0, errors.Join(err, slotOf(t).Begin(flagsOf(t, line)))
 	}
 	if err != nil {
 		return 0, err

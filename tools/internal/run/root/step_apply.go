@@ -18,7 +18,7 @@ func applyStep(ctx context.Context, s *session.Session, request step.Request, no
 	if request.Destroy {
 		now.Artifacts = artifactsOfDestroy(s, request.Record.Artifacts)
 	}
-	if request.Action.Applies() { // an empty plan deploys nothing, whatever has been built
+	if request.Action.Applies() && request.Record.Outcome != savedplan.Empty { // an empty plan deploys nothing, whatever has been built
 		if err := checkArtifacts(s.Target, request.Record.Artifacts, now.Artifacts); err != nil {
 			return failedStep(s, session.Result{}, err)
 		}
@@ -32,6 +32,9 @@ func applyStep(ctx context.Context, s *session.Session, request step.Request, no
 		if change != savedplan.None || request.Action == step.Check {
 			return step.Response{Stale: change, Record: now}, nil
 		}
+	}
+	if err := checkEphemeral(s, request.Record); err != nil {
+		return failedStep(s, session.Result{}, err)
 	}
 	if err := cmp.Or(written.RestoreArchives(s.Dir, request.Archives), ctx.Err()); err != nil {
 		return notStarted, err

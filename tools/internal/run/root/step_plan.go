@@ -18,7 +18,7 @@ func planStep(
 	ctx context.Context, s *session.Session, request step.Request, record savedplan.Record, missing error,
 ) (step.Response, error) {
 	record.Outcome = savedplan.Empty
-	record.Flags = savedplan.FlagsOf(s.Line.Without("destroy"), s.Target.Checkout)
+	record.Flags = flagsOf(s.Target, s.Line.Without("destroy"))
 	if request.Destroy {
 		if state, err := s.Backend.State(ctx); err != nil || state.IsEmpty() {
 			record.Prior = state.Prior()
@@ -31,8 +31,8 @@ func planStep(
 	if err := upstream.KeepVariables(s, request.Variables); err != nil {
 		return step.Response{}, err
 	}
-	variables, err := discardLastPlan(s, record.Flags)
-	if err != nil {
+	var err error
+	if record.Variables, err = discardLastPlan(s, record.Flags); err != nil {
 		return step.Response{}, err
 	}
 	made, err := makePlan(ctx, s, s.Line.Without("out"), record) // TF_CLI_ARGS_plan would name one file for all roots
@@ -44,7 +44,8 @@ func planStep(
 		return response, err
 	}
 	// This plan supersedes the target's own.
-	return response, keep(s, newPlan{Record: savedplan.Record{Outcome: savedplan.Elsewhere, Flags: record.Flags, Variables: variables}})
+	superseding := savedplan.Record{Outcome: savedplan.Elsewhere, Flags: record.Flags, Variables: record.Variables}
+	return response, keep(s, newPlan{Record: superseding})
 }
 
 // respond packs a plan, so that another process or machine can show and apply it.
@@ -61,7 +62,7 @@ func respond(ctx context.Context, s *session.Session, request step.Request, made
 			return response, err
 		}
 	}
-	needsJSON := response.Changes || request.JSON || len(s.Target.PlanChecks) > 0
+	needsJSON := response.Changes || request.JSON || len(s.Target.PlanChecks) > 0 || made.Encrypts && request.WillApply()
 	if !needsJSON {
 		return response, nil
 	}

@@ -10,8 +10,9 @@ type Situation struct {
 
 	// Of the apply.
 
-	Flags       Flags
+	Flags       Flags // without those that set only ephemeral variables
 	Typed       Flags // those of Flags that are not in TF_CLI_ARGS*
+	Renewing    Flags // the typed flags that set only ephemeral variables
 	Variables   []string
 	AutoApprove bool
 
@@ -32,6 +33,7 @@ const (
 	StopForReview                 // planning anew could undo someone else's change
 	StopRebuilt                   // other bytes would be deployed than those that were reviewed
 	StopOutdated                  // other bytes are allowed, but the plan is stale for another reason too
+	StopMissing                   // the plan is current, but one of its ephemeral variables has no value
 )
 
 // Lost names the plan's flags and variables that planning anew would lack.
@@ -43,6 +45,18 @@ func (s Situation) Lost() []string {
 // Decide never replaces a plan with one that lacks its flags or variables, unless the user asks for that. Nor does it let a new
 // plan undo someone else's change unseen.
 func Decide(s Situation) Decision {
+	// `apply -var=token=…` means the plan of `plan -var=token=…`, but not that of `plan -destroy -var=token=…`.
+	if lacksFlags := len(s.Planned.Flags.Except(s.Flags)) > 0; lacksFlags {
+		s.Typed = slices.Concat(s.Typed, s.Renewing)
+	}
+	decision := decide(s)
+	if followsPlan := decision == ApplySaved || decision == PlanAsBefore; followsPlan && len(s.Planned.Missing(s.Variables)) > 0 {
+		return StopMissing
+	}
+	return decision
+}
+
+func decide(s Situation) Decision {
 	switch {
 	case s.isRebuilt() && s.AllowsRebuilt && s.Change == None:
 		return ApplySaved
@@ -71,6 +85,8 @@ func (s Situation) follow(otherwise Decision) Decision {
 	case s.Change != None:
 		return otherwise
 	case s.hasPlanFile():
+		return ApplySaved
+	case s.Planned.OnlyEncrypts() && s.Planned.Plan != "":
 		return ApplySaved
 	case s.Planned.Outcome == Speculative:
 		return PlanAsBefore

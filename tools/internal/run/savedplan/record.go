@@ -29,13 +29,15 @@ type Record struct {
 	Prior        tfcli.Prior       `json:",omitzero"`
 	Losses       int               `json:",omitempty"` // the objects that it destroys, replaces or forgets, if known
 	Flags        Flags             `json:",omitempty"`
-	Variables    []string          `json:",omitempty"` // the TF_VAR_* variables that gave it values
+	Variables    []string          `json:",omitempty"` // the TF_VAR_* variables that gave it values, and the Given ephemeral ones
+	Ephemeral    Ephemeral         `json:",omitempty"` // what Flags and the digests leave out
 	Env          string            `json:",omitempty"` // the env attribute
 	Built        string            `json:",omitempty"` // the providers that Bazel builds
 	Accounts     Accounts          `json:",omitempty"`
 	Artifacts    Artifacts         `json:",omitzero"`
 	BeforeApply  []string          `json:",omitempty"` // the labels that run before it is applied
 	StartsFrom   string            `json:",omitempty"` // the version of the state, which those must not find changed
+	Encrypts     bool              `json:",omitempty"` // applying it writes the state with the present key, even if it is empty
 
 	Local
 	Upstream
@@ -46,6 +48,9 @@ func (r Record) Extent() tfcli.Extent { return r.Prior.Extent(r.Losses) }
 
 // KnownVersion returns the version that the state has unless someone else has changed it. It is empty if it is not recorded.
 func (r Record) KnownVersion() string { return cmp.Or(r.Written, r.StateVersion) }
+
+// OnlyEncrypts reports whether a plan has no changes, and has to be applied all the same.
+func (r Record) OnlyEncrypts() bool { return r.Outcome == Empty && r.Encrypts }
 
 // IsOld reports whether commit 827ffa8 or an earlier one has written the record, which then lacks all but the inputs.
 func (r Record) IsOld() bool { return r.Outcome == "" }

@@ -37,7 +37,7 @@ func (s Slot) path(destroys bool) string {
 // Saved is the content of a slot.
 type Saved struct {
 	Record
-	File     string // empty unless the plan has changes, and is in the slot
+	File     string // empty unless the plan is to be applied, and is in the slot
 	Destroys bool   // by the name of File
 	Made     time.Time
 	// Replay has the flags of a speculative plan with their values. The slot is as private as a plan file.

@@ -29,7 +29,8 @@ func (r *Rollout) Apply(ctx context.Context, approval Approval) error {
 		return ErrIncomplete
 	}
 	needsApproval := func(root *Root) bool {
-		return root.Status == summary.Planned && !root.approved && (len(root.plan.Plan) > 0 || approval.Unreviewed)
+		isApplicable := root.Status == summary.Planned && (len(root.plan.Plan) > 0 || approval.Unreviewed)
+		return !root.approved && (isApplicable || root.Status == summary.Unchanged && root.Encrypts)
 	}
 	for again := false; ctx.Err() == nil; again = true {
 		if err := r.CheckDistinct(); err != nil { // planning finds the addresses that Locate could not
@@ -120,6 +121,8 @@ func (r *round) advance(ctx context.Context, root *Root, approval Approval) (log
 	case root.Status == summary.Planned && !root.approved:
 		root.Note = r.speculativeNote(root)
 		return ""
+	case root.Encrypts && !root.approved:
+		return ""
 	}
 	log, change := r.execute(ctx, root)
 	if approval.Attended && root.isOvertaken(log) {
@@ -143,11 +146,11 @@ func (root *Root) isOvertaken(log string) bool {
 	return root.Status == summary.Failed && tfcli.Log(log).RefusesStalePlan() && len(root.plan.Record.Flags) == 0
 }
 
-// execute applies an approved plan, or confirms an empty one, unless it is stale.
+// execute applies an approved plan, or confirms an empty one that need not be applied, unless it is stale.
 func (r *round) execute(ctx context.Context, root *Root) (log string, stale savedplan.Change) {
 	request := step.Request{Action: step.Apply, Record: root.plan.Record, Plan: root.plan.Plan, Archives: root.plan.Archives}
 	switch {
-	case root.Status == summary.Unchanged:
+	case root.Status == summary.Unchanged && (!root.Encrypts || len(root.plan.Plan) == 0):
 		request = step.Request{Action: step.Check, Record: root.plan.Record}
 	case len(root.plan.Plan) == 0:
 		request.Action = step.PlanAndApply
@@ -176,12 +179,12 @@ func (r *round) execute(ctx context.Context, root *Root) (log string, stale save
 
 func (r *round) settle(root *Root, action step.Action, log string) {
 	root.settled = true
-	root.Note = ""
+	root.Note = root.encryptionNote()
 	if action == step.PlanAndApply { // it has made its own plan
 		root.readText(log)
 		root.Diff = ""
 	}
-	if action.Applies() {
+	if root.Status != summary.Unchanged {
 		root.Status = summary.Applied
 		r.applied.Store(root.Label, true)
 	}
@@ -203,7 +206,8 @@ func (r *round) planAgain(ctx context.Context, root *Root, note string) (log str
 	case root.Status != summary.Planned && root.Status != summary.Unchanged:
 		root.plan.Record.Flags = old.Record.Flags
 	case root.Status == summary.Unchanged && (wasEmpty || len(lost) == 0):
-		root.settled = true
+		root.settled = !root.Encrypts
+		root.approved = root.Encrypts && wasApproved
 	case wasApproved && isEquivalent(old, root.plan):
 		root.approved = true
 	case len(lost) > 0:

@@ -118,7 +118,7 @@ func (d *display) finish(root *Root, log string) {
 	if d.quiet && !root.Status.IsFailure() {
 		return
 	}
-	if isRoutine := root.Status == summary.Unchanged && log == ""; isRoutine && d.isCrowded() {
+	if isRoutine := root.Status == summary.Unchanged && !root.Provisional && log == ""; isRoutine && d.isCrowded() {
 		return
 	}
 	if root.Status == summary.Failed && d.isCrowded() {
@@ -127,7 +127,7 @@ func (d *display) finish(root *Root, log string) {
 	if root.isStreamed && !tfcli.Log(log).PrintsState() { // a state is repeated without prefixes
 		log = ""
 	}
-	status := d.screen.Paint(root.Status.Style(), string(root.Status))
+	status := d.screen.Paint(root.Shown().Style(), string(root.Shown()))
 	fmt.Fprintf(d.screen, "[%d/%d] %s: %s\n%s", number, d.total, printable.Line(root.Label), status, formatLog(d.screen, log))
 }
 

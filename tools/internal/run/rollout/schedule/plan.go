@@ -5,8 +5,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
-
-	"golang.org/x/sync/errgroup"
+	"sync"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/rollout/step"
@@ -18,10 +17,11 @@ import (
 func (r *Rollout) Plan(ctx context.Context) {
 	round := r.startRound(r.Roots)
 	defer round.stop()
-	var group errgroup.Group
-	group.SetLimit(r.Jobs)
+	slots := make(chan struct{}, r.Jobs)
+	var group sync.WaitGroup
 	for _, root := range r.Roots {
-		group.Go(func() error {
+		slots <- struct{}{} // in order, so that no root waits for one that has no slot
+		group.Go(func() {
 			round.start(root)
 			log := round.plan(ctx, root)
 			if root.Status == summary.Failed && !r.Destroys {
@@ -33,12 +33,26 @@ func (r *Rollout) Plan(ctx context.Context) {
 			if root.Status == summary.Waiting { // terraform's error is expected, and the note names what is missing
 				log = ""
 			}
+			<-slots
+			round.awaitUpstreamPlans(root)
 			round.finish(root, log)
-			return nil
 		})
 	}
-	_ = group.Wait() // failures are in the roots
+	group.Wait()
 	r.markProvisional()
+}
+
+// awaitUpstreamPlans holds the result of an empty plan back until it is known whether the outputs that it has read will change.
+func (r *round) awaitUpstreamPlans(root *Root) {
+	if root.Status != summary.Unchanged || r.Destroys {
+		return
+	}
+	for _, label := range r.Upstream.Transitive(root.Label) {
+		if other := r.selected(label); other != nil {
+			r.await(other)
+			root.Provisional = root.Provisional || other.changesOutputs()
+		}
+	}
 }
 
 // plan replaces a root's plan, and returns what the user should see of it.
@@ -90,6 +104,7 @@ func (root *Root) discardPlan() {
 	root.Note = ""
 	root.Partial = false
 	root.Provisional = false
+	root.Encrypts = false
 	root.Diff = ""
 	root.Extent = tfcli.Extent{}
 	root.Counts = nil
@@ -142,6 +157,8 @@ func (r *Rollout) summarize(root *Root) (err error) {
 	case !root.plan.Changes:
 		root.Status = summary.Unchanged
 		root.Counts = &tfcli.Counts{}
+		root.Encrypts = record.Encrypts && !root.isHosted()
+		root.Note = cmp.Or(root.Note, root.encryptionNote())
 	case len(root.plan.Plan) == 0:
 		root.set(summary.Planned, r.speculativeNote(root))
 		root.readText(root.log)
@@ -160,6 +177,16 @@ func (r *Rollout) summarize(root *Root) (err error) {
 	}
 	return nil
 }
+
+// encryptionNote is for an empty plan that would encrypt the state with a new key, if its backend had saved it.
+func (root *Root) encryptionNote() string {
+	if root.plan.Record.OnlyEncrypts() && root.isHosted() {
+		return "its state keeps its key; to change that: bazel run " + root.Label + " -- apply"
+	}
+	return ""
+}
+
+func (root *Root) isHosted() bool { return tfcli.Backend{Type: root.State.Backend}.IsHosted() }
 
 // readText takes the changes from a log. They are unknown if it cannot be read.
 func (root *Root) readText(log string) {

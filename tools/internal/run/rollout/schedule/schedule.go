@@ -64,6 +64,9 @@ type Rollout struct {
 	OnUnsaved    func(Unsaved) // may be nil. It is called as soon as the root fails, also concurrently
 	Lease        string        // see step.Request
 
+	Omitted      int  // the number of the workspace's roots that are not selected
+	HasSharedKey bool // the environment has the settings of state encryption
+
 	Orphans      []deployment.Orphan
 	SharedStates []deployment.Shared // according to the code of all roots, selected or not
 	CopiedStates []deployment.Copied // likewise
@@ -111,6 +114,9 @@ func (r *Rollout) Summary() summary.Summary {
 	}
 	s := summary.New(results, r.Deleted)
 	s.Orphaned = r.Orphans
+	if r.HasSharedKey || slices.ContainsFunc(r.Roots, func(root *Root) bool { return root.plan.Record.Encrypts }) {
+		s.KeepKey = r.Omitted
+	}
 	return s
 }
 

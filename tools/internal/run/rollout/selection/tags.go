@@ -1,11 +1,13 @@
 package selection
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/run/rollout/summary"
 )
 
@@ -47,6 +49,30 @@ func (s *Selection) hasTag(label string, tags ...string) bool {
 
 func (s *Selection) isUsed(tag string) bool {
 	return slices.ContainsFunc(s.Graph.Roots, func(label string) bool { return s.hasTag(label, tag) })
+}
+
+// ErrUnusedTag says that a selecting tag filter is probably misspelled.
+var ErrUnusedTag = errors.New("--tags selects a tag that no root module of the workspace has")
+
+// CheckWanted refuses such a filter. A tag that only roots outside the patterns have is spelled correctly.
+func (s *Selection) CheckWanted(ctx context.Context, bazel *graph.Bazel, filters []string) error {
+	unused := s.unusedWanted(filters)
+	if len(unused) == 0 {
+		return nil
+	}
+	whole, err := All(ctx, bazel)
+	if err != nil {
+		return fmt.Errorf("cannot tell whether any root module has the tag %q: %w", unused[0], err)
+	}
+	all := &Selection{Graph: whole}
+	if unused = all.unusedWanted(unused); len(unused) > 0 {
+		return fmt.Errorf("%w: %q. The roots have these tags: %q. Correct or remove it", ErrUnusedTag, unused[0], all.tags())
+	}
+	return nil
+}
+
+func (s *Selection) unusedWanted(filters []string) []string {
+	return slices.DeleteFunc(slices.Clone(filters), func(filter string) bool { return strings.HasPrefix(filter, "-") || s.isUsed(filter) })
 }
 
 // CheckExclusions refuses an excluding filter that is probably misspelled. The selection must have all roots of the workspace.

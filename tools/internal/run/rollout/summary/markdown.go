@@ -3,6 +3,7 @@ package summary
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 const (
@@ -44,6 +45,9 @@ func (s Summary) cautions() (text string) {
 		if slices.ContainsFunc(s.Roots, c.applies) {
 			text += "\n" + c.text + "\n"
 		}
+	}
+	if remarks := s.encryptionRemarks(); len(remarks) > 0 {
+		text += "\n**State encryption:** " + strings.Join(remarks, " ") + "\n"
 	}
 	return text
 }

@@ -27,13 +27,17 @@ const (
 	Interrupted Status = "interrupted"
 )
 
+// mayChange is what the user reads for an Unchanged root that is Provisional. JSON keeps both fields.
+const mayChange Status = "may change"
+
 // IsFailure reports whether a step of the root has gone wrong.
 func (s Status) IsFailure() bool { return s == Failed || s == Interrupted }
 
 // Style returns the color of the status.
 func (s Status) Style() terminal.Style {
 	return map[Status]terminal.Style{
-		Planned: terminal.Yellow, Waiting: terminal.Cyan, Applied: terminal.Green, Failed: terminal.BoldRed, Interrupted: terminal.BoldRed,
+		Planned: terminal.Yellow, Waiting: terminal.Cyan, mayChange: terminal.Cyan, Applied: terminal.Green,
+		Failed: terminal.BoldRed, Interrupted: terminal.BoldRed,
 	}[s]
 }
 
@@ -51,12 +55,21 @@ type Result struct {
 
 	Provisional bool   `json:"provisional,omitempty"` // it will be planned again after an upstream root is applied
 	Diff        string `json:"diff,omitempty"`        // the plan as terraform renders it; only with --diff
+	Encrypts    bool   `json:"encrypts,omitempty"`    // its empty plan is applied, which encrypts the state with the present key
 
 	BeforeApply []string `json:"before_apply,omitempty"` // the labels that run before its plan is applied
 
 	tfcli.Extent
 	Former        *deployment.Relocation `json:"former,omitempty"`         // set if its state had another address
 	FormerUnknown bool                   `json:"former_unknown,omitempty"` // the base of --changed cannot be read
+}
+
+// Shown returns the status as the user reads it.
+func (r Result) Shown() Status {
+	if r.Status == Unchanged && r.Provisional {
+		return mayChange
+	}
+	return r.Status
 }
 
 // Summary is the result of a run.
@@ -67,6 +80,7 @@ type Summary struct {
 	Total   *tfcli.Counts `json:"total"`
 
 	Orphaned []deployment.Orphan `json:"orphaned,omitempty"`
+	KeepKey  int                 `json:"keep_key,omitempty"` // the number of roots outside a run with state encryption
 }
 
 // JSONFile is the name of a saved Summary.

@@ -36,6 +36,9 @@ func TestHeading(t *testing.T) {
 		"## 0 to destroy, 1 to replace, 0 to change, 0 to add, 1 to import": {planned("//a", 1, "replace", "import")},
 		"## 1 root failed": {failed("//a")},
 		"## 1 of 2 roots failed; 2 to destroy, 2 to add": {planned("//a", 2, "add", "destroy"), failed("//b")},
+		"## 0 to destroy, 1 to replace, 0 to change, 0 to add; 2 roots can still change": {
+			planned("//a", 1, "replace"), {Status: Unchanged, Provisional: true}, {Status: Waiting}, {Status: Unchanged},
+		},
 	} {
 		if got, _, _ := strings.Cut(New(roots, nil).Markdown(), "\n"); got != want {
 			t.Errorf("got %q, want %q", got, want)
@@ -145,7 +148,7 @@ func TestTableFitsAnyWidth(t *testing.T) {
 				t.Fatalf("%d columns:\n%s", width, table)
 			}
 		}
-		for _, want := range []string{provisional.Label, "unchanged(provisional)", "Invalidindex", "(200roots)", "deleted", "12"} {
+		for _, want := range []string{provisional.Label, "maychange", "1rootcanstillchange", "Invalidindex", "(200roots)", "deleted", "12"} {
 			if !strings.Contains(strings.Join(strings.Fields(table), ""), want) {
 				t.Fatalf("%d columns: %q is not in\n%s", width, want, table)
 			}

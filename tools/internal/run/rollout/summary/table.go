@@ -1,6 +1,7 @@
 package summary
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -46,6 +47,18 @@ var layouts = []func(tableRow) arranged{
 
 // Table returns the summary as text that fits a width. With zero it has all columns and rows, for a log.
 func (s Summary) Table(width int, color bool) string {
+	remarks := s.encryptionRemarks()
+	if open := s.openText(); open != "" {
+		remarks = slices.Insert(remarks, 0, open+" once the upstream roots are applied, so the totals are not final.")
+	}
+	text := s.rowsText(width, color)
+	for _, remark := range remarks {
+		text += wrap(remark, "", cmp.Or(width, len(remark)))
+	}
+	return text
+}
+
+func (s Summary) rowsText(width int, color bool) string {
 	rows := s.tableRows(width > 0)
 	if !color {
 		for i := range rows {
@@ -89,8 +102,11 @@ func (s Summary) tableRows(folds bool) []tableRow {
 		})
 	}
 	for _, root := range roots {
+		if root.Shown() == mayChange { // zeros would say that it does not
+			root.Counts = nil
+		}
 		rows = append(rows, tableRow{
-			label: printable.Line(root.Label), status: root.statusText(), style: root.Status.Style(), counts: cells(root.Counts),
+			label: printable.Line(root.Label), status: root.statusText(), style: root.Shown().Style(), counts: cells(root.Counts),
 			changes: root.changesText(), state: printable.Line(root.stateText()), note: printable.Line(root.noteText()),
 		})
 	}

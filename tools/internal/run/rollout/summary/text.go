@@ -68,9 +68,45 @@ func countsText(counts *tfcli.Counts) string {
 func (s Summary) headline() string {
 	failures := joinNonEmpty(", ", s.share(Failed), s.share(Interrupted))
 	if failures != "" {
-		return joinNonEmpty("; ", failures, countsText(s.Total))
+		return joinNonEmpty("; ", failures, countsText(s.Total), s.openText())
 	}
-	return phrase(append(destructiveFirst(), nonZero(rareColumns, s.Total)...), s.Total)
+	return joinNonEmpty("; ", phrase(append(destructiveFirst(), nonZero(rareColumns, s.Total)...), s.Total), s.openText())
+}
+
+// openText counts the roots that are planned again after an upstream root is applied. The totals may lack their changes.
+func (s Summary) openText() string {
+	n := s.count(func(r Result) bool { return r.Provisional || r.Status == Waiting })
+	if n == 0 {
+		return ""
+	}
+	return rootsText(n) + " can still change"
+}
+
+// encryptionRemarks returns a sentence for the roots that get the present key without a change, and one for those that do not get it.
+func (s Summary) encryptionRemarks() (remarks []string) {
+	if n := s.count(func(r Result) bool { return r.Encrypts && r.Status == Unchanged }); n > 0 {
+		remarks = append(remarks, fmt.Sprintf("An apply includes %s without changes, to encrypt every state with the present key.", rootsText(n)))
+	}
+	if s.KeepKey > 0 {
+		remarks = append(remarks, "This run omits "+rootsText(s.KeepKey)+". Omitted states keep their key: to rotate it, apply all roots.")
+	}
+	return remarks
+}
+
+func (s Summary) count(matches func(Result) bool) (n int) {
+	for _, root := range s.Roots {
+		if matches(root) {
+			n++
+		}
+	}
+	return n
+}
+
+func rootsText(n int) string {
+	if n == 1 {
+		return "1 root"
+	}
+	return fmt.Sprintf("%d roots", n)
 }
 
 // share returns a text such as "1 of 3 roots failed". It is empty if no root has the status.
@@ -94,13 +130,13 @@ func (r Result) statusText() string {
 	if r.Partial {
 		qualifiers = append(qualifiers, "partial")
 	}
-	if r.Provisional {
+	if r.Provisional && r.Shown() != mayChange {
 		qualifiers = append(qualifiers, "provisional")
 	}
 	if len(qualifiers) == 0 {
-		return string(r.Status)
+		return string(r.Shown())
 	}
-	return fmt.Sprintf("%s (%s)", r.Status, strings.Join(qualifiers, ", "))
+	return fmt.Sprintf("%s (%s)", r.Shown(), strings.Join(qualifiers, ", "))
 }
 
 func (r Result) changesText() string {

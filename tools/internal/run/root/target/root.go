@@ -9,9 +9,11 @@ import (
 	"path/filepath"
 	"slices"
 
+	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/digest"
+	"rules_tf_mirror/tools/internal/run/savedplan"
 	"rules_tf_mirror/tools/internal/run/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/params"
@@ -76,6 +78,8 @@ type Root struct {
 	Replacement  *tfcli.Backend // the backend attribute; nil if there is none
 	BackendPaths []string       // of BackendFiles
 
+	Ephemeral savedplan.Ephemeral // the module's variables of that kind
+
 	Sums digest.Cache
 
 	// IsUpstream says that the run only reads the state for another root, whose shell variables it has.
@@ -97,6 +101,7 @@ func Open(in Invocation, environ process.Env) (t *Root, err error) {
 	if t.Contents, err = t.locateContents(); err != nil {
 		return nil, err
 	}
+	t.Ephemeral = config.ReadEphemeral(t.moduleFiles(), t.Tool)
 	if t.VarPaths, err = t.locate(append(slices.Clip(t.VarFiles), t.Values)); err != nil {
 		return nil, err
 	}

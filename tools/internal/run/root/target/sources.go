@@ -19,6 +19,17 @@ func (t *Root) SourcePath(name string) string {
 	return ""
 }
 
+// moduleFiles returns the paths of the declared files in the root module's directory, by base name.
+func (t *Root) moduleFiles() map[string]string {
+	files := map[string]string{}
+	for name, file := range t.Contents.Files {
+		if path.Dir(name) == t.Module {
+			files[path.Base(name)] = file
+		}
+	}
+	return files
+}
+
 // Omits reports whether terraform would load a file that the target does not declare.
 func (t *Root) Omits(name string) bool {
 	switch dir, base := path.Dir(name), path.Base(name); {

@@ -1,0 +1,59 @@
+package root
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/run/root/session"
+	"rules_tf_mirror/tools/internal/run/savedplan"
+)
+
+// missingError refuses a plan whose ephemeral variables have lost their values. The tool would fail only after before_apply, or
+// use their defaults.
+type missingError struct{ names []string }
+
+func (e *missingError) reason() string {
+	return "no value for the ephemeral " + savedplan.Given(strings.Join(e.names, ", "+savedplan.Given("")))
+}
+
+func (e *missingError) Error() string {
+	return fmt.Sprintf("%s. A plan does not keep such values. Nothing was applied, and the plan stays valid.\nSet TF_VAR_%s, and apply again",
+		e.reason(), strings.Join(e.names, " and TF_VAR_"))
+}
+
+// checkEphemeral stops an apply that lacks an ephemeral value which its plan had.
+func checkEphemeral(s *session.Session, planned savedplan.Record) error {
+	present, err := presentVariables(s)
+	if names := planned.Missing(present); err == nil && len(names) > 0 {
+		return &missingError{names}
+	}
+	return err
+}
+
+// presentVariables returns the TF_VAR_* variables of the caller that the module declares, and the ephemeral variables with a value.
+func presentVariables(s *session.Session) (names []string, err error) {
+	t := s.Target
+	if len(t.Shell.Only("TF_VAR_"))+len(t.Ephemeral) == 0 {
+		return nil, nil
+	}
+	declared, err := s.Variables()
+	for _, name := range slices.Sorted(maps.Keys(declared)) {
+		if len(t.Shell.Only("TF_VAR_"+name+"=")) > 0 {
+			names = append(names, "TF_VAR_"+name)
+		}
+		if declared[name].Assigned && slices.Contains(t.Ephemeral, name) {
+			names = append(names, savedplan.Given(name))
+		}
+	}
+	return names, err
+}
+
+// recordedVariables returns savedplan.Record.Variables. An ephemeral value may come from another source at the apply.
+func recordedVariables(s *session.Session) ([]string, error) {
+	names, err := presentVariables(s)
+	return slices.DeleteFunc(names, func(name string) bool {
+		return slices.Contains(s.Target.Ephemeral, strings.TrimPrefix(name, "TF_VAR_"))
+	}), err
+}
