@@ -52,8 +52,16 @@ func testEncryption(m monorepo) {
 
 	second := method("second", "file(var.key)")
 	encrypt(first+second, "aes_gcm.second", "aes_gcm.first")
+	out, _ := m.sh(0, "roots plan //keys/net:tf --json")
+	m.equal(strings.Contains(out, `"keep_key": 1`), true)
 	m.want(0, "roots plan --detailed-exitcode //keys/... --out=../rotation", "net=unchanged app=unchanged")
 	m.want(0, "roots apply --auto-approve --from=../rotation", "net=unchanged app=unchanged")
 	encrypt(second, "aes_gcm.second", "")
 	m.sh(0, "rm -rf .bazel-tf/keys+*; bazel run //keys/app:tf -- plan -detailed-exitcode")
+
+	// A root that has waited for an output needs no review of an empty plan.
+	m.write("keys/net/same.tf", output("same", `"id"`))
+	m.replace("keys/app/BUILD.bazel", "#id", "#same")
+	m.want(0, "roots plan //keys/... --out=../rotation", "net=planned app=waiting")
+	m.want(0, "roots apply --auto-approve --from=../rotation", "net=applied app=unchanged")
 }

@@ -24,6 +24,7 @@ const (
 type Deployment struct {
 	UsesWorkspace bool // it refers to terraform.workspace; with Options.Paths
 	ReadsState    bool // it has a Reference
+	EncryptsState bool // by a block, or by TF_ENCRYPTION in Options.Inputs
 	Variables     []string
 	Required      []string // variables without a default
 
@@ -79,7 +80,7 @@ func usesWorkspace(f *hcl.File) (found bool) {
 
 // deployment keeps the parsed modules only if they have to be evaluated again, since they take much memory.
 func (r *root) deployment() Deployment {
-	d := Deployment{tool: r.Tool, base: r.Base}
+	d := Deployment{EncryptsState: r.scope.encryptsState(), tool: r.Tool, base: r.Base}
 	for _, m := range r.tree.modules {
 		d.UsesWorkspace = d.UsesWorkspace || m.usesWorkspace
 		d.ReadsState = d.ReadsState || len(m.references) > 0

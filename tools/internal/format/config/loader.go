@@ -58,7 +58,7 @@ type Configuration struct {
 	MovedTypes  []string // the target types of moved blocks, whose resources may have been removed
 
 	ProviderConfigurations []ProviderConfiguration // of all modules; with Options.Records
-	OpenInstances          []OpenInstances         // likewise
+	ProviderRepetitions    []ProviderRepetition    // likewise
 
 	RemoteStates []StateAccess // of all modules
 	Encryption   []StateAccess // the key providers and methods of tofu's state encryption
@@ -67,7 +67,8 @@ type Configuration struct {
 
 	// Values that Inputs.Arguments give to the variables that commands other than `plan` need too; with Options.Records.
 
-	Static    map[string]cty.Value // to load the configuration and open the state
+	Static    map[string]cty.Value // to find the modules and open the state
+	Instances map[string]cty.Value // for ProviderRepetitions; a saved plan has its own
 	Ephemeral map[string]cty.Value // to apply a saved plan
 
 	// Calls of modules that could not be read. What those require is not in Constraints.
@@ -130,10 +131,11 @@ func (l *Loader) Read(dir string) (*Configuration, error) {
 		Local: r.local, Paths: r.paths, Modules: sortedModules(r.remote), Written: r.written,
 		MissingLocal: r.missingLocal, MissingRemote: r.missingRemote,
 		Types: slices.Compact(slices.Sorted(slices.Values(r.types))), MovedTypes: r.movedTo, ProviderConfigurations: r.providers,
-		RemoteStates: r.states, Encryption: r.scope.encryption(), OpenInstances: r.open,
-		EncryptsState: l.Tool == provider.OpenTofu && r.scope.encryptsState(),
+		RemoteStates: r.states, Encryption: r.scope.encryption(), ProviderRepetitions: r.repeated,
+		EncryptsState: r.scope.encryptsState(),
 	}
 	c.Static, c.Ephemeral = r.scope.earlyValues()
+	c.Instances = r.scope.instanceValues(r.repeated)
 	if err := r.err(); err != nil {
 		return nil, err
 	}

@@ -10,27 +10,23 @@ import (
 	"github.com/hashicorp/hcl/v2/json"
 	"github.com/zclconf/go-cty/cty"
 
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
-// The tools evaluate these expressions while they load a configuration, so every command needs the variables in them:
+// The tools evaluate these expressions while they load a configuration, so commands that do not plan need the variables in them too:
 //
 //   - the source and the version of a module call, also below a run block of a test (see root.argument);
 //   - the value of a const variable, in any module;
-//   - tofu: the for_each of a provider block, in any module;
-//   - tofu: the backend, cloud and encryption blocks of the root module, and TF_ENCRYPTION.
+//   - tofu: the backend, cloud and encryption blocks of the root module, and TF_ENCRYPTION;
+//   - tofu: the for_each of a provider block, in any module. Unlike the others, it selects neither a module nor a state.
 
-// requireAtLoading marks what the const variables and the provider blocks of a module instance depend on.
-func (s *scope) requireAtLoading() {
+// requireConstants marks what the const variables of a module instance depend on.
+func (s *scope) requireConstants() {
 	for name, declared := range s.module.variables {
 		if isTrue(declared["const"]) {
 			s.requireSymbol(symbol{"var", name})
-		}
-	}
-	for _, block := range s.module.providers {
-		if forEach := block.repetition()["for_each"]; forEach != nil {
-			s.require(forEach.Expr)
 		}
 	}
 }
@@ -53,14 +49,10 @@ func (s *scope) earlyValues() (static, ephemeral map[string]cty.Value) {
 	}
 	static, ephemeral = map[string]cty.Value{}, map[string]cty.Value{}
 	for name, declared := range s.module.variables {
-		into := ephemeral
 		if s.static[symbol{"var", name}] {
-			into = static
-		} else if !isTrue(declared["ephemeral"]) {
-			continue
-		}
-		if given, _ := s.inputs.find(name); given.isArgument && given.value.IsWhollyKnown() {
-			into[name] = given.value
+			s.addArgument(static, name)
+		} else if isTrue(declared["ephemeral"]) {
+			s.addArgument(ephemeral, name)
 		}
 	}
 	return static, ephemeral
@@ -87,7 +79,7 @@ var stateEncryptionSchema = schema("", "state")
 
 // encryptsState reports whether the encryption settings cover the root module's own state.
 func (s *scope) encryptsState() bool {
-	return slices.ContainsFunc(s.encryptionBodies(), func(body hcl.Body) bool {
+	return s.inputs.Tool == provider.OpenTofu && slices.ContainsFunc(s.encryptionBodies(), func(body hcl.Body) bool {
 		content, _, _ := body.PartialContent(stateEncryptionSchema) // the tool reports an invalid block
 		return len(content.Blocks) > 0
 	})
@@ -97,15 +89,17 @@ func isTrue(attribute *hcl.Attribute) bool {
 	return attribute != nil && constant(attribute.Expr).RawEquals(cty.True)
 }
 
-// OpenInstances is the for_each of a provider block that needs a variable without a value. tofu cannot load such a configuration.
-type OpenInstances struct {
+// ProviderRepetition is the for_each of a provider block.
+type ProviderRepetition struct {
 	Provider string // such as aws.by_region
-	Variable string // of the root module
-	at       hcl.Range
+	Unset    string // a variable of the root module that it needs, and that has no value; tofu cannot load the configuration then
+
+	variables []string // of the root module, sorted
+	at        hcl.Range
 }
 
-// openInstances returns those of a module instance.
-func (s *scope) openInstances() (all []OpenInstances) {
+// providerRepetitions returns those of a module instance.
+func (s *scope) providerRepetitions(root *scope) (all []ProviderRepetition) {
 	for _, block := range s.module.providers {
 		forEach := block.repetition()["for_each"]
 		if forEach == nil {
@@ -113,17 +107,37 @@ func (s *scope) openInstances() (all []OpenInstances) {
 		}
 		used := awaitedObjects{seen: map[scopedSymbol]bool{}, names: map[string]bool{}}
 		used.add(s, forEach.Expr)
-		var unset []string
+		r := ProviderRepetition{Provider: block.name + "." + block.alias, at: forEach.Expr.Range()}
 		for sym := range used.seen {
-			if sym.kind == "var" && sym.scope.caller == nil && sym.scope.lacksValue(sym.name) {
-				unset = append(unset, sym.name)
+			if sym.kind == "var" && sym.scope == root {
+				r.variables = append(r.variables, sym.name)
 			}
 		}
-		if len(unset) > 0 {
-			all = append(all, OpenInstances{Provider: block.name + "." + block.alias, Variable: slices.Min(unset), at: forEach.Expr.Range()})
+		slices.Sort(r.variables)
+		if i := slices.IndexFunc(r.variables, root.lacksValue); i >= 0 {
+			r.Unset = r.variables[i]
 		}
+		all = append(all, r)
 	}
 	return all
+}
+
+// instanceValues returns Configuration.Instances.
+func (s *scope) instanceValues(repetitions []ProviderRepetition) map[string]cty.Value {
+	values := map[string]cty.Value{}
+	for _, r := range repetitions {
+		for _, name := range r.variables {
+			s.addArgument(values, name)
+		}
+	}
+	return values
+}
+
+// addArgument adds the value of a root module's variable, if it comes from an argument. The tool finds the others by itself.
+func (s *scope) addArgument(values map[string]cty.Value, name string) {
+	if given, _ := s.inputs.find(name); given.isArgument && given.value.IsWhollyKnown() {
+		values[name] = given.value
+	}
 }
 
 // lacksValue reports whether the root module declares a variable that has neither a value nor a default.
@@ -133,14 +147,14 @@ func (s *scope) lacksValue(name string) bool {
 	return isDeclared && !isGiven && declared["default"] == nil
 }
 
-// EmptyInstances replaces each for_each with an empty map in its file, which must be a private copy. An override file cannot do that.
-// Lines keep their numbers.
-func EmptyInstances(all []OpenInstances) error {
-	all = slices.Clone(all)
-	slices.SortFunc(all, func(a, b OpenInstances) int { // backward, so that an edit moves nothing that is yet to be edited
+// EmptyInstances replaces each for_each that has an Unset variable with an empty map. Its file must be a private copy: an override
+// file cannot do that. Lines keep their numbers.
+func EmptyInstances(all []ProviderRepetition) error {
+	all = slices.DeleteFunc(slices.Clone(all), func(r ProviderRepetition) bool { return r.Unset == "" })
+	slices.SortFunc(all, func(a, b ProviderRepetition) int { // backward, so that an edit moves nothing that is yet to be edited
 		return cmp.Or(strings.Compare(a.at.Filename, b.at.Filename), b.at.Start.Byte-a.at.Start.Byte)
 	})
-	for _, open := range slices.CompactFunc(all, func(a, b OpenInstances) bool { return a.at == b.at }) {
+	for _, open := range slices.CompactFunc(all, func(a, b ProviderRepetition) bool { return a.at == b.at }) {
 		text, err := textfile.Read(open.at.Filename)
 		if err != nil {
 			return err

@@ -51,7 +51,7 @@ run "setup" {
 variable "kind" {}
 module "it" { source = "./${var.kind}" }
 `)
-	want := strings.Fields("backend const const_of_child instances instances_of_child key source_in_test")
+	want := strings.Fields("backend const const_of_child key source_in_test instances instances_of_child")
 	inputs := Inputs{Arguments: []Argument{{Assignment: "later=x"}}}
 	for _, name := range want {
 		inputs.Arguments = append(inputs.Arguments, Argument{Assignment: name + "=x"})
@@ -60,8 +60,8 @@ module "it" { source = "./${var.kind}" }
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := slices.Sorted(maps.Keys(c.Static)); !slices.Equal(got, want) || len(c.OpenInstances) > 0 {
-		t.Errorf("init gets %q, want %q; open: %v", got, want, c.OpenInstances)
+	if got := slices.Concat(slices.Sorted(maps.Keys(c.Static)), slices.Sorted(maps.Keys(c.Instances))); !slices.Equal(got, want) {
+		t.Errorf("init gets %q, want %q", got, want)
 	}
 }
 
@@ -97,7 +97,7 @@ module "two" {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := EmptyInstances(c.OpenInstances); err != nil {
+	if err := EmptyInstances(c.ProviderRepetitions); err != nil {
 		t.Fatal(err)
 	}
 	empty := strings.NewReplacer("merge(\n    var.a, var.b)", "{\n}", "for_each = var.a", "for_each = {}", `"${var.c}"`, "{}").Replace

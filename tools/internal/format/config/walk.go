@@ -44,7 +44,7 @@ type root struct {
 	types     []string
 	movedTo   []string
 	providers []ProviderConfiguration
-	open      []OpenInstances
+	repeated  []ProviderRepetition
 	states    []StateAccess
 
 	tree         tree
@@ -163,8 +163,8 @@ func (r *root) visit(m *module, p moduleLocation) {
 	r.states = append(r.states, m.remoteStates(p.scope)...)
 	if r.Records { // otherwise some instances of modules are not visited
 		r.providers = append(r.providers, p.scope.providerConfigurations(required, r.Tool)...)
-		r.open = append(r.open, p.scope.openInstances()...)
-		p.scope.requireAtLoading()
+		r.repeated = append(r.repeated, p.scope.providerRepetitions(r.scope)...)
+		p.scope.requireConstants()
 	}
 	for _, address := range slices.Sorted(maps.Keys(m.calls)) {
 		c, next := m.calls[address], p

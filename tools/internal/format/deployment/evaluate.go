@@ -26,6 +26,8 @@ type Evaluated struct {
 	References []config.Reference
 	Unreadable []string          // the variable and backend files that would have mattered
 	Context    stateaddr.Context // of its references
+
+	EncryptsState bool // by its configuration
 }
 
 // Evaluator evaluates the deployments of one workspace. It reads each module and each file once.
@@ -101,7 +103,7 @@ func (e *Evaluator) Evaluate(d Deployment) *Evaluated {
 	if m == nil {
 		return &Evaluated{Deployment: d}
 	}
-	result := &Evaluated{Deployment: d, Unreadable: e.unreadable(d.BackendFiles)}
+	result := &Evaluated{Deployment: d, Unreadable: e.unreadable(d.BackendFiles), EncryptsState: m.config.EncryptsState}
 	isStateKnown := !d.UnknownState && len(result.Unreadable) == 0
 	workspace := cmp.Or(d.Workspace, d.Env["TF_WORKSPACE"], tfcli.DefaultWorkspace)
 	var values config.Values

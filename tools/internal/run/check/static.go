@@ -2,6 +2,7 @@ package check
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
 
 	"rules_tf_mirror/tools/internal/format/config"
@@ -28,17 +29,21 @@ func (s *session) prepareLoading(dir string, environ process.Env, args []string)
 		return flags, nil
 	}
 	if line.Command == "validate" { // the values belong to the module's roots, and validate treats all others as unknown too
-		for _, open := range c.OpenInstances {
-			fmt.Fprintf(s.Stderr, "Note: the block of provider %s is not validated, because its for_each needs var.%s. "+
-				"To include it, set TF_VAR_%[2]s in env of %s.\n", open.Provider, open.Variable, s.Label)
+		for _, r := range c.ProviderRepetitions {
+			if r.Unset != "" {
+				fmt.Fprintf(s.Stderr, "Note: the block of provider %s is not validated, because its for_each needs var.%s. "+
+					"To include it, set TF_VAR_%[2]s in env of %s.\n", r.Provider, r.Unset, s.Label)
+			}
 		}
-		if err := config.EmptyInstances(c.OpenInstances); err != nil {
+		if err := config.EmptyInstances(c.ProviderRepetitions); err != nil {
 			return nil, err
 		}
 	}
-	if len(c.Static) == 0 { // older versions reject the flag
+	values := c.Instances
+	maps.Copy(values, c.Static)
+	if len(values) == 0 { // older versions reject the flag
 		return flags, nil
 	}
 	file := filepath.Join(s.home, "static.tfvars")
-	return append(flags, "-var-file="+file), fsutil.Save(file, tfcli.FormatVariables(c.Static))
+	return append(flags, "-var-file="+file), fsutil.Save(file, tfcli.FormatVariables(values))
 }

@@ -8,7 +8,6 @@ import (
 	"os"
 	"slices"
 
-	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/rollout/changed"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
@@ -141,8 +140,7 @@ func (c Command) newRollout(ctx context.Context, s *selection.Selection, states 
 	r.SharedStates = states.shared
 	r.CopiedStates = states.copied
 	r.Base = states.base
-	r.Omitted = max(states.roots-len(s.Labels), 0)
-	r.HasSharedKey = c.Verb != "destroy" && states.tool == provider.OpenTofu && os.Getenv("TF_ENCRYPTION") != ""
+	r.KeepKey = states.keepKey
 	for _, result := range slices.Concat(s.Layers...) {
 		if relocation, ok := states.Relocations[result.Label]; ok {
 			result.Former = &relocation

@@ -3,6 +3,7 @@ package rollout
 import (
 	"context"
 	"fmt"
+	"os"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
@@ -21,8 +22,7 @@ type codeStates struct {
 	unread   map[string]bool              // the roots that may have had an address which the base does not tell
 	base     string                       // the commit of the Difference
 	located  map[string]stateaddr.Address // those of Recorded.Located for which the code gives no reason to change
-	roots    int                          // in the workspace
-	tool     provider.Tool
+	keepKey  int                          // the roots with state encryption that are not selected
 	warnings []string
 }
 
@@ -40,10 +40,11 @@ func (c Command) readStates(ctx context.Context, selected *selection.Selection) 
 		s.warnings = append(s.warnings, "states are not compared with those of the roots outside the patterns, because a package "+
 			"cannot be loaded. To see which: bazel query //...")
 	}
-	s.roots = len(whole.Roots)
-	s.tool = options.Tool
 	evaluator := selected.Evaluator(options.Tool)
 	evaluated := evaluator.EvaluateAll(whole.Deployments(options.Tool))
+	if options.Tool == provider.OpenTofu && c.Verb != "destroy" {
+		s.keepKey = countEncrypted(evaluated, selected.Labels)
+	}
 	s.shared = evaluator.FindShared(evaluated)
 	s.copied = deployment.FindCopied(c.Bazel.Workspace, evaluator.StateFiles(evaluated))
 
@@ -83,6 +84,17 @@ func (c Command) readStates(ctx context.Context, selected *selection.Selection) 
 		s.warnings = append(s.warnings, orphan.String())
 	}
 	return s, nil
+}
+
+// countEncrypted counts the roots outside a run that encrypt their states.
+func countEncrypted(all []*deployment.Evaluated, selected []string) (n int) {
+	for _, e := range all {
+		encrypts := e.EncryptsState || e.Env["TF_ENCRYPTION"] != "" || os.Getenv("TF_ENCRYPTION") != ""
+		if encrypts && !slices.Contains(selected, e.Label) {
+			n++
+		}
+	}
+	return n
 }
 
 // withoutRenamed drops the rules of environments that may have been renamed. Such a rule stays until the user deletes it, and must not

@@ -149,7 +149,9 @@ func assess(ctx context.Context, s *session.Session, saved *savedplan.Saved) (si
 		return situation, err
 	}
 	now := observe(s)
-	now.Local = observeLocal(s, saved.Arguments, saved.Ephemeral)
+	if now.Local, err = observeLocal(s, saved.Record); err != nil {
+		return situation, err
+	}
 	now.Plan = digest.File(saved.File)
 	if saved.Included == nil && now.Included != nil { // an earlier release has counted them as configuration
 		now.Configuration = configurationDigest(s, saved.Local, saved.Ephemeral)

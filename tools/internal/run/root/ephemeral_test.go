@@ -20,7 +20,7 @@ func (p *project) useToken() {
 }
 variable "size" { default = 1 }
 resource "terraform_data" "it" {
-  triggers_replace = plantimestamp()
+  triggers_replace = var.size
   provisioner "local-exec" {
     command     = "echo $TOKEN ${var.size} >> $LOG"
     environment = { TOKEN = var.token }
@@ -53,6 +53,7 @@ func TestRenewedTokenKeepsThePlan(t *testing.T) {
 		p.Setenv("TF_VAR_token", "old")
 		p.ok("plan", "-var=size=2")
 		p.Setenv("TF_VAR_token", "new")
+		p.Setenv("TF_VAR_token_of_another_root", "new")
 		p.ok("apply")
 		p.logged("new 2")
 		p.must(os.Unsetenv("TF_VAR_token"))

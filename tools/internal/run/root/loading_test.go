@@ -27,6 +27,8 @@ resource "random_pet" "it" {
 	p.want(0, "2 added", "apply")
 	p.want(0, `random_pet.it["west"]`, "state", "list")
 	p.ok("validate")
+	p.want(0, "1 to add", "plan", `-var=regions=["east", "west", "north"]`)
+	p.want(0, "1 added", "apply")
 }
 
 func TestNewWorkspaceInVariable(t *testing.T) {

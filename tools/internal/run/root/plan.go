@@ -34,17 +34,18 @@ func flagsOf(t *target.Root, line tfcli.CommandLine) savedplan.Flags {
 // scratchPlan returns the plan file of this run. No other run can replace it.
 func scratchPlan(t *target.Root) string { return filepath.Join(t.Scratch, "tfplan") }
 
-// observeLocal returns the inputs that are known before planning. arguments are the files that flags name.
-func observeLocal(s *session.Session, arguments []string, ephemeral savedplan.Ephemeral) savedplan.Local {
-	resolve := func(line tfcli.CommandLine) tfcli.CommandLine { return line.Resolve(s.Target.Caller, s.Target.Source) }
+// observeLocal returns the inputs that are known before planning. The plan's record says which count.
+func observeLocal(s *session.Session, planned savedplan.Record) (savedplan.Local, error) {
+	environ, err := environmentInputs(s, planned)
 	local := savedplan.Local{
-		Included:    includedDigests(s.Target),
-		Environment: digest.Of(ephemeral.Environment(s.Runner.Environ, resolve)),
-		Tool:        digest.Of(s.Target.ToolIdentity(), s.Providers.Overridden),
-		Arguments:   arguments,
+		Included:     includedDigests(s.Target),
+		Environment:  digest.Of(environ),
+		OnlyDeclared: planned.OnlyDeclared,
+		Tool:         digest.Of(s.Target.ToolIdentity(), s.Providers.Overridden),
+		Arguments:    planned.Arguments,
 	}
-	local.Configuration = configurationDigest(s, local, ephemeral)
-	return local
+	local.Configuration = configurationDigest(s, local, planned.Ephemeral)
+	return local, err
 }
 
 // plan saves the plan for apply, unless the user saves it elsewhere.
@@ -88,11 +89,13 @@ func discardLastPlan(s *session.Session, flags savedplan.Flags) (variables []str
 func beginRecord(s *session.Session) (record savedplan.Record, err error) {
 	record = observe(s)
 	record.Flags = flagsOf(s.Target, s.Line)
-	var arguments []string
+	record.OnlyDeclared = true
 	for _, f := range record.Ephemeral.Strip(s.Line).Only("var-file", "target-file", "exclude-file") {
-		arguments = append(arguments, f.Value)
+		record.Arguments = append(record.Arguments, f.Value)
 	}
-	record.Local = observeLocal(s, arguments, record.Ephemeral)
+	if record.Local, err = observeLocal(s, record); err != nil {
+		return record, err
+	}
 	record.Paths = s.Dir.CheckoutPaths(s.Config.Paths)
 	record.Variables, err = discardLastPlan(s, record.Flags) // again, since the init of a hosted backend selects the workspace
 	return record, err

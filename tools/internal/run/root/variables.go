@@ -6,8 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/root/session"
 	"rules_tf_mirror/tools/internal/run/savedplan"
+	"rules_tf_mirror/tools/internal/support/process"
 )
 
 // missingError refuses a plan whose ephemeral variables have lost their values. The tool would fail only after before_apply, or
@@ -56,4 +58,19 @@ func recordedVariables(s *session.Session) ([]string, error) {
 	return slices.DeleteFunc(names, func(name string) bool {
 		return slices.Contains(s.Target.Ephemeral, strings.TrimPrefix(name, "TF_VAR_"))
 	}), err
+}
+
+// environmentInputs returns the environment variables that a plan depends on. A shell may have the token of another root, too.
+func environmentInputs(s *session.Session, planned savedplan.Record) (process.Env, error) {
+	resolve := func(line tfcli.CommandLine) tfcli.CommandLine { return line.Resolve(s.Target.Caller, s.Target.Source) }
+	environ := planned.Ephemeral.Environment(s.Runner.Environ, resolve)
+	if !planned.OnlyDeclared || len(environ.Only("TF_VAR_")) == 0 {
+		return environ, nil
+	}
+	declared, err := s.Variables()
+	prefixes := []string{"TF_CLI_ARGS"}
+	for name := range declared {
+		prefixes = append(prefixes, "TF_VAR_"+name+"=")
+	}
+	return environ.Only(prefixes...), err
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/zclconf/go-cty/cty"
+	ctyjson "github.com/zclconf/go-cty/cty/json"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/tfcli"
@@ -93,12 +94,13 @@ func (e Ephemeral) VariableFile(file string) string {
 		return digest.File(file)
 	}
 	values := config.ReadValues(file)
-	switch others := e.others(values); {
-	case values == nil:
+	others := e.others(values)
+	text, err := ctyjson.SimpleJSONValue{Value: cty.ObjectVal(others)}.MarshalJSON()
+	switch {
+	case values == nil, err != nil:
 		return digest.File(file)
 	case len(others) == 0:
 		return ""
-	default:
-		return digest.Of(fmt.Sprintf("%#v", others)) // in the order of the keys
 	}
+	return digest.Of(string(text))
 }

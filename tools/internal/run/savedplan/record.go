@@ -62,6 +62,7 @@ type Local struct {
 	Configuration string              `json:",omitempty"` // taken before planning, so that an edit during it counts
 	Included      Artifacts           `json:",omitempty"` // generated values and configuration; Configuration and Files then omit them
 	Environment   string              `json:",omitempty"`
+	OnlyDeclared  bool                `json:",omitempty"` // Environment omits the TF_VAR_* of other modules; older records have them
 	Tool          string              `json:",omitempty"`
 	Files         string              `json:",omitempty"` // taken afterwards, since planning writes archives
 	Arguments     []string            `json:",omitempty"` // paths of the files that flags of `plan` named

@@ -40,6 +40,7 @@ func (r *Rollout) Apply(ctx context.Context, approval Approval) error {
 		if !pending && again || pending && !approval.Unreviewed && !approval.Confirm(again) {
 			break
 		}
+		r.hasApproval = r.hasApproval || pending || approval.Unreviewed
 		for _, root := range r.Roots {
 			root.approved = root.approved || needsApproval(root)
 		}
@@ -114,7 +115,9 @@ func (r *round) advance(ctx context.Context, root *Root, approval Approval) (log
 	case retry == afterUpstream && !slices.ContainsFunc(r.Upstream.Transitive(root.Label), r.hasApplied):
 		return "" // it would fail again
 	case retry != never, root.Status == summary.Waiting:
-		return r.planAgain(ctx, root, "new plan")
+		if log = r.planAgain(ctx, root, "new plan"); !root.approved {
+			return log
+		}
 	case root.Status == summary.Unchanged && r.Destroys: // its inputs may be gone
 		root.settled = true
 		return ""
@@ -207,7 +210,7 @@ func (r *round) planAgain(ctx context.Context, root *Root, note string) (log str
 		root.plan.Record.Flags = old.Record.Flags
 	case root.Status == summary.Unchanged && (wasEmpty || len(lost) == 0):
 		root.settled = !root.Encrypts
-		root.approved = root.Encrypts && wasApproved
+		root.approved = root.Encrypts && r.hasApproval // there is nothing to review
 	case wasApproved && isEquivalent(old, root.plan):
 		root.approved = true
 	case len(lost) > 0:

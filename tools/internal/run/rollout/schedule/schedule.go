@@ -64,9 +64,7 @@ type Rollout struct {
 	OnUnsaved    func(Unsaved) // may be nil. It is called as soon as the root fails, also concurrently
 	Lease        string        // see step.Request
 
-	Omitted      int  // the number of the workspace's roots that are not selected
-	HasSharedKey bool // the environment has the settings of state encryption
-
+	KeepKey      int // as in summary.Summary
 	Orphans      []deployment.Orphan
 	SharedStates []deployment.Shared // according to the code of all roots, selected or not
 	CopiedStates []deployment.Copied // likewise
@@ -74,6 +72,8 @@ type Rollout struct {
 
 	unselected map[string]stateaddr.Address // of the Targets that are not selected, by label
 	applied    sync.Map                     // has the labels of the roots that this run has applied
+
+	hasApproval bool // for any plan
 }
 
 func (r *Rollout) keepsPlans() bool { return r.ArchiveDir != "" }
@@ -114,9 +114,7 @@ func (r *Rollout) Summary() summary.Summary {
 	}
 	s := summary.New(results, r.Deleted)
 	s.Orphaned = r.Orphans
-	if r.HasSharedKey || slices.ContainsFunc(r.Roots, func(root *Root) bool { return root.plan.Record.Encrypts }) {
-		s.KeepKey = r.Omitted
-	}
+	s.KeepKey = r.KeepKey
 	return s
 }
 

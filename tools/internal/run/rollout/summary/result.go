@@ -80,7 +80,7 @@ type Summary struct {
 	Total   *tfcli.Counts `json:"total"`
 
 	Orphaned []deployment.Orphan `json:"orphaned,omitempty"`
-	KeepKey  int                 `json:"keep_key,omitempty"` // the number of roots outside a run with state encryption
+	KeepKey  int                 `json:"keep_key,omitempty"` // the number of roots with state encryption outside the run
 }
 
 // JSONFile is the name of a saved Summary.

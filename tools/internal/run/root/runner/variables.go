@@ -25,6 +25,7 @@ type Variables struct {
 	Planning  []string
 	Static    []string // what every command needs
 	Ephemeral []string // what applying a saved plan needs besides
+	Instances []string // what the other commands need besides
 }
 
 // Inputs returns the values of a run for static evaluation, in the order of their precedence.
@@ -63,6 +64,9 @@ func WriteVariables(t *target.Root, dir workdir.Dir, lease *workdir.Lease, c *co
 	if v.Ephemeral, err = writeValues(filepath.Join(t.Scratch, "apply.tfvars"), c.Ephemeral); err != nil {
 		return v, err
 	}
+	if v.Instances, err = writeValues(filepath.Join(t.Scratch, "instances.tfvars"), c.Instances); err != nil {
+		return v, err
+	}
 	autoLoaded := map[string]string{}
 	if backendType == tfcli.Remote { // which takes no variable flags
 		for name, file := range t.AutoLoadedFiles() {
@@ -98,6 +102,8 @@ func (v Variables) files(line tfcli.CommandLine, tool provider.Tool) (files []st
 	}
 	if line.Command == "apply" {
 		files = append(files, v.Ephemeral...)
+	} else if line.TakesStaticVariables(tool) {
+		files = append(files, v.Instances...)
 	}
 	return files
 }
