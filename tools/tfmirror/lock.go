@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"os"
 
 	"github.com/spf13/cobra"
@@ -9,6 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/mirror/lock"
+	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/client"
 	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
@@ -102,6 +105,9 @@ func (env *environment) lock(ctx context.Context, flags lockFlags) (err error) {
 	}
 	report, err := syncer.Lock(ctx, o)
 	shown.end()
+	if shared, ok := errors.AsType[*pin.SharedError](err); ok {
+		return fail(codeInput, fmt.Errorf("%w\n%s", err, sharedAdvice(shared, flags, o.Upgrade.Roots)))
+	}
 	if err != nil {
 		return failRun(err)
 	}

@@ -30,7 +30,7 @@ func (env *environment) printLock(flags lockFlags, report *lock.Report, tool pro
 	code := 0
 	for _, change := range report.Changes {
 		if flags.forbidDowngrade && change.Cause == pin.ByDowngrade {
-			messages = append(messages, downgradeMessage(change, flags, tool))
+			messages = append(messages, downgradeMessage(change, report.Changes, flags, tool))
 			code = codeDifference
 		}
 	}
@@ -112,12 +112,53 @@ func (env *environment) summarize(flags lockFlags, report *lock.Report, tool pro
 	return nil
 }
 
-func downgradeMessage(c pin.Change, flags lockFlags, tool provider.Tool) string {
-	source := pin.Short(c.Source, tool)
-	command := fmt.Sprintf("bazel run %s -- --upgrade=%s:%s", flags.target, source, c.Old)
-	if c.Root != pin.EntryRoot && flags.gather != "" {
-		command += " --root=" + c.Root
+// upgradeCommand returns a command of the lock target for a shell.
+func upgradeCommand(target string, upgrades, roots []string) string {
+	words := []string{"bazel", "run", target, "--"}
+	for _, upgrade := range upgrades {
+		if upgrade == "all" {
+			words = append(words, "--upgrade")
+		} else {
+			words = append(words, "--upgrade="+upgrade)
+		}
 	}
+	for _, root := range roots {
+		words = append(words, "--root="+root)
+	}
+	for i, word := range words {
+		if strings.ContainsAny(word, " !\"#$&'()*;<>?[\\]^`{|}~") {
+			words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+// sharedAdvice repeats a command with the roots that its patterns have left out.
+func sharedAdvice(shared *pin.SharedError, flags lockFlags, patterns []string) string {
+	remedy := "declare each directly in a BUILD file, and run sync"
+	for _, group := range shared.Groups {
+		patterns = slices.Concat(patterns, group.Unselected)
+		if group.LockFile != "" {
+			remedy = "stop committing the lock file, and do not set lock_files"
+		}
+	}
+	return fmt.Sprintf("To upgrade them together, run:\n    %s\nTo upgrade roots separately, %s. See docs/upgrade.md of rules_tf_mirror",
+		upgradeCommand(flags.target, flags.upgrade, patterns), remedy)
+}
+
+// downgradeMessage names all roots with the same downgrade in its command, since they may share a lock file.
+func downgradeMessage(c pin.Change, all []pin.Change, flags lockFlags, tool provider.Tool) string {
+	source := pin.Short(c.Source, tool)
+	var roots []string
+	if c.Root != pin.EntryRoot && flags.gather != "" {
+		for _, other := range all {
+			isSame := other.Source == c.Source && other.Old == c.Old && other.Cause == c.Cause
+			if isSame && other.Root != pin.EntryRoot {
+				roots = append(roots, other.Root)
+			}
+		}
+	}
+	command := upgradeCommand(flags.target, []string{source + ":" + c.Old}, roots)
 	return fmt.Sprintf("%s: %s is downgraded from %s to %s, and no constraint forces that. "+
 		"If it is intended, exclude %[3]s in the constraint. Otherwise run:\n    %[5]s", c.Root, source, c.Old, c.New, command)
 }

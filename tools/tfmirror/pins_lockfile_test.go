@@ -220,7 +220,8 @@ func TestRootsOfMovedLockFileMoveTogether(t *testing.T) {
 	w.commit()
 	w.move("stacks/app", "stacks/web")
 	w.update()
-	w.expectChanges(w.upgrade("widget", "--root=//stacks/web:dev", "--json"),
+	w.lock(codeInput, "--upgrade", "--root=//stacks/web:dev")
+	w.expectChanges(w.upgrade("widget", "--root=//stacks/web", "--json"),
 		"//stacks/web:dev 1.0.0 1.1.0 upgrade", "//stacks/web:prod 1.0.0 1.1.0 upgrade")
 	w.commit()
 	w.settled()

@@ -55,11 +55,17 @@ func (s *sequence) refactor() {
 	steps := []func(){r.moveDirectory, r.moveDirectory, r.copyDirectory, r.upgradeAfterMove, r.freshCheckout}
 	if s.usesSync() {
 		s.stack("stacks/app", "widget", "~> 1.0", "net", "~> 1.0")
+		if s.tracksFiles {
+			s.track("stacks/app", "1.1.0")
+		}
 		s.sync(0)
 		s.release("widget")
 		s.release("net")
-		s.lock(0, "--upgrade", "--root=//stacks/app:dev")
-		targets = append(targets, "stacks/app:dev", "stacks/app:prod")
+		for _, target := range []string{"stacks/app:dev", "stacks/app:prod"} {
+			r.roots[target] = s.versions(target)
+		}
+		r.upgradeRoot("stacks/app", "dev")
+		r.expectUnchanged()
 		steps = append(steps, r.renameEnvironment, r.regenerateBuildFile, r.regenerateBuildFile, r.regenerateAfterUpgrade,
 			r.runWithoutRule, r.runWithoutRule, r.plainInit, r.initOverGenerated)
 	}
@@ -180,14 +186,22 @@ func (r *refactoring) regenerateBuildFile() {
 	r.maintainQuietly()
 }
 
-// upgradeRoot gives a root the newest versions, and commits nothing.
+// upgradeRoot gives a root the newest versions, and commits nothing. No other root changes, unless they share a lock file with an older
+// provider: then the upgrade is refused, and the command that it prints upgrades all roots of the directory.
 func (r *refactoring) upgradeRoot(dir, name string) {
 	r.Log("upgrade", dir, name)
-	r.lock(0, "--upgrade", "--root=//"+dir+":"+name)
-	for target := range r.roots {
-		if strings.HasPrefix(target, dir+":") { // they may share a lock file
-			r.roots[target] = r.versions(target)
-		}
+	own := dir + ":" + name
+	args, upgraded := []string{"--upgrade", "--root=//" + own}, []string{own}
+	isElsewhere := func(target string) bool { return !strings.HasPrefix(target, dir+":") }
+	inDirectory := slices.DeleteFunc(slices.Collect(maps.Keys(r.roots)), isElsewhere)
+	sharesLock := len(inDirectory) > 1 && (r.lockFiles || r.tracksFiles)
+	if sharesLock && r.roots[own]["widget"] != r.newest(rootSource{dir, "widget"}, r.published["widget"]...) {
+		args = r.refuses(args...)
+		upgraded = inDirectory
+	}
+	r.lock(0, args...)
+	for _, target := range upgraded {
+		r.roots[target] = r.versions(target)
 	}
 }
 

@@ -219,7 +219,8 @@ func TestPinsOfSharedModule(t *testing.T) {
 	w.track("prod", "1.1.0")
 	w.expectChanges(w.update(), "//prod:tf 1.0.0 1.1.0 lock_file")
 	w.publish("widget", "1.2.0")
-	w.upgrade("widget", "--root=//prod:canary")
+	w.lock(codeInput, "--upgrade", "--root=//prod:canary")
+	w.upgrade("widget", "--root=//prod:canary", "--root=//prod:prod", "--root=//prod:tf")
 	w.settled()
 	w.expect("prod:tf", "net:1.0.0 widget:1.2.0")
 

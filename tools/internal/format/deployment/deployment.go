@@ -22,6 +22,8 @@ type Deployment struct {
 	Module   string   // the directory of its configuration; empty if that is unknown
 	Upstream []string // labels in after and tfvars_from
 
+	Providers []string // the strings in that attribute; nil unless a BUILD file has it as a list
+
 	// The sources of variables, from lowest to highest precedence. The module's auto-loaded files follow Env.
 
 	Env       map[string]string // its TF_CLI_ARGS* have flags, which come last

@@ -27,6 +27,10 @@ func (w Written) Describe() Deployment {
 		d.Module, _ = w.Split(module.Value)
 	}
 	d.Abandoned, _ = stringsOf(w.Attribute("abandoned_states"))
+	if list, ok := w.Attribute("providers").(*build.ListExpr); ok {
+		literals, _ := stringsOf(list)
+		d.Providers = append([]string{}, literals...)
+	}
 	d.Upstream = w.upstream()
 	w.describeValues(&d)
 	w.describeState(&d)

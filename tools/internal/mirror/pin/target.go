@@ -31,8 +31,11 @@ type Target struct {
 	// Only for directories.
 
 	HasHiddenRoots bool // in a macro or a comprehension
+	HasUnseenRoots bool // some of those are not among Roots either, which has the rules that sync can read but not edit
 	Gathered       bool // mirror_json has its requirements
 	Lock           Lock
+
+	UnmanagedRoots []string // the labels of the roots in its package, where no rule lists versions and roots are no targets
 }
 
 // Name returns the label, or else the directory.

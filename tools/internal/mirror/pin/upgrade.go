@@ -74,13 +74,14 @@ func matches(pattern string, t *Target) bool {
 }
 
 // moves reports whether a target is to get another version of a source. A module moves with any of its roots, so that its
-// tests cover the new version, unless that would move a root which is not selected and shares no lock file.
+// tests cover the new version, unless other roots use its pins and the selected ones do not need them.
+// Where they do, or share a lock file, checkShared stops the run.
 func (u Upgrade) moves(t *Target, use Use) bool {
 	switch {
 	case !u.names(use.Source):
 		return false
 	case u.Selects(t):
-		return true
+		return !u.sparesLock(t)
 	}
 	selected := filter(t.Roots, u.Selects)
 	switch {
@@ -102,7 +103,7 @@ func (u Upgrade) CheckPatterns(targets []*Target) error {
 	return nil
 }
 
-// CheckUpgrade fails if the chosen versions do not fulfil the request. The warnings name targets that stay behind.
+// CheckUpgrade fails if the chosen versions do not fulfil the request, or exceed it. The warnings name targets that stay behind.
 func (p *Plan) CheckUpgrade() (warnings []string, err error) {
 	for _, source := range slices.Sorted(maps.Keys(p.Upgrade.Sources)) {
 		version := p.Upgrade.Sources[source]
@@ -119,6 +120,9 @@ func (p *Plan) CheckUpgrade() (warnings []string, err error) {
 		for _, reason := range behind {
 			warnings = append(warnings, flag+": "+reason+", and stays as it is")
 		}
+	}
+	if err := p.checkShared(); err != nil {
+		return nil, err
 	}
 	return warnings, p.checkLasts()
 }

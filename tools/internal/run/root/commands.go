@@ -27,9 +27,11 @@ func needsNoModule(line tfcli.CommandLine) bool {
 	return asksForHelp(line) || slices.Contains([]string{"", "fmt", "login", "logout", "version"}, line.Command)
 }
 
-func runWithoutModule(in target.Invocation, environ process.Env, line tfcli.CommandLine, args []string) (code int, err error) {
+func runWithoutModule(
+	ctx context.Context, in target.Invocation, environ process.Env, line tfcli.CommandLine, args []string,
+) (code int, err error) {
 	if line.Command == "" && asksForHelp(line) {
-		return 0, printUsage(in)
+		return 0, printUsage(ctx, in)
 	}
 	if asksForHelp(line) && slices.Contains([]string{"plan", "apply", "destroy"}, line.Command) {
 		defer fmt.Fprint(in.Stdout, ownFlags)
@@ -46,15 +48,14 @@ func runWithoutModule(in target.Invocation, environ process.Env, line tfcli.Comm
 }
 
 // checkSupported refuses the commands that would bypass the rules.
-func checkSupported(label string, line tfcli.CommandLine) error {
+func checkSupported(ctx context.Context, in target.Invocation, line tfcli.CommandLine) error {
 	switch {
 	case line.Has("chdir"):
-		return fmt.Errorf("%w: %s always runs in its module's directory. Remove -chdir", errUnsupported, label)
+		return fmt.Errorf("%w: %s always runs in its module's directory. Remove -chdir", errUnsupported, in.Label)
 	case line.Command == "test":
 		return fmt.Errorf("%w: tf_module declares a target for the tests. Run it with `bazel test`", errUnsupported)
 	case line.Command == "init" && line.Enabled("upgrade"), line.Command == "get" && line.Enabled("update"):
-		return fmt.Errorf("%w: MODULE.bazel.lock pins providers and modules.\n"+
-			"To upgrade them: bazel run //:providers_lock -- --upgrade", errUnsupported)
+		return fmt.Errorf("%w: MODULE.bazel.lock pins providers and modules.\n%s", errUnsupported, upgradeAdvice(ctx, in))
 	case line.Command == "providers lock":
 		return fmt.Errorf("%w: `providers lock` would bypass the mirror.\nTo write .terraform.lock.hcl: bazel run //:providers_lock\n"+
 			"Its tf_providers_lock needs lock_files = True, and the module's directory in requirements", errUnsupported)

@@ -1,6 +1,7 @@
 package root
 
 import (
+	"context"
 	"fmt"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
@@ -29,8 +30,10 @@ Each takes the flags of %[2]s, except -chdir. To list them:
 %[3]s
 Instead of these commands, run:
   test                  bazel test, on the module's package
-  init -upgrade         bazel run //:providers_lock -- --upgrade
   providers lock        bazel run //:providers_lock
+  init -upgrade         the command below
+
+%[4]s
 `
 
 const ownFlags = `
@@ -43,7 +46,7 @@ Flags that rules_tf_mirror adds:
 
 func asksForHelp(line tfcli.CommandLine) bool { return line.Has("help", "h") }
 
-func printUsage(in target.Invocation) error {
-	_, err := fmt.Fprintf(in.Stdout, usage, in.Label, in.Tool, ownFlags)
+func printUsage(ctx context.Context, in target.Invocation) error {
+	_, err := fmt.Fprintf(in.Stdout, usage, in.Label, in.Tool, ownFlags, upgradeAdvice(ctx, in))
 	return err
 }

@@ -40,9 +40,9 @@ func Run(ctx context.Context, in target.Invocation, args []string) (exitCode int
 		return 0, err
 	}
 	if needsNoModule(line) {
-		return runWithoutModule(in, environ, line, args)
+		return runWithoutModule(ctx, in, environ, line, args)
 	}
-	if err := checkSupported(in.Label, line); err != nil {
+	if err := checkSupported(ctx, in, line); err != nil {
 		return 0, err
 	}
 	t, err := target.Open(in, environ)

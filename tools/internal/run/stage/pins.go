@@ -79,7 +79,7 @@ func (m *Module) hasPins() bool {
 // accepts reports whether a version is among the target's pins of a provider, or else its module's, or else is in the mirror.
 func (m *Module) accepts(a provider.Address, version provider.Version) bool {
 	r := pin.OfProvider(a, provider.Any)
-	c := m.providerCandidates(r, m.Mirror.versions(a))
+	c := m.providerCandidates(r, m.Mirror.Versions(a))
 	ofModule, _ := pin.Lists{Providers: m.Listed}.Versions(r, m.Tool)
 	for _, pins := range [][]string{c.Pinned, c.Inherited, ofModule} {
 		if len(pins) > 0 {

@@ -40,7 +40,7 @@ func (m *Module) SelectPackage(a provider.Address, c provider.Constraint, lock *
 	if built := m.findBuilt(a); built != nil {
 		return m.acceptBuilt(built, c)
 	}
-	required, available := pin.OfProvider(a, c), m.Mirror.versions(a)
+	required, available := pin.OfProvider(a, c), m.Mirror.Versions(a)
 	candidates := m.providerCandidates(required, available)
 	locked, isLocked := lock.Pin(a)
 	if isLocked {
@@ -83,14 +83,14 @@ func (m *Module) StatePackage(a provider.Address, lock *lockfile.DependencyLock)
 	if locked, ok := lock.Pin(a); ok {
 		return m.findPackage(a, locked.Version)
 	}
-	for _, v := range m.Mirror.versions(a) {
+	for _, v := range m.Mirror.Versions(a) {
 		newest = cmp.Or(m.findPackage(a, v), newest)
 	}
 	return newest
 }
 
-// versions returns the versions of a provider that have a package, fetched or not, in ascending order.
-func (m Mirror) versions(a provider.Address) (available []provider.Version) {
+// Versions returns the versions of a provider that have a package, fetched or not, in ascending order.
+func (m Mirror) Versions(a provider.Address) (available []provider.Version) {
 	for _, pkg := range m.Packages {
 		if v, err := provider.ParseVersion(pkg.Version); err == nil && pkg.Source == a.String() {
 			available = append(available, v)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
 	"github.com/bazelbuild/buildtools/build"
+	"github.com/bazelbuild/buildtools/labels"
 
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
@@ -44,6 +45,20 @@ func (w *Workspace) Lists() map[string]pin.Lists {
 	return all
 }
 
+// LocalRoots returns the labels of the existing root modules that are in the package of their module, by directory.
+func (w *Workspace) LocalRoots() map[string][]string {
+	all := map[string][]string{}
+	for _, d := range w.tree.all {
+		for _, r := range d.rulesOf(rootKind) {
+			module := labels.ParseRelative(r.AttrString("module"), d.pkg())
+			if r.Name() != "" && module.Repository == "" && module.Package == d.pkg() {
+				all[d.path] = append(all[d.path], d.label(r.Name()))
+			}
+		}
+	}
+	return all
+}
+
 // ParseLists is Lists for the text of a package's BUILD file. An invalid file lists nothing.
 func ParseLists(pkg string, text []byte) map[string]pin.Lists {
 	f, err := rule.LoadData("BUILD.bazel", pkg, text)
@@ -73,7 +88,7 @@ func (w *Workspace) Targets(generating bool) (targets []*pin.Target) {
 	for _, d := range w.modules {
 		isIgnored := w.tree.isIgnored(path.Join(d.path, dependencyLock))
 		d.target = &pin.Target{
-			Dir: d.path, Config: d.read, HasHiddenRoots: d.proxy != nil,
+			Dir: d.path, Config: d.read, HasHiddenRoots: d.proxy != nil, HasUnseenRoots: d.hasHiddenRoots,
 			Lock: pin.Lock{IsIgnored: isIgnored, IsUntracked: isIgnored, IsCompared: isCompared},
 		}
 		if d.name != "" {

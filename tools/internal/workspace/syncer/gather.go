@@ -19,6 +19,8 @@ type rules struct {
 	resolved  []string            // files that had conflicts
 	hasUnread bool                // one of them, or a mirror_json file that is not ours, cannot be read
 	warnings  []string
+
+	unmanagedRoots map[string][]string // labels by directory, if workspace is nil
 }
 
 // loadRules reads the BUILD files. A run that writes first resolves the conflicts in their generated lists.
@@ -87,6 +89,7 @@ func findScope(co checkout, r rules, targets []*pin.Target, required requirement
 	s := scope{targets: targets, lockPaths: map[string]string{}}
 	for i, read := range config.ReadAll(jobs) {
 		t := &pin.Target{Dir: co.relative(jobs[i].Dir), Config: read, Gathered: true}
+		t.UnmanagedRoots = r.unmanagedRoots[t.Dir]
 		byDir[t.Dir] = cmp.Or(byDir[t.Dir], t)
 		s.targets = append(s.targets, t)
 	}

@@ -140,6 +140,7 @@ func syncedRules(ctx context.Context, co checkout, required []string, writes boo
 	case listsVersions(r.workspace), slices.ContainsFunc(required, isHidden):
 		problems = r.workspace.Problems
 	default:
+		r.unmanagedRoots = r.workspace.LocalRoots()
 		r.workspace = nil
 	}
 	if co.mirror.path == "" { // only a generated mirror is pruned

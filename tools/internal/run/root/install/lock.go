@@ -49,6 +49,7 @@ func (p *Providers) WriteLock(ctx context.Context, lease *workdir.Lease, stateOn
 		p.t.Say("%s", p.notice)
 		p.notice = ""
 	}
+	p.isGenerated = lockfile.IsGenerated(text)
 	file := filepath.Join(p.dir.Path(), stage.LockFile)
 	if fsutil.Load(file) == string(text) {
 		return nil
@@ -59,6 +60,7 @@ func (p *Providers) WriteLock(ctx context.Context, lease *workdir.Lease, stateOn
 	if text == nil {
 		return os.Remove(file)
 	}
+	p.isRewritten = true
 	_, err = fsutil.Update(file, text)
 	return err
 }

@@ -32,6 +32,9 @@ type Providers struct {
 	offered map[provider.Address]*stage.Choice
 	locked  []lockfile.Locked // in the lock file that terraform reads, after WriteLock
 
+	isGenerated bool // that file has the mark
+	isRewritten bool // by this run
+
 	Overridden []provider.Address // by dev_overrides or TF_REATTACH_PROVIDERS
 }
 

@@ -166,3 +166,7 @@ func (s *Session) writeLock(ctx context.Context, stateOnly []string) error {
 	mark := s.Backend.Written().Type == tfcli.Local && !s.Plan.Unmarked
 	return s.Providers.WriteLock(ctx, s.Lease, stateOnly, mark)
 }
+
+func (s *Session) warnOfSiblings() {
+	s.Providers.WarnOfSiblings(s.Line, func() []install.Sibling { return neighbors.Siblings(&s.Target.Invocation, s.Target.Checkout) })
+}

@@ -150,6 +150,7 @@ func (s *Session) prepareInit(line tfcli.CommandLine) (tfcli.CommandLine, error)
 
 // InitByHand runs the user's init, which may prompt. It follows Enter.
 func (s *Session) InitByHand(ctx context.Context) (_ int, err error) {
+	s.warnOfSiblings()
 	if err := guard.InheritWorkspace(s.Backend, s.Line); err != nil {
 		return 0, err
 	}

@@ -80,6 +80,7 @@ func (s *Session) prepare(ctx context.Context) error {
 		return err
 	}
 	s.Dir.Announce()
+	s.warnOfSiblings()
 	if !s.Line.ManagesWorkspaces() {
 		if err := guard.CheckState(ctx, s.Backend, s.Line, s.Config.Records); err != nil {
 			return err

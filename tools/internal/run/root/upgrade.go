@@ -1,0 +1,84 @@
+package root
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/run/root/neighbors"
+	"rules_tf_mirror/tools/internal/run/root/target"
+	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+const upgradeAll = "bazel run //:providers_lock -- --upgrade"
+
+// upgradeAdvice returns the command that upgrades a root and as few others as possible, below a line that says which those are.
+func upgradeAdvice(ctx context.Context, in target.Invocation) string {
+	mirror, checkout, err := locateMirror(in)
+	switch {
+	case err != nil: // started outside a workspace
+		return advise("To upgrade this root", in.Label)
+	case mirror.MirrorJSON == "":
+		return advise("All roots share the entries in MODULE.bazel. To upgrade them all")
+	case in.Repository() != target.MainRepository:
+		return advise("A root whose module is in another repository cannot be upgraded alone. To upgrade all roots")
+	}
+	// The lock target knows a root without pins of its own, or in a macro, by its module.
+	own := in.ModuleLabel
+	var together []string
+	for _, root := range neighbors.Siblings(&in, checkout) {
+		name := in.ModuleLabel
+		if root.HasList {
+			name = root.Label
+		}
+		if root.Label == in.Label {
+			own = name
+		}
+		together = append(together, name)
+	}
+	together = append(together, own)
+	slices.Sort(together)
+	together = slices.Compact(together)
+	_, dir, _ := strings.Cut(in.Module, "/")
+	lock := filepath.Join(checkout, dir, stage.LockFile)
+	switch {
+	case len(together) > 1 && isCommitted(ctx, checkout, lock):
+		return advise(fmt.Sprintf("Several roots share %s. To upgrade them together", fsutil.Relative(checkout, lock)), together...)
+	case own == in.ModuleLabel:
+		return advise("This root uses the pins of its module. To upgrade all roots that do", own)
+	}
+	return advise("To upgrade this root", own)
+}
+
+func advise(purpose string, roots ...string) string {
+	command := upgradeAll
+	for _, root := range roots {
+		command += " --root=" + root
+	}
+	return purpose + ":\n    " + command
+}
+
+func locateMirror(in target.Invocation) (mirror stage.Mirror, checkout string, err error) {
+	index, err := in.Launcher.Runfile(in.Mirror)
+	if err != nil {
+		return mirror, "", err
+	}
+	if mirror, err = stage.ReadMirror(index); err != nil {
+		return mirror, "", err
+	}
+	checkout, err = in.Launcher.Workspace(".")
+	return mirror, checkout, err
+}
+
+// isCommitted reports whether there is a lock file that decides on the versions.
+func isCommitted(ctx context.Context, checkout, lock string) bool {
+	if !fsutil.Exists(lock) || lockfile.IsGenerated([]byte(fsutil.Load(lock))) {
+		return false
+	}
+	untracked, err := lockfile.Untracked(ctx, checkout, []string{lock})
+	return err == nil && !untracked[lock]
+}
