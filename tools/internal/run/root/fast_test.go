@@ -414,7 +414,11 @@ func TestFastPlanWithEncryption(t *testing.T) {
 	p.write("live/main.tf", `resource "random_pet" "it" {}
 terraform {
   encryption {
-    key_provider "pbkdf2" "it" { passphrase = "at least sixteen characters" }
+    key_provider "pbkdf2" "it" {
+      passphrase    = "at least sixteen characters"
+      iterations    = 200000
+      hash_function = "sha256"
+    }
     method "aes_gcm" "it" { keys = key_provider.pbkdf2.it }
     plan { method = method.aes_gcm.it }
   }

@@ -73,7 +73,7 @@ func newProject(t *testing.T, tool provider.Tool, program string) *project {
 	t.Setenv("HOME", top)
 	t.Setenv("TF_CLI_CONFIG_FILE", top+"/cli.tfrc")
 	t.Setenv("CHECKPOINT_DISABLE", "1")
-	t.Setenv("GOGC", "400") // terraform spends a sixth of a short command on garbage collection
+	t.Setenv("GOGC", "400") // terraform spends about a tenth of a short command on garbage collection
 	t.Setenv("BUILD_WORKSPACE_DIRECTORY", p.checkout)
 	if *forceFastPlans {
 		t.Setenv(fastplan.ModeVariable, "always")

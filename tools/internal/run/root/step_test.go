@@ -42,13 +42,7 @@ func TestSteps(t *testing.T) {
 		p.write("live/main.tf", "variable \"text\" {\ntype = any\nsensitive = true\n}\n"+
 			"output \"it\" {\nvalue = var.text\nsensitive = true\n}\n")
 		if p.tool == provider.OpenTofu {
-			p.Setenv("TF_ENCRYPTION", `key_provider "pbkdf2" "it" {
-  passphrase = "sixteen characters"
-  iterations = 200000
-}
-method "aes_gcm" "it" { keys = key_provider.pbkdf2.it }
-state { method = method.aes_gcm.it }
-plan { method = method.aes_gcm.it }`)
+			p.Setenv("TF_ENCRYPTION", encryptionBody(`"sixteen characters"`))
 		}
 		const value = `{"for":["${a} %{b}\n\"",12345678901234567890,null]}`
 		p.receive(value, true)

@@ -106,11 +106,12 @@ func TestRecordWithoutStateVersion(t *testing.T) {
 	p.want(0, "starts from an empty state", "apply")
 }
 
-// encryptionBody returns the body of an encryption block.
+// encryptionBody returns the body of an encryption block, with the cheapest key derivation that tofu accepts.
 func encryptionBody(passphrase string) string {
 	return `key_provider "pbkdf2" "it" {
-  passphrase = ` + passphrase + `
-  iterations = 200000
+  passphrase    = ` + passphrase + `
+  iterations    = 200000
+  hash_function = "sha256"
 }
 method "aes_gcm" "it" { keys = key_provider.pbkdf2.it }
 state { method = method.aes_gcm.it }
