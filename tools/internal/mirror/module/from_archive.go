@@ -75,8 +75,8 @@ func (r *run) readArchive(p *fetched) (hasLinks bool, err error) {
 	return u.hasLinks, err
 }
 
-// timeStep is the resolution of the times in a zip file, which is coarser than that of tar and gzip.
-const timeStep = 2 * time.Second
+// timeStep is the resolution of the times in a zip file, which is coarser than that of tar and gzip. Tests shorten it.
+var timeStep = 2 * time.Second
 
 // isPackedPerRequest reports whether the server of an archive that was just downloaded gives other bytes the next time.
 func (r *run) isPackedPerRequest(ctx context.Context, at location, sha256 string) bool {

@@ -15,9 +15,10 @@ const (
 	maxPerHost = 8
 	// maxAttempts bounds the attempts at a command whose failure may pass.
 	maxAttempts = 4
-	// firstPause is about the wait before the second attempt. It doubles with each further one.
-	firstPause = 400 * time.Millisecond
 )
+
+// firstPause is about the wait before the second attempt. It doubles with each further one. Tests shorten it.
+var firstPause = 400 * time.Millisecond
 
 // gate is what the commands for one host share.
 type gate struct {

@@ -204,6 +204,7 @@ func TestLoginFromRegistry(t *testing.T) {
 }
 
 func TestBusyHost(t *testing.T) {
+	testtools.Long(t)
 	w := moduletest.New(t, provider.Terraform)
 	host := w.Host("git.acme.dev")
 	repository := host.Repository("infra/net")

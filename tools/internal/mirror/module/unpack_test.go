@@ -23,7 +23,10 @@ func FuzzUnpack(f *testing.F) {
 	f.Add(files.TarGz(), uint8(1))
 	kinds := []string{"zip", "tar.gz", "tar", "tar.bz2", "tar.xz"}
 	f.Fuzz(func(t *testing.T, archive []byte, kind uint8) {
-		top := t.TempDir()
+		top, err := filepath.EvalSymlinks(t.TempDir())
+		if err != nil {
+			t.Fatal(err)
+		}
 		dir, path := filepath.Join(top, "files"), filepath.Join(top, "archive")
 		if err := os.Mkdir(dir, 0o755); err != nil {
 			t.Fatal(err)
@@ -31,7 +34,7 @@ func FuzzUnpack(f *testing.F) {
 		if err := os.WriteFile(path, archive, 0o644); err != nil {
 			t.Fatal(err)
 		}
-		err := unpack(path, kinds[int(kind)%len(kinds)], dir)
+		err = unpack(path, kinds[int(kind)%len(kinds)], dir)
 		if left, _ := os.ReadDir(top); len(left) != 2 {
 			t.Fatalf("outside there are %v", left)
 		}
