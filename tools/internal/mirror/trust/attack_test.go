@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -80,7 +81,7 @@ func certifiedOften(key testkeys.Key, from, to int) string {
 }
 
 // Keys that would keep the machine busy are refused by their size and number, before anything is computed with
-// them. Without the bounds the first takes minutes.
+// them. Without the bounds the first takes minutes, and so is refused as tooCostly.
 func TestCostlyKeys(t *testing.T) {
 	t.Parallel()
 	acmeKey := testkeys.New("Acme", made, never)
@@ -129,11 +130,7 @@ func TestCostlyKeys(t *testing.T) {
 			}
 			issuer := testkeys.Key{Entity: &openpgp.Entity{PrimaryKey: test.issuer}}
 			in.Signature.Bytes = acmeKey.SignNaming(issuer, false, string(in.Sums.Bytes), signed)
-			start := time.Now()
 			refused(t, Decide(t.Context(), in), test.want, test.text)
-			if took := time.Since(start); took > time.Second {
-				t.Errorf("took %s", took)
-			}
 		})
 	}
 }
@@ -166,9 +163,14 @@ func costlyDSA() testkeys.Key {
 	return certified(packet.NewDSAPrivateKey(made, private))
 }
 
+func isAnyGoroutineIn(function string) bool {
+	stacks := make([]byte, 1<<20)
+	return bytes.Contains(stacks[:runtime.Stack(stacks, true)], []byte(function))
+}
+
 // What is possible within the bounds ends with the context, or with the time of a decision.
+// It is serial because it looks at all goroutines.
 func TestCancel(t *testing.T) {
-	t.Parallel()
 	key := costlyDSA()
 	in := release(acme, "1.0.0", key)
 	accepted(t, Decide(t.Context(), in)) // the key is good, and would be believed
@@ -177,11 +179,15 @@ func TestCancel(t *testing.T) {
 	}
 	in.Keys[0].ASCIIArmor = key.Block() // costs more than half a second
 	ctx, cancel := context.WithCancelCause(t.Context())
-	time.AfterFunc(20*time.Millisecond, func() { cancel(errors.New("interrupted")) })
-	start := time.Now()
+	go func() {
+		for !isAnyGoroutineIn("crypto/dsa.Verify") && t.Context().Err() == nil {
+			time.Sleep(time.Millisecond)
+		}
+		cancel(errors.New("interrupted"))
+	}()
 	refused(t, Decide(ctx, in), stopped, "interrupted")
-	if took := time.Since(start); took > 500*time.Millisecond {
-		t.Errorf("took %s", took)
+	if !isAnyGoroutineIn("verifySignature") {
+		t.Error("Decide has waited for the end of the arithmetic")
 	}
 	refused(t, Decide(ctx, with(in, mirrored)), stopped)
 

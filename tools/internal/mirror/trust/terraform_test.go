@@ -19,9 +19,6 @@ import (
 // ours, the fixture says why.
 func TestTerraformOnFixtures(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("runs terraform for each fixture")
-	}
 	terraform := testtools.Terraform(t)
 	testtools.SkipBefore(t, terraform, "1.6", "the Ed25519 keys of the fixtures")
 	server := httptest.NewTLSServer(fixtureRegistry())
