@@ -157,8 +157,7 @@ func TestTerragruntLocksAreMirrored(t *testing.T) {
 func TestTerragruntRunsOffline(t *testing.T) {
 	terragrunt, terraform := testtools.Optional(t, "TERRAGRUNT"), testtools.Terraform(t)
 	w := newTeam(t)
-	program, err := buildDemo()
-	w.must(err)
+	program := demoProgram(t)
 	here := runtime.GOOS + "_" + runtime.GOARCH
 	for _, version := range []string{"1.0.0", "1.1.0"} {
 		v := w.reg.Host(host).Provider("acme/demo").Version(version, registry.Platforms(here)).Key(teamKey()).Protocols("6.0")

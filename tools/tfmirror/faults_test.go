@@ -22,6 +22,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/format/fact"
 )
 
@@ -57,12 +58,12 @@ var faults = map[string]registry.Fault{
 	"null":               {Body: []byte("null"), ContentType: "application/json"},
 	"another object":     {Body: []byte(`{"a":1}`), ContentType: "application/json"},
 	"half an object":     {Body: []byte(`{"versions":[{"version":"1.4.0"`), ContentType: "application/json"},
-	"too long":           {Body: bytes.Repeat([]byte(" "), 9<<20), ContentType: "application/json"},
 }
 
 // TestFaults: whatever goes wrong with any request, once or for good, a command does its work or says what is wrong.
 // Each file is then as after a good run, or as before.
 func TestFaults(t *testing.T) {
+	testtools.Long(t)
 	temporary := t.TempDir()
 	t.Setenv("TMPDIR", temporary)
 	t.Cleanup(func() {
@@ -70,6 +71,8 @@ func TestFaults(t *testing.T) {
 			t.Errorf("%d temporary directories are left", n)
 		}
 	})
+	faults := maps.Clone(faults) // at package level, every process of this binary would fill the large body
+	faults["too long"] = registry.Fault{Body: bytes.Repeat([]byte(" "), 9<<20), ContentType: "application/json"}
 	for _, s := range newSweeps(t) {
 		for _, request := range s.good.requests {
 			for name, fault := range faults {
@@ -90,6 +93,7 @@ func TestFaults(t *testing.T) {
 // TestKilled: wherever a command is killed, each file is as before or complete, and the next run does the work.
 // TestSignals and TestInstallKilled have the commands that fetch packages.
 func TestKilled(t *testing.T) {
+	testtools.Long(t)
 	if runtime.GOOS == "windows" {
 		t.Skip("Windows has no signals to send to another process")
 	}

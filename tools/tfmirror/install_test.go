@@ -3,7 +3,6 @@ package main
 import (
 	"bufio"
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -35,26 +34,14 @@ type shared struct {
 // patient is for many processes on few processors.
 const patient = "TF_REGISTRY_CLIENT_TIMEOUT=120"
 
-var buildDemo = sync.OnceValues(func() ([]byte, error) {
-	dir, err := os.MkdirTemp("", "demo-*")
-	if err != nil {
-		return nil, err
-	}
-	defer os.RemoveAll(dir)
-	path, err := testtools.BuildProvider(context.Background(), dir)
-	if err != nil {
-		return nil, err
-	}
-	return os.ReadFile(path)
-})
-
-func newShared(t *testing.T) *shared {
+func demoProgram(t *testing.T) []byte {
 	t.Helper()
-	program, err := buildDemo()
+	testtools.Long(t)
+	program, err := os.ReadFile(testtools.Provider(t))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return share(t, program)
+	return program
 }
 
 func share(t *testing.T, program []byte) *shared {
@@ -62,7 +49,8 @@ func share(t *testing.T, program []byte) *shared {
 	here := runtime.GOOS + "_" + runtime.GOARCH
 	s := &shared{Registry: registry.Start(t), t: t, dir: t.TempDir()}
 	v := s.Host(host).Provider("acme/demo").Version("1.4.0", registry.Platforms(here, "freebsd_arm")).Protocols("6.0")
-	v.Zip(here).Files(registry.File{Name: v.ExecutableName(), Mode: 0o755, Content: program, Deflate: true})
+	isSmall := len(program) < 1<<20 // compressing a real provider takes a second
+	v.Zip(here).Files(registry.File{Name: v.ExecutableName(), Mode: 0o755, Content: program, Deflate: isSmall})
 	s.pkg = filepath.Join(s.dir, host, "acme", "demo", "1.4.0", here)
 	s.request = requestJSON([]string{here, "freebsd_arm"}, host+"/acme/demo:1.4.0")
 
@@ -131,36 +119,34 @@ func (s *shared) wantComplete() {
 // TestInstallTogether: many processes fill one cache at once. One of them downloads, and real tofu processes wait for
 // it as it waits for them.
 func TestInstallTogether(t *testing.T) {
-	for _, processes := range []int{16, 64} {
-		t.Run(fmt.Sprint(processes), func(t *testing.T) {
-			s := newShared(t)
-			tofu := os.Getenv("TOFU")
-			downloads := 1
-			var group sync.WaitGroup
-			for i := range processes {
-				cmd := s.install()
-				if tofu != "" && i%2 > 0 {
-					cmd = s.root(tofu)("init", "-no-color")
-					downloads = 2 // what tofu brought has no hash to compare with
-				}
-				group.Go(func() { s.must(cmd) })
-			}
-			group.Wait()
-			if n := s.Count(registry.Filter{Endpoint: registry.EndpointZip}); n < 1 || n > downloads {
-				t.Errorf("%d downloads, want %d", n, downloads)
-			}
-			s.wantComplete()
-			for range processes { // terraform takes no lock, and needs none by now
-				cmd := s.root(testtools.Terraform(t))("init", "-no-color")
-				group.Go(func() { s.must(cmd) })
-			}
-			group.Wait()
-		})
+	const processes = 64
+	s := share(t, demoProgram(t))
+	tofu := os.Getenv("TOFU")
+	downloads := 1
+	var group sync.WaitGroup
+	for i := range processes {
+		cmd := s.install()
+		if tofu != "" && i%2 > 0 {
+			cmd = s.root(tofu)("init", "-no-color")
+			downloads = 2 // what tofu brought has no hash to compare with
+		}
+		group.Go(func() { s.must(cmd) })
 	}
+	group.Wait()
+	if n := s.Count(registry.Filter{Endpoint: registry.EndpointZip}); n < 1 || n > downloads {
+		t.Errorf("%d downloads, want %d", n, downloads)
+	}
+	s.wantComplete()
+	for range processes { // terraform takes no lock, and needs none by now
+		cmd := s.root(testtools.Terraform(t))("init", "-no-color")
+		group.Go(func() { s.must(cmd) })
+	}
+	group.Wait()
 }
 
 // TestInstallKilled: wherever a run is killed, the package is complete or absent, and the next run goes on.
 func TestInstallKilled(t *testing.T) {
+	testtools.Long(t)
 	t.Parallel()
 	if runtime.GOOS == "windows" {
 		t.Skip("Windows has no signals to send to another process")
@@ -176,7 +162,7 @@ func TestInstallKilled(t *testing.T) {
 	}
 	start := time.Now()
 	s.must(s.install())
-	whole := min(time.Since(start), 200*time.Millisecond) // other tests make it slow
+	latest := time.Since(start) * 3 / 2 // follows the load of the machine, so that about a third of the runs complete
 	absent := 0
 	for range 200 {
 		if err := os.RemoveAll(s.pkg); err != nil {
@@ -186,14 +172,18 @@ func TestInstallKilled(t *testing.T) {
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(rand.N(whole * 3 / 2))
+		time.Sleep(rand.N(latest))
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 		if _, err := os.Lstat(s.pkg); os.IsNotExist(err) {
 			absent++
-		} else if got, err := hashPath(s.pkg); err != nil || got.H1 != want.H1 {
+			latest += latest / 20
+			continue
+		}
+		if got, err := hashPath(s.pkg); err != nil || got.H1 != want.H1 {
 			t.Fatalf("an incomplete package is in the cache: %v, %v", got, err)
 		}
+		latest -= latest / 10
 	}
 	t.Logf("of 200 killed runs, %d had not brought the package yet", absent)
 	if absent == 0 || absent == 200 {
@@ -209,7 +199,7 @@ func TestInstallKilled(t *testing.T) {
 // that runs from it goes on. A good one stays.
 func TestInstallRepairs(t *testing.T) {
 	t.Parallel()
-	s := newShared(t)
+	s := share(t, demoProgram(t))
 	s.must(s.install())
 	program := filepath.Join(s.pkg, "terraform-provider-demo_v1.4.0_x5")
 	before, err := os.Stat(program)
@@ -284,7 +274,7 @@ func TestInstallDisk(t *testing.T) {
 	if err := exec.CommandContext(t.Context(), "unshare", "--user", "--map-root-user", "--mount", "true").Run(); err != nil {
 		t.Skipf("this machine lets nobody mount a small disk: %v", err)
 	}
-	s := newShared(t)
+	s := share(t, make([]byte, 4<<20))
 	const script = `
 set -eu
 cache=$1 package=$2 request=$3

@@ -68,7 +68,7 @@ func TestRulesets(t *testing.T) {
 			if diff := cmp.Diff(want, got.Rulesets); diff != "" || err != nil {
 				t.Errorf("error %v, rulesets (-want +got):\n%s", err, diff)
 			}
-			if tflint := os.Getenv("TFLINT"); tflint != "" {
+			if tflint := os.Getenv("TFLINT"); tflint != "" && !testing.Short() {
 				cmd := exec.CommandContext(t.Context(), tflint, "--config="+path)
 				cmd.Dir, cmd.Env = filepath.Dir(path), []string{"HOME=" + t.TempDir()}
 				out, err := cmd.CombinedOutput()

@@ -126,6 +126,10 @@ func TestSignalWhileBusy(t *testing.T) {
 	if err := os.Truncate(endless, 1<<40); err != nil { // a hole: it uses no disk, and hashing it takes an hour
 		t.Fatal(err)
 	}
+	endless, err := filepath.EvalSymlinks(endless)
+	if err != nil {
+		t.Fatal(err)
+	}
 	cmd := exec.CommandContext(t.Context(), "tfmirror", "hash", filepath.Dir(endless))
 	interrupt(t, cmd, func() bool {
 		links, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", cmd.Process.Pid))

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/lock"
@@ -82,6 +83,7 @@ func TestKilled(t *testing.T) {
 	if dir := os.Getenv(killedVariable); dir != "" {
 		lockAgainAndAgain(t, dir)
 	}
+	testtools.Long(t)
 	t.Parallel()
 	w := newWorkspace(t, widget+":1.4.0", gadget+":2.0.0")
 	w.platforms("linux_amd64")

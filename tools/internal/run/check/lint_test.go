@@ -24,10 +24,7 @@ func TestLint(t *testing.T) {
 }
 
 func TestLintWithOwnConfiguration(t *testing.T) {
-	if os.Getenv("TFLINT") == "" {
-		t.Skip("TFLINT is not set")
-	}
-	p := newProject(t, "tflint", os.Getenv("TFLINT"))
+	p := newProject(t, "tflint", testtools.Optional(t, "TFLINT"))
 	p.config = "tflint.hcl"
 	p.write("tflint.hcl", "config {\n  disabled_by_default = true\n}\nrule \"terraform_comment_syntax\" { enabled = true }\n")
 	p.write("live/main.tf", `variable "BadName" {}`)

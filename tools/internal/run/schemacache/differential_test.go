@@ -53,7 +53,7 @@ func record(t *testing.T, name string) recorded {
 	source, dir := terraformHost+"/hashicorp/"+name, t.TempDir()
 	binary, err := findBinary(testtools.Providers(t), source)
 	if name == "demo" {
-		binary, err = testtools.BuildProvider(t.Context(), t.TempDir())
+		binary, err = testtools.Provider(t), nil
 	}
 	must(t, err)
 	must(t, fsutil.Link(binary, binaryPath(dir, source)))
