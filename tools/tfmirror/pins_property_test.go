@@ -62,6 +62,7 @@ type sequence struct {
 // A root's version changes only by --upgrade, by a constraint that excludes it, or to the other branch's pin. It stays when
 // code is moved, copied, renamed or regenerated. The first sequences also compare with terraform. A subtest's name is its seed.
 func TestPinsProperty(t *testing.T) {
+	testtools.Long(t)
 	t.Parallel()
 	for seed := range *pinSequences {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

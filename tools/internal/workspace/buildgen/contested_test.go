@@ -207,8 +207,10 @@ func TestShallowCloneNamesTheRulesThatItCannotRecall(t *testing.T) {
 	c.commit()
 	c.remove("pg/BUILD.bazel")
 	c.commit()
-	clone := &checkout{T: t, dir: filepath.Join(t.TempDir(), "clone")}
-	_, err := git.Runner{Dir: c.dir}.Run(t.Context(), "clone", "--depth=1", "--no-local", ".", clone.dir)
+	top, err := filepath.EvalSymlinks(t.TempDir())
+	check(t, err)
+	clone := &checkout{T: t, dir: filepath.Join(top, "clone")}
+	_, err = git.Runner{Dir: c.dir}.Run(t.Context(), "clone", "--depth=1", "--no-local", ".", clone.dir)
 	check(t, err)
 	clone.write(files{"new/main.tf": inBucket + managing("new"), "new/prod.tfvars": "", "app/dev.tfvars": ""})
 	clone.sync()
