@@ -1,6 +1,8 @@
 package main
 
 import (
+	"fmt"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -175,6 +177,92 @@ tf_root_module(name = "us", module = ":prod")
 	w.upgrade("widget", "--root=//prod:prod")
 	w.expect("prod:us", "net:1.1.0 widget:1.2.0")
 	w.expect("dev", "net:1.0.0 widget:1.0.0")
+}
+
+func TestUpgradeOfHandWrittenRootsThatAreHardToSee(t *testing.T) {
+	t.Parallel()
+	const (
+		module        = `tf_module(name = "code")` + "\n"
+		eu            = `tf_root_module(name = "eu", module = "//prod:code")` + "\n"
+		comprehension = `[tf_root_module(name = name, module = ":code") for name in ["us", "asia"]]` + "\n"
+	)
+	for name, test := range map[string]struct {
+		prod, live     string
+		roots, advised []string // no advice: the roots are accepted
+	}{
+		"in a comprehension":  {prod: module + comprehension, roots: []string{"//prod:us"}, advised: []string{"//prod"}},
+		"all in a macro":      {prod: `stack(name = "us")`, roots: []string{"//prod:us"}, advised: []string{"//prod"}},
+		"typo":                {prod: module + eu, roots: []string{"//prod:eeu"}, advised: []string{"//prod"}},
+		"beside hidden roots": {prod: module + eu + comprehension, roots: []string{"//prod:eu"}, advised: []string{"//prod:eu", "//prod:code"}},
+		"in two packages":     {prod: module + eu, live: eu, roots: []string{"//prod:eu"}, advised: []string{"//prod:eu", "//live:eu"}},
+		"subtracted": {
+			prod: module + eu, live: eu, roots: []string{"//prod", "-//live"}, advised: []string{"//prod", "-//live", "//live:eu"},
+		},
+		"the only root":       {prod: module + eu, roots: []string{"//prod:eu"}},
+		"the only one, apart": {prod: module, live: eu, roots: []string{"//live/..."}},
+		"the module":          {prod: module + comprehension, live: eu, roots: []string{"//prod:code"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newTeam(t)
+			setups["lock target"](w)
+			w.write("prod/BUILD.bazel", test.prod)
+			w.write("live/BUILD.bazel", test.live)
+			w.start()
+			flags := func(roots []string) (args []string) {
+				for _, root := range roots {
+					args = append(args, "--root="+root)
+				}
+				return args
+			}
+			args := flags(test.roots)
+			if test.advised != nil {
+				message := w.lock(codeInput, append(args, "--upgrade")...)
+				w.expectClean()
+				if args = flags(test.advised); !slices.ContainsFunc(strings.Split(message, "\n"), func(line string) bool {
+					return strings.HasSuffix(line, strings.Join(args, " "))
+				}) {
+					t.Fatalf("want %q in\n%s", args, message)
+				}
+			}
+			w.lock(0, append(args, "--upgrade")...)
+			w.expect("prod:eu", "net:1.1.0 widget:1.1.0")
+			w.expect("dev", "net:1.0.0 widget:1.0.0")
+		})
+	}
+}
+
+func TestUpgradeBesideKeptRootOfLockFile(t *testing.T) {
+	w := newTeam(t).startStack(true)
+	w.addToStack(fmt.Sprintf("tf_root_module(\n    name = \"qa\",\n    module = \":app\",\n    providers = [%q],  # keep\n)",
+		sourceNamed("widget")+":1.0.0"))
+	advised := w.refuses("--upgrade="+sourceNamed("widget"), appDev, appProd)
+	message := w.lock(codeInput, advised...)
+	if !strings.Contains(message, "//stacks/app:qa") || !strings.Contains(message, "# keep") {
+		t.Errorf("the comment is not named in\n%s", message)
+	}
+	w.expectClean()
+	w.replace("stacks/app/BUILD.bazel", "# keep", "")
+	w.lock(0, advised...)
+	w.expect("stacks/app:qa", "net:1.0.0 widget:1.1.0")
+}
+
+func TestUpgradeThroughLinkedLockFile(t *testing.T) {
+	inEachSetup(t, func(w *team) {
+		w.track("prod", "1.0.0")
+		w.update()
+		link := "dev/" + stage.LockFile
+		w.remove(link)
+		if err := os.Symlink("../"+prodLock, w.path(link)); err != nil {
+			w.Skip(err)
+		}
+		w.commit()
+		for _, pattern := range []string{"//dev/...", "//prod/..."} {
+			if message := w.lock(codeInput, "--upgrade", "--root="+pattern); !strings.Contains(message, "dev, prod") {
+				w.Errorf("the directories are not named in\n%s", message)
+			}
+			w.expectClean()
+		}
+	})
 }
 
 func TestAdviceForDowngradeOfSharedLockFile(t *testing.T) {

@@ -99,7 +99,11 @@ func TestPinsFromDevToProd(t *testing.T) {
 			w.expect("dev", "net:1.1.0 widget:1.1.0")
 			w.expect("prod", "net:1.0.0 widget:1.0.0")
 		}
-		w.upgrade("widget:1.1.0", "--root=//prod:tf")
+		root := "--root=//prod" // only sync declares //prod:tf
+		if w.usesSync() {
+			root += ":tf"
+		}
+		w.upgrade("widget:1.1.0", root)
 		w.upgrade("net:1.1.0")
 		w.settled()
 		w.expect("prod", "net:1.1.0 widget:1.1.0")

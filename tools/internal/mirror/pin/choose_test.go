@@ -56,7 +56,7 @@ func TestMatches(t *testing.T) {
 		"//...": true, "//live/...": true, "//live/dev/...:all": true, "//live/dev": true, "//live/dev:all": true, "//live/dev:eu": true,
 		"//live": false, "//live/de/...": false, "//live/dev:us": false, "//:eu": false,
 	} {
-		if got := matches(pattern, &Target{Label: "//live/dev:eu"}); got != want {
+		if got := matches(pattern, "//live/dev:eu"); got != want {
 			t.Errorf("%s: %v", pattern, got)
 		}
 	}

@@ -23,7 +23,7 @@ type SharedGroup struct {
 }
 
 func (e *SharedError) Error() string {
-	lines := []string{"this upgrade would also change roots that --root does not select, so nothing was changed:"}
+	lines := []string{"this upgrade would also change roots that --root does not select, so no version was changed:"}
 	for _, g := range e.Groups {
 		names := slices.Clone(g.Unselected)
 		if i := slices.Index(names, g.Module); i >= 0 {
@@ -59,7 +59,7 @@ func (p *Plan) checkShared() error {
 }
 
 func (p *Plan) sharedGroup(dir *Target) SharedGroup {
-	group := SharedGroup{Module: dir.Name()}
+	group := SharedGroup{Module: dir.moduleName()}
 	roots := dir.Roots
 	if dir.HasUnseenRoots {
 		roots = dir.withRoots()
@@ -80,8 +80,8 @@ func (p *Plan) sharedGroup(dir *Target) SharedGroup {
 	followers := filter(unselected, func(t *Target) bool { return t == dir || t.follows() })
 	if p.wouldChange(followers, ofModule) {
 		group.Unselected = namesOf(followers)
-	} else if len(ofModule) > 0 {
-		group.Unselected = p.Upgrade.omitted(dir.UnmanagedRoots)
+	} else if len(ofModule) > 0 && p.Upgrade.Selects(dir) {
+		_, group.Unselected = p.Upgrade.partition(dir)
 	}
 	return group
 }
@@ -115,7 +115,7 @@ func (u Upgrade) covers(t *Target) bool {
 
 // mentions reports whether a pattern selects or subtracts a target.
 func (u Upgrade) mentions(t *Target) bool {
-	return slices.ContainsFunc(u.Roots, func(pattern string) bool { return matches(strings.TrimPrefix(pattern, "-"), t) })
+	return slices.ContainsFunc(u.Roots, func(pattern string) bool { return matches(pattern, t.Name()) })
 }
 
 // sparesLock reports whether the patterns subtract every root that uses a directory's lock file, as `//... -//app:prod` may.
@@ -124,15 +124,6 @@ func (u Upgrade) sparesLock(dir *Target) bool {
 		return false
 	}
 	return !slices.ContainsFunc(dir.Roots, func(root *Target) bool { return u.Selects(root) || !u.mentions(root) })
-}
-
-// omitted returns the labels that the patterns do not select, if they select another one.
-func (u Upgrade) omitted(labels []string) []string {
-	others := except(labels, func(label string) bool { return u.Selects(&Target{Label: label}) })
-	if len(others) == len(labels) {
-		return nil
-	}
-	return others
 }
 
 func namesOf(targets []*Target) (names []string) {

@@ -35,11 +35,29 @@ type Target struct {
 	Gathered       bool // mirror_json has its requirements
 	Lock           Lock
 
-	UnmanagedRoots []string // the labels of the roots in its package, where no rule lists versions and roots are no targets
+	Unmanaged Unmanaged // if it has no label
 }
+
+// Unmanaged is what BUILD files say about a directory that sync does not manage. Its roots are no targets, and share its versions.
+type Unmanaged struct {
+	Modules        []string // labels
+	Roots          []string // labels, of any package
+	HasUnseenRoots bool     // in a macro or a comprehension
+}
+
+// asWhole returns the names that stand for the target with all roots that use its versions.
+func (t *Target) asWhole() []string { return append([]string{t.Name()}, t.Unmanaged.Modules...) }
 
 // Name returns the label, or else the directory.
 func (t *Target) Name() string { return cmp.Or(t.Label, t.Dir) }
+
+// moduleName returns a value for --root that selects a directory as a whole.
+func (t *Target) moduleName() string {
+	if len(t.Unmanaged.Modules) > 0 {
+		return t.Unmanaged.Modules[0]
+	}
+	return cmp.Or(t.Label, "/"+path.Join("/", t.Dir))
+}
 
 // holder names the target in mirror_json.
 func (t *Target) holder() string {

@@ -51,26 +51,46 @@ func (u Upgrade) moveOf(e Entry, merged, newest string) string {
 	return merged
 }
 
-// Selects reports whether the patterns select a target.
+// Selects reports whether the patterns select a target, or any root of an unmanaged directory.
 func (u Upgrade) Selects(t *Target) bool {
+	if len(t.Unmanaged.Roots) == 0 {
+		return u.selectsByName(t.asWhole())
+	}
+	selected, _ := u.partition(t)
+	return len(selected) > 0
+}
+
+// partition returns the roots of an unmanaged directory that the patterns select, and the others. A module stands for the unseen ones.
+func (u Upgrade) partition(dir *Target) (selected, omitted []string) {
+	roots := dir.Unmanaged.Roots
+	if dir.Unmanaged.HasUnseenRoots {
+		roots = append(slices.Clone(roots), dir.moduleName())
+	}
+	isSelected := func(root string) bool { return u.selectsByName(append(dir.asWhole(), root)) }
+	return filter(roots, isSelected), except(roots, isSelected)
+}
+
+// selectsByName lets the last pattern decide that matches any name of one thing.
+func (u Upgrade) selectsByName(names []string) bool {
 	selected := !u.isScoped() || strings.HasPrefix(u.Roots[0], "-")
 	for _, pattern := range u.Roots {
-		if rest, subtracts := strings.CutPrefix(pattern, "-"); matches(rest, t) {
-			selected = !subtracts
+		if matches(pattern, names...) {
+			selected = !strings.HasPrefix(pattern, "-")
 		}
 	}
 	return selected
 }
 
-// matches applies a target pattern. A package stands for all its targets.
-func matches(pattern string, t *Target) bool {
-	wantedPackage, wantedName, _ := strings.Cut(strings.TrimPrefix(pattern, "//"), ":")
-	pkg, name, hasName := strings.Cut(strings.TrimPrefix(t.Name(), "//"), ":")
-	if above, isRecursive := strings.CutSuffix(wantedPackage, "..."); isRecursive {
-		return strings.HasPrefix(pkg+"/", above)
-	}
-	isNamed := !hasName || slices.Contains([]string{"", "all", "*", name}, wantedName)
-	return isNamed && path.Clean(pkg) == path.Clean(wantedPackage)
+// matches applies a target pattern, which may subtract, to labels or directories. A package stands for all its targets.
+func matches(pattern string, labels ...string) bool {
+	wantedPackage, wantedName, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(pattern, "-"), "//"), ":")
+	return slices.ContainsFunc(labels, func(label string) bool {
+		pkg, name, _ := strings.Cut(strings.TrimPrefix(label, "//"), ":")
+		if above, isRecursive := strings.CutSuffix(wantedPackage, "..."); isRecursive {
+			return strings.HasPrefix(pkg+"/", above)
+		}
+		return slices.Contains([]string{"", "all", "*", name}, wantedName) && path.Clean(pkg) == path.Clean(wantedPackage)
+	})
 }
 
 // moves reports whether a target is to get another version of a source. A module moves with any of its roots, so that its
@@ -95,10 +115,20 @@ func (u Upgrade) moves(t *Target, use Use) bool {
 
 // CheckPatterns fails for a pattern that matches nothing, which is probably a typo.
 func (u Upgrade) CheckPatterns(targets []*Target) error {
+	var names []string
+	for _, t := range targets {
+		names = append(append(names, t.asWhole()...), t.Unmanaged.Roots...)
+	}
 	for _, pattern := range u.Roots {
-		if !slices.ContainsFunc(targets, func(t *Target) bool { return matches(strings.TrimPrefix(pattern, "-"), t) }) {
-			return fmt.Errorf("--root=%s matches no root module. For roots in a macro or comprehension, name their tf_module", pattern)
+		if matches(pattern, names...) {
+			continue
 		}
+		advice := "For roots in a macro or comprehension, name their tf_module"
+		pkg, _, _ := strings.Cut(pattern, ":")
+		if slices.ContainsFunc(targets, func(t *Target) bool { return t.Label == "" && matches(pkg, t.Dir) }) {
+			advice = "Roots in a macro or comprehension cannot be named. For all roots of that directory, pass --root=" + pkg
+		}
+		return fmt.Errorf("--root=%s matches no root module. %s", pattern, advice)
 	}
 	return nil
 }

@@ -27,11 +27,9 @@ func needsNoModule(line tfcli.CommandLine) bool {
 	return asksForHelp(line) || slices.Contains([]string{"", "fmt", "login", "logout", "version"}, line.Command)
 }
 
-func runWithoutModule(
-	ctx context.Context, in target.Invocation, environ process.Env, line tfcli.CommandLine, args []string,
-) (code int, err error) {
+func runWithoutModule(in target.Invocation, environ process.Env, line tfcli.CommandLine, args []string) (code int, err error) {
 	if line.Command == "" && asksForHelp(line) {
-		return 0, printUsage(ctx, in)
+		return 0, printUsage(in)
 	}
 	if asksForHelp(line) && slices.Contains([]string{"plan", "apply", "destroy"}, line.Command) {
 		defer fmt.Fprint(in.Stdout, ownFlags)

@@ -1,7 +1,6 @@
 package root
 
 import (
-	"context"
 	"fmt"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
@@ -31,9 +30,7 @@ Each takes the flags of %[2]s, except -chdir. To list them:
 Instead of these commands, run:
   test                  bazel test, on the module's package
   providers lock        bazel run //:providers_lock
-  init -upgrade         the command below
-
-%[4]s
+  init -upgrade         the command that it prints for this root
 `
 
 const ownFlags = `
@@ -46,7 +43,7 @@ Flags that rules_tf_mirror adds:
 
 func asksForHelp(line tfcli.CommandLine) bool { return line.Has("help", "h") }
 
-func printUsage(ctx context.Context, in target.Invocation) error {
-	_, err := fmt.Fprintf(in.Stdout, usage, in.Label, in.Tool, ownFlags, upgradeAdvice(ctx, in))
+func printUsage(in target.Invocation) error {
+	_, err := fmt.Fprintf(in.Stdout, usage, in.Label, in.Tool, ownFlags)
 	return err
 }

@@ -40,7 +40,7 @@ func Run(ctx context.Context, in target.Invocation, args []string) (exitCode int
 		return 0, err
 	}
 	if needsNoModule(line) {
-		return runWithoutModule(ctx, in, environ, line, args)
+		return runWithoutModule(in, environ, line, args)
 	}
 	if err := checkSupported(ctx, in, line); err != nil {
 		return 0, err

@@ -18,6 +18,8 @@ func pinnedRoot(name, version string) string {
 	return fmt.Sprintf("tf_root_module(name = %q, module = \"//live\", workspace = %[1]q%s)\n", name, providers)
 }
 
+const comprehension = `[tf_root_module(name = name, module = "//live") for name in ["eu"]]`
+
 func TestUpgradeAdvice(t *testing.T) {
 	p := newProject(t, "terraform", "")
 	expect := func(situation, flags string) {
@@ -26,7 +28,6 @@ func TestUpgradeAdvice(t *testing.T) {
 		if message := p.stops(errUnsupported, "init", "-upgrade") + "\n"; !strings.HasSuffix(message, want) {
 			t.Errorf("%s: want %q in\n%s", situation, want, message)
 		}
-		p.want(0, want, "--help")
 	}
 	runGit := func(args ...string) {
 		_, err := git.Runner{Dir: p.checkout}.Run(t.Context(), args...)
@@ -43,7 +44,9 @@ func TestUpgradeAdvice(t *testing.T) {
 	p.write(lockPath, lockBlock("registry.terraform.io/hashicorp/random", "1.0.0", "zh:0"))
 	expect("an untracked lock file", " --root=//live:prod")
 	runGit("add", lockPath)
-	expect("a tracked lock file", " --root=//live:dev --root=//live:prod")
+	expect("a tracked lock file", " --root=//live:dev --root=//live:live --root=//live:prod")
+	p.write("live/BUILD.bazel", pinnedRoot("prod", "1.0.0")+comprehension)
+	expect("a tracked lock file and a comprehension", " --root=//live:live --root=//live:prod")
 }
 
 func TestGeneratedLockAgainstSiblings(t *testing.T) {
@@ -52,6 +55,7 @@ func TestGeneratedLockAgainstSiblings(t *testing.T) {
 	p.write("live/main.tf", pet)
 	random := p.mirror.Packages[0]
 	own := []string{"hashicorp/random:" + random.Version}
+	other := []string{"hashicorp/random:0.0.1"}
 	p.mirror.Needs = own
 	p.mirror.Omitted = []string{random.Source + "/0.0.1"}
 	for _, test := range []struct {
@@ -62,9 +66,11 @@ func TestGeneratedLockAgainstSiblings(t *testing.T) {
 		{situation: "equal versions", sameBuild: pinnedRoot("dev", random.Version), ofModule: own},
 		{situation: "another module", otherBuild: strings.Replace(pinnedRoot("dev", "0.0.1"), "//live", ":other", 1), ofModule: own},
 		{situation: "same package", sameBuild: pinnedRoot("dev", "0.0.1"), ofModule: own, named: "//live:dev"},
-		{situation: "other package", otherBuild: pinnedRoot("dev", "0.0.1"), ofModule: own, named: "//other:dev"},
-		{situation: "no pins", sameBuild: pinnedRoot("dev", ""), ofModule: []string{"hashicorp/random:0.0.1"}, named: "//live:dev"},
-		{situation: "in a macro", ofModule: []string{"hashicorp/random:0.0.1"}, named: "//live:live"},
+		{situation: "a package that is not read", otherBuild: pinnedRoot("dev", "0.0.1"), ofModule: own},
+		{situation: "no pins", sameBuild: pinnedRoot("dev", ""), ofModule: other, named: "//live:dev"},
+		{situation: "a pin that no root uses", ofModule: other},
+		{situation: "computed pins", sameBuild: `tf_root_module(name = "dev", module = "//live", providers = PINS)`, ofModule: other},
+		{situation: "in a comprehension", sameBuild: comprehension, ofModule: other, named: "live/BUILD.bazel"},
 	} {
 		p.write("live/BUILD.bazel", pinnedRoot("prod", random.Version)+test.sameBuild)
 		p.write("other/BUILD.bazel", test.otherBuild)

@@ -3,6 +3,7 @@ package root
 import (
 	"context"
 	"fmt"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -28,26 +29,22 @@ func upgradeAdvice(ctx context.Context, in target.Invocation) string {
 		return advise("A root whose module is in another repository cannot be upgraded alone. To upgrade all roots")
 	}
 	// The lock target knows a root without pins of its own, or in a macro, by its module.
-	own := in.ModuleLabel
-	var together []string
-	for _, root := range neighbors.Siblings(&in, checkout) {
-		name := in.ModuleLabel
-		if root.HasList {
-			name = root.Label
-		}
-		if root.Label == in.Label {
-			own = name
-		}
-		together = append(together, name)
-	}
-	together = append(together, own)
-	slices.Sort(together)
-	together = slices.Compact(together)
+	own, together := in.ModuleLabel, []string{in.ModuleLabel}
 	_, dir, _ := strings.Cut(in.Module, "/")
+	for _, root := range neighbors.Written(checkout) {
+		if root.Module != path.Clean(dir) || root.Providers == nil {
+			continue
+		}
+		together = append(together, root.Label)
+		if root.Label == in.Label {
+			own = root.Label
+		}
+	}
+	slices.Sort(together)
 	lock := filepath.Join(checkout, dir, stage.LockFile)
 	switch {
-	case len(together) > 1 && isCommitted(ctx, checkout, lock):
-		return advise(fmt.Sprintf("Several roots share %s. To upgrade them together", fsutil.Relative(checkout, lock)), together...)
+	case isCommitted(ctx, checkout, lock):
+		return advise(fmt.Sprintf("To upgrade all roots that use %s", fsutil.Relative(checkout, lock)), together...)
 	case own == in.ModuleLabel:
 		return advise("This root uses the pins of its module. To upgrade all roots that do", own)
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
 	"github.com/bazelbuild/buildtools/build"
-	"github.com/bazelbuild/buildtools/labels"
 
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
@@ -45,16 +44,24 @@ func (w *Workspace) Lists() map[string]pin.Lists {
 	return all
 }
 
-// LocalRoots returns the labels of the existing root modules that are in the package of their module, by directory.
-func (w *Workspace) LocalRoots() map[string][]string {
-	all := map[string][]string{}
+// Unmanaged returns the existing modules and their root modules, by the directory of the module.
+func (w *Workspace) Unmanaged() map[string]pin.Unmanaged {
+	roots := map[*directory][]string{}
 	for _, d := range w.tree.all {
 		for _, r := range d.rulesOf(rootKind) {
-			module := labels.ParseRelative(r.AttrString("module"), d.pkg())
-			if r.Name() != "" && module.Repository == "" && module.Package == d.pkg() {
-				all[d.path] = append(all[d.path], d.label(r.Name()))
+			if text := r.AttrString("module"); text != "" {
+				module, _ := w.tree.lookUp(d, text)
+				roots[module] = append(roots[module], d.label(r.Name()))
 			}
 		}
+	}
+	all, used := map[string]pin.Unmanaged{}, countUses(w.tree, &Findings{})
+	for _, d := range w.tree.all {
+		found := pin.Unmanaged{Roots: roots[d], HasUnseenRoots: used[d] > len(roots[d])}
+		for _, r := range d.rulesOf(moduleKind) {
+			found.Modules = append(found.Modules, d.label(r.Name()))
+		}
+		all[d.path] = found
 	}
 	return all
 }

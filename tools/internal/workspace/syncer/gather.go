@@ -20,7 +20,7 @@ type rules struct {
 	hasUnread bool                // one of them, or a mirror_json file that is not ours, cannot be read
 	warnings  []string
 
-	unmanagedRoots map[string][]string // labels by directory, if workspace is nil
+	unmanaged map[string]pin.Unmanaged // by directory; only for the lock target
 }
 
 // loadRules reads the BUILD files. A run that writes first resolves the conflicts in their generated lists.
@@ -89,9 +89,13 @@ func findScope(co checkout, r rules, targets []*pin.Target, required requirement
 	s := scope{targets: targets, lockPaths: map[string]string{}}
 	for i, read := range config.ReadAll(jobs) {
 		t := &pin.Target{Dir: co.relative(jobs[i].Dir), Config: read, Gathered: true}
-		t.UnmanagedRoots = r.unmanagedRoots[t.Dir]
 		byDir[t.Dir] = cmp.Or(byDir[t.Dir], t)
 		s.targets = append(s.targets, t)
+	}
+	for _, t := range s.targets {
+		if t.Label == "" {
+			t.Unmanaged = r.unmanaged[t.Dir]
+		}
 	}
 	for _, name := range required.lockFiles {
 		dir := path.Dir(co.relative(name))

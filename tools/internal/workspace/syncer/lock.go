@@ -132,6 +132,9 @@ func syncedRules(ctx context.Context, co checkout, required []string, writes boo
 		return rules{hasUnread: git.FindConflict(text) != nil}
 	}
 	r, err := loadRules(ctx, co, writes, false)
+	if err == nil {
+		r.unmanaged = r.workspace.Unmanaged()
+	}
 	isHidden := func(name string) bool { return r.hides(co.relative(name)) }
 	var problems []string
 	switch {
@@ -140,7 +143,6 @@ func syncedRules(ctx context.Context, co checkout, required []string, writes boo
 	case listsVersions(r.workspace), slices.ContainsFunc(required, isHidden):
 		problems = r.workspace.Problems
 	default:
-		r.unmanagedRoots = r.workspace.LocalRoots()
 		r.workspace = nil
 	}
 	if co.mirror.path == "" { // only a generated mirror is pruned

@@ -123,7 +123,7 @@ func (l lockFiles) restoreMarks(co checkout) error {
 // the others, and change their versions.
 func (l lockFiles) checkLinks(co checkout, stale []*pin.Target) error {
 	for _, t := range stale {
-		if t.Lock.IsLinked && !t.Lock.IsWritten {
+		if t.Lock.IsLinked {
 			return fmt.Errorf("%s needs other versions in its %s, but these directories share that file through a symbolic link: %s. "+
 				"Replace each link with a copy of the file, and run this command again",
 				t.Dir, lockFile, strings.Join(l.users[realPath(co.lockFileOf(t))], ", "))

@@ -13,16 +13,15 @@ import (
 	"rules_tf_mirror/tools/internal/run/stage"
 )
 
-// Sibling is a root of the same module, as its BUILD file has it.
+// Sibling is another root of the same module.
 type Sibling struct {
-	Label     string
-	HasList   bool     // it has the attribute providers; otherwise it uses the pins of its module
-	Providers []string // the literals there
+	Name      string
+	Providers []string // its pins, or those of its module if it has none
 }
 
 // WarnOfSiblings says which roots of the directory have other versions than its generated lock file. The plain tool would take the file's
 // versions for them too. A command that plans or applies warns even if it has not rewritten the file: an earlier step whose output is not
-// shown may have done that. findSiblings may read the whole checkout.
+// shown may have done that.
 func (p *Providers) WarnOfSiblings(line tfcli.CommandLine, findSiblings func() []Sibling) {
 	if isDue := p.isRewritten || line.PlansOrApplies(); !isDue || !p.isGenerated {
 		return
@@ -44,31 +43,14 @@ func (p *Providers) WarnOfSiblings(line tfcli.CommandLine, findSiblings func() [
 	}
 }
 
-// otherPins returns a line for each sibling that has another version of a provider. The module stands for the roots that use its pins,
-// since those in macros cannot be read.
+// otherPins returns a line for each sibling that has another version of a provider.
 func (p *Providers) otherPins(entry lockfile.Locked, siblings []Sibling) (lines []string) {
-	named := []string{entry.Version.String()}
-	pinOf := func(providers []string) string {
-		versions, _ := pin.Lists{Providers: providers}.Versions(pin.OfProvider(entry.Provider, provider.Any), p.t.Tool)
-		if len(versions) == 0 || slices.Contains(versions, entry.Version.String()) {
-			return ""
-		}
-		return versions[0]
-	}
-	add := func(holder, version string) {
-		named = append(named, version)
-		lines = append(lines, fmt.Sprintf("  %s is pinned to %s %s, not %s", holder, entry.Provider.Short(p.t.Tool), version, entry.Version))
-	}
 	for _, sibling := range siblings {
-		if !sibling.HasList {
-			sibling.Providers = p.t.ModuleProviders
+		versions, _ := pin.Lists{Providers: sibling.Providers}.Versions(pin.OfProvider(entry.Provider, provider.Any), p.t.Tool)
+		if len(versions) > 0 && !slices.Contains(versions, entry.Version.String()) {
+			lines = append(lines,
+				fmt.Sprintf("  %s is pinned to %s %s, not %s", sibling.Name, entry.Provider.Short(p.t.Tool), versions[0], entry.Version))
 		}
-		if version := pinOf(sibling.Providers); version != "" && sibling.Label != p.t.Label {
-			add(sibling.Label, version)
-		}
-	}
-	if version := pinOf(p.t.ModuleProviders); version != "" && !slices.Contains(named, version) {
-		add("a root of "+p.t.ModuleLabel+" in a macro or comprehension", version)
 	}
 	return lines
 }

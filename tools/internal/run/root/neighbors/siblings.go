@@ -1,37 +1,37 @@
 package neighbors
 
 import (
-	"encoding/json"
+	"cmp"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/run/root/install"
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// Siblings returns the written roots of a target's module, with the target if it is one. Under //tf:roots, only one process reads the
-// whole checkout.
-func Siblings(in *target.Invocation, checkout string) []install.Sibling {
-	_, dir, _ := strings.Cut(in.Module, "/")
+// Siblings returns the other roots of a target's module whose pins a BUILD file tells. Every plan may ask, so it reads only the packages
+// of the module and of the target.
+func Siblings(t *target.Root) (siblings []install.Sibling) {
+	_, dir, _ := strings.Cut(t.Module, "/")
 	dir = path.Clean(dir)
-	if in.Shared != "" {
-		read := func() ([]byte, error) { return json.Marshal(byModule(checkout)) }
-		text, err := fsutil.Once(filepath.Join(in.Shared, "siblings.json"), read)
-		var all map[string][]install.Sibling
-		if err == nil && json.Unmarshal(text, &all) == nil {
-			return all[dir]
+	isFile := func(string) bool { return false } // no file matters here
+	for _, pkg := range slices.Compact([]string{dir, deployment.Package(t.Label)}) {
+		file := target.BuildFile(filepath.Join(t.Checkout, pkg))
+		for _, call := range callsIn(pkg, fsutil.Load(file), isFile) {
+			root := call.Describe()
+			if root.Module != dir || root.Label == t.Label {
+				continue
+			}
+			if call.Attribute("providers") == nil {
+				root.Providers = t.ModuleProviders
+			}
+			name := cmp.Or(root.Label, "a root with a computed name in "+fsutil.Relative(t.Checkout, file))
+			siblings = append(siblings, install.Sibling{Name: name, Providers: root.Providers})
 		}
 	}
-	return byModule(checkout)[dir]
-}
-
-func byModule(checkout string) map[string][]install.Sibling {
-	all := map[string][]install.Sibling{}
-	for _, root := range Written(checkout) {
-		sibling := install.Sibling{Label: root.Label, HasList: root.Providers != nil, Providers: root.Providers}
-		all[root.Module] = append(all[root.Module], sibling)
-	}
-	return all
+	return siblings
 }

@@ -43,6 +43,16 @@ func rootsOfPackage(checkout, pkg string) []deployment.Deployment {
 }
 
 func rootsIn(pkg, text string, isFile func(name string) bool) (roots []deployment.Deployment) {
+	for _, call := range callsIn(pkg, text, isFile) {
+		if call.Label != "" {
+			roots = append(roots, call.Describe())
+		}
+	}
+	return roots
+}
+
+// callsIn returns the calls of tf_root_module in a BUILD file. One with a computed name has no label.
+func callsIn(pkg, text string, isFile func(name string) bool) (calls []deployment.Written) {
 	const kind = "tf_root_module"
 	if !strings.Contains(text, kind) {
 		return nil
@@ -59,12 +69,13 @@ func rootsIn(pkg, text string, isFile func(name string) bool) (roots []deploymen
 		return path.Clean(parsed.Package), parsed.Target
 	}
 	for _, call := range file.Rules(kind) {
+		written := deployment.Written{Attribute: call.Attr, Split: split, IsFile: isFile}
 		if name := call.ExplicitName(); name != "" {
-			written := deployment.Written{Label: deployment.Label(pkg, name), Attribute: call.Attr, Split: split, IsFile: isFile}
-			roots = append(roots, written.Describe())
+			written.Label = deployment.Label(pkg, name)
 		}
+		calls = append(calls, written)
 	}
-	return roots
+	return calls
 }
 
 // Own returns the target as its BUILD file has it. found is false unless the literals there tell its module and its state.

@@ -168,5 +168,5 @@ func (s *Session) writeLock(ctx context.Context, stateOnly []string) error {
 }
 
 func (s *Session) warnOfSiblings() {
-	s.Providers.WarnOfSiblings(s.Line, func() []install.Sibling { return neighbors.Siblings(&s.Target.Invocation, s.Target.Checkout) })
+	s.Providers.WarnOfSiblings(s.Line, func() []install.Sibling { return neighbors.Siblings(s.Target) })
 }
