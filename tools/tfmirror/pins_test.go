@@ -9,6 +9,7 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -72,6 +73,9 @@ func inEachSetup(t *testing.T, test func(*team)) {
 	t.Parallel()
 	for name, setUp := range setups {
 		t.Run(name, func(t *testing.T) {
+			if name != "sync" { // the short run has each story once
+				testtools.Long(t)
+			}
 			w := newTeam(t)
 			setUp(w)
 			test(w.start())
