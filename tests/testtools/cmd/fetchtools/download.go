@@ -16,6 +16,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"time"
+
+	"rules_tf_mirror/tests/testtools"
 )
 
 var errVerification = errors.New("verification failed")
@@ -52,9 +54,9 @@ func (f fetcher) get(ctx context.Context, url string) ([]byte, error) {
 
 // tfmirror runs a command of the helper with a request for this platform, and returns its standard output.
 func (f fetcher) tfmirror(ctx context.Context, request map[string]any, args ...string) ([]byte, error) {
-	helper := filepath.Join(f.cache, executableName("tfmirror")) // `go run` would hide the exit code
-	if out, err := exec.CommandContext(ctx, "go", "build", "-o", helper, "rules_tf_mirror/tools/tfmirror").CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("go build: %w\n%s", err, out)
+	helper, err := testtools.BuiltHelper() // `go run` would hide the exit code
+	if err != nil {
+		return nil, err
 	}
 	request["schema"] = 1
 	request["tool"] = "terraform"
