@@ -197,7 +197,7 @@ func whyNot(situation savedplan.Situation, made string) string {
 	case outcome == savedplan.Elsewhere:
 		return "The plan made at " + made + " was one of //tf:roots, or had -out or -state"
 	case situation.Change == savedplan.None:
-		return "The plan made at " + made + " had other flags"
+		return "An apply with planning flags does not use the plan made at " + made
 	case situation.Change == savedplan.OtherArtifact:
 		return fmt.Sprintf("The plan saved at %s cannot be applied without --%s, because Bazel has since built other bytes for %s",
 			made, allowRebuiltFlag, someOf(situation.Rebuilt))

@@ -52,6 +52,7 @@ func TestRenewedTokenKeepsThePlan(t *testing.T) {
 
 		p.Setenv("TF_VAR_token", "old")
 		p.ok("plan", "-var=size=2")
+		p.stops(errLostFlags, "apply", "-auto-approve", "-var=token=new")
 		p.Setenv("TF_VAR_token", "new")
 		p.Setenv("TF_VAR_token_of_another_root", "new")
 		p.ok("apply")

@@ -45,8 +45,12 @@ func (s Situation) Lost() []string {
 // Decide never replaces a plan with one that lacks its flags or variables, unless the user asks for that. Nor does it let a new
 // plan undo someone else's change unseen.
 func Decide(s Situation) Decision {
-	// `apply -var=token=…` means the plan of `plan -var=token=…`, but not that of `plan -destroy -var=token=…`.
-	if lacksFlags := len(s.Planned.Flags.Except(s.Flags)) > 0; lacksFlags {
+	// `apply -var=token=…` means the plan of `plan -var=token=…`, but not that of `plan -destroy -var=token=…`. Nor does it say that
+	// a new plan can do without the values of `plan -var-file=prod.tfvars -var=token=…`.
+	if lacksFlags := len(s.Planned.Flags.Except(s.Flags)) > 0; lacksFlags && len(s.Renewing) > 0 {
+		if s.dropsValues() {
+			return Stop
+		}
 		s.Typed = slices.Concat(s.Typed, s.Renewing)
 	}
 	decision := decide(s)

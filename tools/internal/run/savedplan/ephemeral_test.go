@@ -22,6 +22,7 @@ func TestDecideWithToken(t *testing.T) {
 		{Changes, None, "", "", "variable", ApplySaved},
 		{Changes, None, "", "", "", StopMissing},
 		{Changes, None, "-destroy", "", "flag", PlanAnew},
+		{Changes, None, "-var=n=3", "", "flag", Stop},
 		{Changes, None, "-var=n=3", "", "variable", ApplySaved},
 		{Changes, None, "-var=n=3", "-var=n=3", "flag", ApplySaved},
 		{Changes, ModuleFile, "", "", "flag", PlanAnew},
