@@ -81,7 +81,9 @@ func (s *shared) install() *exec.Cmd {
 func (s *shared) root(tool string) func(args ...string) *exec.Cmd {
 	dir := s.t.TempDir()
 	config := fmt.Sprintf("terraform {\n  required_providers {\n    demo = { source = \"%s/acme/demo\" }\n  }\n}\n", host)
-	for name, text := range map[string]string{"main.tf": config, ".terraform.lock.hcl": string(s.lock)} {
+	// The tools give up discovery after a fixed time, which many processes on few processors exceed. Other requests can be retried.
+	services := fmt.Sprintf(`host %q { services = { "providers.v1" = "https://%[1]s/v1/providers/" } }`, host)
+	for name, text := range map[string]string{"main.tf": config, ".terraform.lock.hcl": string(s.lock), ".terraformrc": services} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
 			s.t.Fatal(err)
 		}
@@ -90,7 +92,7 @@ func (s *shared) root(tool string) func(args ...string) *exec.Cmd {
 		cmd := exec.CommandContext(s.t.Context(), tool, args...)
 		cmd.Dir = dir
 		cmd.Env = append(s.Env(), "HOME="+dir, "PATH="+os.Getenv("PATH"), "CHECKPOINT_DISABLE=1",
-			"TF_PLUGIN_CACHE_DIR="+s.dir, patient)
+			"TF_PLUGIN_CACHE_DIR="+s.dir, patient, "TF_REGISTRY_DISCOVERY_RETRY=5")
 		return cmd
 	}
 }
