@@ -32,20 +32,14 @@ func cited(text string) map[string]bool {
 func TestRules(t *testing.T) {
 	t.Parallel()
 	written, used := map[string]bool{}, map[string]bool{}
-	for _, match := range regexp.MustCompile(`(?m)^\* \*\*(.*?)\*\*`).FindAllStringSubmatch(read(t, "protocol.md"), -1) {
+	protocol := read(t, "contributing/protocol.md")
+	for _, match := range regexp.MustCompile(`(?m)^\* \*\*(.*?)\*\*`).FindAllStringSubmatch(protocol, -1) {
 		written[match[1]] = true
 	}
-	err := filepath.WalkDir("..", func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || !entry.Type().IsRegular() || strings.HasPrefix(path, filepath.Join("..", ".git")) {
-			return err
-		}
+	for _, path := range repositoryFiles(t) {
 		if filepath.Base(path) != "protocol.md" {
 			maps.Copy(used, cited(read(t, path)))
 		}
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
 	for _, rule := range slices.Sorted(maps.Keys(used)) {
 		if !written[rule] {
@@ -62,7 +56,7 @@ func TestRules(t *testing.T) {
 // json.md and trust.md have each field of the JSON that users see, and each kind, tier and status.
 func TestFields(t *testing.T) {
 	t.Parallel()
-	pages := read(t, "json.md") + read(t, "trust.md")
+	pages := read(t, "reference/json.md") + read(t, "concepts/trust.md")
 	name := regexp.MustCompile("json:\"([\\w.]+)|\\b(?:Kind|Tier|Status) += \"(\\w+)\"")
 	for _, file := range []string{
 		"internal/format/fact/error.go", "internal/format/fact/fact.go", "internal/format/fact/request.go",
@@ -77,34 +71,6 @@ func TestFields(t *testing.T) {
 			word := match[1] + match[2]
 			if !strings.Contains(pages, `"`+word+`"`) && !strings.Contains(pages, "`"+word+"`") {
 				t.Errorf("%s has %q, and neither json.md nor trust.md says what it is", file, word)
-			}
-		}
-	}
-}
-
-var (
-	codeBlock = regexp.MustCompile("(?ms)^ *```.*?^ *```$")
-	link      = regexp.MustCompile(`\]\(([^)#\s]*)#?([^)\s]*)\)`)
-	heading   = regexp.MustCompile(`(?m)^#+ (.*)$`)
-	notAnchor = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
-)
-
-// Links lead to files and headings that exist.
-func TestLinks(t *testing.T) {
-	t.Parallel()
-	for _, page := range manual() {
-		for _, match := range link.FindAllStringSubmatch(codeBlock.ReplaceAllString(read(t, page), ""), -1) {
-			if strings.HasPrefix(match[1], "http") {
-				continue
-			}
-			target := page
-			if match[1] != "" {
-				target = filepath.Join(filepath.Dir(page), match[1])
-			}
-			if _, err := os.Stat(target); err != nil {
-				t.Errorf("%s links to %s, which does not exist", page, match[1])
-			} else if match[2] != "" && !slices.Contains(anchors(read(t, target)), match[2]) {
-				t.Errorf("%s links to %s#%s, which is no heading there", page, match[1], match[2])
 			}
 		}
 	}
@@ -143,20 +109,27 @@ func TestCommandsHaveNoComments(t *testing.T) {
 
 // manual returns the paths of all pages.
 func manual() (pages []string) {
-	for _, pattern := range []string{"*.md", "reference/*.md", "../*.md", "../e2e/example/*.md", "../e2e/artifacts/*.md"} {
+	for _, pattern := range []string{"*.md", "*/*.md", "../*.md", "../e2e/*/*.md"} {
 		found, _ := filepath.Glob(pattern) // the patterns are valid
 		pages = append(pages, found...)
 	}
 	return pages
 }
 
-// anchors returns the fragments that GitHub gives to the headings of a page.
-func anchors(page string) []string {
-	var all []string
-	for _, match := range heading.FindAllStringSubmatch(codeBlock.ReplaceAllString(page, ""), -1) {
-		all = append(all, strings.ReplaceAll(notAnchor.ReplaceAllString(strings.ToLower(match[1]), ""), " ", "-"))
+// repositoryFiles returns the paths of all regular files, except Git's own.
+func repositoryFiles(t *testing.T) (paths []string) {
+	t.Helper()
+	err := filepath.WalkDir("..", func(path string, entry fs.DirEntry, err error) error {
+		isOfGit := strings.HasPrefix(path, filepath.Join("..", ".git")+string(filepath.Separator))
+		if err == nil && entry.Type().IsRegular() && !isOfGit {
+			paths = append(paths, path)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
-	return all
+	return paths
 }
 
 func read(t *testing.T, path string) string {

@@ -13,7 +13,7 @@
 
 The first build selects a version for each entry, verifies its signature, and records the result in MODULE.bazel.lock.
 Commit that file. Later builds query no registry, and Bazel downloads each package on demand. After you change an entry,
-the next build or `bazel mod deps` updates the lockfile.
+the next build or `bazel mod deps` updates that file.
 
 Targets of the hub repository `@tf_toolchains`:
 
@@ -21,45 +21,14 @@ Targets of the hub repository `@tf_toolchains`:
 * `:mirror_<os>_<arch>`: the same for a named platform.
 * `:<host>/<namespace>/<type>/<version>` and `:<host>/<namespace>/<type>/<version>/<os>_<arch>`: one package.
   `_` replaces the colon before a port.
-* `:mirror_tree`: a copy of `:mirror` in a single directory.
+* `:mirror_tree`: a copy of `:mirror` in a single directory. On Windows, it requires Bash.
 * `:terraform` (with `use_tofu`, `:tofu`): the binary of `version`, which is the default toolchain.
   `:terraform/<version>` exists for each of `other_versions`.
 * `:manifest.json`: the entries and their selected versions; the input of `tf_providers_lock`.
 
-# Verification
+`bazel query 'deps(…)'` fetches the packages of all platforms, and `bazel cquery` only those of the target platform.
 
-A version is recorded only if its packages match the checksums that the publisher signed. The HashiCorp and OpenTofu keys
-are built in. Other publishers are trusted on first use: the recorded key must sign all later versions. A verification
-failure affects only the packages concerned.
-
-An unsigned provider needs an exception in the root module:
-
-    tf.download(
-        mirror = ["acme/widget:1.4.0"],
-        exceptions = {"acme/widget": ["unsigned"]},
-    )
-
-`signers` pins keys in advance. `provider_locks_strict` rejects providers that have only a mirror's checksum.
-`tf_providers_lock` (//tf:defs.bzl) re-verifies the lockfile, which detects tampering.
-
-# Provider sources
-
-By default, providers come from their origin registries, using the credentials, `host` blocks and credentials helper of
-the CLI configuration. Tags declare other sources, which are tried in order:
-
-    tf.source(network_mirror = "https://mirror.acme.dev/providers/", include = ["hashicorp/*"])
-    tf.source(filesystem_mirror = "//third_party/providers:BUILD.bazel")
-    tf.source(direct = True, exclude = ["hashicorp/*"])
-    tf.host(host = "registry.acme.dev", providers = "https://registry.acme.dev/api/v1/providers/")
-
-`installation = "config"` uses `provider_installation` from the CLI configuration instead. A change of sources affects
-recorded providers only after `bazel run //:providers_lock -- --upgrade`.
-
-# Lockfile
-
-Results are stored as facts in MODULE.bazel.lock; docs/json.md lists them. After a merge conflict, take either side and
-run sync or the lock target. Bazel before 8.5 has no facts and records the generated repositories instead; there, one
-failing entry fails the whole extension.
+See docs/concepts/trust.md for how packages are verified, and docs/guides/private-sources.md for other sources.
 """
 
 load("//tf/private/extension:helper.bzl", _tfmirror = "tfmirror")

@@ -1,4 +1,4 @@
-// Package bots tests what docs/bots.md tells people to copy.
+// Package bots tests what docs/guides/bots.md tells people to copy.
 package bots
 
 import (
@@ -80,7 +80,7 @@ var want = []dependency{
 // blocks returns the examples of the page in a language.
 func blocks(t *testing.T, language string) []string {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/bots.md")
+	page, err := os.ReadFile("../../docs/guides/bots.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,12 +12,12 @@ import (
 	"rules_tf_mirror/tests/workspace"
 )
 
-// docs/mirror.md, followed literally, gives plain terraform its providers in a job without Go and without a request. The page
+// docs/start/lock-providers.md, followed literally, gives plain terraform its providers in a job without Go and without a request. The page
 // and the README show what the commands print.
 func TestMirrorGuide(t *testing.T) {
 	t.Parallel()
 	requireFacts(t)
-	guide := string(readFile(t, moduleDir, "docs", "mirror.md"))
+	guide := string(readFile(t, moduleDir, "docs", "start", "lock-providers.md"))
 	declaration := snippets(t, guide, "(?s)```starlark\n(.*?)```")[0]
 	commands := snippets(t, guide, `(?m)^    bazel (run .*)`)
 	outputs := snippets(t, guide, "(?s)```text\n(.*?)```")

@@ -20,7 +20,7 @@ import (
 func TestPasteIntoZsh(t *testing.T) {
 	t.Parallel()
 	zsh := testtools.Zsh(t)
-	for _, page := range []string{"README.md", "docs/start.md"} {
+	for _, page := range []string{"README.md", "docs/start/adopt.md"} {
 		blocks := shellBlocks(string(readFile(t, moduleDir, page)))
 		top := t.TempDir()
 		if err := os.Mkdir(filepath.Join(top, "infrastructure"), 0o755); err != nil {

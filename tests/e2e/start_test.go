@@ -11,7 +11,7 @@ import (
 	"rules_tf_mirror/tests/testtools"
 )
 
-// docs/start.md and docs/ci.md, followed literally, take a Terraform repository to a passing CI job.
+// docs/start/adopt.md and docs/guides/ci.md, followed literally, take a Terraform repository to a passing CI job.
 func TestStart(t *testing.T) {
 	if runtime.GOOS != "linux" { // in place of TestInstall
 		testtools.KeepInShortRun(t)
@@ -29,7 +29,7 @@ func TestStart(t *testing.T) {
 	m.write("stacks/db/main.tf", "terraform {\n  backend \"local\" {}\n}\nmodule \"pet\" { source = \"../../modules/pet\" }\n")
 	m.run("git init --quiet && " + commit + " && git update-ref refs/remotes/origin/main HEAD")
 
-	start := string(readFile(t, moduleDir, "docs", "start.md"))
+	start := string(readFile(t, moduleDir, "docs", "start", "adopt.md"))
 	install := snippets(t, start, `(?m)^    (\./tools/install .*)`)[0]
 	run(t, checkout, nil, "sh", "-c", strings.Replace(install, "../infrastructure", "../ws", 1))
 	m.run("rm .bazelversion") // the test chooses the Bazel
@@ -55,7 +55,7 @@ func TestStart(t *testing.T) {
 		m.pass("mod", "deps")
 	}
 	m.run(commit + " && git clean --quiet --force -dx")
-	output := bazel(snippets(t, string(readFile(t, moduleDir, "docs", "ci.md")), `- run: bazel (.*)`))
+	output := bazel(snippets(t, string(readFile(t, moduleDir, "docs", "guides", "ci.md")), `- run: bazel (.*)`))
 	if got := len(testResult.FindAllString(output, -1)); got != 4 {
 		t.Errorf("CI ran %d tests, want fmt and validate of both modules:\n%s", got, output)
 	}

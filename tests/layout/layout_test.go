@@ -1,4 +1,4 @@
-// Package layout tests the structure of tools/internal, which docs/architecture.md describes.
+// Package layout tests the structure of tools/internal, which docs/contributing/architecture.md describes.
 package layout
 
 import (
@@ -65,7 +65,7 @@ func TestImportsGoOneWay(t *testing.T) {
 		}
 		allowed, isArea := mayImport[area]
 		if !isArea {
-			t.Errorf("tools/%s is in none of the areas of docs/architecture.md", name)
+			t.Errorf("tools/%s is in none of the areas of docs/contributing/architecture.md", name)
 			continue
 		}
 		for _, spec := range file.Imports {

@@ -82,7 +82,7 @@ func (m monorepo) readSource(elements ...string) string {
 func checkGenerated(m monorepo) {
 	generated := []string{"providers.json", "modules/name/BUILD.bazel", "stacks/app/BUILD.bazel", "stacks/db/BUILD.bazel"}
 	report, _ := m.sh(0, "rm -f "+strings.Join(generated, " ")+"; bazel run @rules_tf_mirror//tf:sync")
-	m.shows("README.md", report)
+	m.shows("docs/start/adopt.md", report)
 	for _, name := range append(generated, "BUILD.bazel") {
 		if *updateExample {
 			m.must(os.WriteFile(filepath.Join(exampleDir, name), []byte(m.read(name)), 0o644))
@@ -102,10 +102,10 @@ func checkReadme(m monorepo) {
 	passed := regexp.MustCompile(`(?m)^//modules/name(:\S+) +PASSED`).FindAllStringSubmatch(results, -1)
 	m.equal(len(passed), 4)
 	for _, match := range passed {
-		m.shows("docs/modules.md", "| `"+match[1]+"` |")
-		m.shows("README.md", match[0])
+		m.shows("docs/guides/tests.md", "| `"+match[1]+"` |")
+		m.shows("docs/start/adopt.md", match[0])
 	}
-	m.shows("README.md", regexp.MustCompile(`Executed .*`).FindString(results))
+	m.shows("docs/start/adopt.md", regexp.MustCompile(`Executed .*`).FindString(results))
 	m.write("stacks/db/script.tf", provisioner("true"))
 	results, _ = m.sh(3, "bazel test //stacks/db:db.no_provisioners")
 	m.equal(strings.Contains(results, "script.tf:2:"), true)
@@ -116,7 +116,7 @@ func checkReadme(m monorepo) {
 	before, _ := m.sh(0, serverPID)
 	_, log := m.sh(0, apply)
 	m.equal(strings.Contains(log, "Error:"), false)
-	for line := range strings.Lines(m.block("README.md", "log")) {
+	for line := range strings.Lines(m.block("docs/guides/many-roots.md", "log")) {
 		m.equal(strings.Contains(log, line), true)
 	}
 	after, _ := m.sh(0, serverPID)
@@ -125,13 +125,13 @@ func checkReadme(m monorepo) {
 	m.replace("stacks/db/prod.tfvars", "east", "west")
 	m.shows("README.md", strings.TrimPrefix(m.atTerminal("NO_COLOR=1 "+plan), "\n"))
 	beginning, _, _ := strings.Cut(m.read("plans/summary.md"), "\n<details><summary>Other changes")
-	m.shows("README.md", quoted(withoutRandomParts(beginning)))
+	m.shows("docs/guides/summaries.md", quoted(withoutRandomParts(beginning)))
 	checkJSON(m)
 	list, _ := m.sh(0, "bazel run "+target+" -- list --changed=HEAD")
-	m.shows("docs/many-roots.md", strings.ReplaceAll(list, "\t", "  "))
+	m.shows("docs/guides/many-roots.md", strings.ReplaceAll(list, "\t", "  "))
 
 	_, log = m.sh(0, "bazel run //stacks/db:prod -- plan")
-	m.shows("docs/roots.md", regexp.MustCompile(`State: .*`).FindString(log))
+	m.shows("docs/guides/plan-and-apply.md", regexp.MustCompile(`State: .*`).FindString(log))
 
 	m.sh(0, destroy)
 	m.sh(1, "grep terraform_data stacks/*/*.tfstate")

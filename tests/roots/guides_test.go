@@ -34,7 +34,7 @@ func (m monorepo) block(page, language string) string {
 // checkJSON compares the saved summary, cut to its first root, with the one that the manual shows.
 func checkJSON(m monorepo) {
 	var shown, saved map[string]any
-	withoutComments := regexp.MustCompile(` // .*`).ReplaceAllString(m.block("docs/json.md", "jsonc"), "")
+	withoutComments := regexp.MustCompile(` // .*`).ReplaceAllString(m.block("docs/reference/json.md", "jsonc"), "")
 	m.must(json.Unmarshal([]byte(withoutComments), &shown))
 	m.must(json.Unmarshal([]byte(m.read("plans/summary.json")), &saved))
 	saved["roots"] = saved["roots"].([]any)[:1]
@@ -44,7 +44,7 @@ func checkJSON(m monorepo) {
 
 // checkMigrating converts the old side of the page's diff with its commands, and expects the new side.
 func checkMigrating(m monorepo) {
-	const page, file = "docs/migrating.md", "stacks/db/BUILD.bazel"
+	const page, file = "docs/start/from-rules-tf.md", "stacks/db/BUILD.bazel"
 	side := func(dropped string) string {
 		return regexp.MustCompile(`(?m)^`+dropped+`.*\n|^.`).ReplaceAllString(m.block(page, "diff"), "")
 	}
@@ -62,7 +62,7 @@ func checkMigrating(m monorepo) {
 }
 
 func checkPrivate(m monorepo) {
-	const page = "docs/private.md"
+	const page = "docs/guides/private-sources.md"
 	m.reg.Host("registry.acme.dev").RequireToken(secret).Provider("acme/widget").Version("1.4.0", []string{platform})
 	m.replace("modules/name/main.tf", "required_providers {\n", "required_providers {\n"+m.block(page, "hcl"))
 	_, log := m.sh(3, syncCommand)
@@ -75,7 +75,7 @@ func checkPrivate(m monorepo) {
 
 func checkTrust(m monorepo) {
 	out, _ := m.sh(0, "bazel run --lockfile_mode=off //:providers_lock -- --check=full")
-	m.shows("docs/trust.md", out)
+	m.shows("docs/concepts/trust.md", out)
 }
 
 // checkUpgrade moves the app's dev root to a new release, and then its prod root.
@@ -89,7 +89,8 @@ func checkUpgrade(m monorepo) {
 	out, _ := m.sh(0, lockCommand+" -- --upgrade --root=//stacks/app:dev")
 	m.equal(upgraded(), "//stacks/app:dev")
 	change := regexp.MustCompile(`//stacks/app:dev: .*`).FindString(out)
-	m.shows("docs/upgrade.md", strings.NewReplacer("3.9.0", "3.7.2", "3.10.0", "3.9.0").Replace(change)) // the page is one release behind
+	// The page is one release behind.
+	m.shows("docs/guides/upgrades.md", strings.NewReplacer("3.9.0", "3.7.2", "3.10.0", "3.9.0").Replace(change))
 	m.sh(0, lockCommand+" -- --upgrade=hashicorp/random:3.10.0 --root=//stacks/app:prod")
 	m.equal(upgraded(), "//stacks/app:dev //stacks/app:prod")
 }

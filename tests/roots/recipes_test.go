@@ -95,7 +95,7 @@ func (r recipes) stored(keys ...string) (inputs []string) {
 
 // migrateBackend goes from local states to S3, and then tries another key in a checkout where no root has run.
 func (r recipes) migrateBackend() {
-	const page, heading, file = "roots.md", "Migrating a backend", "stacks/db/BUILD.bazel"
+	const page, heading, file = "guides/state.md", "Migrating a backend", "stacks/db/BUILD.bazel"
 	commands := r.commands(page, heading, 5)
 	r.write("stacks/db/main.tf", s3Block(r.server)+recipeResources)
 	r.write(file, r.directive(page, heading)+"\n"+r.read(file))
@@ -115,7 +115,7 @@ func (r recipes) migrateBackend() {
 	r.server.Delete(r.TB, "postgres/prod")
 	r.replace(file, "postgres/prod", "db/prod")
 	r.replace(file, r.directive(page, heading)+"\n", "")
-	r.write("stacks/BUILD.bazel", r.directive("moving.md", "Moving, copying and renaming roots"))
+	r.write("stacks/BUILD.bazel", r.directive("guides/moving.md", "Moving, copying and renaming roots"))
 	r.sh(0, "rm -r .bazel-tf")
 }
 
@@ -133,7 +133,7 @@ func (r recipes) wantUnchanged(command string, locations map[string]string) {
 }
 
 func (r recipes) renameEnvironment() {
-	commands := r.commands("moving.md", "Rename an environment", 3)
+	commands := r.commands("guides/moving.md", "Rename an environment", 3)
 	r.follow(commands[0])
 	r.deleteRoot("stacks/db", "prod")
 	r.follow(commands[1])
@@ -142,14 +142,14 @@ func (r recipes) renameEnvironment() {
 }
 
 func (r recipes) moveRoot() {
-	commands := r.commands("moving.md", "Move a root", 3)
+	commands := r.commands("guides/moving.md", "Move a root", 3)
 	r.follow(commands[:2]...)
 	r.wantUnchanged(commands[2], map[string]string{"//stacks/postgres:dev": "db/dev", "//stacks/postgres:prod": "db/prod"})
 }
 
 func (r recipes) changeAddress() {
 	const file = "stacks/postgres/BUILD.bazel"
-	commands := r.commands("moving.md", "Change an address", 4)
+	commands := r.commands("guides/moving.md", "Change an address", 4)
 	r.write(file, regexp.MustCompile(`.*",  # keep.*\n`).ReplaceAllString(r.read(file), ""))
 	r.follow(commands[:2]...)
 	log := r.refuses(commands[3])

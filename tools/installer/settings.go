@@ -23,7 +23,7 @@ type bazelSupport int
 
 const (
 	supported    bazelSupport = iota // or unknown, such as "latest"
-	withoutFacts                     // see "Bazel versions" in docs/install.md
+	withoutFacts                     // see "Bazel versions" in docs/start/install.md
 	crashesOnFileURL
 	needsBazel8
 	needsBazel9

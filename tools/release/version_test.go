@@ -16,7 +16,7 @@ func TestVersion(t *testing.T) {
 		t.Fatal(err)
 	}
 	version := string(moduleVersion.FindSubmatch(module)[1])
-	files, _ := filepath.Glob("../../docs/*.md") // the pattern is good
+	files, _ := filepath.Glob("../../docs/*/*.md") // the pattern is good
 	files = append(files, "../../README.md", "../../e2e/smoke/MODULE.bazel")
 	named := regexp.MustCompile(`name = "rules_tf_mirror", version = "(.*?)"`)
 	for _, file := range files {

@@ -153,7 +153,7 @@ func TestTerragruntLocksAreMirrored(t *testing.T) {
 	expect("1.0.0", false)
 }
 
-// The commands are those of docs/reference/directives.md.
+// The commands are those of docs/start/terragrunt.md.
 func TestTerragruntRunsOffline(t *testing.T) {
 	terragrunt, terraform := testtools.Optional(t, "TERRAGRUNT"), testtools.Terraform(t)
 	w := newTeam(t)

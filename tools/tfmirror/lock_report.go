@@ -142,7 +142,8 @@ func sharedAdvice(shared *pin.SharedError, flags lockFlags, patterns []string) s
 			remedy = "stop committing the lock file, and do not set lock_files"
 		}
 	}
-	return fmt.Sprintf("To upgrade them together, run:\n    %s\nTo upgrade roots separately, %s. See docs/upgrade.md of rules_tf_mirror",
+	return fmt.Sprintf("To upgrade them together, run:\n    %s\n"+
+		"To upgrade roots separately, %s. See docs/guides/upgrades.md of rules_tf_mirror",
 		upgradeCommand(flags.target, flags.upgrade, patterns), remedy)
 }
 

@@ -41,7 +41,8 @@ func newCICommand(roots *rootsCommand, rootsCmd *cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ci",
 		Short: "Run a step of a deployment pipeline",
-		Long: "The steps of a deployment pipeline; see docs/deploying-in-ci.md.\n" + ci.KeyVariable + " encrypts plans and unsaved states.\n" +
+		Long: "The steps of a deployment pipeline; see docs/guides/deploying.md.\n" +
+			ci.KeyVariable + " encrypts plans and unsaved states.\n" +
 			forge.TokenVariable + " is the token for GitHub or GitLab.",
 		RunE: func(*cobra.Command, []string) error {
 			return fail(codeNotRun, fmt.Errorf("usage: %s -- ci preview|plan|apply|stop|recover", rootsTarget))

@@ -1,4 +1,4 @@
-"""The flag //tf:fast_plans. See docs/schema-cache.md."""
+"""The flag //tf:fast_plans. See docs/guides/plan-and-apply.md#fast-plans."""
 
 visibility(["//tf/..."])
 

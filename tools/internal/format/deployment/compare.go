@@ -83,10 +83,10 @@ func (o Orphan) String() string {
 	}
 	if o.Uncertain {
 		return fmt.Sprintf("%s. Its resources remain. If %s is that root under a new name, give it the former address, or migrate the "+
-			"state (see docs/moving.md). If it is unrelated, add to it: %s", text, o.Successor, o.Declaration())
+			"state (see docs/guides/moving.md). If it is unrelated, add to it: %s", text, o.Successor, o.Declaration())
 	}
 	return fmt.Sprintf("%s. %s has another address now. If you have migrated the state, delete the former one. If not, migrate it or "+
-		"restore the address (see docs/moving.md). To start anew, add to it: %s", text, o.Successor, o.Declaration())
+		"restore the address (see docs/guides/moving.md). To start anew, add to it: %s", text, o.Successor, o.Declaration())
 }
 
 // Relocation says that a root, possibly under another label, had another address.

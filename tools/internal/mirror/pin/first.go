@@ -25,7 +25,8 @@ type FirstPin struct {
 
 // Line describes the pin for people.
 func (f FirstPin) Line(tool provider.Tool) string {
-	origins := map[Origin]string{LockFile: "its lock file", Untracked: "its lock file", Inherited: "its module", Published: "the registry"}
+	const lockFile = "its .terraform.lock.hcl"
+	origins := map[Origin]string{LockFile: lockFile, Untracked: lockFile, Inherited: "its module", Published: "the registry"}
 	var notes []string
 	if f.Former != "" {
 		notes = append(notes, "it had "+f.Former+" when it was removed")

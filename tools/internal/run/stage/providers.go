@@ -168,7 +168,7 @@ func (m *Module) notLocked(a provider.Address, locked provider.Version, listed [
 	name := a.Short(m.Tool)
 	problem := fmt.Sprintf("%s has %s %s, and %s %s.", m.lockPath(), name, locked, m.Mirror.entriesFile(), has(listed))
 	if m.Mirror.MirrorJSON != "" {
-		return fmt.Errorf("%s\n%s\nIf Git does not track that lock file, delete it first", problem, m.Mirror.gathering())
+		return fmt.Errorf("%s\n%s\nIf Git does not track that .terraform.lock.hcl, delete it first", problem, m.Mirror.gathering())
 	}
 	return fmt.Errorf("%s\nTo keep that version, add to mirror of tf.download:\n    %q,\n%s -- --upgrade=%s",
 		problem, name+":"+locked.String(), newLock, name)

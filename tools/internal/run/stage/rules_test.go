@@ -23,7 +23,7 @@ import (
 
 const acme = "registry.acme.dev"
 
-// Each rule of the module protocol that this project implements. docs/protocol.md has their texts.
+// Each rule of the module protocol that this project implements. docs/contributing/protocol.md has their texts.
 func TestModuleRules(t *testing.T) {
 	const git = "git::https://github.com/o/r.git"
 	files := registry.Files{"main.tf": "", "modules/a/main.tf": ""}

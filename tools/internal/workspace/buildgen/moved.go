@@ -102,7 +102,7 @@ func (d displacement) keep(findings *Findings) {
 	d.kept = d.settings
 	if d.origin == "" {
 		findings.warn("%s has moved, and keeps %s so that its state and resources stay the same. To follow %s instead, "+
-			"delete what is marked `# keep`, run sync and migrate the state (see docs/moving.md)",
+			"delete what is marked `# keep`, run sync and migrate the state (see docs/guides/moving.md)",
 			d.label(), strings.Join(lines, " "), environment.ShortKeyword)
 	}
 }

@@ -30,7 +30,7 @@ func (p *Providers) Verified(ctx context.Context, sources []string) (map[string]
 		}
 		i := slices.IndexFunc(p.locked, func(entry lockfile.Locked) bool { return entry.Provider.String() == source })
 		if i < 0 {
-			return nil, fmt.Errorf("%s is not in the lock file", source)
+			return nil, fmt.Errorf("%s is not in .terraform.lock.hcl", source)
 		}
 		if dirs[source] = p.installedDir(p.locked[i]); dirs[source] == "" {
 			return nil, fmt.Errorf("%s is not installed", source)
