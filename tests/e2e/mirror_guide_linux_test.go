@@ -78,6 +78,6 @@ func shellFunctions(t *testing.T, ws *workspace.Workspace) string {
 		t.Fatal(err)
 	}
 	return fmt.Sprintf("export CHECKPOINT_DISABLE=1\nterraform() { '%s' \"$@\"; }\n", testtools.Terraform(t)) +
-		fmt.Sprintf("bazel() { '%s' --nohome_rc --bazelrc='%s' --output_base='%s' --max_idle_secs=60 '%s' \"$@\"; }\n",
+		fmt.Sprintf("bazel() { '%s' --nohome_rc --bazelrc='%s' --output_base='%s' --max_idle_secs=300 '%s' \"$@\"; }\n",
 			ws.Bazel, rc, ws.OutputBase, strings.Join(ws.Startup, "' '"))
 }

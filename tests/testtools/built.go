@@ -10,6 +10,8 @@ import (
 	"runtime"
 	"sync"
 	"testing"
+
+	"github.com/gofrs/flock"
 )
 
 // As the process started, before a test changed them.
@@ -73,6 +75,14 @@ func build(name, dir, sources string) (string, error) {
 	}
 	owner := sha256.Sum256(fmt.Append(nil, os.Getuid(), root))
 	path := filepath.Join(startTempDir, fmt.Sprintf("rules_tf_mirror-%x", owner[:6]), name)
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return "", err
+	}
+	lock := flock.New(path + ".lock") // packages that start together would each link it, and replace it under one another
+	if err := lock.Lock(); err != nil {
+		return "", err
+	}
+	defer lock.Close()
 	cmd := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", path, ".")
 	cmd.Dir = filepath.Join(root, dir)
 	cmd.Env = append([]string{}, startEnviron...)

@@ -50,7 +50,7 @@ var commandsWithFlags = []string{"build", "run", "test", "query", "cquery", "mod
 
 // Run runs a command of Bazel. The error says that Bazel could not be started. An exit code other than 0 is none.
 func (w *Workspace) Run(ctx context.Context, command string, args ...string) (Result, error) {
-	line := append([]string{"--nohome_rc", "--output_base=" + w.OutputBase, "--max_idle_secs=60"}, w.Startup...)
+	line := append([]string{"--nohome_rc", "--output_base=" + w.OutputBase, "--max_idle_secs=300"}, w.Startup...)
 	line = append(line, command)
 	if slices.Contains(commandsWithFlags, command) {
 		line = append(line, "--color=no", "--curses=no", "--noshow_progress")

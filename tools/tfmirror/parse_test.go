@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 )
@@ -68,14 +69,14 @@ func TestRulesets(t *testing.T) {
 			if diff := cmp.Diff(want, got.Rulesets); diff != "" || err != nil {
 				t.Errorf("error %v, rulesets (-want +got):\n%s", err, diff)
 			}
-			if tflint := os.Getenv("TFLINT"); tflint != "" && !testing.Short() {
-				cmd := exec.CommandContext(t.Context(), tflint, "--config="+path)
+			t.Run("tflint", func(t *testing.T) {
+				cmd := exec.CommandContext(t.Context(), testtools.Optional(t, "TFLINT"), "--config="+path)
 				cmd.Dir, cmd.Env = filepath.Dir(path), []string{"HOME=" + t.TempDir()}
 				out, err := cmd.CombinedOutput()
 				if c.needed != strings.Contains(string(out), `"aws" not found`) || !c.needed && cmd.ProcessState.ExitCode() == 1 {
 					t.Errorf("tflint disagrees: %v\n%s", err, out)
 				}
-			}
+			})
 		})
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 )
 
-var update = flag.Bool("update", false, "write testdata/defects.md and the alarms in docs/troubleshooting.md")
+var update = flag.Bool("update", false, "write testdata/defects.md")
 
 // fixtureInput is what a registry that serves the fixture answers.
 func fixtureInput(fixture trustfixtures.Fixture) Input {
