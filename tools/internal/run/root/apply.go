@@ -98,9 +98,7 @@ func followPlan(ctx context.Context, s *session.Session, saved *savedplan.Saved)
 			t.Say("%s. Planning again.", whyNot(situation, made))
 		}
 	case savedplan.Stop:
-		err = fmt.Errorf("%w. %s, and a new plan would lack %s.\n"+
-			"Pass them to apply, or plan again with what you want: bazel run %s -- plan",
-			errLostFlags, whyNot(situation, made), strings.Join(situation.Lost(), ", "), t.Label)
+		err = lostFlags(t, situation, made)
 	case savedplan.StopForReview:
 		err = fmt.Errorf("%w at %s, and a new plan could undo that change. Nothing was applied.\nReview a new plan: bazel run %s -- plan",
 			errNewerState, made, t.Label)
@@ -188,6 +186,17 @@ func assess(ctx context.Context, s *session.Session, saved *savedplan.Saved) (si
 	}
 	situation.Change = savedplan.Check(situation.Planned, now)
 	return situation, nil
+}
+
+func lostFlags(t *target.Root, situation savedplan.Situation, made string) error {
+	lost := strings.Join(situation.Lost(), ", ")
+	if isCurrent := situation.Change == savedplan.None && situation.Planned.Plan != ""; isCurrent && len(situation.Renewing) > 0 {
+		return fmt.Errorf("%w with these flags: the plan made at %s had other values too, in %s.\n"+
+			"To apply it, give the ephemeral variables in TF_VAR_*, and pass no planning flags: bazel run %s -- apply",
+			errLostFlags, made, lost, t.Label)
+	}
+	return fmt.Errorf("%w. %s, and a new plan would lack %s.\nPass them to apply, or plan again with what you want: bazel run %s -- plan",
+		errLostFlags, whyNot(situation, made), lost, t.Label)
 }
 
 func whyNot(situation savedplan.Situation, made string) string {

@@ -88,7 +88,7 @@ func (s Summary) encryptionRemarks() (remarks []string) {
 		remarks = append(remarks, fmt.Sprintf("An apply includes %s without changes, to encrypt every state with the present key.", rootsText(n)))
 	}
 	if s.KeepKey > 0 {
-		remarks = append(remarks, "The states of "+rootsText(s.KeepKey)+" outside this run keep their key. To rotate it, apply all roots.")
+		remarks = append(remarks, "The key stays as it is for "+rootsText(s.KeepKey)+" outside this run. To rotate it, apply all roots.")
 	}
 	return remarks
 }
