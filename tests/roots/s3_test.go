@@ -123,4 +123,10 @@ resource "terraform_data" "app" { input = "${var.net}-${var.env}-${terraform.wor
 	for _, token := range []string{"", "-backend-config=secret_key=" + testtools.S3Secret + " -backend-config=access_key=" + testtools.S3Key} {
 		m.sh(0, expand("TF_CLI_ARGS_init='"+token+"' bazel-bin/DIR/app/dev plan -detailed-exitcode"))
 	}
+
+	// Like the plain tool, an undeclared root that is initialized creates the workspace of TF_WORKSPACE.
+	m.root(dir+"/review", strings.Replace(s3Block(server), "bucket", expand("key = \"DIR/review\"\nbucket"), 1)+
+		`resource "terraform_data" "it" { input = terraform.workspace }`, "", "")
+	m.sh(0, expand("bazel run //DIR/review:tf -- init; TF_WORKSPACE=new bazel-bin/DIR/review/tf apply -auto-approve"))
+	m.equal(m.inputs(server.Get(m.TB, "env:/new/"+dir+"/review")), "new")
 }

@@ -1,6 +1,7 @@
 package testtools
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"net"
@@ -46,10 +47,16 @@ func StartS3(t testing.TB) *S3 {
 	}
 	cmd.Dir = dir
 	cmd.Env = []string{}
+	var log bytes.Buffer
+	cmd.Stderr = &log
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = cmd.Wait() }) // the context has killed it
+	t.Cleanup(func() {
+		if err := cmd.Wait(); t.Failed() { // the context has killed it, unless it has ended by itself
+			t.Logf("the S3 server: %v\n%s", err, log.Bytes()[max(log.Len()-2000, 0):])
+		}
+	})
 	s := &S3{URL: fmt.Sprintf("http://127.0.0.1:%d", ports[0])}
 	s.awaitPut(t, "")      // the bucket
 	s.awaitPut(t, "ready") // a volume

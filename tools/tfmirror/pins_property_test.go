@@ -274,7 +274,7 @@ func (s *sequence) upgradeSome() {
 		args[0] += "=" + sourceNamed(name)
 	}
 	if dir != "" {
-		args = append(args, "--root=//"+dir+":tf")
+		args = append(args, s.rootFlag(dir, "tf"))
 	}
 	if name != "" && dir != "" {
 		exact = s.newest(rootSource{dir, name}, draw(s, s.published[name]...))

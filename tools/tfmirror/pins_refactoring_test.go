@@ -191,7 +191,7 @@ func (r *refactoring) regenerateBuildFile() {
 func (r *refactoring) upgradeRoot(dir, name string) {
 	r.Log("upgrade", dir, name)
 	own := dir + ":" + name
-	args, upgraded := []string{"--upgrade", "--root=//" + own}, []string{own}
+	args, upgraded := []string{"--upgrade", r.rootFlag(dir, name)}, []string{own}
 	isElsewhere := func(target string) bool { return !strings.HasPrefix(target, dir+":") }
 	inDirectory := slices.DeleteFunc(slices.Collect(maps.Keys(r.roots)), isElsewhere)
 	sharesLock := len(inDirectory) > 1 && (r.lockFiles || r.tracksFiles)

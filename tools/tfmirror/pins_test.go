@@ -39,6 +39,14 @@ var setups = map[string]func(*team){
 
 func (w *team) usesSync() bool { return w.requirements == nil }
 
+// rootFlag selects a root. Only sync declares one, so the other set-ups name its directory.
+func (w *team) rootFlag(dir, name string) string {
+	if w.usesSync() {
+		return "--root=//" + dir + ":" + name
+	}
+	return "--root=//" + dir
+}
+
 // maintain runs sync, or the lock target where sync is not used.
 func (w *team) maintain(code int, args ...string) string {
 	w.Helper()
@@ -103,11 +111,7 @@ func TestPinsFromDevToProd(t *testing.T) {
 			w.expect("dev", "net:1.1.0 widget:1.1.0")
 			w.expect("prod", "net:1.0.0 widget:1.0.0")
 		}
-		root := "--root=//prod" // only sync declares //prod:tf
-		if w.usesSync() {
-			root += ":tf"
-		}
-		w.upgrade("widget:1.1.0", root)
+		w.upgrade("widget:1.1.0", w.rootFlag("prod", "tf"))
 		w.upgrade("net:1.1.0")
 		w.settled()
 		w.expect("prod", "net:1.1.0 widget:1.1.0")

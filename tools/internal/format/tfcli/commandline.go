@@ -70,6 +70,11 @@ func (l CommandLine) Value(name string) (value string) {
 // Has reports whether there is a flag with one of these names.
 func (l CommandLine) Has(names ...string) bool { return len(l.Only(names...)) > 0 }
 
+// HasOption is Has for flags with a value, which may be empty. The -state of `tofu show` is a switch.
+func (l CommandLine) HasOption(names ...string) bool {
+	return slices.ContainsFunc(l.Only(names...), func(f Flag) bool { return f.HasValue })
+}
+
 // Enabled reports whether a switch is on.
 func (l CommandLine) Enabled(name string) (on bool) {
 	for _, f := range l.Only(name) {

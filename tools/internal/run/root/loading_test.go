@@ -2,10 +2,8 @@ package root
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/rollout/step"
 )
@@ -29,32 +27,6 @@ resource "random_pet" "it" {
 	p.ok("validate")
 	p.want(0, "1 to add", "plan", `-var=regions=["east", "west", "north"]`)
 	p.want(0, "1 added", "apply")
-}
-
-func TestNewWorkspaceInVariable(t *testing.T) {
-	testtools.SkipBefore(t, testtools.Terraform(t), "1.7", "nested settings of the s3 backend")
-	server := testtools.StartS3(t)
-	withBoth(t, func(p *project) {
-		for _, variable := range server.Environ() {
-			name, value, _ := strings.Cut(variable, "=")
-			p.Setenv(name, value)
-		}
-		p.write("live/backend.tf", backendBlock("s3", fmt.Sprintf(`bucket = %q
-key = %q
-region = "us-east-1"
-endpoints = { s3 = %q }
-use_path_style = true
-skip_credentials_validation = true
-skip_metadata_api_check = true
-skip_requesting_account_id = true
-skip_s3_checksum = true`, testtools.S3Bucket, p.tool, server.URL)))
-		p.ok("init")
-		p.Setenv("TF_WORKSPACE", "review")
-		p.ok("apply", "-auto-approve")
-		if !strings.Contains(server.Get(p, "env:/review/"+string(p.tool)), "terraform_data") || server.Get(p, string(p.tool)) != "" {
-			p.Error("the resource is not in that workspace alone")
-		}
-	})
 }
 
 func TestReaderOnlyReads(t *testing.T) {

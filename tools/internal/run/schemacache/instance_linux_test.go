@@ -20,7 +20,7 @@ import (
 func processesIn(dir string) (count int) {
 	links, _ := filepath.Glob("/proc/[0-9]*/cwd")
 	for _, link := range links {
-		if target, _ := os.Readlink(link); target == dir {
+		if target, _ := os.Readlink(link); target == fsutil.RealPath(dir) {
 			count++
 		}
 	}

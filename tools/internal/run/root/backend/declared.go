@@ -45,7 +45,7 @@ func (s Setup) CheckDeclaration(t *target.Root, line tfcli.CommandLine) error {
 		return fmt.Errorf("backend_files and backend_config of %s add to a backend block, and the module has none.\n"+
 			"Add one, such as `terraform { backend \"s3\" {} }`. With a cloud block, use the workspace attribute", t.Label)
 	}
-	namesStateFile := line.Value("state") != "" || line.PlansOrApplies() && line.Has("state-out")
+	namesStateFile := line.HasOption("state") || line.PlansOrApplies() && line.Has("state-out")
 	if namesStateFile && !t.IsUpstream {
 		return fmt.Errorf("%w: -state and -state-out would bypass the backend of %s. Remove them", ErrContradiction, t.Label)
 	}

@@ -29,8 +29,8 @@ type Root struct {
 	IsLocal    bool // its backend
 }
 
-// IsNamed reports whether a command has one of the flags. The -state of `tofu show` is a switch, and names no file.
-func IsNamed(line tfcli.CommandLine) bool { return line.Value("state")+line.Value("state-out") != "" }
+// IsNamed reports whether a command has one of the flags.
+func IsNamed(line tfcli.CommandLine) bool { return line.HasOption("state", "state-out") }
 
 // Decide returns the handling of a command for which IsNamed holds.
 func Decide(root Root, line tfcli.CommandLine) Handling {
