@@ -162,3 +162,24 @@ func TestSpeculativePlanIsNotApplied(t *testing.T) {
 		t.Errorf("%v, status %s", err, r.Roots[0].Status)
 	}
 }
+
+// The line of progress must not call such a root unchanged either.
+func TestEmptyPlanAwaitsChangingOutputs(t *testing.T) {
+	for action, want := range map[string]bool{"output": true, "add": false} {
+		net := &Root{Result: summary.Result{Node: graph.Node{Label: "net"}, Changes: []tfcli.Change{{Action: action}}}}
+		app := &Root{Result: summary.Result{Node: graph.Node{Label: "app"}, Status: summary.Unchanged}}
+		r := &round{Rollout: &Rollout{Roots: []*Root{net, app}, Upstream: graph.Upstream{"app": {"net"}}}}
+		if r.awaitUpstreamPlans(app); (app.Shown() != summary.Unchanged) != want {
+			t.Errorf("after an upstream %s, it is shown as %q", action, app.Shown())
+		}
+	}
+}
+
+func TestEmptyPlanThatEncryptsNeedsApproval(t *testing.T) {
+	r := planned(t, step.Response{Plan: []byte("plan"), Record: savedplan.Record{Outcome: savedplan.Empty, Encrypts: true}})
+	questions := 0
+	err := r.Apply(t.Context(), Approval{Confirm: func(bool) bool { questions++; return false }})
+	if got := r.Summary().Roots[0]; !errors.Is(err, ErrIncomplete) || questions != 1 || got.Status != summary.Unchanged || !got.Encrypts {
+		t.Errorf("%v after %d questions: %+v", err, questions, got)
+	}
+}
