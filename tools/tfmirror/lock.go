@@ -141,11 +141,17 @@ func failRun(err error) error {
 }
 
 func (env *environment) lockOptions(flags lockFlags, shown *progress) (lock.Options, error) {
+	notice := func(text string) {
+		if !flags.quiet {
+			shown.end()
+			env.say("%s", text)
+		}
+	}
 	o := lock.Options{
 		Lockfile: flags.lockfile, Base: flags.base,
 		DependencyLocks: flags.dependencyLocks, DataDir: os.Getenv("TF_DATA_DIR"),
-		Step: shown.begin, Progress: shown.download,
-		Waiting: func(path string) { shown.begin("waiting for another run that locks " + path) },
+		Step: shown.begin, Progress: shown.download, Notice: notice,
+		Waiting: func(path string) { notice("waiting for another run that locks " + path) },
 	}
 	if flags.manifest == "" || flags.lockfile == "" || flags.extension == "" {
 		return o, usagef("lock needs --manifest, --lockfile and --extension")
@@ -176,6 +182,6 @@ func (env *environment) lockOptions(flags lockFlags, shown *progress) (lock.Opti
 	if o.ToolKey, err = readToolKey(o.Request); err != nil {
 		return o, err
 	}
-	o.Source, err = env.newSource(o.Request, client.Options{Waiting: waiting(o.Step)})
+	o.Source, err = env.newSource(o.Request, client.Options{Waiting: waiting(shown.pause)})
 	return o, err
 }

@@ -16,6 +16,7 @@ import (
 type progress struct {
 	env      *environment
 	terminal bool
+	isBrief  bool // it leaves no line for a step
 
 	mu       sync.Mutex
 	step     string
@@ -33,8 +34,23 @@ func (env *environment) newProgress(wanted bool) *progress {
 	return &progress{env: env, terminal: terminal, received: map[string]int64{}}
 }
 
+// briefly limits a progress to what a terminal shows in passing.
+func (p *progress) briefly() *progress {
+	if p != nil {
+		p.isBrief = true
+	}
+	return p
+}
+
 // begin names the step that begins, such as "locating 44 packages".
 func (p *progress) begin(step string) {
+	if p != nil && (p.terminal || !p.isBrief) {
+		p.pause(step)
+	}
+}
+
+// pause names a step that explains a delay. Even a brief progress shows it.
+func (p *progress) pause(step string) {
 	if p == nil {
 		return
 	}

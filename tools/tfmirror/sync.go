@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
@@ -50,7 +52,7 @@ others.
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			s.flags.quiet, _ = cmd.Flags().GetBool("quiet")
-			s.shown = env.newProgress(!s.flags.json && !s.flags.quiet)
+			s.shown = env.newProgress(!s.flags.json && !s.flags.quiet).briefly()
 			err := s.run(cmd.Context())
 			s.shown.end()
 			if err != nil {
@@ -113,7 +115,7 @@ func codeOfAll(failures []fact.Kind) (code int) {
 func (s *syncRun) print() error {
 	r := s.report
 	s.code = codeOfAll(r.Failures)
-	messages := slices.Clone(r.Errors)
+	messages := s.abridge(r.Errors)
 	if len(messages) > 0 {
 		s.code = worse(s.code, codeInput)
 	}
@@ -154,44 +156,73 @@ func (s *syncRun) differences() (messages []string) {
 		add("Add to mirror of tf.download in MODULE.bazel:", "%q,", r.MissingProviders)
 		add("Add to MODULE.bazel:", "%s", r.MissingModules)
 	} else if s.code == 0 { // otherwise the cause has been reported
-		add("Not locked:", "%s", slices.Concat(r.MissingProviders, r.MissingModules))
+		add("Not locked:", "%s", abridgeAll(slices.Concat(r.MissingProviders, r.MissingModules), printable.Line))
 	}
 	if len(messages) > 0 || s.check && len(r.Changed) > 0 {
 		messages = append(messages, "To update the generated files, run: "+syncCommand)
 	}
 	if s.check {
-		add("Delete these roots, which environments replace, or add `# keep` above them:", "%s", r.Replaced)
-		add("Repair or delete these roots, which cannot be built:", "%s", r.Broken)
+		add("Delete these roots, which environments replace, or add `# keep` above them:", "%s", abridgeAll(r.Replaced, printable.Line))
+		add("Repair or delete these roots, which cannot be built:", "%s", abridgeAll(r.Broken, printable.Line))
 	}
 	return messages
 }
 
+// printSummary writes the warnings, what has changed, and the counts.
 func (s *syncRun) printSummary() {
-	r, verb, removed := s.report, "written", "is removed"
+	r, tool := s.report, s.request.Tool
+	verb, removed := "written", "is removed"
 	if s.check {
 		verb, removed = "out of date", "would be removed"
 	}
-	s.warn(r.Warnings)
-	for _, entry := range slices.Sorted(maps.Keys(r.Retained)) {
-		s.say("keeping %s for the state of %s; after applying, drop it with --prune", entry, strings.Join(r.Retained[entry], ", "))
+	for _, text := range s.abridge(r.Warnings) {
+		fmt.Fprintln(s.stderr, "tfmirror: warning: "+printable.Lines(text))
 	}
-	for _, label := range r.Removed {
-		fmt.Fprintln(s.stdout, printable.Line(label+" "+removed+": environments replace it, and it was never committed, edited or run"))
+	if len(r.Changed) > 0 { // keeping a provider does no harm, so it is not repeated on each run
+		for _, line := range abridgeAll(slices.Sorted(maps.Keys(r.Retained)), s.describeRetained) {
+			s.say("%s", line)
+		}
 	}
-	for _, move := range r.Moved {
-		fmt.Fprintln(s.stdout, printable.Line(move.String()))
-	}
-	for _, label := range r.Restored {
-		fmt.Fprintln(s.stdout, printable.Line(label+" gets its pins back from the last commit and from the mirror"))
-	}
-	for _, rename := range r.Renamed {
-		fmt.Fprintln(s.stdout, printable.Line(rename.String()))
-	}
-	for _, first := range r.FirstPins {
-		fmt.Fprintln(s.stdout, first.Line(s.request.Tool))
-	}
-	for _, change := range r.Changes {
-		fmt.Fprintln(s.stdout, change.Line(s.request.Tool))
+	lines := slices.Concat(
+		abridgeAll(r.Removed, func(label string) string {
+			return label + " " + removed + ": environments replace it, and it was never committed, edited or run"
+		}),
+		abridgeAll(r.Moved, syncer.Move.String),
+		abridgeAll(r.Restored, func(label string) string {
+			return label + " gets its pins back from the last commit and from the mirror"
+		}),
+		abridgeAll(r.Renamed, syncer.Rename.String),
+		printable.Abridge(r.FirstPins, func(f pin.FirstPin) (kind, line string) {
+			return fmt.Sprintln(f.Source, f.Version, f.Former), f.Line(tool)
+		}),
+		printable.Abridge(r.Changes, func(c pin.Change) (kind, line string) {
+			return fmt.Sprintln(c.Source, c.Old, c.New, c.Cause), c.Line(tool)
+		}),
+	)
+	for _, line := range lines {
+		fmt.Fprintln(s.stdout, printable.Line(line))
 	}
 	fmt.Fprintf(s.stdout, "Modules: %d. Root modules: %d. Files %s: %d.\n", r.Modules, r.Roots, verb, len(r.Changed))
+}
+
+func (s *syncRun) describeRetained(entry string) string {
+	examples, more := printable.Examples(s.report.Retained[entry])
+	roots := strings.Join(examples, ", ")
+	if more > 0 {
+		roots += fmt.Sprintf(" and %d more", more)
+	}
+	return fmt.Sprintf("keeping %s for the state of %s; after applying, drop it with --prune", entry, roots)
+}
+
+// abridge shortens a list of messages. Those are alike that have one format, or differ only in the place before their first colon.
+func (s *syncRun) abridge(messages []string) []string {
+	return printable.Abridge(messages, func(text string) (kind, line string) {
+		_, afterPlace, _ := strings.Cut(text, ": ")
+		return cmp.Or(s.report.Formats[text], afterPlace, text), text
+	})
+}
+
+// abridgeAll shortens a list of items that are all alike.
+func abridgeAll[T any](items []T, describe func(T) string) []string {
+	return printable.Abridge(items, func(item T) (kind, line string) { return "", describe(item) })
 }

@@ -21,7 +21,7 @@ var (
 	directoryPlaceholder = regexp.MustCompile(`\{(?:dir|parent|path(?:\[(\d{1,3})\])?)\}`)
 	anyPlaceholder       = regexp.MustCompile(`\{[^{}]*\}`)
 	namedPlaceholder     = regexp.MustCompile(`\{[\w\[\]-]+\}`)
-	// blank matches what a suggested directive has in place of the unknown.
+	// blank matches what a template has in place of a value, such as <ACCOUNT>.
 	blank    = regexp.MustCompile(`<[^<>]*>`)
 	ownBlank = regexp.MustCompile(`<[A-Z]+>`)
 )

@@ -38,7 +38,7 @@ func unquote(word string) string {
 func checkSyntax(word string) error {
 	bare := quoted.ReplaceAllString(word, "…")
 	if found := cmp.Or(ownBlank.FindString(word), blank.FindString(bare)); found != "" {
-		return fmt.Errorf("%s stands for what sync could not find out. Replace it with what your deployments use", found)
+		return fmt.Errorf("%s is not a value. Replace it with what your deployments use", found)
 	}
 	if found := shellVariable.FindString(singleQuoted.ReplaceAllString(word, "…")); found != "" {
 		return fmt.Errorf("%s is not expanded, since no shell reads a directive. Write %s for the environment, or put a literal $ in "+

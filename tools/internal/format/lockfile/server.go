@@ -42,11 +42,11 @@ func (s *Server) ClearNotice() { _ = os.Remove(filepath.Join(s.outputBase, notic
 
 // PrepareEdit shuts the server down if it could undo an edit of the lockfile. Failing that, it leaves a notice for the
 // extension, and returns an error that says what to run.
-func (s *Server) PrepareEdit(ctx context.Context, step func(text string)) error {
+func (s *Server) PrepareEdit(ctx context.Context, notice func(text string)) error {
 	if !s.mayRewrite() {
 		return nil
 	}
-	cause := s.shutDown(ctx, step)
+	cause := s.shutDown(ctx, notice)
 	if cause == nil {
 		return nil
 	}
@@ -71,13 +71,13 @@ func (s *Server) mayRewrite() bool {
 }
 
 // shutDown stops the server, unless it is running another command. A lighter command would need the user's flags.
-func (s *Server) shutDown(ctx context.Context, step func(text string)) error {
+func (s *Server) shutDown(ctx context.Context, notice func(text string)) error {
 	for _, name := range []string{os.Getenv("BAZEL_REAL"), os.Getenv("BAZEL"), "bazel", "bazelisk"} {
 		client, err := exec.LookPath(name)
 		if err != nil {
 			continue
 		}
-		step("stopping the Bazel server, which would otherwise restore the old lockfile")
+		notice("stopping the Bazel server, which could otherwise undo this update of MODULE.bazel.lock. The next command starts it again")
 		cmd := exec.CommandContext(ctx, client, "--output_base="+s.outputBase, "--noblock_for_lock", "shutdown")
 		cmd.Dir = filepath.Dir(s.lockfile)
 		if err := cmd.Run(); err != nil {

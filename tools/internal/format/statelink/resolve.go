@@ -138,7 +138,8 @@ func text(arguments map[string]cty.Value, name string) (value string, isKnown bo
 }
 
 // Describe returns a sentence for each block, with the roots in which it is unresolved. None has a value, which may be secret.
-func Describe(unresolved []Unresolved) (lines []string) {
+// list joins the labels of roots.
+func Describe(unresolved []Unresolved, list func(labels []string) string) (lines []string) {
 	readers := map[string][]string{}
 	for _, u := range unresolved {
 		line := fmt.Sprintf("%s:%d: data.%s.%s %s", u.File, u.Line, u.Type, u.Name, u.Why)
@@ -147,7 +148,7 @@ func Describe(unresolved []Unresolved) (lines []string) {
 		}
 	}
 	for _, line := range slices.Sorted(maps.Keys(readers)) {
-		lines = append(lines, fmt.Sprintf("%s (in %s)", line, strings.Join(readers[line], ", ")))
+		lines = append(lines, fmt.Sprintf("%s (in %s)", line, list(readers[line])))
 	}
 	return lines
 }

@@ -69,6 +69,7 @@ type Options struct {
 	ToolKey  string // armored key that signs the tools, in place of the built-in one; or empty
 	Source   *source.Set
 	Step     func(text string)                        // is told what begins
+	Notice   func(text string)                        // is told what the user must still see when the step is over
 	Waiting  func(path string)                        // is told that another run has the file's lock
 	Progress func(what string, received, total int64) // is told how downloads for h1: hashes go on
 }

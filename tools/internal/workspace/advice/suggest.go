@@ -1,114 +1,163 @@
+// Package advice derives tf:environments directives from a module's files. It reads no files itself.
+//
+// A wrong directive deploys the wrong values, or deploys into the wrong state, and reports success. So there is a directive for one
+// layout only, which leaves nothing open:
+//
+//  1. The module has several backend files, whose paths differ in one name. Each gives it another state.
+//  2. It has one variable file for each of those names, or no variable file at all.
+//  3. No variable lacks a value, and nothing depends on the Terraform workspace.
+//
+// Paths are relative to the workspace, with slashes.
 package advice
 
 import (
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/environment"
 )
 
-// Suggestion is a directive, with a question for each of its blanks.
-type Suggestion struct {
-	Dir       string
-	Directive string // its value
-	Questions []Question
-	Signs     []string // of environments, in the configuration
-	Files     []string // that it accounts for
+// Module is a root module that declares no environment, with every file that may be passed to it.
+type Module struct {
+	Dir          string
+	VarFiles     []File
+	BackendFiles []File
+
+	Variables []string // declared
+	Required  []string // those without a default
+	Preset    []string // those that auto-loaded files set
+
+	HasWorkspaces bool // its configuration refers to Terraform workspaces
 }
 
-// Question is something that the files leave open.
-type Question struct {
-	Blank    string // as the directive has it
-	Text     string
-	Evidence []string // what raises it
+// File is a variable or backend file.
+type File struct {
+	Path   string
+	Values map[string]string // nil if it is unreadable
+	State  string            // of a backend file: the state that it gives the module; empty if that is unknown
 }
 
-// Suggest returns a suggestion for each module. list shows the files that a directive would find.
-func Suggest(modules []Module, list environment.Lister) (all []Suggestion) {
-	layouts, users := make([]layout, len(modules)), map[string]int{}
-	for i, m := range modules {
-		layouts[i] = layoutOf(m)
-		for _, f := range filesOf(layouts[i].backends) {
+// Suggest returns the values of directives by directory, for the modules whose files determine one. list shows the files that a directive
+// would find.
+func Suggest(modules []Module, list environment.Lister) map[string]string {
+	users := map[string]int{}
+	for _, m := range modules {
+		for _, f := range m.BackendFiles {
 			users[f.State]++
 		}
 	}
-	for i, m := range modules {
-		all = append(all, suggest(m, layouts[i], users, list))
-	}
-	return all
-}
-
-// suggest is Suggest for one module. users counts the environments of all modules by their state.
-func suggest(m Module, l layout, users map[string]int, list environment.Lister) Suggestion {
-	words := slices.Concat(patternWords("var_files=", l.values), patternWords("backend_files=", l.backends))
-	found, isUsable := discover(m.Dir, words, list)
-	var questions []Question
-	switch {
-	case len(l.names) == 0, !l.areOwn, !isUsable:
-		questions = append(questions, Question{"envs=<NAMES>", "the environments that exist, separated by commas", l.names})
-	case !slices.Equal(found, l.names): // the patterns would also match a sample, or no file makes an environment
-		words = slices.Insert(words, 0, "envs="+strings.Join(l.names, ","))
-	}
-	if offered := filesOf(slices.Concat(l.values, l.backends)); !l.areOwn && len(offered) > 0 {
-		questions = append(questions, Question{"envs=<NAMES>", "whether these files are this module's, or another's", pathsOf(offered)})
-	}
-	for _, kind := range fileKinds(l) {
-		var asked []Question
-		words, asked = kind.ask(m, words)
-		questions = append(questions, asked...)
-	}
-	questions = slices.Concat(questions, stateQuestions(m, l, users), variableQuestions(m, l), argumentQuestions(m, l))
-	for _, q := range questions {
-		if !slices.Contains(words, q.Blank) {
-			words = append(words, q.Blank)
+	isDoubtful := func(f File) bool { return f.State == "" || users[f.State] > 1 }
+	directives := map[string]string{}
+	for _, m := range modules {
+		if m.usesWorkspaces() || m.lacksValues() || slices.ContainsFunc(m.BackendFiles, isDoubtful) {
+			continue
+		}
+		if directive, ok := m.directive(list); ok {
+			directives[m.Dir] = directive
 		}
 	}
-	files := slices.Concat(filesOf(l.values), filesOf(l.backends), l.otherValues, l.otherBackends)
-	return Suggestion{Dir: m.Dir, Directive: strings.Join(words, " "), Questions: questions, Signs: m.signs(), Files: pathsOf(files)}
+	return directives
 }
 
-func patternWords(key string, all []family) (words []string) {
-	for _, f := range all {
-		words = append(words, key+environment.Quote(f.pattern))
+func (f File) sets(name string) bool {
+	_, isSet := f.Values[name]
+	return isSet
+}
+
+func (m Module) usesWorkspaces() bool {
+	hasPrefix := func(f File) bool { return f.sets("workspace_key_prefix") || f.sets("workspace_dir") }
+	return m.HasWorkspaces || slices.ContainsFunc(m.BackendFiles, hasPrefix)
+}
+
+// environmentVariable matches the names of variables whose default would be right for one environment at most.
+var environmentVariable = regexp.MustCompile(`^(env|environment|stage)(_name)?$`)
+
+// lacksValues reports whether an environment may get a value from elsewhere than its files, such as -var in a pipeline.
+func (m Module) lacksValues() bool {
+	for _, name := range m.Variables {
+		needsValue := slices.Contains(m.Required, name) || environmentVariable.MatchString(name)
+		isInEachFile := len(m.VarFiles) > 0 && !slices.ContainsFunc(m.VarFiles, func(f File) bool { return !f.sets(name) })
+		if needsValue && !isInEachFile && !slices.Contains(m.Preset, name) {
+			return true
+		}
 	}
-	return words
+	return slices.ContainsFunc(m.VarFiles, func(f File) bool { return f.Values == nil })
 }
 
-// discover returns the environments that sync would find with some words, in the BUILD file of any directory above the module.
-func discover(dir string, words []string, list environment.Lister) (names []string, isUsable bool) {
-	directive, err := environment.Parse(path.Dir(dir), strings.Join(words, " "))
+func (m Module) directive(list environment.Lister) (text string, ok bool) {
+	pattern, names := patternOf(m.Dir, m.BackendFiles)
+	if names == nil {
+		return "", false
+	}
+	text = "backend_files=" + environment.Quote(pattern)
+	if len(m.VarFiles) > 0 {
+		pattern, varNames := patternOf(m.Dir, m.VarFiles)
+		if !slices.Equal(varNames, names) {
+			return "", false
+		}
+		text = "var_files=" + environment.Quote(pattern) + " " + text
+	}
+	// The list is needed if the patterns also match a sample, such as example.tfvars.
+	for _, candidate := range []string{text, "envs=" + strings.Join(names, ",") + " " + text} {
+		if slices.Equal(discover(m.Dir, candidate, list), names) {
+			return candidate, true
+		}
+	}
+	return "", false
+}
+
+const separators = "/._-"
+
+var plainName = regexp.MustCompile(`^\w[\w-]*$`)
+
+// patternOf returns what the paths of several files below a directory have in common, with {env} for the rest, and the sorted values of
+// {env}. There are none unless the paths differ in one name.
+func patternOf(dir string, files []File) (pattern string, names []string) {
+	if len(files) < 2 {
+		return "", nil
+	}
+	var paths []string
+	for _, f := range files {
+		paths = append(paths, strings.TrimPrefix(f.Path, dir+"/"))
+	}
+	// Of env/prod.hcl and env/preprod.hcl, env/ and .hcl are common, but not the letters pr.
+	prefix, suffix := paths[0], paths[0]
+	for _, name := range paths {
+		for !strings.HasPrefix(name, prefix) {
+			prefix = prefix[:strings.LastIndexAny(prefix[:len(prefix)-1], separators)+1]
+		}
+		for !strings.HasSuffix(name, suffix) {
+			next := strings.IndexAny(suffix[1:], separators)
+			if next < 0 {
+				return "", nil
+			}
+			suffix = suffix[1+next:]
+		}
+	}
+	for _, name := range paths {
+		name = strings.TrimSuffix(strings.TrimPrefix(name, prefix), suffix)
+		if !plainName.MatchString(name) {
+			return "", nil
+		}
+		names = append(names, name)
+	}
+	slices.Sort(names)
+	return prefix + "{env}" + suffix, names
+}
+
+// discover returns the complete environments that sync would find with a directive in the BUILD file above the module.
+func discover(dir, text string, list environment.Lister) (names []string) {
+	directive, err := environment.Parse(path.Dir(dir), text)
 	if err != nil {
-		return nil, false
+		return nil
 	}
 	for _, env := range directive.Expand(dir, list) {
+		if env.Defect != "" {
+			return nil
+		}
 		names = append(names, env.Name)
 	}
-	return names, true
-}
-
-// SuggestForUnused returns the value of a directive for files of no known root module.
-func SuggestForUnused(files []File) string {
-	var varFiles, backendFiles []File
-	for _, f := range files {
-		if environment.IsBackendFile(f.Path) {
-			backendFiles = append(backendFiles, f)
-		} else {
-			varFiles = append(varFiles, f)
-		}
-	}
-	words := []string{"envs=<NAMES>"}
-	describe := func(key string, files []File, names []string) {
-		if found := completeFamilies(".", files, names); len(found) == 1 {
-			words = append(words, key+environment.Quote("//"+found[0].pattern))
-		} else if len(files) > 0 {
-			words = append(words, key+"<FILE>")
-		}
-	}
-	describe("var_files=", varFiles, namesOfValues(".", varFiles))
-	describe("backend_files=", backendFiles, namesOfStates(".", backendFiles))
-	if len(backendFiles) == 0 {
-		words = append(words, stateBlank)
-	}
-	return strings.Join(words, " ")
+	return names
 }

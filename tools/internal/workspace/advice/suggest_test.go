@@ -9,17 +9,24 @@ import (
 	"rules_tf_mirror/tools/internal/format/environment"
 )
 
-// file reads "PATH NAME=VALUE…". A path that begins with "~" is shared. The value of key is the state.
-func file(text string) File {
-	words := strings.Fields(text)
-	f := File{Values: map[string]string{}}
-	f.Path, f.IsShared = strings.CutPrefix(strings.ReplaceAll(words[0], "␣", " "), "~")
-	for _, word := range words[1:] {
-		name, value, _ := strings.Cut(word, "=")
-		f.Values[name] = value
+// module reads files as "PATH NAME=VALUE…; …". The value of key is the state.
+func module(m Module, files string) (_ Module, paths []string) {
+	for text := range strings.SplitSeq(strings.TrimSuffix(files, "; "), ";") {
+		words := strings.Fields(text)
+		f := File{Path: path.Join(m.Dir, strings.ReplaceAll(words[0], "␣", " ")), Values: map[string]string{}}
+		for _, word := range words[1:] {
+			name, value, _ := strings.Cut(word, "=")
+			f.Values[name] = value
+		}
+		f.State = f.Values["key"]
+		if environment.IsBackendFile(f.Path) {
+			m.BackendFiles = append(m.BackendFiles, f)
+		} else {
+			m.VarFiles = append(m.VarFiles, f)
+		}
+		paths = append(paths, f.Path)
 	}
-	f.State = f.Values["key"]
-	return f
+	return m, paths
 }
 
 func listerOf(paths []string) environment.Lister {
@@ -40,151 +47,67 @@ func listerOf(paths []string) environment.Lister {
 
 func TestSuggest(t *testing.T) {
 	const (
-		values   = "db/dev.tfvars size=1; db/prod.tfvars size=2; "
-		backends = "db/dev.s3.tfbackend key=a; db/prod.s3.tfbackend key=b; "
+		values   = "dev.tfvars size=1; prod.tfvars size=2; "
+		backends = "dev.s3.tfbackend key=a; prod.s3.tfbackend key=b; "
 		both     = "var_files={env}.tfvars backend_files={env}.s3.tfbackend"
-		listed   = "envs=dev,prod " + both
 	)
-	partial := Module{IsPartial: true}
+	needs := func(name string) Module { return Module{Variables: []string{name}, Required: []string{name}} }
 	for name, c := range map[string]struct {
-		module        Module
-		files, script string
-		samples       []string
-		want          string
+		module Module
+		files  string
+		sample string
+		want   string // empty for no directive
 	}{
-		"proven": {module: partial, files: values + backends, want: both},
-		"an account in the name": {
-			module: partial, files: "db/dev.12.s3.tfbackend key=a; db/prod.34.s3.tfbackend key=b", want: "backend_files={env}.*.s3.tfbackend",
-		},
-		"one backend file":     {module: partial, files: "db/dev.s3.tfbackend key=a", want: "backend_files={env}.s3.tfbackend"},
-		"one file of any name": {module: partial, files: "db/remote.tfbackend key=a", want: "envs=<NAMES> backend_files=<FILE>"},
-		"one for all":          {module: partial, files: values + "db/remote.tfbackend key=a", want: "var_files={env}.tfvars backend_files=<FILE>"},
-		"the name twice": {
-			module: partial,
-			files:  "db/qa/qa.tfvars size=1; db/live/live.tfvars size=2; db/qa/backend-qa.conf key=a; db/live/backend-live.conf key=b",
-			want:   "var_files={env}/{env}.tfvars backend_files={env}/backend-{env}.conf",
+		"both kinds":          {module: needs("size"), files: values + backends, want: both},
+		"backend files alone": {files: "backend-prod.conf key=a; backend-preprod.conf key=b", want: "backend_files=backend-{env}.conf"},
+		"directories": {
+			files: "e/qa/a.tfvars; e/live/a.tfvars; e/qa/backend.hcl key=a; e/live/backend.hcl key=b",
+			want:  "var_files=e/{env}/a.tfvars backend_files=e/{env}/backend.hcl",
 		},
 		"one name begins with another": {
-			module: partial, files: "db/app-prod.tfvars; db/app-prod-eu.tfvars; db/prod.tfbackend key=a; db/prod-eu.tfbackend key=b",
-			want: "var_files=app-{env}.tfvars backend_files={env}.tfbackend",
+			files: "app-prod.tfvars; app-prod-eu.tfvars; prod.tfbackend key=a; prod-eu.tfbackend key=b",
+			want:  "var_files=app-{env}.tfvars backend_files={env}.tfbackend",
 		},
-		"a space": {
-			module: partial, files: "db/my␣env/a.tfbackend key=a; db/my␣env/b.tfbackend key=b", want: `backend_files="my env/{env}.tfbackend"`,
-		},
-		"backend settings in a variable file": {
-			module: partial, files: "db/dev/remote.tfvars key=a; db/prod/remote.tfvars key=b", want: "backend_files={env}/remote.tfvars",
-		},
-		"a sample": {module: partial, files: values + backends, samples: []string{"db/example.tfvars"}, want: listed},
-		"terraform.workspace": {
-			module: Module{IsPartial: true, UsesWorkspace: true}, files: values + backends, want: both + " workspace=<WORKSPACE>",
-		},
-		"nothing but that":    {module: Module{UsesWorkspace: true}, want: "envs=<NAMES> workspace=<WORKSPACE>"},
-		"nothing but a block": {module: partial, want: "envs=<NAMES> " + settingBlank},
-		"tags":                {module: Module{IsTagged: true}, files: values, want: "var_files={env}.tfvars workspace=<WORKSPACE>"},
-		"values alone":        {files: values, want: "var_files={env}.tfvars <STATE>"},
-		"one variable file":   {files: "db/dns.tfvars size=1", want: "envs=<NAMES> var_files=<FILE> <STATE>"},
-		"parts of one":        {files: "db/dns.tfvars zone=1; db/net.tfvars size=1", want: "envs=<NAMES> var_files=<FILE> <STATE>"},
-		"a common file": {
-			module: partial, files: values + backends + "db/common.tfvars size=3", want: "envs=dev,prod var_files=<FILE> " + both,
-		},
-		"a common backend": {
-			module: partial, files: values + backends + "db/common.s3.tfbackend bucket=a",
-			want: "envs=dev,prod var_files={env}.tfvars backend_files=<FILE> backend_files={env}.s3.tfbackend",
-		},
-		"other names": {
-			module: partial, files: backends + "db/development.tfvars; db/production.tfvars",
-			want: "backend_files={env}.s3.tfbackend var_files=<FILE>",
-		},
-		"an unknown order": {
-			module: partial, files: values + backends + "db/dev.eu.tfvars size=3; db/prod.eu.tfvars size=4",
-			want: "backend_files={env}.s3.tfbackend var_files=<FILE>",
-		},
-		"files without a key": {
-			module: partial, files: values + "db/dev.s3.tfbackend; db/prod.s3.tfbackend", want: both + " " + settingBlank,
-		},
-		"one key": {
-			module: partial, files: values + "db/dev.s3.tfbackend key=a; db/prod.s3.tfbackend key=a", want: both + " <STATE>",
-		},
-		"shared files alone": {
-			module: partial, files: "~v/dev/dev.tfvars size=1; ~v/qa/qa.tfvars size=2",
-			want: "var_files=../v/{env}/{env}.tfvars envs=<NAMES> " + settingBlank,
-		},
-		"a shared file that may be passed": {
-			module: partial, files: values + backends + "~v/dev.tfvars zone=1", want: "var_files=<FILE> " + both,
-		},
-		"a shared file of another module": {module: partial, files: values + backends + "~v/dev.tfvars other=1", want: both},
-		"shared files that it needs": {
-			module: Module{IsPartial: true, Required: []string{"zone"}}, files: backends + "~v/dev.tfvars zone=1; ~v/prod.tfvars zone=2",
-			want: "backend_files={env}.s3.tfbackend var_files=<FILE>",
-		},
-		"shared files and an export": {
-			module: Module{IsPartial: true, Required: []string{"zone"}},
-			files:  backends + "~v/net-dev.tfvars zone=1; ~v/net-prod.tfvars zone=2",
-			script: "export TF_VAR_zone=3", want: "backend_files={env}.s3.tfbackend var_files=<FILE> tfvars=zone=<VALUE>",
-		},
-		"shared backend files": {
-			module: partial, files: values + "~v/net-dev.tfbackend key=a; ~v/net-prod.tfbackend key=b",
-			want: "var_files={env}.tfvars backend_files=<FILE>",
-		},
-		"a required variable": {
-			module: Module{IsPartial: true, Required: []string{"zone"}}, files: values + backends, want: both + " tfvars=zone=<VALUE>",
-		},
-		"a default stage": {
-			module: Module{IsPartial: true, Variables: []string{"stage"}}, files: values + backends, want: both + " tfvars=stage=<VALUE>",
+		"a space":  {files: "my␣env/a.tfbackend key=a; my␣env/b.tfbackend key=b", want: `backend_files="my env/{env}.tfbackend"`},
+		"a sample": {files: values + backends, sample: "example.tfvars", want: "envs=dev,prod " + both},
+		"a preset variable": {
+			module: Module{Variables: []string{"stage"}, Preset: []string{"stage"}}, files: values + backends, want: both,
 		},
 
-		"a script that agrees": {
-			module: partial, files: values + backends, want: both,
-			script: `TF_VAR_size=1 terraform plan -var-file="$PWD/${{ matrix.env }}.tfvars" -var other=1 -backend-config=access_key=$KEY`,
-		},
-		"a script's directory for each environment": {
-			module: partial, files: backends + "db/dev/a.tfvars size=1; db/prod/a.tfvars size=2", script: "tofu plan -var-file=$E/a.tfvars",
-			want: "var_files={env}/a.tfvars backend_files={env}.s3.tfbackend",
-		},
-		"a script's workspace": {
-			module: partial, files: values + backends, script: "tofu workspace select $1", want: both + " workspace=<WORKSPACE>",
-		},
-		"a script's flag": {
-			module: partial, files: values + backends, script: `terraform plan -var-file=$E.tfvars -var="size=$N"`,
-			want: both + " tfvars=size=<VALUE>",
-		},
-		"a script's export": {module: partial, files: values + backends, script: "TF_VAR_zone: a", want: both + " tfvars=zone=<VALUE>"},
-		"a script's file": {
-			module: partial, files: values + backends, script: "terraform -var-file ci.json", want: "var_files=<FILE> " + both,
-		},
-		"a script's key": {
-			module: partial, files: values + backends, script: `terraform init -backend-config="key=$K"`, want: both + " backend_config=key=<VALUE>",
-		},
+		"one backend file":       {files: "dev.s3.tfbackend key=a"},
+		"one for all":            {files: values + "remote.tfbackend key=a"},
+		"values alone":           {files: values},
+		"two parts differ":       {files: "dev.12.s3.tfbackend key=a; prod.34.s3.tfbackend key=b"},
+		"two extensions":         {files: "backend.hcl key=a; backend.conf key=b"},
+		"a common file":          {files: values + backends + "common.tfvars size=3"},
+		"a common backend file":  {files: backends + "common.s3.tfbackend bucket=a"},
+		"other names":            {files: backends + "development.tfvars; production.tfvars"},
+		"one key":                {files: "dev.tfbackend key=a; prod.tfbackend key=a"},
+		"workspaces":             {module: Module{HasWorkspaces: true}, files: values + backends},
+		"a workspace prefix":     {files: "dev.tfbackend key=a workspace_key_prefix=p; prod.tfbackend key=b"},
+		"a required variable":    {module: needs("zone"), files: values + backends},
+		"one file lacks a value": {module: needs("size"), files: "dev.tfvars size=1; prod.tfvars; " + backends},
+		"a default stage":        {module: Module{Variables: []string{"stage"}}, files: values + backends},
 	} {
-		t.Run(name, func(t *testing.T) {
-			m := c.module
-			m.Dir = "db"
-			m.Variables = append(m.Variables, "size", "zone")
-			for text := range strings.SplitSeq(strings.TrimSuffix(c.files, "; "), ";") {
-				if text != "" {
-					m.Files = append(m.Files, file(text))
-				}
+		for _, dir := range []string{".", "live/db"} {
+			c.module.Dir = dir
+			m, paths := module(c.module, c.files)
+			if c.sample != "" {
+				paths = append(paths, path.Join(dir, c.sample))
 			}
-			if s, ok := ReadScript("deploy.sh", []byte(c.script)); ok {
-				m.Scripts = []Script{s}
+			if got := Suggest([]Module{m}, listerOf(paths))[dir]; got != c.want {
+				t.Errorf("%s, in %s:\ngot  %s\nwant %s", name, dir, got, c.want)
 			}
-			s := Suggest([]Module{m}, listerOf(append(pathsOf(m.Files), c.samples...)))[0]
-			if s.Directive != c.want {
-				t.Errorf("got  %s\nwant %s", s.Directive, c.want)
-			}
-			if _, err := environment.Parse(".", s.Directive); (err == nil) != (len(s.Questions) == 0) {
-				t.Errorf("%d questions, and pasting it gives: %v", len(s.Questions), err)
-			}
-		})
+		}
 	}
 }
 
 func TestModulesWithOneState(t *testing.T) {
-	modules := []Module{{Dir: "a", Files: []File{file("a/dev.tfbackend key=k")}}, {Dir: "b", Files: []File{file("b/dev.tfbackend key=k")}}}
-	for _, s := range Suggest(modules, listerOf([]string{"a/dev.tfbackend", "b/dev.tfbackend"})) {
-		if len(s.Questions) == 0 {
-			t.Errorf("%s: %s is complete", s.Dir, s.Directive)
-		}
+	const files = "dev.tfbackend key=a; prod.tfbackend key=b"
+	a, ofA := module(Module{Dir: "a"}, files)
+	b, ofB := module(Module{Dir: "b"}, files)
+	if directives := Suggest([]Module{a, b}, listerOf(append(ofA, ofB...))); len(directives) > 0 {
+		t.Errorf("got %q", directives)
 	}
 }
 

@@ -15,22 +15,22 @@ const (
 	localState     = "terraform {\n  backend \"local\" {}\n}\n"
 )
 
-// A suggested directive gives the environments, or is rejected.
+// A directive is printed only if the files determine it, and then it gives the environments. Otherwise a note names the files.
 func TestSuggestions(t *testing.T) {
-	const both = "var_files={env}.tfvars backend_files={env}.s3.tfbackend"
+	const both = directive + "var_files={env}.tfvars backend_files={env}.s3.tfbackend"
 	for name, layout := range map[string]struct {
-		files files
-		want  string
+		files        files
+		isDetermined bool
 	}{
-		"proven":              {nil, both},
-		"terraform.workspace": {files{"db/more.tf": readsWorkspace}, both + " workspace=<WORKSPACE>"},
-		"a pipeline":          {files{".github/workflows/a.yml": "run: terraform workspace select a"}, both + " workspace=<WORKSPACE>"},
-		"another's pipeline":  {files{"web/main.tf": stateAt("web"), "web/Makefile": "terraform workspace select a"}, both},
-		"a package script":    {files{"package.json": `{"up": "terraform workspace select $ENV"}`}, both + " workspace=<WORKSPACE>"},
-		"Atlantis":            {files{"atlantis.yaml": "projects:\n- dir: db\n  workspace: prod"}, both + " workspace=<WORKSPACE>"},
-		"prose":               {files{"README.md": "terraform workspace select a"}, both},
-		"an ignored file":     {files{".gitignore": "keys.tfvars", "db/keys.tfvars": ""}, "var_files=<FILE> " + both},
-		"no bucket":           {files{"db/dev.s3.tfbackend": `key = "dev"`}, both + " backend_config=<NAME>=<VALUE>"},
+		"nothing else":           {nil, true},
+		"a pipeline":             {files{".github/workflows/a.yml": "run: terraform workspace select a"}, true},
+		"another's ignored file": {files{".gitignore": "keys.tfvars", "web/main.tf": stateAt("web"), "web/keys.tfvars": ""}, true},
+		"terraform.workspace":    {files{"db/more.tf": readsWorkspace}, false},
+		"an ignored file":        {files{".gitignore": "keys.tfvars", "db/keys.tfvars": ""}, false},
+		"a shared file":          {files{"values/common.tfvars": ""}, false},
+		"a file of a root above": {files{"main.tf": stateAt("top"), "common.tfvars": ""}, false},
+		"an oversized file":      {files{"db/prod.tfvars": strings.Repeat("#", 9<<20)}, false},
+		"no bucket":              {files{"db/dev.s3.tfbackend": `key = "dev"`}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCheckout(t, files{
@@ -38,27 +38,36 @@ func TestSuggestions(t *testing.T) {
 				"db/dev.s3.tfbackend": "bucket = \"b\"\nkey = \"dev\"", "db/prod.s3.tfbackend": "bucket = \"b\"\nkey = \"prod\"",
 			})
 			c.write(layout.files)
-			if findings := c.sync(); len(c.last.Warnings) != 1 || !strings.HasSuffix(findings, directive+layout.want) {
+			findings := c.sync()
+			if len(c.last.Warnings) != 1 || strings.HasSuffix(findings, both) != layout.isDetermined {
 				t.Fatal(findings)
+			}
+			if !layout.isDetermined {
+				c.mentions(findings, "db/prod.tfvars", "docs/guides/environments.md", "!var_files=")
 			}
 			c.write(files{"BUILD.bazel": directive + "\n"})
 			if findings := c.sync(); findings != "" {
 				t.Errorf("with an empty directive: %s", findings)
 			}
-			c.write(files{"BUILD.bazel": directive + layout.want + "\n"})
-			c.sync()
-			if layout.want == both {
+			if layout.isDetermined {
+				c.write(files{"BUILD.bazel": both + "\n"})
+				c.sync()
 				c.roots("db", "", "dev", "prod")
-			} else if c.roots("db", "", "tf"); len(c.last.Errors) != 1 {
-				t.Errorf("errors: %q", c.last.Errors)
 			}
 		})
 	}
 }
 
-func TestSuggestionNamesOversizedFile(t *testing.T) {
-	c := newCheckout(t, files{"db/main.tf": partial, "db/dev.tfvars": "", "db/prod.tfvars": strings.Repeat("#", 9<<20)})
-	c.mentions(c.sync(), "8 MiB (seen: db/prod.tfvars)")
+func TestOneNoteForAllModules(t *testing.T) {
+	c := newCheckout(t, files{"spaces/main.tf": stateAt("spaces") + readsWorkspace, "values/prod.tfvars": ""})
+	for _, name := range strings.Fields("a b c d e f g h") {
+		c.write(files{name + "/main.tf": partial, name + "/" + name + "-dev.tfvars": ""})
+	}
+	c.mentions(c.sync(), "a/a-dev.tfvars", "6 more", "a, b, c and 5 more", "spaces", "!h/h-dev.tfvars")
+	if len(c.last.Warnings) != 1 {
+		t.Errorf("warnings: %q", c.last.Warnings)
+	}
+	c.mentions(c.warnings(Options{Unabridged: true}), "h/h-dev.tfvars", "values/prod.tfvars")
 }
 
 func TestDoubtfulEnvironments(t *testing.T) {

@@ -277,10 +277,10 @@ func (s *skippedModules) report(t *tree, findings *Findings) {
 			"    To test one where it is, add to the BUILD file of //%s: tf_module(name = %q, srcs = glob([%q]))\n"+
 			"    To have sync maintain it, give it a BUILD file that passes the files on with a filegroup, and run sync again.\n"+
 			"    If it needs no targets, add to the BUILD file of //%[4]s: # tf:fixture %[7]s",
-			user, s.examples[user], strings.Join(dirs, ", "), owner.pkg(), owner.freeName(path.Base(rel)+"_module", "module"), rel+"/*.tf", rel)
+			user, s.examples[user], findings.list(dirs), owner.pkg(), owner.freeName(path.Base(rel)+"_module", "module"), rel+"/*.tf", rel)
 	}
 	if dirs := s.updateOnly; len(dirs) > 0 {
 		findings.warn("%s: no targets, because gazelle:generation_mode update_only allows no new BUILD file. Create an empty BUILD.bazel "+
-			"in each module and run sync again, or add `# tf:fixture DIRECTORY` to the top-level BUILD file", strings.Join(dirs, ", "))
+			"in each module and run sync again, or add `# tf:fixture DIRECTORY` to the top-level BUILD file", findings.list(dirs))
 	}
 }

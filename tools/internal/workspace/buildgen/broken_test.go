@@ -76,5 +76,5 @@ func TestOnlyUnusedValuesAreReported(t *testing.T) {
 		"app/BUILD.bazel": loadRules +
 			`tf_root_module(name = "tf", module = ":app", env = {"TF_CLI_ARGS_plan": "-var-file='../v/my file.tfvars'"})`,
 	})
-	c.mentions(c.sync(), "no root uses v/dev.tfbackend, v/prod.tfbackend.", directive+"envs=<NAMES> backend_files=//v/{env}.tfbackend")
+	c.mentions(c.sync(), "no root uses: v/dev.tfbackend, v/prod.tfbackend\n")
 }

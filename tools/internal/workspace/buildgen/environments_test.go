@@ -191,7 +191,7 @@ func TestEnvironmentLayouts(t *testing.T) {
 func TestEnvironmentsOverTime(t *testing.T) {
 	const attributes = "var_files tfvars workspace tags"
 	c := newCheckout(t, files{"db/main.tf": stateAt("db") + `variable "stage" {}`, "values/dev.tfvars": "", "values/prod.tfvars": ""})
-	c.mentions(c.sync(), directive+"envs=dev,prod var_files=../values/{env}.tfvars <STATE>")
+	c.mentions(c.sync(), "values/dev.tfvars, values/prod.tfvars")
 	c.commit()
 
 	c.write(files{"db/BUILD.bazel": directive + "var_files=../values/{env}.tfvars workspace={env}\n\n" + c.read("db/BUILD.bazel")})

@@ -3,6 +3,8 @@ package buildgen
 import (
 	"fmt"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/printable"
 )
 
 // Findings are what the steps have to tell the user.
@@ -10,6 +12,7 @@ type Findings struct {
 	Problems []string // what could not be read or generated; other directories are unaffected
 	Errors   []string // in directives, and in the environments that they describe
 	Warnings []string
+	Formats  map[string]string // by warning. Warnings with one format are alike
 
 	isUnabridged bool
 }
@@ -19,14 +22,29 @@ func (f *Findings) problem(format string, args ...any) {
 }
 
 func (f *Findings) warn(format string, args ...any) {
-	f.Warnings = append(f.Warnings, fmt.Sprintf(format, args...))
+	text := fmt.Sprintf(format, args...)
+	f.Warnings = append(f.Warnings, text)
+	if f.Formats == nil {
+		f.Formats = map[string]string{}
+	}
+	if format != "%s" {
+		f.Formats[text] = format
+	}
 }
 
-// list joins distinct texts. For people, it gives only the first few.
-func (f *Findings) list(texts []string) string {
-	const most = 6
-	if texts = sorted(texts); len(texts) > most && !f.isUnabridged {
-		return fmt.Sprintf("%s and %d more (see --json)", strings.Join(texts[:most], ", "), len(texts)-most)
+// list joins distinct texts. For people, it gives only the first few of a long list.
+func (f *Findings) list(texts []string) string { return f.join(texts, ", ", " ") }
+
+// lines is list with an indented line for each text.
+func (f *Findings) lines(texts []string) string {
+	const newline = "\n    "
+	return newline + f.join(texts, newline, newline)
+}
+
+func (f *Findings) join(texts []string, separator, beforeCount string) string {
+	texts = sorted(texts)
+	if examples, more := printable.Examples(texts); more > 0 && !f.isUnabridged {
+		return fmt.Sprintf("%s%sand %d more (see --json)", strings.Join(examples, separator), beforeCount, more)
 	}
-	return strings.Join(texts, ", ")
+	return strings.Join(texts, separator)
 }

@@ -1,7 +1,6 @@
 package buildgen
 
 import (
-	"errors"
 	"maps"
 	"path"
 	"slices"
@@ -14,11 +13,10 @@ import (
 	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/format/tfcli"
-	"rules_tf_mirror/tools/internal/support/textfile"
 	"rules_tf_mirror/tools/internal/workspace/advice"
 )
 
-// valueReader returns what variable and backend files set, as advice.File.Values has it. It reads each file once.
+// valueReader returns what variable and backend files set, or nil for one that is unreadable. It reads each file once.
 type valueReader struct {
 	tree   *tree
 	values map[string]map[string]string
@@ -39,15 +37,6 @@ func (v valueReader) read(name string) map[string]string {
 	}
 	v.values[name] = texts
 	return texts
-}
-
-// excess says which size limit a file exceeds, if any.
-func (v valueReader) excess(name string) string {
-	var limit textfile.LimitError
-	if _, err := textfile.Read(v.tree.abs(name)); errors.As(err, &limit) {
-		return limit.Error()
-	}
-	return ""
 }
 
 // textOf returns a primitive value as a directive would spell it, and any other in Go's syntax.
@@ -73,33 +62,21 @@ func namesWorkspace(state deployment.State) bool {
 	return tfcli.Backend{Type: state.Type}.IsHosted() && state.Address.IsKnown()
 }
 
-// observe describes a module, with its own files and those that may be of any module.
-func (a adviser) observe(d *directory, own, shared []string) advice.Module {
+// describe returns what decides on a directive for a module with some variable and backend files.
+func (a adviser) describe(d *directory, files []string) advice.Module {
 	state, read := a.states.defaultState(d), d.read.Deployment
 	_, hasKeyPrefix := state.Settings["workspace_key_prefix"]
 	_, hasDirectory := state.Settings["workspace_dir"]
-	isLeftToTerragrunt := a.hasUnits && len(own) == 0
 	m := advice.Module{
-		Dir: d.path, Variables: read.Variables, Required: read.Required,
-		IsPartial: state.IsPartial() && !isLeftToTerragrunt, IsTagged: state.IsTagged(),
-		UsesWorkspace: read.UsesWorkspace && !namesWorkspace(state), HasWorkspacePrefix: hasKeyPrefix || hasDirectory,
+		Dir: d.path, Variables: read.Variables, Required: read.Required, HasWorkspaces: a.usesWorkspaces(d) || hasKeyPrefix || hasDirectory,
 	}
-	for _, name := range own {
-		m.Files = append(m.Files, advice.File{Path: name})
-	}
-	if !m.NeedsAdvice() {
-		return m
-	}
-	for _, name := range shared {
-		m.Files = append(m.Files, advice.File{Path: name, IsShared: true})
-	}
-	for i := range m.Files {
-		f := &m.Files[i]
-		if f.Values = a.values.read(f.Path); m.IsBackendFile(*f) {
-			f.State = a.stateWith(d, f.Path)
-		}
-		if f.Values == nil {
-			f.Excess = a.values.excess(f.Path)
+	for _, name := range files {
+		f := advice.File{Path: name, Values: a.values.read(name)}
+		if environment.IsBackendFile(name) {
+			f.State = a.stateWith(d, name)
+			m.BackendFiles = append(m.BackendFiles, f)
+		} else {
+			m.VarFiles = append(m.VarFiles, f)
 		}
 	}
 	for _, name := range autoLoaded(d) {
@@ -108,53 +85,18 @@ func (a adviser) observe(d *directory, own, shared []string) advice.Module {
 	return m
 }
 
+// usesWorkspaces reports whether a module depends on a Terraform workspace that its configuration does not name.
+func (a adviser) usesWorkspaces(d *directory) bool {
+	state := a.states.defaultState(d)
+	return state.IsTagged() || d.read.Deployment.UsesWorkspace && !namesWorkspace(state)
+}
+
 func (a adviser) stateWith(d *directory, backendFile string) string {
 	with := deployment.Deployment{Label: d.label(rootName), Module: d.path, BackendFiles: []string{backendFile}}
 	if address := a.states.deployments.Evaluate(with).State.Address; address.IsKnown() {
 		return address.String()
 	}
 	return ""
-}
-
-// addSurroundings gives modules the scripts and the ignored files that may concern them: those that are not below another root module.
-func addSurroundings(t *tree, modules []advice.Module, isRoot map[string]bool) {
-	concerns := func(name string, m advice.Module) bool {
-		owner := path.Dir(name)
-		for owner != "." && !isRoot[owner] {
-			owner = path.Dir(owner)
-		}
-		_, isBelow := below(owner, m.Dir)
-		return isBelow
-	}
-	scripts, ignored := readScripts(t), ignoredValues(t)
-	for i, m := range modules {
-		for _, s := range scripts {
-			if concerns(s.Path, m) {
-				modules[i].Scripts = append(modules[i].Scripts, s)
-			}
-		}
-		for _, name := range ignored {
-			if concerns(name, m) {
-				modules[i].Files = append(modules[i].Files, advice.File{Path: name, IsShared: true})
-			}
-		}
-	}
-}
-
-func readScripts(t *tree) (scripts []advice.Script) {
-	for _, d := range t.all {
-		for _, name := range d.files {
-			file := path.Join(d.path, name)
-			if !advice.MayBeScript(name) || d.config.IsValidBuildFileName(name) || !t.isRegular(file) {
-				continue
-			}
-			text, _ := textfile.Read(t.abs(file)) // what is unreadable or huge is no script
-			if s, ok := advice.ReadScript(file, text); ok {
-				scripts = append(scripts, s)
-			}
-		}
-	}
-	return scripts
 }
 
 // ignoredValues returns the variable and backend files that Git ignores, except those that Terraform loads by itself.

@@ -97,7 +97,7 @@ func (o orderer) infer() {
 	cyclic = append(cyclic, order.Extend(added)...)
 	if len(cyclic) > 0 {
 		o.findings.warn("these references form a cycle, so sync does not order them: %s. Write after by hand for the one that matters, "+
-			"and mark the other root's after with `# keep`", describeLinks(cyclic))
+			"and mark the other root's after with `# keep`", o.findings.list(describeLinks(cyclic)))
 	}
 	doubtful := o.doubtfulLinks(earlier, unresolved)
 	cyclic = append(cyclic, order.Extend(doubtful)...)
@@ -185,12 +185,11 @@ func (o orderer) applyOrder(links []statelink.Link) {
 	}
 }
 
-func describeLinks(links []statelink.Link) string {
-	var texts []string
+func describeLinks(links []statelink.Link) (texts []string) {
 	for _, l := range links {
 		texts = append(texts, l.String())
 	}
-	return strings.Join(sorted(texts), ", ")
+	return texts
 }
 
 // reportReaders warns about unresolved references, and names the readers that no directive covers in one message.
@@ -214,7 +213,7 @@ func (o orderer) reportReaders(order statelink.Order, links []statelink.Link, al
 	o.reportUnresolved(unresolved)
 	if len(readers) > 0 {
 		o.findings.warn("roots read other states with terraform_remote_state or tfe_outputs, and have no order: %s. "+
-			"To have after written, add to the top-level BUILD file:\n    # %s", strings.Join(sorted(readers), ", "), spell(orderDirective))
+			"To have after written, add to the top-level BUILD file:\n    # %s", o.findings.list(readers), spell(orderDirective))
 	}
 }
 
@@ -223,7 +222,7 @@ func (o orderer) reportUnresolved(all []statelink.Unresolved) {
 	unknown := slices.DeleteFunc(slices.Clone(all), func(u statelink.Unresolved) bool { return u.IsStatic })
 	if len(unknown) > 0 {
 		o.findings.warn("sync cannot order these references. If a root of this workspace has the state, add it to the reader's after; "+
-			"`# keep` on after ends this warning:\n    %s", strings.Join(statelink.Describe(unknown), "\n    "))
+			"`# keep` on after ends this warning:%s", o.findings.lines(statelink.Describe(unknown, o.findings.list)))
 	}
 	readers := map[string][]string{}
 	for _, u := range all {
@@ -237,7 +236,7 @@ func (o orderer) reportUnresolved(all []statelink.Unresolved) {
 	}
 	if len(lines) > 0 {
 		o.findings.warn("no root is known to have these states. Correct a misspelled one, or add its root to the reader's after and mark that "+
-			"with `# keep`. For a state of another repository, add `# %s LOCATION` to the top-level BUILD file:\n    %s",
-			spell(externalStateDirective), strings.Join(lines, "\n    "))
+			"with `# keep`. For a state of another repository, add `# %s LOCATION` to the top-level BUILD file:%s",
+			spell(externalStateDirective), o.findings.lines(lines))
 	}
 }

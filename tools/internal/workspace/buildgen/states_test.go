@@ -1,6 +1,7 @@
 package buildgen
 
 import (
+	"slices"
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -67,7 +68,7 @@ func TestTofuBackendWithVariables(t *testing.T) {
 	check(t, err)
 	w.Read(nil)
 	links, _ := w.states.findLinks(w.roots)
-	if got := describeLinks(links); got != "//app:prod reads //db:prod" || len(w.Errors) != 1 {
+	if got := describeLinks(links); !slices.Equal(got, []string{"//app:prod reads //db:prod"}) || len(w.Errors) != 1 {
 		t.Errorf("links: %s, errors: %q", got, w.Errors)
 	}
 }

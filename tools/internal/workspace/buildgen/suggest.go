@@ -4,7 +4,6 @@ import (
 	"maps"
 	"path"
 	"slices"
-	"strings"
 
 	"github.com/bazelbuild/buildtools/build"
 
@@ -15,7 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/workspace/advice"
 )
 
-// adviser suggests tf_environments directives. It changes nothing.
+// adviser reports the environments that no root declares. It changes nothing.
 type adviser struct {
 	tree            *tree
 	states          evaluator
@@ -28,35 +27,73 @@ type adviser struct {
 	findings        *Findings
 }
 
-// suggestEnvironments warns about the signs of environments that no root declares, once for each directive that it suggests.
+// suggestEnvironments prints the directives that the files determine, and one note about all other signs of environments.
 func (a adviser) suggestEnvironments() {
-	unused := a.unusedValues()
-	byModule, shared := a.attributeValues(unused)
-	var modules []advice.Module
-	for _, d := range a.undeclaredModules() {
-		if m := a.observe(d, byModule[d], shared); m.NeedsAdvice() {
-			modules = append(modules, m)
-		}
-	}
-	isRoot := map[string]bool{}
+	modules, unused := a.undeclaredModules(), a.byOwner(a.unusedValues())
+	directives := advice.Suggest(a.candidates(modules, unused), a.tree.list)
 	var heirs []string // of a new directive above them
 	for _, d := range a.modules {
-		isRoot[d.path] = d.isRoot() || len(d.roots) > 0
 		if d.isRoot() && settingsOf(d.config).environments == nil {
 			heirs = append(heirs, d.path)
 		}
 	}
-	if len(modules) > 0 {
-		addSurroundings(a.tree, modules, isRoot)
+	for _, text := range advice.Warnings(directives, heirs, a.findings.list) {
+		a.findings.warn("%s", text)
 	}
-	suggestions := advice.Suggest(modules, a.tree.list)
-	a.findings.Warnings = append(a.findings.Warnings, advice.Warnings(suggestions, heirs, a.findings.list)...)
-	for _, s := range suggestions {
-		for _, file := range s.Files {
-			delete(unused, file)
+	modules = slices.DeleteFunc(modules, func(d *directory) bool { return directives[d.path] != "" })
+	for dir := range directives {
+		delete(unused, dir)
+	}
+	a.noteSigns(modules, unused)
+}
+
+// candidates describes the modules with files of their own, unless another file may be passed to them too: one that Git ignores, or one
+// that is above the module or belongs to none.
+func (a adviser) candidates(modules []*directory, unused map[string][]string) (all []advice.Module) {
+	ignored := a.byOwner(ignoredValues(a.tree))
+	for _, d := range modules {
+		others := len(ignored[d.path]) + len(ignored[noOwner]) + len(unused[noOwner])
+		for dir := d.path; dir != "."; {
+			dir = path.Dir(dir)
+			others += len(ignored[dir]) + len(unused[dir])
+		}
+		if len(unused[d.path]) > 0 && others == 0 {
+			all = append(all, a.describe(d, unused[d.path]))
 		}
 	}
-	a.reportUnused(unused)
+	return all
+}
+
+// noteSigns warns, in one message, of the modules and the unused files for which sync knows no directive.
+func (a adviser) noteSigns(modules []*directory, unused map[string][]string) {
+	var files, partial, workspaces []string
+	mayBeUsed := a.hasUnits || slices.ContainsFunc(a.modules, func(d *directory) bool { return d.proxy != nil })
+	if len(a.roots) > 0 && !mayBeUsed { // sync reads neither Terragrunt units nor macros
+		files = slices.Concat(slices.Collect(maps.Values(unused))...)
+	}
+	for _, d := range modules {
+		files = append(files, unused[d.path]...)
+		isLeftToTerragrunt := a.hasUnits && len(unused[d.path]) == 0
+		if a.states.defaultState(d).IsPartial() && !isLeftToTerragrunt {
+			partial = append(partial, d.path)
+		}
+		if a.usesWorkspaces(d) {
+			workspaces = append(workspaces, d.path)
+		}
+	}
+	var signs string
+	add := func(title string, names []string) {
+		if len(names) > 0 {
+			signs += "\n    " + title + ": " + a.findings.list(names)
+		}
+	}
+	add("no root uses", files)
+	add("partial backend in", partial)
+	add("terraform.workspace, or workspace tags or prefix, in", workspaces)
+	if signs != "" {
+		a.findings.warn("some environments may have no root:%s\n  Describe them with `# %s`. If the roots are right as they are, add that "+
+			"directive without settings.\n  See docs/guides/environments.md of rules_tf_mirror", signs, environment.ShortKeyword)
+	}
 }
 
 // undeclaredModules returns the modules under no directive whose only root says nothing about its values or its state.
@@ -79,8 +116,8 @@ func (r *root) isUndeclared() bool {
 	return r.rule == nil || !r.rule.ShouldKeep() && !slices.ContainsFunc(append([]string{"backend", "env"}, environmentAttributes...), isSet)
 }
 
-// unusedValues returns the variable and backend files that nothing refers to, except those of libraries and tests.
-func (a adviser) unusedValues() map[string]bool {
+// unusedValues returns the variable and backend files that nothing refers to, except those of tests.
+func (a adviser) unusedValues() []string {
 	unused := map[string]bool{}
 	for _, d := range a.tree.all {
 		s := settingsOf(d.config)
@@ -99,7 +136,7 @@ func (a adviser) unusedValues() map[string]bool {
 	if len(unused) > 0 {
 		a.dropMentioned(unused)
 	}
-	return unused
+	return slices.Sorted(maps.Keys(unused))
 }
 
 // dropMentioned removes the files that an expression reads, that env of a root names, or that are used through a link.
@@ -128,65 +165,38 @@ func (a adviser) dropMentioned(files map[string]bool) {
 	}
 }
 
-// attributeValues assigns each file to the module that it is below, or else to the one that it is named after. It removes
-// the files of libraries, and of modules whose roots sync cannot read.
-func (a adviser) attributeValues(files map[string]bool) (byModule map[*directory][]string, shared []string) {
-	byModule = map[*directory][]string{}
-	hasRoots, byName := map[*directory]bool{}, map[string][]*directory{}
+// noOwner is the key of the files that are in no module with a root.
+const noOwner = ""
+
+// byOwner groups files by the directory of the nearest module above them. It leaves out the files of libraries, and of modules whose roots
+// sync cannot read.
+func (a adviser) byOwner(files []string) map[string][]string {
+	hasRoots := map[*directory]bool{}
 	for _, r := range a.roots {
-		if r.module != nil && !hasRoots[r.module] {
-			hasRoots[r.module] = true
-			byName[path.Base(r.module.path)] = append(byName[path.Base(r.module.path)], r.module)
-		}
+		hasRoots[r.module] = true
 	}
-	for _, file := range slices.Sorted(maps.Keys(files)) {
-		var named []*directory
-		for _, word := range strings.FieldsFunc(file, func(c rune) bool { return c == '/' || c == '.' }) {
-			named = append(named, byName[word]...)
-		}
-		named = slices.Compact(named)
+	groups := map[string][]string{}
+	for _, file := range files {
 		switch above := a.moduleAbove(file); {
-		case hasRoots[above] && above.proxy == nil:
-			byModule[above] = append(byModule[above], file)
-		case len(named) == 1 && (above == nil || !hasRoots[above] && path.Dir(file) != above.path):
-			byModule[named[0]] = append(byModule[named[0]], file)
-		case above != nil && (above.proxy != nil || !above.isValid() || path.Dir(file) == above.path):
-			delete(files, file)
-		default:
-			shared = append(shared, file)
+		case above == nil:
+			groups[noOwner] = append(groups[noOwner], file)
+		case above.proxy != nil, !above.isValid():
+		case hasRoots[above]:
+			groups[above.path] = append(groups[above.path], file)
+		case path.Dir(file) != above.path:
+			groups[noOwner] = append(groups[noOwner], file)
 		}
 	}
-	if len(hasRoots) == 1 { // they can be of no other
-		for d := range hasRoots {
-			byModule[d] = append(byModule[d], shared...)
-		}
-		return byModule, nil
-	}
-	return byModule, shared
+	return groups
 }
 
 // moduleAbove returns the nearest module that contains a file, or nil.
 func (a adviser) moduleAbove(file string) *directory {
 	for file != "." {
-		if file = path.Dir(file); a.tree.dirs[file].read != nil {
-			return a.tree.dirs[file]
+		file = path.Dir(file)
+		if d := a.tree.dirs[file]; d != nil && d.read != nil { // the tree lacks ignored directories
+			return d
 		}
 	}
 	return nil
-}
-
-// reportUnused names the files that no suggestion accounts for.
-func (a adviser) reportUnused(files map[string]bool) {
-	hasHiddenRoots := slices.ContainsFunc(a.modules, func(d *directory) bool { return d.proxy != nil })
-	if len(files) == 0 || len(a.roots) == 0 || hasHiddenRoots || a.hasUnits {
-		return
-	}
-	names := slices.Sorted(maps.Keys(files))
-	var unused []advice.File
-	for _, name := range names {
-		unused = append(unused, advice.File{Path: name, Values: a.values.read(name)})
-	}
-	a.findings.warn("no root uses %s. Name such files in var_files or backend_files of a root or of a directive, or hide them with "+
-		"tf:exclude. Their paths do not tell which modules they belong to. For a directive, fill in the parts in angle brackets:\n    # %s %s",
-		a.findings.list(names), environment.ShortKeyword, advice.SuggestForUnused(unused))
 }

@@ -37,6 +37,8 @@ type Report struct {
 	Errors           []string            `json:"errors"`
 	Warnings         []string            `json:"warnings"`
 
+	Formats map[string]string `json:"-"` // by warning, where it is known. Warnings with one format are alike
+
 	Diffs       []string    `json:"-"` // of a check
 	Failures    []fact.Kind `json:"-"` // of providers and remote modules
 	HasProblems bool        `json:"-"` // a directory could not be read or generated, and no conflict explains that
@@ -83,7 +85,8 @@ func (r *Report) addLocked(co checkout, locked *lock.Report) {
 		r.Changed = append(r.Changed, co.relative(name))
 	}
 	r.Errors = append(r.Errors, locked.Problems...)
-	r.Warnings = slices.Concat(r.Warnings, locked.Warnings, co.Lock.Source.Warnings())
+	fromOthers := slices.Concat(locked.Warnings, co.Lock.Source.Warnings()) // they quote servers, so their length is limited
+	r.Warnings = append(r.Warnings, fact.Warnings(fromOthers)...)
 }
 
 // complete adds what the plan and the generated workspace tell, and sorts the lists.
@@ -108,6 +111,7 @@ func (r *Report) complete(plan *pin.Plan, w *buildgen.Workspace) {
 	r.Removed = distinct(w.Removed)
 	r.Orphaned = append([]deployment.Orphan{}, w.Orphans...)
 	r.Warnings = distinct(r.Warnings, w.Warnings, overruledLocks(plan))
+	r.Formats = w.Formats
 }
 
 // Move is a directory that has moved, and keeps its versions.

@@ -23,7 +23,7 @@ func verify(ctx context.Context, g gathered, catalog *pin.Catalog, c choice) (*l
 	o := lockOptions(g, catalog, c)
 	if server := lockfile.FindServer(g.Executable, o.Lockfile); server != nil && o.Check == lock.Write {
 		server.ClearNotice()
-		o.BeforeEdit = func() error { return server.PrepareEdit(ctx, o.Step) }
+		o.BeforeEdit = func() error { return server.PrepareEdit(ctx, o.Notice) }
 	}
 	report, err := lock.Run(ctx, o)
 	if err != nil {

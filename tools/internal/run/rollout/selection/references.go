@@ -19,7 +19,7 @@ func (s *Selection) Unresolved(c Criteria) ([]string, error) {
 		return nil, err
 	}
 	unordered, unresolved := s.references(s.evaluate(options))
-	lines := statelink.Describe(unresolved)
+	lines := statelink.Describe(unresolved, func(labels []string) string { return strings.Join(labels, ", ") })
 	for _, l := range unordered {
 		lines = append(lines, l.String()+", which is not in its after")
 	}

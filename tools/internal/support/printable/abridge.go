@@ -1,0 +1,34 @@
+package printable
+
+import "fmt"
+
+// Examples returns the first few items of a long list, and the number of the others. It returns a short list whole.
+func Examples[T any](items []T) (examples []T, more int) {
+	const longest, few = 6, 3
+	if len(items) <= longest {
+		return items, 0
+	}
+	return items[:few], len(items) - few
+}
+
+// Abridge returns a line for each item, and those of one kind together. Of a kind with many, it returns a few and a line with the count of
+// the others.
+func Abridge[T any](items []T, describe func(T) (kind, line string)) (lines []string) {
+	var kinds []string
+	groups := map[string][]string{}
+	for _, item := range items {
+		kind, line := describe(item)
+		if groups[kind] == nil {
+			kinds = append(kinds, kind)
+		}
+		groups[kind] = append(groups[kind], line)
+	}
+	for _, kind := range kinds {
+		examples, more := Examples(groups[kind])
+		lines = append(lines, examples...)
+		if more > 0 {
+			lines = append(lines, fmt.Sprintf("and %d more like these (--json lists all)", more))
+		}
+	}
+	return lines
+}
