@@ -12,11 +12,7 @@ import (
 
 // testStoredEnvironments runs the workspace that commit a532746 left. It has its own MODULE.bazel.
 func testStoredEnvironments(m monorepo) {
-	found, _ := filepath.Glob(testtools.Providers(m.TB) + "/*/hashicorp/null/*/" + platform + "/terraform-provider-*")
-	if len(found) == 0 {
-		m.Fatal("PROVIDERS lacks hashicorp/null")
-	}
-	m = m.withEnv("NULL_PROVIDER=" + found[0])
+	m = m.withEnv(nullProvider(m))
 	m.commit()
 	m.Cleanup(func() {
 		m.sh(0, "git reset -q --hard HEAD~; git clean -qfd; rm -rf .bazel-tf envs stored-plans")
@@ -30,6 +26,15 @@ func testStoredEnvironments(m monorepo) {
 	m.sh(0, "bazel build $(for d in app checked db spaces; do echo //envs/$d:dev //envs/$d:prod; done)")
 	m.run("plans", testStoredEnvironmentPlans)
 	m.sh(0, syncCommand+"; git diff --exit-code -- . ':!MODULE.bazel.lock'")
+}
+
+// nullProvider returns the variable with the binary that the stored packages start.
+func nullProvider(m monorepo) string {
+	found, _ := filepath.Glob(testtools.Providers(m.TB) + "/*/hashicorp/null/*/" + platform + "/terraform-provider-*")
+	if len(found) == 0 {
+		m.Fatal("PROVIDERS lacks hashicorp/null")
+	}
+	return "NULL_PROVIDER=" + found[0]
 }
 
 // restoreFacts puts the stored facts into a lockfile of this Bazel's format, if that has facts.
