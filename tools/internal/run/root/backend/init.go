@@ -34,6 +34,19 @@ func (i *Init) Predict(line tfcli.CommandLine, byHand bool) (tfcli.Backend, erro
 	return f.outcome(d).In(f.Dir), nil
 }
 
+// MigratesPastPlain reports whether the user asks for a migration in which terraform would find no old backend, although the plain tool
+// has initialized one.
+func (i *Init) MigratesPastPlain(line tfcli.CommandLine) bool {
+	f := i.facts(line, true)
+	startsAnew := f.line.Enabled("reconfigure") || f.line.Disabled("backend")
+	if !f.migrates() || startsAnew || !f.plain.Found {
+		return false
+	}
+	d, err := decide(f) // the init reports the error
+	findsBackend := d.record.Found || f.hasDefaultState
+	return err == nil && !findsBackend
+}
+
 // Release makes the next init leave the recorded backend without migrating anything, and returns its command line. Settings that an
 // earlier init has added are kept.
 func (i *Init) Release(line tfcli.CommandLine) (tfcli.CommandLine, error) {
@@ -122,7 +135,7 @@ func (i *Init) facts(line tfcli.CommandLine, byHand bool) facts {
 		note:            OwnNote(i.target),
 		record:          i.target.Store.Record(),
 		initialized:     fsutil.Exists(i.target.Store.Data(tfcli.RecordFile)),
-		plain:           tfcli.ReadRecord(i.target.PlainData(tfcli.RecordFile)),
+		plain:           PlainRecord(i.target),
 		byHand:          byHand,
 		isUpstream:      i.target.IsUpstream,
 		context:         i.binding.context(Workspace(i.target)),

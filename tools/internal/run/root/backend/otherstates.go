@@ -14,6 +14,9 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
+// PlainRecord returns the backend that the plain tool has initialized in the module's directory.
+func PlainRecord(t *target.Root) tfcli.Record { return tfcli.ReadRecord(t.PlainData(tfcli.RecordFile)) }
+
 // OtherStates returns the backends besides own that may have the state of this root, with absolute paths.
 func OtherStates(b *Binding, own tfcli.Backend) (others []tfcli.Backend) {
 	if b.Replacement == nil && b.Declared == nil && !b.Staged {
@@ -21,7 +24,7 @@ func OtherStates(b *Binding, own tfcli.Backend) (others []tfcli.Backend) {
 	}
 	plain := tfcli.Backend{Type: tfcli.Local}
 	if b.Declared == nil { // otherwise the plain tool's backend is likely another environment's
-		plain = tfcli.ReadRecord(b.Target.PlainData(tfcli.RecordFile)).Backend
+		plain = PlainRecord(b.Target).Backend
 	}
 	if b.Replacement != nil && plain.Type != tfcli.Local && !b.AgreesWith(plain) {
 		others = append(others, plain)

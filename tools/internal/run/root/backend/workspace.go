@@ -63,6 +63,11 @@ func (s selections) conflict() bool {
 // Workspace returns the workspace that terraform uses.
 func Workspace(t *target.Root) string { return readSelections(t).effective() }
 
+// PlainWorkspace returns the workspace that is selected with the plain tool.
+func PlainWorkspace(t *target.Root) string {
+	return cmp.Or(readSelections(t).plain, tfcli.DefaultWorkspace)
+}
+
 // rememberLastUsed makes the workspace that a newly declared root has followed its own, so that leaving it is noticed.
 func (s *selections) rememberLastUsed(t *target.Root) error {
 	last := usedUndeclared(t)

@@ -25,7 +25,7 @@ type Origin int
 const (
 	Named    Origin = iota // by -from
 	Recorded               // the root has used it in this checkout
-	Guessed                // see backend.OtherStates
+	Guessed                // see backend.OtherStates and PlainSources
 )
 
 // Source is a state that a migration may copy.
@@ -43,7 +43,10 @@ func IsRequested(b *backend.Binding, line tfcli.CommandLine) bool {
 	if line.Has(fromFlag, fromConfigFlag) {
 		return true
 	}
-	return b.Declared != nil && asksForMigration(line) || movesToCloud(b, line)
+	if b.Declared != nil {
+		return asksForMigration(line) || movesToCloud(b, line)
+	}
+	return b.Replacement == nil && backend.NewInit(b).MigratesPastPlain(line) // with a backend attribute, the next plan stops
 }
 
 // movesToCloud reports whether terraform would offer to migrate a declared root's workspaces to a cloud block.
@@ -53,7 +56,8 @@ func movesToCloud(b *backend.Binding, line tfcli.CommandLine) bool {
 	}
 	record := b.Target.Store.Record()
 	if !record.Found {
-		return b.HasDefaultState()
+		plain := backend.PlainRecord(b.Target)
+		return b.HasDefaultState() || plain.Found && plain.Type != tfcli.Cloud
 	}
 	return record.Type != tfcli.Cloud
 }
@@ -69,7 +73,7 @@ func Sources(b *backend.Binding, line tfcli.CommandLine) ([]Source, error) {
 		return nil, fmt.Errorf("%w: -from and -from-config need -migrate-state", backend.ErrMigration)
 	case line.Typed().Enabled("reconfigure"), line.Disabled("backend"):
 		return nil, fmt.Errorf("%w: -reconfigure and -backend=false exclude a migration. Remove them", backend.ErrMigration)
-	case b.Declared == nil && !line.Has(fromFlag):
+	case b.Declared == nil && line.Has(fromConfigFlag) && !line.Has(fromFlag):
 		return nil, fmt.Errorf("%w: -from-config needs -from", backend.ErrMigration)
 	}
 	wanted, err := backend.NewInit(b).Predict(WithoutFlags(line), true)
@@ -130,14 +134,19 @@ func inheritAccess(old, other tfcli.Backend) tfcli.Backend {
 func recordedSource(b *backend.Binding, wanted tfcli.Backend) (source Source, hasLeft bool) {
 	record := b.Target.Store.Record()
 	workspace := backend.LastWorkspace(b.Target)
-	keepsWorkspace := workspace == backend.Workspace(b.Target)
 	source = NewSource(b, Recorded, record.In(filepath.Join(b.Checkout, cmp.Or(backend.OwnNote(b.Target).Dir, b.Target.Show(b.Dir)))), workspace)
 	if !record.Found {
-		return source, !keepsWorkspace
+		return source, workspace != backend.Workspace(b.Target)
 	}
-	if source.Address.IsKnown() {
-		return source, !source.Address.Same(NewSource(b, Recorded, wanted, backend.Workspace(b.Target)).Address)
+	return source, source.differsFrom(b, wanted)
+}
+
+// differsFrom reports whether the source is another state than the one that the root has with a backend.
+func (s Source) differsFrom(b *backend.Binding, wanted tfcli.Backend) bool {
+	workspace := backend.Workspace(b.Target)
+	if s.Address.IsKnown() {
+		return !s.Address.Same(b.AddressOf(wanted, workspace))
 	}
-	keepsSettings := record.Type == wanted.Type && record.Config.Includes(backend.WithoutCredentials(wanted.Config))
-	return source, !keepsSettings || !keepsWorkspace
+	keepsSettings := s.backend.Type == wanted.Type && s.backend.Config.Includes(backend.WithoutCredentials(wanted.Config))
+	return !keepsSettings || s.workspace != workspace
 }

@@ -36,13 +36,19 @@ func (s *Session) migrate(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	hasNoState := old == nil || old.state.IsEmpty()
+	if hasNoState && old != nil && old.Origin == migration.Named {
+		return fmt.Errorf("%w: there is nothing to copy, since %s is empty. Correct -from", backend.ErrMigration, old.Address)
+	}
+	if hasNoState {
+		if err := s.checkPlainState(ctx); err != nil {
+			return err
+		}
+	}
 	if old == nil {
 		t.Say("There is nothing to copy: this checkout knows of no earlier state of %s. "+
 			"If there is one, name it with -from=TYPE:LOCATION.", t.Label)
 		return nil
-	}
-	if old.state.IsEmpty() && old.Origin == migration.Named {
-		return fmt.Errorf("%w: there is nothing to copy, since %s is empty. Correct -from", backend.ErrMigration, old.Address)
 	}
 	if old.state.IsEmpty() {
 		t.Say("There is nothing to copy: %s is empty.", old.Address)
@@ -80,6 +86,32 @@ func (s *Session) chooseSource(ctx context.Context, sources []migration.Source) 
 		}
 	}
 	return first, nil
+}
+
+// checkPlainState fails a migration without a source if the plain tool's migration would have one. A script would otherwise go on to
+// apply, and create every resource again.
+func (s *Session) checkPlainState(ctx context.Context) error {
+	sources, err := migration.PlainSources(s.Backend, s.Line)
+	if err != nil || len(sources) == 0 {
+		return err
+	}
+	_, address, present, err := s.openDestination(ctx)
+	if err != nil {
+		return fmt.Errorf("%w: cannot read the new backend: %w", backend.ErrMigration, err)
+	}
+	if present.HasResources() { // it has been migrated already
+		return nil
+	}
+	for _, source := range sources {
+		if hasOwner := migration.CheckAllOwners(ctx, s.Target, source) != nil; hasOwner {
+			continue
+		}
+		_, state, err := migration.Open(ctx, s.Backend, source, s.Line, s.Config.Records)
+		if err != nil || !state.IsEmpty() { // one that cannot be read may have resources
+			return migration.NotCopied(s.Backend, source, address)
+		}
+	}
+	return nil
 }
 
 func (s *Session) copyState(ctx context.Context, old *oldState) error {
