@@ -112,6 +112,7 @@ func stepLine(t *target.Root, request step.Request) (line tfcli.CommandLine, err
 
 func runStep(ctx context.Context, in target.Invocation, environ process.Env, request step.Request) (response step.Response, err error) {
 	response.NotStarted = request.Action.Applies()
+	in.IsStep = true
 	in.Overrides = request.Overrides
 	in.AllowsRebuilt = request.AllowRebuilt
 	in.OnlyReadsState = request.Action == step.Locate || request.Action == step.Outputs

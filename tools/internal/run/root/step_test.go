@@ -2,8 +2,13 @@ package root
 
 import (
 	"encoding/json"
+	"io/fs"
+	"path/filepath"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/gofrs/flock"
 
 	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -35,6 +40,28 @@ func (p *project) receive(value string, sensitive bool) {
 	}}))
 	testtools.WriteScript(p, p.top+"/prod.runfiles/net", "#!/bin/sh\ncat \"$0.json\"\n")
 	p.Upstream = []target.Upstream{{Label: "//net:tf", Launcher: "net", Variables: map[string]string{"text": "id"}}}
+}
+
+// The roots of one directory take turns during a run of //tf:roots. That is no other run.
+func TestStepWaitsSilently(t *testing.T) {
+	p := withTerraform(t)
+	p.write("live/main.tf", "")
+	p.step(step.Request{Action: step.Locate})
+	var sibling *flock.Flock
+	_ = filepath.WalkDir(p.top, func(name string, _ fs.DirEntry, _ error) error {
+		if strings.HasSuffix(name, ".preparing") {
+			sibling = flock.New(name)
+		}
+		return nil
+	})
+	if sibling == nil || sibling.Lock() != nil {
+		t.Fatal("cannot hold the lease")
+	}
+	time.AfterFunc(2*time.Second, func() { _ = sibling.Close() })
+	p.stdin = encode(step.Request{Action: step.Locate})
+	if _, out, err := p.run(step.Command); err != nil || strings.Contains(out, "another run") {
+		t.Errorf("%v\n%s", err, out)
+	}
 }
 
 func TestSteps(t *testing.T) {

@@ -32,7 +32,11 @@ func Enter(ctx context.Context, t *target.Root, request Request) (*Session, erro
 	}
 	name := t.Show(dir.Path())
 	shared := t.Store.Shared(digest.Of(name))
-	lease, err := workdir.Acquire(ctx, shared, func() { t.Say("Waiting for another run in %s", name) })
+	lease, err := workdir.Acquire(ctx, shared, func() {
+		if !t.IsStep { // the steps of one run take turns in a directory
+			t.Say("Waiting for another run in %s", name)
+		}
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -30,6 +30,7 @@ type Invocation struct {
 	Shell    process.Env // the caller's environment
 	Scratch  string      // a private directory that is removed afterwards
 	Shared   string      // one that all roots of a run of //tf:roots have; empty otherwise
+	IsStep   bool        // //tf:roots or a dependent root has started it
 
 	Base        string // the commit that //tf:roots compares with; empty without --changed
 	IsRelocated bool   // //tf:roots knows the former address of the root, and judges the plan itself

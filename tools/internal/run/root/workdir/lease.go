@@ -19,10 +19,16 @@ type Lease struct {
 
 const lockRetry = 10 * time.Millisecond
 
-// Acquire begins the preparation. name is the prefix of the lock files. waiting is called if a lock takes long.
+// Acquire begins the preparation. name is the prefix of the lock files. waiting is called if another holds a lock for long.
 func Acquire(ctx context.Context, name string, waiting func()) (*Lease, error) {
 	l := &Lease{preparing: flock.New(name + ".preparing"), using: flock.New(name + ".using")}
 	l.wait = func(file *flock.Flock) error {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if isLocked, err := file.TryLock(); isLocked || err != nil { // on a busy machine, even this can take a second
+			return err
+		}
 		notice := time.AfterFunc(time.Second, waiting)
 		defer notice.Stop()
 		_, err := file.TryLockContext(ctx, lockRetry)
