@@ -4,12 +4,8 @@ package outdated
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"io"
 	"slices"
-	"strings"
 	"sync"
-	"text/tabwriter"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -17,7 +13,6 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/source"
 	"rules_tf_mirror/tools/internal/mirror/tool"
-	"rules_tf_mirror/tools/internal/support/printable"
 )
 
 // Row is a locked version of a source, with the roots that could move to the same version.
@@ -115,39 +110,4 @@ func (r *Report) add(u usage, l *listing) {
 			found.HeldBy = append(found.HeldBy, place)
 		}
 	}
-}
-
-// WriteTable writes the report for people.
-func (r *Report) WriteTable(w io.Writer, t provider.Tool) error {
-	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "source\tlocked\tallowed\tnewest\tused by\theld back by")
-	upgradable, held := 0, 0
-	for _, row := range r.Versions {
-		var places []string
-		for _, place := range row.HeldBy {
-			places = append(places, place.String())
-		}
-		cells := []string{pin.Short(row.Source, t), row.Locked, row.Allowed, row.Newest, some(row.Roots), some(places)}
-		for i, cell := range cells {
-			cells[i] = cmp.Or(printable.Line(cell), "-")
-		}
-		fmt.Fprintln(table, strings.Join(cells, "\t"))
-		newer := pin.Requirement{Kind: row.Kind}.Newest([]string{row.Locked, row.Allowed})
-		if row.Allowed != row.Locked && newer == row.Allowed && row.Error == nil { // the locked version may be withdrawn
-			upgradable++
-		}
-		if row.Allowed != row.Newest {
-			held++
-		}
-	}
-	fmt.Fprintf(table, "Versions: %d. Upgradable with --upgrade: %d. Held back by a constraint: %d.\n", len(r.Versions), upgradable, held)
-	return table.Flush()
-}
-
-func some(names []string) string {
-	const shown = 3
-	if len(names) <= shown {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
 }

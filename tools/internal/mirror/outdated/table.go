@@ -1,0 +1,90 @@
+package outdated
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+	"text/tabwriter"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/printable"
+)
+
+const (
+	width       = 100 // only a single name that is longer exceeds it
+	sourceWidth = 48  // leaves room for three versions with prerelease suffixes
+)
+
+// WriteTable writes the report for people: a row for each version, and below it who uses it and what holds it back.
+func (r *Report) WriteTable(w io.Writer, t provider.Tool) error {
+	var aligned strings.Builder
+	table := tabwriter.NewWriter(&aligned, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "source\tlocked\tallowed\tnewest")
+	above := make([]string, len(r.Versions)) // a long source has a line of its own
+	for i, row := range r.Versions {
+		cells := []string{pin.Short(row.Source, t), row.Locked, row.Allowed, row.Newest}
+		for j, cell := range cells {
+			cells[j] = cmp.Or(printable.Line(cell), "-")
+		}
+		if len(cells[0]) > sourceWidth {
+			above[i] = cells[0] + "\n"
+			cells[0] = ""
+		}
+		fmt.Fprintln(table, strings.Join(cells, "\t"))
+	}
+	_ = table.Flush() // a Builder does not fail
+	lines := strings.SplitAfter(aligned.String(), "\n")
+	text := lines[0]
+	for i, row := range r.Versions {
+		var places []string
+		for _, place := range row.HeldBy {
+			places = append(places, place.String())
+		}
+		text += above[i] + lines[i+1] + detail("used by", row.Roots) + detail("held back by", places)
+	}
+	_, err := io.WriteString(w, text+r.counts())
+	return err
+}
+
+// detail returns indented lines with a title and a few names, or "" if there are none.
+func detail(title string, names []string) string {
+	if len(names) == 0 {
+		return ""
+	}
+	examples, more := printable.Examples(names)
+	var words []string
+	for i, name := range examples {
+		if i < len(examples)-1 {
+			name += ","
+		}
+		words = append(words, printable.Line(name))
+	}
+	if more > 0 {
+		words = append(words, fmt.Sprintf("and %d more", more))
+	}
+	text, line := "", "  "+title
+	for _, word := range words {
+		if len(line)+1+len(word) > width {
+			text += line + "\n"
+			line = "   "
+		}
+		line += " " + word
+	}
+	return text + line + "\n"
+}
+
+func (r *Report) counts() string {
+	upgradable, held := 0, 0
+	for _, row := range r.Versions {
+		newer := pin.Requirement{Kind: row.Kind}.Newest([]string{row.Locked, row.Allowed})
+		if row.Allowed != row.Locked && newer == row.Allowed && row.Error == nil { // the locked version may be withdrawn
+			upgradable++
+		}
+		if row.Allowed != row.Newest {
+			held++
+		}
+	}
+	return fmt.Sprintf("Versions: %d. Upgradable with --upgrade: %d. Held back by a constraint: %d.\n", len(r.Versions), upgradable, held)
+}
