@@ -10,7 +10,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/typo"
 )
 
-var directiveSyntax = regexp.MustCompile(`^#\s*(?:gazelle:tf_|tf:(?:tf_)?)environments(?:\s+(.*?))?\s*$`)
+var directiveSyntax = regexp.MustCompile(`^#\s*(?:gazelle:tf_|tf:(?:tf_)?)environments(?:[\s\pZ]+(.*?))?[\s\pZ]*$`)
 
 // IsRetired reports whether a root in a directory was generated for an environment that no directive describes any more. Sync leaves
 // such a rule for the user to delete. buildFile returns the BUILD file of a directory, or an empty one.

@@ -23,10 +23,14 @@ type Mistake struct {
 	isGazelle   bool   // it has Gazelle's prefix
 	isMisplaced bool   // it is spelled correctly, inside or after a statement
 	isWrapped   bool   // it continues the directive in the line above
+	space       rune   // an unusual space that hides the directive, or 0
 }
 
 // String returns the cause and the fix.
 func (m Mistake) String() string {
+	if m.space != 0 {
+		return fmt.Sprintf("tf:%s has a no-break or invisible space (%U). Replace it with an ordinary space", m.Meant, m.space)
+	}
 	if m.isMisplaced {
 		return fmt.Sprintf("%s has no effect inside a rule or after one. Move it to a line of its own, between the rules", m.written)
 	}
@@ -73,11 +77,7 @@ func Find(f *build.File) (mistakes []Mistake) {
 	}
 	build.Walk(f, func(e build.Expr, _ []build.Expr) {
 		for _, comment := range commentsOf(e) {
-			m, isMistake := examine(comment.Token, isRead[comment.Start])
-			if !isMistake && !isDirective(comment.Token) {
-				m, isMistake = examineLoosely(comment.Token)
-			}
-			if isMistake {
+			if m, isMistake := inspect(comment.Token, isRead[comment.Start]); isMistake {
 				m.Line = comment.Start.Line
 				mistakes = append(mistakes, m)
 			}
@@ -85,6 +85,39 @@ func Find(f *build.File) (mistakes []Mistake) {
 	})
 	slices.SortFunc(mistakes, func(a, b Mistake) int { return a.Line - b.Line })
 	return mistakes
+}
+
+// inspect returns the mistake in one comment. isRead says whether sync would read a directive in its place.
+func inspect(comment string, isRead bool) (m Mistake, isMistake bool) {
+	if m, isMistake = examineSpaces(comment); isMistake {
+		return m, true
+	}
+	comment = unusualSpace.ReplaceAllString(comment, " ")
+	if m, isMistake = examine(comment, isRead); isMistake || isDirective(comment) {
+		return m, isMistake
+	}
+	return examineLoosely(comment)
+}
+
+var (
+	// unusualSpace matches the spaces that come with text from a web page or a chat: no-break, typographic and zero-width ones.
+	unusualSpace = regexp.MustCompile(`[^\PZ ]|\p{Cf}`)
+	// hidingSpace finds one before a directive, or a zero-width one before its value. Others after the name count as spaces.
+	hidingSpace = regexp.MustCompile(`^#\s*([^\PZ ]|\p{Cf})|^#\s*\w+:\w+[\s\pZ]*(\p{Cf})`)
+)
+
+// examineSpaces finds a comment that looks like a directive, and would be one without its unusual spaces.
+func examineSpaces(comment string) (m Mistake, isMistake bool) {
+	groups := hidingSpace.FindStringSubmatch(comment)
+	if groups == nil {
+		return Mistake{}, false
+	}
+	found := groups[1] + groups[2]
+	plain := unusualSpace.ReplaceAllString(comment, " ")
+	if !isDirective(plain) {
+		return Mistake{}, false
+	}
+	return Mistake{Meant: wellFormed.FindStringSubmatch(plain)[2], space: []rune(found)[0]}, true
 }
 
 // continues reports whether a comment has further settings for a tf:environments directly above it.

@@ -19,6 +19,8 @@ func TestFind(t *testing.T) {
 			"a(\n    # tf:environments envs=a\n    name = \"a\",\n)", "a(\n    name = \"a\",\n    # tf:environments envs=a\n)",
 			"# tf:environments envs=a\n#   tfvars=key=hush",
 			"a()  # gazelle:tf_environments envs=a",
+			"#\u00a0tf:environments envs=a", "# \u200btf:environments", "# tf:environments\u200b envs=a", "# tf:\u00a0environments envs=a",
+			"#\u00a0tf:enviroments envs=a", "#\u202fgazelle:tf_environments\u00a0envs=a",
 		},
 		"root": {
 			"# tf:roots envs/*", "# tf:roto", "# tf:root=envs/*", "# tf: root envs/*", "# tf:Root", "# terraform:root a/*",
@@ -36,6 +38,7 @@ func TestFind(t *testing.T) {
 			"## tf:environments envs=a", "# # tf:environments envs=a", "##gazelle:tf_root a/b", "### tf:enviroments", "a()  ## tf:ignore",
 			"# Terraform root envs/prod", "# Terraform environments", "# terraform environments are below", "# Terragrunt",
 			"# tf:environments envs=a\n## tfvars=a=b", "## tf:environments envs=a\n#   tfvars=a=b",
+			"#\u00a0a comment", "# tf:environments\u00a0envs=a", "# tf:exclude a\u3000b", "##\u00a0tf:root",
 			"# Environment dev of tf:environments.", "# tf_check //a:b scans all", "a(\n    # gazelle:ignore\n)",
 		},
 	} {

@@ -180,6 +180,20 @@ func TestMisspelledDirectiveChangesNothing(t *testing.T) {
 	c.roots("live/web", "")
 }
 
+func TestNoBreakSpace(t *testing.T) {
+	c := newCheckout(t, files{
+		"BUILD.bazel": "#\u00a0tf:environments envs=dev workspace={env}\n", "db/main.tf": stateAt("db"), "web/main.tf": "",
+	})
+	c.mentions(c.sync(), "BUILD.bazel:1", "U+00A0")
+	c.roots("db", "")
+	c.write(files{"BUILD.bazel": "# tf:environments\u00a0envs=dev\u00a0workspace={env}\n# tf:root\u00a0web\n# tf:infer_order\u00a0\n"})
+	if findings := c.sync(); findings != "" {
+		t.Error(findings)
+	}
+	c.roots("db", "workspace", "dev dev")
+	c.roots("web", "workspace", "dev dev")
+}
+
 func TestExternalStates(t *testing.T) {
 	c := newCheckout(t, files{"BUILD.bazel": inferring, "net/main.tf": stateAt("net"), "zoo/main.tf": stateAt("zoo") + reads("a", `"nett"`)})
 	for _, name := range strings.Fields("a b c d e f g h") {

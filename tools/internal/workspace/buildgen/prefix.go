@@ -123,7 +123,8 @@ func directiveComments(f *rule.File) (all []writtenDirective) {
 	for _, statement := range f.File.Stmt {
 		for _, comment := range slices.Concat(statement.Comment().Before, statement.Comment().After) {
 			if groups := directiveComment.FindStringSubmatch(comment.Token); groups != nil {
-				all = append(all, writtenDirective{groups[1], comment.Start.Line, rule.Directive{Key: groups[2], Value: groups[3]}})
+				value := strings.TrimSpace(groups[3]) // \s does not match a no-break space
+				all = append(all, writtenDirective{groups[1], comment.Start.Line, rule.Directive{Key: groups[2], Value: value}})
 			}
 		}
 	}
