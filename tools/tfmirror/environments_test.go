@@ -83,6 +83,13 @@ func TestSyncIsBrief(t *testing.T) {
 	if out := w.sync(0); strings.Count(out, "unheard_of") != 3 || !strings.Contains(out, "7 more") {
 		t.Errorf("want three warnings and a count:\n%s", out)
 	}
+
+	for _, name := range names {
+		w.write(name+"/call.tf", `module "`+name+`" { source = "./absent" }`)
+	}
+	if out := w.sync(codeInput); strings.Count(out, "/absent") != 3 {
+		t.Errorf("want three errors:\n%s", out)
+	}
 }
 
 func TestUncommittedDefaultRootIsRemoved(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -214,11 +215,13 @@ func (s *syncRun) describeRetained(entry string) string {
 	return fmt.Sprintf("keeping %s for the state of %s; after applying, drop it with --prune", entry, roots)
 }
 
-// abridge shortens a list of messages. Those are alike that have one format, or differ only in the place before their first colon.
+// nameInMessage matches the place before a message's first colon, and the words with a slash or a dot inside, such as paths.
+var nameInMessage = regexp.MustCompile(`^\S+: |\S*[/.]\S+`)
+
+// abridge shortens a list of messages. Those are alike that have one format, or differ only in names.
 func (s *syncRun) abridge(messages []string) []string {
 	return printable.Abridge(messages, func(text string) (kind, line string) {
-		_, afterPlace, _ := strings.Cut(text, ": ")
-		return cmp.Or(s.report.Formats[text], afterPlace, text), text
+		return cmp.Or(s.report.Formats[text], nameInMessage.ReplaceAllString(text, "")), text
 	})
 }
 
