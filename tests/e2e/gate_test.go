@@ -235,7 +235,7 @@ func newGate(t *testing.T) *gate {
 
 	// What a build has recorded is as the lock target would record it.
 	g.pass("build", "//:providers_lock")
-	g.start(g.ws.Dir, 0, []string{"The lockfile is up to date. Versions verified: 2."}, "--check")
+	g.start(g.ws.Dir, 0, []string{"MODULE.bazel.lock is up to date. Versions verified: 2."}, "--check")
 
 	// The signed list of the next release has a platform for which the registry answers 404. It is asked for each time.
 	g.widget = acme.Provider("acme/widget").Version("1.5.0", defaultPlatforms[:4]).
@@ -245,7 +245,7 @@ func newGate(t *testing.T) *gate {
 		"community  recorded", "unsigned   verified",
 	}, "--upgrade")
 	g.reg.Reset()
-	g.start(g.ws.Dir, 0, []string{"The lockfile is up to date"}, "--check")
+	g.start(g.ws.Dir, 0, []string{"MODULE.bazel.lock is up to date"}, "--check")
 	if n := g.reg.Count(registry.Filter{Endpoint: registry.EndpointDownload, Platform: "windows_amd64"}); n != 2 {
 		t.Errorf("%d questions about windows_amd64, want 2", n)
 	}

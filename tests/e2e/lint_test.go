@@ -100,7 +100,7 @@ module "net" {
 		t.Errorf("%s (-want +got):\n%s", key, diff)
 	}
 	p.pass("build", "//:providers_lock")
-	p.start(p.ws.Dir, 0, []string{"The lockfile is up to date. Versions verified: 4."}, "--check")
+	p.start(p.ws.Dir, 0, []string{"MODULE.bazel.lock is up to date. Versions verified: 4."}, "--check")
 	p.replace("MODULE.bazel.lock", ruleset.SHA256(hostPlatform()), strings.Repeat("e", 64))
 	p.start(p.ws.Dir, 4, []string{"tflint-ruleset-terraform 0.15.0: verification failed"}, "--check")
 }

@@ -275,7 +275,7 @@ tf_requirements_test(
 				t.Errorf("root module %d has not %s:\n%s", i, version, text)
 			}
 		}
-		p.lock(0, []string{"The lockfile is up to date"}, "--check")
+		p.lock(0, []string{"MODULE.bazel.lock is up to date"}, "--check")
 		p.pass("test", "//:requirements_test", "--test_output=errors")
 	}
 	p.lock(0, nil)

@@ -36,7 +36,7 @@ func testOnline(t *testing.T, p *project, tool string) {
 	}
 	p.pass("run", "//:root", "--", "destroy", "-auto-approve", "-no-color")
 	if hasFacts() {
-		p.lock(0, []string{"The lockfile is up to date"}, "--check")
+		p.lock(0, []string{"MODULE.bazel.lock is up to date"}, "--check")
 	}
 
 	// Without the rules: the tool itself takes its providers from the folder that Bazel has built.

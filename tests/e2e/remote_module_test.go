@@ -112,7 +112,7 @@ tf_requirements_test(
 	if text := p.read("live/.terraform.lock.hcl"); !strings.Contains(text, "acme/demo") {
 		t.Errorf(".terraform.lock.hcl:\n%s", text)
 	}
-	p.lock(0, []string{"The lockfile is up to date"}, "--check")
+	p.lock(0, []string{"MODULE.bazel.lock is up to date"}, "--check")
 	p.pass("mod", "deps")
 	p.pass("test", "//live/...") // has Bazel download the packages
 	p.goOffline()

@@ -115,7 +115,7 @@ tf_root_module(name = "new", backend = {"local": {"path": "new"}}, module = ":li
 	// Somebody edits the lockfile. The next build believes a hash and fails to get such a file. The check finds it.
 	p.reg.Host(hashicorpHost).SetDown(false)
 	p.pass("build", "//:providers_lock")
-	p.start(p.ws.Dir, 0, []string{"The lockfile is up to date. Versions verified: 3."}, "--check")
+	p.start(p.ws.Dir, 0, []string{"MODULE.bazel.lock is up to date. Versions verified: 3."}, "--check")
 	for _, edit := range []struct {
 		old, new string
 		exitCode int

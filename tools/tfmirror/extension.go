@@ -24,7 +24,7 @@ type extensionFlags struct{ lockfile, extension string }
 
 func (f *extensionFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.lockfile, "lockfile", "", "path of MODULE.bazel.lock")
-	cmd.Flags().StringVar(&f.extension, "extension", "", "id of the extension in the lockfile")
+	cmd.Flags().StringVar(&f.extension, "extension", "", "id of the extension in MODULE.bazel.lock")
 }
 
 // supply adds what the sides of a merge have recorded to a request, and says which of its facts may answer.

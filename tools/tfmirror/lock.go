@@ -35,10 +35,10 @@ func newLockCommand(env *environment) *cobra.Command {
 	var flags lockFlags
 	cmd := &cobra.Command{
 		Use:   "lock --manifest FILE --lockfile MODULE.bazel.lock --extension ID",
-		Short: "Re-verify all providers and update the lockfile",
+		Short: "Re-verify all providers and update MODULE.bazel.lock",
 		Long: `Queries the registries again, verifies the publishers' signatures, and updates
-MODULE.bazel.lock. It downloads a provider package only if a dependency lock
-file needs an h1: hash that is not recorded.
+MODULE.bazel.lock. It downloads a provider package only if a
+.terraform.lock.hcl needs an h1: hash that is not recorded.
 
 --check writes nothing and fails on any difference; run it in CI. With --base,
 facts that are unchanged since that Git revision are trusted without a request.
@@ -67,7 +67,7 @@ and does not affect others.
 	f.StringVar(&flags.extension, "extension", "",
 		"id of the extension, such as @@rules_tf_mirror+//tf:extensions.bzl%tf_repositories")
 	f.StringVar(&flags.check, "check", "",
-		"compare instead of writing; the `MODE` full also recomputes the h1: hashes of dependency lock files")
+		"compare instead of writing; the `MODE` full also recomputes the h1: hashes in .terraform.lock.hcl")
 	f.Lookup("check").NoOptDefVal = "facts"
 	f.StringVar(&flags.base, "base", "",
 		"with --check: the Git `REVISION` whose facts are trusted, such as refs/remotes/origin/main, or a commit id")
@@ -79,8 +79,8 @@ and does not affect others.
 	f.BoolVar(&flags.outdated, "outdated", false, "list locked, newest allowed and newest versions; write nothing")
 	f.BoolVar(&flags.forbidDowngrade, "forbid-downgrade", false, "with --base: exit code 1 for a downgrade that no constraint forces")
 	f.StringArrayVar(&flags.dependencyLocks, "dependency-lock", nil,
-		"root module's dependency lock file to write, such as live/.terraform.lock.hcl; repeatable")
-	f.StringVar(&flags.gather, "gather", "", "mirror_json file to gather requirements into first")
+		"path of a root module's .terraform.lock.hcl to write; repeatable")
+	f.StringVar(&flags.gather, "gather", "", "mirror_json file to update from the requirements first")
 	f.StringArrayVar(&flags.requirements, "requirement", nil, "with --gather: root module to read; repeatable")
 	f.StringVar(&flags.target, "target", "//:providers_lock", "label of the target that runs this, for messages")
 	f.BoolVar(&flags.json, "json", false, "print the result as JSON, without progress output")

@@ -92,10 +92,10 @@ func (env *environment) summarize(flags lockFlags, report *lock.Report, tool pro
 	case flags.deprecated.offline:
 		lines = append(lines, "The recorded provider facts are consistent. No signature was verified.")
 	case flags.base != "":
-		lines = append(lines, fmt.Sprintf("The lockfile is up to date. Versions verified: %d. Unchanged since %s: %d.",
+		lines = append(lines, fmt.Sprintf("MODULE.bazel.lock is up to date. Versions verified: %d. Unchanged since %s: %d.",
 			report.Asked, flags.base, unchanged))
 	case flags.check != "":
-		lines = append(lines, fmt.Sprintf("The lockfile is up to date. Versions verified: %d.", report.Asked))
+		lines = append(lines, fmt.Sprintf("MODULE.bazel.lock is up to date. Versions verified: %d.", report.Asked))
 	default:
 		lines = append(lines, fmt.Sprintf("Versions verified: %d.", report.Asked))
 	}
@@ -139,7 +139,7 @@ func sharedAdvice(shared *pin.SharedError, flags lockFlags, patterns []string) s
 	for _, group := range shared.Groups {
 		patterns = slices.Concat(patterns, group.Unselected)
 		if group.LockFile != "" {
-			remedy = "stop committing the lock file, and do not set lock_files"
+			remedy = "stop committing .terraform.lock.hcl, and do not set lock_files"
 		}
 	}
 	return fmt.Sprintf("To upgrade them together, run:\n    %s\n"+

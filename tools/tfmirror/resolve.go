@@ -23,7 +23,7 @@ func newResolveCommand(env *environment) *cobra.Command {
 		Long: "resolve reads a JSON request, queries the registries for whatever its facts lack, verifies the results, and\n" +
 			"writes a JSON response. `-` is standard input or output. Failures of individual entries are reported in the\n" +
 			"response, with exit code 0.\n\n" +
-			"With --lockfile and --extension, signers missing from the facts are read from the lockfile at Git's HEAD.",
+			"With --lockfile and --extension, signers missing from the facts are read from that file at Git's HEAD.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if request == "" || response == "" {

@@ -21,7 +21,7 @@ import (
 	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
 
-const syncCommand = "bazel run @rules_tf_mirror//tf:sync"
+const syncCommand = "bazel run //:sync"
 
 // syncRun is the flags and the state of `tfmirror sync`.
 type syncRun struct {
@@ -66,7 +66,7 @@ others.
 	f.StringVar(&s.flags.manifest, "manifest", "", "file to read the manifest from")
 	f.StringVar(&s.flags.lockfile, "lockfile", "", "path of MODULE.bazel.lock, whose directory is the workspace")
 	f.StringVar(&s.flags.extension, "extension", "", "id of the extension, as for lock")
-	f.StringVar(&s.modules, "modules", "", "facts about remote modules, as JSON, for a Bazel whose lockfile has none")
+	f.StringVar(&s.modules, "modules", "", "facts about remote modules, as JSON, for a Bazel whose MODULE.bazel.lock has none")
 	f.BoolVar(&s.check, "check", false, "write nothing and use no network; exit code 1 and a diff if a file is out of date")
 	f.BoolVar(&s.prune, "prune", false, "drop the providers that root modules no longer require; apply those root modules first")
 	f.BoolVar(&s.flags.json, "json", false, "print the result as JSON, without progress output")

@@ -45,7 +45,7 @@ _NOT_DOWNLOADED = """cannot download it from {url}. See Bazel's warning above fo
 * No warning: the --repository_cache directory is not writable, or a remote downloader lacks your credentials.
   For the latter, add to .bazelrc: common --experimental_remote_downloader_local_fallback
 * Offline: the package must be in the repository cache. Build once online, or run `tfmirror fetch` for providers.
-* Checksum mismatch: the lockfile was edited, or the publisher replaced the file. To find out which, run:
+* Checksum mismatch: MODULE.bazel.lock was edited, or the publisher replaced the file. To find out which, run:
   bazel run //:providers_lock -- --check"""
 
 _TRYING_HELPER = """provider {}: {}

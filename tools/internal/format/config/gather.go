@@ -53,7 +53,7 @@ func Gather(paths []string, o Options) (*Result, error) {
 			why = "could not be resolved"
 		}
 		result.Missing = append(result.Missing, below(c.root, c.Address))
-		g.report(hcl.DiagWarning, c.at, "%s %s. Its providers are not gathered", c.Address, why)
+		g.report(hcl.DiagWarning, c.at, "%s %s. Its providers may be missing from the mirror", c.Address, why)
 	}
 	result.Warnings = g.messages(hcl.DiagWarning)
 	return result, nil

@@ -47,7 +47,7 @@ func parseBazel(path string, text []byte) (*Bazel, error) {
 		return nil, err
 	}
 	if text[whole.value] != '{' {
-		return nil, b.errorAt(whole.value, "a lockfile is a JSON object; restore the file from version control")
+		return nil, b.errorAt(whole.value, "expected a JSON object; restore the file from version control")
 	}
 	b.top = whole.members
 	for _, name := range []string{factsMember, extensionsMember} {

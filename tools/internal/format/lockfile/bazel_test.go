@@ -209,7 +209,7 @@ func TestReadBazelRefuses(t *testing.T) {
 		"after a byte order mark": {"\ufeff" + good + "}", 3, "not valid JSON"},
 		"comment":                 {good + "  // no\n}", 3, "not valid JSON"},
 		"not UTF-8":               {good + "  \"a\": \"\ufffd\",\n  \"b\": \"\xff\"}", 4, "not UTF-8"},
-		"array":                   {"\n[]", 2, "a lockfile is a JSON object"},
+		"array":                   {"\n[]", 2, "expected a JSON object"},
 		"facts null":              {good + "  \"facts\": null\n}", 3, "facts is not an object"},
 		"facts array":             {good + "  \"facts\": []\n}", 3, "facts is not an object"},
 		"extensions null":         {good + "  \"moduleExtensions\": null\n}", 3, "moduleExtensions is not an object"},

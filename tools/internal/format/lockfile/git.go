@@ -64,7 +64,7 @@ func bazelAt(ctx context.Context, path, revision string) (*Bazel, error) {
 	}
 	file := printable.Short(revision, 100) + ":" + name
 	if !strings.HasPrefix(listed, "100") {
-		return nil, fmt.Errorf("%s is not a regular file. Commit the lockfile itself, not a symlink", file)
+		return nil, fmt.Errorf("%s is not a regular file. Commit the file itself, not a symlink", file)
 	}
 	text, err := repo.Line(ctx, "cat-file", "blob", commit+":"+name)
 	if err != nil {

@@ -42,7 +42,7 @@ func Untracked(ctx context.Context, workspace string, files []string) (map[strin
 			break
 		}
 		if err != nil {
-			return nil, fmt.Errorf("cannot tell whether Git tracks a dependency lock file: %w", err)
+			return nil, fmt.Errorf("cannot tell whether Git tracks a .terraform.lock.hcl: %w", err)
 		}
 		for _, file := range found {
 			untracked[file] = true

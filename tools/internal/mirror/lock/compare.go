@@ -89,7 +89,7 @@ func changedFact(key string, old, now json.RawMessage, isFromServer bool) (lines
 		}
 	}
 	if hasWrongMember && fact.ParseKey(key).Topic == fact.HashTopic {
-		lines = append(lines, "if a dependency lock has the same wrong hash, delete this fact before you run the "+
+		lines = append(lines, "if a .terraform.lock.hcl has the same wrong hash, delete this fact before you run the "+
 			"lock target, which trusts a hash that both agree on")
 	}
 	return lines

@@ -238,7 +238,7 @@ func (h hasher) compute(
 	ctx context.Context, release *resolve.Release, platforms []provider.Platform,
 ) (map[provider.Platform]provider.Hash, error) {
 	if h.o.Offline && len(platforms) > 0 {
-		h.report.differ(h.o.Lockfile, release.String(), "a dependency lock file lacks h1: hashes, or its hashes differ from the recorded ones")
+		h.report.differ(h.o.Lockfile, release.String(), "a .terraform.lock.hcl lacks h1: hashes, or has others than the recorded ones")
 		return nil, nil
 	}
 	return h.downloader.hashPackages(ctx, release, platforms)

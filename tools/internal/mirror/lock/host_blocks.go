@@ -65,8 +65,8 @@ func warnOfPrivateURLs(o Options, recorded fact.Facts, report *Report) {
 	if o.Check == Write {
 		state = "had URLs that came through a host or network_mirror block of your CLI configuration; they were removed"
 	}
-	report.warn("MODULE.bazel.lock %s. If that block's URL contains credentials, change the login: "+
-		"version control keeps the old lockfile. Affected: %s", state, strings.Join(slices.Sorted(maps.Keys(sources)), ", "))
+	report.warn("MODULE.bazel.lock %s. If that block's URL contains credentials, change them: "+
+		"version control keeps the old file. Affected: %s", state, strings.Join(slices.Sorted(maps.Keys(sources)), ", "))
 }
 
 // locatedThroughBlocks returns the keys of the packages that were located through one of the user's blocks in this run.

@@ -316,7 +316,7 @@ func TestLoginInPathOfUsersMirror(t *testing.T) {
 	w.manifest.Sources, w.manifest.Installation = nil, "config"
 	w.methods = &cliconfig.Installation{Methods: []cliconfig.Method{method}}
 	report := w.run()
-	wantText(t, describe(report), "change the login")
+	wantText(t, describe(report), "contains credentials")
 	wantNoLogin(t, describe(report)+w.read(w.lockfile()))
 
 	w.write(emptyLock)
@@ -348,11 +348,11 @@ func TestRecordedHostBlockURLs(t *testing.T) {
 		for _, o := range []option{check, checkSince("HEAD")} {
 			report := w.run(o)
 			w.wantDifferences(report)
-			wantText(t, describe(report), "change the login", widget, netModule)
+			wantText(t, describe(report), "contains credentials", widget, netModule)
 			wantNoLogin(t, describe(report))
 		}
 		p.failing, p.status = "/", http.StatusUnauthorized // the credentials are revoked already
-		wantText(t, describe(w.run()), "change the login")
+		wantText(t, describe(w.run()), "contains credentials")
 		if text := w.read(w.lockfile()); strings.Contains(text, "://") || w.facts()[linuxKey] == nil {
 			t.Errorf("the lockfile is\n%s", text)
 		}

@@ -41,7 +41,7 @@ func readMemory(ctx context.Context, o Options, report *Report) (memory, error) 
 	case err != nil && o.Base != "":
 		return m, err
 	case err != nil:
-		report.warn("the committed lockfile cannot be read, so its signers are ignored: %v", err)
+		report.warn("the committed MODULE.bazel.lock cannot be read, so its signers are ignored: %v", err)
 	}
 	m.before = m.recorded
 	if o.Base != "" {
@@ -75,7 +75,7 @@ func readLockfile(o Options, report *Report) (memory, error) {
 			"Restore the file from version control, or delete it and run bazel mod deps", o.Lockfile)
 	case !m.hasFacts && needsFacts:
 		return m, fmt.Errorf("%s has no facts: Bazel records them from 8.5 on.\n"+
-			"Upgrade Bazel, or write dependency lock files instead (lock_files = True on the lock target)", o.Lockfile)
+			"Upgrade Bazel, or write .terraform.lock.hcl files instead (lock_files = True on the lock target)", o.Lockfile)
 	case m.hasFacts && m.hasRepositories && o.Check != Write:
 		report.differ(o.Lockfile, "moduleExtensions", "contains repositories of rules_tf_mirror, which Bazel would "+
 			"use unverified; only Bazel before 8.5 writes such entries, and the lock target removes them")

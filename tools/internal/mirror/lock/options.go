@@ -98,7 +98,7 @@ func (o Options) validate() error {
 	case o.Base != "" && isLink(o.Lockfile):
 		return fmt.Errorf("%s is a symbolic link, which --base cannot follow in git; commit the file itself", o.Lockfile)
 	case len(o.Request.Facts) > 0:
-		return errors.New(`the manifest has "facts"; lock takes those of the lockfile, so remove the field`)
+		return errors.New(`the manifest has "facts"; lock takes those of MODULE.bazel.lock, so remove the field`)
 	}
 	var wanted []provider.Address
 	for _, entry := range o.Request.Providers {
@@ -108,14 +108,14 @@ func (o Options) validate() error {
 	}
 	for _, a := range o.Upgrade {
 		if !slices.Contains(wanted, a) {
-			return fmt.Errorf("the manifest has no provider %s%s", a, similar(a, wanted))
+			return fmt.Errorf("the mirror has no provider %s%s", a, similar(a, wanted))
 		}
 	}
 	named := []string{o.Lockfile}
 	for _, path := range append(o.mirrorLocks(), o.DependencyLocks...) {
 		if slices.ContainsFunc(named, func(other string) bool { return sameFile(other, path) }) {
 			return fmt.Errorf("--lockfile and --dependency-lock name one file twice, %s.\n"+
-				"A dependency lock is a file like .terraform.lock.hcl", path)
+				"--dependency-lock takes a file like .terraform.lock.hcl", path)
 		}
 		named = append(named, path)
 	}

@@ -39,13 +39,13 @@ func (r *run) confirmCalled(ctx context.Context, pkg string) error {
 		}
 	}
 	return cmp.Or[error](failure, fact.Errorf(fact.ContentChanged,
-		"only MODULE.bazel.lock says that the configuration calls it.\nRestore the lockfile from version control"))
+		"only MODULE.bazel.lock says that the configuration calls it.\nRestore that file from version control"))
 }
 
 // refuted is the error for a recorded call that the module does not have.
 func refuted(caller, called string) error {
 	return fact.Errorf(fact.ContentChanged, "MODULE.bazel.lock says that %s calls %s, but that module does not.\n"+
-		"Restore the lockfile from version control. If that module has changed, accept the change:\n"+
+		"Restore MODULE.bazel.lock from version control. If that module has changed, accept the change:\n"+
 		"    bazel run //:providers_lock -- '--upgrade=%s'", Shown(caller), Shown(called), caller)
 }
 

@@ -60,7 +60,7 @@ func parseReference(base *url.URL, text string) (*url.URL, error) {
 	case err != nil:
 		return nil, errors.New("that is not a URL")
 	case u.User != nil:
-		return nil, errors.New("that contains a user name or password, which cannot be stored in a lockfile")
+		return nil, errors.New("that contains a user name or password, which cannot be stored in MODULE.bazel.lock")
 	case u.Scheme != "http" && u.Scheme != "https", u.Host == "":
 		return nil, errors.New("that is not an http or https URL")
 	}

@@ -108,7 +108,7 @@ func (m *filesystemMirror) locate(_ context.Context, q question) (*Package, erro
 	case chosen == nil:
 		return nil, fact.Errorf(fact.NoPackage, "%s has no package of %s\n%s", m.name, q, m.howToAdd(q.address))
 	case m.private:
-		return nil, fact.Errorf(fact.BadConfig, "%s has %s, but a lockfile cannot record a machine-local path\n"+
+		return nil, fact.Errorf(fact.BadConfig, "%s has %s, but MODULE.bazel.lock cannot record a machine-local path\n"+
 			"Move the directory into the workspace and declare it with tf.source(filesystem_mirror = ...), or exclude "+
 			"the provider in provider_installation", m.name, q)
 	case !chosen.packed:

@@ -161,7 +161,7 @@ var (
 		Reason: "strict_checksum", Kind: fact.Unsigned,
 		Says:   "strict verification requires a signature.",
 		Found:  "It comes from %s, which has no signatures.",
-		Do:     "Resolve it once from the origin registry, or list a dependency lock file in provider_locks.",
+		Do:     "Resolve it once from the origin registry, or list a .terraform.lock.hcl in provider_locks.",
 		Lifted: reasonChecksum,
 	})
 	strictUnsigned = define(alarm{
@@ -209,7 +209,7 @@ var (
 	})
 	lockFileDiffers = define(alarm{
 		Reason: "lock_file", Kind: fact.WrongChecksum,
-		Says:  "a hash in the dependency lock file is not in the signed SHA256SUMS.",
+		Says:  "a hash in .terraform.lock.hcl is not in the signed SHA256SUMS.",
 		Found: "%s has %s.",
 		Do:    "Check the history of that line, and remove it if it is unexplained.",
 	})
@@ -305,7 +305,7 @@ var (
 		Reason: "signature_not_checked",
 		Says:   "its signature was not checked again.",
 		Found:  "It comes from %s, which has no signatures. Its packages match the recorded checksums.",
-		Do:     "Run the lockfile check where the origin registry is reachable.",
+		Do:     "Run the lock target with --check where the origin registry is reachable.",
 	})
 	changeAccepted = define(alarm{
 		Reason: "change_accepted",

@@ -100,7 +100,7 @@ func findUntrackedLocks(ctx context.Context, t *tree, modules []*directory) map[
 func (w *Workspace) Requirements() (paths []string, lockFiles bool) {
 	names, outside := w.lock.requirements(w.tree, w.modules, w.roots)
 	if len(outside) > 0 {
-		w.warn("%s cannot gather modules outside its package, such as %s. Move it to the top-level BUILD file",
+		w.warn("%s cannot list modules outside its package, such as %s. Move it to the top-level BUILD file",
 			w.lock.pkg.label(w.lock.name), outside[0])
 	}
 	for _, name := range names {

@@ -56,7 +56,7 @@ func findUnits(t *tree, tool provider.Tool, findings *Findings) (units []unit, h
 		units = append(units, u)
 	}
 	if len(unmirrored) > 0 {
-		findings.warn("Terragrunt units get no roots, and //tf:roots does not plan them: %s. To mirror the versions in their %s files, "+
+		findings.warn("Terragrunt units get no roots, and //:roots does not plan them: %s. To mirror the versions in their %s files, "+
 			"add to the top-level BUILD file:\n    # %s", findings.list(unmirrored), dependencyLock, spell(terragruntDirective))
 	}
 	if len(unlocked) > 0 {

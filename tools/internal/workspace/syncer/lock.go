@@ -173,7 +173,7 @@ func chooseForLock(ctx context.Context, g gathered, catalog *pin.Catalog) (c cho
 		warnings = append(warnings, t.Config.Warnings...)
 		for _, call := range t.Config.Unknown {
 			warnings = append(warnings,
-				fmt.Sprintf("%s:%d: %s could not be resolved. Its providers are not gathered", call.File, call.Line, call.Address))
+				fmt.Sprintf("%s:%d: %s is unresolved. Its providers may be missing from the mirror", call.File, call.Line, call.Address))
 		}
 	}
 	if len(problems) > 0 {
@@ -201,7 +201,8 @@ func repin(g gathered, c choice, writes bool, report *lock.Report) error {
 		add(g.abs(change.Path), "pins", change.Diff())
 	}
 	for _, name := range g.locks.unmarked {
-		differences = append(differences, lock.Difference{File: g.abs(name), Name: "mark", Lines: []string{"+ the mark of a generated file"}})
+		lines := []string{"+ the first line, which says that the file is generated"}
+		differences = append(differences, lock.Difference{File: g.abs(name), Name: "mark", Lines: lines})
 	}
 	if !writes {
 		report.Differences = append(differences, report.Differences...)

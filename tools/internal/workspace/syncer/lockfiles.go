@@ -98,8 +98,8 @@ func describeLocks(ctx context.Context, co checkout, owners []*pin.Target, users
 // warnings names the files that have lost their mark.
 func (l lockFiles) warnings() (warnings []string) {
 	for _, name := range l.unmarked {
-		warnings = append(warnings, name+" was generated, and plain init has dropped its mark. Sync restores the mark, and the roots "+
-			"keep their pins. To take the versions of that file instead, delete the restored first line and commit")
+		warnings = append(warnings, name+" was generated, and plain init has dropped the first line, which says so. Sync restores that "+
+			"line, and the roots keep their pins. To take the versions of that file instead, delete the line again and commit")
 	}
 	return warnings
 }
