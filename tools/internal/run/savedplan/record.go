@@ -112,12 +112,11 @@ func Check(planned, now Record) Change {
 		return NewerState
 	case planned.Written != "":
 		return OwnWrite
-	case differsIfRecorded(planned.Env, now.Env):
-		return EnvAttribute
-	case differsIfRecorded(planned.Built, now.Built):
-		return Rebuilt
-	case len(planned.RebuiltIn(now)) > 0:
-		return OtherArtifact
+	}
+	if change := CheckTarget(planned, now); change != None {
+		return change
+	}
+	switch {
 	case planned.Outdated, planned.Outputs != now.Outputs:
 		return EarlierRoot
 	case anyDiffers(planned.Earlier, now.Earlier), anyDiffers(planned.Watched, now.Watched):
@@ -134,6 +133,20 @@ func Check(planned, now Record) Change {
 		return Binary
 	case planned.Files != now.Files:
 		return ModuleFile
+	}
+	return None
+}
+
+// CheckTarget is the part of Check that concerns the target's env and what Bazel builds. No plan shows these, so the approval of one
+// plan does not cover an equal one if they have changed.
+func CheckTarget(planned, now Record) Change {
+	switch {
+	case differsIfRecorded(planned.Env, now.Env):
+		return EnvAttribute
+	case differsIfRecorded(planned.Built, now.Built):
+		return Rebuilt
+	case len(planned.RebuiltIn(now)) > 0:
+		return OtherArtifact
 	}
 	return None
 }

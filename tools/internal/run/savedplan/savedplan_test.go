@@ -64,6 +64,27 @@ func TestCheck(t *testing.T) {
 	}
 }
 
+// An approval carries over to an equal plan with other upstream outputs, but not to one that would deploy other bytes, or elsewhere.
+func TestCheckTarget(t *testing.T) {
+	planned := Record{Outcome: Changes, Env: "1", Built: "1", Artifacts: Artifacts{"//fn:zip": "1"}}
+	for name, c := range map[string]struct {
+		edit func(planned, now *Record)
+		want Change
+	}{
+		"outputs":    {func(_, now *Record) { now.Outputs = "2" }, None},
+		"env":        {func(_, now *Record) { now.Env = "2" }, EnvAttribute},
+		"provider":   {func(_, now *Record) { now.Built = "2" }, Rebuilt},
+		"artifact":   {func(_, now *Record) { now.Artifacts = Artifacts{"//fn:zip": "2"} }, OtherArtifact},
+		"old record": {func(planned, _ *Record) { *planned = Record{} }, None},
+	} {
+		before, now := planned, planned
+		c.edit(&before, &now)
+		if got := CheckTarget(before, now); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
 func TestDecide(t *testing.T) {
 	const current, stale = None, ModuleFile
 	for _, c := range []struct {

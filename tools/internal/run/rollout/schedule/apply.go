@@ -225,8 +225,5 @@ func (r *round) planAgain(ctx context.Context, root *Root, note string) (log str
 }
 
 func isEquivalent(old, now step.Response) bool {
-	sameAccount := old.Record.IsOld() || old.Record.Env == now.Record.Env
-	sameBuild := old.Record.Built == "" || old.Record.Built == now.Record.Built
-	sameArtifacts := len(old.Record.Artifacts.Changed(now.Record.Artifacts)) == 0
-	return sameAccount && sameBuild && sameArtifacts && tfcli.SameEffect(old.JSON, now.JSON)
+	return savedplan.CheckTarget(old.Record, now.Record) == savedplan.None && tfcli.SameEffect(old.JSON, now.JSON)
 }
