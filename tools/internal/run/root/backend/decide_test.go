@@ -106,6 +106,58 @@ func TestContradictions(t *testing.T) {
 	}
 }
 
+func TestMigrationSource(t *testing.T) {
+	local := func(path string) tfcli.Backend {
+		return tfcli.Backend{Type: tfcli.Local, Config: settings("path=" + path)}
+	}
+	one, two := []tfcli.Backend{local("a")}, []tfcli.Backend{local("a"), local("b")}
+	for name, c := range map[string]struct {
+		flag, record    string
+		found, reported []tfcli.Backend // in the directory; by a run that has stopped
+		want            string          // the type of the backend that init finds recorded
+		isAmbiguous     bool
+	}{
+		"no migration":                         {flag: "upgrade", found: one},
+		"one state":                            {flag: "migrate-state", found: one, want: tfcli.Local},
+		"two states":                           {flag: "migrate-state", found: two, isAmbiguous: true},
+		"-force-copy takes no unreported file": {flag: "force-copy", found: one},
+		"-force-copy after a stop":             {flag: "force-copy", record: "key=a", reported: one, want: tfcli.Local},
+		"own record comes first":               {flag: "migrate-state", record: "key=a", found: one, want: "s3"},
+	} {
+		f := situation{block: "bucket=b", record: c.record}.facts(t)
+		f.line = f.line.With(tfcli.Switch(c.flag))
+		f.otherStates = c.found
+		f.note.Bypassed = c.reported
+		d, err := decide(f)
+		got := ""
+		if d.record.Found {
+			got = d.record.Type
+		}
+		if _, isAmbiguous := errors.AsType[ambiguousSources](err); got != c.want || isAmbiguous != c.isAmbiguous {
+			t.Errorf("%s: got %q, %v", name, got, err)
+		}
+	}
+}
+
+// The root has run in live, and is now staged.
+func TestLocalStateStaysWhenStaged(t *testing.T) {
+	for recorded, want := range map[string]string{
+		"prod.tfstate":           "live/prod.tfstate",
+		"../states/prod.tfstate": "states/prod.tfstate",
+		"":                       "live/terraform.tfstate",
+	} {
+		f := situation{record: "path=" + recorded}.facts(t)
+		f.Block.Type = tfcli.Local
+		f.record.Type = tfcli.Local
+		f.Staged = true
+		f.Dir = filepath.Join(f.Checkout, ".bazel-tf", "src", "live")
+		d, err := decide(f)
+		if got := f.outcome(d).In(f.Dir).StateFile(tfcli.DefaultWorkspace); err != nil || got != filepath.Join(f.Checkout, want) {
+			t.Errorf("path = %q: got %s, %v", recorded, got, err)
+		}
+	}
+}
+
 func TestDivergence(t *testing.T) {
 	if _, err := decide(situation{block: "bucket=b", record: "key=dev", plain: "key=prod"}.facts(t)); !errors.Is(err, errDiverged) {
 		t.Errorf("got %v", err)

@@ -1,9 +1,3 @@
-// Package backend binds a root module to its state: the backend and the workspace.
-//
-// Setup is what the user has written. decide compares that with what earlier runs have recorded and with what the shell
-// gives, and is a pure function. Init collects these facts, and carries the decision out. Binding tells the result.
-//
-// Packages guard, migration and neighbors build on it.
 package backend
 
 import (
