@@ -77,6 +77,23 @@ func TestImportsGoOneWay(t *testing.T) {
 	}
 }
 
+// One root runs without the code for many. They share only step, the protocol between them.
+func TestRootDoesNotImportRollout(t *testing.T) {
+	const protocol = importPrefix + "run/rollout/step"
+	const exception = "internal/run/root/neighbors/owner.go" // queries Bazel for the roots of macros
+	for name, file := range goFiles(t) {
+		isPartOfRoot := strings.HasPrefix(name, "internal/run/root/") || strings.HasPrefix(name, "internal/run/rollout/step/")
+		if !isPartOfRoot || name == exception {
+			continue
+		}
+		for _, spec := range file.Imports {
+			if imported := strings.Trim(spec.Path.Value, `"`); strings.HasPrefix(imported, importPrefix+"run/rollout") && imported != protocol {
+				t.Errorf("tools/%s imports %s. Have run/check pass what it needs in target.Invocation", name, imported)
+			}
+		}
+	}
+}
+
 func TestAreasAreDocumented(t *testing.T) {
 	files := goFiles(t)
 	for area := range mayImport {
