@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/bazelbuild/buildtools/labels"
 )
 
 // Configuration is what flags and rc files have made of a build.
@@ -74,7 +76,7 @@ func (b *Bazel) probe(ctx context.Context, invocation *Invocation) (c Configurat
 	if err != nil {
 		return c, fmt.Errorf("%w\n%s", err, &log)
 	}
-	_, name, _ := strings.Cut(invocation.Probe, ":")
+	name := labels.Parse(invocation.Probe).Target
 	description, status := built.named(name+".configuration.json"), built.named(name+".status.txt")
 	if description == "" || status == "" {
 		return c, errors.New("cannot build " + invocation.Probe + ":\n" + log.String())

@@ -8,6 +8,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/bazelbuild/buildtools/labels"
 )
 
 // Kinds of rules.
@@ -51,16 +53,18 @@ func (r *Rule) IsRoot() bool { return r != nil && r.Kind == RootKind }
 // IsExternal reports whether a label is in another repository.
 func IsExternal(label string) bool { return strings.HasPrefix(label, "@") }
 
-// Package returns the directory of a label's package, relative to the workspace.
+// Package returns the directory of a label's package, relative to the workspace. A label of another repository is returned as it is, so
+// that it names no directory of this one.
 func Package(label string) string {
-	pkg, _, _ := strings.Cut(strings.TrimPrefix(label, "//"), ":")
-	return pkg
+	if IsExternal(label) {
+		return label
+	}
+	return labels.Parse(label).Package
 }
 
 // Path returns the file that a label names, relative to the workspace.
 func Path(label string) string {
-	_, name, _ := strings.Cut(label, ":")
-	return path.Join(Package(label), name)
+	return path.Join(Package(label), labels.Parse(label).Target)
 }
 
 // Graph has root modules and the rules of the main repository that they depend on.

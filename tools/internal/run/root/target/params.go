@@ -8,6 +8,8 @@ import (
 	"path"
 	"strings"
 
+	"github.com/bazelbuild/buildtools/labels"
+
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/stage"
 	"rules_tf_mirror/tools/internal/run/usercheck"
@@ -89,8 +91,7 @@ func (p *Params) Repository() string {
 
 // packageName returns the target's package as a path relative to the workspace.
 func (p *Params) packageName() string {
-	pkg, _, _ := strings.Cut(strings.TrimPrefix(p.Label, "//"), ":")
-	return path.Clean(pkg)
+	return path.Clean(labels.Parse(p.Label).Package)
 }
 
 // AddEnv returns the caller's environment with the variables of the env attribute. terraform does not run in the runfiles, so

@@ -6,7 +6,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
+
+	"github.com/bazelbuild/buildtools/labels"
 
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -23,9 +24,8 @@ func Find(workspace string) []string {
 
 // Name is the inverse of Label.
 func Name(label string) string {
-	_, local, _ := strings.Cut(label, "//")
-	dir, target, _ := strings.Cut(local, ":")
-	return path.Join(dir, "errored."+url.QueryEscape(target)+".tfstate")
+	parsed := labels.Parse(label)
+	return path.Join(parsed.Package, "errored."+url.QueryEscape(parsed.Target)+".tfstate")
 }
 
 // Label returns the target whose state a file of Find has. It is empty if the name does not tell.

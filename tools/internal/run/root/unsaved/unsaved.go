@@ -11,7 +11,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
+
+	"github.com/bazelbuild/buildtools/labels"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/digest"
@@ -22,8 +23,7 @@ import (
 
 // stem is the file name prefix of a target's unsaved states. Later ones append "@" and a number.
 func stem(t *target.Root) string {
-	_, name, _ := strings.Cut(t.Label, ":")
-	return "errored." + url.QueryEscape(name)
+	return "errored." + url.QueryEscape(labels.Parse(t.Label).Target)
 }
 
 func pushAdvice(t *target.Root, file string) string {
