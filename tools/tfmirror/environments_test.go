@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,7 +12,6 @@ import (
 	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
-	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
 
 func TestEnvironmentsReplaceDefaultRoot(t *testing.T) {
@@ -43,52 +41,6 @@ func TestEnvironmentsReplaceDefaultRoot(t *testing.T) {
 	w.expect("app:prod", "net:1.0.0 widget:1.0.0")
 	if got := strings.Count(w.read("app/BUILD.bazel"), "gone:1.0.0"); got != 2 {
 		t.Errorf("%d roots keep the provider of the old state, want 2", got)
-	}
-}
-
-func TestSyncIsBrief(t *testing.T) {
-	w := newTeam(t)
-	w.publish("widget", "1.0.0")
-	w.publish("gone", "1.0.0")
-	names := strings.Fields("a b c d e f g h i j")
-	for _, name := range names {
-		w.root(name, "widget", "~> 1.0", "gone", "1.0.0")
-	}
-	w.commit()
-	w.sync(0)
-
-	w.write("BUILD.bazel", w.read("BUILD.bazel")+"\n# tf:environments envs=dev workspace={env}\n")
-	var report syncer.Report
-	if out := w.sync(1, "--check", "--json"); json.NewDecoder(strings.NewReader(out[strings.Index(out, "{\n"):])).Decode(&report) != nil {
-		t.Fatalf("invalid JSON:\n%s", out)
-	}
-	if len(report.Removed) != len(names) {
-		t.Errorf("removed: %q", report.Removed)
-	}
-	if out := w.sync(0); strings.Count(out, ":tf ") != 3 || !strings.Contains(out, "7 more") {
-		t.Errorf("want three removed roots and a count:\n%s", out)
-	}
-
-	w.root("a", "widget", "~> 1.0")
-	if out := w.sync(0); !strings.Contains(out, "--prune") {
-		t.Errorf("the retained provider is not named:\n%s", out)
-	}
-	if out := w.sync(0); strings.Count(out, "\n") != 1 {
-		t.Errorf("want one line:\n%s", out)
-	}
-
-	for _, name := range names {
-		w.write(name+"/BUILD.bazel", "# tf:unheard_of_"+name+"\n"+w.read(name+"/BUILD.bazel"))
-	}
-	if out := w.sync(0); strings.Count(out, "unheard_of") != 3 || !strings.Contains(out, "7 more") {
-		t.Errorf("want three warnings and a count:\n%s", out)
-	}
-
-	for _, name := range names {
-		w.write(name+"/call.tf", `module "`+name+`" { source = "./absent" }`)
-	}
-	if out := w.sync(codeInput); strings.Count(out, "/absent") != 3 {
-		t.Errorf("want three errors:\n%s", out)
 	}
 }
 

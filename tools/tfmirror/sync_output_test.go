@@ -1,0 +1,99 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/workspace/syncer"
+)
+
+func TestSyncIsBrief(t *testing.T) {
+	w := newTeam(t)
+	w.publish("widget", "1.0.0")
+	w.publish("gone", "1.0.0")
+	names := strings.Fields("a b c d e f g h i j")
+	for _, name := range names {
+		w.root(name, "widget", "~> 1.0", "gone", "1.0.0")
+	}
+	w.commit()
+	w.sync(0)
+
+	w.write("BUILD.bazel", w.read("BUILD.bazel")+"\n# tf:environments envs=dev workspace={env}\n")
+	var report syncer.Report
+	if out := w.sync(1, "--check", "--json"); json.NewDecoder(strings.NewReader(out[strings.Index(out, "{\n"):])).Decode(&report) != nil {
+		t.Fatalf("invalid JSON:\n%s", out)
+	}
+	if len(report.Removed) != len(names) {
+		t.Errorf("removed: %q", report.Removed)
+	}
+	if out := w.sync(0); strings.Count(out, ":tf ") != 3 || !strings.Contains(out, "7 more") {
+		t.Errorf("want three removed roots and a count:\n%s", out)
+	}
+
+	w.root("a", "widget", "~> 1.0")
+	if out := w.sync(0); !strings.Contains(out, "--prune") {
+		t.Errorf("the retained provider is not named:\n%s", out)
+	}
+	if out := w.sync(0); strings.Count(out, "\n") != 1 {
+		t.Errorf("want one line:\n%s", out)
+	}
+
+	for _, name := range names {
+		w.write(name+"/BUILD.bazel", "# tf:unheard_of_"+name+"\n"+w.read(name+"/BUILD.bazel"))
+	}
+	if out := w.sync(0); strings.Count(out, "unheard_of") != 3 || !strings.Contains(out, "7 more") {
+		t.Errorf("want three warnings and a count:\n%s", out)
+	}
+
+	for _, name := range names {
+		w.write(name+"/call.tf", `module "`+name+`" { source = "./absent" }`)
+	}
+	if out := w.sync(codeInput); strings.Count(out, "/absent") != 3 {
+		t.Errorf("want three errors:\n%s", out)
+	}
+}
+
+// With lock_files, each run verifies the providers again.
+func TestSyncWithLockFilesIsBrief(t *testing.T) {
+	w := newSerialTeam(t)
+	w.write("empty.tfrc", "")
+	t.Setenv("TF_CLI_CONFIG_FILE", w.path("empty.tfrc")) // the machine's own may cause warnings
+	w.publish("widget", "1.0.0")
+	w.root("app", "widget", "~> 1.0")
+	w.write("BUILD.bazel", `tf_providers_lock(name = "providers_lock", lock_files = True, mirror_json = "providers.json")`)
+	w.sync(0)
+	if out := w.sync(0); strings.Count(out, "\n") != 1 || !strings.Contains(w.read("app/.terraform.lock.hcl"), "1.0.0") {
+		t.Errorf("want one line, and a .terraform.lock.hcl:\n%s", out)
+	}
+}
+
+func TestSyncSaysThatItStopsTheServer(t *testing.T) {
+	client, err := exec.LookPath("true")
+	if err != nil {
+		t.Skip(err)
+	}
+	t.Setenv("BAZEL_REAL", client)
+	for _, flag := range []string{"--json=false", "--json"} {
+		w, outputBase := newSerialTeam(t), t.TempDir()
+		w.publish("widget", "1.0.0")
+		w.root("app", "widget", "~> 1.0")
+		workspace, err := filepath.EvalSymlinks(w.path("."))
+		w.must(err)
+		w.must(os.WriteFile(filepath.Join(outputBase, "DO_NOT_BUILD_HERE"), []byte(workspace), 0o644))
+		var stdout, stderr bytes.Buffer
+		env := &environment{stdin: bytes.NewReader(fact.Encode(w.evaluate())), stdout: &stdout, stderr: &stderr, network: w}
+		env.args = []string{
+			filepath.Join(outputBase, "execroot", "tfmirror"), "sync", flag,
+			"--manifest=-", "--lockfile", w.path(bazelLock), "--extension", teamExtension,
+		}
+		if code := execute(t.Context(), env); code != 0 || strings.Count(stderr.String(), "Bazel server") != 1 {
+			t.Errorf("%s: exit code %d:\n%s%s", flag, code, &stdout, &stderr)
+		}
+	}
+}
