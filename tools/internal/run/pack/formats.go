@@ -3,7 +3,6 @@ package pack
 import (
 	"archive/tar"
 	"archive/zip"
-	"compress/gzip"
 	"fmt"
 	"io"
 	"io/fs"
@@ -33,9 +32,12 @@ func compress(w io.Writer, dir, name string) error {
 }
 
 func writeTarGz(w io.Writer, dir string) error {
-	compressed := gzip.NewWriter(w)
+	compressed, err := newGzipWriter(w)
+	if err != nil {
+		return err
+	}
 	archive := tar.NewWriter(compressed)
-	err := copyFiles(dir, func(name string, size int64) (io.Writer, error) {
+	err = copyFiles(dir, func(name string, size int64) (io.Writer, error) {
 		return archive, archive.WriteHeader(&tar.Header{Name: name, Size: size, Mode: mode, ModTime: modified})
 	})
 	if err != nil {
@@ -49,6 +51,7 @@ func writeTarGz(w io.Writer, dir string) error {
 
 func writeZip(w io.Writer, dir string) error {
 	archive := zip.NewWriter(w)
+	archive.RegisterCompressor(zip.Deflate, newDeflateWriter)
 	err := copyFiles(dir, func(name string, _ int64) (io.Writer, error) {
 		header := &zip.FileHeader{Name: name, Method: zip.Deflate, Modified: modified}
 		header.SetMode(mode)

@@ -4,6 +4,7 @@ import (
 	"archive/zip"
 	"bytes"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -86,6 +87,26 @@ func TestReproducible(t *testing.T) {
 		}
 		if len(archives[0]) == 0 || !bytes.Equal(archives[0], archives[1]) {
 			t.Errorf("%s depends on the location, modes or times of its files", name)
+		}
+	}
+}
+
+// If this fails after an update of Go or of the encoder, the checksum of every published archive would change.
+func TestBytesArePinned(t *testing.T) {
+	t.Parallel()
+	var severalBlocks bytes.Buffer
+	for i := range 20_000 {
+		fmt.Fprintf(&severalBlocks, "%x %d\n", i*i, i%97)
+	}
+	for name, want := range map[string]string{
+		"m.tar.gz": "80abd7319c2240d55f7ee6148cbb76f5add098b06886c71f45f99db30c8281ad",
+		"m.zip":    "09562515baca54c62a1673ad618ba815734d5e87104c03a379fcc9fca5402b56",
+	} {
+		m, out := newModule(t), filepath.Join(t.TempDir(), name)
+		check(t, os.WriteFile(m.Files["_main/infra/app/a.tftpl"], severalBlocks.Bytes(), 0o644))
+		check(t, Write(m, out))
+		if got, err := provider.FileSHA256(out); err != nil || got != want {
+			t.Errorf("%s has the SHA-256 %s, want %s; error: %v", name, got, want, err)
 		}
 	}
 }
