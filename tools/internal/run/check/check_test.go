@@ -178,6 +178,23 @@ func testChecks(t *testing.T, p *project) {
 }
 
 // The module configures two of its aliases itself, and leaves the third to its caller.
+func TestFormatSkipsVendorDirectory(t *testing.T) {
+	withBoth(t, func(t *testing.T, p *project) {
+		const crooked = "locals {\na=1\n}\n"
+		p.write("live/main.tf", counter)
+		p.write("third_party/bazel/VENDOR.bazel", "")
+		p.write("third_party/bazel/net/main.tf", crooked)
+		p.want(0, "", "format", "-check", "-recursive")
+
+		p.write("third_party/own.tf", crooked)
+		p.write("-values/prod.tfvars", "a=1\n")
+		p.want(3, "prod.tfvars\nthird_party/own.tf\n", "format", "-check")
+		p.want(0, "own.tf", "format")
+		p.want(0, "", "format", "-check")
+		p.want(3, "net/main.tf", "format", "-check", "third_party")
+	})
+}
+
 func TestAliases(t *testing.T) {
 	withBoth(t, func(t *testing.T, p *project) {
 		p.write("live/main.tf", `terraform {

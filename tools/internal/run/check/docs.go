@@ -14,6 +14,8 @@ import (
 	"strings"
 
 	"github.com/rogpeppe/go-internal/diff"
+
+	"rules_tf_mirror/tools/internal/format/config"
 )
 
 const (
@@ -88,7 +90,7 @@ func (s *session) writeDocs(ctx context.Context) (int, error) {
 			return filepath.SkipDir
 		case err != nil:
 			return err
-		case entry.IsDir() && file != root && strings.HasPrefix(entry.Name(), "."):
+		case entry.IsDir() && file != root && (strings.HasPrefix(entry.Name(), ".") || config.IsVendorDirectory(file)):
 			return filepath.SkipDir
 		case entry.Name() != readme || !isModule(filepath.Dir(file)):
 			return ctx.Err()

@@ -13,10 +13,33 @@ import (
 
 	"github.com/rogpeppe/go-internal/diff"
 
+	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 var errUnformatted = errors.New("these files are not formatted. To format them: bazel run @tf_toolchains//:fmt")
+
+// format formats all configurations of the checkout.
+func (s *session) format(context.Context) (int, error) {
+	root, err := s.target.Workspace(".")
+	if err != nil {
+		return 0, err
+	}
+	files, hasVendor := config.OwnFiles(root)
+	namesPath := slices.ContainsFunc(s.arguments, func(argument string) bool { return !strings.HasPrefix(argument, "-") })
+	if namesPath || !hasVendor {
+		return s.runInTerminal(append([]string{"-chdir=" + root, "fmt", "-recursive"}, s.arguments...))
+	}
+	var dirs []string // fmt cannot exclude a directory
+	for _, file := range files {
+		if slices.Contains([]string{".hcl", ".tf", ".tfvars", ".tofu"}, filepath.Ext(file)) {
+			dirs = append(dirs, "./"+fsutil.Relative(root, filepath.Dir(file)))
+		}
+	}
+	slices.Sort(dirs)
+	flags := slices.DeleteFunc(slices.Clone(s.arguments), func(flag string) bool { return strings.TrimLeft(flag, "-") == "recursive" })
+	return s.runInTerminal(slices.Concat([]string{"-chdir=" + root, "fmt"}, flags, slices.Compact(dirs)))
+}
 
 // checkFormat has `fmt` rewrite copies of the files, and shows the differences. `fmt -diff` would need a diff binary.
 func (s *session) checkFormat(ctx context.Context) (int, error) {

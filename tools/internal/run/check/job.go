@@ -106,12 +106,3 @@ func (s *session) tool(context.Context) (int, error) {
 	}
 	return s.runInTerminal(s.arguments)
 }
-
-// format formats all configurations of the checkout.
-func (s *session) format(context.Context) (int, error) {
-	root, err := s.target.Workspace(".")
-	if err != nil {
-		return 0, err
-	}
-	return s.runInTerminal(append([]string{"-chdir=" + root, "fmt", "-recursive"}, s.arguments...))
-}

@@ -79,6 +79,17 @@ func (t *tree) isIgnored(name string) bool {
 	return name != "." && (t.ignored[name] || t.ignored[name+"/"] || t.isIgnored(path.Dir(name)))
 }
 
+// vendorDirectories returns the patterns of the walked directories in which Bazel keeps copies of other repositories.
+func (t *tree) vendorDirectories() (patterns []string) {
+	for _, d := range t.all {
+		isMarked := slices.Contains(d.files, config.VendorFile) || t.ignored[path.Join(d.path, config.VendorFile)]
+		if isMarked && d.path != "." {
+			patterns = append(patterns, globSyntax.ReplaceAllString(d.path, `\$0`))
+		}
+	}
+	return patterns
+}
+
 // excludedDirectories returns the patterns of directories that are not walked.
 func excludedDirectories(ignored map[string]bool) (patterns []string) {
 	for _, name := range config.ToolDirectories {

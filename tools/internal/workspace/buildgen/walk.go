@@ -61,7 +61,8 @@ func readTree(ctx context.Context, o Options, directives *directivesConfigurer, 
 // walking guards the global state of Gazelle.
 var walking sync.Mutex
 
-// walk records the directories outside the excluded patterns, and returns the patterns of the tf:exclude directives in them.
+// walk records the directories outside the excluded patterns, and returns the patterns of the tf:exclude directives and of the vendor
+// directories among them.
 func (t *tree) walk(excluded []string, directives gazelle.Configurer, findings *Findings) ([]string, error) {
 	walking.Lock()
 	defer walking.Unlock()
@@ -93,7 +94,7 @@ func (t *tree) walk(excluded []string, directives gazelle.Configurer, findings *
 		text := strings.ReplaceAll(err.Error(), t.top+string(filepath.Separator), "")
 		findings.Problems = append(findings.Problems, strings.Split(text, "\n")...)
 	}
-	return prefix.excluded, nil
+	return append(prefix.excluded, t.vendorDirectories()...), nil
 }
 
 // visit records a directory. With `generation_mode update_only`, args include the subdirectories without a BUILD file.
