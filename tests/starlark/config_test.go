@@ -62,7 +62,7 @@ func TestConfigErrors(t *testing.T) {
 		`platform "linux-amd64"`:                      root(m{"platforms": l{"linux-amd64"}}),
 		"both mirror and mirror_json":                 root(m{"mirror": l{"a/b"}, "mirror_json": json}),
 		`is a dict, or lacks namespaces: "random".`:   root(m{"mirror": l{"random", "acme/null:1"}}),
-		`module "dep" sets use_tofu, version`:         foreign("download", m{"version": "1.9.5", "use_tofu": true}),
+		`module "dep" sets platforms in`:              foreign("download", m{"version": "1.9.5", "platforms": l{"linux_amd64"}}),
 		`module "dep" has a tf.source or tf.host tag`: foreign("source", m{"direct": true}),
 		`"0123" is not a full fingerprint`:            root(m{"signers": m{"acme/widget": l{"0123"}}}),
 		"signers names the same provider or namespace twice": root(m{"signers": m{
@@ -99,6 +99,15 @@ func TestConfig(t *testing.T) {
 	same(t, "tofu", any(l{"tofu", "registry.opentofu.org/hashicorp/random", randomSource}),
 		any(l{manifest["tool"], manifest["providers"].(l)[0].(m)["source"], manifest["providers"].(l)[1].(m)["source"]}))
 	same(t, "warnings", 0, len(e.interpreter.Printed[1:]))
+
+	// A dependency is as the installer has left it. Its providers are those of the root module's tool.
+	e = (&evaluation{t: t, helper: registry{digit: "a"}.answer, modules: []fakebazel.Module{
+		{Name: "ws", Root: true},
+		{Name: "dep", Tags: map[string][]m{"download": {{"mirror": l{"hashicorp/random:1"}, "use_tofu": true, "version": "1.11.14"}}}},
+	}}).run()
+	manifest = e.hub()["manifest"].(m)
+	same(t, "installed dependency", any(l{"terraform", nil, randomSource}),
+		any(l{manifest["tool"], manifest["tools"], manifest["providers"].(l)[0].(m)["source"]}))
 }
 
 // Gathered entries say who wants them. The file may be missing, until the lock target writes it.

@@ -271,6 +271,10 @@ func TestModuleFile(t *testing.T) {
 				"MODULE.bazel": dependency + override + useTF + "x.download(mirror=['a/b'])\nx.download(version = \"1.10.0\")\n" + cached,
 			},
 		},
+		"OpenTofu": {
+			args: []string{"--tofu"},
+			want: files{"MODULE.bazel": strings.Replace(fresh, `version = "1.15.5"`, "use_tofu = True,\n    version = \"1.11.14\"", 1)},
+		},
 		"OpenTofu with a version file": {
 			before: files{".opentofu-version": "1.10.2\r\n", ".terraform-version": "1.5.7\n"},
 			args:   []string{"--tofu"},

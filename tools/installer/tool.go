@@ -23,7 +23,7 @@ type tool struct {
 
 var (
 	terraform = tool{name: "Terraform", versionFile: ".terraform-version", defaultVersion: "1.15.5"}
-	tofu      = tool{name: "OpenTofu", versionFile: ".opentofu-version", defaultVersion: "1.11.5"}
+	tofu      = tool{name: "OpenTofu", versionFile: ".opentofu-version", defaultVersion: "1.11.14"}
 )
 
 // versionFor prefers the version that the repository already uses, since a newer one may upgrade its states.

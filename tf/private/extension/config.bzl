@@ -17,8 +17,8 @@ _REASONS = ["changed", "checksum", "filename", "sha1", "unsigned"]
 # What any module may add to.
 _ENTRIES = ["mirror", "mirror_json"]
 
-# Modules that were written for rules_tf set these too. Only those of the root module count.
-_IGNORED = ["tfdoc_version", "tflint_config", "tflint_version"]
+# Modules that tools/install has set up, or that were written for rules_tf, set these too. Only those of the root module count.
+_IGNORED = ["tfdoc_version", "tflint_config", "tflint_version", "use_tofu", "version"]
 
 # What Go calls the systems that it builds for.
 _SYSTEMS = "aix darwin dragonfly freebsd illumos linux netbsd openbsd plan9 solaris windows".split(" ")

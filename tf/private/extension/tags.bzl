@@ -78,12 +78,12 @@ module.""",
 Root module only.""",
         ),
         "use_tofu": attr.bool(
-            doc = "Uses OpenTofu instead of Terraform, and registry.opentofu.org as the default registry. Root module only.",
+            doc = "Uses OpenTofu instead of Terraform, and registry.opentofu.org as the default registry. Ignored outside the root module.",
         ),
         "version": attr.string(
             doc = """Version of Terraform, or of OpenTofu with `use_tofu`: exact (`1.9.5`) or a constraint (`~> 1.9`). Its
 signature is verified, and Bazel downloads it on demand. With `tf.local`, only `other_versions` are downloaded. The version is
-reported to registries. Root module only.""",
+reported to registries. Ignored outside the root module.""",
         ),
     } | DEPRECATED_DOWNLOAD_ATTRS,
     doc = "Declares providers to mirror and, in the root module, the tools, platforms and trust policy.",
