@@ -45,6 +45,7 @@ const maxReaders = 4
 type Job struct {
 	Dir     string
 	Files   []string // names; nil: all
+	Unit    *Unit    // in place of Dir
 	Options Options
 }
 
@@ -62,15 +63,22 @@ func ReadAll(jobs []Job) []*Directory {
 					loader = NewLoader(job.Options)
 				}
 				loader.Options = job.Options
-				r := loader.load(job.Dir, job.Files)
-				r.refuseRecursion()
-				all[i] = r.directory()
+				all[i] = loader.readJob(job)
 				all[i].job = job
 			}
 		})
 	}
 	readers.Wait()
 	return all
+}
+
+func (l *Loader) readJob(job Job) *Directory {
+	if job.Unit != nil {
+		return l.readUnit(*job.Unit)
+	}
+	r := l.load(job.Dir, job.Files)
+	r.refuseRecursion()
+	return r.directory()
 }
 
 // Again returns the job that reads the directory with other remote modules.

@@ -85,7 +85,7 @@ func Jobs(paths []string, o Options) (jobs []Job, err error) {
 	g := &gatherer{Options: o}
 	roots := g.roots(paths)
 	for _, dir := range slices.Sorted(maps.Keys(roots)) {
-		jobs = append(jobs, Job{dir, roots[dir], o})
+		jobs = append(jobs, Job{Dir: dir, Files: roots[dir], Options: o})
 	}
 	return jobs, g.err()
 }

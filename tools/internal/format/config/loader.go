@@ -146,13 +146,18 @@ func (l *Loader) Read(dir string) (*Configuration, error) {
 // load reads a root module, or the named files of it, and follows its calls.
 func (l *Loader) load(dir string, files []string) *root {
 	r := (&gatherer{Options: l.Options, modules: l.modules}).readRoot(dir, files)
+	l.finish(r)
+	return r
+}
+
+// finish joins the constraints of a root whose calls have been followed.
+func (l *Loader) finish(r *root) {
 	if len(r.diags) > 0 || len(l.modules) > maxCached { // the next caller of a module has to see its diagnostics too
 		clear(l.modules)
 	}
 	for a, wants := range r.wants {
 		r.constraints[a] = r.constraint(a, wants)
 	}
-	return r
 }
 
 // gatherer parses modules, and collects their diagnostics. Its paths are absolute.

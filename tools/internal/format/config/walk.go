@@ -76,13 +76,17 @@ type moduleLocation struct {
 	scope   *scope
 }
 
-// readRoot reads a root module, or some files of it, and all modules that it calls.
-func (g *gatherer) readRoot(dir string, files []string) *root {
-	r := &root{
+func (g *gatherer) newRoot(dir string) *root {
+	return &root{
 		gatherer: g, dir: dir, installed: map[string]Record{}, seen: map[string]bool{dir: true},
 		wants: map[provider.Address][]Want{}, constraints: map[provider.Address]provider.Constraint{},
 		remote: map[[2]string][]wantedby.Reason{},
 	}
+}
+
+// readRoot reads a root module, or some files of it, and all modules that it calls.
+func (g *gatherer) readRoot(dir string, files []string) *root {
+	r := g.newRoot(dir)
 	if g.Install == nil {
 		r.readInstalled()
 	}

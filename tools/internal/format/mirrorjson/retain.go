@@ -26,6 +26,15 @@ func (f File) Select(is func(Item) bool) []Item {
 	return slices.DeleteFunc(slices.Clone(f.Items), func(i Item) bool { return !is(i) })
 }
 
+// ofUnits returns what the sources of Terragrunt units require.
+func (f File) ofUnits() []Item {
+	items := f.Select(Item.IsRequired)
+	for i, item := range items {
+		items[i].WantedBy = slices.DeleteFunc(slices.Clone(item.WantedBy), func(r wantedby.Reason) bool { return !config.IsUnitFile(r.Place) })
+	}
+	return items
+}
+
 // Required returns the items for what was gathered.
 func Required(r *config.Result) (items []Item) {
 	for _, e := range r.Entries {

@@ -20,7 +20,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
-// Job is a file to gather into. Its pins, and the providers that it retains for a state, stay as they are.
+// Job is a file to gather into. Its pins, and what it has for a state or a Terragrunt unit, stay as they are.
 type Job struct {
 	Paths   []string // as for config.Gather
 	Out     string   // the file; its directory is Options.Base where that is empty
@@ -101,7 +101,7 @@ func Update(r *config.Result, old []byte) ([]byte, error) {
 		return nil, fmt.Errorf("the update would drop requirements of modules that are not installed:\n  %s\n"+
 			"run `terraform get` or `tofu get` in the root module, or delete the file to drop them", strings.Join(lost, "\n  "))
 	}
-	f.Items = slices.Concat(Required(r), f.Select(Item.IsRetained), f.Select(Item.IsPin))
+	f.Items = slices.Concat(Join(Required(r), f.ofUnits()), f.Select(Item.IsRetained), f.Select(Item.IsPin))
 	return f.Format(), nil
 }
 

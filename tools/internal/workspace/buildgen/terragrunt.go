@@ -11,15 +11,13 @@ import (
 
 const dependencyLock = ".terraform.lock.hcl"
 
-// unit is a directory that Terragrunt deploys. Its configuration is never evaluated.
+// unit is a directory that Terragrunt deploys. Of its configuration, only a literal source is read.
 type unit struct {
 	dir     string
 	entries []string // of its lock file, under the directive
 }
 
-func (d *directory) hasTerragruntFile() bool {
-	return slices.Contains(d.files, "terragrunt.hcl") || slices.Contains(d.files, "terragrunt.hcl.json")
-}
+func (d *directory) hasTerragruntFile() bool { return d.unitFile() != "" }
 
 // isUnit excludes a directory whose terragrunt.hcl only holds what the units below it include.
 func (d *directory) isUnit() bool {
@@ -32,7 +30,7 @@ func (d *directory) hasUnitsBelow() bool {
 
 // findUnits reads the lock files of the Terragrunt units under the directive, and names the other units.
 func findUnits(t *tree, tool provider.Tool, findings *Findings) (units []unit, hasUnreadLocks bool) {
-	var unmirrored, unlocked []string
+	var unmirrored []string
 	for _, d := range t.all {
 		s := settingsOf(d.config)
 		if !d.isUnit() || s.isFixture(d.path) {
@@ -50,18 +48,12 @@ func findUnits(t *tree, tool provider.Tool, findings *Findings) (units []unit, h
 				hasUnreadLocks = true
 			}
 			u.entries = entries
-		default:
-			unlocked = append(unlocked, d.path)
 		}
 		units = append(units, u)
 	}
 	if len(unmirrored) > 0 {
-		findings.warn("Terragrunt units get no roots, and //:roots does not plan them: %s. To mirror the versions in their %s files, "+
-			"add to the top-level BUILD file:\n    # %s", findings.list(unmirrored), dependencyLock, spell(terragruntDirective))
-	}
-	if len(unlocked) > 0 {
-		findings.warn("Terragrunt units without a %s, whose providers may be missing from the mirror: %s. Run `terragrunt init` there, "+
-			"and commit that file", dependencyLock, findings.list(unlocked))
+		findings.warn("Terragrunt units get no roots, and //:roots does not plan them: %s. To lock their providers, "+
+			"add to the top-level BUILD file:\n    # %s", findings.list(unmirrored), spell(terragruntDirective))
 	}
 	return units, hasUnreadLocks
 }

@@ -19,6 +19,7 @@ type rules struct {
 	resolved  []string            // files that had conflicts
 	hasUnread bool                // one of them, or a mirror_json file that is not ours, cannot be read
 	warnings  []string
+	units     []*pin.Target // of Terragrunt
 
 	unmanaged map[string]pin.Unmanaged // by directory; only for the lock target
 }
@@ -35,6 +36,7 @@ func loadRules(ctx context.Context, co checkout, writes, prune bool) (rules, err
 		}
 		if !writes || len(w.Resolved) == 0 {
 			r.workspace = w
+			r.units = unitTargets(co, w, writes)
 			return r, nil
 		}
 		if err := w.Write(w.Resolved); err != nil {
@@ -97,6 +99,7 @@ func findScope(co checkout, r rules, targets []*pin.Target, required requirement
 			t.Unmanaged = r.unmanaged[t.Dir]
 		}
 	}
+	s.targets = append(s.targets, r.units...)
 	for _, name := range required.lockFiles {
 		dir := path.Dir(co.relative(name))
 		if t := byDir[dir]; t != nil {

@@ -145,7 +145,8 @@ func syncedRules(ctx context.Context, co checkout, required []string, writes boo
 	default:
 		r.workspace = nil
 	}
-	if co.mirror.path == "" { // only a generated mirror is pruned
+	if co.mirror.path == "" { // only a generated mirror is pruned, or follows Terragrunt's sources
+		r.units = nil
 		return r
 	}
 	for _, problem := range problems {

@@ -48,7 +48,8 @@ type Report struct {
 func (r *Report) addUnknown(in pin.Input) {
 	tool := in.Now.Tool
 	for _, t := range in.Targets {
-		if !t.IsValid() {
+		needsNoTag := in.HandWritten && config.IsUnitFile(t.Dir) // Terragrunt downloads its sources itself
+		if !t.IsValid() || needsNoTag {
 			continue
 		}
 		for _, call := range t.Config.Unknown {
