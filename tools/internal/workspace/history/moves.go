@@ -26,7 +26,7 @@ func (w Workspace) changesSince(ctx context.Context, revision string, earlier ma
 // hasSources reports whether a directory still has a configuration or a BUILD file. Moving it leaves ignored files behind.
 func (w Workspace) hasSources(dir string) bool {
 	entries, _ := os.ReadDir(filepath.Join(filepath.Dir(w.Lockfile), filepath.FromSlash(dir))) // it may be gone
-	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return w.isSource(e.Name()) })
+	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return w.isSource(e.Name()) || config.IsUnitFile(e.Name()) })
 }
 
 func (w Workspace) isSource(name string) bool {

@@ -58,6 +58,9 @@ func Sync(ctx context.Context, o SyncOptions) (*Report, error) {
 	if err := generate(g, c, !o.Check, report); err != nil {
 		return nil, err
 	}
+	if err := separateTerragrunt(g, !o.Check, report); err != nil {
+		return nil, err
+	}
 	report.FirstPins = c.plan.FirstPins(g.history(c.plan.NewRoots()).BeforeRemoval(ctx))
 	report.complete(c.plan, g.rules.workspace)
 	return report, nil

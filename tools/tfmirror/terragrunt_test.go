@@ -1,0 +1,310 @@
+package main
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/wantedby"
+)
+
+func unitLock(name, version string) string {
+	return "provider \"" + sourceNamed(name) + "\" {\n  version = \"" + version + "\"\n}\n"
+}
+
+// writeUnits writes two Terragrunt units of one module, which lock different versions.
+func (w *team) writeUnits(name string) {
+	w.write("modules/db/main.tf", needs(name, ">= 1.0"))
+	w.write("live/terragrunt.hcl", "")
+	for unit, version := range map[string]string{"live/dev": "1.1.0", "live/prod": "1.0.0"} {
+		w.write(unit+"/terragrunt.hcl", "terraform {\n  source = \"../../modules//db\"\n}\n")
+		w.write(unit+"/.terraform.lock.hcl", unitLock(name, version))
+	}
+}
+
+func TestTerragruntLocksAreMirrored(t *testing.T) {
+	w := newTeam(t)
+	for _, version := range []string{"1.0.0", "1.1.0", "1.2.0"} {
+		w.publish("widget", version)
+	}
+	w.writeUnits("widget")
+	expect := func(version string, want bool) {
+		t.Helper()
+		if got := w.facts()["verified/"+sourceNamed("widget")+"/"+version] != nil; got != want {
+			t.Fatalf("%s is locked: %t\n%s", version, got, w.read("providers.json"))
+		}
+	}
+	if out := w.sync(0); strings.Count(out, "live/dev, live/prod") != 1 {
+		t.Errorf("the units are not named once:\n%s", out)
+	}
+	expect("1.0.0", false)
+
+	w.write("live/BUILD.bazel", "# gazelle:tf_terragrunt\n")
+	w.sync(0, "--prune")
+	w.lock(0, "--upgrade")
+	w.settled()
+	expect("1.0.0", true)
+	expect("1.1.0", true)
+
+	w.write("live/prod/.terraform.lock.hcl", "provider {")
+	w.sync(2)
+	expect("1.0.0", true)
+
+	w.write("live/prod/.terraform.lock.hcl", unitLock("widget", "1.1.0"))
+	w.sync(1, "--check")
+	w.sync(0)
+	expect("1.0.0", false)
+}
+
+func (w *team) unit(dir, source string) {
+	w.write(dir+"/terragrunt.hcl", "include \"root\" {\n  path = find_in_parent_folders()\n}\n\nterraform {\n  source = \""+source+"\"\n}\n")
+}
+
+func registrySource(name, version string) string {
+	return "tfr://" + sourceNamed(name) + "?version=" + version
+}
+
+// expectMirror compares the verified providers, given as name/version.
+func (w *team) expectMirror(want ...string) {
+	w.Helper()
+	var got []string
+	for key := range w.facts() {
+		if name, ok := strings.CutPrefix(key, "verified/"+host+"/acme/"); ok {
+			got = append(got, name)
+		}
+	}
+	slices.Sort(got)
+	if diff := cmp.Diff(want, got); diff != "" {
+		w.Fatalf("locked providers (-want +got):\n%s\n%s", diff, w.read("providers.json"))
+	}
+}
+
+// newTerragruntTeam has the directive, and the module net, whose versions require different ones of widget.
+func newTerragruntTeam(t *testing.T) *team {
+	w := newTeam(t)
+	w.publish("widget", "1.0.0")
+	w.publish("widget", "2.0.0")
+	w.publish("net", "1.0.0", needs("widget", "~> 1.0"))
+	w.publish("net", "2.0.0", needs("widget", "~> 2.0"))
+	w.write("BUILD.bazel", "# tf:terragrunt\n")
+	return w
+}
+
+func TestTerragruntSourcesAreLocked(t *testing.T) {
+	w := newTerragruntTeam(t)
+	for _, name := range []string{"archived", "excluded", "json", "nested"} {
+		w.publish(name, "1.0.0")
+	}
+	archive := registry.Files{"db/main.tf": needs("archived", "~> 1.0"), "other/main.tf": needs("absent", "1.0.0")}
+	w.reg.Host(host).File("/db.tar.gz", archive.TarGz())
+	w.publish("subnet", "1.0.0", needs("nested", "~> 1.0"))
+	w.write("BUILD.bazel", "# tf:terragrunt\n# tf:exclude catalog\n")
+	w.sync(0)
+	w.write("catalog/app/main.tf", needs("excluded", "~> 1.0", "subnet", "~> 1.0"))
+	w.write("catalog/json/main.tf", needs("json", "~> 1.0"))
+	w.write("live/terragrunt.hcl", "inputs = {}\n")
+	w.unit("live/net", registrySource("net", "1.0.0"))
+	w.unit("live/net/db", "https://"+host+"/db.tar.gz//db")
+	w.unit("live/app", "../..//catalog/app")
+	w.write("live/json/terragrunt.hcl.json", `{"terraform": {"source": "../../catalog//json"}}`)
+
+	w.sync(0, "--check") // the generated files are as an earlier revision would leave them
+	w.lock(0, "--check")
+	if out := w.sync(0); strings.Contains(out, "Terragrunt") {
+		t.Errorf("nothing needs an action:\n%s", out)
+	}
+	w.expectMirror("archived/1.0.0", "excluded/1.0.0", "json/1.0.0", "nested/1.0.0", "widget/1.0.0")
+	w.settled()
+	w.commit()
+
+	w.unit("live/qa", registrySource("net", "2.0.0"))
+	w.sync(1, "--check")
+	w.must(os.RemoveAll(w.path("live/net")))
+	if out := w.sync(0); strings.Contains(out, "moved") {
+		t.Errorf("nothing has moved:\n%s", out)
+	}
+	w.expectMirror("excluded/1.0.0", "json/1.0.0", "nested/1.0.0", "widget/2.0.0")
+	w.settled()
+}
+
+func TestTerragruntSourcesKeepTheirVersions(t *testing.T) {
+	for name, hasModule := range map[string]bool{"only units": false, "beside a module": true} {
+		t.Run(name, func(t *testing.T) {
+			w := newTerragruntTeam(t)
+			if hasModule {
+				w.write("modules/plain/main.tf", "locals {}\n")
+			}
+			w.unit("live/dev", registrySource("net", "1.0.0"))
+			w.sync(0)
+			w.commit()
+
+			w.publish("widget", "1.1.0")
+			w.unit("live/prod", registrySource("net", "1.0.0"))
+			if out := w.sync(0); strings.Contains(out, "moved") {
+				t.Errorf("a copy is no move:\n%s", out)
+			}
+			w.lock(0)
+			w.expectMirror("widget/1.0.0")
+			w.settled()
+			w.commit()
+
+			w.write("live/dev/terragrunt.hcl", "terraform {")
+			w.write("live/prod/terragrunt.hcl", "terraform {")
+			w.sync(2)
+			w.expectMirror("widget/1.0.0")
+			w.git("checkout", "live")
+
+			w.upgrade("widget")
+			w.settled()
+			w.sync(0)
+			w.expectMirror("widget/1.1.0")
+			w.lock(0, "--check", "--base=HEAD")
+		})
+	}
+}
+
+func TestTerragruntLockFileComesFirst(t *testing.T) {
+	w := newTerragruntTeam(t)
+	w.publish("widget", "1.1.0")
+	w.publish("gadget", "1.0.0")
+	w.publish("net", "1.1.0", needs("widget", "~> 1.0", "gadget", "~> 1.0"))
+	lock := unitLock("widget", "1.0.0")
+	w.write("live/.terraform.lock.hcl", lock)
+	w.commit()
+	for _, step := range []struct {
+		source string
+		want   []string
+	}{
+		{"1.0.0", []string{"widget/1.0.0"}},
+		{"1.1.0", []string{"gadget/1.0.0", "widget/1.0.0"}}, // init adds a provider to the file
+		{"2.0.0", []string{"widget/1.0.0", "widget/2.0.0"}}, // init -upgrade needs the second
+	} {
+		w.unit("live", registrySource("net", step.source))
+		w.sync(0)
+		w.expectMirror(step.want...)
+		w.settled()
+	}
+	if got := w.read("live/.terraform.lock.hcl"); got != lock {
+		t.Errorf("the unit's lock file was rewritten:\n%s", got)
+	}
+}
+
+func TestUnreadTerragruntSourcesAreCounted(t *testing.T) {
+	w := newTerragruntTeam(t)
+	w.unit("computed", "${local.base}//db")
+	w.unit("credentials", "git::https://me:s3cret@"+host+"/db.git")
+	w.unit("missing", "../modules//db")
+	w.unit("outside", "../..")
+	w.write("included/terragrunt.hcl", "include {\n  path = \"../common.hcl\"\n}\n")
+	w.write("template/terragrunt.hcl", "{{ .Source }}\n")
+
+	w.unit("locked", "${local.base}//db")
+	w.write("locked/.terraform.lock.hcl", unitLock("widget", "1.0.0"))
+	w.write("own/terragrunt.hcl", "")
+	w.write("own/main.tf", needs("widget", "~> 2.0"))
+	w.unit("off", registrySource("subnet", "1.0.0"))
+	w.write("off/BUILD.bazel", "# tf:terragrunt false\n")
+
+	out := w.sync(0, "--json")
+	if !strings.Contains(out, "6 (computed, credentials, included, missing, outside, template)") || strings.Contains(out, "s3cret") {
+		t.Errorf("want a count of 6 units, and no secret:\n%s", out)
+	}
+	w.expectMirror("widget/1.0.0", "widget/2.0.0")
+	w.settled()
+
+	w.write("off/BUILD.bazel", "")
+	if out := w.sync(3); !strings.Contains(out, "off/terragrunt.hcl") {
+		t.Errorf("a failed download does not name its unit:\n%s", out)
+	}
+}
+
+func TestTerragruntSourcesWithHandWrittenMirror(t *testing.T) {
+	w := newTerragruntTeam(t)
+	w.handWritten = []string{}
+	w.unit("live", registrySource("net", "1.0.0"))
+	if out := w.sync(1); !strings.Contains(out, sourceNamed("widget")+":~> 1.0") || strings.Contains(out, "tf.module") {
+		t.Errorf("want the provider's entry alone:\n%s", out)
+	}
+	w.handWritten = []string{sourceNamed("widget") + ":~> 1.0"}
+	w.sync(0)
+	w.settled()
+}
+
+// tf_requirements_test gathers the modules alone.
+func TestGatherKeepsTerragruntSources(t *testing.T) {
+	w := newTerragruntTeam(t)
+	w.write("modules/db/main.tf", needs("widget", "~> 1.0"))
+	w.unit("live/db", "../../modules//db")
+	w.unit("live/net", registrySource("net", "2.0.0"))
+	w.sync(0)
+	file, err := mirrorjson.Parse([]byte(w.read("providers.json")))
+	w.must(err)
+	want := []string{"live/db/terragrunt.hcl: modules/db/main.tf: ~> 1.0", "modules/db/main.tf: ~> 1.0"}
+	if diff := cmp.Diff(want, wantedby.Strings(file.Items[0].WantedBy)); diff != "" {
+		t.Errorf("wanted_by (-want +got):\n%s", diff)
+	}
+	outcome, err := mirrorjson.Run(t.Context(), mirrorjson.Job{
+		Paths: []string{w.path("modules/db")}, Out: w.path("providers.json"), Check: true, Options: config.Options{Tool: provider.Terraform},
+	})
+	if w.must(err); outcome.Changed {
+		t.Errorf("the file is out of date:\n%s", outcome.Diff)
+	}
+}
+
+func TestTerragruntCacheIsIgnored(t *testing.T) {
+	const comment = "# Terragrunt copies modules there, with their BUILD files.\n"
+	const call = `ignore_directories(["**/.terragrunt-cache"])` + "\n"
+	w := newTeam(t)
+	w.write("live/terragrunt.hcl", "")
+	w.write("BUILD.bazel", "# tf:terragrunt false\n")
+	w.sync(0)
+	for before, want := range map[string]string{
+		"":                            comment + call,
+		"repo(features = [])\r\n":     "repo(features = [])\r\n\r\n" + strings.ReplaceAll(comment+call, "\n", "\r\n"),
+		`ignore_directories(["tmp"])`: `ignore_directories(["tmp", "**/.terragrunt-cache"])` + "\n",
+		call:                          call,
+	} {
+		w.write("REPO.bazel", before)
+		w.sync(0, "--check")
+		w.sync(0)
+		if got := w.read("REPO.bazel"); got != want {
+			t.Errorf("%q became %q, want %q", before, got, want)
+		}
+	}
+
+	w.must(os.Remove(w.path("REPO.bazel")))
+	w.write(bazelLock, `{"lockFileVersion": 11, "moduleExtensions": {}}`)
+	bazel7, err := fact.ParseRequest(requestJSON(platforms[:1]))
+	w.must(err)
+	for _, listed := range []string{"", "live/.terragrunt-cache/\n"} {
+		w.write(".bazelignore", listed)
+		out := w.helper(0, bazel7, "sync", "--manifest=-")
+		if warns := strings.Contains(out, "live/.terragrunt-cache"); warns != (listed == "") || w.read("REPO.bazel") != "" {
+			t.Errorf("with %q in .bazelignore, REPO.bazel has %q, and sync says:\n%s", listed, w.read("REPO.bazel"), out)
+		}
+	}
+}
+
+func TestTerragruntWouldCopyBazelOutputs(t *testing.T) {
+	w := newTeam(t)
+	w.write("BUILD.bazel", "# tf:terragrunt false\n")
+	w.unit("live/computed", "${get_repo_root()}//modules/db")
+	w.unit("live/narrow", "../../modules//db")
+	w.unit("live/top", "../..//modules/db")
+	const flag = "--experimental_convenience_symlinks"
+	if out := w.sync(0); strings.Contains(out, flag) {
+		t.Errorf("there is no link:\n%s", out)
+	}
+	w.must(os.Symlink(t.TempDir(), w.path("bazel-out")))
+	if out := w.sync(0); !strings.Contains(out, flag) || !strings.Contains(out, " live/computed, live/top,") {
+		t.Errorf("want the flag, for two units:\n%s", out)
+	}
+}
