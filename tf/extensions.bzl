@@ -17,6 +17,7 @@ the next build or `bazel mod deps` updates that file.
 
 Targets of the hub repository `@tf_toolchains`:
 
+* `:with_mirror`: runs a command with the locked tool and providers: `bazel run @tf_toolchains//:with_mirror -- terraform init`.
 * `:mirror`: the unpacked providers of the target platform, one `-plugin-dir` directory per package.
 * `:mirror_<os>_<arch>`: the same for a named platform.
 * `:<host>/<namespace>/<type>/<version>` and `:<host>/<namespace>/<type>/<version>/<os>_<arch>`: one package.

@@ -2,6 +2,8 @@ package e2e
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -37,7 +39,7 @@ func TestMirrorGuide(t *testing.T) {
 	p := newMirrorOnlyProject(t, declaration)
 	follow(p, 0)
 	p.must(p.ws.Commit(t.Context()))
-	p.pass("build", "@tf_toolchains//:mirror_tree")
+	p.pass("build", "@tf_toolchains//:with_mirror")
 	p.shutdown()
 
 	job := p.newJob("job")
@@ -45,39 +47,117 @@ func TestMirrorGuide(t *testing.T) {
 	job.setEnv("PATH=" + pathWithoutGo(t))
 	p.reg.Reset()
 	follow(job, 1)
-	script := shellFunctions(t, job.ws) + snippets(t, guide, "(?s)```sh\n(.*?)```")[0] + "terraform -chdir=live plan -no-color"
-	if plan := run(t, job.ws.Dir, job.ws.Env, "bash", "-ec", script); !strings.Contains(plan, "1 to add") {
+	if plan := job.paste(".", snippets(t, guide, "(?s)```sh\n(.*?)```")[0]); !strings.Contains(plan, "1 to add") {
 		t.Errorf("want a plan with 1 to add:\n%s", plan)
+	}
+
+	// The variables outlast other builds, and GitHub would set them for the workflow's later steps.
+	job.must(os.RemoveAll(filepath.Join(job.ws.Dir, "live/.terraform")))
+	steps := snippets(t, guide, `(?m)- run: (.*with_mirror.*|terraform .*)`)
+	script := "export GITHUB_ENV=$PWD/.env GITHUB_PATH=$PWD/.path\n" + steps[0] + "\nbazel build //:providers_lock\n" +
+		`while IFS= read -r line; do export "$line"; done < "$GITHUB_ENV"; PATH=$(cat "$GITHUB_PATH"):$PATH` + "\n" +
+		strings.Join(steps[1:], "\n")
+	if out := job.paste(".", script); !strings.Contains(out, "The configuration is valid") {
+		t.Errorf("the workflow does not validate:\n%s", out)
+	}
+
+	atlantis := snippets(t, string(readFile(t, moduleDir, "docs", "start", "terragrunt.md")), `(?m)(?:run|command): (bazel .*)`)
+	job.must(os.RemoveAll(filepath.Join(job.ws.Dir, "live/.terraform")))
+	if out := job.paste("live", "PLANFILE=$PWD/default.tfplan\n"+strings.Join(atlantis, "\n")); !strings.Contains(out, "1 added") {
+		t.Errorf("the steps for Atlantis do not apply:\n%s", out)
 	}
 	p.wantSilence()
 }
 
-// newMirrorOnlyProject is a Terraform repository after tools/install, with declaration in place of the installer's tf.download.
-func newMirrorOnlyProject(t *testing.T, declaration string) *project {
+// docs/start/terragrunt.md, followed literally, plans dependent units in a new checkout while the registry is down.
+func TestTerragruntGuide(t *testing.T) {
+	t.Parallel()
+	requireFacts(t)
+	terragrunt := testtools.Optional(t, "TERRAGRUNT")
+	steps := snippets(t, string(readFile(t, moduleDir, "docs", "start", "terragrunt.md")), "(?s)```sh\n(.*?)```")
+	p := newGuideProject(t)
+	source := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = w.Write(registry.Files{"app/main.tf": required("~> 2.0") + petNamed}.TarGz())
+	}))
+	defer source.Close()
+	p.must(p.ws.Append(".gitignore", ".terragrunt-cache/\n.terraform.lock.hcl\n"))
+	p.write("modules/db/main.tf", required("~> 1.0")+"resource \"demo_pet\" \"pet\" { prefix = \"db\" }\n"+
+		"output \"name\" { value = demo_pet.pet.prefix }\n")
+	p.write("live/db/terragrunt.hcl", "terraform {\n  source = \"../../modules//db\"\n}\n")
+	p.write("live/app/terragrunt.hcl", fmt.Sprintf(dependentUnit, source.URL))
+	p.paste(".", steps[0])
+	p.must(p.ws.Commit(t.Context()))
+	p.pass("build", "@tf_toolchains//:with_mirror")
+	p.shutdown()
+
+	job := p.newJob("job")
+	job.must(job.ws.Restore(p.ws))
+	job.setEnv("PATH=" + filepath.Dir(terragrunt) + ":" + pathWithoutGo(t))
+	p.reg.Host(terraformHost).SetDown(true)
+	p.reg.Reset()
+	if plans := job.paste(".", steps[1]); strings.Count(plans, "1 to add") != 2 || !strings.Contains(plans, `"pending"`) {
+		t.Errorf("want two plans, one with the mock output of the other:\n%s", plans)
+	}
+	for unit, version := range map[string]string{"live/db": "1.1.0", "live/app": "2.0.0"} {
+		if lock := job.read(unit + "/.terraform.lock.hcl"); !strings.Contains(lock, `"`+version+`"`) {
+			t.Errorf("%s did not install %s:\n%s", unit, version, lock)
+		}
+	}
+	if got := job.paste(".", "bazel query --output=package //..."); strings.TrimSpace(got) != "modules/db" {
+		t.Errorf("want no package in Terragrunt's cache, got:\n%s", got)
+	}
+	job.pass("run", "//:sync", "--", "--check")
+	p.wantSilence()
+}
+
+const petNamed = `variable "name" {}
+resource "demo_pet" "pet" { prefix = var.name }
+`
+
+const dependentUnit = `terraform {
+  source = "%s/catalog.tar.gz//app"
+}
+
+dependency "db" {
+  config_path  = "../db"
+  mock_outputs = { name = "pending" }
+}
+
+inputs = { name = dependency.db.outputs.name }
+`
+
+// newGuideProject is a repository after tools/install, whose registry has the real terraform.
+func newGuideProject(t *testing.T) *project {
 	p := bareProject(t, testtools.RequireBazel(t), t.TempDir())
 	p.reg = registry.Start(t)
 	p.must(p.ws.Connect(p.reg))
 	p.newOutputBase("developer")
 	p.must(workspace.ServeDemo(p.reg.Host(terraformHost), defaultPlatforms))
 	p.reg.Host(acmeHost).Provider("acme/widget").Version("1.4.0", defaultPlatforms)
-	p.reg.Tool("terraform").Version("1.15.5", defaultPlatforms)
+	p.reg.Tool("terraform").Version("1.15.5", defaultPlatforms).Program(hostPlatform(), testtools.Terraform(t))
 
-	p.write("live/main.tf", required("~> 1.0")+"resource \"demo_pet\" \"pet\" { prefix = \"my\" }\n")
 	_, err := p.ws.Install(t.Context(), moduleDir, "--version=1.15.5")
 	p.must(err)
-	p.replace("MODULE.bazel", snippets(t, p.read("MODULE.bazel"), `(?s)(tf\.download\(.*?\n\)\n)`)[0], declaration)
 	p.write("acme.asc", p.reg.DefaultKey().Armored()) // the fixture registry cannot sign as HashiCorp
 	p.must(p.ws.Append("MODULE.bazel", "tf.download(tool_key = \"//:acme.asc\")\n"))
 	return p
 }
 
-// shellFunctions defines bazel and terraform for a script, so that it uses the workspace's server.
-func shellFunctions(t *testing.T, ws *workspace.Workspace) string {
-	rc := filepath.Join(t.TempDir(), "bazelrc")
-	if err := os.WriteFile(rc, fmt.Appendf(nil, "common --repository_cache='%s'\n", ws.RepositoryCache), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	return fmt.Sprintf("export CHECKPOINT_DISABLE=1\nterraform() { '%s' \"$@\"; }\n", testtools.Terraform(t)) +
+// newMirrorOnlyProject has one root module, and declaration in place of the installer's tf.download.
+func newMirrorOnlyProject(t *testing.T, declaration string) *project {
+	p := newGuideProject(t)
+	p.write("live/main.tf", required("~> 1.0")+"resource \"demo_pet\" \"pet\" { prefix = \"my\" }\n")
+	p.replace("MODULE.bazel", snippets(t, p.read("MODULE.bazel"), `(?s)(tf\.download\(.*?\n\)\n)`)[0], declaration)
+	return p
+}
+
+// paste runs a script of the manual in a directory of the workspace, with that workspace's server. It returns the standard output.
+func (p *project) paste(dir, script string) string {
+	ws := p.ws
+	rc := filepath.Join(p.t.TempDir(), "bazelrc")
+	p.must(os.WriteFile(rc, fmt.Appendf(nil, "common --repository_cache='%s'\n", ws.RepositoryCache), 0o644))
+	prelude := "export CHECKPOINT_DISABLE=1 TF_CLI_ARGS=-no-color\n" +
 		fmt.Sprintf("bazel() { '%s' --nohome_rc --bazelrc='%s' --output_base='%s' --max_idle_secs=300 '%s' \"$@\"; }\n",
 			ws.Bazel, rc, ws.OutputBase, strings.Join(ws.Startup, "' '"))
+	return run(p.t, filepath.Join(ws.Dir, dir), ws.Env, "bash", "-ec", prelude+script)
 }

@@ -73,6 +73,7 @@ func TestHubBuild(t *testing.T) {
 		"mirror_tree_linux_amd64":                        "tf_mirror_tree",
 		"mirror_tree_solaris_amd64":                      "tf_mirror_tree",
 		"is_linux_amd64":                                 "config_setting",
+		"with_mirror":                                    "tf_with_mirror",
 		"fmt":                                            "tf_command",
 		"terraform":                                      "alias",
 		"terraform/1.9.5":                                "alias",
@@ -115,6 +116,7 @@ func TestHubBuild(t *testing.T) {
 			"terraform",
 			"terraform/1.9.5",
 			"terraform/1.9.5/solaris_amd64",
+			"with_mirror",
 		},
 		slices.Sorted(slices.Values(manual)),
 	)

@@ -21,6 +21,8 @@ func printTargetHelp(cmd *cobra.Command, _ []string) {
 		usage = "bazel run " + cmd.Flag("target").Value.String() + " -- [FLAG…]"
 	case "roots":
 		usage = rootsTarget + " -- COMMAND [PATTERN…] [FLAG…]"
+	case "with-mirror":
+		usage = withMirrorCommand + " -- {COMMAND [ARGUMENT…] | --env=FORMAT}"
 	default:
 		fmt.Fprintf(cmd.OutOrStdout(), "%s\n\n%s", cmd.Long, cmd.UsageString())
 		return

@@ -116,7 +116,7 @@ func newRootCommand(env *environment) *cobra.Command {
 		newFetchCommand(env), newGatherCommand(env), newHashCommand(env), newInstallCommand(env), newLockCommand(env),
 		newModuleCommand(env), newParseCommand(env), newResolveCommand(env), newRunCommand(env), newStageCommand(), newToolCommand(env),
 		newPackCommand(), newSchemaCommand(),
-		newSyncCommand(env),
+		newSyncCommand(env), newWithMirrorCommand(env),
 	)
 	return root
 }

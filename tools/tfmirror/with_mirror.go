@@ -1,0 +1,149 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+
+	"github.com/spf13/cobra"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/run/withmirror"
+	"rules_tf_mirror/tools/internal/support/process"
+)
+
+const withMirrorCommand = "bazel run @tf_toolchains//:with_mirror"
+
+// Exit codes for a command that cannot be started, as in a shell.
+const (
+	codeNotExecutable = 126
+	codeNotFound      = 127
+)
+
+type withMirrorFlags struct {
+	tool, program, env string
+	packages           []string
+	quiet              bool
+}
+
+// newWithMirrorCommand returns `tfmirror with-mirror`.
+func newWithMirrorCommand(env *environment) *cobra.Command {
+	var flags withMirrorFlags
+	cmd := &cobra.Command{
+		Use:   "with-mirror {COMMAND [ARGUMENT…] | --env=sh | --env=github}",
+		Short: "Run a command with the locked Terraform and providers",
+		Long: "with-mirror runs a command in the working directory, with the locked terraform or tofu first on PATH and in\n" +
+			"TG_TF_PATH. It adds -plugin-dir flags to TF_CLI_ARGS_init, so that init links providers from the mirror and\n" +
+			"queries no provider registry. Your plugin cache is not used. Credentials and other CLI settings still apply.\n\n" +
+			"The exit code is the command's, 126 or 127 if it cannot be started, and 1 for another error.",
+		Example: "  " + withMirrorCommand + " -- terraform init\n" +
+			"  " + withMirrorCommand + " -- terragrunt run --all plan\n" +
+			"  eval \"$(" + withMirrorCommand + " -- --env=sh)\"\n" +
+			"  " + withMirrorCommand + " -- --env=github >> \"$GITHUB_ENV\"",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			flags.quiet, _ = cmd.Flags().GetBool("quiet")
+			err := env.withMirror(flags, args)
+			if _, hasCode := errors.AsType[*failure](err); err != nil && !hasCode {
+				return fail(codeNotRun, err)
+			}
+			return err
+		},
+	}
+	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
+		return fail(codeNotRun, fmt.Errorf("%w. The command comes before its flags: %s -- terraform -chdir=DIR init", err, withMirrorCommand))
+	})
+	f := cmd.Flags()
+	f.SetInterspersed(false)
+	f.StringVar(&flags.env, "env", "", "print the variables instead, in this `FORMAT`: sh, or github, which also appends to $GITHUB_PATH")
+	f.StringVar(&flags.tool, "tool", "", "terraform or tofu")
+	f.StringVar(&flags.program, "program", "", "its binary")
+	f.StringArrayVar(&flags.packages, "package", nil, "package.json of a package that Bazel has unpacked; repeatable")
+	_ = errors.Join(f.MarkHidden("tool"), f.MarkHidden("program"), f.MarkHidden("package")) // for the target
+	return cmd
+}
+
+func (f withMirrorFlags) check(command []string) error {
+	switch {
+	case f.program == "":
+		return errors.New("with-mirror needs the files of its target. Start it with: " + withMirrorCommand)
+	case f.env != "" && f.env != "sh" && f.env != "github":
+		return fmt.Errorf("invalid --env=%s: expected sh or github", f.env)
+	case (f.env == "") == (len(command) == 0):
+		return fmt.Errorf("expected either a command or --env, such as: %s -- %s init", withMirrorCommand, f.tool)
+	}
+	return nil
+}
+
+func (env *environment) withMirror(flags withMirrorFlags, command []string) error {
+	if err := flags.check(command); err != nil {
+		return err
+	}
+	dir, err := os.Getwd()
+	if err != nil {
+		return err
+	}
+	mirror, err := withmirror.Open(provider.Tool(flags.tool), flags.program, flags.packages)
+	if err != nil {
+		return err
+	}
+	environ := process.Env(os.Environ()).With("PWD", dir) // Bazel has started us in the runfiles
+	variables, err := mirror.Variables(environ)
+	if err != nil {
+		return err
+	}
+	if !flags.quiet {
+		env.warn(mirror.Warnings(dir, environ))
+	}
+	switch flags.env {
+	case "sh":
+		_, err := fmt.Fprint(env.stdout, variables.Shell())
+		return err
+	case "github":
+		return env.printForGitHub(variables, environ)
+	}
+	return env.become(mirror, command, variables.Apply(environ))
+}
+
+// printForGitHub leaves PATH out of the variables: GitHub extends it through a file of its own.
+func (env *environment) printForGitHub(variables withmirror.Variables, environ process.Env) error {
+	lines, path, err := variables.GitHub(environ)
+	if err != nil {
+		return err
+	}
+	if name := environ.Get("GITHUB_PATH"); name == "" {
+		env.say("warning: GITHUB_PATH is not set, so the tool is not put on PATH")
+	} else if err := appendToFile(name, path); err != nil {
+		return fmt.Errorf("GITHUB_PATH: %w", err)
+	}
+	_, err = fmt.Fprint(env.stdout, lines)
+	return err
+}
+
+func appendToFile(name, text string) error {
+	file, err := os.OpenFile(name, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
+	if err != nil {
+		return err
+	}
+	_, err = file.WriteString(text)
+	return errors.Join(err, file.Close())
+}
+
+// become hands the process to a command.
+func (env *environment) become(mirror withmirror.Mirror, command []string, environ process.Env) error {
+	program, err := mirror.LookPath(command[0])
+	if errors.Is(err, exec.ErrNotFound) || errors.Is(err, fs.ErrNotExist) {
+		return fail(codeNotFound, fmt.Errorf("%s: command not found. The command comes first, such as: %s -- terraform init",
+			command[0], withMirrorCommand))
+	}
+	if err != nil {
+		return fail(codeNotExecutable, err)
+	}
+	terminal := process.Terminal{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Foreground: env.foreground}
+	code, err := terminal.Replace(program, command, environ)
+	if err != nil {
+		return fail(codeNotExecutable, fmt.Errorf("cannot run %s: %w", program, err))
+	}
+	return fail(code, nil)
+}
