@@ -76,7 +76,7 @@ func (r *Repository) Commit(files Files) string {
 		fmt.Fprintf(&in, "M %s inline %s\ndata %d\n%s\n", mode, f.Name, len(f.Content), f.Content)
 	}
 	in.WriteString("get-mark :1\n")
-	r.tip = strings.TrimSpace(string(r.mustGit(&in, "fast-import", "--quiet")))
+	r.tip = strings.TrimSpace(string(r.mustGit(&in, "-c", "core.ignorecase=false", "fast-import", "--quiet")))
 	return r.tip
 }
 

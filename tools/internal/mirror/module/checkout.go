@@ -91,6 +91,8 @@ func (m *remote) fileModes(ctx context.Context, dir string) (modes, []string, er
 			about, name, _ := strings.Cut(entry, "\t")
 			name = path.Join(repositories[i], name)
 			switch mode, _, _ := strings.Cut(about, " "); mode {
+			case "100644":
+				found[name] = 0o644
 			case "100755":
 				found[name] = 0o755
 			case "120000":

@@ -42,7 +42,7 @@ func (r *run) fromArchive(ctx context.Context, at location) (*fetched, error) {
 			return nil, err
 		}
 	}
-	hasLinks, err := r.readArchive(p)
+	hasLinks, err := r.readArchive(p, at)
 	if err != nil || !hasLinks {
 		return p, err
 	}
@@ -52,7 +52,7 @@ func (r *run) fromArchive(ctx context.Context, at location) (*fetched, error) {
 		return p, nil
 	}
 	p.former, p.PlainLinks = p.Content, true
-	_, err = r.readArchive(p)
+	_, err = r.readArchive(p, at)
 	return p, err
 }
 
@@ -61,7 +61,7 @@ func (at location) request() source.ModuleArchive {
 }
 
 // readArchive unpacks and hashes the archive of a package.
-func (r *run) readArchive(p *fetched) (hasLinks bool, err error) {
+func (r *run) readArchive(p *fetched, at location) (hasLinks bool, err error) {
 	dir, u, err := r.unpack(p.archive.Path, p.ModulePackage)
 	if err != nil {
 		return false, fact.Errorf(fact.BadResponse, "%w", err)
@@ -71,8 +71,11 @@ func (r *run) readArchive(p *fetched) (hasLinks bool, err error) {
 	}
 	p.dir = dir
 	p.modes = func(context.Context) (modes, error) { return u.modes, nil }
-	p.Content, err = contentHash(dir)
-	return u.hasLinks, err
+	files, err := u.readAll(p.archive.Path, p.Type, dir, r.work)
+	if err != nil {
+		return false, err
+	}
+	return u.hasLinks, p.setFiles(files, at)
 }
 
 // timeStep is the resolution of the times in a zip file, which is coarser than that of tar and gzip. Tests shorten it.

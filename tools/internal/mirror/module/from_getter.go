@@ -40,7 +40,10 @@ func (r *run) fromGetter(ctx context.Context, g *getterSource) (*fetched, error)
 		known = known.ofCheckout()
 	}
 	p.modes = func(context.Context) (modes, error) { return known, nil }
-	if p.Content, err = contentHash(dir); err != nil {
+	if p.files, err = readTree(dir); err != nil {
+		return nil, err
+	}
+	if p.Content, err = p.files.hash(); err != nil {
 		return nil, err
 	}
 	return p, r.usePacked(ctx, p)
@@ -80,7 +83,7 @@ func (r *run) get(ctx context.Context, g *getterSource) (string, error) {
 		return "", r.getError(cmp.Or(said, fmt.Sprint(err)))
 	}
 	dir := filepath.Join(scratch, ".terraform", "modules", "package")
-	if names, _ := listFiles(dir); len(names) == 0 { // such as an S3 prefix without objects
+	if files, _ := readTree(dir); len(files) == 0 { // such as an S3 prefix without objects
 		return "", fact.Errorf(fact.NotFound, "the source has no files")
 	}
 	return dir, nil

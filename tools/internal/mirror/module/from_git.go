@@ -6,7 +6,6 @@ import (
 	"net/url"
 	"os"
 	"path"
-	"path/filepath"
 	"strings"
 
 	"golang.org/x/sync/errgroup"
@@ -70,7 +69,14 @@ func (r *run) fromCommit(ctx context.Context, m *remote, commit string, at locat
 	if p.Commit, err = m.checkout(ctx, commit, dir); err != nil {
 		return nil, err
 	}
-	if p.Content, err = contentHash(dir); err != nil {
+	read := func() error {
+		files, err := m.readAll(ctx, dir, r.work)
+		if err != nil {
+			return err
+		}
+		return p.setFiles(files, at)
+	}
+	if err := read(); err != nil {
 		return nil, err
 	}
 	if at.replays && p.Content == at.recorded.Content { // earlier releases recorded pointers
@@ -83,8 +89,7 @@ func (r *run) fromCommit(ctx context.Context, m *remote, commit string, at locat
 		return nil, err
 	}
 	p.former = p.Content
-	p.Content, err = contentHash(dir)
-	return p, err
+	return p, read()
 }
 
 // downloadOffered downloads the archive that a git host has for everybody. It returns nil if there is none.
@@ -111,16 +116,20 @@ func (r *run) downloadOffered(ctx context.Context, at location, commit string) (
 // isContent reports whether the archive of a git host has the files of the commit, below a folder that it notes.
 func (r *run) isContent(archive string, p *fact.ModulePackage) bool {
 	p.StripPrefix = ""
-	dir, _, err := r.unpack(archive, *p)
+	dir, u, err := r.unpack(archive, *p)
 	if err != nil {
 		return false
 	}
 	tops, err := os.ReadDir(dir)
-	if err != nil || len(tops) != 1 {
+	if err != nil || len(tops) != 1 || !tops[0].IsDir() {
 		return false
 	}
 	p.StripPrefix = tops[0].Name()
-	content, err := contentHash(filepath.Join(dir, p.StripPrefix))
+	files, err := u.readAll(archive, p.Type, dir, r.work)
+	if err != nil {
+		return false
+	}
+	content, err := files.move(p.StripPrefix, "").hash()
 	return err == nil && content == p.Content
 }
 

@@ -13,6 +13,27 @@ import (
 // Install unpacks a package into dir, which must not exist. Files get the modes that `terraform init` gives them: those
 // of the archive, or for a git repository those of a checkout.
 func Install(archive string, p fact.ModulePackage, dir string) error {
+	return install(archive, p, dir, func(string, tree) error { return nil })
+}
+
+// Extract is Install for an archive that is used for the first time, and also compares the files with the content hash.
+// A check may have confirmed only that hash, so the SHA-256, type and prefix of the fact do not vouch for the files.
+func Extract(archive string, p fact.ModulePackage, dir string) error {
+	return install(archive, p, dir, func(unpacked string, files tree) error {
+		content, err := files.hash()
+		if err != nil || content == p.Content {
+			return err
+		}
+		if merged, _ := contentHash(unpacked); merged == p.Content { // an earlier release has locked it on a disk like this
+			return nil
+		}
+		return fact.Errorf(fact.WrongChecksum, "checksum mismatch: the files of the recorded archive have %s, expected %s.\n"+
+			"MODULE.bazel.lock was edited; restore this module's entry from version control", content, p.Content)
+	})
+}
+
+// install makes dir only if check accepts the files.
+func install(archive string, p fact.ModulePackage, dir string, check func(unpacked string, files tree) error) error {
 	sum, err := provider.FileSHA256(archive)
 	if err != nil {
 		return err
@@ -29,26 +50,20 @@ func Install(archive string, p fact.ModulePackage, dir string) error {
 		return err
 	}
 	defer os.RemoveAll(scratch)
-	u := &unpacker{verbatim: p.Commit == "", plainLinks: p.PlainLinks, prefix: p.StripPrefix}
-	if err := errors.Join(u.unpack(archive, p.Type, scratch), os.Chmod(scratch, 0o755)); err != nil {
-		return err
-	}
-	return os.Rename(scratch, dir)
-}
-
-// Extract is Install for an archive that is used for the first time, and also compares the files with the content hash.
-// A check may have confirmed only that hash, so the SHA-256, type and prefix of the fact do not vouch for the files.
-func Extract(archive string, p fact.ModulePackage, dir string) error {
-	if err := Install(archive, p, dir); err != nil {
-		return err
-	}
-	content, err := contentHash(dir)
-	if err == nil && content != p.Content {
-		err = fact.Errorf(fact.WrongChecksum, "checksum mismatch: the files of the recorded archive have %s, expected %s.\n"+
-			"MODULE.bazel.lock was edited; restore this module's entry from version control", content, p.Content)
-	}
+	unpacked, err := os.MkdirTemp(scratch, "files-")
 	if err != nil {
-		return errors.Join(err, os.RemoveAll(dir))
+		return err
 	}
-	return nil
+	u := &unpacker{verbatim: p.Commit == "", plainLinks: p.PlainLinks, prefix: p.StripPrefix}
+	if err := errors.Join(u.unpack(archive, p.Type, unpacked), os.Chmod(unpacked, 0o755)); err != nil {
+		return err
+	}
+	files, err := u.readAll(archive, p.Type, unpacked, scratch)
+	if err != nil {
+		return err
+	}
+	if err := check(unpacked, files); err != nil {
+		return err
+	}
+	return os.Rename(unpacked, dir)
 }

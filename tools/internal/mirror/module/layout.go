@@ -1,6 +1,7 @@
 package module
 
 import (
+	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
@@ -9,27 +10,27 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 )
 
-// layout says how unpacked files become those of a fact: the files of dir, below the directory top if that is not empty.
-type layout struct{ dir, top string }
+// layout says how unpacked files become those of a fact: the top directory strip is removed, and top is added. Either may be empty.
+type layout struct{ strip, top string }
 
 // findLayout returns how files with a module in subdir give the content and subdirectory of a fact, or nil if they do not.
 // Servers differ in whether an archive has a top directory, and in its name.
-func findLayout(files, subdir string, p fact.ModulePackage) *layout {
-	subdirs := map[string]string{files: subdir} // by directory
-	if top, rest := splitTop(files, subdir); top != "" {
-		subdirs[filepath.Join(files, top)] = rest
+func findLayout(now *fetched, subdir string, p fact.ModulePackage) *layout {
+	subdirs := map[string]string{"": subdir} // by the directory to strip
+	if top, rest := splitTop(now.dir, subdir); top != "" {
+		subdirs[top] = rest
 	}
 	tops := []string{""}
 	if top, _, _ := strings.Cut(p.Subdir, "/"); filepath.IsLocal(top) {
 		tops = append(tops, top)
 	}
 	for _, top := range tops {
-		for dir, subdir := range subdirs {
+		for strip, subdir := range subdirs {
 			if path.Join(top, subdir) != p.Subdir {
 				continue
 			}
-			if content, err := contentHashBelow(top, dir); err == nil && content == p.Content {
-				return &layout{dir, top}
+			if content, err := now.files.move(strip, top).hash(); err == nil && content == p.Content {
+				return &layout{strip, top}
 			}
 		}
 	}
@@ -59,14 +60,15 @@ func expandTop(files, subdir string) string {
 	return path.Join(top, rest)
 }
 
-// arrange moves the files into a new directory of work, and returns that.
-func (l layout) arrange(work string) (string, error) {
-	if l.top == "" {
-		return l.dir, nil
+// arrange returns the files and their modes under the names of the fact.
+func (l layout) arrange(now *fetched) (tree, modes, error) {
+	found, err := diskModes(filepath.Join(now.dir, l.strip))
+	known := modes{}
+	for name, mode := range found {
+		known[path.Join(l.top, name)] = mode
 	}
-	dir, err := os.MkdirTemp(work, "files-")
-	if err != nil {
-		return "", err
+	if l.top != "" {
+		known[l.top] = fs.ModeDir
 	}
-	return dir, os.Rename(l.dir, filepath.Join(dir, l.top))
+	return now.files.move(l.strip, l.top), known, err
 }

@@ -27,8 +27,8 @@ func isPointer(path string) bool {
 
 // findPointers returns the files of a package that look like Git LFS pointers.
 func findPointers(dir string) ([]string, error) {
-	names, err := listFiles(dir)
-	return slices.DeleteFunc(names, func(name string) bool { return !isPointer(filepath.Join(dir, name)) }), err
+	files, err := readTree(dir)
+	return slices.DeleteFunc(files.names(), func(name string) bool { return !isPointer(files[name]) }), err
 }
 
 // PointerWarnings returns a warning if a Git module, installed in dir, has a pointer in place of a file. Earlier releases locked those.

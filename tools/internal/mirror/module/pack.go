@@ -37,7 +37,7 @@ func (r *run) packFetched(ctx context.Context, p *fetched) (*client.File, error)
 	if err != nil {
 		return nil, err
 	}
-	return packFiles(p.dir, known, r.work)
+	return packFiles(p.files, known, r.work)
 }
 
 // usePacked makes the result of packFetched the archive of a package.
@@ -48,29 +48,25 @@ func (r *run) usePacked(ctx context.Context, p *fetched) (err error) {
 	return err
 }
 
-// packFiles makes an archive of a directory, in work.
-func packFiles(dir string, known modes, work string) (*client.File, error) {
+// packFiles makes an archive of some files, in work.
+func packFiles(files tree, known modes, work string) (*client.File, error) {
 	out, err := os.CreateTemp(work, "pack-")
 	if err != nil {
 		return nil, err
 	}
-	if err := errors.Join(pack(dir, known, out), out.Close()); err != nil {
+	if err := errors.Join(pack(files, known, out), out.Close()); err != nil {
 		return nil, err
 	}
 	hash, err := provider.FileSHA256(out.Name())
 	return &client.File{Path: out.Name(), SHA256: hash}, err
 }
 
-// pack writes the files of a directory as a tar archive. The same files always give the same bytes, whatever the machine:
+// pack writes files as a tar archive. The same files always give the same bytes, whatever the machine:
 // Bazel finds the archive by its hash.
-func pack(dir string, known modes, out io.Writer) error {
-	names, err := listFiles(dir)
-	if err != nil {
-		return err
-	}
+func pack(files tree, known modes, out io.Writer) error {
 	archive := tar.NewWriter(out)
-	for _, name := range names {
-		if err := packFile(archive, filepath.Join(dir, filepath.FromSlash(name)), packTop+"/"+name, known[name]); err != nil {
+	for _, name := range files.names() {
+		if err := packFile(archive, files[name], packTop+"/"+name, known[name]); err != nil {
 			return err
 		}
 	}

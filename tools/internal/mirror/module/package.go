@@ -2,6 +2,7 @@ package module
 
 import (
 	"context"
+	"maps"
 	"os"
 	"path/filepath"
 	"sync"
@@ -22,12 +23,33 @@ type modulePackage struct {
 // fetched is what a location has now.
 type fetched struct {
 	fact.ModulePackage
-	dir     string
+	dir     string // as the tools would unpack it on this disk
+	files   tree
 	archive *client.File
 	modes   func(context.Context) (modes, error)
 	former  string // the content hash that earlier releases gave it, with LFS pointers and links; empty if it has neither
+	merged  string // the content hash of dir, which earlier releases gave it, if the disk has merged names; else empty
 
 	hiddenTag string // the commit of a tag with the name of the branch, which earlier releases took instead
+}
+
+// setFiles hashes the files of a package that is in dir.
+func (p *fetched) setFiles(files tree, at location) error {
+	onDisk, err := readTree(p.dir)
+	if err != nil {
+		return err
+	}
+	if !maps.Equal(files, onDisk) {
+		if p.merged, err = onDisk.hash(); err != nil {
+			return err
+		}
+		if at.replays && p.merged == at.recorded.Content {
+			files = onDisk
+		}
+	}
+	p.files = files
+	p.Content, err = files.hash()
+	return err
 }
 
 // find returns a package, as recorded or as its source has it now. The two must not contradict each other.
@@ -50,6 +72,11 @@ func (r *run) find(ctx context.Context, name string, s Source, version string) (
 	if err != nil {
 		return nil, err
 	}
+	if now.Content != recorded.Content { // what an earlier release has locked keeps working where it did
+		if err := checkSpelling(now.files.names()); err != nil {
+			return nil, err
+		}
+	}
 	served := now.ModulePackage
 	theirs, _, _ := r.Lockfile.ModulePackage(name)
 	if err := r.complete(ctx, at, now, theirs); err != nil {
@@ -62,9 +89,9 @@ func (r *run) find(ctx context.Context, name string, s Source, version string) (
 	}
 	hasSameFiles := func(p fact.ModulePackage) bool {
 		isShared := s.IsRegistry() && (now.LacksURL() || p.LacksURL())
-		return isShared && findLayout(now.dir, at.Subdir, p) != nil
+		return isShared && findLayout(now, at.Subdir, p) != nil
 	}
-	isFormer := isRecorded && recorded.Content == now.former
+	isFormer := isRecorded && (recorded.Content == now.former || recorded.Content == now.merged)
 	if isRecorded && recorded.Content != now.Content && !isFormer && !hasSameFiles(recorded) {
 		if now.hiddenTag != "" && now.hiddenTag == recorded.Commit {
 			return nil, lockedAtTag(s, now)

@@ -48,15 +48,11 @@ func (r *run) fetchFiles(ctx context.Context, at location) (*client.File, error)
 	case now.Content == at.recorded.Content:
 		return r.packFetched(ctx, now)
 	}
-	layout := findLayout(now.dir, at.Subdir, at.recorded)
+	layout := findLayout(now, at.Subdir, at.recorded)
 	if layout == nil {
 		return nil, mismatch(at, now.ModulePackage)
 	}
-	files, err := layout.arrange(r.work)
-	if err != nil {
-		return nil, err
-	}
-	known, err := diskModes(files)
+	files, known, err := layout.arrange(now)
 	if err != nil {
 		return nil, err
 	}

@@ -13,6 +13,7 @@ import (
 	"path"
 	"path/filepath"
 	"runtime"
+	"strconv"
 	"strings"
 
 	"github.com/ulikunitz/xz"
@@ -41,6 +42,7 @@ func (u *unpacker) unpack(archive, kind, dir string) error {
 	}
 	defer root.Close()
 	u.root, u.left, u.modes = root, maxBytes, modes{}
+	u.written, u.spellings = map[string]bool{}, map[string]string{}
 	in, err := os.Open(archive)
 	if err != nil {
 		return err
@@ -76,9 +78,12 @@ type unpacker struct {
 	verbatim   bool   // keep the archive's modes and empty directories
 	plainLinks bool   // write links as the tools do: empty files for tar, files that hold the target for zip (R-MOD-56)
 	prefix     string // top-level directory to strip
+	numbered   tree   // if not nil, each file and link is written as a file whose name is a number, and is entered here
 
-	modes    modes // of what was written
-	hasLinks bool  // symbolic or hard ones
+	modes     modes             // of what was written
+	written   map[string]bool   // the names of files and links, as a tree has them
+	spellings map[string]string // by fold, the first spelling of each file, link and directory
+	hasLinks  bool              // symbolic or hard ones
 
 	root  *os.Root
 	files int
@@ -193,7 +198,15 @@ func (u *unpacker) prepareEntry(name string) (string, error) {
 		return "", errTooManyFiles
 	}
 	clean = strings.TrimPrefix(clean, u.prefix+"/")
-	return clean, u.root.MkdirAll(path.Dir(clean), 0o755)
+	if u.numbered == nil {
+		return clean, u.makeDir(path.Dir(clean))
+	}
+	if u.numbered[clean] != "" { // the first might have been a link, through which the second was written
+		return "", fmt.Errorf("the archive has the entry %s twice", printable.Quote(name, 100))
+	}
+	number := strconv.Itoa(u.files)
+	u.numbered[clean] = filepath.Join(u.root.Name(), number)
+	return number, nil
 }
 
 func (u *unpacker) directory(name string) error {
@@ -207,12 +220,15 @@ func (u *unpacker) directory(name string) error {
 	if name != "." {
 		u.modes[name] = fs.ModeDir
 	}
-	return u.root.MkdirAll(name, 0o755)
+	return u.makeDir(name)
 }
 
 func (u *unpacker) write(name string, mode fs.FileMode, content io.Reader) error {
 	name, err := u.prepareEntry(name)
 	if err != nil {
+		return err
+	}
+	if ok, err := u.claim(name, false); !ok {
 		return err
 	}
 	permissions := fs.FileMode(0o666) // less the umask, as with git
@@ -236,12 +252,18 @@ func (u *unpacker) write(name string, mode fs.FileMode, content io.Reader) error
 
 // link makes a symbolic link, which checkLinks looks at when all files are there.
 func (u *unpacker) link(name, target string) error {
+	if u.numbered != nil {
+		return u.write(name, 0, strings.NewReader(target))
+	}
 	name, err := u.prepareEntry(name)
 	if err != nil {
 		return err
 	}
-	u.links = append(u.links, name)
 	u.modes[name] = fs.ModeSymlink
+	if ok, err := u.claim(name, true); !ok {
+		return err
+	}
+	u.links = append(u.links, name)
 	return u.root.Symlink(target, name)
 }
 
