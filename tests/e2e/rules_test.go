@@ -180,6 +180,21 @@ func checkModifiedPackage(p *project) {
 	p.pass("fetch", "--force", "//live:prod")
 }
 
+// checkRootAsData plans through a script that has the root among its runfiles.
+func checkRootAsData(p *project) {
+	p.write("live/script.bzl", `def _impl(ctx):
+    script = ctx.actions.declare_file(ctx.label.name)
+    ctx.actions.write(script, '#!/bin/sh\nexec %s "$@"\n' % ctx.executable.data.short_path, is_executable = True)
+    return DefaultInfo(executable = script, runfiles = ctx.attr.data[DefaultInfo].default_runfiles)
+
+script = rule(_impl, attrs = {"data": attr.label(executable = True, cfg = "target")}, executable = True)
+`)
+	build := p.read("live/BUILD.bazel")
+	p.write("live/BUILD.bazel", `load(":script.bzl", "script")`+"\n"+build+`script(name = "script", data = ":prod")`+"\n")
+	p.pass("run", "//live:script", "--", "plan", "-no-color", "-detailed-exitcode")
+	p.write("live/BUILD.bazel", build)
+}
+
 func testRootModule(t *testing.T, p *project) {
 	p.writeModule("live", required("~> 1.0")+`
 variable "texts" {
@@ -226,6 +241,7 @@ genrule(name = "zip", outs = ["code.txt"], cmd = "printf code > $@")
 	run("1 added", "apply", "-no-color")
 	run("prod a+b code", "output", "all")
 	run("No changes", "plan", "-no-color")
+	checkRootAsData(p)
 
 	// Bazel builds all anew, and the state is still there. A changed configuration is planned, with its own folder.
 	p.write("live/more.tf", "resource \"demo_pet\" \"more\" {}\n")

@@ -6,6 +6,9 @@ load(":schema.bzl", "SchemaInfo", "package_inputs", "schema_aspect")
 
 visibility("public")  # loaded by generated repositories
 
+# Providers that unpack to hundreds of megabytes. No fact has the size of a package.
+_LARGE = ["alicloud", "aws", "awscc", "azapi", "azurerm", "google", "google-beta", "oci"]
+
 def _tf_package_impl(ctx):
     directory = ctx.file.directory
     files = depset([directory], transitive = [ctx.attr.files[DefaultInfo].files])
@@ -60,6 +63,9 @@ tf_remote_module = rule(
     doc = "The verified archive of a remote module. Each use unpacks its own copy.",
 )
 
+def _name(package):
+    return "/".join([package.host, package.namespace, package.type, package.version])
+
 def _package_json(package, checksums):
     source = "/".join([package.host, package.namespace, package.type])
     return {"source": source, "stamp": package.stamp.path, "version": package.version} | checksums.get(source + "/" + package.version, {})
@@ -67,11 +73,11 @@ def _package_json(package, checksums):
 def _tf_mirror_impl(ctx):
     if ctx.attr.missing:
         fail("\n\n".join(ctx.attr.missing))
-    packages = [package[TfPackageInfo] for package in ctx.attr.packages]
+    packages = sorted([package[TfPackageInfo] for package in ctx.attr.packages], key = lambda package: _name(package) + "/")
     files = depset(transitive = [package.files for package in packages])
     index = ctx.actions.declare_file(ctx.label.name + ".json")
     checksums = json.decode(ctx.attr.checksums)
-    fetched = ["/".join([package.host, package.namespace, package.type, package.version]) for package in packages]
+    fetched = [_name(package) for package in packages]
     modules = [(target[_RemoteModuleInfo], json.decode(description)) for target, description in ctx.attr.modules.items()]
     schemas = {package[TfPackageInfo].stamp: package[SchemaInfo].file for package in ctx.attr.schemas}
     ctx.actions.write(index, json.encode_indent({
@@ -137,6 +143,9 @@ tf_mirror = rule(
     provides = [TfMirrorInfo],
 )
 
+def _is_large(entry):
+    return entry.rpartition(":")[0].rpartition("/")[2] in _LARGE
+
 def tf_available_mirror(name, packages = {}, modules = {}, **kwargs):
     """A `tf_mirror` with only those packages that the depending target needs.
 
@@ -147,7 +156,9 @@ def tf_available_mirror(name, packages = {}, modules = {}, **kwargs):
         **kwargs: for `tf_mirror`.
     """
     needed_packages, needed_modules = [], {}
-    for label, entry in packages.items():
+
+    # Bazel fetches the last dependency first. So the small packages are unpacked beside a large one, and not before it.
+    for label, entry in sorted(packages.items(), key = lambda item: _is_large(item[1])):
         needed_packages = needed_packages + if_needed([entry.lower(), entry.rpartition(":")[0]], [label], [])
     for label, description in modules.items():
         module = json.decode(description)

@@ -199,7 +199,10 @@ def _tf_root_module_impl(ctx):
     params, deployed, values, for_reading = _deployed(ctx, layout, tool, module, files)
     settings_params, settings = _settings(ctx, layout, place, ctx.files.var_files, params["artifacts"], params["included"])
     upstream_params, upstream = _upstream(ctx)
-    packages = mirror.inputs.to_list()
+
+    # A root runs on this machine, and finds each package beside its stamp. Bazel would hash a directory among the runfiles.
+    directories = {package.directory: True for package in mirror.packages}
+    packages = [file for file in mirror.inputs.to_list() if file not in directories]
 
     # Every root has its own selection of packages, and an upstream root shares these runfiles.
     index = ctx.actions.declare_file(ctx.label.name + ".mirror.json")

@@ -24,6 +24,15 @@ const segmentSize = 16 << 20
 
 // SHA256 returns the SHA-256 of a file and its checkpoints. earlier may be any list.
 func SHA256(ctx context.Context, path string, earlier List) (sum []byte, current List, err error) {
+	return hashFile(ctx, path, earlier, nil)
+}
+
+// Copy is SHA256 without earlier checkpoints. It also writes the file's content to out.
+func Copy(ctx context.Context, out io.Writer, path string) (sum []byte, current List, err error) {
+	return hashFile(ctx, path, nil, out)
+}
+
+func hashFile(ctx context.Context, path string, earlier List, out io.Writer) (sum []byte, current List, err error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, nil, err
@@ -33,13 +42,14 @@ func SHA256(ctx context.Context, path string, earlier List) (sum []byte, current
 	if err != nil {
 		return nil, nil, err
 	}
-	return segments{content: file, length: info.Size(), size: segmentSize}.sum(ctx, earlier)
+	return segments{content: file, length: info.Size(), size: segmentSize, out: out}.sum(ctx, earlier)
 }
 
 // segments divides content into parts of one size. The last one is shorter, and may be empty.
 type segments struct {
 	content      io.ReaderAt
 	length, size int64
+	out          io.Writer // optional; gets the content, in order only if there are no earlier checkpoints
 }
 
 func (s segments) count() int { return int(s.length/s.size) + 1 }
@@ -88,7 +98,11 @@ func (s segments) advance(ctx context.Context, i int, state []byte) ([]byte, err
 	if err := h.(encoding.BinaryUnmarshaler).UnmarshalBinary(state); err != nil {
 		return nil, err
 	}
-	if _, err := io.Copy(h, io.NewSectionReader(s.content, int64(i)*s.size, s.size)); err != nil {
+	var segment io.Reader = io.NewSectionReader(s.content, int64(i)*s.size, s.size)
+	if s.out != nil {
+		segment = io.TeeReader(segment, s.out)
+	}
+	if _, err := io.Copy(h, segment); err != nil {
 		return nil, err
 	}
 	return h.(encoding.BinaryMarshaler).MarshalBinary()

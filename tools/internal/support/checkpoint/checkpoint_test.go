@@ -94,4 +94,9 @@ func TestFile(t *testing.T) {
 	if want := sha256.Sum256(content); err != nil || !bytes.Equal(sum, want[:]) || len(checkpoints) != 3 {
 		t.Errorf("got %x, %d checkpoints, %v; want %x and 3", sum, len(checkpoints), err, want)
 	}
+	var copied bytes.Buffer
+	again, same, err := Copy(t.Context(), &copied, path)
+	if err != nil || !bytes.Equal(again, sum) || !slices.EqualFunc(same, checkpoints, bytes.Equal) || !bytes.Equal(copied.Bytes(), content) {
+		t.Errorf("a copy has %d bytes, %x and %d checkpoints, %v", copied.Len(), again, len(same), err)
+	}
 }

@@ -1,10 +1,14 @@
 package install
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"path/filepath"
+	"sync"
 
+	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/run/digest"
 	"rules_tf_mirror/tools/internal/run/stage"
@@ -30,52 +34,100 @@ func (p *Providers) packageHash(ctx context.Context, choice *stage.Choice) (prov
 		return provider.Hash{}, err
 	}
 	dir := platformDir(mirror, choice.Locked)
-	if err := checkUnpacked(ctx, dir, filepath.Dir(mirror)); err != nil {
-		return provider.Hash{}, fmt.Errorf("%s %s: %w.\n%s", choice.Source, choice.Version, err, p.refetchAdvice())
+	if dir == "" {
+		return provider.Hash{}, fmt.Errorf("%s %s is missing from %s.\n%s", choice.Source, choice.Version, mirror, p.refetchAdvice())
 	}
-	hash, err := p.hashOnce(ctx, dir)
+	hash, err := p.hashChecked(ctx, dir, filepath.Join(filepath.Dir(mirror), archiveTail))
 	if err != nil {
-		return hash, err
+		return hash, fmt.Errorf("%s %s: %w.\n%s", choice.Source, choice.Version, err, p.refetchAdvice())
 	}
 	return hash, fsutil.SaveJSON(file, hashNote{Hash: hash.String(), Digest: digest.Of(hash.String())})
 }
 
-// checkUnpacked keeps the hash of a package that has changed in Bazel's caches out of lock files.
-func checkUnpacked(ctx context.Context, dir, repository string) error {
-	tail := filepath.Join(repository, archiveTail)
+// hashChecked is hashOnce for a hash that goes into lock files, which that of a package that has changed in Bazel's caches must not.
+func (p *Providers) hashChecked(ctx context.Context, dir, tail string) (provider.Hash, error) {
 	if !fsutil.Exists(tail) { // on Windows
-		return nil
+		return p.hashOnce(ctx, dir)
 	}
-	return provider.CheckUnpacked(ctx, dir, tail)
+	note, err := p.runNote(dir)
+	if err != nil {
+		return provider.Hash{}, err
+	}
+	hash, err := once(note+".checked", func() (provider.Hash, error) {
+		return provider.HashChecked(dir, tail, func(path string, seen io.Writer) ([]byte, error) {
+			sum, checkpoints, err := checkpoint.Copy(ctx, seen, path)
+			p.keepCheckpoints(path, checkpoints)
+			return sum, err
+		})
+	})
+	if err != nil {
+		return hash, err
+	}
+	_, err = once(note, func() (provider.Hash, error) { return hash, nil }) // spares hashOnce the work
+	return hash, err
 }
 
 // hashOnce hashes a package once for all roots of a run, and again if one of its files changes meanwhile.
-func (p *Providers) hashOnce(ctx context.Context, dir string) (hash provider.Hash, err error) {
-	if dir, err = filepath.EvalSymlinks(dir); err != nil {
-		return hash, err
+func (p *Providers) hashOnce(ctx context.Context, dir string) (provider.Hash, error) {
+	note, err := p.runNote(dir)
+	if err != nil {
+		return provider.Hash{}, err
+	}
+	return once(note, func() (provider.Hash, error) {
+		return provider.HashDirWith(dir, func(path string) ([]byte, error) {
+			var earlier checkpoint.List
+			fsutil.LoadJSON(p.checkpointsFile(path), &earlier)
+			sum, checkpoints, err := checkpoint.SHA256(ctx, path, earlier)
+			p.keepCheckpoints(path, checkpoints)
+			return sum, err
+		})
+	})
+}
+
+// runNote returns the file in which the roots of a run share the hash of a package with its present files.
+func (p *Providers) runNote(dir string) (string, error) {
+	dir, err := filepath.EvalSymlinks(dir)
+	if err != nil {
+		return "", err
 	}
 	files := map[string]string{}
 	for _, name := range fsutil.ListFiles(dir) {
 		files[name] = digest.Stat(filepath.Join(dir, name))
 	}
-	text, err := fsutil.Once(filepath.Join(p.t.RunDir(), digest.Of(dir, files)+".h1"), func() ([]byte, error) {
-		hash, err := provider.HashDirWith(dir, func(path string) ([]byte, error) { return p.fileSum(ctx, path) })
+	return filepath.Join(p.t.RunDir(), digest.Of(dir, files)+".h1"), nil
+}
+
+// once is fsutil.Once for a hash.
+func once(note string, compute func() (provider.Hash, error)) (provider.Hash, error) {
+	text, err := fsutil.Once(note, func() ([]byte, error) {
+		hash, err := compute()
 		return []byte(hash.String()), err
 	})
 	if err != nil {
-		return hash, err
+		return provider.Hash{}, err
 	}
 	return provider.ParseHash(string(text))
 }
 
-// fileSum returns the SHA-256 of a file, and keeps the checkpoints of a large one for the next run.
-func (p *Providers) fileSum(ctx context.Context, path string) ([]byte, error) {
-	note := p.t.Store.Shared(digest.Of(path) + ".checkpoints")
-	var earlier checkpoint.List
-	fsutil.LoadJSON(note, &earlier)
-	sum, current, err := checkpoint.SHA256(ctx, path, earlier)
-	if len(current) > 1 {
-		_ = fsutil.SaveJSON(note, current) // they only save time
+func (p *Providers) checkpointsFile(path string) string {
+	return p.t.Store.Shared(digest.Of(path) + ".checkpoints")
+}
+
+// keepCheckpoints saves those of a large file for the next run.
+func (p *Providers) keepCheckpoints(path string, checkpoints checkpoint.List) {
+	if len(checkpoints) > 1 {
+		_ = fsutil.SaveJSON(p.checkpointsFile(path), checkpoints) // they only save time
 	}
-	return sum, err
+}
+
+// inParallel calls a function for all packages at once, so that the small ones are hashed beside a large one. It returns the first
+// error in their order.
+func inParallel(entries []lockfile.Locked, do func(entry *lockfile.Locked) error) error {
+	errs := make([]error, len(entries))
+	var group sync.WaitGroup
+	for i := range entries {
+		group.Go(func() { errs[i] = do(&entries[i]) })
+	}
+	group.Wait()
+	return cmp.Or(errs...)
 }

@@ -85,10 +85,14 @@ func (p *Providers) sharedEntries(ctx context.Context, used []provider.Address) 
 		if !isPinned {
 			entry = lockfile.Locked{Provider: a, Version: p.offered[a].Locked.Version, Constraints: p.required[a].Canonical()}
 		}
-		if entry.Hashes, err = p.hashes(ctx, entry, p.offered[a]); err != nil {
-			return nil, err
-		}
 		entries = append(entries, entry)
+	}
+	err = inParallel(entries, func(entry *lockfile.Locked) (err error) {
+		entry.Hashes, err = p.hashes(ctx, *entry, p.offered[entry.Provider])
+		return err
+	})
+	if err != nil {
+		return nil, err
 	}
 	for _, entry := range p.pinned.Entries {
 		if slices.Contains(used, entry.Provider) {

@@ -24,6 +24,7 @@ func (p *Providers) Required() (sources []string) {
 // does before it starts a provider.
 func (p *Providers) Verified(ctx context.Context, sources []string) (map[string]string, error) {
 	dirs := map[string]string{}
+	var entries []lockfile.Locked
 	for _, source := range slices.Compact(slices.Sorted(slices.Values(sources))) {
 		if source == builtIn {
 			continue
@@ -35,9 +36,10 @@ func (p *Providers) Verified(ctx context.Context, sources []string) (map[string]
 		if dirs[source] = p.installedDir(p.locked[i]); dirs[source] == "" {
 			return nil, fmt.Errorf("%s is not installed", source)
 		}
-		if err := p.verify(ctx, p.locked[i]); err != nil {
-			return nil, err
-		}
+		entries = append(entries, p.locked[i])
+	}
+	if err := inParallel(entries, func(entry *lockfile.Locked) error { return p.verify(ctx, *entry) }); err != nil {
+		return nil, err
 	}
 	return dirs, nil
 }
@@ -47,15 +49,12 @@ func (p *Providers) VerifyStaged(ctx context.Context) error {
 	if !p.dir.IsStaged() {
 		return nil
 	}
-	for _, entry := range p.locked {
-		if !fsutil.Exists(p.installedDir(entry)) {
-			continue
+	return inParallel(p.locked, func(entry *lockfile.Locked) error {
+		if !fsutil.Exists(p.installedDir(*entry)) {
+			return nil
 		}
-		if err := p.verify(ctx, entry); err != nil {
-			return err
-		}
-	}
-	return nil
+		return p.verify(ctx, *entry)
+	})
 }
 
 func (p *Providers) verify(ctx context.Context, entry lockfile.Locked) error {
