@@ -1,24 +1,14 @@
 package bench
 
 import (
-	"archive/zip"
-	"compress/flate"
-	"context"
+	"flag"
 	"fmt"
-	"io"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"strings"
+	"regexp"
 	"testing"
 	"time"
-
-	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tests/testtools"
-	"rules_tf_mirror/tests/workspace"
 )
 
-const smallProviders = 10
+var rootCount = flag.Int("roots", 16, "number of root modules in BenchmarkSharedJobs")
 
 // BenchmarkSecondJob compares two CI jobs that plan a new clone of one root module, with hashicorp/aws and ten small providers.
 // One runs `terraform init` and `plan`. The other has a restored content_addressable, no Go and no Bazel server, and runs
@@ -26,166 +16,74 @@ const smallProviders = 10
 //
 //	go test ./tests/bench -run '^$' -bench SecondJob -benchtime 3x -timeout 30m
 func BenchmarkSecondJob(b *testing.B) {
-	c := newComparison(b)
-	var plain, bazel cost
+	c := newComparison(b, 1)
+	script := readRecipe(b).settings + "bazel run --lockfile_mode=error //" + rootDir(0) + ":tf -- plan -no-color"
+	plain, bazel, untuned := cost{name: "Terraform"}, cost{name: "Bazel"}, cost{name: "Bazel, without the JVM option"}
 	for b.Loop() {
-		c.measure(&plain, c.terraformJob)
-		c.measure(&bazel, c.bazelJob)
+		plain.add(c.terraformJob(0))
+		bazel.add(c.bazelJob(script))
+		untuned.add(c.bazelJob(regexp.MustCompile(`.*--host_jvm_args.*`).ReplaceAllString(script, "")))
 	}
-	if bazel.requests != 0 {
-		b.Errorf("the Bazel jobs sent %d requests", bazel.requests)
-	}
-	for name, total := range map[string]cost{"terraform": plain, "bazel": bazel} {
-		b.ReportMetric(total.elapsed.Seconds()/float64(b.N), name+"-s")
-		b.ReportMetric(float64(total.requests)/float64(b.N), name+"-requests")
-		b.ReportMetric(float64(total.bytes)/1e6/float64(b.N), name+"-MB")
-	}
-	b.ReportMetric(c.cacheMB(), "cache-MB")
-	b.ReportMetric(0, "ns/op")
+	c.report(1, plain, bazel, untuned)
 }
 
+// BenchmarkSharedJobs plans such roots in two jobs with the workflow of docs/guides/ci.md, for a pull request that changes them
+// all. It compares the total with that of one plain job for each root. Jobs run one after the other, as if each had a runner.
+//
+//	go test ./tests/bench -run '^$' -bench SharedJobs -benchtime 1x -timeout 1h
+func BenchmarkSharedJobs(b *testing.B) {
+	const jobs = 2
+	c := newComparison(b, *rootCount)
+	recipe := readRecipe(b)
+	script := recipe.settings + recipe.build + recipe.plan
+	plain, bazel := cost{name: fmt.Sprintf("Terraform, %d jobs", *rootCount)}, cost{name: fmt.Sprintf("Bazel, %d jobs", jobs)}
+	for b.Loop() {
+		for job := range jobs {
+			for root := job; root < *rootCount; root += jobs {
+				plain.add(c.terraformJob(root))
+			}
+			bazel.add(c.bazelJob(script, fmt.Sprint("JOB=", job), fmt.Sprint("JOBS=", jobs), "GITHUB_BASE_REF="+baseBranch))
+		}
+	}
+	c.report(*rootCount, plain, bazel)
+}
+
+// cost is what some jobs have used and done.
 type cost struct {
-	elapsed  time.Duration
-	requests int
-	bytes    int64
+	name       string
+	elapsed    time.Duration
+	cpu        time.Duration // user and system time of all their processes
+	read       int64         // bytes, by all their processes
+	requests   int
+	downloaded int64
+	plans      int
 }
 
-// comparison has a committed workspace, in which a first job has filled the repository cache.
-type comparison struct {
-	monorepo
-	reg  *registry.Registry
-	path string // without Go
+func (c *cost) add(job cost) {
+	c.elapsed += job.elapsed
+	c.cpu += job.cpu
+	c.read += job.read
+	c.requests += job.requests
+	c.downloaded += job.downloaded
+	c.plans += job.plans
 }
 
-func newComparison(b *testing.B) *comparison {
-	aws, _ := filepath.Glob(filepath.Join(os.Getenv("AWS_MIRROR"), awsSource, "*", hostPlatform, "terraform-provider-aws*"))
-	if len(aws) == 0 {
-		b.Skip("AWS_MIRROR is not a mirror with hashicorp/aws")
+// report prints the means of an iteration as a table of docs/reference/benchmarks.md.
+func (c *comparison) report(roots int, plain cost, bazel ...cost) {
+	table := "\n| | Requests | Downloaded | Read | CPU time | Time | Speedup |\n|---|---|---|---|---|---|---|"
+	n := float64(c.N)
+	for i, total := range append([]cost{plain}, bazel...) {
+		if total.plans != roots*c.N {
+			c.Errorf("%s made %d plans, want %d", total.name, total.plans, roots*c.N)
+		}
+		if i > 0 && total.requests != 0 {
+			c.Errorf("%s sent %d requests", total.name, total.requests)
+		}
+		table += fmt.Sprintf("\n| %s | %d | %.0f MB | %.0f MB | %.1f s | %.1f s | %.2f |",
+			total.name, total.requests/c.N, float64(total.downloaded)/1e6/n, float64(total.read)/1e6/n,
+			total.cpu.Seconds()/n, total.elapsed.Seconds()/n, plain.elapsed.Seconds()/total.elapsed.Seconds())
 	}
-	random, _ := filepath.Glob(filepath.Join(testtools.Providers(b), "*/hashicorp/random/*", hostPlatform, "terraform-provider-*"))
-	if len(random) == 0 {
-		b.Fatal("PROVIDERS lacks hashicorp/random")
-	}
-	ws := &workspace.Workspace{
-		Bazel: testtools.RequireBazel(b), Dir: b.TempDir(), OutputBase: b.TempDir(), RepositoryCache: b.TempDir(),
-		Env: append(os.Environ(), "CHECKPOINT_DISABLE=1"),
-	}
-	c := &comparison{monorepo: monorepo{B: b, ws: ws}, reg: registry.Start(b)}
-	b.Cleanup(func() {
-		_ = ws.Shutdown(context.Background())
-		c.must(workspace.RemoveAll(ws.OutputBase))
-		c.must(workspace.RemoveAll(ws.RepositoryCache))
-	})
-	c.must(ws.Connect(c.reg))
-	path, err := workspace.PathWithoutGo(b.TempDir())
-	c.must(err)
-	c.path = path
-
-	// hashicorp/aws has no resource, since that would need an account. A plan still starts it, to load its schema.
-	required, resources := c.publish("hashicorp/aws", aws[0]), ""
-	for i := range smallProviders {
-		required += c.publish(fmt.Sprint("acme/small", i), random[0])
-		resources += fmt.Sprintf("resource \"random_pet\" \"pet%d\" { provider = small%[1]d }\n", i)
-	}
-	c.must(ws.Write("live/main.tf", "terraform {\n  backend \"local\" {}\n  required_providers {\n"+required+"  }\n}\n"+resources))
-	c.firstJob()
-	for _, host := range []string{"registry.terraform.io", "releases.registry.terraform.io"} {
-		c.reg.Host(host).SetLatency(latency)
-	}
-	return c
-}
-
-// publish serves a binary as a provider, and returns its line of required_providers.
-func (c *comparison) publish(source, binary string) string {
-	version := c.reg.Host("registry.terraform.io").Provider(source).Version("1.0.0", []string{hostPlatform})
-	in, err := os.Open(binary)
-	c.must(err)
-	defer in.Close()
-	out, err := os.Create(filepath.Join(c.TempDir(), "package.zip"))
-	c.must(err)
-	archive := zip.NewWriter(out)
-	archive.RegisterCompressor(zip.Deflate, func(w io.Writer) (io.WriteCloser, error) { return flate.NewWriter(w, flate.BestSpeed) })
-	header := &zip.FileHeader{Name: version.ExecutableName(), Method: zip.Deflate}
-	header.SetMode(0o755)
-	entry, err := archive.CreateHeader(header)
-	c.must(err)
-	_, err = io.Copy(entry, in)
-	c.must(err)
-	c.must(archive.Close())
-	c.must(out.Close())
-	version.Zip(hostPlatform).RawFile(out.Name())
-	return fmt.Sprintf("    %s = { source = %q }\n", filepath.Base(source), source)
-}
-
-// firstJob installs the rules, commits both lock files and fills the repository cache.
-func (c *comparison) firstJob() {
-	checkout, err := filepath.Abs("../..")
-	c.must(err)
-	_, err = c.ws.Install(c.Context(), checkout)
-	c.must(err)
-	c.must(c.ws.Append("MODULE.bazel", fmt.Sprintf( // the registry cannot sign as HashiCorp
-		"tf.local(terraform = %q)\ntf.download(platforms = [%q], signers = {\"hashicorp/aws\": [%q]})\n",
-		testtools.Terraform(c), hostPlatform, c.reg.DefaultKey().Fingerprint())))
-	c.terraform(c.ws, "init")
-	c.must(os.RemoveAll(c.ws.Path("live/.terraform")))
-	c.bazel("run", "//:sync")
-	c.bazel("build", "--nobuild", "//...")
-	c.must(c.ws.Shutdown(c.Context()))
-	c.must(c.ws.Commit(c.Context()))
-}
-
-func (c *comparison) terraform(ws *workspace.Workspace, command string) string {
-	cmd := exec.CommandContext(c.Context(), testtools.Terraform(c), command, "-no-color")
-	cmd.Dir = ws.Path("live")
-	cmd.Env = append(c.reg.Env(), "HOME="+c.TempDir(), "CHECKPOINT_DISABLE=1")
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		c.Fatalf("%s: %v\n%s", cmd, err, out)
-	}
-	return string(out)
-}
-
-func (c *comparison) terraformJob(job *workspace.Workspace) (plan string) {
-	c.terraform(job, "init")
-	return c.terraform(job, "plan")
-}
-
-func (c *comparison) bazelJob(job *workspace.Workspace) (plan string) {
-	return (&monorepo{B: c.B, ws: job}).bazel("run", "--lockfile_mode=error", "//live:tf", "--", "plan", "-no-color").Stdout
-}
-
-// measure adds the cost of a plan in a new job.
-func (c *comparison) measure(total *cost, plan func(*workspace.Workspace) string) {
-	dir := c.TempDir()
-	job, err := c.ws.NewJob(c.Context(), dir)
-	c.must(err)
-	defer func() {
-		_ = job.Shutdown(context.Background())
-		c.must(workspace.RemoveAll(dir))
-	}()
-	c.must(job.Restore(c.ws))
-	job.Env = append(job.Env, "PATH="+c.path, "NO_PROXY=", "no_proxy=") // the proxy counts every request
-	c.reg.Reset()
-	start := time.Now()
-	output := plan(job)
-	total.elapsed += time.Since(start)
-	if want := fmt.Sprintf("%d to add", smallProviders); !strings.Contains(output, want) {
-		c.Fatalf("want a plan with %s:\n%s", want, output)
-	}
-	for _, request := range c.reg.Select(registry.Filter{NotEndpoint: registry.EndpointConnect}) {
-		total.requests++
-		total.bytes += request.Bytes
-	}
-}
-
-// cacheMB is the size of what the Bazel job restores.
-func (c *comparison) cacheMB() (size float64) {
-	files, err := filepath.Glob(filepath.Join(c.ws.Downloads(), "*", "*", "file"))
-	c.must(err)
-	for _, file := range files {
-		info, err := os.Stat(file)
-		c.must(err)
-		size += float64(info.Size()) / 1e6
-	}
-	return size
+	c.Log(table)
+	c.ReportMetric(c.cacheMB(), "cache-MB")
+	c.ReportMetric(0, "ns/op")
 }
