@@ -14,6 +14,7 @@ TEST_PATTERNS = [directory + "*" + suffix for directory in ["", "tests/"] for su
 
 # Names that the default data leaves out at any depth: files of tools, state, plans, and what usually holds local secrets.
 _EXCLUDED = [
+    ".DS_Store",
     ".bazel-tf",
     ".envrc",
     ".git",
@@ -42,7 +43,7 @@ def default_srcs():
 
 def _is_excluded(name):
     is_label = not any([character in name for character in [":", "\\", "\t", "\r", "\n"]])
-    return not is_label or name in _EXCLUDED or name.endswith(_EXCLUDED_SUFFIXES) or name.startswith(".env.") or ".tfstate" in name
+    return not is_label or name in _EXCLUDED or name.endswith(_EXCLUDED_SUFFIXES) or name.startswith((".env.", "._")) or ".tfstate" in name
 
 def default_data():
     """The files that the tests of a module without `data` get.

@@ -1,6 +1,9 @@
 package config
 
-import "regexp"
+import (
+	"regexp"
+	"strings"
+)
 
 // Names of what tools keep among the sources: their own directories, and state and plans.
 var (
@@ -16,6 +19,11 @@ func IsToolFile(base string) bool {
 // IsResultName reports whether a base name is that of a state, a backup of one, or a plan.
 func IsResultName(base string) bool {
 	return resultFile.MatchString(base)
+}
+
+// IsFinderFile reports whether a base name is one that macOS gives to the metadata of a directory or of another file.
+func IsFinderFile(base string) bool {
+	return base == ".DS_Store" || strings.HasPrefix(base, "._")
 }
 
 // ToolDirectories hold downloads and working copies, and never sources.

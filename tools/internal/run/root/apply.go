@@ -166,7 +166,7 @@ func assess(ctx context.Context, s *session.Session, saved *savedplan.Saved) (si
 	if s.Plan.Staged {
 		now.Tree = saved.Tree
 	}
-	if now.Files, err = filesDigest(s, saved.Record); err != nil {
+	if now.Files, err = filesDigest(ctx, s, saved.Record); err != nil {
 		return situation, err
 	}
 	if saved.KnownVersion() != "" {

@@ -1,6 +1,7 @@
 package root
 
 import (
+	"context"
 	"maps"
 	"os"
 	"path/filepath"
@@ -17,6 +18,8 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/workdir"
 	"rules_tf_mirror/tools/internal/run/savedplan"
 	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/git"
 )
 
 // configurationDigest covers the configuration, the variable files, more files that flags name, and the backend. It leaves out
@@ -97,7 +100,7 @@ func includedPaths(t *target.Root, planned savedplan.Local) map[string]bool {
 
 // filesDigest covers the files in the module directories, the declared files, and others that expressions name. It leaves out the
 // artifacts, if the plan's record has them.
-func filesDigest(s *session.Session, planned savedplan.Record) (string, error) {
+func filesDigest(ctx context.Context, s *session.Session, planned savedplan.Record) (string, error) {
 	t := s.Target
 	type search struct{ top, pattern string }
 	searches := map[search]bool{{top: s.Dir.Path()}: true}
@@ -124,6 +127,7 @@ func filesDigest(s *session.Session, planned savedplan.Record) (string, error) {
 				return nil
 			}
 			switch isNamed := name == "."; {
+			case !isNamed && config.IsFinderFile(filepath.Base(file)) && !isTracked(ctx, t, file):
 			case len(planned.Ephemeral) > 0 && strings.HasSuffix(strings.TrimSuffix(file, ".json"), ".tfvars"):
 				addValues(contents, t.Show(file), planned.Ephemeral.VariableFile(file))
 			case isNamed, !workdir.IsResult(file):
@@ -136,6 +140,19 @@ func filesDigest(s *session.Session, planned savedplan.Record) (string, error) {
 		}
 	}
 	return digest.Of(contents), nil
+}
+
+// isTracked reports whether Git tracks a file of the checkout, or the original of a staged one.
+func isTracked(ctx context.Context, t *target.Root, file string) bool {
+	if tree := t.Store.Staged(target.MainRepository); fsutil.IsWithin(tree, file) {
+		file = filepath.Join(t.Checkout, fsutil.Relative(tree, file))
+	}
+	repo, name, _ := git.Find(file)
+	if repo == nil {
+		return false
+	}
+	_, err := repo.WorkTree(repo.Dir).Run(ctx, "ls-files", "--error-unmatch", "--", ":(literal)"+name)
+	return err == nil
 }
 
 // pathsOf returns where built files are: in the runfiles, and in the staged tree.

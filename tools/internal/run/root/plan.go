@@ -64,7 +64,7 @@ func plan(ctx context.Context, s *session.Session) (session.Result, error) {
 	case made.File == "": // also an empty one is made again, since the service has inputs of its own
 		made.Outcome = savedplan.Speculative
 	}
-	if err := keep(s, made); err != nil { // also a blocked plan, for an apply that overrides the check
+	if err := keep(ctx, s, made); err != nil { // also a blocked plan, for an apply that overrides the check
 		return made.Result, err
 	}
 	if !s.Line.Enabled("detailed-exitcode") {
@@ -102,7 +102,7 @@ func beginRecord(s *session.Session) (record savedplan.Record, err error) {
 }
 
 // keep saves a successful plan if a later apply needs it.
-func keep(s *session.Session, made newPlan) (err error) {
+func keep(ctx context.Context, s *session.Session, made newPlan) (err error) {
 	slot := slotOf(s.Target)
 	showsChanges := made.Outcome == savedplan.Speculative && made.hasChanges() // apply has to know if they are outdated
 	if !made.IsWorthKeeping() && !showsChanges {
@@ -120,7 +120,7 @@ func keep(s *session.Session, made newPlan) (err error) {
 	case made.Outcome == savedplan.Speculative:
 		saved.Replay = made.Ephemeral.Strip(s.Line).Only(tfcli.PlanningFlags...)
 	}
-	if saved.Files, err = filesDigest(s, made.Record); err != nil {
+	if saved.Files, err = filesDigest(ctx, s, made.Record); err != nil {
 		return err
 	}
 	return slot.Save(saved)

@@ -8,6 +8,7 @@ import (
 	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/git"
 )
 
 // What a plan says happens, once.
@@ -83,6 +84,32 @@ func TestChangeAfterPlan(t *testing.T) {
 	p.write("live/.git/index", "")
 	p.plain("plan", "-out=any-name")
 	p.want(0, "2 added", "apply")
+}
+
+func TestFinderFileAfterPlan(t *testing.T) {
+	for _, inPlace := range []bool{true, false} {
+		p := withTerraform(t)
+		p.InPlace = &inPlace
+		p.write("live/reads.tf", keyed(`file("._named")`))
+		p.write("live/._named", "")
+		p.write("live/._tracked", "")
+		if !inPlace {
+			p.Files = []string{"_main/live/._named"} // as sync has it
+		}
+		for _, args := range [][]string{{"init"}, {"add", "--force", "live/._tracked"}} {
+			_, err := git.Runner{Dir: p.checkout}.Run(t.Context(), args...)
+			p.must(err)
+		}
+		for _, name := range []string{"live/._named", "live/._tracked"} {
+			p.ok("plan")
+			p.write(name, "edited")
+			p.prompts()
+		}
+		p.ok("plan")
+		p.write("live/.DS_Store", "")
+		p.write("live/files/._a.txt", "")
+		p.want(0, "2 added", "apply")
+	}
 }
 
 // A plan embeds a relative state path, so it is applied where it was made.

@@ -45,7 +45,7 @@ func planStep(
 	}
 	// This plan supersedes the target's own.
 	superseding := savedplan.Record{Outcome: savedplan.Elsewhere, Flags: record.Flags, Variables: record.Variables}
-	return response, keep(s, newPlan{Record: superseding})
+	return response, keep(ctx, s, newPlan{Record: superseding})
 }
 
 // respond packs a plan, so that another process or machine can show and apply it.

@@ -69,7 +69,7 @@ func (c *Change) describe(file string) string {
 // Select returns the affected roots, each with the first reason that was found. Dependents of affected roots are affected.
 func (c *Change) Select(g *graph.Graph) map[string]string {
 	selected, own := map[string]string{}, map[string]string{}
-	if len(c.changed) == 0 {
+	if len(c.changed)+len(c.stray) == 0 {
 		return selected
 	}
 	c.values = c.allValues(g)

@@ -38,6 +38,8 @@ include("//:more.MODULE.bazel")
 	"../scripts/a.py":  "old",
 	"../scripts/b.py":  "old",
 	"net-notes/readme": "old",
+	"net/._tracked":    "old",
+	"pet/reads.tf":     `output "o" { value = fileexists("../env/._named") }`,
 	"env/key":          "old",
 	"env/policy":       "old",
 	"env/a.tfvars":     `policy = "../env/policy"`,
@@ -108,6 +110,10 @@ provider "registry.terraform.io/hashicorp/random" { version = "3.1.0" }`)
 		{"../scripts/a.py", "old", "new", pet},
 		{"../scripts/b.py", "old", "new", ""},
 		{"net-notes/readme", "old", "new", ""},
+		{"net/._tracked", "old", "new", net},
+		{"net/.DS_Store", "", "new", ""}, // the rest are untracked, and stay
+		{"pet/._main.tf", "", "new", ""},
+		{"env/._named", "", "new", pet},
 	} {
 		write(edit.file, strings.ReplaceAll(files[edit.file], edit.old, edit.new))
 		c, err := Since(t.Context(), dir, "HEAD", config.Options{Tool: provider.Terraform, Remote: module.Known(facts, provider.Terraform)})

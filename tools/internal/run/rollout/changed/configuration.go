@@ -13,7 +13,10 @@ import (
 
 // configurationReason looks for what Bazel's graph lacks: providers, remote modules and undeclared files elsewhere.
 func (c *Change) configurationReason(g *graph.Graph, root *graph.Rule, dirs []string, opaque bool) string {
-	const unreadable = "its configuration cannot be analyzed, so any change may affect it"
+	var unreadable string
+	if len(c.changed) > 0 {
+		unreadable = "its configuration cannot be analyzed, so any change may affect it"
+	}
 	module := g.Module(root)
 	if module == nil {
 		return unreadable
@@ -44,6 +47,9 @@ func (c *Change) configurationReason(g *graph.Graph, root *graph.Rule, dirs []st
 	}
 	var read []string
 	for _, p := range uses.Paths {
+		if slices.Contains(c.stray, c.path(p.Name)) {
+			return p.Name + " was added"
+		}
 		read = append(read, c.path(p.Name))
 	}
 	mentioned := slices.Concat(dirs, c.loader.MentionedPaths(dir, dirs, arguments))

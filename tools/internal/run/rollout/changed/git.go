@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
@@ -20,6 +21,7 @@ type diff struct {
 	status  map[string]string
 	changed []string // the keys of status, sorted
 	tracked []string
+	stray   []string          // untracked files of Finder, which are a change only for an expression that names one
 	targets map[string]string // of symbolic links
 	links   []string          // the keys of targets, sorted
 
@@ -61,7 +63,9 @@ func readDiff(ctx context.Context, workspace, revision string) (*diff, error) {
 		return nil, err
 	}
 	for _, name := range splitNul(untracked) {
-		if file := path.Join(d.top, name); !isByproduct(file) {
+		if file := path.Join(d.top, name); config.IsFinderFile(path.Base(file)) {
+			d.stray = append(d.stray, file)
+		} else if !isByproduct(file) {
 			d.status[file] = added
 		}
 	}

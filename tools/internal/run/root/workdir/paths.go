@@ -79,7 +79,7 @@ func (d staged) missingFile(p config.Path) (missing string) {
 		return ""
 	}
 	_ = WalkPath(original, p.Pattern, func(below string) error {
-		if fsutil.Exists(filepath.Join(copied, below)) || d.t.Omits(path.Join(name, below)) {
+		if fsutil.Exists(filepath.Join(copied, below)) || d.t.Omits(path.Join(name, below)) || config.IsFinderFile(path.Base(below)) {
 			return nil
 		}
 		missing = path.Join(p.Name, below)
