@@ -341,6 +341,9 @@ func TestTargets(t *testing.T) {
 		"a source file, and a directory called build": {
 			files{"roots": "", "build/x": ""}, "BUILD.bazel", load + lock + alias("sync"), "//:sync",
 		},
+		"a script called build": { // which a disk that ignores case also opens as BUILD
+			files{"build": "#!/bin/sh\nzip -r lambda.zip src\n"}, "BUILD.bazel", load + lock + alias("sync") + alias("roots"), "//:sync",
+		},
 		"providers in MODULE.bazel": {
 			files{"MODULE.bazel": listed}, "BUILD.bazel", load + lock + alias("sync") + alias("roots"), "//:providers_lock",
 		},

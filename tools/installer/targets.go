@@ -31,7 +31,7 @@ type topPackage struct {
 // readTopPackage prefers BUILD.bazel, as Bazel does.
 func readTopPackage(dir string) (topPackage, error) {
 	name := "BUILD.bazel"
-	if !fsutil.IsRegular(filepath.Join(dir, name)) && fsutil.IsRegular(filepath.Join(dir, "BUILD")) {
+	if !fsutil.IsRegular(filepath.Join(dir, name)) && fsutil.IsSpelled(filepath.Join(dir, "BUILD")) {
 		name = "BUILD"
 	}
 	file, err := readStarlark(dir, name)

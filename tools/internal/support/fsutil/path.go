@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -17,6 +18,16 @@ func Exists(path string) bool {
 func IsRegular(path string) bool {
 	info, err := os.Lstat(path)
 	return err == nil && info.Mode().IsRegular()
+}
+
+// IsSpelled reports whether a file exists under exactly this base name. A disk that ignores case would also open a script
+// named build as BUILD.
+func IsSpelled(path string) bool {
+	if !IsRegular(path) {
+		return false
+	}
+	entries, _ := os.ReadDir(filepath.Dir(path))
+	return slices.ContainsFunc(entries, func(entry os.DirEntry) bool { return entry.Name() == filepath.Base(path) })
 }
 
 // Relative returns a path relative to a directory, with slashes.

@@ -2,13 +2,13 @@ package target
 
 import (
 	"fmt"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // SourcePath returns where a runfiles path is in the checkout. It is empty for another repository.
@@ -58,7 +58,7 @@ func (t *Root) Includes(name string) bool {
 // BuildFile returns the BUILD file of a directory, if it has one.
 func BuildFile(dir string) string {
 	for _, name := range []string{"BUILD.bazel", "BUILD"} {
-		if info, err := os.Stat(filepath.Join(dir, name)); err == nil && !info.IsDir() {
+		if fsutil.IsSpelled(filepath.Join(dir, name)) {
 			return filepath.Join(dir, name)
 		}
 	}
