@@ -46,7 +46,10 @@ func (c dataCollector) collect(d *directory) {
 		if _, ok := c.tree.moduleLabel(d, call.Dir); ok {
 			continue
 		}
-		if called := c.tree.dirs[call.Dir]; called == nil {
+		if spelling := c.tree.otherSpelling(call.Dir); spelling != "" {
+			c.findings.problem("%s:%d: %s calls %s, but the directory is %s. Correct the case in source",
+				call.File, call.Line, call.Address, call.Dir, spelling)
+		} else if called := c.tree.dirs[call.Dir]; called == nil {
 			c.findings.warn("%s:%d: %s calls %s, which is excluded or outside the workspace", call.File, call.Line, call.Address, call.Dir)
 		} else {
 			c.addData(d, call.Dir, c.tree.packageFiles(called))
@@ -62,6 +65,10 @@ func (c dataCollector) collect(d *directory) {
 		if key := (config.Path{Name: p.Name, Pattern: p.Pattern, Partial: p.Partial, Extension: p.Extension}); !inherited && !seen[key] {
 			seen[key] = true
 			c.warnIfOutside(p)
+			if spelling := c.tree.otherSpelling(p.Name); spelling != "" {
+				c.findings.warn("%s:%d reads %s, but its name is %s. Tests and Linux cannot find it; correct the case",
+					p.File, p.Line, p.Name, spelling)
+			}
 			files := slices.DeleteFunc(c.referredFiles(d, p), func(name string) bool {
 				return p.Partial && c.isAside(d, name, programs) && !strings.HasSuffix(name, p.Extension)
 			})
@@ -98,7 +105,7 @@ func (c dataCollector) referredFiles(d *directory, p config.Path) []string {
 	dir := c.tree.dirs[p.Name]
 	_, isAbove := below(p.Name, d.path)
 	switch {
-	case c.tree.hasFile(p.Name):
+	case c.tree.hasFile(p.Name), c.tree.isStray(p.Name) && c.tree.real(p.Name) != "" && !c.tree.isIgnored(p.Name):
 		return c.tree.expand(p.Name)
 	case dir == nil, p.Partial && p.Name == "." && dir.name == "": // a computed path could be anywhere in the repository
 		return nil
@@ -201,7 +208,7 @@ func dataOf(t *tree, d *directory, old *rule.Rule) []string {
 			continue
 		}
 		if strings.Contains(text, ":") || strings.HasPrefix(text, "//") || strings.HasPrefix(text, "@") || d.hasTarget(text) ||
-			t.real(name) != "" && !t.isIgnored(name) && t.owner(name) == d {
+			t.real(name) != "" && !t.isIgnored(name) && !t.isStray(name) && t.owner(name) == d {
 			written = append(written, text)
 		}
 	}

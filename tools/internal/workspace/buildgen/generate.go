@@ -83,7 +83,7 @@ func (t *terraform) generate() (changes []Change) {
 	}
 	for i, d := range t.tree.all {
 		hasWork := len(results[i].Gen)+len(results[i].Empty)+len(d.exports)+len(hiddenExports(t.tree, d))+len(checksOf(d.config)) > 0
-		if d.writable && (hasWork || slices.ContainsFunc(d.roots, (*root).needsViewers)) {
+		if d.writable && (hasWork || t.tree.hasScriptAsBuildFile(d) || slices.ContainsFunc(d.roots, (*root).needsViewers)) {
 			if change, changed := t.merge(d, results[i]); changed {
 				changes = append(changes, change)
 			}
@@ -127,6 +127,9 @@ func (t *terraform) merge(d *directory, result language.GenerateResult) (c Chang
 	merger.FixLoads(f, loads)
 	t.editRoots(d, f)
 	c = Change{Path: path.Join(d.path, filepath.Base(f.Path)), Old: f.Content, New: f.Format()}
+	if len(c.New) == 0 && t.tree.hasScriptAsBuildFile(d) {
+		c.New = []byte(scriptNote)
+	}
 	changed = !bytes.Equal(before, c.New)
 	return c.withOldNewlines(), changed
 }

@@ -100,7 +100,7 @@ func (t *tree) walk(excluded []string, directives gazelle.Configurer, findings *
 // visit records a directory. With `generation_mode update_only`, args include the subdirectories without a BUILD file.
 func (t *tree) visit(args walk.Walk2FuncArgs) {
 	add := func(name string) *directory {
-		name = path.Join(".", args.Rel, name)
+		name = t.asCommitted(path.Join(".", args.Rel, name))
 		if t.dirs[name] == nil {
 			t.dirs[name] = &directory{path: name, config: args.Config}
 			t.all = append(t.all, t.dirs[name])
@@ -118,11 +118,12 @@ func (t *tree) visit(args walk.Walk2FuncArgs) {
 		add(name)
 	}
 	for _, name := range args.RegularFiles {
-		if !t.ignored[path.Join(args.Rel, name)] {
+		if file := t.asCommitted(path.Join(args.Rel, name)); !t.ignored[file] && !t.isStray(file) {
 			parent := add(path.Dir(name))
-			parent.files = append(parent.files, path.Base(name))
+			parent.files = append(parent.files, path.Base(file))
 		}
 	}
+	d.isPackage = d.isPackage || d.writable && t.hasScriptAsBuildFile(d)
 }
 
 // filterLog keeps Gazelle from warning about the directives of other languages.

@@ -1,0 +1,70 @@
+package buildgen
+
+// A laptop's disk may ignore case and Unicode normalization, and Finder adds files to it. What sync writes there must also work in
+// a checkout on Linux.
+
+import (
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"golang.org/x/text/unicode/norm"
+
+	"rules_tf_mirror/tools/internal/format/config"
+)
+
+// isStray reports whether a file is one of Finder's that other checkouts do not have.
+func (t *tree) isStray(name string) bool {
+	return config.IsFinderFile(path.Base(name)) && !t.tracked[name]
+}
+
+// asCommitted returns a path as other checkouts have it. Finder stores an accented letter as two characters, and Git on macOS
+// commits it as one.
+func (t *tree) asCommitted(name string) string {
+	if norm.NFC.IsNormalString(name) {
+		return name
+	}
+	for tracked := range t.tracked {
+		if _, ok := below(name, tracked); ok { // it was committed on another system
+			return name
+		}
+	}
+	composed := path.Join(t.asCommitted(path.Dir(name)), norm.NFC.String(path.Base(name)))
+	stored, err := os.Lstat(t.abs(name))
+	other, errOther := os.Lstat(t.abs(composed))
+	if err != nil || errOther != nil || !os.SameFile(stored, other) {
+		return name
+	}
+	return composed
+}
+
+// otherSpelling returns the file or directory that a path means only on a disk that ignores case. It is empty if there is none.
+func (t *tree) otherSpelling(name string) string {
+	found := "."
+	for part := range strings.SplitSeq(name, "/") {
+		files, dirs := t.list(found)
+		entries := slices.Concat(files, dirs)
+		if !slices.Contains(entries, part) {
+			i := slices.IndexFunc(entries, func(entry string) bool { return strings.EqualFold(entry, part) })
+			if i < 0 {
+				return ""
+			}
+			part = entries[i]
+		}
+		found = path.Join(found, part)
+	}
+	if found == name {
+		return ""
+	}
+	return found
+}
+
+// scriptNote is the whole BUILD file of a directory that needs one only for its script.
+const scriptNote = "# On a disk that ignores case, Bazel would otherwise take the file `build` for a BUILD file.\n"
+
+// hasScriptAsBuildFile reports whether Bazel would load a file such as `build` on this disk.
+func (t *tree) hasScriptAsBuildFile(d *directory) bool {
+	isScript := func(name string) bool { return name != "BUILD" && strings.EqualFold(name, "BUILD") }
+	return d.file == nil && d.broken == "" && slices.ContainsFunc(d.files, isScript) && t.isRegular(path.Join(d.path, "BUILD"))
+}
