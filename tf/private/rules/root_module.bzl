@@ -215,6 +215,7 @@ def _tf_root_module_impl(ctx):
         "fast_plans": ctx.attr._fast_plans[FastPlansInfo].enabled,
         "files": [runfile(file) for file in files],
         "generated": [runfile(file) for file in files if not file.is_source or file.owner.repo_name],
+        "has_local_tool": not tool.version,
         "in_place": json.decode(ctx.attr.in_place),
         "label": _short_label(ctx.label),
         "mirror": runfile(index),

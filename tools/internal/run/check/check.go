@@ -60,6 +60,9 @@ func (t *moduleTest) init(ctx context.Context, plugins string, flags []string) e
 	var out bytes.Buffer
 	// tofu would add its own registry's entry for a provider of registry.terraform.io/hashicorp, which nothing needs.
 	if err := t.run(ctx, &out, args...); err != nil && !tfcli.Log(out.String()).OnlyLockDiffers() {
+		if err := stage.CheckPlatform(ctx, t.Tool, t.Program, t.dir, plugins); err != nil {
+			return err
+		}
 		return fmt.Errorf("%s init failed: %w\n%s%s", t.Tool, err, out.Bytes(), stage.Hint(out.Bytes()))
 	}
 	return nil

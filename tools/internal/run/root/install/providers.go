@@ -121,6 +121,23 @@ func (p *Providers) InitFlags() ([]tfcli.Flag, error) {
 	return flags, nil
 }
 
+// CheckPlatform stops if the tool would not find the packages. init does not notice, since it never looks for those of Link.
+func (p *Providers) CheckPlatform(ctx context.Context) error {
+	if !p.t.HasLocalTool {
+		return nil
+	}
+	for a := range p.required {
+		if !p.isOverridden(a) {
+			mirror, err := p.offered[a].PluginDir()
+			if err != nil {
+				return err
+			}
+			return stage.CheckPlatform(ctx, string(p.t.Tool), p.t.Program, p.dir.Path(), mirror) // all have one platform
+		}
+	}
+	return nil
+}
+
 // Link installs the required packages as init does, and returns those that it has linked. init would hash each five
 // times, and the command that starts a provider verifies it against the lock file anyway.
 func (p *Providers) Link() (linked []provider.Address) {

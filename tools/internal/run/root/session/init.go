@@ -124,6 +124,9 @@ func (s *Session) initFailed(log tfcli.Log) error {
 
 // beforeInit is prepareInit for a workspace that has to exist.
 func (s *Session) beforeInit(ctx context.Context, line tfcli.CommandLine) (tfcli.CommandLine, error) {
+	if err := s.Providers.CheckPlatform(ctx); err != nil {
+		return line, err
+	}
 	line, err := s.prepareInit(line)
 	if err == nil && s.Backend.IsImplicit() { // whose init creates the selected workspace
 		err = guard.CheckWorkspace(ctx, s.Backend, s.Line)

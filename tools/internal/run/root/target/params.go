@@ -63,7 +63,8 @@ type Params struct {
 	Built      []stage.BuiltProvider `json:"built"`
 	BuiltData  []string              `json:"built_data"` // their runfiles
 
-	FastPlans bool `json:"fast_plans"`
+	FastPlans    bool `json:"fast_plans"`
+	HasLocalTool bool `json:"has_local_tool"` // the tool was not downloaded for the platform of the mirror
 
 	Env      map[string]string   `json:"env"`
 	EnvFiles map[string][]string `json:"env_files"` // by the text in Env that stands for them, such as $(rootpath //app:config)
