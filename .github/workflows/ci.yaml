@@ -48,7 +48,9 @@ jobs:
       - run: TEST_RESULTS=$RUNNER_TEMP/results ./tools/test --slow
 
   windows:
-    # The scripts are for a POSIX shell. Here the Go tests run, and Bazel builds and runs what users load.
+    # Windows is not supported, so `passed` does not wait for this job. It shows each week whether the helper and the mirror work there.
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    continue-on-error: true
     strategy:
       fail-fast: false
       matrix:
@@ -102,7 +104,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        os: [ubuntu-latest, macos-latest] # the job for Windows always has it
+        os: [ubuntu-latest, macos-latest]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 60
     steps:
@@ -197,7 +199,7 @@ jobs:
   passed:
     # The one check that protects the branch. A job that is not for this event is skipped, which is all right.
     if: always()
-    needs: [test, windows, strict, releases, online, build, race, fuzz, vulnerabilities]
+    needs: [test, strict, releases, online, build, race, fuzz, vulnerabilities]
     runs-on: ubuntu-latest
     timeout-minutes: 5
     steps:
