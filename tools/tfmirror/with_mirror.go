@@ -72,6 +72,8 @@ func (f withMirrorFlags) check(command []string) error {
 		return fmt.Errorf("invalid --env=%s: expected sh or github", f.env)
 	case (f.env == "") == (len(command) == 0):
 		return fmt.Errorf("expected either a command or --env, such as: %s -- %s init", withMirrorCommand, f.tool)
+	case len(command) > 0 && (command[0] == "init" || command[0] == "apply"): // Linux and macOS have unrelated programs with these names
+		return fmt.Errorf("the tool comes before its command: %s -- %s %s", withMirrorCommand, f.tool, command[0])
 	}
 	return nil
 }

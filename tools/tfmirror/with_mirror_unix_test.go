@@ -107,10 +107,15 @@ func TestWithMirrorPassesEverythingThrough(t *testing.T) {
 	if out, _ := l.run(0, "terraform", "-chdir=a", "--quiet"); out != "-chdir=a --quiet\n" {
 		t.Errorf("the tool got %q", out)
 	}
+	for _, name := range []string{"init", "apply"} {
+		testtools.WriteScript(t, filepath.Join(l.dir, name), "#!/bin/sh\n")
+	}
+	l.env = append(l.env, "PATH="+l.dir+":"+os.Getenv("PATH"))
+	l.run(0, "./init")
 	l.write("data", "")
 	l.run(codeNotFound, "plan-everything")
 	l.run(codeNotExecutable, "./data")
-	for _, args := range [][]string{{}, {"--env=fish"}, {"--env=sh", "true"}, {"-chdir=a", "init"}} {
+	for _, args := range [][]string{{}, {"--env=fish"}, {"--env=sh", "true"}, {"-chdir=a", "plan"}, {"init"}, {"apply"}} {
 		l.run(codeNotRun, args...) // 2 would mean that a plan has changes
 	}
 
