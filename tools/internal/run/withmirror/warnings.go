@@ -81,8 +81,9 @@ func (m Mirror) ofLockFiles(dir string) (warnings []string) {
 	}
 	if len(otherPlatform) > 0 {
 		warnings = append(warnings, fmt.Sprintf("%[1]s lacks the h1: checksum of the mirror's package for %[2]s, so init fails in %[3]s.\n"+
-			"The file was probably written on another platform. Set lock_files = True in tf_providers_lock and run that target, or run "+
-			"`%[4]s providers lock -platform=%[2]s` there; in a Terragrunt unit, `terragrunt run -- providers lock -platform=%[2]s`",
+			"The file was probably written on another platform. Set lock_files = True in tf_providers_lock, and run that target.\n"+
+			"Or run this there without the mirror, and commit the file: %[4]s providers lock -platform=%[2]s\n"+
+			"In a Terragrunt unit, only this way works: terragrunt run -- providers lock -platform=%[2]s",
 			stage.LockFile, m.packages[0].platform, abridge(otherPlatform), m.tool))
 	}
 	return warnings
