@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -25,7 +26,7 @@ const (
 type withMirrorFlags struct {
 	tool, program, env string
 	packages           []string
-	quiet              bool
+	quiet, isLocal     bool
 }
 
 // newWithMirrorCommand returns `tfmirror with-mirror`.
@@ -44,7 +45,7 @@ func newWithMirrorCommand(env *environment) *cobra.Command {
 			"  " + withMirrorCommand + " -- --env=github >> \"$GITHUB_ENV\"",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			flags.quiet, _ = cmd.Flags().GetBool("quiet")
-			err := env.withMirror(flags, args)
+			err := env.withMirror(cmd.Context(), flags, args)
 			if _, hasCode := errors.AsType[*failure](err); err != nil && !hasCode {
 				return fail(codeNotRun, err)
 			}
@@ -59,8 +60,9 @@ func newWithMirrorCommand(env *environment) *cobra.Command {
 	f.StringVar(&flags.env, "env", "", "print the variables instead, in this `FORMAT`: sh, or github, which also appends to $GITHUB_PATH")
 	f.StringVar(&flags.tool, "tool", "", "terraform or tofu")
 	f.StringVar(&flags.program, "program", "", "its binary")
+	f.BoolVar(&flags.isLocal, "local", false, "it was not downloaded for the platform of the packages")
 	f.StringArrayVar(&flags.packages, "package", nil, "package.json of a package that Bazel has unpacked; repeatable")
-	_ = errors.Join(f.MarkHidden("tool"), f.MarkHidden("program"), f.MarkHidden("package")) // for the target
+	_ = errors.Join(f.MarkHidden("tool"), f.MarkHidden("program"), f.MarkHidden("local"), f.MarkHidden("package")) // for the target
 	return cmd
 }
 
@@ -78,7 +80,7 @@ func (f withMirrorFlags) check(command []string) error {
 	return nil
 }
 
-func (env *environment) withMirror(flags withMirrorFlags, command []string) error {
+func (env *environment) withMirror(ctx context.Context, flags withMirrorFlags, command []string) error {
 	if err := flags.check(command); err != nil {
 		return err
 	}
@@ -89,6 +91,11 @@ func (env *environment) withMirror(flags withMirrorFlags, command []string) erro
 	mirror, err := withmirror.Open(provider.Tool(flags.tool), flags.program, flags.packages)
 	if err != nil {
 		return err
+	}
+	if flags.isLocal {
+		if err := mirror.CheckPlatform(ctx, dir); err != nil {
+			return err
+		}
 	}
 	environ := process.Env(os.Environ()).With("PWD", dir) // Bazel has started us in the runfiles
 	variables, err := mirror.Variables(environ)

@@ -278,3 +278,15 @@ func TestWithMirrorServesTerragrunt(t *testing.T) {
 		})
 	}
 }
+
+func TestWithMirrorOfOtherPlatform(t *testing.T) {
+	t.Parallel()
+	l := newLaptop(t, "terraform", testtools.Terraform(t))
+	l.flags = append(l.flags, "--local")
+	dir := l.fetch("1.0.0", nil)
+	l.run(0, "true")
+	l.must(os.Rename(dir, filepath.Join(filepath.Dir(dir), "solaris_sparc")))
+	if _, said := l.run(1, "true"); !strings.Contains(said, "solaris_sparc") || !strings.Contains(said, thisPlatform) {
+		t.Errorf("want both platforms in: %s", said)
+	}
+}

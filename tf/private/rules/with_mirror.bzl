@@ -14,7 +14,7 @@ def _tf_with_mirror_impl(ctx):
     # The directory goes on PATH, and the binary of tf.local may have any name.
     program = ctx.actions.declare_file("{}.bin/{}{}".format(ctx.label.name, tool.name, ".exe" if tool.file.extension == "exe" else ""))
     ctx.actions.symlink(output = program, target_file = tool.file, is_executable = True)
-    args = ["with-mirror", "--tool", tool.name, "--program", {"runfile": runfile(program)}]
+    args = ["with-mirror", "--tool", tool.name, "--program", {"runfile": runfile(program)}] + ([] if tool.version else ["--local"])
 
     # A stamp leads to its package. As runfiles, the directories would be read once more.
     stamps = [package.stamp for package in ctx.attr.mirror[TfMirrorInfo].packages]

@@ -2,6 +2,7 @@
 package withmirror
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -65,6 +66,14 @@ func openPackage(stamp string, tool provider.Tool) (p unpacked, err error) {
 	}
 	p.version, err = provider.ParseVersion(path.Base(release))
 	return p, err
+}
+
+// CheckPlatform fails if the tool, when it runs in dir, looks for the packages of another platform.
+func (m Mirror) CheckPlatform(ctx context.Context, dir string) error {
+	if len(m.packages) == 0 {
+		return nil
+	}
+	return stage.CheckPlatform(ctx, string(m.tool), m.program, dir, m.packages[0].pluginDir)
 }
 
 // pluginDirs is never empty, because init would then query the registries.
