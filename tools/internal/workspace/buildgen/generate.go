@@ -90,7 +90,7 @@ func (t *terraform) generate() (changes []Change) {
 		}
 		results[i] = language.GenerateResult{}
 	}
-	return changes
+	return append(changes, t.tree.hideStagedScripts()...)
 }
 
 // merge applies generated rules to a BUILD file. Formatting alone is not a change.

@@ -63,8 +63,32 @@ func (t *tree) otherSpelling(name string) string {
 // scriptNote is the whole BUILD file of a directory that needs one only for its script.
 const scriptNote = "# On a disk that ignores case, Bazel would otherwise take the file `build` for a BUILD file.\n"
 
-// hasScriptAsBuildFile reports whether Bazel would load a file such as `build` on this disk.
-func (t *tree) hasScriptAsBuildFile(d *directory) bool {
+// hasScript reports whether a directory has a file such as `build`, which this disk also opens as BUILD.
+func (t *tree) hasScript(d *directory) bool {
 	isScript := func(name string) bool { return name != "BUILD" && strings.EqualFold(name, "BUILD") }
-	return d.file == nil && d.broken == "" && slices.ContainsFunc(d.files, isScript) && t.isRegular(path.Join(d.path, "BUILD"))
+	return slices.ContainsFunc(d.files, isScript) && t.isRegular(path.Join(d.path, "BUILD"))
+}
+
+// hasScriptAsBuildFile reports whether Bazel would load that file, for lack of a BUILD.bazel.
+func (t *tree) hasScriptAsBuildFile(d *directory) bool {
+	return d.file == nil && d.broken == "" && t.hasScript(d)
+}
+
+// hideStagedScripts has Bazel ignore the staged trees if a module has such a script, since they have no BUILD.bazel beside its copy.
+func (t *tree) hideStagedScripts() []Change {
+	const file, store = ".bazelignore", ".bazel-tf"
+	isStaged := func(d *directory) bool {
+		isAbove := func(module *directory) bool {
+			_, ok := below(module.path, d.path)
+			return ok && len(module.configuration) > 0
+		}
+		return t.hasScript(d) && slices.ContainsFunc(t.all, isAbove)
+	}
+	old, _ := os.ReadFile(t.abs(file)) // Bazel has reported one that exists and cannot be read
+	isListed := slices.ContainsFunc(strings.Fields(string(old)), func(line string) bool { return path.Clean(line) == store })
+	if isListed || !slices.ContainsFunc(t.all, isStaged) {
+		return nil
+	}
+	text := strings.TrimLeft(strings.TrimRight(string(old), "\r\n")+"\n"+store+"\n", "\n")
+	return []Change{Change{file, old, []byte(text)}.withOldNewlines()}
 }

@@ -77,6 +77,9 @@ func TestScriptNamedBuild(t *testing.T) {
 	if hasFile := c.read("tools/BUILD.bazel") != ""; hasFile != c.ignoresCase() {
 		t.Errorf("tools/BUILD.bazel has %q", c.read("tools/BUILD.bazel"))
 	}
+	if isHidden := c.read(".bazelignore") == ".bazel-tf\n"; isHidden != c.ignoresCase() {
+		t.Errorf(".bazelignore has %q", c.read(".bazelignore"))
+	}
 	if c.ignoresCase() {
 		c.expect(moduleKind, "app", "data", "app build //app/scripts:tf_data.build")
 	} else {
