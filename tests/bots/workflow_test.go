@@ -18,7 +18,7 @@ func TestWorkflowCommits(t *testing.T) {
 	workflow := blocks(t, "yaml")[0]
 	save := regexp.MustCompile(`run: (git add.*)`).FindStringSubmatch(workflow)[1]
 	_, commit, _ := strings.Cut(workflow, "- run: |\n")
-	const generated = "BUILD MODULE.bazel.lock live/.terraform.lock.hcl live/BUILD.bazel providers.json"
+	const generated = "BUILD MODULE.bazel.lock live/.terraform.lock.hcl live/BUILD.bazel providers.json tf_inventory.json"
 	cmd := exec.CommandContext(t.Context(), "bash", "-ec", `
 		git init -q --bare origin
 		git clone -q origin first

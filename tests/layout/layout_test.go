@@ -80,10 +80,9 @@ func TestImportsGoOneWay(t *testing.T) {
 // One root runs without the code for many. They share only step, the protocol between them.
 func TestRootDoesNotImportRollout(t *testing.T) {
 	const protocol = importPrefix + "run/rollout/step"
-	const exception = "internal/run/root/neighbors/owner.go" // queries Bazel for the roots of macros
 	for name, file := range goFiles(t) {
 		isPartOfRoot := strings.HasPrefix(name, "internal/run/root/") || strings.HasPrefix(name, "internal/run/rollout/step/")
-		if !isPartOfRoot || name == exception {
+		if !isPartOfRoot {
 			continue
 		}
 		for _, spec := range file.Imports {

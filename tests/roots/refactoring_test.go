@@ -89,9 +89,14 @@ func (b batch) deploy(base string) {
 
 // sync may refuse the environments of a copy that has the key of its original.
 func (b batch) sync() {
-	code, output := b.try("sync-roots")
-	if b.confirmMoves(output) {
-		code, output = b.try("sync-roots")
+	var flags []string
+	for _, t := range b.teams {
+		flags = append(flags, t.moved...)
+		t.moved = nil
+	}
+	code, output := b.try("sync-roots " + strings.Join(flags, " "))
+	if flags := answersTo(output); len(flags) > 0 {
+		code, output = b.try("sync-roots " + strings.Join(flags, " "))
 	}
 	hasMistake := slices.ContainsFunc(b.teams, func(t *team) bool { return t.mistaken != nil })
 	if isRefusal := code == 2 && hasMistake; code != 0 && !isRefusal {
@@ -100,18 +105,17 @@ func (b batch) sync() {
 	b.commit()
 }
 
-// moveQuestion is what sync asks after a root was moved, edited and stripped of its BUILD file at once.
-var moveQuestion = regexp.MustCompile(`(?s)sync cannot tell whether //(\S+):(\S+) continues .*?abandoned_states = \["(.*?)"\]`)
+// moveQuestion is an answer that sync offers after a root was copied, and has lost its BUILD file in the same change.
+var moveQuestion = regexp.MustCompile(`(?m)^ +bazel run //:sync -- --moved=(\S+)=(//\S+)$`)
 
-// confirmMoves gives each root that sync asks about its former address, and reports whether there was any.
-func (b batch) confirmMoves(output string) bool {
-	questions := moveQuestion.FindAllStringSubmatch(output, -1)
-	for _, question := range questions {
-		file, name, address := question[1]+"/BUILD.bazel", question[2], question[3]
-		setting := regexp.MustCompile(`(name = "` + name + `",\s+backend_config = ).*`)
-		b.write(file, setting.ReplaceAllString(b.read(file), `$1{"address": "`+address+`"},  # keep`))
+// answersTo says for each question that the root which has the label is the original.
+func answersTo(output string) (flags []string) {
+	for _, answer := range moveQuestion.FindAllStringSubmatch(output, -1) {
+		if answer[1] == answer[2] {
+			flags = append(flags, "--moved="+answer[1]+"="+answer[2])
+		}
 	}
-	return len(questions) > 0
+	return flags
 }
 
 // each takes a step for all teams in parallel, and ends the test with the histories of those for which it fails.

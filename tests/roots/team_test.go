@@ -41,8 +41,9 @@ type team struct {
 	layout   layout
 	practice practice
 	stacks   []*stack
-	names    int  // how many it has made up
-	mayStop  bool // the present change needs more than sync
+	names    int      // how many it has made up
+	mayStop  bool     // the present change needs more than sync
+	moved    []string // the flags for the next sync
 
 	mistaken *stack              // a copy that still has the key of its original
 	known    map[string]resource // what the states had after the last command, by location
@@ -159,6 +160,7 @@ func (t *team) change(isFirst bool) {
 	}
 	s := t.stacks[t.random.IntN(len(t.stacks))]
 	t.mayStop = false
+	formerDir := s.dir
 	if t.oneIn(4) {
 		t.plainInit(s)
 	}
@@ -167,11 +169,12 @@ func (t *team) change(isFirst bool) {
 		t.edit(t.stacks[len(t.stacks)-1])
 	}
 	if t.oneIn(4) {
-		t.do("rm %s/BUILD.bazel", t.stacks[t.random.IntN(len(t.stacks))].dir)
+		lost := t.stacks[t.random.IntN(len(t.stacks))]
+		t.do("rm %s/BUILD.bazel", lost.dir)
+		t.mayStop = t.mayStop || t.layout == keyByPath && lost == s && s.dir != formerDir // only the rules showed the move
 	}
-	if t.oneIn(5) { // before sync, which then cannot see what was there
+	if t.oneIn(5) { // before sync, which makes no difference
 		t.do("git add -A %s; git commit -qm early %[1]s", t.dir())
-		t.mayStop = true
 	}
 	if isFresh { // a fresh checkout, as far as this team's roots can tell
 		t.do("git clean -qfdX %s; rm -rf .bazel-tf/%s+*", t.dir(), strings.ReplaceAll(t.dir(), "/", "+"))
@@ -232,7 +235,7 @@ func (t *team) copy(s *stack) {
 	t.mayStop = t.layout != keyByPath // the copy also has what plain init has left
 }
 
-// renameEnvironment sometimes edits the file too, so that sync cannot recognize it.
+// renameEnvironment sometimes does not tell sync, so that the plan has to stop.
 func (t *team) renameEnvironment(s *stack) {
 	if t.layout == keyInBlock {
 		t.move(s)
@@ -243,9 +246,9 @@ func (t *team) renameEnvironment(s *stack) {
 	s.envs[i] = name
 	t.do("git mv %s/%s.tfvars %[1]s/%[3]s.tfvars", s.dir, old, name)
 	t.deleteRoot(s.dir, old)
-	if t.oneIn(3) {
-		t.do("echo '# renamed' >> %s/%s.tfvars", s.dir, name)
-		t.mayStop = true
+	if t.mayStop = t.oneIn(3); !t.mayStop {
+		t.moved = append(t.moved, fmt.Sprintf("--moved=//%s:%s=//%[1]s:%[3]s", s.dir, old, name))
+		t.note("sync %s", t.moved)
 	}
 }
 

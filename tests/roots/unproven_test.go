@@ -30,7 +30,7 @@ func TestUnprovenMoves(t *testing.T) {
 	m.revert()
 
 	m.sh(0, "git rm -qr unproven/db")
-	m.write("unproven/pg/main.tf", module("rewritten"))
+	m.write("unproven/pg/main.tf", module("db")+`resource "terraform_data" "more" {}`)
 	m.sh(0, sync)
 	abandoned := fmt.Sprintf("abandoned_states = [%q],", server.url+"/db-prod")
 	m.equal(strings.Contains(m.refuses(apply), abandoned), true)

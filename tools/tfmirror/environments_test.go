@@ -83,14 +83,25 @@ func TestRenamedEnvironmentsKeepTheirPins(t *testing.T) {
 	w.commit()
 	committed := w.read("app/BUILD.bazel")
 	withoutRoots := committed[:strings.Index(committed, "# Environment dev")]
-	for _, edit := range []struct{ text, directive, dev, prod string }{
-		{committed, "envs=test,production", "test", "production"},
-		{withoutRoots, "envs=test,production", "test", "production"},
-		{withoutRoots, "envs=dev,prod", "dev", "prod"},
-		{withoutRoots, "envs=dev,prod name=x-{env}-y", "x-dev-y", "x-prod-y"},
+	renames := []string{"--moved=//app:dev=//app:test", "--moved=//app:prod=//app:production"}
+	for _, edit := range []struct {
+		text, directive, dev, prod string
+		flags                      []string
+	}{
+		{committed, "envs=test,production", "test", "production", renames},
+		{withoutRoots, "envs=test,production", "test", "production", renames},
+		{withoutRoots, "envs=dev,prod", "dev", "prod", nil},
+		{withoutRoots, "envs=dev,prod name=x-{env}-y", "x-dev-y", "x-prod-y", nil}, // they have the same states
 	} {
+		w.git("checkout", ".")
 		w.write("app/BUILD.bazel", strings.Replace(edit.text, "envs=dev,prod", edit.directive, 1))
-		w.sync(0)
+		if edit.text == committed { // the former rules would have the same states
+			w.sync(codeInput, edit.flags...)
+			w.deleteRoot("app", "dev")
+			w.deleteRoot("app", "prod")
+			edit.flags = nil
+		}
+		w.sync(0, edit.flags...)
 		w.expect("app:"+edit.dev, "widget:1.1.0")
 		w.expect("app:"+edit.prod, "widget:1.0.0")
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/pin"
@@ -21,6 +22,7 @@ type lockFlags struct {
 	manifest, lockfile, extension string
 	check, base                   string
 	upgrade, roots                []string
+	moved                         []string
 	outdated, forbidDowngrade     bool
 	dependencyLocks               []string
 	gather                        string
@@ -76,6 +78,8 @@ and does not affect others.
 	f.Lookup("upgrade").NoOptDefVal = "all"
 	f.StringArrayVar(&flags.roots, "root", nil,
 		"with --upgrade or --outdated: only the roots that match this `PATTERN`, such as //live/dev/...; repeatable")
+	f.StringArrayVar(&flags.moved, "moved", nil,
+		"for a workspace without sync: `OLD=NEW` are the former and the present path of a directory that keeps its pins; repeatable")
 	f.BoolVar(&flags.outdated, "outdated", false, "list locked, newest allowed and newest versions; write nothing")
 	f.BoolVar(&flags.forbidDowngrade, "forbid-downgrade", false, "with --base: exit code 1 for a downgrade that no constraint forces")
 	f.StringArrayVar(&flags.dependencyLocks, "dependency-lock", nil,
@@ -100,6 +104,9 @@ func (env *environment) lock(ctx context.Context, flags lockFlags) (err error) {
 	if err := o.ParseUpgrades(flags.upgrade, flags.roots); err != nil {
 		return fail(codeInput, err)
 	}
+	if o.Moves, err = flags.moves(); err != nil {
+		return err
+	}
 	if flags.outdated {
 		return env.outdated(ctx, flags, o, shown)
 	}
@@ -112,6 +119,17 @@ func (env *environment) lock(ctx context.Context, flags lockFlags) (err error) {
 		return failRun(err)
 	}
 	return env.printLock(flags, report, o.Lock.Request.Tool)
+}
+
+func (f lockFlags) moves() (moves []inventory.Move, err error) {
+	for _, text := range f.moved {
+		move, err := inventory.ParseMove(text)
+		if err != nil {
+			return nil, fail(codeInput, err)
+		}
+		moves = append(moves, move)
+	}
+	return moves, nil
 }
 
 // validate refuses combinations that have no meaning.

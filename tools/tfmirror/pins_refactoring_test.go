@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/run/stage"
 )
 
@@ -118,13 +117,13 @@ func (r *refactoring) rename(old, now string) {
 }
 
 // maintainQuietly brings the workspace up to date, possibly after a commit. It has no change to report.
-func (r *refactoring) maintainQuietly() {
+func (r *refactoring) maintainQuietly(flags ...string) {
 	r.Helper()
 	if draw(r.sequence, true, false, false) {
 		r.Log("commit first")
 		r.commit()
 	}
-	r.expectChanges(r.maintain(0, "--json"))
+	r.expectChanges(r.maintain(0, append(flags, "--json")...))
 }
 
 func (r *refactoring) moveDirectory() {
@@ -133,11 +132,13 @@ func (r *refactoring) moveDirectory() {
 	r.Log("move", old, now)
 	r.move(old, now)
 	r.rename(old, now)
-	if r.usesSync() && draw(r.sequence, true, false) {
-		r.Log("without its BUILD file")
-		r.remove(now + "/BUILD.bazel")
+	if r.usesSync() && draw(r.sequence, true, false) { // its rules show the move
+		r.maintainQuietly()
+		return
 	}
-	r.maintainQuietly()
+	r.Log("without a BUILD file")
+	r.remove(now + "/BUILD.bazel")
+	r.maintainQuietly("--moved=" + old + "=" + now)
 }
 
 // copyDirectory adds roots. With the BUILD file they have the providers of the originals.
@@ -165,13 +166,13 @@ func (r *refactoring) renameEnvironment() {
 	r.move(dir+"/"+old+".tfvars", dir+"/"+now+".tfvars")
 	r.rename(dir+":"+old, dir+":"+now)
 	if way == "sync first" {
-		r.sync(codeInput) // the old root and the new one would have one state
+		r.sync(0)
 	}
 	r.deleteRoot(dir, old)
 	if way == "delete the BUILD file" {
 		r.remove(dir + "/BUILD.bazel")
 	}
-	r.expectChanges(r.sync(0, "--json"))
+	r.expectChanges(r.sync(0, "--json", fmt.Sprintf("--moved=//%s:%s=//%[1]s:%[3]s", dir, old, now)))
 }
 
 func (r *refactoring) regenerateBuildFile() {
@@ -212,29 +213,19 @@ func (r *refactoring) upgradeAfterMove() {
 	r.Log("move", old, now)
 	r.move(old, now)
 	r.rename(old, now)
-	r.maintain(0)
+	r.maintain(0, "--moved="+old+"="+now)
 	r.upgradeRoot(now, name)
 	r.commit()
 	r.expectChanges(r.maintain(0, "--json"))
 }
 
-// regenerateAfterUpgrade loses lists that Git does not have. A root goes back to its committed version only if sync says so.
+// regenerateAfterUpgrade loses lists that Git does not have.
 func (r *refactoring) regenerateAfterUpgrade() {
 	dir, name := r.drawRoot()
-	committed := maps.Clone(r.roots)
 	r.upgradeRoot(dir, name)
 	r.Log("regenerate", dir)
 	r.remove(dir + "/BUILD.bazel")
-	for _, c := range r.changes(r.sync(0, "--json")) {
-		target := strings.TrimPrefix(c.Root, "//")
-		for use, version := range r.versions(target) {
-			isOfSource := c.Source == sourceNamed(rootSource{name: use}.source())
-			isUndone := c.Old == r.roots[target][use] && version == committed[target][use]
-			if c.Cause == pin.ByLastCommit && isOfSource && isUndone {
-				r.roots[target][use] = version
-			}
-		}
-	}
+	r.expectChanges(r.sync(0, "--json"))
 }
 
 // runWithoutRule has mirror_json rewritten while an environment has no rule.

@@ -49,10 +49,17 @@ func TestPinsMoveWithDirectories(t *testing.T) {
 		w.commit()
 		w.move("dev", "live/dev")
 		w.move("prod", "live/prod")
+		if !w.usesSync() { // no rule has the versions
+			w.lock(codeInput)
+			w.expectChanges(w.lock(0, "--json", "--moved=dev=live/dev", "--moved=prod=live/prod"))
+		}
 		w.expectChanges(w.update())
 		w.expect("live/dev", "net:1.1.0 widget:1.1.0")
 		w.expect("live/prod", "net:1.0.0 widget:1.0.0")
 		gate := []string{"--check", fromMain, "--forbid-downgrade", "--json"}
+		if !w.usesSync() {
+			gate = append(gate, "--moved=dev=live/dev", "--moved=prod=live/prod")
+		}
 		w.expectChanges(w.lock(0, gate...))
 		w.upgrade("widget:1.0.0")
 		w.lock(codeDifference, gate...)
@@ -71,6 +78,9 @@ func TestPinsOfMovedDirectoryInMerge(t *testing.T) {
 		w.must(os.RemoveAll(w.path("prod")))            // where Git has not recognized the move
 		w.git("checkout", "HEAD", bazelLock, "production")
 		w.take("--theirs", "dev/"+stage.LockFile)
+		if !w.usesSync() {
+			w.lock(0, "--moved=prod=production")
+		}
 		w.update()
 		w.expect("production", "net:1.0.0 widget:1.1.0")
 	})

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/workspace/syncer"
@@ -69,6 +70,8 @@ others.
 	f.StringVar(&s.modules, "modules", "", "facts about remote modules, as JSON, for a Bazel whose MODULE.bazel.lock has none")
 	f.BoolVar(&s.check, "check", false, "write nothing and use no network; exit code 1 and a diff if a file is out of date")
 	f.BoolVar(&s.prune, "prune", false, "drop the providers that root modules no longer require; apply those root modules first")
+	f.StringArrayVar(&s.flags.moved, "moved", nil,
+		"give a root the state address and the pins of a former one; `OLD=NEW` are two labels or two packages; repeatable")
 	f.BoolVar(&s.flags.json, "json", false, "print the result as JSON, without progress output")
 	_ = errors.Join(cmd.MarkFlagRequired("manifest"), cmd.MarkFlagRequired("lockfile"), cmd.MarkFlagRequired("extension"))
 	return cmd
@@ -85,6 +88,9 @@ func (s *syncRun) run(ctx context.Context) error {
 	s.flags.lockfile = filepath.Join(dir, filepath.Base(s.flags.lockfile))
 	o := syncer.SyncOptions{Options: syncer.Options{Executable: s.args[0], Unabridged: s.flags.json}, Check: s.check, Prune: s.prune}
 	if o.Lock, err = s.lockOptions(s.flags, s.shown); err != nil {
+		return err
+	}
+	if o.Moves, err = s.flags.moves(); err != nil {
 		return err
 	}
 	o.Lock.KeepModules = true // the lock target verifies them again
@@ -190,7 +196,7 @@ func (s *syncRun) printSummary() {
 		}),
 		abridgeAll(r.Moved, syncer.Move.String),
 		abridgeAll(r.Restored, func(label string) string {
-			return label + " gets its pins back from the last commit and from the mirror"
+			return label + " gets its values and pins back from " + inventory.FileName
 		}),
 		abridgeAll(r.Renamed, syncer.Rename.String),
 		printable.Abridge(r.FirstPins, func(f pin.FirstPin) (kind, line string) {

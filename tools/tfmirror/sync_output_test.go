@@ -40,6 +40,7 @@ func TestSyncIsBrief(t *testing.T) {
 	if out := w.sync(0); !strings.Contains(out, "--prune") {
 		t.Errorf("the retained provider is not named:\n%s", out)
 	}
+	w.commit()
 	if out := w.sync(0); strings.Count(out, "\n") != 1 {
 		t.Errorf("want one line:\n%s", out)
 	}
@@ -68,6 +69,7 @@ func TestSyncWithLockFilesIsBrief(t *testing.T) {
 	w.root("app", "widget", "~> 1.0")
 	w.write("BUILD.bazel", `tf_providers_lock(name = "providers_lock", lock_files = True, mirror_json = "providers.json")`)
 	w.sync(0)
+	w.commit()
 	if out := w.sync(0); strings.Count(out, "\n") != 1 || !strings.Contains(w.read("app/.terraform.lock.hcl"), "1.0.0") {
 		t.Errorf("want one line, and a .terraform.lock.hcl:\n%s", out)
 	}

@@ -28,6 +28,7 @@ _EXCLUDED = [
     "MODULE.bazel",
     "MODULE.bazel.lock",
     "plan.out",
+    "tf_inventory.json",
     LOCK_FILE,
 ]
 _EXCLUDED_SUFFIXES = VALUES + (".bazelrc", ".env", ".tfbackend", ".tfrc", "tfplan", "tfplan.json")

@@ -32,7 +32,7 @@ var ToolDirectories = []string{".bazel-tf", ".terraform", ".terragrunt-cache"}
 // tf/private/rules/files.bzl has the same names for the default of `data`.
 var (
 	neverData = regexp.MustCompile(`\.tfstate|tfplan(\.json)?$|` +
-		`^(plan\.out|\.git|\.terraform\.lock\.hcl|MODULE\.bazel\.lock|BUILD(\.bazel)?)$`)
+		`^(plan\.out|\.git|\.terraform\.lock\.hcl|MODULE\.bazel\.lock|tf_inventory\.json|BUILD(\.bazel)?)$`)
 	secretFile = regexp.MustCompile(`\.(tfvars(\.json)?|tfbackend|tfrc|bazelrc|env)$|^\.(env\..*|envrc|netrc|terraformrc|tofurc)$`)
 )
 

@@ -9,9 +9,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bazelbuild/buildtools/labels"
 	"github.com/zclconf/go-cty/cty"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/process"
 )
@@ -22,7 +24,9 @@ type Deployment struct {
 	Module   string   // the directory of its configuration; empty if that is unknown
 	Upstream []string // labels in after and tfvars_from
 
-	Providers []string // the strings in that attribute; nil unless a BUILD file has it as a list
+	Providers     []string           // the strings in that attribute; nil unless a BUILD file has it as a list
+	RemoteModules []string           // likewise
+	Generated     environment.Values // the attributes that a directive has set
 
 	// The sources of variables, from lowest to highest precedence. The module's auto-loaded files follow Env.
 
@@ -45,16 +49,10 @@ type Deployment struct {
 }
 
 // Package returns the directory of a label's package.
-func Package(label string) string {
-	pkg, _, _ := strings.Cut(strings.TrimPrefix(label, "//"), ":")
-	return path.Clean(pkg)
-}
+func Package(label string) string { return path.Clean(labels.Parse(label).Package) }
 
 // Name returns a label's target name.
-func Name(label string) string {
-	_, name, _ := strings.Cut(label, ":")
-	return name
-}
+func Name(label string) string { return labels.Parse(label).Target }
 
 // Label returns the label of a target in a directory.
 func Label(dir, name string) string {

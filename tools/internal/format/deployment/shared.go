@@ -16,16 +16,18 @@ type Shared struct {
 	Labels []string
 	// IsDefault says that the roots are of one module and leave their state to the user, who may select a workspace for each.
 	IsDefault bool
+	Owners    []string // those of Labels that had the state first, and may still change it
 }
 
 // String returns a warning.
 func (s Shared) String() string {
 	return fmt.Sprintf("%s are roots with different modules or variables and one state, %s, so each would destroy the resources of the "+
-		"other. //tf:roots applies neither. If one is a copy, give it its own key, path or workspace", strings.Join(s.Labels, " and "), s.State)
+		"other. Only the root that had it first can be applied. If one is a copy, give it its own key, path or workspace",
+		strings.Join(s.Labels, " and "), s.State)
 }
 
-// FindShared compares the addresses that the code alone determines.
-func (e *Evaluator) FindShared(all []*Evaluated) (shared []Shared) {
+// FindShared compares the addresses that the code alone determines. hadState, which may be nil, tells the roots that had theirs before.
+func (e *Evaluator) FindShared(all []*Evaluated, hadState func(label string) bool) (shared []Shared) {
 	index, byLabel := Index{}, map[string]Deployment{}
 	for _, root := range all {
 		if root.State.IsDetermined() {
@@ -35,14 +37,22 @@ func (e *Evaluator) FindShared(all []*Evaluated) (shared []Shared) {
 	}
 	for _, root := range all {
 		labels := index.Find(root.State.Address)
-		if first(labels) != root.Label {
+		if len(labels) == 0 || labels[0] != root.Label {
 			continue
 		}
 		conflicts := func(label string) bool { return !e.AreAliases(root.Deployment, byLabel[label]) }
 		setsState := func(label string) bool { return !LeaveStateToUser(root.Deployment, byLabel[label]) }
-		if slices.ContainsFunc(labels[1:], conflicts) {
-			shared = append(shared, Shared{State: root.State.Address, Labels: labels, IsDefault: !slices.ContainsFunc(labels, setsState)})
+		if !slices.ContainsFunc(labels[1:], conflicts) {
+			continue
 		}
+		owners := slices.DeleteFunc(slices.Clone(labels), func(label string) bool { return hadState == nil || !hadState(label) })
+		if slices.ContainsFunc(owners, func(label string) bool {
+			return label != owners[0] && !e.AreAliases(byLabel[owners[0]], byLabel[label])
+		}) {
+			owners = nil
+		}
+		isDefault := !slices.ContainsFunc(labels, setsState)
+		shared = append(shared, Shared{State: root.State.Address, Labels: labels, IsDefault: isDefault, Owners: owners})
 	}
 	return shared
 }

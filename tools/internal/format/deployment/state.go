@@ -49,6 +49,31 @@ var (
 	placingSettings = []string{"bucket", "container_name", "namespace", "storage_account_name", "table_name", "workspace_key_prefix"}
 )
 
+// IsLocating reports whether a backend's setting chooses a state on a server, and has no say in which server gets the credentials.
+func IsLocating(setting string) bool {
+	isHost := setting == "storage_account_name"
+	return !isHost && (slices.Contains(namingSettings, setting) || slices.Contains(placingSettings, setting) || setting == "workspace_dir")
+}
+
+// OutlinedSettings returns the settings that the location of an outline consists of, with the workspace if it is not the default one.
+func OutlinedSettings(a stateaddr.Address) tfcli.Settings {
+	settings := tfcli.Settings{}
+	name := ""
+	for part := range strings.SplitSeq(a.Location, ",") {
+		if setting, value, _ := strings.Cut(part, "="); isOutlined(setting) {
+			name = setting
+			settings[name] = value
+		} else if name != "" { // the value has a comma
+			settings[name] = settings.Text(name) + "," + part
+		}
+	}
+	return settings
+}
+
+func isOutlined(setting string) bool {
+	return slices.Contains(namingSettings, setting) || slices.Contains(placingSettings, setting) || setting == "workspace"
+}
+
 // Outline returns the address, to compare it with that of the same root at another time. If the shell completes the backend, or the
 // backend is not understood, the location consists of the settings that the code has, such as "key=db/prod".
 func (s State) Outline() stateaddr.Address {
@@ -78,7 +103,7 @@ func (s State) Outline() stateaddr.Address {
 // IsOutline reports whether an address that Outline has returned lacks a part of the location, so that no backend can be derived from it.
 func IsOutline(a stateaddr.Address) bool {
 	setting, _, isSpelled := strings.Cut(a.Location, "=")
-	isSettings := isSpelled && slices.Contains(slices.Concat(namingSettings, placingSettings, []string{"workspace"}), setting)
+	isSettings := isSpelled && isOutlined(setting)
 	organization, _, _ := strings.Cut(a.Location, "/")
 	return !a.IsKnown() || isSettings || strings.EqualFold(organization, ShellOrganization)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/environment"
 )
 
 // Written is a call of tf_root_module in a BUILD file.
@@ -18,6 +19,7 @@ type Written struct {
 	Split func(label string) (dir, name string)
 	// IsFile reports whether a path is a source file, rather than the name of a rule.
 	IsFile func(name string) bool
+	Mark   environment.Mark // zero unless sync has generated the call
 }
 
 // Describe takes the literals of the call. What is computed is unknown.
@@ -31,6 +33,8 @@ func (w Written) Describe() Deployment {
 		literals, _ := stringsOf(list)
 		d.Providers = append([]string{}, literals...)
 	}
+	d.RemoteModules, _ = stringsOf(w.Attribute("remote_modules"))
+	d.Generated = w.Mark.Values(w.Attribute)
 	d.Upstream = w.upstream()
 	w.describeValues(&d)
 	w.describeState(&d)

@@ -71,8 +71,5 @@ func TestValues(t *testing.T) {
 		if got := env.BackendConfig["key"]; got != want {
 			t.Errorf("%s: got %q, want %q", word, got, want)
 		}
-		if s := env.Settings(); want != "" && (!s[0].IsIn([]byte("# tf:environments envs=dev "+word+"\r\n")) || !s[0].FitsOtherDirectory(want)) {
-			t.Errorf("%s: the setting is not recognized", word)
-		}
 	}
 }

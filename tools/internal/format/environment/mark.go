@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/bazelbuild/buildtools/build"
 )
 
 // Mark is the comment above a generated root. It tells the attributes that sync owns from hand-written ones.
@@ -55,6 +56,16 @@ func MarkOf(r *rule.Rule) (m Mark, ok bool) {
 		}
 	}
 	return Mark{}, false
+}
+
+// MarkOfCall returns the mark above a call, or zero.
+func MarkOfCall(call *build.Rule) Mark {
+	for _, comment := range call.Call.Comment().Before {
+		if m, ok := ParseMark(comment.Token); ok {
+			return m
+		}
+	}
+	return Mark{}
 }
 
 var defaultRootName = regexp.MustCompile(`^tf(_root)?_*$`)

@@ -2,10 +2,10 @@ package environment
 
 import (
 	"maps"
-	"path"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/bazelbuild/buildtools/build"
 )
 
 // Attributes of a root that a directive sets.
@@ -17,40 +17,85 @@ const (
 	WorkspaceAttribute     = "workspace"
 )
 
+// Values are what a directive has given to a root, apart from files.
+type Values struct {
+	BackendConfig map[string]string `json:"backend_config,omitempty"`
+	Workspace     string            `json:"workspace,omitempty"`
+	Variables     map[string]string `json:"tfvars,omitempty"`
+}
+
+// IsZero reports whether there is no value.
+func (v Values) IsZero() bool { return v.Workspace == "" && len(v.BackendConfig)+len(v.Variables) == 0 }
+
+// Values returns the literal texts in those attributes of a rule that the mark names.
+func (m Mark) Values(attribute func(name string) build.Expr) Values {
+	generated := func(name string) build.Expr {
+		if !slices.Contains(m.Attributes, name) {
+			return nil
+		}
+		return attribute(name)
+	}
+	v := Values{BackendConfig: textsIn(generated(BackendConfigAttribute)), Variables: textsIn(generated(VariablesAttribute))}
+	if workspace, ok := generated(WorkspaceAttribute).(*build.StringExpr); ok {
+		v.Workspace = workspace.Value
+	}
+	return v
+}
+
+func textsIn(e build.Expr) map[string]string {
+	dict, ok := e.(*build.DictExpr)
+	if !ok {
+		return nil
+	}
+	texts := map[string]string{}
+	for _, entry := range dict.List {
+		key, isKeyText := entry.Key.(*build.StringExpr)
+		value, isValueText := entry.Value.(*build.StringExpr)
+		if isKeyText && isValueText {
+			texts[key.Value] = value.Value
+		}
+	}
+	return texts
+}
+
 // Setting is one thing that a directive gives to an environment: its workspace, an entry of backend_config or tfvars, or a list of files.
 type Setting struct {
 	Attribute string
 	Key       string   // of an entry
 	Values    []string // one, except for files
-
-	templates []string // as the directive spells them
-	env       string
 }
 
-// Settings returns all that the directive gives to an environment.
-func (e Environment) Settings() (all []Setting) {
-	add := func(attribute, key string, values []string, templates ...string) {
-		if len(templates) > 0 && templates[0] != "" {
-			all = append(all, Setting{Attribute: attribute, Key: key, Values: values, templates: templates, env: e.Name})
-		}
+// Settings returns the values one by one.
+func (v Values) Settings() (all []Setting) {
+	if v.Workspace != "" {
+		all = append(all, Setting{Attribute: WorkspaceAttribute, Values: []string{v.Workspace}})
 	}
-	add(WorkspaceAttribute, "", []string{e.Workspace}, e.directive.Workspace)
-	for _, key := range slices.Sorted(maps.Keys(e.BackendConfig)) {
-		add(BackendConfigAttribute, key, []string{e.BackendConfig[key]}, e.directive.BackendConfig[key])
+	for _, key := range slices.Sorted(maps.Keys(v.BackendConfig)) {
+		all = append(all, Setting{Attribute: BackendConfigAttribute, Key: key, Values: []string{v.BackendConfig[key]}})
 	}
-	for _, key := range slices.Sorted(maps.Keys(e.Variables)) {
-		add(VariablesAttribute, key, []string{e.Variables[key]}, e.directive.Variables[key])
+	for _, key := range slices.Sorted(maps.Keys(v.Variables)) {
+		all = append(all, Setting{Attribute: VariablesAttribute, Key: key, Values: []string{v.Variables[key]}})
 	}
-	add(BackendFilesAttribute, "", e.BackendFiles, pathsOf(e.directive.BackendFiles)...)
-	add(VarFilesAttribute, "", e.VarFiles, pathsOf(e.directive.VarFiles)...)
 	return all
 }
 
-func pathsOf(patterns []Pattern) (paths []string) {
-	for _, p := range patterns {
-		paths = append(paths, p.Path)
+// Get returns what the environment has in the place of a setting. It is empty if the directive gives it nothing.
+func (e *Environment) Get(s Setting) []string {
+	value, isSet := e.Workspace, e.Workspace != ""
+	switch s.Attribute {
+	case BackendConfigAttribute:
+		value, isSet = e.BackendConfig[s.Key]
+	case VariablesAttribute:
+		value, isSet = e.Variables[s.Key]
+	case BackendFilesAttribute:
+		return e.BackendFiles
+	case VarFilesAttribute:
+		return e.VarFiles
 	}
-	return paths
+	if !isSet {
+		return nil
+	}
+	return []string{value}
 }
 
 // Set replaces the values of a setting.
@@ -69,11 +114,6 @@ func (e *Environment) Set(s Setting) {
 	}
 }
 
-// HasFiles reports whether the values are paths.
-func (s Setting) HasFiles() bool {
-	return s.Attribute == BackendFilesAttribute || s.Attribute == VarFilesAttribute
-}
-
 // String returns the setting in the syntax of a directive.
 func (s Setting) String() string {
 	var words []string
@@ -88,54 +128,4 @@ func (s Setting) prefix() string {
 		return s.Attribute + "="
 	}
 	return s.Attribute + "=" + s.Key + "="
-}
-
-// IsIn reports whether a directive in the text of a BUILD file spells the setting as the present one does.
-func (s Setting) IsIn(buildFile []byte) bool {
-	var words []string
-	for line := range strings.Lines(string(buildFile)) {
-		found, _ := splitWords(line) // a line with an open quote is no directive
-		for _, word := range found {
-			words = append(words, unquote(word))
-		}
-	}
-	return !slices.ContainsFunc(s.templates, func(template string) bool {
-		return !slices.Contains(words, s.prefix()+template) && !slices.Contains(words, s.prefix()+template+"?")
-	})
-}
-
-// FitsOtherDirectory reports whether the directive would give a value to this environment in some directory.
-func (s Setting) FitsOtherDirectory(value string) bool { return s.fits(value, regexp.QuoteMeta(s.env)) }
-
-// FitsOtherEnvironment reports whether the directive would give a value to some environment in some directory.
-func (s Setting) FitsOtherEnvironment(value string) bool { return s.fits(value, ".+") }
-
-func (s Setting) fits(value, env string) bool {
-	wildcards := []string{regexp.QuoteMeta(envName), env, regexp.QuoteMeta(dirPath), ".+"}
-	for _, placeholder := range directoryPlaceholder.FindAllString(strings.Join(s.templates, " "), -1) {
-		wildcards = append(wildcards, regexp.QuoteMeta(placeholder), "[^/]+") // the first entry for {path} wins
-	}
-	if s.HasFiles() {
-		wildcards = append(wildcards, `\*`, "[^/]*")
-	}
-	return slices.ContainsFunc(s.templates, func(template string) bool {
-		start := "^"
-		if s.HasFiles() {
-			start, template = anchorOf(template)
-		}
-		matches, _ := regexp.MatchString(start+strings.NewReplacer(wildcards...).Replace(regexp.QuoteMeta(template))+"$", value)
-		return matches // invalid UTF-8 matches nothing
-	})
-}
-
-var parents = regexp.MustCompile(`^(\.\./)+`)
-
-// anchorOf splits a pattern into an expression for where it may start, and the rest. Only one that leaves the module can start anywhere.
-func anchorOf(pattern string) (start, rest string) {
-	rest, isAnchored := strings.CutPrefix(pattern, "//")
-	rest = path.Clean(rest)
-	if !isAnchored && parents.MatchString(rest) {
-		return "(^|/)", parents.ReplaceAllString(rest, "")
-	}
-	return "^", rest
 }

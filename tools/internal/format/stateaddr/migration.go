@@ -14,15 +14,17 @@ func (a Address) Reference() string { return a.Backend + ":" + a.Location }
 
 var needsNoQuotes = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
 
+// Quote returns a word of a command as a shell takes it.
+func Quote(word string) string {
+	if needsNoQuotes.MatchString(word) {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}
+
 // MigrationCommand returns the command that copies the state at an address to that of a root. It works in any checkout.
 func MigrationCommand(label string, from Address) string {
-	quote := func(word string) string {
-		if needsNoQuotes.MatchString(word) {
-			return word
-		}
-		return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-	}
-	return fmt.Sprintf("bazel run %s -- init -migrate-state -from=%s", quote(label), quote(from.Reference()))
+	return fmt.Sprintf("bazel run %s -- init -migrate-state -from=%s", Quote(label), Quote(from.Reference()))
 }
 
 // MigrationAdvice says how a root gets the state from its old address. It must not be given while another root has that address,

@@ -150,6 +150,11 @@ func (l CommandLine) SelectsWorkspace() bool {
 	return l.Command == "workspace select" || l.Command == "workspace new"
 }
 
+// ChoosesState reports whether the command sets the backend or the workspace.
+func (l CommandLine) ChoosesState() bool {
+	return l.Command == "init" && !l.Disabled("backend") || l.SelectsWorkspace()
+}
+
 // TakesStaticVariables reports whether a command that does not plan accepts the variables that init needs.
 func (l CommandLine) TakesStaticVariables(tool provider.Tool) bool {
 	if tool == provider.OpenTofu {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strings"
 
 	fastjson "github.com/go-json-experiment/json/v1"
 )
@@ -18,6 +19,7 @@ type State struct {
 	Serial    uint64
 	Resources []struct {
 		Mode, Type, Provider string
+		Module, Name         string
 		Instances            json.RawMessage
 	}
 	Outputs   Outputs
@@ -89,6 +91,21 @@ func (s State) Types() (types []string) {
 	}
 	return types
 }
+
+// Addresses returns those of the managed resources that have an object, without instance keys.
+func (s State) Addresses() (addresses []string) {
+	for _, resource := range s.Resources {
+		if resource.Mode == "managed" && bytes.Contains(resource.Instances, []byte("{")) {
+			addresses = append(addresses, strings.TrimPrefix(WithoutKeys(resource.Module)+"."+resource.Type+"."+resource.Name, "."))
+		}
+	}
+	return addresses
+}
+
+var instanceKey = regexp.MustCompile(`\[("([^"\\]|\\.)*"|\d+)\]`)
+
+// WithoutKeys returns an address without the instance keys of its modules and its resource.
+func WithoutKeys(address string) string { return instanceKey.ReplaceAllString(address, "") }
 
 // Holds reports whether the JSON of a managed resource contains one of some texts.
 func (s State) Holds(texts ...string) bool {

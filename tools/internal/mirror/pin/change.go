@@ -20,10 +20,9 @@ const (
 	ByUpgrade    Cause = "upgrade"    // requested; since a base revision, any rise that nothing forced
 	ByConstraint Cause = "constraint" // it excludes the old version
 	ByMerge      Cause = "merge"
-	ByLockFile   Cause = "lock_file"   // .terraform.lock.hcl has the new version
-	ByMirror     Cause = "mirror"      // it has no entry for the old version any more
-	ByLastCommit Cause = "last_commit" // its rule was gone, and only Git has its pin
-	ByDowngrade  Cause = "downgrade"   // since a base revision, and nothing forced it
+	ByLockFile   Cause = "lock_file" // .terraform.lock.hcl has the new version
+	ByMirror     Cause = "mirror"    // it has no entry for the old version any more
+	ByDowngrade  Cause = "downgrade" // since a base revision, and nothing forced it
 )
 
 // Change is a version of a target, or of a hand-written entry, that differs from the one before.
@@ -139,23 +138,28 @@ func (p *Plan) ChangesSince(base *State) []Change {
 // versionOf returns the version that a use had in a revision.
 func (s *State) versionOf(t *Target, use Use, now *State) string {
 	had := s.pinned(t, use)
-	if len(had) == 0 && t.Module != nil { // a renamed root must not hide a downgrade
-		had = s.renamed(t, use, now)
+	if len(had) == 0 && t.Module != nil {
+		had = s.ofGoneRoots(use, now)
 	}
 	locked := s.lockFile(t, use)
 	return cmp.Or(use.Newest(locked), s.formerVersion(t, use, had), highest(locked))
 }
 
-// renamed returns the lowest version among the rules of a root's package that are gone now.
-func (s *State) renamed(t *Target, use Use, now *State) (versions []string) {
-	for label, lists := range s.Lists {
-		if _, exists := now.Lists[label]; !exists && PackageOf(label) == PackageOf(t.Label) {
-			listed, _ := lists.Versions(use.Requirement, s.Tool)
-			versions = append(versions, listed...)
+// ofGoneRoots returns the lowest version that a root which is gone had, and no new root has. Any new root may continue that one, and a
+// rename must not hide a downgrade.
+func (s *State) ofGoneRoots(use Use, now *State) []string {
+	onlyIn := func(one, other *State) (versions []string) {
+		for label, lists := range one.Lists {
+			if _, isInBoth := other.Lists[label]; !isInBoth && lists.IsRoot {
+				listed, _ := lists.Versions(use.Requirement, s.Tool)
+				versions = append(versions, listed...)
+			}
 		}
+		return versions
 	}
-	slices.SortFunc(versions, compareVersions)
-	return versions[:min(1, len(versions))]
+	lost := without(onlyIn(s, now), onlyIn(now, s))
+	slices.SortFunc(lost, compareVersions)
+	return lost[:min(1, len(lost))]
 }
 
 // mirrorForces reports whether a target has no say in losing a version.

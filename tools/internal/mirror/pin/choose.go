@@ -1,12 +1,23 @@
 // Package pin decides which versions of providers and remote modules each root module uses. It writes no file.
 //
-//  1. Gather. An Input has the targets, and a State says which versions they have, in the working tree or on a side of a Merge. A
-//     Catalog adds the Answers of registries, and the configurations are read with their remote modules (modules.go).
-//  2. Choose. chooseAll is a pure function from all that to Versions. It describes each requirement of a target as a situation
-//     (gather.go), which decides by itself (decide.go), in the order of precedence of Choose. A Plan holds the result.
-//  3. Record. The Mirror is what mirror_json and the facts must say for a Plan, and Changes are what people are told.
+// A root behaves as if it had a committed .terraform.lock.hcl, so nothing changes its version unless the user asks for that or its
+// constraints exclude it. It takes the first of these that its constraints allow:
 //
-// Package syncer then has the versions verified, and writes the files.
+//  1. The version that --upgrade asks for.
+//  2. That of its .terraform.lock.hcl, if Git tracks the file. Plain Terraform would use it too.
+//  3. The one that it has had. Its rule lists it; the inventory has it if the rule is gone, and mirror_json if there never was one.
+//     In a merge, the side that has changed it wins.
+//  4. That of the other roots of its module, so that a new environment starts like the others.
+//  5. That of an untracked .terraform.lock.hcl, which the user's last init has tried.
+//  6. The newest that the workspace has locked already, which needs no download.
+//  7. The newest in the registry.
+//
+// A module without a root is tested with the versions of its callers.
+//
+// Choose is that order. An Input has the targets, and a State says which versions they have, in the working tree or on a side of a Merge.
+// NewPlan describes each requirement as a situation (gather.go), which decides by itself (decide.go). The Mirror of a Plan is what
+// mirror_json and the facts must then say, and its Changes are what people are told. Package syncer has the versions verified, and writes
+// the files.
 package pin
 
 // Candidates are the versions that a root module could use, in order of precedence.

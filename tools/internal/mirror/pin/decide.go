@@ -19,7 +19,6 @@ type situation struct {
 	old       string   // the version that a change is reported from
 	shared    decision // of its directory, if a lock file binds all roots to one version
 	isInMerge bool
-	isInDoubt bool // pinned is from the last commit, and old is what it may have been upgraded to since
 
 	isUpgraded bool
 	named      string // by --upgrade=SOURCE:VERSION
@@ -161,8 +160,6 @@ func (s situation) cause(version string, origin Origin) Cause {
 		return ByLockFile
 	case origin == Pinned && s.isInMerge:
 		return ByMerge
-	case origin == Pinned && s.isInDoubt:
-		return ByLastCommit
 	}
 	return ByMirror
 }

@@ -47,7 +47,6 @@ func TestDecide(t *testing.T) {
 		"and its upgrade":          {s{shared: decision{version: v1, cause: ByUpgrade}, old: v0}, want{v1, ByUpgrade, false}},
 		"the other side's pin":     {s{isInMerge: true, pinned: v(v1), old: v0}, want{v1, ByMerge, false}},
 		"the other side's file":    {s{isInMerge: true, lockFile: v(v1), inFile: v0, old: v0}, want{v1, ByMerge, false}},
-		"a pin that only Git has":  {s{isInDoubt: true, pinned: v(v0), old: v1}, want{v0, ByLastCommit, false}},
 		"a library keeps its pin":  {s{ofCallers: v(v0, v1), pinned: v(v0), old: v0}, want{v0, "", false}},
 		"until no caller has that": {s{ofCallers: v(v1), pinned: v(v0), old: v0}, want{v1, ByMirror, false}},
 

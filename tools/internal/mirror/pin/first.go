@@ -10,15 +10,15 @@ import (
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
-// FirstPin is a version that a root without a pin has taken, where it could have had another. The root may be new, may have been removed
-// and restored, or may have lost its rule in a commit that the checkout lacks.
+// FirstPin is a version that a root without a pin has taken, where it could have had another. The root may be new, or may have been
+// removed and restored.
 type FirstPin struct {
 	Root        string   `json:"root"`
 	Source      string   `json:"source"`
 	Version     string   `json:"version"`
 	IsInherited bool     `json:"inherited"`        // from its module
 	Others      []string `json:"others"`           // the locked versions that its constraints allow too
-	Former      string   `json:"former,omitempty"` // the version that it had when a commit removed it, if that is another one
+	Former      string   `json:"former,omitempty"` // the version that it had in the last commit, if that is another one
 
 	origin Origin
 }
@@ -29,7 +29,7 @@ func (f FirstPin) Line(tool provider.Tool) string {
 	origins := map[Origin]string{LockFile: lockFile, Untracked: lockFile, Inherited: "its module", Published: "the registry"}
 	var notes []string
 	if f.Former != "" {
-		notes = append(notes, "it had "+f.Former+" when it was removed")
+		notes = append(notes, "it had "+f.Former+" in the last commit")
 	}
 	if len(f.Others) > 0 {
 		notes = append(notes, "also locked: "+strings.Join(f.Others, ", "))
@@ -44,15 +44,19 @@ func (p *Plan) NewRoots() []*Target {
 }
 
 // FirstPins returns the versions that roots have taken from others if the workspace has locked several that they allow, and those that
-// differ from what a new root had before it was removed. beforeRemoval has those revisions, by label.
-func (p *Plan) FirstPins(beforeRemoval map[string]*State) []FirstPin {
+// differ from what a new root had in the last commit. committed has those lists, by label.
+func (p *Plan) FirstPins(committed map[string]Lists) []FirstPin {
 	all := []FirstPin{}
 	for _, t := range filter(p.Targets, (*Target).hasState) {
+		var former Lists
+		if !p.Now.hasRule(t) {
+			former = committed[t.Label]
+		}
 		isUnannounced := func(use Use) bool { // a lock file gives a root that returns an old version that it never had
-			return use.isFirst() || beforeRemoval[t.Label] != nil && use.Old == use.Version
+			return use.isFirst() || former.HasVersions() && use.Old == use.Version
 		}
 		for _, use := range filter(p.Versions[t], isUnannounced) {
-			if first := p.firstPin(t, use, beforeRemoval[t.Label]); first.Former != "" || len(first.Others) > 0 {
+			if first := p.firstPin(t, use, former); first.Former != "" || len(first.Others) > 0 {
 				all = append(all, first)
 			}
 		}
@@ -61,8 +65,8 @@ func (p *Plan) FirstPins(beforeRemoval map[string]*State) []FirstPin {
 	return all
 }
 
-// firstPin describes a use that had no version. beforeRemoval may be nil.
-func (p *Plan) firstPin(t *Target, use Use, beforeRemoval *State) FirstPin {
+// firstPin describes a use that had no version.
+func (p *Plan) firstPin(t *Target, use Use, former Lists) FirstPin {
 	first := FirstPin{
 		Root: t.Name(), Source: use.Source, Version: use.Version, IsInherited: use.origin == Inherited, Others: []string{}, origin: use.origin,
 	}
@@ -70,10 +74,8 @@ func (p *Plan) firstPin(t *Target, use Use, beforeRemoval *State) FirstPin {
 		first.Others = append(first.Others, without(filter(p.locked[use.Source], use.Allows), only(use.Version))...)
 		slices.SortFunc(first.Others, compareVersions)
 	}
-	if beforeRemoval != nil {
-		if former := beforeRemoval.versionOf(t, use, p.Now); isChange(former, use.Version) {
-			first.Former = former
-		}
+	if versions, _ := former.Versions(use.Requirement, p.Now.Tool); !slices.Contains(versions, use.Version) {
+		first.Former = highest(versions)
 	}
 	return first
 }

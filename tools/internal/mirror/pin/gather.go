@@ -123,7 +123,6 @@ func (in Input) past(t *Target, use Use) situation {
 		s.untracked = in.Now.lockFile(t, use)
 	}
 	s.old = in.oldVersion(t, use, len(s.lockFile) > 0)
-	s.isInDoubt = in.Now.recollect(t, use).isInDoubt()
 	return s
 }
 
@@ -145,9 +144,6 @@ func (in Input) inherited(t *Target, use Use) (versions []string) {
 
 // oldVersion returns the version that a change is reported from.
 func (in Input) oldVersion(t *Target, use Use, isLocked bool) string {
-	if lost := in.Now.recollect(t, use).old(); lost != "" {
-		return lost
-	}
 	had := in.Now.pinned(t, use)
 	if isLocked && len(in.Now.listed(t, use)) == 0 {
 		had = in.Now.lockFile(t, use)

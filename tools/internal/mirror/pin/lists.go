@@ -13,9 +13,7 @@ type Lists struct {
 	IsRoot             bool
 	Present            bool // providers is a literal list
 	Providers, Modules []string
-
-	Former     string // the label of the rule that has these lists, if that is another one or gone
-	IsRecalled bool   // they come from a commit, so the working tree may know better
+	IsRestored         bool // the rule is gone, and they come from the inventory
 }
 
 // HasVersions reports whether the lists pin anything.

@@ -1,114 +1,83 @@
 package pin
 
 import (
+	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/format/config"
-	"rules_tf_mirror/tools/internal/format/dirmove"
-	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/wantedby"
 )
 
-// Renames has the present name of each renamed rule, by its former name.
-type Renames map[string]string
+// Moves has the present label of each moved root, and the present path of each moved directory, by the former one.
+type Moves map[string]string
 
-// FindRenames pairs the rules of a package that are gone with new ones, where each has no other partner with as similar a name.
-func FindRenames(gone, added []string) Renames {
-	renames := Renames{}
-	for _, old := range gone {
-		if now := mostSimilar(old, added); now != "" && mostSimilar(now, gone) == old {
-			renames[old] = now
+// Present returns what a label or a directory is called now.
+func (m Moves) Present(old string) string {
+	if now, isMoved := m[old]; isMoved {
+		return now
+	}
+	if dir, isMoved := m[DirectoryOf(old)]; isMoved { // old is a label
+		return deployment.Label(dir, deployment.Name(old))
+	}
+	return old
+}
+
+// Former returns the path that a directory had. That is dir itself unless it has moved.
+func (m Moves) Former(dir string) string {
+	for _, old := range slices.Sorted(maps.Keys(m)) {
+		if m[old] == dir {
+			return old
 		}
-	}
-	return renames
-}
-
-// mostSimilar returns the one of others that shares the longest beginning and end with name, or "" if several do.
-func mostSimilar(name string, others []string) (found string) {
-	best := -1
-	for _, other := range others {
-		switch shared := dirmove.SharedEnds(name, other); {
-		case shared > best:
-			best = shared
-			found = other
-		case shared == best:
-			found = ""
-		}
-	}
-	return found
-}
-
-// NamesResemble reports whether one name looks like a variant of another, as prod does of production. Three quarters of the shorter one
-// must begin or end the other.
-func NamesResemble(a, b string) bool { return 4*dirmove.SharedEnds(a, b) >= 3*min(len(a), len(b)) }
-
-// Directories returns those that mirror_json names, each with a text that has its files and what they require. The text of one that
-// only holds pins is empty.
-func (f Files) Directories() map[string]string {
-	lines := map[string][]string{}
-	for _, item := range f.MirrorJSON.Items {
-		source := parseItem(item, f.Tool).Source
-		for _, reason := range item.WantedBy {
-			switch reason.Kind {
-			case wantedby.Pin:
-				dir := DirectoryOf(reason.Place)
-				lines[dir] = slices.Clip(lines[dir])
-			case wantedby.Required:
-				dir := f.directoryOf(reason)
-				lines[dir] = append(lines[dir], strings.Join([]string{path.Base(reason.Place), reason.Detail, source}, " "))
-			case wantedby.State:
-			}
-		}
-	}
-	dirs := map[string]string{}
-	for dir := range lines {
-		slices.Sort(lines[dir])
-		dirs[dir] = strings.Join(slices.Compact(lines[dir]), "\n")
-	}
-	return dirs
-}
-
-// DirectoriesAfter is Directories once mirror_json has gathered the targets.
-func (f Files) DirectoriesAfter(targets []*Target) map[string]string {
-	var configs []*config.Directory
-	for _, t := range filter(targets, (*Target).isGathered) {
-		configs = append(configs, t.Config)
-	}
-	f.MirrorJSON = mirrorjson.File{Items: mirrorjson.Required(config.Merge(configs, f.Tool))}
-	return f.Directories()
-}
-
-// Package returns the name of a directory's package.
-func Package(dir string) string {
-	if dir == "." {
-		return ""
 	}
 	return dir
 }
 
 // DirectoryOf returns the directory of a label's package, or a directory itself.
 func DirectoryOf(holder string) string {
-	label, isLabel := strings.CutPrefix(holder, "//")
-	if !isLabel {
+	if !strings.HasPrefix(holder, "//") {
 		return holder
 	}
-	pkg, _, _ := strings.Cut(label, ":")
-	return path.Clean(pkg)
+	return deployment.Package(holder)
 }
 
-// PackageOf returns a label up to and with its colon.
-func PackageOf(label string) string { return label[:strings.LastIndex(label, ":")+1] }
+// packageOf returns a label up to and with its colon.
+func packageOf(label string) string { return deployment.Label(deployment.Package(label), "") }
 
-// presentHolder returns the present form of a label or a directory.
-func presentHolder(moves dirmove.Moves, old string) string {
-	now, isMoved := moves[DirectoryOf(old)]
-	switch {
-	case !isMoved:
-		return old
-	case strings.HasPrefix(old, "//"):
-		return "//" + Package(now) + ":" + strings.TrimPrefix(old, PackageOf(old))
+// CheckMoves fails if a directory that is gone has a pin in mirror_json, and a new directory without a rule takes another version. No
+// inventory knows such directories, so only the user can tell whether the one has become the other.
+func (p *Plan) CheckMoves() error {
+	isPresent, isKnown := map[string]bool{}, map[string]bool{}
+	for _, t := range p.Targets {
+		isPresent[t.Dir] = true
 	}
-	return now
+	for at := range p.Now.mentions {
+		isKnown[at.holder] = true
+	}
+	for at := range p.Now.records {
+		isKnown[at.holder] = true
+	}
+	isNew := func(t *Target) bool {
+		return !t.IsRoot && t.Gathered && !t.Listed && !isKnown[t.Dir]
+	}
+	for _, item := range p.Now.MirrorJSON.Items {
+		pinned := parseItem(item, p.Now.Tool)
+		for _, reason := range item.WantedBy {
+			old := p.Now.Moves.Present(reason.Place)
+			if reason.Kind != wantedby.Pin || strings.HasPrefix(old, "//") || isPresent[old] {
+				continue
+			}
+			for _, t := range filter(p.Targets, isNew) {
+				use := p.Versions[t].Find(pinned.Source, reason.Detail)
+				if use.Version != "" && use.Allows(pinned.Constraint) && use.Version != pinned.Constraint {
+					return fmt.Errorf("%s is gone, and had %s %s. %s is new, and would get %s.\nIf it has moved there, add --moved=%[1]s=%[4]s. "+
+						"Otherwise delete `pin of %[1]s` from %[6]s", old, Short(pinned.Source, p.Now.Tool), pinned.Constraint, t.Dir, use.Version,
+						path.Join(p.Now.MirrorDir, path.Base(p.Manifest.MirrorJSON)))
+				}
+			}
+		}
+	}
+	return nil
 }

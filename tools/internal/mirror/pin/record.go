@@ -129,7 +129,7 @@ func (b mirrorBuilder) absentPins() (items []mirrorjson.Item) {
 	}
 	isPresent, dirs := map[string]bool{}, map[string]bool{}
 	for _, t := range b.targets {
-		hasOwnRule := b.now.hasRule(t) && !b.now.Lists[t.Label].IsRecalled // an environment is a target even without one
+		hasOwnRule := b.now.hasRule(t) && !b.now.Lists[t.Label].IsRestored // an environment is a target even without one
 		isPresent[t.holder()] = !t.IsRoot || hasOwnRule
 		dirs[t.Dir] = true
 	}
@@ -139,7 +139,7 @@ func (b mirrorBuilder) absentPins() (items []mirrorjson.Item) {
 		}
 		var absent []wantedby.Reason
 		for _, reason := range item.WantedBy {
-			reason.Place = presentHolder(b.now.Moves, reason.Place)
+			reason.Place = b.now.Moves.Present(reason.Place)
 			isAbsent := dirs[DirectoryOf(reason.Place)] && !isPresent[reason.Place]
 			if reason.Kind == wantedby.Pin && isAbsent {
 				absent = append(absent, reason)

@@ -10,28 +10,6 @@ import (
 
 const older, newer = "1.0.0", "1.1.0"
 
-func TestRecollection(t *testing.T) {
-	t.Parallel()
-	type r = recollection
-	for name, c := range map[string]struct {
-		recollection
-		newer, old string
-	}{
-		"nothing has changed":      {r{implied: only(older)}, "", older},
-		"a run has written a pin":  {r{pin: only(newer), isPinRecent: true}, newer, ""},
-		"a pin from elsewhere":     {r{pin: only(newer)}, newer, older},
-		"its entry has moved":      {r{implied: only(newer), hasMoved: true}, newer, older},
-		"its pin has another name": {r{implied: only(newer), hasMoved: true, isRenamed: true}, "", older},
-		"its pin has vanished":     {r{implied: only(newer), hasMoved: true, hasLostPin: true}, "", newer},
-		"so has its entry":         {r{hasMoved: true, hasLostPin: true}, "", older},
-	} {
-		c.listed = only(older)
-		if got, old := highest(c.recollection.newer()), c.recollection.old(); got != c.newer || old != c.old {
-			t.Errorf("%s: got %q, reported from %q", name, got, old)
-		}
-	}
-}
-
 func TestPurposeOf(t *testing.T) {
 	t.Parallel()
 	versions := Versions{}

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/format/dirmove"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -21,10 +20,8 @@ type Files struct {
 	MirrorDir  string                       // that the paths in MirrorJSON are relative to
 	Lists      map[string]Lists             // by label
 	Locks      map[string]map[string]string // versions in lock files, by directory and source
-	Moves      dirmove.Moves                // since MirrorJSON was written; Lists and Locks have the present paths
-	Deleted    []string                     // the directories of a commit that are gone, and have not moved
+	Moves      Moves                        // since MirrorJSON was written; Lists and Locks have the present paths
 	IsCorrupt  bool                         // the lockfile or mirror_json cannot be parsed
-	Head       *State                       // the last commit, if the working tree has recalled Lists
 }
 
 // State answers which versions the targets have in some Files.
@@ -93,7 +90,7 @@ func (s *State) addItem(item mirrorjson.Item, r Requirement) {
 		isFromLockFile := isExact && Requirement{Constraint: reason.Detail}.exact() == "" // which speaks for itself
 		switch {
 		case reason.Kind == wantedby.Pin:
-			s.addRecord(place{presentHolder(s.Moves, reason.Place), r.Source, reason.Detail}, r.Constraint)
+			s.addRecord(place{s.Moves.Present(reason.Place), r.Source, reason.Detail}, r.Constraint)
 		case reason.Kind == wantedby.Required && !isFromLockFile:
 			at := s.placeOf(r, reason)
 			at.holder = s.Moves.Present(at.holder)
@@ -115,7 +112,7 @@ func (f Files) placeOf(r Requirement, reason wantedby.Reason) place {
 func (s *State) addRecord(at place, version string) {
 	holders := []string{at.holder}
 	if _, exists := s.Lists[at.holder]; !exists && strings.HasPrefix(at.holder, "//") {
-		holders = append(holders, PackageOf(at.holder))
+		holders = append(holders, packageOf(at.holder))
 	}
 	for _, holder := range holders {
 		s.records[place{holder, at.source, at.site}] = version
@@ -147,9 +144,6 @@ func (s *State) hasRule(t *Target) bool {
 // pinned returns the version that a target has, apart from its lock file: that of its list, or else of a pin in mirror_json, or else of
 // an entry. There are several if its list is ambiguous, as after a conflict.
 func (s *State) pinned(t *Target, use Use) []string {
-	if newer := s.recollect(t, use).newer(); len(newer) > 0 {
-		return newer
-	}
 	if versions, isDecided := s.ofList(t, use); isDecided {
 		return versions
 	}
@@ -187,8 +181,8 @@ func (s *State) ofEntries(t *Target, use Use) []string {
 // recorded returns the pin of a use in mirror_json, also if its root or its call has been renamed.
 func (s *State) recorded(t *Target, use Use) []string {
 	holders := []string{t.holder()}
-	if mayBeRenamed := s.hasRule(t) || t.IsOnlyRoot(); t.IsRoot && mayBeRenamed {
-		holders = append(holders, PackageOf(t.Label))
+	if t.IsRoot && s.hasRule(t) { // its list has the versions, and the pin only tells which call has which
+		holders = append(holders, packageOf(t.Label))
 	}
 	if recorded := s.firstRecord(holders, use); len(recorded) > 0 {
 		return recorded

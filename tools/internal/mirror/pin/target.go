@@ -25,8 +25,6 @@ type Target struct {
 	Listed      bool  // its rule lists its versions, or is going to
 	Kept        bool  // that list cannot be edited
 	KeptEntries Lists // the elements with a `# keep` comment
-	Restored    Lists // what Git has of a list that is gone
-	HasOwnFiles bool  // it is an environment with variable or backend files, which tell it from others
 
 	// Only for directories.
 
@@ -132,9 +130,6 @@ func (t *Target) servesUnlisted() bool {
 	}
 	return slices.ContainsFunc(t.Roots, (*Target).follows)
 }
-
-// IsOnlyRoot reports whether t is a root, and its module has no other.
-func (t *Target) IsOnlyRoot() bool { return t.Module != nil && len(t.Module.Roots) == 1 }
 
 // hasState reports whether a target is a root, or stands for roots that sync cannot edit.
 func (t *Target) hasState() bool { return t.IsRoot || t.HasHiddenRoots }

@@ -95,7 +95,7 @@ func (s *session) runInTerminal(args []string, variables ...string) (int, error)
 func (s *session) root(ctx context.Context) (int, error) {
 	return root.Run(ctx, target.Invocation{
 		Params: s.Root, Terminal: s.Terminal, Launcher: s.target, Tool: provider.Tool(s.Tool), Program: s.Program,
-		Shell: os.Environ(), Scratch: s.home,
+		Shell: os.Environ(), Scratch: s.home, QueryRoots: s.queryRoots,
 	}, s.arguments)
 }
 

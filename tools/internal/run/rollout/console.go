@@ -140,7 +140,7 @@ func (c Command) list(s *selection.Selection, states codeStates) error {
 		return fact.Write(c.Stdout, struct {
 			*selection.Selection
 			Orphaned []deployment.Orphan `json:"orphaned,omitempty"`
-		}{s, states.Orphans})
+		}{s, states.orphans})
 	}
 	for _, root := range slices.Concat(s.Layers...) {
 		fmt.Fprintln(c.Stdout, strings.TrimSpace(root.Label+"\t"+printable.Line(root.Reason)))

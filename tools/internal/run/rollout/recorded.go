@@ -1,13 +1,10 @@
 package rollout
 
 import (
-	"context"
 	"maps"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
-	"rules_tf_mirror/tools/internal/format/deployment/committed"
-	"rules_tf_mirror/tools/internal/format/dirmove"
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/run/rollout/schedule"
@@ -20,18 +17,6 @@ type Recorded struct {
 	Commit  string                       // of the last apply, complete or not; empty if it is unknown
 	// Observe receives the two snapshots that the run compares.
 	Observe func(before, now deployment.Snapshot)
-}
-
-// movesSince finds no move if a force push has removed the commit. Roots are then paired by their names and modules.
-func movesSince(ctx context.Context, workspace committed.Workspace, commit string) (dirmove.Moves, error) {
-	if commit == "" {
-		return nil, nil
-	}
-	revision, err := workspace.At(ctx, commit)
-	if revision == nil {
-		return nil, err
-	}
-	return revision.Moves(ctx)
 }
 
 // over completes the record with what the code of the base says. The record wins, since it has what was applied.

@@ -136,17 +136,17 @@ func (c Command) newRollout(ctx context.Context, s *selection.Selection, states 
 	r.OnUnsaved = c.OnUnsaved
 	r.Lease = c.Lease
 	r.AllowRebuilt = c.AllowRebuilt
-	r.Orphans = states.Orphans
+	r.Orphans = states.orphans
 	r.SharedStates = states.shared
 	r.CopiedStates = states.copied
 	r.Base = states.base
 	r.KeepKey = states.keepKey
 	for _, result := range slices.Concat(s.Layers...) {
-		if relocation, ok := states.Relocations[result.Label]; ok {
+		if relocation, ok := states.relocations[result.Label]; ok {
 			result.Former = &relocation
 		}
 		result.FormerUnknown = states.unread[result.Label]
-		r.Roots = append(r.Roots, &schedule.Root{Result: result})
+		r.Roots = append(r.Roots, &schedule.Root{Result: result, Left: states.left.LeftTo(result.Label)})
 	}
 	if r.Destroys = c.Verb == "destroy"; r.Destroys {
 		slices.Reverse(r.Roots)

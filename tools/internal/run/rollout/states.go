@@ -5,9 +5,10 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"sync"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
-	"rules_tf_mirror/tools/internal/format/deployment/committed"
+	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
@@ -16,11 +17,11 @@ import (
 
 // codeStates is what the code says about the states of all roots, selected or not.
 type codeStates struct {
-	deployment.Difference
+	difference
 	shared   []deployment.Shared
 	copied   []deployment.Copied
 	unread   map[string]bool              // the roots that may have had an address which the base does not tell
-	base     string                       // the commit of the Difference
+	base     string                       // the commit of the difference
 	located  map[string]stateaddr.Address // those of Recorded.Located for which the code gives no reason to change
 	keepKey  int                          // the roots with state encryption that are not selected
 	warnings []string
@@ -45,24 +46,23 @@ func (c Command) readStates(ctx context.Context, selected *selection.Selection) 
 	if options.Tool == provider.OpenTofu && c.Verb != "destroy" {
 		s.keepKey = countEncrypted(evaluated, selected.Labels)
 	}
-	s.shared = evaluator.FindShared(evaluated)
+	s.shared = evaluator.FindShared(evaluated, hadState(c.Bazel.Workspace, evaluated))
 	s.copied = deployment.FindCopied(c.Bazel.Workspace, evaluator.StateFiles(evaluated))
 
-	comparison := deployment.Comparison{Checkout: c.Bazel.Workspace}
+	var before deployment.Snapshot
 	var unreadable error
 	switch {
 	case selected.Change != nil:
 		s.base = selected.Change.Base()
-		comparison.Before, comparison.Moves, unreadable = selected.Change.Before(ctx, c.Bazel, whole, evaluator)
+		before, unreadable = selected.Change.Before(ctx, c.Bazel, whole, evaluator)
 	case c.Recorded != nil:
 		s.base = c.Recorded.Commit
-		comparison.Moves, unreadable = movesSince(ctx, committed.Workspace{Dir: c.Bazel.Workspace, Tool: options.Tool}, s.base)
 	default:
 		return s, nil
 	}
 	if c.Recorded != nil {
-		comparison.Before = c.Recorded.over(comparison.Before)
-		c.Recorded.Observe(comparison.Before, deployment.SnapshotOf(evaluated))
+		before = c.Recorded.over(before)
+		c.Recorded.Observe(before, deployment.SnapshotOf(evaluated))
 		if isWhole {
 			selected.Deleted = withDeleted(selected.Deleted, c.Recorded.Roots, whole)
 		}
@@ -71,19 +71,32 @@ func (c Command) readStates(ctx context.Context, selected *selection.Selection) 
 		s.warnings = append(s.warnings, fmt.Sprintf("the former addresses of some roots are unknown: %v", unreadable))
 		s.unread = map[string]bool{}
 		for _, label := range selected.Labels {
-			s.unread[label] = comparison.Before.Addresses[label].Backend == ""
+			s.unread[label] = before.Addresses[label].Backend == ""
 		}
 	}
-	comparison.Now = deployment.SnapshotOf(withoutRenamed(evaluated, comparison.Before, selected))
-	s.Difference = comparison.Difference()
-	selected.Deleted = slices.DeleteFunc(selected.Deleted, func(label string) bool { return s.Renamed[label] != "" })
+	now := deployment.SnapshotOf(withoutRenamed(evaluated, before, selected))
+	s.difference = compareStates(before, now, c.Bazel.Workspace)
+	selected.Deleted = slices.DeleteFunc(selected.Deleted, func(label string) bool { return s.isContinued[label] })
 	if c.Recorded != nil {
-		s.located = c.Recorded.stillLocated(comparison.Now)
+		s.located = c.Recorded.stillLocated(now)
 	}
-	for _, orphan := range s.Orphans {
+	for _, orphan := range s.orphans {
 		s.warnings = append(s.warnings, orphan.String())
 	}
 	return s, nil
+}
+
+// hadState returns a function that tells the roots whose entries in the inventory have their present address.
+func hadState(checkout string, all []*deployment.Evaluated) func(label string) bool {
+	recorded := sync.OnceValue(func() inventory.Inventory {
+		v, _, _ := inventory.Read(checkout) // the plan of each root reports the error
+		return v
+	})
+	return func(label string) bool {
+		entry := recorded().Find(label)
+		i := slices.IndexFunc(all, func(e *deployment.Evaluated) bool { return e.Label == label })
+		return entry != nil && entry.HasAddress(inventory.EntryOf(all[i]).State)
+	}
 }
 
 // countEncrypted counts the roots outside a run that encrypt their states.

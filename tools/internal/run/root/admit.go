@@ -37,7 +37,7 @@ func runAdmitted(ctx context.Context, s *session.Session, line tfcli.CommandLine
 	case line.Plans():
 		result, err = runUnplanned(ctx, s, line)
 	default:
-		result, err = runPlanned(ctx, s, line)
+		result, err = runWriter(ctx, s, line)
 	}
 	result.Checks = checks
 	return result, err
@@ -61,12 +61,7 @@ func admit(
 	mayRunBefore := len(t.BeforeApply) > 0 && mayDeploy(line)
 	reviewed := review{line: line, deploys: past.isSpeculated, startsFrom: past.record.StartsFrom}
 	needsPlan := len(t.PlanChecks) > 0 || mayRunBefore && !past.isSpeculated
-	if !needsPlan && !past.isSpeculated {
-		if needsPlan, err = mayHarmTwin(ctx, s, line); err != nil {
-			return line, nil, err
-		}
-	}
-	if needsPlan { // otherwise terraform itself may plan and prompt
+	if needsPlan || !past.isSpeculated && needsGuard(ctx, s, line) { // otherwise terraform itself may plan and prompt
 		if reviewed, err = reviewPlan(ctx, s, line, past.record); err != nil {
 			return line, reviewed.checks, err
 		}

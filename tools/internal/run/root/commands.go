@@ -67,7 +67,10 @@ func initByHand(ctx context.Context, t *target.Root, line tfcli.CommandLine) (co
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
-	return s.InitByHand(ctx)
+	if code, err = s.InitByHand(ctx); err == nil {
+		s.NoteExit(code)
+	}
+	return code, err
 }
 
 // runOnStateFile runs or refuses a command with -state or -state-out, unless it is to run as usual.
@@ -99,5 +102,6 @@ func manageWorkspaces(ctx context.Context, s *session.Session) (session.Result, 
 		return result, err
 	}
 	result.Code, err = backend.NoteSelection(s.Target, s.Line, result.Code)
+	s.NoteExit(result.Code)
 	return result, err
 }

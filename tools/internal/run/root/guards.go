@@ -13,33 +13,20 @@ import (
 
 // checkPlanned stops a plan with changes if it creates the resources of a moved root again, or changes those of another root.
 func (p *newPlan) checkPlanned(ctx context.Context, s *session.Session, line tfcli.CommandLine) error {
-	switch {
-	case line.Has("state"):
-		return nil
-	case p.Prior.Empty:
-		return guard.CheckFormer(ctx, s.Backend, s.Config.Records)
-	case p.Prior.Objects == 0, p.Losses == 0 && guard.HasOnlyPossibleTwin(s.Backend):
+	if line.Has("state") {
 		return nil
 	}
-	twin, err := guard.FindTwin(ctx, s.Backend)
-	if twin == nil || err != nil {
-		return err
-	}
-	impact := guard.Impact{Loses: p.Losses > 0}
-	if p.Extent().LosesAll && !twin.IsCertain && !line.Destroys() {
-		text, err := p.show(ctx, s)
-		if err != nil {
-			return err
+	plan := guard.Plan{Prior: p.Prior, Losses: p.Losses, Destroys: line.Destroys()}
+	if p.File != "" {
+		plan.Changes = func() ([]tfcli.Change, error) {
+			text, err := p.show(ctx, s)
+			if err != nil {
+				return nil, err
+			}
+			return tfcli.ReadChanges(text)
 		}
-		changes, err := tfcli.ReadChanges(text)
-		if err != nil {
-			return err
-		}
-		counts := tfcli.Count(changes)
-		impact.RemovesAll = counts.Destroy >= p.Prior.Objects
-		impact.Creates = counts.Add > 0
 	}
-	return guard.CheckTwin(ctx, s.Backend, *twin, impact)
+	return s.Guard.Check(ctx, plan)
 }
 
 // withdraw fails a plan and removes its file, which a script that ignores the exit code would apply.
@@ -51,18 +38,7 @@ func (p *newPlan) withdraw() error {
 	return os.Remove(p.File)
 }
 
-// mayHarmTwin reports whether a command that would plan by itself has to show its plan to checkPlanned first.
-func mayHarmTwin(ctx context.Context, s *session.Session, line tfcli.CommandLine) (bool, error) {
-	if !line.Plans() || guard.IsSole(s.Backend) || priorOf(ctx, s, line).Objects == 0 {
-		return false, nil
-	}
-	tellsImpact := !s.Backend.Current().IsHosted() // a speculative plan does not
-	if guard.HasOnlyPossibleTwin(s.Backend) {
-		return tellsImpact, nil
-	}
-	twin, err := guard.FindTwin(ctx, s.Backend)
-	if twin == nil || err != nil {
-		return false, err
-	}
-	return twin.IsCertain || tellsImpact, nil
+// needsGuard reports whether a command that would plan by itself has to show its plan to checkPlanned first.
+func needsGuard(ctx context.Context, s *session.Session, line tfcli.CommandLine) bool {
+	return line.Plans() && !line.Has("state") && s.Guard.NeedsPlan(func() tfcli.Prior { return priorOf(ctx, s, line) })
 }

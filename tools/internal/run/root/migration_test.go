@@ -178,22 +178,8 @@ func TestMovedDirectoryKeepsWorkspace(t *testing.T) {
 	p.runIn("unrelated")
 	p.want(0, "(workspace default)", "plan")
 	p.runIn("web")
-	p.stops(backend.ErrInheritedWorkspace, "apply", "-auto-approve", "-var=text=dev")
 	p.unchanged("-var=text=dev")
 	p.ok("workspace", "select", "default")
-	p.unchanged()
-}
-
-// A pull moves the tracked files, and leaves the plain tool's data behind.
-func TestPulledMoveKeepsWorkspace(t *testing.T) {
-	p := withTerraform(t)
-	p.write("live/backend.tf", backendBlock("local", `workspace_dir = "../states"`))
-	p.plain("init")
-	p.plain("workspace", "new", "dev")
-	p.ok("apply", "-auto-approve")
-	p.must(os.RemoveAll("live/.terraform"), os.Rename("live", "web"))
-	p.runIn("web")
-	p.stops(backend.ErrInheritedWorkspace, "plan")
 	p.unchanged()
 }
 
@@ -204,10 +190,6 @@ func TestMovedDirectoryWithPartialBackend(t *testing.T) {
 	p.ok("apply", "-auto-approve")
 	p.must(os.Rename("live", "web"))
 	p.runIn("web")
-	for range 2 {
-		p.stops(backend.ErrBypassedState, "apply", "-auto-approve")
-	}
-	p.ok("init", "-backend-config=path=prod.tfstate")
 	p.unchanged()
 }
 
@@ -240,6 +222,5 @@ func TestRenamedTargetWithLocalBackend(t *testing.T) {
 	p.ok("workspace", "new", "dev")
 	p.ok("apply", "-auto-approve")
 	p.Label = "//live:renamed"
-	p.stops(backend.ErrInheritedWorkspace, "plan")
 	p.unchanged()
 }

@@ -104,7 +104,7 @@ func runCommand(ctx context.Context, t *target.Root, line tfcli.CommandLine) (ex
 	case line.Command == "destroy":
 		result, err = runAdmitted(ctx, s, line, history{})
 	case line.WritesState():
-		result, err = runEditor(ctx, s, line)
+		result, err = runWriter(ctx, s, line)
 	case line.ManagesWorkspaces():
 		result, err = manageWorkspaces(ctx, s)
 	default:

@@ -117,8 +117,7 @@ func runStep(ctx context.Context, in target.Invocation, environ process.Env, req
 	in.AllowsRebuilt = request.AllowRebuilt
 	in.OnlyReadsState = request.Action == step.Locate || request.Action == step.Outputs
 	in.Shared = request.Shared
-	in.Base = request.Base
-	in.IsRelocated = request.IsRelocated
+	in.Left = request.Left
 	if in.IsReader && !in.OnlyReadsState {
 		return response, refuseAsReader(in.Label)
 	}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
-	"rules_tf_mirror/tools/internal/run/root/guard"
 	"rules_tf_mirror/tools/internal/run/root/session"
 	"rules_tf_mirror/tools/internal/run/savedplan"
 )
@@ -75,69 +74,17 @@ func mayHaveOutdatedPlan(line tfcli.CommandLine, result session.Result) bool {
 	return result.Unsaved == "" && !line.Has("lock-timeout")
 }
 
-// runPlanned applies a plan file.
-func runPlanned(ctx context.Context, s *session.Session, line tfcli.CommandLine) (session.Result, error) {
-	isFirst := startsOwnState(ctx, s, tfcli.ReadPlan(line.File()))
-	result, err := runWriter(ctx, s, line)
-	if isFirst && err == nil {
-		return result, claimState(ctx, s, result)
-	}
-	return result, err
-}
-
-// runEditor runs a command such as import, which writes the state without a plan.
-func runEditor(ctx context.Context, s *session.Session, line tfcli.CommandLine) (session.Result, error) {
-	mayFill := line.Command == "import" || line.Command == "state push"
-	isFirst := mayFill && !guard.IsSole(s.Backend) && priorOf(ctx, s, line).Empty
-	result, err := runWriter(ctx, s, line)
-	if isFirst && err == nil {
-		return result, claimState(ctx, s, result)
-	}
-	return result, err
-}
-
-// claimState follows a command that has started from an empty state. The state is the target's own once the command has put something
-// into it, even if it has then failed.
-func claimState(ctx context.Context, s *session.Session, result session.Result) error {
-	ctx, cancel := context.WithTimeout(ctx, afterthoughtLimit)
-	defer cancel()
-	if result.Code == 0 {
-		return guard.NoteSole(s.Backend)
-	}
-	mayBeOthers := result.Unsaved != "" || s.Line.Has("lock-timeout") // another run may have written while this one waited
-	if mayBeOthers || priorOf(ctx, s, s.Line).Objects == 0 {
-		return nil
-	}
-	if twin, err := guard.FindTwin(ctx, s.Backend); err != nil || twin == nil || twin.IsCertain {
-		return err
-	}
-	return guard.NoteSole(s.Backend)
-}
-
-// startsOwnState reports whether a plan is the first that is applied to the target's state.
-func startsOwnState(ctx context.Context, s *session.Session, plan tfcli.PlanFile) bool {
-	if !plan.Readable {
-		return !guard.IsSole(s.Backend) && priorOf(ctx, s, s.Line).Empty
-	}
-	isOwn := !s.Line.Has("state", "state-out") && !s.Backend.AddressOfPlan(plan).Differs(s.Backend.Address())
-	return isOwn && plan.Prior.Empty && !guard.IsSole(s.Backend) && priorOf(ctx, s, s.Line).Empty // or the plan is stale
-}
-
 // runUnplanned runs an apply or a destroy that plans by itself. Its plan is not available, so the state has to show the extent.
 func runUnplanned(ctx context.Context, s *session.Session, line tfcli.CommandLine) (session.Result, error) {
 	prior := priorOf(ctx, s, line)
-	isFirst := prior.Empty && !line.Destroys()
-	if isFirst {
-		if err := guard.CheckFormer(ctx, s.Backend, s.Config.Records); err != nil {
+	if !line.Has("state") {
+		if err := s.Guard.CheckInventory(ctx, prior.Empty && !line.Destroys()); err != nil {
 			return session.Result{}, err
 		}
 	}
 	extent := prior.Extent(evidentLosses(prior, line))
 	markExtent(s.Target, extent)
 	result, err := runWriter(ctx, s, line)
-	if isFirst && err == nil {
-		return result, claimState(ctx, s, result)
-	}
 	mayHaveLostAll := prior.Objects > 0 && !extent.LosesAll
 	if err != nil || result.Code != 0 || !mayHaveLostAll {
 		return result, err

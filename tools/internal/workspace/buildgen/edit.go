@@ -7,6 +7,7 @@ import (
 	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/format/inventory"
 )
 
 // editRoots writes what Gazelle's merger cannot: lists in their order, dictionaries, and comments. It comes last, since
@@ -19,6 +20,7 @@ func (t *terraform) editRoots(d *directory, f *rule.File) {
 			continue
 		}
 		r := d.roots[i]
+		r.call = call
 		if r.environment != nil {
 			t.editEnvironment(r, call)
 		}
@@ -32,23 +34,20 @@ func (t *terraform) editRoots(d *directory, f *rule.File) {
 }
 
 func (t *terraform) editEnvironment(r *root, call *build.Rule) {
-	mark := environment.Mark{Target: r.environment.Target, ShortForm: settingsOf(r.pkg.config).shortForm}
+	mark := r.mark(t.tree)
 	for _, name := range environmentAttributes {
-		if r.generated(t.tree, name) != nil {
-			mark.Attributes = append(mark.Attributes, name)
-		}
 		old, value := call.Attr(name), r.attribute(t.tree, name)
 		if value == old {
 			continue
 		}
-		if r.rule != nil {
+		if r.rule != nil && r.match.Kind != inventory.Named {
 			t.findings.warn("%s: %s changes to follow %s. Review it; `# keep` protects a hand-written value",
 				r.label(), name, environment.ShortKeyword)
 		}
 		setOrDelete(call, name, value)
 	}
 	markKept(r, call)
-	markUnproven(r, call)
+	dropAnswered(r, call)
 	setMark(call, mark)
 	if r.isEditable("tags") {
 		addString(call, "tags", r.environment.Name)
@@ -58,6 +57,21 @@ func (t *terraform) editEnvironment(r *root, call *build.Rule) {
 			call.SetAttr("version", &build.StringExpr{Value: version})
 		}
 	}
+}
+
+// mark returns the comment that a root is going to have.
+func (r *root) mark(t *tree) environment.Mark {
+	if r.environment == nil || r.rule != nil && r.rule.ShouldKeep() {
+		mark, _ := environment.MarkOf(r.rule)
+		return mark
+	}
+	mark := environment.Mark{Target: r.environment.Target, ShortForm: settingsOf(r.pkg.config).shortForm}
+	for _, name := range environmentAttributes {
+		if r.generated(t, name) != nil {
+			mark.Attributes = append(mark.Attributes, name)
+		}
+	}
+	return mark
 }
 
 func setOrDelete(call *build.Rule, name string, value build.Expr) {

@@ -36,11 +36,9 @@ func (e *environments) isAbsent() bool { return e == nil || len(e.directives) ==
 
 // environmentFinder gives modules the roots that directives describe.
 type environmentFinder struct {
-	tree      *tree
-	states    evaluator
-	committed func() map[*directory][]byte // BUILD files of modules
-	past      func() past
-	findings  *Findings
+	tree     *tree
+	states   evaluator
+	findings *Findings
 }
 
 // foundEnvironments are the result of an environmentFinder.
@@ -185,7 +183,6 @@ func (f environmentFinder) addEnvironments(d *directory, envs []environment.Envi
 		}
 	}
 	retire(existing, f.findings)
-	f.findPredecessors(d)
 	return added
 }
 
@@ -194,7 +191,7 @@ func retire(roots map[string]*root, findings *Findings) {
 	for _, r := range roots {
 		if !r.rule.ShouldKeep() {
 			r.isFormer = true
-			findings.warn("%s is no longer an environment of %s. If another root has its state now, delete it and destroy nothing. "+
+			findings.warn("%s is no longer an environment of %s. If it was renamed, delete this rule, destroy nothing, and run sync. "+
 				"To retire it, destroy its resources with its files in place. To maintain it by hand, delete the comment above it",
 				r.label(), environment.ShortKeyword)
 		}
@@ -234,6 +231,9 @@ func (f environmentFinder) addEnvironment(d *directory, env *environment.Environ
 	}
 	for suffix := "_root"; isTaken(r.name); suffix = "_" {
 		r.name += suffix
+	}
+	if i := slices.IndexFunc(d.roots, func(other *root) bool { return other.module == d && environment.IsDefaultRoot(other.rule) }); i >= 0 {
+		r.replaces = d.roots[i].rule
 	}
 	d.roots = append(d.roots, r)
 	return r

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/rogpeppe/go-internal/txtar"
 
+	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -67,12 +68,22 @@ func (c *checkout) replace(name, old, now string) {
 	c.write(files{name: strings.Replace(c.read(name), old, now, 1)})
 }
 
-// sync returns the warnings and errors, and checks that a second run would write nothing.
-func (c *checkout) sync() string {
+// sync takes values of --moved. It returns the warnings and errors, and checks that a second run would write nothing.
+func (c *checkout) sync(moved ...string) string {
 	c.Helper()
-	c.last, _, _ = generateWorkspace(c.T, c.dir)
+	var moves []inventory.Move
+	for _, text := range moved {
+		move, err := inventory.ParseMove(text)
+		check(c.T, err)
+		moves = append(moves, move)
+	}
+	c.last, _, _ = generateWorkspace(c.T, c.dir, moves...)
+	written := c.read(inventory.FileName)
 	if again, _ := generate(c.T, c.dir); again != "" {
 		c.Errorf("the second run wrote:\n%s", again)
+	}
+	if diff := cmp.Diff(written, c.read(inventory.FileName)); diff != "" {
+		c.Errorf("the second run changed the inventory:\n%s", diff)
 	}
 	return strings.Join(slices.Concat(c.last.Problems, c.last.Errors, c.last.Warnings), "\n")
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/format/environment"
 )
 
 // fileLabels returns the labels in an attribute of a root, and whether these are all.
@@ -22,8 +23,11 @@ func (r *root) fileLabels(t *tree, attribute string) (labels []string, isComplet
 
 // describe returns a root as it is going to be written.
 func (r *root) describe(t *tree) deployment.Deployment {
-	attribute := func(name string) build.Expr { return r.attribute(t, name) }
-	d := deployment.Written{Label: r.label(), Attribute: attribute, Split: r.pkg.splitLabel, IsFile: t.hasFile}.Describe()
+	return r.describeWith(t, func(name string) build.Expr { return r.attribute(t, name) }, r.mark(t))
+}
+
+func (r *root) describeWith(t *tree, attribute func(name string) build.Expr, mark environment.Mark) deployment.Deployment {
+	d := deployment.Written{Label: r.label(), Attribute: attribute, Split: r.pkg.splitLabel, IsFile: t.hasFile, Mark: mark}.Describe()
 	d.Module = ""
 	if r.module.isValid() {
 		d.Module = r.module.path

@@ -15,6 +15,7 @@ import (
 	"github.com/rogpeppe/go-internal/diff"
 	"golang.org/x/sync/errgroup"
 
+	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -34,7 +35,7 @@ func (c Change) Diff() string {
 func (w *Workspace) Generate() []Change {
 	findings := &w.Findings
 	w.removeReplaced()
-	w.Orphans = w.past().reportStates(w.roots, w.states, findings)
+	repeatQuestions(w.roots, w.states, findings)
 	usedValues := exportValues(w.tree, w.roots, findings)
 	for _, r := range w.roots {
 		if r.module.isValid() { // its own remote modules may contradict the configuration
@@ -67,7 +68,7 @@ func (w *Workspace) Generate() []Change {
 		tree: w.tree, roots: w.roots, packages: w.packages, usedGroups: findUsedGroups(w.tree), findings: findings,
 		lockRules: map[*directory][]*rule.Rule{w.lock.pkg: w.lock.rules(w.tree, w.modules, w.roots)},
 	}
-	changes := lang.generate()
+	changes := append(lang.generate(), w.updateInventory()...)
 	w.Problems, w.Warnings = sorted(w.Problems), sorted(w.Warnings)
 	return changes
 }
@@ -130,7 +131,7 @@ func (t *terraform) merge(d *directory, result language.GenerateResult) (c Chang
 	if len(c.New) == 0 && t.tree.hasScriptAsBuildFile(d) {
 		c.New = []byte(scriptNote)
 	}
-	changed = !bytes.Equal(before, c.New)
+	changed = !bytes.Equal(before, c.New) || d.hasLostComments
 	return c.withOldNewlines(), changed
 }
 
@@ -148,7 +149,19 @@ func addLoad(loads []rule.LoadInfo, name, symbol string) []rule.LoadInfo {
 const concurrentWrites = 32
 
 // Write applies changes. Each file is replaced atomically, unless it was edited since it was read.
+// The inventory comes last, so that the next run repeats the comparison of an interrupted one.
 func (w *Workspace) Write(changes []Change) error {
+	i := slices.IndexFunc(changes, func(c Change) bool { return c.Path == inventory.FileName })
+	if i < 0 {
+		return w.writeAll(changes)
+	}
+	if err := w.writeAll(slices.Concat(changes[:i], changes[i+1:])); err != nil {
+		return err
+	}
+	return w.writeAll(changes[i : i+1])
+}
+
+func (w *Workspace) writeAll(changes []Change) error {
 	var group errgroup.Group
 	group.SetLimit(concurrentWrites)
 	for _, c := range changes {

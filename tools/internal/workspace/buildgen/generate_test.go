@@ -16,6 +16,7 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
@@ -57,7 +58,7 @@ func generate(t *testing.T, dir string) (files, findings string) {
 	return files, findings
 }
 
-func generateWorkspace(t *testing.T, dir string) (w *Workspace, files, findings string) {
+func generateWorkspace(t *testing.T, dir string, moves ...inventory.Move) (w *Workspace, files, findings string) {
 	t.Helper()
 	manifest := &fact.Request{Tool: provider.Terraform}
 	for constraint, version := range map[string]string{"~> 3.1": "3.1.3", "": "3.6.0"} {
@@ -65,9 +66,9 @@ func generateWorkspace(t *testing.T, dir string) (w *Workspace, files, findings 
 		entry.Selected = version
 		manifest.Providers = append(manifest.Providers, entry)
 	}
-	w, err := Load(t.Context(), Options{Dir: dir, Tool: provider.Terraform, MirrorJSON: "third_party/providers.json"})
+	w, err := Load(t.Context(), Options{Dir: dir, Tool: provider.Terraform, MirrorJSON: "third_party/providers.json", Moves: moves})
 	check(t, err)
-	w.Read(nil)
+	check(t, w.Read(nil))
 	now := pin.Files{Tool: provider.Terraform, Lists: w.Lists(), Locks: map[string]map[string]string{}}
 	for _, d := range w.modules {
 		now.Locks[d.path] = d.read.Locked
@@ -80,7 +81,9 @@ func generateWorkspace(t *testing.T, dir string) (w *Workspace, files, findings 
 	changes := w.Generate()
 	check(t, w.Write(changes))
 	for _, c := range changes {
-		files += fmt.Sprintf("== %s\n%s", c.Path, strings.ReplaceAll(string(c.New), "\r\n", "\n"))
+		if c.Path != inventory.FileName {
+			files += fmt.Sprintf("== %s\n%s", c.Path, strings.ReplaceAll(string(c.New), "\r\n", "\n"))
+		}
 	}
 	for _, problem := range slices.Concat(w.Problems, sorted(w.Errors)) {
 		findings += "== problem " + position.FindString(problem) + "\n"

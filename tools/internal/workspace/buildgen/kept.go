@@ -48,11 +48,17 @@ func findSetting(pkg *directory, r *rule.Rule, s environment.Setting) writtenSet
 	return w
 }
 
-// isUsable reports whether a root could go on with the setting.
-func (w writtenSetting) isUsable(s environment.Setting, t *tree) bool {
-	isMissing := func(name string) bool { return s.HasFiles() && !t.hasFile(name) }
-	return len(w.values) > 0 && !slices.ContainsFunc(w.values, isMissing)
+func writtenFiles(r *root, attribute string) writtenSetting {
+	return findSetting(r.pkg, r.rule, environment.Setting{Attribute: attribute})
 }
+
+// isUsable reports whether a root could go on with a list of files.
+func (w writtenSetting) isUsable(t *tree) bool {
+	return len(w.values) > 0 && !slices.ContainsFunc(w.values, func(name string) bool { return !t.hasFile(name) })
+}
+
+// isKeptByUser reports whether a `# keep` other than sync's own protects the setting.
+func (w writtenSetting) isKeptByUser() bool { return w.isKept && w.movedRoot() == "" }
 
 // movedRoot returns the label in the setting's movedComment, or "".
 func (w writtenSetting) movedRoot() string {
@@ -92,12 +98,28 @@ func markKept(r *root, call *build.Rule) {
 	}
 }
 
-// keptEarlier returns the settings for which an earlier sync has kept another value for this very root.
-func (r *root) keptEarlier() []environment.Setting {
-	if r.environment == nil {
+// writtenValues returns the generated values in a root's rule.
+func (r *root) writtenValues() []environment.Setting {
+	mark, isMarked := environment.MarkOf(r.rule)
+	if !isMarked {
 		return nil
 	}
-	return slices.DeleteFunc(r.environment.Settings(), func(s environment.Setting) bool {
+	return mark.Values(r.rule.Attr).Settings()
+}
+
+// writtenLists returns the lists of files in a root's rule.
+func (r *root) writtenLists() (all []environment.Setting) {
+	for _, attribute := range []string{backendFiles, varFiles} {
+		if files := writtenFiles(r, attribute).values; len(files) > 0 {
+			all = append(all, environment.Setting{Attribute: attribute, Values: files})
+		}
+	}
+	return all
+}
+
+// keptEarlier returns the values that an earlier sync has kept for this very root.
+func (r *root) keptEarlier() []environment.Setting {
+	return slices.DeleteFunc(r.writtenValues(), func(s environment.Setting) bool {
 		return findSetting(r.pkg, r.rule, s).movedRoot() != r.label()
 	})
 }

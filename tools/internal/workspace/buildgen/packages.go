@@ -18,6 +18,8 @@ type packageLister struct {
 	prune bool
 	built builtProviders
 
+	dropsCopied bool // a new root with a rule has no state, so it is pruned
+
 	versions pin.Versions // set by Adopt
 }
 
@@ -81,8 +83,9 @@ func (p packageLister) unreplaced(target *pin.Target, listed []string) []string 
 
 // retained returns the providers that a root module has used and no longer requires. Its state may still need them.
 func (p packageLister) retained(r *root) []string {
-	old := cmp.Or(r.predecessor, r).rule
+	old := cmp.Or(r.rule, r.replaces)
 	entries := attrStrings(old, "providers")
+	restored, isRestored := r.restoredLists()
 	switch {
 	case r.module == nil:
 		return nil
@@ -90,10 +93,10 @@ func (p packageLister) retained(r *root) []string {
 		return entries
 	case !r.target.IsValid():
 		return nil // neither its rule nor its entries are touched
-	case p.prune && len(r.target.Config.Unknown) == 0 && !r.target.Config.HasUnresolved():
+	case (p.prune || p.dropsCopied && r.isNew && r.rule != nil) && len(r.target.Config.Unknown) == 0 && !r.target.Config.HasUnresolved():
 		entries = keptStrings(old, "providers")
-	case r.target.Restored.Present:
-		entries = slices.Clone(r.target.Restored.Providers)
+	case isRestored:
+		entries = slices.Clone(restored.Providers)
 	case old == nil || old.Attr("providers") == nil: // init also locks the providers of the state
 		for source, version := range r.module.read.Locked {
 			entries = append(entries, pin.Short(source, p.tool)+":"+version)

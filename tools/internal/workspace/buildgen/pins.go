@@ -10,6 +10,8 @@ import (
 	"github.com/bazelbuild/bazel-gazelle/rule"
 	"github.com/bazelbuild/buildtools/build"
 
+	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
@@ -34,12 +36,31 @@ func (w *Workspace) Lists() map[string]pin.Lists {
 		}
 	}
 	for _, r := range w.roots {
-		if r.predecessor != nil { // a new environment continues that root
-			lists := listsOf(r.predecessor.rule)
-			lists.Former = r.predecessor.label()
-			lists.IsRecalled = !slices.Contains(r.pkg.roots, r.predecessor)
+		if lists, ok := r.restoredLists(); ok {
 			all[r.label()] = lists
 		}
+	}
+	return all
+}
+
+// restoredLists returns the pins of the entry that a root continues, if they take the place of its rule's.
+func (r *root) restoredLists() (_ pin.Lists, ok bool) {
+	e := r.match.Entry
+	if e == nil || len(e.Providers)+len(e.Modules) == 0 {
+		return pin.Lists{}, false
+	}
+	hasOwn := r.rule != nil && (r.match.Kind != inventory.Named || r.fitsEntry())
+	return pin.Lists{IsRoot: true, Present: true, Providers: e.Providers, Modules: e.Modules, IsRestored: r.rule == nil}, !hasOwn
+}
+
+// CommittedLists returns the pins that the last commit has for some roots, by label.
+func (w *Workspace) CommittedLists(roots []*pin.Target) map[string]pin.Lists {
+	all := map[string]pin.Lists{}
+	if len(roots) == 0 || w.head.inventory() == nil {
+		return all
+	}
+	for _, e := range w.head.inventory().Roots {
+		all[e.Label] = pin.Lists{IsRoot: true, Present: true, Providers: e.Providers, Modules: e.Modules}
 	}
 	return all
 }
@@ -67,14 +88,14 @@ func (w *Workspace) Unmanaged() map[string]pin.Unmanaged {
 }
 
 // ParseLists is Lists for the text of a package's BUILD file. An invalid file lists nothing.
-func ParseLists(pkg string, text []byte) map[string]pin.Lists {
-	f, err := rule.LoadData("BUILD.bazel", pkg, text)
+func ParseLists(dir string, text []byte) map[string]pin.Lists {
+	f, err := rule.LoadData("BUILD.bazel", dir, text)
 	if err != nil {
 		return nil
 	}
 	all := map[string]pin.Lists{}
 	for _, r := range f.Rules {
-		all["//"+pkg+":"+r.Name()] = listsOf(r)
+		all[deployment.Label(dir, r.Name())] = listsOf(r)
 	}
 	return all
 }
@@ -111,7 +132,6 @@ func (w *Workspace) Targets(generating bool) (targets []*pin.Target) {
 		r.target = &pin.Target{Label: r.label(), IsRoot: true}
 		if d := r.module; d != nil && d.target != nil {
 			r.target = &pin.Target{Label: r.label(), IsRoot: true, Dir: d.path, Module: d.target, Config: d.read}
-			r.target.HasOwnFiles = r.environment != nil && len(r.environment.OwnFiles) > 0
 			describe(r.target, r.pkg, d, r.rule)
 			d.target.Roots = append(d.target.Roots, r.target)
 		}
@@ -167,7 +187,7 @@ func (w *Workspace) Repin() (changes []Change) {
 			changes = append(changes, Change{path.Join(d.path, filepath.Base(d.file.Path)), d.file.Content, text}.withOldNewlines())
 		}
 	}
-	return changes
+	return append(changes, w.repinInventory()...)
 }
 
 // IsUnreadable reports whether a BUILD file that cannot be parsed hides the rules for a path.

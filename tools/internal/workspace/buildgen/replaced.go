@@ -14,6 +14,7 @@ import (
 	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
 )
@@ -24,7 +25,7 @@ type remover struct {
 	tree      *tree
 	states    evaluator
 	packages  packageLister
-	past      func() past
+	head      lastCommit
 	hasCommit func() bool // true if that cannot be found out
 }
 
@@ -48,11 +49,13 @@ func (m remover) find(roots []*root) map[*root]bool {
 }
 
 func (m remover) isUncommitted(r *root) bool {
-	p := m.past()
-	if p.revision == nil {
+	rules := m.head.rules()
+	if rules == nil {
 		return !m.hasCommit()
 	}
-	return p.roots[r.label()] == nil && p.roots[deployment.Label(p.moves.Former(r.pkg.path), r.name)] == nil
+	// One that has moved is committed under another label.
+	hasItsState := func(e inventory.Entry) bool { return e.HasAddress(m.states.evaluate(r).State.Outline()) }
+	return rules.Find(r.label()) == nil && !slices.ContainsFunc(rules.Roots, hasItsState)
 }
 
 // mayHaveCommit is false only for a Git repository without any commit. Another system may have the history of a workspace outside Git.
@@ -209,7 +212,7 @@ func mentionedLabels(t *tree, roots []*root) map[string]bool {
 
 // removable returns the roots that Generate is going to delete, as far as the pins that are chosen by now allow.
 func (w *Workspace) removable() map[*root]bool {
-	return remover{tree: w.tree, states: w.states, packages: w.packages, past: w.past, hasCommit: w.hasCommit}.find(w.roots)
+	return remover{tree: w.tree, states: w.states, packages: w.packages, head: w.head, hasCommit: w.hasCommit}.find(w.roots)
 }
 
 // removeReplaced takes the removable roots out of the workspace, and reports the other replaced ones.

@@ -5,10 +5,12 @@ import (
 	"slices"
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
@@ -23,14 +25,18 @@ type root struct {
 	target *pin.Target
 
 	environment *environment.Environment // set if a directive describes it
-	predecessor *root                    // of a new environment: the root that it continues
+	replaces    *rule.Rule               // of a new environment: the default root, whose state it may take over
 	isFormer    bool                     // no directive describes it any more
-	kept        []environment.Setting    // the values that it has had before it moved
-	unproven    string                   // the location of a state that may be its own; see unprovenComment
-	isNewcomer  bool                     // the last commit has no root with its values
-	origin      string                   // is equal for roots that have come with one rule, and of which only one can be the original
 	isReplaced  bool
 	evaluated   *deployment.Evaluated
+
+	asFound     inventory.Root
+	match       inventory.Match
+	isNew       bool                  // a record of the earlier roots shows that it continues none of them
+	kept        []environment.Setting // the values that it has had before it moved
+	isWithdrawn bool                  // its rule stays as it is until the user has acted
+	isUnproven  bool                  // see unprovenSyntax
+	call        *build.Rule           // its rule once it is generated; nil if that stays as it is
 
 	after   []string // inferred labels; nil leaves the attribute alone
 	viewers []string // packages that have to be added to its visibility
@@ -58,12 +64,10 @@ func (w *Workspace) findRoots() {
 	for _, d := range w.modules {
 		d.hasHiddenRoots = used[d] > readable[d]
 	}
-	finder := environmentFinder{tree: w.tree, states: w.states, committed: w.committed, past: w.past, findings: &w.Findings}
+	finder := environmentFinder{tree: w.tree, states: w.states, findings: &w.Findings}
 	found := finder.find(w.modules, w.environments)
 	w.describedValues = found.files
 	w.roots = append(w.roots, found.added...)
-	keepMoved(w.roots, w.environments, w.past(), w.states, &w.Findings)
-	w.roots = separateStates(w.roots, w.states, &w.Findings)
 	for _, d := range w.modules {
 		if used[d] > editable[d] && len(d.rules) > 0 {
 			d.proxy = &root{pkg: d, name: d.name, rule: d.rules[0], module: d}

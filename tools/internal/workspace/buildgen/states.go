@@ -9,6 +9,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 )
 
@@ -17,51 +18,45 @@ func separateStates(all []*root, e evaluator, findings *Findings) []*root {
 	if !slices.ContainsFunc(all, func(r *root) bool { return r.environment != nil }) {
 		return all
 	}
-	withdrawn := map[*root]bool{}
+	isWithdrawn := map[*root]bool{}
 	for _, roots := range e.groupByState(all) {
 		if len(roots) < 2 || !slices.ContainsFunc(roots, func(r *root) bool { return r.environment != nil }) {
 			continue
 		}
-		showsConflict := slices.ContainsFunc(roots, func(r *root) bool { return mayBeOriginal(r, roots) })
 		for _, r := range roots {
-			isWritten := showsConflict && (r.rule == nil || len(r.kept) > 0)
-			withdrawn[r] = r.environment != nil && !isWritten
+			isWithdrawn[r] = r.environment != nil && !e.keepsState(r)
 		}
 		findings.Errors = append(findings.Errors, e.describeSharedState(roots))
 	}
-	isDropped := func(r *root) bool { return withdrawn[r] && r.rule == nil }
-	for r := range withdrawn {
-		if withdrawn[r] {
-			r.pkg.roots = slices.DeleteFunc(r.pkg.roots, isDropped)
-			r.environment = nil
-			r.evaluated = nil
-		}
-	}
-	return slices.DeleteFunc(all, isDropped)
+	return withdraw(all, func(r *root) bool { return isWithdrawn[r] })
 }
 
-// groupByState groups the roots that have one state, or one origin.
+// keepsState reports whether a root has the address of the entry that it continues.
+func (e evaluator) keepsState(r *root) bool {
+	return r.match.Entry != nil && r.match.Entry.HasAddress(inventory.EntryOf(e.evaluate(r)).State)
+}
+
+// groupByState groups the roots that have one state.
 //
 // Roots of different modules whose address the shell completes may have different states. They count as sharing one if a move explains
-// their equal settings: one of them has kept its address, and the last commit does not have them side by side.
+// their equal settings: db has moved to pg with its key, and the directive gives that key to a new db.
 func (e evaluator) groupByState(all []*root) map[string][]*root {
-	all = slices.DeleteFunc(slices.Clone(all), func(r *root) bool { return !r.module.isValid() || r.standsBesideEnvironments() })
-	isKept, hasNewcomer := map[stateaddr.Address]bool{}, map[stateaddr.Address]bool{}
+	all = slices.DeleteFunc(slices.Clone(all), func(r *root) bool {
+		return !r.module.isValid() || r.standsBesideEnvironments() || r.isWithdrawn
+	})
+	isKept, hasNewRoot := map[stateaddr.Address]bool{}, map[stateaddr.Address]bool{}
 	for _, r := range all {
 		if state := e.evaluate(r).State; !state.Address.IsKnown() && state.Outline().IsKnown() {
 			outline := state.Outline()
 			isKept[outline] = isKept[outline] || r.keepsAddress()
-			hasNewcomer[outline] = hasNewcomer[outline] || r.isNewcomer
+			hasNewRoot[outline] = hasNewRoot[outline] || r.isNew
 		}
 	}
 	byState, states := map[string][]*root{}, deployment.Index{}
 	for _, r := range all {
 		states.Add(e.evaluate(r))
 		key := e.stateKey(r, states)
-		switch outline := e.evaluate(r).State.Outline(); {
-		case r.origin != "":
-			key = "origin " + r.origin
-		case isKept[outline] && hasNewcomer[outline]:
+		if outline := e.evaluate(r).State.Outline(); isKept[outline] && hasNewRoot[outline] {
 			key = outline.String()
 		}
 		if key != "" {
@@ -71,22 +66,10 @@ func (e evaluator) groupByState(all []*root) map[string][]*root {
 	return byState
 }
 
-// mayBeOriginal reports whether a root without a rule may own the state that a root of another module has, which may be its copy. Its
-// rule has to be written then: a run stops only for roots that it sees, and the copy alone would destroy the resources.
-func mayBeOriginal(r *root, sharing []*root) bool {
-	mayBeCopy := func(other *root) bool { return other.rule != nil && other.module != r.module }
-	return r.rule == nil && slices.ContainsFunc(sharing, mayBeCopy)
-}
-
 func (e evaluator) describeSharedState(roots []*root) string {
 	var labels []string
 	for _, r := range roots {
 		labels = append(labels, r.label())
-	}
-	if roots[0].origin != "" {
-		return fmt.Sprintf("%s have the same values from before a move, and sync cannot tell which of them is a copy. In the rule of the "+
-			"copy, delete the attributes that %s generates, and run sync again. If none is a copy, mark those attributes `# keep`",
-			strings.Join(labels, " and "), environment.ShortKeyword)
 	}
 	return fmt.Sprintf("%s would have one state, and destroy each other's resources. %s", strings.Join(labels, " and "), e.adviseOn(roots))
 }
@@ -100,14 +83,10 @@ func (e evaluator) adviseOn(roots []*root) string {
 	if len(keepers) == 0 {
 		return "Give each its own, with workspace, backend_files or backend_config in " + environment.ShortKeyword
 	}
-	const reset = "delete the attributes that " + environment.ShortKeyword + " generates from its rule, and run sync again"
-	advice := "Decide which of them is the copy or the new root, " + reset
-	if len(keepers) == 1 {
-		advice = "If " + keepers[0].label() + " is a copy, " + reset +
-			". If it has moved, give the other root its own workspace or backend_config, marked `# keep`"
-	}
+	advice := keepers[0].label() + " keeps that address from before a move. Give the other root its own, with " +
+		environment.ShortKeyword + " in its BUILD file"
 	if !e.evaluate(keepers[0]).State.Address.IsKnown() {
-		advice += ". If your shell gives them different states, mark the equal setting with a plain `# keep` in each rule"
+		advice += ". If your shell gives them different states, shorten the comment on the kept setting to `# keep`"
 	}
 	return advice
 }

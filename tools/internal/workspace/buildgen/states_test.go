@@ -1,7 +1,9 @@
 package buildgen
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -66,7 +68,7 @@ func TestTofuBackendWithVariables(t *testing.T) {
 	})
 	w, err := Load(t.Context(), Options{Dir: c.dir, Tool: provider.OpenTofu})
 	check(t, err)
-	w.Read(nil)
+	check(t, w.Read(nil))
 	links, _ := w.states.findLinks(w.roots)
 	if got := describeLinks(links); !slices.Equal(got, []string{"//app:prod reads //db:prod"}) || len(w.Errors) != 1 {
 		t.Errorf("links: %s, errors: %q", got, w.Errors)
@@ -108,4 +110,47 @@ func TestTerragruntUnitGetsNoRoot(t *testing.T) {
 	c.write(files{"BUILD.bazel": "# gazelle:tf_root db\n"})
 	c.sync()
 	c.roots("db", "", "tf")
+}
+
+func TestRootsOfOneModuleWithOneState(t *testing.T) {
+	rule := func(name, attributes string) string {
+		return fmt.Sprintf("tf_root_module(name = %q, module = \"//app\", backend_config = {\"key\": \"prod\"}, %s)\n", name, attributes)
+	}
+	const values = `var_files = ["v.tfvars"]`
+	for name, c := range map[string]struct {
+		files    files
+		isShared bool
+	}{
+		"edited copy":     {files{"qa/BUILD.bazel": loadRules + rule("tf", values), "qa/v.tfvars": `name = "qa"`}, true},
+		"values in env":   {files{"qa/BUILD.bazel": loadRules + rule("tf", `env = {"TF_VAR_name": "qa"}`)}, true},
+		"computed values": {files{"qa/BUILD.bazel": loadRules + rule("tf", `tfvars_deps = {"name": ":n"}`)}, true},
+		"equal values":    {files{"qa/BUILD.bazel": loadRules + rule("tf", `tfvars = {"name": "prod"}`)}, false},
+		"copied rule":     {files{"prod/BUILD.bazel": loadRules + rule("tf", values) + rule("qa", `env = {"A": "b"}`)}, true},
+		"other env":       {files{"prod/BUILD.bazel": loadRules + rule("tf", values) + rule("ro", values+`, env = {"TF_VAR_role": "ro"}`)}, false},
+	} {
+		w := newCheckout(t, files{
+			"app/main.tf": inBucket + managing("it"), "prod/BUILD.bazel": loadRules + rule("tf", values), "prod/v.tfvars": `name = "prod"`,
+		})
+		w.write(c.files)
+		if findings := w.sync(); strings.Contains(findings, "b/prod") != c.isShared {
+			t.Errorf("%s: %s", name, findings)
+		}
+	}
+}
+
+func TestCopiedLocalState(t *testing.T) {
+	state := func(lineage, id string) string {
+		const format = `{"lineage": %q, "resources": [{"mode": "managed", "type": "a", "instances": [{"attributes": {"id": %q}}]}]}`
+		return fmt.Sprintf(format, lineage, id)
+	}
+	for _, file := range []string{"terraform.tfstate", "terraform.tfstate.d/dev/terraform.tfstate"} {
+		c := newCheckout(t, files{"db/main.tf": onDisk, "db/" + file: state("one", "x")})
+		c.sync()
+		c.copy("db", "cache")
+		c.mentions(c.sync(), "cache/"+file, "db/"+file)
+		for _, own := range []string{state("one", "the other half"), state("two", "x")} {
+			c.write(files{"cache/" + file: own})
+			c.mentions(c.sync(), "!"+file)
+		}
+	}
 }

@@ -53,6 +53,8 @@ type directory struct {
 	// hasHiddenRoots is set if a macro or a comprehension may declare roots of the module, whose states are unknown.
 	hasHiddenRoots bool
 
+	hasLostComments bool // its file was edited before the rules were merged
+
 	roots        []*root
 	removedRoots []*rule.Rule
 	groups       map[string][]string // files that other packages read, by filegroup

@@ -14,6 +14,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/format/provider"
 )
 
@@ -25,6 +26,10 @@ type Options struct {
 	Prune       bool          // drop providers that root modules no longer require
 	ToolVersion func() string // of the default toolchain; nil or empty if it is unknown
 	Unabridged  bool          // messages have whole lists
+
+	Moves    []inventory.Move
+	IsCheck  bool // nothing is written
+	OnlyPins bool // Repin follows, instead of Generate
 }
 
 // Workspace is the directories, BUILD files and configurations of a repository. It runs the steps, and keeps their results.
@@ -46,11 +51,16 @@ type Workspace struct {
 	lock         lockTarget
 	packages     packageLister
 	states       evaluator
-	committed    func() map[*directory][]byte // BUILD files of modules
 	hasCommit    func() bool
-	past         func() past // call it after the modules are read
+
+	inventory     inventoryFile
+	head          lastCommit // call it after the modules are read
+	notCheckedOut func() (func(pkg string) bool, error)
 
 	// Set by Read.
+	old             inventory.Inventory // that the roots are compared with
+	comparison      *inventory.Comparison
+	shared          []deployment.Shared
 	roots           []*root
 	units           []unit
 	describedValues map[string]bool // the variable and backend files of environments, also of those that are not written
@@ -74,21 +84,20 @@ func Load(ctx context.Context, o Options) (*Workspace, error) {
 	w.lock.untracked = sync.OnceValue(func() map[string]bool { return findUntrackedLocks(ctx, t, w.modules) })
 	w.packages = packageLister{tree: t, tool: o.Tool, prune: o.Prune, built: findBuiltProviders(t, o.Tool, findings)}
 	w.states = evaluator{tree: t, deployments: deployment.NewEvaluator(t.top, o.Tool), findings: findings}
-	w.committed = sync.OnceValue(func() map[*directory][]byte { return readCommitted(ctx, t, w.modules) })
 	w.hasCommit = sync.OnceValue(func() bool { return mayHaveCommit(ctx, t) })
-	w.past = sync.OnceValue(func() past {
-		p, err := readPast(ctx, t, o.Tool, w.states.deployments)
-		if err != nil {
-			findings.warn("state addresses are not compared with those of the last commit: %v", err)
-		}
-		return p
-	})
+	if w.inventory, err = readInventory(ctx, t); err != nil {
+		return nil, err
+	}
+	w.packages.dropsCopied = w.inventory.text != nil && !o.OnlyPins
+	w.head = readLastCommit(ctx, t, o.Tool, w.states)
+	w.notCheckedOut = sync.OnceValues(func() (func(string) bool, error) { return notCheckedOut(ctx, t) })
 	w.Resolved = findConflicts(t, findings)
 	return w, nil
 }
 
-// Read reads the modules, and finds the root modules. Modules that the tool has installed are ignored.
-func (w *Workspace) Read(remote config.RemoteFunc) {
+// Read reads the modules, and finds the root modules. Modules that the tool has installed are ignored. It fails for a value of Moves
+// that names nothing.
+func (w *Workspace) Read(remote config.RemoteFunc) error {
 	o := config.Options{
 		Tool: w.Tool, Tests: true, Paths: true, Remote: remote, Install: config.InstallNothing, Built: w.Built(),
 		Base: w.tree.abs(path.Dir(w.MirrorJSON)), // the file's wanted_by is relative to it
@@ -102,6 +111,7 @@ func (w *Workspace) Read(remote config.RemoteFunc) {
 	}
 	w.findRoots()
 	w.units, w.HasUnreadLocks = findUnits(w.tree, w.Tool, &w.Findings)
+	return w.matchRoots()
 }
 
 // setRead gives a module its configuration, with paths relative to the workspace.

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 
@@ -17,6 +18,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -32,6 +34,8 @@ type Workspace struct {
 	Tool       provider.Tool
 	MirrorJSON string        // relative to the workspace; may be empty
 	Targets    []*pin.Target // whose BUILD files and lock files count
+	// MovesSince tells where the roots of a revision's inventory are now. It may be nil, and may get nil if there is no inventory.
+	MovesSince func(*inventory.Inventory) pin.Moves
 
 	offline bool // a partial clone fetches nothing
 }
@@ -124,18 +128,23 @@ func (w Workspace) read(
 		return nil, err
 	}
 	top := path.Dir(lockfileName)
-	changes, err := w.changesSince(ctx, revision, w.directories(tree, top))
-	if err != nil {
-		return nil, err
+	earlier := readInventory(ctx, repo, tree, path.Join(top, inventory.FileName))
+	var moves pin.Moves
+	if w.MovesSince != nil {
+		moves = w.MovesSince(earlier)
 	}
-	moves := changes.Moves
-	former := map[string]string{} // the path that each directory had in the repository
+	hasDirectory := map[string]bool{}
+	for name := range tree {
+		hasDirectory[path.Dir(name)] = true
+	}
+	maps.DeleteFunc(moves, func(old, _ string) bool { return !hasDirectory[path.Join(top, pin.DirectoryOf(old))] }) // it has the move already
+	former := map[string]string{}                                                                                   // the path that each directory had in the repository
 	for _, dir := range directoriesOf(w.Targets) {
 		former[dir] = path.Join(top, dir)
 	}
-	for old, dir := range moves {
-		if former[dir] != "" {
-			former[dir] = path.Join(top, old)
+	for old, now := range moves {
+		if dir := pin.DirectoryOf(now); former[dir] != "" {
+			former[dir] = path.Join(top, pin.DirectoryOf(old))
 		}
 	}
 	mirrorName := path.Join(top, w.MirrorJSON)
@@ -152,13 +161,13 @@ func (w Workspace) read(
 	facts, errFacts := lockfile.ParseFacts(lockfileName, texts[lockfileName], w.Extension)
 	mirror, errMirror := mirrorjson.Parse(texts[mirrorName])
 	f := pin.Files{
-		Tool: w.Tool, Facts: facts, MirrorJSON: mirror, MirrorDir: path.Dir(w.MirrorJSON), Moves: moves, Deleted: changes.Deleted,
+		Tool: w.Tool, Facts: facts, MirrorJSON: mirror, MirrorDir: path.Dir(w.MirrorJSON), Moves: moves,
 		Lists: map[string]pin.Lists{}, Locks: map[string]map[string]string{}, IsCorrupt: errFacts != nil || errMirror != nil,
 	}
 	for dir, old := range former {
 		for _, name := range buildFiles {
 			if text, ok := texts[path.Join(old, name)]; ok {
-				maps.Copy(f.Lists, parsed.lists(pin.Package(dir), text))
+				maps.Copy(f.Lists, parsed.lists(dir, text))
 				break
 			}
 		}
@@ -169,18 +178,47 @@ func (w Workspace) read(
 			}
 		}
 	}
+	if earlier != nil {
+		addEntries(f.Lists, *earlier, moves)
+	}
 	return pin.NewState(f, nil), nil
 }
 
-// directories returns those of a tree that have a configuration or a BUILD file, relative to top.
-func (w Workspace) directories(tree git.Tree, top string) map[string]bool {
-	dirs := map[string]bool{}
-	for name := range tree {
-		if rel, isBelow := strings.CutPrefix(name, top+"/"); (isBelow || top == ".") && w.isSource(rel) {
-			dirs[path.Dir(rel)] = true
+// readInventory returns nil unless a tree has a valid one.
+func readInventory(ctx context.Context, repo *git.Repository, tree git.Tree, name string) *inventory.Inventory {
+	if tree[name] == "" {
+		return nil
+	}
+	texts, _ := repo.Files(ctx, tree, []string{name}) // a partial clone may lack it
+	content, err := inventory.Parse(texts[name])
+	if err != nil {
+		return nil
+	}
+	return &content
+}
+
+// addEntries completes the lists of a revision with those of the roots that are gone or have another name now.
+func addEntries(lists map[string]pin.Lists, earlier inventory.Inventory, moves pin.Moves) {
+	for _, e := range earlier.Roots {
+		label := moves.Present(e.Label)
+		if _, hasRule := lists[label]; !hasRule && len(e.Providers)+len(e.Modules) > 0 {
+			lists[label] = pin.Lists{IsRoot: true, Present: true, Providers: e.Providers, Modules: e.Modules}
 		}
 	}
-	return dirs
+}
+
+// directoriesOf returns those of the targets' configurations and BUILD files.
+func directoriesOf(targets []*pin.Target) []string {
+	dirs := map[string]bool{}
+	for _, t := range targets {
+		if t.Dir != "" {
+			dirs[t.Dir] = true
+		}
+		if t.Label != "" {
+			dirs[pin.DirectoryOf(t.Label)] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(dirs))
 }
 
 // Supply completes a request of the extension, which runs before sync can. An entry from the other side of a merge gets

@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/pin"
@@ -28,6 +29,7 @@ type Options struct {
 	Lock       lock.Options // its Lockfile is at the top of the workspace
 	Executable string       // as started, to find the Bazel server
 	Unabridged bool         // warnings have whole lists
+	Moves      []inventory.Move
 }
 
 // checkout is a workspace, with what its lockfile and mirror_json record before the run.
@@ -37,6 +39,8 @@ type checkout struct {
 	facts    fact.Facts
 	hasFacts bool // Bazel records them
 	mirror   mirrorFile
+
+	movesSince func(*inventory.Inventory) pin.Moves // set by gather
 }
 
 // reserve keeps other runs from writing mirror_json, if this one is going to.
@@ -90,6 +94,7 @@ func (co checkout) files() pin.Files {
 func (co checkout) history(targets []*pin.Target) history.Workspace {
 	return history.Workspace{
 		Lockfile: co.Lock.Lockfile, Extension: co.Lock.Extension, Tool: co.Lock.Request.Tool, MirrorJSON: co.mirror.name, Targets: targets,
+		MovesSince: co.movesSince,
 	}
 }
 

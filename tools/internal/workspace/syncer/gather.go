@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/workspace/buildgen"
 	"rules_tf_mirror/tools/internal/workspace/history"
@@ -25,8 +26,12 @@ type rules struct {
 }
 
 // loadRules reads the BUILD files. A run that writes first resolves the conflicts in their generated lists.
-func loadRules(ctx context.Context, co checkout, writes, prune bool) (rules, error) {
-	o := buildgen.Options{Dir: co.dir, Tool: co.Lock.Request.Tool, MirrorJSON: co.mirror.name, Prune: prune, Unabridged: co.Unabridged}
+// o has the options of the command.
+func loadRules(ctx context.Context, co checkout, o buildgen.Options) (rules, error) {
+	o.Dir = co.dir
+	o.Tool = co.Lock.Request.Tool
+	o.MirrorJSON = co.mirror.name
+	o.Unabridged = co.Unabridged
 	o.ToolVersion = sync.OnceValue(func() string { return toolVersion(ctx, co.Lock.Request) })
 	var r rules
 	for {
@@ -34,9 +39,9 @@ func loadRules(ctx context.Context, co checkout, writes, prune bool) (rules, err
 		if err != nil {
 			return r, err
 		}
-		if !writes || len(w.Resolved) == 0 {
+		if o.IsCheck || len(w.Resolved) == 0 {
 			r.workspace = w
-			r.units = unitTargets(co, w, writes)
+			r.units = unitTargets(co, w, !o.IsCheck)
 			return r, nil
 		}
 		if err := w.Write(w.Resolved); err != nil {
@@ -123,8 +128,23 @@ type gathered struct {
 	warnings []string
 }
 
-// gather finds what the targets have had in the working tree, in the last commit, and on the sides of a merge.
+// movesSince returns a function that tells where roots and directories have gone since an inventory, or since the last run for nil.
+func movesSince(r rules, named []inventory.Move) func(*inventory.Inventory) pin.Moves {
+	return func(earlier *inventory.Inventory) pin.Moves {
+		moves := pin.Moves{}
+		for _, move := range named {
+			moves[move.From] = move.To
+		}
+		if r.workspace != nil {
+			maps.Copy(moves, r.workspace.MovesSince(earlier))
+		}
+		return moves
+	}
+}
+
+// gather finds what the targets have had in the working tree, and on the sides of a merge.
 func gather(ctx context.Context, co checkout, r rules, s scope, upgrade pin.Upgrade) (gathered, error) {
+	co.movesSince = movesSince(r, co.Moves)
 	g := gathered{checkout: co, rules: r, scope: s, warnings: r.warnings}
 	merge, err := co.history(s.targets).Merge(ctx)
 	if err != nil {
@@ -139,13 +159,7 @@ func gather(ctx context.Context, co checkout, r rules, s scope, upgrade pin.Upgr
 	if r.workspace != nil {
 		files.Lists = r.workspace.Lists()
 	}
-	recalled := co.history(s.targets).Recall(ctx, files, merge)
-	files.Moves = recalled.Moves
-	files.Head = recalled.Head
-	maps.Copy(files.Lists, recalled.Lists)
-	for _, t := range s.targets {
-		t.Restored = recalled.Lists[t.Label]
-	}
+	files.Moves = co.movesSince(nil)
 	if g.locks, err = readLocks(ctx, co, s.targets, files.Lists); err != nil {
 		return gathered{}, err
 	}

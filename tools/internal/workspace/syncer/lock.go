@@ -56,9 +56,6 @@ func Lock(ctx context.Context, o LockOptions) (*lock.Report, error) {
 		return nil, err
 	}
 	report.Warnings = slices.Concat(g.warnings, warnings, overruledLocks(c.plan), report.Warnings, o.Lock.Source.Warnings())
-	for _, move := range movesOf(c.plan) {
-		report.Warnings = append(report.Warnings, move.String())
-	}
 	if report.Changes, err = changesOf(ctx, g.checkout, c.plan, report.Facts); err != nil {
 		return nil, err
 	}
@@ -111,7 +108,9 @@ func gatherForLock(ctx context.Context, o LockOptions, writes bool) (gathered, e
 	r := syncedRules(ctx, co, required.paths, writes)
 	var targets []*pin.Target
 	if r.workspace != nil {
-		r.workspace.Read(pin.Recorded(co.files(), co.dir))
+		if err := r.workspace.Read(pin.Recorded(co.files(), co.dir)); err != nil {
+			return gathered{}, err
+		}
 		targets = r.workspace.Targets(false)
 	}
 	s, err := findScope(co, r, targets, required)
@@ -131,7 +130,7 @@ func syncedRules(ctx context.Context, co checkout, required []string, writes boo
 		text, _ := mirrorjson.Read(co.abs(other))
 		return rules{hasUnread: git.FindConflict(text) != nil}
 	}
-	r, err := loadRules(ctx, co, writes, false)
+	r, err := loadRules(ctx, co, buildgen.Options{IsCheck: !writes, OnlyPins: true})
 	if err == nil {
 		r.unmanaged = r.workspace.Unmanaged()
 	}
@@ -179,6 +178,9 @@ func chooseForLock(ctx context.Context, g gathered, catalog *pin.Catalog) (c cho
 	}
 	if len(problems) > 0 {
 		return c, nil, errors.New(strings.Join(distinct(problems), "\n"))
+	}
+	if err := c.plan.CheckMoves(); err != nil {
+		return c, nil, err
 	}
 	behind, err := c.plan.CheckUpgrade()
 	return c, append(warnings, behind...), err

@@ -1,7 +1,6 @@
 package syncer
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -31,7 +30,7 @@ type Report struct {
 	Orphaned         []deployment.Orphan `json:"orphaned"`
 	Changes          []pin.Change        `json:"changes"`
 	Moved            []Move              `json:"moved"`
-	Restored         []string            `json:"restored"` // targets whose rule was gone, and whose pins come from Git
+	Restored         []string            `json:"restored"` // targets whose rule was gone, and whose pins come from the inventory
 	Renamed          []Rename            `json:"renamed"`
 	FirstPins        []pin.FirstPin      `json:"first_pins"`
 	Errors           []string            `json:"errors"`
@@ -99,9 +98,8 @@ func (r *Report) complete(plan *pin.Plan, w *buildgen.Workspace) {
 	}
 	r.Modules, r.Roots = w.Counts()
 	r.HasProblems = len(w.Problems) > 0 && !w.HasOnlyConflicts()
-	r.Moved = movesOf(plan)
-	r.Renamed = renamesOf(plan)
-	r.Restored = distinct(restoredOf(plan))
+	r.Moved, r.Renamed = movesOf(w.Continued())
+	r.Restored = distinct(w.Restored())
 	r.Changed = distinct(r.Changed)
 	r.MissingProviders = distinct(plan.Missing(slices.Collect(maps.Keys(r.Retained))))
 	r.Retained = ofRoots(r.Retained)
@@ -126,16 +124,7 @@ func (m Move) String() string {
 	return fmt.Sprintf("%s has moved to %s, and keeps its versions", m.From, m.To)
 }
 
-// movesOf returns the directories that have moved since mirror_json was written.
-func movesOf(plan *pin.Plan) []Move {
-	moves := []Move{}
-	for _, old := range slices.Sorted(maps.Keys(plan.Now.Moves)) {
-		moves = append(moves, Move{old, plan.Now.Moves[old]})
-	}
-	return moves
-}
-
-// Rename is a new root that continues another of its package, and keeps its versions.
+// Rename is a root that continues one of another name, and keeps its versions.
 type Rename struct {
 	From string `json:"from"`
 	To   string `json:"to"`
@@ -146,27 +135,19 @@ func (r Rename) String() string {
 	return fmt.Sprintf("%s continues %s, and keeps its pins", r.To, r.From)
 }
 
-// renamesOf returns the roots that have the pins of a rule with another name.
-func renamesOf(plan *pin.Plan) []Rename {
-	renames := []Rename{}
-	for _, t := range plan.Targets {
-		lists := plan.Now.Lists[t.Label]
-		isRenamed := t.IsRoot && cmp.Or(lists.Former, t.Label) != t.Label
-		if isRenamed && lists.HasVersions() {
-			renames = append(renames, Rename{lists.Former, t.Label})
+// movesOf sorts the roots with a new label into the directories that have moved and the roots that have another name.
+func movesOf(continued map[string]string) (moves []Move, renames []Rename) {
+	moves, renames = []Move{}, []Rename{}
+	for _, old := range slices.Sorted(maps.Keys(continued)) {
+		move := Move{deployment.Package(old), deployment.Package(continued[old])}
+		if move.From != move.To && !slices.Contains(moves, move) {
+			moves = append(moves, move)
+		}
+		if deployment.Name(old) != deployment.Name(continued[old]) {
+			renames = append(renames, Rename{old, continued[old]})
 		}
 	}
-	return renames
-}
-
-// restoredOf returns the labels of the reported targets whose pins come from Git.
-func restoredOf(plan *pin.Plan) (labels []string) {
-	for _, t := range plan.Targets {
-		if t.IsReported() && t.Restored.HasVersions() {
-			labels = append(labels, t.Label)
-		}
-	}
-	return labels
+	return moves, renames
 }
 
 // ofRoots drops the Terragrunt units from the holders of retained versions: --prune does not concern them.

@@ -9,8 +9,10 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/workspace/buildgen"
 )
 
 // SyncOptions say what sync does.
@@ -61,7 +63,10 @@ func Sync(ctx context.Context, o SyncOptions) (*Report, error) {
 	if err := separateTerragrunt(g, !o.Check, report); err != nil {
 		return nil, err
 	}
-	report.FirstPins = c.plan.FirstPins(g.history(c.plan.NewRoots()).BeforeRemoval(ctx))
+	report.FirstPins = c.plan.FirstPins(g.rules.workspace.CommittedLists(c.plan.NewRoots()))
+	if _, roots := g.rules.workspace.Counts(); roots > 0 && inventory.IsUntracked(ctx, g.dir) {
+		report.Warnings = append(report.Warnings, inventory.Untracked)
+	}
 	report.complete(c.plan, g.rules.workspace)
 	return report, nil
 }
@@ -73,12 +78,14 @@ func gatherForSync(ctx context.Context, o SyncOptions, mirrorJSON string) (gathe
 	}
 	maps.Copy(co.facts, o.Modules)
 	o.Lock.Step("reading the workspace")
-	r, err := loadRules(ctx, co, !o.Check, o.Prune)
+	r, err := loadRules(ctx, co, buildgen.Options{IsCheck: o.Check, Prune: o.Prune, Moves: o.Moves})
 	if err != nil {
 		return gathered{}, err
 	}
 	hasInvalidRules := len(r.workspace.Problems) > 0
-	r.workspace.Read(pin.Recorded(co.files(), co.dir))
+	if err := r.workspace.Read(pin.Recorded(co.files(), co.dir)); err != nil {
+		return gathered{}, err
+	}
 	r.hasUnread = hasInvalidRules || r.workspace.HasUnreadLocks
 	paths, writesLockFiles := r.workspace.Requirements()
 	required := requirements{paths: paths}

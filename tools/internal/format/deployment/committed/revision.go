@@ -31,7 +31,6 @@ type Revision struct {
 	Workspace
 	repo   *git.Repository
 	commit string
-	next   string // see Next
 	prefix string // of the workspace in the repository; empty or with a final slash
 
 	changed map[string]change   // by file

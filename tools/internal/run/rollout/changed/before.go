@@ -14,7 +14,6 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/deployment/committed"
-	"rules_tf_mirror/tools/internal/format/dirmove"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
 )
 
@@ -43,22 +42,19 @@ func (c *Change) HasLostFiles(d deployment.Deployment) bool {
 	return slices.ContainsFunc(slices.Concat(d.VarFiles, d.BackendFiles), func(name string) bool { return c.status[c.path(name)] == deleted })
 }
 
-// Before returns the roots that the revision had, and the directories that have moved since. The graph has all of today's roots, and the
-// evaluator is that of the working tree. With an error, roots may be missing.
-func (c *Change) Before(
-	ctx context.Context, bazel *graph.Bazel, g *graph.Graph, now *deployment.Evaluator,
-) (deployment.Snapshot, dirmove.Moves, error) {
+// Before returns the roots that the revision had. The graph has all of today's roots, and the evaluator is that of the working tree. With
+// an error, roots may be missing.
+func (c *Change) Before(ctx context.Context, bazel *graph.Bazel, g *graph.Graph, now *deployment.Evaluator) (deployment.Snapshot, error) {
 	revision, err := committed.Workspace{Dir: filepath.FromSlash(c.workspace), Tool: c.options.Tool}.At(ctx, c.base)
 	if revision == nil {
-		return deployment.Snapshot{}, nil, err
+		return deployment.Snapshot{}, err
 	}
 	former, errQuery := c.formerDeployments(ctx, bazel, g, revision)
 	before, err := revision.Snapshot(ctx, former, now)
 	if err != nil {
-		return deployment.Snapshot{}, nil, err
+		return deployment.Snapshot{}, err
 	}
-	moves, err := revision.Moves(ctx)
-	return before, moves, errors.Join(c.unread, errQuery, err)
+	return before, errors.Join(c.unread, errQuery)
 }
 
 // formerDeployments describes each root of the revision in the cheapest way: by today's rule if its definition has not changed, else by

@@ -65,10 +65,10 @@ func TestAddressesBefore(t *testing.T) {
 	}
 	c, err := Since(t.Context(), dir, "HEAD", config.Options{Tool: provider.Terraform})
 	must(err)
-	before, moves, err := c.Before(t.Context(), &graph.Bazel{}, g, deployment.NewEvaluator(dir, provider.Terraform))
+	before, err := c.Before(t.Context(), &graph.Bazel{}, g, deployment.NewEvaluator(dir, provider.Terraform))
 	must(err)
-	if len(before.Addresses) != 5 || fmt.Sprint(moves) != "map[old:new]" {
-		t.Errorf("addresses: %v, moves: %v", before.Addresses, moves)
+	if len(before.Addresses) != 5 {
+		t.Errorf("addresses: %v", before.Addresses)
 	}
 	for label, address := range before.Addresses {
 		if address.Location != "b/"+deployment.Package(label) {

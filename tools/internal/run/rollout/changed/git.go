@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
@@ -74,6 +75,7 @@ func readDiff(ctx context.Context, workspace, revision string) (*diff, error) {
 	}
 	d.prefetch(ctx, definitionFiles...)
 	d.dropGeneratedLocks(ctx)
+	delete(d.status, path.Join(workspace, inventory.FileName)) // it only remembers the rules
 	d.changed, d.links = slices.Sorted(maps.Keys(d.status)), slices.Sorted(maps.Keys(d.targets))
 	return d, nil
 }

@@ -5,6 +5,8 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/format/inventory"
 )
 
 // Revision identifies the tracked files of a checkout: its commit, followed by a digest of uncommitted edits if it has
@@ -18,7 +20,7 @@ func Revision(ctx context.Context, workspace string) string {
 	commit = strings.TrimSpace(commit)
 	// Bazel and the launchers update lock files, and terraform compares the providers itself.
 	edits, _ := d.git(ctx, nil, "diff-index", "--patch", "--full-index", "HEAD", "--", ":/",
-		":(top,exclude)*.terraform.lock.hcl", ":(top,exclude)*MODULE.bazel.lock")
+		":(top,exclude)*.terraform.lock.hcl", ":(top,exclude)*MODULE.bazel.lock", ":(top,exclude)*"+inventory.FileName)
 	if edits == "" {
 		return commit
 	}

@@ -100,13 +100,14 @@ func (r *Rollout) sharer(root *Root) string {
 	return r.unselectedSharer(root)
 }
 
-// unselectedSharer returns a root that is not selected, and that the code gives the same state.
+// unselectedSharer returns a root that is not selected, and that the code gives the same state. There is none for the
+// root that had the state first.
 func (r *Rollout) unselectedSharer(root *Root) string {
 	for _, shared := range r.SharedStates {
 		i := slices.IndexFunc(shared.Labels, func(label string) bool {
 			return r.selected(label) == nil && stillShares(shared, root.State, r.unselected[label])
 		})
-		if i >= 0 && slices.Contains(shared.Labels, root.Label) {
+		if i >= 0 && slices.Contains(shared.Labels, root.Label) && !slices.Contains(shared.Owners, root.Label) {
 			return shared.Labels[i]
 		}
 	}

@@ -58,8 +58,7 @@ func (r *round) awaitUpstreamPlans(root *Root) {
 // plan replaces a root's plan, and returns what the user should see of it.
 func (r *round) plan(ctx context.Context, root *Root) (log string) {
 	request := step.Request{Action: step.Plan, JSON: r.KeepJSON, ArchiveDir: r.ArchiveDir, Variables: tfcli.PlannedVariables(root.plan.JSON)}
-	request.Base = r.Base
-	request.IsRelocated = root.Former != nil
+	request.Left = root.leftStates()
 	if r.keepsPlans() { // before planning, so that a change during it counts
 		request.Earlier = r.versions(ctx, r.Upstream.Transitive(root.Label))
 	}
@@ -69,7 +68,7 @@ func (r *round) plan(ctx context.Context, root *Root) (log string) {
 	var ok bool
 	if root.plan, root.log, ok = r.call(ctx, root, request); !ok {
 		root.plan.Record = root.failedRecord()
-		if root.Status == summary.Failed && root.Former != nil { // terraform's advice may lead to an empty state
+		if root.Status == summary.Failed && root.needsExplanation() { // terraform's advice may lead to an empty state
 			root.log += "\n\nThe state address has changed.\n" + r.explainRelocation(root)
 		}
 		return root.log

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/rollout/summary"
@@ -32,9 +33,26 @@ func hazardOf(moved deployment.Relocation, prior tfcli.Prior, counts tfcli.Count
 	return noHazard
 }
 
-// checkRelocation fails a root that has just been planned, if it has left its state behind. It returns the explanation.
+// leftStates returns the states that the root's own plan looks into. A former address may also come from CI's record of the job's
+// environment, or from plans that an earlier release has saved.
+func (root *Root) leftStates() []inventory.Left {
+	former := root.Former
+	if len(root.Left) > 0 || former == nil || former.Holder != "" {
+		return root.Left
+	}
+	entry := inventory.Entry{Label: former.Label, State: former.State}
+	return []inventory.Left{{Entry: entry, ContinuedBy: []string{root.Label}, IsOwn: !former.Uncertain}}
+}
+
+// needsExplanation reports whether a root has failed with a new address, and its log does not name the ways on.
+func (root *Root) needsExplanation() bool {
+	return root.Former != nil && !root.Former.Uncertain && !strings.Contains(root.log, root.Former.Declaration())
+}
+
+// checkRelocation fails a root that has just been planned, if it has exchanged states with another. It returns the explanation.
 func (r *Rollout) checkRelocation(root *Root) (log string) {
-	if root.Former == nil || !root.plan.Changes || r.Destroys {
+	isExchanged := root.Former != nil && (root.Former.Holder != "" || root.Former.TakenFrom != "")
+	if !isExchanged || !root.plan.Changes || r.Destroys {
 		return ""
 	}
 	counts := tfcli.Counts{Add: 1} // a speculative plan whose text cannot be read may add anything
@@ -64,18 +82,13 @@ func (r *Rollout) explainRelocation(root *Root) string {
 	if former.TakenFrom != "" {
 		fmt.Fprintf(&b, "%s had the present address.\n", former.TakenFrom)
 	}
-	if former.Uncertain {
-		fmt.Fprintf(&b, "The files do not show whether %s is new, or is %s under another name.\n", root.Label, former.Label)
-	}
 	switch {
 	case former.Holder != "":
 		fmt.Fprintf(&b, "%s has the former address now. If that state is rightly its own, and %s is a copy or a new root, start anew.\n"+
-			"Only if the state belongs to %[2]s, exchange the addresses.\n", former.Holder, root.Label)
+			"Only if the state belongs to %[2]s, exchange the addresses. If directories have changed places, apply that by itself first.\n",
+			former.Holder, root.Label)
 	case former.TakenFrom != "":
 		b.WriteString("To keep the state where it is, restore the former address.\n")
-	case former.Rival != "":
-		fmt.Fprintf(&b, "%s is new too, and only one root can have that state. Give the former address to the one that continues it.\n",
-			former.Rival)
 	default:
 		b.WriteString("To keep the state where it is, restore the former address.\n")
 		b.WriteString(r.migration(root))

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/rollout/step"
@@ -69,7 +70,8 @@ func TestRefusalIsSaved(t *testing.T) {
 		t.Error("the result is not marked")
 	}
 	old := stateaddr.Address{Backend: "s3", Location: "b/old"}
-	root.Former = &deployment.Relocation{Former: deployment.Former{Label: "//old:tf", State: old}}
+	root.Former = &deployment.Relocation{Former: deployment.Former{Label: "//old:tf", State: old}, Holder: "//other:tf"}
+	root.Left = []inventory.Left{{Entry: inventory.Entry{Label: "//old:tf", State: old}}}
 	r.checkRelocation(root)
 	dir := t.TempDir()
 	must(t, r.Save(dir))
@@ -77,7 +79,7 @@ func TestRefusalIsSaved(t *testing.T) {
 	must(t, err)
 	later := planned(t, step.Response{})
 	must(t, later.Restore(saved))
-	if got := later.Roots[0]; got.Status != summary.Failed || len(got.plan.Plan) > 0 || *got.Former != *root.Former {
+	if got := later.Roots[0]; got.Status != summary.Failed || len(got.plan.Plan) > 0 || *got.Former != *root.Former || len(got.Left) != 1 {
 		t.Errorf("restored: %+v", got)
 	}
 }
@@ -92,4 +94,12 @@ func TestStateSharedWithUnselectedRoot(t *testing.T) {
 			t.Errorf("%s: %v", location, err)
 		}
 	}
+}
+
+func TestOwnerRunsWithoutTheRootThatHasJoinedItsState(t *testing.T) {
+	state := stateaddr.Address{Backend: "s3", Location: "b/db"}
+	r := planned(t, step.Response{})
+	r.Roots[0].State = state
+	r.SharedStates = []deployment.Shared{{State: state, Labels: []string{r.Roots[0].Label, "//copy:tf"}, Owners: []string{r.Roots[0].Label}}}
+	must(t, r.CheckDistinct())
 }

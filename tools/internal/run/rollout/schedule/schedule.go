@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
@@ -21,6 +22,7 @@ import (
 // Root is a selected root module and its result.
 type Root struct {
 	summary.Result
+	Left []inventory.Left // the states that it may continue
 
 	plan     step.Response
 	log      string            // of planning

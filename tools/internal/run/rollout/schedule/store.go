@@ -15,6 +15,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/rollout/step"
@@ -63,6 +64,7 @@ type savedRoot struct {
 
 	Former        *deployment.Relocation `json:"former,omitempty"` // for an apply that has to plan again
 	FormerUnknown bool                   `json:"former_unknown,omitempty"`
+	Left          []inventory.Left       `json:"left,omitempty"`
 
 	// Schema 1 has these instead of Record.
 
@@ -179,7 +181,7 @@ func (r *Rollout) Save(dir string) (err error) {
 		}
 		s.Roots[root.Label] = savedRoot{
 			Status: root.plannedStatus(), SHA256: root.checksum(), Archives: sums, Record: &root.plan.Record, Checks: root.plan.Checks,
-			Former: root.Former, FormerUnknown: root.FormerUnknown,
+			Former: root.Former, FormerUnknown: root.FormerUnknown, Left: root.Left,
 		}
 		write(planPath(dir, root.Label, planSuffix), root.plan.Plan)
 		write(planPath(dir, root.Label, jsonSuffix), root.plan.JSON)
@@ -219,6 +221,7 @@ func (r *Rollout) Restore(s *Saved) error {
 		root.reviewed = saved.Checks
 		root.Former = saved.Former
 		root.FormerUnknown = saved.FormerUnknown
+		root.Left = saved.Left
 		root.plan = step.Response{
 			Changes: saved.Status == summary.Planned, Plan: read(planSuffix), JSON: read(jsonSuffix), Record: saved.record(),
 			Archives: archives, Checks: saved.Checks,

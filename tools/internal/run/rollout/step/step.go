@@ -14,6 +14,7 @@ import (
 	"os/exec"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/savedplan"
@@ -57,8 +58,7 @@ type Request struct {
 	Shared string // a private directory for all steps of the run
 	Lease  string // a file that the step keeps a shared lock on, so that a CI job can wait for it if the caller is killed
 
-	Base        string // Plan: the commit that the run compares with
-	IsRelocated bool   // Plan: the run knows a former address of the root, and judges the plan itself
+	Left []inventory.Left // Plan: the states that the root may continue, by the base of --changed or by CI's record
 
 	// The present values of these fields of savedplan.Upstream.
 

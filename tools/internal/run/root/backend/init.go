@@ -111,7 +111,6 @@ func (i *Init) After(line tfcli.CommandLine) error {
 	n.Attribute = i.binding.Attributes
 	n.Moved = false
 	n.AsWritten = i.binding.isAsWritten()
-	n.Written = i.binding.WrittenIdentity()
 	n.Bypassed = nil
 	n.Added = i.added(line, line.Command == "init")
 	return saveNote(i.target, n)

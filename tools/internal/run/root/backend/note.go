@@ -16,7 +16,6 @@ type Note struct {
 	Follows   bool            // the target has no backend settings of its own, and takes the plain tool's
 	Declared  bool            `json:",omitempty"` // the target has declared its state at the last init
 	AsWritten bool            `json:",omitempty"` // no -backend-config has changed where the states are
-	Written   string          `json:",omitempty"` // Setup.WrittenIdentity at the last successful init
 	Bypassed  []tfcli.Backend // have state while this backend is empty, which has stopped a run
 	Added     []tfcli.Flag    `json:",omitempty"` // the -backend-config flags that the user has given to init of a declared root
 }
@@ -38,12 +37,6 @@ func OwnNote(t *target.Root) Note { return ReadNote(t, t.Store) }
 
 // HasRun reports whether the target has been initialized in this checkout.
 func (n Note) HasRun() bool { return n.Dir != "" }
-
-// HasSettled reports whether an init has decided on the target's backend. One that has failed, or has skipped the backend, has not.
-func HasSettled(t *target.Root) bool {
-	n := OwnNote(t)
-	return n.Attribute != "" || t.Store.Record().Found && !n.Follows
-}
 
 func saveNote(t *target.Root, n Note) error {
 	return fsutil.SaveJSON(t.Store.Binding("backend.json"), n)

@@ -84,7 +84,7 @@ func isOwned(t *target.Root, file string) bool {
 	ofPackage, ofSource := fsutil.Load(target.BuildFile(t.Package)), fsutil.Load(target.BuildFile(t.Source))
 	for _, other := range t.Store.Others() {
 		isDeclared := MayDeclare(ofPackage, other.TargetName()) || MayDeclare(ofSource, other.TargetName())
-		if !isDeclared || other.IsRetired() {
+		if !isDeclared {
 			continue
 		}
 		if dir := ReadNote(t, other).Dir; dir != "" && other.Record().In(filepath.Join(t.Checkout, dir)).StateFile(Workspace(t)) == file {

@@ -113,12 +113,6 @@ func (s Setup) Identity(b tfcli.Backend) string {
 	return digest.Of(b.Type, WithoutCredentials(b.Config))
 }
 
-// WrittenIdentity returns a digest of the backend as the code has it, which stays the same when the code moves.
-func (s Setup) WrittenIdentity() string {
-	b := s.Written()
-	return digest.Of(b.Type, WithoutCredentials(b.Config))
-}
-
 // WithoutCredentials returns the settings that say where a state is.
 func WithoutCredentials(all tfcli.Settings) tfcli.Settings {
 	settings := all.With(nil)

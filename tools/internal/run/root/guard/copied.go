@@ -14,7 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// checkCopy stops a root whose local state was copied from or to another root's. It reads all BUILD files, so it does that once for each
+// checkCopy stops a root whose local state was copied from or to another root's. It reads all such states, so it does that once for each
 // lineage, which includes the first plan of a copy. //tf:roots compares all roots by itself, but cannot decrypt their states.
 func checkCopy(ctx context.Context, b *backend.Binding, line tfcli.CommandLine, modules []config.Record) error {
 	t := b.Target
@@ -28,8 +28,7 @@ func checkCopy(ctx context.Context, b *backend.Binding, line tfcli.CommandLine, 
 	if isCompared || stored.Lineage == "" || fsutil.Load(checked) == stored.Lineage {
 		return nil
 	}
-	evaluator := deployment.NewEvaluator(b.Checkout, t.Tool)
-	for _, other := range evaluator.StateFiles(evaluator.EvaluateAll(neighbors.Written(b.Checkout))) {
+	for _, other := range neighbors.ReadRecorded(ctx, t).StateFiles(file) {
 		path := fsutil.RealPath(fsutil.Absolute(b.Checkout, filepath.FromSlash(other.Path)))
 		isKin := other.Label != t.Label && path != fsutil.RealPath(file) && tfcli.ReadState(path).Lineage == stored.Lineage
 		if isKin && deployment.Overlap(decrypted(ctx, b, file, modules), decrypted(ctx, b, path, modules)) {

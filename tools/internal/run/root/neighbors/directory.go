@@ -1,37 +1,109 @@
 package neighbors
 
 import (
-	"context"
+	"fmt"
+	"os"
 	"path/filepath"
-	"slices"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/digest"
+	"rules_tf_mirror/tools/internal/run/root/backend"
 	"rules_tf_mirror/tools/internal/run/root/target"
+	"rules_tf_mirror/tools/internal/run/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// FollowDirectory keeps an undeclared root from using the settings of a directory that has had its path before. The plain tool's record
-// moves with the directory, and a target's stays with the label. So after a swap the target starts as a new one, and what it had becomes
-// the record of a target that is gone.
-func FollowDirectory(ctx context.Context, t *target.Root) error {
-	last, now := t.Store.Directory(), fsutil.DirectoryID(t.Package)
-	switch {
-	case last == now:
-		return nil
-	case last == "" || t.IsDeclared() || !hasTakenPlaceOf(t, last):
-		return t.Store.NoteDirectory(now)
+// The plain tool keeps the selected workspace and the settings of -backend-config in .terraform, so they move with the directory. An
+// undeclared root keeps them in the store of its label. A file in .terraform tells which stores the directory's targets have used.
+
+const directoryFile = "bazel-targets.json"
+
+// directoryTargets is that file. It has only the targets for which the user has chosen something, by name.
+type directoryTargets map[string]directoryTarget
+
+type directoryTarget struct {
+	Label  string `json:"label"`
+	Choice string `json:"choice"` // a digest of the workspace and the settings
+}
+
+func readDirectory(dir string) (file string, targets directoryTargets) {
+	file = filepath.Join(dir, stage.DataFolder, directoryFile)
+	if !fsutil.LoadJSON(file, &targets) || targets == nil {
+		targets = directoryTargets{}
 	}
-	return t.Store.Retire(ctx, now)
+	return file, targets
 }
 
-// hasTakenPlaceOf tells a move from a directory that was merely written again, as by a checkout of another branch.
-func hasTakenPlaceOf(t *target.Root, last string) bool {
-	return slices.ContainsFunc(Runs(t), func(r Run) bool { return r.IsMovedHere }) || isPackageOfRoot(t.Checkout, last)
+// choiceOf returns directoryTarget.Choice. It is empty if the code alone gives the target its state.
+func choiceOf(t *target.Root) string {
+	note, workspace := backend.OwnNote(t), backend.StoredWorkspace(t)
+	hasSettings := t.Store.Record().Found && !note.AsWritten && !note.Follows
+	hasWorkspace := backend.HasSelected(t) && workspace != tfcli.DefaultWorkspace
+	if t.IsDeclared() || !hasSettings && !hasWorkspace {
+		return ""
+	}
+	return digest.Of(workspace, backend.WithoutCredentials(t.Store.Record().Config))
 }
 
-// isPackageOfRoot takes a fsutil.DirectoryID.
-func isPackageOfRoot(checkout, directory string) bool {
-	return slices.ContainsFunc(Written(checkout), func(d deployment.Deployment) bool {
-		return fsutil.DirectoryID(filepath.Join(checkout, deployment.Package(d.Label))) == directory
-	})
+// FollowDirectory gives a target that has never run the workspace and the settings that its directory had under a label which is gone.
+//
+// A target's own store always wins. If the directory has come with another choice, as after a swap, the error is ErrMovedDirectory.
+func FollowDirectory(t *target.Root) error {
+	_, targets := readDirectory(t.Package)
+	if t.IsDeclared() || len(targets) == 0 {
+		return nil
+	}
+	last, isListed := targets[deployment.Name(t.Label)]
+	if hasOwnStore := backend.OwnNote(t).HasRun() || backend.HasSelected(t); hasOwnStore {
+		if !isListed || last.Label == t.Label || last.Choice == choiceOf(t) {
+			return nil
+		}
+		return fmt.Errorf("%w: this directory has last run as %s, with another workspace or other -backend-config than %s.\n"+
+			"Choose its state again: bazel run %[3]s -- init -reconfigure -backend-config=…, or bazel run %[3]s -- workspace select NAME",
+			backend.ErrMovedDirectory, last.Label, t.Label)
+	}
+	if !isListed && len(targets) == 1 { // the target was renamed
+		for _, only := range targets {
+			last = only
+		}
+	}
+	if last.Label == "" || last.Label == t.Label || isStillThere(t.Checkout, last.Label) {
+		return nil
+	}
+	if adopted, err := backend.Adopt(t, target.NewStore(t.Checkout, last.Label)); !adopted {
+		return err
+	}
+	t.Say("Note: %s goes on with the workspace and the backend settings of %s.", t.Label, last.Label)
+	return NoteDirectory(t)
+}
+
+// isStillThere tells a copy from a move. Another directory may have taken the place of a moved one.
+func isStillThere(checkout, label string) bool {
+	_, targets := readDirectory(filepath.Join(checkout, deployment.Package(label)))
+	return targets[deployment.Name(label)].Label == label && mayExist(checkout, label)
+}
+
+// NoteDirectory updates the target's line in the file of its directory, and drops those that it has taken over.
+func NoteDirectory(t *target.Root) error {
+	file, targets := readDirectory(t.Package)
+	name, own := deployment.Name(t.Label), directoryTarget{Label: t.Label, Choice: choiceOf(t)}
+	if t.IsUpstream || targets[name] == own || own.Choice == "" && targets[name].Label == "" {
+		return nil
+	}
+	delete(targets, name)
+	for other, last := range targets {
+		if last.Choice == own.Choice && !mayExist(t.Checkout, deployment.Label(deployment.Package(t.Label), other)) {
+			delete(targets, other)
+		}
+	}
+	if own.Choice != "" {
+		targets[name] = own
+	}
+	if err := os.Mkdir(filepath.Dir(file), 0o755); err == nil { // a repository that never runs the plain tool may not ignore it
+		if err := fsutil.Save(filepath.Join(filepath.Dir(file), ".gitignore"), "*\n"); err != nil {
+			return err
+		}
+	}
+	return fsutil.SaveJSON(file, targets)
 }

@@ -69,7 +69,7 @@ func callsIn(pkg, text string, isFile func(name string) bool) (calls []deploymen
 		return path.Clean(parsed.Package), parsed.Target
 	}
 	for _, call := range file.Rules(kind) {
-		written := deployment.Written{Attribute: call.Attr, Split: split, IsFile: isFile}
+		written := deployment.Written{Attribute: call.Attr, Split: split, IsFile: isFile, Mark: environment.MarkOfCall(call)}
 		if name := call.ExplicitName(); name != "" {
 			written.Label = deployment.Label(pkg, name)
 		}

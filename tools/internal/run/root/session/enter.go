@@ -14,6 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/backend"
 	"rules_tf_mirror/tools/internal/run/root/compat"
 	"rules_tf_mirror/tools/internal/run/root/fastplan"
+	"rules_tf_mirror/tools/internal/run/root/guard"
 	"rules_tf_mirror/tools/internal/run/root/install"
 	"rules_tf_mirror/tools/internal/run/root/neighbors"
 	"rules_tf_mirror/tools/internal/run/root/runner"
@@ -23,8 +24,9 @@ import (
 
 // Enter decides on the working directory, and puts into it what `terraform init` would download. It does not run init.
 func Enter(ctx context.Context, t *target.Root, request Request) (*Session, error) {
-	if err := neighbors.FollowDirectory(ctx, t); err != nil {
-		return nil, err
+	errMoved := neighbors.FollowDirectory(t)
+	if errMoved != nil && !(errors.Is(errMoved, backend.ErrMovedDirectory) && request.Line.ChoosesState()) {
+		return nil, errMoved
 	}
 	dir, err := chooseDir(t, request.Plan)
 	if err != nil {
@@ -40,7 +42,7 @@ func Enter(ctx context.Context, t *target.Root, request Request) (*Session, erro
 	if err != nil {
 		return nil, err
 	}
-	s := &Session{Request: request, Target: t, Dir: dir, Lease: lease}
+	s := &Session{Request: request, Target: t, Dir: dir, Lease: lease, hasMoved: errMoved != nil}
 	s.modules = install.OpenModules(t, dir, lease, shared+".modules", request.Line.Plans())
 	if err := s.populate(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())
@@ -118,6 +120,7 @@ func (s *Session) populate(ctx context.Context) (err error) {
 		Providers: s.Providers, Grace: s.Grace,
 	}
 	s.Backend = backend.NewBinding(setup, s.Runner)
+	s.Guard = guard.NewPlans(ctx, s.Backend, s.Config.Records)
 	s.init = backend.NewInit(s.Backend)
 	s.Planner = fastplan.Planner{Runner: s.Runner, Backend: s.Backend, Config: s.Config, Variables: s.Variables}
 	if err := s.writeLock(ctx, lastInit(t.Store).StateOnly); err != nil {

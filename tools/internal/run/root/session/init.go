@@ -37,12 +37,6 @@ func (s *Session) initialize(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := guard.InheritWorkspace(s.Backend, s.Line); err != nil {
-		return err
-	}
-	if err := guard.CheckLostSettings(s.Backend, line); err != nil {
-		return err
-	}
 	if err := backend.SelectWorkspace(s.Target, s.Line); err != nil {
 		return err
 	}
@@ -154,9 +148,6 @@ func (s *Session) prepareInit(line tfcli.CommandLine) (tfcli.CommandLine, error)
 // InitByHand runs the user's init, which may prompt. It follows Enter.
 func (s *Session) InitByHand(ctx context.Context) (_ int, err error) {
 	s.warnOfSiblings()
-	if err := guard.InheritWorkspace(s.Backend, s.Line); err != nil {
-		return 0, err
-	}
 	if !migration.IsRequested(s.Backend, s.Line) {
 		return s.runInit(ctx)
 	}

@@ -13,6 +13,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/fastplan"
 	"rules_tf_mirror/tools/internal/run/root/guard"
 	"rules_tf_mirror/tools/internal/run/root/install"
+	"rules_tf_mirror/tools/internal/run/root/neighbors"
 	"rules_tf_mirror/tools/internal/run/root/runner"
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/run/root/unsaved"
@@ -49,12 +50,15 @@ type Session struct {
 	Providers *install.Providers
 	Runner    *runner.Runner
 	Backend   *backend.Binding
+	Guard     *guard.Plans
 	Planner   fastplan.Planner
 
 	UpstreamDigest string // of the outputs that the run has read from other roots
 
 	init    *backend.Init
 	modules *install.Modules
+
+	hasMoved bool // see backend.ErrMovedDirectory; true until the user has chosen the state again
 }
 
 // Open makes a root ready for a command, or stops the run.
@@ -116,8 +120,15 @@ func (s *Session) Variables() (map[string]config.Variable, error) {
 // Close releases the working directory.
 func (s *Session) Close() error {
 	s.Planner.Close()
-	return errors.Join(s.modules.NoteWrites(), s.Lease.Release())
+	var err error
+	if !s.hasMoved {
+		err = neighbors.NoteDirectory(s.Target)
+	}
+	return errors.Join(err, s.modules.NoteWrites(), s.Lease.Release())
 }
+
+// NoteExit takes the exit code of the user's init or workspace command.
+func (s *Session) NoteExit(code int) { s.hasMoved = s.hasMoved && code != 0 }
 
 // Result is how a command has ended.
 type Result struct {

@@ -10,6 +10,8 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/digest"
@@ -32,8 +34,9 @@ type Invocation struct {
 	Shared   string      // one that all roots of a run of //tf:roots have; empty otherwise
 	IsStep   bool        // //tf:roots or a dependent root has started it
 
-	Base        string // the commit that //tf:roots compares with; empty without --changed
-	IsRelocated bool   // //tf:roots knows the former address of the root, and judges the plan itself
+	Left []inventory.Left // that //tf:roots has found by the base of --changed, or by CI's record
+	// QueryRoots asks Bazel for all roots of a checkout. It is nil unless Bazel can be asked.
+	QueryRoots func(ctx context.Context, checkout string) ([]deployment.Deployment, error)
 
 	Overrides     []string // the plan checks whose failure does not block this run
 	AllowsRebuilt bool     // an apply may use other artifacts than its plan
@@ -138,6 +141,14 @@ func Open(in Invocation, environ process.Env) (t *Root, err error) {
 			t.Label, StoreName, t.Tool, err)
 	}
 	return t, t.addBuiltProviders()
+}
+
+// AllRoots returns the roots as Bazel knows them, which includes those of macros. There are none unless Bazel has built the target.
+func (t *Root) AllRoots(ctx context.Context) ([]deployment.Deployment, error) {
+	if t.QueryRoots == nil {
+		return nil, nil
+	}
+	return t.QueryRoots(ctx, t.Checkout)
 }
 
 // locate finds runfiles, and skips empty names.

@@ -1,7 +1,6 @@
 package target
 
 import (
-	"context"
 	"os"
 	"path/filepath"
 	"strings"
@@ -21,10 +20,8 @@ const StoreName = deployment.StoreName
 //	workspace      the workspace that was selected through this target, or last declared
 //	backend.json   what the recorded backend was initialized from
 //	accepted/      for each workspace, the backend that is known to be the right one
-//	sole           a digest of the state that no other root is known to have
 //	initialized    a digest of the inputs of the last `init`
 //	staged         exists if the state refers to the staged tree
-//	directory      the fsutil.DirectoryID of the package at the last run
 //
 // The others are:
 //
@@ -49,52 +46,10 @@ func storeIn(top, name string) Store {
 }
 
 // bindingFiles are the names in Binding.
-var bindingFiles = []string{"data", "workspace", "backend.json", "accepted", "initialized", "staged", "sole", directoryFile}
+var bindingFiles = []string{"data", "workspace", "backend.json", "accepted", "initialized", "staged"}
 
-const directoryFile = "directory"
-
-// Directory identifies the directory in which the target has last run. It is empty if that is unknown.
-func (s Store) Directory() string { return fsutil.Load(s.Binding(directoryFile)) }
-
-// NoteDirectory sets what Directory returns.
-func (s Store) NoteDirectory(id string) error { return fsutil.Save(s.Binding(directoryFile), id) }
-
-// retiredMark separates a target's name from the Directory in the name of a retired store.
+// retiredMark is in the names of the stores that earlier releases have set aside after a move. No target has them.
 const retiredMark = "@before-move-"
-
-// Retire moves the binding to a store that no target has, and notes the target's new directory. An interrupted call can be repeated.
-func (s Store) Retire(ctx context.Context, directory string) error {
-	release, err := fsutil.Lock(ctx, s.Binding(directoryFile), func() {})
-	if err != nil {
-		return err
-	}
-	defer release()
-	if s.Directory() == directory { // another run has been faster
-		return nil
-	}
-	retired := storeIn(s.top, filepath.Base(s.own)+retiredMark+s.Directory())
-	if err := retired.NoteDirectory(s.Directory()); err != nil {
-		return err
-	}
-	for _, name := range bindingFiles {
-		if name == directoryFile || len(fsutil.ListFiles(s.Binding(name))) == 0 { // Create makes an empty data directory
-			continue
-		}
-		if err := os.RemoveAll(retired.Binding(name)); err != nil {
-			return err
-		}
-		if err := os.Rename(s.Binding(name), retired.Binding(name)); err != nil {
-			return err
-		}
-	}
-	if err := s.Create(); err != nil {
-		return err
-	}
-	return s.NoteDirectory(directory)
-}
-
-// IsRetired reports whether Retire has made the store.
-func (s Store) IsRetired() bool { return strings.Contains(filepath.Base(s.own), retiredMark) }
 
 // Detach returns the store with a copy of its binding in a temporary directory, so that a run leaves the target bound as
 // it was.
@@ -178,7 +133,7 @@ func (s Store) Built() string { return s.Path("built") }
 func (s Store) Others() (others []Store) {
 	entries, _ := os.ReadDir(s.top)
 	for _, entry := range entries {
-		if other := storeIn(s.top, entry.Name()); other.own != s.own {
+		if other := storeIn(s.top, entry.Name()); other.own != s.own && !strings.Contains(entry.Name(), retiredMark) {
 			others = append(others, other)
 		}
 	}
@@ -187,7 +142,7 @@ func (s Store) Others() (others []Store) {
 
 // TargetName returns the name of the store's target, without its package.
 func (s Store) TargetName() string {
-	name, _, _ := strings.Cut(filepath.Base(s.own), retiredMark)
+	name := filepath.Base(s.own)
 	return name[strings.LastIndex(name, "+")+1:]
 }
 

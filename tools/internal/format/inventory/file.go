@@ -1,0 +1,154 @@
+package inventory
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/textfile"
+)
+
+// FileName is the name of the file, beside MODULE.bazel.
+const FileName = "tf_inventory.json"
+
+const version = 1
+
+// The reasons for which a file cannot be used.
+var (
+	ErrInvalid = errors.New("invalid " + FileName)
+	ErrNewer   = errors.New(FileName + " has a newer format")
+)
+
+// Untracked says what to do about a file that Git does not have.
+const Untracked = FileName + " is not in Git, so other checkouts cannot tell which roots have moved. Sync writes it: commit it"
+
+// ReadText returns the text of a workspace's file. It is nil if there is none.
+func ReadText(workspace string) ([]byte, error) {
+	text, err := os.ReadFile(filepath.Join(workspace, FileName))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return text, err
+}
+
+// Read returns the inventory of a workspace for a command that does not write it. Of a conflict, it takes both sides.
+func Read(workspace string) (_ Inventory, exists bool, err error) {
+	text, err := ReadText(workspace)
+	if text == nil {
+		return Inventory{}, false, err
+	}
+	if conflict := git.FindConflict(text); conflict != nil {
+		sides, err := SidesOf(conflict)
+		return sides.Merge(nil), true, err
+	}
+	v, err := Parse(text)
+	return v, true, err
+}
+
+// IsUntracked reports whether a workspace is in a Git repository that does not track its file.
+func IsUntracked(ctx context.Context, workspace string) bool {
+	repo, _, _ := git.Find(filepath.Join(workspace, FileName))
+	if repo == nil {
+		return false
+	}
+	listed, err := repo.WorkTree(workspace).Run(ctx, "ls-files", "--", FileName)
+	return err == nil && listed == ""
+}
+
+// Parse reads a file in any layout.
+func Parse(text []byte) (Inventory, error) {
+	text = bytes.TrimPrefix(text, []byte(textfile.BOM))
+	if err := textfile.CheckEncoding(text); err != nil {
+		return Inventory{}, invalid(err)
+	}
+	var header struct{ Version int }
+	if err := json.Unmarshal(text, &header); err != nil {
+		if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+			err = fmt.Errorf("line %d: %w", textfile.Line(text, int(syntax.Offset)), err)
+		}
+		return Inventory{}, invalid(err)
+	}
+	if header.Version > version {
+		return Inventory{}, fmt.Errorf("%w: it has version %d, and this release knows %d. Upgrade rules_tf_mirror",
+			ErrNewer, header.Version, version)
+	}
+	var file struct {
+		Version int
+		Inventory
+	}
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.DisallowUnknownFields() // the next sync would drop a misspelled field with what it holds
+	if err := decoder.Decode(&file); err != nil {
+		return Inventory{}, invalid(err)
+	}
+	if file.Version != version {
+		return Inventory{}, invalid(fmt.Errorf(`it lacks "version": %d`, version))
+	}
+	if err := file.check(); err != nil {
+		return Inventory{}, invalid(err)
+	}
+	return file.sorted(), nil
+}
+
+func invalid(cause error) error {
+	return fmt.Errorf("%w: %v.\nCorrect it, or restore it with `git checkout HEAD -- %s`. If you delete it, sync writes a new one, "+
+		"and the left states are lost", ErrInvalid, cause, FileName)
+}
+
+func (v Inventory) check() error {
+	isListed := map[string]bool{}
+	for _, e := range v.Roots {
+		if isListed[e.Label] {
+			return fmt.Errorf("%q has two entries", e.Label)
+		}
+		isListed[e.Label] = true
+		if err := checkLabel(e.Label); err != nil {
+			return err
+		}
+	}
+	for _, l := range v.Left {
+		if err := checkLabel(l.Label); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func checkLabel(text string) error {
+	if pkg := deployment.Package(text); text != deployment.Label(pkg, deployment.Name(text)) || !fs.ValidPath(pkg) {
+		return fmt.Errorf("%q is not a label such as //stacks/db:prod", text)
+	}
+	return nil
+}
+
+// Format returns the text of the file, with one sorted line for each root and each left state.
+func (v Inventory) Format() []byte {
+	v = v.sorted()
+	return fmt.Appendf(nil, "{\n  \"version\": %d,\n  \"roots\": [%s],\n  \"left\": [%s]\n}\n", version, lines(v.Roots), lines(v.Left))
+}
+
+func lines[T any](items []T) string {
+	if len(items) == 0 {
+		return ""
+	}
+	var all []string
+	for _, item := range items {
+		var line strings.Builder
+		encoder := json.NewEncoder(&line)
+		encoder.SetEscapeHTML(false)
+		_ = encoder.Encode(item) // it has only strings
+		all = append(all, "    "+strings.TrimSuffix(line.String(), "\n"))
+	}
+	return "\n" + strings.Join(all, ",\n") + "\n  "
+}
+
+// Equal reports whether two inventories say the same.
+func (v Inventory) Equal(other Inventory) bool { return bytes.Equal(v.Format(), other.Format()) }

@@ -1,0 +1,35 @@
+package check
+
+import (
+	"context"
+	"path/filepath"
+
+	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/run/rollout/graph"
+	"rules_tf_mirror/tools/internal/run/rollout/selection"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// queryRoots asks the Bazel that has built the target for all roots. There are none for a target that was copied elsewhere.
+func (s *session) queryRoots(ctx context.Context, checkout string) ([]deployment.Deployment, error) {
+	if s.target == nil {
+		return nil, nil
+	}
+	executable := s.target.Path()
+	if !graph.IsOutput(executable) { // it was started through bazel-bin
+		executable = filepath.Join(fsutil.RealPath(filepath.Dir(executable)), filepath.Base(executable))
+	}
+	if !graph.IsOutput(executable) {
+		return nil, nil
+	}
+	bazel, err := graph.FindBazel(executable, checkout)
+	if err != nil {
+		return nil, err
+	}
+	g, err := selection.All(ctx, bazel)
+	if err != nil {
+		return nil, err
+	}
+	return g.Deployments(provider.Tool(s.Tool)), nil
+}

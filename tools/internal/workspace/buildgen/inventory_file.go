@@ -1,0 +1,124 @@
+package buildgen
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/inventory"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/git"
+)
+
+// inventoryFile is tf_inventory.json as it was read.
+type inventoryFile struct {
+	text         []byte // nil if there is no file
+	content      inventory.Inventory
+	sides        *inventory.Sides // nil outside a merge
+	isConflicted bool
+}
+
+func readInventory(ctx context.Context, t *tree) (f inventoryFile, err error) {
+	if f.text, err = inventory.ReadText(t.top); f.text == nil {
+		return f, err
+	}
+	f.sides = mergeSides(ctx, t)
+	conflict := git.FindConflict(f.text)
+	if f.isConflicted = conflict != nil; !f.isConflicted {
+		f.content, err = inventory.Parse(f.text)
+		return f, err
+	}
+	marked, err := inventory.SidesOf(conflict) // the markers also serve where Git records no merge, as after `git stash pop`
+	switch {
+	case f.sides != nil && f.sides.IsInProgress:
+	case err != nil:
+		return f, err
+	default:
+		f.sides = &marked
+	}
+	return f, nil
+}
+
+// entries returns what the file says, with what the sides of a merge add to it.
+func (f inventoryFile) entries(roots []inventory.Root) inventory.Inventory {
+	switch {
+	case f.isConflicted:
+		return f.sides.Merge(roots)
+	case f.sides != nil:
+		return f.sides.Complete(f.content, roots)
+	}
+	return f.content
+}
+
+// mergeSides returns nil if there is no merge, or if a side has no valid file.
+func mergeSides(ctx context.Context, t *tree) *inventory.Sides {
+	repo, _, _ := git.Find(t.abs(inventory.FileName))
+	if repo == nil {
+		return nil
+	}
+	merge, _ := repo.Offline().Merge(ctx) // the merge of the pins reports the error
+	if merge == nil {
+		return nil
+	}
+	ours, theirs := inventoryAt(ctx, t, merge.Ours), inventoryAt(ctx, t, merge.Theirs)
+	if ours == nil || theirs == nil {
+		return nil
+	}
+	sides := &inventory.Sides{Ours: *ours, Theirs: *theirs, IsInProgress: merge.Committed == ""}
+	if base := inventoryAt(ctx, t, merge.Base); base != nil {
+		sides.Base = *base
+	}
+	return sides
+}
+
+// inventoryAt returns the file of a revision, or nil unless that has a valid one.
+func inventoryAt(ctx context.Context, t *tree, revision string) *inventory.Inventory {
+	repo, name, _ := git.Find(t.abs(inventory.FileName))
+	if repo == nil || revision == "" {
+		return nil
+	}
+	text, err := repo.Offline().Run(ctx, "cat-file", "blob", revision+":"+name)
+	if err != nil {
+		return nil
+	}
+	content, err := inventory.Parse([]byte(text))
+	if err != nil {
+		return nil
+	}
+	return &content
+}
+
+// change returns the update of the file. Its layout stays until its content changes.
+func (f inventoryFile) change(now inventory.Inventory) (_ Change, isNeeded bool) {
+	isNeeded = f.isConflicted || !now.Equal(f.content)
+	return Change{Path: inventory.FileName, Old: f.text, New: now.Format()}.withOldNewlines(), isNeeded
+}
+
+// isStale reports whether a check fails for the file. One that is missing passes, and so do left states that could be dropped.
+func (f inventoryFile) isStale(now inventory.Inventory) bool {
+	now.Left = f.content.Left
+	return f.text != nil && (f.isConflicted || !now.Equal(f.content))
+}
+
+// notCheckedOut returns a function that tells the packages which a sparse checkout, or a submodule that is not initialized, hides.
+func notCheckedOut(ctx context.Context, t *tree) (func(pkg string) bool, error) {
+	entries, err := gitFiles(ctx, t.top, "-t", "--stage")
+	if err != nil {
+		return nil, fmt.Errorf("cannot tell a deleted root from one that is not checked out: %w", err)
+	}
+	hidden := map[string]bool{}
+	for entry := range entries {
+		about, name, _ := strings.Cut(entry, "\t")
+		isSkipped, isSubmodule := strings.HasPrefix(about, "S "), strings.Contains(about, " 160000 ")
+		hidden[name] = isSkipped || isSubmodule && !fsutil.Exists(t.abs(path.Join(name, ".git")))
+	}
+	return func(pkg string) bool {
+		for dir := pkg; dir != "."; dir = path.Dir(dir) {
+			if hidden[dir] {
+				return true
+			}
+		}
+		return hidden[path.Join(pkg, "BUILD.bazel")] || hidden[path.Join(pkg, "BUILD")]
+	}, nil
+}
