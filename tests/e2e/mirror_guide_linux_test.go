@@ -108,6 +108,15 @@ func TestTerragruntGuide(t *testing.T) {
 	}
 	job.pass("run", "//:sync", "--", "--check")
 	p.wantSilence()
+
+	// Bazel marks its vendor directory, so sync and fmt leave a module there alone.
+	const crooked = "locals {\na=1\n}\n"
+	job.paste(".", "bazel vendor --vendor_dir=third_party --repo=@tf_toolchains")
+	job.write("third_party/net/main.tf", crooked)
+	job.paste(".", "bazel run //:sync -- --check\nbazel run @tf_toolchains//:fmt")
+	if got := job.read("third_party/net/main.tf"); got != crooked {
+		t.Errorf("fmt has changed the vendor directory:\n%s", got)
+	}
 }
 
 const petNamed = `variable "name" {}

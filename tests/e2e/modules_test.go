@@ -25,7 +25,7 @@ func TestSeveralModules(t *testing.T) {
 
 bazel_dep(name = "rules_tf_mirror")
 tf = use_extension("@rules_tf_mirror//tf:extensions.bzl", "tf_repositories")
-tf.download(mirror = ["acme/random:~> 3.1.0"])
+tf.download(mirror = ["acme/random:~> 3.1.0"], use_tofu = True, version = "1.11.14")
 use_repo(tf, "tf_toolchains")
 `)
 	const random = "@tf_toolchains//:registry.terraform.io/acme/random/"

@@ -55,8 +55,10 @@ func TestDocs(t *testing.T) {
 	p.write("terraform-docs.yml", "formatter: markdown table\n")
 	p.write("live/main.tf", "variable \"name\" {\n  type = string\n}\n")
 	const text = "# Live\n\n<!-- BEGIN_TF_DOCS -->\nold\n<!-- END_TF_DOCS -->\n\nMore.\n"
-	others := []string{"README.md", ".hidden/README.md"} // one without a configuration, and one that nobody shows
+	others := []string{"README.md", ".hidden/README.md", "vendor/README.md"} // without a configuration, hidden, and Bazel's
 	p.write(".hidden/main.tf", "")
+	p.write("vendor/main.tf", "")
+	p.write("vendor/VENDOR.bazel", "")
 	for _, name := range append(others, "live/README.md") {
 		p.write(name, text)
 	}
