@@ -145,11 +145,19 @@ func (t Table) Lookup(name string) function.Function {
 	case "templatestring":
 		return unknownOnError(t.template(func(text string) (string, error) { return text, nil }))
 	}
-	if f, ok := pure[name]; ok {
+	if f, ok := limitedPure[name]; ok {
 		return f
 	}
 	return unknown
 }
+
+var limitedPure = func() map[string]function.Function {
+	all := map[string]function.Function{}
+	for name, f := range pure {
+		all[name] = limited(name, f)
+	}
+	return all
+}()
 
 var unknown = function.New(&function.Spec{
 	VarParam: &function.Parameter{Type: cty.DynamicPseudoType, AllowNull: true},

@@ -37,7 +37,7 @@ func evaluate(t *testing.T, table Table, text string) cty.Value {
 		}
 		return nil
 	})
-	value, diags := expr.Value(context)
+	value, diags := Evaluate(expr, context)
 	if diags.HasErrors() {
 		t.Fatalf("%s: %v", text, diags)
 	}
@@ -133,5 +133,26 @@ func TestUnknownResults(t *testing.T) {
 	}
 	if got := evaluate(t, Table{}, `file("testdata/main.tf")`); got.IsKnown() {
 		t.Errorf("a table without a directory has read %#v", got)
+	}
+}
+
+func TestSizeLimit(t *testing.T) {
+	t.Parallel()
+	const long = `format("%100000s", "")`
+	for call, isKnown := range map[string]bool{
+		`setproduct(range(1000), range(1000), range(1000))`:                       false,
+		`[for a in range(1000) : [for b in range(1000) : [for c in [1, 2] : 1]]]`: false,
+		`[for a in range(1000) : [for b in range(100) : range(1000)]]`:            false,
+		`format("%999999999999s", "a")`:                                           false,
+		`formatlist("%1000000s", range(1000))`:                                    false,
+		`indent(99999999999, "a\nb")`:                                             false,
+		`replace(` + long + `, " ", ` + long + `)`:                                false,
+		`join(` + long + `, range(1000))`:                                         false,
+		`setproduct(range(100), range(100))`:                                      true,
+		`[for a in range(100) : [for b in range(100) : "${a}-${b}"]]`:             true,
+	} {
+		if got := evaluate(t, Table{}, "length("+call+")"); got.IsKnown() != isKnown {
+			t.Errorf("length(%s) = %#v", call, got)
+		}
 	}
 }

@@ -66,7 +66,7 @@ func (t Table) render(text string, variables cty.Value) (cty.Value, error) {
 		}
 		return nil
 	})
-	result, diags := template.Value(context)
+	result, diags := Evaluate(template, context)
 	if diags.HasErrors() {
 		return cty.NilVal, diags
 	}
