@@ -24,12 +24,7 @@ func IsRetired(dir, name string, buildFile func(dir string) *rule.File, list Lis
 	if !isMarked {
 		return false
 	}
-	owner := dir
-	values, isMisspelled := directivesIn(buildFile(owner))
-	for len(values) == 0 && !isMisspelled && owner != "." {
-		owner = path.Dir(owner)
-		values, isMisspelled = directivesIn(buildFile(owner))
-	}
+	owner, values, isMisspelled := nearestDirectives(dir, buildFile)
 	if isMisspelled {
 		return false
 	}
@@ -41,6 +36,17 @@ func IsRetired(dir, name string, buildFile func(dir string) *rule.File, list Lis
 		isOwn := func(e Environment) bool { return e.Target == mark.Target }
 		return err != nil || slices.ContainsFunc(directive.Expand(dir, list), isOwn) // an invalid directive retires nothing
 	})
+}
+
+// nearestDirectives returns the directives that apply to a directory, and the directory that has them.
+func nearestDirectives(dir string, buildFile func(dir string) *rule.File) (owner string, values []string, isMisspelled bool) {
+	owner = dir
+	values, isMisspelled = directivesIn(buildFile(owner))
+	for len(values) == 0 && !isMisspelled && owner != "." {
+		owner = path.Dir(owner)
+		values, isMisspelled = directivesIn(buildFile(owner))
+	}
+	return owner, values, isMisspelled
 }
 
 func directivesIn(f *rule.File) (values []string, isMisspelled bool) {

@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
@@ -32,6 +34,45 @@ func (s *Selection) replaced() (labels []string) {
 func (s *Selection) IsRetired(label string) bool {
 	buildFile := func(dir string) *rule.File { return s.buildFile(deployment.Label(dir, "")) }
 	return environment.IsRetired(deployment.Package(label), deployment.Name(label), buildFile, s.list)
+}
+
+// warnOfUnsynced names the environments of some packages that have files, but no root yet. No selection has them.
+func (s *Selection) warnOfUnsynced(ctx context.Context, packages []string) {
+	files := map[string]*rule.File{}
+	buildFile := func(dir string) *rule.File {
+		if files[dir] == nil {
+			files[dir] = s.buildFile(deployment.Label(dir, ""))
+		}
+		return files[dir]
+	}
+	// Sync does not see a file that Git ignores, and gives one that fits two roots to only one of them.
+	isUnavailable := func(file string) bool {
+		return s.usesFile(file) || checkouts{workspace: s.workspace}.ignores(ctx, file)
+	}
+	var labels []string
+	for _, pkg := range slices.Compact(slices.Sorted(slices.Values(packages))) {
+		for _, e := range environment.Unsynced(path.Clean(pkg), buildFile, s.list) {
+			if len(e.OwnFiles) > 0 && !slices.ContainsFunc(e.OwnFiles, isUnavailable) {
+				labels = append(labels, fmt.Sprintf("//%s:%s (%s)", pkg, e.Target, e.OwnFiles[0]))
+				s.unsyncedFiles = append(s.unsyncedFiles, e.OwnFiles...)
+			}
+		}
+	}
+	if len(labels) > 0 {
+		s.Warnings = append(s.Warnings, fmt.Sprintf("these environments have no root yet: %s. To add them, run: %s",
+			strings.Join(labels, ", "), syncCommand))
+	}
+}
+
+// usesFile reports whether a root of the graph has a variable or backend file.
+func (s *Selection) usesFile(file string) bool {
+	for _, r := range s.Graph.Rules {
+		labels := slices.Concat(r.Attribute("var_files").List, r.Attribute("backend_files").List)
+		if slices.ContainsFunc(labels, func(label string) bool { return graph.Path(label) == file }) {
+			return true
+		}
+	}
+	return false
 }
 
 func (s *Selection) list(dir string) (files, dirs []string) {
@@ -77,6 +118,7 @@ func (s *Selection) warnOfUnusedValues(ctx context.Context, bazel *graph.Bazel, 
 			names = change.UnusedValues(whole)
 		}
 	}
+	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(s.unsyncedFiles, name) })
 	if len(names) > 0 {
 		s.Warnings = append(s.Warnings, fmt.Sprintf("no root uses these changed files, so no plan has their values: %s. "+
 			"Name them in var_files or backend_files, or in a %s directive", strings.Join(names, ", "), environment.ShortKeyword))

@@ -18,6 +18,8 @@ import (
 	"rules_tf_mirror/tools/internal/run/rollout/summary"
 )
 
+const syncCommand = "bazel run @rules_tf_mirror//tf:sync"
+
 // Criteria narrow the roots of a workspace.
 type Criteria struct {
 	Patterns []string
@@ -50,6 +52,8 @@ type Selection struct {
 	reasons   map[string]string
 	workspace string
 	evaluator *deployment.Evaluator
+
+	unsyncedFiles []string // of environments without a root
 }
 
 // Select queries Bazel for the roots that meet the criteria.
@@ -57,7 +61,7 @@ func Select(ctx context.Context, bazel *graph.Bazel, c Criteria) (*Selection, er
 	others := checkouts{workspace: bazel.Workspace, patterns: c.absolutePatterns(bazel.Workspace)}
 	g, err := others.load(ctx, bazel)
 	if err != nil {
-		return nil, err
+		return nil, withUnsynced(ctx, err, others)
 	}
 	s := &Selection{Schema: 1, Layers: [][]summary.Result{}, Deleted: []string{}, Graph: g, Labels: g.Roots}
 	s.workspace = bazel.Workspace
@@ -66,8 +70,9 @@ func Select(ctx context.Context, bazel *graph.Bazel, c Criteria) (*Selection, er
 			return nil, fmt.Errorf("no tf_root_module matches %s", strings.Join(c.Patterns, " "))
 		}
 		s.Warnings = append(s.Warnings, "the workspace has no tf_root_module. For a root module without a backend block, "+
-			"add `# tf:root` to its BUILD file and run: bazel run @rules_tf_mirror//tf:sync")
+			"add `# tf:root` to its BUILD file and run: "+syncCommand)
 	}
+	s.warnOfUnsynced(ctx, packagesOf(g.Roots))
 	switch {
 	case c.Changed != "":
 		err = s.keepChanged(ctx, bazel, c)
@@ -81,6 +86,43 @@ func Select(ctx context.Context, bazel *graph.Bazel, c Criteria) (*Selection, er
 		s.Warnings = append(s.Warnings, environment.Replaced(label))
 	}
 	return s, s.order()
+}
+
+// withUnsynced adds to a failed query what may explain it: a pattern names an environment that sync has not added yet.
+func withUnsynced(ctx context.Context, err error, c checkouts) error {
+	s := &Selection{workspace: c.workspace, Graph: &graph.Graph{}}
+	s.warnOfUnsynced(ctx, packagesOf(c.patterns))
+	if len(s.Warnings) == 0 {
+		return err
+	}
+	return fmt.Errorf("%w\n%s", err, s.Warnings[0])
+}
+
+func packagesOf(labels []string) (packages []string) {
+	for _, label := range labels {
+		if strings.HasPrefix(label, "//") {
+			packages = append(packages, graph.Package(label))
+		}
+	}
+	return packages
+}
+
+// RootsOf returns the roots of a module: those in its own package, or else those of the whole workspace.
+func RootsOf(ctx context.Context, bazel *graph.Bazel, module string) ([]string, error) {
+	for _, patterns := range [][]string{{"//" + graph.Package(module) + ":all"}, nil} {
+		g, err := checkouts{workspace: bazel.Workspace, patterns: patterns}.load(ctx, bazel)
+		if err != nil {
+			return nil, err
+		}
+		roots := slices.DeleteFunc(g.Roots, func(root string) bool {
+			own := g.Module(g.Rules[root])
+			return own == nil || own.Label != module
+		})
+		if len(roots) > 0 {
+			return roots, nil
+		}
+	}
+	return nil, nil
 }
 
 // absolutePatterns resolves patterns against the caller's working directory, as Bazel does.

@@ -158,3 +158,24 @@ func TestOtherCheckouts(t *testing.T) {
 		t.Errorf("a pattern names the deleted packages %q", got)
 	}
 }
+
+func TestEnvironmentWithoutSync(t *testing.T) {
+	dev := environment.Mark{Target: "dev", Attributes: []string{"var_files"}}.String() + "\n" + `tf_root_module(name = "renamed")`
+	s := selectAll(t, map[string]string{
+		"BUILD": "# tf:environments var_files={env}.tfvars workspace={env}\n", ".gitignore": "mine.tfvars",
+		"app/BUILD": dev, "app/dev.tfvars": "", "app/staging.tfvars": "", "app/mine.tfvars": "",
+		"macro/BUILD": "roots()", "macro/dev.tfvars": "",
+	}, "//app", "//macro")
+	if _, err := (git.Runner{Dir: s.workspace}).Run(t.Context(), "init"); err != nil {
+		t.Fatal(err)
+	}
+	s.warnOfUnsynced(t.Context(), packagesOf(s.Labels))
+	if !slices.Equal(s.unsyncedFiles, []string{"app/staging.tfvars"}) || !strings.Contains(strings.Join(s.Warnings, ""), syncCommand) {
+		t.Errorf("files %q, warnings %q", s.unsyncedFiles, s.Warnings)
+	}
+	failure := errors.New("no such target")
+	err := withUnsynced(t.Context(), failure, checkouts{workspace: s.workspace, patterns: []string{"//app:staging"}})
+	if !errors.Is(err, failure) || !strings.Contains(err.Error(), syncCommand) {
+		t.Errorf("got %v", err)
+	}
+}
