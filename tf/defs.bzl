@@ -14,6 +14,7 @@
 
 load("//tf/private/rules:archive_macro.bzl", _tf_module_archive = "tf_module_archive")
 load("//tf/private/rules:check_macros.bzl", _tf_check = "tf_check", _tf_provider = "tf_provider")
+load("//tf/private/rules:glob.bzl", _tf_glob = "tf_glob")
 load(
     "//tf/private/rules:mirror_macros.bzl",
     _rules_tf_toolchain = "rules_tf_toolchain",
@@ -33,6 +34,7 @@ load("//tf/private/rules:root_module_macro.bzl", _tf_root_module = "tf_root_modu
 
 tf_module = _tf_module
 tf_root_module = _tf_root_module
+tf_glob = _tf_glob
 tf_module_archive = _tf_module_archive
 tf_check = _tf_check
 tf_provider = _tf_provider

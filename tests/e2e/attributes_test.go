@@ -73,6 +73,32 @@ tf_root_module(name = "prod", module = ":lib", providers = [], tfvars = {"size":
 		}
 	}
 
+	// A tf_glob has the files of a fileset, hidden ones too. It keeps its tests local.
+	for _, name := range []string{"a.py", ".b.py", "sub/.c.py", "d.txt", "e:f.py", ".terraform/g.py"} {
+		p.write("app/"+name, "")
+	}
+	p.write("app/BUILD.bazel", `load("@rules_tf_mirror//tf:defs.bzl", "tf_glob")
+
+tf_glob(name = "tf_glob", include = ["**/*.py", "absent/*"], visibility = ["//jobs:__pkg__"])
+`)
+	p.writeModule("jobs", "output \"files\" {\n  value = join(\" \", fileset(\"../app\", \"**\"))\n}\n",
+		`data = ["//app:tf_glob"]`, `providers = []`)
+	p.write("jobs/a.tftest.hcl", `run "files" {
+  assert {
+    condition     = output.files == ".b.py a.py sub/.c.py"
+    error_message = output.files
+  }
+}
+`)
+	p.pass("test", "--test_output=errors", "//jobs:jobs.test")
+	action := p.pass("aquery", "--repository_cache="+p.ws.RepositoryCache, "mnemonic(TestRunner, //jobs:jobs.test)").Stdout
+	if !strings.Contains(action, "no-remote") {
+		t.Errorf("execution requirements with a glob:\n%s", action)
+	}
+
+	// Running a module names its roots.
+	p.fail([]string{"bazel run //lib:prod -- plan"}, "run", "//lib", "--", "plan")
+
 	// A BUILD file in tests/ does not hide test files.
 	p.write("live/tests/BUILD.bazel", "")
 	p.write("live/tests/hidden.tftest.hcl", "run \"a\" {}\n")

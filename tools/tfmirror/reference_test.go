@@ -63,7 +63,7 @@ func rulesPage(t *testing.T) string {
 
 	doc, _ = readBzl(t, "tf/defs.bzl")
 	fmt.Fprintf(&page, "\n## Rules for BUILD files\n\n%s", doc)
-	for _, name := range []string{"module_macro", "root_module_macro", "archive_macro", "check_macros", "mirror_macros"} {
+	for _, name := range []string{"module_macro", "root_module_macro", "glob", "archive_macro", "check_macros", "mirror_macros"} {
 		_, macros := readBzl(t, "tf/private/rules/"+name+".bzl")
 		writeMacros(&page, macros)
 	}

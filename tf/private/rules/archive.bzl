@@ -21,6 +21,8 @@ def _tf_module_archive_impl(ctx):
     module = ctx.attr.module[TfModuleInfo]
     files = _write_list(ctx, ".files", module.sources)
     undeclared = _write_list(ctx, ".undeclared", depset(transitive = transitive([ctx.attr.module], "default_data")))
+    globbed = depset(transitive = transitive([ctx.attr.module], "globbed_data"))
+    globbed_list = _write_list(ctx, ".globbed", globbed)
     args = ctx.actions.args()
     args.add("pack")
     args.add("--tool", ctx.attr.tool)
@@ -28,17 +30,20 @@ def _tf_module_archive_impl(ctx):
     args.add("--module", module.directory)
     args.add("--files", files)
     args.add("--undeclared", undeclared)
+    args.add("--globbed", globbed_list)
     args.add(ctx.attr.strip_prefix, format = "--strip-prefix=%s")
     args.add("--out", ctx.outputs.out)
     ctx.actions.run(
         arguments = [args],
         executable = ctx.file._helper,
-        execution_requirements = {"no-remote-exec": "1"},  # the helper is the host's
-        inputs = depset([files, undeclared], transitive = [module.sources]),
+        # The helper is the host's. For globbed files it asks Git, in the checkout.
+        execution_requirements = {"local": "1"} if globbed else {"no-remote-exec": "1"},
+        inputs = depset([files, undeclared, globbed_list], transitive = [module.sources, globbed]),
         mnemonic = "TfPack",
         outputs = [ctx.outputs.out],
         progress_message = "Packing %{label}",
         toolchain = None,
+        use_default_shell_env = bool(globbed),
     )
     return [DefaultInfo(files = depset([ctx.outputs.out]))]
 

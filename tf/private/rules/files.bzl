@@ -46,17 +46,45 @@ def _is_excluded(name):
     is_label = not any([character in name for character in [":", "\\", "\t", "\r", "\n"]])
     return not is_label or name in _EXCLUDED or name.endswith(_EXCLUDED_SUFFIXES) or name.startswith((".env.", "._")) or ".tfstate" in name
 
-def default_data():
-    """The files that the tests of a module without `data` get.
+def _is_bazels(name):
+    return not native.package_name() and (name == "external" or name.startswith("bazel-"))
+
+def _with_hidden(pattern):
+    """In Bazel's patterns, only a lone * matches a leading dot."""
+    patterns = [[]]
+    for name in pattern.split("/"):
+        names = [name]
+        if name.startswith("*") and name not in ["*", "**"]:
+            names += ["." + name] + ([name[1:]] if name.startswith("*.") and name[1:] not in [".", ".."] else [])
+        patterns = [before + [variant] for before in patterns for variant in names]
+    return ["/".join(names) for names in patterns]
+
+def _in_entries(wildcard, rest):
+    """A glob descends into what it excludes, so the top level is filtered first."""
+    entries = [name.removeprefix(":") for name in native.glob([wildcard], exclude_directories = 0, allow_empty = True)]
+    entries = [name for name in entries if not _is_excluded(name) and not _is_bazels(name)]
+    return [name + "/" + rest for name in entries if "*" not in name and "?" not in name]
+
+def matching_files(include):
+    """The files of the package that patterns match, hidden ones too, without those that are never data.
+
+    Args:
+        include: patterns as for glob.
 
     Returns:
         Paths in the package.
     """
-
-    # A glob descends into what it excludes, so the top level is filtered first.
-    entries = [name.removeprefix(":") for name in native.glob(["*"], exclude_directories = 0, allow_empty = True)]
-    if not native.package_name():  # Bazel's own names
-        entries = [name for name in entries if name != "external" and not name.startswith("bazel-")]
-    patterns = [name + "/**/*" for name in entries if not _is_excluded(name) and "*" not in name and "?" not in name]
-    files = native.glob(["*"] + patterns, allow_empty = True)
+    patterns = []
+    for pattern in [variant for pattern in include for variant in _with_hidden(pattern)]:
+        pattern = pattern + "/*" if pattern == "**" or pattern.endswith("/**") else pattern
+        if pattern.startswith("**/"):
+            patterns += _in_entries("*", pattern)
+            pattern = pattern.removeprefix("**/")
+        first, _, rest = pattern.partition("/")
+        patterns += _in_entries(first, rest) if rest and "*" in first else [pattern]
+    files = native.glob(patterns, allow_empty = True)
     return [file for file in files if not any([_is_excluded(name) for name in file.removeprefix(":").split("/")])]
+
+def default_data():
+    """The files that the tests of a module without `data` get."""
+    return matching_files(["**"])

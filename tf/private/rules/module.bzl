@@ -2,7 +2,8 @@
 
 load(":built_provider.bzl", "BuiltProviderInfo", "built_providers")
 load(":files.bzl", "CONFIGURATION", "MOCKS", "TEST_FILES", "VALUES")
-load(":launcher.bzl", "runfile")
+load(":glob.bzl", "GlobInfo")
+load(":launcher.bzl", "HOST_HELPER", "launcher", "runfile")
 load(":providers.bzl", "TfModuleInfo")
 
 visibility(["//tf/..."])
@@ -31,13 +32,13 @@ def _directory(ctx, files):
         ))
     return directories.keys()[0]
 
-def _default_data(ctx, directory):
-    """Undeclared files for tests. Configuration and tests that srcs omits stay out."""
+def _unlisted(ctx, directory, files):
+    """Those of some files that only a pattern has selected. Configuration and tests that srcs omits stay out."""
     declared = {file: None for file in ctx.files.srcs}
     loaded = {directory: CONFIGURATION + TEST_FILES, directory + "/tests": TEST_FILES}
     return [
         file
-        for file in ctx.files.default_data
+        for file in files
         if file.is_source and file not in declared and not file.basename.endswith(loaded.get(runfile(file).rpartition("/")[0], ()))
     ]
 
@@ -60,19 +61,33 @@ def _tf_module_impl(ctx):
     configuration = [file for file in ctx.files.srcs if file not in tests + values]
     directory = _directory(ctx, configuration)
     _warn_of_skipped_tests(ctx, package, directory)
+    default_data = _unlisted(ctx, directory, ctx.files.default_data)
+    globs = [target for target in ctx.attr.data if GlobInfo in target]
+    globbed = _unlisted(ctx, directory, [file for target in globs for file in target[DefaultInfo].files.to_list()])
+    listed = [file for target in ctx.attr.data if GlobInfo not in target for file in target[DefaultInfo].files.to_list()]
+    label = "//{}:{}".format(ctx.label.package, ctx.label.name)
+
+    # `bazel run //stacks/app` means the module. Bazel would only say that it is not executable.
+    args = ["module-roots", {"workspace": "."}, label]
+    roots = launcher(ctx, ctx.file._helper, {"args": args}, [], name = ctx.label.name + ".roots/list")
     return [
-        DefaultInfo(files = depset(ctx.files.srcs)),
+        DefaultInfo(executable = roots.files.to_list()[0], files = depset(ctx.files.srcs), runfiles = roots.default_runfiles),
         TfModuleInfo(
             built_providers = built_providers(ctx.attr.deps, ctx.attr.built_providers),
-            default_data = depset(_default_data(ctx, directory), transitive = transitive(ctx.attr.deps, "default_data")),
+            default_data = depset(default_data, transitive = transitive(ctx.attr.deps, "default_data")),
             dep_directories = depset(
                 [dep[TfModuleInfo].directory for dep in ctx.attr.deps],
                 transitive = transitive(ctx.attr.deps, "dep_directories"),
             ),
             directory = directory,
-            label = "//{}:{}".format(ctx.label.package, ctx.label.name),
+            globbed_data = depset(globbed, transitive = transitive(ctx.attr.deps, "globbed_data")),
+            globs = depset(
+                [pattern for target in globs for pattern in target[GlobInfo].patterns],
+                transitive = transitive(ctx.attr.deps, "globs"),
+            ),
+            label = label,
             providers = ctx.attr.providers,
-            sources = depset(configuration + ctx.files.data, transitive = transitive(ctx.attr.deps, "sources")),
+            sources = depset(configuration + listed, transitive = transitive(ctx.attr.deps, "sources")),
             tests = tests,
             values = values,
             version = ctx.attr.version,
@@ -90,7 +105,9 @@ tf_module = rule(
         "srcs": attr.label_list(allow_files = True, doc = "The configuration."),
         "test_files": attr.string_list(doc = "The test files that the package has."),
         "version": attr.string(doc = "The version of terraform or tofu for its tests, if not the default."),
+        "_helper": HOST_HELPER,
     },
     doc = "A terraform module; see `tf_module` in //tf:defs.bzl.",
+    executable = True,
     provides = [TfModuleInfo],
 )

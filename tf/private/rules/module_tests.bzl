@@ -36,7 +36,8 @@ def _network(ctx, command):
     return {"block-network": "1"}
 
 def _default_data(ctx, modules):
-    return depset([file for file in ctx.files.default_data if file.is_source], transitive = transitive(modules, "default_data"))
+    own = [file for file in ctx.files.default_data if file.is_source]
+    return depset(own, transitive = transitive(modules, "default_data") + transitive(modules, "globbed_data"))
 
 def _test(ctx, toolchain, params, files, default_data = None, runfiles = None):
     """The providers of a test."""

@@ -192,7 +192,8 @@ def _tf_root_module_impl(ctx):
         return [tool_launcher(ctx, tool, {}), RootInfo(params = {"run": {"problem": tool.problem}}, runfiles = ctx.runfiles())]
     mirror = mirror_of(ctx)
     tool_params, providers, checks = _own_tools(ctx, mirror)
-    files = depset(module.values, transitive = [module.sources]).to_list()
+    not_in_checkout = [file for file in getattr(module, "globbed_data", depset()).to_list() if file.owner.repo_name]
+    files = depset(module.values + not_in_checkout, transitive = [module.sources]).to_list()
     layout = new_layout(ctx)
     claim(layout, {runfile(file): file for file in providers.merge(checks).files.to_list()})
     twins = _claim_module(layout, files)
@@ -215,6 +216,7 @@ def _tf_root_module_impl(ctx):
         "fast_plans": ctx.attr._fast_plans[FastPlansInfo].enabled,
         "files": [runfile(file) for file in files],
         "generated": [runfile(file) for file in files if not file.is_source or file.owner.repo_name],
+        "globs": getattr(module, "globs", depset()).to_list(),
         "has_local_tool": not tool.version,
         "in_place": json.decode(ctx.attr.in_place),
         "label": _short_label(ctx.label),

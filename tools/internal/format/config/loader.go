@@ -57,6 +57,8 @@ type Configuration struct {
 	Types       []string // of the resources, data sources and imports in all modules, sorted
 	MovedTypes  []string // the target types of moved blocks, whose resources may have been removed
 
+	ToolRequirements []ToolRequirement // of all modules that could be read
+
 	ProviderConfigurations []ProviderConfiguration // of all modules; with Options.Records
 	ProviderRepetitions    []ProviderRepetition    // likewise
 
@@ -75,6 +77,8 @@ type Configuration struct {
 
 	MissingLocal  []Call // there is no such directory
 	MissingRemote []Call // the module is not installed, or has another source or version
+
+	patterned []hcl.Range // expressions whose files the paths with a Glob cover
 }
 
 // Call is a call of a module.
@@ -132,7 +136,7 @@ func (l *Loader) Read(dir string) (*Configuration, error) {
 		MissingLocal: r.missingLocal, MissingRemote: r.missingRemote,
 		Types: slices.Compact(slices.Sorted(slices.Values(r.types))), MovedTypes: r.movedTo, ProviderConfigurations: r.providers,
 		RemoteStates: r.states, Encryption: r.scope.encryption(), ProviderRepetitions: r.repeated,
-		EncryptsState: r.scope.encryptsState(),
+		EncryptsState: r.scope.encryptsState(), ToolRequirements: r.toolRequirements(), patterned: r.patterned,
 	}
 	c.Static, c.Ephemeral = r.scope.earlyValues()
 	c.Instances = r.scope.instanceValues(r.repeated)

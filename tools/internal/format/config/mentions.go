@@ -5,14 +5,18 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
+
+	"github.com/hashicorp/hcl/v2"
 
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
 // MentionedPaths returns every path in a root's text that leads out of a directory. Any string may reach a provider, a
-// script or a remote module as a path, relative to the root or to its own module.
-func (l *Loader) MentionedPaths(root string, dirs []string, arguments []Argument) (paths []string) {
+// script or a remote module as a path, relative to the root or to its own module. Strings that only serve a fileset of the
+// configuration are left out.
+func (l *Loader) MentionedPaths(c *Configuration, root string, dirs []string, arguments []Argument) (paths []string) {
 	add := func(dir string, names []string) {
 		if len(names) == 0 {
 			return
@@ -29,19 +33,36 @@ func (l *Loader) MentionedPaths(root string, dirs []string, arguments []Argument
 		}
 	}
 	for _, dir := range dirs {
-		names, known := l.mentions[dir]
-		if !known {
-			entries, _ := os.ReadDir(dir)
-			for _, entry := range entries {
-				if IsConfiguration(entry.Name(), l.Options.Tool) || IsAutoLoaded(entry.Name()) {
-					names = append(names, upwardPaths(readText(path.Join(dir, entry.Name())))...)
-				}
-			}
-			l.mentions[dir] = names
+		isInDir := func(at hcl.Range) bool { return filepath.Dir(at.Filename) == filepath.FromSlash(dir) }
+		if slices.ContainsFunc(c.patterned, isInDir) {
+			add(dir, l.upwardPathsIn(dir, c.patterned))
+			continue
 		}
-		add(dir, names)
+		if _, known := l.mentions[dir]; !known {
+			l.mentions[dir] = l.upwardPathsIn(dir, nil)
+		}
+		add(dir, l.mentions[dir])
 	}
 	return paths
+}
+
+// upwardPathsIn returns those of the files in a module's directory, without some expressions.
+func (l *Loader) upwardPathsIn(dir string, except []hcl.Range) (names []string) {
+	entries, _ := os.ReadDir(dir)
+	for _, entry := range entries {
+		if !IsConfiguration(entry.Name(), l.Options.Tool) && !IsAutoLoaded(entry.Name()) {
+			continue
+		}
+		file := filepath.Join(dir, entry.Name())
+		text, _ := os.ReadFile(file)
+		for _, at := range except {
+			if at.Filename == file && at.CanSliceBytes(text) {
+				copy(at.SliceBytes(text), strings.Repeat(" ", at.End.Byte-at.Start.Byte))
+			}
+		}
+		names = append(names, upwardPaths(strings.TrimPrefix(string(text), textfile.BOM))...)
+	}
+	return names
 }
 
 // upwardPath matches a path that begins with "..", and the character that ends it.

@@ -58,7 +58,8 @@ type module struct {
 	variables  map[string]hcl.Attributes // arguments of variable blocks, by name
 	locals     hcl.Attributes
 	encryption hcl.Blocks
-	paths      []pathExpression // with Options.Paths
+	paths      []pathExpression       // with Options.Paths
+	uses       map[symbol][]hcl.Range // of locals and variables; likewise
 	written    []writtenExpression
 	movedTo    []string // resource types
 	providers  []providerBlock
@@ -115,7 +116,7 @@ func (g *gatherer) selectFiles(isFile map[string]bool, kind fileName) (names []s
 func (g *gatherer) readModule(dir string, names, tests []string) *module {
 	m := &module{
 		calls: map[string]call{}, required: map[string]requirement{}, blocks: map[string]requirement{},
-		variables: map[string]hcl.Attributes{},
+		variables: map[string]hcl.Attributes{}, uses: map[symbol][]hcl.Range{},
 	}
 	for _, name := range readingOrder(names) {
 		for _, block := range g.blocks(m, filepath.Join(dir, name), "") {
@@ -186,6 +187,7 @@ func (g *gatherer) blocks(m *module, path, schema string) hcl.Blocks {
 	}
 	if g.Paths {
 		m.paths = append(m.paths, findPaths(f)...)
+		m.noteUses(f)
 		m.usesWorkspace = m.usesWorkspace || usesWorkspace(f)
 	}
 	return g.content(f.Body, schema).Blocks

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"path"
 	"path/filepath"
 	"slices"
@@ -9,12 +10,19 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
+
+	"rules_tf_mirror/tools/internal/format/provider"
 )
 
 // Path is a relative file path that an expression refers to. The file need not exist.
 type Path struct {
 	Name    string // relative to Options.Base, with slashes
 	Pattern string // of a call of fileset, below Name
+	// Glob is a pattern, relative to Name, that matches all files that the expression may read. It is set for a call of fileset,
+	// also a computed one, and for a path that ends with an element of a fileset. See Matches.
+	Glob string
+	// IsPrefix says that the path only serves to build paths that have a Glob.
+	IsPrefix bool
 	// Partial says that the expression may use only a part of the directory Name: the rest of the path is computed.
 	Partial bool
 	// Extension is that of the file that a file function reads, if the expression ends with it.
@@ -41,21 +49,29 @@ var (
 
 // pathExpression is an expression that may be a path.
 type pathExpression struct {
-	parts      []hclsyntax.Expression // concatenated
-	pattern    hcl.Expression         // of fileset
-	partial    bool
-	isRead     bool // by a file function, and not an archive that the configuration writes
-	isRequired bool // see Path
-	inText     bool // the path is a word in a longer text, such as a command
-	at         hcl.Range
-	source     string
+	parts       []hclsyntax.Expression // concatenated
+	pattern     hclsyntax.Expression   // of fileset
+	element     *element               // the last part, if it is one
+	used        []symbol
+	partial     bool
+	isRead      bool // by a file function, and not an archive that the configuration writes
+	isRequired  bool // see Path
+	inText      bool // the path is a word in a longer text, such as a command
+	isAfterText bool // that text does not begin with it
+	at          hcl.Range
+	source      string
 }
 
 // findPaths returns the arguments of file functions, the values of path arguments, and whatever follows a ${path.*}.
 func findPaths(f *hcl.File) (found []pathExpression) {
 	seen := map[hclsyntax.Node]bool{}
-	add := func(whole hclsyntax.Node, e pathExpression) {
+	var loops []loop
+	add := func(whole hclsyntax.Expression, e pathExpression) {
 		e.at, e.source = whole.Range(), string(whole.Range().SliceBytes(f.Bytes))
+		e.used = symbols(whole)
+		if len(e.parts) > 1 && e.pattern == nil {
+			e.element = elementOf(e.parts[len(e.parts)-1], loops)
+		}
 		found = append(found, e)
 	}
 	addArgument := func(name string, value hclsyntax.Expression) {
@@ -67,6 +83,9 @@ func findPaths(f *hcl.File) (found []pathExpression) {
 	optional := map[*hclsyntax.FunctionCallExpr]bool{}
 	visitBody(f.Body, func(node hclsyntax.Node) {
 		markOptional(node, optional)
+		if l, ok := loopOf(node); ok {
+			loops = append(loops, l)
+		}
 		switch node := node.(type) {
 		case *hclsyntax.Block:
 			for name, attribute := range node.Body.Attributes {
@@ -97,7 +116,7 @@ func findPaths(f *hcl.File) (found []pathExpression) {
 		case *hclsyntax.TemplateExpr:
 			for i, part := range node.Parts {
 				if reference, ok := part.(*hclsyntax.ScopeTraversalExpr); ok && reference.Traversal.RootName() == "path" && !seen[node] {
-					add(node, pathExpression{parts: node.Parts[i:], partial: true, inText: true})
+					add(node, pathExpression{parts: node.Parts[i:], partial: true, inText: true, isAfterText: i > 0})
 				}
 			}
 		}
@@ -137,6 +156,8 @@ func templateParts(expr hclsyntax.Expression) (parts []hclsyntax.Expression) {
 			parts = append(parts, templateParts(part)...)
 		}
 		return parts
+	case *hclsyntax.TemplateWrapExpr:
+		return templateParts(expr.Wrapped)
 	case *hclsyntax.FunctionCallExpr:
 		if expr.Name == "abspath" && len(expr.Args) == 1 {
 			return templateParts(expr.Args[0])
@@ -172,7 +193,7 @@ func (r *root) addPaths(m *module, s *scope) {
 		p.IsState = e.finalExtension() == ".tfstate"
 		if e.pattern != nil && complete {
 			pattern, known := s.text(e.pattern)
-			for pattern = path.Clean(pattern); strings.HasPrefix(pattern, "../"); pattern = pattern[len("../"):] {
+			for pattern = canonicalPattern(pattern, r.Tool); strings.HasPrefix(pattern, "../"); pattern = pattern[len("../"):] {
 				name += "/.."
 			}
 			if p.Partial = !known; known {
@@ -180,7 +201,48 @@ func (r *root) addPaths(m *module, s *scope) {
 			}
 		}
 		p.Name = r.show(filepath.Join(r.dir, name))
+		var isWhole bool
+		if p.Glob, isWhole = s.glob(e, p, complete, r.Tool); isWhole {
+			r.addFeeders(s, e.at, e.used)
+		}
 		r.paths = append(r.paths, p)
+		r.pathPlaces = append(r.pathPlaces, pathPlace{e.at, e.isRead})
+	}
+}
+
+// glob returns Path.Glob. isWhole says that it accounts for all of the expression.
+func (s *scope) glob(e pathExpression, p Path, complete bool, tool provider.Tool) (pattern string, isWhole bool) {
+	switch {
+	case p.Pattern != "":
+		return p.Pattern, true
+	case e.pattern != nil && complete:
+		return s.coveringPattern(e.pattern), false
+	case e.pattern != nil:
+		pattern = canonicalPattern(s.coveringPattern(e.pattern), tool)
+		if strings.Contains(pattern, "../") {
+			return "**", false
+		}
+		return "**/" + strings.TrimPrefix(pattern, "**/"), false
+	case e.element != nil:
+		dir, known := s.knownPath(e.parts[:len(e.parts)-1], false)
+		isOneWord := !strings.ContainsAny(dir, wordEnds)
+		if pattern = s.filesetPattern(*e.element, 0); pattern != "" && known && isOneWord && strings.HasSuffix(dir, "/") {
+			return canonicalPattern(pattern, tool), !e.isAfterText
+		}
+	}
+	return "", false
+}
+
+// pathPlace is where the expression of a Path is.
+type pathPlace struct {
+	at     hcl.Range
+	isRead bool
+}
+
+// markPrefixes sets IsPrefix. All calls must have been followed.
+func (r *root) markPrefixes() {
+	for i, place := range r.pathPlaces {
+		r.paths[i].IsPrefix = r.paths[i].Glob == "" && !place.isRead && isWithinAny(r.patterned, place.at)
 	}
 }
 
@@ -195,18 +257,45 @@ func (r *root) addPathsAgain(caller *scope, c call, dir string) {
 
 // knownPath concatenates parts up to the first unknown one, and then returns the directory that is known.
 func (s *scope) knownPath(parts []hclsyntax.Expression, inText bool) (name string, complete bool) {
+	return s.concatenate(parts, inText, 0)
+}
+
+// concatenate is knownPath, below some definitions of locals and variables.
+func (s *scope) concatenate(parts []hclsyntax.Expression, inText bool, depth int) (name string, complete bool) {
 	for _, part := range parts {
 		text, known := s.text(part)
+		if !known && name == "" {
+			text, known = s.absolutePath(part, depth)
+		}
 		if !known {
-			dir, _ := path.Split(name + s.knownPrefix(part))
+			dir, _ := path.Split(name + cmp.Or(s.knownPrefix(part), text))
 			return dir, false
 		}
-		if end := strings.IndexAny(text, " \t\r\n\"';&|)"); inText && name != "" && end >= 0 {
+		if end := strings.IndexAny(text, wordEnds); inText && name != "" && end >= 0 {
 			return name + text[:end], true
 		}
 		name += text
 	}
 	return name, true
+}
+
+// wordEnds end a path in a command.
+const wordEnds = " \t\r\n\"';&|)"
+
+// absolutePath is knownPath for a local or a variable whose value is unknown, which it is if it comes from abspath.
+func (s *scope) absolutePath(expr hclsyntax.Expression, depth int) (name string, complete bool) {
+	if call, ok := expr.(*hclsyntax.FunctionCallExpr); ok && call.Name == "dirname" && len(call.Args) == 1 {
+		if name, complete = s.absolutePath(call.Args[0], depth); complete {
+			return name + "/..", true
+		}
+		return "", false
+	}
+	definition, owner := s.definition(expr)
+	native, ok := definition.(hclsyntax.Expression)
+	if !ok || depth >= maxDefinitions {
+		return "", false
+	}
+	return owner.concatenate(templateParts(native), false, depth+1)
 }
 
 // knownPrefix returns how an unknown string begins, as when a variable has the value "../${each.key}".

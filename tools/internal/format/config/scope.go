@@ -85,7 +85,7 @@ func (s *scope) evaluate(expr hcl.Expression) cty.Value {
 	for kind, members := range objects {
 		context.Variables[kind] = cty.ObjectVal(members)
 	}
-	value, diags := expr.Value(context)
+	value, diags := functions.Evaluate(expr, context)
 	if diags.HasErrors() {
 		return cty.DynamicVal
 	}
@@ -150,6 +150,47 @@ func (s *scope) variable(name string) cty.Value {
 		return cty.DynamicVal
 	}
 	return value
+}
+
+// definition returns the expression behind a reference to a local or a variable, or to an attribute of one, and its scope.
+// It returns nil for anything else.
+func (s *scope) definition(expr hcl.Expression) (hcl.Expression, *scope) {
+	reference, ok := expr.(*hclsyntax.ScopeTraversalExpr)
+	if !ok || len(symbols(reference)) == 0 {
+		return nil, nil
+	}
+	definition, owner := s.definitionOf(symbols(reference)[0])
+	for _, step := range reference.Traversal[2:] {
+		attribute, isAttribute := step.(hcl.TraverseAttr)
+		object, isObject := definition.(*hclsyntax.ObjectConsExpr)
+		if !isAttribute || !isObject {
+			return nil, nil
+		}
+		definition = nil
+		for _, item := range object.Items {
+			if key, _ := owner.text(item.KeyExpr); key == attribute.Name {
+				definition = item.ValueExpr
+			}
+		}
+	}
+	return definition, owner
+}
+
+// definitionOf returns the expression that gives a local or a variable its value, and its scope. An input of the root module has none.
+func (s *scope) definitionOf(sym symbol) (hcl.Expression, *scope) {
+	if local := s.module.locals[sym.name]; sym.kind == "local" && local != nil {
+		return local.Expr, s
+	}
+	if sym.kind != "var" {
+		return nil, nil
+	}
+	if argument := s.arguments[sym.name]; argument != nil {
+		return argument.Expr, s.caller
+	}
+	if _, isGiven := s.inputs.find(sym.name); !isGiven && s.module.variables[sym.name]["default"] != nil {
+		return s.module.variables[sym.name]["default"].Expr, s
+	}
+	return nil, nil
 }
 
 // require marks everything that an expression depends on as static, up to the variables of the root module.

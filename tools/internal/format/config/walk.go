@@ -51,6 +51,10 @@ type root struct {
 	revisited    int      // instances of modules that addPathsAgain has evaluated
 	unknownPaths []string // see Directory
 
+	pathPlaces []pathPlace           // of paths
+	patterned  []hcl.Range           // see addFeeders
+	fed        map[scopedSymbol]bool // the symbols whose definitions are among those
+
 	constraints                 map[provider.Address]provider.Constraint
 	remote                      map[[2]string][]wantedby.Reason // who calls a known remote module, by source and version
 	missingLocal, missingRemote []Call
@@ -80,7 +84,7 @@ func (g *gatherer) newRoot(dir string) *root {
 	return &root{
 		gatherer: g, dir: dir, installed: map[string]Record{}, seen: map[string]bool{dir: true},
 		wants: map[provider.Address][]Want{}, constraints: map[provider.Address]provider.Constraint{},
-		remote: map[[2]string][]wantedby.Reason{},
+		remote: map[[2]string][]wantedby.Reason{}, fed: map[scopedSymbol]bool{},
 	}
 }
 
@@ -112,6 +116,7 @@ func (g *gatherer) readRoot(dir string, files []string) *root {
 	r.scope = g.rootScope(m, dir)
 	r.tree = tree{dir: dir, modules: map[string]*module{dir: m}}
 	r.visit(m, moduleLocation{dir: dir, base: g.Base, way: []string{dir}, scope: r.scope})
+	r.markPrefixes()
 	return r
 }
 

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,6 +18,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/run/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/git"
 )
 
 func check(t *testing.T, err error) {
@@ -183,5 +185,25 @@ func TestFileThatDataLacks(t *testing.T) {
 		if err := Write(m, filepath.Join(t.TempDir(), "m.zip")); !errors.Is(err, want) {
 			t.Errorf("%s: got %v, want %v", expression, err, want)
 		}
+	}
+}
+
+func TestIgnoredMatchesStayOut(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	matches := map[string]string{}
+	for _, name := range []string{"site/new.txt", "site/secret.key", "site/committed.key", "site/build/a.txt"} {
+		check(t, fsutil.Write(filepath.Join(dir, name), nil, 0o644))
+		matches["_main/"+name] = filepath.Join(dir, name)
+	}
+	check(t, fsutil.Write(filepath.Join(dir, ".gitignore"), []byte("*.key\nbuild/\n"), 0o644))
+	for _, command := range []string{"init", "add -f site/committed.key"} {
+		_, err := git.Runner{Dir: dir}.Run(t.Context(), strings.Fields(command)...)
+		check(t, err)
+	}
+	m := Module{Files: map[string]string{}}
+	check(t, m.AddUnlessIgnored(t.Context(), matches))
+	if got, want := slices.Sorted(maps.Keys(m.Files)), []string{"_main/site/committed.key", "_main/site/new.txt"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

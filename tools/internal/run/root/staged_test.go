@@ -66,6 +66,28 @@ func TestPathsLeavingTheTree(t *testing.T) {
 	p.want(0, "teams/b.txt", "plan")
 }
 
+// A new package ends Bazel's glob, so the tree has the matches of the checkout.
+func TestStagedFileset(t *testing.T) {
+	p := withTerraform(t)
+	p.InPlace = new(false)
+	p.Globs = []target.Glob{{Package: "app", Pattern: "**/*.py"}}
+	p.write("live/main.tf", `locals { app = "${path.module}/../app" }
+resource "terraform_data" "job" {
+  for_each = fileset(local.app, "**/*.py")
+  input    = file("${local.app}/${each.value}")
+}`)
+	for _, name := range []string{"a.py", "notes.txt", "new/BUILD.bazel", "new/.b.py"} {
+		p.write("app/"+name, "")
+	}
+	p.want(0, "2 added", "apply", "-auto-approve")
+	p.InPlace = nil
+	p.Deps = map[string]any{"zip": p.runfile("_main/lambda/fn.zip", "")}
+	p.must(os.Remove("app/a.py"))
+	p.want(0, "1 to destroy", "plan")
+	p.write("app/c.py", "") // the saved plan is stale
+	p.want(0, "1 added, 0 changed, 1 destroyed", "apply", "-auto-approve")
+}
+
 // A root whose state refers to the staged tree stays there until in_place is set.
 func TestStateWithStagedPaths(t *testing.T) {
 	for name, text := range map[string]string{

@@ -249,7 +249,7 @@ func (d *directory) followsPackages(r *rule.Rule, text string) bool {
 	case is(exportsKind):
 		return slices.ContainsFunc(d.valueExports(), func(l *build.ListExpr) bool { return slices.Contains(r.Args(), build.Expr(l)) })
 	}
-	return is(groupKind) && isGroup(r.Name())
+	return (is(groupKind) || is(globKind)) && isGroup(r.Name())
 }
 
 // skippedModules are the directories with a configuration that get no BUILD file.

@@ -17,24 +17,38 @@ const groupPrefix = "tf_data"
 
 var notInGroupName = regexp.MustCompile(`[^\w.-]+`)
 
+// isGroup reports whether a name is that of a filegroup or a tf_glob that sync owns.
 func isGroup(name string) bool {
-	return name == groupPrefix || strings.HasPrefix(name, groupPrefix+".")
+	prefix, _, _ := strings.Cut(name, ".")
+	return prefix == groupPrefix || prefix == globPrefix
+}
+
+// groupName returns the name of the rule that provides a package's files at or below origin.
+func groupName(prefix string, pkg *directory, origin string) string {
+	if part, ok := below(pkg.path, origin); ok && part != "." {
+		return prefix + "." + notInGroupName.ReplaceAllString(part, "_")
+	}
+	return prefix
 }
 
 // dataCollector finds the data of modules, and the filegroups that provide it.
 type dataCollector struct {
 	tree       *tree
 	usedValues map[string]bool // the variable and backend files of roots
+	filesets   patterns        // of all modules
 	mirrorJSON string
+	isCheck    bool
 	findings   *Findings
 }
 
 // collect finds the files that a module may read: those of its package, since many paths are computed, and those
 // elsewhere that it refers to.
 func (c dataCollector) collect(d *directory) {
+	usesGlobs := c.useGlobs(d)
+	isGlobbed := func(name string) bool { return d.isGlobbed(c.tree, name) }
 	own := c.tree.packageFiles(d)
 	programs := newProgramFilter(c.tree, d, own)
-	c.addData(d, d.path, slices.DeleteFunc(own, func(name string) bool { return c.isUnread(d, name, programs) }))
+	c.addData(d, d.path, slices.DeleteFunc(own, func(name string) bool { return c.isUnread(d, name, programs) || isGlobbed(name) }))
 	for _, name := range d.files {
 		if name = path.Join(d.path, name); c.tree.isLink(name) {
 			if target := c.tree.real(name); c.tree.hasFile(target) {
@@ -52,32 +66,49 @@ func (c dataCollector) collect(d *directory) {
 		} else if called := c.tree.dirs[call.Dir]; called == nil {
 			c.findings.warn("%s:%d: %s calls %s, which is excluded or outside the workspace", call.File, call.Line, call.Address, call.Dir)
 		} else {
-			c.addData(d, call.Dir, c.tree.packageFiles(called))
+			c.addData(d, call.Dir, slices.DeleteFunc(c.tree.packageFiles(called), func(name string) bool {
+				isLoaded := path.Dir(name) == call.Dir && slices.Contains(called.configuration, path.Base(name))
+				return isGlobbed(name) && !isLoaded
+			}))
 		}
 	}
+	for _, p := range c.ownPaths(d) {
+		c.warnIfOutside(p)
+		if spelling := c.tree.otherSpelling(p.Name); spelling != "" {
+			c.findings.warn("%s:%d reads %s, but its name is %s. Tests and Linux cannot find it; correct the case",
+				p.File, p.Line, p.Name, spelling)
+		}
+		files := slices.DeleteFunc(c.referredFiles(d, p), func(name string) bool {
+			isUnrelated := p.Partial && c.isAside(d, name, programs) && !strings.HasSuffix(name, p.Extension)
+			return isUnrelated || usesGlobs && !p.MayRead(name)
+		})
+		if i := slices.IndexFunc(files, func(name string) bool { return !isLabel(name) || isReserved(name) }); i >= 0 {
+			c.findings.warn("%s reads %q, which Bazel cannot provide to tests. Rename it: %s", p.File, files[i], pathLimits)
+		}
+		c.addData(d, p.Name, slices.DeleteFunc(files, func(name string) bool { return name != p.Name && isGlobbed(name) }))
+	}
+}
+
+// ownPaths returns the distinct paths of a module, without those that a dependency provides for.
+func (c dataCollector) ownPaths(d *directory) (paths []config.Path) {
 	seen := map[config.Path]bool{}
 	for _, p := range d.read.Paths {
 		if p.IsState { // never data, and neither is the directory of one whose name is computed
 			continue
 		}
 		reader := c.tree.dirs[path.Dir(p.File)]
-		inherited := reader != d && reader.isValid() && !reader.custom && slices.Contains(reader.read.Paths, p)
-		if key := (config.Path{Name: p.Name, Pattern: p.Pattern, Partial: p.Partial, Extension: p.Extension}); !inherited && !seen[key] {
+		isSame := func(other config.Path) bool {
+			other.Glob, other.IsPrefix = p.Glob, p.IsPrefix // a caller may know more of them
+			return other == p
+		}
+		inherited := reader != d && reader.isValid() && !reader.custom && slices.ContainsFunc(reader.read.Paths, isSame)
+		key := config.Path{Name: p.Name, Pattern: p.Pattern, Glob: p.Glob, IsPrefix: p.IsPrefix, Partial: p.Partial, Extension: p.Extension}
+		if !inherited && !seen[key] {
 			seen[key] = true
-			c.warnIfOutside(p)
-			if spelling := c.tree.otherSpelling(p.Name); spelling != "" {
-				c.findings.warn("%s:%d reads %s, but its name is %s. Tests and Linux cannot find it; correct the case",
-					p.File, p.Line, p.Name, spelling)
-			}
-			files := slices.DeleteFunc(c.referredFiles(d, p), func(name string) bool {
-				return p.Partial && c.isAside(d, name, programs) && !strings.HasSuffix(name, p.Extension)
-			})
-			if i := slices.IndexFunc(files, func(name string) bool { return !isLabel(name) || isReserved(name) }); i >= 0 {
-				c.findings.warn("%s reads %q, which Bazel cannot provide to tests. Rename it: %s", p.File, files[i], pathLimits)
-			}
-			c.addData(d, p.Name, files)
+			paths = append(paths, p)
 		}
 	}
+	return paths
 }
 
 // isUnread reports whether a file of a module's package is data only if an expression refers to it.
@@ -103,19 +134,30 @@ func (c dataCollector) warnIfOutside(p config.Path) {
 // referredFiles returns the files that a path in a module may mean.
 func (c dataCollector) referredFiles(d *directory, p config.Path) []string {
 	dir := c.tree.dirs[p.Name]
-	_, isAbove := below(p.Name, d.path)
 	switch {
 	case c.tree.hasFile(p.Name), c.tree.isStray(p.Name) && c.tree.real(p.Name) != "" && !c.tree.isIgnored(p.Name):
 		return c.tree.expand(p.Name)
-	case dir == nil, p.Partial && p.Name == "." && dir.name == "": // a computed path could be anywhere in the repository
+	case dir == nil, c.tree.isAnywhere(p, p.Name):
 		return nil
-	case p.Partial && isAbove:
+	case !reachesSubpackages(d, p, p.Name):
 		return c.tree.packageFiles(dir)
 	}
 	return slices.DeleteFunc(c.tree.filesBelow(dir, true), func(name string) bool {
 		rel, _ := below(p.Name, name)
 		return p.Pattern != "" && !doublestar.MatchUnvalidated(p.Pattern, rel)
 	})
+}
+
+// isAnywhere reports whether a computed path below a directory could be anywhere in the repository.
+func (t *tree) isAnywhere(p config.Path, dir string) bool {
+	return p.Partial && dir == "." && t.dirs["."].name == ""
+}
+
+// reachesSubpackages reports whether a module's path below a directory may mean files of the packages there. For a computed path above
+// the module, those would be all its neighbors.
+func reachesSubpackages(d *directory, p config.Path, dir string) bool {
+	_, isAbove := below(dir, d.path)
+	return !p.Partial || !isAbove
 }
 
 // packageFiles returns the files below a directory, without project files and subpackages other than fixtures.
@@ -179,10 +221,7 @@ func (c dataCollector) addData(d *directory, origin string, files []string) {
 			d.data = append(d.data, rel)
 			continue
 		}
-		group := groupPrefix
-		if part, ok := below(owner.path, origin); ok && part != "." {
-			group += "." + notInGroupName.ReplaceAllString(part, "_")
-		}
+		group := groupName(groupPrefix, owner, origin)
 		if !owner.writable && !owner.hasTarget(group) {
 			c.findings.warn("%s reads %s, but sync cannot edit the BUILD file of //%s. Add the files to data", d.path, origin, owner.pkg())
 			continue
@@ -205,6 +244,9 @@ func dataOf(t *tree, d *directory, old *rule.Rule) []string {
 		}
 		name := path.Join(d.path, text)
 		if _, target := t.lookUp(d, text); isGroup(target) || d.isEnvironmentBackend(name) {
+			continue
+		}
+		if t.hasFile(name) && !d.hasTarget(text) && d.isGlobbed(t, name) {
 			continue
 		}
 		if strings.Contains(text, ":") || strings.HasPrefix(text, "//") || strings.HasPrefix(text, "@") || d.hasTarget(text) ||

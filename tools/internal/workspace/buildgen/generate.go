@@ -42,15 +42,22 @@ func (w *Workspace) Generate() []Change {
 			w.Problems = append(w.Problems, r.target.Config.Errors...)
 		}
 	}
-	data := dataCollector{tree: w.tree, usedValues: usedValues, mirrorJSON: w.MirrorJSON, findings: findings}
+	var maintained []*directory
 	for _, d := range w.modules {
 		if d.custom || !d.writable || len(d.rules) == 1 && d.rules[0].ShouldKeep() {
 			continue
 		}
 		w.Problems, w.Warnings = append(w.Problems, d.read.Errors...), append(w.Warnings, d.read.Warnings...)
 		if d.isValid() {
-			data.collect(d)
+			maintained = append(maintained, d)
 		}
+	}
+	data := dataCollector{
+		tree: w.tree, usedValues: usedValues, filesets: allFilesets(w.tree, maintained), mirrorJSON: w.MirrorJSON, isCheck: w.IsCheck,
+		findings: findings,
+	}
+	for _, d := range maintained {
+		data.collect(d)
 	}
 	newOrderer(w.tree, w.states, w.roots, path.Dir(w.MirrorJSON), findings).infer()
 	w.Broken = findBroken(w.tree, w.roots, findings)

@@ -18,6 +18,7 @@ const (
 	lockKind             = "tf_providers_lock"
 	requirementsTestKind = "tf_requirements_test"
 	groupKind            = "filegroup"
+	globKind             = "tf_glob"
 )
 
 // terraform is the Gazelle language. It turns what the other steps have decided into rules, and merges them.
@@ -41,6 +42,7 @@ var kinds = map[string]rule.KindInfo{
 	lockKind:             merging("mirror_json", "requirements"),
 	requirementsTestKind: merging("requirements", "srcs"),
 	groupKind:            merging("srcs"),
+	globKind:             {MergeableAttrs: map[string]bool{"include": true}, NonEmptyAttrs: map[string]bool{"include": true}},
 }
 
 func merging(attributes ...string) rule.KindInfo {
@@ -54,7 +56,8 @@ func merging(attributes ...string) rule.KindInfo {
 func (*terraform) Kinds() map[string]rule.KindInfo { return maps.Clone(kinds) }
 
 func (*terraform) ApparentLoads(apparentName func(string) string) []rule.LoadInfo {
-	return []rule.LoadInfo{{Name: defsLabel(apparentName), Symbols: []string{moduleKind, lockKind, requirementsTestKind, rootKind}}}
+	symbols := []string{globKind, moduleKind, lockKind, requirementsTestKind, rootKind}
+	return []rule.LoadInfo{{Name: defsLabel(apparentName), Symbols: symbols}}
 }
 
 func defsLabel(apparentName func(string) string) string {
@@ -86,6 +89,12 @@ func (t *terraform) GenerateRules(args language.GenerateArgs) (result language.G
 		result.Gen = append(result.Gen, r)
 	}
 	result.Gen = append(result.Gen, t.lockRules[d]...)
+	for _, name := range slices.Sorted(maps.Keys(d.includes)) { // last, so that they see the names of the other targets
+		r := rule.NewRule(globKind, name)
+		r.SetAttr("include", list{values: d.includes[name]})
+		r.SetAttr("visibility", workspaceVisibility)
+		result.Gen = append(result.Gen, r)
+	}
 	result.Empty, result.Imports = t.staleRules(d), make([]any, len(result.Gen))
 	return result
 }
@@ -127,9 +136,11 @@ func (t *terraform) staleRules(d *directory) (stale []*rule.Rule) {
 			stale = append(stale, rule.NewRule(moduleKind, old.Name()))
 		}
 	}
-	for _, old := range d.rulesOf(groupKind) {
-		if name := old.Name(); isGroup(name) && d.groups[name] == nil && !t.usedGroups[path.Join(d.path, name)] {
-			stale = append(stale, rule.NewRule(groupKind, name))
+	for kind, wanted := range map[string]map[string][]string{groupKind: d.groups, globKind: d.includes} {
+		for _, old := range d.rulesOf(kind) {
+			if name := old.Name(); isGroup(name) && wanted[name] == nil && !t.usedGroups[path.Join(d.path, name)] {
+				stale = append(stale, rule.NewRule(kind, name))
+			}
 		}
 	}
 	return stale

@@ -48,6 +48,7 @@ type directory struct {
 	read   *config.Directory
 	target *pin.Target
 	data   []string
+	globs  []glob // in data
 	// proxy is set if the module has roots that sync cannot edit. Its own rule then remembers the providers they have used.
 	proxy *root
 	// hasHiddenRoots is set if a macro or a comprehension may declare roots of the module, whose states are unknown.
@@ -58,6 +59,7 @@ type directory struct {
 	roots        []*root
 	removedRoots []*rule.Rule
 	groups       map[string][]string // files that other packages read, by filegroup
+	includes     map[string][]string // patterns, by tf_glob
 	exports      []string            // variable and backend files that roots of other packages use
 }
 

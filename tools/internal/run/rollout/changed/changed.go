@@ -7,6 +7,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
@@ -47,7 +48,7 @@ func Since(ctx context.Context, workspace, revision string, o config.Options) (c
 		definitions: map[string]string{}, loads: map[string][]string{}, loader: config.NewLoader(o), queried: map[string]*graph.Graph{},
 	}
 	if c.diff, err = readDiff(ctx, c.workspace, revision); err != nil {
-		return nil, err
+		return nil, cmp.Or(checkBranch(ctx, c.workspace, revision), err)
 	}
 	c.findShrunkPackages()
 	c.compareBuildFiles(ctx)
@@ -116,6 +117,8 @@ func (c *Change) reason(g *graph.Graph, root *graph.Rule) string {
 		switch {
 		case file != "", rule != root && rule.IsRoot():
 			return false
+		case isSyncedGlob(rule): // the plan reads the checkout, and configurationReason has the exact patterns
+			return false
 		case graph.IsExternal(label):
 		case rule == nil && sources[label] && c.isForeign(c.path(graph.Path(label))):
 		case rule == nil:
@@ -136,6 +139,15 @@ func (c *Change) reason(g *graph.Graph, root *graph.Rule) string {
 		return c.describe(file)
 	}
 	return cmp.Or(c.configurationReason(g, root, dirs, opaque), c.libraryReason(g, root))
+}
+
+// isSyncedGlob reports whether a rule, which may be nil, is a tf_glob that sync has written for a fileset.
+func isSyncedGlob(rule *graph.Rule) bool {
+	if rule == nil || rule.Kind != "tf_glob_files" {
+		return false
+	}
+	_, name, _ := strings.Cut(rule.Label, ":")
+	return name == "tf_glob" || strings.HasPrefix(name, "tf_glob.")
 }
 
 // directory returns where a module's configuration is, and whether a rule generates some of it.

@@ -37,6 +37,7 @@ func (d *diff) compareTracked(ctx context.Context) error {
 		}
 		file := path.Join(d.top, pair[1])
 		d.status[file] = status
+		d.wasNoFile[file] = oldMode == symlinkMode || oldMode == submoduleMode
 		isUnhashed := strings.Trim(id, "0") == ""
 		if isUnhashed && mode == oldMode && mode != submoduleMode {
 			touched = append(touched, file)

@@ -3,9 +3,12 @@ package changed
 import (
 	"cmp"
 	"encoding/json"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/bmatcuk/doublestar/v4"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
@@ -45,16 +48,44 @@ func (c *Change) configurationReason(g *graph.Graph, root *graph.Rule, dirs []st
 	for _, file := range c.flagFiles(dir, root) {
 		arguments = append(arguments, config.Argument{File: file})
 	}
-	var read []string
 	for _, p := range uses.Paths {
 		if slices.Contains(c.stray, c.path(p.Name)) {
 			return p.Name + " was added"
 		}
-		read = append(read, c.path(p.Name))
 	}
-	mentioned := slices.Concat(dirs, c.loader.MentionedPaths(dir, dirs, arguments))
+	mentioned := slices.Concat(dirs, c.loader.MentionedPaths(uses, dir, dirs, arguments))
 	partial := opaque || len(uses.MissingLocal)+len(uses.MissingRemote) > 0
-	return cmp.Or(c.describe(c.withinModules(mentioned, dirs)), c.describe(c.within(read...)), c.pinReason(root, uses, partial))
+	return cmp.Or(c.describe(c.withinModules(mentioned, dirs)), c.describe(c.read(uses.Paths)), c.pinReason(root, uses, partial))
+}
+
+// read returns a changed file that an expression may read.
+func (c *Change) read(paths []config.Path) string {
+	for _, p := range paths {
+		var file string
+		if p.Glob != "" {
+			file = c.matching(p)
+		} else if !p.IsPrefix {
+			file = c.within(c.path(p.Name))
+		}
+		if file != "" {
+			return file
+		}
+	}
+	return ""
+}
+
+// matching returns a changed file that a fileset matches. A link or a submodule counts as a whole, since it may hold matches.
+func (c *Change) matching(p config.Path) string {
+	dir, pattern := p.Matches()
+	fixed, _ := doublestar.SplitPattern(pattern)
+	top := c.path(path.Join(dir, fixed))
+	return c.withinExcept(func(file string) bool {
+		isBehindLink := !strings.HasPrefix(file, top+"/") || slices.ContainsFunc(below(c.links, top), func(link string) bool {
+			return strings.HasPrefix(file+"/", c.targets[link]+"/")
+		})
+		mayHoldFiles := c.wasNoFile[file] || c.status[file] != deleted && !isFile(file)
+		return !p.MayRead(relative(c.workspace, file)) && !isBehindLink && !mayHoldFiles
+	}, top)
 }
 
 func (c *Change) variables(g *graph.Graph, root *graph.Rule) (arguments []config.Argument) {

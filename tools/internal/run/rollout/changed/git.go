@@ -26,6 +26,8 @@ type diff struct {
 	targets map[string]string // of symbolic links
 	links   []string          // the keys of targets, sorted
 
+	wasNoFile map[string]bool // those of changed that the commit has as a link or a submodule
+
 	isOffline bool  // a partial clone has failed to fetch
 	unread    error // why before has lacked a file
 }
@@ -45,7 +47,7 @@ func (d *diff) git(ctx context.Context, environ []string, args ...string) (strin
 
 // readDiff compares the working tree with the merge base of a revision and HEAD.
 func readDiff(ctx context.Context, workspace, revision string) (*diff, error) {
-	d := &diff{top: workspace, status: map[string]string{}, targets: map[string]string{}}
+	d := &diff{top: workspace, status: map[string]string{}, targets: map[string]string{}, wasNoFile: map[string]bool{}}
 	up, err := d.git(ctx, nil, "rev-parse", "--show-cdup")
 	if err != nil {
 		return nil, fmt.Errorf("--changed needs a git repository: %w", err)

@@ -27,6 +27,7 @@ type Params struct {
 	Directories []string `json:"directories"` // of the root module and its transitive deps
 	Files       []string `json:"files"`       // their srcs and data
 	Generated   []string `json:"generated"`   // those of Files that the checkout does not have
+	Globs       []Glob   `json:"globs"`       // more data, which a staged tree takes from the checkout
 
 	ModuleProviders []string `json:"module_providers"` // that attribute of the module
 
@@ -69,6 +70,12 @@ type Params struct {
 	Env      map[string]string   `json:"env"`
 	EnvFiles map[string][]string `json:"env_files"` // by the text in Env that stands for them, such as $(rootpath //app:config)
 	Upstream []Upstream          `json:"upstream"`
+}
+
+// Glob is a pattern of a tf_glob.
+type Glob struct {
+	Package string `json:"package"`
+	Pattern string `json:"pattern"`
 }
 
 // Upstream is a root in after or tfvars_from.

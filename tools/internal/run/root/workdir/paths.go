@@ -60,11 +60,18 @@ func (d staged) missingFile(p config.Path) (missing string) {
 	if slices.Contains(strings.Split(p.Name, "/"), stage.DataFolder) {
 		return "" // a remote module, into which the plain tool may have written
 	}
+	if p.IsPrefix {
+		return ""
+	}
+	pattern := p.Pattern
+	if p.Glob != "" {
+		p.Name, pattern = p.Matches()
+	}
 	name := path.Join(target.MainRepository, p.Name)
 	original := filepath.Join(d.t.Checkout, p.Name)
 	copied := d.t.Store.Staged(name)
 	if !fsutil.Exists(copied) {
-		namesExistingFile := p.Pattern == "" && fsutil.Exists(original)
+		namesExistingFile := pattern == "" && fsutil.Exists(original)
 		if namesExistingFile || !fsutil.IsWithin(d.t.Store.Staged("."), copied) {
 			return p.Name
 		}
@@ -78,7 +85,7 @@ func (d staged) missingFile(p config.Path) (missing string) {
 	if p.Partial && !needsAll {
 		return ""
 	}
-	_ = WalkPath(original, p.Pattern, func(below string) error {
+	_ = WalkPath(original, pattern, func(below string) error {
 		if fsutil.Exists(filepath.Join(copied, below)) || d.t.Omits(path.Join(name, below)) || config.IsFinderFile(path.Base(below)) {
 			return nil
 		}

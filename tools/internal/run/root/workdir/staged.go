@@ -28,9 +28,19 @@ func (d staged) Base() string { return d.t.Store.Staged(d.t.Repository()) }
 func (staged) IsStaged() bool { return true }
 func (d staged) Announce()    { d.t.Say("Staged in %s because %s.", d.t.Show(d.Path()), d.reason) }
 
-func (staged) DepValues() map[string]cty.Value                 { return nil }
-func (staged) CheckoutPaths([]config.Path) map[string][]string { return nil }
-func (d staged) ReadLock() (*lockfile.DependencyLock, error)   { return d.t.Contents.DeclaredLock() }
+func (staged) DepValues() map[string]cty.Value               { return nil }
+func (d staged) ReadLock() (*lockfile.DependencyLock, error) { return d.t.Contents.DeclaredLock() }
+
+func (d staged) CheckoutPaths([]config.Path) map[string][]string {
+	if len(d.t.Globs) == 0 {
+		return nil
+	}
+	patterns := map[string][]string{}
+	for _, g := range d.t.Globs {
+		patterns[path.Clean(g.Package)] = append(patterns[path.Clean(g.Package)], g.Pattern)
+	}
+	return patterns
+}
 
 // CheckCalls also gives init an empty module in place of one in a generated directory that the run leaves out.
 func (d staged) CheckCalls(calls []config.Call) error {
@@ -44,7 +54,7 @@ func (d staged) CheckCalls(calls []config.Call) error {
 	return checkCalls(d.t, calls)
 }
 
-// Update copies the declared files, and the others in the module directories.
+// Update copies the declared files, the others in the module directories, and the matches of globs.
 func (d staged) Update(lease *Lease) error {
 	files := map[string]string{}
 	for _, dir := range d.t.Directories {
@@ -55,6 +65,18 @@ func (d staged) Update(lease *Lease) error {
 				return makeDirectory(d.t.Store.Staged(name))
 			case d.t.Omits(name), config.IsTest(info.Name(), d.t.Tool), IsResult(file):
 			default:
+				files[name] = file
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	for _, g := range d.t.Globs { // Bazel's glob would end silently at a package that is newer than the last sync
+		top := filepath.Join(d.t.Checkout, g.Package)
+		err := WalkPath(top, g.Pattern, func(below string) error {
+			if name, file := path.Join(target.MainRepository, g.Package, below), filepath.Join(top, below); !d.t.Omits(name) && !IsResult(file) {
 				files[name] = file
 			}
 			return nil

@@ -1,0 +1,34 @@
+package changed
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/support/git"
+)
+
+// checkBranch fails for a revision that does not exist, if the repository has that branch under its other usual name. Without such
+// a branch the cause is more likely a shallow clone, which readDiff explains.
+func checkBranch(ctx context.Context, workspace, revision string) error {
+	runner := git.Runner{Dir: workspace}
+	exists := func(name string) bool {
+		_, err := runner.Run(ctx, "rev-parse", "--verify", "--quiet", "--end-of-options", name+"^{commit}")
+		return err == nil
+	}
+	remote, branch := "", revision
+	if before, after, hasRemote := strings.Cut(revision, "/"); hasRemote {
+		remote, branch = before+"/", after
+	}
+	other := map[string]string{"master": "main", "main": "master"}[branch]
+	if other == "" || exists(revision) {
+		return nil
+	}
+	for _, name := range []string{remote + other, "origin/" + branch, "origin/" + other, other} {
+		if exists(name) {
+			return fmt.Errorf("--changed=%s: there is no such branch here, but there is %s. Pass --changed=%[2]s, or fetch %[1]s",
+				revision, name)
+		}
+	}
+	return nil
+}
