@@ -333,3 +333,24 @@ func TestLockFilesOfFrozenWorkspace(t *testing.T) {
 	w.expect("stacks/app:dev", "net:1.1.0 widget:1.1.0")
 	w.expect("stacks/app:prod", "net:1.0.0 widget:1.0.0")
 }
+
+func TestLockFileOfTheOtherToolIsConverted(t *testing.T) {
+	w := newTeam(t)
+	own := w.reg.Host(provider.Terraform.DefaultHost()).Provider("acme/widget")
+	own.Version("1.0.0", platforms[:1]).Key(teamKey())
+	own.Version("1.1.0", platforms[:1]).Key(teamKey())
+	w.write("prod/main.tf", strings.ReplaceAll(needs("widget", "~> 1.0"), host+"/", "")+localBackend)
+	foreign := strings.ReplaceAll(lockText("1.0.0"), host, provider.OpenTofu.DefaultHost())
+	w.write(prodLock, foreign)
+	w.commit()
+	w.sync(0)
+	w.expectLocked(prodLock, "widget:1.0.0")
+	if text := w.read(prodLock); strings.Contains(text, provider.OpenTofu.DefaultHost()) {
+		t.Errorf("not converted:\n%s", text)
+	}
+	w.sync(0, "--check")
+	w.write(prodLock, foreign)
+	if said := w.sync(codeDifference, "--check"); !strings.Contains(said, prodLock) {
+		t.Errorf("the file is not named in:\n%s", said)
+	}
+}

@@ -165,7 +165,10 @@ func (s *syncRun) differences() (messages []string) {
 	} else if s.code == 0 { // otherwise the cause has been reported
 		add("Not locked:", "%s", abridgeAll(slices.Concat(r.MissingProviders, r.MissingModules), printable.Line))
 	}
-	if len(messages) > 0 || s.check && len(r.Changed) > 0 {
+	if s.check { // a diff shows only BUILD files and mirror_json
+		add("Out of date:", "%s", r.Changed)
+	}
+	if len(messages) > 0 {
 		messages = append(messages, "To update the generated files, run: "+syncCommand)
 	}
 	if s.check {

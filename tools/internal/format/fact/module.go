@@ -47,6 +47,9 @@ type ModuleCalls struct {
 	Tool      provider.Tool     `json:"tool"` // for which this is so
 	Modules   []Module          `json:"modules"`
 	Providers map[string]string `json:"providers"` // constraints by host/namespace/type; empty: any version
+
+	// RequiredVersions are the required_version constraints, by file. They serve only a warning, and older facts lack them.
+	RequiredVersions map[string]string `json:"required_versions,omitempty"`
 }
 
 // IsRegistryModule reports whether a source is that of a module in a registry.

@@ -25,6 +25,7 @@ func compareFacts(o Options, known memory, found answers, wanted fact.Facts, rep
 		isAsInBase := o.Base != "" && fact.Same(known.recorded[key], known.committed[key])
 		switch {
 		case about.Topic == fact.RetryTopic, fact.Same(current[key], wanted[key]):
+		case about.Topic == fact.CallsTopic && fact.Same(current[key], withoutRequiredVersions(wanted[key])):
 		case !isMissing && isAsInBase: // who could change the base is trusted
 		case isMissing && isOptional(about, o, found):
 		case isMissing && known.committed[key] != nil:
@@ -52,6 +53,16 @@ func compareFacts(o Options, known memory, found answers, wanted fact.Facts, rep
 			fmt.Sprintf("`git checkout %s -- %s` restores the facts; the lock target would resolve them from scratch",
 				revision, filepath.Base(o.Lockfile)))
 	}
+}
+
+// withoutRequiredVersions returns a calls fact as earlier releases have recorded it.
+func withoutRequiredVersions(value json.RawMessage) json.RawMessage {
+	var calls fact.ModuleCalls
+	if json.Unmarshal(value, &calls) != nil {
+		return value
+	}
+	calls.RequiredVersions = nil
+	return fact.Encode(calls)
 }
 
 // isOptional reports whether the lockfile may lack a wanted fact.

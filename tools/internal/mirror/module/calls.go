@@ -44,6 +44,12 @@ func (r *run) readFiles(top, subdir string) (fact.ModuleCalls, error) {
 	for a, constraint := range c.Constraints {
 		calls.Providers[a.String()] = constraint.Canonical()
 	}
+	for _, required := range c.ToolRequirements {
+		if calls.RequiredVersions == nil {
+			calls.RequiredVersions = map[string]string{}
+		}
+		calls.RequiredVersions[required.File] = strings.TrimPrefix(calls.RequiredVersions[required.File]+", "+required.Constraint, ", ")
+	}
 	for _, call := range c.MissingLocal {
 		return calls, fact.Errorf(fact.BadResponse, "%s:%d: directory %s does not exist", call.File, call.Line, call.Dir)
 	}

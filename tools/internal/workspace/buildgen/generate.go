@@ -64,7 +64,7 @@ func (w *Workspace) Generate() []Change {
 	values := newValueReader(w.tree)
 	reviewEnvironments(w.tree, w.roots, values, findings)
 	warnOfDefaultWorkspace(w.roots, w.states, findings)
-	checkToolVersions(w.modules, w.roots, w.Options, findings)
+	checkToolVersions(w.tree, w.modules, w.roots, w.Options, findings)
 	rejectOversizedValues(w.roots, w.states, &w.Findings)
 	advice := adviser{
 		tree: w.tree, states: w.states, values: values, modules: w.modules, roots: w.roots,

@@ -2,49 +2,143 @@ package buildgen
 
 import (
 	"fmt"
+	"maps"
+	"os"
 	"path"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/hashicorp/go-version"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
-// checkToolVersions warns of each required_version that excludes the version which a module or a root would run.
-func checkToolVersions(modules []*directory, roots []*root, o Options, findings *Findings) {
-	type conflict struct{ constraint, version string }
-	places := map[conflict][]string{}
-	check := func(d *directory, own *rule.Rule) {
-		if len(d.read.ToolRequirements) == 0 {
-			return
-		}
-		var version string
-		if o.ToolVersion != nil {
-			version = o.ToolVersion()
-		}
-		for _, r := range append(slices.Clone(d.rules), own) {
-			if r != nil && r.Attr("version") != nil {
-				version = r.AttrString("version")
-			}
-		}
-		for _, required := range d.read.ToolRequirements {
-			if required.Excludes(o.Tool, version) {
-				c := conflict{required.Constraint, version}
-				places[c] = append(places[c], fmt.Sprintf("%s:%d", path.Join(path.Dir(o.MirrorJSON), required.File), required.Line))
-			}
-		}
-	}
+// versionFiles are those of tfenv, tofuenv and tenv.
+var versionFiles = map[provider.Tool]string{provider.Terraform: ".terraform-version", provider.OpenTofu: ".opentofu-version"}
+
+// versionConflict is a constraint that excludes the version which a target runs.
+type versionConflict struct {
+	constraint, version string
+	isVersionFile       bool
+}
+
+// versionChecker collects the places of each conflict.
+type versionChecker struct {
+	Options
+	tree   *tree
+	places map[versionConflict][]string
+}
+
+// checkToolVersions warns once of each constraint that excludes the version which a module or a root would run.
+func checkToolVersions(t *tree, modules []*directory, roots []*root, o Options, findings *Findings) {
+	c := versionChecker{Options: o, tree: t, places: map[versionConflict][]string{}}
 	for _, d := range modules {
 		if d.isValid() && !d.custom {
-			check(d, nil)
+			c.checkRequirements(d, d.read, nil)
+			c.checkVersionFile(d, path.Join(d.path, versionFiles[o.Tool]), nil)
 		}
 	}
 	for _, r := range roots {
 		if r.module.isValid() && !r.module.custom {
-			check(r.module, r.rule)
+			if r.target.IsValid() { // it may have other versions of remote modules than its module
+				c.checkRequirements(r.module, r.target.Config, r.rule)
+			}
+			c.checkVersionFile(r.module, c.nearestVersionFile(r.module), r.rule)
 		}
 	}
-	for c, where := range places {
-		findings.warn("%s: required_version %q excludes %s %s, so init fails. Change the constraint or the version of tf.download, or list "+
-			"a version in its other_versions and set that as version of the tf_module and its roots",
-			findings.list(where), c.constraint, o.Tool, c.version)
+	for conflict, where := range c.places {
+		cause := fmt.Sprintf("required_version %q excludes %s %s, so init fails", conflict.constraint, o.Tool, conflict.version)
+		if conflict.isVersionFile {
+			cause = fmt.Sprintf("the version is %q, but Bazel runs %s %s there", conflict.constraint, o.Tool, conflict.version)
+		}
+		findings.warn("%s: %s.\n"+
+			"    To change the whole workspace, write in tf.download: version = %[3]q\n"+
+			"    To change only these, write there: other_versions = [%[3]q], and in each tf_module and tf_root_module: version = %[3]q",
+			findings.list(where), cause, asAttribute(conflict.constraint))
 	}
+}
+
+// versionOf returns the version of a module, or of its root with the rule own. It is empty if it is unknown.
+func (c versionChecker) versionOf(d *directory, own *rule.Rule) string {
+	for _, r := range slices.Backward(append(slices.Clone(d.rules), own)) {
+		if r != nil && r.Attr("version") != nil {
+			return r.AttrString("version")
+		}
+	}
+	if c.ToolVersion == nil {
+		return ""
+	}
+	return c.ToolVersion()
+}
+
+func (c versionChecker) checkRequirements(d *directory, read *config.Directory, own *rule.Rule) {
+	check := func(required config.ToolRequirement, file string, line int, suffix string) {
+		if version := c.versionOf(d, own); required.Excludes(c.Tool, version) {
+			conflict := versionConflict{constraint: required.Constraint, version: version}
+			c.places[conflict] = append(c.places[conflict], fmt.Sprintf("%s:%d%s", path.Join(path.Dir(c.MirrorJSON), file), line, suffix))
+		}
+	}
+	for _, required := range read.ToolRequirements {
+		check(required, required.File, required.Line, "")
+	}
+	for _, call := range read.Calls {
+		if call.Found == nil {
+			continue
+		}
+		for _, file := range slices.Sorted(maps.Keys(call.Found.RequiredVersions)) {
+			required := config.ToolRequirement{Constraint: call.Found.RequiredVersions[file], File: file}
+			check(required, call.File, call.Line, " ("+strings.TrimSpace("module "+module.Shown(call.Found.Source)+" "+call.Found.Version)+")")
+		}
+	}
+}
+
+// nearestVersionFile returns the file that selects the version in a directory. That at the top has become the version of tf.download.
+func (c versionChecker) nearestVersionFile(d *directory) string {
+	dir := d.path
+	for dir != "." && !c.tree.hasFile(path.Join(dir, versionFiles[c.Tool])) {
+		dir = path.Dir(dir)
+	}
+	return path.Join(dir, versionFiles[c.Tool])
+}
+
+// A version file may also have a keyword, such as latest or min-required, which names no version.
+var versionInFile = regexp.MustCompile(`^v?\d+\.\d+\.\d+|^[<>=!~]`)
+
+func (c versionChecker) checkVersionFile(d *directory, file string, own *rule.Rule) {
+	if path.Dir(file) == "." || !c.tree.hasFile(file) {
+		return
+	}
+	content, _ := os.ReadFile(c.tree.abs(file)) // only advice depends on it
+	text := firstSetting(string(content))
+	wanted, err := version.NewConstraint(text)
+	if err != nil || !versionInFile.MatchString(text) {
+		return
+	}
+	if actual, err := version.NewVersion(c.versionOf(d, own)); err == nil && !wanted.Check(actual) {
+		conflict := versionConflict{constraint: text, version: actual.Original(), isVersionFile: true}
+		c.places[conflict] = append(c.places[conflict], file)
+	}
+}
+
+// firstSetting returns the first line that is not empty without its comment.
+func firstSetting(text string) string {
+	for line := range strings.Lines(strings.TrimPrefix(text, textfile.BOM)) {
+		if setting, _, _ := strings.Cut(line, "#"); strings.TrimSpace(setting) != "" {
+			return strings.TrimSpace(setting)
+		}
+	}
+	return ""
+}
+
+// asAttribute returns a constraint as tf.download takes it, which wants an exact version to be bare.
+func asAttribute(constraint string) string {
+	if exact, err := version.NewVersion(strings.TrimSpace(strings.TrimPrefix(strings.TrimSpace(constraint), "="))); err == nil {
+		return exact.String()
+	}
+	return constraint
 }

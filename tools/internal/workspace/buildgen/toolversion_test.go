@@ -1,6 +1,7 @@
 package buildgen
 
 import (
+	"strings"
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -19,4 +20,23 @@ func TestRequiredVersion(t *testing.T) {
 	c.mentions(c.warnings(Options{ToolVersion: pinned("1.11.5"), Tool: provider.OpenTofu}), "old/main.tf:2")
 	c.mentions(c.warnings(Options{ToolVersion: pinned("1.12.1"), Tool: provider.OpenTofu}), "!old/")
 	c.mentions(c.warnings(Options{}), "!old/")
+}
+
+func TestVersionFiles(t *testing.T) {
+	c := newCheckout(t, files{
+		".terraform-version": "1.4.0", "top/main.tf": stateAt("top"),
+		"old/.terraform-version": "# for the state\r\nv1.5.7\r\n", "old/a/main.tf": stateAt("a"), "old/b/main.tf": stateAt("b"),
+		"old/met/.terraform-version": "1.12.1", "old/met/main.tf": stateAt("met"),
+		"any/.terraform-version": "latest", "any/main.tf": stateAt("any"),
+		"own/.terraform-version": "1.6.0", "own/main.tf": stateAt("own"),
+		"own/BUILD.bazel":        loadRules + `tf_module(name = "own", version = "1.6.0")`,
+		"tofu/.opentofu-version": "~> 1.9.0", "tofu/main.tf": "",
+	})
+	pinned := func() string { return "1.12.1" }
+	said := c.warnings(Options{ToolVersion: pinned})
+	if strings.Count(said, "-version") != 1 {
+		t.Errorf("want one file in:\n%s", said)
+	}
+	c.mentions(said, "old/.terraform-version", `other_versions = ["1.5.7"]`)
+	c.mentions(c.warnings(Options{ToolVersion: pinned, Tool: provider.OpenTofu}), "tofu/.opentofu-version", `"~> 1.9.0"`, "!old/")
 }

@@ -47,6 +47,7 @@ func choose(ctx context.Context, g gathered, catalog *pin.Catalog, cmd command) 
 	}
 	if cmd == syncCommand {
 		c.staleLocks = append(c.staleLocks, plan.SurplusLocks(retained)...)
+		c.staleLocks = append(c.staleLocks, unconvertedLocks(g.checkout, plan)...)
 	}
 	c.Mirror = plan.Mirror(pin.MirrorOptions{
 		Partial: c.isPartial, KeepListed: !c.writesLists, KeepAbsent: cmd == lockCommand, Retained: c.retainedItems(retained, g.mirror.file),

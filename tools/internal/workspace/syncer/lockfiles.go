@@ -119,6 +119,27 @@ func (l lockFiles) restoreMarks(co checkout) error {
 	return nil
 }
 
+// unconvertedLocks returns the directories whose committed lock file has a provider only as the other tool has locked it. The first run
+// after a switch would otherwise change that file. One that directories share through a link cannot be rewritten.
+func unconvertedLocks(co checkout, plan *pin.Plan) (dirs []*pin.Target) {
+	for _, t := range plan.Targets {
+		if t.IsRoot || !t.IsValid() || len(t.Config.Locked) == 0 || t.Lock.IsUntracked || t.Lock.IsLinked {
+			continue
+		}
+		lock, err := lockfile.ReadDependencyLock(co.lockFileOf(t), co.Lock.Request.Tool)
+		if err != nil {
+			continue // reading the directory has reported it
+		}
+		for a := range t.Config.Constraints {
+			if entry, found := lock.Pin(a); found && entry.Provider != a {
+				dirs = append(dirs, t)
+				break
+			}
+		}
+	}
+	return dirs
+}
+
 // checkLinks refuses to rewrite the user's lock file for one of several directories that have it. That would drop the providers of
 // the others, and change their versions.
 func (l lockFiles) checkLinks(co checkout, stale []*pin.Target) error {

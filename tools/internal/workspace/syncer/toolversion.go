@@ -1,21 +1,23 @@
 package syncer
 
 import (
+	"cmp"
 	"context"
 	"os/exec"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
 // toolVersion returns the version of the default toolchain, or "" if it is unknown. Only the binary of tf.local has to be asked.
-func toolVersion(ctx context.Context, request *fact.Request) string {
+func toolVersion(ctx context.Context, request *fact.Request, facts fact.Facts) string {
 	binary := request.LocalTool
 	switch {
 	case binary == "":
-		return request.ToolVersion
+		return cmp.Or(request.ToolVersion, selectedVersion(request, facts))
 	case strings.HasPrefix(binary, "@"): // another repository has it, and sync does not fetch that
 		return ""
 	case binary == fact.ToolOnPath:
@@ -31,4 +33,19 @@ func toolVersion(ctx context.Context, request *fact.Request) string {
 		return "" // the targets that need the binary report why it fails
 	}
 	return answer.Version
+}
+
+// selectedVersion returns the locked version for a constraint in version of tf.download, or "" if there is none.
+func selectedVersion(request *fact.Request, facts fact.Facts) string {
+	if len(request.Tools) == 0 || request.Tools[0].Name != string(request.Tool) { // the default comes before other_versions
+		return ""
+	}
+	constraint, err := provider.ParseConstraint(request.Tools[0].Version)
+	if err != nil {
+		return ""
+	}
+	if selected, ok, err := facts.SelectedTool(request.Tools[0].Name, constraint); ok && err == nil {
+		return selected.String()
+	}
+	return ""
 }
