@@ -22,10 +22,11 @@ type glob struct {
 	include patterns
 }
 
-// covers reports whether the glob provides a file. As the default of data does, it leaves out what usually holds secrets.
+// covers reports whether the glob provides a file. As the default of data does, it leaves out secrets and Finder's files.
 func (g glob) covers(t *tree, name string) bool {
 	rel, _ := below(g.pkg.path, name)
-	return t.owner(name) == g.pkg && matchesAny(g.include, rel) && !config.IsSecretName(path.Base(name))
+	isLeftOut := config.IsSecretName(path.Base(name)) || config.IsFinderFile(path.Base(name))
+	return !isLeftOut && t.owner(name) == g.pkg && matchesAny(g.include, rel)
 }
 
 // hasMatch reports whether the glob provides any file.

@@ -19,8 +19,8 @@ func TestFinderFilesAreNoData(t *testing.T) {
 	c.commit()
 	c.write(files{"app/files/.DS_Store": "", "app/files/._a.txt": "", "shared/.DS_Store": "", "shared/._named": ""})
 	c.sync()
-	c.expect(moduleKind, "app", "data", "app files/._tracked //:tf_data.shared //:tf_data.shared_._named")
-	c.expect(groupKind, "", "srcs", "tf_data.shared shared/a.txt", "tf_data.shared_._named shared/._named")
+	c.expect(moduleKind, "app", "data", "app files/._tracked //:tf_data.shared_._named //:tf_glob.shared")
+	c.expect(groupKind, "", "srcs", "tf_data.shared_._named shared/._named")
 }
 
 func TestFinderFileIsNoEnvironment(t *testing.T) {
