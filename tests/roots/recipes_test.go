@@ -5,6 +5,7 @@ package roots
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/bazelbuild/buildtools/build"
@@ -17,6 +18,8 @@ type recipes struct {
 	monorepo
 	server *testtools.S3
 }
+
+const planChanged = "bazel run //:roots -- plan --changed=HEAD --detailed-exitcode"
 
 const recipeResources = "variable \"env\" {}\nresource \"terraform_data\" \"db\" { input = var.env }\n"
 
@@ -133,28 +136,25 @@ func (r recipes) wantUnchanged(command string, locations map[string]string) {
 }
 
 func (r recipes) renameEnvironment() {
-	commands := r.commands("guides/moving.md", "Rename an environment", 3)
-	r.follow(commands[0])
+	commands := r.commands("guides/moving.md", "Rename an environment", 2)
 	r.deleteRoot("stacks/db", "prod")
-	r.follow(commands[1])
-	r.wantUnchanged(commands[2], map[string]string{"//stacks/db:dev": "db/dev", "//stacks/db:production": "db/prod"})
+	r.follow(commands...)
+	r.wantUnchanged(planChanged, map[string]string{"//stacks/db:dev": "db/dev", "//stacks/db:production": "db/prod"})
 	r.sh(0, "git reset -q --hard")
 }
 
 func (r recipes) moveRoot() {
-	commands := r.commands("guides/moving.md", "Move a root", 3)
+	commands := r.commands("guides/moving.md", "Move or copy a directory", 3)
 	r.follow(commands[:2]...)
 	r.wantUnchanged(commands[2], map[string]string{"//stacks/postgres:dev": "db/dev", "//stacks/postgres:prod": "db/prod"})
 }
 
 func (r recipes) changeAddress() {
 	const file = "stacks/postgres/BUILD.bazel"
-	commands := r.commands("guides/moving.md", "Change an address", 4)
 	r.write(file, regexp.MustCompile(`.*",  # keep.*\n`).ReplaceAllString(r.read(file), ""))
-	r.follow(commands[:2]...)
-	log := r.refuses(commands[3])
-	r.equal(strings.Contains(log, strings.TrimSpace(commands[2])+"\n"), true)
-	r.follow(commands[2])
-	r.wantUnchanged(commands[3], map[string]string{"//stacks/postgres:dev": "postgres/dev", "//stacks/postgres:prod": "postgres/prod"})
+	r.sh(0, syncCommand)
+	migrations := regexp.MustCompile(`(?m)bazel run \S+ -- init -migrate-state.*`).FindAllString(r.refuses(planChanged), -1)
+	r.follow(slices.Compact(slices.Sorted(slices.Values(migrations)))...)
+	r.wantUnchanged(planChanged, map[string]string{"//stacks/postgres:dev": "postgres/dev", "//stacks/postgres:prod": "postgres/prod"})
 	r.equal(r.stored("db/dev", "db/prod", "postgres/dev", "postgres/prod"), []string{"dev", "prod", "dev", "prod"})
 }

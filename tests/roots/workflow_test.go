@@ -161,14 +161,19 @@ func checkPreview(r runner) {
 // slowRoot has a provisioner that hangs the first time. It writes its environment.
 var slowRoot = provisioner("test -e started || { env > env; mv env started; exec sleep 300; }")
 
+func localBackend(path string) string {
+	return "terraform {\n  backend \"local\" { path = \"" + path + "\" }\n}\n"
+}
+
 func (r runner) wantInterrupted(dir string) {
-	r.sh(0, "cd "+dir+"; grep tainted terraform.tfstate; test ! -e .terraform.tfstate.lock.info; test ! -e ../unsaved.gpg")
+	r.sh(0, "cd "+dir+"; grep tainted *.tfstate; test ! -e .*.lock.info; test ! -e ../unsaved.gpg")
 	r.sh(1, "grep -e "+planKey+" -e "+forges.Token+" "+dir+"/started")
 }
 
 // checkCancellation cancels the apply of a new root, which is the only one that differs from the record.
 func checkCancellation(r runner) {
 	r.root("slow", slowRoot, "", "")
+	r.write("slow/backend.tf", localBackend("first.tfstate")) // as with a remote one, terraform will not find this state after a change
 	r.sh(0, "git add slow; git rm -rq stacks/app stacks/db; git commit -qm slow")
 	plan := r.gitHub(deployWorkflow, "plan", push).want(succeeded, "slow:tf</code> | planned")
 	r.equal(len(plan.deleted()), 4)
@@ -181,10 +186,9 @@ func checkCancellation(r runner) {
 
 // checkRerun follows the cancelled apply. No base is left to compare with, and a force push removes its commit too.
 func checkRerun(r runner) {
-	r.write("slow/backend.tf", "terraform {\n  backend \"local\" { path = \"elsewhere.tfstate\" }\n}\n")
+	r.write("slow/backend.tf", localBackend("elsewhere.tfstate"))
 	r.sh(0, "rm -rf slow/.bazel-tf slow/.terraform; git add slow/backend.tf; git commit -q --amend -m 'Move the state'")
-	r.sh(0, "mv slow/terraform.tfstate ..") // as with a remote backend, terraform must not find the former state by itself
-	plan := r.gitHub(deployWorkflow, "plan", push).want(failed, "slow:tf</code> | its state was local <code>slow/terraform.tfstate")
+	plan := r.gitHub(deployWorkflow, "plan", push).want(failed, "slow:tf</code> | its state was local <code>slow/first.tfstate")
 	r.equal(plan.deleted(), []string{"//stacks/app:dev", "//stacks/app:prod", "//stacks/db:dev", "//stacks/db:prod"})
 	r.sh(0, "test ! -e plans.gpg")
 }
@@ -193,7 +197,7 @@ func checkRerun(r runner) {
 func checkGitLab(r runner) {
 	r.api.Set(forges.State{})
 	r.sh(0, "git rm -rq slow; git commit -qm 'Delete slow'")
-	r.root("late", slowRoot, "", `abandoned_states = ["slow/terraform.tfstate"]`) // or the record makes it a renamed slow
+	r.root("late", slowRoot, "", `abandoned_states = ["slow/first.tfstate"]`) // or the record makes it a renamed slow
 	r.sh(0, "git add late; git commit -qm late")
 	r.gitLab("preview", pullRequest).want(succeeded, "late:tf</code> | planned")
 	r.equal(len(r.api.Comments()), 1)

@@ -20,9 +20,6 @@ type Mark struct {
 // ShortKeyword is the name of the directive as the manual and messages write it.
 const ShortKeyword = "tf:environments"
 
-var markSyntax = regexp.MustCompile(`^# Environment (\S+) of (` + ShortKeyword + `|gazelle:` + Keyword + `)` +
-	`(?:, which sets ([\w, ]+))?\.\s*$`)
-
 func (m Mark) String() string {
 	directive := "gazelle:" + Keyword
 	if m.ShortForm {
@@ -35,14 +32,17 @@ func (m Mark) String() string {
 	return text + "."
 }
 
-// ParseMark reads a comment.
+// ParseMark reads a comment. Sync does that many times for each rule, which a regular expression would slow down.
 func ParseMark(comment string) (m Mark, ok bool) {
-	groups := markSyntax.FindStringSubmatch(comment)
-	if groups == nil {
+	text, hasStart := strings.CutPrefix(strings.TrimSpace(comment), "# Environment ")
+	text, hasEnd := strings.CutSuffix(text, ".")
+	text, attributes, _ := strings.Cut(text, ", which sets ")
+	target, directive, _ := strings.Cut(text, " of ")
+	if !hasStart || !hasEnd || directive != ShortKeyword && directive != "gazelle:"+Keyword {
 		return Mark{}, false
 	}
-	attributes := strings.Fields(strings.ReplaceAll(groups[3], ",", " "))
-	return Mark{Target: groups[1], Attributes: attributes, ShortForm: groups[2] == ShortKeyword}, true
+	isSeparator := func(r rune) bool { return r == ',' || r == ' ' }
+	return Mark{Target: target, Attributes: strings.FieldsFunc(attributes, isSeparator), ShortForm: directive == ShortKeyword}, true
 }
 
 // MarkOf returns the mark of a rule, which may be nil.

@@ -1,6 +1,7 @@
 package inventory
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -17,10 +18,11 @@ func flag(from, to string) string { return stateaddr.Quote("--moved=" + from + "
 
 func command(from, to string) string { return "bazel run //:sync -- " + flag(from, to) }
 
-// MoveCommand returns the command that lets a root continue an entry or a left state.
+// MoveCommand returns the command that lets a root continue an entry or a left state. It has the location where a label would not do.
 func (v Inventory) MoveCommand(e Entry, label string) string {
-	isAmbiguous := slices.ContainsFunc(v.Left, func(l Left) bool { return l.Label == e.Label && l.State != e.State })
-	if isLeft := v.Find(e.Label) == nil || v.Find(e.Label).State != e.State; isLeft && isAmbiguous {
+	isEntry := v.Find(e.Label) != nil && v.Find(e.Label).State == e.State
+	needsLocation := slices.ContainsFunc(v.Left, func(l Left) bool { return l.Label == e.Label && (l.IsOwn || l.State != e.State) })
+	if !isEntry && needsLocation {
 		return command(e.Former().Location(), label)
 	}
 	return command(e.Label, label)
@@ -35,8 +37,8 @@ func (v Inventory) Question(e Entry) string {
 	for _, label := range e.ClaimedBy {
 		commands += "\n    " + v.MoveCommand(e, label)
 	}
-	return fmt.Sprintf("%s may each continue %s, as after a copy and a move in one change. Name the one that does:%s\n"+
-		"If none does, delete the line with \"claimed_by\" and the label %[2]s from %[4]s", strings.Join(e.ClaimedBy, " and "), e.Label, commands, FileName)
+	return fmt.Sprintf("sync cannot tell a move from a copy: %s may continue %s. Name the root that does:%s\n"+
+		"If none does, delete the line with \"claimed_by\" and the label %[2]s from %[4]s", strings.Join(e.ClaimedBy, " or "), e.Label, commands, FileName)
 }
 
 // LocalFile returns where the state of a local left state is in a checkout: at its old place, or else at the same relative path in the
@@ -77,7 +79,7 @@ func (l Left) HasOtherVariables(root Entry) bool {
 	return isNamesake && !l.IsOwn && len(l.Values.Variables) > 0 && !maps.Equal(l.Values.Variables, root.Values.Variables)
 }
 
-// Orphan returns the left state as JSON has it. successor is one of the roots that it names, or empty.
-func (l Left) Orphan(successor string) deployment.Orphan {
-	return deployment.Orphan{Former: l.Former(), Successor: successor, Uncertain: successor != "" && !l.IsOwn}
+// Orphan returns the left state as JSON has it, given the roots that are likely to continue it.
+func (l Left) Orphan(successors []string) deployment.Orphan {
+	return deployment.Orphan{Former: l.Former(), Successor: cmp.Or(successors...), Uncertain: len(successors) > 0 && !l.IsOwn}
 }

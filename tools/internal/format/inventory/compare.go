@@ -2,6 +2,8 @@ package inventory
 
 import (
 	"slices"
+
+	"rules_tf_mirror/tools/internal/format/stateaddr"
 )
 
 // Root is a root that exists now, or that sync is about to write.
@@ -10,7 +12,8 @@ type Root struct {
 
 	HasRule     bool
 	WouldChange bool // its directive gives it other values than its rule has
-	IsUnread    bool // its files are excluded, invalid or not checked out, so only its label is known
+	HasKept     bool // its rule has values that sync has kept for it
+	IsUnread    bool // its files are excluded, invalid or not checked out, so its address is unknown
 }
 
 // Kind says what has happened to a root.
@@ -24,7 +27,7 @@ const (
 	Moved                 // it continues the entry of another label
 	Named                 // the user has said which entry it continues
 	Unchanged             // its rule fits entries that are gone, and stays as it is whichever it continues
-	Contested             // another root fits the same entry
+	Contested             // the user has to say which entry it continues
 	Unread
 )
 
@@ -38,41 +41,37 @@ type Match struct {
 type Comparison struct {
 	Matches map[string]Match // by label
 
-	roots   []Root
-	records []*record
-	own     map[string]*record // the records that are not left states, by label
+	roots         []Root
+	entries, left []*record
+	own           map[string]*record // entries, by label
 }
 
-// record is an entry or a left state of the old inventory.
+// record is an entry or a left state of the old inventory, with the roots that want it.
 type record struct {
 	Left
 	isLeft bool
 
 	takenBy   string
-	claimedBy []string // the roots that contest it
-	fittedBy  []string // the Unchanged roots that fit it
+	claimedBy []string // the Contested roots
+	fittedBy  []string // the Unchanged roots
 }
 
 func (r *record) isFree() bool { return r.takenBy == "" && len(r.claimedBy) == 0 }
 
-func (r *record) wantedBy() []string {
-	if r.takenBy != "" {
-		return []string{r.takenBy}
-	}
-	return r.claimedBy
+// admits reports whether a root may continue a record without being told to.
+func (r *record) admits(root Root) bool {
+	return !r.isLeft || slices.Contains(r.ContinuedBy, root.Label)
 }
 
 // Compare takes the steps of the package comment. The error is about a move that names nothing.
 func Compare(old Inventory, roots []Root, moves []Move) (*Comparison, error) {
 	c := &Comparison{Matches: map[string]Match{}, roots: roots, own: map[string]*record{}}
 	for _, e := range old.Roots {
-		e.ClaimedBy = nil
 		c.own[e.Label] = &record{Left: Left{Entry: e}}
-		c.records = append(c.records, c.own[e.Label])
+		c.entries = append(c.entries, c.own[e.Label])
 	}
 	for _, left := range old.Left {
-		left.ClaimedBy = nil
-		c.records = append(c.records, &record{Left: left, isLeft: true})
+		c.left = append(c.left, &record{Left: left, isLeft: true})
 	}
 	for _, move := range moves {
 		if err := c.matchNamed(move); err != nil {
@@ -80,9 +79,10 @@ func Compare(old Inventory, roots []Root, moves []Move) (*Comparison, error) {
 		}
 	}
 	c.matchSame()
-	c.matchMoved()
+	c.matchByRule(c.entries)
 	c.matchByLabel()
-	c.matchByAddress()
+	c.matchByAddress(c.entries)
+	c.matchLeft()
 	for _, root := range c.open() {
 		c.Matches[root.Label] = Match{Kind: New}
 	}
@@ -116,15 +116,6 @@ func (c *Comparison) give(r *record, root Root, kind Kind) {
 	c.Matches[root.Label] = Match{Kind: kind, Entry: &r.Entry}
 }
 
-func (c *Comparison) contest(records []*record, roots []Root) {
-	for _, root := range roots {
-		c.Matches[root.Label] = Match{Kind: Contested}
-		for _, r := range records {
-			r.claimedBy = append(r.claimedBy, root.Label)
-		}
-	}
-}
-
 // freeOwn returns the entry under a root's label, unless another root has got it.
 func (c *Comparison) freeOwn(root Root) *record {
 	if r := c.own[root.Label]; r != nil && r.isFree() {
@@ -135,111 +126,179 @@ func (c *Comparison) freeOwn(root Root) *record {
 
 func (c *Comparison) matchSame() {
 	for _, root := range c.open() {
-		switch own := c.freeOwn(root); {
-		case root.IsUnread && own == nil:
-			c.Matches[root.Label] = Match{Kind: Unread}
-		case root.IsUnread:
+		own := c.freeOwn(root)
+		isWanted := func(other Root) bool { return other.WouldChange && other.Label != root.Label && other.Fits(own.Entry) }
+		switch {
+		case root.IsUnread && own != nil && !root.HasRule && slices.ContainsFunc(c.roots, isWanted): // matchByRule asks
+		case root.IsUnread && own != nil && (!root.HasRule || root.spelling().values == own.spelling().values):
 			c.give(own, root, Unread)
+		case root.IsUnread: // another directory has taken this place, and the move has broken its relative paths
+			c.Matches[root.Label] = Match{Kind: Unread}
 		case own != nil && root.HasRule && root.Fits(own.Entry):
 			c.give(own, root, Same)
 		}
 	}
 }
 
-// matchMoved looks at the roots and the free records that have one spelling.
-func (c *Comparison) matchMoved() {
-	records := groupFree(c.records, func(r *record) spelling { return r.spelling() })
-	roots := map[spelling][]Root{}
-	withoutRule := map[string]Root{}
-	for _, root := range c.open() {
-		if root.HasRule {
-			roots[root.spelling()] = append(roots[root.spelling()], root)
-		} else {
-			withoutRule[root.Label] = root
-		}
-	}
-	for key, fitting := range roots {
-		if len(records[key]) == 0 {
-			continue
-		}
-		// db was copied to cache and lost its BUILD file, or it was moved to cache and a new db has taken its place.
-		for _, r := range records[key] {
-			root, exists := withoutRule[r.Label]
-			if exists && !r.isLeft && (!r.Values.IsZero() || root.HasAddress(r.State)) {
-				fitting = append(fitting, root)
-			}
-		}
-		c.matchGroup(records[key], fitting)
-	}
+// group is some free records, and the roots that fit them.
+type group struct {
+	records []*record
+	roots   []Root
 }
 
-// groupFree groups the free records. A left state counts only in a group without an entry, which is newer.
-func groupFree[K comparable](records []*record, key func(*record) K) map[K][]*record {
-	groups := map[K][]*record{}
-	for _, r := range records { // the entries come first
+// groupBy pairs free records and roots that have one key.
+func groupBy[K comparable](records []*record, roots []Root, key func(Entry) K) (groups []group) {
+	var keys []K
+	byKey := map[K]group{}
+	for _, r := range records {
 		if !r.isFree() {
 			continue
 		}
-		group := groups[key(r)]
-		if len(group) == 0 || group[0].isLeft == r.isLeft {
-			groups[key(r)] = append(group, r)
+		k := key(r.Entry)
+		if len(byKey[k].records) == 0 {
+			keys = append(keys, k)
+		}
+		byKey[k] = group{records: append(byKey[k].records, r)}
+	}
+	for _, root := range roots {
+		if g := byKey[key(root.Entry)]; slices.ContainsFunc(g.records, func(r *record) bool { return r.admits(root) }) {
+			byKey[key(root.Entry)] = group{g.records, append(g.roots, root)}
+		}
+	}
+	for _, k := range keys {
+		g := byKey[k]
+		g.records = slices.DeleteFunc(g.records, func(r *record) bool { return !slices.ContainsFunc(g.roots, r.admits) })
+		if len(g.roots) > 0 {
+			groups = append(groups, g)
 		}
 	}
 	return groups
 }
 
-// matchGroup decides on roots that fit some records. It asks the user only if the answer would make a difference.
-func (c *Comparison) matchGroup(records []*record, roots []Root) {
-	wouldChange := slices.ContainsFunc(roots, func(root Root) bool { return root.WouldChange })
-	wouldShare := records[0].namesOneState() && len(roots) > len(records)
-	isIdentified := records[0].State.IsKnown() || wouldChange
-	switch {
-	case len(roots) == 1 && len(records) == 1 && isIdentified:
-		c.give(records[0], roots[0], Moved)
-	case wouldChange, wouldShare:
-		c.contest(records, roots)
-	default: // as when a parent moves with several local states
-		for _, root := range roots {
-			if !root.HasRule || c.freeOwn(root) != nil && !records[0].namesOneState() { // its label decides
-				continue
-			}
-			c.Matches[root.Label] = Match{Kind: Unchanged}
-			for _, r := range records {
-				r.fittedBy = append(r.fittedBy, root.Label)
+func (c *Comparison) contest(g group) {
+	for _, root := range g.roots {
+		c.Matches[root.Label] = Match{Kind: Contested}
+		for _, r := range g.records {
+			r.claimedBy = append(r.claimedBy, root.Label)
+		}
+	}
+}
+
+// matchByRule finds the roots whose rules have the values and the address of a record.
+func (c *Comparison) matchByRule(records []*record) {
+	groups := groupBy(records, slices.DeleteFunc(c.open(), func(root Root) bool { return !root.HasRule }), Entry.spelling)
+	if len(groups) == 0 {
+		return
+	}
+	withoutRule, stays := map[string]Root{}, map[spelling]bool{}
+	for _, root := range c.roots {
+		if m, isDecided := c.Matches[root.Label]; m.Kind == Same {
+			stays[m.Entry.spelling()] = true
+		} else if !isDecided && !root.HasRule {
+			withoutRule[root.Label] = root
+		}
+	}
+	var undecided []group
+	for _, g := range groups {
+		// db was copied to cache and lost its BUILD file, or it was moved to cache and a new db has taken its place.
+		for _, r := range g.records {
+			if root, exists := withoutRule[r.Label]; exists && !r.isLeft && (root.IsUnread || !r.Values.IsZero() || root.HasAddress(r.State)) {
+				g.roots = append(g.roots, root)
 			}
 		}
+		switch g.decide(stays[g.records[0].spelling()]) {
+		case Moved:
+			c.give(g.records[0], g.roots[0], Moved)
+		case Contested:
+			c.contest(g)
+		default:
+			undecided = append(undecided, g)
+		}
+	}
+	for _, g := range undecided {
+		c.leaveUnchanged(g)
+	}
+}
+
+// decide asks the user only if the answer would make a difference. mayBeCopy says that a root which has stayed has the same spelling, as
+// when each account has its own bucket and the same keys.
+func (g group) decide(mayBeCopy bool) Kind {
+	wouldChange := slices.ContainsFunc(g.roots, func(root Root) bool { return root.WouldChange })
+	wouldShare := g.records[0].namesOneState() && len(g.roots) > len(g.records)
+	isPair := len(g.roots) == 1 && len(g.records) == 1
+	switch {
+	case wouldChange && (!isPair || mayBeCopy), wouldShare:
+		return Contested
+	case isPair && (wouldChange || g.records[0].State.IsKnown()):
+		return Moved
+	}
+	return Unchanged // as when a parent moves with several local states
+}
+
+func (c *Comparison) leaveUnchanged(g group) {
+	var labels []string
+	for _, root := range g.roots {
+		if decidesByLabel := c.freeOwn(root) != nil && !g.records[0].namesOneState(); root.HasRule && !decidesByLabel {
+			c.Matches[root.Label] = Match{Kind: Unchanged}
+			labels = append(labels, root.Label)
+		}
+	}
+	for _, r := range g.records {
+		r.fittedBy = labels
 	}
 }
 
 func (c *Comparison) matchByLabel() {
-	byLabel := groupFree(c.records, func(r *record) string { return r.Label })
 	for _, root := range c.open() {
-		// An environment may be removed, and come back after a sync.
-		gone := slices.DeleteFunc(slices.Clone(byLabel[root.Label]), func(r *record) bool { return r.IsOwn })
 		switch own := c.freeOwn(root); {
-		case own != nil && root.HasRule:
+		case own == nil:
+		case root.HasRule:
 			c.give(own, root, Edited)
-		case len(gone) == 1 && !root.HasRule:
-			c.give(gone[0], root, Same)
+		default:
+			c.give(own, root, Same)
 		}
 	}
 }
 
-func (c *Comparison) matchByAddress() {
-	records := groupFree(c.records, func(r *record) place { return placeOf(r.State) })
-	roots := map[place][]Root{}
+// matchByAddress finds the roots without a rule that are going to have the state of a record.
+func (c *Comparison) matchByAddress(records []*record) {
+	roots := slices.DeleteFunc(c.open(), func(root Root) bool { return root.HasRule || !root.isWhole() })
+	for _, g := range groupBy(records, roots, func(e Entry) place { return placeOf(e.State) }) {
+		if len(g.roots) > 1 {
+			c.contest(g)
+		} else { // several records with one address were ways to run one deployment
+			c.give(g.records[0], g.roots[0], Moved)
+		}
+	}
+}
+
+// matchLeft lets a change take two syncs. A move may have broken a configuration, or an environment was removed and comes back.
+func (c *Comparison) matchLeft() {
+	c.matchByRule(c.left)
+	gone := slices.DeleteFunc(slices.Clone(c.left), func(r *record) bool { return r.IsOwn || !r.isFree() })
 	for _, root := range c.open() {
-		if !root.HasRule && root.isWhole() {
-			roots[placeOf(root.State)] = append(roots[placeOf(root.State)], root)
+		if i := slices.IndexFunc(gone, func(r *record) bool { return r.Label == root.Label }); i >= 0 && !root.HasRule {
+			c.give(gone[i], root, Same)
 		}
 	}
-	for key, fitting := range roots {
-		switch {
-		case len(records[key]) == 0:
-		case len(fitting) > 1:
-			c.contest(records[key], fitting)
-		default: // several records with one address were ways to run one deployment
-			c.give(records[key][0], fitting[0], Moved)
+	c.matchByAddress(c.left)
+}
+
+// Reserved returns the entry or left state with an address that is meant for other roots than one, or nil. If sync generated that address,
+// the root would get their resources.
+func (c *Comparison) Reserved(label string, a stateaddr.Address) *Entry {
+	if own := c.Matches[label].Entry; own != nil && own.HasAddress(a) {
+		return nil
+	}
+	for _, r := range c.entries {
+		if r.HasAddress(a) && r.isWhole() && r.takenBy != "" && r.takenBy != label {
+			return &r.Entry
 		}
 	}
+	for _, r := range c.left {
+		if r.HasAddress(a) && r.takenBy != label && !slices.Contains(c.follow(r.ContinuedBy), label) {
+			return &r.Entry
+		}
+	}
+	return nil
 }

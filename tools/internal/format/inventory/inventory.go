@@ -2,13 +2,15 @@
 // and the next run compares the roots with that record, by equality alone. The first step that fits a root decides:
 //
 //  1. The user has said with --moved which entry it continues.
-//  2. It equals its own entry, or has only lost its rule. It is the same root.
+//  2. It equals its own entry. It is the same root.
 //  3. Its rule has the values and the address of an entry whose own root no longer has them. It was moved or renamed.
-//  4. It has an entry under its own label. It is the same root, edited.
+//  4. It has an entry under its own label. It is the same root, whose rule was edited or lost.
 //  5. It has no rule yet, and gets the address of an entry whose root is gone. It was moved without its BUILD file.
-//  6. It is new, perhaps a copy.
+//  6. One of steps 3 to 5 holds for a left state that is meant for it. The change has taken two syncs.
+//  7. It is new, perhaps a copy.
 //
-// An entry serves one root. If several fit, as after a copy and a move in one change, none gets it until the user decides.
+// An entry serves one root. If several fit, as after a copy and a move in one change, none gets it until the user decides. The user is not
+// asked if their rules stay the same either way.
 //
 // An address that no root has afterwards becomes a left state, which names the roots that may continue it. Nothing here reads a state:
 // a plan that starts from an empty one looks into the left states of its root.
@@ -38,7 +40,7 @@ import (
 
 // Inventory is the content of the file.
 type Inventory struct {
-	Roots []Entry `json:"roots"`
+	Roots []Entry `json:"roots"` // sorted by label
 	Left  []Left  `json:"left"`
 }
 
@@ -51,6 +53,8 @@ type Entry struct {
 	Providers []string           `json:"providers,omitempty"`
 	Modules   []string           `json:"remote_modules,omitempty"`
 
+	// CopyOf is the root from whose rule this one was copied. If that is deleted later, the copy was the first half of a move.
+	CopyOf string `json:"copy_of,omitempty"`
 	// ClaimedBy has the roots that fit the entry, if there are several. Their plans stop.
 	ClaimedBy []string `json:"claimed_by,omitempty"`
 }
@@ -148,7 +152,7 @@ func IsDigestOf(value, text string) bool { return value == digestOf(text) }
 
 // Find returns the entry of a label, or nil.
 func (v Inventory) Find(label string) *Entry {
-	if i := slices.IndexFunc(v.Roots, func(e Entry) bool { return e.Label == label }); i >= 0 {
+	if i, found := slices.BinarySearchFunc(v.Roots, label, func(e Entry, label string) int { return cmp.Compare(e.Label, label) }); found {
 		return &v.Roots[i]
 	}
 	return nil
@@ -180,7 +184,11 @@ type spelling struct {
 func (e Entry) spelling() spelling {
 	state := placeOf(e.State)
 	state.location = e.WrittenLocation()
-	return spelling{values: fmt.Sprintf("%q", e.Values), state: state}
+	var values []string
+	for _, s := range e.Values.Settings() {
+		values = append(values, s.Attribute, s.Key, s.Values[0])
+	}
+	return spelling{values: strings.Join(values, "\x00"), state: state}
 }
 
 // WrittenLocation returns the location of the state. That of a local one is relative to the root's package.

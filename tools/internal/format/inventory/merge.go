@@ -9,10 +9,7 @@ import (
 )
 
 // Sides are the inventories of a merge. Base is empty if it is unknown.
-type Sides struct {
-	Base, Ours, Theirs Inventory
-	IsInProgress       bool // Git has not committed it yet
-}
+type Sides struct{ Base, Ours, Theirs Inventory }
 
 // SidesOf reads a file with conflict markers.
 func SidesOf(conflict *git.Conflict) (s Sides, err error) {
@@ -48,38 +45,26 @@ func (s Sides) Merge(roots []Root) Inventory {
 		merged.Roots = append(merged.Roots, *winner)
 		// Each branch has given the root another address, and may have applied it.
 		if loser != nil && loser.State.IsKnown() && !winner.HasAddress(loser.State) && !isSame(loser, base[label]) {
-			merged.Left = unite(merged.Left, Left{Entry: loser.WithPins(nil, nil), ContinuedBy: []string{label}, IsOwn: true})
+			merged.Left = unite(merged.Left, Left{Entry: loser.withoutPins(), ContinuedBy: []string{label}, IsOwn: true})
 		}
 	}
 	return merged.sorted()
 }
 
 // Complete returns the file of a working tree in a merge. If that is one side's, it is merged anew. Otherwise Git, the user or an earlier
-// sync has merged it, and it only gets the entries that fit a rule better than its own.
+// sync has merged it, and it only gets the entries that it lacks for a rule.
 func (s Sides) Complete(file Inventory, roots []Root) Inventory {
 	merged := s.Merge(roots)
 	if file.Equal(s.Ours) || file.Equal(s.Theirs) {
 		return merged
 	}
-	own, rules := file.byLabel(), rulesOf(roots)
-	completed := Inventory{Left: file.Left}
+	completed, rules := Inventory{Roots: slices.Clone(file.Roots), Left: file.Left}, rulesOf(roots)
 	for _, e := range merged.Roots {
-		if fits(&e, rules[e.Label]) && !fits(own[e.Label], rules[e.Label]) {
+		if file.Find(e.Label) == nil && fits(&e, rules[e.Label]) {
 			completed.Roots = append(completed.Roots, e)
 		}
 	}
-	completed.Roots = withoutRepeatedLabels(append(completed.Roots, file.Roots...))
 	return completed.sorted()
-}
-
-// withoutRepeatedLabels keeps the first entry of each label.
-func withoutRepeatedLabels(entries []Entry) []Entry {
-	isSeen := map[string]bool{}
-	return slices.DeleteFunc(entries, func(e Entry) bool {
-		wasSeen := isSeen[e.Label]
-		isSeen[e.Label] = true
-		return wasSeen
-	})
 }
 
 func (v Inventory) byLabel() map[string]*Entry {

@@ -48,14 +48,14 @@ func (c *Comparison) matchNamed(m Move) error {
 		if root.Label != m.To && deployment.Package(root.Label) != m.To {
 			continue
 		}
-		switch records := c.named(from); {
+		switch records := c.named(from, root); {
 		case len(records) > 1:
 			return fmt.Errorf("%w: %s has had several states. Name one of them:%s", ErrMove, from, choices(records, root.Label))
 		case len(records) == 1:
 			c.give(records[0], root, Named)
 			count++
 		case m.isOfRoot():
-			return fmt.Errorf("%w: %s has no entry or left state %s. Its labels begin with //", ErrMove, FileName, from)
+			return fmt.Errorf("%w: %s has no entry or left state %s", ErrMove, FileName, from)
 		}
 	}
 	switch {
@@ -69,7 +69,9 @@ func (c *Comparison) matchNamed(m Move) error {
 }
 
 // named returns the records that the old side of a move may mean. An entry that its root still has is the last resort.
-func (c *Comparison) named(from string) (records []*record) {
+//
+// A label does not name a root's own former address once that root keeps another. Repeating a move would otherwise undo it.
+func (c *Comparison) named(from string, to Root) (records []*record) {
 	own := c.own[from]
 	if own != nil && !own.isFree() {
 		own = nil
@@ -80,8 +82,9 @@ func (c *Comparison) named(from string) (records []*record) {
 	if own != nil && !slices.ContainsFunc(c.roots, isInUse) {
 		return []*record{own}
 	}
-	for _, r := range c.records {
-		if r.isLeft && r.isFree() && (r.Label == from || r.Former().Location() == from) {
+	for _, r := range c.left {
+		hasLabel := r.Label == from && !(r.IsOwn && to.HasKept)
+		if r.isFree() && (hasLabel || r.Former().Location() == from) {
 			records = append(records, r)
 		}
 	}

@@ -2,6 +2,7 @@ package inventory
 
 import (
 	"maps"
+	"path"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
@@ -31,46 +32,61 @@ func Unsynced(roots []Root) Outcome {
 	return o
 }
 
+// fate is what becomes of a record.
+type fate int
+
+const (
+	continued fate = iota // a root has a new entry in its place
+	waiting               // for an answer, or for a root that sync has not written
+	unwanted
+)
+
+func fateOf(r *record, settled map[string]Entry) fate {
+	if _, isSettled := settled[r.takenBy]; isSettled {
+		return continued
+	}
+	if r.isFree() {
+		return unwanted
+	}
+	return waiting
+}
+
 // Record returns the new inventory.
 func (c *Comparison) Record(o Outcome) Result {
 	settled := c.settled(o)
 	result := Result{Inventory: Inventory{Roots: slices.Collect(maps.Values(settled))}}
-	var old, fresh []Left
-	for _, r := range c.records {
-		r.ClaimedBy = slices.Sorted(slices.Values(r.claimedBy))
-		_, isContinued := settled[r.takenBy]
-		_, isLabelTaken := settled[r.Label]
-		switch {
-		case isContinued:
-			fresh = append(fresh, c.formerAddress(r))
-		case !r.isFree() && (r.isLeft || isLabelTaken): // it waits for the user, or for a root that sync has not written
-			waiting := r.Left
-			waiting.ContinuedBy = distinct(slices.Concat(c.follow(r.ContinuedBy), r.wantedBy()))
-			result.Left = append(result.Left, waiting)
-		case !r.isFree():
-			result.Roots = append(result.Roots, r.Entry)
-		case r.isLeft:
-			old = append(old, r.Left)
-		default:
-			fresh = append(fresh, Left{Entry: r.Entry, ContinuedBy: c.candidates(r)})
-		}
-	}
-	fresh = append(fresh, c.overwrittenAddresses(settled)...)
-
 	k := newKeeper(c, settled, o.Abandoned)
-	for _, left := range old {
-		left.ContinuedBy = c.follow(left.ContinuedBy)
-		if left, isOpen := k.review(left); isOpen && len(left.ContinuedBy) > 0 {
-			result.Left = unite(result.Left, left)
+	var fresh []Left
+	for _, r := range slices.Concat(c.entries, c.left) {
+		l := r.Left
+		l.ClaimedBy = distinct(r.claimedBy)
+		l.ContinuedBy = c.follow(l.ContinuedBy)
+		_, isLabelTaken := settled[r.Label]
+		switch fate := fateOf(r, settled); {
+		case fate == continued:
+			fresh = append(fresh, c.formerAddress(r))
+		case fate == waiting && !r.isLeft && !isLabelTaken:
+			result.Roots = append(result.Roots, l.Entry)
+		case fate == waiting:
+			l.ContinuedBy = distinct(slices.Concat(l.ContinuedBy, r.claimedBy, nonEmpty(r.takenBy)))
+			result.Left = append(result.Left, l)
+		case !r.isLeft:
+			fresh = append(fresh, Left{Entry: l.Entry, ContinuedBy: c.candidates(r)})
+		default:
+			l.IsOwn = l.IsOwn && !slices.ContainsFunc(r.ContinuedBy, c.isGone)
+			if l = k.complete(l); len(l.ContinuedBy) > 0 && k.isOpen(l, l.ContinuedBy) {
+				result.Left = unite(result.Left, l)
+			}
 		}
 	}
-	for _, left := range fresh {
-		left, isOpen := k.review(left)
-		if isOpen {
-			result.Fresh = unite(result.Fresh, left)
+	for _, l := range append(fresh, c.overwrittenAddresses(settled)...) {
+		if !k.isOpen(l, nil) {
+			continue
 		}
-		if isOpen && len(left.ContinuedBy) > 0 {
-			result.Left = unite(result.Left, left)
+		l = k.complete(l)
+		result.Fresh = unite(result.Fresh, l)
+		if len(l.ContinuedBy) > 0 {
+			result.Left = unite(result.Left, l)
 		}
 	}
 	result.Inventory = result.sorted()
@@ -79,11 +95,14 @@ func (c *Comparison) Record(o Outcome) Result {
 
 // settled returns the entries to write. A root that joins the state of another gets none, so the one that had it first stays its owner.
 func (c *Comparison) settled(o Outcome) map[string]Entry {
-	settled := maps.Clone(o.Entries)
-	maps.DeleteFunc(settled, func(label string, _ Entry) bool {
-		kind := c.Matches[label].Kind
-		return kind == Contested || kind == Unread
-	})
+	settled := map[string]Entry{}
+	for _, root := range c.roots {
+		e, isWritten := o.Entries[root.Label]
+		if kind := c.Matches[root.Label].Kind; isWritten && kind != Contested && kind != Unread {
+			e.CopyOf = c.originalOf(root)
+			settled[root.Label] = e
+		}
+	}
 	for _, shared := range o.Shared {
 		for _, label := range shared.Labels {
 			former := c.Matches[label].Entry
@@ -96,25 +115,39 @@ func (c *Comparison) settled(o Outcome) map[string]Entry {
 	return settled
 }
 
+// originalOf returns Entry.CopyOf.
+func (c *Comparison) originalOf(root Root) string {
+	m := c.Matches[root.Label]
+	switch {
+	case m.Entry != nil && m.Kind != Named && c.own[m.Entry.CopyOf] != nil:
+		return c.own[m.Entry.CopyOf].takenBy
+	case m.Kind == New && root.WouldChange:
+		if i := slices.IndexFunc(c.entries, func(r *record) bool { return r.Fits(root.Entry) }); i >= 0 {
+			return c.entries[i].takenBy
+		}
+	}
+	return ""
+}
+
 // formerAddress leaves the address of a record to the root that continues it. The pins have gone with the root.
 func (c *Comparison) formerAddress(r *record) Left {
 	// Many roots spell their local state alike, so an equal spelling does not prove that the root had this one.
 	isOnlyAlike := c.Matches[r.takenBy].Kind == Moved && !r.namesOneState() && r.Values.IsZero()
-	return Left{Entry: r.WithPins(nil, nil), ContinuedBy: []string{r.takenBy}, IsOwn: !isOnlyAlike}
+	return Left{Entry: r.withoutPins(), ContinuedBy: []string{r.takenBy}, IsOwn: !isOnlyAlike}
+}
+
+func (e Entry) withoutPins() Entry {
+	return Entry{Label: e.Label, Module: e.Module, State: e.State, Values: e.Values}
 }
 
 // overwrittenAddresses leaves to each root the address that its rule had before sync changed it. So a move that looks like a copy still
 // stops a plan.
 func (c *Comparison) overwrittenAddresses(settled map[string]Entry) (all []Left) {
-	isRecorded := map[spelling]bool{}
-	for _, r := range c.records {
-		isRecorded[r.spelling()] = true
-	}
 	for _, root := range c.roots {
-		_, isSettled := settled[root.Label]
-		isCopy := c.Matches[root.Label].Kind == New && isRecorded[root.spelling()]
-		if isSettled && root.HasRule && !isCopy {
-			all = append(all, Left{Entry: root.WithPins(nil, nil), ContinuedBy: []string{root.Label}, IsOwn: true})
+		now, isSettled := settled[root.Label]
+		isCopy := c.Matches[root.Label].Kind == New && now.CopyOf != ""
+		if isSettled && root.HasRule && root.State != now.State && !isCopy {
+			all = append(all, Left{Entry: root.withoutPins(), ContinuedBy: []string{root.Label}, IsOwn: true})
 		}
 	}
 	return all
@@ -122,14 +155,23 @@ func (c *Comparison) overwrittenAddresses(settled map[string]Entry) (all []Left)
 
 // candidates returns the roots that may continue an entry whose root is gone, apart from those of its module.
 func (c *Comparison) candidates(r *record) []string {
-	labels := slices.Clone(r.fittedBy)
+	// When a parent moves, each of its many local states would otherwise name every root.
+	isNamedOtherwise := func(label string) bool { return path.Base(label) != path.Base(r.Label) }
+	labels := slices.DeleteFunc(slices.Clone(r.fittedBy), isNamedOtherwise)
+	if len(labels) == 0 {
+		labels = slices.Clone(r.fittedBy)
+	}
 	for _, root := range c.roots {
-		if m := c.Matches[root.Label]; m.Entry == nil && m.Kind != Unchanged {
+		m := c.Matches[root.Label]
+		if isNew := m.Entry == nil && m.Kind != Unchanged; isNew || m.Entry != nil && m.Entry.CopyOf == r.Label {
 			labels = append(labels, root.Label)
 		}
 	}
 	return labels
 }
+
+// isGone reports whether no root continues the entry of a label.
+func (c *Comparison) isGone(label string) bool { return c.own[label] != nil && c.own[label].isFree() }
 
 // follow returns the present labels of some roots. One that is gone passes its left states on to the roots that may continue it.
 func (c *Comparison) follow(labels []string) (present []string) {
@@ -137,13 +179,11 @@ func (c *Comparison) follow(labels []string) (present []string) {
 		r := c.own[label]
 		_, exists := c.Matches[label]
 		switch {
+		case c.isGone(label):
+			present = append(present, c.candidates(r)...)
 		case r != nil && r.takenBy != "":
 			present = append(present, r.takenBy)
-		case r != nil && !r.isFree():
-			present = append(present, label)
-		case r != nil:
-			present = append(present, c.candidates(r)...)
-		case exists:
+		case r != nil, exists:
 			present = append(present, label)
 		}
 	}
@@ -172,31 +212,34 @@ func newKeeper(c *Comparison, settled map[string]Entry, abandoned []string) keep
 	return k
 }
 
-// review completes the names of a left state. isOpen is false if there is nothing to continue.
-func (k keeper) review(l Left) (_ Left, isOpen bool) {
-	if slices.Contains(k.abandoned, l.Former().Location()) || k.isHeld(l) {
-		return l, false
+// isOpen reports whether a left state has something to continue, and is neither abandoned nor the state of one of some roots. nil stands
+// for all roots.
+func (k keeper) isOpen(l Left, roots []string) bool {
+	if slices.Contains(k.abandoned, l.Former().Location()) {
+		return false
 	}
-	if hasPins := len(l.Providers)+len(l.Modules) > 0; !l.State.IsKnown() && (l.IsOwn || !hasPins && l.Values.IsZero()) {
-		return l, false
+	if !l.State.IsKnown() {
+		return !l.IsOwn && (len(l.Providers)+len(l.Modules) > 0 || !l.Values.IsZero())
 	}
+	// Where the shell completes the address, a root with other variables may have another state.
+	return !slices.ContainsFunc(k.holders[placeOf(l.State)], func(e Entry) bool {
+		hasIt := l.isWhole() || l.IsOwn || maps.Equal(e.Values.Variables, l.Values.Variables)
+		return hasIt && (roots == nil || slices.Contains(roots, e.Label))
+	})
+}
+
+// complete adds the roots of its module to the left state of a root that is gone. An environment may be renamed in two steps, with a
+// sync between them.
+func (k keeper) complete(l Left) Left {
+	l.CopyOf = ""
 	if moved := k.modules[l.Module]; moved != "" {
 		l.Module = moved
 	}
-	if !l.IsOwn && l.Module != "" { // an environment may be renamed in two steps, with a sync between them
+	if !l.IsOwn && l.Module != "" {
 		l.ContinuedBy = slices.Concat(l.ContinuedBy, k.byModule[l.Module])
 	}
 	l.ContinuedBy = distinct(l.ContinuedBy)
-	l.IsOwn = l.IsOwn && len(l.ContinuedBy) == 1
-	return l, true
-}
-
-// isHeld reports whether a root has the address of a left state. Where the shell completes it, another root may have another state, so it
-// needs the same variables too.
-func (k keeper) isHeld(l Left) bool {
-	return l.State.IsKnown() && slices.ContainsFunc(k.holders[placeOf(l.State)], func(e Entry) bool {
-		return l.isWhole() || l.IsOwn || maps.Equal(e.Values.Variables, l.Values.Variables)
-	})
+	return l
 }
 
 // unite adds a left state to a list, in which each address of a label stands once.
@@ -213,3 +256,10 @@ func unite(all []Left, l Left) []Left {
 }
 
 func distinct(labels []string) []string { return slices.Compact(slices.Sorted(slices.Values(labels))) }
+
+func nonEmpty(label string) []string {
+	if label == "" {
+		return nil
+	}
+	return []string{label}
+}

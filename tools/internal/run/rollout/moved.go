@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -72,11 +73,11 @@ func (d *difference) addOrphan(l inventory.Left, old inventory.Inventory, now de
 	if !l.IsOwn && !l.MayHaveResources(checkout, d.left) {
 		successors = nil
 	}
-	d.orphans = append(d.orphans, l.Orphan(append(successors, "")[0]))
+	d.orphans = append(d.orphans, l.Orphan(successors))
 	for _, label := range successors {
 		if known, exists := d.relocations[label]; !exists || known.Uncertain && l.IsOwn {
 			rivals := slices.DeleteFunc(slices.Clone(successors), func(other string) bool { return other == label })
-			d.relocations[label] = deployment.Relocation{Former: l.Former(), Uncertain: !l.IsOwn, Rival: append(rivals, "")[0]}
+			d.relocations[label] = deployment.Relocation{Former: l.Former(), Uncertain: !l.IsOwn, Rival: cmp.Or(rivals...)}
 		}
 	}
 }

@@ -114,7 +114,8 @@ func TestEqualKeysInBucketsFromTheShell(t *testing.T) {
 	c.move("accounts", "live")
 	c.syncLeaving()
 	c.move("live/eu/db", "live/eu/pg")
-	c.syncLeaving()
+	c.syncAsking("//live/eu/db:prod=//live/eu/pg:prod") // it may as well be a copy of live/us/db
+	c.sync("live/eu/db=live/eu/pg")
 	c.remove("live/eu/pg/BUILD.bazel")
 	c.syncLeaving()
 	c.roots("live/eu/pg", "backend_config", "prod key db/prod")

@@ -1,6 +1,7 @@
 package buildgen
 
 import (
+	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -52,6 +53,7 @@ func (w *Workspace) matchRoots() error {
 	}
 	w.roots = withdraw(w.roots, func(r *root) bool { return r.match.Kind == inventory.Contested })
 	w.roots = separateStates(w.roots, w.states, &w.Findings)
+	w.roots = withdraw(w.roots, w.takesReservedAddress)
 	w.findShared()
 	return nil
 }
@@ -59,7 +61,8 @@ func (w *Workspace) matchRoots() error {
 // asFound returns a root with the values that its rule has.
 func (e evaluator) asFound(r *root) inventory.Root {
 	if r.isUnread(e.tree) {
-		return inventory.Root{Entry: inventory.Entry{Label: r.label()}, IsUnread: true}
+		values := inventory.EntryOf(e.evaluate(r)).Values
+		return inventory.Root{Entry: inventory.Entry{Label: r.label(), Values: values}, HasRule: r.rule != nil, IsUnread: true}
 	}
 	if r.rule == nil {
 		return inventory.Root{Entry: inventory.EntryOf(e.evaluate(r))}
@@ -76,7 +79,7 @@ func (e evaluator) asFound(r *root) inventory.Root {
 		evaluated = *e.deployments.Evaluate(r.describeWith(e.tree, attribute, mark))
 	}
 	evaluated.Generated = mark.Values(r.rule.Attr)
-	return inventory.Root{Entry: inventory.EntryOf(&evaluated), HasRule: true, WouldChange: r.wouldChange()}
+	return inventory.Root{Entry: inventory.EntryOf(&evaluated), HasRule: true, WouldChange: r.wouldChange(), HasKept: len(r.keptEarlier()) > 0}
 }
 
 // isUnread reports whether the configuration of a root is invalid or out of sight.
@@ -115,7 +118,9 @@ func (t *tree) mayDeclare(pkg, name string) bool {
 	if d == nil {
 		return t.hasBuildFile(pkg)
 	}
-	return d.broken != "" || d.hasTarget(name) && name != d.name && !t.hasFile(path.Join(pkg, name))
+	directives := settingsOf(d.config).environments
+	isInvalid := d.broken != "" || d.read != nil && (!d.isValid() || directives != nil && directives.invalid)
+	return isInvalid || d.hasTarget(name) && name != d.name && !t.hasFile(path.Join(pkg, name))
 }
 
 // withdraw leaves the rules of some roots as they are, and writes none for those that lack one. It returns the roots that remain.
@@ -134,6 +139,32 @@ func withdraw(all []*root, isWithdrawn func(*root) bool) []*root {
 		}
 	}
 	return slices.DeleteFunc(all, isDropped)
+}
+
+// takesReservedAddress reports a generated root that would get the state of another: db has moved to pg, which is yet to migrate from the
+// key of db, and there is a new db.
+func (w *Workspace) takesReservedAddress(r *root) bool {
+	if r.environment == nil || w.states.keepsState(r) || r.match.Kind == inventory.Named {
+		return false
+	}
+	entry := inventory.EntryOf(w.states.evaluate(r))
+	if r.rule != nil && r.asFound.HasAddress(entry.State) { // sync does not generate it
+		return false
+	}
+	reserved := w.comparison.Reserved(r.label(), entry.State)
+	if reserved == nil {
+		return false
+	}
+	isGivenUp := func(other *root) bool {
+		return slices.Contains(w.states.evaluate(other).Abandoned, reserved.Former().Location())
+	}
+	if slices.ContainsFunc(w.roots, isGivenUp) {
+		return false
+	}
+	w.Errors = append(w.Errors, fmt.Sprintf("%s would get the state %s, which %s had. Give it another address with %s in its BUILD file.\n"+
+		"If you have deleted that state, add to a root: %s", r.label(), entry.State, reserved.Label, environment.ShortKeyword,
+		reserved.Former().Declaration()))
+	return true
 }
 
 // findShared notes the states that several roots have. A root that joins one gets no entry, and so must not count as new for ever.
@@ -211,7 +242,7 @@ func (w *Workspace) repinInventory() []Change {
 		}
 	}
 	for i, e := range now.Roots {
-		if r := rules[e.Label]; r != nil {
+		if r := rules[e.Label]; r != nil && r.match.Entry.State == e.State { // a left state may have the same label
 			r.pkg.file.Sync()
 			written := r.describeWith(w.tree, r.rule.Attr, environment.Mark{})
 			now.Roots[i] = e.WithPins(written.Providers, written.RemoteModules)

@@ -29,15 +29,12 @@ func readInventory(ctx context.Context, t *tree) (f inventoryFile, err error) {
 		f.content, err = inventory.Parse(f.text)
 		return f, err
 	}
-	marked, err := inventory.SidesOf(conflict) // the markers also serve where Git records no merge, as after `git stash pop`
-	switch {
-	case f.sides != nil && f.sides.IsInProgress:
-	case err != nil:
-		return f, err
-	default:
-		f.sides = &marked
+	if f.sides != nil {
+		return f, nil
 	}
-	return f, nil
+	marked, err := inventory.SidesOf(conflict) // Git records no merge after `git stash pop`, for example
+	f.sides = &marked
+	return f, err
 }
 
 // entries returns what the file says, with what the sides of a merge add to it.
@@ -51,21 +48,21 @@ func (f inventoryFile) entries(roots []inventory.Root) inventory.Inventory {
 	return f.content
 }
 
-// mergeSides returns nil if there is no merge, or if a side has no valid file.
+// mergeSides returns nil if no merge is in progress, or if a side has no valid file.
 func mergeSides(ctx context.Context, t *tree) *inventory.Sides {
 	repo, _, _ := git.Find(t.abs(inventory.FileName))
 	if repo == nil {
 		return nil
 	}
 	merge, _ := repo.Offline().Merge(ctx) // the merge of the pins reports the error
-	if merge == nil {
+	if merge == nil || merge.Committed != "" {
 		return nil
 	}
 	ours, theirs := inventoryAt(ctx, t, merge.Ours), inventoryAt(ctx, t, merge.Theirs)
 	if ours == nil || theirs == nil {
 		return nil
 	}
-	sides := &inventory.Sides{Ours: *ours, Theirs: *theirs, IsInProgress: merge.Committed == ""}
+	sides := &inventory.Sides{Ours: *ours, Theirs: *theirs}
 	if base := inventoryAt(ctx, t, merge.Base); base != nil {
 		sides.Base = *base
 	}

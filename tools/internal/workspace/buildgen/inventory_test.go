@@ -61,13 +61,9 @@ func TestBrokenInventoryStopsSync(t *testing.T) {
 // One branch moves db, and the other edits the key of app, on the next line of the file.
 func TestMergeOfInventories(t *testing.T) {
 	for name, resolve := range map[string]func(*checkout){
-		"markers": func(*checkout) {},
-		"ours":    func(c *checkout) { c.git("checkout", "--ours", inventory.FileName) },
-		"theirs":  func(c *checkout) { c.git("checkout", "--theirs", inventory.FileName) },
-		"committed with one side": func(c *checkout) {
-			c.git("checkout", "--ours", inventory.FileName)
-			c.commit()
-		},
+		"markers":                func(*checkout) {},
+		"ours":                   func(c *checkout) { c.git("checkout", "--ours", inventory.FileName) },
+		"theirs":                 func(c *checkout) { c.git("checkout", "--theirs", inventory.FileName) },
 		"committed with markers": (*checkout).commit,
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -16,19 +16,26 @@ func (w *Workspace) reportLeft(result inventory.Result) {
 		if len(l.ClaimedBy) > 0 || !w.isWorthReporting(l, result, len(newRoots) > 0) {
 			continue
 		}
-		hasOtherName := func(label string) bool { return deployment.Name(label) != deployment.Name(l.Label) }
-		if namesakes := slices.DeleteFunc(slices.Clone(newRoots), hasOtherName); l.IsOwn {
-			newRoots = l.ContinuedBy
-		} else if len(namesakes) > 0 { // the dev of a moved directory is no answer for its prod
-			newRoots = namesakes
-		}
+		newRoots = likelyRoots(l, newRoots)
 		if l.State.IsKnown() {
-			w.Orphans = append(w.Orphans, l.Orphan(append(newRoots, "")[0]))
+			w.Orphans = append(w.Orphans, l.Orphan(newRoots))
 		}
 		if !slices.Contains(w.Removed, l.Label) { // one warning has all of these
 			w.warn("%s", w.describeLeft(l, result.Inventory, newRoots))
 		}
 	}
+}
+
+// likelyRoots returns the roots to suggest for a left state. The dev of a moved directory is no answer for its prod.
+func likelyRoots(l inventory.Left, newRoots []string) []string {
+	if l.IsOwn {
+		return l.ContinuedBy
+	}
+	namesakes := slices.DeleteFunc(slices.Clone(newRoots), func(label string) bool { return deployment.Name(label) != deployment.Name(l.Label) })
+	if len(namesakes) > 0 {
+		return namesakes
+	}
+	return newRoots
 }
 
 func (w *Workspace) isUncommitted(label string) bool {

@@ -77,7 +77,7 @@ func runSequence(t *testing.T, seed uint64, h habit) (log []string) {
 	s.add()
 	for i := range changesPerSequence + 1 {
 		for range min(i, draw(s, 1, 1, 2)) {
-			draw(s, s.moveStack, s.moveStack, s.copyStack, s.swapStacks, s.renameEnvironment, s.loseRules, s.editDirective, s.replaceStack)()
+			draw(s, s.moveStack, s.moveByCopy, s.copyStack, s.swapStacks, s.renameEnvironment, s.loseRules, s.editDirective, s.replaceStack)()
 		}
 		s.deploy()
 	}
@@ -136,6 +136,17 @@ func (s *sequence) moveTo(from, to string) {
 func (s *sequence) moveStack() {
 	dir := s.drawStack()
 	s.moveTo(dir, draw(s, s.newName("moved"), s.newName("parent")+"/"+path.Base(dir)))
+}
+
+func (s *sequence) moveByCopy() {
+	from, to := s.drawStack(), s.newName("moved")
+	s.note("copy %s to %s, and delete the original", from, to)
+	s.copy(from, to)
+	s.pause()
+	s.remove(from)
+	s.stacks[to] = s.stacks[from]
+	delete(s.stacks, from)
+	s.pause()
 }
 
 func (s *sequence) swapStacks() {

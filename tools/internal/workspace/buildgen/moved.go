@@ -1,6 +1,7 @@
 package buildgen
 
 import (
+	"cmp"
 	"net/url"
 	"path"
 	"slices"
@@ -107,20 +108,30 @@ func (r *root) rebased(s environment.Setting) environment.Setting {
 // credentials to another server.
 func (r *root) restorable(values environment.Values, findings *Findings) []environment.Setting {
 	return slices.DeleteFunc(values.Settings(), func(s environment.Setting) bool {
-		value, generated := s.Values[0], append(r.environment.Get(s), "")[0]
+		value, generated := s.Values[0], cmp.Or(r.environment.Get(s)...)
 		switch {
 		case value == generated, inventory.IsDigestOf(value, generated):
 			return true
-		case s.Attribute == environment.VariablesAttribute && !r.module.declares(s.Key):
-			return true
-		case inventory.IsDigest(value):
-		case s.Attribute != environment.BackendConfigAttribute, deployment.IsLocating(s.Key), haveOneOrigin(value, generated):
+		case staysOnServer(s, generated):
 			return false
 		}
 		findings.warn("%s had another %s in %s, which sync does not take from %s. To keep it, write it into the rule with `# keep`",
 			r.label(), s.Key, s.Attribute, inventory.FileName)
 		return true
 	})
+}
+
+// staysOnServer reports whether a value of an entry is harmless in the place of the directive's, which is empty if there is none.
+func staysOnServer(s environment.Setting, generated string) bool {
+	switch value := s.Values[0]; {
+	case inventory.IsDigest(value):
+		return false
+	case strings.Contains(value, "://"):
+		return haveOneOrigin(value, generated)
+	case s.Attribute == environment.BackendConfigAttribute:
+		return deployment.IsLocating(s.Key)
+	}
+	return s.Attribute == environment.WorkspaceAttribute || generated != ""
 }
 
 func haveOneOrigin(first, second string) bool {

@@ -305,7 +305,7 @@ func TestLocalStateAndMoves(t *testing.T) {
 
 	c = deployed(t, "var_files={env}.tfvars backend_config=path={env}.tfstate\n", onDisk, "eu/a", "eu/b")
 	c.move("eu", "us")
-	c.syncLeaving("eu/a/prod.tfstate to //us/a:prod //us/b:prod", "eu/b/prod.tfstate to //us/a:prod //us/b:prod")
+	c.syncLeaving("eu/a/prod.tfstate to //us/a:prod", "eu/b/prod.tfstate to //us/b:prod")
 	c.reported()
 
 	c = deployed(t, "var_files={env}.tfvars backend_config=path=../states/{dir}.tfstate\n", onDisk, "db")

@@ -54,6 +54,8 @@ func TestStateIsThatOfTheRule(t *testing.T) {
 	c.sync()
 	c.replace("db/BUILD.bazel", `name = "dev",`, `name = "dev", workspace = "mine",`)
 	c.replace("db/BUILD.bazel", "envs=dev", "envs=dev,prod")
+	c.syncAsking("//db:prod", "b/db/default.tfstate") // dev may have left its resources there
+	c.replace("db/BUILD.bazel", `name = "dev",`, `name = "dev", abandoned_states = ["b/db/default.tfstate"],`)
 	c.sync()
 	c.roots("db", "workspace", "dev mine", "prod")
 }

@@ -164,7 +164,12 @@ func (g *Plans) explain(l inventory.Left, address stateaddr.Address, f finding) 
 	} else {
 		lines = append(lines, "To keep the state where it is, give the root the former address.")
 	}
-	lines = append(lines, stateaddr.MigrationAdvice(label, address, b.Address()))
+	roots := g.recorded().Current().Roots
+	if i := slices.IndexFunc(roots, func(e inventory.Entry) bool { return e.HasAddress(l.State) }); i >= 0 {
+		lines = append(lines, roots[i].Label+" has that address now, so first give it another.")
+	} else {
+		lines = append(lines, stateaddr.MigrationAdvice(label, address, b.Address()))
+	}
 	return strings.Join(append(lines, startAnew(l, label)), "\n")
 }
 

@@ -2,8 +2,10 @@ package neighbors
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/tfcli"
@@ -24,6 +26,7 @@ type directoryTargets map[string]directoryTarget
 
 type directoryTarget struct {
 	Label  string `json:"label"`
+	Module string `json:"module"` // its directory, relative to this one
 	Choice string `json:"choice"` // a digest of the workspace and the settings
 }
 
@@ -63,10 +66,8 @@ func FollowDirectory(t *target.Root) error {
 			"Choose its state again: bazel run %[3]s -- init -reconfigure -backend-config=…, or bazel run %[3]s -- workspace select NAME",
 			backend.ErrMovedDirectory, last.Label, t.Label)
 	}
-	if !isListed && len(targets) == 1 { // the target was renamed
-		for _, only := range targets {
-			last = only
-		}
+	if !isListed {
+		last = targets.ofRenamed(t)
 	}
 	if last.Label == "" || last.Label == t.Label || isStillThere(t.Checkout, last.Label) {
 		return nil
@@ -78,6 +79,17 @@ func FollowDirectory(t *target.Root) error {
 	return NoteDirectory(t)
 }
 
+func moduleOf(t *target.Root) string { return fsutil.Relative(t.Package, t.Source) }
+
+// ofRenamed returns the only line with the target's module, or zero. The plain tool has one choice for each module.
+func (targets directoryTargets) ofRenamed(t *target.Root) directoryTarget {
+	lines := slices.DeleteFunc(slices.Collect(maps.Values(targets)), func(line directoryTarget) bool { return line.Module != moduleOf(t) })
+	if len(lines) != 1 {
+		return directoryTarget{}
+	}
+	return lines[0]
+}
+
 // isStillThere tells a copy from a move. Another directory may have taken the place of a moved one.
 func isStillThere(checkout, label string) bool {
 	_, targets := readDirectory(filepath.Join(checkout, deployment.Package(label)))
@@ -87,7 +99,7 @@ func isStillThere(checkout, label string) bool {
 // NoteDirectory updates the target's line in the file of its directory, and drops those that it has taken over.
 func NoteDirectory(t *target.Root) error {
 	file, targets := readDirectory(t.Package)
-	name, own := deployment.Name(t.Label), directoryTarget{Label: t.Label, Choice: choiceOf(t)}
+	name, own := deployment.Name(t.Label), directoryTarget{Label: t.Label, Module: moduleOf(t), Choice: choiceOf(t)}
 	if t.IsUpstream || targets[name] == own || own.Choice == "" && targets[name].Label == "" {
 		return nil
 	}
