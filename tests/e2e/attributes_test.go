@@ -97,6 +97,7 @@ tf_glob(name = "tf_glob", include = ["**/*.py", "absent/*"], visibility = ["//jo
 	}
 
 	// Running a module names its roots.
+	p.setEnv("BAZEL=" + p.ws.Bazel)
 	p.fail([]string{"bazel run //lib:prod -- plan"}, "run", "//lib", "--", "plan")
 
 	// A BUILD file in tests/ does not hide test files.
