@@ -21,7 +21,7 @@ func TestModuleAttributes(t *testing.T) {
 	p.writeModule("pet", required(">= 1.0"), `providers = ["acme/demo:1.0.0"]`)
 	p.writeModule("live", callOf("pet", "../pet", "")+callOf("net", netSource, ""), `deps = ["//pet"]`, `providers = ["acme/demo:1.0.0"]`,
 		`remote_modules = ["`+netSource+`/5.8.1", "git::https://github.com/acme/terraform-demo-base.git?ref=v1.0.0"]`)
-	p.fail([]string{`"acme/demo:2.0.0"`, "//tf:sync"}, "test", "--test_output=errors", "//newer:newer.validate")
+	p.fail([]string{`"acme/demo:2.0.0"`, "//:sync"}, "test", "--test_output=errors", "//newer:newer.validate")
 	p.pass("test", "--test_output=errors", "//pet:pet.validate")
 	if fetched := append(p.external("tf_repositories*/mirror"), p.external("tf_repositories*/module")...); len(fetched) != 1 {
 		t.Errorf("fetched %q, want one package", fetched)

@@ -65,7 +65,7 @@ func mismatch(at location, now fact.ModulePackage) error {
 	switch {
 	case now.Commit != "" && now.Commit == old.Commit:
 		return fact.Errorf(fact.WrongChecksum, "checksum mismatch for commit %s: expected %s, found %s.\n"+
-			"The lockfile was edited, or your Git filters differ from those of whoever locked it", old.Commit, old.Content, now.Content)
+			"MODULE.bazel.lock was edited, or your Git filters differ from those of whoever locked it", old.Commit, old.Content, now.Content)
 	case old.DownloadURL != "":
 		return fact.Errorf(fact.WrongChecksum, "checksum mismatch: %w", changed(at.called, old, now))
 	}

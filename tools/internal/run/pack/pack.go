@@ -132,7 +132,7 @@ func (m Module) checkComplete(staged string) error {
 
 func undeclared(p config.Path, file string) error {
 	return fmt.Errorf("%w: %s:%d may read %s. An archive has only declared files, since others may hold secrets.\n"+
-		"List the files that this module reads in data of its tf_module, or run: bazel run @rules_tf_mirror//tf:sync",
+		"List the files that this module reads in data of its tf_module, or run: bazel run //:sync",
 		ErrUndeclared, p.File, p.Line, file)
 }
 

@@ -119,7 +119,7 @@ const newLock = "To lock another version, remove the provider's block from that 
 	"writes the new version: bazel run //:providers_lock"
 
 // syncCommand updates BUILD files and mirror_json.
-const syncCommand = "bazel run @rules_tf_mirror//tf:sync"
+const syncCommand = "bazel run //:sync"
 
 // thenSync follows the advice to add a hand-written entry.
 const thenSync = "\nThen, if your BUILD files are generated, run: " + syncCommand

@@ -18,7 +18,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/rollout/summary"
 )
 
-const syncCommand = "bazel run @rules_tf_mirror//tf:sync"
+const syncCommand = "bazel run //:sync"
 
 // Criteria narrow the roots of a workspace.
 type Criteria struct {
