@@ -96,10 +96,6 @@ tf_glob(name = "tf_glob", include = ["**/*.py", "absent/*"], visibility = ["//jo
 		t.Errorf("execution requirements with a glob:\n%s", action)
 	}
 
-	// Running a module names its roots.
-	p.setEnv("BAZEL=" + p.ws.Bazel)
-	p.fail([]string{"bazel run //lib:prod -- plan"}, "run", "//lib", "--", "plan")
-
 	// A BUILD file in tests/ does not hide test files.
 	p.write("live/tests/BUILD.bazel", "")
 	p.write("live/tests/hidden.tftest.hcl", "run \"a\" {}\n")

@@ -1,6 +1,6 @@
 """What a root module deploys or runs: `tfvars_deps`, `tfvars_contents`, `before_apply`, and the files that `env` names."""
 
-load(":launcher.bzl", "executable_of", "own_executable", "runfile")
+load(":launcher.bzl", "executable_of", "runfile")
 load(":layout.bzl", "claim", "directory_for", "place", "place_list")
 
 visibility(["//tf/..."])
@@ -132,7 +132,7 @@ def place_deps(ctx, layout, artifacts):
     for target, file in files.items():
         artifacts.setdefault(label_text(target.label), []).append(runfile(file))
         has_runfiles = any([other != _file_of(ctx, target) for other in _runfiles_of(target).values()])
-        if own_executable(target) and has_runfiles:
+        if target[DefaultInfo].files_to_run.executable and has_runfiles:
             params, needed = _executable(layout, target, file, artifacts)
             executables.append(params)
             runfiles.append(needed)
@@ -156,7 +156,7 @@ def place_before_apply(ctx, layout, artifacts):
     """
     executables, runfiles = [], []
     for target in ctx.attr.before_apply:
-        executable = own_executable(target)
+        executable = target[DefaultInfo].files_to_run.executable
         if not executable:
             fail("before_apply of {}: {} is not executable. Name a target that `bazel run` accepts.".format(ctx.label, target.label))
         file = _place_for(layout, target, executable)

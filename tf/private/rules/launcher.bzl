@@ -7,8 +7,6 @@ it, which it finds by the name that it is started by:
     {"run": {"command": "validate", …}}          for `tfmirror run`; tools/internal/run/check describes the members
 """
 
-load(":providers.bzl", "TfModuleInfo")
-
 visibility(["//tf/..."])
 
 # The helper of the machine that Bazel runs on, whatever the target platform is.
@@ -53,10 +51,6 @@ def runfile(file):
     path = file.short_path
     return path.removeprefix("../") if path.startswith("../") else "_main/" + path
 
-def own_executable(target):
-    """The executable of a target, or None. That of a module only lists its roots, and does not count."""
-    return None if TfModuleInfo in target else target[DefaultInfo].files_to_run.executable
-
 def executable_of(ctx, attribute, target):
     """The file to run for a target.
 
@@ -69,7 +63,7 @@ def executable_of(ctx, attribute, target):
         A File.
     """
     info = target[DefaultInfo]
-    if own_executable(target):
+    if info.files_to_run.executable:
         return info.files_to_run.executable
     files = info.files.to_list()
     if len(files) != 1:

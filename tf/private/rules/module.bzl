@@ -3,7 +3,7 @@
 load(":built_provider.bzl", "BuiltProviderInfo", "built_providers")
 load(":files.bzl", "CONFIGURATION", "MOCKS", "TEST_FILES", "VALUES")
 load(":glob.bzl", "GlobInfo")
-load(":launcher.bzl", "HOST_HELPER", "launcher", "runfile")
+load(":launcher.bzl", "runfile")
 load(":providers.bzl", "TfModuleInfo")
 
 visibility(["//tf/..."])
@@ -65,13 +65,8 @@ def _tf_module_impl(ctx):
     globs = [target for target in ctx.attr.data if GlobInfo in target]
     globbed = _unlisted(ctx, directory, [file for target in globs for file in target[DefaultInfo].files.to_list()])
     listed = [file for target in ctx.attr.data if GlobInfo not in target for file in target[DefaultInfo].files.to_list()]
-    label = "//{}:{}".format(ctx.label.package, ctx.label.name)
-
-    # `bazel run //stacks/app` means the module. Bazel would only say that it is not executable.
-    args = ["module-roots", {"workspace": "."}, label]
-    roots = launcher(ctx, ctx.file._helper, {"args": args}, [], name = ctx.label.name + ".roots/list")
     return [
-        DefaultInfo(executable = roots.files.to_list()[0], files = depset(ctx.files.srcs), runfiles = roots.default_runfiles),
+        DefaultInfo(files = depset(ctx.files.srcs)),
         TfModuleInfo(
             built_providers = built_providers(ctx.attr.deps, ctx.attr.built_providers),
             default_data = depset(default_data, transitive = transitive(ctx.attr.deps, "default_data")),
@@ -85,7 +80,7 @@ def _tf_module_impl(ctx):
                 [pattern for target in globs for pattern in target[GlobInfo].patterns],
                 transitive = transitive(ctx.attr.deps, "globs"),
             ),
-            label = label,
+            label = "//{}:{}".format(ctx.label.package, ctx.label.name),
             providers = ctx.attr.providers,
             sources = depset(configuration + listed, transitive = transitive(ctx.attr.deps, "sources")),
             tests = tests,
@@ -105,9 +100,7 @@ tf_module = rule(
         "srcs": attr.label_list(allow_files = True, doc = "The configuration."),
         "test_files": attr.string_list(doc = "The test files that the package has."),
         "version": attr.string(doc = "The version of terraform or tofu for its tests, if not the default."),
-        "_helper": HOST_HELPER,
     },
     doc = "A terraform module; see `tf_module` in //tf:defs.bzl.",
-    executable = True,
     provides = [TfModuleInfo],
 )

@@ -107,24 +107,6 @@ func packagesOf(labels []string) (packages []string) {
 	return packages
 }
 
-// RootsOf returns the roots of a module: those in its own package, or else those of the whole workspace.
-func RootsOf(ctx context.Context, bazel *graph.Bazel, module string) ([]string, error) {
-	for _, patterns := range [][]string{{"//" + graph.Package(module) + ":all"}, nil} {
-		g, err := checkouts{workspace: bazel.Workspace, patterns: patterns}.load(ctx, bazel)
-		if err != nil {
-			return nil, err
-		}
-		roots := slices.DeleteFunc(g.Roots, func(root string) bool {
-			own := g.Module(g.Rules[root])
-			return own == nil || own.Label != module
-		})
-		if len(roots) > 0 {
-			return roots, nil
-		}
-	}
-	return nil, nil
-}
-
 // absolutePatterns resolves patterns against the caller's working directory, as Bazel does.
 func (c Criteria) absolutePatterns(workspace string) (patterns []string) {
 	dir, _ := filepath.Rel(workspace, c.Caller)
