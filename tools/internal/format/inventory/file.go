@@ -152,3 +152,16 @@ func lines[T any](items []T) string {
 
 // Equal reports whether two inventories say the same.
 func (v Inventory) Equal(other Inventory) bool { return bytes.Equal(v.Format(), other.Format()) }
+
+// At returns the file of a revision, or nil unless that has a valid one.
+func At(ctx context.Context, r *git.Revision) *Inventory {
+	text, err := r.Read(ctx, FileName)
+	if err != nil {
+		return nil
+	}
+	content, err := Parse(text)
+	if err != nil {
+		return nil
+	}
+	return &content
+}

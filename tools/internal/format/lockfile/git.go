@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 
@@ -36,41 +37,39 @@ func bazelAt(ctx context.Context, path, revision string) (*Bazel, error) {
 		return nil, fmt.Errorf("%q is ambiguous. Use a full name, such as refs/remotes/origin/main, "+
 			"or a full commit id", revision)
 	}
-	repo, name, err := git.Find(path)
-	if repo == nil {
+	base, err := git.At(filepath.Dir(path), revision)
+	if base == nil {
 		if err == nil && revision != head {
 			err = fmt.Errorf("%s is not in a Git repository; omit --base to verify everything", path)
 		}
 		return nil, err
 	}
-	if revision == head {
-		repo = repo.Offline()
-	}
-	commit, err := repo.Line(ctx, "rev-parse", "--verify", "--quiet", revision+"^{commit}")
+	base.IsOffline = revision == head
+	err = base.Resolve(ctx)
 	var exit *exec.ExitError
 	switch unknown := errors.As(err, &exit) && exit.ExitCode() == 1; {
 	case err == nil:
 	case revision == head && (unknown || errors.Is(err, exec.ErrNotFound)):
 		return nil, nil
 	case unknown:
-		shallow, _ := repo.Line(ctx, "rev-parse", "--is-shallow-repository")
-		return nil, unknownRevision(revision, shallow == "true")
+		return nil, unknownRevision(revision, base.IsShallow(ctx))
 	default:
 		return nil, err
 	}
-	listed, err := repo.Line(ctx, "ls-tree", "--full-tree", commit, name)
-	if err != nil || len(listed) == 0 {
+	name := filepath.Base(path)
+	exists, isRegular, err := base.Stat(ctx, name)
+	if !exists {
 		return nil, err
 	}
-	file := printable.Short(revision, 100) + ":" + name
-	if !strings.HasPrefix(listed, "100") {
+	file := printable.Short(revision, 100) + ":" + base.Path(name)
+	if !isRegular {
 		return nil, fmt.Errorf("%s is not a regular file. Commit the file itself, not a symlink", file)
 	}
-	text, err := repo.Line(ctx, "cat-file", "blob", commit+":"+name)
+	text, err := base.Read(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	return parseBazel(file, []byte(text))
+	return parseBazel(file, text)
 }
 
 // unknownRevision says that the clone lacks a revision, and which git command fetches it.

@@ -1,13 +1,9 @@
 package git
 
 import (
-	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 )
 
 // Repository runs git at the top of a working tree. git is told where it is: left to itself, it takes a directory with
@@ -39,59 +35,8 @@ func (r *Repository) WorkTree(dir string) Runner {
 	return Runner{Dir: dir, Flags: []string{"--git-dir", filepath.Join(r.Dir, ".git"), "--work-tree", r.Dir, "-c", "core.fsmonitor="}}
 }
 
-// NoFetch is the variable that keeps git from fetching missing objects.
-const NoFetch = "GIT_ALLOW_PROTOCOL=none"
-
 // Offline returns the repository with a git that fetches no missing objects.
 func (r Repository) Offline() *Repository {
-	r.Env = append(slices.Clip(r.Env), NoFetch)
+	r.Env = append(slices.Clip(r.Env), "GIT_ALLOW_PROTOCOL=none")
 	return &r
-}
-
-// Tree has the ids of the files in a revision, by their paths in the repository.
-type Tree map[string]string
-
-// Tree lists a revision.
-func (r *Repository) Tree(ctx context.Context, revision string) (Tree, error) {
-	listing, err := r.Run(ctx, "ls-tree", "-r", "-z", "--full-tree", "--end-of-options", revision)
-	if err != nil {
-		return nil, err
-	}
-	tree := Tree{}
-	for entry := range strings.SplitSeq(listing, "\x00") {
-		about, name, _ := strings.Cut(entry, "\t")
-		if _, id, isBlob := strings.Cut(about, " blob "); isBlob {
-			tree[name] = id
-		}
-	}
-	return tree, nil
-}
-
-// Files returns the content of those wanted files that a tree has.
-func (r *Repository) Files(ctx context.Context, tree Tree, wanted []string) (map[string][]byte, error) {
-	var names []string
-	var ids strings.Builder
-	for _, name := range wanted {
-		if id := tree[name]; id != "" {
-			names = append(names, name)
-			ids.WriteString(id + "\n")
-		}
-	}
-	batch := r.Runner
-	batch.Input = ids.String()
-	out, err := batch.Run(ctx, "cat-file", "--buffer", "--batch=%(objectsize)")
-	if err != nil {
-		return nil, err
-	}
-	files := map[string][]byte{}
-	for _, name := range names {
-		header, rest, _ := strings.Cut(out, "\n")
-		size, err := strconv.Atoi(header)
-		if err != nil || size >= len(rest) {
-			return nil, fmt.Errorf("a version of %s is not in this clone", name)
-		}
-		files[name] = []byte(rest[:size])
-		out = rest[size+1:]
-	}
-	return files, nil
 }

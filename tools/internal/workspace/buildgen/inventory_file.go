@@ -70,20 +70,13 @@ func mergeSides(ctx context.Context, t *tree) *inventory.Sides {
 }
 
 // inventoryAt returns the file of a revision, or nil unless that has a valid one.
-func inventoryAt(ctx context.Context, t *tree, revision string) *inventory.Inventory {
-	repo, name, _ := git.Find(t.abs(inventory.FileName))
-	if repo == nil || revision == "" {
+func inventoryAt(ctx context.Context, t *tree, name string) *inventory.Inventory {
+	revision, _ := git.At(t.top, name)
+	if revision == nil || name == "" {
 		return nil
 	}
-	text, err := repo.Offline().Run(ctx, "cat-file", "blob", revision+":"+name)
-	if err != nil {
-		return nil
-	}
-	content, err := inventory.Parse([]byte(text))
-	if err != nil {
-		return nil
-	}
-	return &content
+	revision.IsOffline = true
+	return inventory.At(ctx, revision)
 }
 
 // change returns the update of the file. Its layout stays until its content changes.

@@ -24,7 +24,7 @@ type lastCommit struct {
 
 func readLastCommit(ctx context.Context, t *tree, tool provider.Tool, e evaluator) (c lastCommit) {
 	c.rules = sync.OnceValue(func() *inventory.Inventory {
-		rules, err := committedRules(ctx, t, tool, e.deployments)
+		rules, err := committed.Workspace{Dir: t.top, Tool: tool, Offline: true}.Rules(ctx, e.deployments, t.committedRoots)
 		if err != nil {
 			e.findings.warn("the roots are not compared with those of the last commit: %v", err)
 		}
@@ -39,29 +39,16 @@ func readLastCommit(ctx context.Context, t *tree, tool provider.Tool, e evaluato
 	return c
 }
 
-// committedRules returns the entries of the rules in the last commit, or nil. It takes those of unchanged BUILD files from the tree.
-func committedRules(ctx context.Context, t *tree, tool provider.Tool, now *deployment.Evaluator) (*inventory.Inventory, error) {
-	revision, err := committed.Workspace{Dir: t.top, Tool: tool, Offline: true}.At(ctx, "HEAD")
-	if revision == nil {
-		return nil, err
-	}
-	buildFiles, err := revision.ChangedPackages(ctx)
-	if err != nil {
-		return nil, err
-	}
-	var described []deployment.Deployment
-	for _, d := range committedPackages(t, buildFiles) {
+// committedRoots is a committed.Describer. It takes the rules of unchanged BUILD files from the tree.
+func (t *tree) committedRoots(changed map[string][]byte, isFile func(string) bool) (described []deployment.Deployment) {
+	for _, d := range committedPackages(t, changed) {
 		for _, r := range d.rulesOf(rootKind) {
 			mark, _ := environment.MarkOf(r)
-			written := deployment.Written{Label: d.label(r.Name()), Attribute: r.Attr, Split: d.splitLabel, IsFile: revision.Has, Mark: mark}
+			written := deployment.Written{Label: d.label(r.Name()), Attribute: r.Attr, Split: d.splitLabel, IsFile: isFile, Mark: mark}
 			described = append(described, written.Describe())
 		}
 	}
-	evaluated, err := revision.Evaluate(ctx, described, now)
-	if err != nil {
-		return nil, err
-	}
-	return new(inventory.Of(evaluated)), nil
+	return described
 }
 
 // committedPackages returns the directories with their committed BUILD files, given those that may have changed.

@@ -11,7 +11,6 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
@@ -42,7 +41,7 @@ type Workspace struct {
 
 // Merge returns the sides of the current merge. It is nil if there is none, or no Git.
 func (w Workspace) Merge(ctx context.Context) (*pin.Merge, error) {
-	repo, name, err := git.Find(w.Lockfile)
+	repo, _, err := git.Find(w.Lockfile)
 	if repo == nil {
 		return nil, err
 	}
@@ -60,7 +59,7 @@ func (w Workspace) Merge(ctx context.Context) (*pin.Merge, error) {
 	read := func(into **pin.State, commit string) {
 		if commit != "" {
 			group.Go(func() (err error) {
-				*into, err = w.read(ctx, repo.Offline(), name, commit, parsed)
+				*into, err = w.read(ctx, commit, parsed)
 				return err
 			})
 		}
@@ -71,7 +70,7 @@ func (w Workspace) Merge(ctx context.Context) (*pin.Merge, error) {
 	read(&m.Committed, commits.Committed)
 	if commits.Committed != "" && len(w.Targets) > 0 {
 		group.Go(func() (err error) {
-			m.Edited, err = w.edited(ctx, repo.WorkTree(filepath.Join(repo.Dir, path.Dir(name))))
+			m.Edited, err = w.edited(ctx)
 			return err
 		})
 	}
@@ -82,10 +81,14 @@ func (w Workspace) Merge(ctx context.Context) (*pin.Merge, error) {
 }
 
 // edited returns the directories with uncommitted changes to their configuration.
-func (w Workspace) edited(ctx context.Context, workTree git.Runner) (map[string]bool, error) {
-	out, err := workTree.Run(ctx, "diff", "-z", "--name-only", "--no-renames", "--relative", "HEAD", "--")
+func (w Workspace) edited(ctx context.Context) (map[string]bool, error) {
+	head, err := git.At(filepath.Dir(w.Lockfile), "HEAD")
+	if head == nil {
+		return nil, err
+	}
+	changes, err := head.Changes(ctx)
 	dirs := map[string]bool{}
-	for name := range strings.SplitSeq(out, "\x00") {
+	for name := range changes {
 		if config.IsConfiguration(path.Base(name), w.Tool) {
 			dirs[path.Dir(name)] = true
 		}
@@ -95,14 +98,7 @@ func (w Workspace) edited(ctx context.Context, workTree git.Runner) (map[string]
 
 // At returns the versions in a revision.
 func (w Workspace) At(ctx context.Context, revision string) (*pin.State, error) {
-	repo, name, err := git.Find(w.Lockfile)
-	if repo == nil {
-		return pin.NewState(pin.Files{Tool: w.Tool}, nil), err
-	}
-	if w.offline {
-		repo = repo.Offline()
-	}
-	return w.read(ctx, repo, name, revision, &buildFileCache{})
+	return w.read(ctx, revision, &buildFileCache{})
 }
 
 const lockFile = ".terraform.lock.hcl"
@@ -120,15 +116,20 @@ func (c *buildFileCache) lists(pkg string, text []byte) map[string]pin.Lists {
 }
 
 // read takes a file that is missing or invalid in the revision for one that pins nothing.
-func (w Workspace) read(
-	ctx context.Context, repo *git.Repository, lockfileName, revision string, parsed *buildFileCache,
-) (*pin.State, error) {
-	tree, err := repo.Tree(ctx, revision)
+func (w Workspace) read(ctx context.Context, commit string, parsed *buildFileCache) (*pin.State, error) {
+	revision, err := git.At(filepath.Dir(w.Lockfile), commit)
+	if revision == nil {
+		return pin.NewState(pin.Files{Tool: w.Tool}, nil), err
+	}
+	revision.IsOffline = w.offline
+	tree, err := revision.Tree(ctx)
 	if err != nil {
 		return nil, err
 	}
-	top := path.Dir(lockfileName)
-	earlier := readInventory(ctx, repo, tree, path.Join(top, inventory.FileName))
+	var earlier *inventory.Inventory
+	if tree[revision.Path(inventory.FileName)] != "" {
+		earlier = inventory.At(ctx, revision)
+	}
 	var moves pin.Moves
 	if w.MovesSince != nil {
 		moves = w.MovesSince(earlier)
@@ -137,24 +138,25 @@ func (w Workspace) read(
 	for name := range tree {
 		hasDirectory[path.Dir(name)] = true
 	}
-	maps.DeleteFunc(moves, func(old, _ string) bool { return !hasDirectory[path.Join(top, pin.DirectoryOf(old))] }) // it has the move already
-	former := map[string]string{}                                                                                   // the path that each directory had in the repository
+	maps.DeleteFunc(moves, func(old, _ string) bool { return !hasDirectory[revision.Path(pin.DirectoryOf(old))] }) // it has the move already
+
+	former := map[string]string{} // the path that each directory had
 	for _, dir := range directoriesOf(w.Targets) {
-		former[dir] = path.Join(top, dir)
+		former[dir] = dir
 	}
 	for old, now := range moves {
 		if dir := pin.DirectoryOf(now); former[dir] != "" {
-			former[dir] = path.Join(top, pin.DirectoryOf(old))
+			former[dir] = pin.DirectoryOf(old)
 		}
 	}
-	mirrorName := path.Join(top, w.MirrorJSON)
+	lockfileName, mirrorName := filepath.Base(w.Lockfile), path.Clean(w.MirrorJSON)
 	wanted := []string{lockfileName, mirrorName}
 	for _, dir := range former {
 		for _, name := range append([]string{lockFile}, buildFiles...) {
 			wanted = append(wanted, path.Join(dir, name))
 		}
 	}
-	texts, err := repo.Files(ctx, tree, wanted)
+	texts, err := revision.ReadAll(ctx, tree, wanted)
 	if err != nil {
 		return nil, err
 	}
@@ -182,19 +184,6 @@ func (w Workspace) read(
 		addEntries(f.Lists, *earlier, moves)
 	}
 	return pin.NewState(f, nil), nil
-}
-
-// readInventory returns nil unless a tree has a valid one.
-func readInventory(ctx context.Context, repo *git.Repository, tree git.Tree, name string) *inventory.Inventory {
-	if tree[name] == "" {
-		return nil
-	}
-	texts, _ := repo.Files(ctx, tree, []string{name}) // a partial clone may lack it
-	content, err := inventory.Parse(texts[name])
-	if err != nil {
-		return nil
-	}
-	return &content
 }
 
 // addEntries completes the lists of a revision with those of the roots that are gone or have another name now.

@@ -2,6 +2,7 @@ package history
 
 import (
 	"context"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -49,19 +50,19 @@ func (w Workspace) HasLostMark(ctx context.Context, t *pin.Target, file string, 
 
 // replacedText returns the commit that gave a lock file its text, if there is one yet, and whether it was a generated file before.
 func replacedText(ctx context.Context, file string, text []byte) (replacedIn string, wasGenerated bool) {
-	repo, name, _ := git.Find(file)
-	if repo == nil {
+	name := filepath.Base(file)
+	head, _ := git.At(filepath.Dir(file), "HEAD")
+	if head == nil {
 		return "", false
 	}
-	repo = repo.Offline()
-	// What Git cannot supply is no evidence.
-	commits, _ := repo.Run(ctx, "log", "-2", "--format=%H", "--no-show-signature", "--no-renames", "HEAD", "--", ":(literal)"+name)
+	head.IsOffline = true
 	withoutCR := strings.NewReplacer("\r\n", "\n").Replace
-	for commit := range strings.FieldsSeq(commits) {
-		if old, _ := repo.Run(ctx, "cat-file", "blob", commit+":"+name); withoutCR(old) != withoutCR(string(text)) {
-			return replacedIn, lockfile.IsGenerated([]byte(old))
+	for _, edit := range head.LastEdits(ctx, name, 2) {
+		old, _ := edit.Read(ctx, name) // what Git cannot supply is no evidence
+		if withoutCR(string(old)) != withoutCR(string(text)) {
+			return replacedIn, lockfile.IsGenerated(old)
 		}
-		replacedIn = commit
+		replacedIn = edit.Name
 	}
 	return "", false
 }

@@ -5,13 +5,11 @@ package committed
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"os"
 	"path"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -29,9 +27,7 @@ type Workspace struct {
 // Revision is a workspace as a commit has it. Files that Git ignores count as unchanged.
 type Revision struct {
 	Workspace
-	repo   *git.Repository
-	commit string
-	prefix string // of the workspace in the repository; empty or with a final slash
+	git *git.Revision
 
 	changed map[string]change   // by file
 	byDir   map[string][]string // the names of those files
@@ -48,58 +44,42 @@ const (
 // At returns a revision. It is nil outside Git, and if the revision does not exist, as HEAD before the first commit.
 func (w Workspace) At(ctx context.Context, revision string) (*Revision, error) {
 	w.Dir = fsutil.RealPath(w.Dir)
-	repo, moduleFile, err := git.Find(filepath.Join(w.Dir, "MODULE.bazel"))
-	if repo == nil {
+	commit, err := git.At(w.Dir, revision)
+	if commit == nil {
 		return nil, err
 	}
-	if w.Offline {
-		repo = repo.Offline()
-	}
-	commit, err := repo.Line(ctx, "rev-parse", "--verify", "--quiet", revision+"^{commit}")
-	if err != nil {
+	commit.IsOffline = w.Offline
+	if commit.Resolve(ctx) != nil {
 		return nil, ctx.Err()
 	}
-	r := &Revision{
-		Workspace: w, repo: repo, commit: commit, prefix: strings.TrimSuffix(moduleFile, "MODULE.bazel"),
-		changed: map[string]change{}, byDir: map[string][]string{},
-	}
-	if err := r.readChanges(ctx); err != nil {
+	untracked, err := commit.Untracked(ctx)
+	if err != nil {
 		return nil, err
 	}
-	return r, nil
-}
-
-func (r *Revision) readChanges(ctx context.Context) error {
-	workTree := r.repo.WorkTree(r.Dir)
-	workTree.Env = r.repo.Env
-	untracked, err := workTree.Run(ctx, "ls-files", "-z", "--others", "--exclude-standard")
+	tracked, err := commit.Changes(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	diff, err := workTree.Run(ctx, "diff-index", "-z", "--name-status", "--no-renames", "--relative", r.commit, "--")
-	if err != nil {
-		return err
-	}
-	isEnd := func(c rune) bool { return c == 0 }
-	for _, name := range strings.FieldsFunc(untracked, isEnd) {
+	r := &Revision{Workspace: w, git: commit, changed: map[string]change{}, byDir: map[string][]string{}}
+	for _, name := range untracked {
 		r.changed[name] = added
 	}
-	for pair := range slices.Chunk(strings.FieldsFunc(diff, isEnd), 2) {
-		r.changed[pair[1]] = edited
-		if pair[0] == "A" {
-			r.changed[pair[1]] = added
+	for name, c := range tracked {
+		r.changed[name] = edited
+		if c.Status == git.Added {
+			r.changed[name] = added
 		}
 	}
 	for name := range r.changed {
 		r.byDir[path.Dir(name)] = append(r.byDir[path.Dir(name)], path.Base(name))
 	}
-	return nil
+	return r, nil
 }
 
 func (r *Revision) abs(name string) string { return filepath.Join(r.Dir, filepath.FromSlash(name)) }
 
-// IsChanged reports whether a file, or the one that it links to, may differ from the revision's.
-func (r *Revision) IsChanged(name string) bool {
+// isChanged reports whether a file, or the one that it links to, may differ from the revision's.
+func (r *Revision) isChanged(name string) bool {
 	return r.changed[name] != unchanged || r.changed[fsutil.Relative(r.Dir, fsutil.RealPath(r.abs(name)))] != unchanged
 }
 
@@ -127,52 +107,25 @@ func (r *Revision) list(dir string, matches func(base string) bool) (files []str
 	return files
 }
 
-// Read returns those of some files that the revision has. It follows symbolic links within the repository.
-func (r *Revision) Read(ctx context.Context, names []string) (map[string][]byte, error) {
-	texts, fromGit := map[string][]byte{}, map[string]bool{}
+// read returns those of some files that the revision has. It follows symbolic links within the repository.
+func (r *Revision) read(ctx context.Context, names []string) (map[string][]byte, error) {
+	texts := map[string][]byte{}
+	var fromGit []string
 	for _, name := range names {
 		switch {
 		case r.changed[name] == added, strings.ContainsAny(name, "\r\n"), !filepath.IsLocal(name):
-		case r.IsChanged(name):
-			fromGit[name] = true
+		case r.isChanged(name):
+			fromGit = append(fromGit, name)
 		default:
 			if text, err := os.ReadFile(r.abs(name)); err == nil {
 				texts[name] = text
 			}
 		}
 	}
-	if len(fromGit) == 0 {
-		return texts, nil
-	}
-	wanted := slices.Sorted(maps.Keys(fromGit))
-	var input strings.Builder
-	for _, name := range wanted {
-		fmt.Fprintf(&input, "%s:%s%s\n", r.commit, r.prefix, name)
-	}
-	batch := r.repo.Runner
-	batch.Input = input.String()
-	out, err := batch.Run(ctx, "cat-file", "--buffer", "--follow-symlinks", "--batch=%(objecttype) %(objectsize)")
-	if err != nil {
-		return nil, err
-	}
-	for _, name := range wanted {
-		var kind, content string
-		if kind, content, out = nextObject(out); kind == "blob" {
-			texts[name] = []byte(content)
-		}
-	}
-	return texts, nil
-}
-
-// nextObject takes one answer from the output of cat-file. That for a missing file has no size and no content.
-func nextObject(out string) (kind, content, rest string) {
-	header, rest, _ := strings.Cut(out, "\n")
-	kind, digits, _ := strings.Cut(header, " ")
-	size, err := strconv.Atoi(digits)
-	if err != nil || size >= len(rest) {
-		return "", "", rest
-	}
-	return kind, rest[:size], rest[size+1:]
+	slices.Sort(fromGit)
+	old, err := r.git.ReadThroughLinks(ctx, slices.Compact(fromGit))
+	maps.Copy(texts, old)
+	return texts, err
 }
 
 // buildFiles are in Bazel's order of precedence.
@@ -180,8 +133,8 @@ var buildFiles = []string{"BUILD.bazel", "BUILD"}
 
 func isBuildFile(base string) bool { return slices.Contains(buildFiles, base) }
 
-// ChangedPackages returns the directories whose BUILD file may have changed, with its text in the revision. That is nil for a new one.
-func (r *Revision) ChangedPackages(ctx context.Context) (map[string][]byte, error) {
+// changedPackages returns the directories whose BUILD file may have changed, with its text in the revision. That is nil for a new one.
+func (r *Revision) changedPackages(ctx context.Context) (map[string][]byte, error) {
 	packages := map[string][]byte{}
 	var names []string
 	for dir, changed := range r.byDir {
@@ -190,7 +143,7 @@ func (r *Revision) ChangedPackages(ctx context.Context) (map[string][]byte, erro
 			names = append(names, r.list(dir, isBuildFile)...)
 		}
 	}
-	texts, err := r.Read(ctx, names)
+	texts, err := r.read(ctx, names)
 	for dir := range packages {
 		for _, base := range slices.Backward(buildFiles) {
 			if text, ok := texts[path.Join(dir, base)]; ok {

@@ -8,26 +8,48 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/format/inventory"
 )
 
-// Snapshot returns the addresses that Evaluate finds.
+// Describer returns the roots of a revision, given the BUILD files that may have changed since, as the revision has them, by directory.
+// The text of a new one is nil. isFile reports whether the revision has a file.
+type Describer func(changed map[string][]byte, isFile func(name string) bool) []deployment.Deployment
+
+// Rules returns the entries of the rules at HEAD. It is nil outside Git and before the first commit.
+func (w Workspace) Rules(ctx context.Context, now *deployment.Evaluator, describe Describer) (*inventory.Inventory, error) {
+	head, err := w.At(ctx, "HEAD")
+	if head == nil {
+		return nil, err
+	}
+	changed, err := head.changedPackages(ctx)
+	if err != nil {
+		return nil, err
+	}
+	evaluated, err := head.evaluate(ctx, describe(changed, head.Has), now)
+	if err != nil {
+		return nil, err
+	}
+	return new(inventory.Of(evaluated)), nil
+}
+
+// Snapshot returns the addresses that evaluate finds.
 func (r *Revision) Snapshot(ctx context.Context, former []deployment.Deployment, now *deployment.Evaluator) (deployment.Snapshot, error) {
-	evaluated, err := r.Evaluate(ctx, former, now)
+	evaluated, err := r.evaluate(ctx, former, now)
 	if err != nil {
 		return deployment.Snapshot{}, err
 	}
 	return deployment.SnapshotOf(evaluated), nil
 }
 
-// Evaluate evaluates deployments, described as the revision had them, with the revision's files. The evaluator is that of the working
+// evaluate evaluates deployments, described as the revision had them, with the revision's files. The evaluator is that of the working
 // tree, and serves those whose files have not changed.
-func (r *Revision) Evaluate(
+func (r *Revision) evaluate(
 	ctx context.Context, former []deployment.Deployment, now *deployment.Evaluator,
 ) ([]*deployment.Evaluated, error) {
 	var same, touched []deployment.Deployment
 	var names []string
 	for _, d := range former {
-		if inputs := r.inputs(d); slices.ContainsFunc(inputs, r.IsChanged) {
+		if inputs := r.inputs(d); slices.ContainsFunc(inputs, r.isChanged) {
 			touched = append(touched, d)
 			names = append(names, inputs...)
 		} else {
@@ -62,7 +84,7 @@ func (r *Revision) isLoaded(base string) bool {
 }
 
 func (r *Revision) export(ctx context.Context, names []string, dir string) error {
-	texts, err := r.Read(ctx, names)
+	texts, err := r.read(ctx, names)
 	if err != nil {
 		return err
 	}

@@ -35,7 +35,7 @@ func (c *Change) baseGraph(ctx context.Context, bazel graph.Bazel, patterns []st
 }
 
 // Base returns the commit that the workspace is compared with.
-func (c *Change) Base() string { return c.base }
+func (c *Change) Base() string { return c.base.Name }
 
 // HasLostFiles reports whether the change has deleted a variable or backend file of a root, which then cannot be built.
 func (c *Change) HasLostFiles(d deployment.Deployment) bool {
@@ -45,7 +45,7 @@ func (c *Change) HasLostFiles(d deployment.Deployment) bool {
 // Before returns the roots that the revision had. The graph has all of today's roots, and the evaluator is that of the working tree. With
 // an error, roots may be missing.
 func (c *Change) Before(ctx context.Context, bazel *graph.Bazel, g *graph.Graph, now *deployment.Evaluator) (deployment.Snapshot, error) {
-	revision, err := committed.Workspace{Dir: filepath.FromSlash(c.workspace), Tool: c.options.Tool}.At(ctx, c.base)
+	revision, err := committed.Workspace{Dir: filepath.FromSlash(c.workspace), Tool: c.options.Tool}.At(ctx, c.base.Name)
 	if revision == nil {
 		return deployment.Snapshot{}, err
 	}

@@ -1,6 +1,7 @@
 package changed
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -18,7 +19,7 @@ import (
 // diff is the difference between a commit and the working tree. Its paths are absolute, with slashes.
 type diff struct {
 	top     string // of the repository, which may be above the workspace
-	base    string // the commit
+	base    *git.Revision
 	status  map[string]string
 	changed []string // the keys of status, sorted
 	tracked []string
@@ -27,45 +28,45 @@ type diff struct {
 	links   []string          // the keys of targets, sorted
 
 	wasNoFile map[string]bool // those of changed that the commit has as a link or a submodule
-
-	isOffline bool  // a partial clone has failed to fetch
-	unread    error // why before has lacked a file
+	unread    error           // why before has lacked a file
 }
 
-// Statuses, as git prints them.
 const (
-	added   = "A"
-	deleted = "D"
+	added   = git.Added
+	deleted = git.Deleted
 )
-
-func (d *diff) git(ctx context.Context, environ []string, args ...string) (string, error) {
-	if d.isOffline {
-		environ = append(slices.Clip(environ), git.NoFetch)
-	}
-	return git.Runner{Dir: d.top, Env: environ}.Run(ctx, args...)
-}
 
 // readDiff compares the working tree with the merge base of a revision and HEAD.
 func readDiff(ctx context.Context, workspace, revision string) (*diff, error) {
-	d := &diff{top: workspace, status: map[string]string{}, targets: map[string]string{}, wasNoFile: map[string]bool{}}
-	up, err := d.git(ctx, nil, "rev-parse", "--show-cdup")
+	d := &diff{status: map[string]string{}, targets: map[string]string{}, wasNoFile: map[string]bool{}}
+	runner := git.Runner{Dir: workspace}
+	up, err := runner.Line(ctx, "rev-parse", "--show-cdup")
 	if err != nil {
 		return nil, fmt.Errorf("--changed needs a git repository: %w", err)
 	}
-	d.top = path.Join(workspace, strings.TrimSpace(up))
-	if d.base, err = d.git(ctx, nil, "merge-base", "--end-of-options", revision, "HEAD"); err != nil {
+	d.top = path.Join(workspace, up)
+	commit, err := runner.Line(ctx, "merge-base", "--end-of-options", revision, "HEAD")
+	if err != nil {
 		return nil, fmt.Errorf("no merge base of %q and HEAD: %w\nFetch its history; actions/checkout needs fetch-depth: 0",
 			revision, err)
 	}
-	d.base = strings.TrimSpace(d.base)
-	if err := d.compareTracked(ctx); err != nil {
-		return nil, err
+	if d.base, err = git.At(d.top, commit); d.base == nil {
+		return nil, cmp.Or(err, fmt.Errorf("--changed needs a git repository, but %s has no .git", d.top))
 	}
-	untracked, err := d.git(ctx, nil, "ls-files", "-z", "--others", "--exclude-standard")
+	changes, err := d.base.Changes(ctx)
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range splitNul(untracked) {
+	for name, change := range changes {
+		file := path.Join(d.top, name)
+		d.status[file] = change.Status
+		d.wasNoFile[file] = change.OldMode == git.SymlinkMode || change.OldMode == git.SubmoduleMode
+	}
+	untracked, err := d.base.Untracked(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range untracked {
 		if file := path.Join(d.top, name); config.IsFinderFile(path.Base(file)) {
 			d.stray = append(d.stray, file)
 		} else if !isByproduct(file) {
@@ -75,12 +76,42 @@ func readDiff(ctx context.Context, workspace, revision string) (*diff, error) {
 	if err := d.listTracked(ctx, d.top); err != nil {
 		return nil, err
 	}
-	d.prefetch(ctx, definitionFiles...)
+	d.base.Prefetch(ctx, definitionFiles...)
 	d.dropGeneratedLocks(ctx)
 	delete(d.status, path.Join(workspace, inventory.FileName)) // it only remembers the rules
 	d.changed, d.links = slices.Sorted(maps.Keys(d.status)), slices.Sorted(maps.Keys(d.targets))
 	return d, nil
 }
+
+// listTracked notes the files and links of a working tree and its submodules. Before 2.36, git gives no modes for the latter.
+func (d *diff) listTracked(ctx context.Context, dir string) error {
+	out, err := git.Runner{Dir: dir}.Run(ctx, "ls-files", "-z", "--stage")
+	if err != nil {
+		return err
+	}
+	for _, entry := range git.SplitNul(out) {
+		about, name, _ := strings.Cut(entry, "\t")
+		file := path.Join(dir, name)
+		d.tracked = append(d.tracked, file)
+		switch mode, _, _ := strings.Cut(about, " "); {
+		case mode == git.SymlinkMode:
+			d.addLink(file)
+		case mode == git.SubmoduleMode && isCheckout(file):
+			if err := d.listTracked(ctx, file); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func isCheckout(dir string) bool {
+	_, err := os.Stat(path.Join(dir, ".git"))
+	return err == nil
+}
+
+// definitionFiles match the files whose old content is likely to be read.
+var definitionFiles = []string{"*BUILD", "*.bazel", "*.bazel.lock", "*.bzl", "*.tf", "*.tofu", "*.tfvars", "*.tfbackend", "*.hcl"}
 
 // isByproduct reports whether an untracked file is a convenience symlink of Bazel.
 func isByproduct(file string) bool {
@@ -105,22 +136,13 @@ func (d *diff) before(ctx context.Context, file string) string {
 	case added:
 		return ""
 	}
-	text, err := d.git(ctx, nil, "cat-file", "blob", d.base+":"+relative(d.top, file))
-	if err != nil {
-		d.noteUnread(file, err)
+	name := relative(d.top, file)
+	text, err := d.base.Read(ctx, name)
+	if err != nil && d.unread == nil {
+		d.unread = fmt.Errorf("cannot read %s at %s: %w\nA partial clone needs access to its remote; "+
+			"otherwise clone without --filter", name, d.base.Name, err)
 	}
-	return strings.TrimPrefix(text, byteOrderMark)
-}
-
-// export writes the files of the base commit to dir/tree.
-func (d *diff) export(ctx context.Context, dir string) error {
-	d.prefetch(ctx)
-	index := []string{"GIT_INDEX_FILE=" + filepath.Join(dir, "index"), "GIT_LFS_SKIP_SMUDGE=1"}
-	_, err := d.git(ctx, index, "read-tree", "--no-recurse-submodules", d.base)
-	if err == nil {
-		_, err = d.git(ctx, index, "checkout-index", "--all", "--prefix="+filepath.ToSlash(dir)+"/tree/")
-	}
-	return err
+	return strings.TrimPrefix(string(text), byteOrderMark)
 }
 
 // within returns a changed file at or below one of the paths, following symbolic links. It is empty if there is none.

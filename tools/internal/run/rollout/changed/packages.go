@@ -163,7 +163,7 @@ func (c *Change) queryBase(ctx context.Context, bazel graph.Bazel, patterns []st
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, removeReadOnly(dir)) }()
-	if err := c.export(ctx, dir); err != nil {
+	if err := c.base.Export(ctx, dir); err != nil {
 		return nil, err
 	}
 	bazel.Workspace = filepath.Join(dir, "tree", relative(c.top, c.workspace))

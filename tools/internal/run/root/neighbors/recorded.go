@@ -137,21 +137,19 @@ func mayExist(checkout, label string) bool {
 
 // committedRules returns the entries of the rules at HEAD, given those of the working tree. There are none outside Git.
 func (r *Recorded) committedRules(ctx context.Context, written []deployment.Deployment) (inventory.Inventory, error) {
-	revision, err := committed.Workspace{Dir: r.target.Checkout, Tool: r.target.Tool}.At(ctx, "HEAD")
-	if revision == nil {
+	describe := func(changed map[string][]byte, isFile func(string) bool) []deployment.Deployment {
+		roots := slices.DeleteFunc(slices.Clone(written), func(d deployment.Deployment) bool {
+			_, isChanged := changed[deployment.Package(d.Label)]
+			return isChanged
+		})
+		for pkg, text := range changed {
+			roots = append(roots, rootsIn(pkg, string(text), isFile)...)
+		}
+		return roots
+	}
+	rules, err := committed.Workspace{Dir: r.target.Checkout, Tool: r.target.Tool}.Rules(ctx, r.evaluator, describe)
+	if rules == nil {
 		return inventory.Inventory{}, err
 	}
-	changed, err := revision.ChangedPackages(ctx)
-	if err != nil {
-		return inventory.Inventory{}, err
-	}
-	roots := slices.DeleteFunc(slices.Clone(written), func(d deployment.Deployment) bool {
-		_, isChanged := changed[deployment.Package(d.Label)]
-		return isChanged
-	})
-	for pkg, text := range changed {
-		roots = append(roots, rootsIn(pkg, string(text), revision.Has)...)
-	}
-	evaluated, err := revision.Evaluate(ctx, roots, r.evaluator)
-	return inventory.Of(evaluated), err
+	return *rules, nil
 }
