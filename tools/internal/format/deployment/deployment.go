@@ -62,6 +62,26 @@ func Label(dir, name string) string {
 	return "//" + dir + ":" + name
 }
 
+// Split returns the package directory and the name of a label that is written in a directory. Both are empty for another repository.
+// ownNames are further names of the main one.
+func Split(label, in string, ownNames ...string) (dir, name string) {
+	parsed := labels.ParseRelative(label, in)
+	if parsed.Repository != "" && !slices.Contains(ownNames, parsed.Repository) {
+		return "", ""
+	}
+	return path.Clean(parsed.Package), parsed.Target
+}
+
+// AbsolutePattern resolves a target pattern, which may subtract, against a directory, as Bazel does.
+func AbsolutePattern(pattern, dir string) string {
+	rest := strings.TrimPrefix(pattern, "-")
+	if strings.HasPrefix(rest, "//") || strings.HasPrefix(rest, "@") {
+		return pattern
+	}
+	pkg, _, _ := strings.Cut(rest, ":")
+	return strings.TrimSuffix(pattern, rest) + "/" + path.Join("/", dir, pkg) + rest[len(pkg):]
+}
+
 // Files returns the files with values that the attributes name.
 func (d Deployment) Files() []string {
 	files := slices.Concat(d.VarFiles, d.BackendFiles)

@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"strings"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/process"
@@ -95,19 +94,6 @@ func (a Address) Differs(b Address) bool {
 	}
 	areSet := a.Backend != "" && b.Backend != ""
 	return areSet && (a.service() != b.service() || a.Workspace != b.Workspace)
-}
-
-// SharesServer reports whether two states are in the same hands, so that the credentials for one may be used for the other.
-func (a Address) SharesServer(b Address) bool {
-	if a.Backend == "http" && hostOfURL(a.Location) != hostOfURL(b.Location) {
-		return false
-	}
-	return a.service() == b.service() && a.Server == b.Server
-}
-
-func hostOfURL(location string) string {
-	host, _, _ := strings.Cut(hostOf(location), "/")
-	return host
 }
 
 func (a Address) service() string {

@@ -33,8 +33,6 @@ var (
 )
 
 // unpack unpacks an archive into a folder.
-func unpack(archive, kind, dir string) error { return (&unpacker{}).unpack(archive, kind, dir) }
-
 func (u *unpacker) unpack(archive, kind, dir string) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {

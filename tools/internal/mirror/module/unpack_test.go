@@ -34,7 +34,7 @@ func FuzzUnpack(f *testing.F) {
 		if err := os.WriteFile(path, archive, 0o644); err != nil {
 			t.Fatal(err)
 		}
-		err = unpack(path, kinds[int(kind)%len(kinds)], dir)
+		err = (&unpacker{}).unpack(path, kinds[int(kind)%len(kinds)], dir)
 		if left, _ := os.ReadDir(top); len(left) != 2 {
 			t.Fatalf("outside there are %v", left)
 		}
@@ -84,7 +84,7 @@ func TestZipLimitsPrecedeUnpacking(t *testing.T) {
 		if err := errors.Join(w.Close(), os.WriteFile(archive, content.Bytes(), 0o644)); err != nil {
 			t.Fatal(err)
 		}
-		err := unpack(archive, "zip", dir)
+		err := (&unpacker{}).unpack(archive, "zip", dir)
 		if written, _ := os.ReadDir(dir); !errors.Is(err, want) || len(written) > 0 {
 			t.Errorf("wrote %d files and returned %v, want %v", len(written), err, want)
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/bazelbuild/buildtools/build"
 
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/textfile"
@@ -83,7 +84,7 @@ func readDeclarations(workspace, mirrorJSON string, tool provider.Tool) declarat
 			if !ok {
 				return
 			}
-			included := strings.TrimLeft(strings.Replace(literal.Value, ":", "/", 1), "/")
+			included := path.Join(deployment.Split(literal.Value, "."))
 			if strings.HasSuffix(included, ".MODULE.bazel") && !slices.Contains(files, included) {
 				files = append(files, included)
 			}

@@ -30,6 +30,19 @@ func IsSpelled(path string) bool {
 	return slices.ContainsFunc(entries, func(entry os.DirEntry) bool { return entry.Name() == filepath.Base(path) })
 }
 
+// BuildFiles are the names of a BUILD file, in Bazel's order of precedence.
+var BuildFiles = []string{"BUILD.bazel", "BUILD"}
+
+// BuildFile returns the BUILD file of a directory, if it has one.
+func BuildFile(dir string) string {
+	for _, name := range BuildFiles {
+		if IsSpelled(filepath.Join(dir, name)) {
+			return filepath.Join(dir, name)
+		}
+	}
+	return ""
+}
+
 // Relative returns a path relative to a directory, with slashes.
 func Relative(dir, path string) string {
 	if short, err := filepath.Rel(dir, path); err == nil {

@@ -230,7 +230,7 @@ func (c dataCollector) addData(d *directory, origin string, files []string) {
 			owner.groups = map[string][]string{}
 		}
 		owner.groups[group] = append(owner.groups[group], rel)
-		d.data = append(d.data, "//"+owner.pkg()+":"+group)
+		d.data = append(d.data, owner.label(group))
 	}
 }
 

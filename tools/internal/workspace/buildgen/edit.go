@@ -6,6 +6,7 @@ import (
 	"github.com/bazelbuild/bazel-gazelle/rule"
 	"github.com/bazelbuild/buildtools/build"
 
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/format/inventory"
 )
@@ -150,6 +151,6 @@ func editVisibility(r *root, call *build.Rule) {
 		call.SetAttr("visibility", list{values: labels}.BzlExpr())
 	}
 	for _, pkg := range sorted(r.viewers) {
-		addString(call, "visibility", "//"+pkg+":__pkg__")
+		addString(call, "visibility", deployment.Label(pkg, "__pkg__"))
 	}
 }

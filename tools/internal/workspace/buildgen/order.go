@@ -25,7 +25,7 @@ func (d *directory) fullLabel(text string) string {
 	if dir == "" {
 		return text
 	}
-	return (&directory{path: dir}).label(name)
+	return deployment.Label(dir, name)
 }
 
 // orderMode says what sync does about the states that a root reads.

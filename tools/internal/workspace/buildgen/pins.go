@@ -15,7 +15,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
-func (d *directory) label(name string) string { return "//" + d.pkg() + ":" + name }
+func (d *directory) label(name string) string { return deployment.Label(d.path, name) }
 
 func listsOf(r *rule.Rule) pin.Lists {
 	if r == nil {

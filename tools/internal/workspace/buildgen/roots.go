@@ -42,7 +42,7 @@ type root struct {
 	viewers []string // packages that have to be added to its visibility
 }
 
-func (r *root) label() string { return "//" + r.pkg.pkg() + ":" + r.name }
+func (r *root) label() string { return r.pkg.label(r.name) }
 
 // findRoots collects the existing root modules, and adds those that are missing.
 func (w *Workspace) findRoots() {

@@ -62,7 +62,7 @@ func export(t *tree, r *root, attribute, text string, findings *Findings) string
 	}
 	if owner := t.owner(file); owner != d {
 		name, _ = below(owner.path, file)
-		findings.problem(`%s: replace %q in %s with "//%s:%s"`, r.label(), text, attribute, owner.pkg(), name)
+		findings.problem(`%s: replace %q in %s with "%s"`, r.label(), text, attribute, owner.label(name))
 		d = owner
 	}
 	if d == r.pkg || d.isExported(name) {

@@ -22,6 +22,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/workspace/buildgen"
 )
@@ -103,9 +104,6 @@ func (w Workspace) At(ctx context.Context, revision string) (*pin.State, error) 
 
 const lockFile = ".terraform.lock.hcl"
 
-// buildFiles are in Bazel's order of precedence.
-var buildFiles = []string{"BUILD.bazel", "BUILD"}
-
 // buildFileCache parses each text of a package once. The commits of a merge differ in few of them.
 type buildFileCache struct{ parsers sync.Map }
 
@@ -152,7 +150,7 @@ func (w Workspace) read(ctx context.Context, commit string, parsed *buildFileCac
 	lockfileName, mirrorName := filepath.Base(w.Lockfile), path.Clean(w.MirrorJSON)
 	wanted := []string{lockfileName, mirrorName}
 	for _, dir := range former {
-		for _, name := range append([]string{lockFile}, buildFiles...) {
+		for _, name := range append([]string{lockFile}, fsutil.BuildFiles...) {
 			wanted = append(wanted, path.Join(dir, name))
 		}
 	}
@@ -167,7 +165,7 @@ func (w Workspace) read(ctx context.Context, commit string, parsed *buildFileCac
 		Lists: map[string]pin.Lists{}, Locks: map[string]map[string]string{}, IsCorrupt: errFacts != nil || errMirror != nil,
 	}
 	for dir, old := range former {
-		for _, name := range buildFiles {
+		for _, name := range fsutil.BuildFiles {
 			if text, ok := texts[path.Join(old, name)]; ok {
 				maps.Copy(f.Lists, parsed.lists(dir, text))
 				break

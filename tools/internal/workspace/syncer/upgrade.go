@@ -3,12 +3,12 @@ package syncer
 import (
 	"errors"
 	"fmt"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/module"
@@ -24,7 +24,9 @@ func (o *LockOptions) ParseUpgrades(upgrades, roots []string) error {
 		dir = "."
 	}
 	for _, pattern := range roots {
-		o.Upgrade.Roots = append(o.Upgrade.Roots, absolutePattern(pattern, filepath.ToSlash(dir)))
+		rest := strings.TrimPrefix(pattern, "-")
+		pattern = strings.TrimSuffix(pattern, rest) + strings.TrimLeft(rest, "@") // as in @//db:prod
+		o.Upgrade.Roots = append(o.Upgrade.Roots, deployment.AbsolutePattern(pattern, filepath.ToSlash(dir)))
 	}
 	for _, text := range upgrades {
 		if err := o.addUpgrade(text); err != nil {
@@ -32,16 +34,6 @@ func (o *LockOptions) ParseUpgrades(upgrades, roots []string) error {
 		}
 	}
 	return nil
-}
-
-func absolutePattern(pattern, dir string) string {
-	rest := strings.TrimPrefix(pattern, "-")
-	sign := strings.TrimSuffix(pattern, rest)
-	if rest = strings.TrimLeft(rest, "@"); strings.HasPrefix(rest, "//") {
-		return sign + rest
-	}
-	pkg, _, _ := strings.Cut(rest, ":")
-	return sign + "/" + path.Join("/", dir, pkg) + rest[len(pkg):]
 }
 
 // addUpgrade also tells package lock what to select anew, unless only some roots move.

@@ -128,10 +128,7 @@ func (r *Revision) read(ctx context.Context, names []string) (map[string][]byte,
 	return texts, err
 }
 
-// buildFiles are in Bazel's order of precedence.
-var buildFiles = []string{"BUILD.bazel", "BUILD"}
-
-func isBuildFile(base string) bool { return slices.Contains(buildFiles, base) }
+func isBuildFile(base string) bool { return slices.Contains(fsutil.BuildFiles, base) }
 
 // changedPackages returns the directories whose BUILD file may have changed, with its text in the revision. That is nil for a new one.
 func (r *Revision) changedPackages(ctx context.Context) (map[string][]byte, error) {
@@ -145,7 +142,7 @@ func (r *Revision) changedPackages(ctx context.Context) (map[string][]byte, erro
 	}
 	texts, err := r.read(ctx, names)
 	for dir := range packages {
-		for _, base := range slices.Backward(buildFiles) {
+		for _, base := range slices.Backward(fsutil.BuildFiles) {
 			if text, ok := texts[path.Join(dir, base)]; ok {
 				packages[dir] = text
 			}

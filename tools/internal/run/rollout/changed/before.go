@@ -4,13 +4,11 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/bazelbuild/buildtools/build"
-	"github.com/bazelbuild/buildtools/labels"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/deployment/committed"
@@ -75,7 +73,7 @@ func (c *Change) formerDeployments(
 		}
 		former[label] = c.describeWritten(ctx, label, g, revision)
 		if d := former[label]; d.UnknownState || d.Module == "" {
-			computed = append(computed, "//"+graph.Package(label)+":*")
+			computed = append(computed, allTargets(label))
 		}
 	}
 	slices.Sort(computed)
@@ -84,7 +82,7 @@ func (c *Change) formerDeployments(
 	merged := &graph.Graph{Rules: maps.Clone(g.Rules)} // today's rules stand in for the packages that were not queried
 	maps.Copy(merged.Rules, base.Rules)
 	for label := range former {
-		if wasQueried := err == nil && slices.Contains(computed, "//"+graph.Package(label)+":*"); wasQueried {
+		if wasQueried := err == nil && slices.Contains(computed, allTargets(label)); wasQueried {
 			delete(former, label) // with a glob, an unchanged definition may declare other roots today
 		}
 	}
@@ -94,16 +92,13 @@ func (c *Change) formerDeployments(
 	return slices.Collect(maps.Values(former)), err
 }
 
+// allTargets returns the pattern for the package of a label.
+func allTargets(label string) string { return deployment.Label(deployment.Package(label), "*") }
+
 // describeWritten describes a root that has a literal name in the revision's BUILD file.
 func (c *Change) describeWritten(ctx context.Context, label string, g *graph.Graph, revision *committed.Revision) deployment.Deployment {
 	dir := deployment.Package(label)
-	split := func(text string) (pkg, name string) {
-		parsed := labels.ParseRelative(text, graph.Package(label))
-		if parsed.Repository != "" && !slices.Contains(c.pins.ownNames, parsed.Repository) {
-			return "", ""
-		}
-		return path.Clean(parsed.Package), parsed.Target
-	}
+	split := func(text string) (pkg, name string) { return deployment.Split(text, dir, c.pins.ownNames...) }
 	for _, file := range buildFiles(c.path(dir)) {
 		parsed := parseStarlark(file, c.before(ctx, file))
 		call := parsed.RuleNamed(deployment.Name(label))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/bazelbuild/buildtools/build"
 
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
 )
 
@@ -85,9 +86,8 @@ func (c *Change) sharedDefinition(dir string) string {
 
 // rootDefinition returns the BUILD file of a root if the root's own rule has changed.
 func (c *Change) rootDefinition(label string) string {
-	_, name, _ := strings.Cut(label, ":")
 	for _, file := range buildFiles(path.Join(c.workspace, graph.Package(label))) {
-		if c.edits[file][name] {
+		if c.edits[file][deployment.Name(label)] {
 			return file
 		}
 	}

@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/bazelbuild/buildtools/build"
-	"github.com/bazelbuild/buildtools/labels"
 
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
 )
 
@@ -50,14 +50,11 @@ func (c *Change) findShrunkPackages() {
 
 // labelFile returns the file that a label in another file names. It is empty for another repository.
 func (c *Change) labelFile(label, in string) string {
-	if strings.HasPrefix(label, ":") || !strings.Contains(label, "//") {
-		return path.Join(c.packageOf(in), strings.TrimPrefix(label, ":"))
-	}
-	parsed := labels.Parse(label)
-	if parsed.Repository != "" && !slices.Contains(c.pins.ownNames, parsed.Repository) {
+	dir, name := deployment.Split(label, relative(c.workspace, c.packageOf(in)), c.pins.ownNames...)
+	if dir == "" {
 		return ""
 	}
-	return path.Join(c.workspace, parsed.Package, parsed.Target)
+	return path.Join(c.workspace, dir, name)
 }
 
 // parseStarlark returns no statements for an invalid file, which Bazel reports.
@@ -106,8 +103,8 @@ func (c *Change) Deleted(ctx context.Context, bazel *graph.Bazel, g *graph.Graph
 	former = slices.DeleteFunc(append(former, base.Roots...), func(label string) bool { return slices.Contains(g.Roots, label) })
 	remaining := map[string]bool{} // packages, which the graph's patterns may not cover
 	for _, label := range former {
-		if pkg := graph.Package(label); isPackage(c.path(pkg)) {
-			remaining["//"+pkg+":*"] = true
+		if isPackage(c.path(graph.Package(label))) {
+			remaining[allTargets(label)] = true
 		}
 	}
 	if len(remaining) > 0 {
@@ -139,18 +136,18 @@ func (c *Change) formerRoots(ctx context.Context) (roots, computed []string) {
 		if c.definition(dir) == "" && c.shrunk[dir] == "" {
 			continue
 		}
-		pkg := "//" + strings.TrimPrefix(dir[len(c.workspace):], "/")
+		pkg := relative(c.workspace, dir)
 		literal := 0
 		for _, rule := range parseStarlark(file, read(file)).Rules(graph.RootKind) {
 			if name := rule.ExplicitName(); name != "" {
-				roots, literal = append(roots, pkg+":"+name), literal+1
+				roots, literal = append(roots, deployment.Label(pkg, name)), literal+1
 			}
 		}
 		const inLoad = 1
 		mentions := strings.Count(read(file), graph.RootKind)
 		if mentions > 0 && (literal == 0 || mentions > literal+inLoad) ||
 			slices.ContainsFunc(c.withLoads([]string{file}, read, loads)[1:], mentionsRoots) {
-			computed = append(computed, pkg+":*")
+			computed = append(computed, deployment.Label(pkg, "*"))
 		}
 	}
 	return roots, computed

@@ -3,9 +3,7 @@ package selection
 import (
 	"context"
 	"fmt"
-	"os"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -16,14 +14,14 @@ import (
 	"rules_tf_mirror/tools/internal/format/environment"
 	"rules_tf_mirror/tools/internal/run/rollout/changed"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
-	"rules_tf_mirror/tools/internal/support/fsutil"
 )
+
+func (s *Selection) checkout() environment.Checkout { return environment.Checkout(s.workspace) }
 
 // replaced returns the selected roots that stand beside generated environments. Only the BUILD file has the comments that tell.
 func (s *Selection) replaced() (labels []string) {
 	for _, label := range s.Labels {
-		_, name, _ := strings.Cut(label, ":")
-		if environment.HasDefaultName(name) && environment.IsReplaced(s.buildFile(label), name) {
+		if s.checkout().IsReplaced(deployment.Package(label), deployment.Name(label)) {
 			labels = append(labels, label)
 		}
 	}
@@ -32,8 +30,7 @@ func (s *Selection) replaced() (labels []string) {
 
 // IsRetired reports whether a root was generated for an environment that no directive describes any more.
 func (s *Selection) IsRetired(label string) bool {
-	buildFile := func(dir string) *rule.File { return s.buildFile(deployment.Label(dir, "")) }
-	return environment.IsRetired(deployment.Package(label), deployment.Name(label), buildFile, s.list)
+	return s.checkout().IsRetired(deployment.Package(label), deployment.Name(label))
 }
 
 // warnOfUnsynced names the environments of some packages that have files, but no root yet. No selection has them.
@@ -41,7 +38,7 @@ func (s *Selection) warnOfUnsynced(ctx context.Context, packages []string) {
 	files := map[string]*rule.File{}
 	buildFile := func(dir string) *rule.File {
 		if files[dir] == nil {
-			files[dir] = s.buildFile(deployment.Label(dir, ""))
+			files[dir] = s.checkout().BuildFile(dir)
 		}
 		return files[dir]
 	}
@@ -51,9 +48,9 @@ func (s *Selection) warnOfUnsynced(ctx context.Context, packages []string) {
 	}
 	var labels []string
 	for _, pkg := range slices.Compact(slices.Sorted(slices.Values(packages))) {
-		for _, e := range environment.Unsynced(path.Clean(pkg), buildFile, s.list) {
+		for _, e := range environment.Unsynced(path.Clean(pkg), buildFile, s.checkout().List) {
 			if len(e.OwnFiles) > 0 && !slices.ContainsFunc(e.OwnFiles, isUnavailable) {
-				labels = append(labels, fmt.Sprintf("//%s:%s (%s)", pkg, e.Target, e.OwnFiles[0]))
+				labels = append(labels, fmt.Sprintf("%s (%s)", deployment.Label(pkg, e.Target), e.OwnFiles[0]))
 				s.unsyncedFiles = append(s.unsyncedFiles, e.OwnFiles...)
 			}
 		}
@@ -75,39 +72,15 @@ func (s *Selection) usesFile(file string) bool {
 	return false
 }
 
-func (s *Selection) list(dir string) (files, dirs []string) {
-	dir = filepath.Join(s.workspace, filepath.FromSlash(dir))
-	entries, _ := os.ReadDir(dir) // a pattern may name a directory that does not exist
-	for _, entry := range entries {
-		if fsutil.IsRegular(filepath.Join(dir, entry.Name())) {
-			files = append(files, entry.Name())
-		} else {
-			dirs = append(dirs, entry.Name())
-		}
-	}
-	return files, dirs
-}
-
 // hasKeptOrder reports whether `# keep` says that a root's after is complete, as it does to sync.
 func (s *Selection) hasKeptOrder(label string) bool {
-	_, name, _ := strings.Cut(label, ":")
-	for _, r := range s.buildFile(label).Rules {
+	name := deployment.Name(label)
+	for _, r := range s.checkout().BuildFile(deployment.Package(label)).Rules {
 		if comments := r.AttrComments("after"); r.Name() == name && comments != nil {
 			return rule.ShouldKeep(&build.Ident{Comments: *comments})
 		}
 	}
 	return false
-}
-
-// buildFile returns the BUILD file of a label's package. It is empty if it cannot be read.
-func (s *Selection) buildFile(label string) *rule.File {
-	pkg := graph.Package(label)
-	for _, base := range []string{"BUILD.bazel", "BUILD"} {
-		if f, err := rule.LoadFile(filepath.Join(s.workspace, pkg, base), pkg); err == nil {
-			return f
-		}
-	}
-	return rule.EmptyFile("", pkg)
 }
 
 // warnOfUnusedValues names the changed variable and backend files that no root uses.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -111,11 +110,7 @@ func packagesOf(labels []string) (packages []string) {
 func (c Criteria) absolutePatterns(workspace string) (patterns []string) {
 	dir, _ := filepath.Rel(workspace, c.Caller)
 	for _, pattern := range c.Patterns {
-		if rest := strings.TrimPrefix(pattern, "-"); !strings.HasPrefix(rest, "//") && !graph.IsExternal(rest) {
-			pkg, _, _ := strings.Cut(rest, ":")
-			pattern = strings.TrimSuffix(pattern, rest) + "/" + path.Join("/", filepath.ToSlash(dir), pkg) + rest[len(pkg):]
-		}
-		patterns = append(patterns, pattern)
+		patterns = append(patterns, deployment.AbsolutePattern(pattern, filepath.ToSlash(dir)))
 	}
 	return patterns
 }

@@ -53,7 +53,7 @@ func candidatesIn(b *Binding, dir string) []tfcli.Backend {
 	candidates = append(candidates, localStates(dir)...)
 	entries, _ := os.ReadDir(dir)
 	for _, entry := range entries {
-		if sub := filepath.Join(dir, entry.Name()); entry.IsDir() && target.BuildFile(sub) == "" && !b.Target.Contents.IsModule(sub) {
+		if sub := filepath.Join(dir, entry.Name()); entry.IsDir() && fsutil.BuildFile(sub) == "" && !b.Target.Contents.IsModule(sub) {
 			candidates = append(candidates, localStates(sub)...)
 		}
 	}
@@ -81,7 +81,7 @@ func localStates(dir string) (found []tfcli.Backend) {
 // isOwned reports whether another target uses a state file. A renamed target leaves its store behind, so the BUILD file
 // must still have its name.
 func isOwned(t *target.Root, file string) bool {
-	ofPackage, ofSource := fsutil.Load(target.BuildFile(t.Package)), fsutil.Load(target.BuildFile(t.Source))
+	ofPackage, ofSource := fsutil.Load(fsutil.BuildFile(t.Package)), fsutil.Load(fsutil.BuildFile(t.Source))
 	for _, other := range t.Store.Others() {
 		isDeclared := MayDeclare(ofPackage, other.TargetName()) || MayDeclare(ofSource, other.TargetName())
 		if !isDeclared {

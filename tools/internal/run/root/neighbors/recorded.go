@@ -132,7 +132,7 @@ func (r *Recorded) compare(ctx context.Context) (s Survey) {
 
 // mayExist reports whether the BUILD file of a label may declare it.
 func mayExist(checkout, label string) bool {
-	return backend.MayDeclare(fsutil.Load(target.BuildFile(filepath.Join(checkout, deployment.Package(label)))), deployment.Name(label))
+	return backend.MayDeclare(fsutil.Load(fsutil.BuildFile(filepath.Join(checkout, deployment.Package(label)))), deployment.Name(label))
 }
 
 // committedRules returns the entries of the rules at HEAD, given those of the working tree. There are none outside Git.

@@ -20,7 +20,7 @@ func Siblings(t *target.Root) (siblings []install.Sibling) {
 	dir = path.Clean(dir)
 	isFile := func(string) bool { return false } // no file matters here
 	for _, pkg := range slices.Compact([]string{dir, deployment.Package(t.Label)}) {
-		file := target.BuildFile(filepath.Join(t.Checkout, pkg))
+		file := fsutil.BuildFile(filepath.Join(t.Checkout, pkg))
 		for _, call := range callsIn(pkg, fsutil.Load(file), isFile) {
 			root := call.Describe()
 			if root.Module != dir || root.Label == t.Label {

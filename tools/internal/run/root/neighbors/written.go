@@ -2,15 +2,11 @@ package neighbors
 
 import (
 	"io/fs"
-	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/bazelbuild/bazel-gazelle/rule"
 	"github.com/bazelbuild/buildtools/build"
-	"github.com/bazelbuild/buildtools/labels"
 
 	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/environment"
@@ -39,7 +35,7 @@ func Written(checkout string) (roots []deployment.Deployment) {
 
 func rootsOfPackage(checkout, pkg string) []deployment.Deployment {
 	isFile := func(name string) bool { return fsutil.IsRegular(filepath.Join(checkout, name)) }
-	return rootsIn(pkg, fsutil.Load(target.BuildFile(filepath.Join(checkout, pkg))), isFile)
+	return rootsIn(pkg, fsutil.Load(fsutil.BuildFile(filepath.Join(checkout, pkg))), isFile)
 }
 
 func rootsIn(pkg, text string, isFile func(name string) bool) (roots []deployment.Deployment) {
@@ -61,13 +57,7 @@ func callsIn(pkg, text string, isFile func(name string) bool) (calls []deploymen
 	if err != nil {
 		return nil
 	}
-	split := func(label string) (dir, name string) {
-		parsed := labels.ParseRelative(label, pkg)
-		if parsed.Repository != "" {
-			return "", ""
-		}
-		return path.Clean(parsed.Package), parsed.Target
-	}
+	split := func(label string) (dir, name string) { return deployment.Split(label, pkg) }
 	for _, call := range file.Rules(kind) {
 		written := deployment.Written{Attribute: call.Attr, Split: split, IsFile: isFile, Mark: environment.MarkOfCall(call)}
 		if name := call.ExplicitName(); name != "" {
@@ -93,25 +83,6 @@ func named(roots []deployment.Deployment, label string) (root deployment.Deploym
 
 // isLeftOver reports whether a root is one that sync leaves for the user to delete, after its environment was renamed or has replaced it.
 func isLeftOver(checkout, label string) bool {
-	buildFile := func(dir string) *rule.File {
-		file, err := rule.LoadFile(target.BuildFile(filepath.Join(checkout, dir)), dir)
-		if err != nil {
-			return rule.EmptyFile("", dir)
-		}
-		return file
-	}
-	list := func(dir string) (files, dirs []string) {
-		entries, _ := os.ReadDir(filepath.Join(checkout, dir)) // a pattern may name a directory that does not exist
-		for _, entry := range entries {
-			if fsutil.IsRegular(filepath.Join(checkout, dir, entry.Name())) {
-				files = append(files, entry.Name())
-			} else {
-				dirs = append(dirs, entry.Name())
-			}
-		}
-		return files, dirs
-	}
-	pkg, name := deployment.Package(label), deployment.Name(label)
-	isReplaced := environment.HasDefaultName(name) && environment.IsReplaced(buildFile(pkg), name)
-	return isReplaced || environment.IsRetired(pkg, name, buildFile, list)
+	c, pkg, name := environment.Checkout(checkout), deployment.Package(label), deployment.Name(label)
+	return c.IsReplaced(pkg, name) || c.IsRetired(pkg, name)
 }

@@ -48,21 +48,11 @@ func (t *Root) Includes(name string) bool {
 		if t.Contents.Files[name] != "" || slices.Contains(t.Directories, name) {
 			return true
 		}
-		if dir := t.SourcePath(name); dir == "" || BuildFile(dir) != "" {
+		if dir := t.SourcePath(name); dir == "" || fsutil.BuildFile(dir) != "" {
 			return false
 		}
 	}
 	return false
-}
-
-// BuildFile returns the BUILD file of a directory, if it has one.
-func BuildFile(dir string) string {
-	for _, name := range []string{"BUILD.bazel", "BUILD"} {
-		if fsutil.IsSpelled(filepath.Join(dir, name)) {
-			return filepath.Join(dir, name)
-		}
-	}
-	return ""
 }
 
 // AutoLoadedFiles returns the target's variable files under names that terraform loads by itself, in the same order.
