@@ -308,3 +308,26 @@ func TestTerragruntWouldCopyBazelOutputs(t *testing.T) {
 		t.Errorf("want the flag, for two units:\n%s", out)
 	}
 }
+
+func TestTerragruntUnitGivesAProviderItsSource(t *testing.T) {
+	for name, text := range map[string]string{".terraform.lock.hcl": unitLock("widget", "1.0.0"), "versions.tf": needs("widget", "~> 1.0")} {
+		t.Run(name, func(t *testing.T) {
+			w := newTerragruntTeam(t)
+			w.reg.Host(host).File("/m.tar.gz", registry.Files{"main.tf": `resource "widget_thing" "a" {}`}.TarGz())
+			w.unit("live", "https://"+host+"/m.tar.gz")
+			w.write("live/"+name, text)
+			w.sync(0)
+			w.expectMirror("widget/1.0.0")
+		})
+	}
+}
+
+func TestCheckSeesANewUnitBesideLockedOnes(t *testing.T) {
+	w := newTerragruntTeam(t)
+	w.writeUnits("widget")
+	w.write("live/dev/.terraform.lock.hcl", unitLock("widget", "1.0.0"))
+	w.sync(0)
+	w.commit()
+	w.unit("live/new", registrySource("net", "2.0.0"))
+	w.sync(1, "--check")
+}

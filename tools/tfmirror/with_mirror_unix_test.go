@@ -18,6 +18,7 @@ import (
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/run/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -289,4 +290,14 @@ func TestWithMirrorOfOtherPlatform(t *testing.T) {
 	if _, said := l.run(1, "true"); !strings.Contains(said, "solaris_sparc") || !strings.Contains(said, thisPlatform) {
 		t.Errorf("want both platforms in: %s", said)
 	}
+}
+
+func TestWithMirrorRefusesADamagedPackage(t *testing.T) {
+	l := newLaptop(t, "terraform", "/bin/sh")
+	dir := l.fetch("1.0.0", []byte("changed"))
+	archive := registry.Files{"terraform-provider-demo_v1.0.0": "original"}.Zip()
+	l.write(filepath.Join(l.home, "external", "demo_1.0.0", stage.ArchiveTail), string(archive))
+	l.run(codeNotRun, "true")
+	l.must(fsutil.Write(filepath.Join(dir, "terraform-provider-demo_v1.0.0"), []byte("original"), 0o755))
+	l.run(0, "true")
 }

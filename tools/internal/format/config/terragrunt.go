@@ -55,7 +55,7 @@ type Unit struct {
 	Dir             string // of a local module
 	Source, Version string // of a remote one, as a module block has them
 
-	// Locked has the versions in the unit's lock file, by source. They are left out of the requirements that they meet.
+	// Locked has the versions in the unit's lock file, by source. They take the place of the requirements that they meet.
 	Locked map[string]string
 }
 
@@ -77,13 +77,39 @@ func (l *Loader) readUnit(u Unit) *Directory {
 		Errors: r.messages(hcl.DiagError),
 	}
 	d.separate(r.Built)
+	declared := g.declaredBy(u)
 	for a, constraint := range d.Constraints {
-		if locked, err := provider.ParseVersion(u.Locked[a.String()]); err == nil && constraint.Allows(locked) {
+		locked, err := provider.ParseVersion(u.Locked[a.String()])
+		switch {
+		case err == nil && constraint.Allows(locked):
+			d.Constraints[a], _ = provider.ParseConstraint(locked.String())
+			d.Wants[a] = []Want{{Text: locked.String(), File: g.show(u.File), Line: u.Line, label: wantedby.Reason{Place: g.show(u.File)}}}
+		case hasOtherSource(a, d.Wants[a], declared):
 			delete(d.Constraints, a)
 			delete(d.Wants, a)
 		}
 	}
 	return d
+}
+
+// declaredBy returns the providers of a unit's lock file, and of its own configuration, which Terragrunt adds to the module's.
+func (g *gatherer) declaredBy(u Unit) (declared []provider.Address) {
+	for source := range u.Locked {
+		if a, err := provider.ParseAddress(source, g.Tool); err == nil {
+			declared = append(declared, a)
+		}
+	}
+	for _, required := range g.cachedModule(filepath.Dir(u.File)).requirements {
+		declared = append(declared, required.provider)
+	}
+	return declared
+}
+
+// hasOtherSource reports whether a unit says where a provider comes from, for which its module alone implies hashicorp/NAME.
+func hasOtherSource(a provider.Address, wants []Want, declared []provider.Address) bool {
+	isImplied := a.Namespace == "hashicorp" && !slices.ContainsFunc(wants, func(w Want) bool { return w.Text != "" })
+	isNamesake := func(other provider.Address) bool { return other.Type == a.Type }
+	return isImplied && !slices.Contains(declared, a) && slices.ContainsFunc(declared, isNamesake)
 }
 
 func (g *gatherer) visitLocalSource(u Unit) *root {

@@ -119,6 +119,9 @@ const newLock = "To lock another version, remove the provider's block from that 
 	"writes the new version: bazel run //:providers_lock"
 
 // syncCommand updates BUILD files and mirror_json.
+// ArchiveTail is the file in a package's repository with the table of contents of the archive that Bazel has verified.
+const ArchiveTail = "package.zip.tail"
+
 const syncCommand = "bazel run //:sync"
 
 // thenSync follows the advice to add a hand-written entry.

@@ -3,18 +3,26 @@ package withmirror
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
+	"runtime"
+
+	"golang.org/x/sync/errgroup"
 
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/run/digest"
 	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
+
+const refetchAdvice = "To fetch the providers again, run: bazel fetch --force @tf_toolchains//:with_mirror"
 
 // Mirror is the tool and the providers that Bazel has fetched.
 type Mirror struct {
@@ -30,23 +38,27 @@ type unpacked struct {
 	platform  string
 	pluginDir string // has this package alone
 	dir       string // of its files
-	id        string // changes when Bazel fetches it again
+	hash      string // h1:
 }
 
-// Open finds the packages beside their stamps.
+// Open finds the packages beside their stamps. It fails if one has changed since Bazel unpacked it, because init would accept its hash.
 func Open(tool provider.Tool, program string, stamps []string) (m Mirror, err error) {
 	m.tool = tool
 	if m.program, err = filepath.Abs(program); err != nil {
 		return Mirror{}, err
 	}
-	for _, stamp := range stamps {
-		p, err := openPackage(stamp, tool)
-		if err != nil {
-			return Mirror{}, fmt.Errorf("%s: %w. To fetch the providers again, run: bazel clean --expunge", stamp, err)
-		}
-		m.packages = append(m.packages, p)
+	m.packages = make([]unpacked, len(stamps))
+	var group errgroup.Group
+	group.SetLimit(runtime.NumCPU())
+	for i, stamp := range stamps {
+		group.Go(func() (err error) {
+			if m.packages[i], err = openPackage(stamp, tool); err != nil {
+				return fmt.Errorf("%s: %w.\n%s", stamp, err, refetchAdvice)
+			}
+			return nil
+		})
 	}
-	return m, nil
+	return m, group.Wait()
 }
 
 func openPackage(stamp string, tool provider.Tool) (p unpacked, err error) {
@@ -58,7 +70,9 @@ func openPackage(stamp string, tool provider.Tool) (p unpacked, err error) {
 		return p, fmt.Errorf("found %d packages next to it, expected one", len(found))
 	}
 	p.dir = filepath.Join(p.pluginDir, found[0])
-	p.id = digest.Of(p.dir, digest.Stat(stamp))
+	if p.hash, err = p.hashOnce(digest.Of(p.dir, digest.Stat(stamp))); err != nil {
+		return p, err
+	}
 	p.platform = path.Base(found[0])
 	release := path.Dir(found[0])
 	if p.source, err = provider.ParseAddress(path.Dir(release), tool); err != nil {
@@ -66,6 +80,38 @@ func openPackage(stamp string, tool provider.Tool) (p unpacked, err error) {
 	}
 	p.version, err = provider.ParseVersion(path.Base(release))
 	return p, err
+}
+
+// hashOnce returns the h1: checksum, and keeps it under an ID, because a large provider takes seconds.
+func (p unpacked) hashOnce(id string) (string, error) {
+	compute := func() ([]byte, error) {
+		hash, err := p.hashChecked()
+		return []byte(hash.String()), err
+	}
+	dir, err := cacheDir("checked-h1")
+	if err != nil {
+		hash, err := compute()
+		return string(hash), err
+	}
+	hash, err := fsutil.Once(filepath.Join(dir, id), compute)
+	return string(hash), err
+}
+
+func (p unpacked) hashChecked() (provider.Hash, error) {
+	tail := filepath.Join(filepath.Dir(p.pluginDir), stage.ArchiveTail)
+	if !fsutil.Exists(tail) { // on Windows
+		return provider.HashDir(p.dir)
+	}
+	return provider.HashChecked(p.dir, tail, func(path string, seen io.Writer) ([]byte, error) {
+		file, err := os.Open(path)
+		if err != nil {
+			return nil, err
+		}
+		defer file.Close()
+		sum := sha256.New()
+		_, err = io.Copy(io.MultiWriter(sum, seen), file)
+		return sum.Sum(nil), err
+	})
 }
 
 // CheckPlatform fails if the tool, when it runs in dir, looks for the packages of another platform.

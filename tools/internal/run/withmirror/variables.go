@@ -85,7 +85,10 @@ func (v Variables) Shell() string {
 // GitHub returns the lines for the files that GITHUB_ENV and GITHUB_PATH name.
 func (v Variables) GitHub(environ process.Env) (variables, path string, err error) {
 	old, err := tfcli.ParseFlags("init", environ.Get(initArguments))
-	if err != nil || slices.ContainsFunc(old.Flags, func(f tfcli.Flag) bool { return f.Name != "plugin-dir" }) {
+	isUsers := func(f tfcli.Flag) bool {
+		return f.Name != "plugin-dir" || !strings.Contains(v.initFlags, quote("-plugin-dir="+f.Value))
+	}
+	if err != nil || slices.ContainsFunc(old.Flags, isUsers) {
 		return "", "", fmt.Errorf("%w. Its value is not printed, because it can hold a secret.\n"+
 			"Pass those flags to init itself, or use --env=sh or a command in each step instead of --env=github", ErrWouldReplace)
 	}

@@ -54,7 +54,6 @@ func (m Mirror) ofOtherPluginDirs(environ process.Env) []string {
 // ofLockFiles names the lock files that reject the mirror's packages. init's own errors for those blame the package.
 func (m Mirror) ofLockFiles(dir string) (warnings []string) {
 	var otherVersion, otherPlatform []string
-	hashes := map[string]string{} // by the id of a package
 	files, _ := config.OwnFiles(dir)
 	for _, file := range files {
 		if filepath.Base(file) != stage.LockFile {
@@ -69,7 +68,7 @@ func (m Mirror) ofLockFiles(dir string) (warnings []string) {
 			p, hasProvider, hasVersion := m.find(entry)
 			if hasProvider && !hasVersion {
 				otherVersion = append(otherVersion, text)
-			} else if hasVersion && rejects(entry, p, hashes) {
+			} else if hasVersion && rejects(entry, p) {
 				otherPlatform = append(otherPlatform, text)
 			}
 		}
@@ -103,31 +102,9 @@ func (m Mirror) find(entry lockfile.Locked) (found unpacked, hasProvider, hasVer
 }
 
 // rejects reports whether init would refuse a package. It compares only h1: checksums with a directory, and accepts it if there are none.
-func rejects(entry lockfile.Locked, p unpacked, hashes map[string]string) bool {
-	if !slices.ContainsFunc(entry.Hashes, func(h provider.Hash) bool { return h.Scheme == provider.SchemeDir }) {
-		return false
-	}
-	if hashes[p.id] == "" {
-		hash, err := p.hash()
-		if err != nil { // init reports it
-			return false
-		}
-		hashes[p.id] = string(hash)
-	}
-	return !slices.ContainsFunc(entry.Hashes, func(h provider.Hash) bool { return h.String() == hashes[p.id] })
-}
-
-// hash returns the h1: checksum, and keeps it for later runs, because a large provider takes seconds. Only warnings depend on it.
-func (p unpacked) hash() ([]byte, error) {
-	compute := func() ([]byte, error) {
-		hash, err := provider.HashDir(p.dir)
-		return []byte(hash.String()), err
-	}
-	dir, err := cacheDir("h1")
-	if err != nil {
-		return compute()
-	}
-	return fsutil.Once(filepath.Join(dir, p.id), compute)
+func rejects(entry lockfile.Locked, p unpacked) bool {
+	return slices.ContainsFunc(entry.Hashes, func(h provider.Hash) bool { return h.Scheme == provider.SchemeDir }) &&
+		!slices.ContainsFunc(entry.Hashes, func(h provider.Hash) bool { return h.String() == p.hash })
 }
 
 func abridge(texts []string) string {

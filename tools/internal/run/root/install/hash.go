@@ -16,9 +16,6 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// archiveTail is the file in a package's repository with the table of contents of the archive that Bazel has verified.
-const archiveTail = "package.zip.tail"
-
 // hashNote has the h1: hash of a package. It goes into lock files, so a digest guards it against damage.
 type hashNote struct{ Hash, Digest string }
 
@@ -37,7 +34,7 @@ func (p *Providers) packageHash(ctx context.Context, choice *stage.Choice) (prov
 	if dir == "" {
 		return provider.Hash{}, fmt.Errorf("%s %s is missing from %s.\n%s", choice.Source, choice.Version, mirror, p.refetchAdvice())
 	}
-	hash, err := p.hashChecked(ctx, dir, filepath.Join(filepath.Dir(mirror), archiveTail))
+	hash, err := p.hashChecked(ctx, dir, filepath.Join(filepath.Dir(mirror), stage.ArchiveTail))
 	if err != nil {
 		return hash, fmt.Errorf("%s %s: %w.\n%s", choice.Source, choice.Version, err, p.refetchAdvice())
 	}
