@@ -48,7 +48,13 @@ func TestFilesOfAFileset(t *testing.T) {
 		"other value":            {site + pages + each(`{ for f in local.pages : f => upper(f) }`, `"../app/${each.value}"`), all},
 		"index":                  {site + pages + `locals { a = [for i, f in sort(local.pages) : file("../app/${i}")] }`, all},
 		"inner loop":             {site + pages + `locals { a = [for f in local.pages : [for f in var.x : file("../app/${f}")]] }`, all},
-		"cycle":                  {"locals {\na = local.b\nb = local.a\n}\n" + each("local.a", `"../app/${each.value}"`), all},
+		"directory of a match":   {each(`fileset("../app", "*.py")`, `dirname("${path.module}/../app/${each.value}")`), all},
+		"edited match":           {each(`fileset("../app", "*.py")`, `file(replace("${path.module}/../app/${each.value}", "py", "txt"))`), all},
+		"variable of a template": {each(`fileset("../app", "*.py")`, `templatefile("../app/${each.value}", { a = "${path.module}/../app" })`), all},
+		"second call": {"module \"a\" {\nsource = \"../m\"\nfiles = fileset(\"../app\", \"*.py\")\n}\n" +
+			"module \"b\" {\nsource = \"../m\"\nfiles = toset([\"b.txt\"])\n}\n" +
+			"-- m/main.tf --\nvariable \"files\" {}\n" + each("var.files", `"../app/${each.value}"`), all},
+		"cycle": {"locals {\na = local.b\nb = local.a\n}\n" + each("local.a", `"../app/${each.value}"`), all},
 	} {
 		if got := readable(t, test.text, strings.Fields(all)...); got != test.want {
 			t.Errorf("%s: got %q, want %q", name, got, test.want)

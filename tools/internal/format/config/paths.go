@@ -49,17 +49,16 @@ var (
 
 // pathExpression is an expression that may be a path.
 type pathExpression struct {
-	parts       []hclsyntax.Expression // concatenated
-	pattern     hclsyntax.Expression   // of fileset
-	element     *element               // the last part, if it is one
-	used        []symbol
-	partial     bool
-	isRead      bool // by a file function, and not an archive that the configuration writes
-	isRequired  bool // see Path
-	inText      bool // the path is a word in a longer text, such as a command
-	isAfterText bool // that text does not begin with it
-	at          hcl.Range
-	source      string
+	parts      []hclsyntax.Expression // concatenated
+	pattern    hclsyntax.Expression   // of fileset
+	element    *element               // the last part, if it is one and the path is used as it is
+	arguments  []hclsyntax.Expression // that give the path and the pattern; not the variables of a template
+	partial    bool
+	isRead     bool // by a file function, and not an archive that the configuration writes
+	isRequired bool // see Path
+	inText     bool // the path is a word in a longer text, such as a command
+	at         hcl.Range
+	source     string
 }
 
 // findPaths returns the arguments of file functions, the values of path arguments, and whatever follows a ${path.*}.
@@ -68,8 +67,10 @@ func findPaths(f *hcl.File) (found []pathExpression) {
 	var loops []loop
 	add := func(whole hclsyntax.Expression, e pathExpression) {
 		e.at, e.source = whole.Range(), string(whole.Range().SliceBytes(f.Bytes))
-		e.used = symbols(whole)
-		if len(e.parts) > 1 && e.pattern == nil {
+		if e.arguments == nil {
+			e.arguments = []hclsyntax.Expression{whole}
+		}
+		if len(e.parts) > 1 && e.pattern == nil && !e.inText {
 			e.element = elementOf(e.parts[len(e.parts)-1], loops)
 		}
 		found = append(found, e)
@@ -99,10 +100,10 @@ func findPaths(f *hcl.File) (found []pathExpression) {
 			}
 		case *hclsyntax.FunctionCallExpr:
 			if len(node.Args) > 0 && slices.Contains(fileFunctions, node.Name) {
-				e := pathExpression{parts: templateParts(node.Args[0]), isRead: !isArchive(node.Args[0])}
+				e := pathExpression{parts: templateParts(node.Args[0]), arguments: node.Args[:1], isRead: !isArchive(node.Args[0])}
 				e.isRequired = !optional[node] && node.Name != "fileexists" && node.Name != "fileset" && isFixedInModule(e.parts)
 				if node.Name == "fileset" && len(node.Args) == 2 {
-					e.pattern = node.Args[1]
+					e.pattern, e.arguments = node.Args[1], node.Args
 				}
 				seen[node.Args[0]] = true
 				add(node, e)
@@ -116,7 +117,7 @@ func findPaths(f *hcl.File) (found []pathExpression) {
 		case *hclsyntax.TemplateExpr:
 			for i, part := range node.Parts {
 				if reference, ok := part.(*hclsyntax.ScopeTraversalExpr); ok && reference.Traversal.RootName() == "path" && !seen[node] {
-					add(node, pathExpression{parts: node.Parts[i:], partial: true, inText: true, isAfterText: i > 0})
+					add(node, pathExpression{parts: node.Parts[i:], partial: true, inText: true})
 				}
 			}
 		}
@@ -129,6 +130,13 @@ func findPaths(f *hcl.File) (found []pathExpression) {
 func isArchive(expr hclsyntax.Expression) bool {
 	references := symbols(expr)
 	return len(references) > 0 && (references[0].kind == "archive_file" || references[0] == symbol{"data", "archive_file"})
+}
+
+func (e pathExpression) hasDirname() bool {
+	return slices.ContainsFunc(e.parts, func(part hclsyntax.Expression) bool {
+		call, isCall := part.(*hclsyntax.FunctionCallExpr)
+		return isCall && call.Name == "dirname"
+	})
 }
 
 // extension returns how the name of the file that is read ends, or "" if that is computed.
@@ -179,6 +187,7 @@ func isAbsolute(expr hclsyntax.Expression) bool {
 
 // addPaths evaluates the paths of a module instance. All are relative to the root module, the working directory.
 func (r *root) addPaths(m *module, s *scope) {
+	mayReadSiblings := slices.ContainsFunc(m.paths, pathExpression.hasDirname) // of the matches of a fileset
 	for _, e := range m.paths {
 		name, complete := s.knownPath(e.parts, e.inText)
 		if name == "" && e.isRead {
@@ -202,11 +211,13 @@ func (r *root) addPaths(m *module, s *scope) {
 		}
 		p.Name = r.show(filepath.Join(r.dir, name))
 		var isWhole bool
-		if p.Glob, isWhole = s.glob(e, p, complete, r.Tool); isWhole {
-			r.addFeeders(s, e.at, e.used)
+		if p.Glob, isWhole = s.glob(e, p, complete, r.Tool); isWhole && !mayReadSiblings {
+			for _, argument := range e.arguments {
+				r.addFeeders(s, argument.Range(), symbols(argument))
+			}
 		}
 		r.paths = append(r.paths, p)
-		r.pathPlaces = append(r.pathPlaces, pathPlace{e.at, e.isRead})
+		r.pathPlaces = append(r.pathPlaces, pathPlace{e.at, e.isRead || e.element != nil})
 	}
 }
 
@@ -225,9 +236,8 @@ func (s *scope) glob(e pathExpression, p Path, complete bool, tool provider.Tool
 		return "**/" + strings.TrimPrefix(pattern, "**/"), false
 	case e.element != nil:
 		dir, known := s.knownPath(e.parts[:len(e.parts)-1], false)
-		isOneWord := !strings.ContainsAny(dir, wordEnds)
-		if pattern = s.filesetPattern(*e.element, 0); pattern != "" && known && isOneWord && strings.HasSuffix(dir, "/") {
-			return canonicalPattern(pattern, tool), !e.isAfterText
+		if pattern = s.filesetPattern(*e.element, 0); pattern != "" && known && strings.HasSuffix(dir, "/") {
+			return canonicalPattern(pattern, tool), true
 		}
 	}
 	return "", false
@@ -235,14 +245,14 @@ func (s *scope) glob(e pathExpression, p Path, complete bool, tool provider.Tool
 
 // pathPlace is where the expression of a Path is.
 type pathPlace struct {
-	at     hcl.Range
-	isRead bool
+	at      hcl.Range
+	isFinal bool // it names a file, whatever another call of the module makes of it
 }
 
 // markPrefixes sets IsPrefix. All calls must have been followed.
 func (r *root) markPrefixes() {
 	for i, place := range r.pathPlaces {
-		r.paths[i].IsPrefix = r.paths[i].Glob == "" && !place.isRead && isWithinAny(r.patterned, place.at)
+		r.paths[i].IsPrefix = r.paths[i].Glob == "" && !place.isFinal && isWithinAny(r.patterned, place.at)
 	}
 }
 

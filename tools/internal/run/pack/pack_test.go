@@ -192,12 +192,17 @@ func TestIgnoredMatchesStayOut(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	matches := map[string]string{}
-	for _, name := range []string{"site/new.txt", "site/secret.key", "site/committed.key", "site/build/a.txt"} {
+	for _, name := range []string{"site/new.txt", "site/secret.key", "site/committed.key", "site/build/a.txt", "site/clone/a.txt"} {
 		check(t, fsutil.Write(filepath.Join(dir, name), nil, 0o644))
 		matches["_main/"+name] = filepath.Join(dir, name)
 	}
-	check(t, fsutil.Write(filepath.Join(dir, ".gitignore"), []byte("*.key\nbuild/\n"), 0o644))
-	for _, command := range []string{"init", "add -f site/committed.key"} {
+	outside := filepath.Join(t.TempDir(), "secret")
+	matches["_main/site/link.key"] = filepath.Join(dir, "site/link.key")
+	check(t, fsutil.Write(outside, nil, 0o644))
+	check(t, os.Symlink(outside, matches["_main/site/link.key"]))
+	check(t, fsutil.Write(filepath.Join(dir, "MODULE.bazel"), nil, 0o644))
+	check(t, fsutil.Write(filepath.Join(dir, ".gitignore"), []byte("*.key\nbuild/\nclone/\n"), 0o644))
+	for _, command := range []string{"init", "init site/clone", "add -f site/committed.key"} {
 		_, err := git.Runner{Dir: dir}.Run(t.Context(), strings.Fields(command)...)
 		check(t, err)
 	}

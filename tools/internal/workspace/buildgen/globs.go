@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
 )
@@ -25,7 +26,7 @@ type glob struct {
 // covers reports whether the glob provides a file. As the default of data does, it leaves out secrets and Finder's files.
 func (g glob) covers(t *tree, name string) bool {
 	rel, _ := below(g.pkg.path, name)
-	isLeftOut := config.IsSecretName(path.Base(name)) || config.IsFinderFile(path.Base(name))
+	isLeftOut := slices.ContainsFunc(strings.Split(rel, "/"), func(n string) bool { return config.IsSecretName(n) || config.IsFinderFile(n) })
 	return !isLeftOut && t.owner(name) == g.pkg && matchesAny(g.include, rel)
 }
 

@@ -112,12 +112,13 @@ func (c *Change) reason(g *graph.Graph, root *graph.Rule) string {
 	var dirs []string
 	sources := map[string]bool{}        // of its modules, which have the variable files of all their roots
 	opaque := hasExternalInput(g, root) // a part of the configuration may not be in the checkout
+	built := inputsOfOtherRules(g, root)
 	g.Walk([]string{root.Label}, func(label string, rule *graph.Rule) bool {
 		pkg := c.path(graph.Package(label))
 		switch {
 		case file != "", rule != root && rule.IsRoot():
 			return false
-		case isSyncedGlob(rule): // the plan reads the checkout, and configurationReason has the exact patterns
+		case isSyncedGlob(rule) && !built[label]: // the plan reads the checkout, and configurationReason has the exact patterns
 			return false
 		case graph.IsExternal(label):
 		case rule == nil && sources[label] && c.isForeign(c.path(graph.Path(label))):
@@ -139,6 +140,21 @@ func (c *Change) reason(g *graph.Graph, root *graph.Rule) string {
 		return c.describe(file)
 	}
 	return cmp.Or(c.configurationReason(g, root, dirs, opaque), c.libraryReason(g, root))
+}
+
+// inputsOfOtherRules returns the targets that a root depends on other than as a part of a module, such as the srcs of a genrule.
+func inputsOfOtherRules(g *graph.Graph, root *graph.Rule) map[string]bool {
+	inputs := map[string]bool{}
+	g.Walk([]string{root.Label}, func(_ string, rule *graph.Rule) bool {
+		if rule == nil || rule != root && rule.IsRoot() {
+			return false
+		}
+		for _, label := range rule.Inputs {
+			inputs[label] = inputs[label] || rule.Kind != graph.ModuleKind
+		}
+		return true
+	})
+	return inputs
 }
 
 // isSyncedGlob reports whether a rule, which may be nil, is a tf_glob that sync has written for a fileset.

@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// implicitInput matches the external targets that every root and module depends on.
-var implicitInput = regexp.MustCompile(`@bazel_tools//tools/|//tf/private/|//tf:fast_plans$|toolchain_type$|tfmirror_host//:executable$`)
+// implicitInput matches the external targets that every root depends on.
+var implicitInput = regexp.MustCompile(`@bazel_tools//tools/|//tf/private/|//tf:fast_plans$|toolchain_type$`)
 
 // IsForeign reports whether a label is in another repository, and is not an implicit dependency of these rules.
 func IsForeign(label string) bool { return IsExternal(label) && !implicitInput.MatchString(label) }

@@ -2,8 +2,10 @@
 package selection
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"io/fs"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -99,8 +101,8 @@ func withUnsynced(ctx context.Context, err error, c checkouts) error {
 
 func packagesOf(labels []string) (packages []string) {
 	for _, label := range labels {
-		if strings.HasPrefix(label, "//") {
-			packages = append(packages, graph.Package(label))
+		if pkg := graph.Package(label); strings.HasPrefix(label, "//") && fs.ValidPath(cmp.Or(pkg, ".")) {
+			packages = append(packages, pkg)
 		}
 	}
 	return packages
