@@ -93,6 +93,10 @@ func TestEditedKeyInFreshCheckout(t *testing.T) {
 	if fsutil.Exists("refused.tfplan") {
 		t.Error("the refused plan is left")
 	}
+	p.rule("address", url+"/old", "") // as --moved would
+	p.ok("plan", "-detailed-exitcode")
+	p.rule("address", url+"/new", "")
+	p.forget()
 	p.sync()
 	p.moveTo("moved")
 	p.stops(backend.ErrBypassedState, "plan")

@@ -41,7 +41,8 @@ func (t *terraform) editEnvironment(r *root, call *build.Rule) {
 		if value == old {
 			continue
 		}
-		if r.rule != nil && r.match.Kind != inventory.Named {
+		isRebased := slices.ContainsFunc(r.kept, func(s environment.Setting) bool { return s.Attribute == name })
+		if r.rule != nil && r.match.Kind != inventory.Named && !isRebased {
 			t.findings.warn("%s: %s changes to follow %s. Review it; `# keep` protects a hand-written value",
 				r.label(), name, environment.ShortKeyword)
 		}

@@ -68,6 +68,15 @@ func (i *Init) Release(line tfcli.CommandLine) (tfcli.CommandLine, error) {
 	return line, os.RemoveAll(i.target.Store.Data(tfcli.RecordFile))
 }
 
+// ForgetEmpty deletes the record of a declared root whose state is empty. If the root then gets its former address back, init would
+// otherwise stop, and offer to copy the empty state over that one.
+func ForgetEmpty(b *Binding) error {
+	if b.Declared == nil {
+		return nil
+	}
+	return os.RemoveAll(b.Target.Store.Data(tfcli.RecordFile))
+}
+
 // Before prepares the record for an init, and adds the backend's settings to its command line.
 func (i *Init) Before(line tfcli.CommandLine, byHand bool) (tfcli.CommandLine, error) {
 	f := i.facts(line, byHand)

@@ -102,6 +102,9 @@ func (g *Plans) checkLeft(ctx context.Context, p Plan) error {
 		case goOn:
 		}
 	}
+	if len(stops) > 0 {
+		stops = append(stops, backend.ForgetEmpty(b))
+	}
 	return errors.Join(stops...)
 }
 
