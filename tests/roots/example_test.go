@@ -80,7 +80,9 @@ func (m monorepo) readSource(elements ...string) string {
 
 // checkGenerated has sync write the committed files again from nothing.
 func checkGenerated(m monorepo) {
-	generated := []string{"providers.json", "tf_inventory.json", "modules/name/BUILD.bazel", "stacks/app/BUILD.bazel", "stacks/db/BUILD.bazel"}
+	generated := []string{
+		"providers.json", "tf_inventory.json", "modules/name/BUILD.bazel", "stacks/app/BUILD.bazel", "stacks/db/BUILD.bazel",
+	}
 	report, _ := m.sh(0, "rm -f "+strings.Join(generated, " ")+"; bazel run @rules_tf_mirror//tf:sync")
 	m.shows("docs/start/adopt.md", report)
 	for _, name := range append(generated, "BUILD.bazel") {

@@ -188,7 +188,8 @@ func checkCancellation(r runner) {
 func checkRerun(r runner) {
 	r.write("slow/backend.tf", localBackend("elsewhere.tfstate"))
 	r.sh(0, "rm -rf .bazel-tf slow/.terraform; git add slow/backend.tf; git commit -q --amend -m 'Move the state'")
-	plan := r.gitHub(deployWorkflow, "plan", push).want(failed, "first.tfstate (workspace default)</code> | <code>//slow:tf</code> | <code>//slow:tf")
+	plan := r.gitHub(deployWorkflow, "plan", push).
+		want(failed, "first.tfstate (workspace default)</code> | <code>//slow:tf</code> | <code>//slow:tf")
 	r.equal(plan.deleted(), []string{"//stacks/app:dev", "//stacks/app:prod", "//stacks/db:dev", "//stacks/db:prod"})
 	r.sh(0, "test ! -e plans.gpg")
 }

@@ -50,7 +50,8 @@ func TestFilesOfAFileset(t *testing.T) {
 		"inner loop":             {site + pages + `locals { a = [for f in local.pages : [for f in var.x : file("../app/${f}")]] }`, all},
 		"directory of a match":   {each(`fileset("../app", "*.py")`, `dirname("${path.module}/../app/${each.value}")`), all},
 		"edited match":           {each(`fileset("../app", "*.py")`, `file(replace("${path.module}/../app/${each.value}", "py", "txt"))`), all},
-		"variable of a template": {each(`fileset("../app", "*.py")`, `templatefile("../app/${each.value}", { a = "${path.module}/../app" })`), all},
+		"variable of a template": {each(`fileset("../app", "*.py")`,
+			`templatefile("../app/${each.value}", { a = "${path.module}/../app" })`), all},
 		"second call": {"module \"a\" {\nsource = \"../m\"\nfiles = fileset(\"../app\", \"*.py\")\n}\n" +
 			"module \"b\" {\nsource = \"../m\"\nfiles = toset([\"b.txt\"])\n}\n" +
 			"-- m/main.tf --\nvariable \"files\" {}\n" + each("var.files", `"../app/${each.value}"`), all},
