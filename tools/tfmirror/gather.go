@@ -135,6 +135,10 @@ func (env *environment) gather(ctx context.Context, flags gatherFlags, paths []s
 		}
 		options.Built[a] = provider.Version{}
 	}
+	recorded, _ := mirrorjson.Read(flags.out) // updating it reports an invalid file
+	pins, _ := mirrorjson.Parse(recorded)
+	workspace, _ := os.Getwd()
+	options.Pinned = pin.RecordedProviders(pin.Files{Tool: tool, MirrorJSON: pins}, workspace)
 	if flags.modules != "" {
 		known := fact.Facts{}
 		text, err := os.ReadFile(flags.modules)
@@ -144,9 +148,6 @@ func (env *environment) gather(ctx context.Context, flags gatherFlags, paths []s
 		if err != nil {
 			return usagef("--modules: %w", err)
 		}
-		text, _ = mirrorjson.Read(flags.out) // updating it reports an invalid file
-		pins, _ := mirrorjson.Parse(text)
-		workspace, _ := os.Getwd()
 		options.Remote = pin.Recorded(pin.Files{Tool: tool, Facts: known, MirrorJSON: pins}, workspace)
 	}
 	outcome := &mirrorjson.Outcome{}

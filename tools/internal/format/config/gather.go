@@ -37,6 +37,11 @@ func Gather(paths []string, o Options) (*Result, error) {
 	var dirs []*Directory
 	for _, dir := range slices.Sorted(maps.Keys(roots)) {
 		r := loader.load(dir, roots[dir])
+		if o.Pinned != nil {
+			for a, constraint := range r.constraints { // a module without a root may have its caller's prerelease
+				r.constraints[a] = constraint.Naming(o.Pinned(dir, a))
+			}
+		}
 		dirs = append(dirs, r.directory())
 		g.diags = append(g.diags, r.diags...)
 	}

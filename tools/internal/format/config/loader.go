@@ -38,6 +38,8 @@ type Options struct {
 	Within string
 	// Built are kept apart from the other providers of a Directory.
 	Built BuiltProviders
+	// Pinned returns the version of a provider that mirror_json pins for an absolute directory, or "". Only Gather uses it.
+	Pinned func(dir string, a provider.Address) string
 }
 
 // InstallNothing is an Options.Install that ignores installed modules, so that every checkout gives the same result.

@@ -55,6 +55,20 @@ func (c Constraint) String() string { return c.text }
 // and v is not 0.0.0.
 func (c Constraint) Allows(v Version) bool { return c.set().Has(v.v) }
 
+// Naming returns c with a term that names a prerelease, if only the lack of that term excludes it. That is what c comes to in a caller
+// which requires the prerelease. For any other version, and for an invalid one, it returns c.
+func (c Constraint) Naming(version string) Constraint {
+	v, err := ParseVersion(version)
+	if err != nil || !v.IsPrerelease() || c.Allows(v) {
+		return c
+	}
+	named, err := ParseConstraint(strings.TrimPrefix(c.text+", "+v.String(), ", "))
+	if err != nil || !named.Allows(v) {
+		return c
+	}
+	return named
+}
+
 // Includes reports whether every condition of another constraint is also one of c.
 func (c Constraint) Includes(other Constraint) bool {
 	own := strings.Split(c.Canonical(), ", ")

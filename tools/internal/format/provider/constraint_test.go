@@ -59,6 +59,22 @@ func TestAllows(t *testing.T) {
 	}
 }
 
+func TestNaming(t *testing.T) {
+	t.Parallel()
+	for _, row := range []struct{ constraint, version, want string }{
+		{">= 3", "3.0.2-rc07", ">= 3.0.0, 3.0.2-rc07"},
+		{"", "3.0.2-rc07", "3.0.2-rc07"},
+		{"3.0.2-rc07", "3.0.2-rc07", "3.0.2-rc07"},
+		{"< 3", "3.0.2-rc07", "< 3.0.0"},
+		{">= 3", "3.0.2", ">= 3.0.0"},
+		{">= 3", "", ">= 3.0.0"},
+	} {
+		if got := mustConstraint(t, row.constraint).Naming(row.version).Canonical(); got != row.want {
+			t.Errorf("%q with %q: got %q, want %q", row.constraint, row.version, got, row.want)
+		}
+	}
+}
+
 // refusedConstraints have the advice of the error.
 var refusedConstraints = []struct{ rule, text, advice string }{
 	{"R-CON-2", "1.0 - 2.0", "missing comma"},

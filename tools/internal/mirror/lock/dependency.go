@@ -51,6 +51,9 @@ func readConfigurations(o Options, report *Report) (files []*dependencyLock) {
 					call.File, call.Line, call.Address)
 			}
 		}
+		for a, constraint := range c.Constraints { // a module without a root may have its caller's prerelease
+			c.Constraints[a] = constraint.Naming(o.Versions[path][a.String()])
+		}
 		files = append(files, &dependencyLock{
 			path: path, planned: o.Versions[path], required: c.Constraints, complete: len(c.MissingRemote)+len(c.Warnings) == 0,
 		})

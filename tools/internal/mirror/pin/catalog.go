@@ -55,14 +55,15 @@ func (c *Catalog) IsNewest(key, version string) bool {
 	return fact.ParseKey(key).Subject == Provider && c.published[key] == version
 }
 
-// listProviders finds the newest published versions of the providers among some requirements, with one request per source.
-func (c *Catalog) listProviders(ctx context.Context, open []Requirement) {
+// listProviders finds the newest published versions of the providers among some requirements, with one request per source. It
+// reports whether it has queried a registry.
+func (c *Catalog) listProviders(ctx context.Context, open []Requirement) bool {
 	wanted := filter(open, func(r Requirement) bool {
 		_, isKnown := c.newest(r)
 		return r.Kind == Provider && !isKnown
 	})
 	if c.Source == nil || len(wanted) == 0 {
-		return
+		return false
 	}
 	slices.SortFunc(wanted, func(a, b Requirement) int {
 		return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.Constraint, b.Constraint))
@@ -79,6 +80,7 @@ func (c *Catalog) listProviders(ctx context.Context, open []Requirement) {
 			c.Failed[wanted[i].Source] = fact.Errorf(fact.KindOf(e.Err), "%s: %w", e.Label(), e.Err)
 		}
 	}
+	return true
 }
 
 // lacks reports whether a package has to be downloaded: it is unknown, or its tag or branch is to be followed.

@@ -121,7 +121,7 @@ func (p *Plan) ChangesSince(base *State) []Change {
 		for _, use := range p.Versions[t] {
 			old := base.versionOf(t, use, p.Now)
 			cause := judge(use.Requirement, old, use.Version)
-			if cause == ByDowngrade && p.mirrorForces(t, use.Source, old) {
+			if cause == ByDowngrade && p.mirrorForces(t, use, old) {
 				cause = ByMirror
 			}
 			all.add(t.Name(), use.Requirement, old, use.Version, cause)
@@ -163,11 +163,14 @@ func (s *State) ofGoneRoots(use Use, now *State) []string {
 }
 
 // mirrorForces reports whether a target has no say in losing a version.
-func (p *Plan) mirrorForces(t *Target, source, old string) bool {
+func (p *Plan) mirrorForces(t *Target, use Use, old string) bool {
+	if use.isLikeCallers { // a library has no state, and a downgrade of its callers is reported for them
+		return true
+	}
 	if !p.HandWritten {
 		return t.isCovered()
 	}
-	return !slices.ContainsFunc(entriesFor(source, p.entries), func(e Entry) bool { return e.Allows(old) })
+	return !slices.ContainsFunc(entriesFor(use.Source, p.entries), func(e Entry) bool { return e.Allows(old) })
 }
 
 func judge(r Requirement, old, now string) Cause {

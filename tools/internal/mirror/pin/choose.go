@@ -12,7 +12,8 @@
 //  6. The newest that the workspace has locked already, which needs no download.
 //  7. The newest in the registry.
 //
-// A module without a root is tested with the versions of its callers.
+// A library, which is a module without a root, has the versions of its callers between steps 5 and 6, and --upgrade takes it to those
+// instead of the newest. It may have a prerelease that only a caller names. So libraries are chosen after their callers (callers.go).
 //
 // Choose is that order. An Input has the targets, and a State says which versions they have, in the working tree or on a side of a Merge.
 // NewPlan describes each requirement as a situation (gather.go), which decides by itself (decide.go). The Mirror of a Plan is what
@@ -27,6 +28,7 @@ type Candidates struct {
 	Pinned    []string // that it has had
 	Inherited []string // of the other roots of its module
 	Untracked []string // in a .terraform.lock.hcl that Git does not track
+	Callers   []string // that the callers of a library use
 	Entries   []Entry  // of the mirror, for a target that records no pin
 	Workspace []string // locked already
 	Published []string // in the registry
@@ -42,6 +44,7 @@ const (
 	Pinned
 	Inherited
 	Untracked
+	Callers
 	Entries
 	Workspace
 	Published
@@ -51,7 +54,9 @@ const (
 // Choose returns the newest allowed version among the first candidates that have one. Sync, the lock target, tests and
 // plans all choose with it.
 func Choose(r Requirement, c Candidates) (string, Origin) {
-	tiers := [][]string{c.Requested, c.LockFile, c.Pinned, c.Inherited, c.Untracked, r.meantFor(c.Entries), c.Workspace, c.Published}
+	tiers := [][]string{
+		c.Requested, c.LockFile, c.Pinned, c.Inherited, c.Untracked, c.Callers, r.meantFor(c.Entries), c.Workspace, c.Published,
+	}
 	for origin, versions := range tiers {
 		if version := r.Newest(versions); version != "" {
 			return version, Origin(origin)

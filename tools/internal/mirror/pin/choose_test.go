@@ -19,6 +19,8 @@ func TestChoose(t *testing.T) {
 		{Candidates{Inherited: v("1.9.0 1.10.0"), Workspace: v("1.11.0")}, "1.10.0", Inherited},
 		{Candidates{Inherited: v("1.0.0"), Untracked: v("1.1.0")}, "1.0.0", Inherited},
 		{Candidates{Untracked: v("1.0.0"), Workspace: v("1.1.0")}, "1.0.0", Untracked},
+		{Candidates{Untracked: v("1.0.0"), Callers: v("1.1.0")}, "1.0.0", Untracked},
+		{Candidates{Callers: v("1.0.0 2.0.0"), Entries: []Entry{entry("~> 1.0", "1.1.0")}, Workspace: v("1.1.0")}, "1.0.0", Callers},
 		{Candidates{Entries: []Entry{entry("~> 1.0", "1.0.0"), entry(">= 1.0", "1.1.0")}}, "1.0.0", Entries},
 		{Candidates{Pinned: v("0.9.0"), Workspace: v("1.0.0 2.0.0"), Published: v("1.1.0")}, "1.0.0", Workspace},
 		{Candidates{Published: v("1.1.0 1.2.0-beta junk")}, "1.1.0", Published},

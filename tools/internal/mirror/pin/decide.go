@@ -24,7 +24,8 @@ type situation struct {
 	named      string // by --upgrade=SOURCE:VERSION
 
 	// What is available.
-	ofCallers []string // for a library: what is mirrored anyway
+	callers   lead     // of a library
+	mirrored  []string // for a library without entries of its own: what is mirrored anyway
 	workspace []string
 	published string
 	isQueried bool // the registry has answered, or failed
@@ -58,7 +59,8 @@ type aim int
 const (
 	toStay          aim = iota // on the version that it has, while its constraints allow that
 	toEntries                  // of a hand-written mirror
-	toCallers                  // a library takes a version that is mirrored anyway
+	toMirrored                 // a library without entries of its own takes a version that is mirrored anyway
+	toCallers                  // any other library keeps its version, or takes that of its callers
 	toNamedVersion             // --upgrade=SOURCE:VERSION
 	toNewestVersion            // --upgrade
 )
@@ -69,8 +71,13 @@ func (s situation) decide() decision {
 		return decision{version: s.shared.version, cause: cmp.Or(s.shared.cause, ByLockFile), origin: LockFile}
 	}
 	version, origin := Choose(s.Requirement, s.candidates())
-	needsList := s.aim() == toNewestVersion || origin == Nowhere
+	needsList := s.aim() == toNewestVersion || origin == Nowhere && !s.callers.decides()
 	return decision{version: version, cause: s.cause(version, origin), origin: origin, isOpen: needsList && !s.isQueried}
+}
+
+// precedes reports whether a decision has a version of an earlier origin than another, or a newer one of the same origin.
+func (d decision) precedes(other decision) bool {
+	return cmp.Or(cmp.Compare(d.origin, other.origin), compareVersions(other.version, d.version)) < 0
 }
 
 // ForLockFile returns the version that a lock file is to have, once the entries are verified. That is the planned one if an entry has it.
@@ -92,7 +99,9 @@ func (s situation) aim() aim {
 	switch {
 	case s.handWritten != nil:
 		return toEntries
-	case s.Newest(s.ofCallers) != "":
+	case s.Newest(s.mirrored) != "":
+		return toMirrored
+	case s.callers.decides():
 		return toCallers
 	case !s.isUpgraded:
 		return toStay
@@ -105,15 +114,23 @@ func (s situation) aim() aim {
 func (s situation) candidates() Candidates {
 	c := Candidates{
 		LockFile: s.lockFile, Pinned: s.pinned, Inherited: s.inherited, Untracked: s.untracked,
-		Workspace: s.workspace, Published: only(s.published),
+		Callers: s.callers.versions, Workspace: s.workspace, Published: only(s.published),
+	}
+	if s.isUpgraded {
+		c.Requested = c.Callers
 	}
 	switch s.aim() {
 	case toStay:
 		c.Published = append(c.Published, only(s.exact())...)
 	case toEntries:
 		return s.withinEntries()
+	case toMirrored:
+		return Candidates{
+			Requested: c.Requested, LockFile: s.lockFile, Pinned: common(s.pinned, s.mirrored), Callers: c.Callers, Workspace: s.mirrored,
+		}
 	case toCallers:
-		return Candidates{LockFile: s.lockFile, Pinned: common(s.pinned, s.ofCallers), Workspace: s.ofCallers}
+		c.Workspace = nil
+		c.Published = nil
 	case toNamedVersion:
 		c.Requested = only(s.named)
 	case toNewestVersion:
@@ -125,7 +142,7 @@ func (s situation) candidates() Candidates {
 // withinEntries returns the candidates in a hand-written mirror.
 func (s situation) withinEntries() Candidates {
 	m := s.handWritten
-	c := Candidates{Entries: m.entries, Workspace: s.workspace}
+	c := Candidates{Callers: s.callers.versions, Entries: m.entries, Workspace: s.workspace}
 	if s.isUpgraded {
 		return c
 	}

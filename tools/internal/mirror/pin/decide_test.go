@@ -47,8 +47,8 @@ func TestDecide(t *testing.T) {
 		"and its upgrade":          {s{shared: decision{version: v1, cause: ByUpgrade}, old: v0}, want{v1, ByUpgrade, false}},
 		"the other side's pin":     {s{isInMerge: true, pinned: v(v1), old: v0}, want{v1, ByMerge, false}},
 		"the other side's file":    {s{isInMerge: true, lockFile: v(v1), inFile: v0, old: v0}, want{v1, ByMerge, false}},
-		"a library keeps its pin":  {s{ofCallers: v(v0, v1), pinned: v(v0), old: v0}, want{v0, "", false}},
-		"until no caller has that": {s{ofCallers: v(v1), pinned: v(v0), old: v0}, want{v1, ByMirror, false}},
+		"a library keeps its pin":  {s{mirrored: v(v0, v1), pinned: v(v0), old: v0}, want{v0, "", false}},
+		"until no caller has that": {s{mirrored: v(v1), pinned: v(v0), old: v0}, want{v1, ByMirror, false}},
 
 		"by hand: a pin stays":    {s{handWritten: byHand(handWrittenMirror{}), pinned: v(v2), old: v2}, want{v2, "", false}},
 		"by hand: its entry left": {s{handWritten: byHand(handWrittenMirror{}), pinned: v(v0), old: v0}, want{v1, ByMirror, false}},

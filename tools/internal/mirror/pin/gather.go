@@ -12,22 +12,26 @@ type chooser struct {
 	answers Answers
 	entries []Entry     // of the manifest, after selectEntries
 	locked  versionSets // in the workspace
+
+	libraries libraries
 }
 
 func newChooser(in Input, entries []Entry, answers Answers) chooser {
-	return chooser{Input: in, answers: answers, entries: entries, locked: lockedVersions(in, entries)}
+	return chooser{Input: in, answers: answers, entries: entries, locked: lockedVersions(in, entries), libraries: findLibraries(in)}
 }
 
 // earlier is what has been chosen before a target's turn. Only providers depend on it.
 type earlier struct {
 	versions Versions
-	mirrored versionSets // for hand-written entries, and for targets other than libraries
+	mirrored versionSets // for hand-written entries, and for targets other than covered libraries
 }
 
-// chooseAll returns the versions of all targets. Libraries come last, because they take what is mirrored for their callers.
+// chooseAll returns the versions of all targets. Libraries come after their callers, and covered ones last, because they take what is
+// mirrored for the others.
 func (c chooser) chooseAll() Versions {
 	chosen := earlier{versions: Versions{}, mirrored: versionsOf(c.handWritten(c.entries))}
-	for _, t := range except(c.Targets, (*Target).isCovered) {
+	ordered := append(except(c.Targets, c.libraries.isCalled), filter(c.libraries.order, c.libraries.isCalled)...)
+	for _, t := range except(ordered, (*Target).isCovered) {
 		chosen.versions[t] = c.chooseTarget(t, chosen)
 		for _, use := range chosen.versions[t] {
 			chosen.mirrored.add(use.Source, use.Version)
@@ -51,9 +55,19 @@ func (c chooser) choose(t *Target, use Use, chosen earlier) Use {
 	if t.follows() {
 		t = t.Module
 	}
-	s := c.gather(t, use, chosen)
-	d := s.decide()
-	use.Old = s.old
+	callers := c.leadOf(t, use, chosen)
+	own := use
+	var d decision
+	for i, r := range c.requirementsOf(t, own, callers) {
+		s := c.gather(t, Use{Requirement: r, Call: own.Call}, callers, chosen)
+		if other := s.decide(); i == 0 || other.precedes(d) {
+			d = other
+			use.Requirement = r
+			use.Old = s.old
+		}
+	}
+	use.hasCallersPrerelease = use.Requirement != own.Requirement
+	use.isLikeCallers = slices.Contains(callers.versions, d.version)
 	use.Version = d.version
 	use.Cause = d.cause
 	use.origin = d.origin
@@ -65,14 +79,17 @@ func (c chooser) choose(t *Target, use Use, chosen earlier) Use {
 }
 
 // gather describes the situation of a use.
-func (c chooser) gather(t *Target, use Use, chosen earlier) situation {
+func (c chooser) gather(t *Target, use Use, callers lead, chosen earlier) situation {
 	s := c.past(t, use)
+	s.callers = callers
+	if callers.decides() && c.Now.lacksVersion(t, use) {
+		s.pinned = nil
+		s.inherited = nil
+	}
 	s.named = c.Upgrade.Sources[use.Source]
 	s.workspace = c.locked[use.Source]
 	s.published, s.isQueried = c.answers.newest(use.Requirement)
-	if c.answers.Failed[use.Source] == nil {
-		s.isUpgraded = c.upgrades(t, use)
-	}
+	s.isUpgraded = c.isUpgraded(t, use) || c.upgradesLibrary(t, s)
 	switch {
 	case use.Kind == Provider:
 		if t.Module != nil && t.Module.sharesLock() {
@@ -80,7 +97,7 @@ func (c chooser) gather(t *Target, use Use, chosen earlier) situation {
 			s.shared = decision{version: ofDirectory.Version, cause: ofDirectory.Cause}
 		}
 		if t.isCovered() {
-			s.ofCallers = chosen.mirrored[use.Source]
+			s.mirrored = chosen.mirrored[use.Source]
 		}
 		if c.HandWritten {
 			s.handWritten = &handWrittenMirror{entries: c.entries, ignoresPins: t.servesUnlisted(), writesLock: t.Directory().Lock.IsWritten}
@@ -99,6 +116,11 @@ func (c chooser) selected(r Requirement) string {
 		return c.entries[i].Version
 	}
 	return r.Selected(c.answers.Facts)
+}
+
+// isUpgraded reports whether a use is to be upgraded, and its source has not failed.
+func (c chooser) isUpgraded(t *Target, use Use) bool {
+	return c.answers.Failed[use.Source] == nil && c.upgrades(t, use)
 }
 
 // upgrades reports whether --upgrade asks for a use, and it can move.

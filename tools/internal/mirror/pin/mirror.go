@@ -101,6 +101,10 @@ func (b mirrorBuilder) gathered() (dirs []*config.Directory, users map[Requireme
 	for _, t := range filter(b.targets, (*Target).isGathered) {
 		dir := *t.Config
 		dir.Locked = map[string]string{}
+		dir.Constraints = maps.Clone(dir.Constraints)
+		for a, constraint := range dir.Constraints { // a registry may have no release for the constraint of a library alone
+			dir.Constraints[a] = constraint.Naming(b.versions[t].Find(a.String(), "").Version)
+		}
 		for _, use := range b.versions[t] {
 			if b.hasExactEntry(t, use) {
 				dir.Locked[use.Source] = use.Version

@@ -38,8 +38,8 @@ func NewPlan(ctx context.Context, in Input, catalog *Catalog) (*Plan, error) {
 		return nil, err
 	}
 	versions := c.chooseAll()
-	if open := versions.open(); len(open) > 0 && !in.HandWritten {
-		catalog.listProviders(ctx, open)
+	// A library needs a list only if it turns out not to allow the versions of its callers.
+	for !in.HandWritten && catalog.listProviders(ctx, versions.open()) {
 		versions = c.chooseAll()
 	}
 	return &Plan{c, versions, selections}, context.Cause(ctx)

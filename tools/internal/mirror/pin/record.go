@@ -1,10 +1,12 @@
 package pin
 
 import (
+	"path/filepath"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/wantedby"
 )
 
@@ -58,7 +60,7 @@ func (b mirrorBuilder) pins(entries []Entry) (pins pinSet) {
 // purposeOf says what the pin of a use is needed for beside some entries, which select the mirrored versions.
 func (b mirrorBuilder) purposeOf(t *Target, use Use, entries []Entry, mirrored []string) purpose {
 	switch {
-	case !slices.Contains(mirrored, use.Version):
+	case !slices.Contains(mirrored, use.Version), use.hasCallersPrerelease:
 		return toRun
 	case use.Kind == Module:
 		if wouldStray(use, Candidates{Entries: entries}) {
@@ -172,6 +174,15 @@ func (b mirrorBuilder) pinItem(t *Target, use Use) mirrorjson.Item {
 		return mirrorjson.Item{Module: use.Call.Found.Source, Version: use.Version, WantedBy: wantedBy}
 	}
 	return mirrorjson.Item{Entry: Short(use.Source, b.now.Tool) + ":" + use.Version, WantedBy: wantedBy}
+}
+
+// RecordedProviders returns a config.Options.Pinned with the pins in a mirror_json file.
+func RecordedProviders(f Files, workspace string) func(string, provider.Address) string {
+	s := NewState(f, nil)
+	return func(dir string, a provider.Address) string {
+		holder, _ := filepath.Rel(workspace, dir)
+		return s.records[place{holder: filepath.ToSlash(holder), source: a.String()}]
+	}
 }
 
 // isPin reports whether an entry of the manifest comes from a pin.

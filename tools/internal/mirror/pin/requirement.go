@@ -53,6 +53,15 @@ func (r Requirement) Newest(versions []string) string {
 // Allows reports whether the constraint allows a version.
 func (r Requirement) Allows(version string) bool { return r.Newest(only(version)) != "" }
 
+// naming is provider.Constraint.Naming. A call of a module has the same constraint in every caller, so it needs nothing like that.
+func (r Requirement) naming(version string) Requirement {
+	if r.Kind == Provider && !r.Allows(version) {
+		c, _ := provider.ParseOptionalConstraint(r.Constraint)
+		r.Constraint = c.Naming(version).Canonical()
+	}
+	return r
+}
+
 // exact returns the version that the constraint names, if it needs no fact to select it. Those of modules always do.
 func (r Requirement) exact() string {
 	if r.Kind == Module {

@@ -32,6 +32,11 @@ func (u Upgrade) isScoped() bool { return len(u.Roots) > 0 }
 // namesEverywhere reports whether a source is to move in the whole workspace, and so in hand-written entries too.
 func (u Upgrade) namesEverywhere(source string) bool { return u.names(source) && !u.isScoped() }
 
+// prescribes reports whether a version is named, and --root selects a target for it.
+func (u Upgrade) prescribes(t *Target, source string) bool {
+	return u.Sources[source] != "" && u.isScoped() && u.Selects(t)
+}
+
 // seeksNewest reports whether the hand-written entries of a source are to select their newest versions.
 func (u Upgrade) seeksNewest(source string) bool {
 	return u.namesEverywhere(source) && u.Sources[source] == ""
@@ -174,6 +179,7 @@ func (p *Plan) uptake(source, version string) (isTaken bool, behind []string) {
 		case len(uses) == 0:
 		case t.keeps(uses[0].Requirement, p.Now.Tool):
 			behind = append(behind, t.Name()+" keeps its version, as with a `# keep` comment")
+		case version != "" && uses[0].isLikeCallers: // they take the version, or are reported
 		case slices.ContainsFunc(uses, func(use Use) bool { return fits(use.Requirement) }):
 			isTaken = true
 		default:

@@ -20,6 +20,9 @@ type Use struct {
 
 	origin Origin // of Version
 	isOpen bool   // the choice depends on a list of versions that has not been requested
+
+	isLikeCallers        bool // of a library: its callers use Version too
+	hasCallersPrerelease bool // only a caller names Version. Requirement names it too, and a pin in mirror_json records why
 }
 
 // Find returns the use of a provider, or of a module at a call site. It is zero if there is none.

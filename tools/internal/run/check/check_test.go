@@ -26,6 +26,7 @@ type project struct {
 	program        string
 	config         string // name of a file in the workspace, for tflint or terraform-docs
 	check          usercheck.Check
+	mirror         stage.Mirror
 }
 
 // withBoth runs a test with terraform, and with tofu where TOFU names one.
@@ -82,7 +83,7 @@ func (p *project) run(command string, args ...string) (code int, out string, err
 	}
 	module := stage.Module{
 		Tool: p.tool, Label: "//live:live", Dir: "_main/live", Files: files, Tests: command == "test",
-		Out: runfiles + "/_main/live/target.stage",
+		Out: runfiles + "/_main/live/target.stage", Mirror: p.mirror,
 	}
 	if command == "custom" {
 		module.PrivateState = p.check.NeedsProviders

@@ -123,6 +123,9 @@ func (m *Module) prepare() (problem, err error) {
 	if err := m.completeConfiguration(dir, c); err != nil {
 		return nil, err
 	}
+	if err := namePrereleases(dir, c.Constraints, packages); err != nil {
+		return nil, err
+	}
 	return nil, m.linkProviders(dir, packages)
 }
 
@@ -134,7 +137,7 @@ func (m *Module) selectForTests(c *config.Configuration) ([]*Choice, error) {
 	if err := m.AddBuilt(m.Built, filepath.Join(m.Out, builtMirrors)); err != nil {
 		return nil, err
 	}
-	return m.SelectPackages(c.Constraints, lock)
+	return m.SelectPackages(m.withPinnedPrereleases(c.Constraints), lock)
 }
 
 // backendFile sorts after the module's own override files, so it wins.

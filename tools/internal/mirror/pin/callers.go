@@ -1,0 +1,174 @@
+package pin
+
+import (
+	"path"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+)
+
+// A library is a module without a root. Its versions serve only its tests, which are worth most with the versions that it is deployed
+// with. This file finds its callers, and what they use.
+
+// libraries are the targets that take versions from their callers.
+type libraries struct {
+	order   []*Target             // each after those of them that call it
+	callers map[*Target][]*Target // direct and indirect ones, without a cycle
+}
+
+// findLibraries follows the local calls of all targets.
+func findLibraries(in Input) libraries {
+	callers := callersOfLibraries(in)
+	found := libraries{callers: map[*Target][]*Target{}}
+	isVisited, isOrdered := map[*Target]bool{}, map[*Target]bool{}
+	var visit func(t *Target)
+	visit = func(t *Target) {
+		if isVisited[t] || len(callers[t]) == 0 {
+			return
+		}
+		isVisited[t] = true
+		for _, caller := range callers[t] {
+			visit(caller)
+			if isOrdered[caller] || len(callers[caller]) == 0 { // otherwise test files call each other's modules in a circle
+				found.callers[t] = append(found.callers[t], caller)
+			}
+		}
+		isOrdered[t] = true
+		found.order = append(found.order, t)
+	}
+	for _, t := range in.Targets {
+		visit(t)
+	}
+	return found
+}
+
+// callersOfLibraries returns the callers of each library that has some.
+func callersOfLibraries(in Input) map[*Target][]*Target {
+	byDir := map[string]*Target{}
+	for _, t := range filter(in.Targets, in.canFollowCallers) {
+		byDir[t.Dir] = t
+	}
+	callers := map[*Target][]*Target{}
+	for _, t := range filter(in.Targets, (*Target).canLead) {
+		for _, call := range t.Config.Local {
+			library := byDir[in.calledDir(t, call)]
+			if library == nil || library == t || slices.Contains(callers[library], t) {
+				continue
+			}
+			// An example calls its module, whose tests may run the example. The module leads then, as it has the constraints of both.
+			isCalledBack := slices.ContainsFunc(library.Config.Local, func(back config.Call) bool { return back.Dir == t.Dir })
+			if isExample := isCalledBack && t.isLibrary() && !call.InTest(); !isExample {
+				callers[library] = append(callers[library], t)
+			}
+		}
+	}
+	return callers
+}
+
+// calledDir returns the directory of a target's local call, relative to the workspace.
+func (in Input) calledDir(t *Target, call config.Call) string {
+	if t.Label == "" { // sync has not converted its paths
+		return path.Join(in.Now.MirrorDir, call.Dir)
+	}
+	return call.Dir
+}
+
+// isLibrary reports whether a target is a module without a root. A directory that sync does not manage counts as a root.
+func (t *Target) isLibrary() bool { return t.Label != "" && !t.hasState() && len(t.Roots) == 0 }
+
+// canFollowCallers reports whether a target is a library whose rule, or else mirror_json, can record a version.
+func (in Input) canFollowCallers(t *Target) bool {
+	isRecorded := t.Listed || t.Gathered && !in.HandWritten
+	return t.isLibrary() && t.hasConfig() && isRecorded
+}
+
+// canLead reports whether libraries may follow a target. The roots of a module stand for it, and the callers of a covered library too.
+func (t *Target) canLead() bool { return t.hasConfig() && t.IsReported() && !t.isCovered() }
+
+// ranks returns the callers of a library in order of precedence: the roots, the modules that nothing calls, and other libraries. So
+// neither an example nor an old pin of a library in between outweighs a root.
+func (l libraries) ranks(t *Target) [][]*Target {
+	rootless := filter(l.callers[t], (*Target).isLibrary)
+	return [][]*Target{except(l.callers[t], (*Target).isLibrary), except(rootless, l.isCalled), filter(rootless, l.isCalled)}
+}
+
+func (l libraries) isCalled(t *Target) bool { return len(l.callers[t]) > 0 }
+
+// lead is what the callers of a library use of one source.
+type lead struct {
+	versions  []string // that the library can take, of the first rank that has any
+	isPending bool     // a caller has no version yet
+	hasMoved  bool     // an upgrade has changed the version of a caller
+}
+
+// decides reports whether a library needs no other source of versions. One that looked for itself while a caller is pending might ask
+// the registry for a release that does not exist.
+func (l lead) decides() bool { return len(l.versions) > 0 || l.isPending }
+
+// leadOf returns what the callers of a target use in place of one of its uses.
+func (c chooser) leadOf(t *Target, use Use, chosen earlier) (l lead) {
+	if c.Upgrade.prescribes(t, use.Source) {
+		return lead{}
+	}
+	for _, rank := range c.libraries.ranks(t) {
+		for _, caller := range rank {
+			for _, theirs := range c.usesOfCaller(caller, use, chosen) {
+				if use.naming(theirs.Version).Allows(theirs.Version) && !slices.Contains(l.versions, theirs.Version) {
+					l.versions = append(l.versions, theirs.Version)
+				}
+				l.isPending = l.isPending || theirs.isOpen || theirs.Version == ""
+				l.hasMoved = l.hasMoved || theirs.Cause == ByUpgrade && isChange(theirs.Old, theirs.Version)
+			}
+		}
+		if len(l.versions) > 0 {
+			break
+		}
+	}
+	return l
+}
+
+// usesOfCaller returns a caller's use of a library's provider, or of the remote module that the same module block leads to.
+func (c chooser) usesOfCaller(caller *Target, use Use, chosen earlier) (uses Uses) {
+	switch {
+	case use.Kind == Provider:
+		return chosen.versions[caller].of(use.Source)
+	case c.HandWritten: // a call has the version of its entry, whoever makes it
+		return nil
+	}
+	for _, call := range caller.Config.Calls {
+		isSameBlock := call.File == use.Call.File && call.Line == use.Call.Line
+		if isSameBlock && ParseModule(call.Source, call.Version, c.Now.Tool) == use.Requirement {
+			uses = append(uses, c.chooseCall(caller, call))
+		}
+	}
+	return uses
+}
+
+// lacksVersion reports whether a target's list has no version of a provider, as after a sync that could not lock it. The extension has
+// selected the newest one for the library's entry since, which must not pass for a pin.
+func (s *State) lacksVersion(t *Target, use Use) bool {
+	return use.Kind == Provider && t.Listed && s.Lists[t.Label].Present && len(s.listed(t, use)) == 0
+}
+
+// upgradesLibrary reports whether an upgrade of its callers moves a library that --root does not name. It does once the last of them
+// has left the library's version.
+func (in Input) upgradesLibrary(t *Target, s situation) bool {
+	isLeftBehind := s.callers.hasMoved && !slices.Contains(s.callers.versions, s.old)
+	return isLeftBehind && !in.Upgrade.mentions(t) && !t.keeps(s.Requirement, in.Now.Tool)
+}
+
+// requirementsOf returns what a use may be decided with: its own requirement, and for a library that with each prerelease which its
+// callers name. Without callers, a library keeps such a prerelease until it is upgraded: their files may only be unreadable.
+func (c chooser) requirementsOf(t *Target, use Use, callers lead) []Requirement {
+	versions := callers.versions
+	if len(versions) == 0 && c.canFollowCallers(t) && !c.isUpgraded(t, use) {
+		versions = c.Now.firstRecord([]string{t.holder()}, use)
+	}
+	all := []Requirement{use.Requirement}
+	for _, version := range versions {
+		if r := use.naming(version); r != use.Requirement {
+			all = append(all, r)
+		}
+	}
+	return all
+}

@@ -1,0 +1,110 @@
+package main
+
+import (
+	"bytes"
+	"os"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/run/stage"
+)
+
+func TestPinsOfLibraries(t *testing.T) {
+	for _, setup := range []string{"sync", "sync and lock files"} {
+		t.Run(setup, func(t *testing.T) {
+			if setup != "sync" { // the short run has each story once
+				testtools.Long(t)
+			}
+			w := newSerialTeam(t) // gather works in the working directory
+			t.Chdir(w.dir)
+			setups[setup](w)
+			testPinsOfLibraries(w)
+		})
+	}
+}
+
+func testPinsOfLibraries(w *team) {
+	expect := func(entries ...string) {
+		w.Helper()
+		w.settled()
+		for _, entry := range entries {
+			if text := w.read("library/BUILD.bazel"); !strings.Contains(text, entry+`"`) {
+				w.Fatalf("the library lacks %s:\n%s", entry, text)
+			}
+		}
+		if text := w.read(bazelLock) + w.read("providers.json"); strings.Contains(text, "4.74.0") {
+			w.Fatalf("a version that nothing uses is locked:\n%s", text)
+		}
+	}
+	// A mistake in the caller, so that its first sync fails, does not give the library the newest version either.
+	w.publish("widget", "3.114.0")
+	w.publish("widget", "4.74.0")
+	w.publish("net", "1.0.0")
+	w.root("prod", "widget", "~> 3.411")
+	w.write("prod/call.tf", callLibrary)
+	w.write("library/main.tf", needs("widget", ">= 3"))
+	w.write("library/main.tftest.hcl", "run \"plan\" {}\n") // so that it gets a lock file
+	w.sync(codeNetwork)
+	w.root("prod", "widget", "~> 3.114")
+	w.sync(0)
+	expect("widget:3.114.0")
+
+	w.publish("widget", "3.117.0")
+	w.lock(codeInput, "--upgrade="+sourceNamed("widget")+":4.74.0")
+	w.expectChanges(w.upgrade("widget", "--json"), "//library:library 3.114.0 3.117.0 upgrade", "//prod:tf 3.114.0 3.117.0 upgrade")
+	expect("widget:3.117.0")
+
+	// A call moves from the root into the library, while another root has a newer version of that module.
+	w.write("prod/net.tf", strings.TrimPrefix(needs("net", "~> 1.0"), needs()))
+	w.update()
+	w.publish("net", "1.1.0")
+	w.root("dev", "net", "~> 1.1")
+	w.update()
+	w.must(os.Rename(w.path("prod/net.tf"), w.path("library/net.tf")))
+	w.expectChanges(w.update())
+	expect("net/aws/1.0.0")
+	w.upgrade("net", "--root=//prod")
+	expect("net/aws/1.1.0")
+
+	// No release meets the library's constraint.
+	w.publish("gadget", "2.9.0")
+	w.publish("gadget", "3.0.2-rc07")
+	w.root("prod", "widget", "~> 3.114", "gadget", "3.0.2-rc07")
+	w.write("library/main.tf", needs("widget", ">= 3", "gadget", ">= 3"))
+	w.sync(0)
+	expect("gadget:3.0.2-rc07")
+	if text := w.read("library/" + stage.LockFile); w.lockFiles && !strings.Contains(text, `"3.0.2-rc07"`) {
+		w.Errorf("the library's lock file lacks the prerelease:\n%s", text)
+	}
+	w.checkRequirements("dev", "library", "prod")
+	w.commit()
+	w.lock(0, "--upgrade")
+	w.write("prod/broken.tf", "oops {")
+	w.sync(codeInput)
+	w.must(os.Remove(w.path("prod/broken.tf")))
+	if changed := w.git("diff"); changed != "" {
+		w.Fatal(changed)
+	}
+
+	w.publish("gadget", "3.0.2")
+	w.replace("prod/main.tf", "3.0.2-rc07", "3.0.2")
+	w.sync(0)
+	expect("gadget:3.0.2")
+	if text := w.read("providers.json"); strings.Contains(text, "rc07") {
+		w.Errorf("left over:\n%s", text)
+	}
+}
+
+// checkRequirements does what a tf_requirements_test does.
+func (w *team) checkRequirements(dirs ...string) {
+	w.Helper()
+	facts := w.TempDir() + "/facts.json"
+	w.must(os.WriteFile(facts, fact.Encode(w.facts()), 0o644))
+	var out bytes.Buffer
+	args := append([]string{"tfmirror", "gather", "--check", "--out=providers.json", "--modules", facts}, dirs...)
+	if code := execute(w.Context(), &environment{args: args, stdout: &out, stderr: &out}); code != 0 {
+		w.Fatalf("gather: exit code %d\n%s", code, &out)
+	}
+}
