@@ -14,6 +14,14 @@ type Outcome struct {
 	Entries   map[string]Entry
 	Shared    []deployment.Shared // the states that roots with different modules or values have
 	Abandoned []string            // the abandoned_states of all roots
+
+	// These keep an entry whose root is gone, because the change may be unfinished.
+	LeftOver    []Entry // the rules that only wait to be deleted
+	HasUnparsed bool    // some BUILD file cannot be read
+}
+
+func (o Outcome) mayStillHave(e Entry) bool {
+	return o.HasUnparsed || slices.ContainsFunc(o.LeftOver, func(rule Entry) bool { return rule.Label == e.Label || rule.Fits(e) })
 }
 
 // Result is the new inventory, and how it differs from the old one.
@@ -71,7 +79,15 @@ func (c *Comparison) Record(o Outcome) Result {
 			l.ContinuedBy = distinct(slices.Concat(l.ContinuedBy, r.claimedBy, nonEmpty(r.takenBy)))
 			result.Left = append(result.Left, l)
 		case !r.isLeft:
-			fresh = append(fresh, Left{Entry: l.Entry, ContinuedBy: c.candidates(r)})
+			gone := k.complete(Left{Entry: l.Entry, ContinuedBy: c.candidates(r)})
+			staysToo := !isLabelTaken && o.mayStillHave(r.Entry) && k.isOpen(gone, nil)
+			if staysToo {
+				result.Roots = append(result.Roots, l.Entry)
+			}
+			if !staysToo || len(gone.ContinuedBy) > 0 {
+				fresh = append(fresh, gone)
+			}
+		case c.isContinued(r.Entry, settled): // its entry had stayed too
 		default:
 			l.IsOwn = l.IsOwn && !slices.ContainsFunc(r.ContinuedBy, c.isGone)
 			if l = k.complete(l); len(l.ContinuedBy) > 0 && k.isOpen(l, l.ContinuedBy) {
@@ -91,6 +107,11 @@ func (c *Comparison) Record(o Outcome) Result {
 	}
 	result.Inventory = result.sorted()
 	return result
+}
+
+func (c *Comparison) isContinued(e Entry, settled map[string]Entry) bool {
+	own := c.own[e.Label]
+	return own != nil && own.State == e.State && fateOf(own, settled) == continued
 }
 
 // settled returns the entries to write. A root that joins the state of another gets none, so the one that had it first stays its owner.

@@ -188,6 +188,7 @@ func (w *Workspace) findShared() {
 // record returns the inventory of the rules as they are written, and reports on its states.
 func (w *Workspace) record() inventory.Inventory {
 	outcome := inventory.Outcome{Entries: map[string]inventory.Entry{}, Shared: w.shared}
+	outcome.HasUnparsed = slices.ContainsFunc(w.tree.all, func(d *directory) bool { return d.broken != "" })
 	var all []*deployment.Evaluated
 	for _, r := range w.roots {
 		evaluated := *w.states.evaluate(r)
@@ -196,6 +197,9 @@ func (w *Workspace) record() inventory.Inventory {
 		if r.call != nil {
 			written := r.describeWith(w.tree, r.call.Attr, environment.MarkOfCall(r.call))
 			evaluated.Generated, evaluated.Providers, evaluated.RemoteModules = written.Generated, written.Providers, written.RemoteModules
+		}
+		if r.isLeftOver() && r.rule != nil {
+			outcome.LeftOver = append(outcome.LeftOver, w.states.asFound(r).Entry)
 		}
 		if hasRule := r.rule != nil || r.call != nil; hasRule && !r.isWithdrawn && !r.isLeftOver() {
 			outcome.Entries[r.label()] = inventory.EntryOf(&evaluated)

@@ -74,3 +74,46 @@ func TestEditedEntryGivesNoOtherVariable(t *testing.T) {
 	c.mentions(c.sync(), "vault_addr")
 	c.roots("db", "tfvars", "prod name db")
 }
+
+func TestEntryStaysAsLongAsItsRule(t *testing.T) {
+	t.Run("renamed in the rule", func(t *testing.T) {
+		c := deployed(t, byPath, inBucket, "db")
+		c.replace("db/BUILD.bazel", `name = "prod"`, `name = "production"`)
+		c.move("db/prod.tfvars", "db/production.tfvars")
+		c.sync()
+		c.deleteRoot("db", "production")
+		c.syncLeaving("b/db/prod to //db:production")
+	})
+	t.Run("renamed in two syncs", func(t *testing.T) {
+		c := deployed(t, byPath, inBucket, "db")
+		c.remove("db/prod.tfvars")
+		c.syncLeaving()
+		c.reported()
+		c.write(files{"db/production.tfvars": ""})
+		c.syncLeaving("b/db/prod to //db:production")
+		c.deleteRoot("db", "prod")
+		c.sync("//db:prod=//db:production")
+		c.hasLeft("b/db/production to //db:production")
+		c.roots("db", "backend_config", "production key db/prod")
+	})
+	t.Run("moved away from the directive", func(t *testing.T) {
+		c := newCheckout(t, files{"s/BUILD.bazel": directive + byPath, "s/db/main.tf": inBucket + managing("db"), "s/db/prod.tfvars": ""})
+		c.sync()
+		c.move("s/db", "u/pg")
+		c.sync()
+		c.write(files{"u/BUILD.bazel": directive + byPath})
+		c.deleteRoot("u/pg", "prod")
+		c.syncLeaving("b/db/prod to //u/pg:prod")
+	})
+}
+
+func TestMoveWithABrokenBuildFile(t *testing.T) {
+	c := deployed(t, byPath, inBucket, "db")
+	c.move("db", "pg")
+	text := c.read("pg/BUILD.bazel")
+	c.write(files{"pg/BUILD.bazel": text + "unfinished(", "app/main.tf": inBucket + managing("app"), "app/prod.tfvars": ""})
+	c.sync()
+	c.write(files{"pg/BUILD.bazel": text})
+	c.syncLeaving()
+	c.roots("pg", "backend_config", "prod key db/prod")
+}

@@ -162,9 +162,12 @@ func (g *Plans) explain(l inventory.Left, address stateaddr.Address, f finding) 
 	if !l.IsOwn {
 		lines[0] = fmt.Sprintf("the state of %s is empty, and it may continue %s, which is gone. Only one root can.", label, l.Label)
 	}
-	if own := g.recorded().Own; l.IsGenerated() && own != nil && !own.Generated.IsZero() {
+	switch own := g.recorded().Own; {
+	case own != nil && l.State.Backend == tfcli.Local && l.WrittenLocation() == inventory.EntryOf(own).WrittenLocation():
+		lines = append(lines, "If the directory has moved without its state file, as in a pull, move that file too.")
+	case l.IsGenerated() && own != nil && !own.Generated.IsZero():
 		lines = append(lines, "To keep the state where it is: "+g.recorded().Current().MoveCommand(l.Entry, label))
-	} else {
+	default:
 		lines = append(lines, "To keep the state where it is, give the root the former address.")
 	}
 	roots := g.recorded().Current().Roots
