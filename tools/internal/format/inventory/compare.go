@@ -3,6 +3,7 @@ package inventory
 import (
 	"slices"
 
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/stateaddr"
 )
 
@@ -190,20 +191,21 @@ func (c *Comparison) matchByRule(records []*record) {
 	if len(groups) == 0 {
 		return
 	}
-	withoutRule, stays := map[string]Root{}, map[spelling]bool{}
+	withoutRule, stays := map[string][]Root{}, map[spelling]bool{} // the first by package
 	for _, root := range c.roots {
 		if m, isDecided := c.Matches[root.Label]; m.Kind == Same {
 			stays[m.Entry.spelling()] = true
-		} else if !isDecided && !root.HasRule {
-			withoutRule[root.Label] = root
+		} else if pkg := deployment.Package(root.Label); !isDecided && !root.HasRule {
+			withoutRule[pkg] = append(withoutRule[pkg], root)
 		}
 	}
 	var undecided []group
 	for _, g := range groups {
-		// db was copied to cache and lost its BUILD file, or it was moved to cache and a new db has taken its place.
 		for _, r := range g.records {
-			if root, exists := withoutRule[r.Label]; exists && !r.isLeft && (root.IsUnread || !r.Values.IsZero() || root.HasAddress(r.State)) {
-				g.roots = append(g.roots, root)
+			for _, root := range withoutRule[deployment.Package(r.Label)] {
+				if c.mayHaveStayed(root, r) {
+					g.roots = append(g.roots, root)
+				}
 			}
 		}
 		switch g.decide(stays[g.records[0].spelling()]) {
@@ -218,6 +220,18 @@ func (c *Comparison) matchByRule(records []*record) {
 	for _, g := range undecided {
 		c.leaveUnchanged(g)
 	}
+}
+
+// mayHaveStayed reports whether a root without a rule, in the package of a record, may continue it although another root's rule fits.
+// db was moved to cache and a new db has taken its place, or it was copied to cache and has then lost its rule or renamed its environment.
+func (c *Comparison) mayHaveStayed(root Root, r *record) bool {
+	switch {
+	case r.isLeft:
+		return false
+	case root.Label == r.Label:
+		return root.IsUnread || !r.Values.IsZero() || root.HasAddress(r.State)
+	}
+	return !r.Values.IsZero() && c.own[root.Label] == nil
 }
 
 // decide asks the user only if the answer would make a difference. mayBeCopy says that a root which has stayed has the same spelling, as

@@ -145,6 +145,10 @@ func TestCompare(t *testing.T) {
 			entries: []Entry{db}, roots: []root{noRule(db), rekeyed("//pg:prod", "db", "pg")},
 			want: result{Contested: []string{"//db:prod", "//pg:prod"}},
 		},
+		"copied, and an environment of the original is renamed": {
+			entries: []Entry{db}, roots: []root{rekeyed("//cache:prod", "db", "cache"), noRule(at("//db:live", "live"))},
+			want: result{Contested: []string{"//cache:prod", "//db:live"}},
+		},
 		"the directive is edited": {
 			entries: []Entry{db}, roots: []root{rekeyed("//db:prod", "db", "new")},
 			want: result{Continues: m{"//db:prod": "//db:prod"}, Left: m{"b/db": "//db:prod own"}},

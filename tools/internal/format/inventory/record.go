@@ -202,6 +202,8 @@ func (c *Comparison) follow(labels []string) (present []string) {
 		switch {
 		case c.isGone(label):
 			present = append(present, c.candidates(r)...)
+		case r != nil && r.takenBy != "" && exists && len(r.ClaimedBy) > 0: // it is unknown which of the two the label has meant
+			present = append(present, r.takenBy, label)
 		case r != nil && r.takenBy != "":
 			present = append(present, r.takenBy)
 		case r != nil, exists:

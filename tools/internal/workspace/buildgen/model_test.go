@@ -79,7 +79,9 @@ func runSequence(t *testing.T, seed uint64, h habit) (log []string) {
 		for range min(i, draw(s, 1, 1, 2)) {
 			draw(s, s.moveStack, s.moveByCopy, s.copyStack, s.swapStacks, s.renameEnvironment, s.loseRules, s.editDirective, s.replaceStack)()
 		}
-		s.deploy()
+		if s.deploy(); len(s.last.Errors) > 0 { // sync has refused an address, and the user has no answer to that
+			break
+		}
 	}
 	return s.log
 }
@@ -151,7 +153,7 @@ func (s *sequence) moveByCopy() {
 
 func (s *sequence) swapStacks() {
 	a, b := s.drawStack(), s.drawStack()
-	if a != b {
+	if a != b && !s.hasCopied { // a copy in the place of its original cannot be told from it
 		s.moveTo(a, "swap")
 		s.moveTo(b, a)
 		s.moveTo("swap", b)

@@ -2,6 +2,7 @@ package buildgen
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -19,7 +20,9 @@ func separateStates(all []*root, e evaluator, findings *Findings) []*root {
 		return all
 	}
 	isWithdrawn := map[*root]bool{}
-	for _, roots := range e.groupByState(all) {
+	byState := e.groupByState(all)
+	for _, state := range slices.Sorted(maps.Keys(byState)) {
+		roots := byState[state]
 		if len(roots) < 2 || !slices.ContainsFunc(roots, func(r *root) bool { return r.environment != nil }) {
 			continue
 		}
