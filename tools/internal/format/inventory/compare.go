@@ -201,9 +201,10 @@ func (c *Comparison) matchByRule(records []*record) {
 	}
 	var undecided []group
 	for _, g := range groups {
+		mayBeCopy := g.wouldChange()
 		for _, r := range g.records {
 			for _, root := range withoutRule[deployment.Package(r.Label)] {
-				if c.mayHaveStayed(root, r) {
+				if (mayBeCopy || root.Label == r.Label) && c.mayHaveStayed(root, r) {
 					g.roots = append(g.roots, root)
 				}
 			}
@@ -234,10 +235,14 @@ func (c *Comparison) mayHaveStayed(root Root, r *record) bool {
 	return !r.Values.IsZero() && c.own[root.Label] == nil
 }
 
+func (g group) wouldChange() bool {
+	return slices.ContainsFunc(g.roots, func(root Root) bool { return root.WouldChange })
+}
+
 // decide asks the user only if the answer would make a difference. mayBeCopy says that a root which has stayed has the same spelling, as
 // when each account has its own bucket and the same keys.
 func (g group) decide(mayBeCopy bool) Kind {
-	wouldChange := slices.ContainsFunc(g.roots, func(root Root) bool { return root.WouldChange })
+	wouldChange := g.wouldChange()
 	wouldShare := g.records[0].namesOneState() && len(g.roots) > len(g.records)
 	isPair := len(g.roots) == 1 && len(g.records) == 1
 	switch {
