@@ -3,7 +3,6 @@ package bench
 import (
 	"flag"
 	"fmt"
-	"regexp"
 	"testing"
 	"time"
 )
@@ -18,13 +17,12 @@ var rootCount = flag.Int("roots", 16, "number of root modules in BenchmarkShared
 func BenchmarkSecondJob(b *testing.B) {
 	c := newComparison(b, 1)
 	script := readRecipe(b).settings + "bazel run --lockfile_mode=error //" + rootDir(0) + ":tf -- plan -no-color"
-	plain, bazel, untuned := cost{name: "Terraform"}, cost{name: "Bazel"}, cost{name: "Bazel, without the JVM option"}
+	plain, bazel := cost{name: "Terraform"}, cost{name: "Bazel"}
 	for b.Loop() {
 		plain.add(c.terraformJob(0))
 		bazel.add(c.bazelJob(script))
-		untuned.add(c.bazelJob(regexp.MustCompile(`.*--host_jvm_args.*`).ReplaceAllString(script, "")))
 	}
-	c.report(1, plain, bazel, untuned)
+	c.report(1, plain, bazel)
 }
 
 // BenchmarkSharedJobs plans such roots in two jobs with the workflow of docs/guides/ci.md, for a pull request that changes them
@@ -69,10 +67,10 @@ func (c *cost) add(job cost) {
 }
 
 // report prints the means of an iteration as a table of docs/reference/benchmarks.md.
-func (c *comparison) report(roots int, plain cost, bazel ...cost) {
+func (c *comparison) report(roots int, plain, bazel cost) {
 	table := "\n| | Requests | Downloaded | Read | CPU time | Time | Speedup |\n|---|---|---|---|---|---|---|"
 	n := float64(c.N)
-	for i, total := range append([]cost{plain}, bazel...) {
+	for i, total := range []cost{plain, bazel} {
 		if total.plans != roots*c.N {
 			c.Errorf("%s made %d plans, want %d", total.name, total.plans, roots*c.N)
 		}
