@@ -11,6 +11,7 @@ import (
 	"github.com/bazelbuild/bazel-gazelle/rule"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/workspace/buildeval"
 )
 
@@ -194,9 +195,8 @@ func (d *directory) staleModules() []*rule.Rule {
 
 // splitLabel returns the directory and the name of a label. Both are empty unless it is in the main repository.
 func (d *directory) splitLabel(text string) (dir, name string) {
-	l, err := label.Parse(text)
-	if err != nil || l.Repo != "" && l.Repo != "@" && l.Repo != d.config.RepoName {
+	if text == "" { // the attribute is missing or computed
 		return "", ""
 	}
-	return path.Clean(l.Abs("", d.pkg()).Pkg), l.Name
+	return deployment.Split(text, d.pkg(), d.config.RepoName)
 }
