@@ -88,7 +88,7 @@ func (env *environment) withMirror(ctx context.Context, flags withMirrorFlags, c
 	if err != nil {
 		return err
 	}
-	mirror, err := withmirror.Open(provider.Tool(flags.tool), flags.program, flags.packages)
+	mirror, err := withmirror.Open(ctx, provider.Tool(flags.tool), flags.program, flags.packages)
 	if err != nil {
 		return err
 	}

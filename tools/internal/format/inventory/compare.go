@@ -239,14 +239,14 @@ func (g group) wouldChange() bool {
 	return slices.ContainsFunc(g.roots, func(root Root) bool { return root.WouldChange })
 }
 
-// decide asks the user only if the answer would make a difference. mayBeCopy says that a root which has stayed has the same spelling, as
-// when each account has its own bucket and the same keys.
-func (g group) decide(mayBeCopy bool) Kind {
+// decide asks the user only if the answer would make a difference. anotherStays says that a root which has stayed has the same spelling,
+// as when each account has its own bucket and the same keys.
+func (g group) decide(anotherStays bool) Kind {
 	wouldChange := g.wouldChange()
 	wouldShare := g.records[0].namesOneState() && len(g.roots) > len(g.records)
 	isPair := len(g.roots) == 1 && len(g.records) == 1
 	switch {
-	case wouldChange && (!isPair || mayBeCopy), wouldShare:
+	case wouldChange && (!isPair || anotherStays), wouldShare:
 		return Contested
 	case isPair && (wouldChange || g.records[0].State.IsKnown()):
 		return Moved

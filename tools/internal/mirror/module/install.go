@@ -13,13 +13,17 @@ import (
 // Install unpacks a package into dir, which must not exist. Files get the modes that `terraform init` gives them: those
 // of the archive, or for a git repository those of a checkout.
 func Install(archive string, p fact.ModulePackage, dir string) error {
-	return install(archive, p, dir, func(string, tree) error { return nil })
+	return install(archive, p, dir, func(*unpacker, string, string) error { return nil })
 }
 
 // Extract is Install for an archive that is used for the first time, and also compares the files with the content hash.
 // A check may have confirmed only that hash, so the SHA-256, type and prefix of the fact do not vouch for the files.
 func Extract(archive string, p fact.ModulePackage, dir string) error {
-	return install(archive, p, dir, func(unpacked string, files tree) error {
+	return install(archive, p, dir, func(u *unpacker, unpacked, scratch string) error {
+		files, err := u.readAll(archive, p.Type, unpacked, scratch)
+		if err != nil {
+			return err
+		}
 		content, err := files.hash()
 		if err != nil || content == p.Content {
 			return err
@@ -33,7 +37,7 @@ func Extract(archive string, p fact.ModulePackage, dir string) error {
 }
 
 // install makes dir only if check accepts the files.
-func install(archive string, p fact.ModulePackage, dir string, check func(unpacked string, files tree) error) error {
+func install(archive string, p fact.ModulePackage, dir string, check func(u *unpacker, unpacked, scratch string) error) error {
 	sum, err := provider.FileSHA256(archive)
 	if err != nil {
 		return err
@@ -58,11 +62,7 @@ func install(archive string, p fact.ModulePackage, dir string, check func(unpack
 	if err := errors.Join(u.unpack(archive, p.Type, unpacked), os.Chmod(unpacked, 0o755)); err != nil {
 		return err
 	}
-	files, err := u.readAll(archive, p.Type, unpacked, scratch)
-	if err != nil {
-		return err
-	}
-	if err := check(unpacked, files); err != nil {
+	if err := check(u, unpacked, scratch); err != nil {
 		return err
 	}
 	return os.Rename(unpacked, dir)

@@ -3,7 +3,6 @@ package withmirror
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -19,6 +18,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/run/digest"
 	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/support/checkpoint"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -42,7 +42,7 @@ type unpacked struct {
 }
 
 // Open finds the packages beside their stamps. It fails if one has changed since Bazel unpacked it, because init would accept its hash.
-func Open(tool provider.Tool, program string, stamps []string) (m Mirror, err error) {
+func Open(ctx context.Context, tool provider.Tool, program string, stamps []string) (m Mirror, err error) {
 	m.tool = tool
 	if m.program, err = filepath.Abs(program); err != nil {
 		return Mirror{}, err
@@ -52,7 +52,7 @@ func Open(tool provider.Tool, program string, stamps []string) (m Mirror, err er
 	group.SetLimit(runtime.NumCPU())
 	for i, stamp := range stamps {
 		group.Go(func() (err error) {
-			if m.packages[i], err = openPackage(stamp, tool); err != nil {
+			if m.packages[i], err = openPackage(ctx, stamp, tool); err != nil {
 				return fmt.Errorf("%s: %w.\n%s", stamp, err, refetchAdvice)
 			}
 			return nil
@@ -61,7 +61,7 @@ func Open(tool provider.Tool, program string, stamps []string) (m Mirror, err er
 	return m, group.Wait()
 }
 
-func openPackage(stamp string, tool provider.Tool) (p unpacked, err error) {
+func openPackage(ctx context.Context, stamp string, tool provider.Tool) (p unpacked, err error) {
 	if p.pluginDir, err = (stage.Package{Stamp: stamp}).PluginDir(); err != nil {
 		return p, err
 	}
@@ -70,7 +70,7 @@ func openPackage(stamp string, tool provider.Tool) (p unpacked, err error) {
 		return p, fmt.Errorf("found %d packages next to it, expected one", len(found))
 	}
 	p.dir = filepath.Join(p.pluginDir, found[0])
-	if p.hash, err = p.hashOnce(digest.Of(p.dir, digest.Stat(stamp))); err != nil {
+	if p.hash, err = p.hashOnce(ctx, digest.Of(p.dir, digest.Stat(stamp))); err != nil {
 		return p, err
 	}
 	p.platform = path.Base(found[0])
@@ -83,9 +83,9 @@ func openPackage(stamp string, tool provider.Tool) (p unpacked, err error) {
 }
 
 // hashOnce returns the h1: checksum, and keeps it under an ID, because a large provider takes seconds.
-func (p unpacked) hashOnce(id string) (string, error) {
+func (p unpacked) hashOnce(ctx context.Context, id string) (string, error) {
 	compute := func() ([]byte, error) {
-		hash, err := p.hashChecked()
+		hash, err := p.hashChecked(ctx)
 		return []byte(hash.String()), err
 	}
 	dir, err := cacheDir("checked-h1")
@@ -97,20 +97,14 @@ func (p unpacked) hashOnce(id string) (string, error) {
 	return string(hash), err
 }
 
-func (p unpacked) hashChecked() (provider.Hash, error) {
+func (p unpacked) hashChecked(ctx context.Context) (provider.Hash, error) {
 	tail := filepath.Join(filepath.Dir(p.pluginDir), stage.ArchiveTail)
 	if !fsutil.Exists(tail) { // on Windows
 		return provider.HashDir(p.dir)
 	}
 	return provider.HashChecked(p.dir, tail, func(path string, seen io.Writer) ([]byte, error) {
-		file, err := os.Open(path)
-		if err != nil {
-			return nil, err
-		}
-		defer file.Close()
-		sum := sha256.New()
-		_, err = io.Copy(io.MultiWriter(sum, seen), file)
-		return sum.Sum(nil), err
+		sum, _, err := checkpoint.Copy(ctx, seen, path)
+		return sum, err
 	})
 }
 
