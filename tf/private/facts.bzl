@@ -16,7 +16,7 @@ EXTENSION_ID = "{}%tf_repositories".format(Label("//tf:extensions.bzl"))
 _UNREADABLE = """MODULE.bazel.lock is not plain JSON, so its facts cannot be read.
 Remove comments and merge conflict markers, and save it as UTF-8 without a byte order mark; or restore it from version control."""
 
-_UNDONE = """WARNING: the lock target's last update of MODULE.bazel.lock was undone, as Bazel before 8.8 and 9.3 does on shutdown.
+_UNDONE = """WARNING: the last update of MODULE.bazel.lock was undone, as Bazel before 8.8 and 9.3 does on shutdown.
 Run `bazel run //:providers_lock` again, with the same arguments."""
 
 def resolve_key(entry):

@@ -41,7 +41,7 @@ func compileHelper(ctx context.Context, dir, digest, platform string) (helper, e
 	build.Env = append(build.Environ(), "GOOS="+system, "GOARCH="+architecture,
 		"CGO_ENABLED=0", "GOAMD64=v1", "GOARM64=v8.0", "GOFIPS140=off", "GOFLAGS=-mod=readonly", "GOWORK=off")
 	if log, err := build.CombinedOutput(); err != nil {
-		return helper{}, fmt.Errorf("compiling the helper for %s: %w\n%s", platform, err, bytes.TrimSpace(log))
+		return helper{}, fmt.Errorf("compiling tfmirror for %s: %w\n%s", platform, err, bytes.TrimSpace(log))
 	}
 	binary, err := os.ReadFile(output)
 	if err != nil {
@@ -59,7 +59,7 @@ func checkGo(recorded, built string) error {
 	if goversion.Compare(built, recorded) >= 0 || !goversion.IsValid(built) {
 		return nil
 	}
-	return fmt.Errorf("MODULE.bazel records a helper built with %s, and this is the older %s. Run the command again with GOTOOLCHAIN=%[1]s, "+
+	return fmt.Errorf("MODULE.bazel records tfmirror built with %s, and this is the older %s. Run the command again with GOTOOLCHAIN=%[1]s, "+
 		"or delete the `go` line of tfmirror.cached to accept the older version", recorded, built)
 }
 
@@ -73,7 +73,8 @@ func compileHelpers(ctx context.Context, compile compiler, s sources, platforms 
 	if err := os.CopyFS(dir, s.files); err != nil {
 		return nil, err
 	}
-	fmt.Fprintf(progress, "Compiling the helper for %s. The first run takes a few minutes.\n", strings.Join(platforms, ", "))
+	fmt.Fprintf(progress, "Compiling tfmirror, the program behind the rules, for %s. The first run takes a few minutes.\n",
+		strings.Join(platforms, ", "))
 	var helpers []helper
 	for _, platform := range platforms {
 		built, err := compile(ctx, dir, s.digest(), platform)

@@ -74,7 +74,7 @@ func configure(w workspace, o options) (next string, notes []string, err error) 
 		notes = append(notes, "Bazel before 8.6 does not record providers in MODULE.bazel.lock. Consider "+bazel8+" in .bazelversion.")
 	}
 	if support == crashesOnFileURL {
-		notes = append(notes, "Bazel 9.1.0 can crash while it adds the helper to its cache. Use 9.1.1 or later in .bazelversion.")
+		notes = append(notes, "Bazel 9.1.0 can crash while it adds tfmirror to its cache. Use 9.1.1 or later in .bazelversion.")
 	}
 	if len(w.bazelversion.changes) > 0 && usesWorkspaceFile(w.dir) {
 		notes = append(notes, "Bazel 8 reads WORKSPACE only with --enable_workspace, and Bazel 9 not at all. If you still need that file, "+
@@ -87,7 +87,7 @@ func configure(w workspace, o options) (next string, notes []string, err error) 
 	m := w.module
 	m.addDependency()
 	if m.isPatched() {
-		notes = append(notes, "The override keeps its patches. If they change Go sources, every CI job needs Go and compiles the helper. "+
+		notes = append(notes, "The override keeps its patches. If they change Go sources, every CI job needs Go and compiles tfmirror. "+
 			"To avoid that, apply them to your clone, remove them from the override, and install again.")
 	}
 	if m.hasForeignHub() {
@@ -109,7 +109,7 @@ func configure(w workspace, o options) (next string, notes []string, err error) 
 	if isNew || !usesSync { // otherwise sync has placed the lock target, perhaps in another package
 		w.top.addLockTarget(m.repository())
 		if w.top.lockLabel() == "" {
-			notes = append(notes, "The name "+lockTarget+" is taken, so no lock target was added. Declare a "+lockRule+
+			notes = append(notes, "The name "+lockTarget+" is taken, so that target was not added. Declare a "+lockRule+
 				" with another name, and use that in your workflows.")
 		}
 	}

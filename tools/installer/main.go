@@ -77,9 +77,9 @@ func newCommand(compile compiler) *cobra.Command {
 		terraform.versionFile, terraform.defaultVersion, tofu.versionFile, tofu.defaultVersion))
 	flags.BoolVar(&o.tofu, "tofu", false, "use OpenTofu instead of Terraform")
 	flags.StringSliceVar(&o.platforms, "platform", nil,
-		"more `platforms` to cache the helper for, such as darwin_arm64; this machine's and linux_amd64 are always included")
+		"more `platforms` to cache tfmirror for, such as darwin_arm64; this machine's and linux_amd64 are always included")
 	flags.StringVar(&hosted, "url", "",
-		"`URL` of a directory where you will host the archive and prebuilt helpers; --url= returns to a committed archive")
+		"`URL` of a directory where you will host the archive and the tfmirror binaries; --url= returns to a committed archive")
 	flags.StringVar(&o.checkout, "checkout", ".", "the checkout of rules_tf_mirror")
 	flags.Lookup("checkout").Hidden = true // tools/install sets it
 	return command

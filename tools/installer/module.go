@@ -232,6 +232,6 @@ func (m module) setHelpers(helpers []helper, digest, url string) {
 		}
 	})
 	if isChanged {
-		tag.file.changed("recorded the helper's checksums for %s, built with %s", strings.Join(platforms, ", "), helpers[0].goVersion)
+		tag.file.changed("recorded tfmirror's checksums for %s, built with %s", strings.Join(platforms, ", "), helpers[0].goVersion)
 	}
 }

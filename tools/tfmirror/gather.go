@@ -54,7 +54,7 @@ func newGatherCommand(env *environment) *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&flags.out, "out", "", "mirror_json file; file names in it are relative to its directory; - prints it")
 	f.StringVar(&flags.tool, "tool", string(provider.Terraform), "terraform or tofu; selects the language rules and default registry")
-	f.StringVar(&flags.manifest, "manifest", "", "manifest of the lock target, to take the tool from")
+	f.StringVar(&flags.manifest, "manifest", "", "manifest of tf_providers_lock, to take the tool from")
 	f.StringVar(&flags.modules, "modules", "", "facts about remote modules, as JSON; others must be installed")
 	f.BoolVar(&flags.check, "check", false, "compare instead of writing; exit code 1 and a diff if the file is stale")
 	f.BoolVar(&flags.json, "json", false, "print each constraint with its file and line, as JSON")

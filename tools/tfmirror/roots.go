@@ -27,7 +27,7 @@ const (
 	codeInterrupted = 130
 )
 
-const rootsTarget = "bazel run @rules_tf_mirror//tf:roots"
+const rootsTarget = "bazel run //:roots"
 
 // rootsCommand has the flags of `tfmirror roots`.
 type rootsCommand struct {

@@ -44,7 +44,7 @@ func newSyncCommand(env *environment) *cobra.Command {
 		Use:   "sync --manifest FILE --lockfile MODULE.bazel.lock --extension ID",
 		Short: "Generate BUILD files from Terraform configurations, and lock what they require",
 		Long: `Writes a tf_module for each directory with a configuration, a tf_root_module
-for each backend, the lock target and the mirror_json file, and locks new
+for each backend, //:providers_lock and the mirror_json file, and locks new
 providers and remote modules. Without a mirror_json file it prints the entries
 that MODULE.bazel lacks. An invalid directory is reported and does not affect
 others.
@@ -212,7 +212,7 @@ func (s *syncRun) printSummary() {
 	for _, line := range lines {
 		fmt.Fprintln(s.stdout, printable.Line(line))
 	}
-	fmt.Fprintf(s.stdout, "Modules: %d. Root modules: %d. Files %s: %d.\n", r.Modules, r.Roots, verb, len(r.Changed))
+	fmt.Fprintf(s.stdout, "Modules: %d. Roots: %d. Files %s: %d.\n", r.Modules, r.Roots, verb, len(r.Changed))
 }
 
 func (s *syncRun) describeRetained(entry string) string {

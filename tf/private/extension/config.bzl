@@ -37,7 +37,7 @@ Use a list of the dict's values:
     mirror = {{"widget": "acme/widget:1.4.0"}},  # before, with rules_tf
     mirror = ["acme/widget:1.4.0"],            # now"""
 
-_CONFLICT = "{} has a merge conflict, so its entries are unavailable. Sync or the lock target resolves it."
+_CONFLICT = "{} has a merge conflict, so its entries are unavailable. Sync or //:providers_lock resolves it."
 
 def _name(module):
     return 'module "{}"'.format(module.name) if module.name else "the root module"

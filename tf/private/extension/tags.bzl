@@ -42,7 +42,7 @@ added to `platforms`. Root module only.""",
         ),
         "provider_locks": attr.label_list(
             allow_files = True,
-            doc = """Dependency lock files (`.terraform.lock.hcl`) in this workspace, whose `zh:` hashes verify unsigned
+            doc = """`.terraform.lock.hcl` files in this workspace, whose `zh:` hashes verify unsigned
 versions. A hash that contradicts a signature is an error. Root module only.""",
         ),
         "provider_locks_strict": attr.bool(

@@ -36,7 +36,7 @@ def tf_provider(name, source, version, binary, visibility = ["//visibility:publi
     """A provider that Bazel builds, for `built_providers` of `tf_module` and `tf_root_module`.
 
     It takes the place of all published versions of its source. Sync lists it in the targets that require that source, and
-    queries no registry for it. Dependency lock files have its version without checksums, so a rebuild does not change them.
+    queries no registry for it. `.terraform.lock.hcl` has its version without checksums, so a rebuild does not change that file.
 
     Args:
         name: name of the target.

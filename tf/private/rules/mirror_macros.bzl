@@ -24,7 +24,7 @@ def tf_providers_lock(
     `--upgrade` selects the latest versions that the constraints allow, and `--outdated` lists newer ones. `--check` writes
     nothing, and exits with 1 if a file is out of date.
 
-    In CI, make the check the first Bazel command, so that a tampered lockfile cannot take effect:
+    In CI, make the check the first Bazel command, so that a tampered MODULE.bazel.lock cannot take effect:
 
         bazel run --lockfile_mode=off //:providers_lock -- --check --base refs/remotes/origin/main
 
@@ -37,7 +37,7 @@ def tf_providers_lock(
         mirror_json: package-relative path of a file to generate for `mirror_json` of `tf.download`. It lists the providers and
             remote modules of `requirements`, and what requires each. Hand-written string entries are preserved.
         requirements: package-relative paths of root modules, or `.`. Their test files and all modules that they call, local or
-            remote, are read too. A single `.tf` or `.tf.json` file limits `mirror_json` to that file; the dependency lock file
+            remote, are read too. A single `.tf` or `.tf.json` file limits `mirror_json` to that file; `.terraform.lock.hcl`
             still covers its whole directory.
         tags: additional tags.
         **kwargs: common attributes, such as `visibility`.

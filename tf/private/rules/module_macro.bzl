@@ -68,14 +68,7 @@ def tf_module(
     | `<name>.docs` | whether `README.md` is current, if `tf.download` has a `tfdoc_version` |
     | `<name>.<check>` | each `tf_check` in `checks` |
 
-    Checks need no network, and Bazel's `linux-sandbox` blocks it unless they are tagged `requires-network`. It stays open
-    where Bazel cannot use that sandbox: on Ubuntu 24.04, GitHub's runners, in most containers and on Windows. On macOS,
-    it stays open for all checks but `.fmt` and `.docs`. Even so, a test without that tag does not get the machine's
-    cloud role.
-
-    Each provider has the version in
-    the module's `.terraform.lock.hcl`; else the one in `providers`; else that of the mirror entry with the module's own
-    constraint; else the newest one in the mirror that the module and its deps allow.
+    Checks need no network (see docs/guides/tests.md), and use the module's pinned versions (see docs/concepts/versions.md).
 
     Args:
         name: name of the target; by convention that of its directory, and `module` at the top of the workspace.

@@ -100,7 +100,7 @@ def tf_root_module(
         tfvars_contents = {},
         before_apply = [],
         **kwargs):
-    """A root module: one executable for every terraform command.
+    """A root: a module with one state and one set of variables. It is one executable for every terraform command.
 
         bazel run //live:prod -- plan
         bazel run //live:prod -- apply
@@ -130,7 +130,7 @@ def tf_root_module(
             tree, and fails where that is impossible. `False` always stages, and only warns of paths that leave the tree.
         providers: as for `tf_module`, plus those that only the state still uses. Sync keeps these until `--prune`.
         remote_modules: as for `tf_module`.
-        after: root modules that `@rules_tf_mirror//tf:roots` applies before this one (see docs/guides/many-roots.md).
+        after: roots that `//:roots` applies before this one (see docs/guides/many-roots.md).
         tfvars_from: variables whose value is another root's output, such as `{"vpc_id": "//net:tf#vpc_id"}`. It is read
             from that root's state at run time, and implies the order. A sensitive output needs a sensitive variable.
         workspace: the Terraform workspace, which must exist. With this attribute or one of the next two, the root

@@ -24,7 +24,7 @@ jobs:
           key: downloads-${{ hashFiles('MODULE.bazel', 'MODULE.bazel.lock') }}
           restore-keys: downloads-
       - if: steps.cache.outputs.cache-hit != 'true'
-        uses: actions/setup-go@v6 # compiles the helper for the cache
+        uses: actions/setup-go@v6 # compiles tfmirror for the cache
         with: { go-version-file: .rules_tf_mirror/.go-version, cache: false }
       - run: echo "common --repository_cache=$HOME/.cache/bazel-downloads" >> ~/.bazelrc
       - id: fill # also with what unchanged roots and tests need

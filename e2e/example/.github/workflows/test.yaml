@@ -15,7 +15,7 @@ jobs:
           key: downloads-${{ hashFiles('MODULE.bazel', 'MODULE.bazel.lock') }}
           restore-keys: downloads-
       - if: steps.cache.outputs.cache-hit != 'true'
-        uses: actions/setup-go@v6 # compiles the helper for the cache
+        uses: actions/setup-go@v6 # compiles tfmirror for the cache
         with: { go-version-file: .rules_tf_mirror/.go-version, cache: false }
       - run: sudo sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0 # lets Bazel sandbox the tests on Ubuntu 24.04
       - run: echo "common --repository_cache=$HOME/.cache/bazel-downloads" >> ~/.bazelrc

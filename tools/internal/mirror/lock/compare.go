@@ -34,7 +34,7 @@ func compareFacts(o Options, known memory, found answers, wanted fact.Facts, rep
 			unverified[about.Source]++
 		case isUnwanted:
 			report.differ(o.Lockfile, key, "- "+string(shownFact(key, current[key])),
-				"nothing in MODULE.bazel needs it; the lock target removes it")
+				"nothing in MODULE.bazel needs it; //:providers_lock removes it")
 		default:
 			isFromServer := !failed[about.Source] && !known.reuse(o)(key)
 			report.differ(o.Lockfile, key, changedFact(key, current[key], wanted[key], isFromServer)...)
@@ -50,7 +50,7 @@ func compareFacts(o Options, known memory, found answers, wanted fact.Facts, rep
 			name = gone[source][0]
 		}
 		report.differ(o.Lockfile, name, fmt.Sprintf("missing, but present in %s (facts: %d)", revision, len(gone[source])),
-			fmt.Sprintf("`git checkout %s -- %s` restores the facts; the lock target would resolve them from scratch",
+			fmt.Sprintf("`git checkout %s -- %s` restores the facts; //:providers_lock would resolve them from scratch",
 				revision, filepath.Base(o.Lockfile)))
 	}
 }
@@ -100,8 +100,8 @@ func changedFact(key string, old, now json.RawMessage, isFromServer bool) (lines
 		}
 	}
 	if hasWrongMember && fact.ParseKey(key).Topic == fact.HashTopic {
-		lines = append(lines, "if a .terraform.lock.hcl has the same wrong hash, delete this fact before you run the "+
-			"lock target, which trusts a hash that both agree on")
+		lines = append(lines, "if a .terraform.lock.hcl has the same wrong hash, delete this fact before you run "+
+			"//:providers_lock, which trusts a hash that both agree on")
 	}
 	return lines
 }

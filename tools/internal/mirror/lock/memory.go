@@ -75,10 +75,10 @@ func readLockfile(o Options, report *Report) (memory, error) {
 			"Restore the file from version control, or delete it and run bazel mod deps", o.Lockfile)
 	case !m.hasFacts && needsFacts:
 		return m, fmt.Errorf("%s has no facts: Bazel records them from 8.5 on.\n"+
-			"Upgrade Bazel, or write .terraform.lock.hcl files instead (lock_files = True on the lock target)", o.Lockfile)
+			"Upgrade Bazel, or write .terraform.lock.hcl files instead (lock_files = True on //:providers_lock)", o.Lockfile)
 	case m.hasFacts && m.hasRepositories && o.Check != Write:
 		report.differ(o.Lockfile, "moduleExtensions", "contains repositories of rules_tf_mirror, which Bazel would "+
-			"use unverified; only Bazel before 8.5 writes such entries, and the lock target removes them")
+			"use unverified; only Bazel before 8.5 writes such entries, and //:providers_lock removes them")
 	}
 	if o.Offline {
 		maps.DeleteFunc(m.recorded, func(key string, _ json.RawMessage) bool {

@@ -198,7 +198,7 @@ func (p *Plan) checkLasts() error {
 			}
 			next := highest(p.Merge.recover(t, use, only(use.Version), (*State).pinned))
 			if next != use.Version {
-				return fmt.Errorf("the merge gives %s %s %s. Run sync or the lock target and commit, then request %s",
+				return fmt.Errorf("the merge gives %s %s %s. Run sync or //:providers_lock and commit, then request %s",
 					t.Name(), Short(use.Source, p.Now.Tool), next, use.Version)
 			}
 		}

@@ -258,7 +258,7 @@ var (
 		Says:  "verification failed: checksum mismatch with the recorded tool.",
 		Found: "%s.",
 		Do: "HashiCorp re-signed the macOS packages of terraform up to 1.4 in 2023. Any other change is suspicious. " +
-			"To record the current checksums, run the lock target with --upgrade and the tool's name.",
+			"To record the current checksums, run //:providers_lock with --upgrade and the tool's name.",
 	})
 	listedTwice = define(alarm{
 		Reason: "listed_twice", Kind: fact.WrongChecksum,
@@ -305,7 +305,7 @@ var (
 		Reason: "signature_not_checked",
 		Says:   "its signature was not checked again.",
 		Found:  "It comes from %s, which has no signatures. Its packages match the recorded checksums.",
-		Do:     "Run the lock target with --check where the origin registry is reachable.",
+		Do:     "Run //:providers_lock with --check where the origin registry is reachable.",
 	})
 	changeAccepted = define(alarm{
 		Reason: "change_accepted",

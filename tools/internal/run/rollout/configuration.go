@@ -22,7 +22,7 @@ func (c Command) checkConfiguration(ctx context.Context, s *selection.Selection)
 		return nil
 	}
 	if c.Invocation.IsTool {
-		c.Say("warning: //tf:roots was built as a tool, so the flags of this `bazel run` are unknown. Pass those for %s with --build-flag", root)
+		c.Say("warning: //:roots was built as a tool, so the flags of this `bazel run` are unknown. Pass those for %s with --build-flag", root)
 		return nil
 	}
 	lost, err := c.Bazel.LostFlags(ctx, c.Invocation)

@@ -204,7 +204,7 @@ func whyNot(situation savedplan.Situation, made string) string {
 	case outcome == savedplan.Failed:
 		return "The plan started at " + made + " has failed, or belongs to an apply that was declined or has failed"
 	case outcome == savedplan.Elsewhere:
-		return "The plan made at " + made + " was one of //tf:roots, or had -out or -state"
+		return "The plan made at " + made + " was one of //:roots, or had -out or -state"
 	case situation.Change == savedplan.None:
 		return "An apply with planning flags does not use the plan made at " + made
 	case situation.Change == savedplan.OtherArtifact:

@@ -127,7 +127,7 @@ func checkPlanFileArtifacts(s *session.Session, plan string) error {
 	}
 	if planned == nil && len(s.Artifacts) > 0 {
 		t.Say("Warning: the plan file has no digests of what Bazel builds, so a rebuilt file goes unnoticed. " +
-			"The plans of `//tf:roots -- plan --out` have them, also if they are encrypted.")
+			"The plans of `//:roots -- plan --out` have them, also if they are encrypted.")
 	}
 	if s.Plan.Destroys {
 		return checkArtifacts(t, planned, artifactsOfDestroy(s, planned))

@@ -40,7 +40,7 @@ func buildOf(t *target.Root, plan string) savedplan.Record {
 		return savedplan.Record{Built: built}
 	}
 	if note != "" {
-		t.Say("The plan was made in another checkout. Only `//tf:roots -- apply --from` can tell whether a tf_provider has changed since.")
+		t.Say("The plan was made in another checkout. Only `//:roots -- apply --from` can tell whether a tf_provider has changed since.")
 	}
 	return savedplan.Record{Built: t.BuiltIdentity()}
 }

@@ -115,7 +115,7 @@ func (m *Module) findPackage(a provider.Address, v provider.Version) *Choice {
 	return nil
 }
 
-const newLock = "To lock another version, remove the provider's block from that file. Sync, or a lock target with lock_files,\n" +
+const newLock = "To lock another version, remove the provider's block from that file. Sync, or tf_providers_lock with lock_files,\n" +
 	"writes the new version: bazel run //:providers_lock"
 
 // syncCommand updates BUILD files and mirror_json.
@@ -129,7 +129,7 @@ const thenSync = "\nThen, if your BUILD files are generated, run: " + syncComman
 
 // gathering returns the advice for an entry that a generated mirror lacks.
 func (m Mirror) gathering() string {
-	return fmt.Sprintf("To update %s and the BUILD files, run: %s\nIf you do not use sync, run the lock target instead.",
+	return fmt.Sprintf("To update %s and the BUILD files, run: %s\nIf you do not use sync, run //:providers_lock instead.",
 		m.MirrorJSON, syncCommand)
 }
 

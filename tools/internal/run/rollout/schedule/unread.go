@@ -26,7 +26,7 @@ func (r *Rollout) checkUnread(root *Root) (log string) {
 	root.set(summary.Failed, "its state is empty, and its former address is unknown; see the log")
 	root.log = fmt.Sprintf("The state of %s is empty: %s\nCommit %s cannot be read, so it may have had another, whose resources this plan "+
 		"would create again. A warning names the cause; a partial clone needs access to its remote.\n"+
-		"If the root is new, plan and apply it without --changed: bazel run @rules_tf_mirror//tf:roots -- apply %[1]s",
+		"If the root is new, plan and apply it without --changed: bazel run //:roots -- apply %[1]s",
 		root.Label, root.State, r.Base)
 	return root.log
 }
