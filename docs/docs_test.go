@@ -53,10 +53,10 @@ func TestRules(t *testing.T) {
 	}
 }
 
-// json.md and trust.md have each field of the JSON that users see, and each kind, tier and status.
+// json.md, formats.md and trust.md have each field of the JSON that users see, and each kind, tier and status.
 func TestFields(t *testing.T) {
 	t.Parallel()
-	pages := read(t, "reference/json.md") + read(t, "concepts/trust.md")
+	pages := read(t, "reference/json.md") + read(t, "contributing/formats.md") + read(t, "concepts/trust.md")
 	name := regexp.MustCompile("json:\"([\\w.]+)|\\b(?:Kind|Tier|Status) += \"(\\w+)\"")
 	for _, file := range []string{
 		"internal/format/fact/error.go", "internal/format/fact/fact.go", "internal/format/fact/request.go",
@@ -70,7 +70,7 @@ func TestFields(t *testing.T) {
 		for _, match := range name.FindAllStringSubmatch(read(t, filepath.Join("..", "tools", file)), -1) {
 			word := match[1] + match[2]
 			if !strings.Contains(pages, `"`+word+`"`) && !strings.Contains(pages, "`"+word+"`") {
-				t.Errorf("%s has %q, and neither json.md nor trust.md says what it is", file, word)
+				t.Errorf("%s has %q, and none of json.md, formats.md and trust.md says what it is", file, word)
 			}
 		}
 	}

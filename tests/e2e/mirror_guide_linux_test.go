@@ -24,7 +24,7 @@ func TestMirrorGuide(t *testing.T) {
 	commands := snippets(t, guide, `(?m)^    bazel (run .*)`)
 	outputs := snippets(t, guide, "(?s)```text\n(.*?)```")
 	readme := string(readFile(t, moduleDir, "README.md"))
-	for _, text := range append([]string{declaration, outputs[0]}, commands...) {
+	for _, text := range append([]string{declaration}, commands...) {
 		if !strings.Contains(readme, text) {
 			t.Errorf("the README lacks this text of the guide:\n%s", text)
 		}

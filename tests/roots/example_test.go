@@ -126,7 +126,7 @@ func checkReadme(m monorepo) {
 
 	m.replace("stacks/db/prod.tfvars", "east", "west")
 	m.shows("README.md", strings.TrimPrefix(m.atTerminal("NO_COLOR=1 "+plan), "\n"))
-	beginning, _, _ := strings.Cut(m.read("plans/summary.md"), "\n<details><summary>Other changes")
+	beginning, _, _ := strings.Cut(m.read("plans/summary.md"), "\n### Order")
 	m.shows("docs/guides/summaries.md", quoted(withoutRandomParts(beginning)))
 	checkJSON(m)
 	list, _ := m.sh(0, "bazel run "+target+" -- list --changed=HEAD")

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -92,10 +93,13 @@ func checkPage(t *testing.T, name, text string) {
 	}
 }
 
+// bazelCommands are those that only Bazel runs.
+var bazelCommands = []string{"resolve", "run", "tool"}
+
 // writeCommands describes the commands below one, without the flags that they inherit.
 func writeCommands(page *strings.Builder, parent *cobra.Command) {
 	for _, command := range parent.Commands() {
-		if command.Hidden {
+		if command.Hidden || slices.Contains(bazelCommands, command.Name()) {
 			continue
 		}
 		about := cmp.Or(command.Long, command.Short)
