@@ -64,6 +64,11 @@ func (r *record) admits(root Root) bool {
 	return !r.isLeft || slices.Contains(r.ContinuedBy, root.Label)
 }
 
+// mayHaveMoved reports whether a left state names a root of another package. A new root under its label may then be an unrelated one.
+func (r *record) mayHaveMoved() bool {
+	return slices.ContainsFunc(r.ContinuedBy, func(label string) bool { return deployment.Package(label) != deployment.Package(r.Label) })
+}
+
 // Compare takes the steps of the package comment. The error is about a move that names nothing.
 func Compare(old Inventory, roots []Root, moves []Move) (*Comparison, error) {
 	c := &Comparison{Matches: map[string]Match{}, roots: roots, own: map[string]*record{}}
@@ -191,7 +196,8 @@ func (c *Comparison) matchByRule(records []*record) {
 	if len(groups) == 0 {
 		return
 	}
-	withoutRule, stays := map[string][]Root{}, map[spelling]bool{} // the first by package
+	withoutRule := map[string][]Root{} // by package
+	stays := map[spelling]bool{}
 	for _, root := range c.roots {
 		if m, isDecided := c.Matches[root.Label]; m.Kind == Same {
 			stays[m.Entry.spelling()] = true
@@ -281,7 +287,7 @@ func (c *Comparison) matchByLabel() {
 
 // matchByAddress finds the roots without a rule that are going to have the state of a record.
 func (c *Comparison) matchByAddress(records []*record) {
-	roots := slices.DeleteFunc(c.open(), func(root Root) bool { return root.HasRule || !root.isWhole() })
+	roots := slices.DeleteFunc(c.open(), func(root Root) bool { return root.HasRule || !root.IsWhole() })
 	for _, g := range groupBy(records, roots, func(e Entry) place { return placeOf(e.State) }) {
 		if len(g.roots) > 1 {
 			c.contest(g)
@@ -294,7 +300,7 @@ func (c *Comparison) matchByAddress(records []*record) {
 // matchLeft lets a change take two syncs. A move may have broken a configuration, or an environment was removed and comes back.
 func (c *Comparison) matchLeft() {
 	c.matchByRule(c.left)
-	gone := slices.DeleteFunc(slices.Clone(c.left), func(r *record) bool { return r.IsOwn || !r.isFree() })
+	gone := slices.DeleteFunc(slices.Clone(c.left), func(r *record) bool { return r.IsOwn || !r.isFree() || r.mayHaveMoved() })
 	for _, root := range c.open() {
 		if i := slices.IndexFunc(gone, func(r *record) bool { return r.Label == root.Label }); i >= 0 && !root.HasRule {
 			c.give(gone[i], root, Same)
@@ -310,12 +316,13 @@ func (c *Comparison) Reserved(label string, a stateaddr.Address) *Entry {
 		return nil
 	}
 	for _, r := range c.entries {
-		if r.HasAddress(a) && r.isWhole() && r.takenBy != "" && r.takenBy != label {
+		if r.HasAddress(a) && r.IsWhole() && r.takenBy != "" && r.takenBy != label {
 			return &r.Entry
 		}
 	}
 	for _, r := range c.left {
-		if r.HasAddress(a) && r.takenBy != label && !slices.Contains(c.follow(r.ContinuedBy), label) {
+		isSame := r.HasAddress(a) && (r.IsWhole() || r.Label == label) // another root's shell may supply another bucket
+		if isSame && r.takenBy != label && !slices.Contains(c.follow(r.ContinuedBy), label) {
 			return &r.Entry
 		}
 	}

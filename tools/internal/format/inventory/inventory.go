@@ -158,6 +158,15 @@ func (v Inventory) Find(label string) *Entry {
 	return nil
 }
 
+// Present returns what the inventory says about the rules as they are, without left states and the origins of copies.
+func (v Inventory) Present() Inventory {
+	roots := slices.Clone(v.Roots)
+	for i := range roots {
+		roots[i].CopyOf = ""
+	}
+	return Inventory{Roots: roots}
+}
+
 // Contests returns the entries and left states that several roots fit.
 func (v Inventory) Contests() (entries []Entry) {
 	entries = slices.Clone(v.Roots)
@@ -214,8 +223,8 @@ func (e Entry) HasAddress(a stateaddr.Address) bool {
 	return a.IsKnown() && placeOf(e.State) == placeOf(a)
 }
 
-// isWhole reports whether the code gives all of the address.
-func (e Entry) isWhole() bool { return !deployment.IsOutline(e.State) }
+// IsWhole reports whether the code gives all of the address.
+func (e Entry) IsWhole() bool { return !deployment.IsOutline(e.State) }
 
 // namesOneState reports whether every rule with the entry's spelling has the same state. That does not hold if the shell completes the
 // address, or for a file that goes with its directory.
@@ -223,7 +232,7 @@ func (e Entry) namesOneState() bool {
 	if e.State.Backend == tfcli.Local {
 		return path.IsAbs(e.State.Location)
 	}
-	return e.isWhole()
+	return e.IsWhole()
 }
 
 // Former returns the entry as messages and JSON name it.

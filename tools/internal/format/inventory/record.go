@@ -1,6 +1,7 @@
 package inventory
 
 import (
+	"cmp"
 	"maps"
 	"path"
 	"slices"
@@ -20,8 +21,16 @@ type Outcome struct {
 	HasUnparsed bool    // some BUILD file cannot be read
 }
 
-func (o Outcome) mayStillHave(e Entry) bool {
-	return o.HasUnparsed || slices.ContainsFunc(o.LeftOver, func(rule Entry) bool { return rule.Label == e.Label || rule.Fits(e) })
+// leftOverRule returns the rule of an entry if that only waits to be deleted, or nil.
+func (o Outcome) leftOverRule(e Entry) *Entry {
+	i := slices.IndexFunc(o.LeftOver, func(rule Entry) bool { return rule.Label == e.Label })
+	if i < 0 {
+		i = slices.IndexFunc(o.LeftOver, e.Fits)
+	}
+	if i < 0 {
+		return nil
+	}
+	return &o.LeftOver[i]
 }
 
 // Result is the new inventory, and how it differs from the old one.
@@ -79,15 +88,20 @@ func (c *Comparison) Record(o Outcome) Result {
 			l.ContinuedBy = distinct(slices.Concat(l.ContinuedBy, r.claimedBy, nonEmpty(r.takenBy)))
 			result.Left = append(result.Left, l)
 		case !r.isLeft:
-			gone := k.complete(Left{Entry: l.Entry, ContinuedBy: c.candidates(r)})
-			staysToo := !isLabelTaken && o.mayStillHave(r.Entry) && k.isOpen(gone, nil)
+			gone, rule := Left{Entry: l.Entry, ContinuedBy: c.candidates(r)}, o.leftOverRule(r.Entry)
+			if rule != nil { // it may have moved
+				gone.Module = cmp.Or(rule.Module, gone.Module)
+			}
+			gone = k.complete(gone)
+			isUnfinished := o.HasUnparsed || rule != nil && len(gone.ContinuedBy) == 0
+			staysToo := isUnfinished && !isLabelTaken && k.isOpen(gone, nil)
 			if staysToo {
 				result.Roots = append(result.Roots, l.Entry)
 			}
 			if !staysToo || len(gone.ContinuedBy) > 0 {
 				fresh = append(fresh, gone)
 			}
-		case c.isContinued(r.Entry, settled): // its entry had stayed too
+		case c.hasReappeared(r.Entry, settled):
 		default:
 			l.IsOwn = l.IsOwn && !slices.ContainsFunc(r.ContinuedBy, c.isGone)
 			if l = k.complete(l); len(l.ContinuedBy) > 0 && k.isOpen(l, l.ContinuedBy) {
@@ -109,9 +123,10 @@ func (c *Comparison) Record(o Outcome) Result {
 	return result
 }
 
-func (c *Comparison) isContinued(e Entry, settled map[string]Entry) bool {
+// hasReappeared reports whether the root of a left state was only hidden in a broken BUILD file, to which it had moved.
+func (c *Comparison) hasReappeared(e Entry, settled map[string]Entry) bool {
 	own := c.own[e.Label]
-	return own != nil && own.State == e.State && fateOf(own, settled) == continued
+	return own != nil && own.takenBy != e.Label && own.State == e.State && fateOf(own, settled) == continued
 }
 
 // settled returns the entries to write. A root that joins the state of another gets none, so the one that had it first stays its owner.
@@ -224,8 +239,8 @@ type keeper struct {
 func newKeeper(c *Comparison, settled map[string]Entry, abandoned []string) keeper {
 	k := keeper{abandoned: abandoned, holders: map[place][]Entry{}, byModule: map[string][]string{}, modules: map[string]string{}}
 	for _, root := range c.roots {
-		k.byModule[root.Module] = append(k.byModule[root.Module], root.Label)
 		if e, isSettled := settled[root.Label]; isSettled {
+			k.byModule[root.Module] = append(k.byModule[root.Module], root.Label)
 			k.holders[placeOf(e.State)] = append(k.holders[placeOf(e.State)], e)
 		}
 		if m := c.Matches[root.Label]; m.Entry != nil && m.Entry.Module != root.Module && root.Module != "" {
@@ -246,7 +261,7 @@ func (k keeper) isOpen(l Left, roots []string) bool {
 	}
 	// Where the shell completes the address, a root with other variables may have another state.
 	return !slices.ContainsFunc(k.holders[placeOf(l.State)], func(e Entry) bool {
-		hasIt := l.isWhole() || l.IsOwn || maps.Equal(e.Values.Variables, l.Values.Variables)
+		hasIt := l.IsWhole() || l.IsOwn || maps.Equal(e.Values.Variables, l.Values.Variables)
 		return hasIt && (roots == nil || slices.Contains(roots, e.Label))
 	})
 }

@@ -161,9 +161,13 @@ func (w *Workspace) takesReservedAddress(r *root) bool {
 	if slices.ContainsFunc(w.roots, isGivenUp) {
 		return false
 	}
-	w.Errors = append(w.Errors, fmt.Sprintf("%s would get the state %s, which %s had. Give it another address with %s in its BUILD file.\n"+
+	message := fmt.Sprintf("%s would get the state %s, which %s had. Give it another address with %s in its BUILD file.\n"+
 		"If you have deleted that state, add to a root: %s", r.label(), entry.State, reserved.Label, environment.ShortKeyword,
-		reserved.Former().Declaration()))
+		reserved.Former().Declaration())
+	if !slices.ContainsFunc(w.roots, func(other *root) bool { return other.match.Entry == reserved }) {
+		message += "\nIf this is that root again, run: " + w.old.MoveCommand(*reserved, r.label())
+	}
+	w.Errors = append(w.Errors, message)
 	return true
 }
 

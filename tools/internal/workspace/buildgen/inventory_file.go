@@ -85,10 +85,9 @@ func (f inventoryFile) change(now inventory.Inventory) (_ Change, isNeeded bool)
 	return Change{Path: inventory.FileName, Old: f.text, New: now.Format()}.withOldNewlines(), isNeeded
 }
 
-// isStale reports whether a check fails for the file. One that is missing passes, and so do left states that could be dropped.
+// isStale reports whether a check fails for the file. One that is missing passes, and so does an outdated note of the past.
 func (f inventoryFile) isStale(now inventory.Inventory) bool {
-	now.Left = f.content.Left
-	return f.text != nil && (f.isConflicted || !now.Equal(f.content))
+	return f.text != nil && (f.isConflicted || !now.Present().Equal(f.content.Present()))
 }
 
 // notCheckedOut returns a function that tells the packages which a sparse checkout, or a submodule that is not initialized, hides.

@@ -118,3 +118,18 @@ func TestCopyDropsTheProvidersOfAnotherState(t *testing.T) {
 	c.roots("db", "providers", "prod hashicorp/random:3.6.0")
 	c.roots("mail", "providers", "prod")
 }
+
+// A clean merge gives such a file: one branch has copied db, and the other has moved it.
+func TestCheckIgnoresTheOriginOfACopy(t *testing.T) {
+	c := deployed(t, byPath, inBucket, "db")
+	c.copy("db", "cache")
+	c.sync()
+	c.replace(inventory.FileName, `"copy_of":"//db:prod"`, `"copy_of":"//former:prod"`)
+	file, err := readInventory(t.Context(), &tree{top: c.dir})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c.sync(); file.isStale(c.inventory()) || file.content.Equal(c.inventory()) {
+		t.Errorf("want an outdated file that passes, in place of:\n%s", c.read(inventory.FileName))
+	}
+}

@@ -2,6 +2,7 @@ package buildgen
 
 import (
 	"cmp"
+	"fmt"
 	"net/url"
 	"path"
 	"slices"
@@ -115,8 +116,12 @@ func (r *root) restorable(values environment.Values, findings *Findings) []envir
 		case staysOnServer(s, generated):
 			return false
 		}
-		findings.warn("%s had another %s in %s, which sync does not take from %s. To keep it, write it into the rule with `# keep`",
-			r.label(), s.Key, s.Attribute, inventory.FileName)
+		former := fmt.Sprintf("%s = %q", s.Key, value)
+		if inventory.IsDigest(value) {
+			former = "another " + s.Key
+		}
+		findings.warn("%s had %s in %s, which sync does not take from %s. To keep it, write it into the rule with `# keep`",
+			r.label(), former, s.Attribute, inventory.FileName)
 		return true
 	})
 }

@@ -117,3 +117,72 @@ func TestMoveWithABrokenBuildFile(t *testing.T) {
 	c.syncLeaving()
 	c.roots("pg", "backend_config", "prod key db/prod")
 }
+
+func TestNewRootInThePlaceOfOneThatMayHaveMoved(t *testing.T) {
+	c := deployed(t, byPath, inBucket, "db")
+	c.move("db", "pg")
+	c.remove("pg/BUILD.bazel")
+	c.syncLeaving("b/db/prod to //pg:prod")
+	c.write(files{"db/main.tf": inBucket + managing("other"), "db/prod.tfvars": ""})
+	c.syncAsking("//db:prod", "b/db/prod", "--moved=//db:prod=//db:prod")
+	c.roots("db", "")
+	c.hasLeft("b/db/prod to //pg:prod")
+
+	c.sync("//db:prod=//db:prod")
+	c.roots("db", "backend_config", "prod key db/prod")
+}
+
+func TestNewRootInThePlaceOfAMovedLocalState(t *testing.T) {
+	c := newCheckout(t, files{"BUILD.bazel": "", "db/main.tf": onDisk + managing("db"), "app/main.tf": onDisk + managing("app")})
+	c.sync()
+	c.move("db", "pg")
+	c.sync()
+	c.copy("app", "db")
+	c.syncLeaving("db/terraform.tfstate to //pg:tf")
+}
+
+func TestLeftKeyOfAnotherAccount(t *testing.T) {
+	c := deployed(t, "var_files={env}.tfvars backend_config=key={dir}/{env}\n", partial, "eu/db", "us/db")
+	c.write(files{"eu/db/staging.tfvars": ""})
+	c.sync()
+	c.remove("eu/db/staging.tfvars")
+	c.deleteRoot("eu/db", "staging")
+	c.sync()
+	c.write(files{"us/db/staging.tfvars": ""})
+	c.sync()
+	c.roots("us/db", "backend_config", "prod key db/prod", "staging key db/staging")
+}
+
+func TestRetiredRuleNamesNoLaterRoot(t *testing.T) {
+	c := deployed(t, byPath, inBucket, "db")
+	c.write(files{"db/dev.tfvars": ""})
+	c.sync()
+	c.remove("db/dev.tfvars")
+	c.syncLeaving("b/db/dev to //db:prod")
+	c.write(files{"app/main.tf": inBucket + managing("db"), "app/prod.tfvars": ""})
+	c.syncLeaving("b/db/dev to //db:prod")
+
+	c.write(files{"db/dev.tfvars": ""})
+	c.syncLeaving()
+	c.roots("db", "backend_config", "prod key db/prod", "dev key db/dev")
+}
+
+func TestMoveAwayFromTheDirectiveBesideANewRoot(t *testing.T) {
+	c := newCheckout(t, files{"s/BUILD.bazel": directive + byPath, "s/db/main.tf": inBucket + managing("db"), "s/db/prod.tfvars": ""})
+	c.sync()
+	c.move("s/db", "u/pg")
+	c.write(files{"s/app/main.tf": inBucket + managing("app"), "s/app/prod.tfvars": ""})
+	c.sync()
+	c.write(files{"u/BUILD.bazel": directive + byPath})
+	c.deleteRoot("u/pg", "prod")
+	c.syncLeaving("b/db/prod to //s/app:prod //u/pg:prod")
+}
+
+func TestMoveThatChangesNoRuleBesideANewEnvironment(t *testing.T) {
+	c := deployed(t, "var_files={env}.tfvars backend_config=key=fixed/{env}\n", inBucket, "db")
+	c.move("db", "pg")
+	c.write(files{"db/main.tf": inBucket + managing("other"), "db/staging.tfvars": ""})
+	c.syncLeaving()
+	c.roots("pg", "backend_config", "prod key fixed/prod")
+	c.roots("db", "backend_config", "staging key fixed/staging")
+}

@@ -171,7 +171,7 @@ func (g *Plans) explain(l inventory.Left, address stateaddr.Address, f finding) 
 		lines = append(lines, "To keep the state where it is, give the root the former address.")
 	}
 	roots := g.recorded().Current().Roots
-	if i := slices.IndexFunc(roots, func(e inventory.Entry) bool { return e.HasAddress(l.State) }); i >= 0 {
+	if i := slices.IndexFunc(roots, func(e inventory.Entry) bool { return e.IsWhole() && e.HasAddress(l.State) }); i >= 0 {
 		lines = append(lines, roots[i].Label+" has that address now, so first give it another.")
 	} else {
 		lines = append(lines, stateaddr.MigrationAdvice(label, address, b.Address()))
