@@ -331,3 +331,25 @@ func TestCheckSeesANewUnitBesideLockedOnes(t *testing.T) {
 	w.unit("live/new", registrySource("net", "2.0.0"))
 	w.sync(1, "--check")
 }
+
+func TestModuleOfAUnitIsTestedWithItsVersion(t *testing.T) {
+	w := newTerragruntTeam(t)
+	w.write("modules/db/main.tf", needs("widget", ">= 1.0"))
+	w.unit("live/prod", "../../modules//db")
+	w.write("live/prod/.terraform.lock.hcl", unitLock("widget", "1.0.0"))
+	w.sync(0)
+	w.expectMirror("widget/1.0.0")
+}
+
+// Sync cannot see that the unit deploys the library.
+func TestUpgradeKeepsTheVersionOfAnUnreadUnit(t *testing.T) {
+	w := newTerragruntTeam(t)
+	w.write("library/main.tf", needs("widget", ">= 1.0"))
+	w.unit("live/prod", "${get_repo_root()}/library")
+	w.sync(0)
+	w.root("example", "widget", "~> 1.0")
+	w.write("example/call.tf", callLibrary)
+	w.sync(0)
+	w.lock(0, "--upgrade")
+	w.expectMirror("widget/1.0.0", "widget/2.0.0")
+}

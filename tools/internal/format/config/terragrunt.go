@@ -74,7 +74,10 @@ func (l *Loader) readUnit(u Unit) *Directory {
 	}
 	d := &Directory{
 		Constraints: r.constraints, Wants: r.wants, Calls: r.calls, Modules: sortedModules(r.remote), Unknown: r.missingRemote,
-		Errors: r.messages(hcl.DiagError),
+		Local: r.local, Errors: r.messages(hcl.DiagError),
+	}
+	if u.Dir != "" {
+		d.Local = append(d.Local, Call{File: g.show(u.File), Line: u.Line, Dir: g.show(u.Dir)})
 	}
 	d.separate(r.Built)
 	declared := g.declaredBy(u)

@@ -126,8 +126,8 @@ func TestLibraries(t *testing.T) {
 		"an upgrade stops at its callers": {
 			members: all{lib("", "1.1.0"), dev}, upgrade: everything, want: "1.9.0:upgrade", queried: "~> 1.0",
 		},
-		"and goes back to them": {members: all{lib("", "2.0.0"), dev}, upgrade: everything, want: "1.9.0:upgrade", queried: "~> 1.0"},
-		"of its last caller":    {members: all{lib("", "1.1.0"), dev}, upgrade: onlyDev, want: "1.9.0:upgrade", queried: "~> 1.0"},
+		"but never goes back": {members: all{lib("", "2.0.0"), dev}, upgrade: everything, want: "2.0.0", queried: "~> 1.0"},
+		"of its last caller":  {members: all{lib("", "1.1.0"), dev}, upgrade: onlyDev, want: "1.9.0:upgrade", queried: "~> 1.0"},
 		"of one caller of two": {
 			members: all{lib("", "1.1.0"), dev, root("prod", "~> 1.0", "1.1.0")}, upgrade: onlyDev, want: "1.1.0", queried: "~> 1.0",
 		},
