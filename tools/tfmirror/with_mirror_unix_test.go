@@ -300,4 +300,6 @@ func TestWithMirrorRefusesADamagedPackage(t *testing.T) {
 	l.run(codeNotRun, "true")
 	l.must(fsutil.Write(filepath.Join(dir, "terraform-provider-demo_v1.0.0"), []byte("original"), 0o755))
 	l.run(0, "true")
+	l.must(fsutil.Write(filepath.Join(dir, "terraform-provider-demo_v1.0.0"), []byte("changed again"), 0o755))
+	l.run(codeNotRun, "true")
 }

@@ -6,6 +6,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"path/filepath"
+
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // Of returns a hash of plain data.
@@ -16,6 +19,15 @@ func Of(values ...any) string {
 
 // File returns the hash and the mode of a regular file. It is empty for anything else.
 func File(file string) string { return new(Cache).File(file) }
+
+// StatDir returns a digest of the Stat of each file in and below a directory.
+func StatDir(dir string) string {
+	files := map[string]string{}
+	for _, name := range fsutil.ListFiles(dir) {
+		files[name] = Stat(filepath.Join(dir, name))
+	}
+	return Of(dir, files)
+}
 
 // Stat returns the size, modification time and mode of a file. It is empty if there is no such file.
 func Stat(file string) string {

@@ -70,7 +70,7 @@ func openPackage(ctx context.Context, stamp string, tool provider.Tool) (p unpac
 		return p, fmt.Errorf("found %d packages next to it, expected one", len(found))
 	}
 	p.dir = filepath.Join(p.pluginDir, found[0])
-	if p.hash, err = p.hashOnce(ctx, digest.Of(p.dir, digest.Stat(stamp))); err != nil {
+	if p.hash, err = p.hashOnce(ctx, digest.Of(digest.StatDir(p.dir), digest.Stat(stamp))); err != nil {
 		return p, err
 	}
 	p.platform = path.Base(found[0])

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
 )
 
@@ -162,7 +163,7 @@ func isSyncedGlob(rule *graph.Rule) bool {
 	if rule == nil || rule.Kind != "tf_glob_files" {
 		return false
 	}
-	_, name, _ := strings.Cut(rule.Label, ":")
+	name := deployment.Name(rule.Label)
 	return name == "tf_glob" || strings.HasPrefix(name, "tf_glob.")
 }
 

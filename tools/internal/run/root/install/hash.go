@@ -87,11 +87,7 @@ func (p *Providers) runNote(dir string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	files := map[string]string{}
-	for _, name := range fsutil.ListFiles(dir) {
-		files[name] = digest.Stat(filepath.Join(dir, name))
-	}
-	return filepath.Join(p.t.RunDir(), digest.Of(dir, files)+".h1"), nil
+	return filepath.Join(p.t.RunDir(), digest.StatDir(dir)+".h1"), nil
 }
 
 // once is fsutil.Once for a hash.
