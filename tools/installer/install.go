@@ -105,7 +105,7 @@ func configure(w workspace, o options) (next string, notes []string, err error) 
 		return "", nil, err
 	}
 
-	usesSync := m.mirrorJSON() != ""
+	usesSync := m.mirrorJSON() != "" && !w.top.locksWithoutSync()
 	if isNew || !usesSync { // otherwise sync has placed the lock target, perhaps in another package
 		w.top.addLockTarget(m.repository())
 		if w.top.lockLabel() == "" {

@@ -325,6 +325,8 @@ func TestTargets(t *testing.T) {
 	const (
 		load = `load("@rules_tf_mirror//tf:defs.bzl", "tf_providers_lock")` + "\n"
 		lock = "\n" + `tf_providers_lock(name = "providers_lock")` + "\n"
+
+		gathers = "tf_providers_lock(name='lock', requirements=['live'])\n"
 	)
 	alias := func(name string) string {
 		return "\nalias(\n    name = \"" + name + "\",\n    actual = \"@rules_tf_mirror//tf:" + name + "\",\n    tags = [\"manual\"],\n)\n"
@@ -350,6 +352,14 @@ func TestTargets(t *testing.T) {
 		"own lock target": {
 			files{"MODULE.bazel": listed, "BUILD.bazel": load + "tf_providers_lock(name='lock')\n"}, "BUILD.bazel",
 			load + "tf_providers_lock(name='lock')\n" + alias("sync") + alias("roots"), "//:lock",
+		},
+		"requirements by hand": {
+			files{"MODULE.bazel": dependency + download, "BUILD.bazel": load + gathers}, "BUILD.bazel",
+			load + gathers + alias("sync") + alias("roots"), "//:lock",
+		},
+		"requirements from sync": {
+			files{"MODULE.bazel": dependency + download, "BUILD.bazel": load + gathers, "live/BUILD.bazel": "tf_module(name='live')"},
+			"BUILD.bazel", load + gathers + alias("sync") + alias("roots"), "//:sync",
 		},
 		"sync has placed the lock target": {
 			files{"MODULE.bazel": dependency + download}, "BUILD.bazel", alias("sync")[1:] + alias("roots"), "//:sync",

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/bazelbuild/buildtools/build"
 
@@ -73,6 +74,21 @@ func (p topPackage) lockLabel() string {
 		}
 	}
 	return ""
+}
+
+// locksWithoutSync reports whether the lock target lists the root modules by hand. Sync would have given them BUILD files.
+func (p topPackage) locksWithoutSync() bool {
+	var dirs []string
+	for _, c := range p.calls() {
+		if c.Kind() == lockRule {
+			dirs = append(dirs, c.AttrStrings("requirements")...)
+		}
+	}
+	hasModule := func(dir string) bool {
+		file := filepath.Join(p.dir, dir, "BUILD")
+		return strings.Contains(fsutil.Load(file+".bazel")+fsutil.Load(file), "tf_module")
+	}
+	return len(dirs) > 0 && !slices.ContainsFunc(dirs, hasModule)
 }
 
 // addLockTarget serves those who list their providers in MODULE.bazel and never run sync.

@@ -226,7 +226,7 @@ def read_config(module_ctx, facts):
     warnings += conflicts
     for label in files:
         if not mirror_json_path(module_ctx, label).exists:
-            warnings.append("tf.download: {} does not exist yet. `bazel run //:sync` generates it".format(label))
+            warnings.append("tf.download: {} does not exist yet. //:sync or //:providers_lock generates it".format(label))
     downloader_config = settings.get("downloader_config")
     request = read_installation(module_ctx) | {
         "downloader_config": workspace_path(downloader_config) if downloader_config else None,
