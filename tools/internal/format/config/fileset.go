@@ -1,6 +1,7 @@
 package config
 
 import (
+	"maps"
 	"path"
 	"path/filepath"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/zclconf/go-cty/cty"
 
 	"rules_tf_mirror/tools/internal/format/provider"
 )
@@ -54,6 +56,11 @@ type loop struct {
 	at         hcl.Range
 }
 
+// repeats reports whether an expression is in the body of the loop.
+func (l loop) repeats(expr hcl.Expression) bool {
+	return encloses(l.at, expr.Range()) && !encloses(l.collection.Range(), expr.Range())
+}
+
 // loopOf returns the loop that a node is, if any.
 func loopOf(node hclsyntax.Node) (l loop, ok bool) {
 	switch node := node.(type) {
@@ -75,6 +82,44 @@ func loopOf(node hclsyntax.Node) (l loop, ok bool) {
 	return loop{}, false
 }
 
+// maxIterations bounds the directories of one fileset.
+const maxIterations = 200
+
+// iterations returns a scope for each element of some nested loops, as far as their collections are known.
+func (s *scope) iterations(loops []loop) []*scope {
+	scopes := []*scope{s}
+	for _, l := range loops {
+		var inner []*scope
+		for _, outer := range scopes {
+			inner = append(inner, outer.iterate(l)...)
+		}
+		if len(inner) > 0 && len(inner) <= maxIterations {
+			scopes = inner
+		}
+	}
+	return scopes
+}
+
+func (s *scope) iterate(l loop) (scopes []*scope) {
+	elements := s.evaluate(l.collection)
+	if !elements.IsKnown() || elements.IsNull() || !elements.CanIterateElements() || elements.LengthInt() > maxIterations {
+		return []*scope{s}
+	}
+	for key, value := range elements.Elements() {
+		inner := *s
+		inner.iterators = map[string]cty.Value{}
+		maps.Copy(inner.iterators, s.iterators)
+		if l.value.name == "" { // of a for expression
+			inner.iterators[l.key.kind] = key
+			inner.iterators[l.value.kind] = value
+		} else {
+			inner.iterators[l.value.kind] = cty.ObjectVal(map[string]cty.Value{l.key.name: key, l.value.name: value})
+		}
+		scopes = append(scopes, &inner)
+	}
+	return scopes
+}
+
 // element is the current key or value of a loop.
 type element struct {
 	collection hcl.Expression
@@ -88,8 +133,7 @@ func elementOf(expr hclsyntax.Expression, loops []loop) *element {
 		return nil
 	}
 	for _, l := range slices.Backward(loops) {
-		isInBody := encloses(l.at, expr.Range()) && !encloses(l.collection.Range(), expr.Range())
-		if isInBody && (name == l.key || name == l.value) {
+		if l.repeats(expr) && (name == l.key || name == l.value) {
 			return &element{l.collection, name == l.key}
 		}
 	}
@@ -144,12 +188,28 @@ func (s *scope) filesetPattern(e element, depth int) string {
 		if expr.Name == "fileset" && len(expr.Args) == 2 {
 			return s.coveringPattern(expr.Args[1])
 		}
+		if expr.Name == "setunion" {
+			return s.unitedPattern(expr.Args, depth)
+		}
 		keepsValues := expr.Name == "toset" || expr.Name == "setsubtract" || !e.isKey && (expr.Name == "sort" || expr.Name == "tolist")
 		if keepsValues && len(expr.Args) > 0 {
 			return s.filesetPattern(element{collection: expr.Args[0]}, depth)
 		}
 	}
 	return ""
+}
+
+// unitedPattern is filesetPattern for the union of some sets.
+func (s *scope) unitedPattern(sets []hclsyntax.Expression, depth int) string {
+	var patterns []string
+	for _, set := range sets {
+		pattern := s.filesetPattern(element{collection: set}, depth)
+		if pattern == "" || strings.Contains(pattern, "../") {
+			return ""
+		}
+		patterns = append(patterns, path.Clean(strings.TrimLeft(pattern, "/")))
+	}
+	return "{" + strings.Join(patterns, ",") + "}"
 }
 
 func (s *scope) isEmpty(expr hcl.Expression) bool {

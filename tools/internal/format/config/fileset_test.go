@@ -39,10 +39,20 @@ func TestFilesOfAFileset(t *testing.T) {
 		"pattern that leaves":  {`locals { a = [for f in fileset(path.module, "../app/*.py") : file("${path.module}/${f}")] }`, matches},
 		"argument": {"module \"m\" {\nsource = \"../m\"\ndir = \"${path.module}/../app\"\n}\n" +
 			"-- m/main.tf --\nvariable \"dir\" {}\nlocals { a = fileset(var.dir, \"*.py\") }", matches},
-		"computed pattern":   {`locals { a = fileset("../app", "${var.x}/*.py") }`, "app/a.py app/sub/c.py"},
-		"computed directory": {`locals { a = fileset("../app/${var.x}", "*.py") }`, "app/a.py app/sub/c.py"},
-		"! negates nothing":  {`locals { a = fileset("../app", "[!a].*") }`, matches},
+		"computed pattern":     {`locals { a = fileset("../app", "${var.x}/*.py") }`, "app/a.py app/sub/c.py"},
+		"computed directory":   {`locals { a = fileset("../app/${var.x}", "*.py") }`, "app/a.py app/sub/c.py"},
+		"! negates nothing":    {`locals { a = fileset("../app", "[!a].*") }`, matches},
+		"directories in a map": {`locals { a = [for name, dir in { x = "../app" } : fileset(dir, "*.py")] }`, matches},
+		"directory of each":    {each(`{ x = { dir = "../app", pattern = "*.py" } }`, `fileset(each.value.dir, each.value.pattern)`), matches},
+		"nested loops": {`locals { a = [for x in var.x : [for site in [{ dirs = { a = "../app" } }] : [for dir in site.dirs : ` +
+			`fileset(dir, "*.py")]]] }`, matches},
+		"union": {each(`setunion(fileset("../app", "*.py"), fileset("../app", "sub/*.{py,sh}"))`, `"../app/${each.value}"`),
+			"app/a.py app/sub/c.py"},
+		"map without a fileset": {`locals { a = { x = "../app" } }`, ""},
 
+		"directory of each call": {"module \"m\" {\nsource = \"../m\"\nfor_each = { x = \"../app\" }\ndir = each.value\n}\n" +
+			"-- m/main.tf --\nvariable \"dir\" {}\nlocals { a = fileset(var.dir, \"*.py\") }", all},
+		"union with a list":      {each(`setunion(fileset("../app", "*.py"), ["b.txt"])`, `"../app/${each.value}"`), all},
 		"local with another use": {site + pages + `output "o" { value = local.site }`, all},
 		"sibling of a match":     {site + pages + each("local.pages", `"../app/${each.value}.txt"`), all},
 		"other value":            {site + pages + each(`{ for f in local.pages : f => upper(f) }`, `"../app/${each.value}"`), all},

@@ -53,7 +53,9 @@ type pathExpression struct {
 	pattern    hclsyntax.Expression   // of fileset
 	element    *element               // the last part, if it is one and the path is used as it is
 	arguments  []hclsyntax.Expression // that give the path and the pattern; not the variables of a template
+	loops      []loop                 // around a fileset, the outermost first
 	partial    bool
+	isGuess    bool // the value of an object, which counts only if the directory of some fileset is unknown
 	isRead     bool // by a file function, and not an archive that the configuration writes
 	isRequired bool // see Path
 	inText     bool // the path is a word in a longer text, such as a command
@@ -97,6 +99,9 @@ func findPaths(f *hcl.File) (found []pathExpression) {
 		case *hclsyntax.ObjectConsExpr:
 			for _, item := range node.Items {
 				addArgument(hcl.ExprAsKeyword(item.KeyExpr), item.ValueExpr)
+				if text, _ := literal(item.ValueExpr); strings.HasPrefix(text, "../") && !seen[item.ValueExpr] {
+					add(item.ValueExpr, pathExpression{parts: templateParts(item.ValueExpr), partial: true, isGuess: true})
+				}
 			}
 		case *hclsyntax.FunctionCallExpr:
 			if len(node.Args) > 0 && slices.Contains(fileFunctions, node.Name) {
@@ -104,6 +109,7 @@ func findPaths(f *hcl.File) (found []pathExpression) {
 				e.isRequired = !optional[node] && node.Name != "fileexists" && node.Name != "fileset" && isFixedInModule(e.parts)
 				if node.Name == "fileset" && len(node.Args) == 2 {
 					e.pattern, e.arguments = node.Args[1], node.Args
+					e.loops = slices.DeleteFunc(slices.Clone(loops), func(l loop) bool { return !l.repeats(node) })
 				}
 				seen[node.Args[0]] = true
 				add(node, e)
@@ -189,36 +195,49 @@ func isAbsolute(expr hclsyntax.Expression) bool {
 func (r *root) addPaths(m *module, s *scope) {
 	mayReadSiblings := slices.ContainsFunc(m.paths, pathExpression.hasDirname) // of the matches of a fileset
 	for _, e := range m.paths {
-		name, complete := s.knownPath(e.parts, e.inText)
-		if name == "" && e.isRead {
-			r.unknownPaths = append(r.unknownPaths, e.extension())
-		}
-		if name == "" || path.IsAbs(name) || filepath.IsAbs(name) || strings.HasPrefix(name, "~") {
-			continue
-		}
-		p := Path{Partial: e.partial || !complete, File: r.show(e.at.Filename), Line: e.at.Start.Line, Expression: e.source}
-		p.Extension = e.extension()
-		p.IsRequired = e.isRequired && complete
-		p.IsState = e.finalExtension() == ".tfstate"
-		if e.pattern != nil && complete {
-			pattern, known := s.text(e.pattern)
-			for pattern = canonicalPattern(pattern, r.Tool); strings.HasPrefix(pattern, "../"); pattern = pattern[len("../"):] {
-				name += "/.."
-			}
-			if p.Partial = !known; known {
-				p.Pattern = pattern
+		scopes := []*scope{s}
+		if len(e.loops) > 0 {
+			if name, _ := s.knownPath(e.parts, false); name == "" {
+				scopes = s.iterations(e.loops)
 			}
 		}
-		p.Name = r.show(filepath.Join(r.dir, name))
-		var isWhole bool
-		if p.Glob, isWhole = s.glob(e, p, complete, r.Tool); isWhole && !mayReadSiblings {
-			for _, argument := range e.arguments {
-				r.addFeeders(s, argument.Range(), symbols(argument))
-			}
+		for _, s := range scopes {
+			r.addPath(e, s, mayReadSiblings)
 		}
-		r.paths = append(r.paths, p)
-		r.pathPlaces = append(r.pathPlaces, pathPlace{e.at, e.isRead || e.element != nil})
 	}
+}
+
+func (r *root) addPath(e pathExpression, s *scope, mayReadSiblings bool) {
+	name, complete := s.knownPath(e.parts, e.inText)
+	if name == "" && e.isRead {
+		r.unknownPaths = append(r.unknownPaths, e.extension())
+		r.hasUnknownFileset = r.hasUnknownFileset || e.pattern != nil
+	}
+	if name == "" || path.IsAbs(name) || filepath.IsAbs(name) || strings.HasPrefix(name, "~") {
+		return
+	}
+	p := Path{Partial: e.partial || !complete, File: r.show(e.at.Filename), Line: e.at.Start.Line, Expression: e.source}
+	p.Extension = e.extension()
+	p.IsRequired = e.isRequired && complete
+	p.IsState = e.finalExtension() == ".tfstate"
+	if e.pattern != nil && complete {
+		pattern, known := s.text(e.pattern)
+		for pattern = canonicalPattern(pattern, r.Tool); strings.HasPrefix(pattern, "../"); pattern = pattern[len("../"):] {
+			name += "/.."
+		}
+		if p.Partial = !known; known {
+			p.Pattern = pattern
+		}
+	}
+	p.Name = r.show(filepath.Join(r.dir, name))
+	var isWhole bool
+	if p.Glob, isWhole = s.glob(e, p, complete, r.Tool); isWhole && !mayReadSiblings {
+		for _, argument := range e.arguments {
+			r.addFeeders(s, argument.Range(), symbols(argument))
+		}
+	}
+	r.paths = append(r.paths, p)
+	r.pathPlaces = append(r.pathPlaces, pathPlace{e.at, e.isRead || e.element != nil, e.isGuess})
 }
 
 // glob returns Path.Glob. isWhole says that it accounts for all of the expression.
@@ -247,13 +266,20 @@ func (s *scope) glob(e pathExpression, p Path, complete bool, tool provider.Tool
 type pathPlace struct {
 	at      hcl.Range
 	isFinal bool // it names a file, whatever another call of the module makes of it
+	isGuess bool
 }
 
-// markPrefixes sets IsPrefix. All calls must have been followed.
-func (r *root) markPrefixes() {
+// settlePaths sets IsPrefix, and drops the guesses that are not needed. All calls must have been followed.
+func (r *root) settlePaths() {
+	var paths []Path
 	for i, place := range r.pathPlaces {
-		r.paths[i].IsPrefix = r.paths[i].Glob == "" && !place.isFinal && isWithinAny(r.patterned, place.at)
+		p := r.paths[i]
+		p.IsPrefix = p.Glob == "" && !place.isFinal && isWithinAny(r.patterned, place.at)
+		if !place.isGuess || r.hasUnknownFileset {
+			paths = append(paths, p)
+		}
 	}
+	r.paths = paths
 }
 
 // addPathsAgain adds the paths of a module that was visited before, which other arguments may change.

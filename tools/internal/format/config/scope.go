@@ -1,6 +1,7 @@
 package config
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/hashicorp/hcl/v2"
@@ -21,6 +22,8 @@ type scope struct {
 	address string // such as "module.net."; empty for the root module
 	values  map[symbol]cty.Value
 	static  map[symbol]bool // needed to load the configuration or the state
+
+	iterators map[string]cty.Value // the variables of the loops around an expression; see iterations
 
 	// Variables get their values from the arguments of a call, or in the root module from inputs.
 	caller    *scope
@@ -85,6 +88,7 @@ func (s *scope) evaluate(expr hcl.Expression) cty.Value {
 	for kind, members := range objects {
 		context.Variables[kind] = cty.ObjectVal(members)
 	}
+	maps.Copy(context.Variables, s.iterators)
 	value, diags := functions.Evaluate(expr, context)
 	if diags.HasErrors() {
 		return cty.DynamicVal

@@ -51,6 +51,8 @@ type root struct {
 	revisited    int      // instances of modules that addPathsAgain has evaluated
 	unknownPaths []string // see Directory
 
+	hasUnknownFileset bool // not even the beginning of its directory is known
+
 	pathPlaces []pathPlace           // of paths
 	patterned  []hcl.Range           // see addFeeders
 	fed        map[scopedSymbol]bool // the symbols whose definitions are among those
@@ -116,7 +118,7 @@ func (g *gatherer) readRoot(dir string, files []string) *root {
 	r.scope = g.rootScope(m, dir)
 	r.tree = tree{dir: dir, modules: map[string]*module{dir: m}}
 	r.visit(m, moduleLocation{dir: dir, base: g.Base, way: []string{dir}, scope: r.scope})
-	r.markPrefixes()
+	r.settlePaths()
 	return r
 }
 
