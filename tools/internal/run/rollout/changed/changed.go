@@ -119,12 +119,14 @@ func (c *Change) reason(g *graph.Graph, root *graph.Rule) string {
 		switch {
 		case file != "", rule != root && rule.IsRoot():
 			return false
-		case isSyncedGlob(rule) && !built[label]: // the plan reads the checkout, and configurationReason has the exact patterns
+		case isSynced(rule, "tf_glob_files", "tf_glob") && !built[label]: // a plan reads the checkout; configurationReason has the patterns
 			return false
 		case graph.IsExternal(label):
 		case rule == nil && sources[label] && c.isForeign(c.path(graph.Path(label))):
 		case rule == nil:
 			file = cmp.Or(c.within(c.path(graph.Path(label))), c.sharedDefinition(pkg))
+		case isSynced(rule, "filegroup", "tf_data"): // a list, which cannot lose a file unnoticed
+			file = c.sharedDefinition(pkg)
 		default:
 			file = cmp.Or(c.sharedDefinition(pkg), c.shrunk[pkg])
 			if rule.Kind == graph.ModuleKind {
@@ -158,13 +160,13 @@ func inputsOfOtherRules(g *graph.Graph, root *graph.Rule) map[string]bool {
 	return inputs
 }
 
-// isSyncedGlob reports whether a rule, which may be nil, is a tf_glob that sync has written for a fileset.
-func isSyncedGlob(rule *graph.Rule) bool {
-	if rule == nil || rule.Kind != "tf_glob_files" {
+// isSynced reports whether a rule, which may be nil, has a kind and one of the names that sync owns for it.
+func isSynced(rule *graph.Rule, kind, prefix string) bool {
+	if rule == nil || rule.Kind != kind {
 		return false
 	}
 	name := deployment.Name(rule.Label)
-	return name == "tf_glob" || strings.HasPrefix(name, "tf_glob.")
+	return name == prefix || strings.HasPrefix(name, prefix+".")
 }
 
 // directory returns where a module's configuration is, and whether a rule generates some of it.

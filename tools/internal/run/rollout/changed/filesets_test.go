@@ -41,7 +41,7 @@ func TestFilesetSelectsByItsPattern(t *testing.T) {
 	t.Parallel()
 	dir, sh := repository(t, "ln -s ../../lib app/jobs/lib", map[string]string{
 		"infra/BUILD.bazel": "", "app/BUILD.bazel": "", "app/jobs/a.py": "", "app/jobs/a.txt": "", "app/test_a.py": "", "lib/b.py": "",
-		"conf/settings.txt": "", "conf/other.txt": "",
+		"conf/settings.txt": "", "conf/other.txt": "", "conf/listed.txt": "", "conf/BUILD.bazel": "",
 		"infra/main.tf": `locals {
   app      = "${path.module}/../app"
   settings = abspath("../conf/settings.txt")
@@ -52,8 +52,9 @@ resource "terraform_data" "job" {
 }`,
 	})
 	g := &graph.Graph{Roots: []string{"//infra:tf"}, Rules: map[string]*graph.Rule{
-		"//app:tf_glob": {Label: "//app:tf_glob", Kind: "tf_glob_files", Inputs: []string{"//app:jobs/a.py", "//app:jobs/long.py"}},
-		"//infra:m":     {Label: "//infra:m", Kind: graph.ModuleKind, Inputs: []string{"//app:tf_glob"}},
+		"//app:tf_glob":  {Label: "//app:tf_glob", Kind: "tf_glob_files", Inputs: []string{"//app:jobs/a.py", "//app:jobs/long.py"}},
+		"//infra:m":      {Label: "//infra:m", Kind: graph.ModuleKind, Inputs: []string{"//app:tf_glob", "//conf:tf_data"}},
+		"//conf:tf_data": {Label: "//conf:tf_data", Kind: "filegroup", Inputs: []string{"//conf:listed.txt"}},
 		"//infra:tf": {
 			Label: "//infra:tf", Kind: graph.RootKind, Inputs: []string{"//infra:m"},
 			Attributes: []graph.Attribute{{Name: "module", Text: "//infra:m"}},
@@ -63,7 +64,7 @@ resource "terraform_data" "job" {
 		"echo > app/jobs/a.py": true, "rm app/jobs/a.py": true, "mkdir app/jobs/new; touch app/jobs/new/BUILD app/jobs/new/c.py": true,
 		"echo > lib/b.py": true, "rm app/jobs/lib": true, "ln -s ../../lib app/jobs/more": true, "echo > conf/settings.txt": true,
 		"echo > app/jobs/a.txt": false, "rm app/jobs/a.txt": false, "rm app/test_a.py": false, "touch app/jobs/long.py": false,
-		"echo '#' > app/BUILD.bazel": false, "echo > conf/other.txt": false,
+		"echo '#' > app/BUILD.bazel": false, "echo > conf/other.txt": false, "rm conf/other.txt": false, "rm conf/listed.txt": true,
 	} {
 		sh(edit)
 		c, err := Since(t.Context(), dir, "HEAD", config.Options{Tool: provider.Terraform})

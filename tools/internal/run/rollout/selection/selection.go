@@ -68,7 +68,7 @@ func Select(ctx context.Context, bazel *graph.Bazel, c Criteria) (*Selection, er
 	s.workspace = bazel.Workspace
 	if len(g.Roots) == 0 {
 		if len(c.Patterns) > 0 {
-			return nil, fmt.Errorf("no tf_root_module matches %s", strings.Join(c.Patterns, " "))
+			return nil, fmt.Errorf("no tf_root_module matches %s%s", strings.Join(c.Patterns, " "), c.rootsBeside(ctx, bazel))
 		}
 		s.Warnings = append(s.Warnings, "the workspace has no tf_root_module. For a root module without a backend block, "+
 			"add `# tf:root` to its BUILD file and run: "+syncCommand)
@@ -115,6 +115,24 @@ func (c Criteria) absolutePatterns(workspace string) (patterns []string) {
 		patterns = append(patterns, deployment.AbsolutePattern(pattern, filepath.ToSlash(dir)))
 	}
 	return patterns
+}
+
+// rootsBeside names the roots in the packages of the patterns, since //stacks/app is the module and none of its roots.
+func (c Criteria) rootsBeside(ctx context.Context, bazel *graph.Bazel) string {
+	var packages []string
+	for _, pattern := range c.absolutePatterns(bazel.Workspace) {
+		if strings.HasPrefix(pattern, "//") && !strings.Contains(pattern, "...") {
+			packages = append(packages, deployment.Label(deployment.Package(pattern), "all"))
+		}
+	}
+	if len(packages) == 0 {
+		return ""
+	}
+	roots, _ := bazel.Roots(ctx, packages) // only advice depends on it
+	if len(roots) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(". The roots there are %s, or together %s", strings.Join(roots, ", "), strings.Join(packages, " "))
 }
 
 func (s *Selection) keepChanged(ctx context.Context, bazel *graph.Bazel, c Criteria) error {
