@@ -64,7 +64,6 @@ func parseDependencyLock(path string, text []byte, tool provider.Tool) (*Depende
 		return nil, errors.New(strings.Join(lines, "\n"))
 	}
 	d.Entries = sortedEntries(d.Entries)
-	d.Warnings = append(d.Warnings, d.otherRegistry(tool)...)
 	return d, nil
 }
 
@@ -196,20 +195,4 @@ func (p *hclParser) hashes(a provider.Address, expr hcl.Expression) []provider.H
 		found = append(found, h)
 	}
 	return sortedHashes(found)
-}
-
-// otherRegistry returns a warning for each entry of the other tool's default registry: only its version counts.
-func (d *DependencyLock) otherRegistry(tool provider.Tool) []string {
-	other := otherTool(tool)
-	var warnings []string
-	for _, e := range d.Entries {
-		own := e.Provider
-		own.Host = tool.DefaultHost()
-		if _, both := d.Find(own); e.Provider.Host != other.DefaultHost() || both {
-			continue
-		}
-		warnings = append(warnings, fmt.Sprintf("%s: %s is locked for %s, and %s takes its packages from %s; "+
-			"lock %s as well", e.Position, e.Provider, other, tool, tool.DefaultHost(), own))
-	}
-	return warnings
 }

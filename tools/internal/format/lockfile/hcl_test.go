@@ -162,8 +162,7 @@ func TestDependencyLockWarnings(t *testing.T) {
 		want string // part of the only warning
 	}{
 		{block(v100) + "module \"a\" {\n}\nmodule \"b\" {\n}\n", provider.Terraform, "f:4: module blocks are reserved"},
-		{labeled(terraforms), provider.OpenTofu, "f:1: " + terraforms + " is locked for terraform"},
-		{labeled(tofus), provider.Terraform, "lock " + terraforms + " as well"},
+		{labeled(terraforms), provider.OpenTofu, ""},
 		{labeled(terraforms), provider.Terraform, ""},
 		{block(v100), provider.OpenTofu, ""},
 		{labeled(terraforms) + labeled(tofus), provider.OpenTofu, ""},

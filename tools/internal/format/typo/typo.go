@@ -29,7 +29,7 @@ type Mistake struct {
 // String returns the cause and the fix.
 func (m Mistake) String() string {
 	if m.space != 0 {
-		return fmt.Sprintf("tf:%s has a no-break or invisible space (%U). Replace it with an ordinary space", m.Meant, m.space)
+		return fmt.Sprintf("the directive %s has a no-break or invisible space (%U). Replace it with an ordinary space", m.Meant, m.space)
 	}
 	if m.isMisplaced {
 		return fmt.Sprintf("%s has no effect inside a rule or after one. Move it to a line of its own, between the rules", m.written)
@@ -102,8 +102,9 @@ func inspect(comment string, isRead bool) (m Mistake, isMistake bool) {
 var (
 	// unusualSpace matches the spaces that come with text from a web page or a chat: no-break, typographic and zero-width ones.
 	unusualSpace = regexp.MustCompile(`[^\PZ ]|\p{Cf}`)
-	// hidingSpace finds one before a directive, or a zero-width one before its value. Others after the name count as spaces.
-	hidingSpace = regexp.MustCompile(`^#\s*([^\PZ ]|\p{Cf})|^#\s*\w+:\w+[\s\pZ]*(\p{Cf})`)
+	// hidingSpace finds one before a directive, or a zero-width one before its value. Others after the name count as spaces,
+	// except that Gazelle takes them for a part of an excluded path.
+	hidingSpace = regexp.MustCompile(`^#\s*([^\PZ ]|\p{Cf})|^#\s*\w+:\w+[\s\pZ]*(\p{Cf})|^#\s*gazelle:exclude\s*([^\PZ ])`)
 )
 
 // examineSpaces finds a comment that looks like a directive, and would be one without its unusual spaces.
@@ -112,7 +113,7 @@ func examineSpaces(comment string) (m Mistake, isMistake bool) {
 	if groups == nil {
 		return Mistake{}, false
 	}
-	found := groups[1] + groups[2]
+	found := groups[1] + groups[2] + groups[3]
 	plain := unusualSpace.ReplaceAllString(comment, " ")
 	if !isDirective(plain) {
 		return Mistake{}, false

@@ -29,7 +29,7 @@ func TestFind(t *testing.T) {
 		"infer_order": {"# tf:infer-order", "# tf:inferorder", "# gazelle:infer_order", "# tf: infer_order", "# tf infer_order"},
 		"checks":      {"# tf:check //a:b", "# tf: checks //a:b //a:c"},
 		"plan_checks": {"# tf:plan_check //a:b"},
-		"exclude":     {"# tf:exlude a", "# tf:exclude: a", "# gazelle:tf_exclude a"},
+		"exclude":     {"# tf:exlude a", "# tf:exclude: a", "# gazelle:tf_exclude a", "# gazelle:exclude\u00a0a"},
 		"": {
 			"# tf:environments envs=a", "#gazelle:tf_root", "# tf:tf_root a", "# tf:checks:own", "# tf:ignore\r\n", "# tf:resolve_regexp a b",
 			"# gazelle:exclude a/b", "# gazelle:exlude a/b", "# gazelle:python_root", "# gazelle:root", "# gazelle:tf_enabled true",

@@ -67,7 +67,7 @@ func (c chooser) choose(t *Target, use Use, chosen earlier) Use {
 		}
 	}
 	use.hasCallersPrerelease = use.Requirement != own.Requirement
-	use.isLikeCallers = slices.Contains(callers.versions, d.version)
+	use.IsLikeCallers = slices.Contains(callers.versions, d.version)
 	use.Version = d.version
 	use.Cause = d.cause
 	use.origin = d.origin

@@ -217,3 +217,22 @@ func (c *checkout) warnings(o Options) string {
 	w.Generate()
 	return strings.Join(w.Warnings, "\n")
 }
+
+func TestSpareFileBesideADirective(t *testing.T) {
+	c := deployed(t, "envs=prod "+byPath, inBucket, "db")
+	c.write(files{"db/spare.tfvars": ""})
+	c.mentions(c.sync(), "db/spare.tfvars", "tf:exclude")
+	c.write(files{"db/BUILD.bazel": "# tf:exclude spare.tfvars\n" + c.read("db/BUILD.bazel")})
+	c.mentions(c.sync(), "!spare.tfvars")
+}
+
+func TestNewLabelOfAFileNeedsNoReview(t *testing.T) {
+	c := newCheckout(t, files{
+		"BUILD.bazel": directive + "var_files=values/{env}.tfvars backend_config=key={env}\n",
+		"db/main.tf":  inBucket + managing("db"), "db/values/prod.tfvars": "",
+	})
+	c.sync()
+	c.write(files{"db/values/BUILD.bazel": ""})
+	c.mentions(c.sync(), "!var_files")
+	c.roots("db", "var_files", "prod //db/values:prod.tfvars")
+}

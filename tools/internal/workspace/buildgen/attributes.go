@@ -90,6 +90,13 @@ func (d *directory) fileOf(label build.Expr) string {
 	return cmp.Or(path.Join(d.splitLabel(plain(label))), plain(label))
 }
 
+// nameSameFiles reports whether two values are lists of the same files.
+func (d *directory) nameSameFiles(first, second build.Expr) bool {
+	a, isList := first.(*build.ListExpr)
+	b, isOtherList := second.(*build.ListExpr)
+	return isList && isOtherList && slices.EqualFunc(a.List, b.List, func(x, y build.Expr) bool { return d.fileOf(x) == d.fileOf(y) })
+}
+
 func choose(old, merged build.Expr, length int, isSame bool) build.Expr {
 	switch {
 	case isSame:

@@ -42,7 +42,7 @@ func (t *terraform) editEnvironment(r *root, call *build.Rule) {
 			continue
 		}
 		isRebased := slices.ContainsFunc(r.kept, func(s environment.Setting) bool { return s.Attribute == name })
-		if r.rule != nil && r.match.Kind != inventory.Named && !isRebased {
+		if r.rule != nil && r.match.Kind != inventory.Named && !isRebased && !r.pkg.nameSameFiles(old, value) {
 			t.findings.warn("%s: %s changes to follow %s. Review it; `# keep` protects a hand-written value",
 				r.label(), name, environment.ShortKeyword)
 		}

@@ -92,7 +92,8 @@ func (a adviser) noteSigns(modules []*directory, unused map[string][]string) {
 	add("terraform.workspace, or workspace tags or prefix, in", workspaces)
 	if signs != "" {
 		a.findings.warn("some environments may have no root:%s\n  Describe them with `# %s`. If the roots are right as they are, add that "+
-			"directive without settings.\n  See docs/guides/environments.md of rules_tf_mirror", signs, environment.ShortKeyword)
+			"directive without settings.\n  Where it already has settings, name a spare file in `# tf:exclude FILE`. "+
+			"See docs/guides/environments.md of rules_tf_mirror", signs, environment.ShortKeyword)
 	}
 }
 

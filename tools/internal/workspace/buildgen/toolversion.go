@@ -56,10 +56,14 @@ func checkToolVersions(t *tree, modules []*directory, roots []*root, o Options, 
 		if conflict.isVersionFile {
 			cause = fmt.Sprintf("the version is %q, but Bazel runs %s %s there", conflict.constraint, o.Tool, conflict.version)
 		}
+		forAll := fmt.Sprintf("write in tf.download: version = %q", asAttribute(conflict.constraint))
+		if o.IsToolLocal {
+			forAll = "replace the binary of tf.local"
+		}
 		findings.warn("%s: %s.\n"+
-			"    To change the whole workspace, write in tf.download: version = %[3]q\n"+
-			"    To change only these, write there: other_versions = [%[3]q], and in each tf_module and tf_root_module: version = %[3]q",
-			findings.list(where), cause, asAttribute(conflict.constraint))
+			"    To change the whole workspace, %[4]s\n"+
+			"    To change only these, write in tf.download: other_versions = [%[3]q], and in each tf_module and tf_root_module: version = %[3]q",
+			findings.list(where), cause, asAttribute(conflict.constraint), forAll)
 	}
 }
 

@@ -25,6 +25,7 @@ type Options struct {
 	MirrorJSON  string        // the file that tf.download names; empty if all entries are hand-written
 	Prune       bool          // drop providers that root modules no longer require
 	ToolVersion func() string // of the default toolchain; nil or empty if it is unknown
+	IsToolLocal bool          // tf.local supplies that toolchain
 	Unabridged  bool          // messages have whole lists
 
 	Moves    []inventory.Move

@@ -32,6 +32,7 @@ func loadRules(ctx context.Context, co checkout, o buildgen.Options) (rules, err
 	o.Tool = co.Lock.Request.Tool
 	o.MirrorJSON = co.mirror.name
 	o.Unabridged = co.Unabridged
+	o.IsToolLocal = co.Lock.Request.LocalTool != ""
 	o.ToolVersion = sync.OnceValue(func() string { return toolVersion(ctx, co.Lock.Request, co.facts) })
 	var r rules
 	for {
