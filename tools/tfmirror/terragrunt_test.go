@@ -353,3 +353,12 @@ func TestUpgradeKeepsTheVersionOfAnUnreadUnit(t *testing.T) {
 	w.lock(0, "--upgrade")
 	w.expectMirror("widget/1.0.0", "widget/2.0.0")
 }
+
+func TestTerragruntSourceInTheWrongCase(t *testing.T) {
+	w := newTerragruntTeam(t)
+	w.write("modules/db/main.tf", needs("widget", "1.0.0"))
+	w.unit("live/prod", "../../Modules//db")
+	if said := w.sync(codeInput); !strings.Contains(said, "Modules/db") || !strings.Contains(said, "modules/db") {
+		t.Errorf("want both spellings:\n%s", said)
+	}
+}

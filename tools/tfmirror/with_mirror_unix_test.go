@@ -171,6 +171,20 @@ func TestWithMirrorPrintsVariables(t *testing.T) {
 	}
 }
 
+// Parallel inits only read a plugin cache that has their providers.
+func TestWithMirrorFillsItsPluginCache(t *testing.T) {
+	t.Parallel()
+	l := newLaptop(t, "terraform", "/bin/echo")
+	fetched := l.fetch("1.0.0", nil)
+	l.write(filepath.Join(l.home, ".terraformrc"), fmt.Sprintf("plugin_cache_dir = %q\n", t.TempDir()))
+	for range 2 {
+		cache, _ := l.run(0, "sh", "-c", `printf %s "$TF_PLUGIN_CACHE_DIR"`)
+		if got := fsutil.RealPath(filepath.Join(cache, demoSource, "1.0.0", thisPlatform)); got != fetched {
+			t.Errorf("the cache has %s, want a link to %s", got, fetched)
+		}
+	}
+}
+
 func TestWithMirrorWarnings(t *testing.T) {
 	t.Parallel()
 	l := newLaptop(t, "terraform", "/bin/echo")

@@ -56,7 +56,18 @@ func (m Mirror) ownPluginCache(environ process.Env) (string, error) {
 	if cliconfig.Load(m.tool, cliconfig.ThisSystem(environ.Without(pluginCache+"="))).PluginCacheDir == "" {
 		return "", nil
 	}
-	return cacheDir("plugin-cache-" + digest.Of(m.pluginDirs())[:16])
+	cache, err := cacheDir("plugin-cache-" + digest.Of(m.pluginDirs())[:16])
+	if err != nil {
+		return "", err
+	}
+	for _, p := range m.packages { // parallel inits would race to add these links
+		link := filepath.Join(cache, strings.TrimPrefix(p.dir, p.pluginDir))
+		if err := os.MkdirAll(filepath.Dir(link), 0o700); err != nil {
+			return "", err
+		}
+		_ = os.Symlink(p.dir, link) // it may exist; otherwise init installs the package itself
+	}
+	return cache, nil
 }
 
 // Apply returns an environment with the changes.

@@ -85,7 +85,12 @@ func (w *Workspace) locateSource(d *directory, source config.UnitSource) (u conf
 		u.Source = source.Text
 		return u, true
 	}
-	dir := w.tree.real(path.Join(d.path, filepath.ToSlash(source.Text))) // other checkouts lack what is outside the workspace
+	written := path.Join(d.path, filepath.ToSlash(source.Text))
+	if spelling := w.tree.otherSpelling(written); spelling != "" {
+		w.problem("%s:%d: the source is %s, but the directory is %s. Correct the case", d.unitFile(), source.Line, written, spelling)
+		written = spelling
+	}
+	dir := w.tree.real(written) // other checkouts lack what is outside the workspace
 	if dir == "" || path.IsAbs(source.Text) {
 		return u, false
 	}
