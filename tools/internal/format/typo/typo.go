@@ -102,18 +102,22 @@ func inspect(comment string, isRead bool) (m Mistake, isMistake bool) {
 var (
 	// unusualSpace matches the spaces that come with text from a web page or a chat: no-break, typographic and zero-width ones.
 	unusualSpace = regexp.MustCompile(`[^\PZ ]|\p{Cf}`)
-	// hidingSpace finds one before a directive, or a zero-width one before its value. Others after the name count as spaces,
-	// except that Gazelle takes them for a part of an excluded path.
-	hidingSpace = regexp.MustCompile(`^#\s*([^\PZ ]|\p{Cf})|^#\s*\w+:\w+[\s\pZ]*(\p{Cf})|^#\s*gazelle:exclude\s*([^\PZ ])`)
+	// hidingSpace finds one before a directive, or a zero-width one before its value. Others after the name count as spaces.
+	hidingSpace = regexp.MustCompile(`^#\s*([^\PZ ]|\p{Cf})|^#\s*\w+:\w+[\s\pZ]*(\p{Cf})`)
+	// spaceInExclude finds one that Gazelle takes for a part of the path.
+	spaceInExclude = regexp.MustCompile(`^#\s*gazelle:exclude\s*([^\PZ ])`)
 )
 
 // examineSpaces finds a comment that looks like a directive, and would be one without its unusual spaces.
 func examineSpaces(comment string) (m Mistake, isMistake bool) {
+	if groups := spaceInExclude.FindStringSubmatch(comment); groups != nil {
+		return Mistake{Meant: "exclude", space: []rune(groups[1])[0]}, true
+	}
 	groups := hidingSpace.FindStringSubmatch(comment)
 	if groups == nil {
 		return Mistake{}, false
 	}
-	found := groups[1] + groups[2] + groups[3]
+	found := groups[1] + groups[2]
 	plain := unusualSpace.ReplaceAllString(comment, " ")
 	if !isDirective(plain) {
 		return Mistake{}, false
