@@ -163,11 +163,14 @@ func (t *team) correctCopy() {
 }
 
 // advisedCommand returns the arguments of the first command that a log advises for a root, or "". A migration comes before other advice.
-func advisedCommand(label, log string) string {
+// If a stop offers the states of several environments that are gone, the team knows which one it has renamed.
+func (t *team) advisedCommand(label, log string) string {
 	for _, start := range []string{"init -migrate-state", "init -reconfigure", "workspace new"} {
 		command := regexp.MustCompile(`bazel run ` + regexp.QuoteMeta(label) + ` -- (` + start + `.*)`)
-		if match := command.FindStringSubmatch(log); match != nil {
-			return match[1]
+		matches := command.FindAllStringSubmatch(log, -1)
+		isOfRenamed := func(match []string) bool { return strings.Contains(match[1], "/"+t.renamed) }
+		if len(matches) > 0 {
+			return matches[max(0, slices.IndexFunc(matches, isOfRenamed))][1]
 		}
 	}
 	return ""
@@ -177,7 +180,7 @@ func advisedCommand(label, log string) string {
 func (t *team) followAdvice(r result, log string) error {
 	failed := t.failed(r)
 	for i, label := range failed {
-		advice := advisedCommand(label, log)
+		advice := t.advisedCommand(label, log)
 		if advice == "" {
 			continue
 		}

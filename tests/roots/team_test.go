@@ -44,6 +44,7 @@ type team struct {
 	names    int      // how many it has made up
 	mayStop  bool     // the present change needs more than sync
 	moved    []string // the flags for the next sync
+	renamed  string   // the former name of the environment that the present change renames
 
 	mistaken *stack              // a copy that still has the key of its original
 	known    map[string]resource // what the states had after the last command, by location
@@ -160,6 +161,7 @@ func (t *team) change(isFirst bool) {
 	}
 	s := t.stacks[t.random.IntN(len(t.stacks))]
 	t.mayStop = false
+	t.renamed = ""
 	formerDir := s.dir
 	if t.oneIn(4) {
 		t.plainInit(s)
@@ -244,6 +246,7 @@ func (t *team) renameEnvironment(s *stack) {
 	i := t.random.IntN(len(s.envs))
 	old, name := s.envs[i], t.newName("env")
 	s.envs[i] = name
+	t.renamed = old
 	t.do("git mv %s/%s.tfvars %[1]s/%[3]s.tfvars", s.dir, old, name)
 	t.deleteRoot(s.dir, old)
 	if t.mayStop = t.oneIn(3); !t.mayStop {
