@@ -110,6 +110,8 @@ env = {"TF_WORKSPACE": "blue"}`)
 	m.want(1, "roots apply --auto-approve //live/...", "net=applied app=failed dns=skipped") // a diagnostic about the secret
 	m.write("live/app/main.tf", "variable \"vpc\" {}\nvariable \"login\" { type = any }\noutput \"leak\" { value = var.login }\n")
 	m.want(1, "roots plan //live/app:tf", "app=failed")
+	_, log := m.sh(1, "roots plan //live/app:main.tf")
+	m.equal(strings.Contains(log, "//live/app:tf"), true)
 }
 
 func checkOutputsAndGraph(m monorepo) {
