@@ -59,9 +59,10 @@ type record struct {
 
 func (r *record) isFree() bool { return r.takenBy == "" && len(r.claimedBy) == 0 }
 
-// admits reports whether a root may continue a record without being told to.
+// admits reports whether a root may continue a record without being told to. A rule that was left over may have its environment again.
 func (r *record) admits(root Root) bool {
-	return !r.isLeft || slices.Contains(r.ContinuedBy, root.Label)
+	isBack := root.HasRule && !r.IsOwn && r.Module == root.Module && deployment.Name(r.Label) == deployment.Name(root.Label)
+	return !r.isLeft || isBack || slices.Contains(r.ContinuedBy, root.Label)
 }
 
 // mayHaveMoved reports whether a left state names a root of another package. A new root under its label may then be an unrelated one.
@@ -321,7 +322,7 @@ func (c *Comparison) Reserved(label string, a stateaddr.Address) *Entry {
 		}
 	}
 	for _, r := range c.left {
-		isSame := r.HasAddress(a) && (r.IsWhole() || r.Label == label) // another root's shell may supply another bucket
+		isSame := r.HasAddress(a) && (r.IsWhole() || r.IsOwn || r.Label == label) // another root's shell may supply another bucket
 		if isSame && r.takenBy != label && !slices.Contains(c.follow(r.ContinuedBy), label) {
 			return &r.Entry
 		}

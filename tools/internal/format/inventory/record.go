@@ -126,7 +126,7 @@ func (c *Comparison) Record(o Outcome) Result {
 // hasReappeared reports whether the root of a left state was only hidden in a broken BUILD file, to which it had moved.
 func (c *Comparison) hasReappeared(e Entry, settled map[string]Entry) bool {
 	own := c.own[e.Label]
-	return own != nil && own.takenBy != e.Label && own.State == e.State && fateOf(own, settled) == continued
+	return own != nil && own.takenBy != e.Label && own.State == e.State && own.Module == e.Module && fateOf(own, settled) == continued
 }
 
 // settled returns the entries to write. A root that joins the state of another gets none, so the one that had it first stays its owner.

@@ -139,6 +139,8 @@ func TestNewRootInThePlaceOfAMovedLocalState(t *testing.T) {
 	c.sync()
 	c.copy("app", "db")
 	c.syncLeaving("db/terraform.tfstate to //pg:tf")
+	c.move("db", "other")
+	c.syncLeaving("db/terraform.tfstate to //other:tf //pg:tf")
 }
 
 func TestLeftKeyOfAnotherAccount(t *testing.T) {
@@ -185,4 +187,29 @@ func TestMoveThatChangesNoRuleBesideANewEnvironment(t *testing.T) {
 	c.syncLeaving()
 	c.roots("pg", "backend_config", "prod key fixed/prod")
 	c.roots("db", "backend_config", "staging key fixed/staging")
+}
+
+func TestRetiredRuleMovesAndComesBack(t *testing.T) {
+	c := deployed(t, "tfvars=name={dir} "+byPath, inBucket, "db")
+	c.write(files{"db/dev.tfvars": ""})
+	c.sync()
+	c.remove("db/dev.tfvars")
+	c.sync()
+	c.move("db", "pg")
+	c.sync()
+	c.write(files{"pg/dev.tfvars": ""})
+	c.syncLeaving()
+	c.roots("pg", "backend_config", "prod key db/prod", "dev key db/dev")
+	c.roots("pg", "tfvars", "prod name db", "dev name db")
+}
+
+func TestNewRootAtALeftKeyWithoutABucket(t *testing.T) {
+	c := deployed(t, byPath, partial, "db")
+	c.move("db", "pg")
+	c.sync()
+	c.replace("pg/BUILD.bazel", "# keep: set before the move to //pg:prod", "")
+	c.sync()
+	c.write(files{"db/main.tf": partial + managing("other"), "db/prod.tfvars": ""})
+	c.syncAsking("//db:prod", "db/prod")
+	c.roots("db", "")
 }
