@@ -40,7 +40,7 @@ func findUsages(p *pin.Plan, declared declarations) (usages []usage) {
 			continue
 		}
 		for _, use := range p.Versions[t] {
-			if !use.IsLikeCallers { // an upgrade takes it only as far as them
+			if !use.IsHeldByCallers { // an upgrade takes it only as far as them
 				usages = append(usages, usage{use.Requirement, t.Name(), cmp.Or(use.Old, use.Version), placesOf(t, use, p.Now.Files)})
 			}
 		}

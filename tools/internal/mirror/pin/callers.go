@@ -99,6 +99,13 @@ type lead struct {
 	versions  []string // that the library can take, of the first rank that has any
 	isPending bool     // a caller has no version yet
 	hasMoved  bool     // an upgrade has changed the version of a caller
+	wentBack  bool     // to an older one
+}
+
+// upgradesOf returns the versions to which an upgrade may take a library. It goes back only together with a caller, because Terragrunt or
+// plain terraform may deploy it with what is mirrored for it.
+func (l lead) upgradesOf(old string) []string {
+	return filter(l.versions, func(version string) bool { return old == "" || l.wentBack || compareVersions(version, old) >= 0 })
 }
 
 // decides reports whether a library needs no other source of versions. One that looked for itself while a caller is pending might ask
@@ -117,7 +124,10 @@ func (c chooser) leadOf(t *Target, use Use, chosen earlier) (l lead) {
 					l.versions = append(l.versions, theirs.Version)
 				}
 				l.isPending = l.isPending || theirs.isOpen || theirs.Version == ""
-				l.hasMoved = l.hasMoved || theirs.Cause == ByUpgrade && isChange(theirs.Old, theirs.Version)
+				if theirs.Cause == ByUpgrade && isChange(theirs.Old, theirs.Version) {
+					l.hasMoved = true
+					l.wentBack = l.wentBack || compareVersions(theirs.Version, theirs.Old) < 0
+				}
 			}
 		}
 		if len(l.versions) > 0 {

@@ -127,7 +127,11 @@ func TestLibraries(t *testing.T) {
 			members: all{lib("", "1.1.0"), dev}, upgrade: everything, want: "1.9.0:upgrade", queried: "~> 1.0",
 		},
 		"but never goes back": {members: all{lib("", "2.0.0"), dev}, upgrade: everything, want: "2.0.0", queried: "~> 1.0"},
-		"of its last caller":  {members: all{lib("", "1.1.0"), dev}, upgrade: onlyDev, want: "1.9.0:upgrade", queried: "~> 1.0"},
+		"unless its caller does": {
+			members: all{lib("", "1.2.0"), root("dev", "~> 1.0", "1.2.0")}, upgrade: Upgrade{Sources: map[string]string{widget: "1.1.0"}},
+			want: "1.1.0:upgrade",
+		},
+		"of its last caller": {members: all{lib("", "1.1.0"), dev}, upgrade: onlyDev, want: "1.9.0:upgrade", queried: "~> 1.0"},
 		"of one caller of two": {
 			members: all{lib("", "1.1.0"), dev, root("prod", "~> 1.0", "1.1.0")}, upgrade: onlyDev, want: "1.1.0", queried: "~> 1.0",
 		},

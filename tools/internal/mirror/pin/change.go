@@ -164,7 +164,7 @@ func (s *State) ofGoneRoots(use Use, now *State) []string {
 
 // mirrorForces reports whether a target has no say in losing a version.
 func (p *Plan) mirrorForces(t *Target, use Use, old string) bool {
-	if use.IsLikeCallers { // a library has no state, and a downgrade of its callers is reported for them
+	if use.isLikeCallers { // a library has no state, and a downgrade of its callers is reported for them
 		return true
 	}
 	if !p.HandWritten {

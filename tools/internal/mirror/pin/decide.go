@@ -116,8 +116,8 @@ func (s situation) candidates() Candidates {
 		LockFile: s.lockFile, Pinned: s.pinned, Inherited: s.inherited, Untracked: s.untracked,
 		Callers: s.callers.versions, Workspace: s.workspace, Published: only(s.published),
 	}
-	if s.isUpgraded { // never to an older version: Terragrunt or plain terraform may deploy a library with what is mirrored for it
-		c.Requested = filter(c.Callers, func(version string) bool { return s.old == "" || compareVersions(version, s.old) >= 0 })
+	if s.isUpgraded {
+		c.Requested = s.callers.upgradesOf(s.old)
 	}
 	switch s.aim() {
 	case toStay:

@@ -67,7 +67,8 @@ func (c chooser) choose(t *Target, use Use, chosen earlier) Use {
 		}
 	}
 	use.hasCallersPrerelease = use.Requirement != own.Requirement
-	use.IsLikeCallers = slices.Contains(callers.versions, d.version)
+	use.isLikeCallers = slices.Contains(callers.versions, d.version)
+	use.IsHeldByCallers = len(callers.versions) > 0 && d.version != "" && compareVersions(d.version, highest(callers.versions)) >= 0
 	use.Version = d.version
 	use.Cause = d.cause
 	use.origin = d.origin

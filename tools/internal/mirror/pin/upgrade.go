@@ -179,7 +179,7 @@ func (p *Plan) uptake(source, version string) (isTaken bool, behind []string) {
 		case len(uses) == 0:
 		case t.keeps(uses[0].Requirement, p.Now.Tool):
 			behind = append(behind, t.Name()+" keeps its version, as with a `# keep` comment")
-		case version != "" && uses[0].IsLikeCallers: // they take the version, or are reported
+		case version != "" && uses[0].isLikeCallers: // they take the version, or are reported
 		case slices.ContainsFunc(uses, func(use Use) bool { return fits(use.Requirement) }):
 			isTaken = true
 		default:

@@ -16,12 +16,13 @@ type Use struct {
 	Old     string            // empty if the target had none
 	Cause   Cause             // of a difference between the two
 
-	IsNotFound    bool // the registry has no such source
-	IsLikeCallers bool // of a library: its callers use Version too
+	IsNotFound      bool // the registry has no such source
+	IsHeldByCallers bool // of a library: none of its callers has a newer version
 
 	origin Origin // of Version
 	isOpen bool   // the choice depends on a list of versions that has not been requested
 
+	isLikeCallers        bool // of a library: its callers use Version too
 	hasCallersPrerelease bool // only a caller names Version. Requirement names it too, and a pin in mirror_json records why
 }
 
