@@ -48,6 +48,8 @@ func TestFilesOfAFileset(t *testing.T) {
 			`fileset(dir, "*.py")]]] }`, matches},
 		"union": {each(`setunion(fileset("../app", "*.py"), fileset("../app", "sub/*.{py,sh}"))`, `"../app/${each.value}"`),
 			"app/a.py app/sub/c.py"},
+		"below path.module":     {`locals { a = [for dir in { x = "../app" } : fileset("${path.module}/${dir}", "*.py")] }`, matches},
+		"unrelated map":         {"locals {\na = fileset(var.x, \"*\")\nb = { x = \"../app\" }\n}", ""},
 		"map without a fileset": {`locals { a = { x = "../app" } }`, ""},
 
 		"directory of each call": {"module \"m\" {\nsource = \"../m\"\nfor_each = { x = \"../app\" }\ndir = each.value\n}\n" +

@@ -55,7 +55,7 @@ type pathExpression struct {
 	arguments  []hclsyntax.Expression // that give the path and the pattern; not the variables of a template
 	loops      []loop                 // around a fileset, the outermost first
 	partial    bool
-	isGuess    bool // the value of an object, which counts only if the directory of some fileset is unknown
+	isGuess    bool // the value of an object, which counts only with root.hasOpenFileset
 	isRead     bool // by a file function, and not an archive that the configuration writes
 	isRequired bool // see Path
 	inText     bool // the path is a word in a longer text, such as a command
@@ -195,23 +195,33 @@ func isAbsolute(expr hclsyntax.Expression) bool {
 func (r *root) addPaths(m *module, s *scope) {
 	mayReadSiblings := slices.ContainsFunc(m.paths, pathExpression.hasDirname) // of the matches of a fileset
 	for _, e := range m.paths {
-		scopes := []*scope{s}
-		if len(e.loops) > 0 {
-			if name, _ := s.knownPath(e.parts, false); name == "" {
-				scopes = s.iterations(e.loops)
+		r.addPath(e, s, mayReadSiblings)
+		if !s.isOpenFileset(e) {
+			continue
+		}
+		for _, inner := range s.iterations(e.loops) {
+			if !inner.isOpenFileset(e) {
+				r.addPath(e, inner, mayReadSiblings)
+			} else if s.caller != nil {
+				r.hasOpenFileset = true
 			}
 		}
-		for _, s := range scopes {
-			r.addPath(e, s, mayReadSiblings)
-		}
 	}
+}
+
+// isOpenFileset reports whether an expression is a fileset whose directory may be anywhere: nothing but its module is known of it.
+func (s *scope) isOpenFileset(e pathExpression) bool {
+	if e.pattern == nil {
+		return false
+	}
+	name, complete := s.knownPath(e.parts, false)
+	return !complete && (name == "" || path.Clean(name) == path.Clean(s.dir))
 }
 
 func (r *root) addPath(e pathExpression, s *scope, mayReadSiblings bool) {
 	name, complete := s.knownPath(e.parts, e.inText)
 	if name == "" && e.isRead {
 		r.unknownPaths = append(r.unknownPaths, e.extension())
-		r.hasUnknownFileset = r.hasUnknownFileset || e.pattern != nil
 	}
 	if name == "" || path.IsAbs(name) || filepath.IsAbs(name) || strings.HasPrefix(name, "~") {
 		return
@@ -275,7 +285,7 @@ func (r *root) settlePaths() {
 	for i, place := range r.pathPlaces {
 		p := r.paths[i]
 		p.IsPrefix = p.Glob == "" && !place.isFinal && isWithinAny(r.patterned, place.at)
-		if !place.isGuess || r.hasUnknownFileset {
+		if !place.isGuess || r.hasOpenFileset {
 			paths = append(paths, p)
 		}
 	}

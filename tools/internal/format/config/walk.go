@@ -51,7 +51,7 @@ type root struct {
 	revisited    int      // instances of modules that addPathsAgain has evaluated
 	unknownPaths []string // see Directory
 
-	hasUnknownFileset bool // not even the beginning of its directory is known
+	hasOpenFileset bool // in a called module, to which a for_each may pass the directory
 
 	pathPlaces []pathPlace           // of paths
 	patterned  []hcl.Range           // see addFeeders

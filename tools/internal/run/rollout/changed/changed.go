@@ -125,7 +125,7 @@ func (c *Change) reason(g *graph.Graph, root *graph.Rule) string {
 		case rule == nil && sources[label] && c.isForeign(c.path(graph.Path(label))):
 		case rule == nil:
 			file = cmp.Or(c.within(c.path(graph.Path(label))), c.sharedDefinition(pkg))
-		case isSynced(rule, "filegroup", "tf_data"): // a list, which cannot lose a file unnoticed
+		case isSynced(rule, "filegroup", "tf_data") && !built[label]: // a list, which cannot lose a file unnoticed
 			file = c.sharedDefinition(pkg)
 		default:
 			file = cmp.Or(c.sharedDefinition(pkg), c.shrunk[pkg])
