@@ -195,7 +195,7 @@ func (r *refactoring) upgradeRoot(dir, name string) {
 	args, upgraded := []string{"--upgrade", r.rootFlag(dir, name)}, []string{own}
 	isElsewhere := func(target string) bool { return !strings.HasPrefix(target, dir+":") }
 	inDirectory := slices.DeleteFunc(slices.Collect(maps.Keys(r.roots)), isElsewhere)
-	sharesLock := len(inDirectory) > 1 && (r.lockFiles || r.tracksFiles)
+	sharesLock := name != "tf" && (r.lockFiles || r.tracksFiles) // an environment has a sibling, also if the model follows only one
 	if sharesLock && r.roots[own]["widget"] != r.newest(rootSource{dir, "widget"}, r.published["widget"]...) {
 		args = r.refuses(args...)
 		upgraded = inDirectory
