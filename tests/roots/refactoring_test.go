@@ -41,7 +41,7 @@ func testRefactoringModel(m monorepo) {
 	server := m.startHTTPStates()
 	end := *modelSeed + uint64(*modelCount)
 	for first := *modelSeed; first < end; first += teamsPerBatch {
-		m.sh(0, "rm -rf teams .bazel-tf")
+		m.sh(0, "rm -rf teams .bazel-tf tf_inventory.json")
 		m.commit()
 		b := batch{monorepo: m}
 		for seed := first; seed < min(first+teamsPerBatch, end); seed++ {
@@ -102,8 +102,30 @@ func (b batch) sync() {
 	if isRefusal := code == 2 && hasMistake; code != 0 && !isRefusal {
 		b.Fatalf("sync: exit code %d. A directory teams/tN is that of seed N.\n%s", code, output)
 	}
+	b.separateTeams()
 	b.commit()
 }
+
+// separateTeams lets a left state name only the roots of its own team. Each team stands for a repository, and sync cannot know that.
+func (b batch) separateTeams() {
+	var inventory struct {
+		Version int               `json:"version"`
+		Roots   []json.RawMessage `json:"roots"`
+		Left    []map[string]any  `json:"left"`
+	}
+	if err := json.Unmarshal([]byte(b.read("tf_inventory.json")), &inventory); err != nil {
+		b.Fatal(err)
+	}
+	teamOf := func(label any) string { return teamInLabel.FindString(label.(string)) }
+	for _, left := range inventory.Left {
+		isForeign := func(label any) bool { return teamOf(label) != teamOf(left["label"]) }
+		left["continued_by"] = slices.DeleteFunc(left["continued_by"].([]any), isForeign)
+	}
+	text, _ := json.Marshal(inventory) // it was decoded from JSON
+	b.write("tf_inventory.json", string(text))
+}
+
+var teamInLabel = regexp.MustCompile(`^//teams/t\d+/`)
 
 // moveQuestion is an answer that sync offers after a root was copied, and has lost its BUILD file in the same change.
 var moveQuestion = regexp.MustCompile(`(?m)^ +bazel run //:sync -- --moved=(\S+)=(//\S+)$`)
