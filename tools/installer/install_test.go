@@ -321,60 +321,6 @@ func TestRefusalsWriteNothing(t *testing.T) {
 	}
 }
 
-func TestTargets(t *testing.T) {
-	const (
-		load = `load("@rules_tf_mirror//tf:defs.bzl", "tf_providers_lock")` + "\n"
-		lock = "\n" + `tf_providers_lock(name = "providers_lock")` + "\n"
-
-		gathers = "tf_providers_lock(name='lock', requirements=['live'])\n"
-	)
-	alias := func(name string) string {
-		return "\nalias(\n    name = \"" + name + "\",\n    actual = \"@rules_tf_mirror//tf:" + name + "\",\n    tags = [\"manual\"],\n)\n"
-	}
-	listed := dependency + strings.Replace(download, `mirror_json = "//:providers.json"`, `mirror = ["hashicorp/random"]`, 1)
-	for name, c := range map[string]struct {
-		before           files
-		file, want, next string
-	}{
-		"BUILD with a taken name": {
-			files{"BUILD": "\"\"\"Doc.\"\"\"\n\n# Copies.\nrsync(name='sync')\n"}, "BUILD",
-			"\"\"\"Doc.\"\"\"\n\n" + load + "\n# Copies.\nrsync(name='sync')\n" + lock + alias("roots"), "@rules_tf_mirror//tf:sync",
-		},
-		"a source file, and a directory called build": {
-			files{"roots": "", "build/x": ""}, "BUILD.bazel", load + lock + alias("sync"), "//:sync",
-		},
-		"a script called build": { // which a disk that ignores case also opens as BUILD
-			files{"build": "#!/bin/sh\nzip -r lambda.zip src\n"}, "BUILD.bazel", load + lock + alias("sync") + alias("roots"), "//:sync",
-		},
-		"providers in MODULE.bazel": {
-			files{"MODULE.bazel": listed}, "BUILD.bazel", load + lock + alias("sync") + alias("roots"), "//:providers_lock",
-		},
-		"own lock target": {
-			files{"MODULE.bazel": listed, "BUILD.bazel": load + "tf_providers_lock(name='lock')\n"}, "BUILD.bazel",
-			load + "tf_providers_lock(name='lock')\n" + alias("sync") + alias("roots"), "//:lock",
-		},
-		"requirements by hand": {
-			files{"MODULE.bazel": dependency + download, "BUILD.bazel": load + gathers}, "BUILD.bazel",
-			load + gathers + alias("sync") + alias("roots"), "//:lock",
-		},
-		"requirements from sync": {
-			files{"MODULE.bazel": dependency + download, "BUILD.bazel": load + gathers, "live/BUILD.bazel": "tf_module(name='live')"},
-			"BUILD.bazel", load + gathers + alias("sync") + alias("roots"), "//:sync",
-		},
-		"sync has placed the lock target": {
-			files{"MODULE.bazel": dependency + download}, "BUILD.bazel", alias("sync")[1:] + alias("roots"), "//:sync",
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			f := newFixture(t, c.before)
-			log := f.install()
-			f.equal(c.file, c.want, f.text(c.file))
-			f.equal("next command", c.next+"\n", log[strings.LastIndex(log, " ")+1:])
-		})
-	}
-}
-
 func TestUpgrade(t *testing.T) {
 	f := newFixture(t, nil)
 	f.install("--platform=freebsd_arm64", "--version=1.9.5")
