@@ -65,7 +65,7 @@ func TestFields(t *testing.T) {
 		"internal/format/mirrorjson/file.go", "internal/format/config/gather.go",
 		"tfmirror/gather.go", "tfmirror/hash.go",
 		"internal/run/rollout/summary/result.go", "internal/run/rollout/selection/selection.go",
-		"internal/format/stateaddr/address.go", "internal/format/tfcli/changes.go", "internal/run/usercheck/results.go",
+		"internal/model/stateaddr/address.go", "internal/format/tfcli/changes.go", "internal/run/usercheck/results.go",
 	} {
 		for _, match := range name.FindAllStringSubmatch(read(t, filepath.Join("..", "tools", file)), -1) {
 			word := match[1] + match[2]

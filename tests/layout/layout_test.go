@@ -22,9 +22,10 @@ const (
 
 // mayImport lists, for each area, the other areas that it may import.
 var mayImport = map[string][]string{
-	"workspace": {"mirror", "format", "support"},
-	"run":       {"mirror", "format", "support"},
-	"mirror":    {"format", "support"},
+	"workspace": {"mirror", "model", "format", "support"},
+	"run":       {"mirror", "model", "format", "support"},
+	"mirror":    {"model", "format", "support"},
+	"model":     {"format", "support"},
 	"format":    {"support"},
 	"support":   {},
 }

@@ -2,5 +2,5 @@
 // generates rules from Terraform configurations, compares them with earlier revisions, or orders the steps that keep
 // BUILD files, providers.json and the lockfile consistent.
 //
-// It may import the areas mirror, format and support.
+// It may import the areas mirror, model, format and support.
 package workspace

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/wantedby"
+	"rules_tf_mirror/tools/internal/model/deployment"
 )
 
 // Moves has the present label of each moved root, and the present path of each moved directory, by the former one.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"path/filepath"
 
-	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/run/rollout/selection"
 	"rules_tf_mirror/tools/internal/support/fsutil"

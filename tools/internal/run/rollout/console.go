@@ -12,8 +12,8 @@ import (
 	"strings"
 	"syscall"
 
-	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/run/rollout/schedule"
 	"rules_tf_mirror/tools/internal/run/rollout/selection"
 	"rules_tf_mirror/tools/internal/run/rollout/summary"

@@ -3,7 +3,7 @@ package rollout
 import (
 	"testing"
 
-	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/model/deployment"
 )
 
 func TestCountEncrypted(t *testing.T) {

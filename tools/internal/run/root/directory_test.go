@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/run/root/backend"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )

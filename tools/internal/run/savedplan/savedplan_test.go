@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/model/stateaddr"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 

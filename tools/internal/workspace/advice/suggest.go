@@ -16,7 +16,7 @@ import (
 	"slices"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/model/environment"
 )
 
 // Module is a root module that declares no environment, with every file that may be passed to it.

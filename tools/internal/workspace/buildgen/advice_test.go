@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/model/deployment"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"path"
 	"slices"
 
-	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/model/environment"
 )
 
 // findBroken reports the roots that Bazel cannot build any more because an environment, or the default root, is gone.

@@ -6,7 +6,7 @@ import (
 	"os"
 	"slices"
 
-	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/model/environment"
 )
 
 // reviewEnvironments warns where a directive gives an environment other values than its files suggest.

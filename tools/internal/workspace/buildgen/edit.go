@@ -6,9 +6,9 @@ import (
 	"github.com/bazelbuild/bazel-gazelle/rule"
 	"github.com/bazelbuild/buildtools/build"
 
-	"rules_tf_mirror/tools/internal/format/deployment"
-	"rules_tf_mirror/tools/internal/format/environment"
-	"rules_tf_mirror/tools/internal/format/inventory"
+	"rules_tf_mirror/tools/internal/model/deployment"
+	"rules_tf_mirror/tools/internal/model/environment"
+	"rules_tf_mirror/tools/internal/model/inventory"
 )
 
 // editRoots writes what Gazelle's merger cannot: lists in their order, dictionaries, and comments. It comes last, since

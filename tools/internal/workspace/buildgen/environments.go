@@ -5,7 +5,7 @@ import (
 	"path"
 	"slices"
 
-	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/model/environment"
 )
 
 // environments are the tf_environments directives of one BUILD file. Without any, they disable the inherited ones.

@@ -3,8 +3,8 @@ package buildgen
 import (
 	"github.com/bazelbuild/buildtools/build"
 
-	"rules_tf_mirror/tools/internal/format/deployment"
-	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/model/deployment"
+	"rules_tf_mirror/tools/internal/model/environment"
 )
 
 // fileLabels returns the labels in an attribute of a root, and whether these are all.

@@ -8,10 +8,10 @@ import (
 
 	"github.com/bazelbuild/buildtools/build"
 
-	"rules_tf_mirror/tools/internal/format/deployment"
-	"rules_tf_mirror/tools/internal/format/environment"
-	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/model/deployment"
+	"rules_tf_mirror/tools/internal/model/environment"
+	"rules_tf_mirror/tools/internal/model/inventory"
 )
 
 // isLeftOver reports whether a root's rule only waits to be deleted: its environment is gone, or environments have replaced it. The

@@ -6,7 +6,7 @@ import (
 	"path"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/format/inventory"
+	"rules_tf_mirror/tools/internal/model/inventory"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
 )

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/model/inventory"
 )
 
 func TestEntriesOutOfSightStay(t *testing.T) {

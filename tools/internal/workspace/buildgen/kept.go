@@ -8,7 +8,7 @@ import (
 	"github.com/bazelbuild/bazel-gazelle/rule"
 	"github.com/bazelbuild/buildtools/build"
 
-	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/model/environment"
 )
 
 // The comment on a value that sync has kept for a moved root. It names that root, so that a copy of the rule can be told from it.

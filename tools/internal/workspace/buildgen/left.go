@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"rules_tf_mirror/tools/internal/format/deployment"
-	"rules_tf_mirror/tools/internal/format/inventory"
+	"rules_tf_mirror/tools/internal/model/deployment"
+	"rules_tf_mirror/tools/internal/model/inventory"
 )
 
 // reportLeft names the left states that the last commit does not list, with the ways on.

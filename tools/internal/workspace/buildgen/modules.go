@@ -11,7 +11,7 @@ import (
 	"github.com/bazelbuild/bazel-gazelle/rule"
 
 	"rules_tf_mirror/tools/internal/format/config"
-	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/workspace/buildeval"
 )
 

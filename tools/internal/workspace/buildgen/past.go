@@ -9,11 +9,11 @@ import (
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
 
-	"rules_tf_mirror/tools/internal/format/deployment"
-	"rules_tf_mirror/tools/internal/format/deployment/committed"
-	"rules_tf_mirror/tools/internal/format/environment"
-	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/model/deployment"
+	"rules_tf_mirror/tools/internal/model/deployment/committed"
+	"rules_tf_mirror/tools/internal/model/environment"
+	"rules_tf_mirror/tools/internal/model/inventory"
 )
 
 // lastCommit is the roots of HEAD. Each function returns nil if there is no commit, or Git cannot supply it.

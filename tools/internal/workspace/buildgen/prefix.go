@@ -13,7 +13,7 @@ import (
 	"github.com/bazelbuild/bazel-gazelle/rule"
 	"github.com/bmatcuk/doublestar/v4"
 
-	"rules_tf_mirror/tools/internal/format/typo"
+	"rules_tf_mirror/tools/internal/model/typo"
 )
 
 // Gazelle's directives that can also be addressed to sync alone.

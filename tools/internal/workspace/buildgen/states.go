@@ -8,10 +8,10 @@ import (
 
 	"github.com/zclconf/go-cty/cty"
 
-	"rules_tf_mirror/tools/internal/format/deployment"
-	"rules_tf_mirror/tools/internal/format/environment"
-	"rules_tf_mirror/tools/internal/format/inventory"
-	"rules_tf_mirror/tools/internal/format/stateaddr"
+	"rules_tf_mirror/tools/internal/model/deployment"
+	"rules_tf_mirror/tools/internal/model/environment"
+	"rules_tf_mirror/tools/internal/model/inventory"
+	"rules_tf_mirror/tools/internal/model/stateaddr"
 )
 
 // separateStates withdraws the environments that would have the state of another root. It returns the roots that remain.

@@ -8,8 +8,8 @@ import (
 	"sync"
 
 	"rules_tf_mirror/tools/internal/format/config"
-	"rules_tf_mirror/tools/internal/format/inventory"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/model/inventory"
 	"rules_tf_mirror/tools/internal/workspace/buildgen"
 	"rules_tf_mirror/tools/internal/workspace/history"
 )

@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
-	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/model/deployment"
 )
 
 // ParseUpgrades reads the values of --upgrade and --root. Each upgrade is "all", or a tool, a module or a provider with an

@@ -10,8 +10,8 @@ import (
 
 	"github.com/bazelbuild/buildtools/build"
 
-	"rules_tf_mirror/tools/internal/format/deployment"
-	"rules_tf_mirror/tools/internal/format/deployment/committed"
+	"rules_tf_mirror/tools/internal/model/deployment"
+	"rules_tf_mirror/tools/internal/model/deployment/committed"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
 )
 

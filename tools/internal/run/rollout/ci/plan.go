@@ -12,7 +12,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/run/rollout"
 	"rules_tf_mirror/tools/internal/run/rollout/ci/record"
 	"rules_tf_mirror/tools/internal/run/rollout/summary"

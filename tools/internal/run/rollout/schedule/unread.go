@@ -3,8 +3,8 @@ package schedule
 import (
 	"fmt"
 
-	"rules_tf_mirror/tools/internal/format/deployment"
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/run/rollout/summary"
 )
 

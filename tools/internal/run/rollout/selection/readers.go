@@ -1,6 +1,6 @@
 package selection
 
-import "rules_tf_mirror/tools/internal/format/statelink"
+import "rules_tf_mirror/tools/internal/model/statelink"
 
 // UnorderedReaders returns the references by which a root reads the state of another that is not among its upstream roots.
 func (s *Selection) UnorderedReaders(c Criteria) ([]statelink.Link, error) {

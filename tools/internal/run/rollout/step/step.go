@@ -14,9 +14,9 @@ import (
 	"os/exec"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/format/inventory"
-	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/model/inventory"
+	"rules_tf_mirror/tools/internal/model/stateaddr"
 	"rules_tf_mirror/tools/internal/run/savedplan"
 	"rules_tf_mirror/tools/internal/run/usercheck"
 	"rules_tf_mirror/tools/internal/support/process"

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"testing"
 
-	"rules_tf_mirror/tools/internal/format/inventory"
-	"rules_tf_mirror/tools/internal/format/stateaddr"
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/model/inventory"
+	"rules_tf_mirror/tools/internal/model/stateaddr"
 )
 
 func TestVerdict(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
 
-	"rules_tf_mirror/tools/internal/format/typo"
+	"rules_tf_mirror/tools/internal/model/typo"
 )
 
 var directiveSyntax = regexp.MustCompile(`^#\s*(?:gazelle:tf_|tf:(?:tf_)?)environments(?:[\s\pZ]+(.*?))?[\s\pZ]*$`)

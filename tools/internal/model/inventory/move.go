@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/model/deployment"
 )
 
 // ErrMove says that a value of --moved cannot be followed.

@@ -8,7 +8,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"rules_tf_mirror/tools/internal/format/config"
-	"rules_tf_mirror/tools/internal/format/environment"
+	"rules_tf_mirror/tools/internal/model/environment"
 )
 
 // Written is a call of tf_root_module in a BUILD file.

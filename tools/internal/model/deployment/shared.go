@@ -7,7 +7,7 @@ import (
 
 	"github.com/zclconf/go-cty/cty"
 
-	"rules_tf_mirror/tools/internal/format/stateaddr"
+	"rules_tf_mirror/tools/internal/model/stateaddr"
 )
 
 // Shared is a state that roots with different modules or values have. Each would destroy the resources of the others.

@@ -3,8 +3,8 @@ package inventory
 import (
 	"slices"
 
-	"rules_tf_mirror/tools/internal/format/deployment"
-	"rules_tf_mirror/tools/internal/format/stateaddr"
+	"rules_tf_mirror/tools/internal/model/deployment"
+	"rules_tf_mirror/tools/internal/model/stateaddr"
 )
 
 // Root is a root that exists now, or that sync is about to write.

@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/textfile"
 )

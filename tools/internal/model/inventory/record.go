@@ -6,7 +6,7 @@ import (
 	"path"
 	"slices"
 
-	"rules_tf_mirror/tools/internal/format/deployment"
+	"rules_tf_mirror/tools/internal/model/deployment"
 )
 
 // Outcome is the roots after a run.

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/config"
-	"rules_tf_mirror/tools/internal/format/deployment"
-	"rules_tf_mirror/tools/internal/format/inventory"
+	"rules_tf_mirror/tools/internal/model/deployment"
+	"rules_tf_mirror/tools/internal/model/inventory"
 )
 
 // Describer returns the roots of a revision, given the BUILD files that may have changed since, as the revision has them, by directory.
