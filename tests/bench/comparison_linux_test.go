@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"strings"
 	"testing"
@@ -24,11 +25,13 @@ const (
 	baseBranch     = "base" // the commit before the one that changes all roots
 )
 
-// comparison has a committed workspace, in which a first job has filled the repository cache.
+// comparison has a committed workspace, in which a first job has filled the cache of each side.
 type comparison struct {
 	monorepo
-	reg  *registry.Registry
-	path string // without Go
+	reg       *registry.Registry
+	path      string  // without Go
+	plugins   ciCache // Terraform's plugin cache
+	downloads ciCache // content_addressable of Bazel's repository cache
 }
 
 func rootDir(i int) string { return fmt.Sprintf("live/r%02d", i) }
@@ -67,9 +70,6 @@ func newComparison(b *testing.B, roots int) *comparison {
 		resources += fmt.Sprintf("resource \"random_pet\" \"pet%d\" { provider = small%[1]d }\n", i)
 	}
 	c.firstJob(roots, "terraform {\n  backend \"local\" {}\n  required_providers {\n"+required+"  }\n}\n"+resources)
-	for _, host := range []string{"registry.terraform.io", "releases.registry.terraform.io"} {
-		c.reg.Host(host).SetLatency(latency)
-	}
 	return c
 }
 
@@ -95,7 +95,7 @@ func (c *comparison) publish(source, binary string) string {
 	return fmt.Sprintf("    %s = { source = %q }\n", filepath.Base(source), source)
 }
 
-// firstJob installs the rules, commits the roots with their lock files, and fills the repository cache.
+// firstJob installs the rules, commits the roots with their lock files, and saves both caches.
 func (c *comparison) firstJob(roots int, configuration string) {
 	checkout, err := filepath.Abs("../..")
 	c.must(err)
@@ -106,7 +106,10 @@ func (c *comparison) firstJob(roots int, configuration string) {
 		testtools.Terraform(c), hostPlatform, c.reg.DefaultKey().Fingerprint())))
 	first := c.ws.Path(rootDir(0))
 	c.must(c.ws.Write(rootDir(0)+"/main.tf", configuration))
-	c.run(c.script(first, c.terraformEnv(), `"$TERRAFORM" init`))
+	plugins := c.TempDir()
+	c.run(c.script(first, append(c.terraformEnv(), "TF_PLUGIN_CACHE_DIR="+plugins), `"$TERRAFORM" init`))
+	c.plugins = saveCache(c.B, plugins)
+	c.must(os.RemoveAll(plugins))
 	c.must(os.RemoveAll(filepath.Join(first, ".terraform")))
 	for i := 1; i < roots; i++ {
 		c.must(os.CopyFS(c.ws.Path(rootDir(i)), os.DirFS(first)))
@@ -114,6 +117,7 @@ func (c *comparison) firstJob(roots int, configuration string) {
 	c.bazel("run", "//:sync")
 	c.bazel("build", "--nobuild", "//...")
 	c.must(c.ws.Shutdown(c.Context()))
+	c.downloads = saveCache(c.B, c.ws.Downloads())
 	c.must(c.ws.Commit(c.Context()))
 	c.run(exec.Command("git", "-C", c.ws.Dir, "branch", baseBranch))
 	for i := range roots {
@@ -150,10 +154,21 @@ func (c *comparison) newJob() (job *workspace.Workspace, home string, remove fun
 	return job, home, func() { c.must(workspace.RemoveAll(home)) }
 }
 
-func (c *comparison) terraformJob(root int) cost {
-	job, _, remove := c.newJob()
+// terraformJob plans the first roots, one on each core. It installs from the restored plugin cache with -plugin-dir, which is
+// faster than TF_PLUGIN_CACHE_DIR, and asks no registry.
+func (c *comparison) terraformJob(roots int) cost {
+	job, home, remove := c.newJob()
 	defer remove()
-	return c.measure(job.Path(rootDir(root)), c.terraformEnv(), `"$TERRAFORM" init -no-color; "$TERRAFORM" plan -no-color`)
+	plugins := filepath.Join(home, "plugins")
+	var dirs []string
+	for i := range roots {
+		dirs = append(dirs, rootDir(i))
+	}
+	plan := fmt.Sprintf(`cd "$0" && "$TERRAFORM" init -no-color -plugin-dir=%q && "$TERRAFORM" plan -no-color`, plugins)
+	script := fmt.Sprintf("echo %s | xargs -n 1 -P %d sh -c '%s'", strings.Join(dirs, " "), runtime.NumCPU(), plan)
+	total := c.measure(job.Dir, c.terraformEnv(), c.plugins.restoreStep(plugins)+script)
+	total.restored = c.plugins.bytes
+	return total
 }
 
 // bazelJob runs a script that writes ~/.bazelrc and calls `bazel`. Bazel itself keeps the real HOME, where it may be installed.
@@ -161,7 +176,6 @@ func (c *comparison) bazelJob(script string, variables ...string) cost {
 	job, home, remove := c.newJob()
 	defer remove()
 	job.RepositoryCache = filepath.Join(home, ".cache/bazel-downloads")
-	c.must(job.Restore(c.ws))
 	launcher := filepath.Join(home, "bin", "bazel")
 	c.must(os.Mkdir(filepath.Dir(launcher), 0o755))
 	text := fmt.Sprintf("#!/bin/sh\nHOME=%q exec %q --nohome_rc --bazelrc=%q --output_base=%q \"$@\"\n",
@@ -172,7 +186,8 @@ func (c *comparison) bazelJob(script string, variables ...string) cost {
 
 	env := append(job.Env, "HOME="+home, "RUNNER_TEMP="+home, "BAZEL="+launcher, "PATH="+filepath.Dir(launcher)+":"+c.path,
 		"NO_PROXY=", "no_proxy=") // the proxy counts every request
-	total := c.measure(job.Dir, append(env, variables...), script)
+	total := c.measure(job.Dir, append(env, variables...), c.downloads.restoreStep(job.Downloads())+script)
+	total.restored = c.downloads.bytes
 	pid, err := os.ReadFile(filepath.Join(job.OutputBase, "server", "server.pid.txt"))
 	c.must(err)
 	total.add(c.usage(strings.TrimSpace(string(pid)))) // the server is no child of the script
@@ -191,10 +206,7 @@ func (c *comparison) measure(dir string, env []string, script string) cost {
 		elapsed: time.Since(start), cpu: cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), read: c.bytesRead(counters),
 		plans: strings.Count(output, fmt.Sprintf("Plan: %d to add", smallProviders)),
 	}
-	for _, request := range c.reg.Select(registry.Filter{NotEndpoint: registry.EndpointConnect}) {
-		total.requests++
-		total.downloaded += request.Bytes
-	}
+	total.requests = c.reg.Count(registry.Filter{NotEndpoint: registry.EndpointConnect})
 	return total
 }
 
@@ -220,16 +232,4 @@ func (c *comparison) bytesRead(file string) (count int64) {
 	_, err = fmt.Sscanf(string(text), "rchar: %d", &count)
 	c.must(err)
 	return count
-}
-
-// cacheMB is the size of what the Bazel job restores.
-func (c *comparison) cacheMB() (size float64) {
-	files, err := filepath.Glob(filepath.Join(c.ws.Downloads(), "*", "*", "file"))
-	c.must(err)
-	for _, file := range files {
-		info, err := os.Stat(file)
-		c.must(err)
-		size += float64(info.Size()) / 1e6
-	}
-	return size
 }
