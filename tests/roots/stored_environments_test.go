@@ -10,7 +10,7 @@ import (
 	"rules_tf_mirror/tests/testtools"
 )
 
-// testStoredEnvironments runs the workspace that commit a532746 left. It has its own MODULE.bazel.
+// testStoredEnvironments runs the workspace that format generation 4 left. It has its own MODULE.bazel.
 func testStoredEnvironments(m monorepo) {
 	m = m.withEnv(nullProvider(m))
 	m.commit()

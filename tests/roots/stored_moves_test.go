@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// movedStates has the state of each root in the workspace that commit 41c6c83 left.
+// movedStates has the state of each root in the workspace that format generation 5 left.
 var movedStates = map[string]string{
 	"//files/volume:prod":    "states/disk-prod.tfstate",
 	"//fn:tf":                "fn/terraform.tfstate",
@@ -31,7 +31,7 @@ const (
 	storedRun     = "bazel run //:roots -- "
 )
 
-// testStoredMoves runs the workspace that commit 41c6c83 left. It has its own MODULE.bazel and its own Git history.
+// testStoredMoves runs the workspace that format generation 5 left. It has its own MODULE.bazel and its own Git history.
 func testStoredMoves(m monorepo) {
 	s := restoreMoves(m)
 	const unchanged = "git diff --exit-code -- . ':!fn/code.txt'"

@@ -33,7 +33,7 @@ var storedRoots = []struct{ name, state, planned string }{
 	{"app", "old/app/terraform.tfstate", "v2"},
 }
 
-// stored is the workspace that commit 827ffa8 left.
+// stored is the workspace that format generation 3 left.
 type stored struct {
 	monorepo
 	server *httpStates
@@ -49,7 +49,7 @@ func testStoredFiles(m monorepo) {
 	m.run("stale out", testStoredStaleOut)
 }
 
-// toolDigest is the formula of commit 827ffa8. It must not follow changes of the product.
+// toolDigest is the formula of format generation 3. It must not follow changes of the product.
 func toolDigest(m monorepo) string {
 	file, err := filepath.EvalSymlinks(m.top + "/bin/terraform")
 	m.must(err)

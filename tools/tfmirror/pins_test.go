@@ -380,7 +380,7 @@ tool 0.60.0 0.60.0 0.61.0 [MODULE.bazel] [MODULE.bazel:4 (0.60.0)]
 	}
 }
 
-// Commit 827ffa8 wrote these files. It gave prod the version of another entry than its own.
+// Format generation 3 wrote these files. It gave prod the version of another entry than its own.
 func TestPinsOfFrozenWorkspace(t *testing.T) {
 	w := newTeam(t)
 	archive, err := txtar.ParseFile("testdata/frozen/827ffa8.txtar")

@@ -27,7 +27,7 @@ func TestRequiredVersionOfRemoteModule(t *testing.T) {
 		t.Errorf("want no warning in:\n%s", said)
 	}
 
-	// Facts of commit 41c6c83 have no constraints.
+	// Facts of format generation 5 have no constraints.
 	w.write(bazelLock, regexp.MustCompile(`,\s*"required_versions": \{[^}]*\}`).ReplaceAllString(w.read(bazelLock), ""))
 	if text := w.facts()[fact.ModuleCallsKey(sourceNamed("net")+"/1.0.0", "")]; text == nil || strings.Contains(string(text), "1.5") {
 		t.Fatalf("the fact is %s", text)

@@ -19,7 +19,7 @@ type Address struct {
 	Workspace string `json:"workspace"`
 	// Tenant is a digest of what a proxy routes by, such as the part of a Postgres user name that names a project.
 	Tenant string `json:"tenant,omitempty"`
-	// Former is a digest of Server and Location as commit a532746 computed them. The addresses that it has stored lack it, and
+	// Former is a digest of Server and Location as format generation 4 computed them. The addresses that it has stored lack it, and
 	// so do those of the backends that are located as they were.
 	Former string `json:"former,omitempty"`
 }

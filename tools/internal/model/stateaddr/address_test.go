@@ -105,7 +105,7 @@ func TestComparison(t *testing.T) {
 	}
 }
 
-// The JSON is what commit a532746 has stored for the backend.
+// The JSON is what format generation 4 has stored for the backend.
 func TestStoredAddresses(t *testing.T) {
 	for backend, text := range map[string]string{
 		`s3 prod {"bucket":"b","key":"k","workspace_key_prefix":""}`:        `{"backend":"s3","location":"b/env:/prod/k"}`,

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// formerLocators are the locators of commit a532746 that have changed since. Saved plans have their results, so they are fixed.
+// formerLocators are the locators of format generation 4 that have changed since. Saved plans have their results, so they are fixed.
 var formerLocators = map[string]func(source) (server, location string){
 	"azurerm": formerAzure,
 	"consul":  formerConsul,

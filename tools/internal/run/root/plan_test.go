@@ -129,7 +129,7 @@ func TestPlanAcrossModes(t *testing.T) {
 	p.wantStates("live/terraform.tfstate")
 }
 
-// The files in .bazel-tf are as commit d24c72c left them after a plan.
+// The files in .bazel-tf are as format generation 2 left them after a plan.
 func TestLegacyPlan(t *testing.T) {
 	p := withTerraform(t)
 	p.InPlace = new(false)

@@ -90,7 +90,7 @@ func TestChangeBySomeoneElse(t *testing.T) {
 	})
 }
 
-// Commit a532746 recorded no version of the state for a plan with changes.
+// Format generation 4 recorded no version of the state for a plan with changes.
 func TestRecordWithoutStateVersion(t *testing.T) {
 	p := withTerraform(t)
 	p.ok("plan")

@@ -52,7 +52,7 @@ func (r Record) KnownVersion() string { return cmp.Or(r.Written, r.StateVersion)
 // OnlyEncrypts reports whether a plan has no changes, and has to be applied all the same.
 func (r Record) OnlyEncrypts() bool { return r.Outcome == Empty && r.Encrypts }
 
-// IsOld reports whether commit 827ffa8 or an earlier one has written the record, which then lacks all but the inputs.
+// IsOld reports whether format generation 3 or an earlier one has written the record, which then lacks all but the inputs.
 func (r Record) IsOld() bool { return r.Outcome == "" }
 
 // Local has the inputs of a plan that stays in its checkout. One that travels has none: it includes its configuration and
@@ -68,7 +68,7 @@ type Local struct {
 	Arguments     []string            `json:",omitempty"` // paths of the files that flags of `plan` named
 	Paths         map[string][]string `json:",omitempty"` // patterns by path below the workspace, of the files that expressions name
 	Written       string              `json:"-"`          // the version of the state that the root's own commands have written since
-	Tree          string              `json:"-"`          // all that commit d24c72c recorded
+	Tree          string              `json:"-"`          // all that format generation 2 recorded
 }
 
 // Upstream has what other roots can change. A single root records only Outputs.

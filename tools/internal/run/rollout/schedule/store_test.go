@@ -49,7 +49,7 @@ func TestSavedPlans(t *testing.T) {
 	}
 }
 
-// The manifest is that of commit e8282e0.
+// The manifest is that of format generation 3.
 func TestPlansOfEarlierRelease(t *testing.T) {
 	for _, outdated := range []bool{false, true} {
 		dir := t.TempDir()

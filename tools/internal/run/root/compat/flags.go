@@ -9,7 +9,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/savedplan"
 )
 
-// Flags returns the flags that a plan of commit 827ffa8 or earlier may have had, which its record lacks. variables are those
+// Flags returns the flags that a plan of format generation 3 or earlier may have had, which its record lacks. variables are those
 // of a run without flags. In doubt it names -var.
 func Flags(record savedplan.Record, plan tfcli.PlanFile, variables map[string]config.Variable) (flags savedplan.Flags) {
 	for _, name := range plan.Flags {

@@ -22,7 +22,7 @@ import (
 // StagedBackend returns the backend that a staged tree has for a block.
 type StagedBackend func(block *config.Backend) tfcli.Backend
 
-// TreeHash returns what commit d24c72c recorded with a plan: the h1: hash of the tree that it would stage now. It is
+// TreeHash returns what format generation 2 recorded with a plan: the h1: hash of the tree that it would stage now. It is
 // empty if that fails.
 func TreeHash(t *target.Root, backendOf StagedBackend) string {
 	top, err := os.MkdirTemp(t.Scratch, "")

@@ -105,7 +105,7 @@ func (t tree) copyFiles(files map[string]string, listed, isDeclared map[string]b
 	}
 	for name, from := range files {
 		now[name] = t.Sums.File(from)
-		// Up to commit 827ffa8 the note had the size and the time. They are trusted once, for a file that terraform may have written.
+		// Up to format generation 3 the note had the size and the time. They are trusted once, for a file that terraform may have written.
 		hasOldNote := before[name] == digest.Stat(from) && !isDeclared[name]
 		changed := now[name] != before[name] && !hasOldNote
 		var err error
