@@ -129,6 +129,8 @@ func checkReadme(m monorepo) {
 	beginning, _, _ := strings.Cut(m.read("plans/summary.md"), "\n### Order")
 	m.shows("docs/guides/summaries.md", quoted(withoutRandomParts(beginning)))
 	checkJSON(m)
+	graph, _ := m.sh(0, "bazel run "+target+" -- graph")
+	m.equal(graph, m.block("docs/guides/many-roots.md", "mermaid"))
 	list, _ := m.sh(0, "bazel run "+target+" -- list --changed=HEAD")
 	m.shows("docs/guides/many-roots.md", strings.ReplaceAll(list, "\t", "  "))
 
