@@ -23,10 +23,10 @@ func (w *Workspace) Install(ctx context.Context, checkout string, args ...string
 	return string(out), os.Remove(w.Path(".bazelversion"))
 }
 
-// Append adds text to a file of the workspace.
+// Append adds text to a file of the workspace, which need not exist.
 func (w *Workspace) Append(name, text string) error {
 	old, err := os.ReadFile(w.Path(name))
-	if err != nil {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return w.Write(name, string(old)+text)
