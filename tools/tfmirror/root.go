@@ -143,6 +143,9 @@ func runCommand(ctx context.Context, env *environment) error {
 	if err != nil {
 		return fail(codeNotRun, err) // it may be a target that plans
 	}
+	if target != nil && target.Wrapper() != nil {
+		return env.wrap(ctx, target.Wrapper())
+	}
 	var own []string
 	if target != nil {
 		if own, err = target.Arguments(); err != nil {

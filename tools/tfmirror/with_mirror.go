@@ -12,6 +12,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/run/withmirror"
+	"rules_tf_mirror/tools/internal/run/withmirror/wrapper"
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
@@ -27,6 +28,7 @@ type withMirrorFlags struct {
 	tool, program, env string
 	packages           []string
 	quiet, isLocal     bool
+	fastPlans          bool
 }
 
 // newWithMirrorCommand returns `tfmirror with-mirror`.
@@ -62,7 +64,10 @@ func newWithMirrorCommand(env *environment) *cobra.Command {
 	f.StringVar(&flags.program, "program", "", "its binary")
 	f.BoolVar(&flags.isLocal, "local", false, "it was not downloaded for the platform of the packages")
 	f.StringArrayVar(&flags.packages, "package", nil, "package.json of a package that Bazel has unpacked; repeatable")
-	_ = errors.Join(f.MarkHidden("tool"), f.MarkHidden("program"), f.MarkHidden("local"), f.MarkHidden("package")) // for the target
+	f.BoolVar(&flags.fastPlans, "fast-plans", true, "the value of //tf:fast_plans")
+	for _, name := range []string{"tool", "program", "local", "package", "fast-plans"} { // for the target
+		_ = f.MarkHidden(name)
+	}
 	return cmd
 }
 
@@ -88,7 +93,8 @@ func (env *environment) withMirror(ctx context.Context, flags withMirrorFlags, c
 	if err != nil {
 		return err
 	}
-	mirror, err := withmirror.Open(ctx, provider.Tool(flags.tool), flags.program, flags.packages)
+	settings := wrapper.Settings{Tool: provider.Tool(flags.tool), Program: flags.program, FastPlans: flags.fastPlans, Quiet: flags.quiet}
+	mirror, err := withmirror.Open(ctx, settings, flags.packages)
 	if err != nil {
 		return err
 	}
@@ -103,7 +109,7 @@ func (env *environment) withMirror(ctx context.Context, flags withMirrorFlags, c
 		return err
 	}
 	if !flags.quiet {
-		env.warn(mirror.Warnings(dir, environ))
+		env.warn(mirror.Warnings(command, environ))
 	}
 	switch flags.env {
 	case "sh":

@@ -17,7 +17,6 @@ import (
 
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tests/testtools"
-	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/run/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -70,7 +69,7 @@ func (l *laptop) fetch(version string, program []byte) string {
 }
 
 func (l *laptop) command(args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(l.Context(), "tfmirror", slices.Concat(l.flags, args)...)
+	cmd := exec.CommandContext(l.Context(), testtools.Helper(l.T), slices.Concat(l.flags, args)...)
 	cmd.Dir = l.dir
 	cmd.Env = l.env
 	return cmd
@@ -144,10 +143,10 @@ func TestWithMirrorPrintsVariables(t *testing.T) {
 	l.env = append(l.env, "PATH=/s3cret:"+os.Getenv("PATH"), "TF_PLUGIN_CACHE_DIR=/s3cret", "GITHUB_PATH="+githubPath)
 
 	values, _ := l.run(0, "sh", "-c", show)
-	flags := strings.Split(values, "\n")[1]
+	flags, wrapper := strings.Split(values, "\n")[1], strings.Split(values, "\n")[2]
 	want := "TF_CLI_ARGS_init=" + flags + "\nTF_PLUGIN_CACHE_DIR=\n" +
-		"TG_NO_AUTO_PROVIDER_CACHE_DIR=true\nTG_PROVIDER_CACHE=false\nTG_TF_PATH=" + l.program + "\n"
-	if got, _ := l.run(0, "--env=github"); got != want || fsutil.Load(githubPath) != "/earlier\n"+filepath.Dir(l.program)+"\n" {
+		"TG_NO_AUTO_PROVIDER_CACHE_DIR=true\nTG_PROVIDER_CACHE=false\nTG_TF_PATH=" + wrapper + "\n"
+	if got, _ := l.run(0, "--env=github"); got != want || fsutil.Load(githubPath) != "/earlier\n"+filepath.Dir(wrapper)+"\n" {
 		t.Errorf("--env=github prints:\n%s\nwant:\n%s\nGITHUB_PATH has:\n%s", got, want, fsutil.Load(githubPath))
 	}
 	l.env = append(l.env, "TF_CLI_ARGS_init="+flags)
@@ -188,24 +187,17 @@ func TestWithMirrorFillsItsPluginCache(t *testing.T) {
 func TestWithMirrorWarnings(t *testing.T) {
 	t.Parallel()
 	l := newLaptop(t, "terraform", "/bin/echo")
-	h1, err := provider.HashDir(l.fetch("1.9.0", []byte("a")))
-	l.must(err)
-	l.write("complete/.terraform.lock.hcl", lockWith("1.9.0", otherH1, h1.String()))
-	l.write("zip/.terraform.lock.hcl", lockWith("1.9.0", someZipHash))
-	l.write("unrelated/.terraform.lock.hcl", unitLock("widget", "1.0.0"))
-	l.write("zip/.terragrunt-cache/a/.terraform.lock.hcl", lockWith("1.0.0", otherH1))
-	if _, warnings := l.run(0, "true"); warnings != "" {
-		t.Errorf("init would pass:\n%s", warnings)
-	}
-
-	l.fetch("1.10.0", []byte("b"))
-	l.write("mac/.terraform.lock.hcl", lockWith("1.9.0", otherH1, someZipHash))
-	l.write("old/.terraform.lock.hcl", lockWith("1.0.0", otherH1))
-	_, warnings := l.run(0, "true")
-	for _, want := range []string{"(1.9.0, 1.10.0)", "in mac (" + demoSource + " 1.9.0).", "-platform=" + thisPlatform, "in old ("} {
-		if !strings.Contains(warnings, want) {
-			t.Errorf("the warnings lack %q:\n%s", want, warnings)
+	l.fetch("1.9.0", []byte("a"))
+	for flag, warns := range map[string]bool{
+		"--provider-cache": true, "--terragrunt-provider-cache": true, "--provider-cache=false": false, "--provider-cache-dir=a": false,
+	} {
+		if _, warnings := l.run(0, "true", flag); strings.Contains(warnings, "--provider-cache") != warns {
+			t.Errorf("%s: the warnings are %q", flag, warnings)
 		}
+	}
+	l.fetch("1.10.0", []byte("b"))
+	if _, warnings := l.run(0, "true"); !strings.Contains(warnings, "(1.9.0, 1.10.0)") {
+		t.Errorf("the warnings lack the versions:\n%s", warnings)
 	}
 	if _, warnings := l.run(0, "--quiet", "true"); warnings != "" {
 		t.Errorf("--quiet prints:\n%s", warnings)

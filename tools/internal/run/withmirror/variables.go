@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/cliconfig"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/digest"
+	"rules_tf_mirror/tools/internal/run/withmirror/unpacked"
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
@@ -42,30 +43,30 @@ func (m Mirror) Variables(environ process.Env) (Variables, error) {
 	for _, dir := range m.pluginDirs() {
 		flags = append(flags, quote("-plugin-dir="+dir))
 	}
-	return Variables{binDir: filepath.Dir(m.program), initFlags: strings.Join(flags, " "), replaced: []variable{
+	return Variables{binDir: filepath.Dir(m.wrapper), initFlags: strings.Join(flags, " "), replaced: []variable{
 		{pluginCache, cache},
 		{"TG_NO_AUTO_PROVIDER_CACHE_DIR", "true"}, // with tofu, Terragrunt would use a plugin cache of its own
 		{"TG_PROVIDER_CACHE", "false"},            // its cache server would query the registries for their services
-		{"TG_TF_PATH", m.program},
+		{"TG_TF_PATH", m.wrapper},
 	}}, nil
 }
 
 // ownPluginCache keeps init away from the user's plugin cache. It would replace the packages there by links into Bazel's directories,
 // over which a later init without the mirror cannot install. An empty value turns the cache off, unless the CLI configuration has one.
 func (m Mirror) ownPluginCache(environ process.Env) (string, error) {
-	if cliconfig.Load(m.tool, cliconfig.ThisSystem(environ.Without(pluginCache+"="))).PluginCacheDir == "" {
+	if cliconfig.Load(m.settings.Tool, cliconfig.ThisSystem(environ.Without(pluginCache+"="))).PluginCacheDir == "" {
 		return "", nil
 	}
-	cache, err := cacheDir("plugin-cache-" + digest.Of(m.pluginDirs())[:16])
+	cache, err := unpacked.CacheDir("plugin-cache-" + digest.Of(m.pluginDirs())[:16])
 	if err != nil {
 		return "", err
 	}
 	for _, p := range m.packages { // parallel inits would race to add these links
-		link := filepath.Join(cache, strings.TrimPrefix(p.dir, p.pluginDir))
+		link := p.In(cache)
 		if err := os.MkdirAll(filepath.Dir(link), 0o700); err != nil {
 			return "", err
 		}
-		_ = os.Symlink(p.dir, link) // it may exist; otherwise init installs the package itself
+		_ = os.Symlink(p.Dir, link) // it may exist; otherwise init installs the package itself
 	}
 	return cache, nil
 }

@@ -5,6 +5,7 @@
 //
 //	{"args": ["lock", "--manifest", {"runfile": "hub/manifest.json"}, "--lockfile", {"workspace": "MODULE.bazel.lock"}]}
 //	{"run": {"command": "validate", …}}
+//	{"wrapper": {"tool": "terraform", …}}
 package params
 
 import (
@@ -22,7 +23,8 @@ import (
 	"github.com/bazelbuild/rules_go/go/runfiles"
 )
 
-const suffix = ".params.json"
+// Suffix follows the name of an executable in that of its parameter file.
+const Suffix = ".params.json"
 
 // Target is a Bazel target that was started.
 type Target struct {
@@ -30,8 +32,9 @@ type Target struct {
 	getenv   func(string) string
 	runfiles func() []*runfiles.Runfiles
 	params   struct {
-		Args []argument      `json:"args"`
-		Run  json.RawMessage `json:"run"`
+		Args    []argument      `json:"args"`
+		Run     json.RawMessage `json:"run"`
+		Wrapper json.RawMessage `json:"wrapper"`
 	}
 }
 
@@ -65,15 +68,15 @@ func Find(started string, getenv func(string) string) (*Target, error) {
 
 // Open returns the target that a parameter file belongs to.
 func Open(params string, getenv func(string) string) (*Target, error) {
-	path, isParams := strings.CutSuffix(params, suffix)
+	path, isParams := strings.CutSuffix(params, Suffix)
 	if !isParams {
-		return nil, fmt.Errorf("invalid parameter file %s: expected the suffix %s", params, suffix)
+		return nil, fmt.Errorf("invalid parameter file %s: expected the suffix %s", params, Suffix)
 	}
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return nil, err
 	}
-	data, err := os.ReadFile(path + suffix)
+	data, err := os.ReadFile(path + Suffix)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +87,7 @@ func newTarget(path string, data []byte, getenv func(string) string) (*Target, e
 	t := &Target{path: path, getenv: getenv}
 	t.runfiles = sync.OnceValue(t.findRunfiles)
 	if err := json.Unmarshal(data, &t.params); err != nil {
-		return nil, fmt.Errorf("%s%s: %w", path, suffix, err)
+		return nil, fmt.Errorf("%s%s: %w", path, Suffix, err)
 	}
 	return t, nil
 }
@@ -92,7 +95,7 @@ func newTarget(path string, data []byte, getenv func(string) string) (*Target, e
 // Arguments returns the arguments that the target gives to the helper.
 func (t *Target) Arguments() ([]string, error) {
 	if t.params.Run != nil {
-		return []string{"run", t.path + suffix}, nil
+		return []string{"run", t.path + Suffix}, nil
 	}
 	args := make([]string, len(t.params.Args))
 	var err error
@@ -112,12 +115,15 @@ func (t *Target) Arguments() ([]string, error) {
 	return args, nil
 }
 
+// Wrapper returns the settings of the terraform or tofu that with_mirror puts on PATH. It is nil for a Bazel target.
+func (t *Target) Wrapper() json.RawMessage { return t.params.Wrapper }
+
 // Decode reads what `tfmirror run` is to do.
 func (t *Target) Decode(into any) error {
 	decoder := json.NewDecoder(bytes.NewReader(t.params.Run))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(into); err != nil {
-		return fmt.Errorf("%s%s: %w", t.path, suffix, err)
+		return fmt.Errorf("%s%s: %w", t.path, Suffix, err)
 	}
 	return nil
 }
@@ -143,7 +149,7 @@ func findParams(started string) (target string, data []byte, err error) {
 		return "", nil, err
 	}
 	for range 40 { // as many links as Linux follows
-		data, err = os.ReadFile(path + suffix)
+		data, err = os.ReadFile(path + Suffix)
 		if !errors.Is(err, fs.ErrNotExist) {
 			return path, data, err
 		}

@@ -1,0 +1,51 @@
+package wrapper
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/run/digest"
+	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/run/withmirror/unpacked"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/params"
+)
+
+// Settings are what with_mirror tells the wrapper. All paths are absolute.
+type Settings struct {
+	Tool      provider.Tool `json:"tool"`
+	Program   string        `json:"program"` // the real tool
+	FastPlans bool          `json:"fast_plans"`
+	Quiet     bool          `json:"quiet"` // no warnings
+	Mirror    stage.Mirror  `json:"mirror"`
+}
+
+// Install returns the path of a wrapper with these settings. It has the tool's name, and its directory has no other executable.
+// That directory is named after its content, so it never changes under a command or a shell that uses it.
+func (s Settings) Install() (string, error) {
+	helper, err := os.Executable()
+	if err != nil {
+		return "", err
+	}
+	helper = fsutil.RealPath(helper)
+	dir, err := unpacked.CacheDir(filepath.Join("bin", digest.Of(s, helper, digest.Stat(helper))[:16]))
+	if err != nil { // there is no home directory, or it is read-only
+		if dir, err = os.MkdirTemp("", "tfmirror-bin-"); err != nil {
+			return "", err
+		}
+	}
+	wrapper := filepath.Join(dir, filepath.Base(s.Program))
+	text, err := json.Marshal(map[string]Settings{"wrapper": s})
+	if err != nil {
+		return "", err
+	}
+	if err := fsutil.Save(wrapper+params.Suffix, string(text)); err != nil {
+		return "", err
+	}
+	if fsutil.Exists(wrapper) {
+		return wrapper, nil
+	}
+	return wrapper, fsutil.Link(helper, wrapper)
+}

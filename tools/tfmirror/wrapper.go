@@ -1,0 +1,25 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+
+	"rules_tf_mirror/tools/internal/run/withmirror/wrapper"
+	"rules_tf_mirror/tools/internal/support/process"
+)
+
+// wrap runs the helper as the terraform or tofu that with_mirror has put on PATH. All arguments are the tool's.
+func (env *environment) wrap(ctx context.Context, parameters json.RawMessage) error {
+	var settings wrapper.Settings
+	if err := json.Unmarshal(parameters, &settings); err != nil {
+		return fail(codeNotRun, fmt.Errorf("invalid settings beside %s: %w.\nRun with_mirror again in a new shell", env.args[0], err))
+	}
+	terminal := process.Terminal{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Foreground: env.foreground}
+	code, err := wrapper.Run(ctx, settings, env.args[1:], os.Environ(), terminal)
+	if err != nil {
+		return fail(codeNotRun, err)
+	}
+	return fail(code, nil)
+}
