@@ -9,17 +9,27 @@ import (
 	"testing"
 )
 
-// The workflow's two jobs push everything that sync has written, nothing else, and nothing the second time.
-func TestWorkflowCommits(t *testing.T) {
-	t.Parallel()
+const generated = "BUILD MODULE.bazel.lock live/.terraform.lock.hcl live/BUILD.bazel providers.json tf_inventory.json"
+
+// gh records the branches of new pull requests, and lists them.
+const gh = `gh() {
+	case "$1 $2 $3" in
+		"pr list --head") grep -sx "$4" ~/pulls ;;
+		"pr create --head") echo "$4" >> ~/pulls ;;
+		*) return 1 ;;
+	esac
+}`
+
+// runTwice runs the workflow's two jobs twice for an event, and returns the words that the script report prints afterwards.
+func runTwice(t *testing.T, event, report string) string {
+	t.Helper()
 	if runtime.GOOS == "windows" {
 		t.Skip("the workflow runs in Bash")
 	}
 	workflow := blocks(t, "yaml")[0]
 	save := regexp.MustCompile(`run: (git add.*)`).FindStringSubmatch(workflow)[1]
-	_, commit, _ := strings.Cut(workflow, "- run: |\n")
-	const generated = "BUILD MODULE.bazel.lock live/.terraform.lock.hcl live/BUILD.bazel providers.json tf_inventory.json"
-	cmd := exec.CommandContext(t.Context(), "bash", "-ec", `
+	_, commit, _ := strings.Cut(workflow, "run: |\n")
+	cmd := exec.CommandContext(t.Context(), "bash", "-ec", gh+`
 		git init -q --bare origin
 		git clone -q origin first
 		git -C first -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m a
@@ -28,15 +38,33 @@ func TestWorkflowCommits(t *testing.T) {
 			git clone -q origin resolve$run
 			git clone -q origin commit$run
 			(cd resolve$run; mkdir -p live; echo a | tee `+generated+` live/main.tf; `+save+`)
-			(cd commit$run; `+commit+`)
+			(cd commit$run; export GIT_AUTHOR_DATE=2026-01-0${run}T00:00:00; `+commit+`)
 		done >&2
-		git -C origin log --format= --name-only`)
+		`+report)
 	var stderr strings.Builder
 	cmd.Dir = t.TempDir()
-	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + cmd.Dir, "RUNNER_TEMP=" + cmd.Dir}
+	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + cmd.Dir, "RUNNER_TEMP=" + cmd.Dir, "GITHUB_EVENT_NAME=" + event}
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
-	if got := strings.Join(strings.Fields(string(out)), " "); err != nil || got != generated {
-		t.Errorf("pushed %q: %v\n%s", got, err, &stderr)
+	if err != nil {
+		t.Fatalf("%v\n%s", err, &stderr)
+	}
+	return strings.Join(strings.Fields(string(out)), " ")
+}
+
+// On a bot's branch, the workflow pushes everything that sync has written, nothing else, and nothing the second time.
+func TestWorkflowCommits(t *testing.T) {
+	t.Parallel()
+	if got := runTwice(t, "push", "test ! -e pulls; git -C origin log --all --format= --name-only"); got != generated {
+		t.Errorf("pushed %q, want %q", got, generated)
+	}
+}
+
+// The scheduled upgrade leaves the default branch alone. It opens one pull request, whose commit the next run replaces.
+func TestScheduledUpgrade(t *testing.T) {
+	t.Parallel()
+	got := runTwice(t, "schedule", `git -C origin rev-list --count HEAD; git -C origin log "HEAD..$(cat pulls)" --format=%as --name-only`)
+	if want := "1 2026-01-02 " + generated; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

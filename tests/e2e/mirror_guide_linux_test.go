@@ -61,12 +61,23 @@ func TestMirrorGuide(t *testing.T) {
 		t.Errorf("the workflow does not validate:\n%s", out)
 	}
 
-	atlantis := snippets(t, string(readFile(t, moduleDir, "docs", "start", "terragrunt.md")), `(?m)(?:run|command): (bazel .*)`)
-	job.must(os.RemoveAll(filepath.Join(job.ws.Dir, "live/.terraform")))
-	if out := job.paste("live", "PLANFILE=$PWD/default.tfplan\n"+strings.Join(atlantis, "\n")); !strings.Contains(out, "1 added") {
-		t.Errorf("the steps for Atlantis do not apply:\n%s", out)
-	}
+	checkAtlantis(job)
 	p.wantSilence()
+}
+
+// checkAtlantis runs the steps of the workflow as Atlantis does: a variable gets all output of its command, and the built-in steps run
+// the server's own terraform.
+func checkAtlantis(job *project) {
+	page := string(readFile(job.t, moduleDir, "docs", "start", "terragrunt.md"))
+	commands := snippets(job.t, page, `(?m)^ +command: (.*)`)
+	script := fmt.Sprintf("%s\nexport %s=\"$({ %s; } 2>&1)\"\n", commands[0], snippets(job.t, page, `(?m)^ +name: (.*)`)[0], commands[1])
+	for _, step := range snippets(job.t, page, `(?m)^ +- (\w+)$`) {
+		script += fmt.Sprintf("'%s' %s -input=false\n", testtools.Terraform(job.t), step)
+	}
+	job.must(os.RemoveAll(job.ws.Path("live/.terraform")))
+	if out := job.paste("live", script); !strings.Contains(out, "1 to add") {
+		job.t.Errorf("the steps for Atlantis do not plan:\n%s", out)
+	}
 }
 
 // docs/start/terragrunt.md, followed literally, plans dependent units in a new checkout while the registry is down.
