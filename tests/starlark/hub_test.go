@@ -73,6 +73,9 @@ func TestHubBuild(t *testing.T) {
 		"mirror_tree_linux_amd64":                        "tf_mirror_tree",
 		"mirror_tree_solaris_amd64":                      "tf_mirror_tree",
 		"is_linux_amd64":                                 "config_setting",
+		"served":                                         "alias",
+		"served_linux_amd64":                             "tf_mirror",
+		"served_solaris_amd64":                           "tf_mirror",
 		"with_mirror":                                    "tf_with_mirror",
 		"fmt":                                            "tf_command",
 		"terraform":                                      "alias",
@@ -113,6 +116,9 @@ func TestHubBuild(t *testing.T) {
 			"mirror_tree_solaris_amd64",
 			"no_mirror",
 			"no_tool",
+			"served",
+			"served_linux_amd64",
+			"served_solaris_amd64",
 			"terraform",
 			"terraform/1.9.5",
 			"terraform/1.9.5/solaris_amd64",
@@ -137,6 +143,13 @@ func TestHubBuild(t *testing.T) {
 	if len(rules["mirror_solaris_amd64"].AttrStrings("packages")) != 0 || len(missing) != 1 ||
 		!strings.Contains(missing[0], "localhost:8443/acme/widget 1.4.0 for solaris_amd64 (wanted by a.tf: 1)") {
 		t.Errorf("missing %q", missing)
+	}
+
+	// with_mirror goes without a provider that has no package for the platform.
+	served := rules["served_solaris_amd64"]
+	same(t, "served", []string{"@widget_2//:package"}, served.AttrStrings("packages"))
+	if served.Attr("missing") != nil || !strings.Contains(served.AttrString("refused"), "localhost:8443/acme/widget") {
+		t.Errorf("want the provider without a package among the refused:\n%s", build.FormatString(served.Call))
 	}
 
 	// For the rules, it has what there is, and says why there is no more.

@@ -144,6 +144,7 @@ const (
 tf = use_extension("@rules_tf_mirror//tf:extensions.bzl", "tf_repositories")
 tf.download(
     mirror_json = "//:providers.json",
+    serve_modules = True,
     version = "1.15.5",
 )
 use_repo(tf, "tf_toolchains")

@@ -82,7 +82,11 @@ func (m module) addTool(o options) error {
 			return err
 		}
 	}
-	tag := fmt.Sprintf("download(\n    mirror_json = \"//:providers.json\",\n%s    version = %q,\n)", useTofu, number)
+	serveModules := ""
+	if len(m.usages(providersExtension)) == 0 { // in an existing workspace, ref=main would fall back to an older, locked commit
+		serveModules = "    serve_modules = True,\n"
+	}
+	tag := fmt.Sprintf("download(\n    mirror_json = \"//:providers.json\",\n%s%s    version = %q,\n)", serveModules, useTofu, number)
 	file, variable := m.addTag(providersExtension, "tf", tag)
 	if len(m.hubImports()) == 0 {
 		file.add(fmt.Sprintf("use_repo(%s, %q)", variable, hub))

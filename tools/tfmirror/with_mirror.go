@@ -29,6 +29,9 @@ type withMirrorFlags struct {
 	packages           []string
 	quiet, isLocal     bool
 	fastPlans          bool
+	index              string
+	archives           []string
+	servesModules      bool
 }
 
 // newWithMirrorCommand returns `tfmirror with-mirror`.
@@ -39,7 +42,8 @@ func newWithMirrorCommand(env *environment) *cobra.Command {
 		Short: "Run a command with the locked Terraform and providers",
 		Long: "with-mirror runs a command in the working directory, with the locked terraform or tofu first on PATH and in\n" +
 			"TG_TF_PATH. It adds -plugin-dir flags to TF_CLI_ARGS_init, so that init links providers from the mirror and\n" +
-			"queries no provider registry. Your plugin cache is not used. Credentials and other CLI settings still apply.\n\n" +
+			"queries no provider registry. Your plugin cache is not used. Credentials and other CLI settings still apply.\n" +
+			"With serve_modules in tf.download, init and get also install the locked remote modules.\n\n" +
 			"The exit code is the command's, 126 or 127 if it cannot be started, and 1 for another error.",
 		Example: "  " + withMirrorCommand + " -- terraform init\n" +
 			"  " + withMirrorCommand + " -- terragrunt run --all plan\n" +
@@ -65,7 +69,10 @@ func newWithMirrorCommand(env *environment) *cobra.Command {
 	f.BoolVar(&flags.isLocal, "local", false, "it was not downloaded for the platform of the packages")
 	f.StringArrayVar(&flags.packages, "package", nil, "package.json of a package that Bazel has unpacked; repeatable")
 	f.BoolVar(&flags.fastPlans, "fast-plans", true, "the value of //tf:fast_plans")
-	for _, name := range []string{"tool", "program", "local", "package", "fast-plans"} { // for the target
+	f.StringVar(&flags.index, "index", "", "the index of the mirror")
+	f.StringArrayVar(&flags.archives, "archive", nil, "the archive of a module, in the order of the index; repeatable")
+	f.BoolVar(&flags.servesModules, "serve-modules", false, "the value of serve_modules")
+	for _, name := range []string{"tool", "program", "local", "package", "fast-plans", "index", "archive", "serve-modules"} { // for the target
 		_ = f.MarkHidden(name)
 	}
 	return cmd
@@ -85,6 +92,17 @@ func (f withMirrorFlags) check(command []string) error {
 	return nil
 }
 
+func (f withMirrorFlags) settings() (s wrapper.Settings, err error) {
+	s = wrapper.Settings{
+		Tool: provider.Tool(f.tool), Program: f.program, FastPlans: f.fastPlans, Quiet: f.quiet,
+		ServesModules: f.servesModules, Workspace: os.Getenv("BUILD_WORKSPACE_DIRECTORY"),
+	}
+	if f.index != "" {
+		s.Mirror, err = withmirror.ReadIndex(f.index, f.archives)
+	}
+	return s, err
+}
+
 func (env *environment) withMirror(ctx context.Context, flags withMirrorFlags, command []string) error {
 	if err := flags.check(command); err != nil {
 		return err
@@ -93,7 +111,10 @@ func (env *environment) withMirror(ctx context.Context, flags withMirrorFlags, c
 	if err != nil {
 		return err
 	}
-	settings := wrapper.Settings{Tool: provider.Tool(flags.tool), Program: flags.program, FastPlans: flags.fastPlans, Quiet: flags.quiet}
+	settings, err := flags.settings()
+	if err != nil {
+		return err
+	}
 	mirror, err := withmirror.Open(ctx, settings, flags.packages)
 	if err != nil {
 		return err

@@ -49,6 +49,10 @@ versions. A hash that contradicts a signature is an error. Root module only.""",
             doc = """Requires a signature or an entry in `provider_locks` for every provider. By default, a mirror's checksum is
 accepted with a warning. Root module only.""",
         ),
+        "serve_modules": attr.bool(
+            doc = """Under `@tf_toolchains//:with_mirror`, `init` and `get` install the locked remote modules instead of downloading
+them. A branch such as `ref=main` then stays at its locked commit. Ignored outside the root module.""",
+        ),
         "signers": attr.string_list_dict(
             doc = """Full fingerprints of the allowed signing keys, by provider (`acme/widget`) or by host and namespace
 (`registry.acme.dev/acme`). The default is trust on first use. The built-in HashiCorp and OpenTofu keys remain valid for their

@@ -196,6 +196,7 @@ def _declare(config, facts, has_facts, plan, tool_errors, modules):
             for entry in config.entries
             if selected_version(entry, facts)
         ],
+        "serve_modules": config.serve_modules,
         "tflint_config": config.extras.tflint_config,
         "tool": config.tool,
         "unresolved": [

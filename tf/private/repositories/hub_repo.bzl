@@ -46,6 +46,7 @@ def hub_build(description):
             `modules`: remote modules, dicts of `label` and `module`, which is as `tf_mirror` takes it;
             `pins`: those of `mirror_json`, as `tf_mirror` takes them;
             `refused_modules`: those that cannot be had, as dicts of `source`, `version` and `reason`;
+            `serve_modules`: that of `tf.download`;
             `selected`: the version of each entry, as dicts of `source`, `constraint` and `version`;
             `tflint_config` and `docs_config`: content of their configurations, None without the tool;
             `unresolved`: entries without a version, as dicts of `source`, `constraint`, `reason` and `fits_none`;
@@ -60,7 +61,7 @@ def hub_build(description):
     platforms = description["platforms"]
     no_mirror = no_match("mirror", platforms, "mirror_" + platforms[0])
     mirrors = {platform: {} for platform in platforms}
-    missing = {platform: list(description["errors"][platform]) for platform in platforms}
+    unavailable = {platform: [] for platform in platforms}
     refused = {platform: list(description["unresolved"]) for platform in platforms}
     checksums = {platform: {} for platform in platforms}
     versions, incomplete, blocks = {}, {}, []
@@ -81,7 +82,7 @@ def hub_build(description):
             )
             if platform == "darwin_arm64" and version not in lack_intel:
                 text += _ROSETTA
-            missing[platform] += [] if package["optional"] else [text]
+            unavailable[platform] += [] if package["optional"] else [text]
         if text:
             refused[platform].append({"reason": text, "source": package["source"], "version": package["version"]})
             incomplete[version] = MANUAL
@@ -91,35 +92,53 @@ def hub_build(description):
             mirrors[platform][label] = "{source}:{version}".format(**package)
             checksums[platform]["{source}/{version}".format(**package)] = {key: package.get(key) for key in ["sha256", "signed"]}
             blocks.append(target_text("alias", name = target, actual = repr(label)))
+    modules = {module["label"]: json.encode(module["module"]) for module in description["modules"]}
+    serves_modules = description.get("serve_modules")
     for extra in description["extras"]:
         blocks += extra_blocks(extra)
     if description["docs_config"]:
         docs = {"command": "write-docs", "tags": MANUAL, "tool": ":terraform-docs"}
         blocks.append(target_text("tf_command", name = "docs", **docs))
     for platform in platforms:
+        errors = description["errors"][platform]
+        missing = errors + unavailable[platform]
         blocks.append(target_text(
             "tf_mirror",
             name = "mirror_" + platform,
-            missing = missing[platform],
-            packages = [] if missing[platform] else mirrors[platform].keys(),
+            missing = missing,
+            packages = [] if missing else mirrors[platform].keys(),
             platform = platform,
-            tags = MANUAL if missing[platform] else None,
+            tags = MANUAL if missing else None,
         ))
+        index = {
+            "checksums": json.encode(checksums[platform]),
+            "mirror_json": description.get("manifest", {}).get("mirror_json"),
+            "pins": json.encode(description["pins"]) if description.get("pins") else None,
+            "platform": platform,
+            "provider_locks": description.get("manifest", {}).get("provider_locks") or None,
+            "refused": json.encode(refused[platform]),
+            "refused_modules": json.encode(description["refused_modules"]),
+            "selected": json.encode(description["selected"]),
+        }
 
         # For the rules: a module fails only if it needs what cannot be had.
         blocks.append(target_text(
             "tf_available_mirror",
             name = "available_" + platform,
-            checksums = json.encode(checksums[platform]),
-            mirror_json = description.get("manifest", {}).get("mirror_json"),
-            modules = {module["label"]: json.encode(module["module"]) for module in description["modules"]},
+            modules = modules,
             packages = mirrors[platform],
-            pins = json.encode(description["pins"]) if description.get("pins") else None,
-            platform = platform,
-            provider_locks = description.get("manifest", {}).get("provider_locks") or None,
-            refused = json.encode(refused[platform]),
-            refused_modules = json.encode(description["refused_modules"]),
-            selected = json.encode(description["selected"]),
+            **index
+        ))
+
+        # For with_mirror: a provider that has no package for the platform fails only an init that needs it.
+        blocks.append(target_text(
+            "tf_mirror",
+            name = "served_" + platform,
+            missing = errors,
+            modules = modules if serves_modules and not errors else None,
+            packages = None if errors else mirrors[platform].keys(),
+            tags = MANUAL,
+            **index
         ))
         name = "toolchain_mirror_" + platform
         blocks += toolchain(name, "mirror_toolchain_type", ":available_" + platform, platform)
@@ -145,7 +164,15 @@ def hub_build(description):
         'exports_files(["config.bzl", "manifest.json", "modules.json"])',
         by_platform("mirror", {platform: ":mirror_" + platform for platform in platforms}, no_mirror),
         target_text("tf_mirror_tree", name = "mirror_tree", mirror = ":mirror", tags = MANUAL),
-        target_text("tf_with_mirror", name = "with_mirror", mirror = ":mirror", tags = MANUAL, tool = ":" + description["tool"]),
+        by_platform("served", {platform: ":served_" + platform for platform in platforms}, no_mirror, MANUAL),
+        target_text(
+            "tf_with_mirror",
+            name = "with_mirror",
+            mirror = ":served",
+            serve_modules = serves_modules,
+            tags = MANUAL,
+            tool = ":" + description["tool"],
+        ),
     ] + tool_blocks(description["tool"], description["versions"], description["programs"]) + blocks) + "\n"
 
 def _hub_repo_impl(repository_ctx):

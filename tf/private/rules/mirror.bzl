@@ -45,6 +45,7 @@ tf_package = rule(
     provides = [TfPackageInfo],
 )
 
+ArchivesInfo = provider(doc = "The remote modules of a mirror.", fields = {"files": "their archives, in the order of its index"})
 _RemoteModuleInfo = provider(doc = "The package of a remote module.", fields = ["archive", "package", "stamp"])
 
 def _tf_remote_module_impl(ctx):
@@ -108,6 +109,7 @@ def _tf_mirror_impl(ctx):
         DefaultInfo(files = files, runfiles = ctx.runfiles(transitive_files = files)),
         platform_common.ToolchainInfo(mirror = info),
         info,
+        ArchivesInfo(files = [module.archive for module, _ in modules]),
     ]
 
 tf_mirror = rule(

@@ -1,6 +1,8 @@
 """The rule behind @tf_toolchains//:with_mirror."""
 
+load(":fast_plans.bzl", "FAST_PLANS", "FastPlansInfo")
 load(":launcher.bzl", "HELPER_TOOLCHAIN", "launcher", "runfile")
+load(":mirror.bzl", "ArchivesInfo")
 load(":providers.bzl", "TfMirrorInfo", "TfToolInfo")
 
 visibility("public")  # loaded by generated repositories
@@ -15,18 +17,27 @@ def _tf_with_mirror_impl(ctx):
     program = ctx.actions.declare_file("{}.bin/{}{}".format(ctx.label.name, tool.name, ".exe" if tool.file.extension == "exe" else ""))
     ctx.actions.symlink(output = program, target_file = tool.file, is_executable = True)
     args = ["with-mirror", "--tool", tool.name, "--program", {"runfile": runfile(program)}] + ([] if tool.version else ["--local"])
+    mirror = ctx.attr.mirror[TfMirrorInfo]
+    args += ["--index", {"runfile": runfile(mirror.index)}, "--fast-plans={}".format(ctx.attr._fast_plans[FastPlansInfo].enabled)]
+    if ctx.attr.serve_modules:
+        args.append("--serve-modules")
 
     # A stamp leads to its package. As runfiles, the directories would be read once more.
-    stamps = [package.stamp for package in ctx.attr.mirror[TfMirrorInfo].packages]
+    stamps = [package.stamp for package in mirror.packages]
     for stamp in stamps:
         args += ["--package", {"runfile": runfile(stamp)}]
-    return launcher(ctx, helper, {"args": args}, [program] + stamps)
+    archives = ctx.attr.mirror[ArchivesInfo].files
+    for archive in archives:
+        args += ["--archive", {"runfile": runfile(archive)}]
+    return launcher(ctx, helper, {"args": args}, [program, mirror.index] + stamps + archives)
 
 tf_with_mirror = rule(
     implementation = _tf_with_mirror_impl,
     attrs = {
         "mirror": attr.label(mandatory = True, providers = [TfMirrorInfo]),
+        "serve_modules": attr.bool(),
         "tool": attr.label(mandatory = True, providers = [TfToolInfo]),
+        "_fast_plans": FAST_PLANS,
     },
     doc = "Runs any command with the tool on PATH, and with the mirror as the only source of providers.",
     executable = True,

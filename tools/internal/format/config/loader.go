@@ -21,6 +21,7 @@ type Options struct {
 	Base    string // the folder that file names are relative to; empty: the working directory
 	DataDir string // TF_DATA_DIR; empty: .terraform
 	Tests   bool   // read test files of root modules too, as `terraform init` does
+	TestDir string // -test-directory; empty: tests
 	// Remote returns what is known about a remote module, nil if that is nothing. Others are read where the tool has
 	// installed them. Without this function all are.
 	Remote RemoteFunc
@@ -147,6 +148,13 @@ func (l *Loader) Read(dir string) (*Configuration, error) {
 	}
 	c.Warnings = r.messages(hcl.DiagWarning)
 	return c, nil
+}
+
+// Follow returns the records of the modules that a root module in an absolute directory calls, parents first. Unlike Read, it
+// passes over errors, since the tools install modules before they find most of those.
+func Follow(dir string, o Options) []Record {
+	o.Base, o.Records = dir, true
+	return NewLoader(o).load(dir, nil).records
 }
 
 // load reads a root module, or the named files of it, and follows its calls.

@@ -104,8 +104,9 @@ func (g *gatherer) readRoot(dir string, files []string) *root {
 		}
 		if g.Tests {
 			tests = g.listFiles(dir, testFile)
-			for _, name := range g.listFiles(filepath.Join(dir, "tests"), testFile) {
-				tests = append(tests, "tests/"+name)
+			testDir := filepath.ToSlash(cmp.Or(g.TestDir, "tests"))
+			for _, name := range g.listFiles(filepath.Join(dir, testDir), testFile) {
+				tests = append(tests, path.Join(testDir, name))
 			}
 		}
 	}

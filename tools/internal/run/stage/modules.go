@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/module"
 )
 
@@ -48,19 +49,9 @@ func (m *Module) Load(dir string, o config.Options, install Installer) (*config.
 // installModule installs the package of a call with all its files, below the call's key.
 func (m *Module) installModule(dir string, call config.Call, installed []config.Record, install Installer) (config.Record, error) {
 	record := config.Record{Key: call.Key}
-	if call.Source == "" {
-		return record, errors.New("the source is not known statically. Give its variables a value, or use a literal string. " +
-			"For a module's tests, the value must be a default or in an automatically loaded variable file")
-	}
-	if strings.ContainsAny(call.Key, `/\`) || strings.Trim(call.Key, ".") == "" {
-		return record, errors.New("invalid module name")
-	}
-	source, err := module.ParseSource(call.Source, m.Tool)
+	source, err := ParseCall(call, m.Tool, installed)
 	if err != nil {
 		return record, err
-	}
-	if isCalledBy(source, call.Key, installed) {
-		return record, errors.New("the module calls itself recursively")
 	}
 	pkg := m.findModule(source, call)
 	if pkg == nil {
@@ -80,6 +71,24 @@ func (m *Module) installModule(dir string, call config.Call, installed []config.
 	return record, err
 }
 
+// ParseCall returns the source of a call, or why no package can be installed for it below the installed ones.
+func ParseCall(call config.Call, tool provider.Tool, installed []config.Record) (source module.Source, err error) {
+	if call.Source == "" {
+		return source, errors.New("the source is not known statically. Give its variables a value, or use a literal string. " +
+			"For a module's tests, the value must be a default or in an automatically loaded variable file")
+	}
+	if strings.ContainsAny(call.Key, `/\`) || strings.Trim(call.Key, ".") == "" {
+		return source, errors.New("invalid module name")
+	}
+	if source, err = module.ParseSource(call.Source, tool); err != nil {
+		return source, err
+	}
+	if isCalledBy(source, call.Key, installed) {
+		return source, errors.New("the module calls itself recursively")
+	}
+	return source, nil
+}
+
 func packageDir(root, key string) string { return filepath.Join(root, DataFolder, "modules", key) }
 
 // isCalledBy reports whether a call is below one of the same source.
@@ -89,23 +98,36 @@ func isCalledBy(source module.Source, key string, installed []config.Record) boo
 	})
 }
 
-// noModule says why a call cannot be served, or which line does it.
-func (m *Module) noModule(source module.Source, call config.Call) error {
-	for _, refused := range m.Mirror.RefusedModules {
-		if other, err := module.ParseSource(refused.Source, m.Tool); err == nil && other.Package == source.Package &&
-			refused.Version == call.Version {
+// ModuleRefusal returns why a call that MODULE.bazel or mirror_json names is unavailable, or nil.
+func ModuleRefusal(refusals []RefusedModule, source module.Source, constraint string, tool provider.Tool) error {
+	for _, refused := range refusals {
+		if other, err := module.ParseSource(refused.Source, tool); err == nil && other.Package == source.Package &&
+			refused.Version == constraint {
 			return errors.New(refused.Reason)
 		}
 	}
-	line := fmt.Sprintf("tf.module(source = %q", source.Short(m.Tool))
-	if call.Version != "" {
-		line += fmt.Sprintf(", version = %q", call.Version)
+	return nil
+}
+
+// ModuleTag returns the line of MODULE.bazel that locks a call.
+func ModuleTag(source module.Source, constraint string, tool provider.Tool) string {
+	if constraint == "" {
+		return fmt.Sprintf("tf.module(source = %q)", source.Short(tool))
 	}
+	return fmt.Sprintf("tf.module(source = %q, version = %q)", source.Short(tool), constraint)
+}
+
+// noModule says why a call cannot be served, or which line does it.
+func (m *Module) noModule(source module.Source, call config.Call) error {
+	if err := ModuleRefusal(m.Mirror.RefusedModules, source, call.Version, m.Tool); err != nil {
+		return err
+	}
+	line := ModuleTag(source, call.Version, m.Tool)
 	if m.Mirror.MirrorJSON != "" {
 		return fmt.Errorf("this remote module is missing from the target's remote_modules, or from %s.\n%s\nSync cannot read generated "+
-			"files. If only those call the module, add to MODULE.bazel:\n    %s)", m.Mirror.MirrorJSON, m.Mirror.gathering(), line)
+			"files. If only those call the module, add to MODULE.bazel:\n    %s", m.Mirror.MirrorJSON, m.Mirror.gathering(), line)
 	}
-	return fmt.Errorf("this remote module is missing from the target's remote_modules, or MODULE.bazel lacks:\n    %s)"+thenSync, line)
+	return fmt.Errorf("this remote module is missing from the target's remote_modules, or MODULE.bazel lacks:\n    %s"+thenSync, line)
 }
 
 // FormatRecords returns the modules.json that terraform would write, with the root module (R-MOD-37 and R-MOD-41).

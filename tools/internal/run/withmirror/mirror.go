@@ -8,12 +8,14 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 
 	"golang.org/x/sync/errgroup"
 
 	"rules_tf_mirror/tools/internal/run/stage"
 	"rules_tf_mirror/tools/internal/run/withmirror/unpacked"
 	"rules_tf_mirror/tools/internal/run/withmirror/wrapper"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 const refetchAdvice = "To fetch the providers again, run: bazel fetch --force @tf_toolchains//:with_mirror"
@@ -34,16 +36,43 @@ func Open(ctx context.Context, settings wrapper.Settings, stamps []string) (m Mi
 	if m.packages, err = openPackages(ctx, settings, stamps); err != nil {
 		return Mirror{}, err
 	}
-	settings.Mirror.Packages = nil
-	for _, p := range m.packages {
-		settings.Mirror.Packages = append(settings.Mirror.Packages,
-			stage.Package{Source: p.Source.String(), Version: p.Version.String(), Stamp: p.Stamp})
-	}
+	settings.Mirror.Packages = describe(m.packages, settings.Mirror.Packages)
 	m.settings = settings
 	if m.wrapper, err = settings.Install(); err != nil {
 		return Mirror{}, fmt.Errorf("cannot create a directory for PATH: %w", err)
 	}
 	return m, nil
+}
+
+// ReadIndex reads the index of a tf_mirror target. archives are those of its modules, in the same order.
+func ReadIndex(file string, archives []string) (stage.Mirror, error) {
+	index, err := stage.ReadMirror(file)
+	if err != nil {
+		return index, err
+	}
+	if len(archives) != len(index.Modules) {
+		return index, fmt.Errorf("%s has %d modules, but the target has %d archives", file, len(index.Modules), len(archives))
+	}
+	for i, archive := range archives {
+		if archive, err = filepath.Abs(archive); err != nil {
+			return index, err
+		}
+		index.Modules[i].Archive = fsutil.RealPath(archive) // the next build may change the runfiles
+	}
+	return index, nil
+}
+
+// describe returns the packages with the checksums that the index has for them.
+func describe(packages []unpacked.Package, indexed []stage.Package) (described []stage.Package) {
+	for _, p := range packages {
+		pkg := stage.Package{Source: p.Source.String(), Version: p.Version.String()}
+		if i := slices.IndexFunc(indexed, func(o stage.Package) bool { return o.Source == pkg.Source && o.Version == pkg.Version }); i >= 0 {
+			pkg = indexed[i]
+		}
+		pkg.Stamp = p.Stamp
+		described = append(described, pkg)
+	}
+	return described
 }
 
 func openPackages(ctx context.Context, settings wrapper.Settings, stamps []string) ([]unpacked.Package, error) {

@@ -76,7 +76,7 @@ func (r *Recorded) candidates(ctx context.Context, b *backend.Binding) (own *dep
 		if e.Label == t.Label || !e.HasAddress(written) && (r.Own.State.Address.IsKnown() || !isInitializedAlike()) {
 			continue
 		}
-		if root, found := named(rootsOfPackage(t.Checkout, deployment.Package(e.Label)), e.Label); found {
+		if root, found := named(OfPackage(t.Checkout, deployment.Package(e.Label)), e.Label); found {
 			roots = append(roots, root)
 		}
 	}

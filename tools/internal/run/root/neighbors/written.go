@@ -27,13 +27,14 @@ func Written(checkout string) (roots []deployment.Deployment) {
 		if pkg != "." && (isCheckout || strings.HasPrefix(entry.Name(), ".")) {
 			return fs.SkipDir
 		}
-		roots = append(roots, rootsOfPackage(checkout, pkg)...)
+		roots = append(roots, OfPackage(checkout, pkg)...)
 		return nil
 	})
 	return roots
 }
 
-func rootsOfPackage(checkout, pkg string) []deployment.Deployment {
+// OfPackage returns the roots with literal names in one BUILD file.
+func OfPackage(checkout, pkg string) []deployment.Deployment {
 	isFile := func(name string) bool { return fsutil.IsRegular(filepath.Join(checkout, name)) }
 	return rootsIn(pkg, fsutil.Load(fsutil.BuildFile(filepath.Join(checkout, pkg))), isFile)
 }
@@ -70,7 +71,7 @@ func callsIn(pkg, text string, isFile func(name string) bool) (calls []deploymen
 
 // Own returns the target as its BUILD file has it. found is false unless the literals there tell its module and its state.
 func Own(t *target.Root) (own deployment.Deployment, found bool) {
-	own, found = named(rootsOfPackage(t.Checkout, deployment.Package(t.Label)), t.Label)
+	own, found = named(OfPackage(t.Checkout, deployment.Package(t.Label)), t.Label)
 	return own, found && own.Module != "" && !own.UnknownState
 }
 

@@ -20,6 +20,9 @@ type Settings struct {
 	FastPlans bool          `json:"fast_plans"`
 	Quiet     bool          `json:"quiet"` // no warnings
 	Mirror    stage.Mirror  `json:"mirror"`
+
+	ServesModules bool   `json:"serve_modules"`
+	Workspace     string `json:"workspace"` // empty outside `bazel run`
 }
 
 // Install returns the path of a wrapper with these settings. It has the tool's name, and its directory has no other executable.
