@@ -109,3 +109,19 @@ func TestPinsOfTwoCalls(t *testing.T) {
 	w.must(os.Remove(w.path("providers.json")))
 	w.expectChanges(w.update(), "//production:tf 1.1.0 1.0.0 mirror")
 }
+
+func TestRenamedFileNeedsNoUpdate(t *testing.T) {
+	inEachSetup(t, func(w *team) {
+		w.upgrade("net", "--root=//dev")
+		w.commit()
+		before := w.read("providers.json")
+		w.git("mv", "prod/main.tf", "prod/versions.tf")
+		w.settled()
+		if w.update(); w.read("providers.json") != before {
+			w.Errorf("providers.json has changed:\n%s", w.read("providers.json"))
+		}
+		w.replace("prod/versions.tf", "~> 1.0", ">= 1.0")
+		w.expectChanges(w.update())
+		w.expect("prod", "net:1.0.0 widget:1.0.0")
+	})
+}

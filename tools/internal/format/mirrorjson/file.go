@@ -75,11 +75,14 @@ func Parse(text []byte) (m File, err error) {
 	return m, nil
 }
 
-// gatheredValues returns the gathered entries of a valid file in a form that is independent of layout and order.
+// gatheredValues returns the gathered entries of a valid file in a form that is independent of layout, order and the names of files.
 func gatheredValues(text []byte) (values []string) {
 	m, _ := Parse(text)
 	for _, g := range m.Items {
-		slices.SortFunc(g.WantedBy, wantedby.Compare)
+		for i, reason := range g.WantedBy {
+			g.WantedBy[i] = reason.ByDirectory()
+		}
+		g.WantedBy = wantedby.Distinct(g.WantedBy)
 		values = append(values, fmt.Sprintf("%q", g))
 	}
 	slices.Sort(values)

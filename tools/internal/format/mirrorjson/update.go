@@ -75,7 +75,8 @@ func Read(path string) ([]byte, error) {
 	return text, err
 }
 
-// Diff shows how the generated items of two texts differ. It is empty if they differ at most in layout and order.
+// Diff shows how the generated items of two texts differ. It is empty if they differ at most in layout, order and the names of
+// configuration files.
 func Diff(name string, old, text []byte) string {
 	if git.FindConflict(old) == nil {
 		if slices.Equal(gatheredValues(old), gatheredValues(text)) {

@@ -7,6 +7,7 @@
 package wantedby
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -89,6 +90,23 @@ func (r Reason) IsBelow(call Reason) bool {
 		steps, address = r.Detail, call.Detail
 	}
 	return strings.HasPrefix(steps+separator, address+separator) || strings.HasPrefix(steps, address+".")
+}
+
+// sourceName matches the name of a configuration or test file at the end of a path.
+var sourceName = regexp.MustCompile(`[^/]+\.((tf|tofu)(\.json)?|(tf|tofu)test\.(hcl|json))$`)
+
+// ByDirectory returns the reason with "*" for the name of its configuration file. The tools read a directory as a whole, so reasons are
+// compared in this form: renaming a file, or moving a block into another, changes no requirement.
+func (r Reason) ByDirectory() Reason {
+	if r.Kind != Required {
+		return r
+	}
+	if sourceName.MatchString(r.Place) {
+		r.Place = sourceName.ReplaceAllString(r.Place, "*")
+	} else if file, rest, hasRest := strings.Cut(r.Detail, separator); hasRest { // the file of a Terragrunt unit comes first
+		r.Detail = sourceName.ReplaceAllString(file, "*") + separator + rest
+	}
+	return r
 }
 
 // Compare orders reasons by their text.

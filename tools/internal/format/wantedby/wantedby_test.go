@@ -37,3 +37,19 @@ func TestIsBelow(t *testing.T) {
 		}
 	}
 }
+
+func TestByDirectory(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		"main.tf: ~> 3.1":                             "*: ~> 3.1",
+		"live/a b.tofu.json: module.tf: any version":  "live/*: module.tf: any version",
+		"live/tests/a.tftest.hcl: test.a.run.setup":   "live/tests/*: test.a.run.setup",
+		"live/terragrunt.hcl: db/versions.tf: ~> 3.1": "live/terragrunt.hcl: db/*: ~> 3.1",
+		"live/terragrunt.hcl: 3.1.0":                  "live/terragrunt.hcl: 3.1.0",
+		"pin of live.tf: module.tf":                   "pin of live.tf: module.tf",
+	} {
+		if got := Parse(text).ByDirectory().String(); got != want {
+			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
+	}
+}

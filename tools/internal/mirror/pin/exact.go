@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/config"
-	"rules_tf_mirror/tools/internal/format/mirrorjson"
 )
 
 // entryForm is what decides whether mirror_json has a directory's provider under its version, or under its constraint.
@@ -51,7 +50,7 @@ func (b mirrorBuilder) hasExactEntry(t *Target, use Use) bool {
 
 // hadEntry reports whether mirror_json has gathered all that a directory says about a provider under a constraint.
 func (s *State) hadEntry(t *Target, use Use, constraint string) bool {
-	return slices.ContainsFunc(s.items[Requirement{Provider, use.Source, constraint}], func(item mirrorjson.Item) bool {
-		return !slices.ContainsFunc(t.wants(use, s.Tool), func(w config.Want) bool { return !slices.Contains(item.WantedBy, w.Reason()) })
-	})
+	entry := Requirement{Provider, use.Source, constraint}
+	isMissing := func(w config.Want) bool { return !s.reasons[entryReason{entry, w.Reason().ByDirectory()}] }
+	return len(s.items[entry]) > 0 && !slices.ContainsFunc(t.wants(use, s.Tool), isMissing)
 }

@@ -29,6 +29,7 @@ type State struct {
 	Files
 	entries  []Entry
 	items    map[Requirement][]mirrorjson.Item
+	reasons  map[entryReason]bool
 	locked   versionSets
 	records  map[place]string        // the pins in mirror_json
 	sites    map[place][]string      // of the records of a holder and source, in the order of the file
@@ -40,11 +41,17 @@ type State struct {
 // place is where a source is used.
 type place struct{ holder, source, site string }
 
+// entryReason is an element of an entry's wanted_by, without the name of its file.
+type entryReason struct {
+	Requirement
+	wantedby.Reason
+}
+
 // NewState indexes files. The entries of the manifest, if that is known, hide leftover selections of their sources.
 func NewState(f Files, manifest []Entry) *State {
 	s := &State{
 		Files: f, entries: slices.Clone(manifest), locked: versionsOf(manifest), items: map[Requirement][]mirrorjson.Item{},
-		records: map[place]string{}, sites: map[place][]string{}, mentions: map[place][]Requirement{},
+		records: map[place]string{}, sites: map[place][]string{}, mentions: map[place][]Requirement{}, reasons: map[entryReason]bool{},
 	}
 	for _, key := range slices.Sorted(maps.Keys(f.Facts)) {
 		if r, ok := parseKey(key); ok && len(entriesFor(r.Source, manifest)) == 0 {
@@ -87,6 +94,7 @@ func (s *State) addItem(item mirrorjson.Item, r Requirement) {
 		s.entries = append(s.entries, Entry{r, r.exact(), true})
 	}
 	for _, reason := range item.WantedBy {
+		s.reasons[entryReason{r, reason.ByDirectory()}] = true
 		isFromLockFile := isExact && Requirement{Constraint: reason.Detail}.exact() == "" // which speaks for itself
 		switch {
 		case reason.Kind == wantedby.Pin:
@@ -99,11 +107,11 @@ func (s *State) addItem(item mirrorjson.Item, r Requirement) {
 	}
 }
 
-// placeOf returns where a reason is: in a directory, and for a module at a file name and call.
+// placeOf returns where a reason is: in a directory, and for a module at a call.
 func (f Files) placeOf(r Requirement, reason wantedby.Reason) place {
 	at := place{holder: f.directoryOf(reason), source: r.Source}
 	if r.Kind == Module {
-		at.site = path.Join(path.Base(reason.Place), reason.Detail)
+		at.site = reason.ByDirectory().Detail
 	}
 	return at
 }
