@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"rules_tf_mirror/tests/bazelregistry"
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tests/workspace"
@@ -70,7 +71,16 @@ func newInstalledProject(t *testing.T, bazel string) *project {
 	p.must(err)
 	p.write("acme.asc", p.reg.DefaultKey().Armored()) // the fixture registry cannot sign as HashiCorp
 	p.must(p.ws.Append("MODULE.bazel", "tf.download(tool_key = \"//:acme.asc\")\n"))
+	p.serveBazelModules()
 	return p
+}
+
+// serveBazelModules gives Bazel its own modules over HTTP, one of which adds to the lockfile when toolchains are resolved.
+func (p *project) serveBazelModules() *bazelregistry.Registry {
+	modules := bazelregistry.Start(p.t)
+	modules.AddKotlin()
+	p.must(p.ws.UseModules(modules))
+	return modules
 }
 
 func (p *project) newJob(name string) *project {

@@ -119,6 +119,9 @@ func (i *Interpreter) predeclared() starlark.StringDict {
 			"string":      starlark.NewBuiltin("config.string", newDefinition),
 			"string_list": starlark.NewBuiltin("config.string_list", newDefinition),
 		}},
+		"config_common": &starlarkstruct.Module{Name: "config_common", Members: starlark.StringDict{
+			"toolchain_type": starlark.NewBuiltin("config_common.toolchain_type", newDefinition),
+		}},
 		"struct":          starlark.NewBuiltin("struct", starlarkstruct.Make),
 		"DefaultInfo":     starlark.NewBuiltin("DefaultInfo", starlarkstruct.Make),
 		"Label":           function("Label", "text", newLabel),

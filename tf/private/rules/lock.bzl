@@ -2,6 +2,7 @@
 
 load("//tf/private:deprecated.bzl", "DEPRECATED_LOCK_ATTRS", "DEPRECATED_MANIFEST", "lock_file_arguments")
 load("//tf/private:facts.bzl", "EXTENSION_ID")
+load("//tf/private:toolchain_probe.bzl", "TOOLCHAIN_PROBE")
 load(":launcher.bzl", "HELPER_TOOLCHAIN", "HOST_HELPER", "launcher", "runfile")
 load(":module.bzl", "transitive")
 load(":providers.bzl", "TfModuleInfo")
@@ -67,6 +68,7 @@ providers_lock = rule(
     } | DEPRECATED_LOCK_ATTRS,
     doc = "Verifies the providers of a manifest; see `tf_providers_lock` in //tf:defs.bzl.",
     executable = True,
+    toolchains = [TOOLCHAIN_PROBE],
 )
 
 def _requirements_test_impl(ctx):

@@ -1,6 +1,7 @@
 """The rule behind //tf:sync."""
 
 load("//tf/private:facts.bzl", "EXTENSION_ID")
+load("//tf/private:toolchain_probe.bzl", "TOOLCHAIN_PROBE")
 load(":launcher.bzl", "HOST_HELPER", "launcher", "runfile")
 
 visibility(["//tf/..."])
@@ -19,6 +20,7 @@ sync = rule(
         "_manifest": attr.label(allow_single_file = True, default = Label("@tf_toolchains//:manifest.json")),
         "_modules": attr.label(allow_single_file = True, default = Label("@tf_toolchains//:modules.json")),
     },
-    doc = "Runs `tfmirror sync` in the workspace. It depends on no provider package and on no package of the workspace.",
+    doc = "Runs `tfmirror sync` in the workspace. It needs no provider, and loads only the packages of registered toolchains.",
     executable = True,
+    toolchains = [TOOLCHAIN_PROBE],
 )
