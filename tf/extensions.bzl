@@ -13,7 +13,7 @@
 
 The first build selects a version for each entry, verifies its signature, and records the result in MODULE.bazel.lock.
 Commit that file. Later builds query no registry, and Bazel downloads each package on demand. After you change an entry,
-the next build or `bazel mod deps` updates that file.
+the next build updates that file.
 
 Targets of the hub repository `@tf_toolchains`:
 

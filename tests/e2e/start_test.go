@@ -52,7 +52,7 @@ func TestStart(t *testing.T) {
 	if !hasFacts() { // as install.md says of such versions
 		m.replace("BUILD.bazel", `name = "providers_lock",`, `name = "providers_lock",`+"\n    lock_files = True,")
 		m.pass("run", "//:providers_lock")
-		m.pass("mod", "deps")
+		m.pass("build", "//:providers_lock")
 	}
 	m.run(commit + " && git clean --quiet --force -dx")
 	output := bazel(snippets(t, string(readFile(t, moduleDir, "docs", "guides", "ci.md")), `- run: bazel (.*)`))

@@ -93,7 +93,7 @@ func configure(w workspace, o options) (next string, notes []string, err error) 
 	if m.hasForeignHub() {
 		notes = append(notes, "Other rules provide @"+hub+", so no tf.download was added, and --version and --tofu have no effect. "+
 			"To switch, follow docs/start/from-rules-tf.md.")
-		return "bazel mod deps", notes, nil
+		return "bazel build " + m.repository() + "//tf:sync", notes, nil
 	}
 	isNew := len(m.downloads()) == 0
 	if isNew {

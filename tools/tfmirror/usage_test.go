@@ -63,7 +63,7 @@ func TestWrongUsage(t *testing.T) {
 
 		{"lock", "needs --manifest, --lockfile and --extension"},
 		{lock + "--extension nonsense", "nonsense"},
-		{lock + "--lockfile none.lock", "bazel mod deps"},
+		{lock + "--lockfile none.lock", "@tf_toolchains//:manifest.json"},
 		{lock + "--lockfile conflict.lock", "conflict.lock:2"},
 		{lock + "--lockfile broken.lock", "broken.lock:2"},
 		{lock + "--manifest none.json", "none.json"},

@@ -5,7 +5,8 @@ load("//tf/private:facts.bzl", "EXTENSION_ID", "member")
 visibility(["//tf/..."])
 
 _RESOLVING = """MODULE.bazel.lock does not record {} yet. Querying the registries.
-Commit the updated file. If --lockfile_mode=error rejects the update, run `bazel mod deps --lockfile_mode=update`."""
+Commit the updated file. If --lockfile_mode=error rejects the update, run:
+  bazel build --lockfile_mode=update @tf_toolchains//:manifest.json"""
 
 _RETRYING = """{} failed to resolve earlier. Retrying.
 --lockfile_mode=error fails until the entry resolves or is removed."""

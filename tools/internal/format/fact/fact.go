@@ -233,13 +233,16 @@ func (f Facts) read(key string, into any) (ok bool, err error) {
 	return true, malformed(key, strictUnmarshal(raw, into))
 }
 
+// RecordCommand makes Bazel record the facts. `bazel mod deps` would also evaluate, and download for, the extensions of all other modules.
+const RecordCommand = "bazel build @tf_toolchains//:manifest.json"
+
 // malformed makes the error for a recorded fact that cannot be used, nil for nil.
 func malformed(key string, err error) error {
 	if err == nil {
 		return nil
 	}
 	return Errorf(BadResponse, "the fact %q in MODULE.bazel.lock is malformed: %w\n"+
-		"Restore that line from version control, or remove it and run bazel mod deps", key, err)
+		"Restore that line from version control, or remove it and run %s", key, err, RecordCommand)
 }
 
 // Set records a value.

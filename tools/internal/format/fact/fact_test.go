@@ -158,7 +158,7 @@ func TestValues(t *testing.T) {
 			t.Errorf("%s: %s: error %v of kind %s", test.kind, test.text, err, KindOf(err))
 			continue
 		}
-		for _, part := range []string{test.reason, `"` + test.kind + "/registry", "lock", "bazel mod deps"} {
+		for _, part := range []string{test.reason, `"` + test.kind + "/registry", "lock", "@tf_toolchains//:manifest.json"} {
 			if !strings.Contains(err.Error(), part) {
 				t.Errorf("%s: %s: %q lacks %q", test.kind, test.text, err, part)
 			}

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -54,8 +55,8 @@ func (s *Server) PrepareEdit(ctx context.Context, notice func(text string)) erro
 	if err == nil {
 		_, err = fsutil.Update(filepath.Join(s.outputBase, noticeFile), text)
 	}
-	return errors.Join(fmt.Errorf("run `bazel mod deps` now, or the Bazel server may undo this update of MODULE.bazel.lock "+
-		"when it shuts down.\nIt could not be stopped beforehand: %w", cause), err)
+	return errors.Join(fmt.Errorf("run `%s` now, or the Bazel server may undo this update of MODULE.bazel.lock "+
+		"when it shuts down.\nIt could not be stopped beforehand: %w", fact.RecordCommand, cause), err)
 }
 
 func (s *Server) mayRewrite() bool {

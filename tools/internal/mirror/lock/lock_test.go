@@ -209,7 +209,7 @@ func TestInputErrors(t *testing.T) {
 		change   option
 		want     string
 	}{
-		"missing":                {"-", nil, "bazel mod deps"},
+		"missing":                {"-", nil, "@tf_toolchains//:manifest.json"},
 		"unparsable":             {"{", nil, "MODULE.bazel.lock:1"},
 		"conflict":               {"<<<<<<< HEAD\n" + emptyLock, nil, "merge conflict"},
 		"without facts":          {`{"lockFileVersion": 11}`, nil, "8.5"},
