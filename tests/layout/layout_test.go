@@ -94,6 +94,30 @@ func TestRootDoesNotImportRollout(t *testing.T) {
 	}
 }
 
+// A change to one step of sync needs only that step and the tree. Tests run all steps, through workspacetest.
+func TestStepsOfSyncImportOnlyEarlierOnes(t *testing.T) {
+	earlier := map[string][]string{
+		"buildtree":  {"buildeval"},
+		"moduledata": {"buildtree"},
+		"tgunits":    {"buildtree"},
+		"rootset":    {"buildtree"},
+		"review":     {"buildtree", "rootset", "advice"},
+	}
+	for name, file := range goFiles(t) {
+		step, _ := areaOf(name, "internal/workspace/")
+		allowed, isStep := earlier[step]
+		if !isStep || strings.HasSuffix(name, "_test.go") {
+			continue
+		}
+		for _, spec := range file.Imports {
+			imported, isSibling := areaOf(strings.Trim(spec.Path.Value, `"`), importPrefix+"workspace/")
+			if isSibling && !slices.Contains(allowed, imported) {
+				t.Errorf("tools/%s imports %s, but %s may import only %q. Have buildgen pass what it needs", name, imported, step, allowed)
+			}
+		}
+	}
+}
+
 func TestAreasAreDocumented(t *testing.T) {
 	files := goFiles(t)
 	for area := range mayImport {

@@ -26,7 +26,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/run/stage"
 	"rules_tf_mirror/tools/internal/support/git"
-	"rules_tf_mirror/tools/internal/workspace/buildgen"
+	"rules_tf_mirror/tools/internal/workspace/rootset"
 )
 
 const (
@@ -263,7 +263,7 @@ func (w *team) settled() {
 // staged describes a target as the rules do.
 func (w *team) staged(dir, name string) *stage.Module {
 	m := &stage.Module{Tool: provider.Terraform, Dir: "_main/" + dir, Root: "//" + dir + ":" + name}
-	lists := buildgen.ParseLists(dir, []byte(w.read(dir+"/BUILD.bazel")))[m.Root]
+	lists := rootset.ParseLists(dir, []byte(w.read(dir+"/BUILD.bazel")))[m.Root]
 	m.Mirror.Needs = slices.Concat(lists.Providers, lists.Modules)
 	request := w.evaluate()
 	for _, e := range pin.EntriesOf(request, w.facts()) {

@@ -1,144 +1,102 @@
 package buildgen
 
 import (
-	"cmp"
 	"maps"
 	"path"
 	"slices"
 
 	"github.com/bazelbuild/bazel-gazelle/language"
 	"github.com/bazelbuild/bazel-gazelle/rule"
-)
 
-const (
-	languageName = "terraform"
-
-	moduleKind           = "tf_module"
-	rootKind             = "tf_root_module"
-	lockKind             = "tf_providers_lock"
-	requirementsTestKind = "tf_requirements_test"
-	groupKind            = "filegroup"
-	globKind             = "tf_glob"
+	"rules_tf_mirror/tools/internal/workspace/buildtree"
+	"rules_tf_mirror/tools/internal/workspace/moduledata"
+	"rules_tf_mirror/tools/internal/workspace/rootset"
 )
 
 // terraform is the Gazelle language. It turns what the other steps have decided into rules, and merges them.
 type terraform struct {
 	language.BaseLang
-	tree       *tree
-	roots      []*root
-	packages   packageLister
-	lockRules  map[*directory][]*rule.Rule
+	tree       *buildtree.Tree
+	roots      *rootset.Set
+	data       moduledata.Data
+	lockRules  map[*buildtree.Directory][]*rule.Rule
 	usedGroups map[string]bool // labels in rules that are not updated
-	findings   *Findings
+	findings   *buildtree.Findings
 }
 
 var _ language.Language = (*terraform)(nil)
 
-func (*terraform) Name() string { return languageName }
+func (*terraform) Name() string { return buildtree.LanguageName }
 
-var kinds = map[string]rule.KindInfo{
-	moduleKind:           merging("data", "deps", "providers", "remote_modules", "test_deps"),
-	rootKind:             merging("providers", "remote_modules"),
-	lockKind:             merging("mirror_json", "requirements"),
-	requirementsTestKind: merging("requirements", "srcs"),
-	groupKind:            merging("srcs"),
-	globKind:             {MergeableAttrs: map[string]bool{"include": true}, NonEmptyAttrs: map[string]bool{"include": true}},
-}
-
-func merging(attributes ...string) rule.KindInfo {
-	info := rule.KindInfo{MergeableAttrs: map[string]bool{}, NonEmptyAttrs: map[string]bool{"srcs": true}}
-	for _, name := range attributes {
-		info.MergeableAttrs[name] = true
-	}
-	return info
-}
-
-func (*terraform) Kinds() map[string]rule.KindInfo { return maps.Clone(kinds) }
+func (*terraform) Kinds() map[string]rule.KindInfo { return maps.Clone(buildtree.Kinds) }
 
 func (*terraform) ApparentLoads(apparentName func(string) string) []rule.LoadInfo {
-	symbols := []string{globKind, moduleKind, lockKind, requirementsTestKind, rootKind}
-	return []rule.LoadInfo{{Name: defsLabel(apparentName), Symbols: symbols}}
-}
-
-func defsLabel(apparentName func(string) string) string {
-	return "@" + cmp.Or(apparentName("rules_tf_mirror"), "rules_tf_mirror") + "//tf:defs.bzl"
+	symbols := []string{buildtree.GlobKind, buildtree.ModuleKind, buildtree.LockKind, buildtree.RequirementsTestKind, buildtree.RootKind}
+	return []rule.LoadInfo{{Name: buildtree.DefsLabel(apparentName), Symbols: symbols}}
 }
 
 func (t *terraform) GenerateRules(args language.GenerateArgs) (result language.GenerateResult) {
-	d := t.tree.dirs[path.Clean(args.Rel)]
-	if d.name != "" && !d.custom && len(d.rules) == 0 {
-		result.Gen = append(result.Gen, t.moduleRule(d, d.name, nil))
+	d := t.tree.Dirs[path.Clean(args.Rel)]
+	if d.ModuleName != "" && !d.IsCustom && len(d.ModuleRules) == 0 {
+		result.Gen = append(result.Gen, t.moduleRule(d, d.ModuleName, nil))
 	}
-	for _, old := range d.rules {
-		if d.isValid() {
+	for _, old := range d.ModuleRules {
+		if d.IsValid() {
 			result.Gen = append(result.Gen, t.moduleRule(d, old.Name(), old))
 		}
 	}
-	for _, root := range d.roots {
-		if root.module.isValid() && root.target.IsValid() {
-			r := rule.NewRule(rootKind, root.name)
-			r.SetAttr("module", ":"+root.module.name) // not merged into an existing rule
-			t.packages.setPackages(r, root.rule, root.module, root.target, t.packages.retained(root))
-			result.Gen = append(result.Gen, r)
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(d.groups)) {
-		r := rule.NewRule(groupKind, name)
-		r.SetAttr("srcs", list{values: d.groups[name]})
-		r.SetAttr("visibility", workspaceVisibility)
+	result.Gen = append(result.Gen, t.roots.Rules(d)...)
+	for _, name := range slices.Sorted(maps.Keys(t.data.Groups[d])) {
+		r := rule.NewRule(buildtree.GroupKind, name)
+		r.SetAttr("srcs", buildtree.List{Values: t.data.Groups[d][name]})
+		r.SetAttr("visibility", buildtree.WorkspaceVisibility)
 		result.Gen = append(result.Gen, r)
 	}
 	result.Gen = append(result.Gen, t.lockRules[d]...)
-	for _, name := range slices.Sorted(maps.Keys(d.includes)) { // last, so that they see the names of the other targets
-		r := rule.NewRule(globKind, name)
-		r.SetAttr("include", list{values: d.includes[name]})
-		r.SetAttr("visibility", workspaceVisibility)
+	for _, name := range slices.Sorted(maps.Keys(t.data.Includes[d])) { // last, so that they see the names of the other targets
+		r := rule.NewRule(buildtree.GlobKind, name)
+		r.SetAttr("include", buildtree.List{Values: t.data.Includes[d][name]})
+		r.SetAttr("visibility", buildtree.WorkspaceVisibility)
 		result.Gen = append(result.Gen, r)
 	}
 	result.Empty, result.Imports = t.staleRules(d), make([]any, len(result.Gen))
 	return result
 }
 
-var workspaceVisibility = []string{"//:__subpackages__"}
-
 // moduleRule returns a tf_module. A new one is written even for an invalid configuration, so that its checks fail.
-func (t *terraform) moduleRule(d *directory, name string, old *rule.Rule) *rule.Rule {
-	r := rule.NewRule(moduleKind, name)
-	if old == nil && d.hasTests() {
+func (t *terraform) moduleRule(d *buildtree.Directory, name string, old *rule.Rule) *rule.Rule {
+	r := rule.NewRule(buildtree.ModuleKind, name)
+	if old == nil && hasTests(d) {
 		r.SetAttr("size", "small")
 	}
-	if d.file == nil || !d.file.HasDefaultVisibility() {
-		r.SetAttr("visibility", workspaceVisibility)
+	if d.File == nil || !d.File.HasDefaultVisibility() {
+		r.SetAttr("visibility", buildtree.WorkspaceVisibility)
 	}
-	setList(r, old, "data", list{values: dataOf(t.tree, d, old), explicit: true})
-	if !d.isValid() {
-		r.SetAttr("providers", list{})
+	buildtree.SetList(r, old, "data", buildtree.List{Values: t.data.Of(d, old, t.roots.EnvironmentBackends(d)), Explicit: true})
+	if !d.IsValid() {
+		r.SetAttr("providers", buildtree.List{})
 		return r
 	}
 	deps, testDeps := dependencies(t.tree, d, old)
-	setList(r, old, "deps", list{values: deps})
-	setList(r, old, "test_deps", list{values: testDeps})
-	var retained []string
-	if d.proxy != nil {
-		retained = t.packages.retained(d.proxy)
-	}
-	t.packages.setPackages(r, old, d, d.target, retained)
+	buildtree.SetList(r, old, "deps", buildtree.List{Values: deps})
+	buildtree.SetList(r, old, "test_deps", buildtree.List{Values: testDeps})
+	t.roots.SetModulePins(d, r, old)
 	return r
 }
 
 // staleRules returns the rules to delete. Root modules are never among them: they may have state.
-func (t *terraform) staleRules(d *directory) (stale []*rule.Rule) {
-	for _, old := range d.staleModules() {
-		if i := slices.IndexFunc(t.roots, func(r *root) bool { return r.module == d }); i >= 0 {
-			t.findings.problem("%s has no configuration, but %s uses it. "+
-				"Restore a .tf file to destroy its resources, or delete the target", d.path, t.roots[i].label())
+func (t *terraform) staleRules(d *buildtree.Directory) (stale []*rule.Rule) {
+	for _, old := range d.StaleModules() {
+		if i := slices.IndexFunc(t.roots.All, func(r *rootset.Root) bool { return r.Module != nil && r.Module.Directory == d }); i >= 0 {
+			t.findings.Problem("%s has no configuration, but %s uses it. "+
+				"Restore a .tf file to destroy its resources, or delete the target", d.Path, t.roots.All[i].Label())
 		} else {
-			stale = append(stale, rule.NewRule(moduleKind, old.Name()))
+			stale = append(stale, rule.NewRule(buildtree.ModuleKind, old.Name()))
 		}
 	}
-	for kind, wanted := range map[string]map[string][]string{groupKind: d.groups, globKind: d.includes} {
-		for _, old := range d.rulesOf(kind) {
-			if name := old.Name(); isGroup(name) && wanted[name] == nil && !t.usedGroups[path.Join(d.path, name)] {
+	for kind, wanted := range map[string]map[string][]string{buildtree.GroupKind: t.data.Groups[d], buildtree.GlobKind: t.data.Includes[d]} {
+		for _, old := range d.RulesOf(kind) {
+			if name := old.Name(); buildtree.IsGroup(name) && wanted[name] == nil && !t.usedGroups[path.Join(d.Path, name)] {
 				stale = append(stale, rule.NewRule(kind, name))
 			}
 		}
@@ -147,17 +105,17 @@ func (t *terraform) staleRules(d *directory) (stale []*rule.Rule) {
 }
 
 // findUsedGroups returns the filegroups that will still be referred to although no module was found to read them.
-func findUsedGroups(t *tree) map[string]bool {
+func findUsedGroups(t *buildtree.Tree) map[string]bool {
 	used := map[string]bool{}
-	for _, d := range t.all {
-		for _, r := range d.allRules() {
-			labels := append(attrStrings(r, "data"), attrStrings(r, "srcs")...)
-			if d.isValid() && d.writable && slices.Contains(d.rules, r) || slices.Contains(d.staleModules(), r) {
-				labels = keptStrings(r, "data")
+	for _, d := range t.All {
+		for _, r := range d.AllRules() {
+			labels := append(buildtree.AttrStrings(r, "data"), buildtree.AttrStrings(r, "srcs")...)
+			if d.IsValid() && d.IsWritable && slices.Contains(d.ModuleRules, r) || slices.Contains(d.StaleModules(), r) {
+				labels = buildtree.KeptStrings(r, "data")
 			}
 			for _, text := range labels {
-				if pkg, name := t.lookUp(d, text); pkg != nil && isGroup(name) {
-					used[path.Join(pkg.path, name)] = true
+				if pkg, name := t.LookUp(d, text); pkg != nil && buildtree.IsGroup(name) {
+					used[path.Join(pkg.Path, name)] = true
 				}
 			}
 		}

@@ -10,11 +10,13 @@ import (
 	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/workspace/buildtree"
+	"rules_tf_mirror/tools/internal/workspace/rootset"
 )
 
 // lockTarget is the tf_providers_lock of the workspace.
 type lockTarget struct {
-	pkg  *directory
+	pkg  *buildtree.Directory
 	name string
 	rule *rule.Rule // nil for a new one
 
@@ -23,13 +25,13 @@ type lockTarget struct {
 }
 
 // findLockTarget prefers the target that writes mirror_json, then one at the top, from where all modules can be named.
-func findLockTarget(t *tree, mirrorJSON string) lockTarget {
-	top := t.dirs["."]
-	l := lockTarget{pkg: top, name: top.freeName("providers_lock", "tf_providers_lock"), mirrorJSON: mirrorJSON}
-	for _, d := range t.all {
-		for _, r := range d.rulesOf(lockKind) {
+func findLockTarget(t *buildtree.Tree, mirrorJSON string) lockTarget {
+	top := t.Dirs["."]
+	l := lockTarget{pkg: top, name: top.FreeName("providers_lock", "tf_providers_lock"), mirrorJSON: mirrorJSON}
+	for _, d := range t.All {
+		for _, r := range d.RulesOf(buildtree.LockKind) {
 			file := r.AttrString("mirror_json")
-			if path.Join(d.path, file) == mirrorJSON || l.rule == nil && (mirrorJSON == "" || d == top && file == "") {
+			if path.Join(d.Path, file) == mirrorJSON || l.rule == nil && (mirrorJSON == "" || d == top && file == "") {
 				l = lockTarget{pkg: d, name: r.Name(), rule: r, mirrorJSON: mirrorJSON}
 			}
 		}
@@ -42,76 +44,76 @@ func (l lockTarget) writesLockFiles() bool {
 }
 
 // requirements returns that attribute of the lock target, and the modules that it cannot name.
-func (l lockTarget) requirements(t *tree, modules []*directory, roots []*root) (paths, outside []string) {
+func (l lockTarget) requirements(t *buildtree.Tree, modules []*buildtree.Directory, roots []*rootset.Root) (paths, outside []string) {
 	old := l.rule
-	listed := sorted(attrStrings(old, "requirements"))
-	if l.mirrorJSON == "" || old != nil && (!l.pkg.writable || isKept(old, "requirements")) && len(listed) > 0 {
+	listed := buildtree.Sorted(buildtree.AttrStrings(old, "requirements"))
+	if l.mirrorJSON == "" || old != nil && (!l.pkg.IsWritable || buildtree.IsKept(old, "requirements")) && len(listed) > 0 {
 		return listed, nil
 	}
 	covered := map[string]bool{} // by a caller's requirements; a library should not get a lock file
 	if l.writesLockFiles() {
 		for _, d := range modules {
-			for _, call := range d.read.Local {
+			for _, call := range d.Read.Local {
 				covered[call.Dir] = true
 			}
 		}
 		for _, r := range roots {
-			if r.module != nil {
-				delete(covered, r.module.path)
+			if r.Module != nil {
+				delete(covered, r.Module.Path)
 			}
 		}
 	}
-	paths = keptStrings(old, "requirements")
+	paths = buildtree.KeptStrings(old, "requirements")
 	for _, name := range listed {
-		if t.isUnreadable(path.Join(l.pkg.path, name)) {
+		if t.IsUnreadable(path.Join(l.pkg.Path, name)) {
 			paths = append(paths, name)
 		}
 	}
 	for _, d := range modules {
-		rel, ok := below(l.pkg.path, d.path)
+		rel, ok := buildtree.Below(l.pkg.Path, d.Path)
 		if _, isListed := slices.BinarySearch(listed, rel); !ok {
-			outside = append(outside, d.path)
-		} else if isListed || d.isValid() && (!covered[d.path] || d.hasTests() || l.hasUsersLock(t, d)) {
+			outside = append(outside, d.Path)
+		} else if isListed || d.IsValid() && (!covered[d.Path] || hasTests(d) || l.hasUsersLock(t, d)) {
 			paths = append(paths, rel)
 		}
 	}
-	return sorted(paths), outside
+	return buildtree.Sorted(paths), outside
 }
 
 // hasUsersLock reports whether a module has a lock file that other checkouts have too, or the workspace is not in Git.
-func (l lockTarget) hasUsersLock(t *tree, d *directory) bool {
-	return len(d.read.Locked) > 0 && !l.untracked()[t.abs(path.Join(d.path, dependencyLock))]
+func (l lockTarget) hasUsersLock(t *buildtree.Tree, d *buildtree.Directory) bool {
+	return len(d.Read.Locked) > 0 && !l.untracked()[t.Abs(path.Join(d.Path, buildtree.DependencyLock))]
 }
 
 // findUntrackedLocks returns the absolute paths of the modules' lock files that Git does not track.
-func findUntrackedLocks(ctx context.Context, t *tree, modules []*directory) map[string]bool {
+func findUntrackedLocks(ctx context.Context, t *buildtree.Tree, modules []*buildtree.Directory) map[string]bool {
 	var files []string
 	for _, d := range modules {
-		if len(d.read.Locked) > 0 {
-			files = append(files, t.abs(path.Join(d.path, dependencyLock)))
+		if len(d.Read.Locked) > 0 {
+			files = append(files, t.Abs(path.Join(d.Path, buildtree.DependencyLock)))
 		}
 	}
-	untracked, _ := lockfile.Untracked(ctx, t.top, files) // choosing versions asks again, and fails
+	untracked, _ := lockfile.Untracked(ctx, t.Top, files) // choosing versions asks again, and fails
 	return untracked
 }
 
 // Requirements returns the absolute paths that the lock target gathers as Generate writes it, and whether it writes their
 // lock files.
 func (w *Workspace) Requirements() (paths []string, lockFiles bool) {
-	names, outside := w.lock.requirements(w.tree, w.modules, w.roots)
+	names, outside := w.lock.requirements(w.Tree, w.Tree.Modules, w.Roots.All)
 	if len(outside) > 0 {
-		w.warn("%s cannot list modules outside its package, such as %s. Move it to the top-level BUILD file",
-			w.lock.pkg.label(w.lock.name), outside[0])
+		w.Warn("%s cannot list modules outside its package, such as %s. Move it to the top-level BUILD file",
+			w.lock.pkg.Label(w.lock.name), outside[0])
 	}
 	for _, name := range names {
-		paths = append(paths, w.tree.abs(path.Join(w.lock.pkg.path, name)))
+		paths = append(paths, w.Tree.Abs(path.Join(w.lock.pkg.Path, name)))
 	}
 	return paths, w.lock.writesLockFiles()
 }
 
 // rules returns the lock target, and updates the tests that compare the same file.
-func (l lockTarget) rules(t *tree, modules []*directory, roots []*root) []*rule.Rule {
-	d, r := l.pkg, rule.NewRule(lockKind, l.name)
+func (l lockTarget) rules(t *buildtree.Tree, modules []*buildtree.Directory, roots []*rootset.Root) []*rule.Rule {
+	d, r := l.pkg, rule.NewRule(buildtree.LockKind, l.name)
 	if l.mirrorJSON == "" && l.rule != nil {
 		return nil
 	}
@@ -120,22 +122,22 @@ func (l lockTarget) rules(t *tree, modules []*directory, roots []*root) []*rule.
 	if len(paths) == 0 {
 		return rules
 	}
-	file, _ := below(d.path, l.mirrorJSON)
+	file, _ := buildtree.Below(d.Path, l.mirrorJSON)
 	r.SetAttr("mirror_json", file)
-	r.SetAttr("requirements", list{values: paths})
-	for _, old := range d.rulesOf(requirementsTestKind) {
-		if _, name := t.lookUp(d, cmp.Or(old.AttrString("mirror_json"), "providers.json")); name != file {
+	r.SetAttr("requirements", buildtree.List{Values: paths})
+	for _, old := range d.RulesOf(buildtree.RequirementsTestKind) {
+		if _, name := t.LookUp(d, cmp.Or(old.AttrString("mirror_json"), "providers.json")); name != file {
 			continue
 		}
 		var srcs []string
 		for _, m := range modules {
-			if target, ok := t.moduleLabel(d, m.path); ok {
-				srcs = append(srcs, target.Rel("", d.pkg()).String())
+			if target, ok := t.ModuleLabel(d, m.Path); ok {
+				srcs = append(srcs, target.Rel("", d.Pkg()).String())
 			}
 		}
-		test := rule.NewRule(requirementsTestKind, old.Name())
-		test.SetAttr("srcs", list{values: srcs})
-		test.SetAttr("requirements", list{values: paths})
+		test := rule.NewRule(buildtree.RequirementsTestKind, old.Name())
+		test.SetAttr("srcs", buildtree.List{Values: srcs})
+		test.SetAttr("requirements", buildtree.List{Values: paths})
 		rules = append(rules, test)
 	}
 	return rules

@@ -1,21 +1,20 @@
-// Package buildgen generates the BUILD files of a Terraform repository. It is a Gazelle language with its own driver,
-// because rules list provider versions, which are known only once the whole workspace is read and locked:
-//
-//	Load → Read → Targets → (the caller pins and locks them) → Adopt → Generate → Write
-//
-// Paths are relative to the workspace, with slashes. The top directory is ".".
 package buildgen
 
 import (
 	"context"
-	"path"
-	"strings"
 	"sync"
+
+	"github.com/bazelbuild/bazel-gazelle/rule"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/model/inventory"
+	"rules_tf_mirror/tools/internal/workspace/buildtree"
+	"rules_tf_mirror/tools/internal/workspace/moduledata"
+	"rules_tf_mirror/tools/internal/workspace/review"
+	"rules_tf_mirror/tools/internal/workspace/rootset"
+	"rules_tf_mirror/tools/internal/workspace/tgunits"
 )
 
 // Options describe a workspace.
@@ -33,105 +32,106 @@ type Options struct {
 	OnlyPins bool // Repin follows, instead of Generate
 }
 
-// Workspace is the directories, BUILD files and configurations of a repository. It runs the steps, and keeps their results.
+// Workspace runs the steps, and keeps their results.
 type Workspace struct {
 	Options
-	Findings
-	Replaced []string            // labels of default roots that stand beside generated environments
-	Removed  []string            // labels of those that had nothing to lose, and are deleted
-	Broken   []string            // labels of roots that refer to what an environment has left behind
-	Orphans  []deployment.Orphan // states that have lost their root since the last commit
-	Resolved []Change            // BUILD files whose merge conflicts are all in generated lists
-
-	HasUnreadLocks bool // of Terragrunt units, whose versions must stay in the mirror
+	buildtree.Findings
 
 	// Set by Load.
-	tree         *tree
-	modules      []*directory
-	environments []*environments
-	lock         lockTarget
-	packages     packageLister
-	states       evaluator
-	hasCommit    func() bool
-
-	inventory     inventoryFile
-	head          lastCommit // call it after the modules are read
-	notCheckedOut func() (func(pkg string) bool, error)
+	Tree      *buildtree.Tree
+	Resolved  []buildtree.Change // BUILD files whose merge conflicts are all in generated lists
+	lock      lockTarget
+	inventory rootset.InventoryFile
 
 	// Set by Read.
-	old             inventory.Inventory // that the roots are compared with
-	comparison      *inventory.Comparison
-	shared          []deployment.Shared
-	roots           []*root
-	units           []unit
-	describedValues map[string]bool // the variable and backend files of environments, also of those that are not written
+	Roots          *rootset.Set
+	HasUnreadLocks bool // of Terragrunt units, whose versions must stay in the mirror
+	units          []tgunits.Unit
+
+	// Set by Generate.
+	rootset.Settled
+	Orphans []deployment.Orphan // states that have lost their root since the last commit
 }
 
 // Load walks the workspace, and decides which directories are modules.
 func Load(ctx context.Context, o Options) (*Workspace, error) {
 	w := &Workspace{Options: o}
-	findings := &w.Findings
-	directives := &directivesConfigurer{findings: findings}
-	t, err := readTree(ctx, o, directives, findings)
+	walk := buildtree.Options{Dir: o.Dir, Tool: o.Tool, MirrorJSON: o.MirrorJSON, Unabridged: o.Unabridged}
+	t, err := buildtree.Load(ctx, walk, &w.Findings)
 	if err != nil {
 		return nil, err
 	}
-	findings.isUnabridged = o.Unabridged
-	w.tree = t
-	w.modules = findModules(t, findings)
-	checkRootPatterns(t, w.modules, directives.rootPatterns, findings)
-	w.environments = directives.environments
+	w.Tree = t
 	w.lock = findLockTarget(t, o.MirrorJSON)
-	w.lock.untracked = sync.OnceValue(func() map[string]bool { return findUntrackedLocks(ctx, t, w.modules) })
-	w.packages = packageLister{tree: t, tool: o.Tool, prune: o.Prune, built: findBuiltProviders(t, o.Tool, findings)}
-	w.states = evaluator{tree: t, deployments: deployment.NewEvaluator(t.top, o.Tool), findings: findings}
-	w.hasCommit = sync.OnceValue(func() bool { return mayHaveCommit(ctx, t) })
-	if w.inventory, err = readInventory(ctx, t); err != nil {
+	w.lock.untracked = sync.OnceValue(func() map[string]bool { return findUntrackedLocks(ctx, t, t.Modules) })
+	if w.inventory, err = rootset.ReadInventory(ctx, t); err != nil {
 		return nil, err
 	}
-	w.packages.dropsCopied = w.inventory.text != nil && !o.OnlyPins
-	w.head = readLastCommit(ctx, t, o.Tool, w.states)
-	w.notCheckedOut = sync.OnceValues(func() (func(string) bool, error) { return notCheckedOut(ctx, t) })
-	w.Resolved = findConflicts(t, findings)
+	w.Resolved = buildtree.FindConflicts(t, &w.Findings)
 	return w, nil
 }
 
-// Read reads the modules, and finds the root modules. Modules that the tool has installed are ignored. It fails for a value of Moves
-// that names nothing.
-func (w *Workspace) Read(remote config.RemoteFunc) error {
-	o := config.Options{
-		Tool: w.Tool, Tests: true, Paths: true, Remote: remote, Install: config.InstallNothing, Built: w.Built(),
-		Base: w.tree.abs(path.Dir(w.MirrorJSON)), // the file's wanted_by is relative to it
-	}
-	var jobs []config.Job
-	for _, d := range w.modules {
-		jobs = append(jobs, config.Job{Dir: w.tree.abs(d.path), Options: o})
-	}
-	for i, read := range config.ReadAll(jobs) {
-		w.setRead(w.modules[i], read)
-	}
-	w.findRoots()
-	w.units, w.HasUnreadLocks = findUnits(w.tree, w.Tool, &w.Findings)
-	return w.matchRoots()
+// Read reads the modules, and finds the Terragrunt units and the root modules. It fails for a value of Moves that names nothing.
+func (w *Workspace) Read(ctx context.Context, remote config.RemoteFunc) (err error) {
+	w.Tree.ReadModules(remote)
+	w.units, w.HasUnreadLocks = tgunits.Find(w.Tree, &w.Findings)
+	w.Roots, err = rootset.Find(ctx, w.Tree, w.inventory, rootset.Options{Moves: w.Moves, Prune: w.Prune, OnlyPins: w.OnlyPins}, &w.Findings)
+	return err
 }
 
-// setRead gives a module its configuration, with paths relative to the workspace.
-func (w *Workspace) setRead(d *directory, read *config.Directory) {
-	base := path.Dir(w.MirrorJSON)
-	for i, call := range read.Local {
-		read.Local[i].File, read.Local[i].Dir = path.Join(base, call.File), path.Join(base, call.Dir)
+// Generate returns the BUILD files that have to change. Call it once.
+func (w *Workspace) Generate() []buildtree.Change {
+	t, findings := w.Tree, &w.Findings
+	w.Settled = w.Roots.Settle()
+	data := moduledata.Collect(t, maintainedModules(t, findings), w.UsedValues, w.IsCheck, findings)
+	review.Run(t, w.Roots, review.Options{
+		ToolVersion: w.ToolVersion, IsToolLocal: w.IsToolLocal, UsedValues: w.UsedValues, HasUnits: len(w.units) > 0,
+	}, findings)
+	lang := &terraform{
+		tree: t, roots: w.Roots, data: data, usedGroups: findUsedGroups(t), findings: findings,
+		lockRules: map[*buildtree.Directory][]*rule.Rule{w.lock.pkg: w.lock.rules(t, t.Modules, w.Roots.All)},
 	}
-	for i, text := range read.Errors {
-		name, rest, _ := strings.Cut(text, ":")
-		read.Errors[i] = path.Join(base, name) + ":" + rest
+	changes := lang.generate()
+	recorded, orphans := w.Roots.UpdateInventory(w.IsCheck)
+	w.Orphans = orphans
+	w.Problems, w.Warnings = buildtree.Sorted(w.Problems), buildtree.Sorted(w.Warnings)
+	return append(changes, recorded...)
+}
+
+// maintainedModules returns the valid modules whose rules sync writes, and reports what reading the configurations has found.
+func maintainedModules(t *buildtree.Tree, findings *buildtree.Findings) (maintained []*buildtree.Directory) {
+	for _, d := range t.Modules {
+		if d.IsCustom || !d.IsWritable || len(d.ModuleRules) == 1 && d.ModuleRules[0].ShouldKeep() {
+			continue
+		}
+		findings.Problems = append(findings.Problems, d.Read.Errors...)
+		findings.Warnings = append(findings.Warnings, d.Read.Warnings...)
+		if d.IsValid() {
+			maintained = append(maintained, d)
+		}
 	}
-	for i, p := range read.Paths {
-		read.Paths[i].File, read.Paths[i].Name = path.Join(base, p.File), path.Join(base, p.Name)
+	return maintained
+}
+
+// Retained returns the provider versions that no configuration accounts for. With each come the labels of the root
+// modules whose state may need it, and the directories of the Terragrunt units that lock it.
+func (w *Workspace) Retained() map[string][]string {
+	all := w.Roots.Retained()
+	for _, u := range w.units {
+		for _, entry := range u.Entries {
+			all[entry] = append(all[entry], u.Dir)
+		}
 	}
-	d.read = read
-	w.tree.ignoreOutputs(d)
-	w.states.deployments.SetModule(d.path, read.Deployment, d.files)
+	return all
+}
+
+// Built returns the providers that the workspace builds. The workspace may be nil.
+func (w *Workspace) Built() config.BuiltProviders {
+	if w == nil {
+		return nil
+	}
+	return w.Tree.Built.Versions
 }
 
 // Counts returns the numbers of modules and of root modules.
-func (w *Workspace) Counts() (modules, roots int) { return len(w.modules), len(w.roots) }
+func (w *Workspace) Counts() (modules, roots int) { return len(w.Tree.Modules), len(w.Roots.All) }

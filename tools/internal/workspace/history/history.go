@@ -24,7 +24,7 @@ import (
 	"rules_tf_mirror/tools/internal/model/inventory"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
-	"rules_tf_mirror/tools/internal/workspace/buildgen"
+	"rules_tf_mirror/tools/internal/workspace/rootset"
 )
 
 // Workspace says which files to read.
@@ -108,7 +108,7 @@ const lockFile = ".terraform.lock.hcl"
 type buildFileCache struct{ parsers sync.Map }
 
 func (c *buildFileCache) lists(pkg string, text []byte) map[string]pin.Lists {
-	parse := sync.OnceValue(func() map[string]pin.Lists { return buildgen.ParseLists(pkg, text) })
+	parse := sync.OnceValue(func() map[string]pin.Lists { return rootset.ParseLists(pkg, text) })
 	first, _ := c.parsers.LoadOrStore([2]string{pkg, string(text)}, parse)
 	return first.(func() map[string]pin.Lists)()
 }

@@ -38,7 +38,7 @@ func choose(ctx context.Context, g gathered, catalog *pin.Catalog, cmd command) 
 	c := choice{command: cmd, plan: plan, manifest: plan.Manifest, staleLocks: plan.StaleLocks()}
 	c.isPartial = g.rules.hasUnread || hasIncompleteTarget(plan)
 	if w := g.rules.workspace; w != nil {
-		w.Adopt(plan)
+		w.Roots.Adopt(plan)
 		c.writesLists = cmd == syncCommand || changesLists(plan, g.rules)
 	}
 	var retained map[string][]string

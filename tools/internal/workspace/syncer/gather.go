@@ -55,7 +55,9 @@ func loadRules(ctx context.Context, co checkout, o buildgen.Options) (rules, err
 }
 
 // hides reports whether a BUILD file that cannot be parsed hides the rules for a path.
-func (r rules) hides(name string) bool { return r.workspace != nil && r.workspace.IsUnreadable(name) }
+func (r rules) hides(name string) bool {
+	return r.workspace != nil && r.workspace.Tree.IsUnreadable(name)
+}
 
 // requirements are the root modules of the lock target.
 type requirements struct {
@@ -137,7 +139,7 @@ func movesSince(r rules, named []inventory.Move) func(*inventory.Inventory) pin.
 			moves[move.From] = move.To
 		}
 		if r.workspace != nil {
-			maps.Copy(moves, r.workspace.MovesSince(earlier))
+			maps.Copy(moves, r.workspace.Roots.MovesSince(earlier))
 		}
 		return moves
 	}
@@ -158,7 +160,7 @@ func gather(ctx context.Context, co checkout, r rules, s scope, upgrade pin.Upgr
 	files := co.files()
 	files.Lists = map[string]pin.Lists{}
 	if r.workspace != nil {
-		files.Lists = r.workspace.Lists()
+		files.Lists = r.workspace.Roots.Lists()
 	}
 	files.Moves = co.movesSince(nil)
 	if g.locks, err = readLocks(ctx, co, s.targets, files.Lists); err != nil {

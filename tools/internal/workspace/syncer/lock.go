@@ -16,6 +16,8 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/workspace/buildgen"
+	"rules_tf_mirror/tools/internal/workspace/buildtree"
+	"rules_tf_mirror/tools/internal/workspace/rootset"
 )
 
 // LockOptions say what the lock target does.
@@ -108,10 +110,10 @@ func gatherForLock(ctx context.Context, o LockOptions, writes bool) (gathered, e
 	r := syncedRules(ctx, co, required.paths, writes)
 	var targets []*pin.Target
 	if r.workspace != nil {
-		if err := r.workspace.Read(pin.Recorded(co.files(), co.dir)); err != nil {
+		if err := r.workspace.Read(ctx, pin.Recorded(co.files(), co.dir)); err != nil {
 			return gathered{}, err
 		}
-		targets = r.workspace.Targets(false)
+		targets = r.workspace.Roots.Targets(false)
 	}
 	s, err := findScope(co, r, targets, required)
 	if err != nil {
@@ -132,7 +134,7 @@ func syncedRules(ctx context.Context, co checkout, required []string, writes boo
 	}
 	r, err := loadRules(ctx, co, buildgen.Options{IsCheck: !writes, OnlyPins: true})
 	if err == nil {
-		r.unmanaged = r.workspace.Unmanaged()
+		r.unmanaged = rootset.Unmanaged(r.workspace.Tree)
 	}
 	isHidden := func(name string) bool { return r.hides(co.relative(name)) }
 	var problems []string
@@ -156,7 +158,7 @@ func syncedRules(ctx context.Context, co checkout, required []string, writes boo
 }
 
 func listsVersions(w *buildgen.Workspace) bool {
-	return len(w.Built()) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(w.Lists())), pin.Lists.HasVersions)
+	return len(w.Built()) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(rootset.WrittenLists(w.Tree))), pin.Lists.HasVersions)
 }
 
 // chooseForLock chooses versions. It fails if a gathered configuration is invalid, or an upgrade cannot be done as asked.
@@ -188,9 +190,9 @@ func chooseForLock(ctx context.Context, g gathered, catalog *pin.Catalog) (c cho
 
 // repin writes mirror_json and the lists, or notes how they differ.
 func repin(g gathered, c choice, writes bool, report *lock.Report) error {
-	var changes []buildgen.Change
+	var changes []buildtree.Change
 	if c.writesLists {
-		changes = g.rules.workspace.Repin()
+		changes = g.rules.workspace.Roots.Repin()
 	}
 	var differences []lock.Difference
 	add := func(file, name, diff string) {

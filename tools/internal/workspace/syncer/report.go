@@ -97,9 +97,9 @@ func (r *Report) complete(plan *pin.Plan, w *buildgen.Workspace) {
 		}
 	}
 	r.Modules, r.Roots = w.Counts()
-	r.HasProblems = len(w.Problems) > 0 && !w.HasOnlyConflicts()
-	r.Moved, r.Renamed = movesOf(w.Continued())
-	r.Restored = distinct(w.Restored())
+	r.HasProblems = len(w.Problems) > 0 && !w.Tree.HasOnlyConflicts()
+	r.Moved, r.Renamed = movesOf(w.Roots.Continued())
+	r.Restored = distinct(w.Roots.Restored())
 	r.Changed = distinct(r.Changed)
 	r.MissingProviders = distinct(plan.Missing(slices.Collect(maps.Keys(r.Retained))))
 	r.Retained = ofRoots(r.Retained)

@@ -63,7 +63,7 @@ func Sync(ctx context.Context, o SyncOptions) (*Report, error) {
 	if err := separateTerragrunt(g, !o.Check, report); err != nil {
 		return nil, err
 	}
-	report.FirstPins = c.plan.FirstPins(g.rules.workspace.CommittedLists(c.plan.NewRoots()))
+	report.FirstPins = c.plan.FirstPins(g.rules.workspace.Roots.CommittedLists(c.plan.NewRoots()))
 	if _, roots := g.rules.workspace.Counts(); roots > 0 && inventory.IsUntracked(ctx, g.dir) {
 		report.Warnings = append(report.Warnings, inventory.Untracked)
 	}
@@ -83,7 +83,7 @@ func gatherForSync(ctx context.Context, o SyncOptions, mirrorJSON string) (gathe
 		return gathered{}, err
 	}
 	hasInvalidRules := len(r.workspace.Problems) > 0
-	if err := r.workspace.Read(pin.Recorded(co.files(), co.dir)); err != nil {
+	if err := r.workspace.Read(ctx, pin.Recorded(co.files(), co.dir)); err != nil {
 		return gathered{}, err
 	}
 	r.hasUnread = hasInvalidRules || r.workspace.HasUnreadLocks
@@ -92,7 +92,7 @@ func gatherForSync(ctx context.Context, o SyncOptions, mirrorJSON string) (gathe
 	if writesLockFiles {
 		required.lockFiles = lockFilesOf(paths)
 	}
-	s, err := findScope(co, r, r.workspace.Targets(true), required)
+	s, err := findScope(co, r, r.workspace.Roots.Targets(true), required)
 	if err != nil {
 		return gathered{}, err
 	}

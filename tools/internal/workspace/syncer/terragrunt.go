@@ -7,6 +7,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/wantedby"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/workspace/buildgen"
+	"rules_tf_mirror/tools/internal/workspace/tgunits"
 )
 
 // unitTargets returns the sources of Terragrunt units. A check leaves them out until mirror_json names a unit, because earlier revisions
@@ -23,13 +24,13 @@ func unitTargets(co checkout, w *buildgen.Workspace, writes bool) []*pin.Target 
 	if !writes && len(recorded) == 0 {
 		return nil
 	}
-	return w.UnitTargets(recorded, pin.Recorded(co.files(), co.dir))
+	return tgunits.Targets(w.Tree, recorded, pin.Recorded(co.files(), co.dir), &w.Findings)
 }
 
 // separateTerragrunt has Bazel ignore Terragrunt's caches. A check does not ask for that, because earlier revisions did not write it.
 func separateTerragrunt(g gathered, writes bool, report *Report) error {
 	w := g.rules.workspace
-	changes := w.SeparateTerragrunt(g.hasFacts) // no Bazel 7 has facts
+	changes := tgunits.Separate(w.Tree, g.hasFacts, &w.Findings) // no Bazel 7 has facts
 	if !writes {
 		return nil
 	}

@@ -1,0 +1,17 @@
+// Package buildgen generates the BUILD files of a Terraform repository. It is a Gazelle language with its own driver, because rules list
+// provider versions, which are known only once the whole workspace is read and locked. Each step takes the results of earlier ones:
+//
+//  1. Load: buildtree walks the workspace, reads the directives, and decides which directories are modules. The result is the tree.
+//  2. Read: buildtree reads the modules, tgunits finds the Terragrunt units, and rootset finds the roots and compares them with the
+//     inventory.
+//  3. The caller pins and locks the Targets of the roots, and has them Adopt the versions. The lock target then only calls Repin.
+//  4. Generate: rootset settles which default roots go, and the order of the others.
+//  5. moduledata finds the files that each module reads, except those that roots take their values from.
+//  6. review warns of what looks wrong about the roots, or missing from them.
+//  7. The rules are generated and merged into the BUILD files, and rootset records the roots in the inventory.
+//  8. Write replaces the files, the inventory last.
+//
+// Code belongs here if it orders these steps, or writes the rules of modules, their data or the lock target.
+//
+// Paths are relative to the workspace, with slashes. The top directory is ".".
+package buildgen

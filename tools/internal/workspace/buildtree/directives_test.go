@@ -1,0 +1,49 @@
+package buildtree_test
+
+import (
+	"testing"
+
+	"rules_tf_mirror/tools/internal/support/textfile"
+	. "rules_tf_mirror/tools/internal/workspace/workspacetest"
+)
+
+func TestMisspelledDirectiveChangesNothing(t *testing.T) {
+	c := NewCheckout(t, Files{
+		"BUILD.bazel": "# tf:checks //:outer\n", "live/BUILD.bazel": "# tf:checks //:inner\n" + Directive + "envs=dev workspace={env}\n",
+		"live/db/main.tf": StateAt("db"),
+	})
+	c.Sync()
+	before := c.Read("live/db/BUILD.bazel")
+	c.Write(Files{
+		"live/BUILD.bazel": "# tf:check //:inner\n# gazelle:tf_enviroments envs=dev workspace={env}\n", "live/web/main.tf": StateAt("w"),
+	})
+	c.Mentions(c.Sync(), "live/BUILD.bazel:1", "live/BUILD.bazel:2", "tf_environments")
+	if len(c.Last.Errors) != 2 || len(c.Last.Warnings) > 0 || c.Read("live/db/BUILD.bazel") != before {
+		t.Errorf("errors: %q\nwarnings: %q\n%s", c.Last.Errors, c.Last.Warnings, c.Read("live/db/BUILD.bazel"))
+	}
+	c.Roots("live/web", "")
+}
+
+func TestNoBreakSpace(t *testing.T) {
+	c := NewCheckout(t, Files{
+		"BUILD.bazel": "#\u00a0tf:environments envs=dev workspace={env}\n", "db/main.tf": StateAt("db"), "web/main.tf": "",
+	})
+	c.Mentions(c.Sync(), "BUILD.bazel:1", "U+00A0")
+	c.Roots("db", "")
+	c.Write(Files{"BUILD.bazel": "# tf:environments\u00a0envs=dev\u00a0workspace={env}\n# tf:root\u00a0web\n# tf:infer_order\u00a0\n"})
+	if findings := c.Sync(); findings != "" {
+		t.Error(findings)
+	}
+	c.Roots("db", "workspace", "dev dev")
+	c.Roots("web", "workspace", "dev dev")
+}
+
+func TestByteOrderMarkHidesNoDirective(t *testing.T) {
+	text := textfile.BOM + Directive + "envs=dev workspace={env}\n"
+	c := NewCheckout(t, Files{"live/BUILD.bazel": text, "live/db/main.tf": StateAt("db")})
+	c.Mentions(c.Sync(), "live/BUILD.bazel")
+	c.Roots("live/db", "")
+	if c.Read("live/BUILD.bazel") != text {
+		t.Errorf("it was rewritten:\n%s", c.Read("live/BUILD.bazel"))
+	}
+}

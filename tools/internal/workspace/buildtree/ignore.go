@@ -1,0 +1,96 @@
+package buildtree
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/support/git"
+)
+
+var globSyntax = regexp.MustCompile(`[*?\[\]{}\\]`)
+
+// IsLabel reports whether a path can be part of a label.
+func IsLabel(name string) bool {
+	return utf8.ValidString(name) && !strings.ContainsAny(name, `:\`) && !strings.ContainsFunc(name, unicode.IsControl)
+}
+
+// PathLimits tells users what IsLabel and IsReserved rule out.
+const PathLimits = "a path cannot contain colons or backslashes, or begin with external/"
+
+// isPackageName reports whether Bazel accepts a directory as a package. `//...` silently skips the others.
+func isPackageName(dir string) bool {
+	return IsLabel(dir) && !strings.ContainsFunc(dir, func(r rune) bool { return r > unicode.MaxASCII })
+}
+
+// IsReserved reports whether external repositories hide a path in Bazel's execution root.
+func IsReserved(name string) bool {
+	_, ok := Below("external", name)
+	return ok
+}
+
+// GitFiles returns what `git ls-files` lists, or nothing outside a repository. Directories end with a slash.
+func GitFiles(ctx context.Context, dir string, flags ...string) (map[string]bool, error) {
+	names := map[string]bool{}
+	repo, _, err := git.Find(filepath.Join(dir, "MODULE.bazel"))
+	if repo == nil {
+		return names, err
+	}
+	runner := repo.WorkTree(dir)
+	out, err := runner.Run(ctx, append([]string{"ls-files", "-z"}, flags...)...)
+	if err != nil {
+		if _, err := runner.Run(ctx, "check-ignore", "--quiet", "."); err == nil {
+			return names, nil // the workspace is not part of the enclosing repository
+		}
+		return nil, fmt.Errorf("cannot list the files that Git ignores, which must stay out of BUILD files: %w", err)
+	}
+	for name := range strings.SplitSeq(out, "\x00") {
+		names[name] = true
+	}
+	return names, nil
+}
+
+// ignoreOutputs hides the files that a module writes, unless they are committed. Other checkouts do not have them.
+func (t *Tree) ignoreOutputs(d *Directory) {
+	for _, name := range d.Read.Outputs {
+		if name = path.Join(d.Path, name); !t.tracked[name] {
+			t.Ignored[name] = true
+		}
+	}
+}
+
+// IsIgnored reports whether a path, or a directory above it, is in Ignored.
+func (t *Tree) IsIgnored(name string) bool {
+	return name != "." && (t.Ignored[name] || t.Ignored[name+"/"] || t.IsIgnored(path.Dir(name)))
+}
+
+// vendorDirectories returns the patterns of the walked directories in which Bazel keeps copies of other repositories.
+func (t *Tree) vendorDirectories() (patterns []string) {
+	for _, d := range t.All {
+		isMarked := slices.Contains(d.Files, config.VendorFile) || t.Ignored[path.Join(d.Path, config.VendorFile)]
+		if isMarked && d.Path != "." {
+			patterns = append(patterns, globSyntax.ReplaceAllString(d.Path, `\$0`))
+		}
+	}
+	return patterns
+}
+
+// excludedDirectories returns the patterns of directories that are not walked.
+func excludedDirectories(ignored map[string]bool) (patterns []string) {
+	for _, name := range config.ToolDirectories {
+		patterns = append(patterns, "**/"+name)
+	}
+	for name := range ignored {
+		if dir, ok := strings.CutSuffix(name, "/"); ok && !slices.Contains(config.ToolDirectories, path.Base(dir)) {
+			patterns = append(patterns, globSyntax.ReplaceAllString(dir, `\$0`))
+		}
+	}
+	return patterns
+}

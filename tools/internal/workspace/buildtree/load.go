@@ -1,0 +1,65 @@
+package buildtree
+
+import (
+	"context"
+	"path"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/provider"
+)
+
+// Options describe a workspace.
+type Options struct {
+	Dir        string // absolute, without symbolic links
+	Tool       provider.Tool
+	MirrorJSON string // the file that tf.download names; empty if all entries are hand-written
+	Unabridged bool   // messages have whole lists
+}
+
+// Load walks a workspace, and decides which directories are modules. It reads BUILD files, and no configuration yet.
+func Load(ctx context.Context, o Options, findings *Findings) (*Tree, error) {
+	directives := &directivesConfigurer{findings: findings}
+	t, err := readTree(ctx, o, directives, findings)
+	if err != nil {
+		return nil, err
+	}
+	findings.isUnabridged = o.Unabridged
+	t.Modules = findModules(t, findings)
+	checkRootPatterns(t, t.Modules, directives.rootPatterns, findings)
+	t.Environments = directives.environments
+	t.Built = findBuiltProviders(t, o.Tool, findings)
+	return t, nil
+}
+
+// ReadModules reads the configuration of each module. Modules that the tool has installed are ignored.
+func (t *Tree) ReadModules(remote config.RemoteFunc) {
+	o := config.Options{
+		Tool: t.Tool, Tests: true, Paths: true, Remote: remote, Install: config.InstallNothing, Built: t.Built.Versions,
+		Base: t.Abs(path.Dir(t.MirrorJSON)), // the file's wanted_by is relative to it
+	}
+	var jobs []config.Job
+	for _, d := range t.Modules {
+		jobs = append(jobs, config.Job{Dir: t.Abs(d.Path), Options: o})
+	}
+	for i, read := range config.ReadAll(jobs) {
+		t.SetRead(t.Modules[i], read)
+	}
+}
+
+// SetRead gives a module its configuration, with paths relative to the workspace.
+func (t *Tree) SetRead(d *Directory, read *config.Directory) {
+	base := path.Dir(t.MirrorJSON)
+	for i, call := range read.Local {
+		read.Local[i].File, read.Local[i].Dir = path.Join(base, call.File), path.Join(base, call.Dir)
+	}
+	for i, text := range read.Errors {
+		name, rest, _ := strings.Cut(text, ":")
+		read.Errors[i] = path.Join(base, name) + ":" + rest
+	}
+	for i, p := range read.Paths {
+		read.Paths[i].File, read.Paths[i].Name = path.Join(base, p.File), path.Join(base, p.Name)
+	}
+	d.Read = read
+	t.ignoreOutputs(d)
+}

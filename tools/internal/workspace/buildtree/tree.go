@@ -1,0 +1,153 @@
+package buildtree
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	gazelle "github.com/bazelbuild/bazel-gazelle/config"
+	"github.com/bazelbuild/bazel-gazelle/rule"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/provider"
+)
+
+// Tree is the directories and files of a workspace.
+type Tree struct {
+	Top     string       // absolute, without symbolic links
+	All     []*Directory // sorted by path
+	Dirs    map[string]*Directory
+	tracked map[string]bool // by Git
+	Ignored map[string]bool // by Git, or because a module writes them
+
+	Tool       provider.Tool
+	MirrorJSON string // of Options
+
+	Modules      []*Directory // parents come before their children
+	Environments []*Environments
+	Built        BuiltProviders
+
+	boundaries *boundaries
+}
+
+// Directory is a directory that is neither excluded nor ignored.
+type Directory struct {
+	Path       string
+	Config     *gazelle.Config
+	File       *rule.File // nil if there is no valid BUILD file
+	IsPackage  bool       // it has a BUILD file, or gets one
+	IsWritable bool
+	BrokenFile string   // path of its BUILD file, if that cannot be parsed
+	Files      []string // names
+	generated  []string // outputs of its rules
+	Children   []*Directory
+
+	Configuration []string // those of its files that the tool loads
+	HasTestFiles  bool
+
+	// Only for modules.
+	ModuleName  string            // of the tf_module
+	ModuleRules []*rule.Rule      // the existing tf_module rules that describe this directory
+	IsCustom    bool              // the target's configuration may differ from the directory's, so it is left alone
+	Read        *config.Directory // set by ReadModules
+}
+
+// Abs returns the path of a file on the disk.
+func (t *Tree) Abs(name string) string { return filepath.Join(t.Top, filepath.FromSlash(name)) }
+
+// Real resolves symbolic links. It returns "" for a path that does not exist or leaves the workspace.
+func (t *Tree) Real(name string) string {
+	target, err := filepath.EvalSymlinks(t.Abs(name))
+	if err == nil {
+		target, err = filepath.Rel(t.Top, target)
+	}
+	if err != nil || !filepath.IsLocal(target) {
+		return ""
+	}
+	return filepath.ToSlash(target)
+}
+
+// IsLink reports whether a path is a symbolic link.
+func (t *Tree) IsLink(name string) bool {
+	info, err := os.Lstat(t.Abs(name))
+	return err == nil && info.Mode()&os.ModeSymlink != 0
+}
+
+// IsRegular reports whether a path leads to a regular file, even an excluded one.
+func (t *Tree) IsRegular(name string) bool {
+	info, err := os.Stat(t.Abs(name))
+	return err == nil && info.Mode().IsRegular()
+}
+
+// HasFile reports whether the walk has found a file.
+func (t *Tree) HasFile(name string) bool {
+	d := t.Dirs[path.Dir(name)]
+	return d != nil && slices.Contains(d.Files, path.Base(name))
+}
+
+// List returns the names that the walk has found in a directory.
+func (t *Tree) List(dir string) (files, dirs []string) {
+	d := t.Dirs[dir]
+	if d == nil {
+		return nil, nil
+	}
+	for _, child := range d.Children {
+		dirs = append(dirs, path.Base(child.Path))
+	}
+	return d.Files, dirs
+}
+
+// Owner returns the package that a file or directory belongs to.
+func (t *Tree) Owner(name string) *Directory {
+	for t.Dirs[name] == nil || !t.Dirs[name].IsPackage {
+		name = path.Dir(name)
+	}
+	return t.Dirs[name]
+}
+
+// LookUp returns the package and name of a label that is written in a package. The package is nil if it was not walked.
+func (t *Tree) LookUp(from *Directory, text string) (*Directory, string) {
+	dir, name := from.SplitLabel(text)
+	return t.Dirs[dir], name
+}
+
+// IsUnreadable reports whether a BUILD file that cannot be parsed hides the rules for a path.
+func (t *Tree) IsUnreadable(name string) bool {
+	if d := t.Dirs[name]; d != nil && d.ModuleName != "" {
+		return false
+	}
+	for ; fs.ValidPath(name); name = path.Dir(name) {
+		if d := t.Dirs[name]; d != nil && d.BrokenFile != "" {
+			return true
+		}
+		if name == "." {
+			break
+		}
+	}
+	return false
+}
+
+// Pkg returns the name of the directory's package.
+func (d *Directory) Pkg() string {
+	if d.Path == "." {
+		return ""
+	}
+	return d.Path
+}
+
+// IsValid reports whether d is a module that was read without errors.
+func (d *Directory) IsValid() bool { return d != nil && d.Read != nil && len(d.Read.Errors) == 0 }
+
+// Below returns name relative to dir. ok is false if it is neither dir nor inside it.
+func Below(dir, name string) (rel string, ok bool) {
+	switch dir {
+	case name:
+		return ".", true
+	case ".":
+		return name, true
+	}
+	return strings.CutPrefix(name, dir+"/")
+}

@@ -1,0 +1,147 @@
+package buildtree
+
+import (
+	"bytes"
+	"context"
+	"flag"
+	"fmt"
+	"io"
+	"log"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	gazelle "github.com/bazelbuild/bazel-gazelle/config"
+	"github.com/bazelbuild/bazel-gazelle/resolve"
+	"github.com/bazelbuild/bazel-gazelle/walk"
+
+	"rules_tf_mirror/tools/internal/format/config"
+)
+
+// readTree walks a workspace, and shows each BUILD file to the configurer of directives.
+func readTree(ctx context.Context, o Options, directives *directivesConfigurer, findings *Findings) (*Tree, error) {
+	tracked, err := GitFiles(ctx, o.Dir)
+	if err != nil {
+		return nil, err
+	}
+	ignored, err := GitFiles(ctx, o.Dir, "--others", "--ignored", "--exclude-standard", "--directory")
+	if err != nil {
+		return nil, err
+	}
+	t := &Tree{Top: o.Dir, Tool: o.Tool, MirrorJSON: o.MirrorJSON, Dirs: map[string]*Directory{}, tracked: tracked, Ignored: ignored}
+	excluded, err := t.walk(nil, directives, findings)
+	if err == nil && len(excluded) > 0 { // Gazelle reads only its own form of the directive before it descends
+		t = &Tree{Top: o.Dir, Tool: o.Tool, MirrorJSON: o.MirrorJSON, Dirs: map[string]*Directory{}, tracked: tracked, Ignored: ignored}
+		*findings = Findings{}
+		*directives = directivesConfigurer{findings: findings}
+		_, err = t.walk(excluded, directives, findings)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if t.Dirs["."] == nil {
+		return nil, fmt.Errorf("an exclude directive excludes all of %s", o.Dir)
+	}
+	slices.SortFunc(t.All, func(a, b *Directory) int { return strings.Compare(a.Pkg(), b.Pkg()) })
+	for _, d := range t.All[1:] {
+		parent := t.Dirs[path.Dir(d.Path)]
+		parent.Children = append(parent.Children, d)
+	}
+	t.Dirs["."].IsPackage = true
+	t.boundaries = newBoundaries(t)
+	for _, d := range t.All {
+		d.Configuration = slices.DeleteFunc(slices.Clone(d.Files), func(name string) bool { return !config.IsConfiguration(name, o.Tool) })
+		d.HasTestFiles = slices.ContainsFunc(d.Files, func(name string) bool { return config.IsTest(name, o.Tool) })
+	}
+	return t, nil
+}
+
+// walking guards the global state of Gazelle.
+var walking sync.Mutex
+
+// walk records the directories outside the excluded patterns, and returns the patterns of the tf:exclude directives and of the vendor
+// directories among them.
+func (t *Tree) walk(excluded []string, directives gazelle.Configurer, findings *Findings) ([]string, error) {
+	walking.Lock()
+	defer walking.Unlock()
+	defer filterLog()()
+	c, flags := gazelle.New(), flag.NewFlagSet("sync", flag.ContinueOnError)
+	prefix := &prefixConfigurer{own: directives.KnownDirectives(), findings: findings, ignored: map[string]bool{}}
+	configurers := []gazelle.Configurer{prefix, &gazelle.CommonConfigurer{}, &walk.Configurer{}, &resolve.Configurer{}, directives}
+	for _, configurer := range configurers {
+		configurer.RegisterFlags(flags, "update", c)
+	}
+	args := []string{"-repo_root", t.Top}
+	for _, pattern := range append(excludedDirectories(t.Ignored), excluded...) {
+		args = append(args, "-exclude", pattern)
+	}
+	if err := flags.Parse(args); err != nil {
+		return nil, err
+	}
+	for _, configurer := range configurers {
+		if err := configurer.CheckFlags(flags, c); err != nil {
+			return nil, err
+		}
+	}
+	err := walk.Walk2(c, configurers, []string{t.Top}, walk.VisitAllUpdateSubdirsMode, func(args walk.Walk2FuncArgs) walk.Walk2FuncResult {
+		args.Update = args.Update && !prefix.ignored[args.Rel]
+		t.visit(args)
+		return walk.Walk2FuncResult{}
+	})
+	if err != nil {
+		text := strings.ReplaceAll(err.Error(), t.Top+string(filepath.Separator), "")
+		findings.Problems = append(findings.Problems, strings.Split(text, "\n")...)
+	}
+	return append(prefix.excluded, t.vendorDirectories()...), nil
+}
+
+// visit records a directory. With `generation_mode update_only`, args include the subdirectories without a BUILD file.
+func (t *Tree) visit(args walk.Walk2FuncArgs) {
+	add := func(name string) *Directory {
+		name = t.asCommitted(path.Join(".", args.Rel, name))
+		if t.Dirs[name] == nil {
+			t.Dirs[name] = &Directory{Path: name, Config: args.Config}
+			t.All = append(t.All, t.Dirs[name])
+		}
+		return t.Dirs[name]
+	}
+	d := add(".")
+	d.File, d.generated = args.File, args.GenFiles
+	d.IsPackage = d.File != nil || slices.ContainsFunc(args.RegularFiles, args.Config.IsValidBuildFileName)
+	if i := slices.IndexFunc(args.RegularFiles, args.Config.IsValidBuildFileName); i >= 0 && d.File == nil {
+		d.BrokenFile = path.Join(d.Path, args.RegularFiles[i])
+	}
+	d.IsWritable = args.Update && isPackageName(d.Path) && !hasByteOrderMark(d.File)
+	for _, name := range args.Subdirs {
+		add(name)
+	}
+	for _, name := range args.RegularFiles {
+		if file := t.asCommitted(path.Join(args.Rel, name)); !t.Ignored[file] && !t.IsStray(file) {
+			parent := add(path.Dir(name))
+			parent.Files = append(parent.Files, path.Base(file))
+		}
+	}
+	d.IsPackage = d.IsPackage || d.IsWritable && t.HasScriptAsBuildFile(d)
+}
+
+// filterLog keeps Gazelle from warning about the directives of other languages.
+func filterLog() (restore func()) {
+	output, flags := log.Writer(), log.Flags()
+	log.SetFlags(0)
+	log.SetOutput(logFilter{output})
+	return func() {
+		log.SetOutput(output)
+		log.SetFlags(flags)
+	}
+}
+
+type logFilter struct{ io.Writer }
+
+func (f logFilter) Write(line []byte) (int, error) {
+	if _, name, ok := bytes.Cut(line, []byte("unknown directive: gazelle:")); ok && !bytes.HasPrefix(name, []byte("tf_")) {
+		return len(line), nil
+	}
+	return f.Writer.Write(line)
+}

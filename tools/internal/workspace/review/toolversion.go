@@ -1,0 +1,150 @@
+package review
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/hashicorp/go-version"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/support/textfile"
+	"rules_tf_mirror/tools/internal/workspace/buildtree"
+	"rules_tf_mirror/tools/internal/workspace/rootset"
+)
+
+// versionFiles are those of tfenv, tofuenv and tenv.
+var versionFiles = map[provider.Tool]string{provider.Terraform: ".terraform-version", provider.OpenTofu: ".opentofu-version"}
+
+// versionConflict is a constraint that excludes the version which a target runs.
+type versionConflict struct {
+	constraint, version string
+	isVersionFile       bool
+}
+
+// versionChecker collects the places of each conflict.
+type versionChecker struct {
+	Options
+	tree   *buildtree.Tree
+	places map[versionConflict][]string
+}
+
+// checkToolVersions warns once of each constraint that excludes the version which a module or a root would run.
+func checkToolVersions(t *buildtree.Tree, modules []*rootset.Dir, roots []*rootset.Root, o Options, findings *buildtree.Findings) {
+	c := versionChecker{Options: o, tree: t, places: map[versionConflict][]string{}}
+	for _, d := range modules {
+		if d.IsValid() && !d.IsCustom {
+			c.checkRequirements(d, d.Read, nil)
+			c.checkVersionFile(d, path.Join(d.Path, versionFiles[t.Tool]), nil)
+		}
+	}
+	for _, r := range roots {
+		if r.Module.IsValid() && !r.Module.IsCustom {
+			if r.Target.IsValid() { // it may have other versions of remote modules than its module
+				c.checkRequirements(r.Module, r.Target.Config, r.Rule)
+			}
+			c.checkVersionFile(r.Module, c.nearestVersionFile(r.Module), r.Rule)
+		}
+	}
+	for conflict, where := range c.places {
+		cause := fmt.Sprintf("required_version %q excludes %s %s, so init fails", conflict.constraint, t.Tool, conflict.version)
+		if conflict.isVersionFile {
+			cause = fmt.Sprintf("the version is %q, but Bazel runs %s %s there", conflict.constraint, t.Tool, conflict.version)
+		}
+		forAll := fmt.Sprintf("write in tf.download: version = %q", asAttribute(conflict.constraint))
+		if o.IsToolLocal {
+			forAll = "replace the binary of tf.local"
+		}
+		findings.Warn("%s: %s.\n"+
+			"    To change the whole workspace, %[4]s\n"+
+			"    To change only these, write in tf.download: other_versions = [%[3]q], and in each tf_module and tf_root_module: version = %[3]q",
+			findings.List(where), cause, asAttribute(conflict.constraint), forAll)
+	}
+}
+
+// versionOf returns the version of a module, or of its root with the rule own. It is empty if it is unknown.
+func (c versionChecker) versionOf(d *rootset.Dir, own *rule.Rule) string {
+	for _, r := range slices.Backward(append(slices.Clone(d.ModuleRules), own)) {
+		if r != nil && r.Attr("version") != nil {
+			return r.AttrString("version")
+		}
+	}
+	if c.ToolVersion == nil {
+		return ""
+	}
+	return c.ToolVersion()
+}
+
+func (c versionChecker) checkRequirements(d *rootset.Dir, read *config.Directory, own *rule.Rule) {
+	check := func(required config.ToolRequirement, file string, line int, suffix string) {
+		if version := c.versionOf(d, own); required.Excludes(c.tree.Tool, version) {
+			conflict := versionConflict{constraint: required.Constraint, version: version}
+			c.places[conflict] = append(c.places[conflict], fmt.Sprintf("%s:%d%s", path.Join(path.Dir(c.tree.MirrorJSON), file), line, suffix))
+		}
+	}
+	for _, required := range read.ToolRequirements {
+		check(required, required.File, required.Line, "")
+	}
+	for _, call := range read.Calls {
+		if call.Found == nil {
+			continue
+		}
+		for _, file := range slices.Sorted(maps.Keys(call.Found.RequiredVersions)) {
+			required := config.ToolRequirement{Constraint: call.Found.RequiredVersions[file], File: file}
+			check(required, call.File, call.Line, " ("+strings.TrimSpace("module "+module.Shown(call.Found.Source)+" "+call.Found.Version)+")")
+		}
+	}
+}
+
+// nearestVersionFile returns the file that selects the version in a directory. That at the top has become the version of tf.download.
+func (c versionChecker) nearestVersionFile(d *rootset.Dir) string {
+	dir := d.Path
+	for dir != "." && !c.tree.HasFile(path.Join(dir, versionFiles[c.tree.Tool])) {
+		dir = path.Dir(dir)
+	}
+	return path.Join(dir, versionFiles[c.tree.Tool])
+}
+
+// A version file may also have a keyword, such as latest or min-required, which names no version.
+var versionInFile = regexp.MustCompile(`^v?\d+\.\d+\.\d+|^[<>=!~]`)
+
+func (c versionChecker) checkVersionFile(d *rootset.Dir, file string, own *rule.Rule) {
+	if path.Dir(file) == "." || !c.tree.HasFile(file) {
+		return
+	}
+	content, _ := os.ReadFile(c.tree.Abs(file)) // only advice depends on it
+	text := firstSetting(string(content))
+	wanted, err := version.NewConstraint(text)
+	if err != nil || !versionInFile.MatchString(text) {
+		return
+	}
+	if actual, err := version.NewVersion(c.versionOf(d, own)); err == nil && !wanted.Check(actual) {
+		conflict := versionConflict{constraint: text, version: actual.Original(), isVersionFile: true}
+		c.places[conflict] = append(c.places[conflict], file)
+	}
+}
+
+// firstSetting returns the first line that is not empty without its comment.
+func firstSetting(text string) string {
+	for line := range strings.Lines(strings.TrimPrefix(text, textfile.BOM)) {
+		if setting, _, _ := strings.Cut(line, "#"); strings.TrimSpace(setting) != "" {
+			return strings.TrimSpace(setting)
+		}
+	}
+	return ""
+}
+
+// asAttribute returns a constraint as tf.download takes it, which wants an exact version to be bare.
+func asAttribute(constraint string) string {
+	if exact, err := version.NewVersion(strings.TrimSpace(strings.TrimPrefix(strings.TrimSpace(constraint), "="))); err == nil {
+		return exact.String()
+	}
+	return constraint
+}

@@ -1,0 +1,105 @@
+package rootset
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/model/inventory"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/workspace/buildtree"
+)
+
+// InventoryFile is tf_inventory.json as it was read.
+type InventoryFile struct {
+	text         []byte // nil if there is no file
+	content      inventory.Inventory
+	sides        *inventory.Sides // nil outside a merge
+	isConflicted bool
+}
+
+// ReadInventory reads the file, which may be missing or have a merge conflict.
+func ReadInventory(ctx context.Context, t *buildtree.Tree) (f InventoryFile, err error) {
+	if f.text, err = inventory.ReadText(t.Top); f.text == nil {
+		return f, err
+	}
+	f.sides = mergeSides(ctx, t)
+	conflict := git.FindConflict(f.text)
+	if f.isConflicted = conflict != nil; !f.isConflicted {
+		f.content, err = inventory.Parse(f.text)
+		return f, err
+	}
+	if f.sides != nil {
+		return f, nil
+	}
+	marked, err := inventory.SidesOf(conflict) // Git records no merge after `git stash pop`, for example
+	f.sides = &marked
+	return f, err
+}
+
+// entries returns what the file says, with what the sides of a merge add to it.
+func (f InventoryFile) entries(roots []inventory.Root) inventory.Inventory {
+	switch {
+	case f.isConflicted:
+		return f.sides.Merge(roots)
+	case f.sides != nil:
+		return f.sides.Complete(f.content, roots)
+	}
+	return f.content
+}
+
+// mergeSides returns nil if no merge is in progress, or if a side has no valid file.
+func mergeSides(ctx context.Context, t *buildtree.Tree) *inventory.Sides {
+	repo, _, _ := git.Find(t.Abs(inventory.FileName))
+	if repo == nil {
+		return nil
+	}
+	merge, _ := repo.Offline().Merge(ctx) // the merge of the pins reports the error
+	if merge == nil || merge.Committed != "" {
+		return nil
+	}
+	ours, theirs := inventoryAt(ctx, t, merge.Ours), inventoryAt(ctx, t, merge.Theirs)
+	if ours == nil || theirs == nil {
+		return nil
+	}
+	sides := &inventory.Sides{Ours: *ours, Theirs: *theirs}
+	if base := inventoryAt(ctx, t, merge.Base); base != nil {
+		sides.Base = *base
+	}
+	return sides
+}
+
+// change returns the update of the file. Its layout stays until its content changes.
+func (f InventoryFile) change(now inventory.Inventory) (_ buildtree.Change, isNeeded bool) {
+	isNeeded = f.isConflicted || !now.Equal(f.content)
+	return buildtree.Change{Path: inventory.FileName, Old: f.text, New: now.Format()}.WithOldNewlines(), isNeeded
+}
+
+// isStale reports whether a check fails for the file. One that is missing passes, and so does an outdated note of the past.
+func (f InventoryFile) isStale(now inventory.Inventory) bool {
+	return f.text != nil && (f.isConflicted || !now.Present().Equal(f.content.Present()))
+}
+
+// notCheckedOut returns a function that tells the packages which a sparse checkout, or a submodule that is not initialized, hides.
+func notCheckedOut(ctx context.Context, t *buildtree.Tree) (func(pkg string) bool, error) {
+	entries, err := buildtree.GitFiles(ctx, t.Top, "-t", "--stage")
+	if err != nil {
+		return nil, fmt.Errorf("cannot tell a deleted root from one that is not checked out: %w", err)
+	}
+	hidden := map[string]bool{}
+	for entry := range entries {
+		about, name, _ := strings.Cut(entry, "\t")
+		isSkipped, isSubmodule := strings.HasPrefix(about, "S "), strings.Contains(about, " 160000 ")
+		hidden[name] = isSkipped || isSubmodule && !fsutil.Exists(t.Abs(path.Join(name, ".git")))
+	}
+	return func(pkg string) bool {
+		for dir := pkg; dir != "."; dir = path.Dir(dir) {
+			if hidden[dir] {
+				return true
+			}
+		}
+		return hidden[path.Join(pkg, "BUILD.bazel")] || hidden[path.Join(pkg, "BUILD")]
+	}, nil
+}

@@ -1,0 +1,191 @@
+package rootset
+
+import (
+	"bytes"
+	"cmp"
+	"path"
+	"path/filepath"
+	"slices"
+
+	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/bazelbuild/buildtools/build"
+
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/model/deployment"
+	"rules_tf_mirror/tools/internal/workspace/buildtree"
+)
+
+func listsOf(r *rule.Rule) pin.Lists {
+	if r == nil {
+		return pin.Lists{}
+	}
+	_, isLiteral := r.Attr("providers").(*build.ListExpr)
+	return pin.Lists{
+		IsRoot: r.Attr("module") != nil, Present: isLiteral,
+		Providers: buildtree.AttrStrings(r, "providers"), Modules: buildtree.AttrStrings(r, "remote_modules"),
+	}
+}
+
+// WrittenLists returns what the existing modules and root modules list, by label.
+func WrittenLists(t *buildtree.Tree) map[string]pin.Lists {
+	all := map[string]pin.Lists{}
+	for _, d := range t.All {
+		for _, r := range slices.Concat(d.RulesOf(buildtree.ModuleKind), d.RulesOf(buildtree.RootKind)) {
+			all[d.Label(r.Name())] = listsOf(r)
+		}
+	}
+	return all
+}
+
+// Lists is WrittenLists with the pins that roots get back from the entries that they continue.
+func (s *Set) Lists() map[string]pin.Lists {
+	all := WrittenLists(s.tree)
+	for _, r := range s.All {
+		if lists, ok := r.restoredLists(); ok {
+			all[r.Label()] = lists
+		}
+	}
+	return all
+}
+
+// CommittedLists returns the pins that the last commit has for some roots, by label.
+func (s *Set) CommittedLists(roots []*pin.Target) map[string]pin.Lists {
+	all := map[string]pin.Lists{}
+	if len(roots) == 0 || s.head.inventory() == nil {
+		return all
+	}
+	for _, e := range s.head.inventory().Roots {
+		all[e.Label] = pin.Lists{IsRoot: true, Present: true, Providers: e.Providers, Modules: e.Modules}
+	}
+	return all
+}
+
+// ParseLists is WrittenLists for the text of a package's BUILD file. An invalid file lists nothing.
+func ParseLists(dir string, text []byte) map[string]pin.Lists {
+	f, err := rule.LoadData("BUILD.bazel", dir, text)
+	if err != nil {
+		return nil
+	}
+	all := map[string]pin.Lists{}
+	for _, r := range f.Rules {
+		all[deployment.Label(dir, r.Name())] = listsOf(r)
+	}
+	return all
+}
+
+// Targets returns the modules and then the root modules, for a pin.Input. Unless rules are going to be generated, only
+// those that list versions already keep them there. Call it once.
+func (s *Set) Targets(generating bool) (targets []*pin.Target) {
+	describe := func(t *pin.Target, pkg, module *Dir, old *rule.Rule) {
+		lists := listsOf(old)
+		t.IsGenerated = pkg.IsWritable && !module.IsCustom
+		isEditable := t.IsGenerated && (old == nil || !buildtree.IsKept(old, "providers") && (lists.Present || old.Attr("providers") == nil))
+		willList := generating && isEditable && (lists.Present || isStatic(s.tree, module.Directory))
+		t.Listed = willList || lists.HasVersions()
+		t.Kept = t.Listed && !isEditable
+		t.KeptEntries = pin.Lists{Providers: buildtree.KeptStrings(old, "providers"), Modules: buildtree.KeptStrings(old, "remote_modules")}
+	}
+	isCompared := slices.ContainsFunc(s.tree.All, func(d *buildtree.Directory) bool {
+		return len(d.RulesOf(buildtree.RequirementsTestKind)) > 0
+	})
+	for _, d := range s.Modules {
+		isIgnored := s.tree.IsIgnored(path.Join(d.Path, buildtree.DependencyLock))
+		d.target = &pin.Target{
+			Dir: d.Path, Config: d.Read, HasHiddenRoots: d.proxy != nil, HasUnseenRoots: d.hasHiddenRoots,
+			Lock: pin.Lock{IsIgnored: isIgnored, IsUntracked: isIgnored, IsCompared: isCompared},
+		}
+		if d.ModuleName != "" {
+			d.target.Label = d.Label(d.ModuleName)
+		}
+		if d.proxy != nil {
+			d.proxy.Target = d.target
+		}
+		describe(d.target, d, d, cmp.Or(d.ModuleRules...))
+		targets = append(targets, d.target)
+	}
+	for _, r := range s.All {
+		r.Target = &pin.Target{Label: r.Label(), IsRoot: true}
+		if d := r.Module; d != nil && d.target != nil {
+			r.Target = &pin.Target{Label: r.Label(), IsRoot: true, Dir: d.Path, Module: d.target, Config: d.Read}
+			describe(r.Target, r.pkg, d, r.Rule)
+			d.target.Roots = append(d.target.Roots, r.Target)
+		}
+		targets = append(targets, r.Target)
+	}
+	return targets
+}
+
+// Adopt takes over the versions of a plan whose input begins with Targets, and the configurations that it has read again with other
+// remote modules.
+func (s *Set) Adopt(plan *pin.Plan) {
+	s.packages.versions = plan.Versions
+	for i, d := range s.Modules {
+		d.target = plan.Targets[i]
+		if d.proxy != nil {
+			d.proxy.Target = d.target
+		}
+		if d.Read != d.target.Config {
+			s.tree.SetRead(d.Directory, d.target.Config)
+			s.States.setModule(d.Directory)
+		}
+	}
+	for i, r := range s.All {
+		r.Target = plan.Targets[len(s.Modules)+i]
+	}
+}
+
+// Repin returns the changes of nothing but providers and remote_modules, in the rules that list versions.
+func (s *Set) Repin() (changes []buildtree.Change) {
+	for _, dir := range s.tree.All {
+		d := s.dirs[dir]
+		if d.File == nil || !d.IsWritable {
+			continue
+		}
+		before := d.File.Format()
+		repin := func(old *rule.Rule, module *Dir, target *pin.Target, holder *Root) {
+			if old == nil || !target.Listed || !target.IsValid() {
+				return
+			}
+			var retained []string
+			if holder != nil {
+				retained = s.packages.retained(holder)
+			}
+			r := rule.NewRule(old.Kind(), old.Name())
+			s.packages.setPackages(r, old, module, target, retained)
+			rule.MergeRules(r, old, map[string]bool{"providers": true, "remote_modules": true}, d.File.Path)
+		}
+		for _, old := range d.ModuleRules {
+			repin(old, d, d.target, d.proxy)
+		}
+		for _, r := range d.roots {
+			repin(r.Rule, r.Module, r.Target, r)
+		}
+		if text := d.File.Format(); !bytes.Equal(before, text) {
+			change := buildtree.Change{Path: path.Join(d.Path, filepath.Base(d.File.Path)), Old: d.File.Content, New: text}
+			changes = append(changes, change.WithOldNewlines())
+		}
+	}
+	return append(changes, s.repinInventory()...)
+}
+
+// Unmanaged returns the existing modules and their root modules, by the directory of the module.
+func Unmanaged(t *buildtree.Tree) map[string]pin.Unmanaged {
+	roots := map[*buildtree.Directory][]string{}
+	for _, d := range t.All {
+		for _, r := range d.RulesOf(buildtree.RootKind) {
+			if text := r.AttrString("module"); text != "" {
+				module, _ := t.LookUp(d, text)
+				roots[module] = append(roots[module], d.Label(r.Name()))
+			}
+		}
+	}
+	all, used := map[string]pin.Unmanaged{}, countUses(t, &buildtree.Findings{})
+	for _, d := range t.All {
+		found := pin.Unmanaged{Roots: roots[d], HasUnseenRoots: used[d] > len(roots[d])}
+		for _, r := range d.RulesOf(buildtree.ModuleKind) {
+			found.Modules = append(found.Modules, d.Label(r.Name()))
+		}
+		all[d.Path] = found
+	}
+	return all
+}
