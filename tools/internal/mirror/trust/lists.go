@@ -77,7 +77,7 @@ func (d *decision) readList(document []byte) (*sums, *Refusal) {
 	isOfficial := d.publisherOf(d.Source) != nil
 	isExcepted := !isOfficial && d.allows(reasonFilename)
 	if len(list.packages) == 0 && !isOfficial {
-		if stem := list.onlyStem(d.Version); stem != "" && (isExcepted || strings.EqualFold(stem, usual)) {
+		if stem := list.onlyStem(); stem != "" && (isExcepted || strings.EqualFold(stem, usual)) {
 			list = readSums(document, stem, d.Version)
 		}
 	}

@@ -24,7 +24,7 @@ func TestThirdPartyUnderHashicorp(t *testing.T) {
 	in := renamed(address("registry.opentofu.org/hashicorp/github"), stemPrefix+"github", key)
 	in.Tool = provider.OpenTofu
 	decide := func(changes ...func(*Input)) Verdict { return Decide(t.Context(), with(in, changes...)) }
-	if v := accepted(t, decide()); v.Verified.Tier != fact.Community || BuiltIn(in.Source) || len(thirdParty) != 76 {
+	if v := accepted(t, decide()); v.Verified.Tier != fact.Community || BuiltIn(in.Source) || len(thirdParty) != 77 {
 		t.Errorf("%+v", v.Verified)
 	}
 	keyless := func(in *Input) { in.Keys = nil }
@@ -33,6 +33,45 @@ func TestThirdPartyUnderHashicorp(t *testing.T) {
 	refused(t, decide(func(in *Input) { in.Signers = signers(hashicorpFingerprint) }), signerChanged)
 	refused(t, decide(func(in *Input) { in.Source.Type = "aws" }), newOfficialKey, `{"hashicorp/aws": [`)
 	refused(t, decide(func(in *Input) { in.Source.Host = official.Host }), newOfficialKey)
+}
+
+func TestAliasesOfOpenTofusRegistry(t *testing.T) {
+	t.Parallel()
+	key := testkeys.New("Publisher", made, never)
+	for _, name := range []string{"hashicorp/oci", "opentofu/oci", "opentofu/github"} {
+		source := address("registry.opentofu.org/" + name)
+		in := renamed(source, stemPrefix+source.Type, key)
+		in.Tool = provider.OpenTofu
+		if v := accepted(t, Decide(t.Context(), in)); v.Verified.Tier != fact.Community || BuiltIn(source) {
+			t.Errorf("%s: %+v", name, v.Verified)
+		}
+		in.Source.Type = "aws"
+		refused(t, Decide(t.Context(), in), newOfficialKey)
+	}
+}
+
+func TestCaseOfPrerelease(t *testing.T) {
+	t.Parallel()
+	key := testkeys.New("Acme", made, never)
+	// listed is a release whose packages are named after one version, and whose list has a further package of another.
+	listed := func(asked, named, further string) Input {
+		in := release(acme, named, key)
+		list := string(in.Sums.Bytes) + strings.Repeat("a", 64) + "  " + fileName(acme.Type, version(further), "plan9_386") + "\n"
+		in.Version, in.Sums.Bytes, in.Signature.Bytes = version(asked), []byte(list), key.Sign(list, signed)
+		return in
+	}
+	for _, in := range []Input{
+		listed("3.2.7-dev", "3.2.7-DEV", "1.0.0"),
+		listed("3.2.7-RC1+b", "3.2.7-rc1+b", "1.0.0"),
+		listed("3.2.7-dev", "3.2.7-dev", "3.2.7-DEV"),
+	} {
+		if v := accepted(t, Decide(t.Context(), in)); !maps.Equal(v.Verified.ZH, in.Packages) {
+			t.Errorf("%s: hashes %v", in.Version, v.Verified.ZH)
+		}
+	}
+	refused(t, Decide(t.Context(), listed("3.2.7-dev", "3.2.7-DEV", "3.2.7-dev")), notListed)
+	refused(t, Decide(t.Context(), listed("3.2.7-dev", "3.2.7-DEV", "3.2.7-Dev")), otherName)
+	refused(t, Decide(t.Context(), listed("3.2.7-dev+b", "3.2.7-dev+B", "1.0.0")), otherName)
 }
 
 func TestPackageNames(t *testing.T) {

@@ -21,8 +21,10 @@ const stemPrefix = "terraform-provider-"
 //
 // A package's file is named terraform-provider-<type>_[v]<version>_<os>_<arch>.zip. Names are compared byte for
 // byte, as terraform and tofu do: a line for *<name> or ./<name>, which sha256sum also writes, is for another file.
-// Of two lines for one package, the first counts. Lines that have no hash and name are ignored.
+// Only the case of a prerelease may differ; see spelling. Of two lines for one package, the first counts. Lines that have no
+// hash and name are ignored.
 type sums struct {
+	number   string                       // the version as the names spell it
 	packages map[provider.Platform]string // SHA-256 in lower-case hex
 	other    []string                     // hashes of all other files, sorted
 	names    map[string]string            // name of the first file with a hash
@@ -32,20 +34,22 @@ type sums struct {
 type sumsLine struct{ hash, name string }
 
 func readSums(document []byte, stem string, version provider.Version) *sums {
-	s := &sums{packages: map[provider.Platform]string{}, other: []string{}, names: map[string]string{}}
-	seen := map[string]bool{}
+	var lines []sumsLine
 	for line := range strings.Lines(string(document)) {
-		fields := strings.Fields(line)
-		if len(fields) < 2 || !provider.IsSHA256(strings.ToLower(fields[0])) {
-			continue
+		if fields := strings.Fields(line); len(fields) >= 2 && provider.IsSHA256(strings.ToLower(fields[0])) {
+			lines = append(lines, sumsLine{strings.ToLower(fields[0]), fields[1]})
 		}
-		hash, name := strings.ToLower(fields[0]), fields[1]
+	}
+	s := &sums{number: spelling(lines, version), packages: map[provider.Platform]string{}, other: []string{}, names: map[string]string{}}
+	seen := map[string]bool{}
+	for _, line := range lines {
+		hash, name := line.hash, line.name
 		s.names[hash] = cmp.Or(s.names[hash], name)
 		if !seen[name] {
 			seen[name] = true
-			s.lines = append(s.lines, sumsLine{hash, name})
+			s.lines = append(s.lines, line)
 		}
-		switch platform, ok := platformOf(name, stem, version); {
+		switch platform, ok := platformOf(name, stem, s.number); {
 		case ok && s.packages[platform] == "":
 			s.packages[platform] = hash
 		case !ok || s.packages[platform] != hash:
@@ -57,21 +61,41 @@ func readSums(document []byte, stem string, version provider.Version) *sums {
 	return s
 }
 
+// spelling returns the version as a list writes it. OpenTofu's registry lists 3.2.7-dev for files named 3.2.7-DEV. In a list with
+// several spellings they are different versions.
+func spelling(lines []sumsLine, version provider.Version) string {
+	exact, found := version.String(), ""
+	_, metadata, _ := strings.Cut(exact, "+")
+	for _, line := range lines {
+		_, number, _, ok := provider.SplitFilename(line.name)
+		// Letters outside ASCII that fold to those of a version, such as the Kelvin sign, are longer.
+		isSame := ok && len(number) == len(exact) && strings.EqualFold(number, exact) && strings.HasSuffix(number, metadata)
+		if !isSame {
+			continue
+		}
+		if found != "" && found != number {
+			return exact
+		}
+		found = number
+	}
+	return cmp.Or(found, exact)
+}
+
 // fileName returns the name of a package's file. platform may be a "*".
 func fileName(providerType string, version provider.Version, platform string) string {
 	return stemPrefix + providerType + "_" + version.String() + "_" + platform + ".zip"
 }
 
 // platformOf returns the platform of a package's file if the name has this stem and version.
-func platformOf(name, stem string, version provider.Version) (provider.Platform, bool) {
+func platformOf(name, stem, version string) (provider.Platform, bool) {
 	found, number, platform, ok := provider.SplitFilename(name)
-	return platform, ok && found == stem && number == version.String()
+	return platform, ok && found == stem && number == version
 }
 
-// onlyStem returns the stem that all packages of a version share, or "" if there is none or several.
-func (s *sums) onlyStem(version provider.Version) (only string) {
+// onlyStem returns the stem that all packages of the version share, or "" if there is none or several.
+func (s *sums) onlyStem() (only string) {
 	for _, name := range s.names {
-		if stem, number, _, ok := provider.SplitFilename(name); ok && number == version.String() {
+		if stem, number, _, ok := provider.SplitFilename(name); ok && number == s.number {
 			if only != "" && only != stem {
 				return ""
 			}

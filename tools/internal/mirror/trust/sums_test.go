@@ -119,10 +119,10 @@ func TestPlatformOf(t *testing.T) {
 	for _, providerType := range []string{"widget", "google-beta", "a"} {
 		for _, number := range []string{"1.4.0", "0.0.1-alpha.1", "2.0.0+build.5"} {
 			name := fileName(providerType, version(number), linux.String())
-			if got, ok := platformOf(name, stemPrefix+providerType, version(number)); !ok || got != linux {
+			if got, ok := platformOf(name, stemPrefix+providerType, number); !ok || got != linux {
 				t.Errorf("%s: %v, %v", name, got, ok)
 			}
-			if _, ok := platformOf(name, stemPrefix+providerType+"x", version(number)); ok {
+			if _, ok := platformOf(name, stemPrefix+providerType+"x", number); ok {
 				t.Errorf("%s is taken for another type", name)
 			}
 		}
@@ -137,7 +137,7 @@ func TestPlatformOf(t *testing.T) {
 		"terraform-provider-widget_1.4.0_../_x.zip",
 		"widget_1.4.0_linux_amd64.zip", "1.4.0_linux_amd64.zip", "",
 	} {
-		if platform, ok := platformOf(name, stemPrefix+"widget", version("1.4.0")); ok {
+		if platform, ok := platformOf(name, stemPrefix+"widget", "1.4.0"); ok {
 			t.Errorf("%q is taken for %s", name, platform)
 		}
 	}
