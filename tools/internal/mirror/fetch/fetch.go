@@ -41,7 +41,10 @@ type Package struct {
 	Platform provider.Platform
 	SHA256   string // of the zip, verified; lower-case hex
 
-	unpacked string // where Bazel has unpacked it, if it has
+	// Only if Bazel has unpacked it:
+	pluginDir string        // the mirror in its repository
+	unpacked  string        // the directory of its files
+	h1        provider.Hash // of those files
 }
 
 // String names the package in messages.

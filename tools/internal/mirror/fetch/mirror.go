@@ -52,20 +52,17 @@ func (p Package) workPath() string {
 }
 
 // Find hashes the package: terraform writes into a plugin cache without care. One that terraform has put there has no
-// .hashes file, and can only be compared with another copy.
+// .hashes file, and can only be compared with another copy. That copy also overrules the file, which may describe damaged content.
 func (m *Mirror) Find(p Package) bool {
 	found, err := m.hash(p)
-	if err != nil {
+	if err != nil || p.unpacked != "" && found != p.h1 {
 		return false
 	}
 	if note, err := m.root.ReadFile(p.path() + ".hashes"); err == nil {
 		return string(note) == p.note(found)
 	}
-	if _, err := m.root.Lstat(p.workPath()); p.unpacked == "" || err == nil { // Lock removes what a killed run left
-		return false
-	}
-	wanted, err := provider.HashDir(p.unpacked)
-	return err == nil && found == wanted
+	_, err = m.root.Lstat(p.workPath()) // Lock removes what a killed run left
+	return p.unpacked != "" && err != nil
 }
 
 // note returns the content of the .hashes file.

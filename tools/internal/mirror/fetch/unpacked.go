@@ -5,15 +5,39 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/checkpoint"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
+// ArchiveTail is the file in a package's repository with the table of contents of the archive that Bazel has verified.
+const ArchiveTail = "package.zip.tail"
+
+const refetchAdvice = "To fetch the providers again, run: bazel fetch --force @tf_toolchains//:mirror"
+
+// HashUnpacked returns the h1: hash of a package that Bazel has unpacked into dir, below the pluginDir of its repository. It fails
+// with provider.ErrModified if the files have changed since.
+func HashUnpacked(ctx context.Context, pluginDir, dir string) (provider.Hash, error) {
+	tail := filepath.Join(filepath.Dir(pluginDir), ArchiveTail)
+	if !fsutil.Exists(tail) { // on Windows
+		return provider.HashDir(dir)
+	}
+	return provider.HashChecked(dir, tail, func(path string, seen io.Writer) ([]byte, error) {
+		sum, _, err := checkpoint.Copy(ctx, seen, path)
+		return sum, err
+	})
+}
+
 // Copy brings packages that Bazel has downloaded, verified and unpacked to a mirror or plugin cache. stamps are the
-// files package.json of their repositories. The options need no Request, Source or Target.
+// files package.json of their repositories. A package that has changed there fails. The options need no Request, Source or Target.
 func Copy(ctx context.Context, stamps []string, m *Mirror, o Options) (*Report, error) {
 	report := &Report{}
 	for _, stamp := range stamps {
@@ -26,9 +50,26 @@ func Copy(ctx context.Context, stamps []string, m *Mirror, o Options) (*Report, 
 		})
 	}
 	o.Target = m
-	return report, o.bring(ctx, report.Rows, func(_ context.Context, row *Row, work string) error {
+	return report, o.bring(ctx, checkUnpacked(ctx, report.Rows, o.Jobs), func(_ context.Context, row *Row, work string) error {
 		return m.copy(row.pkg, filepath.Join(work, "package"))
 	})
+}
+
+// checkUnpacked hashes the packages in their repositories, and returns the rows of the intact ones. The others have failed.
+func checkUnpacked(ctx context.Context, rows []*Row, jobs int) []*Row {
+	var group errgroup.Group
+	group.SetLimit(jobs)
+	for _, row := range rows {
+		group.Go(func() (err error) {
+			p := &row.pkg
+			if p.h1, err = HashUnpacked(ctx, p.pluginDir, p.unpacked); err != nil {
+				row.Status, row.Error = Failed, p.describe(fmt.Errorf("%w.\n%s", err, refetchAdvice))
+			}
+			return nil
+		})
+	}
+	_ = group.Wait()
+	return slices.DeleteFunc(slices.Clone(rows), func(row *Row) bool { return row.Error != nil })
 }
 
 // readStamp returns the package of a repository.
@@ -49,7 +90,7 @@ func readStamp(stamp string) (p Package, err error) {
 	if err != nil || len(found) != 1 {
 		return p, errors.Join(err, fmt.Errorf("found %d packages next to it, expected one", len(found)))
 	}
-	p.unpacked, p.SHA256 = found[0], content.SHA256
+	p.pluginDir, p.unpacked, p.SHA256 = root, found[0], content.SHA256
 	version := filepath.Dir(p.unpacked)
 	source, err := filepath.Rel(root, filepath.Dir(version))
 	if err != nil {
