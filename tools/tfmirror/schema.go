@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -11,7 +12,8 @@ import (
 )
 
 // newSchemaCommand returns `tfmirror schema`, the TfSchema action. Its output is empty if the provider cannot be recorded:
-// failing would break the tests of modules that do not even use that provider.
+// failing would break the tests of modules that do not even use that provider. A killed provider does fail it, because
+// Bazel would cache the empty file although the next attempt may succeed.
 func newSchemaCommand() *cobra.Command {
 	var pkg stage.Package
 	var out string
@@ -28,6 +30,10 @@ func newSchemaCommand() *cobra.Command {
 			schema, err := schemacache.Record(cmd.Context(), dir, pkg.Source, schemacache.MinBinarySize)
 			if err := cmd.Context().Err(); err != nil {
 				return err
+			}
+			if errors.Is(err, schemacache.ErrKilled) {
+				return fmt.Errorf("cannot record the schema of %s: %w. The machine may be short of memory.\n"+
+					"Run the command again, or turn the schema cache off: --@rules_tf_mirror//tf:schema_cache=false", pkg.Source, err)
 			}
 			if err != nil && !errors.Is(err, schemacache.ErrUnsuitable) {
 				cmd.PrintErrf("Tests will run %s without the schema cache: %v\n", pkg.Source, err)

@@ -35,10 +35,11 @@ type opaque = emptypb.Empty
 
 // instance is a running provider process.
 type instance struct {
-	conn     *grpc.ClientConn
-	protocol int
-	kill     func()   // waits for the process
-	crash    crashLog // complete after kill
+	conn      *grpc.ClientConn
+	protocol  int
+	kill      func()      // waits for the process
+	wasKilled func() bool // by another process; for a broken connection, before kill
+	crash     crashLog    // complete after kill
 }
 
 // startInstance starts a provider for a check.
@@ -61,12 +62,16 @@ func connect(cmd *exec.Cmd, mutualTLS bool) (*instance, error) {
 		Logger:           hclog.New(&hclog.LoggerOptions{Level: hclog.Off}),
 	})
 	p.kill = client.Kill
+	p.wasKilled = func() bool { return exitsSoon(client) && endedBySIGKILL(cmd.ProcessState) }
 	connected, err := client.Client()
 	if err == nil && client.ReattachConfig().Addr.Network() != "unix" {
 		err = errors.New("it does not listen on a Unix socket")
 	}
 	if err != nil {
 		p.kill()
+		if wasKilledAtStart(err, cmd.ProcessState) {
+			return nil, fmt.Errorf("%w while it was starting", ErrKilled)
+		}
 		return nil, fmt.Errorf("cannot start the provider: %w", err)
 	}
 	p.conn, p.protocol = connected.(*plugin.GRPCClient).Conn, client.NegotiatedVersion()

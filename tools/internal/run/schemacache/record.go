@@ -48,12 +48,23 @@ func Record(ctx context.Context, pluginDir, source string, minBinarySize int64) 
 	defer os.RemoveAll(scratch)
 	ctx, cancel := context.WithTimeout(ctx, recordTimeout)
 	defer cancel()
+	file, err := querySchema(ctx, binary, scratch)
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return nil, fmt.Errorf("%w: it sent no schema within %s", ErrKilled, recordTimeout)
+	}
+	return file, err
+}
+
+func querySchema(ctx context.Context, binary, scratch string) ([]byte, error) {
 	p, err := startInstance(ctx, binary, Options{Dir: scratch, Scratch: scratch, Environ: []string{"HOME=" + scratch}})
 	if err != nil {
 		return nil, err
 	}
 	defer p.kill()
 	s, err := p.schema(ctx)
+	if err != nil && p.wasKilled() {
+		return nil, fmt.Errorf("%w before it had sent its schema", ErrKilled)
+	}
 	if err != nil {
 		return nil, err
 	}
