@@ -141,11 +141,11 @@ def _repository_names(keys):
     A name depends on nothing but its key, unless two keys have the same hash. So a new entry fetches no other
     package again.
     """
-    names = {}
+    names, counts = {}, {}
     for key in sorted(keys):
         name = "{}_{}".format(key.split("/")[3][:12], ("0000000" + "%x" % (hash(key) % 4294967296))[-8:])
-        same = len([other for other in names.values() if other.startswith(name)])
-        names[key] = "{}_{}".format(name, same + 1) if same else name
+        counts[name] = counts.get(name, 0) + 1
+        names[key] = name if counts[name] == 1 else "{}_{}".format(name, counts[name])
     return names
 
 def _tool_versions(config, facts, programs):
