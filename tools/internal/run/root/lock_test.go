@@ -69,6 +69,34 @@ func TestUserLock(t *testing.T) {
 	})
 }
 
+// `init -lockfile=readonly` never writes a user's lock, and fails where plain init from a registry does.
+func TestReadOnlyLock(t *testing.T) {
+	withBoth(t, func(p *project) {
+		const readOnly = "-lockfile=readonly"
+		p.useProviders("random")
+		p.write("live/main.tf", pet)
+		p.ok("init", readOnly) // the pins are the lock
+		p.must(os.Remove(lockPath))
+		p.plain("init")
+		random, complete := p.mirror.Packages[0], fsutil.Load(lockPath)
+		unused := lockBlock(p.tool.DefaultHost()+"/acme/unused", "1.0.0", "zh:"+digest.Of("unused"))
+		for text, want := range map[string]int{complete: 0, lockBlock(random.Source, random.Version, "zh:"+random.SHA256): 0, unused + complete: 1} {
+			p.write(lockPath, text)
+			if p.want(want, "", "init", readOnly); fsutil.Load(lockPath) != text {
+				p.Errorf("the lock is now\n%s", fsutil.Load(lockPath))
+			}
+		}
+		p.write(lockPath, unused)
+		p.Setenv("TF_CLI_ARGS_init", readOnly)
+		for _, inPlace := range []bool{true, false} {
+			p.InPlace = &inPlace
+			if p.stops(install.ErrReadOnly, "init"); fsutil.Load(lockPath) != unused {
+				p.Errorf("the lock is now\n%s", fsutil.Load(lockPath))
+			}
+		}
+	})
+}
+
 // Plain init, as editors run it, leaves a lock file with the newest version.
 func TestLockAgainstPin(t *testing.T) {
 	p := withTerraform(t)

@@ -15,6 +15,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/statefile"
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/run/root/unsaved"
+	"rules_tf_mirror/tools/internal/run/root/upstream"
 )
 
 // Run runs any command of terraform on a root module, and returns its exit code.
@@ -75,6 +76,9 @@ func runCommand(ctx context.Context, t *target.Root, line tfcli.CommandLine) (ex
 		}
 	}
 	received, err := receive(ctx, t, request)
+	if errors.Is(err, upstream.ErrWaiting) && destroysUnplanned(line) {
+		return 0, destroyWithoutInputs(ctx, t, request, err)
+	}
 	if err != nil {
 		return 0, err
 	}

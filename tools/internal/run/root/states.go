@@ -2,6 +2,7 @@ package root
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
@@ -32,6 +33,30 @@ func receive(ctx context.Context, t *target.Root, request session.Request) (rece
 		return received, err
 	}
 	return received, received.Missing
+}
+
+// destroysUnplanned reports whether a command destroys the root's own state, without a plan file.
+func destroysUnplanned(line tfcli.CommandLine) bool {
+	return line.Destroys() && line.Command != "plan" && line.File() == "" && !line.Has("state")
+}
+
+// destroyWithoutInputs lets a script that destroys each root in turn be repeated: a root that is already empty needs nothing from
+// its upstream roots, which may be gone. For any other root it returns missing.
+func destroyWithoutInputs(ctx context.Context, t *target.Root, request session.Request, missing error) (err error) {
+	s, err := session.Open(ctx, t, request)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, s.Close()) }()
+	state, err := s.Backend.State(ctx)
+	if err != nil {
+		return err
+	}
+	if !state.IsEmpty() {
+		return missing
+	}
+	t.Say("State: %s\nThe state is empty. No objects need to be destroyed.", s.Backend.Address())
+	return nil
 }
 
 // howToReadAfter has a single root watch the roots in after while its plan is saved. Backend settings in the shell are meant

@@ -119,3 +119,19 @@ func TestUpstreamOutputInFingerprint(t *testing.T) {
 	p.stops(upstream.ErrNoOutput, "plan")
 	p.ok("state", "list")
 }
+
+func TestDestroyWhoseUpstreamIsGone(t *testing.T) {
+	p := withTerraform(t)
+	p.receive(`"first"`, false)
+	p.ok("apply", "-auto-approve")
+	p.Upstream[0].Variables["text"] = "later"
+	p.stops(upstream.ErrWaiting, "destroy", "-auto-approve")
+	p.Upstream[0].Variables["text"] = "id"
+	p.want(0, "1 destroyed", "destroy", "-auto-approve")
+	p.Upstream[0].Variables["text"] = "later"
+	p.ok("destroy", "-auto-approve")
+	p.ok("apply", "-destroy")
+	p.stops(upstream.ErrWaiting, "apply", "-auto-approve")
+	p.Upstream[0].Variables["text"] = "typo"
+	p.stops(upstream.ErrNoOutput, "destroy", "-auto-approve")
+}

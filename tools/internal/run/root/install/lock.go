@@ -33,6 +33,11 @@ func (p *Providers) WriteLock(ctx context.Context, lease *workdir.Lease, stateOn
 			used = append(used, a)
 		}
 	}
+	if p.KeepsLock {
+		if err := p.checkReadOnly(used); err != nil {
+			return err
+		}
+	}
 	var text []byte
 	if p.dir.IsStaged() {
 		p.locked = p.stagedEntries(used, mark)
@@ -52,6 +57,11 @@ func (p *Providers) WriteLock(ctx context.Context, lease *workdir.Lease, stateOn
 	p.isGenerated = lockfile.IsGenerated(text)
 	file := filepath.Join(p.dir.Path(), stage.LockFile)
 	if fsutil.Load(file) == string(text) {
+		return nil
+	}
+	if p.KeepsLock && p.isUsersLock() && !p.dir.IsStaged() {
+		p.isWithheld = true
+		p.t.Say("Warning: %s lacks this platform's checksums, and is read-only. Another command will add them.", p.t.Show(file))
 		return nil
 	}
 	if err := lease.Exclusive(); err != nil {
@@ -112,7 +122,7 @@ func (p *Providers) sharedEntries(ctx context.Context, used []provider.Address) 
 
 // sharedText is nil if there should be no file.
 func (p *Providers) sharedText() ([]byte, error) {
-	if isUsers := !p.pinned.Missing && p.pinned.Generated == nil; isUsers {
+	if p.isUsersLock() {
 		return p.pinned.Extended(p.locked, p.t.Tool)
 	}
 	if len(p.locked) == 0 {

@@ -34,6 +34,9 @@ type Providers struct {
 
 	isGenerated bool // that file has the mark
 	isRewritten bool // by this run
+	isWithheld  bool // see IsLockWithheld
+
+	KeepsLock bool // WriteLock must not change a lock file of the user's
 
 	Overridden []provider.Address // by dev_overrides or TF_REATTACH_PROVIDERS
 }

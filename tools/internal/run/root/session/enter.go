@@ -100,6 +100,7 @@ func (s *Session) populate(ctx context.Context) (err error) {
 	if err := errors.Join(s.Dir.CheckCalls(s.Config.Local), err); err != nil { // the user sees both at once
 		return err
 	}
+	s.Providers.KeepsLock = s.Line.Command == "init" && s.Line.Value("lockfile") == "readonly"
 	setup := backend.NewSetup(t, s.Dir, s.Config.Backend)
 	if err := setup.CheckDeclaration(t, s.Line); err != nil {
 		return err

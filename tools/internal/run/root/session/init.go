@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/root/backend"
 	"rules_tf_mirror/tools/internal/run/root/guard"
@@ -170,13 +171,17 @@ func (s *Session) runInit(ctx context.Context) (int, error) {
 		return 0, err
 	}
 	var stderr bytes.Buffer
-	cmd := s.Runner.Command(context.WithoutCancel(ctx), line)
+	var unused []provider.Address
+	if s.Providers.IsLockWithheld() {
+		unused = s.Providers.Link()
+	}
+	cmd := s.Runner.Command(context.WithoutCancel(ctx), line, unused...)
 	cmd.Stderr = &stderr
 	code, err := t.RunProtected(cmd)
 	if err != nil {
 		return 0, err
 	}
-	if tfcli.Log(stderr.String()).OnlyLockDiffers() { // the next command sees to the lock
+	if tfcli.Log(stderr.String()).OnlyLockDiffers() && !s.Providers.IsLockAsForPlainInit() { // the next command sees to the lock
 		code = 0
 		t.Say("\n%s is initialized.", t.Label)
 	} else {
