@@ -60,3 +60,41 @@ func TestUseRegistryCredentials(t *testing.T) {
 		})
 	}
 }
+
+// A registry may repeat the user's token in a location. The package is recorded without that, and the registry is asked for each download.
+func TestTokenInLocation(t *testing.T) {
+	const token, call, key = "s3cr3t+7", acme + "/acme/net/aws", "module/package/" + acme + "/acme/net/aws/1.0.0"
+	files := registry.Files{"main.tf": "# net"}
+	for name, location := range map[string]string{
+		"archive":    "https://files.acme.dev/" + token + "/net.zip",
+		"escaped":    "https://files.acme.dev/s3cr3t%2b7/net.zip",
+		"repository": "git::https://git.acme.dev/" + token + "/net",
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := moduletest.New(t, provider.Terraform)
+			w.Environ = []string{"TF_TOKEN_registry_acme_dev=" + token}
+			w.Host("files.acme.dev").File("/"+token+"/net.zip", files.Zip())
+			w.Host("git.acme.dev").Repository(token + "/net").Commit(files)
+			w.Host(acme).Module("acme/net/aws").Version("1.0.0", location)
+			p := w.Package(call)
+			if !p.LacksURL() || strings.Contains(string(fact.Encode(w.Facts)), "s3cr3t") {
+				t.Errorf("recorded %s", fact.Encode(w.Facts))
+			}
+			if _, err := module.Fetch(t.Context(), w.Source, w.Tool, call+"/1.0.0", p, t.TempDir()); err != nil {
+				t.Errorf("fetching the recorded package: %v", err)
+			}
+
+			earlier := p
+			earlier.DownloadURL, earlier.Ephemeral = strings.TrimPrefix(location, "git::"), false
+			w.Facts.Set(key, earlier)
+			if now := w.Package(call, moduletest.Again, func(o *module.Options) { o.Lockfile = o.Facts }); now != p {
+				t.Errorf("the fact of an earlier release has become %+v", now)
+			}
+
+			w.Host(acme).Module("acme/gone/aws").Version("1.0.0", strings.Replace(location, "/net", "/gone", 1))
+			if err := w.Resolve([]string{acme + "/acme/gone/aws"}).Answers[0].Err; err == nil || strings.Contains(err.Error(), "s3cr3t") {
+				t.Errorf("error %v", err)
+			}
+		})
+	}
+}

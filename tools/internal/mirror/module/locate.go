@@ -1,6 +1,7 @@
 package module
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/url"
@@ -10,6 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/source"
+	"rules_tf_mirror/tools/internal/support/printable"
 )
 
 // maxHops is Terraform's limit on X-Terraform-Get redirections (R-MOD-5).
@@ -24,6 +26,10 @@ type location struct {
 	called  Source // what was located
 	version string // of called, if that is in a registry
 	public  bool   // a public host supplied the address
+
+	// block is set if the address must be neither recorded nor printed: it came through a host block, or has the registry's token.
+	block *source.HostBlock
+	token *source.HostBlock // see source.ModuleLocation
 
 	recorded fact.ModulePackage // may be empty
 	replays  bool               // the files are wanted as recorded, even if an earlier release got them wrong
@@ -43,8 +49,7 @@ func (s Source) usesCloudCredentials() bool { return s.getter != nil || s.git !=
 
 // follow follows a registry and X-Terraform-Get redirections to a repository or an archive.
 func follow(ctx context.Context, set *source.Set, tool provider.Tool, s Source, version string) (at location, err error) {
-	at = location{called: s, version: version}
-	block := s.hostBlock(set)
+	at = location{called: s, version: version, block: s.hostBlock(set)}
 	subdir := ""
 	for hops := 0; s.isIndirect(); {
 		var next *source.ModuleLocation
@@ -56,21 +61,28 @@ func follow(ctx context.Context, set *source.Set, tool provider.Tool, s Source, 
 		default:
 			hops++
 			next, err = set.ModuleRedirect(ctx, s.page, at.public)
-			err = block.Hide(err)
+			err = at.block.Hide(err)
 		}
 		if err != nil {
 			return at, err
 		}
+		at.token = cmp.Or(at.token, next.Token)
 		var u *url.URL
 		if s, u, err = parseLocation(next, tool); err == nil && s.IsRegistry() {
 			err = errors.New("it is another registry address")
 		}
 		if err != nil {
-			return at, fact.Errorf(fact.BadResponse, "the server returned an unusable module source: %w", block.Hide(err))
+			return at, fact.Errorf(fact.BadResponse, "the server returned an unusable module source: %w", cmp.Or(at.block, at.token).Hide(err))
+		}
+		if at.token.IsDisclosedBy(s.Subdir) {
+			return at, fact.Errorf(fact.BadResponse, "the server returned a subdirectory that contains the registry token and cannot be recorded")
+		}
+		if at.block == nil && at.token.IsDisclosedBy(s.recordedPart(u)) {
+			at.block = at.token
 		}
 		if at.public = at.public || next.Public; at.public {
 			if err := checkPublic(ctx, set, u); err != nil {
-				return at, err
+				return at, at.block.Hide(err)
 			}
 		}
 		subdir = path.Join(s.Subdir, subdir)
@@ -78,6 +90,14 @@ func follow(ctx context.Context, set *source.Set, tool provider.Tool, s Source, 
 	s.Subdir = subdir
 	at.Source = s
 	return at, nil
+}
+
+// recordedPart returns what a fact would hold of the address u that a server has named for s.
+func (s Source) recordedPart(u *url.URL) string {
+	if s.git != nil {
+		return withoutLogin(s.git.url)
+	}
+	return printable.ShownURL(u)
 }
 
 // checkPublic fails if a location that a public host has named leads into the user's network.

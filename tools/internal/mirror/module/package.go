@@ -99,7 +99,8 @@ func (r *run) find(ctx context.Context, name string, s Source, version string) (
 		return nil, changed(s, recorded, now.ModulePackage)
 	}
 	// A colleague's server may pack the same files differently. That fact stays, and Extract holds its archive to them.
-	if theirs.Content != "" && r.isPlausible(theirs, served) && hasSameFiles(theirs) {
+	hasToken := at.token.IsDisclosedBy(theirs.DownloadURL + " " + theirs.Repository) // earlier releases recorded such a URL
+	if theirs.Content != "" && !hasToken && r.isPlausible(theirs, served) && hasSameFiles(theirs) {
 		found.ModulePackage = theirs
 	}
 	found.repaired = isFormer && (found.Content != recorded.Content || found.PlainLinks != recorded.PlainLinks)
@@ -116,7 +117,7 @@ func (r *run) fromLocation(ctx context.Context, at location) (p *fetched, err er
 	default:
 		p, err = r.fromArchive(ctx, at)
 	}
-	return p, at.called.hostBlock(r.Source).Hide(err)
+	return p, at.block.Hide(err)
 }
 
 // complete makes the fact of a package what is to be recorded, and keeps its archive. theirs is that of the lockfile.
@@ -125,7 +126,7 @@ func (r *run) complete(ctx context.Context, at location, p *fetched, theirs fact
 		p.Subdir = expandTop(p.dir, p.Subdir)
 	}
 	switch {
-	case at.called.hostBlock(r.Source) != nil: // nobody can download the server's archive by its hash
+	case at.block != nil: // nobody can download the server's archive by its hash
 		err = r.usePacked(ctx, p)
 		p.ModulePackage = p.WithoutURL()
 		p.PackedSHA256 = p.SHA256

@@ -91,7 +91,7 @@ func (s *server) record(q question, u *url.URL, filename, shasum string) (fact.P
 		return fact.Package{}, fmt.Errorf("the filename of another package; expected %q", q.filename())
 	case s.block != nil:
 		return fact.Package{Filename: filename, SHA256: strings.ToLower(shasum)}.WithoutURL(), nil
-	case s.withoutToken(address) != address:
+	case s.tokenBlock().IsDisclosedBy(address):
 		return fact.Package{}, errors.New("a URL that contains the registry token and cannot be recorded")
 	}
 	return fact.Package{

@@ -49,6 +49,24 @@ func newHostBlock(host string, base *url.URL) *HostBlock {
 	return &HostBlock{host, base, secrets}
 }
 
+// tokenBlock returns a block whose only secret is the server's token, or nil. It is for URLs that repeat the token.
+func (s *server) tokenBlock() *HostBlock {
+	token := s.token.Reveal()
+	if len(token) < minSecret {
+		return nil
+	}
+	return &HostBlock{host: s.host, base: s.base, secrets: []string{url.QueryEscape(token), url.PathEscape(token), token}}
+}
+
+// IsDisclosedBy reports whether a URL has a secret of the block, however it is escaped.
+func (b *HostBlock) IsDisclosedBy(address string) bool {
+	unescaped, _ := url.PathUnescape(address)
+	isThere := func(secret string) bool {
+		return strings.Contains(address, secret) || strings.Contains(unescaped, secret)
+	}
+	return b != nil && slices.ContainsFunc(b.secrets, isThere)
+}
+
 // ProviderBlocks returns the blocks through which a provider may be located.
 func (s *Set) ProviderBlocks(a provider.Address) (blocks []*HostBlock) {
 	methods := s.methods

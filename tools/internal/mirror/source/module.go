@@ -59,6 +59,8 @@ type ModuleLocation struct {
 
 	Archive *url.URL     // replaces Source if the registry names a plain download, whose content tells its type
 	Login   *ModuleLogin // for Archive; nil for none
+
+	Token *HostBlock // finds and hides the registry's token, which a location may repeat; nil if there is none
 }
 
 // ModuleLogin lets the download of an archive use the token of its registry, under the rules for a provider's files.
@@ -100,7 +102,7 @@ func (s *Set) ModuleLocation(ctx context.Context, m Module, version string) (*Mo
 		}
 		location = u.String()
 	}
-	return &ModuleLocation{Source: location, Public: answer.Public}, nil
+	return &ModuleLocation{Source: location, Public: answer.Public, Token: registry.tokenBlock()}, nil
 }
 
 // archiveLocation reads the location of a response that has use_registry_credentials (R-MOD-6).
@@ -111,7 +113,7 @@ func archiveLocation(registry *server, answer *answer, location string, useCrede
 		return nil, fact.Errorf(fact.BadResponse, "%s responded to %s with an invalid location: "+
 			"use_registry_credentials requires an HTTP or HTTPS URL without a fragment", registry.name, answer.endpoint)
 	}
-	found := &ModuleLocation{Archive: u, Public: answer.Public}
+	found := &ModuleLocation{Archive: u, Public: answer.Public, Token: registry.tokenBlock()}
 	if useCredentials {
 		found.Login = &ModuleLogin{registry}
 	}
