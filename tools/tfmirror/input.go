@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/bazelrc"
 	"rules_tf_mirror/tools/internal/format/cliconfig"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/mirror/source"
@@ -54,6 +55,7 @@ func readText(path string, check func([]byte) error) ([]byte, error) {
 // newSource returns what a request takes providers from, with the credentials and settings of the user.
 func (env *environment) newSource(request *fact.Request, o client.Options) (*source.Set, error) {
 	o.Getenv, o.RoundTripper = os.Getenv, env.network
+	o.JVMProxy = bazelrc.JVMProxy(env.args[0])
 	if path := request.DownloaderConfig; path != "" {
 		text, err := textfile.Read(path)
 		if err == nil {

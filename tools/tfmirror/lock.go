@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 
+	"rules_tf_mirror/tools/internal/format/bazelrc"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/mirror/lock"
@@ -194,6 +196,9 @@ func (env *environment) lockOptions(flags lockFlags, shown *progress) (lock.Opti
 		return o, err
 	}
 	resolvePaths(o.Request, flags.lockfile)
+	if text := bazelrc.DownloaderNotice(filepath.Dir(flags.lockfile)); text != "" && o.Request.DownloaderConfig == "" {
+		notice("warning: " + text) // before any request, which may fail for this reason
+	}
 	if err = flags.deprecated.apply(&o); err != nil {
 		return o, err
 	}

@@ -58,9 +58,9 @@ def fetch_request(request, source, package):
     """What the helper needs to know if it has to fetch a package in place of Bazel.
 
     That may be so for packages on the host of their registry or mirror, which may want its login, for those
-    without a lasting address, and for files of a mirror in the workspace. The helper fetches any other package only
-    for a user with a `host` block, who may be unable to reach the recorded URL. That takes fewer settings, so most
-    changes of the configuration do not fetch such a package again.
+    without a lasting address, and wherever sources are configured, since another one may still have the package. The
+    helper fetches any other package only for a user with a `host` block, who may be unable to reach the recorded URL.
+    That takes fewer settings, so most changes of the configuration do not fetch such a package again.
 
     Args:
         request: as `read_config` makes it.
@@ -72,9 +72,9 @@ def fetch_request(request, source, package):
     """
     host = source.split("/")[0]
     registry = request.get("hosts", {}).get(host, {}).get("providers.v1", "")
-    hosts = [host, _host(registry)] + [_host(mirror.get("url", "")) for mirror in request.get("sources", [])]
+    has_sources = "sources" in request or request.get("installation") == "config"
     has_address = "download_url" in package and not package.get("ephemeral")
-    if has_address and _host(package["download_url"]) not in hosts and request.get("installation") != "config":
+    if has_address and _host(package["download_url"]) not in [host, _host(registry)] and not has_sources:
         if registry:  # tf.host wins over a host block
             return ""
         names = ["downloader_config", "schema", "tool"]

@@ -49,6 +49,8 @@ type Request struct {
 
 	// HasFacts says in a manifest that this Bazel records facts. So lock notices if somebody removed all of them.
 	HasFacts bool `json:"has_facts,omitempty"`
+	// ProviderLocksStrict says in a manifest that builds refuse a mirror's checksum. Unlike Policy.Strict, it changes no fact.
+	ProviderLocksStrict bool `json:"provider_locks_strict,omitempty"`
 	// MirrorJSON is, in a manifest, the workspace-relative path of the file that sync writes.
 	MirrorJSON string `json:"mirror_json,omitempty"`
 }

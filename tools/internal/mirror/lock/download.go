@@ -79,7 +79,7 @@ func (d downloader) packageOf(
 	if recorded, ok := release.Packages[platform]; ok {
 		return d.source.Recorded(release.Source, release.Version, platform, recorded), nil
 	}
-	answer, err := d.source.Package(ctx, release.Source, release.Version, platform)
+	answer, err := d.source.LockedPackage(ctx, release.Source, release.Version, platform)
 	if err == nil && answer.Fact.SHA256 != release.Verdict.Verified.ZH[platform] {
 		err = fact.Errorf(fact.WrongChecksum, "%s: the registry's package for %s has sha256 %s, which differs from "+
 			"the verified checksum. Report this to the publisher", release, platform, answer.Fact.SHA256)

@@ -94,7 +94,7 @@ func TestListsOfOneVersion(t *testing.T) {
 
 func TestFilenameException(t *testing.T) {
 	t.Parallel()
-	for _, format := range []string{"terraform-provider-widget-v2.3.0-rc-%s-%s-bin.zip", "terraform-provider-widget_2.3.0-RC_%s_%s.zip"} {
+	for _, format := range []string{"terraform-provider-widget-v2.3.0-rc-%s-%s-bin.zip", "widget_2.3.0-RC_%s_%s.zip"} {
 		w := newWorkspace(t, widget+":2.3.0-rc")
 		v := w.provider(widget).Version("2.3.0-rc", four)
 		for i, platform := range four {

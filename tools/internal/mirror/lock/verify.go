@@ -27,9 +27,13 @@ type answers struct {
 func verify(ctx context.Context, o Options, known memory, report *Report) (answers, error) {
 	request := *o.Request
 	request.Facts = known.trusted
-	providers, err := resolve.Run(ctx, resolve.Options{
+	options := resolve.Options{
 		Request: &request, Source: o.Source, Reuse: known.reuse(o), Recheck: o.Offline, Signers: known.committed, Step: o.Step,
-	})
+	}
+	if o.Check != Write {
+		options.Checked = known.recorded
+	}
+	providers, err := resolve.Run(ctx, options)
 	if err != nil {
 		return answers{}, err
 	}

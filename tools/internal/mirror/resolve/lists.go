@@ -101,7 +101,7 @@ func (r *run) remainingResponses(ctx context.Context, release *Release) ([]respo
 		}
 	}
 	parallel(queries, func(q *query) {
-		if q.Package, q.err = r.Source.Package(ctx, release.Source, release.Version, q.platform); q.err == nil {
+		if q.Package, q.err = r.locate(ctx, release, q.platform); q.err == nil {
 			_, _, q.err = r.Source.SignedList(ctx, q.Package)
 		}
 	})

@@ -38,7 +38,7 @@ func (r *run) locatePackages(ctx context.Context) {
 	}
 	r.begin("locating %d package", len(questions))
 	parallel(questions, func(q *question) {
-		q.answer, q.err = r.Source.Package(ctx, q.release.Source, q.release.Version, q.platform)
+		q.answer, q.err = r.locate(ctx, q.release, q.platform)
 	})
 	for _, q := range questions {
 		if q.err != nil {
@@ -49,6 +49,14 @@ func (r *run) locatePackages(ctx context.Context) {
 		r.result.Warnings = append(r.result.Warnings, q.answer.Warnings...)
 	}
 	parallel(r.result.Releases, func(release *Release) { r.judgeMissing(ctx, release) })
+}
+
+// locate asks where a package is. What was verified before binds every source, so a mirror that has dropped it is passed over.
+func (r *run) locate(ctx context.Context, release *Release, platform provider.Platform) (*source.Package, error) {
+	if release.recorded != nil {
+		return r.Source.LockedPackage(ctx, release.Source, release.Version, platform)
+	}
+	return r.Source.Package(ctx, release.Source, release.Version, platform)
 }
 
 // recall returns a version with what facts answer about it, and the platforms to ask for. A package fact answers only

@@ -32,6 +32,8 @@ type Options struct {
 	// Signers are the facts that name the signers of a source if Request.Facts do not: those of an earlier revision of
 	// the lockfile.
 	Signers fact.Facts
+	// Checked are the facts with which the caller compares the result; nil if it records the result. See confirmMirrored.
+	Checked fact.Facts
 	Step    func(text string) // is told what begins, for people who wait; nil: nobody
 }
 

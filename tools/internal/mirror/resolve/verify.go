@@ -41,6 +41,7 @@ func (r *run) verifyReleases(ctx context.Context) {
 	for _, release := range open {
 		r.result.Warnings = append(r.result.Warnings, release.Verdict.Warnings...)
 	}
+	r.confirmMirrored(open)
 }
 
 // recheck applies the policy to a version that was verified before, if Recheck is set.

@@ -69,39 +69,17 @@ func (s *Set) Recorded(a provider.Address, v provider.Version, p provider.Platfo
 }
 
 // Download brings the package's zip into dir. It must have the SHA-256 of pkg.Fact. If its address is not known in
-// full, or is dead, the source is asked for it once more. An error of the local disk is no *fact.Error.
+// full, or is dead, the sources are asked for it once more. An error of the local disk is no *fact.Error.
 func (s *Set) Download(ctx context.Context, pkg *Package, dir string, progress client.Progress) (*client.File, error) {
 	if pkg.fetch != nil {
 		file, err := pkg.fetch(ctx, dir, pkg.Fact.SHA256, progress)
-		if !isDead(err) {
-			return file, packageError(ctx, pkg.question, err)
+		named := packageError(ctx, pkg.question, err)
+		// During an outage, a registry would only name the same address again.
+		if hasAlternative := isDead(err) || isUnavailable(named) && s.hasMirror(pkg.question.address); !hasAlternative {
+			return file, s.adviseMirror(pkg.question.address, named)
 		}
-		s.packages.Forget(pkg.question)
 	}
-	now, err := s.locateAgain(ctx, pkg)
-	if err != nil {
-		return nil, err
-	}
-	file, err := now.fetch(ctx, dir, pkg.Fact.SHA256, progress)
-	return file, packageError(ctx, pkg.question, err)
-}
-
-// locateAgain asks where a package is now. The answer must name the same content.
-func (s *Set) locateAgain(ctx context.Context, known *Package) (*Package, error) {
-	q := known.question
-	pkg, err := s.Package(ctx, q.address, q.version, q.platform)
-	switch {
-	case err != nil && fact.KindOf(err) == fact.NoPackage:
-		return nil, fact.Errorf(fact.ContentChanged, "%s was published with sha256 %s and is no longer available\n"+
-			"Contact the publisher. The recorded fact remains usable while a cache has the package", q, known.Fact.SHA256)
-	case err != nil:
-		return nil, err
-	case pkg.Fact.SHA256 != known.Fact.SHA256:
-		return nil, fact.Errorf(fact.ContentChanged, "checksum mismatch for %s\nrecorded: sha256 %s\nnow:      sha256 %s\n"+
-			"A published version must not change. Contact the publisher",
-			q, known.Fact.SHA256, pkg.Fact.SHA256)
-	}
-	return pkg, nil
+	return s.downloadFromAny(ctx, pkg, dir, progress)
 }
 
 // isDead reports whether a new address may help.

@@ -40,7 +40,13 @@ type Set struct {
 	asked      atomic.Bool
 
 	lists    once.Map[provider.Address, *Listing]
-	packages once.Map[question, *Package]
+	packages once.Map[packageQuery, *Package]
+}
+
+// packageQuery asks all sources of a provider for a package.
+type packageQuery struct {
+	question
+	isLocked bool // see LockedPackage
 }
 
 // configuration is what a request and the CLI configuration say together.
@@ -156,7 +162,7 @@ func (s *Set) Versions(ctx context.Context, a provider.Address) (*Listing, error
 		for i, listing := range listings {
 			if errs[i] != nil {
 				if fact.KindOf(errs[i]) != fact.NotFound {
-					return nil, errs[i]
+					return nil, s.withMirrorAdvice(a, candidates[i], errs[i])
 				}
 				continue
 			}
@@ -188,20 +194,29 @@ func notListed(a provider.Address, candidates []candidate, errs []error) error {
 func (s *Set) Package(
 	ctx context.Context, a provider.Address, v provider.Version, p provider.Platform,
 ) (*Package, error) {
-	q := question{a, v, p}
-	return s.packages.Do(ctx, q, func(ctx context.Context) (*Package, error) {
-		candidates, err := s.candidates(a)
+	return s.firstPackage(ctx, packageQuery{question: question{a, v, p}})
+}
+
+func lacksPackage(err error) bool {
+	kind := fact.KindOf(err)
+	return kind == fact.NotFound || kind == fact.NoPackage
+}
+
+func (s *Set) firstPackage(ctx context.Context, query packageQuery) (*Package, error) {
+	q, mayPassOver := query.question, lacksPackage
+	if query.isLocked {
+		mayPassOver = isDropped
+	}
+	return s.packages.Do(ctx, query, func(ctx context.Context) (*Package, error) {
+		candidates, err := s.candidates(q.address)
 		if err != nil {
 			return nil, err
 		}
 		var errs []error
 		for _, c := range candidates {
 			pkg, err := c.locate(ctx, q)
-			if err == nil || len(candidates) == 1 {
-				return pkg, err
-			}
-			if kind := fact.KindOf(err); kind != fact.NotFound && kind != fact.NoPackage {
-				return nil, err
+			if err == nil || len(candidates) == 1 || !mayPassOver(err) {
+				return pkg, s.withMirrorAdvice(q.address, c, err)
 			}
 			errs = append(errs, err)
 		}
@@ -218,7 +233,7 @@ func (s *Set) SignedList(ctx context.Context, pkg *Package) (sums, signature tru
 	group.Go(func() { sums, sumsErr = registry.document(ctx, pkg, pkg.sums) })
 	group.Go(func() { signature, signatureErr = registry.document(ctx, pkg, pkg.signature) })
 	group.Wait()
-	return sums, signature, cmp.Or(sumsErr, signatureErr)
+	return sums, signature, s.adviseMirror(pkg.question.address, cmp.Or(sumsErr, signatureErr))
 }
 
 // Warnings are what the CLI configuration has to say, if a question was asked.

@@ -25,3 +25,29 @@ func CheckRecorded(in Input) error {
 	}
 	return nil
 }
+
+// Confirms reports whether a fact that was recorded through a mirror may stand, now that Decide has accepted the registry's list. The
+// list must have each of the fact's checksums, and the policy must accept a mirror's packages.
+//
+// in.Packages are those that the fact must cover. in.Recorded is what an earlier revision has recorded. Neither its signature nor one
+// of its packages may be given up.
+func Confirms(in Input, listed, mirrored *fact.Verified) bool {
+	d := &decision{Input: in, anchors: builtIn()}
+	if d.wasSigned() || len(mirrored.ZH) == 0 || len(mirrored.Other) > 0 {
+		return false
+	}
+	for platform, hash := range mirrored.ZH {
+		if listed.ZH[platform] != hash {
+			return false
+		}
+	}
+	for platform := range listed.ZH {
+		wasRecorded := in.Recorded != nil && in.Recorded.ZH[platform] != ""
+		if isNeeded := wasRecorded || in.Packages[platform] != ""; isNeeded && mirrored.ZH[platform] == "" {
+			return false
+		}
+	}
+	d.Mirror, d.Packages = "a mirror", mirrored.ZH
+	var allowed fact.Verified
+	return d.judgeUnsigned("", &allowed) == nil && allowed.Tier == mirrored.Tier
+}

@@ -110,7 +110,7 @@ func (c *Client) try(ctx context.Context, t *task, to target) error {
 			wait = demanded(a.Header, wait)
 		}
 		if !a.isTemporary(err) || retries >= t.Retries || t.attempts >= t.allowed {
-			return a.failure(err)
+			return c.adviseProxy(a.failure(err))
 		}
 		isStall := c.silence > 0 && (errors.Is(err, errLate) || errors.Is(err, errTimeout))
 		if isStall && !t.stalled {
@@ -118,7 +118,7 @@ func (c *Client) try(ctx context.Context, t *task, to target) error {
 			continue
 		}
 		if isStall || !c.mayWait(t, c.host(a.url), wait) {
-			return a.failure(err)
+			return c.adviseProxy(a.failure(err))
 		}
 		sleep(ctx, wait)
 	}

@@ -42,12 +42,15 @@ type Options struct {
 	Silent []string
 	// Waiting is told when a host that answers 429 wants more than five seconds of patience. nil: nobody is.
 	Waiting func(host string, wait time.Duration)
+	// JVMProxy is the proxy that Bazel has in its JVM flags, as host:port. It is only named in errors.
+	JVMProxy string
 }
 
 // Client is safe for concurrent use.
 type Client struct {
 	rewrites *Rewrites
 	silence  time.Duration
+	jvmProxy string // empty if HTTPS_PROXY is set
 	waiting  func(host string, wait time.Duration)
 	netrc    func() (netrc, error) // reads the file once
 
@@ -70,7 +73,7 @@ func New(o Options) *Client {
 		o.Getenv = os.Getenv
 	}
 	c := &Client{
-		rewrites: o.Rewrites, silence: o.Silence, waiting: o.Waiting, hosts: map[string]*host{},
+		rewrites: o.Rewrites, silence: o.Silence, jvmProxy: o.JVMProxy, waiting: o.Waiting, hosts: map[string]*host{},
 		netrc:    sync.OnceValues(func() (netrc, error) { return readNetrc(o.Getenv) }),
 		anywhere: o.RoundTripper, public: o.RoundTripper,
 		proxy: func(*url.URL) (*url.URL, error) { return nil, nil },
@@ -94,6 +97,9 @@ func New(o Options) *Client {
 			HTTPProxy: variable("HTTP_PROXY"), HTTPSProxy: variable("HTTPS_PROXY"), NoProxy: variable("NO_PROXY"),
 		}
 		c.proxy = proxies.ProxyFunc()
+		if proxies.HTTPSProxy != "" {
+			c.jvmProxy = ""
+		}
 		anywhere := http.DefaultTransport.(*http.Transport).Clone()
 		anywhere.Proxy = func(r *http.Request) (*url.URL, error) { return c.proxy(r.URL) }
 		anywhere.MaxIdleConns, anywhere.MaxIdleConnsPerHost = 0, maxWaiting // keep them for the next round of requests

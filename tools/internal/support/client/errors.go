@@ -40,6 +40,16 @@ func (a *answer) failure(err error) *Error {
 	return e
 }
 
+// adviseProxy adds to the error of a host that has not responded that Bazel reaches it through a proxy.
+func (c *Client) adviseProxy(e *Error) *Error {
+	isUnanswered := e.Cause != nil && (!isFinal(e.Cause) || errors.Is(e.Cause, errSilent))
+	if c.jvmProxy != "" && isUnanswered {
+		e.advice = "Bazel has a proxy in its JVM flags, which tfmirror does not use. Set it in the environment too: " +
+			"export HTTPS_PROXY=" + c.jvmProxy
+	}
+	return e
+}
+
 // loginAdvice says which login was refused or missing.
 func (a *answer) loginAdvice() string {
 	switch {

@@ -5,12 +5,14 @@ import (
 	"context"
 	"maps"
 	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/bazelbuild/buildtools/build"
 
+	"rules_tf_mirror/tools/internal/format/bazelrc"
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -98,19 +100,13 @@ func (c *Change) pinReason(root *graph.Rule, uses *config.Configuration, partial
 	return reason
 }
 
-var rcImport = regexp.MustCompile(`(?m)^\s*(?:try-)?import\s+["']?(?:%workspace%/)?([^"'\s]+)`)
-
 func (c *Change) comparePins(ctx context.Context) {
 	c.pins.reasons = map[string]string{}
 	c.compareModuleFile(ctx, c.path("MODULE.bazel"))
 	c.compare(ctx, c.path("MODULE.bazel.lock"), c.readLockfile)
-	files := []string{c.path(".bazelrc")}
-	for i := 0; i < len(files); i++ {
-		for _, match := range rcImport.FindAllStringSubmatch(readText(files[i]), -1) {
-			if file := c.path(match[1]); !slices.Contains(files, file) {
-				files = append(files, file)
-			}
-		}
+	var files []string
+	for _, file := range bazelrc.Files(c.workspace) {
+		files = append(files, filepath.ToSlash(file))
 	}
 	for _, name := range strings.Fields(".bazelversion .bazelignore REPO.bazel WORKSPACE WORKSPACE.bazel WORKSPACE.bzlmod") {
 		files = append(files, c.path(name))

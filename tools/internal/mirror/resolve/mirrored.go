@@ -1,0 +1,65 @@
+package resolve
+
+import (
+	"maps"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/trust"
+)
+
+// confirmMirrored serves a team that locks through a mirror, and checks where the registry is reachable. The registry knows more than
+// the mirror: a signer, and other platforms. If it confirms what was recorded, the release takes that form, so that the check finds no
+// difference. URLs stay the registry's.
+func (r *run) confirmMirrored(releases []*Release) {
+	var signed []string
+	for _, release := range releases {
+		recorded := r.confirmedRecord(release)
+		if recorded == nil {
+			continue
+		}
+		if signer := release.Verdict.Verified.Signer; signer != "" {
+			signed = append(signed, release.String()+" (signed by "+signer+")")
+		}
+		release.Verdict.Verified = recorded
+		for platform := range release.Packages {
+			if recorded.ZH[platform] == "" {
+				release.Packages[platform] = fact.Package{Unavailable: true}
+				delete(release.Answers, platform)
+			}
+		}
+	}
+	if len(signed) > 0 {
+		r.warn("no signer is recorded yet for versions that were locked through a mirror. The registry's signed checksums agree with "+
+			"them: %s.\nTo record the signers, run `bazel run //:providers_lock` here, without the mirror, and commit the result",
+			strings.Join(signed, ", "))
+	}
+}
+
+// confirmedRecord returns the verified/ fact that is checked, if it came from a mirror and the registry has just confirmed it.
+func (r *run) confirmedRecord(release *Release) *fact.Verified {
+	if release.Err != nil || len(release.Failed) > 0 || release.evidence.Mirror != "" {
+		return nil
+	}
+	recorded, err := r.Checked.Verified(release.Source, release.Version)
+	if err != nil || recorded == nil {
+		return nil
+	}
+	in := release.evidence
+	if in.Recorded, err = r.Signers.Verified(release.Source, release.Version); err != nil {
+		return nil
+	}
+	if r.Request.ProviderLocksStrict {
+		in.Policy = in.Policy.Strict()
+	}
+	in.Packages = release.SHA256()
+	maps.DeleteFunc(in.Packages, func(platform provider.Platform, _ string) bool { // the mirror lacks it
+		p, _, _ := r.Checked.Package(release.Source, release.Version, platform)
+		return p.Unavailable
+	})
+	if !trust.Confirms(in, release.Verdict.Verified, recorded) {
+		return nil
+	}
+	return recorded
+}

@@ -1,0 +1,96 @@
+package source
+
+import (
+	"strings"
+	"testing"
+
+	fixture "rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tools/internal/format/fact"
+)
+
+// TestKnownChecksumIsTriedAtEachSource: the recorded URL is on a mirror that no longer serves the package.
+func TestKnownChecksumIsTriedAtEachSource(t *testing.T) {
+	t.Parallel()
+	const document = widget + "/1.2.0.json"
+	archive := func(hashes string) func(*fixture.Mirror) {
+		return func(m *fixture.Mirror) {
+			m.Answer(document, 200, "application/json", `{"archives":{"linux_amd64":{"url":"gone.zip","hashes":[`+hashes+`]}}}`)
+		}
+	}
+	dropped := func(m *fixture.Mirror) { m.Answer(document, 404, "text/plain", "") }
+	excluded := fact.Source{Kind: "direct", Exclude: []string{widget}}
+	for _, test := range []struct {
+		name         string
+		change       func(*fixture.Mirror)
+		next         []fact.Source
+		want         fact.Kind
+		asksRegistry bool
+	}{
+		{name: "version dropped", change: dropped, next: []fact.Source{direct()}, asksRegistry: true},
+		{name: "file dropped", change: archive(""), next: []fact.Source{direct()}, asksRegistry: true},
+		{name: "access denied", change: func(m *fixture.Mirror) { m.Answer(document, 403, "text/plain", "") },
+			next: []fact.Source{direct()}, asksRegistry: true},
+		{name: "second mirror", change: dropped, next: []fact.Source{network("https://second.example/m/"), direct()}},
+		{name: "registry not listed", change: dropped, want: fact.NotFound},
+		{name: "registry excluded", change: dropped, next: []fact.Source{excluded}, want: fact.NotFound},
+		{name: "other checksum", change: archive(`"zh:` + strings.Repeat("0", 64) + `"`), next: []fact.Source{direct()}, want: fact.ContentChanged},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(t)
+			w.Host("second.example").Mirror("/m/", w.widget)
+			m := w.mirror()
+			test.change(m)
+			s := w.set(request(append([]fact.Source{network(m.URL())}, test.next...)...))
+			_, err := w.download(s, fact.Package{DownloadURL: m.URL() + "gone.zip", SHA256: w.sha256})
+			if test.want != "" {
+				wantError(t, err, test.want, w.sha256)
+			} else if err != nil {
+				t.Error(err)
+			}
+			if !test.asksRegistry {
+				w.wantNoConnection(acme)
+			}
+		})
+	}
+}
+
+func TestOnlyLockedVersionPassesOverMirror(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	s := w.set(request(network(w.mirror().Answer(widget+"/1.2.0.json", 404, "text/plain", "").URL()), direct()))
+	_, _, err := find(t, s, widget+":1.2.0")
+	wantError(t, err, fact.NoMatchingVersion)
+	w.wantNoConnection(acme)
+	pkg, err := s.LockedPackage(t.Context(), address(t, widget), version(t, "1.2.0"), linux)
+	if err != nil || pkg.Mirror != "" || pkg.Fact.SHA256 != w.sha256 {
+		t.Errorf("package %+v, error %v", pkg, err)
+	}
+}
+
+// TestAdviceForUsersMirror: the advice for a blocked registry fits the user's CLI configuration and the request.
+func TestAdviceForUsersMirror(t *testing.T) {
+	t.Parallel()
+	const mirror = `network_mirror { url = "https://mirror.example/s3cret/" }`
+	for _, test := range []struct {
+		method  string
+		request *fact.Request
+		want    string
+	}{
+		{mirror, request(), `set installation = "config"`},
+		{mirror, request(direct()), `replace those tags with installation = "config"`},
+		{`filesystem_mirror { path = "{HOME}" }`, request(), "tf.source(filesystem_mirror"},
+		{"network_mirror {\nurl = \"https://mirror.example/\"\ninclude = [\"other/*\"]\n}\ndirect {}", request(), ""},
+		{"direct {}\n" + mirror, followed(), ""},
+	} {
+		w := newWorld(t).file(".terraformrc", "provider_installation {\n"+test.method+"\n}\n")
+		w.Host(acme).Fail("", fixture.Fault{Status: 403})
+		for _, entry := range []string{widget, widget + ":1.2.0"} {
+			_, _, err := find(t, w.set(test.request), entry)
+			wantError(t, err, fact.Unauthorized, test.want)
+			if test.want == "" && strings.Contains(err.Error(), "provider_installation") {
+				t.Errorf("%s: %v", test.method, err)
+			}
+		}
+	}
+}

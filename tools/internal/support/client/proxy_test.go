@@ -1,0 +1,30 @@
+package client
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+)
+
+type refusing struct{}
+
+func (refusing) RoundTrip(*http.Request) (*http.Response, error) {
+	return nil, errors.New("connection refused")
+}
+
+func TestJVMProxyIsNamed(t *testing.T) {
+	t.Parallel()
+	for _, test := range []struct {
+		jvmProxy, variable string
+		isNamed            bool
+	}{{"proxy.example:3128", "", true}, {"proxy.example:3128", "other.example:1", false}, {"", "", false}} {
+		c := New(Options{JVMProxy: test.jvmProxy, Getenv: func(name string) string { return map[string]string{"https_proxy": test.variable}[name] }})
+		c.anywhere, c.lookup = refusing{}, nil
+		_, err := c.Get(t.Context(), Request{URL: &url.URL{Scheme: "https", Host: "h.example"}})
+		if err == nil || strings.Contains(err.Error(), "HTTPS_PROXY="+test.jvmProxy) != test.isNamed {
+			t.Errorf("%+v: %v", test, err)
+		}
+	}
+}
