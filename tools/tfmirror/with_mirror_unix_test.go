@@ -17,7 +17,7 @@ import (
 
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tests/testtools"
-	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/mirror/fetch"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -302,7 +302,7 @@ func TestWithMirrorRefusesADamagedPackage(t *testing.T) {
 	l := newLaptop(t, "terraform", "/bin/sh")
 	dir := l.fetch("1.0.0", []byte("changed"))
 	archive := registry.Files{"terraform-provider-demo_v1.0.0": "original"}.Zip()
-	l.write(filepath.Join(l.home, "external", "demo_1.0.0", stage.ArchiveTail), string(archive))
+	l.write(filepath.Join(l.home, "external", "demo_1.0.0", fetch.ArchiveTail), string(archive))
 	l.run(codeNotRun, "true")
 	l.must(fsutil.Write(filepath.Join(dir, "terraform-provider-demo_v1.0.0"), []byte("original"), 0o755))
 	l.run(0, "true")

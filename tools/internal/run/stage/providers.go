@@ -118,9 +118,6 @@ func (m *Module) findPackage(a provider.Address, v provider.Version) *Choice {
 const newLock = "To lock another version, remove the provider's block from that file. Sync, or tf_providers_lock with lock_files,\n" +
 	"writes the new version: bazel run //:providers_lock"
 
-// ArchiveTail is the file in a package's repository with the table of contents of the archive that Bazel has verified.
-const ArchiveTail = "package.zip.tail"
-
 // syncCommand updates BUILD files and mirror_json.
 const syncCommand = "bazel run //:sync"
 

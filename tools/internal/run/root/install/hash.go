@@ -10,6 +10,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/fetch"
 	"rules_tf_mirror/tools/internal/run/digest"
 	"rules_tf_mirror/tools/internal/run/stage"
 	"rules_tf_mirror/tools/internal/support/checkpoint"
@@ -34,7 +35,7 @@ func (p *Providers) packageHash(ctx context.Context, choice *stage.Choice) (prov
 	if dir == "" {
 		return provider.Hash{}, fmt.Errorf("%s %s is missing from %s.\n%s", choice.Source, choice.Version, mirror, p.refetchAdvice())
 	}
-	hash, err := p.hashChecked(ctx, dir, filepath.Join(filepath.Dir(mirror), stage.ArchiveTail))
+	hash, err := p.hashChecked(ctx, dir, filepath.Join(filepath.Dir(mirror), fetch.ArchiveTail))
 	if err != nil {
 		return hash, fmt.Errorf("%s %s: %w.\n%s", choice.Source, choice.Version, err, p.refetchAdvice())
 	}

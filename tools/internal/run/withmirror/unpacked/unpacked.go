@@ -4,16 +4,15 @@ package unpacked
 import (
 	"context"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/fetch"
 	"rules_tf_mirror/tools/internal/run/digest"
 	"rules_tf_mirror/tools/internal/run/stage"
-	"rules_tf_mirror/tools/internal/support/checkpoint"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -64,27 +63,16 @@ func (p Package) ZipHash() provider.Hash {
 func (p Package) Hash(ctx context.Context) (provider.Hash, error) {
 	dir, err := CacheDir("checked-h1")
 	if err != nil {
-		return p.hashChecked(ctx)
+		return fetch.HashUnpacked(ctx, p.PluginDir, p.Dir)
 	}
 	text, err := fsutil.Once(filepath.Join(dir, digest.Of(digest.StatDir(p.Dir), digest.Stat(p.Stamp))), func() ([]byte, error) {
-		hash, err := p.hashChecked(ctx)
+		hash, err := fetch.HashUnpacked(ctx, p.PluginDir, p.Dir)
 		return []byte(hash.String()), err
 	})
 	if err != nil {
 		return provider.Hash{}, err
 	}
 	return provider.ParseHash(string(text))
-}
-
-func (p Package) hashChecked(ctx context.Context) (provider.Hash, error) {
-	tail := filepath.Join(filepath.Dir(p.PluginDir), stage.ArchiveTail)
-	if !fsutil.Exists(tail) { // on Windows
-		return provider.HashDir(p.Dir)
-	}
-	return provider.HashChecked(p.Dir, tail, func(path string, seen io.Writer) ([]byte, error) {
-		sum, _, err := checkpoint.Copy(ctx, seen, path)
-		return sum, err
-	})
 }
 
 // CacheDir creates one of with_mirror's directories in the user's cache.
