@@ -13,9 +13,9 @@ variables:
   id_tokens:
     AWS_ID_TOKEN: { aud: sts.amazonaws.com }
   before_script:
-    - env -u PLAN_KEY -u REPO_TOKEN bazel run --script_path=.git/roots @rules_tf_mirror//tf:roots
+    - &build_roots env -u PLAN_KEY -u REPO_TOKEN bazel run --script_path=.git/roots @rules_tf_mirror//tf:roots
     # Terraform exchanges this token for the role in the variable AWS_ROLE_ARN. Later jobs reuse the checkout, so it is kept elsewhere.
-    - |
+    - &write_token |
       if [ -n "$AWS_ROLE_ARN" ]; then
         mkdir -m 700 "/tmp/id-token-$CI_JOB_ID"
         export AWS_WEB_IDENTITY_TOKEN_FILE="/tmp/id-token-$CI_JOB_ID/aws"
@@ -28,16 +28,29 @@ test:
   stage: test
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
+  cache: { key: downloads, paths: [.downloads] } # shared by all merge requests, so plan and apply must not restore it
   script:
-    - bazel run --lockfile_mode=off //:providers_lock -- --check --base "$CI_MERGE_REQUEST_DIFF_BASE_SHA" --forbid-downgrade
+    - &link_cache | # GitLab caches only files in the project, where Bazel 9 refuses its repository cache
+      mkdir -p .downloads ~/.cache/bazel-gitlab && echo '*' > .downloads/.gitignore
+      ln -sfn "$PWD/.downloads" ~/.cache/bazel-gitlab/content_addressable
+      echo "common --repository_cache=$HOME/.cache/bazel-gitlab" >> ~/.bazelrc
+    - | # only the default branch's lockfile may take effect before the check
+      mode=off
+      if [ "$CI_MERGE_REQUEST_TARGET_BRANCH_NAME" = "$CI_DEFAULT_BRANCH" ]; then
+        git show "$CI_MERGE_REQUEST_DIFF_BASE_SHA:./MODULE.bazel.lock" | cmp -s - MODULE.bazel.lock && mode=error
+      fi
+      bazel run --lockfile_mode=$mode //:providers_lock -- --check --base "$CI_MERGE_REQUEST_DIFF_BASE_SHA" --forbid-downgrade
     - bazel run --lockfile_mode=error //:sync -- --check
     - bazel test --lockfile_mode=error //...
+    - find .downloads -name file -mtime +6 -delete # what no merge request has used for a week
 
 preview:
   extends: .roots
   stage: deploy
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
+  cache: { key: downloads, paths: [.downloads], policy: pull }
+  before_script: [*link_cache, *build_roots, *write_token]
   script:
     - .git/roots ci preview --diff --lock=false --changed="$CI_MERGE_REQUEST_DIFF_BASE_SHA"
   artifacts: { when: always, expose_as: plans, paths: [plans/summary.md] }

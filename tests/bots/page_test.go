@@ -1,4 +1,4 @@
-// Package bots tests what docs/guides/bots.md tells people to copy.
+// Package bots tests what the manual tells people to copy for bots and CI, as far as that needs no Bazel.
 package bots
 
 import (

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/bazelregistry"
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tests/workspace"
@@ -75,14 +74,6 @@ func newInstalledProject(t *testing.T, bazel string) *project {
 	return p
 }
 
-// serveBazelModules gives Bazel its own modules over HTTP, one of which adds to the lockfile when toolchains are resolved.
-func (p *project) serveBazelModules() *bazelregistry.Registry {
-	modules := bazelregistry.Start(p.t)
-	modules.AddKotlin()
-	p.must(p.ws.UseModules(modules))
-	return modules
-}
-
 func (p *project) newJob(name string) *project {
 	ws, err := p.ws.NewJob(p.t.Context(), filepath.Join(p.scratch, name))
 	p.must(err)
@@ -93,14 +84,10 @@ func (p *project) newJob(name string) *project {
 	return &project{t: p.t, reg: p.reg, ws: ws, scratch: p.scratch}
 }
 
-// runWorkflow runs the Bazel commands of the example's test workflow, and returns what they print.
-func (p *project) runWorkflow() (output string) {
-	workflow := string(readFile(p.t, moduleDir, "e2e/example/.github/workflows/test.yaml"))
-	for _, line := range snippets(p.t, workflow, `- run: bazel (.*)`) {
-		args := strings.Fields(line)
-		result := p.pass(args[0], args[1:]...)
-		output += result.Stdout + result.Stderr
-	}
+// runWorkflow runs the example's test workflow for a pull request, and returns what it prints.
+func (p *project) runWorkflow() string {
+	steps := p.workflowSteps(string(readFile(p.t, moduleDir, "e2e/example/.github/workflows/test.yaml")))
+	output := p.runSteps("pull_request", steps...)
 	if got := len(testResult.FindAllString(output, -1)); got != 2 {
 		p.t.Errorf("the job ran %d tests, want fmt and validate:\n%s", got, output)
 	}

@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -37,31 +38,36 @@ func TestMirrorGuide(t *testing.T) {
 	}
 
 	p := newMirrorOnlyProject(t, declaration)
+	modules := p.serveBazelModules()
 	follow(p, 0)
-	p.must(p.ws.Commit(t.Context()))
-	p.pass("build", "@tf_toolchains//:with_mirror")
-	p.shutdown()
+	checkRecordCommand(p)
+	p.pass("build", "--lockfile_mode=error", "@tf_toolchains//:with_mirror")
+	steps := p.workflowSteps(snippets(t, guide, "(?s)```yaml\n(.*?)```")[0])
+	upgrade := checkUpgradeJob(p, modules, steps)
 
 	job := p.newJob("job")
-	job.must(job.ws.Restore(p.ws))
+	job.restore(upgrade)
 	job.setEnv("PATH=" + pathWithoutGo(t))
 	p.reg.Reset()
-	follow(job, 1)
+	modules.Reset()
+	modules.SetDown(true)
+	// The variables of with_mirror outlast other builds.
+	out := job.runSteps("pull_request", slices.Insert(slices.Clone(steps), 2, "bazel build //:providers_lock")...)
+	if !strings.Contains(out, "The configuration is valid") {
+		t.Errorf("the workflow does not validate:\n%s", out)
+	}
+	job.must(os.RemoveAll(job.ws.Path("live/.terraform")))
 	if plan := job.paste(".", snippets(t, guide, "(?s)```sh\n(.*?)```")[0]); !strings.Contains(plan, "1 to add") {
 		t.Errorf("want a plan with 1 to add:\n%s", plan)
 	}
-
-	// The variables outlast other builds, and GitHub would set them for the workflow's later steps.
-	job.must(os.RemoveAll(filepath.Join(job.ws.Dir, "live/.terraform")))
-	steps := snippets(t, guide, `(?m)- run: (.*with_mirror.*|terraform .*)`)
-	script := "export GITHUB_ENV=$PWD/.env GITHUB_PATH=$PWD/.path\n" + steps[0] + "\nbazel build //:providers_lock\n" +
-		`while IFS= read -r line; do export "$line"; done < "$GITHUB_ENV"; PATH=$(cat "$GITHUB_PATH"):$PATH` + "\n" +
-		strings.Join(steps[1:], "\n")
-	if out := job.paste(".", script); !strings.Contains(out, "The configuration is valid") {
-		t.Errorf("the workflow does not validate:\n%s", out)
+	checkAtlantis(job)
+	if requests := modules.Requests(); len(requests) > 0 {
+		t.Errorf("the job has requested Bazel's modules: %q", requests)
 	}
 
-	checkAtlantis(job)
+	modules.SetDown(false)
+	follow(job, 1)
+	checkUntrustedLockfiles(job, steps[0])
 	p.wantSilence()
 }
 
@@ -173,11 +179,15 @@ func newMirrorOnlyProject(t *testing.T, declaration string) *project {
 
 // paste runs a script of the manual in a directory of the workspace, with that workspace's server. It returns the standard output.
 func (p *project) paste(dir, script string) string {
+	return run(p.t, filepath.Join(p.ws.Dir, dir), p.ws.Env, "bash", "-ec", p.prelude()+script)
+}
+
+// prelude defines bazel for a script.
+func (p *project) prelude() string {
 	ws := p.ws
 	rc := filepath.Join(p.t.TempDir(), "bazelrc")
-	p.must(os.WriteFile(rc, fmt.Appendf(nil, "common --repository_cache='%s'\n", ws.RepositoryCache), 0o644))
-	prelude := "export CHECKPOINT_DISABLE=1 TF_CLI_ARGS=-no-color\n" +
-		fmt.Sprintf("bazel() { '%s' --nohome_rc --bazelrc='%s' --output_base='%s' --max_idle_secs=300 '%s' \"$@\"; }\n",
-			ws.Bazel, rc, ws.OutputBase, strings.Join(ws.Startup, "' '"))
-	return run(p.t, filepath.Join(ws.Dir, dir), ws.Env, "bash", "-ec", prelude+script)
+	p.must(os.WriteFile(rc, fmt.Appendf(nil, "common --repository_cache='%s' %s\n", ws.RepositoryCache, strings.Join(ws.Flags, " ")), 0o644))
+	return "export CHECKPOINT_DISABLE=1 TF_CLI_ARGS=-no-color\n" +
+		fmt.Sprintf("client() { '%s' --nohome_rc --bazelrc='%s' --output_base='%s' --max_idle_secs=300 '%s' \"$@\"; }\n",
+			ws.Bazel, rc, ws.OutputBase, strings.Join(ws.Startup, "' '")) + likeBazel93
 }

@@ -55,7 +55,8 @@ func TestStart(t *testing.T) {
 		m.pass("build", "//:providers_lock")
 	}
 	m.run(commit + " && git clean --quiet --force -dx")
-	output := bazel(snippets(t, string(readFile(t, moduleDir, "docs", "guides", "ci.md")), `- run: bazel (.*)`))
+	workflow := snippets(t, string(readFile(t, moduleDir, "docs", "guides", "ci.md")), "(?s)```yaml\n(.*?)```")[0]
+	output := bazel(snippets(t, strings.ReplaceAll(workflow, "$mode", "off"), `(?m)^ +(?:- run: )?bazel (.*)`))
 	if got := len(testResult.FindAllString(output, -1)); got != 4 {
 		t.Errorf("CI ran %d tests, want fmt and validate of both modules:\n%s", got, output)
 	}

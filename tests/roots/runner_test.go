@@ -211,7 +211,10 @@ func (r runner) gitLab(name string, t trigger) jobResult {
 		env = append(env, key+"="+value)
 	}
 	terminate := func(shell *os.Process) error { return syscall.Kill(-shell.Pid, syscall.SIGTERM) }
-	conclusion := r.script(strings.Join(slices.Concat(jobs[job.Extends].Before, job.Script), "\n"), env, log, t.cancelOn, terminate)
+	if job.Before == nil {
+		job.Before = jobs[job.Extends].Before
+	}
+	conclusion := r.script(strings.Join(slices.Concat(job.Before, job.Script), "\n"), env, log, t.cancelOn, terminate)
 	if job.After == nil {
 		job.After = jobs[job.Extends].After
 	}

@@ -27,10 +27,10 @@ jobs:
         uses: actions/setup-go@v6 # compiles tfmirror for the cache
         with: { go-version-file: .rules_tf_mirror/.go-version, cache: false }
       - run: echo "common --repository_cache=$HOME/.cache/bazel-downloads" >> ~/.bazelrc
-      - id: fill # also with what unchanged roots and tests need
+      - id: fill # also with what unchanged roots and tests need, and with nothing else
         if: github.event_name != 'pull_request' && steps.cache.outputs.cache-hit != 'true'
         continue-on-error: true # an incomplete cache is not saved
-        run: bazel build --nobuild //...
+        run: bazel build --nobuild //... && find ~/.cache/bazel-downloads/content_addressable -name file ! -newer MODULE.bazel -delete
       - if: steps.fill.outcome == 'success'
         uses: actions/cache/save@v5
         with: { path: ~/.cache/bazel-downloads/content_addressable, key: "${{ steps.cache.outputs.cache-primary-key }}" }

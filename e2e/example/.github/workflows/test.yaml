@@ -19,6 +19,13 @@ jobs:
         with: { go-version-file: .rules_tf_mirror/.go-version, cache: false }
       - run: sudo sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0 # lets Bazel sandbox the tests on Ubuntu 24.04
       - run: echo "common --repository_cache=$HOME/.cache/bazel-downloads" >> ~/.bazelrc
-      - run: bazel run --lockfile_mode=off //:providers_lock -- --check --base refs/remotes/origin/main --forbid-downgrade
+      - run: | # only in a pull request that leaves main's lockfile alone may that file take effect before the check
+          mode=off
+          case $GITHUB_EVENT_NAME in pull_request | merge_group)
+            git show refs/remotes/origin/main:./MODULE.bazel.lock | cmp -s - MODULE.bazel.lock && mode=error
+          esac
+          bazel run --lockfile_mode=$mode //:providers_lock -- --check --base refs/remotes/origin/main --forbid-downgrade
       - run: bazel run --lockfile_mode=error //:sync -- --check
       - run: bazel test --lockfile_mode=error //...
+      - if: steps.cache.outputs.cache-hit != 'true' # drops the downloads that this job has not used
+        run: find ~/.cache/bazel-downloads/content_addressable -name file ! -newer MODULE.bazel -delete

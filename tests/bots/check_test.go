@@ -1,0 +1,56 @@
+package bots
+
+import (
+	"os"
+	"os/exec"
+	"regexp"
+	"runtime"
+	"strings"
+	"testing"
+)
+
+// A pipeline lets Bazel use MODULE.bazel.lock before the check only if a proposed change leaves the default branch's file alone.
+func TestLockfileModeOfTheCheck(t *testing.T) {
+	t.Parallel()
+	if runtime.GOOS == "windows" {
+		t.Skip("the pipelines run in a POSIX shell")
+	}
+	const (
+		pullRequest = "GITHUB_EVENT_NAME=pull_request CI_MERGE_REQUEST_TARGET_BRANCH_NAME=main"
+		// The workspace is a subdirectory, whose lockfile is not the only one.
+		checkout = `git init -q; mkdir ws; echo other > MODULE.bazel.lock; cd ws; echo base > MODULE.bazel.lock
+			commit() { git add --all ..; git -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m a; }
+			commit; git update-ref refs/remotes/origin/main HEAD; CI_MERGE_REQUEST_DIFF_BASE_SHA=$(git rev-parse HEAD)
+			CI_DEFAULT_BRANCH=main
+			bazel() { echo "$2"; }
+`
+	)
+	cases := map[string]struct{ event, change, want string }{
+		"another file": {pullRequest, "touch main.tf", "error"},
+		"merge queue":  {"GITHUB_EVENT_NAME=merge_group CI_MERGE_REQUEST_TARGET_BRANCH_NAME=main", ":", "error"},
+		"edited":       {pullRequest, "echo edited > MODULE.bazel.lock", "off"},
+		"deleted":      {pullRequest, "rm MODULE.bazel.lock", "off"},
+		"linked":       {pullRequest, "ln -sf ../MODULE.bazel.lock .", "off"},
+		"copied":       {pullRequest, "cp ../MODULE.bazel.lock .", "off"},
+		"unknown base": {pullRequest, "git update-ref -d refs/remotes/origin/main; CI_MERGE_REQUEST_DIFF_BASE_SHA=0123abcd", "off"},
+		"subdirectory": {pullRequest, "mkdir live; cd live", "off"},
+		"push":         {"GITHUB_EVENT_NAME=push", ":", "off"},
+		"schedule":     {"GITHUB_EVENT_NAME=schedule", ":", "off"},
+		"another base": {"GITHUB_EVENT_NAME=workflow_dispatch CI_MERGE_REQUEST_TARGET_BRANCH_NAME=unchecked", ":", "off"},
+	}
+	for _, file := range []string{"docs/start/lock-providers.md", "e2e/example/.github/workflows/test.yaml", "e2e/example/.gitlab-ci.yml"} {
+		text, err := os.ReadFile("../../" + file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		step := regexp.MustCompile(`(?ms)^ +mode=off$.*?^ +bazel .*?$`).FindString(string(text))
+		for name, c := range cases {
+			cmd := exec.CommandContext(t.Context(), "sh", "-ec", checkout+c.change+"; commit\n"+step)
+			cmd.Dir = t.TempDir()
+			cmd.Env = append(strings.Fields(c.event), "PATH="+os.Getenv("PATH"), "HOME="+cmd.Dir)
+			if out, err := cmd.Output(); err != nil || string(out) != "--lockfile_mode="+c.want+"\n" {
+				t.Errorf("%s, %s: got %q, %v; want the mode %s", file, name, out, err, c.want)
+			}
+		}
+	}
+}
