@@ -310,3 +310,14 @@ func TestDirectDependencies(t *testing.T) {
 		)
 	}
 }
+
+// A package that was located on any host may have to come from another source later, and never from one that is not listed.
+func TestRepositoryKnowsSources(t *testing.T) {
+	t.Parallel()
+	tag := m{"platforms": twoPlatforms, "mirror": l{"hashicorp/random:3.3.2"}, "provider_locks_strict": true}
+	modules := []fakebazel.Module{{Root: true, Tags: map[string][]m{"download": {tag}, "source": {{"network_mirror": "https://m.example/"}}}}}
+	e := (&evaluation{t: t, modules: modules, facts: recorded(randomSource, "3.3.2")}).run()
+	same(t, "request", any(`{"schema":1,"sources":[{"kind":"network_mirror","url":"https://m.example/"}],"tool":"terraform"}`),
+		e.packages()["random 3.3.2 linux_amd64"]["request"])
+	same(t, "strictness in the manifest", any(true), e.hub()["manifest"].(m)["provider_locks_strict"])
+}

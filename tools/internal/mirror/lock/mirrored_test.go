@@ -68,6 +68,11 @@ func TestLockThroughMirrorAndCheckAtRegistry(t *testing.T) {
 		if text := describe(w.run(check, w.withDependencyLock)); text != "" {
 			t.Error(text)
 		}
+		signed := w.read(w.lockfile())
+		useRegistry(false)
+		if w.wantRows(w.run(w.withDependencyLock), "widget 1.4.0 verified"); w.read(w.lockfile()) != signed {
+			t.Errorf("the user of the mirror has changed the lockfile to\n%s", w.read(w.lockfile()))
+		}
 	}
 }
 

@@ -96,6 +96,9 @@ func (r *run) judgeMissing(ctx context.Context, release *Release) {
 		if release.Failed[platform] == nil {
 			continue
 		}
+		if r.keepUnmirrored(release, platform) {
+			continue
+		}
 		unavailable, err := r.judgePlatform(release, platform, exists)
 		if unavailable {
 			delete(release.Failed, platform)

@@ -2,10 +2,12 @@ package resolve
 
 import (
 	"maps"
+	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/source"
 	"rules_tf_mirror/tools/internal/mirror/trust"
 )
 
@@ -62,4 +64,24 @@ func (r *run) confirmedRecord(release *Release) *fact.Verified {
 		return nil
 	}
 	return recorded
+}
+
+// keepUnmirrored lets a user whose own mirror has only some platforms go on locking after a colleague has recorded the others from the
+// registry. It reports whether the platform keeps its recorded package. A check cannot confirm that package, and so still fails.
+func (r *run) keepUnmirrored(release *Release, platform provider.Platform) bool {
+	isSigned := release.recorded != nil && release.recorded.Tier.Signed()
+	if r.Checked != nil || !isSigned || fact.KindOf(release.Failed[platform]) != fact.NoPackage {
+		return false
+	}
+	isFromOwnMirror := func(answer *source.Package) bool { return answer.Mirror != "" && answer.Fact.LacksURL() }
+	if !slices.ContainsFunc(slices.Collect(maps.Values(release.Answers)), isFromOwnMirror) {
+		return false
+	}
+	recorded, _, _ := r.Request.Facts.Package(release.Source, release.Version, platform)
+	if recorded.SHA256 == "" || recorded.SHA256 != release.recorded.ZH[platform] {
+		return false
+	}
+	delete(release.Failed, platform)
+	release.Packages[platform] = recorded
+	return true
 }
