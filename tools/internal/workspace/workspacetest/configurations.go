@@ -11,7 +11,6 @@ const (
 	Directive = "# tf:environments "
 	Inferring = "# gazelle:tf_infer_order\n"
 	Partial   = "terraform {\n  backend \"s3\" {}\n}\n"
-	tagged    = "terraform {\n  cloud {\n    organization = \"acme\"\n    workspaces { tags = [\"a\"] }\n  }\n}\n"
 )
 
 func StateAt(key string) string {
