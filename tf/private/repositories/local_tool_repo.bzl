@@ -7,12 +7,29 @@ visibility(["//tf/..."])
 _NOT_FOUND = """tf.local: {} was not found {}.
 Install it, or let Bazel download it: tf.download(version = "1.9.5")."""
 
+def _is_wrapper(path):
+    """Whether a program is the one that with_mirror puts on PATH."""
+    return path.dirname.get_child(path.basename + ".params.json").exists
+
+def _wrapped(repository_ctx, attr, wrapper):
+    """The next program of that name on PATH. The wrapper would start this repository's link, and so itself."""
+    if attr.path:
+        fail("tf.local: {} is the wrapper of with_mirror. Set path to the real {}.".format(wrapper, attr.tool))
+    separator = ";" if wrapper.basename.endswith(".exe") else ":"
+    for directory in repository_ctx.getenv("PATH", "").split(separator):
+        path = repository_ctx.path(directory or ".").get_child(wrapper.basename)
+        if path.exists and not path.is_dir and not _is_wrapper(path):
+            return path
+    return None
+
 def _local_tool_repo_impl(repository_ctx):
     attr = repository_ctx.attr
     if not attr.path:
         # Only for a search: with this dependency, a change of any variable can make Bazel analyze all users of the tool again.
         repository_ctx.getenv("PATH")
     path = repository_ctx.path(attr.path) if attr.path else repository_ctx.which(attr.tool)
+    if path and _is_wrapper(path):
+        path = _wrapped(repository_ctx, attr, path)
     if not path or not path.exists:
         fail(_NOT_FOUND.format(attr.tool, "at " + attr.path if attr.path else "on PATH"))
     repository_ctx.watch(path)

@@ -31,3 +31,12 @@ func WithPlaceholders(value string, providers []provider.Address) string {
 	text, _ := json.Marshal(all)
 	return string(text)
 }
+
+// JoinReattached returns a value of ReattachVariable with the providers of two valid ones. Those of the second win.
+func JoinReattached(first, second string) string {
+	all := map[string]json.RawMessage{}
+	_ = json.Unmarshal([]byte(first), &all) // it may be empty
+	_ = json.Unmarshal([]byte(second), &all)
+	text, _ := json.Marshal(all)
+	return string(text)
+}

@@ -41,6 +41,7 @@ func observeLocal(s *session.Session, planned savedplan.Record) (savedplan.Local
 		Included:     includedDigests(s.Target),
 		Environment:  digest.Of(environ),
 		OnlyDeclared: planned.OnlyDeclared,
+		NoPluginDirs: planned.NoPluginDirs,
 		Tool:         digest.Of(s.Target.ToolIdentity(), s.Providers.Overridden),
 		Arguments:    planned.Arguments,
 	}
@@ -90,6 +91,7 @@ func beginRecord(s *session.Session) (record savedplan.Record, err error) {
 	record = observe(s)
 	record.Flags = flagsOf(s.Target, s.Line)
 	record.OnlyDeclared = true
+	record.NoPluginDirs = true
 	for _, f := range record.Ephemeral.Strip(s.Line).Only("var-file", "target-file", "exclude-file") {
 		record.Arguments = append(record.Arguments, f.Value)
 	}

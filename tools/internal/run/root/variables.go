@@ -63,7 +63,11 @@ func recordedVariables(s *session.Session) ([]string, error) {
 // environmentInputs returns the environment variables that a plan depends on. A shell may have the token of another root, too.
 func environmentInputs(s *session.Session, planned savedplan.Record) (process.Env, error) {
 	resolve := func(line tfcli.CommandLine) tfcli.CommandLine { return line.Resolve(s.Target.Caller, s.Target.Source) }
-	environ := planned.Ephemeral.Environment(s.Runner.Environ, resolve)
+	environ := s.Runner.Environ
+	if planned.NoPluginDirs {
+		environ = withoutPluginDirs(environ)
+	}
+	environ = planned.Ephemeral.Environment(environ, resolve)
 	if !planned.OnlyDeclared || len(environ.Only("TF_VAR_")) == 0 {
 		return environ, nil
 	}
@@ -73,4 +77,18 @@ func environmentInputs(s *session.Session, planned savedplan.Record) (process.En
 		prefixes = append(prefixes, "TF_VAR_"+name+"=")
 	}
 	return environ.Only(prefixes...), err
+}
+
+// withoutPluginDirs removes the flags that with_mirror adds. A root's automatic init ignores them, and uses the root's own providers.
+func withoutPluginDirs(environ process.Env) process.Env {
+	const name = "TF_CLI_ARGS_init"
+	line, err := tfcli.ParseFlags("init", environ.Get(name))
+	if err != nil {
+		return environ
+	}
+	rest := line.Without("plugin-dir").Args()
+	if len(rest) == 0 {
+		return environ.Without(name + "=")
+	}
+	return environ.With(name, strings.Trim(fmt.Sprintf("%q", rest), "[]"))
 }

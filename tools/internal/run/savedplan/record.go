@@ -63,6 +63,7 @@ type Local struct {
 	Included      Artifacts           `json:",omitempty"` // generated values and configuration; Configuration and Files then omit them
 	Environment   string              `json:",omitempty"`
 	OnlyDeclared  bool                `json:",omitempty"` // Environment omits the TF_VAR_* of other modules; older records have them
+	NoPluginDirs  bool                `json:",omitempty"` // and the -plugin-dir flags of TF_CLI_ARGS_init; likewise
 	Tool          string              `json:",omitempty"`
 	Files         string              `json:",omitempty"` // taken afterwards, since planning writes archives
 	Arguments     []string            `json:",omitempty"` // paths of the files that flags of `plan` named

@@ -24,17 +24,17 @@ var knownFlags = map[string][]string{
 	"show": {"json", "no-color", "show-sensitive", "var", "var-file"},
 }
 
-// onlyReads reports whether a command makes or shows a plan. No other may use the proxies.
-func onlyReads(line tfcli.CommandLine) bool {
+// OnlyReads reports whether a command makes or shows a plan. No other may use the proxies.
+func OnlyReads(line tfcli.CommandLine) bool {
 	return line.Command == "plan" || line.Command == "show" && line.File() != ""
 }
 
 // check returns why a command must take the plain path, as far as that is known before any provider starts.
 func (p *Planner) check(line tfcli.CommandLine) error {
-	if err := checkInvocation(line, p.Runner.Environ); err != nil {
+	if err := checkInvocation(line, p.facts.Environ); err != nil {
 		return err
 	}
-	if err := p.checkRoot(); err != nil {
+	if err := CheckRoot(p.facts); err != nil {
 		return err
 	}
 	if err := p.checkRepeatable(line); err != nil {
@@ -62,14 +62,14 @@ func checkInvocation(line tfcli.CommandLine, environ process.Env) error {
 // checkRepeatable refuses a command that may not get the same inputs if it has to run again, as from a pipe.
 func (p *Planner) checkRepeatable(line tfcli.CommandLine) error {
 	for _, f := range line.Only("var-file", "target-file", "exclude-file", "out", "generate-config-out") {
-		if isStream(fsutil.Absolute(p.Runner.Dir, f.Value)) {
+		if isStream(fsutil.Absolute(p.facts.Dir, f.Value)) {
 			return fmt.Errorf("-%s is not a regular file", f.Name)
 		}
 	}
 	if line.Command != "plan" {
 		return nil
 	}
-	variables, err := p.Variables()
+	variables, err := p.Root.Variables()
 	for _, name := range slices.Sorted(maps.Keys(variables)) {
 		if v := variables[name]; !v.Assigned && !v.Value.IsKnown() {
 			return fmt.Errorf("the variable %q has no value", name)
@@ -85,15 +85,16 @@ func isStream(file string) bool {
 	return isDescriptor || fsutil.Exists(file) && !fsutil.IsRegular(file)
 }
 
-func (p *Planner) checkRoot() error {
-	switch overridden := p.Runner.Providers.Overridden; {
-	case p.Backend.Current().IsHosted():
+// CheckRoot returns why the tool must not get ReattachVariable for a root. backends are those that init may reach besides.
+func CheckRoot(d Description, backends ...config.StateAccess) error {
+	switch {
+	case d.Backend.IsHosted():
 		return errors.New("the backend may plan remotely")
-	case len(overridden) > 0:
-		return fmt.Errorf("%s has a development override", overridden[0])
+	case len(d.Overridden) > 0:
+		return fmt.Errorf("%s has a development override", d.Overridden[0])
 	}
-	for _, access := range append(slices.Concat(p.Config.Encryption, p.Config.RemoteStates), accessTo(p.Backend.Current())) {
-		if mayStartProgram(access, p.Runner.Environ, p.Runner.Dir) {
+	for _, access := range slices.Concat(d.Config.Encryption, d.Config.RemoteStates, backends, []config.StateAccess{accessTo(d.Backend)}) {
+		if mayStartProgram(access, d.Environ, d.Dir) {
 			name := cmp.Or(access.Type, config.RemoteState)
 			return fmt.Errorf("%q may start a program to reach a state, which would inherit %s", name, tfcli.ReattachVariable)
 		}

@@ -2,7 +2,6 @@ package fastplan
 
 import (
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"testing"
@@ -13,25 +12,6 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/process"
 )
-
-func TestPromptIsPassedOnAndDiagnosticIsHeld(t *testing.T) {
-	const prompt = "Open this URL:\nhttps://sso.example\n"
-	for _, diagnostic := range []string{"", "\nError: no schema\n", "\x1b[31m╷\x1b[0m\n│ Error: no schema\n"} {
-		terminal, out := io.Pipe()
-		log, err := holdLog(filepath.Join(t.TempDir(), "stderr"), out)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, err := log.file.WriteString(prompt + diagnostic); err != nil {
-			t.Fatal(err)
-		}
-		seen := make([]byte, 100)
-		n, _ := terminal.Read(seen)
-		if held := log.finish(); string(seen[:n]) != prompt || held != diagnostic {
-			t.Errorf("passed on %q and held %q, want %q and %q", seen[:n], held, prompt, diagnostic)
-		}
-	}
-}
 
 func TestBackendsThatMayStartPrograms(t *testing.T) {
 	home := t.TempDir()

@@ -14,7 +14,7 @@ type outputs map[string]string
 func (p *Planner) outputs(line tfcli.CommandLine, flags ...string) outputs {
 	files := outputs{}
 	for _, f := range line.Only(flags...) {
-		file := fsutil.Absolute(p.Runner.Dir, f.Value)
+		file := fsutil.Absolute(p.facts.Dir, f.Value)
 		files[file] = digest.Stat(file)
 	}
 	return files

@@ -16,15 +16,18 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// builtInTypes are those of the provider inside terraform.
+// builtIn is the provider inside terraform.
+const builtIn = "terraform.io/builtin/terraform"
+
+// builtInTypes are its types.
 var builtInTypes = []string{"terraform_data", "terraform_remote_state"}
 
 // start starts the proxies for a command, or returns why they must be closed. A root without providers needs none.
 func (p *Planner) start(ctx context.Context, line tfcli.CommandLine) error {
-	if len(p.Config.Constraints) == 0 {
+	if len(p.facts.Config.Constraints) == 0 {
 		return nil
 	}
-	if p.mode() != always {
+	if p.facts.Mode != Always {
 		if err := checkBenefit(p.workload()); err != nil {
 			return err
 		}
@@ -32,10 +35,9 @@ func (p *Planner) start(ctx context.Context, line tfcli.CommandLine) error {
 	if err := p.check(line); err != nil {
 		return err
 	}
-	t := p.Runner.Target
-	plain := p.Runner.Command(ctx, line)
+	plain := p.Root.Command(ctx, line)
 	p.proxies = schemacache.NewLive(schemacache.LiveOptions{
-		Dir: plain.Dir, Environ: plain.Env, Scratch: t.Scratch, Shared: t.Shared, Log: t.Stderr,
+		Dir: p.facts.Dir, Environ: plain.Env, Scratch: p.facts.Scratch, Shared: p.facts.Shared, Log: p.facts.Stderr,
 	})
 	state, err := p.startProviders(ctx, line)
 	if err != nil {
@@ -46,17 +48,17 @@ func (p *Planner) start(ctx context.Context, line tfcli.CommandLine) error {
 			return err
 		}
 	}
-	p.types = slices.Concat(p.Config.Types, p.Config.MovedTypes, state.Types(), builtInTypes)
+	p.types = slices.Concat(p.facts.Config.Types, p.facts.Config.MovedTypes, state.Types(), builtInTypes)
 	if err := p.proxies.Serve(p.types); err != nil {
 		return err
 	}
-	for _, name := range p.Config.Types {
+	for _, name := range p.facts.Config.Types {
 		if !slices.Contains(p.proxies.Offered, name) && !slices.Contains(builtInTypes, name) { // suggestions need all names
 			return fmt.Errorf("no provider has the type %q", name)
 		}
 	}
 	isAdditional := func(c config.ProviderConfiguration) bool { return !c.IsDefault }
-	if slices.ContainsFunc(p.Config.ProviderConfigurations, isAdditional) {
+	if slices.ContainsFunc(p.facts.Config.ProviderConfigurations, isAdditional) {
 		// a process keeps the memory that its schema took, which would add to that of all the others
 		p.proxies.Release()
 		debug.FreeOSMemory() // the helper's copies of the full schemas
@@ -71,18 +73,21 @@ func (p *Planner) startProviders(ctx context.Context, line tfcli.CommandLine) (s
 		state, err = p.state(ctx, line)
 		return err
 	})
-	required := p.Runner.Providers.Required()
+	var required []string
+	for a := range p.facts.Config.Constraints {
+		required = append(required, a.String())
+	}
 	errStart := p.add(ctx, required)
 	if err := cmp.Or(reading.Wait(), errStart); err != nil {
 		return state, err
 	}
-	stateOnly := slices.DeleteFunc(state.Providers(), func(source string) bool { return slices.Contains(required, source) })
+	stateOnly := slices.DeleteFunc(state.Providers(), func(source string) bool { return source == builtIn || slices.Contains(required, source) })
 	return state, p.add(ctx, stateOnly)
 }
 
 // add verifies providers, and starts them.
 func (p *Planner) add(ctx context.Context, sources []string) error {
-	packages, err := p.Runner.Providers.Verified(ctx, sources)
+	packages, err := p.Root.Verified(ctx, sources)
 	if err != nil {
 		return err
 	}
@@ -92,7 +97,7 @@ func (p *Planner) add(ctx context.Context, sources []string) error {
 // state returns the state whose types a command needs.
 func (p *Planner) state(ctx context.Context, line tfcli.CommandLine) (tfcli.State, error) {
 	if line.Command == "plan" {
-		state, err := p.Backend.State(ctx)
+		state, err := p.Root.State(ctx)
 		if err != nil { // the plan reports the cause
 			return state, errors.New("the state cannot be read")
 		}
@@ -102,5 +107,5 @@ func (p *Planner) state(ctx context.Context, line tfcli.CommandLine) (tfcli.Stat
 }
 
 func (p *Planner) shownFile(line tfcli.CommandLine) string {
-	return fsutil.Absolute(p.Runner.Dir, line.File())
+	return fsutil.Absolute(p.facts.Dir, line.File())
 }

@@ -162,15 +162,7 @@ func (p *Providers) linkPackage(choice *stage.Choice) error {
 	if dir == "" {
 		return fs.ErrNotExist
 	}
-	link := p.t.Store.Data("providers", fsutil.Relative(mirror, dir))
-	if old, _ := os.Readlink(link); old == dir {
-		return nil
-	}
-	_ = os.Remove(link) // a copy stays, and makes Symlink fail
-	if err := os.MkdirAll(filepath.Dir(link), 0o755); err != nil {
-		return err
-	}
-	return os.Symlink(dir, link)
+	return fsutil.LinkDir(dir, p.t.Store.Data("providers", fsutil.Relative(mirror, dir)))
 }
 
 // Locked returns the providers of the lock file that terraform reads.

@@ -1,8 +1,6 @@
 package install
 
 import (
-	"io/fs"
-
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -12,10 +10,7 @@ func (p *Providers) Sizes() map[provider.Address]int64 {
 	sizes := map[provider.Address]int64{}
 	for _, entry := range p.locked {
 		if dir := p.installedDir(entry); dir != "" && p.isRequired(entry.Provider) {
-			_ = fsutil.Walk(dir, func(_ string, info fs.FileInfo) error { // terraform reports an unreadable package
-				sizes[entry.Provider] += info.Size()
-				return nil
-			})
+			sizes[entry.Provider] = fsutil.Size(dir)
 		}
 	}
 	return sizes

@@ -10,25 +10,12 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-const builtIn = "terraform.io/builtin/terraform"
-
-// Required returns the sources of the providers that the configuration needs.
-func (p *Providers) Required() (sources []string) {
-	for a := range p.required {
-		sources = append(sources, a.String())
-	}
-	return sources
-}
-
 // Verified returns the installed directories of some providers, by source. It checks them against the lock file as terraform
 // does before it starts a provider.
 func (p *Providers) Verified(ctx context.Context, sources []string) (map[string]string, error) {
 	dirs := map[string]string{}
 	var entries []lockfile.Locked
 	for _, source := range slices.Compact(slices.Sorted(slices.Values(sources))) {
-		if source == builtIn {
-			continue
-		}
 		i := slices.IndexFunc(p.locked, func(entry lockfile.Locked) bool { return entry.Provider.String() == source })
 		if i < 0 {
 			return nil, fmt.Errorf("%s is not in .terraform.lock.hcl", source)

@@ -4,7 +4,6 @@ package runner
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os/exec"
@@ -74,18 +73,4 @@ func (r *Runner) PullState(ctx context.Context) (state tfcli.State, err error) {
 		return state, err
 	}
 	return state, nil
-}
-
-// ShowPlan returns the JSON of a plan file, without the warnings around it.
-func (r *Runner) ShowPlan(ctx context.Context, file string) (object json.RawMessage, err error) {
-	cmd := r.Command(ctx, tfcli.Command("show", file).With(tfcli.Switch("json"), tfcli.Switch("no-color")))
-	cmd.Stderr = r.Target.Stderr
-	out, err := cmd.Output()
-	if err == nil {
-		err = tfcli.DecodeOutput(out, &object)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s show -json: %w", r.Target.Tool, err)
-	}
-	return object, nil
 }

@@ -123,7 +123,7 @@ func (s *Session) populate(ctx context.Context) (err error) {
 	s.Backend = backend.NewBinding(setup, s.Runner)
 	s.Guard = guard.NewPlans(ctx, s.Backend, s.Config.Records)
 	s.init = backend.NewInit(s.Backend)
-	s.Planner = fastplan.Planner{Runner: s.Runner, Backend: s.Backend, Config: s.Config, Variables: s.Variables}
+	s.Planner = fastplan.Planner{Root: planned{s}}
 	if err := s.writeLock(ctx, lastInit(t.Store).StateOnly); err != nil {
 		return err
 	}

@@ -13,12 +13,14 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/run/root/fastplan"
 	"rules_tf_mirror/tools/internal/run/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/printable"
@@ -43,11 +45,15 @@ func Run(ctx context.Context, s Settings, args []string, environ process.Env, te
 	if !c.parse() {
 		return c.becomeTool()
 	}
-	switch c.line.Command {
-	case "init":
+	switch {
+	case c.line.Command == "init":
 		return c.runInit(ctx)
-	case "get":
+	case c.line.Command == "get":
 		return c.runGet(ctx)
+	case c.FastPlans && fastplan.OnlyReads(c.line):
+		return c.runPlan(ctx)
+	case c.FastPlans && harmlessFlags[c.line.Command] != nil:
+		return c.runHiding(ctx)
 	}
 	return c.becomeTool()
 }
@@ -80,9 +86,35 @@ func (c *command) parse() bool {
 func (c command) becomeTool() (int, error) {
 	code, err := c.terminal.Replace(c.Program, slices.Concat([]string{c.Program}, c.args), c.environ)
 	if err != nil {
-		return 0, fmt.Errorf("cannot run %s: %w.\nAfter an upgrade or `bazel clean`, run with_mirror again in a new shell", c.Program, err)
+		return 0, c.cannotRun(err)
 	}
 	return code, nil
+}
+
+func (c command) cannotRun(err error) error {
+	return fmt.Errorf("cannot run %s: %w.\nAfter an upgrade or `bazel clean`, run with_mirror again in a new shell", c.Program, err)
+}
+
+// stepAside is becomeTool after work that an interrupt may have ended. reason, if any, says why no provider is hidden.
+func (c command) stepAside(ctx context.Context, reason error) (int, error) {
+	if err := ctx.Err(); err != nil {
+		return 0, err
+	}
+	c.explain(reason)
+	return c.becomeTool()
+}
+
+func (c command) explain(reason error) {
+	if reason != nil && fastplan.ModeOf(c.environ).Explains() {
+		fmt.Fprintf(c.terminal.Stderr, "Fast plans are not used: %v\n", reason)
+	}
+}
+
+// child prepares the real tool as a child of this process, for a command that leaves the wrapper more to do.
+func (c command) child(ctx context.Context) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, c.Program, c.args...)
+	cmd.Env = c.environ
+	return cmd
 }
 
 // options say how the tool would read the configuration for this command.

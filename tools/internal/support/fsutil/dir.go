@@ -1,0 +1,28 @@
+package fsutil
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// Size returns the bytes in and below a directory, as far as it can be read.
+func Size(dir string) (size int64) {
+	_ = Walk(dir, func(_ string, info fs.FileInfo) error {
+		size += info.Size()
+		return nil
+	})
+	return size
+}
+
+// LinkDir makes a symbolic link to a directory. It replaces another link, and fails if there is a copy in its place.
+func LinkDir(dir, link string) error {
+	if old, _ := os.Readlink(link); old == dir {
+		return nil
+	}
+	_ = os.Remove(link) // a copy stays, and makes Symlink fail
+	if err := os.MkdirAll(filepath.Dir(link), 0o755); err != nil {
+		return err
+	}
+	return os.Symlink(dir, link)
+}
