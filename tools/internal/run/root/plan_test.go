@@ -86,6 +86,20 @@ func TestChangeAfterPlan(t *testing.T) {
 	p.want(0, "2 added", "apply")
 }
 
+// with_mirror adds -plugin-dir flags, which a root does not use.
+func TestPlanUnderWithMirror(t *testing.T) {
+	p := withTerraform(t)
+	for _, flags := range [][2]string{{"-plugin-dir=/a '-plugin-dir=/b c'", ""}, {"-lock=false", "-lock=false -plugin-dir=/a"}} {
+		t.Setenv("TF_CLI_ARGS_init", flags[0])
+		p.ok("plan", "-replace=terraform_data.it")
+		t.Setenv("TF_CLI_ARGS_init", flags[1])
+		p.want(0, "1 added", "apply")
+	}
+	p.ok("plan", "-replace=terraform_data.it")
+	t.Setenv("TF_CLI_ARGS_init", "-plugin-dir=/a")
+	p.stops(errLostFlags, "apply", "-auto-approve")
+}
+
 func TestFinderFileAfterPlan(t *testing.T) {
 	for _, inPlace := range []bool{true, false} {
 		p := withTerraform(t)

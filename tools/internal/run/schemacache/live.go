@@ -125,7 +125,7 @@ func startLiveProxy(ctx context.Context, source, dir string, o LiveOptions) (*pr
 }
 
 // perRoot has the prefixes of the variables that differ between all roots, or are meant for terraform alone.
-var perRoot = []string{"PWD=", "TF_DATA_DIR=", "TF_REATTACH_PROVIDERS=", "TF_VAR_", "TF_WORKSPACE="}
+var perRoot = []string{"OLDPWD=", "PWD=", "TF_CLI_ARGS", "TF_DATA_DIR=", "TF_REATTACH_PROVIDERS=", "TF_VAR_", "TF_WORKSPACE="}
 
 // staticSchemas has the types of large providers whose schemas depend neither on perRoot nor on the working directory.
 var staticSchemas = []string{"aws", "awscc", "azurerm", "google", "google-beta"}

@@ -50,5 +50,8 @@ func (s Settings) Install() (string, error) {
 	if fsutil.Exists(wrapper) {
 		return wrapper, nil
 	}
-	return wrapper, fsutil.Link(helper, wrapper)
+	if err := fsutil.Link(helper, wrapper); err != nil && !fsutil.Exists(wrapper) { // a parallel run may have made it
+		return "", err
+	}
+	return wrapper, nil
 }
