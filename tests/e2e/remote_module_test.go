@@ -1,10 +1,15 @@
 package e2e
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/testtools"
 )
 
 // callOf is a module block.
@@ -39,10 +44,11 @@ func (p *project) publishModules() {
 	p.reg.Host(acmeHost).Module("acme/net/demo").Version("5.8.1", "git::"+net.URL()+"?ref="+commit)
 }
 
-// Remote modules are recorded with those that they call. From then on tests and root modules need no network.
+// Remote modules are recorded with those that they call. From then on tests, root modules and plain terraform need no network.
 func TestRemoteModules(t *testing.T) {
 	t.Parallel()
-	p := newRunningProject(t, "terraform", "acme/demo:1.0.0")
+	p := newRunningProject(t, "terraform", "acme/demo:1.0.0", "acme/demo:2.0.0")
+	p.setAttribute("serve_modules = True")
 	p.publishModules()
 	p.writeModule("modules/far", callOf("net", netSource, "~> 5.8")+"\noutput \"path\" {\n  value = module.net.path\n}\n")
 	p.writeModule("live", callOf("a", "../modules/far", "")+"\noutput \"path\" {\n  value = module.a.path\n}\n",
@@ -56,6 +62,7 @@ tf_root_module(name = "prod", module = ":live")
 	p.write("MODULE.bazel", p.read("MODULE.bazel")+"\ntf.module(source = \""+netSource+"\", version = \"~> 5.8\")\n")
 	p.pass("mod", "deps")
 	p.goOffline()
+	checkServedModules(p)
 	p.pass("test", "//...", "--lockfile_mode=error")
 	plan := p.pass("run", "--lockfile_mode=error", "//live:prod", "--", "plan", "-no-color")
 	if want := `path = ".terraform/modules/a.net.sub.base ../../`; !strings.Contains(plan.Stdout, want) {
@@ -63,6 +70,62 @@ tf_root_module(name = "prod", module = ":live")
 	}
 	if n := p.reg.Count(registry.Filter{}); n != 0 {
 		t.Errorf("%d requests: %+v", n, p.reg.Requests())
+	}
+}
+
+// checkServedModules runs plain commands under with_mirror, in an output base that has fetched nothing yet.
+func checkServedModules(p *project) {
+	const (
+		withMirror = "@tf_toolchains//:with_mirror"
+		onDemand   = "--@rules_tf_mirror//tf:on_demand"
+		installed  = `path = ".terraform/modules/a.net.sub.base ../../`
+	)
+	// The builds on demand must reach this server, with these options.
+	scratch := p.t.TempDir()
+	rc, launcher := filepath.Join(scratch, "bazelrc"), filepath.Join(scratch, "bazel")
+	options := fmt.Sprintf("build --repository_cache='%s' %s\n", p.ws.RepositoryCache, strings.Join(p.ws.Flags, " "))
+	p.must(os.WriteFile(rc, []byte(options), 0o644))
+	const script = "#!/bin/sh\necho >>'%s.calls'\nexec '%s' --nohome_rc --bazelrc='%s' --max_idle_secs=300 '%s' \"$@\"\n"
+	testtools.WriteScript(p.t, launcher, fmt.Sprintf(script, launcher, p.ws.Bazel, rc, strings.Join(p.ws.Startup, "' '")))
+	p.setEnv("BAZEL=" + launcher)
+	shell := func(flag, script string) string {
+		script = "export TF_CLI_ARGS=-no-color TG_NO_COLOR=true; " + script
+		return p.pass("run", "--lockfile_mode=error", flag, withMirror, "--", "sh", "-ec", script).Stdout
+	}
+	wantFetched := func(providers, modules, builds int) {
+		p.t.Helper()
+		calls, _ := os.ReadFile(launcher + ".calls")
+		got := []int{len(p.external("+demo_")), len(p.external("+module_")), len(calls)}
+		if want := []int{providers, modules, builds}; !slices.Equal(got, want) {
+			p.t.Errorf("providers, modules and builds on demand: %v, want %v", got, want)
+		}
+	}
+
+	p.fail([]string{"--env"}, "run", "--lockfile_mode=error", onDemand, withMirror, "--", "--env=sh")
+	wantFetched(0, 0, 0)
+	plans := shell(onDemand, "cp -R live copy; for d in live copy; do (cd $d; terraform init; terraform plan) & done; wait; rm -R copy")
+	if strings.Count(plans, installed) != 2 {
+		p.t.Errorf("want two plans with %s:\n%s", installed, plans)
+	}
+	wantFetched(1, 2, 3)
+
+	// Only the state needs the provider, so the first attempt misses it.
+	p.write("gone/main.tf", "")
+	p.write("gone/terraform.tfstate", `{"version": 4, "serial": 1, "lineage": "made-up", "resources": [{
+		"mode": "managed", "type": "demo_pet", "name": "pet", "provider": "provider[\"registry.terraform.io/acme/demo\"]",
+		"instances": [{"attributes": {"id": "a"}}]}]}`)
+	shell(onDemand, "terraform -chdir=gone init")
+	wantFetched(2, 2, 4)
+
+	const again = "rm -R gone live/.terraform*; cd live; terraform init -upgrade; terraform plan; rm -R .terraform*"
+	if plan := shell(onDemand+"=false", again); !strings.Contains(plan, installed) {
+		p.t.Errorf("want a plan with %s:\n%s", installed, plan)
+	}
+	if terragrunt := os.Getenv("TERRAGRUNT"); terragrunt != "" {
+		p.write("unit/terragrunt.hcl", "terraform {\n  source = \"../modules/far\"\n}\n")
+		if plan := shell(onDemand+"=false", "cd unit; "+terragrunt+" plan; rm -R ../unit"); !strings.Contains(plan, "modules/net.sub.base ") {
+			p.t.Errorf("want a plan in Terragrunt's copy:\n%s", plan)
+		}
 	}
 }
 

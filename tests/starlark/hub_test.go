@@ -74,8 +74,8 @@ func TestHubBuild(t *testing.T) {
 		"mirror_tree_solaris_amd64":                      "tf_mirror_tree",
 		"is_linux_amd64":                                 "config_setting",
 		"served":                                         "alias",
-		"served_linux_amd64":                             "tf_mirror",
-		"served_solaris_amd64":                           "tf_mirror",
+		"served_linux_amd64":                             "tf_served_mirror",
+		"served_solaris_amd64":                           "tf_served_mirror",
 		"with_mirror":                                    "tf_with_mirror",
 		"fmt":                                            "tf_command",
 		"terraform":                                      "alias",
@@ -147,7 +147,7 @@ func TestHubBuild(t *testing.T) {
 
 	// with_mirror goes without a provider that has no package for the platform.
 	served := rules["served_solaris_amd64"]
-	same(t, "served", []string{"@widget_2//:package"}, served.AttrStrings("packages"))
+	same(t, "served", `{"@widget_2//:package": "a.dev/acme/widget:1.4.0"}`, build.FormatString(served.Attr("packages")))
 	if served.Attr("missing") != nil || !strings.Contains(served.AttrString("refused"), "localhost:8443/acme/widget") {
 		t.Errorf("want the provider without a package among the refused:\n%s", build.FormatString(served.Call))
 	}

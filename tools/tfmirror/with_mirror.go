@@ -12,6 +12,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/run/withmirror"
+	"rules_tf_mirror/tools/internal/run/withmirror/ondemand"
 	"rules_tf_mirror/tools/internal/run/withmirror/wrapper"
 	"rules_tf_mirror/tools/internal/support/process"
 )
@@ -31,6 +32,7 @@ type withMirrorFlags struct {
 	fastPlans          bool
 	index              string
 	archives           []string
+	buildFlags         []string
 	servesModules      bool
 }
 
@@ -72,7 +74,9 @@ func newWithMirrorCommand(env *environment) *cobra.Command {
 	f.StringVar(&flags.index, "index", "", "the index of the mirror")
 	f.StringArrayVar(&flags.archives, "archive", nil, "the archive of a module, in the order of the index; repeatable")
 	f.BoolVar(&flags.servesModules, "serve-modules", false, "the value of serve_modules")
-	for _, name := range []string{"tool", "program", "local", "package", "fast-plans", "index", "archive", "serve-modules"} { // for the target
+	f.StringArrayVar(&flags.buildFlags, "build-flag", nil, "a flag for fetching on demand; repeatable")
+	forTheTarget := []string{"tool", "program", "local", "package", "fast-plans", "index", "archive", "serve-modules", "build-flag"}
+	for _, name := range forTheTarget {
 		_ = f.MarkHidden(name)
 	}
 	return cmd
@@ -97,10 +101,20 @@ func (f withMirrorFlags) settings() (s wrapper.Settings, err error) {
 		Tool: provider.Tool(f.tool), Program: f.program, FastPlans: f.fastPlans, Quiet: f.quiet,
 		ServesModules: f.servesModules, Workspace: os.Getenv("BUILD_WORKSPACE_DIRECTORY"),
 	}
-	if f.index != "" {
-		s.Mirror, err = withmirror.ReadIndex(f.index, f.archives)
+	if f.index == "" {
+		return s, nil
 	}
-	return s, err
+	if s.Mirror, err = withmirror.ReadIndex(f.index, f.archives); err != nil {
+		return s, err
+	}
+	if s.OnDemand, err = ondemand.Open(f.index, &s.Mirror, s.Workspace, f.buildFlags); err != nil {
+		return s, err
+	}
+	if s.OnDemand != nil && f.env != "" {
+		return s, fmt.Errorf("--env cannot be used with %s, because the variables would name no provider.\n"+
+			"Give with_mirror a command, or pass Bazel %[1]s=false", ondemand.Flag)
+	}
+	return s, nil
 }
 
 func (env *environment) withMirror(ctx context.Context, flags withMirrorFlags, command []string) error {

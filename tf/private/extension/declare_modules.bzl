@@ -43,6 +43,7 @@ def declare_modules(config, packages, facts):
             tool = json.encode(_tool_releases(config, facts)) if needs_tool else "",
         )
         shown.append({
+            "fact": fact,
             "label": "@{}//:package".format(repository),
             "module": package | {"subdir": member(fact, "subdir", "")},
         })

@@ -140,6 +140,10 @@ def _module_repo_impl(repository_ctx):
         _cut_links(repository_ctx, result.stdout.splitlines())
     stamp = json.encode({"content": package["content"], "name": repository_ctx.attr.package_name})
     repository_ctx.file("module.json", stamp + "\n", executable = False)
+
+    # For with_mirror, if it fetches on demand and so cannot depend on the target.
+    description = json.encode({"archive": archive, "package": package})
+    repository_ctx.file("package.json", description + "\n", executable = False, legacy_utf8 = False)
     repository_ctx.file("BUILD.bazel", _BUILD.format(
         archive = repr(archive),
         package = repr(json.encode(package)),

@@ -1,6 +1,7 @@
 """Rules that generated repositories use: a package, a mirror of one platform, and a copy of it in one folder."""
 
 load(":needs.bzl", "ALL_MODULES", "NeedsInfo", "if_needed", "widen")
+load(":on_demand.bzl", "if_on_demand")
 load(":providers.bzl", "TfMirrorInfo", "TfPackageInfo")
 load(":schema.bzl", "SchemaInfo", "package_inputs", "schema_aspect")
 
@@ -96,7 +97,7 @@ def _tf_mirror_impl(ctx):
         "refused_modules": json.decode(ctx.attr.refused_modules),
         "schemas": {stamp.path: schema.path for stamp, schema in schemas.items()},
         "selected": json.decode(ctx.attr.selected),
-    }, indent = "  ") + "\n")
+    } | ({"deferred": json.decode(ctx.attr.deferred)} if ctx.attr.deferred else {}), indent = "  ") + "\n")
     info = TfMirrorInfo(
         index = index,
         inputs = depset(package_inputs(ctx, packages) + [module.archive for module, _ in modules]),
@@ -116,6 +117,7 @@ tf_mirror = rule(
     implementation = _tf_mirror_impl,
     attrs = {
         "checksums": attr.string(default = "{}", doc = "`sha256` and `signed` of each package by `source/version`, as JSON."),
+        "deferred": attr.string(doc = "What is fetched on demand, as JSON; see tools/internal/run/withmirror/ondemand."),
         "mirror_json": attr.string(doc = "Path of the `mirror_json` file that sync maintains, for messages."),
         "missing": attr.string_list(doc = "Why this mirror is unavailable. Such a target depends on no package."),
         "modules": attr.label_keyed_string_dict(
@@ -167,6 +169,34 @@ def tf_available_mirror(name, packages = {}, modules = {}, **kwargs):
         names = [module["source"]] + (["{source}/{version}".format(**module)] if module["version"] else [])
         needed_modules = needed_modules | if_needed(names + [ALL_MODULES], {label: description}, {})
     tf_mirror(name = name, modules = needed_modules, packages = needed_packages, schemas = needed_packages, **kwargs)
+
+def tf_served_mirror(name, packages = {}, modules = {}, module_facts = "{}", checksums = "{}", **kwargs):
+    """The `tf_mirror` of `with_mirror`. On demand, it names the repositories of its packages instead of depending on them.
+
+    Args:
+        name: name of the target.
+        packages: `source:version` of provider packages, by label.
+        modules: as `tf_mirror` takes them.
+        module_facts: their `module/package/` facts by label, as JSON.
+        checksums: as `tf_mirror` takes them.
+        **kwargs: for `tf_mirror`.
+    """
+    facts, sums = json.decode(module_facts), json.decode(checksums)
+    repository = lambda label: {"repository": native.package_relative_label(label).repo_name}
+    deferred = {"modules": [], "packages": []}
+    for label, entry in packages.items():
+        source, _, version = entry.rpartition(":")
+        deferred["packages"].append({"source": source, "version": version} | sums[source + "/" + version] | repository(label))
+    for label, description in modules.items():
+        deferred["modules"].append(json.decode(description) | {"package": facts[label]} | repository(label))
+    tf_mirror(
+        name = name,
+        checksums = checksums,
+        deferred = if_on_demand(json.encode(deferred), ""),
+        modules = if_on_demand({}, modules),
+        packages = if_on_demand([], packages.keys()),
+        **kwargs
+    )
 
 # In a sandbox the stamp is a link to the file beside the folder. The copy must be writable while it is made.
 _COPY = """set -eu

@@ -4,6 +4,7 @@ load(":fast_plans.bzl", "FAST_PLANS", "FastPlansInfo")
 load(":launcher.bzl", "HELPER_TOOLCHAIN", "launcher", "runfile")
 load(":mirror.bzl", "ArchivesInfo")
 load(":providers.bzl", "TfMirrorInfo", "TfToolInfo")
+load(":version.bzl", "VersionInfo")
 
 visibility("public")  # loaded by generated repositories
 
@@ -18,9 +19,16 @@ def _tf_with_mirror_impl(ctx):
     ctx.actions.symlink(output = program, target_file = tool.file, is_executable = True)
     args = ["with-mirror", "--tool", tool.name, "--program", {"runfile": runfile(program)}] + ([] if tool.version else ["--local"])
     mirror = ctx.attr.mirror[TfMirrorInfo]
-    args += ["--index", {"runfile": runfile(mirror.index)}, "--fast-plans={}".format(ctx.attr._fast_plans[FastPlansInfo].enabled)]
+    fast_plans = ctx.attr._fast_plans[FastPlansInfo].enabled
+    args += ["--index", {"runfile": runfile(mirror.index)}, "--fast-plans={}".format(fast_plans)]
     if ctx.attr.serve_modules:
         args.append("--serve-modules")
+
+    # A build on demand repeats these, so that Bazel keeps its analysis.
+    args.append("--build-flag=--{}".format(Label("//tf:on_demand")))
+    args.append("--build-flag=--{}={}".format(ctx.attr._fast_plans.label, fast_plans))
+    if ctx.attr._version[VersionInfo].version:
+        args.append("--build-flag=--{}={}".format(ctx.attr._version.label, ctx.attr._version[VersionInfo].version))
 
     # A stamp leads to its package. As runfiles, the directories would be read once more.
     stamps = [package.stamp for package in mirror.packages]
@@ -38,6 +46,7 @@ tf_with_mirror = rule(
         "serve_modules": attr.bool(),
         "tool": attr.label(mandatory = True, providers = [TfToolInfo]),
         "_fast_plans": FAST_PLANS,
+        "_version": attr.label(default = Label("//tf:version")),
     },
     doc = "Runs any command with the tool on PATH, and with the mirror as the only source of providers.",
     executable = True,

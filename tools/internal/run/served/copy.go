@@ -34,7 +34,7 @@ type stamp struct {
 
 // directory is the modules directory of one configuration.
 type directory struct {
-	tool    provider.Tool
+	modules *Modules
 	root    string // of the configuration
 	path    string // absolute
 	spelled string // as modules.json has it
@@ -44,8 +44,8 @@ type directory struct {
 	warnings []string
 }
 
-func openDirectory(root, dataDir string, tool provider.Tool) *directory {
-	d := &directory{tool: tool, root: root, spelled: filepath.Join(dataDir, "modules"), old: map[string]config.Record{}}
+func openDirectory(root, dataDir string, m *Modules) *directory {
+	d := &directory{modules: m, root: root, spelled: filepath.Join(dataDir, "modules"), old: map[string]config.Record{}}
 	d.path = fsutil.Absolute(root, d.spelled)
 	records, _ := config.ReadRecords(d.recordsFile()) // a damaged file is replaced
 	for _, r := range records {
@@ -80,7 +80,7 @@ func (d *directory) install(record config.Record, constraint string, c choice, i
 		return false, nil
 	}
 
-	fresh, remove, err := d.unpack(record, c.pkg)
+	fresh, remove, err := d.unpack(record, *c.pkg)
 	if err != nil {
 		return false, err
 	}
@@ -118,7 +118,12 @@ func (d *directory) fits(call config.Record, constraint string) bool {
 }
 
 // unpack verifies a package, and puts its files beside the copies.
-func (d *directory) unpack(record config.Record, pkg *stage.RemoteModule) (dir string, remove func(), err error) {
+func (d *directory) unpack(record config.Record, pkg stage.RemoteModule) (dir string, remove func(), err error) {
+	if d.modules.Fetch != nil {
+		if pkg, err = d.modules.Fetch(pkg); err != nil {
+			return "", nil, err
+		}
+	}
 	if err := os.MkdirAll(d.path, 0o755); err != nil {
 		return "", nil, err
 	}
@@ -128,7 +133,7 @@ func (d *directory) unpack(record config.Record, pkg *stage.RemoteModule) (dir s
 	}
 	remove = func() { _ = os.RemoveAll(scratch) }
 	dir = filepath.Join(scratch, "files")
-	if err := stage.Unpack(record, pkg, dir); err != nil {
+	if err := stage.Unpack(record, &pkg, dir); err != nil {
 		remove()
 		return "", nil, err
 	}
@@ -189,7 +194,7 @@ const (
 )
 
 func (d *directory) compare(files map[string]string, dir string) condition {
-	isConfiguration := func(name string) bool { return config.IsConfiguration(filepath.Base(name), d.tool) }
+	isConfiguration := func(name string) bool { return config.IsConfiguration(filepath.Base(name), d.modules.Tool) }
 	names := fsutil.ListFiles(dir)
 	if len(names) == 0 && len(files) > 0 {
 		return incomplete

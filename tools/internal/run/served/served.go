@@ -30,6 +30,9 @@ type Modules struct {
 	Tool      provider.Tool
 	Workspace string       // absolute; empty if it is unknown, and no pin applies then
 	Mirror    stage.Mirror // its archives have absolute paths
+
+	// Fetch returns a module with its archive. It is nil if all of Mirror have theirs.
+	Fetch func(stage.RemoteModule) (stage.RemoteModule, error)
 }
 
 // Command is a command of the tool that is about to run.
@@ -71,7 +74,7 @@ func (m *Modules) Install(c Command) (Result, error) {
 	}
 	c.Dir = fsutil.RealPath(c.Dir)
 	upgrade, noDownloads := c.upgrade()
-	dir := openDirectory(c.Dir, cmp.Or(c.DataDir, stage.DataFolder), m.Tool)
+	dir := openDirectory(c.Dir, cmp.Or(c.DataDir, stage.DataFolder), m)
 	w := walk{modules: m, chooser: m.chooserFor(c.Dir), dir: dir, isUpgrade: upgrade != ""}
 	records := config.Follow(c.Dir, config.Options{
 		Tool: m.Tool, Tests: true, TestDir: c.Line.Value("test-directory"), Inputs: c.Inputs, Install: w.visit,

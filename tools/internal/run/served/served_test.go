@@ -75,8 +75,8 @@ func (b *bed) lock(calls ...string) {
 	result := b.Resolve(calls, moduletest.Upgrade)
 	for _, a := range result.Answers {
 		b.must(a.Err)
-		i := slices.IndexFunc(b.modules.Mirror.Modules, func(m stage.RemoteModule) bool { return m.Source == a.Package() && m.Version == a.Selected })
-		if i >= 0 {
+		isSame := func(m stage.RemoteModule) bool { return m.Source == a.Package() && m.Version == a.Selected }
+		if i := slices.IndexFunc(b.modules.Mirror.Modules, isSame); i >= 0 {
 			b.modules.Mirror.Modules[i].Constraints = append(b.modules.Mirror.Modules[i].Constraints, a.Version)
 			continue
 		}
@@ -310,7 +310,8 @@ func TestPinsOfRoots(t *testing.T) {
 	b.write("main.tf", call("m", net, "~> 1.0"))
 	pinFor := func(holder string) {
 		b.modules.Mirror.Pins = []stage.Pin{{
-			Source: "registry.terraform.io/" + net, Version: "1.0.0", WantedBy: []wantedby.Reason{{Kind: wantedby.Pin, Place: holder, Detail: "module.m"}},
+			Source: "registry.terraform.io/" + net, Version: "1.0.0",
+			WantedBy: []wantedby.Reason{{Kind: wantedby.Pin, Place: holder, Detail: "module.m"}},
 		}}
 	}
 	root := func(name, version string) string {
@@ -334,7 +335,8 @@ func TestPinsOfRoots(t *testing.T) {
 		t.Errorf("want a conflict that names both roots, got %v", err)
 	}
 	b.must(os.Remove(b.path("BUILD.bazel")))
-	b.write("../tf_inventory.json", `{"version": 1, "roots": [{"label": "//envs:prod", "module": "live", "remote_modules": ["acme/net/aws/1.0.0"]}]}`)
+	b.write("../tf_inventory.json", `{"version": 1,
+		"roots": [{"label": "//envs:prod", "module": "live", "remote_modules": ["acme/net/aws/1.0.0"]}]}`)
 	b.must(os.RemoveAll(b.path(".terraform")))
 	b.serve(0, "init")
 	b.wantFile("m/main.tf", "# 1.0.0")
@@ -371,7 +373,8 @@ func TestLeavesOtherCommandsAlone(t *testing.T) {
 	}
 	b.serve(1, "init")
 	const secret = "hunter2"
-	if warning := b.serve(1, "init", "-var=source_of=https://jo:"+secret+"@files.acme.dev/x.zip").Warnings[0]; strings.Contains(warning, secret) {
+	warning := b.serve(1, "init", "-var=source_of=https://jo:"+secret+"@files.acme.dev/x.zip").Warnings[0]
+	if strings.Contains(warning, secret) {
 		t.Errorf("the warning has the password:\n%s", warning)
 	}
 	if _, err := os.Stat(b.path(".terraform")); !errors.Is(err, fs.ErrNotExist) {

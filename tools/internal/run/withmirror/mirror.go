@@ -36,7 +36,9 @@ func Open(ctx context.Context, settings wrapper.Settings, stamps []string) (m Mi
 	if m.packages, err = openPackages(ctx, settings, stamps); err != nil {
 		return Mirror{}, err
 	}
-	settings.Mirror.Packages = describe(m.packages, settings.Mirror.Packages)
+	if settings.OnDemand == nil {
+		settings.Mirror.Packages = describe(m.packages, settings.Mirror.Packages)
+	}
 	m.settings = settings
 	if m.wrapper, err = settings.Install(); err != nil {
 		return Mirror{}, fmt.Errorf("cannot create a directory for PATH: %w", err)
@@ -66,7 +68,8 @@ func ReadIndex(file string, archives []string) (stage.Mirror, error) {
 func describe(packages []unpacked.Package, indexed []stage.Package) (described []stage.Package) {
 	for _, p := range packages {
 		pkg := stage.Package{Source: p.Source.String(), Version: p.Version.String()}
-		if i := slices.IndexFunc(indexed, func(o stage.Package) bool { return o.Source == pkg.Source && o.Version == pkg.Version }); i >= 0 {
+		isSame := func(other stage.Package) bool { return other.Source == pkg.Source && other.Version == pkg.Version }
+		if i := slices.IndexFunc(indexed, isSame); i >= 0 {
 			pkg = indexed[i]
 		}
 		pkg.Stamp = p.Stamp

@@ -32,6 +32,9 @@ func (c command) runInit(ctx context.Context) (int, error) {
 		return c.stepAside(ctx, err)
 	}
 	result, err := c.tryInit(ctx)
+	if err == nil && result.code != 0 {
+		c, result, err = c.retryWithMissing(ctx, result)
+	}
 	if errors.Is(err, errDoubt) {
 		return c.stepAside(ctx, err)
 	}

@@ -6,15 +6,23 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/served"
+	"rules_tf_mirror/tools/internal/run/stage"
 )
 
 // withModules installs the locked remote modules for init or get, and returns the command that leaves them in place.
-func (c command) withModules(context.Context) (command, error) {
+func (c command) withModules(ctx context.Context) (command, error) {
 	if !c.ServesModules {
 		return c, nil
 	}
 	modules := served.Modules{Tool: c.Tool, Workspace: c.Workspace, Mirror: c.Mirror}
-	result, err := modules.Install(served.Command{Dir: c.dir, DataDir: c.environ.Get("TF_DATA_DIR"), Line: c.line, Inputs: c.options().Inputs})
+	if c.OnDemand != nil {
+		modules.Fetch = func(m stage.RemoteModule) (stage.RemoteModule, error) {
+			return c.OnDemand.Module(ctx, m, c.terminal.Stderr)
+		}
+	}
+	result, err := modules.Install(served.Command{
+		Dir: c.dir, DataDir: c.environ.Get("TF_DATA_DIR"), Line: c.line, Inputs: c.options().Inputs,
+	})
 	if err != nil {
 		return c, err
 	}

@@ -8,6 +8,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/run/digest"
 	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/run/withmirror/ondemand"
 	"rules_tf_mirror/tools/internal/run/withmirror/unpacked"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/params"
@@ -23,6 +24,8 @@ type Settings struct {
 
 	ServesModules bool   `json:"serve_modules"`
 	Workspace     string `json:"workspace"` // empty outside `bazel run`
+
+	OnDemand *ondemand.Fetcher `json:"on_demand"` // nil if all of Mirror has been fetched
 }
 
 // Install returns the path of a wrapper with these settings. It has the tool's name, and its directory has no other executable.
