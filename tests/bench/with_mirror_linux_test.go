@@ -20,13 +20,13 @@ var unitCount = flag.Int("units", 12, "number of Terragrunt units in BenchmarkWi
 const withMirror = "bazel run --lockfile_mode=error --run_env=XDG_CACHE_HOME=\"$HOME/.cache\" @tf_toolchains//:with_mirror -- "
 
 // BenchmarkWithMirror runs the same commands with and without with_mirror, each in a new clone: `terragrunt run --all plan` over
-// aws units with applied states, and `init` and `plan` of one such root. The plain tool links its providers from a plugin cache
-// with -plugin-dir, which is its fastest way. Both sides find terraform and Terragrunt installed.
+// aws units with applied states, and `init` and `plan` of one such root, with committed lock files or none. The plain tool links its
+// providers from a plugin cache with -plugin-dir, which is its fastest way. Both sides find terraform and Terragrunt installed.
 //
 // "plain" and "warm" leave out restoring the cache, and "warm" has a running Bazel server. "plain-fresh" and "fresh" include
 // it, and "fresh" starts without a server or an output base. CPU time includes the server's, and memory lists it apart.
 //
-//	unshare -rn go test ./tests/bench -run '^$' -bench WithMirror/terragrunt/locked -benchtime 1x -timeout 1h
+//	unshare -rn go test ./tests/bench -run '^$' -bench WithMirror/terragrunt/committed -benchtime 1x -timeout 1h
 func BenchmarkWithMirror(b *testing.B) {
 	r := newTerragruntRepository(b, *unitCount)
 	for _, c := range []struct {
@@ -37,9 +37,9 @@ func BenchmarkWithMirror(b *testing.B) {
 		{"root", "root", "sh -c 'terraform init -no-color && terraform plan -no-color -lock=false'", 1},
 	} {
 		b.Run(c.name, func(b *testing.B) {
-			for _, lockFiles := range []string{"locked", "unlocked"} {
+			for _, lockFiles := range []string{"committed", "none"} {
 				b.Run(lockFiles, func(b *testing.B) {
-					r.in(b).compare(task{dir: c.dir, command: c.command, plans: c.plans, hasLockFiles: lockFiles == "locked"})
+					r.in(b).compare(task{dir: c.dir, command: c.command, plans: c.plans, hasLockFiles: lockFiles == "committed"})
 				})
 			}
 		})
