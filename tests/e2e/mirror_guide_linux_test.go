@@ -21,11 +21,10 @@ func TestMirrorGuide(t *testing.T) {
 	t.Parallel()
 	requireFacts(t)
 	guide := string(readFile(t, moduleDir, "docs", "start", "lock-providers.md"))
-	declaration := snippets(t, guide, "(?s)```starlark\n(.*?)```")[0]
 	commands := snippets(t, guide, `(?m)^    bazel (run .*)`)
 	outputs := snippets(t, guide, "(?s)```text\n(.*?)```")
 	readme := string(readFile(t, moduleDir, "README.md"))
-	for _, text := range append([]string{declaration}, commands...) {
+	for _, text := range commands {
 		if !strings.Contains(readme, text) {
 			t.Errorf("the README lacks this text of the guide:\n%s", text)
 		}
@@ -37,7 +36,7 @@ func TestMirrorGuide(t *testing.T) {
 		}
 	}
 
-	p := newMirrorOnlyProject(t, declaration)
+	p := newMirrorOnlyProject(t)
 	modules := p.serveBazelModules()
 	follow(p, 0)
 	checkRecordCommand(p)
@@ -97,7 +96,7 @@ func TestTerragruntGuide(t *testing.T) {
 		_, _ = w.Write(registry.Files{"app/main.tf": required("~> 2.0") + petNamed}.TarGz())
 	}))
 	defer source.Close()
-	p.must(p.ws.Append(".gitignore", ".terragrunt-cache/\n.terraform.lock.hcl\n"))
+	p.must(p.ws.Append(".gitignore", ".terragrunt-cache/\n"))
 	p.write("modules/db/main.tf", required("~> 1.0")+"resource \"demo_pet\" \"pet\" { prefix = \"db\" }\n"+
 		"output \"name\" { value = demo_pet.pet.prefix }\n")
 	p.write("live/db/terragrunt.hcl", "terraform {\n  source = \"../../modules//db\"\n}\n")
@@ -120,10 +119,11 @@ func TestTerragruntGuide(t *testing.T) {
 			t.Errorf("%s did not install %s:\n%s", unit, version, lock)
 		}
 	}
+	job.pass("run", "//:providers_lock", "--", "--check", "--base="+workspace.BaseRef) // with the lock files that Terragrunt has written
+	job.pass("run", "//:sync")
 	if got := job.paste(".", "bazel query --output=package //..."); strings.TrimSpace(got) != "modules/db" {
 		t.Errorf("want no package in Terragrunt's cache, got:\n%s", got)
 	}
-	job.pass("run", "//:sync", "--", "--check")
 	p.wantSilence()
 
 	// Bazel marks its vendor directory, so sync and fmt leave a module there alone.
@@ -169,11 +169,11 @@ func newGuideProject(t *testing.T) *project {
 	return p
 }
 
-// newMirrorOnlyProject has one root module, and declaration in place of the installer's tf.download.
-func newMirrorOnlyProject(t *testing.T, declaration string) *project {
+// newMirrorOnlyProject has two root modules, and no BUILD file for them.
+func newMirrorOnlyProject(t *testing.T) *project {
 	p := newGuideProject(t)
 	p.write("live/main.tf", required("~> 1.0")+"resource \"demo_pet\" \"pet\" { prefix = \"my\" }\n")
-	p.replace("MODULE.bazel", snippets(t, p.read("MODULE.bazel"), `(?s)(tf\.download\(.*?\n\)\n)`)[0], declaration)
+	p.write("other/main.tf", "terraform {\n  required_providers {\n    widget = { source = \""+acmeHost+"/acme/widget\" }\n  }\n}\n")
 	return p
 }
 

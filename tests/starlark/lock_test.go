@@ -155,6 +155,15 @@ func TestProvidersLock(t *testing.T) {
 	}
 	same(t, "arguments", append(plain, "--dependency-lock", m{"workspace": "live/prod/.terraform.lock.hcl"}), args)
 
+	// A pattern alone is no mistake: it stays behind when MODULE.bazel gets a hand-written mirror.
+	args, _, _, err = analyze(t, "providers_lock", helperRunfile, fakebazel.Struct{"requirements": l{"...", "prod/..."}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	same(t, "arguments", plain, args)
+	_, _, _, err = analyze(t, "requirements_test", helperRunfile, fakebazel.Struct{"requirements": l{"prod/..."}, "srcs": l{}})
+	fails(t, err, `the pattern "prod/..."`)
+
 	for want, attrs := range map[string]fakebazel.Struct{
 		`requirements = ["live/prod"],`:  {"lock_files": true},
 		"mirror_json needs root modules": {"mirror_json": "providers.json"},

@@ -105,9 +105,8 @@ func configure(w workspace, o options) (next string, notes []string, err error) 
 		return "", nil, err
 	}
 
-	usesSync := m.mirrorJSON() != "" && !w.top.locksWithoutSync()
-	if isNew || !usesSync { // otherwise sync has placed the lock target, perhaps in another package
-		w.top.addLockTarget(m.repository())
+	if isNew || m.mirrorJSON() == "" { // otherwise sync may have placed the lock target in another package
+		w.top.addLockTarget(m.repository(), isNew)
 		if w.top.lockLabel() == "" {
 			notes = append(notes, "The name "+lockTarget+" is taken, so that target was not added. Declare a "+lockRule+
 				" with another name, and use that in your workflows.")
@@ -115,7 +114,7 @@ func configure(w workspace, o options) (next string, notes []string, err error) 
 	}
 	sync := w.top.addAlias(m.repository(), "sync")
 	w.top.addAlias(m.repository(), "roots")
-	if usesSync {
+	if usesSync := m.mirrorJSON() != "" && !w.top.locksWithoutSync(); usesSync {
 		return "bazel run " + sync, notes, nil
 	}
 	return "bazel run " + cmp.Or(w.top.lockLabel(), sync), notes, nil

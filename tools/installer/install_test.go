@@ -172,7 +172,7 @@ func TestNewWorkspace(t *testing.T) {
 	f.equal("MODULE.bazel", fresh, f.text("MODULE.bazel"))
 	f.equal("number of reported files", len(f.files()), len(reported.FindAllString(log, -1)))
 	f.equal("Go version", "1.26.3\n", f.text(archiveDir+"/.go-version"))
-	f.equal("next command", true, strings.HasSuffix(log, "cd '"+f.dir+"'\n    bazel run //:sync\n"))
+	f.equal("next command", true, strings.HasSuffix(log, "cd '"+f.dir+"'\n    bazel run //:providers_lock\n"))
 	for name, parse := range map[string]func(string, []byte) (*build.File, error){
 		"MODULE.bazel": build.ParseModule, "BUILD.bazel": build.ParseBuild,
 	} {

@@ -2,12 +2,14 @@ package main
 
 import (
 	"fmt"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/bazelbuild/buildtools/build"
 
+	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -21,6 +23,13 @@ const aliasText = `alias(
     name = %q,
     actual = %q,
     tags = ["manual"],
+)`
+
+// The lock target of a new workspace needs no edit for any directory.
+const patternText = `%s(
+    name = %q,
+    mirror_json = "providers.json",
+    requirements = ["..."],
 )`
 
 // topPackage is the top-level BUILD file of a workspace.
@@ -76,7 +85,7 @@ func (p topPackage) lockLabel() string {
 	return ""
 }
 
-// locksWithoutSync reports whether the lock target lists the root modules by hand. Sync would have given them BUILD files.
+// locksWithoutSync reports whether the lock target has requirements, and none has a module. Sync would have given them BUILD files.
 func (p topPackage) locksWithoutSync() bool {
 	var dirs []string
 	for _, c := range p.calls() {
@@ -84,22 +93,34 @@ func (p topPackage) locksWithoutSync() bool {
 			dirs = append(dirs, c.AttrStrings("requirements")...)
 		}
 	}
-	hasModule := func(dir string) bool {
-		file := filepath.Join(p.dir, dir, "BUILD")
-		return strings.Contains(fsutil.Load(file+".bazel")+fsutil.Load(file), "tf_module")
-	}
-	return len(dirs) > 0 && !slices.ContainsFunc(dirs, hasModule)
+	return len(dirs) > 0 && !slices.ContainsFunc(dirs, p.hasModule)
 }
 
-// addLockTarget serves those who list their providers in MODULE.bazel and never run sync.
-func (p topPackage) addLockTarget(repository string) {
+// hasModule reports whether a directory, or one that a pattern matches, has a tf_module.
+func (p topPackage) hasModule(requirement string) bool {
+	dir := filepath.Join(p.dir, requirement)
+	files := []string{filepath.Join(dir, "BUILD.bazel"), filepath.Join(dir, "BUILD")}
+	if path.Base(requirement) == "..." {
+		files, _ = config.OwnFiles(filepath.Join(p.dir, path.Dir(requirement)))
+	}
+	return slices.ContainsFunc(files, func(file string) bool {
+		return slices.Contains(fsutil.BuildFiles, filepath.Base(file)) && strings.Contains(fsutil.Load(file), "tf_module")
+	})
+}
+
+// addLockTarget declares one that gathers the whole workspace, or else one for the providers that MODULE.bazel lists.
+func (p topPackage) addLockTarget(repository string, gathers bool) {
 	if p.lockLabel() != "" || !p.isFree(lockTarget) {
 		return
 	}
 	if !slices.ContainsFunc(p.statements(), loadsLockRule) {
 		p.addLoad(fmt.Sprintf("load(%q, %q)\n", repository+"//tf:defs.bzl", lockRule))
 	}
-	p.addParagraph(fmt.Sprintf("%s(name = %q)", lockRule, lockTarget))
+	text := "%s(name = %q)"
+	if gathers {
+		text = patternText
+	}
+	p.addParagraph(fmt.Sprintf(text, lockRule, lockTarget))
 	p.changed("added //:%s", lockTarget)
 }
 

@@ -9,6 +9,7 @@ func TestTargets(t *testing.T) {
 	const (
 		load = `load("@rules_tf_mirror//tf:defs.bzl", "tf_providers_lock")` + "\n"
 		lock = "\n" + `tf_providers_lock(name = "providers_lock")` + "\n"
+		all  = "\ntf_providers_lock(\n    name = \"providers_lock\",\n    mirror_json = \"providers.json\",\n    requirements = [\"...\"],\n)\n"
 
 		gathers = "tf_providers_lock(name='lock', requirements=['live'])\n"
 	)
@@ -22,13 +23,13 @@ func TestTargets(t *testing.T) {
 	}{
 		"BUILD with a taken name": {
 			files{"BUILD": "\"\"\"Doc.\"\"\"\n\n# Copies.\nrsync(name='sync')\n"}, "BUILD",
-			"\"\"\"Doc.\"\"\"\n\n" + load + "\n# Copies.\nrsync(name='sync')\n" + lock + alias("roots"), "@rules_tf_mirror//tf:sync",
+			"\"\"\"Doc.\"\"\"\n\n" + load + "\n# Copies.\nrsync(name='sync')\n" + all + alias("roots"), "//:providers_lock",
 		},
 		"a source file, and a directory called build": {
-			files{"roots": "", "build/x": ""}, "BUILD.bazel", load + lock + alias("sync"), "//:sync",
+			files{"roots": "", "build/x": ""}, "BUILD.bazel", load + all + alias("sync"), "//:providers_lock",
 		},
 		"a script called build": { // which a disk that ignores case also opens as BUILD
-			files{"build": "#!/bin/sh\nzip -r lambda.zip src\n"}, "BUILD.bazel", load + lock + alias("sync") + alias("roots"), "//:sync",
+			files{"build": "#!/bin/sh\nzip -r lambda.zip src\n"}, "BUILD.bazel", load + all + alias("sync") + alias("roots"), "//:providers_lock",
 		},
 		"providers in MODULE.bazel": {
 			files{"MODULE.bazel": listed}, "BUILD.bazel", load + lock + alias("sync") + alias("roots"), "//:providers_lock",
@@ -44,6 +45,14 @@ func TestTargets(t *testing.T) {
 		"requirements from sync": {
 			files{"MODULE.bazel": dependency + download, "BUILD.bazel": load + gathers, "live/BUILD.bazel": "tf_module(name='live')"},
 			"BUILD.bazel", load + gathers + alias("sync") + alias("roots"), "//:sync",
+		},
+		"a pattern": {
+			files{"MODULE.bazel": dependency + download, "BUILD.bazel": load + all, "live/db/BUILD": "go_library(name='db')"},
+			"BUILD.bazel", load + all + alias("sync") + alias("roots"), "//:providers_lock",
+		},
+		"a pattern after sync": {
+			files{"MODULE.bazel": dependency + download, "BUILD.bazel": load + all, "live/db/BUILD": "tf_module(name='db')"},
+			"BUILD.bazel", load + all + alias("sync") + alias("roots"), "//:sync",
 		},
 		"sync has placed the lock target": {
 			files{"MODULE.bazel": dependency + download}, "BUILD.bazel", alias("sync")[1:] + alias("roots"), "//:sync",

@@ -42,6 +42,9 @@ func (env *environment) printLock(flags lockFlags, report *lock.Report, tool pro
 	if len(report.Problems) > 0 {
 		messages, code = append(messages, report.Problems...), worse(code, codeInput)
 	}
+	if len(messages) > 0 && len(report.Exclusions) > 0 {
+		messages = append(messages, exclusionAdvice(report.Exclusions))
+	}
 	if len(report.Differences) > 0 {
 		code = worse(code, codeDifference)
 	}
@@ -69,6 +72,11 @@ func (env *environment) printLock(flags lockFlags, report *lock.Report, tool pro
 		return fail(code, nil)
 	}
 	return fail(code, errors.New(strings.Join(messages, "\n")))
+}
+
+// exclusionAdvice offers the directives that leave out the directories with errors.
+func exclusionAdvice(lines []string) string {
+	return "Repair these directories, or leave them out with these lines in the top-level BUILD file:\n    " + strings.Join(lines, "\n    ")
 }
 
 // summarize says in a few lines what a run has done.

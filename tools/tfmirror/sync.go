@@ -126,7 +126,9 @@ func (s *syncRun) print() error {
 	if len(messages) > 0 {
 		s.code = worse(s.code, codeInput)
 	}
-	if r.HasProblems {
+	if len(messages) > 0 && len(r.Exclusions) > 0 {
+		messages = append(messages, exclusionAdvice(r.Exclusions))
+	} else if r.HasProblems {
 		messages = append(messages, "If a directory is not a module, add `# tf:fixture DIRECTORY` to the top-level BUILD file.")
 	}
 	if differences := s.differences(); len(differences) > 0 {

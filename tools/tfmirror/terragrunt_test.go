@@ -49,7 +49,7 @@ func TestTerragruntLocksAreMirrored(t *testing.T) {
 
 	w.write("live/BUILD.bazel", "# gazelle:tf_terragrunt\n")
 	w.sync(0, "--prune")
-	w.lock(0, "--upgrade")
+	w.lock(0)
 	w.settled()
 	expect("1.0.0", true)
 	expect("1.1.0", true)
@@ -116,7 +116,9 @@ func TestTerragruntSourcesAreLocked(t *testing.T) {
 	w.unit("live/app", "../..//catalog/app")
 	w.write("live/json/terragrunt.hcl.json", `{"terraform": {"source": "../../catalog//json"}}`)
 
-	w.sync(0, "--check") // the generated files are as an earlier revision would leave them
+	if out := w.sync(0, "--check"); !strings.Contains(out, "live/app") { // the generated files are as an earlier revision would leave them
+		t.Errorf("the check does not warn of the first units:\n%s", out)
+	}
 	w.lock(0, "--check")
 	if out := w.sync(0); strings.Contains(out, "Terragrunt") {
 		t.Errorf("nothing needs an action:\n%s", out)
@@ -162,7 +164,9 @@ func TestTerragruntSourcesKeepTheirVersions(t *testing.T) {
 			w.expectMirror("widget/1.0.0")
 			w.git("checkout", "live")
 
-			w.upgrade("widget")
+			if out := w.upgrade("widget"); strings.Contains(out, `requirements = ["..."]`) == hasModule {
+				t.Errorf("only a lock target without requirements needs the pattern for its units:\n%s", out)
+			}
 			w.settled()
 			w.sync(0)
 			w.expectMirror("widget/1.1.0")
@@ -185,7 +189,6 @@ func TestTerragruntLockFileComesFirst(t *testing.T) {
 	}{
 		{"1.0.0", []string{"widget/1.0.0"}},
 		{"1.1.0", []string{"gadget/1.0.0", "widget/1.0.0"}}, // init adds a provider to the file
-		{"2.0.0", []string{"widget/1.0.0", "widget/2.0.0"}}, // init -upgrade needs the second
 	} {
 		w.unit("live", registrySource("net", step.source))
 		w.sync(0)
@@ -299,6 +302,7 @@ func TestTerragruntWouldCopyBazelOutputs(t *testing.T) {
 	w.unit("live/computed", "${get_repo_root()}//modules/db")
 	w.unit("live/narrow", "../../modules//db")
 	w.unit("live/top", "../..//modules/db")
+	w.write("terragrunt.hcl", "")
 	const flag = "--experimental_convenience_symlinks"
 	if out := w.sync(0); strings.Contains(out, flag) {
 		t.Errorf("there is no link:\n%s", out)
@@ -306,6 +310,10 @@ func TestTerragruntWouldCopyBazelOutputs(t *testing.T) {
 	w.must(os.Symlink(t.TempDir(), w.path("bazel-out")))
 	if out := w.sync(0); !strings.Contains(out, flag) || !strings.Contains(out, " live/computed, live/top,") {
 		t.Errorf("want the flag, for two units:\n%s", out)
+	}
+	w.must(os.RemoveAll(w.path("live")))
+	if out := w.sync(0); !strings.Contains(out, flag) {
+		t.Errorf("want the flag, for the unit at the top:\n%s", out)
 	}
 }
 

@@ -20,8 +20,11 @@ def _below_package(ctx, attribute, path):
         fail('{} = "{}" must be a path below this package, with forward slashes; labels and ".." are not allowed.'.format(attribute, path))
     return "{}/{}".format(package, path) if package else path
 
+def _is_pattern(requirement):
+    return requirement.rpartition("/")[2] == "..."
+
 def _lock_file(requirement):
-    """The path of a root module's dependency lock. A single file stands for its directory."""
+    """The path of a root module's dependency lock. A single file stands for its directory. The helper expands a pattern."""
     if requirement.endswith((".tf", ".tf.json", ".tofu", ".tofu.json")):
         requirement = requirement.rpartition("/")[0] or "."
     return requirement + "/.terraform.lock.hcl"
@@ -32,7 +35,8 @@ def _providers_lock_impl(ctx):
             "lock_files" if ctx.attr.lock_files else "mirror_json",
             ctx.label,
         ))
-    if ctx.attr.requirements and not (ctx.attr.lock_files or ctx.attr.mirror_json):
+    has_paths = not all([_is_pattern(path) for path in ctx.attr.requirements])
+    if has_paths and not (ctx.attr.lock_files or ctx.attr.mirror_json):
         fail("requirements alone has no effect. Add one of these lines to {}, or both:\n".format(ctx.label) +
              "    lock_files = True,  # to write a .terraform.lock.hcl for each root module\n" +
              "    mirror_json = \"providers.json\",  # to list their providers and modules in this file")
@@ -63,7 +67,7 @@ providers_lock = rule(
         "lock_files": attr.bool(doc = "Whether to write a dependency lock beside each root module."),
         "manifest": DEPRECATED_MANIFEST,
         "mirror_json": attr.string(doc = "Path of the file to gather into, below the package's directory."),
-        "requirements": attr.string_list(doc = "Paths of root modules, below the package's directory."),
+        "requirements": attr.string_list(doc = "Paths of root modules, or patterns, below the package's directory."),
         "_helper": HOST_HELPER,
     } | DEPRECATED_LOCK_ATTRS,
     doc = "Verifies the providers of a manifest; see `tf_providers_lock` in //tf:defs.bzl.",
@@ -75,6 +79,10 @@ def _requirements_test_impl(ctx):
     mirror_json = ctx.file.mirror_json
     if mirror_json.owner.package != ctx.label.package or mirror_json.short_path.startswith("../"):
         fail("mirror_json = {} must be in this package. Declare the test next to the file.".format(mirror_json.owner))
+    for path in ctx.attr.requirements:
+        if _is_pattern(path):
+            fail(('requirements has the pattern "{}", but a test sees only its srcs. List the directories, or delete {} and run this ' +
+                  "in CI:\n    {} -- --check").format(path, ctx.label, ctx.attr.repair))
     args = ["gather", "--check", "--repair", ctx.attr.repair]
     args += ["--manifest", {"runfile": runfile(ctx.file.manifest)}]
     args += ["--modules", {"runfile": runfile(ctx.file._modules)}]
@@ -95,7 +103,7 @@ requirements_test = rule(
         "_modules": _MODULES,
         "mirror_json": attr.label(allow_single_file = [".json"], mandatory = True, doc = "The file to compare with."),
         "repair": attr.string(doc = "The command that writes the file."),
-        "requirements": attr.string_list(mandatory = True, doc = "As for `providers_lock`."),
+        "requirements": attr.string_list(mandatory = True, doc = "As for `providers_lock`, without patterns."),
         "srcs": attr.label_list(allow_files = True, mandatory = True, doc = "Everything that is read."),
     },
     doc = "Compares gathered requirements with the configurations; see `tf_requirements_test` in //tf:defs.bzl.",

@@ -38,7 +38,9 @@ def tf_providers_lock(
             remote modules of `requirements`, and what requires each. Hand-written string entries are preserved.
         requirements: package-relative paths of root modules, or `.`. Their test files and all modules that they call, local or
             remote, are read too. A single `.tf` or `.tf.json` file limits `mirror_json` to that file; `.terraform.lock.hcl`
-            still covers its whole directory.
+            still covers its whole directory. The patterns `...` and `live/...` stand for all modules and Terragrunt units there
+            that are not ignored or excluded. They gather nothing unless `tf.download` has `mirror_json`, and `lock_files`
+            creates no file for a unit, or for a module that is only called by others.
         tags: additional tags.
         **kwargs: common attributes, such as `visibility`.
     """
@@ -96,7 +98,7 @@ def tf_requirements_test(
         srcs: the `tf_module` targets of `requirements` and of all modules that they call. Their `visibility` must
             include this package, as in `visibility = ["//:__pkg__"]`. If you list files instead, include each
             `.terraform.lock.hcl`.
-        requirements: as for `tf_providers_lock`.
+        requirements: as for `tf_providers_lock`, without patterns.
         mirror_json: the file to check, which must be in this package.
         repair: the command that the failure message suggests.
         tags: additional tags.

@@ -124,6 +124,9 @@ func (r *root) directory() *Directory {
 		Deployment: r.deployment(), UnknownPaths: r.unknownPaths, ToolRequirements: r.toolRequirements(),
 	}
 	d.separate(r.Built)
+	if len(r.Declared) > 0 {
+		d.dropImplied(r.Declared, r.Tool)
+	}
 	return d
 }
 

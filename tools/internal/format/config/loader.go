@@ -39,6 +39,9 @@ type Options struct {
 	Within string
 	// Built are kept apart from the other providers of a Directory.
 	Built BuiltProviders
+	// Declared are providers whose required_providers Terragrunt generates. A Directory that only implies hashicorp/NAME means its
+	// namesake among them, and so does not require it.
+	Declared []provider.Address
 	// Pinned returns the version of a provider that mirror_json pins for an absolute directory, or "". Only Gather uses it.
 	Pinned func(dir string, a provider.Address) string
 }

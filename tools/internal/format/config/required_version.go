@@ -37,6 +37,14 @@ func (r ToolRequirement) Excludes(tool provider.Tool, toolVersion string) bool {
 	return err == nil && !constraint.Check(v)
 }
 
+// AsToolVersion returns a constraint as tf.download takes it, which wants an exact version to be bare.
+func AsToolVersion(constraint string) string {
+	if exact, err := version.NewVersion(strings.TrimSpace(strings.TrimPrefix(strings.TrimSpace(constraint), "="))); err == nil {
+		return exact.String()
+	}
+	return constraint
+}
+
 // readToolRequirement reads the attribute, which may be nil. That of an override file replaces those of all other files.
 func (m *module) readToolRequirement(attribute *hcl.Attribute) {
 	if attribute == nil {

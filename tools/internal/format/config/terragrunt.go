@@ -1,52 +1,15 @@
 package config
 
 import (
-	"path"
 	"path/filepath"
 	"slices"
 
 	"github.com/hashicorp/hcl/v2"
-	"github.com/zclconf/go-cty/cty"
 
+	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/wantedby"
 )
-
-// UnitFiles are the names of a Terragrunt unit's configuration, in the order in which Terragrunt looks for them.
-var UnitFiles = []string{"terragrunt.hcl.json", "terragrunt.hcl"}
-
-// IsUnitFile reports whether a path with slashes names the configuration of a Terragrunt unit.
-func IsUnitFile(name string) bool { return slices.Contains(UnitFiles, path.Base(name)) }
-
-// UnitSource is the argument source of a unit's terraform block. It is zero if the file has none.
-type UnitSource struct {
-	Text string // empty if it is computed
-	Line int
-}
-
-// ReadUnitSource evaluates nothing else of a unit's file, and none of the files that it includes. The error is relative to base.
-func ReadUnitSource(file, base string) (UnitSource, error) {
-	g := &gatherer{Options: Options{Base: base}}
-	f := g.parse(file)
-	if f == nil {
-		return UnitSource{}, g.err()
-	}
-	top, _, _ := f.Body.PartialContent(&hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "terraform"}}})
-	for _, block := range top.Blocks {
-		content, _, _ := block.Body.PartialContent(&hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: "source"}}})
-		attribute := content.Attributes["source"]
-		if attribute == nil {
-			continue
-		}
-		source := UnitSource{Line: attribute.Range.Start.Line}
-		value, diags := attribute.Expr.Value(&hcl.EvalContext{}) // without a context, JSON has no templates
-		if !diags.HasErrors() && value.Type() == cty.String && !value.IsNull() {
-			source.Text = value.AsString()
-		}
-		return source, nil
-	}
-	return UnitSource{}, nil
-}
 
 // Unit is the module that a Terragrunt unit deploys. Its paths are absolute.
 type Unit struct {
@@ -55,8 +18,8 @@ type Unit struct {
 	Dir             string // of a local module
 	Source, Version string // of a remote one, as a module block has them
 
-	// Locked has the versions in the unit's lock file, by source. They take the place of the requirements that they meet.
-	Locked map[string]string
+	Lock         *lockfile.DependencyLock // of the unit; never nil
+	ConvertsLock bool                     // entries that the other tool has written count for this one
 }
 
 // readUnit returns what the module of a unit requires. Each reason begins with the unit's file.
@@ -74,38 +37,47 @@ func (l *Loader) readUnit(u Unit) *Directory {
 	}
 	d := &Directory{
 		Constraints: r.constraints, Wants: r.wants, Calls: r.calls, Modules: sortedModules(r.remote), Unknown: r.missingRemote,
-		Local: r.local, Errors: r.messages(hcl.DiagError),
+		Local: r.local, Errors: r.messages(hcl.DiagError), Locked: u.Lock.Versions(), ToolRequirements: r.toolRequirements(),
+	}
+	if u.ConvertsLock {
+		d.Locked = u.Lock.VersionsFor(r.constraints)
 	}
 	if u.Dir != "" {
 		d.Local = append(d.Local, Call{File: g.show(u.File), Line: u.Line, Dir: g.show(u.Dir)})
 	}
 	d.separate(r.Built)
-	declared := g.declaredBy(u)
-	for a, constraint := range d.Constraints {
-		locked, err := provider.ParseVersion(u.Locked[a.String()])
-		switch {
-		case err == nil && constraint.Allows(locked):
-			d.Constraints[a], _ = provider.ParseConstraint(locked.String())
-			d.Wants[a] = []Want{{Text: locked.String(), File: g.show(u.File), Line: u.Line, label: wantedby.Reason{Place: g.show(u.File)}}}
-		case hasOtherSource(a, d.Wants[a], declared):
-			delete(d.Constraints, a)
-			delete(d.Wants, a)
-		}
-	}
+	d.dropImplied(slices.Concat(g.Declared, g.ownProviders(u)), g.Tool)
 	return d
 }
 
-// declaredBy returns the providers of a unit's lock file, and of its own configuration, which Terragrunt adds to the module's.
-func (g *gatherer) declaredBy(u Unit) (declared []provider.Address) {
-	for source := range u.Locked {
-		if a, err := provider.ParseAddress(source, g.Tool); err == nil {
-			declared = append(declared, a)
-		}
-	}
+// LockedWant returns the want that stands for all others of a provider whose version the lock file of a unit has.
+func (d *Directory) LockedWant(version string) Want {
+	file := relative(d.job.Options.Base, d.job.Unit.File)
+	return Want{Text: version, File: file, Line: d.job.Unit.Line, label: wantedby.Reason{Place: file}}
+}
+
+// ownProviders returns those of a unit's own configuration, which Terragrunt adds to the module's.
+func (g *gatherer) ownProviders(u Unit) (declared []provider.Address) {
 	for _, required := range g.cachedModule(filepath.Dir(u.File)).requirements {
 		declared = append(declared, required.provider)
 	}
 	return declared
+}
+
+// dropImplied removes the providers for which Terragrunt adds a declaration with another source. The lock file tells of those too.
+func (d *Directory) dropImplied(declared []provider.Address, tool provider.Tool) {
+	declared = slices.Clone(declared)
+	for source := range d.Locked {
+		if a, err := provider.ParseAddress(source, tool); err == nil {
+			declared = append(declared, a)
+		}
+	}
+	for a := range d.Constraints {
+		if hasOtherSource(a, d.Wants[a], declared) {
+			delete(d.Constraints, a)
+			delete(d.Wants, a)
+		}
+	}
 }
 
 // hasOtherSource reports whether a unit says where a provider comes from, for which its module alone implies hashicorp/NAME.

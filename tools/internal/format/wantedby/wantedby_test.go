@@ -41,7 +41,7 @@ func TestIsBelow(t *testing.T) {
 func TestByDirectory(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"main.tf: ~> 3.1":                             "*: ~> 3.1",
+		"main.tf: ~> 3.1": "*: ~> 3.1",
 		"live/a b.tofu.json: module.tf: any version":  "live/*: module.tf: any version",
 		"live/tests/a.tftest.hcl: test.a.run.setup":   "live/tests/*: test.a.run.setup",
 		"live/terragrunt.hcl: db/versions.tf: ~> 3.1": "live/terragrunt.hcl: db/*: ~> 3.1",

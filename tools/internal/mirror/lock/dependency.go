@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -23,6 +24,7 @@ type dependencyLock struct {
 	planned  map[string]string // versions, by source
 	required map[provider.Address]provider.Constraint
 	complete bool                     // required has everything; otherwise the file tells the rest
+	isUnits  bool                     // required has only what could be read, and planned has all that the file is to have
 	file     *lockfile.DependencyLock // as it was
 	entries  []lockfile.Locked        // as it is to be
 }
@@ -31,6 +33,10 @@ type dependencyLock struct {
 // and the others go on.
 func readConfigurations(o Options, report *Report) (files []*dependencyLock) {
 	for _, path := range o.DependencyLocks {
+		if unit, isUnits := o.Units[path]; isUnits {
+			files = append(files, &dependencyLock{path: path, planned: unit.Versions, required: maps.Clone(unit.Constraints), isUnits: true})
+			continue
+		}
 		c, err := config.Read(filepath.Dir(path), config.Options{
 			Tool: o.Request.Tool, Base: filepath.Dir(o.Lockfile), DataDir: o.DataDir, Tests: true, Remote: o.Remote,
 		})
@@ -80,7 +86,9 @@ func updateDependencyLocks(ctx context.Context, o Options, found answers, h hash
 	entries, failed := found.entries(), found.failures()
 	users := map[*resolve.Release][]*dependencyLock{}
 	for _, d := range files {
-		if !d.complete {
+		if d.isUnits {
+			d.requirePlanned(o.Request.Tool)
+		} else if !d.complete {
 			d.requireLocked(entries)
 		}
 		published := d.lockBuilt(o.Built, report)
@@ -130,6 +138,24 @@ func (d *dependencyLock) requireLocked(entries []pin.Entry) {
 		isCurrent := version != "" && cmp.Or(planned, version) == version
 		if _, isRequired := d.required[old.Provider]; !isRequired || isCurrent {
 			d.required[old.Provider] = constraint
+		}
+	}
+}
+
+// requirePlanned adds the other providers of a Terragrunt unit. The file's constraint stays as long as its version does, because
+// it may have conditions that only Terragrunt can evaluate.
+func (d *dependencyLock) requirePlanned(tool provider.Tool) {
+	for source, planned := range d.planned {
+		a, _ := provider.ParseAddress(source, tool)
+		version, _ := provider.ParseVersion(planned)
+		old, _ := d.file.Pin(a)
+		recorded, err := provider.ParseOptionalConstraint(old.Constraints)
+		_, isRead := d.required[a]
+		switch {
+		case err == nil && recorded.Allows(version) && (old.Version == version || !isRead):
+			d.required[a] = recorded
+		case !isRead:
+			d.required[a] = provider.Any.Naming(planned)
 		}
 	}
 }

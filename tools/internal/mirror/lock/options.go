@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/source"
 )
 
@@ -40,6 +41,8 @@ type Options struct {
 	DataDir         string             // TF_DATA_DIR, where modules of these are installed; empty: .terraform
 	// Versions are those that a pin.Plan gives dependency locks, by path and source. See pin.ForLockFile.
 	Versions map[string]map[string]string
+	// Units are the dependency locks of Terragrunt units, by path. Their directories do not tell what they require.
+	Units map[string]pin.UnitLock
 	// Selections replace the recorded ones, by key, and win over an upgrade. An empty version is selected anew.
 	Selections map[string]string
 	// Evidence are facts of another branch. They answer nothing, and verification must not contradict them.
@@ -111,13 +114,13 @@ func (o Options) validate() error {
 			return fmt.Errorf("the mirror has no provider %s%s", a, similar(a, wanted))
 		}
 	}
-	named := []string{o.Lockfile}
+	named := map[string]bool{realPath(o.Lockfile): true}
 	for _, path := range append(o.mirrorLocks(), o.DependencyLocks...) {
-		if slices.ContainsFunc(named, func(other string) bool { return sameFile(other, path) }) {
+		if named[realPath(path)] {
 			return fmt.Errorf("--lockfile and --dependency-lock name one file twice, %s.\n"+
 				"--dependency-lock takes a file like .terraform.lock.hcl", path)
 		}
-		named = append(named, path)
+		named[realPath(path)] = true
 	}
 	return nil
 }
@@ -138,14 +141,13 @@ func isLink(path string) bool {
 	return err == nil && info.Mode()&fs.ModeSymlink != 0
 }
 
-// sameFile reports whether two paths lead to one file, which need not exist.
-func sameFile(a, b string) bool {
-	infoA, errA := os.Stat(a)
-	infoB, errB := os.Stat(b)
-	if errA == nil && errB == nil {
-		return os.SameFile(infoA, infoB)
+// realPath returns one name for all paths that lead to a file, which need not exist.
+func realPath(path string) string {
+	if absolute, err := filepath.Abs(path); err == nil {
+		path = absolute
 	}
-	a, errA = filepath.Abs(a)
-	b, errB = filepath.Abs(b)
-	return errA == nil && errB == nil && a == b
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		return target
+	}
+	return path
 }

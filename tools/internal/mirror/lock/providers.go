@@ -42,6 +42,7 @@ func providerRow(e *resolve.Entry, recorded fact.Facts, found answers) Row {
 	}
 	if err := found.failure(e); err != nil {
 		row.Error, row.Status = fact.Report(err), statusOf(err)
+		row.Constraint = e.Constraint.Canonical()
 		return row
 	}
 	v := e.Release.Verdict.Verified

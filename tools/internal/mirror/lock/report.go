@@ -33,6 +33,8 @@ type Row struct {
 	Status   Status      `json:"status"`
 	Error    *fact.Error `json:"error"`               // null unless failed
 	WantedBy []string    `json:"wanted_by,omitempty"` // configurations that ask for the provider, if that is known
+
+	Constraint string `json:"-"` // of a provider's entry that has failed, canonical
 }
 
 // Difference is something that a check found.
@@ -60,6 +62,7 @@ type Report struct {
 	Changes     []pin.Change // by root; the caller sets them
 	Written     []string     // paths of the files that were changed
 	Problems    []string     // with dependency locks, in what was asked for
+	Exclusions  []string     // the directives that leave out the directories which cannot be locked; the caller sets them
 	Facts       fact.Facts   // what the run records in the lockfile; nil if that is nothing
 }
 

@@ -30,6 +30,9 @@ func (p Place) String() string {
 	if p.File == "" {
 		return p.Constraint
 	}
+	if p.Line == 0 {
+		return fmt.Sprintf("%s (%s)", p.File, p.Constraint)
+	}
 	return fmt.Sprintf("%s:%d (%s)", p.File, p.Line, p.Constraint)
 }
 
@@ -39,9 +42,15 @@ func findUsages(p *pin.Plan, declared declarations) (usages []usage) {
 		if !t.IsReported() || !p.Upgrade.Selects(t) || p.HandWritten {
 			continue
 		}
+		kept := map[string]bool{}
+		for _, e := range p.KeptEntries(t) {
+			kept[e.Source] = true
+			r := pin.Requirement{Kind: pin.Provider, Source: e.Source, Constraint: e.Version}
+			usages = append(usages, usage{r, t.Name(), e.Version, []Place{{e.File, e.Line, e.Version}}})
+		}
 		for _, use := range p.Versions[t] {
-			if !use.IsHeldByCallers { // an upgrade takes it only as far as them
-				usages = append(usages, usage{use.Requirement, t.Name(), cmp.Or(use.Old, use.Version), placesOf(t, use, p.Now.Files)})
+			if !use.IsHeldByCallers && !kept[use.Source] { // an upgrade takes a library only as far as its callers
+				usages = append(usages, usage{use.Joint(), t.Name(), cmp.Or(use.Old, use.Version), placesOf(t, use, p.Now.Files)})
 			}
 		}
 	}
@@ -58,8 +67,7 @@ func placesOf(t *pin.Target, use pin.Use, f pin.Files) (places []Place) {
 	if use.Kind == pin.Module {
 		return []Place{{path.Join(f.MirrorDir, use.Call.File), use.Call.Line, use.Constraint}}
 	}
-	a, _ := provider.ParseAddress(use.Source, f.Tool)
-	for _, want := range t.Config.Wants[a] {
+	for _, want := range t.JointWants(use, f.Tool) {
 		places = append(places, Place{path.Join(f.MirrorDir, want.File), want.Line, want.Text})
 	}
 	return places

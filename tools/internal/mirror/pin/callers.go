@@ -51,12 +51,14 @@ func callersOfLibraries(in Input) map[*Target][]*Target {
 	callers := map[*Target][]*Target{}
 	for _, t := range filter(in.Targets, (*Target).canLead) {
 		for _, call := range t.Config.Local {
-			library := byDir[in.calledDir(t, call)]
+			library := byDir[t.CalledDir(call, in.Now.MirrorDir)]
 			if library == nil || library == t || slices.Contains(callers[library], t) {
 				continue
 			}
 			// An example calls its module, whose tests may run the example. The module leads then, as it has the constraints of both.
-			isCalledBack := slices.ContainsFunc(library.Config.Local, func(back config.Call) bool { return back.Dir == t.Dir })
+			isCalledBack := slices.ContainsFunc(library.Config.Local, func(back config.Call) bool {
+				return library.CalledDir(back, in.Now.MirrorDir) == t.Dir
+			})
 			if isExample := isCalledBack && t.isLibrary() && !call.InTest(); !isExample {
 				callers[library] = append(callers[library], t)
 			}
@@ -65,16 +67,19 @@ func callersOfLibraries(in Input) map[*Target][]*Target {
 	return callers
 }
 
-// calledDir returns the directory of a target's local call, relative to the workspace.
-func (in Input) calledDir(t *Target, call config.Call) string {
+// CalledDir returns the directory of a target's local call, relative to the workspace.
+func (t *Target) CalledDir(call config.Call, mirrorDir string) string {
 	if t.Label == "" { // sync has not converted its paths
-		return path.Join(in.Now.MirrorDir, call.Dir)
+		return path.Join(mirrorDir, call.Dir)
 	}
 	return call.Dir
 }
 
-// isLibrary reports whether a target is a module without a root. A directory that sync does not manage counts as a root.
-func (t *Target) isLibrary() bool { return t.Label != "" && !t.hasState() && len(t.Roots) == 0 }
+// isLibrary reports whether a target is a module without a root. One that the lock target lists, and that sync does not manage,
+// counts as a root.
+func (t *Target) isLibrary() bool {
+	return t.IsRootless || t.Label != "" && !t.hasState() && len(t.Roots) == 0
+}
 
 // canFollowCallers reports whether a target is a library whose rule, or else mirror_json, can record a version.
 func (in Input) canFollowCallers(t *Target) bool {

@@ -85,11 +85,17 @@ func (c *Catalog) listProviders(ctx context.Context, open []Requirement) bool {
 
 // lacks reports whether a package has to be downloaded: it is unknown, or its tag or branch is to be followed.
 func (c *Catalog) lacks(text, version string, upgrade Upgrade) bool {
-	parsed, _ := module.ParseSource(text, c.tool) // resolving reports an invalid one
-	if c.Failed[cmp.Or(parsed.Package, text)] != nil {
+	source := packageOfCall(text, c.tool)
+	if c.Failed[source] != nil {
 		return false
 	}
-	return c.followsReference(parsed.Package, upgrade) || module.KnownVersion(c.Facts, c.tool, text, version) == nil
+	return c.followsReference(source, upgrade) || module.KnownVersion(c.Facts, c.tool, text, version) == nil
+}
+
+// packageOfCall returns the source of a call without its subdirectory. An invalid one, which resolving reports, stays as it is.
+func packageOfCall(text string, tool provider.Tool) string {
+	parsed, _ := module.ParseSource(text, tool)
+	return cmp.Or(parsed.Package, text)
 }
 
 // followsReference reports whether a source without versions may get other content. That concerns all its callers.

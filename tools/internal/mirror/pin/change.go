@@ -123,6 +123,8 @@ func (p *Plan) ChangesSince(base *State) []Change {
 			cause := judge(use.Requirement, old, use.Version)
 			if cause == ByDowngrade && p.mirrorForces(t, use, old) {
 				cause = ByMirror
+			} else if cause == ByDowngrade && t.isPlainUnit() && use.origin == LockFile {
+				cause = ByLockFile
 			}
 			all.add(t.Name(), use.Requirement, old, use.Version, cause)
 		}

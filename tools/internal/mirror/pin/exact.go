@@ -10,7 +10,7 @@ import (
 type entryForm struct {
 	Lock
 	isLocked      bool // the lock file has the version, or is about to
-	isListed      bool // so does the directory's rule
+	isListed      bool // so does the directory's rule, or under a pattern mirror_json
 	wasExact      bool
 	wasConstraint bool
 }
@@ -37,10 +37,11 @@ func (f entryForm) isExact() bool {
 
 // hasExactEntry reports whether a directory's entry is the version of its lock file instead of its constraint.
 func (b mirrorBuilder) hasExactEntry(t *Target, use Use) bool {
-	if use.Kind != Provider || use.Version == "" {
+	if use.Kind != Provider || use.Version == "" || use.isOverridden {
 		return false
 	}
-	f := entryForm{Lock: t.Lock, isLocked: t.Config.Locked[use.Source] == use.Version || b.versions.movesLock(t), isListed: t.Listed}
+	willLock := b.versions.movesLock(t) || t.peer != nil && b.versions.movesLock(t.peer)
+	f := entryForm{Lock: t.Lock, isLocked: t.Config.Locked[use.Source] == use.Version || willLock, isListed: t.Listed || t.IsMatched}
 	if f.isLocked {
 		f.wasExact = b.now.hadEntry(t, use, use.Version)
 		f.wasConstraint = use.Constraint != use.Version && b.now.hadEntry(t, use, use.Constraint)

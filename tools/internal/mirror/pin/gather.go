@@ -55,14 +55,17 @@ func (c chooser) choose(t *Target, use Use, chosen earlier) Use {
 	if t.follows() {
 		t = t.Module
 	}
+	use = t.withinUnit(use, c.Now.Tool)
 	callers := c.leadOf(t, use, chosen)
 	own := use
 	var d decision
 	for i, r := range c.requirementsOf(t, own, callers) {
-		s := c.gather(t, Use{Requirement: r, Call: own.Call}, callers, chosen)
+		joint := t.jointRequirement(r, c.Now.Tool)
+		s := c.gather(t, Use{Requirement: joint, Call: own.Call, HeldBy: own.HeldBy}, callers, chosen)
 		if other := s.decide(); i == 0 || other.precedes(d) {
 			d = other
 			use.Requirement = r
+			use.joint = joint
 			use.Old = s.old
 		}
 	}
@@ -126,7 +129,8 @@ func (c chooser) isUpgraded(t *Target, use Use) bool {
 
 // upgrades reports whether --upgrade asks for a use, and it can move.
 func (in Input) upgrades(t *Target, use Use) bool {
-	if !in.Upgrade.moves(t, use) {
+	isAsked := in.Upgrade.moves(t, use) || t.peer != nil && in.Upgrade.moves(t.peer, use)
+	if !isAsked || use.HeldBy != nil {
 		return false
 	}
 	followsEntry := in.HandWritten && use.Kind == Module

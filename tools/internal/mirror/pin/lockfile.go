@@ -23,7 +23,10 @@ type Lock struct {
 
 // hasPins reports whether a directory or one of its roots records a provider version, or is going to.
 func (s *State) hasPins(dir *Target) bool {
-	if slices.ContainsFunc(dir.withRoots(), func(t *Target) bool { return t.Listed }) {
+	switch {
+	case dir.isPlainUnit():
+		return false
+	case dir.Directory().IsMatched, slices.ContainsFunc(dir.withRoots(), func(t *Target) bool { return t.Listed }):
 		return true
 	}
 	return slices.ContainsFunc(dir.required(s.Tool), func(use Use) bool { return s.records[place{dir.Dir, use.Source, ""}] != "" })
@@ -51,9 +54,13 @@ func (t *Target) isBound() bool { return t.hasLock() && !t.Lock.yields }
 // sharesLock reports whether one lock file decides on the providers of all roots of a directory.
 func (t *Target) sharesLock() bool { return t.Lock.IsWritten || t.isBound() }
 
-// unlocked returns the providers of a directory that have another version than in its lock file, or are missing there.
+// unlocked returns the providers of a directory that have another version than in its lock file, or are missing there. A unit's init
+// adds the missing ones, so they count only under a pattern.
 func (v Versions) unlocked(t *Target) Uses {
-	return filter(v[t].providers(), func(use Use) bool { return t.Config.Locked[use.Source] != use.Version })
+	return filter(v[t].inLockFile(), func(use Use) bool {
+		locked := t.Config.Locked[use.Source]
+		return locked != use.Version && (locked != "" || !t.isPlainUnit())
+	})
 }
 
 // movesLock reports whether a directory's lock file has to be rewritten. The user's file is kept current. An untracked one follows only
@@ -79,6 +86,9 @@ func (v Versions) movesLock(t *Target) bool {
 func (v Versions) hasStaleLock(t *Target) bool {
 	if t.IsRoot || !t.IsValid() {
 		return false
+	}
+	if t.IsUnit() && !t.Lock.IsUntracked && slices.ContainsFunc(v[t], t.excludesLocked) { // also if no version could be chosen
+		return true
 	}
 	if isShared := t.Lock.IsWritten && !t.Lock.IsIgnored; isShared {
 		return t.hasLock() && len(v.unlocked(t)) > 0
@@ -111,7 +121,7 @@ func (p *Plan) SurplusLocks(retained map[string][]string) []*Target {
 // knowsAllOfLock reports whether t is a directory with a tracked lock file, and all that may need a provider in that file is known.
 func (t *Target) knowsAllOfLock() bool {
 	switch {
-	case t.IsRoot, !t.IsValid():
+	case t.IsRoot, !t.IsValid(), t.Unit != nil:
 		return false
 	case t.Lock.IsUntracked, t.Lock.IsLinked:
 		return false

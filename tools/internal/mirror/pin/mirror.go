@@ -7,6 +7,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/provider"
 )
 
 // Mirror is what mirror_json and the facts must say for every target to get its versions.
@@ -102,6 +103,7 @@ func (b mirrorBuilder) gathered() (dirs []*config.Directory, users map[Requireme
 		dir := *t.Config
 		dir.Locked = map[string]string{}
 		dir.Constraints = maps.Clone(dir.Constraints)
+		dir.Wants = maps.Clone(dir.Wants)
 		for a, constraint := range dir.Constraints { // a registry may have no release for the constraint of a library alone
 			dir.Constraints[a] = constraint.Naming(b.versions[t].Find(a.String(), "").Version)
 		}
@@ -109,6 +111,10 @@ func (b mirrorBuilder) gathered() (dirs []*config.Directory, users map[Requireme
 			if b.hasExactEntry(t, use) {
 				dir.Locked[use.Source] = use.Version
 				use.Constraint = use.Version
+				if t.isPlainUnit() {
+					a, _ := provider.ParseAddress(use.Source, b.now.Tool)
+					dir.Wants[a] = []config.Want{t.Config.LockedWant(use.Version)}
+				}
 			}
 			users[use.Requirement] = append(users[use.Requirement], only(use.Version)...)
 		}

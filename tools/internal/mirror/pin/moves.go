@@ -60,7 +60,7 @@ func (p *Plan) CheckMoves() error {
 		isKnown[at.holder] = true
 	}
 	isNew := func(t *Target) bool {
-		return !t.IsRoot && t.Gathered && !t.Listed && !isKnown[t.Dir]
+		return !t.IsRoot && t.Gathered && !t.Listed && !isKnown[t.Dir] && !isKnown[t.LockDir()]
 	}
 	for _, item := range p.Now.MirrorJSON.Items {
 		pinned := parseItem(item, p.Now.Tool)
@@ -71,7 +71,7 @@ func (p *Plan) CheckMoves() error {
 			}
 			for _, t := range filter(p.Targets, isNew) {
 				use := p.Versions[t].Find(pinned.Source, reason.Detail)
-				if use.Version != "" && use.Allows(pinned.Constraint) && use.Version != pinned.Constraint {
+				if use.Version != "" && use.origin != LockFile && use.Allows(pinned.Constraint) && use.Version != pinned.Constraint {
 					return fmt.Errorf("%s is gone, and had %s %s. %s is new, and would get %s.\nIf it has moved there, add --moved=%[1]s=%[4]s. "+
 						"Otherwise delete `pin of %[1]s` from %[6]s", old, Short(pinned.Source, p.Now.Tool), pinned.Constraint, t.Dir, use.Version,
 						path.Join(p.Now.MirrorDir, path.Base(p.Manifest.MirrorJSON)))

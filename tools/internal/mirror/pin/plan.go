@@ -51,6 +51,7 @@ func ownTargets(in Input) []*Target {
 	for _, t := range targets {
 		t.Lock.yields = t.Lock.IsUntracked && in.Now.hasPins(t)
 	}
+	joinPeers(targets)
 	return targets
 }
 

@@ -72,7 +72,7 @@ func (p *Plan) sharedGroup(dir *Target) SharedGroup {
 		}
 	}
 	if p.wouldChange(unselected, forLock) {
-		group.LockFile = path.Join(dir.Dir, ".terraform.lock.hcl")
+		group.LockFile = path.Join(dir.Dir, lockFileName)
 		group.Unselected = namesOf(unselected)
 		return group
 	}

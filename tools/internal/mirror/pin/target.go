@@ -31,9 +31,15 @@ type Target struct {
 	HasHiddenRoots bool // in a macro or a comprehension
 	HasUnseenRoots bool // some of those are not among Roots either, which has the rules that sync can read but not edit
 	Gathered       bool // mirror_json has its requirements
+	IsMatched      bool // by a pattern in the requirements of the lock target
+	IsRootless     bool // it has no label, and sync would give it no root
 	Lock           Lock
 
 	Unmanaged Unmanaged // if it has no label
+
+	// Unit is set for the source of a Terragrunt unit, whose Dir is the unit's file. In a Plan, the unit's own module has it too.
+	Unit *Unit
+	peer *Target // of those two the other, which has the same lock file; set in the targets of a Plan
 }
 
 // Unmanaged is what BUILD files say about a directory that sync does not manage. Its roots are no targets, and share its versions.
@@ -44,7 +50,12 @@ type Unmanaged struct {
 }
 
 // asWhole returns the names that stand for the target with all roots that use its versions.
-func (t *Target) asWhole() []string { return append([]string{t.Name()}, t.Unmanaged.Modules...) }
+func (t *Target) asWhole() []string {
+	if t.IsUnit() {
+		return []string{t.Name(), t.LockDir()}
+	}
+	return append([]string{t.Name()}, t.Unmanaged.Modules...)
+}
 
 // Name returns the label, or else the directory.
 func (t *Target) Name() string { return cmp.Or(t.Label, t.Dir) }

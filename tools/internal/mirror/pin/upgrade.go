@@ -159,7 +159,7 @@ func (p *Plan) CheckUpgrade() (warnings []string, err error) {
 	if err := p.checkShared(); err != nil {
 		return nil, err
 	}
-	return warnings, p.checkLasts()
+	return append(warnings, p.describeKept()...), p.checkLasts()
 }
 
 // uptake reports whether any selected target or entry takes an upgrade, and why other targets do not.
@@ -175,18 +175,37 @@ func (p *Plan) uptake(source, version string) (isTaken bool, behind []string) {
 	}
 	for _, t := range asked {
 		uses := p.Versions[t].of(source)
+		kept, isKept := p.keptEntry(t, source)
 		switch {
+		case isKept && kept.Version == version:
+			isTaken = true
+		case isKept:
+			behind = append(behind, kept.describe(t, p.Now.Tool)+", since only Terragrunt can evaluate its constraint")
 		case len(uses) == 0:
 		case t.keeps(uses[0].Requirement, p.Now.Tool):
 			behind = append(behind, t.Name()+" keeps its version, as with a `# keep` comment")
 		case version != "" && uses[0].isLikeCallers: // they take the version, or are reported
-		case slices.ContainsFunc(uses, func(use Use) bool { return fits(use.Requirement) }):
+		case slices.ContainsFunc(uses, func(use Use) bool { return fits(use.joint) }):
 			isTaken = true
 		default:
-			behind = append(behind, fmt.Sprintf("%s requires %q", t.Name(), uses[0].Constraint))
+			behind = append(behind, fmt.Sprintf("%s requires %q (%s)", t.Name(), uses[0].joint.Constraint, p.excluding(t, uses[0], version)))
 		}
 	}
 	return isTaken, behind
+}
+
+// excluding names the lines whose constraints exclude a version. They may be in a module that the target calls.
+func (p *Plan) excluding(t *Target, use Use, version string) string {
+	if use.Kind == Module {
+		return fmt.Sprintf("%s:%d", path.Join(p.Now.MirrorDir, use.Call.File), use.Call.Line)
+	}
+	var places []string
+	for _, want := range t.JointWants(use, p.Now.Tool) {
+		if want.Text != "" && !(Requirement{Kind: Provider, Constraint: want.Text}).Allows(version) {
+			places = append(places, fmt.Sprintf("%s:%d", path.Join(p.Now.MirrorDir, want.File), want.Line))
+		}
+	}
+	return cmp.Or(strings.Join(places, ", "), "a prerelease has to be named exactly")
 }
 
 // checkLasts fails for a request that the next run would take for a side of the merge, and undo.

@@ -19,8 +19,13 @@ type Use struct {
 	IsNotFound      bool // the registry has no such source
 	IsHeldByCallers bool // of a library: none of its callers has a newer version
 
-	origin Origin // of Version
-	isOpen bool   // the choice depends on a list of versions that has not been requested
+	// HeldBy is the generate block that declares the provider of a unit. Its constraint is unknown, so the lock file's version stays.
+	HeldBy       *config.Declaration
+	isOverridden bool // the unit replaces the constraint, so its lock file does not get Version
+
+	origin Origin      // of Version
+	isOpen bool        // the choice depends on a list of versions that has not been requested
+	joint  Requirement // for that list: with the constraints of all targets that share the lock file
 
 	isLikeCallers        bool // of a library: its callers use Version too
 	hasCallersPrerelease bool // only a caller names Version. Requirement names it too, and a pin in mirror_json records why
@@ -46,10 +51,15 @@ func (uses Uses) providers() Uses {
 	return filter(uses, func(use Use) bool { return use.Kind == Provider && use.Version != "" })
 }
 
+// inLockFile returns those of the providers that decide on an entry of the directory's lock file.
+func (uses Uses) inLockFile() Uses {
+	return except(uses.providers(), func(use Use) bool { return use.isOverridden })
+}
+
 // LockVersions returns the provider versions for a directory's lock file, by source.
 func (uses Uses) LockVersions() map[string]string {
 	versions := map[string]string{}
-	for _, use := range uses.providers() {
+	for _, use := range uses.inLockFile() {
 		versions[use.Source] = use.Version
 	}
 	return versions
@@ -74,9 +84,13 @@ func (v Versions) open() (open []Requirement) {
 	for _, uses := range v {
 		for _, use := range uses {
 			if use.isOpen {
-				open = append(open, use.Requirement)
+				open = append(open, use.joint)
 			}
 		}
 	}
 	return open
 }
+
+// Joint returns what the version of a use has to satisfy. That is more than its requirement where a unit has both a source and a module of
+// its own.
+func (use Use) Joint() Requirement { return use.joint }

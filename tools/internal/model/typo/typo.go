@@ -47,6 +47,7 @@ func (m Mistake) String() string {
 var (
 	settingsValue = regexp.MustCompile(`^["']?(envs|name|workspace|var_files|backend_files|tfvars|backend_config)=`)
 	toggleValue   = regexp.MustCompile(`^(true|false)?$`)
+	unitsValue    = regexp.MustCompile(`^(true|false|listed)?$`)
 	pathValue     = regexp.MustCompile(`^\S*[/*]\S*$`)
 	labelsValue   = regexp.MustCompile(`^((//|:|@)\S+\s*)+$`)
 )
@@ -56,7 +57,7 @@ const environments = "environments"
 // own has the directives of sync, each with the values that are unlikely to be prose.
 var own = map[string]*regexp.Regexp{
 	environments: settingsValue, "root": pathValue, "fixture": pathValue, "external_state": pathValue,
-	"infer_order": toggleValue, "terragrunt": toggleValue, "checks": labelsValue, "plan_checks": labelsValue,
+	"infer_order": toggleValue, "terragrunt": unitsValue, "checks": labelsValue, "plan_checks": labelsValue,
 }
 
 // Shared are those of Gazelle's directives that can also be addressed to sync alone.

@@ -2,9 +2,9 @@
 // provider versions, which are known only once the whole workspace is read and locked. Each step takes the results of earlier ones:
 //
 //  1. Load: buildtree walks the workspace, reads the directives, and decides which directories are modules. The result is the tree.
-//  2. Read: buildtree reads the modules, tgunits finds the Terragrunt units, and rootset finds the roots and compares them with the
-//     inventory.
-//  3. The caller pins and locks the Targets of the roots, and has them Adopt the versions. The lock target then only calls Repin.
+//  2. Read: buildtree reads the modules, and rootset finds the roots and compares them with the inventory.
+//  3. The caller pins and locks the Targets of the roots and the units of tgunits, and has the roots Adopt the versions. The lock target
+//     then only calls Repin.
 //  4. Generate: rootset settles which default roots go, and the order of the others.
 //  5. moduledata finds the files that each module reads, except those that roots take their values from.
 //  6. review warns of what looks wrong about the roots, or missing from them.

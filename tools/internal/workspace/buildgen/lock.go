@@ -64,8 +64,9 @@ func (l lockTarget) requirements(t *buildtree.Tree, modules []*buildtree.Directo
 		}
 	}
 	paths = buildtree.KeptStrings(old, "requirements")
+	patterns := l.patterns(listed)
 	for _, name := range listed {
-		if t.IsUnreadable(path.Join(l.pkg.Path, name)) {
+		if _, isPattern := buildtree.PatternDir(name); isPattern || t.IsUnreadable(path.Join(l.pkg.Path, name)) {
 			paths = append(paths, name)
 		}
 	}
@@ -73,11 +74,37 @@ func (l lockTarget) requirements(t *buildtree.Tree, modules []*buildtree.Directo
 		rel, ok := buildtree.Below(l.pkg.Path, d.Path)
 		if _, isListed := slices.BinarySearch(listed, rel); !ok {
 			outside = append(outside, d.Path)
-		} else if isListed || d.IsValid() && (!covered[d.Path] || hasTests(d) || l.hasUsersLock(t, d)) {
+		} else if isListed || !patterns.Match(d.Path) && d.IsValid() && (!covered[d.Path] || hasTests(d) || l.hasUsersLock(t, d)) {
 			paths = append(paths, rel)
 		}
 	}
 	return buildtree.Sorted(paths), outside
+}
+
+// patterns returns those among some requirements of the lock target.
+func (l lockTarget) patterns(requirements []string) (patterns buildtree.Patterns) {
+	for _, name := range requirements {
+		if dir, isPattern := buildtree.PatternDir(path.Join(l.pkg.Path, name)); isPattern {
+			patterns = append(patterns, dir)
+		}
+	}
+	return patterns
+}
+
+// expand replaces the patterns among some requirements with their modules.
+func (l lockTarget) expand(requirements []string, modules []*buildtree.Directory) (paths []string) {
+	for _, name := range requirements {
+		if _, isPattern := buildtree.PatternDir(name); !isPattern {
+			paths = append(paths, name)
+		}
+	}
+	patterns := l.patterns(requirements)
+	for _, d := range modules {
+		if rel, _ := buildtree.Below(l.pkg.Path, d.Path); patterns.Match(d.Path) {
+			paths = append(paths, rel)
+		}
+	}
+	return buildtree.Sorted(paths)
 }
 
 // hasUsersLock reports whether a module has a lock file that other checkouts have too, or the workspace is not in Git.
@@ -97,8 +124,8 @@ func findUntrackedLocks(ctx context.Context, t *buildtree.Tree, modules []*build
 	return untracked
 }
 
-// Requirements returns the absolute paths that the lock target gathers as Generate writes it, and whether it writes their
-// lock files.
+// Requirements returns the absolute paths and patterns that the lock target gathers as Generate writes it, and whether it writes
+// their lock files.
 func (w *Workspace) Requirements() (paths []string, lockFiles bool) {
 	names, outside := w.lock.requirements(w.Tree, w.Tree.Modules, w.Roots.All)
 	if len(outside) > 0 {
@@ -137,7 +164,7 @@ func (l lockTarget) rules(t *buildtree.Tree, modules []*buildtree.Directory, roo
 		}
 		test := rule.NewRule(buildtree.RequirementsTestKind, old.Name())
 		test.SetAttr("srcs", buildtree.List{Values: srcs})
-		test.SetAttr("requirements", buildtree.List{Values: paths})
+		test.SetAttr("requirements", buildtree.List{Values: l.expand(paths, modules)})
 		rules = append(rules, test)
 	}
 	return rules

@@ -44,9 +44,7 @@ type Workspace struct {
 	inventory rootset.InventoryFile
 
 	// Set by Read.
-	Roots          *rootset.Set
-	HasUnreadLocks bool // of Terragrunt units, whose versions must stay in the mirror
-	units          []tgunits.Unit
+	Roots *rootset.Set
 
 	// Set by Generate.
 	rootset.Settled
@@ -71,10 +69,9 @@ func Load(ctx context.Context, o Options) (*Workspace, error) {
 	return w, nil
 }
 
-// Read reads the modules, and finds the Terragrunt units and the root modules. It fails for a value of Moves that names nothing.
+// Read reads the modules, and finds the root modules. It fails for a value of Moves that names nothing.
 func (w *Workspace) Read(ctx context.Context, remote config.RemoteFunc) (err error) {
 	w.Tree.ReadModules(remote)
-	w.units, w.HasUnreadLocks = tgunits.Find(w.Tree, &w.Findings)
 	w.Roots, err = rootset.Find(ctx, w.Tree, w.inventory, rootset.Options{Moves: w.Moves, Prune: w.Prune, OnlyPins: w.OnlyPins}, &w.Findings)
 	return err
 }
@@ -85,7 +82,7 @@ func (w *Workspace) Generate() []buildtree.Change {
 	w.Settled = w.Roots.Settle()
 	data := moduledata.Collect(t, maintainedModules(t, findings), w.UsedValues, w.IsCheck, findings)
 	review.Run(t, w.Roots, review.Options{
-		ToolVersion: w.ToolVersion, IsToolLocal: w.IsToolLocal, UsedValues: w.UsedValues, HasUnits: len(w.units) > 0,
+		ToolVersion: w.ToolVersion, IsToolLocal: w.IsToolLocal, UsedValues: w.UsedValues, HasUnits: tgunits.Exist(t),
 	}, findings)
 	lang := &terraform{
 		tree: t, roots: w.Roots, data: data, usedGroups: findUsedGroups(t), findings: findings,
@@ -111,18 +108,6 @@ func maintainedModules(t *buildtree.Tree, findings *buildtree.Findings) (maintai
 		}
 	}
 	return maintained
-}
-
-// Retained returns the provider versions that no configuration accounts for. With each come the labels of the root
-// modules whose state may need it, and the directories of the Terragrunt units that lock it.
-func (w *Workspace) Retained() map[string][]string {
-	all := w.Roots.Retained()
-	for _, u := range w.units {
-		for _, entry := range u.Entries {
-			all[entry] = append(all[entry], u.Dir)
-		}
-	}
-	return all
 }
 
 // Built returns the providers that the workspace builds. The workspace may be nil.

@@ -35,6 +35,8 @@ type Settings struct {
 	Order        Toggle
 	Terragrunt   Toggle
 
+	ListsProviders bool // the user has written entries for what cannot be read of the Terragrunt units
+
 	ExternalStates []statelink.External
 }
 
@@ -133,9 +135,21 @@ func (dc *directivesConfigurer) configure(s *Settings, dir string, directive rul
 	case OrderDirective:
 		s.Order, err = parseToggle(directive.Value)
 	case TerragruntDirective:
-		s.Terragrunt, err = parseToggle(directive.Value)
+		err = s.setTerragrunt(directive.Value)
 	}
 	return err
+}
+
+// ListedValue of the Terragrunt directive means true, and sets ListsProviders.
+const ListedValue = "listed"
+
+func (s *Settings) setTerragrunt(value string) (err error) {
+	if s.ListsProviders = value == ListedValue; s.ListsProviders {
+		s.Terragrunt = On
+	} else if s.Terragrunt, err = parseToggle(value); err != nil {
+		return fmt.Errorf("invalid value %q. Expected true, false, %s or nothing", value, ListedValue)
+	}
+	return nil
 }
 
 // environmentsIn returns the environments of a directory's own directives, which replace the inherited ones.

@@ -17,7 +17,8 @@ type Options struct {
 	Unabridged bool   // messages have whole lists
 }
 
-// Load walks a workspace, and decides which directories are modules. It reads BUILD files, and no configuration yet.
+// Load walks a workspace, and decides which directories are modules. It reads BUILD files and those of Terragrunt, and
+// keeps no configuration yet.
 func Load(ctx context.Context, o Options, findings *Findings) (*Tree, error) {
 	directives := &directivesConfigurer{findings: findings}
 	t, err := readTree(ctx, o, directives, findings)
@@ -25,7 +26,8 @@ func Load(ctx context.Context, o Options, findings *Findings) (*Tree, error) {
 		return nil, err
 	}
 	findings.isUnabridged = o.Unabridged
-	t.Modules = findModules(t, findings)
+	t.TerragruntFiles = readTerragruntFiles(t)
+	t.Modules, t.Configured = findModules(t, findings)
 	checkRootPatterns(t, t.Modules, directives.rootPatterns, findings)
 	t.Environments = directives.environments
 	t.Built = findBuiltProviders(t, o.Tool, findings)

@@ -15,12 +15,16 @@ import (
 )
 
 // findModules decides which directories are modules, and names their targets. Parents come before their children.
-func findModules(t *Tree, findings *Findings) (modules []*Directory) {
+func findModules(t *Tree, findings *Findings) (modules, configured []*Directory) {
 	var skipped skippedModules
+	isFragment := findFragments(t)
 	for _, d := range t.All {
 		warnOfGeneratedSources(t, d, findings)
-		if len(d.Configuration) == 0 || d.IsFixture() || holdsParentTests(t, d, findings) {
+		if len(d.Configuration) == 0 || d.IsFixture() || isFragment[d] || holdsParentTests(t, d, findings) {
 			continue
+		}
+		if isIgnored := d.File != nil && !d.IsWritable && isPackageName(d.Path); !isIgnored || d.Calls(ModuleKind) || d.isDeclaredModule() {
+			configured = append(configured, d)
 		}
 		warnIfUntestable(d, findings)
 		if !d.IsPackage && buildeval.HasBuildFile(t.Abs(d.Path)) { // a new BUILD.bazel would hide it
@@ -59,7 +63,7 @@ func findModules(t *Tree, findings *Findings) (modules []*Directory) {
 		modules = append(modules, d)
 	}
 	skipped.report(t, findings)
-	return modules
+	return modules, configured
 }
 
 func warnIfUntestable(d *Directory, findings *Findings) {

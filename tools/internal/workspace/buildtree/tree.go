@@ -27,8 +27,11 @@ type Tree struct {
 	MirrorJSON string // of Options
 
 	Modules      []*Directory // parents come before their children
+	Configured   []*Directory // what a pattern stands for: the modules, and those that only cannot get a target
 	Environments []*Environments
 	Built        BuiltProviders
+
+	TerragruntFiles map[string]TerragruntFile // by path
 
 	boundaries *boundaries
 }

@@ -150,7 +150,8 @@ func (w Workspace) read(ctx context.Context, commit string, parsed *buildFileCac
 	lockfileName, mirrorName := filepath.Base(w.Lockfile), path.Clean(w.MirrorJSON)
 	wanted := []string{lockfileName, mirrorName}
 	for _, dir := range former {
-		for _, name := range append([]string{lockFile}, fsutil.BuildFiles...) {
+		wanted = append(wanted, path.Join(pin.LockDirOf(dir), lockFile))
+		for _, name := range fsutil.BuildFiles {
 			wanted = append(wanted, path.Join(dir, name))
 		}
 	}
@@ -171,7 +172,7 @@ func (w Workspace) read(ctx context.Context, commit string, parsed *buildFileCac
 				break
 			}
 		}
-		if text, ok := texts[path.Join(old, lockFile)]; ok {
+		if text, ok := texts[path.Join(pin.LockDirOf(old), lockFile)]; ok {
 			if lock, err := lockfile.ParseDependencyLock(lockFile, text, w.Tool); err == nil {
 				f.Locks[dir] = lock.VersionsFor(nil)
 				maps.Copy(f.Locks[dir], lock.Versions()) // a configuration may name the other tool's registry

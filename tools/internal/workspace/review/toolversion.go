@@ -58,14 +58,14 @@ func checkToolVersions(t *buildtree.Tree, modules []*rootset.Dir, roots []*roots
 		if conflict.isVersionFile {
 			cause = fmt.Sprintf("the version is %q, but Bazel runs %s %s there", conflict.constraint, t.Tool, conflict.version)
 		}
-		forAll := fmt.Sprintf("write in tf.download: version = %q", asAttribute(conflict.constraint))
+		forAll := fmt.Sprintf("write in tf.download: version = %q", config.AsToolVersion(conflict.constraint))
 		if o.IsToolLocal {
 			forAll = "replace the binary of tf.local"
 		}
 		findings.Warn("%s: %s.\n"+
 			"    To change the whole workspace, %[4]s\n"+
 			"    To change only these, write in tf.download: other_versions = [%[3]q], and in each tf_module and tf_root_module: version = %[3]q",
-			findings.List(where), cause, asAttribute(conflict.constraint), forAll)
+			findings.List(where), cause, config.AsToolVersion(conflict.constraint), forAll)
 	}
 }
 
@@ -139,12 +139,4 @@ func firstSetting(text string) string {
 		}
 	}
 	return ""
-}
-
-// asAttribute returns a constraint as tf.download takes it, which wants an exact version to be bare.
-func asAttribute(constraint string) string {
-	if exact, err := version.NewVersion(strings.TrimSpace(strings.TrimPrefix(strings.TrimSpace(constraint), "="))); err == nil {
-		return exact.String()
-	}
-	return constraint
 }

@@ -1,7 +1,7 @@
 // Package syncer has the steps that sync and the lock target share. Each returns a value for the next:
 //
 //  1. open reads the facts and mirror_json into a checkout.
-//  2. gather adds the targets, their lock files and what Git knows about them.
+//  2. gather adds the targets of the scope, their lock files and what Git knows about them.
 //  3. choose makes a choice: the versions of all targets, and the mirror that holds them.
 //  4. verify has the choice verified and locked.
 //  5. Sync or Lock writes mirror_json and the BUILD files.
@@ -39,6 +39,7 @@ type checkout struct {
 	facts    fact.Facts
 	hasFacts bool // Bazel records them
 	mirror   mirrorFile
+	writes   bool // the run is no check
 
 	movesSince func(*inventory.Inventory) pin.Moves // set by gather
 }
@@ -52,8 +53,8 @@ func reserve(ctx context.Context, o Options, mirrorJSON string, writes bool) (re
 }
 
 // open reads the facts and mirror_json. Its path is empty if the entries are hand-written.
-func open(ctx context.Context, o Options, mirrorJSON string) (checkout, error) {
-	co := checkout{Options: o, dir: realPath(filepath.Dir(o.Lock.Lockfile))}
+func open(ctx context.Context, o Options, mirrorJSON string, writes bool) (checkout, error) {
+	co := checkout{Options: o, dir: realPath(filepath.Dir(o.Lock.Lockfile)), writes: writes}
 	co.facts, co.hasFacts = recordedFacts(o.Lock)
 	if mirrorJSON == "" {
 		return co, nil

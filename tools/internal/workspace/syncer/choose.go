@@ -3,6 +3,7 @@ package syncer
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
@@ -43,14 +44,14 @@ func choose(ctx context.Context, g gathered, catalog *pin.Catalog, cmd command) 
 	}
 	var retained map[string][]string
 	if c.writesLists {
-		retained = g.rules.workspace.Retained()
+		retained = g.rules.workspace.Roots.Retained()
 	}
 	if cmd == syncCommand {
 		c.staleLocks = append(c.staleLocks, plan.SurplusLocks(retained)...)
 		c.staleLocks = append(c.staleLocks, unconvertedLocks(g.checkout, plan)...)
 	}
 	c.Mirror = plan.Mirror(pin.MirrorOptions{
-		Partial: c.isPartial, KeepListed: !c.writesLists, KeepAbsent: cmd == lockCommand, Retained: c.retainedItems(retained, g.mirror.file),
+		Partial: c.isPartial, KeepListed: !c.writesLists, KeepAbsent: cmd == lockCommand, Retained: c.retainedItems(g, retained),
 	})
 	if !plan.HandWritten {
 		c.manifest = withGathered(plan.Manifest, c.File)
@@ -74,16 +75,17 @@ func hasIncompleteTarget(plan *pin.Plan) bool {
 	})
 }
 
-// retainedItems returns the entries for the state of roots. Unless all BUILD files are rewritten, those of the old file stay.
-func (c choice) retainedItems(listed map[string][]string, old mirrorjson.File) []mirrorjson.Item {
-	recorded := old.Select(mirrorjson.Item.IsRetained)
-	switch {
-	case !c.writesLists:
-		return mirrorjson.Join(recorded)
-	case c.isPartial:
-		return mirrorjson.Join(mirrorjson.Retained(listed), recorded)
+// retainedItems returns the entries for the state of roots, and for the lock files of Terragrunt units. Those of the old file stay unless
+// they are derived anew, which for roots takes rewriting all BUILD files.
+func (c choice) retainedItems(g gathered, listed map[string][]string) []mirrorjson.Item {
+	renews := renewsUnit(g, c)
+	recorded := g.mirror.file.Select(mirrorjson.Item.IsRetained)
+	if !c.isPartial {
+		recorded = withoutRenewed(recorded, c.writesLists, renews)
 	}
-	return mirrorjson.Retained(listed)
+	items := mirrorjson.Join(mirrorjson.Retained(withUnitEntries(listed, c.plan, renews)), recorded)
+	slices.SortStableFunc(items, func(a, b mirrorjson.Item) int { return strings.Compare(a.Entry, b.Entry) })
+	return items
 }
 
 // writesLock reports whether locking has to bring a target's lock file up to date.

@@ -24,7 +24,7 @@ import (
 type LockOptions struct {
 	Options
 	MirrorJSON   string   // path of the file to gather into; empty if the entries are hand-written
-	Requirements []string // paths of the root modules to gather
+	Requirements []string // paths of the root modules to gather, or patterns
 	Upgrade      pin.Upgrade
 }
 
@@ -32,6 +32,10 @@ type LockOptions struct {
 // only the lists that have versions already.
 func Lock(ctx context.Context, o LockOptions) (*lock.Report, error) {
 	writes := o.Lock.Check == lock.Write
+	o, err := o.withoutIdlePatterns()
+	if err != nil {
+		return nil, err
+	}
 	release, err := reserve(ctx, o.Options, o.MirrorJSON, writes)
 	if err != nil {
 		return nil, err
@@ -50,10 +54,14 @@ func Lock(ctx context.Context, o LockOptions) (*lock.Report, error) {
 	if err != nil {
 		return nil, err
 	}
+	asked := c
 	report, c, err := verify(ctx, g, catalog, c)
 	if err != nil {
 		return nil, err
 	}
+	report.Problems = append(report.Problems, matchedErrors(c.plan)...)
+	report.Exclusions = exclusions(g, asked, report.Rows, buildtree.Exclude)
+	warnings = slices.Concat(warnings, checkRequiredVersions(g, c.plan, report.Facts), unreachedUnits(g))
 	if err := repin(g, c, writes, report); err != nil {
 		return nil, err
 	}
@@ -62,6 +70,36 @@ func Lock(ctx context.Context, o LockOptions) (*lock.Report, error) {
 		return nil, err
 	}
 	return report, nil
+}
+
+// withoutIdlePatterns drops the patterns if tf.download has no mirror_json. The installer writes one, and users who then list their
+// providers in MODULE.bazel need not remove it.
+func (o LockOptions) withoutIdlePatterns() (LockOptions, error) {
+	if o.Lock.Request.MirrorJSON != "" || o.MirrorJSON == "" {
+		return o, nil
+	}
+	o.Requirements = slices.DeleteFunc(slices.Clone(o.Requirements), func(name string) bool {
+		_, isPattern := buildtree.PatternDir(filepath.ToSlash(name))
+		return isPattern
+	})
+	if len(o.Requirements) > 0 {
+		return o, nil
+	}
+	o.MirrorJSON = ""
+	if len(o.Upgrade.Roots) > 0 {
+		return o, errors.New("--root requires mirror_json in tf.download: all root modules share the hand-written entries of MODULE.bazel")
+	}
+	return o, nil
+}
+
+// matchedErrors returns why directories under a pattern cannot be read. The others are locked all the same.
+func matchedErrors(plan *pin.Plan) (messages []string) {
+	for _, t := range plan.Targets {
+		if t.Directory().IsMatched {
+			messages = append(messages, t.Config.Errors...)
+		}
+	}
+	return distinct(messages)
 }
 
 // changesOf returns the changes since the base revision, or else those of a run that has recorded some facts.
@@ -82,6 +120,10 @@ func changesOf(ctx context.Context, co checkout, plan *pin.Plan, recorded fact.F
 
 // Outdated compares the locked versions with the published ones. It writes nothing.
 func Outdated(ctx context.Context, o LockOptions) (*outdated.Report, error) {
+	o, err := o.withoutIdlePatterns()
+	if err != nil {
+		return nil, err
+	}
 	g, err := gatherForLock(ctx, o, false)
 	if err != nil {
 		return nil, err
@@ -92,22 +134,25 @@ func Outdated(ctx context.Context, o LockOptions) (*outdated.Report, error) {
 	}
 	o.Lock.Step("listing versions")
 	report := outdated.Run(ctx, c.plan, o.Lock.Source, g.dir, o.Lock.Request.MirrorJSON)
-	report.Warnings = distinct(g.warnings, warnings, report.Warnings, o.Lock.Source.Warnings())
+	report.Warnings = distinct(g.warnings, warnings, matchedErrors(c.plan), report.Warnings, o.Lock.Source.Warnings())
 	return report, context.Cause(ctx)
 }
 
 func gatherForLock(ctx context.Context, o LockOptions, writes bool) (gathered, error) {
-	co, err := open(ctx, o.Options, o.MirrorJSON)
+	co, err := open(ctx, o.Options, o.MirrorJSON, writes)
 	if err != nil {
 		return gathered{}, err
 	}
-	required := requirements{paths: o.Requirements, lockFiles: o.Lock.DependencyLocks}
+	required := parseRequirements(co, o.Requirements, o.Lock.DependencyLocks)
 	if o.MirrorJSON == "" {
 		for _, name := range required.lockFiles {
 			required.paths = append(required.paths, filepath.Dir(name))
 		}
 	}
-	r := syncedRules(ctx, co, required.paths, writes)
+	r, err := rulesForLock(ctx, co, required)
+	if err != nil {
+		return gathered{}, err
+	}
 	var targets []*pin.Target
 	if r.workspace != nil {
 		if err := r.workspace.Read(ctx, pin.Recorded(co.files(), co.dir)); err != nil {
@@ -115,7 +160,7 @@ func gatherForLock(ctx context.Context, o LockOptions, writes bool) (gathered, e
 		}
 		targets = r.workspace.Roots.Targets(false)
 	}
-	s, err := findScope(co, r, targets, required)
+	s, err := findScope(ctx, co, r, targets, required)
 	if err != nil {
 		return gathered{}, err
 	}
@@ -125,29 +170,51 @@ func gatherForLock(ctx context.Context, o LockOptions, writes bool) (gathered, e
 	return gather(ctx, co, r, s, o.Upgrade)
 }
 
-// syncedRules returns the rules, which have a workspace if they list versions, or those of a requirement may.
-func syncedRules(ctx context.Context, co checkout, required []string, writes bool) rules {
+// rulesForLock returns the rules, which have a workspace if they list versions, or those of a requirement may.
+func rulesForLock(ctx context.Context, co checkout, required requirements) (r rules, err error) {
+	hasPatterns := len(required.patterns) > 0
 	if other := co.Lock.Request.MirrorJSON; other != "" && co.mirror.path == "" {
 		// The pins belong to the lock target that writes that file. The manifest lacks its entries if it has a conflict.
 		text, _ := mirrorjson.Read(co.abs(other))
-		return rules{hasUnread: git.FindConflict(text) != nil}
+		r.hasUnread = git.FindConflict(text) != nil
+		if hasPatterns {
+			r.tree, err = buildtree.Load(ctx, buildtree.Options{Dir: co.dir, Tool: co.Lock.Request.Tool}, &buildtree.Findings{})
+		}
+		return r, err
 	}
-	r, err := loadRules(ctx, co, buildgen.Options{IsCheck: !writes, OnlyPins: true})
-	if err == nil {
-		r.unmanaged = rootset.Unmanaged(r.workspace.Tree)
+	r, err = loadRules(ctx, co, buildgen.Options{IsCheck: !co.writes, OnlyPins: true})
+	switch {
+	case err != nil && hasPatterns:
+		return r, err
+	case err != nil:
+		return r.withProblems(co, []string{err.Error()}), nil
+	}
+	w := r.workspace
+	r.unmanaged = rootset.Unmanaged(w.Tree)
+	if hasPatterns { // a misspelled directive leaves nothing out
+		r.warnings = append(r.warnings, w.Errors...)
+	}
+	if co.mirror.path != "" { // only a generated mirror follows Terragrunt's sources
+		w.Warnings = nil // those of the walk are about targets, which only sync generates
+		if r.units, err = readUnits(ctx, co, w.Tree, required, &w.Findings); err != nil {
+			return r, err
+		}
+		r.hasUnread = r.units.HasUnreadLocks
+		r.warnings = append(r.warnings, w.Warnings...)
 	}
 	isHidden := func(name string) bool { return r.hides(co.relative(name)) }
-	var problems []string
-	switch {
-	case err != nil:
-		problems = []string{err.Error()}
-	case listsVersions(r.workspace), slices.ContainsFunc(required, isHidden):
-		problems = r.workspace.Problems
-	default:
+	if !listsVersions(w) && !slices.ContainsFunc(required.paths, isHidden) {
 		r.workspace = nil
+		if !hasPatterns {
+			return r, nil
+		}
 	}
-	if co.mirror.path == "" { // only a generated mirror is pruned, or follows Terragrunt's sources
-		r.units = nil
+	return r.withProblems(co, w.Problems), nil
+}
+
+// withProblems notes what could not be read of the BUILD files. Only a generated mirror is pruned.
+func (r rules) withProblems(co checkout, problems []string) rules {
+	if co.mirror.path == "" {
 		return r
 	}
 	for _, problem := range problems {
@@ -161,7 +228,7 @@ func listsVersions(w *buildgen.Workspace) bool {
 	return len(w.Built()) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(rootset.WrittenLists(w.Tree))), pin.Lists.HasVersions)
 }
 
-// chooseForLock chooses versions. It fails if a gathered configuration is invalid, or an upgrade cannot be done as asked.
+// chooseForLock chooses versions. It fails if a listed configuration is invalid, or an upgrade cannot be done as asked.
 func chooseForLock(ctx context.Context, g gathered, catalog *pin.Catalog) (c choice, warnings []string, err error) {
 	if c, err = choose(ctx, g, catalog, lockCommand); err != nil {
 		return c, nil, err
@@ -171,7 +238,9 @@ func chooseForLock(ctx context.Context, g gathered, catalog *pin.Catalog) (c cho
 		if !t.Directory().Gathered || c.plan.HandWritten {
 			continue
 		}
-		problems = append(problems, t.Config.Errors...)
+		if !t.Directory().IsMatched {
+			problems = append(problems, t.Config.Errors...)
+		}
 		warnings = append(warnings, t.Config.Warnings...)
 		for _, call := range t.Config.Unknown {
 			warnings = append(warnings,

@@ -16,7 +16,7 @@ import (
 const lockFile = ".terraform.lock.hcl"
 
 // lockFileName returns the path of a target's lock file in the workspace.
-func lockFileName(t *pin.Target) string { return path.Join(t.Dir, lockFile) }
+func lockFileName(t *pin.Target) string { return path.Join(t.LockDir(), lockFile) }
 
 // lockFiles are those in the directories of the targets.
 type lockFiles struct {
@@ -44,7 +44,7 @@ func readLocks(ctx context.Context, co checkout, targets []*pin.Target, lists ma
 		default:
 			owners = append(owners, t)
 			file := realPath(co.lockFileOf(t))
-			locks.users[file] = distinct(locks.users[file], []string{t.Dir})
+			locks.users[file] = distinct(locks.users[file], []string{t.LockDir()})
 		}
 		if len(t.Config.Locked) > 0 {
 			locks.versions[t.Dir] = t.Config.Locked
@@ -123,7 +123,7 @@ func (l lockFiles) restoreMarks(co checkout) error {
 // after a switch would otherwise change that file. One that directories share through a link cannot be rewritten.
 func unconvertedLocks(co checkout, plan *pin.Plan) (dirs []*pin.Target) {
 	for _, t := range plan.Targets {
-		if t.IsRoot || !t.IsValid() || len(t.Config.Locked) == 0 || t.Lock.IsUntracked || t.Lock.IsLinked {
+		if t.IsRoot || !t.IsValid() || len(t.Config.Locked) == 0 || t.Lock.IsUntracked || t.Lock.IsLinked || t.Unit != nil {
 			continue
 		}
 		lock, err := lockfile.ReadDependencyLock(co.lockFileOf(t), co.Lock.Request.Tool)
@@ -147,7 +147,7 @@ func (l lockFiles) checkLinks(co checkout, stale []*pin.Target) error {
 		if t.Lock.IsLinked {
 			return fmt.Errorf("%s needs other versions in its %s, but these directories share that file through a symbolic link: %s. "+
 				"Replace each link with a copy of the file, and run this command again",
-				t.Dir, lockFile, strings.Join(l.users[realPath(co.lockFileOf(t))], ", "))
+				t.LockDir(), lockFile, strings.Join(l.users[realPath(co.lockFileOf(t))], ", "))
 		}
 	}
 	return nil

@@ -41,6 +41,7 @@ type Report struct {
 	Diffs       []string    `json:"-"` // of a check
 	Failures    []fact.Kind `json:"-"` // of providers and remote modules
 	HasProblems bool        `json:"-"` // a directory could not be read or generated, and no conflict explains that
+	Exclusions  []string    `json:"-"` // the directives that leave out the directories which cannot be read or resolved
 }
 
 // addUnknown reports the calls of remote modules that are not known.
@@ -98,6 +99,9 @@ func (r *Report) complete(plan *pin.Plan, w *buildgen.Workspace) {
 	}
 	r.Modules, r.Roots = w.Counts()
 	r.HasProblems = len(w.Problems) > 0 && !w.Tree.HasOnlyConflicts()
+	if len(w.Problems) > 0 && !r.HasProblems {
+		r.Exclusions = nil
+	}
 	r.Moved, r.Renamed = movesOf(w.Roots.Continued())
 	r.Restored = distinct(w.Roots.Restored())
 	r.Changed = distinct(r.Changed)

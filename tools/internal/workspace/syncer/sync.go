@@ -13,6 +13,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/model/inventory"
 	"rules_tf_mirror/tools/internal/workspace/buildgen"
+	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
 
 // SyncOptions say what sync does.
@@ -54,6 +55,7 @@ func Sync(ctx context.Context, o SyncOptions) (*Report, error) {
 	if o.Check {
 		report.Changed = append(report.Changed, staleFiles(g.checkout, c)...)
 		report.Changes = c.plan.Changes(nil, nil)
+		report.Exclusions = exclusions(g, c, nil, buildtree.Fixture)
 	} else if c, err = lockIfNeeded(ctx, g, catalog, c, report); err != nil {
 		return nil, err
 	}
@@ -72,7 +74,7 @@ func Sync(ctx context.Context, o SyncOptions) (*Report, error) {
 }
 
 func gatherForSync(ctx context.Context, o SyncOptions, mirrorJSON string) (gathered, error) {
-	co, err := open(ctx, o.Options, mirrorJSON)
+	co, err := open(ctx, o.Options, mirrorJSON, !o.Check)
 	if err != nil {
 		return gathered{}, err
 	}
@@ -86,13 +88,18 @@ func gatherForSync(ctx context.Context, o SyncOptions, mirrorJSON string) (gathe
 	if err := r.workspace.Read(ctx, pin.Recorded(co.files(), co.dir)); err != nil {
 		return gathered{}, err
 	}
-	r.hasUnread = hasInvalidRules || r.workspace.HasUnreadLocks
 	paths, writesLockFiles := r.workspace.Requirements()
-	required := requirements{paths: paths}
+	var lockFiles []string
 	if writesLockFiles {
-		required.lockFiles = lockFilesOf(paths)
+		lockFiles = lockFilesOf(paths)
 	}
-	s, err := findScope(co, r, r.workspace.Roots.Targets(true), required)
+	required := parseRequirements(co, paths, lockFiles)
+	problems := len(r.workspace.Problems)
+	if r.units, err = readUnits(ctx, co, r.tree, required, &r.workspace.Findings); err != nil {
+		return gathered{}, err
+	}
+	r.hasUnread = hasInvalidRules || r.units.HasUnreadLocks || len(r.workspace.Problems) > problems
+	s, err := findScope(ctx, co, r, r.workspace.Roots.Targets(true), required)
 	if err != nil {
 		return gathered{}, err
 	}
@@ -112,12 +119,14 @@ func lockFilesOf(paths []string) (files []string) {
 // lockIfNeeded locks unless everything is recorded, and returns the choice to write.
 func lockIfNeeded(ctx context.Context, g gathered, catalog *pin.Catalog, c choice, report *Report) (choice, error) {
 	locked := &lock.Report{Rows: failedRows(catalog.Failed, nil)}
+	asked := c
 	if needsLocking(g, catalog, c) {
 		var err error
 		if locked, c, err = verify(ctx, g, catalog, c); err != nil {
 			return c, err
 		}
 	}
+	report.Exclusions = exclusions(g, asked, locked.Rows, buildtree.Fixture)
 	report.addLocked(g.checkout, locked)
 	report.Changes = c.plan.Changes(nil, locked.Facts)
 	return c, nil
@@ -130,7 +139,7 @@ func generate(g gathered, c choice, writes bool, report *Report) error {
 		report.Diffs = append(report.Diffs, c.diff)
 	}
 	w := g.rules.workspace
-	report.Retained = w.Retained()
+	report.Retained = withUnitEntries(w.Roots.Retained(), c.plan, func(string) bool { return true })
 	changes := w.Generate()
 	for _, change := range changes {
 		report.Changed = append(report.Changed, change.Path)

@@ -1,30 +1,103 @@
 package syncer
 
 import (
+	"context"
+	"fmt"
+	"maps"
 	"path"
+	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/wantedby"
 	"rules_tf_mirror/tools/internal/mirror/pin"
-	"rules_tf_mirror/tools/internal/workspace/buildgen"
+	"rules_tf_mirror/tools/internal/workspace/buildtree"
 	"rules_tf_mirror/tools/internal/workspace/tgunits"
 )
 
-// unitTargets returns the sources of Terragrunt units. A check leaves them out until mirror_json names a unit, because earlier revisions
-// did not lock them.
-func unitTargets(co checkout, w *buildgen.Workspace, writes bool) []*pin.Target {
-	recorded := map[string]bool{}
+// readUnits reads the Terragrunt units under the directive or the patterns.
+func readUnits(ctx context.Context, co checkout, t *buildtree.Tree, required requirements, f *buildtree.Findings) (tgunits.Units, error) {
+	o := tgunits.Options{Recorded: map[string]bool{}, Remote: pin.Recorded(co.files(), co.dir), IsCheck: !co.writes}
+	if co.mirror.path != "" {
+		o.Patterns = required.patterns
+	}
 	for _, item := range co.mirror.file.Items {
 		for _, reason := range item.WantedBy {
 			if reason.Kind == wantedby.Required && config.IsUnitFile(reason.Place) {
-				recorded[path.Join(path.Dir(co.mirror.name), reason.Place)] = true
+				o.Recorded[path.Join(path.Dir(co.mirror.name), reason.Place)] = true
 			}
 		}
 	}
-	if !writes && len(recorded) == 0 {
+	return tgunits.Read(ctx, t, o, f)
+}
+
+// markUnitLocks notes which lock files of units lock_files completes. It creates none. Without a pattern a check does not ask for that,
+// because earlier revisions did not write them.
+func markUnitLocks(co checkout, units []*pin.Target, modules map[string]*pin.Target, required requirements) {
+	for _, t := range units {
+		isAsked := required.lockPatterns.Match(t.LockDir()) && t.IsMatched || co.writes && len(required.lockFiles) > 0
+		t.Lock.IsWritten = isAsked && len(t.Config.Locked) > 0 && !t.Lock.IsIgnored
+		if own := modules[t.LockDir()]; own != nil {
+			t.Lock.IsWritten = t.Lock.IsWritten || own.Lock.IsWritten
+			own.Lock.IsWritten = own.Lock.IsWritten || t.Lock.IsWritten && t.IsMatched
+		}
+	}
+}
+
+// unreachedUnits warns an upgrade by a target without requirements, which is what sync leaves in a workspace of units alone.
+func unreachedUnits(g gathered) []string {
+	name := g.Lock.Request.MirrorJSON
+	if g.mirror.path != "" || name == "" || !g.input.Upgrade.IsRequested() {
 		return nil
 	}
-	return tgunits.Targets(w.Tree, recorded, pin.Recorded(co.files(), co.dir), &w.Findings)
+	text, _ := mirrorjson.Read(g.abs(name)) // the extension has reported an invalid file
+	file, _ := mirrorjson.Parse(text)
+	namesUnit := func(r wantedby.Reason) bool { return config.IsUnitFile(r.Place) }
+	if !slices.ContainsFunc(file.Items, func(item mirrorjson.Item) bool { return slices.ContainsFunc(item.WantedBy, namesUnit) }) {
+		return nil
+	}
+	return []string{fmt.Sprintf("this target has no mirror_json, so it upgrades no %s of a Terragrunt unit. To change that, give it:\n"+
+		"    mirror_json = %q,\n    requirements = [\"...\"],", lockFile, name)}
+}
+
+// withUnitEntries adds the directories of units to the holders of retained entries.
+func withUnitEntries(ofRoots map[string][]string, plan *pin.Plan, isWanted func(dir string) bool) map[string][]string {
+	all := map[string][]string{}
+	maps.Copy(all, ofRoots)
+	for _, t := range plan.Targets {
+		if t.IsUnit() && isWanted(t.LockDir()) {
+			for _, entry := range plan.UnitEntries(t) {
+				all[entry] = append(all[entry], t.LockDir())
+			}
+		}
+	}
+	return all
+}
+
+// renewsUnit returns a function that tells whether the retained entries of a unit's directory are derived anew. Without a pattern, a check
+// of the lock target leaves that to sync, unless the lock file itself is out of date.
+func renewsUnit(g gathered, c choice) func(dir string) bool {
+	isRewritten := map[string]bool{}
+	for _, t := range c.plan.Targets {
+		isRewritten[t.LockDir()] = isRewritten[t.LockDir()] || t.IsUnit() && c.plan.RewritesLock(t)
+	}
+	return func(dir string) bool {
+		return g.writes || c.writesLists || g.scope.patterns.Match(dir) || isRewritten[dir]
+	}
+}
+
+// withoutRenewed drops the holders from retained items whose entries are derived anew.
+func withoutRenewed(items []mirrorjson.Item, renewsRoots bool, renewsUnit func(dir string) bool) []mirrorjson.Item {
+	for i, item := range items {
+		items[i].WantedBy = slices.DeleteFunc(slices.Clone(item.WantedBy), func(r wantedby.Reason) bool {
+			if isUnit := r.Kind == wantedby.State && !strings.HasPrefix(r.Place, "//"); isUnit {
+				return renewsUnit(r.Place)
+			}
+			return renewsRoots
+		})
+	}
+	return items
 }
 
 // separateTerragrunt has Bazel ignore Terragrunt's caches. A check does not ask for that, because earlier revisions did not write it.

@@ -64,7 +64,7 @@ func (o *LockOptions) addUpgrade(text string) error {
 			o.Lock.UpgradeModules = append(o.Lock.UpgradeModules, source)
 		}
 	default:
-		a, err := provider.ParseAddress(name, o.Lock.Request.Tool)
+		a, err := providerNamed(name, o.Lock.Request)
 		if err != nil {
 			return err
 		}
@@ -78,6 +78,31 @@ func (o *LockOptions) addUpgrade(text string) error {
 	}
 	o.Upgrade.Sources[source] = version
 	return nil
+}
+
+// providerNamed returns the provider that --upgrade names. A type alone stands for hashicorp/TYPE only if the workspace has that, or no
+// other provider of the type.
+func providerNamed(name string, request *fact.Request) (provider.Address, error) {
+	implied, err := provider.ParseAddress(name, request.Tool)
+	if err != nil || strings.Contains(name, "/") {
+		return implied, err
+	}
+	var namesakes []provider.Address
+	var flags []string
+	for _, entry := range request.Providers {
+		a, err := provider.ParseAddress(entry.Source, request.Tool)
+		if err == nil && a.Type == implied.Type && !slices.Contains(namesakes, a) {
+			namesakes = append(namesakes, a)
+			flags = append(flags, "--upgrade="+a.Short(request.Tool))
+		}
+	}
+	switch {
+	case len(namesakes) == 0, slices.Contains(namesakes, implied):
+		return implied, nil
+	case len(namesakes) > 1:
+		return implied, fmt.Errorf("the workspace has several providers of that type. Pass %s", strings.Join(flags, " or "))
+	}
+	return namesakes[0], nil
 }
 
 // splitUpgrade splits SOURCE:VERSION. The colons of a URL separate nothing.

@@ -1,6 +1,7 @@
 package syncer
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"path/filepath"
@@ -62,7 +63,7 @@ func lockOptions(g gathered, catalog *pin.Catalog, c choice) lock.Options {
 	o.Versions = map[string]map[string]string{}
 	remotes := map[string]config.RemoteFunc{}
 	for _, t := range c.plan.Targets {
-		if !c.writesLock(t) {
+		if t.Unit != nil || !c.writesLock(t) {
 			continue
 		}
 		name := g.lockFileOf(t)
@@ -74,6 +75,7 @@ func lockOptions(g gathered, catalog *pin.Catalog, c choice) lock.Options {
 		o.Versions[name] = c.plan.Versions[t].LockVersions()
 		remotes[t.Dir] = c.plan.Remote(t)
 	}
+	addUnitLocks(&o, g, c.plan)
 	selected := module.Known(catalog.Facts, o.Request.Tool)
 	o.Remote = func(call config.RemoteCall) *config.Remote {
 		if pinned := remotes[g.relative(call.Root)]; pinned != nil {
@@ -82,6 +84,25 @@ func lockOptions(g gathered, catalog *pin.Catalog, c choice) lock.Options {
 		return selected(call)
 	}
 	return o
+}
+
+// addUnitLocks has the lock files of Terragrunt units written from the plan, and never from their directories alone.
+func addUnitLocks(o *lock.Options, g gathered, plan *pin.Plan) {
+	o.Units = map[string]pin.UnitLock{}
+	isUnits := map[string]bool{}
+	var rewritten []string
+	for _, t := range plan.Targets {
+		if !t.IsUnit() {
+			continue
+		}
+		name := cmp.Or(g.scope.lockPaths[t.LockDir()], g.lockFileOf(t))
+		isUnits[name] = true
+		if plan.RewritesLock(t) {
+			o.Units[name] = plan.UnitLock(t)
+			rewritten = append(rewritten, name)
+		}
+	}
+	o.DependencyLocks = append(slices.DeleteFunc(o.DependencyLocks, func(name string) bool { return isUnits[name] }), rewritten...)
 }
 
 // failedRows returns the failures of the catalog that locking has not reported again.
@@ -110,8 +131,9 @@ func staleFiles(co checkout, c choice) (names []string) {
 
 // needsLocking reports whether sync has anything to record.
 func needsLocking(g gathered, catalog *pin.Catalog, c choice) bool {
+	completesUnit := slices.ContainsFunc(c.plan.Targets, func(t *pin.Target) bool { return t.IsUnit() && t.Lock.IsWritten })
 	switch {
-	case len(g.scope.dependencyLocks) > 0, len(staleFiles(g.checkout, c)) > 0:
+	case len(g.scope.dependencyLocks) > 0, completesUnit, len(staleFiles(g.checkout, c)) > 0:
 		return true
 	case !g.Lock.Request.HasFacts:
 		return false

@@ -8,7 +8,6 @@ import (
 
 	"github.com/bazelbuild/buildtools/build"
 
-	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
@@ -29,7 +28,6 @@ func Separate(t *buildtree.Tree, canIgnore bool, findings *buildtree.Findings) [
 			units = append(units, d)
 		}
 	}
-	warnOfCopiedLinks(t, units, findings)
 	old, _ := os.ReadFile(t.Abs(repoFile)) // Bazel has reported one that exists and cannot be read
 	exposed := exposedCaches(t, units)
 	if len(exposed) == 0 || strings.Contains(string(old), cachePattern) {
@@ -88,19 +86,22 @@ func withCachePattern(text []byte) (edited []byte, ok bool) {
 
 var sourceAtTop = regexp.MustCompile(`(?m)^\s*source\s*=\s*"\$\{get_(path_to_)?repo_root\(\)\}/?//`)
 
-// warnOfCopiedLinks names the units whose source is in the top directory. Terragrunt copies all that comes before "//", and follows
-// bazel-out and the other links there. That takes gigabytes, or fails on a dangling link.
-func warnOfCopiedLinks(t *buildtree.Tree, units []*buildtree.Directory, findings *buildtree.Findings) {
+// warnOfCopiedLinks names the units that are in the top directory, or whose source is. Terragrunt copies a unit's directory and all of its
+// source that comes before "//", and follows bazel-out and the other links there. That takes gigabytes, or fails on a dangling link.
+func warnOfCopiedLinks(t *buildtree.Tree, findings *buildtree.Findings) {
 	if !t.IsLink("bazel-out") {
 		return
 	}
 	var copying []string
-	for _, d := range units {
-		file := t.Abs(d.UnitFile())
-		source, _ := config.ReadUnitSource(file, t.Top) // an invalid file copies nothing
-		copied, _, _ := strings.Cut(source.Text, "//")
+	for _, d := range t.All {
+		file, hasFile := t.TerragruntFiles[d.UnitFile()]
+		if !hasFile || file.Err != nil { // an invalid file copies nothing
+			continue
+		}
+		copied, _, _ := strings.Cut(file.Source.Text, "//")
 		isTop := copied != "" && path.Join(d.Path, copied) == "."
-		if isTop || sourceAtTop.MatchString(fsutil.Load(file)) {
+		isUnitAtTop := d.Path == "." && isDeployed(d, file) && (file.Source.Line == 0 || isUnit(d))
+		if isTop || isUnitAtTop || sourceAtTop.MatchString(fsutil.Load(t.Abs(d.UnitFile()))) {
 			copying = append(copying, d.Path)
 		}
 	}

@@ -1,22 +1,52 @@
 package tgunits
 
 import (
+	"context"
 	"path"
 	"slices"
 
+	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
 
-// Unit is a directory that Terragrunt deploys. Of its configuration, only a literal source is read.
-type Unit struct {
-	Dir     string
-	Entries []string // of its lock file, under the directive
+// Options say which units to read, besides those under the directive.
+type Options struct {
+	Patterns buildtree.Patterns
+	Recorded map[string]bool // the files of units that mirror_json names
+	Remote   config.RemoteFunc
+	IsCheck  bool // nothing is written
 }
 
-// isUnit excludes a directory whose terragrunt.hcl only holds what the units below it include.
+// Units are the result of Read.
+type Units struct {
+	// Targets has one for each unit with a readable source or a lock file. Its Dir is the path of the unit's file, which sets it apart from
+	// a module in the same directory.
+	Targets        []*pin.Target
+	Declared       []provider.Address // as in config.Options
+	HasUnreadLocks bool               // their versions must stay in the mirror
+}
+
+// unit is a directory with a Terragrunt configuration that is to be read.
+type unit struct {
+	*buildtree.Directory
+	file      buildtree.TerragruntFile
+	isMatched bool
+	included  included
+
+	source  config.Unit
+	isFound bool // that source
+	lockErr error
+}
+
+// Exist reports whether a tree has units.
+func Exist(t *buildtree.Tree) bool {
+	return slices.ContainsFunc(t.All, func(d *buildtree.Directory) bool { return isUnit(d) && !d.IsFixture() })
+}
+
+// isUnit excludes a directory whose terragrunt.hcl may only hold what the units below it include.
 func isUnit(d *buildtree.Directory) bool {
 	return d.HasTerragruntFile() && (slices.Contains(d.Files, buildtree.DependencyLock) || !hasUnitsBelow(d))
 }
@@ -25,43 +55,159 @@ func hasUnitsBelow(d *buildtree.Directory) bool {
 	return slices.ContainsFunc(d.Children, func(child *buildtree.Directory) bool { return child.HasTerragruntFile() || hasUnitsBelow(child) })
 }
 
-// Find reads the lock files of the Terragrunt units under the directive, and names the other units.
-func Find(t *buildtree.Tree, findings *buildtree.Findings) (units []Unit, hasUnreadLocks bool) {
-	var unmirrored []string
+// isDeployed is isUnit, and also recognizes a unit above another by what it deploys. An included file cannot include another.
+func isDeployed(d *buildtree.Directory, file buildtree.TerragruntFile) bool {
+	return isUnit(d) || file.HasInclude || file.Source.Line > 0 || len(d.Configuration) > 0 && len(file.Copied) == 0
+}
+
+// Read reads the units under the directive or a pattern, and warns of those whose providers may be missing from the mirror.
+func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree.Findings) (Units, error) {
+	shared := findShared(t)
+	result := Units{Declared: shared.declared}
+	var units []*unit
+	var stacks, unmirrored []string
 	for _, d := range t.All {
-		s := d.Settings()
-		if !isUnit(d) || d.IsFixture() {
+		isMatched := o.Patterns.Match(d.Path)
+		hasStack := slices.Contains(d.Files, config.StackFile)
+		switch setting := d.Settings().Terragrunt; {
+		case d.IsFixture(), setting == buildtree.Off:
+			continue
+		case setting == buildtree.Unset && !isMatched:
+			if isUnit(d) || hasStack {
+				unmirrored = append(unmirrored, d.Path)
+			}
 			continue
 		}
-		u := Unit{Dir: d.Path}
-		switch {
-		case s.Terragrunt == buildtree.Unset:
-			unmirrored = append(unmirrored, d.Path)
-		case s.Terragrunt == buildtree.Off:
-		case slices.Contains(d.Files, buildtree.DependencyLock):
-			entries, err := lockedEntries(t.Abs(path.Join(d.Path, buildtree.DependencyLock)), t.Tool)
-			if err != nil {
-				findings.Errors = append(findings.Errors, err.Error())
-				hasUnreadLocks = true
-			}
-			u.Entries = entries
+		if hasStack && !d.Settings().ListsProviders {
+			stacks = append(stacks, path.Join(d.Path, config.StackFile))
 		}
-		units = append(units, u)
+		if d.HasTerragruntFile() {
+			u := newUnit(t, d, isMatched, shared, findings)
+			if u.lockErr != nil && !isMatched {
+				findings.Errors = append(findings.Errors, u.lockErr.Error())
+				result.HasUnreadLocks = true
+			}
+			units = append(units, u)
+		}
+	}
+	result.Targets = readTargets(t, units, o, shared.declared)
+	if o.IsCheck && len(o.Recorded) == 0 {
+		postponeSources(result.Targets, findings)
 	}
 	if len(unmirrored) > 0 {
 		findings.Warn("Terragrunt units get no roots, and //:roots does not plan them: %s. To lock their providers, "+
 			"add to the top-level BUILD file:\n    # %s", findings.List(unmirrored), buildtree.Spell(buildtree.TerragruntDirective))
 	}
-	return units, hasUnreadLocks
+	warnOfCopiedLinks(t, findings)
+	return result, warnOfUnread(ctx, t, units, stacks, findings)
 }
 
-func lockedEntries(file string, tool provider.Tool) (entries []string, err error) {
-	lock, err := lockfile.ReadDependencyLock(file, tool)
-	if err != nil {
-		return nil, err
+func newUnit(t *buildtree.Tree, d *buildtree.Directory, isMatched bool, shared sharedFiles, findings *buildtree.Findings) *unit {
+	u := &unit{Directory: d, file: t.TerragruntFiles[d.UnitFile()], isMatched: isMatched}
+	u.included = shared.includedBy(t, d, u.file)
+	u.source, u.isFound = locateSource(t, d, u.file.Source, findings)
+	u.source.ConvertsLock = isMatched
+	u.source.Lock = &lockfile.DependencyLock{}
+	if isListed := u.hasLockFile(); isListed || isMatched { // under a pattern, a file that Git ignores supplies the first versions
+		lock, err := lockfile.ReadDependencyLock(t.Abs(u.lockFile()), t.Tool)
+		if err == nil {
+			u.source.Lock = lock
+		} else if isListed {
+			u.lockErr = err
+		}
 	}
-	for source, version := range lock.Versions() {
-		entries = append(entries, pin.Short(source, tool)+":"+version)
+	return u
+}
+
+func (u *unit) lockFile() string { return path.Join(u.Path, buildtree.DependencyLock) }
+
+// hasLockFile reports whether the unit has one that Git does not ignore.
+func (u *unit) hasLockFile() bool { return slices.Contains(u.Files, buildtree.DependencyLock) }
+
+// isOwnModule reports whether the unit deploys the configuration in its own directory.
+func (u *unit) isOwnModule() bool {
+	return u.file.Err == nil && u.file.Source.Line == 0 && len(u.Configuration) > 0 && !u.included.hasSource
+}
+
+// isComplete reports whether nothing but the source and the unit's own files can require a provider. The tests of a source do.
+func (u *unit) isComplete(t *buildtree.Tree) bool {
+	if u.file.HasInclude || u.file.Generates {
+		return false
 	}
-	return entries, nil
+	return u.isOwnModule() || u.isFound && u.source.Dir != "" && !mayHaveTests(u.source.Dir, t.Tool)
+}
+
+// onlyLocked returns the configuration of a unit whose source is unknown.
+func (u *unit) onlyLocked() *config.Directory {
+	if u.isMatched {
+		return &config.Directory{Locked: u.source.Lock.VersionsFor(nil)}
+	}
+	return &config.Directory{Locked: u.source.Lock.Versions()}
+}
+
+func readTargets(t *buildtree.Tree, units []*unit, o Options, declared []provider.Address) (targets []*pin.Target) {
+	var jobs []config.Job
+	var read []*pin.Target // one for each job
+	for _, u := range units {
+		isIgnored := u.isMatched && t.IsIgnored(u.lockFile())
+		target := &pin.Target{
+			Dir: u.UnitFile(), Config: u.onlyLocked(), Gathered: true, IsGenerated: true, IsMatched: u.isMatched,
+			Lock: pin.Lock{IsIgnored: isIgnored, IsUntracked: isIgnored},
+			Unit: &pin.Unit{Declarations: u.included.declarations, IsComplete: u.isComplete(t)},
+		}
+		switch {
+		case u.file.Err != nil && o.Recorded[u.UnitFile()]: // as in a merge conflict. Its versions stay. Other such files may be templates
+			target.Config.Errors = []string{u.file.Err.Error()}
+		case u.lockErr != nil && u.isMatched:
+			target.Config.Errors = []string{u.lockErr.Error()}
+		case u.isFound:
+			job := config.Job{Unit: &u.source, Options: config.Options{
+				Tool: t.Tool, Remote: o.Remote, Install: config.InstallNothing, Built: t.Built.Versions, Base: t.Abs(path.Dir(t.MirrorJSON)),
+			}}
+			if u.isMatched {
+				job.Options.Declared = declared
+			}
+			jobs = append(jobs, job)
+			read = append(read, target)
+		case u.hasLockFile():
+			target.Gathered = false
+		default:
+			continue
+		}
+		targets = append(targets, target)
+	}
+	for i, directory := range config.ReadAll(jobs) {
+		read[i].Config = directory
+	}
+	return targets
+}
+
+// postponeSources keeps a check passing while mirror_json names no unit, because earlier revisions did not lock their sources. That does
+// not hold under a pattern, or for a unit whose init fails on its lock file.
+func postponeSources(targets []*pin.Target, findings *buildtree.Findings) {
+	var unlocked []string
+	for _, t := range targets {
+		if t.IsMatched || !t.Gathered || contradictsLock(t.Config) {
+			continue
+		}
+		if len(t.Config.Constraints)+len(t.Config.Calls) > 0 {
+			unlocked = append(unlocked, t.LockDir())
+		}
+		t.Config = &config.Directory{Locked: t.Config.Locked}
+		t.Gathered = false
+		t.Unit.IsComplete = false
+	}
+	if len(unlocked) > 0 {
+		findings.Warn("the sources of these Terragrunt units are not locked yet, so their providers may be missing from the mirror: %s. "+
+			"Run this command without --check", findings.List(unlocked))
+	}
+}
+
+func contradictsLock(d *config.Directory) bool {
+	for a, constraint := range d.Constraints {
+		if locked, err := provider.ParseVersion(d.Locked[a.String()]); err == nil && !constraint.Allows(locked) {
+			return true
+		}
+	}
+	return false
 }

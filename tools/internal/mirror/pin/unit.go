@@ -1,0 +1,238 @@
+package pin
+
+import (
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/printable"
+)
+
+// Terragrunt initializes a unit with its source, the unit's own *.tf files, and the files that it generates. The first two are targets,
+// and peers if there are both. They share the unit's lock file, whose other entries may serve the rest.
+
+const lockFileName = ".terraform.lock.hcl"
+
+// Unit is what is known of a Terragrunt unit, besides the requirements of its source.
+type Unit struct {
+	Declarations []config.Declaration // that Terragrunt may generate for it, with paths relative to the workspace
+	IsComplete   bool                 // its targets have all that it requires
+}
+
+// IsUnit reports whether a target is the source of a Terragrunt unit. It requires nothing if that source is unknown.
+func (t *Target) IsUnit() bool { return config.IsUnitFile(t.Dir) }
+
+// LockDir returns the directory of a target's lock file.
+func (t *Target) LockDir() string { return LockDirOf(t.Dir) }
+
+// LockDirOf is LockDir for the Dir of a target.
+func LockDirOf(dir string) string {
+	if config.IsUnitFile(dir) {
+		return path.Dir(dir)
+	}
+	return dir
+}
+
+// isPlainUnit reports whether only a directive covers a unit. mirror_json then repeats its lock file, tracked or not, as it did before
+// there were patterns.
+func (t *Target) isPlainUnit() bool { return t.IsUnit() && !t.IsMatched }
+
+// joinPeers connects each unit with the module in its directory.
+func joinPeers(targets []*Target) {
+	units := map[string]*Target{}
+	for _, t := range filter(targets, (*Target).IsUnit) {
+		units[t.LockDir()] = t
+	}
+	for _, t := range filter(targets, (*Target).hasConfig) {
+		if unit := units[t.Dir]; unit != nil && !t.IsRoot {
+			t.Unit = unit.Unit
+			t.peer = unit
+			unit.peer = t
+		}
+	}
+}
+
+// JointWants returns what a target and its peer say about a provider.
+func (t *Target) JointWants(use Use, tool provider.Tool) []config.Want {
+	if t.peer == nil {
+		return t.wants(use, tool)
+	}
+	return slices.Concat(t.wants(use, tool), t.peer.wants(use, tool))
+}
+
+// jointRequirement adds the constraint of a target's peer, unless it contradicts the target's.
+func (t *Target) jointRequirement(r Requirement, tool provider.Tool) Requirement {
+	joint, _ := t.joinRequirement(r, tool)
+	return joint
+}
+
+func (t *Target) joinRequirement(r Requirement, tool provider.Tool) (joint Requirement, isSatisfiable bool) {
+	if t.peer == nil || r.Kind != Provider {
+		return r, true
+	}
+	a, _ := provider.ParseAddress(r.Source, tool)
+	theirs, isRequired := t.peer.Config.Constraints[a]
+	if !isRequired || theirs.Canonical() == "" {
+		return r, true
+	}
+	both, err := provider.ParseConstraint(strings.TrimPrefix(r.Constraint+", "+theirs.Canonical(), ", "))
+	if err != nil || !both.Satisfiable() {
+		return r, false
+	}
+	return OfProvider(a, both), true
+}
+
+// withinUnit notes what the other files of a unit do to a use. A module has only one required_providers, so one that the unit has or
+// generates replaces that of its source. Nothing replaces the constraints of the modules that the source calls.
+func (t *Target) withinUnit(use Use, tool provider.Tool) Use {
+	if t.Unit == nil || use.Kind != Provider {
+		return use
+	}
+	if _, isSatisfiable := t.joinRequirement(use.Requirement, tool); !isSatisfiable && t.IsUnit() {
+		use.isOverridden = true
+		return use
+	}
+	locked := t.Config.Locked[use.Source]
+	declares := func(d config.Declaration) bool { return slices.Contains(d.Words, path.Base(use.Source)) }
+	i := slices.IndexFunc(t.Unit.Declarations, declares)
+	stillExcludes := func(w config.Want) bool {
+		return w.Module != "" && w.Text != "" && !Requirement{Kind: Provider, Constraint: w.Text}.Allows(locked)
+	}
+	if i >= 0 && locked != "" && t.isBound() && !slices.ContainsFunc(t.wants(use, tool), stillExcludes) {
+		use.HeldBy = &t.Unit.Declarations[i]
+		use.isOverridden = !use.Allows(locked)
+	}
+	return use
+}
+
+// excludesLocked reports whether the init of a unit fails on the version of a use in its lock file.
+func (t *Target) excludesLocked(use Use) bool {
+	locked := t.Config.Locked[use.Source]
+	return locked != "" && !use.isOverridden && !use.Allows(locked)
+}
+
+// UnitLock is what the lock file of a unit is to have.
+type UnitLock struct {
+	Versions    map[string]string                        // by source
+	Constraints map[provider.Address]provider.Constraint // of the providers whose requirements were read
+}
+
+// UnitLock returns the chosen versions of a unit and its peer, and the other entries of its lock file unless nothing can need them.
+func (p *Plan) UnitLock(unit *Target) UnitLock {
+	lock := UnitLock{Versions: map[string]string{}, Constraints: map[provider.Address]provider.Constraint{}}
+	if !p.knowsAllOf(unit) {
+		maps.Copy(lock.Versions, unit.Config.Locked)
+	}
+	for _, use := range slices.Concat(p.Versions[unit], p.Versions[unit.peer]).inLockFile() {
+		a, _ := provider.ParseAddress(use.Source, p.Now.Tool)
+		lock.Versions[use.Source] = use.Version
+		lock.Constraints[a], _ = provider.ParseOptionalConstraint(use.joint.Constraint)
+	}
+	return lock
+}
+
+// knowsAllOf reports whether each provider that a unit needs has a chosen version.
+func (p *Plan) knowsAllOf(unit *Target) bool {
+	isOpen := func(t *Target) bool {
+		lacksVersion := slices.ContainsFunc(p.Versions[t], func(use Use) bool { return use.Version == "" })
+		return !t.IsValid() || lacksVersion || len(t.Config.Unknown)+len(t.Config.Warnings)+len(t.Config.Built) > 0 || t.Config.HasUnresolved()
+	}
+	return unit.Unit.IsComplete && !isOpen(unit) && (unit.peer == nil || !isOpen(unit.peer))
+}
+
+// RewritesLock reports whether the lock file of a unit is to be brought up to date.
+func (p *Plan) RewritesLock(unit *Target) bool {
+	rewrites := func(t *Target) bool { return t != nil && (t.Lock.IsWritten || p.Versions.hasStaleLock(t)) }
+	return unit.IsValid() && (rewrites(unit) || rewrites(unit.peer))
+}
+
+// UnitEntries returns the entries that mirror_json retains for the lock file of a unit. Under a pattern, these are the ones of a tracked
+// file that no requirement accounts for.
+func (p *Plan) UnitEntries(unit *Target) (entries []string) {
+	if unit.IsMatched && unit.Lock.IsUntracked {
+		return nil
+	}
+	versions := unit.Config.Locked
+	if p.RewritesLock(unit) {
+		versions = p.UnitLock(unit).Versions
+	}
+	for _, source := range slices.Sorted(maps.Keys(versions)) {
+		if !unit.IsMatched || !p.decidesEntry(unit, source) {
+			entries = append(entries, Short(source, p.Now.Tool)+":"+versions[source])
+		}
+	}
+	return entries
+}
+
+// decidesEntry reports whether a unit or its peer has chosen the version of a source for their lock file.
+func (p *Plan) decidesEntry(unit *Target, source string) bool {
+	return len(slices.Concat(p.Versions[unit].of(source), p.Versions[unit.peer].of(source)).inLockFile()) > 0
+}
+
+// KeptEntry is a version in the lock file of a unit that no upgrade moves, because the constraint on it cannot be read.
+type KeptEntry struct {
+	Source, Version string
+	File            string // that has the constraint if that is known, or else the lock file; relative to the workspace
+	Line            int    // 0 for the lock file
+}
+
+// KeptEntries returns those that concern a target.
+func (p *Plan) KeptEntries(t *Target) (kept []KeptEntry) {
+	if t.Unit == nil || !t.isBound() || p.HandWritten {
+		return nil
+	}
+	for _, source := range slices.Sorted(maps.Keys(t.Config.Locked)) {
+		e := KeptEntry{Source: source, Version: t.Config.Locked[source], File: path.Join(t.LockDir(), lockFileName)}
+		isUnread := t.IsUnit() && len(p.Versions[t].of(source))+len(p.Versions[t.peer].of(source)) == 0 && !p.knowsAllOf(t)
+		if by := p.Versions[t].Find(source, "").HeldBy; by != nil {
+			e.File = by.File
+			e.Line = by.Line
+			kept = append(kept, e)
+		} else if isUnread {
+			kept = append(kept, e)
+		}
+	}
+	return kept
+}
+
+// keptEntry returns that of a source.
+func (p *Plan) keptEntry(t *Target, source string) (_ KeptEntry, isKept bool) {
+	kept := filter(p.KeptEntries(t), func(e KeptEntry) bool { return e.Source == source })
+	if len(kept) == 0 {
+		return KeptEntry{}, false
+	}
+	return kept[0], true
+}
+
+func (e KeptEntry) describe(t *Target, tool provider.Tool) string {
+	text := fmt.Sprintf("%s keeps %s %s", path.Join(t.LockDir(), lockFileName), Short(e.Source, tool), e.Version)
+	if e.Line > 0 {
+		text += fmt.Sprintf(" for %s:%d", e.File, e.Line)
+	}
+	return text
+}
+
+// describeKept returns a warning about the entries that an upgrade to the newest versions has left.
+func (p *Plan) describeKept() []string {
+	var lines []string
+	for _, t := range filter(p.Targets, p.Upgrade.Selects) {
+		for _, e := range p.KeptEntries(t) {
+			if p.Upgrade.names(e.Source) && p.Upgrade.Sources[e.Source] == "" {
+				lines = append(lines, e.describe(t, p.Now.Tool))
+			}
+		}
+	}
+	if len(lines) == 0 {
+		return nil
+	}
+	examples, more := printable.Examples(lines)
+	if more > 0 {
+		examples = append(slices.Clip(examples), fmt.Sprintf("and %d more (see --outdated)", more))
+	}
+	return []string{"only Terragrunt can evaluate the constraints on these versions, so they stay:\n    " + strings.Join(examples, "\n    ") +
+		"\nTo upgrade them, run `terragrunt init -upgrade` in each unit without the mirror, and lock again"}
+}

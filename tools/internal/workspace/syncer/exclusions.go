@@ -1,0 +1,52 @@
+package syncer
+
+import (
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/lock"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+)
+
+// exclusions returns the lines for the top-level BUILD file that leave out the directories which cannot be read or resolved. The plan is
+// the one that the rows were verified for. The lock target names only those under a pattern, since the user has listed the others.
+func exclusions(g gathered, c choice, rows []lock.Row, directive string) (lines []string) {
+	failed := failedEntries(g, rows)
+	for _, t := range c.plan.Targets {
+		if t.IsRoot || c.command == lockCommand && !t.IsMatched {
+			continue
+		}
+		needs := func(e pin.Entry) bool { return c.plan.Needs(t, e) }
+		switch {
+		case t.IsValid() && !slices.ContainsFunc(failed, needs) && !mayBeExcluded(c.plan.FailedModule(t)):
+		case t.IsUnit():
+			lines = append(lines, g.rules.tree.UnitExclusion(t.Dir, directive))
+		case g.rules.tree.Dirs[t.Dir] != nil:
+			lines = append(lines, g.rules.tree.Exclusions(t.Dir, directive)...)
+		}
+	}
+	return distinct(lines)
+}
+
+// failedEntries returns the providers that cannot be locked. One that is locked already only waits for its registry.
+func failedEntries(g gathered, rows []lock.Row) (entries []pin.Entry) {
+	for _, row := range rows {
+		if row.Error == nil || !mayBeExcluded(row.Error) {
+			continue
+		}
+		e := pin.Entry{Requirement: pin.Requirement{Kind: pin.Provider, Source: row.Source, Constraint: row.Constraint}, Version: row.Version}
+		if g.facts[fact.VerifiedKeyOf(e.Source, e.Selected(g.facts))] == nil {
+			entries = append(entries, e)
+		}
+	}
+	return entries
+}
+
+// mayBeExcluded reports whether leaving a directory out is a way on after an error. A refusal must be looked into.
+func mayBeExcluded(err error) bool {
+	if err == nil {
+		return false
+	}
+	kind := fact.KindOf(err)
+	return !kind.Refused() && kind != fact.Canceled && kind != fact.Local
+}

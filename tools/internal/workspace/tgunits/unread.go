@@ -1,0 +1,76 @@
+package tgunits
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/workspace/buildtree"
+)
+
+// warnOfUnread names, in one warning, the stack files and the units that may need a provider which neither their source nor their lock
+// file tells.
+func warnOfUnread(ctx context.Context, t *buildtree.Tree, units []*unit, stacks []string, findings *buildtree.Findings) error {
+	var lockFiles []string
+	for _, u := range units {
+		if u.isMatched && u.hasLockFile() {
+			lockFiles = append(lockFiles, t.Abs(u.lockFile()))
+		}
+	}
+	isUntracked, err := lockfile.Untracked(ctx, t.Top, lockFiles)
+	if err != nil {
+		return err
+	}
+	names := slices.Clone(stacks)
+	var computed, generating, sources []string
+	for _, u := range units {
+		isLocked := u.hasLockFile() && !isUntracked[t.Abs(u.lockFile())]
+		if isLocked || u.Settings().ListsProviders || !isDeployed(u.Directory, u.file) {
+			continue
+		}
+		if !u.isFound && !u.isOwnModule() || u.file.Source.IsVersionComputed {
+			names = append(names, u.Path)
+			computed = append(computed, u.UnitFile())
+		}
+		for _, declaration := range u.included.declarations {
+			names = append(names, u.Path)
+			generating = append(generating, fmt.Sprintf("%s:%d", declaration.File, declaration.Line))
+			sources = append(sources, declaration.Sources...)
+		}
+	}
+	if names = buildtree.Sorted(names); len(names) == 0 {
+		return nil
+	}
+	var causes strings.Builder
+	if len(computed) > 0 {
+		fmt.Fprintf(&causes, "\n    Sources that cannot be read: %d, such as in %s", len(computed), computed[0])
+	}
+	if len(generating) > 0 {
+		fmt.Fprintf(&causes, "\n    Generated required_providers: %s", findings.List(generating))
+	}
+	if len(stacks) > 0 {
+		fmt.Fprintf(&causes, "\n    Stack files, whose units are generated: %s", findings.List(stacks))
+	}
+	findings.Warn("Terragrunt units whose providers may be missing from the mirror: %d (%s).%s\n"+
+		"  Add each provider that they need, with its constraint, as a plain entry to %s, and lock again. For example: %q\n"+
+		"  Then end this warning with a line in the BUILD file above them: # %s %s",
+		len(names), findings.List(names), causes.String(), placeOfEntries(t), exampleEntry(sources),
+		buildtree.Spell(buildtree.TerragruntDirective), buildtree.ListedValue)
+	return nil
+}
+
+func placeOfEntries(t *buildtree.Tree) string {
+	if t.MirrorJSON == "" {
+		return "mirror of tf.download"
+	}
+	return t.MirrorJSON
+}
+
+func exampleEntry(sources []string) string {
+	if len(sources) > 0 {
+		return sources[0] + ":CONSTRAINT"
+	}
+	return "hashicorp/aws:~> 6.0"
+}

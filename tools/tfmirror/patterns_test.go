@@ -1,0 +1,310 @@
+package main
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/provider"
+)
+
+const patternRule = `tf_providers_lock(
+    name = "providers_lock",
+    mirror_json = "providers.json",
+    requirements = ["..."],
+)
+`
+
+// newPatternTeam is a new installation, with widget at 1.0.0 and 2.0.0.
+func newPatternTeam(t *testing.T) *team {
+	w := newTeam(t)
+	w.write("BUILD.bazel", patternRule)
+	w.publish("widget", "1.0.0")
+	w.publish("widget", "2.0.0")
+	return w
+}
+
+// relock runs the lock target, and checks that a second run has nothing left to do.
+func (w *team) relock(args ...string) string {
+	w.Helper()
+	out := w.lock(0, args...)
+	w.lock(0, "--check")
+	return out
+}
+
+// expectLock compares a lock file with versions, given as name/version.
+func (w *team) expectLock(dir string, want ...string) {
+	w.Helper()
+	lock, err := lockfile.ReadDependencyLock(w.path(dir+"/.terraform.lock.hcl"), provider.Terraform)
+	w.must(err)
+	var got []string
+	for _, e := range lock.Entries {
+		got = append(got, e.Provider.Type+"/"+e.Version.String())
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		w.Fatalf("the lock file of %s (-want +got):\n%s", dir, diff)
+	}
+}
+
+// follow adds the directives that a command has printed to the top-level BUILD file, and returns them.
+func (w *team) follow(out string) []string {
+	lines := regexp.MustCompile(`(?m)# tf:.*$`).FindAllString(out, -1)
+	w.write("BUILD.bazel", w.read("BUILD.bazel")+"\n"+strings.Join(lines, "\n")+"\n")
+	return lines
+}
+
+func TestPatternLocksTheWorkspace(t *testing.T) {
+	w := newPatternTeam(t)
+	w.publish("gadget", "1.0.0")
+	w.publish("net", "1.0.0", needs("gadget", "~> 1.0"))
+	w.write("BUILD.bazel", patternRule+"\n# tf:exclude old\n# tf:fixture samples\n")
+	w.write(".gitignore", "/tmp/\n")
+	for _, dir := range []string{"old", "samples/a", "tmp", "prod/.terraform/modules/a"} {
+		w.root(dir, "absent", "1.0.0")
+	}
+	w.write("library/main.tf", needs("widget", ">= 1.0"))
+	w.root("prod", "widget", "~> 1.0", "net", "~> 1.0")
+	w.write("prod/call.tf", callLibrary)
+	w.commit()
+	w.relock()
+	w.expectMirror("gadget/1.0.0", "widget/1.0.0") // the library has the version of its caller
+	if got := w.git("status", "--porcelain"); got != " M MODULE.bazel.lock\n?? providers.json" {
+		t.Errorf("changed files:\n%s", got)
+	}
+	if !strings.Contains(w.read("providers.json"), `"module": "`+sourceNamed("net")) {
+		t.Errorf("the remote module is not listed:\n%s", w.read("providers.json"))
+	}
+	w.commit()
+
+	w.publish("widget", "1.1.0")
+	w.publish("net", "1.1.0")
+	w.root("größe", "widget", ">= 1.0") // which cannot be a package
+	if out := w.lock(codeDifference, "--check"); !strings.Contains(out, "größe/main.tf") {
+		t.Errorf("the check does not name the new directory:\n%s", out)
+	}
+	w.relock()
+	w.expectMirror("gadget/1.0.0", "widget/1.0.0")
+	w.root("dev", "widget", "~> 1.0", "net", "~> 1.0")
+	w.relock()
+	w.relock("--upgrade", "--root=//dev")
+	w.expectMirror("gadget/1.0.0", "widget/1.0.0", "widget/1.1.0")
+	w.commit()
+	w.reg.Reset()
+	if w.lock(0, "--check", fromMain); len(w.reg.Requests()) > 0 {
+		t.Errorf("requests: %v", w.reg.Requests())
+	}
+
+	w.expectChanges(w.sync(0, "--json"))
+	w.settled()
+	w.expect("dev", "net:1.1.0 widget:1.1.0")
+	w.expect("prod", "gadget:1.0.0 net:1.0.0 widget:1.0.0")
+	if got := w.read("BUILD.bazel"); !strings.Contains(got, `requirements = ["..."],`) {
+		t.Errorf("sync has replaced the pattern:\n%s", got)
+	}
+	w.root("qa", "widget", "~> 2.0")
+	w.lock(codeDifference, "--check")
+	w.relock()
+	w.expectMirror("gadget/1.0.0", "widget/1.0.0", "widget/1.1.0", "widget/2.0.0")
+}
+
+func TestSyncListsWhatPatternsLeaveOut(t *testing.T) {
+	w := newPatternTeam(t)
+	w.replace("BUILD.bazel", `"..."`, `"live/..."`)
+	w.root("live/prod", "widget", "~> 1.0")
+	w.root("sandbox", "widget", "~> 2.0")
+	w.unit("units/db", registrySource("net", "1.0.0"))
+	w.relock()
+	w.expectMirror("widget/1.0.0")
+	w.sync(0)
+	w.settled()
+	if got := strings.Join(strings.Fields(w.read("BUILD.bazel")), " "); !strings.Contains(got, `[ "live/...", "sandbox", ]`) {
+		t.Errorf("want the pattern and the other module:\n%s", got)
+	}
+}
+
+// Plain init writes lock files, which some teams commit and others ignore. Neither changes a generated file.
+func TestPatternAndLockFilesOfInit(t *testing.T) {
+	w := newPatternTeam(t)
+	w.write("library/main.tf", needs("widget", "~> 1.0"))
+	w.root("prod", "widget", "~> 1.0")
+	w.unit("unit", "../library")
+	w.relock()
+	w.commit()
+	for _, dir := range []string{"prod", "unit"} {
+		w.write(dir+"/.terraform.lock.hcl", unitLock("widget", "1.0.0"))
+	}
+	w.lock(0, "--check")
+	w.commit()
+	w.lock(0, "--check")
+
+	w.publish("widget", "1.1.0")
+	w.relock("--upgrade")
+	w.expectLock("prod", "widget/1.1.0")
+	w.expectLock("unit", "widget/1.1.0")
+	w.expectMirror("widget/1.1.0")
+
+	w.git("rm", "--force", "*.terraform.lock.hcl")
+	w.write(".gitignore", ".terraform.lock.hcl\n")
+	w.relock()
+	for _, dir := range []string{"prod", "unit"} { // from before a colleague's upgrade
+		w.write(dir+"/.terraform.lock.hcl", unitLock("widget", "1.0.0"))
+	}
+	w.lock(0, "--check")
+	w.relock()
+	w.expectMirror("widget/1.1.0")
+}
+
+func TestPatternWithLockFiles(t *testing.T) {
+	w := newPatternTeam(t)
+	w.lockFiles = true
+	w.replace("BUILD.bazel", "    mirror_json", "    lock_files = True,\n    mirror_json")
+	for _, dir := range []string{"library", "published", "source", "stateless"} {
+		w.write(dir+"/main.tf", needs("widget", ">= 1.0"))
+	}
+	w.write("published/.terraform.lock.hcl", unitLock("widget", "1.0.0"))
+	w.root("prod", "widget", "~> 1.0")
+	w.write("prod/call.tf", callLibrary+strings.ReplaceAll(callLibrary, "library", "published"))
+	w.unit("new", "../source")
+	w.commit()
+	w.relock()
+	w.git("add", "-A")
+	want := "prod/.terraform.lock.hcl\npublished/.terraform.lock.hcl\nstateless/.terraform.lock.hcl"
+	for _, command := range []func(int, ...string) string{w.lock, w.sync} {
+		command(0)
+		if got := w.git("ls-files", "--cached", "--others", "*.terraform.lock.hcl"); got != want {
+			t.Errorf("lock files:\n%s", got)
+		}
+	}
+	w.settled()
+	if got := w.read("published/.terraform.lock.hcl"); !strings.Contains(got, "h1:") {
+		t.Errorf("the committed file is not completed:\n%s", got)
+	}
+}
+
+func TestPatternNamesAllFailures(t *testing.T) {
+	w := newPatternTeam(t)
+	w.publish("net", "1.0.0")
+	w.root("live/good", "widget", "~> 1.0", "net", "~> 1.0")
+	w.write("live/common.tf", "module {")
+	w.write("main.tf.json", "{")
+	w.root("bad/constraint", "widget", "~> 9.0")
+	w.root("bad/version", "widget", "1.5.0")
+	w.root("bad/provider", "absent", "~> 1.0")
+	w.root("bad/module", "net", "~> 9.0")
+	w.root("bad/[lock]", "widget", "~> 1.0")
+	w.write("bad/[lock]/.terraform.lock.hcl", "provider {")
+	w.unit("bad/unit", registrySource("subnet", "1.0.0"))
+	want := []string{
+		`# tf:exclude *.tf.json`, `# tf:exclude bad/\[lock\]`, "# tf:exclude bad/constraint", "# tf:exclude bad/module",
+		"# tf:exclude bad/provider", "# tf:exclude bad/unit", "# tf:exclude bad/version", "# tf:exclude live/*.tf",
+	}
+	out := w.lock(codeNetwork)
+	if diff := cmp.Diff(want, w.follow(out)); diff != "" {
+		t.Errorf("directives (-want +got):\n%s\n%s", diff, out)
+	}
+	w.relock()
+	w.expectMirror("widget/1.0.0")
+
+	w.write("live/good/broken.tf", "module {")
+	w.lock(codeInput)
+	w.expectMirror("widget/1.0.0")
+	if lines := w.follow(w.sync(codeInput)); !cmp.Equal(lines, []string{"# tf:fixture live/good"}) {
+		t.Errorf("sync advises %q", lines)
+	}
+}
+
+func TestPatternWithHandWrittenMirror(t *testing.T) {
+	w := newPatternTeam(t)
+	w.handWritten = []string{sourceNamed("widget") + ":~> 1.0"}
+	w.root("prod", "widget", "~> 1.0")
+	w.write("broken/main.tf", "module {")
+	w.root("other", "absent", "~> 1.0")
+	w.relock()
+	w.expectMirror("widget/1.0.0")
+	w.lock(codeInput, "--upgrade", "--root=//prod")
+	if _, err := os.Stat(w.path("providers.json")); err == nil {
+		t.Error("providers.json was written")
+	}
+	w.must(os.RemoveAll(w.path("other")))
+	w.lockFiles = true
+	w.relock()
+	w.expectLock("prod", "widget/1.0.0")
+}
+
+func TestFragmentsAreNoModules(t *testing.T) {
+	w := newPatternTeam(t)
+	const implied = "provider \"widget\" {}\n" // by itself, it means hashicorp/widget
+	w.write("modules/db/main.tf", needs("widget", "~> 1.0"))
+	w.write("parts/widget.tf", implied)
+	w.write("units/provider.tf", implied)
+	w.write("units/root.hcl", "generate \"a\" {\n  contents = file(\"${get_repo_root()}/parts/widget.tf\")\n}\n"+
+		"generate \"b\" {\n  contents = file(find_in_parent_folders(\"provider.tf\"))\n}\n")
+	w.unit("units/db", "../../modules/db")
+
+	w.write("live/shared.tf", "module \"db\" {\n  source = \"../../modules/db\"\n}\n")
+	w.write("common/provider.tf", implied)
+	w.root("live/dev", "widget", "~> 1.0")
+	w.must(os.Symlink("../shared.tf", w.path("live/dev/shared.tf")))
+	w.must(os.Symlink("../../common/provider.tf", w.path("live/dev/provider.tf")))
+	w.root("first", "widget", "~> 2.0")
+	w.write("second/values.tf", "")
+	w.must(os.Symlink("../first/main.tf", w.path("second/main.tf")))
+	w.relock()
+	w.sync(0)
+	w.settled()
+	want := "BUILD.bazel\nfirst/BUILD.bazel\nlive/dev/BUILD.bazel\nmodules/db/BUILD.bazel\nsecond/BUILD.bazel"
+	if got := w.git("ls-files", "--others", "*BUILD.bazel"); got != want {
+		t.Errorf("packages:\n%s", got)
+	}
+}
+
+func TestUpgradeByType(t *testing.T) {
+	w := newPatternTeam(t)
+	w.root("prod", "widget", "~> 1.0")
+	w.relock()
+	w.publish("widget", "1.1.0")
+	w.publish("widget", "1.2.0")
+	w.relock("--upgrade=widget:1.1.0", "--root=//prod")
+	w.expectMirror("widget/1.1.0")
+	w.relock("--upgrade=widget")
+	w.expectMirror("widget/1.2.0")
+
+	w.reg.Host(host).Provider("other/widget").Version("1.0.0", platforms[:1]).Key(teamKey())
+	w.write("dev/main.tf", strings.ReplaceAll(needs("widget", "1.0.0"), "acme/widget", "other/widget"))
+	w.relock()
+	if out := w.lock(codeInput, "--upgrade=widget"); !strings.Contains(out, "acme/widget") || !strings.Contains(out, "other/widget") {
+		t.Errorf("want both providers:\n%s", out)
+	}
+}
+
+func TestLockNamesRequiredVersion(t *testing.T) {
+	w := newPatternTeam(t)
+	required := func(constraint string) string { return "terraform {\n  required_version = \"" + constraint + "\"\n}\n" }
+	lock := func(version string) string {
+		request := w.evaluate()
+		request.ToolVersion = version
+		return w.helper(0, request, "lock", "--manifest=-", "--gather", w.path("providers.json"), "--requirement", w.path("..."))
+	}
+	w.publish("net", "1.0.0", required("< 1.9"))
+	w.write("old/main.tf", required("~> 1.5"))
+	w.write("any/main.tf", required(">= 1.0"))
+	if out := lock("1.15.5"); strings.Contains(out, "required_version") {
+		t.Errorf("the version fits:\n%s", out)
+	}
+	for _, step := range []struct{ file, text, want string }{
+		{"unit/terragrunt.hcl", "terraform {\n  source = \"" + registrySource("net", "1.0.0") + "\"\n}\n", "'< 1.9, ~> 1.5'"},
+		{"exact/main.tf", required("= 1.5.7"), "1.5.7"},
+	} {
+		w.write(step.file, step.text)
+		if out := lock("1.15.5"); !strings.Contains(out, step.file+":2") || !strings.Contains(out, " --version="+step.want+"\n") {
+			t.Errorf("want the place, and the installer with %s:\n%s", step.want, out)
+		}
+	}
+	if out := lock("1.5.7"); strings.Contains(out, "required_version") {
+		t.Errorf("the advised version does not fit:\n%s", out)
+	}
+}

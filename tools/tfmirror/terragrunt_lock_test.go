@@ -1,0 +1,170 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+// inEachCover runs a test with units under the directive, which sync maintains, and under a pattern.
+func inEachCover(t *testing.T, test func(w *team, update func(code int, args ...string) string)) {
+	t.Parallel()
+	t.Run("directive", func(t *testing.T) {
+		w := newTerragruntTeam(t)
+		w.write("modules/plain/main.tf", "locals {}\n") // so that the lock target has requirements
+		test(w, w.sync)
+	})
+	t.Run("pattern", func(t *testing.T) {
+		w := newTerragruntTeam(t)
+		w.write("BUILD.bazel", patternRule)
+		test(w, w.lock)
+	})
+}
+
+func generates(text string) string {
+	return "generate \"versions\" {\n  path     = \"versions_override.tf\"\n  contents = <<EOT\n" + text + "EOT\n}\n"
+}
+
+func TestUnitLockFollowsAConstraint(t *testing.T) {
+	inEachCover(t, func(w *team, update func(int, ...string) string) {
+		w.publish("gadget", "1.0.0")
+		w.write("modules/db/main.tf", needs("widget", "~> 1.0"))
+		w.unit("live/dev", "../../modules//db")
+		w.write("live/dev/.terraform.lock.hcl", unitLock("gadget", "1.0.0")+unitLock("widget", "1.0.0"))
+		w.commit()
+		update(0)
+		w.commit()
+
+		w.replace("modules/db/main.tf", "~> 1.0", "~> 2.0")
+		for _, check := range []func(int, ...string) string{update, w.lock} {
+			if out := check(codeDifference, "--check"); !strings.Contains(out, "live/dev/.terraform.lock.hcl") {
+				w.Errorf("the check does not name the lock file:\n%s", out)
+			}
+		}
+		update(0)
+		update(0, "--check")
+		w.lock(0, "--check")
+		w.expectLock("live/dev", "gadget/1.0.0", "widget/2.0.0")
+		w.expectMirror("gadget/1.0.0", "widget/2.0.0")
+	})
+}
+
+func TestUnitLockIsUpgraded(t *testing.T) {
+	inEachCover(t, func(w *team, update func(int, ...string) string) {
+		w.publish("gadget", "1.0.0")
+		w.unit("live/dev", registrySource("net", "1.0.0"))
+		w.unit("live/prod", registrySource("net", "1.0.0"))
+		w.unit("live/computed", "${local.base}//db")
+		w.unit("live/generated", registrySource("net", "1.0.0"))
+		w.write("live/generated/terragrunt.hcl", w.read("live/generated/terragrunt.hcl")+generates(needs("widget", "1.0.0")))
+		for _, unit := range []string{"dev", "prod", "computed", "generated"} {
+			w.write("live/"+unit+"/.terraform.lock.hcl", unitLock("gadget", "1.0.0")+unitLock("widget", "1.0.0"))
+		}
+		w.commit()
+		update(0)
+		w.publish("widget", "1.1.0")
+		w.publish("gadget", "1.1.0")
+
+		w.expectChanges(w.relock("--upgrade", "--root=//live/dev", "--json"), "live/dev/terragrunt.hcl 1.0.0 1.1.0 upgrade")
+		update(0, "--check")
+		w.expectLock("live/dev", "gadget/1.0.0", "widget/1.1.0")
+		w.expectLock("live/prod", "gadget/1.0.0", "widget/1.0.0")
+
+		holders := []string{"live/computed/.terraform.lock.hcl", "live/generated/terragrunt.hcl:12"}
+		for _, out := range []string{w.upgrade("widget"), w.lock(0, "--outdated")} {
+			if !strings.Contains(out, holders[0]) || !strings.Contains(out, holders[1]) {
+				w.Errorf("want %q as what holds a version back:\n%s", holders, out)
+			}
+		}
+		update(0, "--check")
+		w.expectLock("live/prod", "gadget/1.0.0", "widget/1.1.0")
+		w.expectLock("live/computed", "gadget/1.0.0", "widget/1.0.0")
+		w.expectLock("live/generated", "gadget/1.0.0", "widget/1.0.0")
+		w.expectMirror("gadget/1.0.0", "widget/1.0.0", "widget/1.1.0")
+
+		w.unit("live/generated", registrySource("net", "2.0.0")) // whose constraint the generated one replaces
+		w.write("live/generated/terragrunt.hcl", w.read("live/generated/terragrunt.hcl")+generates(needs("widget", "1.0.0")))
+		update(0)
+		w.lock(0, "--check")
+		w.expectLock("live/generated", "gadget/1.0.0", "widget/1.0.0")
+	})
+}
+
+func TestUnitLockIsCompleted(t *testing.T) {
+	inEachCover(t, func(w *team, update func(int, ...string) string) {
+		w.publish("gadget", "1.0.0")
+		w.unit("computed", "${local.base}//db")
+		w.write("complete/terragrunt.hcl", "terraform {\n  source = \"../library\"\n}\n")
+		w.write("library/main.tf", needs("widget", "~> 1.0"))
+		w.write("own/terragrunt.hcl", "include {\n  path = \"../root.hcl\"\n}\n")
+		w.write("own/main.tf", needs("widget", "~> 1.0"))
+		for _, unit := range []string{"computed", "complete", "own"} {
+			w.write(unit+"/.terraform.lock.hcl", unitLock("gadget", "1.0.0")+unitLock("widget", "1.0.0"))
+		}
+		w.commit()
+		update(0)
+		w.lockFiles = true
+		w.replace("BUILD.bazel", "    mirror_json", "    lock_files = True,\n    mirror_json")
+		w.relock()
+		update(0, "--check")
+		w.expectLock("complete", "widget/1.0.0")
+		for _, unit := range []string{"computed", "own"} {
+			w.expectLock(unit, "gadget/1.0.0", "widget/1.0.0")
+			if got := w.read(unit + "/.terraform.lock.hcl"); strings.Count(got, `"h1:`) != 2 {
+				w.Errorf("%s lacks hashes:\n%s", unit, got)
+			}
+		}
+	})
+}
+
+// Terragrunt copies the unit's own files into its source, so one version has to suit both.
+func TestUnitWithSourceAndOwnFiles(t *testing.T) {
+	inEachCover(t, func(w *team, update func(int, ...string) string) {
+		w.publish("gadget", "1.0.0")
+		w.unit("live", registrySource("net", "1.0.0"))
+		w.write("live/extra.tf", needs("widget", ">= 1.0", "gadget", "~> 1.0"))
+		w.write("live/.terraform.lock.hcl", unitLock("gadget", "1.0.0")+unitLock("widget", "1.0.0"))
+		w.commit()
+		update(0)
+		w.publish("widget", "1.1.0")
+		w.publish("gadget", "1.1.0")
+		w.relock("--upgrade")
+		update(0, "--check")
+		w.expectLock("live", "gadget/1.1.0", "widget/1.1.0")
+		w.expectMirror("gadget/1.1.0", "widget/1.1.0")
+	})
+}
+
+func TestNoUnitIsMissedSilently(t *testing.T) {
+	inEachCover(t, func(w *team, update func(int, ...string) string) {
+		w.write("generated/root.hcl", generates(needs("widget", "1.0.0")))
+		w.unit("generated/a", registrySource("net", "1.0.0"))
+		w.write("stack/terragrunt.stack.hcl", "")
+		w.unit("above", "${local.base}//db")
+		w.write("above/below/terragrunt.hcl", "terraform {\n  source  = \"tfr://"+sourceNamed("net")+"\"\n  version = \"~> 1.0\"\n}\n")
+		w.write("common/terragrunt.hcl", "inputs = {}\n")
+		w.unit("common/read", registrySource("net", "1.0.0"))
+		w.write("envs/root.hcl", "terraform {\n  source = \"${local.base}//db\"\n}\n")
+		w.write("envs/own/terragrunt.hcl", "include {\n  path = \"../root.hcl\"\n}\n")
+		w.write("envs/own/locals.tf", "")
+		out := update(0)
+		if strings.Count(out, "Terragrunt") != 1 || !strings.Contains(out, "4 (above, envs/own, generated/a, stack/terragrunt.stack.hcl)") {
+			w.Errorf("want one warning with four names:\n%s", out)
+		}
+		w.expectMirror("widget/1.0.0")
+		w.follow(out)
+		if out := update(0); strings.Contains(out, "Terragrunt") {
+			w.Errorf("the directive does not end the warning:\n%s", out)
+		}
+		w.expectMirror("widget/1.0.0")
+	})
+}
+
+func TestGeneratedSourceOfAProvider(t *testing.T) {
+	w := newPatternTeam(t)
+	w.write("providers.json", `["`+sourceNamed("widget")+`:~> 1.0"]`)
+	w.write("root.hcl", generates(needs("widget", "~> 1.0")))
+	w.write("modules/db/main.tf", `resource "widget_thing" "a" {}`)
+	w.unit("live", "../modules/db")
+	w.relock()
+	w.expectMirror("widget/1.0.0")
+}
