@@ -45,7 +45,7 @@ exec %q "$@"
 type bed struct {
 	*testing.T
 	*registry.Registry
-	Tool provider.Tool
+	Tool      provider.Tool
 	home, dir string
 	flags     []string // of with-mirror
 	env       []string

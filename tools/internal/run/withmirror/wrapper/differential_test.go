@@ -80,7 +80,8 @@ func (w *twins) undoFailedInit() {
 }
 
 // incidental is what differs between two runs of the bare tool, and the wrapper's explanations.
-var incidental = regexp.MustCompile(`(?m)after \d+s|"timestamp":"[^"]*"|^Fast plans are not used.*\n|"relevant_attributes":\[.*?\}\]`)
+var incidental = regexp.MustCompile(`(?m)after \d+s|^.*(This may take a few moments|: Still ).*\n|"timestamp":"[^"]*"|` +
+	`"relevant_attributes":\[.*?\}\]|^Fast plans are not used.*\n`)
 
 // comparable returns a result with sorted lines, since resources are refreshed in any order.
 func (b *bed) comparable(command string, r result) (lines []string) {

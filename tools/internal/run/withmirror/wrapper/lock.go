@@ -76,6 +76,7 @@ func (c command) saveLock(lock *lockfile.DependencyLock, entries []lockfile.Lock
 type largeProviders struct {
 	packages    []unpacked.Package
 	constraints map[provider.Address]provider.Constraint // by which they were selected
+	newLinks    []unpacked.Package
 }
 
 // linkLarge links the large packages that the tool would select, if all of them pass its checks. It returns none with an error.
@@ -106,21 +107,26 @@ func (c command) linkLarge(ctx context.Context) (largeProviders, error) {
 		large.packages = append(large.packages, p)
 	}
 	for _, p := range large.packages {
-		if err := c.linkPackage(p); err != nil {
+		if c.isLinked(p) {
+			continue
+		}
+		if err := fsutil.LinkDir(p.Dir, c.link(p)); err != nil {
 			return largeProviders{}, err
 		}
+		large.newLinks = append(large.newLinks, p)
 	}
 	return large, nil
 }
 
-// selects reports whether the tool would select a package for the configuration: the locked version, or the newest allowed one.
+// selects reports whether the tool would select a package: the locked version, or the newest allowed one. A locked provider that the
+// configuration lacks counts, since the state may need it. Terragrunt reads outputs in such a directory, which has only a backend.
 func (c command) selects(p unpacked.Package, offered []unpacked.Package, lock *lockfile.DependencyLock, cfg *config.Configuration) bool {
+	if _, hasEntry := lock.Find(p.Source); hasEntry && !c.line.Enabled("upgrade") {
+		return isLocked(lock, p)
+	}
 	constraint, isRequired := cfg.Constraints[p.Source]
 	if !isRequired {
 		return false
-	}
-	if _, hasEntry := lock.Find(p.Source); hasEntry && !c.line.Enabled("upgrade") {
-		return isLocked(lock, p)
 	}
 	isNewer := func(other unpacked.Package) bool {
 		return other.Source == p.Source && constraint.Allows(other.Version) && other.Version.Compare(p.Version) > 0
@@ -146,13 +152,6 @@ func (c command) checkSelection(ctx context.Context, p unpacked.Package, lock *l
 	return err
 }
 
-func (c command) linkPackage(p unpacked.Package) error {
-	if c.isLinked(p) {
-		return nil
-	}
-	return fsutil.LinkDir(p.Dir, c.link(p))
-}
-
 // lockLarge writes the entries that the tool would have written. It fails if their selection no longer holds, because the tool
 // has downloaded a module anew.
 func (c command) lockLarge(ctx context.Context, large largeProviders) error {
@@ -170,10 +169,11 @@ func (c command) lockLarge(ctx context.Context, large largeProviders) error {
 	var entries []lockfile.Locked
 	for _, p := range large.packages {
 		constraint, isRequired := cfg.Constraints[p.Source]
-		if !isRequired || constraint.Canonical() != large.constraints[p.Source].Canonical() {
+		before, wasRequired := large.constraints[p.Source]
+		if isRequired != wasRequired || constraint.Canonical() != before.Canonical() {
 			return fmt.Errorf("a module has changed the constraints on %s", p.Source)
 		}
-		if isLocked(lock, p) {
+		if isLocked(lock, p) || !isRequired {
 			continue
 		}
 		hash, err := p.Hash(ctx)
@@ -187,7 +187,11 @@ func (c command) lockLarge(ctx context.Context, large largeProviders) error {
 	if err := c.saveLock(lock, entries); err != nil {
 		return err
 	}
-	for _, p := range large.packages {
+	for _, p := range large.newLinks {
+		if _, isRequired := cfg.Constraints[p.Source]; !isRequired && !isLocked(lock, p) { // the state does not need it either
+			_ = os.Remove(c.link(p))
+			continue
+		}
 		fmt.Fprintf(c.terminal.Stdout, "- Linked %s v%s from the mirror\n", p.Source.Short(c.Tool), p.Version)
 	}
 	return nil

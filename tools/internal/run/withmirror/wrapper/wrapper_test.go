@@ -362,6 +362,26 @@ func TestParallelUnits(t *testing.T) {
 	}
 }
 
+// Terragrunt reads the outputs of a dependency in a directory that has only a backend and a lock file.
+func TestProviderThatOnlyTheStateNeeds(t *testing.T) {
+	t.Parallel()
+	forTools(t, func(b *bed) {
+		w := newTwins(b, "state")
+		w.writeBoth("main.tf", oneFile+"module \"other\" { source = \"./other\" }\n")
+		w.writeBoth("other/main.tf", requires("other", "1.0.0"))
+		w.both("init")
+		w.both("apply", "-auto-approve")
+		w.writeBoth("main.tf", "terraform {\n  backend \"local\" {}\n}\n")
+		w.edit("fresh checkout", func(b *bed) { b.remove(".terraform") })
+		w.both("init", "-get=false")
+		w.both("output", "-json")
+		w.wantIn(w.both("plan").Stdout, "1 to destroy")
+		if got := w.started(); !strings.HasPrefix(got, "hidden-init apply hidden-init hidden-output") || len(w.observe().Providers) != 1 {
+			w.Errorf("the wrapper has started %q, and installed %q", got, w.observe().Providers)
+		}
+	})
+}
+
 func TestEncryptedState(t *testing.T) {
 	t.Parallel()
 	w := newTwins(newBed(t, provider.OpenTofu).withProviders().with("TF_CLI_ARGS=-no-color -var=key=a-made-up-passphrase"), "encrypted")
