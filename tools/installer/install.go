@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/bazelrc"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
 )
@@ -103,6 +104,10 @@ func configure(w workspace, o options) (next string, notes []string, err error) 
 	}
 	if err != nil {
 		return "", nil, err
+	}
+	hasDownloaderConfig := slices.ContainsFunc(m.downloads(), func(c call) bool { return c.Attr("downloader_config") != nil })
+	if note := bazelrc.DownloaderNotice(w.dir); note != "" && !hasDownloaderConfig {
+		notes = append(notes, note)
 	}
 
 	if isNew || m.mirrorJSON() == "" { // otherwise sync may have placed the lock target in another package

@@ -452,3 +452,12 @@ func TestWarningAboutBazel910(t *testing.T) {
 		f.equal(".bazelversion", version+"\n", f.text(".bazelversion"))
 	}
 }
+
+func TestNoteOnDownloaderConfig(t *testing.T) {
+	const attribute = `downloader_config = "//:downloader.cfg",`
+	rc := "common --downloader_config=downloader.cfg\n"
+	f := newFixture(t, files{"MODULE.bazel": "", ".bazelrc": rc})
+	f.equal("note", true, strings.Contains(f.install(), attribute))
+	f = newFixture(t, files{".bazelrc": rc, "MODULE.bazel": strings.Replace(f.text("MODULE.bazel"), ".download(", ".download("+attribute, 1)})
+	f.equal("note after its advice", false, strings.Contains(f.install(), attribute))
+}

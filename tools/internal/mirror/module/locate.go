@@ -75,7 +75,7 @@ func follow(ctx context.Context, set *source.Set, tool provider.Tool, s Source, 
 			return at, fact.Errorf(fact.BadResponse, "the server returned an unusable module source: %w", cmp.Or(at.block, at.token).Hide(err))
 		}
 		if at.token.IsDisclosedBy(s.Subdir) {
-			return at, fact.Errorf(fact.BadResponse, "the server returned a subdirectory that contains the registry token and cannot be recorded")
+			return at, fact.Errorf(fact.BadResponse, "the server returned a subdirectory with the registry token, which cannot be recorded")
 		}
 		if at.block == nil && at.token.IsDisclosedBy(s.recordedPart(u)) {
 			at.block = at.token

@@ -64,7 +64,8 @@ func (s *Set) downloadFromAny(ctx context.Context, known *Package, dir string, p
 		return nil, fact.Errorf(fact.NotFound, "%s from any of its sources\n"+
 			"Ask the mirror's operator to restore it, add a source that has it, or upgrade the provider", text)
 	}
-	return nil, fact.Errorf(fact.ContentChanged, "%s\nContact the publisher. The recorded fact remains usable while a cache has the package", text)
+	return nil, fact.Errorf(fact.ContentChanged, "%s\n"+
+		"Contact the publisher. The recorded fact remains usable while a cache has the package", text)
 }
 
 // downloadFrom asks one source where a package is now. The answer must name the same content.

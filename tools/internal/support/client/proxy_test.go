@@ -20,7 +20,8 @@ func TestJVMProxyIsNamed(t *testing.T) {
 		jvmProxy, variable string
 		isNamed            bool
 	}{{"proxy.example:3128", "", true}, {"proxy.example:3128", "other.example:1", false}, {"", "", false}} {
-		c := New(Options{JVMProxy: test.jvmProxy, Getenv: func(name string) string { return map[string]string{"https_proxy": test.variable}[name] }})
+		environ := map[string]string{"https_proxy": test.variable}
+		c := New(Options{JVMProxy: test.jvmProxy, Getenv: func(name string) string { return environ[name] }})
 		c.anywhere, c.lookup = refusing{}, nil
 		_, err := c.Get(t.Context(), Request{URL: &url.URL{Scheme: "https", Host: "h.example"}})
 		if err == nil || strings.Contains(err.Error(), "HTTPS_PROXY="+test.jvmProxy) != test.isNamed {
