@@ -47,6 +47,19 @@ jobs:
       - run: TEST_RESULTS=$RUNNER_TEMP/results ./tools/test
       - run: TEST_RESULTS=$RUNNER_TEMP/results ./tools/test --slow
 
+  readme:
+    # The same two commands as a new user runs them: with Bazelisk as `bazel`, which the runner has, and no variable of ours.
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6
+        with:
+          go-version: 1.26.x
+          check-latest: true
+      - run: ./tools/quickstart
+      - run: ./tools/test
+
   windows:
     # Windows is not supported, so `passed` does not wait for this job. It shows each week whether the helper and the mirror work there.
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
@@ -93,9 +106,8 @@ jobs:
         with:
           bazel: 8.7.0
       - run: |
-          export OTHER_BAZEL=$RUNNER_TEMP/bazel-9
-          printf '#!/bin/sh\nUSE_BAZEL_VERSION=9.x exec "%s" "$@"\n' "$BAZEL" >"$OTHER_BAZEL"
-          chmod +x "$OTHER_BAZEL"
+          OTHER_BAZEL=$(BAZEL='' USE_BAZEL_VERSION=9.x go run ./tests/testtools/cmd/findbazel)
+          export OTHER_BAZEL
           go test -timeout 75m ./tests/e2e
 
   online:
@@ -199,7 +211,7 @@ jobs:
   passed:
     # The one check that protects the branch. A job that is not for this event is skipped, which is all right.
     if: always()
-    needs: [test, strict, releases, online, build, race, fuzz, vulnerabilities]
+    needs: [test, readme, strict, releases, online, build, race, fuzz, vulnerabilities]
     runs-on: ubuntu-latest
     timeout-minutes: 5
     steps:

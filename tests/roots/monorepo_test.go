@@ -71,6 +71,9 @@ func newMonorepo(t testing.TB, startup []string, mirror ...string) monorepo {
 	m.write("../.gitconfig", "[user]\nname = test\nemail = test@example.test\n")
 	m.write(".bazelrc", fmt.Sprintf("startup --output_base=%s/output --max_idle_secs=300 %s\ncommon --repository_cache=%[1]s/cache\n",
 		top, strings.Join(m.Startup, " ")))
+	if m.Bazelrc != "" {
+		m.must(m.Append(".bazelrc", "import "+m.Bazelrc+"\n"))
+	}
 	m.write(".gitignore", "/bazel-*\n.terraform/\n*.tfstate*\n")
 	m.write("helper/BUILD.bazel", `exports_files(["tfmirror"])`)
 	m.write("helper/.gitignore", "tfmirror\n")

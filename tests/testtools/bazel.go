@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,94 +25,183 @@ var ErrOld = errors.New("too old")
 // Bazelisk downloads a Bazel on its first run; without a network it gives up by itself within half a minute.
 const bazelVersionTimeout = 5 * time.Minute
 
-var bazelVersionLine = regexp.MustCompile(`(?m)^(?:bazel|Build label:) v?(\d+\.\d+\.\d+\S*)`)
+var bazelVersionLine = regexp.MustCompile(`(?m)^(?:bazel|Build label:) v?(\d+\.\d+\.\d+)`)
 
-// Bazel returns the path of a Bazel. It tries, in this order:
+// Bazel returns the path of a Bazel that runs the same release in every directory and with every HOME. It tries, in this order:
 //
-//   - $BAZEL, whatever version it is;
-//   - `bazel` and `bazelisk` on PATH, if they run 8.6 or newer;
-//   - Bazelisk, a tool dependency of this module, which downloads the version of .bazelversion.
+//  1. $BAZEL, whatever version it is;
+//  2. `bazel` and `bazelisk` on PATH, if they run a release with facts that the rules accept;
+//  3. conda-forge's Bazel, if an earlier run has installed it, since Bazelisk takes a while to give up;
+//  4. Bazelisk, a tool dependency of this module;
+//  5. conda-forge's Bazel, if micromamba is on PATH.
 //
-// The error says why each was not taken.
+// Bazelisk and conda-forge are asked for the release in .bazelversion, which is the one that tools/install writes. The error says
+// why each was not taken.
 func Bazel(ctx context.Context) (string, error) {
 	if path := os.Getenv("BAZEL"); path != "" {
-		return path, nil
+		return behindBazelisk(ctx, path), nil
 	}
-	var tried []string
+	tried := []string{"BAZEL is not set"}
 	for _, name := range []string{"bazel", "bazelisk"} {
 		path, err := exec.LookPath(name)
 		if err != nil {
 			tried = append(tried, "no "+name+" on PATH")
 			continue
 		}
-		if err := NewEnough(ctx, path); err != nil {
+		if err := checkUsable(ctx, path); err != nil {
 			tried = append(tried, fmt.Sprintf("%s: %v", path, err))
 			continue
 		}
-		return path, nil
+		return behindBazelisk(ctx, path), nil
 	}
-	path, err := buildBazelisk(ctx)
+
+	pinned, err := pinnedBazel()
+	if err != nil {
+		return "", err
+	}
+	releases := []string{pinned, excludedBazel}
+	for _, release := range releases {
+		if _, isInstalled, _ := condaBazel(release).prefix(); isInstalled {
+			return fromConda(ctx, release, pinned)
+		}
+	}
+
+	path, err := Bazelisk(ctx)
 	if err == nil {
-		err = NewEnough(ctx, path)
+		err = checkUsable(ctx, path)
 	}
 	if err == nil {
-		return path, nil
+		return behindBazelisk(ctx, path), nil
 	}
 	tried = append(tried, fmt.Sprintf("go tool bazelisk: %v", err))
-	return "", fmt.Errorf("no Bazel: BAZEL is not set; %s", strings.Join(tried, "; "))
+
+	for _, release := range releases {
+		path, err := fromConda(ctx, release, pinned)
+		if err == nil {
+			return path, nil
+		}
+		tried = append(tried, err.Error())
+	}
+	return "", fmt.Errorf("no Bazel: %s", strings.Join(slices.Compact(tried), "; "))
 }
 
-// NewEnough runs `path --version` in this module, whose .bazelversion a Bazelisk obeys. An older Bazel than 8.6 is
-// ErrOld.
-func NewEnough(ctx context.Context, path string) error {
-	root, err := moduleRoot()
-	if err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, bazelVersionTimeout)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, path, "--version")
-	cmd.Dir = root
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("--version: %w: %s", err, lastLine(out))
-	}
-	return checkVersion(string(out))
-}
-
-// checkVersion reads what `bazel --version` printed.
-func checkVersion(output string) error {
-	match := bazelVersionLine.FindStringSubmatch(output)
-	if match == nil {
-		return fmt.Errorf("--version printed no version: %q", output)
-	}
-	found, err := version.NewVersion(match[1])
-	if err != nil {
-		return fmt.Errorf("--version: %w", err)
-	}
-	if found.Core().LessThan(oldestBazel) {
-		return fmt.Errorf("%w: Bazel %s is older than %s", ErrOld, found, oldestBazel)
-	}
-	return nil
-}
-
-// buildBazelisk builds the pinned Bazelisk into the user's cache, so that it runs without the go command around it.
-func buildBazelisk(ctx context.Context) (string, error) {
+// pinnedBazel returns the release in this module's .bazelversion.
+func pinnedBazel() (string, error) {
 	root, err := moduleRoot()
 	if err != nil {
 		return "", err
 	}
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		cache = os.TempDir()
-	}
-	path := filepath.Join(cache, "rules_tf_mirror", "bazelisk")
-	cmd := exec.CommandContext(ctx, "go", "build", "-o", path, "github.com/bazelbuild/bazelisk")
-	cmd.Dir = root
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build: %w: %s", err, lastLine(out))
+	text, err := os.ReadFile(filepath.Join(root, ".bazelversion"))
+	return strings.TrimSpace(string(text)), err
+}
+
+func fromConda(ctx context.Context, release, pinned string) (string, error) {
+	path, err := condaBazel(release).install(ctx)
+	switch {
+	case err != nil:
+		return "", err
+	case release == excludedBazel:
+		log.Printf("using Bazel %s from conda-forge with the rules' version check off, since %s could not be installed", release, pinned)
+	default:
+		log.Printf("using Bazel %s from conda-forge", release)
 	}
 	return path, nil
+}
+
+// behindBazelisk returns the Bazel that a Bazelisk runs in this module, and any other path as it is. Bazelisk itself would look for
+// the latest release in a test's workspace, and download it again for each test's HOME.
+func behindBazelisk(ctx context.Context, path string) string {
+	out, err := runInModule(ctx, path, "--print_env")
+	if err != nil { // Bazel has no such option
+		return path
+	}
+	// Bazelisk puts the directory of its download first on PATH.
+	for line := range strings.Lines(out) {
+		name, value, _ := strings.Cut(line, "=")
+		if !strings.EqualFold(name, "PATH") {
+			continue
+		}
+		dir, _, _ := strings.Cut(value, string(os.PathListSeparator))
+		if bazel, err := exec.LookPath(filepath.Join(dir, "bazel")); err == nil {
+			return bazel
+		}
+	}
+	return path
+}
+
+// Bazelisk returns the path of the Bazelisk that go.mod pins, in Go's build cache.
+func Bazelisk(ctx context.Context) (string, error) {
+	cmd := exec.CommandContext(ctx, "go", "tool", "-n", "bazelisk")
+	cmd.Dir, cmd.Env = startDir, startEnviron
+	return output(cmd)
+}
+
+// checkUsable is NewEnough, and also refuses the one later release that MODULE.bazel excludes.
+func checkUsable(ctx context.Context, path string) error {
+	release, err := BazelVersion(ctx, path)
+	if err != nil {
+		return err
+	}
+	if release.String() == excludedBazel {
+		return fmt.Errorf("the rules do not support Bazel %s", release)
+	}
+	return checkFacts(release)
+}
+
+// NewEnough returns ErrOld for an older Bazel than 8.6.
+func NewEnough(ctx context.Context, path string) error {
+	release, err := BazelVersion(ctx, path)
+	if err != nil {
+		return err
+	}
+	return checkFacts(release)
+}
+
+func checkFacts(release *version.Version) error {
+	if release.LessThan(oldestBazel) {
+		return fmt.Errorf("%w: Bazel %s is older than %s", ErrOld, release, oldestBazel)
+	}
+	return nil
+}
+
+// BazelVersion returns the release of a Bazel, without a suffix such as rc1.
+func BazelVersion(ctx context.Context, path string) (*version.Version, error) {
+	out, err := runInModule(ctx, path, "--version")
+	if err != nil {
+		return nil, fmt.Errorf("--version: %w", err)
+	}
+	return parseVersion(out)
+}
+
+// parseVersion reads what `bazel --version` printed.
+func parseVersion(output string) (*version.Version, error) {
+	match := bazelVersionLine.FindStringSubmatch(output)
+	if match == nil {
+		return nil, fmt.Errorf("--version printed no version: %q", output)
+	}
+	return version.NewVersion(match[1])
+}
+
+// runInModule runs Bazel in this module, whose .bazelversion a Bazelisk obeys.
+func runInModule(ctx context.Context, bazel, option string) (string, error) {
+	root, err := moduleRoot()
+	if err != nil {
+		return "", err
+	}
+	ctx, cancel := context.WithTimeout(ctx, bazelVersionTimeout)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, bazel, option)
+	cmd.Dir = root
+	return output(cmd)
+}
+
+// output returns the standard output of a command. The error has the end of its standard error.
+func output(cmd *exec.Cmd) (string, error) {
+	out, err := cmd.Output()
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		return "", fmt.Errorf("%w: %s", err, lastLine(exit.Stderr))
+	}
+	return strings.TrimSpace(string(out)), err
 }
 
 // moduleRoot returns the directory of this module's go.mod.

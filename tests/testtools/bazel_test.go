@@ -14,17 +14,21 @@ func TestCheckVersion(t *testing.T) {
 		{"2026/01/01 00:00:00 Downloading …\nbazel 8.6.0\n", ""},
 		{"Build label: 8.10.1\n", ""},
 		{"bazel 9.0.0-pre.20250101.1\n", ""},
+		{"bazel 8.7.0- (@non-git)\n", ""},
 		{"bazel 8.5.1\n", "Bazel 8.5.1 is older than 8.6.0"},
 		{"bazel 7.7.1\n", "Bazel 7.7.1 is older than 8.6.0"},
 		{"bazel no_version\n", "printed no version"},
 		{"", "printed no version"},
 	} {
-		err := checkVersion(test.output)
+		release, err := parseVersion(test.output)
+		if err == nil {
+			err = checkFacts(release)
+		}
 		switch {
 		case test.wantErr == "" && err != nil:
-			t.Errorf("checkVersion(%q) = %v, want no error", test.output, err)
+			t.Errorf("%q: got %v, want no error", test.output, err)
 		case test.wantErr != "" && (err == nil || !strings.Contains(err.Error(), test.wantErr)):
-			t.Errorf("checkVersion(%q) = %v, want an error with %q", test.output, err, test.wantErr)
+			t.Errorf("%q: got %v, want an error with %q", test.output, err, test.wantErr)
 		}
 	}
 }
@@ -46,6 +50,10 @@ func TestBazelOrder(t *testing.T) {
 	t.Setenv("BAZEL", "")
 	if got, err := Bazel(t.Context()); err != nil || got != newer {
 		t.Errorf("Bazel() = %q, %v; want %q, as the bazel on PATH is too old", got, err, newer)
+	}
+	script("bazel", excludedBazel)
+	if got, err := Bazel(t.Context()); err != nil || got != newer {
+		t.Errorf("Bazel() = %q, %v; want %q, as the rules refuse the bazel on PATH", got, err, newer)
 	}
 	t.Setenv("BAZEL", "/opt/own/bazel")
 	if got, err := Bazel(t.Context()); err != nil || got != "/opt/own/bazel" {

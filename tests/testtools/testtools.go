@@ -87,11 +87,15 @@ func RequireBazel(t testing.TB) string {
 // (https://github.com/golang/go/issues/22315).
 func WriteScript(t testing.TB, path, text string) {
 	t.Helper()
-	syscall.ForkLock.RLock()
-	defer syscall.ForkLock.RUnlock()
-	if err := os.WriteFile(path, []byte(text), 0o755); err != nil {
+	if err := writeExecutable(path, text); err != nil {
 		t.Fatal(err)
 	}
+}
+
+func writeExecutable(path, text string) error {
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+	return os.WriteFile(path, []byte(text), 0o755)
 }
 
 func lookUp(variable, name string) string {

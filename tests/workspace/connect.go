@@ -13,6 +13,7 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 
 	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/testtools"
 )
 
 // What a released Bazel and Bazelisk download for themselves.
@@ -38,7 +39,7 @@ func PublicHosts() string {
 }
 
 // Connect makes Bazel, and what it runs, take the fixture registry for the internet and trust its certificates. Unless
-// it is offline, Bazel reaches its own download hosts besides.
+// it is offline, Bazel reaches its own download hosts besides. If it has no source of its own modules, it gets stand-ins.
 func (w *Workspace) Connect(reg *registry.Registry) error {
 	installation, err := Inspect(w.Bazel)
 	if err != nil {
@@ -46,6 +47,7 @@ func (w *Workspace) Connect(reg *registry.Registry) error {
 	}
 	trustStore := reg.TrustStoreFile()
 	w.Env = append(w.Env, reg.Env()...)
+	w.Flags = append(w.Flags, testtools.SandboxFlags()...)
 	if !installation.IsOffline() {
 		trustStore = filepath.Join(filepath.Dir(trustStore), "public.p12")
 		if err := writeTrustStore(reg.CABundleFile(), trustStore); err != nil {
@@ -58,6 +60,9 @@ func (w *Workspace) Connect(reg *registry.Registry) error {
 		"--host_jvm_args=-Djavax.net.ssl.trustStore="+trustStore,
 		"--host_jvm_args=-Djavax.net.ssl.trustStorePassword="+registry.TrustStorePassword,
 	)
+	if installation.NeedsStandIns() {
+		return w.useSharedModules(filepath.Dir(trustStore))
+	}
 	return nil
 }
 

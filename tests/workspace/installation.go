@@ -6,13 +6,23 @@ import (
 	"os/exec"
 	"strings"
 	"sync"
+
+	"rules_tf_mirror/tests/bazelregistry"
 )
 
 // Installation is what the rc files of a Bazel installation say about the source of modules.
 type Installation struct{ options string }
 
-// IsOffline reports whether modules come from a registry on disk, as in an air-gapped network.
-func (i Installation) IsOffline() bool { return strings.Contains(i.options, "--registry=file:") }
+// IsOffline reports whether modules come from this machine: from the installation's registry, or else from stand-ins.
+func (i Installation) IsOffline() bool { return i.hasRegistry() || i.NeedsStandIns() }
+
+// NeedsStandIns reports whether Bazel has no source of its own modules, so that Connect serves stand-ins.
+func (i Installation) NeedsStandIns() bool {
+	return !i.hasRegistry() && !bazelregistry.CanReachCentral()
+}
+
+// hasRegistry reports whether modules come from a registry on disk, as in an air-gapped network.
+func (i Installation) hasRegistry() bool { return strings.Contains(i.options, "--registry=file:") }
 
 // Override returns the directory of the installation's own copy of a module, or "".
 func (i Installation) Override(module string) string {

@@ -12,15 +12,16 @@ import (
 	"strings"
 )
 
-// Install runs tools/install of a checkout, and returns what it prints. The caller has chosen the Bazel, so there is no
-// .bazelversion afterwards.
+// Install runs tools/install of a checkout, given by its absolute path, and returns what it prints.
 func (w *Workspace) Install(ctx context.Context, checkout string, args ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, "bash", append([]string{filepath.Join(checkout, "tools", "install"), w.Dir}, args...)...)
+	parent, name := filepath.Split(w.Dir) // so that the output has no temporary path
+	cmd := exec.CommandContext(ctx, "bash", append([]string{filepath.Join(checkout, "tools", "install"), name}, args...)...)
+	cmd.Dir = parent
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		return "", fmt.Errorf("tools/install: %w\n%s", err, out)
 	}
-	return string(out), os.Remove(w.Path(".bazelversion"))
+	return string(out), nil
 }
 
 // Append adds text to a file of the workspace, which need not exist.
@@ -47,6 +48,11 @@ func (w *Workspace) Commit(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// MarkBase points BaseRef at the workspace's commit.
+func (w *Workspace) MarkBase(ctx context.Context) error {
+	return git(ctx, w.Dir, "update-ref", BaseRef, "HEAD")
 }
 
 func git(ctx context.Context, dir string, args ...string) error {

@@ -1,8 +1,11 @@
 package workspace
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"rules_tf_mirror/tests/bazelregistry"
 )
@@ -12,7 +15,22 @@ import (
 // The registry is named in the workspace's .bazelrc. So it precedes one that a launcher names, and a clone uses it too.
 func (w *Workspace) UseModules(modules *bazelregistry.Registry) error {
 	w.bypassProxy("127.0.0.1")
+	w.Bazelrc = "" // Connect's stand-ins, which would hide that this registry is down
 	return w.Append(".bazelrc", modules.Bazelrc())
+}
+
+// sharedModules serves the workspaces that do not care where modules come from, until the process ends.
+var sharedModules = sync.OnceValues(bazelregistry.New)
+
+// useSharedModules names that registry in a file of dir, since the workspace's own files belong to the test.
+func (w *Workspace) useSharedModules(dir string) error {
+	modules, err := sharedModules()
+	if err != nil {
+		return err
+	}
+	w.bypassProxy("127.0.0.1")
+	w.Bazelrc = filepath.Join(dir, "modules.bazelrc")
+	return os.WriteFile(w.Bazelrc, []byte(modules.Bazelrc()), 0o644)
 }
 
 // bypassProxy adds hosts, separated by commas, to those that Bazel reaches directly.

@@ -26,6 +26,7 @@ type Workspace struct {
 	RepositoryCache string   // --repository_cache; empty: a folder in the output base
 	Env             []string // the whole environment, KEY=value
 	Startup         []string // more startup options
+	Bazelrc         string   // an rc file outside the workspace, or empty
 	Flags           []string // more options of commands that build, query or run
 	Log             io.Writer
 }
@@ -51,6 +52,9 @@ var commandsWithFlags = []string{"build", "run", "test", "query", "cquery", "mod
 // Run runs a command of Bazel. The error says that Bazel could not be started. An exit code other than 0 is none.
 func (w *Workspace) Run(ctx context.Context, command string, args ...string) (Result, error) {
 	line := append([]string{"--nohome_rc", "--output_base=" + w.OutputBase, "--max_idle_secs=300"}, w.Startup...)
+	if w.Bazelrc != "" {
+		line = append(line, "--bazelrc="+w.Bazelrc)
+	}
 	line = append(line, command)
 	if slices.Contains(commandsWithFlags, command) {
 		line = append(line, "--color=no", "--curses=no", "--noshow_progress")

@@ -16,19 +16,12 @@ runs:
       shell: bash
       run: go run ./tests/testtools/cmd/fetchtools --require ${{ runner.os == 'Windows' && 'TERRAFORM' || '' }} >>"$GITHUB_ENV"
     - name: Settle on one Bazel
-      # In an hour, 9.x may be another release. Tests have a HOME of their own, so Bazelisk's folder is elsewhere.
+      # In an hour, 9.x may be another release. findbazel prints the path of Bazelisk's download.
       shell: bash
       env:
-        WANTED: ${{ inputs.bazel }}
+        USE_BAZEL_VERSION: ${{ inputs.bazel }}
       run: |
-        folder=${RUNNER_TEMP//\\//}/bazelisk
-        mkdir -p "$folder"
-        go build -o "$folder/" github.com/bazelbuild/bazelisk
-        BAZEL=$(ls "$folder"/bazelisk*)
-        version=$(USE_BAZEL_VERSION=$WANTED BAZELISK_HOME=$folder "$BAZEL" --version | tr -d '\r')
-        echo "$version"
-        {
-          echo "BAZEL=$BAZEL"
-          echo "BAZELISK_HOME=$folder"
-          echo "USE_BAZEL_VERSION=${version#bazel }"
-        } >>"$GITHUB_ENV"
+        bazelisk=$(go tool -n bazelisk)
+        "$bazelisk" --version
+        bazel=$(BAZEL=$bazelisk go run ./tests/testtools/cmd/findbazel)
+        echo "BAZEL=$bazel" >>"$GITHUB_ENV"

@@ -1,4 +1,4 @@
-package main
+package fetch
 
 import (
 	"context"
@@ -16,13 +16,16 @@ import (
 
 const platform = runtime.GOOS + "_" + runtime.GOARCH
 
-var errUnavailable = errors.New("unavailable")
+// ErrUnavailable says that something cannot be downloaded.
+var ErrUnavailable = errors.New("unavailable")
 
 // pin is what a variable names: a release of a tool, or a mirror of providers.
 type pin struct {
 	variable      string
 	tool, version string
 	providers     []entry
+	// substitute, if not nil, finds the tool elsewhere when its download is unavailable.
+	substitute func(ctx context.Context, version string) (string, error)
 }
 
 type entry struct {
@@ -73,17 +76,30 @@ type fetcher struct {
 // fetchAll writes a NAME=path line for each pin that is available.
 func (f fetcher) fetchAll(ctx context.Context, wanted []pin, out io.Writer) error {
 	for _, p := range wanted {
-		path := filepath.Join(f.cache, platform, p.cachePath())
-		switch err := f.fetch(ctx, p, path); {
+		switch path, err := f.locate(ctx, p); {
 		case err == nil:
 			fmt.Fprintf(out, "%s=%s\n", p.variable, path)
-		case errors.Is(err, errUnavailable) && !f.require:
+		case errors.Is(err, ErrUnavailable) && !f.require:
 			log.Printf("%s: %v", p.variable, err)
 		default:
 			return fmt.Errorf("%s: %w", p.variable, err)
 		}
 	}
 	return ctx.Err()
+}
+
+// locate returns the path of a pin, or of its substitute.
+func (f fetcher) locate(ctx context.Context, p pin) (string, error) {
+	path := filepath.Join(f.cache, platform, p.cachePath())
+	err := f.fetch(ctx, p, path)
+	if !errors.Is(err, ErrUnavailable) || f.require || p.substitute == nil {
+		return path, err
+	}
+	path, errSubstitute := p.substitute(ctx, p.version)
+	if errSubstitute != nil {
+		return "", fmt.Errorf("%w; %w", err, errSubstitute)
+	}
+	return path, nil
 }
 
 // fetch creates path unless it exists. It appears complete or not at all.

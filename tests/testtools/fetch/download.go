@@ -1,4 +1,4 @@
-package main
+package fetch
 
 import (
 	"archive/zip"
@@ -39,15 +39,15 @@ func (f fetcher) get(ctx context.Context, url string) ([]byte, error) {
 	}
 	response, err := f.client.Do(request)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errUnavailable, err)
+		return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("%w: %s returned %s", errUnavailable, url, response.Status)
+		return nil, fmt.Errorf("%w: %s returned %s", ErrUnavailable, url, response.Status)
 	}
 	body, err := io.ReadAll(response.Body)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %s: %w", errUnavailable, url, err)
+		return nil, fmt.Errorf("%w: %s: %w", ErrUnavailable, url, err)
 	}
 	return body, nil
 }
@@ -73,7 +73,7 @@ func (f fetcher) tfmirror(ctx context.Context, request map[string]any, args ...s
 	const networkFailed, verificationFailed = 3, 4
 	switch cmd.ProcessState.ExitCode() {
 	case networkFailed:
-		return nil, errUnavailable
+		return nil, ErrUnavailable
 	case verificationFailed:
 		return nil, errVerification
 	}
@@ -98,7 +98,7 @@ func (f fetcher) downloadTool(ctx context.Context, p pin, work string) (string, 
 		return "", err
 	}
 	if release.Unavailable {
-		return "", fmt.Errorf("%w: %s %s has no package for %s", errUnavailable, p.tool, p.version, platform)
+		return "", fmt.Errorf("%w: %s %s has no package for %s", ErrUnavailable, p.tool, p.version, platform)
 	}
 	data, err := f.get(ctx, release.URL)
 	if err != nil {

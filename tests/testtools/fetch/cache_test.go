@@ -1,6 +1,7 @@
-package main
+package fetch
 
 import (
+	"context"
 	"errors"
 	"os"
 	"os/exec"
@@ -46,9 +47,13 @@ func TestFetch(t *testing.T) {
 		return paths
 	}
 	terraform, tofu, official := pins[0], pins[2], pins[3]
-	fetch(nil, 0, pins...)
+	terraform.substitute = func(context.Context, string) (string, error) { return "/other/terraform", nil }
+	if got := fetch(nil, 1, terraform, tofu, official)["TERRAFORM"]; got != "/other/terraform" {
+		t.Errorf("without a network, TERRAFORM = %q, want the substitute", got)
+	}
 	f.require = true
-	fetch(errUnavailable, 0, official)
+	fetch(ErrUnavailable, 0, terraform)
+	fetch(ErrUnavailable, 0, official)
 	f.require = false
 
 	// The test registry cannot sign as HashiCorp.
