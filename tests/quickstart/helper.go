@@ -21,24 +21,23 @@ const (
 )
 
 // withoutBazel does with the helper what a build does.
-func (d *demo) withoutBazel(ctx context.Context) error {
-	d.dir = filepath.Join(d.dir, example)
+func (s *story) withoutBazel(ctx context.Context) error {
+	s.say("Without Bazel, the helper runs by itself. Bazel would run these steps as part of the build.")
+	dir := s.demo.Repository
 	helper, err := testtools.BuiltHelper()
 	if err != nil {
 		return err
 	}
 	text := fmt.Sprintf(request, runtime.GOOS+"_"+runtime.GOARCH)
-	lockfile := filepath.Join(d.dir, "MODULE.bazel.lock")
+	lockfile := filepath.Join(dir, "MODULE.bazel.lock")
 	err = errors.Join(
-		os.MkdirAll(filepath.Join(d.dir, "live"), 0o755),
-		os.WriteFile(filepath.Join(d.dir, "live", "main.tf"), []byte(configuration), 0o644),
-		os.WriteFile(filepath.Join(d.dir, "request.json"), []byte(text+"}\n"), 0o644),
+		os.WriteFile(filepath.Join(dir, "request.json"), []byte(text+"}\n"), 0o644),
 		os.WriteFile(lockfile, []byte(`{"lockFileVersion": 26, "moduleExtensions": {}, "facts": {}}`+"\n"), 0o644),
 	)
 	if err != nil {
 		return err
 	}
-	err = d.command(ctx, "Select, verify and record", helper,
+	err = s.command(ctx, "Select, verify and record", helper,
 		"lock --manifest request.json --lockfile MODULE.bazel.lock --extension "+extension)
 	if err != nil {
 		return err
@@ -53,23 +52,23 @@ func (d *demo) withoutBazel(ctx context.Context) error {
 		return err
 	}
 	text += `, "facts": ` + string(recorded.Facts[extension]) + "}\n"
-	if err := os.WriteFile(filepath.Join(d.dir, "recorded.json"), []byte(text), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "recorded.json"), []byte(text), 0o644); err != nil {
 		return err
 	}
-	if err := d.command(ctx, "Download", helper, "fetch --request recorded.json --mirror mirror"); err != nil {
+	if err := s.command(ctx, "Download", helper, "fetch --request recorded.json --mirror mirror"); err != nil {
 		return err
 	}
-	if d.terraform == "" {
-		fmt.Println("\nterraform was not found. The mirror is ready for `terraform init -plugin-dir=mirror`.")
+	if s.terraform == "" {
+		s.say("\nterraform was not found. The mirror is ready for `terraform init -plugin-dir=mirror`.")
 		return nil
 	}
-	d.stopRegistry()
-	for _, s := range [][2]string{
-		{"Initialize with the registry offline", "init -plugin-dir=" + filepath.Join(d.dir, "mirror")},
+	s.demo.SetDown(true)
+	for _, c := range [][2]string{
+		{"Initialize with the registry offline", "init -plugin-dir=" + filepath.Join(dir, "mirror")},
 		{"Validate", "validate"},
 		{"Plan and apply", "apply -auto-approve"},
 	} {
-		if err := d.command(ctx, s[0], d.terraform, "-chdir=live "+s[1]+" -no-color"); err != nil {
+		if err := s.command(ctx, c[0], s.terraform, "-chdir=live "+c[1]+" -no-color"); err != nil {
 			return err
 		}
 	}
@@ -77,10 +76,11 @@ func (d *demo) withoutBazel(ctx context.Context) error {
 }
 
 // command runs a program that reaches only the registry.
-func (d *demo) command(ctx context.Context, title, program, arguments string) error {
-	return d.step(title, filepath.Base(program)+" "+arguments, func() (string, error) {
+func (s *story) command(ctx context.Context, title, program, arguments string) error {
+	return s.step(title, filepath.Base(program)+" "+arguments, func() (string, error) {
 		cmd := exec.CommandContext(ctx, program, strings.Fields(arguments)...)
-		cmd.Dir, cmd.Env = d.dir, append(d.reg.Env(), "HOME="+d.dir, "PATH="+os.Getenv("PATH"), "CHECKPOINT_DISABLE=1")
+		cmd.Dir = s.demo.Repository
+		cmd.Env = append(s.demo.Registry.Env(), "HOME="+cmd.Dir, "PATH="+os.Getenv("PATH"), "CHECKPOINT_DISABLE=1")
 		out, err := cmd.Output()
 		if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
 			err = fmt.Errorf("%w\n%s", err, exit.Stderr)

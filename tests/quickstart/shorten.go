@@ -1,0 +1,22 @@
+package main
+
+import (
+	"path/filepath"
+	"regexp"
+	"strings"
+)
+
+// boilerplate matches what the example can do without.
+var boilerplate = regexp.MustCompile(`(?m)` + strings.Join([]string{
+	// Paragraphs of terraform, by their first words.
+	`^(Initializing |Successfully configured|Terraform (has created|used|will)|You may now|If you ever|Note: You|───).*\n([^-\n].*\n)*`,
+	`^(Due to your customized|The current \.terraform\.lock|To calculate additional).*\n(.+\n)*`,
+	// The installer's details, and its advice, which the next step follows.
+	`^(    (added|set|recorded) |Created \.rules_tf_mirror/\.).*\n`,
+	`^Next, .*\n(\n|    .*\n)*`,
+}, "|"))
+
+// shorten removes boilerplate from the output of a command, and makes the paths in dir relative.
+func shorten(output, dir string) string {
+	return strings.ReplaceAll(boilerplate.ReplaceAllString(output, ""), dir+string(filepath.Separator), "")
+}
