@@ -17,7 +17,6 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/mirror/pin"
-	"rules_tf_mirror/tools/internal/model/inventory"
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
@@ -200,9 +199,7 @@ func (s *syncRun) printSummary() {
 			return label + " " + removed + ": environments replace it, and it was never committed, edited or run"
 		}),
 		abridgeAll(r.Moved, syncer.Move.String),
-		abridgeAll(r.Restored, func(label string) string {
-			return label + " gets its values and pins back from " + inventory.FileName
-		}),
+		abridgeAll(r.Restored, func(label string) string { return label + " had no rule, and gets its values and pins back" }),
 		abridgeAll(r.Renamed, syncer.Rename.String),
 		printable.Abridge(r.FirstPins, func(f pin.FirstPin) (kind, line string) {
 			return fmt.Sprintln(f.Source, f.Version, f.Former), f.Line(tool)

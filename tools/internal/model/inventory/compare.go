@@ -70,6 +70,22 @@ func (r *record) mayHaveMoved() bool {
 	return slices.ContainsFunc(r.ContinuedBy, func(label string) bool { return deployment.Package(label) != deployment.Package(r.Label) })
 }
 
+// isReturnOf reports whether a root without a rule is the one that a left state has lost.
+func (r *record) isReturnOf(root Root) bool {
+	switch {
+	case r.IsOwn, r.Label != root.Label:
+		return false
+	case !r.mayHaveMoved():
+		return true
+	}
+	// dev was removed while another stack was added, and is back with its address. It is another root only if its whole directory may have
+	// moved: no environment has stayed, and one of its name has appeared elsewhere.
+	isSibling := func(label string) bool { return deployment.Package(label) == deployment.Package(r.Label) }
+	isNamesake := func(label string) bool { return deployment.Name(label) == deployment.Name(r.Label) }
+	hasStayed := slices.ContainsFunc(r.ContinuedBy, isSibling) || !slices.ContainsFunc(r.ContinuedBy, isNamesake)
+	return hasStayed && root.HasAddress(r.State)
+}
+
 // Compare takes the steps of the package comment. The error is about a move that names nothing.
 func Compare(old Inventory, roots []Root, moves []Move) (*Comparison, error) {
 	c := &Comparison{Matches: map[string]Match{}, roots: roots, own: map[string]*record{}}
@@ -301,9 +317,9 @@ func (c *Comparison) matchByAddress(records []*record) {
 // matchLeft lets a change take two syncs. A move may have broken a configuration, or an environment was removed and comes back.
 func (c *Comparison) matchLeft() {
 	c.matchByRule(c.left)
-	gone := slices.DeleteFunc(slices.Clone(c.left), func(r *record) bool { return r.IsOwn || !r.isFree() || r.mayHaveMoved() })
+	gone := slices.DeleteFunc(slices.Clone(c.left), func(r *record) bool { return !r.isFree() })
 	for _, root := range c.open() {
-		if i := slices.IndexFunc(gone, func(r *record) bool { return r.Label == root.Label }); i >= 0 && !root.HasRule {
+		if i := slices.IndexFunc(gone, func(r *record) bool { return r.isReturnOf(root) }); i >= 0 && !root.HasRule {
 			c.give(gone[i], root, Same)
 		}
 	}

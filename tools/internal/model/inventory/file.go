@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/support/git"
@@ -39,7 +38,8 @@ func ReadText(workspace string) ([]byte, error) {
 	return text, err
 }
 
-// Read returns the inventory of a workspace for a command that does not write it. Of a conflict, it takes both sides.
+// Read returns the inventory of a workspace for a command that does not write it. Of a conflict, it takes both sides, also if the
+// markers were deleted.
 func Read(workspace string) (_ Inventory, exists bool, err error) {
 	text, err := ReadText(workspace)
 	if text == nil {
@@ -50,6 +50,11 @@ func Read(workspace string) (_ Inventory, exists bool, err error) {
 		return sides.Merge(nil), true, err
 	}
 	v, err := Parse(text)
+	if err != nil {
+		if sides, ok := Recover(text); ok {
+			return sides.Merge(nil), true, nil
+		}
+	}
 	return v, true, err
 }
 
@@ -84,9 +89,7 @@ func Parse(text []byte) (Inventory, error) {
 		Version int
 		Inventory
 	}
-	decoder := json.NewDecoder(bytes.NewReader(text))
-	decoder.DisallowUnknownFields() // the next sync would drop a misspelled field with what it holds
-	if err := decoder.Decode(&file); err != nil {
+	if err := decode(text, &file); err != nil {
 		return Inventory{}, invalid(err)
 	}
 	if file.Version != version {
@@ -98,9 +101,46 @@ func Parse(text []byte) (Inventory, error) {
 	return file.sorted(), nil
 }
 
+// decode reads valid JSON, and rejects what the next sync would drop: a misspelled field, or one of two values of a key.
+func decode(text []byte, into any) error {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(into); err != nil {
+		return err
+	}
+	decoder = json.NewDecoder(bytes.NewReader(text))
+	if key, found := duplicateKey(decoder); found {
+		return fmt.Errorf("line %d: duplicate key %q", textfile.Line(text, int(decoder.InputOffset())), key)
+	}
+	return nil
+}
+
+// duplicateKey reads one valid value, up to the first key that an object in it has twice.
+func duplicateKey(decoder *json.Decoder) (key string, found bool) {
+	opening, _ := decoder.Token()
+	if _, isNested := opening.(json.Delim); !isNested {
+		return "", false
+	}
+	isSeen := map[json.Token]bool{}
+	for decoder.More() {
+		if opening == json.Delim('{') {
+			name, _ := decoder.Token()
+			if isSeen[name] {
+				return fmt.Sprint(name), true
+			}
+			isSeen[name] = true
+		}
+		if key, found := duplicateKey(decoder); found {
+			return key, true
+		}
+	}
+	_, _ = decoder.Token() // the closing bracket
+	return "", false
+}
+
 func invalid(cause error) error {
-	return fmt.Errorf("%w: %v.\nCorrect it, or restore it with `git checkout HEAD -- %s`. If you delete it, sync writes a new one, "+
-		"and the left states are lost", ErrInvalid, cause, FileName)
+	return fmt.Errorf("%w: %v.\nCorrect it, or restore its last valid version. If that is the committed one, run `git checkout HEAD -- %s`.\n"+
+		"If you delete it, sync writes a new one, and the left states are lost", ErrInvalid, cause, FileName)
 }
 
 func (v Inventory) check() error {
@@ -127,27 +167,6 @@ func checkLabel(text string) error {
 		return fmt.Errorf("%q is not a label such as //stacks/db:prod", text)
 	}
 	return nil
-}
-
-// Format returns the text of the file, with one sorted line for each root and each left state.
-func (v Inventory) Format() []byte {
-	v = v.sorted()
-	return fmt.Appendf(nil, "{\n  \"version\": %d,\n  \"roots\": [%s],\n  \"left\": [%s]\n}\n", version, lines(v.Roots), lines(v.Left))
-}
-
-func lines[T any](items []T) string {
-	if len(items) == 0 {
-		return ""
-	}
-	var all []string
-	for _, item := range items {
-		var line strings.Builder
-		encoder := json.NewEncoder(&line)
-		encoder.SetEscapeHTML(false)
-		_ = encoder.Encode(item) // it has only strings
-		all = append(all, "    "+strings.TrimSuffix(line.String(), "\n"))
-	}
-	return "\n" + strings.Join(all, ",\n") + "\n  "
 }
 
 // Equal reports whether two inventories say the same.

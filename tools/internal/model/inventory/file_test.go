@@ -2,9 +2,11 @@ package inventory
 
 import (
 	"errors"
+	"strings"
 	"testing"
 )
 
+// stored has the layout of 30ef2001.
 const stored = `{
   "version": 1,
   "roots": [
@@ -22,7 +24,8 @@ func TestStoredFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := string(v.Format()); got != stored {
+	withoutSpace := func(text string) string { return strings.Join(strings.Fields(text), "") }
+	if got := string(v.Format()); withoutSpace(got) != withoutSpace(stored) {
 		t.Errorf("got:\n%s", got)
 	}
 	if !v.Find("//pg:prod").Fits(at("//pg:prod", "db")) || len(v.LeftTo("//pg:prod")) != 1 {
@@ -32,15 +35,18 @@ func TestStoredFile(t *testing.T) {
 
 func TestBrokenFiles(t *testing.T) {
 	for text, want := range map[string]error{
-		"":                             ErrInvalid,
-		"[]":                           ErrInvalid,
-		"{}":                           ErrInvalid,
-		stored[:len(stored)/2]:         ErrInvalid,
-		stored + stored:                ErrInvalid,
-		"\xff\xfe{\x00}\x00":           ErrInvalid,
-		`{"version": 1, "lefts": []}`:  ErrInvalid,
-		`{"version": 2, "roots": {}}`:  ErrNewer,
-		`{"version": 1, "left": [{}]}`: ErrInvalid,
+		"":                                       ErrInvalid,
+		"[]":                                     ErrInvalid,
+		"{}":                                     ErrInvalid,
+		stored[:len(stored)/2]:                   ErrInvalid,
+		stored + stored:                          ErrInvalid,
+		"\xff\xfe{\x00}\x00":                     ErrInvalid,
+		`{"version": 1, "lefts": []}`:            ErrInvalid,
+		`{"version": 2, "roots": {}}`:            ErrNewer,
+		`{"version": 1, "left": [{}]}`:           ErrInvalid,
+		`{"version": 1, "left": [], "left": []}`: ErrInvalid,
+		strings.Replace(stored, `"key":"db"`, `"key":"db","key":"pg"`, 1):   ErrInvalid,
+		`{"version": 1, "roots": [{"label": "//a:b", "label": "//c:d"}]}`:   ErrInvalid,
 		`{"version": 1, "roots": [{"label": "//../a:b"}]}`:                  ErrInvalid,
 		`{"version": 1, "roots": [{"label": "//a:b"}, {"label": "//a:b"}]}`: ErrInvalid,
 	} {

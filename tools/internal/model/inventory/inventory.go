@@ -87,6 +87,14 @@ func (e Entry) WithPins(providers, modules []string) Entry {
 	return e
 }
 
+// HasPins reports whether the entry lists a provider or a remote module.
+func (e Entry) HasPins() bool { return len(e.Providers)+len(e.Modules) > 0 }
+
+// HasPinsOf reports whether two entries have the same lists.
+func (e Entry) HasPinsOf(other Entry) bool {
+	return slices.Equal(e.Providers, other.Providers) && slices.Equal(e.Modules, other.Modules)
+}
+
 // addressOf returns an address that is the same on every machine. A relative path stays relative, also outside the checkout.
 func addressOf(root *deployment.Evaluated) stateaddr.Address {
 	a := root.State.Outline()
@@ -158,22 +166,40 @@ func (v Inventory) Find(label string) *Entry {
 	return nil
 }
 
-// Present returns what the inventory says about the rules as they are, without left states and the origins of copies.
+// Present returns what the inventory says about the rules as they are, without left states and the origins of copies. Nor does it have
+// the pins, which are only a copy of the rule's: a bot may commit the rule without this file.
 func (v Inventory) Present() Inventory {
 	roots := slices.Clone(v.Roots)
 	for i := range roots {
+		roots[i] = roots[i].WithPins(nil, nil)
 		roots[i].CopyOf = ""
 	}
 	return Inventory{Roots: roots}
 }
 
-// Contests returns the entries and left states that several roots fit.
-func (v Inventory) Contests() (entries []Entry) {
-	entries = slices.Clone(v.Roots)
+// Vanished returns the entries and left states with a known address that none of some other inventories has.
+func (v Inventory) Vanished(others ...Inventory) []Entry {
+	isPresent := map[place]bool{}
+	for _, other := range others {
+		for _, e := range other.all() {
+			isPresent[placeOf(e.State)] = true
+		}
+	}
+	return slices.DeleteFunc(v.all(), func(e Entry) bool { return !e.State.IsKnown() || isPresent[placeOf(e.State)] })
+}
+
+// all returns the entries and the left states.
+func (v Inventory) all() []Entry {
+	entries := slices.Clone(v.Roots)
 	for _, l := range v.Left {
 		entries = append(entries, l.Entry)
 	}
-	return slices.DeleteFunc(entries, func(e Entry) bool { return len(e.ClaimedBy) == 0 })
+	return entries
+}
+
+// Contests returns the entries and left states that several roots fit.
+func (v Inventory) Contests() []Entry {
+	return slices.DeleteFunc(v.all(), func(e Entry) bool { return len(e.ClaimedBy) == 0 })
 }
 
 // LeftTo returns the left states that name a root.

@@ -92,5 +92,5 @@ func isSame(a, b *Entry) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
-	return a.Fits(*b) && slices.Equal(a.Providers, b.Providers) && slices.Equal(a.Modules, b.Modules)
+	return a.Fits(*b) && a.HasPinsOf(*b)
 }

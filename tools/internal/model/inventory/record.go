@@ -104,7 +104,11 @@ func (c *Comparison) Record(o Outcome) Result {
 		case c.hasReappeared(r.Entry, settled):
 		default:
 			l.IsOwn = l.IsOwn && !slices.ContainsFunc(r.ContinuedBy, c.isGone)
-			if l = k.complete(l); len(l.ContinuedBy) > 0 && k.isOpen(l, l.ContinuedBy) {
+			l.ContinuedBy = distinct(l.ContinuedBy)
+			if !c.isRefused(r, settled) {
+				l = k.complete(l)
+			}
+			if len(l.ContinuedBy) > 0 && k.isOpen(l, l.ContinuedBy) {
 				result.Left = unite(result.Left, l)
 			}
 		}
@@ -121,6 +125,14 @@ func (c *Comparison) Record(o Outcome) Result {
 	}
 	result.Inventory = result.sorted()
 	return result
+}
+
+// isRefused reports whether sync has written no rule for a new root with the label of a left state. The other roots of that
+// new directory must not be named, or the next sync would take them for environments that have stayed.
+func (c *Comparison) isRefused(r *record, settled map[string]Entry) bool {
+	_, isWritten := settled[r.Label]
+	m, exists := c.Matches[r.Label]
+	return exists && m.Kind == New && !isWritten && r.mayHaveMoved()
 }
 
 // hasReappeared reports whether the root of a left state was only hidden in a broken BUILD file, to which it had moved.

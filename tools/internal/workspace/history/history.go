@@ -21,6 +21,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/model/inventory"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
@@ -189,7 +190,13 @@ func (w Workspace) read(ctx context.Context, commit string, parsed *buildFileCac
 func addEntries(lists map[string]pin.Lists, earlier inventory.Inventory, moves pin.Moves) {
 	for _, e := range earlier.Roots {
 		label := moves.Present(e.Label)
-		if _, hasRule := lists[label]; !hasRule && len(e.Providers)+len(e.Modules) > 0 {
+		if _, hasRule := lists[label]; hasRule {
+			continue
+		}
+		// A bot may have committed the rule without the inventory.
+		if rule := lists[deployment.Label(pin.DirectoryOf(label), deployment.Name(e.Label))]; rule.IsRoot && rule.HasVersions() {
+			lists[label] = rule
+		} else if e.HasPins() {
 			lists[label] = pin.Lists{IsRoot: true, Present: true, Providers: e.Providers, Modules: e.Modules}
 		}
 	}

@@ -32,8 +32,8 @@ func (s *Set) matchRoots() error {
 	if err != nil {
 		return err
 	}
-	s.old = old
-	if s.comparison, err = inventory.Compare(old, append(roots, unread...), s.options.Moves); err != nil {
+	s.old = s.withLatestPins(old, slices.Concat(roots, unread))
+	if s.comparison, err = inventory.Compare(s.old, append(roots, unread...), s.options.Moves); err != nil {
 		return err
 	}
 	for _, r := range s.All {
@@ -52,6 +52,7 @@ func (s *Set) matchRoots() error {
 	s.All = separateStates(s.All, s.States, s.findings)
 	s.All = withdraw(s.All, s.takesReservedAddress)
 	s.findShared()
+	s.reportRestoredPins()
 	return nil
 }
 
@@ -198,6 +199,8 @@ func (s *Set) record() (inventory.Inventory, []deployment.Orphan) {
 	for _, contest := range result.Contests() {
 		s.findings.Errors = append(s.findings.Errors, result.Question(contest))
 	}
+	s.reportVanished(result, all, outcome.Abandoned)
+	s.reportNewRoots(result)
 	return result.Inventory, s.reportLeft(result)
 }
 

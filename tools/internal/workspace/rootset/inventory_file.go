@@ -1,9 +1,12 @@
 package rootset
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/model/inventory"
@@ -17,7 +20,7 @@ type InventoryFile struct {
 	text         []byte // nil if there is no file
 	content      inventory.Inventory
 	sides        *inventory.Sides // nil outside a merge
-	isConflicted bool
+	isConflicted bool             // it has both sides of a merge, with or without markers
 }
 
 // ReadInventory reads the file, which may be missing or have a merge conflict.
@@ -25,18 +28,38 @@ func ReadInventory(ctx context.Context, t *buildtree.Tree) (f InventoryFile, err
 	if f.text, err = inventory.ReadText(t.Top); f.text == nil {
 		return f, err
 	}
-	f.sides = mergeSides(ctx, t)
 	conflict := git.FindConflict(f.text)
-	if f.isConflicted = conflict != nil; !f.isConflicted {
+	if conflict == nil {
 		f.content, err = inventory.Parse(f.text)
+	}
+	f.isConflicted = conflict != nil || errors.Is(err, inventory.ErrInvalid)
+	f.sides = mergeSides(ctx, t, f.isConflicted && isCommitted(ctx, t, f.text))
+	switch {
+	case !f.isConflicted:
+		return f, err
+	case f.sides != nil:
+		return f, nil
+	case conflict != nil: // Git records no merge after `git stash pop`, for example
+		marked, err := inventory.SidesOf(conflict)
+		f.sides = &marked
 		return f, err
 	}
-	if f.sides != nil {
+	if recovered, ok := inventory.Recover(f.text); ok { // as after a squash merge, or in a shallow clone
+		f.sides = &recovered
 		return f, nil
 	}
-	marked, err := inventory.SidesOf(conflict) // Git records no merge after `git stash pop`, for example
-	f.sides = &marked
 	return f, err
+}
+
+// isCommitted reports whether HEAD has some text as its inventory.
+func isCommitted(ctx context.Context, t *buildtree.Tree, text []byte) bool {
+	revision, _ := git.At(t.Top, "HEAD")
+	if revision == nil {
+		return false
+	}
+	revision.IsOffline = true
+	committed, err := revision.Read(ctx, inventory.FileName)
+	return err == nil && slices.EqualFunc(bytes.Fields(committed), bytes.Fields(text), bytes.Equal) // Git may convert line ends
 }
 
 // entries returns what the file says, with what the sides of a merge add to it.
@@ -50,14 +73,15 @@ func (f InventoryFile) entries(roots []inventory.Root) inventory.Inventory {
 	return f.content
 }
 
-// mergeSides returns nil if no merge is in progress, or if a side has no valid file.
-func mergeSides(ctx context.Context, t *buildtree.Tree) *inventory.Sides {
+// mergeSides returns nil if no merge is in progress, or if a side has no valid file. With repeatsCommit, a merge that HEAD has
+// committed counts too.
+func mergeSides(ctx context.Context, t *buildtree.Tree, repeatsCommit bool) *inventory.Sides {
 	repo, _, _ := git.Find(t.Abs(inventory.FileName))
 	if repo == nil {
 		return nil
 	}
 	merge, _ := repo.Offline().Merge(ctx) // the merge of the pins reports the error
-	if merge == nil || merge.Committed != "" {
+	if merge == nil || merge.Committed != "" && !repeatsCommit {
 		return nil
 	}
 	ours, theirs := inventoryAt(ctx, t, merge.Ours), inventoryAt(ctx, t, merge.Theirs)
@@ -77,7 +101,7 @@ func (f InventoryFile) change(now inventory.Inventory) (_ buildtree.Change, isNe
 	return buildtree.Change{Path: inventory.FileName, Old: f.text, New: now.Format()}.WithOldNewlines(), isNeeded
 }
 
-// isStale reports whether a check fails for the file. One that is missing passes, and so does an outdated note of the past.
+// isStale reports whether a check fails for the file. One that is missing passes, and so do outdated pins and notes of the past.
 func (f InventoryFile) isStale(now inventory.Inventory) bool {
 	return f.text != nil && (f.isConflicted || !now.Present().Equal(f.content.Present()))
 }

@@ -62,7 +62,7 @@ func TestBrokenInventoryStopsSync(t *testing.T) {
 	}
 }
 
-// One branch moves db, and the other edits the key of app, on the next line of the file.
+// One branch moves db. Each edits an address, and so adds the first left state.
 func TestMergeOfInventories(t *testing.T) {
 	for name, resolve := range map[string]func(*Checkout){
 		"markers":                func(*Checkout) {},
@@ -71,9 +71,10 @@ func TestMergeOfInventories(t *testing.T) {
 		"committed with markers": (*Checkout).Commit,
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := Deployed(t, ByPath, InBucket, "db", "app")
+			c := Deployed(t, ByPath, InBucket, "db", "app", "web")
 			c.Git("branch", "other")
 			c.Move("db", "pg")
+			c.Replace("web/main.tf", `"b"`, `"new"`)
 			c.Sync()
 			c.Commit()
 			c.Git("branch", "moved")
@@ -86,7 +87,7 @@ func TestMergeOfInventories(t *testing.T) {
 			}
 			resolve(c)
 			c.Remove("pg/BUILD.bazel") // only the other side's entry has its key
-			c.SyncLeaving("b/app/prod to //app:prod")
+			c.SyncLeaving("b/app/prod to //app:prod", "b/web/prod to //web:prod")
 			c.Roots("pg", "backend_config", "prod key db/prod")
 		})
 	}

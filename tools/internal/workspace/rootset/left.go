@@ -3,6 +3,8 @@ package rootset
 import (
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/model/inventory"
@@ -28,6 +30,60 @@ func (s *Set) reportLeft(result inventory.Result) (orphans []deployment.Orphan) 
 	return orphans
 }
 
+// reportNewRoots warns the new roots whose first plan is going to read left states of the last commit. reportLeft has the others.
+func (s *Set) reportNewRoots(result inventory.Result) {
+	if len(result.Left) == 0 || s.head.file() == nil {
+		return
+	}
+	head := s.head.file()
+	sinceHead := s.comparison.Against(*head)
+	for _, e := range result.Roots {
+		if sinceHead.Matches[e.Label].Kind != inventory.New || s.comparison.Matches[e.Label].Kind == inventory.Named {
+			continue
+		}
+		var locations, quoted []string
+		var last inventory.Left
+		for _, l := range result.LeftTo(e.Label) {
+			if slices.ContainsFunc(head.Left, isSameAs(l)) && l.State.IsKnown() && l.MayHaveResources(s.tree.Top, result.Inventory) {
+				last = l
+				locations = append(locations, fmt.Sprintf("%s of %s", l.State, l.Label))
+				quoted = append(quoted, strconv.Quote(l.Former().Location()))
+			}
+		}
+		if len(locations) > 0 {
+			s.findings.Warn("%s is new, and its first plan stops if it would create a resource that a left state still has: %s.\n"+
+				"  If it continues such a state, say so, as in: %s\n  To give them up, add to a root: abandoned_states = [%s],",
+				e.Label, s.findings.List(locations), result.MoveCommand(last.Entry, e.Label), strings.Join(quoted, ", "))
+		}
+	}
+}
+
+// reportVanished names the addresses of the last commit that the comparison has not seen, since the file was edited along
+// with the rules.
+func (s *Set) reportVanished(result inventory.Result, roots []*deployment.Evaluated, abandoned []string) {
+	isMerging := s.inventory.sides != nil // the other side may have given an address up
+	if isMerging || s.inventory.text == nil || s.head.file() == nil {
+		return
+	}
+	var vanished []string
+	for _, e := range s.head.file().Vanished(s.old, result.Inventory, inventory.Of(roots)) {
+		l, module := inventory.Left{Entry: e}, s.dirs[s.tree.Dirs[e.Module]]
+		mayHaveRoot := module != nil && module.hasHiddenRoots
+		if !mayHaveRoot && !l.IsAbandoned(s.tree.Top, abandoned) && l.MayHaveResources(s.tree.Top, result.Inventory) {
+			vanished = append(vanished, fmt.Sprintf("%s of %s", e.State, e.Label))
+		}
+	}
+	if len(vanished) > 0 {
+		s.findings.Warn("states of the last commit have vanished from %[1]s, so no plan checks them: %[2]s. If they have resources, those "+
+			"remain.\n  If a search and replace has changed that file, run `git checkout HEAD -- %[1]s`, and sync again",
+			inventory.FileName, s.findings.List(vanished))
+	}
+}
+
+func isSameAs(l inventory.Left) func(inventory.Left) bool {
+	return func(other inventory.Left) bool { return other.Label == l.Label && other.State == l.State }
+}
+
 // likelyRoots returns the roots to suggest for a left state. The dev of a moved directory is no answer for its prod.
 func likelyRoots(l inventory.Left, newRoots []string) []string {
 	if l.IsOwn {
@@ -46,7 +102,7 @@ func (s *Set) isUncommitted(label string) bool {
 }
 
 func (s *Set) isWorthReporting(l inventory.Left, result inventory.Result, namesNewRoot bool) bool {
-	isIt := func(other inventory.Left) bool { return other.Label == l.Label && other.State == l.State }
+	isIt := isSameAs(l)
 	head := s.head.inventory()
 	if head != nil && slices.ContainsFunc(head.Left, isIt) || !l.MayHaveResources(s.tree.Top, result.Inventory) {
 		return false

@@ -20,6 +20,7 @@ import (
 
 // lastCommit is the roots of HEAD. Each function returns nil if there is no commit, or Git cannot supply it.
 type lastCommit struct {
+	file      func() *inventory.Inventory // nil also if it has no valid one
 	inventory func() *inventory.Inventory // its file, or else its rules
 	rules     func() *inventory.Inventory
 }
@@ -35,13 +36,41 @@ func readLastCommit(ctx context.Context, t *buildtree.Tree, tool provider.Tool, 
 		}
 		return rules
 	})
+	c.file = sync.OnceValue(func() *inventory.Inventory { return inventoryAt(ctx, t, "HEAD") })
 	c.inventory = sync.OnceValue(func() *inventory.Inventory {
-		if file := inventoryAt(ctx, t, "HEAD"); file != nil {
+		if file := c.file(); file != nil {
 			return file
 		}
 		return c.rules()
 	})
 	return c
+}
+
+// pinnedRule returns the rule with a label in HEAD, or nil unless that lists pins.
+func (c lastCommit) pinnedRule(label string) *inventory.Entry {
+	if c.rules() == nil {
+		return nil
+	}
+	if rule := c.rules().Find(label); rule != nil && rule.HasPins() {
+		return rule
+	}
+	return nil
+}
+
+// withRulePins returns an entry with the pins of its rule in HEAD, which a bot may have changed without committing the inventory. Pins that
+// a run has recorded since that commit are newer, and stay.
+func (c lastCommit) withRulePins(e inventory.Entry) inventory.Entry {
+	if c.file() == nil {
+		return e
+	}
+	committed := c.file().Find(e.Label)
+	if committed == nil || !committed.HasPinsOf(e) {
+		return e
+	}
+	if rule := c.pinnedRule(e.Label); rule != nil {
+		return e.WithPins(rule.Providers, rule.Modules)
+	}
+	return e
 }
 
 // committedRoots describes the roots of the last commit. It takes the rules of unchanged BUILD files from the tree.

@@ -54,8 +54,11 @@ func (s *Set) CommittedLists(roots []*pin.Target) map[string]pin.Lists {
 	if len(roots) == 0 || s.head.inventory() == nil {
 		return all
 	}
-	for _, e := range s.head.inventory().Roots {
-		all[e.Label] = pin.Lists{IsRoot: true, Present: true, Providers: e.Providers, Modules: e.Modules}
+	for _, t := range roots {
+		if e := s.head.inventory().Find(t.Label); e != nil {
+			e = cmp.Or(s.head.pinnedRule(t.Label), e)
+			all[t.Label] = pin.Lists{IsRoot: true, Present: true, Providers: e.Providers, Modules: e.Modules}
+		}
 	}
 	return all
 }

@@ -1,0 +1,196 @@
+package inventory
+
+import (
+	"bytes"
+	"errors"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// edit is what a branch does to the inventory of three stacks.
+type edit func(*Inventory)
+
+func pinned(label, key string) Entry {
+	return at(label, key).WithPins([]string{"hashicorp/aws:6.0.0"}, nil)
+}
+
+func stacks() (v Inventory) {
+	for _, dir := range []string{"app", "db", "net"} {
+		v.Roots = append(v.Roots, pinned("//"+dir+":dev", dir+"/dev"), pinned("//"+dir+":prod", dir+"/prod"))
+	}
+	return v
+}
+
+func adding(label string) edit {
+	return func(v *Inventory) { v.Roots = append(v.Roots, pinned(label, strings.ReplaceAll(label[2:], ":", "/"))) }
+}
+
+// editing changes the entries whose labels begin with a text.
+func editing(prefix string, change func(*Entry)) edit {
+	return func(v *Inventory) {
+		for i := range v.Roots {
+			if strings.HasPrefix(v.Roots[i].Label, prefix) {
+				change(&v.Roots[i])
+			}
+		}
+	}
+}
+
+func upgrading(prefix, version string) edit {
+	return editing(prefix, func(e *Entry) { e.Providers = []string{"hashicorp/aws:" + version} })
+}
+
+func retiring(label, sibling string) edit {
+	return func(v *Inventory) {
+		v.Left = append(v.Left, Left{Entry: *v.Find(label), ContinuedBy: []string{sibling}})
+		v.Roots = slices.DeleteFunc(v.Roots, func(e Entry) bool { return e.Label == label })
+	}
+}
+
+var edits = map[string]edit{
+	"add a first stack":  adding("//api:prod"),
+	"add a middle stack": adding("//mail:prod"),
+	"add a last stack":   adding("//web:prod"),
+	"add staging to app": adding("//app:staging"),
+	"add qa to app":      adding("//app:qa"),
+	"upgrade all":        upgrading("//", "6.1.0"),
+	"upgrade app:dev":    upgrading("//app:dev", "6.2.0"),
+	"upgrade db:prod":    upgrading("//db:prod", "6.3.0"),
+	"retire app:dev":     retiring("//app:dev", "//app:prod"),
+	"retire net:prod":    retiring("//net:prod", "//net:dev"),
+	"rename db:prod":     editing("//db:prod", func(e *Entry) { e.Label = "//db:production" }),
+	"move db": editing("//db:", func(e *Entry) {
+		e.Label = strings.Replace(e.Label, "db", "pg", 1)
+		e.Module = "pg"
+	}),
+	"edit the key of app:prod": func(v *Inventory) {
+		v.Left = append(v.Left, Left{Entry: at("//app:prod", "app/prod"), ContinuedBy: []string{"//app:prod"}, IsOwn: true})
+		*v.Find("//app:prod") = pinned("//app:prod", "live/app")
+	},
+	"replace db:dev": func(v *Inventory) { *v.Find("//db:dev") = pinned("//db:dev2", "db/dev2") },
+}
+
+func edited(name string) Inventory {
+	v := stacks()
+	edits[name](&v)
+	return v.sorted()
+}
+
+// lineForEach is the layout of 30ef2001.
+func lineForEach(v Inventory) []byte {
+	text := v.Format()
+	for _, pair := range [][2]string{{",\n      ", ","}, {"\n    }", "}"}, {"\n    ,\n\n", ",\n"}, {"\n    ,\n", ",\n"}} {
+		text = bytes.ReplaceAll(text, []byte(pair[0]), []byte(pair[1]))
+	}
+	return text
+}
+
+var markers = regexp.MustCompile(`(?m)^(<{7}|={7}|>{7}).*\n`)
+
+// gitMerge returns Git's merge of two edits, without the markers of its conflicts.
+func gitMerge(t *testing.T, format func(Inventory) []byte, ours, theirs Inventory) (text []byte, isClean bool) {
+	t.Helper()
+	merge := exec.Command("git", "-c", "merge.conflictStyle=merge", "merge-file", "--stdout", "ours", "base", "theirs")
+	merge.Dir = t.TempDir()
+	for name, v := range map[string]Inventory{"ours": ours, "base": stacks(), "theirs": theirs} {
+		if err := os.WriteFile(filepath.Join(merge.Dir, name), format(v), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	text, err := merge.Output()
+	if err != nil && !markers.Match(text) {
+		t.Fatal(err)
+	}
+	return markers.ReplaceAll(text, nil), err == nil
+}
+
+// checkMerge fails unless each entry of a merge is whole on some side, and none is missing that no side has removed.
+func checkMerge(t *testing.T, merged, ours, theirs Inventory) {
+	t.Helper()
+	base := stacks()
+	for _, e := range merged.Roots {
+		isIt := func(other Entry) bool { return compact(other) == compact(e) }
+		if !slices.ContainsFunc(slices.Concat(ours.Roots, theirs.Roots), isIt) {
+			t.Errorf("no side has %s", compact(e))
+		}
+	}
+	for _, e := range slices.Concat(ours.Roots, theirs.Roots) {
+		isRemoved := base.Find(e.Label) != nil && (ours.Find(e.Label) == nil || theirs.Find(e.Label) == nil)
+		if !isRemoved && merged.Find(e.Label) == nil {
+			t.Errorf("%s is lost", e.Label)
+		}
+	}
+	for _, l := range slices.Concat(ours.Left, theirs.Left) {
+		if !slices.ContainsFunc(merged.Left, func(other Left) bool { return compact(other) == compact(l) }) {
+			t.Errorf("the left state %s is lost", l.State)
+		}
+	}
+}
+
+// mergePairs merges all pairs of edits, and returns the number of conflicts.
+func mergePairs(t *testing.T, format func(Inventory) []byte) (conflicts int) {
+	names := slices.Sorted(maps.Keys(edits))
+	for i, first := range names {
+		for _, second := range names[i+1:] {
+			t.Run(first+" and "+second, func(t *testing.T) {
+				ours, theirs := edited(first), edited(second)
+				text, isClean := gitMerge(t, format, ours, theirs)
+				if !isClean {
+					conflicts++
+				}
+				merged, err := Parse(text)
+				if sides, ok := Recover(text); ok && !isClean && errors.Is(err, ErrInvalid) {
+					merged = sides.Merge(nil)
+				} else if err != nil {
+					t.Fatalf("%v:\n%s", err, text)
+				}
+				checkMerge(t, merged, ours, theirs)
+			})
+		}
+	}
+	return conflicts
+}
+
+func TestMergesLoseAndMixNothing(t *testing.T) {
+	before, now := mergePairs(t, lineForEach), mergePairs(t, Inventory.Format)
+	t.Logf("conflicts: %d with a line for each entry, and %d now", before, now)
+	if 3*now > 2*before {
+		t.Error("want a third fewer")
+	}
+}
+
+func TestNeighborsMergeCleanly(t *testing.T) {
+	for _, pair := range [][2]string{
+		{"add staging to app", "move db"}, {"upgrade all", "add a first stack"}, {"upgrade all", "add a last stack"},
+		{"upgrade all", "add qa to app"}, {"upgrade app:dev", "edit the key of app:prod"},
+	} {
+		if text, isClean := gitMerge(t, Inventory.Format, edited(pair[0]), edited(pair[1])); !isClean {
+			t.Errorf("%q conflict:\n%s", pair, text)
+		}
+	}
+}
+
+func TestRecoverDropsNothingThatItCannotRead(t *testing.T) {
+	whole := string(edited("retire app:dev").Format())
+	if _, ok := Recover([]byte("\ufeff" + strings.ReplaceAll(whole, "\n", "\r\n"))); !ok {
+		t.Error("CRLF and a byte order mark make a difference")
+	}
+	for name, text := range map[string]string{
+		"cut off":          whole[:strings.Index(whole, `  "left"`)],
+		"newer":            strings.Replace(whole, `"version": 1`, `"version": 2`, 1),
+		"misspelled field": strings.Replace(whole, "continued_by", "continued", 1),
+		"duplicate key":    strings.Replace(whole, `"module":"db"`, `"module":"db","module":"pg"`, 1),
+		"broken line":      strings.Replace(whole, `"continued_by"`, "\n"+`"continued_by"`, 1),
+		"invalid label":    strings.Replace(whole, "//db:dev", "db", 1),
+	} {
+		if _, ok := Recover([]byte(text)); ok {
+			t.Errorf("%s: it is accepted", name)
+		}
+	}
+}
