@@ -20,6 +20,8 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/mirror/fetch"
 	"rules_tf_mirror/tools/internal/mirror/lock"
+	"rules_tf_mirror/tools/internal/mirror/outdated"
+	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
 
 const apiList = sourceRoot + "/tests/public_api.txt"
@@ -183,7 +185,7 @@ func (a *api) addJSON() {
 	for name, value := range map[string]any{
 		"request": fact.Request{}, "resolve": fact.Response{}, "resolve.provider_locks": providerLocks{}, "tool": toolResponse{},
 		"lock.providers": lock.Row{}, "lock.differences": lock.Difference{}, "fetch.packages": fetch.Row{},
-		"gather": gatherReport{}, "hash": hashReport{},
+		"gather": gatherReport{}, "hash": hashReport{}, "sync": syncer.Report{}, "outdated": outdated.Report{},
 		"fact/resolve": fact.Selection{}, "fact/package": fact.Package{}, "fact/verified": fact.Verified{}, "fact/signer": fact.Signer{},
 		"fact/tool": fact.ToolPackage{}, "fact/module/package": fact.ModulePackage{}, "fact/module/calls": fact.ModuleCalls{},
 	} {

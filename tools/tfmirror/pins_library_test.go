@@ -2,12 +2,9 @@ package main
 
 import (
 	"bytes"
-	"encoding/json"
 	"os"
 	"strings"
 	"testing"
-
-	"rules_tf_mirror/tools/internal/mirror/outdated"
 
 	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/format/fact"
@@ -55,10 +52,8 @@ func testPinsOfLibraries(w *team) {
 	expect("widget:3.114.0")
 
 	w.publish("widget", "3.117.0")
-	var report outdated.Report
-	w.must(json.Unmarshal([]byte(w.lock(0, "--outdated", "--json")), &report))
-	if len(report.Versions) != 1 || report.Versions[0].Allowed != "3.117.0" {
-		w.Errorf("want only the version that an upgrade gives the root, got %+v", report.Versions)
+	if table := w.lock(0, "--outdated"); strings.Contains(table, "//library") || !strings.Contains(table, "3.117.0") {
+		w.Errorf("want only the version that an upgrade gives the root, got:\n%s", table)
 	}
 	w.lock(codeInput, "--upgrade="+sourceNamed("widget")+":4.74.0")
 	w.expectChanges(w.upgrade("widget", "--json"), "//library:library 3.114.0 3.117.0 upgrade", "//prod:tf 3.114.0 3.117.0 upgrade")

@@ -32,6 +32,8 @@ type Report struct {
 	Schema   int      `json:"schema"`
 	Versions []Row    `json:"versions"`
 	Warnings []string `json:"warnings"`
+
+	table *Report // without the shared modules that an upgrade would leave alone; nil if there are none
 }
 
 // usage is a locked version with the constraints on it.
@@ -39,6 +41,8 @@ type usage struct {
 	pin.Requirement
 	root, locked string
 	places       []Place
+
+	isHeldByCallers bool // an upgrade takes a shared module only as far as them
 }
 
 type listing struct {
@@ -59,6 +63,14 @@ func Run(ctx context.Context, p *pin.Plan, set *source.Set, workspace, mirrorJSO
 		}
 	}
 	group.Wait()
+	report := newReport(usages, listings)
+	if shown := slices.DeleteFunc(slices.Clone(usages), func(u usage) bool { return u.isHeldByCallers }); len(shown) < len(usages) {
+		report.table = newReport(shown, listings)
+	}
+	return report
+}
+
+func newReport(usages []usage, listings map[string]*listing) *Report {
 	report := &Report{Schema: fact.Schema, Versions: []Row{}}
 	for _, u := range usages {
 		report.add(u, listings[u.Source])

@@ -46,11 +46,12 @@ func findUsages(p *pin.Plan, declared declarations) (usages []usage) {
 		for _, e := range p.KeptEntries(t) {
 			kept[e.Source] = true
 			r := pin.Requirement{Kind: pin.Provider, Source: e.Source, Constraint: e.Version}
-			usages = append(usages, usage{r, t.Name(), e.Version, []Place{{e.File, e.Line, e.Version}}})
+			usages = append(usages, usage{r, t.Name(), e.Version, []Place{{e.File, e.Line, e.Version}}, false})
 		}
 		for _, use := range p.Versions[t] {
-			if !use.IsHeldByCallers && !kept[use.Source] { // an upgrade takes a library only as far as its callers
-				usages = append(usages, usage{use.Joint(), t.Name(), cmp.Or(use.Old, use.Version), placesOf(t, use, p.Now.Files)})
+			if !kept[use.Source] {
+				locked := cmp.Or(use.Old, use.Version)
+				usages = append(usages, usage{use.Joint(), t.Name(), locked, placesOf(t, use, p.Now.Files), use.IsHeldByCallers})
 			}
 		}
 	}
@@ -58,7 +59,7 @@ func findUsages(p *pin.Plan, declared declarations) (usages []usage) {
 		return usages
 	}
 	for _, e := range p.HandWrittenEntries() {
-		usages = append(usages, usage{e.Requirement, pin.EntryRoot, e.Version, []Place{declared.find(e.Requirement)}})
+		usages = append(usages, usage{e.Requirement, pin.EntryRoot, e.Version, []Place{declared.find(e.Requirement)}, false})
 	}
 	return usages
 }

@@ -19,6 +19,9 @@ const (
 
 // WriteTable writes the report for people: a row for each version, and below it who uses it and what holds it back.
 func (r *Report) WriteTable(w io.Writer, t provider.Tool) error {
+	if r.table != nil {
+		return r.table.WriteTable(w, t)
+	}
 	var aligned strings.Builder
 	table := tabwriter.NewWriter(&aligned, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "source\tlocked\tallowed\tnewest")

@@ -30,7 +30,7 @@ type Report struct {
 	Orphaned         []deployment.Orphan `json:"orphaned"`
 	Changes          []pin.Change        `json:"changes"`
 	Moved            []Move              `json:"moved"`
-	Restored         []string            `json:"restored"` // targets whose rule was gone, and whose pins come from the inventory
+	Restored         []string            `json:"restored"` // targets whose rule was gone, and which get their pins back
 	Renamed          []Rename            `json:"renamed"`
 	FirstPins        []pin.FirstPin      `json:"first_pins"`
 	Errors           []string            `json:"errors"`
@@ -102,7 +102,7 @@ func (r *Report) complete(plan *pin.Plan, w *buildgen.Workspace) {
 	if len(w.Problems) > 0 && !r.HasProblems {
 		r.Exclusions = nil
 	}
-	r.Moved, r.Renamed = movesOf(w.Roots.Continued())
+	r.Moved, r.Renamed = movesOf(w.Roots.Continued(), plan.MovedModules())
 	r.Restored = distinct(w.Roots.Restored())
 	r.Changed = distinct(r.Changed)
 	r.MissingProviders = distinct(plan.Missing(slices.Collect(maps.Keys(r.Retained))))
@@ -139,8 +139,9 @@ func (r Rename) String() string {
 	return fmt.Sprintf("%s continues %s, and keeps its pins", r.To, r.From)
 }
 
-// movesOf sorts the roots with a new label into the directories that have moved and the roots that have another name.
-func movesOf(continued map[string]string) (moves []Move, renames []Rename) {
+// movesOf sorts the roots with a new label into the directories that have moved and the roots that have another name. The
+// moves of shared modules join the former.
+func movesOf(continued map[string]string, shared pin.Moves) (moves []Move, renames []Rename) {
 	moves, renames = []Move{}, []Rename{}
 	for _, old := range slices.Sorted(maps.Keys(continued)) {
 		move := Move{deployment.Package(old), deployment.Package(continued[old])}
@@ -151,6 +152,10 @@ func movesOf(continued map[string]string) (moves []Move, renames []Rename) {
 			renames = append(renames, Rename{old, continued[old]})
 		}
 	}
+	for old, now := range shared {
+		moves = append(moves, Move{old, now})
+	}
+	slices.SortStableFunc(moves, func(a, b Move) int { return strings.Compare(a.From, b.From) })
 	return moves, renames
 }
 
