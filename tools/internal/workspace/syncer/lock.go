@@ -242,6 +242,9 @@ func chooseForLock(ctx context.Context, g gathered, catalog *pin.Catalog) (c cho
 			problems = append(problems, t.Config.Errors...)
 		}
 		warnings = append(warnings, t.Config.Warnings...)
+		if t.Directory().IsMatched && c.plan.FailedModule(t) != nil { // the error names the call, and a directive the directory
+			continue
+		}
 		for _, call := range t.Config.Unknown {
 			warnings = append(warnings,
 				fmt.Sprintf("%s:%d: %s is unresolved. Its providers may be missing from the mirror", call.File, call.Line, call.Address))
