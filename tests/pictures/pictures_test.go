@@ -1,0 +1,67 @@
+package main
+
+import (
+	"encoding/xml"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+func TestRecordingKeepsItsText(t *testing.T) {
+	var clock time.Time
+	delays := []time.Duration{0, time.Minute, 0, time.Second}
+	now := func() time.Time {
+		clock = clock.Add(delays[0])
+		delays = delays[1:]
+		return clock
+	}
+	full := strings.Repeat("─", columns)
+	rows, err := record(strings.NewReader("  $ a <b> & c\n\n"+full+"end\n"), now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	last := longestPause + shortestPause + time.Second
+	want := []row{{"  $ a <b> & c", true, longestPause}, {"", false, longestPause + shortestPause}, {full, false, last}, {"end", false, last}}
+	if !slices.Equal(rows, want) {
+		t.Errorf("got %v, want %v", rows, want)
+	}
+	var picture struct {
+		Rows []string `xml:"svg>g>text"`
+	}
+	if err := xml.Unmarshal([]byte(drawRecording(rows)), &picture); err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff([]string{"  $ a <b> & c", "", full, "end"}, picture.Rows); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+func TestBarsHaveOneScale(t *testing.T) {
+	const units = "cpu: A & B\nBenchmarkWithMirror/terragrunt/locked-2 \t 1\t 22 fresh-s\t 44 plain-fresh-s\t 40 plain-s\t 8.0 warm-s\n"
+	const root = "BenchmarkWithMirror/root/locked \t 1\t 11 fresh-s\t 6 plain-fresh-s\t 4 plain-s\t 2 warm-s\nPASS\n"
+	if _, err := draw("chart", strings.NewReader(units)); err == nil {
+		t.Error("drew a chart although a benchmark is missing")
+	}
+	chart, err := draw("chart", strings.NewReader(units+root))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var picture struct {
+		Shapes []struct {
+			Width int `xml:"width,attr"`
+		} `xml:"rect"`
+	}
+	if err := xml.Unmarshal([]byte(chart), &picture); err != nil {
+		t.Fatal(err)
+	}
+	var widths []int
+	for _, bar := range picture.Shapes[3:] { // after the background and the legend
+		widths = append(widths, bar.Width)
+	}
+	if want := []int{400, 80, 440, 220, 40, 20, 60, 110}; !slices.Equal(widths, want) {
+		t.Errorf("got bars of %v, want %v", widths, want)
+	}
+}
