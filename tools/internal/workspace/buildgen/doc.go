@@ -11,6 +11,9 @@
 //  7. The rules are generated and merged into the BUILD files, and rootset records the roots in the inventory.
 //  8. Write replaces the files, the inventory last.
 //
+// Two steps also change the tree, so their order matters: Adopt gives a module the remote modules that were locked for it, and rootset
+// makes a package of a directory that has a root's variable files. moduledata needs both for its labels.
+//
 // Code belongs here if it orders these steps, or writes the rules of modules, their data or the lock target.
 //
 // Paths are relative to the workspace, with slashes. The top directory is ".".

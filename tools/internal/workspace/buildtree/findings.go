@@ -37,7 +37,7 @@ func (f *Findings) Warn(format string, args ...any) {
 // List joins distinct texts. For people, it gives only the first few of a long list.
 func (f *Findings) List(texts []string) string { return f.join(texts, ", ", " ") }
 
-// Lines is list with an indented line for each text.
+// Lines is List with an indented line for each text.
 func (f *Findings) Lines(texts []string) string {
 	const newline = "\n    "
 	return newline + f.join(texts, newline, newline)

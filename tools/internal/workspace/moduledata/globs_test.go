@@ -48,7 +48,7 @@ func TestMatchesOfAFilesetNeedNoSync(t *testing.T) {
 	c.Mentions(c.Read("BUILD.bazel")+c.Read("infra/BUILD.bazel")+c.Read("app/jobs/nightly/BUILD.bazel"), "!"+buildtree.GlobKind)
 }
 
-// These are the lists of commit 41c6c83.
+// These are the lists of format generation 5.
 func TestListOfAFileset(t *testing.T) {
 	c := NewCheckout(t, Files{"infra/main.tf": "", "infra/own/a.json": "", "app/jobs/a.py": "", "app/tests/test_a.py": ""})
 	c.Sync()
