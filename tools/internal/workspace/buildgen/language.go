@@ -88,8 +88,7 @@ func (t *terraform) moduleRule(d *buildtree.Directory, name string, old *rule.Ru
 func (t *terraform) staleRules(d *buildtree.Directory) (stale []*rule.Rule) {
 	for _, old := range d.StaleModules() {
 		if i := slices.IndexFunc(t.roots.All, func(r *rootset.Root) bool { return r.Module != nil && r.Module.Directory == d }); i >= 0 {
-			t.findings.Problem("%s has no configuration, but %s uses it. "+
-				"Restore a .tf file to destroy its resources, or delete the target", d.Path, t.roots.All[i].Label())
+			t.findings.Problem("%s has no configuration, but %s uses it. %s", d.Path, t.roots.All[i].Label(), emptiedAdvice(d))
 		} else {
 			stale = append(stale, rule.NewRule(buildtree.ModuleKind, old.Name()))
 		}
@@ -102,6 +101,16 @@ func (t *terraform) staleRules(d *buildtree.Directory) (stale []*rule.Rule) {
 		}
 	}
 	return stale
+}
+
+// emptiedAdvice says what to do about the root of a directory that has lost its configuration.
+func emptiedAdvice(d *buildtree.Directory) string {
+	isNewModule := func(child *buildtree.Directory) bool { return child.ModuleName != "" && len(child.ModuleRules) == 0 }
+	if i := slices.IndexFunc(d.Children, isNewModule); i >= 0 {
+		return "If its files have moved, as to " + d.Children[i].Path + ", move its BUILD file there too, and any local state. " +
+			"Otherwise restore them, or delete the target"
+	}
+	return "If its files have moved, move its BUILD file too. Otherwise restore a .tf file to destroy its resources, or delete the target"
 }
 
 // findUsedGroups returns the filegroups that will still be referred to although no module was found to read them.

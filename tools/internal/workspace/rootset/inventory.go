@@ -96,7 +96,7 @@ func (s *Set) unreadRoots(old inventory.Inventory) (roots []inventory.Root, err 
 		isSeen[r.Label()] = true
 	}
 	for _, e := range old.Roots {
-		if isSeen[e.Label] {
+		if isSeen[e.Label] || slices.Contains(s.emptied, e.Label) {
 			continue
 		}
 		isHidden, err := s.notCheckedOut()

@@ -35,4 +35,5 @@ type Set struct {
 	comparison *inventory.Comparison
 	shared     []deployment.Shared
 	removed    []string // labels of the roots that Settle has deleted
+	emptied    []string // labels of those that removeEmptied has
 }

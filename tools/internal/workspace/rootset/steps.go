@@ -29,6 +29,7 @@ func Find(ctx context.Context, t *buildtree.Tree, file InventoryFile, o Options,
 		states.setModule(d)
 	}
 	s.findRoots()
+	s.removeEmptied()
 	return s, s.matchRoots()
 }
 
