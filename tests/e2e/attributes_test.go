@@ -8,6 +8,18 @@ import (
 	"rules_tf_mirror/tests/testtools"
 )
 
+// moduleFields has cquery print the fields of TfModuleInfo that have no private format.
+const moduleFields = `
+def words(value):
+    items = value.to_list() if type(value) == "depset" else value if type(value) == "list" else [value]
+    return sorted([getattr(item, "short_path", item) for item in items if item != ""])
+
+def format(target):
+    info = [value for name, value in providers(target).items() if name.endswith("%TfModuleInfo")][0]
+    names = "default_data dep_directories directory globbed_data label providers sources tests values version".split(" ")
+    return "\n".join([" ".join([name + ":"] + words(getattr(info, name))) for name in names])
+`
+
 // The attributes of tf_module, in one workspace.
 func TestModuleAttributes(t *testing.T) {
 	t.Parallel()
@@ -95,6 +107,26 @@ tf_glob(name = "tf_glob", include = ["**/*.py", "absent/*"], visibility = ["//jo
 	if !strings.Contains(action, "no-remote") {
 		t.Errorf("execution requirements with a glob:\n%s", action)
 	}
+
+	// Users' rules rely on the content of these fields. Sources have what a glob selects, also for a caller.
+	p.writeModule("caller", callOf("jobs", "../jobs", ""), `deps = ["//jobs"]`, `providers = ["acme/demo:1.0.0"]`, `data = ["a.txt"]`)
+	for _, name := range []string{"a.txt", "a.tfvars", "a.tftest.hcl"} {
+		p.write("caller/"+name, "")
+	}
+	p.write("fields.cquery", moduleFields)
+	fields := p.pass("cquery", "--repository_cache="+p.ws.RepositoryCache, "--output=starlark", "--starlark:file=fields.cquery", "//caller")
+	same(t, "TfModuleInfo", []string{
+		"default_data:",
+		"dep_directories: _main/jobs",
+		"directory: _main/caller",
+		"globbed_data: app/.b.py app/a.py app/sub/.c.py",
+		"label: //caller:caller",
+		"providers: acme/demo:1.0.0",
+		"sources: app/.b.py app/a.py app/sub/.c.py caller/a.txt caller/main.tf jobs/main.tf",
+		"tests: caller/a.tftest.hcl",
+		"values: caller/a.tfvars",
+		"version:",
+	}, strings.Split(strings.TrimSpace(fields.Stdout), "\n"))
 
 	// A BUILD file in tests/ does not hide test files.
 	p.write("live/tests/BUILD.bazel", "")

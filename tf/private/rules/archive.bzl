@@ -1,7 +1,7 @@
 """Packs a module: `tf_module_archive` in //tf:defs.bzl."""
 
 load(":launcher.bzl", "HOST_HELPER", "runfile")
-load(":module.bzl", "transitive")
+load(":module.bzl", "listed_sources", "transitive")
 load(":providers.bzl", "TfModuleInfo")
 
 visibility(["//tf/..."])
@@ -19,7 +19,8 @@ def _write_list(ctx, suffix, files):
 
 def _tf_module_archive_impl(ctx):
     module = ctx.attr.module[TfModuleInfo]
-    files = _write_list(ctx, ".files", module.sources)
+    sources = listed_sources(ctx.attr.module)
+    files = _write_list(ctx, ".files", sources)
     undeclared = _write_list(ctx, ".undeclared", depset(transitive = transitive([ctx.attr.module], "default_data")))
     globbed = depset(transitive = transitive([ctx.attr.module], "globbed_data"))
     globbed_list = _write_list(ctx, ".globbed", globbed)
@@ -38,7 +39,7 @@ def _tf_module_archive_impl(ctx):
         executable = ctx.file._helper,
         # The helper is the host's. For globbed files it asks Git, in the checkout.
         execution_requirements = {"local": "1"} if globbed else {"no-remote-exec": "1"},
-        inputs = depset([files, undeclared, globbed_list], transitive = [module.sources, globbed]),
+        inputs = depset([files, undeclared, globbed_list], transitive = [sources, globbed]),
         mnemonic = "TfPack",
         outputs = [ctx.outputs.out],
         progress_message = "Packing %{label}",

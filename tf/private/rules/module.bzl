@@ -12,6 +12,14 @@ def transitive(targets, field):
     """A depset of each module's TfModuleInfo. Rules of users may leave out the optional fields."""
     return [getattr(target[TfModuleInfo], field, depset()) for target in targets]
 
+def listed_sources(target):
+    """A depset of a module's sources, without the files that only a tf_glob has selected."""
+    module = target[TfModuleInfo]
+    listed = getattr(module, "listed", None)
+
+    # A user's rule may have copied all fields, and replaced sources.
+    return listed.files if listed and listed.of == module.sources else module.sources
+
 def _is_test(path):
     """Whether a file, given by its path in the package, is there for tests only."""
     return path.endswith(TEST_FILES + MOCKS) or path.startswith("tests/")
@@ -65,6 +73,7 @@ def _tf_module_impl(ctx):
     globs = [target for target in ctx.attr.data if GlobInfo in target]
     globbed = _unlisted(ctx, directory, [file for target in globs for file in target[DefaultInfo].files.to_list()])
     listed = [file for target in ctx.attr.data if GlobInfo not in target for file in target[DefaultInfo].files.to_list()]
+    sources = depset(configuration + listed + globbed, transitive = transitive(ctx.attr.deps, "sources"))
     return [
         DefaultInfo(files = depset(ctx.files.srcs)),
         TfModuleInfo(
@@ -81,8 +90,12 @@ def _tf_module_impl(ctx):
                 transitive = transitive(ctx.attr.deps, "globs"),
             ),
             label = "//{}:{}".format(ctx.label.package, ctx.label.name),
+            listed = struct(
+                files = depset(configuration + listed, transitive = [listed_sources(dep) for dep in ctx.attr.deps]),
+                of = sources,
+            ),
             providers = ctx.attr.providers,
-            sources = depset(configuration + listed, transitive = transitive(ctx.attr.deps, "sources")),
+            sources = sources,
             tests = tests,
             values = values,
             version = ctx.attr.version,

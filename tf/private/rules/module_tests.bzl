@@ -4,7 +4,7 @@ load(":built_provider.bzl", "built_provider_runfiles", "built_providers")
 load(":check.bzl", "CheckInfo")
 load(":files.bzl", "LOCK_FILE", "TEST_FILES")
 load(":launcher.bzl", "HELPER_TOOLCHAIN", "HOST_HELPER", "runfile")
-load(":module.bzl", "transitive")
+load(":module.bzl", "listed_sources", "transitive")
 load(":needs.bzl", "LIST_ATTRS", "NEEDS_ATTRS", "mirror_of", "offer_needs")
 load(":providers.bzl", "TfModuleInfo")
 load(":schema.bzl", "plugin_network")
@@ -68,7 +68,8 @@ def _module_test_impl(ctx):
             return _test(ctx, TOOLCHAIN, params, runfiles)
     default_data = _default_data(ctx, modules)
     built = built_providers(modules).to_list()
-    staged = stage(ctx, module, mirror_of(ctx), depset(own, transitive = [default_data] + transitive(modules, "sources")), flags, built)
+    files = depset(own, transitive = [default_data] + [listed_sources(target) for target in modules])
+    staged = stage(ctx, module, mirror_of(ctx), files, flags, built)
     params["stage"] = runfile(staged)
     return _test(ctx, TOOLCHAIN, params, runfiles + [staged], default_data, built_provider_runfiles(ctx, built))
 
@@ -92,7 +93,7 @@ def _check_test_impl(ctx):
     modules = [ctx.attr.module] + ctx.attr.deps
     check = ctx.attr.check[0][CheckInfo]
     default_data = _default_data(ctx, modules)
-    files = depset(module.tests + module.values, transitive = [default_data] + transitive(modules, "sources"))
+    files = depset(module.tests + module.values, transitive = [default_data] + [listed_sources(target) for target in modules])
     flags = ["--tests", "--private-state" if check.params["needs_providers"] else "--no-providers"]
     built = built_providers(modules).to_list() if check.params["needs_providers"] else []
     staged = stage(ctx, module, check.mirror, files, flags, built)
@@ -130,7 +131,7 @@ tf_fmt_test = rule(
 def _file_check(ctx, type, command, with_remote_modules = False):
     """A test that needs no terraform and no providers: a tool looks at a module and at those that it calls."""
     module, default_data = ctx.attr.module[TfModuleInfo], _default_data(ctx, [ctx.attr.module])
-    files = depset(module.values + ctx.files.files, transitive = [module.sources, default_data]).to_list()
+    files = depset(module.values + ctx.files.files, transitive = [listed_sources(ctx.attr.module), default_data]).to_list()
     params = {"command": command, "files": [runfile(file) for file in files], "module": module.directory}
     if with_remote_modules:
         staged = stage(ctx, module, mirror_of(ctx), depset(files), ["--no-providers"], tool = ctx.attr.tool)

@@ -38,8 +38,10 @@ TfModuleInfo = provider(
         "globbed_data": "depset of File: optional. The files of the `tf_glob` targets of it and its deps. Git may ignore some.",
         "globs": "depset: optional. The patterns of those targets, in a private format.",
         "label": "string: the label of its target.",
+        "listed": "struct: optional. The part of `sources` that no `tf_glob` has selected, in a private format.",
         "providers": "list of string: optional. Its `providers` attribute.",
-        "sources": "depset of File: its configuration and data, and those of all modules that it calls, except `globbed_data`.",
+        "sources": "depset of File: its configuration and data, and those of all modules that it calls. That includes the files of a " +
+                   "`fileset` (`globbed_data`), so it can have files that Git ignores.",
         "tests": "list of File: its own tests.",
         "values": "list of File: its variable files.",
         "version": "string: the Terraform or OpenTofu version for its tests; empty for the default.",
