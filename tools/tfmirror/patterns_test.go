@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
 )
@@ -214,6 +215,11 @@ func TestPatternNamesAllFailures(t *testing.T) {
 	w.expectMirror("widget/1.0.0")
 	if lines := w.follow(w.sync(codeInput)); !cmp.Equal(lines, []string{"# tf:fixture live/good"}) {
 		t.Errorf("sync advises %q", lines)
+	}
+	w.root("new", "gadget", "~> 1.0")
+	w.reg.Host(host).Fail(registry.EndpointVersions, registry.Fault{Status: 403})
+	if lines := w.follow(w.sync(codeNetwork)); len(lines) > 0 {
+		t.Errorf("for a missing token, sync advises %q", lines)
 	}
 }
 

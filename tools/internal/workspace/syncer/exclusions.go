@@ -11,14 +11,14 @@ import (
 // exclusions returns the lines for the top-level BUILD file that leave out the directories which cannot be read or resolved. The plan is
 // the one that the rows were verified for. The lock target names only those under a pattern, since the user has listed the others.
 func exclusions(g gathered, c choice, rows []lock.Row, directive string) (lines []string) {
-	failed := failedEntries(g, rows)
+	failed := failedEntries(g, c.command, rows)
 	for _, t := range c.plan.Targets {
 		if t.IsRoot || c.command == lockCommand && !t.IsMatched {
 			continue
 		}
 		needs := func(e pin.Entry) bool { return c.plan.Needs(t, e) }
 		switch {
-		case t.IsValid() && !slices.ContainsFunc(failed, needs) && !mayBeExcluded(c.plan.FailedModule(t)):
+		case t.IsValid() && !slices.ContainsFunc(failed, needs) && !c.command.mayExclude(c.plan.FailedModule(t)):
 		case t.IsUnit():
 			lines = append(lines, g.rules.tree.UnitExclusion(t.Dir, directive))
 		case g.rules.tree.Dirs[t.Dir] != nil:
@@ -29,9 +29,9 @@ func exclusions(g gathered, c choice, rows []lock.Row, directive string) (lines 
 }
 
 // failedEntries returns the providers that cannot be locked. One that is locked already only waits for its registry.
-func failedEntries(g gathered, rows []lock.Row) (entries []pin.Entry) {
+func failedEntries(g gathered, cmd command, rows []lock.Row) (entries []pin.Entry) {
 	for _, row := range rows {
-		if row.Error == nil || !mayBeExcluded(row.Error) {
+		if row.Error == nil || !cmd.mayExclude(row.Error) {
 			continue
 		}
 		e := pin.Entry{Requirement: pin.Requirement{Kind: pin.Provider, Source: row.Source, Constraint: row.Constraint}, Version: row.Version}
@@ -42,11 +42,15 @@ func failedEntries(g gathered, rows []lock.Row) (entries []pin.Entry) {
 	return entries
 }
 
-// mayBeExcluded reports whether leaving a directory out is a way on after an error. A refusal must be looked into.
-func mayBeExcluded(err error) bool {
+// mayExclude reports whether leaving a directory out is a way on after an error. A refusal must be looked into. For sync, the directory
+// would also lose its targets, which is no answer to an outage or a missing token.
+func (cmd command) mayExclude(err error) bool {
 	if err == nil {
 		return false
 	}
 	kind := fact.KindOf(err)
+	if cmd == syncCommand {
+		return kind == fact.NotFound
+	}
 	return !kind.Refused() && kind != fact.Canceled && kind != fact.Local
 }
