@@ -1,6 +1,8 @@
 package e2e
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -21,6 +23,11 @@ func TestMetadata(t *testing.T) {
 	p.offer("terraform", "1.9.5", testtools.Terraform(t))
 	tflint, _ := testtools.TFLint(t)
 	p.offer("tflint", "0.64.0", tflint)
+	// As under with_mirror, whose wrapper tf.local must skip.
+	wrapper := filepath.Join(t.TempDir(), "terraform")
+	testtools.WriteScript(t, wrapper, "#!/bin/sh\n")
+	p.must(os.WriteFile(wrapper+".params.json", nil, 0o644))
+	p.setEnv("PATH=" + filepath.Dir(wrapper) + ":" + filepath.Dir(testtools.Terraform(t)) + ":" + os.Getenv("PATH"))
 	query := "deps(set(@tf_toolchains//:mirror_" + hostPlatform() +
 		" @tf_toolchains//:terraform @tf_toolchains//:terraform/1.9.5/" + hostPlatform() +
 		" @tf_toolchains//:tflint/" + hostPlatform() + " @rules_tf_mirror//tools:tfmirror))"
@@ -34,6 +41,11 @@ func TestMetadata(t *testing.T) {
 	for _, repository := range []string{"null_", "terraform_1.9.5", "tflint_0.64.0", "local_tool", "tfmirror_host"} {
 		if len(p.external(repository)) == 0 {
 			t.Errorf("no repository %s was fetched, so this test shows nothing", repository)
+		}
+	}
+	for _, dir := range p.external("local_tool") {
+		if got, err := os.Readlink(filepath.Join(dir, "terraform")); err != nil || got == wrapper {
+			t.Errorf("tf.local has taken %s: %v", got, err)
 		}
 	}
 }
