@@ -87,8 +87,11 @@ func (d *Demo) NewWorkspace(ctx context.Context, bazel string) (*workspace.Works
 	direct := workspace.PublicHosts()
 	ws.Env = append(ws.Env, "NO_PROXY="+direct, "no_proxy="+direct, "CHECKPOINT_DISABLE=1",
 		"SSL_CERT_FILE="+d.Registry.CABundleFile(), "GIT_SSL_CAINFO="+d.Registry.CABundleFile())
-	if !bazelregistry.CanReachCentral() {
-		var err error
+	installation, err := workspace.Inspect(bazel)
+	if err != nil {
+		return nil, err
+	}
+	if installation.NeedsStandIns() {
 		if d.Modules, err = bazelregistry.New(); err != nil {
 			return nil, err
 		}
