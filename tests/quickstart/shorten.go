@@ -10,7 +10,8 @@ import (
 var boilerplate = regexp.MustCompile(`(?m)` + strings.Join([]string{
 	// Paragraphs of terraform, by their first words.
 	`^(Initializing |Successfully configured|Terraform (has created|used|will)|You may now|If you ever|Note: You|───).*\n([^-\n].*\n)*`,
-	`^(Due to your customized|The current \.terraform\.lock|To calculate additional).*\n(.+\n)*`,
+	`^(Due to your customized|The current \.terraform\.lock).*\n(.+\n)*`,
+	`^To calculate additional checksums.*\n.*\n\(where .*\n`,
 	// The installer's details, and its advice, which the next step follows.
 	`^(    (added|set|recorded) |Created \.rules_tf_mirror/\.).*\n`,
 	`^Next, .*\n(\n|    .*\n)*`,
