@@ -89,7 +89,7 @@ func (d *directory) install(record config.Record, constraint string, c choice, i
 	found := d.compare(wanted.Files, dir)
 	switch {
 	case !toolKeeps:
-	case found == intact: // the files that the module has written there stay
+	case found == intact && !hasLeftovers(dir, previous, wanted): // the files that the module has written there stay
 		d.stamp(record.Key, wanted)
 		return false, nil
 	case isServed && d.compare(previous.Files, dir) == edited:
@@ -108,6 +108,11 @@ func (d *directory) install(record config.Record, constraint string, c choice, i
 	}
 	d.stamp(record.Key, wanted)
 	return false, nil
+}
+
+// hasLeftovers reports whether a copy has a file of the package that it was served from, which the wanted one lacks.
+func hasLeftovers(dir string, previous, wanted stamp) bool {
+	return slices.ContainsFunc(fsutil.ListFiles(dir), func(name string) bool { return previous.Files[name] != "" && wanted.Files[name] == "" })
 }
 
 // fits reports whether the tool would keep the copy that a call has.

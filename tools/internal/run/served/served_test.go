@@ -280,6 +280,37 @@ func TestFollowsTheLockUnlessEdited(t *testing.T) {
 	b.wantFile("m/main.tf", "# 1.0.0")
 }
 
+// fileset() would still find the file.
+func TestNewVersionOnlyRemovesAFile(t *testing.T) {
+	b := newBed(t, provider.Terraform)
+	b.write("main.tf", call("m", net, "~> 1.0"))
+	m := b.Host(b.Tool.DefaultHost()).Module(net)
+	m.Version("1.0.0", "").Archive(registry.Files{"main.tf": "# same", "policies/admin.json": "{}"}.TarGz(), 0)
+	b.lock(net + " ~> 1.0")
+	b.serve(0, "init")
+	b.wantFile("m/policies/admin.json", "{}")
+
+	m.Version("1.1.0", "").Archive(registry.Files{"main.tf": "# same"}.TarGz(), 0)
+	b.lock(net + " ~> 1.0")
+	b.serve(0, "init")
+	b.wantFile("m/main.tf", "# same")
+	b.wantFile("m/policies/admin.json", "")
+}
+
+func TestNameThatIsAPathIsLeftToTheTool(t *testing.T) {
+	b := newBed(t, provider.Terraform)
+	b.publish("1.0.0")
+	b.lock(net + " ~> 1.0")
+	for _, name := range []string{"../..", "../../kept", "..", ""} {
+		b.write("kept/terraform.tfstate", "state")
+		b.write(".terraform/terraform.tfstate", "backend")
+		b.write("main.tf", call(name, net, "~> 1.0"))
+		b.serve(0, "init")
+		b.wantFile("../../kept/terraform.tfstate", "state")
+		b.wantFile("../terraform.tfstate", "backend")
+	}
+}
+
 func TestUpgradeSelectsAmongLockedVersions(t *testing.T) {
 	b := newBed(t, provider.Terraform)
 	b.publish("1.0.0", "1.1.0", "1.2.0", "1.3.0", "2.0.0")
