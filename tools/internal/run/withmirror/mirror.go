@@ -110,7 +110,7 @@ func (m Mirror) pluginDirs() (dirs []string) {
 		dirs = append(dirs, filepath.ToSlash(p.PluginDir))
 	}
 	if len(dirs) == 0 {
-		return []string{filepath.ToSlash(filepath.Dir(m.settings.Program))}
+		return []string{filepath.ToSlash(m.settings.EmptyPluginDir())}
 	}
 	return dirs
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 
@@ -62,7 +63,9 @@ func checkInvocation(line tfcli.CommandLine, environ process.Env) error {
 // checkRepeatable refuses a command that may not get the same inputs if it has to run again, as from a pipe.
 func (p *Planner) checkRepeatable(line tfcli.CommandLine) error {
 	for _, f := range line.Only("var-file", "target-file", "exclude-file", "out", "generate-config-out") {
-		if isStream(fsutil.Absolute(p.facts.Dir, f.Value)) {
+		file := fsutil.Absolute(p.facts.Dir, f.Value)
+		isOutput := f.Name == "out" || f.Name == "generate-config-out"
+		if IsStream(file) || isOutput && fsutil.Exists(file) && !fsutil.IsRegular(file) { // what goes through a link is not discarded
 			return fmt.Errorf("-%s is not a regular file", f.Name)
 		}
 	}
@@ -78,11 +81,12 @@ func (p *Planner) checkRepeatable(line tfcli.CommandLine) error {
 	return err
 }
 
-// isStream reports whether opening a file twice may give different content. On macOS, /dev/stdin and /dev/fd/N keep their
+// IsStream reports whether opening a file twice may give different content. On macOS, /dev/stdin and /dev/fd/N keep their
 // offset even if they refer to a regular file.
-func isStream(file string) bool {
+func IsStream(file string) bool {
 	isDescriptor := file == "/dev/stdin" || strings.HasPrefix(file, "/dev/fd/")
-	return isDescriptor || fsutil.Exists(file) && !fsutil.IsRegular(file)
+	info, err := os.Stat(file)
+	return isDescriptor || err == nil && !info.Mode().IsRegular()
 }
 
 // CheckRoot returns why the tool must not get ReattachVariable for a root. backends are those that init may reach besides.

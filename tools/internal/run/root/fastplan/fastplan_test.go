@@ -64,8 +64,14 @@ func TestDescriptorOfRegularFileIsStream(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer file.Close()
-	for name, want := range map[string]bool{file.Name(): false, file.Name() + ".new": false, fmt.Sprint("/dev/fd/", file.Fd()): true} {
-		if got := isStream(name); got != want {
+	link := file.Name() + ".link"
+	if err := os.Symlink(file.Name(), link); err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]bool{
+		file.Name(): false, file.Name() + ".new": false, link: false, fmt.Sprint("/dev/fd/", file.Fd()): true,
+	} {
+		if got := IsStream(name); got != want {
 			t.Errorf("%s: got %t", name, got)
 		}
 	}

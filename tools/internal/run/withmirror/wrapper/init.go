@@ -1,6 +1,7 @@
 package wrapper
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/heldlog"
+	"rules_tf_mirror/tools/internal/run/root/fastplan"
 )
 
 // runInit has these steps:
@@ -28,7 +30,7 @@ func (c command) runInit(ctx context.Context) (int, error) {
 	if !c.line.Has("from-module") { // which needs an empty directory
 		c.explain(c.completeLock(ctx))
 	}
-	if err := c.checkFlags(); err != nil { // such as -migrate-state, which writes a state
+	if err := cmp.Or(c.checkFlags(), c.checkRepeatable()); err != nil { // such as -migrate-state, which writes a state
 		return c.stepAside(ctx, err)
 	}
 	result, err := c.tryInit(ctx)
@@ -46,6 +48,16 @@ func (c command) runInit(ctx context.Context) (int, error) {
 		c.explainMissing(tfcli.Log(result.errors).UnresolvedProviders())
 	}
 	return result.code, nil
+}
+
+// checkRepeatable refuses an init that reads a pipe. A second attempt would find it empty, and could configure another backend.
+func (c command) checkRepeatable() error {
+	for _, f := range c.line.Resolve(c.dir, c.dir).Only("backend-config", "var-file") {
+		if fastplan.IsStream(f.Value) {
+			return fmt.Errorf("-%s is not a regular file", f.Name)
+		}
+	}
+	return nil
 }
 
 // errDoubt says that the tool has to run init by itself.

@@ -20,7 +20,8 @@ import (
 // offered returns the packages in the plugin directories of an init, and whether it can install no others. A script may have
 // replaced TF_CLI_ARGS_init, or added to it.
 func (c command) offered() (packages []unpacked.Package, areAll bool) {
-	dirs := c.line.Only("plugin-dir")
+	isStandIn := func(f tfcli.Flag) bool { return filepath.Clean(f.Value) == c.EmptyPluginDir() }
+	dirs := slices.DeleteFunc(c.line.Only("plugin-dir"), isStandIn)
 	for _, p := range c.packages() {
 		others := slices.DeleteFunc(slices.Clone(dirs), func(f tfcli.Flag) bool { return filepath.Clean(f.Value) == p.PluginDir })
 		if len(others) < len(dirs) {

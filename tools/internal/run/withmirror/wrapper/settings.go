@@ -28,6 +28,9 @@ type Settings struct {
 	OnDemand *ondemand.Fetcher `json:"on_demand"` // nil if all of Mirror has been fetched
 }
 
+// EmptyPluginDir keeps init from the registries while the mirror has no package, as before a fetch on demand.
+func (s Settings) EmptyPluginDir() string { return filepath.Dir(s.Program) }
+
 // Install returns the path of a wrapper with these settings. It has the tool's name, and its directory has no other executable.
 // That directory is named after its content, so it never changes under a command or a shell that uses it.
 func (s Settings) Install() (string, error) {

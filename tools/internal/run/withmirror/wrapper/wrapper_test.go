@@ -216,6 +216,7 @@ func TestWhichCommandsAreWrapped(t *testing.T) {
 	}
 	b.with("TF_CLI_ARGS_init=-force-copy").want(0, "init", "init")
 	b.with("TF_CLI_ARGS_init=-plugin-dir="+t.TempDir()).want(0, "init", "init")
+	b.with("TF_CLI_ARGS_init=-plugin-dir="+b.home+"/bin").want(0, "hidden-init", "init") // as on demand: that of the tool has no package
 	b.with("TF_CLI_ARGS_plan=-json").want(0, "plan", "plan")
 
 	other := top.in("elsewhere").with("TF_DATA_DIR=data")
@@ -310,6 +311,22 @@ func TestInputReachesTheTool(t *testing.T) {
 	cmd = b.withMirror("terraform", "plan")
 	cmd.Stdin = strings.NewReader("typed\n")
 	b.wantIn(b.run(cmd).Stdout, `name = "typed"`)
+}
+
+// A module's new constraint would make init run again, with an empty pipe and so with the backend's defaults.
+func TestPipedBackendConfigurationIsReadOnce(t *testing.T) {
+	b := terraformBed(t)
+	net := b.Host(host).Module("acme/net/aws")
+	net.Version("1.0.0", "").Archive(registry.Files{"main.tf": requires("demo", ">= 1.0")}.TarGz(), 0)
+	b.write("main.tf", oneFile+callsNet+"terraform {\n  backend \"local\" {}\n}\n")
+	b.want(0, "init", "init")
+	net.Version("1.1.0", "").Archive(registry.Files{"main.tf": requires("demo", ">= 1.1")}.TarGz(), 0)
+	cmd := b.withMirror("terraform", "init", "-upgrade", "-reconfigure", "-backend-config=/dev/stdin")
+	cmd.Stdin = strings.NewReader("path = \"prod.tfstate\"\n")
+	r := b.run(cmd)
+	if got := tfcli.ReadRecord(b.path(".terraform/" + tfcli.RecordFile)).Config.Text("path"); r.Code != 0 || got != "prod.tfstate" {
+		t.Errorf("the backend has the path %q: %+v", got, r)
+	}
 }
 
 // The tool gets one interrupt, and decides on the exit code. Nothing runs again, and nothing is locked.
