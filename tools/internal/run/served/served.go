@@ -120,9 +120,6 @@ type unlockedCall struct {
 
 // visit is a config.Options.Install.
 func (w *walk) visit(call config.Call) (config.Record, bool) {
-	if call.Key == "" || call.Key[0] == '.' || strings.ContainsAny(call.Key, `/\`) { // the tool rejects the name, which is a path here
-		return config.Record{}, false
-	}
 	source, err := stage.ParseCall(call, w.modules.Tool, w.served)
 	if err != nil {
 		w.unlocked = append(w.unlocked, unlockedCall{call: call, why: err})

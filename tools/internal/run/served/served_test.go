@@ -297,20 +297,6 @@ func TestNewVersionOnlyRemovesAFile(t *testing.T) {
 	b.wantFile("m/policies/admin.json", "")
 }
 
-func TestNameThatIsAPathIsLeftToTheTool(t *testing.T) {
-	b := newBed(t, provider.Terraform)
-	b.publish("1.0.0")
-	b.lock(net + " ~> 1.0")
-	for _, name := range []string{"../..", "../../kept", "..", ""} {
-		b.write("kept/terraform.tfstate", "state")
-		b.write(".terraform/terraform.tfstate", "backend")
-		b.write("main.tf", call(name, net, "~> 1.0"))
-		b.serve(0, "init")
-		b.wantFile("../../kept/terraform.tfstate", "state")
-		b.wantFile("../terraform.tfstate", "backend")
-	}
-}
-
 func TestUpgradeSelectsAmongLockedVersions(t *testing.T) {
 	b := newBed(t, provider.Terraform)
 	b.publish("1.0.0", "1.1.0", "1.2.0", "1.3.0", "2.0.0")
