@@ -63,6 +63,11 @@ func compact(value any) string {
 
 // Recover reads a file whose conflict was resolved by deleting the markers, so that it has the lines of both sides. Of two entries with one
 // label, the second is Theirs. It fails for a file that is cut off, or has a line that no version of Format writes.
+//
+// A conflict may begin or end between a label and its fields, and nothing tells how long it was:
+//
+//   - Fields without a label are the other side's version of some root above. An address that only they have becomes a left state.
+//   - A label without fields is one side's name for a renamed root. Its entry is below, under the other name, where Compare finds it.
 func Recover(text []byte) (_ Sides, ok bool) {
 	text = bytes.TrimPrefix(text, []byte(textfile.BOM))
 	start := fmt.Sprintf(`{ "version": %d, `, version)
@@ -75,56 +80,73 @@ func Recover(text []byte) (_ Sides, ok bool) {
 			return Sides{}, false
 		}
 	}
-	sides := Sides{Ours: Inventory{Roots: r.first}.sorted(), Theirs: Inventory{Roots: r.second, Left: r.left}.sorted()}
-	return sides, sides.Ours.check() == nil && sides.Theirs.check() == nil
+	ours, theirs := Inventory{Roots: r.first}, Inventory{Roots: r.second, Left: r.left}
+	for _, e := range (Inventory{Roots: r.unlabeled}).Vanished(ours, theirs) {
+		theirs.Left = append(theirs.Left, Left{Entry: e.withoutPins(), ContinuedBy: []string{e.Label}})
+	}
+	return Sides{Ours: ours.sorted(), Theirs: theirs.sorted()}, ours.check() == nil && theirs.check() == nil
 }
 
 // recovery is the progress of Recover.
 type recovery struct {
 	first, second []Entry
+	unlabeled     []Entry // each with the label of the nearest root above, of its module if there is one
 	left          []Left
 
-	isInLeft   bool
-	labelLines []string // that wait for their fields. There are two if the sides differ only in the label
+	labelLine string // that waits for its fields
 }
 
 func (r *recovery) read(line string) (ok bool) {
-	whole := strings.TrimSuffix(line, ",")
+	whole, labelLine := strings.TrimSuffix(line, ","), r.labelLine
+	r.labelLine = ""
+	frame := []string{"{", "}", "]", `"roots": [`, `"roots": []`, `"left": [`, `"left": []`, fmt.Sprintf(`"version": %d`, version)}
 	switch {
-	case slices.Contains([]string{"", "{", "}", "]", `"roots": [`, `"roots": []`, fmt.Sprintf(`"version": %d`, version)}, whole):
-		return len(r.labelLines) == 0
-	case whole == `"left": [`, whole == `"left": []`:
-		r.isInLeft = true
-		return len(r.labelLines) == 0
+	case whole == "":
+		return true
+	case slices.Contains(frame, whole):
+		return labelLine == ""
 	case strings.HasPrefix(line, labelPrefix) && json.Valid([]byte(whole)):
 		return r.add(whole)
 	case strings.HasPrefix(line, labelPrefix):
-		r.labelLines = append(r.labelLines, line)
-		return true
+		r.labelLine = line
+		return json.Valid([]byte(strings.TrimPrefix(whole, labelPrefix)))
+	case labelLine != "":
+		return r.add(labelLine + line + "}")
 	}
-	labelLines := r.labelLines
-	r.labelLines = nil
-	for _, label := range labelLines {
-		if !r.add(label + line + "}") {
-			return false
-		}
-	}
-	// Fields without a label are the second version of some root above. Its rule has them too.
-	return len(labelLines) > 0 || !r.isInLeft && json.Valid([]byte("{"+line+"}"))
+	return r.addUnlabeled("{" + line + "}")
 }
 
+func decodes(object string, into any) bool {
+	return json.Valid([]byte(object)) && decode([]byte(object), into) == nil
+}
+
+// add tells a left state by its fields: a conflict over the end of the roots puts one side's roots below the other's left states.
 func (r *recovery) add(object string) (ok bool) {
 	var l Left
-	if !json.Valid([]byte(object)) || decode([]byte(object), &l) != nil {
-		return false
-	}
 	switch {
-	case r.isInLeft:
+	case !decodes(object, &l):
+		return false
+	case l.ContinuedBy != nil:
 		r.left = append(r.left, l)
 	case slices.ContainsFunc(r.first, func(e Entry) bool { return e.Label == l.Label }):
 		r.second = append(r.second, l.Entry)
 	default:
 		r.first = append(r.first, l.Entry)
 	}
+	return true
+}
+
+func (r *recovery) addUnlabeled(object string) (ok bool) {
+	var e Entry
+	if !decodes(object, &e) || e.Label != "" || len(r.first) == 0 {
+		return false
+	}
+	e.Label = r.first[len(r.first)-1].Label
+	for _, above := range r.first {
+		if above.Module == e.Module {
+			e.Label = above.Label
+		}
+	}
+	r.unlabeled = append(r.unlabeled, e)
 	return true
 }

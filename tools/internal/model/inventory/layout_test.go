@@ -53,6 +53,15 @@ func retiring(label, sibling string) edit {
 	}
 }
 
+func rekeying(label, key string) edit {
+	return func(v *Inventory) {
+		v.Left = append(v.Left, Left{Entry: v.Find(label).withoutPins(), ContinuedBy: []string{label}, IsOwn: true})
+		*v.Find(label) = pinned(label, key)
+	}
+}
+
+func renaming(label, to string) edit { return editing(label, func(e *Entry) { e.Label = to }) }
+
 var edits = map[string]edit{
 	"add a first stack":  adding("//api:prod"),
 	"add a middle stack": adding("//mail:prod"),
@@ -64,22 +73,24 @@ var edits = map[string]edit{
 	"upgrade db:prod":    upgrading("//db:prod", "6.3.0"),
 	"retire app:dev":     retiring("//app:dev", "//app:prod"),
 	"retire net:prod":    retiring("//net:prod", "//net:dev"),
-	"rename db:prod":     editing("//db:prod", func(e *Entry) { e.Label = "//db:production" }),
+	"rename db:prod":     renaming("//db:prod", "//db:production"),
 	"move db": editing("//db:", func(e *Entry) {
 		e.Label = strings.Replace(e.Label, "db", "pg", 1)
 		e.Module = "pg"
 	}),
-	"edit the key of app:prod": func(v *Inventory) {
-		v.Left = append(v.Left, Left{Entry: at("//app:prod", "app/prod"), ContinuedBy: []string{"//app:prod"}, IsOwn: true})
-		*v.Find("//app:prod") = pinned("//app:prod", "live/app")
-	},
-	"replace db:dev": func(v *Inventory) { *v.Find("//db:dev") = pinned("//db:dev2", "db/dev2") },
+	"edit the key of app:prod": rekeying("//app:prod", "live/app"),
+	"replace db:dev":           func(v *Inventory) { *v.Find("//db:dev") = pinned("//db:dev2", "db/dev2") },
 }
 
-func edited(name string) Inventory {
+func edited(name string) Inventory { return after(edits[name]) }
+
+func after(all ...edit) Inventory {
 	v := stacks()
-	edits[name](&v)
-	return v.sorted()
+	for _, change := range all {
+		change(&v)
+		v = v.sorted()
+	}
+	return v
 }
 
 // lineForEach is the layout of 30ef2001.
@@ -96,10 +107,15 @@ var markers = regexp.MustCompile(`(?m)^(<{7}|={7}|>{7}).*\n`)
 // gitMerge returns Git's merge of two edits, without the markers of its conflicts.
 func gitMerge(t *testing.T, format func(Inventory) []byte, ours, theirs Inventory) (text []byte, isClean bool) {
 	t.Helper()
+	return mergeTexts(t, format(stacks()), format(ours), format(theirs))
+}
+
+func mergeTexts(t *testing.T, base, ours, theirs []byte) (text []byte, isClean bool) {
+	t.Helper()
 	merge := exec.Command("git", "-c", "merge.conflictStyle=merge", "merge-file", "--stdout", "ours", "base", "theirs")
 	merge.Dir = t.TempDir()
-	for name, v := range map[string]Inventory{"ours": ours, "base": stacks(), "theirs": theirs} {
-		if err := os.WriteFile(filepath.Join(merge.Dir, name), format(v), 0o644); err != nil {
+	for name, text := range map[string][]byte{"ours": ours, "base": base, "theirs": theirs} {
+		if err := os.WriteFile(filepath.Join(merge.Dir, name), text, 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -110,8 +126,8 @@ func gitMerge(t *testing.T, format func(Inventory) []byte, ours, theirs Inventor
 	return markers.ReplaceAll(text, nil), err == nil
 }
 
-// checkMerge fails unless each entry of a merge is whole on some side, and none is missing that no side has removed.
-func checkMerge(t *testing.T, merged, ours, theirs Inventory) {
+// checkRoots fails unless each entry of a merge is whole on some side, and none is missing that no side has removed.
+func checkRoots(t *testing.T, merged, ours, theirs Inventory) {
 	t.Helper()
 	base := stacks()
 	for _, e := range merged.Roots {
@@ -126,6 +142,12 @@ func checkMerge(t *testing.T, merged, ours, theirs Inventory) {
 			t.Errorf("%s is lost", e.Label)
 		}
 	}
+}
+
+// checkMerge also wants the left states of both sides.
+func checkMerge(t *testing.T, merged, ours, theirs Inventory) {
+	t.Helper()
+	checkRoots(t, merged, ours, theirs)
 	for _, l := range slices.Concat(ours.Left, theirs.Left) {
 		if !slices.ContainsFunc(merged.Left, func(other Left) bool { return compact(other) == compact(l) }) {
 			t.Errorf("the left state %s is lost", l.State)
@@ -162,6 +184,62 @@ func TestMergesLoseAndMixNothing(t *testing.T) {
 	t.Logf("conflicts: %d with a line for each entry, and %d now", before, now)
 	if 3*now > 2*before {
 		t.Error("want a third fewer")
+	}
+}
+
+// Conflicts that begin or end within an entry, or reach from the roots into the left states.
+func TestRecoverWideConflicts(t *testing.T) {
+	retireLast, rekeyLast := edits["retire net:prod"], rekeying("//net:prod", "live/net")
+	for name, sides := range map[string][2]Inventory{
+		"roots below left states":  {after(retireLast), after(rekeyLast, adding("//web:prod"))},
+		"fields below left states": {after(edits["retire app:dev"], rekeyLast), after(retireLast, edits["upgrade all"])},
+		"two keys for one root":    {after(rekeyLast), after(rekeying("//net:prod", "other/net"))},
+	} {
+		for i, ours := range sides {
+			theirs := sides[1-i]
+			for layout, format := range map[string]func(Inventory) []byte{"one layout": Inventory.Format, "two layouts": lineForEach} {
+				t.Run(name+", "+layout, func(t *testing.T) {
+					text, _ := mergeTexts(t, format(stacks()), format(ours), theirs.Format())
+					recovered, ok := Recover(text)
+					if !ok {
+						t.Fatalf("cannot read\n%s", text)
+					}
+					merged := recovered.Merge(nil)
+					for _, e := range (Inventory{Roots: slices.Concat(ours.all(), theirs.all())}).Vanished(merged) {
+						t.Errorf("the address %s is lost", e.State)
+					}
+					checkRoots(t, merged, ours, theirs)
+				})
+			}
+		}
+	}
+}
+
+// The conflict has only the new label on one side, and on the other a new root and the old label.
+func TestRecoverRenameBesideNewRoot(t *testing.T) {
+	ours, theirs := after(renaming("//app:dev", "//app:development")), edited("add a first stack")
+	text, _ := gitMerge(t, Inventory.Format, ours, theirs)
+	sides, ok := Recover(text)
+	if !ok {
+		t.Fatalf("cannot read\n%s", text)
+	}
+	var roots []Root
+	for _, e := range after(renaming("//app:dev", "//app:development"), edits["add a first stack"]).Roots {
+		roots = append(roots, Root{Entry: e, HasRule: true})
+	}
+	c, err := Compare(sides.Merge(roots), roots, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, root := range roots {
+		if e := c.Matches[root.Label].Entry; e == nil || !isSame(e, &root.Entry) {
+			t.Errorf("%s continues %s", root.Label, compact(e))
+		}
+	}
+	for _, e := range sides.Merge(roots).Roots {
+		if e.Module != "api" && e.HasAddress(theirs.Find("//api:prod").State) {
+			t.Errorf("%s has the address of //api:prod", e.Label)
+		}
 	}
 }
 
