@@ -94,6 +94,10 @@ func TestRegistryConfirmsOnlyWhatAgrees(t *testing.T) {
 		"planted signer": func(w *workspace, _ string) {
 			w.edit(map[string]string{widgetSigner: `{"fingerprints": ["` + strings.ToUpper(other[:40]) + `"], "tier": "community"}`})
 		},
+		"planted signer beside the real one": func(w *workspace, _ string) {
+			keys := []string{w.reg.DefaultKey().Fingerprint(), strings.Repeat("F", 40)}
+			w.edit(map[string]string{widgetSigner: string(fact.Encode(fact.Signer{Fingerprints: keys, Tier: fact.Community}))})
+		},
 		"strict":                 func(w *workspace, _ string) { w.manifest.ProviderLocksStrict = true },
 		"strict in a user's own": func(w *workspace, _ string) { w.manifest.Policy.Strict = true },
 		"signers": func(w *workspace, _ string) {
@@ -134,6 +138,7 @@ func TestRecordedSignatureBindsMirror(t *testing.T) {
 	w.run()
 	useRegistry(true)
 	w.wantDifferences(w.run(checkSince(base)))
+	w.wantDifferences(w.run(check))
 	w.edit(map[string]string{widgetSigner: string(unsigned[widgetSigner])})
 	w.wantFailure("signer removed", checkSince(base))
 

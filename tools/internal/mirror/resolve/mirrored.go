@@ -1,6 +1,7 @@
 package resolve
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -15,10 +16,14 @@ import (
 // the mirror: a signer, and other platforms. If it confirms what was recorded, the release takes that form, so that the check finds no
 // difference. URLs stay the registry's.
 func (r *run) confirmMirrored(releases []*Release) {
+	hasUnprovenSigner := map[provider.Address]bool{}
+	for _, release := range releases { // before any of them gives up its signer
+		hasUnprovenSigner[release.Source] = r.hasUnprovenSigner(release.Source)
+	}
 	var signed []string
 	for _, release := range releases {
 		recorded := r.confirmedRecord(release)
-		if recorded == nil {
+		if recorded == nil || hasUnprovenSigner[release.Source] {
 			continue
 		}
 		if signer := release.Verdict.Verified.Signer; signer != "" {
@@ -37,6 +42,17 @@ func (r *run) confirmMirrored(releases []*Release) {
 			"them: %s.\nTo record the signers, run `bazel run //:providers_lock` here, without the mirror, and commit the result",
 			strings.Join(signed, ", "))
 	}
+}
+
+// hasUnprovenSigner reports whether the checked facts name a signer who has signed no version in use, and for whom no base revision
+// vouches. A source without a recorded signature keeps its signer/ fact as it is, so the check would not notice an added key.
+func (r *run) hasUnprovenSigner(a provider.Address) bool {
+	recorded, err := r.Checked.Signer(a)
+	if err != nil || recorded == nil || r.reuse(fact.SignerKey(a)) {
+		return err != nil
+	}
+	inUse := cmp.Or(r.signersInUse(a), &fact.Signer{})
+	return slices.ContainsFunc(recorded.Fingerprints, func(key string) bool { return !slices.Contains(inUse.Fingerprints, key) })
 }
 
 // confirmedRecord returns the verified/ fact that is checked, if it came from a mirror and the registry has just confirmed it.
