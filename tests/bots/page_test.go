@@ -96,6 +96,16 @@ func blocks(t *testing.T, language string) []string {
 	return found
 }
 
+// renovateConfig returns the file that the page tells people to copy.
+func renovateConfig(t *testing.T) string {
+	t.Helper()
+	text, err := os.ReadFile("../../docs/guides/renovate.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
 // manager is one of customManagers, with what the page uses of it.
 type manager struct {
 	Patterns   []string `json:"managerFilePatterns"`
@@ -110,7 +120,7 @@ type manager struct {
 func TestExpressions(t *testing.T) {
 	t.Parallel()
 	var config struct{ CustomManagers []manager }
-	if err := json.Unmarshal([]byte(blocks(t, "json")[1]), &config); err != nil {
+	if err := json.Unmarshal([]byte(renovateConfig(t)), &config); err != nil {
 		t.Fatal(err)
 	}
 	var got []dependency

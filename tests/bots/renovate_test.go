@@ -51,7 +51,7 @@ func TestRenovate(t *testing.T) {
   }
 }
 `)
-	write("renovate.json", blocks(t, "json")[1])
+	write("renovate.json", renovateConfig(t))
 
 	cmd := exec.CommandContext(t.Context(), renovate)
 	cmd.Dir = dir

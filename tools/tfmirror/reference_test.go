@@ -39,8 +39,10 @@ const commandsHead = "# Commands\n\n" + generatedMark + "\n\n" +
 	"| `//:sync` | [`sync`](#tfmirror-sync) |\n" +
 	"| `//:roots` | [`roots`](#tfmirror-roots), and [`roots ci`](#tfmirror-roots-ci) |\n" +
 	"| `//:providers_lock` | [`lock`](#tfmirror-lock) |\n" +
-	"| `//:providers_install` | [`install`](#tfmirror-install) |\n" +
-	"| `@rules_tf_mirror//tools:tfmirror` | the command that you name |\n"
+	"| `@tf_toolchains//:with_mirror` | [`with-mirror`](#tfmirror-with-mirror) |\n" +
+	"| `@rules_tf_mirror//tools:tfmirror` | the command that you name |\n\n" +
+	"The commands `fetch`, `install`, `gather` and `hash` are for scripts without Bazel, and their `--help` describes them. They download\n" +
+	"packages, fill a plugin cache, list a module's providers, and hash a package.\n"
 
 // The generated pages say what the docstrings of the .bzl files and the help texts of the commands say.
 func TestReference(t *testing.T) {
@@ -93,13 +95,13 @@ func checkPage(t *testing.T, name, text string) {
 	}
 }
 
-// bazelCommands are those that only Bazel runs.
-var bazelCommands = []string{"resolve", "run", "tool"}
+// omittedCommands are those that only Bazel runs, and those that no user of Bazel needs.
+var omittedCommands = []string{"resolve", "run", "tool", "fetch", "gather", "hash", "install"}
 
 // writeCommands describes the commands below one, without the flags that they inherit.
 func writeCommands(page *strings.Builder, parent *cobra.Command) {
 	for _, command := range parent.Commands() {
-		if command.Hidden || slices.Contains(bazelCommands, command.Name()) {
+		if command.Hidden || slices.Contains(omittedCommands, command.Name()) {
 			continue
 		}
 		about := cmp.Or(command.Long, command.Short)
