@@ -16,9 +16,12 @@ def listed_sources(target):
     """A depset of a module's sources, without the files that only a tf_glob has selected."""
     module = target[TfModuleInfo]
     listed = getattr(module, "listed", None)
+    if listed and listed.of == module.sources:
+        return listed.files
 
-    # A user's rule may have copied all fields, and replaced sources.
-    return listed.files if listed and listed.of == module.sources else module.sources
+    # A user's rule has passed on the fields of a module, or has replaced sources.
+    globbed = {file: None for file in getattr(module, "globbed_data", depset()).to_list()}
+    return depset([file for file in module.sources.to_list() if file not in globbed]) if globbed else module.sources
 
 def _is_test(path):
     """Whether a file, given by its path in the package, is there for tests only."""
