@@ -35,8 +35,7 @@ var bazelVersionLine = regexp.MustCompile(`(?m)^(?:bazel|Build label:) v?(\d+\.\
 //  4. Bazelisk, a tool dependency of this module;
 //  5. conda-forge's Bazel, if micromamba is on PATH.
 //
-// Bazelisk and conda-forge are asked for the release in .bazelversion, which is the one that tools/install writes. The error says
-// why each was not taken.
+// Bazelisk and conda-forge are asked for the release that tools/install writes. The error says why each was not taken.
 func Bazel(ctx context.Context) (string, error) {
 	if path := os.Getenv("BAZEL"); path != "" {
 		return behindBazelisk(ctx, path), nil
@@ -85,13 +84,19 @@ func Bazel(ctx context.Context) (string, error) {
 	return "", fmt.Errorf("no Bazel: %s", strings.Join(slices.Compact(tried), "; "))
 }
 
-// pinnedBazel returns the release in this module's .bazelversion.
-func pinnedBazel() (string, error) {
+// exampleDir returns a workspace with the .bazelversion that tools/install writes. This module's own names a later release.
+func exampleDir() (string, error) {
 	root, err := moduleRoot()
+	return filepath.Join(root, "e2e", "example"), err
+}
+
+// pinnedBazel returns the release that tools/install writes.
+func pinnedBazel() (string, error) {
+	dir, err := exampleDir()
 	if err != nil {
 		return "", err
 	}
-	text, err := os.ReadFile(filepath.Join(root, ".bazelversion"))
+	text, err := os.ReadFile(filepath.Join(dir, ".bazelversion"))
 	return strings.TrimSpace(string(text)), err
 }
 
@@ -108,10 +113,10 @@ func fromConda(ctx context.Context, release, pinned string) (string, error) {
 	return path, nil
 }
 
-// behindBazelisk returns the Bazel that a Bazelisk runs in this module, and any other path as it is. Bazelisk itself would look for
+// behindBazelisk returns the Bazel that a Bazelisk runs in the example, and any other path as it is. Bazelisk itself would look for
 // the latest release in a test's workspace, and download it again for each test's HOME.
 func behindBazelisk(ctx context.Context, path string) string {
-	out, err := runInModule(ctx, path, "--print_env")
+	out, err := runInExample(ctx, path, "--print_env")
 	if err != nil { // Bazel has no such option
 		return path
 	}
@@ -166,7 +171,7 @@ func checkFacts(release *version.Version) error {
 
 // BazelVersion returns the release of a Bazel, without a suffix such as rc1.
 func BazelVersion(ctx context.Context, path string) (*version.Version, error) {
-	out, err := runInModule(ctx, path, "--version")
+	out, err := runInExample(ctx, path, "--version")
 	if err != nil {
 		return nil, fmt.Errorf("--version: %w", err)
 	}
@@ -182,16 +187,16 @@ func parseVersion(output string) (*version.Version, error) {
 	return version.NewVersion(match[1])
 }
 
-// runInModule runs Bazel in this module, whose .bazelversion a Bazelisk obeys.
-func runInModule(ctx context.Context, bazel, option string) (string, error) {
-	root, err := moduleRoot()
+// runInExample runs Bazel in the example, whose .bazelversion a Bazelisk obeys.
+func runInExample(ctx context.Context, bazel, option string) (string, error) {
+	dir, err := exampleDir()
 	if err != nil {
 		return "", err
 	}
 	ctx, cancel := context.WithTimeout(ctx, bazelVersionTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, bazel, option)
-	cmd.Dir = root
+	cmd.Dir = dir
 	return output(cmd)
 }
 

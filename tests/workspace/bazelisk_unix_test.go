@@ -22,7 +22,7 @@ func TestBazelisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, err := os.ReadFile("../../.bazelversion")
+	text, err := os.ReadFile("../../e2e/example/.bazelversion")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,10 +6,10 @@ import (
 	"testing"
 )
 
-// The quickstart and the tests run the release of this repository's .bazelversion.
+// The quickstart and the tests run the release of the example's .bazelversion.
 func TestNewWorkspacesGetTheTestedBazel(t *testing.T) {
-	text, err := os.ReadFile("../../.bazelversion")
+	text, err := os.ReadFile("../../e2e/example/.bazelversion")
 	if got := strings.TrimSpace(string(text)); err != nil || got != bazel8 {
-		t.Errorf(".bazelversion has %q (%v), want %s", got, err, bazel8)
+		t.Errorf("the example's .bazelversion has %q (%v), want %s", got, err, bazel8)
 	}
 }

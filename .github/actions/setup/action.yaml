@@ -2,7 +2,7 @@ name: Set up
 description: Go, terraform, tofu, providers, and one Bazel for the whole job.
 inputs:
   bazel:
-    description: A version as Bazelisk takes it, such as 9.x. Empty is that of .bazelversion.
+    description: A version as Bazelisk takes it, such as 9.x. Empty is the installer's default.
     default: ""
 runs:
   using: composite
@@ -22,6 +22,6 @@ runs:
         USE_BAZEL_VERSION: ${{ inputs.bazel }}
       run: |
         bazelisk=$(go tool -n bazelisk)
-        "$bazelisk" --version
         bazel=$(BAZEL=$bazelisk go run ./tests/testtools/cmd/findbazel)
+        "$bazel" --version
         echo "BAZEL=$bazel" >>"$GITHUB_ENV"
