@@ -20,7 +20,7 @@ func TestLockfileAcrossReleases(t *testing.T) {
 	p := newProject(t, workspace.Module{Mirror: []string{"acme/null:3.2.1", acmeHost + "/acme/widget:~> 1.4"}})
 	p.lock(0, nil)
 	p.pass("build", mirror)
-	p.pass("build", "//:providers_lock")
+	p.pass("build", syncTarget)
 	base := p.commitAbove()
 	facts, firstLockfile := p.facts(), p.lockfile()
 
@@ -33,7 +33,7 @@ func TestLockfileAcrossReleases(t *testing.T) {
 		p.newOutputBase(release.name)
 		p.ws.Bazel = release.bazel
 		p.reg.Reset()
-		p.pass("build", "//:providers_lock")
+		p.pass("build", syncTarget)
 		p.pass("run", "--lockfile_mode=off", "//:providers_lock", "--", "--check", "--base="+base)
 		p.pass("build", "--lockfile_mode=error", mirror)
 		p.selected(acmeHost+"/acme/widget", "1.4.0")

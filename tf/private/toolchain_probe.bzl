@@ -1,4 +1,4 @@
-"""Makes the targets that write MODULE.bazel.lock leave it complete.
+"""Makes sync leave MODULE.bazel.lock complete.
 
 Bazel's own dependencies register toolchains from extensions that are not reproducible, such as that of rules_kotlin. Bazel records those
 when it first resolves any toolchain. If sync resolved none, a lockfile that is committed after it would fail
