@@ -40,8 +40,7 @@ TfModuleInfo = provider(
         "label": "string: the label of its target.",
         "listed": "struct: optional. The part of `sources` that no `tf_glob` has selected, in a private format.",
         "providers": "list of string: optional. Its `providers` attribute.",
-        "sources": "depset of File: its configuration and data, and those of all modules that it calls. That includes the files of a " +
-                   "`fileset` (`globbed_data`), so it can have files that Git ignores.",
+        "sources": "depset of File: configuration and data of it and its deps. Through a `fileset`, it can have files that Git ignores.",
         "tests": "list of File: its own tests.",
         "values": "list of File: its variable files.",
         "version": "string: the Terraform or OpenTofu version for its tests; empty for the default.",
