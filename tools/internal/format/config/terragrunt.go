@@ -22,6 +22,9 @@ type Unit struct {
 	ConvertsLock bool                     // entries that the other tool has written count for this one
 }
 
+// UnitSite returns the RemoteCall.Site of a call anywhere in the source of a unit.
+func UnitSite(constraint string) string { return nestedSite(constraint) }
+
 // readUnit returns what the module of a unit requires. Each reason begins with the unit's file.
 func (l *Loader) readUnit(u Unit) *Directory {
 	g := &gatherer{Options: l.Options, modules: l.modules}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -29,6 +30,8 @@ type chooser struct {
 	*Modules
 	dir   string                     // relative to the workspace; empty if it is outside
 	roots func() map[string][]string // the remote_modules of the directory's roots, by label
+
+	isCopy bool // the command runs in Terragrunt's cache, and dir is that of the unit
 }
 
 // choice is the package for a call.
@@ -41,7 +44,9 @@ type choice struct {
 func (m *Modules) chooserFor(dir string) chooser {
 	c := chooser{Modules: m, roots: func() map[string][]string { return nil }}
 	if workspace := fsutil.RealPath(m.Workspace); m.Workspace != "" && fsutil.IsWithin(workspace, dir) {
-		c.dir = fsutil.Relative(workspace, dir)
+		unit, _, isCopy := strings.Cut("/"+fsutil.Relative(workspace, dir), "/.terragrunt-cache/")
+		c.dir = path.Join(".", unit)
+		c.isCopy = isCopy
 		c.roots = sync.OnceValue(func() map[string][]string { return rootsOf(workspace, c.dir) })
 	}
 	return c
@@ -97,7 +102,7 @@ func (c chooser) choose(call config.Call, source module.Source, isUpgrade bool, 
 func (c chooser) lockedVersion(r pin.Requirement, site string, packages map[string]*stage.RemoteModule) (string, error) {
 	all := slices.Sorted(maps.Keys(packages))
 	among := func(versions []string, holder string) string {
-		candidates := pin.Candidates{Pinned: c.pinned(r.Source, holder, site), Workspace: versions}
+		candidates := pin.Candidates{Pinned: c.pinned(r, holder, site), Workspace: versions}
 		candidates.Pinned = slices.DeleteFunc(candidates.Pinned, func(v string) bool { return packages[v] == nil })
 		for _, v := range versions {
 			if packages[v] != nil && slices.Contains(packages[v].Constraints, r.Constraint) {
@@ -135,10 +140,17 @@ func (c chooser) lockedVersion(r pin.Requirement, site string, packages map[stri
 		name, r.Newest(versions), strings.Join(labels, " --root="))
 }
 
-// pinned returns the versions that mirror_json records for one call of a root or a directory.
-func (c chooser) pinned(source, holder, site string) (versions []string) {
+// pinned returns the versions that mirror_json records for one call of a root, a directory or the source of a unit.
+func (c chooser) pinned(r pin.Requirement, holder, site string) (versions []string) {
+	records := []wantedby.Reason{{Kind: wantedby.Pin, Place: holder, Detail: site}}
+	if c.isCopy {
+		for _, file := range config.UnitFiles {
+			records = append(records, wantedby.Reason{Kind: wantedby.Pin, Place: path.Join(holder, file), Detail: config.UnitSite(r.Constraint)})
+		}
+	}
+	isRecord := func(reason wantedby.Reason) bool { return slices.Contains(records, reason) }
 	for _, p := range c.Mirror.Pins {
-		if p.Source == source && slices.Contains(p.WantedBy, wantedby.Reason{Kind: wantedby.Pin, Place: holder, Detail: site}) {
+		if p.Source == r.Source && slices.ContainsFunc(p.WantedBy, isRecord) {
 			versions = append(versions, p.Version)
 		}
 	}

@@ -359,6 +359,29 @@ func TestPinsOfRoots(t *testing.T) {
 	b.wantFile("m/main.tf", "# 1.0.0")
 }
 
+func TestPinsInTerragruntsCopy(t *testing.T) {
+	b := newBed(t, provider.Terraform)
+	b.publish("1.0.0", "1.1.0")
+	b.lock(net+" ~> 1.0", net+" 1.0.0")
+	const copied = ".terragrunt-cache/a/b/db"
+	b.write(copied+"/main.tf", call("m", net, "~> 1.0"))
+	for _, step := range []struct{ holder, site, want string }{
+		{"live/terragrunt.hcl", "~> 1.0", "# 1.0.0"},
+		{"other/terragrunt.hcl", "~> 1.0", "# 1.1.0"},
+		{"live", "module.m", "# 1.0.0"}, // of the unit's own files
+	} {
+		b.modules.Mirror.Pins = []stage.Pin{{
+			Source: "registry.terraform.io/" + net, Version: "1.0.0",
+			WantedBy: []wantedby.Reason{{Kind: wantedby.Pin, Place: step.holder, Detail: step.site}},
+		}}
+		_, err := b.modules.Install(served.Command{Dir: b.path(copied), Line: tfcli.CommandLine{Command: "init"}})
+		b.must(err)
+		if got := fsutil.Load(b.path(copied + "/.terraform/modules/m/main.tf")); got != step.want {
+			t.Errorf("with a pin of %s, the copy has %q, want %q", step.holder, got, step.want)
+		}
+	}
+}
+
 func TestNeverFallsBack(t *testing.T) {
 	b := newBed(t, provider.Terraform)
 	b.publish("1.0.0")
