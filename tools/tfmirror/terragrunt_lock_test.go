@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"strings"
 	"testing"
 )
@@ -83,7 +84,9 @@ func TestUnitLockIsUpgraded(t *testing.T) {
 
 		w.unit("live/generated", registrySource("net", "2.0.0")) // whose constraint the generated one replaces
 		w.write("live/generated/terragrunt.hcl", w.read("live/generated/terragrunt.hcl")+generates(needs("widget", "1.0.0")))
-		update(0)
+		if out := update(0); strings.Contains(out, "widget: 1.0.0 → 2.0.0") {
+			w.Errorf("a change is reported that the unit does not get:\n%s", out)
+		}
 		w.lock(0, "--check")
 		w.expectLock("live/generated", "gadget/1.0.0", "widget/1.0.0")
 	})
@@ -132,6 +135,82 @@ func TestUnitWithSourceAndOwnFiles(t *testing.T) {
 		w.expectLock("live", "gadget/1.1.0", "widget/1.1.0")
 		w.expectMirror("gadget/1.1.0", "widget/1.1.0")
 	})
+}
+
+func TestUnitLockKeepsEntriesOfUnreadFiles(t *testing.T) {
+	w := newTerragruntTeam(t)
+	w.requirements = []string{"prod"}
+	w.lockFiles = true
+	w.publish("gadget", "1.0.0")
+	w.root("prod", "widget", "~> 1.0")
+	w.write("library/main.tf", needs("widget", "~> 1.0"))
+	w.write("own/terragrunt.hcl", "inputs = {}\n")
+	w.write("both/terragrunt.hcl", "terraform {\n  source = \"../library\"\n}\n")
+	for _, unit := range []string{"own", "both"} {
+		w.write(unit+"/main.tf", needs("widget", "~> 1.0", "gadget", "~> 1.0"))
+		w.write(unit+"/.terraform.lock.hcl", unitLock("gadget", "1.0.0")+unitLock("widget", "1.0.0"))
+	}
+	w.commit()
+	w.relock()
+	w.expectLock("own", "gadget/1.0.0", "widget/1.0.0")
+	w.expectLock("both", "gadget/1.0.0", "widget/1.0.0")
+	w.expectMirror("gadget/1.0.0", "widget/1.0.0")
+}
+
+func TestUnitLockKeepsAVersionThatTheMirrorLacks(t *testing.T) {
+	prepare := func(w *team, attributes string) {
+		w.lockFiles = true
+		w.write("BUILD.bazel", "# tf:terragrunt\n\ntf_providers_lock(name = \"providers_lock\", lock_files = True, "+attributes+")\n")
+		w.root("prod", "widget", "~> 2.0")
+		w.unit("computed", "${local.base}//db")
+		w.commit()
+		w.write("computed/.terraform.lock.hcl", unitLock("widget", "1.0.0"))
+	}
+	t.Run("hand-written mirror", func(t *testing.T) {
+		w := newTerragruntTeam(t)
+		w.handWritten = []string{sourceNamed("widget") + ":2.0.0"}
+		prepare(w, `requirements = ["prod"]`)
+		if out := w.sync(codeDifference); !strings.Contains(out, "widget:1.0.0") {
+			t.Errorf("sync does not print the missing entry:\n%s", out)
+		}
+		w.expectLock("computed", "widget/1.0.0")
+	})
+	t.Run("untracked file", func(t *testing.T) {
+		w := newTerragruntTeam(t)
+		prepare(w, `mirror_json = "providers.json", requirements = ["..."]`)
+		w.relock()
+		w.expectLock("computed", "widget/1.0.0")
+	})
+}
+
+func TestUnitsShareALockFile(t *testing.T) {
+	inEachCover(t, func(w *team, update func(int, ...string) string) {
+		w.unit("dev", registrySource("net", "1.0.0"))
+		w.unit("prod", registrySource("net", "1.0.0"))
+		w.write("prod/.terraform.lock.hcl", unitLock("widget", "1.0.0"))
+		w.must(os.Symlink("../prod/.terraform.lock.hcl", w.path("dev/.terraform.lock.hcl")))
+		w.commit()
+		update(0)
+		w.lockFiles = true
+		w.replace("BUILD.bazel", "    mirror_json", "    lock_files = True,\n    mirror_json")
+		w.relock()
+		update(0)
+		if got := w.git("status", "--porcelain", "dev", "prod"); got != "" {
+			w.Errorf("changed files:\n%s", got)
+		}
+		w.expectMirror("widget/1.0.0")
+	})
+}
+
+func TestUnitWithUnavailableEntryIsNamed(t *testing.T) {
+	w := newPatternTeam(t)
+	w.unit("computed", "${local.base}//db")
+	w.write("computed/.terraform.lock.hcl", unitLock("absent", "1.0.0"))
+	w.commit()
+	if lines := w.follow(w.lock(codeNetwork)); len(lines) != 1 || lines[0] != "# tf:exclude computed" {
+		t.Errorf("directives: %q", lines)
+	}
+	w.relock()
 }
 
 func TestNoUnitIsMissedSilently(t *testing.T) {

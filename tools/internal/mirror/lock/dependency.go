@@ -161,8 +161,14 @@ func (d *dependencyLock) requirePlanned(tool provider.Tool) {
 }
 
 // releaseFor returns the release that package pin gives a provider in the file. It is nil if the manifest lacks an entry, which it
-// reports then.
+// reports unless a unit can keep its version.
 func (d *dependencyLock) releaseFor(a provider.Address, o Options, found answers, entries []pin.Entry, report *Report) *resolve.Release {
+	// The mirror may lack the version of a unit, whose unread constraint may allow no other.
+	if planned := d.planned[a.String()]; d.isUnits && found.release(a, planned) == nil {
+		if old, _ := d.file.Pin(a); old.Version.String() == planned {
+			return nil
+		}
+	}
 	var locked string
 	if old, isLocked := d.file.Pin(a); isLocked && !o.Upgrades(a) {
 		locked = old.Version.String()

@@ -75,7 +75,7 @@ func (p *Plan) Changes(head *State, recorded fact.Facts) []Change {
 		if t.Kept {
 			continue
 		}
-		for _, use := range p.Versions[t] {
+		for _, use := range p.Versions[t].effective() {
 			all.add(t.Name(), use.Requirement, use.Old, use.Version, use.Cause)
 			if p.Merge.isInProgress() { // a list has the versions of both sides
 				continue
@@ -118,7 +118,7 @@ func (p *Plan) entryChange(e Entry, entries []Entry, head *State) (old string, c
 func (p *Plan) ChangesSince(base *State) []Change {
 	all := changes{}
 	for _, t := range filter(p.Targets, (*Target).IsReported) {
-		for _, use := range p.Versions[t] {
+		for _, use := range p.Versions[t].effective() {
 			old := base.versionOf(t, use, p.Now)
 			cause := judge(use.Requirement, old, use.Version)
 			if cause == ByDowngrade && p.mirrorForces(t, use, old) {

@@ -8,6 +8,9 @@ import (
 
 // Needs reports whether a target depends on the entry of a provider, which has a version if one could be selected.
 func (p *Plan) Needs(t *Target, e Entry) bool {
+	if t.IsUnit() && slices.Contains(p.UnitEntries(t), Short(e.Source, p.Now.Tool)+":"+e.exact()) {
+		return true
+	}
 	return slices.ContainsFunc(p.Versions[t].of(e.Source), func(use Use) bool {
 		if use.Kind != Provider {
 			return false

@@ -20,7 +20,8 @@ const lockFileName = ".terraform.lock.hcl"
 // Unit is what is known of a Terragrunt unit, besides the requirements of its source.
 type Unit struct {
 	Declarations []config.Declaration // that Terragrunt may generate for it, with paths relative to the workspace
-	IsComplete   bool                 // its targets have all that it requires
+	IsComplete   bool                 // nothing but its source and its own files can require a provider
+	HasOwnFiles  bool                 // they may be no target, as when the lock target does not list the directory
 }
 
 // IsUnit reports whether a target is the source of a Terragrunt unit. It requires nothing if that source is unknown.
@@ -141,12 +142,20 @@ func (p *Plan) knowsAllOf(unit *Target) bool {
 		lacksVersion := slices.ContainsFunc(p.Versions[t], func(use Use) bool { return use.Version == "" })
 		return !t.IsValid() || lacksVersion || len(t.Config.Unknown)+len(t.Config.Warnings)+len(t.Config.Built) > 0 || t.Config.HasUnresolved()
 	}
-	return unit.Unit.IsComplete && !isOpen(unit) && (unit.peer == nil || !isOpen(unit.peer))
+	if !unit.Unit.IsComplete || isOpen(unit) {
+		return false
+	}
+	if unit.peer == nil {
+		return !unit.Unit.HasOwnFiles
+	}
+	return !isOpen(unit.peer)
 }
 
-// RewritesLock reports whether the lock file of a unit is to be brought up to date.
+// RewritesLock reports whether the lock file of a unit is to be brought up to date. lock_files leaves out one that is shared through links.
 func (p *Plan) RewritesLock(unit *Target) bool {
-	rewrites := func(t *Target) bool { return t != nil && (t.Lock.IsWritten || p.Versions.hasStaleLock(t)) }
+	rewrites := func(t *Target) bool {
+		return t != nil && (t.Lock.IsWritten && !t.Lock.IsLinked || p.Versions.hasStaleLock(t))
+	}
 	return unit.IsValid() && (rewrites(unit) || rewrites(unit.peer))
 }
 

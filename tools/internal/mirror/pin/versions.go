@@ -52,8 +52,11 @@ func (uses Uses) providers() Uses {
 }
 
 // inLockFile returns those of the providers that decide on an entry of the directory's lock file.
-func (uses Uses) inLockFile() Uses {
-	return except(uses.providers(), func(use Use) bool { return use.isOverridden })
+func (uses Uses) inLockFile() Uses { return uses.providers().effective() }
+
+// effective leaves out those whose constraints a unit replaces.
+func (uses Uses) effective() Uses {
+	return except(uses, func(use Use) bool { return use.isOverridden })
 }
 
 // LockVersions returns the provider versions for a directory's lock file, by source.

@@ -43,8 +43,13 @@ func locateSource(
 		return u, false
 	}
 	u.Dir = t.Abs(dir)
-	entries, _ := os.ReadDir(u.Dir) // it may be excluded from the tree
-	return u, slices.ContainsFunc(entries, func(e os.DirEntry) bool { return config.IsConfiguration(e.Name(), t.Tool) })
+	return u, hasConfiguration(u.Dir, t.Tool)
+}
+
+// hasConfiguration also sees the files that the tree leaves out.
+func hasConfiguration(dir string, tool provider.Tool) bool {
+	entries, _ := os.ReadDir(dir)
+	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return config.IsConfiguration(e.Name(), tool) })
 }
 
 func mayHaveTests(dir string, tool provider.Tool) bool {

@@ -153,7 +153,9 @@ func readTargets(t *buildtree.Tree, units []*unit, o Options, declared []provide
 		target := &pin.Target{
 			Dir: u.UnitFile(), Config: u.onlyLocked(), Gathered: true, IsGenerated: true, IsMatched: u.isMatched,
 			Lock: pin.Lock{IsIgnored: isIgnored, IsUntracked: isIgnored},
-			Unit: &pin.Unit{Declarations: u.included.declarations, IsComplete: u.isComplete(t)},
+			Unit: &pin.Unit{
+				Declarations: u.included.declarations, IsComplete: u.isComplete(t), HasOwnFiles: hasConfiguration(t.Abs(u.Path), t.Tool),
+			},
 		}
 		switch {
 		case u.file.Err != nil && o.Recorded[u.UnitFile()]: // as in a merge conflict. Its versions stay. Other such files may be templates
