@@ -34,7 +34,8 @@ func TestPromptIsPassedOnAndDiagnosticIsHeld(t *testing.T) {
 
 func TestSecondAttemptRepeatsNoProgress(t *testing.T) {
 	const first, second = "a.a: Refreshing state... [id=No changes.]\n", "b.b: Refreshing state...\n"
-	for _, plan := range []string{"\nNo changes. Your\n", "\n\x1b[0m\x1b[1m\x1b[32mNo changes.\n", "\nOpenTofu used the selected providers\n"} {
+	plans := []string{"\nNo changes. Your\n", "\n\x1b[0m\x1b[1m\x1b[32mNo changes.\n", "\nOpenTofu used the selected providers\n"}
+	for _, plan := range plans {
 		log, passed, held := attempt(t, tfcli.FirstResult, "", first+plan)
 		if passed != first || held != plan {
 			t.Errorf("the first attempt passed on %q and held %q", passed, held)

@@ -81,8 +81,8 @@ func (p *Planner) startProviders(ctx context.Context, line tfcli.CommandLine) (s
 	if err := cmp.Or(reading.Wait(), errStart); err != nil {
 		return state, err
 	}
-	stateOnly := slices.DeleteFunc(state.Providers(), func(source string) bool { return source == builtIn || slices.Contains(required, source) })
-	return state, p.add(ctx, stateOnly)
+	isCovered := func(source string) bool { return source == builtIn || slices.Contains(required, source) }
+	return state, p.add(ctx, slices.DeleteFunc(state.Providers(), isCovered))
 }
 
 // add verifies providers, and starts them.

@@ -188,7 +188,7 @@ func (w *twins) randomCommand() {
 	}
 }
 
-// hasArchiveOnlyEntry reports whether only the archive of a locked package could satisfy a read-only lock file.
+// hasArchiveOnlyEntry reports whether the lock file may be from another platform. If it is read-only, only an archive satisfies it.
 func (w *twins) hasArchiveOnlyEntry() bool { return strings.Contains(w.read(lockFile), otherH1) }
 
 func TestSameAsBareTool(t *testing.T) {
@@ -201,7 +201,8 @@ func TestSameAsBareTool(t *testing.T) {
 			w.history = []string{fmt.Sprint("-seed=", seed)}
 			w.writeBoth("versions.tf", requires("demo", ">= 1.0"))
 			w.writeBoth("main.tf", resource("demo_file", "a", "one"))
-			w.writeBoth("other/main.tf", strings.Replace(requires("other", "~> 1.0"), "other =", "demo =", 1)+resource("demo_file", "b", "b"))
+			otherAsDemo := strings.Replace(requires("other", "~> 1.0"), "other =", "demo =", 1)
+			w.writeBoth("other/main.tf", otherAsDemo+resource("demo_file", "b", "b"))
 			for step := range 8 {
 				w.randomEdit()
 				if step == 0 || w.random.IntN(4) > 0 {
@@ -212,7 +213,11 @@ func TestSameAsBareTool(t *testing.T) {
 				}
 				w.randomCommand()
 			}
-			b.Logf("seed %d: %s", seed, b.started())
+			started := b.started()
+			b.Logf("seed %d: %s", seed, started)
+			if seed == 1 { // the default sequence must not pass by leaving everything to the tool
+				b.wantIn(started, "hidden-init", "fast-plan")
+			}
 			b.remove(filepath.Dir(w.dir))
 		}
 	})

@@ -67,7 +67,8 @@ func (c command) saveLock(lock *lockfile.DependencyLock, entries []lockfile.Lock
 	changed, err := lock.Save(slices.Concat(slices.DeleteFunc(slices.Clone(lock.Entries), isReplaced), entries), c.Tool)
 	if changed && !c.line.Enabled("json") {
 		for _, entry := range entries {
-			fmt.Fprintf(c.terminal.Stdout, "- Recorded %s v%s for this platform in %s\n", entry.Provider.Short(c.Tool), entry.Version, stage.LockFile)
+			fmt.Fprintf(c.terminal.Stdout, "- Recorded %s v%s for this platform in %s\n",
+				entry.Provider.Short(c.Tool), entry.Version, stage.LockFile)
 		}
 	}
 	return err

@@ -73,7 +73,7 @@ func (c command) describeNeed(n need) string {
 	text := "the mirror lacks " + strings.TrimSpace(n.source.Short(c.Tool)+" "+n.constraint.Canonical())
 	switch {
 	case n.isLocked && n.mayUpgrade:
-		return fmt.Sprintf("%s, which %s selects. To take the mirror's version instead, run: %s init -upgrade", text, stage.LockFile, c.Tool)
+		return fmt.Sprintf("%s, which %s selects. To take the mirror's version, run: %s init -upgrade", text, stage.LockFile, c.Tool)
 	case n.isLocked:
 		return fmt.Sprintf("%s, which %s selects.", text, stage.LockFile)
 	}

@@ -188,11 +188,12 @@ func TestMissingProviderIsNamed(t *testing.T) {
 		}
 
 		b = top.in("only in the state")
-		b.index = stage.Mirror{MirrorJSON: "providers.json", Refused: []stage.Refusal{{Source: source("mac"), Version: "1.0.0", Reason: "REASON"}}}
+		b.index.MirrorJSON = "providers.json"
+		b.index.Refused = []stage.Refusal{{Source: source("mac"), Version: "1.0.0", Reason: "REASON"}}
 		b.saveIndex()
 		b.write("main.tf", "locals {}\n")
-		b.write(tfcli.DefaultState, fmt.Sprintf(`{"version": 4, "serial": 1, "lineage": "a", "resources": [{"mode": "managed", "type": "a_b",
-			"name": "c", "provider": "provider[\"%s\"]", "instances": [{"attributes": {}}]}]}`, source("gone")))
+		b.write(tfcli.DefaultState, fmt.Sprintf(`{"version": 4, "serial": 1, "lineage": "a", "resources": [{"mode": "managed",
+			"type": "a_b", "name": "c", "provider": "provider[\"%s\"]", "instances": [{"attributes": {}}]}]}`, source("gone")))
 		b.wantIn(message(b, "init"), "//:providers_lock", "providers.json", `"`+source("gone")+`"`)
 		b.remove(tfcli.DefaultState)
 		b.write("main.tf", requires("mac", "~> 1.0"))
@@ -345,7 +346,8 @@ func TestInterrupt(t *testing.T) {
 		b.must(err, syscall.Kill(-cmd.Process.Pid, syscall.SIGINT))
 		rest, _ := io.ReadAll(output)
 		_ = cmd.Wait()
-		if code, started := cmd.ProcessState.ExitCode(), b.started(); code != 41 || string(rest) != "interrupted\n" || strings.Contains(started, " ") {
+		code, started := cmd.ProcessState.ExitCode(), b.started()
+		if code != 41 || string(rest) != "interrupted\n" || strings.Contains(started, " ") {
 			t.Errorf("%s has started %q, printed %q and exits with %d", command, started, rest, code)
 		}
 	}
