@@ -137,6 +137,17 @@ func TestUnitWithSourceAndOwnFiles(t *testing.T) {
 	})
 }
 
+// Without a lock file, init finds the source's version in the mirror. So nothing has to move, and the checks of such a workspace pass.
+func TestOwnFilesOfAUnitKeepTheirVersion(t *testing.T) {
+	w := newTerragruntTeam(t)
+	w.write("live/extra.tf", needs("widget", ">= 1.0"))
+	w.sync(0)
+	w.unit("live", registrySource("net", "1.0.0"))
+	w.sync(0)
+	w.settled()
+	w.expectMirror("widget/1.0.0", "widget/2.0.0")
+}
+
 func TestUnitLockKeepsEntriesOfUnreadFiles(t *testing.T) {
 	w := newTerragruntTeam(t)
 	w.requirements = []string{"prod"}

@@ -65,6 +65,13 @@ func (t *Target) JointWants(use Use, tool provider.Tool) []config.Want {
 	return slices.Concat(t.wants(use, tool), t.peer.wants(use, tool))
 }
 
+// agreesWithPeer reports whether a target and its peer need one version. Without a pattern or a lock file each has its own, as before
+// there were patterns.
+func (t *Target) agreesWithPeer() bool {
+	needsOne := func(t *Target) bool { return t.IsMatched || t.sharesLock() }
+	return t.peer != nil && (needsOne(t) || needsOne(t.peer))
+}
+
 // jointRequirement adds the constraint of a target's peer, unless it contradicts the target's.
 func (t *Target) jointRequirement(r Requirement, tool provider.Tool) Requirement {
 	joint, _ := t.joinRequirement(r, tool)
@@ -72,7 +79,7 @@ func (t *Target) jointRequirement(r Requirement, tool provider.Tool) Requirement
 }
 
 func (t *Target) joinRequirement(r Requirement, tool provider.Tool) (joint Requirement, isSatisfiable bool) {
-	if t.peer == nil || r.Kind != Provider {
+	if !t.agreesWithPeer() || r.Kind != Provider {
 		return r, true
 	}
 	a, _ := provider.ParseAddress(r.Source, tool)
