@@ -11,6 +11,7 @@ import (
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/run/served"
 )
 
 const patternRule = `tf_providers_lock(
@@ -110,6 +111,52 @@ func TestPatternLocksTheWorkspace(t *testing.T) {
 	w.lock(codeDifference, "--check")
 	w.relock()
 	w.expectMirror("gadget/1.0.0", "widget/1.0.0", "widget/1.1.0", "widget/2.0.0")
+}
+
+// expectAtInit compares the versions of widget that with_mirror finds for a directory with a constraint.
+func (w *team) expectAtInit(dir, constraint string, want ...string) {
+	w.Helper()
+	a, err := provider.ParseAddress(sourceNamed("widget"), provider.Terraform)
+	w.must(err)
+	c, err := provider.ParseConstraint(constraint)
+	w.must(err)
+	w.must(os.MkdirAll(w.path(dir), 0o755))
+	locked := served.Modules{Tool: provider.Terraform, Workspace: w.dir, Mirror: w.staged(dir, "tf").Mirror}
+	if diff := cmp.Diff(want, locked.ProviderPins(w.path(dir), map[provider.Address]provider.Constraint{a: c})[a]); diff != "" {
+		w.Errorf("%s (-want +got):\n%s%s", dir, diff, w.read("providers.json"))
+	}
+}
+
+func TestInitFindsWhatAPatternHasLocked(t *testing.T) {
+	w := newPatternTeam(t)
+	const inCopy = "/.terragrunt-cache/a/b/db"
+	w.write("modules/db/main.tf", needs("widget", ">= 1.0"))
+	for _, name := range []string{"dev", "prod"} {
+		w.root("plain/"+name, "widget", ">= 1.0")
+		w.unit("live/"+name, "../../modules//db")
+	}
+	expect := func(dev, prod string) {
+		w.Helper()
+		for name, version := range map[string]string{"dev": dev, "prod": prod} {
+			w.expectAtInit("plain/"+name, ">= 1.0", version)
+			w.expectAtInit("live/"+name+inCopy, ">= 1.0", version)
+		}
+	}
+	w.relock()
+	w.publish("widget", "3.0.0")
+	w.root("plain/new", "widget", ">= 3.0")
+	w.relock()
+	expect("2.0.0", "2.0.0")
+	w.expectAtInit("plain/new", ">= 3.0", "3.0.0")
+
+	w.publish("widget", "4.0.0")
+	w.upgrade("widget", "--root=//plain/dev", "--root=//live/dev")
+	expect("4.0.0", "2.0.0")
+	w.expectAtInit("plain/new", ">= 3.0", "3.0.0")
+	w.expectAtInit("plain/dev", ">= 1.0, < 4.0") // an edit excludes the pin
+
+	w.sync(0)
+	expect("4.0.0", "2.0.0")
 }
 
 func TestSyncListsWhatPatternsLeaveOut(t *testing.T) {

@@ -51,7 +51,8 @@ accepted with a warning. Root module only.""",
         ),
         "serve_modules": attr.bool(
             doc = """Under `@tf_toolchains//:with_mirror`, `init` and `get` install the locked remote modules instead of downloading
-them. A branch such as `ref=main` then stays at its locked commit. Ignored outside the root module.""",
+them. A branch such as `ref=main` then stays at its locked commit. A provider that `.terraform.lock.hcl` lacks gets the version
+that is locked for the directory, instead of the newest in the mirror. Ignored outside the root module.""",
         ),
         "signers": attr.string_list_dict(
             doc = """Full fingerprints of the allowed signing keys, by provider (`acme/widget`) or by host and namespace

@@ -25,11 +25,11 @@ var errNotLocked = errors.New("the module is not locked")
 // ErrPinConflict says that the roots of a directory use different versions of a module, and a plain command does not tell which it is for.
 var ErrPinConflict = errors.New("the roots of this directory pin different versions")
 
-// chooser selects packages for the calls of one directory.
+// chooser selects packages for the calls and the providers of one directory.
 type chooser struct {
 	*Modules
-	dir   string                     // relative to the workspace; empty if it is outside
-	roots func() map[string][]string // the remote_modules of the directory's roots, by label
+	dir   string                      // relative to the workspace; empty if it is outside
+	roots func() map[string]pin.Lists // the pins of the directory's roots, by label
 
 	isCopy bool // the command runs in Terragrunt's cache, and dir is that of the unit
 }
@@ -42,28 +42,28 @@ type choice struct {
 }
 
 func (m *Modules) chooserFor(dir string) chooser {
-	c := chooser{Modules: m, roots: func() map[string][]string { return nil }}
+	c := chooser{Modules: m, roots: func() map[string]pin.Lists { return nil }}
 	if workspace := fsutil.RealPath(m.Workspace); m.Workspace != "" && fsutil.IsWithin(workspace, dir) {
 		unit, _, isCopy := strings.Cut("/"+fsutil.Relative(workspace, dir), "/.terragrunt-cache/")
 		c.dir = path.Join(".", unit)
 		c.isCopy = isCopy
-		c.roots = sync.OnceValue(func() map[string][]string { return rootsOf(workspace, c.dir) })
+		c.roots = sync.OnceValue(func() map[string]pin.Lists { return rootsOf(workspace, c.dir) })
 	}
 	return c
 }
 
 // rootsOf finds the roots whose module is a directory. The inventory knows those in other packages; the BUILD file is more recent.
-func rootsOf(workspace, dir string) map[string][]string {
-	roots := map[string][]string{}
+func rootsOf(workspace, dir string) map[string]pin.Lists {
+	roots := map[string]pin.Lists{}
 	recorded, _, _ := inventory.Read(workspace) // sync and the roots report a damaged file
 	for _, e := range recorded.Roots {
 		if e.Module == dir {
-			roots[e.Label] = e.Modules
+			roots[e.Label] = pin.Lists{Providers: e.Providers, Modules: e.Modules}
 		}
 	}
 	for _, root := range neighbors.OfPackage(workspace, dir) {
 		if root.Module == dir {
-			roots[root.Label] = root.RemoteModules
+			roots[root.Label] = pin.Lists{Providers: root.Providers, Modules: root.RemoteModules}
 		}
 	}
 	return roots
@@ -120,7 +120,7 @@ func (c chooser) lockedVersion(r pin.Requirement, site string, packages map[stri
 	roots := c.roots()
 	labels := slices.Sorted(maps.Keys(roots))
 	for _, label := range labels {
-		listed, _ := pin.Lists{Modules: roots[label]}.Versions(r, c.Tool)
+		listed, _ := roots[label].Versions(r, c.Tool)
 		version := among(listed, label)
 		if packages[version] == nil { // the root lists no version that fits
 			version = ofDirectory
@@ -140,12 +140,15 @@ func (c chooser) lockedVersion(r pin.Requirement, site string, packages map[stri
 		name, r.Newest(versions), strings.Join(labels, " --root="))
 }
 
-// pinned returns the versions that mirror_json records for one call of a root, a directory or the source of a unit.
+// pinned returns the versions that mirror_json records for a provider or one call of a root, a directory or the source of a unit.
 func (c chooser) pinned(r pin.Requirement, holder, site string) (versions []string) {
 	records := []wantedby.Reason{{Kind: wantedby.Pin, Place: holder, Detail: site}}
 	if c.isCopy {
+		if r.Kind == pin.Module {
+			site = config.UnitSite(r.Constraint)
+		}
 		for _, file := range config.UnitFiles {
-			records = append(records, wantedby.Reason{Kind: wantedby.Pin, Place: path.Join(holder, file), Detail: config.UnitSite(r.Constraint)})
+			records = append(records, wantedby.Reason{Kind: wantedby.Pin, Place: path.Join(holder, file), Detail: site})
 		}
 	}
 	isRecord := func(reason wantedby.Reason) bool { return slices.Contains(records, reason) }

@@ -5,6 +5,8 @@
 //  3. Write modules.json as the tool would (records.go), so that the tool can take over at any point.
 //
 // A call that is not locked is left to the tool, with everything below it. A locked one never is: it is served, or the command fails.
+//
+// The same pins tell which versions of providers the directory has (providers.go).
 package served
 
 import (

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -13,11 +12,12 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/digest"
 	"rules_tf_mirror/tools/internal/run/withmirror/unpacked"
+	"rules_tf_mirror/tools/internal/run/withmirror/wrapper"
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
 const (
-	initArguments = "TF_CLI_ARGS_init"
+	initArguments = wrapper.InitArguments
 	pluginCache   = "TF_PLUGIN_CACHE_DIR"
 )
 
@@ -41,7 +41,7 @@ func (m Mirror) Variables(environ process.Env) (Variables, error) {
 	}
 	var flags []string
 	for _, dir := range m.pluginDirs() {
-		flags = append(flags, quote("-plugin-dir="+dir))
+		flags = append(flags, wrapper.PluginDirFlag(dir))
 	}
 	return Variables{binDir: filepath.Dir(m.wrapper), initFlags: strings.Join(flags, " "), replaced: []variable{
 		{pluginCache, cache},
@@ -86,10 +86,10 @@ func (v Variables) Apply(environ process.Env) process.Env {
 
 // Shell returns the commands that make the changes in a POSIX shell.
 func (v Variables) Shell() string {
-	text := fmt.Sprintf("export PATH=%s\"${PATH:+:$PATH}\"\n", quote(v.binDir))
-	text += fmt.Sprintf("export %[1]s=\"${%[1]s:+$%[1]s }\"%[2]s\n", initArguments, quote(v.initFlags))
+	text := fmt.Sprintf("export PATH=%s\"${PATH:+:$PATH}\"\n", wrapper.Quote(v.binDir))
+	text += fmt.Sprintf("export %[1]s=\"${%[1]s:+$%[1]s }\"%[2]s\n", initArguments, wrapper.Quote(v.initFlags))
 	for _, r := range v.replaced {
-		text += fmt.Sprintf("export %s=%s\n", r.name, quote(r.value))
+		text += fmt.Sprintf("export %s=%s\n", r.name, wrapper.Quote(r.value))
 	}
 	return text
 }
@@ -98,7 +98,7 @@ func (v Variables) Shell() string {
 func (v Variables) GitHub(environ process.Env) (variables, path string, err error) {
 	old, err := tfcli.ParseFlags("init", environ.Get(initArguments))
 	isUsers := func(f tfcli.Flag) bool {
-		return f.Name != "plugin-dir" || !strings.Contains(v.initFlags, quote("-plugin-dir="+f.Value))
+		return f.Name != "plugin-dir" || !strings.Contains(v.initFlags, wrapper.Quote("-plugin-dir="+f.Value))
 	}
 	if err != nil || slices.ContainsFunc(old.Flags, isUsers) {
 		return "", "", fmt.Errorf("%w. Its value is not printed, because it can hold a secret.\n"+
@@ -109,14 +109,4 @@ func (v Variables) GitHub(environ process.Env) (variables, path string, err erro
 		variables += r.name + "=" + r.value + "\n"
 	}
 	return variables, v.binDir + "\n", nil
-}
-
-var plainWord = regexp.MustCompile(`^[\w+./=-]+$`)
-
-// quote makes one word for a shell, and for TF_CLI_ARGS.
-func quote(text string) string {
-	if plainWord.MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }

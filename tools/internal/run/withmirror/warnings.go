@@ -17,7 +17,15 @@ func (m Mirror) Warnings(command []string, environ process.Env) []string {
 	return slices.Concat(m.ofSeveralVersions(), m.ofOtherPluginDirs(environ), ofProviderCache(command))
 }
 
+// ofSeveralVersions is silent where each directory gets the version that mirror_json has for it.
 func (m Mirror) ofSeveralVersions() []string {
+	without := stage.LockFile
+	if m.settings.ServesModules && m.settings.Workspace != "" {
+		if m.settings.Mirror.MirrorJSON != "" {
+			return nil
+		}
+		without += ", a pin or an entry for its constraint"
+	}
 	versions := map[string][]string{}
 	byVersion := func(a, b unpacked.Package) int { return a.Version.Compare(b.Version) }
 	for _, p := range slices.SortedFunc(slices.Values(m.packages), byVersion) {
@@ -34,7 +42,7 @@ func (m Mirror) ofSeveralVersions() []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("the mirror has several versions of %s. In a directory without a %s, init takes the newest allowed one",
-		strings.Join(several, ", "), stage.LockFile)}
+		strings.Join(several, ", "), without)}
 }
 
 func (m Mirror) ofOtherPluginDirs(environ process.Env) []string {

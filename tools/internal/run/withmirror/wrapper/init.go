@@ -14,7 +14,7 @@ import (
 
 // runInit has these steps:
 //
-//  1. Install the modules, because their constraints on providers count too.
+//  1. Install the modules, because their constraints on providers count too. Then leave out the versions that are not this directory's.
 //  2. Give the lock file this platform's h1: checksums, where it lists the archives.
 //  3. Link the large providers.
 //  4. Run the tool, which does not see those.
@@ -24,7 +24,7 @@ func (c command) runInit(ctx context.Context) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	if c, err = c.withPackages(ctx); err != nil {
+	if c, err = c.withPins().withPackages(ctx); err != nil {
 		return 0, err
 	}
 	if !c.line.Has("from-module") { // which needs an empty directory

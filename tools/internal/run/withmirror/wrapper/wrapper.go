@@ -120,7 +120,9 @@ func (c command) child(ctx context.Context) *exec.Cmd {
 // options say how the tool would read the configuration for this command.
 func (c command) options() config.Options {
 	inputs := config.Inputs{Environ: c.environ, Arguments: c.line.Resolve(c.dir, c.dir).VariableArguments(), Workspace: c.workspace()}
-	return config.Options{Tool: c.Tool, Base: c.dir, DataDir: c.dataDir, Tests: true, Records: true, Inputs: inputs}
+	return config.Options{
+		Tool: c.Tool, Base: c.dir, DataDir: c.dataDir, Tests: true, TestDir: c.line.Value("test-directory"), Records: true, Inputs: inputs,
+	}
 }
 
 func (c command) workspace() string {

@@ -9,11 +9,13 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 
 	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/root/fastplan"
@@ -162,6 +164,51 @@ func TestLockFileGetsThisPlatform(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestInitTakesTheVersionOfTheDirectory(t *testing.T) {
+	top := terraformBed(t)
+	top = top.with("BUILD_WORKSPACE_DIRECTORY=" + top.home)
+	top.index.Selected = []stage.Selection{{Source: source("demo"), Constraint: "~> 1.0", Version: "1.0.0"}}
+	top.saveIndex()
+	fresh := func(name string) *bed {
+		b := top.in(name)
+		b.write("main.tf", oneFile)
+		return b
+	}
+	expect := func(b *bed, version, started string, args ...string) result {
+		b.Helper()
+		r := b.want(0, started, append([]string{"init"}, args...)...)
+		b.wantIn(b.read(lockFile), `"`+version+`"`)
+		return r
+	}
+	expect(fresh("without serve_modules"), "1.1.0", "hidden-init")
+
+	top.flags = append(top.flags, "--serve-modules")
+	b := fresh("hidden")
+	expect(b, "1.0.0", "hidden-init")
+	b.barePasses("validate")
+	expect(b, "1.1.0", "hidden-init", "-upgrade")
+	expect(b, "1.1.0", "hidden-init") // the lock file wins
+	expect(fresh("unit/.terragrunt-cache/a/b"), "1.0.0", "init", "-migrate-state")
+
+	b = fresh("slow")
+	b.flags = append(b.flags, "--fast-plans=false")
+	expect(b, "1.0.0", "init")
+
+	b = fresh("own flag")
+	testtools.CopyProgram(t, testtools.Provider(t), filepath.Join(b.unpack(source("demo"), "1.2.0", ""), "terraform-provider-demo"))
+	b.flags = slices.Clone(top.flags)
+	own := filepath.Join(b.home, "external", "demo_1.2.0", "mirror")
+	expect(b.with("TF_CLI_ARGS_init=-plugin-dir '"+own+"'"), "1.2.0", "init")
+
+	b = fresh("roots")
+	root := func(name, version string) string {
+		return fmt.Sprintf("tf_root_module(name = %q, module = \":module\", providers = [\"%s:%s\"])\n", name, source("demo"), version)
+	}
+	b.write("BUILD.bazel", root("dev", "1.1.0")+root("prod", "1.0.0"))
+	b.flags = slices.DeleteFunc(b.flags, func(flag string) bool { return flag == "--quiet" })
+	b.wantIn(expect(b, "1.1.0", "hidden-init").Stderr, "(1.0.0, 1.1.0), so")
 }
 
 func TestMissingProviderIsNamed(t *testing.T) {
