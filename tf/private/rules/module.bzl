@@ -13,7 +13,14 @@ def transitive(targets, field):
     return [getattr(target[TfModuleInfo], field, depset()) for target in targets]
 
 def listed_sources(target):
-    """A depset of a module's sources, without the files that only a tf_glob has selected."""
+    """Returns a module's sources, without the files that only a tf_glob has selected.
+
+    Args:
+        target: a target with TfModuleInfo.
+
+    Returns:
+        A depset of File.
+    """
     module = target[TfModuleInfo]
     listed = getattr(module, "listed", None)
     if listed and listed.of == module.sources:
