@@ -37,7 +37,8 @@ test:
     - | # only the default branch's lockfile may take effect before the check
       mode=off
       if [ "$CI_MERGE_REQUEST_TARGET_BRANCH_NAME" = "$CI_DEFAULT_BRANCH" ]; then
-        git show "$CI_MERGE_REQUEST_DIFF_BASE_SHA:./MODULE.bazel.lock" | cmp -s - MODULE.bazel.lock && mode=error
+        [ -f MODULE.bazel.lock ] && [ ! -L MODULE.bazel.lock ] &&
+          git diff --quiet "$CI_MERGE_REQUEST_DIFF_BASE_SHA" -- MODULE.bazel.lock && mode=error
       fi
       bazel run --lockfile_mode=$mode //:providers_lock -- --check --base "$CI_MERGE_REQUEST_DIFF_BASE_SHA" --forbid-downgrade
     - bazel run --lockfile_mode=error //:sync -- --check

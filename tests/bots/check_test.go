@@ -17,10 +17,11 @@ func TestLockfileModeOfTheCheck(t *testing.T) {
 	}
 	const (
 		pullRequest = "GITHUB_EVENT_NAME=pull_request CI_MERGE_REQUEST_TARGET_BRANCH_NAME=main"
+		rebase      = "git update-ref refs/remotes/origin/main HEAD; CI_MERGE_REQUEST_DIFF_BASE_SHA=$(git rev-parse HEAD)"
 		// The workspace is a subdirectory, whose lockfile is not the only one.
 		checkout = `git init -q; mkdir ws; echo other > MODULE.bazel.lock; cd ws; echo base > MODULE.bazel.lock
 			commit() { git add --all ..; git -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m a; }
-			commit; git update-ref refs/remotes/origin/main HEAD; CI_MERGE_REQUEST_DIFF_BASE_SHA=$(git rev-parse HEAD)
+			commit; ` + rebase + `
 			CI_DEFAULT_BRANCH=main
 			bazel() { echo "$2"; }
 `
@@ -31,6 +32,9 @@ func TestLockfileModeOfTheCheck(t *testing.T) {
 		"edited":       {pullRequest, "echo edited > MODULE.bazel.lock", "off"},
 		"deleted":      {pullRequest, "rm MODULE.bazel.lock", "off"},
 		"linked":       {pullRequest, "ln -sf ../MODULE.bazel.lock .", "off"},
+		"stdin":        {pullRequest, "ln -sf /dev/stdin MODULE.bazel.lock", "off"},
+		"linked base":  {pullRequest, "ln -sf ../MODULE.bazel.lock .; commit; " + rebase + "; echo edited > ../MODULE.bazel.lock", "off"},
+		"crlf":         {pullRequest, "echo '* text eol=crlf' > .gitattributes; rm MODULE.bazel.lock; git checkout -q .", "error"},
 		"copied":       {pullRequest, "cp ../MODULE.bazel.lock .", "off"},
 		"unknown base": {pullRequest, "git update-ref -d refs/remotes/origin/main; CI_MERGE_REQUEST_DIFF_BASE_SHA=0123abcd", "off"},
 		"subdirectory": {pullRequest, "mkdir live; cd live", "off"},

@@ -107,7 +107,7 @@ func (f fetcher) fetch(ctx context.Context, p pin, path string) error {
 	if exists(path) {
 		return nil
 	}
-	log.Printf("downloading %s", p.cachePath())
+	log.Printf("downloading %s. The first download also compiles tfmirror, which verifies it; that takes a few minutes", p.cachePath())
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
 	}

@@ -22,7 +22,8 @@ jobs:
       - run: | # only in a pull request that leaves main's lockfile alone may that file take effect before the check
           mode=off
           case $GITHUB_EVENT_NAME in pull_request | merge_group)
-            git show refs/remotes/origin/main:./MODULE.bazel.lock | cmp -s - MODULE.bazel.lock && mode=error
+            [ -f MODULE.bazel.lock ] && [ ! -L MODULE.bazel.lock ] &&
+              git diff --quiet refs/remotes/origin/main -- MODULE.bazel.lock && mode=error
           esac
           bazel run --lockfile_mode=$mode //:providers_lock -- --check --base refs/remotes/origin/main --forbid-downgrade
       - run: bazel run --lockfile_mode=error //:sync -- --check
