@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"archive/zip"
 	"runtime"
 	"strings"
 	"testing"
@@ -19,6 +20,58 @@ def format(target):
     names = "default_data dep_directories directory globbed_data label providers sources tests values version".split(" ")
     return "\n".join([" ".join([name + ":"] + words(getattr(info, name))) for name in names])
 `
+
+// forwardingRule is a user's rule that passes on TfModuleInfo without a field, or without a file of sources.
+const forwardingRule = `load("@rules_tf_mirror//tf:defs.bzl", "TfModuleInfo")
+
+def _impl(ctx):
+    info = ctx.attr.module[TfModuleInfo]
+    fields = {name: getattr(info, name) for name in dir(info) if name != ctx.attr.without}
+    fields["sources"] = depset([file for file in info.sources.to_list() if file.basename != ctx.attr.without])
+    return [TfModuleInfo(**fields)]
+
+forward = rule(implementation = _impl, attrs = {"module": attr.label(), "without": attr.string()})
+`
+
+// checkForwardedModule gives our rules //jobs through forwardingRule. Git ignores one of the three files of its glob.
+func (p *project) checkForwardedModule() {
+	p.t.Helper()
+	p.git("init", "--quiet")
+	p.write("app/.gitignore", ".b.py\n")
+	p.write("team/forward.bzl", forwardingRule)
+	p.writeModule("team/caller", callOf("jobs", "../../jobs", ""), `deps = ["//team:fewer"]`, `providers = []`)
+	p.write("team/BUILD.bazel", `load("@rules_tf_mirror//tf:defs.bzl", "tf_module_archive", "tf_root_module")
+load(":forward.bzl", "forward")
+
+forward(name = "whole", module = "//jobs", without = "listed")
+forward(name = "fewer", module = "//jobs", without = "a.py", visibility = [":__subpackages__"])
+
+tf_module_archive(name = "all_zip", module = ":whole", out = "all.zip")
+tf_module_archive(name = "fewer_zip", module = ":fewer", out = "fewer.zip")
+tf_root_module(name = "root", module = "//team/caller", providers = [])
+`)
+	p.pass("build", "//team:all_zip", "//team:fewer_zip", "//team:root")
+	for name, want := range map[string][]string{"all.zip": {"app/a.py", "app/sub/.c.py"}, "fewer.zip": {"app/sub/.c.py"}} {
+		archive, err := zip.OpenReader(p.ws.Path("bazel-bin/team/" + name))
+		p.must(err)
+		var packed []string
+		for _, file := range archive.File {
+			if strings.HasSuffix(file.Name, ".py") {
+				packed = append(packed, file.Name)
+			}
+		}
+		p.must(archive.Close())
+		same(p.t, name, want, packed)
+	}
+	for name, files := range map[string]string{
+		"root": p.read("bazel-bin/team/root.runfiles_manifest"),
+		"test": p.pass("aquery", "--repository_cache="+p.ws.RepositoryCache, "//team/caller:caller.validate").Stdout,
+	} {
+		if strings.Contains(files, "app/a.py") || !strings.Contains(files, "app/sub/.c.py") {
+			p.t.Errorf("files of the %s:\n%s", name, files)
+		}
+	}
+}
 
 // The attributes of tf_module, in one workspace.
 func TestModuleAttributes(t *testing.T) {
@@ -127,6 +180,7 @@ tf_glob(name = "tf_glob", include = ["**/*.py", "absent/*"], visibility = ["//jo
 		"values: caller/a.tfvars",
 		"version:",
 	}, strings.Split(strings.TrimSpace(fields.Stdout), "\n"))
+	p.checkForwardedModule()
 
 	// A BUILD file in tests/ does not hide test files.
 	p.write("live/tests/BUILD.bazel", "")

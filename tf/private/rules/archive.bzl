@@ -1,7 +1,7 @@
 """Packs a module: `tf_module_archive` in //tf:defs.bzl."""
 
 load(":launcher.bzl", "HOST_HELPER", "runfile")
-load(":module.bzl", "listed_sources", "transitive")
+load(":module.bzl", "globbed_sources", "listed_sources", "transitive")
 load(":providers.bzl", "TfModuleInfo")
 
 visibility(["//tf/..."])
@@ -22,7 +22,7 @@ def _tf_module_archive_impl(ctx):
     sources = listed_sources(ctx.attr.module)
     files = _write_list(ctx, ".files", sources)
     undeclared = _write_list(ctx, ".undeclared", depset(transitive = transitive([ctx.attr.module], "default_data")))
-    globbed = depset(transitive = transitive([ctx.attr.module], "globbed_data"))
+    globbed = globbed_sources(ctx.attr.module)
     globbed_list = _write_list(ctx, ".globbed", globbed)
     args = ctx.actions.args()
     args.add("pack")

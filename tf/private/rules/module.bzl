@@ -30,6 +30,22 @@ def listed_sources(target):
     globbed = {file: None for file in getattr(module, "globbed_data", depset()).to_list()}
     return depset([file for file in module.sources.to_list() if file not in globbed]) if globbed else module.sources
 
+def globbed_sources(target):
+    """Returns the files of a module that a tf_glob has selected, without those that a user's rule has taken out of sources.
+
+    Args:
+        target: a target with TfModuleInfo.
+
+    Returns:
+        A depset of File.
+    """
+    module = target[TfModuleInfo]
+    globbed = getattr(module, "globbed_data", depset())
+    if not globbed:
+        return globbed
+    sources = {file: None for file in module.sources.to_list()}
+    return depset([file for file in globbed.to_list() if file in sources])
+
 def _is_test(path):
     """Whether a file, given by its path in the package, is there for tests only."""
     return path.endswith(TEST_FILES + MOCKS) or path.startswith("tests/")

@@ -4,7 +4,7 @@ load(":built_provider.bzl", "built_provider_runfiles", "built_providers")
 load(":check.bzl", "CheckInfo")
 load(":files.bzl", "LOCK_FILE", "TEST_FILES")
 load(":launcher.bzl", "HELPER_TOOLCHAIN", "HOST_HELPER", "runfile")
-load(":module.bzl", "listed_sources", "transitive")
+load(":module.bzl", "globbed_sources", "listed_sources", "transitive")
 load(":needs.bzl", "LIST_ATTRS", "NEEDS_ATTRS", "mirror_of", "offer_needs")
 load(":providers.bzl", "TfModuleInfo")
 load(":schema.bzl", "plugin_network")
@@ -37,7 +37,7 @@ def _network(ctx, command):
 
 def _default_data(ctx, modules):
     own = [file for file in ctx.files.default_data if file.is_source]
-    return depset(own, transitive = transitive(modules, "default_data") + transitive(modules, "globbed_data"))
+    return depset(own, transitive = transitive(modules, "default_data") + [globbed_sources(target) for target in modules])
 
 def _test(ctx, toolchain, params, files, default_data = None, runfiles = None):
     """The providers of a test."""

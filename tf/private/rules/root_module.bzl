@@ -17,7 +17,7 @@ load(":fast_plans.bzl", "FAST_PLANS", "FastPlansInfo")
 load(":files.bzl", "CONFIGURATION", "LOCK_FILE", "VALUES")
 load(":launcher.bzl", "HELPER_TOOLCHAIN", "launcher", "runfile")
 load(":layout.bzl", "claim", "link", "new_layout", "place", "place_list")
-load(":module.bzl", "listed_sources", "transitive")
+load(":module.bzl", "globbed_sources", "listed_sources", "transitive")
 load(":needs.bzl", "NEEDS_ATTRS", "mirror_of")
 load(":providers.bzl", "TfModuleInfo")
 load(":root_reader.bzl", "RootInfo", "declare_reader")
@@ -178,6 +178,13 @@ def _upstream(ctx):
         runfiles.append(reader.default_runfiles)
     return params, runfiles
 
+def _globs(target):
+    """The patterns whose matches a staged root takes from the checkout, and the globbed files that it needs besides."""
+    module, files = target[TfModuleInfo], globbed_sources(target).to_list()
+    if len(files) < len(getattr(module, "globbed_data", depset()).to_list()):
+        return [], files  # the patterns would bring back what a user's rule has taken out of sources
+    return getattr(module, "globs", depset()).to_list(), [file for file in files if file.owner.repo_name]
+
 def _tf_root_module_impl(ctx):
     module = ctx.attr.module[TfModuleInfo]
     if module.version and not ctx.attr.version:
@@ -192,8 +199,8 @@ def _tf_root_module_impl(ctx):
         return [tool_launcher(ctx, tool, {}), RootInfo(params = {"run": {"problem": tool.problem}}, runfiles = ctx.runfiles())]
     mirror = mirror_of(ctx)
     tool_params, providers, checks = _own_tools(ctx, mirror)
-    not_in_checkout = [file for file in getattr(module, "globbed_data", depset()).to_list() if file.owner.repo_name]
-    files = depset(module.values + not_in_checkout, transitive = [listed_sources(ctx.attr.module)]).to_list()
+    globs, unmatched = _globs(ctx.attr.module)
+    files = depset(module.values + unmatched, transitive = [listed_sources(ctx.attr.module)]).to_list()
     layout = new_layout(ctx)
     claim(layout, {runfile(file): file for file in providers.merge(checks).files.to_list()})
     twins = _claim_module(layout, files)
@@ -216,7 +223,7 @@ def _tf_root_module_impl(ctx):
         "fast_plans": ctx.attr._fast_plans[FastPlansInfo].enabled,
         "files": [runfile(file) for file in files],
         "generated": [runfile(file) for file in files if not file.is_source or file.owner.repo_name],
-        "globs": getattr(module, "globs", depset()).to_list(),
+        "globs": globs,
         "has_local_tool": not tool.version,
         "in_place": json.decode(ctx.attr.in_place),
         "label": _short_label(ctx.label),
