@@ -21,6 +21,15 @@ _STRICT_ENVIRONMENT = """Repository rules see no home directory, probably becaus
 That flag also hides tokens, proxy settings and certificates. Pass the variables that you need in .bazelrc, for example:
     common --repo_env={} --repo_env=HTTPS_PROXY --repo_env=NO_PROXY --repo_env=SSL_CERT_FILE --repo_env={}"""
 
+_PROXY_LOGIN = """HTTP 407: Bazel 9.0 and releases before 8.6 do not send the login in HTTPS_PROXY. Use a newer one, or add to .bazelrc:
+    startup --host_jvm_args=-Djdk.http.auth.tunneling.disabledSchemes="""
+
+def proxy_advice(ctx):
+    """Advice to add to a failed download of Bazel's if the proxy has a login: a list of one text, or an empty one."""
+
+    # The helper must not step in: Bazel does not tell a rule whether the proxy or a downloader configuration has refused.
+    return [_PROXY_LOGIN] if any(["@" in ctx.os.environ.get(name, "") for name in ["HTTPS_PROXY", "https_proxy"]]) else []
+
 def environment_advice(ctx, example = "TF_TOKEN_app_terraform_io"):
     """Advice to add to a failure if Bazel hides the user's environment: a list of one text, or an empty one."""
     home = "USERPROFILE" if ctx.os.name.lower().startswith("windows") else "HOME"

@@ -7,7 +7,7 @@ as for packages.
 load("//tf/private:entries.bzl", "exact_version", "is_sha256")
 load("//tf/private:facts.bzl", "member")
 load("//tf/private:netrc.bzl", "netrc_auth")
-load("//tf/private:run_helper.bzl", "ask_helper")
+load("//tf/private:run_helper.bzl", "ask_helper", "proxy_advice")
 load(":update.bzl", "history_arguments", "update_facts")
 
 visibility(["//tf/..."])
@@ -80,9 +80,11 @@ def _download(module_ctx, documents):
         )
         for document in documents
     ]
-    for document, download in zip(documents, pending):
-        if not download.wait().success:
-            module_ctx.file("tools/" + document["file"], "", executable = False)
+    failed = [document for document, download in zip(documents, pending) if not download.wait().success]
+    for document in failed:
+        module_ctx.file("tools/" + document["file"], "", executable = False)
+    for advice in proxy_advice(module_ctx) if failed else []:
+        print(advice)  # buildifier: disable=print
 
 def _ask(module_ctx, config, root, request):
     response = None

@@ -2,7 +2,7 @@
 
 load("//tf/private:facts.bzl", "package_key", "verified_key")
 load("//tf/private:netrc.bzl", "netrc_auth")
-load("//tf/private:run_helper.bzl", "REQUEST", "environment_advice", "run_helper")
+load("//tf/private:run_helper.bzl", "REQUEST", "environment_advice", "proxy_advice", "run_helper")
 load(":repo_metadata.bzl", "repo_metadata")
 load(":unpack.bzl", "ARCHIVE", "BAD_PACKAGE", "unpack")
 
@@ -110,7 +110,8 @@ def download_package(repository_ctx, urls, sha256, source):
     )
     if result.success:
         return None
-    return "\n".join([_NOT_DOWNLOADED.format(source = source, url = " or ".join(urls))] + environment_advice(repository_ctx))
+    failure = _NOT_DOWNLOADED.format(source = source, url = " or ".join(urls))
+    return "\n".join([failure] + proxy_advice(repository_ctx) + environment_advice(repository_ctx))
 
 def take_fetched(repository_ctx, path, output, sha256):
     """Takes an archive that the helper has fetched. The folder `fetched` is needed until it is unpacked.
