@@ -158,6 +158,9 @@ func (w *walk) serve(call config.Call, source module.Source) (config.Record, err
 	return record, nil
 }
 
+// AfterLocking ends the advice on how to lock something. A command or a shell keeps the mirror with which it has started.
+const AfterLocking = "Then, or if you have already done that, run with_mirror again. If you use --env, do so in a new shell."
+
 func (m *Modules) unlockedWarning(lead string, calls []unlockedCall) string {
 	lines := []string{lead + ":"}
 	var tags []string
@@ -173,11 +176,12 @@ func (m *Modules) unlockedWarning(lead string, calls []unlockedCall) string {
 	}
 	switch {
 	case len(tags) == 0:
+		return strings.Join(lines, "\n")
 	case m.Mirror.MirrorJSON == "":
 		lines = append(lines, "To lock them, add to MODULE.bazel:")
 	default:
 		lines = append(lines, "To lock them, run `bazel run //:providers_lock`, or sync if you use it. If that does not find a call, "+
 			"as in a generated file, add to MODULE.bazel:")
 	}
-	return strings.Join(append(lines, tags...), "\n")
+	return strings.Join(slices.Concat(lines, tags, []string{AfterLocking}), "\n")
 }

@@ -24,7 +24,7 @@ func warnOfUnread(ctx context.Context, t *buildtree.Tree, units []*unit, stacks 
 		return err
 	}
 	names := slices.Clone(stacks)
-	var computed, generating, sources []string
+	var computed, sourceless, generating, sources []string
 	for _, u := range units {
 		isLocked := u.hasLockFile() && !isUntracked[t.Abs(u.lockFile())]
 		if isLocked || u.Settings().ListsProviders || !isDeployed(u.Directory, u.file) {
@@ -32,7 +32,11 @@ func warnOfUnread(ctx context.Context, t *buildtree.Tree, units []*unit, stacks 
 		}
 		if !u.isFound && !u.isOwnModule() || u.file.Source.IsVersionComputed {
 			names = append(names, u.Path)
-			computed = append(computed, u.UnitFile())
+			if u.file.Err == nil && u.file.Source.Line == 0 {
+				sourceless = append(sourceless, u.UnitFile())
+			} else {
+				computed = append(computed, u.UnitFile())
+			}
 		}
 		for _, declaration := range u.included.declarations {
 			names = append(names, u.Path)
@@ -46,6 +50,10 @@ func warnOfUnread(ctx context.Context, t *buildtree.Tree, units []*unit, stacks 
 	var causes strings.Builder
 	if len(computed) > 0 {
 		fmt.Fprintf(&causes, "\n    Sources that cannot be read: %d, such as in %s", len(computed), computed[0])
+	}
+	if len(sourceless) > 0 {
+		fmt.Fprintf(&causes, "\n    Units without a source, whose configuration may be included or generated: %d, such as %s",
+			len(sourceless), sourceless[0])
 	}
 	if len(generating) > 0 {
 		fmt.Fprintf(&causes, "\n    Generated required_providers: %s", findings.List(generating))

@@ -3,6 +3,7 @@
 package ondemand
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -17,6 +18,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/run/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/printable"
 )
 
 // Flag is the flag as users write it.
@@ -123,7 +125,8 @@ func (f *Fetcher) Module(ctx context.Context, m stage.RemoteModule, log io.Write
 	return m, nil
 }
 
-// fetch starts Bazel only for what is missing once it has the lock, so parallel units share one fetch.
+// fetch starts Bazel only for what is missing once it has the lock, so parallel units share one fetch. Bazel's output is
+// shown only after a failure, because Terragrunt labels each line as an error.
 func (f *Fetcher) fetch(ctx context.Context, needed []repository, log io.Writer) error {
 	if len(needed) == 0 {
 		return nil
@@ -137,15 +140,20 @@ func (f *Fetcher) fetch(ctx context.Context, needed []repository, log io.Writer)
 	if needed = slices.DeleteFunc(needed, isCurrent); len(needed) == 0 {
 		return nil
 	}
-	var labels []string
+	var labels, names []string
 	for _, r := range needed {
 		labels = append(labels, "@@"+filepath.Base(filepath.Dir(r.stamp))+"//:package")
+		names = append(names, r.name)
 	}
-	bazel := graph.Bazel{Client: f.Client, Workspace: f.Workspace, Startup: f.Startup, BuildFlags: f.BuildFlags, Stderr: log}
+	fmt.Fprintln(log, "tfmirror: fetching "+printable.Line(strings.Join(names, ", ")))
+	var output bytes.Buffer
+	bazel := graph.Bazel{Client: f.Client, Workspace: f.Workspace, Startup: f.Startup, BuildFlags: f.BuildFlags, Stderr: &output}
 	if _, err := bazel.Build(ctx, labels); err != nil {
+		_, _ = output.WriteTo(log)
 		return err
 	}
 	if needed = slices.DeleteFunc(needed, isCurrent); len(needed) > 0 {
+		_, _ = output.WriteTo(log)
 		return fmt.Errorf("cannot fetch %s. See Bazel's error above.\nIf MODULE.bazel.lock has changed meanwhile, start with_mirror again",
 			needed[0].name)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/run/served"
 	"rules_tf_mirror/tools/internal/run/stage"
 )
 
@@ -62,7 +63,7 @@ func (c command) explainMissing(sources []string) {
 		entries = append(entries, fmt.Sprintf("    %q,", strings.TrimSuffix(n.source.Short(c.Tool)+":"+n.constraint.Canonical(), ":")))
 	}
 	if len(entries) > 0 {
-		lines = slices.Concat(lines, c.howToAdd(entries))
+		lines = slices.Concat(lines, c.howToAdd(entries), []string{served.AfterLocking})
 	}
 	if len(lines) > 0 {
 		c.say("%s", strings.Join(lines, "\n"))
@@ -94,11 +95,11 @@ func (c command) refusal(n need) string {
 
 func (c command) howToAdd(entries []string) []string {
 	if c.Mirror.MirrorJSON == "" {
-		return slices.Concat([]string{"Add to mirror of tf.download in MODULE.bazel, and run with_mirror again:"}, entries)
+		return slices.Concat([]string{"Add to mirror of tf.download in MODULE.bazel:"}, entries)
 	}
 	entries[len(entries)-1] = strings.TrimSuffix(entries[len(entries)-1], ",")
 	return slices.Concat([]string{
-		"To update " + c.Mirror.MirrorJSON + ", run `bazel run //:providers_lock`, or sync if you use it. Then run with_mirror again.",
+		"To update " + c.Mirror.MirrorJSON + ", run `bazel run //:providers_lock`, or sync if you use it.",
 		"If only a state or a generated file needs the provider, first add this to the list in " + c.Mirror.MirrorJSON + ":",
 	}, entries)
 }

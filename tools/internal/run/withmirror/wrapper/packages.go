@@ -43,6 +43,37 @@ func (c command) withPackages(ctx context.Context, more ...provider.Address) (co
 	return c, nil
 }
 
+// restoreLinked fetches the packages that an initialized directory has lost, as by `bazel clean --expunge`. Terragrunt runs no init there.
+func (c command) restoreLinked(ctx context.Context) error {
+	if c.OnDemand == nil || slices.Contains([]string{"init", "get", "fmt", "version"}, c.line.Command) {
+		return nil
+	}
+	lock, err := c.readLock()
+	if err != nil {
+		return nil // the tool reports it
+	}
+	var lost []stage.Package
+	for _, entry := range lock.Entries {
+		isLocked := func(p stage.Package) bool {
+			return p.Source == entry.Provider.String() && p.Version == entry.Version.String()
+		}
+		if i := slices.IndexFunc(c.Mirror.Packages, isLocked); i >= 0 && c.hasLost(c.Mirror.Packages[i]) {
+			lost = append(lost, c.Mirror.Packages[i])
+		}
+	}
+	return c.OnDemand.Packages(ctx, lost, c.terminal.Stderr)
+}
+
+// hasLost reports whether the directory's link to a package leads nowhere, or to files that Bazel is still unpacking for a parallel unit.
+func (c command) hasLost(p stage.Package) bool {
+	release := filepath.Join(c.dataDir, "providers", p.Source, p.Version)
+	platforms, _ := os.ReadDir(release) // the provider may not be installed
+	return slices.ContainsFunc(platforms, func(platform os.DirEntry) bool {
+		target, err := filepath.EvalSymlinks(filepath.Join(release, platform.Name()))
+		return err != nil || !fsutil.Exists(p.Stamp) && fsutil.IsWithin(fsutil.RealPath(filepath.Dir(p.Stamp)), target)
+	})
+}
+
 // retryWithMissing fetches what a failed init has missed, such as a provider that only the state or a module that the tool has downloaded
 // needs. If that adds a package, it runs init once more.
 func (c command) retryWithMissing(ctx context.Context, failed initResult) (command, initResult, error) {

@@ -45,6 +45,11 @@ func Run(ctx context.Context, s Settings, args []string, environ process.Env, te
 	if !c.parse() {
 		return c.becomeTool()
 	}
+	if err := c.restoreLinked(ctx); ctx.Err() != nil {
+		return 0, ctx.Err()
+	} else if err != nil {
+		c.say("%v", err) // the tool decides whether this command needs the provider
+	}
 	switch {
 	case c.line.Command == "init":
 		return c.runInit(ctx)
