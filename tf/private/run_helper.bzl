@@ -21,7 +21,7 @@ _STRICT_ENVIRONMENT = """Repository rules see no home directory, probably becaus
 That flag also hides tokens, proxy settings and certificates. Pass the variables that you need in .bazelrc, for example:
     common --repo_env={} --repo_env=HTTPS_PROXY --repo_env=NO_PROXY --repo_env=SSL_CERT_FILE --repo_env={}"""
 
-_PROXY_LOGIN = """HTTP 407: Bazel 9.0 and releases before 8.6 do not send the login in HTTPS_PROXY. Use a newer one, or add to .bazelrc:
+_PROXY_LOGIN = """HTTP 407: some releases of Bazel, such as 9.0.0, do not send the login in HTTPS_PROXY. Add to .bazelrc:
     startup --host_jvm_args=-Djdk.http.auth.tunneling.disabledSchemes="""
 
 def proxy_advice(ctx):
