@@ -100,6 +100,7 @@ func (c command) howToAdd(entries []string) []string {
 	entries[len(entries)-1] = strings.TrimSuffix(entries[len(entries)-1], ",")
 	return slices.Concat([]string{
 		"To update " + c.Mirror.MirrorJSON + ", run `bazel run //:providers_lock`, or sync if you use it.",
-		"If only a state or a generated file needs the provider, first add this to the list in " + c.Mirror.MirrorJSON + ":",
+		"That cannot see a state, a generated file or the computed source of a unit. For those, first add this to the list in " +
+			c.Mirror.MirrorJSON + ":",
 	}, entries)
 }
