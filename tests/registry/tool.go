@@ -150,7 +150,7 @@ func (t *Tool) Version(number string, platforms []string) *Release {
 			program += ".exe"
 		}
 		r.specs[platform] = zipSpec{Seed: t.name + " " + number + " " + platform, Files: []File{
-			{Name: program, Content: []byte(script)}, // without its mode, on which nobody may rely (R-TOOL-8)
+			{Name: program, Content: []byte(script)}, // without its mode, on which nobody may rely
 			{Name: "LICENSE.txt", Content: []byte("Licence of " + t.name + " for " + platform + ".\n")},
 		}}
 	}

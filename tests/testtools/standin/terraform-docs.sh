@@ -1,6 +1,6 @@
 #!/bin/sh
 # Stands for terraform-docs. It documents the names of variables. What it is called with must make the real one write a
-# file, and the same file on all machines (R-TOOL-41 to 45): else it ends with 99.
+# file, and the same file on all machines: else it ends with 99.
 set -eu
 wrong() {
   echo "the stand-in for terraform-docs: $*" >&2

@@ -12,7 +12,7 @@ _TOOLS = {
     "tfdoc_version": ("terraform-docs", "0.20.0"),
 }
 
-# Without a preset it would be all rules (R-TOOL-30).
+# Without a preset it would be all rules.
 _TFLINT_CONFIG = """plugin "terraform" {
   enabled = true
   preset  = "recommended"

@@ -17,7 +17,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 )
 
-// TestFindHelper: which program is chosen (R-CRED-10).
+// TestFindHelper: which program is chosen.
 func TestFindHelper(t *testing.T) {
 	t.Parallel()
 	const dir, x = "/home/u/.terraform.d/plugins/", "terraform-credentials-x"

@@ -28,7 +28,7 @@ func describe(methods []Method) string {
 	return strings.Join(out, "; ")
 }
 
-// TestInstallation: what is used, what is reported, and where (R-CLI-11 to R-CLI-18).
+// TestInstallation: what is used, what is reported, and where.
 func TestInstallation(t *testing.T) {
 	t.Parallel()
 	const none, folder = "(no block)", `filesystem_mirror { path = "/m" }`
@@ -123,7 +123,7 @@ func TestDevOverrides(t *testing.T) {
 	}
 }
 
-// TestPattern: the shapes that the tools accept, and what they match (R-CLI-14, R-CLI-15).
+// TestPattern: the shapes that the tools accept, and what they match.
 func TestPattern(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
@@ -182,7 +182,7 @@ func TestMirrorURL(t *testing.T) {
 	}
 }
 
-// TestAdmits: exclude wins, and no include means all (R-CLI-16).
+// TestAdmits: exclude wins, and no include means all.
 func TestAdmits(t *testing.T) {
 	t.Parallel()
 	acme, secret := Pattern{"*", "acme", "*"}, Pattern{"*", "acme", "secret"}
@@ -207,7 +207,7 @@ func TestAdmits(t *testing.T) {
 	}
 }
 
-// TestImplied: one old package hides the registry for its provider (R-CLI-20).
+// TestImplied: one old package hides the registry for its provider.
 func TestImplied(t *testing.T) {
 	t.Parallel()
 	c := Load(provider.Terraform, linux(map[string]string{"terraform.d/plugins/x": ""}))

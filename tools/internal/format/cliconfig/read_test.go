@@ -64,7 +64,7 @@ func TestCredentials(t *testing.T) {
 	}
 }
 
-// TestMerge: a later file wins for each label (R-CLI-7).
+// TestMerge: a later file wins for each label.
 func TestMerge(t *testing.T) {
 	t.Parallel()
 	const dir = "/home/u/.terraform.d/"

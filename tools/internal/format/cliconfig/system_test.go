@@ -8,7 +8,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 )
 
-// TestFiles: which files count, in which order, by tool and system (R-CLI-1 to R-CLI-5).
+// TestFiles: which files count, in which order, by tool and system.
 func TestFiles(t *testing.T) {
 	t.Parallel()
 	const terraform, tofu = provider.Terraform, provider.OpenTofu
@@ -95,7 +95,7 @@ func TestNoHome(t *testing.T) {
 	}
 }
 
-// TestImpliedMirrors: the directories that count without a provider_installation block (R-CLI-19).
+// TestImpliedMirrors: the directories that count without a provider_installation block.
 func TestImpliedMirrors(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {

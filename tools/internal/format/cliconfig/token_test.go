@@ -9,7 +9,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 )
 
-// TestTokenVariables: the table of R-CRED-2.
+// TestTokenVariables: in a variable's name, __ stands for a hyphen and _ for a dot.
 func TestTokenVariables(t *testing.T) {
 	t.Parallel()
 	for name, host := range map[string]string{
@@ -32,12 +32,12 @@ func TestTokenVariables(t *testing.T) {
 		}
 	}
 	c := Load(provider.Terraform, linux(nil, "TF_TOKEN_a_example=first", "TF_TOKEN_a.example=second"))
-	if got := c.tokens["a.example"].Reveal(); got != "second" { // R-CRED-4
+	if got := c.tokens["a.example"].Reveal(); got != "second" { // the later one wins
 		t.Errorf("of two variables %q counts", got)
 	}
 }
 
-// TestToken: variable, block, helper (R-CRED-1), and what Explain says after a 401. Nothing says the token itself.
+// TestToken: variable, block, helper, and what Explain says after a 401. Nothing says the token itself.
 func TestToken(t *testing.T) {
 	t.Parallel()
 	s := linux(map[string]string{rc: `

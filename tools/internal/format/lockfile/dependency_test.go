@@ -31,7 +31,7 @@ func locked(t testing.TB, source, version, constraints, hashes string) Locked {
 	return e
 }
 
-// R-LOCK-2 to R-LOCK-5, byte for byte.
+// The file has the tools' header, order and layout, byte for byte.
 func TestFormatDependencyLock(t *testing.T) {
 	t.Parallel()
 	const rest = "# Manual edits may be lost in future updates.\n"

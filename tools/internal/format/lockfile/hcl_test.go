@@ -28,7 +28,7 @@ func labeled(address string) string {
 
 const v100 = `version = "1.0.0"`
 
-// refusedLocks are files that the tools refuse (R-LOCK-6), with a part of the error and its line.
+// refusedLocks are files that the tools refuse, with a part of the error and its line.
 var refusedLocks = []struct {
 	name, text, want string
 	line             int

@@ -10,33 +10,33 @@ import (
 	otaddr "github.com/opentofu/registry-address/v2"
 )
 
-// acceptedAddresses have the form that fact keys and dependency locks use.
+// acceptedAddresses have the form that fact keys and dependency locks use. Only terraform, from 1.16, allows an underscore.
 var acceptedAddresses = []struct {
 	rule   string
 	source string
 	tool   Tool
 	want   string
 }{
-	{"R-ADDR-1", "random", Terraform, "registry.terraform.io/hashicorp/random"},
-	{"R-ADDR-1", "hashicorp/random", Terraform, "registry.terraform.io/hashicorp/random"},
-	{"R-ADDR-1", "registry.acme.dev/acme/widget", Terraform, "registry.acme.dev/acme/widget"},
-	{"R-ADDR-2", "random", OpenTofu, "registry.opentofu.org/hashicorp/random"},
-	{"R-ADDR-2", "registry.terraform.io/acme/widget", OpenTofu, "registry.terraform.io/acme/widget"},
-	{"R-ADDR-3", "terraform", Terraform, "registry.terraform.io/hashicorp/terraform"},
-	{"R-ADDR-6", "Foo/BAR", Terraform, "registry.terraform.io/foo/bar"},
-	{"R-ADDR-6", "ｆｕｌｌ/ｆｕｌｌ", Terraform, "registry.terraform.io/full/full"},
-	{"R-ADDR-6", "straße/ß", Terraform, "registry.terraform.io/straße/ß"},
-	{"R-ADDR-7", "my__team/x", Terraform, "registry.terraform.io/my__team/x"},
-	{"R-ADDR-10", "localhost:8443/a/b", Terraform, "localhost:8443/a/b"},
-	{"R-ADDR-10", "acme.dev:0443/a/b", Terraform, "acme.dev/a/b"},
-	{"R-ADDR-10", "acme.dev:080/a/b", Terraform, "acme.dev:80/a/b"},
-	{"R-ADDR-11", "XN--BCHER-KVA.example/a/b", Terraform, "bücher.example/a/b"},
-	{"R-ADDR-12", "127.0.0.1:8080/a/b", Terraform, "127.0.0.1:8080/a/b"},
-	{"R-ADDR-13", "BÜCHER.example:8443/Plain/Thing", Terraform, "bücher.example:8443/plain/thing"},
-	{"R-ADDR-16", "hashicorp/provider-x", Terraform, "registry.terraform.io/hashicorp/provider-x"},
-	{"R-ADDR-17", "a/opentofu-x", Terraform, "registry.terraform.io/a/opentofu-x"},
-	{"R-ADDR-17", "a/opentofu", OpenTofu, "registry.opentofu.org/a/opentofu"},
-	{"R-ADDR-19", "opentofu.org/builtin/terraform", Terraform, "opentofu.org/builtin/terraform"},
+	{"parts", "random", Terraform, "registry.terraform.io/hashicorp/random"},
+	{"parts", "hashicorp/random", Terraform, "registry.terraform.io/hashicorp/random"},
+	{"parts", "registry.acme.dev/acme/widget", Terraform, "registry.acme.dev/acme/widget"},
+	{"defaults", "random", OpenTofu, "registry.opentofu.org/hashicorp/random"},
+	{"defaults", "registry.terraform.io/acme/widget", OpenTofu, "registry.terraform.io/acme/widget"},
+	{"not built in", "terraform", Terraform, "registry.terraform.io/hashicorp/terraform"},
+	{"normalization", "Foo/BAR", Terraform, "registry.terraform.io/foo/bar"},
+	{"normalization", "ｆｕｌｌ/ｆｕｌｌ", Terraform, "registry.terraform.io/full/full"},
+	{"normalization", "straße/ß", Terraform, "registry.terraform.io/straße/ß"},
+	{"underscore", "my__team/x", Terraform, "registry.terraform.io/my__team/x"},
+	{"port", "localhost:8443/a/b", Terraform, "localhost:8443/a/b"},
+	{"port", "acme.dev:0443/a/b", Terraform, "acme.dev/a/b"},
+	{"port", "acme.dev:080/a/b", Terraform, "acme.dev:80/a/b"},
+	{"punycode", "XN--BCHER-KVA.example/a/b", Terraform, "bücher.example/a/b"},
+	{"host", "127.0.0.1:8080/a/b", Terraform, "127.0.0.1:8080/a/b"},
+	{"Unicode host", "BÜCHER.example:8443/Plain/Thing", Terraform, "bücher.example:8443/plain/thing"},
+	{"prefix terraform-", "hashicorp/provider-x", Terraform, "registry.terraform.io/hashicorp/provider-x"},
+	{"prefix opentofu-", "a/opentofu-x", Terraform, "registry.terraform.io/a/opentofu-x"},
+	{"prefix opentofu-", "a/opentofu", OpenTofu, "registry.opentofu.org/a/opentofu"},
+	{"built in", "opentofu.org/builtin/terraform", Terraform, "opentofu.org/builtin/terraform"},
 }
 
 // refusedAddresses have the part of the message that helps.
@@ -46,38 +46,38 @@ var refusedAddresses = []struct {
 	tool   Tool
 	text   string
 }{
-	{"R-ADDR-1", "", Terraform, "must be in the format"},
-	{"R-ADDR-1", "a/b/c/d", Terraform, "must be in the format"},
-	{"R-ADDR-1", "a//b", Terraform, "must be in the format"},
-	{"R-ADDR-1", "https://acme.dev/a/b", Terraform, "must be in the format"},
-	{"R-ADDR-5", "a/b.c", Terraform, "dots are not allowed"},
-	{"R-ADDR-5", "a/b--c", Terraform, "consecutive dashes"},
-	{"R-ADDR-5", "a/-b", Terraform, "leading or trailing dashes"},
-	{"R-ADDR-5", "a/b\n", Terraform, "letters, digits"},
-	{"R-ADDR-7", "a/my_type", Terraform, "letters, digits"},
-	{"R-ADDR-7", "_team/x", Terraform, "underscores"},
-	{"R-ADDR-7", "my_team/x", OpenTofu, "provider namespace"},
-	{"R-ADDR-8", "a/b。c", Terraform, "which is not allowed"},
-	{"R-ADDR-8", "a。b/c", OpenTofu, "which is not allowed"},
-	{"R-ADDR-8", "a/\u00ad", Terraform, "which is not allowed"},
-	{"R-ADDR-9", "a/*", Terraform, "provider type"},
-	{"R-ADDR-10", "acme.dev:x/a/b", Terraform, "port"},
-	{"R-ADDR-10", "acme.dev:65536/a/b", Terraform, "65535"},
-	{"R-ADDR-11", "xn--bcher-kva.example/a/b", Terraform, "punycode"},
-	{"R-ADDR-12", "a..b/a/b", Terraform, "empty label"},
-	{"R-ADDR-12", "a_b.dev/a/b", Terraform, "hostname"},
-	{"R-ADDR-12", "[::1]/a/b", Terraform, "hostname"},
-	{"R-ADDR-12", "Xn--/a/b", Terraform, "not a valid hostname"},
+	{"parts", "", Terraform, "must be in the format"},
+	{"parts", "a/b/c/d", Terraform, "must be in the format"},
+	{"parts", "a//b", Terraform, "must be in the format"},
+	{"parts", "https://acme.dev/a/b", Terraform, "must be in the format"},
+	{"characters", "a/b.c", Terraform, "dots are not allowed"},
+	{"characters", "a/b--c", Terraform, "consecutive dashes"},
+	{"characters", "a/-b", Terraform, "leading or trailing dashes"},
+	{"characters", "a/b\n", Terraform, "letters, digits"},
+	{"underscore", "a/my_type", Terraform, "letters, digits"},
+	{"underscore", "_team/x", Terraform, "underscores"},
+	{"underscore", "my_team/x", OpenTofu, "provider namespace"},
+	{"normalized to an invalid name", "a/b。c", Terraform, "which is not allowed"},
+	{"normalized to an invalid name", "a。b/c", OpenTofu, "which is not allowed"},
+	{"normalized to an invalid name", "a/\u00ad", Terraform, "which is not allowed"},
+	{"wildcard", "a/*", Terraform, "provider type"},
+	{"port", "acme.dev:x/a/b", Terraform, "port"},
+	{"port", "acme.dev:65536/a/b", Terraform, "65535"},
+	{"punycode", "xn--bcher-kva.example/a/b", Terraform, "punycode"},
+	{"host", "a..b/a/b", Terraform, "empty label"},
+	{"host", "a_b.dev/a/b", Terraform, "hostname"},
+	{"host", "[::1]/a/b", Terraform, "hostname"},
+	{"host", "Xn--/a/b", Terraform, "not a valid hostname"},
 	{"final dot", "registry.terraform.io./hashicorp/random", Terraform, `write "registry.terraform.io"`},
 	{"final dot", "acme.dev.:8443/a/b", Terraform, "ends with a dot"},
-	{"R-ADDR-16", "hashicorp/terraform-provider-random", Terraform, `Did you mean "hashicorp/random"?`},
-	{"R-ADDR-16", "Acme.dev:80/acme/Terraform-Provider-X", Terraform, `Did you mean "acme.dev:80/acme/x"?`},
-	{"R-ADDR-16", "hashicorp/terraform-x", Terraform, `the prefix "terraform-"`},
-	{"R-ADDR-17", "a/opentofu-provider-x", OpenTofu, `Did you mean "a/x"?`},
-	{"R-ADDR-18", "-/aws", Terraform, `write the publisher's, for example "hashicorp/aws"`},
-	{"R-ADDR-18", "acme.dev/-/aws", OpenTofu, "legacy"},
-	{"R-ADDR-19", "terraform.io/builtin/terraform", Terraform, "built into terraform: there is no package to install"},
-	{"R-ADDR-19", "opentofu.org/builtin/terraform", OpenTofu, "built into tofu"},
+	{"prefix terraform-", "hashicorp/terraform-provider-random", Terraform, `Did you mean "hashicorp/random"?`},
+	{"prefix terraform-", "Acme.dev:80/acme/Terraform-Provider-X", Terraform, `Did you mean "acme.dev:80/acme/x"?`},
+	{"prefix terraform-", "hashicorp/terraform-x", Terraform, `the prefix "terraform-"`},
+	{"prefix opentofu-", "a/opentofu-provider-x", OpenTofu, `Did you mean "a/x"?`},
+	{"legacy namespace", "-/aws", Terraform, `write the publisher's, for example "hashicorp/aws"`},
+	{"legacy namespace", "acme.dev/-/aws", OpenTofu, "legacy"},
+	{"built in", "terraform.io/builtin/terraform", Terraform, "built into terraform: there is no package to install"},
+	{"built in", "opentofu.org/builtin/terraform", OpenTofu, "built into tofu"},
 	{"UTF-8", "hashicorp/rand\x80om", Terraform, "not UTF-8"},
 }
 
@@ -110,7 +110,7 @@ func TestParseAddress(t *testing.T) {
 	}
 }
 
-// R-ADDR-13: URLs take the host in punycode, people and paths the one in Unicode. All spellings are one map key.
+// URLs take the host in punycode, people and paths the one in Unicode. All spellings are one map key.
 func TestAddressForms(t *testing.T) {
 	t.Parallel()
 	a := mustAddress(t, "Bücher.Example:8443/plain/thing")
@@ -128,7 +128,7 @@ func TestAddressForms(t *testing.T) {
 	}
 }
 
-// R-ADDR-14: the host sorts in punycode, in which bücher comes after cedar.
+// The host sorts in punycode, in which bücher comes after cedar.
 func TestAddressOrder(t *testing.T) {
 	t.Parallel()
 	want := []string{
@@ -147,7 +147,7 @@ func TestAddressOrder(t *testing.T) {
 	}
 }
 
-// R-ADDR-20: only the implied name terraform is the built-in provider.
+// Only the implied name terraform is the built-in provider.
 func TestImpliedAddress(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {

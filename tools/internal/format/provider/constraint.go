@@ -51,7 +51,7 @@ func ParseOptionalConstraint(text string) (Constraint, error) {
 // String returns the text as it was written, without white space around it. It is empty for Any.
 func (c Constraint) String() string { return c.text }
 
-// Allows reports whether the tools could select v: every term holds, a prerelease is named exactly by one (R-CON-10),
+// Allows reports whether the tools could select v: every term holds, a prerelease is named exactly by one,
 // and v is not 0.0.0.
 func (c Constraint) Allows(v Version) bool { return c.set().Has(v.v) }
 
@@ -141,7 +141,7 @@ var operators = []operator{
 }
 
 // Canonical returns the constraint as the tools write it into a dependency lock: terms sorted, each once, all numbers
-// present (R-CANON-1, R-CANON-2). It is empty for Any.
+// present. It is empty for Any.
 func (c Constraint) Canonical() string {
 	type term struct {
 		order   int // in operators

@@ -20,26 +20,26 @@ func mustConstraint(t testing.TB, text string) Constraint {
 
 // admitted has versions that meet a constraint, and some that do not.
 var admitted = []struct{ rule, constraint, yes, no string }{
-	{"R-CON-3", "1.2", "1.2.0", "1.2.1 1.2.0+m 1.2.0-a"},
-	{"R-CON-3", "!= 1.2.3", "1.2.3+m1 1.2.4 0.1.0", "1.2.3 1.2.3-a"},
-	{"R-CON-3", "> 1.2.3+m", "1.2.4", "1.2.3 1.2.3+z"},
-	{"R-CON-3", ">= 1.2.3+m", "1.2.3 1.2.3+z 9.0.0", "1.2.2"},
-	{"R-CON-3", "<= 1.2.3+m", "1.2.3 1.2.3+a 0.0.1", "1.2.4"},
-	{"R-CON-3", "~> 1.2", "1.2.0 1.9.9", "1.1.9 2.0.0"},
-	{"R-CON-3", "~> 1.2.3", "1.2.3 1.2.9", "1.2.2 1.3.0"},
-	{"R-CON-3", "~> 1.2-pre", "1.2.0 1.9.9", "1.2.0-pre 2.0.0"},
-	{"R-CON-3", "!= 1.4.0, >= 1.7.1, <= 1.8.0", "1.7.1 1.8.0", "1.4.0 1.8.1"},
-	{"R-CON-8", "~> 1", "1.0.0 1.9.9", "0.9.0 2.0.0 3.0.0"},
-	{"R-CON-9", "~> 1.0", "1.9.9", "2.0.0-rc1"},
-	{"R-CON-10", ">= 2.1.0-beta1", "2.1.0", "2.1.0-beta1"},
-	{"R-CON-10", ">= 2.0.0, 2.1.0-beta1", "2.1.0-beta1", "2.1.0 2.0.0 2.1.0-beta2"},
-	{"R-CON-10", "2.1.0-beta1+m", "2.1.0-beta1+m", "2.1.0-beta1"},
-	{"R-CON-10", "< 2.0.0, 2.1.0-beta1", "", "2.1.0-beta1 1.0.0"},
-	{"R-CON-10", "~> 2.0, != 2.0.1-alpha1, 2.0.1-alpha2", "2.0.1-alpha2", "2.0.1-alpha1 2.0.0"},
-	{"R-CON-10", "", "1.0.0 0.0.1 1.0.0+m", "1.0.0-a"},
-	{"R-CON-11", "", "0.0.0+x", "0.0.0"},
-	{"R-CON-11", "0.0.0", "", "0.0.0 0.0.0+x"},
-	{"R-CON-11", ">= 0.0.0", "0.0.0+x 0.0.1", "0.0.0"},
+	{"operators", "1.2", "1.2.0", "1.2.1 1.2.0+m 1.2.0-a"},
+	{"operators", "!= 1.2.3", "1.2.3+m1 1.2.4 0.1.0", "1.2.3 1.2.3-a"},
+	{"operators", "> 1.2.3+m", "1.2.4", "1.2.3 1.2.3+z"},
+	{"operators", ">= 1.2.3+m", "1.2.3 1.2.3+z 9.0.0", "1.2.2"},
+	{"operators", "<= 1.2.3+m", "1.2.3 1.2.3+a 0.0.1", "1.2.4"},
+	{"operators", "~> 1.2", "1.2.0 1.9.9", "1.1.9 2.0.0"},
+	{"operators", "~> 1.2.3", "1.2.3 1.2.9", "1.2.2 1.3.0"},
+	{"operators", "~> 1.2-pre", "1.2.0 1.9.9", "1.2.0-pre 2.0.0"},
+	{"operators", "!= 1.4.0, >= 1.7.1, <= 1.8.0", "1.7.1 1.8.0", "1.4.0 1.8.1"},
+	{"~> with one number", "~> 1", "1.0.0 1.9.9", "0.9.0 2.0.0 3.0.0"},
+	{"prerelease of the next major", "~> 1.0", "1.9.9", "2.0.0-rc1"},
+	{"prerelease", ">= 2.1.0-beta1", "2.1.0", "2.1.0-beta1"},
+	{"prerelease", ">= 2.0.0, 2.1.0-beta1", "2.1.0-beta1", "2.1.0 2.0.0 2.1.0-beta2"},
+	{"prerelease", "2.1.0-beta1+m", "2.1.0-beta1+m", "2.1.0-beta1"},
+	{"prerelease", "< 2.0.0, 2.1.0-beta1", "", "2.1.0-beta1 1.0.0"},
+	{"prerelease", "~> 2.0, != 2.0.1-alpha1, 2.0.1-alpha2", "2.0.1-alpha2", "2.0.1-alpha1 2.0.0"},
+	{"prerelease", "", "1.0.0 0.0.1 1.0.0+m", "1.0.0-a"},
+	{"0.0.0", "", "0.0.0+x", "0.0.0"},
+	{"0.0.0", "0.0.0", "", "0.0.0 0.0.0+x"},
+	{"0.0.0", ">= 0.0.0", "0.0.0+x 0.0.1", "0.0.0"},
 }
 
 func TestAllows(t *testing.T) {
@@ -77,23 +77,23 @@ func TestNaming(t *testing.T) {
 
 // refusedConstraints have the advice of the error.
 var refusedConstraints = []struct{ rule, text, advice string }{
-	{"R-CON-2", "1.0 - 2.0", "missing comma"},
-	{"R-CON-3", "==1", `operator "=="`},
-	{"R-CON-3", "=> 1", `did you mean ">="?`},
-	{"R-CON-3", "^1", `operator "^"`},
-	{"R-CON-3", "~1", `operator "~"`},
-	{"R-CON-4", ">=  1.2", "only one space"},
-	{"R-CON-4", ">\t1", ""},
-	{"R-CON-5", "1.2.3.4", "three"},
-	{"R-CON-5", "~> v1.2", `a "v" prefix should not be used`},
-	{"R-CON-5", "1.*", "wildcard"},
-	{"R-CON-5", "latest", "latest"},
-	{"R-CON-6", " \t\n", "omit version"},
-	{"R-CON-6", ">= 1,", ""},
-	{"R-CON-6", ">= 1 < 2", "missing comma"},
-	{"R-CON-6", "1 || 2", "missing comma"},
-	{"R-VER-5", ">= 1.0, < 99999999999999999999", "too large"},
-	{"R-VER-5", "9223372036854775808", "9223372036854775808"},
+	{"commas", "1.0 - 2.0", "missing comma"},
+	{"operators", "==1", `operator "=="`},
+	{"operators", "=> 1", `did you mean ">="?`},
+	{"operators", "^1", `operator "^"`},
+	{"operators", "~1", `operator "~"`},
+	{"spaces", ">=  1.2", "only one space"},
+	{"spaces", ">\t1", ""},
+	{"version syntax", "1.2.3.4", "three"},
+	{"version syntax", "~> v1.2", `a "v" prefix should not be used`},
+	{"version syntax", "1.*", "wildcard"},
+	{"version syntax", "latest", "latest"},
+	{"missing part", " \t\n", "omit version"},
+	{"missing part", ">= 1,", ""},
+	{"missing part", ">= 1 < 2", "missing comma"},
+	{"missing part", "1 || 2", "missing comma"},
+	{"64 bits", ">= 1.0, < 99999999999999999999", "too large"},
+	{"64 bits", "9223372036854775808", "9223372036854775808"},
 }
 
 func TestParseConstraintRefuses(t *testing.T) {
@@ -107,18 +107,18 @@ func TestParseConstraintRefuses(t *testing.T) {
 
 // forms has the text that keys a fact, the canonical one, and the only version that can meet the constraint.
 var forms = []struct{ rule, text, key, canonical, exact string }{
-	{"R-CON-2", "\t>=1.0 ,\n< 2 ", ">=1.0 ,\n< 2", ">= 1.0.0, < 2.0.0", ""},
-	{"R-CANON-3", "< 2, > 1", "< 2, > 1", "> 1.0.0, < 2.0.0", ""},
-	{"R-CANON-3", "1.2", "1.2", "1.2.0", "1.2.0"},
-	{"R-CANON-3", "~> 1.3", "~> 1.3", "~> 1.3", ""},
-	{"R-CANON-3", "~> 1-beta", "~> 1-beta", "~> 1.0-beta", ""},
-	{"R-CANON-3", "~> 1.0, ~> 1.0.0", "~> 1.0, ~> 1.0.0", "~> 1.0.0, ~> 1.0", ""},
-	{"R-CANON-3", ">= 1.10, >= 1.9", ">= 1.10, >= 1.9", ">= 1.9.0, >= 1.10.0", ""},
-	{"R-CANON-3", "1.0.0+b, 1.0.0+a, 1.0.0", "1.0.0+b, 1.0.0+a, 1.0.0", "1.0.0, 1.0.0+a, 1.0.0+b", ""},
-	{"R-CANON-3", ">= 2.0, >= 2.0.0", ">= 2.0, >= 2.0.0", ">= 2.0.0", ""},
-	{"R-CANON-1", "!= 1, < 1, <= 1, ~> 1, ~> 1.0.0, = 1, >= 1, > 1", "!= 1, < 1, <= 1, ~> 1, ~> 1.0.0, = 1, >= 1, > 1",
+	{"commas", "\t>=1.0 ,\n< 2 ", ">=1.0 ,\n< 2", ">= 1.0.0, < 2.0.0", ""},
+	{"canonical", "< 2, > 1", "< 2, > 1", "> 1.0.0, < 2.0.0", ""},
+	{"canonical", "1.2", "1.2", "1.2.0", "1.2.0"},
+	{"canonical", "~> 1.3", "~> 1.3", "~> 1.3", ""},
+	{"canonical", "~> 1-beta", "~> 1-beta", "~> 1.0-beta", ""},
+	{"canonical", "~> 1.0, ~> 1.0.0", "~> 1.0, ~> 1.0.0", "~> 1.0.0, ~> 1.0", ""},
+	{"canonical", ">= 1.10, >= 1.9", ">= 1.10, >= 1.9", ">= 1.9.0, >= 1.10.0", ""},
+	{"canonical", "1.0.0+b, 1.0.0+a, 1.0.0", "1.0.0+b, 1.0.0+a, 1.0.0", "1.0.0, 1.0.0+a, 1.0.0+b", ""},
+	{"canonical", ">= 2.0, >= 2.0.0", ">= 2.0, >= 2.0.0", ">= 2.0.0", ""},
+	{"order", "!= 1, < 1, <= 1, ~> 1, ~> 1.0.0, = 1, >= 1, > 1", "!= 1, < 1, <= 1, ~> 1, ~> 1.0.0, = 1, >= 1, > 1",
 		"> 1.0.0, >= 1.0.0, 1.0.0, ~> 1.0.0, ~> 1.0, <= 1.0.0, < 1.0.0, != 1.0.0", ""},
-	{"R-CANON-2", "~> 1.2.3-b+m, != 1-a+n", "~> 1.2.3-b+m, != 1-a+n", "!= 1.0.0-a+n, ~> 1.2.3-b+m", ""},
+	{"spelling", "~> 1.2.3-b+m, != 1-a+n", "~> 1.2.3-b+m, != 1-a+n", "!= 1.0.0-a+n, ~> 1.2.3-b+m", ""},
 	{"exact", " =03.3 ", "=03.3", "3.3.0", "3.3.0"},
 	{"exact", "= 1-rc1+m", "= 1-rc1+m", "1.0.0-rc1+m", "1.0.0-rc1+m"},
 	{"exact", "1.0, 1.0", "1.0, 1.0", "1.0.0", ""},
@@ -141,7 +141,7 @@ func TestConstraintForms(t *testing.T) {
 	}
 }
 
-// FuzzConstraint compares with both libraries that the tools ask (R-CON-1). The canonical text must mean the same.
+// FuzzConstraint compares with both libraries that the tools ask. The canonical text must mean the same.
 func FuzzConstraint(f *testing.F) {
 	for _, row := range admitted {
 		f.Add(row.constraint, strings.Fields(row.yes + " " + row.no)[0])

@@ -69,7 +69,7 @@ func writeDir(t *testing.T, entries ...entry) string {
 	return dir
 }
 
-// The h1: of a zip, and of what it unpacks to (R-HASH-3 to R-HASH-5). Entries for directories make a difference.
+// The h1: of a zip, and of what it unpacks to. Entries for directories make a difference.
 func TestDirectoryHashes(t *testing.T) {
 	t.Parallel()
 	const (
@@ -113,7 +113,7 @@ func TestDirectoryHashes(t *testing.T) {
 	}
 }
 
-// R-HASH-5: a link to a file counts as that file. The directory itself may be a link.
+// A link to a file counts as that file. The directory itself may be a link.
 func TestHashLinks(t *testing.T) {
 	t.Parallel()
 	want, err := HashDir(writeDir(t, entry{name: "a", content: "x"}, entry{name: "l", content: "x"}))
@@ -147,7 +147,7 @@ func TestHashFiles(t *testing.T) {
 	}
 }
 
-// The real terraform installs a package and locks the h1: of what it unpacked (R-HASH-6, R-HASH-7).
+// The real terraform installs a package and locks the h1: of what it unpacked. A link in the zip becomes a file that holds its target.
 func TestHashAgainstTerraform(t *testing.T) {
 	t.Parallel()
 	terraform := testtools.Terraform(t)

@@ -23,7 +23,7 @@ func ParseVersion(text string) (v Version, err error) {
 	return v, nil
 }
 
-// recoverFromLargeNumber makes an error of the library's panic for a number of more than 64 bits (R-VER-5).
+// recoverFromLargeNumber makes an error of the library's panic for a number of more than 64 bits.
 func recoverFromLargeNumber(text string, err *error) {
 	if recover() != nil {
 		*err = fmt.Errorf("a number in %s is too large", printable.Quote(text, 60))
@@ -36,10 +36,10 @@ func (v Version) String() string { return v.v.String() }
 // IsPrerelease reports whether the version has a prerelease part. Only an exact constraint selects such a version.
 func (v Version) IsPrerelease() bool { return v.v.Prerelease != "" }
 
-// IsUnspecified reports whether the version is plain 0.0.0, which the tools take for no version at all (R-CON-11).
+// IsUnspecified reports whether the version is plain 0.0.0, which the tools take for no version at all.
 func (v Version) IsUnspecified() bool { return v == Version{} }
 
-// Compare orders versions by precedence (R-VER-8 to R-VER-10), and versions of the same precedence by metadata, none
+// Compare orders versions by precedence, and versions of the same precedence by metadata, none
 // first.
 func (v Version) Compare(w Version) int {
 	switch {

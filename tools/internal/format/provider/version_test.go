@@ -16,31 +16,31 @@ func mustVersion(t testing.TB, text string) Version {
 
 // versionTexts have the canonical form; an empty one is an error.
 var versionTexts = []struct{ rule, text, want string }{
-	{"R-VER-1", "1", "1.0.0"},
-	{"R-VER-1", "1.2", "1.2.0"},
-	{"R-VER-1", "01.02", "1.2.0"},
-	{"R-VER-1", "1.2.3.4", ""},
-	{"R-VER-1", "0.0.0", "0.0.0"},
-	{"R-VER-2", "1.2.3-beta..1", "1.2.3-beta..1"},
-	{"R-VER-2", "1.2.3-a-b+c-d.e", "1.2.3-a-b+c-d.e"},
-	{"R-VER-2", "1-beta", "1.0.0-beta"},
-	{"R-VER-2", "1.2.3-a_b", ""},
-	{"R-VER-2", "1.2.3-a/b", ""},
-	{"R-VER-3", "1.2.3-", "1.2.3"},
-	{"R-VER-3", "1.", "1.0.0"},
-	{"R-VER-4", "v1.2.3", ""},
-	{"R-VER-4", " 1.2.3", ""},
-	{"R-VER-4", "1.2.3\n", ""},
-	{"R-VER-4", "=1.2.3", ""},
-	{"R-VER-4", "1.*", ""},
-	{"R-VER-4", "", ""},
-	{"R-VER-4", "1.2.3beta", ""},
-	{"R-VER-5", "18446744073709551615.0.0", "18446744073709551615.0.0"},
-	{"R-VER-5", "18446744073709551616.0.0", ""},
-	{"R-VER-5", "0.0.99999999999999999999-beta", ""},
-	{"R-VER-5", "v99999999999999999999", ""},
-	{"R-VER-5", "000000000000000000000000000001.0.0", "1.0.0"},
-	{"R-VER-5", "1.0.0-99999999999999999999", "1.0.0-99999999999999999999"},
+	{"numbers", "1", "1.0.0"},
+	{"numbers", "1.2", "1.2.0"},
+	{"numbers", "01.02", "1.2.0"},
+	{"numbers", "1.2.3.4", ""},
+	{"numbers", "0.0.0", "0.0.0"},
+	{"suffixes", "1.2.3-beta..1", "1.2.3-beta..1"},
+	{"suffixes", "1.2.3-a-b+c-d.e", "1.2.3-a-b+c-d.e"},
+	{"suffixes", "1-beta", "1.0.0-beta"},
+	{"suffixes", "1.2.3-a_b", ""},
+	{"suffixes", "1.2.3-a/b", ""},
+	{"empty part", "1.2.3-", "1.2.3"},
+	{"empty part", "1.", "1.0.0"},
+	{"invalid", "v1.2.3", ""},
+	{"invalid", " 1.2.3", ""},
+	{"invalid", "1.2.3\n", ""},
+	{"invalid", "=1.2.3", ""},
+	{"invalid", "1.*", ""},
+	{"invalid", "", ""},
+	{"invalid", "1.2.3beta", ""},
+	{"64 bits", "18446744073709551615.0.0", "18446744073709551615.0.0"},
+	{"64 bits", "18446744073709551616.0.0", ""},
+	{"64 bits", "0.0.99999999999999999999-beta", ""},
+	{"64 bits", "v99999999999999999999", ""},
+	{"64 bits", "000000000000000000000000000001.0.0", "1.0.0"},
+	{"64 bits", "1.0.0-99999999999999999999", "1.0.0-99999999999999999999"},
 }
 
 func TestParseVersion(t *testing.T) {
@@ -53,7 +53,7 @@ func TestParseVersion(t *testing.T) {
 	}
 }
 
-// R-VER-8 to R-VER-10: each version is lower than the next.
+// Each version is lower than the next. Unlike in Semantic Versioning, the tools put beta before alpha.1.
 func TestVersionOrder(t *testing.T) {
 	t.Parallel()
 	for _, list := range []string{
@@ -65,7 +65,7 @@ func TestVersionOrder(t *testing.T) {
 		"1.0.0-A 1.0.0-a",
 		"1.0.0-1 1.0.0-1a 1.0.0-a",
 		"0.9.10 0.10.0 1.0.0-x 1.0.0 1.0.1 1.1.0 2.0.0-a 2.0.0 10.0.0",
-		// The tools do not order metadata (R-VER-11). Here it is ordered, so that nothing is left to chance.
+		// The tools do not order metadata. Here it is ordered, so that nothing is left to chance.
 		"1.0.0 1.0.0+1 1.0.0+a 1.0.0+b 1.0.0+a.a 1.0.1",
 	} {
 		texts := strings.Fields(list)
@@ -79,7 +79,7 @@ func TestVersionOrder(t *testing.T) {
 	}
 }
 
-// R-VER-7: metadata is a part of a version's identity.
+// Metadata is a part of a version's identity.
 func TestVersionIdentity(t *testing.T) {
 	t.Parallel()
 	if mustVersion(t, "1") != mustVersion(t, "01.0.0") || mustVersion(t, "1") == mustVersion(t, "1.0.0+a") {
@@ -112,7 +112,7 @@ func TestParsePlatform(t *testing.T) {
 	}
 }
 
-// libraryPanics runs f and reports whether it panicked, as the library does for large numbers (R-VER-5).
+// libraryPanics runs f and reports whether it panicked, as the library does for large numbers.
 func libraryPanics(f func()) (panicked bool) {
 	defer func() { panicked = recover() != nil }()
 	f()

@@ -87,7 +87,7 @@ func files(t testing.TB, dir string) map[string]string {
 	return found
 }
 
-// TestUnpack: the result is what terraform unpacks, with its h1: hash (R-HASH-7), and modes that lock nobody out.
+// TestUnpack: the result is what terraform unpacks, with its h1: hash, and modes that lock nobody out.
 func TestUnpack(t *testing.T) {
 	t.Parallel()
 	path := writeZip(t,

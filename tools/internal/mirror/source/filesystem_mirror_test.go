@@ -43,7 +43,7 @@ func describe(found map[provider.Address][]stored) string {
 	return strings.Join(lines, "; ")
 }
 
-// TestScan is R-FS-1 to R-FS-4 and R-FS-11: one file each, and what it is found as. Empty: it is passed over in
+// TestScan has the packed and the unpacked layout: one file each, and what it is found as. Empty: it is passed over in
 // silence.
 func TestScan(t *testing.T) {
 	t.Parallel()
@@ -53,26 +53,26 @@ func TestScan(t *testing.T) {
 		{"unpacked", "h.example/ns/t/1.0.0/linux_amd64/x", "h.example/ns/t 1.0.0 linux_amd64 unpacked"},
 		{"packed is a directory", "h.example/ns/t/terraform-provider-t_1.0.0_linux_amd64.zip/x", ""},
 		{"another file", "h.example/ns/t/index.json", ""},
-		{"R-FS-2 names are normalised", "H.Example/Ns/T/terraform-provider-t_1.0.0_linux_amd64.zip",
+		{"names are normalised", "H.Example/Ns/T/terraform-provider-t_1.0.0_linux_amd64.zip",
 			"h.example/ns/t 1.0.0 linux_amd64 packed"},
-		{"R-FS-2 versions too", "h.example/ns/t/1.0/linux_amd64/x", "h.example/ns/t 1.0.0 linux_amd64 unpacked"},
-		{"R-FS-2 Unicode host", "bücher.example/ns/t/1.0.0/linux_amd64/x",
+		{"versions too", "h.example/ns/t/1.0/linux_amd64/x", "h.example/ns/t 1.0.0 linux_amd64 unpacked"},
+		{"Unicode host", "bücher.example/ns/t/1.0.0/linux_amd64/x",
 			"bücher.example/ns/t 1.0.0 linux_amd64 unpacked"},
-		{"R-FS-2 punycode host", "xn--bcher-kva.example/ns/t/1.0.0/linux_amd64/x", ""},
-		{"R-FS-2 port", "localhost:8443/ns/t/1.0.0/linux_amd64/x", "localhost:8443/ns/t 1.0.0 linux_amd64 unpacked"},
-		{"R-FS-2 not a version", "h.example/ns/t/latest/linux_amd64/x", ""},
-		{"R-FS-2 space around a name", "h.example/ ns/t/1.0.0/linux_amd64/x", ""},
-		{"R-FS-3 case", "h.example/ns/t/Terraform-Provider-T_1.0.0-RC1_Linux_AMD64.ZIP",
+		{"punycode host", "xn--bcher-kva.example/ns/t/1.0.0/linux_amd64/x", ""},
+		{"port", "localhost:8443/ns/t/1.0.0/linux_amd64/x", "localhost:8443/ns/t 1.0.0 linux_amd64 unpacked"},
+		{"not a version", "h.example/ns/t/latest/linux_amd64/x", ""},
+		{"space around a name", "h.example/ ns/t/1.0.0/linux_amd64/x", ""},
+		{"case", "h.example/ns/t/Terraform-Provider-T_1.0.0-RC1_Linux_AMD64.ZIP",
 			"h.example/ns/t 1.0.0-rc1 linux_amd64 packed"},
-		{"R-FS-3 further fields", "h.example/ns/t/terraform-provider-t_1.0.0_linux_amd64_x_y.zip",
+		{"further fields", "h.example/ns/t/terraform-provider-t_1.0.0_linux_amd64_x_y.zip",
 			"h.example/ns/t 1.0.0 linux_amd64 packed"},
-		{"R-FS-3 too few fields", "h.example/ns/t/terraform-provider-t_1.0.0_linux.zip", ""},
-		{"R-FS-3 v", "h.example/ns/t/terraform-provider-t_v1.0.0_linux_amd64.zip", ""},
-		{"R-FS-4 white space", "h.example/ns/t/1.0.0/linux_am d64/x", ""},
-		{"R-FS-4 free parts", "h.example/ns/t/1.0.0/_/x", "h.example/ns/t 1.0.0 other unpacked"},
-		{"R-FS-4 a platform that no registry has", "h.example/ns/t/terraform-provider-t_1.0.0_my-os_amd64.zip",
+		{"too few fields", "h.example/ns/t/terraform-provider-t_1.0.0_linux.zip", ""},
+		{"v", "h.example/ns/t/terraform-provider-t_v1.0.0_linux_amd64.zip", ""},
+		{"white space", "h.example/ns/t/1.0.0/linux_am d64/x", ""},
+		{"free parts", "h.example/ns/t/1.0.0/_/x", "h.example/ns/t 1.0.0 other unpacked"},
+		{"a platform that no registry has", "h.example/ns/t/terraform-provider-t_1.0.0_my-os_amd64.zip",
 			"h.example/ns/t 1.0.0 other packed"},
-		{"R-FS-11 legacy namespace", "h.example/-/t/1.0.0/linux_amd64/x", ""},
+		{"legacy namespace", "h.example/-/t/1.0.0/linux_amd64/x", ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
@@ -84,7 +84,7 @@ func TestScan(t *testing.T) {
 	}
 }
 
-// TestLinks is R-FS-5: the root may be a link, the last level may be links, and nothing between.
+// TestLinks: the root may be a link, the last level may be links, and nothing between.
 func TestLinks(t *testing.T) {
 	t.Parallel()
 	const zip, unpacked = "h.example/ns/t/terraform-provider-t_1.0.0_linux_amd64.zip",
@@ -158,7 +158,7 @@ func TestFilesystemRefused(t *testing.T) {
 		{"of the CLI configuration", "mirror/" + widget + "/terraform-provider-widget_1.2.0_linux_amd64.zip", block,
 			func(*world) *fact.Request { return followed() },
 			fact.BadConfig, []string{"machine-local", "filesystem_mirror"}},
-		{"R-CLI-20 implied", ".terraform.d/plugins/" + widget + "/terraform-provider-widget_1.2.0_linux_amd64.zip",
+		{"implied", ".terraform.d/plugins/" + widget + "/terraform-provider-widget_1.2.0_linux_amd64.zip",
 			"", func(*world) *fact.Request { return followed() },
 			fact.BadConfig, []string{"machine-local"}},
 	} {

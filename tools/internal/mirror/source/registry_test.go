@@ -182,7 +182,7 @@ func TestProtocols(t *testing.T) {
 	wantError(t, err, fact.WrongProtocol, "1.2.0 supports no plugin protocol", "Version 1.1.0")
 }
 
-// TestSettings is R-REG-4 and R-CLI-27: only positive integers count, variables win, and no number overflows.
+// TestSettings is R-REG-4 and tofu's registry_protocols: only positive integers count, variables win, and no number overflows.
 func TestSettings(t *testing.T) {
 	t.Parallel()
 	seven, zero := 7, 0
@@ -337,7 +337,7 @@ func TestDocuments(t *testing.T) {
 	}
 }
 
-// TestParseVersions is R-REG-7 and R-SEL-2: the list is returned as it is, with what is no version.
+// TestParseVersions is R-REG-7: the list is returned as it is, with what is no version.
 func TestParseVersions(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {

@@ -40,7 +40,7 @@ func TestRequest(t *testing.T) {
 		{"R-NET-1 http", sources(network("http://m.example/")), "http"},
 		{"password", sources(network("https://u:s3cret@m.example/")), "m.example"},
 		{"no path", sources(fact.Source{Kind: "filesystem_mirror"}), "path is required"},
-		{"R-CLI-15 pattern", sources(fact.Source{Kind: "direct", Exclude: []string{"aws*/x"}}),
+		{"pattern", sources(fact.Source{Kind: "direct", Exclude: []string{"aws*/x"}}),
 			`pattern "aws*/x"`},
 		{"oci with terraform", sources(oci), "does not support the kind"},
 		{"host", hosts("x.dev", "https://x.dev/v1"), ""},

@@ -112,7 +112,7 @@ func TestDefects(t *testing.T) {
 	}
 }
 
-// TestPatterns is R-CLI-16 and R-CLI-18: include and exclude decide who is asked. That a provider may come from
+// TestPatterns: include and exclude decide who is asked. That a provider may come from
 // nowhere is an error that says so.
 func TestPatterns(t *testing.T) {
 	t.Parallel()

@@ -28,17 +28,17 @@ var publishers = map[string]publisher{
 		archive: "terraform_{version}_{os}_{arch}.zip",
 		sums:    "terraform_{version}_SHA256SUMS", signature: "terraform_{version}_SHA256SUMS.sig",
 	},
-	"tofu": { // its .sig is cosign's and no OpenPGP signature (R-TOOL-12)
+	"tofu": { // its .sig is cosign's and no OpenPGP signature
 		index: "https://get.opentofu.org/tofu/api.json", versions: opentofuVersions,
 		dir:     "https://github.com/opentofu/opentofu/releases/download/v{version}/",
 		archive: "tofu_{version}_{os}_{arch}.zip",
 		sums:    "tofu_{version}_SHA256SUMS", signature: "tofu_{version}_SHA256SUMS.gpgsig",
 	},
-	"tflint": { // R-TOOL-20
+	"tflint": { // its files have no version in their names
 		dir:     github("terraform-linters/tflint"),
 		archive: "tflint_{os}_{arch}.zip", sums: "checksums.txt",
 	},
-	"terraform-docs": { // R-TOOL-40
+	"terraform-docs": {
 		dir:     github("terraform-docs/terraform-docs"),
 		archive: "terraform-docs-v{version}-{os}-{arch}.{tar}", sums: "terraform-docs-v{version}.sha256sum",
 	},
@@ -53,7 +53,7 @@ func github(repository string) string {
 var rulesetName = regexp.MustCompile(`^tflint-ruleset/([\w.-]+/(tflint-ruleset-[\w.-]+))$`)
 
 func publisherOf(tool string) (p publisher, ok bool) {
-	if ruleset := rulesetName.FindStringSubmatch(tool); ruleset != nil { // R-TOOL-21
+	if ruleset := rulesetName.FindStringSubmatch(tool); ruleset != nil { // released as tflint is
 		return publisher{dir: github(ruleset[1]), archive: ruleset[2] + "_{os}_{arch}.zip", sums: "checksums.txt"}, true
 	}
 	p, ok = publishers[tool]

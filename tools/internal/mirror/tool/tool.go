@@ -128,7 +128,7 @@ func (o Options) selectVersion(
 }
 
 // Versions lists the releases of a tool; of one without an index, only the latest on GitHub. Versions with metadata are
-// other products (R-TOOL-5).
+// other products.
 func (o Options) Versions(ctx context.Context, name string) ([]string, error) {
 	p, ok := publisherOf(name)
 	if !ok {

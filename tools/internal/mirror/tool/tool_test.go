@@ -168,7 +168,7 @@ func TestFailures(t *testing.T) {
 	fails(t, one("terraform", "1.0.0"), fact.BadResponse, "login page")
 }
 
-// HashiCorp has replaced packages for macOS (R-TOOL-9). The recorded hash wins, until somebody says that the tool may
+// HashiCorp has replaced packages for macOS. The recorded hash wins, until somebody says that the tool may
 // change.
 func TestChangedPackage(t *testing.T) {
 	t.Parallel()

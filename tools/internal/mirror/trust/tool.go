@@ -128,7 +128,7 @@ func (a anchors) toolKeys(r ToolRelease) *ring {
 
 // checkKeyEnd refuses what was signed after the key's end. What was signed before it stays good.
 //
-// Publishers prolong their keys (R-TOOL-16). So once our copy of the primary key has ended, which is at ends, a later
+// Publishers prolong their keys. So once our copy of the primary key has ended, which is at ends, a later
 // signature is only worth a warning.
 func (r ToolRelease) checkKeyEnd(good signature, ends time.Time, v *ToolVerdict) *Refusal {
 	if good.expires.IsZero() || !good.created.After(good.expires) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// stored has the layout of 30ef2001.
+// stored has the layout of format generation 6.
 const stored = `{
   "version": 1,
   "roots": [

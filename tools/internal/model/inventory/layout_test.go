@@ -93,7 +93,7 @@ func after(all ...edit) Inventory {
 	return v
 }
 
-// lineForEach is the layout of 30ef2001.
+// lineForEach is the layout of format generation 6.
 func lineForEach(v Inventory) []byte {
 	text := v.Format()
 	for _, pair := range [][2]string{{",\n      ", ","}, {"\n    }", "}"}, {"\n    ,\n\n", ",\n"}, {"\n    ,\n", ",\n"}} {

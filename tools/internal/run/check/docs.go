@@ -34,8 +34,8 @@ func (s *session) document(ctx context.Context, dir string) (before, after []byt
 	if before, err = os.ReadFile(output); err != nil {
 		return nil, nil, err
 	}
-	// Without a configuration or an output file it would do nothing, and succeed (R-TOOL-41). Neither the lock file nor
-	// the state are there in a test (R-TOOL-44, R-TOOL-45).
+	// Without a configuration or an output file it would do nothing, and succeed. Neither the lock file nor
+	// the state are there in a test.
 	cmd := exec.CommandContext(ctx, s.Program, "--config="+config, "--output-file="+readme, "--lockfile=false",
 		"--output-values=false", "--recursive=false", ".")
 	cmd.Dir, cmd.Env = dir, s.environment()

@@ -76,7 +76,7 @@ func Run(ctx context.Context, target *params.Target, args []string, terminal pro
 	if s.Program, err = target.Runfile(s.Program); err != nil {
 		return 0, err
 	}
-	// Not below TEST_TMPDIR: providers and tflint open a socket, whose path may have 107 characters (R-TOOL-51).
+	// Not below TEST_TMPDIR: providers and tflint open a socket, whose path may have 107 characters.
 	if s.home, err = os.MkdirTemp(process.TempDir(), "tf-"); err != nil {
 		return 0, err
 	}

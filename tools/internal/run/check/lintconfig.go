@@ -16,7 +16,7 @@ import (
 
 var errNoRuleset = errors.New("a ruleset is missing")
 
-// ownLintConfig returns the file that plain tflint reads in a directory. It is empty if there is none (R-TOOL-29).
+// ownLintConfig returns the file that plain tflint reads in a directory. It is empty if there is none.
 func ownLintConfig(dir string) string {
 	for _, name := range []string{".tflint.hcl", ".tflint.json"} {
 		if file := filepath.Join(dir, name); fsutil.Exists(file) {
@@ -27,7 +27,7 @@ func ownLintConfig(dir string) string {
 }
 
 // tflintSettings returns an argument and a variable. They name the configuration for a directory, and the rulesets, which are beside
-// the program as tflint wants them (R-TOOL-26). So is the configuration of the workspace.
+// the program as tflint wants them. So is the configuration of the workspace.
 func (s *session) tflintSettings(own string) (config, rulesets string) {
 	dir := filepath.Dir(s.Program)
 	return "--config=" + cmp.Or(own, filepath.Join(dir, "tflint.hcl")), "TFLINT_PLUGIN_DIR=" + dir
