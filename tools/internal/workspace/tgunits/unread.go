@@ -24,7 +24,7 @@ func warnOfUnread(ctx context.Context, t *buildtree.Tree, units []*unit, stacks 
 		return err
 	}
 	names := slices.Clone(stacks)
-	var computed, sourceless, generating, sources []string
+	var computed, sourceless, generating []string
 	for _, u := range units {
 		isLocked := u.hasLockFile() && !isUntracked[t.Abs(u.lockFile())]
 		if isLocked || u.Settings().ListsProviders || !isDeployed(u.Directory, u.file) {
@@ -41,7 +41,6 @@ func warnOfUnread(ctx context.Context, t *buildtree.Tree, units []*unit, stacks 
 		for _, declaration := range u.included.declarations {
 			names = append(names, u.Path)
 			generating = append(generating, fmt.Sprintf("%s:%d", declaration.File, declaration.Line))
-			sources = append(sources, declaration.Sources...)
 		}
 	}
 	if names = buildtree.Sorted(names); len(names) == 0 {
@@ -62,9 +61,10 @@ func warnOfUnread(ctx context.Context, t *buildtree.Tree, units []*unit, stacks 
 		fmt.Fprintf(&causes, "\n    Stack files, whose units are generated: %s", findings.List(stacks))
 	}
 	findings.Warn("Terragrunt units whose providers may be missing from the mirror: %d (%s).%s\n"+
-		"  Add each provider that they need, with its constraint, as a plain entry to %s, and lock again. For example: %q\n"+
+		"  Add each provider that they need to %s as a plain entry, \"NAMESPACE/TYPE:CONSTRAINT\", and lock again.\n"+
+		"  Take the constraint from their configuration. Under with_mirror, an init that lacks a provider prints its entry.\n"+
 		"  Then end this warning with a line in the BUILD file above them: # %s %s",
-		len(names), findings.List(names), causes.String(), placeOfEntries(t), exampleEntry(sources),
+		len(names), findings.List(names), causes.String(), placeOfEntries(t),
 		buildtree.Spell(buildtree.TerragruntDirective), buildtree.ListedValue)
 	return nil
 }
@@ -74,11 +74,4 @@ func placeOfEntries(t *buildtree.Tree) string {
 		return "mirror of tf.download"
 	}
 	return t.MirrorJSON
-}
-
-func exampleEntry(sources []string) string {
-	if len(sources) > 0 {
-		return sources[0] + ":CONSTRAINT"
-	}
-	return "hashicorp/aws:~> 6.0"
 }
