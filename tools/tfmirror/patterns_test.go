@@ -315,6 +315,41 @@ func TestFragmentsAreNoModules(t *testing.T) {
 	}
 }
 
+// A file that nothing copies makes a module of the directory with the fragments.
+func TestFragmentsInAModuleFollowTheirUnits(t *testing.T) {
+	copies := func(name string) string {
+		return "generate \"a\" {\n  contents = file(find_in_parent_folders(\"common/" + name + ".tf\"))\n}\n"
+	}
+	w := newPatternTeam(t)
+	w.lockFiles = true
+	w.replace("BUILD.bazel", "    mirror_json", "    lock_files = True,\n    mirror_json")
+	w.write("common/tags.tf", "locals {}\n")
+	for _, name := range []string{"gadget", "sprocket", "widget"} {
+		w.write("common/"+name+".tf", needs(name, ">= 1.0"))
+	}
+	for _, name := range []string{"gadget", "sprocket"} {
+		w.publish(name, "1.0.0")
+		w.publish(name, "2.0.0")
+	}
+	w.write("modules/db/main.tf", needs("widget", "~> 1.0"))
+	w.write("live/root.hcl", copies("widget")+copies("sprocket"))
+	w.unit("live/db", "../../modules/db")
+	w.write("own/main.tf", needs("gadget", "~> 1.0"))
+	w.write("own/terragrunt.hcl", copies("gadget"))
+	w.relock()
+	w.expectMirror("gadget/1.0.0", "sprocket/2.0.0", "widget/1.0.0") // only a fragment requires sprocket
+	if _, err := os.Stat(w.path("common/.terraform.lock.hcl")); err == nil {
+		t.Error("the fragments have a lock file")
+	}
+
+	w.publish("widget", "1.1.0")
+	w.relock("--upgrade")
+	w.expectMirror("gadget/1.0.0", "sprocket/2.0.0", "widget/1.1.0")
+	w.sync(0)
+	w.relock("--upgrade")
+	w.expectMirror("gadget/1.0.0", "sprocket/2.0.0", "widget/1.1.0")
+}
+
 func TestUpgradeByType(t *testing.T) {
 	w := newPatternTeam(t)
 	w.root("prod", "widget", "~> 1.0")

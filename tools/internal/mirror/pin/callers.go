@@ -63,6 +63,11 @@ func callersOfLibraries(in Input) map[*Target][]*Target {
 				callers[library] = append(callers[library], t)
 			}
 		}
+		for _, dir := range t.CopiesFrom {
+			if library := byDir[dir]; library != nil && !slices.Contains(callers[library], t) {
+				callers[library] = append(callers[library], t)
+			}
+		}
 	}
 	return callers
 }

@@ -40,6 +40,9 @@ type Target struct {
 	// Unit is set for the source of a Terragrunt unit, whose Dir is the unit's file. In a Plan, the unit's own module has it too.
 	Unit *Unit
 	peer *Target // of those two the other, which has the same lock file; set in the targets of a Plan
+
+	// CopiesFrom has the directories whose files Terragrunt may copy into this one. It counts as their caller.
+	CopiesFrom []string
 }
 
 // Unmanaged is what BUILD files say about a directory that sync does not manage. Its roots are no targets, and share its versions.

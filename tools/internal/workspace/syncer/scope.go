@@ -85,6 +85,9 @@ func findScope(ctx context.Context, co checkout, r rules, targets []*pin.Target,
 		}
 	}
 	s.targets = append(s.targets, r.units.Targets...)
+	for _, t := range s.targets {
+		t.CopiesFrom = r.units.CopiesFrom[t.LockDir()]
+	}
 	ofPatterns, err := matchedLockFiles(ctx, co, s.targets, matchedDirectories(r, required.lockPatterns))
 	if err != nil {
 		return scope{}, err
@@ -206,7 +209,7 @@ func matchedLockFiles(ctx context.Context, co checkout, targets []*pin.Target, m
 	return append(files, slices.DeleteFunc(ofLibraries, func(name string) bool { return isUntracked[name] })...), err
 }
 
-// calledDirectories returns those that another directory calls, or that a unit has as its source.
+// calledDirectories returns those that another directory calls, or that a unit has as its source or copies files from.
 func calledDirectories(co checkout, targets []*pin.Target) map[string]bool {
 	isCalled := map[string]bool{}
 	for _, t := range targets {
@@ -217,6 +220,9 @@ func calledDirectories(co checkout, targets []*pin.Target) map[string]bool {
 			if dir := t.CalledDir(call, path.Dir(co.mirror.name)); dir != t.Dir {
 				isCalled[dir] = true
 			}
+		}
+		for _, dir := range t.CopiesFrom {
+			isCalled[dir] = true
 		}
 	}
 	return isCalled

@@ -17,7 +17,8 @@ import (
 // included is what Terragrunt files add to the source of a unit.
 type included struct {
 	declarations []config.Declaration
-	hasSource    bool // one of them may supply the source
+	copied       []string // the fragments that they generate files from
+	hasSource    bool     // one of them may supply the source
 }
 
 // sharedFile is one that adds something, and may be included by the units at or below a directory.
@@ -34,10 +35,10 @@ type sharedFiles struct {
 func findShared(t *buildtree.Tree) (shared sharedFiles) {
 	for _, name := range slices.Sorted(maps.Keys(t.TerragruntFiles)) {
 		file, d := t.TerragruntFiles[name], t.Dirs[path.Dir(name)]
-		adds := included{declarations: declarationsOf(t, file), hasSource: file.Source.Line > 0}
+		adds := included{declarations: declarationsOf(t, file), copied: file.Copied, hasSource: file.Source.Line > 0}
 		shared.addDeclared(adds.declarations, t.Tool)
 		isOnlyUnit := config.IsUnitFile(name) && (file.HasInclude || !hasUnitsBelow(d))
-		if isOnlyUnit || !adds.hasSource && len(adds.declarations) == 0 {
+		if isOnlyUnit || !adds.hasSource && len(adds.declarations)+len(adds.copied) == 0 {
 			continue
 		}
 		reach := "."
@@ -74,10 +75,11 @@ func declarationsOf(t *buildtree.Tree, file buildtree.TerragruntFile) (all []con
 
 // includedBy returns what the file of a unit adds by itself, and through its includes.
 func (s sharedFiles) includedBy(t *buildtree.Tree, d *buildtree.Directory, file buildtree.TerragruntFile) included {
-	all := included{declarations: declarationsOf(t, file)}
+	all := included{declarations: declarationsOf(t, file), copied: slices.Clone(file.Copied)}
 	for _, other := range s.all {
 		if _, isReached := buildtree.Below(other.reach, d.Path); isReached && file.HasInclude {
 			all.declarations = append(all.declarations, other.declarations...)
+			all.copied = append(all.copied, other.copied...)
 			all.hasSource = all.hasSource || other.hasSource
 		}
 	}

@@ -27,6 +27,9 @@ type Units struct {
 	Targets        []*pin.Target
 	Declared       []provider.Address // as in config.Options
 	HasUnreadLocks bool               // their versions must stay in the mirror
+
+	// CopiesFrom has the other directories whose files a unit under a pattern may copy, by the directory of the unit.
+	CopiesFrom map[string][]string
 }
 
 // unit is a directory with a Terragrunt configuration that is to be read.
@@ -63,7 +66,7 @@ func isDeployed(d *buildtree.Directory, file buildtree.TerragruntFile) bool {
 // Read reads the units under the directive or a pattern, and warns of those whose providers may be missing from the mirror.
 func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree.Findings) (Units, error) {
 	shared := findShared(t)
-	result := Units{Declared: shared.declared}
+	result := Units{Declared: shared.declared, CopiesFrom: map[string][]string{}}
 	var units []*unit
 	var stacks, unmirrored []string
 	for _, d := range t.All {
@@ -86,6 +89,9 @@ func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree
 			if u.lockErr != nil && !isMatched {
 				findings.Errors = append(findings.Errors, u.lockErr.Error())
 				result.HasUnreadLocks = true
+			}
+			if isMatched {
+				result.CopiesFrom[d.Path] = u.copiesFrom()
 			}
 			units = append(units, u)
 		}
@@ -123,6 +129,15 @@ func (u *unit) lockFile() string { return path.Join(u.Path, buildtree.Dependency
 
 // hasLockFile reports whether the unit has one that Git does not ignore.
 func (u *unit) hasLockFile() bool { return slices.Contains(u.Files, buildtree.DependencyLock) }
+
+func (u *unit) copiesFrom() (dirs []string) {
+	for _, file := range u.included.copied {
+		if dir := path.Dir(file); dir != u.Path {
+			dirs = append(dirs, dir)
+		}
+	}
+	return buildtree.Sorted(dirs)
+}
 
 // isOwnModule reports whether the unit deploys the configuration in its own directory.
 func (u *unit) isOwnModule() bool {
