@@ -11,15 +11,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// AWSSettings are the arguments of a provider "aws" block for StartIsolatedS3. S3.Environ has the rest.
-const AWSSettings = `
-  region                      = "us-east-1"
-  s3_use_path_style           = true
-  skip_credentials_validation = true
-  skip_metadata_api_check     = true
-  skip_requesting_account_id  = true
-`
-
 // hasOnlyLoopback reports whether this process can reach no other machine.
 func hasOnlyLoopback() bool {
 	interfaces, err := net.Interfaces()

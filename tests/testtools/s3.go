@@ -94,6 +94,24 @@ func (s *S3) Environ() []string {
 	}
 }
 
+// Backend returns a terraform block that keeps the state under a key.
+func (s *S3) Backend(key string) string {
+	return fmt.Sprintf(`terraform {
+  backend "s3" {
+    bucket                      = %q
+    key                         = %q
+    region                      = "us-east-1"
+    endpoints                   = { s3 = %q }
+    use_path_style              = true
+    skip_credentials_validation = true
+    skip_metadata_api_check     = true
+    skip_requesting_account_id  = true
+    skip_s3_checksum            = true
+  }
+}
+`, S3Bucket, key, s.URL)
+}
+
 // request returns an empty body for a missing object.
 func (s *S3) request(method, key, body string) (string, error) {
 	request, err := http.NewRequest(method, strings.TrimSuffix(s.URL+"/"+S3Bucket+"/"+key, "/"), strings.NewReader(body))

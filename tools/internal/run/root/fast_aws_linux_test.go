@@ -4,7 +4,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -16,56 +15,21 @@ import (
 
 var awsWithAllTools = flag.Bool("aws.all", false, "run TestFastPlansWithAWS with the oldest terraform and tofu too")
 
-const (
-	awsBucket = `terraform {
-  required_providers {
-    aws = { source = "hashicorp/aws" }
-  }
-}
-provider "aws" {` + testtools.AWSSettings + `}
-provider "aws" {
-  alias = "tagged"
-  default_tags { tags = { team = "platform" } }` + testtools.AWSSettings + `}
-resource "aws_s3_bucket" "it" { bucket = "TWIN" }
-resource "aws_s3_object" "lost" {
-  bucket  = "` + testtools.S3Bucket + `"
-  key     = "TWIN/lost"
-  content = "lost"
-}
-resource "aws_s3_object" "tagged" {
-  provider = aws.tagged
-  bucket   = aws_s3_bucket.it.id
-  key      = "tagged"
-  content  = "one"
-}
-`
-	awsRemoved = `resource "aws_s3_bucket_object" "removed" {
-  bucket  = "` + testtools.S3Bucket + `"
-  key     = "TWIN/removed"
-  content = "removed"
-}
-`
-	awsFound = `resource "aws_s3_object" "found" {
+const awsFound = `resource "aws_s3_object" "found" {
   bucket = "` + testtools.S3Bucket + `"
   key    = "TWIN/found"
 }
 `
-	awsImport   = "import {\nto = aws_s3_object.found\nid = \"" + testtools.S3Bucket + "/TWIN/found\"\n}\n"
-	awsFunction = `output "service" { value = provider::aws::arn_parse(aws_s3_bucket.it.arn).service }`
-)
 
 func TestFastPlansWithAWS(t *testing.T) {
-	binaries, _ := filepath.Glob(testtools.Optional(t, "AWS_MIRROR") + "/*/hashicorp/aws/*/linux_*/terraform-provider-aws*")
-	if len(binaries) == 0 {
-		t.Fatal("AWS_MIRROR lacks hashicorp/aws")
-	}
+	binary := testtools.AWSProvider(t)
 	testtools.WithoutNetwork(t, func(t *testing.T) {
 		for _, variable := range os.Environ() {
 			if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "AWS_") {
 				t.Setenv(name, "")
 			}
 		}
-		test := func(p *project) { testAWS(p, binaries[0]) }
+		test := func(p *project) { testAWS(p, binary) }
 		if *awsWithAllTools {
 			withAllTools(t, test)
 		} else {
@@ -83,7 +47,7 @@ func testAWS(p *project, binary string) {
 	p.useBinary("aws", binary)
 	w := newTwins(p)
 	p.Setenv(fastplan.ModeVariable, "") // this provider needs no override
-	w.writeBoth("main.tf", awsBucket+awsRemoved)
+	w.writeBoth("main.tf", testtools.AWSFirst("TWIN"))
 	// What init would leave, but for a hash that takes seconds in each command.
 	w.write("bare/.terraform.lock.hcl", `provider "`+w.tool.DefaultHost()+`/hashicorp/aws" { version = "1.0.0" }`)
 	w.must(fsutil.Link(w.top+"/plugins", w.checkout+"/bare/.terraform/providers"))
@@ -93,9 +57,9 @@ func testAWS(p *project, binary string) {
 		s3.Delete(w, "twin-"+dir+"/lost")
 		s3.Put(w, "twin-"+dir+"/found", "found")
 	}
-	w.writeBoth("main.tf", strings.Replace(awsBucket, `"one"`, `"two"`, 1)+awsImport)
+	w.writeBoth("main.tf", testtools.AWSSecond("TWIN"))
 	if w.since("1.8") {
-		w.writeBoth("function.tf", awsFunction)
+		w.writeBoth("function.tf", testtools.AWSFunction)
 	}
 	flags := []string{"-generate-config-out=generated.tf"}
 	if w.tool == provider.OpenTofu { // it generates arguments that the provider rejects
