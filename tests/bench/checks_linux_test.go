@@ -2,16 +2,20 @@ package bench
 
 import (
 	"archive/zip"
+	"compress/flate"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -22,23 +26,18 @@ import (
 )
 
 const (
-	awsSource    = "registry.terraform.io/hashicorp/aws"
 	hostPlatform = runtime.GOOS + "_" + runtime.GOARCH
 	parallelism  = 2
 )
 
-// BenchmarkAWS compares `bazel test` of ten modules with plain terraform in initialized directories. $AWS_MIRROR is an unpacked
+var moduleCount = flag.Int("modules", 10, "number of modules in BenchmarkAWS")
+
+// BenchmarkAWS compares `bazel test` of some modules with plain terraform in initialized directories. $AWS_MIRROR is an unpacked
 // filesystem mirror with hashicorp/aws. Memory is the peak sum of resident sets; the Bazel server's is reported separately.
 func BenchmarkAWS(b *testing.B) {
-	mirror := os.Getenv("AWS_MIRROR")
-	binaries, _ := filepath.Glob(filepath.Join(mirror, awsSource, "*", hostPlatform, "terraform-provider-aws*"))
-	if len(binaries) == 0 {
-		b.Skip("AWS_MIRROR is not a mirror with hashicorp/aws")
-	}
-	binary := binaries[len(binaries)-1]
-	m := newMonorepo(b, "aws", binary, filepath.Base(filepath.Dir(filepath.Dir(binary))))
-	modules := m.addModules("aws", 10)
-	plain := b.TempDir() // neither command writes to it, so it stands for ten directories
+	m := newMonorepo(b, "aws", awsProvider(b))
+	modules := m.addModules("aws", *moduleCount)
+	plain := b.TempDir() // neither command writes to it, so it stands for the directories of all modules
 	m.must(os.CopyFS(plain, os.DirFS("testdata/aws")))
 	terraform := func(times int, args ...string) {
 		var group errgroup.Group
@@ -57,12 +56,13 @@ func BenchmarkAWS(b *testing.B) {
 		}
 		return m.bazel("test", args...).Elapsed
 	}
-	terraform(1, "init", "-plugin-dir="+mirror)
+	terraform(1, "init", "-plugin-dir="+m.ws.Path("mirror"))
 	b.ReportMetric(m.bazel("build", "--nobuild", "//aws/...").Elapsed.Seconds(), "fetch-s")
 	server, err := strconv.Atoi(strings.TrimSpace(m.bazel("info", "server_pid").Stdout))
 	m.must(err)
 	for _, check := range []string{"validate", "test"} {
 		b.ReportMetric(bazel(check).Seconds(), check+"-first-s")
+		syscall.Sync() // of the unpacked providers
 		plainSeconds, plainMB := observe(os.Getpid(), b.N, func() { terraform(len(modules), check) })
 		bazelSeconds, bazelMB := observe(server, 3*b.N, func() { bazel(check) })
 		for unit, value := range map[string]float64{
@@ -79,7 +79,7 @@ func BenchmarkAWS(b *testing.B) {
 
 // BenchmarkAnalysis loads and analyzes new modules with three checks each, in a server that has fetched all repositories.
 func BenchmarkAnalysis(b *testing.B) {
-	m := newMonorepo(b, "aws", "testdata/aws/main.tf", "1.0.0") // the provider is never started
+	m := newMonorepo(b, "aws", "testdata/aws/main.tf") // the provider is never started
 	for _, count := range []int{1, 100, 1000} {
 		dir := fmt.Sprint("size", count)
 		m.addModules(dir, count)
@@ -93,21 +93,20 @@ func BenchmarkAnalysis(b *testing.B) {
 // monorepo is a workspace whose filesystem mirror has one binary as a provider of hashicorp.
 type monorepo struct {
 	*testing.B
-	ws      *workspace.Workspace
-	version string
+	ws *workspace.Workspace
 }
 
-func newMonorepo(b *testing.B, name, binary, version string) *monorepo {
+func newMonorepo(b *testing.B, name, binary string) *monorepo {
 	ws := &workspace.Workspace{Bazel: testtools.RequireBazel(b), Dir: b.TempDir(), OutputBase: b.TempDir(), Env: os.Environ()}
 	ws.RepositoryCache, ws.Startup = b.TempDir(), []string{"--max_idle_secs=900"}
-	m := &monorepo{b, ws, version}
+	m := &monorepo{b, ws}
 	b.Cleanup(func() {
 		m.must(errors.Join(ws.Shutdown(context.Background()), workspace.RemoveAll(ws.OutputBase), workspace.RemoveAll(ws.RepositoryCache)))
 	})
 	source, err := filepath.Abs("../..")
 	m.must(err)
 	m.must(ws.Write("MODULE.bazel", workspace.Module{
-		Source: source, Mirror: []string{"hashicorp/" + name + ":" + version}, Register: true,
+		Source: source, Mirror: []string{"hashicorp/" + name + ":1.0.0"}, Register: true,
 		Attrs: []string{fmt.Sprintf("platforms = [%q]", hostPlatform)},
 		Deps: []string{
 			`tf.source(filesystem_mirror = "//mirror:BUILD.bazel")`,
@@ -120,7 +119,7 @@ func newMonorepo(b *testing.B, name, binary, version string) *monorepo {
 	m.must(ws.Write("BUILD.bazel", `exports_files(["tfmirror"])`))
 	m.must(ws.Write("mirror/BUILD.bazel", ""))
 	executable := "terraform-provider-" + name
-	archive := fmt.Sprintf("mirror/registry.terraform.io/hashicorp/%s/%s_%s_%s.zip", name, executable, version, hostPlatform)
+	archive := fmt.Sprintf("mirror/registry.terraform.io/hashicorp/%s/%s_1.0.0_%s.zip", name, executable, hostPlatform)
 	m.pack(binary, executable, ws.Path(archive))
 	return m
 }
@@ -132,13 +131,39 @@ func (m *monorepo) must(err error) {
 	}
 }
 
-// pack writes an uncompressed provider package.
+func (m *monorepo) run(cmd *exec.Cmd) {
+	m.Helper()
+	if out, err := cmd.CombinedOutput(); err != nil {
+		m.Fatalf("%s: %v\n%s", cmd, err, out)
+	}
+}
+
+// awsProvider returns the binary without its debug symbols, as HashiCorp releases it. With them, plain terraform would have a third
+// more to hash in each command.
+func awsProvider(b *testing.B) string {
+	stripped := filepath.Join(b.TempDir(), "aws")
+	if out, err := exec.CommandContext(b.Context(), "strip", "-o", stripped, testtools.AWSProvider(b)).CombinedOutput(); err != nil {
+		b.Fatalf("strip: %v\n%s", err, out)
+	}
+	return stripped
+}
+
+func randomProvider(b *testing.B) string {
+	found, _ := filepath.Glob(filepath.Join(testtools.Providers(b), "*/hashicorp/random/*", hostPlatform, "terraform-provider-*"))
+	if len(found) == 0 {
+		b.Fatal("PROVIDERS lacks hashicorp/random")
+	}
+	return found[0]
+}
+
+// pack writes a provider package.
 func (m *monorepo) pack(binary, name, path string) {
 	in, err := os.Open(binary)
 	m.must(errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o755)))
 	out, err := os.Create(path)
 	m.must(err)
-	archive, header := zip.NewWriter(out), &zip.FileHeader{Name: name}
+	archive, header := zip.NewWriter(out), &zip.FileHeader{Name: name, Method: zip.Deflate}
+	archive.RegisterCompressor(zip.Deflate, func(w io.Writer) (io.WriteCloser, error) { return flate.NewWriter(w, flate.BestSpeed) })
 	header.SetMode(0o755)
 	entry, err := archive.CreateHeader(header)
 	m.must(err)
@@ -151,7 +176,7 @@ func (m *monorepo) addModules(parent string, count int) (labels []string) {
 		dir := fmt.Sprintf("%s/m%d", parent, i)
 		m.must(os.CopyFS(m.ws.Path(dir), os.DirFS("testdata/aws")))
 		m.must(m.ws.Write(dir+"/BUILD.bazel", `load("@rules_tf_mirror//tf:defs.bzl", "tf_module")
-tf_module(name = "module", providers = ["hashicorp/aws:`+m.version+`"])`))
+tf_module(name = "module", providers = ["hashicorp/aws:1.0.0"])`))
 		labels = append(labels, "//"+dir+":module")
 	}
 	return labels
@@ -174,4 +199,8 @@ func observe(pid, runs int, run func()) (seconds, peakMB float64) {
 		}
 	})
 	return time.Since(start).Seconds() / float64(runs), peakMB
+}
+
+func median(times []time.Duration) float64 {
+	return slices.Sorted(slices.Values(times))[len(times)/2].Seconds()
 }

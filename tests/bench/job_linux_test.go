@@ -3,76 +3,92 @@ package bench
 import (
 	"flag"
 	"fmt"
+	"os"
+	"os/exec"
+	"runtime"
+	"strings"
 	"testing"
-	"time"
+
+	"rules_tf_mirror/tests/testtools"
 )
 
 var rootCount = flag.Int("roots", 8, "number of root modules in BenchmarkRootsInFreshJob/many")
 
+const (
+	smallProviders = 10
+	baseBranch     = "base" // the commit before the one that changes all roots
+)
+
 // BenchmarkRootsInFreshJob compares two CI jobs that restore a cache and plan the same root modules of a new clone. Each has
-// hashicorp/aws, ten small providers and a committed lock file. One job runs `terraform init` and `plan`. The other has no Go and
-// no Bazel server, and runs one root, or the workflow of docs/guides/ci.md. Both find terraform installed.
+// hashicorp/aws, ten small providers, a new resource of each, and a committed lock file. One job runs `terraform init` and `plan`,
+// for as many roots at a time as Bazel. The other has no Go and no Bazel server, and runs one root, or the workflow of
+// docs/guides/ci.md. Both find terraform installed.
 //
-//	go test ./tests/bench -run '^$' -bench RootsInFreshJob -benchtime 1x -timeout 30m
+//	unshare -rn go test ./tests/bench -run '^$' -bench RootsInFreshJob -benchtime 1x -timeout 30m
 func BenchmarkRootsInFreshJob(b *testing.B) {
-	c := newComparison(b, *rootCount)
+	c := newChangedRoots(b, *rootCount)
 	recipe := readRecipe(b)
-	for _, job := range []struct {
-		name   string
-		roots  int
-		script string
-	}{
-		{"one", 1, recipe.settings + "bazel run --lockfile_mode=error //" + rootDir(0) + ":tf -- plan -no-color"},
-		{"many", *rootCount, recipe.settings + recipe.build + recipe.plan},
-	} {
-		b.Run(job.name, func(b *testing.B) {
-			c := *c
-			c.B = b
-			plain, bazel := cost{name: "Terraform"}, cost{name: "Bazel"}
-			for b.Loop() {
-				plain.add(c.terraformJob(job.roots))
-				bazel.add(c.bazelJob(job.script, "JOB=0", "JOBS=1", "GITHUB_BASE_REF="+baseBranch))
-			}
-			c.report(job.roots, plain, bazel)
-		})
+	b.Run("one", func(b *testing.B) {
+		c.in(b).compareJobs(1, recipe.settings+"bazel run --lockfile_mode=error //"+rootDir(0)+":tf -- plan -no-color")
+	})
+	b.Run("many", func(b *testing.B) {
+		c.in(b).compareJobs(*rootCount, "JOB=0 JOBS=1 GITHUB_BASE_REF="+baseBranch+"\n"+recipe.settings+recipe.build+recipe.plan)
+	})
+}
+
+func rootDir(i int) string { return fmt.Sprintf("live/r%02d", i) }
+
+// newChangedRoots commits the roots, and then a change of each.
+func newChangedRoots(b *testing.B, roots int) *comparison {
+	c := newComparison(b, fmt.Sprintf("Plan: %d to add", 1+smallProviders))
+	required := c.publish("hashicorp/aws", awsProvider(b))
+	resources := "provider \"aws\" {" + testtools.AWSSettings + "}\nresource \"aws_s3_bucket\" \"it\" { bucket = \"new\" }\n"
+	random := randomProvider(b)
+	for i := range smallProviders {
+		required += c.publish(fmt.Sprint("partner/small", i), random) // after aws by name, as null, random and tls are
+		resources += fmt.Sprintf("resource \"random_pet\" \"pet%d\" { provider = small%[1]d }\n", i)
 	}
-}
-
-// cost is what some jobs have used and done.
-type cost struct {
-	name     string
-	elapsed  time.Duration
-	cpu      time.Duration // user and system time of all their processes
-	read     int64         // bytes, by all their processes
-	restored int64         // bytes of the compressed cache
-	requests int
-	plans    int
-}
-
-func (c *cost) add(job cost) {
-	c.elapsed += job.elapsed
-	c.cpu += job.cpu
-	c.read += job.read
-	c.restored += job.restored
-	c.requests += job.requests
-	c.plans += job.plans
-}
-
-// report prints the means of an iteration.
-func (c *comparison) report(roots int, plain, bazel cost) {
-	table := "\n| | Cache | Read | CPU time | Time | Speedup |\n|---|---|---|---|---|---|"
-	n := float64(c.N)
-	for _, total := range []cost{plain, bazel} {
-		if total.plans != roots*c.N {
-			c.Errorf("%s made %d plans, want %d", total.name, total.plans, roots*c.N)
-		}
-		if total.requests != 0 {
-			c.Errorf("%s sent %d requests", total.name, total.requests)
-		}
-		table += fmt.Sprintf("\n| %s | %.0f MB | %.0f MB | %.1f s | %.1f s | %.2f |",
-			total.name, float64(total.restored)/1e6/n, float64(total.read)/1e6/n,
-			total.cpu.Seconds()/n, total.elapsed.Seconds()/n, plain.elapsed.Seconds()/total.elapsed.Seconds())
+	c.must(c.ws.Write(rootDir(0)+"/main.tf", "terraform {\n  backend \"local\" {}\n  required_providers {\n"+required+"  }\n}\n"+resources))
+	c.savePlugins("", rootDir(0))
+	for i := 1; i < roots; i++ {
+		c.must(os.CopyFS(c.ws.Path(rootDir(i)), os.DirFS(c.ws.Path(rootDir(0)))))
 	}
-	c.Log(table)
+	c.install("")
+	c.bazel("run", "//:sync")
+	c.bazel("build", "--nobuild", "//...")
+	c.saveDownloads()
+
+	c.run(exec.Command("git", "-C", c.ws.Dir, "branch", baseBranch))
+	for i := range roots {
+		c.must(c.ws.Append(rootDir(i)+"/main.tf", "output \"pet\" { value = random_pet.pet0.id }\n"))
+	}
+	c.must(c.ws.Commit(c.Context()))
+	return c
+}
+
+// compareJobs plans the first roots with terraform, and with a script that calls Bazel.
+func (c *comparison) compareJobs(roots int, script string) {
+	var dirs []string
+	for i := range roots {
+		dirs = append(dirs, rootDir(i))
+	}
+	atOnce := max(runtime.NumCPU(), min(2*runtime.NumCPU(), 4)) // the default of //:roots
+	loop := fmt.Sprintf(`echo %s | xargs -n 1 -P %d sh -c 'cd "$0" && terraform init -no-color && terraform plan -no-color -lock=false'`,
+		strings.Join(dirs, " "), atOnce)
+	var plain, bazel load
+	for c.Loop() {
+		theirs := c.newRunner(task{hasLockFiles: true})
+		plain.add(theirs.measure(theirs.restorePlugins()+theirs.withPlugins()+loop, roots))
+		theirs.close()
+
+		ours := c.newRunner(task{hasLockFiles: true})
+		bazel.add(ours.measure(ours.restoreDownloads()+script, roots))
+		ours.close()
+	}
+	plain.report(c.B, "plain")
+	bazel.report(c.B, "bazel")
+	c.ReportMetric(float64(c.plugins.bytes)/1e6, "plain-cache-MB")
+	c.ReportMetric(float64(c.downloads.bytes)/1e6, "bazel-cache-MB")
+	c.ReportMetric(plain.elapsed.Seconds()/bazel.elapsed.Seconds(), "speedup")
 	c.ReportMetric(0, "ns/op")
 }

@@ -4,7 +4,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"testing"
 	"time"
 
@@ -15,7 +14,7 @@ import (
 // the medians.
 func BenchmarkOwnCheck(b *testing.B) {
 	conftest := testtools.Optional(b, "CONFTEST")
-	m := newMonorepo(b, "aws", "testdata/aws/main.tf", "1.0.0") // the provider is never started
+	m := newMonorepo(b, "aws", "testdata/aws/main.tf") // the provider is never started
 	m.must(os.CopyFS(m.ws.Path("live"), os.DirFS("testdata/aws")))
 	m.must(os.Symlink(conftest, m.ws.Path("live/conftest")))
 	m.must(m.ws.Write("live/policy.rego", "package main\n\ndeny contains \"no\" if input.resource.aws_db_instance.forbidden\n"))
@@ -39,9 +38,6 @@ tf_module(name = "live", checks = [":own"], data = [])`))
 		check = append(check, run(filepath.Join(m.ws.Dir, "bazel-bin/live/live.own")))
 		uncached = append(uncached, m.bazel("test", "--nocache_test_results", "//live:live.own").Elapsed)
 		cached = append(cached, m.bazel("test", "//live:live.own").Elapsed)
-	}
-	median := func(times []time.Duration) float64 {
-		return slices.Sorted(slices.Values(times))[len(times)/2].Seconds()
 	}
 	b.ReportMetric(median(alone), "tool-s")
 	b.ReportMetric(median(check)-median(alone), "added-s")

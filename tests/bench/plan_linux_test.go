@@ -3,8 +3,6 @@ package bench
 import (
 	"os"
 	"os/exec"
-	"path/filepath"
-	"slices"
 	"testing"
 	"time"
 
@@ -14,12 +12,8 @@ import (
 // BenchmarkLauncher alternates `bazel run … -- plan` on a warm server with plain `terraform plan` in the same directory,
 // and reports the medians.
 func BenchmarkLauncher(b *testing.B) {
-	binaries, _ := filepath.Glob(filepath.Join(testtools.Providers(b), "*/hashicorp/random/*", hostPlatform, "terraform-provider-*"))
-	if len(binaries) == 0 {
-		b.Fatal("PROVIDERS lacks hashicorp/random")
-	}
 	b.Setenv("CHECKPOINT_DISABLE", "1")
-	m := newMonorepo(b, "random", binaries[0], "1.0.0")
+	m := newMonorepo(b, "random", randomProvider(b))
 	m.must(m.ws.Write("live/main.tf", `resource "random_pet" "it" {}`))
 	m.must(m.ws.Write("live/BUILD.bazel", `load("@rules_tf_mirror//tf:defs.bzl", "tf_module", "tf_root_module")
 tf_module(name = "live")
@@ -39,9 +33,6 @@ tf_root_module(name = "tf", module = ":live")`))
 	for b.Loop() {
 		plain, bazel = append(plain, terraform("plan")), append(bazel, m.bazel("run", "//live:tf", "--", "plan").Elapsed)
 		build = append(build, m.bazel("build", "//live:tf").Elapsed)
-	}
-	median := func(times []time.Duration) float64 {
-		return slices.Sorted(slices.Values(times))[len(times)/2].Seconds()
 	}
 	b.ReportMetric(median(plain), "plain-s")
 	b.ReportMetric(median(bazel)-median(plain), "added-s")
