@@ -31,6 +31,8 @@ var systemBundles = []string{
 type authority struct {
 	pemFile, bundleFile, trustStoreFile string
 
+	emptyDir string // replaces the system's directory of certificates, which git would parse for every connection
+
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
 	leaf *ecdsa.PrivateKey // one key for all leaves: making keys is the slow part
@@ -44,6 +46,10 @@ func newAuthority(dir string) (*authority, error) {
 	a := &authority{
 		pemFile: filepath.Join(dir, "ca.pem"), bundleFile: filepath.Join(dir, "ca-bundle.pem"),
 		trustStoreFile: filepath.Join(dir, "truststore.p12"), issued: map[string]*tls.Certificate{},
+		emptyDir: filepath.Join(dir, "no-certificates"),
+	}
+	if err := mkdir(a.emptyDir); err != nil {
+		return nil, err
 	}
 	keyFile := filepath.Join(dir, "ca-key.pem")
 	err := a.load(keyFile)

@@ -189,7 +189,7 @@ func (r *Registry) Env() []string {
 	p := r.ProxyURL()
 	return []string{
 		"HTTPS_PROXY=" + p, "https_proxy=" + p, "HTTP_PROXY=" + p, "http_proxy=" + p, "ALL_PROXY=", "all_proxy=",
-		"NO_PROXY=", "no_proxy=", "SSL_CERT_FILE=" + r.CAFile(), "GIT_SSL_CAINFO=" + r.CAFile(),
+		"NO_PROXY=", "no_proxy=", "SSL_CERT_FILE=" + r.CAFile(), "GIT_SSL_CAINFO=" + r.CAFile(), "GIT_SSL_CAPATH=" + r.ca.emptyDir,
 	}
 }
 

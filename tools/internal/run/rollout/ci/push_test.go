@@ -173,6 +173,8 @@ func TestSelfManagedGitLab(t *testing.T) {
 	onRunner := func(j Job, variables ...string) Job {
 		p.sh("git -C " + j.Workspace + " remote set-url origin " + strings.Replace(server.URL, "//", "//gitlab-ci-token:read@", 1) + "/origin")
 		p.sh("git -C " + j.Workspace + " config http.proxy ''") // Git would ask the machine's HTTPS_PROXY for loopback too
+		// Git would parse all of the system's certificates for every connection.
+		p.sh("git -C " + j.Workspace + " config http.sslCAPath " + p.TempDir())
 		j.Service = forge.Detect(append(variables, "GITLAB_CI=true", "CI_COMMIT_BRANCH=main", "CI_PROJECT_URL="+server.URL+"/unreachable",
 			"CI_SERVER_TLS_CA_FILE="+authority), forge.Options{})
 		return j
