@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 
 	"go.starlark.net/lib/json"
 	"go.starlark.net/starlark"
@@ -68,9 +69,30 @@ func (i *Interpreter) Load(label string) (starlark.StringDict, error) {
 		}
 		return i.Load(module)
 	}
-	globals, err := starlark.ExecFileOptions(&syntax.FileOptions{}, thread, label, text, i.predeclared())
+	predeclared := i.predeclared()
+	program, err := compile(label, text, predeclared)
+	if err != nil {
+		return nil, explain(err)
+	}
+	globals, err := program.Init(thread, predeclared)
+	globals.Freeze()
 	i.modules[label] = globals
 	return globals, explain(err)
+}
+
+var programs sync.Map // of *starlark.Program, by label and text
+
+// compile shares its results between interpreters, which all predeclare the same names.
+func compile(label, text string, predeclared starlark.StringDict) (*starlark.Program, error) {
+	key := [2]string{label, text}
+	if program, ok := programs.Load(key); ok {
+		return program.(*starlark.Program), nil
+	}
+	_, program, err := starlark.SourceProgramOptions(&syntax.FileOptions{}, label, text, predeclared.Has)
+	if err == nil {
+		programs.Store(key, program)
+	}
+	return program, err
 }
 
 // Call calls a Starlark function. Its arguments are converted by ToStarlark, and its result by ToGo.
