@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/run/stage"
 	"rules_tf_mirror/tools/internal/support/git"
@@ -37,7 +38,14 @@ func (w *team) conflict(args ...string) {
 	}
 }
 
-func TestPinsOfBothSides(t *testing.T) {
+func TestPinsOfBothSides(t *testing.T) { testPinsOfBothSides(t, "merge") }
+
+func TestPinsOfBothSidesInOtherWays(t *testing.T) {
+	testtools.Long(t)
+	testPinsOfBothSides(t, "rebase", "cherry-pick", "merge --squash", "committed")
+}
+
+func testPinsOfBothSides(t *testing.T, ways ...string) {
 	inEachSetup(t, func(w *team) {
 		add := func(dir, name string) {
 			w.publish(name, "1.0.0")
@@ -55,7 +63,7 @@ func TestPinsOfBothSides(t *testing.T) {
 		w.publish("widget", "1.2.0")
 		w.publish("net", "1.2.0")
 		topic := w.git("rev-parse", "HEAD")
-		for _, way := range []string{"merge", "rebase", "cherry-pick", "merge --squash", "committed"} {
+		for _, way := range ways {
 			for _, side := range []string{"--ours", "--theirs"} {
 				w.Log(way, side)
 				command := strings.Fields(strings.Replace(way, "committed", "merge", 1))

@@ -136,13 +136,21 @@ func TestUnknownResults(t *testing.T) {
 	}
 }
 
+// Each call is small, and the loops are short enough. Only the sum of the results is too large.
+func TestLoopBudget(t *testing.T) {
+	testtools.Long(t)
+	t.Parallel()
+	if got := evaluate(t, Table{}, `length([for a in range(1000) : [for b in range(100) : range(1000)]])`); got.IsKnown() {
+		t.Errorf("got %#v", got)
+	}
+}
+
 func TestSizeLimit(t *testing.T) {
 	t.Parallel()
 	const long = `format("%100000s", "")`
 	for call, isKnown := range map[string]bool{
 		`setproduct(range(1000), range(1000), range(1000))`:                       false,
 		`[for a in range(1000) : [for b in range(1000) : [for c in [1, 2] : 1]]]`: false,
-		`[for a in range(1000) : [for b in range(100) : range(1000)]]`:            false,
 		`format("%999999999999s", "a")`:                                           false,
 		`formatlist("%1000000s", range(1000))`:                                    false,
 		`indent(99999999999, "a\nb")`:                                             false,
