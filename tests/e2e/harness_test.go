@@ -126,7 +126,7 @@ toolchain_type(name = "toolchain")
 // environment is what Bazel and the tools get besides the registry's variables.
 func environment(scratch string) []string {
 	env := append([]string{"HOME=" + filepath.Join(scratch, "home"), "PATH=" + os.Getenv("PATH")}, goEnv...)
-	for _, name := range []string{"JAVA_HOME", "TMPDIR", "USE_BAZEL_VERSION", "BAZELISK_HOME"} {
+	for _, name := range []string{"GOGC", "GOMEMLIMIT", "JAVA_HOME", "TMPDIR", "USE_BAZEL_VERSION", "BAZELISK_HOME"} {
 		if value, ok := os.LookupEnv(name); ok {
 			env = append(env, name+"="+value)
 		}

@@ -2,7 +2,7 @@
 // requests reached which host, what the lockfile says, what was fetched, and what the real terraform makes of it.
 //
 // BAZEL names the binary (tests/testtools.Bazel says what else is tried). Every workspace has its own output base.
-// Nothing of the caller's environment reaches Bazel but PATH, the JDK and Go's caches. BAZEL_FLAGS has flags for all
+// Nothing of the caller's environment reaches Bazel but PATH, the JDK, and Go's caches and memory settings. BAZEL_FLAGS has flags for all
 // commands that build, run or query, such as --incompatible_no_implicit_file_export.
 //
 // Starting a server costs more than twenty commands on it. So a test is a story with many steps in one workspace.

@@ -48,7 +48,8 @@ func inspect(bazel string) (Installation, error) {
 		return Installation{}, err
 	}
 	defer RemoveAll(dir)
-	cmd := exec.Command(bazel, "--batch", "--nohome_rc", "--output_base="+dir+"/output", "version", "--announce_rc")
+	args := append(ShortLivedJVM(), "--batch", "--nohome_rc", "--output_base="+dir+"/output", "version", "--announce_rc")
+	cmd := exec.Command(bazel, args...)
 	cmd.Dir = dir
 	out, err := cmd.CombinedOutput()
 	if err != nil {
