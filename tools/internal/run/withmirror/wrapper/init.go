@@ -12,16 +12,18 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/fastplan"
 )
 
-// runInit has these steps:
+// initCommand is an init.
+type initCommand struct{ command }
+
+// run has these steps:
 //
 //  1. Install the modules, because their constraints on providers count too. Then leave out the versions that are not this directory's.
 //  2. Give the lock file this platform's h1: checksums, where it lists the archives.
 //  3. Link the large providers.
 //  4. Run the tool, which does not see those.
 //  5. If it succeeds, lock them. A failed init selects no version.
-func (c command) runInit(ctx context.Context) (int, error) {
-	c, err := c.withModules(ctx)
-	if err != nil {
+func (c initCommand) run(ctx context.Context) (code int, err error) {
+	if c.command, err = c.withModules(ctx); err != nil {
 		return 0, err
 	}
 	if c, err = c.withPins().withPackages(ctx); err != nil {
@@ -33,7 +35,7 @@ func (c command) runInit(ctx context.Context) (int, error) {
 	if err := cmp.Or(c.checkFlags(), c.checkRepeatable()); err != nil { // such as -migrate-state, which writes a state
 		return c.stepAside(ctx, err)
 	}
-	result, err := c.tryInit(ctx)
+	result, err := c.try(ctx)
 	if err == nil && result.code != 0 {
 		c, result, err = c.retryWithMissing(ctx, result)
 	}
@@ -51,7 +53,7 @@ func (c command) runInit(ctx context.Context) (int, error) {
 }
 
 // checkRepeatable refuses an init that reads a pipe. A second attempt would find it empty, and could configure another backend.
-func (c command) checkRepeatable() error {
+func (c initCommand) checkRepeatable() error {
 	for _, f := range c.line.Resolve(c.dir, c.dir).Only("backend-config", "var-file") {
 		if fastplan.IsStream(f.Value) {
 			return fmt.Errorf("-%s is not a regular file", f.Name)
@@ -69,7 +71,7 @@ type initResult struct {
 	errors string
 }
 
-func (c command) tryInit(ctx context.Context) (result initResult, err error) {
+func (c initCommand) try(ctx context.Context) (result initResult, err error) {
 	scratch, err := os.MkdirTemp("", "tfmirror-")
 	if err != nil {
 		return result, fmt.Errorf("%w: %w", errDoubt, err)

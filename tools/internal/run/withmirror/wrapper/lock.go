@@ -19,7 +19,7 @@ import (
 
 // offered returns the packages in the plugin directories of an init, and whether it can install no others. A script may have
 // replaced TF_CLI_ARGS_init, or added to it.
-func (c command) offered() (packages []unpacked.Package, areAll bool) {
+func (c initCommand) offered() (packages []unpacked.Package, areAll bool) {
 	isStandIn := func(f tfcli.Flag) bool { return filepath.Clean(f.Value) == c.EmptyPluginDir() }
 	dirs := slices.DeleteFunc(c.line.Only("plugin-dir"), isStandIn)
 	for _, p := range c.packages() {
@@ -33,11 +33,11 @@ func (c command) offered() (packages []unpacked.Package, areAll bool) {
 }
 
 // keepsLock is true for -lockfile=readonly, and for the values that the tool rejects.
-func (c command) keepsLock() bool { return c.line.Value("lockfile") != "" }
+func (c initCommand) keepsLock() bool { return c.line.Value("lockfile") != "" }
 
 // completeLock adds the h1: checksum of each locked package whose archive has its zh: checksum in the entry, as init does when it
 // downloads the archive. With an unpacked package, it would reject a lock file from another platform.
-func (c command) completeLock(ctx context.Context) error {
+func (c initCommand) completeLock(ctx context.Context) error {
 	lock, err := c.readLock()
 	if err != nil || c.keepsLock() {
 		return err
@@ -60,7 +60,7 @@ func (c command) completeLock(ctx context.Context) error {
 }
 
 // saveLock replaces or adds some entries, and keeps the others. It leaves a file alone that has them already.
-func (c command) saveLock(lock *lockfile.DependencyLock, entries []lockfile.Locked) error {
+func (c initCommand) saveLock(lock *lockfile.DependencyLock, entries []lockfile.Locked) error {
 	isReplaced := func(old lockfile.Locked) bool {
 		return slices.ContainsFunc(entries, func(entry lockfile.Locked) bool { return entry.Provider == old.Provider })
 	}
@@ -82,7 +82,7 @@ type largeProviders struct {
 }
 
 // linkLarge links the large packages that the tool would select, if all of them pass its checks. It returns none with an error.
-func (c command) linkLarge(ctx context.Context) (largeProviders, error) {
+func (c initCommand) linkLarge(ctx context.Context) (largeProviders, error) {
 	offered, areAll := c.offered()
 	if !c.FastPlans || !slices.ContainsFunc(offered, c.isLarge) {
 		return largeProviders{}, nil
@@ -122,7 +122,7 @@ func (c command) linkLarge(ctx context.Context) (largeProviders, error) {
 
 // selects reports whether the tool would select a package: the locked version, or the newest allowed one. A locked provider that the
 // configuration lacks counts, since the state may need it. Terragrunt reads outputs in such a directory, which has only a backend.
-func (c command) selects(p unpacked.Package, offered []unpacked.Package, lock *lockfile.DependencyLock, cfg *config.Configuration) bool {
+func (c initCommand) selects(p unpacked.Package, offered []unpacked.Package, lock *lockfile.DependencyLock, cfg *config.Configuration) bool {
 	if _, hasEntry := lock.Find(p.Source); hasEntry && !c.line.Enabled("upgrade") {
 		return isLocked(lock, p)
 	}
@@ -137,7 +137,7 @@ func (c command) selects(p unpacked.Package, offered []unpacked.Package, lock *l
 }
 
 // checkSelection returns why the tool has to install a selected package itself.
-func (c command) checkSelection(ctx context.Context, p unpacked.Package, lock *lockfile.DependencyLock, cfg *config.Configuration) error {
+func (c initCommand) checkSelection(ctx context.Context, p unpacked.Package, lock *lockfile.DependencyLock, cfg *config.Configuration) error {
 	if _, err := os.Lstat(c.link(p)); err == nil && !c.isLinked(p) {
 		return fmt.Errorf("%s is installed from elsewhere", p.Source)
 	}
@@ -156,7 +156,7 @@ func (c command) checkSelection(ctx context.Context, p unpacked.Package, lock *l
 
 // lockLarge writes the entries that the tool would have written. It fails if their selection no longer holds, because the tool
 // has downloaded a module anew.
-func (c command) lockLarge(ctx context.Context, large largeProviders) error {
+func (c initCommand) lockLarge(ctx context.Context, large largeProviders) error {
 	if len(large.packages) == 0 {
 		return nil
 	}

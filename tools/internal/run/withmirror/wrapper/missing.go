@@ -21,7 +21,7 @@ type need struct {
 
 // lacking returns those of some providers that the mirror cannot serve. It reads the files as init has left them, so it sees
 // generated ones and downloaded modules. A provider that only the state needs has no constraint.
-func (c command) lacking(sources []string) (needs []need) {
+func (c initCommand) lacking(sources []string) (needs []need) {
 	var constraints map[provider.Address]provider.Constraint
 	if cfg, err := config.Read(c.dir, c.options()); err == nil {
 		constraints = cfg.Constraints
@@ -49,7 +49,7 @@ func (c command) lacking(sources []string) (needs []need) {
 }
 
 // explainMissing follows the errors of the tool, which list the plugin directories and name no remedy.
-func (c command) explainMissing(sources []string) {
+func (c initCommand) explainMissing(sources []string) {
 	if len(sources) == 0 || !c.line.Has("plugin-dir") {
 		return
 	}
@@ -70,7 +70,7 @@ func (c command) explainMissing(sources []string) {
 	}
 }
 
-func (c command) describeNeed(n need) string {
+func (c initCommand) describeNeed(n need) string {
 	text := "the mirror lacks " + strings.TrimSpace(n.source.Short(c.Tool)+" "+n.constraint.Canonical())
 	switch {
 	case n.isLocked && n.mayUpgrade:
@@ -82,7 +82,7 @@ func (c command) describeNeed(n need) string {
 }
 
 // refusal says why a provider is unavailable although it has an entry, as without a package for this platform.
-func (c command) refusal(n need) string {
+func (c initCommand) refusal(n need) string {
 	for _, r := range c.Mirror.Refused {
 		version, err := provider.ParseVersion(r.Version)
 		isAllowed := err != nil || n.constraint.Allows(version) // without a version, none could be selected
@@ -93,7 +93,7 @@ func (c command) refusal(n need) string {
 	return ""
 }
 
-func (c command) howToAdd(entries []string) []string {
+func (c initCommand) howToAdd(entries []string) []string {
 	if c.Mirror.MirrorJSON == "" {
 		return slices.Concat([]string{"Add to mirror of tf.download in MODULE.bazel:"}, entries)
 	}

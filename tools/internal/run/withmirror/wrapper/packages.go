@@ -19,7 +19,7 @@ import (
 
 // withPackages returns an init whose plugin directories have the packages that the configuration needs, and those of more providers.
 // Only on demand is there anything to add.
-func (c command) withPackages(ctx context.Context, more ...provider.Address) (command, error) {
+func (c initCommand) withPackages(ctx context.Context, more ...provider.Address) (initCommand, error) {
 	if c.OnDemand == nil {
 		return c, nil
 	}
@@ -37,7 +37,7 @@ func (c command) withPackages(ctx context.Context, more ...provider.Address) (co
 		}
 		c.linkIntoOwnCache(p)
 		if flag := tfcli.Option("plugin-dir", filepath.ToSlash(p.PluginDir)); !slices.Contains(c.line.Flags, flag) {
-			c = c.withFlags(flag)
+			c.command = c.withFlags(flag)
 		}
 	}
 	return c, nil
@@ -76,7 +76,7 @@ func (c command) hasLost(p stage.Package) bool {
 
 // retryWithMissing fetches what a failed init has missed, such as a provider that only the state or a module that the tool has downloaded
 // needs. If that adds a package, it runs init once more.
-func (c command) retryWithMissing(ctx context.Context, failed initResult) (command, initResult, error) {
+func (c initCommand) retryWithMissing(ctx context.Context, failed initResult) (initCommand, initResult, error) {
 	var missing []provider.Address
 	for _, source := range tfcli.Log(failed.errors).UnresolvedProviders() {
 		if a, err := provider.ParseAddress(source, c.Tool); err == nil {
@@ -91,13 +91,13 @@ func (c command) retryWithMissing(ctx context.Context, failed initResult) (comma
 		return c, failed, err
 	}
 	again.explain(again.completeLock(ctx))
-	result, err := again.tryInit(ctx)
+	result, err := again.try(ctx)
 	return again, result, err
 }
 
 // neededPackages returns the package that init would select for each provider, if it saw the whole mirror. The lock file also names
 // most of the providers that only the state needs. The tool reports what cannot be read.
-func (c command) neededPackages(more []provider.Address) (needed []stage.Package) {
+func (c initCommand) neededPackages(more []provider.Address) (needed []stage.Package) {
 	constraints := map[provider.Address]provider.Constraint{}
 	for _, a := range more {
 		constraints[a] = provider.Any
@@ -130,7 +130,7 @@ func (c command) neededPackages(more []provider.Address) (needed []stage.Package
 }
 
 // linkIntoOwnCache adds a package to the plugin cache that with_mirror has put in place of the user's. Parallel inits would race to do so.
-func (c command) linkIntoOwnCache(p unpacked.Package) {
+func (c initCommand) linkIntoOwnCache(p unpacked.Package) {
 	cache := c.environ.Get("TF_PLUGIN_CACHE_DIR")
 	if own, err := unpacked.CacheDir(""); err != nil || cache == "" || !fsutil.IsWithin(own, cache) {
 		return

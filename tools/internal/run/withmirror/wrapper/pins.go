@@ -31,7 +31,7 @@ func Quote(text string) string {
 
 // withPins returns an init that sees only the directory's version of each provider that its lock file lacks. The tool still selects
 // and checks that version itself. While a constraint is unknown, it sees all versions, since it may need another.
-func (c command) withPins() command {
+func (c initCommand) withPins() initCommand {
 	if !c.ServesModules || c.line.Enabled("upgrade") {
 		return c
 	}
@@ -62,7 +62,7 @@ func (c command) withPins() command {
 }
 
 // withOnly takes the other versions of a provider out of the mirror, and with_mirror's flags for them out of InitArguments.
-func (c command) withOnly(a provider.Address, version string) command {
+func (c initCommand) withOnly(a provider.Address, version string) initCommand {
 	isOther := func(p stage.Package) bool { return p.Source == a.String() && p.Version != version }
 	flags := " " + c.environ.Get(InitArguments) + " "
 	for _, pkg := range c.Mirror.Packages {

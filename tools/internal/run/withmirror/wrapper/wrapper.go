@@ -52,7 +52,7 @@ func Run(ctx context.Context, s Settings, args []string, environ process.Env, te
 	}
 	switch {
 	case c.line.Command == "init":
-		return c.runInit(ctx)
+		return initCommand{c}.run(ctx)
 	case c.line.Command == "get":
 		return c.runGet(ctx)
 	case c.FastPlans && fastplan.OnlyReads(c.line):
