@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,6 +20,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/resolve"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 var (
@@ -89,7 +89,7 @@ func (d *deprecatedFlags) apply(o *lock.Options) error {
 	return nil
 }
 
-var configurationFile = regexp.MustCompile(`\.(tf|tofu)(\.json)?$`)
+var configurationFile = lazyregexp.New(`\.(tf|tofu)(\.json)?$`)
 
 // outsideModule reports whether the directory of a file exists and has no configuration.
 func outsideModule(path string) bool {

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -17,6 +16,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
@@ -224,7 +224,7 @@ func (s *syncRun) describeRetained(entry string) string {
 }
 
 // nameInMessage matches the place before a message's first colon, and the words with a slash or a dot inside, such as paths.
-var nameInMessage = regexp.MustCompile(`^\S+: |\S*[/.]\S+`)
+var nameInMessage = lazyregexp.New(`^\S+: |\S*[/.]\S+`)
 
 // abridge shortens a list of messages. Those are alike that have one format, or differ only in names.
 func (s *syncRun) abridge(messages []string) []string {

@@ -6,17 +6,17 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
 var (
-	importLine     = regexp.MustCompile(`(?m)^\s*(?:try-)?import\s+["']?(?:%workspace%/)?([^"'\s]+)`)
-	downloaderFlag = regexp.MustCompile(`(?m)^[^#\n]*\s["']?--(?:experimental_)?downloader_config[= \t]+["']?(?:%workspace%/)?([^"'\s]+)`)
+	importLine     = lazyregexp.New(`(?m)^\s*(?:try-)?import\s+["']?(?:%workspace%/)?([^"'\s]+)`)
+	downloaderFlag = lazyregexp.New(`(?m)^[^#\n]*\s["']?--(?:experimental_)?downloader_config[= \t]+["']?(?:%workspace%/)?([^"'\s]+)`)
 	continuation   = strings.NewReplacer("\\\r\n", "", "\\\n", "")
 )
 

@@ -4,12 +4,12 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
 
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
@@ -66,7 +66,7 @@ func (l *Loader) upwardPathsIn(dir string, except []hcl.Range) (names []string) 
 }
 
 // upwardPath matches a path that begins with "..", and the character that ends it.
-var upwardPath = regexp.MustCompile(`["'\s=/:@](\.\.(?:/[^"'\s$%*?\[{\\;&|)]*)?)([^.\w]|$)`)
+var upwardPath = lazyregexp.New(`["'\s=/:@](\.\.(?:/[^"'\s$%*?\[{\\;&|)]*)?)([^.\w]|$)`)
 
 func upwardPaths(text string) (names []string) {
 	for line := range strings.Lines(text) {

@@ -5,24 +5,24 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // Names of files. Hidden files and editors' copies have none of them.
 var (
 	configurationFile = fileName{
-		regexp.MustCompile(`^[^.].*\.tf(\.json)?$`), regexp.MustCompile(`^[^.].*\.tofu(\.json)?$`),
+		lazyregexp.New(`^[^.].*\.tf(\.json)?$`), lazyregexp.New(`^[^.].*\.tofu(\.json)?$`),
 	}
 	testFile = fileName{
-		regexp.MustCompile(`^[^.].*\.tftest\.(hcl|json)$`), regexp.MustCompile(`^[^.].*\.tofutest\.(hcl|json)$`),
+		lazyregexp.New(`^[^.].*\.tftest\.(hcl|json)$`), lazyregexp.New(`^[^.].*\.tofutest\.(hcl|json)$`),
 	}
-	overrideFile = regexp.MustCompile(`(^|_)override\.(tf|tofu)(\.json)?$`)
+	overrideFile = lazyregexp.New(`(^|_)override\.(tf|tofu)(\.json)?$`)
 )
 
 // GeneratedPrefix begins the names of the files that the rules add to a staged module. The tools read them last, and
@@ -30,7 +30,7 @@ var (
 const GeneratedPrefix = "~bazel_"
 
 // fileName has the patterns of names that both tools read, and that tofu reads too.
-type fileName struct{ both, tofu *regexp.Regexp }
+type fileName struct{ both, tofu *lazyregexp.Regexp }
 
 func (f fileName) matches(name string, tool provider.Tool) bool {
 	return f.both.MatchString(name) || tool == provider.OpenTofu && f.tofu.MatchString(name)

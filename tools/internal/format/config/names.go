@@ -1,14 +1,15 @@
 package config
 
 import (
-	"regexp"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // Names of what tools keep among the sources: their own directories, and state and plans.
 var (
-	toolFile   = regexp.MustCompile(`^\.(terraform|git|bazel-tf)$|^\.tfmirror-|\.tfstate\.d$|^\..*\.lock\.info$`)
-	resultFile = regexp.MustCompile(`\.tfstate((\.\d+)?\.backup)?$|(^|\.)tfplan(\.json)?$`)
+	toolFile   = lazyregexp.New(`^\.(terraform|git|bazel-tf)$|^\.tfmirror-|\.tfstate\.d$|^\..*\.lock\.info$`)
+	resultFile = lazyregexp.New(`\.tfstate((\.\d+)?\.backup)?$|(^|\.)tfplan(\.json)?$`)
 )
 
 // IsToolFile reports whether a base name is that of a working file or directory of terraform, Git or these rules.
@@ -31,9 +32,9 @@ var ToolDirectories = []string{".bazel-tf", ".terraform", ".terragrunt-cache"}
 
 // tf/private/rules/files.bzl has the same names for the default of `data`.
 var (
-	neverData = regexp.MustCompile(`\.tfstate|tfplan(\.json)?$|` +
+	neverData = lazyregexp.New(`\.tfstate|tfplan(\.json)?$|` +
 		`^(plan\.out|\.git|\.terraform\.lock\.hcl|MODULE\.bazel\.lock|tf_inventory\.json|BUILD(\.bazel)?)$`)
-	secretFile = regexp.MustCompile(`\.(tfvars(\.json)?|tfbackend|tfrc|bazelrc|env)$|^\.(env\..*|envrc|netrc|terraformrc|tofurc)$`)
+	secretFile = lazyregexp.New(`\.(tfvars(\.json)?|tfbackend|tfrc|bazelrc|env)$|^\.(env\..*|envrc|netrc|terraformrc|tofurc)$`)
 )
 
 // IsNeverData reports whether a base name may be that of a state or a plan, or is that of a file of Bazel or Git.

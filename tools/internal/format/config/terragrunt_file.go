@@ -2,13 +2,14 @@ package config
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // UnitFiles are the names of a Terragrunt unit's configuration, in the order in which Terragrunt looks for them.
@@ -26,8 +27,8 @@ func MayBeIncluded(name string) bool {
 }
 
 var (
-	terragruntName = regexp.MustCompile(`^[^.].*\.hcl(\.json)?$`)
-	otherHCLName   = regexp.MustCompile(`\.(tftest|tofutest|tfmock|pkr|nomad|tm)\.hcl$`)
+	terragruntName = lazyregexp.New(`^[^.].*\.hcl(\.json)?$`)
+	otherHCLName   = lazyregexp.New(`\.(tftest|tofutest|tfmock|pkr|nomad|tm)\.hcl$`)
 )
 
 // TerragruntFile is what a unit's file, or one that units include, says in literals.
@@ -100,7 +101,7 @@ func plainText(expr hcl.Expression) string {
 	return value.AsString()
 }
 
-var leadingDirectories = regexp.MustCompile(`^(\.{0,2}/)+`)
+var leadingDirectories = lazyregexp.New(`^(\.{0,2}/)+`)
 
 // copiedFiles returns parts/aws.tf for file("../parts/aws.tf"), and for templatefile("${get_repo_root()}/parts/aws.tf", …).
 func copiedFiles(body hcl.Body) (ends []string) {
@@ -135,10 +136,10 @@ type Declaration struct {
 }
 
 var (
-	commentLine    = regexp.MustCompile(`(?m)^[ \t]*(#|//).*$`)
-	requiredStart  = regexp.MustCompile(`required_providers[\s\\":=]*\{`)
-	providerWord   = regexp.MustCompile(`[\w-]+`)
-	providerSource = regexp.MustCompile(`source[\s\\":=]+([\w./-]+)\\?"`)
+	commentLine    = lazyregexp.New(`(?m)^[ \t]*(#|//).*$`)
+	requiredStart  = lazyregexp.New(`required_providers[\s\\":=]*\{`)
+	providerWord   = lazyregexp.New(`[\w-]+`)
+	providerSource = lazyregexp.New(`source[\s\\":=]+([\w./-]+)\\?"`)
 )
 
 // FindDeclaration searches the text of a file, which need not be valid. It returns nil if there is no required_providers.

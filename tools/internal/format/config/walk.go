@@ -10,7 +10,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -20,12 +19,13 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/wantedby"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // IsLocal reports whether a source is a path relative to the calling module (R-MOD-8).
 func IsLocal(source string) bool { return localSource.MatchString(source) }
 
-var localSource = regexp.MustCompile(`^\.\.?[/\\]`)
+var localSource = lazyregexp.New(`^\.\.?[/\\]`)
 
 // root is a root module while its calls are followed.
 type root struct {

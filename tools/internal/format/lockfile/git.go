@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
@@ -18,7 +18,7 @@ import (
 const head = "HEAD"
 
 // Other names can mean a branch of somebody who wants to be the base.
-var fullName = regexp.MustCompile(`^(HEAD|refs/.+|[0-9a-f]{40}|[0-9a-f]{64})$`)
+var fullName = lazyregexp.New(`^(HEAD|refs/.+|[0-9a-f]{40}|[0-9a-f]{64})$`)
 
 // FactsAt returns the facts of an extension in the lockfile at path, as the git revision has it. A revision without the
 // file has none. The error for a revision that the clone lacks has the command that fetches it.

@@ -3,8 +3,9 @@ package lockfile
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // ID names a module extension. It is comparable.
@@ -25,7 +26,7 @@ type ID struct {
 
 // idPattern takes what Bazel reads, which is more than it writes: a single "@", and "/." behind the file. Somebody who
 // forges an entry could use these.
-var idPattern = regexp.MustCompile(`(?s)^@{0,2}([^/@%:]*)//([^%:]*):([^%:]+?)(?:/\.)?%([^%]+)(?:%(.*))?$`)
+var idPattern = lazyregexp.New(`(?s)^@{0,2}([^/@%:]*)//([^%:]*):([^%:]+?)(?:/\.)?%([^%]+)(?:%(.*))?$`)
 
 // ParseID reads what a rule passes as str(Label("//tf:extensions.bzl")) + "%tf_repositories", or a name of a member of
 // "facts".
@@ -65,7 +66,7 @@ func (id ID) inRepo() string {
 }
 
 // moduleRepo matches the repository of a module. Those that extensions generate have more separators: a++extension+b.
-var moduleRepo = regexp.MustCompile(`^([^~+]+)[~+][^~+]*$`)
+var moduleRepo = lazyregexp.New(`^([^~+]+)[~+][^~+]*$`)
 
 // sameExtension reports whether two ids name one extension, perhaps in the words of different releases of Bazel.
 func (id ID) sameExtension(other ID) bool {

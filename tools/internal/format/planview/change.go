@@ -1,15 +1,16 @@
 package planview
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 var (
 	scalar       = stringLiteral.String() + `|-?\d[\w.+-]*`
-	scalarChange = regexp.MustCompile(`^( += |)(` + scalar + `) -> (` + scalar + `)(.*)$`)
-	scalarEntry  = regexp.MustCompile(`^((?:` + token.String() + `) += |)(?:` + scalar + `)(.*)$`)
+	scalarChange = lazyregexp.New(`^( += |)(` + scalar + `) -> (` + scalar + `)(.*)$`)
+	scalarEntry  = lazyregexp.New(`^((?:` + token.String() + `) += |)(?:` + scalar + `)(.*)$`)
 )
 
 // maskChange hides both sides of "a -> b" if either has a secret, as terraform does. The other is usually its previous or next value.

@@ -1,9 +1,9 @@
 package planview
 
 import (
-	"regexp"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/terminal"
 )
 
@@ -13,21 +13,21 @@ var markerStyles = map[rune]terminal.Style{
 
 // highlights has terraform's styles. Each is for the first group of its pattern.
 var highlights = []struct {
-	pattern *regexp.Regexp
+	pattern *lazyregexp.Regexp
 	style   terminal.Style
 }{
-	{regexp.MustCompile(`^ {1,2}# .* (destroyed|replaced)\b[^"]*$`), terminal.BoldRed},
-	{regexp.MustCompile(`^ {1,2}(# (?:[^\s"(]|"(?:[^"\\]|\\.)*")+) `), terminal.Bold},
-	{regexp.MustCompile(`^ *(# \(\d+ unchanged .* hidden\))$`), terminal.Gray},
-	{regexp.MustCompile(` (# forces replacement)$`), terminal.Red},
-	{regexp.MustCompile(`^(?:[^"]|"(?:[^"\\]|\\.)*")* (->) `), terminal.Yellow},
-	{regexp.MustCompile(`^(Error:) `), terminal.BoldRed},
-	{regexp.MustCompile(`^(Warning:) `), terminal.Yellow},
-	{regexp.MustCompile(`^(Plan:) `), terminal.Bold},
-	{regexp.MustCompile(`^(No changes\.|(?:Apply|Destroy) complete!.*|Outputs:$)`), terminal.Green},
+	{lazyregexp.New(`^ {1,2}# .* (destroyed|replaced)\b[^"]*$`), terminal.BoldRed},
+	{lazyregexp.New(`^ {1,2}(# (?:[^\s"(]|"(?:[^"\\]|\\.)*")+) `), terminal.Bold},
+	{lazyregexp.New(`^ *(# \(\d+ unchanged .* hidden\))$`), terminal.Gray},
+	{lazyregexp.New(` (# forces replacement)$`), terminal.Red},
+	{lazyregexp.New(`^(?:[^"]|"(?:[^"\\]|\\.)*")* (->) `), terminal.Yellow},
+	{lazyregexp.New(`^(Error:) `), terminal.BoldRed},
+	{lazyregexp.New(`^(Warning:) `), terminal.Yellow},
+	{lazyregexp.New(`^(Plan:) `), terminal.Bold},
+	{lazyregexp.New(`^(No changes\.|(?:Apply|Destroy) complete!.*|Outputs:$)`), terminal.Green},
 }
 
-var colorCode = regexp.MustCompile("\x1b\\[[0-9;]*m")
+var colorCode = lazyregexp.New("\x1b\\[[0-9;]*m")
 
 // WithoutColors returns a log of a hosted backend as -no-color would have printed it.
 func WithoutColors(log string) string { return colorCode.ReplaceAllString(log, "") }

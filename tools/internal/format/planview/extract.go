@@ -1,8 +1,9 @@
 package planview
 
 import (
-	"regexp"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // part is a section of a plan's text. They appear in this order.
@@ -16,15 +17,15 @@ const (
 	outputs
 )
 
-var headings = map[part]*regexp.Regexp{
-	drift:   regexp.MustCompile(`^Note: Objects have changed outside of \w+$`),
-	actions: regexp.MustCompile(`^\w+ will perform the following actions:$`),
-	totals:  regexp.MustCompile(`^Plan: \d+ to `),
-	outputs: regexp.MustCompile(`^Changes to Outputs:$`),
+var headings = map[part]*lazyregexp.Regexp{
+	drift:   lazyregexp.New(`^Note: Objects have changed outside of \w+$`),
+	actions: lazyregexp.New(`^\w+ will perform the following actions:$`),
+	totals:  lazyregexp.New(`^Plan: \d+ to `),
+	outputs: lazyregexp.New(`^Changes to Outputs:$`),
 }
 
 // traceLine matches what TF_LOG writes.
-var traceLine = regexp.MustCompile(`^\d{4}-\d\d-\d\dT|^\{"@|^  \| `)
+var traceLine = lazyregexp.New(`^\d{4}-\d\d-\d\dT|^\{"@|^  \| `)
 
 // Extract returns the plan in a log. It leaves out progress, diagnostics and the output of other programs, which may quote secrets.
 func Extract(log string) string {
@@ -66,6 +67,6 @@ func headingAfter(current part, text string) part {
 	return current
 }
 
-var emptyLines = regexp.MustCompile(`\n{3,}`)
+var emptyLines = lazyregexp.New(`\n{3,}`)
 
 func tidy(plan string) string { return strings.Trim(emptyLines.ReplaceAllString(plan, "\n\n"), "\n") }

@@ -5,8 +5,9 @@
 package planview
 
 import (
-	"regexp"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // Line is a line of a plan.
@@ -20,8 +21,8 @@ type Line struct {
 }
 
 var (
-	marker        = regexp.MustCompile(`^ *(-/\+|\+/-|\./\+|\+/\.|<=|[-+~.]) `)
-	beginsHeredoc = regexp.MustCompile(`<<-EOT( # forces replacement)?$`)
+	marker        = lazyregexp.New(`^ *(-/\+|\+/-|\./\+|\+/\.|<=|[-+~.]) `)
+	beginsHeredoc = lazyregexp.New(`<<-EOT( # forces replacement)?$`)
 )
 
 // Scanner reads the lines of one text in order. It tells markers from the hyphens of a YAML list in a heredoc.
@@ -62,7 +63,7 @@ func Lines(text string) (lines []Line) {
 	return lines
 }
 
-var resourceHeading = regexp.MustCompile(`^ {1,2}# ((?:[^\s"(]|"(?:[^"\\]|\\.)*")+) `)
+var resourceHeading = lazyregexp.New(`^ {1,2}# ((?:[^\s"(]|"(?:[^"\\]|\\.)*")+) `)
 
 // Address returns the resource whose change begins with this line. It is empty for other lines.
 func (l Line) Address() string {

@@ -6,10 +6,11 @@ import (
 	"encoding/json"
 	"maps"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 const masked = "(sensitive value)"
@@ -21,11 +22,11 @@ const (
 )
 
 var (
-	stringLiteral = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
-	token         = regexp.MustCompile(stringLiteral.String() + `|[\w.-]+`)
-	assignment    = regexp.MustCompile(`^(` + token.String() + `)( +=.*)`)
-	blockHeader   = regexp.MustCompile(`^.{4}(resource|data|action|ephemeral) "`)
-	echoedOutput  = regexp.MustCompile(`^.{8}output += `)
+	stringLiteral = lazyregexp.New(`"(?:[^"\\]|\\.)*"`)
+	token         = lazyregexp.New(stringLiteral.String() + `|[\w.-]+`)
+	assignment    = lazyregexp.New(`^(` + token.String() + `)( +=.*)`)
+	blockHeader   = lazyregexp.New(`^.{4}(resource|data|action|ephemeral) "`)
+	echoedOutput  = lazyregexp.New(`^.{8}output += `)
 )
 
 // The columns in which the names of outputs, and of a resource's own attributes, begin.
@@ -79,7 +80,7 @@ func (s *Secrets) withoutEchoes(lines []Line) (kept []Line) {
 
 const unknown = "(known after apply)"
 
-var opening = regexp.MustCompile(`([{\[(]|<<-EOT)( # .*)?$`)
+var opening = lazyregexp.New(`([{\[(]|<<-EOT)( # .*)?$`)
 
 // opensValue reports whether a value goes on in the next line.
 func opensValue(line Line) bool {

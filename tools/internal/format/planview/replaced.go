@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // addReplaced adds the values that a plan replaces by a secret. After an apply that failed or had -target, terraform_remote_state already
@@ -38,7 +40,7 @@ func (s *Secrets) addReplaced(lines []Line) {
 	}
 }
 
-var scalarSides = regexp.MustCompile(`^(?:(?:` + token.String() + `) += )?(` + scalar + `)(?: -> (` + scalar + `))?`)
+var scalarSides = lazyregexp.New(`^(?:(?:` + token.String() + `) += )?(` + scalar + `)(?: -> (` + scalar + `))?`)
 
 // sides returns the string or number that a line removes, and the one that it adds. Either may be empty.
 func sides(line Line) (before, after string) {

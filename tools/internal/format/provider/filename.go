@@ -1,12 +1,13 @@
 package provider
 
 import (
-	"regexp"
 	"strings"
 	"unicode"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
-var packageName = regexp.MustCompile(`^(.+)_v?([^_]+)_([a-z0-9]+)_([a-z0-9]+)\.zip$`)
+var packageName = lazyregexp.New(`^(.+)_v?([^_]+)_([a-z0-9]+)_([a-z0-9]+)\.zip$`)
 
 // SplitFilename parses <stem>_[v]<version>_<os>_<arch>.zip. The stem is normally terraform-provider-<type>.
 func SplitFilename(name string) (stem, version string, platform Platform, ok bool) {
@@ -36,10 +37,10 @@ func isName(text, punctuation string, limit int) bool {
 const platformWords = `(aix|android|darwin|dragonfly|freebsd|illumos|linux|netbsd|openbsd|plan9|solaris|windows)[-_.]([a-z0-9]+)`
 
 var (
-	wordBoundary   = regexp.MustCompile(`(^|[-_]|\D\.)v?$`)
-	anotherVersion = regexp.MustCompile(`\d\.\d+\.\d`)
-	platformAfter  = regexp.MustCompile(`^[-_.]` + platformWords + `([-_.]|$)`)
-	platformBefore = regexp.MustCompile(`(?:^|[-_.])` + platformWords + `[-_.]v?$`)
+	wordBoundary   = lazyregexp.New(`(^|[-_]|\D\.)v?$`)
+	anotherVersion = lazyregexp.New(`\d\.\d+\.\d`)
+	platformAfter  = lazyregexp.New(`^[-_.]` + platformWords + `([-_.]|$)`)
+	platformBefore = lazyregexp.New(`(?:^|[-_.])` + platformWords + `[-_.]v?$`)
 )
 
 // PlatformInFilename returns the platform of a file whose name has the version, a system and an architecture as adjacent

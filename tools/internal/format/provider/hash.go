@@ -14,7 +14,6 @@ import (
 	"os"
 	slashpath "path"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -22,6 +21,8 @@ import (
 	"github.com/klauspost/compress/flate"
 	"golang.org/x/mod/sumdb/dirhash"
 	"golang.org/x/sync/errgroup"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // The schemes of package hashes that the tools compare.
@@ -57,7 +58,7 @@ func (h Hash) String() string { return h.Scheme + ":" + h.Value }
 // Compared reports whether the tools compare hashes of this scheme at all.
 func (h Hash) Compared() bool { return h.Scheme == SchemeDir || h.Scheme == SchemeZip }
 
-var sha256Pattern = regexp.MustCompile(`^[0-9a-f]{64}$`)
+var sha256Pattern = lazyregexp.New(`^[0-9a-f]{64}$`)
 
 // IsSHA256 reports whether text is a SHA-256 in lower-case hex.
 func IsSHA256(text string) bool { return sha256Pattern.MatchString(text) }

@@ -2,7 +2,8 @@ package provider
 
 import (
 	"fmt"
-	"regexp"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // Platform is a system and a processor, in Go's words, as registries name them. It is comparable.
@@ -12,7 +13,7 @@ type Platform struct {
 }
 
 // platformPattern leaves the lists of systems and processors open: each Go release may add some.
-var platformPattern = regexp.MustCompile(`^([a-z0-9]+)_([a-z0-9]+)$`)
+var platformPattern = lazyregexp.New(`^([a-z0-9]+)_([a-z0-9]+)$`)
 
 // ParsePlatform reads <os>_<arch>, in lower case.
 func ParsePlatform(text string) (Platform, error) {

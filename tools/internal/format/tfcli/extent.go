@@ -1,6 +1,6 @@
 package tfcli
 
-import "regexp"
+import "rules_tf_mirror/tools/internal/support/lazyregexp"
 
 // Extent marks the plans that concern a root as a whole. Code that has lost its state gives one, as does code that has got the
 // state of another root.
@@ -53,7 +53,7 @@ const (
 )
 
 // unmanagedAddress matches data sources, and the ephemeral resources that tofu lists with an action of their own.
-var unmanagedAddress = regexp.MustCompile(`^(module\.[^.\[]+(\[(\d+|"([^"\\]|\\.)*")\])?\.)*(data|ephemeral)\.`)
+var unmanagedAddress = lazyregexp.New(`^(module\.[^.\[]+(\[(\d+|"([^"\\]|\\.)*")\])?\.)*(data|ephemeral)\.`)
 
 // readLosses is Losses for the message Plan. It spares a run of `show -json`, which would start every provider again.
 func readLosses(message []byte) (n int) {

@@ -4,7 +4,8 @@ import (
 	"bytes"
 	"io"
 	"os"
-	"regexp"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // Names that terraform fixes.
@@ -20,9 +21,9 @@ const (
 )
 
 // stateHeader is how both tools begin a state file, encrypted or not. tofu 1.12 indents an encrypted one.
-var stateHeader = regexp.MustCompile(`^\{\s*("version": ?4,\s*"terraform_version"|"serial": ?\d+,\s*"lineage")`)
+var stateHeader = lazyregexp.New(`^\{\s*("version": ?4,\s*"terraform_version"|"serial": ?\d+,\s*"lineage")`)
 
-var encryptedPlanHeader = regexp.MustCompile(`^\{\s*"meta": ?\{\s*"key_provider`)
+var encryptedPlanHeader = lazyregexp.New(`^\{\s*"meta": ?\{\s*"key_provider`)
 
 // IsState reports whether a file is a state, under whatever name.
 func IsState(file string) bool { return stateHeader.Match(readHead(file)) }

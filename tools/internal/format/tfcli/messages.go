@@ -1,9 +1,10 @@
 package tfcli
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // Log is what a command has printed. Messages are not a stable interface, so every match on them is in this package.
@@ -35,7 +36,7 @@ func (l Log) FoundEncryptedState() bool { return l.has("encrypted") }
 // FailsToDecrypt reports whether tofu has no key for a state or a plan, or the wrong one.
 func (l Log) FailsToDecrypt() bool { return strings.Contains(l.unwrapped(), "decryption failed") }
 
-var unsetVariable = regexp.MustCompile(`Failed to request input from user for variable var\.([\w-]+)`)
+var unsetVariable = lazyregexp.New(`Failed to request input from user for variable var\.([\w-]+)`)
 
 // UnsetVariable returns the first variable that tofu needs while loading, and that has no value. It is empty if there is none.
 func (l Log) UnsetVariable() string {
@@ -55,9 +56,9 @@ func (l Log) RefusesStalePlan() bool { return ("\n" + l).has("\nError: Saved pla
 func (l Log) LacksWorkspace() bool { return missingWorkspace.MatchString(l.unwrapped()) }
 
 var (
-	missingWorkspace = regexp.MustCompile(`selected workspace "[^"]*" does not exist|failed to find workspace "|No existing workspaces`)
+	missingWorkspace = lazyregexp.New(`selected workspace "[^"]*" does not exist|failed to find workspace "|No existing workspaces`)
 	// terraform prints these before it calls a provider. After its plan, a hosted backend may go on by itself.
-	beginsChange = regexp.MustCompile(`(?m): (Creating|Modifying|Destroying|Importing|Removing|Forgetting)\b.*\.\.\.|^Action started|^Plan: `)
+	beginsChange = lazyregexp.New(`(?m): (Creating|Modifying|Destroying|Importing|Removing|Forgetting)\b.*\.\.\.|^Action started|^Plan: `)
 )
 
 // BeginsChanges reports whether an apply without -json and -concise has come far enough to change a resource.
@@ -77,11 +78,11 @@ func (l Log) ListsWorkspace(name string) bool {
 }
 
 var (
-	missingFile  = regexp.MustCompile(`no file exists at|Call to function "file\w+" failed: open `)
-	wrongVersion = regexp.MustCompile(`Unsupported (Terraform|OpenTofu) Core version`)
+	missingFile  = lazyregexp.New(`no file exists at|Call to function "file\w+" failed: open `)
+	wrongVersion = lazyregexp.New(`Unsupported (Terraform|OpenTofu) Core version`)
 )
 
-var missingSchema = regexp.MustCompile(
+var missingSchema = lazyregexp.New(
 	`(?i)no schema (available|found)|missing (resource )?schema|does not support (resource type|data source)`)
 
 // LacksSchema reports whether a command has met a type that the provider's schema does not have.
@@ -90,7 +91,7 @@ func (l Log) LacksSchema() bool {
 }
 
 // decoration is what diagnostics have without -no-color.
-var decoration = regexp.MustCompile(`\x1b\[[0-9;]*m|│`)
+var decoration = lazyregexp.New(`\x1b\[[0-9;]*m|│`)
 
 // LacksFile reports whether a function has not found a file.
 func (l Log) LacksFile() bool { return missingFile.MatchString(l.unwrapped()) }
@@ -105,8 +106,8 @@ func (l Log) LacksProvider() bool {
 
 // Errors of terraform_remote_state. Some backends create an empty state at init, which then has no outputs.
 var (
-	missingState  = regexp.MustCompile(`^Unable to find remote state|terraform_remote_state\.\S+\.outputs is object with no attributes`)
-	missingOutput = regexp.MustCompile(`(?s)^Unsupported attribute.*terraform_remote_state\.\S+\.outputs is object.*attribute named\s+"(\S+)"`)
+	missingState  = lazyregexp.New(`^Unable to find remote state|terraform_remote_state\.\S+\.outputs is object with no attributes`)
+	missingOutput = lazyregexp.New(`(?s)^Unsupported attribute.*terraform_remote_state\.\S+\.outputs is object.*attribute named\s+"(\S+)"`)
 )
 
 // MissingInput is what a terraform_remote_state has not found.
@@ -133,7 +134,7 @@ func (l Log) MissingInputs() (missing []MissingInput) {
 	return missing
 }
 
-var missingBucket = regexp.MustCompile(`NoSuchBucket|S3 bucket "[^"]*" does not exist|bucket doesn't exist|ContainerNotFound`)
+var missingBucket = lazyregexp.New(`NoSuchBucket|S3 bucket "[^"]*" does not exist|bucket doesn't exist|ContainerNotFound`)
 
 // LacksBucket reports whether the bucket or the container of a backend does not exist.
 func (l Log) LacksBucket() bool { return missingBucket.MatchString(string(l)) }

@@ -2,18 +2,19 @@ package tfcli
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // A hosted backend gives no JSON for a speculative plan, only the text. Values are indented further than these lines.
 var (
-	colors          = regexp.MustCompile("\x1b\\[[0-9;]*m|\r")
-	resourceHeading = regexp.MustCompile(`(?m)^ {1,2}# ((?:[^\s"]|"(?:[^"\\]|\\.)*")+) (?:\(deposed object \w+\) )?(.+)$`)
-	outputHeading   = regexp.MustCompile(`(?m)^  [-+~] (\S+) += `)
+	colors          = lazyregexp.New("\x1b\\[[0-9;]*m|\r")
+	resourceHeading = lazyregexp.New(`(?m)^ {1,2}# ((?:[^\s"]|"(?:[^"\\]|\\.)*")+) (?:\(deposed object \w+\) )?(.+)$`)
+	outputHeading   = lazyregexp.New(`(?m)^  [-+~] (\S+) += `)
 	// These lines follow the heading of a resource that also changes.
-	headingNote = regexp.MustCompile(`^(?:\n {1,2}# \(.*)+`)
-	planTotals  = regexp.MustCompile(`(?m)^Plan: (?:\d+ to import, )?(\d+ to add, \d+ to change, \d+ to destroy)`)
+	headingNote = lazyregexp.New(`^(?:\n {1,2}# \(.*)+`)
+	planTotals  = lazyregexp.New(`(?m)^Plan: (?:\d+ to import, )?(\d+ to add, \d+ to change, \d+ to destroy)`)
 )
 
 // headingActions maps the text after a heading's address to a Change.Action.

@@ -6,11 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 
 	fastjson "github.com/go-json-experiment/json/v1"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // State is the part of a state file that the rules read.
@@ -72,7 +73,7 @@ func (s State) Version() string {
 // HasResources reports whether the state manages an object.
 func (s State) HasResources() bool { return s.Holds("{") }
 
-var providerAddress = regexp.MustCompile(`provider\["([^"]+)"\]`)
+var providerAddress = lazyregexp.New(`provider\["([^"]+)"\]`)
 
 // Providers returns the sources of the providers that the state's resources belong to.
 func (s State) Providers() (sources []string) {
@@ -102,7 +103,7 @@ func (s State) Addresses() (addresses []string) {
 	return addresses
 }
 
-var instanceKey = regexp.MustCompile(`\[("([^"\\]|\\.)*"|\d+)\]`)
+var instanceKey = lazyregexp.New(`\[("([^"\\]|\\.)*"|\d+)\]`)
 
 // WithoutKeys returns an address without the instance keys of its modules and its resource.
 func WithoutKeys(address string) string { return instanceKey.ReplaceAllString(address, "") }

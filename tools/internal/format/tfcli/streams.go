@@ -1,15 +1,15 @@
 package tfcli
 
-import "regexp"
+import "rules_tf_mirror/tools/internal/support/lazyregexp"
 
 // FirstDiagnostic matches the line with which an error starts, with and without color, and the banner of a crash.
-var FirstDiagnostic = regexp.MustCompile(`(?m)^.*╷|^\n?(Error: |Failed to marshal |!!!!)`)
+var FirstDiagnostic = lazyregexp.New(`(?m)^.*╷|^\n?(Error: |Failed to marshal |!!!!)`)
 
 // FirstResult matches the first line that `plan` prints after its progress and its prompts, with and without color.
-var FirstResult = regexp.MustCompile(`(?m)^\n?(\x1b\[[0-9;]*m)*((Terraform|OpenTofu) (used the selected|will perform|planned)|` +
+var FirstResult = lazyregexp.New(`(?m)^\n?(\x1b\[[0-9;]*m)*((Terraform|OpenTofu) (used the selected|will perform|planned)|` +
 	`No changes\.|Changes to Outputs|Planning failed|Note: |Warning: |╷)`)
 
-var unresolvedProvider = regexp.MustCompile(`Could not (?:retrieve the list of available versions for|resolve) provider (\S+):`)
+var unresolvedProvider = lazyregexp.New(`Could not (?:retrieve the list of available versions for|resolve) provider (\S+):`)
 
 // UnresolvedProviders returns the sources of the providers for which init has found no acceptable version.
 func (l Log) UnresolvedProviders() (sources []string) {

@@ -7,9 +7,10 @@
 package wantedby
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // Kind is the kind of a Reason.
@@ -93,7 +94,7 @@ func (r Reason) IsBelow(call Reason) bool {
 }
 
 // sourceName matches the name of a configuration or test file at the end of a path.
-var sourceName = regexp.MustCompile(`[^/]+\.((tf|tofu)(\.json)?|(tf|tofu)test\.(hcl|json))$`)
+var sourceName = lazyregexp.New(`[^/]+\.((tf|tofu)(\.json)?|(tf|tofu)test\.(hcl|json))$`)
 
 // ByDirectory returns the reason with "*" for the name of its configuration file. The tools read a directory as a whole, so reasons are
 // compared in this form: renaming a file, or moving a block into another, changes no requirement.

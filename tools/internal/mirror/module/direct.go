@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 const supportedSources = "Use a registry, an https archive, git::, hg::, s3::, gcs:: or, with OpenTofu, oci://"
@@ -67,7 +67,7 @@ func (s *Source) readHTTP(g *getterSource) error {
 // hasChecksumFile reports whether an archive's checksum is to be looked up at another URL.
 func hasChecksumFile(u *url.URL) bool { return strings.HasPrefix(u.Query().Get("checksum"), "file:") }
 
-var getterPattern = regexp.MustCompile(`^([A-Za-z0-9]+)::(.+)$`)
+var getterPattern = lazyregexp.New(`^([A-Za-z0-9]+)::(.+)$`)
 
 // cutGetter separates what forces a way of fetching, as in git::https://example.com/net.
 func cutGetter(address string) (getter, rest string) {

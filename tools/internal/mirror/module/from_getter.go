@@ -9,13 +9,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2/hclwrite"
 	"github.com/zclconf/go-cty/cty"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/support/process"
 )
@@ -106,10 +106,10 @@ func oneLine(text string) string { return strings.Join(strings.Fields(text), " "
 
 // What the tools and their cloud SDKs print.
 var (
-	getPreamble     = regexp.MustCompile(`(?s)^.*Could not download module "package".*?source code from "[^"]*": `)
-	getUnauthorized = regexp.MustCompile(`(?i)\b40[13]\b|credential|AccessDenied|unauthorized|authorization`)
-	getNotFound     = regexp.MustCompile(`(?i)\b404\b|NoSuch(Key|Bucket)|not found|doesn't exist|unknown revision`)
-	getTransient    = regexp.MustCompile(`(?i)(code:?|error) (408|429|5\d\d)\b|\bEOF\b|connection reset|handshake timeout|SlowDown`)
+	getPreamble     = lazyregexp.New(`(?s)^.*Could not download module "package".*?source code from "[^"]*": `)
+	getUnauthorized = lazyregexp.New(`(?i)\b40[13]\b|credential|AccessDenied|unauthorized|authorization`)
+	getNotFound     = lazyregexp.New(`(?i)\b404\b|NoSuch(Key|Bucket)|not found|doesn't exist|unknown revision`)
+	getTransient    = lazyregexp.New(`(?i)(code:?|error) (408|429|5\d\d)\b|\bEOF\b|connection reset|handshake timeout|SlowDown`)
 )
 
 func (r *run) getError(said string) error {

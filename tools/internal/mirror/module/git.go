@@ -9,12 +9,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
@@ -111,14 +111,14 @@ func (m *remote) connect(ctx context.Context, dir string, args ...string) (strin
 
 // What git, curl and ssh print, by cause.
 var (
-	stalled = regexp.MustCompile(`Operation too slow|timed out|Timeout was reached`)
+	stalled = lazyregexp.New(`Operation too slow|timed out|Timeout was reached`)
 	// GitHub answers some anonymous requests with 401 under load. Credentials that were rejected are not sent again.
-	transient = regexp.MustCompile(`could not read Username|(returned error:|HTTP) (401|408|429|5\d\d)|RPC failed|early EOF|` +
+	transient = lazyregexp.New(`could not read Username|(returned error:|HTTP) (401|408|429|5\d\d)|RPC failed|early EOF|` +
 		`unexpected disconnect|Empty reply|Connection (reset|closed)|_exchange_identification|Recv failure|SSL_ERROR_SYSCALL|` +
 		`non-properly terminated|Temporary failure in name resolution|transfer closed|HTTP/2 stream`)
-	unauthorized = regexp.MustCompile(`could not read (Username|Password)|Authentication failed|Permission denied|returned error: 40[13]`)
-	notFound     = regexp.MustCompile(`not found|couldn't find remote ref`)
-	noHelper     = regexp.MustCompile(`'(remote-[\w.+-]+)' is not a git command`)
+	unauthorized = lazyregexp.New(`could not read (Username|Password)|Authentication failed|Permission denied|returned error: 40[13]`)
+	notFound     = lazyregexp.New(`not found|couldn't find remote ref`)
+	noHelper     = lazyregexp.New(`'(remote-[\w.+-]+)' is not a git command`)
 )
 
 // gitError gives what git says a kind, and shows one line of it.

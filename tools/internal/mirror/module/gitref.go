@@ -2,20 +2,20 @@ package module
 
 import (
 	"context"
-	"regexp"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
 // commitPattern matches a full commit in a repository with SHA-1 or SHA-256.
-var commitPattern = regexp.MustCompile(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
+var commitPattern = lazyregexp.New(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
 
 var (
 	// revisionPattern matches what only a clone can resolve: an abbreviated commit, git describe output, or v1.0~1.
-	revisionPattern = regexp.MustCompile(`(^|-g)[0-9a-fA-F]{4,64}$|[~^]`)
-	trackingPattern = regexp.MustCompile(`^(?:(?:refs/)?remotes/)?origin(?:/(.+))?$`)
+	revisionPattern = lazyregexp.New(`(^|-g)[0-9a-fA-F]{4,64}$|[~^]`)
+	trackingPattern = lazyregexp.New(`^(?:(?:refs/)?remotes/)?origin(?:/(.+))?$`)
 )
 
 // remoteRefs returns the server's refs that `git checkout ref` could mean in a fresh clone, which is how Terraform

@@ -2,10 +2,10 @@ package module
 
 import (
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
@@ -29,7 +29,7 @@ func Shown(source string) string {
 }
 
 // secretArgument matches names of arguments that may be a login.
-var secretArgument = regexp.MustCompile(`(?i)auth|credential|jwt|key|pass|pwd|secret|signature|token|^(code|sig)$`)
+var secretArgument = lazyregexp.New(`(?i)auth|credential|jwt|key|pass|pwd|secret|signature|token|^(code|sig)$`)
 
 // holdsSecret reports whether a URL has a login. With ssh the user alone is none.
 func holdsSecret(u *url.URL) bool {
@@ -77,8 +77,8 @@ func withoutLogin(address string) string {
 }
 
 var (
-	urls    = regexp.MustCompile(`[A-Za-z][A-Za-z0-9+.-]*://[^\s'"]+`)
-	queries = regexp.MustCompile(`\?[^\s'"]*`)
+	urls    = lazyregexp.New(`[A-Za-z][A-Za-z0-9+.-]*://[^\s'"]+`)
+	queries = lazyregexp.New(`\?[^\s'"]*`)
 )
 
 // hideSecrets removes logins and arguments from the URLs in the output of another program.

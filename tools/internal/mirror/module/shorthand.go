@@ -3,8 +3,9 @@ package module
 import (
 	"cmp"
 	"net/url"
-	"regexp"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // shorthands are the forms of sources without a scheme, in the order in which the tools try them (R-MOD-14).
@@ -26,7 +27,7 @@ func expandShorthand(forced, address string) (getter, found, subdir string) {
 	return forced, address, ""
 }
 
-var scpPattern = regexp.MustCompile(`^git@([^/:]+):([^?]+)(\?.*)?$`)
+var scpPattern = lazyregexp.New(`^git@([^/:]+):([^?]+)(\?.*)?$`)
 
 // readSCP reads git@example.com:acme/net.git.
 func readSCP(address string) (found, subdir string, ok bool) {

@@ -5,12 +5,12 @@ import (
 	"encoding/base64"
 	"net/netip"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/cliconfig"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // HostBlock is a server that the user's CLI configuration declares, in a host or network_mirror block. Its URL may have
@@ -131,8 +131,8 @@ func isLoopback(host string) bool {
 }
 
 var (
-	urlPattern  = regexp.MustCompile(`(?i)(?:[a-z0-9]+::)?[a-z][a-z0-9+]*://(?:[^\s/]*@)?([^\s/?'"]*)(?:\S*[^\s.,:;)'"])?`)
-	pathPattern = regexp.MustCompile(`(?i)(^|[\s'"(=:\[])/\S+|\S*%2f\S*`)
+	urlPattern  = lazyregexp.New(`(?i)(?:[a-z0-9]+::)?[a-z][a-z0-9+]*://(?:[^\s/]*@)?([^\s/?'"]*)(?:\S*[^\s.,:;)'"])?`)
+	pathPattern = lazyregexp.New(`(?i)(^|[\s'"(=:\[])/\S+|\S*%2f\S*`)
 )
 
 // hideText reduces each URL in a text to its host, and removes the block's secrets.

@@ -8,13 +8,13 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"regexp"
 
 	"golang.org/x/net/html"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/client"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // Module is a module of a registry.
@@ -66,7 +66,7 @@ type ModuleLocation struct {
 // ModuleLogin lets the download of an archive use the token of its registry, under the rules for a provider's files.
 type ModuleLogin struct{ registry *server }
 
-var relativeLocation = regexp.MustCompile(`^(/|\.\.?/)`)
+var relativeLocation = lazyregexp.New(`^(/|\.\.?/)`)
 
 // ModuleLocation asks a registry for the location of a version (R-MOD-30, 31).
 func (s *Set) ModuleLocation(ctx context.Context, m Module, version string) (*ModuleLocation, error) {

@@ -8,7 +8,6 @@ import (
 	"math"
 	"net/http"
 	"net/url"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/client"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
@@ -192,7 +192,7 @@ func (s *server) message(body []byte) string {
 	return printable.Short(s.withoutSecrets(strings.Join(reasons, "; ")), 200)
 }
 
-var notFoundPattern = regexp.MustCompile(`(?i)not[ _-]?(be )?found|not exist|n't exist|no such`)
+var notFoundPattern = lazyregexp.New(`(?i)not[ _-]?(be )?found|not exist|n't exist|no such`)
 
 // saysNotFound reports whether each sentence of a message says that there is nothing.
 func saysNotFound(message string) bool {

@@ -3,11 +3,11 @@ package tool
 import (
 	"encoding/json"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // publisher says where the releases of a tool are. {version}, {os} and {arch} stand for those of a file, and {tar} for
@@ -50,7 +50,7 @@ func github(repository string) string {
 
 // rulesetName is the name of a tflint ruleset as a tool. It has the repository on GitHub, which is called like the
 // program.
-var rulesetName = regexp.MustCompile(`^tflint-ruleset/([\w.-]+/(tflint-ruleset-[\w.-]+))$`)
+var rulesetName = lazyregexp.New(`^tflint-ruleset/([\w.-]+/(tflint-ruleset-[\w.-]+))$`)
 
 func publisherOf(tool string) (p publisher, ok bool) {
 	if ruleset := rulesetName.FindStringSubmatch(tool); ruleset != nil { // released as tflint is

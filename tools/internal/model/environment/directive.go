@@ -8,9 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // Keyword is the name of the directive.
@@ -35,7 +36,7 @@ type Pattern struct {
 	Optional bool
 }
 
-var validName = regexp.MustCompile(`^\w[\w.+@-]*$`)
+var validName = lazyregexp.New(`^\w[\w.+@-]*$`)
 
 // Parse reads the value of a directive in the BUILD file of a directory.
 func Parse(dir, text string) (*Directive, error) {

@@ -2,11 +2,12 @@ package environment
 
 import (
 	"path"
-	"regexp"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
-var backendFile = regexp.MustCompile(`\.tfbackend$|((^|[/._-])backends?([/._-].*)?|^state/.*)\.(hcl|conf|config|cfg)$|` +
+var backendFile = lazyregexp.New(`\.tfbackend$|((^|[/._-])backends?([/._-].*)?|^state/.*)\.(hcl|conf|config|cfg)$|` +
 	`(^|[/.])backend([._-][^/]*)?\.tfvars$|^backends/.*\.tfvars$`)
 
 // IsBackendFile reports whether a path looks like that of a file for -backend-config.
@@ -19,7 +20,7 @@ func IsBackendFile(name string) bool {
 // IsVarFile reports whether a path is that of a variable file.
 func IsVarFile(name string) bool { return path.Ext(strings.TrimSuffix(name, ".json")) == ".tfvars" }
 
-var sample = regexp.MustCompile(`(^|[/._-])(example|sample|template)[._-][^/]*$|(^|/)(tests|testdata|examples?|fixtures)/`)
+var sample = lazyregexp.New(`(^|[/._-])(example|sample|template)[._-][^/]*$|(^|/)(tests|testdata|examples?|fixtures)/`)
 
 // HoldsValues reports whether a path looks like that of a variable or backend file, and not like a sample or the input of a test.
 func HoldsValues(name string) bool {

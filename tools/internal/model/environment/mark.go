@@ -2,12 +2,13 @@ package environment
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
 	"github.com/bazelbuild/buildtools/build"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // Mark is the comment above a generated root. It tells the attributes that sync owns from hand-written ones.
@@ -68,7 +69,7 @@ func MarkOfCall(call *build.Rule) Mark {
 	return Mark{}
 }
 
-var defaultRootName = regexp.MustCompile(`^tf(_root)?_*$`)
+var defaultRootName = lazyregexp.New(`^tf(_root)?_*$`)
 
 // HasDefaultName reports whether a name is one that sync gives to a root without environments.
 func HasDefaultName(name string) bool { return defaultRootName.MatchString(name) }

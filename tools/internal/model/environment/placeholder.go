@@ -3,9 +3,10 @@ package environment
 import (
 	"fmt"
 	"path"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // Placeholders.
@@ -18,12 +19,12 @@ const (
 
 var (
 	// directoryPlaceholder matches those that depend on the module's directory. Its group is the index in {path[0]}.
-	directoryPlaceholder = regexp.MustCompile(`\{(?:dir|parent|path(?:\[(\d{1,3})\])?)\}`)
-	anyPlaceholder       = regexp.MustCompile(`\{[^{}]*\}`)
-	namedPlaceholder     = regexp.MustCompile(`\{[\w\[\]-]+\}`)
+	directoryPlaceholder = lazyregexp.New(`\{(?:dir|parent|path(?:\[(\d{1,3})\])?)\}`)
+	anyPlaceholder       = lazyregexp.New(`\{[^{}]*\}`)
+	namedPlaceholder     = lazyregexp.New(`\{[\w\[\]-]+\}`)
 	// blank matches what a template has in place of a value, such as <ACCOUNT>.
-	blank    = regexp.MustCompile(`<[^<>]*>`)
-	ownBlank = regexp.MustCompile(`<[A-Z]+>`)
+	blank    = lazyregexp.New(`<[^<>]*>`)
+	ownBlank = lazyregexp.New(`<[A-Z]+>`)
 )
 
 func checkPlaceholders(all []string) error {

@@ -2,15 +2,15 @@ package environment
 
 import (
 	"path"
-	"regexp"
 	"slices"
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
 
 	"rules_tf_mirror/tools/internal/model/typo"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
-var directiveSyntax = regexp.MustCompile(`^#\s*(?:gazelle:tf_|tf:(?:tf_)?)environments(?:[\s\pZ]+(.*?))?[\s\pZ]*$`)
+var directiveSyntax = lazyregexp.New(`^#\s*(?:gazelle:tf_|tf:(?:tf_)?)environments(?:[\s\pZ]+(.*?))?[\s\pZ]*$`)
 
 // IsRetired reports whether a root in a directory was generated for an environment that no directive describes any more. Sync leaves
 // such a rule for the user to delete. buildFile returns the BUILD file of a directory, or an empty one.

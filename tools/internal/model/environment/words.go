@@ -4,20 +4,21 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // word matches the parts of one word of a directive: quoted texts, and all but white space and quotes between them.
 var (
-	word   = regexp.MustCompile(`(?:"[^"]*"|'[^']*'|[^\s\v\pZ\x{85}"'])+`)
-	quoted = regexp.MustCompile(`"[^"]*"|'[^']*'`)
+	word   = lazyregexp.New(`(?:"[^"]*"|'[^']*'|[^\s\v\pZ\x{85}"'])+`)
+	quoted = lazyregexp.New(`"[^"]*"|'[^']*'`)
 
-	singleQuoted = regexp.MustCompile(`'[^']*'`)
+	singleQuoted = lazyregexp.New(`'[^']*'`)
 	// shellVariable matches what is left of a pipeline's command line, rather than any dollar sign in a value.
-	shellVariable = regexp.MustCompile(`(?i)\$[{(]+\w*[})]*|\$\w*(env|stage|workspace)\w*`)
+	shellVariable = lazyregexp.New(`(?i)\$[{(]+\w*[})]*|\$\w*(env|stage|workspace)\w*`)
 )
 
 // splitWords splits the value of a directive at white space outside quotes. Unlike in a shell, a backslash is an

@@ -26,7 +26,6 @@ import (
 	"net/url"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -35,6 +34,7 @@ import (
 	"rules_tf_mirror/tools/internal/model/environment"
 	"rules_tf_mirror/tools/internal/model/stateaddr"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
@@ -112,7 +112,7 @@ func addressOf(root *deployment.Evaluated) stateaddr.Address {
 	return a
 }
 
-var credentialName = regexp.MustCompile(`(?i)token$|password$|secret$|(secret|access|private|client|encryption)_key$|credentials$|conn_str`)
+var credentialName = lazyregexp.New(`(?i)token$|password$|secret$|(secret|access|private|client|encryption)_key$|credentials$|conn_str`)
 
 const digestPrefix = "sha256:"
 

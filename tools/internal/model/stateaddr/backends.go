@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"net/url"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
@@ -91,7 +91,7 @@ var awsPartitions = map[string]string{
 }
 
 // awsEndpoint matches the regional, FIPS, dual-stack and VPC endpoints of S3, which all reach the buckets of their partition.
-var awsEndpoint = regexp.MustCompile(`^(?:bucket\.vpce-[\w-]+\.)?s3(?:-fips)?(?:\.dualstack)?(?:[.-]([a-z]+(?:-[a-z]+)+-\d+))?` +
+var awsEndpoint = lazyregexp.New(`^(?:bucket\.vpce-[\w-]+\.)?s3(?:-fips)?(?:\.dualstack)?(?:[.-]([a-z]+(?:-[a-z]+)+-\d+))?` +
 	`(?:\.vpce)?\.(?:amazonaws\.(?:com|com\.cn|eu)|c2s\.ic\.gov|sc2s\.sgov\.gov|cloud\.adc-e\.uk|csp\.hci\.ic\.gov)$`)
 
 func partitionOf(region string) string {

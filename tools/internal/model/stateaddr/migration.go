@@ -2,17 +2,17 @@ package stateaddr
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // Reference returns the address as the -from flag of a root's init takes it, such as "s3:acme-state/app".
 func (a Address) Reference() string { return a.Backend + ":" + a.Location }
 
-var needsNoQuotes = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
+var needsNoQuotes = lazyregexp.New(`^[\w@%+=:,./-]+$`)
 
 // Quote returns a word of a command as a shell takes it.
 func Quote(word string) string {
@@ -42,7 +42,7 @@ func MigrationAdvice(label string, from, to Address) string {
 }
 
 // locationForms undo the locators. A group is named after the setting that it has, or is the workspace. The first match counts.
-var locationForms = map[string][]*regexp.Regexp{
+var locationForms = map[string][]*lazyregexp.Regexp{
 	tfcli.Local:  forms(`(?P<workspace_dir>.+\.d)/(?P<workspace>[^/]+)/terraform\.tfstate`, `(?P<path>.+)`),
 	tfcli.Cloud:  forms(`(?P<organization>[^/]+)/(?P<name>[^/]+)`),
 	tfcli.Remote: forms(`(?P<organization>[^/]+)/(?P<name>[^/]+)`),
@@ -55,9 +55,9 @@ var locationForms = map[string][]*regexp.Regexp{
 	"s3": forms(`(?P<bucket>[^/]+)/(?P<workspace_key_prefix>env:)/(?P<workspace>[^/]+)/(?P<key>.+)`, `(?P<bucket>[^/]+)/(?P<key>.+)`),
 }
 
-func forms(patterns ...string) (compiled []*regexp.Regexp) {
+func forms(patterns ...string) (compiled []*lazyregexp.Regexp) {
 	for _, pattern := range patterns {
-		compiled = append(compiled, regexp.MustCompile("^"+pattern+"$"))
+		compiled = append(compiled, lazyregexp.New("^"+pattern+"$"))
 	}
 	return compiled
 }

@@ -3,8 +3,9 @@ package stateaddr
 import (
 	"cmp"
 	"net/url"
-	"regexp"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 const postgres = "pg"
@@ -46,8 +47,8 @@ func parseConnectionURL(text string) map[string]string {
 }
 
 var (
-	keyword = regexp.MustCompile(`^\s*(\w+)\s*=\s*(?:'((?:\\.|[^'\\])*)'|((?:\\.|[^\s\\])*))`)
-	escaped = regexp.MustCompile(`\\(.)`)
+	keyword = lazyregexp.New(`^\s*(\w+)\s*=\s*(?:'((?:\\.|[^'\\])*)'|((?:\\.|[^\s\\])*))`)
+	escaped = lazyregexp.New(`\\(.)`)
 )
 
 // parseKeywords reads a connection string such as "host=db dbname='a b'".
@@ -82,13 +83,13 @@ func locatePostgres(s source) (server, location string) {
 // Hosted services put many databases of one name behind one proxy, which routes by a part of the user name or by an option. The rest
 // of a user name is a credential: plan and apply often differ in it. On an ordinary server that is all of it, as in ci.plan.
 var (
-	tenantOfOptions = regexp.MustCompile(`\b(?:cluster|endpoint|project|reference)=(\S+)`)
+	tenantOfOptions = lazyregexp.New(`\b(?:cluster|endpoint|project|reference)=(\S+)`)
 
-	proxyHost         = regexp.MustCompile(`(?i)\.(?:pooler\.supabase\.com|psdb\.cloud)$`)
-	tenantBehindProxy = regexp.MustCompile(`\.([^.|]+)(?:\|.*)?$`)
+	proxyHost         = lazyregexp.New(`(?i)\.(?:pooler\.supabase\.com|psdb\.cloud)$`)
+	tenantBehindProxy = lazyregexp.New(`\.([^.|]+)(?:\|.*)?$`)
 
 	// These show a proxy on any host: postgres.PROJECT, USER.PROJECT with the shape of Supabase's IDs, and USER@SERVER.
-	tenantOfUser = regexp.MustCompile(`^postgres\.([^.@]+)$|\.([a-z]{20})$|@([^.@]+)$`)
+	tenantOfUser = lazyregexp.New(`^postgres\.([^.@]+)$|\.([a-z]{20})$|@([^.@]+)$`)
 )
 
 func postgresTenant(s source) string {

@@ -6,12 +6,13 @@ package typo
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/agext/levenshtein"
 	"github.com/bazelbuild/buildtools/build"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // Mistake is a comment that misses a directive.
@@ -45,17 +46,17 @@ func (m Mistake) String() string {
 }
 
 var (
-	settingsValue = regexp.MustCompile(`^["']?(envs|name|workspace|var_files|backend_files|tfvars|backend_config)=`)
-	toggleValue   = regexp.MustCompile(`^(true|false)?$`)
-	unitsValue    = regexp.MustCompile(`^(true|false|listed)?$`)
-	pathValue     = regexp.MustCompile(`^\S*[/*]\S*$`)
-	labelsValue   = regexp.MustCompile(`^((//|:|@)\S+\s*)+$`)
+	settingsValue = lazyregexp.New(`^["']?(envs|name|workspace|var_files|backend_files|tfvars|backend_config)=`)
+	toggleValue   = lazyregexp.New(`^(true|false)?$`)
+	unitsValue    = lazyregexp.New(`^(true|false|listed)?$`)
+	pathValue     = lazyregexp.New(`^\S*[/*]\S*$`)
+	labelsValue   = lazyregexp.New(`^((//|:|@)\S+\s*)+$`)
 )
 
 const environments = "environments"
 
 // own has the directives of sync, each with the values that are unlikely to be prose.
-var own = map[string]*regexp.Regexp{
+var own = map[string]*lazyregexp.Regexp{
 	environments: settingsValue, "root": pathValue, "fixture": pathValue, "external_state": pathValue,
 	"infer_order": toggleValue, "terragrunt": unitsValue, "checks": labelsValue, "plan_checks": labelsValue,
 }
@@ -102,11 +103,11 @@ func inspect(comment string, isRead bool) (m Mistake, isMistake bool) {
 
 var (
 	// unusualSpace matches the spaces that come with text from a web page or a chat: no-break, typographic and zero-width ones.
-	unusualSpace = regexp.MustCompile(`[^\PZ ]|\p{Cf}`)
+	unusualSpace = lazyregexp.New(`[^\PZ ]|\p{Cf}`)
 	// hidingSpace finds one before a directive, or a zero-width one before its value. Others after the name count as spaces.
-	hidingSpace = regexp.MustCompile(`^#\s*([^\PZ ]|\p{Cf})|^#\s*\w+:\w+[\s\pZ]*(\p{Cf})`)
+	hidingSpace = lazyregexp.New(`^#\s*([^\PZ ]|\p{Cf})|^#\s*\w+:\w+[\s\pZ]*(\p{Cf})`)
 	// spaceInExclude finds one that Gazelle takes for a part of the path.
-	spaceInExclude = regexp.MustCompile(`^#\s*gazelle:exclude\s*([^\PZ ])`)
+	spaceInExclude = lazyregexp.New(`^#\s*gazelle:exclude\s*([^\PZ ])`)
 )
 
 // examineSpaces finds a comment that looks like a directive, and would be one without its unusual spaces.
@@ -144,9 +145,9 @@ func commentsOf(e build.Expr) []build.Comment {
 var (
 	// attempt splits a comment into what resembles Gazelle's prefix, what resembles ours, a name, and the rest. It does not
 	// match after a second #, which disables a directive.
-	attempt = regexp.MustCompile(`(?i)^#\s*(?:(g\w+)\s*:+\s*)?(tf\s*:+\s*(?:tf_)?|tf[_.-])?([a-z][\w-]*)(.*)$`)
+	attempt = lazyregexp.New(`(?i)^#\s*(?:(g\w+)\s*:+\s*)?(tf\s*:+\s*(?:tf_)?|tf[_.-])?([a-z][\w-]*)(.*)$`)
 	// wellFormed matches the start of a directive. Its groups are the prefix and the name.
-	wellFormed = regexp.MustCompile(`^#\s*(gazelle:tf_|tf:tf_|tf:)(\w+)(?:$|[^\w=:-]|:\S)`)
+	wellFormed = lazyregexp.New(`^#\s*(gazelle:tf_|tf:tf_|tf:)(\w+)(?:$|[^\w=:-]|:\S)`)
 )
 
 func isDirective(comment string) bool {
@@ -185,7 +186,7 @@ func examine(comment string, isRead bool) (m Mistake, isMistake bool) {
 }
 
 // looseAttempt splits a comment into any names of the tools with any punctuation, a name, and a value.
-var looseAttempt = regexp.MustCompile(`(?i)^#\s*((?:@?(?:gazelle|terraform|(?:open)?tofu|(?:rules_)?tf(?:_?mirror)?)[\s:_./-]*)*)` +
+var looseAttempt = lazyregexp.New(`(?i)^#\s*((?:@?(?:gazelle|terraform|(?:open)?tofu|(?:rules_)?tf(?:_?mirror)?)[\s:_./-]*)*)` +
 	`([a-z][\w-]*)(?:[\s:=]+(.*))?$`)
 
 // examineLoosely finds the comments whose prefix is wrong or lacks its colon, such as `# terraform:environments envs=a`.

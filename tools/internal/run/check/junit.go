@@ -3,11 +3,11 @@ package check
 import (
 	"encoding/json"
 	"encoding/xml"
-	"regexp"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // testRun is the result of a run block.
@@ -19,8 +19,8 @@ type testRun struct {
 }
 
 var (
-	fileLine = regexp.MustCompile(`^(\S.*\.(?:tf|tofu)test\.(?:hcl|json))\.\.\. `)
-	runLine  = regexp.MustCompile(`^  run "(.*)"\.\.\. (pass|fail|error|skip)\b`)
+	fileLine = lazyregexp.New(`^(\S.*\.(?:tf|tofu)test\.(?:hcl|json))\.\.\. `)
+	runLine  = lazyregexp.New(`^  run "(.*)"\.\.\. (pass|fail|error|skip)\b`)
 )
 
 // parseRuns reads the output of `test`, with or without -json. Only terraform 1.11 and later could write a report itself.

@@ -4,11 +4,11 @@ package heldlog
 import (
 	"io"
 	"os"
-	"regexp"
 	"strings"
 	"time"
 
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 const followInterval = 100 * time.Millisecond
@@ -26,7 +26,7 @@ type Log struct {
 
 // Hold creates a log in a directory. result matches the first line to keep back. earlier is what Passed has returned for an
 // earlier attempt: those lines are not printed again.
-func Hold(dir string, out io.Writer, result *regexp.Regexp, earlier string) (*Log, error) {
+func Hold(dir string, out io.Writer, result *lazyregexp.Regexp, earlier string) (*Log, error) {
 	file, err := os.CreateTemp(dir, "log-")
 	if err != nil {
 		return nil, err
@@ -39,7 +39,7 @@ func Hold(dir string, out io.Writer, result *regexp.Regexp, earlier string) (*Lo
 	return l, nil
 }
 
-func (l *Log) follow(out io.Writer, result *regexp.Regexp) {
+func (l *Log) follow(out io.Writer, result *lazyregexp.Regexp) {
 	defer close(l.stopped)
 	for {
 		select {

@@ -2,14 +2,14 @@ package heldlog
 
 import (
 	"io"
-	"regexp"
 	"testing"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // attempt writes a text to a log, and returns what has been passed on while the command ran, and what has been held.
-func attempt(t *testing.T, result *regexp.Regexp, earlier, text string) (log *Log, passed, held string) {
+func attempt(t *testing.T, result *lazyregexp.Regexp, earlier, text string) (log *Log, passed, held string) {
 	terminal, out := io.Pipe()
 	log, err := Hold(t.TempDir(), out, result, earlier)
 	if err != nil {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"io/fs"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,12 +13,13 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
 var (
-	terraformFile = regexp.MustCompile(`\.(?:tf|tofu)([a-z]*)(?:\.hcl|\.json)?$`) // the group is "", "test", "mock", "state", …
-	escape        = regexp.MustCompile(`\\(?:u[[:xdigit:]]{4}|U[[:xdigit:]]{8}|.)`)
+	terraformFile = lazyregexp.New(`\.(?:tf|tofu)([a-z]*)(?:\.hcl|\.json)?$`) // the group is "", "test", "mock", "state", …
+	escape        = lazyregexp.New(`\\(?:u[[:xdigit:]]{4}|U[[:xdigit:]]{8}|.)`)
 )
 
 // configuration is a superset of the files that terraform loads.

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/dlclark/regexp2"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // rule is a rewrite directive with the semantics of java.util.regex, which Go's regexp cannot express.
@@ -18,10 +20,10 @@ type rule struct {
 }
 
 var (
-	patternToken = regexp.MustCompile(
+	patternToken = lazyregexp.New(
 		`\\Q.*?(?:\\E|$)|\\[pP]\{\w+\}|\\k<\w+>|\\.|\[\^?\]?(?:\\.|[^\]\\])*\]|\(\?<\w+>|\(\??|(?:[*+?]|\{[\d,]+\})\+|.`)
-	nestedClass      = regexp.MustCompile(`^\[(?:\\.|[^\\])*?(?:\[|&&)`)
-	replacementToken = regexp.MustCompile(`\\.?|\$(?:\d+|\{\w+\})?`)
+	nestedClass      = lazyregexp.New(`^\[(?:\\.|[^\\])*?(?:\[|&&)`)
+	replacementToken = lazyregexp.New(`\\.?|\$(?:\d+|\{\w+\})?`)
 	posixClasses     = strings.NewReplacer(`\p{Alnum}`, "a-zA-Z0-9", `\p{Alpha}`, "a-zA-Z", `\p{Digit}`, "0-9", `\p{Lower}`, "a-z",
 		`\p{Upper}`, "A-Z", `\p{XDigit}`, "0-9a-fA-F", `\p{Graph}`, "!-~", `\p{Print}`, " -~", `\p{ASCII}`, `\x00-\x7f`,
 		`\p{Punct}`, "!-/:-@\\[-`{-~", `\p{Space}`, `\s`, `\p{Blank}`, ` \t`)

@@ -3,7 +3,8 @@ package git
 import (
 	"bytes"
 	"cmp"
-	"regexp"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // Unresolved describes a conflict that only the user can resolve.
@@ -15,7 +16,7 @@ type Conflict struct {
 	Ours, Theirs []byte // the whole file, with that side of each conflict
 }
 
-var marker = regexp.MustCompile(`^(<{7,}|\|{7,}|={7,}|>{7,})(\s|$)`)
+var marker = lazyregexp.New(`^(<{7,}|\|{7,}|={7,}|>{7,})(\s|$)`)
 
 // FindConflict splits a text at its conflict markers, in any conflict style. It is nil if there is no complete conflict.
 func FindConflict(text []byte) *Conflict {

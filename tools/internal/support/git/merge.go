@@ -4,9 +4,10 @@ import (
 	"context"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // Merge has the commits of a three-way merge.
@@ -17,7 +18,7 @@ type Merge struct {
 }
 
 // squashed finds the tip of the merged branch in the message that `git merge --squash` prepares.
-var squashed = regexp.MustCompile(`^Squashed commit of the following:\s+commit ([0-9a-f]+)`)
+var squashed = lazyregexp.New(`^Squashed commit of the following:\s+commit ([0-9a-f]+)`)
 
 // Merge returns the merge, rebase, cherry-pick or revert that has stopped, or else the merge at HEAD. It is nil if there is none.
 func (r *Repository) Merge(ctx context.Context) (*Merge, error) {

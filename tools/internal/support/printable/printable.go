@@ -6,10 +6,11 @@
 package printable
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // The longest message, and its end, which says what to do, in characters.
@@ -36,7 +37,7 @@ func Line(text string) string {
 }
 
 // inlineCommand matches the commands of GitHub Actions, Azure Pipelines and TeamCity, and not a shell's ${path##*/}.
-var inlineCommand = regexp.MustCompile(`(?i)##(\[|vso\[|teamcity\[)`)
+var inlineCommand = lazyregexp.New(`(?i)##(\[|vso\[|teamcity\[)`)
 
 // startsWithDigit tells the address ::1 from a command.
 func startsWithDigit(text string) bool { return text != "" && unicode.IsDigit(rune(text[0])) }

@@ -4,8 +4,9 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // HCL recurses and allocates without a bound, and Go cannot recover from a stack overflow or a failed allocation.
@@ -48,9 +49,9 @@ type scanner struct {
 }
 
 var (
-	heredoc    = regexp.MustCompile(`^<-?([\pL_][\pL\pN_-]*)\r?\n`)
-	assignment = regexp.MustCompile(`^\s*=`)
-	directive  = regexp.MustCompile(`^~?\s*(end)?(?:if|for)\b`)
+	heredoc    = lazyregexp.New(`^<-?([\pL_][\pL\pN_-]*)\r?\n`)
+	assignment = lazyregexp.New(`^\s*=`)
+	directive  = lazyregexp.New(`^~?\s*(end)?(?:if|for)\b`)
 )
 
 func (s *scanner) check() error {

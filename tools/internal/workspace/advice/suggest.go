@@ -12,11 +12,11 @@ package advice
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/model/environment"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // Module is a root module that declares no environment, with every file that may be passed to it.
@@ -72,7 +72,7 @@ func (m Module) usesWorkspaces() bool {
 }
 
 // environmentVariable matches the names of variables whose default would be right for one environment at most.
-var environmentVariable = regexp.MustCompile(`^(env|environment|stage)(_name)?$`)
+var environmentVariable = lazyregexp.New(`^(env|environment|stage)(_name)?$`)
 
 // lacksValues reports whether an environment may get a value from elsewhere than its files, such as -var in a pipeline.
 func (m Module) lacksValues() bool {
@@ -110,7 +110,7 @@ func (m Module) directive(list environment.Lister) (text string, ok bool) {
 
 const separators = "/._-"
 
-var plainName = regexp.MustCompile(`^\w[\w-]*$`)
+var plainName = lazyregexp.New(`^\w[\w-]*$`)
 
 // patternOf returns what the paths of several files below a directory have in common, with {env} for the rest, and the sorted values of
 // {env}. There are none unless the paths differ in one name.

@@ -3,10 +3,11 @@ package buildeval
 import (
 	"os"
 	"path"
-	"regexp"
 	"slices"
 
 	"github.com/bmatcuk/doublestar/v4"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // packageFiles is what the globs of a package can match. It is read for the first glob.
@@ -63,7 +64,7 @@ func (p *packageFiles) match(include, exclude []string, withDirs bool) []string 
 }
 
 // literalInBazel has a meaning only in doublestar's patterns.
-var literalInBazel = regexp.MustCompile(`[\[\]{}\\]`)
+var literalInBazel = lazyregexp.New(`[\[\]{}\\]`)
 
 func matcher(patterns []string) func(name string) bool {
 	var escaped []string

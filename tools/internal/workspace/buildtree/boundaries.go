@@ -7,7 +7,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -16,6 +15,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/model/environment"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/workspace/buildeval"
 )
 
@@ -183,8 +183,8 @@ func eachString(f *build.File, visit func(text string, line int)) {
 }
 
 var (
-	embedDirective = regexp.MustCompile(`(?m)^[ \t]*//go:embed[ \t]+(.*)$`)
-	embedPattern   = regexp.MustCompile("\"[^\"]*\"|`[^`]*`|\\S+")
+	embedDirective = lazyregexp.New(`(?m)^[ \t]*//go:embed[ \t]+(.*)$`)
+	embedPattern   = lazyregexp.New("\"[^\"]*\"|`[^`]*`|\\S+")
 )
 
 // readEmbeds records what Go files embed. Gazelle has yet to list a new directory in embedsrcs, and would omit a package.

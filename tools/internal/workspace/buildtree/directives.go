@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 
 	"github.com/bazelbuild/bazel-gazelle/config"
@@ -15,6 +14,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/model/environment"
 	"rules_tf_mirror/tools/internal/model/statelink"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
@@ -104,7 +104,7 @@ func (dc *directivesConfigurer) Configure(c *config.Config, rel string, f *rule.
 	configureChecks(c, rel, f, dc.findings)
 }
 
-var ourWords = regexp.MustCompile(`tf_|#\s*tf:`)
+var ourWords = lazyregexp.New(`tf_|#\s*tf:`)
 
 // hasByteOrderMark reports whether a BUILD file with our rules or directives begins with one.
 func hasByteOrderMark(f *rule.File) bool {

@@ -2,10 +2,10 @@ package buildtree
 
 import (
 	"path"
-	"regexp"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // FilesBelow returns the files below a directory, without secrets. Fixtures do not count as subpackages.
@@ -48,7 +48,7 @@ func (t *Tree) Expand(name string) (files []string) {
 
 // ProgramSource matches the sources of the languages that have rules of their own. Shell scripts are not among them: they mostly
 // serve the module.
-var ProgramSource = regexp.MustCompile(`\.(go|proto|pyi?|java|kts?|scala|groovy|clj|rs|c|cc|cpp|cxx|h|hh|hpp|m|mm|swift|cs|fs|` +
+var ProgramSource = lazyregexp.New(`\.(go|proto|pyi?|java|kts?|scala|groovy|clj|rs|c|cc|cpp|cxx|h|hh|hpp|m|mm|swift|cs|fs|` +
 	`[cm]?[jt]s|[jt]sx|rb|php|dart|hs|exs?|erl|zig)$`)
 
 // HasProgram reports whether Gazelle may name a target of another language after the directory.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -13,9 +12,10 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
-var globSyntax = regexp.MustCompile(`[*?\[\]{}\\]`)
+var globSyntax = lazyregexp.New(`[*?\[\]{}\\]`)
 
 // IsLabel reports whether a path can be part of a label.
 func IsLabel(name string) bool {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 
 	"rules_tf_mirror/tools/internal/model/typo"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // Gazelle's directives that can also be addressed to sync alone.
@@ -23,7 +23,7 @@ const (
 )
 
 // DirectiveComment matches a directive of either form.
-var DirectiveComment = regexp.MustCompile(`^#\s*(gazelle|tf):(\w+)\s*(.*?)\s*$`)
+var DirectiveComment = lazyregexp.New(`^#\s*(gazelle|tf):(\w+)\s*(.*?)\s*$`)
 
 // Spell returns a directive as the manual writes it, such as tf:root for the key tf_root.
 func Spell(key string) string { return "tf:" + strings.TrimPrefix(key, "tf_") }

@@ -2,7 +2,6 @@ package moduledata
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -10,10 +9,11 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
 
-var notInGroupName = regexp.MustCompile(`[^\w.-]+`)
+var notInGroupName = lazyregexp.New(`[^\w.-]+`)
 
 // groupName returns the name of the rule that provides a package's files at or below origin.
 func groupName(prefix string, pkg *buildtree.Directory, origin string) string {

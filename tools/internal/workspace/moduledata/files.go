@@ -1,20 +1,20 @@
 package moduledata
 
 import (
-	"regexp"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
 
 var (
 	// Paths in a module that describe the project. They are data only if an expression refers to them.
-	projectFile = regexp.MustCompile(`^(\.|(README|CHANGELOG|LICENSE|WORKSPACE)[^/]*$|(MODULE|REPO)\.bazel$)`)
+	projectFile = lazyregexp.New(`^(\.|(README|CHANGELOG|LICENSE|WORKSPACE)[^/]*$|(MODULE|REPO)\.bazel$)`)
 	// So are pages and their images.
-	documentation = regexp.MustCompile(`(?i)\.(md|markdown|mdx|rst|adoc)$|^docs?/.*\.(png|jpe?g|gif|svg|drawio|pdf)$`)
+	documentation = lazyregexp.New(`(?i)\.(md|markdown|mdx|rst|adoc)$|^docs?/.*\.(png|jpe?g|gif|svg|drawio|pdf)$`)
 	// Paths in a module that default_srcs in files.bzl matches.
-	defaultSource = regexp.MustCompile(`^((tests/(.*/)?)?[^/]*\.((tf|tofu)(\.json)?|tfmock\.(hcl|json))|` +
+	defaultSource = lazyregexp.New(`^((tests/(.*/)?)?[^/]*\.((tf|tofu)(\.json)?|tfmock\.(hcl|json))|` +
 		`(tests/)?[^/]*\.(tfvars(\.json)?|(tf|tofu)test\.(hcl|json)))$`)
 )
 

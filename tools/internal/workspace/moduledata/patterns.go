@@ -2,12 +2,12 @@ package moduledata
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/bmatcuk/doublestar/v4"
 
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
 
@@ -18,11 +18,11 @@ type patterns []string
 const maxAlternatives = 64
 
 var (
-	innermostBraces = regexp.MustCompile(`\{([^{}]*)\}`)
+	innermostBraces = lazyregexp.New(`\{([^{}]*)\}`)
 	// What Bazel lacks: classes, ? and escapes.
-	narrowWildcard = regexp.MustCompile(`\\.|\[(\\.|[^\]\\])+\]|\?`)
+	narrowWildcard = lazyregexp.New(`\\.|\[(\\.|[^\]\\])+\]|\?`)
 	// What it, or doublestar, would not take literally.
-	specialCharacter = regexp.MustCompile(`[*?\[\]{}()\\]+`)
+	specialCharacter = lazyregexp.New(`[*?\[\]{}()\\]+`)
 )
 
 // translate returns patterns, relative to the workspace, that match all that a fileset does. They match no more unless the fileset has

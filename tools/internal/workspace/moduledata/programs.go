@@ -3,22 +3,22 @@ package moduledata
 import (
 	"os"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
 	"github.com/bazelbuild/buildtools/build"
 
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
 
 var (
 	// The files of their build tools.
-	programManifest = regexp.MustCompile(`(^|/)(go\.(mod|sum|work|work\.sum)|Cargo\.(toml|lock)|package(-lock)?\.json|pnpm-lock\.yaml|` +
+	programManifest = lazyregexp.New(`(^|/)(go\.(mod|sum|work|work\.sum)|Cargo\.(toml|lock)|package(-lock)?\.json|pnpm-lock\.yaml|` +
 		`yarn\.lock|tsconfig\.json|pyproject\.toml|requirements[^/]*\.(txt|in)|pom\.xml|build\.gradle)$`)
 	// What lets a configuration read files that no expression names: commands, and directories that it packs.
-	commandBlock = regexp.MustCompile(`\blocal-exec\b|"external"|\bdata\s+external\b|\bsource_(dir|path)\b`)
+	commandBlock = lazyregexp.New(`\blocal-exec\b|"external"|\bdata\s+external\b|\bsource_(dir|path)\b`)
 )
 
 // programFilter tells the files of a program beside a module from the module's own.

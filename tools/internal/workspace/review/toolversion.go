@@ -5,7 +5,6 @@ import (
 	"maps"
 	"os"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -15,6 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/textfile"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 	"rules_tf_mirror/tools/internal/workspace/rootset"
@@ -113,7 +113,7 @@ func (c versionChecker) nearestVersionFile(d *rootset.Dir) string {
 }
 
 // A version file may also have a keyword, such as latest or min-required, which names no version.
-var versionInFile = regexp.MustCompile(`^v?\d+\.\d+\.\d+|^[<>=!~]`)
+var versionInFile = lazyregexp.New(`^v?\d+\.\d+\.\d+|^[<>=!~]`)
 
 func (c versionChecker) checkVersionFile(d *rootset.Dir, file string, own *rule.Rule) {
 	if path.Dir(file) == "." || !c.tree.HasFile(file) {

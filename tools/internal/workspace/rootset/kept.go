@@ -2,13 +2,13 @@ package rootset
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
 	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tools/internal/model/environment"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
 
@@ -16,7 +16,7 @@ import (
 const movedComment = "# keep: set before the move to %s"
 
 // movedSyntax also matches the earlier form, "# keep: LABEL has moved".
-var movedSyntax = regexp.MustCompile(`^# keep: (?:(//.*) has moved|set before the move to (//.*\S))\s*$`)
+var movedSyntax = lazyregexp.New(`^# keep: (?:(//.*) has moved|set before the move to (//.*\S))\s*$`)
 
 // writtenSetting is a setting in a rule. It is zero if the rule lacks it, or computes it.
 type writtenSetting struct {

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"os"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -17,6 +16,7 @@ import (
 	"rules_tf_mirror/tools/internal/model/inventory"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
 
@@ -153,7 +153,7 @@ func listsAll(r, old *rule.Rule, attribute string) bool {
 	return !slices.ContainsFunc(buildtree.AttrStrings(old, attribute), func(entry string) bool { return !slices.Contains(listed, entry) })
 }
 
-var absoluteLabel = regexp.MustCompile(`//[^\s"':]*:[\w.+@-]+`)
+var absoluteLabel = lazyregexp.New(`//[^\s"':]*:[\w.+@-]+`)
 
 // mentionedLabels returns the labels in BUILD and .bzl files, except for the entries of after that sync is going to replace.
 func mentionedLabels(t *buildtree.Tree, roots []*Root) map[string]bool {

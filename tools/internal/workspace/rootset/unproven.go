@@ -2,17 +2,17 @@ package rootset
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 
 	"github.com/bazelbuild/buildtools/build"
 
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
 
 // unprovenSyntax matches the comment by which releases without an inventory marked a root that may have left a state.
-var unprovenSyntax = regexp.MustCompile(`^# Sync fails until a root has the state (".*") again, or abandoned_states names it\.\s*$`)
+var unprovenSyntax = lazyregexp.New(`^# Sync fails until a root has the state (".*") again, or abandoned_states names it\.\s*$`)
 
 // repeatQuestions fails for the roots with that comment, until the code has the answer.
 func repeatQuestions(roots []*Root, e Evaluator, findings *buildtree.Findings) {

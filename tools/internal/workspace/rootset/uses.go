@@ -4,12 +4,12 @@ import (
 	"bytes"
 	"os"
 	"path"
-	"regexp"
 	"slices"
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
 	"github.com/bazelbuild/buildtools/build"
 
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
 
@@ -37,7 +37,7 @@ type macroInspector struct {
 }
 
 // inspection matches the names of rules that examine or package a module, and do not deploy it.
-var inspection = regexp.MustCompile(`(^|[._])(test|tests|docs?|\w*lint|fmt|format|validate|check|scan|package|publish|archive|tar|zip)$`)
+var inspection = lazyregexp.New(`(^|[._])(test|tests|docs?|\w*lint|fmt|format|validate|check|scan|package|publish|archive|tar|zip)$`)
 
 // declaresRoot reports whether a call whose module attribute names a target may be a tf_root_module.
 func (m macroInspector) declaresRoot(d *buildtree.Directory, call *build.Rule, module *buildtree.Directory, name string) bool {

@@ -3,12 +3,12 @@ package tgunits
 import (
 	"os"
 	"path"
-	"regexp"
 	"strings"
 
 	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
 
@@ -84,7 +84,7 @@ func withCachePattern(text []byte) (edited []byte, ok bool) {
 	return build.Format(f), true
 }
 
-var sourceAtTop = regexp.MustCompile(`(?m)^\s*source\s*=\s*"\$\{get_(path_to_)?repo_root\(\)\}/?//`)
+var sourceAtTop = lazyregexp.New(`(?m)^\s*source\s*=\s*"\$\{get_(path_to_)?repo_root\(\)\}/?//`)
 
 // warnOfCopiedLinks names the units that are in the top directory, or whose source is. Terragrunt copies a unit's directory and all of its
 // source that comes before "//", and follows bazel-out and the other links there. That takes gigabytes, or fails on a dangling link.

@@ -1,12 +1,13 @@
 package functions
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/zclconf/go-cty/cty"
 	"github.com/zclconf/go-cty/cty/function"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // maxSize is that of the largest value that is evaluated. Each value in a collection counts, and so do every bytesPerUnit of a string.
@@ -67,7 +68,7 @@ var growth = map[string]func(args []cty.Value) float64{
 	},
 }
 
-var verbWidth = regexp.MustCompile(`%[-+# ]*(\d*)\.?(\d*)`)
+var verbWidth = lazyregexp.New(`%[-+# ]*(\d*)\.?(\d*)`)
 
 func formatted(args []cty.Value) float64 {
 	total, repetitions := float64(len(text(args[0]))), 1

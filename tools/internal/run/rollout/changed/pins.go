@@ -6,7 +6,6 @@ import (
 	"maps"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -18,6 +17,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 const extensionName = "tf_repositories"
@@ -187,7 +187,7 @@ func (c *Change) compareModuleFile(ctx context.Context, file string) {
 	}
 }
 
-var labelSyntax = regexp.MustCompile(`^((@[@\w.-]*)?//|:)\S+$`)
+var labelSyntax = lazyregexp.New(`^((@[@\w.-]*)?//|:)\S+$`)
 
 func (c *Change) namedFiles(parsed *build.File) (files []string) {
 	build.Walk(parsed, func(expr build.Expr, _ []build.Expr) {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/rollout/ci/forge"
 	"rules_tf_mirror/tools/internal/run/rollout/ci/record"
 	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
@@ -53,7 +53,7 @@ type Job struct {
 	backoff time.Duration // see record.Remote
 }
 
-var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]*$`)
+var validName = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9_-]*$`)
 
 // CheckName rejects a name that cannot be part of a ref.
 func CheckName(name string) error {

@@ -2,12 +2,13 @@ package graph
 
 import (
 	"maps"
-	"regexp"
 	"slices"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // implicitInput matches the external targets that every root depends on.
-var implicitInput = regexp.MustCompile(`@bazel_tools//tools/|//tf/private/|//tf:fast_plans$|toolchain_type$`)
+var implicitInput = lazyregexp.New(`@bazel_tools//tools/|//tf/private/|//tf:fast_plans$|toolchain_type$`)
 
 // IsForeign reports whether a label is in another repository, and is not an implicit dependency of these rules.
 func IsForeign(label string) bool { return IsExternal(label) && !implicitInput.MatchString(label) }

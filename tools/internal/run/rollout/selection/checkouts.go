@@ -6,13 +6,13 @@ import (
 	"io/fs"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // checkouts finds the other checkouts in a workspace that Git ignores, such as the worktrees of an editor. Bazel takes their packages
@@ -48,7 +48,7 @@ func (c checkouts) ignores(ctx context.Context, dir string) bool {
 	return err == nil
 }
 
-var deletablePackage = regexp.MustCompile(`^[\w./@+=~ -]+$`)
+var deletablePackage = lazyregexp.New(`^[\w./@+=~ -]+$`)
 
 // worktreePackages returns the packages of the repository's other worktrees. Bazel must not even load them: they resolve labels in this
 // workspace, which may lack what their branch has.

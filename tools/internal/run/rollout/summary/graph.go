@@ -2,11 +2,11 @@ package summary
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
@@ -43,7 +43,7 @@ func Mermaid(roots []Result) string {
 }
 
 // mermaidMarkup matches what Mermaid could read as syntax, HTML or Markdown. An underscore within a word is none of these.
-var mermaidMarkup = regexp.MustCompile(`[^\w/:.-]|\b_+|_+\b`)
+var mermaidMarkup = lazyregexp.New(`[^\w/:.-]|\b_+|_+\b`)
 
 func mermaidText(text string) string {
 	return mermaidMarkup.ReplaceAllStringFunc(printable.Line(text), func(markup string) (escaped string) {

@@ -2,9 +2,9 @@ package summary
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
@@ -70,7 +70,7 @@ func breakWord(word string, room int) (pieces []string) {
 	return append(pieces, string(rest))
 }
 
-var plainWord = regexp.MustCompile(`^\(?[A-Za-z]{1,24}\)?[,;:.]?$`)
+var plainWord = lazyregexp.New(`^\(?[A-Za-z]{1,24}\)?[,;:.]?$`)
 
 // prose returns a note. Every word that is more than letters becomes code, since it may come from the user.
 func prose(text string) string {
@@ -84,7 +84,7 @@ func prose(text string) string {
 	return strings.Join(words, " ")
 }
 
-var backticks = regexp.MustCompile("`{3,}")
+var backticks = lazyregexp.New("`{3,}")
 
 // fenceFor returns a code fence that no line of a text can close.
 func fenceFor(text string) string {

@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // PlainRecord returns the backend that the plain tool has initialized in the module's directory.
@@ -60,7 +60,7 @@ func candidatesIn(b *Binding, dir string) []tfcli.Backend {
 	return candidates
 }
 
-var stateCopy = regexp.MustCompile(`^errored\.|\.backup$`)
+var stateCopy = lazyregexp.New(`^errored\.|\.backup$`)
 
 // localStates returns a backend for each state file in a directory, whatever its name.
 func localStates(dir string) (found []tfcli.Backend) {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
@@ -13,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/run/root/workdir"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // Setup is the backend as the configuration and the target's attributes state it.
@@ -103,7 +103,7 @@ func (s Setup) AgreesWith(b tfcli.Backend) bool {
 }
 
 // credentialSetting matches the backend settings that say who accesses the state, rather than where it is.
-var credentialSetting = regexp.MustCompile(`token|password|username|credential|secret$|(secret|access|private|client)_key|profile|role`)
+var credentialSetting = lazyregexp.New(`token|password|username|credential|secret$|(secret|access|private|client)_key|profile|role`)
 
 // Identity returns a digest of a backend with absolute paths, without its credentials. .bazel-tf stores these digests.
 func (s Setup) Identity(b tfcli.Backend) string {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"net/url"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
@@ -16,6 +15,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/backend"
 	"rules_tf_mirror/tools/internal/run/root/migration"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 var (
@@ -71,7 +71,7 @@ func localFile(l inventory.Left, b *backend.Binding, isSelected bool) string {
 }
 
 // plainName matches a name that a client may put into that of a host.
-var plainName = regexp.MustCompile(`^[\w.-]*$`)
+var plainName = lazyregexp.New(`^[\w.-]*$`)
 
 // reach returns the root's own backend with the locating settings of a remote left state.
 func reach(l inventory.Left, own tfcli.Backend) (old tfcli.Backend, workspace string, err error) {

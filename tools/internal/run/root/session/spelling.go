@@ -6,20 +6,20 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // ErrOtherSpelling says that the state was written in this checkout under another path.
 var ErrOtherSpelling = errors.New("the state names the checkout through a symbolic link")
 
 var (
-	usesWorkingDir = regexp.MustCompile(`\babspath\s*\(|\bpath\.cwd\b`)
-	absolutePath   = regexp.MustCompile(`/[^"'\\:;,=]+`)
+	usesWorkingDir = lazyregexp.New(`\babspath\s*\(|\bpath\.cwd\b`)
+	absolutePath   = lazyregexp.New(`/[^"'\\:;,=]+`)
 )
 
 // checkSpelling stops a plan whose absolute paths would differ from the state's. The plain tool takes its working directory

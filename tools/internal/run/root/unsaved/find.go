@@ -4,16 +4,16 @@ import (
 	"net/url"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 
 	"github.com/bazelbuild/buildtools/labels"
 
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // fileName matches terraform's own name, and those that Collect gives.
-var fileName = regexp.MustCompile(`^errored(?:\.([^@]+)(?:@\d+)?)?\.tfstate$`)
+var fileName = lazyregexp.New(`^errored(?:\.([^@]+)(?:@\d+)?)?\.tfstate$`)
 
 // Find returns the unsaved states of all targets in a workspace, relative to it.
 func Find(workspace string) []string {

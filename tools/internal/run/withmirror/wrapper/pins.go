@@ -3,7 +3,6 @@ package wrapper
 import (
 	"maps"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -11,6 +10,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/served"
 	"rules_tf_mirror/tools/internal/run/stage"
 	"rules_tf_mirror/tools/internal/run/withmirror/unpacked"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // InitArguments is the variable in which with_mirror names the plugin directories.
@@ -19,7 +19,7 @@ const InitArguments = "TF_CLI_ARGS_init"
 // PluginDirFlag returns the word of InitArguments for a directory.
 func PluginDirFlag(dir string) string { return Quote("-plugin-dir=" + filepath.ToSlash(dir)) }
 
-var plainWord = regexp.MustCompile(`^[\w+./=-]+$`)
+var plainWord = lazyregexp.New(`^[\w+./=-]+$`)
 
 // Quote makes one word for a shell, and for TF_CLI_ARGS.
 func Quote(text string) string {

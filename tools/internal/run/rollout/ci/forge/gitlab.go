@@ -6,13 +6,13 @@ import (
 	"encoding/base64"
 	"fmt"
 	"net/http"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"rules_tf_mirror/tools/internal/run/rollout/ci/record"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
@@ -27,7 +27,7 @@ type gitLab struct {
 const plansVariable = "PLANS_ID"
 
 // botLogin matches the accounts of access tokens, and the default names of service accounts.
-var botLogin = regexp.MustCompile(`^((project|group)_\d+_bot|service_account_)`)
+var botLogin = lazyregexp.New(`^((project|group)_\d+_bot|service_account_)`)
 
 // timeToSave is what terraform gets between an interrupt and the end of the job, unless the job is short.
 const timeToSave = 10 * time.Minute

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // DefaultName names the record of a repository that has only one.
@@ -19,7 +19,7 @@ const recordFile = "record.json"
 // ErrOvertaken says that the record is no longer the one that was read.
 var ErrOvertaken = errors.New("an apply has started since these plans were made")
 
-var commitID = regexp.MustCompile(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
+var commitID = lazyregexp.New(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
 
 // Store keeps one record. Each version is a commit whose parent is the version before.
 type Store struct {
