@@ -153,7 +153,7 @@ func (env *environment) withMirror(ctx context.Context, flags withMirrorFlags, c
 	case "github":
 		return env.printForGitHub(variables, environ)
 	}
-	return env.become(mirror, command, withmirror.WithSharedDir(variables.Apply(environ)))
+	return env.become(mirror, command, wrapper.WithSharedDir(variables.Apply(environ)))
 }
 
 // printForGitHub leaves PATH out of the variables: GitHub extends it through a file of its own.

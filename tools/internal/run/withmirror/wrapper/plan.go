@@ -18,9 +18,6 @@ import (
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
-// SharedVariable names a private directory in which the plans of one command of with_mirror share the providers' schemas.
-const SharedVariable = "TFMIRROR_SHARED"
-
 // runPlan runs plan, or show for a plan file.
 func (c command) runPlan(ctx context.Context) (int, error) {
 	dir, err := c.readInstalled()
@@ -50,7 +47,7 @@ func (p planned) runFast(ctx context.Context) (code int, hasRun bool, err error)
 		return 0, false, err
 	}
 	defer os.RemoveAll(p.facts.Scratch)
-	p.facts.Shared = p.environ.Get(SharedVariable)
+	p.facts.Shared = sharedDir(p.environ)
 	p.facts.SizeNote = filepath.Join(p.facts.Scratch, "state-size.json")
 	p.facts.HoldsResult = !isTerminal(p.terminal.Stdout) // the tool formats for a terminal only if it has one
 	planner := fastplan.Planner{Root: p}

@@ -426,6 +426,12 @@ func TestParallelUnits(t *testing.T) {
 	if found, _ := filepath.Glob(schemas); len(found) > 0 {
 		t.Errorf("the next command has left %q", found)
 	}
+
+	variables := b.run(b.withMirror("--env=sh")).Stdout
+	r = b.run(b.command("sh", "-c", variables+"for unit in a c; do terraform -chdir=$unit plan & done; wait"))
+	if found, _ := filepath.Glob(schemas); len(found) != 1 || strings.Count(b.started(), "fast-plan") != 2 {
+		t.Errorf("after --env, want two fast plans with one schema, got %q:\n%+v", found, r)
+	}
 }
 
 // Terragrunt reads the outputs of a dependency in a directory that has only a backend and a lock file.
