@@ -34,6 +34,10 @@ func (s Summary) cautions() (text string) {
 		{func(r Result) bool { return r.Partial }, "**Partial:** some plans have -target or a similar flag, and may omit changes."},
 		{func(r Result) bool { return r.Counts == nil }, "**Incomplete:** the totals omit the roots whose changes are unknown."},
 		{
+			func(r Result) bool { return r.Provisional },
+			"**Upstream changes:** some plans are provisional, and are made again once their upstream roots are applied.",
+		},
+		{
 			func(r Result) bool { return r.Checks.String() != "" },
 			"**Checks:** some plans have failed a check. The notes below name it, and the log has its output.",
 		},
