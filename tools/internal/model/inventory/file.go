@@ -45,17 +45,22 @@ func Read(workspace string) (_ Inventory, exists bool, err error) {
 	if text == nil {
 		return Inventory{}, false, err
 	}
+	v, err := parseBothSides(text)
+	return v, true, err
+}
+
+func parseBothSides(text []byte) (Inventory, error) {
 	if conflict := git.FindConflict(text); conflict != nil {
 		sides, err := SidesOf(conflict)
-		return sides.Merge(nil), true, err
+		return sides.Merge(nil), err
 	}
 	v, err := Parse(text)
 	if err != nil {
 		if sides, ok := Recover(text); ok {
-			return sides.Merge(nil), true, nil
+			return sides.Merge(nil), nil
 		}
 	}
-	return v, true, err
+	return v, err
 }
 
 // IsUntracked reports whether a workspace is in a Git repository that does not track its file.
@@ -172,13 +177,13 @@ func checkLabel(text string) error {
 // Equal reports whether two inventories say the same.
 func (v Inventory) Equal(other Inventory) bool { return bytes.Equal(v.Format(), other.Format()) }
 
-// At returns the file of a revision, or nil unless that has a valid one.
+// At returns the file of a revision, or nil unless that has one which Read accepts.
 func At(ctx context.Context, r *git.Revision) *Inventory {
 	text, err := r.Read(ctx, FileName)
 	if err != nil {
 		return nil
 	}
-	content, err := Parse(text)
+	content, err := parseBothSides(text)
 	if err != nil {
 		return nil
 	}

@@ -18,7 +18,8 @@ import (
 //   - Those other fields share one line, directly below the label. With a line each, Git would cleanly give one root the pins or the
 //     address that the other branch has meant for another.
 //   - A blank line separates packages, so that a new environment of one does not touch the next.
-//   - A left state has one line, which Recover can read wherever a merge has put it.
+//   - A left state has one line, which Recover can read wherever a merge has put it. Its closing brace has another, because each new
+//     root of its module changes that line, and another branch may add a left state below it.
 func (v Inventory) Format() []byte {
 	v = v.sorted()
 	var roots, left []string
@@ -30,12 +31,19 @@ func (v Inventory) Format() []byte {
 		roots = append(roots, text)
 	}
 	for _, l := range v.Left {
-		left = append(left, "    "+compact(l))
+		left = append(left, "    "+strings.TrimSuffix(compact(l), "}")+"\n    }")
 	}
 	return fmt.Appendf(nil, "{\n  \"version\": %d,\n  \"roots\": [%s],\n  \"left\": [%s]\n}\n", version, list(roots), list(left))
 }
 
 const labelPrefix = `{"label":`
+
+// HasFormerLayout reports whether an earlier version of Format has written the valid text of an inventory. That does not hold for the
+// layout of a team's formatter, which would only come back.
+func (v Inventory) HasFormerLayout(text []byte) bool {
+	text = bytes.ReplaceAll(bytes.TrimPrefix(text, []byte(textfile.BOM)), []byte("\r\n"), []byte("\n"))
+	return bytes.Contains(text, []byte("\n    "+labelPrefix+`"`)) && !bytes.Equal(bytes.TrimSpace(text), bytes.TrimSpace(v.Format()))
+}
 
 func rootLines(e Entry) string {
 	whole, label := compact(e), labelPrefix+compact(e.Label)+","
@@ -107,6 +115,8 @@ func (r *recovery) read(line string) (ok bool) {
 		return labelLine == ""
 	case strings.HasPrefix(line, labelPrefix) && json.Valid([]byte(whole)):
 		return r.add(whole)
+	case strings.HasPrefix(line, labelPrefix) && strings.Contains(line, `"continued_by":`):
+		return r.add(line + "}")
 	case strings.HasPrefix(line, labelPrefix):
 		r.labelLine = line
 		return json.Valid([]byte(strings.TrimPrefix(whole, labelPrefix)))

@@ -84,8 +84,10 @@ var edits = map[string]edit{
 
 func edited(name string) Inventory { return after(edits[name]) }
 
-func after(all ...edit) Inventory {
-	v := stacks()
+func after(all ...edit) Inventory { return stacks().after(all...) }
+
+func (v Inventory) after(all ...edit) Inventory {
+	v = v.sorted() // a copy
 	for _, change := range all {
 		change(&v)
 		v = v.sorted()
@@ -100,6 +102,12 @@ func lineForEach(v Inventory) []byte {
 		text = bytes.ReplaceAll(text, []byte(pair[0]), []byte(pair[1]))
 	}
 	return text
+}
+
+// lineForEachLeft is the layout of 9fc11357.
+func lineForEachLeft(v Inventory) []byte {
+	roots, left, _ := bytes.Cut(v.Format(), []byte(`"left"`))
+	return slices.Concat(roots, []byte(`"left"`), bytes.ReplaceAll(left, []byte("\n    }"), []byte("}")))
 }
 
 var markers = regexp.MustCompile(`(?m)^(<{7}|={7}|>{7}).*\n`)
@@ -127,9 +135,8 @@ func mergeTexts(t *testing.T, base, ours, theirs []byte) (text []byte, isClean b
 }
 
 // checkRoots fails unless each entry of a merge is whole on some side, and none is missing that no side has removed.
-func checkRoots(t *testing.T, merged, ours, theirs Inventory) {
+func checkRoots(t *testing.T, base, merged, ours, theirs Inventory) {
 	t.Helper()
-	base := stacks()
 	for _, e := range merged.Roots {
 		isIt := func(other Entry) bool { return compact(other) == compact(e) }
 		if !slices.ContainsFunc(slices.Concat(ours.Roots, theirs.Roots), isIt) {
@@ -144,25 +151,38 @@ func checkRoots(t *testing.T, merged, ours, theirs Inventory) {
 	}
 }
 
-// checkMerge also wants the left states of both sides.
-func checkMerge(t *testing.T, merged, ours, theirs Inventory) {
+// checkLeft wants the left states of both sides, each with the roots that either side has added to it.
+func checkLeft(t *testing.T, base, merged, ours, theirs Inventory) {
 	t.Helper()
-	checkRoots(t, merged, ours, theirs)
+	find := func(v Inventory, l Left) int {
+		return slices.IndexFunc(v.Left, func(other Left) bool { return compact(other.Entry) == compact(l.Entry) })
+	}
+	for _, l := range merged.Left {
+		isIt := func(e Entry) bool { return compact(e.withoutPins()) == compact(l.withoutPins()) }
+		if !slices.ContainsFunc(slices.Concat(ours.all(), theirs.all()), isIt) { // a root's second address becomes a left state
+			t.Errorf("no side has %s", compact(l))
+		}
+	}
 	for _, l := range slices.Concat(ours.Left, theirs.Left) {
-		if !slices.ContainsFunc(merged.Left, func(other Left) bool { return compact(other) == compact(l) }) {
-			t.Errorf("the left state %s is lost", l.State)
+		if isDropped := find(base, l) >= 0 && (find(ours, l) < 0 || find(theirs, l) < 0); isDropped {
+			continue
+		}
+		for _, label := range l.ContinuedBy {
+			if find(Inventory{Left: merged.LeftTo(label)}, l) < 0 {
+				t.Errorf("%s has lost the left state %s", label, l.State)
+			}
 		}
 	}
 }
 
-// mergePairs merges all pairs of edits, and returns the number of conflicts.
-func mergePairs(t *testing.T, format func(Inventory) []byte) (conflicts int) {
+// mergePairs merges all pairs of some edits, and returns the number of conflicts.
+func mergePairs(t *testing.T, base Inventory, edits map[string]edit, format func(Inventory) []byte) (conflicts int) {
 	names := slices.Sorted(maps.Keys(edits))
 	for i, first := range names {
 		for _, second := range names[i+1:] {
 			t.Run(first+" and "+second, func(t *testing.T) {
-				ours, theirs := edited(first), edited(second)
-				text, isClean := gitMerge(t, format, ours, theirs)
+				ours, theirs := base.after(edits[first]), base.after(edits[second])
+				text, isClean := mergeTexts(t, format(base), format(ours), format(theirs))
 				if !isClean {
 					conflicts++
 				}
@@ -172,7 +192,8 @@ func mergePairs(t *testing.T, format func(Inventory) []byte) (conflicts int) {
 				} else if err != nil {
 					t.Fatalf("%v:\n%s", err, text)
 				}
-				checkMerge(t, merged, ours, theirs)
+				checkRoots(t, base, merged, ours, theirs)
+				checkLeft(t, base, merged, ours, theirs)
 			})
 		}
 	}
@@ -180,10 +201,50 @@ func mergePairs(t *testing.T, format func(Inventory) []byte) (conflicts int) {
 }
 
 func TestMergesLoseAndMixNothing(t *testing.T) {
-	before, now := mergePairs(t, lineForEach), mergePairs(t, Inventory.Format)
-	t.Logf("conflicts: %d with a line for each entry, and %d now", before, now)
-	if 3*now > 2*before {
-		t.Error("want a third fewer")
+	withLeft := after(adding("//app:old"), adding("//db:qa"), retiring("//app:old", "//app:prod"), retiring("//db:qa", "//db:prod"))
+	joining := func(label string, i int) edit {
+		return func(v *Inventory) {
+			adding(label)(v)
+			v.Left[i].ContinuedBy = distinct(append([]string{label}, v.Left[i].ContinuedBy...))
+		}
+	}
+	abandoning := func(i int) edit { return func(v *Inventory) { v.Left = slices.Delete(v.Left, i, i+1) } }
+	editsOfLeft := map[string]edit{
+		"add qa to app": joining("//app:qa", 0), "add eu to db": joining("//db:eu", 1), "add us to db": joining("//db:us", 1),
+		"abandon app:old": abandoning(0), "abandon db:qa": abandoning(1), "retire db:dev": retiring("//db:dev", "//db:prod"),
+	}
+	for _, name := range []string{"add a last stack", "upgrade all", "retire app:dev", "retire net:prod", "edit the key of app:prod"} {
+		editsOfLeft[name] = edits[name]
+	}
+	for name, set := range map[string]struct {
+		base  Inventory
+		edits map[string]edit
+	}{"no left state": {stacks(), edits}, "left states": {withLeft, editsOfLeft}} {
+		t.Run(name, func(t *testing.T) {
+			before, now := mergePairs(t, set.base, set.edits, lineForEach), mergePairs(t, set.base, set.edits, Inventory.Format)
+			t.Logf("conflicts: %d with a line for each entry, and %d now", before, now)
+			if 3*now > 2*before {
+				t.Error("want a third fewer")
+			}
+		})
+	}
+}
+
+// A new environment changes the last left state, and the other branch adds one below it.
+func TestLeftStatesMergeCleanly(t *testing.T) {
+	base := edited("retire app:dev")
+	ours := base.after(adding("//app:qa"), func(v *Inventory) { v.Left[0].ContinuedBy = []string{"//app:prod", "//app:qa"} })
+	if text, isClean := mergeTexts(t, base.Format(), ours.Format(), base.after(edits["retire net:prod"]).Format()); !isClean {
+		t.Errorf("conflict:\n%s", text)
+	}
+}
+
+func TestFormerLayouts(t *testing.T) {
+	v := edited("retire app:dev")
+	for name, text := range map[string][]byte{"30ef2001": lineForEach(v), "9fc11357": lineForEachLeft(v)} {
+		if read, err := Parse(text); err != nil || !read.Equal(v) || !v.HasFormerLayout(text) {
+			t.Errorf("%s: %v, or it counts as the present layout:\n%s", name, err, text)
+		}
 	}
 }
 
@@ -197,7 +258,9 @@ func TestRecoverWideConflicts(t *testing.T) {
 	} {
 		for i, ours := range sides {
 			theirs := sides[1-i]
-			for layout, format := range map[string]func(Inventory) []byte{"one layout": Inventory.Format, "two layouts": lineForEach} {
+			for layout, format := range map[string]func(Inventory) []byte{
+				"one layout": Inventory.Format, "with 30ef2001": lineForEach, "with 9fc11357": lineForEachLeft,
+			} {
 				t.Run(name+", "+layout, func(t *testing.T) {
 					text, _ := mergeTexts(t, format(stacks()), format(ours), theirs.Format())
 					recovered, ok := Recover(text)
@@ -208,7 +271,7 @@ func TestRecoverWideConflicts(t *testing.T) {
 					for _, e := range (Inventory{Roots: slices.Concat(ours.all(), theirs.all())}).Vanished(merged) {
 						t.Errorf("the address %s is lost", e.State)
 					}
-					checkRoots(t, merged, ours, theirs)
+					checkRoots(t, stacks(), merged, ours, theirs)
 				})
 			}
 		}

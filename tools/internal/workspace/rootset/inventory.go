@@ -209,6 +209,7 @@ func (s *Set) record() (inventory.Inventory, []deployment.Orphan) {
 func (s *Set) UpdateInventory(isCheck bool) ([]buildtree.Change, []deployment.Orphan) {
 	now, orphans := s.record()
 	change, isNeeded := s.inventory.change(now)
+	isNeeded = isNeeded || s.inventory.hasFormerLayout()
 	if isCheck {
 		isNeeded = s.inventory.isStale(now)
 	}

@@ -95,11 +95,14 @@ func mergeSides(ctx context.Context, t *buildtree.Tree, repeatsCommit bool) *inv
 	return sides
 }
 
-// change returns the update of the file. Its layout stays until its content changes.
+// change returns the update of the file, and whether its content needs that.
 func (f InventoryFile) change(now inventory.Inventory) (_ buildtree.Change, isNeeded bool) {
 	isNeeded = f.isConflicted || !now.Equal(f.content)
 	return buildtree.Change{Path: inventory.FileName, Old: f.text, New: now.Format()}.WithOldNewlines(), isNeeded
 }
+
+// hasFormerLayout reports whether the next change would rewrite lines that it does not concern, and so conflict with other branches.
+func (f InventoryFile) hasFormerLayout() bool { return f.content.HasFormerLayout(f.text) }
 
 // isStale reports whether a check fails for the file. One that is missing passes, and so do outdated pins and notes of the past.
 func (f InventoryFile) isStale(now inventory.Inventory) bool {

@@ -52,6 +52,32 @@ func TestInventoryAsUsersLeaveIt(t *testing.T) {
 	}
 }
 
+// Otherwise each of the first two branches would rewrite all of it.
+func TestSyncRewritesAFormerLayout(t *testing.T) {
+	lineForEach := strings.NewReplacer(",\n      ", ",", "\n    }", "}", "\n    ,\n", ",\n").Replace
+	for name, c := range map[string]struct{ former, newlines func(string) string }{
+		"30ef2001":           {lineForEach, strings.Clone},
+		"30ef2001 with CRLF": {lineForEach, crlf},
+		"9fc11357":           {strings.NewReplacer("\n    }\n  ]\n}", "}\n  ]\n}").Replace, strings.Clone},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := withDev(t, "db")
+			retire(w, "db", "dev")
+			w.Sync()
+			present := w.Read(inventory.FileName)
+			if c.former(present) == present {
+				t.Fatal("the layouts are equal")
+			}
+			w.Write(Files{inventory.FileName: c.newlines(c.former(present))})
+			w.Commit()
+			w.ExpectOutOfDate()
+			if w.Sync(); w.Read(inventory.FileName) != c.newlines(present) {
+				t.Errorf("got:\n%s", w.Read(inventory.FileName))
+			}
+		})
+	}
+}
+
 func TestBrokenInventoryStopsSync(t *testing.T) {
 	for text, want := range map[string]error{"{": inventory.ErrInvalid, `{"version": 2, "roots": {}}`: inventory.ErrNewer} {
 		c := Deployed(t, ByPath, InBucket, "db")

@@ -35,18 +35,21 @@ func TestBothSidesOfAConflictAreKept(t *testing.T) {
 		c.Write(Files{inventory.FileName: text.String()})
 	}
 	for name, history := range map[string]struct {
-		flag      string
-		reformats bool
-		commits   int
+		flag         string
+		reformats    bool
+		keepsMarkers bool
+		commits      int
 	}{
 		"not committed":       {flag: "--no-ff"},
 		"merge commit":        {flag: "--no-ff", commits: 1},
 		"a commit later":      {flag: "--no-ff", commits: 2},
 		"squashed":            {flag: "--squash", commits: 1},
+		"with its markers":    {flag: "--squash", commits: 1, keepsMarkers: true},
 		"another tool's form": {flag: "--no-ff", commits: 1, reformats: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := withDev(t, "app", "net")
+			c := withDev(t, "api", "app", "net")
+			retire(c, "api", "dev")
 			commit := func() {
 				if c.Sync(); history.reformats {
 					reformat(c)
@@ -64,12 +67,20 @@ func TestBothSidesOfAConflictAreKept(t *testing.T) {
 				t.Fatal("the merge has no conflict")
 			}
 			markers := regexp.MustCompile(`(?m)^(<{7}|={7}|>{7}).*\n`)
-			c.Write(Files{inventory.FileName: markers.ReplaceAllString(c.Read(inventory.FileName), "")})
+			if !history.keepsMarkers {
+				c.Write(Files{inventory.FileName: markers.ReplaceAllString(c.Read(inventory.FileName), "")})
+			}
 			for range history.commits {
 				c.Commit()
 			}
 			c.ExpectOutOfDate(inventory.FileName)
-			c.SyncLeaving("b/app/dev to //app:prod", "b/net/dev to //net:prod")
+			c.SyncLeaving("b/api/dev to //api:prod", "b/app/dev to //app:prod", "b/net/dev to //net:prod")
+			if history.commits > 0 {
+				c.Reported()
+				c.Mentions(c.Sync(), "!/dev") // nor does the next sync, before the repair is committed
+			} else {
+				c.Reported("b/app/dev")
+			}
 			_, err := inventory.Parse([]byte(c.Read(inventory.FileName)))
 			Check(t, err)
 		})

@@ -20,7 +20,7 @@ import (
 
 // lastCommit is the roots of HEAD. Each function returns nil if there is no commit, or Git cannot supply it.
 type lastCommit struct {
-	file      func() *inventory.Inventory // nil also if it has no valid one
+	file      func() *inventory.Inventory // nil also if it has no readable one
 	inventory func() *inventory.Inventory // its file, or else its rules
 	rules     func() *inventory.Inventory
 }
@@ -36,7 +36,16 @@ func readLastCommit(ctx context.Context, t *buildtree.Tree, tool provider.Tool, 
 		}
 		return rules
 	})
-	c.file = sync.OnceValue(func() *inventory.Inventory { return inventoryAt(ctx, t, "HEAD") })
+	c.file = sync.OnceValue(func() *inventory.Inventory {
+		file := inventoryAt(ctx, t, "HEAD")
+		if file != nil {
+			return file
+		}
+		if sides := mergeSides(ctx, t, true); sides != nil { // it has both sides of a conflict, in another tool's layout
+			return new(sides.Merge(nil))
+		}
+		return nil
+	})
 	c.inventory = sync.OnceValue(func() *inventory.Inventory {
 		if file := c.file(); file != nil {
 			return file
@@ -111,7 +120,7 @@ func hasBuildFile(t *buildtree.Tree, dir string) bool {
 	return t.IsRegular(path.Join(dir, "BUILD.bazel")) || t.IsRegular(path.Join(dir, "BUILD"))
 }
 
-// inventoryAt returns the file of a revision, or nil unless that has a valid one.
+// inventoryAt returns the file of a revision, or nil unless that has a readable one.
 func inventoryAt(ctx context.Context, t *buildtree.Tree, name string) *inventory.Inventory {
 	revision, _ := git.At(t.Top, name)
 	if revision == nil || name == "" {
