@@ -69,14 +69,12 @@ func TestUserLock(t *testing.T) {
 	})
 }
 
-// `init -lockfile=readonly` never writes a user's lock, and fails where plain init from a registry does.
+// `init -lockfile=readonly` never writes a lock, and fails where plain init from a registry does.
 func TestReadOnlyLock(t *testing.T) {
 	withBoth(t, func(p *project) {
 		const readOnly = "-lockfile=readonly"
 		p.useProviders("random")
 		p.write("live/main.tf", pet)
-		p.ok("init", readOnly) // the pins are the lock
-		p.must(os.Remove(lockPath))
 		p.plain("init")
 		random, complete := p.mirror.Packages[0], fsutil.Load(lockPath)
 		unused := lockBlock(p.tool.DefaultHost()+"/acme/unused", "1.0.0", "zh:"+digest.Of("unused"))
@@ -94,6 +92,37 @@ func TestReadOnlyLock(t *testing.T) {
 				p.Errorf("the lock is now\n%s", fsutil.Load(lockPath))
 			}
 		}
+	})
+}
+
+func TestReadOnlyWithoutUsersLock(t *testing.T) {
+	withBoth(t, func(p *project) {
+		p.Setenv("TF_CLI_ARGS_init", "-lockfile=readonly")
+		p.useProviders("random")
+		p.write("live/main.tf", "")
+		p.ok("init") // nothing has to be locked
+		p.write("live/main.tf", pet)
+		for _, inPlace := range []bool{false, true} {
+			p.InPlace = &inPlace
+			if p.stops(install.ErrReadOnly, "init"); fsutil.Exists(lockPath) {
+				p.Fatalf("the lock is now\n%s", fsutil.Load(lockPath))
+			}
+		}
+		p.ok("plan") // the flag is not meant for the automatic init
+		random, generated := p.mirror.Packages[0], fsutil.Load(lockPath)
+		mark, _, _ := strings.Cut(generated, "provider ")
+		for text, passes := range map[string]bool{
+			generated: true,
+			mark + lockBlock(random.Source, random.Version, "zh:"+random.SHA256):                     true,
+			mark + lockBlock(random.Source, "0.0.1", "zh:"+digest.Of("older")):                       false,
+			generated + lockBlock(p.tool.DefaultHost()+"/acme/unused", "1.0.0", "zh:"+digest.Of("")): false,
+		} {
+			p.write(lockPath, text)
+			if code, out, err := p.run("init"); (code == 0 && err == nil) != passes || fsutil.Load(lockPath) != text {
+				p.Errorf("with\n%s\nexit code %d, %v, %s\nand the lock is now\n%s", text, code, err, out, fsutil.Load(lockPath))
+			}
+		}
+		p.ok("apply", "-auto-approve")
 	})
 }
 

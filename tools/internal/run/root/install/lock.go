@@ -59,9 +59,8 @@ func (p *Providers) WriteLock(ctx context.Context, lease *workdir.Lease, stateOn
 	if fsutil.Load(file) == string(text) {
 		return nil
 	}
-	if p.KeepsLock && p.isUsersLock() && !p.dir.IsStaged() {
-		p.isWithheld = true
-		p.t.Say("Warning: %s lacks this platform's checksums, and is read-only. Another command will add them.", p.t.Show(file))
+	if p.KeepsLock && !p.dir.IsStaged() {
+		p.withhold(file)
 		return nil
 	}
 	if err := lease.Exclusive(); err != nil {

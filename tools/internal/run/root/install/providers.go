@@ -36,7 +36,7 @@ type Providers struct {
 	isRewritten bool // by this run
 	isWithheld  bool // see IsLockWithheld
 
-	KeepsLock bool // WriteLock must not change a lock file of the user's
+	KeepsLock bool // WriteLock must not create or change a lock file in the checkout
 
 	Overridden []provider.Address // by dev_overrides or TF_REATTACH_PROVIDERS
 }
