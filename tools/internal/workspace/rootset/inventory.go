@@ -199,9 +199,13 @@ func (s *Set) record() (inventory.Inventory, []deployment.Orphan) {
 	for _, contest := range result.Contests() {
 		s.findings.Errors = append(s.findings.Errors, result.Question(contest))
 	}
-	s.reportVanished(result, all, outcome.Abandoned)
-	s.reportNewRoots(result)
-	return result.Inventory, s.reportLeft(result)
+	reporter := leftReporter{
+		tree: s.tree, dirs: s.dirs, roots: s.All, removed: s.removed, findings: s.findings,
+		inventory: s.inventory, head: s.head, old: s.old, comparison: s.comparison,
+	}
+	reporter.reportVanished(result, all, outcome.Abandoned)
+	reporter.reportNewRoots(result)
+	return result.Inventory, reporter.reportLeft(result)
 }
 
 // UpdateInventory returns the change of the file, if it needs one, and the states that have lost their root since the last commit.
