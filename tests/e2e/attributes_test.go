@@ -21,16 +21,16 @@ def format(target):
     return "\n".join([" ".join([name + ":"] + words(getattr(info, name))) for name in names])
 `
 
-// forwardingRule is a user's rule that passes on TfModuleInfo without a field, or without a file of sources.
+// forwardingRule is a user's rule that passes on TfModuleInfo without some fields, or without a file of sources.
 const forwardingRule = `load("@rules_tf_mirror//tf:defs.bzl", "TfModuleInfo")
 
 def _impl(ctx):
     info = ctx.attr.module[TfModuleInfo]
-    fields = {name: getattr(info, name) for name in dir(info) if name != ctx.attr.without}
-    fields["sources"] = depset([file for file in info.sources.to_list() if file.basename != ctx.attr.without])
+    fields = {name: getattr(info, name) for name in dir(info) if name not in ctx.attr.without}
+    fields["sources"] = depset([file for file in info.sources.to_list() if file.basename not in ctx.attr.without])
     return [TfModuleInfo(**fields)]
 
-forward = rule(implementation = _impl, attrs = {"module": attr.label(), "without": attr.string()})
+forward = rule(implementation = _impl, attrs = {"module": attr.label(), "without": attr.string_list()})
 `
 
 // checkForwardedModule gives our rules //jobs through forwardingRule. Git ignores one of the three files of its glob.
@@ -40,18 +40,24 @@ func (p *project) checkForwardedModule() {
 	p.write("app/.gitignore", ".b.py\n")
 	p.write("team/forward.bzl", forwardingRule)
 	p.writeModule("team/caller", callOf("jobs", "../../jobs", ""), `deps = ["//team:fewer"]`, `providers = []`)
+	p.writeModule("team/older_caller", callOf("jobs", "../../jobs", ""), `deps = ["//team:older"]`, `providers = []`)
 	p.write("team/BUILD.bazel", `load("@rules_tf_mirror//tf:defs.bzl", "tf_module_archive", "tf_root_module")
 load(":forward.bzl", "forward")
 
-forward(name = "whole", module = "//jobs", without = "listed")
-forward(name = "fewer", module = "//jobs", without = "a.py", visibility = [":__subpackages__"])
+forward(name = "whole", module = "//jobs", without = ["listed"])
+forward(name = "older", module = "//jobs", without = ["globbed_data", "globs", "listed"], visibility = [":__subpackages__"])
+forward(name = "twice", module = ":older", without = ["a.py"])
+forward(name = "fewer", module = "//jobs", without = ["a.py"], visibility = [":__subpackages__"])
 
 tf_module_archive(name = "all_zip", module = ":whole", out = "all.zip")
 tf_module_archive(name = "fewer_zip", module = ":fewer", out = "fewer.zip")
+tf_module_archive(name = "older_zip", module = "//team/older_caller", out = "older.zip")
+tf_module_archive(name = "twice_zip", module = ":twice", out = "twice.zip")
 tf_root_module(name = "root", module = "//team/caller", providers = [])
 `)
-	p.pass("build", "//team:all_zip", "//team:fewer_zip", "//team:root")
-	for name, want := range map[string][]string{"all.zip": {"app/a.py", "app/sub/.c.py"}, "fewer.zip": {"app/sub/.c.py"}} {
+	p.pass("build", "//team:all_zip", "//team:fewer_zip", "//team:older_zip", "//team:twice_zip", "//team:root")
+	all, fewer := []string{"app/a.py", "app/sub/.c.py"}, []string{"app/sub/.c.py"}
+	for name, want := range map[string][]string{"all.zip": all, "older.zip": all, "fewer.zip": fewer, "twice.zip": fewer} {
 		archive, err := zip.OpenReader(p.ws.Path("bazel-bin/team/" + name))
 		p.must(err)
 		var packed []string

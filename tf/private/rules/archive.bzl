@@ -1,7 +1,8 @@
 """Packs a module: `tf_module_archive` in //tf:defs.bzl."""
 
+load(":forwarded.bzl", "forwarded_aspect", "split_sources")
 load(":launcher.bzl", "HOST_HELPER", "runfile")
-load(":module.bzl", "globbed_sources", "listed_sources", "transitive")
+load(":module.bzl", "transitive")
 load(":providers.bzl", "TfModuleInfo")
 
 visibility(["//tf/..."])
@@ -19,10 +20,9 @@ def _write_list(ctx, suffix, files):
 
 def _tf_module_archive_impl(ctx):
     module = ctx.attr.module[TfModuleInfo]
-    sources = listed_sources(ctx.attr.module)
+    sources, globbed = split_sources(ctx.attr.module)
     files = _write_list(ctx, ".files", sources)
     undeclared = _write_list(ctx, ".undeclared", depset(transitive = transitive([ctx.attr.module], "default_data")))
-    globbed = globbed_sources(ctx.attr.module)
     globbed_list = _write_list(ctx, ".globbed", globbed)
     args = ctx.actions.args()
     args.add("pack")
@@ -51,7 +51,7 @@ def _tf_module_archive_impl(ctx):
 tf_module_archive = rule(
     implementation = _tf_module_archive_impl,
     attrs = {
-        "module": attr.label(mandatory = True, providers = [TfModuleInfo], doc = "The module to pack."),
+        "module": attr.label(mandatory = True, providers = [TfModuleInfo], aspects = [forwarded_aspect], doc = "The module to pack."),
         "out": attr.output(mandatory = True, doc = "The archive."),
         "strip_prefix": attr.string(doc = "The directory that becomes the top of the archive."),
         "tool": attr.string(mandatory = True, doc = "terraform or tofu, which load different files."),
