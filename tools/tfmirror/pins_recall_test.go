@@ -159,6 +159,20 @@ func TestRenamedEnvironmentTakesItsPinOnRequest(t *testing.T) {
 	w.settled()
 }
 
+// The rule of the last commit would take the upgrade back.
+func TestRenameAfterAnUncommittedUpgrade(t *testing.T) {
+	w := newStack(t, "prod")
+	w.move("stacks/app/prod.tfvars", "stacks/app/live.tfvars")
+	w.deleteRoot("stacks/app", "prod")
+	w.publish("widget", "1.2.0")
+	r := w.syncReport(0, "--moved=//stacks/app:prod=//stacks/app:live")
+	if !strings.Contains(strings.Join(r.Warnings, "\n"), "widget:1.1.0") {
+		t.Errorf("want the pins in a warning, got %q", r.Warnings)
+	}
+	w.expect("stacks/app:live", "widget:1.1.0")
+	w.expect("stacks/app:dev", "widget:1.0.0")
+}
+
 // A bot has upgraded prod, and has not committed the inventory.
 func TestPinsOfAnInventoryThatIsBehind(t *testing.T) {
 	t.Parallel()
