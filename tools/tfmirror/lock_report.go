@@ -76,7 +76,8 @@ func (env *environment) printLock(flags lockFlags, report *lock.Report, tool pro
 
 // exclusionAdvice offers the directives that leave out the directories with errors.
 func exclusionAdvice(lines []string) string {
-	return "Repair these directories, or leave them out with these lines in the top-level BUILD file:\n    " + strings.Join(lines, "\n    ")
+	return "Run this again when the cause is repaired. To leave the affected directories out instead, add to the top-level BUILD file:\n    " +
+		strings.Join(lines, "\n    ")
 }
 
 // summarize says in a few lines what a run has done.
