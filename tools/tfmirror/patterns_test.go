@@ -206,6 +206,32 @@ func TestPatternAndLockFilesOfInit(t *testing.T) {
 	w.expectMirror("widget/1.1.0")
 }
 
+// Moving a committed lock file records its h1: hashes, although a later run no longer reads that file's.
+func TestGateAfterACommittedLockFileHasMoved(t *testing.T) {
+	for name, command := range map[string]func(*team, int, ...string) string{"lock": (*team).lock, "sync": (*team).sync} {
+		t.Run(name, func(t *testing.T) {
+			w := newPatternTeam(t)
+			w.root("prod", "widget", "~> 1.0")
+			w.write("prod/.terraform.lock.hcl", unitLock("widget", "1.0.0"))
+			w.commit()
+			command(w, 0)
+			w.commit()
+			w.git("checkout", "-b", "raise")
+			w.root("prod", "widget", "~> 2.0")
+			command(w, 0)
+			w.commit()
+			w.expectLock("prod", "widget/2.0.0")
+			w.lock(0, "--check", fromMain)
+
+			hash := regexp.MustCompile(`h1:[^"]+`).FindString(w.read("prod/.terraform.lock.hcl"))
+			w.replace("MODULE.bazel.lock", hash, "h1:"+strings.Repeat("A", 43)+"=")
+			if out := w.lock(codeDifference, "--check", fromMain); !strings.Contains(out, hash) {
+				t.Errorf("the check does not show the right hash:\n%s", out)
+			}
+		})
+	}
+}
+
 func TestPatternWithLockFiles(t *testing.T) {
 	w := newPatternTeam(t)
 	w.lockFiles = true

@@ -107,10 +107,13 @@ func updateDependencyLocks(ctx context.Context, o Options, found answers, h hash
 		d.keepOld(published, isComplete, o.Built)
 	}
 	for _, release := range found.Releases {
-		if users[release] == nil {
-			continue
+		var hashes []provider.Hash
+		var err error
+		if users[release] != nil {
+			hashes, err = h.hashes(ctx, release, users[release])
+		} else if !failed[release.Source.String()] {
+			err = h.checkAdded(ctx, release)
 		}
-		hashes, err := h.hashes(ctx, release, users[release])
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}

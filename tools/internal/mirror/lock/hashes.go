@@ -109,12 +109,9 @@ func (h hasher) wasRecorded(release *resolve.Release, hash string) bool {
 func (h hasher) unpackedHashes(
 	ctx context.Context, release *resolve.Release, locked []lockfile.Locked,
 ) (map[provider.Platform]provider.Hash, error) {
-	known, err := h.recordedHashes(release, locked)
+	known, err := h.knownHashes(release, locked)
 	if err != nil {
 		return nil, err
-	}
-	if h.o.Request.Tool == provider.OpenTofu {
-		maps.Copy(known, registryHashes(release))
 	}
 	missing, others := h.missingPlatforms(release, known)
 	computed, err := h.compute(ctx, release, missing)
@@ -127,6 +124,44 @@ func (h hasher) unpackedHashes(
 			return nil, err
 		}
 	}
+	h.learn(release, known)
+	return known, nil
+}
+
+// checkAdded computes the h1: hashes that the lockfile has added since the base, for a release that no file of this run has. A run
+// that moved a committed dependency lock has recorded them, and that file needs no update now. Once merged, they are trusted.
+func (h hasher) checkAdded(ctx context.Context, release *resolve.Release) error {
+	key := fact.HashKey(release.Source, release.Version)
+	recorded, err := h.known.recorded.Hashes(release.Source, release.Version)
+	if h.o.Base == "" || err != nil || len(recorded) == 0 || fact.Same(h.known.recorded[key], h.known.trusted[key]) {
+		return nil // a malformed fact is reported as a difference
+	}
+	known, err := h.knownHashes(release, nil)
+	if err != nil {
+		return err
+	}
+	missing, _ := h.missingPlatforms(release, known)
+	computed, err := h.compute(ctx, release, slices.DeleteFunc(missing, func(p provider.Platform) bool { return recorded[p] == "" }))
+	if err != nil {
+		return err
+	}
+	maps.Copy(known, computed)
+	maps.DeleteFunc(known, func(p provider.Platform, _ provider.Hash) bool { return recorded[p] == "" })
+	h.learn(release, known)
+	return nil
+}
+
+// knownHashes returns the h1: hashes that take no download.
+func (h hasher) knownHashes(release *resolve.Release, locked []lockfile.Locked) (map[provider.Platform]provider.Hash, error) {
+	known, err := h.recordedHashes(release, locked)
+	if err == nil && h.o.Request.Tool == provider.OpenTofu {
+		maps.Copy(known, registryHashes(release))
+	}
+	return known, err
+}
+
+// learn records the h1: hashes of a release as a fact.
+func (h hasher) learn(release *resolve.Release, known map[provider.Platform]provider.Hash) {
 	texts := map[provider.Platform]string{}
 	for platform, hash := range known {
 		texts[platform] = hash.String()
@@ -134,7 +169,6 @@ func (h hasher) unpackedHashes(
 	if h.known.hasFacts {
 		h.learned.Set(fact.HashKey(release.Source, release.Version), texts)
 	}
-	return known, nil
 }
 
 // missingPlatforms returns the platforms whose h1: hash is needed and not known, and the others that are not known. The
