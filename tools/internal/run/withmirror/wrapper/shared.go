@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"syscall"
+	"time"
 
 	"rules_tf_mirror/tools/internal/run/withmirror/unpacked"
 	"rules_tf_mirror/tools/internal/support/process"
@@ -38,6 +39,8 @@ func sharedDirOf(pid int) string {
 	for _, entry := range entries {
 		if owner, err := strconv.Atoi(entry.Name()); err == nil && hasEnded(owner) {
 			_ = os.RemoveAll(filepath.Join(parent, entry.Name()))
+		} else {
+			removeOldFiles(filepath.Join(parent, entry.Name()))
 		}
 	}
 	dir := filepath.Join(parent, strconv.Itoa(pid))
@@ -45,6 +48,17 @@ func sharedDirOf(pid int) string {
 		return ""
 	}
 	return dir
+}
+
+// removeOldFiles limits the directory of a process that does not end, such as a shell or the first process of a container. Each
+// change of its environment adds a schema.
+func removeOldFiles(dir string) {
+	entries, _ := os.ReadDir(dir)
+	for _, entry := range entries {
+		if info, err := entry.Info(); err == nil && time.Since(info.ModTime()) > time.Hour {
+			_ = os.Remove(filepath.Join(dir, entry.Name()))
+		}
+	}
 }
 
 func hasEnded(pid int) bool {
