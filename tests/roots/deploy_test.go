@@ -15,6 +15,7 @@ func TestDeploy(t *testing.T) {
 	// These come first: their sync reads every BUILD file.
 	m.run("recipes", testRecipes)
 	m.run("refactoring model", testRefactoringModel)
+	m.run("30ef2001", testStoredInventory)
 	m.run("41c6c83", testStoredMoves)
 	m.run("a532746", testStoredEnvironments)
 	m.run("827ffa8", testStoredFiles)

@@ -33,7 +33,7 @@ const (
 
 // testStoredMoves runs the workspace that format generation 5 left. It has its own MODULE.bazel and its own Git history.
 func testStoredMoves(m monorepo) {
-	s := restoreMoves(m)
+	s := restoreCheckout(m, "41c6c83")
 	const unchanged = "git diff --exit-code -- . ':!fn/code.txt'"
 	s.sh(0, "bazel run //:sync -- --check; "+unchanged)
 	s.run("record", func(m monorepo) { testStoredRecord(stored{m, s.server}) })
@@ -44,17 +44,17 @@ func testStoredMoves(m monorepo) {
 	s.run("question", testStoredQuestion)
 }
 
-// restoreMoves replaces the whole checkout until the test ends. The Bazel server stays, since the directory does.
-func restoreMoves(m monorepo) stored {
+// restoreCheckout replaces the whole checkout until the test ends. The Bazel server stays, since the directory does.
+func restoreCheckout(m monorepo, commit string) stored {
 	source, err := filepath.Abs("../..")
 	m.must(err)
 	const entries = "find . -mindepth 1 -maxdepth 1 ! -name helper ! -name 'bazel-*'"
 	m.sh(0, "mkdir ../aside; "+entries+" -exec mv {} ../aside ';'; cp ../aside/MODULE.bazel.lock .")
 	m.Cleanup(func() {
 		m.sh(0, entries+" -exec rm -rf {} +; find ../aside -mindepth 1 -maxdepth 1 -exec mv {} . ';'")
-		m.sh(0, "rm -rf ../aside ../.bazelrc ../moves.git; bazel run --script_path="+m.top+"/bin/roots "+target)
+		m.sh(0, "rm -rf ../aside ../.bazelrc ../.terraformrc ../moves.git; bazel run --script_path="+m.top+"/bin/roots "+target)
 	})
-	m.unpack("41c6c83")
+	m.unpack(commit)
 	m.restoreFacts()
 	// The home directory's options select today's rules, so that the installer's files stay as they are.
 	m.write("../.bazelrc", m.read("../aside/.bazelrc")+"common --override_module=rules_tf_mirror="+source+"\n")

@@ -53,9 +53,17 @@ func testStoredFiles(m monorepo) {
 func toolDigest(m monorepo) string {
 	file, err := filepath.EvalSymlinks(m.top + "/bin/terraform")
 	m.must(err)
+	return storedDigest(m, file+storedStat(m, file), nil)
+}
+
+func storedStat(m monorepo, file string) string {
 	info, err := os.Stat(file)
 	m.must(err)
-	text, err := json.Marshal([]any{file + fmt.Sprint(info.Size(), info.ModTime().UnixNano(), info.Mode()), nil})
+	return fmt.Sprint(info.Size(), info.ModTime().UnixNano(), info.Mode())
+}
+
+func storedDigest(m monorepo, values ...any) string {
+	text, err := json.Marshal(values)
 	m.must(err)
 	return fmt.Sprintf("%x", sha256.Sum256(text))
 }
@@ -67,16 +75,19 @@ func (m monorepo) unpack(commit string) {
 	source, err := filepath.Abs("../..")
 	m.must(err)
 	local := strings.NewReplacer("WORKSPACE_DIR", m.Dir, "TOOL_DIGEST", toolDigest(m), "TOOL_FILE", testtools.Terraform(m.TB),
-		"SOURCE_DIR", source, "CACHE_DIR", m.top+"/expunged", "HOST_PLATFORM", platform)
+		"SOURCE_DIR", source, "CACHE_DIR", m.top+"/expunged", "HOME_DIR", m.top, "HOST_PLATFORM", platform)
 	for _, file := range archive.Files {
 		var name, encoding string
 		var mode fs.FileMode
-		_, err := fmt.Sscanf(file.Name, "%s %o %s", &name, &mode, &encoding)
+		_, err := fmt.Sscanf(local.Replace(file.Name), "%s %o %s", &name, &mode, &encoding)
 		m.must(err)
 		text := local.Replace(string(file.Data))
 		switch encoding {
 		case "line":
 			text = strings.TrimSuffix(text, "\n")
+		case "link":
+			m.must(os.MkdirAll(filepath.Dir(m.Path(name)), 0o755), os.Symlink(strings.TrimSuffix(text, "\n"), m.Path(name)))
+			continue
 		case "base64":
 			data, err := base64.StdEncoding.DecodeString(string(file.Data))
 			m.must(err)
