@@ -38,7 +38,7 @@ func (v Inventory) Question(e Entry) string {
 		commands += "\n    " + v.MoveCommand(e, label)
 	}
 	return fmt.Sprintf("sync cannot tell a move from a copy: %s may continue %s. Name the root that does:%s\n"+
-		"If none does, delete the entry with \"claimed_by\" and the label %[2]s from %[4]s",
+		"If none does, delete the record with \"claimed_by\" and the label %[2]s from %[4]s",
 		strings.Join(e.ClaimedBy, " or "), e.Label, commands, FileName)
 }
 

@@ -152,7 +152,7 @@ func (v Inventory) check() error {
 	isListed := map[string]bool{}
 	for _, e := range v.Roots {
 		if isListed[e.Label] {
-			return fmt.Errorf("%q has two entries", e.Label)
+			return fmt.Errorf("%q has two records", e.Label)
 		}
 		isListed[e.Label] = true
 		if err := checkLabel(e.Label); err != nil {

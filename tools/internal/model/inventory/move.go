@@ -55,7 +55,7 @@ func (c *Comparison) matchNamed(m Move) error {
 			c.give(records[0], root, Named)
 			count++
 		case m.isOfRoot():
-			return fmt.Errorf("%w: %s has no entry or left state %s", ErrMove, FileName, from)
+			return fmt.Errorf("%w: %s has no record or left state %s", ErrMove, FileName, from)
 		}
 	}
 	switch {
