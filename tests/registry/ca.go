@@ -48,13 +48,13 @@ func newAuthority(dir string) (*authority, error) {
 		trustStoreFile: filepath.Join(dir, "truststore.p12"), issued: map[string]*tls.Certificate{},
 		emptyDir: filepath.Join(dir, "no-certificates"),
 	}
-	if err := mkdir(a.emptyDir); err != nil {
-		return nil, err
-	}
 	keyFile := filepath.Join(dir, "ca-key.pem")
 	err := a.load(keyFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = a.create(keyFile)
+	}
+	if err == nil {
+		err = mkdir(a.emptyDir)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("registry: the CA in %s: %w", dir, err)
