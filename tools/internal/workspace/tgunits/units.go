@@ -102,7 +102,8 @@ func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree
 	}
 	if len(unmirrored) > 0 {
 		findings.Warn("Terragrunt units get no roots, and //:roots does not plan them: %s. To lock their providers, "+
-			"add to the top-level BUILD file:\n    # %s", findings.List(unmirrored), buildtree.Spell(buildtree.TerragruntDirective))
+			"in the versions of any committed .terraform.lock.hcl, add to the top-level BUILD file:\n    # %s",
+			findings.List(unmirrored), buildtree.Spell(buildtree.TerragruntDirective))
 	}
 	warnOfCopiedLinks(t, findings)
 	return result, warnOfUnread(ctx, t, units, stacks, findings)
