@@ -100,8 +100,8 @@ func changedFact(key string, old, now json.RawMessage, isFromServer bool) (lines
 		}
 	}
 	if hasWrongMember && fact.ParseKey(key).Topic == fact.HashTopic {
-		lines = append(lines, "if a .terraform.lock.hcl has the same wrong hash, delete this fact before you run "+
-			"//:providers_lock, which trusts a hash that both agree on")
+		lines = append(lines, "delete this fact before you run //:providers_lock, "+
+			"which keeps a hash that no .terraform.lock.hcl contradicts")
 	}
 	return lines
 }

@@ -258,6 +258,34 @@ func TestForgedHashes(t *testing.T) {
 	}
 }
 
+// With a base, an added hash fact is verified although no file needs it. Locking keeps a wrong one, so it has to be deleted first.
+func TestAddedHashesWithoutFile(t *testing.T) {
+	t.Parallel()
+	w := newWorkspace(t, widget+":1.4.0")
+	w.run()
+	w.commit()
+	w.run(w.withDependencyLock)
+	w.must(os.Remove(w.dependencyLock()))
+	w.wantDifferences(w.run(checkSince("HEAD")))
+
+	good := string(w.facts()[hashKey])
+	for _, edit := range []*strings.Replacer{
+		strings.NewReplacer("linux_amd64", "linux_arm64", "linux_arm64", "linux_amd64"),
+		strings.NewReplacer("linux_amd64", "plan9_amd64"),
+		strings.NewReplacer(`"h1:`, `"h1:A`),
+	} {
+		w.edit(map[string]string{hashKey: edit.Replace(good)})
+		report := w.run(checkSince("HEAD"))
+		w.wantDifferences(report, hashKey)
+		wantText(t, describe(report), "delete this fact")
+	}
+	w.run()
+	w.wantDifferences(w.run(checkSince("HEAD")), hashKey)
+	w.edit(map[string]string{hashKey: ""}) // as the text says
+	w.run()
+	w.wantDifferences(w.run(checkSince("HEAD")))
+}
+
 // A version that was published anew is refused. Once an exception accepts that, no hash of the old content stays.
 func TestPublishedAnew(t *testing.T) {
 	t.Parallel()
