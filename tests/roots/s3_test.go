@@ -14,21 +14,7 @@ import (
 
 // s3Block returns a backend block without a key.
 func s3Block(s *testtools.S3) string {
-	return fmt.Sprintf(`terraform {
-  backend "s3" {
-    bucket                      = %q
-    region                      = "us-east-1"
-    endpoints                   = { s3 = %q }
-    use_path_style              = true
-    use_lockfile                = true
-    skip_credentials_validation = true
-    skip_metadata_api_check     = true
-    skip_region_validation      = true
-    skip_requesting_account_id  = true
-    skip_s3_checksum            = true
-  }
-}
-`, testtools.S3Bucket, s.URL)
+	return "terraform {\n  backend \"s3\" {\n" + s.Settings() + "    use_lockfile                = true\n  }\n}\n"
 }
 
 // clone returns another checkout of the last commit, with its own Bazel server.

@@ -94,22 +94,23 @@ func (s *S3) Environ() []string {
 	}
 }
 
-// Backend returns a terraform block that keeps the state under a key.
-func (s *S3) Backend(key string) string {
-	return fmt.Sprintf(`terraform {
-  backend "s3" {
-    bucket                      = %q
-    key                         = %q
+// Settings returns the arguments of an s3 backend, except its key.
+func (s *S3) Settings() string {
+	return fmt.Sprintf(`    bucket                      = %q
     region                      = "us-east-1"
     endpoints                   = { s3 = %q }
     use_path_style              = true
     skip_credentials_validation = true
     skip_metadata_api_check     = true
+    skip_region_validation      = true
     skip_requesting_account_id  = true
     skip_s3_checksum            = true
-  }
+`, S3Bucket, s.URL)
 }
-`, S3Bucket, key, s.URL)
+
+// Backend returns a terraform block that keeps the state under a key.
+func (s *S3) Backend(key string) string {
+	return fmt.Sprintf("terraform {\n  backend \"s3\" {\n    key = %q\n%s  }\n}\n", key, s.Settings())
 }
 
 // request returns an empty body for a missing object.
