@@ -31,10 +31,19 @@ resource "aws_s3_object" "it" {
 output "id" { value = aws_s3_bucket.it.id }
 `
 
+// rootOfUnits declares the backend as remote_state, from which Terragrunt can read a dependency's outputs without starting terraform.
+const rootOfUnits = `remote_state {
+  backend  = "s3"
+  generate = { path = "backend.tf", if_exists = "overwrite" }
+  config = {
+    key = path_relative_to_include()
+%s  }
+}
+`
+
 const (
-	rootOfUnits = "generate \"backend\" {\n  path = \"backend.tf\"\n  if_exists = \"overwrite\"\n  contents = <<EOT\n%sEOT\n}\n"
-	unit        = "include \"root\" { path = find_in_parent_folders(\"root.hcl\") }\nterraform { source = \"../../modules/service\" }\n"
-	dependency  = "dependency \"parent\" { config_path = \"../%s\" }\ninputs = { parent = dependency.parent.outputs.id }\n"
+	unit       = "include \"root\" { path = find_in_parent_folders(\"root.hcl\") }\nterraform { source = \"../../modules/service\" }\n"
+	dependency = "dependency \"parent\" { config_path = \"../%s\" }\ninputs = { parent = dependency.parent.outputs.id }\n"
 
 	unitsPerLayer = 4 // each depends on one of the layer before
 )
@@ -63,7 +72,7 @@ func (c *comparison) writeUnits(count int) {
 	state := c.s3.Get(c, "root")
 	lockFile, err := os.ReadFile(c.ws.Path("root/.terraform.lock.hcl"))
 	c.must(err)
-	c.must(c.ws.Write("live/root.hcl", fmt.Sprintf(rootOfUnits, c.s3.Backend("${path_relative_to_include()}"))))
+	c.must(c.ws.Write("live/root.hcl", fmt.Sprintf(rootOfUnits, c.s3.Settings())))
 	name := func(i int) string { return fmt.Sprintf("u%02d", i) }
 	for i := range count {
 		text := unit

@@ -9,6 +9,9 @@ var unitCount = flag.Int("units", 12, "number of Terragrunt units in BenchmarkWi
 
 const withMirror = "bazel run --lockfile_mode=error --run_env=XDG_CACHE_HOME=\"$HOME/.cache\" @tf_toolchains//:with_mirror -- "
 
+// planUnits spares the plain tool a `terraform output` for each dependency, which would hash the provider again.
+const planUnits = "terragrunt run --all --non-interactive --dependency-fetch-output-from-state -- plan -no-color -lock=false"
+
 // BenchmarkWithMirror runs the same commands with and without with_mirror, each in a new clone: `terragrunt run --all plan` over
 // aws units with applied states, and `init` and `plan` of one such root, with committed lock files or none. The plain tool links its
 // providers from a plugin cache with -plugin-dir, which is its fastest way. Both sides find terraform and Terragrunt installed.
@@ -23,7 +26,7 @@ func BenchmarkWithMirror(b *testing.B) {
 		name, dir, command string
 		plans              int
 	}{
-		{"terragrunt", "live", "terragrunt run --all --non-interactive -- plan -no-color -lock=false", *unitCount},
+		{"terragrunt", "live", planUnits, *unitCount},
 		{"root", "root", "sh -c 'terraform init -no-color && terraform plan -no-color -lock=false'", 1},
 	} {
 		b.Run(c.name, func(b *testing.B) {
