@@ -23,7 +23,8 @@ const (
 // mayImport lists, for each area, the other areas that it may import.
 var mayImport = map[string][]string{
 	"workspace": {"mirror", "model", "format", "support"},
-	"run":       {"mirror", "model", "format", "support"},
+	"run":       {"serve", "mirror", "model", "format", "support"},
+	"serve":     {"mirror", "model", "format", "support"},
 	"mirror":    {"model", "format", "support"},
 	"model":     {"format", "support"},
 	"format":    {"support"},

@@ -11,7 +11,7 @@ import (
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/run/served"
+	"rules_tf_mirror/tools/internal/serve/served"
 )
 
 const patternRule = `tf_providers_lock(

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
-	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/serve/stage"
 )
 
 // move renames a root's directory.

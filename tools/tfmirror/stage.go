@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/serve/stage"
 )
 
 // newStageCommand returns `tfmirror stage`, which actions of tf_module call.

@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/run/withmirror"
-	"rules_tf_mirror/tools/internal/run/withmirror/ondemand"
-	"rules_tf_mirror/tools/internal/run/withmirror/wrapper"
+	"rules_tf_mirror/tools/internal/serve/ondemand"
+	"rules_tf_mirror/tools/internal/serve/withmirror"
+	"rules_tf_mirror/tools/internal/serve/wrapper"
 	"rules_tf_mirror/tools/internal/support/process"
 )
 

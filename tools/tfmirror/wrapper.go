@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"os"
 
-	"rules_tf_mirror/tools/internal/run/withmirror/wrapper"
+	"rules_tf_mirror/tools/internal/serve/wrapper"
 	"rules_tf_mirror/tools/internal/support/process"
 )
 

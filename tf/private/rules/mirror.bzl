@@ -117,7 +117,7 @@ tf_mirror = rule(
     implementation = _tf_mirror_impl,
     attrs = {
         "checksums": attr.string(default = "{}", doc = "`sha256` and `signed` of each package by `source/version`, as JSON."),
-        "deferred": attr.string(doc = "What is fetched on demand, as JSON; see tools/internal/run/withmirror/ondemand."),
+        "deferred": attr.string(doc = "What is fetched on demand, as JSON; see tools/internal/serve/ondemand."),
         "mirror_json": attr.string(doc = "Path of the `mirror_json` file that sync maintains, for messages."),
         "missing": attr.string_list(doc = "Why this mirror is unavailable. Such a target depends on no package."),
         "modules": attr.label_keyed_string_dict(

@@ -12,8 +12,8 @@ import (
 
 	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/run/stage"
 	"rules_tf_mirror/tools/internal/run/usercheck"
+	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/params"
 	"rules_tf_mirror/tools/internal/support/process"
 )

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tests/testtools"
-	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/serve/stage"
 )
 
 // The module is pinned to a prerelease that only its caller names.

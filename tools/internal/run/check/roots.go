@@ -8,6 +8,7 @@ import (
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/run/rollout/selection"
+	"rules_tf_mirror/tools/internal/support/bazel"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -17,17 +18,17 @@ func (s *session) queryRoots(ctx context.Context, checkout string) ([]deployment
 		return nil, nil
 	}
 	executable := s.target.Path()
-	if !graph.IsOutput(executable) { // it was started through bazel-bin
+	if !bazel.IsOutput(executable) { // it was started through bazel-bin
 		executable = filepath.Join(fsutil.RealPath(filepath.Dir(executable)), filepath.Base(executable))
 	}
-	if !graph.IsOutput(executable) {
+	if !bazel.IsOutput(executable) {
 		return nil, nil
 	}
-	bazel, err := graph.FindBazel(executable, checkout)
+	client, err := graph.FindBazel(executable, checkout)
 	if err != nil {
 		return nil, err
 	}
-	g, err := selection.All(ctx, bazel)
+	g, err := selection.All(ctx, client)
 	if err != nil {
 		return nil, err
 	}

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tools/internal/run/root/fastplan"
+	"rules_tf_mirror/tools/internal/serve/fastplan"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tests/testtools"
-	"rules_tf_mirror/tools/internal/run/root/fastplan"
-	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/serve/fastplan"
+	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 

@@ -11,9 +11,9 @@ import (
 	"os"
 	"testing"
 
+	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/run/digest"
-	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 

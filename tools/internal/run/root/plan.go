@@ -4,8 +4,8 @@ import (
 	"context"
 	"path/filepath"
 
+	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/tfcli"
-	"rules_tf_mirror/tools/internal/run/digest"
 	"rules_tf_mirror/tools/internal/run/root/backend"
 	"rules_tf_mirror/tools/internal/run/root/plancheck"
 	"rules_tf_mirror/tools/internal/run/root/session"

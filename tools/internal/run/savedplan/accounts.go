@@ -3,7 +3,7 @@ package savedplan
 import (
 	"strings"
 
-	"rules_tf_mirror/tools/internal/run/digest"
+	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/support/process"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/tfcli"
-	"rules_tf_mirror/tools/internal/run/digest"
 )
 
 // Flags are the planning flags of a command, including those of TF_CLI_ARGS*.

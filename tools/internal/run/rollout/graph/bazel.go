@@ -1,95 +1,30 @@
 package graph
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
-	"os"
-	"os/exec"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
-	"rules_tf_mirror/tools/internal/support/fsutil"
-	"rules_tf_mirror/tools/internal/support/terminal"
+	"rules_tf_mirror/tools/internal/support/bazel"
 )
 
-// slow is how long a command may run before its output is shown.
-const slow = 10 * time.Second
-
-// Bazel runs Bazel in a workspace.
+// Bazel queries and builds the roots of a workspace.
 type Bazel struct {
-	Client     string
-	Workspace  string
-	Startup    []string
-	BuildFlags []string
-	Stderr     io.Writer
+	bazel.Runner
 
 	DeletedPackages []string // queries do not see them
-
-	outputBase string // empty if it is unknown
 }
 
-// FindBazel returns the Bazel that has built an executable. `bazel run` releases the server before it starts one.
+// FindBazel returns the Bazel that has built an executable.
 func FindBazel(executable, workspace string) (*Bazel, error) {
-	b := &Bazel{Workspace: workspace}
-	if i := strings.LastIndex(filepath.ToSlash(executable), "/execroot/"); i >= 0 {
-		b.outputBase = asServerNamesIt(executable[:i])
-		b.Startup = []string{"--output_base=" + b.outputBase}
-	}
-	names := []string{os.Getenv("BAZEL"), os.Getenv("BAZEL_REAL"), "bazel", "bazelisk"}
-	if os.Getenv("BAZEL_REAL") != "" { // the launchers set it for the workspace's wrapper, which may add flags
-		names = slices.Insert(names, 0, filepath.Join(workspace, "tools", "bazel"))
-	}
-	for _, name := range names {
-		if client, err := exec.LookPath(name); err == nil {
-			b.Client, err = filepath.Abs(client)
-			return b, err
-		}
-	}
-	return nil, errors.New("bazel is not on PATH. Set BAZEL to its path")
-}
-
-// IsOutput reports whether a path is in an output base.
-func IsOutput(file string) bool { return strings.Contains(filepath.ToSlash(file), "/execroot/") }
-
-// asServerNamesIt returns the path by which the running server was given an output base. Bazel derives the default of
-// --failure_detail_out from that path before it resolves symbolic links, and restarts the server if the option differs.
-func asServerNamesIt(outputBase string) string {
-	options, _ := os.ReadFile(filepath.Join(outputBase, "server", "cmdline")) // without a server, any path will do
-	for option := range strings.SplitSeq(string(options), "\x00") {
-		if file, ok := strings.CutPrefix(option, "--failure_detail_out="); ok && isSameDir(filepath.Dir(file), outputBase) {
-			return filepath.Dir(file)
-		}
-	}
-	return outputBase
-}
-
-func isSameDir(a, b string) bool { return fsutil.RealPath(a) == fsutil.RealPath(b) }
-
-func (b *Bazel) command(ctx context.Context, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, b.Client, slices.Concat(b.Startup, args)...)
-	cmd.Dir = b.Workspace
-	return cmd
-}
-
-// withFile calls use with a file that has a text, which may be too long for a command line. Its directory is temporary.
-func withFile(text string, use func(file string) error) error {
-	dir, err := os.MkdirTemp("", "tf-roots-")
+	runner, err := bazel.Find(executable, workspace)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	defer os.RemoveAll(dir)
-	file := filepath.Join(dir, "input")
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		return err
-	}
-	return use(file)
+	return &Bazel{Runner: *runner}, nil
 }
 
 const queriedAttributes = "abandoned_states,after,args,backend,backend_config,backend_files,before_apply,data,env,module,providers," +
@@ -97,23 +32,18 @@ const queriedAttributes = "abandoned_states,after,args,backend,backend_config,ba
 
 // query returns the rules that an expression matches. A broken package is an error, since it may have roots.
 func (b *Bazel) query(ctx context.Context, expression string) (rules []*Rule, err error) {
-	var stdout, stderr bytes.Buffer
-	err = withFile(expression, func(file string) error {
-		cmd := b.command(ctx, "query", "--query_file="+file, "--output=streamed_jsonproto", "--order_output=no", "--implicit_deps",
-			"--tool_deps", "--noconsistent_labels", "--noproto:default_values", "--noproto:locations",
-			"--proto:output_rule_attrs="+queriedAttributes)
-		for some := range slices.Chunk(b.DeletedPackages, 200) { // the length of one argument is limited
-			cmd.Args = append(cmd.Args, "--deleted_packages="+strings.Join(some, ","))
-		}
-		held := terminal.Hold(b.Stderr, slow)
-		defer held.End(false) // the error has the text
-		cmd.Stdout, cmd.Stderr = &stdout, io.MultiWriter(&stderr, held)
-		return cmd.Run()
-	})
-	if err != nil {
-		return nil, fmt.Errorf("bazel query: %w\n%s", err, &stderr)
+	flags := []string{
+		"--output=streamed_jsonproto", "--order_output=no", "--implicit_deps", "--tool_deps", "--noconsistent_labels",
+		"--noproto:default_values", "--noproto:locations", "--proto:output_rule_attrs=" + queriedAttributes,
 	}
-	for decoder := json.NewDecoder(&stdout); decoder.More(); {
+	for some := range slices.Chunk(b.DeletedPackages, 200) { // the length of one argument is limited
+		flags = append(flags, "--deleted_packages="+strings.Join(some, ","))
+	}
+	stdout, err := b.Query(ctx, expression, flags)
+	if err != nil {
+		return nil, err
+	}
+	for decoder := json.NewDecoder(stdout); decoder.More(); {
 		var target struct{ Rule *Rule }
 		if err := decoder.Decode(&target); err != nil {
 			return nil, fmt.Errorf("invalid output of bazel query: %w", err)
@@ -130,78 +60,12 @@ func (b *Bazel) Build(ctx context.Context, labels []string) (map[string]string, 
 	if len(labels) == 0 {
 		return nil, nil
 	}
-	built, err := b.build(ctx, labels)
+	built, err := b.Runner.Build(ctx, labels)
 	launchers := map[string]string{}
-	for _, label := range built.labels {
-		if file := built.files[Path(label)]; file != "" {
-			launchers[label] = filepath.Join(built.execRoot, file)
+	for _, label := range built.Labels {
+		if file := built.Files[Path(label)]; file != "" {
+			launchers[label] = filepath.Join(built.ExecRoot, file)
 		}
 	}
 	return launchers, err
-}
-
-func (b *Bazel) build(ctx context.Context, labels []string) (built outputs, err error) {
-	err = withFile(strings.Join(labels, "\n"), func(file string) error {
-		cmd := b.command(ctx, slices.Concat([]string{"build"}, b.BuildFlags, []string{
-			"--target_pattern_file=" + file, "--build_event_json_file=" + file + ".json", "--keep_going", "--show_result=0",
-			"--remote_download_outputs=toplevel",
-			"--build_tag_filters=", // one in .bazelrc would skip the readers, which lack the tags of their roots
-		})...)
-		held := terminal.Hold(b.Stderr, slow)
-		cmd.Stdout, cmd.Stderr = held, held
-		err := cmd.Run()
-		held.End(err != nil)
-		const someTargetsFailed = 1
-		if err != nil && cmd.ProcessState.ExitCode() != someTargetsFailed {
-			return fmt.Errorf("bazel build: %w", err)
-		}
-		events, err := os.ReadFile(file + ".json")
-		if err == nil {
-			built, err = readOutputs(events)
-		}
-		return err
-	})
-	return built, err
-}
-
-// buildEvent is the part of the Build Event Protocol that locates outputs. bazel-bin lacks roots that set a version.
-type buildEvent struct {
-	ID struct {
-		TargetCompleted struct{ Label, Aspect string }
-	}
-	Completed       struct{ Success bool }
-	WorkspaceInfo   struct{ LocalExecRoot string }
-	NamedSetOfFiles struct {
-		Files []struct {
-			Name       string
-			PathPrefix []string
-		}
-	}
-}
-
-// outputs is what a build has produced.
-type outputs struct {
-	execRoot string
-	labels   []string          // of the targets that succeeded
-	files    map[string]string // paths below execRoot, by their short paths without .exe
-}
-
-func readOutputs(events []byte) (outputs, error) {
-	o := outputs{files: map[string]string{}}
-	for decoder := json.NewDecoder(bytes.NewReader(events)); decoder.More(); {
-		var event buildEvent
-		if err := decoder.Decode(&event); err != nil {
-			return o, fmt.Errorf("invalid build event: %w", err)
-		}
-		if dir := event.WorkspaceInfo.LocalExecRoot; dir != "" {
-			o.execRoot = dir
-		}
-		if target := event.ID.TargetCompleted; event.Completed.Success && target.Aspect == "" {
-			o.labels = append(o.labels, strings.TrimLeft(target.Label, "@"))
-		}
-		for _, file := range event.NamedSetOfFiles.Files {
-			o.files[strings.TrimSuffix(file.Name, ".exe")] = path.Join(append(file.PathPrefix, file.Name)...)
-		}
-	}
-	return o, nil
 }

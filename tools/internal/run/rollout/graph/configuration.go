@@ -7,8 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -72,12 +70,12 @@ func (b *Bazel) probe(ctx context.Context, invocation *Invocation) (c Configurat
 	var log bytes.Buffer
 	quiet := *b
 	quiet.Stderr = &log
-	built, err := quiet.build(ctx, []string{invocation.Probe})
+	built, err := quiet.Runner.Build(ctx, []string{invocation.Probe})
 	if err != nil {
 		return c, fmt.Errorf("%w\n%s", err, &log)
 	}
 	name := labels.Parse(invocation.Probe).Target
-	description, status := built.named(name+".configuration.json"), built.named(name+".status.txt")
+	description, status := built.Named(name+".configuration.json"), built.Named(name+".status.txt")
 	if description == "" || status == "" {
 		return c, errors.New("cannot build " + invocation.Probe + ":\n" + log.String())
 	}
@@ -90,14 +88,4 @@ func (b *Bazel) probe(ctx context.Context, invocation *Invocation) (c Configurat
 		c.Options = b.Options(ctx, c.ID)
 	}
 	return c, nil
-}
-
-// named returns the path of an output with a base name.
-func (o outputs) named(name string) string {
-	for _, file := range o.files {
-		if path.Base(file) == name {
-			return filepath.Join(o.execRoot, file)
-		}
-	}
-	return ""
 }

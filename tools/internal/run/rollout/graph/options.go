@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/run/digest"
+	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -22,15 +22,15 @@ func (b *Bazel) Options(ctx context.Context, id string) (options map[string]stri
 	if id == "" {
 		return nil
 	}
-	kept := filepath.Join(b.outputBase, "tf-configurations", id+".json")
+	kept := filepath.Join(b.OutputBase, "tf-configurations", id+".json")
 	if fsutil.LoadJSON(kept, &options); options != nil {
 		return options
 	}
-	text, err := b.command(ctx, "config", "--output=json", id).Output()
+	text, err := b.Command(ctx, "config", "--output=json", id).Output()
 	if err != nil {
 		return nil
 	}
-	if options = parseOptions(text); options != nil && b.outputBase != "" {
+	if options = parseOptions(text); options != nil && b.OutputBase != "" {
 		_ = fsutil.SaveJSON(kept, options) // without it, the next run compares the checksums
 	}
 	return options

@@ -8,11 +8,11 @@ import (
 	"path/filepath"
 	"sync"
 
+	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/fetch"
-	"rules_tf_mirror/tools/internal/run/digest"
-	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/checkpoint"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )

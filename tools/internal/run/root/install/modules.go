@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/config"
-	"rules_tf_mirror/tools/internal/run/digest"
+	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/run/root/workdir"
-	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 

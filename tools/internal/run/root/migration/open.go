@@ -15,7 +15,7 @@ import (
 	"rules_tf_mirror/tools/internal/model/stateaddr"
 	"rules_tf_mirror/tools/internal/run/root/backend"
 	"rules_tf_mirror/tools/internal/run/root/runner"
-	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 

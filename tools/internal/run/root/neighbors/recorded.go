@@ -143,7 +143,7 @@ func (r *Recorded) committedRules(ctx context.Context, written []deployment.Depl
 			return isChanged
 		})
 		for pkg, text := range changed {
-			roots = append(roots, rootsIn(pkg, string(text), isFile)...)
+			roots = append(roots, deployment.RootsIn(pkg, string(text), isFile)...)
 		}
 		return roots
 	}

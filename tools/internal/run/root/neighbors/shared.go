@@ -11,7 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/model/stateaddr"
 	"rules_tf_mirror/tools/internal/run/root/backend"
 	"rules_tf_mirror/tools/internal/run/root/target"
-	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -76,7 +76,7 @@ func (r *Recorded) candidates(ctx context.Context, b *backend.Binding) (own *dep
 		if e.Label == t.Label || !e.HasAddress(written) && (r.Own.State.Address.IsKnown() || !isInitializedAlike()) {
 			continue
 		}
-		if root, found := named(OfPackage(t.Checkout, deployment.Package(e.Label)), e.Label); found {
+		if root, found := named(deployment.OfPackage(t.Checkout, deployment.Package(e.Label)), e.Label); found {
 			roots = append(roots, root)
 		}
 	}

@@ -21,7 +21,7 @@ func Siblings(t *target.Root) (siblings []install.Sibling) {
 	isFile := func(string) bool { return false } // no file matters here
 	for _, pkg := range slices.Compact([]string{dir, deployment.Package(t.Label)}) {
 		file := fsutil.BuildFile(filepath.Join(t.Checkout, pkg))
-		for _, call := range callsIn(pkg, fsutil.Load(file), isFile) {
+		for _, call := range deployment.CallsIn(pkg, fsutil.Load(file), isFile) {
 			root := call.Describe()
 			if root.Module != dir || root.Label == t.Label {
 				continue

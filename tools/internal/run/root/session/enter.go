@@ -8,18 +8,18 @@ import (
 	"path/filepath"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/model/stateaddr"
-	"rules_tf_mirror/tools/internal/run/digest"
 	"rules_tf_mirror/tools/internal/run/root/backend"
 	"rules_tf_mirror/tools/internal/run/root/compat"
-	"rules_tf_mirror/tools/internal/run/root/fastplan"
 	"rules_tf_mirror/tools/internal/run/root/guard"
 	"rules_tf_mirror/tools/internal/run/root/install"
 	"rules_tf_mirror/tools/internal/run/root/neighbors"
 	"rules_tf_mirror/tools/internal/run/root/runner"
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/run/root/workdir"
+	"rules_tf_mirror/tools/internal/serve/fastplan"
 )
 
 // Enter decides on the working directory, and puts into it what `terraform init` would download. It does not run init.

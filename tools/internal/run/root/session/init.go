@@ -13,7 +13,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/guard"
 	"rules_tf_mirror/tools/internal/run/root/migration"
 	"rules_tf_mirror/tools/internal/run/root/target"
-	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/process"
 )

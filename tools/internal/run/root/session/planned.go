@@ -6,7 +6,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
-	"rules_tf_mirror/tools/internal/run/root/fastplan"
+	"rules_tf_mirror/tools/internal/serve/fastplan"
 )
 
 // planned is a session as fast plans see it.

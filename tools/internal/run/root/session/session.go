@@ -10,7 +10,6 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/root/backend"
-	"rules_tf_mirror/tools/internal/run/root/fastplan"
 	"rules_tf_mirror/tools/internal/run/root/guard"
 	"rules_tf_mirror/tools/internal/run/root/install"
 	"rules_tf_mirror/tools/internal/run/root/neighbors"
@@ -20,6 +19,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/workdir"
 	"rules_tf_mirror/tools/internal/run/savedplan"
 	"rules_tf_mirror/tools/internal/run/usercheck"
+	"rules_tf_mirror/tools/internal/serve/fastplan"
 )
 
 // Request is what a session is for.

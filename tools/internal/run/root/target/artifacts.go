@@ -14,7 +14,7 @@ import (
 
 	"github.com/zclconf/go-cty/cty"
 
-	"rules_tf_mirror/tools/internal/run/digest"
+	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/run/savedplan"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )

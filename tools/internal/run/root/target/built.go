@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/run/digest"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/bazelbuild/buildtools/labels"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
-	"rules_tf_mirror/tools/internal/run/stage"
 	"rules_tf_mirror/tools/internal/run/usercheck"
+	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/process"
 )
 

@@ -14,8 +14,8 @@ import (
 
 	"github.com/bazelbuild/buildtools/labels"
 
+	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/tfcli"
-	"rules_tf_mirror/tools/internal/run/digest"
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/run/root/workdir"
 	"rules_tf_mirror/tools/internal/support/fsutil"

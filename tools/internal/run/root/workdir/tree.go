@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
-	"rules_tf_mirror/tools/internal/run/digest"
+	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/run/root/target"
-	"rules_tf_mirror/tools/internal/run/stage"
+	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 

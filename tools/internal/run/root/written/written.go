@@ -20,9 +20,9 @@ import (
 	tfjson "github.com/hashicorp/terraform-json"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
-	"rules_tf_mirror/tools/internal/run/digest"
 	"rules_tf_mirror/tools/internal/run/root/session"
 	"rules_tf_mirror/tools/internal/run/root/workdir"
 	"rules_tf_mirror/tools/internal/support/fsutil"

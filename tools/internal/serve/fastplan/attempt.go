@@ -1,0 +1,63 @@
+package fastplan
+
+import (
+	"context"
+	"os/exec"
+	"sync/atomic"
+
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/serve/heldlog"
+	"rules_tf_mirror/tools/internal/support/process"
+)
+
+// attempt is a command that has run with the proxies, and whose result has not been printed yet.
+type attempt struct {
+	code           int
+	err            error
+	stdout, stderr string // held back
+	progress       string // passed on to standard output
+	lacksSchema    bool
+	signaled       bool // no context tells of a signal while terraform is in the foreground
+}
+
+// attached prepares a process that uses the proxies.
+func (p *Planner) attached(ctx context.Context, line tfcli.CommandLine) *exec.Cmd {
+	cmd := p.Root.Command(ctx, line)
+	environ := process.Env(cmd.Env)
+	cmd.Env = environ.With(tfcli.ReattachVariable, tfcli.JoinReattached(environ.Get(tfcli.ReattachVariable), p.proxies.Reattach))
+	return cmd
+}
+
+func (p *Planner) try(ctx context.Context, line tfcli.CommandLine) (a attempt, err error) {
+	stderr, err := heldlog.Hold(p.facts.Scratch, p.facts.Stderr, tfcli.FirstDiagnostic, "")
+	if err != nil {
+		return a, err
+	}
+	cmd := p.attached(context.WithoutCancel(ctx), line)
+	cmd.Stderr = stderr.File
+	a = p.runHeld(cmd, "")
+	a.stderr = stderr.Finish()
+	a.lacksSchema = tfcli.Log(stderr.All()).LacksSchema()
+	return a, nil
+}
+
+// runHeld runs a command in the foreground. With HoldsResult it keeps the plan back, and omits the progress of an earlier attempt.
+func (p *Planner) runHeld(cmd *exec.Cmd, earlier string) (a attempt) {
+	var stdout *heldlog.Log
+	if p.facts.HoldsResult {
+		if stdout, a.err = heldlog.Hold(p.facts.Scratch, p.facts.Stdout, tfcli.FirstResult, earlier); a.err != nil {
+			return a
+		}
+		cmd.Stdout = stdout.File
+	}
+	var signaled atomic.Bool
+	terminal := p.facts.Terminal
+	terminal.Signaled = func() { signaled.Store(true) }
+	a.code, a.err = terminal.RunProtected(cmd)
+	a.signaled = signaled.Load()
+	if stdout != nil {
+		a.stdout = stdout.Finish()
+		a.progress = stdout.Passed()
+	}
+	return a
+}

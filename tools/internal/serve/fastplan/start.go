@@ -1,0 +1,111 @@
+package fastplan
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/serve/schemacache"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// builtIn is the provider inside terraform.
+const builtIn = "terraform.io/builtin/terraform"
+
+// builtInTypes are its types.
+var builtInTypes = []string{"terraform_data", "terraform_remote_state"}
+
+// start starts the proxies for a command, or returns why they must be closed. A root without providers needs none.
+func (p *Planner) start(ctx context.Context, line tfcli.CommandLine) error {
+	if len(p.facts.Config.Constraints) == 0 {
+		return nil
+	}
+	if p.facts.Mode != Always {
+		if err := checkBenefit(p.workload()); err != nil {
+			return err
+		}
+	}
+	if err := p.check(line); err != nil {
+		return err
+	}
+	plain := p.Root.Command(ctx, line)
+	p.proxies = schemacache.NewLive(schemacache.LiveOptions{
+		Dir: p.facts.Dir, Environ: plain.Env, Scratch: p.facts.Scratch, Shared: p.facts.Shared, Log: p.facts.Stderr,
+	})
+	state, err := p.startProviders(ctx, line)
+	if err != nil {
+		return err
+	}
+	if line.Command == "plan" {
+		if err := p.checkStateSize(state); err != nil {
+			return err
+		}
+	}
+	p.types = slices.Concat(p.facts.Config.Types, p.facts.Config.MovedTypes, state.Types(), builtInTypes)
+	if err := p.proxies.Serve(p.types); err != nil {
+		return err
+	}
+	for _, name := range p.facts.Config.Types {
+		if !slices.Contains(p.proxies.Offered, name) && !slices.Contains(builtInTypes, name) { // suggestions need all names
+			return fmt.Errorf("no provider has the type %q", name)
+		}
+	}
+	isAdditional := func(c config.ProviderConfiguration) bool { return !c.IsDefault }
+	if slices.ContainsFunc(p.facts.Config.ProviderConfigurations, isAdditional) {
+		// a process keeps the memory that its schema took, which would add to that of all the others
+		p.proxies.Release()
+		debug.FreeOSMemory() // the helper's copies of the full schemas
+	}
+	return nil
+}
+
+// startProviders starts the providers of the configuration while it reads the state, and then those that only the state needs.
+func (p *Planner) startProviders(ctx context.Context, line tfcli.CommandLine) (state tfcli.State, err error) {
+	var reading errgroup.Group
+	reading.Go(func() (err error) {
+		state, err = p.state(ctx, line)
+		return err
+	})
+	var required []string
+	for a := range p.facts.Config.Constraints {
+		required = append(required, a.String())
+	}
+	errStart := p.add(ctx, required)
+	if err := cmp.Or(reading.Wait(), errStart); err != nil {
+		return state, err
+	}
+	isCovered := func(source string) bool { return source == builtIn || slices.Contains(required, source) }
+	return state, p.add(ctx, slices.DeleteFunc(state.Providers(), isCovered))
+}
+
+// add verifies providers, and starts them.
+func (p *Planner) add(ctx context.Context, sources []string) error {
+	packages, err := p.Root.Verified(ctx, sources)
+	if err != nil {
+		return err
+	}
+	return p.proxies.Add(ctx, packages)
+}
+
+// state returns the state whose types a command needs.
+func (p *Planner) state(ctx context.Context, line tfcli.CommandLine) (tfcli.State, error) {
+	if line.Command == "plan" {
+		state, err := p.Root.State(ctx)
+		if err != nil { // the plan reports the cause
+			return state, errors.New("the state cannot be read")
+		}
+		return state, nil
+	}
+	return tfcli.ReadPlanStates(p.shownFile(line))
+}
+
+func (p *Planner) shownFile(line tfcli.CommandLine) string {
+	return fsutil.Absolute(p.facts.Dir, line.File())
+}

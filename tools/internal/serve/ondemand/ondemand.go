@@ -1,0 +1,161 @@
+// Package ondemand has Bazel fetch providers and modules when an init needs them, under //tf:on_demand. with_mirror then depends on
+// none of them, and its index names their repositories.
+package ondemand
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/support/bazel"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/printable"
+)
+
+// Flag is the flag as users write it.
+const Flag = "--@rules_tf_mirror//tf:on_demand"
+
+// stampName is the file that the repository of a provider or a module gets when it is complete.
+const stampName = "package.json"
+
+// Fetcher runs the Bazel that has built with_mirror.
+type Fetcher struct {
+	Client     string            `json:"client"`
+	Workspace  string            `json:"workspace"`
+	Startup    []string          `json:"startup"`
+	BuildFlags []string          `json:"build_flags"`
+	External   string            `json:"external"` // the directory of the repositories
+	Modules    map[string]string `json:"modules"`  // the stamp of each module, by nameOf
+}
+
+// deferred is the member of an index that tf_served_mirror adds on demand.
+type deferred struct {
+	Packages []struct {
+		stage.Package
+		Repository string
+	}
+	Modules []struct {
+		stage.RemoteModule
+		Repository string
+	}
+}
+
+// Open returns nil if the index in a file has nothing to fetch on demand. Otherwise it adds everything to the mirror: packages with
+// stamps that may not exist yet, and modules without archives.
+func Open(indexFile string, mirror *stage.Mirror, workspace string, buildFlags []string) (*Fetcher, error) {
+	text, err := os.ReadFile(indexFile)
+	if err != nil {
+		return nil, err
+	}
+	var index struct{ Deferred *deferred }
+	if err := json.Unmarshal(text, &index); err != nil || index.Deferred == nil {
+		return nil, err
+	}
+	indexFile = fsutil.RealPath(indexFile)
+	if workspace == "" || !bazel.IsOutput(indexFile) {
+		return nil, errors.New("with " + Flag + ", start with_mirror with `bazel run`")
+	}
+	runner, err := bazel.Find(indexFile, workspace)
+	if err != nil {
+		return nil, err
+	}
+	outputBase := indexFile[:strings.LastIndex(filepath.ToSlash(indexFile), "/execroot/")]
+	f := &Fetcher{
+		Client: runner.Client, Workspace: workspace, Startup: runner.Startup, BuildFlags: buildFlags,
+		External: filepath.Join(outputBase, "external"), Modules: map[string]string{},
+	}
+	mirror.Omitted = nil
+	for _, p := range index.Deferred.Packages {
+		p.Stamp = filepath.Join(f.External, p.Repository, stampName)
+		mirror.Packages = append(mirror.Packages, p.Package)
+	}
+	for _, m := range index.Deferred.Modules {
+		f.Modules[nameOf(m.RemoteModule)] = filepath.Join(f.External, m.Repository, stampName)
+		mirror.Modules = append(mirror.Modules, m.RemoteModule)
+	}
+	return f, nil
+}
+
+func nameOf(m stage.RemoteModule) string { return strings.TrimSpace(m.Source + " " + m.Version) }
+
+// repository is one that a command needs. Its name stays when the lock moves, so only its stamp tells whether it is current.
+type repository struct {
+	name      string // for messages
+	stamp     string
+	isCurrent func() bool
+}
+
+// Packages fetches packages of the mirror.
+func (f *Fetcher) Packages(ctx context.Context, packages []stage.Package, log io.Writer) error {
+	var needed []repository
+	for _, p := range packages {
+		needed = append(needed, repository{name: p.Source + " " + p.Version, stamp: p.Stamp, isCurrent: func() bool {
+			var stamp struct{ SHA256 string }
+			return fsutil.LoadJSON(p.Stamp, &stamp) && stamp.SHA256 == p.SHA256
+		}})
+	}
+	return f.fetch(ctx, needed, log)
+}
+
+// Module returns a module of the mirror with its archive. That may be another one than the lock names, with the same files.
+func (f *Fetcher) Module(ctx context.Context, m stage.RemoteModule, log io.Writer) (stage.RemoteModule, error) {
+	file := f.Modules[nameOf(m)]
+	var stamp struct {
+		Archive string
+		Package fact.ModulePackage
+	}
+	isCurrent := func() bool {
+		stamp.Package = fact.ModulePackage{}
+		return fsutil.LoadJSON(file, &stamp) && stamp.Package.Content == m.Package.Content && stamp.Package.Subdir == m.Package.Subdir
+	}
+	if err := f.fetch(ctx, []repository{{name: nameOf(m), stamp: file, isCurrent: isCurrent}}, log); err != nil {
+		return m, err
+	}
+	m.Archive = filepath.Join(filepath.Dir(file), stamp.Archive)
+	m.Package = stamp.Package
+	return m, nil
+}
+
+// fetch starts Bazel only for what is missing once it has the lock, so parallel units share one fetch. Bazel's output is
+// shown only after a failure, because Terragrunt labels each line as an error.
+func (f *Fetcher) fetch(ctx context.Context, needed []repository, log io.Writer) error {
+	if len(needed) == 0 {
+		return nil
+	}
+	release, err := fsutil.Lock(ctx, f.External, func() {})
+	if err != nil {
+		return err
+	}
+	defer release()
+	isCurrent := func(r repository) bool { return r.isCurrent() }
+	if needed = slices.DeleteFunc(needed, isCurrent); len(needed) == 0 {
+		return nil
+	}
+	var labels, names []string
+	for _, r := range needed {
+		labels = append(labels, "@@"+filepath.Base(filepath.Dir(r.stamp))+"//:package")
+		names = append(names, r.name)
+	}
+	fmt.Fprintln(log, "tfmirror: fetching "+printable.Line(strings.Join(names, ", ")))
+	var output bytes.Buffer
+	runner := bazel.Runner{Client: f.Client, Workspace: f.Workspace, Startup: f.Startup, BuildFlags: f.BuildFlags, Stderr: &output}
+	if _, err := runner.Build(ctx, labels); err != nil {
+		_, _ = output.WriteTo(log)
+		return err
+	}
+	if needed = slices.DeleteFunc(needed, isCurrent); len(needed) > 0 {
+		_, _ = output.WriteTo(log)
+		return fmt.Errorf("cannot fetch %s. See Bazel's error above.\nIf MODULE.bazel.lock has changed meanwhile, start with_mirror again",
+			needed[0].name)
+	}
+	return nil
+}

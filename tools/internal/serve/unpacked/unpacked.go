@@ -1,0 +1,86 @@
+// Package unpacked finds the providers that Bazel has unpacked, and checks that they are undamaged.
+package unpacked
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+
+	"rules_tf_mirror/tools/internal/format/digest"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/fetch"
+	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// Package is a provider's package in its repository.
+type Package struct {
+	Source    provider.Address
+	Version   provider.Version
+	Platform  string
+	Stamp     string // changes with the package
+	PluginDir string // has this package alone
+	Dir       string // of its files
+}
+
+// Find returns the package beside a stamp.
+func Find(stamp string, tool provider.Tool) (p Package, err error) {
+	if p.PluginDir, err = (stage.Package{Stamp: stamp}).PluginDir(); err != nil {
+		return p, err
+	}
+	found, _ := fs.Glob(os.DirFS(p.PluginDir), "*/*/*/*/*") // host, namespace, type, version, platform
+	if len(found) != 1 {
+		return p, fmt.Errorf("found %d packages next to it, expected one", len(found))
+	}
+	p.Stamp = filepath.Join(filepath.Dir(p.PluginDir), filepath.Base(stamp))
+	p.Dir = filepath.Join(p.PluginDir, found[0])
+	p.Platform = path.Base(found[0])
+	release := path.Dir(found[0])
+	if p.Source, err = provider.ParseAddress(path.Dir(release), tool); err != nil {
+		return p, err
+	}
+	p.Version, err = provider.ParseVersion(path.Base(release))
+	return p, err
+}
+
+// In returns the place of the package in a directory with the layout of a plugin cache.
+func (p Package) In(dir string) string {
+	return filepath.Join(dir, p.Source.String(), p.Version.String(), p.Platform)
+}
+
+// ZipHash returns the zh: checksum of the archive that Bazel has verified.
+func (p Package) ZipHash() provider.Hash {
+	var stamp struct{ SHA256 string }
+	fsutil.LoadJSON(p.Stamp, &stamp)
+	return provider.ZipHash(stamp.SHA256)
+}
+
+// Hash returns the h1: checksum, and fails if the package has changed since Bazel unpacked it. A large provider takes seconds,
+// so the result is kept until the metadata of a file changes.
+func (p Package) Hash(ctx context.Context) (provider.Hash, error) {
+	dir, err := CacheDir("checked-h1")
+	if err != nil {
+		return fetch.HashUnpacked(ctx, p.PluginDir, p.Dir)
+	}
+	text, err := fsutil.Once(filepath.Join(dir, digest.Of(digest.StatDir(p.Dir), digest.Stat(p.Stamp))), func() ([]byte, error) {
+		hash, err := fetch.HashUnpacked(ctx, p.PluginDir, p.Dir)
+		return []byte(hash.String()), err
+	})
+	if err != nil {
+		return provider.Hash{}, err
+	}
+	return provider.ParseHash(string(text))
+}
+
+// CacheDir creates one of with_mirror's directories in the user's cache.
+func CacheDir(name string) (string, error) {
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		return "", err
+	}
+	dir := filepath.Join(cache, "rules_tf_mirror", name)
+	return dir, os.MkdirAll(dir, 0o700)
+}

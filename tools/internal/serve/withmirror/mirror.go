@@ -1,0 +1,128 @@
+// Package withmirror gives the tool and the providers of a workspace to programs that run terraform or tofu themselves.
+package withmirror
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/unpacked"
+	"rules_tf_mirror/tools/internal/serve/wrapper"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+const refetchAdvice = "To fetch the providers again, run: bazel fetch --force @tf_toolchains//:with_mirror"
+
+// Mirror is the tool and the providers that Bazel has fetched.
+type Mirror struct {
+	settings wrapper.Settings
+	wrapper  string // absolute, alone in its directory, and named after the tool
+	packages []unpacked.Package
+}
+
+// Open finds the packages beside their stamps, and installs the wrapper. It fails if a package has changed since Bazel unpacked
+// it, because init would accept its hash.
+func Open(ctx context.Context, settings wrapper.Settings, stamps []string) (m Mirror, err error) {
+	if settings.Program, err = filepath.Abs(settings.Program); err != nil {
+		return Mirror{}, err
+	}
+	if m.packages, err = openPackages(ctx, settings, stamps); err != nil {
+		return Mirror{}, err
+	}
+	if settings.OnDemand == nil {
+		settings.Mirror.Packages = describe(m.packages, settings.Mirror.Packages)
+	}
+	m.settings = settings
+	if m.wrapper, err = settings.Install(); err != nil {
+		return Mirror{}, fmt.Errorf("cannot create a directory for PATH: %w", err)
+	}
+	return m, nil
+}
+
+// ReadIndex reads the index of a tf_mirror target. archives are those of its modules, in the same order.
+func ReadIndex(file string, archives []string) (stage.Mirror, error) {
+	index, err := stage.ReadMirror(file)
+	if err != nil {
+		return index, err
+	}
+	if len(archives) != len(index.Modules) {
+		return index, fmt.Errorf("%s has %d modules, but the target has %d archives", file, len(index.Modules), len(archives))
+	}
+	for i, archive := range archives {
+		if archive, err = filepath.Abs(archive); err != nil {
+			return index, err
+		}
+		index.Modules[i].Archive = fsutil.RealPath(archive) // the next build may change the runfiles
+	}
+	return index, nil
+}
+
+// describe returns the packages with the checksums that the index has for them.
+func describe(packages []unpacked.Package, indexed []stage.Package) (described []stage.Package) {
+	for _, p := range packages {
+		pkg := stage.Package{Source: p.Source.String(), Version: p.Version.String()}
+		isSame := func(other stage.Package) bool { return other.Source == pkg.Source && other.Version == pkg.Version }
+		if i := slices.IndexFunc(indexed, isSame); i >= 0 {
+			pkg = indexed[i]
+		}
+		pkg.Stamp = p.Stamp
+		described = append(described, pkg)
+	}
+	return described
+}
+
+func openPackages(ctx context.Context, settings wrapper.Settings, stamps []string) ([]unpacked.Package, error) {
+	packages := make([]unpacked.Package, len(stamps))
+	var group errgroup.Group
+	group.SetLimit(runtime.NumCPU())
+	for i, stamp := range stamps {
+		group.Go(func() (err error) {
+			if packages[i], err = unpacked.Find(stamp, settings.Tool); err == nil {
+				_, err = packages[i].Hash(ctx)
+			}
+			if err != nil {
+				return fmt.Errorf("%s: %w.\n%s", stamp, err, refetchAdvice)
+			}
+			return nil
+		})
+	}
+	return packages, group.Wait()
+}
+
+// CheckPlatform fails if the tool, when it runs in dir, looks for the packages of another platform.
+func (m Mirror) CheckPlatform(ctx context.Context, dir string) error {
+	if len(m.packages) == 0 {
+		return nil
+	}
+	return stage.CheckPlatform(ctx, string(m.settings.Tool), m.settings.Program, dir, m.packages[0].PluginDir)
+}
+
+// pluginDirs is never empty, because init would then query the registries.
+func (m Mirror) pluginDirs() (dirs []string) {
+	for _, p := range m.packages {
+		dirs = append(dirs, filepath.ToSlash(p.PluginDir))
+	}
+	if len(dirs) == 0 {
+		return []string{filepath.ToSlash(m.settings.EmptyPluginDir())}
+	}
+	return dirs
+}
+
+// LookPath finds a command as a shell would with the mirror's variables.
+func (m Mirror) LookPath(name string) (string, error) {
+	if name == string(m.settings.Tool) {
+		return m.wrapper, nil
+	}
+	path, err := exec.LookPath(name)
+	if errors.Is(err, exec.ErrDot) { // the user's PATH says so
+		return path, nil
+	}
+	return path, err
+}

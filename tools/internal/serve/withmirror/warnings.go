@@ -1,0 +1,69 @@
+package withmirror
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/unpacked"
+	"rules_tf_mirror/tools/internal/support/process"
+)
+
+// Warnings say why the inits of a command may fail or install something unexpected.
+func (m Mirror) Warnings(command []string, environ process.Env) []string {
+	return slices.Concat(m.ofSeveralVersions(), m.ofOtherPluginDirs(environ), ofProviderCache(command))
+}
+
+// ofSeveralVersions is silent where each directory gets the version that mirror_json has for it.
+func (m Mirror) ofSeveralVersions() []string {
+	without := stage.LockFile
+	if m.settings.ServesModules && m.settings.Workspace != "" {
+		if m.settings.Mirror.MirrorJSON != "" {
+			return nil
+		}
+		without += ", a pin or an entry for its constraint"
+	}
+	versions := map[string][]string{}
+	byVersion := func(a, b unpacked.Package) int { return a.Version.Compare(b.Version) }
+	for _, p := range slices.SortedFunc(slices.Values(m.packages), byVersion) {
+		name := p.Source.Short(m.settings.Tool)
+		versions[name] = append(versions[name], p.Version.String())
+	}
+	var several []string
+	for _, name := range slices.Sorted(maps.Keys(versions)) {
+		if len(versions[name]) > 1 {
+			several = append(several, fmt.Sprintf("%s (%s)", name, strings.Join(versions[name], ", ")))
+		}
+	}
+	if len(several) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("the mirror has several versions of %s. In a directory without a %s, init takes the newest allowed one",
+		strings.Join(several, ", "), without)}
+}
+
+func (m Mirror) ofOtherPluginDirs(environ process.Env) []string {
+	old, _ := tfcli.ParseFlags("init", environ.Get(initArguments)) // init reports an invalid value
+	isOther := func(f tfcli.Flag) bool { return f.Name == "plugin-dir" && !slices.Contains(m.pluginDirs(), f.Value) }
+	if !slices.ContainsFunc(old.Flags, isOther) {
+		return nil
+	}
+	return []string{initArguments + " has a -plugin-dir that is not part of the mirror, and init also installs from there. " +
+		"Remove that flag. If --env=sh has set it before an upgrade, start a new shell"}
+}
+
+// ofProviderCache is about the flag, which overrides TG_PROVIDER_CACHE.
+func ofProviderCache(command []string) []string {
+	isOn := func(arg string) bool {
+		name, value, _ := strings.Cut(strings.TrimLeft(arg, "-"), "=")
+		return strings.HasPrefix(arg, "-") && strings.TrimPrefix(name, "terragrunt-") == "provider-cache" && value != "false"
+	}
+	if !slices.ContainsFunc(command, isOn) {
+		return nil
+	}
+	return []string{"Terragrunt's --provider-cache starts a server that queries the registries, and fails where they are unreachable. " +
+		"Remove that flag: the mirror already shares the providers between units"}
+}

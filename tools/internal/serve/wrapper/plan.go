@@ -1,0 +1,122 @@
+package wrapper
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/serve/fastplan"
+	"rules_tf_mirror/tools/internal/serve/unpacked"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/process"
+)
+
+// runPlan runs plan, or show for a plan file.
+func (c command) runPlan(ctx context.Context) (int, error) {
+	dir, err := c.readInstalled()
+	if err != nil {
+		return c.stepAside(ctx, err)
+	}
+	cfg, err := c.readConfig()
+	if err != nil {
+		return c.stepAside(ctx, err)
+	}
+	code, hasRun, err := planned{installed: dir, facts: c.describe(cfg)}.runFast(ctx)
+	if !hasRun {
+		return c.stepAside(ctx, err)
+	}
+	return code, err
+}
+
+// planned is a directory as fast plans see it.
+type planned struct {
+	installed
+	facts fastplan.Description
+}
+
+// runFast leaves no process or file behind, so that the tool can replace this process if the command has not run.
+func (p planned) runFast(ctx context.Context) (code int, hasRun bool, err error) {
+	if p.facts.Scratch, err = os.MkdirTemp(process.TempDir(), "tfmirror-"); err != nil {
+		return 0, false, err
+	}
+	defer os.RemoveAll(p.facts.Scratch)
+	p.facts.Shared = sharedDir(p.environ)
+	p.facts.SizeNote = filepath.Join(p.facts.Scratch, "state-size.json")
+	p.facts.HoldsResult = !isTerminal(p.terminal.Stdout) // the tool formats for a terminal only if it has one
+	planner := fastplan.Planner{Root: p}
+	defer planner.Close()
+	if isFast, err := planner.Prepare(ctx, p.line); !isFast {
+		return 0, false, err
+	}
+	code, err = planner.RunFast(ctx, p.line)
+	return code, true, err
+}
+
+func isTerminal(file *os.File) bool {
+	info, err := file.Stat()
+	return err == nil && info.Mode()&os.ModeCharDevice != 0
+}
+
+func (p planned) Describe() fastplan.Description { return p.facts }
+
+// Command keeps the user's arguments as they are. Fast plans ask for no other command here.
+func (p planned) Command(ctx context.Context, _ tfcli.CommandLine) *exec.Cmd { return p.child(ctx) }
+
+func (p planned) Variables() (map[string]config.Variable, error) {
+	return config.ReadVariables(p.dir, p.options())
+}
+
+func (p planned) Sizes() map[provider.Address]int64 {
+	sizes := map[provider.Address]int64{}
+	for _, pkg := range p.linked {
+		if _, isRequired := p.facts.Config.Constraints[pkg.Source]; isRequired {
+			sizes[pkg.Source] = fsutil.Size(pkg.Dir)
+		}
+	}
+	return sizes
+}
+
+func (p planned) Verified(ctx context.Context, sources []string) (map[string]string, error) {
+	dirs := map[string]string{}
+	for _, source := range sources {
+		i := slices.IndexFunc(p.linked, func(pkg unpacked.Package) bool { return pkg.Source.String() == source })
+		if i < 0 {
+			return nil, fmt.Errorf("%s is not linked to the mirror", source)
+		}
+		if err := checkEntry(ctx, p.lock, p.facts.Config, p.linked[i]); err != nil {
+			return nil, err
+		}
+		dirs[source] = p.link(p.linked[i])
+	}
+	return dirs, nil
+}
+
+func (p planned) State(ctx context.Context) (state tfcli.State, err error) {
+	if file := p.facts.LocalState; file != "" {
+		if state := tfcli.ReadState(file); state.Encrypted == "" {
+			return state, nil
+		}
+	}
+	line := tfcli.Command("state pull").With(tfcli.Switch("no-color"))
+	if len(p.facts.Config.Static) > 0 { // older versions reject these flags, and need none
+		line = line.With(p.line.Only("var", "var-file")...)
+	}
+	pull := exec.CommandContext(ctx, p.Program, line.Args()...)
+	pull.Dir = p.dir
+	pull.Env = p.hiding(p.linked).environ.Without("TF_CLI_ARGS")
+	out, err := pull.Output()
+	if err != nil {
+		return state, err
+	}
+	if err := tfcli.DecodeOutput(out, &state); !errors.Is(err, tfcli.ErrNoJSON) {
+		return state, err
+	}
+	return state, nil
+}

@@ -1,0 +1,186 @@
+// Package bazel finds the Bazel that has built this program, and runs it again on the same server.
+package bazel
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/terminal"
+)
+
+// slow is how long a command may run before its output is shown.
+const slow = 10 * time.Second
+
+// Runner runs Bazel in a workspace.
+type Runner struct {
+	Client     string
+	Workspace  string
+	Startup    []string
+	BuildFlags []string
+	Stderr     io.Writer
+
+	OutputBase string // empty if it is unknown
+}
+
+// Find returns the Bazel that has built an executable. `bazel run` releases the server before it starts one.
+func Find(executable, workspace string) (*Runner, error) {
+	b := &Runner{Workspace: workspace}
+	if i := strings.LastIndex(filepath.ToSlash(executable), "/execroot/"); i >= 0 {
+		b.OutputBase = asServerNamesIt(executable[:i])
+		b.Startup = []string{"--output_base=" + b.OutputBase}
+	}
+	names := []string{os.Getenv("BAZEL"), os.Getenv("BAZEL_REAL"), "bazel", "bazelisk"}
+	if os.Getenv("BAZEL_REAL") != "" { // the launchers set it for the workspace's wrapper, which may add flags
+		names = slices.Insert(names, 0, filepath.Join(workspace, "tools", "bazel"))
+	}
+	for _, name := range names {
+		if client, err := exec.LookPath(name); err == nil {
+			b.Client, err = filepath.Abs(client)
+			return b, err
+		}
+	}
+	return nil, errors.New("bazel is not on PATH. Set BAZEL to its path")
+}
+
+// IsOutput reports whether a path is in an output base.
+func IsOutput(file string) bool { return strings.Contains(filepath.ToSlash(file), "/execroot/") }
+
+// asServerNamesIt returns the path by which the running server was given an output base. Bazel derives the default of
+// --failure_detail_out from that path before it resolves symbolic links, and restarts the server if the option differs.
+func asServerNamesIt(outputBase string) string {
+	options, _ := os.ReadFile(filepath.Join(outputBase, "server", "cmdline")) // without a server, any path will do
+	for option := range strings.SplitSeq(string(options), "\x00") {
+		if file, ok := strings.CutPrefix(option, "--failure_detail_out="); ok && isSameDir(filepath.Dir(file), outputBase) {
+			return filepath.Dir(file)
+		}
+	}
+	return outputBase
+}
+
+func isSameDir(a, b string) bool { return fsutil.RealPath(a) == fsutil.RealPath(b) }
+
+// Command prepares a command of Bazel.
+func (b *Runner) Command(ctx context.Context, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, b.Client, slices.Concat(b.Startup, args)...)
+	cmd.Dir = b.Workspace
+	return cmd
+}
+
+// withFile calls use with a file that has a text, which may be too long for a command line. Its directory is temporary.
+func withFile(text string, use func(file string) error) error {
+	dir, err := os.MkdirTemp("", "tf-roots-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	file := filepath.Join(dir, "input")
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		return err
+	}
+	return use(file)
+}
+
+// Query returns the output of a query with some flags.
+func (b *Runner) Query(ctx context.Context, expression string, flags []string) (*bytes.Buffer, error) {
+	var stdout, stderr bytes.Buffer
+	err := withFile(expression, func(file string) error {
+		cmd := b.Command(ctx, slices.Concat([]string{"query", "--query_file=" + file}, flags)...)
+		held := terminal.Hold(b.Stderr, slow)
+		defer held.End(false) // the error has the text
+		cmd.Stdout, cmd.Stderr = &stdout, io.MultiWriter(&stderr, held)
+		return cmd.Run()
+	})
+	if err != nil {
+		return nil, fmt.Errorf("bazel query: %w\n%s", err, &stderr)
+	}
+	return &stdout, nil
+}
+
+// Build builds targets in one invocation. It is no error if only some of them succeed.
+func (b *Runner) Build(ctx context.Context, labels []string) (built Outputs, err error) {
+	err = withFile(strings.Join(labels, "\n"), func(file string) error {
+		cmd := b.Command(ctx, slices.Concat([]string{"build"}, b.BuildFlags, []string{
+			"--target_pattern_file=" + file, "--build_event_json_file=" + file + ".json", "--keep_going", "--show_result=0",
+			"--remote_download_outputs=toplevel",
+			"--build_tag_filters=", // one in .bazelrc would skip the readers, which lack the tags of their roots
+		})...)
+		held := terminal.Hold(b.Stderr, slow)
+		cmd.Stdout, cmd.Stderr = held, held
+		err := cmd.Run()
+		held.End(err != nil)
+		const someTargetsFailed = 1
+		if err != nil && cmd.ProcessState.ExitCode() != someTargetsFailed {
+			return fmt.Errorf("bazel build: %w", err)
+		}
+		events, err := os.ReadFile(file + ".json")
+		if err == nil {
+			built, err = readOutputs(events)
+		}
+		return err
+	})
+	return built, err
+}
+
+// buildEvent is the part of the Build Event Protocol that locates outputs. bazel-bin lacks roots that set a version.
+type buildEvent struct {
+	ID struct {
+		TargetCompleted struct{ Label, Aspect string }
+	}
+	Completed       struct{ Success bool }
+	WorkspaceInfo   struct{ LocalExecRoot string }
+	NamedSetOfFiles struct {
+		Files []struct {
+			Name       string
+			PathPrefix []string
+		}
+	}
+}
+
+// Outputs is what a build has produced.
+type Outputs struct {
+	ExecRoot string
+	Labels   []string          // of the targets that succeeded
+	Files    map[string]string // paths below ExecRoot, by their short paths without .exe
+}
+
+func readOutputs(events []byte) (Outputs, error) {
+	o := Outputs{Files: map[string]string{}}
+	for decoder := json.NewDecoder(bytes.NewReader(events)); decoder.More(); {
+		var event buildEvent
+		if err := decoder.Decode(&event); err != nil {
+			return o, fmt.Errorf("invalid build event: %w", err)
+		}
+		if dir := event.WorkspaceInfo.LocalExecRoot; dir != "" {
+			o.ExecRoot = dir
+		}
+		if target := event.ID.TargetCompleted; event.Completed.Success && target.Aspect == "" {
+			o.Labels = append(o.Labels, strings.TrimLeft(target.Label, "@"))
+		}
+		for _, file := range event.NamedSetOfFiles.Files {
+			o.Files[strings.TrimSuffix(file.Name, ".exe")] = path.Join(append(file.PathPrefix, file.Name)...)
+		}
+	}
+	return o, nil
+}
+
+// Named returns the path of an output with a base name.
+func (o Outputs) Named(name string) string {
+	for _, file := range o.Files {
+		if path.Base(file) == name {
+			return filepath.Join(o.ExecRoot, file)
+		}
+	}
+	return ""
+}
