@@ -34,6 +34,7 @@ type withMirrorFlags struct {
 	archives           []string
 	buildFlags         []string
 	servesModules      bool
+	servesUnits        bool
 }
 
 // newWithMirrorCommand returns `tfmirror with-mirror`.
@@ -74,8 +75,9 @@ func newWithMirrorCommand(env *environment) *cobra.Command {
 	f.StringVar(&flags.index, "index", "", "the index of the mirror")
 	f.StringArrayVar(&flags.archives, "archive", nil, "the archive of a module, in the order of the index; repeatable")
 	f.BoolVar(&flags.servesModules, "serve-modules", false, "the value of serve_modules")
+	f.BoolVar(&flags.servesUnits, "serve-units", false, "the value of serve_units")
 	f.StringArrayVar(&flags.buildFlags, "build-flag", nil, "a flag for fetching on demand; repeatable")
-	forTheTarget := []string{"tool", "program", "local", "package", "fast-plans", "index", "archive", "serve-modules", "build-flag"}
+	forTheTarget := []string{"tool", "program", "local", "package", "fast-plans", "index", "archive", "serve-modules", "serve-units", "build-flag"}
 	for _, name := range forTheTarget {
 		_ = f.MarkHidden(name)
 	}
@@ -99,7 +101,7 @@ func (f withMirrorFlags) check(command []string) error {
 func (f withMirrorFlags) settings() (s wrapper.Settings, err error) {
 	s = wrapper.Settings{
 		Tool: provider.Tool(f.tool), Program: f.program, FastPlans: f.fastPlans, Quiet: f.quiet,
-		ServesModules: f.servesModules, Workspace: os.Getenv("BUILD_WORKSPACE_DIRECTORY"),
+		ServesModules: f.servesModules, ServesUnits: f.servesUnits, Workspace: os.Getenv("BUILD_WORKSPACE_DIRECTORY"),
 	}
 	if f.index == "" {
 		return s, nil

@@ -18,7 +18,7 @@ _REASONS = ["changed", "checksum", "filename", "sha1", "unsigned"]
 _ENTRIES = ["mirror", "mirror_json"]
 
 # Modules that tools/install has set up, or that were written for rules_tf, set these too. Only those of the root module count.
-_IGNORED = ["serve_modules", "tfdoc_version", "tflint_config", "tflint_version", "use_tofu", "version"]
+_IGNORED = ["serve_modules", "serve_units", "tfdoc_version", "tflint_config", "tflint_version", "use_tofu", "version"]
 
 # What Go calls the systems that it builds for.
 _SYSTEMS = "aix darwin dragonfly freebsd illumos linux netbsd openbsd plan9 solaris windows".split(" ")
@@ -69,6 +69,8 @@ def _versions(settings):
     return {version: None for version in versions}.keys()
 
 def _check_settings(settings):
+    if "serve_units" in settings and "serve_modules" not in settings:
+        fail("tf.download: serve_units needs serve_modules. Add:\n    serve_modules = True,")
     for key, reasons in settings.get("exceptions", {}).items():
         for reason in reasons:
             if reason not in _REASONS:
@@ -198,8 +200,8 @@ def read_config(module_ctx, facts):
         `read_entry` returns them, with `wanted_by`, and `gathered` if no person wrote them), `platforms`,
         `optional_platforms`, `modules` (structs of `call`, as `read_call` returns it, `wanted_by` and `gathered`),
         `default_host` (the registry of sources without a host), `tool`, `local_tool`, `signers`, `exceptions`,
-        `strict`, `serve_modules`, `mirror_json`, `conflicts` (a message for each such file), `warnings`, and `request`: what a
-        request of the helper says besides providers and facts, with paths below the workspace.
+        `strict`, `serve_modules`, `serve_units`, `mirror_json`, `conflicts` (a message for each such file), `warnings`, and `request`:
+        what a request of the helper says besides providers and facts, with paths below the workspace.
     """
     settings = _root_settings(module_ctx.modules)
     _check_settings(settings)
@@ -258,6 +260,7 @@ def read_config(module_ctx, facts):
         extras = extras,
         tools = versions + extras.tools,
         serve_modules = "serve_modules" in settings,
+        serve_units = "serve_units" in settings,
         signers = signers,
         exceptions = exceptions,
         strict = "provider_locks_strict" in settings,

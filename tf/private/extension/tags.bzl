@@ -54,6 +54,11 @@ accepted with a warning. Root module only.""",
 them. A branch such as `ref=main` then stays at its locked commit. A provider that `.terraform.lock.hcl` lacks gets the version
 that is locked for the directory, instead of the newest in the mirror. Ignored outside the root module.""",
         ),
+        "serve_units": attr.bool(
+            doc = """Locking evaluates the `source` and the generated files of Terragrunt units. Under `@tf_toolchains//:with_mirror`,
+Terragrunt gets each locked source from the mirror instead of downloading it, so a branch such as `ref=main` stays at its locked commit.
+Requires `serve_modules`. Ignored outside the root module.""",
+        ),
         "signers": attr.string_list_dict(
             doc = """Full fingerprints of the allowed signing keys, by provider (`acme/widget`) or by host and namespace
 (`registry.acme.dev/acme`). The default is trust on first use. The built-in HashiCorp and OpenTofu keys remain valid for their

@@ -174,6 +174,7 @@ def hub_build(description):
             name = "with_mirror",
             mirror = ":served",
             serve_modules = serves_modules,
+            serve_units = description.get("manifest", {}).get("serve_units"),
             tags = MANUAL,
             tool = ":" + description["tool"],
         ),

@@ -23,6 +23,8 @@ def _tf_with_mirror_impl(ctx):
     args += ["--index", {"runfile": runfile(mirror.index)}, "--fast-plans={}".format(fast_plans)]
     if ctx.attr.serve_modules:
         args.append("--serve-modules")
+    if ctx.attr.serve_units:
+        args.append("--serve-units")
 
     # A build on demand repeats these, so that Bazel keeps its analysis.
     args.append("--build-flag=--{}".format(Label("//tf:on_demand")))
@@ -44,6 +46,7 @@ tf_with_mirror = rule(
     attrs = {
         "mirror": attr.label(mandatory = True, providers = [TfMirrorInfo]),
         "serve_modules": attr.bool(),
+        "serve_units": attr.bool(),
         "tool": attr.label(mandatory = True, providers = [TfToolInfo]),
         "_fast_plans": FAST_PLANS,
         "_version": attr.label(default = Label("//tf:version")),

@@ -53,6 +53,8 @@ type Request struct {
 	ProviderLocksStrict bool `json:"provider_locks_strict,omitempty"`
 	// MirrorJSON is, in a manifest, the workspace-relative path of the file that sync writes.
 	MirrorJSON string `json:"mirror_json,omitempty"`
+	// ServeUnits says in a manifest that Terragrunt units are evaluated, and that with_mirror serves their sources.
+	ServeUnits bool `json:"serve_units,omitempty"`
 }
 
 // Entry is one line of the request. The same source may be wanted under several constraints.

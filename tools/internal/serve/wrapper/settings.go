@@ -23,6 +23,7 @@ type Settings struct {
 	Mirror    stage.Mirror  `json:"mirror"`
 
 	ServesModules bool   `json:"serve_modules"`
+	ServesUnits   bool   `json:"serve_units"`
 	Workspace     string `json:"workspace"` // empty outside `bazel run`
 
 	OnDemand *ondemand.Fetcher `json:"on_demand"` // nil if all of Mirror has been fetched
