@@ -1,0 +1,78 @@
+// Package refill replaces the package in a directory that other programs write to as well: a module's copy may hold a key that the
+// module has generated, and Terragrunt's copy a local state. It deletes only files whose content a package has.
+package refill
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// Files has the SHA-256 of each file of a package, or the target of a link, by its name with slashes. Times would not survive a
+// CI cache. Stamps store this format.
+type Files map[string]string
+
+// Fingerprint returns the files below a directory, except those in .git.
+func Fingerprint(dir string) Files {
+	files := Files{}
+	for _, name := range fsutil.ListFiles(dir) {
+		files[name] = fingerprintOf(filepath.Join(dir, name))
+	}
+	return files
+}
+
+func fingerprintOf(file string) string {
+	if target, err := os.Readlink(file); err == nil {
+		return "link to " + target
+	}
+	sum, _ := provider.FileSHA256(file) // empty if the file is missing
+	return sum
+}
+
+// Copy is a directory that has a package, or is to get one. Its functions take names as Files has them.
+type Copy struct {
+	Dir string
+
+	// IsConfiguration reports whether the tool would load a file. Such a file cannot stay unless the package has it.
+	IsConfiguration func(name string) bool
+
+	// IsOwn reports whether a file takes precedence over the package's, as one that Terragrunt generates does. It may be nil.
+	IsOwn func(name string) bool
+}
+
+func (c Copy) isOwn(name string) bool { return c.IsOwn != nil && c.IsOwn(name) }
+
+func (c Copy) path(name string) string { return filepath.Join(c.Dir, name) }
+
+// Difference is how a copy differs from a package.
+type Difference struct {
+	Edited  []string
+	Missing []string
+	Extra   []string // configuration that the package lacks
+}
+
+// Names returns all files that differ.
+func (d Difference) Names() []string { return slices.Concat(d.Edited, d.Missing, d.Extra) }
+
+// Compare compares the copy with a package, apart from its own files.
+func (c Copy) Compare(files Files) (d Difference) {
+	for _, name := range slices.DeleteFunc(slices.Sorted(maps.Keys(files)), c.isOwn) {
+		switch fingerprintOf(c.path(name)) {
+		case files[name]:
+		case "":
+			d.Missing = append(d.Missing, name)
+		default:
+			d.Edited = append(d.Edited, name)
+		}
+	}
+	for _, name := range slices.DeleteFunc(fsutil.ListFiles(c.Dir), c.isOwn) {
+		if files[name] == "" && c.IsConfiguration(name) {
+			d.Extra = append(d.Extra, name)
+		}
+	}
+	return d
+}

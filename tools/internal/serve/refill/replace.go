@@ -1,0 +1,164 @@
+package refill
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// ErrInTheWay says that a package has a file where the copy has a directory with its own files, or the reverse.
+var ErrInTheWay = errors.New("is in the way of the locked package")
+
+// Result is what Replace has done.
+type Result struct {
+	Files    Files    // of the new package
+	SetAside []string // the names of the files that are now in AsideDir
+	AsideDir string   // empty if there are none
+}
+
+// Replace moves the package that is unpacked in fresh into the copy, which need not exist. old is the package that the copy was
+// filled from, or nil if that is unknown.
+//
+//  1. It deletes the unchanged files of the old package.
+//  2. It moves edited files, configuration that the new package lacks, and whatever is in that package's way to aside, or else to
+//     aside~2, aside~3 and so on. Own files and all others stay.
+//  3. It adds what is missing. It never writes into a file, which may be a hard link, or through a symbolic link.
+//
+// Each change is one rename or removal, so the three directories must be on one file system, and a second call completes a killed
+// one. The caller keeps other processes out, and until Replace returns, its stamp must keep old and vouch for no package.
+func (c Copy) Replace(old Files, fresh, aside string) (Result, error) {
+	result := Result{Files: Fingerprint(fresh)}
+	obsolete, displaced, err := c.classify(old, result.Files, fresh)
+	if err != nil {
+		return Result{}, err
+	}
+	for _, name := range obsolete {
+		if err := os.Remove(c.path(name)); err != nil {
+			return Result{}, err
+		}
+	}
+	if len(displaced) > 0 {
+		result.SetAside = displaced
+		result.AsideDir = unusedName(aside)
+	}
+	for _, name := range displaced {
+		if err := move(c.path(name), filepath.Join(result.AsideDir, name)); err != nil {
+			return result, err
+		}
+	}
+	for _, name := range slices.Concat(obsolete, displaced) {
+		c.removeEmptyParents(name, fresh)
+	}
+	return result, addMissing(fresh, c.Dir)
+}
+
+// classify returns the files to delete, and those to set aside.
+func (c Copy) classify(old, wanted Files, fresh string) (obsolete, displaced []string, err error) {
+	for _, name := range fsutil.ListFiles(c.Dir) {
+		isPackaged := old[name] != "" || wanted[name] != ""
+		var found string
+		if isPackaged { // the others may be large, as providers are
+			found = fingerprintOf(c.path(name))
+		}
+		isFrom := func(files Files) bool { return found != "" && found == files[name] }
+		isInTheWay := isDir(filepath.Join(fresh, name)) || wanted.hasParentOf(name)
+		switch {
+		case isFrom(wanted) && isExecutable(c.path(name)) == isExecutable(filepath.Join(fresh, name)):
+		case isFrom(old):
+			obsolete = append(obsolete, name)
+		case c.isOwn(name) && isInTheWay:
+			return nil, nil, fmt.Errorf("%s %w. Move it elsewhere, and run the command again", c.path(name), ErrInTheWay)
+		case c.isOwn(name):
+		case isFrom(wanted): // with another mode
+			obsolete = append(obsolete, name)
+		case isPackaged, isInTheWay, c.IsConfiguration(name):
+			displaced = append(displaced, name)
+		}
+	}
+	return obsolete, displaced, nil
+}
+
+func (f Files) hasParentOf(name string) bool {
+	parent := path.Dir(name)
+	return parent != "." && (f[parent] != "" || f.hasParentOf(parent))
+}
+
+// removeEmptyParents keeps the directories that the new package has, since one of them may be a working directory.
+func (c Copy) removeEmptyParents(name, fresh string) {
+	for dir := path.Dir(name); !isDir(filepath.Join(fresh, dir)); dir = path.Dir(dir) {
+		if os.Remove(c.path(dir)) != nil {
+			return
+		}
+	}
+}
+
+func addMissing(from, to string) error {
+	found, err := os.Lstat(to)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return move(from, to)
+	case err != nil:
+		return err
+	case !found.IsDir():
+		return nil
+	case !isDir(from):
+		if err := removeEmptyTree(to); err != nil {
+			return err
+		}
+		return move(from, to)
+	}
+	entries, err := os.ReadDir(from)
+	if err != nil {
+		return err
+	}
+	for _, entry := range entries {
+		if err := addMissing(filepath.Join(from, entry.Name()), filepath.Join(to, entry.Name())); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// removeEmptyTree fails if there is any file below a directory.
+func removeEmptyTree(dir string) error {
+	entries, _ := os.ReadDir(dir)
+	for _, entry := range entries {
+		if entry.IsDir() {
+			_ = removeEmptyTree(filepath.Join(dir, entry.Name())) // if it stays, so does dir
+		}
+	}
+	return os.Remove(dir)
+}
+
+func move(from, to string) error {
+	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
+		return err
+	}
+	return os.Rename(from, to)
+}
+
+func unusedName(first string) string {
+	name := first
+	for n := 2; ; n++ {
+		if _, err := os.Lstat(name); err != nil {
+			return name
+		}
+		name = fmt.Sprintf("%s~%d", first, n)
+	}
+}
+
+func isDir(file string) bool {
+	info, err := os.Lstat(file)
+	return err == nil && info.IsDir()
+}
+
+func isExecutable(file string) bool {
+	info, err := os.Lstat(file)
+	return err == nil && info.Mode()&0o100 != 0
+}
