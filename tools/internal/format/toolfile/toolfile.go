@@ -1,0 +1,128 @@
+// Package toolfile reads the files in which a repository chooses Terraform or OpenTofu, and its version: those of tfenv, tofuenv,
+// tenv, asdf and mise, and Terragrunt's terraform_binary.
+//
+// Names are relative to the top of the repository, with slashes.
+package toolfile
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/go-version"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
+	"rules_tf_mirror/tools/internal/support/textfile"
+)
+
+// Choice is a tool that a file asks for.
+type Choice struct {
+	File    string
+	Tool    provider.Tool
+	Version string // as written, such as "1.9.5", "1.9" or "latest"; empty if the file names only the tool
+}
+
+var versionPrefix = lazyregexp.New(`^\d+(\.\d+)?$`)
+
+// Constraint returns the version as tf.download takes it: "1.9.5", or "~> 1.9.0" for the prefix "1.9". It is empty for what only a
+// version manager can resolve, such as "latest" or "min-required".
+func (c Choice) Constraint() string {
+	text := strings.TrimLeft(strings.TrimPrefix(c.Version, "prefix:"), "= v")
+	if versionPrefix.MatchString(text) {
+		return "~> " + text + ".0"
+	}
+	if _, err := provider.ParseConstraint(text); err != nil {
+		return ""
+	}
+	return text
+}
+
+// Excludes reports whether the choice rules out an exact version of its tool.
+func (c Choice) Excludes(exact string) bool {
+	wanted, err := version.NewConstraint(c.Constraint())
+	if err != nil {
+		return false
+	}
+	actual, err := version.NewVersion(exact)
+	return err == nil && !wanted.Check(actual)
+}
+
+// format is a kind of version file.
+type format struct {
+	pattern string // below the directory that the file applies to
+	parse   func(text string) ([]Choice, error)
+}
+
+// formats are in order of precedence: a tool's own file, and then mise's order. Personal files, such as mise.local.toml, do not count.
+var formats = []format{
+	{".terraform-version", parseSingle(provider.Terraform)},
+	{".opentofu-version", parseSingle(provider.OpenTofu)},
+	{".mise.toml", parseMise},
+	{"mise.toml", parseMise},
+	{"mise/config.toml", parseMise},
+	{".mise/config.toml", parseMise},
+	{".config/mise.toml", parseMise},
+	{".config/mise/config.toml", parseMise},
+	{".config/mise/conf.d/*.toml", parseMise},
+	{".tool-versions", parseASDF},
+}
+
+// DirOf returns the directory that a version file applies to, such as "live" for live/.config/mise.toml.
+func DirOf(name string) (dir string, isVersionFile bool) {
+	elements := strings.Split(name, "/")
+	for _, f := range slices.Backward(formats) { // .config/mise.toml before mise.toml
+		start := max(0, len(elements)-1-strings.Count(f.pattern, "/"))
+		if matches, _ := path.Match(f.pattern, path.Join(elements[start:]...)); matches {
+			return path.Clean(path.Join(elements[:start]...)), true
+		}
+	}
+	return "", false
+}
+
+// InDir returns what the version files of one directory ask for, at most once for each tool. It does not search parent directories.
+// The error names each file that cannot be read, and comes with the choices of the other files.
+func InDir(top, dir string) ([]Choice, error) {
+	var choices []Choice
+	var problems []error
+	for _, f := range formats {
+		names, _ := fs.Glob(os.DirFS(filepath.Join(top, dir)), f.pattern) // the patterns are valid
+		for _, name := range slices.Backward(names) {
+			found, err := read(top, path.Join(dir, name), f.parse)
+			problems = append(problems, err)
+			for _, c := range found {
+				if !slices.ContainsFunc(choices, func(earlier Choice) bool { return earlier.Tool == c.Tool }) {
+					choices = append(choices, c)
+				}
+			}
+		}
+	}
+	return choices, errors.Join(problems...)
+}
+
+func read(top, name string, parse func(string) ([]Choice, error)) ([]Choice, error) {
+	if !fsutil.IsRegular(filepath.Join(top, name)) {
+		return nil, nil
+	}
+	content, err := textfile.Read(filepath.Join(top, name))
+	if err != nil {
+		return nil, err
+	}
+	if err := textfile.CheckEncoding(content); err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	choices, err := parse(strings.TrimPrefix(string(content), textfile.BOM))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	for i := range choices {
+		choices[i].File = name
+	}
+	return choices, nil
+}
