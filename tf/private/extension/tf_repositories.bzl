@@ -61,10 +61,10 @@ def _plan(config, facts, failures):
 
     Returns:
         A struct of `packages` (as `hub_build` takes them, by key), `repositories` (attributes by the same keys),
-        `problems` (triples of an entry, a platform and a text), and `fits_none` (texts of entries that no published
-        version meets).
+        `problems` (triples of an entry, a platform and a text), `distrusted` (those about a package that is locked),
+        and `fits_none` (texts of entries that no published version meets).
     """
-    repositories, packages, problems = {}, {}, []
+    repositories, packages, problems, distrusted = {}, {}, [], []
     for entry, failure in zip(config.entries, failures):
         version = selected_version(entry, facts)
         error = failure.error or (None if version else _UNANSWERED)
@@ -75,6 +75,8 @@ def _plan(config, facts, failures):
             problem = _package_problem(config, entry, version, platform, facts, failure)
             if problem and problem != error:
                 problems.append((entry, platform, problem))
+            if problem and key in facts:
+                distrusted.append((entry, platform, problem))
             unavailable = not problem and member(facts[key], "unavailable", False)
             packages.setdefault(key, {
                 "error": _in_context(entry, problem) if problem else "",
@@ -100,7 +102,7 @@ def _plan(config, facts, failures):
         for entry, failure in zip(config.entries, failures)
         if failure.kind == "no_matching_version"
     ]
-    return struct(fits_none = fits_none, repositories = repositories, packages = packages, problems = problems)
+    return struct(distrusted = distrusted, fits_none = fits_none, repositories = repositories, packages = packages, problems = problems)
 
 def _summary(problems):
     """Says each problem once, however many entries and platforms have it. The first line is a summary."""
@@ -153,6 +155,12 @@ def _tool_versions(config, facts, programs):
     pairs = [[tool.constraint, selected_tool(tool, facts)] for tool in config.versions]
     return ([["", ""]] if "" in programs else []) + [pair for pair in pairs if pair[1]]
 
+def _by_platform(config, problems):
+    return {
+        platform: config.conflicts + _summary([problem for problem in problems if problem[1] in ("", platform)])
+        for platform in config.platforms
+    }
+
 def _declare(config, facts, has_facts, plan, tool_errors, modules):
     """Declares a repository per package and program, and the hub."""
     names = _repository_names(plan.repositories)
@@ -182,11 +190,9 @@ def _declare(config, facts, has_facts, plan, tool_errors, modules):
     programs = declare_programs(config, facts, tool_errors)
     hub_repo(name = _HUB, description = json.encode({
         "docs_config": config.extras.docs_config,
-        "errors": {
-            platform: config.conflicts + _summary([problem for problem in plan.problems if problem[1] in ("", platform)])
-            for platform in config.platforms
-        },
+        "errors": _by_platform(config, plan.problems),
         "extras": declare_extras(config, facts, tool_errors),
+        "fatal_errors": _by_platform(config, plan.distrusted),
         "manifest": manifest,
         "module_facts": {key: value for key, value in modules.facts.items() if key.startswith("module/")},
         "modules": declare_modules(config, modules.packages, modules.facts),
@@ -196,7 +202,13 @@ def _declare(config, facts, has_facts, plan, tool_errors, modules):
         "programs": programs,
         "refused_modules": modules.refused,
         "selected": [
-            {"constraint": entry.constraint or "", "source": entry.source, "version": selected_version(entry, facts)}
+            {
+                "constraint": entry.constraint or "",
+                "listed": not entry.gathered,
+                "source": entry.source,
+                "version": selected_version(entry, facts),
+                "wanted_by": entry.wanted_by,
+            }
             for entry in config.entries
             if selected_version(entry, facts)
         ],

@@ -37,6 +37,7 @@ def hub_build(description):
     Args:
         description: a dict of
             `errors`: why there is no mirror, as texts by platform;
+            `fatal_errors`: those that also stop `with_mirror`, because a locked package is missing and `init` would take another;
             `packages`: dicts of `source`, `version`, `platform`, `repo`, `error` (why it cannot be had, or empty),
             `unavailable`, `optional`, `wanted_by`, `sha256` and `signed` (all checksums that the publisher has signed);
             `platforms` and `manifest`;
@@ -47,7 +48,7 @@ def hub_build(description):
             `pins`: those of `mirror_json`, as `tf_mirror` takes them;
             `refused_modules`: those that cannot be had, as dicts of `source`, `version` and `reason`;
             `serve_modules`: that of `tf.download`;
-            `selected`: the version of each entry, as dicts of `source`, `constraint` and `version`;
+            `selected`: the version of each entry, as dicts of `source`, `constraint`, `version`, `listed` and `wanted_by`;
             `tflint_config` and `docs_config`: content of their configurations, None without the tool;
             `unresolved`: entries without a version, as dicts of `source`, `constraint`, `reason` and `fits_none`;
             `tool`: `terraform` or `tofu`;
@@ -95,14 +96,16 @@ def hub_build(description):
     modules = {module["label"]: json.encode(module["module"]) for module in description["modules"]}
     module_facts = {module["label"]: module.get("fact") for module in description["modules"]}
     serves_modules = description.get("serve_modules")
+
+    # The index of the rules is an input of every test, so it must not change with each new directory.
+    selected_for_rules = [{key: entry[key] for key in ["constraint", "source", "version"]} for entry in description["selected"]]
     for extra in description["extras"]:
         blocks += extra_blocks(extra)
     if description["docs_config"]:
         docs = {"command": "write-docs", "tags": MANUAL, "tool": ":terraform-docs"}
         blocks.append(target_text("tf_command", name = "docs", **docs))
     for platform in platforms:
-        errors = description["errors"][platform]
-        missing = errors + unavailable[platform]
+        missing = description["errors"][platform] + unavailable[platform]
         blocks.append(target_text(
             "tf_mirror",
             name = "mirror_" + platform,
@@ -119,7 +122,6 @@ def hub_build(description):
             "provider_locks": description.get("manifest", {}).get("provider_locks") or None,
             "refused": json.encode(refused[platform]),
             "refused_modules": json.encode(description["refused_modules"]),
-            "selected": json.encode(description["selected"]),
         }
 
         # For the rules: a module fails only if it needs what cannot be had.
@@ -128,10 +130,12 @@ def hub_build(description):
             name = "available_" + platform,
             modules = modules,
             packages = mirrors[platform],
+            selected = json.encode(selected_for_rules),
             **index
         ))
 
-        # For with_mirror: a provider that has no package for the platform fails only an init that needs it.
+        # For with_mirror: a provider that is unresolved, or has no package for the platform, fails only an init that needs it.
+        errors = description.get("fatal_errors", {}).get(platform)
         blocks.append(target_text(
             "tf_served_mirror",
             name = "served_" + platform,
@@ -139,6 +143,7 @@ def hub_build(description):
             module_facts = json.encode(module_facts) if serves_modules else None,
             modules = modules if serves_modules and not errors else None,
             packages = None if errors else mirrors[platform],
+            selected = json.encode(description["selected"]),
             tags = MANUAL,
             **index
         ))

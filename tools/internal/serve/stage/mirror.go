@@ -33,6 +33,11 @@ type Selection struct {
 	Source     string `json:"source"` // host/namespace/type
 	Constraint string `json:"constraint"`
 	Version    string `json:"version"`
+
+	// Only the index of with_mirror has these.
+
+	IsListed bool              `json:"listed"` // the user wrote the entry, in MODULE.bazel or in mirror_json
+	WantedBy []wantedby.Reason `json:"wanted_by"`
 }
 
 // Pin is a version that mirror_json records for some targets.
