@@ -117,6 +117,7 @@ func newRootCommand(env *environment) *cobra.Command {
 		newModuleCommand(env), newParseCommand(env), newResolveCommand(env), newRunCommand(env), newStageCommand(), newToolCommand(env),
 		newPackCommand(), newSchemaCommand(),
 		newSyncCommand(env), newWithMirrorCommand(env),
+		newUndoCommand(env),
 	)
 	return root
 }
@@ -139,6 +140,9 @@ func execute(ctx context.Context, env *environment) int {
 
 // runCommand finds out whether a Bazel target was started, and executes its arguments, or those of the command line.
 func runCommand(ctx context.Context, env *environment) error {
+	if len(env.args) > 2 && env.args[1] == params.StartedAs {
+		env.args = env.args[2:]
+	}
 	target, err := params.Find(env.args[0], os.Getenv)
 	if err != nil {
 		return fail(codeNotRun, err) // it may be a target that plans

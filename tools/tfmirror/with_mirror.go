@@ -7,11 +7,14 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/serve/ondemand"
+	"rules_tf_mirror/tools/internal/serve/staleness"
 	"rules_tf_mirror/tools/internal/serve/withmirror"
 	"rules_tf_mirror/tools/internal/serve/wrapper"
 	"rules_tf_mirror/tools/internal/support/process"
@@ -34,6 +37,8 @@ type withMirrorFlags struct {
 	archives           []string
 	buildFlags         []string
 	servesModules      bool
+	extension          string
+	mirrorJSON         []string
 	servesUnits        bool
 }
 
@@ -77,11 +82,29 @@ func newWithMirrorCommand(env *environment) *cobra.Command {
 	f.BoolVar(&flags.servesModules, "serve-modules", false, "the value of serve_modules")
 	f.BoolVar(&flags.servesUnits, "serve-units", false, "the value of serve_units")
 	f.StringArrayVar(&flags.buildFlags, "build-flag", nil, "a flag for fetching on demand; repeatable")
-	forTheTarget := []string{"tool", "program", "local", "package", "fast-plans", "index", "archive", "serve-modules", "serve-units", "build-flag"}
+	f.StringVar(&flags.extension, "extension", "@@rules_tf_mirror+//tf:extensions.bzl%tf_repositories", "the ID of the extension")
+	f.StringArrayVar(&flags.mirrorJSON, "mirror-json", nil, "a mirror_json of the workspace, besides that of the index; repeatable")
+	forTheTarget := []string{
+		"tool", "program", "local", "package", "fast-plans", "index", "archive", "serve-modules", "serve-units", "build-flag", "extension", "mirror-json",
+	}
 	for _, name := range forTheTarget {
 		_ = f.MarkHidden(name)
 	}
 	return cmd
+}
+
+// newUndoCommand returns the command that the output of --env=sh runs first.
+func newUndoCommand(env *environment) *cobra.Command {
+	return &cobra.Command{
+		Use:    withmirror.UndoCommand + " WRAPPER",
+		Short:  "Print the shell commands that remove an earlier mirror from the environment",
+		Hidden: true,
+		Args:   cobra.ExactArgs(1),
+		RunE: func(_ *cobra.Command, args []string) error {
+			_, err := fmt.Fprint(env.stdout, withmirror.Undo(os.Environ(), args[0]))
+			return err
+		},
+	}
 }
 
 func (f withMirrorFlags) check(command []string) error {
@@ -119,6 +142,25 @@ func (f withMirrorFlags) settings() (s wrapper.Settings, err error) {
 	return s, nil
 }
 
+// recordShell records what the workspace locks. The line that renews a shell keeps the tool's version, and fast plans off.
+func (f withMirrorFlags) recordShell(s wrapper.Settings) (staleness.Record, error) {
+	var kept []string
+	for _, flag := range f.buildFlags {
+		if strings.Contains(flag, "//tf:version=") || strings.HasSuffix(flag, "//tf:fast_plans=False") {
+			kept = append(kept, wrapper.Quote(flag))
+		}
+	}
+	flags := strings.Join(kept, " ")
+	if !s.ServesModules || s.Workspace == "" {
+		return staleness.Record{Flags: flags}, nil
+	}
+	files := slices.Clone(f.mirrorJSON)
+	if s.Mirror.MirrorJSON != "" {
+		files = append(files, s.Mirror.MirrorJSON)
+	}
+	return staleness.Take(s.Workspace, f.extension, files, flags)
+}
+
 func (env *environment) withMirror(ctx context.Context, flags withMirrorFlags, command []string) error {
 	if err := flags.check(command); err != nil {
 		return err
@@ -129,6 +171,9 @@ func (env *environment) withMirror(ctx context.Context, flags withMirrorFlags, c
 	}
 	settings, err := flags.settings()
 	if err != nil {
+		return err
+	}
+	if settings.Shell, err = flags.recordShell(settings); err != nil {
 		return err
 	}
 	mirror, err := withmirror.Open(ctx, settings, flags.packages)
@@ -153,6 +198,9 @@ func (env *environment) withMirror(ctx context.Context, flags withMirrorFlags, c
 		_, err := fmt.Fprint(env.stdout, variables.Shell())
 		return err
 	case "github":
+		if !flags.quiet {
+			env.warn(mirror.GitHubWarnings(environ))
+		}
 		return env.printForGitHub(variables, environ)
 	}
 	return env.become(mirror, command, wrapper.WithSharedDir(variables.Apply(environ)))

@@ -14,7 +14,7 @@ import (
 func (env *environment) wrap(ctx context.Context, parameters json.RawMessage) error {
 	var settings wrapper.Settings
 	if err := json.Unmarshal(parameters, &settings); err != nil {
-		return fail(codeNotRun, fmt.Errorf("invalid settings beside %s: %w.\nRun with_mirror again in a new shell", env.args[0], err))
+		return fail(codeNotRun, fmt.Errorf("invalid settings beside %s: %w.\nRun with_mirror again", env.args[0], err))
 	}
 	terminal := process.Terminal{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Foreground: env.foreground}
 	code, err := wrapper.Run(ctx, settings, env.args[1:], os.Environ(), terminal)

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"rules_tf_mirror/tools/internal/serve/onpath"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/serve/unpacked"
 	"rules_tf_mirror/tools/internal/serve/wrapper"
@@ -30,8 +31,11 @@ type Mirror struct {
 // Open finds the packages beside their stamps, and installs the wrapper. It fails if a package has changed since Bazel unpacked
 // it, because init would accept its hash.
 func Open(ctx context.Context, settings wrapper.Settings, stamps []string) (m Mirror, err error) {
-	if settings.Program, err = filepath.Abs(settings.Program); err != nil {
+	if settings.Program, err = lastingPath(settings.Program); err != nil {
 		return Mirror{}, err
+	}
+	if settings.EmptyDir, err = onpath.Dir("empty"); err != nil {
+		return Mirror{}, fmt.Errorf("cannot create a directory for PATH: %w", err)
 	}
 	if m.packages, err = openPackages(ctx, settings, stamps); err != nil {
 		return Mirror{}, err
@@ -44,6 +48,19 @@ func Open(ctx context.Context, settings wrapper.Settings, stamps []string) (m Mi
 		return Mirror{}, fmt.Errorf("cannot create a directory for PATH: %w", err)
 	}
 	return m, nil
+}
+
+// lastingPath leaves the runfiles, where a build with another //tf:version would change the tool of an open shell. A link to a
+// binary of another name stays, because a version manager's shim needs the name.
+func lastingPath(program string) (string, error) {
+	program, err := filepath.Abs(program)
+	if err != nil {
+		return "", err
+	}
+	if target := fsutil.RealPath(program); filepath.Base(target) == filepath.Base(program) {
+		return target, nil
+	}
+	return program, nil
 }
 
 // ReadIndex reads the index of a tf_mirror target. archives are those of its modules, in the same order.
@@ -114,6 +131,9 @@ func (m Mirror) pluginDirs() (dirs []string) {
 	}
 	return dirs
 }
+
+// binDirs go before PATH, in this order.
+func (m Mirror) binDirs() []string { return []string{filepath.Dir(m.wrapper)} }
 
 // LookPath finds a command as a shell would with the mirror's variables.
 func (m Mirror) LookPath(name string) (string, error) {

@@ -10,15 +10,19 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/cliconfig"
 	"rules_tf_mirror/tools/internal/format/digest"
-	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/serve/onpath"
 	"rules_tf_mirror/tools/internal/serve/unpacked"
 	"rules_tf_mirror/tools/internal/serve/wrapper"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
 const (
-	initArguments = wrapper.InitArguments
-	pluginCache   = "TF_PLUGIN_CACHE_DIR"
+	initArguments  = wrapper.InitArguments
+	pluginCache    = "TF_PLUGIN_CACHE_DIR"
+	terragruntTool = "TG_TF_PATH"
+	miseDisabled   = "MISE_DISABLE_TOOLS"
 )
 
 // ErrWouldReplace says that GitHub's environment file would drop the user's flags for init.
@@ -26,8 +30,11 @@ var ErrWouldReplace = errors.New(initArguments + " is already set, and GitHub ca
 
 // Variables are what a mirror changes in an environment. They hold no value of that environment.
 type Variables struct {
-	binDir    string // goes before PATH
-	initFlags string // go after TF_CLI_ARGS_init
+	helper, wrapper string
+
+	binDirs   []string // go before PATH
+	initFlags string   // go after TF_CLI_ARGS_init
+	miseNames string   // go after MISE_DISABLE_TOOLS
 	replaced  []variable
 }
 
@@ -43,12 +50,32 @@ func (m Mirror) Variables(environ process.Env) (Variables, error) {
 	for _, dir := range m.pluginDirs() {
 		flags = append(flags, wrapper.PluginDirFlag(dir))
 	}
-	return Variables{binDir: filepath.Dir(m.wrapper), initFlags: strings.Join(flags, " "), replaced: []variable{
+	helper, err := onpath.Helper()
+	if err != nil {
+		return Variables{}, err
+	}
+	replaced := []variable{
 		{pluginCache, cache},
 		{"TG_NO_AUTO_PROVIDER_CACHE_DIR", "true"}, // with tofu, Terragrunt would use a plugin cache of its own
 		{"TG_PROVIDER_CACHE", "false"},            // its cache server would query the registries for their services
-		{"TG_TF_PATH", m.wrapper},
-	}}, nil
+		{terragruntTool, m.wrapper},
+	}
+	return Variables{
+		helper: helper, wrapper: m.wrapper, binDirs: m.binDirs(), initFlags: strings.Join(flags, " "),
+		miseNames: strings.Join(miseNames(m.settings), ","), replaced: replaced,
+	}, nil
+}
+
+// miseNames are those under which mise would put its own copy of the tool before ours. If tf.local names mise's shim, there are none:
+// the shim of a disabled tool runs the next one on PATH, which is the wrapper again.
+func miseNames(settings wrapper.Settings) []string {
+	switch {
+	case filepath.Base(fsutil.RealPath(settings.Program)) == "mise":
+		return nil
+	case settings.Tool == provider.OpenTofu:
+		return []string{"opentofu", "aqua:opentofu/opentofu"}
+	}
+	return []string{"terraform", "aqua:hashicorp/terraform"}
 }
 
 // ownPluginCache keeps init away from the user's plugin cache. It would replace the packages there by links into Bazel's directories,
@@ -71,23 +98,31 @@ func (m Mirror) ownPluginCache(environ process.Env) (string, error) {
 	return cache, nil
 }
 
-// Apply returns an environment with the changes.
+func join(separator string, parts ...string) string {
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), separator)
+}
+
+// Apply returns an environment with the changes, in place of those of an earlier with_mirror.
 func (v Variables) Apply(environ process.Env) process.Env {
-	join := func(separator string, parts ...string) string {
-		return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), separator)
-	}
-	environ = environ.With("PATH", join(string(os.PathListSeparator), v.binDir, environ.Get("PATH")))
+	environ = withoutEarlier(environ, v.wrapper)
+	environ = environ.With("PATH", join(string(os.PathListSeparator), append(slices.Clone(v.binDirs), environ.Get("PATH"))...))
 	environ = environ.With(initArguments, join(" ", environ.Get(initArguments), v.initFlags))
+	environ = environ.With(miseDisabled, join(",", environ.Get(miseDisabled), v.miseNames))
 	for _, r := range v.replaced {
 		environ = environ.With(r.name, r.value)
 	}
 	return environ
 }
 
-// Shell returns the commands that make the changes in a POSIX shell.
+// Shell returns the commands that do the same in a POSIX shell. They may be saved or logged, so they read the old values only when
+// they are evaluated.
 func (v Variables) Shell() string {
-	text := fmt.Sprintf("export PATH=%s\"${PATH:+:$PATH}\"\n", wrapper.Quote(v.binDir))
+	text := fmt.Sprintf("[ ! -x %[1]s ] || eval \"$(%[1]s %s %s)\"\n", wrapper.Quote(v.helper), UndoCommand, wrapper.Quote(v.wrapper))
+	text += fmt.Sprintf("export PATH=%s\"${PATH:+:$PATH}\"\n", wrapper.Quote(strings.Join(v.binDirs, ":")))
 	text += fmt.Sprintf("export %[1]s=\"${%[1]s:+$%[1]s }\"%[2]s\n", initArguments, wrapper.Quote(v.initFlags))
+	if v.miseNames != "" {
+		text += fmt.Sprintf("export %[1]s=\"${%[1]s:+$%[1]s,}\"%[2]s\n", miseDisabled, wrapper.Quote(v.miseNames))
+	}
 	for _, r := range v.replaced {
 		text += fmt.Sprintf("export %s=%s\n", r.name, wrapper.Quote(r.value))
 	}
@@ -96,11 +131,8 @@ func (v Variables) Shell() string {
 
 // GitHub returns the lines for the files that GITHUB_ENV and GITHUB_PATH name.
 func (v Variables) GitHub(environ process.Env) (variables, path string, err error) {
-	old, err := tfcli.ParseFlags("init", environ.Get(initArguments))
-	isUsers := func(f tfcli.Flag) bool {
-		return f.Name != "plugin-dir" || !strings.Contains(v.initFlags, wrapper.Quote("-plugin-dir="+f.Value))
-	}
-	if err != nil || slices.ContainsFunc(old.Flags, isUsers) {
+	own := withoutEarlier(environ, v.wrapper)
+	if strings.TrimSpace(own.Get(initArguments)) != "" {
 		return "", "", fmt.Errorf("%w. Its value is not printed, because it can hold a secret.\n"+
 			"Pass those flags to init itself, or use --env=sh or a command in each step instead of --env=github", ErrWouldReplace)
 	}
@@ -108,5 +140,9 @@ func (v Variables) GitHub(environ process.Env) (variables, path string, err erro
 	for _, r := range v.replaced {
 		variables += r.name + "=" + r.value + "\n"
 	}
-	return variables, v.binDir + "\n", nil
+	variables += miseDisabled + "=" + join(",", own.Get(miseDisabled), v.miseNames) + "\n"
+	for _, dir := range slices.Backward(v.binDirs) { // GitHub puts each line before PATH
+		path += dir + "\n"
+	}
+	return variables, path, nil
 }

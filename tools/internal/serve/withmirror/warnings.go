@@ -1,12 +1,15 @@
 package withmirror
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/serve/onpath"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/serve/unpacked"
 	"rules_tf_mirror/tools/internal/support/process"
@@ -14,7 +17,28 @@ import (
 
 // Warnings say why the inits of a command may fail or install something unexpected.
 func (m Mirror) Warnings(command []string, environ process.Env) []string {
-	return slices.Concat(m.ofSeveralVersions(), m.ofOtherPluginDirs(environ), ofProviderCache(command))
+	return slices.Concat(m.ofSeveralVersions(), m.ofOtherPluginDirs(environ), m.ofTerragruntTool(environ), ofProviderCache(command))
+}
+
+// GitHubWarnings say what the later steps of a job lose. The setup actions set their variable only if they install a wrapper.
+func (m Mirror) GitHubWarnings(environ process.Env) []string {
+	if environ.Get(strings.ToUpper(string(m.settings.Tool))+"_CLI_PATH") == "" {
+		return nil
+	}
+	return []string{fmt.Sprintf("the locked %[1]s replaces the wrapper of the setup action, so later steps lack the outputs exitcode, "+
+		"stdout and stderr, and exit code 2 fails a step. Read the exit code in the step's script, and remove the action or set "+
+		"%[1]s_wrapper: false", m.settings.Tool)}
+}
+
+// ofTerragruntTool is silent about the tool's bare name, which leads to the wrapper anyway.
+func (m Mirror) ofTerragruntTool(environ process.Env) []string {
+	old := cmp.Or(environ.Get(terragruntTool), environ.Get("TERRAGRUNT_TFPATH"), m.wrapper)
+	if old == string(m.settings.Tool) || onpath.IsOurs(filepath.Dir(old)) {
+		return nil
+	}
+	return []string{fmt.Sprintf("with_mirror sets %[1]s, so Terragrunt runs the locked %[2]s instead of %[3]s. "+
+		"To keep a script that starts the %[2]s on PATH, set %[1]s after with_mirror, or pass Terragrunt --tf-path",
+		terragruntTool, m.settings.Tool, old)}
 }
 
 // ofSeveralVersions is silent where each directory gets the version that mirror_json has for it.
@@ -46,13 +70,13 @@ func (m Mirror) ofSeveralVersions() []string {
 }
 
 func (m Mirror) ofOtherPluginDirs(environ process.Env) []string {
-	old, _ := tfcli.ParseFlags("init", environ.Get(initArguments)) // init reports an invalid value
+	old, _ := tfcli.ParseFlags("init", withoutEarlier(environ, m.wrapper).Get(initArguments)) // init reports an invalid value
 	isOther := func(f tfcli.Flag) bool { return f.Name == "plugin-dir" && !slices.Contains(m.pluginDirs(), f.Value) }
 	if !slices.ContainsFunc(old.Flags, isOther) {
 		return nil
 	}
 	return []string{initArguments + " has a -plugin-dir that is not part of the mirror, and init also installs from there. " +
-		"Remove that flag. If --env=sh has set it before an upgrade, start a new shell"}
+		"Remove that flag"}
 }
 
 // ofProviderCache is about the flag, which overrides TG_PROVIDER_CACHE.

@@ -26,6 +26,9 @@ import (
 // Suffix follows the name of an executable in that of its parameter file.
 const Suffix = ".params.json"
 
+// StartedAs and a path are the first arguments of a script that starts the helper in its own name, which a POSIX shell cannot set.
+const StartedAs = "--started-as"
+
 // Target is a Bazel target that was started.
 type Target struct {
 	path     string // of its executable

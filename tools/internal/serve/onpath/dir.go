@@ -1,0 +1,58 @@
+package onpath
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
+)
+
+// installedDir also matches the temporary directories of earlier releases.
+var installedDir = lazyregexp.New(`/(rules_tf_mirror(-+\d+)?/bin/[0-9a-f]{16}|tfmirror-bin-\d+)$`)
+
+// IsOurs reports whether Install has made a directory, which need not exist anymore.
+func IsOurs(dir string) bool { return installedDir.MatchString(filepath.ToSlash(dir)) }
+
+// WithoutOurs returns a value of PATH without the directories of Install.
+func WithoutOurs(path string) string {
+	const separator = string(os.PathListSeparator)
+	return strings.Join(slices.DeleteFunc(strings.Split(path, separator), IsOurs), separator)
+}
+
+// Dir creates a directory that every user can read, since a container's entry point may drop its privileges. It is in the user's
+// cache. Without a writable one, all runs of a user share a temporary directory.
+func Dir(name string) (string, error) {
+	if cache, err := os.UserCacheDir(); err == nil {
+		if dir, err := publicDir(filepath.Join(cache, "rules_tf_mirror"), name); err == nil {
+			return dir, nil
+		}
+	}
+	root, err := filepath.Abs(filepath.Join(os.TempDir(), fmt.Sprint("rules_tf_mirror-", os.Getuid())))
+	if err != nil {
+		return "", err
+	}
+	if err := os.MkdirAll(root, 0o755); err != nil {
+		return "", fmt.Errorf("%w. Set HOME or TMPDIR to a writable directory", err)
+	}
+	if !isOnlyMine(root) { // its name is predictable
+		return "", fmt.Errorf("another user can change %s. Remove it, or set HOME or TMPDIR to a directory of your own", root)
+	}
+	return publicDir(root, name)
+}
+
+// publicDir also opens the parents up to root, whose other directories stay private.
+func publicDir(root, name string) (string, error) {
+	dir := filepath.Join(root, "bin", name)
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return "", err
+	}
+	for _, each := range []string{root, filepath.Dir(dir), dir} {
+		if info, err := os.Stat(each); err == nil {
+			_ = os.Chmod(each, info.Mode()|0o055) // a file system without modes still serves this user
+		}
+	}
+	return dir, nil
+}

@@ -1,0 +1,137 @@
+// Package staleness notices that a checkout locks something else than it did when with_mirror set a shell up. Such a shell has
+// the old mirror, and would take directories back to the old versions.
+package staleness
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/digest"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+const bazelLockfile = "MODULE.bazel.lock"
+
+// ErrStale says that with_mirror has to run again.
+var ErrStale = errors.New("the mirror of this shell is outdated")
+
+// Record is what a checkout has locked. The zero value accepts every checkout.
+type Record struct {
+	Workspace string `json:"workspace"` // the checkout that set the shell up
+	Extension string `json:"extension"` // whose facts count
+	Flags     string `json:"flags"`     // for Advice
+	Files     []File `json:"files"`
+}
+
+// File is MODULE.bazel.lock or a mirror_json.
+type File struct {
+	Name    string `json:"name"`    // relative to the checkout
+	Bytes   string `json:"bytes"`   // a digest, which spares parsing an unchanged file
+	Content string `json:"content"` // a digest of what the file locks; empty if that is nothing
+}
+
+// Take records the facts of an extension, and the mirror_json files. flags are as for Advice.
+func Take(workspace, extension string, mirrorJSON []string, flags string) (Record, error) {
+	r := Record{Workspace: workspace, Extension: extension, Flags: flags}
+	for _, name := range slices.Concat([]string{bazelLockfile}, mirrorJSON) {
+		file, err := r.reread(workspace, File{Name: name})
+		if err != nil {
+			return Record{}, err
+		}
+		r.Files = append(r.Files, file)
+	}
+	return r, nil
+}
+
+// Check returns ErrStale, with the line that renews the shell, if a checkout locks something else than the record. The checkout
+// that set the shell up stands in for an empty name, and for a Bazel workspace that locks nothing with these rules.
+func (r Record) Check(checkout string) error {
+	checkout = cmp.Or(checkout, r.Workspace)
+	if !fsutil.Exists(checkout) { // a removed worktree has no newer commit
+		return nil
+	}
+	var changed string
+	var locksSomething bool
+	for _, recorded := range r.Files {
+		file, err := r.reread(checkout, recorded)
+		if err != nil {
+			return fmt.Errorf("cannot tell whether the mirror of this shell is current: %w", err)
+		}
+		if file.Content != "" {
+			locksSomething = true
+		}
+		if file.Content != recorded.Content {
+			changed = file.Name
+		}
+	}
+	if !locksSomething && checkout != r.Workspace {
+		return r.Check(r.Workspace)
+	}
+	if changed == "" {
+		return nil
+	}
+	return fmt.Errorf("%w: %s differs from what with_mirror has read.\n%s", ErrStale, changed, Advice(checkout, r.Flags))
+}
+
+// Advice says how to renew a shell. flags are those of Bazel that the shell must keep, quoted.
+func Advice(checkout, flags string) string {
+	command := "bazel run"
+	if flags != "" {
+		command += " " + flags
+	}
+	return fmt.Sprintf("Start with_mirror again. To renew a shell, run this in %s:\n    eval \"$(%s @tf_toolchains//:with_mirror -- --env=sh)\"",
+		cmp.Or(checkout, "the workspace"), command)
+}
+
+// reread returns a file as a checkout has it. A missing file locks nothing.
+func (r Record) reread(checkout string, recorded File) (File, error) {
+	text, err := os.ReadFile(filepath.Join(checkout, recorded.Name))
+	if errors.Is(err, fs.ErrNotExist) {
+		return File{Name: recorded.Name}, nil
+	}
+	if err != nil {
+		return File{}, err
+	}
+	file := File{Name: recorded.Name, Bytes: fmt.Sprintf("%x", sha256.Sum256(text))}
+	if file.Bytes == recorded.Bytes {
+		return recorded, nil
+	}
+	if file.Name == bazelLockfile {
+		file.Content, err = digestFacts(text, r.Extension)
+	} else {
+		file.Content, err = digestEntries(text)
+	}
+	if err != nil { // as in a merge conflict, which Bazel reports when the shell is renewed
+		file.Content = file.Bytes
+	}
+	return file, nil
+}
+
+func digestFacts(text []byte, extension string) (string, error) {
+	id, err := lockfile.ParseID(extension)
+	if err != nil {
+		return "", err
+	}
+	facts, err := lockfile.ParseFacts(bazelLockfile, text, id)
+	if err != nil || len(facts) == 0 {
+		return "", err
+	}
+	return digest.Of(facts), nil
+}
+
+func digestEntries(text []byte) (string, error) {
+	var entries []any
+	if err := json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), &entries); err != nil || len(entries) == 0 {
+		return "", err
+	}
+	return digest.Of(entries), nil
+}
