@@ -18,6 +18,9 @@ type Unit struct {
 	Dir             string // of a local module
 	Source, Version string // of a remote one, as a module block has them
 
+	IsEvaluated bool // so that its own files and Generated are read with the module
+	Generated   []GeneratedFile
+
 	Lock         *lockfile.DependencyLock // of the unit; never nil
 	ConvertsLock bool                     // entries that the other tool has written count for this one
 }
@@ -45,7 +48,7 @@ func (l *Loader) readUnit(u Unit) *Directory {
 	if u.ConvertsLock {
 		d.Locked = u.Lock.VersionsFor(r.constraints)
 	}
-	if u.Dir != "" {
+	if isOwnModule := u.IsEvaluated && u.Dir == filepath.Dir(u.File); u.Dir != "" && !isOwnModule {
 		d.Local = append(d.Local, Call{File: g.show(u.File), Line: u.Line, Dir: g.show(u.Dir)})
 	}
 	d.separate(r.Built)
@@ -91,7 +94,13 @@ func hasOtherSource(a provider.Address, wants []Want, declared []provider.Addres
 }
 
 func (g *gatherer) visitLocalSource(u Unit) *root {
-	r, m := g.newRoot(u.Dir), g.cachedModule(u.Dir)
+	r := g.newRoot(u.Dir)
+	var m *module
+	if u.IsEvaluated {
+		m = g.readCopy(u)
+	} else {
+		m = g.cachedModule(u.Dir)
+	}
 	r.scope = g.rootScope(m, u.Dir)
 	r.tree = tree{dir: u.Dir, modules: map[string]*module{u.Dir: m}}
 	r.visit(m, moduleLocation{dir: u.Dir, base: g.Base, prefix: wantedby.Reason{Place: g.show(u.File)}, way: []string{u.Dir}, scope: r.scope})
@@ -106,6 +115,8 @@ func (g *gatherer) visitRemoteSource(u Unit) *root {
 	if !r.visitRemote(c, at) {
 		at.address = "the source"
 		r.missingRemote = append(r.missingRemote, r.missing(c, at, ""))
+	} else if u.IsEvaluated {
+		r.visitAdded(u, r.calls[0].Found)
 	}
 	return r
 }

@@ -65,6 +65,23 @@ func ReadTerragruntFile(file, base string) (TerragruntFile, error) {
 	return read, nil
 }
 
+// ParseFile reads a file in native or JSON syntax, within the limits of a configuration. The error is relative to base.
+func ParseFile(file, base string) (*hcl.File, error) {
+	g := &gatherer{Options: Options{Base: base}}
+	f := g.parse(file)
+	return f, g.err()
+}
+
+// FunctionCalls returns those in an expression of either syntax.
+func FunctionCalls(expr hcl.Expression) (calls []*hclsyntax.FunctionCallExpr) {
+	visitExpression(expr, func(node hclsyntax.Node) {
+		if call, ok := node.(*hclsyntax.FunctionCallExpr); ok {
+			calls = append(calls, call)
+		}
+	})
+	return calls
+}
+
 // hasTopLevel reports whether a body has a block, with any number of labels, or an attribute.
 func hasTopLevel(body hcl.Body, name string) bool {
 	isNamed := func(block *hclsyntax.Block) bool { return block.Type == name }

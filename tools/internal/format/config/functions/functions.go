@@ -151,6 +151,12 @@ func (t Table) Lookup(name string) function.Function {
 	return unknown
 }
 
+// IsPure reports whether a name is that of a function whose result depends on its arguments alone.
+func IsPure(name string) bool {
+	_, ok := pure[name]
+	return ok
+}
+
 var limitedPure = func() map[string]function.Function {
 	all := map[string]function.Function{}
 	for name, f := range pure {

@@ -1,0 +1,93 @@
+package terragrunt
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// Evaluator evaluates the units of a checkout, and parses each file once. It is not safe for concurrent use.
+type Evaluator struct {
+	top       string // of the checkout, without links
+	isIgnored func(path string) bool
+	parsed    map[string][]block // by path
+}
+
+// NewEvaluator returns one for the checkout that has a workspace. A file for whose absolute path isIgnored is true counts as missing, as
+// it is in a new checkout. isIgnored may be nil.
+func NewEvaluator(workspace string, isIgnored func(path string) bool) *Evaluator {
+	if isIgnored == nil {
+		isIgnored = func(string) bool { return false }
+	}
+	workspace = fsutil.RealPath(workspace)
+	return &Evaluator{top: cmp.Or(repositoryOf(workspace), workspace), isIgnored: isIgnored, parsed: map[string][]block{}}
+}
+
+// repositoryOf returns the top of the working tree that has a directory, or "".
+func repositoryOf(dir string) string {
+	for !fsutil.Exists(filepath.Join(dir, ".git")) {
+		if dir == filepath.Dir(dir) {
+			return ""
+		}
+		dir = filepath.Dir(dir)
+	}
+	return dir
+}
+
+// anywhere is where the expressions of PortableUnit see the checkout.
+var anywhere, _ = filepath.Abs(filepath.Join("/", config.UnknownText, config.UnknownText))
+
+// onDisk returns the file that an absolute path in an expression stands for.
+func (e *Evaluator) onDisk(path string) string {
+	if fsutil.IsWithin(anywhere, path) {
+		return filepath.Join(e.top, fsutil.Relative(anywhere, path))
+	}
+	return filepath.Clean(path)
+}
+
+var errOutside = errors.New("a file outside the checkout")
+
+// locate returns the real path of a file or directory. The error is fs.ErrNotExist or errOutside.
+func (e *Evaluator) locate(path string) (string, error) {
+	path = e.onDisk(path)
+	missing := fmt.Errorf("%s: %w, or Git ignores it", fsutil.Relative(e.top, path), fs.ErrNotExist)
+	if e.has(path) && e.isIgnored(path) {
+		return "", missing
+	}
+	real := fsutil.RealPath(path)
+	if !e.has(real) || e.isIgnored(real) {
+		return "", errOutside
+	}
+	info, err := os.Lstat(real)
+	switch {
+	case err != nil:
+		return "", missing
+	case !info.IsDir() && !info.Mode().IsRegular(): // such as a link that leads somewhere on another machine
+		return "", errOutside
+	}
+	return real, nil
+}
+
+// has reports whether a path is in the checkout. Git's own directory is not: CI keeps a token there.
+func (e *Evaluator) has(path string) bool {
+	name := "/" + strings.ToLower(fsutil.Relative(e.top, path)) + "/"
+	return fsutil.IsWithin(e.top, path) && !strings.Contains(name, "/.git/")
+}
+
+// unitFile returns the configuration in a directory, which need not exist.
+func (e *Evaluator) unitFile(dir string) (file string) {
+	for _, name := range config.UnitFiles {
+		file = filepath.Join(dir, name)
+		if _, err := e.locate(file); err == nil {
+			break
+		}
+	}
+	return file
+}

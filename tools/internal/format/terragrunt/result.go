@@ -1,0 +1,73 @@
+package terragrunt
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/zclconf/go-cty/cty"
+)
+
+// result is a value, and why it is unknown or has unknown parts.
+type result struct {
+	value  cty.Value
+	causes []cause
+}
+
+type cause struct {
+	text   string
+	member string // the name under which another file exposes the value, if one does
+}
+
+// maxCauses is enough for the unknown locals of a file. Only one cause is shown.
+const maxCauses = 100
+
+func unknown(reason string) result { return result{cty.DynamicVal, []cause{{text: reason}}} }
+
+func (r result) reason() string {
+	if len(r.causes) == 0 {
+		return "a value that is too large, or that a function cannot compute"
+	}
+	return r.causes[0].text
+}
+
+// causesAt returns those of a part of the value. So local.env.locals.version is not blamed on another local of env.hcl.
+func (r result) causesAt(path hcl.Traversal) []cause {
+	if part, diags := path.TraverseRel(r.value); diags.HasErrors() || part.IsWhollyKnown() {
+		return nil
+	}
+	for _, step := range path {
+		name := nameOf(step)
+		if i := slices.IndexFunc(r.causes, func(c cause) bool { return c.member == name }); i >= 0 {
+			return r.causes[i : i+1]
+		}
+	}
+	return r.causes
+}
+
+// nameOf returns x for .x and for ["x"].
+func nameOf(step hcl.Traverser) string {
+	if index, ok := step.(hcl.TraverseIndex); ok && index.Key.Type() == cty.String {
+		return index.Key.AsString()
+	}
+	attribute, _ := step.(hcl.TraverseAttr)
+	return attribute.Name
+}
+
+func object(all map[string]result) (r result) {
+	values := map[string]cty.Value{}
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		values[name] = all[name].value
+		r.causes = append(r.causes, all[name].causes...)
+	}
+	r.value = cty.ObjectVal(values)
+	return r
+}
+
+// exposedAs returns a result whose cause another file can find by name.
+func (r result) exposedAs(name string) result {
+	if len(r.causes) > 0 {
+		r.causes = []cause{{text: r.reason(), member: name}}
+	}
+	return r
+}

@@ -1,0 +1,221 @@
+package terragrunt
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/zclconf/go-cty/cty"
+	"github.com/zclconf/go-cty/cty/function"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/config/functions"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// The limits for one unit.
+const (
+	maxDepth       = 200 // of expressions that wait for a local or a file
+	maxExpressions = 50_000
+)
+
+// run is the evaluation of one unit. Units share no values, because a file that they include sees the directory of each.
+type run struct {
+	*Evaluator
+	unitDir            string
+	configs            map[string]result // of read_terragrunt_config, by path
+	invalid            error
+	depth, expressions int
+}
+
+// scope evaluates the expressions of one file.
+type scope struct {
+	*run
+	file     string
+	dir      string // get_terragrunt_dir(), which for an included file is that of the including one
+	blocks   []block
+	includes []include
+	locals   fields
+	values   map[string]result // of the locals that have been evaluated
+	exposed  func() result     // the file as others see it
+}
+
+type include struct {
+	label    string
+	path     field
+	isMerged bool
+	scope    *scope // nil if path has a failure
+}
+
+// open returns the scope of a file with its includes.
+func (r *run) open(file string) (*scope, error) {
+	s, err := r.newScope(file, filepath.Dir(file))
+	if err != nil {
+		return nil, err
+	}
+	var includes []include
+	for _, b := range s.blocks {
+		if b.kind == "include" && b.attributes["path"] != nil {
+			includes = append(includes, s.include(b))
+		}
+	}
+	s.includes = includes
+	return s, nil
+}
+
+func (r *run) newScope(file, dir string) (*scope, error) {
+	blocks, err := r.parse(file)
+	if err != nil {
+		return nil, err
+	}
+	s := &scope{run: r, file: file, dir: dir, blocks: blocks, locals: fields{}, values: map[string]result{}}
+	s.exposed = sync.OnceValue(s.expose)
+	for _, b := range blocks {
+		if b.kind == "locals" {
+			maps.Copy(s.locals, s.fieldsOf(b))
+		}
+	}
+	return s, nil
+}
+
+func (s *scope) include(b block) include {
+	f := s.fieldsOf(b)
+	path, strategy := f["path"].text().below(s.dir), f["merge_strategy"].text()
+	i := include{label: b.label, path: f["path"], isMerged: strategy.Text != "no_merge"}
+	if i.path.failure = cmp.Or(path.Unknown, strategy.Unknown); i.path.failure != "" {
+		return i
+	}
+	included, err := s.newScope(cmp.Or(path.Text, s.dir), s.dir)
+	if err != nil {
+		i.path.failure = err.Error()
+		return i
+	}
+	i.scope = included
+	return i
+}
+
+func (s *scope) evaluate(expr hcl.Expression) result {
+	s.expressions++
+	s.depth++
+	defer func() { s.depth-- }()
+	if s.depth > maxDepth || s.expressions > maxExpressions {
+		return unknown(fmt.Sprintf("the limit of %d levels or %d expressions", maxDepth, maxExpressions))
+	}
+	variables, causes := s.variables(expr)
+	c := &calls{scope: s, causes: causes}
+	context := &hcl.EvalContext{Variables: variables, Functions: map[string]function.Function{}}
+	for _, call := range config.FunctionCalls(expr) {
+		context.Functions[call.Name] = c.lookUp(call)
+	}
+	value, diags := functions.Evaluate(expr, context)
+	switch {
+	case diags.HasErrors():
+		return unknown(describe(diags[0]))
+	case value.IsWhollyKnown():
+		return result{value: value}
+	}
+	return result{value, c.causes[:min(len(c.causes), maxCauses)]}
+}
+
+// variables returns what an expression refers to, and why parts of that are unknown.
+func (s *scope) variables(expr hcl.Expression) (variables map[string]cty.Value, causes []cause) {
+	variables = map[string]cty.Value{}
+	locals := map[string]result{}
+	for _, reference := range expr.Variables() {
+		root, name := reference.RootName(), ""
+		if len(reference) > 1 {
+			name = nameOf(reference[1])
+		}
+		r := unknown(root + "." + name) // dependency, feature or values
+		switch root {
+		case "local":
+			named := s.localsNamed(name)
+			maps.Copy(locals, named)
+			r = object(named)
+		case "include":
+			r = s.exposedIncludes()
+		}
+		variables[root] = r.value
+		causes = append(causes, r.causesAt(reference[1:])...)
+	}
+	variables["local"] = object(locals).value
+	return variables, causes
+}
+
+// localsNamed returns one local if it exists, or all for "".
+func (s *scope) localsNamed(name string) map[string]result {
+	names := []string{name}
+	if name == "" {
+		names = slices.Sorted(maps.Keys(s.locals))
+	} else if _, exists := s.locals[name]; !exists {
+		return nil
+	}
+	all := map[string]result{}
+	for _, name := range names {
+		if _, isEvaluated := s.values[name]; !isEvaluated {
+			s.values[name] = unknown("a cycle through local." + name)
+			s.values[name] = s.locals[name].evaluate()
+		}
+		all[name] = s.values[name]
+	}
+	return all
+}
+
+func (s *scope) exposedIncludes() result {
+	all := map[string]result{}
+	for _, i := range s.includes {
+		all[i.label] = unknown(i.path.failure)
+		if i.scope != nil {
+			all[i.label] = i.scope.exposed()
+		}
+	}
+	if bare, isBare := all[""]; isBare && len(all) == 1 {
+		return bare
+	}
+	return object(all)
+}
+
+// expose returns the file as include.NAME and read_terragrunt_config have it.
+func (s *scope) expose() result {
+	merged, unread := s.merged()
+	if unread != "" {
+		return unknown(unread)
+	}
+	all, files := merged[blockKey{}].expose(), map[string]result{}
+	for _, key := range slices.SortedFunc(maps.Keys(merged), blockKey.compare) {
+		switch key.kind {
+		case "terraform", "remote_state":
+			if _, isAttribute := all[key.kind]; !isAttribute {
+				all[key.kind] = object(merged[key].expose())
+			}
+		case "generate":
+			files[key.label] = object(merged[key].expose())
+		case "dependency", "dependencies", "feature":
+			all[key.kind] = unknown(key.kind + " in " + s.name()).exposedAs(key.kind)
+		}
+	}
+	if len(s.includes) > 0 {
+		all["inputs"] = unknown("the merged inputs of " + s.name()).exposedAs("inputs")
+	}
+	locals := s.localsNamed("")
+	for name, local := range locals {
+		locals[name] = local.exposedAs(name)
+	}
+	all["locals"] = object(locals)
+	all["generate"] = object(files)
+	return object(all)
+}
+
+func (b fields) expose() map[string]result {
+	all := map[string]result{}
+	for _, name := range slices.Sorted(maps.Keys(b)) {
+		all[name] = b[name].evaluate().exposedAs(name)
+	}
+	return all
+}
+
+func (s *scope) name() string { return fsutil.Relative(s.top, s.onDisk(s.file)) }

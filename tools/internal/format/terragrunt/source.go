@@ -1,0 +1,51 @@
+package terragrunt
+
+import (
+	"cmp"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
+)
+
+// RegistryVariable names the host of a tfr:/// source.
+const RegistryVariable = "TG_TF_DEFAULT_REGISTRY_HOST"
+
+var (
+	// Terragrunt takes for a path what is no URL or one of its shorthands.
+	remoteSource = lazyregexp.New(`^(\w[\w+.@-]+:|(github\.com|gitlab\.com|bitbucket\.org|[\w.-]+\.(amazonaws|googleapis)\.com)/)`)
+
+	// Unlike terraform, it clones the web address of a repository, and has a shorthand for GitLab.
+	forgeSource  = lazyregexp.New(`^https?://((github\.com|gitlab\.com|bitbucket\.org)/)`)
+	gitLabSource = lazyregexp.New(`^(gitlab\.com/[^?]+?)(?:\.git)?(//|\?|$)`)
+)
+
+// LocalSource returns the absolute directory of the module, if the source is a path.
+func (u Unit) LocalSource() (dir string, ok bool) {
+	if u.Source.Text == "" || remoteSource.MatchString(u.Source.Text) {
+		return "", false
+	}
+	return u.Source.below(filepath.Dir(u.File)).Text, true
+}
+
+// RemoteSource returns a remote source as a module block would have it, which is how it is locked.
+func (u Unit) RemoteSource() (source, version string, ok bool) {
+	if !remoteSource.MatchString(u.Source.Text) {
+		return "", "", false
+	}
+	if address, err := url.Parse(u.Source.Text); err == nil && address.Scheme == "tfr" {
+		version = cmp.Or(address.Query().Get("version"), u.Version.Text)
+		return strings.TrimPrefix(address.Host+address.Path, "/"), version, u.Version.Unknown == ""
+	}
+	source = forgeSource.ReplaceAllString(u.Source.Text, "$1")
+	return gitLabSource.ReplaceAllString(source, "git::https://${1}.git$2"), "", true
+}
+
+// OtherRegistry reports whether RegistryVariable sends a source to another registry than the tool's own.
+func OtherRegistry(source string, tool provider.Tool) bool {
+	host := cmp.Or(os.Getenv(RegistryVariable), tool.DefaultHost())
+	return strings.HasPrefix(source, "tfr:///") && !strings.EqualFold(host, tool.DefaultHost())
+}
