@@ -1,12 +1,16 @@
 package wrapper
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/cliconfig"
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
@@ -28,33 +32,49 @@ var harmlessFlags = map[string][]string{
 	"workspace select": {"no-color", "or-create", "var", "var-file"},
 }
 
-func (c command) checkFlags() error {
-	if unknown := c.line.Without(harmlessFlags[c.line.Command]...).Flags; len(unknown) > 0 {
+func checkFlags(line tfcli.CommandLine) error {
+	if unknown := line.Without(harmlessFlags[line.Command]...).Flags; len(unknown) > 0 {
 		return fmt.Errorf("-%s is set", unknown[0].Name)
 	}
 	return nil
 }
 
-// mayHide returns the configuration if a command of harmlessFlags may run with hidden providers.
-func (c command) mayHide() (*config.Configuration, error) {
-	if err := c.checkFlags(); err != nil {
-		return nil, err
+// checkHiding returns why a command of harmlessFlags must not run with hidden providers.
+func checkHiding(c command, dir directory) error {
+	if err := checkFlags(c.line); err != nil {
+		return err
 	}
 	if c.environ.Get(tfcli.ReattachVariable) != "" {
-		return nil, fmt.Errorf("%s is set", tfcli.ReattachVariable)
+		return fmt.Errorf("%s is set", tfcli.ReattachVariable)
 	}
-	cfg, err := c.readConfig()
-	if err != nil {
-		return nil, err
+	cfg := dir.config()
+	if err := cmp.Or(cfg.doubt, dir.lockErr); err != nil {
+		return err
 	}
 	if cfg.Backend == nil {
-		return cfg, fastplan.CheckRoot(c.describe(cfg))
+		return fastplan.CheckRoot(describe(c, cfg.Configuration))
 	}
-	return cfg, fastplan.CheckRoot(c.describe(cfg), c.accessTo(cfg.Backend))
+	return fastplan.CheckRoot(describe(c, cfg.Configuration), accessTo(c, cfg.Backend))
+}
+
+// describe returns the facts that decide whether the tool may get TF_REATTACH_PROVIDERS.
+func describe(c command, cfg *config.Configuration) fastplan.Description {
+	backend := tfcli.ReadRecord(filepath.Join(c.dataDir, tfcli.RecordFile)).In(c.dir)
+	d := fastplan.Description{
+		Terminal: c.terminal, Enabled: c.FastPlans, Mode: fastplan.ModeOf(c.environ), Tool: c.Tool, Dir: c.dir, Environ: c.environ,
+		Config: cfg, Backend: backend, LocalState: backend.StateFile(c.workspace()),
+	}
+	if installation := cliconfig.Load(c.Tool, cliconfig.ThisSystem(c.environ)).Installation; installation != nil {
+		for _, source := range installation.DevOverrides {
+			a, _ := provider.ParseAddress(source, c.Tool) // an invalid one is a reason for doubt as well
+			d.Overridden = append(d.Overridden, a)
+		}
+	}
+	return d
 }
 
 // accessTo returns a backend as it is written, with the settings of -backend-config.
-func (c command) accessTo(backend *config.Backend) config.StateAccess {
+func accessTo(c command, backend *config.Backend) config.StateAccess {
 	access := config.StateAccess{Type: backend.Type, Settings: slices.Collect(maps.Keys(backend.Settings))}
 	for _, f := range c.line.Only("backend-config") {
 		if name, _, isPair := strings.Cut(f.Value, "="); isPair {
@@ -81,8 +101,8 @@ func (c command) hiding(packages []unpacked.Package) command {
 }
 
 // runHiding runs a command that starts no provider, such as output. The tool would still hash each one of the lock file.
-func (c command) runHiding(ctx context.Context) (int, error) {
-	hidden, err := c.checkedLarge(ctx)
+func runHiding(ctx context.Context, c command, dir directory) (int, error) {
+	hidden, err := checkedLarge(ctx, c, dir)
 	if err != nil {
 		return c.stepAside(ctx, err)
 	}
@@ -90,23 +110,39 @@ func (c command) runHiding(ctx context.Context) (int, error) {
 }
 
 // checkedLarge returns the large packages that are installed, if all of them pass the tool's checks.
-func (c command) checkedLarge(ctx context.Context) (large []unpacked.Package, err error) {
-	dir, err := c.readInstalled()
+func checkedLarge(ctx context.Context, c command, dir directory) ([]unpacked.Package, error) {
+	linked, err := linkedPackages(c, dir)
 	if err != nil {
 		return nil, err
 	}
-	cfg, err := c.mayHide()
-	if err != nil {
+	if err := checkHiding(c, dir); err != nil {
 		return nil, err
 	}
-	for _, p := range dir.linked {
-		if !c.isLarge(p) {
-			continue
-		}
-		if err := checkEntry(ctx, dir.lock, cfg, p); err != nil {
+	large := onlyLarge(c.environ, linked)
+	for _, p := range large {
+		if err := dir.checkEntry(ctx, p); err != nil {
 			return nil, err
 		}
-		large = append(large, p)
 	}
 	return large, nil
+}
+
+// errNoneLarge is the reason to leave most commands alone, so it is found before the configuration is read.
+var errNoneLarge = errors.New("no large provider is linked to the mirror")
+
+// linkedPackages returns the locked packages whose links lead into the mirror, if one of them is large.
+func linkedPackages(c command, dir directory) (linked []unpacked.Package, err error) {
+	for _, entry := range dir.lock.Entries {
+		pkg := findPackage(c.Mirror, entry.Provider, entry.Version.String())
+		if pkg == nil {
+			continue
+		}
+		if p, err := unpacked.Find(pkg.Stamp, c.Tool); err == nil && dir.isLinked(p) {
+			linked = append(linked, p)
+		}
+	}
+	if len(onlyLarge(c.environ, linked)) == 0 {
+		return nil, cmp.Or(dir.lockErr, errNoneLarge)
+	}
+	return linked, nil
 }

@@ -1,110 +1,153 @@
 package wrapper
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
+	"slices"
 
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/serve/fastplan"
 	"rules_tf_mirror/tools/internal/serve/heldlog"
+	"rules_tf_mirror/tools/internal/serve/locate"
+	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/unpacked"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// initCommand is an init.
-type initCommand struct{ command }
-
-// run has these steps:
-//
-//  1. Install the modules, because their constraints on providers count too. Then leave out the versions that are not this directory's.
-//  2. Give the lock file this platform's h1: checksums, where it lists the archives.
-//  3. Link the large providers.
-//  4. Run the tool, which does not see those.
-//  5. If it succeeds, lock them. A failed init selects no version.
-func (c initCommand) run(ctx context.Context) (code int, err error) {
-	if c.command, err = c.withModules(ctx); err != nil {
-		return 0, err
-	}
-	if c, err = c.withPins().withPackages(ctx); err != nil {
-		return 0, err
-	}
-	if !c.line.Has("from-module") { // which needs an empty directory
-		c.explain(c.completeLock(ctx))
-	}
-	if err := cmp.Or(c.checkFlags(), c.checkRepeatable()); err != nil { // such as -migrate-state, which writes a state
-		return c.stepAside(ctx, err)
-	}
-	result, err := c.try(ctx)
-	if err == nil && result.code != 0 {
-		c, result, err = c.retryWithMissing(ctx, result)
-	}
-	if errors.Is(err, errDoubt) {
-		return c.stepAside(ctx, err)
-	}
+// runInit installs the modules first, because their constraints on providers count too. The tool runs a second time if the first has
+// shown that it needs other packages, for the state or for a module that it has downloaded itself.
+func runInit(ctx context.Context, c command, place locate.Place) (int, error) {
+	c, err := withModules(ctx, c, place)
 	if err != nil {
 		return 0, err
 	}
-	fmt.Fprint(c.terminal.Stderr, result.errors)
-	if result.code != 0 {
-		c.explainMissing(tfcli.Log(result.errors).UnresolvedProviders())
+	dir := readDirectory(c, place)
+	choices := selectProviders(c, dir)
+	explainChoices(c, choices)
+	first, err := prepareInit(ctx, c, dir, choices)
+	if err != nil {
+		return 0, err
 	}
-	return result.code, nil
+	if err := checkRepeatable(c); err != nil {
+		return first.stepAside(ctx, err)
+	}
+	result, err := tryInit(ctx, first)
+	if err != nil {
+		return 0, err
+	}
+	if len(result.missing) == 0 {
+		return finishInit(ctx, first, result)
+	}
+	second, err := prepareInit(ctx, c, result.dir, selectProviders(c, result.dir, result.missing...))
+	if err != nil {
+		return 0, err
+	}
+	if !slices.Equal(second.args, first.args) {
+		if result, err = tryInit(ctx, second); err != nil {
+			return 0, err
+		}
+	}
+	return finishInit(ctx, second, result)
 }
 
-// checkRepeatable refuses an init that reads a pipe. A second attempt would find it empty, and could configure another backend.
-func (c initCommand) checkRepeatable() error {
+// checkRepeatable refuses an init that must run only once. -migrate-state writes a state. A second attempt would find a pipe empty, and
+// could configure another backend.
+func checkRepeatable(c command) error {
 	for _, f := range c.line.Resolve(c.dir, c.dir).Only("backend-config", "var-file") {
 		if fastplan.IsStream(f.Value) {
 			return fmt.Errorf("-%s is not a regular file", f.Name)
 		}
 	}
-	return nil
+	return checkFlags(c.line)
 }
 
-// errDoubt says that the tool has to run init by itself.
-var errDoubt = errors.New("init runs without hidden providers")
+// attempt is an init that is ready to run.
+type attempt struct {
+	command  // with its plugin directories
+	files    directory
+	choices  []choice
+	packages []unpacked.Package // the chosen ones that it sees
+}
+
+// prepareInit fetches the chosen packages, and gives the lock file this platform's h1: checksums where it lists the archives.
+func prepareInit(ctx context.Context, c command, dir directory, choices []choice) (attempt, error) {
+	packages, err := fetchChosen(ctx, c, choices)
+	if err != nil {
+		return attempt{}, err
+	}
+	c = withPluginDirs(c, choices, packages)
+	packages = offered(c.line, packages)
+	dir, err = completeLock(ctx, c, dir, packages)
+	c.explain(err)
+	return attempt{command: c, files: dir, choices: choices, packages: packages}, nil
+}
 
 // initResult is that of the tool's init. Its errors have not been printed.
 type initResult struct {
-	code   int
-	errors string
+	code    int
+	errors  string
+	missing []provider.Address // what it has not found
+	dir     directory          // as it has left it
+	doubt   error              // why the tool has to run init by itself
 }
 
-func (c initCommand) try(ctx context.Context) (result initResult, err error) {
+// tryInit links the large providers, runs a tool that does not see those, and locks them if it succeeds.
+func tryInit(ctx context.Context, a attempt) (result initResult, err error) {
 	scratch, err := os.MkdirTemp("", "tfmirror-")
 	if err != nil {
-		return result, fmt.Errorf("%w: %w", errDoubt, err)
+		return initResult{doubt: err}, nil
 	}
 	defer os.RemoveAll(scratch)
-	large, err := c.linkLarge(ctx)
+	large, err := linkLarge(ctx, a.command, a.files, a.packages)
 	if ctx.Err() != nil {
 		return result, ctx.Err()
 	}
-	c.explain(err)
-	stderr, err := heldlog.Hold(scratch, c.terminal.Stderr, tfcli.FirstDiagnostic, "")
+	a.explain(err)
+	stderr, err := heldlog.Hold(scratch, a.terminal.Stderr, tfcli.FirstDiagnostic, "")
 	if err != nil {
-		return result, fmt.Errorf("%w: %w", errDoubt, err)
+		return initResult{doubt: err}, nil
 	}
-	cmd := c.hiding(large.packages).child(context.WithoutCancel(ctx))
+	modules := fsutil.Load(filepath.Join(a.dataDir, stage.ModulesFile))
+	cmd := a.hiding(large.packages).child(context.WithoutCancel(ctx))
 	cmd.Stderr = stderr.File
-	result.code, err = c.terminal.RunProtected(cmd)
+	result.code, err = a.terminal.RunProtected(cmd)
 	result.errors = stderr.Finish()
 	if err != nil {
-		return result, c.cannotRun(err)
+		return result, a.cannotRun(err)
+	}
+	result.dir = a.files.withLockRead(a.Tool)
+	if mayHaveDownloaded(a, modules) {
+		result.dir = result.dir.withConfigRead(a.command)
 	}
 	if result.code == 0 {
-		if err := c.lockLarge(ctx, large); err != nil {
-			return result, fmt.Errorf("%w: %w", errDoubt, err)
-		}
+		result.doubt = lockLarge(ctx, a.command, result.dir, large)
+	} else {
+		result.missing = unresolved(result.errors, a.Tool)
 	}
 	return result, nil
 }
 
-func (c command) runGet(ctx context.Context) (int, error) {
-	c, err := c.withModules(ctx)
-	if err != nil {
-		return 0, err
+// mayHaveDownloaded reports whether an init may have installed a module, given the modules.json that it has found.
+func mayHaveDownloaded(a attempt, modules string) bool {
+	switch {
+	case a.line.Disabled("get"):
+		return false
+	case a.line.Enabled("upgrade"), a.files.config().doubt != nil:
+		return true
 	}
-	return c.stepAside(ctx, nil)
+	return modules != "" && modules != fsutil.Load(filepath.Join(a.dataDir, stage.ModulesFile))
+}
+
+func finishInit(ctx context.Context, a attempt, result initResult) (int, error) {
+	if result.doubt != nil {
+		return a.stepAside(ctx, fmt.Errorf("init runs without hidden providers: %w", result.doubt))
+	}
+	fmt.Fprint(a.terminal.Stderr, result.errors)
+	if a.line.Has("plugin-dir") {
+		explainMissing(a.command, a.choices, result.missing)
+	}
+	return result.code, nil
 }

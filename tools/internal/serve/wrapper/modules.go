@@ -2,15 +2,14 @@ package wrapper
 
 import (
 	"context"
-	"slices"
 
-	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/serve/served"
 	"rules_tf_mirror/tools/internal/serve/stage"
 )
 
 // withModules installs the locked remote modules for init or get, and returns the command that leaves them in place.
-func (c command) withModules(ctx context.Context) (command, error) {
+func withModules(ctx context.Context, c command, place locate.Place) (command, error) {
 	if !c.ServesModules {
 		return c, nil
 	}
@@ -21,7 +20,7 @@ func (c command) withModules(ctx context.Context) (command, error) {
 		}
 	}
 	result, err := modules.Install(served.Command{
-		Dir: c.dir, DataDir: c.environ.Get("TF_DATA_DIR"), Line: c.line, Inputs: c.options().Inputs,
+		Dir: place.Dir, DataDir: c.environ.Get("TF_DATA_DIR"), Line: c.line, Inputs: c.options().Inputs,
 	})
 	if err != nil {
 		return c, err
@@ -32,9 +31,10 @@ func (c command) withModules(ctx context.Context) (command, error) {
 	return c.withFlags(result.Flags...), nil
 }
 
-// withFlags adds flags that win over the user's.
-func (c command) withFlags(flags ...tfcli.Flag) command {
-	c.args = slices.Concat(c.args, tfcli.CommandLine{Flags: flags}.Args())
-	c.line = c.line.With(flags...)
-	return c
+func runGet(ctx context.Context, c command, place locate.Place) (int, error) {
+	c, err := withModules(ctx, c, place)
+	if err != nil {
+		return 0, err
+	}
+	return c.stepAside(ctx, nil)
 }

@@ -19,16 +19,16 @@ import (
 )
 
 // runPlan runs plan, or show for a plan file.
-func (c command) runPlan(ctx context.Context) (int, error) {
-	dir, err := c.readInstalled()
+func runPlan(ctx context.Context, c command, dir directory) (int, error) {
+	linked, err := linkedPackages(c, dir)
 	if err != nil {
 		return c.stepAside(ctx, err)
 	}
-	cfg, err := c.readConfig()
-	if err != nil {
-		return c.stepAside(ctx, err)
+	cfg := dir.config()
+	if cfg.doubt != nil {
+		return c.stepAside(ctx, cfg.doubt)
 	}
-	code, hasRun, err := planned{installed: dir, facts: c.describe(cfg)}.runFast(ctx)
+	code, hasRun, err := planned{command: c, files: dir, linked: linked, facts: describe(c, cfg.Configuration)}.runFast(ctx)
 	if !hasRun {
 		return c.stepAside(ctx, err)
 	}
@@ -37,8 +37,10 @@ func (c command) runPlan(ctx context.Context) (int, error) {
 
 // planned is a directory as fast plans see it.
 type planned struct {
-	installed
-	facts fastplan.Description
+	command
+	files  directory
+	linked []unpacked.Package
+	facts  fastplan.Description
 }
 
 // runFast leaves no process or file behind, so that the tool can replace this process if the command has not run.
@@ -90,10 +92,10 @@ func (p planned) Verified(ctx context.Context, sources []string) (map[string]str
 		if i < 0 {
 			return nil, fmt.Errorf("%s is not linked to the mirror", source)
 		}
-		if err := checkEntry(ctx, p.lock, p.facts.Config, p.linked[i]); err != nil {
+		if err := p.files.checkEntry(ctx, p.linked[i]); err != nil {
 			return nil, err
 		}
-		dirs[source] = p.link(p.linked[i])
+		dirs[source] = p.files.link(p.linked[i])
 	}
 	return dirs, nil
 }

@@ -250,6 +250,16 @@ func TestMissingProviderIsNamed(t *testing.T) {
 	})
 }
 
+// tofu takes the version of an entry that terraform has written for its own registry.
+func TestMissingVersionOfTerraformsLockFileIsNamed(t *testing.T) {
+	t.Parallel()
+	b := newBed(t, provider.OpenTofu)
+	b.write(b.unpack("registry.opentofu.org/hashicorp/demo", "1.0.0", "")+"/terraform-provider-demo", "")
+	b.write("main.tf", "provider \"demo\" {}\n")
+	b.write(lockFile, strings.Replace(entry("demo", "1.2.0", otherH1), source("demo"), "registry.terraform.io/hashicorp/demo", 1))
+	b.wantIn(b.want(1, "init", "init").Stderr, `"hashicorp/demo:1.2.0"`, "tofu init -upgrade")
+}
+
 func TestWhichCommandsAreWrapped(t *testing.T) {
 	top := terraformBed(t)
 	b := top.initialized("live")

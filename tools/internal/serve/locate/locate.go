@@ -1,0 +1,61 @@
+// Package locate finds the checkout that a working directory belongs to, and the directory or Terragrunt unit that it stands for there.
+//
+// Terragrunt runs the tool in a copy, DOWNLOAD_DIR/Hash(unit)/Hash(source). That belongs to the unit above .terragrunt-cache. In another
+// download directory, it belongs to the unit whose hash is in its path.
+package locate
+
+import (
+	"cmp"
+	"path/filepath"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// Place says where a command runs. Its paths are absolute, with symbolic links resolved.
+type Place struct {
+	Dir      string // the working directory, after -chdir
+	Checkout string // that Dir or its unit is in, or else the one that has started with_mirror; empty if there is neither
+	Name     string // of the directory or its unit, relative to Checkout; empty if it is outside
+
+	Copy string // the top of Terragrunt's copy; empty if Dir is in none
+	Unit string // the directory of that copy's unit; empty if it is unknown
+}
+
+// Find locates a real, absolute directory. workspace is the checkout that has started with_mirror, and pwd the value of $PWD, which
+// Terragrunt passes on unchanged. Either may be empty.
+func Find(dir, workspace, pwd string) Place {
+	if workspace != "" {
+		workspace = fsutil.RealPath(workspace)
+	}
+	p := Place{Dir: dir, Copy: copyOf(dir)}
+	own := dir
+	if p.Copy != "" {
+		p.Unit = unitOf(p.Copy, workspace, pwd)
+		own = cmp.Or(p.Unit, filepath.Dir(p.Copy)) // a MODULE.bazel inside the copy marks no checkout
+	}
+	if p.Checkout = CheckoutOf(own, workspace); p.Checkout == "" {
+		p.Checkout = workspace
+		return p
+	}
+	p.Name = fsutil.Relative(p.Checkout, own)
+	return p
+}
+
+// CheckoutOf returns the nearest directory at or above dir that uses these rules, such as a worktree of workspace. It is empty if there
+// is none.
+func CheckoutOf(dir, workspace string) string {
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if dir == workspace || usesRules(dir) {
+			return dir
+		}
+	}
+	return ""
+}
+
+// usesRules also looks into the lockfile, because MODULE.bazel may name the rules in a file that it includes.
+func usesRules(dir string) bool {
+	const rules = "rules_tf_mirror"
+	module := filepath.Join(dir, "MODULE.bazel")
+	return strings.Contains(fsutil.Load(module), rules) || strings.Contains(fsutil.Load(module+".lock"), rules)
+}

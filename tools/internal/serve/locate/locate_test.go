@@ -1,0 +1,50 @@
+package locate_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"rules_tf_mirror/tools/internal/serve/locate"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+func TestFind(t *testing.T) {
+	top := fsutil.RealPath(t.TempDir())
+	at := func(name string) string { return fsutil.Absolute(top, name) }
+	copyOf := func(downloads, unit string) string {
+		return filepath.Join(downloads, locate.Hash(at(unit)), locate.Hash("source"))
+	}
+	const uses = `bazel_dep(name = "rules_tf_mirror")`
+	for name, text := range map[string]string{
+		"ws/nested/MODULE.bazel": "", "ws/trees/b/MODULE.bazel": uses, "tree/MODULE.bazel": uses,
+		"ws/dev/terragrunt.hcl": "", "ws/prod/terragrunt.hcl": "", "tree/prod/terragrunt.hcl": "",
+		copyOf("ws/dev/.terragrunt-cache", "ws/dev") + "/MODULE.bazel": uses,
+	} {
+		if err := fsutil.Save(at(name), text); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := os.Symlink("ws", at("link")); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct{ about, dir, pwd, checkout, name, unit string }{
+		{about: "top", dir: "ws", checkout: "ws", name: "."},
+		{about: "another Bazel module", dir: "ws/nested/live", checkout: "ws", name: "nested/live"},
+		{about: "worktree", dir: "tree/live", checkout: "tree", name: "live"},
+		{about: "worktree in the checkout", dir: "ws/trees/b/live", checkout: "ws/trees/b", name: "live"},
+		{about: "outside", dir: "tmp/live", checkout: "ws"},
+		{about: "copy of the checkout", dir: copyOf("ws/dev/.terragrunt-cache", "ws/dev") + "/db", checkout: "ws", name: "dev", unit: "ws/dev"},
+		{about: "moved copy", dir: copyOf("ws/dev/.terragrunt-cache", "old/dev"), checkout: "ws", name: "dev", unit: "ws/dev"},
+		{about: "shared cache", dir: copyOf("ws/.terragrunt-cache", "ws/prod"), checkout: "ws", name: "prod", unit: "ws/prod"},
+		{about: "download directory", dir: copyOf("tmp", "ws/prod"), checkout: "ws", name: "prod", unit: "ws/prod"},
+		{about: "through a link", dir: copyOf("tmp", "link/prod"), pwd: "link/dev", checkout: "ws", name: "prod", unit: "ws/prod"},
+		{about: "unit of a worktree", dir: copyOf("tmp", "tree/prod"), pwd: "tree", checkout: "tree", name: "prod", unit: "tree/prod"},
+		{about: "unit outside", dir: copyOf("tmp", "other/prod"), checkout: "ws"},
+	} {
+		got := locate.Find(at(c.dir), at("ws"), at(c.pwd))
+		if got.Checkout != at(c.checkout) || got.Name != c.name || got.Unit != at(c.unit) {
+			t.Errorf("%s: %+v, want %+v", c.about, got, c)
+		}
+	}
+}

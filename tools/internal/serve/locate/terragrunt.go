@@ -1,0 +1,107 @@
+package locate
+
+import (
+	"crypto/sha1"
+	"encoding/base64"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// CacheDir is the download directory that a unit has by default.
+const CacheDir = ".terragrunt-cache"
+
+// Hash is Terragrunt's hash for the names in its download directory.
+func Hash(text string) string {
+	sum := sha1.Sum([]byte(text))
+	return base64.RawURLEncoding.EncodeToString(sum[:])
+}
+
+func isHash(name string) bool {
+	sum, err := base64.RawURLEncoding.Strict().DecodeString(name)
+	return err == nil && len(sum) == sha1.Size
+}
+
+// IsNumbered reports whether the directory is named like the temporary one in which Terragrunt reads the outputs of a dependency.
+func (p Place) IsNumbered() bool {
+	return p.Copy == "" && strings.Trim(filepath.Base(p.Dir), "0123456789") == ""
+}
+
+// copyOf returns the top of the copy that a directory is in.
+func copyOf(dir string) string {
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		ofUnit := filepath.Dir(dir)
+		hasTwoHashes := isHash(filepath.Base(ofUnit)) && isHash(filepath.Base(dir))
+		if hasTwoHashes || filepath.Base(filepath.Dir(ofUnit)) == CacheDir {
+			return dir
+		}
+	}
+	return ""
+}
+
+// unitOf returns the unit of a copy. The hash comes before the place, since several units may share one .terragrunt-cache.
+func unitOf(top, workspace, pwd string) string {
+	hash := filepath.Base(filepath.Dir(top))
+	downloads := filepath.Dir(filepath.Dir(top))
+	above := filepath.Dir(downloads)
+	links := linksOf(pwd)
+	isUnit := func(dir string) bool {
+		return slices.ContainsFunc(spellings(dir, links), func(spelled string) bool { return Hash(spelled) == hash })
+	}
+	if isUnit(above) {
+		return above
+	}
+	for _, checkout := range slices.Compact([]string{CheckoutOf(above, workspace), CheckoutOf(fsutil.RealPath(pwd), workspace), workspace}) {
+		if unit := search(checkout, downloads, isUnit); unit != "" {
+			return unit
+		}
+	}
+	if filepath.Base(downloads) == CacheDir { // as after the checkout has moved
+		return above
+	}
+	return ""
+}
+
+// linksOf returns the directories of a path that are reached through a symbolic link, by their real paths.
+func linksOf(pwd string) map[string]string {
+	links := map[string]string{}
+	for dir := filepath.Clean(pwd); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if real := fsutil.RealPath(dir); real != dir {
+			links[real] = dir
+		}
+	}
+	return links
+}
+
+// spellings returns the paths that Terragrunt may have hashed for a real directory.
+func spellings(dir string, links map[string]string) []string {
+	all := []string{dir}
+	for real, spelled := range links {
+		if fsutil.IsWithin(real, dir) {
+			all = append(all, filepath.Join(spelled, fsutil.Relative(real, dir)))
+		}
+	}
+	return all
+}
+
+// search returns the first unit of a checkout that matches.
+func search(checkout, downloads string, matches func(dir string) bool) (unit string) {
+	_ = filepath.WalkDir(checkout, func(file string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil: // an unreadable directory has no unit that runs
+		case entry.IsDir():
+			if file == downloads || slices.Contains([]string{".git", ".terraform", CacheDir, "node_modules"}, entry.Name()) {
+				return fs.SkipDir
+			}
+		case config.IsUnitFile(entry.Name()) && matches(filepath.Dir(file)):
+			unit = filepath.Dir(file)
+			return fs.SkipAll
+		}
+		return nil
+	})
+	return unit
+}

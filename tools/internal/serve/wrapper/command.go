@@ -1,0 +1,129 @@
+package wrapper
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/serve/fastplan"
+	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/process"
+)
+
+// command is one invocation of the tool.
+type command struct {
+	Settings
+	terminal process.Terminal
+	args     []string    // for the real tool
+	environ  process.Env // likewise
+
+	line    tfcli.CommandLine // with the flags of TF_CLI_ARGS*, and without -chdir
+	dir     string            // the root module, after -chdir; absolute
+	dataDir string            // .terraform or TF_DATA_DIR; absolute
+}
+
+// parse reports whether the arguments are `[-chdir=DIR] COMMAND …`, and TF_CLI_ARGS* can be read.
+func (c *command) parse() bool {
+	args, chdir := c.args, "."
+	if len(args) > 0 && strings.HasPrefix(args[0], "-chdir=") {
+		chdir, args = strings.TrimPrefix(args[0], "-chdir="), args[1:]
+	}
+	if chdir == "" || len(args) == 0 || strings.HasPrefix(args[0], "-") {
+		return false
+	}
+	caller, err := os.Getwd()
+	if err != nil {
+		return false
+	}
+	if c.line, err = tfcli.Parse(args, c.environ.Get); err != nil || c.line.Has("help", "h", "version", "v") {
+		return false
+	}
+	if !filepath.IsAbs(chdir) {
+		chdir = caller + string(filepath.Separator) + chdir // not cleaned: after a link, ".." is the parent of its target
+	}
+	c.dir = fsutil.RealPath(chdir)
+	c.dataDir = fsutil.Absolute(c.dir, cmp.Or(c.environ.Get("TF_DATA_DIR"), stage.DataFolder))
+	return fsutil.Exists(c.dir)
+}
+
+// becomeTool replaces this process with the real tool.
+func (c command) becomeTool() (int, error) {
+	code, err := c.terminal.Replace(c.Program, slices.Concat([]string{c.Program}, c.args), c.environ)
+	if err != nil {
+		return 0, c.cannotRun(err)
+	}
+	return code, nil
+}
+
+func (c command) cannotRun(err error) error {
+	return fmt.Errorf("cannot run %s: %w.\nAfter an upgrade or `bazel clean`, run with_mirror again in a new shell", c.Program, err)
+}
+
+// stepAside is becomeTool after work that an interrupt may have ended. reason, if any, says why no provider is hidden.
+func (c command) stepAside(ctx context.Context, reason error) (int, error) {
+	if err := ctx.Err(); err != nil {
+		return 0, err
+	}
+	c.explain(reason)
+	return c.becomeTool()
+}
+
+func (c command) explain(reason error) {
+	if reason != nil && fastplan.ModeOf(c.environ).Explains() {
+		fmt.Fprintf(c.terminal.Stderr, "Fast plans are not used: %v\n", reason)
+	}
+}
+
+// child prepares the real tool as a child of this process, for a command that leaves the wrapper more to do.
+func (c command) child(ctx context.Context) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, c.Program, c.args...)
+	cmd.Env = c.environ
+	return cmd
+}
+
+// options say how the tool would read the configuration for this command.
+func (c command) options() config.Options {
+	inputs := config.Inputs{Environ: c.environ, Arguments: c.line.Resolve(c.dir, c.dir).VariableArguments(), Workspace: c.workspace()}
+	return config.Options{
+		Tool: c.Tool, Base: c.dir, DataDir: c.dataDir, Tests: true, TestDir: c.line.Value("test-directory"), Records: true, Inputs: inputs,
+	}
+}
+
+func (c command) workspace() string {
+	selected := strings.TrimSpace(fsutil.Load(filepath.Join(c.dataDir, tfcli.SelectionFile)))
+	return cmp.Or(c.environ.Get("TF_WORKSPACE"), selected, tfcli.DefaultWorkspace)
+}
+
+// say writes a message to standard error.
+func (c command) say(format string, args ...any) {
+	fmt.Fprintln(c.terminal.Stderr, "tfmirror: "+printable.Lines(fmt.Sprintf(format, args...)))
+}
+
+func (c command) warn(format string, args ...any) {
+	if !c.Quiet {
+		c.say("warning: "+format, args...)
+	}
+}
+
+// withFlags adds flags that win over the user's.
+func (c command) withFlags(flags ...tfcli.Flag) command {
+	c.args = slices.Concat(c.args, tfcli.CommandLine{Flags: flags}.Args())
+	c.line = c.line.With(flags...)
+	return c
+}
+
+// progress adds a line to the progress of init.
+func (c command) progress(format string, args ...any) {
+	if !c.line.Enabled("json") {
+		fmt.Fprintf(c.terminal.Stdout, "- "+format+"\n", args...)
+	}
+}
