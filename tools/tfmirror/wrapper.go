@@ -16,7 +16,7 @@ func (env *environment) wrap(ctx context.Context, parameters json.RawMessage) er
 	if err := json.Unmarshal(parameters, &settings); err != nil {
 		return fail(codeNotRun, fmt.Errorf("invalid settings beside %s: %w.\nRun with_mirror again", env.args[0], err))
 	}
-	terminal := process.Terminal{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Foreground: env.foreground}
+	terminal := process.Terminal{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Foreground: env.foreground, StandsForCommand: true}
 	code, err := wrapper.Run(ctx, settings, env.args[1:], os.Environ(), terminal)
 	if err != nil {
 		return fail(codeNotRun, err)

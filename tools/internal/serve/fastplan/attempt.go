@@ -28,27 +28,22 @@ func (p *Planner) attached(ctx context.Context, line tfcli.CommandLine) *exec.Cm
 	return cmd
 }
 
-func (p *Planner) try(ctx context.Context, line tfcli.CommandLine) (a attempt, err error) {
-	stderr, err := heldlog.Hold(p.facts.Scratch, p.facts.Stderr, tfcli.FirstDiagnostic, "")
-	if err != nil {
-		return a, err
-	}
+func (p *Planner) try(ctx context.Context, line tfcli.CommandLine) attempt {
+	stderr := heldlog.Hold(p.facts.Stderr, tfcli.FirstDiagnostic, "")
 	cmd := p.attached(context.WithoutCancel(ctx), line)
-	cmd.Stderr = stderr.File
-	a = p.runHeld(cmd, "")
+	cmd.Stderr = stderr
+	a := p.runHeld(cmd, "")
 	a.stderr = stderr.Finish()
 	a.lacksSchema = tfcli.Log(stderr.All()).LacksSchema()
-	return a, nil
+	return a
 }
 
 // runHeld runs a command in the foreground. With HoldsResult it keeps the plan back, and omits the progress of an earlier attempt.
 func (p *Planner) runHeld(cmd *exec.Cmd, earlier string) (a attempt) {
 	var stdout *heldlog.Log
 	if p.facts.HoldsResult {
-		if stdout, a.err = heldlog.Hold(p.facts.Scratch, p.facts.Stdout, tfcli.FirstResult, earlier); a.err != nil {
-			return a
-		}
-		cmd.Stdout = stdout.File
+		stdout = heldlog.Hold(p.facts.Stdout, tfcli.FirstResult, earlier)
+		cmd.Stdout = stdout
 	}
 	var signaled atomic.Bool
 	terminal := p.facts.Terminal

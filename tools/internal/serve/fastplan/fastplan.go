@@ -14,6 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/serve/heldlog"
 	"rules_tf_mirror/tools/internal/serve/schemacache"
+	"rules_tf_mirror/tools/internal/support/process"
 )
 
 // Planner runs the foreground commands of a root. It must be closed.
@@ -70,15 +71,12 @@ func (p *Planner) Prepare(ctx context.Context, line tfcli.CommandLine) (isFast b
 func (p *Planner) RunFast(ctx context.Context, line tfcli.CommandLine) (int, error) {
 	plans := p.outputs(line, "out")
 	all := p.outputs(line, "out", "generate-config-out")
-	fast, err := p.try(ctx, line)
-	if err != nil {
-		return 0, err
-	}
+	fast := p.try(ctx, line)
 	failed := fast.code != 0 && fast.code != tfcli.ExitChanges
 	refused := failed && fast.lacksSchema
 	incomplete := !failed && p.lacksTypes(ctx, plans.written())
 	if !refused && !incomplete {
-		_, _ = p.facts.Stdout.WriteString(fast.stdout)
+		process.Print(p.facts.Stdout, fast.stdout)
 		p.accept(fast.stderr)
 		return fast.code, fast.err
 	}
@@ -87,7 +85,7 @@ func (p *Planner) RunFast(ctx context.Context, line tfcli.CommandLine) (int, err
 		return 0, err
 	}
 	if fast.signaled || ctx.Err() != nil {
-		_, _ = p.facts.Stderr.WriteString(fast.stderr)
+		process.Print(p.facts.Stderr, fast.stderr)
 		if incomplete { // its exit code would promise a plan
 			return 0, context.Canceled
 		}
@@ -95,7 +93,7 @@ func (p *Planner) RunFast(ctx context.Context, line tfcli.CommandLine) (int, err
 	}
 	p.announceRetry()
 	plain := p.runHeld(p.Root.Command(context.WithoutCancel(ctx), line), fast.progress)
-	_, _ = p.facts.Stdout.WriteString(plain.stdout)
+	process.Print(p.facts.Stdout, plain.stdout)
 	return plain.code, plain.err
 }
 
@@ -126,11 +124,8 @@ func (p *Planner) ShowPlan(ctx context.Context, file string) (json.RawMessage, e
 	if p.proxies == nil {
 		return p.readPlan(p.Root.Command(ctx, line), p.facts.Stderr)
 	}
-	stderr, err := heldlog.Hold(p.facts.Scratch, p.facts.Stderr, tfcli.FirstDiagnostic, "")
-	if err != nil {
-		return nil, err
-	}
-	object, err := p.readPlan(p.attached(ctx, line), stderr.File)
+	stderr := heldlog.Hold(p.facts.Stderr, tfcli.FirstDiagnostic, "")
+	object, err := p.readPlan(p.attached(ctx, line), stderr)
 	held := stderr.Finish()
 	refused := err != nil && tfcli.Log(stderr.All()).LacksSchema()
 	if !refused || ctx.Err() != nil {
@@ -143,7 +138,12 @@ func (p *Planner) ShowPlan(ctx context.Context, file string) (json.RawMessage, e
 }
 
 func (p *Planner) readPlan(show *exec.Cmd, stderr io.Writer) (object json.RawMessage, err error) {
-	show.Stderr = stderr
+	messages, finish, err := process.Collect(stderr)
+	if err != nil {
+		return nil, err
+	}
+	defer finish()
+	show.Stderr = messages
 	out, err := show.Output()
 	if err == nil {
 		err = tfcli.DecodeOutput(out, &object)
@@ -164,7 +164,7 @@ func (p *Planner) Close() {
 
 // accept ends a command whose result stands.
 func (p *Planner) accept(held string) {
-	_, _ = p.facts.Stderr.WriteString(held)
+	process.Print(p.facts.Stderr, held)
 	p.proxies.Release()
 }
 

@@ -11,11 +11,8 @@ import (
 // attempt writes a text to a log, and returns what has been passed on while the command ran, and what has been held.
 func attempt(t *testing.T, result *lazyregexp.Regexp, earlier, text string) (log *Log, passed, held string) {
 	terminal, out := io.Pipe()
-	log, err := Hold(t.TempDir(), out, result, earlier)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := log.File.WriteString(text); err != nil {
+	log = Hold(out, result, earlier)
+	if _, err := io.WriteString(log, text); err != nil {
 		t.Fatal(err)
 	}
 	seen := make([]byte, 200)
@@ -29,6 +26,13 @@ func TestPromptIsPassedOnAndDiagnosticIsHeld(t *testing.T) {
 		if _, passed, held := attempt(t, tfcli.FirstDiagnostic, "", prompt+diagnostic); passed != prompt || held != diagnostic {
 			t.Errorf("passed on %q and held %q, want %q and %q", passed, held, prompt, diagnostic)
 		}
+	}
+}
+
+func TestPromptWithoutNewline(t *testing.T) {
+	const prompt = "Enter a value: "
+	if _, passed, held := attempt(t, tfcli.FirstResult, "", prompt); passed != prompt || held != "" {
+		t.Errorf("passed on %q and held %q", passed, held)
 	}
 }
 

@@ -66,11 +66,12 @@ func (m Mirror) Variables(environ process.Env) (Variables, error) {
 	}, nil
 }
 
-// miseNames are those under which mise would put its own copy of the tool before ours. If tf.local names mise's shim, there are none:
-// the shim of a disabled tool runs the next one on PATH, which is the wrapper again.
+// miseNames are those under which mise would put its own copy of the tool before ours. If tf.local uses that copy, there are none:
+// Bazel would not find it anymore, and the shim of a disabled tool runs the next one on PATH, which is the wrapper again.
 func miseNames(settings wrapper.Settings) []string {
+	program := fsutil.RealPath(settings.Program)
 	switch {
-	case filepath.Base(fsutil.RealPath(settings.Program)) == "mise":
+	case filepath.Base(program) == "mise", strings.Contains(filepath.ToSlash(program), "/mise/installs/"):
 		return nil
 	case settings.Tool == provider.OpenTofu:
 		return []string{"opentofu", "aqua:opentofu/opentofu"}

@@ -3,7 +3,6 @@ package wrapper
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 
@@ -96,23 +95,18 @@ type initResult struct {
 
 // tryInit links the large providers, runs a tool that does not see those, and locks them if it succeeds.
 func tryInit(ctx context.Context, a attempt) (result initResult, err error) {
-	scratch, err := os.MkdirTemp("", "tfmirror-")
-	if err != nil {
-		return initResult{doubt: err}, nil
-	}
-	defer os.RemoveAll(scratch)
 	large, err := linkLarge(ctx, a.command, a.files, a.packages)
 	if ctx.Err() != nil {
 		return result, ctx.Err()
 	}
 	a.explain(err)
-	stderr, err := heldlog.Hold(scratch, a.terminal.Stderr, tfcli.FirstDiagnostic, "")
-	if err != nil {
-		return initResult{doubt: err}, nil
-	}
+	stderr := heldlog.Hold(a.terminal.Stderr, tfcli.FirstDiagnostic, "")
 	modules := fsutil.Load(filepath.Join(a.dataDir, stage.ModulesFile))
 	cmd := a.hiding(large.packages).child(context.WithoutCancel(ctx))
-	cmd.Stderr = stderr.File
+	cmd.Stderr = stderr
+	if len(large.packages) > 0 {
+		cmd.Stdout = heldlog.Filter{Out: a.terminal.Stdout, Edit: tfcli.WithoutUnmanagedWarning}
+	}
 	result.code, err = a.terminal.RunProtected(cmd)
 	result.errors = stderr.Finish()
 	if err != nil {

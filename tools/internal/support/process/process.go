@@ -3,6 +3,7 @@ package process
 
 import (
 	"errors"
+	"io"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -16,6 +17,8 @@ type Terminal struct {
 	Foreground func(bool)
 	// Signaled, unless it is nil, is told of each stop signal that arrives meanwhile.
 	Signaled func()
+	// StandsForCommand says that callers take this process for the command. In a terminal, a SIGINT for it alone is then passed on too.
+	StandsForCommand bool
 }
 
 // Run gives the terminal to a command until it ends, and returns its exit code. Outputs that cmd has set stay.
@@ -25,10 +28,21 @@ func (t Terminal) Run(cmd *exec.Cmd) (exitCode int, err error) {
 }
 
 // RunProtected is Run for a command that must be able to save its state. If this process dies, the command is interrupted.
-// If the reader of its output goes away, it goes on.
+// If the reader of its output goes away, it goes on. Outputs that are not files are written as by Collect, and must differ.
 func (t Terminal) RunProtected(cmd *exec.Cmd) (exitCode int, err error) {
 	t.connect(cmd)
 	defer relayOutput(cmd)()
+	for _, output := range []*io.Writer{&cmd.Stdout, &cmd.Stderr} {
+		if _, isFile := (*output).(*os.File); isFile {
+			continue
+		}
+		file, finish, err := Collect(*output)
+		if err != nil {
+			return 0, err
+		}
+		defer finish()
+		*output = file
+	}
 	return t.run(cmd, true)
 }
 
@@ -63,6 +77,12 @@ func (t Terminal) run(cmd *exec.Cmd, protects bool) (exitCode int, err error) {
 	defer signal.Stop(signals)
 	t.Foreground(true)
 	defer t.Foreground(false)
+	isDelivered := func() bool { return sharesTerminal }
+	if sharesTerminal && t.StandsForCommand {
+		wasSpared, stop := startWitness()
+		defer stop()
+		isDelivered = func() bool { return !wasSpared() }
+	}
 	if sharesTerminal { // whose hangup would kill terraform. It inherits this setting
 		signal.Ignore(syscall.SIGHUP)
 	}
@@ -83,7 +103,7 @@ func (t Terminal) run(cmd *exec.Cmd, protects bool) (exitCode int, err error) {
 				t.Signaled()
 			}
 			disarm()
-			forwarded := forward(received, past, sharesTerminal)
+			forwarded := forward(received, past, isDelivered)
 			if forwarded != nil {
 				_ = cmd.Process.Signal(forwarded)
 			}
@@ -100,9 +120,9 @@ type history struct{ received, forwarded bool }
 
 // forward returns the signal to pass on, or nil. A second one makes terraform exit without saving its state. A user may
 // want that and press Ctrl-C again, but a closing terminal and a CI runner also send several.
-func forward(received os.Signal, past history, sharesTerminal bool) os.Signal {
+func forward(received os.Signal, past history, isDelivered func() bool) os.Signal {
 	switch {
-	case received == os.Interrupt && sharesTerminal: // the terminal has delivered it
+	case received == os.Interrupt && isDelivered(): // by the terminal
 		return nil
 	case received == os.Interrupt:
 		return received

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"io"
 	"os"
 	"os/exec"
 )
@@ -13,6 +14,9 @@ func InterruptIfOrphaned(*os.Process) (disarm func()) { return func() {} }
 
 // KillIfOrphaned does nothing.
 func KillIfOrphaned(*os.Process) (disarm func()) { return func() {} }
+
+// startRelay starts none, like relayOutput.
+func startRelay(io.Writer) (pipe *os.File, wait func()) { return nil, nil }
 
 // relayOutput does nothing: a broken pipe kills no process here.
 func relayOutput(*exec.Cmd) (wait func()) { return func() {} }

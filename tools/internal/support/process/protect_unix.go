@@ -77,11 +77,15 @@ func relayOutput(cmd *exec.Cmd) (wait func()) {
 
 func relay(output io.Writer) (input io.Writer, wait func()) {
 	if info := stat(output); info != nil && info.Mode()&(fs.ModeNamedPipe|fs.ModeSocket) != 0 {
-		if pipe, wait := startCompanion("command -p cat || command -p cat >/dev/null", "relay", output); pipe != nil {
+		if pipe, wait := startRelay(output); pipe != nil {
 			return pipe, wait
 		}
 	}
 	return output, func() {}
+}
+
+func startRelay(output io.Writer) (pipe *os.File, wait func()) {
+	return startCompanion("command -p cat || command -p cat >/dev/null", "relay", output)
 }
 
 // stat returns nil for a writer that is not a file.

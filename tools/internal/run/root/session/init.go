@@ -13,6 +13,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/guard"
 	"rules_tf_mirror/tools/internal/run/root/migration"
 	"rules_tf_mirror/tools/internal/run/root/target"
+	"rules_tf_mirror/tools/internal/serve/heldlog"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/process"
@@ -89,7 +90,15 @@ func (s *Session) runQuietly(ctx context.Context, line tfcli.CommandLine) (out [
 		out, err = cmd.CombinedOutput()
 	}
 	code, err = process.ExitCode(err)
-	return out, code, err
+	return []byte(s.withoutOwnWarning(string(out))), code, err
+}
+
+// withoutOwnWarning removes what init says about the providers that the runner hides, unless the user has attached some too.
+func (s *Session) withoutOwnWarning(output string) string {
+	if s.Target.Environ.Get(tfcli.ReattachVariable) != "" {
+		return output
+	}
+	return tfcli.WithoutUnmanagedWarning(output)
 }
 
 // initFailed reports a failure, except to the commands that can repair it.
@@ -177,6 +186,9 @@ func (s *Session) runInit(ctx context.Context) (int, error) {
 	}
 	cmd := s.Runner.Command(context.WithoutCancel(ctx), line, unused...)
 	cmd.Stderr = &stderr
+	if process.Env(cmd.Env).Get(tfcli.ReattachVariable) != "" {
+		cmd.Stdout = heldlog.Filter{Out: t.Stdout, Edit: s.withoutOwnWarning}
+	}
 	code, err := t.RunProtected(cmd)
 	if err != nil {
 		return 0, err
