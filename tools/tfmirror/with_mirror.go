@@ -203,7 +203,11 @@ func (env *environment) withMirror(ctx context.Context, flags withMirrorFlags, c
 		}
 		return env.printForGitHub(variables, environ)
 	}
-	return env.become(mirror, command, wrapper.WithSharedDir(variables.Apply(environ)))
+	environ = wrapper.WithSharedDir(variables.Apply(environ))
+	if settings.ServesUnits && withmirror.IsTerragrunt(command[0]) {
+		return env.becomeTerragrunt(ctx, mirror.Settings(), command, environ)
+	}
+	return env.become(mirror, command, environ)
 }
 
 // printForGitHub leaves PATH out of the variables: GitHub extends it through a file of its own.
@@ -240,6 +244,25 @@ func (env *environment) become(mirror withmirror.Mirror, command []string, envir
 	if err != nil {
 		return fail(codeNotExecutable, err)
 	}
+	return env.replace(program, command, environ)
+}
+
+// becomeTerragrunt fills the copies that a command needs, and hands the process to the user's own Terragrunt.
+func (env *environment) becomeTerragrunt(ctx context.Context, settings wrapper.Settings, command []string, environ process.Env) error {
+	program, environ, err := withmirror.FindTerragrunt(command[0], environ)
+	if errors.Is(err, fs.ErrPermission) {
+		return fail(codeNotExecutable, err)
+	}
+	if err != nil {
+		return fail(codeNotFound, err)
+	}
+	if environ, err = withmirror.FillUnits(ctx, settings, command[1:], environ, env.stderr); err != nil {
+		return fail(codeNotRun, err)
+	}
+	return env.replace(program, slices.Concat([]string{program}, command[1:]), environ)
+}
+
+func (env *environment) replace(program string, command []string, environ process.Env) error {
 	terminal := process.Terminal{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Foreground: env.foreground}
 	code, err := terminal.Replace(program, command, environ)
 	if err != nil {

@@ -25,6 +25,7 @@ const refetchAdvice = "To fetch the providers again, run: bazel fetch --force @t
 type Mirror struct {
 	settings wrapper.Settings
 	wrapper  string // absolute, alone in its directory, and named after the tool
+	shim     string // likewise, for Terragrunt; empty unless units are served
 	packages []unpacked.Package
 }
 
@@ -45,6 +46,9 @@ func Open(ctx context.Context, settings wrapper.Settings, stamps []string) (m Mi
 	}
 	m.settings = settings
 	if m.wrapper, err = settings.Install(); err != nil {
+		return Mirror{}, fmt.Errorf("cannot create a directory for PATH: %w", err)
+	}
+	if m.shim, err = installShim(settings); err != nil {
 		return Mirror{}, fmt.Errorf("cannot create a directory for PATH: %w", err)
 	}
 	return m, nil
@@ -133,7 +137,12 @@ func (m Mirror) pluginDirs() (dirs []string) {
 }
 
 // binDirs go before PATH, in this order.
-func (m Mirror) binDirs() []string { return []string{filepath.Dir(m.wrapper)} }
+func (m Mirror) binDirs() []string {
+	if m.shim == "" {
+		return []string{filepath.Dir(m.wrapper)}
+	}
+	return []string{filepath.Dir(m.wrapper), filepath.Dir(m.shim)}
+}
 
 // LookPath finds a command as a shell would with the mirror's variables.
 func (m Mirror) LookPath(name string) (string, error) {

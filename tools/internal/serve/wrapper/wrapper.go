@@ -29,7 +29,10 @@ func Run(ctx context.Context, s Settings, args []string, environ process.Env, te
 	if !c.parse() {
 		return c.becomeTool()
 	}
-	place := locate.Find(c.dir, s.Workspace, environ.Get("PWD"))
+	place := locate.Find(c.dir, s.Workspace, callerDir(environ))
+	if err := checkUnitSource(ctx, c, place); err != nil {
+		return 0, err
+	}
 	switch c.line.Command {
 	case "init":
 		return runInit(ctx, c, place)

@@ -1,0 +1,93 @@
+package tgcache
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/terragrunt"
+	"rules_tf_mirror/tools/internal/serve/locate"
+	"rules_tf_mirror/tools/internal/serve/refill"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// ErrRefilled stops a command, because Terragrunt has run its hooks and decided about init with other files.
+var ErrRefilled = errors.New("the copy differed from the locked source, and has been refilled")
+
+// Check returns nil if the tool may run in the copy at top, which Terragrunt has prepared for the unit in dir. See ErrNotLocked.
+// dir is empty if the unit is unknown.
+func (c Cache) Check(ctx context.Context, dir, top string) error {
+	if dir == "" {
+		if isDownload(top) {
+			return notLocked("no unit of the checkout belongs to " + top)
+		}
+		return nil
+	}
+	if err := c.check(ctx, dir, top); err != nil {
+		return fmt.Errorf("%s: %w", c.show(dir), err)
+	}
+	return nil
+}
+
+func (c Cache) check(ctx context.Context, dir, top string) error {
+	unit, _ := terragrunt.NewEvaluator(c.Checkout, nil).Unit(dir) // one that cannot be read has no locked source
+	version := fsutil.Load(filepath.Join(top, versionFile))
+	if _, _, isRemote := unit.RemoteSource(); !isRemote && !isDownload(top) {
+		return nil
+	}
+	s, err := c.sourceOf(unit)
+	if isOther := filepath.Base(top) != s.urlHash || version != s.queryHash; s.urlHash != "" && isOther {
+		return notLocked("Terragrunt has used another one than the unit names, as with --source")
+	}
+	if err != nil {
+		return err
+	}
+	found := c.copyOf(dir, unit, s, top)
+	return found.unlessCurrent(ctx, func(old stamp, fresh string) error { return found.verify(old, fresh, hasDownloadHook(unit)) })
+}
+
+// isDownload reports whether a copy has a remote source. The version of a local one is a longer hash.
+func isDownload(top string) bool {
+	return len(fsutil.Load(filepath.Join(top, versionFile))) == len(locate.Hash(""))
+}
+
+// verify is for a copy that the shim has not filled.
+func (c unitCopy) verify(old stamp, fresh string, hasHook bool) error {
+	files := refill.Fingerprint(fresh)
+	difference := c.rules(fresh, nil).Compare(files)
+	names := difference.Names()
+	if len(names) == 0 {
+		return c.vouchFor(files, nil)
+	}
+	advice := "Run the command again"
+	if hasHook { // it would not run again, and a plan without its files would destroy their resources
+		wasPackaged := func(name string) bool { return old.Files[name] != "" }
+		if len(names) == len(difference.Extra) && !slices.ContainsFunc(names, wasPackaged) {
+			return notLocked("the copy has more configuration, which an init-from-module hook may have added: " + some(names))
+		}
+		advice = "If the init-from-module hook has changed those files, make it a before_hook of init, or its changes stay undone. " +
+			"Then run the command again"
+	}
+	if err := c.refill(old, fresh); err != nil {
+		return err
+	}
+	return fmt.Errorf("%w: %s.\n%s", ErrRefilled, some(names), advice)
+}
+
+func hasDownloadHook(unit terragrunt.Unit) bool {
+	return slices.ContainsFunc(unit.HookCommands, func(command terragrunt.Value) bool {
+		return command.Text == "init-from-module" || command.Unknown != ""
+	}) || unit.Unread != ""
+}
+
+// some lists the first few names.
+func some(names []string) string {
+	const limit = 5
+	if len(names) <= limit {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:limit], ", "), len(names)-limit)
+}

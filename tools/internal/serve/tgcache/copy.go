@@ -1,0 +1,172 @@
+package tgcache
+
+import (
+	"context"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"rules_tf_mirror/tools/internal/format/terragrunt"
+	"rules_tf_mirror/tools/internal/serve/refill"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// Terragrunt's files in a copy.
+const (
+	versionFile  = ".terragrunt-source-version"
+	manifestFile = ".terragrunt-module-manifest" // lists the unit's files, which the next run deletes before it copies them again
+	initMarker   = ".terragrunt-init-required"
+)
+
+// stamp says which package a copy has.
+type stamp struct {
+	Source      string       `json:"source"`
+	Content     string       `json:"content"` // empty while the files are being replaced
+	Files       refill.Files `json:"files"`
+	VersionTime int64        `json:"version_time"` // Terragrunt rewrites the version file whenever it downloads
+	Own         []string     `json:"own"`          // sorted; all since the copy was filled
+}
+
+// unitCopy is the directory in which Terragrunt combines a unit with its source.
+type unitCopy struct {
+	cache  Cache
+	unit   string // for messages
+	top    string
+	source source
+	own    ownNames
+}
+
+func (c Cache) copyOf(dir string, unit terragrunt.Unit, s source, top string) unitCopy {
+	return unitCopy{cache: c, unit: c.show(dir), top: top, source: s, own: ownNamesOf(dir, unit, s.subdir)}
+}
+
+func (c unitCopy) path(names ...string) string { return filepath.Join(c.top, path.Join(names...)) }
+
+// beside returns the path for a file of ours. Inside the copy, fileset() and archive_file would see it.
+func (c unitCopy) beside(name string) string {
+	return filepath.Join(filepath.Dir(c.top), ".tfmirror-"+name)
+}
+
+func (c unitCopy) stampFile() string { return c.beside(c.source.urlHash + ".json") }
+
+func (c unitCopy) readStamp() (s stamp) {
+	if !fsutil.LoadJSON(c.stampFile(), &s) {
+		return stamp{}
+	}
+	return s
+}
+
+func (c unitCopy) hasVersion() bool { return fsutil.Load(c.path(versionFile)) == c.source.queryHash }
+
+// isCurrent compares no files, since hooks and init edit them.
+func (c unitCopy) isCurrent(s stamp) bool {
+	info, err := os.Stat(c.path(versionFile))
+	return err == nil && info.ModTime().Unix() == s.VersionTime && c.fits(s)
+}
+
+// fits reports whether a stamp is for the locked package, and Terragrunt itself will follow all changes of the unit. It does not
+// restore a file that the unit has stopped replacing, or delete one that is no longer generated.
+func (c unitCopy) fits(s stamp) bool {
+	if s.Content != c.source.pkg.Package.Content || s.Source != c.source.String() {
+		return false
+	}
+	hasManifest := fsutil.Exists(c.path(c.source.subdir, manifestFile))
+	for _, name := range s.Own {
+		isLeftToUs := s.Files[name] != "" || c.isLoaded(name) || !hasManifest
+		if isLeftToUs && !c.own.has(name) {
+			return false
+		}
+	}
+	return c.hasVersion()
+}
+
+// unlessCurrent calls mend with the last stamp and the unpacked package, while other commands are kept out.
+func (c unitCopy) unlessCurrent(ctx context.Context, mend func(old stamp, fresh string) error) error {
+	if err := os.MkdirAll(filepath.Dir(c.top), 0o755); err != nil {
+		return err
+	}
+	release, err := fsutil.Lock(ctx, filepath.Dir(c.top), func() {})
+	if err != nil {
+		return err
+	}
+	defer release()
+	old := c.readStamp()
+	if c.isCurrent(old) {
+		return c.saveStamp(old) // the unit may have a new file, such as a saved plan
+	}
+	scratch := c.beside("new")
+	if err := os.RemoveAll(scratch); err != nil { // of a killed command
+		return err
+	}
+	defer os.RemoveAll(scratch)
+	fresh, err := c.cache.unpack(c.source.pkg, scratch)
+	if err != nil {
+		return err
+	}
+	return mend(old, fresh)
+}
+
+// refill replaces the package. The version file is never missing meanwhile, since a download can delete a local state.
+func (c unitCopy) refill(old stamp, fresh string) error {
+	if err := c.prepare(old); err != nil {
+		return err
+	}
+	deletable := maps.Clone(old.Files)
+	maps.DeleteFunc(deletable, func(name, _ string) bool { return c.isState(name) })
+	result, err := c.rules(fresh, old.Own).Replace(deletable, fresh, c.beside("replaced"))
+	if len(result.SetAside) > 0 {
+		c.cache.Say("%s: moved what belongs to neither the locked source nor the unit to %s: %s",
+			c.unit, result.AsideDir, some(result.SetAside))
+	}
+	if err != nil {
+		return err
+	}
+	if old.Content != "" && old.Content != c.source.pkg.Package.Content {
+		c.cache.Say("%s: source %s -> %s; saved plans are outdated", c.unit, old.Source, c.source)
+	}
+	return c.vouchFor(result.Files, nil)
+}
+
+// prepare does what must hold even if the replacement is killed.
+func (c unitCopy) prepare(old stamp) error {
+	old.Content = ""
+	if err := fsutil.SaveJSON(c.stampFile(), old); err != nil {
+		return err
+	}
+	for _, name := range fsutil.ListFiles(c.top) {
+		if path.Base(name) == manifestFile && !c.isState(name) { // it may list a name that is now the package's
+			if err := os.Remove(c.path(name)); err != nil {
+				return err
+			}
+		}
+	}
+	if !fsutil.Exists(c.path(c.source.subdir)) {
+		return nil
+	}
+	return fsutil.Write(c.path(c.source.subdir, initMarker), nil, 0o644) // the package may have another provider or backend
+}
+
+// vouchFor tells Terragrunt and later commands that the copy has the locked package.
+func (c unitCopy) vouchFor(files refill.Files, formerOwn []string) error {
+	if err := fsutil.Write(c.path(versionFile), []byte(c.source.queryHash), 0o640); err != nil {
+		return err
+	}
+	past := time.Now().Add(-time.Minute).Truncate(time.Minute) // survives a CI cache's rounding, and differs from any later download's
+	if err := os.Chtimes(c.path(versionFile), past, past); err != nil {
+		return err
+	}
+	return c.saveStamp(stamp{
+		Source: c.source.String(), Content: c.source.pkg.Package.Content, Files: files, VersionTime: past.Unix(), Own: formerOwn,
+	})
+}
+
+// saveStamp adds the unit's present names. It writes nothing if the file has that stamp.
+func (c unitCopy) saveStamp(s stamp) error {
+	names := slices.AppendSeq(slices.Clone(s.Own), maps.Keys(c.own.overrides))
+	slices.Sort(names)
+	s.Own = slices.Compact(names)
+	return fsutil.SaveJSON(c.stampFile(), s)
+}

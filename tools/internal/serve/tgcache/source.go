@@ -1,0 +1,133 @@
+// Package tgcache serves the remote sources of Terragrunt's units, by filling the cache in which Terragrunt looks before it downloads.
+//
+// Terragrunt runs a unit in DOWNLOAD_DIR/H(the unit's path)/H(the URL without query and subdirectory), and downloads nothing if the
+// version file there holds H(the query). That scheme is private, so there are two steps:
+//
+//  1. Fill runs before Terragrunt, and gives the copies that its command needs their locked packages.
+//  2. Check runs before terraform or tofu, in whichever copy Terragrunt has used. So neither a Terragrunt that was started past the
+//     shim nor one with another scheme runs an unlocked source silently.
+//
+// A copy may hold a local state, and is therefore only ever changed in place.
+package tgcache
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/url"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/terragrunt"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/serve/locate"
+	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
+)
+
+// ErrNotLocked says that Terragrunt runs a source for which the lock does not vouch. It is a reason to warn, not to stop.
+var ErrNotLocked = errors.New("the source is not locked")
+
+// Cache serves the units of one checkout.
+type Cache struct {
+	Tool     provider.Tool
+	Checkout string
+	Mirror   stage.Mirror
+	Fetch    func(stage.RemoteModule) (stage.RemoteModule, error) // nil if the mirror has all archives
+	Say      func(format string, args ...any)
+}
+
+// source is the locked source of a unit.
+type source struct {
+	pkg       stage.RemoteModule
+	urlHash   string // the name of the copy
+	queryHash string // the text of its version file
+	subdir    string
+}
+
+var forcedGetters = lazyregexp.New(`^((?:[A-Za-z0-9]+::)*)(?s:(.*))$`)
+
+// sourceOf does not repeat the source in an error, since an unlocked one may have credentials.
+func (c Cache) sourceOf(unit terragrunt.Unit) (source, error) {
+	address, version, isRemote := unit.RemoteSource()
+	switch {
+	case unit.Source.Unknown != "":
+		return source{}, notLocked("it depends on " + unit.Source.Unknown)
+	case !isRemote:
+		return source{}, notLocked("the unit's files name no remote source that can be locked")
+	case terragrunt.OtherRegistry(unit.Source.Text, c.Tool):
+		return source{}, notLocked("TG_TF_DEFAULT_REGISTRY_HOST selects its registry. Write that host in the source")
+	}
+	parsed, err := module.ParseSource(address, c.Tool)
+	if err != nil {
+		return source{}, notLocked(err.Error())
+	}
+	canonical := parsed.String()
+	if parsed.IsRegistry() {
+		canonical = unit.Source.Text
+	}
+	parts := forcedGetters.FindStringSubmatch(canonical)
+	u, err := url.Parse(parts[2])
+	if err != nil {
+		return source{}, notLocked("it is not a valid URL")
+	}
+	query := u.Query()
+	if parsed.IsRegistry() && !query.Has("version") {
+		return source{}, notLocked("Terragrunt selects its version. Add ?version= to the source")
+	}
+	u.RawQuery = ""
+	u.Path, _, _ = strings.Cut(u.Path, "//")
+	pkg, err := c.packageOf(parsed, version)
+	return source{
+		pkg: pkg, urlHash: locate.Hash(parts[1] + u.String()), queryHash: locate.Hash(query.Encode()), subdir: path.Clean(parsed.Subdir),
+	}, err
+}
+
+func (c Cache) packageOf(s module.Source, version string) (stage.RemoteModule, error) {
+	exact := pin.Requirement{Kind: pin.Module, Constraint: version}
+	for _, pkg := range c.Mirror.Modules {
+		if pkg.Source == s.Package && (!s.IsRegistry() || exact.Allows(pkg.Version)) {
+			return pkg, nil
+		}
+	}
+	refusal := stage.ModuleRefusal(c.Mirror.RefusedModules, s, version, c.Tool)
+	return stage.RemoteModule{}, cmp.Or(refusal, notLocked("the mirror lacks it. Run: bazel run //:providers_lock"))
+}
+
+func notLocked(reason string) error { return fmt.Errorf("%w, because %s", ErrNotLocked, reason) }
+
+func (s source) String() string {
+	if s.pkg.Version != "" {
+		return s.pkg.Source + " " + s.pkg.Version
+	}
+	return fmt.Sprintf("%s (%.12s)", s.pkg.Source, cmp.Or(s.pkg.Package.Commit, s.pkg.Package.Content))
+}
+
+// unpack verifies a package, and returns a directory below scratch with what Terragrunt would have downloaded.
+func (c Cache) unpack(pkg stage.RemoteModule, scratch string) (dir string, err error) {
+	if c.Fetch != nil {
+		if pkg, err = c.Fetch(pkg); err != nil {
+			return "", err
+		}
+	}
+	dir = filepath.Join(scratch, "package")
+	if err := module.Install(pkg.Archive, pkg.Package, dir); err != nil || pkg.Package.Subdir == "" {
+		return dir, err
+	}
+	// If a registry names a subdirectory, Terragrunt keeps only that, with files in place of links.
+	part, err := module.Folder(dir, pkg.Package.Subdir)
+	if err != nil {
+		return "", err
+	}
+	dir = filepath.Join(scratch, "part")
+	return dir, fsutil.Copy(part, dir)
+}
+
+// show returns the name of a unit for messages.
+func (c Cache) show(dir string) string {
+	return fsutil.Relative(fsutil.RealPath(c.Checkout), fsutil.RealPath(dir))
+}

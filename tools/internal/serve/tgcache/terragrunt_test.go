@@ -1,0 +1,193 @@
+package tgcache_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/serve/staleness"
+	"rules_tf_mirror/tools/internal/serve/tgcache"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+const (
+	silent   = "!tfmirror:"
+	resource = "resource \"terraform_data\" \"kept\" {}\n"
+)
+
+func net(word string) registry.Files { return registry.Files{"net/main.tf": resource + gives(word)} }
+
+func TestEveryKindOfSource(t *testing.T) {
+	t.Parallel()
+	b := newRealBed(t, provider.OpenTofu)
+	want := []string{silent}
+	for i, c := range []struct{ source, pkg, version, subdir, file string }{
+		{source: gitSource, pkg: gitPackage, file: "net/a.tf"},
+		{source: "git::https://git.acme.test/a%20b//?ref=x/y&depth=1", pkg: "git::https://git.acme.test/a%20b?ref=x/y&depth=1", file: "a.tf"},
+		{source: "git@git.acme.test:acme/a.git//net/?ref=v1", pkg: "git::ssh://git@git.acme.test/acme/a.git?ref=v1", file: "net/a.tf"},
+		{source: "git::git@git.acme.test:acme/b///", pkg: "git::ssh://git@git.acme.test/acme/b", file: "a.tf"},
+		{source: "github.com/acme/a//net?ref=v1", pkg: "git::https://github.com/acme/a.git?ref=v1", file: "net/a.tf"},
+		{source: "https://gitlab.com/acme/b//.?ref=v1", pkg: "git::https://gitlab.com/acme/b.git?ref=v1", file: "a.tf"},
+		{source: "https://files.acme.test/a.zip//net", pkg: "https://files.acme.test/a.zip", file: "net/a.tofu"},
+		{source: "tfr:///acme/a/aws?version=1.0.0", pkg: "registry.opentofu.org/acme/a/aws", version: "1.0.0", file: "a.tf"},
+		{source: "tfr:///acme/a/aws//.?version=v2.0.0", pkg: "registry.opentofu.org/acme/a/aws", version: "2.0.0", file: "a.tf"},
+		{source: "tfr://acme.test/a/b/aws//net?version=1.0.0", pkg: "acme.test/a/b/aws", version: "1.0.0", subdir: "*", file: "b/net/a.tf"},
+	} {
+		name := fmt.Sprint("unit", i)
+		b.unit(name, c.source)
+		b.lock(c.pkg, c.version, registry.Files{c.file: gives(name)}).Subdir = c.subdir
+		want = append(want, "<"+name+">")
+	}
+	if b.sh(0, "tofu version; terragrunt --version"); len(b.glob("*"+copies)) > 0 {
+		t.Error("a command that runs no unit has made copies")
+	}
+	b.shows(b.withMirror(0, "terragrunt", "run", "--all", "plan"), want...)
+	b.wasOffline()
+}
+
+func TestEveryWayToStartTerragrunt(t *testing.T) {
+	t.Parallel()
+	b := newRealBed(t, provider.Terraform)
+	b.lock(gitPackage, "", net("locked"))
+	for _, name := range []string{"path", "shell", "flag", "variable", "link", "all/link", "manager"} {
+		b.unit(name, gitSource)
+	}
+	b.unit("attribute", gitSource, "download_dir = \"${get_terragrunt_dir()}/../.downloads\"\n")
+	b.must(os.Symlink(b.top, filepath.Join(b.home, "link")))
+	b.must(os.Mkdir(filepath.Join(b.home, "manager"), 0o755))
+	// As mise does where no version is set, this one runs the first other Terragrunt on PATH.
+	testtools.WriteScript(t, filepath.Join(b.home, "manager", "terragrunt"),
+		"#!/bin/sh\n[ -z \"$AGAIN\" ] || exit 9\nfor p in $(which -a terragrunt); do [ $p = $0 ] || AGAIN=1 exec $p \"$@\"; done\n")
+
+	b.shows(b.withMirror(0, b.terragrunt, "plan", "--working-dir", "path"), "<locked>", silent)
+	b.shows(b.run(0, "sh", "-ec", b.withMirror(0, "--env=sh")+"cd shell; terragrunt plan"), "<locked>", silent)
+	for _, script := range []string{
+		"terragrunt plan --working-dir flag --download-dir ../../downloads",
+		"cd ~/link/variable; TG_DOWNLOAD_DIR=~/downloads terragrunt plan",
+		"cd attribute; terragrunt plan",
+		"cd ~/link/link; terragrunt plan",
+		"cd ~/link/all; terragrunt run --all plan",
+	} {
+		b.shows(b.sh(0, script), "<locked>", silent)
+	}
+	b.env = append(b.env, fmt.Sprintf("PATH=%[1]s/manager:%[1]s/bin:%s", b.home, os.Getenv("PATH")))
+	b.shows(b.sh(0, "cd manager; terragrunt plan"), "<locked>", silent)
+	b.env = append(b.env, "PATH="+b.home)
+	b.withMirror(127, "terragrunt", "plan")
+	b.wasOffline()
+}
+
+func TestLocalStateSurvivesPulls(t *testing.T) {
+	t.Parallel()
+	for _, tool := range []provider.Tool{provider.Terraform, provider.OpenTofu} {
+		t.Run(string(tool), func(t *testing.T) {
+			b := newRealBed(t, tool)
+			b.unit("app", gitSource)
+			b.write("app/shadowed.tf", gives("unit"))
+			b.lock(gitPackage, "", registry.Files{"net/main.tf": resource, "net/first.tf": gives("first"), "net/shadowed.tf": ""})
+			oldShell := b.withMirror(0, "--env=sh")
+			const apply = "cd app; terragrunt apply -auto-approve >&2; terragrunt output > ../outputs"
+			b.shows(b.sh(0, apply), "1 added", "<first>", "<unit>", silent)
+
+			b.unit("app", gitSource+".1")
+			b.must(os.Remove(b.path("app/shadowed.tf")))
+			b.lock(gitPackage+".1", "", registry.Files{
+				"net/main.tf": resource, "net/shadowed.tf": gives("second"), "net/terraform.tfstate": `{"version": 4}`,
+			})
+			b.shows(b.run(1, "sh", "-ec", oldShell+apply), staleness.ErrStale.Error())
+			b.shows(b.sh(0, apply), "0 added, 0 changed, 0 destroyed")
+			b.shows(fsutil.Load(b.path("outputs")), "<second>", "!<first>", "!<unit>")
+
+			oldShell = b.withMirror(0, "--env=sh")
+			b.lock(gitPackage+".1", "", net("third")) // as after the upgrade of a branch
+			b.shows(b.sh(0, "cd app; terragrunt plan"), "<third>", "!to add")
+			b.shows(b.run(0, "sh", "-ec", oldShell+"cd app; terragrunt run --no-auto-init -- state list"), "terraform_data.kept")
+			b.expect(b.copyOf("app"), net("third"))
+			b.wasOffline()
+		})
+	}
+}
+
+func TestOutputsOfADependency(t *testing.T) {
+	t.Parallel()
+	b := newRealBed(t, provider.Terraform)
+	const state = `remote_state {
+  backend  = "local"
+  generate = { path = "backend.tf", if_exists = "overwrite" }
+  config   = { path = "${get_terragrunt_dir()}/.state" }
+}
+`
+	b.unit("db", gitSource, state)
+	b.unit("app", gitSource, state, dependsOn("../db"), "inputs = { a = dependency.d.outputs.first }\n")
+	lock := func(word string) {
+		b.lock(gitPackage, "", registry.Files{"net/main.tf": gives(word), "net/backend.tf": "terraform {\n  backend \"http\" {}\n}\n"})
+	}
+	lock("first")
+	b.sh(0, "cd db; terragrunt apply -auto-approve")
+	lock("second")
+	b.shows(b.sh(0, "cd app; terragrunt plan"), "<second>", "!warning")
+	b.shows(b.sh(0, "rm -r db/.terragrunt-cache; cd app; terragrunt plan"), "<second>", silent) // in a temporary directory
+	b.wasOffline()
+}
+
+func TestTerragruntsOwnDownloads(t *testing.T) {
+	t.Parallel()
+	b := newRealBed(t, provider.Terraform)
+	b.lock(gitPackage, "", net("locked"))
+	b.tag("v1", net("locked"))
+	b.unit("app", gitSource, generates("more.tf", "overwrite", gives("generated")))
+	b.shows(b.sh(0, "cd app; $UNSHIMMED apply -auto-approve"), "<locked>", "<generated>", silent)
+
+	b.write("hooked.tf", gives("hooked"))
+	b.write("hooked/terragrunt.hcl", hookedUnit)
+	b.shows(b.sh(0, "cd hooked; terragrunt plan"), "<locked>", "<hooked>", silent)
+
+	notLocked := tgcache.ErrNotLocked.Error()
+	b.tag("v1.1", registry.Files{"net/main.tf": resource, "net/trial.tf": gives("trial")})
+	b.write("local/net/main.tf", gives("local"))
+	b.shows(b.sh(0, "cd app; terragrunt plan --source '"+gitSource+".1'"), "<trial>", notLocked)
+	b.shows(b.sh(0, "cd app; terragrunt plan --source ../local//net"), "<local>", notLocked)
+	b.sh(0, "cd app; terragrunt plan -detailed-exitcode")
+
+	b.tag("v1", net("moved"))
+	b.unit("new", gitSource)
+	b.shows(b.sh(1, "cd new; $UNSHIMMED plan"), tgcache.ErrRefilled.Error(), "!<moved>", "!--source-update")
+	b.shows(b.sh(0, "cd new; $UNSHIMMED plan"), "<locked>", silent)
+	b.shows(b.sh(1, "cd new; terragrunt plan --source-update"), tgcache.ErrRefilled.Error(), "!<moved>")
+
+	b.unit("new", gitSource+".1")
+	b.shows(b.sh(0, "cd new; terragrunt plan"), "<trial>", notLocked, "//:providers_lock")
+}
+
+// fetchingBazel stands for a Bazel that can fetch one repository, once.
+const fetchingBazel = `#!/bin/sh
+for arg; do case $arg in --build_event_json_file=*) : > "${arg#*=}";; esac; done
+mv "$HOME/unfetched" "$HOME/external/used"
+`
+
+func TestOnDemand(t *testing.T) {
+	t.Parallel()
+	b := newRealBed(t, provider.Terraform)
+	b.isOnDemand = true
+	b.unit("live/a", gitSource)
+	b.unit("live/b", gitSource)
+	b.unit("other", gitSource+".1")
+	pkg := b.lock(gitPackage, "", net("locked"))
+	type object = map[string]any
+	b.must(fsutil.SaveJSON(b.home+"/execroot/index.json", object{"deferred": object{"modules": []object{
+		{"source": gitPackage, "package": pkg, "repository": "used"}, {"source": gitPackage + ".1", "repository": "unused"},
+	}}}))
+	b.must(fsutil.SaveJSON(b.home+"/unfetched/package.json", object{"archive": "../../" + pkg.SHA256, "package": pkg}))
+	b.must(os.Mkdir(b.home+"/external", 0o755))
+	testtools.WriteScript(t, b.home+"/bazel", fetchingBazel)
+	b.env = append(b.env, "BAZEL="+b.home+"/bazel")
+	if output := b.sh(0, "cd live; terragrunt run --all plan"); strings.Count(output, "<locked>") != 2 {
+		t.Errorf("want two plans:\n%s", output)
+	}
+	b.wasOffline()
+}
