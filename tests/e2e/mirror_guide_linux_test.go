@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"rules_tf_mirror/tests/bazelregistry"
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tests/workspace"
@@ -40,7 +41,10 @@ func TestMirrorGuide(t *testing.T) {
 	modules := p.serveBazelModules()
 	follow(p, 0)
 	checkRecordCommand(p)
-	p.pass("build", "--lockfile_mode=error", "@tf_toolchains//:with_mirror")
+	p.pass("build", "--lockfile_mode=error", "@tf_toolchains//:with_mirror", syncTarget)
+	if strings.Contains(p.lockfile(), bazelregistry.KotlinExtension) {
+		t.Error("the lock target has loaded the toolchain of another language")
+	}
 	steps := p.workflowSteps(snippets(t, guide, "(?s)```yaml\n(.*?)```")[0])
 	upgrade := checkUpgradeJob(p, modules, steps)
 

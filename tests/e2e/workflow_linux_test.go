@@ -133,6 +133,12 @@ func checkUntrustedLockfiles(job *project, check string) {
 		_, err := os.Stat(mark)
 		return err == nil
 	}
+	// The lock target resolves no toolchain, but Bazel loads the execution platforms for every target.
+	job.must(job.ws.Append("MODULE.bazel", `bazel_dep(name = "rules_kotlin", version = "1.9.6")
+use_repo(use_extension("@rules_kotlin//:extensions.bzl", "kotlin"), "kotlin_toolchains")
+register_execution_platforms("@kotlin_toolchains//:all")
+`))
+	job.pass("build", "//:providers_lock")
 	job.editLockfile(func(lock, _ map[string]any) {
 		entry := lock["moduleExtensions"].(map[string]any)[bazelregistry.KotlinExtension].(map[string]any)["general"].(map[string]any)
 		entry["generatedRepoSpecs"] = map[string]any{"kotlin_toolchains": map[string]any{

@@ -220,22 +220,3 @@ func TestDefs(t *testing.T) {
 		}
 	}
 }
-
-// The check of a lock target that lists its roots, or none, loads no registered toolchain.
-func TestOnlyPatternsResolveToolchains(t *testing.T) {
-	t.Parallel()
-	i := fakebazel.NewInterpreter(moduleRoot)
-	globals, err := i.Load("//tf/private/rules:lock.bzl")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for requirements, want := range map[string]bool{"": false, ". live/prod": false, "...": true, "live/prod modules/...": true} {
-		var paths l
-		for path := range strings.FieldsSeq(requirements) {
-			paths = append(paths, path)
-		}
-		if probe, err := i.Call(globals["_toolchain_probe"], paths); err != nil || (probe != nil) != want {
-			t.Errorf("requirements %q: got %v, %v; want a probe: %v", requirements, probe, err, want)
-		}
-	}
-}

@@ -1,7 +1,7 @@
 """The hub: the one repository that users name. It holds labels of packages, so it fetches none of them."""
 
 load(":build_file.bzl", "MANUAL", "by_platform", "constraint_values", "no_match", "target_text", "toolchain")
-load(":hub_tools.bzl", "extra_blocks", "tool_blocks")
+load(":hub_tools.bzl", "extra_blocks", "program_blocks", "tool_blocks")
 load(":repo_metadata.bzl", "repo_metadata")
 
 visibility(["//tf/..."])
@@ -99,6 +99,7 @@ def hub_build(description):
 
     # The index of the rules is an input of every test, so it must not change with each new directory.
     selected_for_rules = [{key: entry[key] for key in ["constraint", "source", "version"]} for entry in description["selected"]]
+    blocks += program_blocks(description["tool"], description["versions"], description["programs"])
     for extra in description["extras"]:
         blocks += extra_blocks(extra)
     if description["docs_config"]:
@@ -168,7 +169,7 @@ def hub_build(description):
             Label("//tf/private/rules:mirror.bzl"),
         ),
         'load("{}", "tf_command", "tf_tool")'.format(Label("//tf/private/rules:tool_rules.bzl")),
-        'load("{}", "tf_with_mirror")'.format(Label("//tf/private/rules:with_mirror.bzl")),
+        'load("{}", "tf_program", "tf_with_mirror")'.format(Label("//tf/private/rules:with_mirror.bzl")),
         'package(default_visibility = ["//visibility:public"])',
         'exports_files(["config.bzl", "manifest.json", "modules.json"])',
         by_platform("mirror", {platform: ":mirror_" + platform for platform in platforms}, no_mirror),
@@ -181,7 +182,7 @@ def hub_build(description):
             serve_modules = serves_modules,
             serve_units = description.get("manifest", {}).get("serve_units"),
             tags = MANUAL,
-            tool = ":" + description["tool"],
+            tool = ":program",
         ),
     ] + tool_blocks(description["tool"], description["versions"], description["programs"]) + blocks) + "\n"
 

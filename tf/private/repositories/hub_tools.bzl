@@ -13,6 +13,13 @@ _EXTRAS = {
     "tflint": ("tflint_toolchain_type", "tflint.hcl"),
 }
 
+def _versions_by_flag(versions):
+    """The flag //tf:version names a version as people write it, or as it was selected."""
+    return {"": versions[0][1]} | {selected: selected for _, selected in versions} | dict(versions)
+
+def _no_version(tool, versions):
+    return _NO_VERSION.format(tool, ", ".join([written for written, _ in versions if written]) or "none")
+
 def tool_blocks(tool, versions, programs):
     """Targets for terraform or tofu.
 
@@ -45,10 +52,7 @@ def tool_blocks(tool, versions, programs):
             blocks.append(by_platform(name, targets, otherwise, tags))
         if version and version == first:
             blocks.append(target_text("alias", name = tool, actual = repr(":" + name), tags = tags))
-
-    # By the flag //tf:version, rules get each version by what people write, and by what was selected for it.
-    flags = {"": first} | {selected: selected for _, selected in versions} | dict(versions)
-    for flag, version in flags.items():
+    for flag, version in _versions_by_flag(versions).items():
         blocks.append(target_text(
             "config_setting",
             name = "is_version_" + version_name(flag),
@@ -58,10 +62,37 @@ def tool_blocks(tool, versions, programs):
             target = "/".join([part for part in [":" + tool, version, platform] if part])
             name = "_".join([part for part in ["toolchain_tool", version_name(flag), platform] if part])
             blocks += toolchain(name, "toolchain_type", target, platform, flag)
-    missing = _NO_VERSION.format(tool, ", ".join([written for written, _ in versions if written]) or "none")
-    blocks.append(target_text("tf_tool", name = "no_tool", missing = missing, tags = MANUAL, tool = tool))
+    blocks.append(target_text("tf_tool", name = "no_tool", missing = _no_version(tool, versions), tags = MANUAL, tool = tool))
     blocks += toolchain("zz_no_tool", "toolchain_type", ":no_tool")
     return blocks + [target_text("tf_command", name = "fmt", command = "format", tags = MANUAL, tool = ":" + tool)]
+
+def program_blocks(tool, versions, programs):
+    """The target `program`: the terraform or tofu that toolchain resolution would give, chosen by `select`.
+
+    Args:
+        tool: `terraform` or `tofu`.
+        versions: as `tool_blocks` takes them.
+        programs: as `hub_build` takes them.
+
+    Returns:
+        Blocks of the BUILD file.
+    """
+    blocks = [target_text("tf_program", name = "no_program", missing = _no_version(tool, versions), tags = MANUAL, tool = tool)]
+    for version, found in programs.items():
+        name = "program/" + version_name(version)
+        for platform, program in found.items():
+            target = "{}/{}".format(name, platform) if platform else name
+            blocks.append(target_text("tf_program", name = target, tags = MANUAL, tool = tool, version = version, **program))
+        if version:
+            targets = {platform: ":{}/{}".format(name, platform) for platform in found}
+            otherwise = no_match(tool, found.keys(), "/".join([tool, version, found.keys()[0]]))
+            blocks.append(by_platform(name, targets, otherwise, MANUAL))
+    branches = {
+        ":is_version_" + version_name(flag): ":program/" + version_name(version)
+        for flag, version in _versions_by_flag(versions).items()
+    }
+    actual = "select({})".format(repr(branches | {"//conditions:default": ":no_program"}))
+    return blocks + [target_text("alias", name = "program", actual = actual, tags = MANUAL)]
 
 def extra_blocks(extra):
     """Targets for tflint or terraform-docs.

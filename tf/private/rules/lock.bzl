@@ -22,13 +22,6 @@ def _below_package(ctx, attribute, path):
 def _is_pattern(requirement):
     return requirement.rpartition("/")[2] == "..."
 
-def _toolchain_probe(requirements):
-    """A target with a pattern is run in place of sync, so it has to complete MODULE.bazel.lock as sync does; see toolchain_probe.bzl.
-
-    No other target does so, because its check would then load every registered toolchain too.
-    """
-    return Label("//tf:sync") if any([_is_pattern(path) for path in requirements]) else None
-
 def _lock_file(requirement):
     """The path of a root module's dependency lock. A single file stands for its directory. The helper expands a pattern."""
     if requirement.endswith((".tf", ".tf.json", ".tofu", ".tofu.json")):
@@ -75,7 +68,6 @@ providers_lock = rule(
         "mirror_json": attr.string(doc = "Path of the file to gather into, below the package's directory."),
         "requirements": attr.string_list(doc = "Paths of root modules, or patterns, below the package's directory."),
         "_helper": HOST_HELPER,
-        "_toolchain_probe": attr.label(default = _toolchain_probe),
     } | DEPRECATED_LOCK_ATTRS,
     doc = "Verifies the providers of a manifest; see `tf_providers_lock` in //tf:defs.bzl.",
     executable = True,

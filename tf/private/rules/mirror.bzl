@@ -150,6 +150,10 @@ tf_mirror = rule(
 def _is_large(entry):
     return entry.rpartition(":")[0].rpartition("/")[2] in _LARGE
 
+def _large_last(packages):
+    """Bazel fetches the last dependency first. So the small packages are unpacked beside a large one, and not before it."""
+    return dict(sorted(packages.items(), key = lambda item: _is_large(item[1])))
+
 def tf_available_mirror(name, packages = {}, modules = {}, **kwargs):
     """A `tf_mirror` with only those packages that the depending target needs.
 
@@ -160,9 +164,7 @@ def tf_available_mirror(name, packages = {}, modules = {}, **kwargs):
         **kwargs: for `tf_mirror`.
     """
     needed_packages, needed_modules = [], {}
-
-    # Bazel fetches the last dependency first. So the small packages are unpacked beside a large one, and not before it.
-    for label, entry in sorted(packages.items(), key = lambda item: _is_large(item[1])):
+    for label, entry in _large_last(packages).items():
         needed_packages = needed_packages + if_needed([entry.lower(), entry.rpartition(":")[0]], [label], [])
     for label, description in modules.items():
         module = json.decode(description)
@@ -194,7 +196,7 @@ def tf_served_mirror(name, packages = {}, modules = {}, module_facts = "{}", che
         checksums = checksums,
         deferred = if_on_demand(json.encode(deferred), ""),
         modules = if_on_demand({}, modules),
-        packages = if_on_demand([], packages.keys()),
+        packages = if_on_demand([], _large_last(packages).keys()),
         **kwargs
     )
 

@@ -1,7 +1,6 @@
 """The rule behind //tf:sync."""
 
 load("//tf/private:facts.bzl", "EXTENSION_ID")
-load("//tf/private:toolchain_probe.bzl", "TOOLCHAIN_PROBE")
 load(":launcher.bzl", "HOST_HELPER", "launcher", "runfile")
 
 visibility(["//tf/..."])
@@ -16,11 +15,11 @@ def _sync_impl(ctx):
 sync = rule(
     implementation = _sync_impl,
     attrs = {
+        "probe": attr.label(doc = "A `toolchain_probe`, to have Bazel load all registered toolchains first."),
         "_helper": HOST_HELPER,
         "_manifest": attr.label(allow_single_file = True, default = Label("@tf_toolchains//:manifest.json")),
         "_modules": attr.label(allow_single_file = True, default = Label("@tf_toolchains//:modules.json")),
     },
-    doc = "Runs `tfmirror sync` in the workspace. It needs no provider, and loads only the packages of registered toolchains.",
+    doc = "Runs `tfmirror sync` in the workspace. It needs no provider.",
     executable = True,
-    toolchains = [TOOLCHAIN_PROBE],
 )

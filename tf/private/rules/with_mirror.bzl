@@ -1,15 +1,32 @@
-"""The rule behind @tf_toolchains//:with_mirror."""
+"""The rules behind @tf_toolchains//:with_mirror.
+
+They request no toolchain. To resolve one, Bazel would fetch and load those of all languages, in every CI job.
+"""
 
 load(":fast_plans.bzl", "FAST_PLANS", "FastPlansInfo")
-load(":launcher.bzl", "HELPER_TOOLCHAIN", "launcher", "runfile")
+load(":launcher.bzl", "HOST_HELPER", "launcher", "runfile")
 load(":mirror.bzl", "ArchivesInfo")
 load(":providers.bzl", "TfMirrorInfo", "TfToolInfo")
 load(":version.bzl", "VersionInfo")
 
 visibility("public")  # loaded by generated repositories
 
+def _tf_program_impl(ctx):
+    return TfToolInfo(file = ctx.file.program, files = {}, name = ctx.attr.tool, problem = ctx.attr.missing, version = ctx.attr.version)
+
+tf_program = rule(
+    implementation = _tf_program_impl,
+    attrs = {
+        "missing": attr.string(),
+        "program": attr.label(allow_single_file = True),
+        "tool": attr.string(),
+        "version": attr.string(),
+    },
+    doc = "A `tf_tool` without a launcher.",
+)
+
 def _tf_with_mirror_impl(ctx):
-    helper = ctx.toolchains[HELPER_TOOLCHAIN].tfmirror
+    helper = ctx.file._helper
     tool = ctx.attr.tool[TfToolInfo]
     if tool.problem:
         return launcher(ctx, helper, {"run": {"problem": tool.problem}}, [])
@@ -49,9 +66,9 @@ tf_with_mirror = rule(
         "serve_units": attr.bool(),
         "tool": attr.label(mandatory = True, providers = [TfToolInfo]),
         "_fast_plans": FAST_PLANS,
+        "_helper": HOST_HELPER,
         "_version": attr.label(default = Label("//tf:version")),
     },
     doc = "Runs any command with the tool on PATH, and with the mirror as the only source of providers.",
     executable = True,
-    toolchains = [HELPER_TOOLCHAIN],
 )
