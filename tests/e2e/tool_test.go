@@ -91,6 +91,10 @@ tf_root_module(name = "new", backend = {"local": {"path": "new"}}, module = ":li
 			t.Errorf("%v prints %q, want %s", args, out, c.want)
 		}
 	}
+	served := p.pass("run", "--@rules_tf_mirror//tf:version=1.10.5", "@tf_toolchains//:with_mirror", "--", "terraform", "version")
+	if !strings.Contains(served.Stdout, "terraform v1.10.5") {
+		t.Errorf("with_mirror does not follow the flag: %s", served)
+	}
 	p.replace("live/BUILD.bazel", `version = "1.10.5"`, `version = "1.2.3"`)
 	p.fail([]string{"terraform version is unavailable", "~> 1.9.0, 1.10.5, ~> 1.11.0"}, "run", "//live:new")
 	p.replace("live/BUILD.bazel", `backend = {"local": {"path": "old"}}, `, "")

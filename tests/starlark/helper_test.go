@@ -118,11 +118,11 @@ func TestHelperOfRelease(t *testing.T) {
 	}, ctx.Downloads)
 
 	for host, want := range map[fakebazel.Host][]string{
-		linux:                               {"tfmirror_host", "tfmirror_toolchains", "tfmirror_windows_amd64"},
-		{Name: "windows 11", Arch: "amd64"}: {"tfmirror_host", "tfmirror_linux_amd64", "tfmirror_toolchains"},
+		linux:                               {"tfmirror_host", "tfmirror_optional", "tfmirror_toolchains", "tfmirror_windows_amd64"},
+		{Name: "windows 11", Arch: "amd64"}: {"tfmirror_host", "tfmirror_linux_amd64", "tfmirror_optional", "tfmirror_toolchains"},
 		// There is none for this one, so it is built.
 		{Name: "mac os x", Arch: "aarch64"}: {
-			"tfmirror_host", "tfmirror_linux_amd64", "tfmirror_toolchains", "tfmirror_windows_amd64",
+			"tfmirror_host", "tfmirror_linux_amd64", "tfmirror_optional", "tfmirror_toolchains", "tfmirror_windows_amd64",
 		},
 	} {
 		_, repositories, err := helperRepos(t, host, prebuilt)

@@ -185,7 +185,7 @@ func TestFetchByHelper(t *testing.T) {
 		}
 		same(t, name, tc.urls, ctx.Downloads[0].URLs)
 		if !tc.helped {
-			same(t, name+": touched", 0, len(ctx.Fetched))
+			same(t, name+": touched", false, slices.Contains(ctx.Fetched, helperLabel))
 			continue
 		}
 		same(

@@ -115,7 +115,7 @@ func newRootCommand(env *environment) *cobra.Command {
 		newRootsCommand(env),
 		newFetchCommand(env), newGatherCommand(env), newHashCommand(env), newInstallCommand(env), newLockCommand(env),
 		newModuleCommand(env), newParseCommand(env), newResolveCommand(env), newRunCommand(env), newStageCommand(), newToolCommand(env),
-		newPackCommand(), newSchemaCommand(),
+		newPackCommand(), newSchemaCommand(), newExtractCommand(),
 		newSyncCommand(env), newWithMirrorCommand(env),
 		newUndoCommand(env),
 	)

@@ -174,12 +174,13 @@ type Label string
 
 // Labels of the module and of its helper, as Bazel 8 and later write them for a dependent root module.
 var repositories = map[string]string{
-	"":               "@@rules_tf_mirror+",
-	"@tfmirror_host": "@@rules_tf_mirror++tfmirror+tfmirror_host",
-	"@platforms":     "@@platforms",
-	"@tf_toolchains": "@@rules_tf_mirror++tf_repositories+tf_toolchains",
-	"@bazel_tools":   "@@bazel_tools",
-	"@@":             "@@",
+	"":                   "@@rules_tf_mirror+",
+	"@tfmirror_host":     "@@rules_tf_mirror++tfmirror+tfmirror_host",
+	"@tfmirror_optional": "@@rules_tf_mirror++tfmirror+tfmirror_optional",
+	"@platforms":         "@@platforms",
+	"@tf_toolchains":     "@@rules_tf_mirror++tf_repositories+tf_toolchains",
+	"@bazel_tools":       "@@bazel_tools",
+	"@@":                 "@@",
 }
 
 func newLabel(a Args) (any, error) {

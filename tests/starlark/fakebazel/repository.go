@@ -25,10 +25,14 @@ type RepositoryContext struct {
 	Which     map[string]string                          // the programs on PATH
 }
 
+// OptionalHelper is the file that a repository may use if it exists.
+const OptionalHelper = "/output_base/external/tfmirror_optional/tfmirror"
+
 // NewRepositoryContext returns a context for the fetch of a repository.
 func NewRepositoryContext(r Repository, host Host, environ map[string]any) *RepositoryContext {
 	c := &RepositoryContext{Context: newContext("/output_base/external/" + r.Name), Which: map[string]string{}}
 	c.addCommon(host, environ)
+	c.Labels[repositories["@tfmirror_optional"]+"//:BUILD.bazel"] = path.Join(path.Dir(OptionalHelper), "BUILD.bazel")
 	c.Members["attr"] = ToStarlark(r.all)
 	c.Members["workspace_root"] = filePath{c.Files, "/ws"}
 	c.method("download", "url output sha256? executable? allow_fail? auth?", func(a Args) (any, error) {

@@ -1,6 +1,7 @@
 """The extension `tfmirror`. It has the helper program, for this machine and for machines that run tests.
 
     @tfmirror_host//:tfmirror    for the machine that Bazel runs on
+    @tfmirror_optional           the same, but only if it needs no download and no build
     @tfmirror_toolchains//:all   for all platforms that there is one for
 
 A release has prebuilt ones. On other systems, and in git, the helper is built from source, and with
@@ -11,6 +12,7 @@ load("//tf/private:host.bzl", "host_platform")
 load("//tf/private:prebuilt.bzl", "PREBUILT")
 load("//tf/private/repositories:build_file.bzl", "constraint_values", "target_text", "toolchain")
 load("//tf/private/repositories:helper_repo.bzl", "binary_repo", "local_binary_repo", "source_repo")
+load("//tf/private/repositories:optional_helper_repo.bzl", "optional_helper_repo")
 load("//tf/private/repositories:repo_metadata.bzl", "repo_metadata")
 load(":helper_tags.bzl", "cached", "local")
 
@@ -65,7 +67,10 @@ def _tfmirror_impl(module_ctx):
     host = host_platform(module_ctx.os)
     toolchains = {}
     compiled = _compiled_helpers(_cached_tag(module_ctx.modules, host), host)
-    for platform, helper in (compiled | PREBUILT | _local_binaries(module_ctx.modules, host)).items():
+    helpers = compiled | PREBUILT | _local_binaries(module_ctx.modules, host)
+    identity = {name: value for name, value in helpers[host].items() if name in ["binary", "sha256", "sources"]}
+    optional_helper_repo(name = "tfmirror_optional", platform = host, **identity)
+    for platform, helper in helpers.items():
         name = "tfmirror_host" if platform == host else "tfmirror_" + platform
         if "binary" in helper:
             local_binary_repo(name = name, platform = platform, runs_here = platform == host, **helper)

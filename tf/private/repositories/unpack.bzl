@@ -1,4 +1,4 @@
-"""Unpacks the archive of a provider or tool. Bazel does it, after a check of the names in the zip.
+"""Unpacks the archive of a provider or tool. The helper or Bazel does it, after a check of the names in the zip.
 
 Some Bazel releases (7.7.1) write an entry wherever its name leads. So the table of contents at the end of the
 file is read here, and whatever Bazel could read in another way is refused. A file is a string with one
@@ -15,6 +15,9 @@ Report this to the publisher, and choose another version."""
 
 # The end of the archive, with its table of contents. `unpack` leaves it, except on Windows.
 TAIL = "package.zip.tail"
+
+# A file that never changes, because Bazel 7 watches it: a new helper must not fetch the packages again.
+_BESIDE_HELPER = Label("@tfmirror_optional//:BUILD.bazel")
 
 _TAIL_BYTES = 1024 * 1024
 
@@ -71,6 +74,16 @@ def _run(repository_ctx, arguments):
         fail("cannot unpack the package: {} failed: {}".format(arguments[0], result.stderr.strip()))
     return result.stdout
 
+def _extract_with_helper(repository_ctx, directory, program):
+    """Whether the helper has unpacked the archive. It is faster than Bazel, but may be absent, and takes only ordinary archives."""
+    helper = repository_ctx.path(_BESIDE_HELPER).dirname.get_child("tfmirror")
+    if not helper.exists:
+        return False
+    flags = ["--provider"] if program.startswith("terraform-provider-") else []
+    if repository_ctx.execute([helper, "extract"] + flags + [ARCHIVE, directory]).return_code != 0:
+        repository_ctx.delete(directory)
+    return repository_ctx.path(directory).exists
+
 def unpack(repository_ctx, directory, program, exact = False):
     """Unpacks the package in `ARCHIVE`, and removes that file.
 
@@ -93,7 +106,8 @@ def unpack(repository_ctx, directory, program, exact = False):
     problem = zip_problem(tail, size)
     if problem:
         return problem
-    repository_ctx.extract(ARCHIVE, output = directory)
+    if windows or not _extract_with_helper(repository_ctx, directory, program):
+        repository_ctx.extract(ARCHIVE, output = directory)
     repository_ctx.delete(ARCHIVE)
     files = repository_ctx.path(directory).readdir()
     programs = [
