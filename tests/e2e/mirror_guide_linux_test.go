@@ -64,6 +64,7 @@ func TestMirrorGuide(t *testing.T) {
 		t.Errorf("want a plan with 1 to add:\n%s", plan)
 	}
 	checkAtlantis(job)
+	checkMatrix(job)
 	if requests := modules.Requests(); len(requests) > 0 {
 		t.Errorf("the job has requested Bazel's modules: %q", requests)
 	}
@@ -72,6 +73,19 @@ func TestMirrorGuide(t *testing.T) {
 	follow(job, 1)
 	checkUntrustedLockfiles(job, steps[0])
 	p.wantSilence()
+}
+
+// checkMatrix runs the steps that the CI guide adds to the workflow.
+func checkMatrix(job *project) {
+	page := string(readFile(job.t, moduleDir, "docs", "guides", "ci.md"))
+	added := snippets(job.t, page, "(?s)## Plan one directory in each job.*?```yaml\n(.*?)```")[0]
+	fill, plan, _ := strings.Cut(added, "  plan:\n")
+	steps := slices.Concat(job.workflowSteps("jobs:\n  validate:\n    steps:\n"+fill), job.workflowSteps("jobs:\n  plan:\n"+plan))
+	job.must(os.RemoveAll(job.ws.Path("live/.terraform")))
+	variables := fmt.Sprintf("export DIR=live BAZEL='%s'", job.ws.Bazel)
+	if out := job.runSteps("pull_request", slices.Insert(steps, 0, variables)...); !strings.Contains(out, "1 to add") {
+		job.t.Errorf("the matrix does not plan:\n%s", out)
+	}
 }
 
 // checkAtlantis runs the steps of the workflow as Atlantis does: a variable gets all output of its command, and the built-in steps run
