@@ -11,7 +11,10 @@ import (
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/serve/served"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 const patternRule = `tf_providers_lock(
@@ -121,8 +124,8 @@ func (w *team) expectAtInit(dir, constraint string, want ...string) {
 	c, err := provider.ParseConstraint(constraint)
 	w.must(err)
 	w.must(os.MkdirAll(w.path(dir), 0o755))
-	locked := served.Modules{Tool: provider.Terraform, Workspace: w.dir, Mirror: w.staged(dir, "tf").Mirror}
-	if diff := cmp.Diff(want, locked.ProviderPins(w.path(dir), map[provider.Address]provider.Constraint{a: c})[a]); diff != "" {
+	locked := served.For(locate.Find(fsutil.RealPath(w.path(dir)), w.dir, ""), w.staged(dir, "tf").Mirror, provider.Terraform)
+	if diff := cmp.Diff(want, locked.Provider(pin.OfProvider(a, c), true).Locked); diff != "" {
 		w.Errorf("%s (-want +got):\n%s%s", dir, diff, w.read("providers.json"))
 	}
 }

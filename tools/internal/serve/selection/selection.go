@@ -1,26 +1,60 @@
-// Package selection decides which version of a provider a directory gets. It reads no file.
+// Package selection decides which version a directory gets of a provider or of a registry's module. It reads no file.
+//
+// A directory gets what a new checkout of the same files would, which is the first of these:
+//
+//  1. The version in a lock file that is the user's: the directory's own, or else that of a unit's local source.
+//  2. The version that the lock has for the directory.
+//  3. That of the lock's entry with the same constraint.
+//  4. That of an allowed entry which the user wrote.
+//  5. The newest allowed one in the mirror.
+//
+// The last three are for a directory that the lock does not know, such as a test's temporary copy. They can change when another
+// directory is upgraded, so a version that such a directory already has stays while it is in the mirror.
 package selection
 
-import "rules_tf_mirror/tools/internal/mirror/pin"
+import (
+	"cmp"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/mirror/pin"
+)
 
 // Facts are what is known about one requirement of a directory.
 type Facts struct {
-	Required  pin.Requirement
-	Mirrored  []string // the versions that have a package
-	Locked    []string // the version that the lock has for the directory; several if its roots disagree
-	Present   string   // the version in its .terraform.lock.hcl
-	IsUpgrade bool     // the command has -upgrade
+	Required pin.Requirement
+	Mirrored []string // the versions that have a package
+	Locked   []string // the version that the lock has for the directory; several if its roots disagree
+	Matching string   // the version of the entry with the required constraint
+	Listed   []string // those of the entries that the user wrote
+
+	Present   string // the version in the directory's lock file, or of its copy of the module
+	Owner     Owner  // of that file
+	OfSource  string // the version in the tracked lock file of a unit's local source
+	IsUpgrade bool   // the command is init -upgrade or get -update
 }
+
+// Owner says whose a lock file is.
+type Owner int
+
+// The values of Owner.
+const (
+	Cache   Owner = iota // Git does not track the file, so a new checkout lacks it
+	User                 // Git tracks it, or provider_locks names it
+	Unknown              // Git gives no answer
+)
 
 // Reason says why a version was selected.
 type Reason int
 
 // The values of Reason.
 const (
-	Newest   Reason = iota // of the allowed ones in the mirror
-	LockFile               // .terraform.lock.hcl has it, even if the constraint or the mirror does not
-	Locked                 // the lock has it for this directory
-	Disputed               // it is the newest, because the roots of the directory have different ones
+	LockFile   Reason = iota // the lock file has it, even if the constraint or the mirror does not
+	Upgraded                 // it is the newest allowed one, for a lock file of the user's, in which Git shows the change
+	SourceFile               // the lock file of the unit's source has it
+	Locked                   // the lock has it for this directory, even if the mirror has no package
+	Disputed                 // it is the newest allowed one, because the roots of the directory have different ones
+	Unrecorded               // the lock does not know the directory
+	Retained                 // likewise, and the directory has it already
 )
 
 // Choice is a selected version, which is empty if the mirror has no allowed one.
@@ -29,18 +63,50 @@ type Choice struct {
 	Reason  Reason
 }
 
-// Select returns the version of a requirement. Fetching, linking and advice all use this result.
+// Select returns the version of a requirement. Fetching, linking, refreshing and advice all use this result.
 func Select(f Facts) Choice {
+	fresh := Fresh(f)
+	switch {
+	case f.IsUpgrade && f.Owner == User:
+		return Choice{f.Required.Newest(f.Mirrored), Upgraded}
+	case f.IsUpgrade, f.Present == "":
+		return fresh
+	case f.Owner != Cache, fresh.Reason == Disputed:
+		return Choice{f.Present, LockFile}
+	case fresh.Reason == Unrecorded && slices.Contains(f.Allowed(), f.Present):
+		return Choice{f.Present, Retained}
+	}
+	return fresh
+}
+
+// Fresh returns what the directory would get without a lock file or a copy.
+func Fresh(f Facts) Choice {
 	newest := f.Required.Newest(f.Mirrored)
 	switch {
-	case f.IsUpgrade:
-		return Choice{newest, Newest}
-	case f.Present != "":
-		return Choice{f.Present, LockFile}
-	case len(f.Locked) > 1:
-		return Choice{newest, Disputed}
+	case f.OfSource != "":
+		return Choice{f.OfSource, SourceFile}
 	case len(f.Locked) == 1:
 		return Choice{f.Locked[0], Locked}
+	case len(f.Locked) > 1:
+		return Choice{newest, Disputed}
 	}
-	return Choice{newest, Newest}
+	return Choice{cmp.Or(f.Matching, f.Required.Newest(f.Listed), newest), Unrecorded}
+}
+
+// Allowed returns the mirrored versions that meet the constraint.
+func (f Facts) Allowed() []string {
+	return slices.DeleteFunc(slices.Clone(f.Mirrored), func(version string) bool { return !f.Required.Allows(version) })
+}
+
+// IsGuess reports whether a choice was one of several, among which the lock could not decide.
+func (f Facts) IsGuess(c Choice) bool { return c.Reason == Unrecorded && len(f.Allowed()) > 1 }
+
+// Departure returns the version that a new checkout would get, if a choice may be another one only because of the directory's past.
+func (f Facts) Departure(c Choice) (version string, departs bool) {
+	fresh := Fresh(f)
+	isOverruled := f.Owner == Unknown && fresh.Reason == Locked
+	if c.Reason == Retained || isOverruled {
+		return fresh.Version, fresh.Version != c.Version
+	}
+	return "", false
 }

@@ -7,22 +7,49 @@ import (
 )
 
 func TestSelect(t *testing.T) {
-	one := []string{"1.0.0"}
-	for name, c := range map[string]struct {
-		facts Facts
-		want  Choice
+	const old, next, newest, absent, excluded = "1.0.0", "1.1.0", "1.2.0", "1.5.0", "2.0.0"
+	locked, disputed := []string{old}, []string{old, next}
+	for _, c := range []struct {
+		name             string
+		facts            Facts
+		want             Choice
+		isGuess, departs bool
 	}{
-		"nothing decides":   {Facts{}, Choice{"1.2.0", Newest}},
-		"locked":            {Facts{Locked: one}, Choice{"1.0.0", Locked}},
-		"lock file":         {Facts{Locked: one, Present: "1.1.0"}, Choice{"1.1.0", LockFile}},
-		"not mirrored":      {Facts{Present: "1.5.0"}, Choice{"1.5.0", LockFile}},
-		"upgrade":           {Facts{Locked: one, Present: "1.1.0", IsUpgrade: true}, Choice{"1.2.0", Newest}},
-		"roots that differ": {Facts{Locked: []string{"1.0.0", "1.1.0"}}, Choice{"1.2.0", Disputed}},
+		{name: "new checkout", facts: Facts{Locked: locked, Matching: next}, want: Choice{old, Locked}},
+		{name: "locked version without a package", facts: Facts{Locked: []string{absent}}, want: Choice{absent, Locked}},
+		{name: "untracked file", facts: Facts{Locked: locked, Present: next}, want: Choice{old, Locked}},
+		{name: "untracked file, upgrade", facts: Facts{Locked: locked, Present: next, IsUpgrade: true}, want: Choice{old, Locked}},
+
+		{name: "tracked file", facts: Facts{Locked: locked, Present: next, Owner: User}, want: Choice{next, LockFile}},
+		{name: "tracked file, not mirrored", facts: Facts{Present: absent, Owner: User}, want: Choice{absent, LockFile}},
+		{name: "tracked file, no entry", facts: Facts{Locked: locked, Owner: User}, want: Choice{old, Locked}},
+		{name: "tracked file, upgrade", facts: Facts{Locked: locked, Owner: User, IsUpgrade: true}, want: Choice{newest, Upgraded}},
+		{name: "file of the source", facts: Facts{Locked: locked, Present: old, OfSource: next}, want: Choice{next, SourceFile}},
+		{name: "files of both", facts: Facts{Present: old, Owner: User, OfSource: next}, want: Choice{old, LockFile}},
+
+		{name: "no Git", facts: Facts{Locked: locked, Present: next, Owner: Unknown}, want: Choice{next, LockFile}, departs: true},
+		{name: "no Git, no record", facts: Facts{Present: next, Owner: Unknown}, want: Choice{next, LockFile}},
+		{name: "no Git, upgrade", facts: Facts{Locked: locked, Present: next, Owner: Unknown, IsUpgrade: true}, want: Choice{old, Locked}},
+
+		{name: "roots disagree", facts: Facts{Locked: disputed}, want: Choice{newest, Disputed}},
+		{name: "roots disagree, initialized", facts: Facts{Locked: disputed, Present: old}, want: Choice{old, LockFile}},
+
+		{name: "same constraint", facts: Facts{Matching: old, Listed: []string{next}}, want: Choice{old, Unrecorded}, isGuess: true},
+		{name: "listed by hand", facts: Facts{Listed: []string{next, excluded}}, want: Choice{next, Unrecorded}, isGuess: true},
+		{name: "no entry", want: Choice{newest, Unrecorded}, isGuess: true},
+		{name: "no record, initialized", facts: Facts{Present: old}, want: Choice{old, Retained}, departs: true},
+		{name: "no record, current", facts: Facts{Present: newest}, want: Choice{newest, Retained}},
+		{name: "no record, version gone", facts: Facts{Present: absent}, want: Choice{newest, Unrecorded}, isGuess: true},
+		{name: "no record, version excluded", facts: Facts{Present: excluded}, want: Choice{newest, Unrecorded}, isGuess: true},
 	} {
-		c.facts.Required = pin.Requirement{Kind: pin.Provider, Constraint: "~> 1.0"}
-		c.facts.Mirrored = []string{"1.0.0", "1.1.0", "1.2.0", "2.0.0"}
-		if got := Select(c.facts); got != c.want {
-			t.Errorf("%s: %+v, want %+v", name, got, c.want)
+		for _, kind := range []pin.Kind{pin.Provider, pin.Module} {
+			c.facts.Required = pin.Requirement{Kind: kind, Constraint: "~> 1.0"}
+			c.facts.Mirrored = []string{old, next, newest, excluded}
+			got := Select(c.facts)
+			_, departs := c.facts.Departure(got)
+			if isGuess := c.facts.IsGuess(got); got != c.want || isGuess != c.isGuess || departs != c.departs {
+				t.Errorf("%s: %+v, guess %t, departure %t; want %+v, %t, %t", c.name, got, isGuess, departs, c.want, c.isGuess, c.departs)
+			}
 		}
 	}
 }

@@ -1,52 +1,65 @@
 package served
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/digest"
-	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/serve/refill"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/printable"
 )
 
 // Names beside the copies. No key begins with a dot. Inside a copy, fileset() and archive_file would see them.
 const (
-	stampsFile  = ".tfmirror.json"
-	replacedDir = ".tfmirror-replaced"
+	stampsFile    = ".tfmirror.json"
+	replacedDir   = ".tfmirror-replaced"
+	scratchPrefix = ".tfmirror-new-"
 )
 
 // stamp says which package a copy was served from.
 type stamp struct {
-	Source       string            `json:"source"`
-	Version      string            `json:"version,omitempty"`
-	UpgradedFrom string            `json:"upgraded_from,omitempty"`
-	Content      string            `json:"content"`
-	Files        map[string]string `json:"files"`           // see fingerprint
-	Clone        string            `json:"clone,omitempty"` // see cloneOf
+	Source  string       `json:"source"`
+	Version string       `json:"version,omitempty"`
+	Commit  string       `json:"commit,omitempty"`
+	Content string       `json:"content"` // empty while the copy is being replaced
+	Files   refill.Files `json:"files"`
+	Clone   string       `json:"clone,omitempty"` // see cloneOf
+	Stat    string       `json:"stat,omitempty"`  // see statOf
+}
+
+// revision names the package for people.
+func (s stamp) revision() string {
+	return cmp.Or(s.Version, fmt.Sprintf("%.12s", cmp.Or(s.Commit, s.Content)), "unverified")
 }
 
 // directory is the modules directory of one configuration.
 type directory struct {
-	modules *Modules
+	locked  *Locked
 	root    string // of the configuration
 	path    string // absolute
 	spelled string // as modules.json has it
 
-	old      map[string]config.Record // by key, without those whose copies have been removed
+	old      map[string]config.Record // by key, without those whose copies are being replaced
 	stamps   map[string]stamp         // by key
+	changes  []string
 	warnings []string
 }
 
-func openDirectory(root, dataDir string, m *Modules) *directory {
-	d := &directory{modules: m, root: root, spelled: filepath.Join(dataDir, "modules"), old: map[string]config.Record{}}
-	d.path = fsutil.Absolute(root, d.spelled)
+func openDirectory(l *Locked, dataDir string) *directory {
+	d := &directory{locked: l, root: l.place.Dir, old: map[string]config.Record{}}
+	d.spelled = filepath.Join(cmp.Or(dataDir, stage.DataFolder), "modules")
+	d.path = fsutil.Absolute(d.root, d.spelled)
 	records, _ := config.ReadRecords(d.recordsFile()) // a damaged file is replaced
 	for _, r := range records {
 		d.old[r.Key] = r
@@ -54,13 +67,20 @@ func openDirectory(root, dataDir string, m *Modules) *directory {
 	if !fsutil.LoadJSON(filepath.Join(d.path, stampsFile), &d.stamps) || d.stamps == nil {
 		d.stamps = map[string]stamp{}
 	}
-	for key, s := range d.stamps {
-		old := d.old[key]
+	for key, old := range d.old {
+		s := d.stamps[key]
 		if isReplaced := old.Source != s.Source || old.Version != s.Version || cloneOf(d.packageDir(key)) != s.Clone; isReplaced {
-			delete(d.stamps, key) // by the bare tool or a root, which is no edit
+			d.revoke(key) // by the bare tool or a root, which is no edit
 		}
 	}
 	return d
+}
+
+// revoke leaves a stamp that vouches for no package, but still tells which files may be deleted.
+func (d *directory) revoke(key string) {
+	if s, found := d.stamps[key]; found {
+		d.stamps[key] = stamp{Files: s.Files}
+	}
 }
 
 func (d *directory) packageDir(key string) string { return filepath.Join(d.path, key) }
@@ -68,86 +88,162 @@ func (d *directory) packageDir(key string) string { return filepath.Join(d.path,
 // cloneOf tells the tool's clones of a Git repository apart. It is empty for a copy that is none.
 func cloneOf(dir string) string { return digest.Stat(filepath.Join(dir, ".git", "config")) }
 
-// install gives a call its package. If the user has edited the served copy, and the tool would keep it, it stays.
-func (d *directory) install(record config.Record, constraint string, c choice, isUpgrade bool) (isEdited bool, err error) {
-	dir := d.packageDir(record.Key)
-	previous, isServed := d.stamps[record.Key]
-	wanted := stamp{Source: record.Source, Version: record.Version, UpgradedFrom: c.upgradedFrom, Content: c.pkg.Package.Content}
-	toolKeeps := !isUpgrade && d.fits(record, constraint)
-	if toolKeeps && isServed && previous.Content == wanted.Content && d.compare(previous.Files, dir) == intact {
-		wanted.Files = previous.Files
-		d.stamp(record.Key, wanted)
-		return false, nil
-	}
-
-	fresh, remove, err := d.unpack(record, *c.pkg)
-	if err != nil {
-		return false, err
-	}
-	defer remove()
-	wanted.Files = fingerprint(fresh)
-	found := d.compare(wanted.Files, dir)
-	switch {
-	case !toolKeeps:
-	case found == intact && !hasLeftovers(dir, previous, wanted): // the files that the module has written there stay
-		d.stamp(record.Key, wanted)
-		return false, nil
-	case isServed && d.compare(previous.Files, dir) == edited:
-		d.warn("%s has been edited, so it is not the locked module. To replace it, delete that directory", d.show(dir))
-		return true, nil
-	case !isServed && found == edited: // the tool's own download: nothing tells another commit from the user's work
-		if err := d.setAside(record.Key); err != nil {
-			return false, err
+// statOf tells without hashing that the configuration files of a module have been touched. The bare tool leaves no other trace when it
+// downloads an archive again.
+func (d *directory) statOf(record config.Record) string {
+	dir := fsutil.Absolute(d.root, record.Dir)
+	entries, _ := os.ReadDir(dir)
+	files := map[string]string{}
+	for _, entry := range entries {
+		if d.isConfiguration(entry.Name()) {
+			files[entry.Name()] = digest.Stat(filepath.Join(dir, entry.Name()))
 		}
 	}
-	if err := d.remove(record.Key); err != nil {
-		return false, err
-	}
-	if err := os.Rename(fresh, dir); err != nil {
-		return false, err
-	}
-	d.stamp(record.Key, wanted)
-	return false, nil
+	return digest.Of(files)
 }
 
-// hasLeftovers reports whether a copy has a file of the package that it was served from, which the wanted one lacks.
-func hasLeftovers(dir string, previous, wanted stamp) bool {
-	return slices.ContainsFunc(fsutil.ListFiles(dir), func(name string) bool { return previous.Files[name] != "" && wanted.Files[name] == "" })
+func (d *directory) isConfiguration(name string) bool {
+	return config.IsConfiguration(path.Base(name), d.locked.tool)
 }
 
-// fits reports whether the tool would keep the copy that a call has.
-func (d *directory) fits(call config.Record, constraint string) bool {
+func (d *directory) copyOf(key string) refill.Copy {
+	return refill.Copy{Dir: d.packageDir(key), IsConfiguration: d.isConfiguration}
+}
+
+// versionOf returns the version that is installed for a call, unless the call has had another source.
+func (d *directory) versionOf(key string, source module.Source) string {
+	if d.old[key].Source != source.String() {
+		return ""
+	}
+	return d.old[key].Version
+}
+
+// isServed reports whether a call has a copy of a package, edited or not.
+func (d *directory) isServed(call config.Record, pkg *stage.RemoteModule) bool {
 	old := d.old[call.Key]
-	isAllowed := old.Version == "" || pin.Requirement{Kind: pin.Module, Constraint: constraint}.Allows(old.Version)
-	return old.Source == call.Source && isAllowed && fsutil.Exists(fsutil.Absolute(d.root, old.Dir))
+	call.Dir = old.Dir
+	dir := fsutil.Absolute(d.root, old.Dir)
+	isInPlace := fsutil.IsWithin(d.packageDir(call.Key), dir) && fsutil.Exists(dir) // TF_DATA_DIR may have been copied
+	return call == old && d.stamps[call.Key].Content == pkg.Package.Content && isInPlace
 }
 
-// unpack verifies a package, and puts its files beside the copies.
-func (d *directory) unpack(record config.Record, pkg stage.RemoteModule) (dir string, remove func(), err error) {
-	if d.modules.Fetch != nil {
-		if pkg, err = d.modules.Fetch(pkg); err != nil {
-			return "", nil, err
+// isCurrent is isServed for a copy that needs no closer look.
+func (d *directory) isCurrent(call config.Record, pkg *stage.RemoteModule) bool {
+	return d.isServed(call, pkg) && d.stamps[call.Key].Stat == d.statOf(d.old[call.Key])
+}
+
+// keeps reports whether a served copy stays as it is. An edited one does, as with the tool, until the lock moves or an upgrade flag asks
+// for a new one. A missing file is no edit unless it is configuration: roots leave out BUILD files, and archives of CI hidden ones.
+func (d *directory) keeps(key string, isUpgrade, isRefresh bool) bool {
+	s := d.stamps[key]
+	difference := d.copyOf(key).Compare(s.Files)
+	differing := difference.Names()
+	isReconfigured := slices.ContainsFunc(differing, d.isConfiguration)
+	switch {
+	case len(differing) == 0:
+	case isUpgrade, len(difference.Missing) == len(s.Files):
+		return false
+	case len(difference.Edited) == 0 && !isReconfigured:
+		return false
+	case isReconfigured, !isRefresh: // a module may rewrite a data file in each plan
+		d.warn("%s differs from the locked module in %s. To restore it, run: %s get -update",
+			d.show(d.packageDir(key)), someOf(differing), d.locked.tool)
+	}
+	if !isReconfigured {
+		s.Stat = d.statOf(d.old[key])
+		d.stamps[key] = s
+	}
+	return true
+}
+
+// replace gives a call its package, and completes its record. The files that the module has written stay.
+func (d *directory) replace(address string, record config.Record, pkg *stage.RemoteModule, subdir string) (config.Record, error) {
+	defer d.removeScratch()
+	fresh, err := d.unpack(record, *pkg)
+	if err != nil {
+		return record, err
+	}
+	if subdir, err = module.Folder(fresh, path.Join(pkg.Package.Subdir, subdir)); err != nil {
+		return record, err
+	}
+	record.Dir = filepath.ToSlash(filepath.Join(d.spelled, record.Key, fsutil.Relative(fresh, subdir)))
+	previous := d.stamps[record.Key]
+	previous.Version = d.old[record.Key].Version
+	if err := d.unrecord(record.Key); err != nil {
+		return record, err
+	}
+	files := d.copyOf(record.Key)
+	result, err := files.Replace(previous.Files, fresh, filepath.Join(d.path, replacedDir, record.Key))
+	if len(result.SetAside) > 0 {
+		d.warn("%s differed from the locked module in %s. Those files are now in %s",
+			d.show(files.Dir), someOf(result.SetAside), d.show(result.AsideDir))
+	}
+	if err != nil {
+		return record, err
+	}
+	current := stamp{
+		Source: record.Source, Version: record.Version, Commit: pkg.Package.Commit, Content: pkg.Package.Content,
+		Files: result.Files, Clone: cloneOf(files.Dir), Stat: d.statOf(record),
+	}
+	d.stamps[record.Key] = current
+	if hasMoved(previous, current, result) {
+		d.changes = append(d.changes, fmt.Sprintf("%s: %s -> %s (saved plans are outdated)", address, previous.revision(), current.revision()))
+	}
+	return record, nil
+}
+
+// hasMoved reports whether a copy had another package before. Of the tool's own download, only the version or the files can tell.
+func hasMoved(previous, current stamp, result refill.Result) bool {
+	switch {
+	case previous.Version != "" && previous.Version != current.Version:
+		return true
+	case previous.Content == "":
+		return len(result.SetAside) > 0
+	}
+	return previous.Content != current.Content
+}
+
+// unpack verifies a package, and puts its files into a scratch directory beside the copies.
+func (d *directory) unpack(record config.Record, pkg stage.RemoteModule) (dir string, err error) {
+	if d.locked.Fetch != nil {
+		if pkg, err = d.locked.Fetch(pkg); err != nil {
+			return "", err
 		}
 	}
 	if err := os.MkdirAll(d.path, 0o755); err != nil {
-		return "", nil, err
+		return "", err
 	}
-	scratch, err := os.MkdirTemp(d.path, ".tfmirror-new-")
+	scratch, err := os.MkdirTemp(d.path, scratchPrefix)
 	if err != nil {
-		return "", nil, err
+		return "", err
 	}
-	remove = func() { _ = os.RemoveAll(scratch) }
 	dir = filepath.Join(scratch, "files")
-	if err := stage.Unpack(record, &pkg, dir); err != nil {
-		remove()
-		return "", nil, err
-	}
-	return dir, remove, nil
+	return dir, stage.Unpack(record, &pkg, dir)
 }
 
-func (d *directory) stamp(key string, s stamp) {
-	s.Clone = cloneOf(d.packageDir(key))
-	d.stamps[key] = s
+// removeScratch also removes what a killed command has left.
+func (d *directory) removeScratch() {
+	names, _ := fs.Glob(os.DirFS(d.path), scratchPrefix+"*")
+	for _, name := range names {
+		_ = os.RemoveAll(filepath.Join(d.path, name))
+	}
+}
+
+// unrecord comes before a copy is changed, so that after a kill neither the tool nor the wrapper takes it for a whole package.
+func (d *directory) unrecord(key string) error {
+	if _, isRecorded := d.old[key]; !isRecorded {
+		return nil
+	}
+	delete(d.old, key)
+	if err := d.writeRecords(d.old); err != nil {
+		return err
+	}
+	d.revoke(key)
+	return d.writeStamps()
+}
+
+func (d *directory) writeStamps() error {
+	return fsutil.SaveJSON(filepath.Join(d.path, stampsFile), d.stamps)
 }
 
 // forgetStamps is for copies that the tool is about to replace.
@@ -158,29 +254,6 @@ func (d *directory) forgetStamps() error {
 	return nil
 }
 
-func (d *directory) setAside(key string) error {
-	aside := filepath.Join(d.path, replacedDir, key)
-	if err := os.RemoveAll(aside); err != nil {
-		return err
-	}
-	if err := os.MkdirAll(filepath.Dir(aside), 0o755); err != nil {
-		return err
-	}
-	d.warn("%s differed from the locked module, and has been replaced. The former copy is in %s", d.show(d.packageDir(key)), d.show(aside))
-	return os.Rename(d.packageDir(key), aside)
-}
-
-// remove deletes a copy after its record, so that a killed run leaves no package under the record of another.
-func (d *directory) remove(key string) error {
-	if _, isRecorded := d.old[key]; isRecorded {
-		delete(d.old, key)
-		if err := d.writeRecords(d.old); err != nil {
-			return err
-		}
-	}
-	return os.RemoveAll(d.packageDir(key))
-}
-
 func (d *directory) warn(format string, args ...any) {
 	d.warnings = append(d.warnings, fmt.Sprintf(format, args...))
 }
@@ -189,50 +262,10 @@ func (d *directory) show(path string) string {
 	return filepath.Join(d.spelled, fsutil.Relative(d.path, path))
 }
 
-// condition is how a copy compares with a package.
-type condition int
-
-const (
-	intact     condition = iota // it may have more files, except configuration files
-	incomplete                  // it lacks others than configuration files: roots leave out BUILD files, and the tool hidden ones
-	edited
-)
-
-func (d *directory) compare(files map[string]string, dir string) condition {
-	isConfiguration := func(name string) bool { return config.IsConfiguration(filepath.Base(name), d.modules.Tool) }
-	names := fsutil.ListFiles(dir)
-	if len(names) == 0 && len(files) > 0 {
-		return incomplete
+func someOf(names []string) string {
+	examples, more := printable.Examples(names)
+	if more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(examples, ", "), more)
 	}
-	if slices.ContainsFunc(names, func(name string) bool { return files[name] == "" && isConfiguration(name) }) {
-		return edited
-	}
-	result := intact
-	for name, want := range files {
-		switch found := fingerprintOf(filepath.Join(dir, name)); {
-		case found == want:
-		case found == "" && !isConfiguration(name):
-			result = incomplete
-		default:
-			return edited
-		}
-	}
-	return result
-}
-
-// fingerprint returns the SHA-256 of each file below a directory, or the target of a link. Times would not survive a CI cache.
-func fingerprint(dir string) map[string]string {
-	files := map[string]string{}
-	for _, name := range fsutil.ListFiles(dir) {
-		files[name] = fingerprintOf(filepath.Join(dir, name))
-	}
-	return files
-}
-
-func fingerprintOf(file string) string {
-	if target, err := os.Readlink(file); err == nil {
-		return "link to " + target
-	}
-	sum, _ := provider.FileSHA256(file) // empty if the file is missing
-	return sum
+	return strings.Join(examples, ", ")
 }

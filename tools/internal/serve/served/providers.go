@@ -1,55 +1,70 @@
 package served
 
 import (
+	"cmp"
 	"slices"
 
-	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/pin"
-	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/serve/selection"
 )
 
-// ProviderPins returns the versions that are locked for a directory, or for the unit whose copy it is. A provider has several if the
-// roots of the directory disagree. It has none if a version is unknown, is not in the mirror, or does not meet the constraint.
-func (m *Modules) ProviderPins(dir string, constraints map[provider.Address]provider.Constraint) map[provider.Address][]string {
-	c := m.chooserFor(fsutil.RealPath(dir))
-	if c.dir == "" {
-		return nil
-	}
-	pins := map[provider.Address][]string{}
-	for a, constraint := range constraints {
-		isUnusable := func(version string) bool {
-			return !slices.ContainsFunc(m.Mirror.Versions(a), func(v provider.Version) bool {
-				return v.String() == version && constraint.Allows(v)
-			})
+// Provider returns what the lock says about a provider of the directory. If the configuration does not require it, the state may.
+func (l *Locked) Provider(r pin.Requirement, isRequired bool) selection.Facts {
+	facts := selection.Facts{Required: r}
+	var entries, listed []pin.Entry
+	for _, e := range l.mirror.Selected {
+		if e.Source != r.Source || !r.Allows(e.Version) {
+			continue
 		}
-		if versions := c.providerVersions(pin.OfProvider(a, constraint)); !slices.ContainsFunc(versions, isUnusable) {
-			pins[a] = versions
+		entry := pin.Entry{Requirement: pin.Requirement{Source: e.Source, Constraint: e.Constraint}, Version: e.Version}
+		entries = append(entries, entry)
+		if e.IsListed {
+			listed = append(listed, entry)
+			facts.Listed = append(facts.Listed, e.Version)
+		}
+		if e.Constraint == r.Constraint {
+			facts.Matching = e.Version
 		}
 	}
-	return pins
+	if l.place.Name == "" {
+		return facts
+	}
+	version := l.mirror.LockedProvider(l.place.Name, r)
+	if kept := l.mirror.KeptProviders(l.place.Name)[r.Source]; r.Allows(kept) {
+		version = cmp.Or(version, kept)
+	}
+	if isRequired {
+		version = cmp.Or(version, l.ofEntries(r, entries, listed))
+	}
+	facts.Locked = l.ofRoots(r, version)
+	return facts
 }
 
-// providerVersions returns the distinct versions that the roots of the directory use, or else its own. An unknown one is empty.
-func (c chooser) providerVersions(r pin.Requirement) (versions []string) {
-	ofDirectory := c.pinned(r, c.dir, "")
-	if len(ofDirectory) == 0 { // mirror_json has a pin only where its entries would give another version
-		var entries []pin.Entry
-		for _, e := range c.Mirror.Selected {
-			required := pin.Requirement{Source: e.Source, Constraint: e.Constraint}
-			entries = append(entries, pin.Entry{Requirement: required, Version: e.Version})
-		}
-		version, _ := pin.Choose(r, pin.Candidates{Entries: entries})
-		ofDirectory = []string{version}
+// ofEntries returns the version for a directory that no entry names, as when only its modules require the provider. A unit without a
+// record is one that locking could not read. Only the entries that the user wrote can be meant for it.
+func (l *Locked) ofEntries(r pin.Requirement, entries, listed []pin.Entry) string {
+	if l.place.Unit != "" && l.mirror.MirrorJSON != "" {
+		entries = listed
 	}
-	for _, lists := range c.roots() {
-		listed, _ := lists.Versions(r, c.Tool)
-		if len(listed) == 0 {
-			listed = ofDirectory
+	version, _ := pin.Choose(r, pin.Candidates{Entries: entries})
+	if len(listed) == 1 {
+		return cmp.Or(version, listed[0].Version)
+	}
+	return version
+}
+
+// ofRoots returns the distinct versions that the roots of the directory use, or else its own.
+func (l *Locked) ofRoots(r pin.Requirement, ofDirectory string) (versions []string) {
+	for _, lists := range l.roots() {
+		listed, _ := lists.Versions(r, l.tool)
+		if r.Newest(listed) == "" {
+			listed = []string{ofDirectory}
 		}
 		versions = append(versions, listed...)
 	}
 	if len(versions) == 0 {
-		versions = ofDirectory
+		versions = []string{ofDirectory}
 	}
+	versions = slices.DeleteFunc(versions, func(version string) bool { return !r.Allows(version) })
 	return slices.Compact(slices.Sorted(slices.Values(versions)))
 }

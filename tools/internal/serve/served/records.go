@@ -30,7 +30,11 @@ func (d *directory) save(followed []config.Record) error {
 		}
 		all[r.Key] = r
 	}
-	if err := fsutil.SaveJSON(filepath.Join(d.path, stampsFile), d.stamps); err != nil {
+	if maps.Equal(all, d.old) {
+		_ = d.writeStamps() // only the times of files can be new, and a read-only directory must keep working
+		return nil
+	}
+	if err := d.writeStamps(); err != nil {
 		return err
 	}
 	return d.writeRecords(all)

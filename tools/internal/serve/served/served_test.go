@@ -19,6 +19,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/format/wantedby"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
+	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/serve/served"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -31,12 +32,13 @@ var call = moduletest.Call
 // bed is a workspace with a root module in live, and the servers of its modules.
 type bed struct {
 	*moduletest.World
-	modules served.Modules
-	dataDir string
+	workspace string
+	mirror    stage.Mirror
+	dataDir   string
 }
 
 func newBed(t *testing.T, tool provider.Tool) *bed {
-	return &bed{World: moduletest.New(t, tool), modules: served.Modules{Tool: tool, Workspace: fsutil.RealPath(t.TempDir())}}
+	return &bed{World: moduletest.New(t, tool), workspace: fsutil.RealPath(t.TempDir())}
 }
 
 func forTools(t *testing.T, test func(*bed)) {
@@ -56,7 +58,7 @@ func (b *bed) must(err error) {
 	}
 }
 
-func (b *bed) path(name string) string { return filepath.Join(b.modules.Workspace, "live", name) }
+func (b *bed) path(name string) string { return filepath.Join(b.workspace, "live", name) }
 
 func (b *bed) write(name, text string) { b.must(fsutil.Write(b.path(name), []byte(text), 0o644)) }
 
@@ -71,27 +73,31 @@ func (b *bed) publish(versions ...string) {
 // lock replaces the locked modules with those of some calls, each a source with a constraint behind a space.
 func (b *bed) lock(calls ...string) {
 	b.Helper()
-	b.modules.Mirror.Modules = nil
+	b.mirror.Modules = nil
 	result := b.Resolve(calls, moduletest.Upgrade)
 	for _, a := range result.Answers {
 		b.must(a.Err)
 		isSame := func(m stage.RemoteModule) bool { return m.Source == a.Package() && m.Version == a.Selected }
-		if i := slices.IndexFunc(b.modules.Mirror.Modules, isSame); i >= 0 {
-			b.modules.Mirror.Modules[i].Constraints = append(b.modules.Mirror.Modules[i].Constraints, a.Version)
+		if i := slices.IndexFunc(b.mirror.Modules, isSame); i >= 0 {
+			b.mirror.Modules[i].Constraints = append(b.mirror.Modules[i].Constraints, a.Version)
 			continue
 		}
 		archive, p := b.Download(result, a.Name)
-		b.modules.Mirror.Modules = append(b.modules.Mirror.Modules, stage.RemoteModule{
+		b.mirror.Modules = append(b.mirror.Modules, stage.RemoteModule{
 			Source: a.Package(), Version: a.Selected, Constraints: []string{a.Version}, Archive: archive, Package: p,
 		})
 	}
+}
+
+func (b *bed) in(dir string) *served.Locked {
+	return served.For(locate.Find(b.path(dir), b.workspace, ""), b.mirror, b.Tool)
 }
 
 func (b *bed) try(args ...string) (served.Result, error) {
 	line, err := tfcli.Parse(args, func(string) string { return "" })
 	b.must(err)
 	inputs := config.Inputs{Arguments: line.VariableArguments()}
-	return b.modules.Install(served.Command{Dir: b.path("."), DataDir: b.dataDir, Line: line, Inputs: inputs})
+	return b.in(".").Install(b.Context(), served.Command{DataDir: b.dataDir, Line: line, Inputs: inputs})
 }
 
 // serve prepares a command, which must give a number of warnings.
@@ -242,7 +248,7 @@ func TestTakesOverFromTheTools(t *testing.T) {
 	})
 }
 
-func TestFollowsTheLockUnlessEdited(t *testing.T) {
+func TestEditedCopyStaysUntilTheLockMoves(t *testing.T) {
 	b := newBed(t, provider.Terraform)
 	b.write("main.tf", call("m", net, "~> 1.0"))
 	moveTo := func(version string) {
@@ -262,22 +268,48 @@ func TestFollowsTheLockUnlessEdited(t *testing.T) {
 	b.serve(0, "init")
 	b.wantFile("m/main.tf", "# 1.1.0")
 
-	moveTo("1.2.0")
-	for _, name := range []string{"main.tf", "user_data.sh", "added.tf"} {
-		b.write(".terraform/modules/m/"+name, "# mine")
+	for _, edit := range []struct{ name, aside string }{{"main.tf", "m"}, {"user_data.sh", "m~2"}, {"added.tf", "m~3"}} {
+		b.write(".terraform/modules/m/"+edit.name, "# mine")
 		b.serve(1, "init")
 		b.serve(1, "init")
-		b.wantFile("m/"+name, "# mine")
-		b.serve(0, "init", "-upgrade") // as with the tool
-		b.wantFile("m/main.tf", "# 1.2.0")
+		b.wantFile("m/"+edit.name, "# mine")
+		b.serve(1, "init", "-upgrade") // as with the tool
+		b.wantFile("m/main.tf", "# 1.1.0")
+		b.wantFile(".tfmirror-replaced/"+edit.aside+"/"+edit.name, "# mine")
+		b.serve(0, "init")
 	}
+
+	b.write(".terraform/modules/m/user_data.sh", "rewritten by the module")
+	moveTo("1.2.0")
+	if changes := b.serve(1, "init").Changes; len(changes) != 1 || !strings.Contains(changes[0], "1.1.0 -> 1.2.0") {
+		t.Errorf("the changes are %q", changes)
+	}
+	b.wantFile("m/main.tf", "# 1.2.0")
+	b.wantFile(".tfmirror-replaced/m~4/user_data.sh", "rewritten by the module")
 
 	// The tool would download another copy for a call that no longer fits.
 	b.write(".terraform/modules/m/main.tf", "# mine")
 	b.lock(net + " 1.0.0")
 	b.write("main.tf", call("m", net, "< 1.1"))
-	b.serve(0, "init")
+	b.serve(1, "init")
 	b.wantFile("m/main.tf", "# 1.0.0")
+	b.wantFile("m/built.zip", "written by the module")
+}
+
+// The tool leaves hidden files out of its second copy of a package.
+func TestIncompleteCopyKeepsWhatTheModuleWrote(t *testing.T) {
+	forTools(t, func(b *bed) {
+		files := registry.Files{"main.tf": "", ".gitignore": "*.pem"}
+		b.Host(b.Tool.DefaultHost()).Module(net).Version("1.0.0", "").Archive(files.TarGz(), 0)
+		b.lock(net)
+		b.write("main.tf", call("a", net, "")+call("b", net, ""))
+		b.bare("init")
+		b.write(".terraform/modules/a/key.pem", "a")
+		b.write(".terraform/modules/b/key.pem", "b")
+		b.offline("init")
+		b.wantFile("a/key.pem", "a")
+		b.wantFile("b/key.pem", "b")
+	})
 }
 
 // fileset() would still find the file.
@@ -297,24 +329,22 @@ func TestNewVersionOnlyRemovesAFile(t *testing.T) {
 	b.wantFile("m/policies/admin.json", "")
 }
 
-func TestUpgradeSelectsAmongLockedVersions(t *testing.T) {
+func TestUpgradeFlagTakesTheLockedVersion(t *testing.T) {
 	b := newBed(t, provider.Terraform)
 	b.publish("1.0.0", "1.1.0", "1.2.0", "1.3.0", "2.0.0")
 	b.lock(net+" 1.0.0", net+" 1.1.0", net+" 1.2.0", net+" 2.0.0")
 	selectFor := func(i int) {
-		for j := range b.modules.Mirror.Modules {
-			b.modules.Mirror.Modules[j].Constraints = nil
+		for j := range b.mirror.Modules {
+			b.mirror.Modules[j].Constraints = nil
 		}
-		b.modules.Mirror.Modules[i].Constraints = []string{"~> 1.0"}
+		b.mirror.Modules[i].Constraints = []string{"~> 1.0"}
 	}
 	selectFor(0)
 	b.write("main.tf", call("m", net, "~> 1.0"))
 	b.serve(0, "init")
 	b.wantFile("m/main.tf", "# 1.0.0")
 	b.serve(0, "init", "-upgrade")
-	b.wantFile("m/main.tf", "# 1.2.0")
-	b.serve(0, "init")
-	b.wantFile("m/main.tf", "# 1.2.0")
+	b.wantFile("m/main.tf", "# 1.0.0")
 	selectFor(1)
 	b.serve(0, "init")
 	b.wantFile("m/main.tf", "# 1.1.0")
@@ -326,7 +356,7 @@ func TestPinsOfRoots(t *testing.T) {
 	b.lock(net+" ~> 1.0", net+" 1.0.0")
 	b.write("main.tf", call("m", net, "~> 1.0"))
 	pinFor := func(holder string) {
-		b.modules.Mirror.Pins = []stage.Pin{{
+		b.mirror.Pins = []stage.Pin{{
 			Source: "registry.terraform.io/" + net, Version: "1.0.0",
 			WantedBy: []wantedby.Reason{{Kind: wantedby.Pin, Place: holder, Detail: "module.m"}},
 		}}
@@ -370,11 +400,11 @@ func TestPinsInTerragruntsCopy(t *testing.T) {
 		{"other/terragrunt.hcl", "~> 1.0", "# 1.1.0"},
 		{"live", "module.m", "# 1.0.0"}, // of the unit's own files
 	} {
-		b.modules.Mirror.Pins = []stage.Pin{{
+		b.mirror.Pins = []stage.Pin{{
 			Source: "registry.terraform.io/" + net, Version: "1.0.0",
 			WantedBy: []wantedby.Reason{{Kind: wantedby.Pin, Place: step.holder, Detail: step.site}},
 		}}
-		_, err := b.modules.Install(served.Command{Dir: b.path(copied), Line: tfcli.CommandLine{Command: "init"}})
+		_, err := b.in(copied).Install(b.Context(), served.Command{Line: tfcli.CommandLine{Command: "init"}})
 		b.must(err)
 		if got := fsutil.Load(b.path(copied + "/.terraform/modules/m/main.tf")); got != step.want {
 			t.Errorf("with a pin of %s, the copy has %q, want %q", step.holder, got, step.want)
@@ -387,7 +417,7 @@ func TestNeverFallsBack(t *testing.T) {
 	b.publish("1.0.0")
 	b.lock(net)
 	b.write("main.tf", call("m", net, "")+call("unlocked", "acme/other/aws", ""))
-	b.must(fsutil.Write(b.modules.Mirror.Modules[0].Archive, registry.Files{"main.tf": "# other"}.TarGz(), 0o644))
+	b.must(fsutil.Write(b.mirror.Modules[0].Archive, registry.Files{"main.tf": "# other"}.TarGz(), 0o644))
 	for _, args := range [][]string{{"init"}, {"init", "-upgrade"}, {"get"}} {
 		if _, err := b.try(args...); err == nil || !strings.Contains(err.Error(), "checksum mismatch") {
 			t.Errorf("%q: %v, want a checksum mismatch", args, err)
@@ -397,7 +427,7 @@ func TestNeverFallsBack(t *testing.T) {
 		t.Errorf("the failures have left %q", files)
 	}
 
-	b.modules.Mirror = stage.Mirror{RefusedModules: []stage.RefusedModule{{Source: net, Reason: "its tag has moved"}}}
+	b.mirror = stage.Mirror{RefusedModules: []stage.RefusedModule{{Source: net, Reason: "its tag has moved"}}}
 	if _, err := b.try("init"); err == nil || !strings.Contains(err.Error(), "its tag has moved") {
 		t.Errorf("%v, want the reason of the refusal", err)
 	}

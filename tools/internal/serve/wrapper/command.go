@@ -33,10 +33,7 @@ type command struct {
 
 // parse reports whether the arguments are `[-chdir=DIR] COMMAND …`, and TF_CLI_ARGS* can be read.
 func (c *command) parse() bool {
-	args, chdir := c.args, "."
-	if len(args) > 0 && strings.HasPrefix(args[0], "-chdir=") {
-		chdir, args = strings.TrimPrefix(args[0], "-chdir="), args[1:]
-	}
+	chdir, args := cutChdir(c.args)
 	if chdir == "" || len(args) == 0 || strings.HasPrefix(args[0], "-") {
 		return false
 	}
@@ -55,6 +52,21 @@ func (c *command) parse() bool {
 	return fsutil.Exists(c.dir)
 }
 
+// cutChdir returns the directory of a command, and its other arguments. From 1.13, tofu also takes two hyphens, and a separate value.
+func cutChdir(args []string) (dir string, rest []string) {
+	if len(args) == 0 {
+		return ".", args
+	}
+	switch name, value, hasValue := strings.Cut(args[0], "="); {
+	case name != "-chdir" && name != "--chdir":
+	case hasValue:
+		return value, args[1:]
+	case len(args) > 1:
+		return args[1], args[2:]
+	}
+	return ".", args
+}
+
 // becomeTool replaces this process with the real tool.
 func (c command) becomeTool() (int, error) {
 	code, err := c.terminal.Replace(c.Program, slices.Concat([]string{c.Program}, c.args), c.environ)
@@ -65,7 +77,7 @@ func (c command) becomeTool() (int, error) {
 }
 
 func (c command) cannotRun(err error) error {
-	return fmt.Errorf("cannot run %s: %w.\nAfter an upgrade or `bazel clean`, run with_mirror again in a new shell", c.Program, err)
+	return fmt.Errorf("cannot run %s: %w.\n%s", c.Program, err, c.HowToRenew())
 }
 
 // stepAside is becomeTool after work that an interrupt may have ended. reason, if any, says why no provider is hidden.

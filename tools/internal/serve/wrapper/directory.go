@@ -11,7 +11,10 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/serve/locate"
+	"rules_tf_mirror/tools/internal/serve/selection"
+	"rules_tf_mirror/tools/internal/serve/served"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/serve/unpacked"
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -20,10 +23,19 @@ import (
 // directory has the files of the directory in which a command runs. A step that changes one returns a directory that has it anew.
 type directory struct {
 	locate.Place
-	dataDir string
+	dataDir     string
+	followsLock bool               // serve_modules is set, and there is a checkout
+	locked      *served.Locked     // what the lock has for it
+	unmanaged   []provider.Address // which are left alone
+
 	lock    *lockfile.DependencyLock // empty if it cannot be read, which the tool reports
 	lockErr error
-	config  func() configuration // reads it on first use
+
+	// These take time, so they are found on first use.
+
+	config func() configuration
+	owner  func() selection.Owner // of the lock file as the command has found it
+	source func() sourceLock
 }
 
 // configuration is what could be read of a directory's modules.
@@ -39,9 +51,20 @@ func (c configuration) requires(a provider.Address) bool {
 
 var errUnreadable = errors.New("the configuration cannot be read")
 
-func readDirectory(c command, place locate.Place) directory {
-	d := directory{Place: place, dataDir: c.dataDir}
-	return d.withLockRead(c.Tool).withConfigRead(c)
+func readDirectory(ctx context.Context, c command, place locate.Place) directory {
+	d := directory{
+		Place: place, dataDir: c.dataDir, followsLock: c.ServesModules && place.Checkout != "",
+		locked: served.For(place, c.Mirror, c.Tool), unmanaged: unmanagedProviders(c),
+	}
+	if c.OnDemand != nil {
+		d.locked.Fetch = func(m stage.RemoteModule) (stage.RemoteModule, error) {
+			return c.OnDemand.Module(ctx, m, c.terminal.Stderr)
+		}
+	}
+	d = d.withLockRead(c.Tool)
+	d.owner = sync.OnceValue(func() selection.Owner { return findOwner(ctx, c, d) })
+	d.source = sync.OnceValue(func() sourceLock { return readSourceLock(ctx, c, place) })
+	return d.withConfigRead(c.options())
 }
 
 // withLockRead reads .terraform.lock.hcl as the tool does, for which a generated one pins too.
@@ -55,17 +78,18 @@ func (d directory) withLockRead(tool provider.Tool) directory {
 	return d
 }
 
-func (d directory) withConfigRead(c command) directory {
-	d.config = sync.OnceValue(func() configuration {
-		o := c.options()
-		o.Tests = c.line.Command == "init"
-		return judge(config.Read(c.dir, o))
-	})
+func (d directory) withConfigRead(o config.Options) directory {
+	d.config = sync.OnceValue(func() configuration { return readConfig(d.Dir, o) })
 	return d
 }
 
-// judge takes the results of config.Read.
-func judge(cfg *config.Configuration, err error) configuration {
+// readConfig includes the tests for every command, so that all of them select by the same constraints.
+func readConfig(dir string, o config.Options) configuration {
+	cfg, err := config.Read(dir, o)
+	if err != nil && o.Tests { // a broken test does not stop a plan
+		o.Tests = false
+		return configuration{readConfig(dir, o).Configuration, errUnreadable}
+	}
 	switch {
 	case err != nil:
 		return configuration{&config.Configuration{}, errUnreadable}
@@ -75,6 +99,30 @@ func judge(cfg *config.Configuration, err error) configuration {
 		return configuration{cfg, errors.New(cfg.Warnings[0])}
 	}
 	return configuration{Configuration: cfg}
+}
+
+// isInitialized reports whether an init has run here.
+func (d directory) isInitialized() bool {
+	return d.hasProvidersOrBackend() || fsutil.Exists(filepath.Join(d.dataDir, stage.ModulesFile))
+}
+
+func (d directory) hasProvidersOrBackend() bool {
+	return fsutil.Exists(d.providersDir()) || fsutil.Exists(filepath.Join(d.dataDir, tfcli.RecordFile))
+}
+
+// awaitsBackend reports whether init has got no further than the modules. If it had providers, Terragrunt would not run it again.
+func (d directory) awaitsBackend() bool {
+	return !d.hasProvidersOrBackend() && d.config().Backend != nil
+}
+
+// onlyReadsOutputs is true where Terragrunt reads the outputs of a dependency. No provider starts there, so any version will do.
+func (d directory) onlyReadsOutputs() bool { return d.IsNumbered() && len(d.config().Constraints) == 0 }
+
+// has reports whether the lock file selects a chosen version, and that is installed.
+func (d directory) has(ch choice) bool {
+	entry, found := d.lock.Find(ch.source)
+	isLocked := found && entry.Version.String() == ch.Version
+	return isLocked && installationOf(d, stage.Package{Source: ch.source.String(), Version: ch.Version}) == present
 }
 
 func (d directory) providersDir() string { return filepath.Join(d.dataDir, "providers") }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/serve/unpacked"
@@ -41,30 +40,6 @@ func fetch(ctx context.Context, c command, needed []stage.Package) (packages []u
 		packages = append(packages, p)
 	}
 	return packages, nil
-}
-
-// restoreLinked fetches the packages that an initialized directory has lost, as by `bazel clean --expunge`. Terragrunt runs no init there.
-func restoreLinked(ctx context.Context, c command, dir directory) error {
-	if c.OnDemand == nil {
-		return nil
-	}
-	var lost []stage.Package
-	for _, entry := range dir.lock.Entries {
-		if pkg := findPackage(c.Mirror, entry.Provider, entry.Version.String()); pkg != nil && hasLost(dir, *pkg) {
-			lost = append(lost, *pkg)
-		}
-	}
-	return c.OnDemand.Packages(ctx, lost, c.terminal.Stderr)
-}
-
-// hasLost reports whether the directory's link to a package leads nowhere, or to files that Bazel is still unpacking for a parallel unit.
-func hasLost(dir directory, p stage.Package) bool {
-	release := filepath.Join(dir.providersDir(), p.Source, p.Version)
-	platforms, _ := os.ReadDir(release) // the provider may not be installed
-	return slices.ContainsFunc(platforms, func(platform os.DirEntry) bool {
-		target, err := filepath.EvalSymlinks(filepath.Join(release, platform.Name()))
-		return err != nil || !fsutil.Exists(p.Stamp) && fsutil.IsWithin(fsutil.RealPath(filepath.Dir(p.Stamp)), target)
-	})
 }
 
 // linkIntoOwnCache adds a package to the plugin cache that with_mirror has put in place of the user's. Parallel inits would race to do so.

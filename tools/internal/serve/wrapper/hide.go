@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/format/cliconfig"
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
@@ -60,17 +59,10 @@ func checkHiding(c command, dir directory) error {
 // describe returns the facts that decide whether the tool may get TF_REATTACH_PROVIDERS.
 func describe(c command, cfg *config.Configuration) fastplan.Description {
 	backend := tfcli.ReadRecord(filepath.Join(c.dataDir, tfcli.RecordFile)).In(c.dir)
-	d := fastplan.Description{
+	return fastplan.Description{
 		Terminal: c.terminal, Enabled: c.FastPlans, Mode: fastplan.ModeOf(c.environ), Tool: c.Tool, Dir: c.dir, Environ: c.environ,
-		Config: cfg, Backend: backend, LocalState: backend.StateFile(c.workspace()),
+		Config: cfg, Backend: backend, LocalState: backend.StateFile(c.workspace()), Overridden: overridden(c),
 	}
-	if installation := cliconfig.Load(c.Tool, cliconfig.ThisSystem(c.environ)).Installation; installation != nil {
-		for _, source := range installation.DevOverrides {
-			a, _ := provider.ParseAddress(source, c.Tool) // an invalid one is a reason for doubt as well
-			d.Overridden = append(d.Overridden, a)
-		}
-	}
-	return d
 }
 
 // accessTo returns a backend as it is written, with the settings of -backend-config.

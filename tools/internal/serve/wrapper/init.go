@@ -3,6 +3,7 @@ package wrapper
 import (
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 
@@ -10,41 +11,55 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/serve/fastplan"
 	"rules_tf_mirror/tools/internal/serve/heldlog"
-	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/serve/unpacked"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// runInit installs the modules first, because their constraints on providers count too. The tool runs a second time if the first has
-// shown that it needs other packages, for the state or for a module that it has downloaded itself.
-func runInit(ctx context.Context, c command, place locate.Place) (int, error) {
-	c, err := withModules(ctx, c, place)
-	if err != nil {
+// runInit installs the modules first, because their constraints on providers count too.
+func runInit(ctx context.Context, c command, dir directory) (code int, err error) {
+	if c, err = withModules(ctx, c, dir); err != nil {
 		return 0, err
 	}
-	dir := readDirectory(c, place)
-	choices := selectProviders(c, dir)
-	explainChoices(c, choices)
+	if dir.followsLock && !c.line.Has("from-module") { // which needs an empty directory
+		c.explain(markOwnPluginDir(c))
+	}
+	choices := selectProviders(c, dir, spareProviders(c.Settings)...)
+	warnOfChoices(c, required(choices))
 	first, err := prepareInit(ctx, c, dir, choices)
 	if err != nil {
 		return 0, err
 	}
-	if err := checkRepeatable(c); err != nil {
-		return first.stepAside(ctx, err)
+	hadProviders := fsutil.Exists(dir.providersDir())
+	if reason := checkRepeatable(c); reason != nil {
+		if hadProviders || dir.Copy == "" { // nothing could remove the links after a failure
+			first.link(ctx)
+		}
+		return first.stepAside(ctx, reason)
 	}
+	code, err = initUpToTwice(ctx, c, first)
+	if hasFailed := code != 0 || err != nil; hasFailed && !hadProviders { // Terragrunt would take the directory for initialized
+		_ = os.RemoveAll(dir.providersDir())
+	}
+	return code, err
+}
+
+// initUpToTwice runs the tool again if the first attempt has shown that it needs other packages, for the state or for a module that it
+// has downloaded itself.
+func initUpToTwice(ctx context.Context, c command, first attempt) (int, error) {
 	result, err := tryInit(ctx, first)
 	if err != nil {
 		return 0, err
 	}
-	if len(result.missing) == 0 {
+	if len(result.missing) == 0 && result.doubt == nil {
 		return finishInit(ctx, first, result)
 	}
-	second, err := prepareInit(ctx, c, result.dir, selectProviders(c, result.dir, result.missing...))
+	choices := selectProviders(c, result.dir, slices.Concat(spareProviders(c.Settings), result.missing)...)
+	second, err := prepareInit(ctx, c, result.dir, choices)
 	if err != nil {
 		return 0, err
 	}
-	if !slices.Equal(second.args, first.args) {
+	if result.doubt == nil && !slices.Equal(second.args, first.args) {
 		if result, err = tryInit(ctx, second); err != nil {
 			return 0, err
 		}
@@ -68,20 +83,35 @@ type attempt struct {
 	command  // with its plugin directories
 	files    directory
 	choices  []choice
-	packages []unpacked.Package // the chosen ones that it sees
+	packages []unpacked.Package // the chosen ones that it sees, without the spare ones
 }
 
-// prepareInit fetches the chosen packages, and gives the lock file this platform's h1: checksums where it lists the archives.
+// prepareInit fetches the chosen packages, and brings the lock file up to date. One of the user's gets only this platform's checksums.
 func prepareInit(ctx context.Context, c command, dir directory, choices []choice) (attempt, error) {
 	packages, err := fetchChosen(ctx, c, choices)
 	if err != nil {
 		return attempt{}, err
 	}
-	c = withPluginDirs(c, choices, packages)
-	packages = offered(c.line, packages)
+	c = withPluginDirs(c, visiblePackages(c, dir, choices))
+	used := slices.DeleteFunc(slices.Clone(choices), choice.isSpare)
+	packages = slices.DeleteFunc(offered(c.line, packages), func(p unpacked.Package) bool {
+		return !slices.ContainsFunc(used, func(ch choice) bool { return ch.source == p.Source })
+	})
+	if dir.followsLock && !hasOwnPluginDir(c) {
+		if dir, err = updateCache(ctx, c, dir, used); err != nil {
+			return attempt{}, err
+		}
+	}
 	dir, err = completeLock(ctx, c, dir, packages)
 	c.explain(err)
 	return attempt{command: c, files: dir, choices: choices, packages: packages}, nil
+}
+
+// link installs the packages where the lock decides. If that fails, the tool installs them.
+func (a attempt) link(ctx context.Context) {
+	if a.files.followsLock && !hasOwnPluginDir(a.command) {
+		a.explain(linkAccepted(ctx, a.command, a.files, a.packages))
+	}
 }
 
 // initResult is that of the tool's init. Its errors have not been printed.
@@ -95,6 +125,7 @@ type initResult struct {
 
 // tryInit links the large providers, runs a tool that does not see those, and locks them if it succeeds.
 func tryInit(ctx context.Context, a attempt) (result initResult, err error) {
+	a.link(ctx)
 	large, err := linkLarge(ctx, a.command, a.files, a.packages)
 	if ctx.Err() != nil {
 		return result, ctx.Err()
@@ -114,7 +145,7 @@ func tryInit(ctx context.Context, a attempt) (result initResult, err error) {
 	}
 	result.dir = a.files.withLockRead(a.Tool)
 	if mayHaveDownloaded(a, modules) {
-		result.dir = result.dir.withConfigRead(a.command)
+		result.dir = result.dir.withConfigRead(a.options())
 	}
 	if result.code == 0 {
 		result.doubt = lockLarge(ctx, a.command, result.dir, large)
@@ -140,8 +171,19 @@ func finishInit(ctx context.Context, a attempt, result initResult) (int, error) 
 		return a.stepAside(ctx, fmt.Errorf("init runs without hidden providers: %w", result.doubt))
 	}
 	fmt.Fprint(a.terminal.Stderr, result.errors)
-	if a.line.Has("plugin-dir") {
-		explainMissing(a.command, a.choices, result.missing)
+	var missing, added []choice
+	for _, ch := range a.choices {
+		if slices.Contains(result.missing, ch.source) {
+			missing = append(missing, ch)
+		} else if ch.isSpare() && versionIn(result.dir.lock, ch.source) == ch.Version {
+			added = append(added, ch)
+		}
+	}
+	if !a.files.onlyReadsOutputs() {
+		warnOfChoices(a.command, added)
+	}
+	if advice := describeMissing(a.Settings, missing); advice != "" && a.line.Has("plugin-dir") {
+		a.say("%s", advice)
 	}
 	return result.code, nil
 }

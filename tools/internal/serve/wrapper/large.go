@@ -75,9 +75,6 @@ func checkChosen(ctx context.Context, line tfcli.CommandLine, dir directory, p u
 	if entry, found := dir.lock.Pin(p.Source); found && entry.Provider != p.Source { // tofu takes over terraform's version
 		return fmt.Errorf("%s has %s", stage.LockFile, entry.Provider)
 	}
-	if !dir.config().requires(p.Source) {
-		return fmt.Errorf("only the state needs %s", p.Source)
-	}
 	return nil
 }
 

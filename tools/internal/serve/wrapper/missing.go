@@ -33,27 +33,25 @@ func lacking(ch choice) (needed pin.Requirement, isLacking bool) {
 	return needed, needed.Newest(ch.facts.Mirrored) == ""
 }
 
-// explainMissing follows the errors of the tool, which list the plugin directories and name no remedy.
-func explainMissing(c command, choices []choice, missing []provider.Address) {
+// describeMissing says which of some choices the mirror lacks, and how to add them. The tool only lists the plugin directories.
+func describeMissing(s Settings, choices []choice) string {
 	var lines, entries []string
 	for _, ch := range choices {
 		needed, isLacking := lacking(ch)
-		if !isLacking || !slices.Contains(missing, ch.source) {
+		if !isLacking {
 			continue
 		}
-		lines = append(lines, describeLack(c.Tool, ch, needed))
-		if reason := refusal(c.Mirror, needed); reason != "" {
+		lines = append(lines, describeLack(s.Tool, ch, needed))
+		if reason := refusal(s.Mirror, needed); reason != "" {
 			lines = append(lines, reason)
 			continue
 		}
-		entries = append(entries, fmt.Sprintf("    %q,", strings.TrimSuffix(ch.source.Short(c.Tool)+":"+needed.Constraint, ":")))
+		entries = append(entries, fmt.Sprintf("    %q,", strings.TrimSuffix(ch.source.Short(s.Tool)+":"+needed.Constraint, ":")))
 	}
 	if len(entries) > 0 {
-		lines = slices.Concat(lines, howToAdd(c.Mirror.MirrorJSON, entries), []string{served.AfterLocking})
+		lines = slices.Concat(lines, howToAdd(s.Mirror.MirrorJSON, entries), []string{served.AfterLocking})
 	}
-	if len(lines) > 0 {
-		c.say("%s", strings.Join(lines, "\n"))
-	}
+	return strings.Join(lines, "\n")
 }
 
 func describeLack(tool provider.Tool, ch choice, needed pin.Requirement) string {

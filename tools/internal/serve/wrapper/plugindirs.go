@@ -1,13 +1,16 @@
 package wrapper
 
 import (
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
-	"rules_tf_mirror/tools/internal/serve/selection"
+	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/serve/unpacked"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
@@ -27,45 +30,88 @@ func Quote(text string) string {
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
-// withPluginDirs returns an init that sees the chosen packages, and no other version of a provider that the lock has decided. The tool
-// still selects and checks that version itself.
-func withPluginDirs(c command, choices []choice, packages []unpacked.Package) command {
-	for _, ch := range choices {
-		if ch.Reason == selection.Locked {
-			c = withOnly(c, ch)
-		}
+// ownPluginDirMark is a file in the data directory. It says that the last init had a -plugin-dir of the user's, so that later commands
+// keep the versions which that init has installed.
+const ownPluginDirMark = "tfmirror-own-plugin-dir"
+
+func markOwnPluginDir(c command) error {
+	mark := filepath.Join(c.dataDir, ownPluginDirMark)
+	if hasOwnPluginDir(c) {
+		return fsutil.Write(mark, nil, 0o644)
 	}
-	if c.OnDemand == nil {
-		return c
-	}
-	for _, p := range packages {
-		c = c.withFlags(tfcli.Option("plugin-dir", filepath.ToSlash(p.PluginDir)))
-	}
-	return c
+	return os.RemoveAll(mark)
 }
 
-// withOnly takes with_mirror's flags for the other versions of a provider out of InitArguments.
-func withOnly(c command, ch choice) command {
+// withPluginDirs returns an init that sees some packages of the mirror and no others, whatever a script has done to InitArguments.
+// The tool still selects among them, and checks the result.
+func withPluginDirs(c command, packages []stage.Package) command {
+	if !c.ServesModules && c.OnDemand == nil {
+		return c
+	}
+	narrowed := withoutMirrorDirs(c)
+	if len(narrowed.line.Flags) == len(c.line.Flags) && hasOwnPluginDir(c) { // the user has replaced the mirror
+		return c
+	}
+	var flags []tfcli.Flag
+	for _, pkg := range packages {
+		if dir, err := pkg.PluginDir(); err == nil {
+			flags = append(flags, tfcli.Option("plugin-dir", filepath.ToSlash(dir)))
+		}
+	}
+	if len(flags) == 0 { // without one, init would query the registries
+		flags = append(flags, tfcli.Option("plugin-dir", filepath.ToSlash(c.EmptyPluginDir())))
+	}
+	return narrowed.withFlags(flags...)
+}
+
+// withoutMirrorDirs takes with_mirror's flags out of InitArguments.
+func withoutMirrorDirs(c command) command {
 	flags := " " + c.environ.Get(InitArguments) + " "
-	for _, pkg := range c.Mirror.Packages {
-		if pkg.Source != ch.source.String() || pkg.Version == ch.Version {
-			continue
-		}
-		if dir, err := pkg.PluginDir(); err == nil { // on demand, it may not have been fetched
-			flags = strings.ReplaceAll(flags, " "+PluginDirFlag(dir)+" ", " ")
-		}
+	for _, dir := range mirrorDirs(c.Settings) {
+		flags = strings.ReplaceAll(flags, " "+PluginDirFlag(dir)+" ", " ")
 	}
 	narrowed := c
 	narrowed.environ = c.environ.With(InitArguments, strings.Trim(flags, " "))
-	if !narrowed.parse() || c.line.Has("plugin-dir") && !narrowed.line.Has("plugin-dir") { // without one, init would query the registries
+	if !narrowed.parse() {
 		return c
 	}
 	return narrowed
 }
 
+// visiblePackages returns those that an init is to see. If a constraint is unknown and init cannot run again, it may need any version of
+// a provider that has shown no sign yet.
+func visiblePackages(c command, dir directory, choices []choice) (packages []stage.Package) {
+	isOpen := dir.config().doubt != nil && checkRepeatable(c) != nil && c.OnDemand == nil
+	for _, ch := range choices {
+		versions := []string{ch.Version}
+		if isOpen && ch.isSpare() {
+			versions = ch.facts.Mirrored
+		}
+		for _, version := range versions {
+			if pkg := findPackage(c.Mirror, ch.source, version); pkg != nil {
+				packages = append(packages, *pkg)
+			}
+		}
+	}
+	return packages
+}
+
+// spareProviders returns the providers that an init gets in case the state needs them. On demand, it first has to miss them.
+func spareProviders(s Settings) (providers []provider.Address) {
+	if !s.ServesModules || s.OnDemand != nil {
+		return nil
+	}
+	for _, pkg := range s.Mirror.Packages {
+		if a, err := provider.ParseAddress(pkg.Source, s.Tool); err == nil {
+			providers = append(providers, a)
+		}
+	}
+	return providers
+}
+
 // mirrorDirs returns the plugin directories that with_mirror may have put into InitArguments.
 func mirrorDirs(s Settings) []string {
-	dirs := []string{s.EmptyPluginDir()}
+	dirs := []string{s.EmptyPluginDir(), filepath.Dir(s.Program)}
 	for _, pkg := range s.Mirror.Packages {
 		if dir, err := pkg.PluginDir(); err == nil { // on demand, it may not have been fetched
 			dirs = append(dirs, dir)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/serve/selection"
@@ -21,34 +22,64 @@ type choice struct {
 	pkg        *stage.Package // nil if the mirror lacks that version
 }
 
+// isSpare is true for a provider of which the directory shows no sign. Its state may need it, or a module that is not installed yet.
+func (ch choice) isSpare() bool { return !ch.isRequired && ch.facts.Present == "" }
+
+// isDisputed reports whether the roots of the directory have different versions.
+func (ch choice) isDisputed() bool { return len(ch.facts.Locked) > 1 }
+
+func required(choices []choice) []choice {
+	return slices.DeleteFunc(slices.Clone(choices), func(ch choice) bool { return !ch.isRequired })
+}
+
 // selectProviders chooses for the providers of the configuration, those of the lock file, and some more.
 func selectProviders(c command, dir directory, more ...provider.Address) (choices []choice) {
-	cfg := dir.config()
-	sources := slices.AppendSeq(slices.Clone(more), maps.Keys(cfg.Constraints))
+	sources := slices.AppendSeq(slices.Clone(more), maps.Keys(dir.config().Constraints))
 	for _, entry := range dir.lock.Entries {
 		sources = append(sources, entry.Provider)
 	}
 	slices.SortFunc(sources, provider.Address.Compare)
-	var pins map[provider.Address][]string
-	if c.ServesModules && cfg.doubt == nil {
-		locked := served.Modules{Tool: c.Tool, Workspace: c.Workspace, Mirror: c.Mirror}
-		pins = locked.ProviderPins(dir.Dir, cfg.Constraints)
-	}
 	for _, a := range slices.Compact(sources) {
-		constraint, isRequired := cfg.Constraints[a]
-		facts := selection.Facts{Required: pin.OfProvider(a, constraint), Locked: pins[a], IsUpgrade: c.line.Enabled("upgrade")}
-		for _, v := range c.Mirror.Versions(a) {
-			facts.Mirrored = append(facts.Mirrored, v.String())
-		}
-		if entry, found := dir.lock.Pin(a); found {
-			facts.Present = entry.Version.String()
-		}
-		chosen := selection.Select(facts)
-		choices = append(choices, choice{
-			Choice: chosen, facts: facts, source: a, isRequired: isRequired, pkg: findPackage(c.Mirror, a, chosen.Version),
-		})
+		ch := choice{facts: gatherFacts(c, dir, a), source: a, isRequired: dir.config().requires(a)}
+		ch.Choice = selection.Select(ch.facts)
+		ch.pkg = findPackage(c.Mirror, a, ch.Version)
+		choices = append(choices, ch)
 	}
 	return choices
+}
+
+// gatherFacts asks Git about a lock file only if the answer can change the version.
+func gatherFacts(c command, dir directory, a provider.Address) selection.Facts {
+	facts := selection.Facts{Required: pin.OfProvider(a, dir.config().Constraints[a])}
+	if dir.followsLock {
+		facts = dir.locked.Provider(facts.Required, dir.config().requires(a))
+	}
+	for _, v := range c.Mirror.Versions(a) {
+		facts.Mirrored = append(facts.Mirrored, v.String())
+	}
+	facts.Present = versionIn(dir.lock, a)
+	facts.IsUpgrade = c.line.Enabled("upgrade")
+	if !dir.followsLock {
+		facts.Owner = selection.User
+		return facts
+	}
+	ofSource := versionIn(dir.source().lock, a)
+	if ofSource != "" && ofSource != selection.Fresh(facts).Version && dir.source().isUsers() {
+		facts.OfSource = ofSource
+	}
+	if slices.Contains(dir.unmanaged, a) {
+		facts.Owner = selection.User
+	} else if facts.IsUpgrade || facts.Present != selection.Fresh(facts).Version {
+		facts.Owner = ownerFor(dir)
+	}
+	return facts
+}
+
+func versionIn(lock *lockfile.DependencyLock, a provider.Address) string {
+	if entry, found := lock.Pin(a); found {
+		return entry.Version.String()
+	}
+	return ""
 }
 
 func findPackage(mirror stage.Mirror, a provider.Address, version string) *stage.Package {
@@ -61,12 +92,21 @@ func findPackage(mirror stage.Mirror, a provider.Address, version string) *stage
 	return nil
 }
 
-// explainChoices warns of the versions that the lock has not decided.
-func explainChoices(c command, choices []choice) {
+// warnOfChoices names the versions that the lock has not decided.
+func warnOfChoices(c command, choices []choice) {
+	if !c.ServesModules {
+		return
+	}
 	for _, ch := range choices {
-		if ch.Reason == selection.Disputed {
+		name := ch.source.Short(c.Tool)
+		switch fresh, departs := ch.facts.Departure(ch.Choice); {
+		case departs:
+			c.warn("%s", served.DescribeDeparture(name, ch.Version, fresh, c.Tool))
+		case ch.facts.IsGuess(ch.Choice):
+			c.warn("%s", served.DescribeGuess(name, ch.Version, ch.facts))
+		case ch.Reason == selection.Disputed:
 			c.warn("this directory has different pins of %s (%s), so init takes the newest allowed version in the mirror",
-				ch.source.Short(c.Tool), strings.Join(ch.facts.Locked, ", "))
+				name, strings.Join(ch.facts.Locked, ", "))
 		}
 	}
 }

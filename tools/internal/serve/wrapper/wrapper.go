@@ -1,12 +1,13 @@
 // Package wrapper is the terraform or tofu that with_mirror puts on PATH. It sees one command in one directory, prepares what
 // the real tool would otherwise download or hash, and gets out of the way. It takes four steps:
 //
-//  1. Locate the checkout, and the directory or unit (package locate). Read its files (directory.go).
-//  2. Select a version of each provider (select.go, which asks package selection).
-//  3. Refresh the modules, the packages, the links and the lock file (modules.go, fetch.go, lock.go).
+//  1. Locate the checkout, and the directory or unit (package locate). Read its files (directory.go, owner.go).
+//  2. Select a version of each provider and module call (select.go and package served, which ask package selection).
+//  3. Refresh the modules, the links and an untracked lock file (refresh.go, modules.go, links.go, cache.go).
 //  4. Run the tool (init.go, plan.go, hide.go).
 //
-// Three rules hold:
+// Under serve_modules, a command so runs with the versions that a new checkout of the same files would get. Otherwise it says so, or stops.
+// Apart from that, three rules hold:
 //
 //  1. The real tool can take over at any point. Links, .terraform.lock.hcl, modules.json and plan files are those that it would
 //     have left.
@@ -16,6 +17,7 @@
 package wrapper
 
 import (
+	"cmp"
 	"context"
 
 	"rules_tf_mirror/tools/internal/serve/fastplan"
@@ -26,26 +28,27 @@ import (
 // Run runs one command of the tool, and returns its exit code unless the tool replaces this process.
 func Run(ctx context.Context, s Settings, args []string, environ process.Env, terminal process.Terminal) (int, error) {
 	c := command{Settings: s, terminal: terminal, args: args, environ: environ}
-	if !c.parse() {
+	if !c.parse() || useOf(c.line) == usesNothing {
 		return c.becomeTool()
 	}
 	place := locate.Find(c.dir, s.Workspace, callerDir(environ))
+	stale := s.CheckShell(place.Checkout)
+	if stale != nil && useOf(c.line) == usesConfiguration {
+		return 0, stale
+	}
 	if err := checkUnitSource(ctx, c, place); err != nil {
 		return 0, err
 	}
+	dir := readDirectory(ctx, c, place)
 	switch c.line.Command {
 	case "init":
-		return runInit(ctx, c, place)
+		return runInit(ctx, c, dir)
 	case "get":
-		return runGet(ctx, c, place)
-	case "fmt", "version":
-		return c.becomeTool()
+		return runGet(ctx, c, dir)
 	}
-	dir := readDirectory(c, place)
-	if err := restoreLinked(ctx, c, dir); ctx.Err() != nil {
-		return 0, ctx.Err()
-	} else if err != nil {
-		c.say("%v", err) // the tool decides whether this command needs the provider
+	dir, err := refresh(ctx, c, dir, stale != nil)
+	if err := cmp.Or(ctx.Err(), err); err != nil {
+		return 0, err
 	}
 	return run(ctx, c, dir)
 }

@@ -188,8 +188,9 @@ func TestInitTakesTheVersionOfTheDirectory(t *testing.T) {
 	b := fresh("hidden")
 	expect(b, "1.0.0", "hidden-init")
 	b.barePasses("validate")
-	expect(b, "1.1.0", "hidden-init", "-upgrade")
-	expect(b, "1.1.0", "hidden-init") // the lock file wins
+	b.write(lockFile, top.in("without serve_modules").read(lockFile))
+	expect(b, "1.1.0", "hidden-init") // outside Git, the lock file wins
+	expect(b, "1.0.0", "hidden-init", "-upgrade")
 	expect(fresh("unit/.terragrunt-cache/a/b"), "1.0.0", "init", "-migrate-state")
 
 	b = fresh("slow")

@@ -1,0 +1,59 @@
+package served
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/serve/selection"
+	"rules_tf_mirror/tools/internal/support/printable"
+)
+
+// AfterLocking ends the advice on how to lock something. A command or a shell keeps the mirror with which it has started.
+const AfterLocking = "Then, or if you have already done that, run with_mirror again."
+
+// DescribeGuess says what a directory without a record has been given. name is that of a provider or a module.
+func DescribeGuess(name, version string, facts selection.Facts) string {
+	return fmt.Sprintf("the lock has no version of %s for this directory, so it gets %s. The mirror has %s",
+		name, version, strings.Join(facts.Allowed(), ", "))
+}
+
+// DescribeDeparture says that a directory keeps another version than a new one would get.
+func DescribeDeparture(name, version, fresh string, tool provider.Tool) string {
+	return fmt.Sprintf("this directory keeps %s %s, but a new checkout would get %s. To take that version, run: %s init -upgrade",
+		name, version, fresh, tool)
+}
+
+// unlockedCall is a call that is left to the tool. It has either the line that would lock it, or why none can.
+type unlockedCall struct {
+	call config.Call
+	tag  string
+	why  error
+}
+
+func (l *Locked) unlockedWarning(lead string, calls []unlockedCall) string {
+	lines := []string{lead + ":"}
+	var tags []string
+	for _, u := range calls {
+		line := fmt.Sprintf("    %s:%d: %s", u.call.File, u.call.Line, u.call.Address)
+		if u.why != nil {
+			reason, _, _ := strings.Cut(u.why.Error(), "\n")
+			line += " cannot be locked: " + reason
+		} else if tag := "    " + u.tag; !slices.Contains(tags, tag) {
+			tags = append(tags, tag)
+		}
+		lines = append(lines, printable.Line(line))
+	}
+	switch {
+	case len(tags) == 0:
+		return strings.Join(lines, "\n")
+	case l.mirror.MirrorJSON == "":
+		lines = append(lines, "To lock them, add to MODULE.bazel:")
+	default:
+		lines = append(lines, "To lock them, run `bazel run //:providers_lock`, or sync if you use it. If that does not find a call, "+
+			"as in a generated file, add to MODULE.bazel:")
+	}
+	return strings.Join(slices.Concat(lines, tags, []string{AfterLocking}), "\n")
+}

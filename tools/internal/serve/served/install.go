@@ -1,0 +1,144 @@
+package served
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// Command is a command of the tool that is about to run.
+type Command struct {
+	DataDir string // TF_DATA_DIR
+	Line    tfcli.CommandLine
+	Inputs  config.Inputs // a source or a version may use variables
+}
+
+// installsModules is false for -from-module, whose configuration does not exist yet.
+func (c Command) installsModules() bool {
+	isInstaller := c.Line.Command == "init" || c.Line.Command == "get"
+	return isInstaller && !c.Line.Disabled("get") && c.Line.Value("from-module") == ""
+}
+
+// upgrade returns the flag that asks for new copies of all modules, and the one that keeps the tool from downloading them.
+func (c Command) upgrade() (name string, off tfcli.Flag) {
+	switch {
+	case c.Line.Command == "init" && c.Line.Enabled("upgrade"):
+		return "-upgrade", tfcli.Option("get", "false")
+	case c.Line.Command == "get" && c.Line.Enabled("update"):
+		return "-update", tfcli.Option("update", "false")
+	}
+	return "", tfcli.Flag{}
+}
+
+// Result says how to run the tool afterwards, and what to tell the user.
+type Result struct {
+	Flags    []tfcli.Flag // to append to its arguments
+	Changes  []string     // a line for each copy that has been replaced
+	Warnings []string
+}
+
+// Install serves the modules of init or get. It writes nothing unless the directory calls a locked module. After an error the tool must
+// not run, since it would download what has been refused.
+func (l *Locked) Install(ctx context.Context, c Command) (Result, error) {
+	if !c.installsModules() {
+		return Result{}, nil
+	}
+	upgrade, noDownloads := c.upgrade()
+	w := walk{locked: l, isUpgrade: upgrade != ""}
+	result, err := w.run(ctx, c)
+	switch {
+	case err != nil:
+	case len(w.unlocked) > 0 && w.isUpgrade: // the tool replaces all copies, or none
+		lead := fmt.Sprintf("with %s, %s downloads all modules itself, unverified, because these are not locked", upgrade, l.tool)
+		result.Warnings = append(result.Warnings, l.unlockedWarning(lead, w.unlocked))
+		err = w.dir.forgetStamps()
+	case len(w.unlocked) > 0:
+		lead := fmt.Sprintf("%s installs these modules itself, unverified, because they are not locked", l.tool)
+		result.Warnings = append(result.Warnings, l.unlockedWarning(lead, w.unlocked))
+	case w.isUpgrade && len(w.served) > 0:
+		result.Flags = []tfcli.Flag{noDownloads}
+	}
+	return result, err
+}
+
+// Refresh is Install before another command, for a directory that a Watch has found outdated. It also records new local calls.
+func (l *Locked) Refresh(ctx context.Context, c Command) (Result, error) {
+	w := walk{locked: l, isRefresh: true}
+	return w.run(ctx, c)
+}
+
+// walk collects what happens to the remote calls of one directory.
+type walk struct {
+	locked    *Locked
+	isUpgrade bool
+	isRefresh bool
+
+	dir      *directory
+	served   []config.Record
+	unlocked []unlockedCall
+	failures []error
+}
+
+func (w *walk) run(ctx context.Context, c Command) (Result, error) {
+	root := w.locked.place.Dir
+	release, err := fsutil.Lock(ctx, root, func() {})
+	if err == nil { // the tool also works where files cannot be locked
+		defer release()
+	}
+	if err := ctx.Err(); err != nil {
+		return Result{}, err
+	}
+	w.dir = openDirectory(w.locked, c.DataDir)
+	w.dir.removeScratch()
+	records := config.Follow(root, config.Options{
+		Tool: w.locked.tool, Tests: true, TestDir: c.Line.Value("test-directory"), Inputs: c.Inputs, Install: w.visit,
+	})
+	if len(w.served) > 0 || w.isRefresh {
+		w.failures = append(w.failures, w.dir.save(records))
+	}
+	return Result{Changes: w.dir.changes, Warnings: w.dir.warnings}, errors.Join(w.failures...)
+}
+
+// visit is a config.Options.Install.
+func (w *walk) visit(call config.Call) (config.Record, bool) {
+	source, err := stage.ParseCall(call, w.locked.tool, w.served)
+	if err != nil {
+		w.unlocked = append(w.unlocked, unlockedCall{call: call, why: err})
+		return config.Record{}, false
+	}
+	record, err := w.serve(call, source)
+	switch {
+	case errors.Is(err, errNotLocked):
+		w.unlocked = append(w.unlocked, unlockedCall{call: call, tag: stage.ModuleTag(source, call.Version, w.locked.tool)})
+	case errors.Is(err, ErrPinConflict) && w.isRefresh: // the copy may be right for one of the roots
+	case err != nil:
+		w.failures = append(w.failures, fmt.Errorf("%s:%d: %s: %w", call.File, call.Line, call.Address, err))
+	default:
+		w.served = append(w.served, record)
+	}
+	return record, err == nil
+}
+
+func (w *walk) serve(call config.Call, source module.Source) (config.Record, error) {
+	chosen, err := w.locked.choose(call, source, w.dir.versionOf(call.Key, source), w.isUpgrade)
+	if err != nil {
+		return config.Record{}, err
+	}
+	if chosen.warning != "" {
+		w.dir.warn("%s", chosen.warning)
+	}
+	record := config.Record{Key: call.Key, Source: source.String(), Version: chosen.pkg.Version}
+	if w.isRefresh && w.dir.isCurrent(record, chosen.pkg) {
+		return w.dir.old[call.Key], nil
+	}
+	if w.dir.isServed(record, chosen.pkg) && w.dir.keeps(call.Key, w.isUpgrade, w.isRefresh) {
+		return w.dir.old[call.Key], nil
+	}
+	return w.dir.replace(call.Address, record, chosen.pkg, source.Subdir)
+}

@@ -1,0 +1,63 @@
+package served
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/serve/stage"
+)
+
+// Watch finds out whether the installed modules are the locked ones while the configuration is read, so that a directory in which nothing
+// differs is read once. It hashes and writes nothing.
+type Watch struct {
+	locked     *Locked
+	dir        *directory
+	served     []config.Record
+	left       []string // the keys of the calls that are left to the tool
+	isOutdated bool
+}
+
+// Watch returns a Watch for a value of TF_DATA_DIR.
+func (l *Locked) Watch(dataDir string) *Watch {
+	return &Watch{locked: l, dir: openDirectory(l, dataDir)}
+}
+
+// Installed is a config.Options.Install that returns what modules.json has.
+func (w *Watch) Installed(call config.Call) (config.Record, bool) {
+	if !w.isLeft(call.Key) {
+		w.check(call)
+	}
+	record, found := w.dir.old[call.Key]
+	return record, found
+}
+
+func (w *Watch) isLeft(key string) bool {
+	return slices.ContainsFunc(w.left, func(left string) bool { return strings.HasPrefix(key, left+".") })
+}
+
+func (w *Watch) check(call config.Call) {
+	source, err := stage.ParseCall(call, w.locked.tool, w.served)
+	if err != nil {
+		w.left = append(w.left, call.Key)
+		return
+	}
+	chosen, err := w.locked.choose(call, source, w.dir.versionOf(call.Key, source), false)
+	switch {
+	case errors.Is(err, errNotLocked), errors.Is(err, ErrPinConflict):
+		w.left = append(w.left, call.Key)
+	case err != nil, chosen.warning != "": // Refresh reports it
+		w.isOutdated = true
+	case w.dir.isCurrent(config.Record{Key: call.Key, Source: source.String(), Version: chosen.pkg.Version}, chosen.pkg):
+		w.served = append(w.served, w.dir.old[call.Key])
+	default:
+		w.isOutdated = true
+	}
+}
+
+// IsOutdated reports whether the directory needs Refresh, given the records of the configuration that was read.
+func (w *Watch) IsOutdated(records []config.Record) bool {
+	isNewCall := func(r config.Record) bool { return w.dir.old[r.Key].Source != r.Source && !w.isLeft(r.Key) }
+	return w.isOutdated || slices.ContainsFunc(records, isNewCall)
+}

@@ -1,0 +1,154 @@
+package wrapper
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/serve/selection"
+	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/unpacked"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// A .terraform.lock.hcl that Git does not track is a cache of the selection. This file writes it.
+
+// ErrReadOnly says that an untracked lock file is outdated, and the command forbids writing it.
+var ErrReadOnly = errors.New("-lockfile=readonly keeps " + stage.LockFile + " from following the lock")
+
+// updateCache gives the lock file the entries of some choices, unless it is the user's.
+func updateCache(ctx context.Context, c command, dir directory, choices []choice) (directory, error) {
+	entries, changes, err := wantedEntries(ctx, c, dir, choices)
+	if err != nil {
+		return dir, err
+	}
+	if bytes.Equal(lockfile.Format(entries, c.Tool), lockfile.Format(dir.lock.Entries, c.Tool)) || !mayWrite(c, dir) {
+		return dir, nil
+	}
+	if keepsLock(c.line) {
+		if len(changes) == 0 { // the tool reports a missing entry
+			return dir, nil
+		}
+		return dir, fmt.Errorf("%w (%s).\nGit does not track that file. Run init without the flag", ErrReadOnly, strings.Join(changes, ", "))
+	}
+	for _, change := range changes {
+		c.say("%s", change)
+	}
+	return writeCache(c.Tool, dir, entries)
+}
+
+// mayWrite reports whether the selection decides the content of the lock file.
+func mayWrite(c command, dir directory) bool {
+	if dir.lockErr != nil {
+		return false
+	}
+	owner := ownerFor(dir)
+	return owner == selection.Cache || owner == selection.Unknown && c.line.Enabled("upgrade")
+}
+
+// wantedEntries returns all entries of the lock file, and a line for each version that changes.
+func wantedEntries(ctx context.Context, c command, dir directory, choices []choice) (entries []lockfile.Locked, changes []string, _ error) {
+	choices = slices.DeleteFunc(slices.Clone(choices), func(ch choice) bool { return slices.Contains(dir.unmanaged, ch.source) })
+	packages, err := fetchChosen(ctx, c, choices)
+	if err != nil {
+		return nil, nil, err
+	}
+	entries = slices.Clone(dir.lock.Entries)
+	for _, ch := range choices {
+		i := slices.IndexFunc(packages, func(p unpacked.Package) bool { return p.Source == ch.source })
+		if i < 0 {
+			entries = slices.DeleteFunc(entries, func(e lockfile.Locked) bool { return e.Provider == ch.source && isLeftOver(dir, ch) })
+			continue
+		}
+		entry, err := entryFor(ctx, dir, ch, packages[i])
+		if err != nil {
+			return nil, nil, err
+		}
+		entries = withEntries(entries, []lockfile.Locked{entry})
+		if old := ch.facts.Present; old != "" && old != ch.Version {
+			changes = append(changes, fmt.Sprintf("%s: %s -> %s", ch.source.Short(c.Tool), old, ch.Version))
+		}
+	}
+	return entries, changes, nil
+}
+
+// isLeftOver is for a provider that the mirror no longer has. Unless it is still installed, its entry would stop every command.
+func isLeftOver(dir directory, ch choice) bool {
+	return !ch.isRequired && installationOf(dir, stage.Package{Source: ch.source.String(), Version: ch.facts.Present}) != present
+}
+
+// entryFor returns the entry of a chosen package. A new one has the zh: checksums of all platforms, as from a registry. An existing one
+// gets none of them, because the tool would then refuse a plan that was saved before. The checksums that a unit's source commits stay.
+func entryFor(ctx context.Context, dir directory, ch choice, p unpacked.Package) (lockfile.Locked, error) {
+	hash, err := p.Hash(ctx)
+	if err != nil {
+		return lockfile.Locked{}, err
+	}
+	if old, _ := dir.lock.Find(p.Source); dir.isLocked(p) && slices.Contains(old.Hashes, hash) {
+		return old, nil
+	}
+	if committed, found := dir.source().lock.Find(p.Source); found && committed.Version == p.Version && dir.source().isUsers() {
+		if slices.Contains(committed.Hashes, p.ZipHash()) {
+			committed.Hashes = append(slices.Clip(committed.Hashes), hash)
+		}
+		return committed, nil
+	}
+	entry := lockfile.Locked{Provider: p.Source, Version: p.Version, Constraints: ch.facts.Required.Constraint, Hashes: []provider.Hash{hash}}
+	for _, sum := range append(slices.Clip(ch.pkg.Signed), ch.pkg.SHA256) {
+		if sum != "" {
+			entry.Hashes = append(entry.Hashes, provider.ZipHash(sum))
+		}
+	}
+	return entry, nil
+}
+
+// adoptChecksums lets a saved plan arrive without its lock file. The tool refuses it if one checksum differs, and a file that an earlier
+// release has written has no zh: checksums.
+func adoptChecksums(ctx context.Context, c command, dir directory, planFile string) (directory, error) {
+	planned, err := lockfile.ParseDependencyLock(planFile, []byte(tfcli.ReadPlan(planFile).Lock), c.Tool)
+	if err != nil {
+		return dir, nil // the tool reports it
+	}
+	var adopted []lockfile.Locked
+	for _, entry := range planned.Entries {
+		own, _ := dir.lock.Find(entry.Provider)
+		pkg := findPackage(c.Mirror, entry.Provider, entry.Version.String())
+		if pkg == nil || own.Version != entry.Version || slices.Equal(own.Hashes, entry.Hashes) {
+			continue
+		}
+		packages, err := fetch(ctx, c, []stage.Package{*pkg})
+		if err != nil {
+			return dir, err
+		}
+		if hash, err := packages[0].Hash(ctx); err == nil && slices.Contains(entry.Hashes, hash) {
+			adopted = append(adopted, entry)
+		}
+	}
+	if len(adopted) == 0 || dir.owner() == selection.User {
+		return dir, nil
+	}
+	return writeCache(c.Tool, dir, withEntries(dir.lock.Entries, adopted))
+}
+
+// writeCache also writes the file of a unit, which Terragrunt restores into its copy before every command. Parallel commands write the
+// same text, so they need no file lock.
+func writeCache(tool provider.Tool, dir directory, entries []lockfile.Locked) (directory, error) {
+	text := lockfile.Format(entries, tool)
+	if len(dir.lock.Generated) > 0 { // for the roots of this directory, it must still pin nothing
+		text = lockfile.FormatGenerated(entries, tool)
+	}
+	if ofUnit := filepath.Join(dir.Unit, stage.LockFile); dir.Unit != "" && fsutil.Exists(ofUnit) {
+		if _, err := fsutil.Update(ofUnit, text); err != nil {
+			return dir, err
+		}
+	}
+	_, err := fsutil.Update(dir.lock.Path, text)
+	return dir.withLockRead(tool), err
+}

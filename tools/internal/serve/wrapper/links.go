@@ -1,0 +1,109 @@
+package wrapper
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/unpacked"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// mendLinks links the packages that the lock file selects and the directory lacks, as after a pull, after `bazel clean --expunge`, or
+// when it comes from a job with another output base. The tool checks them against that file.
+func mendLinks(ctx context.Context, c command, dir directory) error {
+	var needed []stage.Package
+	for _, entry := range dir.lock.Entries {
+		pkg := findPackage(c.Mirror, entry.Provider, entry.Version.String())
+		if pkg == nil || slices.Contains(dir.unmanaged, entry.Provider) {
+			continue
+		}
+		if state := installationOf(dir, *pkg); state == lost || state == absent && dir.followsLock {
+			needed = append(needed, *pkg)
+		}
+	}
+	packages, err := fetch(ctx, c, needed)
+	if err != nil {
+		return err
+	}
+	for _, p := range packages {
+		if err := replaceWithLink(dir, p); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// installation says what a directory has of one version of a provider.
+type installation int
+
+const (
+	absent  installation = iota
+	lost                 // a link that leads nowhere, or to files that Bazel is still unpacking for a parallel unit
+	present              // a link or a copy
+)
+
+func installationOf(dir directory, p stage.Package) installation {
+	release := filepath.Join(dir.providersDir(), p.Source, p.Version)
+	platforms, _ := os.ReadDir(release)
+	state := absent
+	for _, platform := range platforms {
+		if platform.Type().IsRegular() { // tofu's file lock
+			continue
+		}
+		target, err := filepath.EvalSymlinks(filepath.Join(release, platform.Name()))
+		if err != nil || isUnpacking(p, target) {
+			return lost
+		}
+		state = present
+	}
+	return state
+}
+
+func isUnpacking(p stage.Package, target string) bool {
+	return p.Stamp != "" && !fsutil.Exists(p.Stamp) && fsutil.IsWithin(fsutil.RealPath(filepath.Dir(p.Stamp)), target)
+}
+
+// linkAccepted links the packages that the lock file accepts before an init, also in place of the bare tool's copies. The tool then has
+// nothing to install, and does not call them unauthenticated.
+func linkAccepted(ctx context.Context, c command, dir directory, packages []unpacked.Package) error {
+	for _, p := range packages {
+		isAccepted := dir.isLocked(p) && dir.checkEntry(ctx, p) == nil
+		if !isAccepted || dir.isLinked(p) || slices.Contains(dir.unmanaged, p.Source) {
+			continue
+		}
+		if err := replaceWithLink(dir, p); err != nil {
+			return err
+		}
+		c.progress("Linked %s v%s from the mirror", p.Source.Short(c.Tool), p.Version)
+	}
+	return nil
+}
+
+// replaceWithLink only renames, so that a parallel command or the one after a kill never finds half a package.
+func replaceWithLink(dir directory, p unpacked.Package) error {
+	if dir.isLinked(p) {
+		return nil
+	}
+	link := dir.link(p)
+	if err := os.MkdirAll(filepath.Dir(link), 0o755); err != nil {
+		return err
+	}
+	scratch, err := os.MkdirTemp(dir.providersDir(), ".tfmirror-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(scratch)
+	if err := os.Symlink(p.Dir, filepath.Join(scratch, "link")); err != nil {
+		return err
+	}
+	if info, err := os.Lstat(link); err == nil && info.IsDir() {
+		if !fsutil.IsWithin(fsutil.RealPath(dir.dataDir), fsutil.RealPath(link)) { // a store that the user shares between directories
+			return nil
+		}
+		_ = os.Rename(link, filepath.Join(scratch, "copy")) // a parallel command may have been first
+	}
+	return os.Rename(filepath.Join(scratch, "link"), link)
+}

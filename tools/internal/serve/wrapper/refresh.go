@@ -1,0 +1,72 @@
+package wrapper
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// refresh brings a directory up to date before a command other than init and get. It never runs init, whose backend flags are unknown.
+// A stale shell would take the directory back to older versions, so it only mends links.
+func refresh(ctx context.Context, c command, dir directory, isStale bool) (directory, error) {
+	var err error
+	switch use := useOf(c.line); {
+	case !dir.isInitialized():
+	case use == usesPlan && dir.followsLock:
+		dir, err = prepareForPlan(ctx, c, dir)
+	case isStale, !dir.followsLock:
+		err = mendLinks(ctx, c, dir)
+	case use == usesState:
+		dir, err = followLock(ctx, c, dir)
+	default:
+		return followLock(ctx, c, dir)
+	}
+	if err != nil && ctx.Err() == nil {
+		c.say("%v", err) // the tool decides whether this command needs what is missing
+	}
+	return dir, nil
+}
+
+// followLock gives a directory the selected versions. If nothing differs, it reads the configuration once, hashes no module, starts no
+// process and writes no file.
+func followLock(ctx context.Context, c command, dir directory) (directory, error) {
+	dir, err := refreshModules(ctx, c, dir)
+	if err != nil || dir.awaitsBackend() {
+		return dir, err
+	}
+	choices := selectProviders(c, dir)
+	if err := checkAvailable(c, choices); err != nil {
+		return dir, err
+	}
+	choices = slices.DeleteFunc(choices, choice.isDisputed)
+	warnOfChoices(c, required(choices))
+	if dir, err = updateCache(ctx, c, dir, slices.DeleteFunc(choices, dir.has)); err != nil {
+		return dir, err
+	}
+	return dir, mendLinks(ctx, c, dir)
+}
+
+// checkAvailable stops a command that would run another version than the locked one, which has no package. A provider that the lock
+// lacks altogether may have been installed by the bare tool, and gets only a warning.
+func checkAvailable(c command, choices []choice) error {
+	for _, ch := range choices {
+		if ch.pkg != nil || !ch.isRequired || ch.Version == ch.facts.Present {
+			continue
+		}
+		if ch.Version != "" {
+			return errors.New(describeMissing(c.Settings, []choice{ch}))
+		}
+		c.warn("%s", describeMissing(c.Settings, []choice{ch}))
+	}
+	return nil
+}
+
+// prepareForPlan moves no version, since the tool would refuse the saved plan.
+func prepareForPlan(ctx context.Context, c command, dir directory) (directory, error) {
+	if err := mendLinks(ctx, c, dir); err != nil {
+		return dir, err
+	}
+	return adoptChecksums(ctx, c, dir, fsutil.Absolute(c.dir, planFile(c.line)))
+}
