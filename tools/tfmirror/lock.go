@@ -26,6 +26,7 @@ type lockFlags struct {
 	upgrade, roots                []string
 	moved                         []string
 	outdated, forbidDowngrade     bool
+	prune                         bool
 	dependencyLocks               []string
 	gather                        string
 	requirements                  []string
@@ -82,6 +83,7 @@ and does not affect others.
 		"with --upgrade or --outdated: only the roots that match this `PATTERN`, such as //live/dev/...; repeatable")
 	f.StringArrayVar(&flags.moved, "moved", nil,
 		"for a workspace without sync: `OLD=NEW` are the former and the present path of a directory that keeps its pins; repeatable")
+	f.BoolVar(&flags.prune, "prune", false, "drop the providers that directories and units no longer require; apply those first")
 	f.BoolVar(&flags.outdated, "outdated", false, "list locked, newest allowed and newest versions; write nothing")
 	f.BoolVar(&flags.forbidDowngrade, "forbid-downgrade", false, "with --base: exit code 1 for a downgrade that no constraint forces")
 	f.StringArrayVar(&flags.dependencyLocks, "dependency-lock", nil,
@@ -100,6 +102,7 @@ func (env *environment) lock(ctx context.Context, flags lockFlags) (err error) {
 	}
 	shown := env.newProgress(!flags.json && !flags.quiet)
 	o := syncer.LockOptions{Options: syncer.Options{Executable: env.args[0]}, MirrorJSON: flags.gather, Requirements: flags.requirements}
+	o.Prune = flags.prune
 	if o.Lock, err = env.lockOptions(flags, shown); err != nil {
 		return err
 	}
@@ -142,6 +145,8 @@ func (f lockFlags) validate() error {
 		return usagef("--upgrade and --check are mutually exclusive")
 	case f.outdated && (upgrades || checks || f.base != ""):
 		return usagef("--outdated excludes --upgrade, --check and --base")
+	case f.outdated && f.prune:
+		return usagef("--outdated and --prune are mutually exclusive")
 	case f.forbidDowngrade && f.base == "":
 		return usagef("--forbid-downgrade requires --check and --base")
 	case len(f.roots) > 0 && !upgrades && !f.outdated:

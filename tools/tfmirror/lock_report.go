@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -109,6 +110,7 @@ func (env *environment) summarize(flags lockFlags, report *lock.Report, tool pro
 		lines = append(lines, fmt.Sprintf("Versions verified: %d.", report.Asked))
 	}
 	if flags.check == "" {
+		lines = slices.Concat(lines, describeKept(report.Kept, tool), report.Notes)
 		if err := report.WriteTable(env.stdout); err != nil {
 			return err
 		}
@@ -119,6 +121,18 @@ func (env *environment) summarize(flags lockFlags, report *lock.Report, tool pro
 		}
 	}
 	return nil
+}
+
+// describeKept returns a line for each version that is kept for a state.
+func describeKept(kept []pin.Kept, tool provider.Tool) (lines []string) {
+	dirs := map[string][]string{}
+	for _, k := range kept {
+		dirs[k.Entry(tool)] = append(dirs[k.Entry(tool)], k.Dir)
+	}
+	for _, entry := range slices.Sorted(maps.Keys(dirs)) {
+		lines = append(lines, describeRetained(entry, dirs[entry]))
+	}
+	return lines
 }
 
 // upgradeCommand returns a command of the lock target for a shell.

@@ -85,7 +85,7 @@ func (s *syncRun) run(ctx context.Context) error {
 		return err
 	}
 	s.flags.lockfile = filepath.Join(dir, filepath.Base(s.flags.lockfile))
-	o := syncer.SyncOptions{Options: syncer.Options{Executable: s.args[0], Unabridged: s.flags.json}, Check: s.check, Prune: s.prune}
+	o := syncer.SyncOptions{Options: syncer.Options{Executable: s.args[0], Unabridged: s.flags.json, Prune: s.prune}, Check: s.check}
 	if o.Lock, err = s.lockOptions(s.flags, s.shown); err != nil {
 		return err
 	}
@@ -190,7 +190,8 @@ func (s *syncRun) printSummary() {
 		fmt.Fprintln(s.stderr, "tfmirror: warning: "+printable.Lines(text))
 	}
 	if len(r.Changed) > 0 { // keeping a provider does no harm, so it is not repeated on each run
-		for _, line := range abridgeAll(slices.Sorted(maps.Keys(r.Retained)), s.describeRetained) {
+		ofRoots := abridgeAll(slices.Sorted(maps.Keys(r.Retained)), s.describeRetained)
+		for _, line := range append(ofRoots, describeKept(r.Kept, s.request.Tool)...) {
 			s.say("%s", line)
 		}
 	}
@@ -215,7 +216,11 @@ func (s *syncRun) printSummary() {
 }
 
 func (s *syncRun) describeRetained(entry string) string {
-	examples, more := printable.Examples(s.report.Retained[entry])
+	return describeRetained(entry, s.report.Retained[entry])
+}
+
+func describeRetained(entry string, holders []string) string {
+	examples, more := printable.Examples(holders)
 	roots := strings.Join(examples, ", ")
 	if more > 0 {
 		roots += fmt.Sprintf(" and %d more", more)

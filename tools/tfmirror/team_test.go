@@ -48,6 +48,7 @@ type team struct {
 	tools        []fact.Tool
 	requirements []string // of a lock target that sync does not maintain
 	lockFiles    bool
+	serveModules bool
 }
 
 // teamKey spares each registry the generation of a key.
@@ -181,6 +182,7 @@ func (w *team) evaluate() *fact.Request {
 	w.must(err)
 	request.HasFacts = true
 	request.Tools = w.tools
+	request.ServeModules = w.serveModules
 	if w.handWritten == nil {
 		request.MirrorJSON = "providers.json"
 	}

@@ -200,6 +200,7 @@ def read_config(module_ctx, facts):
         `read_entry` returns them, with `wanted_by`, and `gathered` if no person wrote them), `platforms`,
         `optional_platforms`, `modules` (structs of `call`, as `read_call` returns it, `wanted_by` and `gathered`),
         `default_host` (the registry of sources without a host), `tool`, `local_tool`, `signers`, `exceptions`,
+        `is_first_lock` (nothing is locked, and `mirror_json` has yet to be written),
         `strict`, `serve_modules`, `serve_units`, `mirror_json`, `conflicts` (a message for each such file), `warnings`, and `request`:
         what a request of the helper says besides providers and facts, with paths below the workspace.
     """
@@ -226,9 +227,10 @@ def read_config(module_ctx, facts):
     files = [tag.mirror_json for module in module_ctx.modules for tag in module.tags.download if tag.mirror_json]
     conflicts = [_CONFLICT.format(label) for label in files if has_conflict(module_ctx, label)]
     warnings += conflicts
-    for label in files:
-        if not mirror_json_path(module_ctx, label).exists:
-            warnings.append("tf.download: {} does not exist yet. //:sync or //:providers_lock generates it".format(label))
+    absent = [label for label in files if not mirror_json_path(module_ctx, label).exists]
+    is_first_lock = bool(absent) and not any([key.startswith(("module/", "verified/")) for key in facts])
+    if not is_first_lock:
+        warnings += ["tf.download: {} does not exist. //:sync or //:providers_lock generates it".format(label) for label in absent]
     downloader_config = settings.get("downloader_config")
     request = read_installation(module_ctx) | {
         "downloader_config": workspace_path(downloader_config) if downloader_config else None,
@@ -250,6 +252,7 @@ def read_config(module_ctx, facts):
         default_host = host,
         entries = entries,
         conflicts = conflicts,
+        is_first_lock = is_first_lock,
         mirror_json = synced_mirror_json(module_ctx),
         modules = _modules(module_ctx, listed, tool, host, facts),
         platforms = platforms,

@@ -181,6 +181,8 @@ def _declare(config, facts, has_facts, plan, tool_errors, modules):
         manifest["mirror_json"] = config.mirror_json
     if config.strict:
         manifest["provider_locks_strict"] = True
+    if config.serve_modules:
+        manifest["serve_modules"] = True
     if config.serve_units:
         manifest["serve_units"] = True
     if config.tools:

@@ -52,7 +52,8 @@ def update_facts(config, recorded, kind, entries, missing, ask):
     Returns:
         The response, and all facts that the lockfile is to have.
     """
-    _announce(missing, recorded)
+    if not config.is_first_lock:  # that records everything, and says what to commit
+        _announce(missing, recorded)
     own = {key: value for key, value in recorded.items() if _kind(key) == kind}
     response, failed = ask(config.request | {"facts": own, "providers": []} | {kind: entries})
     incomplete = failed or config.conflicts

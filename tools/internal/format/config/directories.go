@@ -30,6 +30,9 @@ type Directory struct {
 	Warnings    []string
 	Errors      []string // with file and line; if there are any, the other fields are incomplete
 
+	// UnknownVersions are the calls whose version cannot be evaluated. Those that are not locked have no Source, and are in Unknown too.
+	UnknownVersions []Call
+
 	Deployment       Deployment
 	ToolRequirements []ToolRequirement // also of its local modules
 	// UnknownPaths has, with Options.Paths, the extension or "" of each file that a file function reads in an unknown directory.
@@ -121,7 +124,7 @@ func (r *root) directory() *Directory {
 		Constraints: r.constraints, HasBackend: r.scope.module.backend != nil, Local: r.local, Paths: r.paths, Outputs: r.outputs(),
 		Modules: sortedModules(r.remote), Unknown: r.missingRemote, Wants: r.wants, Locked: lock.VersionsFor(r.constraints), Calls: r.calls,
 		Warnings: r.messages(hcl.DiagWarning), Errors: r.messages(hcl.DiagError),
-		Deployment: r.deployment(), UnknownPaths: r.unknownPaths, ToolRequirements: r.toolRequirements(),
+		Deployment: r.deployment(), UnknownPaths: r.unknownPaths, ToolRequirements: r.toolRequirements(), UnknownVersions: r.unknownVersions,
 	}
 	d.separate(r.Built)
 	if len(r.Declared) > 0 {

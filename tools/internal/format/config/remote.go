@@ -19,7 +19,7 @@ const MaxRemoteLevels = 32
 // visitRemote adds what is recorded about a remote module and the modules it calls. It returns false if nothing is
 // recorded.
 func (r *root) visitRemote(c call, at moduleLocation) bool {
-	caller := at.prefix.Then(relative(at.base, c.at.Filename)).Then(at.address)
+	caller := c.caller(at)
 	seen := map[[2]string]bool{}
 	var visit func(source, version, site string, level int) bool
 	visit = func(source, version, site string, level int) bool {
@@ -57,6 +57,30 @@ func (r *root) visitRemote(c call, at moduleLocation) bool {
 	return r.Remote != nil && c.source != "" && visit(c.source, c.version, c.site(at), 1)
 }
 
+func (c call) caller(at moduleLocation) wantedby.Reason {
+	return at.prefix.Then(relative(at.base, c.at.Filename)).Then(at.address)
+}
+
+func (c call) hasUnknownVersion(s *scope) bool {
+	version := c.arguments["version"]
+	if version == nil || c.source == "" || IsLocal(c.source) {
+		return false
+	}
+	return !s.evaluate(version.Expr).IsKnown()
+}
+
+// withRecordedVersion gives a call whose version is unknown the constraint under which it is locked, so that its entries stay. A call
+// that is not locked loses its source, because nothing is known of its module.
+func (r *root) withRecordedVersion(c call, at moduleLocation) call {
+	if recorded := r.Remote(RemoteCall{Source: c.source, Root: r.dir, Caller: c.caller(at), HasUnknownVersion: true}); recorded != nil {
+		c.version = recorded.Constraint
+	} else {
+		c.source = ""
+	}
+	r.unknownVersions = append(r.unknownVersions, r.missing(c, at, ""))
+	return c
+}
+
 // sortedModules returns all remote modules.
 func sortedModules(remote map[[2]string][]wantedby.Reason) []Module {
 	all := []Module{}
@@ -75,6 +99,8 @@ type Remote struct {
 	Version string // of a registry module
 	Package string // its name in facts
 	fact.ModuleCalls
+
+	Constraint string // the answer to a call with HasUnknownVersion
 }
 
 // Module is a remote module that is called by a configuration, or by another such module.
@@ -96,6 +122,8 @@ type RemoteCall struct {
 	Root string // the absolute directory of the root module
 	// IsNested says that the call comes from the facts of a remote module, not from a file.
 	IsNested bool
+	// HasUnknownVersion asks only for the constraint under which the call is locked.
+	HasUnknownVersion bool
 
 	// The module block in the workspace that leads to the call.
 

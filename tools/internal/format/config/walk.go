@@ -60,6 +60,7 @@ type root struct {
 	constraints                 map[provider.Address]provider.Constraint
 	remote                      map[[2]string][]wantedby.Reason // who calls a known remote module, by source and version
 	missingLocal, missingRemote []Call
+	unknownVersions             []Call
 }
 
 // Record is what terraform records of a module in modules.json (R-MOD-37).
@@ -183,6 +184,9 @@ func (r *root) visit(m *module, p moduleLocation) {
 		c.source, c.version = r.argument(c, "source", p.scope), r.argument(c, "version", p.scope)
 		next.key = strings.TrimPrefix(p.key+"."+c.key, ".")
 		next.address = strings.TrimPrefix(p.address+"."+address, ".")
+		if r.Remote != nil && c.hasUnknownVersion(p.scope) {
+			c = r.withRecordedVersion(c, next)
+		}
 		var record Record
 		if IsLocal(c.source) {
 			source := strings.ReplaceAll(c.source, `\`, "/")

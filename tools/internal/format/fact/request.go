@@ -53,6 +53,9 @@ type Request struct {
 	ProviderLocksStrict bool `json:"provider_locks_strict,omitempty"`
 	// MirrorJSON is, in a manifest, the workspace-relative path of the file that sync writes.
 	MirrorJSON string `json:"mirror_json,omitempty"`
+	// ServeModules says in a manifest that with_mirror brings each directory up to date, its untracked lock file included.
+	ServeModules bool `json:"serve_modules,omitempty"`
+
 	// ServeUnits says in a manifest that Terragrunt units are evaluated, and that with_mirror serves their sources.
 	ServeUnits bool `json:"serve_units,omitempty"`
 }

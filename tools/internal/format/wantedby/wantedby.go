@@ -4,6 +4,7 @@
 //	live/main.tf: module.net         a file calls a remote module
 //	pin of //live:prod: module.net   a root module or a directory keeps a version
 //	state of //live:prod             only the state of a root module may still need a provider
+//	state of live: until --prune     likewise for a directory or unit under a pattern
 package wantedby
 
 import (
@@ -35,6 +36,12 @@ type Reason struct {
 	// Detail is a constraint, a module call, or the calls that lead to a constraint. The pin of a provider has none.
 	Detail string
 }
+
+// KeptFor returns the reason of a provider that a directory or unit no longer requires.
+func KeptFor(dir string) Reason { return Reason{Kind: State, Place: dir, Detail: "until --prune"} }
+
+// IsKept reports whether KeptFor has made the reason.
+func (r Reason) IsKept() bool { return r == KeptFor(r.Place) }
 
 // Parse reverses String. Every text is a Reason.
 func Parse(text string) (r Reason) {

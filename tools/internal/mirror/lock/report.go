@@ -42,6 +42,8 @@ type Difference struct {
 	File  string   `json:"file"`  // the file that is not as it should be
 	Name  string   `json:"name"`  // a fact's key, a provider, or "requirements" of a mirror_json file
 	Lines []string `json:"lines"` // "- " what is there, "+ " what should be, or a sentence
+
+	IsFromConfiguration bool `json:"-"` // it follows from the workspace's own files, and concerns no checksum or signer
 }
 
 // Upgrade is an entry that has another version than before, or than in the base revision. So is a provider of a
@@ -60,6 +62,8 @@ type Report struct {
 	Differences []Difference // of a check
 	Upgrades    []Upgrade
 	Changes     []pin.Change // by root; the caller sets them
+	Kept        []pin.Kept   // for the states of directories and units; the caller sets them
+	Notes       []string     // for people, after the result; the caller sets them
 	Written     []string     // paths of the files that were changed
 	Problems    []string     // with dependency locks, in what was asked for
 	Exclusions  []string     // the directives that leave out the directories which cannot be locked; the caller sets them
@@ -105,8 +109,9 @@ func (r *Report) WriteJSON(w io.Writer) error {
 		Providers   []Row        `json:"providers"`
 		Differences []Difference `json:"differences"`
 		Changes     []pin.Change `json:"changes,omitempty"`
+		Kept        []pin.Kept   `json:"kept,omitempty"`
 		Warnings    []string     `json:"warnings"`
-	}{fact.Schema, r.Rows, []Difference{}, r.Changes, fact.Warnings(slices.Concat(r.Warnings, r.Problems))}
+	}{fact.Schema, r.Rows, []Difference{}, r.Changes, r.Kept, fact.Warnings(slices.Concat(r.Warnings, r.Problems))}
 	if out.Providers == nil {
 		out.Providers = []Row{}
 	}
@@ -115,7 +120,7 @@ func (r *Report) WriteJSON(w io.Writer) error {
 		for i, line := range d.Lines {
 			lines[i] = printable.Line(line)
 		}
-		out.Differences = append(out.Differences, Difference{printable.Line(d.File), printable.Line(d.Name), lines})
+		out.Differences = append(out.Differences, Difference{File: printable.Line(d.File), Name: printable.Line(d.Name), Lines: lines})
 	}
 	return fact.Write(w, out)
 }
@@ -149,8 +154,12 @@ func (r *Report) WriteDifferences(w io.Writer, target string) error {
 		}
 	}
 	if len(r.Differences) > 0 {
-		fmt.Fprintf(&b, "`-` is the current content, `+` the expected one. An unexplained difference may indicate tampering.\n"+
-			"Otherwise run `%s`, and then sync if your BUILD files are generated. Review the changes and commit them.\n", target)
+		advice := "\nRun"
+		if slices.ContainsFunc(r.Differences, func(d Difference) bool { return !d.IsFromConfiguration }) {
+			advice = " An unexplained difference may indicate tampering.\nOtherwise run"
+		}
+		fmt.Fprintf(&b, "`-` is the current content, `+` the expected one.%s `%s`, and then sync if your BUILD files are generated. "+
+			"Review the changes and commit them.\n", advice, target)
 	}
 	_, err := io.WriteString(w, b.String())
 	return err

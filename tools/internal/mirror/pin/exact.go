@@ -23,7 +23,7 @@ func (f entryForm) isExact() bool {
 	switch {
 	case f.IsWritten:
 		return true
-	case !f.isLocked:
+	case !f.isLocked, f.isCache:
 		return false
 	case f.IsIgnored:
 		return wasOnlyExact

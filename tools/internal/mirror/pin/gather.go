@@ -146,7 +146,7 @@ func (in Input) past(t *Target, use Use) situation {
 	if t.Directory().isBound() {
 		s.inFile = in.Now.Locks[t.Dir][use.Source]
 		s.lockFile = in.Merge.recover(t, use, only(s.inFile), (*State).lockFile)
-	} else {
+	} else if !t.Lock.isCache || len(s.pinned) == 0 { // a cache may be from another commit, so it supplies only a first version
 		s.untracked = in.Now.lockFile(t, use)
 	}
 	s.old = in.oldVersion(t, use, len(s.lockFile) > 0)

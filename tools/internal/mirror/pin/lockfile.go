@@ -18,7 +18,8 @@ type Lock struct {
 	IsLinked    bool // another directory has the same file, through a symbolic link
 	HasLostMark bool // it is a generated one that plain init has rewritten, so its versions do not count
 
-	yields bool // to the directory's pins; set in the targets of a Plan
+	yields  bool // to the directory's pins; set in the targets of a Plan
+	isCache bool // it yields, and with_mirror keeps it up to date; likewise
 }
 
 // hasPins reports whether a directory or one of its roots records a provider version, or is going to.
@@ -135,6 +136,9 @@ func (t *Target) knowsAllOfLock() bool {
 // Overruled returns the uses of a target for which its directory's untracked lock file has another version, and stays as it is.
 func (v Versions) Overruled(t *Target) Uses {
 	dir := t.Directory()
+	if dir.Lock.isCache {
+		return nil
+	}
 	if isRewritten := dir.Lock.IsWritten || v.hasStaleLock(dir); isRewritten || !dir.Lock.yields {
 		return nil
 	}

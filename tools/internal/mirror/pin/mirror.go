@@ -23,6 +23,7 @@ type Mirror struct {
 type MirrorOptions struct {
 	Partial    bool              // something could not be read, and may rely on any entry, selection or pin
 	Retained   []mirrorjson.Item // entries for the state of roots
+	Stateful   map[string]bool   // as Plan.Kept takes it
 	KeepListed bool              // a version that a root lists stays even if nothing requires it
 	KeepAbsent bool              // the pin of a root without a rule stays, because sync may generate that rule again
 }
@@ -84,14 +85,14 @@ func (b mirrorBuilder) compose(items []mirrorjson.Item, pins pinSet, isMoving, h
 	}
 	if !isMoving {
 		old := b.now.MirrorJSON.Format()
-		for _, limit := range []purpose{toRegenerate, toEdit, toRun} {
+		for _, limit := range []purpose{toKeep, toRegenerate, toEdit, toRun} {
 			if file := with(limit); mirrorjson.Diff("", old, file.Format()) == "" {
 				return file
 			}
 		}
 	}
 	if hasFacts {
-		return with(toRegenerate)
+		return with(toKeep)
 	}
 	return with(toReselect)
 }
@@ -127,6 +128,13 @@ func (b mirrorBuilder) gathered() (dirs []*config.Directory, users map[Requireme
 func (b mirrorBuilder) selectEntries(
 	users map[Requirement][]string, unsettled map[string]bool, handWritten map[string]string,
 ) (entries []Entry, selections map[string]string) {
+	// Units and generated files may rely on a hand-written entry, so a directory with the same constraint does not move it.
+	users = maps.Clone(users)
+	for _, e := range b.entries {
+		if !e.Gathered && cmp.Or(handWritten[e.Key()], e.Version) != "" {
+			delete(users, e.Requirement)
+		}
+	}
 	for r, versions := range users {
 		mayChange := unsettled[r.Source] && !b.isUncertain(r.Source)
 		entries = append(entries, Entry{r, b.selection(r, versions, mayChange), true})

@@ -18,6 +18,9 @@ const maxRounds = 2 * 32
 // Remote returns what the remote modules of a target require, in the versions that it uses.
 func (c chooser) Remote(t *Target) config.RemoteFunc {
 	return func(call config.RemoteCall) *config.Remote {
+		if call.HasUnknownVersion {
+			return c.Now.recordedCall(call)
+		}
 		return module.KnownVersion(c.answers.Facts, c.Now.Tool, call.Source, c.chooseCall(t, call).Version)
 	}
 }
@@ -26,12 +29,35 @@ func (c chooser) Remote(t *Target) config.RemoteFunc {
 func Recorded(f Files, workspace string) config.RemoteFunc {
 	s := NewState(f, nil)
 	return func(call config.RemoteCall) *config.Remote {
+		if call.HasUnknownVersion {
+			return s.recordedCall(call)
+		}
 		dir, _ := filepath.Rel(workspace, call.Root)
 		r := ParseModule(call.Source, call.Version, f.Tool)
 		pinned := only(s.records[place{filepath.ToSlash(dir), r.Source, call.Site}])
 		version, _ := Choose(r, Candidates{Pinned: pinned, Entries: s.entries})
 		return module.KnownVersion(f.Facts, f.Tool, call.Source, version)
 	}
+}
+
+// recordedCall returns the constraint of the entry that names a call, or of a hand-written one for any version. It is nil without either.
+func (s *State) recordedCall(call config.RemoteCall) *config.Remote {
+	anyVersion := ParseModule(call.Source, "", s.Tool)
+	if named := s.mentions[s.placeOf(anyVersion, call.Caller)]; len(named) > 0 {
+		return &config.Remote{Constraint: named[0].Constraint}
+	}
+	if isHandWritten := len(s.items[anyVersion]) == 0 && anyVersion.Selected(s.Facts) != ""; isHandWritten {
+		return &config.Remote{}
+	}
+	return nil
+}
+
+// UnknownVersions returns the calls whose version cannot be evaluated. A module that is only called gets its values from its callers.
+func (p *Plan) UnknownVersions() (calls []config.Call) {
+	for _, t := range except(filter(p.Targets, (*Target).IsValid), p.libraries.isCalled) {
+		calls = append(calls, t.Config.UnknownVersions...)
+	}
+	return calls
 }
 
 // chooseCall returns the use of a call. It is zero for a module outside registries, which has no versions.

@@ -50,6 +50,9 @@ func ownTargets(in Input) []*Target {
 	targets := cloneTargets(in.Targets)
 	for _, t := range targets {
 		t.Lock.yields = t.Lock.IsUntracked && in.Now.hasPins(t)
+		if t.IsMatched && !t.Listed {
+			t.Lock.isCache = t.Lock.yields && in.Manifest.ServeModules
+		}
 	}
 	joinPeers(targets)
 	return targets

@@ -17,6 +17,7 @@ const (
 	toRun        purpose = iota // the entries do not give the target its version
 	toEdit                      // several versions are mirrored, and no entry names the directory, so an edit would lose its version
 	toRegenerate                // only the target's list has its version, and Git may not have that list
+	toKeep                      // no entry names the directory, so nothing else tells that its state may need the provider
 	toReselect                  // a Bazel without facts selects all versions anew when the file changes
 )
 
@@ -74,6 +75,9 @@ func (b mirrorBuilder) purposeOf(t *Target, use Use, entries []Entry, mirrored [
 	}
 	if b.isOnlyListed(t, use, entries) {
 		return toRegenerate
+	}
+	if b.needsRecordToKeep(t, use) {
+		return toKeep
 	}
 	return toReselect
 }

@@ -1,6 +1,7 @@
 package pin
 
 import (
+	"cmp"
 	"maps"
 	"path"
 	"slices"
@@ -34,6 +35,8 @@ type State struct {
 	records  map[place]string        // the pins in mirror_json
 	sites    map[place][]string      // of the records of a holder and source, in the order of the file
 	mentions map[place][]Requirement // entries, by the directory of the file that wants them, and for a module by its call
+	exact    map[place][]string      // the versions of entries that repeat a lock file, by the directory that wants them
+	kept     map[place]string        // for the state of a directory or unit
 
 	isComplete bool // each entry of mirror_json has a version, unlike after a merge that was not followed by sync
 }
@@ -52,6 +55,7 @@ func NewState(f Files, manifest []Entry) *State {
 	s := &State{
 		Files: f, entries: slices.Clone(manifest), locked: versionsOf(manifest), items: map[Requirement][]mirrorjson.Item{},
 		records: map[place]string{}, sites: map[place][]string{}, mentions: map[place][]Requirement{}, reasons: map[entryReason]bool{},
+		exact: map[place][]string{}, kept: map[place]string{},
 	}
 	for _, key := range slices.Sorted(maps.Keys(f.Facts)) {
 		if r, ok := parseKey(key); ok && len(entriesFor(r.Source, manifest)) == 0 {
@@ -99,10 +103,16 @@ func (s *State) addItem(item mirrorjson.Item, r Requirement) {
 		switch {
 		case reason.Kind == wantedby.Pin:
 			s.addRecord(place{s.Moves.Present(reason.Place), r.Source, reason.Detail}, r.Constraint)
-		case reason.Kind == wantedby.Required && !isFromLockFile:
+		case reason.IsKept():
+			s.kept[place{holder: s.Moves.Present(reason.Place), source: r.Source}] = r.Constraint
+		case reason.Kind == wantedby.Required:
 			at := s.placeOf(r, reason)
 			at.holder = s.Moves.Present(at.holder)
-			s.mentions[at] = append(s.mentions[at], r)
+			if isFromLockFile {
+				s.exact[at] = append(s.exact[at], r.exact())
+			} else {
+				s.mentions[at] = append(s.mentions[at], r)
+			}
 		}
 	}
 }
@@ -158,7 +168,20 @@ func (s *State) pinned(t *Target, use Use) []string {
 	if recorded := s.recorded(t, use); len(recorded) > 0 {
 		return recorded
 	}
+	if exact := s.ofExactEntry(t, use); len(exact) > 0 {
+		return exact
+	}
 	return s.ofEntries(t, use)
+}
+
+// ofExactEntry returns the version of a directory under a pattern that has stopped committing its lock file, or requires a kept provider
+// again.
+func (s *State) ofExactEntry(t *Target, use Use) []string {
+	at := place{holder: t.LockDir(), source: use.Source}
+	if !t.IsMatched || len(s.mentions[at]) > 0 {
+		return nil
+	}
+	return only(cmp.Or(highest(s.exact[at]), s.kept[at]))
 }
 
 // ofList returns the versions that a target's list gives a use. A complete list decides even if it lacks the source.

@@ -29,6 +29,7 @@ type Options struct {
 	Lock       lock.Options // its Lockfile is at the top of the workspace
 	Executable string       // as started, to find the Bazel server
 	Unabridged bool         // warnings have whole lists
+	Prune      bool         // drop the providers that are kept only for a state
 	Moves      []inventory.Move
 }
 

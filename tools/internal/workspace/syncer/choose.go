@@ -26,8 +26,9 @@ type choice struct {
 	manifest    *fact.Request // with the entries of the mirror
 	diff        string        // empty if mirror_json is up to date
 	staleLocks  []*pin.Target // the directories whose lock files have to be rewritten
-	isPartial   bool          // something that may need an entry or a fact could not be read
-	writesLists bool          // in BUILD files
+	kept        []pin.Kept
+	isPartial   bool // something that may need an entry or a fact could not be read
+	writesLists bool // in BUILD files
 }
 
 // choose makes the choice, and hands its versions to the workspace.
@@ -50,8 +51,13 @@ func choose(ctx context.Context, g gathered, catalog *pin.Catalog, cmd command) 
 		c.staleLocks = append(c.staleLocks, plan.SurplusLocks(retained)...)
 		c.staleLocks = append(c.staleLocks, unconvertedLocks(g.checkout, plan)...)
 	}
+	stateful := statefulDirectories(g)
+	if !g.Prune || c.isPartial {
+		c.kept = plan.Kept(stateful)
+	}
 	c.Mirror = plan.Mirror(pin.MirrorOptions{
 		Partial: c.isPartial, KeepListed: !c.writesLists, KeepAbsent: cmd == lockCommand, Retained: c.retainedItems(g, retained),
+		Stateful: stateful,
 	})
 	if !plan.HandWritten {
 		c.manifest = withGathered(plan.Manifest, c.File)
@@ -79,11 +85,11 @@ func hasIncompleteTarget(plan *pin.Plan) bool {
 // they are derived anew, which for roots takes rewriting all BUILD files.
 func (c choice) retainedItems(g gathered, listed map[string][]string) []mirrorjson.Item {
 	renews := renewsUnit(g, c)
-	recorded := g.mirror.file.Select(mirrorjson.Item.IsRetained)
+	recorded := withoutKept(g.mirror.file.Select(mirrorjson.Item.IsRetained))
 	if !c.isPartial {
 		recorded = withoutRenewed(recorded, c.writesLists, renews)
 	}
-	items := mirrorjson.Join(mirrorjson.Retained(withUnitEntries(listed, c.plan, renews)), recorded)
+	items := mirrorjson.Join(mirrorjson.Retained(withUnitEntries(listed, c.plan, renews)), recorded, keptItems(c.kept, c.plan.Now.Tool))
 	slices.SortStableFunc(items, func(a, b mirrorjson.Item) int { return strings.Compare(a.Entry, b.Entry) })
 	return items
 }

@@ -62,6 +62,11 @@ func Lock(ctx context.Context, o LockOptions) (*lock.Report, error) {
 	report.Problems = append(report.Problems, matchedErrors(c.plan)...)
 	report.Exclusions = exclusions(g, asked, report.Rows, buildtree.Exclude)
 	warnings = slices.Concat(warnings, checkRequiredVersions(g, c.plan, report.Facts), unreachedUnits(g))
+	warnings = slices.Concat(warnings, checkToolChoices(g, report.Facts), ignoredLocks(ctx, g), movedLocks(g, c.plan, report.Written))
+	report.Kept = c.kept
+	if writes {
+		report.Notes = notes(g, c, report)
+	}
 	if err := repin(g, c, writes, report); err != nil {
 		return nil, err
 	}
@@ -245,7 +250,7 @@ func chooseForLock(ctx context.Context, g gathered, catalog *pin.Catalog) (c cho
 		if t.Directory().IsMatched && c.plan.FailedModule(t) != nil { // the error names the call, and a directive the directory
 			continue
 		}
-		for _, call := range t.Config.Unknown {
+		for _, call := range unknownModules(t.Config) {
 			warnings = append(warnings,
 				fmt.Sprintf("%s:%d: %s is unresolved. Its providers may be missing from the mirror", call.File, call.Line, call.Address))
 		}
@@ -257,7 +262,7 @@ func chooseForLock(ctx context.Context, g gathered, catalog *pin.Catalog) (c cho
 		return c, nil, err
 	}
 	behind, err := c.plan.CheckUpgrade()
-	return c, append(warnings, behind...), err
+	return c, slices.Concat(warnings, unknownVersions(c.plan), behind), err
 }
 
 // repin writes mirror_json and the lists, or notes how they differ.
@@ -269,7 +274,7 @@ func repin(g gathered, c choice, writes bool, report *lock.Report) error {
 	var differences []lock.Difference
 	add := func(file, name, diff string) {
 		lines := strings.Split(strings.TrimSuffix(diff, "\n"), "\n")[2:] // without the names of the files
-		differences = append(differences, lock.Difference{File: file, Name: name, Lines: lines})
+		differences = append(differences, lock.Difference{File: file, Name: name, Lines: lines, IsFromConfiguration: true})
 	}
 	if c.diff != "" {
 		add(g.mirror.path, "requirements", c.diff)
@@ -279,7 +284,7 @@ func repin(g gathered, c choice, writes bool, report *lock.Report) error {
 	}
 	for _, name := range g.locks.unmarked {
 		lines := []string{"+ the first line, which says that the file is generated"}
-		differences = append(differences, lock.Difference{File: g.abs(name), Name: "mark", Lines: lines})
+		differences = append(differences, lock.Difference{File: g.abs(name), Name: "mark", Lines: lines, IsFromConfiguration: true})
 	}
 	if !writes {
 		report.Differences = append(differences, report.Differences...)

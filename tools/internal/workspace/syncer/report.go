@@ -24,6 +24,7 @@ type Report struct {
 	MissingProviders []string            `json:"missing_providers"`
 	MissingModules   []string            `json:"missing_modules"`
 	Retained         map[string][]string `json:"retained"`
+	Kept             []pin.Kept          `json:"kept,omitempty"`
 	Replaced         []string            `json:"replaced"`
 	Removed          []string            `json:"removed"`
 	Broken           []string            `json:"broken"`
@@ -52,7 +53,7 @@ func (r *Report) addUnknown(in pin.Input) {
 		if !t.IsValid() || needsNoTag {
 			continue
 		}
-		for _, call := range t.Config.Unknown {
+		for _, call := range unknownModules(t.Config) {
 			if call.Source == "" {
 				r.Warnings = append(r.Warnings, notStatic(call))
 				continue
@@ -113,7 +114,7 @@ func (r *Report) complete(plan *pin.Plan, w *buildgen.Workspace) {
 	r.Replaced = distinct(w.Replaced)
 	r.Removed = distinct(w.Removed)
 	r.Orphaned = append([]deployment.Orphan{}, w.Orphans...)
-	r.Warnings = distinct(r.Warnings, w.Warnings, overruledLocks(plan))
+	r.Warnings = distinct(r.Warnings, w.Warnings, overruledLocks(plan), unknownVersions(plan))
 	r.Formats = w.Formats
 }
 

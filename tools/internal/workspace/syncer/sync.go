@@ -19,8 +19,8 @@ import (
 // SyncOptions say what sync does.
 type SyncOptions struct {
 	Options
-	Modules      fact.Facts // about remote modules, for a Bazel whose lockfile has none
-	Check, Prune bool
+	Modules fact.Facts // about remote modules, for a Bazel whose lockfile has none
+	Check   bool
 }
 
 // Sync brings the generated files up to date, or compares them.
@@ -140,6 +140,7 @@ func generate(g gathered, c choice, writes bool, report *Report) error {
 	}
 	w := g.rules.workspace
 	report.Retained = withUnitEntries(w.Roots.Retained(), c.plan, func(string) bool { return true })
+	report.Kept = c.kept
 	changes := w.Generate()
 	for _, change := range changes {
 		report.Changed = append(report.Changed, change.Path)

@@ -1,0 +1,132 @@
+package pin
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/wantedby"
+)
+
+// Terraform needs a provider to destroy the resources that were removed together with it. A root's rule tells which providers it has had.
+// For a directory or unit under a pattern, mirror_json tells: by an entry that names one of its files, or else by a pin.
+
+// Kept is a provider that a directory or unit no longer requires, and that its state may still need.
+type Kept struct {
+	Dir     string `json:"directory"`
+	Source  string `json:"source"`
+	Version string `json:"version"`
+}
+
+// Entry returns the entry of mirror_json that keeps the version.
+func (k Kept) Entry(tool provider.Tool) string { return Short(k.Source, tool) + ":" + k.Version }
+
+// Kept returns what mirror_json keeps already, and the providers that have since left the directories which may have a state. A record
+// outlasts its directory, which may only have moved.
+func (p *Plan) Kept(stateful map[string]bool) (all []Kept) {
+	targets := map[string][]*Target{}
+	for _, t := range filter(p.Targets, (*Target).hasConfig) {
+		targets[t.LockDir()] = append(targets[t.LockDir()], t)
+	}
+	versions := maps.Clone(p.Now.kept)
+	for at, version := range p.formerProviders() {
+		isRead := !slices.ContainsFunc(targets[at.holder], (*Target).isIncomplete)
+		if stateful[at.holder] && isRead && p.wasInstallable(at.source, version) {
+			versions[at] = version
+		}
+	}
+	for at, version := range versions {
+		if !slices.ContainsFunc(targets[at.holder], func(t *Target) bool { return t.requires(at.source, p.Now.Tool) }) {
+			all = append(all, Kept{Dir: at.holder, Source: at.source, Version: version})
+		}
+	}
+	slices.SortFunc(all, func(a, b Kept) int { return cmp.Or(cmp.Compare(a.Dir, b.Dir), cmp.Compare(a.Source, b.Source)) })
+	return all
+}
+
+// formerProviders returns the versions that directories have had of the providers that they may have lost.
+func (p *Plan) formerProviders() map[place]string {
+	versions := map[place]string{}
+	removed := p.removedRequirements()
+	inherit := func(dir, from string) {
+		for _, source := range removed[from] {
+			versions[place{holder: dir, source: source}] = p.Now.versionIn(from, source)
+		}
+	}
+	for _, t := range filter(p.Targets, (*Target).hasConfig) { // a file of an earlier release lacks the pins of these callers
+		for _, call := range t.Config.Local {
+			inherit(t.LockDir(), t.CalledDir(call, p.Now.MirrorDir))
+		}
+	}
+	for dir := range removed {
+		inherit(dir, dir)
+	}
+	for _, item := range p.Now.MirrorJSON.Items {
+		r := parseItem(item, p.Now.Tool)
+		for _, reason := range item.WantedBy {
+			if r.Kind == Provider && reason.Kind == wantedby.Pin {
+				versions[place{holder: LockDirOf(p.Now.Moves.Present(reason.Place)), source: r.Source}] = r.Constraint
+			}
+		}
+	}
+	return versions
+}
+
+// removedRequirements returns the providers that the files of a directory have required and no longer do, by directory.
+func (p *Plan) removedRequirements() map[string][]string {
+	isRemoved := map[place]bool{}
+	for at, entries := range p.Now.mentions {
+		if entries[0].Kind == Provider {
+			isRemoved[at] = true
+		}
+	}
+	for at := range p.Now.exact {
+		isRemoved[at] = true
+	}
+	for _, t := range filter(p.Targets, (*Target).hasConfig) {
+		for a, wants := range t.Config.Wants {
+			for _, w := range wants {
+				delete(isRemoved, place{holder: p.Now.directoryOf(w.Reason()), source: a.String()})
+			}
+		}
+	}
+	removed := map[string][]string{}
+	for at := range isRemoved {
+		removed[at.holder] = append(removed[at.holder], at.source)
+	}
+	return removed
+}
+
+// versionIn returns the version of a provider by the entries that name a directory.
+func (s *State) versionIn(dir, source string) string {
+	implied := s.implied(&Target{Dir: dir}, Use{Requirement: Requirement{Kind: Provider, Source: source}}, false)
+	return cmp.Or(highest(implied), highest(s.exact[place{holder: dir, source: source}]))
+}
+
+// wasInstallable excludes a misspelled source or version, which no state has, and which would keep locking from passing.
+func (in Input) wasInstallable(source, version string) bool {
+	if !in.HasFacts {
+		return version != ""
+	}
+	return in.Now.Facts[fact.VerifiedKeyOf(source, version)] != nil
+}
+
+func (t *Target) isIncomplete() bool { return !t.IsValid() || t.Config.HasUnresolved() }
+
+func (t *Target) requires(source string, tool provider.Tool) bool {
+	a, _ := provider.ParseAddress(source, tool)
+	_, isPublished := t.Config.Constraints[a]
+	_, isBuilt := t.Config.Built[a]
+	return isPublished || isBuilt
+}
+
+// needsRecordToKeep reports whether only the local modules of a directory with a state require a provider.
+func (b mirrorBuilder) needsRecordToKeep(t *Target, use Use) bool {
+	if t.IsRoot || use.Kind != Provider || !b.options.Stateful[t.Dir] {
+		return false
+	}
+	return !slices.ContainsFunc(t.wants(use, b.now.Tool), func(w config.Want) bool { return b.now.directoryOf(w.Reason()) == t.Dir })
+}

@@ -1,0 +1,60 @@
+package syncer
+
+import (
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/wantedby"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/workspace/buildtree"
+)
+
+// statefulDirectories returns the units and directories under a pattern that may have a state, and no rule that lists their providers.
+// Without a backend, a directory has a local state unless it is a module that others call.
+func statefulDirectories(g gathered) map[string]bool {
+	stateful := map[string]bool{}
+	for _, dir := range matchedUnits(g) {
+		stateful[dir] = true
+	}
+	if len(g.scope.patterns) == 0 {
+		return stateful
+	}
+	isCalled := calledDirectories(g.checkout, g.scope.targets)
+	for _, t := range g.scope.targets {
+		isLibrary := t.IsRootless && isCalled[t.Dir]
+		if t.IsMatched && !t.Listed && !isLibrary {
+			stateful[t.LockDir()] = true
+		}
+	}
+	return stateful
+}
+
+// matchedUnits returns the directories of the units under a pattern. Those that require nothing have no target.
+func matchedUnits(g gathered) (dirs []string) {
+	if len(g.scope.patterns) == 0 {
+		return nil
+	}
+	for _, d := range g.rules.tree.All {
+		isLeftOut := d.IsFixture() || d.Settings().Terragrunt == buildtree.Off
+		if d.HasTerragruntFile() && g.scope.patterns.Match(d.Path) && !isLeftOut {
+			dirs = append(dirs, d.Path)
+		}
+	}
+	return dirs
+}
+
+func keptItems(kept []pin.Kept, tool provider.Tool) (items []mirrorjson.Item) {
+	for _, k := range kept {
+		items = append(items, mirrorjson.Item{Entry: k.Entry(tool), WantedBy: []wantedby.Reason{wantedby.KeptFor(k.Dir)}})
+	}
+	return items
+}
+
+// withoutKept drops the reasons that keptItems derives anew.
+func withoutKept(items []mirrorjson.Item) []mirrorjson.Item {
+	for i, item := range items {
+		items[i].WantedBy = slices.DeleteFunc(slices.Clone(item.WantedBy), wantedby.Reason.IsKept)
+	}
+	return items
+}

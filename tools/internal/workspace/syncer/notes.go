@@ -1,0 +1,73 @@
+package syncer
+
+import (
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/mirror/lock"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+)
+
+// largeProviders unpack to hundreds of megabytes. Locking downloads no package, so it goes by their types, as the rules do.
+var largeProviders = []string{"alicloud", "aws", "awscc", "azapi", "azurerm", "google", "google-beta", "oci"}
+
+// manyVersions is more than the two that an upgrade has on its way from dev to prod.
+const manyVersions = 3
+
+// notes returns what the lock target says after its result. Each follows from a change, so the next run does not repeat it.
+func notes(g gathered, c choice, report *lock.Report) (lines []string) {
+	if c.plan.HandWritten {
+		return nil
+	}
+	if g.Prune && c.isPartial {
+		lines = append(lines, "nothing is pruned while a configuration cannot be read")
+	}
+	tool := g.Lock.Request.Tool
+	before := providerVersions(pin.EntriesOf(g.Lock.Request, g.facts))
+	after := map[string][]string{}
+	hasFailed := len(report.Problems) > 0
+	for _, row := range report.Rows {
+		after[row.Source] = append(after[row.Source], row.Version)
+		hasFailed = hasFailed || row.Error != nil
+	}
+	if hasFailed {
+		return lines
+	}
+	for _, source := range slices.Sorted(maps.Keys(before)) {
+		if after[source] == nil {
+			lines = append(lines, fmt.Sprintf("removed %s from the mirror", pin.Short(source, tool)))
+		}
+	}
+	for _, source := range slices.Sorted(maps.Keys(providerVersions(pin.EntriesOf(c.manifest, nil)))) {
+		count := len(after[source])
+		if slices.Contains(largeProviders, path.Base(source)) && count >= manyVersions && count > len(before[source]) {
+			lines = append(lines, fmt.Sprintf("with_mirror unpacks all %d versions of %s. To fetch only what each directory needs, "+
+				"pass Bazel --@rules_tf_mirror//tf:on_demand", count, pin.Short(source, tool)))
+		}
+	}
+	if isFirst := len(g.mirror.file.Items) == 0 && c.diff != ""; isFirst {
+		lines = append(lines, "Commit these files. Next, in a directory that you deploy, run:",
+			"    bazel run @tf_toolchains//:with_mirror -- "+firstCommand(g))
+	}
+	return lines
+}
+
+// providerVersions returns the distinct selections of entries, by source.
+func providerVersions(entries []pin.Entry) map[string][]string {
+	versions := map[string][]string{}
+	for _, e := range entries {
+		if e.Kind == pin.Provider {
+			versions[e.Source] = distinct(versions[e.Source], []string{e.Version})
+		}
+	}
+	return versions
+}
+
+func firstCommand(g gathered) string {
+	if len(matchedUnits(g)) > 0 {
+		return "terragrunt init"
+	}
+	return string(g.Lock.Request.Tool) + " init"
+}

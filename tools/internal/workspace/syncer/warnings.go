@@ -1,0 +1,83 @@
+package syncer
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/printable"
+)
+
+// abridged joins a few of some texts, and counts the others.
+func abridged(texts []string) string {
+	examples, more := printable.Examples(distinct(texts))
+	if more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(examples, ", "), more)
+	}
+	return strings.Join(examples, ", ")
+}
+
+// unknownModules returns the calls whose modules could not be read, except those that unknownVersions reports.
+func unknownModules(d *config.Directory) []config.Call {
+	return slices.DeleteFunc(slices.Clone(d.Unknown), func(call config.Call) bool {
+		return call.Source == "" && slices.Contains(d.UnknownVersions, call)
+	})
+}
+
+// unknownVersions warns of the calls whose version depends on a variable that only the command gets.
+func unknownVersions(plan *pin.Plan) (warnings []string) {
+	for _, call := range plan.UnknownVersions() {
+		effect := "its entries stay as they are, and init may download another version"
+		if call.Source == "" {
+			effect = "neither the module nor its providers are locked"
+		}
+		warnings = append(warnings, fmt.Sprintf("%s:%d: the version of %s is unknown, so %s. "+
+			"Write the version there, or give its variable a default", path.Join(plan.Now.MirrorDir, call.File), call.Line, call.Address, effect))
+	}
+	return distinct(warnings)
+}
+
+// ignoredLocks warns of the files that lock_files writes in vain.
+func ignoredLocks(ctx context.Context, g gathered) []string {
+	if len(g.scope.dependencyLocks) == 0 {
+		return nil
+	}
+	var names []string
+	for _, name := range g.scope.dependencyLocks {
+		names = append(names, g.relative(name))
+	}
+	out, err := git.Runner{Dir: g.dir, Input: strings.Join(names, "\x00")}.Run(ctx, "check-ignore", "--stdin", "-z")
+	if err != nil { // it ignores none, or there is no repository
+		return nil
+	}
+	ignored := strings.Split(strings.TrimSuffix(out, "\x00"), "\x00")
+	return []string{fmt.Sprintf("Git ignores files that lock_files = True writes, so --check fails in other checkouts: %s. "+
+		"Remove %s from .gitignore and commit them, or remove lock_files", abridged(ignored), lockFile)}
+}
+
+// movedLocks warns of each version that has moved in a committed lock file, although no upgrade or merge has asked for that.
+func movedLocks(g gathered, plan *pin.Plan, written []string) (warnings []string) {
+	isWritten := map[string]bool{}
+	for _, name := range written {
+		isWritten[g.relative(name)] = true
+	}
+	for _, t := range plan.Targets {
+		if t.IsRoot || t.Lock.IsUntracked || !isWritten[lockFileName(t)] {
+			continue
+		}
+		for source, version := range plan.Versions[t].LockVersions() {
+			old, use := t.Config.Locked[source], plan.Versions[t].Find(source, "")
+			if old == "" || old == version || use.Cause != pin.ByConstraint {
+				continue
+			}
+			warnings = append(warnings, fmt.Sprintf("%s, which is committed, moves %s from %s to %s, because the configuration requires %q. "+
+				"Plan %s before you commit this", lockFileName(t), pin.Short(source, plan.Now.Tool), old, version, use.Joint().Constraint, t.LockDir()))
+		}
+	}
+	return distinct(warnings)
+}

@@ -1,0 +1,203 @@
+package main
+
+import (
+	"encoding/json"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+)
+
+// expectKept locks, and compares the versions of widget that the report and the index keep, by directory.
+func (w *team) expectKept(want map[string]string, args ...string) {
+	w.Helper()
+	var report struct{ Kept []pin.Kept }
+	w.must(json.Unmarshal([]byte(w.relock(append(args, "--json")...)), &report))
+	got := map[string]string{}
+	for _, k := range report.Kept {
+		got[k.Dir] = k.Version
+		if inIndex := w.staged(k.Dir, "tf").Mirror.KeptProviders(k.Dir)[sourceNamed("widget")]; inIndex != k.Version {
+			w.Errorf("the index keeps %q for %+v", inIndex, k)
+		}
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		w.Fatalf("kept (-want +got):\n%s%s", diff, w.read("providers.json"))
+	}
+}
+
+// expectInIndex compares the version of widget that the index records for a directory or unit.
+func (w *team) expectInIndex(dir, want string) {
+	w.Helper()
+	r := pin.Requirement{Kind: pin.Provider, Source: sourceNamed("widget")}
+	if got := w.staged(dir, "tf").Mirror.LockedProvider(dir, r); got != want {
+		w.Errorf("%s has %q, want %q\n%s", dir, got, want, w.read("providers.json"))
+	}
+}
+
+// dropPins gives providers.json the form that earlier releases wrote for a single version.
+func (w *team) dropPins() {
+	file, err := mirrorjson.Parse([]byte(w.read("providers.json")))
+	w.must(err)
+	file.Items = slices.DeleteFunc(file.Items, mirrorjson.Item.IsPin)
+	w.write("providers.json", string(file.Format()))
+}
+
+func TestRemovedProviderIsKept(t *testing.T) {
+	type files map[string]string // after the first lock, an empty one is deleted
+	widget, nothing := needs("widget", "~> 1.0"), "locals {}\n"
+	const unit = "terraform {\n  source = \"../library\"\n}\n"
+	for name, c := range map[string]struct {
+		before, after files
+		isEarlier     bool
+	}{
+		"without a backend": {before: files{"live/main.tf": widget}, after: files{"live/main.tf": nothing}},
+		"with a lock file": {
+			before: files{"live/main.tf": widget, "live/.terraform.lock.hcl": unitLock("widget", "1.0.0")}, after: files{"live/main.tf": nothing},
+		},
+		"from a module": {before: files{"live/main.tf": callLibrary, "library/main.tf": widget}, after: files{"library/main.tf": nothing}},
+		"from a module, locked earlier": {
+			before: files{"live/main.tf": callLibrary, "library/main.tf": widget}, after: files{"library/main.tf": nothing}, isEarlier: true,
+		},
+		"with its module": {
+			before: files{"live/main.tf": callLibrary, "library/main.tf": widget}, after: files{"live/main.tf": nothing, "library/main.tf": ""},
+		},
+		"with a remote module": {before: files{"live/main.tf": needs("net", "1.0.0")}, after: files{"live/main.tf": nothing}},
+		"from a unit's source": {before: files{"live/terragrunt.hcl": unit, "library/main.tf": widget}, after: files{"library/main.tf": nothing}},
+		"with a unit's files":  {before: files{"live/terragrunt.hcl": nothing, "live/main.tf": widget}, after: files{"live/main.tf": ""}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newPatternTeam(t)
+			w.publish("net", "1.0.0", widget)
+			for name, text := range c.before {
+				w.write(name, text)
+			}
+			w.commit()
+			w.lock(0)
+			if c.isEarlier {
+				w.dropPins()
+				w.lock(0, "--check")
+			}
+			for name, text := range c.after {
+				if w.write(name, text); text == "" {
+					w.must(os.Remove(w.path(name)))
+				}
+			}
+			w.expectKept(map[string]string{"live": "1.0.0"})
+			w.expectMirror("widget/1.0.0")
+			w.expectKept(map[string]string{}, "--prune")
+			w.expectMirror()
+		})
+	}
+}
+
+func TestKeptProviderStaysAtItsVersion(t *testing.T) {
+	w := newPatternTeam(t)
+	w.root("dev", "widget", "~> 1.0")
+	w.root("prod", "widget", "~> 1.0")
+	w.root("typo", "wigdet", "1.0.0")
+	w.lock(codeNetwork)
+	w.root("typo")
+	w.root("prod")
+	w.publish("widget", "1.1.0")
+	w.expectKept(map[string]string{"prod": "1.0.0"}, "--upgrade")
+
+	w.must(os.Rename(w.path("prod"), w.path("live")))
+	w.expectKept(map[string]string{"live": "1.0.0"}, "--moved=prod=live")
+	w.write("dev/broken.tf", "module {")
+	w.lock(codeInput, "--prune")
+	w.write("dev/broken.tf", "")
+	if out := w.lock(0); !strings.Contains(out, "--prune") {
+		t.Errorf("locking does not say what it keeps:\n%s", out)
+	}
+
+	w.root("live", "widget", "~> 1.0")
+	w.expectKept(map[string]string{})
+	w.expectInIndex("live", "1.0.0")
+	w.expectInIndex("dev", "1.1.0")
+	w.expectInIndex("typo", "")
+
+	w.root("live")
+	w.lock(0)
+	w.sync(0)
+	w.expectKept(map[string]string{"live": "1.0.0"})
+	w.sync(0, "--prune")
+	w.expectMirror("widget/1.1.0")
+}
+
+func TestUntrackedLockFileIsACache(t *testing.T) {
+	w := newPatternTeam(t)
+	w.serveModules = true
+	w.write("library/main.tf", needs("widget", ">= 1.0"))
+	w.write("caller/main.tf", callLibrary+localBackend)
+	w.root("plain", "widget", ">= 1.0")
+	w.unit("unit", "../library")
+	w.lock(0)
+	w.dropPins()
+	w.commit()
+	for _, ignored := range []string{"", ".terraform.lock.hcl\n"} {
+		w.write(".gitignore", ignored)
+		for _, dir := range []string{"caller", "library", "plain", "unit"} {
+			w.write(dir+"/.terraform.lock.hcl", unitLock("widget", "1.0.0")) // from before a pull
+		}
+		if out := w.lock(0, "--check"); strings.Contains(out, ".terraform.lock.hcl") {
+			t.Errorf("the check names a cache:\n%s", out)
+		}
+	}
+
+	w.root("new", "widget", ">= 0.9")
+	w.write("new/.terraform.lock.hcl", unitLock("widget", "1.0.0"))
+	w.relock()
+	w.expectInIndex("new", "1.0.0")
+	w.expectInIndex("caller", "2.0.0")
+
+	w.publish("widget", "1.5.0")
+	w.write("plain/.terraform.lock.hcl", unitLock("widget", "1.5.0"))
+	w.root("plain", "widget", "< 2.0")
+	w.relock()
+	w.expectInIndex("plain", "1.0.0") // as in a new checkout
+}
+
+func TestVersionOutlastsItsCommittedLockFile(t *testing.T) {
+	for name, flag := range map[string]string{"deleted": "--force", "left in the checkout": "--cached"} {
+		t.Run(name, func(t *testing.T) {
+			w := newPatternTeam(t)
+			w.serveModules = true
+			for dir, version := range map[string]string{"dev": "2.0.0", "prod": "1.0.0"} {
+				w.root(dir, "widget", ">= 1.0")
+				w.write(dir+"/.terraform.lock.hcl", unitLock("widget", version))
+			}
+			w.root("other", "widget", ">= 1.0")
+			w.commit()
+			w.lock(0)
+			w.git("rm", flag, "*.terraform.lock.hcl")
+			w.write(".gitignore", ".terraform.lock.hcl\n")
+			w.relock()
+			w.git("clean", "-fX")
+			w.lock(0, "--check")
+			w.expectInIndex("prod", "1.0.0")
+			w.expectInIndex("dev", "2.0.0")
+		})
+	}
+}
+
+func TestListedEntryDoesNotMoveWithADirectory(t *testing.T) {
+	w := newPatternTeam(t)
+	w.write("providers.json", `["`+sourceNamed("widget")+`:~> 1.0"]`)
+	w.root("sandbox", "widget", "~> 1.0")
+	w.lock(0)
+	w.publish("widget", "1.1.0")
+	w.relock("--upgrade", "--root=//sandbox")
+	w.expectInIndex("sandbox", "1.1.0")
+	for _, e := range w.staged("sandbox", "tf").Mirror.Selected {
+		if e.IsListed && e.Version != "1.0.0" {
+			t.Errorf("the listed entry has moved to %s", e.Version)
+		}
+	}
+	w.relock("--upgrade")
+	w.expectMirror("widget/1.1.0")
+}

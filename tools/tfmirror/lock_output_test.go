@@ -1,0 +1,97 @@
+package main
+
+import (
+	"os"
+	"strings"
+	"testing"
+)
+
+// expectMentions checks how often an output has some texts.
+func (w *team) expectMentions(out string, counts map[string]int) {
+	w.Helper()
+	for text, want := range counts {
+		if got := strings.Count(out, text); got != want {
+			w.Errorf("%q appears %d times, want %d:\n%s", text, got, want, out)
+		}
+	}
+}
+
+func TestUnknownModuleVersion(t *testing.T) {
+	w := newPatternTeam(t)
+	w.publish("net", "1.0.0", needs("widget", "~> 1.0"))
+	w.publish("net", "2.0.0", needs("widget", "~> 2.0"))
+	call := func(variable string) string {
+		return "module \"net\" {\n  source = \"" + sourceNamed("net") + "\"\n  version = var.v\n}\nvariable \"v\" {" + variable + "}\n"
+	}
+	w.write("live/main.tf", call(""))
+	w.expectMentions(w.relock(), map[string]int{"live/main.tf:1": 1})
+	w.expectMirror()
+
+	w.write("live/main.tf", call(`default = "1.0.0"`))
+	w.write("library/main.tf", call(""))
+	w.write("caller/main.tf", "module \"a\" {\n  source = \"../library\"\n  v = \"1.0.0\"\n}\n")
+	w.expectMentions(w.relock(), map[string]int{"main.tf:1": 0})
+	w.commit()
+
+	w.write("live/main.tf", call(""))
+	w.expectMentions(w.relock("--upgrade"), map[string]int{"live/main.tf:1": 1})
+	if changed := w.git("diff", "--name-only"); changed != "live/main.tf" {
+		t.Errorf("changed files:\n%s", changed)
+	}
+	w.expectMentions(w.sync(0), map[string]int{"live/main.tf:1": 1})
+	w.settled()
+	w.expectMirror("widget/1.0.0")
+}
+
+func TestLockNamesOverruledTools(t *testing.T) {
+	w := newPatternTeam(t)
+	for name, text := range map[string]string{
+		".terraform-version":      "1.15.5\n",
+		"old/.terraform-version":  "1.9.8\r\n",
+		"other/.opentofu-version": "1.11.5\n",
+		"both/.tool-versions":     "opentofu 1.11.5\nterraform 1.15.5\n",
+		"docs/.terraform-version": "1.0.0\n",
+		"units/root.hcl":          "terraform_binary = \"${get_repo_root()}/tf.sh\"\n",
+		"units/a/terragrunt.hcl":  "include {\n  path = find_in_parent_folders(\"root.hcl\")\n}\n",
+		"units/b/terragrunt.hcl":  "terraform_binary = \"terraform\"\n",
+	} {
+		w.write(name, text)
+	}
+	for _, dir := range []string{"new", "old/a", "old/b", "other", "both", "units/a", "units/b"} {
+		w.root(dir)
+	}
+	request := w.evaluate()
+	request.ToolVersion = "1.15.5"
+	out := w.helper(0, request, "lock", "--manifest=-", "--gather", w.path("providers.json"), "--requirement", w.path("..."))
+	w.expectMentions(out, map[string]int{
+		".terraform-version": 1, "old/.terraform-version": 1, "other/.opentofu-version": 1, ".tool-versions": 0,
+		" units/root.hcl:1": 1, "units/b/terragrunt.hcl:1": 0,
+	})
+}
+
+func TestLockNamesIgnoredLockFiles(t *testing.T) {
+	w := newPatternTeam(t)
+	w.lockFiles = true
+	w.root("prod", "widget", "~> 1.0")
+	w.write(".gitignore", ".terraform*\n")
+	w.expectMentions(w.lock(0), map[string]int{".gitignore": 1})
+	w.git("add", "--force", "prod")
+	w.expectMentions(w.lock(0), map[string]int{".gitignore": 0})
+}
+
+func TestOutputOfLocking(t *testing.T) {
+	w := newPatternTeam(t)
+	w.root("prod", "widget", "~> 2.0")
+	w.write("prod/.terraform.lock.hcl", unitLock("widget", "1.0.0"))
+	w.commit()
+	const next, moved, onDemand = "with_mirror -- terraform init", "warning: prod/.terraform.lock.hcl", "tf:on_demand"
+	w.expectMentions(w.lock(0), map[string]int{next: 1, moved: 1})
+	for i, version := range []string{"1.0.0", "2.0.0", "3.0.0"} {
+		w.publish("aws", version)
+		w.root("v"+version, "aws", version)
+		w.expectMentions(w.lock(0), map[string]int{next: 0, moved: 0, onDemand: i / 2})
+	}
+	w.expectMentions(w.lock(0), map[string]int{onDemand: 0})
+	w.must(os.Rename(w.path("v1.0.0"), w.path("legacy")))
+	w.expectMentions(w.lock(codeDifference, "--check"), map[string]int{"tampering": 0})
+}
