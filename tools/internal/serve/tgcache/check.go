@@ -46,7 +46,7 @@ func (c Cache) check(ctx context.Context, dir, top string) error {
 		return err
 	}
 	found := c.copyOf(dir, unit, s, top)
-	return found.unlessCurrent(ctx, func(old stamp, fresh string) error { return found.verify(old, fresh, hasDownloadHook(unit)) })
+	return found.unlessCurrent(ctx, func(old stamp, fresh string) error { return found.verify(old, fresh, mayHaveDownloadHook(unit)) })
 }
 
 // isDownload reports whether a copy has a remote source. The version of a local one is a longer hash.
@@ -62,7 +62,8 @@ func (c unitCopy) verify(old stamp, fresh string, hasHook bool) error {
 	if len(names) == 0 {
 		return c.vouchFor(files, nil)
 	}
-	advice := "Run the command again"
+	advice := "Run the command again. If Terragrunt downloads the source each time, as with a Git filter, " +
+		"write the locked commit in its ref, or upgrade it"
 	if hasHook { // it would not run again, and a plan without its files would destroy their resources
 		wasPackaged := func(name string) bool { return old.Files[name] != "" }
 		if len(names) == len(difference.Extra) && !slices.ContainsFunc(names, wasPackaged) {
@@ -77,7 +78,8 @@ func (c unitCopy) verify(old stamp, fresh string, hasHook bool) error {
 	return fmt.Errorf("%w: %s.\n%s", ErrRefilled, some(names), advice)
 }
 
-func hasDownloadHook(unit terragrunt.Unit) bool {
+// mayHaveDownloadHook reports whether a hook may run when Terragrunt downloads the source.
+func mayHaveDownloadHook(unit terragrunt.Unit) bool {
 	return slices.ContainsFunc(unit.HookCommands, func(command terragrunt.Value) bool {
 		return command.Text == "init-from-module" || command.Unknown != ""
 	}) || unit.Unread != ""

@@ -85,6 +85,9 @@ func (c unitCopy) fits(s stamp) bool {
 
 // unlessCurrent calls mend with the last stamp and the unpacked package, while other commands are kept out.
 func (c unitCopy) unlessCurrent(ctx context.Context, mend func(old stamp, fresh string) error) error {
+	if s := c.readStamp(); c.isCurrent(s) && slices.Equal(s.Own, c.own.addedTo(s.Own)) {
+		return nil
+	}
 	if err := os.MkdirAll(filepath.Dir(c.top), 0o755); err != nil {
 		return err
 	}
@@ -163,10 +166,7 @@ func (c unitCopy) vouchFor(files refill.Files, formerOwn []string) error {
 	})
 }
 
-// saveStamp adds the unit's present names. It writes nothing if the file has that stamp.
 func (c unitCopy) saveStamp(s stamp) error {
-	names := slices.AppendSeq(slices.Clone(s.Own), maps.Keys(c.own.overrides))
-	slices.Sort(names)
-	s.Own = slices.Compact(names)
+	s.Own = c.own.addedTo(s.Own)
 	return fsutil.SaveJSON(c.stampFile(), s)
 }

@@ -29,7 +29,7 @@ func (c Cache) Fill(ctx context.Context, command Command) error {
 	for dir, unit := range c.unitsOf(command) {
 		s, err := c.sourceOf(unit)
 		isPlaceUnknown := command.DownloadDir == "" && unit.DownloadDir.Unknown != ""
-		if err != nil || isPlaceUnknown || hasDownloadHook(unit) { // a filled copy would suppress that hook
+		if err != nil || isPlaceUnknown || mayHaveDownloadHook(unit) { // a filled copy would suppress that hook
 			continue
 		}
 		downloads := cmp.Or(command.DownloadDir, unit.DownloadDir.Text, filepath.Join(dir, locate.CacheDir))

@@ -2,6 +2,7 @@ package tgcache
 
 import (
 	"io/fs"
+	"maps"
 	"path"
 	"path/filepath"
 	"slices"
@@ -46,6 +47,12 @@ func ownNamesOf(dir string, unit terragrunt.Unit, subdir string) ownNames {
 func (o ownNames) has(name string) bool {
 	_, isOwn := o.overrides[name]
 	return isOwn
+}
+
+func (o ownNames) addedTo(former []string) []string {
+	names := slices.AppendSeq(slices.Clone(former), maps.Keys(o.overrides))
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // isLoaded reports whether the tool reads a file without being told to.
