@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -67,20 +68,13 @@ func openDirectory(l *Locked, dataDir string) *directory {
 	if !fsutil.LoadJSON(filepath.Join(d.path, stampsFile), &d.stamps) || d.stamps == nil {
 		d.stamps = map[string]stamp{}
 	}
-	for key, old := range d.old {
-		s := d.stamps[key]
+	for key, s := range d.stamps {
+		old := d.old[key]
 		if isReplaced := old.Source != s.Source || old.Version != s.Version || cloneOf(d.packageDir(key)) != s.Clone; isReplaced {
-			d.revoke(key) // by the bare tool or a root, which is no edit
+			d.stamps[key] = stamp{Files: s.Files} // by the bare tool or a root, which is no edit
 		}
 	}
 	return d
-}
-
-// revoke leaves a stamp that vouches for no package, but still tells which files may be deleted.
-func (d *directory) revoke(key string) {
-	if s, found := d.stamps[key]; found {
-		d.stamps[key] = stamp{Files: s.Files}
-	}
 }
 
 func (d *directory) packageDir(key string) string { return filepath.Join(d.path, key) }
@@ -169,7 +163,7 @@ func (d *directory) replace(address string, record config.Record, pkg *stage.Rem
 	record.Dir = filepath.ToSlash(filepath.Join(d.spelled, record.Key, fsutil.Relative(fresh, subdir)))
 	previous := d.stamps[record.Key]
 	previous.Version = d.old[record.Key].Version
-	if err := d.unrecord(record.Key); err != nil {
+	if err := d.unrecord(record.Key, fresh); err != nil {
 		return record, err
 	}
 	files := d.copyOf(record.Key)
@@ -229,16 +223,21 @@ func (d *directory) removeScratch() {
 	}
 }
 
-// unrecord comes before a copy is changed, so that after a kill neither the tool nor the wrapper takes it for a whole package.
-func (d *directory) unrecord(key string) error {
-	if _, isRecorded := d.old[key]; !isRecorded {
+// unrecord comes before a copy is changed, so that after a kill neither the tool nor the wrapper takes it for a whole package. Its stamp
+// then has the files of both packages, since the next command may want either, or a third.
+func (d *directory) unrecord(key, fresh string) error {
+	if _, isRecorded := d.old[key]; isRecorded {
+		delete(d.old, key)
+		if err := d.writeRecords(d.old); err != nil {
+			return err
+		}
+	}
+	if !fsutil.Exists(d.packageDir(key)) { // one rename creates it
 		return nil
 	}
-	delete(d.old, key)
-	if err := d.writeRecords(d.old); err != nil {
-		return err
-	}
-	d.revoke(key)
+	files := refill.Fingerprint(fresh)
+	maps.Copy(files, d.stamps[key].Files)
+	d.stamps[key] = stamp{Files: files}
 	return d.writeStamps()
 }
 

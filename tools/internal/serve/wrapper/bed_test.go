@@ -134,13 +134,22 @@ func (b *bed) serveNet(constraint string) {
 	files := registry.Files{"main.tf": requires("demo", constraint)}
 	b.Host(host).Module("acme/net/aws").Version("1.0.0", "").Archive(files.TarGz(), 0)
 	archive := filepath.Join(b.home, "net.zip")
-	b.write(archive, string(files.Zip()))
-	content, err := provider.HashZip(archive)
-	b.must(err)
-	p := fact.ModulePackage{Type: "zip", SHA256: fmt.Sprintf("%x", sha256.Sum256(files.Zip())), Content: content.String()}
+	p := pack(b.T, archive, files)
 	b.index.Modules = []stage.RemoteModule{{Source: netModule, Version: "1.0.0", Constraints: []string{"~> 1.0"}, Package: p}}
 	b.flags = append(b.flags, "--serve-modules", "--archive", archive)
 	b.saveIndex()
+}
+
+// pack writes the archive of a module.
+func pack(t testing.TB, archive string, files registry.Files) fact.ModulePackage {
+	if err := fsutil.Write(archive, files.Zip(), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	content, err := provider.HashZip(archive)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return fact.ModulePackage{Type: "zip", SHA256: fmt.Sprintf("%x", sha256.Sum256(files.Zip())), Content: content.String()}
 }
 
 func (b *bed) saveIndex() {

@@ -42,6 +42,7 @@ func followLock(ctx context.Context, c command, dir directory) (directory, error
 	}
 	choices = slices.DeleteFunc(choices, choice.isDisputed)
 	warnOfChoices(c, required(choices))
+	warnOfUnknownUnit(c, dir, choices)
 	if dir, err = updateCache(ctx, c, dir, slices.DeleteFunc(choices, dir.has)); err != nil {
 		return dir, err
 	}
@@ -61,6 +62,16 @@ func checkAvailable(c command, choices []choice) error {
 		c.warn("%s", describeMissing(c.Settings, []choice{ch}))
 	}
 	return nil
+}
+
+// warnOfUnknownUnit is for a copy in another download directory whose unit is in no known checkout, so that neither the lock nor Git can
+// be asked about it.
+func warnOfUnknownUnit(c command, dir directory, choices []choice) {
+	mayDiffer := func(ch choice) bool { return !slices.Equal(ch.facts.Allowed(), []string{ch.Version}) }
+	if dir.Copy != "" && dir.Unit == "" && slices.ContainsFunc(required(choices), mayDiffer) {
+		c.warn("no unit of %s matches this copy, so its providers may not be the locked ones. "+
+			"Start with_mirror in the unit's checkout, and use a path without symbolic links", dir.Checkout)
+	}
 }
 
 // prepareForPlan moves no version, since the tool would refuse the saved plan.

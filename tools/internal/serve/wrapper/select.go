@@ -64,7 +64,8 @@ func gatherFacts(c command, dir directory, a provider.Address) selection.Facts {
 		return facts
 	}
 	ofSource := versionIn(dir.source().lock, a)
-	if ofSource != "" && ofSource != selection.Fresh(facts).Version && dir.source().isUsers() {
+	allAgree := ofSource == facts.Present && ofSource == selection.Fresh(facts).Version
+	if ofSource != "" && !allAgree && dir.source().isUsers() {
 		facts.OfSource = ofSource
 	}
 	if slices.Contains(dir.unmanaged, a) {

@@ -1,0 +1,87 @@
+//go:build unix
+
+package wrapper_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tools/internal/format/wantedby"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
+	"rules_tf_mirror/tools/internal/serve/locate"
+	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// BenchmarkNothingDiffers measures what the wrapper adds to a command in a current directory, with a tool that does nothing. Each of 1,000
+// directories has its own pins, and calls the module in VPC_MODULE, a checkout of terraform-aws-modules/terraform-aws-vpc.
+func BenchmarkNothingDiffers(b *testing.B) {
+	const aws, vpc, version = "registry.terraform.io/hashicorp/aws", "registry.terraform.io/terraform-aws-modules/vpc/aws", "6.99.0"
+	public, top := testtools.Optional(b, "VPC_MODULE"), fsutil.RealPath(b.TempDir())
+	write := func(name, text string) string {
+		if err := fsutil.Write(filepath.Join(top, name), []byte(text), 0o755); err != nil {
+			b.Fatal(err)
+		}
+		return filepath.Join(top, name)
+	}
+	files := registry.Files{}
+	for _, name := range fsutil.ListFiles(public) {
+		files[name] = fsutil.Load(filepath.Join(public, name))
+	}
+	archive := filepath.Join(top, "vpc.zip")
+	index := stage.Mirror{
+		MirrorJSON: "providers.json",
+		Modules:    []stage.RemoteModule{{Source: vpc, Version: version, Package: pack(b, archive, files)}},
+		Selected:   []stage.Selection{{Source: aws, Version: version}},
+		Pins:       []stage.Pin{{Source: aws, Version: version}, {Source: vpc, Version: version}},
+	}
+	for i := range 1000 {
+		dir := fmt.Sprint("live/", i)
+		write("repo/"+dir+"/main.tf", moduletest.Call("vpc", vpc, "~> 6.0"))
+		write("repo/"+dir+"/terragrunt.hcl", "")
+		index.Selected[0].WantedBy = append(index.Selected[0].WantedBy, wantedby.Reason{Place: dir + "/main.tf"})
+		index.Pins[0].WantedBy = append(index.Pins[0].WantedBy, wantedby.Reason{Kind: wantedby.Pin, Place: dir})
+		index.Pins[1].WantedBy = append(index.Pins[1].WantedBy, wantedby.Reason{Kind: wantedby.Pin, Place: dir, Detail: "module.vpc"})
+	}
+	text, _ := json.Marshal(index)
+	write("repo/providers.json", string(text))
+	write(path.Join("aws/mirror", aws, version, platform, "terraform-provider-aws"), "")
+	run := func(b *testing.B, dir, program string, args ...string) (string, time.Duration) {
+		cmd := exec.CommandContext(b.Context(), program, args...)
+		cmd.Dir = filepath.Join(top, dir)
+		cmd.Env = []string{"HOME=" + top, "PATH=" + os.Getenv("PATH"), "BUILD_WORKSPACE_DIRECTORY=" + filepath.Join(top, "repo")}
+		out, err := cmd.CombinedOutput()
+		if err != nil {
+			b.Fatalf("%q: %v\n%s", args, err, out)
+		}
+		return strings.TrimSpace(string(out)), cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+	}
+	wrapper, _ := run(b, "repo", testtools.Helper(b), "with-mirror", "--tool=terraform", "--program", write("bin/terraform", "#!/bin/sh\n"),
+		"--serve-modules", "--index", write("index.json", string(text)), "--archive", archive, "--package", write("aws/package.json", "{}"),
+		"sh", "-c", "command -v terraform")
+
+	downloaded := path.Join("downloads", locate.Hash(filepath.Join(top, "repo/live/999")), locate.Hash("source"))
+	write(downloaded+"/main.tf", moduletest.Call("vpc", vpc, "~> 6.0"))
+	for name, dir := range map[string]string{"directory": "repo/live/999", "TG_DOWNLOAD_DIR": downloaded} {
+		b.Run(name, func(b *testing.B) {
+			if run(b, dir, wrapper, "init"); !fsutil.Exists(filepath.Join(top, dir, ".terraform/providers", aws, version)) {
+				b.Fatal("init has not linked the module's provider")
+			}
+			var cpu time.Duration
+			for b.Loop() {
+				_, used := run(b, dir, wrapper, "apply")
+				cpu += used
+			}
+			b.ReportMetric(cpu.Seconds()/float64(b.N), "CPU-s/op")
+		})
+	}
+}

@@ -1,0 +1,94 @@
+//go:build unix
+
+package wrapper_test
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/wantedby"
+	"rules_tf_mirror/tools/internal/serve/fastplan"
+	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// checkout is a Git repository under serve_modules. Its mirror has both versions of demo and of net, since other directories use them.
+type checkout struct {
+	*bed
+	top string
+}
+
+const (
+	older = "1.0.0"
+	newer = "1.1.0"
+)
+
+var usesNet = oneFile + callsNet + "output \"net\" { value = module.net.v }\n"
+
+// newCheckout returns a checkout that locks the older versions for live, its working directory. The newer net needs another provider.
+func newCheckout(b *bed) checkout {
+	top := filepath.Join(b.home, "repo")
+	w := checkout{bed: b.in("repo/live").with("BUILD_WORKSPACE_DIRECTORY="+top, fastplan.ModeVariable+"="), top: top}
+	w.flags = append(slices.DeleteFunc(w.flags, func(flag string) bool { return flag == "--quiet" }), "--serve-modules")
+	w.index.MirrorJSON = "providers.json"
+	for version, more := range map[string]string{older: "", newer: requires("other", "1.0.0")} {
+		files := registry.Files{"main.tf": fmt.Sprintf("output \"v\" { value = \"net %s\" }\n%s", version, more), version + ".txt": ""}
+		for i := range 100 { // so that a replacement takes long enough to be killed
+			files[fmt.Sprintf("data/%d", i)] = version
+		}
+		archive := filepath.Join(b.home, "net-"+version+".zip")
+		w.index.Modules = append(w.index.Modules, stage.RemoteModule{Source: netModule, Version: version, Package: pack(b.T, archive, files)})
+		w.flags = append(w.flags, "--archive", archive)
+		signed := []string{strings.Repeat("a", 64), strings.Repeat("b", 64)}
+		w.index.Packages = append(w.index.Packages, stage.Package{Source: source("demo"), Version: version, Signed: signed})
+	}
+	w.write("main.tf", usesNet)
+	w.git("init", "--template=", top)
+	w.pull(older)
+	return w
+}
+
+func terraformCheckout(t *testing.T) checkout { return newCheckout(terraformBed(t)) }
+
+func (w checkout) git(args ...string) {
+	w.Helper()
+	if r := w.run(w.command("git", args...)); r.Code != 0 {
+		w.Fatalf("git %q: %+v", args, r)
+	}
+}
+
+// pull has the lock give live a version of both the provider and the module.
+func (w checkout) pull(version string) {
+	w.index.Pins = []stage.Pin{
+		{Source: source("demo"), Version: version, WantedBy: []wantedby.Reason{{Kind: wantedby.Pin, Place: "live"}}},
+		{Source: netModule, Version: version, WantedBy: []wantedby.Reason{{Kind: wantedby.Pin, Place: "live", Detail: "module.net"}}},
+	}
+	w.must(fsutil.SaveJSON(filepath.Join(w.top, "providers.json"), w.index.Pins))
+	w.saveIndex()
+}
+
+// lockedDemo returns the version of demo in the directory's lock file.
+func (b *bed) lockedDemo() string {
+	lock, err := lockfile.ReadDependencyLock(b.path(lockFile), b.Tool)
+	b.must(err)
+	return lock.Versions()[source("demo")]
+}
+
+// plans checks the versions of a plan, and the number of the wrapper's messages.
+func (b *bed) plans(demo, net string, messages int) result {
+	b.Helper()
+	r := b.want(0, "plan", "plan")
+	if b.wantIn(r.Stdout, `"net `+net+`"`); b.lockedDemo() != demo || strings.Count(r.Stderr, "tfmirror: ") != messages {
+		b.Fatalf("the plan has demo %s, want %s and %d messages:\n%s", b.lockedDemo(), demo, messages, r.Stderr)
+	}
+	return r
+}
+
+func (b *bed) linkOf(version string) string {
+	return b.path(filepath.Join(".terraform/providers", source("demo"), version, platform))
+}

@@ -1,0 +1,271 @@
+//go:build unix
+
+package wrapper_test
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tools/internal/format/digest"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
+	"rules_tf_mirror/tools/internal/serve/fastplan"
+	"rules_tf_mirror/tools/internal/serve/refill"
+	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+func TestCommandsFollowAPull(t *testing.T) {
+	t.Parallel()
+	forTools(t, func(b *bed) {
+		w := newCheckout(b)
+		if w.want(1, "plan", "plan"); fsutil.Exists(w.path(".terraform")) || fsutil.Exists(w.path(lockFile)) {
+			w.Error("a directory that was never initialized has been refreshed")
+		}
+		r := w.want(0, "init", "init")
+		if said := r.Stdout + r.Stderr; regexp.MustCompile(`(?i)warning|unauthenticated`).MatchString(said) {
+			w.Errorf("the first init says:\n%s", said)
+		}
+		if n := strings.Count(w.read(lockFile), "zh:"); n != 2 {
+			w.Errorf("the lock file has the checksums of %d platforms, want 2", n)
+		}
+		w.write(".terraform/modules/net/key.pem", "written by the module")
+
+		w.pull(newer)
+		w.write("more.tf", moduletest.Call("local", "./local", ""))
+		w.write("local/main.tf", "")
+		w.wantIn(w.plans(newer, newer, 2).Stderr, "demo: 1.0.0 -> 1.1.0", "module.net: 1.0.0 -> 1.1.0")
+		w.barePasses("validate")
+
+		w.pull(older)
+		w.want(1, "", "init", "-lockfile=readonly")
+		w.wantIn(w.want(0, "init", "init", "-upgrade").Stdout, "//:providers_lock -- --upgrade")
+		w.plans(older, older, 0)
+		w.wantIn(w.read(".terraform/modules/net/key.pem"), "written by the module")
+		if counts := w.Counts(); len(counts) > 0 {
+			w.Errorf("the registry was queried: %v", counts)
+		}
+	})
+}
+
+func TestCurrentDirectoryIsLeftAlone(t *testing.T) {
+	w := terraformCheckout(t)
+	w.want(0, "init", "init")
+	spies := w.in("spies").dir
+	testtools.WriteScript(t, filepath.Join(spies, "git"), "#!/bin/sh\necho git >> \"$HOME/commands\"\n")
+	w.write(".terraform/modules/net/data/0", "which only hashing would notice")
+	w.remove(".terraform/modules/net/data/1")
+	before := digest.StatDir(w.dir)
+	if w.with("PATH="+spies+":"+os.Getenv("PATH")).plans(older, older, 0); digest.StatDir(w.dir) != before {
+		t.Error("a plan has written a file")
+	}
+
+	w.write(".terraform/modules/net/main.tf", `output "v" { value = "net edited" }`)
+	w.plans(older, "edited", 1)
+	w.plans(older, "edited", 1)
+}
+
+func TestWhoseLockFileDecides(t *testing.T) {
+	w := terraformCheckout(t)
+	w.want(0, "init", "init")
+	committed := w.read(lockFile)
+	w.git("add", lockFile)
+	w.index.Pins[0].Version = newer
+	w.saveIndex()
+	w.remove(".terraform/providers") // as if the pull had brought this version
+	w.plans(older, older, 0)
+
+	w.git("rm", "--cached", lockFile)
+	w.index.ProviderLocks = []string{"live/" + lockFile}
+	w.saveIndex()
+	w.plans(older, older, 0)
+
+	w.index.ProviderLocks = nil
+	w.saveIndex()
+	w.remove(w.top + "/.git")
+	if w.plans(older, older, 1); w.read(lockFile) != committed {
+		t.Errorf("the user's lock file is now:\n%s", w.read(lockFile))
+	}
+	w.want(0, "init", "init", "-upgrade") // as the warning advises
+	w.plans(newer, older, 0)
+}
+
+func TestLockedVersionWithoutAPackageStops(t *testing.T) {
+	w := terraformCheckout(t)
+	w.want(0, "init", "init")
+	w.index.Pins[0].Version = "1.2.0"
+	w.index.Refused = []stage.Refusal{{Source: source("demo"), Version: "1.2.0", Reason: "REASON"}}
+	w.saveIndex()
+	w.wantIn(w.want(1, "", "plan").Stderr, "REASON")
+	w.wantIn(w.want(1, "init", "init").Stderr, "REASON")
+	w.want(0, "output", "output")
+}
+
+func TestDirectoryWithoutARecord(t *testing.T) {
+	w := terraformCheckout(t)
+	w.index.Selected = []stage.Selection{
+		{Source: source("demo"), Version: newer}, {Source: source("demo"), Constraint: older, Version: older, IsListed: true},
+	}
+	w.saveIndex()
+	for dir, warnings := range map[string]int{"temporary": 1, "repo/unread/.terragrunt-cache/a/b": 0} {
+		b := w.in(dir)
+		b.write("main.tf", oneFile)
+		if r := b.want(0, "init", "init"); b.lockedDemo() != older || strings.Count(r.Stderr, "tfmirror: ") != warnings {
+			t.Errorf("%s has demo %s, want the listed one and %d warnings:\n%s", dir, b.lockedDemo(), warnings, r.Stderr)
+		}
+	}
+
+	// Where Terragrunt reads a dependency's outputs, with the lock file of a unit that has not run since a pull.
+	b := w.in("downloads/123")
+	b.write("backend.tf", "terraform {\n  backend \"local\" {}\n}\n")
+	b.write(lockFile, entry("demo", "0.9.0", otherH1))
+	b.write(tfcli.DefaultState, fmt.Sprintf(`{"version": 4, "serial": 1, "lineage": "a", "resources": [{"mode": "managed",
+		"type": "a_b", "name": "c", "provider": "provider[\"%s\"]", "instances": [{"attributes": {}}]}]}`, source("demo")))
+	b.want(0, "init", "init", "-get=false")
+	b.want(0, "output", "output", "-json")
+}
+
+func TestScriptReplacesTheVariable(t *testing.T) {
+	w := terraformCheckout(t)
+	for _, script := range []string{"export TF_CLI_ARGS_init=-input=false", "unset TF_CLI_ARGS_init", "export TF_CLI_ARGS_init=-force-copy"} {
+		w.remove(".terraform")
+		w.remove(lockFile)
+		if r := w.run(w.withMirror("sh", "-ec", script+"; terraform init")); r.Code != 0 || w.lockedDemo() != older || len(w.Counts()) > 0 {
+			t.Errorf("after %q, init takes %s with the requests %v: %+v", script, w.lockedDemo(), w.Counts(), r)
+		}
+	}
+
+	own := w.in("own").dir
+	w.must(fsutil.Copy(filepath.Join(w.home, "external", "demo_"+newer, "mirror"), own))
+	w.want(0, "init", "init", "-upgrade", "-plugin-dir="+own)
+	w.plans(newer, older, 1)
+}
+
+// The tool downloads a module whose constraint excludes the locked version.
+func TestUnlockedModuleNeedsAnotherVersion(t *testing.T) {
+	t.Parallel()
+	forTools(t, func(b *bed) {
+		w := newCheckout(b)
+		w.Host(host).Module("acme/new/aws").Version("1.0.0", "").Archive(registry.Files{"main.tf": requires("demo", ">= 1.1")}.TarGz(), 0)
+		w.write("new.tf", moduletest.Call("new", host+"/acme/new/aws", ""))
+		w.want(0, "init init", "init")
+		w.plans(newer, older, 0)
+	})
+}
+
+func TestStaleShell(t *testing.T) {
+	w := terraformCheckout(t)
+	variables := w.run(w.withMirror("--env=sh")).Stdout
+	w.pull(newer)
+	w.want(0, "init", "init")
+	w.want(0, "plan", "plan", "-out=tfplan")
+	for _, c := range []struct {
+		args string
+		code int
+	}{{"plan", 1}, {"init", 1}, {"apply -auto-approve", 1}, {"show tfplan", 0}, {"apply tfplan", 0}, {"output", 0}, {"state list", 0}} {
+		if r := w.run(w.command("sh", "-c", variables+"terraform "+c.args)); r.Code != c.code || w.lockedDemo() != newer {
+			t.Errorf("%s leaves demo %s, want exit code %d: %+v", c.args, w.lockedDemo(), c.code, r)
+		}
+	}
+}
+
+func TestSavedPlanTravels(t *testing.T) {
+	t.Parallel()
+	forTools(t, func(b *bed) {
+		w := newCheckout(b)
+		w.want(0, "init", "init")
+		w.write(lockFile, regexp.MustCompile(`.*"zh:.*\n`).ReplaceAllString(w.read(lockFile), "")) // as earlier releases wrote it
+		w.want(0, "init", "init")
+		if w.want(0, "plan", "plan", "-out=tfplan"); strings.Contains(w.read(lockFile), "zh:") {
+			w.Fatal("an existing entry has gained checksums")
+		}
+		w.remove(lockFile)
+		w.want(0, "init", "init")
+		w.must(os.Remove(w.linkOf(older)), os.Symlink(filepath.Join(w.home, "another output base"), w.linkOf(older)))
+		w.pull(newer)
+		w.wantIn(w.want(0, "apply", "apply", "tfplan").Stdout, `"net 1.0.0"`)
+	})
+}
+
+func TestInitReplacesTheCopyOfTheBareTool(t *testing.T) {
+	w := terraformCheckout(t)
+	w.write("main.tf", oneFile)
+	w.barePasses("init")
+	w.git("add", lockFile)
+	fast := w.with(fastplan.ModeVariable + "=always")
+	fast.want(0, "hidden-init", "init")
+	fast.want(0, "fast-plan", "plan")
+
+	w.write(lockFile, entry("demo", newer, otherH1)) // no check is lost
+	w.remove(w.linkOf(newer))
+	fast.want(1, "plan", "plan")
+	fast.want(1, "init", "init")
+}
+
+// Terragrunt runs no init in a directory that has providers and a lock file.
+func TestFailedInitLeavesNoProviders(t *testing.T) {
+	t.Parallel()
+	forTools(t, func(b *bed) {
+		w := newCheckout(b)
+		w.write("backend.tf", "terraform {\n  backend \"local\" { unknown = 1 }\n}\n")
+		for _, command := range []string{"init", "output"} {
+			if w.want(1, command, command); fsutil.Exists(w.path(".terraform/providers")) {
+				w.Errorf("%s has left providers", command)
+			}
+		}
+	})
+}
+
+func TestLockFileOfAUnitsSourceDecides(t *testing.T) {
+	w := terraformCheckout(t)
+	w.write("main.tf", oneFile)
+	unit := w.in("repo/unit")
+	unit.write("terragrunt.hcl", "terraform {\n  source = \"../live\"\n}\n")
+	for _, version := range []string{older, newer, older} {
+		w.pull(version)
+		w.remove(lockFile)
+		w.want(0, "init", "init")
+		w.git("add", lockFile)
+		if r := unit.run(unit.withMirror(testtools.Optional(t, "TERRAGRUNT"), "validate")); r.Code != 0 || unit.lockedDemo() != version {
+			t.Fatalf("the unit has demo %s, and its source %s: %+v", unit.lockedDemo(), version, r)
+		}
+	}
+}
+
+func TestParallelAndKilledRefreshes(t *testing.T) {
+	w := terraformCheckout(t)
+	w.want(0, "init", "init")
+	w.write(".terraform/modules/net/key.pem", "written by the module")
+	w.pull(newer)
+	if r := w.run(w.withMirror("sh", "-c", "printf '%s\\n' 1 2 3 4 | xargs -P4 -I{} terraform validate")); r.Code != 0 {
+		t.Fatalf("parallel commands fail: %+v", r)
+	}
+	want := refill.Fingerprint(w.path(".terraform/modules/net"))
+
+	// Each file goes at another stage of the replacement. The user then switches back.
+	for _, name := range []string{newer + ".txt", "data/50", "main.tf"} {
+		file := w.path(".terraform/modules/net/" + name)
+		before := digest.Stat(file)
+		w.pull(older)
+		cmd := w.withMirror("terraform", "validate")
+		w.must(cmd.Start())
+		for deadline := time.Now().Add(time.Minute); digest.Stat(file) == before && time.Now().Before(deadline); {
+			time.Sleep(50 * time.Microsecond)
+		}
+		_ = cmd.Process.Kill() // it may have ended
+		_ = cmd.Wait()
+		w.pull(newer)
+		w.want(0, "validate", "validate")
+		if got := refill.Fingerprint(w.path(".terraform/modules/net")); !maps.Equal(got, want) || w.lockedDemo() != newer {
+			t.Fatalf("after a kill at %s, the directory has demo %s and the files %v", name, w.lockedDemo(), got)
+		}
+	}
+}
