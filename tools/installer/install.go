@@ -31,7 +31,11 @@ func install(ctx context.Context, o options, compile compiler, log io.Writer) er
 	if err != nil {
 		return err
 	}
-	next, notes, err := configure(w, o)
+	s, err := surveyWorkspace(ctx, w)
+	if err != nil {
+		return err
+	}
+	next, notes, err := configure(w, s, o)
 	if err != nil {
 		return err
 	}
@@ -67,10 +71,10 @@ func install(ctx context.Context, o options, compile compiler, log io.Writer) er
 }
 
 // configure makes the edits that do not depend on the checkout. It returns the user's next command, and notes.
-func configure(w workspace, o options) (next string, notes []string, err error) {
-	setBazelOptions(w.bazelrc)
-	setIgnored(w.gitignore)
+func configure(w workspace, s survey, o options) (next string, notes []string, err error) {
 	support := setBazelVersion(w.bazelversion)
+	setBazelOptions(w.bazelrc, s)
+	setIgnored(w.gitignore, s, support)
 	if support == withoutFacts {
 		notes = append(notes, "Bazel before 8.6 does not record providers in MODULE.bazel.lock. Consider "+bazel8+" in .bazelversion.")
 	}
@@ -92,17 +96,19 @@ func configure(w workspace, o options) (next string, notes []string, err error) 
 			"To avoid that, apply them to your clone, remove them from the override, and install again.")
 	}
 	if m.hasForeignHub() {
-		notes = append(notes, "Other rules provide @"+hub+", so no tf.download was added, and --version and --tofu have no effect. "+
+		notes = append(notes, "Other rules provide @"+hub+", so no tf.download was added, and the tool and version are theirs. "+
 			"To switch, follow docs/start/from-rules-tf.md.")
 		return "bazel build " + m.repository() + "//tf:sync", notes, nil
 	}
 	isNew := len(m.downloads()) == 0
 	if isNew {
-		err = m.addTool(o)
-	} else {
-		err = m.updateTool(o)
-	}
-	if err != nil {
+		chosen, err := choose(o, s)
+		if err != nil {
+			return "", nil, err
+		}
+		m.addTool(chosen, s)
+		notes = append(notes, chosen.note)
+	} else if err := m.updateTool(o); err != nil {
 		return "", nil, err
 	}
 	hasDownloaderConfig := slices.ContainsFunc(m.downloads(), func(c call) bool { return c.Attr("downloader_config") != nil })
@@ -117,8 +123,8 @@ func configure(w workspace, o options) (next string, notes []string, err error) 
 				" with another name, and use that in your workflows.")
 		}
 	}
-	sync := w.top.addAlias(m.repository(), "sync")
-	w.top.addAlias(m.repository(), "roots")
+	sync := w.top.addSync(m.repository(), s)
+	w.top.addAlias("roots", m.repository()+"//tf:roots")
 	if usesSync := m.mirrorJSON() != "" && !w.top.locksWithoutSync(); usesSync {
 		return "bazel run " + sync, notes, nil
 	}

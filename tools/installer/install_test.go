@@ -145,6 +145,7 @@ tf = use_extension("@rules_tf_mirror//tf:extensions.bzl", "tf_repositories")
 tf.download(
     mirror_json = "//:providers.json",
     serve_modules = True,
+    serve_units = True,
     version = "1.15.5",
 )
 use_repo(tf, "tf_toolchains")
@@ -220,7 +221,7 @@ func TestModuleFile(t *testing.T) {
 		},
 		"exceptions of .gitignore": {
 			before: files{".gitignore": "!keep\n!fixtures/*.tfstate\n"},
-			want:   files{".gitignore": "!keep\n*.tfstate*\n!fixtures/*.tfstate\n/bazel-*\n.terraform/\n*.tfplan\n"},
+			want:   files{".gitignore": "!keep\n*.tfstate*\n!fixtures/*.tfstate\n/bazel-*\n.terraform/\n*.tfplan\n.terraform.lock.hcl\n"},
 		},
 		"local_path_override": {
 			before: files{"MODULE.bazel": dependency + `local_path_override(module_name = "rules_tf_mirror", path = "../r")` + "\n" + download},
@@ -287,13 +288,19 @@ func TestModuleFile(t *testing.T) {
 			want: files{"MODULE.bazel": dependency + override +
 				strings.Replace(download, `"1.15.5"`, "\"1.11.5\",\n    use_tofu = True", 1) + cached},
 		},
+		"switch to Terraform": {
+			before: files{"MODULE.bazel": strings.Replace(fresh, `version = "1.15.5"`, `use_tofu = True, version = "1.11.5"`, 1)},
+			args:   []string{"--terraform", "--version=1.15.5"},
+			want:   files{"MODULE.bazel": fresh},
+		},
 		"settings": {
 			before: files{
 				".bazelrc": "\ufefftest --test_output=all\r\n", ".bazelversion": "6.5.0\r\n# why\r\n", ".gitignore": "*.tfplan\n.terraform/",
+				"MODULE.bazel": "",
 			},
 			want: files{
 				".bazelrc":      "\ufefftest --test_output=all\r\ncommon --distdir=.rules_tf_mirror\r\n",
-				".bazelversion": "8.7.0\r\n# why\r\n", ".gitignore": "*.tfplan\n.terraform/\n/bazel-*\n*.tfstate*\n",
+				".bazelversion": "8.7.0\r\n# why\r\n", ".gitignore": "*.tfplan\n.terraform/\n/bazel-*\n*.tfstate*\n.terraform.lock.hcl\n",
 			},
 		},
 	} {
@@ -392,6 +399,8 @@ func TestFailureChangesNothing(t *testing.T) {
 		"the rules themselves":   {before: files{"MODULE.bazel": `module(name = "rules_tf_mirror")`}},
 		"Terraform's version":    {before: files{"MODULE.bazel": dependency + download}, args: []string{"--tofu"}},
 		"version":                {args: []string{"--version=latest"}},
+		"both tools":             {args: []string{"--tofu", "--terraform"}},
+		"unreadable version":     {before: files{"mise.toml": "TOKEN = secret"}},
 		"platform":               {args: []string{"--platform=linux-x86_64"}},
 		"two directories":        {args: []string{"other"}},
 		"URL without scheme":     {args: []string{"--url=files.example.com"}},

@@ -24,7 +24,8 @@ import (
 const description = `Sets up the Bazel workspace in DIR for rules_tf_mirror, or upgrades it to this checkout. Creates DIR if necessary.
 
 Writes or updates MODULE.bazel, .bazelrc, .bazelversion, .gitignore and the top-level BUILD file, and puts an archive of the
-rules in ` + archiveDir + `. Your own lines are kept. Options that you omit keep their values from the previous run.`
+rules in ` + archiveDir + `. Your own lines are kept. Options that you omit keep their values from the previous run.
+The first run takes the tool and its version from the repository, and prints where it found them.`
 
 // options are the user's choices.
 type options struct {
@@ -32,6 +33,7 @@ type options struct {
 	dir       string
 	version   string // of Terraform or OpenTofu
 	tofu      bool
+	terraform bool
 	platforms []string
 	url       *string // nil keeps the previous choice
 }
@@ -73,9 +75,10 @@ func newCommand(compile compiler) *cobra.Command {
 	}
 	flags := command.Flags()
 	flags.StringVar(&o.version, "version", "", fmt.Sprintf(
-		"`version` of Terraform or OpenTofu, exact or a constraint\n(default: that of %s, or %s; with --tofu, that of %s, or %s)",
-		terraform.versionFile, terraform.defaultVersion, tofu.versionFile, tofu.defaultVersion))
-	flags.BoolVar(&o.tofu, "tofu", false, "use OpenTofu instead of Terraform")
+		"`version` of Terraform or OpenTofu, exact or a constraint\n(default: from a version file, or else %s, or %s for OpenTofu)",
+		terraform.defaultVersion, tofu.defaultVersion))
+	flags.BoolVar(&o.tofu, "tofu", false, "use OpenTofu, whatever the repository's files name")
+	flags.BoolVar(&o.terraform, "terraform", false, "use Terraform, whatever the repository's files name")
 	flags.StringSliceVar(&o.platforms, "platform", nil,
 		"more `platforms` to cache tfmirror for, such as darwin_arm64; this machine's and linux_amd64 are always included")
 	flags.StringVar(&hosted, "url", "",
@@ -89,6 +92,9 @@ func newCommand(compile compiler) *cobra.Command {
 var platformName = regexp.MustCompile(`^(darwin|freebsd|linux|netbsd|openbsd|windows)_(386|amd64|arm|arm64|ppc64le|riscv64|s390x)$`)
 
 func (o options) check() error {
+	if o.tofu && o.terraform {
+		return errors.New("a workspace has one tool. Pass either --terraform or --tofu")
+	}
 	if _, err := version.NewConstraint(o.version); o.version != "" && err != nil {
 		return fmt.Errorf(`invalid --version %q. Expected a version such as %s, or a constraint such as "~> 1.9"`,
 			o.version, terraform.defaultVersion)

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/go-version"
 
+	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
@@ -72,17 +74,45 @@ func setBazelVersion(file *document) bazelSupport {
 	return support
 }
 
+// firstOptions affect every target of a workspace, so only a repository that is new to Bazel gets them.
+var firstOptions = []struct{ flag, comment, line string }{
+	{
+		flag:    "--incompatible_autoload_externally",
+		comment: "Keeps Bazel 8 from downloading the rules of other languages. As in Bazel 9, a rule such as sh_binary then needs a load().",
+		line:    "common --incompatible_autoload_externally=",
+	},
+	{
+		flag:    "--ui_event_filters",
+		comment: "Hides Bazel's own status lines before the output of `bazel run`. Downloads, warnings and errors still show.",
+		line:    "run --ui_event_filters=-info --show_result=0",
+	},
+}
+
 // setBazelOptions relies on Bazel to resolve a relative --distdir from the top of the workspace.
-func setBazelOptions(file *document) {
+func setBazelOptions(file *document, s survey) {
 	file.ensureLine("common --distdir=" + archiveDir)
 	if !strings.Contains(file.text, "--test_output") {
 		file.ensureLine("test --test_output=errors")
 	}
+	for _, option := range firstOptions {
+		if s.isNewToBazel && !strings.Contains(file.text, option.flag) {
+			file.addParagraph("# " + option.comment)
+			file.ensureLine(option.line)
+		}
+	}
 }
 
-// setIgnored keeps outputs, states and plans out of Git.
-func setIgnored(file *document) {
-	for _, pattern := range []string{"/bazel-*", ".terraform/", "*.tfstate*", "*.tfplan"} {
+// setIgnored keeps outputs, caches, states and plans out of Git.
+func setIgnored(file *document, s survey, support bazelSupport) {
+	patterns := []string{"/bazel-*", ".terraform/", "*.tfstate*", "*.tfplan"}
+	// A lock file that is committed by accident would decide its directory's versions. Without facts, those files are the only lock.
+	if s.isNew && len(s.lockFiles) == 0 && support != withoutFacts {
+		patterns = append(patterns, dependencyLock)
+	}
+	if slices.ContainsFunc(s.files, config.IsUnitFile) {
+		patterns = append(patterns, ".terragrunt-cache/")
+	}
+	for _, pattern := range patterns {
 		file.ensureLineAt(pattern, firstException(file.text, strings.Trim(pattern, "/*-")))
 	}
 }
@@ -99,24 +129,12 @@ func firstException(text, word string) (offset int) {
 	return offset
 }
 
-// ignoredByGit returns those of the names that Git would not add. The directory need not be in a repository yet.
+// ignoredByGit returns those of the names that Git would not add.
 func ignoredByGit(ctx context.Context, dir string, names []string) (map[string]bool, error) {
 	if _, err := exec.LookPath("git"); err != nil {
 		return nil, nil
 	}
-	runner := git.Runner{Dir: dir}
-	if _, err := runner.Run(ctx, "rev-parse", "--show-toplevel"); err != nil {
-		empty, err := os.MkdirTemp("", moduleName)
-		if err != nil {
-			return nil, err
-		}
-		defer os.RemoveAll(empty)
-		if _, err := (git.Runner{Dir: empty}).Run(ctx, "init", "--bare"); err != nil {
-			return nil, err
-		}
-		runner.Flags = []string{"--git-dir=" + empty, "--work-tree=."}
-	}
-	output, err := runner.Run(ctx, append([]string{"check-ignore", "--"}, names...)...)
+	output, err := askGit(ctx, dir, append([]string{"check-ignore", "--"}, names...)...)
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == 1 { // none is ignored
 		return nil, nil
 	}
@@ -125,4 +143,21 @@ func ignoredByGit(ctx context.Context, dir string, names []string) (map[string]b
 		ignored[strings.TrimSpace(line)] = true
 	}
 	return ignored, err
+}
+
+// askGit runs a query in a directory, which need not be in a repository yet.
+func askGit(ctx context.Context, dir string, args ...string) (string, error) {
+	runner := git.Runner{Dir: dir}
+	if _, err := runner.Run(ctx, "rev-parse", "--show-toplevel"); err != nil {
+		empty, err := os.MkdirTemp("", moduleName)
+		if err != nil {
+			return "", err
+		}
+		defer os.RemoveAll(empty)
+		if _, err := (git.Runner{Dir: empty}).Run(ctx, "init", "--bare"); err != nil {
+			return "", err
+		}
+		runner.Flags = []string{"--git-dir=" + empty, "--work-tree=."}
+	}
+	return runner.Run(ctx, args...)
 }

@@ -60,19 +60,29 @@ func (p topPackage) isFree(name string) bool {
 	return !isTaken
 }
 
-// addAlias declares //:name for a target of the rules if the name is free. It returns the shortest label of that target.
-func (p topPackage) addAlias(repository, name string) string {
-	actual := repository + "//tf:" + name
+// addAlias declares //:name if the name is free.
+func (p topPackage) addAlias(name, actual string) {
 	if p.isFree(name) {
 		p.addParagraph(fmt.Sprintf(aliasText, name, actual))
 		p.changed("added //:%s", name)
 	}
+}
+
+// addSync declares //:sync, and returns the shortest label of sync. Resolving toolchains completes MODULE.bazel.lock for
+// `bazel test`, but in an existing workspace it would fetch those of other languages.
+func (p topPackage) addSync(repository string, s survey) string {
+	plain, withToolchains := repository+"//tf:sync", repository+"//tf:sync_with_toolchains"
+	if s.isNewToBazel {
+		p.addAlias("sync", withToolchains)
+	} else {
+		p.addAlias("sync", plain)
+	}
 	for _, c := range p.calls() {
-		if c.Kind() == "alias" && c.AttrString("actual") == actual {
+		if c.Kind() == "alias" && slices.Contains([]string{plain, withToolchains}, c.AttrString("actual")) {
 			return "//:" + c.AttrString("name")
 		}
 	}
-	return actual
+	return plain
 }
 
 // lockLabel returns the label of the lock target, or "" if the file has none.

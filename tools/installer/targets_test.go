@@ -16,6 +16,7 @@ func TestTargets(t *testing.T) {
 	alias := func(name string) string {
 		return "\nalias(\n    name = \"" + name + "\",\n    actual = \"@rules_tf_mirror//tf:" + name + "\",\n    tags = [\"manual\"],\n)\n"
 	}
+	firstSync := strings.Replace(alias("sync"), "tf:sync", "tf:sync_with_toolchains", 1)
 	listed := dependency + strings.Replace(download, `mirror_json = "//:providers.json"`, `mirror = ["hashicorp/random"]`, 1)
 	for name, c := range map[string]struct {
 		before           files
@@ -26,10 +27,10 @@ func TestTargets(t *testing.T) {
 			"\"\"\"Doc.\"\"\"\n\n" + load + "\n# Copies.\nrsync(name='sync')\n" + all + alias("roots"), "//:providers_lock",
 		},
 		"a source file, and a directory called build": {
-			files{"roots": "", "build/x": ""}, "BUILD.bazel", load + all + alias("sync"), "//:providers_lock",
+			files{"roots": "", "build/x": ""}, "BUILD.bazel", load + all + firstSync, "//:providers_lock",
 		},
 		"a script called build": { // which a disk that ignores case also opens as BUILD
-			files{"build": "#!/bin/sh\nzip -r lambda.zip src\n"}, "BUILD.bazel", load + all + alias("sync") + alias("roots"), "//:providers_lock",
+			files{"build": "#!/bin/sh\nzip -r lambda.zip src\n"}, "BUILD.bazel", load + all + firstSync + alias("roots"), "//:providers_lock",
 		},
 		"providers in MODULE.bazel": {
 			files{"MODULE.bazel": listed}, "BUILD.bazel", load + lock + alias("sync") + alias("roots"), "//:providers_lock",
@@ -53,6 +54,9 @@ func TestTargets(t *testing.T) {
 		"a pattern after sync": {
 			files{"MODULE.bazel": dependency + download, "BUILD.bazel": load + all, "live/db/BUILD": "tf_module(name='db')"},
 			"BUILD.bazel", load + all + alias("sync") + alias("roots"), "//:sync",
+		},
+		"sync with toolchains": {
+			files{"MODULE.bazel": dependency + download, "BUILD.bazel": firstSync}, "BUILD.bazel", firstSync + alias("roots"), "//:sync",
 		},
 		"sync has placed the lock target": {
 			files{"MODULE.bazel": dependency + download}, "BUILD.bazel", alias("sync")[1:] + alias("roots"), "//:sync",

@@ -3,10 +3,10 @@ package main
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/bazelbuild/buildtools/build"
-	"github.com/hashicorp/go-version"
+
+	"rules_tf_mirror/tools/internal/format/provider"
 )
 
 const (
@@ -16,33 +16,16 @@ const (
 
 // tool is Terraform or OpenTofu.
 type tool struct {
+	id             provider.Tool
 	name           string
 	versionFile    string // of tfenv, tofuenv and tenv
 	defaultVersion string
 }
 
 var (
-	terraform = tool{name: "Terraform", versionFile: ".terraform-version", defaultVersion: "1.15.5"}
-	tofu      = tool{name: "OpenTofu", versionFile: ".opentofu-version", defaultVersion: "1.11.14"}
+	terraform = tool{id: provider.Terraform, name: "Terraform", versionFile: ".terraform-version", defaultVersion: "1.15.5"}
+	tofu      = tool{id: provider.OpenTofu, name: "OpenTofu", versionFile: ".opentofu-version", defaultVersion: "1.11.14"}
 )
-
-// versionFor prefers the version that the repository already uses, since a newer one may upgrade its states.
-func (t tool) versionFor(dir string) (string, error) {
-	file, err := readDocument(dir, t.versionFile)
-	if err != nil {
-		return "", err
-	}
-	text := strings.TrimSpace(file.text)
-	if text == "" {
-		return t.defaultVersion, nil
-	}
-	found, err := version.NewSemver(text)
-	if err != nil {
-		return "", fmt.Errorf("%s names no exact version. Pass the version of %s that you use, such as --version=%s",
-			t.versionFile, t.name, t.defaultVersion)
-	}
-	return found.String(), nil
-}
 
 func (m module) downloads() []call { return m.tags(providersExtension, "download") }
 
@@ -70,43 +53,35 @@ func (m module) mirrorJSON() string {
 }
 
 // addTool writes the first tf.download.
-func (m module) addTool(o options) error {
-	chosen, useTofu := terraform, ""
-	if o.tofu {
-		chosen, useTofu = tofu, "    use_tofu = True,\n"
+func (m module) addTool(c choice, s survey) {
+	settings := ""
+	if s.isNew { // in an existing workspace, ref=main would fall back to an older, locked commit
+		settings += "    serve_modules = True,\n    serve_units = True,\n"
 	}
-	number := o.version
-	if number == "" {
-		var err error
-		if number, err = chosen.versionFor(o.dir); err != nil {
-			return err
-		}
+	if c.tool == tofu {
+		settings += "    use_tofu = True,\n"
 	}
-	serveModules := ""
-	if len(m.usages(providersExtension)) == 0 { // in an existing workspace, ref=main would fall back to an older, locked commit
-		serveModules = "    serve_modules = True,\n"
-	}
-	tag := fmt.Sprintf("download(\n    mirror_json = \"//:providers.json\",\n%s%s    version = %q,\n)", serveModules, useTofu, number)
+	tag := fmt.Sprintf("download(\n    mirror_json = \"//:providers.json\",\n%s    version = %q,\n)", settings, c.version)
 	file, variable := m.addTag(providersExtension, "tf", tag)
 	if len(m.hubImports()) == 0 {
 		file.add(fmt.Sprintf("use_repo(%s, %q)", variable, hub))
 		file.addParagraph(fmt.Sprintf(`register_toolchains("@%s//:all")`, hub))
 	}
-	file.changed("added %s.download with %s %s", variable, chosen.name, number)
-	return nil
+	file.changed("added %s.download with %s %s", variable, c.tool.name, c.version)
 }
 
 // updateTool changes only what the options name.
 func (m module) updateTool(o options) error {
-	usesTofu := m.downloadWith("use_tofu").AttrLiteral("use_tofu") == "True"
-	if o.tofu && !usesTofu {
+	other, isWanted := tofu, o.tofu
+	if m.downloadWith("use_tofu").AttrLiteral("use_tofu") == "True" {
+		other, isWanted = terraform, o.terraform
+	}
+	if isWanted {
 		if o.version == "" && m.downloadWith("version").Attr("version") != nil {
-			return fmt.Errorf("the workspace has a version of Terraform. To switch to OpenTofu, also pass its version: --tofu --version=%s",
-				tofu.defaultVersion)
+			return fmt.Errorf("the workspace has a version of the other tool. To switch to %s, also pass its version: --%s --version=%s",
+				other.name, other.id, other.defaultVersion)
 		}
-		tag := m.downloadWith("use_tofu")
-		tag.rewrite(func(r *build.Rule) { r.SetAttr("use_tofu", &build.Ident{Name: "True"}) })
-		tag.file.changed("switched to OpenTofu")
+		m.switchTo(other)
 	}
 	if o.version == "" {
 		return nil
@@ -116,6 +91,18 @@ func (m module) updateTool(o options) error {
 		tag.file.changed("set the version of %s to %s", tag.Kind(), o.version)
 	}
 	return nil
+}
+
+func (m module) switchTo(t tool) {
+	tag := m.downloadWith("use_tofu")
+	tag.rewrite(func(r *build.Rule) {
+		if t == tofu {
+			r.SetAttr("use_tofu", &build.Ident{Name: "True"})
+		} else {
+			r.DelAttr("use_tofu")
+		}
+	})
+	tag.file.changed("switched to %s", t.name)
 }
 
 // downloadWith returns the tf.download that sets an attribute, or else the first one.

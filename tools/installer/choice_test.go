@@ -1,0 +1,139 @@
+package main
+
+import (
+	"errors"
+	"os/exec"
+	"strings"
+	"testing"
+)
+
+const (
+	terraformLock = "# This file is maintained automatically by \"terraform init\".\nprovider \"registry.terraform.io/hashicorp/null\" {}\n"
+	tofuLock      = "# This file is maintained automatically by \"tofu init\".\nprovider \"registry.terraform.io/hashicorp/null\" {}\n"
+)
+
+// newRepository is a fixture whose workspace is in Git.
+func newRepository(t *testing.T, tracked, untracked files) *fixture {
+	f := newFixture(t, tracked)
+	f.write(f.dir, files{"README.md": ""})
+	f.must(exec.Command("git", "init", "--quiet", f.dir).Run())
+	f.must(exec.Command("git", "-C", f.dir, "add", "--all").Run())
+	f.write(f.dir, untracked)
+	return f
+}
+
+func TestRepositoryKeepsItsTool(t *testing.T) {
+	for name, c := range map[string]struct {
+		tracked, untracked files
+		args               []string
+		isTofu             bool
+		version, origin    string
+	}{
+		"nothing": {version: "1.15.5", origin: "default"},
+		"asdf":    {tracked: files{".tool-versions": "terraform 1.5.7\n"}, version: "1.5.7", origin: ".tool-versions"},
+		"mise":    {tracked: files{"a/.config/mise.toml": "tools.opentofu = '1.9'"}, isTofu: true, version: "~> 1.9.0", origin: "a/.config"},
+		"latest":  {tracked: files{"mise.toml": "tools.opentofu = 'latest'"}, isTofu: true, version: "1.11.14", origin: "default"},
+		"tofuenv": {
+			tracked: files{".opentofu-version": "1.9.1\n", dependencyLock: tofuLock}, isTofu: true, version: "1.9.1", origin: ".opentofu-version",
+		},
+		"host in a lock file": {
+			tracked: files{"a/" + dependencyLock: strings.Replace(terraformLock, "terraform.io", "opentofu.org", 1)},
+			isTofu:  true, version: "1.11.14", origin: "a/" + dependencyLock,
+		},
+		"tofu file":        {tracked: files{"a/main.tofu": ""}, isTofu: true, version: "1.11.14", origin: "a/main.tofu"},
+		"module for both":  {tracked: files{"a.tofu.json": "", "a.tf.json": ""}, version: "1.15.5", origin: "default"},
+		"terraform_binary": {tracked: files{"root.hcl": `terraform_binary = "tofu"`}, isTofu: true, version: "1.11.14", origin: "root.hcl"},
+		"files of others": {
+			tracked:   files{".gitignore": "tmp/\n"},
+			untracked: files{dependencyLock: tofuLock, "tmp/a.tofu": "", "a/.terraform/modules/b/.opentofu-version": "1.6.0"},
+			version:   "1.15.5", origin: "default",
+		},
+		"the top decides": {
+			tracked: files{".tool-versions": "terraform 1.9.5", "old/.terraform-version": "1.5.7"}, version: "1.9.5", origin: "old/",
+		},
+		"else the oldest": {
+			tracked: files{"a/.terraform-version": "1.10.0", "b/.terraform-version": "1.9.5", "c/.terraform-version": "latest"},
+			version: "1.9.5", origin: "b/.terraform-version",
+		},
+		"flag for the tool": {
+			tracked: files{".tool-versions": "opentofu 1.9.1\nterraform 1.5.7\n"}, args: []string{"--terraform"},
+			version: "1.5.7", origin: "--terraform",
+		},
+		"flag for the version": {
+			tracked: files{".opentofu-version": "latest"}, args: []string{"--version=1.10.2"}, isTofu: true, version: "1.10.2", origin: "--version",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f := newRepository(t, c.tracked, c.untracked)
+			log := f.install(c.args...)
+			m, err := readModule(f.dir)
+			f.must(err)
+			f.equal("use_tofu", c.isTofu, m.downloads()[0].Attr("use_tofu") != nil)
+			f.equal("version", c.version, m.downloads()[0].AttrString("version"))
+			f.equal(c.origin+" is in "+log, true, strings.Contains(log, c.origin))
+		})
+	}
+}
+
+func TestBothToolsWriteNothing(t *testing.T) {
+	for _, before := range []files{
+		{".tool-versions": "opentofu 1.9.1\nterraform 1.5.7\n"},
+		{".terraform-version": "1.5.7", "a/terragrunt.hcl": `terraform_binary = "tofu"`},
+		{"a/" + dependencyLock: terraformLock, "b/" + dependencyLock: tofuLock},
+	} {
+		f := newFixture(t, before)
+		if _, err := f.run("--version=1.9.1"); !errors.Is(err, errBothTools) {
+			t.Errorf("%q: %v", before, err)
+		}
+		f.equal("files", before, f.files())
+	}
+}
+
+func TestIgnoredLockFilesAndCaches(t *testing.T) {
+	const lock, cache = "new/" + dependencyLock, "new/.terragrunt-cache/a"
+	for name, c := range map[string]struct {
+		tracked, untracked        files
+		ignoresLock, ignoresCache bool
+	}{
+		"none is tracked":     {untracked: files{dependencyLock: terraformLock}, ignoresLock: true},
+		"one is tracked":      {tracked: files{"a/" + dependencyLock: terraformLock}},
+		"an exception":        {tracked: files{".gitignore": "!" + dependencyLock + "\n"}},
+		"Bazel without facts": {tracked: files{".bazelversion": "7.4.1\n"}},
+		"Terragrunt":          {tracked: files{"a/terragrunt.hcl": ""}, ignoresLock: true, ignoresCache: true},
+	} {
+		f := newRepository(t, c.tracked, c.untracked)
+		f.install()
+		ignored, err := ignoredByGit(t.Context(), f.dir, []string{lock, cache})
+		f.must(err)
+		f.equal(name, []bool{c.ignoresLock, c.ignoresCache}, []bool{ignored[lock], ignored[cache]})
+	}
+}
+
+func TestOnlyRepositoriesNewToBazelGetItsOptions(t *testing.T) {
+	for name, isNew := range map[string]bool{
+		"BUILD/main.tf": true, ".terraform/modules/a/BUILD": true, "MODULE.bazel": false, "WORKSPACE": false, "app/BUILD.bazel": false,
+	} {
+		f := newFixture(t, files{name: ""})
+		f.install()
+		for _, text := range []string{"\ncommon --incompatible_autoload_externally=\n", "\nrun --ui_event_filters=", ":sync_with_toolchains"} {
+			f.equal(text+" with "+name, isNew, strings.Contains(f.text(".bazelrc")+f.text("BUILD.bazel"), text))
+		}
+	}
+}
+
+func TestLaterRunsMakeNoChoice(t *testing.T) {
+	f := newFixture(t, nil)
+	f.install()
+	f.write(f.dir, files{
+		"MODULE.bazel": strings.Replace(f.files()["MODULE.bazel"], "    serve_units = True,\n", "", 1),
+		"BUILD.bazel":  strings.Replace(f.files()["BUILD.bazel"], "_with_toolchains", "", 1),
+		".bazelrc":     "common --distdir=.rules_tf_mirror\ntest --test_output=errors\n",
+		".gitignore":   "/bazel-*\n.terraform/\n*.tfstate*\n*.tfplan\n",
+
+		".tool-versions": "opentofu 1.9.1\nterraform 1.5.7\n", "mise.toml": "[", "terragrunt.hcl": "",
+	})
+	before := f.files()
+	f.install()
+	f.equal("files", before, f.files())
+}
