@@ -6,6 +6,7 @@ load(":extras.bzl", "read_extras")
 load(":installation.bzl", "read_installation", "workspace_path")
 load(":mirror_json.bzl", "has_conflict", "mirror_json_path", "read_mirror_json", "synced_mirror_json")
 load(":remote_modules.bzl", "normal_sources", "read_call")
+load(":rules_tf.bzl", "RULES_TF_ATTRS", "requires_verification", "rules_tf_warnings")
 
 visibility(["//tf/..."])
 
@@ -47,7 +48,7 @@ def _root_settings(modules):
     settings = {}
     for module in modules:
         for tag in module.tags.download:
-            others = _ENTRIES + ([] if module.is_root else _IGNORED)
+            others = _ENTRIES + ([] if module.is_root else _IGNORED + RULES_TF_ATTRS.keys())
             given = {name: getattr(tag, name) for name in dir(tag) if name not in others and getattr(tag, name)}
             if given and not module.is_root:
                 fail(("{} sets {} in tf.download. Only the root module may.\n" +
@@ -266,7 +267,7 @@ def read_config(module_ctx, facts):
         serve_units = "serve_units" in settings,
         signers = signers,
         exceptions = exceptions,
-        strict = "provider_locks_strict" in settings,
-        warnings = warnings + extras.warnings,
+        strict = "provider_locks_strict" in settings or requires_verification(settings),
+        warnings = warnings + extras.warnings + rules_tf_warnings(settings),
         request = _without_empty(request),
     )

@@ -1,6 +1,7 @@
 """The tags of the extension: what users write in MODULE.bazel."""
 
 load("//tf/private:deprecated.bzl", "DEPRECATED_DOWNLOAD_ATTRS")
+load(":rules_tf.bzl", "RULES_TF_ATTRS")
 
 visibility(["//tf/..."])
 
@@ -95,7 +96,7 @@ Root module only.""",
 signature is verified, and Bazel downloads it on demand. With `tf.local`, only `other_versions` are downloaded. The version is
 reported to registries. Ignored outside the root module.""",
         ),
-    } | DEPRECATED_DOWNLOAD_ATTRS,
+    } | (DEPRECATED_DOWNLOAD_ATTRS | RULES_TF_ATTRS),
     doc = "Declares providers to mirror and, in the root module, the tools, platforms and trust policy.",
 )
 
