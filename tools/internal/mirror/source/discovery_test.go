@@ -102,6 +102,7 @@ func TestDiscoveryStatus(t *testing.T) {
 		{answers{asked: "302"}, fact.NoRegistry, 1, "302 Found"}, // without Location
 		{answers{asked: "401"}, fact.Unauthorized, 1, "TF_TOKEN_registry_acme_dev"},
 		{answers{asked: "403"}, fact.Unauthorized, 1, "403 Forbidden"},
+		{answers{asked: "403"}, fact.Unauthorized, 1, "HTTPS_PROXY"},
 		{answers{asked: "500"}, fact.Unreachable, 4, "500"},
 		{answers{asked: "501"}, fact.Unreachable, 1, "501"},
 		{loop, fact.Unreachable, 4, "more than 3 redirects"},

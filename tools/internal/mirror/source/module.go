@@ -140,7 +140,7 @@ func (s *Set) ModuleRedirect(ctx context.Context, page *url.URL, publicOnly bool
 	case status == http.StatusNotFound:
 		kind = fact.NotFound
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
-		kind, hint = fact.Unauthorized, "Check the host's credentials in ~/.netrc. "+hint
+		kind, hint = fact.Unauthorized, "Check the host's credentials in ~/.netrc. "+hint+s.options.Client.FirewallAdvice(status)
 	}
 	return nil, fact.Errorf(kind, "%s returned %s and no X-Terraform-Get location\n%s",
 		describeAddress(page, response), client.StatusText(response.Status), hint)

@@ -200,7 +200,7 @@ func (m *ociMirror) failure(ctx context.Context, err error, missing *fact.Error)
 	case errors.Is(err, auth.ErrBasicCredentialNotFound), status == http.StatusUnauthorized,
 		status == http.StatusForbidden:
 		return fact.Errorf(fact.Unauthorized, "%s requires authentication, and no valid credentials are stored for its host\n"+
-			"Log in with `docker login HOST` or `podman login HOST`", m.name)
+			"Log in with `docker login HOST` or `podman login HOST`%s", m.name, m.session.client.FirewallAdvice(status))
 	case status != 0:
 		return fact.Errorf(fact.Unreachable, "%s responded with %s", m.name, client.StatusText(status))
 	case errors.As(err, &request):

@@ -50,6 +50,7 @@ type Options struct {
 type Client struct {
 	rewrites *Rewrites
 	silence  time.Duration
+	hasProxy bool   // HTTPS_PROXY is set
 	jvmProxy string // empty if HTTPS_PROXY is set
 	waiting  func(host string, wait time.Duration)
 	netrc    func() (netrc, error) // reads the file once
@@ -98,6 +99,7 @@ func New(o Options) *Client {
 		}
 		c.proxy = proxies.ProxyFunc()
 		if proxies.HTTPSProxy != "" {
+			c.hasProxy = true
 			c.jvmProxy = ""
 		}
 		anywhere := http.DefaultTransport.(*http.Transport).Clone()
@@ -157,7 +159,7 @@ func (c *Client) Get(ctx context.Context, r Request) (response *Response, err er
 	err = c.do(ctx, &task{Request: r, read: func(a *answer) error {
 		defer a.Body.Close()
 		if r.File && a.StatusCode != http.StatusOK && a.StatusCode != http.StatusNotFound {
-			return a.failure(nil)
+			return c.refusal(a)
 		}
 		var body []byte
 		var err error

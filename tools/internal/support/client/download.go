@@ -31,7 +31,7 @@ func (c *Client) Download(ctx context.Context, r Request, dir, want string, prog
 		defer a.Body.Close()
 		// 206 to a request without a range is odd, but terraform takes it, and the hash decides.
 		if a.StatusCode != http.StatusOK && a.StatusCode != http.StatusPartialContent {
-			return a.failure(nil)
+			return c.refusal(a)
 		}
 		content := bufio.NewReaderSize(a.Body, 64<<10)
 		if begin, _ := content.Peek(16); IsPage(begin) {

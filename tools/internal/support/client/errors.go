@@ -44,9 +44,29 @@ func (a *answer) failure(err error) *Error {
 func (c *Client) adviseProxy(e *Error) *Error {
 	isUnanswered := e.Cause != nil && (!isFinal(e.Cause) || errors.Is(e.Cause, errSilent))
 	if c.jvmProxy != "" && isUnanswered {
-		e.advice = "Bazel has a proxy in its JVM flags, which tfmirror does not use. Set it in the environment too: " +
-			"export HTTPS_PROXY=" + c.jvmProxy
+		e.advice = jvmProxyAdvice + c.jvmProxy
 	}
+	return e
+}
+
+const jvmProxyAdvice = "Bazel has a proxy in its JVM flags, which tfmirror does not use. Set it in the environment too: export HTTPS_PROXY="
+
+// FirewallAdvice returns a line to append to the error for a status, with its line break, or "". A firewall answers 403 to a
+// request that should have gone through a proxy.
+func (c *Client) FirewallAdvice(status int) string {
+	switch {
+	case status != http.StatusForbidden, c.hasProxy:
+		return ""
+	case c.jvmProxy != "":
+		return "\n" + jvmProxyAdvice + c.jvmProxy
+	}
+	return "\nIf your network requires a proxy, set HTTPS_PROXY. tfmirror does not use a proxy in Bazel's JVM flags"
+}
+
+// refusal makes the error for a file's unexpected status.
+func (c *Client) refusal(a *answer) *Error {
+	e := a.failure(nil)
+	e.advice = strings.TrimSpace(e.advice + c.FirewallAdvice(e.Status))
 	return e
 }
 
