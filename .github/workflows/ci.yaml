@@ -60,28 +60,17 @@ jobs:
       - run: ./tools/quickstart
       - run: ./tools/test
 
-  windows:
-    # Windows is not supported, so `passed` does not wait for this job. It shows each week whether the helper and the mirror work there.
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-    continue-on-error: true
-    strategy:
-      fail-fast: false
-      matrix:
-        bazel: [7.x, 8.x, 9.x]
-    runs-on: windows-latest
-    timeout-minutes: 60
-    env:
-      BAZEL_SH: C:\msys64\usr\bin\bash.exe # for actions that run a shell, such as that of :mirror_tree
+  bazel:
+    # The short tests as Bazel's own targets, with the release in .bazelversion.
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v5
-      - uses: ./.github/actions/setup
+      - uses: actions/setup-go@v6
         with:
-          bazel: ${{ matrix.bazel }}
-      - run: go test -v -timeout 45m -run TestOnline ./tests/e2e
-        env:
-          ONLINE: 1
-      - run: go test ./tools/... ./tests/registry/... ./tests/starlark/...
-        if: matrix.bazel == '9.x'
+          go-version: 1.26.x
+          check-latest: true
+      - run: bazel test //...
 
   strict:
     # What Bazel will demand of everybody one day. TestMetadata has --incompatible_require_repo_extension_metadata=all.
@@ -211,7 +200,7 @@ jobs:
   passed:
     # The one check that protects the branch. A job that is not for this event is skipped, which is all right.
     if: always()
-    needs: [test, readme, strict, releases, online, build, race, fuzz, vulnerabilities]
+    needs: [test, readme, bazel, strict, releases, online, build, race, fuzz, vulnerabilities]
     runs-on: ubuntu-latest
     timeout-minutes: 5
     steps:

@@ -211,6 +211,9 @@ func output(cmd *exec.Cmd) (string, error) {
 
 // moduleRoot returns the directory of this module's go.mod.
 func moduleRoot() (string, error) {
+	if runfilesRoot != "" {
+		return runfilesRoot, nil
+	}
 	cmd := exec.Command("go", "env", "GOMOD")
 	cmd.Dir, cmd.Env = startDir, startEnviron
 	out, err := cmd.Output()

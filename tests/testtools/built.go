@@ -22,7 +22,26 @@ var (
 )
 
 // BuiltHelper is Helper for code that has no test.
-var BuiltHelper = sync.OnceValues(func() (string, error) { return build("tfmirror", "tools/tfmirror", "tools") })
+var BuiltHelper = sync.OnceValues(func() (string, error) {
+	if runfilesRoot != "" {
+		return helperInRunfiles()
+	}
+	return build("tfmirror", "tools/tfmirror", "tools", coverageFlags()...)
+})
+
+// The directory in which tools/test --coverage collects counters.
+var coverageDir = os.Getenv("TEST_COVERAGE_DIR")
+
+// coverageFlags are those with which tools/test --coverage builds the tests.
+func coverageFlags() []string {
+	if coverageDir == "" {
+		return nil
+	}
+	return []string{
+		"-covermode=atomic", "-coverpkg=rules_tf_mirror/tools/...", "-tags=coverage",
+		"-ldflags=-X 'rules_tf_mirror/tools/internal/support/process.coverageDir=" + coverageDir + "'",
+	}
+}
 
 // BuiltProvider is Provider for code that has no test.
 var BuiltProvider = sync.OnceValues(func() (string, error) { return build("terraform-provider-demo", "tests/provider", "tests/provider") })
@@ -36,6 +55,7 @@ func Helper(t testing.TB) string {
 // Provider returns the path of the provider of tests/provider. Other processes use the same file, so do not change it.
 func Provider(t testing.TB) string {
 	t.Helper()
+	RequireCheckout(t) // the provider is a Go module of its own
 	return mustBuild(t, BuiltProvider)
 }
 
@@ -60,7 +80,7 @@ func mustBuild(t testing.TB, built func() (string, error)) string {
 
 // build builds the main package in dir. All processes of a checkout use one path in the temporary directory, where the go
 // command replaces a program only if it is out of date. The flags are those with which Bazel builds the helper.
-func build(name, dir, sources string) (string, error) {
+func build(name, dir, sources string, flags ...string) (string, error) {
 	root, err := moduleRoot()
 	if err != nil {
 		return "", err
@@ -73,7 +93,7 @@ func build(name, dir, sources string) (string, error) {
 	if runtime.GOOS == "windows" {
 		name += ".exe"
 	}
-	owner := sha256.Sum256(fmt.Append(nil, os.Getuid(), root))
+	owner := sha256.Sum256(fmt.Append(nil, os.Getuid(), root, flags))
 	path := filepath.Join(startTempDir, fmt.Sprintf("rules_tf_mirror-%x", owner[:6]), name)
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return "", err
@@ -83,7 +103,8 @@ func build(name, dir, sources string) (string, error) {
 		return "", err
 	}
 	defer lock.Close()
-	cmd := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", path, ".")
+	cmd := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", path)
+	cmd.Args = append(cmd.Args, flags...)
 	cmd.Dir = filepath.Join(root, dir)
 	cmd.Env = append([]string{}, startEnviron...)
 	cmd.Env = append(cmd.Env, "CGO_ENABLED=0", "PWD="+cmd.Dir)

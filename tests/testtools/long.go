@@ -22,5 +22,9 @@ func Long(t testing.TB) {
 }
 
 // KeepInShortRun exempts a top-level test and its subtests from Long. It is for the few whole stories that tools/test
-// runs with real tools.
-func KeepInShortRun(t *testing.T) { inShortRun.Store(t.Name(), true) }
+// runs with real tools. Under `bazel test`, which has no such tools, they stay long.
+func KeepInShortRun(t *testing.T) {
+	if runfilesRoot == "" {
+		inShortRun.Store(t.Name(), true)
+	}
+}

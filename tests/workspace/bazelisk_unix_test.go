@@ -17,6 +17,7 @@ import (
 
 // On a machine with Bazelisk as `bazel` and no variable set, all workspaces run the installer's release, from one download.
 func TestBazelisk(t *testing.T) {
+	testtools.RequireCheckout(t)
 	realBazel := testtools.RequireBazel(t)
 	bazelisk, err := testtools.Bazelisk(t.Context())
 	if err != nil {

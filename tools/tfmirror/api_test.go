@@ -17,6 +17,7 @@ import (
 	"go.starlark.net/starlark"
 
 	"rules_tf_mirror/tests/starlark/fakebazel"
+	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/mirror/fetch"
 	"rules_tf_mirror/tools/internal/mirror/lock"
@@ -28,6 +29,7 @@ const apiList = sourceRoot + "/tests/public_api.txt"
 
 // Nothing on the list of the public API disappears. New entries are no failure; -update adds them, and removes none.
 func TestPublicAPI(t *testing.T) {
+	testtools.RequireCheckout(t)
 	t.Parallel()
 	a := &api{t: t, entries: map[string]bool{}, interpreter: fakebazel.NewInterpreter(sourceRoot)}
 	a.addExtensions()

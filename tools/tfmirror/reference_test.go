@@ -15,6 +15,8 @@ import (
 	"github.com/bazelbuild/buildtools/build"
 	gocmp "github.com/google/go-cmp/cmp"
 	"github.com/spf13/cobra"
+
+	"rules_tf_mirror/tests/testtools"
 )
 
 const sourceRoot = "../.."
@@ -46,6 +48,7 @@ const commandsHead = "# Commands\n\n" + generatedMark + "\n\n" +
 
 // The generated pages say what the docstrings of the .bzl files and the help texts of the commands say.
 func TestReference(t *testing.T) {
+	testtools.RequireCheckout(t)
 	t.Parallel()
 	var commands strings.Builder
 	commands.WriteString(commandsHead)

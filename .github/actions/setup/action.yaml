@@ -12,9 +12,9 @@ runs:
         go-version: 1.26.x
         check-latest: true
     - name: Download and verify the tools
-      # Tests would skip what is missing, so this step fails instead. The tests with the other tools need a POSIX system.
+      # Tests would skip what is missing, so this step fails instead.
       shell: bash
-      run: go run ./tests/testtools/cmd/fetchtools --require ${{ runner.os == 'Windows' && 'TERRAFORM' || '' }} >>"$GITHUB_ENV"
+      run: go run ./tests/testtools/cmd/fetchtools --require >>"$GITHUB_ENV"
     - name: Settle on one Bazel
       # In an hour, 9.x may be another release. findbazel prints the path of Bazelisk's download.
       shell: bash
