@@ -69,6 +69,7 @@ var formats = []format{
 	{"mise/config.toml", parseMise},
 	{".mise/config.toml", parseMise},
 	{".config/mise.toml", parseMise},
+	{".config/mise/mise.toml", parseMise},
 	{".config/mise/config.toml", parseMise},
 	{".config/mise/conf.d/*.toml", parseMise},
 	{".tool-versions", parseASDF},
