@@ -153,7 +153,6 @@ run "pet" {
 
 // A root module is planned, applied and destroyed. Its state stays where terraform would have it.
 func TestRootModule(t *testing.T) {
-	testtools.KeepInShortRun(t)
 	t.Parallel()
 	testRootModule(t, newRunningProject(t, "terraform", "acme/demo:~> 1.0"))
 }

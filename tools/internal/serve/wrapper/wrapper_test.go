@@ -38,6 +38,7 @@ func (b *bed) initialized(name string) *bed {
 
 // Each case would pass, or leave other files, if a provider were hidden without the tool's checks.
 func TestNoCheckIsLost(t *testing.T) {
+	testtools.KeepInShortRun(t)
 	t.Parallel()
 	forTools(t, func(top *bed) {
 		b := top.initialized("locked version violates a constraint")
@@ -83,6 +84,7 @@ func TestNoCheckIsLost(t *testing.T) {
 }
 
 func TestInitLeavesTheLockFileOfTheTool(t *testing.T) {
+	testtools.KeepInShortRun(t)
 	t.Parallel()
 	forTools(t, func(top *bed) {
 		// like runs an init with hidden providers, and one without, and compares their lock files.
@@ -262,6 +264,7 @@ func TestMissingVersionOfTerraformsLockFileIsNamed(t *testing.T) {
 }
 
 func TestWhichCommandsAreWrapped(t *testing.T) {
+	testtools.KeepInShortRun(t)
 	top := terraformBed(t)
 	b := top.initialized("live")
 	for _, c := range []struct{ args, started string }{

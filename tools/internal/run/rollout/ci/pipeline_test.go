@@ -17,6 +17,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/model/stateaddr"
 	"rules_tf_mirror/tools/internal/run/rollout/ci/forge"
@@ -38,6 +39,7 @@ type pipeline struct {
 }
 
 func newPipeline(t *testing.T) *pipeline {
+	testtools.Long(t) // each job starts Git many times
 	t.Parallel()
 	p := &pipeline{T: t, top: t.TempDir(), states: map[string]string{"//db:tf": "db"}, log: &strings.Builder{}}
 	p.sh(`git init -q --bare -b main origin; git init -q -b main dev; cd dev; git remote add origin ../origin
