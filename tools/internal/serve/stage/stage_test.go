@@ -81,7 +81,7 @@ func TestOwnEntry(t *testing.T) {
 	t.Parallel()
 	const source = "registry.terraform.io/acme/demo"
 	files := map[string]string{"live/main.tf": requiring("acme/demo", ">=1.0")}
-	selected := []Selection{{source, "~> 2.0", "2.0.0"}, {source, ">= 1.0", "1.4.0"}}
+	selected := []Selection{{Source: source, Constraint: "~> 2.0", Version: "2.0.0"}, {Source: source, Constraint: ">= 1.0", Version: "1.4.0"}}
 	tree := lay(t, files, Module{Mirror: Mirror{Packages: packages, Selected: selected}})
 	if lock := tree["src/_main/live/.terraform.lock.hcl"]; !strings.Contains(lock, `"1.4.0"`) {
 		t.Errorf("lock:\n%s", lock)
