@@ -49,6 +49,7 @@ type team struct {
 	requirements []string // of a lock target that sync does not maintain
 	lockFiles    bool
 	serveModules bool
+	serveUnits   bool
 }
 
 // teamKey spares each registry the generation of a key.
@@ -182,7 +183,8 @@ func (w *team) evaluate() *fact.Request {
 	w.must(err)
 	request.HasFacts = true
 	request.Tools = w.tools
-	request.ServeModules = w.serveModules
+	request.ServeModules = w.serveModules || w.serveUnits
+	request.ServeUnits = w.serveUnits
 	if w.handWritten == nil {
 		request.MirrorJSON = "providers.json"
 	}

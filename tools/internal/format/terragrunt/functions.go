@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
 	"github.com/zclconf/go-cty/cty/function"
+	"github.com/zclconf/go-cty/cty/function/stdlib"
 
 	"rules_tf_mirror/tools/internal/format/config/functions"
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -68,6 +69,14 @@ func (c *calls) implementationOf(name string) implementation {
 		return c.templateFile
 	case "abspath":
 		return absolutePath
+	case "get_terraform_commands_that_need_vars":
+		return words("apply console destroy import plan push refresh")
+	case "get_terraform_commands_that_need_locking":
+		return words("apply destroy import plan refresh taint untaint")
+	case "get_terraform_commands_that_need_input":
+		return words("apply import init plan refresh")
+	case "get_terraform_commands_that_need_parallelism":
+		return words("apply plan destroy")
 	}
 	return nil
 }
@@ -119,6 +128,12 @@ func pathValue(path string) cty.Value { return cty.StringVal(filepath.ToSlash(pa
 
 func constant(path string) implementation {
 	return func(string, []cty.Value) (cty.Value, error) { return pathValue(path), nil }
+}
+
+func words(text string) implementation {
+	return func(string, []cty.Value) (cty.Value, error) {
+		return stdlib.Split(cty.StringVal(" "), cty.StringVal(text))
+	}
 }
 
 func absolutePath(path string, _ []cty.Value) (cty.Value, error) {

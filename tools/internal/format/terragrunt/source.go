@@ -18,9 +18,9 @@ var (
 	// Terragrunt takes for a path what is no URL or one of its shorthands.
 	remoteSource = lazyregexp.New(`^(\w[\w+.@-]+:|(github\.com|gitlab\.com|bitbucket\.org|[\w.-]+\.(amazonaws|googleapis)\.com)/)`)
 
-	// Unlike terraform, it clones the web address of a repository, and has a shorthand for GitLab.
-	forgeSource  = lazyregexp.New(`^https?://((github\.com|gitlab\.com|bitbucket\.org)/)`)
-	gitLabSource = lazyregexp.New(`^(gitlab\.com/[^?]+?)(?:\.git)?(//|\?|$)`)
+	// Unlike terraform, it clones the web address of a repository, and has shorthands for GitLab and Bitbucket.
+	forgeSource = lazyregexp.New(`^https?://((github\.com|gitlab\.com|bitbucket\.org)/)`)
+	shorthand   = lazyregexp.New(`^((?:gitlab\.com|bitbucket\.org)/[^?]+?)(?:\.git)?(//|\?|$)`)
 )
 
 // LocalSource returns the absolute directory of the module, if the source is a path.
@@ -41,7 +41,7 @@ func (u Unit) RemoteSource() (source, version string, ok bool) {
 		return strings.TrimPrefix(address.Host+address.Path, "/"), version, u.Version.Unknown == ""
 	}
 	source = forgeSource.ReplaceAllString(u.Source.Text, "$1")
-	return gitLabSource.ReplaceAllString(source, "git::https://${1}.git$2"), "", true
+	return shorthand.ReplaceAllString(source, "git::https://${1}.git$2"), "", true
 }
 
 // OtherRegistry reports whether RegistryVariable sends a source to another registry than the tool's own.

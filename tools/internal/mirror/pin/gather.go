@@ -84,7 +84,7 @@ func (c chooser) choose(t *Target, use Use, chosen earlier) Use {
 
 // gather describes the situation of a use.
 func (c chooser) gather(t *Target, use Use, callers lead, chosen earlier) situation {
-	s := c.past(t, use)
+	s := c.pastOfUnit(t, use, c.past(t, use))
 	s.callers = callers
 	if callers.decides() && c.Now.lacksVersion(t, use) {
 		s.pinned = nil

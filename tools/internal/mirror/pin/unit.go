@@ -22,6 +22,7 @@ type Unit struct {
 	Declarations []config.Declaration // that Terragrunt may generate for it, with paths relative to the workspace
 	IsComplete   bool                 // nothing but its source and its own files can require a provider
 	HasOwnFiles  bool                 // they may be no target, as when the lock target does not list the directory
+	IsEvaluated  bool                 // the configuration of its source has its own and its generated files
 }
 
 // IsUnit reports whether a target is the source of a Terragrunt unit. It requires nothing if that source is unknown.
@@ -100,7 +101,11 @@ func (t *Target) withinUnit(use Use, tool provider.Tool) Use {
 	if t.Unit == nil || use.Kind != Provider {
 		return use
 	}
-	if _, isSatisfiable := t.joinRequirement(use.Requirement, tool); !isSatisfiable && t.IsUnit() {
+	yields := t.IsUnit()
+	if t.isEvaluated() { // the unit has all files, so a generated one has replaced the constraint of its peer
+		yields = !t.IsUnit()
+	}
+	if _, isSatisfiable := t.joinRequirement(use.Requirement, tool); !isSatisfiable && yields {
 		use.isOverridden = true
 		return use
 	}

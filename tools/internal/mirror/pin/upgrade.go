@@ -159,7 +159,7 @@ func (p *Plan) CheckUpgrade() (warnings []string, err error) {
 	if err := p.checkShared(); err != nil {
 		return nil, err
 	}
-	return append(warnings, p.describeKept()...), p.checkLasts()
+	return slices.Concat(warnings, p.describeKept(), p.FirstUnitVersions()), p.checkLasts()
 }
 
 // uptake reports whether any selected target or entry takes an upgrade, and why other targets do not.

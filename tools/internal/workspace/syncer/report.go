@@ -114,7 +114,7 @@ func (r *Report) complete(plan *pin.Plan, w *buildgen.Workspace) {
 	r.Replaced = distinct(w.Replaced)
 	r.Removed = distinct(w.Removed)
 	r.Orphaned = append([]deployment.Orphan{}, w.Orphans...)
-	r.Warnings = distinct(r.Warnings, w.Warnings, overruledLocks(plan), unknownVersions(plan))
+	r.Warnings = distinct(r.Warnings, w.Warnings, overruledLocks(plan), unknownVersions(plan), plan.FirstUnitVersions())
 	r.Formats = w.Formats
 }
 

@@ -19,6 +19,7 @@ import (
 // readUnits reads the Terragrunt units under the directive or the patterns.
 func readUnits(ctx context.Context, co checkout, t *buildtree.Tree, required requirements, f *buildtree.Findings) (tgunits.Units, error) {
 	o := tgunits.Options{Recorded: map[string]bool{}, Remote: pin.Recorded(co.files(), co.dir), IsCheck: !co.writes}
+	o.ServesUnits = co.Lock.Request.ServeUnits
 	if co.mirror.path != "" {
 		o.Patterns = required.patterns
 	}

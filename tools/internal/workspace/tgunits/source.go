@@ -33,6 +33,12 @@ func locateSource(
 		u.Source = source.Text
 		return u, true
 	}
+	u.Dir, isFound = locateDirectory(t, d, source, findings)
+	return u, isFound
+}
+
+// locateDirectory returns the absolute directory of a local source, and whether it is a module.
+func locateDirectory(t *buildtree.Tree, d *buildtree.Directory, source config.UnitSource, findings *buildtree.Findings) (string, bool) {
 	written := path.Join(d.Path, filepath.ToSlash(source.Text))
 	if spelling := t.OtherSpelling(written); spelling != "" {
 		findings.Problem("%s:%d: the source is %s, but the directory is %s. Correct the case", d.UnitFile(), source.Line, written, spelling)
@@ -40,10 +46,9 @@ func locateSource(
 	}
 	dir := t.Real(written) // other checkouts lack what is outside the workspace
 	if dir == "" || path.IsAbs(source.Text) {
-		return u, false
+		return "", false
 	}
-	u.Dir = t.Abs(dir)
-	return u, hasConfiguration(u.Dir, t.Tool)
+	return t.Abs(dir), hasConfiguration(t.Abs(dir), t.Tool)
 }
 
 // hasConfiguration also sees the files that the tree leaves out.

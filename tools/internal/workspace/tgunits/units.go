@@ -8,6 +8,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/terragrunt"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
@@ -18,6 +19,8 @@ type Options struct {
 	Recorded map[string]bool // the files of units that mirror_json names
 	Remote   config.RemoteFunc
 	IsCheck  bool // nothing is written
+
+	ServesUnits bool // of tf.download
 }
 
 // Units are the result of Read.
@@ -42,6 +45,9 @@ type unit struct {
 	source  config.Unit
 	isFound bool // that source
 	lockErr error
+
+	evaluation       *evaluation // nil if only literals count
+	hasOtherRegistry bool        // so that its source is unknown
 }
 
 // Exist reports whether a tree has units.
@@ -65,17 +71,57 @@ func isDeployed(d *buildtree.Directory, file buildtree.TerragruntFile) bool {
 
 // Read reads the units under the directive or a pattern, and warns of those whose providers may be missing from the mirror.
 func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree.Findings) (Units, error) {
+	dirs, stacks := selectDirectories(t, o.Patterns, findings)
+	evaluated, err := evaluateAll(ctx, t, dirs)
+	if err != nil {
+		return Units{}, err
+	}
+	if o.ServesUnits {
+		dirs = withoutParents(dirs, evaluated)
+	}
 	shared := findShared(t)
-	result := Units{Declared: shared.declared, CopiesFrom: map[string][]string{}}
+	result := Units{Declared: slices.Clone(shared.declared), CopiesFrom: map[string][]string{}}
 	var units []*unit
-	var stacks, unmirrored []string
+	for _, d := range dirs {
+		u := &unit{Directory: d, file: t.TerragruntFiles[d.UnitFile()], isMatched: o.Patterns.Match(d.Path)}
+		u.included = shared.includedBy(t, d, u.file)
+		if configuration, isEvaluated := evaluated[d.Path]; isEvaluated && o.ServesUnits {
+			u.useEvaluated(t, configuration, findings)
+		} else {
+			u.useLiteral(t, findings)
+		}
+		if u.hasOtherRegistry {
+			u.isFound = u.isFound && u.isSourceRecorded(t, o)
+		}
+		u.readLock(t)
+		result.add(u, findings)
+		units = append(units, u)
+	}
+	result.Targets = readTargets(t, units, o, shared.declared)
+	switch {
+	case o.ServesUnits:
+		warnOfUnknown(units, findings)
+	case !o.IsCheck:
+		suggestServing(t, evaluated, findings)
+	case len(o.Recorded) == 0:
+		postponeSources(result.Targets, findings)
+	}
+	warnOfOtherRegistry(units, findings)
+	warnOfCopiedLinks(t, findings)
+	return result, warnOfUnread(ctx, t, units, stacks, findings)
+}
+
+// selectDirectories returns the directories with a Terragrunt configuration that are to be read, and the stack files to warn of.
+func selectDirectories(
+	t *buildtree.Tree, patterns buildtree.Patterns, findings *buildtree.Findings,
+) (dirs []*buildtree.Directory, stacks []string) {
+	var unmirrored []string
 	for _, d := range t.All {
-		isMatched := o.Patterns.Match(d.Path)
 		hasStack := slices.Contains(d.Files, config.StackFile)
 		switch setting := d.Settings().Terragrunt; {
 		case d.IsFixture(), setting == buildtree.Off:
 			continue
-		case setting == buildtree.Unset && !isMatched:
+		case setting == buildtree.Unset && !patterns.Match(d.Path):
 			if isUnit(d) || hasStack {
 				unmirrored = append(unmirrored, d.Path)
 			}
@@ -85,37 +131,64 @@ func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree
 			stacks = append(stacks, path.Join(d.Path, config.StackFile))
 		}
 		if d.HasTerragruntFile() {
-			u := newUnit(t, d, isMatched, shared, findings)
-			if u.lockErr != nil && !isMatched {
-				findings.Errors = append(findings.Errors, u.lockErr.Error())
-				result.HasUnreadLocks = true
-			}
-			if isMatched {
-				result.CopiesFrom[d.Path] = u.copiesFrom()
-			}
-			units = append(units, u)
+			dirs = append(dirs, d)
 		}
-	}
-	result.Targets = readTargets(t, units, o, shared.declared)
-	if o.IsCheck && len(o.Recorded) == 0 {
-		postponeSources(result.Targets, findings)
 	}
 	if len(unmirrored) > 0 {
 		findings.Warn("Terragrunt units get no roots, and //:roots does not plan them: %s. To lock their providers, "+
 			"in the versions of any committed .terraform.lock.hcl, add to the top-level BUILD file:\n    # %s",
 			findings.List(unmirrored), buildtree.Spell(buildtree.TerragruntDirective))
 	}
-	warnOfCopiedLinks(t, findings)
-	return result, warnOfUnread(ctx, t, units, stacks, findings)
+	return dirs, stacks
 }
 
-func newUnit(t *buildtree.Tree, d *buildtree.Directory, isMatched bool, shared sharedFiles, findings *buildtree.Findings) *unit {
-	u := &unit{Directory: d, file: t.TerragruntFiles[d.UnitFile()], isMatched: isMatched}
-	u.included = shared.includedBy(t, d, u.file)
-	u.source, u.isFound = locateSource(t, d, u.file.Source, findings)
-	u.source.ConvertsLock = isMatched
+// add notes what a unit means for the other directories and for the mirror.
+func (all *Units) add(u *unit, findings *buildtree.Findings) {
+	if u.lockErr != nil && !u.isMatched {
+		findings.Errors = append(findings.Errors, u.lockErr.Error())
+		all.HasUnreadLocks = true
+	}
+	if u.isMatched {
+		all.CopiesFrom[u.Path] = u.copiesFrom()
+	}
+	for _, file := range u.source.Generated {
+		for _, a := range file.Declared {
+			if !slices.Contains(all.Declared, a) {
+				all.Declared = append(all.Declared, a)
+			}
+		}
+	}
+}
+
+func (u *unit) useLiteral(t *buildtree.Tree, findings *buildtree.Findings) {
+	u.hasOtherRegistry = terragrunt.OtherRegistry(u.file.Source.Text, t.Tool)
+	u.source, u.isFound = locateSource(t, u.Directory, u.file.Source, findings)
+}
+
+func (u *unit) useEvaluated(t *buildtree.Tree, configuration terragrunt.Unit, findings *buildtree.Findings) {
+	u.hasOtherRegistry = terragrunt.OtherRegistry(configuration.Source.Text, t.Tool)
+	u.evaluation = interpret(t, u.Directory, configuration, findings)
+	u.source = u.evaluation.source
+	u.file.Source.IsVersionComputed = false
+	addsNothing := u.source.Dir == t.Abs(u.Path) && len(u.source.Generated) == 0 // to its directory, which is read as a module
+	u.isFound = u.evaluation.unknownSource == "" && !addsNothing
+	if u.evaluation.isKnown() {
+		u.included.declarations = nil
+	} else {
+		u.file.Err = u.evaluation.invalid
+	}
+}
+
+// isSourceRecorded reports whether the facts have the unit's remote source. Reading it from there keeps its entries.
+func (u *unit) isSourceRecorded(t *buildtree.Tree, o Options) bool {
+	call := config.RemoteCall{Source: u.source.Source, Version: u.source.Version, Site: config.UnitSite(u.source.Version), Root: t.Abs(u.Path)}
+	return o.Recorded[u.UnitFile()] && o.Remote(call) != nil
+}
+
+func (u *unit) readLock(t *buildtree.Tree) {
+	u.source.ConvertsLock = u.isMatched
 	u.source.Lock = &lockfile.DependencyLock{}
-	if isListed := u.hasLockFile(); isListed || isMatched { // under a pattern, a file that Git ignores supplies the first versions
+	if isListed := u.hasLockFile(); isListed || u.isMatched { // under a pattern, a file that Git ignores supplies the first versions
 		lock, err := lockfile.ReadDependencyLock(t.Abs(u.lockFile()), t.Tool)
 		if err == nil {
 			u.source.Lock = lock
@@ -123,7 +196,6 @@ func newUnit(t *buildtree.Tree, d *buildtree.Directory, isMatched bool, shared s
 			u.lockErr = err
 		}
 	}
-	return u
 }
 
 func (u *unit) lockFile() string { return path.Join(u.Path, buildtree.DependencyLock) }
@@ -171,6 +243,7 @@ func readTargets(t *buildtree.Tree, units []*unit, o Options, declared []provide
 			Lock: pin.Lock{IsIgnored: isIgnored, IsUntracked: isIgnored},
 			Unit: &pin.Unit{
 				Declarations: u.included.declarations, IsComplete: u.isComplete(t), HasOwnFiles: hasConfiguration(t.Abs(u.Path), t.Tool),
+				IsEvaluated: u.evaluation != nil,
 			},
 		}
 		switch {
@@ -182,7 +255,7 @@ func readTargets(t *buildtree.Tree, units []*unit, o Options, declared []provide
 			job := config.Job{Unit: &u.source, Options: config.Options{
 				Tool: t.Tool, Remote: o.Remote, Install: config.InstallNothing, Built: t.Built.Versions, Base: t.Abs(path.Dir(t.MirrorJSON)),
 			}}
-			if u.isMatched {
+			if u.isMatched && !u.evaluation.isKnown() {
 				job.Options.Declared = declared
 			}
 			jobs = append(jobs, job)

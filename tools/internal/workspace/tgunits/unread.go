@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/terragrunt"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
 
@@ -28,6 +29,9 @@ func warnOfUnread(ctx context.Context, t *buildtree.Tree, units []*unit, stacks 
 	for _, u := range units {
 		isLocked := u.hasLockFile() && !isUntracked[t.Abs(u.lockFile())]
 		if isLocked || u.Settings().ListsProviders || !isDeployed(u.Directory, u.file) {
+			continue
+		}
+		if u.evaluation.isKnown() || u.hasOtherRegistry {
 			continue
 		}
 		if !u.isFound && !u.isOwnModule() || u.file.Source.IsVersionComputed {
@@ -67,6 +71,41 @@ func warnOfUnread(ctx context.Context, t *buildtree.Tree, units []*unit, stacks 
 		len(names), findings.List(names), causes.String(), placeOfEntries(t),
 		buildtree.Spell(buildtree.TerragruntDirective), buildtree.ListedValue)
 	return nil
+}
+
+// warnOfUnknown gives the reason for each source and generated file that cannot be evaluated.
+func warnOfUnknown(units []*unit, findings *buildtree.Findings) {
+	var names, reasons []string
+	for _, u := range units {
+		if u.evaluation == nil || u.evaluation.isKnown() || u.Settings().ListsProviders {
+			continue
+		}
+		names = append(names, u.Path)
+		reasons = append(reasons, u.evaluation.unknownFiles...)
+		if u.evaluation.unknownSource != "" {
+			reasons = append(reasons, u.evaluation.unknownSource)
+		}
+	}
+	if len(names) > 0 {
+		findings.Warn("Terragrunt units that cannot be evaluated in full: %d (%s).%s\n"+
+			"  Terragrunt downloads an unknown source itself, and the providers of an unknown file are not locked.\n"+
+			"  Put these values into committed files, or accept that with a line in the BUILD file above the units: # %s %s",
+			len(names), findings.List(names), findings.Lines(reasons), buildtree.Spell(buildtree.TerragruntDirective), buildtree.ListedValue)
+	}
+}
+
+// warnOfOtherRegistry names the units whose registry depends on the machine. Asking the public one would reveal a private name.
+func warnOfOtherRegistry(units []*unit, findings *buildtree.Findings) {
+	var names []string
+	for _, u := range units {
+		if u.hasOtherRegistry {
+			names = append(names, u.Path)
+		}
+	}
+	if len(names) > 0 {
+		findings.Warn("%s names another registry, so the tfr:/// sources of these Terragrunt units are not locked: %s. "+
+			"Write the host in each source: tfr://HOST/NAMESPACE/NAME/SYSTEM", terragrunt.RegistryVariable, findings.List(names))
+	}
 }
 
 func placeOfEntries(t *buildtree.Tree) string {

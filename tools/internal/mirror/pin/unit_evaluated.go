@@ -1,0 +1,84 @@
+package pin
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/support/printable"
+)
+
+// A unit may have run long before serve_units made its requirements known. It keeps the version that with_mirror gave it then.
+
+// isEvaluated reports whether a target is an evaluated unit, or the module in its directory.
+func (t *Target) isEvaluated() bool { return t.Unit != nil && t.Unit.IsEvaluated }
+
+// pastOfUnit completes what an evaluated unit has had of a provider: the pin of its peer, or else an entry that was listed by hand for it.
+func (c chooser) pastOfUnit(t *Target, use Use, s situation) situation {
+	if !t.isEvaluated() || use.Kind != Provider {
+		return s
+	}
+	if t.peer != nil && len(c.Now.recorded(t, use)) == 0 && use.Newest(c.Now.recorded(t.peer, use)) != "" {
+		return c.past(t.peer, use)
+	}
+	listed := c.listedByHand(use.Requirement)
+	if listed == "" {
+		return s
+	}
+	s.inherited = only(listed) // in case a generated constraint excludes the recorded version
+	isFromMerge := !slices.Equal(s.pinned, c.Now.pinned(t, use))
+	if !c.Now.namesUnit(t, use) && !isFromMerge { // s has the version of another directory's entry
+		s.pinned = nil
+		s.old = s.inFile
+	}
+	return s
+}
+
+func (c chooser) listedByHand(r Requirement) string {
+	entries := c.handWritten(entriesFor(r.Source, c.entries))
+	version, _ := Choose(r, Candidates{Entries: entries, Workspace: versionsOf(entries)[r.Source]})
+	return version
+}
+
+// namesUnit reports whether mirror_json has an entry or a pin of a provider for a unit.
+func (s *State) namesUnit(t *Target, use Use) bool {
+	return len(s.mentions[place{holder: t.LockDir(), source: use.Source}])+len(s.firstRecord([]string{t.Dir, t.LockDir()}, use)) > 0
+}
+
+// FirstUnitVersions returns a warning with the versions of the evaluated units that had none of their own. They may have run another.
+func (p *Plan) FirstUnitVersions() []string {
+	units := map[string][]string{} // by provider and version
+	for _, t := range filter(filter(p.Targets, (*Target).IsUnit), (*Target).isEvaluated) {
+		for _, use := range p.Versions[t].providers() {
+			if p.isFirstOfUnit(t, use) {
+				name := Short(use.Source, p.Now.Tool) + " " + use.Version
+				units[name] = append(units[name], t.LockDir())
+			}
+		}
+	}
+	if len(units) == 0 {
+		return nil
+	}
+	text := "these Terragrunt units had no locked version, and now have one. To change it, use --upgrade=SOURCE:VERSION --root=//DIRECTORY:"
+	for _, name := range slices.Sorted(maps.Keys(units)) {
+		examples, more := printable.Examples(units[name])
+		text += fmt.Sprintf("\n    %s: %s", name, strings.Join(examples, ", "))
+		if more > 0 {
+			text += fmt.Sprintf(" and %d more", more)
+		}
+	}
+	return []string{text}
+}
+
+func (p *Plan) isFirstOfUnit(t *Target, use Use) bool {
+	switch {
+	case p.HandWritten, use.Version == "":
+		return false
+	case len(p.Now.locked[use.Source]) == 0: // the unit cannot have run with the mirror
+		return false
+	case use.origin == LockFile, use.Version == p.listedByHand(use.joint):
+		return false
+	}
+	return !p.Now.namesUnit(t, use) && !p.Now.hadEntry(t, use, use.Version)
+}

@@ -1,0 +1,150 @@
+package tgunits
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/terragrunt"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/workspace/buildtree"
+)
+
+// evaluation is what the expressions of a unit come to.
+type evaluation struct {
+	source        config.Unit
+	unknownSource string   // why, with file and line
+	unknownFiles  []string // the same for generated ones
+	invalid       error    // of a file that may be the cause
+}
+
+// isKnown reports whether a unit was evaluated in full.
+func (e *evaluation) isKnown() bool {
+	return e != nil && e.unknownSource == "" && len(e.unknownFiles) == 0
+}
+
+// evaluateAll returns the configurations of the units in some directories. It leaves out an invalid one.
+func evaluateAll(ctx context.Context, t *buildtree.Tree, dirs []*buildtree.Directory) (map[string]terragrunt.Unit, error) {
+	if len(dirs) == 0 {
+		return nil, nil
+	}
+	isIgnored, err := ignoredFiles(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	evaluator := terragrunt.NewEvaluator(t.Top, isIgnored)
+	all := map[string]terragrunt.Unit{}
+	for _, d := range dirs {
+		if u, err := evaluator.PortableUnit(t.Abs(d.Path)); err == nil && isDeployed(d, t.TerragruntFiles[d.UnitFile()]) {
+			all[d.Path] = u
+		}
+	}
+	return all, nil
+}
+
+// withoutParents drops each terragrunt.hcl that others include and that has no lock file. Its expressions are meant for their directories.
+func withoutParents(dirs []*buildtree.Directory, evaluated map[string]terragrunt.Unit) []*buildtree.Directory {
+	isIncluded := map[string]bool{}
+	for _, u := range evaluated {
+		for _, file := range u.Includes {
+			isIncluded[file] = true
+		}
+	}
+	return slices.DeleteFunc(dirs, func(d *buildtree.Directory) bool {
+		return isIncluded[evaluated[d.Path].File] && !slices.Contains(d.Files, buildtree.DependencyLock)
+	})
+}
+
+// ignoredFiles covers the whole checkout, which may begin above the workspace. It disregards case, as macOS does when it opens a file.
+func ignoredFiles(ctx context.Context, t *buildtree.Tree) (isIgnored func(file string) bool, err error) {
+	names, err := buildtree.GitFiles(ctx, t.Top, "--others", "--ignored", "--exclude-standard", "--directory", ":/")
+	delete(names, "")
+	ignored := map[string]bool{}
+	for name := range names {
+		ignored[strings.ToLower(t.Abs(name))] = true
+	}
+	delete(ignored, strings.ToLower(t.Top)) // such a workspace is not part of the enclosing repository
+	return func(file string) bool {
+		file = strings.ToLower(file)
+		for !ignored[file] && file != filepath.Dir(file) {
+			file = filepath.Dir(file)
+		}
+		return ignored[file]
+	}, err
+}
+
+// interpret finds the module of an evaluated unit, and parses the configuration that it generates.
+func interpret(t *buildtree.Tree, d *buildtree.Directory, u terragrunt.Unit, findings *buildtree.Findings) *evaluation {
+	e := &evaluation{invalid: u.Invalid}
+	var reason string
+	if e.source, reason = evaluatedSource(t, d, u, findings); reason != "" {
+		e.unknownSource = describe(t, u.Source, "the source "+reason)
+	}
+	e.source.File = t.Abs(d.UnitFile())
+	e.source.Line = max(t.TerragruntFiles[d.UnitFile()].Source.Line, 1)
+	e.source.IsEvaluated = true
+	if u.Unread != "" && u.Unread != u.Source.Unknown {
+		e.unknownFiles = append(e.unknownFiles, d.UnitFile()+": what it includes or generates depends on "+u.Unread)
+	}
+	for _, g := range u.Generated {
+		file := config.GeneratedFile{Name: path.Clean(g.Path.Text), Yields: g.IfExists.Text == "skip"}
+		isLoaded := config.IsConfiguration(file.Name, t.Tool) && path.Dir(file.Name) == "."
+		switch reason := cmp.Or(g.Path.Unknown, g.IfExists.Unknown); {
+		case g.Contents.File == "": // a backend
+		case reason != "":
+			e.unknownFiles = append(e.unknownFiles, describe(t, g.Contents, "a generated file depends on "+reason))
+		case !isLoaded:
+		case file.Parse(g.Outline, g.Contents.File, g.Contents.Line, t.Tool):
+			e.source.Generated = append(e.source.Generated, file)
+		case g.Contents.Unknown != "":
+			e.unknownFiles = append(e.unknownFiles, describe(t, g.Contents, file.Name+" depends on "+g.Contents.Unknown))
+		default:
+			e.unknownFiles = append(e.unknownFiles, describe(t, g.Contents, file.Name+" is invalid, or its requirements are not static"))
+		}
+	}
+	return e
+}
+
+// evaluatedSource returns the module of a unit, or else the end of a sentence about its source.
+func evaluatedSource(t *buildtree.Tree, d *buildtree.Directory, u terragrunt.Unit, findings *buildtree.Findings) (config.Unit, string) {
+	if u.Source == (terragrunt.Value{}) {
+		return config.Unit{Dir: t.Abs(d.Path)}, ""
+	}
+	if reason := cmp.Or(u.Source.Unknown, u.Version.Unknown); reason != "" {
+		return config.Unit{}, "depends on " + reason
+	}
+	if source, version, isRemote := u.RemoteSource(); isRemote {
+		if _, err := module.ParseSource(source, t.Tool); err != nil {
+			return config.Unit{}, "cannot be locked: " + err.Error()
+		}
+		return config.Unit{Source: source, Version: version}, ""
+	}
+	dir, isFound := locateDirectory(t, d, config.UnitSource{Text: u.Source.Text, Line: u.Source.Line}, findings)
+	if !isFound && dir != t.Abs(d.Path) {
+		return config.Unit{}, "is not a module in this workspace"
+	}
+	return config.Unit{Dir: dir}, ""
+}
+
+func describe(t *buildtree.Tree, at terragrunt.Value, text string) string {
+	firstLine, _, _ := strings.Cut(text, "\n")
+	return fmt.Sprintf("%s:%d: %s", fsutil.Relative(t.Top, at.File), at.Line, firstLine)
+}
+
+// suggestServing mentions serve_units to a workspace in which it would serve a unit.
+func suggestServing(t *buildtree.Tree, evaluated map[string]terragrunt.Unit, findings *buildtree.Findings) {
+	for _, u := range evaluated {
+		source, _, isRemote := u.RemoteSource()
+		if _, err := module.ParseSource(source, t.Tool); isRemote && err == nil && !terragrunt.OtherRegistry(u.Source.Text, t.Tool) {
+			findings.Warn("units download their remote sources unverified. To serve them from the mirror, at their locked commits, " +
+				"set serve_modules = True and serve_units = True in tf.download, and lock again")
+			return
+		}
+	}
+}

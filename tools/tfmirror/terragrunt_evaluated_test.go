@@ -1,0 +1,216 @@
+package main
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/terragrunt"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/serve/stage"
+)
+
+const includesRoot = "include \"root\" {\n  path   = find_in_parent_folders(\"root.hcl\")\n  expose = true\n}\n"
+
+func deploys(source string) string { return "terraform {\n  source = \"" + source + "\"\n}\n" }
+
+func generatesFile(name, ifExists, text string) string {
+	return fmt.Sprintf("generate %[1]q {\n  path = %[1]q\n  if_exists = %q\n  contents = <<EOT\n%sEOT\n}\n", name, ifExists, text)
+}
+
+// expectUnit compares the version of widget that with_mirror finds for a unit whose copy has a constraint.
+func (w *team) expectUnit(dir, constraint, want string) {
+	w.Helper()
+	mirror := stage.Mirror{Pins: w.staged(dir, "tf").Mirror.Pins}
+	file, err := mirrorjson.Parse([]byte(w.read("providers.json")))
+	w.must(err)
+	for _, item := range file.Items {
+		r := pin.ParseProvider(item.Entry, provider.Terraform)
+		mirror.Selected = append(mirror.Selected, stage.Selection{
+			Source: r.Source, Constraint: r.Constraint, Version: r.Selected(w.facts()), WantedBy: item.WantedBy,
+		})
+	}
+	if got := mirror.LockedProvider(dir, pin.ParseProvider(sourceNamed("widget")+":"+constraint, provider.Terraform)); got != want {
+		w.Errorf("%s has %q, want %q\n%s", dir, got, want, w.read("providers.json"))
+	}
+}
+
+func TestComputedSourceIsLockedAfterOptingIn(t *testing.T) {
+	inEachCover(t, func(w *team, update func(int, ...string) string) {
+		w.write("live/root.hcl", "locals {\n  base = \"tfr://"+sourceNamed("net")+"\"\n}\n")
+		w.write("live/net/terragrunt.hcl", includesRoot+deploys("${include.root.locals.base}?version=1.0.0"))
+		if out := update(0); !strings.Contains(out, "serve_units") {
+			w.Errorf("the setting is not mentioned:\n%s", out)
+		}
+		w.expectMirror()
+		update(0, "--check")
+
+		w.serveUnits = true
+		update(codeDifference, "--check")
+		if out := update(0); strings.Contains(out, "Terragrunt") {
+			w.Errorf("nothing needs an action:\n%s", out)
+		}
+		update(0, "--check")
+		w.expectUnit("live/net", "~> 1.0", "1.0.0")
+
+		w.write("live/root.hcl", "locals {") // as in a merge conflict
+		update(codeInput)
+		w.expectUnit("live/net", "~> 1.0", "1.0.0")
+	})
+}
+
+func TestGeneratedFilesAreLocked(t *testing.T) {
+	inEachCover(t, func(w *team, update func(int, ...string) string) {
+		w.serveUnits = true
+		w.write("modules/db/main.tf", needs("widget", "~> 2.0"))
+		w.write("live/own/main.tf", needs("widget", "~> 2.0"))
+		local, remote, older := deploys("${get_repo_root()}/modules//db"), deploys(registrySource("net", "2.0.0")), needs("widget", "< 2.0")
+		configured := "provider \"widget\" {\n  token = \"${get_env(\"TOKEN\")}\"\n}\n"
+		units := []struct{ name, text, want string }{
+			{"overridden", local + generates(older), "1.0.0"},
+			{"overwritten", local + generatesFile("main.tf", "overwrite", older+configured), "1.0.0"},
+			{"skipped", local + generatesFile("main.tf", "skip", older), "2.0.0"},
+			{"remote_overridden", remote + generates(older), "1.0.0"},
+			{"remote_skipped", remote + generatesFile("main.tf", "skip", older), "2.0.0"},
+			{"remote_configured", remote + generatesFile("provider.tf", "skip", configured), "2.0.0"},
+			{"own", generates(older), "1.0.0"},
+			{"only_generated", generatesFile("main.tf", "overwrite", needs("net", "1.0.0")), "1.0.0"},
+		}
+		for _, u := range units {
+			w.write("live/"+u.name+"/terragrunt.hcl", u.text)
+		}
+		for range 2 {
+			if out := update(0); strings.Contains(out, "Terragrunt") {
+				w.Errorf("nothing needs an action:\n%s", out)
+			}
+			update(0, "--check")
+		}
+		for _, u := range units {
+			w.expectUnit("live/"+u.name, u.want, u.want)
+		}
+	})
+}
+
+func TestGeneratedConstraintMovesALockFile(t *testing.T) {
+	w := newPatternTeam(t)
+	w.serveUnits = true
+	entries := "locals {\n  entries = <<EOT\ngizmo = { source = \"" + sourceNamed("widget") + "\", version = \"~> 1.0\" }\nEOT\n}\n"
+	w.write("live/root.hcl", entries+generates("terraform {\nrequired_providers {\n${local.entries}\n}\n}\n"))
+	w.write("live/modules/net/main.tf", "provider \"gizmo\" {}\n") // there is no hashicorp/gizmo
+	w.write("live/net/terragrunt.hcl", includesRoot+deploys("${get_parent_terragrunt_dir()}//modules/net"))
+	w.write("live/net/.terraform.lock.hcl", unitLock("widget", "1.0.0"))
+	w.commit()
+	w.relock()
+	w.expectMirror("widget/1.0.0")
+	w.replace("live/root.hcl", "~> 1.0", "~> 2.0")
+	w.lock(codeDifference, "--check")
+	w.relock()
+	w.expectLock("live/net", "widget/2.0.0")
+}
+
+func TestOptingInKeepsVersions(t *testing.T) {
+	w := newPatternTeam(t)
+	computed := deploys("${get_repo_root()}/modules/db")
+	w.write("modules/db/main.tf", needs("widget", ">= 1.0"))
+	w.write("live/recorded/terragrunt.hcl", deploys("../../modules/db")+generates(needs("widget", "< 9.0")))
+	w.write("live/excluded/terragrunt.hcl", deploys("../../modules/db")+generates(needs("widget", "< 2.0")))
+	w.write("live/own/terragrunt.hcl", generates(needs("widget", "< 9.0")))
+	w.write("live/own/main.tf", needs("widget", ">= 1.0"))
+	w.write("live/listed/terragrunt.hcl", computed)
+	w.write("live/other/terragrunt.hcl", computed+generates(needs("widget", ">= 2.0")))
+	w.write("live/tracked/terragrunt.hcl", computed)
+	w.root("sandbox", "widget", ">= 1.0")
+	w.relock()
+	w.publish("widget", "1.5.0")
+	w.publish("widget", "3.0.0")
+	w.write("live/tracked/.terraform.lock.hcl", unitLock("widget", "1.5.0"))
+	w.write("providers.json", strings.Replace(w.read("providers.json"), "[", `["`+sourceNamed("widget")+`:1.0.0",`, 1))
+	w.commit()
+	w.upgrade("widget", "--root=//sandbox")
+	w.publish("widget", "4.0.0")
+
+	w.serveUnits = true
+	if out := w.relock(); !strings.Contains(out, "widget 3.0.0: live/other\n") {
+		t.Errorf("the first version of live/other is not printed:\n%s", out)
+	}
+	w.write("providers.json", regexp.MustCompile(`(?m)^ *"[^"]+widget:1.0.0",\n`).ReplaceAllString(w.read("providers.json"), ""))
+	if file, _ := mirrorjson.Parse([]byte(w.read("providers.json"))); len(file.Manual()) > 0 {
+		t.Fatal("the entry is still listed by hand")
+	}
+	if out := w.relock(); strings.Contains(out, "live/") {
+		t.Errorf("the second run names a unit:\n%s", out)
+	}
+	w.expectUnit("live/recorded", "< 9.0", "2.0.0")
+	w.expectUnit("live/own", "< 9.0", "2.0.0")
+	w.expectUnit("live/excluded", "< 2.0", "1.0.0")
+	w.expectUnit("live/listed", ">= 1.0", "1.0.0")
+	w.expectUnit("live/other", ">= 2.0", "3.0.0")
+	w.expectLock("live/tracked", "widget/1.5.0")
+
+	w.upgrade("widget", "--root=//live/own")
+	w.relock()
+	w.expectUnit("live/own", "< 9.0", "4.0.0")
+	w.expectUnit("live/recorded", "< 9.0", "2.0.0")
+}
+
+func TestUnknownUnitsAreNamed(t *testing.T) {
+	w := newPatternTeam(t)
+	w.serveUnits = true
+	w.write(".gitignore", "private/\n")
+	w.write("private/version", "1.0.0")
+	w.write("live/env/terragrunt.hcl", deploys(registrySource("net", `${get_env("VERSION", "1.0.0")}`)))
+	w.write("live/ignored/terragrunt.hcl", deploys(registrySource("net", `${file("../../private/version")}`)))
+	w.write("live/command/terragrunt.hcl", generates(strings.Replace(needs("widget", "V"), "V", `${run_cmd("version")}`, 1)))
+	out := w.relock()
+	for _, reason := range []string{`get_env("VERSION")`, "private/version", `run_cmd("version")`} {
+		if !strings.Contains(out, reason) {
+			t.Errorf("%s is not named:\n%s", reason, out)
+		}
+	}
+	if requests := w.reg.Requests(); len(requests) > 0 {
+		t.Errorf("requests: %v", requests)
+	}
+}
+
+func TestIncludedUnitFileIsNoUnit(t *testing.T) {
+	w := newPatternTeam(t)
+	w.serveUnits = true
+	w.publish("net", "1.0.0", needs("widget", "~> 1.0"))
+	w.write("live/terragrunt.hcl", deploys(registrySource("${path_relative_to_include()}", "1.0.0")))
+	w.replace("live/terragrunt.hcl", "?", "/aws?")
+	w.write("live/net/terragrunt.hcl", "include {\n  path = find_in_parent_folders()\n}\n")
+	if out := w.relock(); strings.Contains(out, "Terragrunt") {
+		t.Errorf("nothing needs an action:\n%s", out)
+	}
+	w.expectUnit("live/net", "~> 1.0", "1.0.0")
+}
+
+func TestOtherDefaultRegistry(t *testing.T) {
+	for _, serveUnits := range []bool{false, true} {
+		t.Setenv(terragrunt.RegistryVariable, provider.Terraform.DefaultHost())
+		w := newSerialTeam(t)
+		w.serveUnits = serveUnits
+		w.write("BUILD.bazel", patternRule)
+		w.publish("widget", "1.0.0")
+		archive := registry.Files{"main.tf": needs("widget", "~> 1.0")}.TarGz()
+		w.reg.Host(provider.Terraform.DefaultHost()).Module("acme/net/aws").Version("1.0.0", "").Archive(archive, 0)
+		w.write("live/net/terragrunt.hcl", deploys("tfr:///acme/net/aws?version=1.0.0"))
+		w.relock()
+		before := w.read("providers.json") + w.read(bazelLock)
+
+		t.Setenv(terragrunt.RegistryVariable, host)
+		w.write("live/new/terragrunt.hcl", deploys("tfr:///acme/confidential/aws?version=1.0.0"))
+		if out := w.relock(); !strings.Contains(out, terragrunt.RegistryVariable) {
+			t.Errorf("there is no warning:\n%s", out)
+		}
+		w.relock("--prune")
+		w.expectMirror("widget/1.0.0")
+		if w.read("providers.json")+w.read(bazelLock) != before || strings.Contains(fmt.Sprint(w.reg.Requests()), "confidential") {
+			t.Errorf("the files have changed, or a registry has seen the private name:\n%s", w.read("providers.json"))
+		}
+	}
+}
