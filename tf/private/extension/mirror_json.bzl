@@ -26,10 +26,14 @@ def mirror_json_path(module_ctx, label):
     """The path of the file. Resolving its label would need a BUILD file, which sync has yet to write."""
     return module_ctx.path("{}/{}".format(workspace_root(module_ctx), workspace_path(label)) if _in_workspace(label) else label)
 
+def workspace_mirror_json(module_ctx):
+    """The workspace-relative paths of the root module's files."""
+    labels = [tag.mirror_json for module in module_ctx.modules if module.is_root for tag in module.tags.download]
+    return [workspace_path(label) for label in labels if label and _in_workspace(label)]
+
 def synced_mirror_json(module_ctx):
     """The workspace-relative path of the root module's first file, or None."""
-    labels = [tag.mirror_json for module in module_ctx.modules if module.is_root for tag in module.tags.download]
-    return ([workspace_path(label) for label in labels if label and _in_workspace(label)] + [None])[0]
+    return (workspace_mirror_json(module_ctx) + [None])[0]
 
 def has_conflict(module_ctx, label):
     """Whether a file has merge conflict markers. Sync resolves them, so it has to be able to start."""

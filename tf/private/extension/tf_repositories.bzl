@@ -12,7 +12,7 @@ load("//tf/private/repositories:package_repo.bzl", "fetch_request", "package_rep
 load(":config.bzl", "read_config")
 load(":declare_modules.bzl", "declare_modules")
 load(":declare_tools.bzl", "declare_extras", "declare_programs")
-load(":mirror_json.bzl", "pins_json")
+load(":mirror_json.bzl", "pins_json", "workspace_mirror_json")
 load(":remote_modules.bzl", "modules_json", "resolve_modules")
 load(":resolve.bzl", "provider_json", "resolve_providers")
 load(":resolve_tools.bzl", "resolve_tools", "selected_tool", "tools_json")
@@ -161,7 +161,7 @@ def _by_platform(config, problems):
         for platform in config.platforms
     }
 
-def _declare(config, facts, has_facts, plan, tool_errors, modules):
+def _declare(module_ctx, config, facts, has_facts, plan, tool_errors, modules):
     """Declares a repository per package and program, and the hub."""
     names = _repository_names(plan.repositories)
     for key, attributes in plan.repositories.items():
@@ -198,6 +198,7 @@ def _declare(config, facts, has_facts, plan, tool_errors, modules):
         "manifest": manifest,
         "module_facts": {key: value for key, value in modules.facts.items() if key.startswith("module/")},
         "modules": declare_modules(config, modules.packages, modules.facts),
+        "other_mirror_json": workspace_mirror_json(module_ctx)[1:],
         "packages": [package | {"repo": names.get(key)} for key, package in sorted(plan.packages.items())],
         "pins": pins_json(config),
         "platforms": config.platforms,
@@ -273,5 +274,5 @@ def tf_repositories_impl(module_ctx):
     warnings += _warnings(config, plan.problems) + advice
     for warning in warnings:
         print("WARNING: " + warning)  # buildifier: disable=print
-    _declare(config, facts, has_facts, plan, tools.errors, modules)
+    _declare(module_ctx, config, facts, has_facts, plan, tools.errors, modules)
     return _metadata(module_ctx, facts if has_facts else None)

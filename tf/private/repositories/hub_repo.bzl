@@ -45,6 +45,7 @@ def hub_build(description):
             too: where tflint looks for them, by label;
             `module_facts`: what is recorded about remote modules, for tests that gather;
             `modules`: remote modules, dicts of `label`, `fact` and `module`, which is as `tf_mirror` takes it;
+            `other_mirror_json`: the workspace's files besides that of the manifest;
             `pins`: those of `mirror_json`, as `tf_mirror` takes them;
             `refused_modules`: those that cannot be had, as dicts of `source`, `version` and `reason`;
             `serve_modules`: that of `tf.download`;
@@ -179,6 +180,7 @@ def hub_build(description):
             "tf_with_mirror",
             name = "with_mirror",
             mirror = ":served",
+            other_mirror_json = description.get("other_mirror_json"),
             serve_modules = serves_modules,
             serve_units = description.get("manifest", {}).get("serve_units"),
             tags = MANUAL,

@@ -3,6 +3,7 @@
 They request no toolchain. To resolve one, Bazel would fetch and load those of all languages, in every CI job.
 """
 
+load("//tf/private:facts.bzl", "EXTENSION_ID")
 load(":fast_plans.bzl", "FAST_PLANS", "FastPlansInfo")
 load(":launcher.bzl", "HOST_HELPER", "launcher", "runfile")
 load(":mirror.bzl", "ArchivesInfo")
@@ -39,7 +40,7 @@ def _tf_with_mirror_impl(ctx):
     fast_plans = ctx.attr._fast_plans[FastPlansInfo].enabled
     args += ["--index", {"runfile": runfile(mirror.index)}, "--fast-plans={}".format(fast_plans)]
     if ctx.attr.serve_modules:
-        args.append("--serve-modules")
+        args += ["--serve-modules", "--extension", EXTENSION_ID] + ["--mirror-json=" + path for path in ctx.attr.other_mirror_json]
     if ctx.attr.serve_units:
         args.append("--serve-units")
 
@@ -62,6 +63,7 @@ tf_with_mirror = rule(
     implementation = _tf_with_mirror_impl,
     attrs = {
         "mirror": attr.label(mandatory = True, providers = [TfMirrorInfo]),
+        "other_mirror_json": attr.string_list(),
         "serve_modules": attr.bool(),
         "serve_units": attr.bool(),
         "tool": attr.label(mandatory = True, providers = [TfToolInfo]),
