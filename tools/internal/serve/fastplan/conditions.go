@@ -22,10 +22,11 @@ var knownFlags = map[string][]string{
 		"exclude", "exclude-file", "generate-config-out", "input", "lock", "lock-timeout", "minimal-refresh", "no-color", "out",
 		"parallelism", "refresh", "refresh-only", "replace", "show-sensitive", "target", "target-file", "var", "var-file",
 	},
-	"show": {"json", "no-color", "show-sensitive", "var", "var-file"},
+	"show":     {"json", "no-color", "show-sensitive", "var", "var-file"},
+	"validate": {"compact-warnings", "json", "no-color", "no-tests", "test-directory"},
 }
 
-// OnlyReads reports whether a command makes or shows a plan. No other may use the proxies.
+// OnlyReads reports whether a command makes or shows a plan. Run and Prepare give no other the proxies.
 func OnlyReads(line tfcli.CommandLine) bool {
 	return line.Command == "plan" || line.Command == "show" && line.File() != ""
 }
@@ -89,13 +90,20 @@ func IsStream(file string) bool {
 	return isDescriptor || err == nil && !info.Mode().IsRegular()
 }
 
+func checkOverrides(d Description) error {
+	if len(d.Overridden) > 0 {
+		return fmt.Errorf("%s has a development override", d.Overridden[0])
+	}
+	return nil
+}
+
 // CheckRoot returns why the tool must not get ReattachVariable for a root. backends are those that init may reach besides.
 func CheckRoot(d Description, backends ...config.StateAccess) error {
-	switch {
-	case d.Backend.IsHosted():
+	if d.Backend.IsHosted() {
 		return errors.New("the backend may plan remotely")
-	case len(d.Overridden) > 0:
-		return fmt.Errorf("%s has a development override", d.Overridden[0])
+	}
+	if err := checkOverrides(d); err != nil {
+		return err
 	}
 	for _, access := range slices.Concat(d.Config.Encryption, d.Config.RemoteStates, backends, []config.StateAccess{accessTo(d.Backend)}) {
 		if mayStartProgram(access, d.Environ, d.Dir) {

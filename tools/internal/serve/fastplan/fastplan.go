@@ -1,4 +1,4 @@
-// Package fastplan runs `plan` and `show` against the proxies of package schemacache, which spare terraform the schemas of the
+// Package fastplan runs `plan`, `show` and `validate` against the proxies of package schemacache, which spare terraform the schemas of the
 // types that a root does not use. Whenever that could change the result, or would not pay, it silently leaves
 // the command to the plain path.
 package fastplan

@@ -27,7 +27,8 @@ func TestBackendsThatMayStartPrograms(t *testing.T) {
 		{tfcli.Backend{Type: "s3", Config: tfcli.Settings{"key": "a", "shared_config_files": nil}}, t.TempDir(), false},
 		{tfcli.Backend{Type: "s3", Config: tfcli.Settings{"shared_credentials_file": "a"}}, t.TempDir(), true},
 		{tfcli.Backend{Type: "s3"}, home, true},
-		{tfcli.Backend{Type: "azurerm"}, home, true},
+		{tfcli.Backend{Type: "azurerm"}, home, false},
+		{tfcli.Backend{Type: "kubernetes"}, home, true},
 	} {
 		if got := mayStartProgram(accessTo(c.backend), process.Env{"HOME=" + c.home}, home); got != c.want {
 			t.Errorf("%v: got %t", c.backend, got)

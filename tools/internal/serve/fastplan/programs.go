@@ -23,10 +23,13 @@ func accessTo(b tfcli.Backend) config.StateAccess {
 	return access
 }
 
-// mayStartProgram is false for the backends, key providers and encryption methods that are known to work without one.
+// mayStartProgram is false for the backends, key providers and encryption methods that are known to start no program of the user's
+// choice. Such a program may run terraform in another directory, which would attach to this root's providers.
 func mayStartProgram(access config.StateAccess, environ process.Env, dir string) bool {
 	switch access.Type {
 	case tfcli.Local, "consul", "http", "pg", "openbao", "pbkdf2", "aes_gcm", "unencrypted":
+		return false
+	case "azurerm": // it starts only `az version` and `az account`, and no setting names another command
 		return false
 	case "gcs", "gcp_kms":
 		return environ.Get("GOOGLE_EXTERNAL_ACCOUNT_ALLOW_EXECUTABLES") == "1"

@@ -35,10 +35,7 @@ func (p *Planner) start(ctx context.Context, line tfcli.CommandLine) error {
 	if err := p.check(line); err != nil {
 		return err
 	}
-	plain := p.Root.Command(ctx, line)
-	p.proxies = schemacache.NewLive(schemacache.LiveOptions{
-		Dir: p.facts.Dir, Environ: plain.Env, Scratch: p.facts.Scratch, Shared: p.facts.Shared, Log: p.facts.Stderr,
-	})
+	p.proxies = p.newProxies(ctx, line)
 	state, err := p.startProviders(ctx, line)
 	if err != nil {
 		return err
@@ -48,14 +45,8 @@ func (p *Planner) start(ctx context.Context, line tfcli.CommandLine) error {
 			return err
 		}
 	}
-	p.types = slices.Concat(p.facts.Config.Types, p.facts.Config.MovedTypes, state.Types(), builtInTypes)
-	if err := p.proxies.Serve(p.types); err != nil {
+	if err := p.serve(state); err != nil {
 		return err
-	}
-	for _, name := range p.facts.Config.Types {
-		if !slices.Contains(p.proxies.Offered, name) && !slices.Contains(builtInTypes, name) { // suggestions need all names
-			return fmt.Errorf("no provider has the type %q", name)
-		}
 	}
 	isAdditional := func(c config.ProviderConfiguration) bool { return !c.IsDefault }
 	if slices.ContainsFunc(p.facts.Config.ProviderConfigurations, isAdditional) {
@@ -66,6 +57,35 @@ func (p *Planner) start(ctx context.Context, line tfcli.CommandLine) error {
 	return nil
 }
 
+func (p *Planner) newProxies(ctx context.Context, line tfcli.CommandLine) *schemacache.Live {
+	plain := p.Root.Command(ctx, line)
+	return schemacache.NewLive(schemacache.LiveOptions{
+		Dir: p.facts.Dir, Environ: plain.Env, Scratch: p.facts.Scratch, Shared: p.facts.Shared, Log: p.facts.Stderr,
+	})
+}
+
+// serve offers the types of the configuration and of a state.
+func (p *Planner) serve(state tfcli.State) error {
+	p.types = slices.Concat(p.facts.Config.Types, p.facts.Config.MovedTypes, state.Types(), builtInTypes)
+	if err := p.proxies.Serve(p.types); err != nil {
+		return err
+	}
+	for _, name := range p.facts.Config.Types {
+		if !slices.Contains(p.proxies.Offered, name) && !slices.Contains(builtInTypes, name) { // suggestions need all names
+			return fmt.Errorf("no provider has the type %q", name)
+		}
+	}
+	return nil
+}
+
+// required returns the sources of the configuration's providers.
+func (p *Planner) required() (sources []string) {
+	for a := range p.facts.Config.Constraints {
+		sources = append(sources, a.String())
+	}
+	return sources
+}
+
 // startProviders starts the providers of the configuration while it reads the state, and then those that only the state needs.
 func (p *Planner) startProviders(ctx context.Context, line tfcli.CommandLine) (state tfcli.State, err error) {
 	var reading errgroup.Group
@@ -73,10 +93,7 @@ func (p *Planner) startProviders(ctx context.Context, line tfcli.CommandLine) (s
 		state, err = p.state(ctx, line)
 		return err
 	})
-	var required []string
-	for a := range p.facts.Config.Constraints {
-		required = append(required, a.String())
-	}
+	required := p.required()
 	errStart := p.add(ctx, required)
 	if err := cmp.Or(reading.Wait(), errStart); err != nil {
 		return state, err

@@ -27,8 +27,11 @@ var schemaMethod = map[int]string{5: "GetSchema", 6: "GetProviderSchema"}
 
 const identitiesMethod = "GetResourceIdentitySchemas"
 
-// tuning is the default environment of providers. Their SDKs otherwise format trace logs that are then discarded.
-var tuning = []string{"GOGC=400", "TF_LOG_SDK=off"}
+// noSDKLogs keeps a provider's SDK from formatting trace logs that are then discarded.
+const noSDKLogs = "TF_LOG_SDK=off"
+
+// tuning is the default environment of providers in checks.
+var tuning = []string{"GOGC=400", noSDKLogs}
 
 // opaque carries any protobuf message unchanged, as unknown fields.
 type opaque = emptypb.Empty

@@ -103,6 +103,9 @@ func startLiveProxy(ctx context.Context, source, dir string, o LiveOptions) (*pr
 	if err != nil {
 		return nil, err
 	}
+	if slices.Contains(staticSchemas, path.Base(source)) { // others, such as external, pass their environment to the user's programs
+		o.Environ = slices.Concat([]string{noSDKLogs}, o.Environ)
+	}
 	first, err := startAsTerraform(binary, o)
 	if err != nil {
 		return nil, err
@@ -127,7 +130,10 @@ func startLiveProxy(ctx context.Context, source, dir string, o LiveOptions) (*pr
 // perRoot has the prefixes of the variables that differ between all roots, or are meant for terraform alone.
 var perRoot = []string{"OLDPWD=", "PWD=", "TF_CLI_ARGS", "TF_DATA_DIR=", "TF_REATTACH_PROVIDERS=", "TF_VAR_", "TF_WORKSPACE="}
 
-// staticSchemas has the types of large providers whose schemas depend neither on perRoot nor on the working directory.
+// awsIdentity has the variables that differ between units for which Terragrunt assumes a role, or selects a profile.
+var awsIdentity = []string{"AWS_ACCESS_KEY_ID=", "AWS_PROFILE=", "AWS_SECRET_ACCESS_KEY=", "AWS_SECURITY_TOKEN=", "AWS_SESSION_TOKEN="}
+
+// staticSchemas has the types of large providers whose schemas depend neither on these variables nor on the working directory.
 var staticSchemas = []string{"aws", "awscc", "azurerm", "google", "google-beta"}
 
 // currentSchema queries a new process. The roots of a run share a static schema if they give the provider the same environment.
@@ -139,7 +145,7 @@ func currentSchema(ctx context.Context, p *instance, source, binary string, o Li
 	if err != nil {
 		return schema{}, err
 	}
-	environ := slices.Sorted(slices.Values(process.Env(o.Environ).Without(perRoot...)))
+	environ := slices.Sorted(slices.Values(process.Env(o.Environ).Without(perRoot...).Without(awsIdentity...)))
 	var own *schema
 	file, err := fsutil.Once(filepath.Join(o.Shared, digest.Of(binary, digest.Stat(binary), environ)+".schema"), func() ([]byte, error) {
 		s, err := p.schema(ctx)

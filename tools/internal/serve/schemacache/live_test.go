@@ -75,6 +75,7 @@ func TestRootsShareOnlyStaticSchemas(t *testing.T) {
 	static := liveOptions(t, terraformHost+"/hashicorp/aws")
 	want(static, "random", "[random_pet]", 1)
 	want(static, "random", "[random_pet]", 1, "TF_VAR_a=1")
+	want(static, "random", "[random_pet]", 1, "AWS_ACCESS_KEY_ID=a", "AWS_SECRET_ACCESS_KEY=b", "AWS_SESSION_TOKEN=c", "AWS_PROFILE=d")
 	want(static, "local", "[local_file]", 2, "BETA=1")
 }
 
