@@ -66,6 +66,9 @@ func (p *Planner) checkValidation(line tfcli.CommandLine) error {
 	if err := checkInvocation(line, p.facts.Environ); err != nil {
 		return err
 	}
+	if len(line.Words) > 0 {
+		return errors.New("the command names another directory")
+	}
 	if !p.facts.Mode.IsLarge(largestOf(p.Root.Sizes())) {
 		return errSmallProviders
 	}

@@ -50,7 +50,7 @@ func checkHiding(c command, dir directory) error {
 	if err := cmp.Or(cfg.doubt, dir.lockErr); err != nil {
 		return err
 	}
-	if cfg.Backend == nil {
+	if cfg.Backend == nil || c.line.Disabled("backend") { // init then opens only a backend that is initialized already
 		return fastplan.CheckRoot(describe(c, cfg.Configuration))
 	}
 	return fastplan.CheckRoot(describe(c, cfg.Configuration), accessTo(c, cfg.Backend))
@@ -94,15 +94,15 @@ func (c command) hiding(packages []unpacked.Package) command {
 
 // runHiding runs a command that starts no provider, such as output. The tool would still hash each one of the lock file.
 func runHiding(ctx context.Context, c command, dir directory) (int, error) {
-	hidden, err := checkedLarge(ctx, c, dir)
+	hidden, err := checkedPackages(ctx, c, dir)
 	if err != nil {
 		return c.stepAside(ctx, err)
 	}
 	return c.hiding(hidden).stepAside(ctx, nil)
 }
 
-// checkedLarge returns the large packages that are installed, if all of them pass the tool's checks.
-func checkedLarge(ctx context.Context, c command, dir directory) ([]unpacked.Package, error) {
+// checkedPackages returns the installed packages that pass the tool's checks, if one of them is large.
+func checkedPackages(ctx context.Context, c command, dir directory) ([]unpacked.Package, error) {
 	linked, err := linkedPackages(c, dir)
 	if err != nil {
 		return nil, err
@@ -110,13 +110,7 @@ func checkedLarge(ctx context.Context, c command, dir directory) ([]unpacked.Pac
 	if err := checkHiding(c, dir); err != nil {
 		return nil, err
 	}
-	large := onlyLarge(c.environ, linked)
-	for _, p := range large {
-		if err := dir.checkEntry(ctx, p); err != nil {
-			return nil, err
-		}
-	}
-	return large, nil
+	return passing(c.environ, linked, func(p unpacked.Package) error { return dir.checkEntry(ctx, p) })
 }
 
 // errNoneLarge is the reason to leave most commands alone, so it is found before the configuration is read.
@@ -133,7 +127,7 @@ func linkedPackages(c command, dir directory) (linked []unpacked.Package, err er
 			linked = append(linked, p)
 		}
 	}
-	if len(onlyLarge(c.environ, linked)) == 0 {
+	if !hasLarge(c.environ, linked...) {
 		return nil, cmp.Or(dir.lockErr, errNoneLarge)
 	}
 	return linked, nil

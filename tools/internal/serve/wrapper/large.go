@@ -18,26 +18,37 @@ import (
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
-// largeProviders are those that an init installs in place of the tool.
+// largeProviders are those that an init installs in place of the tool: the large ones, and the small ones beside them.
 type largeProviders struct {
 	packages    []unpacked.Package
 	constraints map[provider.Address]provider.Constraint // by which they were selected
 	newLinks    []unpacked.Package
 }
 
-// onlyLarge returns the packages that are worth hiding.
-func onlyLarge(environ process.Env, packages []unpacked.Package) []unpacked.Package {
-	isSmall := func(p unpacked.Package) bool { return !fastplan.ModeOf(environ).IsLarge(fsutil.Size(p.Dir)) }
-	return slices.DeleteFunc(slices.Clone(packages), isSmall)
+// hasLarge reports whether one of the packages makes hiding worth its checks.
+func hasLarge(environ process.Env, packages ...unpacked.Package) bool {
+	return slices.ContainsFunc(packages, func(p unpacked.Package) bool { return fastplan.ModeOf(environ).IsLarge(fsutil.Size(p.Dir)) })
 }
 
-// linkLarge links the large ones of the chosen packages, if all of them pass the tool's checks. It returns none with an error.
-func linkLarge(ctx context.Context, c command, dir directory, chosen []unpacked.Package) (largeProviders, error) {
-	large := largeProviders{packages: onlyLarge(c.environ, chosen), constraints: dir.config().Constraints}
+// passing returns the packages that pass a check. A small one that fails is left to the tool, and a large one is an error.
+func passing(environ process.Env, packages []unpacked.Package, check func(unpacked.Package) error) (passed []unpacked.Package, _ error) {
+	for _, p := range packages {
+		if err := check(p); err == nil {
+			passed = append(passed, p)
+		} else if hasLarge(environ, p) {
+			return nil, err
+		}
+	}
+	return passed, nil
+}
+
+// linkLarge links the chosen packages that pass the tool's checks, if one of them is large. It returns none with an error.
+func linkLarge(ctx context.Context, c command, dir directory, chosen []unpacked.Package) (large largeProviders, err error) {
+	large = largeProviders{packages: slices.Clone(chosen), constraints: dir.config().Constraints}
 	if c.line.Enabled("upgrade") { // only the tool knows whether the state needs the others, and so whether they get a new entry
 		large.packages = slices.DeleteFunc(large.packages, func(p unpacked.Package) bool { return !dir.config().requires(p.Source) })
 	}
-	if !c.FastPlans || len(large.packages) == 0 {
+	if !c.FastPlans || !hasLarge(c.environ, large.packages...) {
 		return largeProviders{}, nil
 	}
 	if hasOwnPluginDir(c) {
@@ -46,10 +57,9 @@ func linkLarge(ctx context.Context, c command, dir directory, chosen []unpacked.
 	if err := checkHiding(c, dir); err != nil {
 		return largeProviders{}, err
 	}
-	for _, p := range large.packages {
-		if err := checkChosen(ctx, c.line, dir, p); err != nil {
-			return largeProviders{}, err
-		}
+	large.packages, err = passing(c.environ, large.packages, func(p unpacked.Package) error { return checkChosen(ctx, c.line, dir, p) })
+	if err != nil {
+		return largeProviders{}, err
 	}
 	large.newLinks = slices.DeleteFunc(slices.Clone(large.packages), dir.isLinked)
 	for _, p := range large.newLinks {

@@ -18,7 +18,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
-// runPlan runs plan, or show for a plan file.
+// runPlan runs plan, validate, or show for a plan file.
 func runPlan(ctx context.Context, c command, dir directory) (int, error) {
 	linked, err := linkedPackages(c, dir)
 	if err != nil {
@@ -54,6 +54,10 @@ func (p planned) runFast(ctx context.Context) (code int, hasRun bool, err error)
 	p.facts.HoldsResult = !isTerminal(p.terminal.Stdout) // the tool formats for a terminal only if it has one
 	planner := fastplan.Planner{Root: p}
 	defer planner.Close()
+	if p.line.Command == "validate" {
+		err := planner.Validate(ctx, p.line)
+		return 0, err == nil || errors.Is(err, context.Canceled), err
+	}
 	if isFast, err := planner.Prepare(ctx, p.line); !isFast {
 		return 0, false, err
 	}

@@ -57,7 +57,7 @@ func Run(ctx context.Context, s Settings, args []string, environ process.Env, te
 func run(ctx context.Context, c command, dir directory) (int, error) {
 	switch {
 	case !c.FastPlans:
-	case fastplan.OnlyReads(c.line):
+	case fastplan.OnlyReads(c.line), c.line.Command == "validate":
 		return runPlan(ctx, c, dir)
 	case harmlessFlags[c.line.Command] != nil:
 		return runHiding(ctx, c, dir)

@@ -49,6 +49,7 @@ func TestNoCheckIsLost(t *testing.T) {
 		b = top.initialized("wrong h1")
 		b.write(lockFile, entry("demo", "1.1.0", otherH1))
 		b.want(1, "plan", "plan")
+		b.want(1, "validate", "validate")
 		b.want(1, "output", "output", "-json")
 		b.want(1, "init", "init")
 
@@ -270,7 +271,7 @@ func TestWhichCommandsAreWrapped(t *testing.T) {
 	for _, c := range []struct{ args, started string }{
 		{"plan -out=tfplan", "fast-plan"}, {"show -json tfplan", "fast-show"}, {"apply tfplan", "apply"},
 		{"output -raw sum", "hidden-output"}, {"workspace list", "hidden-workspace"}, {"providers", "hidden-providers"},
-		{"show", "show"}, {"state list", "state"}, {"validate", "validate"}, {"providers schema -json", "providers"},
+		{"show", "show"}, {"state list", "state"}, {"validate", "fast-validate"}, {"providers schema -json", "providers"},
 		{"plan -json", "plan"}, {"plan -help", "plan"}, {"output -state=terraform.tfstate", "output"}, {"init -migrate-state", "init"},
 		{"destroy -auto-approve", "destroy"},
 	} {
@@ -298,18 +299,24 @@ func TestWhichCommandsAreWrapped(t *testing.T) {
 	b.want(0, "plan", "plan")
 }
 
-func TestOnlyLargeProviderIsHidden(t *testing.T) {
+func TestSmallProviderIsHiddenBesideLarge(t *testing.T) {
 	b := terraformBed(t).with(fastplan.ModeVariable + "=")
 	padding := filepath.Join(b.unpack(source("demo"), "1.1.0", ""), "padding")
 	b.must(os.WriteFile(padding, nil, 0o644), os.Truncate(padding, 100<<20))
 	b.write("main.tf", strings.Replace(oneFile, requires("demo", "~> 1.0"), requires("demo", "~> 1.0", "other", "1.0.0"), 1))
 	b.before("init", `echo "$TF_REATTACH_PROVIDERS" > hidden`)
 	b.want(0, "hidden-init", "init")
-	if got := tfcli.Reattached(b.read("hidden")); len(got) != 1 || got[0] != source("demo") {
+	if got := tfcli.Reattached(b.read("hidden")); len(got) != 2 {
 		t.Errorf("init has not seen %q", got)
 	}
 	b.want(0, "fast-plan", "plan", "-out=tfplan")
 	b.barePasses("apply", "tfplan")
+
+	// The tool gets a small one that fails a check.
+	lock := b.read(lockFile)
+	b.write(lockFile, lock[:strings.LastIndex(lock, "provider ")]+entry("other", "1.0.0", otherH1))
+	b.want(1, "hidden-output", "output", "-json")
+	b.want(1, "hidden-init", "init")
 }
 
 // Atlantis runs a terraform of its own, and passes only this variable on.
