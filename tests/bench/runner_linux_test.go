@@ -97,7 +97,7 @@ func (j runner) withPlugins() string {
 func (j runner) clean(t task) {
 	script := "git clean -qfdx ."
 	if !t.hasLockFiles {
-		script += "; find . -name .terraform.lock.hcl -delete"
+		script += "; git rm -qf --ignore-unmatch '*.terraform.lock.hcl'; echo .terraform.lock.hcl > .gitignore"
 	}
 	j.run(j.script(j.dir, j.env, script))
 }

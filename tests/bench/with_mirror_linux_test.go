@@ -7,7 +7,8 @@ import (
 
 var unitCount = flag.Int("units", 12, "number of Terragrunt units in BenchmarkWithMirror")
 
-const withMirror = "bazel run --lockfile_mode=error --run_env=XDG_CACHE_HOME=\"$HOME/.cache\" @tf_toolchains//:with_mirror -- "
+// withMirror names the job's cache, because Bazel runs with the home directory in which it is installed.
+const withMirror = `bazel run --lockfile_mode=error --{repo,run}_env=XDG_CACHE_HOME="$HOME/.cache" @tf_toolchains//:with_mirror -- `
 
 // planUnits spares the plain tool a `terraform output` for each dependency, which would hash the provider again.
 const planUnits = "terragrunt run --all --non-interactive --dependency-fetch-output-from-state -- plan -no-color -lock=false"
@@ -30,7 +31,7 @@ func BenchmarkWithMirror(b *testing.B) {
 		{"root", "root", "sh -c 'terraform init -no-color && terraform plan -no-color -lock=false'", 1},
 	} {
 		b.Run(c.name, func(b *testing.B) {
-			for _, lockFiles := range []string{"committed", "none"} {
+			for _, lockFiles := range []string{"none", "committed"} {
 				b.Run(lockFiles, func(b *testing.B) {
 					r.in(b).compare(task{dir: c.dir, command: c.command, plans: c.plans, hasLockFiles: lockFiles == "committed"})
 				})

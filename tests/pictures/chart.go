@@ -12,10 +12,10 @@ import (
 
 // comparisons are the pairs of bars. Each names a benchmark, and the units of the plain tool's time and of ours.
 var comparisons = []struct{ title, benchmark, plain, ours string }{
-	{"Terragrunt, 12 aws units: warm machine", "WithMirror/terragrunt/committed", "plain-s", "warm-s"},
-	{"Terragrunt, 12 aws units: fresh CI job", "WithMirror/terragrunt/committed", "plain-fresh-s", "fresh-s"},
-	{"Terraform, one aws root: warm machine", "WithMirror/root/committed", "plain-s", "warm-s"},
-	{"Terraform, one aws root: fresh CI job", "WithMirror/root/committed", "plain-fresh-s", "fresh-s"},
+	{"Terragrunt, 12 aws units: warm machine", "WithMirror/terragrunt/none", "plain-s", "warm-s"},
+	{"Terragrunt, 12 aws units: fresh CI job", "WithMirror/terragrunt/none", "plain-fresh-s", "fresh-s"},
+	{"Terraform, one aws root: warm machine", "WithMirror/root/none", "plain-s", "warm-s"},
+	{"Terraform, one aws root: fresh CI job", "WithMirror/root/none", "plain-fresh-s", "fresh-s"},
 }
 
 // results is the output of `go test -bench`.

@@ -40,8 +40,8 @@ func TestRecordingKeepsItsText(t *testing.T) {
 }
 
 func TestBarsHaveOneScale(t *testing.T) {
-	const units = "cpu: A & B\nBenchmarkWithMirror/terragrunt/committed-2 \t 1\t 22 fresh-s\t 44 plain-fresh-s\t 40 plain-s\t 8.0 warm-s\n"
-	const root = "BenchmarkWithMirror/root/committed \t 1\t 11 fresh-s\t 6 plain-fresh-s\t 4 plain-s\t 2 warm-s\nPASS\n"
+	const units = "cpu: A & B\nBenchmarkWithMirror/terragrunt/none-2 \t 1\t 22 fresh-s\t 44 plain-fresh-s\t 40 plain-s\t 8.0 warm-s\n"
+	const root = "BenchmarkWithMirror/root/none \t 1\t 11 fresh-s\t 6 plain-fresh-s\t 4 plain-s\t 2 warm-s\nPASS\n"
 	if _, err := draw("chart", strings.NewReader(units)); err == nil {
 		t.Error("drew a chart although a benchmark is missing")
 	}
