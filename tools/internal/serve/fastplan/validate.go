@@ -10,32 +10,32 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfcli"
 )
 
-// Validate runs `validate` with the proxies, and prints the result if the configuration is valid. Otherwise it prints nothing,
-// and returns why the plain tool has to run. So every error is the tool's own, with suggestions from the whole schema.
-// After a signal, the error is context.Canceled.
-func (p *Planner) Validate(ctx context.Context, line tfcli.CommandLine) error {
+// Validate runs `validate` with the proxies. If that passes or is interrupted, it prints the result and returns the exit code.
+// Otherwise it prints nothing, and returns why the plain tool has to run. So every error is the tool's own, with suggestions from the
+// whole schema.
+func (p *Planner) Validate(ctx context.Context, line tfcli.CommandLine) (int, error) {
 	defer p.Close()
 	p.facts = p.Root.Describe()
 	if err := p.checkValidation(line); err != nil {
-		return err
+		return 0, err
 	}
 	p.proxies = p.newProxies(ctx, line)
 	if err := p.add(ctx, p.required()); err != nil {
-		return err
+		return 0, err
 	}
 	if err := p.serve(tfcli.State{}); err != nil {
-		return err
+		return 0, err
 	}
 	if err := ctx.Err(); err != nil { // this process is about to exit, and would leave terraform running
-		return err
+		return 0, err
 	}
 	return p.tryValidation(ctx, line)
 }
 
-func (p *Planner) tryValidation(ctx context.Context, line tfcli.CommandLine) error {
+func (p *Planner) tryValidation(ctx context.Context, line tfcli.CommandLine) (int, error) {
 	noInput, err := os.Open(os.DevNull) // nobody would see a prompt for a variable
 	if err != nil {
-		return err
+		return 0, err
 	}
 	defer noInput.Close()
 	var stdout, stderr bytes.Buffer
@@ -47,18 +47,16 @@ func (p *Planner) tryValidation(ctx context.Context, line tfcli.CommandLine) err
 	terminal.Stdin = noInput
 	terminal.Signaled = func() { signaled.Store(true) }
 	code, err := terminal.RunProtected(cmd)
-	switch {
-	case err != nil:
-		return err
-	case code == 0:
-		p.Close() // a closed pipe may end this process
-		_, _ = stderr.WriteTo(p.facts.Stderr)
-		_, _ = stdout.WriteTo(p.facts.Stdout)
-		return nil
-	case signaled.Load():
-		return context.Canceled
+	if err != nil {
+		return 0, err
 	}
-	return errors.New("the configuration may be invalid")
+	if code != 0 && !signaled.Load() {
+		return 0, errors.New("the configuration may be invalid")
+	}
+	p.Close() // a closed pipe may end this process
+	_, _ = stderr.WriteTo(p.facts.Stderr)
+	_, _ = stdout.WriteTo(p.facts.Stdout)
+	return code, nil
 }
 
 // checkValidation ignores the backend, which `validate` does not reach.

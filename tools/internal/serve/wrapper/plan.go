@@ -55,8 +55,8 @@ func (p planned) runFast(ctx context.Context) (code int, hasRun bool, err error)
 	planner := fastplan.Planner{Root: p}
 	defer planner.Close()
 	if p.line.Command == "validate" {
-		err := planner.Validate(ctx, p.line)
-		return 0, err == nil || errors.Is(err, context.Canceled), err
+		code, err := planner.Validate(ctx, p.line)
+		return code, err == nil, err
 	}
 	if isFast, err := planner.Prepare(ctx, p.line); !isFast {
 		return 0, false, err
