@@ -38,9 +38,14 @@ func Find(dir, workspace, pwd string) Place {
 		p.Checkout = workspace
 		return p
 	}
-	p.Name = fsutil.Relative(p.Checkout, own)
+	if !p.LacksUnit() {
+		p.Name = fsutil.Relative(p.Checkout, own)
+	}
 	return p
 }
+
+// LacksUnit reports whether the directory is in a copy whose unit is unknown, so that neither the lock nor Git can be asked about it.
+func (p Place) LacksUnit() bool { return p.Copy != "" && p.Unit == "" }
 
 // CheckoutOf returns the nearest directory at or above dir that uses these rules, such as a worktree of workspace. It is empty if there
 // is none.

@@ -40,6 +40,7 @@ func TestFind(t *testing.T) {
 		{about: "download directory", dir: copyOf("tmp", "ws/prod"), checkout: "ws", name: "prod", unit: "ws/prod"},
 		{about: "through a link", dir: copyOf("tmp", "link/prod"), pwd: "link/dev", checkout: "ws", name: "prod", unit: "ws/prod"},
 		{about: "unit of a worktree", dir: copyOf("tmp", "tree/prod"), pwd: "tree", checkout: "tree", name: "prod", unit: "tree/prod"},
+		{about: "unit with another file name", dir: copyOf("ws/tmp", "ws/odd"), checkout: "ws"},
 		{about: "unit outside", dir: copyOf("tmp", "other/prod"), checkout: "ws"},
 	} {
 		got := locate.Find(at(c.dir), at("ws"), at(c.pwd))

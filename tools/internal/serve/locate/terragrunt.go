@@ -52,8 +52,10 @@ func unitOf(top, workspace, pwd string) string {
 	isUnit := func(dir string) bool {
 		return slices.ContainsFunc(spellings(dir, links), func(spelled string) bool { return Hash(spelled) == hash })
 	}
-	if isUnit(above) {
-		return above
+	for _, likely := range []string{above, fsutil.RealPath(pwd)} {
+		if isUnit(likely) {
+			return likely
+		}
 	}
 	for _, checkout := range slices.Compact([]string{CheckoutOf(above, workspace), CheckoutOf(fsutil.RealPath(pwd), workspace), workspace}) {
 		if unit := search(checkout, downloads, isUnit); unit != "" {

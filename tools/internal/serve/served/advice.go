@@ -16,7 +16,7 @@ const AfterLocking = "Then, or if you have already done that, run with_mirror ag
 
 // DescribeGuess says what a directory without a record has been given. name is that of a provider or a module.
 func DescribeGuess(name, version string, facts selection.Facts) string {
-	return fmt.Sprintf("the lock has no version of %s for this directory, so it gets %s. The mirror has %s",
+	return fmt.Sprintf("the lock does not say which version of %s this directory has, so it gets %s. The mirror has %s",
 		name, version, strings.Join(facts.Allowed(), ", "))
 }
 

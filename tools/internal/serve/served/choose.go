@@ -65,7 +65,7 @@ func (l *Locked) choose(call config.Call, source module.Source, present string, 
 	}
 	if fresh, departs := facts.Departure(selected); departs {
 		chosen.warning = DescribeDeparture(pin.Short(r.Source, l.tool), selected.Version, fresh, l.tool)
-	} else if facts.IsGuess(selected) {
+	} else if facts.IsGuess(selected) || selected.Reason == selection.Disputed {
 		chosen.warning = DescribeGuess(pin.Short(r.Source, l.tool), selected.Version, facts)
 	}
 	return chosen, nil

@@ -84,16 +84,15 @@ func cloneOf(dir string) string { return digest.Stat(filepath.Join(dir, ".git", 
 
 // statOf tells without hashing that the configuration files of a module have been touched. The bare tool leaves no other trace when it
 // downloads an archive again.
-func (d *directory) statOf(record config.Record) string {
-	dir := fsutil.Absolute(d.root, record.Dir)
-	entries, _ := os.ReadDir(dir)
-	files := map[string]string{}
-	for _, entry := range entries {
-		if d.isConfiguration(entry.Name()) {
-			files[entry.Name()] = digest.Stat(filepath.Join(dir, entry.Name()))
+func (d *directory) statOf(record config.Record, files refill.Files) string {
+	stats := map[string]string{}
+	for name := range files {
+		if d.isConfiguration(name) {
+			stats[name] = digest.Stat(filepath.Join(d.packageDir(record.Key), name))
 		}
 	}
-	return digest.Of(files)
+	names, _ := fs.Glob(os.DirFS(fsutil.Absolute(d.root, record.Dir)), "*") // which has an added file
+	return digest.Of(stats, slices.DeleteFunc(names, func(name string) bool { return !d.isConfiguration(name) }))
 }
 
 func (d *directory) isConfiguration(name string) bool {
@@ -123,7 +122,7 @@ func (d *directory) isServed(call config.Record, pkg *stage.RemoteModule) bool {
 
 // isCurrent is isServed for a copy that needs no closer look.
 func (d *directory) isCurrent(call config.Record, pkg *stage.RemoteModule) bool {
-	return d.isServed(call, pkg) && d.stamps[call.Key].Stat == d.statOf(d.old[call.Key])
+	return d.isServed(call, pkg) && d.stamps[call.Key].Stat == d.statOf(d.old[call.Key], d.stamps[call.Key].Files)
 }
 
 // keeps reports whether a served copy stays as it is. An edited one does, as with the tool, until the lock moves or an upgrade flag asks
@@ -144,7 +143,7 @@ func (d *directory) keeps(key string, isUpgrade, isRefresh bool) bool {
 			d.show(d.packageDir(key)), someOf(differing), d.locked.tool)
 	}
 	if !isReconfigured {
-		s.Stat = d.statOf(d.old[key])
+		s.Stat = d.statOf(d.old[key], s.Files)
 		d.stamps[key] = s
 	}
 	return true
@@ -177,7 +176,7 @@ func (d *directory) replace(address string, record config.Record, pkg *stage.Rem
 	}
 	current := stamp{
 		Source: record.Source, Version: record.Version, Commit: pkg.Package.Commit, Content: pkg.Package.Content,
-		Files: result.Files, Clone: cloneOf(files.Dir), Stat: d.statOf(record),
+		Files: result.Files, Clone: cloneOf(files.Dir), Stat: d.statOf(record, result.Files),
 	}
 	d.stamps[record.Key] = current
 	if hasMoved(previous, current, result) {

@@ -34,19 +34,23 @@ func (l *Locked) Provider(r pin.Requirement, isRequired bool) selection.Facts {
 		version = cmp.Or(version, kept)
 	}
 	if isRequired {
-		version = cmp.Or(version, l.ofEntries(r, entries, listed))
+		implied, _ := pin.Choose(r, pin.Candidates{Entries: entries})
+		version = cmp.Or(version, l.byHand(r, implied, listed))
+		if len(listed) == 0 { // an earlier release names no directory that only its modules give a provider
+			facts.Matching = implied
+		}
 	}
 	facts.Locked = l.ofRoots(r, version)
 	return facts
 }
 
-// ofEntries returns the version for a directory that no entry names, as when only its modules require the provider. A unit without a
-// record is one that locking could not read. Only the entries that the user wrote can be meant for it.
-func (l *Locked) ofEntries(r pin.Requirement, entries, listed []pin.Entry) string {
-	if l.place.Unit != "" && l.mirror.MirrorJSON != "" {
-		entries = listed
+// byHand returns the version that the user has listed for the directories that locking cannot read. Without mirror_json that is all of
+// them, and implied is the version of the entries whose constraints the requirement includes.
+func (l *Locked) byHand(r pin.Requirement, implied string, listed []pin.Entry) string {
+	if l.mirror.MirrorJSON == "" {
+		return implied
 	}
-	version, _ := pin.Choose(r, pin.Candidates{Entries: entries})
+	version, _ := pin.Choose(r, pin.Candidates{Entries: listed})
 	if len(listed) == 1 {
 		return cmp.Or(version, listed[0].Version)
 	}

@@ -64,7 +64,9 @@ func wantedEntries(ctx context.Context, c command, dir directory, choices []choi
 	for _, ch := range choices {
 		i := slices.IndexFunc(packages, func(p unpacked.Package) bool { return p.Source == ch.source })
 		if i < 0 {
-			entries = slices.DeleteFunc(entries, func(e lockfile.Locked) bool { return e.Provider == ch.source && isLeftOver(dir, ch) })
+			// The entry of a provider that is gone from everywhere else would stop every command.
+			isLeftOver := func(e lockfile.Locked) bool { return e.Provider == ch.source && !ch.isRequired && dir.lacks(e) }
+			entries = slices.DeleteFunc(entries, isLeftOver)
 			continue
 		}
 		entry, err := entryFor(ctx, dir, ch, packages[i])
@@ -77,11 +79,6 @@ func wantedEntries(ctx context.Context, c command, dir directory, choices []choi
 		}
 	}
 	return entries, changes, nil
-}
-
-// isLeftOver is for a provider that the mirror no longer has. Unless it is still installed, its entry would stop every command.
-func isLeftOver(dir directory, ch choice) bool {
-	return !ch.isRequired && installationOf(dir, stage.Package{Source: ch.source.String(), Version: ch.facts.Present}) != present
 }
 
 // entryFor returns the entry of a chosen package. A new one has the zh: checksums of all platforms, as from a registry. An existing one
@@ -134,6 +131,9 @@ func adoptChecksums(ctx context.Context, c command, dir directory, planFile stri
 	if len(adopted) == 0 || dir.owner() == selection.User {
 		return dir, nil
 	}
+	if dir.owner() == selection.Unknown { // a job that only applies often has no Git
+		c.say("%s takes the checksums of the saved plan, which has the same packages", stage.LockFile)
+	}
 	return writeCache(c.Tool, dir, withEntries(dir.lock.Entries, adopted))
 }
 
@@ -144,11 +144,20 @@ func writeCache(tool provider.Tool, dir directory, entries []lockfile.Locked) (d
 	if len(dir.lock.Generated) > 0 { // for the roots of this directory, it must still pin nothing
 		text = lockfile.FormatGenerated(entries, tool)
 	}
-	if ofUnit := filepath.Join(dir.Unit, stage.LockFile); dir.Unit != "" && fsutil.Exists(ofUnit) {
+	if ofUnit, isCopied := copiedFrom(dir); isCopied {
 		if _, err := fsutil.Update(ofUnit, text); err != nil {
 			return dir, err
 		}
 	}
 	_, err := fsutil.Update(dir.lock.Path, text)
 	return dir.withLockRead(tool), err
+}
+
+// copiedFrom returns the unit's lock file, if the directory has a copy of it. A hook may run the tool elsewhere in Terragrunt's copy.
+func copiedFrom(dir directory) (file string, isCopied bool) {
+	if dir.Unit == "" || dir.lock.Missing {
+		return "", false
+	}
+	file = filepath.Join(dir.Unit, stage.LockFile)
+	return file, fsutil.Exists(file) && fsutil.Load(file) == fsutil.Load(dir.lock.Path)
 }

@@ -24,7 +24,7 @@ import (
 type directory struct {
 	locate.Place
 	dataDir     string
-	followsLock bool               // serve_modules is set, and there is a checkout
+	followsLock bool               // under serve_modules, if `bazel run` has made sure that the mirror is current
 	locked      *served.Locked     // what the lock has for it
 	unmanaged   []provider.Address // which are left alone
 
@@ -53,7 +53,7 @@ var errUnreadable = errors.New("the configuration cannot be read")
 
 func readDirectory(ctx context.Context, c command, place locate.Place) directory {
 	d := directory{
-		Place: place, dataDir: c.dataDir, followsLock: c.ServesModules && place.Checkout != "",
+		Place: place, dataDir: c.dataDir, followsLock: c.ServesModules && c.Workspace != "",
 		locked: served.For(place, c.Mirror, c.Tool), unmanaged: unmanagedProviders(c),
 	}
 	if c.OnDemand != nil {
@@ -121,8 +121,12 @@ func (d directory) onlyReadsOutputs() bool { return d.IsNumbered() && len(d.conf
 // has reports whether the lock file selects a chosen version, and that is installed.
 func (d directory) has(ch choice) bool {
 	entry, found := d.lock.Find(ch.source)
-	isLocked := found && entry.Version.String() == ch.Version
-	return isLocked && installationOf(d, stage.Package{Source: ch.source.String(), Version: ch.Version}) == present
+	return found && entry.Version.String() == ch.Version && !d.lacks(entry)
+}
+
+// lacks reports whether the version of an entry is not installed.
+func (d directory) lacks(entry lockfile.Locked) bool {
+	return installationOf(d, stage.Package{Source: entry.Provider.String(), Version: entry.Version.String()}) != present
 }
 
 func (d directory) providersDir() string { return filepath.Join(d.dataDir, "providers") }

@@ -17,31 +17,31 @@ import (
 )
 
 // runInit installs the modules first, because their constraints on providers count too.
-func runInit(ctx context.Context, c command, dir directory) (code int, err error) {
-	if c, err = withModules(ctx, c, dir); err != nil {
+func runInit(ctx context.Context, c command, dir directory) (int, error) {
+	c, err := withModules(ctx, c, dir)
+	if err != nil {
 		return 0, err
 	}
 	if dir.followsLock && !c.line.Has("from-module") { // which needs an empty directory
-		c.explain(markOwnPluginDir(c))
+		c.explain(recordOwnProviders(c))
 	}
 	choices := selectProviders(c, dir, spareProviders(c.Settings)...)
-	warnOfChoices(c, required(choices))
+	isOpen := func(ch choice) bool { return isLeftOpen(c, dir, ch) }
+	if dir.followsLock && slices.ContainsFunc(choices, isOpen) {
+		c.warn("%v, and %v. So init takes the newest allowed providers in the mirror", dir.config().doubt, checkRepeatable(c))
+	}
+	warnOfChoices(c, slices.DeleteFunc(required(choices), isOpen))
 	first, err := prepareInit(ctx, c, dir, choices)
 	if err != nil {
 		return 0, err
 	}
-	hadProviders := fsutil.Exists(dir.providersDir())
 	if reason := checkRepeatable(c); reason != nil {
-		if hadProviders || dir.Copy == "" { // nothing could remove the links after a failure
+		if dir.Copy == "" { // nothing could remove the links after a failure
 			first.link(ctx)
 		}
 		return first.stepAside(ctx, reason)
 	}
-	code, err = initUpToTwice(ctx, c, first)
-	if hasFailed := code != 0 || err != nil; hasFailed && !hadProviders { // Terragrunt would take the directory for initialized
-		_ = os.RemoveAll(dir.providersDir())
-	}
-	return code, err
+	return initUpToTwice(ctx, c, first)
 }
 
 // initUpToTwice runs the tool again if the first attempt has shown that it needs other packages, for the state or for a module that it
@@ -93,11 +93,11 @@ func prepareInit(ctx context.Context, c command, dir directory, choices []choice
 		return attempt{}, err
 	}
 	c = withPluginDirs(c, visiblePackages(c, dir, choices))
-	used := slices.DeleteFunc(slices.Clone(choices), choice.isSpare)
+	used := slices.DeleteFunc(slices.Clone(choices), func(ch choice) bool { return ch.isSpare() || isLeftOpen(c, dir, ch) })
 	packages = slices.DeleteFunc(offered(c.line, packages), func(p unpacked.Package) bool {
 		return !slices.ContainsFunc(used, func(ch choice) bool { return ch.source == p.Source })
 	})
-	if dir.followsLock && !hasOwnPluginDir(c) {
+	if dir.followsLock {
 		if dir, err = updateCache(ctx, c, dir, used); err != nil {
 			return attempt{}, err
 		}
@@ -109,7 +109,7 @@ func prepareInit(ctx context.Context, c command, dir directory, choices []choice
 
 // link installs the packages where the lock decides. If that fails, the tool installs them.
 func (a attempt) link(ctx context.Context) {
-	if a.files.followsLock && !hasOwnPluginDir(a.command) {
+	if a.files.followsLock {
 		a.explain(linkAccepted(ctx, a.command, a.files, a.packages))
 	}
 }
@@ -125,8 +125,17 @@ type initResult struct {
 
 // tryInit links the large providers, runs a tool that does not see those, and locks them if it succeeds.
 func tryInit(ctx context.Context, a attempt) (result initResult, err error) {
+	providers := a.files.providersDir()
+	hadProviders := fsutil.Exists(providers)
 	a.link(ctx)
 	large, err := linkLarge(ctx, a.command, a.files, a.packages)
+	if !hadProviders && fsutil.Exists(providers) {
+		defer func() {
+			if err != nil || result.code != 0 { // Terragrunt would take the directory for initialized
+				_ = os.RemoveAll(providers)
+			}
+		}()
+	}
 	if ctx.Err() != nil {
 		return result, ctx.Err()
 	}

@@ -14,6 +14,9 @@ import (
 // mendLinks links the packages that the lock file selects and the directory lacks, as after a pull, after `bazel clean --expunge`, or
 // when it comes from a job with another output base. The tool checks them against that file.
 func mendLinks(ctx context.Context, c command, dir directory) error {
+	if dir.awaitsBackend() {
+		return nil
+	}
 	var needed []stage.Package
 	for _, entry := range dir.lock.Entries {
 		pkg := findPackage(c.Mirror, entry.Provider, entry.Version.String())

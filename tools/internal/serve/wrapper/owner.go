@@ -27,13 +27,11 @@ func findOwner(ctx context.Context, c command, dir directory) selection.Owner {
 		return selection.User
 	case dir.lock.Missing && isInit: // which would write it anyway
 		return selection.Cache
+	case dir.LacksUnit():
+		return selection.Unknown
 	}
 	owner := ownerOf(ctx, c.Mirror, dir.Checkout, filepath.Join(cmp.Or(dir.Unit, dir.Dir), stage.LockFile))
-	switch {
-	case owner == selection.User:
-	case fsutil.Exists(filepath.Join(dir.dataDir, ownPluginDirMark)):
-		return selection.Unknown
-	case dir.lock.Missing, len(dir.lock.Generated) > 0:
+	if pinsNothing := dir.lock.Missing || len(dir.lock.Generated) > 0; pinsNothing && owner == selection.Unknown {
 		return selection.Cache
 	}
 	return owner
@@ -116,7 +114,7 @@ func overridden(c command) (providers []provider.Address) {
 // unmanagedProviders returns those that the user supplies in another way.
 func unmanagedProviders(c command) []provider.Address {
 	providers := overridden(c)
-	for _, source := range tfcli.Reattached(c.environ.Get(tfcli.ReattachVariable)) {
+	for _, source := range slices.Concat(tfcli.Reattached(c.environ.Get(tfcli.ReattachVariable)), ownProviders(c)) {
 		if a, err := provider.ParseAddress(source, c.Tool); err == nil {
 			providers = append(providers, a)
 		}

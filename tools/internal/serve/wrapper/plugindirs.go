@@ -1,6 +1,7 @@
 package wrapper
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -30,16 +31,28 @@ func Quote(text string) string {
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
-// ownPluginDirMark is a file in the data directory. It says that the last init had a -plugin-dir of the user's, so that later commands
-// keep the versions which that init has installed.
-const ownPluginDirMark = "tfmirror-own-plugin-dir"
+// ownProvidersFile is in the data directory, and lists the providers that the last init has found in a -plugin-dir of the user's.
+const ownProvidersFile = "tfmirror-own-providers.json"
 
-func markOwnPluginDir(c command) error {
-	mark := filepath.Join(c.dataDir, ownPluginDirMark)
-	if hasOwnPluginDir(c) {
-		return fsutil.Write(mark, nil, 0o644)
+// ownProviders returns the sources of the providers in the user's plugin directories. Later commands keep what init has installed of them.
+func ownProviders(c command) (sources []string) {
+	if c.line.Command != "init" {
+		fsutil.LoadJSON(filepath.Join(c.dataDir, ownProvidersFile), &sources)
+		return sources
 	}
-	return os.RemoveAll(mark)
+	for _, f := range ownPluginDirs(c) {
+		found, _ := fs.Glob(os.DirFS(fsutil.Absolute(c.dir, f.Value)), "*/*/*") // host, namespace, type
+		sources = append(sources, found...)
+	}
+	return sources
+}
+
+func recordOwnProviders(c command) error {
+	file := filepath.Join(c.dataDir, ownProvidersFile)
+	if sources := ownProviders(c); len(sources) > 0 {
+		return fsutil.SaveJSON(file, sources)
+	}
+	return os.RemoveAll(file)
 }
 
 // withPluginDirs returns an init that sees some packages of the mirror and no others, whatever a script has done to InitArguments.
@@ -78,13 +91,20 @@ func withoutMirrorDirs(c command) command {
 	return narrowed
 }
 
-// visiblePackages returns those that an init is to see. If a constraint is unknown and init cannot run again, it may need any version of
-// a provider that has shown no sign yet.
+// isLeftOpen reports whether the tool has to select a provider among all mirrored versions. A module that it is about to download may
+// exclude the chosen one, and this init cannot run again.
+func isLeftOpen(c command, dir directory, ch choice) bool {
+	if ch.facts.Present != "" || c.OnDemand != nil {
+		return false
+	}
+	return dir.config().doubt != nil && checkRepeatable(c) != nil && len(ch.facts.Allowed()) > 1
+}
+
+// visiblePackages returns those that an init is to see.
 func visiblePackages(c command, dir directory, choices []choice) (packages []stage.Package) {
-	isOpen := dir.config().doubt != nil && checkRepeatable(c) != nil && c.OnDemand == nil
 	for _, ch := range choices {
 		versions := []string{ch.Version}
-		if isOpen && ch.isSpare() {
+		if isLeftOpen(c, dir, ch) {
 			versions = ch.facts.Mirrored
 		}
 		for _, version := range versions {
@@ -121,9 +141,11 @@ func mirrorDirs(s Settings) []string {
 }
 
 // hasOwnPluginDir reports whether the user gives init a plugin directory, from which it may install any version.
-func hasOwnPluginDir(c command) bool {
+func hasOwnPluginDir(c command) bool { return len(ownPluginDirs(c)) > 0 }
+
+func ownPluginDirs(c command) []tfcli.Flag {
 	ours := mirrorDirs(c.Settings)
-	return slices.ContainsFunc(c.line.Only("plugin-dir"), func(f tfcli.Flag) bool { return !slices.Contains(ours, filepath.Clean(f.Value)) })
+	return slices.DeleteFunc(c.line.Only("plugin-dir"), func(f tfcli.Flag) bool { return slices.Contains(ours, filepath.Clean(f.Value)) })
 }
 
 // offered returns those of some packages that are in the plugin directories of an init. A script may have replaced InitArguments.

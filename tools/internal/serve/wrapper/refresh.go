@@ -19,7 +19,7 @@ func refresh(ctx context.Context, c command, dir directory, isStale bool) (direc
 	case isStale, !dir.followsLock:
 		err = mendLinks(ctx, c, dir)
 	case use == usesState:
-		dir, err = followLock(ctx, c, dir)
+		dir, err = prepareForState(ctx, c, dir)
 	default:
 		return followLock(ctx, c, dir)
 	}
@@ -33,7 +33,7 @@ func refresh(ctx context.Context, c command, dir directory, isStale bool) (direc
 // process and writes no file.
 func followLock(ctx context.Context, c command, dir directory) (directory, error) {
 	dir, err := refreshModules(ctx, c, dir)
-	if err != nil || dir.awaitsBackend() {
+	if err != nil {
 		return dir, err
 	}
 	choices := selectProviders(c, dir)
@@ -64,11 +64,9 @@ func checkAvailable(c command, choices []choice) error {
 	return nil
 }
 
-// warnOfUnknownUnit is for a copy in another download directory whose unit is in no known checkout, so that neither the lock nor Git can
-// be asked about it.
 func warnOfUnknownUnit(c command, dir directory, choices []choice) {
 	mayDiffer := func(ch choice) bool { return !slices.Equal(ch.facts.Allowed(), []string{ch.Version}) }
-	if dir.Copy != "" && dir.Unit == "" && slices.ContainsFunc(required(choices), mayDiffer) {
+	if dir.LacksUnit() && slices.ContainsFunc(required(choices), mayDiffer) {
 		c.warn("no unit of %s matches this copy, so its providers may not be the locked ones. "+
 			"Start with_mirror in the unit's checkout, and use a path without symbolic links", dir.Checkout)
 	}
@@ -80,4 +78,15 @@ func prepareForPlan(ctx context.Context, c command, dir directory) (directory, e
 		return dir, err
 	}
 	return adoptChecksums(ctx, c, dir, fsutil.Absolute(c.dir, planFile(c.line)))
+}
+
+// prepareForState moves versions only if the command needs that. It may run between a plan and its apply, or beside an apply.
+func prepareForState(ctx context.Context, c command, dir directory) (directory, error) {
+	if loadsModules(c.line) {
+		return followLock(ctx, c, dir)
+	}
+	if err := mendLinks(ctx, c, dir); err != nil || !slices.ContainsFunc(dir.lock.Entries, dir.lacks) {
+		return dir, err
+	}
+	return followLock(ctx, c, dir)
 }

@@ -115,13 +115,19 @@ func TestDirectoryWithoutARecord(t *testing.T) {
 		{Source: source("demo"), Version: newer}, {Source: source("demo"), Constraint: older, Version: older, IsListed: true},
 	}
 	w.saveIndex()
-	for dir, warnings := range map[string]int{"temporary": 1, "repo/unread/.terragrunt-cache/a/b": 0} {
+	for dir, warnings := range map[string]int{"temporary": 1, "repo/generated": 0, "repo/unread/.terragrunt-cache/a/b": 0} {
 		b := w.in(dir)
 		b.write("main.tf", oneFile)
 		if r := b.want(0, "init", "init"); b.lockedDemo() != older || strings.Count(r.Stderr, "tfmirror: ") != warnings {
 			t.Errorf("%s has demo %s, want the listed one and %d warnings:\n%s", dir, b.lockedDemo(), warnings, r.Stderr)
 		}
 	}
+
+	w.index.Selected = w.index.Selected[:1]
+	w.saveIndex()
+	renamed := w.in("repo/renamed")
+	renamed.write("main.tf", oneFile)
+	renamed.wantIn(renamed.want(0, "init", "init").Stderr, "warning", newer)
 
 	// Where Terragrunt reads a dependency's outputs, with the lock file of a unit that has not run since a pull.
 	b := w.in("downloads/123")
@@ -146,7 +152,11 @@ func TestScriptReplacesTheVariable(t *testing.T) {
 	own := w.in("own").dir
 	w.must(fsutil.Copy(filepath.Join(w.home, "external", "demo_"+newer, "mirror"), own))
 	w.want(0, "init", "init", "-upgrade", "-plugin-dir="+own)
-	w.plans(newer, older, 1)
+	w.plans(newer, older, 0)
+
+	w.remove(filepath.Join(own, source("demo"))) // the user's directory decides only on the providers that it has
+	w.want(0, "init", "init", "-plugin-dir="+own)
+	w.plans(older, older, 0)
 }
 
 // The tool downloads a module whose constraint excludes the locked version.
@@ -158,6 +168,10 @@ func TestUnlockedModuleNeedsAnotherVersion(t *testing.T) {
 		w.write("new.tf", moduletest.Call("new", host+"/acme/new/aws", ""))
 		w.want(0, "init init", "init")
 		w.plans(newer, older, 0)
+
+		w.remove(".terraform")
+		w.remove(lockFile)
+		w.want(0, "init", "init", "-force-copy") // which cannot run twice
 	})
 }
 
@@ -191,6 +205,7 @@ func TestSavedPlanTravels(t *testing.T) {
 		w.want(0, "init", "init")
 		w.must(os.Remove(w.linkOf(older)), os.Symlink(filepath.Join(w.home, "another output base"), w.linkOf(older)))
 		w.pull(newer)
+		w.want(0, "workspace", "workspace", "select", "default")
 		w.wantIn(w.want(0, "apply", "apply", "tfplan").Stdout, `"net 1.0.0"`)
 	})
 }
@@ -237,6 +252,18 @@ func TestLockFileOfAUnitsSourceDecides(t *testing.T) {
 		if r := unit.run(unit.withMirror(testtools.Optional(t, "TERRAGRUNT"), "validate")); r.Code != 0 || unit.lockedDemo() != version {
 			t.Fatalf("the unit has demo %s, and its source %s: %+v", unit.lockedDemo(), version, r)
 		}
+	}
+}
+
+func TestHookLeavesTheLockFileOfTheUnit(t *testing.T) {
+	w := terraformCheckout(t)
+	committed := entry("other", older, otherH1)
+	w.write(lockFile, committed)
+	w.git("add", lockFile)
+	hook := w.in("repo/live/.terragrunt-cache/a/b/bootstrap")
+	hook.write("main.tf", oneFile)
+	if hook.want(0, "init", "init"); w.read(lockFile) != committed {
+		t.Errorf("the unit's file is now:\n%s", w.read(lockFile))
 	}
 }
 

@@ -68,7 +68,7 @@ func gatherFacts(c command, dir directory, a provider.Address) selection.Facts {
 	if ofSource != "" && !allAgree && dir.source().isUsers() {
 		facts.OfSource = ofSource
 	}
-	if slices.Contains(dir.unmanaged, a) {
+	if slices.Contains(dir.unmanaged, a) && !facts.IsUpgrade {
 		facts.Owner = selection.User
 	} else if facts.IsUpgrade || facts.Present != selection.Fresh(facts).Version {
 		facts.Owner = ownerFor(dir)

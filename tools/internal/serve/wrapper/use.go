@@ -42,3 +42,8 @@ func planFile(line tfcli.CommandLine) string {
 	}
 	return ""
 }
+
+// loadsModules tells the commands of usesState that may load modules and start providers from those that only open the backend.
+func loadsModules(line tfcli.CommandLine) bool {
+	return strings.HasPrefix(line.Command, "state ") && line.Command != "state list"
+}
