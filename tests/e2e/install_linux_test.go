@@ -66,7 +66,8 @@ func newInstalledProject(t *testing.T, bazel string) *project {
 
 	p.write(".gitignore", "*.gz\n*.lock\n")
 	p.write("live/main.tf", required("~> 1.0")+"terraform {\n  backend \"local\" {}\n}\nresource \"demo_pet\" \"pet\" { prefix = \"my\" }\n")
-	_, err := p.ws.Install(t.Context(), moduleDir, "--version=1.11.4")
+	p.write(".tool-versions", "terraform 1.11.4\n")
+	_, err := p.ws.Install(t.Context(), moduleDir)
 	p.must(err)
 	p.write("acme.asc", p.reg.DefaultKey().Armored()) // the fixture registry cannot sign as HashiCorp
 	p.must(p.ws.Append("MODULE.bazel", "tf.download(tool_key = \"//:acme.asc\")\n"))
