@@ -113,6 +113,16 @@ jobs:
       - uses: ./.github/actions/setup
         with:
           bazel: 9.x
+      - name: The newest Terragrunt, for the README's commands
+        if: runner.os == 'Linux'
+        working-directory: ${{ runner.temp }}
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          gh release download --repo gruntwork-io/terragrunt --pattern terragrunt_linux_amd64 --pattern SHA256SUMS
+          sha256sum --check --ignore-missing SHA256SUMS
+          install -D terragrunt_linux_amd64 terragrunt/terragrunt
+          echo "TERRAGRUNT=$PWD/terragrunt/terragrunt" >>"$GITHUB_ENV"
       - run: go test -v -timeout 45m -run TestOnline ./tests/e2e
         env:
           ONLINE: 1

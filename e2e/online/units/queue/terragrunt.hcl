@@ -1,0 +1,1 @@
+# TestOnlineMainJob in tests/e2e plans this unit and its sibling.
