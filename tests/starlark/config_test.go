@@ -146,8 +146,15 @@ func TestMirrorJSON(t *testing.T) {
 		},
 	}), e.hub()["manifest"].(m)["providers"])
 	same(t, "errors", []string{"registry.acme.dev/acme/widget:1: dead (wanted by c.tf: 1)"}, e.errors())
+	same(t, "errors that stop with_mirror", any(m{"linux_amd64": l{}}), e.hub()["fatal_errors"])
+	var listed []any
+	for _, entry := range e.hub()["selected"].(l) {
+		listed = append(listed, entry.(m)["listed"])
+	}
+	same(t, "listed", []any{false, true, true, false}, listed)
 
 	e, err = run(nil)
+	same(t, "printed by a first lock", 0, len(e.interpreter.Printed))
 	if err != nil || len(e.packages()) != 1 || !slices.Contains(e.ctx.Watched, file) {
 		t.Errorf("without the file: %v, packages %v, watched %v", err, e.packages(), e.ctx.Watched)
 	}

@@ -208,6 +208,7 @@ func TestRefusals(t *testing.T) {
 				!strings.Contains(strings.Join(errors, ""), tc.want) {
 				t.Errorf("refused %q, printed %q", errors, e.interpreter.Printed)
 			}
+			same(t, "errors that stop with_mirror", e.hub()["errors"], e.hub()["fatal_errors"])
 			if facts[key] != nil && name != "no address" {
 				same(t, "facts", facts, e.newFacts())
 			}

@@ -67,8 +67,10 @@ func TestRemovedProviderIsKept(t *testing.T) {
 			before: files{"live/main.tf": callLibrary, "library/main.tf": widget}, after: files{"live/main.tf": nothing, "library/main.tf": ""},
 		},
 		"with a remote module": {before: files{"live/main.tf": needs("net", "1.0.0")}, after: files{"live/main.tf": nothing}},
-		"from a unit's source": {before: files{"live/terragrunt.hcl": unit, "library/main.tf": widget}, after: files{"library/main.tf": nothing}},
-		"with a unit's files":  {before: files{"live/terragrunt.hcl": nothing, "live/main.tf": widget}, after: files{"live/main.tf": ""}},
+		"from a unit's source": {
+			before: files{"live/terragrunt.hcl": unit, "library/main.tf": widget}, after: files{"library/main.tf": nothing},
+		},
+		"with a unit's files": {before: files{"live/terragrunt.hcl": nothing, "live/main.tf": widget}, after: files{"live/main.tf": ""}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newPatternTeam(t)
@@ -200,4 +202,31 @@ func TestListedEntryDoesNotMoveWithADirectory(t *testing.T) {
 	}
 	w.relock("--upgrade")
 	w.expectMirror("widget/1.1.0")
+}
+
+// Only pins name these directories, and both branches edit their list.
+func TestRemovalMergesWithAnUpgrade(t *testing.T) {
+	w := newPatternTeam(t)
+	w.write("library/main.tf", needs("widget", "~> 1.0"))
+	for _, dir := range []string{"dev", "jobs", "prod"} {
+		w.write(dir+"/main.tf", callLibrary)
+	}
+	w.lock(0)
+	w.commit()
+	w.git("checkout", "-b", "upgrade")
+	w.publish("widget", "1.1.0")
+	w.upgrade("widget", "--root=//dev")
+	w.commit()
+	w.git("checkout", "main")
+	w.root("jobs")
+	w.lock(0)
+	w.commit()
+	_, _ = w.tryGit("merge", "upgrade") // locking resolves a conflict
+	w.expectKept(map[string]string{"jobs": "1.0.0"})
+	w.commit()
+	w.expectInIndex("prod", "1.0.0")
+
+	w.git("mv", "dev", "staging")
+	w.relock("--moved=dev=staging")
+	w.expectInIndex("staging", "1.1.0")
 }

@@ -76,7 +76,8 @@ func movedLocks(g gathered, plan *pin.Plan, written []string) (warnings []string
 				continue
 			}
 			warnings = append(warnings, fmt.Sprintf("%s, which is committed, moves %s from %s to %s, because the configuration requires %q. "+
-				"Plan %s before you commit this", lockFileName(t), pin.Short(source, plan.Now.Tool), old, version, use.Joint().Constraint, t.LockDir()))
+				"Plan %s before you commit this",
+				lockFileName(t), pin.Short(source, plan.Now.Tool), old, version, use.Joint().Constraint, t.LockDir()))
 		}
 	}
 	return distinct(warnings)
