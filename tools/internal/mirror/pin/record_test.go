@@ -47,7 +47,7 @@ func TestPurposeOf(t *testing.T) {
 func TestCompose(t *testing.T) {
 	t.Parallel()
 	var pins pinSet
-	for i, version := range []string{"1.0.0", "1.1.0", "1.2.0", "1.3.0"} {
+	for i, version := range []string{"1.0.0", "1.1.0", "1.2.0", "1.3.0", "1.4.0"} {
 		item := mirrorjson.Item{Entry: "acme/widget:" + version, WantedBy: []wantedby.Reason{{Kind: wantedby.Pin, Place: "app"}}}
 		pins = append(pins, possiblePin{item, purpose(i)})
 	}
@@ -56,12 +56,13 @@ func TestCompose(t *testing.T) {
 		isMoving, hasFacts bool
 		want               purpose
 	}{
-		"a new file":               {nil, false, true, toRegenerate},
+		"a new file":               {nil, false, true, toKeep},
 		"a new file without facts": {nil, false, false, toReselect},
 		"the fewest pins stay":     {pins.upTo(toRun), false, true, toRun},
 		"so do those for edits":    {pins.upTo(toEdit), false, false, toEdit},
-		"until a version moves":    {pins.upTo(toRun), true, true, toRegenerate},
-		"facts spare pins":         {pins.upTo(toReselect), false, true, toRegenerate},
+		"and those for lists":      {pins.upTo(toRegenerate), false, true, toRegenerate},
+		"until a version moves":    {pins.upTo(toRun), true, true, toKeep},
+		"facts spare pins":         {pins.upTo(toReselect), false, true, toKeep},
 	} {
 		b := mirrorBuilder{now: NewState(Files{MirrorJSON: mirrorjson.File{Items: c.had}}, nil)}
 		if got := b.compose(nil, pins, c.isMoving, c.hasFacts).Items; len(got) != len(pins.upTo(c.want)) {
