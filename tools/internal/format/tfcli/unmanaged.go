@@ -10,9 +10,7 @@ const unmanagedSummary = "Unmanaged providers are in effect"
 
 var unmanagedWarning = lazyregexp.New(strings.Join([]string{
 	`(?:\x1b\[\d+m)*╷.*\n.*Warning: .*` + unmanagedSummary + `.*\n(?:.*│.*\n)+.*╵.*\n`,
-	`\nWarning: ` + unmanagedSummary + `\n\n(?:.+\n)+\n(?:.+\n)*?.*\bset\.\n`,         // -no-color
-	`\n.*Warnings:.*\n\n.*- ` + unmanagedSummary + `\n\nTo see the full warning .*\n`, // -compact-warnings, alone
-	`- ` + unmanagedSummary + `\n`, // and among others
+	`\nWarning: ` + unmanagedSummary + `\n\n(?:.+\n)+\n(?:.+\n)*?.*\bset\.\n`, // -no-color
 }, "|"))
 
 // WithoutUnmanagedWarning removes from the standard output of init what Terraform 1.16 and later say about the providers of

@@ -69,11 +69,11 @@ func TestInterruptInATerminal(t *testing.T) {
 	}
 }
 
-// Only Terraform 1.16 and later warn. For an older one, the spy adds the compact form.
+// Only Terraform 1.16 and later warn. For an older one, the spy does.
 func TestInitDoesNotWarnOfHiddenProviders(t *testing.T) {
 	b := terraformBed(t).with("TF_CLI_ARGS=")
 	b.write("main.tf", oneFile)
-	b.before("init", "echo '- Unmanaged providers are in effect'")
+	b.before("init", `printf '\nWarning: Unmanaged providers are in effect\n\nA list.\n\nTF_REATTACH_PROVIDERS set.\n' > warning; cat warning`)
 	for _, flag := range []string{"-input=false", "-no-color", "-compact-warnings"} {
 		r := b.want(0, "hidden-init", "init", flag)
 		for _, word := range []string{"Unmanaged", "Warning", "REATTACH"} {
