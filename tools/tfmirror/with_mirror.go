@@ -85,7 +85,8 @@ func newWithMirrorCommand(env *environment) *cobra.Command {
 	f.StringVar(&flags.extension, "extension", "@@rules_tf_mirror+//tf:extensions.bzl%tf_repositories", "the ID of the extension")
 	f.StringArrayVar(&flags.mirrorJSON, "mirror-json", nil, "a mirror_json of the workspace, besides that of the index; repeatable")
 	forTheTarget := []string{
-		"tool", "program", "local", "package", "fast-plans", "index", "archive", "serve-modules", "serve-units", "build-flag", "extension", "mirror-json",
+		"tool", "program", "local", "package", "fast-plans", "index", "archive", "serve-modules", "serve-units",
+		"build-flag", "extension", "mirror-json",
 	}
 	for _, name := range forTheTarget {
 		_ = f.MarkHidden(name)

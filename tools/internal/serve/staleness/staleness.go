@@ -88,7 +88,8 @@ func Advice(checkout, flags string) string {
 	if flags != "" {
 		command += " " + flags
 	}
-	return fmt.Sprintf("Start with_mirror again. To renew a shell, run this in %s:\n    eval \"$(%s @tf_toolchains//:with_mirror -- --env=sh)\"",
+	return fmt.Sprintf("Start with_mirror again. To renew a shell, run this in %s:\n"+
+		"    eval \"$(%s @tf_toolchains//:with_mirror -- --env=sh)\"",
 		cmp.Or(checkout, "the workspace"), command)
 }
 
