@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -43,6 +44,9 @@ type team struct {
 	reg     *registry.Registry
 	dir     string
 	modules map[string]string // published configurations
+
+	tool     provider.Tool // terraform if empty
+	platform string        // the first of platforms if empty
 
 	handWritten  []string // entries of MODULE.bazel, in place of providers.json
 	tools        []fact.Tool
@@ -179,8 +183,9 @@ func (w *team) facts() fact.Facts {
 
 // evaluate records what the lockfile lacks, and returns the manifest.
 func (w *team) evaluate() *fact.Request {
-	request, err := fact.ParseRequest(requestJSON(platforms[:1], w.handWritten...))
+	request, err := fact.ParseRequest(requestJSON([]string{cmp.Or(w.platform, platforms[0])}, w.handWritten...))
 	w.must(err)
+	request.Tool = cmp.Or(w.tool, request.Tool)
 	request.HasFacts = true
 	request.Tools = w.tools
 	request.ServeModules = w.serveModules || w.serveUnits

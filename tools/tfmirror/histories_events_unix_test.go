@@ -1,0 +1,236 @@
+//go:build unix
+
+package main
+
+import (
+	"fmt"
+	"os"
+	"runtime"
+	"slices"
+
+	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tools/internal/serve/stage"
+)
+
+const hostPlatform = runtime.GOOS + "_" + runtime.GOARCH
+
+// historyDirs are root modules, or units of one source.
+var historyDirs = []string{"live/dev", "live/prod"}
+
+// releases has what Bazel downloads in TestHistories. The keys are source/version.
+type releases struct {
+	toolScript string
+	numbers    []string
+	providers  map[string]*registry.Version
+	contents   map[string]string // a provider's executable, or a module's archive
+}
+
+// revealing returns a configuration that uses providers and modules, given as for needs. Its output "modules" has a label, followed by
+// that output of each module.
+func revealing(label string, pairs ...string) string {
+	text := needs(pairs...)
+	for pair := range slices.Chunk(pairs, 2) {
+		if isModuleName(pair[0]) {
+			label += fmt.Sprintf(" (${module.%s.modules})", pair[0])
+		} else {
+			text += fmt.Sprintf("data \"demo_text\" %q {\n  provider = %[1]s\n  input    = \"a\"\n}\n", pair[0])
+		}
+	}
+	return text + fmt.Sprintf("output \"modules\" {\n  value = %q\n}\n", label)
+}
+
+// someOf returns the pairs for a random subset of names.
+func (h *timeline) someOf(names ...string) (pairs []string) {
+	for _, name := range names {
+		if h.oneIn(2) {
+			pairs = append(pairs, name, "~> 1.0")
+		}
+	}
+	return pairs
+}
+
+// release publishes the next version of everything. Providers record that they start, and net gains and loses dependencies.
+func (h *timeline) release() {
+	c := h.colleague
+	number := fmt.Sprintf("1.%d.0", len(c.numbers))
+	c.numbers = append(c.numbers, number)
+	for _, name := range []string{"demo", "other"} {
+		script := fmt.Sprintf("#!/bin/sh\necho %s@%s >> \"$HOME/started\"\nexec %q\n", name, number, testtools.Provider(h.T))
+		v := c.reg.Host(host).Provider("acme/"+name).Version(number, registry.Platforms(hostPlatform)).Protocols("6.0").Key(teamKey())
+		v.Zip(hostPlatform).Files(registry.File{Name: v.ExecutableName(), Mode: 0o755, Content: []byte(script)})
+		c.providers[sourceNamed(name)+"/"+number] = v
+		c.contents[sourceNamed(name)+"/"+number] = script
+	}
+	for name, pairs := range map[string][]string{"net": h.someOf("subnet", "other"), "subnet": nil} {
+		archive := registry.Files{"main.tf": revealing(name+"@"+number, pairs...)}.TarGz()
+		c.reg.Host(host).Module("acme/"+name+"/aws").Version(number, "").Archive(archive, 0)
+		c.contents[sourceNamed(name)+"/"+number] = string(archive)
+	}
+}
+
+func (h *timeline) configurationOf(dir string) string {
+	if h.isTerragrunt {
+		return "modules/app/main.tf"
+	}
+	return dir + "/main.tf"
+}
+
+func (h *timeline) configure(dir string, more ...string) {
+	pairs := append([]string{"demo", ">= 1.0.0", "net", "~> 1.0"}, more...)
+	h.colleague.write(h.configurationOf(dir), revealing("root", pairs...)+localBackend)
+}
+
+// install makes the first commit.
+func (h *timeline) install() {
+	c := h.colleague
+	c.git("init", "--template=", "-b", "main")
+	c.write("MODULE.bazel", "bazel_dep(name = \"rules_tf_mirror\")\n")
+	c.write(bazelLock, emptyBazelLock)
+	c.write("BUILD.bazel", patternRule)
+	c.write(".gitignore", ".terraform*\n.terragrunt-cache\n")
+	for _, dir := range historyDirs {
+		h.configure(dir)
+		if h.isTerragrunt {
+			c.write(dir+"/terragrunt.hcl", "terraform {\n  source = \"../../modules//app\"\n}\n")
+		}
+	}
+	h.release()
+	h.push()
+}
+
+// push locks and commits the colleague's change. As without these rules, init adds new providers to the tracked lock files.
+func (h *timeline) push(lockFlags ...string) {
+	c := h.colleague
+	c.lock(0, lockFlags...)
+	for _, dir := range historyDirs {
+		if c.tracksLockFile(dir) {
+			h.addLockFile(dir)
+		}
+	}
+	c.lock(0, "--check")
+	c.commit()
+	h.commits = append(h.commits, c.git("rev-parse", "HEAD"))
+}
+
+func (h *timeline) addLockFile(dir string) {
+	c := h.colleague
+	if o := c.observe(dir, c.withMirror(h.program, "init")...); !o.passed {
+		h.Fatalf("the colleague's init fails in %s:\n%s", dir, o.output)
+	}
+	c.git("add", "--force", dir+"/"+stage.LockFile)
+	c.git("clean", "-dfX")
+	c.lock(0)
+}
+
+// rounds returns what happens between commands: every kind of event, in a random order, up to three at a time.
+func (h *timeline) rounds() (rounds [][]func()) {
+	events := []func(){
+		h.pullUpgrade, h.pullUpgrade, h.pullEdit, h.pullTracking,
+		h.switchBack, h.changeWorktree, h.changeWorktree, h.upgradeHere, h.editHere, h.expunge,
+	}
+	h.random.Shuffle(len(events), func(i, j int) { events[i], events[j] = events[j], events[i] })
+	for len(events) > 0 {
+		n := min(anyOf(h, 1, 2, 3), len(events))
+		rounds = append(rounds, events[:n])
+		events = events[n:]
+	}
+	return rounds
+}
+
+// upgradeFlags publishes new versions, and returns the flags that upgrade all or one source, in all or one directory.
+func (h *timeline) upgradeFlags() []string {
+	h.release()
+	flags := []string{anyOf(h, "--upgrade", "--upgrade", "--upgrade="+sourceNamed("demo"), "--upgrade="+sourceNamed("net"))}
+	if h.oneIn(2) {
+		flags = append(flags, "--root=//"+anyOf(h, historyDirs...))
+	}
+	return flags
+}
+
+func (h *timeline) pullUpgrade() {
+	flags := h.upgradeFlags()
+	h.Logf("the colleague locks with %s", flags)
+	h.push(flags...)
+	h.pull()
+}
+
+// pullEdit brings a new provider, a new module call, or both.
+func (h *timeline) pullEdit() {
+	pairs := []string{"other", "~> 1.0", "subnet", "~> 1.0"}
+	more := anyOf(h, pairs, pairs[:2], pairs[2:])
+	h.Logf("the colleague adds %q", more)
+	for _, dir := range historyDirs {
+		h.configure(dir, more...)
+	}
+	h.push()
+	h.pull()
+}
+
+func (h *timeline) pullTracking() {
+	if dir := anyOf(h, historyDirs...); h.colleague.tracksLockFile(dir) {
+		h.Logf("the colleague removes the lock file of %s", dir)
+		h.colleague.git("rm", dir+"/"+stage.LockFile)
+	} else {
+		h.Logf("the colleague commits the lock file of %s", dir)
+		h.addLockFile(dir)
+	}
+	h.push()
+	h.pull()
+}
+
+func (h *timeline) pull() {
+	h.here.git("fetch")
+	h.switchTo(len(h.commits) - 1)
+}
+
+func (h *timeline) switchBack() { h.switchTo(h.random.IntN(len(h.commits) - 1)) }
+
+// switchTo discards the user's edits. Ignored files stay.
+func (h *timeline) switchTo(commit int) {
+	h.Logf("switch to commit %d", commit)
+	h.here.git("checkout", "--force", "--detach", h.commits[commit])
+	h.here.hasUnlockedEdit = false
+}
+
+// changeWorktree takes the user and the open shell to the other of two working copies.
+func (h *timeline) changeWorktree() {
+	h.Log("change to the other worktree")
+	if h.there == nil {
+		h.there = h.newWorkingCopy(*h.here.team, h.here.releases)
+		h.there.env = h.here.env
+		h.here.git("worktree", "add", "--detach", h.there.dir)
+	}
+	h.here, h.there = h.there, h.here
+}
+
+func (h *timeline) upgradeHere() {
+	if h.here.hasUnlockedEdit {
+		h.Log("lock")
+		h.here.lock(0)
+		h.here.hasUnlockedEdit = false
+	}
+	flags := h.upgradeFlags()
+	h.Logf("lock with %s", flags)
+	h.here.lock(0, flags...)
+}
+
+// editHere raises a constraint without locking. It may exclude the directory's version, or all those of the mirror.
+func (h *timeline) editHere() {
+	file := h.configurationOf(anyOf(h, historyDirs...))
+	constraint := ">= " + anyOf(h, h.here.numbers[1:]...)
+	h.Logf("require demo %s in %s", constraint, file)
+	h.here.replace(file, ">= 1.0.0", constraint)
+	h.here.hasUnlockedEdit = true
+}
+
+// expunge removes the packages. Those that are fetched again may have another path, as in the next job of a pipeline.
+func (h *timeline) expunge() {
+	h.Log("expunge")
+	h.here.must(os.RemoveAll(h.here.outputBase))
+	h.here.expunges++
+	if h.oneIn(2) {
+		h.Log("use another output base")
+		h.here.outputBase = h.TempDir()
+	}
+}
