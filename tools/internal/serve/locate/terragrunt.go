@@ -1,6 +1,7 @@
 package locate
 
 import (
+	"context"
 	"crypto/sha1"
 	"encoding/base64"
 	"io/fs"
@@ -10,6 +11,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/git"
 )
 
 // CacheDir is the download directory that a unit has by default.
@@ -65,7 +67,26 @@ func unitOf(top, workspace, pwd string) string {
 	if filepath.Base(downloads) == CacheDir { // as after the checkout has moved
 		return above
 	}
+	for _, checkout := range otherWorktrees(workspace) { // a shell has been taken there, and no shim passes on the directory
+		if unit := search(checkout, downloads, isUnit); unit != "" {
+			return unit
+		}
+	}
 	return ""
+}
+
+// otherWorktrees returns the other worktrees of a workspace's repository, or none if Git gives no answer.
+func otherWorktrees(workspace string) (dirs []string) {
+	if workspace == "" {
+		return nil
+	}
+	list, _ := git.Runner{Dir: workspace}.Run(context.Background(), "worktree", "list", "--porcelain")
+	for line := range strings.SplitSeq(list, "\n") {
+		if dir, found := strings.CutPrefix(line, "worktree "); found && fsutil.RealPath(dir) != workspace {
+			dirs = append(dirs, fsutil.RealPath(dir))
+		}
+	}
+	return dirs
 }
 
 // linksOf returns the directories of a path that are reached through a symbolic link, by their real paths.
