@@ -10,18 +10,21 @@ import (
 
 // refresh brings a directory up to date before a command other than init and get. It never runs init, whose backend flags are unknown.
 // A stale shell would take the directory back to older versions, so it only mends links.
-func refresh(ctx context.Context, c command, dir directory, isStale bool) (directory, error) {
+func refresh(ctx context.Context, c command, dir directory, stale error) (directory, error) {
 	var err error
 	switch use := useOf(c.line); {
 	case !dir.isInitialized():
 	case use == usesPlan && dir.followsLock:
 		dir, err = prepareForPlan(ctx, c, dir)
-	case isStale, !dir.followsLock:
+	case stale != nil, !dir.followsLock:
 		err = mendLinks(ctx, c, dir)
 	case use == usesState:
 		dir, err = prepareForState(ctx, c, dir)
 	default:
 		return followLock(ctx, c, dir)
+	}
+	if stale != nil && slices.ContainsFunc(dir.lock.Entries, dir.lacks) {
+		err = stale
 	}
 	if err != nil && ctx.Err() == nil {
 		c.say("%v", err) // the tool decides whether this command needs what is missing
@@ -32,6 +35,10 @@ func refresh(ctx context.Context, c command, dir directory, isStale bool) (direc
 // followLock gives a directory the selected versions. If nothing differs, it reads the configuration once, hashes no module, starts no
 // process and writes no file.
 func followLock(ctx context.Context, c command, dir directory) (directory, error) {
+	if dir.LacksUnit() {
+		c.warn("no unit of %s matches this copy, so its versions may not be the locked ones. "+
+			"Start with_mirror in the unit's checkout, and use a path without symbolic links", dir.Checkout)
+	}
 	dir, err := refreshModules(ctx, c, dir)
 	if err != nil {
 		return dir, err
@@ -42,7 +49,6 @@ func followLock(ctx context.Context, c command, dir directory) (directory, error
 	}
 	choices = slices.DeleteFunc(choices, choice.isDisputed)
 	warnOfChoices(c, required(choices))
-	warnOfUnknownUnit(c, dir, choices)
 	if dir, err = updateCache(ctx, c, dir, slices.DeleteFunc(choices, dir.has)); err != nil {
 		return dir, err
 	}
@@ -62,14 +68,6 @@ func checkAvailable(c command, choices []choice) error {
 		c.warn("%s", describeMissing(c.Settings, []choice{ch}))
 	}
 	return nil
-}
-
-func warnOfUnknownUnit(c command, dir directory, choices []choice) {
-	mayDiffer := func(ch choice) bool { return !slices.Equal(ch.facts.Allowed(), []string{ch.Version}) }
-	if dir.LacksUnit() && slices.ContainsFunc(required(choices), mayDiffer) {
-		c.warn("no unit of %s matches this copy, so its providers may not be the locked ones. "+
-			"Start with_mirror in the unit's checkout, and use a path without symbolic links", dir.Checkout)
-	}
 }
 
 // prepareForPlan moves no version, since the tool would refuse the saved plan.

@@ -46,7 +46,7 @@ func Run(ctx context.Context, s Settings, args []string, environ process.Env, te
 	case "get":
 		return runGet(ctx, c, dir)
 	}
-	dir, err := refresh(ctx, c, dir, stale != nil)
+	dir, err := refresh(ctx, c, dir, stale)
 	if err := cmp.Or(ctx.Err(), err); err != nil {
 		return 0, err
 	}
