@@ -171,9 +171,78 @@ func TestUnknownUnitsAreNamed(t *testing.T) {
 			t.Errorf("%s is not named:\n%s", reason, out)
 		}
 	}
+	if strings.Count(out, "tf:terragrunt listed") != 1 {
+		t.Errorf("want one warning:\n%s", out)
+	}
 	if requests := w.reg.Requests(); len(requests) > 0 {
 		t.Errorf("requests: %v", requests)
 	}
+}
+
+func TestRunnersFileReachesNoURL(t *testing.T) {
+	w := newPatternTeam(t)
+	w.serveUnits = true
+	for name, expr := range map[string]string{
+		"file": `base64encode(file("../creds.json"))`, "template": `base64encode(templatefile("../creds.json", {}))`,
+		"config": `read_terragrunt_config("../creds.json").token`, "include": "include.c.token",
+	} {
+		text := deploys("https://" + host + "/${" + expr + "}.zip")
+		if name == "include" {
+			text += "include \"c\" {\n  path = \"../creds.json\"\n  expose = true\n}\n"
+		}
+		w.write("live/"+name+"/terragrunt.hcl", text)
+	}
+	w.commit()
+	w.write("live/creds.json", `{"token": "made-up"}`)
+	if out := w.relock(); !strings.Contains(out, "live/creds.json") || len(w.reg.Requests()) > 0 {
+		t.Errorf("requests: %v\n%s", w.reg.Requests(), out)
+	}
+}
+
+func TestUnitKeepsItsEntriesUntilANewFileIsTracked(t *testing.T) {
+	inEachCover(t, func(w *team, update func(int, ...string) string) {
+		w.serveUnits = true
+		w.write("live/net/terragrunt.hcl", deploys(registrySource("net", "1.0.0")))
+		update(0)
+		w.commit()
+		w.write("live/root.hcl", w.read("live/net/terragrunt.hcl"))
+		w.write("live/net/terragrunt.hcl", includesRoot)
+		update(codeInput)
+		w.expectUnit("live/net", "~> 1.0", "1.0.0")
+		w.git("add", "live/root.hcl")
+		update(0, "--check")
+	})
+}
+
+func TestConstraintsBesideARemoteSource(t *testing.T) {
+	inEachCover(t, func(w *team, update func(int, ...string) string) {
+		w.serveUnits = true
+		source, wider := deploys(registrySource("net", "1.0.0")), generates(needs("widget", ">= 1.0"))
+		w.write("live/wider/terragrunt.hcl", source+wider) // the source's ~> 1.0 may be that of a child module
+		w.write("live/tracked/terragrunt.hcl", source+wider)
+		w.write("live/tracked/.terraform.lock.hcl", unitLock("widget", "2.0.0"))
+		w.write("live/ignored/terragrunt.hcl", source)
+		w.write(".gitignore", "override.tf\n")
+		w.commit()
+		update(0)
+		w.expectUnit("live/wider", ">= 1.0", "1.0.0")
+		w.expectLock("live/tracked", "widget/2.0.0")
+		w.write("live/ignored/override.tf", needs("widget", "~> 2.0"))
+		update(0, "--check")
+	})
+}
+
+func TestRegistrySourceWithoutAVersionIsNamed(t *testing.T) {
+	inEachCover(t, func(w *team, update func(int, ...string) string) {
+		w.write("live/net/terragrunt.hcl", deploys("tfr://"+sourceNamed("net")))
+		if out := update(0); strings.Contains(out, "serve_units") {
+			w.Errorf("the setting would serve no unit:\n%s", out)
+		}
+		w.serveUnits = true
+		if out := update(0); !strings.Contains(out, "?version=") {
+			w.Errorf("there is no warning:\n%s", out)
+		}
+	})
 }
 
 func TestIncludedUnitFileIsNoUnit(t *testing.T) {

@@ -20,6 +20,7 @@ type Unit struct {
 
 	IsEvaluated bool // so that its own files and Generated are read with the module
 	Generated   []GeneratedFile
+	IsIgnored   func(file string) bool // by Git, so that other checkouts lack it; set if IsEvaluated
 
 	Lock         *lockfile.DependencyLock // of the unit; never nil
 	ConvertsLock bool                     // entries that the other tool has written count for this one

@@ -100,6 +100,9 @@ func (g *gatherer) readCopy(u Unit) *module {
 	bodies := map[string]hcl.Body{}
 	for _, dir := range slices.Compact([]string{cmp.Or(u.Dir, unitDir), unitDir}) {
 		for _, name := range g.listFiles(dir, configurationFile) {
+			if u.IsIgnored(filepath.Join(dir, name)) {
+				continue
+			}
 			if f := g.parse(filepath.Join(dir, name)); f != nil {
 				bodies[name] = f.Body
 			}
@@ -118,7 +121,7 @@ func (g *gatherer) readCopy(u Unit) *module {
 }
 
 // visitAdded adds the files of a unit to its remote source. Facts have the providers of that source, but not its files. A module has
-// only one required_providers, so a constraint in the unit's replaces that of the source.
+// only one required_providers, so a constraint in the unit's may replace that of the source.
 func (r *root) visitAdded(u Unit, source *Remote) {
 	byType := map[string]provider.Address{}
 	for _, text := range slices.Sorted(maps.Keys(source.Providers)) {
@@ -137,7 +140,7 @@ func (r *root) visitAdded(u Unit, source *Remote) {
 		case !isInSource:
 		case !isDeclared: // provider "github" {}, where the source declares integrations/github
 			m.requirements[i].provider = ofSource
-		case q.version != "", q.provider != ofSource:
+		case q.provider != ofSource, replaces(q.version, r.wants[ofSource][0].Text, u.Lock.Versions()[ofSource.String()]):
 			r.dropFirstWant(ofSource)
 			delete(byType, q.name)
 		}
@@ -146,6 +149,21 @@ func (r *root) visitAdded(u Unit, source *Remote) {
 		return c.arguments["source"] == nil || IsLocal(plainText(c.arguments["source"].Expr))
 	})
 	r.visit(m, moduleLocation{dir: r.dir, base: r.Base, prefix: wantedby.Reason{Place: r.show(u.File)}, scope: newScope(m, ".")})
+}
+
+// replaces reports whether a unit's constraint must have replaced that of its source, given the version in its lock file. Otherwise both
+// count, since the source's may be that of a child module, which nothing replaces.
+func replaces(ofUnit, ofSource, locked string) bool {
+	if ofUnit == "" || ofSource == "" {
+		return ofUnit != ""
+	}
+	source, _ := provider.ParseConstraint(ofSource)
+	both, err := provider.ParseConstraint(ofUnit + ", " + ofSource)
+	if err != nil || !both.Satisfiable() {
+		return true
+	}
+	version, err := provider.ParseVersion(locked)
+	return err == nil && !source.Allows(version)
 }
 
 // isFallback reports whether a file declares providers only for a source that does not.

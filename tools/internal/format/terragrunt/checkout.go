@@ -15,6 +15,9 @@ import (
 
 // Evaluator evaluates the units of a checkout, and parses each file once. It is not safe for concurrent use.
 type Evaluator struct {
+	// Tracked has the real paths of the files that Git tracks. A unit among them may come from a pull request, and reads no other file.
+	Tracked map[string]bool
+
 	top       string // of the checkout, without links
 	isIgnored func(path string) bool
 	parsed    map[string][]block // by path
@@ -73,6 +76,16 @@ func (e *Evaluator) locate(path string) (string, error) {
 		return "", errOutside
 	}
 	return real, nil
+}
+
+// locateToRead is locate for a file whose content can reach a value.
+func (r *run) locateToRead(path string) (string, error) {
+	real, err := r.locate(path)
+	if err == nil && r.isTracked && !r.Tracked[real] {
+		err = fmt.Errorf("%s, which Git does not track. Run `git add` on it, unless it is a secret", fsutil.Relative(r.top, real))
+		r.invalid = cmp.Or(r.invalid, fmt.Errorf("a Terragrunt unit reads %w", err))
+	}
+	return real, err
 }
 
 // has reports whether a path is in the checkout. Git's own directory is not: CI keeps a token there.

@@ -217,15 +217,15 @@ func resolve(dir, name string) string {
 }
 
 // locateArgument finds the file of one of Terraform's functions, which start from the file that calls them.
-func (s *scope) locateArgument(name string) (string, error) {
+func (s *scope) locateArgument(name string, locate func(string) (string, error)) (string, error) {
 	if strings.HasPrefix(name, "~") {
 		return "", errOutside
 	}
-	return s.locate(resolve(filepath.Dir(s.file), name))
+	return locate(resolve(filepath.Dir(s.file), name))
 }
 
 func (s *scope) readFile(name string, _ []cty.Value) (cty.Value, error) {
-	real, err := s.locateArgument(name)
+	real, err := s.locateArgument(name, s.locateToRead)
 	if err != nil {
 		return cty.NilVal, err
 	}
@@ -234,7 +234,7 @@ func (s *scope) readFile(name string, _ []cty.Value) (cty.Value, error) {
 }
 
 func (s *scope) fileExists(name string, _ []cty.Value) (cty.Value, error) {
-	_, err := s.locateArgument(name)
+	_, err := s.locateArgument(name, s.locate)
 	if errors.Is(err, fs.ErrNotExist) {
 		return cty.False, nil
 	}

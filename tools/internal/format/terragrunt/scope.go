@@ -27,6 +27,7 @@ const (
 type run struct {
 	*Evaluator
 	unitDir            string
+	isTracked          bool              // the unit's file
 	configs            map[string]result // of read_terragrunt_config, by path
 	invalid            error
 	depth, expressions int

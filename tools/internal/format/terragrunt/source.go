@@ -44,6 +44,17 @@ func (u Unit) RemoteSource() (source, version string, ok bool) {
 	return shorthand.ReplaceAllString(source, "git::https://${1}.git$2"), "", true
 }
 
+// Ambiguity says why a registry's source names no single package, and so cannot be served. It is empty for any other source.
+func (u Unit) Ambiguity(tool provider.Tool) string {
+	if OtherRegistry(u.Source.Text, tool) {
+		return RegistryVariable + " selects its registry. Write that host in the source"
+	}
+	if address, err := url.Parse(u.Source.Text); err == nil && address.Scheme == "tfr" && !address.Query().Has("version") {
+		return "Terragrunt selects its version. Add ?version= to the source"
+	}
+	return ""
+}
+
 // OtherRegistry reports whether RegistryVariable sends a source to another registry than the tool's own.
 func OtherRegistry(source string, tool provider.Tool) bool {
 	host := cmp.Or(os.Getenv(RegistryVariable), tool.DefaultHost())

@@ -23,7 +23,7 @@ type block struct {
 
 // parse returns the top level of a file and all its blocks, nested ones too.
 func (r *run) parse(path string) ([]block, error) {
-	real, err := r.locate(path)
+	real, err := r.locateToRead(path)
 	if err != nil {
 		return nil, err
 	}

@@ -1,7 +1,7 @@
 // Package terragrunt evaluates the configuration of a Terragrunt unit, and runs nothing.
 //
 // A value is the one that Terragrunt gives in a new checkout, or it is unknown and has a reason. It depends only on the files of the
-// checkout, so a pull request cannot put a runner's variables or files into a URL. An unknown value affects only what uses it.
+// checkout, so a pull request cannot put a runner's variables or untracked files into a URL. An unknown value affects only what uses it.
 package terragrunt
 
 import (
@@ -29,7 +29,7 @@ type Unit struct {
 	Generated       []Generated // also by remote_state, and without disabled ones
 
 	Unread  string // why an include or a generate attribute is unknown, so that the other fields may be incomplete
-	Invalid error  // of the first other file that was needed and cannot be parsed
+	Invalid error  // of the first other file that was needed and is untracked or cannot be parsed
 }
 
 // Value is a string. It is zero if no file sets it.
@@ -50,8 +50,9 @@ type Generated struct {
 
 // Unit evaluates the unit in an absolute directory. The error is fs.ErrNotExist if there is none.
 func (e *Evaluator) Unit(dir string) (Unit, error) {
-	r := &run{Evaluator: e, unitDir: dir, configs: map[string]result{}}
-	s, err := r.open(e.unitFile(dir))
+	file := e.unitFile(dir)
+	r := &run{Evaluator: e, unitDir: dir, isTracked: e.Tracked[e.onDisk(file)], configs: map[string]result{}}
+	s, err := r.open(file)
 	if err != nil {
 		return Unit{}, err
 	}

@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/serve/refill"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/printable"
 )
 
 // ErrRefilled stops a command, because Terragrunt has run its hooks and decided about init with other files.
@@ -57,20 +58,21 @@ func isDownload(top string) bool {
 // verify is for a copy that the shim has not filled.
 func (c unitCopy) verify(old stamp, fresh string, hasHook bool) error {
 	files := refill.Fingerprint(fresh)
-	difference := c.rules(fresh, nil).Compare(files)
-	names := difference.Names()
-	if len(names) == 0 {
-		return c.vouchFor(files, nil)
-	}
 	advice := "Run the command again. If Terragrunt downloads the source each time, as with a Git filter, " +
-		"write the locked commit in its ref, or upgrade it"
-	if hasHook { // it would not run again, and a plan without its files would destroy their resources
-		wasPackaged := func(name string) bool { return old.Files[name] != "" }
-		if len(names) == len(difference.Extra) && !slices.ContainsFunc(names, wasPackaged) {
-			return notLocked("the copy has more configuration, which an init-from-module hook may have added: " + some(names))
-		}
+		"write the locked commit in its ref, and let no hook write those files before init"
+	if hasHook { // it does not run again, and a plan without its files would destroy their resources
+		c.ofHook = slices.DeleteFunc(c.rules(fresh, nil).Compare(files).Extra, func(name string) bool {
+			return old.Files[name] != "" || slices.Contains(old.Own, name)
+		})
 		advice = "If the init-from-module hook has changed those files, make it a before_hook of init, or its changes stay undone. " +
 			"Then run the command again"
+	}
+	names := c.rules(fresh, nil).Compare(files).Names()
+	if len(names) == 0 {
+		if err := c.vouchFor(files, nil); err != nil || len(c.ofHook) == 0 {
+			return err
+		}
+		return notLocked("the copy has more configuration, which an init-from-module hook may have added: " + some(c.ofHook))
 	}
 	if err := c.refill(old, fresh); err != nil {
 		return err
@@ -87,9 +89,8 @@ func mayHaveDownloadHook(unit terragrunt.Unit) bool {
 
 // some lists the first few names.
 func some(names []string) string {
-	const limit = 5
-	if len(names) <= limit {
-		return strings.Join(names, ", ")
+	if examples, more := printable.Examples(names); more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(examples, ", "), more)
 	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:limit], ", "), len(names)-limit)
+	return strings.Join(names, ", ")
 }

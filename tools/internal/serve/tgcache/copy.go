@@ -37,6 +37,7 @@ type unitCopy struct {
 	top    string
 	source source
 	own    ownNames
+	ofHook []string // configuration that an init-from-module hook may have added, or else a moved tag
 }
 
 func (c Cache) copyOf(dir string, unit terragrunt.Unit, s source, top string) unitCopy {
@@ -161,9 +162,11 @@ func (c unitCopy) vouchFor(files refill.Files, formerOwn []string) error {
 	if err := os.Chtimes(c.path(versionFile), past, past); err != nil {
 		return err
 	}
-	return c.saveStamp(stamp{
-		Source: c.source.String(), Content: c.source.pkg.Package.Content, Files: files, VersionTime: past.Unix(), Own: formerOwn,
-	})
+	s := stamp{Source: c.source.String(), Content: c.source.pkg.Package.Content, Files: files, Own: formerOwn}
+	if len(c.ofHook) == 0 { // otherwise each command compares the copy, and warns
+		s.VersionTime = past.Unix()
+	}
+	return c.saveStamp(s)
 }
 
 func (c unitCopy) saveStamp(s stamp) error {

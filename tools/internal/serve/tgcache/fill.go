@@ -21,27 +21,55 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// Fill gives the units of a command and their dependencies their locked sources. It is silent about a unit that it cannot serve,
-// which a filter may leave out. Check reports that unit if it runs.
+// ErrStateAtRisk stops Terragrunt before it downloads over a copy that cannot be filled.
+var ErrStateAtRisk = errors.New("downloading the changed source could delete a local state")
+
+// Fill gives the units of a command and their dependencies their locked sources. It is silent about a source that is not locked, since
+// a filter may leave its unit out. Check reports that unit if it runs.
 func (c Cache) Fill(ctx context.Context, command Command) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(runtime.NumCPU())
 	for dir, unit := range c.unitsOf(command) {
-		s, err := c.sourceOf(unit)
-		isPlaceUnknown := command.DownloadDir == "" && unit.DownloadDir.Unknown != ""
-		if err != nil || isPlaceUnknown || mayHaveDownloadHook(unit) { // a filled copy would suppress that hook
-			continue
-		}
-		downloads := cmp.Or(command.DownloadDir, unit.DownloadDir.Text, filepath.Join(dir, locate.CacheDir))
-		group.Go(func() error {
-			wanted := c.copyOf(dir, unit, s, filepath.Join(downloads, locate.Hash(dir), s.urlHash))
-			if err := wanted.unlessCurrent(ctx, wanted.fill); err != nil {
-				return fmt.Errorf("%s: cannot serve %s: %w", wanted.unit, s, err)
-			}
-			return nil
-		})
+		group.Go(func() error { return c.fillUnit(ctx, command, dir, unit) })
 	}
 	return group.Wait()
+}
+
+func (c Cache) fillUnit(ctx context.Context, command Command, dir string, unit terragrunt.Unit) error {
+	s, err := c.sourceOf(unit)
+	isPlaceUnknown := command.DownloadDir == "" && unit.DownloadDir.Unknown != ""
+	if s.urlHash == "" || isPlaceUnknown || mayHaveDownloadHook(unit) { // a filled copy would suppress that hook
+		return nil
+	}
+	downloads := cmp.Or(command.DownloadDir, unit.DownloadDir.Text, filepath.Join(dir, locate.CacheDir))
+	wanted := c.copyOf(dir, unit, s, filepath.Join(downloads, locate.Hash(dir), s.urlHash))
+	if cause := cmp.Or(c.Stale, err); cause != nil {
+		return wanted.leaveUnfilled(cause)
+	}
+	switch err = wanted.unlessCurrent(ctx, wanted.fill); {
+	case err == nil:
+		return nil
+	case !command.IsForAll, ctx.Err() != nil:
+		return fmt.Errorf("%s: cannot serve %s: %w", wanted.unit, s, err)
+	}
+	c.Say("warning: %s fails if it runs: cannot serve %s: %v", wanted.unit, s, err)
+	return wanted.leaveUnfilled(err)
+}
+
+// leaveUnfilled returns ErrStateAtRisk unless the copy can be left to Terragrunt. One that the lock has never covered always can.
+func (c unitCopy) leaveUnfilled(cause error) error {
+	old := c.readStamp()
+	if isNeverLocked := old.Source == "" && errors.Is(cause, ErrNotLocked); isNeverLocked || c.hasVersion() {
+		return nil
+	}
+	changes := refill.Copy{Dir: c.top, IsOwn: isInDataFolder, IsConfiguration: c.isState}.Compare(old.Files)
+	for _, name := range slices.Concat(changes.Extra, changes.Edited) {
+		if c.isState(name) {
+			return fmt.Errorf("%s: %w, %s. Give the unit a backend outside that copy, or resolve this first:\n%w",
+				c.unit, ErrStateAtRisk, c.path(name), cause)
+		}
+	}
+	return nil
 }
 
 // fill asks for no init in a copy that has only lost its times, as the artifact of a CI job does.

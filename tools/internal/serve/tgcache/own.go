@@ -62,10 +62,11 @@ func (c unitCopy) isLoaded(name string) bool {
 
 // isState reports whether a file may be a state or belongs to the tool. It is never replaced, even if the source has committed it.
 func (c unitCopy) isState(name string) bool {
-	if slices.Contains(strings.Split(name, "/"), stage.DataFolder) {
-		return true
-	}
-	return strings.Contains(name, ".tfstate") && !c.isLoaded(name)
+	return isInDataFolder(name) || strings.Contains(name, ".tfstate") && !c.isLoaded(name)
+}
+
+func isInDataFolder(name string) bool {
+	return slices.Contains(strings.Split(name, "/"), stage.DataFolder)
 }
 
 // rules say what may stay beside the package that is unpacked in fresh. former are the own names of the last stamp.
@@ -73,7 +74,7 @@ func (c unitCopy) rules(fresh string, former []string) refill.Copy {
 	isPackaged := func(name string) bool { return fsutil.Exists(filepath.Join(fresh, name)) }
 	isOwn := func(name string) bool {
 		switch {
-		case c.isState(name), strings.HasPrefix(path.Base(name), ".terragrunt-"):
+		case c.isState(name), strings.HasPrefix(path.Base(name), ".terragrunt-"), slices.Contains(c.ofHook, name):
 			return true
 		case c.own.has(name):
 			return c.own.overrides[name] || !isPackaged(name)

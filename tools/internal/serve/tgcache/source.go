@@ -38,6 +38,7 @@ type Cache struct {
 	Checkout string
 	Mirror   stage.Mirror
 	Fetch    func(stage.RemoteModule) (stage.RemoteModule, error) // nil if the mirror has all archives
+	Stale    error                                                // why Mirror is outdated, so that Fill would take the copies back to an old lock
 	Say      func(format string, args ...any)
 }
 
@@ -59,8 +60,8 @@ func (c Cache) sourceOf(unit terragrunt.Unit) (source, error) {
 		return source{}, notLocked("it depends on " + unit.Source.Unknown)
 	case !isRemote:
 		return source{}, notLocked("the unit's files name no remote source that can be locked")
-	case terragrunt.OtherRegistry(unit.Source.Text, c.Tool):
-		return source{}, notLocked("TG_TF_DEFAULT_REGISTRY_HOST selects its registry. Write that host in the source")
+	case unit.Ambiguity(c.Tool) != "":
+		return source{}, notLocked(unit.Ambiguity(c.Tool))
 	}
 	parsed, err := module.ParseSource(address, c.Tool)
 	if err != nil {
@@ -76,9 +77,6 @@ func (c Cache) sourceOf(unit terragrunt.Unit) (source, error) {
 		return source{}, notLocked("it is not a valid URL")
 	}
 	query := u.Query()
-	if parsed.IsRegistry() && !query.Has("version") {
-		return source{}, notLocked("Terragrunt selects its version. Add ?version= to the source")
-	}
 	u.RawQuery = ""
 	u.Path, _, _ = strings.Cut(u.Path, "//")
 	pkg, err := c.packageOf(parsed, version)
@@ -95,7 +93,8 @@ func (c Cache) packageOf(s module.Source, version string) (stage.RemoteModule, e
 		}
 	}
 	refusal := stage.ModuleRefusal(c.Mirror.RefusedModules, s, version, c.Tool)
-	return stage.RemoteModule{}, cmp.Or(refusal, notLocked("the mirror lacks it. Run: bazel run //:providers_lock"))
+	return stage.RemoteModule{}, cmp.Or(refusal,
+		notLocked("the mirror lacks it. Unless a directive leaves the unit out, run: bazel run //:providers_lock"))
 }
 
 func notLocked(reason string) error { return fmt.Errorf("%w, because %s", ErrNotLocked, reason) }

@@ -113,6 +113,64 @@ func TestLocalStateSurvivesPulls(t *testing.T) {
 	}
 }
 
+func TestNoDownloadOverALocalState(t *testing.T) {
+	t.Parallel()
+	b := newRealBed(t, provider.Terraform)
+	const source, pkg = "tfr://acme.test/a/b/aws//net?version=", "acme.test/a/b/aws"
+	b.unit("app", source+"1.0.0")
+	b.lock(pkg, "1.0.0", net("first"))
+	oldShell := b.withMirror(0, "--env=sh")
+	b.sh(0, "cd app; terragrunt apply -auto-approve")
+
+	atRisk := tgcache.ErrStateAtRisk.Error()
+	b.unit("app", source+"2.0.0")
+	b.shows(b.sh(1, "cd app; terragrunt plan"), atRisk, "//:providers_lock")
+	b.lock(pkg, "2.0.0", net("second"))
+	for _, command := range []string{"output", "state list", "refresh", "apply -var a=b", "--tf-path terraform plan", "run --all output"} {
+		b.shows(b.run(1, "sh", "-ec", oldShell+"cd app; terragrunt "+command), atRisk, staleness.ErrStale.Error())
+	}
+	b.shows(b.sh(0, "cd app; terragrunt plan"), "<second>", "!to add")
+	b.wasOffline()
+}
+
+func TestUpgradeKeepsTheFilesOfAHook(t *testing.T) {
+	t.Parallel()
+	b := newRealBed(t, provider.Terraform)
+	first := registry.Files{"net/main.tf": "", "net/gone.tf": gives("gone")}
+	b.lock(gitPackage, "", first)
+	b.tag("v1", first)
+	b.write("hooked.tf", resource)
+	b.write("app/terragrunt.hcl",
+		strings.Replace(hookedUnit, `"cp", "../hooked.tf", "."`, `"sh", "-c", "cp ../hooked.tf .terragrunt-cache/*/*/net"`, 1))
+	b.shows(b.sh(0, "cd app; terragrunt apply -auto-approve"), "1 added", tgcache.ErrNotLocked.Error())
+
+	b.lock(gitPackage, "", registry.Files{"net/main.tf": gives("second")})
+	b.shows(b.sh(1, "cd app; terragrunt plan"), tgcache.ErrRefilled.Error())
+	b.shows(b.sh(0, "cd app; terragrunt plan"), "<second>", "!to destroy", tgcache.ErrNotLocked.Error())
+	b.expect(b.copyOf("app"), registry.Files{"net/hooked.tf": resource, "net/gone.tf": ""})
+}
+
+func TestUnavailableSourceFailsOnlyItsUnit(t *testing.T) {
+	t.Parallel()
+	b := newRealBed(t, provider.Terraform)
+	b.unit("dev", gitSource)
+	b.unit("prod", gitSource)
+	b.lock(gitPackage, "", net("locked"))
+	b.fill("prod")
+	b.write(b.copyOf("prod")+"/net/.terraform/terraform.tfstate", `{"version": 3}`) // which only names a backend
+	b.unit("prod", gitSource+".1")
+	b.lock(gitPackage+".1", "", net("prod")).SHA256 = strings.Repeat("0", 64)
+	b.shows(b.sh(0, "terragrunt run --all --filter ./dev plan"), "<locked>", "warning: prod")
+	b.wasOffline()
+
+	state := b.copyOf("prod") + "/net/terraform.tfstate"
+	b.write(state, "state")
+	b.shows(b.sh(1, "terragrunt run --all plan"), tgcache.ErrStateAtRisk.Error())
+	b.must(os.Remove(state))
+	b.tag("v1.1", net("moved"))
+	b.shows(b.sh(1, "terragrunt run --all plan"), "<locked>", "!<moved>")
+}
+
 func TestOutputsOfADependency(t *testing.T) {
 	t.Parallel()
 	b := newRealBed(t, provider.Terraform)

@@ -75,13 +75,12 @@ func FillUnits(ctx context.Context, s wrapper.Settings, args []string, environ p
 		return environ, nil
 	}
 	checkout := locate.Find(fsutil.RealPath(command.WorkingDir), s.Workspace, dir).Checkout
-	switch stale := s.CheckShell(checkout); {
-	case stale == nil:
-		return environ, s.UnitCache(ctx, checkout, log).Fill(ctx, command)
-	case command.NeedsCurrentLock: // the wrapper would stop it too, but only after Terragrunt has downloaded over the copy
-		return nil, stale
+	cache := s.UnitCache(ctx, checkout, log)
+	cache.Stale = s.CheckShell(checkout)
+	if cache.Stale != nil && command.NeedsCurrentLock { // the wrapper would stop it too, but only after a download
+		return nil, cache.Stale
 	}
-	return environ, nil // filling would take the copies back to the old lock
+	return environ, cache.Fill(ctx, command)
 }
 
 // Settings returns those of the wrapper and the shim.

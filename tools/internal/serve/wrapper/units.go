@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 
 	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/serve/stage"
@@ -36,12 +35,7 @@ func (s Settings) UnitCache(ctx context.Context, checkout string, log io.Writer)
 
 // checkUnitSource stops a command in a copy of Terragrunt's that has other files than the locked source.
 func checkUnitSource(ctx context.Context, c command, place locate.Place) error {
-	switch {
-	case !c.ServesUnits, place.Copy == "":
-		return nil
-	case slices.Contains([]string{"output", "fmt", "version"}, c.line.Command): // for a dependency's output, Terragrunt prepares nothing
-		return nil
-	case c.CheckShell(place.Checkout) != nil: // a refill would take the copy back to the old lock
+	if !c.ServesUnits || place.Copy == "" || c.line.Command == "output" { // for a dependency's output, Terragrunt prepares nothing
 		return nil
 	}
 	err := c.UnitCache(ctx, place.Checkout, c.terminal.Stderr).Check(ctx, place.Unit, place.Copy)

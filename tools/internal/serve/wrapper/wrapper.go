@@ -36,8 +36,10 @@ func Run(ctx context.Context, s Settings, args []string, environ process.Env, te
 	if stale != nil && useOf(c.line) == usesConfiguration {
 		return 0, stale
 	}
-	if err := checkUnitSource(ctx, c, place); err != nil {
-		return 0, err
+	if stale == nil { // otherwise a refill would take the copy back to the old lock
+		if err := checkUnitSource(ctx, c, place); err != nil {
+			return 0, err
+		}
 	}
 	dir := readDirectory(ctx, c, place)
 	switch c.line.Command {

@@ -18,15 +18,15 @@ import (
 
 // evaluation is what the expressions of a unit come to.
 type evaluation struct {
-	source        config.Unit
-	unknownSource string   // why, with file and line
-	unknownFiles  []string // the same for generated ones
-	invalid       error    // of a file that may be the cause
+	source   config.Unit
+	unknown  []string // why the source or a generated file is unknown, with file and line
+	unserved string   // the same for a source that is known, and names no single package
+	invalid  error    // of a file that may be the cause
 }
 
 // isKnown reports whether a unit was evaluated in full.
 func (e *evaluation) isKnown() bool {
-	return e != nil && e.unknownSource == "" && len(e.unknownFiles) == 0
+	return e != nil && len(e.unknown) == 0
 }
 
 // evaluateAll returns the configurations of the units in some directories. It leaves out an invalid one.
@@ -38,7 +38,16 @@ func evaluateAll(ctx context.Context, t *buildtree.Tree, dirs []*buildtree.Direc
 	if err != nil {
 		return nil, err
 	}
-	evaluator := terragrunt.NewEvaluator(t.Top, isIgnored)
+	tracked, err := buildtree.GitFiles(ctx, t.Top, "--recurse-submodules", ":/")
+	if err != nil {
+		return nil, err
+	}
+	top := fsutil.RealPath(t.Top)
+	evaluator := terragrunt.NewEvaluator(top, isIgnored)
+	evaluator.Tracked = map[string]bool{}
+	for name := range tracked {
+		evaluator.Tracked[filepath.Join(top, name)] = true
+	}
 	all := map[string]terragrunt.Unit{}
 	for _, d := range dirs {
 		if u, err := evaluator.PortableUnit(t.Abs(d.Path)); err == nil && isDeployed(d, t.TerragruntFiles[d.UnitFile()]) {
@@ -84,13 +93,17 @@ func interpret(t *buildtree.Tree, d *buildtree.Directory, u terragrunt.Unit, fin
 	e := &evaluation{invalid: u.Invalid}
 	var reason string
 	if e.source, reason = evaluatedSource(t, d, u, findings); reason != "" {
-		e.unknownSource = describe(t, u.Source, "the source "+reason)
+		e.unknown = append(e.unknown, describe(t, u.Source, "the source "+reason))
 	}
 	e.source.File = t.Abs(d.UnitFile())
 	e.source.Line = max(t.TerragruntFiles[d.UnitFile()].Source.Line, 1)
 	e.source.IsEvaluated = true
+	e.source.IsIgnored = func(file string) bool { return t.Ignored[fsutil.Relative(t.Top, file)] }
+	if reason := u.Ambiguity(t.Tool); reason != "" {
+		e.unserved = describe(t, u.Source, reason)
+	}
 	if u.Unread != "" && u.Unread != u.Source.Unknown {
-		e.unknownFiles = append(e.unknownFiles, d.UnitFile()+": what it includes or generates depends on "+u.Unread)
+		e.unknown = append(e.unknown, d.UnitFile()+": what it includes or generates depends on "+u.Unread)
 	}
 	for _, g := range u.Generated {
 		file := config.GeneratedFile{Name: path.Clean(g.Path.Text), Yields: g.IfExists.Text == "skip"}
@@ -98,14 +111,14 @@ func interpret(t *buildtree.Tree, d *buildtree.Directory, u terragrunt.Unit, fin
 		switch reason := cmp.Or(g.Path.Unknown, g.IfExists.Unknown); {
 		case g.Contents.File == "": // a backend
 		case reason != "":
-			e.unknownFiles = append(e.unknownFiles, describe(t, g.Contents, "a generated file depends on "+reason))
+			e.unknown = append(e.unknown, describe(t, g.Contents, "a generated file depends on "+reason))
 		case !isLoaded:
 		case file.Parse(g.Outline, g.Contents.File, g.Contents.Line, t.Tool):
 			e.source.Generated = append(e.source.Generated, file)
 		case g.Contents.Unknown != "":
-			e.unknownFiles = append(e.unknownFiles, describe(t, g.Contents, file.Name+" depends on "+g.Contents.Unknown))
+			e.unknown = append(e.unknown, describe(t, g.Contents, file.Name+" depends on "+g.Contents.Unknown))
 		default:
-			e.unknownFiles = append(e.unknownFiles, describe(t, g.Contents, file.Name+" is invalid, or its requirements are not static"))
+			e.unknown = append(e.unknown, describe(t, g.Contents, file.Name+" is invalid, or its requirements are not static"))
 		}
 	}
 	return e
@@ -138,10 +151,12 @@ func describe(t *buildtree.Tree, at terragrunt.Value, text string) string {
 }
 
 // suggestServing mentions serve_units to a workspace in which it would serve a unit.
-func suggestServing(t *buildtree.Tree, evaluated map[string]terragrunt.Unit, findings *buildtree.Findings) {
-	for _, u := range evaluated {
+func suggestServing(t *buildtree.Tree, dirs []*buildtree.Directory, findings *buildtree.Findings) {
+	evaluator := terragrunt.NewEvaluator(t.Top, nil)
+	for _, d := range dirs {
+		u, _ := evaluator.PortableUnit(t.Abs(d.Path)) // an invalid one has no source
 		source, _, isRemote := u.RemoteSource()
-		if _, err := module.ParseSource(source, t.Tool); isRemote && err == nil && !terragrunt.OtherRegistry(u.Source.Text, t.Tool) {
+		if _, err := module.ParseSource(source, t.Tool); isRemote && err == nil && u.Ambiguity(t.Tool) == "" {
 			findings.Warn("units download their remote sources unverified. To serve them from the mirror, at their locked commits, " +
 				"set serve_modules = True and serve_units = True in tf.download, and lock again")
 			return

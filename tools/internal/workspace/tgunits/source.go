@@ -1,8 +1,6 @@
 package tgunits
 
 import (
-	"cmp"
-	"net/url"
 	"os"
 	"path"
 	"path/filepath"
@@ -11,6 +9,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/terragrunt"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
@@ -23,9 +22,9 @@ func locateSource(
 		return u, false
 	}
 	u = config.Unit{File: t.Abs(d.UnitFile()), Line: source.Line}
-	if address, err := url.Parse(source.Text); err == nil && address.Scheme == "tfr" {
-		u.Source = strings.TrimPrefix(address.Host+address.Path, "/")
-		u.Version = cmp.Or(address.Query().Get("version"), source.Version)
+	if strings.HasPrefix(source.Text, "tfr:") {
+		literal := terragrunt.Unit{Source: terragrunt.Value{Text: source.Text}, Version: terragrunt.Value{Text: source.Version}}
+		u.Source, u.Version, _ = literal.RemoteSource()
 		parsed, err := module.ParseSource(u.Source, t.Tool)
 		return u, err == nil && parsed.IsRegistry()
 	}

@@ -1,6 +1,7 @@
 package tgunits
 
 import (
+	"cmp"
 	"context"
 	"path"
 	"slices"
@@ -72,11 +73,12 @@ func isDeployed(d *buildtree.Directory, file buildtree.TerragruntFile) bool {
 // Read reads the units under the directive or a pattern, and warns of those whose providers may be missing from the mirror.
 func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree.Findings) (Units, error) {
 	dirs, stacks := selectDirectories(t, o.Patterns, findings)
-	evaluated, err := evaluateAll(ctx, t, dirs)
-	if err != nil {
-		return Units{}, err
-	}
+	var evaluated map[string]terragrunt.Unit
 	if o.ServesUnits {
+		var err error
+		if evaluated, err = evaluateAll(ctx, t, dirs); err != nil {
+			return Units{}, err
+		}
 		dirs = withoutParents(dirs, evaluated)
 	}
 	shared := findShared(t)
@@ -85,7 +87,7 @@ func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree
 	for _, d := range dirs {
 		u := &unit{Directory: d, file: t.TerragruntFiles[d.UnitFile()], isMatched: o.Patterns.Match(d.Path)}
 		u.included = shared.includedBy(t, d, u.file)
-		if configuration, isEvaluated := evaluated[d.Path]; isEvaluated && o.ServesUnits {
+		if configuration, isEvaluated := evaluated[d.Path]; isEvaluated {
 			u.useEvaluated(t, configuration, findings)
 		} else {
 			u.useLiteral(t, findings)
@@ -100,9 +102,9 @@ func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree
 	result.Targets = readTargets(t, units, o, shared.declared)
 	switch {
 	case o.ServesUnits:
-		warnOfUnknown(units, findings)
+		warnOfUnserved(units, findings)
 	case !o.IsCheck:
-		suggestServing(t, evaluated, findings)
+		suggestServing(t, dirs, findings)
 	case len(o.Recorded) == 0:
 		postponeSources(result.Targets, findings)
 	}
@@ -171,7 +173,7 @@ func (u *unit) useEvaluated(t *buildtree.Tree, configuration terragrunt.Unit, fi
 	u.source = u.evaluation.source
 	u.file.Source.IsVersionComputed = false
 	addsNothing := u.source.Dir == t.Abs(u.Path) && len(u.source.Generated) == 0 // to its directory, which is read as a module
-	u.isFound = u.evaluation.unknownSource == "" && !addsNothing
+	u.isFound = cmp.Or(u.source.Dir, u.source.Source) != "" && !addsNothing
 	if u.evaluation.isKnown() {
 		u.included.declarations = nil
 	} else {

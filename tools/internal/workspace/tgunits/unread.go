@@ -25,13 +25,17 @@ func warnOfUnread(ctx context.Context, t *buildtree.Tree, units []*unit, stacks 
 		return err
 	}
 	names := slices.Clone(stacks)
-	var computed, sourceless, generating []string
+	var computed, sourceless, generating, unknown []string
 	for _, u := range units {
-		isLocked := u.hasLockFile() && !isUntracked[t.Abs(u.lockFile())]
-		if isLocked || u.Settings().ListsProviders || !isDeployed(u.Directory, u.file) {
+		if u.Settings().ListsProviders || u.evaluation.isKnown() {
 			continue
 		}
-		if u.evaluation.isKnown() || u.hasOtherRegistry {
+		if u.evaluation != nil {
+			names = append(names, u.Path)
+			unknown = append(unknown, u.evaluation.unknown...)
+		}
+		isLocked := u.hasLockFile() && !isUntracked[t.Abs(u.lockFile())]
+		if isLocked || u.hasOtherRegistry || !isDeployed(u.Directory, u.file) {
 			continue
 		}
 		if !u.isFound && !u.isOwnModule() || u.file.Source.IsVersionComputed {
@@ -64,6 +68,10 @@ func warnOfUnread(ctx context.Context, t *buildtree.Tree, units []*unit, stacks 
 	if len(stacks) > 0 {
 		fmt.Fprintf(&causes, "\n    Stack files, whose units are generated: %s", findings.List(stacks))
 	}
+	if len(unknown) > 0 {
+		fmt.Fprintf(&causes, "\n  Terragrunt downloads an unknown source itself. If you can, put these values into committed files:%s",
+			findings.Lines(unknown))
+	}
 	findings.Warn("Terragrunt units whose providers may be missing from the mirror: %d (%s).%s\n"+
 		"  Add each provider that they need to %s as a plain entry, \"NAMESPACE/TYPE:CONSTRAINT\", and lock again.\n"+
 		"  Take the constraint from their configuration. Under with_mirror, an init that lacks a provider prints its entry.\n"+
@@ -73,24 +81,16 @@ func warnOfUnread(ctx context.Context, t *buildtree.Tree, units []*unit, stacks 
 	return nil
 }
 
-// warnOfUnknown gives the reason for each source and generated file that cannot be evaluated.
-func warnOfUnknown(units []*unit, findings *buildtree.Findings) {
-	var names, reasons []string
+// warnOfUnserved names the sources whose providers are locked, but which Terragrunt downloads all the same.
+func warnOfUnserved(units []*unit, findings *buildtree.Findings) {
+	var reasons []string
 	for _, u := range units {
-		if u.evaluation == nil || u.evaluation.isKnown() || u.Settings().ListsProviders {
-			continue
-		}
-		names = append(names, u.Path)
-		reasons = append(reasons, u.evaluation.unknownFiles...)
-		if u.evaluation.unknownSource != "" {
-			reasons = append(reasons, u.evaluation.unknownSource)
+		if u.evaluation != nil && u.evaluation.unserved != "" && !u.hasOtherRegistry {
+			reasons = append(reasons, u.evaluation.unserved)
 		}
 	}
-	if len(names) > 0 {
-		findings.Warn("Terragrunt units that cannot be evaluated in full: %d (%s).%s\n"+
-			"  Terragrunt downloads an unknown source itself, and the providers of an unknown file are not locked.\n"+
-			"  Put these values into committed files, or accept that with a line in the BUILD file above the units: # %s %s",
-			len(names), findings.List(names), findings.Lines(reasons), buildtree.Spell(buildtree.TerragruntDirective), buildtree.ListedValue)
+	if len(reasons) > 0 {
+		findings.Warn("these sources of Terragrunt units cannot be served from the mirror:%s", findings.Lines(reasons))
 	}
 }
 
