@@ -38,7 +38,7 @@ type Cache struct {
 	Checkout string
 	Mirror   stage.Mirror
 	Fetch    func(stage.RemoteModule) (stage.RemoteModule, error) // nil if the mirror has all archives
-	Stale    error                                                // why Mirror is outdated, so that Fill would take the copies back to an old lock
+	Stale    error                                                // why Mirror is outdated, so that Fill changes no copy
 	Say      func(format string, args ...any)
 }
 
