@@ -127,15 +127,8 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// Messages and workflows of earlier revisions print these addresses, so each keeps a page that points to the new one.
-var formerAddresses = []string{
-	"deploying-in-ci.md#when-the-branch-moves-before-the-approval",
-	"migrating.md",
-	"moving.md",
-	"recovery.md",
-	"reference/recovery.md#if-the-job-was-killed",
-	"upgrade.md",
-}
+// Workflows that users have copied name these addresses, so each keeps a page that points to the new one.
+var formerAddresses = []string{"deploying-in-ci.md"}
 
 func TestFormerAddresses(t *testing.T) {
 	t.Parallel()
@@ -159,7 +152,7 @@ func TestIndex(t *testing.T) {
 	for _, part := range []string{"start", "guides", "concepts", "reference"} {
 		pages, _ := filepath.Glob(part + "/*.md") // the pattern is valid
 		for _, page := range pages {
-			if page = filepath.ToSlash(page); !slices.Contains(listed, page) && !isFormer(page) {
+			if page = filepath.ToSlash(page); !slices.Contains(listed, page) {
 				t.Errorf("README.md does not link to %s", page)
 			}
 		}

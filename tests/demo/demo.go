@@ -38,6 +38,8 @@ output "pet" {
 }
 `
 
+var platforms = registry.Platforms("darwin_amd64", "darwin_arm64", "linux_amd64", "linux_arm64", "windows_amd64")
+
 // Demo is a running demo.
 type Demo struct {
 	Dir        string                  // has everything that the demo writes
@@ -53,7 +55,6 @@ func Start(dir string) (*Demo, error) {
 		return nil, err
 	}
 	d := &Demo{Dir: dir, Repository: filepath.Join(dir, "example"), Registry: reg}
-	platforms := registry.Platforms("darwin_amd64", "darwin_arm64", "linux_amd64", "linux_arm64", "windows_amd64")
 	err = workspace.ServeDemo(reg.Host(RegistryHost), platforms)
 	if err == nil {
 		err = (&workspace.Workspace{Dir: d.Repository}).Write("live/main.tf", Configuration)
@@ -63,6 +64,11 @@ func Start(dir string) (*Demo, error) {
 		return nil, err
 	}
 	return d, nil
+}
+
+// Publish adds a release of acme/demo to the registry.
+func (d *Demo) Publish(version string) error {
+	return workspace.PublishDemo(d.Registry.Host(RegistryHost), platforms, version)
 }
 
 // Close stops the registries.

@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -22,7 +23,7 @@ func TestMirrorGuide(t *testing.T) {
 	t.Parallel()
 	requireFacts(t)
 	guide := string(readFile(t, moduleDir, "docs", "start", "lock-providers.md"))
-	commands := snippets(t, guide, `(?m)^    bazel (run .*)`)
+	commands := snippets(t, guide, `\n\n    bazel (run .*)`)
 	outputs := snippets(t, guide, "(?s)```text\n(.*?)```")
 	readme := string(readFile(t, moduleDir, "README.md"))
 	for _, text := range commands {
@@ -32,7 +33,8 @@ func TestMirrorGuide(t *testing.T) {
 	}
 	follow := func(p *project, step int) {
 		args := strings.Fields(commands[step])
-		if got := p.pass(args[0], args[1:]...).Stdout; !strings.HasPrefix(got, outputs[step]) {
+		got := regexp.MustCompile(`wrote /.*/`).ReplaceAllString(p.pass(args[0], args[1:]...).Stdout, "wrote /src/infrastructure/")
+		if !strings.HasPrefix(got, outputs[step]) {
 			t.Errorf("bazel %s printed:\n%s\nThe guide shows:\n%s", commands[step], got, outputs[step])
 		}
 	}

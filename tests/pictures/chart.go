@@ -51,11 +51,11 @@ func readResults(input io.Reader) (results, error) {
 	return r, scanner.Err()
 }
 
-// The layout, in pixels.
+// The layout, in pixels. The labels have room for a wide font, such as DejaVu Sans.
 const (
 	chartWidth = 880
-	barsLeft   = 290
-	longestBar = 440
+	barsLeft   = 330
+	longestBar = 330
 	barHeight  = 16
 	pairHeight = 50
 	barsTop    = 72
@@ -84,7 +84,7 @@ func drawChart(r results) (string, error) {
 	svg.WriteString(`<style>text{font:14px -apple-system,"Segoe UI",Helvetica,Arial,sans-serif}</style>` + "\n")
 	text(margin, 26, foreground, "Seconds to initialize and plan a new clone, on "+r.processor+". Shorter is better.")
 	bar(barsLeft, 40, barHeight, muted, "with a cached plugin directory")
-	bar(barsLeft+250, 40, barHeight, accent, "through with_mirror")
+	bar(barsLeft+280, 40, barHeight, accent, "through with_mirror")
 	for i, c := range comparisons {
 		plain := r.values[metric{c.benchmark, c.plain}]
 		ours := r.values[metric{c.benchmark, c.ours}]

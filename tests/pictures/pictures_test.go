@@ -61,7 +61,7 @@ func TestBarsHaveOneScale(t *testing.T) {
 	for _, bar := range picture.Shapes[3:] { // after the background and the legend
 		widths = append(widths, bar.Width)
 	}
-	if want := []int{400, 80, 440, 220, 40, 20, 60, 110}; !slices.Equal(widths, want) {
+	if want := []int{300, 60, 330, 165, 30, 15, 45, 82}; !slices.Equal(widths, want) {
 		t.Errorf("got bars of %v, want %v", widths, want)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 
@@ -30,7 +31,9 @@ var (
 		{"Offline: initialize", "run --lockfile_mode=error " + terraformWithMirror + "init -no-color"},
 		{"Offline: plan", "run --lockfile_mode=error " + terraformWithMirror + "plan -no-color"},
 	}
-	rootCommands = []command{
+	upgradeCommands = []command{{"First clone: upgrade, then commit", "run //:providers_lock -- --upgrade"}}
+	pulledCommands  = []command{{"Second clone: plan, with no init", "run " + terraformWithMirror + "plan -no-color"}}
+	rootCommands    = []command{
 		{"Generate the BUILD files", "run //:sync"},
 		{"Test the module", "test //..."},
 		{"Plan", "run //live:tf -- plan -no-color"},
@@ -52,7 +55,7 @@ func (s *story) withBazel(ctx context.Context) (err error) {
 	if err := s.runBazel(ctx, ws, lockCommands); err != nil {
 		return err
 	}
-	if err := s.offlineJob(ctx, ws); err != nil {
+	if err := s.secondClone(ctx, ws); err != nil {
 		return err
 	}
 	if s.mainJobOnly {
@@ -94,10 +97,10 @@ func (s *story) install(ctx context.Context) (*workspace.Workspace, error) {
 	return ws, demo.UseTerraform(ws, s.terraform)
 }
 
-// offlineJob commits the example, and plans in a CI job that can reach nothing.
-func (s *story) offlineJob(ctx context.Context, ws *workspace.Workspace) error {
-	s.say("\nThe files are committed now. A second job follows, with a new clone, a new output base, and only the")
-	s.say("downloads of the repository cache. It has no Go on PATH, and the registry is down.")
+// secondClone commits the example, and plans in a clone that can reach nothing. An upgrade then arrives there.
+func (s *story) secondClone(ctx context.Context, ws *workspace.Workspace) error {
+	s.say("\nMODULE.bazel.lock is committed now, and Git ignores .terraform.lock.hcl. A second clone follows. Like a CI job,")
+	s.say("it has only the downloads of Bazel's cache. It has no Go on PATH, and the registry is down.")
 	if err := ws.Commit(ctx); err != nil {
 		return err
 	}
@@ -107,8 +110,40 @@ func (s *story) offlineJob(ctx context.Context, ws *workspace.Workspace) error {
 	}
 	defer func() { _ = job.Shutdown(context.WithoutCancel(ctx)) }()
 	s.demo.SetDown(true)
-	defer s.demo.SetDown(false)
-	return s.runBazel(ctx, job, jobCommands)
+	if err := s.runBazel(ctx, job, jobCommands); err != nil {
+		return err
+	}
+	s.demo.SetDown(false)
+	return s.upgradeAndPull(ctx, ws, job)
+}
+
+// upgradeAndPull fails unless a plan in the second clone takes the version that the first has locked.
+func (s *story) upgradeAndPull(ctx context.Context, first, second *workspace.Workspace) error {
+	const release = "1.2.0"
+	if err := s.demo.Publish(release); err != nil {
+		return err
+	}
+	s.say("\nTwo clones use the locked provider acme/demo 1.1.0. Its registry is up, and now offers %s.", release)
+	if err := s.runBazel(ctx, first, upgradeCommands); err != nil {
+		return err
+	}
+	if err := first.Commit(ctx); err != nil {
+		return err
+	}
+	err := s.step("Second clone: pull", "git pull --quiet", func() (string, error) {
+		out, err := exec.CommandContext(ctx, "git", "-C", second.Dir, "pull", "--quiet").CombinedOutput()
+		return string(out), err
+	})
+	if err != nil {
+		return err
+	}
+	if err := s.runBazel(ctx, second, pulledCommands); err != nil {
+		return err
+	}
+	if _, err := os.Stat(second.Path("live/.terraform/providers/" + demo.RegistryHost + "/acme/demo/" + release)); err != nil {
+		return fmt.Errorf("the upgrade has not reached the second clone: %w", err)
+	}
+	return nil
 }
 
 // runBazel runs commands on the workspace's server.
@@ -120,7 +155,7 @@ func (s *story) runBazel(ctx context.Context, ws *workspace.Workspace, commands 
 			if err == nil && result.ExitCode != 0 {
 				err = errors.New(result.Stderr)
 			}
-			return result.Stdout, err
+			return notices(result.Stderr) + result.Stdout, err
 		})
 		if err != nil {
 			return err

@@ -1,5 +1,6 @@
 // Command quickstart shows the main job: it installs the rules, locks and checks a provider, and then plans in a CI job that has only
-// the repository cache. Tests and a root module follow. An embedded registry serves a small provider, and is down for that job.
+// the repository cache. An upgrade reaches that clone by a pull. Tests and a root module follow. An embedded registry serves a small
+// provider, and is down for the first plan.
 //
 // Where Bazel is unavailable, it runs the helper and terraform alone, and ends by saying so.
 package main
@@ -40,7 +41,7 @@ func main() {
 	log.SetPrefix("quickstart: ")
 	s := story{out: os.Stdout}
 	flag.BoolVar(&s.verbose, "v", false, "show all that Bazel and terraform print")
-	flag.BoolVar(&s.mainJobOnly, "main-job", false, "end after the offline plan")
+	flag.BoolVar(&s.mainJobOnly, "main-job", false, "end when the upgrade has reached the second clone")
 	flag.BoolVar(&s.keep, "keep", false, "keep the example workspace")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -85,7 +86,7 @@ func (s *story) run(ctx context.Context) (err error) {
 	defer s.demo.Close()
 	s.say("A local test registry stands in for %s. The example's live/main.tf requires acme/demo ~> 1.0.", demo.RegistryHost)
 
-	tell, conclusion := s.withBazel, "Bazel has locked the provider, and a fresh job has planned with it offline."
+	tell, conclusion := s.withBazel, "The second clone has planned with what each commit locks: first offline, then after a pull."
 	if s.bazel == "" {
 		tell, conclusion = s.withoutBazel, bazelWasNotRun
 	}

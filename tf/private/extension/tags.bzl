@@ -14,10 +14,7 @@ rules then apply to version lists and signatures as well as to packages. Root mo
         ),
         "exceptions": attr.string_list_dict(
             doc = """Verification exceptions, such as `{"acme/widget": ["unsigned"]}`. A key is a version (`acme/widget:1.4.0`),
-a provider, a host and namespace (`registry.acme.dev/acme`) or a host. Reasons: `unsigned` (no signature), `checksum` (a mirror
-supplied a checksum but no signature; needed with `provider_locks_strict` or `signers`), `sha1` (the signature uses SHA-1),
-`changed` (the checksums of a version differ from the recorded ones), `filename` (the zip files are not named after the
-provider; the key must be a provider or a version). Root module only.""",
+a provider, a host and namespace (`registry.acme.dev/acme`) or a host. docs/concepts/trust.md lists the reasons. Root module only.""",
         ),
         "installation": attr.string(
             doc = """Where providers are installed from. `direct`, the default, follows the `tf.source` tags. `config` follows
@@ -51,9 +48,8 @@ versions. A hash that contradicts a signature is an error. Root module only.""",
 accepted with a warning. Root module only.""",
         ),
         "serve_modules": attr.bool(
-            doc = """Under `@tf_toolchains//:with_mirror`, `init` and `get` install the locked remote modules instead of downloading
-them. A branch such as `ref=main` then stays at its locked commit. A provider that `.terraform.lock.hcl` lacks gets the version
-that is locked for the directory, instead of the newest in the mirror. Ignored outside the root module.""",
+            doc = """Under `@tf_toolchains//:with_mirror`, each command first gives its directory the locked remote modules and
+provider versions. A branch such as `ref=main` then stays at its locked commit. Ignored outside the root module.""",
         ),
         "serve_units": attr.bool(
             doc = """Locking evaluates the `source` and the generated files of Terragrunt units. Under `@tf_toolchains//:with_mirror`,
