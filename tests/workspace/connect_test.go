@@ -3,9 +3,12 @@ package workspace
 import (
 	"strings"
 	"testing"
+
+	"rules_tf_mirror/tests/testtools"
 )
 
 func TestPublicHosts(t *testing.T) {
+	testtools.RequireCheckout(t)
 	t.Setenv("GOPROXY", "https://modules.example.com/path,https://other.example.com|direct")
 	t.Setenv("GOSUMDB", "sum.example.com+033de0ae+Ac4zctda0e5eza+HJyk9SxEdh+s3Ux18htTTAD8OuAn8")
 	got := "," + PublicHosts() + ","
