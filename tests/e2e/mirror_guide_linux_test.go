@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"rules_tf_mirror/tests/bazelregistry"
@@ -112,7 +113,12 @@ func TestTerragruntGuide(t *testing.T) {
 	terragrunt := testtools.Optional(t, "TERRAGRUNT")
 	steps := snippets(t, string(readFile(t, moduleDir, "docs", "start", "terragrunt.md")), "(?s)```sh\n(.*?)```")
 	p := newGuideProject(t)
+	var isSourceDown atomic.Bool
 	source := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if isSourceDown.Load() {
+			t.Error("the new checkout has requested the source")
+			return
+		}
 		_, _ = w.Write(registry.Files{"app/main.tf": required("~> 2.0") + petNamed}.TarGz())
 	}))
 	defer source.Close()
@@ -131,6 +137,7 @@ func TestTerragruntGuide(t *testing.T) {
 	job.setEnv("PATH=" + filepath.Dir(terragrunt) + ":" + pathWithoutGo(t))
 	p.reg.Host(terraformHost).SetDown(true)
 	p.reg.Reset()
+	isSourceDown.Store(true)
 	if plans := job.paste(".", steps[1]); strings.Count(plans, "1 to add") != 2 || !strings.Contains(plans, `"pending"`) {
 		t.Errorf("want two plans, one with the mock output of the other:\n%s", plans)
 	}
