@@ -74,13 +74,12 @@ def _run(repository_ctx, arguments):
         fail("cannot unpack the package: {} failed: {}".format(arguments[0], result.stderr.strip()))
     return result.stdout
 
-def _extract_with_helper(repository_ctx, directory, program):
+def _extract_with_helper(repository_ctx, directory):
     """Whether the helper has unpacked the archive. It is faster than Bazel, but may be absent, and takes only ordinary archives."""
     helper = repository_ctx.path(_BESIDE_HELPER).dirname.get_child("tfmirror")
     if not helper.exists:
         return False
-    flags = ["--provider"] if program.startswith("terraform-provider-") else []
-    if repository_ctx.execute([helper, "extract"] + flags + [ARCHIVE, directory]).return_code != 0:
+    if repository_ctx.execute([helper, "extract", ARCHIVE, directory]).return_code != 0:
         repository_ctx.delete(directory)
     return repository_ctx.path(directory).exists
 
@@ -106,7 +105,7 @@ def unpack(repository_ctx, directory, program, exact = False):
     problem = zip_problem(tail, size)
     if problem:
         return problem
-    if windows or not _extract_with_helper(repository_ctx, directory, program):
+    if windows or not _extract_with_helper(repository_ctx, directory):
         repository_ctx.extract(ARCHIVE, output = directory)
     repository_ctx.delete(ARCHIVE)
     files = repository_ctx.path(directory).readdir()

@@ -3,7 +3,6 @@ package fetch
 import (
 	"archive/zip"
 	"bufio"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -16,51 +15,41 @@ import (
 
 	"github.com/klauspost/compress/flate"
 
-	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
 // ErrUnusual says that Extract leaves an archive to Bazel.
 var ErrUnusual = errors.New("the archive is not an ordinary zip file")
 
-// Extract does what Bazel's repository_ctx.extract does, in less time, and returns the h1: hash of the new directory. A repository
-// must not depend on which of the two has filled it, so Extract takes only archives that both read in the same way.
-// After an error, the caller removes the directory.
-func Extract(zipPath, dir string) (provider.Hash, error) {
+// Extract does what Bazel's repository_ctx.extract does, in less time. A repository must not depend on which of the two has filled it,
+// so Extract takes only archives that both read in the same way. After an error, the caller removes the directory.
+func Extract(zipPath, dir string) error {
 	archive, err := zip.OpenReader(zipPath)
 	if err != nil {
-		return provider.Hash{}, err
+		return err
 	}
 	defer archive.Close()
 	archive.RegisterDecompressor(zip.Deflate, func(r io.Reader) io.ReadCloser { return flate.NewReader(bufio.NewReaderSize(r, chunkSize)) })
 	for _, entry := range archive.File {
 		if !isOrdinary(entry) {
-			return provider.Hash{}, fmt.Errorf("%w: it has the entry %s", ErrUnusual, printable.Quote(entry.Name, 100))
+			return fmt.Errorf("%w: it has the entry %s", ErrUnusual, printable.Quote(entry.Name, 100))
 		}
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return provider.Hash{}, err
+		return err
 	}
-	dir = fsutil.RealPath(dir)
-	sums := map[string][]byte{}
 	for _, entry := range archive.File {
 		file := filepath.Join(dir, path.Clean(entry.Name))
 		if entry.Mode().IsDir() {
 			err = os.MkdirAll(file, 0o755)
 		} else {
-			sums[file], err = extractFile(entry, file)
+			err = extractFile(entry, file)
 		}
 		if err != nil {
-			return provider.Hash{}, err
+			return err
 		}
 	}
-	return provider.HashDirWith(dir, func(file string) ([]byte, error) {
-		if sums[file] == nil { // the file system takes docs/ and Docs/ for one directory
-			return nil, ErrUnusual
-		}
-		return sums[file], nil
-	})
+	return nil
 }
 
 // isOrdinary is true for a file or directory with an ASCII name and a Unix mode. Zip readers differ on other encodings and systems.
@@ -71,14 +60,14 @@ func isOrdinary(entry *zip.File) bool {
 	return hasMode && hasName && entry.Mode().Type()&^fs.ModeDir == 0
 }
 
-// extractFile returns the SHA-256 of the file. Package zip checks its size and CRC-32.
-func extractFile(entry *zip.File, file string) ([]byte, error) {
+// extractFile relies on package zip to check the size and the CRC-32.
+func extractFile(entry *zip.File, file string) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-		return nil, err
+		return err
 	}
 	in, err := entry.Open()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer in.Close()
 	mode := fs.FileMode(0o644)
@@ -87,13 +76,12 @@ func extractFile(entry *zip.File, file string) ([]byte, error) {
 	}
 	out, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	sum := sha256.New()
-	if err = copyAhead(io.MultiWriter(sum, out), in); err == nil {
+	if err = copyAhead(out, in); err == nil {
 		err = out.Chmod(mode) // whatever the umask is
 	}
-	return sum.Sum(nil), errors.Join(err, out.Close())
+	return errors.Join(err, out.Close())
 }
 
 const chunkSize = 1 << 20

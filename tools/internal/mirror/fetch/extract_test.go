@@ -8,8 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"golang.org/x/mod/sumdb/dirhash"
 )
 
 func TestExtract(t *testing.T) {
@@ -19,15 +17,11 @@ func TestExtract(t *testing.T) {
 		entries = append(entries, entry{name: name, content: content})
 	}
 	dir := filepath.Join(t.TempDir(), "mirror", "package")
-	hash, err := Extract(writeZip(t, entries...), dir)
-	if err != nil {
+	if err := Extract(writeZip(t, entries...), dir); err != nil {
 		t.Fatal(err)
 	}
 	if !maps.Equal(files(t, dir), want) {
 		t.Error("the files differ from the archive's")
-	}
-	if h1, err := dirhash.HashDir(dir, "", dirhash.Hash1); err != nil || hash.String() != h1 {
-		t.Errorf("got %s, want %s: %v", hash, h1, err)
 	}
 }
 
@@ -43,7 +37,7 @@ func TestExtractLeavesOtherArchivesToBazel(t *testing.T) {
 		"duplicate": {entry{name: executable}, fs.ErrExist},
 		"damaged":   {entry{name: "a", content: "b", change: func(h *zip.FileHeader) { h.CRC32 = 1 }}, zip.ErrChecksum},
 	} {
-		if _, err := Extract(writeZip(t, entry{name: executable}, c.entry), t.TempDir()); !errors.Is(err, c.want) {
+		if err := Extract(writeZip(t, entry{name: executable}, c.entry), t.TempDir()); !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}
 	}

@@ -37,7 +37,8 @@ func extracted(t *testing.T) Package {
 	must(t, os.CopyFS(repository, fstest.MapFS{
 		"package.zip": {Data: archive.Bytes()}, fetch.ArchiveTail: {Data: archive.Bytes()}, "package.json": {Data: []byte("{}")},
 	}))
-	must(t, Extract(filepath.Join(repository, "package.zip"), filepath.Join(repository, "mirror/acme.dev/acme/widget/1.4.0/linux_amd64")))
+	dir := filepath.Join(repository, "mirror/acme.dev/acme/widget/1.4.0/linux_amd64")
+	must(t, fetch.Extract(filepath.Join(repository, "package.zip"), dir))
 	moved := filepath.Join(t.TempDir(), "moved")
 	must(t, os.Rename(repository, moved))
 	p, err := Find(filepath.Join(moved, "package.json"), provider.Terraform)
@@ -45,14 +46,14 @@ func extracted(t *testing.T) Package {
 	return p
 }
 
-func TestExtractedPackageIsNotReadAgain(t *testing.T) {
+func TestPackageIsReadOnce(t *testing.T) {
 	p := extracted(t)
 	want, err := provider.HashDir(p.Dir)
 	must(t, err)
 	ended, cancel := context.WithCancel(t.Context())
 	cancel() // reading would fail
-	for range 2 {
-		if got, err := p.Hash(ended); err != nil || got != want {
+	for _, ctx := range []context.Context{t.Context(), ended} {
+		if got, err := p.Hash(ctx); err != nil || got != want {
 			t.Errorf("got %s, %v; want %s", got, err, want)
 		}
 	}
@@ -61,8 +62,10 @@ func TestExtractedPackageIsNotReadAgain(t *testing.T) {
 func TestPackageReplacedAfterExtraction(t *testing.T) {
 	p := extracted(t)
 	file := filepath.Join(p.Dir, binary)
+	before, err := os.Stat(file)
+	must(t, err)
 	must(t, os.WriteFile(file, []byte("another"), 0o755))
-	must(t, os.Chtimes(file, time.Time{}, time.Now().Add(time.Minute))) // the file system's clock may not have ticked yet
+	must(t, os.Chtimes(file, time.Time{}, before.ModTime())) // so its size, time and mode are the same
 	if _, err := p.Hash(t.Context()); !errors.Is(err, provider.ErrModified) {
 		t.Errorf("got %v, want %v", err, provider.ErrModified)
 	}
