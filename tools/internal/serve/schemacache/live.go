@@ -131,7 +131,10 @@ func startLiveProxy(ctx context.Context, source, dir string, o LiveOptions) (*pr
 var perRoot = []string{"OLDPWD=", "PWD=", "TF_CLI_ARGS", "TF_DATA_DIR=", "TF_REATTACH_PROVIDERS=", "TF_VAR_", "TF_WORKSPACE="}
 
 // awsIdentity has the variables that differ between units for which Terragrunt assumes a role, or selects a profile.
-var awsIdentity = []string{"AWS_ACCESS_KEY_ID=", "AWS_PROFILE=", "AWS_SECRET_ACCESS_KEY=", "AWS_SECURITY_TOKEN=", "AWS_SESSION_TOKEN="}
+var awsIdentity = []string{
+	"AWS_ACCESS_KEY_ID=", "AWS_CREDENTIAL_EXPIRATION=", "AWS_PROFILE=", "AWS_ROLE_ARN=", "AWS_ROLE_SESSION_NAME=", "AWS_SECRET_ACCESS_KEY=",
+	"AWS_SECURITY_TOKEN=", "AWS_SESSION_TOKEN=", "AWS_WEB_IDENTITY_TOKEN_FILE=",
+}
 
 // staticSchemas has the types of large providers whose schemas depend neither on these variables nor on the working directory.
 var staticSchemas = []string{"aws", "awscc", "azurerm", "google", "google-beta"}
