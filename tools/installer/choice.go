@@ -102,6 +102,9 @@ func otherVersions(chosen toolfile.Choice, files []toolfile.Choice) string {
 
 func depth(c toolfile.Choice) int {
 	dir, _ := toolfile.DirOf(c.File)
+	if !filepath.IsLocal(dir) { // above the workspace
+		return 0
+	}
 	return strings.Count(path.Join("top", dir), "/")
 }
 
@@ -131,22 +134,26 @@ func listFileNames(choices []toolfile.Choice) string {
 	return strings.Join(shown, ", ")
 }
 
-// readVersionFiles reads those at the top even if Git ignores them. The error comes with the choices of the readable files.
-func readVersionFiles(top string, files []string) (choices []toolfile.Choice, err error) {
-	dirs := []string{"."}
+// readVersionFiles reads those at the top even if Git ignores them. The error comes with the choices of the readable files. If the top
+// decides, an unreadable file below it, such as a template, is no error.
+func readVersionFiles(top string, files []string) ([]toolfile.Choice, error) {
+	var dirs []string
 	for _, name := range files {
-		if dir, ok := toolfile.DirOf(name); ok {
+		if dir, ok := toolfile.DirOf(name); ok && dir != "." {
 			dirs = append(dirs, dir)
 		}
 	}
 	slices.Sort(dirs)
-	var problems []error
+	choices, problem := toolfile.AtTop(top)
+	topDecides := len(choices) > 0
 	for _, dir := range slices.Compact(dirs) {
 		found, err := toolfile.InDir(top, dir)
 		choices = append(choices, found...)
-		problems = append(problems, err)
+		if !topDecides {
+			problem = errors.Join(problem, err)
+		}
 	}
-	return choices, errors.Join(problems...)
+	return choices, problem
 }
 
 // toolEvidence returns the files that show a tool, but no version.
@@ -181,10 +188,9 @@ func writerOfLock(text string) (provider.Tool, bool) {
 	if lockfile.IsGenerated([]byte(text)) {
 		return "", false
 	}
-	for _, t := range []provider.Tool{provider.OpenTofu, provider.Terraform} {
-		if strings.Contains(text, `"`+string(t)+` init"`) || strings.Contains(text, `"`+t.DefaultHost()+"/") {
-			return t, true
-		}
+	hasHost := func(t provider.Tool) bool { return strings.Contains(text, `"`+t.DefaultHost()+"/") }
+	if strings.Contains(text, `"tofu init"`) || hasHost(provider.OpenTofu) && !hasHost(provider.Terraform) {
+		return provider.OpenTofu, true
 	}
-	return "", false
+	return provider.Terraform, strings.Contains(text, `"terraform init"`) || hasHost(provider.Terraform)
 }

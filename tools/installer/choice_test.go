@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -51,6 +52,12 @@ func TestRepositoryKeepsItsTool(t *testing.T) {
 		"the top decides": {
 			tracked: files{".tool-versions": "terraform 1.9.5", "old/.terraform-version": "1.5.7"}, version: "1.9.5", origin: "old/",
 		},
+		"a template below the top": {
+			tracked: files{".tool-versions": "terraform 1.9.5", "templates/mise.toml": "{% if"}, version: "1.9.5", origin: ".tool-versions",
+		},
+		"both hosts": {
+			tracked: files{dependencyLock: terraformLock + `provider "registry.opentofu.org/a/b" {}`}, version: "1.15.5", origin: dependencyLock,
+		},
 		"else the oldest": {
 			tracked: files{"a/.terraform-version": "1.10.0", "b/.terraform-version": "1.9.5", "c/.terraform-version": "latest"},
 			version: "1.9.5", origin: "b/.terraform-version",
@@ -74,6 +81,16 @@ func TestRepositoryKeepsItsTool(t *testing.T) {
 			f.equal(c.origin+" is in "+log, true, strings.Contains(log, c.origin))
 		})
 	}
+}
+
+func TestVersionFileAboveTheWorkspace(t *testing.T) {
+	f := newRepository(t, files{".tool-versions": "opentofu 1.8.5", "a/infra/main.tf": ""}, nil)
+	f.dir = filepath.Join(f.dir, "a", "infra")
+	f.install()
+	m, err := readModule(f.dir)
+	f.must(err)
+	f.equal("use_tofu", true, m.downloads()[0].Attr("use_tofu") != nil)
+	f.equal("version", "1.8.5", m.downloads()[0].AttrString("version"))
 }
 
 func TestBothToolsWriteNothing(t *testing.T) {

@@ -57,7 +57,11 @@ func nearestChoices(top string, dirs []string) (found [][]toolfile.Choice) {
 	for _, dir := range dirs {
 		for ; !isVisited[dir]; dir = path.Dir(dir) {
 			isVisited[dir] = true
-			if choices, _ := toolfile.InDir(top, dir); len(choices) > 0 { // the version manager reports a file that it cannot read
+			choices, _ := toolfile.InDir(top, dir) // the version manager reports a file that it cannot read
+			if dir == "." {
+				choices, _ = toolfile.AtTop(top)
+			}
+			if len(choices) > 0 {
 				found = append(found, choices)
 				break
 			}
