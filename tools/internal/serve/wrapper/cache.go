@@ -41,7 +41,7 @@ func updateCache(ctx context.Context, c command, dir directory, choices []choice
 	for _, change := range changes {
 		c.say("%s", change)
 	}
-	return writeCache(c.Tool, dir, entries)
+	return writeCache(ctx, c.Tool, dir, entries)
 }
 
 // mayWrite reports whether the selection decides the content of the lock file.
@@ -134,23 +134,32 @@ func adoptChecksums(ctx context.Context, c command, dir directory, planFile stri
 	if dir.owner() == selection.Unknown { // a job that only applies often has no Git
 		c.say("%s takes the checksums of the saved plan, which has the same packages", stage.LockFile)
 	}
-	return writeCache(c.Tool, dir, withEntries(dir.lock.Entries, adopted))
+	return writeCache(ctx, c.Tool, dir, withEntries(dir.lock.Entries, adopted))
 }
 
-// writeCache also writes the file of a unit, which Terragrunt restores into its copy before every command. Parallel commands write the
-// same text, so they need no file lock.
-func writeCache(tool provider.Tool, dir directory, entries []lockfile.Locked) (directory, error) {
+// writeCache also writes the file of a unit, which Terragrunt restores into its copy before every command.
+func writeCache(ctx context.Context, tool provider.Tool, dir directory, entries []lockfile.Locked) (directory, error) {
 	text := lockfile.Format(entries, tool)
 	if len(dir.lock.Generated) > 0 { // for the roots of this directory, it must still pin nothing
 		text = lockfile.FormatGenerated(entries, tool)
 	}
 	if ofUnit, isCopied := copiedFrom(dir); isCopied {
-		if _, err := fsutil.Update(ofUnit, text); err != nil {
+		if err := updateFile(ctx, ofUnit, text); err != nil {
 			return dir, err
 		}
 	}
-	_, err := fsutil.Update(dir.lock.Path, text)
+	err := updateFile(ctx, dir.lock.Path, text)
 	return dir.withLockRead(tool), err
+}
+
+// updateFile takes the file's lock, which removes what a killed command has left beside it. Parallel commands write the same text, so it
+// goes on where files cannot be locked.
+func updateFile(ctx context.Context, file string, text []byte) error {
+	if release, err := fsutil.Lock(ctx, file, func() {}); err == nil {
+		defer release()
+	}
+	_, err := fsutil.Update(file, text)
+	return err
 }
 
 // copiedFrom returns the unit's lock file, if the directory has a copy of it. A hook may run the tool elsewhere in Terragrunt's copy.

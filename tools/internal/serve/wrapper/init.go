@@ -144,7 +144,7 @@ func tryInit(ctx context.Context, a attempt) (result initResult, err error) {
 	modules := fsutil.Load(filepath.Join(a.dataDir, stage.ModulesFile))
 	cmd := a.hiding(large.packages).child(context.WithoutCancel(ctx))
 	cmd.Stderr = stderr
-	if len(large.packages) > 0 {
+	if len(large.packages) > 0 && a.Tool == provider.Terraform {
 		cmd.Stdout = heldlog.Filter{Out: a.terminal.Stdout, Edit: tfcli.WithoutUnmanagedWarning}
 	}
 	result.code, err = a.terminal.RunProtected(cmd)

@@ -16,6 +16,7 @@ import (
 	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/format/wantedby"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
 	"rules_tf_mirror/tools/internal/serve/fastplan"
 	"rules_tf_mirror/tools/internal/serve/refill"
@@ -137,6 +138,29 @@ func TestDirectoryWithoutARecord(t *testing.T) {
 		"type": "a_b", "name": "c", "provider": "provider[\"%s\"]", "instances": [{"attributes": {}}]}]}`, source("demo")))
 	b.want(0, "init", "init", "-get=false")
 	b.want(0, "output", "output", "-json")
+}
+
+func TestFirstInitWithAKeptProvider(t *testing.T) {
+	t.Parallel()
+	forTools(t, func(b *bed) {
+		w := newCheckout(b)
+		w.want(0, "init", "init")
+		w.want(0, "apply", "apply", "-auto-approve")
+		w.write("main.tf", "locals {}\n")
+		w.index.Pins = nil
+		kept := []wantedby.Reason{{Kind: wantedby.State, Place: "live"}}
+		w.index.Selected = []stage.Selection{{Source: source("demo"), Version: older, WantedBy: kept}}
+		w.saveIndex()
+		for _, want := range []struct{ checksums, destroyed int }{{2, 1}, {0, 0}} {
+			w.remove(".terraform")
+			w.remove(lockFile)
+			r := w.want(0, "init", "init")
+			if strings.Contains(r.Stdout+r.Stderr, "arning") || strings.Count(w.read(lockFile), "zh:") != want.checksums {
+				w.Errorf("want no warning and %d checksums: %+v\n%s", want.checksums, r, w.read(lockFile))
+			}
+			w.wantIn(w.want(0, "apply", "apply", "-auto-approve").Stdout, fmt.Sprint(want.destroyed, " destroyed"))
+		}
+	})
 }
 
 func TestScriptReplacesTheVariable(t *testing.T) {
@@ -271,9 +295,14 @@ func TestParallelAndKilledRefreshes(t *testing.T) {
 	w := terraformCheckout(t)
 	w.want(0, "init", "init")
 	w.write(".terraform/modules/net/key.pem", "written by the module")
+	leftover := "." + lockFile + ".1.tmp" // of a killed command
+	w.write(leftover, "")
 	w.pull(newer)
 	if r := w.run(w.withMirror("sh", "-c", "printf '%s\\n' 1 2 3 4 | xargs -P4 -I{} terraform validate")); r.Code != 0 {
 		t.Fatalf("parallel commands fail: %+v", r)
+	}
+	if fsutil.Exists(w.path(leftover)) {
+		t.Errorf("%s is still there", leftover)
 	}
 	want := refill.Fingerprint(w.path(".terraform/modules/net"))
 

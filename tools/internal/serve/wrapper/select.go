@@ -19,11 +19,12 @@ type choice struct {
 	facts      selection.Facts
 	source     provider.Address
 	isRequired bool           // by the configuration; otherwise the state may need it
+	isKept     bool           // for its state, and this is the first init
 	pkg        *stage.Package // nil if the mirror lacks that version
 }
 
 // isSpare is true for a provider of which the directory shows no sign. Its state may need it, or a module that is not installed yet.
-func (ch choice) isSpare() bool { return !ch.isRequired && ch.facts.Present == "" }
+func (ch choice) isSpare() bool { return !ch.isRequired && !ch.isKept && ch.facts.Present == "" }
 
 // isDisputed reports whether the roots of the directory have different versions.
 func (ch choice) isDisputed() bool { return len(ch.facts.Locked) > 1 }
@@ -34,18 +35,33 @@ func required(choices []choice) []choice {
 
 // selectProviders chooses for the providers of the configuration, those of the lock file, and some more.
 func selectProviders(c command, dir directory, more ...provider.Address) (choices []choice) {
-	sources := slices.AppendSeq(slices.Clone(more), maps.Keys(dir.config().Constraints))
+	kept := keptAtFirstInit(c, dir)
+	sources := slices.AppendSeq(slices.Concat(more, kept), maps.Keys(dir.config().Constraints))
 	for _, entry := range dir.lock.Entries {
 		sources = append(sources, entry.Provider)
 	}
 	slices.SortFunc(sources, provider.Address.Compare)
 	for _, a := range slices.Compact(sources) {
-		ch := choice{facts: gatherFacts(c, dir, a), source: a, isRequired: dir.config().requires(a)}
+		ch := choice{facts: gatherFacts(c, dir, a), source: a, isRequired: dir.config().requires(a), isKept: slices.Contains(kept, a)}
 		ch.Choice = selection.Select(ch.facts)
 		ch.pkg = findPackage(c.Mirror, a, ch.Version)
 		choices = append(choices, ch)
 	}
 	return choices
+}
+
+// keptAtFirstInit returns the providers that the lock keeps for the directory's state. They get entries like the required ones, which the
+// tool drops if the state no longer needs them.
+func keptAtFirstInit(c command, dir directory) (kept []provider.Address) {
+	if !dir.followsLock || !dir.lock.Missing || c.line.Command != "init" {
+		return nil
+	}
+	for source := range c.Mirror.KeptProviders(dir.Name) {
+		if a, err := provider.ParseAddress(source, c.Tool); err == nil {
+			kept = append(kept, a)
+		}
+	}
+	return kept
 }
 
 // gatherFacts asks Git about a lock file only if the answer can change the version.
