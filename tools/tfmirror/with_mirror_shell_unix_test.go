@@ -166,11 +166,24 @@ func TestWithMirrorWarnsOfWhatItReplaces(t *testing.T) {
 	}
 }
 
+func TestWithMirrorWarnsOfTheOtherTool(t *testing.T) {
+	t.Parallel()
+	l := newLaptop(t, "tofu", "/bin/echo")
+	l.script("system/terraform", "true")
+	l.env = append(l.env, "PATH="+l.dir+"/system:"+os.Getenv("PATH"))
+	for command, want := range map[string]int{"terraform": 1, "tofu": 0} {
+		if _, said := l.run(0, command, "version"); strings.Count(said, "warning:") != want {
+			t.Errorf("%s: want %d warnings, got %q", command, want, said)
+		}
+	}
+}
+
 func TestWithMirrorUnderMise(t *testing.T) {
 	t.Parallel()
 	mise := testtools.Optional(t, "MISE")
 	for name, tool := range map[string]string{
 		"terraform": "terraform", "aqua:hashicorp/terraform": "terraform", "opentofu": "tofu", "aqua:opentofu/opentofu": "tofu",
+		"github:opentofu/opentofu": "tofu",
 	} {
 		l := newLaptop(t, tool, "/bin/echo")
 		l.script("mise/installs/"+strings.NewReplacer(":", "-", "/", "-").Replace(name)+"/1.9.0/"+tool, "echo theirs")

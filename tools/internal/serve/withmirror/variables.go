@@ -74,9 +74,9 @@ func miseNames(settings wrapper.Settings) []string {
 	case filepath.Base(program) == "mise", strings.Contains(filepath.ToSlash(program), "/mise/installs/"):
 		return nil
 	case settings.Tool == provider.OpenTofu:
-		return []string{"opentofu", "aqua:opentofu/opentofu"}
+		return []string{"opentofu", "aqua:opentofu/opentofu", "asdf:opentofu", "github:opentofu/opentofu", "ubi:opentofu/opentofu"}
 	}
-	return []string{"terraform", "aqua:hashicorp/terraform"}
+	return []string{"terraform", "aqua:hashicorp/terraform", "asdf:terraform"}
 }
 
 // ownPluginCache keeps init away from the user's plugin cache. It would replace the packages there by links into Bazel's directories,

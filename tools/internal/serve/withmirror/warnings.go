@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/serve/onpath"
 	"rules_tf_mirror/tools/internal/serve/stage"
@@ -17,7 +18,21 @@ import (
 
 // Warnings say why the inits of a command may fail or install something unexpected.
 func (m Mirror) Warnings(command []string, environ process.Env) []string {
-	return slices.Concat(m.ofSeveralVersions(), m.ofOtherPluginDirs(environ), m.ofTerragruntTool(environ), ofProviderCache(command))
+	return slices.Concat(
+		m.ofSeveralVersions(), m.ofOtherPluginDirs(environ), m.ofTerragruntTool(environ), m.ofOtherTool(command), ofProviderCache(command))
+}
+
+// ofOtherTool is for `terraform` in a workspace of OpenTofu, and the reverse.
+func (m Mirror) ofOtherTool(command []string) []string {
+	other := provider.OpenTofu
+	if m.settings.Tool == provider.OpenTofu {
+		other = provider.Terraform
+	}
+	if len(command) == 0 || command[0] != string(other) {
+		return nil
+	}
+	return []string{fmt.Sprintf("this workspace locks %[1]s. The %[2]s of this machine gets no locked modules, and may write a state "+
+		"that %[1]s cannot read. Run %[1]s instead, or change use_tofu in MODULE.bazel", m.settings.Tool, other)}
 }
 
 // GitHubWarnings say what the later steps of a job lose. The setup actions set their variable only if they install a wrapper.
