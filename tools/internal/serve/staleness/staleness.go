@@ -16,7 +16,6 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/lockfile"
-	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 const bazelLockfile = "MODULE.bazel.lock"
@@ -56,9 +55,6 @@ func Take(workspace, extension string, mirrorJSON []string, flags string) (Recor
 // that set the shell up stands in for an empty name, and for a Bazel workspace that locks nothing with these rules.
 func (r Record) Check(checkout string) error {
 	checkout = cmp.Or(checkout, r.Workspace)
-	if !fsutil.Exists(checkout) { // a removed worktree has no newer commit
-		return nil
-	}
 	var changed string
 	var locksSomething bool
 	for _, recorded := range r.Files {
@@ -76,7 +72,7 @@ func (r Record) Check(checkout string) error {
 	if !locksSomething && checkout != r.Workspace {
 		return r.Check(r.Workspace)
 	}
-	if changed == "" {
+	if changed == "" || !locksSomething { // in a removed worktree, or on a branch from before the first lock, no line could renew it
 		return nil
 	}
 	return fmt.Errorf("%w: %s differs from what with_mirror has read.\n%s", ErrStale, changed, Advice(checkout, r.Flags))

@@ -84,6 +84,9 @@ func TestNothingToCompare(t *testing.T) {
 	if err := (Record{}).Check(r.Workspace); err != nil {
 		t.Errorf("without a record: %v", err)
 	}
+	if err := r.Check(checkout(t, r.Workspace, files{bazelLockfile: "", "providers.json": "", "team/more.json": ""})); err != nil {
+		t.Errorf("on a branch that locks nothing: %v", err)
+	}
 	if err := os.RemoveAll(r.Workspace); err != nil {
 		t.Fatal(err)
 	}
