@@ -5,6 +5,7 @@
 package onpath
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -43,7 +44,8 @@ func (p Program) Install() (string, error) {
 		return "", err
 	}
 	shell := interpreter()
-	dir, err := Dir(digest.Of(p, shell, helper, digest.Stat(helper))[:16])
+	starter := cmp.Or(shell, digest.Stat(helper)) // without a script, the file may be a copy of the helper
+	dir, err := Dir(digest.Of(p, helper, starter)[:16])
 	if err != nil {
 		return "", err
 	}
