@@ -35,8 +35,8 @@ var (
 	pulledCommands  = []command{{"Second clone: plan, with no init", "run " + terraformWithMirror + "plan -no-color"}}
 	rootCommands    = []command{
 		{"Generate the BUILD files", "run //:sync"},
+		{"Plan", "run //live:tf -- plan -no-color"}, // also brings the upgrade to the ignored lock file, which a test cannot
 		{"Test the module", "test //..."},
-		{"Plan", "run //live:tf -- plan -no-color"},
 		{"Apply the saved plan", "run //live:tf -- apply -no-color"},
 	}
 )
@@ -61,7 +61,7 @@ func (s *story) withBazel(ctx context.Context) (err error) {
 	if s.mainJobOnly {
 		return nil
 	}
-	s.say("\nThat was the main job. Back in the first clone, Bazel can also test, plan and apply the module itself.")
+	s.say("\nThat was the main job. Back in the first clone, Bazel can also plan, test and apply the module itself.")
 	return s.runBazel(ctx, ws, rootCommands)
 }
 
