@@ -47,7 +47,9 @@ func (c Cache) check(ctx context.Context, dir, top string) error {
 		return err
 	}
 	found := c.copyOf(dir, unit, s, top)
-	return found.unlessCurrent(ctx, func(old stamp, fresh string) error { return found.verify(old, fresh, mayHaveDownloadHook(unit)) })
+	return found.unlessCurrent(ctx, func(old stamp, fresh string) error {
+		return found.verify(ctx, old, fresh, mayHaveDownloadHook(unit))
+	})
 }
 
 // isDownload reports whether a copy has a remote source. The version of a local one is a longer hash.
@@ -56,18 +58,18 @@ func isDownload(top string) bool {
 }
 
 // verify is for a copy that the shim has not filled.
-func (c unitCopy) verify(old stamp, fresh string, hasHook bool) error {
+func (c unitCopy) verify(ctx context.Context, old stamp, fresh string, hasHook bool) error {
 	files := refill.Fingerprint(fresh)
-	advice := "Run the command again. If Terragrunt downloads the source each time, as with a Git filter, " +
-		"write the locked commit in its ref, and let no hook write those files before init"
-	if hasHook { // it does not run again, and a plan without its files would destroy their resources
-		c.ofHook = slices.DeleteFunc(c.rules(fresh, nil).Compare(files).Extra, func(name string) bool {
-			return old.Files[name] != "" || slices.Contains(old.Own, name)
-		})
-		advice = "If the init-from-module hook has changed those files, make it a before_hook of init, or its changes stay undone. " +
-			"Then run the command again"
+	difference := c.rules(fresh, nil).Compare(files)
+	names := difference.Names()
+	if hasHook { // it does not run again, and a plan without its work could destroy resources
+		touched := c.touchedByHook(ctx, old, names)
+		if edited := without(touched, difference.Extra); len(edited) > 0 {
+			return fmt.Errorf("%w: %s.\n%s", ErrHookEdits, some(edited), hookAdvice)
+		}
+		c.ofHook = touched
+		names = without(names, touched)
 	}
-	names := c.rules(fresh, nil).Compare(files).Names()
 	if len(names) == 0 {
 		if err := c.vouchFor(files, nil); err != nil || len(c.ofHook) == 0 {
 			return err
@@ -77,14 +79,12 @@ func (c unitCopy) verify(old stamp, fresh string, hasHook bool) error {
 	if err := c.refill(old, fresh); err != nil {
 		return err
 	}
-	return fmt.Errorf("%w: %s.\n%s", ErrRefilled, some(names), advice)
+	return fmt.Errorf("%w: %s.\nRun the command again. If Terragrunt downloads the source each time, as with a Git filter, "+
+		"write the locked commit in its ref, and let no hook write those files before init", ErrRefilled, some(names))
 }
 
-// mayHaveDownloadHook reports whether a hook may run when Terragrunt downloads the source.
-func mayHaveDownloadHook(unit terragrunt.Unit) bool {
-	return slices.ContainsFunc(unit.HookCommands, func(command terragrunt.Value) bool {
-		return command.Text == "init-from-module" || command.Unknown != ""
-	}) || unit.Unread != ""
+func without(names, unwanted []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(unwanted, name) })
 }
 
 // some lists the first few names.

@@ -150,6 +150,31 @@ func TestUpgradeKeepsTheFilesOfAHook(t *testing.T) {
 	b.expect(b.copyOf("app"), registry.Files{"net/hooked.tf": resource, "net/gone.tf": ""})
 }
 
+func TestEditsOfAHookAreNeverUndone(t *testing.T) {
+	t.Parallel()
+	b := newRealBed(t, provider.Terraform)
+	files := registry.Files{"net/main.tf": gives("locked")}
+	b.lock(gitPackage, "", files)
+	b.tag("v1", files)
+	b.write("hooked.tf", resource)
+	const copyCommand = `"cp", "../hooked.tf", "."`
+	b.write("app/terragrunt.hcl", strings.Replace(hookedUnit, copyCommand, `"sh", "-c", "cp ../hooked.tf .terragrunt-cache/*/*/net/main.tf"`, 1))
+	for range 2 {
+		b.shows(b.sh(1, "cd app; terragrunt plan"), tgcache.ErrHookEdits.Error())
+	}
+	b.expect(b.copyOf("app"), registry.Files{"net/main.tf": resource})
+
+	asAdvised := strings.NewReplacer("after_hook", "before_hook", "init-from-module", "init",
+		copyCommand, `"cp", "${get_terragrunt_dir()}/../hooked.tf", "main.tf"`)
+	b.write("app/terragrunt.hcl", asAdvised.Replace(hookedUnit))
+	b.shows(b.sh(0, "cd app; terragrunt plan"), "1 to add")
+
+	b.tag("v1", registry.Files{"net/main.tf": gives("moved"), "net/new.tf": gives("added")})
+	b.write("new/terragrunt.hcl", hookedUnit)
+	b.shows(b.sh(1, "cd new; terragrunt plan"), tgcache.ErrRefilled.Error())
+	b.shows(b.sh(0, "cd new; terragrunt plan"), "<locked>", "!<added>", "1 to add")
+}
+
 func TestUnavailableSourceFailsOnlyItsUnit(t *testing.T) {
 	t.Parallel()
 	b := newRealBed(t, provider.Terraform)
