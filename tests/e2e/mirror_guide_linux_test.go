@@ -34,7 +34,11 @@ func TestMirrorGuide(t *testing.T) {
 	}
 	follow := func(p *project, step int) {
 		args := strings.Fields(commands[step])
-		got := regexp.MustCompile(`wrote /.*/`).ReplaceAllString(p.pass(args[0], args[1:]...).Stdout, "wrote /src/infrastructure/")
+		result := p.pass(args[0], args[1:]...)
+		if step == 0 && strings.Contains(result.Stderr, "DEBUG") {
+			t.Errorf("the first lock has a DEBUG line:\n%s", result.Stderr)
+		}
+		got := regexp.MustCompile(`wrote /.*/`).ReplaceAllString(result.Stdout, "wrote /src/infrastructure/")
 		if !strings.HasPrefix(got, outputs[step]) {
 			t.Errorf("bazel %s printed:\n%s\nThe guide shows:\n%s", commands[step], got, outputs[step])
 		}

@@ -86,7 +86,7 @@ text{font:12px ui-monospace,SFMono-Regular,Menlo,Consolas,"Liberation Mono",mono
 @media (prefers-reduced-motion){#sheet,#cover{animation:none}}
 </style>
 `, scrolled(len(rows)), fmt.Sprintf("%.2f", total.Seconds()), len(rows)*rowHeight, &scroll, &cover)
-	screen := fmt.Sprintf(`<svg x="%[1]d" y="%[1]d" width="%[2]d" height="%[3]d"><g id="sheet">
+	screen := fmt.Sprintf(`<svg x="%[1]d" y="%[1]d" width="%[2]d" height="%[3]d"><g id="sheet" xml:space="preserve">
 %[4]s<rect id="cover" width="%[2]d" height="%[3]d" fill="%[5]s"/>
 </g></svg>
 `, margin, screenWidth-2*margin, height, &text, background)
