@@ -180,7 +180,7 @@ func (d *directory) replace(address string, record config.Record, pkg *stage.Rem
 	}
 	d.stamps[record.Key] = current
 	if hasMoved(previous, current, result) {
-		d.changes = append(d.changes, fmt.Sprintf("%s: %s -> %s (saved plans are outdated)", address, previous.revision(), current.revision()))
+		d.changes = append(d.changes, fmt.Sprintf("%s: %s → %s (saved plans are outdated)", address, previous.revision(), current.revision()))
 	}
 	return record, nil
 }

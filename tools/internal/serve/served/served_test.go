@@ -281,7 +281,7 @@ func TestEditedCopyStaysUntilTheLockMoves(t *testing.T) {
 
 	b.write(".terraform/modules/m/user_data.sh", "rewritten by the module")
 	moveTo("1.2.0")
-	if changes := b.serve(1, "init").Changes; len(changes) != 1 || !strings.Contains(changes[0], "1.1.0 -> 1.2.0") {
+	if changes := b.serve(1, "init").Changes; len(changes) != 1 || !strings.Contains(changes[0], "1.1.0 → 1.2.0") {
 		t.Errorf("the changes are %q", changes)
 	}
 	b.wantFile("m/main.tf", "# 1.2.0")

@@ -129,7 +129,7 @@ func (c unitCopy) refill(old stamp, fresh string) error {
 		return err
 	}
 	if old.Content != "" && old.Content != c.source.pkg.Package.Content {
-		c.cache.Say("%s: source %s -> %s; saved plans are outdated", c.unit, old.Source, c.source)
+		c.cache.Say("%s: source %s → %s; saved plans are outdated", c.unit, old.Source, c.source)
 	}
 	return c.vouchFor(result.Files, nil)
 }

@@ -75,7 +75,7 @@ func wantedEntries(ctx context.Context, c command, dir directory, choices []choi
 		}
 		entries = withEntries(entries, []lockfile.Locked{entry})
 		if old := ch.facts.Present; old != "" && old != ch.Version {
-			changes = append(changes, fmt.Sprintf("%s: %s -> %s", ch.source.Short(c.Tool), old, ch.Version))
+			changes = append(changes, fmt.Sprintf("%s: %s → %s", ch.source.Short(c.Tool), old, ch.Version))
 		}
 	}
 	return entries, changes, nil

@@ -43,7 +43,7 @@ func TestCommandsFollowAPull(t *testing.T) {
 		w.pull(newer)
 		w.write("more.tf", moduletest.Call("local", "./local", ""))
 		w.write("local/main.tf", "")
-		w.wantIn(w.plans(newer, newer, 2).Stderr, "demo: 1.0.0 -> 1.1.0", "module.net: 1.0.0 -> 1.1.0")
+		w.wantIn(w.plans(newer, newer, 2).Stderr, "demo: 1.0.0 → 1.1.0", "module.net: 1.0.0 → 1.1.0")
 		w.barePasses("validate")
 
 		w.pull(older)
