@@ -69,7 +69,7 @@ def _tfmirror_impl(module_ctx):
     compiled = _compiled_helpers(_cached_tag(module_ctx.modules, host), host)
     helpers = compiled | PREBUILT | _local_binaries(module_ctx.modules, host)
     identity = {name: value for name, value in helpers[host].items() if name in ["binary", "sha256", "sources"]}
-    optional_helper_repo(name = "tfmirror_optional", platform = host, **identity)
+    optional_helper_repo(name = "tfmirror_optional", **identity)
     for platform, helper in helpers.items():
         name = "tfmirror_host" if platform == host else "tfmirror_" + platform
         if "binary" in helper:

@@ -56,18 +56,18 @@ def stamp(attr):
     """The Go build ID of a recorded helper."""
     return "tfmirror/{}/{}".format(attr.sources, attr.platform)
 
-def restore(repository_ctx, program, urls):
+def restore(repository_ctx, program):
     """Takes the recorded helper from the repository cache, a distdir or its URL. Bazel verifies the checksum.
 
     Args:
         repository_ctx: the context of the repository.
         program: the name of the file to write.
-        urls: where it is hosted; with an empty list, Bazel asks only its cache.
 
     Returns:
         Whether the file is the recorded helper.
     """
     attr = repository_ctx.attr
+    urls = [attr.url] if attr.url else []
     auth = netrc_auth(repository_ctx, urls) if urls else {}
     result = repository_ctx.download(url = urls, output = program, sha256 = attr.sha256, executable = True, allow_fail = True, auth = auth)
 

@@ -228,7 +228,7 @@ def _source_repo_impl(repository_ctx):
         _compile_uncached(repository_ctx, root, reason = _OTHER_PLATFORM.format(attr.platform))
     elif not has_sources(repository_ctx, root, attr.sources):
         _compile_uncached(repository_ctx, root, reason = _OTHER_SOURCES)
-    elif not restore(repository_ctx, program, [attr.url] if attr.url else []):
+    elif not restore(repository_ctx, program):
         _compile_for_cache(repository_ctx, root)
     repository_ctx.delete("scratch")
 

@@ -4,7 +4,6 @@ A repository that needs @tfmirror_host fails with it, as on a machine without Go
 empty unless the helper is on the machine already.
 """
 
-load(":helper_cache.bzl", "restore")
 load(":repo_metadata.bzl", "repo_metadata")
 
 visibility(["//tf/..."])
@@ -17,7 +16,7 @@ def _optional_helper_repo_impl(repository_ctx):
         if not attr.binary.repo_name:  # fetching another repository could fail
             repository_ctx.symlink(repository_ctx.workspace_root.get_child(attr.binary.package, attr.binary.name), "tfmirror")
     elif attr.sha256 and attr.sources:
-        restore(repository_ctx, "tfmirror", urls = [])
+        repository_ctx.download(url = [], output = "tfmirror", sha256 = attr.sha256, executable = True, allow_fail = True)
     elif attr.sha256 and repository_ctx.download(url = [], output = _ARCHIVE, sha256 = attr.sha256, allow_fail = True).success:
         repository_ctx.extract(_ARCHIVE)
         repository_ctx.delete(_ARCHIVE)
@@ -28,7 +27,6 @@ optional_helper_repo = repository_rule(
     implementation = _optional_helper_repo_impl,
     attrs = {
         "binary": attr.label(doc = "That of `tfmirror.local`."),
-        "platform": attr.string(mandatory = True),
         "sha256": attr.string(doc = "With `sources`, of the helper that `tfmirror.cached` records. Otherwise of a release's archive."),
         "sources": attr.string(),
     },

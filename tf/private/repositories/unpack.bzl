@@ -74,12 +74,12 @@ def _run(repository_ctx, arguments):
         fail("cannot unpack the package: {} failed: {}".format(arguments[0], result.stderr.strip()))
     return result.stdout
 
-def _extract_with_helper(repository_ctx, directory):
+def _extract_with_helper(repository_ctx, directory, program):
     """Whether the helper has unpacked the archive. It is faster than Bazel, but may be absent, and takes only ordinary archives."""
     helper = repository_ctx.path(_BESIDE_HELPER).dirname.get_child("tfmirror")
     if not helper.exists:
         return False
-    if repository_ctx.execute([helper, "extract", ARCHIVE, directory]).return_code != 0:
+    if repository_ctx.execute([helper, "extract", program, ARCHIVE, directory]).return_code != 0:
         repository_ctx.delete(directory)
     return repository_ctx.path(directory).exists
 
@@ -105,7 +105,8 @@ def unpack(repository_ctx, directory, program, exact = False):
     problem = zip_problem(tail, size)
     if problem:
         return problem
-    if windows or not _extract_with_helper(repository_ctx, directory):
+    by_helper = not windows and _extract_with_helper(repository_ctx, directory, program)
+    if not by_helper:
         repository_ctx.extract(ARCHIVE, output = directory)
     repository_ctx.delete(ARCHIVE)
     files = repository_ctx.path(directory).readdir()
@@ -116,7 +117,7 @@ def unpack(repository_ctx, directory, program, exact = False):
     ]
     if not programs:
         return 'has no file named "{}{}"'.format(program, "" if exact else "…")
-    if not windows:
+    if not windows and not by_helper:
         # Some packages have files that nobody may read, or a provider that nobody may execute.
         _run(repository_ctx, ["chmod", "-R", "u=rwX,go=rX", directory])
         _run(repository_ctx, ["chmod", "a+x"] + programs)

@@ -3,6 +3,7 @@ package fetch
 import (
 	"archive/zip"
 	"bufio"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -15,41 +16,65 @@ import (
 
 	"github.com/klauspost/compress/flate"
 
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
 // ErrUnusual says that Extract leaves an archive to Bazel.
 var ErrUnusual = errors.New("the archive is not an ordinary zip file")
 
-// Extract does what Bazel's repository_ctx.extract does, in less time. A repository must not depend on which of the two has filled it,
-// so Extract takes only archives that both read in the same way. After an error, the caller removes the directory.
-func Extract(zipPath, dir string) error {
+// Extract does what repository_ctx.extract and the chmod after it do, in less time, and returns the h1: hash of the new directory. A
+// repository must not depend on which of the two has filled it, so Extract takes only archives that both read in the same way, and
+// whose files are executable if their names begin with program. After an error, the caller removes the directory.
+func Extract(program, zipPath, dir string) (provider.Hash, error) {
 	archive, err := zip.OpenReader(zipPath)
 	if err != nil {
-		return err
+		return provider.Hash{}, err
 	}
 	defer archive.Close()
 	archive.RegisterDecompressor(zip.Deflate, func(r io.Reader) io.ReadCloser { return flate.NewReader(bufio.NewReaderSize(r, chunkSize)) })
 	for _, entry := range archive.File {
-		if !isOrdinary(entry) {
-			return fmt.Errorf("%w: it has the entry %s", ErrUnusual, printable.Quote(entry.Name, 100))
+		isProgram := strings.HasPrefix(path.Clean(entry.Name), program)
+		if !isOrdinary(entry) || isProgram && entry.Mode()&0o111 == 0 {
+			return provider.Hash{}, fmt.Errorf("%w: it has the entry %s", ErrUnusual, printable.Quote(entry.Name, 100))
 		}
 	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
+	sums, err := extractEntries(archive.File, dir)
+	if err != nil {
+		return provider.Hash{}, err
 	}
-	for _, entry := range archive.File {
-		file := filepath.Join(dir, path.Clean(entry.Name))
+	return provider.HashDirWith(fsutil.RealPath(dir), func(file string) ([]byte, error) {
+		if sums[file] == nil { // the file system takes docs/ and Docs/ for one directory
+			return nil, ErrUnusual
+		}
+		return sums[file], nil
+	})
+}
+
+// extractEntries returns the SHA-256 of each file, by its real path.
+func extractEntries(entries []*zip.File, dir string) (map[string][]byte, error) {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, err
+	}
+	root, err := os.OpenRoot(fsutil.RealPath(dir))
+	if err != nil {
+		return nil, err
+	}
+	defer root.Close()
+	sums := map[string][]byte{}
+	for _, entry := range entries {
+		name := path.Clean(entry.Name)
 		if entry.Mode().IsDir() {
-			err = os.MkdirAll(file, 0o755)
+			err = mkdirAll(root, name)
 		} else {
-			err = extractFile(entry, file)
+			sums[filepath.Join(root.Name(), name)], err = extractFile(entry, root, name)
 		}
 		if err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return nil
+	return sums, root.Chmod(".", 0o755)
 }
 
 // isOrdinary is true for a file or directory with an ASCII name and a Unix mode. Zip readers differ on other encodings and systems.
@@ -60,28 +85,29 @@ func isOrdinary(entry *zip.File) bool {
 	return hasMode && hasName && entry.Mode().Type()&^fs.ModeDir == 0
 }
 
-// extractFile relies on package zip to check the size and the CRC-32.
-func extractFile(entry *zip.File, file string) error {
-	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-		return err
+// extractFile returns the SHA-256 of the file. Package zip checks its size and CRC-32.
+func extractFile(entry *zip.File, root *os.Root, name string) ([]byte, error) {
+	if err := mkdirAll(root, path.Dir(name)); err != nil {
+		return nil, err
 	}
 	in, err := entry.Open()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer in.Close()
 	mode := fs.FileMode(0o644)
 	if entry.Mode()&0o111 != 0 {
 		mode = 0o755
 	}
-	out, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
+	out, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if err = copyAhead(out, in); err == nil {
+	sum := sha256.New()
+	if err = copyAhead(io.MultiWriter(sum, out), in); err == nil {
 		err = out.Chmod(mode) // whatever the umask is
 	}
-	return errors.Join(err, out.Close())
+	return sum.Sum(nil), errors.Join(err, out.Close())
 }
 
 const chunkSize = 1 << 20

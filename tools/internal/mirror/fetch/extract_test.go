@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"golang.org/x/mod/sumdb/dirhash"
 )
 
 func TestExtract(t *testing.T) {
@@ -17,11 +19,15 @@ func TestExtract(t *testing.T) {
 		entries = append(entries, entry{name: name, content: content})
 	}
 	dir := filepath.Join(t.TempDir(), "mirror", "package")
-	if err := Extract(writeZip(t, entries...), dir); err != nil {
+	hash, err := Extract("tool", writeZip(t, entries...), dir)
+	if err != nil {
 		t.Fatal(err)
 	}
 	if !maps.Equal(files(t, dir), want) {
 		t.Error("the files differ from the archive's")
+	}
+	if h1, err := dirhash.HashDir(dir, "", dirhash.Hash1); err != nil || hash.String() != h1 {
+		t.Errorf("got %s, want %s: %v", hash, h1, err)
 	}
 }
 
@@ -30,14 +36,15 @@ func TestExtractLeavesOtherArchivesToBazel(t *testing.T) {
 		entry entry
 		want  error
 	}{
-		"outside":   {entry{name: "../a"}, ErrUnusual},
-		"link":      {entry{name: "a", content: "b", mode: fs.ModeSymlink | 0o777}, ErrUnusual},
-		"not ASCII": {entry{name: "é"}, ErrUnusual},
-		"no mode":   {entry{name: "a", change: func(h *zip.FileHeader) { h.ExternalAttrs = 0 }}, ErrUnusual},
-		"duplicate": {entry{name: executable}, fs.ErrExist},
-		"damaged":   {entry{name: "a", content: "b", change: func(h *zip.FileHeader) { h.CRC32 = 1 }}, zip.ErrChecksum},
+		"outside":        {entry{name: "../a"}, ErrUnusual},
+		"link":           {entry{name: "a", content: "b", mode: fs.ModeSymlink | 0o777}, ErrUnusual},
+		"not ASCII":      {entry{name: "é"}, ErrUnusual},
+		"no mode":        {entry{name: "a", change: func(h *zip.FileHeader) { h.ExternalAttrs = 0 }}, ErrUnusual},
+		"not executable": {entry{name: "tool_v1", mode: 0o644}, ErrUnusual},
+		"duplicate":      {entry{name: executable}, fs.ErrExist},
+		"damaged":        {entry{name: "a", content: "b", change: func(h *zip.FileHeader) { h.CRC32 = 1 }}, zip.ErrChecksum},
 	} {
-		if err := Extract(writeZip(t, entry{name: executable}, c.entry), t.TempDir()); !errors.Is(err, c.want) {
+		if _, err := Extract("tool", writeZip(t, entry{name: executable}, c.entry), t.TempDir()); !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}
 	}

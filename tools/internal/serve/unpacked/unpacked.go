@@ -66,7 +66,7 @@ func (p Package) Hash(ctx context.Context) (provider.Hash, error) {
 		return fetch.HashUnpacked(ctx, p.PluginDir, p.Dir)
 	}
 	text, err := fsutil.Once(filepath.Join(dir, digest.Of(digest.StatDir(p.Dir), digest.Stat(p.Stamp))), func() ([]byte, error) {
-		hash, err := fetch.HashUnpacked(ctx, p.PluginDir, p.Dir)
+		hash, err := p.notedOrComputedHash(ctx)
 		return []byte(hash.String()), err
 	})
 	if err != nil {

@@ -38,7 +38,7 @@ func extracted(t *testing.T) Package {
 		"package.zip": {Data: archive.Bytes()}, fetch.ArchiveTail: {Data: archive.Bytes()}, "package.json": {Data: []byte("{}")},
 	}))
 	dir := filepath.Join(repository, "mirror/acme.dev/acme/widget/1.4.0/linux_amd64")
-	must(t, fetch.Extract(filepath.Join(repository, "package.zip"), dir))
+	must(t, Extract(binary, filepath.Join(repository, "package.zip"), dir))
 	moved := filepath.Join(t.TempDir(), "moved")
 	must(t, os.Rename(repository, moved))
 	p, err := Find(filepath.Join(moved, "package.json"), provider.Terraform)
@@ -46,14 +46,14 @@ func extracted(t *testing.T) Package {
 	return p
 }
 
-func TestPackageIsReadOnce(t *testing.T) {
+func TestExtractedPackageIsNotReadAgain(t *testing.T) {
 	p := extracted(t)
 	want, err := provider.HashDir(p.Dir)
 	must(t, err)
 	ended, cancel := context.WithCancel(t.Context())
 	cancel() // reading would fail
-	for _, ctx := range []context.Context{t.Context(), ended} {
-		if got, err := p.Hash(ctx); err != nil || got != want {
+	for range 2 {
+		if got, err := p.Hash(ended); err != nil || got != want {
 			t.Errorf("got %s, %v; want %s", got, err, want)
 		}
 	}
@@ -64,6 +64,7 @@ func TestPackageReplacedAfterExtraction(t *testing.T) {
 	file := filepath.Join(p.Dir, binary)
 	before, err := os.Stat(file)
 	must(t, err)
+	time.Sleep(50 * time.Millisecond) // for a tick of the file system's clock
 	must(t, os.WriteFile(file, []byte("another"), 0o755))
 	must(t, os.Chtimes(file, time.Time{}, before.ModTime())) // so its size, time and mode are the same
 	if _, err := p.Hash(t.Context()); !errors.Is(err, provider.ErrModified) {

@@ -1,0 +1,5 @@
+package unpacked
+
+import "errors"
+
+func identity(string) (string, error) { return "", errors.ErrUnsupported }
