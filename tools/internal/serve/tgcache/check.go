@@ -46,9 +46,8 @@ func (c Cache) check(ctx context.Context, dir, top string) error {
 	if err != nil {
 		return err
 	}
-	found := c.copyOf(dir, unit, s, top)
-	return found.unlessCurrent(ctx, func(old stamp, fresh string) error {
-		return found.verify(ctx, old, fresh, mayHaveDownloadHook(unit))
+	return c.copyOf(dir, unit, s, top).unlessCurrent(ctx, func(found unitCopy, old stamp, fresh string) error {
+		return found.verify(old, fresh, mayHaveDownloadHook(unit))
 	})
 }
 
@@ -58,12 +57,12 @@ func isDownload(top string) bool {
 }
 
 // verify is for a copy that the shim has not filled.
-func (c unitCopy) verify(ctx context.Context, old stamp, fresh string, hasHook bool) error {
+func (c unitCopy) verify(old stamp, fresh string, hasHook bool) error {
 	files := refill.Fingerprint(fresh)
 	difference := c.rules(fresh, nil).Compare(files)
 	names := difference.Names()
 	if hasHook { // it does not run again, and a plan without its work could destroy resources
-		touched := c.touchedByHook(ctx, old, names)
+		touched := c.touchedByHook(old, names)
 		if edited := without(touched, difference.Extra); len(edited) > 0 {
 			return fmt.Errorf("%w: %s.\n%s", ErrHookEdits, some(edited), hookAdvice)
 		}

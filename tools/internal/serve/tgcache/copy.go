@@ -37,6 +37,7 @@ type unitCopy struct {
 	top    string
 	source source
 	own    ownNames
+	clone  clone    // read only if the copy is not current
 	ofHook []string // configuration that an init-from-module hook may have added, or else a moved tag
 }
 
@@ -85,7 +86,7 @@ func (c unitCopy) fits(s stamp) bool {
 }
 
 // unlessCurrent calls mend with the last stamp and the unpacked package, while other commands are kept out.
-func (c unitCopy) unlessCurrent(ctx context.Context, mend func(old stamp, fresh string) error) error {
+func (c unitCopy) unlessCurrent(ctx context.Context, mend func(c unitCopy, old stamp, fresh string) error) error {
 	if s := c.readStamp(); c.isCurrent(s) && slices.Equal(s.Own, c.own.addedTo(s.Own)) {
 		return nil
 	}
@@ -110,7 +111,8 @@ func (c unitCopy) unlessCurrent(ctx context.Context, mend func(old stamp, fresh 
 	if err != nil {
 		return err
 	}
-	return mend(old, fresh)
+	c.clone = c.readClone(ctx)
+	return mend(c, old, fresh)
 }
 
 // refill replaces the package. The version file is never missing meanwhile, since a download can delete a local state.
@@ -122,8 +124,8 @@ func (c unitCopy) refill(old stamp, fresh string) error {
 	maps.DeleteFunc(deletable, func(name, _ string) bool { return c.isState(name) })
 	result, err := c.rules(fresh, old.Own).Replace(deletable, fresh, c.beside("replaced"))
 	if len(result.SetAside) > 0 {
-		c.cache.Say("%s: moved what belongs to neither the locked source nor the unit to %s: %s",
-			c.unit, result.AsideDir, some(result.SetAside))
+		c.cache.Say("%s: the copy now has the locked source %s. Moved what differed to %s: %s",
+			c.unit, c.source, result.AsideDir, some(result.SetAside))
 	}
 	if err != nil {
 		return err

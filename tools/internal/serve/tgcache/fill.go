@@ -46,7 +46,7 @@ func (c Cache) fillUnit(ctx context.Context, command Command, dir string, unit t
 	if cause := cmp.Or(c.Stale, err); cause != nil {
 		return wanted.leaveUnfilled(cause)
 	}
-	switch err = wanted.unlessCurrent(ctx, wanted.fill); {
+	switch err = wanted.unlessCurrent(ctx, unitCopy.fill); {
 	case err == nil:
 		return nil
 	case !command.IsForAll, ctx.Err() != nil:

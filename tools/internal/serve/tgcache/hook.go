@@ -1,14 +1,11 @@
 package tgcache
 
 import (
-	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"rules_tf_mirror/tools/internal/format/terragrunt"
 	"rules_tf_mirror/tools/internal/serve/refill"
-	"rules_tf_mirror/tools/internal/support/git"
 )
 
 // ErrHookEdits stops a command and leaves the copy as it is, because a refill would undo the work of a hook that runs only once.
@@ -24,21 +21,12 @@ func mayHaveDownloadHook(unit terragrunt.Unit) bool {
 }
 
 // touchedByHook returns the names that are neither as the last stamp lists them, nor as Git has checked them out.
-func (c unitCopy) touchedByHook(ctx context.Context, old stamp, names []string) []string {
-	names = without(names, old.Own)
+func (c unitCopy) touchedByHook(old stamp, names []string) []string {
+	sinceStamp := names
 	if len(names) > 0 && len(old.Files) > 0 {
-		sinceStamp := refill.Copy{Dir: c.top, IsConfiguration: func(string) bool { return true }}.Compare(old.Files)
-		names = among(names, sinceStamp.Names())
+		sinceStamp = refill.Copy{Dir: c.top, IsConfiguration: func(string) bool { return true }}.Compare(old.Files).Names()
 	}
-	if isClone := strings.HasPrefix(c.source.pkg.Source, "git::"); !isClone || len(names) == 0 { // an archive's .git is not verified
-		return names
-	}
-	clone := git.Runner{Dir: c.top, Flags: []string{"--git-dir=.git", "-c", "core.fsmonitor="}}
-	sinceClone, err := clone.Run(ctx, "ls-files", "-z", "--modified", "--others")
-	if err != nil {
-		return names
-	}
-	return among(names, strings.Split(sinceClone, "\x00"))
+	return slices.DeleteFunc(without(names, old.Own), func(name string) bool {
+		return !slices.Contains(sinceStamp, name) || c.isAsCloned(name)
+	})
 }
-
-func among(names, wanted []string) []string { return without(names, without(names, wanted)) }

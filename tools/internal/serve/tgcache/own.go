@@ -84,7 +84,7 @@ func (c unitCopy) rules(fresh string, former []string) refill.Copy {
 		return false
 	}
 	isConfiguration := func(name string) bool {
-		if _, wasOwn := slices.BinarySearch(former, name); wasOwn {
+		if _, wasOwn := slices.BinarySearch(former, name); wasOwn || c.clone[name] { // fileset() would see any file of another commit
 			return true
 		}
 		return c.isLoaded(name) && isPackaged(path.Dir(name)) // another directory may be a TF_DATA_DIR, with installed modules

@@ -175,6 +175,22 @@ func TestEditsOfAHookAreNeverUndone(t *testing.T) {
 	b.shows(b.sh(0, "cd new; terragrunt plan"), "<locked>", "!<added>", "1 to add")
 }
 
+func TestDataFilesOfAnotherCommitAreSetAside(t *testing.T) {
+	t.Parallel()
+	b := newRealBed(t, provider.Terraform)
+	const lists = `output "files" { value = fileset(path.module, "data/*") }`
+	b.lock(gitPackage, "", registry.Files{"net/main.tf": lists, "net/data/locked": ""})
+	b.tag("v1", registry.Files{"net/main.tf": lists, "net/data/locked": "", "net/data/unreviewed": "moved"})
+	b.unit("app", gitSource)
+	b.shows(b.run(0, b.terragrunt, "plan", "--working-dir=app", "--tf-path="+b.program), `"data/unreviewed"`)
+	b.write(b.copyOf("app")+"/net/key.pem", "key")
+	b.shows(b.sh(0, "cd app; terragrunt plan"), `"data/locked"`, `!"data/unreviewed"`)
+	b.expect(b.copyOf("app"), registry.Files{"net/key.pem": "key", replaced + "/net/data/unreviewed": "moved"})
+
+	b.shows(b.sh(1, "cd app; terragrunt plan --source-update"), tgcache.ErrRefilled.Error())
+	b.shows(b.sh(0, "cd app; terragrunt plan"), `"data/locked"`, `!"data/unreviewed"`)
+}
+
 func TestUnavailableSourceFailsOnlyItsUnit(t *testing.T) {
 	t.Parallel()
 	b := newRealBed(t, provider.Terraform)
