@@ -66,6 +66,11 @@ func (s *Server) mayRewrite() bool {
 	if affected := err != nil || major == 8 && minor < 8 || major == 9 && minor < 3; !affected {
 		return false
 	}
+	return s.MayHaveWritten()
+}
+
+// MayHaveWritten reports whether the lockfile may have changed since the server's last command began.
+func (s *Server) MayHaveWritten() bool {
 	started, errStarted := os.Stat(filepath.Join(s.outputBase, "lock")) // each client writes it first
 	written, errWritten := os.Stat(s.lockfile)
 	return errStarted != nil || errWritten != nil || !written.ModTime().Before(started.ModTime())

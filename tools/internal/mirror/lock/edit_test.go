@@ -193,6 +193,21 @@ func TestSignersOfTheBase(t *testing.T) {
 	}
 }
 
+func TestSignerThatABuildHasRecordedIsNamed(t *testing.T) {
+	t.Parallel()
+	w := newWorkspace(t, widget+":~> 1.0")
+	w.commit()
+	w.build()
+	afterBuild := func(o *lock.Options) { o.IsJustRecorded = true }
+	if warnings := w.run(afterBuild).Warnings; len(warnings) != 1 {
+		t.Errorf("before the commit: got %q, want one warning", warnings)
+	}
+	w.commit()
+	if warnings := w.run(afterBuild).Warnings; len(warnings) != 0 {
+		t.Errorf("after the commit: got %q", warnings)
+	}
+}
+
 // After an upgrade Bazel may drop all facts. Signers that only git's HEAD knows count, and are recorded again.
 func TestSignersOfHead(t *testing.T) {
 	t.Parallel()

@@ -19,6 +19,7 @@ import (
 type memory struct {
 	hasFacts        bool // the Bazel that wrote the lockfile knows facts
 	hasRepositories bool // the lockfile has generated repositories of the extension
+	isJustRecorded  bool // see Options
 
 	recorded  fact.Facts // of the lockfile
 	committed fact.Facts // of the base revision, else of git's HEAD
@@ -43,6 +44,7 @@ func readMemory(ctx context.Context, o Options, report *Report) (memory, error) 
 	case err != nil:
 		report.warn("the committed MODULE.bazel.lock cannot be read, so its signers are ignored: %v", err)
 	}
+	m.isJustRecorded = o.IsJustRecorded
 	m.before = m.recorded
 	if o.Base != "" {
 		m.before = m.committed

@@ -75,6 +75,10 @@ type Options struct {
 	Notice   func(text string)                        // is told what the user must still see when the step is over
 	Waiting  func(path string)                        // is told that another run has the file's lock
 	Progress func(what string, received, total int64) // is told how downloads for h1: hashes go on
+
+	// IsJustRecorded says that Bazel has changed the lockfile while it started this run. The extension names no new signer, so every
+	// one that is not committed is then reported as new.
+	IsJustRecorded bool
 }
 
 // Upgrades reports whether a provider is to get a newer version.

@@ -71,6 +71,6 @@ func hasFirstSigner(release *resolve.Release, known memory, verified fact.Facts)
 		signers, err := facts.Signer(release.Source)
 		return signers == nil && err == nil
 	}
-	isNew := lacksSigner(known.trusted) && lacksSigner(known.committed)
+	isNew := lacksSigner(known.committed) && (known.isJustRecorded || lacksSigner(known.trusted))
 	return isNew && release.Verdict.Verified.Signer != ""
 }

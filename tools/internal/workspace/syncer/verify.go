@@ -23,6 +23,7 @@ func verify(ctx context.Context, g gathered, catalog *pin.Catalog, c choice) (*l
 	}
 	o := lockOptions(g, catalog, c)
 	if server := lockfile.FindServer(g.Executable, o.Lockfile); server != nil && o.Check == lock.Write {
+		o.IsJustRecorded = server.MayHaveWritten()
 		server.ClearNotice()
 		o.BeforeEdit = func() error { return server.PrepareEdit(ctx, o.Notice) }
 	}
