@@ -16,7 +16,8 @@ import (
 type progress struct {
 	env      *environment
 	terminal bool
-	isBrief  bool // it leaves no line for a step
+	isBrief  bool     // it leaves no line for a step
+	begun    sync.Map // the names of the steps; locking passes through some twice
 
 	mu       sync.Mutex
 	step     string
@@ -44,7 +45,10 @@ func (p *progress) briefly() *progress {
 
 // begin names the step that begins, such as "locating 44 packages".
 func (p *progress) begin(step string) {
-	if p != nil && (p.terminal || !p.isBrief) {
+	if p == nil {
+		return
+	}
+	if _, isRepeated := p.begun.LoadOrStore(step, true); p.terminal || !p.isBrief && !isRepeated {
 		p.pause(step)
 	}
 }

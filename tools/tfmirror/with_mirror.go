@@ -239,8 +239,8 @@ func appendToFile(name, text string) error {
 func (env *environment) become(mirror withmirror.Mirror, command []string, environ process.Env) error {
 	program, err := mirror.LookPath(command[0])
 	if errors.Is(err, exec.ErrNotFound) || errors.Is(err, fs.ErrNotExist) {
-		return fail(codeNotFound, fmt.Errorf("%s: command not found. The command comes first, such as: %s -- terraform init",
-			command[0], withMirrorCommand))
+		return fail(codeNotFound, fmt.Errorf("%s: command not found. The command comes first, such as: %s -- %s init",
+			command[0], withMirrorCommand, mirror.Settings().Tool))
 	}
 	if err != nil {
 		return fail(codeNotExecutable, err)

@@ -83,7 +83,6 @@ func howToAdd(mirrorJSON string, entries []string) []string {
 	entries[len(entries)-1] = strings.TrimSuffix(entries[len(entries)-1], ",")
 	return slices.Concat([]string{
 		"To update " + mirrorJSON + ", run `bazel run //:providers_lock`, or sync if you use it.",
-		"That cannot see a state, a generated file or the computed source of a unit. For those, first add this to the list in " +
-			mirrorJSON + ":",
+		"If that does not find it, as when only a state or an unlocked source needs it, add this to the list in " + mirrorJSON + ":",
 	}, entries)
 }

@@ -48,8 +48,7 @@ func notes(g gathered, c choice, report *lock.Report) (lines []string) {
 		}
 	}
 	if isFirst := len(g.mirror.file.Items) == 0 && c.diff != ""; isFirst {
-		lines = append(lines, "Commit these files. Next, in a directory that you deploy, run:",
-			"    bazel run @tf_toolchains//:with_mirror -- "+firstCommand(g))
+		lines = append(lines, nextCommand(g)...)
 	}
 	return lines
 }
@@ -65,9 +64,10 @@ func providerVersions(entries []pin.Entry) map[string][]string {
 	return versions
 }
 
-func firstCommand(g gathered) string {
+func nextCommand(g gathered) []string {
+	place, program := "a directory that you deploy", string(g.Lock.Request.Tool)
 	if len(matchedUnits(g)) > 0 {
-		return "terragrunt init"
+		place, program = "the directory of a unit", "terragrunt"
 	}
-	return string(g.Lock.Request.Tool) + " init"
+	return []string{"Commit these files. Next, in " + place + ", run:", "    bazel run @tf_toolchains//:with_mirror -- " + program + " init"}
 }

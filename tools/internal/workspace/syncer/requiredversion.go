@@ -31,7 +31,7 @@ func checkRequiredVersions(g gathered, plan *pin.Plan, recorded fact.Facts) []st
 	})
 	var places, excluding, others []string
 	for _, t := range plan.Targets {
-		if !t.Gathered || !t.IsValid() || t.Label != "" && hasOthers {
+		if !t.Gathered || !t.IsValid() || hasOthers && (t.Label != "" || fitsAnyTool(t.Config, request, facts)) {
 			continue
 		}
 		for place, required := range requiredVersions(t.Config, path.Dir(g.mirror.name)) {
@@ -58,7 +58,20 @@ func checkRequiredVersions(g gathered, plan *pin.Plan, recorded fact.Facts) []st
 		constraint = config.AsToolVersion(excluding[slices.Index(places, examples[0])])
 	}
 	return []string{fmt.Sprintf("required_version excludes %s %s, so init fails: %s.\n  %s\n    ./tools/install %s --version=%s",
-		request.Tool, version, strings.Join(examples, ", "), advice, stateaddr.Quote(g.dir), stateaddr.Quote(constraint))}
+		request.Tool, version, strings.Join(examples, ", "), secondVersionAdvice+advice, stateaddr.Quote(g.dir), stateaddr.Quote(constraint))}
+}
+
+const secondVersionAdvice = "To run only these with another version, add it to other_versions of tf.download, and pass Bazel " +
+	"--@rules_tf_mirror//tf:version=VERSION.\n  "
+
+// fitsAnyTool reports whether //tf:version can select a version that a directory accepts.
+func fitsAnyTool(d *config.Directory, request *fact.Request, facts fact.Facts) bool {
+	all := slices.Collect(maps.Values(requiredVersions(d, "")))
+	return slices.ContainsFunc(request.Tools, func(tool fact.Tool) bool {
+		version := cmp.Or(selectionOf(tool, facts), tool.Version)
+		excludes := func(required config.ToolRequirement) bool { return required.Excludes(request.Tool, version) }
+		return tool.Name == string(request.Tool) && !slices.ContainsFunc(all, excludes)
+	})
 }
 
 // lockedToolVersion returns the version that with_mirror runs, or "" for tf.local.

@@ -40,11 +40,15 @@ func selectedVersion(request *fact.Request, facts fact.Facts) string {
 	if len(request.Tools) == 0 || request.Tools[0].Name != string(request.Tool) { // the default comes before other_versions
 		return ""
 	}
-	constraint, err := provider.ParseConstraint(request.Tools[0].Version)
+	return selectionOf(request.Tools[0], facts)
+}
+
+func selectionOf(tool fact.Tool, facts fact.Facts) string {
+	constraint, err := provider.ParseConstraint(tool.Version)
 	if err != nil {
 		return ""
 	}
-	if selected, ok, err := facts.SelectedTool(request.Tools[0].Name, constraint); ok && err == nil {
+	if selected, ok, err := facts.SelectedTool(tool.Name, constraint); ok && err == nil {
 		return selected.String()
 	}
 	return ""
