@@ -47,7 +47,7 @@ func (c Cache) check(ctx context.Context, dir, top string) error {
 		return err
 	}
 	return c.copyOf(dir, unit, s, top).unlessCurrent(ctx, func(found unitCopy, old stamp, fresh string) error {
-		return found.verify(old, fresh, mayHaveDownloadHook(unit))
+		return found.verify(old, fresh, unit)
 	})
 }
 
@@ -57,17 +57,16 @@ func isDownload(top string) bool {
 }
 
 // verify is for a copy that the shim has not filled.
-func (c unitCopy) verify(old stamp, fresh string, hasHook bool) error {
+func (c unitCopy) verify(old stamp, fresh string, unit terragrunt.Unit) error {
 	files := refill.Fingerprint(fresh)
 	difference := c.rules(fresh, nil).Compare(files)
 	names := difference.Names()
-	if hasHook { // it does not run again, and a plan without its work could destroy resources
-		touched := c.touchedByHook(old, names)
-		if edited := without(touched, difference.Extra); len(edited) > 0 {
-			return fmt.Errorf("%w: %s.\n%s", ErrHookEdits, some(edited), hookAdvice)
+	if mayHaveDownloadHook(unit) { // it does not run again, and a plan without its work could destroy resources
+		c.ofHook = c.touchedByHook(old, difference)
+		names = without(names, c.ofHook)
+		if edited := without(c.ofHook, difference.Extra); len(edited) > 0 {
+			return keepEdits(unit, edited, names)
 		}
-		c.ofHook = touched
-		names = without(names, touched)
 	}
 	if len(names) == 0 {
 		if err := c.vouchFor(files, nil); err != nil || len(c.ofHook) == 0 {

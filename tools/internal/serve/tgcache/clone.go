@@ -18,15 +18,20 @@ func (c unitCopy) readClone(ctx context.Context) clone {
 		return nil
 	}
 	runner := git.Runner{Dir: c.top, Flags: []string{"--git-dir=.git", "-c", "core.fsmonitor="}}
+	committed, err := runner.Run(ctx, "ls-tree", "-r", "-z", "--name-only", "HEAD")
+	if err != nil {
+		return nil
+	}
+	changed, err := runner.Run(ctx, "diff", "-z", "--name-only", "--no-renames", "HEAD", "--")
+	if err != nil {
+		return nil
+	}
 	files := clone{}
-	for _, selection := range []string{"--cached", "--modified"} {
-		names, err := runner.Run(ctx, "ls-files", "-z", selection)
-		if err != nil {
-			return nil
-		}
-		for name := range strings.SplitSeq(names, "\x00") {
-			files[name] = selection == "--cached"
-		}
+	for name := range strings.SplitSeq(committed, "\x00") {
+		files[name] = true
+	}
+	for name := range strings.SplitSeq(changed, "\x00") {
+		files[name] = false
 	}
 	return files
 }

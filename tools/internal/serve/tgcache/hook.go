@@ -2,26 +2,33 @@ package tgcache
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/terragrunt"
 	"rules_tf_mirror/tools/internal/serve/refill"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // ErrHookEdits stops a command and leaves the copy as it is, because a refill would undo the work of a hook that runs only once.
-var ErrHookEdits = errors.New("the copy differs from the locked source in files that an init-from-module hook may have changed")
+var ErrHookEdits = errors.New("the copy is not of the locked source, and refilling it could undo the edits of an init-from-module hook")
 
-const hookAdvice = "Make that hook a before_hook of init, so that the unit gets its locked source first"
-
-// mayHaveDownloadHook reports whether a hook may run when Terragrunt downloads the source.
-func mayHaveDownloadHook(unit terragrunt.Unit) bool {
-	return slices.ContainsFunc(unit.HookCommands, func(command terragrunt.Value) bool {
-		return command.Text == "init-from-module" || command.Unknown != ""
-	}) || unit.Unread != ""
+// hasDownloadHook reports whether a hook runs when Terragrunt downloads the source.
+func hasDownloadHook(unit terragrunt.Unit) bool {
+	return slices.ContainsFunc(unit.HookCommands, func(command terragrunt.Value) bool { return command.Text == "init-from-module" })
 }
 
-// touchedByHook returns the names that are neither as the last stamp lists them, nor as Git has checked them out.
-func (c unitCopy) touchedByHook(old stamp, names []string) []string {
+func mayHaveDownloadHook(unit terragrunt.Unit) bool {
+	isUnknown := func(command terragrunt.Value) bool { return command.Unknown != "" }
+	return hasDownloadHook(unit) || slices.ContainsFunc(unit.HookCommands, isUnknown) || unit.Unread != ""
+}
+
+// touchedByHook returns the differing files that are neither as the last stamp lists them, nor as Git has checked them out.
+func (c unitCopy) touchedByHook(old stamp, difference refill.Difference) []string {
+	names := difference.Names()
+	if wasKilled := old.Content == "" && fsutil.Exists(c.stampFile()); wasKilled { // that refill had found no edits
+		names = difference.Extra
+	}
 	sinceStamp := names
 	if len(names) > 0 && len(old.Files) > 0 {
 		sinceStamp = refill.Copy{Dir: c.top, IsConfiguration: func(string) bool { return true }}.Compare(old.Files).Names()
@@ -29,4 +36,18 @@ func (c unitCopy) touchedByHook(old stamp, names []string) []string {
 	return slices.DeleteFunc(without(names, old.Own), func(name string) bool {
 		return !slices.Contains(sinceStamp, name) || c.isAsCloned(name)
 	})
+}
+
+// keepEdits returns the result for a copy that cannot be refilled. outdated are its files of another revision. The command stops
+// only if there are some, and the unit has a hook that the user can change.
+func keepEdits(unit terragrunt.Unit, edited, outdated []string) error {
+	const advice = "Make that hook a before_hook of init, so that the unit gets its locked source first"
+	switch {
+	case !hasDownloadHook(unit):
+		return notLocked("an include or a hook cannot be evaluated, and may have changed the copy. It differs from the lock in " +
+			some(slices.Concat(edited, outdated)))
+	case len(outdated) == 0:
+		return notLocked(fmt.Sprintf("an init-from-module hook may have changed %s. %s", some(edited), advice))
+	}
+	return fmt.Errorf("%w: %s.\n%s", ErrHookEdits, some(edited), advice)
 }

@@ -158,7 +158,10 @@ func TestEditsOfAHookAreNeverUndone(t *testing.T) {
 	b.tag("v1", files)
 	b.write("hooked.tf", resource)
 	const copyCommand = `"cp", "../hooked.tf", "."`
-	b.write("app/terragrunt.hcl", strings.Replace(hookedUnit, copyCommand, `"sh", "-c", "cp ../hooked.tf .terragrunt-cache/*/*/net/main.tf"`, 1))
+	const editCommand = `"sh", "-c", "cp ../hooked.tf .terragrunt-cache/*/*/net/main.tf"`
+	b.write("app/terragrunt.hcl", strings.Replace(hookedUnit, copyCommand, editCommand, 1))
+	b.shows(b.sh(0, "cd app; terragrunt plan"), "1 to add", tgcache.ErrNotLocked.Error())
+	b.lock(gitPackage, "", registry.Files{"net/main.tf": gives("locked"), "net/upgrade.tf": gives("upgrade")})
 	for range 2 {
 		b.shows(b.sh(1, "cd app; terragrunt plan"), tgcache.ErrHookEdits.Error())
 	}
@@ -167,7 +170,7 @@ func TestEditsOfAHookAreNeverUndone(t *testing.T) {
 	asAdvised := strings.NewReplacer("after_hook", "before_hook", "init-from-module", "init",
 		copyCommand, `"cp", "${get_terragrunt_dir()}/../hooked.tf", "main.tf"`)
 	b.write("app/terragrunt.hcl", asAdvised.Replace(hookedUnit))
-	b.shows(b.sh(0, "cd app; terragrunt plan"), "1 to add")
+	b.shows(b.sh(0, "cd app; terragrunt plan"), "1 to add", "<upgrade>")
 
 	b.tag("v1", registry.Files{"net/main.tf": gives("moved"), "net/new.tf": gives("added")})
 	b.write("new/terragrunt.hcl", hookedUnit)
