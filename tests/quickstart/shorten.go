@@ -25,6 +25,6 @@ func shorten(output, dir string) string {
 }
 
 // notice matches the line on standard error that says which version has replaced another.
-var notice = regexp.MustCompile(`(?m)^tfmirror: .* -> .*\n`)
+var notice = regexp.MustCompile(`(?m)^tfmirror: .* → .*\n`)
 
 func notices(stderr string) string { return strings.Join(notice.FindAllString(stderr, -1), "") }

@@ -259,8 +259,8 @@ func (h *timeline) checkStop(dir string, args []string, got, want observation) {
 }
 
 var (
-	providerRefresh = regexp.MustCompile(`tfmirror: \S*/(demo|other)\b.* -> `)
-	moduleRefresh   = regexp.MustCompile(`tfmirror: module\..* -> `)
+	providerRefresh = regexp.MustCompile(`tfmirror: \S*/(demo|other)\b.* → `)
+	moduleRefresh   = regexp.MustCompile(`tfmirror: module\..* → `)
 	warningOfDemo   = regexp.MustCompile(`tfmirror: warning: .*acme/demo`)
 )
 
