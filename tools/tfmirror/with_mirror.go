@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -17,6 +18,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/staleness"
 	"rules_tf_mirror/tools/internal/serve/withmirror"
 	"rules_tf_mirror/tools/internal/serve/wrapper"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
@@ -30,6 +32,7 @@ const (
 
 type withMirrorFlags struct {
 	tool, program, env string
+	programStamp       string
 	packages           []string
 	quiet, isLocal     bool
 	fastPlans          bool
@@ -74,6 +77,7 @@ func newWithMirrorCommand(env *environment) *cobra.Command {
 	f.StringVar(&flags.env, "env", "", "print the variables instead, in this `FORMAT`: sh, or github, which also appends to $GITHUB_PATH")
 	f.StringVar(&flags.tool, "tool", "", "terraform or tofu")
 	f.StringVar(&flags.program, "program", "", "its binary")
+	f.StringVar(&flags.programStamp, "program-stamp", "", "package.json of its repository, to which --program is then relative")
 	f.BoolVar(&flags.isLocal, "local", false, "it was not downloaded for the platform of the packages")
 	f.StringArrayVar(&flags.packages, "package", nil, "package.json of a package that Bazel has unpacked; repeatable")
 	f.BoolVar(&flags.fastPlans, "fast-plans", true, "the value of //tf:fast_plans")
@@ -85,7 +89,7 @@ func newWithMirrorCommand(env *environment) *cobra.Command {
 	f.StringVar(&flags.extension, "extension", "@@rules_tf_mirror+//tf:extensions.bzl%tf_repositories", "the ID of the extension")
 	f.StringArrayVar(&flags.mirrorJSON, "mirror-json", nil, "a mirror_json of the workspace, besides that of the index; repeatable")
 	forTheTarget := []string{
-		"tool", "program", "local", "package", "fast-plans", "index", "archive", "serve-modules", "serve-units",
+		"tool", "program", "program-stamp", "local", "package", "fast-plans", "index", "archive", "serve-modules", "serve-units",
 		"build-flag", "extension", "mirror-json",
 	}
 	for _, name := range forTheTarget {
@@ -126,6 +130,9 @@ func (f withMirrorFlags) settings() (s wrapper.Settings, err error) {
 	s = wrapper.Settings{
 		Tool: provider.Tool(f.tool), Program: f.program, FastPlans: f.fastPlans, Quiet: f.quiet,
 		ServesModules: f.servesModules, ServesUnits: f.servesUnits, Workspace: os.Getenv("BUILD_WORKSPACE_DIRECTORY"),
+	}
+	if f.programStamp != "" {
+		s.Program = filepath.Join(filepath.Dir(fsutil.RealPath(f.programStamp)), f.program)
 	}
 	if f.index == "" {
 		return s, nil

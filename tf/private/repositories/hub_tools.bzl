@@ -82,7 +82,8 @@ def program_blocks(tool, versions, programs):
         name = "program/" + version_name(version)
         for platform, program in found.items():
             target = "{}/{}".format(name, platform) if platform else name
-            blocks.append(target_text("tf_program", name = target, tags = MANUAL, tool = tool, version = version, **program))
+            stamp = program["program"].replace(":program", ":package.json") if version and program["program"] else None
+            blocks.append(target_text("tf_program", name = target, stamp = stamp, tags = MANUAL, tool = tool, version = version, **program))
         if version:
             targets = {platform: ":{}/{}".format(name, platform) for platform in found}
             otherwise = no_match(tool, found.keys(), "/".join([tool, version, found.keys()[0]]))

@@ -6,7 +6,9 @@ load(":unpack.bzl", "BAD_PACKAGE", "TAIL", "unpack", "untar")
 
 visibility(["//tf/..."])
 
-_BUILD = """filegroup(
+_BUILD = """exports_files(["package.json"])
+
+filegroup(
     name = "program",
     srcs = [{}],
     visibility = ["//visibility:public"],
@@ -27,6 +29,7 @@ def _tool_repo_impl(repository_ctx):
         repository_ctx.delete(TAIL)
     if problem:
         fail(BAD_PACKAGE.format(title, problem))
+    repository_ctx.file("package.json", json.encode({"sha256": attr.sha256}) + "\n", executable = False)
     repository_ctx.file("BUILD.bazel", _BUILD.format(repr("bin/" + program)), executable = False)
     return repo_metadata(repository_ctx)
 

@@ -12,19 +12,38 @@ load(":version.bzl", "VersionInfo")
 
 visibility("public")  # loaded by generated repositories
 
+_StampInfo = provider(doc = "Leads to a downloaded program.", fields = {"file": "at the top of its repository; None for tf.local"})
+
 def _tf_program_impl(ctx):
-    return TfToolInfo(file = ctx.file.program, files = {}, name = ctx.attr.tool, problem = ctx.attr.missing, version = ctx.attr.version)
+    return [
+        TfToolInfo(file = ctx.file.program, files = {}, name = ctx.attr.tool, problem = ctx.attr.missing, version = ctx.attr.version),
+        _StampInfo(file = ctx.file.stamp),
+    ]
 
 tf_program = rule(
     implementation = _tf_program_impl,
     attrs = {
         "missing": attr.string(),
         "program": attr.label(allow_single_file = True),
+        "stamp": attr.label(allow_single_file = True),
         "tool": attr.string(),
         "version": attr.string(),
     },
     doc = "A `tf_tool` without a launcher.",
 )
+
+def _locate_program(ctx, tool):
+    """The runfile that leads to the tool, and the helper's arguments for it."""
+
+    # As a runfile, the program itself would be hashed in every fresh job.
+    stamp = ctx.attr.tool[_StampInfo].file
+    if stamp:
+        return stamp, ["--program-stamp", {"runfile": runfile(stamp)}, "--program", tool.file.path.removeprefix(stamp.dirname + "/")]
+
+    # The binary of tf.local may have any name, and a version manager's shim needs the tool's.
+    link = ctx.actions.declare_file("{}.bin/{}{}".format(ctx.label.name, tool.name, ".exe" if tool.file.extension == "exe" else ""))
+    ctx.actions.symlink(output = link, target_file = tool.file, is_executable = True)
+    return link, ["--program", {"runfile": runfile(link)}, "--local"]
 
 def _tf_with_mirror_impl(ctx):
     helper = ctx.file._helper
@@ -32,10 +51,8 @@ def _tf_with_mirror_impl(ctx):
     if tool.problem:
         return launcher(ctx, helper, {"run": {"problem": tool.problem}}, [])
 
-    # The directory goes on PATH, and the binary of tf.local may have any name.
-    program = ctx.actions.declare_file("{}.bin/{}{}".format(ctx.label.name, tool.name, ".exe" if tool.file.extension == "exe" else ""))
-    ctx.actions.symlink(output = program, target_file = tool.file, is_executable = True)
-    args = ["with-mirror", "--tool", tool.name, "--program", {"runfile": runfile(program)}] + ([] if tool.version else ["--local"])
+    program, program_args = _locate_program(ctx, tool)
+    args = ["with-mirror", "--tool", tool.name] + program_args
     mirror = ctx.attr.mirror[TfMirrorInfo]
     fast_plans = ctx.attr._fast_plans[FastPlansInfo].enabled
     args += ["--index", {"runfile": runfile(mirror.index)}, "--fast-plans={}".format(fast_plans)]
@@ -66,7 +83,7 @@ tf_with_mirror = rule(
         "other_mirror_json": attr.string_list(),
         "serve_modules": attr.bool(),
         "serve_units": attr.bool(),
-        "tool": attr.label(mandatory = True, providers = [TfToolInfo]),
+        "tool": attr.label(mandatory = True, providers = [TfToolInfo, _StampInfo]),
         "_fast_plans": FAST_PLANS,
         "_helper": HOST_HELPER,
         "_version": attr.label(default = Label("//tf:version")),
