@@ -77,8 +77,9 @@ func (c unitCopy) verify(old stamp, fresh string, unit terragrunt.Unit) error {
 	if err := c.refill(old, fresh); err != nil {
 		return err
 	}
-	return fmt.Errorf("%w: %s.\nRun the command again. If Terragrunt downloads the source each time, as with a Git filter, "+
-		"write the locked commit in its ref, and let no hook write those files before init", ErrRefilled, some(names))
+	return fmt.Errorf("%w: %s.\nRun the command again, without any flag that makes Terragrunt download the source. If it has to, "+
+		"as for a Git filter, write the locked commit in its ref, and let no hook write those files before init",
+		ErrRefilled, some(names))
 }
 
 func without(names, unwanted []string) []string {
