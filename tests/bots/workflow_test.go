@@ -52,7 +52,7 @@ func runTwice(t *testing.T, event, report string) string {
 	return strings.Join(strings.Fields(string(out)), " ")
 }
 
-// On a bot's branch, the workflow pushes everything that sync has written, nothing else, and nothing the second time.
+// On a bot's branch, the workflow pushes everything that locking or sync has written, nothing else, and nothing the second time.
 func TestWorkflowCommits(t *testing.T) {
 	t.Parallel()
 	if got := runTwice(t, "push", "test ! -e pulls; git -C origin log --all --format= --name-only"); got != generated {

@@ -7,8 +7,8 @@ import (
 	"rules_tf_mirror/tests/workspace"
 )
 
-// The commands of docs/start/daily-use.md take two clones through upgrades, a pull, a rename and a conflict. The page's .envrc has a test
-// in tools/tfmirror.
+// The commands of the Everyday pages take two clones through upgrades, a pull, a rename and a conflict. The manual's .envrc has a test in
+// tools/tfmirror.
 func TestDailyUse(t *testing.T) {
 	t.Parallel()
 	requireFacts(t)
@@ -26,7 +26,7 @@ func TestDailyUse(t *testing.T) {
 
 	theirs := mine.newJob("colleague")
 	theirs.ws.RepositoryCache = mine.ws.RepositoryCache
-	theirs.paste(".", dailyCommands(t, "Set up a shell")+dailyCommands(t, "Use a worktree"))
+	theirs.paste(".", dailyCommands(t, "start/daily-use.md", "Set up a shell")+dailyCommands(t, "start/daily-use.md", "Use a worktree"))
 	theirs.wantInstalled("../hotfix/live/dev", "1.1.0")
 
 	checkStagedUpgrade(mine, theirs)
@@ -34,10 +34,10 @@ func TestDailyUse(t *testing.T) {
 	mine.shutdown()
 	checkAddAndRemove(theirs)
 
-	theirs.paste(".", dailyCommands(t, "Upgrade everything"))
+	theirs.paste(".", dailyCommands(t, "guides/upgrades.md", "Upgrade everything"))
 	theirs.wantPlanWith("live/dev", "1.4.0")
 	theirs.reg.Reset()
-	theirs.paste(".", dailyCommands(t, "Free disk space"))
+	theirs.paste(".", dailyCommands(t, "start/daily-use.md", "Free disk space"))
 	theirs.wantPlanWith("live/dev", "1.4.0")
 	theirs.wantSilence()
 }
@@ -45,11 +45,11 @@ func TestDailyUse(t *testing.T) {
 // checkStagedUpgrade takes dev to 1.2.0, and then prod, although 1.3.0 has been released by then.
 func checkStagedUpgrade(mine, theirs *project) {
 	t := mine.t
-	upgradeDev, upgradeProd, _ := strings.Cut(dailyCommands(t, "Upgrade one directory"), "\n")
+	upgradeDev, upgradeProd, _ := strings.Cut(dailyCommands(t, "guides/upgrades.md", "Upgrade dev first"), "\n")
 	mine.publishDemo("1.2.0")
 	mine.paste(".", upgradeDev)
 	mine.must(mine.ws.Commit(t.Context()))
-	theirs.paste(".", dailyCommands(t, "Pull or switch branches"))
+	theirs.paste(".", dailyCommands(t, "start/daily-use.md", "Pull or switch branches"))
 	theirs.wantInstalled("live/dev", "1.2.0")
 	theirs.paste("live/prod", lockedTerraform+"init -upgrade")
 	theirs.wantInstalled("live/prod", "1.1.0")
@@ -72,9 +72,9 @@ func checkConflictingUpgrades(mine, theirs *project) {
 	if out := theirs.paste(".", "! git pull --no-rebase"); !strings.Contains(theirs.lockfile(), "<<<<<<<") {
 		t.Fatalf("want a conflict in MODULE.bazel.lock:\n%s", out)
 	}
-	theirs.paste(".", dailyCommands(t, "Resolve a conflict"))
+	theirs.paste(".", dailyCommands(t, "guides/conflicts.md", "Keep one side, and lock"))
 	theirs.wantPlanWith("live/dev", "1.4.0")
-	theirs.paste(".", dailyCommands(t, "Rename a directory"))
+	theirs.paste(".", dailyCommands(t, "start/daily-use.md", "Rename a directory"))
 	theirs.wantPlanWith("live/production", "1.3.0")
 	theirs.lock(0, nil, "--upgrade=acme/demo:1.2.0", "--root=//live/dev/...")
 	theirs.wantPlanWith("live/dev", "1.2.0")
@@ -84,7 +84,7 @@ func checkAddAndRemove(p *project) {
 	const widget = acmeHost + "/acme/widget"
 	before := p.read("live/dev/main.tf")
 	p.replace("live/dev/main.tf", "required_providers {", "required_providers {\n    widget = { source = \""+widget+"\" }")
-	p.paste(".", dailyCommands(p.t, "Add a provider or module"))
+	p.paste(".", dailyCommands(p.t, "guides/dependencies.md", "Add a provider or module"))
 	if lock := p.read("live/dev/.terraform.lock.hcl"); !strings.Contains(lock, widget) {
 		p.t.Errorf("the new provider is not installed:\n%s", lock)
 	}
@@ -93,7 +93,7 @@ func checkAddAndRemove(p *project) {
 	if !strings.Contains(p.lockfile(), widget+"/1.4.0") {
 		p.t.Error("the removed provider is gone before --prune")
 	}
-	p.paste(".", dailyCommands(p.t, "Remove a provider"))
+	p.paste(".", dailyCommands(p.t, "guides/dependencies.md", "Remove a provider"))
 	if strings.Contains(p.lockfile(), widget+"/1.4.0") {
 		p.t.Error("the removed provider is locked after --prune")
 	}
@@ -101,12 +101,17 @@ func checkAddAndRemove(p *project) {
 
 const lockedTerraform = "bazel run @tf_toolchains//:with_mirror -- terraform "
 
-// dailyCommands returns the first block under a heading of the page, with the fixture's provider in place of aws.
-func dailyCommands(t *testing.T, heading string) string {
+// dailyCommands returns the first block under a heading of a page, with the fixture's provider in place of aws.
+func dailyCommands(t *testing.T, page, heading string) string {
 	t.Helper()
-	page := string(readFile(t, moduleDir, "docs", "start", "daily-use.md"))
-	block := snippets(t, page, "(?s)## "+heading+"\n.*?```sh\n(.*?)```")[0]
+	block := blockUnder(t, page, heading, "sh")
 	return strings.NewReplacer("hashicorp/aws", "acme/demo", "6.46.0", "1.2.0").Replace(block)
+}
+
+// blockUnder returns the first block in a language after a heading of a page in docs.
+func blockUnder(t *testing.T, page, heading, language string) string {
+	t.Helper()
+	return snippets(t, string(readFile(t, moduleDir, "docs", page)), "(?s)## "+heading+"\n.*?```"+language+"\n(.*?)```")[0]
 }
 
 func (p *project) publishDemo(version string) {

@@ -18,8 +18,8 @@ import (
 	"rules_tf_mirror/tests/workspace"
 )
 
-// docs/start/lock-providers.md, followed literally, gives plain terraform its providers in a job without Go and without a request. The page
-// and the README show what the commands print.
+// docs/start/lock-providers.md and the workflow of docs/guides/ci.md, followed literally, give plain terraform its providers in a job
+// without Go and without a request. The first guide and the README show what the commands print.
 func TestMirrorGuide(t *testing.T) {
 	t.Parallel()
 	requireFacts(t)
@@ -31,6 +31,9 @@ func TestMirrorGuide(t *testing.T) {
 		if !strings.Contains(readme, text) {
 			t.Errorf("the README lacks this text of the guide:\n%s", text)
 		}
+	}
+	if shown := snippets(t, readme, "(?s)```text\n(.*?)```")[0]; !strings.HasPrefix(outputs[0], shown) {
+		t.Errorf("the README shows another first lock than the guide:\n%s", shown)
 	}
 	follow := func(p *project, step int) {
 		args := strings.Fields(commands[step])
@@ -52,7 +55,7 @@ func TestMirrorGuide(t *testing.T) {
 	if strings.Contains(p.lockfile(), bazelregistry.KotlinExtension) {
 		t.Error("the lock target has loaded the toolchain of another language")
 	}
-	steps := p.workflowSteps(snippets(t, guide, "(?s)```yaml\n(.*?)```")[0])
+	steps := p.workflowSteps(blockUnder(t, "guides/ci.md", "Add the workflow", "yaml"))
 	upgrade := checkUpgradeJob(p, modules, steps)
 
 	job := p.newJob("job")
@@ -84,8 +87,7 @@ func TestMirrorGuide(t *testing.T) {
 
 // checkMatrix runs the steps that the CI guide adds to the workflow.
 func checkMatrix(job *project) {
-	page := string(readFile(job.t, moduleDir, "docs", "guides", "ci.md"))
-	added := snippets(job.t, page, "(?s)## Plan one directory in each job.*?```yaml\n(.*?)```")[0]
+	added := blockUnder(job.t, "guides/ci.md", "Plan one directory in each job", "yaml")
 	fill, plan, _ := strings.Cut(added, "  plan:\n")
 	steps := slices.Concat(job.workflowSteps("jobs:\n  validate:\n    steps:\n"+fill), job.workflowSteps("jobs:\n  plan:\n"+plan))
 	job.must(os.RemoveAll(job.ws.Path("live/.terraform")))

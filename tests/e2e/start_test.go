@@ -11,7 +11,7 @@ import (
 	"rules_tf_mirror/tests/testtools"
 )
 
-// docs/start/adopt.md and docs/guides/ci.md, followed literally, take a Terraform repository to a passing CI job.
+// docs/start/adopt.md and docs/guides/testing-in-ci.md, followed literally, take a Terraform repository to a passing CI job.
 func TestStart(t *testing.T) {
 	if runtime.GOOS != "linux" { // in place of TestInstall
 		testtools.KeepInShortRun(t)
@@ -56,7 +56,7 @@ func TestStart(t *testing.T) {
 		m.pass("build", "//:providers_lock")
 	}
 	m.run(commit + " && git clean --quiet --force -dx")
-	workflow := snippets(t, string(readFile(t, moduleDir, "docs", "guides", "ci.md")), "(?s)```yaml\n(.*?)```")[0]
+	workflow := string(readFile(t, moduleDir, "e2e", "example", ".github", "workflows", "test.yaml"))
 	output := bazel(snippets(t, strings.ReplaceAll(workflow, "$mode", "off"), `(?m)^ +(?:- run: )?bazel (.*)`))
 	if got := len(testResult.FindAllString(output, -1)); got != 4 {
 		t.Errorf("CI ran %d tests, want fmt and validate of both modules:\n%s", got, output)

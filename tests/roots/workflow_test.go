@@ -40,7 +40,6 @@ func TestWorkflowSyntax(t *testing.T) {
 		t.Errorf("%v\n%s", err, out)
 	}
 	m := monorepo{TB: t}
-	m.shows("docs/guides/ci.md", m.readSource(testWorkflow))
 	if lines := strings.Count(m.readSource(deployWorkflow), "\n"); lines > 80 {
 		t.Errorf("deploy.yaml has %d lines. Move logic into `roots ci`, where users need not maintain it", lines)
 	}

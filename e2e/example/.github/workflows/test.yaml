@@ -19,7 +19,7 @@ jobs:
         with: { go-version-file: .rules_tf_mirror/.go-version, cache: false }
       - run: sudo sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0 # lets Bazel sandbox the tests on Ubuntu 24.04
       - run: echo "common --repository_cache=$HOME/.cache/bazel-downloads" >> ~/.bazelrc
-      - run: | # only in a pull request that leaves main's lockfile alone may that file take effect before the check
+      - run: | # ignore the lockfile until it is verified, unless it equals main's
           mode=off
           case $GITHUB_EVENT_NAME in pull_request | merge_group)
             [ -f MODULE.bazel.lock ] && [ ! -L MODULE.bazel.lock ] &&
