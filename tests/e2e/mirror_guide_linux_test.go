@@ -48,6 +48,7 @@ func TestMirrorGuide(t *testing.T) {
 	}
 
 	p := newMirrorOnlyProject(t)
+	checkShownFiles(p, readme)
 	modules := p.serveBazelModules()
 	follow(p, 0)
 	checkRecordCommand(p)
@@ -73,6 +74,7 @@ func TestMirrorGuide(t *testing.T) {
 	if plan := job.paste(".", snippets(t, guide, "(?s)```sh\n(.*?)```")[0]); !strings.Contains(plan, "1 to add") {
 		t.Errorf("want a plan with 1 to add:\n%s", plan)
 	}
+	checkHooks(job)
 	checkAtlantis(job)
 	checkMatrix(job)
 	if requests := modules.Requests(); len(requests) > 0 {
@@ -185,8 +187,17 @@ dependency "db" {
 inputs = { name = dependency.db.outputs.name }
 `
 
-// newGuideProject is a repository after tools/install, whose registry has the real terraform.
+// newGuideProject is a repository after tools/install.
 func newGuideProject(t *testing.T) *project {
+	p := newGuideRepository(t)
+	_, err := p.ws.Install(t.Context(), moduleDir, "--version=1.15.5")
+	p.must(err)
+	p.trustFixtureTerraform()
+	return p
+}
+
+// newGuideRepository is an empty repository, whose registry has the real terraform.
+func newGuideRepository(t *testing.T) *project {
 	p := bareProject(t, testtools.RequireBazel(t), t.TempDir())
 	p.reg = registry.Start(t)
 	p.must(p.ws.Connect(p.reg))
@@ -194,12 +205,13 @@ func newGuideProject(t *testing.T) *project {
 	p.must(workspace.ServeDemo(p.reg.Host(terraformHost), defaultPlatforms))
 	p.reg.Host(acmeHost).Provider("acme/widget").Version("1.4.0", defaultPlatforms)
 	p.reg.Tool("terraform").Version("1.15.5", defaultPlatforms).Program(hostPlatform(), testtools.Terraform(t))
-
-	_, err := p.ws.Install(t.Context(), moduleDir, "--version=1.15.5")
-	p.must(err)
-	p.write("acme.asc", p.reg.DefaultKey().Armored()) // the fixture registry cannot sign as HashiCorp
-	p.must(p.ws.Append("MODULE.bazel", "tf.download(tool_key = \"//:acme.asc\")\n"))
 	return p
+}
+
+// trustFixtureTerraform is needed because the fixture registry cannot sign as HashiCorp.
+func (p *project) trustFixtureTerraform() {
+	p.write("acme.asc", p.reg.DefaultKey().Armored())
+	p.must(p.ws.Append("MODULE.bazel", "tf.download(tool_key = \"//:acme.asc\")\n"))
 }
 
 // newMirrorOnlyProject has two root modules, and no BUILD file for them.

@@ -1,0 +1,104 @@
+package e2e
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/workspace"
+)
+
+// The files that docs/start/install.md gives for git_override run the main job. A new checkout applies the locked module without a
+// request, although a newer version has been released. So does a copy that is vendored as docs/guides/air-gap.md says.
+func TestGitOverrideGuide(t *testing.T) {
+	t.Parallel()
+	requireFacts(t)
+	p := newGuideRepository(t)
+	p.installWithGitOverride()
+	p.trustFixtureTerraform()
+	publishLabel := func(version string) {
+		files := registry.Files{"main.tf": `output "text" { value = "label ` + version + `" }`}
+		p.reg.Host(terraformHost).Module("acme/label/demo").Version(version, "").Archive(files.TarGz(), 0)
+	}
+	publishLabel("1.0.0")
+	p.write("live/main.tf", required("~> 1.0")+callOf("label", "acme/label/demo", "~> 1.0")+
+		"resource \"demo_pet\" \"pet\" { prefix = module.label.text }\n")
+	p.must(p.ws.Commit(t.Context()))
+	p.must(p.ws.MarkBase(t.Context()))
+
+	p.lock(0, nil)
+	p.paste("live", lockedTerraform+"init")
+	p.pass("run", "--lockfile_mode=off", "//:providers_lock", "--", "--check", "--base", workspace.BaseRef)
+	p.must(p.ws.Commit(t.Context()))
+	p.shutdown()
+
+	publishLabel("1.1.0")
+	p.setDown(true)
+	p.reg.Reset()
+	job := p.newJob("job")
+	job.must(job.ws.Restore(p.ws))
+	job.wantLockedLabel()
+	if changed := job.paste(".", "git status --porcelain"); changed != "" {
+		t.Errorf("the job has changed files, or written some that Git does not ignore:\n%s", changed)
+	}
+
+	job.paste(".", blockUnder(t, "guides/air-gap.md", "Carry the downloads in", "sh"))
+	job.shutdown()
+	isolated := p.newJob("isolated")
+	run(t, job.ws.Dir, nil, "cp", "-a", "vendor", ".bazelrc", isolated.ws.Dir)
+	isolated.setEnv("PATH=" + pathWithoutGo(t))
+	p.must(os.RemoveAll(p.rulesRemote()))
+	isolated.wantLockedLabel()
+	p.wantSilence()
+}
+
+func (p *project) rulesRemote() string { return filepath.Join(p.scratch, "rules") }
+
+// installWithGitOverride writes the files of the page, except .bazelversion: the test chooses the Bazel.
+func (p *project) installWithGitOverride() {
+	t := p.t
+	commitCheckout(t, p.rulesRemote())
+	commit := strings.TrimSpace(run(t, p.rulesRemote(), nil, "git", "rev-parse", "HEAD"))
+	placeholders := strings.NewReplacer("RULES_URL", "file://"+p.rulesRemote(), "RULES_COMMIT", commit)
+	page := string(readFile(t, moduleDir, "docs", "start", "install.md"))
+	for _, name := range []string{"MODULE.bazel", "BUILD.bazel", ".gitignore"} {
+		p.write(name, placeholders.Replace(snippets(t, page, "(?s)\n# "+name+"\n(.*?)```")[0]))
+	}
+}
+
+func (p *project) wantLockedLabel() {
+	p.t.Helper()
+	out := p.paste("live", lockedTerraform+"init\n"+lockedTerraform+"apply -auto-approve")
+	if !strings.Contains(out, `"label 1.0.0"`) || !strings.Contains(out, "1 added") {
+		p.t.Errorf("want one resource, with the label of the locked module:\n%s", out)
+	}
+}
+
+// checkShownFiles compares the README's MODULE.bazel and BUILD.bazel with the installer's, and with those for git_override.
+func checkShownFiles(installed *project, readme string) {
+	t := installed.t
+	page := string(readFile(t, moduleDir, "docs", "start", "install.md"))
+	for _, block := range snippets(t, readme, "(?s)```starlark\n# (.*?)```") {
+		name, shown, _ := strings.Cut(block, "\n")
+		if written := installed.read(name); !strings.Contains(written, shown) {
+			t.Errorf("the README shows:\n%s\nThe installer's %s is:\n%s", shown, name, written)
+		}
+		if !strings.Contains(page, shown) {
+			t.Errorf("install.md lacks these lines of the README:\n%s", shown)
+		}
+	}
+}
+
+// checkHooks runs the commands of the pre-commit hooks in a workspace without generated BUILD files. A hook fails if it changes a file.
+func checkHooks(p *project) {
+	hooks := snippets(p.t, blockUnder(p.t, "start/daily-use.md", "Check before each commit", "yaml"), `entry: (.*)`)
+	format, check := hooks[0], hooks[1]
+	p.paste(".", format+" other/main.tf\n"+check+"\ngit diff --exit-code")
+	p.write("forgotten/main.tf", required("~> 1.0"))
+	if out := p.paste(".", check+" >&2 || echo $?"); out != "1\n" {
+		p.t.Errorf("a forgotten lock has the exit code %q, want 1", out)
+	}
+	p.must(os.RemoveAll(p.ws.Path("forgotten")))
+}
