@@ -9,7 +9,12 @@
         module = ":live",
     )
 
-    tf_providers_lock(name = "providers_lock")  # in the top-level BUILD file
+    # In the top-level BUILD file:
+    tf_providers_lock(
+        name = "providers_lock",
+        mirror_json = "providers.json",
+        requirements = ["..."],
+    )
 """
 
 load("//tf/private/rules:archive_macro.bzl", _tf_module_archive = "tf_module_archive")

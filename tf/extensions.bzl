@@ -2,18 +2,17 @@
 
     tf = use_extension("@rules_tf_mirror//tf:extensions.bzl", "tf_repositories")
     tf.download(
-        version = "1.9.5",
-        mirror = [
-            "hashicorp/random:~> 3.1.0",
-            "registry.acme.dev/acme/widget:1.4.0",
-        ],
+        mirror_json = "//:providers.json",
+        serve_modules = True,
+        serve_units = True,
+        version = "1.15.5",
     )
     use_repo(tf, "tf_toolchains")
     register_toolchains("@tf_toolchains//:all")
 
-The first build selects a version for each entry, verifies its signature, and records the result in MODULE.bazel.lock.
-Commit that file. Later builds query no registry, and Bazel downloads each package on demand. After you change an entry,
-the next build updates that file.
+`bazel run //:providers_lock` lists what your Terraform files require in providers.json. It selects a version for each entry, verifies
+its signature, and records the result in MODULE.bazel.lock. Commit both files. Builds then query no registry, and Bazel downloads each
+package on demand. If you change an entry by hand, the next build updates MODULE.bazel.lock.
 
 Targets of the hub repository `@tf_toolchains`:
 
