@@ -2,6 +2,10 @@ package bench
 
 import (
 	"flag"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
 	"testing"
 )
 
@@ -22,6 +26,7 @@ const planUnits = "terragrunt run --all --non-interactive --dependency-fetch-out
 //
 //	unshare -rn go test ./tests/bench -run '^$' -bench WithMirror/terragrunt/committed -benchtime 1x -timeout 1h
 func BenchmarkWithMirror(b *testing.B) {
+	reportSHAInstructions(b)
 	r := newTerragruntRepository(b, *unitCount)
 	for _, c := range []struct {
 		name, dir, command string
@@ -39,6 +44,16 @@ func BenchmarkWithMirror(b *testing.B) {
 		})
 	}
 	b.Run("small", func(b *testing.B) { r.in(b).compareSmall() })
+}
+
+// reportSHAInstructions prints a configuration line for the chart. Plain Terraform mostly hashes, so the speedups depend on it.
+func reportSHAInstructions(b *testing.B) {
+	info, err := os.ReadFile("/proc/cpuinfo")
+	if err != nil {
+		b.Fatal(err)
+	}
+	flags := strings.Fields(string(info))
+	fmt.Println("sha-instructions:", slices.Contains(flags, "sha_ni") || slices.Contains(flags, "sha2")) // amd64 and arm64
 }
 
 func (c *comparison) compare(t task) {

@@ -21,6 +21,7 @@ var comparisons = []struct{ title, benchmark, plain, ours string }{
 // results is the output of `go test -bench`.
 type results struct {
 	processor string
+	lacksSHA  bool // the processor has no SHA instructions
 	values    map[metric]float64
 }
 
@@ -35,6 +36,9 @@ func readResults(input io.Reader) (results, error) {
 	for scanner.Scan() {
 		if name, found := strings.CutPrefix(scanner.Text(), "cpu: "); found {
 			r.processor = strings.TrimSpace(name)
+		}
+		if scanner.Text() == "sha-instructions: false" {
+			r.lacksSHA = true
 		}
 		match := resultLine.FindStringSubmatch(scanner.Text())
 		if match == nil {
@@ -60,6 +64,8 @@ const (
 	pairHeight = 50
 	barsTop    = 72
 )
+
+const shaCaveat = "This processor has no SHA instructions. Most recent processors have them, and gain much less."
 
 // drawChart gives all bars one scale, which starts at zero.
 func drawChart(r results) (string, error) {
@@ -93,7 +99,12 @@ func drawChart(r results) (string, error) {
 		bar(barsLeft, top, int(longestBar*plain/longest), muted, fmt.Sprintf("%.1f s", plain))
 		bar(barsLeft, top+barHeight+2, int(longestBar*ours/longest), accent, fmt.Sprintf("%.1f s, %s", ours, verdict(plain, ours)))
 	}
-	return frame(chartWidth, barsTop+len(comparisons)*pairHeight, svg.String()), nil
+	height := barsTop + len(comparisons)*pairHeight
+	if r.lacksSHA {
+		text(margin, height+10, foreground, shaCaveat)
+		height += 26
+	}
+	return frame(chartWidth, height, svg.String()), nil
 }
 
 func verdict(plain, ours float64) string {

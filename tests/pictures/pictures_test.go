@@ -39,9 +39,22 @@ func TestRecordingKeepsItsText(t *testing.T) {
 	}
 }
 
+// The output of BenchmarkWithMirror, in two parts.
+const (
+	units = "cpu: A & B\nBenchmarkWithMirror/terragrunt/none-2 \t 1\t 22 fresh-s\t 44 plain-fresh-s\t 40 plain-s\t 8.0 warm-s\n"
+	root  = "BenchmarkWithMirror/root/none \t 1\t 11 fresh-s\t 6 plain-fresh-s\t 4 plain-s\t 2 warm-s\nPASS\n"
+)
+
+func TestChartNamesMissingSHAInstructions(t *testing.T) {
+	for line, want := range map[string]bool{"sha-instructions: false\n": true, "sha-instructions: true\n": false} {
+		chart, err := draw("chart", strings.NewReader(line+units+root))
+		if got := strings.Contains(chart, shaCaveat); err != nil || got != want {
+			t.Errorf("after %q, the chart has the caveat: %t, %v; want %t", line, got, err, want)
+		}
+	}
+}
+
 func TestBarsHaveOneScale(t *testing.T) {
-	const units = "cpu: A & B\nBenchmarkWithMirror/terragrunt/none-2 \t 1\t 22 fresh-s\t 44 plain-fresh-s\t 40 plain-s\t 8.0 warm-s\n"
-	const root = "BenchmarkWithMirror/root/none \t 1\t 11 fresh-s\t 6 plain-fresh-s\t 4 plain-s\t 2 warm-s\nPASS\n"
 	if _, err := draw("chart", strings.NewReader(units)); err == nil {
 		t.Error("drew a chart although a benchmark is missing")
 	}
