@@ -1,5 +1,5 @@
-// Package demo has the scene of the quickstart: a small Terraform repository, a registry with its provider, and a CI job that can
-// reach nothing.
+// Package demo has the scene of the quickstart: a small Terraform repository, a registry with its provider and module, and a CI job
+// that can reach nothing.
 package demo
 
 import (
@@ -38,13 +38,20 @@ output "pet" {
 }
 `
 
+// moduleCall is live/label.tf. Only the demo with Bazel has that file, because with_mirror serves the module.
+const moduleCall = `module "label" {
+  source  = "acme/label/demo"
+  version = "~> 3.0"
+}
+`
+
 var platforms = registry.Platforms("darwin_amd64", "darwin_arm64", "linux_amd64", "linux_arm64", "windows_amd64")
 
 // Demo is a running demo.
 type Demo struct {
 	Dir        string                  // has everything that the demo writes
 	Repository string                  // the Terraform repository, in Dir
-	Registry   *registry.Registry      // serves acme/demo
+	Registry   *registry.Registry      // serves the provider acme/demo and the module acme/label/demo
 	Modules    *bazelregistry.Registry // nil, unless NewWorkspace has found that Bazel needs stand-ins for its own modules
 }
 
@@ -71,6 +78,12 @@ func (d *Demo) Publish(version string) error {
 	return workspace.PublishDemo(d.Registry.Host(RegistryHost), platforms, version)
 }
 
+// PublishModule adds a release of acme/label/demo to the registry. Its main.tf contains its version.
+func (d *Demo) PublishModule(version string) {
+	files := registry.Files{"main.tf": fmt.Sprintf("output \"release\" {\n  value = %q\n}\n", version)}
+	d.Registry.Host(RegistryHost).Module("acme/label/demo").Version(version, "").Archive(files.TarGz(), 0)
+}
+
 // Close stops the registries.
 func (d *Demo) Close() {
 	d.Registry.Close()
@@ -79,8 +92,8 @@ func (d *Demo) Close() {
 	}
 }
 
-// NewWorkspace commits the repository as the base of a pull request, and returns how Bazel is called in it. The rules are not
-// installed yet.
+// NewWorkspace adds a remote module to the repository, commits that as the base of a pull request, and returns how Bazel is called in it.
+// The rules are not installed yet.
 func (d *Demo) NewWorkspace(ctx context.Context, bazel string) (*workspace.Workspace, error) {
 	ws := &workspace.Workspace{
 		Bazel: bazel, Dir: d.Repository, Env: os.Environ(), Startup: workspace.ShortLivedJVM(),
@@ -104,6 +117,10 @@ func (d *Demo) NewWorkspace(ctx context.Context, bazel string) (*workspace.Works
 		if err := ws.UseModules(d.Modules); err != nil {
 			return nil, err
 		}
+	}
+	d.PublishModule("3.0.0")
+	if err := ws.Write("live/label.tf", moduleCall); err != nil {
+		return nil, err
 	}
 	if err := ws.Commit(ctx); err != nil {
 		return nil, err

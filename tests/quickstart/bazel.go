@@ -22,8 +22,8 @@ const terraformWithMirror = "@tf_toolchains//:with_mirror -- terraform -chdir=li
 
 var (
 	lockCommands = []command{
-		{"Select, verify and lock the provider", "run //:providers_lock"},
-		{"Initialize with the locked provider", "run " + terraformWithMirror + "init -no-color"},
+		{"Select, verify and lock the provider and the module", "run //:providers_lock"},
+		{"Initialize with the locked provider and module", "run " + terraformWithMirror + "init -no-color"},
 		{"Verify the change to the lockfile, as CI does for a pull request",
 			"run --lockfile_mode=off //:providers_lock -- --check --base " + workspace.BaseRef},
 	}
@@ -85,6 +85,7 @@ func (s *story) install(ctx context.Context) (*workspace.Workspace, error) {
 	if s.verbose {
 		ws.Log = os.Stderr
 	}
+	s.say("live/label.tf calls the remote module acme/label/demo ~> 3.0, which Terraform itself cannot lock.")
 	s.say("The commands run with Bazel %s. Their output is shortened, unless you pass -v.", release)
 	if s.demo.Modules != nil {
 		s.say("%s.", bazelregistry.StandInNotice)
@@ -117,13 +118,14 @@ func (s *story) secondClone(ctx context.Context, ws *workspace.Workspace) error 
 	return s.upgradeAndPull(ctx, ws, job)
 }
 
-// upgradeAndPull fails unless a plan in the second clone takes the version that the first has locked.
+// upgradeAndPull fails unless a plan in the second clone takes the versions that the first has locked.
 func (s *story) upgradeAndPull(ctx context.Context, first, second *workspace.Workspace) error {
-	const release = "1.2.0"
+	const release, moduleRelease = "1.2.0", "3.1.0"
 	if err := s.demo.Publish(release); err != nil {
 		return err
 	}
-	s.say("\nTwo clones use the locked provider acme/demo 1.1.0. Its registry is up, and now offers %s.", release)
+	s.demo.PublishModule(moduleRelease)
+	s.say("\nThe registry is up, and now offers the provider acme/demo %s and the module acme/label/demo %s.", release, moduleRelease)
 	if err := s.runBazel(ctx, first, upgradeCommands); err != nil {
 		return err
 	}
@@ -142,6 +144,13 @@ func (s *story) upgradeAndPull(ctx context.Context, first, second *workspace.Wor
 	}
 	if _, err := os.Stat(second.Path("live/.terraform/providers/" + demo.RegistryHost + "/acme/demo/" + release)); err != nil {
 		return fmt.Errorf("the upgrade has not reached the second clone: %w", err)
+	}
+	module, err := os.ReadFile(second.Path("live/.terraform/modules/label/main.tf"))
+	if err != nil {
+		return err
+	}
+	if !strings.Contains(string(module), moduleRelease) {
+		return fmt.Errorf("version %s of the module has not reached the second clone", moduleRelease)
 	}
 	return nil
 }

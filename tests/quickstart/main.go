@@ -1,6 +1,6 @@
-// Command quickstart shows the main job: it installs the rules, locks and checks a provider, and then plans in a CI job that has only
-// the repository cache. An upgrade reaches that clone by a pull. Tests and a root module follow. An embedded registry serves a small
-// provider, and is down for the first plan.
+// Command quickstart shows the main job: it installs the rules, locks and checks a provider and a remote module, and then plans in a CI
+// job that has only the repository cache. An upgrade reaches that clone by a pull. Tests and a root module follow. An embedded registry
+// serves both packages, and is down for the first plan.
 //
 // Where Bazel is unavailable, it runs the helper and terraform alone, and ends by saying so.
 package main
