@@ -43,6 +43,10 @@ jobs:
         if: matrix.bazel == '9.x'
       - run: sudo apt-get update && sudo apt-get install --yes zsh
         if: runner.os == 'Linux'
+      - uses: ./.github/actions/terragrunt
+        if: runner.os == 'Linux'
+        with:
+          release: v1.0.6
       - run: ./tools/quickstart
       - run: TEST_RESULTS=$RUNNER_TEMP/results ./tools/test
       - run: TEST_RESULTS=$RUNNER_TEMP/results ./tools/test --slow
@@ -115,14 +119,9 @@ jobs:
           bazel: 9.x
       - name: The newest Terragrunt, for the README's commands
         if: runner.os == 'Linux'
-        working-directory: ${{ runner.temp }}
-        env:
-          GH_TOKEN: ${{ github.token }}
-        run: |
-          gh release download --repo gruntwork-io/terragrunt --pattern terragrunt_linux_amd64 --pattern SHA256SUMS
-          sha256sum --check --ignore-missing SHA256SUMS
-          install -D terragrunt_linux_amd64 terragrunt/terragrunt
-          echo "TERRAGRUNT=$PWD/terragrunt/terragrunt" >>"$GITHUB_ENV"
+        uses: ./.github/actions/terragrunt
+        with:
+          release: latest
       - run: go test -v -timeout 45m -run TestOnline ./tests/e2e
         env:
           ONLINE: 1
@@ -145,6 +144,20 @@ jobs:
         run: |
           npm install --prefix "$RUNNER_TEMP/renovate" renovate@44
           RENOVATE=$RUNNER_TEMP/renovate/node_modules/.bin/renovate go test -v -run TestRenovate ./tests/bots
+
+  newest-terragrunt:
+    # serve_units relies on the private layout of Terragrunt's cache, which any release may change.
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+      - uses: ./.github/actions/setup
+      - uses: ./.github/actions/terragrunt
+        with:
+          release: latest
+      - name: The packages whose tests run Terragrunt
+        run: grep -rl --include='*_test.go' '"TERRAGRUNT"' ./tools ./tests/e2e | xargs dirname | sort -u | xargs go test -timeout 75m
 
   build:
     # Without Bazel, for every system that a release has a helper for.
@@ -210,7 +223,7 @@ jobs:
   passed:
     # The one check that protects the branch. A job that is not for this event is skipped, which is all right.
     if: always()
-    needs: [test, readme, bazel, strict, releases, online, build, race, fuzz, vulnerabilities]
+    needs: [test, readme, bazel, strict, releases, online, newest-terragrunt, build, race, fuzz, vulnerabilities]
     runs-on: ubuntu-latest
     timeout-minutes: 5
     steps:
