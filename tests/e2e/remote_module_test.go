@@ -101,7 +101,7 @@ func checkServedModules(p *project) {
 		}
 	}
 
-	p.fail([]string{"--env"}, "run", "--lockfile_mode=error", onDemand, withMirror, "--", "--env=sh")
+	p.pass("run", "--lockfile_mode=error", onDemand, withMirror, "--", "--env=sh")
 	wantFetched(0, 0, 0)
 	plans := shell(onDemand, "cp -R live copy; for d in live copy; do (cd $d; terraform init; terraform plan) & done; wait; rm -R copy")
 	if strings.Count(plans, installed) != 2 {

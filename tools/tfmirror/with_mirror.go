@@ -43,6 +43,8 @@ type withMirrorFlags struct {
 	extension          string
 	mirrorJSON         []string
 	servesUnits        bool
+	onlyLocked         bool
+	unserved           []string
 }
 
 // newWithMirrorCommand returns `tfmirror with-mirror`.
@@ -75,6 +77,7 @@ func newWithMirrorCommand(env *environment) *cobra.Command {
 	f := cmd.Flags()
 	f.SetInterspersed(false)
 	f.StringVar(&flags.env, "env", "", "print the variables instead, in this `FORMAT`: sh, or github, which also appends to $GITHUB_PATH")
+	f.BoolVar(&flags.onlyLocked, "locked", false, "refuse a remote module or a Terragrunt unit's source that is not locked")
 	f.StringVar(&flags.tool, "tool", "", "terraform or tofu")
 	f.StringVar(&flags.program, "program", "", "its binary")
 	f.StringVar(&flags.programStamp, "program-stamp", "", "package.json of its repository, to which --program is then relative")
@@ -88,9 +91,10 @@ func newWithMirrorCommand(env *environment) *cobra.Command {
 	f.StringArrayVar(&flags.buildFlags, "build-flag", nil, "a flag for fetching on demand; repeatable")
 	f.StringVar(&flags.extension, "extension", "@@rules_tf_mirror+//tf:extensions.bzl%tf_repositories", "the ID of the extension")
 	f.StringArrayVar(&flags.mirrorJSON, "mirror-json", nil, "a mirror_json of the workspace, besides that of the index; repeatable")
+	f.StringArrayVar(&flags.unserved, "unserved", nil, "the source of a locked module, without serve_modules; repeatable")
 	forTheTarget := []string{
 		"tool", "program", "program-stamp", "local", "package", "fast-plans", "index", "archive", "serve-modules", "serve-units",
-		"build-flag", "extension", "mirror-json",
+		"build-flag", "extension", "mirror-json", "unserved",
 	}
 	for _, name := range forTheTarget {
 		_ = f.MarkHidden(name)
@@ -118,6 +122,8 @@ func (f withMirrorFlags) check(command []string) error {
 		return errors.New("with-mirror needs the files of its target. Start it with: " + withMirrorCommand)
 	case f.env != "" && f.env != "sh" && f.env != "github":
 		return fmt.Errorf("invalid --env=%s: expected sh or github", f.env)
+	case f.onlyLocked && !f.servesModules:
+		return errors.New("--locked needs serve_modules = True in tf.download. Set that, and lock")
 	case (f.env == "") == (len(command) == 0):
 		return fmt.Errorf("expected either a command or --env, such as: %s -- %s init", withMirrorCommand, f.tool)
 	case len(command) > 0 && (command[0] == "init" || command[0] == "apply"): // Linux and macOS have unrelated programs with these names
@@ -130,6 +136,7 @@ func (f withMirrorFlags) settings() (s wrapper.Settings, err error) {
 	s = wrapper.Settings{
 		Tool: provider.Tool(f.tool), Program: f.program, FastPlans: f.fastPlans, Quiet: f.quiet,
 		ServesModules: f.servesModules, ServesUnits: f.servesUnits, Workspace: os.Getenv("BUILD_WORKSPACE_DIRECTORY"),
+		OnlyLocked: f.onlyLocked, Unserved: f.unserved,
 	}
 	if f.programStamp != "" {
 		s.Program = filepath.Join(filepath.Dir(fsutil.RealPath(f.programStamp)), f.program)
@@ -143,30 +150,34 @@ func (f withMirrorFlags) settings() (s wrapper.Settings, err error) {
 	if s.OnDemand, err = ondemand.Open(f.index, &s.Mirror, s.Workspace, f.buildFlags); err != nil {
 		return s, err
 	}
-	if s.OnDemand != nil && f.env != "" {
-		return s, fmt.Errorf("--env cannot be used with %s, because the variables would name no provider.\n"+
-			"Give with_mirror a command, or pass Bazel %[1]s=false", ondemand.Flag)
+	if s.OnDemand != nil && f.env != "" && !s.ServesModules { // such a shell would not notice that it is stale
+		return s, fmt.Errorf("--env with %s needs serve_modules = True in tf.download.\n"+
+			"Set that, give with_mirror a command, or pass Bazel %[1]s=false", ondemand.Flag)
 	}
 	return s, nil
 }
 
-// recordShell records what the workspace locks. The line that renews a shell keeps the tool's version, and fast plans off.
-func (f withMirrorFlags) recordShell(s wrapper.Settings) (staleness.Record, error) {
+// recordShell records what the workspace locks. The line that renews a shell keeps the flags that differ from the defaults.
+func (f withMirrorFlags) recordShell(s wrapper.Settings) (record staleness.Record, err error) {
 	var kept []string
+	if s.OnDemand != nil {
+		kept = append(kept, ondemand.Flag)
+	}
 	for _, flag := range f.buildFlags {
 		if strings.Contains(flag, "//tf:version=") || strings.HasSuffix(flag, "//tf:fast_plans=False") {
 			kept = append(kept, wrapper.Quote(flag))
 		}
 	}
-	flags := strings.Join(kept, " ")
-	if !s.ServesModules || s.Workspace == "" {
-		return staleness.Record{Flags: flags}, nil
-	}
 	files := slices.Clone(f.mirrorJSON)
 	if s.Mirror.MirrorJSON != "" {
 		files = append(files, s.Mirror.MirrorJSON)
 	}
-	return staleness.Take(s.Workspace, f.extension, files, flags)
+	if s.ServesModules && s.Workspace != "" {
+		record, err = staleness.Take(s.Workspace, f.extension, files)
+	}
+	record.Flags = strings.Join(kept, " ")
+	record.OnlyLocked = s.OnlyLocked
+	return record, err
 }
 
 func (env *environment) withMirror(ctx context.Context, flags withMirrorFlags, command []string) error {
@@ -212,7 +223,7 @@ func (env *environment) withMirror(ctx context.Context, flags withMirrorFlags, c
 		return env.printForGitHub(variables, environ)
 	}
 	environ = wrapper.WithSharedDir(variables.Apply(environ))
-	if settings.ServesUnits && withmirror.IsTerragrunt(command[0]) {
+	if (settings.ServesUnits || settings.OnlyLocked) && withmirror.IsTerragrunt(command[0]) {
 		return env.becomeTerragrunt(ctx, mirror.Settings(), command, environ)
 	}
 	return env.become(mirror, command, environ)

@@ -18,6 +18,9 @@ type Place struct {
 	Checkout string // that Dir or its unit is in, or else the one that has started with_mirror; empty if there is neither
 	Name     string // of the directory or its unit, relative to Checkout; empty if it is outside
 
+	// IsOutside is true in another repository or a temporary directory, to which a shell or a script has been taken.
+	IsOutside bool
+
 	Copy string // the top of Terragrunt's copy; empty if Dir is in none
 	Unit string // the directory of that copy's unit; empty if it is unknown
 }
@@ -36,6 +39,8 @@ func Find(dir, workspace, pwd string) Place {
 	}
 	if p.Checkout = CheckoutOf(own, workspace); p.Checkout == "" {
 		p.Checkout = workspace
+		isStartedInside := p.LacksUnit() && CheckoutOf(fsutil.RealPath(pwd), workspace) != ""
+		p.IsOutside = workspace != "" && !isStartedInside
 		return p
 	}
 	if !p.LacksUnit() {

@@ -3,7 +3,6 @@
 package ondemand
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -35,6 +34,23 @@ type Fetcher struct {
 	BuildFlags []string          `json:"build_flags"`
 	External   string            `json:"external"` // the directory of the repositories
 	Modules    map[string]string `json:"modules"`  // the stamp of each module, by nameOf
+
+	stale  error  // why Bazel must not start
+	advice string // for a failed fetch
+}
+
+// From returns the fetcher for a command in a checkout. stale says why the shell's mirror is outdated there, if it is, and howToRenew how
+// to renew it there. A nil fetcher stays nil.
+func (f *Fetcher) From(checkout string, stale error, howToRenew string) *Fetcher {
+	if f == nil {
+		return nil
+	}
+	other := *f
+	other.stale = stale
+	if checkout != fsutil.RealPath(f.Workspace) {
+		other.advice = fmt.Sprintf(".\nThis shell fetches through %s, which may no longer lock that package.\n%s", f.Workspace, howToRenew)
+	}
+	return &other
 }
 
 // deferred is the member of an index that tf_served_mirror adds on demand.
@@ -87,7 +103,7 @@ func Open(indexFile string, mirror *stage.Mirror, workspace string, buildFlags [
 
 func nameOf(m stage.RemoteModule) string { return strings.TrimSpace(m.Source + " " + m.Version) }
 
-// repository is one that a command needs. Its name stays when the lock moves, so only its stamp tells whether it is current.
+// repository is one that a command needs. Its name may stay when the lock moves, so only its stamp tells whether it is current.
 type repository struct {
 	name      string // for messages
 	stamp     string
@@ -140,22 +156,26 @@ func (f *Fetcher) fetch(ctx context.Context, needed []repository, log io.Writer)
 	if needed = slices.DeleteFunc(needed, isCurrent); len(needed) == 0 {
 		return nil
 	}
+	if f.stale != nil {
+		return f.stale
+	}
 	var labels, names []string
 	for _, r := range needed {
 		labels = append(labels, "@@"+filepath.Base(filepath.Dir(r.stamp))+"//:package")
 		names = append(names, r.name)
 	}
 	fmt.Fprintln(log, "tfmirror: fetching "+printable.Line(strings.Join(names, ", ")))
-	var output bytes.Buffer
-	runner := bazel.Runner{Client: f.Client, Workspace: f.Workspace, Startup: f.Startup, BuildFlags: f.BuildFlags, Stderr: &output}
-	if _, err := runner.Build(ctx, labels); err != nil {
-		_, _ = output.WriteTo(log)
-		return err
+	output, err := f.build(ctx, labels)
+	if needed = slices.DeleteFunc(needed, isCurrent); len(needed) == 0 || ctx.Err() != nil {
+		return ctx.Err()
 	}
-	if needed = slices.DeleteFunc(needed, isCurrent); len(needed) > 0 {
-		_, _ = output.WriteTo(log)
-		return fmt.Errorf("cannot fetch %s. See Bazel's error above.\nIf MODULE.bazel.lock has changed meanwhile, start with_mirror again",
-			needed[0].name)
+	for line := range strings.Lines(output) {
+		if !strings.Contains(line, Flag) { // the advice to fetch on demand
+			fmt.Fprint(log, line)
+		}
 	}
-	return nil
+	if err == nil {
+		err = errors.New("it has fetched other content. If MODULE.bazel.lock has changed meanwhile, start with_mirror again")
+	}
+	return fmt.Errorf("cannot fetch %s with Bazel: %w%s", needed[0].name, err, f.advice)
 }

@@ -1,6 +1,7 @@
 package served
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -26,6 +27,18 @@ func DescribeDeparture(name, version, fresh string, tool provider.Tool) string {
 		name, version, fresh, tool)
 }
 
+// ErrUnverified stops a command that would download or run a module for which the lock does not vouch.
+var ErrUnverified = errors.New("with_mirror --locked refuses modules that are not locked")
+
+var (
+	errOutside  = errors.New("the directory is outside the checkout, and keeps the tool's own download")
+	errDownload = errors.New("this command keeps the tool's own download")
+)
+
+func (l *Locked) refusal(calls []unlockedCall) error {
+	return fmt.Errorf("%w%s\nIf a source cannot be locked, omit --locked", ErrUnverified, l.unlockedWarning("", calls))
+}
+
 // unlockedCall is a call that is left to the tool. It has either the line that would lock it, or why none can.
 type unlockedCall struct {
 	call config.Call
@@ -40,7 +53,10 @@ func (l *Locked) unlockedWarning(lead string, calls []unlockedCall) string {
 		line := fmt.Sprintf("    %s:%d: %s", u.call.File, u.call.Line, u.call.Address)
 		if u.why != nil {
 			reason, _, _ := strings.Cut(u.why.Error(), "\n")
-			line += " cannot be locked: " + reason
+			if u.why != errOutside && u.why != errDownload {
+				line += " cannot be locked"
+			}
+			line += ": " + reason
 		} else if tag := "    " + u.tag; !slices.Contains(tags, tag) {
 			tags = append(tags, tag)
 		}

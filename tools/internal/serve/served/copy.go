@@ -51,6 +51,7 @@ type directory struct {
 	path    string // absolute
 	spelled string // as modules.json has it
 
+	found    []config.Record          // as the command has found modules.json
 	old      map[string]config.Record // by key, without those whose copies are being replaced
 	stamps   map[string]stamp         // by key
 	changes  []string
@@ -61,8 +62,8 @@ func openDirectory(l *Locked, dataDir string) *directory {
 	d := &directory{locked: l, root: l.place.Dir, old: map[string]config.Record{}}
 	d.spelled = filepath.Join(cmp.Or(dataDir, stage.DataFolder), "modules")
 	d.path = fsutil.Absolute(d.root, d.spelled)
-	records, _ := config.ReadRecords(d.recordsFile()) // a damaged file is replaced
-	for _, r := range records {
+	d.found, _ = config.ReadRecords(d.recordsFile()) // a damaged file is replaced
+	for _, r := range d.found {
 		d.old[r.Key] = r
 	}
 	if !fsutil.LoadJSON(filepath.Join(d.path, stampsFile), &d.stamps) || d.stamps == nil {

@@ -17,6 +17,9 @@ type Command struct {
 	DataDir string // TF_DATA_DIR
 	Line    tfcli.CommandLine
 	Inputs  config.Inputs // a source or a version may use variables
+
+	OnlyLocked  bool // a call that is not locked is an error
+	KeepsCopies bool // a copy that satisfies its call stays, because a saved plan may need it
 }
 
 // installsModules is false for -from-module, whose configuration does not exist yet.
@@ -46,14 +49,19 @@ type Result struct {
 // Install serves the modules of init or get. It writes nothing unless the directory calls a locked module. After an error the tool must
 // not run, since it would download what has been refused.
 func (l *Locked) Install(ctx context.Context, c Command) (Result, error) {
+	if from := c.Line.Value("from-module"); c.OnlyLocked && from != "" && !fsutil.Exists(fsutil.Absolute(l.place.Dir, from)) {
+		return Result{}, fmt.Errorf("%w, such as the source of -from-module. Omit that flag of with_mirror", ErrUnverified)
+	}
 	if !c.installsModules() {
 		return Result{}, nil
 	}
 	upgrade, noDownloads := c.upgrade()
-	w := walk{locked: l, isUpgrade: upgrade != ""}
+	w := walk{locked: l, isUpgrade: upgrade != "", keepsCopies: c.KeepsCopies}
 	result, err := w.run(ctx, c)
 	switch {
 	case err != nil:
+	case len(w.unlocked) > 0 && c.OnlyLocked:
+		err = l.refusal(w.unlocked)
 	case len(w.unlocked) > 0 && w.isUpgrade: // the tool replaces all copies, or none
 		lead := fmt.Sprintf("with %s, %s downloads all modules itself, unverified, because these are not locked", upgrade, l.tool)
 		result.Warnings = append(result.Warnings, l.unlockedWarning(lead, w.unlocked))
@@ -75,9 +83,10 @@ func (l *Locked) Refresh(ctx context.Context, c Command) (Result, error) {
 
 // walk collects what happens to the remote calls of one directory.
 type walk struct {
-	locked    *Locked
-	isUpgrade bool
-	isRefresh bool
+	locked      *Locked
+	isUpgrade   bool
+	isRefresh   bool
+	keepsCopies bool
 
 	dir      *directory
 	served   []config.Record
@@ -96,23 +105,30 @@ func (w *walk) run(ctx context.Context, c Command) (Result, error) {
 	}
 	w.dir = openDirectory(w.locked, c.DataDir)
 	w.dir.removeScratch()
-	records := config.Follow(root, config.Options{
-		Tool: w.locked.tool, Tests: true, TestDir: c.Line.Value("test-directory"), Inputs: c.Inputs, Install: w.visit,
-	})
+	records := w.locked.follow(c, func(call config.Call) (config.Record, bool) { return w.visit(ctx, call) })
 	if len(w.served) > 0 || w.isRefresh {
 		w.failures = append(w.failures, w.dir.save(records))
 	}
 	return Result{Changes: w.dir.changes, Warnings: w.dir.warnings}, errors.Join(w.failures...)
 }
 
-// visit is a config.Options.Install.
-func (w *walk) visit(call config.Call) (config.Record, bool) {
+// follow calls install for each remote call of the directory, as init would.
+func (l *Locked) follow(c Command, install func(config.Call) (config.Record, bool)) []config.Record {
+	return config.Follow(l.place.Dir, config.Options{
+		Tool: l.tool, Tests: true, TestDir: c.Line.Value("test-directory"), Inputs: c.Inputs, Install: install,
+	})
+}
+
+func (w *walk) visit(ctx context.Context, call config.Call) (config.Record, bool) {
 	source, err := stage.ParseCall(call, w.locked.tool, w.served)
+	if w.locked.place.IsOutside && w.dir.isDownload(call.Key) {
+		err = errOutside
+	}
 	if err != nil {
 		w.unlocked = append(w.unlocked, unlockedCall{call: call, why: err})
 		return config.Record{}, false
 	}
-	record, err := w.serve(call, source)
+	record, err := w.serve(ctx, call, source)
 	switch {
 	case errors.Is(err, errNotLocked):
 		w.unlocked = append(w.unlocked, unlockedCall{call: call, tag: stage.ModuleTag(source, call.Version, w.locked.tool)})
@@ -125,10 +141,13 @@ func (w *walk) visit(call config.Call) (config.Record, bool) {
 	return record, err == nil
 }
 
-func (w *walk) serve(call config.Call, source module.Source) (config.Record, error) {
+func (w *walk) serve(ctx context.Context, call config.Call, source module.Source) (config.Record, error) {
 	chosen, err := w.locked.choose(call, source, w.dir.versionOf(call.Key, source), w.isUpgrade)
 	if err != nil {
 		return config.Record{}, err
+	}
+	if w.keepsCopies && w.dir.satisfies(call, source) {
+		return w.dir.old[call.Key], nil
 	}
 	if chosen.warning != "" {
 		w.dir.warn("%s", chosen.warning)
@@ -140,5 +159,6 @@ func (w *walk) serve(call config.Call, source module.Source) (config.Record, err
 	if w.dir.isServed(record, chosen.pkg) && w.dir.keeps(call.Key, w.isUpgrade, w.isRefresh) {
 		return w.dir.old[call.Key], nil
 	}
+	w.dir.markDownload(ctx, record, chosen.pkg)
 	return w.dir.replace(call.Address, record, chosen.pkg, source.Subdir)
 }

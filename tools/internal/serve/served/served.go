@@ -42,6 +42,12 @@ func For(place locate.Place, mirror stage.Mirror, tool provider.Tool) *Locked {
 	})}
 }
 
+// IsHolder reports whether a directory or a label in mirror_json is this directory, or one of its roots.
+func (l *Locked) IsHolder(holder string) bool {
+	_, isRoot := l.roots()[holder]
+	return isRoot || holder == l.place.Name
+}
+
 // rootsOf finds the roots whose module is a directory. The inventory knows those in other packages; the BUILD file is more recent.
 func rootsOf(workspace, dir string) map[string]pin.Lists {
 	roots := map[string]pin.Lists{}

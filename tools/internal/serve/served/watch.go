@@ -1,7 +1,9 @@
 package served
 
 import (
+	"cmp"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -15,13 +17,14 @@ type Watch struct {
 	locked     *Locked
 	dir        *directory
 	served     []config.Record
-	left       []string // the keys of the calls that are left to the tool
+	left       []string                // the keys of the calls that are left to the tool
+	unverified map[string]unlockedCall // by key
 	isOutdated bool
 }
 
 // Watch returns a Watch for a value of TF_DATA_DIR.
 func (l *Locked) Watch(dataDir string) *Watch {
-	return &Watch{locked: l, dir: openDirectory(l, dataDir)}
+	return &Watch{locked: l, dir: openDirectory(l, dataDir), unverified: map[string]unlockedCall{}}
 }
 
 // Installed is a config.Options.Install that returns what modules.json has.
@@ -39,11 +42,17 @@ func (w *Watch) isLeft(key string) bool {
 
 func (w *Watch) check(call config.Call) {
 	source, err := stage.ParseCall(call, w.locked.tool, w.served)
+	if w.dir.isDownload(call.Key) {
+		w.unverified[call.Key] = unlockedCall{call: call, why: cmp.Or(err, errDownload)}
+	}
 	if err != nil {
 		w.left = append(w.left, call.Key)
 		return
 	}
 	chosen, err := w.locked.choose(call, source, w.dir.versionOf(call.Key, source), false)
+	if errors.Is(err, errNotLocked) {
+		w.unverified[call.Key] = unlockedCall{call: call, tag: stage.ModuleTag(source, call.Version, w.locked.tool)}
+	}
 	switch {
 	case errors.Is(err, errNotLocked), errors.Is(err, ErrPinConflict):
 		w.left = append(w.left, call.Key)
@@ -60,4 +69,24 @@ func (w *Watch) check(call config.Call) {
 func (w *Watch) IsOutdated(records []config.Record) bool {
 	isNewCall := func(r config.Record) bool { return w.dir.old[r.Key].Source != r.Source && !w.isLeft(r.Key) }
 	return w.isOutdated || slices.ContainsFunc(records, isNewCall)
+}
+
+// Verify warns of the modules that a command would run although the lock does not vouch for them, or refuses them.
+func (w *Watch) Verify(c Command) (Result, error) {
+	var calls []unlockedCall
+	for _, key := range slices.Sorted(maps.Keys(w.unverified)) {
+		switch u := w.unverified[key]; {
+		case u.call.InTest() && c.Line.Command != "test":
+		case c.Line.PlanFile() != "" && !w.dir.isDownload(key): // the plan has its own configuration, and the copy was served
+		default:
+			calls = append(calls, u)
+		}
+	}
+	switch {
+	case len(calls) == 0:
+		return Result{}, nil
+	case c.OnlyLocked:
+		return Result{}, w.locked.refusal(calls)
+	}
+	return Result{Warnings: []string{w.locked.unlockedWarning("these modules are unverified, because they are not locked", calls)}}, nil
 }

@@ -88,11 +88,22 @@ type RefusedModule struct {
 
 // Refusal says why MODULE.bazel names a provider that is not there.
 type Refusal struct {
-	Source     string `json:"source"`     // empty: all providers
-	Version    string `json:"version"`    // empty: none could be selected
-	Constraint string `json:"constraint"` // for which none could be selected
-	FitsNone   bool   `json:"fits_none"`  // no published version meets the constraint
-	Reason     string `json:"reason"`
+	Source       string `json:"source"`     // empty: all providers
+	Version      string `json:"version"`    // empty: none could be selected
+	Constraint   string `json:"constraint"` // for which none could be selected
+	FitsNone     bool   `json:"fits_none"`  // no published version meets the constraint
+	IsDistrusted bool   `json:"distrusted"` // the version is locked, but its signer or its facts are not accepted
+	Reason       string `json:"reason"`
+}
+
+// Distrusted returns the refusals of a provider's versions that are locked, and must not run.
+func (m Mirror) Distrusted(a provider.Address) (refusals []Refusal) {
+	for _, r := range m.Refused {
+		if r.IsDistrusted && r.Source == a.String() {
+			refusals = append(refusals, r)
+		}
+	}
+	return refusals
 }
 
 // concerns reports whether a module would get this version, or one for this constraint, if it were there: it accepts

@@ -13,9 +13,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/support/git"
 )
 
 const bazelLockfile = "MODULE.bazel.lock"
@@ -25,10 +27,11 @@ var ErrStale = errors.New("the mirror of this shell is outdated")
 
 // Record is what a checkout has locked. The zero value accepts every checkout.
 type Record struct {
-	Workspace string `json:"workspace"` // the checkout that set the shell up
-	Extension string `json:"extension"` // whose facts count
-	Flags     string `json:"flags"`     // for Advice
-	Files     []File `json:"files"`
+	Workspace  string `json:"workspace"`        // the checkout that set the shell up
+	Extension  string `json:"extension"`        // whose facts count
+	Flags      string `json:"flags"`            // of Bazel, quoted, for Advice
+	OnlyLocked bool   `json:"locked,omitempty"` // likewise
+	Files      []File `json:"files"`
 }
 
 // File is MODULE.bazel.lock or a mirror_json.
@@ -36,11 +39,14 @@ type File struct {
 	Name    string `json:"name"`    // relative to the checkout
 	Bytes   string `json:"bytes"`   // a digest, which spares parsing an unchanged file
 	Content string `json:"content"` // a digest of what the file locks; empty if that is nothing
+
+	// Holders has a digest of the entries of a mirror_json for each directory or root that they name, and under "" of those that name none.
+	Holders map[string]string `json:"holders,omitempty"`
 }
 
-// Take records the facts of an extension, and the mirror_json files. flags are as for Advice.
-func Take(workspace, extension string, mirrorJSON []string, flags string) (Record, error) {
-	r := Record{Workspace: workspace, Extension: extension, Flags: flags}
+// Take records the facts of an extension, and the mirror_json files.
+func Take(workspace, extension string, mirrorJSON []string) (Record, error) {
+	r := Record{Workspace: workspace, Extension: extension}
 	for _, name := range slices.Concat([]string{bazelLockfile}, mirrorJSON) {
 		file, err := r.reread(workspace, File{Name: name})
 		if err != nil {
@@ -53,7 +59,8 @@ func Take(workspace, extension string, mirrorJSON []string, flags string) (Recor
 
 // Check returns ErrStale, with the line that renews the shell, if a checkout locks something else than the record. The checkout
 // that set the shell up stands in for an empty name, and for a Bazel workspace that locks nothing with these rules.
-func (r Record) Check(checkout string) error {
+// Changed facts always count. Changed entries count if they name nobody, or a directory or a root's label that concerns the command.
+func (r Record) Check(checkout string, concerns func(holder string) bool) error {
 	checkout = cmp.Or(checkout, r.Workspace)
 	var changed string
 	var locksSomething bool
@@ -65,27 +72,40 @@ func (r Record) Check(checkout string) error {
 		if file.Content != "" {
 			locksSomething = true
 		}
-		if file.Content != recorded.Content {
+		if file.differs(recorded, concerns) {
 			changed = file.Name
 		}
 	}
 	if !locksSomething && checkout != r.Workspace {
-		return r.Check(r.Workspace)
+		return r.Check(r.Workspace, concerns)
 	}
 	if changed == "" || !locksSomething { // in a removed worktree, or on a branch from before the first lock, no line could renew it
 		return nil
 	}
-	return fmt.Errorf("%w: %s differs from what with_mirror has read.\n%s", ErrStale, changed, Advice(checkout, r.Flags))
+	if name := r.findConflict(checkout); name != "" {
+		return fmt.Errorf("%w: %s has a merge conflict, so the shell cannot be renewed here.\n"+
+			"Resolve the conflict, or go on in a worktree of the last commit:\n    git worktree add --detach %q", ErrStale, name, checkout+"-rescue")
+	}
+	return fmt.Errorf("%w: %s differs from what with_mirror has read.\n%s", ErrStale, changed, r.Advice(checkout))
 }
 
-// Advice says how to renew a shell. flags are those of Bazel that the shell must keep, quoted.
-func Advice(checkout, flags string) string {
-	command := "bazel run"
-	if flags != "" {
-		command += " " + flags
+// findConflict returns a file whose conflict markers keep with_mirror from starting.
+func (r Record) findConflict(checkout string) string {
+	for _, file := range slices.Concat(r.Files, []File{{Name: "MODULE.bazel"}}) {
+		if text, _ := os.ReadFile(filepath.Join(checkout, file.Name)); git.FindConflict(text) != nil {
+			return file.Name
+		}
 	}
-	return fmt.Sprintf("Start with_mirror again. To renew a shell, run this in %s:\n"+
-		"    eval \"$(%s @tf_toolchains//:with_mirror -- --env=sh)\"",
+	return ""
+}
+
+// Advice says how to renew the shell in a checkout.
+func (r Record) Advice(checkout string) string {
+	command := strings.TrimSpace("bazel run "+r.Flags) + " @tf_toolchains//:with_mirror -- --env=sh"
+	if r.OnlyLocked {
+		command += " --locked"
+	}
+	return fmt.Sprintf("Start with_mirror again. To renew a shell, run this in %s:\n    eval \"$(%s)\"",
 		cmp.Or(checkout, "the workspace"), command)
 }
 
@@ -106,8 +126,9 @@ func (r Record) reread(checkout string, recorded File) (File, error) {
 		file.Content, err = digestFacts(text, r.Extension)
 	} else {
 		file.Content, err = digestEntries(text)
+		file.Holders = digestHolders(file.Name, text)
 	}
-	if err != nil { // as in a merge conflict, which Bazel reports when the shell is renewed
+	if err != nil { // as in a merge conflict
 		file.Content = file.Bytes
 	}
 	return file, nil

@@ -61,8 +61,22 @@ func newRealBed(t testing.TB, tool provider.Tool) *bed {
 	}
 	b.reg = registry.Start(t)
 	b.env = append(b.reg.Env(), "HOME="+b.home, "PATH="+filepath.Dir(b.terragrunt)+":"+os.Getenv("PATH"), "BUILD_WORKSPACE_DIRECTORY="+b.top,
-		"CHECKPOINT_DISABLE=1", "TG_NO_COLOR=true", "TG_NON_INTERACTIVE=true", "GIT_SSH_COMMAND=false", "UNSHIMMED="+b.terragrunt)
+		"CHECKPOINT_DISABLE=1", "TG_NO_COLOR=true", "TG_NON_INTERACTIVE=true", "GIT_SSH_COMMAND=false", "UNSHIMMED="+b.terragrunt,
+		"TG_EXPERIMENT="+os.Getenv("TG_EXPERIMENT"))
 	return b
+}
+
+// bothWays runs a test in which Terragrunt downloads a source: with Git clones, and with the store that is the default from 1.1.
+func bothWays(t *testing.T, test func(*bed)) {
+	t.Parallel()
+	for name, variable := range map[string]string{"clone": "TG_NO_CAS=true", "cas": "TG_EXPERIMENT=cas"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := newRealBed(t, provider.Terraform)
+			b.env = append(b.env, variable)
+			test(b)
+		})
+	}
 }
 
 func (b *bed) must(err error) {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/terragrunt"
+	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/serve/refill"
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -19,21 +20,33 @@ import (
 var ErrRefilled = errors.New("the copy differed from the locked source, and has been refilled")
 
 // Check returns nil if the tool may run in the copy at top, which Terragrunt has prepared for the unit in dir. See ErrNotLocked.
-// dir is empty if the unit is unknown.
-func (c Cache) Check(ctx context.Context, dir, top string) error {
+// dir is empty if the unit is unknown. use is that of the user's command.
+func (c Cache) Check(ctx context.Context, dir, top string, use tfcli.Use) error {
+	if c.Stale != nil { // a refill would take the copy back to the old lock
+		return checkStamp(top, use)
+	}
 	if dir == "" {
 		if isDownload(top) {
 			return notLocked("no unit of the checkout belongs to " + top)
 		}
 		return nil
 	}
-	if err := c.check(ctx, dir, top); err != nil {
+	if err := c.check(ctx, dir, top, use); err != nil {
 		return fmt.Errorf("%s: %w", c.show(dir), err)
 	}
 	return nil
 }
 
-func (c Cache) check(ctx context.Context, dir, top string) error {
+// checkStamp accepts a copy for which any lock has vouched.
+func checkStamp(top string, use tfcli.Use) error {
+	found := unitCopy{top: top, source: source{urlHash: filepath.Base(top)}}
+	if use.RunsModules() && isDownload(top) && !found.isVouchedBy(found.readStamp()) {
+		return notLocked("Terragrunt has downloaded it, and the mirror of this shell is outdated")
+	}
+	return nil
+}
+
+func (c Cache) check(ctx context.Context, dir, top string, use tfcli.Use) error {
 	unit, _ := terragrunt.NewEvaluator(c.Checkout, nil).Unit(dir) // one that cannot be read has no locked source
 	version := fsutil.Load(filepath.Join(top, versionFile))
 	if _, _, isRemote := unit.RemoteSource(); !isRemote && !isDownload(top) {
@@ -43,10 +56,14 @@ func (c Cache) check(ctx context.Context, dir, top string) error {
 	if isOther := filepath.Base(top) != s.urlHash || version != s.queryHash; s.urlHash != "" && isOther {
 		return notLocked("Terragrunt has used another one than the unit names, as with --source")
 	}
-	if err != nil {
+	if err != nil || use.IsPassive() {
 		return err
 	}
-	return c.copyOf(dir, unit, s, top).unlessCurrent(ctx, func(found unitCopy, old stamp, fresh string) error {
+	found := c.copyOf(dir, unit, s, top)
+	if err := found.checkPlan(use); err != nil {
+		return err
+	}
+	return found.unlessCurrent(ctx, func(found unitCopy, old stamp, fresh string) error {
 		return found.verify(old, fresh, unit)
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/terragrunt"
 	"rules_tf_mirror/tools/internal/serve/refill"
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -37,8 +38,8 @@ type unitCopy struct {
 	top    string
 	source source
 	own    ownNames
-	clone  clone    // read only if the copy is not current
-	ofHook []string // configuration that an init-from-module hook may have added, or else a moved tag
+	clone  refill.Clone // read only if the copy is not current
+	ofHook []string     // configuration that an init-from-module hook may have added, or else a moved tag
 }
 
 func (c Cache) copyOf(dir string, unit terragrunt.Unit, s source, top string) unitCopy {
@@ -63,10 +64,22 @@ func (c unitCopy) readStamp() (s stamp) {
 
 func (c unitCopy) hasVersion() bool { return fsutil.Load(c.path(versionFile)) == c.source.queryHash }
 
+// isKept reports whether Terragrunt would run in the copy without a download, and no refill was killed there.
+func (c unitCopy) isKept() bool {
+	entries, _ := os.ReadDir(c.path(c.source.subdir))
+	hasCode := slices.ContainsFunc(entries, func(e os.DirEntry) bool { return config.IsConfiguration(e.Name(), c.cache.Tool) })
+	return hasCode && c.hasVersion() && !c.wasKilled(c.readStamp())
+}
+
+func (c unitCopy) wasKilled(s stamp) bool { return s.Content == "" && fsutil.Exists(c.stampFile()) }
+
 // isCurrent compares no files, since hooks and init edit them.
-func (c unitCopy) isCurrent(s stamp) bool {
+func (c unitCopy) isCurrent(s stamp) bool { return c.isVouchedBy(s) && c.fits(s) }
+
+// isVouchedBy reports whether Terragrunt has downloaded nothing since a stamp was written.
+func (c unitCopy) isVouchedBy(s stamp) bool {
 	info, err := os.Stat(c.path(versionFile))
-	return err == nil && info.ModTime().Unix() == s.VersionTime && c.fits(s)
+	return err == nil && info.ModTime().Unix() == s.VersionTime
 }
 
 // fits reports whether a stamp is for the locked package, and Terragrunt itself will follow all changes of the unit. It does not
@@ -111,7 +124,7 @@ func (c unitCopy) unlessCurrent(ctx context.Context, mend func(c unitCopy, old s
 	if err != nil {
 		return err
 	}
-	c.clone = c.readClone(ctx)
+	c.clone = c.readDownload(ctx)
 	return mend(c, old, fresh)
 }
 

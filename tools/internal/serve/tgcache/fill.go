@@ -27,24 +27,41 @@ var ErrStateAtRisk = errors.New("downloading the changed source could delete a l
 // Fill gives the units of a command and their dependencies their locked sources. It is silent about a source that is not locked, since
 // a filter may leave its unit out. Check reports that unit if it runs.
 func (c Cache) Fill(ctx context.Context, command Command) error {
+	units := c.unitsOf(command)
+	if err := c.admit(command, units); err != nil || command.Downloads {
+		return err
+	}
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(runtime.NumCPU())
-	for dir, unit := range c.unitsOf(command) {
+	for dir, unit := range units {
 		group.Go(func() error { return c.fillUnit(ctx, command, dir, unit) })
 	}
 	return group.Wait()
 }
 
-func (c Cache) fillUnit(ctx context.Context, command Command, dir string, unit terragrunt.Unit) error {
-	s, err := c.sourceOf(unit)
-	isPlaceUnknown := command.DownloadDir == "" && unit.DownloadDir.Unknown != ""
-	if s.urlHash == "" || isPlaceUnknown || mayHaveDownloadHook(unit) { // a filled copy would suppress that hook
-		return nil
+// wantedCopy returns the copy in which a command would run a unit.
+func (c Cache) wantedCopy(command Command, dir string, unit terragrunt.Unit, s source) (_ unitCopy, isKnown bool) {
+	if isPlaceUnknown := command.DownloadDir == "" && unit.DownloadDir.Unknown != ""; s.urlHash == "" || isPlaceUnknown {
+		return unitCopy{}, false
 	}
 	downloads := cmp.Or(command.DownloadDir, unit.DownloadDir.Text, filepath.Join(dir, locate.CacheDir))
-	wanted := c.copyOf(dir, unit, s, filepath.Join(downloads, locate.Hash(dir), s.urlHash))
+	return c.copyOf(dir, unit, s, filepath.Join(downloads, locate.Hash(dir), s.urlHash)), true
+}
+
+func (c Cache) fillUnit(ctx context.Context, command Command, dir string, unit terragrunt.Unit) error {
+	s, err := c.sourceOf(unit)
+	wanted, isKnown := c.wantedCopy(command, dir, unit, s)
+	if !isKnown || mayHaveDownloadHook(unit) { // a filled copy would suppress that hook
+		return nil
+	}
 	if cause := cmp.Or(c.Stale, err); cause != nil {
 		return wanted.leaveUnfilled(cause)
+	}
+	if command.Use.IsPassive() && wanted.isKept() {
+		return nil
+	}
+	if outdated := wanted.checkPlan(command.Use); outdated != nil && command.IsFiltered { // Check stops the unit if it runs
+		return wanted.leaveUnfilled(outdated)
 	}
 	switch err = wanted.unlessCurrent(ctx, unitCopy.fill); {
 	case err == nil:

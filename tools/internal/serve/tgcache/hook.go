@@ -7,7 +7,6 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/terragrunt"
 	"rules_tf_mirror/tools/internal/serve/refill"
-	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // ErrHookEdits stops a command and leaves the copy as it is, because a refill would undo the work of a hook that runs only once.
@@ -26,7 +25,7 @@ func mayHaveDownloadHook(unit terragrunt.Unit) bool {
 // touchedByHook returns the differing files that are neither as the last stamp lists them, nor as Git has checked them out.
 func (c unitCopy) touchedByHook(old stamp, difference refill.Difference) []string {
 	names := difference.Names()
-	if wasKilled := old.Content == "" && fsutil.Exists(c.stampFile()); wasKilled { // that refill had found no edits
+	if c.wasKilled(old) { // that refill had found no edits
 		names = difference.Extra
 	}
 	sinceStamp := names

@@ -84,7 +84,8 @@ func (c unitCopy) rules(fresh string, former []string) refill.Copy {
 		return false
 	}
 	isConfiguration := func(name string) bool {
-		if _, wasOwn := slices.BinarySearch(former, name); wasOwn || c.clone[name] { // fileset() would see any file of another commit
+		isOfAnotherCommit := c.clone[name] || c.isFromStore(name) // which fileset() would see
+		if _, wasOwn := slices.BinarySearch(former, name); wasOwn || isOfAnotherCommit {
 			return true
 		}
 		return c.isLoaded(name) && isPackaged(path.Dir(name)) // another directory may be a TF_DATA_DIR, with installed modules

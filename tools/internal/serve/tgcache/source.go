@@ -29,17 +29,18 @@ import (
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
-// ErrNotLocked says that Terragrunt runs a source for which the lock does not vouch. It is a reason to warn, not to stop.
+// ErrNotLocked says that Terragrunt runs a source for which the lock does not vouch. It stops a command only under --locked.
 var ErrNotLocked = errors.New("the source is not locked")
 
 // Cache serves the units of one checkout.
 type Cache struct {
-	Tool     provider.Tool
-	Checkout string
-	Mirror   stage.Mirror
-	Fetch    func(stage.RemoteModule) (stage.RemoteModule, error) // nil if the mirror has all archives
-	Stale    error                                                // why Mirror is outdated, so that Fill changes no copy
-	Say      func(format string, args ...any)
+	Tool       provider.Tool
+	Checkout   string
+	Mirror     stage.Mirror
+	Fetch      func(stage.RemoteModule) (stage.RemoteModule, error) // nil if the mirror has all archives
+	Stale      error                                                // why Mirror is outdated, so that Fill changes no copy
+	OnlyLocked bool                                                 // with_mirror has --locked
+	Say        func(format string, args ...any)
 }
 
 // source is the locked source of a unit.

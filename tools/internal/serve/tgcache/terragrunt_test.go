@@ -126,7 +126,10 @@ func TestNoDownloadOverALocalState(t *testing.T) {
 	b.unit("app", source+"2.0.0")
 	b.shows(b.sh(1, "cd app; terragrunt plan"), atRisk, "//:providers_lock")
 	b.lock(pkg, "2.0.0", net("second"))
-	for _, command := range []string{"output", "state list", "refresh", "apply -var a=b", "--tf-path terraform plan", "run --all output"} {
+	for _, command := range []string{"refresh", "apply -var a=b", "--tf-path terraform plan"} {
+		b.shows(b.run(1, "sh", "-ec", oldShell+"cd app; terragrunt "+command), staleness.ErrStale.Error())
+	}
+	for _, command := range []string{"output", "state list", "apply tfplan", "run --all output"} {
 		b.shows(b.run(1, "sh", "-ec", oldShell+"cd app; terragrunt "+command), atRisk, staleness.ErrStale.Error())
 	}
 	b.shows(b.sh(0, "cd app; terragrunt plan"), "<second>", "!to add")
@@ -134,85 +137,85 @@ func TestNoDownloadOverALocalState(t *testing.T) {
 }
 
 func TestUpgradeKeepsTheFilesOfAHook(t *testing.T) {
-	t.Parallel()
-	b := newRealBed(t, provider.Terraform)
-	first := registry.Files{"net/main.tf": "", "net/gone.tf": gives("gone")}
-	b.lock(gitPackage, "", first)
-	b.tag("v1", first)
-	b.write("hooked.tf", resource)
-	b.write("app/terragrunt.hcl",
-		strings.Replace(hookedUnit, `"cp", "../hooked.tf", "."`, `"sh", "-c", "cp ../hooked.tf .terragrunt-cache/*/*/net"`, 1))
-	b.shows(b.sh(0, "cd app; terragrunt apply -auto-approve"), "1 added", tgcache.ErrNotLocked.Error())
+	bothWays(t, func(b *bed) {
+		first := registry.Files{"net/main.tf": "", "net/gone.tf": gives("gone")}
+		b.lock(gitPackage, "", first)
+		b.tag("v1", first)
+		b.write("hooked.tf", resource)
+		b.write("app/terragrunt.hcl",
+			strings.Replace(hookedUnit, `"cp", "../hooked.tf", "."`, `"sh", "-c", "cp ../hooked.tf .terragrunt-cache/*/*/net"`, 1))
+		b.shows(b.sh(0, "cd app; terragrunt apply -auto-approve"), "1 added", tgcache.ErrNotLocked.Error())
 
-	b.lock(gitPackage, "", registry.Files{"net/main.tf": gives("second")})
-	b.shows(b.sh(1, "cd app; terragrunt plan"), tgcache.ErrRefilled.Error())
-	b.shows(b.sh(0, "cd app; terragrunt plan"), "<second>", "!to destroy", tgcache.ErrNotLocked.Error())
-	b.expect(b.copyOf("app"), registry.Files{"net/hooked.tf": resource, "net/gone.tf": ""})
+		b.lock(gitPackage, "", registry.Files{"net/main.tf": gives("second")})
+		b.shows(b.sh(1, "cd app; terragrunt plan"), tgcache.ErrRefilled.Error())
+		b.shows(b.sh(0, "cd app; terragrunt plan"), "<second>", "!to destroy", tgcache.ErrNotLocked.Error())
+		b.expect(b.copyOf("app"), registry.Files{"net/hooked.tf": resource, "net/gone.tf": ""})
+	})
 }
 
 func TestEditsOfAHookAreNeverUndone(t *testing.T) {
-	t.Parallel()
-	b := newRealBed(t, provider.Terraform)
-	files := registry.Files{"net/main.tf": gives("locked")}
-	b.lock(gitPackage, "", files)
-	b.tag("v1", files)
-	b.write("hooked.tf", resource)
-	const copyCommand = `"cp", "../hooked.tf", "."`
-	const editCommand = `"sh", "-c", "cp ../hooked.tf .terragrunt-cache/*/*/net/main.tf"`
-	b.write("app/terragrunt.hcl", strings.Replace(hookedUnit, copyCommand, editCommand, 1))
-	b.shows(b.sh(0, "cd app; terragrunt plan"), "1 to add", tgcache.ErrNotLocked.Error())
-	b.lock(gitPackage, "", registry.Files{"net/main.tf": gives("locked"), "net/upgrade.tf": gives("upgrade")})
-	for range 2 {
-		b.shows(b.sh(1, "cd app; terragrunt plan"), tgcache.ErrHookEdits.Error())
-	}
-	b.expect(b.copyOf("app"), registry.Files{"net/main.tf": resource})
+	bothWays(t, func(b *bed) {
+		files := registry.Files{"net/main.tf": gives("locked")}
+		b.lock(gitPackage, "", files)
+		b.tag("v1", files)
+		b.write("hooked.tf", resource)
+		const copyCommand = `"cp", "../hooked.tf", "."`
+		const editCommand = `"sh", "-c", "cp -f ../hooked.tf .terragrunt-cache/*/*/net/main.tf"`
+		b.write("app/terragrunt.hcl", strings.Replace(hookedUnit, copyCommand, editCommand, 1))
+		b.shows(b.sh(0, "cd app; terragrunt plan"), "1 to add", tgcache.ErrNotLocked.Error())
+		b.lock(gitPackage, "", registry.Files{"net/main.tf": gives("locked"), "net/upgrade.tf": gives("upgrade")})
+		for range 2 {
+			b.shows(b.sh(1, "cd app; terragrunt plan"), tgcache.ErrHookEdits.Error())
+		}
+		b.expect(b.copyOf("app"), registry.Files{"net/main.tf": resource})
 
-	asAdvised := strings.NewReplacer("after_hook", "before_hook", "init-from-module", "init",
-		copyCommand, `"cp", "${get_terragrunt_dir()}/../hooked.tf", "main.tf"`)
-	b.write("app/terragrunt.hcl", asAdvised.Replace(hookedUnit))
-	b.shows(b.sh(0, "cd app; terragrunt plan"), "1 to add", "<upgrade>")
+		asAdvised := strings.NewReplacer("after_hook", "before_hook", "init-from-module", "init",
+			copyCommand, `"cp", "-f", "${get_terragrunt_dir()}/../hooked.tf", "main.tf"`)
+		b.write("app/terragrunt.hcl", asAdvised.Replace(hookedUnit))
+		b.shows(b.sh(0, "cd app; terragrunt plan"), "1 to add", "<upgrade>")
 
-	b.tag("v1", registry.Files{"net/main.tf": gives("moved"), "net/new.tf": gives("added")})
-	b.write("new/terragrunt.hcl", hookedUnit)
-	b.shows(b.sh(1, "cd new; terragrunt plan"), tgcache.ErrRefilled.Error())
-	b.shows(b.sh(0, "cd new; terragrunt plan"), "<locked>", "!<added>", "1 to add")
+		b.tag("v1", registry.Files{"net/main.tf": gives("moved"), "net/new.tf": gives("added")})
+		b.write("new/terragrunt.hcl", hookedUnit)
+		b.shows(b.sh(1, "cd new; terragrunt plan"), tgcache.ErrRefilled.Error())
+		b.shows(b.sh(0, "cd new; terragrunt plan"), "<locked>", "!<added>", "1 to add")
+	})
 }
 
 func TestDataFilesOfAnotherCommitAreSetAside(t *testing.T) {
-	t.Parallel()
-	b := newRealBed(t, provider.Terraform)
-	const lists = `output "files" { value = fileset(path.module, "data/*") }`
-	b.lock(gitPackage, "", registry.Files{"net/main.tf": lists, "net/data/locked": ""})
-	b.tag("v1", registry.Files{"net/main.tf": lists, "net/data/locked": "", "net/data/unreviewed": "moved"})
-	b.unit("app", gitSource)
-	b.shows(b.run(0, b.terragrunt, "plan", "--working-dir=app", "--tf-path="+b.program), `"data/unreviewed"`)
-	b.write(b.copyOf("app")+"/net/key.pem", "key")
-	b.shows(b.sh(0, "cd app; terragrunt plan"), `"data/locked"`, `!"data/unreviewed"`)
-	b.expect(b.copyOf("app"), registry.Files{"net/key.pem": "key", replaced + "/net/data/unreviewed": "moved"})
+	bothWays(t, func(b *bed) {
+		const lists = `output "files" { value = fileset(path.module, "data/*") }`
+		b.lock(gitPackage, "", registry.Files{"net/main.tf": lists, "net/data/locked": ""})
+		b.tag("v1", registry.Files{"net/main.tf": lists, "net/data/locked": "", "net/data/unreviewed": "moved"})
+		b.unit("app", gitSource)
+		b.shows(b.run(0, b.terragrunt, "plan", "--working-dir=app", "--tf-path="+b.program), `"data/unreviewed"`)
+		b.write(b.copyOf("app")+"/net/key.pem", "key")
+		b.shows(b.sh(0, "cd app; terragrunt plan"), `"data/locked"`, `!"data/unreviewed"`)
+		b.expect(b.copyOf("app"), registry.Files{"net/key.pem": "key", replaced + "/net/data/unreviewed": "moved"})
 
-	b.shows(b.sh(1, "cd app; terragrunt plan --source-update"), tgcache.ErrRefilled.Error())
-	b.shows(b.sh(0, "cd app; terragrunt plan"), `"data/locked"`, `!"data/unreviewed"`)
+		b.shows(b.sh(1, "cd app; terragrunt plan --source-update"), tgcache.ErrRefilled.Error())
+		b.shows(b.sh(0, "cd app; terragrunt plan"), `"data/locked"`, `!"data/unreviewed"`)
+	})
 }
 
 func TestUnavailableSourceFailsOnlyItsUnit(t *testing.T) {
-	t.Parallel()
-	b := newRealBed(t, provider.Terraform)
-	b.unit("dev", gitSource)
-	b.unit("prod", gitSource)
-	b.lock(gitPackage, "", net("locked"))
-	b.fill("prod")
-	b.write(b.copyOf("prod")+"/net/.terraform/terraform.tfstate", `{"version": 3}`) // which only names a backend
-	b.unit("prod", gitSource+".1")
-	b.lock(gitPackage+".1", "", net("prod")).SHA256 = strings.Repeat("0", 64)
-	b.shows(b.sh(0, "terragrunt run --all --filter ./dev plan"), "<locked>", "warning: prod")
-	b.wasOffline()
+	bothWays(t, func(b *bed) {
+		b.unit("dev", gitSource)
+		b.unit("prod", gitSource)
+		b.lock(gitPackage, "", net("locked"))
+		b.fill("prod")
+		b.write(b.copyOf("prod")+"/net/.terraform/terraform.tfstate", `{"version": 3}`) // which only names a backend
+		b.unit("prod", gitSource+".1")
+		b.lock(gitPackage+".1", "", net("prod")).SHA256 = strings.Repeat("0", 64)
+		b.shows(b.sh(0, "terragrunt run --all --filter ./dev plan"), "<locked>", "warning: prod")
+		b.wasOffline()
 
-	state := b.copyOf("prod") + "/net/terraform.tfstate"
-	b.write(state, "state")
-	b.shows(b.sh(1, "terragrunt run --all plan"), tgcache.ErrStateAtRisk.Error())
-	b.must(os.Remove(state))
-	b.tag("v1.1", net("moved"))
-	b.shows(b.sh(1, "terragrunt run --all plan"), "<locked>", "!<moved>")
+		state := b.copyOf("prod") + "/net/terraform.tfstate"
+		b.write(state, "state")
+		b.shows(b.sh(1, "terragrunt run --all plan"), tgcache.ErrStateAtRisk.Error())
+		b.must(os.Remove(state))
+		b.tag("v1.1", net("moved"))
+		b.shows(b.sh(1, "terragrunt run --all plan"), "<locked>", "!<moved>")
+	})
 }
 
 func TestOutputsOfADependency(t *testing.T) {
@@ -238,37 +241,88 @@ func TestOutputsOfADependency(t *testing.T) {
 }
 
 func TestTerragruntsOwnDownloads(t *testing.T) {
+	bothWays(t, func(b *bed) {
+		b.lock(gitPackage, "", net("locked"))
+		b.tag("v1", net("locked"))
+		b.unit("app", gitSource, generates("more.tf", "overwrite", gives("generated")))
+		b.shows(b.sh(0, "cd app; $UNSHIMMED apply -auto-approve"), "<locked>", "<generated>", silent)
+
+		b.write("hooked.tf", gives("hooked"))
+		b.write("hooked/terragrunt.hcl", hookedUnit)
+		b.shows(b.sh(0, "cd hooked; terragrunt plan"), "<locked>", "<hooked>", silent)
+
+		notLocked := tgcache.ErrNotLocked.Error()
+		b.tag("v1.1", registry.Files{"net/main.tf": resource, "net/trial.tf": gives("trial")})
+		b.write("local/net/main.tf", gives("local"))
+		b.shows(b.sh(0, "cd app; terragrunt plan --source '"+gitSource+".1'"), "<trial>", notLocked)
+		b.shows(b.sh(0, "cd app; terragrunt plan --source ../local//net"), "<local>", notLocked)
+		b.sh(0, "cd app; terragrunt plan -detailed-exitcode")
+
+		b.tag("v1", net("moved"))
+		b.unit("new", gitSource)
+		b.shows(b.sh(1, "cd new; $UNSHIMMED plan"), tgcache.ErrRefilled.Error(), "!<moved>", "!--source-update")
+		b.shows(b.sh(0, "cd new; $UNSHIMMED plan"), "<locked>", silent)
+		b.shows(b.sh(1, "cd new; terragrunt plan --source-update"), tgcache.ErrRefilled.Error(), "!<moved>")
+
+		b.unit("new", gitSource+".1")
+		b.shows(b.sh(0, "cd new; terragrunt plan"), "<trial>", notLocked, "//:providers_lock")
+	})
+}
+
+// The unit has no provider, so Terragrunt runs init before every command.
+func TestSavedPlanOutlivesAPull(t *testing.T) {
+	t.Parallel()
+	b := newRealBed(t, provider.Terraform)
+	b.unit("app", gitSource)
+	lock := func(word string) {
+		b.lock(gitPackage+".1", "", net(word))
+		b.lock(gitPackage, "", registry.Files{"net/main.tf": gives(word) + fmt.Sprintf("module \"m\" { source = %q }\n", gitSource+".1")})
+	}
+	lock("first")
+	b.sh(0, "cd app; terragrunt plan -out=tfplan")
+	lock("second")
+	b.shows(b.sh(0, "cd app; terragrunt state pull; terragrunt show tfplan"), "<first>", silent)
+	b.expect(b.copyOf("app")+"/net/.terraform/modules/m", net("first"))
+	for _, start := range []string{"terragrunt", "$UNSHIMMED"} {
+		b.shows(b.sh(1, "cd app; "+start+" run --no-auto-init -- apply tfplan"), tgcache.ErrPlanOutdated.Error())
+	}
+	lock("first")
+	b.shows(b.sh(0, "cd app; terragrunt apply tfplan"), "1 added", silent)
+	b.wasOffline()
+}
+
+func TestLockedRunsNoOtherSource(t *testing.T) {
 	t.Parallel()
 	b := newRealBed(t, provider.Terraform)
 	b.lock(gitPackage, "", net("locked"))
-	b.tag("v1", net("locked"))
-	b.unit("app", gitSource, generates("more.tf", "overwrite", gives("generated")))
-	b.shows(b.sh(0, "cd app; $UNSHIMMED apply -auto-approve"), "<locked>", "<generated>", silent)
-
-	b.write("hooked.tf", gives("hooked"))
-	b.write("hooked/terragrunt.hcl", hookedUnit)
-	b.shows(b.sh(0, "cd hooked; terragrunt plan"), "<locked>", "<hooked>", silent)
-
+	b.tag("v1.1", net("trial"))
+	b.unit("app", gitSource)
+	b.unit("trial", gitSource+".1")
+	shell := b.withMirror(0, "--env=sh", "--locked")
 	notLocked := tgcache.ErrNotLocked.Error()
-	b.tag("v1.1", registry.Files{"net/main.tf": resource, "net/trial.tf": gives("trial")})
-	b.write("local/net/main.tf", gives("local"))
-	b.shows(b.sh(0, "cd app; terragrunt plan --source '"+gitSource+".1'"), "<trial>", notLocked)
-	b.shows(b.sh(0, "cd app; terragrunt plan --source ../local//net"), "<local>", notLocked)
-	b.sh(0, "cd app; terragrunt plan -detailed-exitcode")
+	b.shows(b.run(1, "sh", "-ec", shell+"cd trial; terragrunt plan"), notLocked)
+	b.wasOffline()
+	b.shows(b.run(1, "sh", "-ec", shell+"terragrunt run --all plan"), "<locked>", "!<trial>", notLocked)
+	b.run(0, "sh", "-ec", shell+"cd trial; terragrunt state pull")
 
-	b.tag("v1", net("moved"))
-	b.unit("new", gitSource)
-	b.shows(b.sh(1, "cd new; $UNSHIMMED plan"), tgcache.ErrRefilled.Error(), "!<moved>", "!--source-update")
-	b.shows(b.sh(0, "cd new; $UNSHIMMED plan"), "<locked>", silent)
-	b.shows(b.sh(1, "cd new; terragrunt plan --source-update"), tgcache.ErrRefilled.Error(), "!<moved>")
+	b.lock(gitPackage, "", net("pulled"))
+	b.shows(b.run(1, "sh", "-ec", shell+"cd trial; terragrunt run --no-auto-init -- apply tfplan"), notLocked)
+	for _, script := range []string{"terragrunt plan", "$UNSHIMMED plan"} {
+		b.shows(b.withMirror(1, "--serve-units=false", "--locked", "sh", "-c", "cd app; "+script), "serve_units")
+	}
+}
 
-	b.unit("new", gitSource+".1")
-	b.shows(b.sh(0, "cd new; terragrunt plan"), "<trial>", notLocked, "//:providers_lock")
+func TestUnitOfAnotherRepositoryKeepsItsSource(t *testing.T) {
+	t.Parallel()
+	b := newRealBed(t, provider.Terraform)
+	b.lock(gitPackage, "", net("ours"))
+	b.tag("v1", net("theirs"))
+	b.unit(b.home+"/other", gitSource)
+	b.shows(b.sh(0, "cd ../other; terragrunt plan"), "<theirs>", "!<ours>")
 }
 
 // fetchingBazel stands for a Bazel that can fetch one repository, once.
 const fetchingBazel = `#!/bin/sh
-for arg; do case $arg in --build_event_json_file=*) : > "${arg#*=}";; esac; done
 mv "$HOME/unfetched" "$HOME/external/used"
 `
 

@@ -12,6 +12,7 @@ import (
 
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tools/internal/format/digest"
+	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/serve/tgcache"
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -157,9 +158,9 @@ func TestDamagedPackageChangesNothing(t *testing.T) {
 		}
 	}
 	stops(b.cache().Fill(t.Context(), tgcache.Command{WorkingDir: b.top}))
-	stops(b.cache().Check(t.Context(), b.path("app"), b.copyOf("app")))
+	stops(b.cache().Check(t.Context(), b.path("app"), b.copyOf("app"), tfcli.UsesConfiguration))
 	b.mirror = stage.Mirror{RefusedModules: []stage.RefusedModule{{Source: gitSource, Reason: "checksum mismatch"}}}
-	stops(b.cache().Check(t.Context(), b.path("app"), b.copyOf("app")))
+	stops(b.cache().Check(t.Context(), b.path("app"), b.copyOf("app"), tfcli.UsesConfiguration))
 	b.expect(b.copyOf("app"), registry.Files{"net/main.tf": "1"})
 }
 
@@ -204,7 +205,7 @@ func TestCheck(t *testing.T) {
 			for file, text := range c.files {
 				b.write(filepath.Join(top, file), text)
 			}
-			err := b.cache().Check(t.Context(), b.path("app"), top)
+			err := b.cache().Check(t.Context(), b.path("app"), top, tfcli.UsesConfiguration)
 			if !errors.Is(err, c.want) {
 				t.Fatalf("got %v, want %v", err, c.want)
 			}
@@ -214,7 +215,7 @@ func TestCheck(t *testing.T) {
 			}
 			b.expect(top+replaced, c.files)
 			b.expect(top, registry.Files{"net/main.tf": "1"})
-			b.must(b.cache().Check(t.Context(), b.path("app"), top))
+			b.must(b.cache().Check(t.Context(), b.path("app"), top, tfcli.UsesConfiguration))
 		})
 	}
 }
@@ -226,5 +227,69 @@ func TestOtherDefaultRegistryIsNotServed(t *testing.T) {
 	b.lock("registry.terraform.io/acme/net/aws", "1.0.0", registry.Files{"main.tf": "public"})
 	if b.fill("app"); len(b.glob("app"+copies)) > 0 {
 		t.Error("a private name got the public module")
+	}
+}
+
+// try is what the shim does for a command line in a directory.
+func (b *bed) try(cache tgcache.Cache, dir, line string) error {
+	command, _ := tgcache.ParseCommand(strings.Fields(line), b.path(dir), process.Env{}.Get)
+	return cache.Fill(b.Context(), command)
+}
+
+func TestWhichCommandsRefill(t *testing.T) {
+	for _, c := range []struct {
+		lines []string
+		want  string
+		err   error
+	}{
+		{lines: []string{"plan", "show", "state rm a.b", "apply -var a=b", "apply --tf-path tofu", "run -- apply -target a.b"}, want: "2"},
+		{lines: []string{"state pull", "state list", "output -json", "show -json tfplan", "--non-interactive force-unlock 1"}, want: "1"},
+		{lines: []string{"run --filter ./other apply tfplan"}, want: "1"},
+		{lines: []string{"apply tfplan", "run --all -- apply tfplan", "run --all --out-dir plans apply"}, want: "1", err: tgcache.ErrPlanOutdated},
+	} {
+		for _, line := range c.lines {
+			t.Run(line, func(t *testing.T) {
+				b := newBed(t)
+				b.unit("app", gitSource)
+				b.lock(gitPackage, "", registry.Files{"net/main.tf": "1"})
+				b.must(b.try(b.cache(), "app", line)) // every command fills a missing copy
+				b.lock(gitPackage, "", registry.Files{"net/main.tf": "2"})
+				if err := b.try(b.cache(), "app", line); !errors.Is(err, c.err) {
+					t.Errorf("got %v, want %v", err, c.err)
+				}
+				b.expect(b.copyOf("app"), registry.Files{"net/main.tf": c.want})
+
+				b.unit("app", gitSource+".1") // Terragrunt would download that
+				b.lock(gitPackage+".1", "", registry.Files{"net/main.tf": "3"})
+				b.must(b.try(b.cache(), "app", "state pull"))
+				b.expect(b.copyOf("app"), registry.Files{"net/main.tf": "3"})
+			})
+		}
+	}
+}
+
+func TestWhatLockedRefusesBeforeTerragruntStarts(t *testing.T) {
+	b := newBed(t)
+	b.lock(gitPackage, "", registry.Files{"net/main.tf": "1"})
+	b.unit("locked", gitSource)
+	b.unit("local", "../net")
+	b.unit("unlocked", gitSource+".1")
+	b.unit("computed", `${get_env("SOURCE")}`)
+	b.unit("dependent", gitSource, dependsOn("../unlocked"))
+	cache := b.cache()
+	cache.OnlyLocked = true
+	for want, commands := range map[error][]string{
+		nil: {"locked plan", "local plan", "unlocked state pull", "unlocked force-unlock 1", ". run --all plan"},
+		tgcache.ErrNotLocked: {
+			"unlocked init", "unlocked apply tfplan", "unlocked plan --source-update", "computed plan", "dependent plan",
+			"locked plan --source " + gitSource + ".1",
+		},
+	} {
+		for _, command := range commands {
+			dir, line, _ := strings.Cut(command, " ")
+			if err := b.try(cache, dir, line); !errors.Is(err, want) {
+				t.Errorf("%s: got %v, want %v", command, err, want)
+			}
+		}
 	}
 }

@@ -25,7 +25,7 @@ const refetchAdvice = "To fetch the providers again, run: bazel fetch --force @t
 type Mirror struct {
 	settings wrapper.Settings
 	wrapper  string // absolute, alone in its directory, and named after the tool
-	shim     string // likewise, for Terragrunt; empty unless units are served
+	shim     string // likewise, for Terragrunt; see installShim
 	packages []unpacked.Package
 }
 

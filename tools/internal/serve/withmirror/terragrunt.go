@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/serve/onpath"
 	"rules_tf_mirror/tools/internal/serve/tgcache"
@@ -26,9 +27,9 @@ func IsTerragrunt(command string) bool {
 	return strings.TrimSuffix(filepath.Base(command), ".exe") == Terragrunt
 }
 
-// installShim returns the shim's path, which is empty unless units are served.
+// installShim returns the shim's path, which is empty unless units are served, or --locked has to refuse Terragrunt.
 func installShim(s wrapper.Settings) (string, error) {
-	if !s.ServesUnits {
+	if !s.ServesUnits && !s.OnlyLocked {
 		return "", nil
 	}
 	name := Terragrunt
@@ -70,17 +71,19 @@ func FillUnits(ctx context.Context, s wrapper.Settings, args []string, environ p
 		return nil, err
 	}
 	command, usesSources := tgcache.ParseCommand(args, dir, environ.Get)
-	environ = environ.With(wrapper.TerragruntDir, command.WorkingDir)
+	environ = environ.With(wrapper.TerragruntDir, command.WorkingDir).With(wrapper.TerragruntUse, string(command.Use))
 	if !usesSources {
 		return environ, nil
 	}
-	checkout := locate.Find(fsutil.RealPath(command.WorkingDir), s.Workspace, dir).Checkout
-	cache := s.UnitCache(ctx, checkout, log)
-	cache.Stale = s.CheckShell(checkout)
-	if cache.Stale != nil && command.NeedsCurrentLock { // the wrapper would stop it too, but only after a download
-		return nil, cache.Stale
+	if !s.ServesUnits {
+		return nil, wrapper.ErrUnitsNotServed
 	}
-	return environ, cache.Fill(ctx, command)
+	checkout := locate.Find(fsutil.RealPath(command.WorkingDir), s.Workspace, dir).Checkout
+	s, stale := s.In(checkout, func(holder string) bool { return command.Runs(filepath.Join(checkout, holder)) })
+	if stale != nil && command.Use == tfcli.UsesConfiguration { // the wrapper would stop it too, but only after a download
+		return nil, stale
+	}
+	return environ, s.UnitCache(ctx, checkout, stale, log).Fill(ctx, command)
 }
 
 // Settings returns those of the wrapper and the shim.

@@ -128,7 +128,7 @@ func adoptChecksums(ctx context.Context, c command, dir directory, planFile stri
 			adopted = append(adopted, entry)
 		}
 	}
-	if len(adopted) == 0 || dir.owner() == selection.User {
+	if len(adopted) == 0 || ownerFor(dir) == selection.User {
 		return dir, nil
 	}
 	if dir.owner() == selection.Unknown { // a job that only applies often has no Git

@@ -12,17 +12,20 @@ import (
 
 	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/serve/ondemand"
 )
 
 // fetchingBazel stands for a Bazel that restores one repository, and fails if it cannot. tests/e2e has the real one.
 const fetchingBazel = `#!/bin/sh
 echo bazel >> "$HOME/commands"
 echo PROGRESS >&2
-for arg; do case $arg in --build_event_json_file=*) : > "${arg#*=}";; esac; done
+case "$*" in *--lockfile_mode=error*|*--lockfile_mode=off*) ;; *) exit 2;; esac
+[ ! -e /dev/fd/7 ] || exit 2
 mv "$HOME/expunged" "$HOME/external/demo_1.0.0"
 `
 
-func TestLostPackageIsFetchedOnDemand(t *testing.T) {
+// onDemandBed has fetched demo 1.0.0.
+func onDemandBed(t *testing.T) *bed {
 	t.Parallel()
 	b := newBed(t, provider.Terraform)
 	index, bazel := filepath.Join(b.home, "execroot", "index.json"), filepath.Join(b.home, "bazel")
@@ -34,6 +37,11 @@ func TestLostPackageIsFetchedOnDemand(t *testing.T) {
 	testtools.WriteScript(t, bazel, fetchingBazel)
 	b = b.with("BAZEL="+bazel, "BUILD_WORKSPACE_DIRECTORY="+b.home)
 	b.write("main.tf", oneFile)
+	return b
+}
+
+func TestLostPackageIsFetchedOnDemand(t *testing.T) {
+	b := onDemandBed(t)
 	b.want(0, "init", "init")
 	b.want(0, "validate", "validate")
 
@@ -47,4 +55,35 @@ func TestLostPackageIsFetchedOnDemand(t *testing.T) {
 
 	b.remove(repository)
 	b.wantIn(b.want(1, "bazel validate", "validate").Stderr, "PROGRESS")
+}
+
+func TestShellFetchesOnDemand(t *testing.T) {
+	b := onDemandBed(t)
+	worktree := b.in("worktree")
+	worktree.write("MODULE.bazel", `bazel_dep(name = "rules_tf_mirror")`)
+	worktree.write("main.tf", oneFile)
+	worktree.write("providers.json", `["acme/demo"]`)
+	b.write("../providers.json", `["acme/demo"]`)
+	if r := b.run(b.withMirror("--env=sh")); r.Code != 1 {
+		t.Errorf("without serve_modules: %+v", r)
+	}
+	variables := b.run(b.withMirror("--serve-modules", "--mirror-json=providers.json", "--env=sh", "--locked")).Stdout
+	shell := func(b *bed, code int, started, args string) string {
+		t.Helper()
+		r := b.run(b.command("sh", "-c", variables+"terraform "+args+" 7>&1"))
+		if got := b.started(); r.Code != code || got != started {
+			t.Fatalf("%s has started %q, want %q and the exit code %d: %+v", args, got, started, code, r)
+		}
+		return r.Stderr
+	}
+	repository := filepath.Join(b.home, "external", "demo_1.0.0")
+	b.must(os.Rename(repository, filepath.Join(b.home, "expunged")))
+	shell(b, 0, "bazel init", "init")
+	shell(b, 0, "init", "init")
+
+	const renewingLine = "bazel run " + ondemand.Flag + " @tf_toolchains//:with_mirror -- --env=sh --locked"
+	b.remove(repository)
+	b.write("../providers.json", `["acme/other"]`)
+	b.wantIn(shell(b, 1, "output", "output"), renewingLine)
+	b.wantIn(shell(worktree, 1, "bazel", "init"), renewingLine, worktree.dir)
 }

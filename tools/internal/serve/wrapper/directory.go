@@ -30,12 +30,14 @@ type directory struct {
 
 	lock    *lockfile.DependencyLock // empty if it cannot be read, which the tool reports
 	lockErr error
+	hadLock bool // before this command
 
 	// These take time, so they are found on first use.
 
-	config func() configuration
-	owner  func() selection.Owner // of the lock file as the command has found it
-	source func() sourceLock
+	modules *served.Watch // sees the calls when config is read; nil before withModulesWatched
+	config  func() configuration
+	owner   func() selection.Owner // of the lock file as the command has found it
+	source  func() sourceLock
 }
 
 // configuration is what could be read of a directory's modules.
@@ -51,10 +53,10 @@ func (c configuration) requires(a provider.Address) bool {
 
 var errUnreadable = errors.New("the configuration cannot be read")
 
-func readDirectory(ctx context.Context, c command, place locate.Place) directory {
+func readDirectory(ctx context.Context, c command, place locate.Place, locked *served.Locked) directory {
 	d := directory{
 		Place: place, dataDir: c.dataDir, followsLock: c.ServesModules && c.Workspace != "",
-		locked: served.For(place, c.Mirror, c.Tool), unmanaged: unmanagedProviders(c),
+		locked: locked, unmanaged: unmanagedProviders(c),
 	}
 	if c.OnDemand != nil {
 		d.locked.Fetch = func(m stage.RemoteModule) (stage.RemoteModule, error) {
@@ -62,6 +64,7 @@ func readDirectory(ctx context.Context, c command, place locate.Place) directory
 		}
 	}
 	d = d.withLockRead(c.Tool)
+	d.hadLock = !d.lock.Missing
 	d.owner = sync.OnceValue(func() selection.Owner { return findOwner(ctx, c, d) })
 	d.source = sync.OnceValue(func() sourceLock { return readSourceLock(ctx, c, place) })
 	return d.withConfigRead(c.options())

@@ -38,7 +38,8 @@ func describeMissing(s Settings, choices []choice) string {
 	var lines, entries []string
 	for _, ch := range choices {
 		needed, isLacking := lacking(ch)
-		if !isLacking {
+		isChosen := func(r stage.Refusal) bool { return r.Version == ch.Version }
+		if !isLacking && !slices.ContainsFunc(s.Mirror.Distrusted(ch.source), isChosen) {
 			continue
 		}
 		lines = append(lines, describeLack(s.Tool, ch, needed))

@@ -9,6 +9,7 @@ import (
 // withModules installs the locked remote modules for init or get, and returns the command that leaves them in place.
 func withModules(ctx context.Context, c command, dir directory) (command, error) {
 	if !c.ServesModules {
+		report(c, dir.locked.Unserved(forModules(c), c.Unserved))
 		return c, nil
 	}
 	if c.line.Enabled("upgrade") || c.line.Enabled("update") {
@@ -29,20 +30,41 @@ func runGet(ctx context.Context, c command, dir directory) (int, error) {
 
 // refreshModules replaces the copies that are not of the locked modules.
 func refreshModules(ctx context.Context, c command, dir directory) (directory, error) {
-	watch := dir.locked.Watch(c.environ.Get("TF_DATA_DIR"))
-	watched := c.options()
-	watched.Install = watch.Installed
-	dir = dir.withConfigRead(watched)
-	if records := dir.config().Records; !watch.IsOutdated(records) {
+	dir = dir.withModulesWatched(c)
+	if records := dir.config().Records; !dir.modules.IsOutdated(records) {
 		return dir, nil
 	}
 	result, err := dir.locked.Refresh(ctx, forModules(c))
 	report(c, result)
-	return dir.withConfigRead(c.options()), err
+	return dir.withModulesWatched(c), err
+}
+
+func (d directory) withModulesWatched(c command) directory {
+	d.modules = d.locked.Watch(c.environ.Get("TF_DATA_DIR"))
+	watched := c.options()
+	watched.Install = d.modules.Installed
+	return d.withConfigRead(watched)
+}
+
+// verifyModules warns before a plan or an apply of a module that is not locked. Under --locked, it stops every command that would run one.
+func verifyModules(c command, dir directory) error {
+	if warns := dir.followsLock && !dir.IsOutside && c.line.PlansOrApplies(); !warns && !c.refusesUnlocked() {
+		return nil
+	}
+	if dir.modules == nil {
+		dir = dir.withModulesWatched(c)
+	}
+	dir.config()
+	result, err := dir.modules.Verify(forModules(c))
+	report(c, result)
+	return err
 }
 
 func forModules(c command) served.Command {
-	return served.Command{DataDir: c.environ.Get("TF_DATA_DIR"), Line: c.line, Inputs: c.options().Inputs}
+	return served.Command{
+		DataDir: c.environ.Get("TF_DATA_DIR"), Line: c.line, Inputs: c.options().Inputs,
+		OnlyLocked: c.refusesUnlocked(), KeepsCopies: c.isInitForSavedPlan(),
+	}
 }
 
 func report(c command, result served.Result) {

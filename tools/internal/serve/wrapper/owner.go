@@ -39,6 +39,9 @@ func findOwner(ctx context.Context, c command, dir directory) selection.Owner {
 
 // ownerFor is the owner once the configuration is known. The lock file with which Terragrunt reads outputs is a temporary copy.
 func ownerFor(dir directory) selection.Owner {
+	if dir.IsOutside && dir.hadLock && !dir.onlyReadsOutputs() {
+		return selection.User
+	}
 	if dir.owner() == selection.Unknown && dir.onlyReadsOutputs() {
 		return selection.Cache
 	}

@@ -3,23 +3,31 @@ package wrapper
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
+	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // refresh brings a directory up to date before a command other than init and get. It never runs init, whose backend flags are unknown.
 // A stale shell would take the directory back to older versions, so it only mends links.
 func refresh(ctx context.Context, c command, dir directory, stale error) (directory, error) {
+	if dir.followsLock && dir.LacksUnit() && c.line.Use() == tfcli.UsesConfiguration {
+		c.warn("no unit of %s matches this copy, so its versions may not be the locked ones. "+
+			"Start with_mirror in the unit's checkout, and use a path without symbolic links", dir.Checkout)
+	}
 	var err error
-	switch use := useOf(c.line); {
-	case !dir.isInitialized():
-	case use == usesPlan && dir.followsLock:
+	switch use := c.line.Use(); {
+	case !dir.isInitialized() && c.line.Command != "providers mirror": // which needs no init, and would export the newest versions
+	case use.NeedsPlan() && dir.followsLock:
 		dir, err = prepareForPlan(ctx, c, dir)
-	case stale != nil, !dir.followsLock:
+	case stale != nil, !dir.followsLock, dir.IsOutside:
 		err = mendLinks(ctx, c, dir)
-	case use == usesState:
-		dir, err = prepareForState(ctx, c, dir)
+	case use == tfcli.UsesBackend:
+		dir, err = prepareForBackend(ctx, c, dir)
+	case use == tfcli.UsesState:
+		dir, err = followLock(ctx, c, dir)
 	default:
 		return followLock(ctx, c, dir)
 	}
@@ -35,10 +43,6 @@ func refresh(ctx context.Context, c command, dir directory, stale error) (direct
 // followLock gives a directory the selected versions. If nothing differs, it reads the configuration once, hashes no module, starts no
 // process and writes no file.
 func followLock(ctx context.Context, c command, dir directory) (directory, error) {
-	if dir.LacksUnit() {
-		c.warn("no unit of %s matches this copy, so its versions may not be the locked ones. "+
-			"Start with_mirror in the unit's checkout, and use a path without symbolic links", dir.Checkout)
-	}
 	dir, err := refreshModules(ctx, c, dir)
 	if err != nil {
 		return dir, err
@@ -70,19 +74,33 @@ func checkAvailable(c command, choices []choice) error {
 	return nil
 }
 
+// checkTrusted stops a command that may start a provider which was installed before its signer was distrusted. That includes an older
+// version, for which the lock no longer vouches.
+func checkTrusted(c command, dir directory) error {
+	if c.line.Use() == tfcli.UsesBackend || dir.IsOutside {
+		return nil
+	}
+	for _, entry := range dir.lock.Entries {
+		if findPackage(c.Mirror, entry.Provider, entry.Version.String()) != nil || slices.Contains(dir.unmanaged, entry.Provider) {
+			continue
+		}
+		if refusals := c.Mirror.Distrusted(entry.Provider); len(refusals) > 0 {
+			return fmt.Errorf("%s\nIf this directory no longer needs the provider, run: %s init", refusals[0].Reason, c.Tool)
+		}
+	}
+	return nil
+}
+
 // prepareForPlan moves no version, since the tool would refuse the saved plan.
 func prepareForPlan(ctx context.Context, c command, dir directory) (directory, error) {
 	if err := mendLinks(ctx, c, dir); err != nil {
 		return dir, err
 	}
-	return adoptChecksums(ctx, c, dir, fsutil.Absolute(c.dir, planFile(c.line)))
+	return adoptChecksums(ctx, c, dir, fsutil.Absolute(c.dir, c.line.PlanFile()))
 }
 
-// prepareForState moves versions only if the command needs that. It may run between a plan and its apply, or beside an apply.
-func prepareForState(ctx context.Context, c command, dir directory) (directory, error) {
-	if loadsModules(c.line) {
-		return followLock(ctx, c, dir)
-	}
+// prepareForBackend moves versions only if an old one is gone. The command may run between a plan and its apply, or beside an apply.
+func prepareForBackend(ctx context.Context, c command, dir directory) (directory, error) {
 	if err := mendLinks(ctx, c, dir); err != nil || !slices.ContainsFunc(dir.lock.Entries, dir.lacks) {
 		return dir, err
 	}

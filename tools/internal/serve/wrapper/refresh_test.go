@@ -191,7 +191,7 @@ func TestUnlockedModuleNeedsAnotherVersion(t *testing.T) {
 		w.Host(host).Module("acme/new/aws").Version("1.0.0", "").Archive(registry.Files{"main.tf": requires("demo", ">= 1.1")}.TarGz(), 0)
 		w.write("new.tf", moduletest.Call("new", host+"/acme/new/aws", ""))
 		w.want(0, "init init", "init")
-		w.plans(newer, older, 0)
+		w.wantIn(w.plans(newer, older, 1).Stderr, "module.new")
 
 		w.remove(".terraform")
 		w.remove(lockFile)
@@ -208,7 +208,9 @@ func TestStaleShell(t *testing.T) {
 	for _, c := range []struct {
 		args string
 		code int
-	}{{"plan", 1}, {"init", 1}, {"apply -auto-approve", 1}, {"show tfplan", 0}, {"apply tfplan", 0}, {"output", 0}, {"state list", 0}} {
+	}{
+		{"plan", 1}, {"init", 1}, {"apply -auto-approve", 1}, {"show tfplan", 0}, {"apply tfplan", 0}, {"output", 0}, {"state list", 0}, {"show", 0},
+	} {
 		if r := w.run(w.command("sh", "-c", variables+"terraform "+c.args)); r.Code != c.code || w.lockedDemo() != newer {
 			t.Errorf("%s leaves demo %s, want exit code %d: %+v", c.args, w.lockedDemo(), c.code, r)
 		}
@@ -230,6 +232,7 @@ func TestSavedPlanTravels(t *testing.T) {
 		w.must(os.Remove(w.linkOf(older)), os.Symlink(filepath.Join(w.home, "another output base"), w.linkOf(older)))
 		w.pull(newer)
 		w.want(0, "workspace", "workspace", "select", "default")
+		w.want(0, "state", "state", "pull")
 		w.wantIn(w.want(0, "apply", "apply", "tfplan").Stdout, `"net 1.0.0"`)
 	})
 }

@@ -73,6 +73,9 @@ func gatherFacts(c command, dir directory, a provider.Address) selection.Facts {
 	for _, v := range c.Mirror.Versions(a) {
 		facts.Mirrored = append(facts.Mirrored, v.String())
 	}
+	for _, refused := range c.Mirror.Distrusted(a) { // so that the directory stops, and takes no other version
+		facts.Mirrored = append(facts.Mirrored, refused.Version)
+	}
 	facts.Present = versionIn(dir.lock, a)
 	facts.IsUpgrade = c.line.Enabled("upgrade")
 	if !dir.followsLock {
@@ -84,7 +87,8 @@ func gatherFacts(c command, dir directory, a provider.Address) selection.Facts {
 	if ofSource != "" && !allAgree && dir.source().isUsers() {
 		facts.OfSource = ofSource
 	}
-	if slices.Contains(dir.unmanaged, a) && !facts.IsUpgrade {
+	isKept := c.isInitForSavedPlan() && dir.isInitialized() && slices.Contains(facts.Allowed(), facts.Present)
+	if (isKept || slices.Contains(dir.unmanaged, a)) && !facts.IsUpgrade {
 		facts.Owner = selection.User
 	} else if facts.IsUpgrade || facts.Present != selection.Fresh(facts).Version {
 		facts.Owner = ownerFor(dir)

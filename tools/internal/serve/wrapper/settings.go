@@ -20,9 +20,11 @@ type Settings struct {
 	Quiet     bool          `json:"quiet"` // no warnings
 	Mirror    stage.Mirror  `json:"mirror"`
 
-	ServesModules bool   `json:"serve_modules"`
-	ServesUnits   bool   `json:"serve_units"`
-	Workspace     string `json:"workspace"` // empty outside `bazel run`
+	ServesModules bool     `json:"serve_modules"`
+	ServesUnits   bool     `json:"serve_units"`
+	OnlyLocked    bool     `json:"locked,omitempty"`   // --locked
+	Unserved      []string `json:"unserved,omitempty"` // the sources of the locked modules, unless ServesModules
+	Workspace     string   `json:"workspace"`          // empty outside `bazel run`
 
 	Shell    staleness.Record `json:"shell"` // has files only under ServesModules
 	EmptyDir string           `json:"empty_dir"`
@@ -33,19 +35,26 @@ type Settings struct {
 // EmptyPluginDir keeps init from the registries while the mirror has no package, as before a fetch on demand.
 func (s Settings) EmptyPluginDir() string { return cmp.Or(s.EmptyDir, filepath.Dir(s.Program)) }
 
-// CheckShell returns staleness.ErrStale if a checkout locks something else than Mirror. checkout is empty outside of any.
-func (s Settings) CheckShell(checkout string) error {
+// In returns the settings for a command in a checkout, and staleness.ErrStale if that locks something else than Mirror for the holders
+// that concern the command.
+func (s Settings) In(checkout string, concerns func(holder string) bool) (_ Settings, stale error) {
+	stale = s.checkShell(checkout, concerns)
+	s.OnDemand = s.OnDemand.From(checkout, stale, s.Shell.Advice(checkout))
+	return s, stale
+}
+
+func (s Settings) checkShell(checkout string, concerns func(holder string) bool) error {
 	if !s.ServesModules || s.Workspace == "" {
 		return nil
 	}
 	if len(s.Shell.Files) == 0 {
 		return fmt.Errorf("%w: an earlier release of rules_tf_mirror has set it up.\n%s", staleness.ErrStale, s.HowToRenew())
 	}
-	return s.Shell.Check(checkout)
+	return s.Shell.Check(checkout, concerns)
 }
 
 // HowToRenew ends with the line that gives a shell the current mirror.
-func (s Settings) HowToRenew() string { return staleness.Advice(s.Workspace, s.Shell.Flags) }
+func (s Settings) HowToRenew() string { return s.Shell.Advice(s.Workspace) }
 
 // Install returns the path of a wrapper with these settings, which has the tool's name.
 func (s Settings) Install() (string, error) {

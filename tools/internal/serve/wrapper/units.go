@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 
+	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/serve/tgcache"
@@ -18,15 +19,37 @@ import (
 // PWD does not do: the shell that starts the wrapper resets it.
 const TerragruntDir = "TFMIRROR_TERRAGRUNT_DIR"
 
+// TerragruntUse is the variable in which the shim passes on the tfcli.Use of Terragrunt's command.
+const TerragruntUse = "TFMIRROR_TERRAGRUNT_USE"
+
+// ErrUnitsNotServed says that --locked cannot vouch for the sources of Terragrunt's units.
+var ErrUnitsNotServed = errors.New("with Terragrunt, with_mirror --locked needs serve_units = True in tf.download. Set that, and lock")
+
+// purpose is the use of the command. An init that Terragrunt adds by itself has the use of the command that follows it.
+func (c command) purpose() tfcli.Use {
+	if c.line.Command == "init" {
+		return cmp.Or(tfcli.Use(c.environ.Get(TerragruntUse)), tfcli.UsesConfiguration)
+	}
+	return c.line.Use()
+}
+
+// isInitForSavedPlan is true for Terragrunt's init before a command that must leave a saved plan valid.
+func (c command) isInitForSavedPlan() bool {
+	return c.line.Command == "init" && (c.purpose().IsPassive() || c.purpose().NeedsPlan())
+}
+
+func (c command) refusesUnlocked() bool { return c.OnlyLocked && c.purpose().RunsModules() }
+
 func callerDir(environ process.Env) string {
 	return cmp.Or(environ.Get(TerragruntDir), environ.Get("PWD"))
 }
 
 // UnitCache returns what serves the sources of a checkout's Terragrunt units.
-func (s Settings) UnitCache(ctx context.Context, checkout string, log io.Writer) tgcache.Cache {
-	cache := tgcache.Cache{Tool: s.Tool, Checkout: checkout, Mirror: s.Mirror, Say: func(format string, args ...any) {
+func (s Settings) UnitCache(ctx context.Context, checkout string, stale error, log io.Writer) tgcache.Cache {
+	cache := tgcache.Cache{Tool: s.Tool, Checkout: checkout, Mirror: s.Mirror, Stale: stale, OnlyLocked: s.OnlyLocked}
+	cache.Say = func(format string, args ...any) {
 		fmt.Fprintln(log, "tfmirror: "+printable.Line(fmt.Sprintf(format, args...)))
-	}}
+	}
 	if s.OnDemand != nil {
 		cache.Fetch = func(m stage.RemoteModule) (stage.RemoteModule, error) { return s.OnDemand.Module(ctx, m, log) }
 	}
@@ -34,14 +57,20 @@ func (s Settings) UnitCache(ctx context.Context, checkout string, log io.Writer)
 }
 
 // checkUnitSource stops a command in a copy of Terragrunt's that has other files than the locked source.
-func checkUnitSource(ctx context.Context, c command, place locate.Place) error {
+func checkUnitSource(ctx context.Context, c command, place locate.Place, stale error) error {
+	if place.Copy != "" && !c.ServesUnits && c.refusesUnlocked() {
+		return ErrUnitsNotServed
+	}
 	if !c.ServesUnits || place.Copy == "" || c.line.Command == "output" { // for a dependency's output, Terragrunt prepares nothing
 		return nil
 	}
-	err := c.UnitCache(ctx, place.Checkout, c.terminal.Stderr).Check(ctx, place.Unit, place.Copy)
-	if errors.Is(err, tgcache.ErrNotLocked) {
-		c.warn("%v", err)
-		return nil
+	err := c.UnitCache(ctx, place.Checkout, stale, c.terminal.Stderr).Check(ctx, place.Unit, place.Copy, c.purpose())
+	switch {
+	case !errors.Is(err, tgcache.ErrNotLocked):
+		return err
+	case c.refusesUnlocked():
+		return tgcache.Refuse(err)
 	}
-	return err
+	c.warn("%v", err)
+	return nil
 }

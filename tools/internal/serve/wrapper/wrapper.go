@@ -7,7 +7,7 @@
 //  4. Run the tool (init.go, plan.go, hide.go).
 //
 // Under serve_modules, a command so runs with the versions that a new checkout of the same files would get. Otherwise it says so, or stops.
-// Apart from that, three rules hold:
+// Outside a checkout, nothing is refreshed. Apart from that, three rules hold:
 //
 //  1. The real tool can take over at any point. Links, .terraform.lock.hcl, modules.json and plan files are those that it would
 //     have left.
@@ -20,28 +20,30 @@ import (
 	"cmp"
 	"context"
 
+	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/serve/fastplan"
 	"rules_tf_mirror/tools/internal/serve/locate"
+	"rules_tf_mirror/tools/internal/serve/served"
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
 // Run runs one command of the tool, and returns its exit code unless the tool replaces this process.
 func Run(ctx context.Context, s Settings, args []string, environ process.Env, terminal process.Terminal) (int, error) {
 	c := command{Settings: s, terminal: terminal, args: args, environ: environ}
-	if !c.parse() || useOf(c.line) == usesNothing {
+	if !c.parse() || c.line.Use() == tfcli.UsesNothing {
 		return c.becomeTool()
 	}
 	place := locate.Find(c.dir, s.Workspace, callerDir(environ))
-	stale := s.CheckShell(place.Checkout)
-	if stale != nil && useOf(c.line) == usesConfiguration {
+	locked := served.For(place, s.Mirror, s.Tool)
+	var stale error
+	c.Settings, stale = s.In(place.Checkout, locked.IsHolder)
+	if stale != nil && c.line.Use() == tfcli.UsesConfiguration {
 		return 0, stale
 	}
-	if stale == nil { // otherwise a refill would take the copy back to the old lock
-		if err := checkUnitSource(ctx, c, place); err != nil {
-			return 0, err
-		}
+	if err := checkUnitSource(ctx, c, place, stale); err != nil {
+		return 0, err
 	}
-	dir := readDirectory(ctx, c, place)
+	dir := readDirectory(ctx, c, place, locked)
 	switch c.line.Command {
 	case "init":
 		return runInit(ctx, c, dir)
@@ -50,6 +52,12 @@ func Run(ctx context.Context, s Settings, args []string, environ process.Env, te
 	}
 	dir, err := refresh(ctx, c, dir, stale)
 	if err := cmp.Or(ctx.Err(), err); err != nil {
+		return 0, err
+	}
+	if err := checkTrusted(c, dir); err != nil {
+		return 0, err
+	}
+	if err := verifyModules(c, dir); err != nil {
 		return 0, err
 	}
 	return run(ctx, c, dir)

@@ -1,0 +1,45 @@
+package ondemand
+
+import (
+	"context"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/support/bazel"
+)
+
+// build runs a Bazel that never writes MODULE.bazel.lock, and returns its output. Error mode comes first, because without the lockfile
+// Bazel queries its own registry. That mode fails if any part of the file is outdated, which must not stop a fetch: the extension reads
+// its facts in every mode, and the caller compares the checksums.
+func (f *Fetcher) build(ctx context.Context, labels []string) (string, error) {
+	output, err := f.buildIn(ctx, "error", labels)
+	if err != nil && strings.Contains(output, "--lockfile_mode=update") {
+		return f.buildIn(ctx, "off", labels)
+	}
+	return output, err
+}
+
+func (f *Fetcher) buildIn(ctx context.Context, lockfileMode string, labels []string) (string, error) {
+	runner := bazel.Runner{Client: f.Client, Workspace: f.Workspace, Startup: f.Startup}
+	args := []string{"build", "--nobuild", "--keep_going", "--lockfile_mode=" + lockfileMode}
+	cmd := runner.Command(ctx, slices.Concat(args, f.BuildFlags, labels)...)
+	cmd.ExtraFiles = closedDescriptors()
+	output, err := cmd.CombinedOutput()
+	return string(output), err
+}
+
+// closedDescriptors returns the ExtraFiles that close all descriptors above standard error in a child. A new Bazel server would keep an
+// inherited pipe open, and its reader would wait for hours.
+func closedDescriptors() []*os.File {
+	const stderr = 2
+	highest := stderr
+	entries, _ := os.ReadDir("/dev/fd") // on Windows, a child inherits only what it is given
+	for _, entry := range entries {
+		if fd, err := strconv.Atoi(entry.Name()); err == nil {
+			highest = max(highest, fd)
+		}
+	}
+	return make([]*os.File, highest-stderr)
+}

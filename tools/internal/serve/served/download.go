@@ -1,0 +1,90 @@
+package served
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/serve/refill"
+	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// unknownContent stands in a stamp for a file of the tool's own download. It matches no file, so a replacement sets that file aside.
+const unknownContent = "unknown"
+
+// isDownload reports whether the tool has installed the copy of a call.
+func (d *directory) isDownload(key string) bool {
+	_, isRecorded := d.old[key]
+	return isRecorded && d.stamps[key].Content == "" && fsutil.Exists(d.packageDir(key))
+}
+
+// markDownload adds the files of the tool's download to the stamp of a copy that is about to be replaced, or fileset() would still find
+// a data file that the locked package lacks. After a change of the source or version, that is every file: the tool would delete them all.
+func (d *directory) markDownload(ctx context.Context, wanted config.Record, pkg *stage.RemoteModule) {
+	if !d.isDownload(wanted.Key) {
+		return
+	}
+	var names []string
+	if old := d.old[wanted.Key]; old.Source != wanted.Source || old.Version != wanted.Version {
+		names = fsutil.ListFiles(d.packageDir(wanted.Key))
+	} else if pkg.Package.Commit != "" {
+		names = d.committedFiles(ctx, wanted.Key, pkg)
+	}
+	files := refill.Files{}
+	for _, name := range names {
+		files[name] = unknownContent
+	}
+	maps.Copy(files, d.stamps[wanted.Key].Files)
+	d.stamps[wanted.Key] = stamp{Files: files}
+}
+
+// committedFiles lists the commit that the tool has downloaded for a call. Of several calls of one package, only the first gets a .git.
+func (d *directory) committedFiles(ctx context.Context, key string, pkg *stage.RemoteModule) (names []string) {
+	if clone := refill.ReadClone(ctx, d.packageDir(key)); clone != nil {
+		return slices.Collect(maps.Keys(clone))
+	}
+	for _, other := range d.found {
+		source, err := module.ParseSource(other.Source, d.locked.tool)
+		if err == nil && source.Package == pkg.Source && other.Version == pkg.Version {
+			names = slices.AppendSeq(names, maps.Keys(refill.ReadClone(ctx, d.packageDir(other.Key))))
+		}
+	}
+	return names
+}
+
+// satisfies reports whether the tool would keep the copy that a call has.
+func (d *directory) satisfies(call config.Call, source module.Source) bool {
+	old := d.old[call.Key]
+	if old.Source != source.String() || !fsutil.Exists(fsutil.Absolute(d.root, old.Dir)) {
+		return false
+	}
+	return !source.IsRegistry() || pin.Requirement{Kind: pin.Module, Constraint: call.Version}.Allows(old.Version)
+}
+
+// Unserved is for init and get without serve_modules. It warns if the tool is about to download one of the locked packages.
+func (l *Locked) Unserved(c Command, packages []string) Result {
+	if len(packages) == 0 || !c.installsModules() {
+		return Result{}
+	}
+	dir := openDirectory(l, c.DataDir)
+	upgrade, _ := c.upgrade()
+	var addresses []string
+	l.follow(c, func(call config.Call) (config.Record, bool) {
+		source, _ := stage.ParseCall(call, l.tool, nil) // an invalid source names no package
+		isKept := upgrade == "" && dir.satisfies(call, source)
+		if !isKept && slices.Contains(packages, source.Package) {
+			addresses = append(addresses, call.Address)
+		}
+		return dir.old[call.Key], isKept
+	})
+	if len(addresses) == 0 {
+		return Result{}
+	}
+	return Result{Warnings: []string{fmt.Sprintf("%s downloads %s itself, unverified. To use the locked modules, "+
+		"set serve_modules = True in tf.download", l.tool, someOf(addresses))}}
+}

@@ -1,0 +1,71 @@
+package tgcache
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/terragrunt"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+)
+
+// ErrPlanOutdated stops `apply FILE`, which would run the scripts and data files of another revision than the plan was made with.
+var ErrPlanOutdated = errors.New("the locked source has changed since this unit last ran")
+
+// admit returns why Terragrunt must not start. It comes before any copy changes.
+func (c Cache) admit(command Command, units map[string]terragrunt.Unit) error {
+	if c.Stale != nil || !command.Use.RunsModules() {
+		return nil
+	}
+	if c.OnlyLocked && mayBeRemote(terragrunt.Unit{Source: terragrunt.Value{Text: command.Source}}) {
+		return Refuse(notLocked("--source replaces it"))
+	}
+	var stops []error
+	for _, dir := range slices.Sorted(maps.Keys(units)) {
+		if err := c.admitUnit(command, dir, units[dir]); err != nil {
+			stops = append(stops, fmt.Errorf("%s: %w", c.show(dir), err))
+		}
+	}
+	return errors.Join(stops...)
+}
+
+func (c Cache) admitUnit(command Command, dir string, unit terragrunt.Unit) error {
+	s, err := c.sourceOf(unit)
+	if err != nil {
+		if c.OnlyLocked && !command.IsForAll && mayBeRemote(unit) { // of many units, Terragrunt may leave this one out
+			return Refuse(err)
+		}
+		return nil
+	}
+	if command.Use != tfcli.AppliesPlan || command.Source != "" || !command.Runs(dir) {
+		return nil
+	}
+	if wanted, isKnown := c.wantedCopy(command, dir, unit, s); isKnown {
+		return wanted.checkPlan(command.Use)
+	}
+	return nil
+}
+
+func mayBeRemote(unit terragrunt.Unit) bool {
+	source, _, _ := unit.RemoteSource()
+	return source != "" || unit.Source.Unknown != ""
+}
+
+// Refuse returns the error for a source that is not locked, under --locked.
+func Refuse(reason error) error {
+	return fmt.Errorf("%w\nwith_mirror --locked refuses it. If the source cannot be locked, omit that flag", reason)
+}
+
+// checkPlan returns ErrPlanOutdated if a saved plan is to be applied, and the stamp names other content than the lock.
+func (c unitCopy) checkPlan(use tfcli.Use) error {
+	if use != tfcli.AppliesPlan {
+		return nil
+	}
+	old := c.readStamp()
+	if old.Content == "" || old.Content == c.source.pkg.Package.Content {
+		return nil
+	}
+	return fmt.Errorf("%w: %s → %s.\nPlan again, or check out the commit of the saved plan. "+
+		"If the plan was made elsewhere with the new source, run `terragrunt init` first", ErrPlanOutdated, old.Source, c.source)
+}

@@ -1,0 +1,111 @@
+//go:build unix
+
+package wrapper_test
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
+	"rules_tf_mirror/tools/internal/serve/served"
+	"rules_tf_mirror/tools/internal/serve/stage"
+)
+
+// offerNet has the registry serve a module whose output tells it from the locked ones.
+func (b *bed) offerNet(name string) {
+	b.Host(host).Module("acme/"+name+"/aws").Version(newer, "").Archive(registry.Files{"main.tf": `output "v" { value = "net theirs" }`}.TarGz(), 0)
+}
+
+func TestAnotherRepositoryIsLeftAlone(t *testing.T) {
+	w := terraformCheckout(t)
+	w.offerNet("net")
+	other := w.in("other/123456789012") // named after an account, and so like a temporary directory of Terragrunt
+	w.git("init", "--template=", filepath.Dir(other.dir))
+	other.write("main.tf", usesNet)
+	other.barePasses("init")
+	other.plans(newer, "theirs", 0)
+	other.want(0, "init", "init")
+	other.plans(newer, "theirs", 0)
+
+	i := slices.Index(other.flags, filepath.Join(w.home, "external", "demo_"+newer, "package.json"))
+	other.flags = slices.Delete(other.flags, i-1, i+1)
+	other.want(1, "init", "init")
+	other.plans(newer, "theirs", 0)
+}
+
+func TestDistrustedProviderStopsOnlyItsDirectories(t *testing.T) {
+	w := terraformCheckout(t)
+	w.write("main.tf", oneFile)
+	w.want(0, "init", "init")
+	w.want(0, "plan", "plan", "-out=tfplan")
+	i := slices.Index(w.flags, filepath.Join(w.home, "external", "demo_"+older, "package.json"))
+	w.flags = slices.Delete(w.flags, i-1, i+1)
+	w.index.Refused = []stage.Refusal{{Source: source("demo"), Version: older, Reason: "REASON", IsDistrusted: true}}
+	w.saveIndex()
+	for _, line := range []string{"plan", "apply tfplan", "destroy", "validate", "show", "show tfplan", "state show a.b", "test"} {
+		w.wantIn(w.want(1, "", strings.Fields(line)...).Stderr, "REASON")
+	}
+	w.wantIn(w.want(1, "init", "init").Stderr, "REASON")
+	w.want(0, "state", "state", "pull")
+
+	w.write("main.tf", requires("other", older))
+	w.want(0, "init", "init")
+	w.want(0, "plan", "plan")
+}
+
+func TestUnlockedModule(t *testing.T) {
+	w := terraformCheckout(t)
+	w.offerNet("new")
+	strict := w.in("repo/live")
+	strict.flags = append(strict.flags, "--locked")
+	strict.want(0, "init", "init")
+	strict.plans(older, older, 0)
+	refuses := func(lines ...string) {
+		t.Helper()
+		for _, line := range lines {
+			w.wantIn(strict.want(1, "", strings.Fields(line)...).Stderr, served.ErrUnverified.Error())
+		}
+	}
+	refuses("init -from-module=" + netModule)
+	w.write("new.tf", moduletest.Call("new", host+"/acme/new/aws", ""))
+	refuses("init", "init -upgrade", "get")
+
+	w.want(0, "init", "init")
+	w.wantIn(w.want(0, "plan", "plan", "-out=tfplan").Stderr, "warning", "module.new")
+	refuses("plan", "apply", "apply tfplan", "destroy", "test")
+	w.wantIn(w.want(0, "apply", "apply", "tfplan").Stderr, "warning", "module.new")
+	strict.want(0, "state", "state", "show", "demo_file.a")
+
+	strict.flags = append(strict.flags, "--serve-modules=false")
+	w.wantIn(strict.want(1, "", "version").Stderr, "serve_modules")
+}
+
+func TestInitWarnsOfALockedModuleThatIsNotServed(t *testing.T) {
+	w := terraformCheckout(t)
+	w.offerNet("net")
+	w.flags = append(w.flags, "--serve-modules=false", "--unserved="+netModule)
+	w.write("main.tf", callsNet+moduletest.Call("again", netModule, ""))
+	for _, c := range []struct {
+		line     string
+		warnings int
+	}{{"init", 1}, {"init", 0}, {"init -upgrade", 1}} {
+		if said := w.want(0, "init", strings.Fields(c.line)...).Stderr; strings.Count(said, "serve_modules") != c.warnings {
+			t.Errorf("%s: want %d warnings:\n%s", c.line, c.warnings, said)
+		}
+	}
+}
+
+func TestProvidersMirrorExportsTheLockedVersions(t *testing.T) {
+	t.Parallel()
+	forTools(t, func(b *bed) {
+		w := newCheckout(b)
+		w.write("backend.tf", "terraform {\n  backend \"local\" {}\n}\n")
+		w.want(0, "providers", "providers", "mirror", "-platform="+elsewhere, "out")
+		if found, _ := filepath.Glob(w.path("out/" + source("demo") + "/*.zip")); len(found) != 1 || !strings.Contains(found[0], "_"+older+"_") {
+			w.Errorf("the mirror has %q", found)
+		}
+	})
+}
