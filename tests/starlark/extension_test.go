@@ -262,6 +262,7 @@ func TestUnavailable(t *testing.T) {
 		"sha256":      "",
 		"signed":      l{sha("a")},
 		"error":       "",
+		"distrusted":  false,
 		"unavailable": true,
 		"optional":    true,
 		"wanted_by":   l{},

@@ -209,6 +209,9 @@ func TestRefusals(t *testing.T) {
 				t.Errorf("refused %q, printed %q", errors, e.interpreter.Printed)
 			}
 			same(t, "errors that stop with_mirror", e.hub()["errors"], e.hub()["fatal_errors"])
+			for _, p := range e.hub()["packages"].(l) {
+				same(t, "distrusted", any(p.(m)["error"] != ""), p.(m)["distrusted"])
+			}
 			if facts[key] != nil && name != "no address" {
 				same(t, "facts", facts, e.newFacts())
 			}

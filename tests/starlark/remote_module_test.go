@@ -61,6 +61,20 @@ func TestRecordedModules(t *testing.T) {
 	same(t, "manifest", any(l{m{"source": "acme/net/aws//sub", "version": "~> 5.8"}}), e.hub()["manifest"].(m)["modules"])
 }
 
+// An open shell keeps the path of an archive while Bazel fetches another commit of the same branch.
+func TestEachArchiveHasItsOwnRepository(t *testing.T) {
+	t.Parallel()
+	labels := map[any]bool{}
+	for _, sum := range []string{sha("a"), sha("b")} {
+		facts := moduleFacts()
+		facts["module/package/"+baseSource].(m)["sha256"] = sum
+		for _, module := range (&evaluation{t: t, modules: withModule(netTag), facts: facts}).run().hub()["modules"].(l) {
+			labels[module.(m)["label"]] = true
+		}
+	}
+	same(t, "repositories of one net and two bases", 3, len(labels))
+}
+
 // The helper is asked about all modules if something is missing. What fails is marked, and removes nothing.
 func TestMissingModules(t *testing.T) {
 	t.Parallel()

@@ -31,8 +31,10 @@ def declare_modules(config, packages, facts):
     """
     shown = []
     for name, package in sorted(packages.items()):
-        repository = "module_{}".format("%x" % (hash(name) % 4294967296))
         fact = facts["module/package/" + name]
+
+        # Each commit of a branch has its own repository, because an open shell keeps the path of its archive.
+        repository = "module_{}".format("%x" % (hash(name + " " + fact["sha256"]) % 4294967296))
         needs_tool = member(fact, "getter", "")
         settings = _SETTINGS + (_TOOL_SETTINGS if needs_tool else [])
         module_repo(

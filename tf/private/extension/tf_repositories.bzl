@@ -79,6 +79,7 @@ def _plan(config, facts, failures):
                 distrusted.append((entry, platform, problem))
             unavailable = not problem and member(facts[key], "unavailable", False)
             packages.setdefault(key, {
+                "distrusted": bool(problem) and key in facts,
                 "error": _in_context(entry, problem) if problem else "",
                 "optional": platform in config.optional_platforms,
                 "platform": platform,
@@ -191,6 +192,7 @@ def _declare(module_ctx, config, facts, has_facts, plan, tool_errors, modules):
         manifest["modules"] = modules_json(config)
     programs = declare_programs(config, facts, tool_errors)
     hub_repo(name = _HUB, description = json.encode({
+        "conflicts": config.conflicts,
         "docs_config": config.extras.docs_config,
         "errors": _by_platform(config, plan.problems),
         "extras": declare_extras(config, facts, tool_errors),

@@ -38,8 +38,9 @@ def hub_build(description):
         description: a dict of
             `errors`: why there is no mirror, as texts by platform;
             `fatal_errors`: those that also stop `with_mirror`, because a locked package is missing and `init` would take another;
+            `conflicts`: the fatal errors that are about a merge conflict;
             `packages`: dicts of `source`, `version`, `platform`, `repo`, `error` (why it cannot be had, or empty),
-            `unavailable`, `optional`, `wanted_by`, `sha256` and `signed` (all checksums that the publisher has signed);
+            `distrusted`, `unavailable`, `optional`, `wanted_by`, `sha256` and `signed` (all checksums that the publisher has signed);
             `platforms` and `manifest`;
             `extras`: tflint and terraform-docs, as dicts of `name`, `version` and `programs`, which have `rulesets`
             too: where tflint looks for them, by label;
@@ -86,7 +87,8 @@ def hub_build(description):
                 text += _ROSETTA
             unavailable[platform] += [] if package["optional"] else [text]
         if text:
-            refused[platform].append({"reason": text, "source": package["source"], "version": package["version"]})
+            refusal = {"reason": text, "source": package["source"], "version": package["version"]}
+            refused[platform].append(refusal | ({"distrusted": True} if package.get("distrusted") else {}))
             incomplete[version] = MANUAL
             blocks.append(target_text("tf_mirror", name = target, missing = [text], platform = platform, tags = MANUAL))
         else:
@@ -137,14 +139,14 @@ def hub_build(description):
         ))
 
         # For with_mirror: a provider that is unresolved, or has no package for the platform, fails only an init that needs it.
-        errors = description.get("fatal_errors", {}).get(platform)
         blocks.append(target_text(
             "tf_served_mirror",
             name = "served_" + platform,
-            missing = errors,
+            conflicts = description.get("conflicts") or None,
+            missing = description.get("fatal_errors", {}).get(platform),
             module_facts = json.encode(module_facts) if serves_modules else None,
-            modules = modules if serves_modules and not errors else None,
-            packages = None if errors else mirrors[platform],
+            modules = modules if serves_modules else None,
+            packages = mirrors[platform],
             selected = json.encode(description["selected"]),
             tags = MANUAL,
             **index
@@ -185,6 +187,7 @@ def hub_build(description):
             serve_units = description.get("manifest", {}).get("serve_units"),
             tags = MANUAL,
             tool = ":program",
+            unserved_modules = None if serves_modules else [module["module"]["source"] for module in description["modules"]],
         ),
     ] + tool_blocks(description["tool"], description["versions"], description["programs"]) + blocks) + "\n"
 

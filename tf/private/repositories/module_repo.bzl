@@ -1,5 +1,6 @@
 """The repository of a remote module's package. Bazel downloads it when a target needs it."""
 
+load("//tf/private:advice.bzl", "ON_DEMAND_ADVICE")
 load("//tf/private:host.bzl", "host_platform")
 load("//tf/private:netrc.bzl", "netrc_auth")
 load("//tf/private:run_helper.bzl", "REQUEST", "run_helper")
@@ -57,7 +58,7 @@ def _run_helper(repository_ctx, package, arguments, settings = {}):
 
 def _check(repository_ctx, problem):
     if problem:
-        fail("{}: {}".format(repository_ctx.attr.package_name, problem))
+        fail("{}: {}\n{}".format(repository_ctx.attr.package_name, problem, ON_DEMAND_ADVICE))
 
 def _packed(package, sha256):
     """The fact of a package whose files the helper has packed."""

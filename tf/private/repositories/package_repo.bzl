@@ -1,5 +1,6 @@
 """The repository of one package. Bazel downloads it when a target needs it, and never before."""
 
+load("//tf/private:advice.bzl", "ON_DEMAND_ADVICE")
 load("//tf/private:facts.bzl", "package_key", "verified_key")
 load("//tf/private:netrc.bzl", "netrc_auth")
 load("//tf/private:run_helper.bzl", "REQUEST", "environment_advice", "proxy_advice", "run_helper")
@@ -181,12 +182,12 @@ def _package_repo_impl(repository_ctx):
     title = "provider {} {} for {}".format(attr.source, attr.version, attr.platform)
     problem = _download(repository_ctx, package)
     if problem:
-        fail("{}: {}".format(title, problem))
+        fail("{}: {}\n{}".format(title, problem, ON_DEMAND_ADVICE))
     host, namespace, type = attr.source.split("/")
     directory = "/".join(["mirror", attr.source, attr.version, attr.platform])
     problem = unpack(repository_ctx, directory, "terraform-provider-" + type)
     if problem:
-        fail(BAD_PACKAGE.format(title, problem))
+        fail(BAD_PACKAGE.format(title, problem) + "\n" + ON_DEMAND_ADVICE)
     repository_ctx.delete("fetched")
     description = json.encode({"layout": _LAYOUT, "sha256": package["sha256"]})
     repository_ctx.file("package.json", description + "\n", executable = False)

@@ -1,5 +1,6 @@
 """Rules that generated repositories use: a package, a mirror of one platform, and a copy of it in one folder."""
 
+load("//tf/private:advice.bzl", "ON_DEMAND_ADVICE")
 load(":needs.bzl", "ALL_MODULES", "NeedsInfo", "if_needed", "widen")
 load(":on_demand.bzl", "if_on_demand")
 load(":providers.bzl", "TfMirrorInfo", "TfPackageInfo")
@@ -130,7 +131,7 @@ tf_mirror = rule(
         "refused": attr.string(
             default = "[]",
             doc = """What cannot be had, as JSON: a list of dicts with `reason`, `source` (without it, of all providers), and
-`version` or, if none was selected, `constraint`.""",
+`version` or, if none was selected, `constraint`. A locked version that must not run has `distrusted`.""",
         ),
         "refused_modules": attr.string(
             default = "[]",
@@ -172,7 +173,7 @@ def tf_available_mirror(name, packages = {}, modules = {}, **kwargs):
         needed_modules = needed_modules | if_needed(names + [ALL_MODULES], {label: description}, {})
     tf_mirror(name = name, modules = needed_modules, packages = needed_packages, schemas = needed_packages, **kwargs)
 
-def tf_served_mirror(name, packages = {}, modules = {}, module_facts = "{}", checksums = "{}", **kwargs):
+def tf_served_mirror(name, packages = {}, modules = {}, module_facts = "{}", checksums = "{}", missing = [], conflicts = [], **kwargs):
     """The `tf_mirror` of `with_mirror`. On demand, it names the repositories of its packages instead of depending on them.
 
     Args:
@@ -181,6 +182,8 @@ def tf_served_mirror(name, packages = {}, modules = {}, module_facts = "{}", che
         modules: as `tf_mirror` takes them.
         module_facts: their `module/package/` facts by label, as JSON.
         checksums: as `tf_mirror` takes them.
+        missing: as `tf_mirror` takes it. On demand, a distrusted package stops only the directories that need it.
+        conflicts: the errors in `missing` that concern every directory.
         **kwargs: for `tf_mirror`.
     """
     facts, sums = json.decode(module_facts), json.decode(checksums)
@@ -195,8 +198,9 @@ def tf_served_mirror(name, packages = {}, modules = {}, module_facts = "{}", che
         name = name,
         checksums = checksums,
         deferred = if_on_demand(json.encode(deferred), ""),
-        modules = if_on_demand({}, modules),
-        packages = if_on_demand([], _large_last(packages).keys()),
+        missing = if_on_demand(conflicts, missing + ([ON_DEMAND_ADVICE] if missing and not conflicts else [])),
+        modules = if_on_demand({}, {} if missing else modules),
+        packages = if_on_demand([], [] if missing else _large_last(packages).keys()),
         **kwargs
     )
 

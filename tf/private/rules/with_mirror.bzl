@@ -60,6 +60,7 @@ def _tf_with_mirror_impl(ctx):
         args += ["--serve-modules", "--extension", EXTENSION_ID] + ["--mirror-json=" + path for path in ctx.attr.other_mirror_json]
     if ctx.attr.serve_units:
         args.append("--serve-units")
+    args += ["--unserved=" + source for source in ctx.attr.unserved_modules]
 
     # A build on demand repeats these, so that Bazel keeps its analysis.
     args.append("--build-flag=--{}".format(Label("//tf:on_demand")))
@@ -84,6 +85,7 @@ tf_with_mirror = rule(
         "serve_modules": attr.bool(),
         "serve_units": attr.bool(),
         "tool": attr.label(mandatory = True, providers = [TfToolInfo, _StampInfo]),
+        "unserved_modules": attr.string_list(),
         "_fast_plans": FAST_PLANS,
         "_helper": HOST_HELPER,
         "_version": attr.label(default = Label("//tf:version")),

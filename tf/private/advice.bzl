@@ -1,0 +1,6 @@
+"""Advice that the errors of both repositories and rules give."""
+
+visibility(["//tf/..."])
+
+# Ends the error of one package. It is a single line, which a fetch on demand leaves out.
+ON_DEMAND_ADVICE = "To use with_mirror in directories that do not need this package, pass Bazel --@rules_tf_mirror//tf:on_demand"
