@@ -7,9 +7,11 @@ import (
 	"os"
 	"runtime"
 	"slices"
+	"strings"
 
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tools/internal/serve/served"
 	"rules_tf_mirror/tools/internal/serve/stage"
 )
 
@@ -63,7 +65,10 @@ func (h *timeline) release() {
 		c.contents[sourceNamed(name)+"/"+number] = script
 	}
 	for name, pairs := range map[string][]string{"net": h.someOf("subnet", "other"), "subnet": nil} {
-		archive := registry.Files{"main.tf": revealing(name+"@"+number, pairs...)}.TarGz()
+		label := name + "@" + number + " with ${local.files} data file"
+		archive := registry.Files{
+			"main.tf": revealing(label, pairs...), "data.tf": `locals { files = length(fileset(path.module, "data/*")) }`, "data/" + number: "",
+		}.TarGz()
 		c.reg.Host(host).Module("acme/"+name+"/aws").Version(number, "").Archive(archive, 0)
 		c.contents[sourceNamed(name)+"/"+number] = string(archive)
 	}
@@ -127,7 +132,7 @@ func (h *timeline) addLockFile(dir string) {
 func (h *timeline) rounds() (rounds [][]func()) {
 	events := []func(){
 		h.pullUpgrade, h.pullUpgrade, h.pullEdit, h.pullTracking,
-		h.switchBack, h.changeWorktree, h.changeWorktree, h.upgradeHere, h.editHere, h.expunge,
+		h.switchBack, h.changeWorktree, h.changeWorktree, h.upgradeHere, h.editHere, h.expunge, h.tryUnlockedModule, h.visitAnotherRepository,
 	}
 	h.random.Shuffle(len(events), func(i, j int) { events[i], events[j] = events[j], events[i] })
 	for len(events) > 0 {
@@ -222,6 +227,49 @@ func (h *timeline) editHere() {
 	h.Logf("require demo %s in %s", constraint, file)
 	h.here.replace(file, ">= 1.0.0", constraint)
 	h.here.hasUnlockedEdit = true
+}
+
+// tryUnlockedModule lets the tool download a new version of net, and then takes the edit back.
+func (h *timeline) tryUnlockedModule() {
+	h.release()
+	c, dir := h.here, anyOf(h, historyDirs...)
+	version := c.numbers[len(c.numbers)-1]
+	h.Logf("try net %s in %s", version, dir)
+	before := c.snapshot()
+	c.write(h.configurationOf(dir), revealing("root", "demo", ">= 1.0.0", "net", version)+localBackend)
+	strict := c.observe(dir, c.withMirror("--locked", "--serve-units", h.program, "init")...)
+	if *historyHelper == "" && (strict.passed || !strings.Contains(strict.output, served.ErrUnverified.Error())) {
+		h.Fatalf("--locked has not refused the module:\n%s", strict.output)
+	}
+	// This init fails after the download if the mirror lacks a provider of the new version.
+	if o := c.observe(dir, c.withMirror(h.program, "init")...); !strings.Contains(o.output, "unverified") {
+		h.Fatalf("init has not warned:\n%s", o.output)
+	}
+	c.git("read-tree", "--reset", "-u", before)
+	if !c.isInitialized[dir] {
+		h.check(dir, "init")
+	}
+	h.check(dir, "plan")
+}
+
+// visitAnotherRepository takes the shell to a repository without these rules, in which the bare tool has installed newer versions.
+func (h *timeline) visitAnotherRepository() {
+	h.Log("plan in another repository")
+	h.release()
+	other := h.newWorkingCopy(*h.here.team, h.here.releases)
+	other.env = h.here.env.With("TG_TF_PATH", h.binary)
+	other.git("init", "--template=")
+	other.write("main.tf", revealing("root", "demo", ">= 1.0.0", "net", "~> 1.0")+localBackend)
+	bare := []string{"sh", "-c", `"$0" init && "$0" plan`, h.binary}
+	if h.isTerragrunt {
+		other.write("terragrunt.hcl", "")
+		bare = []string{"env", h.program, "plan"}
+	}
+	want := other.observe(".", bare...)
+	got := other.observe(".", openShell{}.renewed(h.here).command(h.program, "plan")...)
+	if !got.passed || got.versions() != want.versions() {
+		h.Fatalf("the shell runs %s, but the bare tool %s:\n%s\nThe bare tool:\n%s", got.versions(), want.versions(), got.output, want.output)
+	}
 }
 
 // expunge removes the packages. Those that are fetched again may have another path, as in the next job of a pipeline.
