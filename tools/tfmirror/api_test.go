@@ -22,6 +22,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/fetch"
 	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/outdated"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
 	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
 
@@ -186,14 +187,16 @@ func (a *api) addCommand(command *cobra.Command) {
 func (a *api) addJSON() {
 	for name, value := range map[string]any{
 		"request": fact.Request{}, "resolve": fact.Response{}, "resolve.provider_locks": providerLocks{}, "tool": toolResponse{},
-		"lock.providers": lock.Row{}, "lock.differences": lock.Difference{}, "fetch.packages": fetch.Row{},
+		"lock.providers": lock.Row{}, "lock.differences": lock.Difference{}, "lock.diff": resolution.Change{}, "fetch.packages": fetch.Row{},
 		"gather": gatherReport{}, "hash": hashReport{}, "sync": syncer.Report{}, "outdated": outdated.Report{},
 		"fact/resolve": fact.Selection{}, "fact/package": fact.Package{}, "fact/verified": fact.Verified{}, "fact/signer": fact.Signer{},
 		"fact/tool": fact.ToolPackage{}, "fact/module/package": fact.ModulePackage{}, "fact/module/calls": fact.ModuleCalls{},
 	} {
 		a.addFields("json "+name, reflect.TypeOf(value))
 	}
-	for name, write := range map[string]func(io.Writer) error{"lock": new(lock.Report).WriteJSON, "fetch": new(fetch.Report).WriteJSON} {
+	for name, write := range map[string]func(io.Writer) error{
+		"lock": new(syncer.LockReport).WriteJSON, "fetch": new(fetch.Report).WriteJSON,
+	} {
 		var out bytes.Buffer
 		var fields map[string]any
 		a.check(write(&out))

@@ -26,7 +26,7 @@ type lockFlags struct {
 	upgrade, roots                []string
 	moved                         []string
 	outdated, forbidDowngrade     bool
-	prune                         bool
+	prune, dryRun                 bool
 	dependencyLocks               []string
 	gather                        string
 	requirements                  []string
@@ -40,16 +40,17 @@ func newLockCommand(env *environment) *cobra.Command {
 	var flags lockFlags
 	cmd := &cobra.Command{
 		Use:   "lock --manifest FILE --lockfile MODULE.bazel.lock --extension ID",
-		Short: "Re-verify all providers and update MODULE.bazel.lock",
-		Long: `Queries the registries again, verifies the publishers' signatures, and updates
-MODULE.bazel.lock. It downloads a provider package only if a
-.terraform.lock.hcl needs an h1: hash that is not recorded.
+		Short: "Lock the providers and remote modules that your directories require",
+		Long: `Gives each directory a version of every provider and remote module that it
+requires, verifies those versions, and records them in MODULE.bazel.lock. Run it
+after you change a requirement, and commit the files that it writes. A directory
+keeps its versions until you pass --upgrade, or its constraints exclude them.
 
---check writes nothing and fails on any difference; run it in CI. With --base,
-facts that are unchanged since that Git revision are trusted without a request.
+--dry-run prints what would change. --check fails if anything would; run it in
+CI. With --base, it trusts what is unchanged since that Git revision.
 
-A provider that fails verification or is unreachable keeps its recorded facts
-and does not affect others.
+A version that is refused or unreachable affects no other version. An upgrade
+that needs it is held back, so a directory that worked still works.
 
 ` + exitCodes,
 		Example: "  bazel run //:providers_lock\n" +
@@ -84,6 +85,7 @@ and does not affect others.
 	f.StringArrayVar(&flags.moved, "moved", nil,
 		"for a workspace without sync: `OLD=NEW` are the former and the present path of a directory that keeps its pins; repeatable")
 	f.BoolVar(&flags.prune, "prune", false, "drop the providers that directories and units no longer require; apply those first")
+	f.BoolVar(&flags.dryRun, "dry-run", false, "print what would change and write nothing; the exit code is that of the real command")
 	f.BoolVar(&flags.outdated, "outdated", false, "list locked, newest allowed and newest versions; write nothing")
 	f.BoolVar(&flags.forbidDowngrade, "forbid-downgrade", false, "with --base: exit code 1 for a downgrade that no constraint forces")
 	f.StringArrayVar(&flags.dependencyLocks, "dependency-lock", nil,
@@ -103,6 +105,8 @@ func (env *environment) lock(ctx context.Context, flags lockFlags) (err error) {
 	shown := env.newProgress(!flags.json && !flags.quiet)
 	o := syncer.LockOptions{Options: syncer.Options{Executable: env.args[0]}, MirrorJSON: flags.gather, Requirements: flags.requirements}
 	o.Prune = flags.prune
+	o.DryRun = flags.dryRun
+	o.AfterWrite = env.afterWrite
 	if o.Lock, err = env.lockOptions(flags, shown); err != nil {
 		return err
 	}

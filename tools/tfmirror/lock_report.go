@@ -5,14 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
@@ -26,12 +25,13 @@ func (env *environment) people(flags lockFlags) io.Writer {
 }
 
 // printLock writes what was found, and returns the command's error: every message, and the exit code of the worst.
-func (env *environment) printLock(flags lockFlags, report *lock.Report, tool provider.Tool) error {
+func (env *environment) printLock(flags lockFlags, report *syncer.LockReport, tool provider.Tool) error {
 	var messages []string
 	code := 0
-	for _, change := range report.Changes {
+	changes := pin.VersionChanges(report.Diff)
+	for _, change := range changes {
 		if flags.forbidDowngrade && change.Cause == pin.ByDowngrade {
-			messages = append(messages, downgradeMessage(change, report.Changes, flags, tool))
+			messages = append(messages, downgradeMessage(change, changes, flags, tool))
 			code = codeDifference
 		}
 	}
@@ -49,21 +49,7 @@ func (env *environment) printLock(flags lockFlags, report *lock.Report, tool pro
 	if len(report.Differences) > 0 {
 		code = worse(code, codeDifference)
 	}
-	var err error
-	if flags.json {
-		if env.legacyJSON {
-			useLegacyStatuses(report.Rows)
-		}
-		err = report.WriteJSON(env.stdout)
-	} else if !flags.quiet {
-		env.warn(report.Warnings)
-	}
-	if err == nil {
-		err = report.WriteDifferences(env.people(flags), "bazel run "+flags.target)
-	}
-	if err == nil && !flags.quiet && !flags.json {
-		err = env.summarize(flags, report, tool, code)
-	}
+	err := env.writeLock(flags, report, tool, code)
 	switch {
 	case err != nil:
 		return usagef("cannot write to standard output: %w", err)
@@ -81,58 +67,31 @@ func exclusionAdvice(lines []string) string {
 		strings.Join(lines, "\n    ")
 }
 
-// summarize says in a few lines what a run has done.
-func (env *environment) summarize(flags lockFlags, report *lock.Report, tool provider.Tool, code int) error {
-	var lines []string
-	for _, u := range report.Upgrades {
-		isSame := func(c pin.Change) bool { return c.Source == u.Source && c.Old == u.Old && c.New == u.New }
-		if !slices.ContainsFunc(report.Changes, isSame) {
-			lines = append(lines, fmt.Sprintf("%s: %s → %s", u.Entry, u.Old, u.New))
-		}
+// writeLock writes all but the errors. What a check has found comes first, since it is the cause of the exit code.
+func (env *environment) writeLock(flags lockFlags, report *syncer.LockReport, tool provider.Tool, code int) error {
+	if err := writeLines(env.people(flags), describeDifferences(flags, report, tool)); err != nil {
+		return err
 	}
-	for _, change := range report.Changes {
-		lines = append(lines, change.Line(tool))
-	}
-	for _, path := range report.Written {
-		lines = append(lines, "wrote "+path)
-	}
-	unchanged := len(report.Rows) - report.Asked
 	switch {
-	case code != 0 || len(report.Written) > 0:
-	case flags.deprecated.offline:
-		lines = append(lines, "The recorded provider facts are consistent. No signature was verified.")
-	case flags.base != "":
-		lines = append(lines, fmt.Sprintf("MODULE.bazel.lock is up to date. Versions verified: %d. Unchanged since %s: %d.",
-			report.Asked, flags.base, unchanged))
-	case flags.check != "":
-		lines = append(lines, fmt.Sprintf("MODULE.bazel.lock is up to date. Versions verified: %d.", report.Asked))
-	default:
-		lines = append(lines, fmt.Sprintf("Versions verified: %d.", report.Asked))
-	}
-	if flags.check == "" {
-		lines = slices.Concat(lines, describeKept(report.Kept, tool), report.Notes)
-		if err := report.WriteTable(env.stdout); err != nil {
-			return err
+	case flags.json:
+		if env.legacyJSON {
+			useLegacyStatuses(report.Rows)
 		}
+		return report.WriteJSON(env.stdout)
+	case flags.quiet:
+		return nil
 	}
+	env.warn(report.Warnings)
+	return writeLines(env.stdout, summarize(flags, report, tool, code))
+}
+
+func writeLines(w io.Writer, lines []string) error {
 	for _, line := range lines {
-		if _, err := fmt.Fprintln(env.stdout, printable.Line(line)); err != nil {
+		if _, err := fmt.Fprintln(w, printable.Line(line)); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// describeKept returns a line for each version that is kept for a state.
-func describeKept(kept []pin.Kept, tool provider.Tool) (lines []string) {
-	dirs := map[string][]string{}
-	for _, k := range kept {
-		dirs[k.Entry(tool)] = append(dirs[k.Entry(tool)], k.Dir)
-	}
-	for _, entry := range slices.Sorted(maps.Keys(dirs)) {
-		lines = append(lines, describeRetained(entry, dirs[entry]))
-	}
-	return lines
 }
 
 // upgradeCommand returns a command of the lock target for a shell.
@@ -174,10 +133,10 @@ func sharedAdvice(shared *pin.SharedError, flags lockFlags, patterns []string) s
 func downgradeMessage(c pin.Change, all []pin.Change, flags lockFlags, tool provider.Tool) string {
 	source := pin.Short(c.Source, tool)
 	var roots []string
-	if c.Root != pin.EntryRoot && flags.gather != "" {
+	if c.Root != resolution.Workspace && flags.gather != "" {
 		for _, other := range all {
 			isSame := other.Source == c.Source && other.Old == c.Old && other.Cause == c.Cause
-			if isSame && other.Root != pin.EntryRoot {
+			if isSame && other.Root != resolution.Workspace {
 				roots = append(roots, other.Root)
 			}
 		}

@@ -77,6 +77,7 @@ type environment struct {
 	stdin          io.Reader
 	stdout, stderr io.Writer
 	network        http.RoundTripper // nil: the real one
+	afterWrite     func()            // is called between the writes of a lock; may be nil
 	foreground     func(bool)        // is told whether another program has the terminal
 	legacyJSON     bool              // the caller used a deprecated flag or field, and expects the output that went with it
 }

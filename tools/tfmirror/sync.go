@@ -16,6 +16,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/workspace/syncer"
@@ -205,9 +206,7 @@ func (s *syncRun) printSummary() {
 		printable.Abridge(r.FirstPins, func(f pin.FirstPin) (kind, line string) {
 			return fmt.Sprintln(f.Source, f.Version, f.Former), f.Line(tool)
 		}),
-		printable.Abridge(r.Changes, func(c pin.Change) (kind, line string) {
-			return fmt.Sprintln(c.Source, c.Old, c.New, c.Cause), c.Line(tool)
-		}),
+		describeChanges(slices.DeleteFunc(slices.Clone(r.Diff), func(c resolution.Change) bool { return c.Cause == "" }), nil, tool),
 	)
 	for _, line := range lines {
 		fmt.Fprintln(s.stdout, printable.Line(line))
@@ -220,12 +219,7 @@ func (s *syncRun) describeRetained(entry string) string {
 }
 
 func describeRetained(entry string, holders []string) string {
-	examples, more := printable.Examples(holders)
-	roots := strings.Join(examples, ", ")
-	if more > 0 {
-		roots += fmt.Sprintf(" and %d more", more)
-	}
-	return fmt.Sprintf("keeping %s for the state of %s; after applying, drop it with --prune", entry, roots)
+	return fmt.Sprintf("keeping %s for the state of %s; after applying, drop it with --prune", entry, fewOf(holders))
 }
 
 // nameInMessage matches the place before a message's first colon, and the words with a slash or a dot inside, such as paths.

@@ -54,6 +54,9 @@ type team struct {
 	lockFiles    bool
 	serveModules bool
 	serveUnits   bool
+
+	forbids    func(url string) bool // sees each request, and has it answered with 403; may be nil
+	afterWrite func()
 }
 
 // teamKey spares each registry the generation of a key.
@@ -155,23 +158,34 @@ func (w *team) root(dir string, pairs ...string) {
 // RoundTrip serves the registry without TLS handshakes, which would take most of the time.
 func (w *team) RoundTrip(r *http.Request) (*http.Response, error) {
 	recorder := httptest.NewRecorder()
-	w.reg.Handler().ServeHTTP(recorder, r)
+	if w.forbids != nil && w.forbids(r.URL.Host+r.URL.Path) {
+		recorder.WriteHeader(http.StatusForbidden)
+	} else {
+		w.reg.Handler().ServeHTTP(recorder, r)
+	}
 	return recorder.Result(), nil
 }
 
 // helper runs a command with a request, and returns standard output, followed by standard error unless it is JSON.
 func (w *team) helper(code int, request *fact.Request, args ...string) string {
 	w.Helper()
-	var stdout, stderr bytes.Buffer
+	got, stdout, stderr := w.tryHelper(request, args...)
+	if got != code {
+		w.Fatalf("%s: exit code %d, want %d\n%s%s", args, got, code, stdout, stderr)
+	}
+	if json.Valid([]byte(stdout)) {
+		return stdout
+	}
+	return stdout + stderr
+}
+
+func (w *team) tryHelper(request *fact.Request, args ...string) (code int, stdout, stderr string) {
+	var out, errors bytes.Buffer
 	args = slices.Concat([]string{"tfmirror"}, args, []string{"--lockfile", w.path(bazelLock), "--extension", teamExtension})
-	env := &environment{args: args, stdin: bytes.NewReader(fact.Encode(request)), stdout: &stdout, stderr: &stderr, network: w}
-	if got := execute(w.Context(), env); got != code {
-		w.Fatalf("%s: exit code %d, want %d\n%s%s", args, got, code, &stdout, &stderr)
-	}
-	if json.Valid(stdout.Bytes()) {
-		return stdout.String()
-	}
-	return stdout.String() + stderr.String()
+	code = execute(w.Context(), &environment{
+		args: args, stdin: bytes.NewReader(fact.Encode(request)), stdout: &out, stderr: &errors, network: w, afterWrite: w.afterWrite,
+	})
+	return code, out.String(), errors.String()
 }
 
 func (w *team) facts() fact.Facts {
@@ -235,6 +249,10 @@ func (w *team) sync(code int, args ...string) string {
 // lock runs the lock target as the top-level BUILD file declares it.
 func (w *team) lock(code int, args ...string) string {
 	w.Helper()
+	return w.helper(code, w.evaluate(), w.lockCommand(args...)...)
+}
+
+func (w *team) lockCommand(args ...string) []string {
 	top, err := build.ParseBuild("BUILD.bazel", []byte(w.read("BUILD.bazel")))
 	w.must(err)
 	requirements := w.requirements
@@ -247,7 +265,7 @@ func (w *team) lock(code int, args ...string) string {
 			args = append(args, "--dependency-lock", w.path(dir+"/"+stage.LockFile))
 		}
 	}
-	return w.helper(code, w.evaluate(), append([]string{"lock", "--manifest=-"}, args...)...)
+	return append([]string{"lock", "--manifest=-"}, args...)
 }
 
 func (w *team) upgrade(name string, args ...string) string {

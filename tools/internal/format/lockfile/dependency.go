@@ -130,11 +130,15 @@ func (d *DependencyLock) Find(a provider.Address) (Locked, bool) {
 // file that says the same already stays as it is, comments included. A file that is no longer what was read is left
 // alone, and that is an error. The caller holds the file's lock (package file).
 func (d *DependencyLock) Save(entries []Locked, tool provider.Tool) (changed bool, err error) {
-	text := Format(entries, tool)
-	if bytes.Equal(text, Format(d.Entries, tool)) {
+	if !d.Differs(entries, tool) {
 		return false, nil
 	}
-	return replace(d.Path, d.text, text)
+	return replace(d.Path, d.text, Format(entries, tool))
+}
+
+// Differs reports whether the file says anything else than some entries.
+func (d *DependencyLock) Differs(entries []Locked, tool provider.Tool) bool {
+	return !bytes.Equal(Format(entries, tool), Format(d.Entries, tool))
 }
 
 // Format returns the dependency lock that the tool would write.

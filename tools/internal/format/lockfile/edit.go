@@ -36,6 +36,12 @@ func EditBazel(path string, id ID, edit func(fact.Facts) (fact.Facts, error)) (c
 	return replace(path, b.text, edited.text)
 }
 
+// Differs reports whether EditBazel would change the file to give it these facts.
+func (b *Bazel) Differs(id ID, facts fact.Facts) (bool, error) {
+	edited, err := b.withFacts(id, facts)
+	return err == nil && !bytes.Equal(edited.text, b.text), err
+}
+
 // withFacts returns the lockfile with exactly these facts for the extension, and without its generated repositories.
 func (b *Bazel) withFacts(id ID, facts fact.Facts) (*Bazel, error) {
 	text, err := json.Marshal(facts)

@@ -16,7 +16,7 @@ func compareFacts(o Options, known memory, found answers, wanted fact.Facts, rep
 	if !known.hasFacts {
 		return
 	}
-	failed := found.failures()
+	failed := found.failedSources()
 	current := withoutPrivateURLs(o, known.recorded)            // those only get a warning
 	gone, unverified := map[string][]string{}, map[string]int{} // by source
 	for _, key := range keysOfBoth(known.recorded, wanted) {
@@ -33,11 +33,15 @@ func compareFacts(o Options, known memory, found answers, wanted fact.Facts, rep
 		case isUnwanted && failed[about.Source]:
 			unverified[about.Source]++
 		case isUnwanted:
-			report.differ(o.Lockfile, key, "- "+string(shownFact(key, current[key])),
+			report.outdate(o.Lockfile, key, "- "+string(shownFact(key, current[key])),
 				"nothing in MODULE.bazel needs it; //:providers_lock removes it")
 		default:
 			isFromServer := !failed[about.Source] && !known.reuse(o)(key)
-			report.differ(o.Lockfile, key, changedFact(key, current[key], wanted[key], isFromServer)...)
+			note := report.differ
+			if isMissing || about.Topic == fact.SelectionTopic {
+				note = report.outdate
+			}
+			note(o.Lockfile, key, changedFact(key, current[key], wanted[key], isFromServer)...)
 		}
 	}
 	for _, source := range slices.Sorted(maps.Keys(unverified)) {

@@ -81,9 +81,9 @@ func readDependencyLocks(files []*dependencyLock, tool provider.Tool, report *Re
 }
 
 // updateDependencyLocks works out what the files should hold. A version for which that fails has its error then. The
-// entry of a provider with a failure stays as it is.
+// entry of a provider with a failure stays as it is, unless the version that was chosen for the file is verified.
 func updateDependencyLocks(ctx context.Context, o Options, found answers, h hasher, files []*dependencyLock, report *Report) error {
-	entries, failed := found.entries(), found.failures()
+	entries, failed := found.entries(), found.failedSources()
 	users := map[*resolve.Release][]*dependencyLock{}
 	for _, d := range files {
 		if d.isUnits {
@@ -95,7 +95,8 @@ func updateDependencyLocks(ctx context.Context, o Options, found answers, h hash
 		isComplete := true
 		for _, a := range published {
 			var release *resolve.Release
-			if !failed[a.String()] {
+			hasFailure := failed[a.String()] || o.Decisions.HasFailure(a.String())
+			if !hasFailure || found.isVerified(found.release(a, d.planned[a.String()])) {
 				release = d.releaseFor(a, o, found, entries, report)
 			}
 			if release != nil {
@@ -111,7 +112,7 @@ func updateDependencyLocks(ctx context.Context, o Options, found answers, h hash
 		var err error
 		if users[release] != nil {
 			hashes, err = h.hashes(ctx, release, users[release])
-		} else if !failed[release.Source.String()] {
+		} else if found.isVerified(release) {
 			err = h.checkAdded(ctx, release)
 		}
 		if ctx.Err() != nil {
@@ -173,7 +174,7 @@ func (d *dependencyLock) releaseFor(a provider.Address, o Options, found answers
 		}
 	}
 	var locked string
-	if old, isLocked := d.file.Pin(a); isLocked && !o.Upgrades(a) {
+	if old, isLocked := d.file.Pin(a); isLocked && !o.Decisions.LeavesLockFiles(a.String()) {
 		locked = old.Version.String()
 	}
 	required, name := pin.OfProvider(a, d.required[a]), a.Short(o.Request.Tool)

@@ -2,27 +2,11 @@ package lock
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
 )
-
-// upgrades returns the providers of a root module that have another version than before.
-func (d *dependencyLock) upgrades(workspace string, tool provider.Tool) (upgrades []Upgrade) {
-	root, err := filepath.Rel(workspace, filepath.Dir(d.path))
-	if err != nil {
-		root = filepath.Dir(d.path)
-	}
-	for _, entry := range d.entries {
-		if old, found := d.file.Pin(entry.Provider); found && old.Version != entry.Version {
-			name := filepath.ToSlash(root) + ": " + entry.Provider.Short(tool)
-			upgrades = append(upgrades, Upgrade{name, entry.Provider.String(), old.Version.String(), entry.Version.String()})
-		}
-	}
-	return upgrades
-}
 
 // warnOfRemovals reports the entries that a file has lost.
 func (d *dependencyLock) warnOfRemovals(tool provider.Tool, report *Report) {
@@ -47,7 +31,7 @@ func (d *dependencyLock) warnOfRemovals(tool provider.Tool, report *Report) {
 func (d *dependencyLock) compare(report *Report) {
 	for _, old := range d.file.Entries {
 		if _, isRequired := d.required[old.Provider]; !isRequired {
-			report.differ(d.path, old.Provider.String(), "- the whole block: the configuration does not require it")
+			report.outdate(d.path, old.Provider.String(), "- the whole block: the configuration does not require it")
 		}
 	}
 	for _, entry := range d.entries {
@@ -64,6 +48,7 @@ func (d *dependencyLock) compare(report *Report) {
 			lines = append(lines, fmt.Sprintf("- constraints %q", old.Constraints),
 				fmt.Sprintf("+ constraints %q", entry.Constraints))
 		}
+		withoutHashes := len(lines)
 		for _, hash := range old.Hashes {
 			if !slices.Contains(entry.Hashes, hash) {
 				lines = append(lines, "- "+hash.String())
@@ -74,8 +59,10 @@ func (d *dependencyLock) compare(report *Report) {
 				lines = append(lines, "+ "+hash.String())
 			}
 		}
-		if len(lines) > 0 {
+		if len(lines) > withoutHashes {
 			report.differ(d.path, entry.Provider.String(), lines...)
+		} else if len(lines) > 0 {
+			report.outdate(d.path, entry.Provider.String(), lines...)
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/resolve"
 	"rules_tf_mirror/tools/internal/mirror/source"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/once"
 )
 
 // downloads is the number of packages that are fetched at once for their h1: hashes.
@@ -23,6 +24,7 @@ type downloader struct {
 	source   *source.Set
 	progress func(what string, received, total int64)
 	dir      string
+	hashes   *once.Map[string, provider.Hash] // by release and platform
 }
 
 // hashPackages downloads packages and returns the h1: hashes of what they unpack to. Platforms that the registry has no
@@ -31,29 +33,13 @@ func (d downloader) hashPackages(
 	ctx context.Context, release *resolve.Release, platforms []provider.Platform,
 ) (map[provider.Platform]provider.Hash, error) {
 	hashes := make([]provider.Hash, len(platforms))
-	group, ctx := errgroup.WithContext(ctx)
+	var group errgroup.Group // a failure cancels no other download, whose result is remembered
 	group.SetLimit(downloads)
 	for i, platform := range platforms {
-		group.Go(func() error {
-			pkg, err := d.packageOf(ctx, release, platform)
-			if err != nil && fact.KindOf(err) == fact.NoPackage {
-				return nil
-			}
-			if err != nil {
-				return err
-			}
-			zip, err := d.source.Download(ctx, pkg, d.dir, func(received, total int64) {
-				d.progress(fmt.Sprintf("%s %s", release, platform), received, total)
+		group.Go(func() (err error) {
+			hashes[i], err = d.hashes.Do(ctx, fmt.Sprint(release, platform), func(ctx context.Context) (provider.Hash, error) {
+				return d.hashPackage(ctx, release, platform)
 			})
-			if err != nil {
-				return err
-			}
-			defer os.Remove(zip.Path)
-			hashes[i], err = provider.HashUnpacked(zip.Path)
-			if err != nil && !fsutil.IsDisk(err) {
-				err = fact.Errorf(fact.WrongChecksum, "%s for %s: the package cannot be unpacked: %w\nReport this to the publisher",
-					release, platform, errors.Unwrap(err)) // without the path
-			}
 			return err
 		})
 	}
@@ -67,6 +53,30 @@ func (d downloader) hashPackages(
 		}
 	}
 	return found, nil
+}
+
+// hashPackage returns the zero value if the platform has no package.
+func (d downloader) hashPackage(ctx context.Context, release *resolve.Release, platform provider.Platform) (hash provider.Hash, err error) {
+	pkg, err := d.packageOf(ctx, release, platform)
+	if err != nil && fact.KindOf(err) == fact.NoPackage {
+		return hash, nil
+	}
+	if err != nil {
+		return hash, err
+	}
+	zip, err := d.source.Download(ctx, pkg, d.dir, func(received, total int64) {
+		d.progress(fmt.Sprintf("%s %s", release, platform), received, total)
+	})
+	if err != nil {
+		return hash, err
+	}
+	defer os.Remove(zip.Path)
+	hash, err = provider.HashUnpacked(zip.Path)
+	if err != nil && !fsutil.IsDisk(err) {
+		err = fact.Errorf(fact.WrongChecksum, "%s for %s: the package cannot be unpacked: %w\nReport this to the publisher",
+			release, platform, errors.Unwrap(err)) // without the path
+	}
+	return hash, err
 }
 
 // packageOf returns the package of a platform, configured or not, which must be the verified one.

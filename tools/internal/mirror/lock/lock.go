@@ -1,5 +1,5 @@
-// Package lock verifies the providers of a manifest again and records the result in MODULE.bazel.lock. On demand it
-// brings dependency locks, .terraform.lock.hcl, up to date. A check does the same and compares instead of writing.
+// Package lock verifies the versions that package pin has chosen, and works out what MODULE.bazel.lock and the dependency locks,
+// .terraform.lock.hcl, should hold. It writes nothing: it returns edits, or in a check the differences.
 //
 // The registries are asked about everything but the selected versions, so an edit of the lockfile is noticed, whatever
 // line it changed.
@@ -14,26 +14,45 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
+	"slices"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/once"
 )
 
-// Run locks, or checks. The error says that the run as a whole cannot be done as asked, or is the cause of ctx's end.
-// What goes wrong with one provider is in the report.
-func Run(ctx context.Context, o Options) (*Report, error) {
+// Verifier verifies the choices of one command. A choice that follows a failure repeats no download. The zero value is ready, and must
+// be closed after the edits are made.
+type Verifier struct {
+	scratch   string
+	reserved  map[string]func() // releases the lock of a file, by its path
+	modules   module.Downloads
+	toolFiles once.Map[string, []byte]
+	hashes    once.Map[string, provider.Hash]
+}
+
+// Close removes the downloads, and lets other runs write the files.
+func (v *Verifier) Close() {
+	_ = os.RemoveAll(v.scratch) // what stays is in the temporary directory
+	for _, release := range v.reserved {
+		release()
+	}
+}
+
+// Verify returns the facts and the failures of a choice. The error says that the run as a whole cannot be done as asked, or is the cause
+// of ctx's end.
+func (v *Verifier) Verify(ctx context.Context, o Options) (*Report, error) {
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
 	report := &Report{}
 	files := readConfigurations(o, report)
-	release, err := reserve(ctx, o, files)
-	if err != nil {
+	if err := v.reserve(ctx, o, files); err != nil {
 		return nil, err
 	}
-	defer release()
 	files = readDependencyLocks(files, o.Request.Tool, report)
 	known, err := readMemory(ctx, o, report)
 	if err != nil {
@@ -42,21 +61,22 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	if o.Offline && !checkRecorded(o, known.recorded, report) {
 		return report, nil
 	}
-	found, err := verify(ctx, o, known, report)
+	found, err := v.verify(ctx, o, known)
 	if err != nil {
 		return nil, err
 	}
-	if files, err = updateFiles(ctx, o, known, found, files, report); err != nil {
+	if files, err = v.updateFiles(ctx, o, known, found, files, report); err != nil {
 		return nil, err
 	}
-	wanted := wantedFacts(o, known, found)
-	report.describe(known, found, o.ModuleFacts)
+	report.Facts = wantedFacts(o, known, found)
+	report.Failures = append(found.failures(), found.failedCallers(known, o.Request.Tool)...)
+	report.describe(known, found, o.FetchedModules)
 	warnOfPrivateURLs(o, known.recorded, report)
 	if o.Check == Write {
-		return report, write(o, known, wanted, files, report)
+		return report, planEdits(o, known, files, report)
 	}
 	warnOfUnconfirmedURLs(o, known, found, report)
-	compareFacts(o, known, found, wanted, report)
+	compareFacts(o, known, found, report.Facts, report)
 	for _, d := range files {
 		d.compare(report)
 	}
@@ -64,45 +84,38 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 }
 
 // reserve keeps other runs from writing the same files, and finds out before any request whether they can be written.
-func reserve(ctx context.Context, o Options, files []*dependencyLock) (release func(), err error) {
-	var held []func()
-	release = func() {
-		for _, free := range held {
-			free()
-		}
+func (v *Verifier) reserve(ctx context.Context, o Options, files []*dependencyLock) (err error) {
+	if v.scratch == "" {
+		v.scratch, err = os.MkdirTemp("", "tfmirror-lock-")
+		v.modules.Dir = v.scratch
+		v.reserved = map[string]func(){}
 	}
-	if o.Check != Write {
-		return release, nil
+	if err != nil || o.Check != Write {
+		return err
 	}
 	paths := append([]string{o.Lockfile}, o.mirrorLocks()...)
 	for _, d := range files {
 		paths = append(paths, d.path)
 	}
-	for _, path := range paths {
-		free, err := fsutil.Lock(ctx, path, func() { o.Waiting(path) })
-		if err == nil {
-			held = append(held, free)
-			err = fsutil.CheckWritable(path)
-		}
+	for _, path := range slices.DeleteFunc(paths, func(path string) bool { return v.reserved[realPath(path)] != nil }) {
+		release, err := fsutil.Lock(ctx, path, func() { o.Waiting(path) })
 		if err != nil {
-			release()
-			return nil, err
+			return err
+		}
+		v.reserved[realPath(path)] = release
+		if err := fsutil.CheckWritable(path); err != nil {
+			return err
 		}
 	}
-	return release, nil
+	return nil
 }
 
 // updateFiles works out what the dependency locks should hold, and returns them with the MirrorLock. Their h1: hashes become facts of
 // found, and a release whose hashes are refused gets its error there.
-func updateFiles(
+func (v *Verifier) updateFiles(
 	ctx context.Context, o Options, known memory, found answers, files []*dependencyLock, report *Report,
 ) ([]*dependencyLock, error) {
-	dir, err := os.MkdirTemp("", "tfmirror-lock-")
-	if err != nil {
-		return nil, err
-	}
-	defer os.RemoveAll(dir)
-	h := hasher{o: o, known: known, downloader: downloader{o.Source, o.Progress, dir}, learned: found.Facts, report: report}
+	h := hasher{o: o, known: known, downloader: downloader{o.Source, o.Progress, v.scratch, &v.hashes}, learned: found.Facts, report: report}
 	if err := updateDependencyLocks(ctx, o, found, h, files, report); err != nil || o.MirrorLock == "" {
 		return files, err
 	}
@@ -110,44 +123,42 @@ func updateFiles(
 	return append(files, mirrorLock), err
 }
 
-// write records what was found out, and notes which files that has changed.
-func write(o Options, known memory, wanted fact.Facts, files []*dependencyLock, report *Report) error {
+// Edit is a change of one file that has not been made yet. Apply fails if the file has changed since it was read.
+type Edit struct {
+	Path  string
+	Apply func() error
+}
+
+// planEdits notes the files that have to change, the lockfile first.
+func planEdits(o Options, known memory, files []*dependencyLock, report *Report) error {
 	if known.hasFacts {
-		report.Facts = wanted
-		if err := writeFacts(o, known, wanted, report); err != nil {
-			return err
-		}
-	}
-	for _, d := range files {
-		changed, err := d.file.Save(d.entries, o.Request.Tool)
+		differs, err := known.file.Differs(o.Extension, report.Facts)
 		if err != nil {
 			return err
 		}
-		if changed {
-			report.Written = append(report.Written, d.path)
+		if differs {
+			report.Edits = append(report.Edits, Edit{o.Lockfile, func() error { return replaceFacts(o, known.recorded, report.Facts) }})
 		}
-		report.Upgrades = append(report.Upgrades, d.upgrades(filepath.Dir(o.Lockfile), o.Request.Tool)...)
+	}
+	for _, d := range files {
+		if d.file.Differs(d.entries, o.Request.Tool) {
+			report.Edits = append(report.Edits, Edit{d.path, func() error {
+				_, err := d.file.Save(d.entries, o.Request.Tool)
+				return err
+			}})
+		}
 		d.warnOfRemovals(o.Request.Tool, report)
 	}
 	return nil
 }
 
-// writeFacts edits the lockfile. Facts that have changed since they were judged are an error: they would have been judged otherwise.
-func writeFacts(o Options, known memory, wanted fact.Facts, report *Report) error {
-	willChange := known.hasRepositories || !maps.EqualFunc(known.recorded, wanted, fact.Same)
-	if willChange && o.BeforeEdit != nil {
-		if err := o.BeforeEdit(); err != nil {
-			report.warn("%v", err)
-		}
-	}
-	changed, err := lockfile.EditBazel(o.Lockfile, o.Extension, func(now fact.Facts) (fact.Facts, error) {
-		if !maps.EqualFunc(now, known.recorded, fact.Same) {
+// replaceFacts edits the lockfile. Facts that have changed since they were judged are an error: they would have been judged otherwise.
+func replaceFacts(o Options, judged, wanted fact.Facts) error {
+	_, err := lockfile.EditBazel(o.Lockfile, o.Extension, func(now fact.Facts) (fact.Facts, error) {
+		if !maps.EqualFunc(now, judged, fact.Same) {
 			return nil, fmt.Errorf("%s was changed while its providers were verified; run this again", o.Lockfile)
 		}
 		return wanted, nil
 	})
-	if changed {
-		report.Written = append(report.Written, o.Lockfile)
-	}
 	return err
 }

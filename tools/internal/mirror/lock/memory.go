@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"slices"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
@@ -17,18 +16,15 @@ import (
 
 // memory is what earlier runs have recorded.
 type memory struct {
-	hasFacts        bool // the Bazel that wrote the lockfile knows facts
-	hasRepositories bool // the lockfile has generated repositories of the extension
-	isJustRecorded  bool // see Options
+	file           *lockfile.Bazel
+	hasFacts       bool // the Bazel that wrote the lockfile knows facts
+	isJustRecorded bool // see Options
 
 	recorded  fact.Facts // of the lockfile
 	committed fact.Facts // of the base revision, else of git's HEAD
 	own       fact.Facts // trusted, without Selections and Evidence
 	trusted   fact.Facts // what the pipeline is given
 
-	// before has the selections with which versions are compared. In a check those are of the base revision: whoever edits the
-	// lockfile can select an older version, which is as genuine as the newest.
-	before fact.Facts
 }
 
 // readMemory reads the lockfile, and the one of the base revision. Without a base, git's HEAD is a second memory for signers.
@@ -45,10 +41,6 @@ func readMemory(ctx context.Context, o Options, report *Report) (memory, error) 
 		report.warn("the committed MODULE.bazel.lock cannot be read, so its signers are ignored: %v", err)
 	}
 	m.isJustRecorded = o.IsJustRecorded
-	m.before = m.recorded
-	if o.Base != "" {
-		m.before = m.committed
-	}
 	m.own = trustedFacts(m.recorded, m.committed, o.Base != "")
 	if !m.hasFacts {
 		maps.Copy(m.own, selectionsOf(o.Request))
@@ -66,7 +58,7 @@ func readLockfile(o Options, report *Report) (memory, error) {
 	if err != nil {
 		return memory{}, err
 	}
-	m := memory{hasFacts: file.HasFacts(), hasRepositories: file.HasRepositories(o.Extension)}
+	m := memory{hasFacts: file.HasFacts(), file: file}
 	if m.recorded, err = file.Facts(o.Extension); err != nil {
 		return m, err
 	}
@@ -78,7 +70,7 @@ func readLockfile(o Options, report *Report) (memory, error) {
 	case !m.hasFacts && needsFacts:
 		return m, fmt.Errorf("%s has no facts: Bazel records them from 8.5 on.\n"+
 			"Upgrade Bazel, or write .terraform.lock.hcl files instead (lock_files = True on //:providers_lock)", o.Lockfile)
-	case m.hasFacts && m.hasRepositories && o.Check != Write:
+	case m.hasFacts && file.HasRepositories(o.Extension) && o.Check != Write:
 		report.differ(o.Lockfile, "moduleExtensions", "contains repositories of rules_tf_mirror, which Bazel would "+
 			"use unverified; only Bazel before 8.5 writes such entries, and //:providers_lock removes them")
 	}
@@ -132,9 +124,7 @@ func withDecisions(facts fact.Facts, o Options) fact.Facts {
 		maps.Copy(facts, o.Evidence)
 	}
 	for key, version := range o.Selections {
-		if version != "" {
-			facts.Set(key, fact.Selection{Version: version})
-		}
+		facts.Set(key, fact.Selection{Version: version})
 	}
 	return facts
 }
@@ -143,26 +133,12 @@ func withDecisions(facts fact.Facts, o Options) fact.Facts {
 // lockfile says something else.
 func (m memory) reuse(o Options) func(key string) bool {
 	return func(key string) bool {
-		if version, isDecided := o.Selections[key]; isDecided {
-			return version != ""
-		}
-		switch about := fact.ParseKey(key); {
-		case about.Topic == fact.SelectionTopic:
-			return !selectsAnew(o, about)
-		case o.Offline:
+		switch {
+		case o.Offline, fact.ParseKey(key).Topic == fact.SelectionTopic:
 			return true
 		case o.Base == "":
 			return false
 		}
 		return m.recorded[key] == nil || fact.Same(m.recorded[key], m.trusted[key])
 	}
-}
-
-// selectsAnew reports whether an upgrade drops a selection.
-func selectsAnew(o Options, selection fact.Key) bool {
-	if selection.Subject == fact.OfModule {
-		return o.UpgradeAll || slices.Contains(o.UpgradeModules, selection.Source)
-	}
-	a, _ := provider.ParseAddress(selection.Source, o.Request.Tool) // a tool has none
-	return o.Upgrades(a) || slices.Contains(o.UpgradeTools, selection.Source)
 }

@@ -44,7 +44,7 @@ func mirrorLockReleases(o Options, found answers, report *Report) (releases []*r
 			candidates[release.Source] = append(candidates[release.Source], release)
 		}
 	}
-	failed := found.failures()
+	failed := found.failedSources()
 	for _, a := range slices.SortedFunc(maps.Keys(candidates), provider.Address.Compare) {
 		switch selected := candidates[a]; {
 		case failed[a.String()]:

@@ -4,53 +4,38 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"slices"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
 // verifyModules does for remote modules what the pipeline does for providers.
-func verifyModules(ctx context.Context, o Options, known memory, report *Report) ([]*module.Answer, fact.Facts, error) {
+func (v *Verifier) verifyModules(ctx context.Context, o Options, known memory) (*module.Result, error) {
 	facts := fact.Facts{}
-	maps.Copy(facts, o.ModuleFacts)
+	maps.Copy(facts, o.FetchedModules)
 	maps.Copy(facts, known.trusted)
-	result, err := module.Run(ctx, module.Options{
+	return module.Run(ctx, module.Options{
 		Tool: o.Request.Tool, Calls: o.Request.Modules, Direct: o.DirectModules, Facts: facts, Lockfile: known.recorded, Source: o.Source,
-		Reuse: known.reuseOfModules(o), AcceptChange: o.upgradesModule, Renew: o.Check == Write, Step: o.Step,
+		Reuse: known.reuseOfModules(o), AcceptChange: func(source string) bool { return o.Decisions.MayReplace(pin.Module, source) },
+		Downloads: &v.modules, Renew: o.Check == Write, Step: o.Step,
 	})
-	if err != nil {
-		return nil, nil, err
-	}
-	for _, wanted := range o.UpgradeModules {
-		if !slices.ContainsFunc(result.Answers, func(a *module.Answer) bool { return a.Package() == wanted }) {
-			report.problem("--upgrade=%s: no module has this source", module.Shown(wanted))
-		}
-	}
-	return result.Answers, result.Facts, nil
 }
 
 // reuseOfModules is reuse for the facts about modules.
 func (m memory) reuseOfModules(o Options) func(key string) bool {
 	reuse := m.reuse(o)
 	return func(key string) bool {
-		isNew := m.trusted[key] == nil // so it is one of ModuleFacts
-		isInDoubt := o.Evidence[key] != nil || o.ModuleFacts[key] != nil
+		isNew := m.trusted[key] == nil // so it is one of FetchedModules
+		isInDoubt := o.Evidence[key] != nil || o.FetchedModules[key] != nil
 		switch {
-		case isNew, reuse(key):
+		case isNew, reuse(key), o.Decisions.IsHeldBack(sourceOf(key)):
 			return true
 		case isInDoubt:
 			return false
 		}
 		return o.KeepModules && fact.ParseKey(key).Topic == fact.PackageTopic
 	}
-}
-
-// upgradesModule reports whether the packages of a module's source may have other files than before. Tags and branches
-// move. A version of a registry must not, so that takes its name.
-func (o Options) upgradesModule(source string) bool {
-	followsReference := o.UpgradeAll && !fact.IsRegistryModule(source)
-	return followsReference || slices.Contains(o.UpgradeModules, source)
 }
 
 // moduleRow describes a module as the row of a provider does. Nobody signs modules.
@@ -88,28 +73,5 @@ func (r *Report) describeModules(known memory, found answers, learned fact.Facts
 		if a.Asked || learned[fact.ModulePackageKey(a.Name)] != nil {
 			r.Asked++
 		}
-		if isReportedByRoot := a.Gathered && a.Selected != ""; isReportedByRoot {
-			continue
-		}
-		if old, now := revisionsOf(a, known.before, found.Facts); old != "" && old != now {
-			r.Upgrades = append(r.Upgrades, Upgrade{module.Shown(a.Module.String()), a.Package(), old, now})
-		}
 	}
-}
-
-// revisionsOf returns the versions of a module before and after the run, or else its commits. old is empty if it is unknown.
-func revisionsOf(a *module.Answer, before, after fact.Facts) (old, now string) {
-	if a.Selected != "" {
-		old, err := before.SelectedModule(a.Package(), a.Version)
-		if err != nil {
-			return "", a.Selected
-		}
-		return old, a.Selected
-	}
-	present, _, _ := after.ModulePackage(a.Name)
-	former, _, err := before.ModulePackage(a.Name)
-	if err != nil {
-		return "", present.Commit
-	}
-	return former.Commit, present.Commit
 }

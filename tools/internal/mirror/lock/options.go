@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
@@ -32,25 +31,23 @@ type Options struct {
 	Lockfile        string        // path of MODULE.bazel.lock
 	Extension       lockfile.ID
 	Check           Check
-	Base            string             // git revision whose facts are trusted; only with a check
-	UpgradeAll      bool               // select all versions anew
-	Upgrade         []provider.Address // select the versions of these sources anew
-	UpgradeTools    []string           // the same for tools, which may also have changed
-	UpgradeModules  []string           // the same for remote modules, by their sources without a folder
-	DependencyLocks []string           // paths of dependency locks, each in the folder of its root module
-	DataDir         string             // TF_DATA_DIR, where modules of these are installed; empty: .terraform
+	Base            string   // git revision whose facts are trusted; only with a check
+	DependencyLocks []string // paths of dependency locks, each in the folder of its root module
+	DataDir         string   // TF_DATA_DIR, where modules of these are installed; empty: .terraform
 	// Versions are those that a pin.Plan gives dependency locks, by path and source. See pin.ForLockFile.
 	Versions map[string]map[string]string
 	// Units are the dependency locks of Terragrunt units, by path. Their directories do not tell what they require.
 	Units map[string]pin.UnitLock
-	// Selections replace the recorded ones, by key, and win over an upgrade. An empty version is selected anew.
+	// Selections replace the recorded ones, by key.
 	Selections map[string]string
+	// Decisions are the rest of what package pin has decided.
+	Decisions Decisions
 	// Evidence are facts of another branch. They answer nothing, and verification must not contradict them.
 	Evidence fact.Facts
 	// KeepAll prunes no fact, because the manifest may be incomplete.
 	KeepAll bool
-	// ModuleFacts are about remote modules that the lockfile lacks. Somebody was asked for them just now.
-	ModuleFacts fact.Facts
+	// FetchedModules were downloaded while choosing versions, so verification need not download new ones again.
+	FetchedModules fact.Facts
 	// DirectModules are the calls of remote modules that do not come from facts. nil: all of the request.
 	DirectModules []fact.Module
 	// KeepModules takes the recorded packages of remote modules as they are, instead of downloading them again.
@@ -66,24 +63,25 @@ type Options struct {
 	// for it among several versions of a provider.
 	MirrorLock         string
 	MirrorLockVersions map[provider.Address]provider.Version
-	// BeforeEdit is called if the lockfile is about to change. Its error becomes a warning. It may be nil.
-	BeforeEdit func() error
-
-	ToolKey  string // armored key that signs the tools, in place of the built-in one; or empty
-	Source   *source.Set
-	Step     func(text string)                        // is told what begins
-	Notice   func(text string)                        // is told what the user must still see when the step is over
-	Waiting  func(path string)                        // is told that another run has the file's lock
-	Progress func(what string, received, total int64) // is told how downloads for h1: hashes go on
+	ToolKey            string // armored key that signs the tools, in place of the built-in one; or empty
+	Source             *source.Set
+	Step               func(text string)                        // is told what begins
+	Notice             func(text string)                        // is told what the user must still see when the step is over
+	Waiting            func(path string)                        // is told that another run has the file's lock
+	Progress           func(what string, received, total int64) // is told how downloads for h1: hashes go on
 
 	// IsJustRecorded says that Bazel has changed the lockfile while it started this run. The extension names no new signer, so every
 	// one that is not committed is then reported as new.
 	IsJustRecorded bool
 }
 
-// Upgrades reports whether a provider is to get a newer version.
-func (o Options) Upgrades(a provider.Address) bool {
-	return o.UpgradeAll || slices.Contains(o.Upgrade, a)
+// Decisions are the questions that verifying has for a pin.Plan.
+type Decisions interface {
+	MayReplace(kind pin.Kind, source string) bool
+	LeavesLockFiles(source string) bool
+	IsHeldBack(source string) bool
+	HasFailure(source string) bool
+	IsNewest(key, version string) bool
 }
 
 // mirrorLocks returns MirrorLock as a list of at most one path.
@@ -96,27 +94,13 @@ func (o Options) mirrorLocks() []string {
 
 // validate refuses combinations that have no meaning.
 func (o Options) validate() error {
-	upgrades := o.UpgradeAll || len(o.Upgrade)+len(o.UpgradeTools)+len(o.UpgradeModules) > 0
 	switch {
-	case upgrades && o.Check != Write:
-		return errors.New("--upgrade and --check are mutually exclusive")
 	case o.Base != "" && o.Check == Write:
 		return errors.New("--base requires --check")
 	case o.Base != "" && isLink(o.Lockfile):
 		return fmt.Errorf("%s is a symbolic link, which --base cannot follow in git; commit the file itself", o.Lockfile)
 	case len(o.Request.Facts) > 0:
 		return errors.New(`the manifest has "facts"; lock takes those of MODULE.bazel.lock, so remove the field`)
-	}
-	var wanted []provider.Address
-	for _, entry := range o.Request.Providers {
-		if a, err := provider.ParseAddress(entry.Source, o.Request.Tool); err == nil {
-			wanted = append(wanted, a)
-		}
-	}
-	for _, a := range o.Upgrade {
-		if !slices.Contains(wanted, a) {
-			return fmt.Errorf("the mirror has no provider %s%s", a, similar(a, wanted))
-		}
 	}
 	named := map[string]bool{realPath(o.Lockfile): true}
 	for _, path := range append(o.mirrorLocks(), o.DependencyLocks...) {
@@ -127,17 +111,6 @@ func (o Options) validate() error {
 		named[realPath(path)] = true
 	}
 	return nil
-}
-
-// similar proposes the providers that have the type of a wrong address.
-func similar(wrong provider.Address, all []provider.Address) string {
-	text := ""
-	for i, a := range all {
-		if isFirst := slices.Index(all, a) == i; isFirst && a.Type == wrong.Type {
-			text += "\nDid you mean --upgrade=" + a.String()
-		}
-	}
-	return text
 }
 
 func isLink(path string) bool {

@@ -17,9 +17,6 @@ func (r *Report) describeProviders(known memory, found answers) {
 			r.Rows = append(r.Rows, providerRow(e, known.recorded, found))
 		}
 		done[e.Release] = true
-		if !e.Gathered && found.failure(e) == nil { // the roots of a gathered entry are reported, and need not have its version
-			r.noteUpgrade(e, known.before)
-		}
 	}
 	for _, release := range found.Releases {
 		if len(release.Answers) > 0 {
@@ -52,14 +49,6 @@ func providerRow(e *resolve.Entry, recorded fact.Facts, found answers) Row {
 		row.Status = Verified
 	}
 	return row
-}
-
-// noteUpgrade says which version an entry had before.
-func (r *Report) noteUpgrade(e *resolve.Entry, before fact.Facts) {
-	old, ok, err := before.Selected(e.Address, e.Constraint)
-	if hadVersion := err == nil && ok; hadVersion && old != e.Release.Version {
-		r.Upgrades = append(r.Upgrades, Upgrade{e.Label(), e.Address.String(), old.String(), e.Release.Version.String()})
-	}
 }
 
 // hasFirstSigner reports whether a release is signed, and no signer of its source was known.

@@ -2,14 +2,9 @@ package lock
 
 import (
 	"fmt"
-	"io"
-	"slices"
-	"strings"
-	"text/tabwriter"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/mirror/pin"
-	"rules_tf_mirror/tools/internal/support/printable"
 )
 
 // Status says what became of a version.
@@ -43,31 +38,19 @@ type Difference struct {
 	Name  string   `json:"name"`  // a fact's key, a provider, or "requirements" of a mirror_json file
 	Lines []string `json:"lines"` // "- " what is there, "+ " what should be, or a sentence
 
-	IsFromConfiguration bool `json:"-"` // it follows from the workspace's own files, and concerns no checksum or signer
+	IsOutdated bool `json:"-"` // an edit of the configuration can explain it, since it contradicts no checksum or signer
 }
 
-// Upgrade is an entry that has another version than before, or than in the base revision. So is a provider of a
-// root module, whose path is in Entry then.
-type Upgrade struct {
-	Entry    string // for people
-	Source   string // as in a pin.Change
-	Old, New string
-}
-
-// Report is what Run found out and did.
+// Report is what Verify has found out.
 type Report struct {
-	Rows        []Row // in the order of the manifest, each version once
-	Asked       int   // versions that a registry or mirror was asked about
-	Warnings    []string
+	Rows        []Row      // in the order of the manifest, each version once
+	Asked       int        // versions that a registry or mirror was asked about
+	Facts       fact.Facts // that the lockfile is to have
+	Failures    []pin.Failure
+	Edits       []Edit       // unless the run is a check
 	Differences []Difference // of a check
-	Upgrades    []Upgrade
-	Changes     []pin.Change // by root; the caller sets them
-	Kept        []pin.Kept   // for the states of directories and units; the caller sets them
-	Notes       []string     // for people, after the result; the caller sets them
-	Written     []string     // paths of the files that were changed
 	Problems    []string     // with dependency locks, in what was asked for
-	Exclusions  []string     // the directives that leave out the directories which cannot be locked; the caller sets them
-	Facts       fact.Facts   // what the run records in the lockfile; nil if that is nothing
+	Warnings    []string
 }
 
 func (r *Report) warn(format string, args ...any) {
@@ -80,6 +63,10 @@ func (r *Report) problem(format string, args ...any) {
 
 func (r *Report) differ(file, name string, lines ...string) {
 	r.Differences = append(r.Differences, Difference{File: file, Name: name, Lines: lines})
+}
+
+func (r *Report) outdate(file, name string, lines ...string) {
+	r.Differences = append(r.Differences, Difference{File: file, Name: name, Lines: lines, IsOutdated: true})
 }
 
 // describe adds what verification has found. learned are the facts about modules that were requested before the run.
@@ -100,67 +87,4 @@ func statusOf(err error) Status {
 		return Refused
 	}
 	return Unavailable
-}
-
-// WriteJSON writes the report as one JSON object.
-func (r *Report) WriteJSON(w io.Writer) error {
-	out := struct {
-		Schema      int          `json:"schema"`
-		Providers   []Row        `json:"providers"`
-		Differences []Difference `json:"differences"`
-		Changes     []pin.Change `json:"changes,omitempty"`
-		Kept        []pin.Kept   `json:"kept,omitempty"`
-		Warnings    []string     `json:"warnings"`
-	}{fact.Schema, r.Rows, []Difference{}, r.Changes, r.Kept, fact.Warnings(slices.Concat(r.Warnings, r.Problems))}
-	if out.Providers == nil {
-		out.Providers = []Row{}
-	}
-	for _, d := range r.Differences {
-		lines := make([]string, len(d.Lines))
-		for i, line := range d.Lines {
-			lines[i] = printable.Line(line)
-		}
-		out.Differences = append(out.Differences, Difference{File: printable.Line(d.File), Name: printable.Line(d.Name), Lines: lines})
-	}
-	return fact.Write(w, out)
-}
-
-// WriteTable writes the versions for people.
-func (r *Report) WriteTable(w io.Writer) error {
-	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "provider\tversion\ttier\tstatus")
-	for _, row := range r.Rows {
-		tier := string(row.Tier)
-		if tier == "" {
-			tier = "-"
-		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", printable.Line(row.Source), row.Version, tier, row.Status)
-	}
-	return table.Flush()
-}
-
-// WriteDifferences writes what a check found for people, and target, the command that repairs it.
-func (r *Report) WriteDifferences(w io.Writer, target string) error {
-	var b strings.Builder
-	file := ""
-	for _, d := range r.Differences {
-		if d.File != file {
-			file = d.File
-			fmt.Fprintf(&b, "%s differs:\n", printable.Line(file))
-		}
-		fmt.Fprintf(&b, "  %s\n", printable.Line(d.Name))
-		for _, line := range d.Lines {
-			fmt.Fprintf(&b, "    %s\n", printable.Line(line))
-		}
-	}
-	if len(r.Differences) > 0 {
-		advice := "\nRun"
-		if slices.ContainsFunc(r.Differences, func(d Difference) bool { return !d.IsFromConfiguration }) {
-			advice = " An unexplained difference may indicate tampering.\nOtherwise run"
-		}
-		fmt.Fprintf(&b, "`-` is the current content, `+` the expected one.%s `%s`, and then sync if your BUILD files are generated. "+
-			"Review the changes and commit them.\n", advice, target)
-	}
-	_, err := io.WriteString(w, b.String())
-	return err
 }

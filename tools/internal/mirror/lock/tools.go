@@ -6,20 +6,24 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/tool"
 )
 
 // verifyTools does for terraform or tofu itself what the pipeline does for providers.
-func verifyTools(ctx context.Context, o Options, known memory) ([]*tool.Answer, fact.Facts) {
+func (v *Verifier) verifyTools(ctx context.Context, o Options, known memory) ([]*tool.Answer, fact.Facts) {
 	if o.Step != nil {
 		o.Step("verifying " + o.Request.Tools[0].Name)
 	}
 	request := *o.Request
 	request.Facts = known.trusted
+	get := func(ctx context.Context, url string) ([]byte, error) {
+		return v.toolFiles.Do(ctx, url, func(ctx context.Context) ([]byte, error) { return o.Source.File(ctx, url) })
+	}
 	return tool.Resolve(ctx, tool.Options{
-		Request: &request, Key: o.ToolKey, Get: o.Source.File, Reuse: known.reuse(o),
+		Request: &request, Key: o.ToolKey, Get: get, Reuse: known.reuse(o),
 		// What differs from the base revision is compared with what the publisher signs now, not with the base.
-		AcceptChange: func(name string) bool { return o.Base != "" || slices.Contains(o.UpgradeTools, name) },
+		AcceptChange: func(name string) bool { return o.Base != "" || o.Decisions.MayReplace(pin.Tool, name) },
 	})
 }
 
@@ -53,12 +57,6 @@ func (r *Report) describeTools(known memory, found answers) {
 		r.Warnings = append(r.Warnings, a.Verdict.Warnings...)
 		if a.Verdict.Tier != "" {
 			r.Asked++
-		}
-		constraint, _ := provider.ParseConstraint(a.Version)
-		old, ok, err := known.before.SelectedTool(a.Name, constraint)
-		if hadVersion := err == nil && ok; hadVersion && a.Err == nil && old != a.Selected {
-			label := a.Name + " " + a.Version
-			r.Upgrades = append(r.Upgrades, Upgrade{label, a.Name, old.String(), a.Selected.String()})
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -24,11 +25,12 @@ type answers struct {
 }
 
 // verify resolves the providers, tools and remote modules of the manifest.
-func verify(ctx context.Context, o Options, known memory, report *Report) (answers, error) {
+func (v *Verifier) verify(ctx context.Context, o Options, known memory) (answers, error) {
 	request := *o.Request
 	request.Facts = known.trusted
 	options := resolve.Options{
 		Request: &request, Source: o.Source, Reuse: known.reuse(o), Recheck: o.Offline, Signers: known.committed, Step: o.Step,
+		IsNewest: o.Decisions.IsNewest,
 	}
 	if o.Check != Write {
 		options.Checked = known.recorded
@@ -42,17 +44,17 @@ func verify(ctx context.Context, o Options, known memory, report *Report) (answe
 		return found, context.Cause(ctx)
 	}
 	if len(request.Tools) > 0 {
-		tools, facts := verifyTools(ctx, o, known)
+		tools, facts := v.verifyTools(ctx, o, known)
 		found.tools = tools
 		maps.Copy(found.Facts, facts)
 	}
 	if len(request.Modules) > 0 {
-		modules, facts, err := verifyModules(ctx, o, known, report)
+		modules, err := v.verifyModules(ctx, o, known)
 		if err != nil {
 			return answers{}, err
 		}
-		found.modules = modules
-		maps.Copy(found.Facts, facts)
+		found.modules = modules.Answers
+		maps.Copy(found.Facts, modules.Facts)
 	}
 	return found, context.Cause(ctx)
 }
@@ -90,25 +92,62 @@ func namesPackage(err error) bool {
 	return errors.As(err, &refusal) || fact.KindOf(err) == fact.NoPackage
 }
 
-// failures returns the sources and tools with a failure.
-func (found answers) failures() map[string]bool {
-	failed := map[string]bool{}
+// isVerified reports whether a release exists, and has no failure on any platform.
+func (found answers) isVerified(release *resolve.Release) bool {
+	return release != nil && found.failure(&resolve.Entry{Release: release}) == nil
+}
+
+// failures returns those of the providers, tools and module calls.
+func (found answers) failures() (failures []pin.Failure) {
 	for _, e := range found.Entries {
-		if found.failure(e) != nil {
-			failed[e.Address.String()] = true
+		f := pin.Failure{Requirement: pin.Requirement{Kind: pin.Provider, Source: e.Address.String(), Constraint: e.Constraint.String()}}
+		if e.Release != nil {
+			f.Version = e.Release.Version.String()
+		}
+		if f.Err = found.failure(e); f.Err != nil {
+			failures = append(failures, f)
 		}
 	}
 	for _, a := range found.tools {
 		if a.Err != nil {
-			failed[a.Name] = true
+			r := pin.Requirement{Kind: pin.Tool, Source: a.Name, Constraint: strings.TrimSpace(a.Version)}
+			failures = append(failures, pin.Failure{Requirement: r, Version: a.Selected.String(), Err: a.Err})
 		}
 	}
 	for _, a := range found.modules {
 		if a.Err != nil {
-			failed[a.Package()] = true
+			failures = append(failures, pin.FailureOf(a, a.Err))
 		}
 	}
+	return failures
+}
+
+// failedSources returns the sources and tools with any failure.
+func (found answers) failedSources() map[string]bool {
+	failed := map[string]bool{}
+	for _, f := range found.failures() {
+		failed[f.Source] = true
+	}
 	return failed
+}
+
+// failedCallers returns a failure for each module that needs one which has failed and is not locked. Package pin does not read the
+// modules of hand-written entries, and would upgrade them without their nested calls.
+func (found answers) failedCallers(known memory, tool provider.Tool) (failures []pin.Failure) {
+	seen := map[*module.Answer]bool{}
+	for _, a := range found.modules {
+		if a.Err == nil || len(module.RecordedKeys(known.own, tool, a.Module)) > 0 {
+			continue
+		}
+		for queue := slices.Clone(a.Callers); len(queue) > 0; queue = queue[1:] {
+			if caller := queue[0]; !seen[caller] {
+				seen[caller] = true
+				failures = append(failures, pin.FailureOf(caller, a.Err))
+				queue = append(queue, caller.Callers...)
+			}
+		}
+	}
+	return failures
 }
 
 // requires reports whether the manifest has an entry of a source.

@@ -35,6 +35,26 @@ func KnownVersion(facts fact.Facts, tool provider.Tool, text, version string) *c
 	return &config.Remote{Source: s.Short(tool), Version: version, Package: name, ModuleCalls: calls}
 }
 
+// RecordedKeys returns the keys of the facts that answer a call and its nested calls. It is empty if the call is not recorded.
+func RecordedKeys(facts fact.Facts, tool provider.Tool, call fact.Module) (keys []string) {
+	seen := map[string]bool{}
+	for queue := []fact.Module{call}; len(queue) > 0; queue = queue[1:] {
+		m := queue[0]
+		known := Known(facts, tool)(config.RemoteCall{Source: m.Source, Version: m.Version})
+		if known == nil || seen[m.String()] {
+			continue
+		}
+		seen[m.String()] = true
+		s, _ := ParseSource(m.Source, tool)
+		keys = append(keys, fact.ModulePackageKey(known.Package), fact.ModuleCallsKey(known.Package, s.Subdir))
+		if s.IsRegistry() {
+			keys = append(keys, fact.ResolveModuleKey(s.Package, m.Version))
+		}
+		queue = append(queue, known.Modules...)
+	}
+	return keys
+}
+
 // Versions lists the versions of a registry module.
 func Versions(ctx context.Context, set *source.Set, tool provider.Tool, text string) ([]string, error) {
 	s, err := ParseSource(text, tool)

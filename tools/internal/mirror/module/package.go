@@ -63,6 +63,12 @@ func (r *run) find(ctx context.Context, name string, s Source, version string) (
 			return r.openRecorded(ctx, s, version, recorded)
 		})}, nil
 	}
+	return r.Downloads.packages.Do(ctx, name, func(ctx context.Context) (*modulePackage, error) { return r.fetch(ctx, name, s, version) })
+}
+
+// fetch returns what a source has now, unless that contradicts the recorded package.
+func (r *run) fetch(ctx context.Context, name string, s Source, version string) (*modulePackage, error) {
+	recorded, isRecorded, _ := r.Facts.ModulePackage(name) // find has reported a malformed fact
 	at, err := r.locate(ctx, s, version)
 	if err != nil {
 		return nil, err

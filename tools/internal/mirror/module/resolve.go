@@ -36,6 +36,8 @@ type Options struct {
 	Source   *source.Set
 	// Archives is a folder for the archives that were fetched or made, each named by its SHA-256. Empty: none is kept.
 	Archives string
+	// Downloads are shared with other runs of the same command. nil: the run has its own.
+	Downloads *Downloads
 	// Reuse reports whether a recorded fact may answer. If not, its question is asked again, and the answer must not
 	// contradict the fact. nil: all may.
 	Reuse func(key string) bool
@@ -45,6 +47,12 @@ type Options struct {
 	Renew   bool
 	Shallow bool              // the calls of the modules are not followed
 	Step    func(text string) // is told what begins, for people who wait; nil: nobody
+}
+
+// Downloads keep what runs have fetched or failed to fetch, so that verifying a second choice repeats no request.
+type Downloads struct {
+	Dir      string // has the files; the owner removes it
+	packages once.Map[string, *modulePackage]
 }
 
 // Result is what Run found out.
@@ -61,6 +69,7 @@ type Answer struct {
 	Asked    bool   // somebody was asked for the package
 	Repaired bool   // the recorded package had other files than the tools install: LFS pointers, or links of an archive
 	Err      error
+	Callers  []*Answer // the remote modules that have this call
 
 	source Source
 	calls  fact.ModuleCalls
@@ -86,7 +95,8 @@ type run struct {
 
 // newRun creates the scratch directory, which the caller removes.
 func newRun(o Options) (*run, error) {
-	parent, err := filepath.Abs(cmp.Or(o.Archives, os.TempDir())) // archives are renamed, so it is on the same file system
+	o.Downloads = cmp.Or(o.Downloads, &Downloads{})
+	parent, err := filepath.Abs(cmp.Or(o.Archives, o.Downloads.Dir, os.TempDir())) // archives are renamed, so it is on the same file system
 	if err != nil {
 		return nil, err
 	}
@@ -107,15 +117,19 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(r.work)
+	if o.Downloads == nil {
+		defer os.RemoveAll(r.work)
+	}
 	result := &Result{Facts: r.facts}
-	seen := map[string]bool{}
+	seen := map[string]*Answer{}
 	var level []*Answer
-	add := func(call fact.Module) {
-		if key := call.String(); !seen[key] {
-			seen[key] = true
-			level = append(level, &Answer{Module: call})
+	add := func(call fact.Module, callers ...*Answer) {
+		key := call.String()
+		if seen[key] == nil {
+			seen[key] = &Answer{Module: call}
+			level = append(level, seen[key])
 		}
+		seen[key].Callers = append(seen[key].Callers, callers...)
 	}
 	for _, call := range o.Calls {
 		add(call)
@@ -137,7 +151,7 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 		for _, a := range current {
 			for _, nested := range a.calls.Modules {
 				nested.WantedBy = []string{a.Module.String()}
-				add(nested)
+				add(nested, a)
 			}
 		}
 		if len(level) == 0 || o.Shallow {
@@ -153,6 +167,9 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 
 // Package returns the source without a folder; empty for one that cannot be read.
 func (a *Answer) Package() string { return a.source.Package }
+
+// Subdir returns the directory of the package that the call names.
+func (a *Answer) Subdir() string { return a.source.Subdir }
 
 // describe puts the call, and who has it, before its error's text.
 func (a *Answer) describe(err error) error {

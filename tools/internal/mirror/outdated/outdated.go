@@ -8,11 +8,8 @@ import (
 	"sync"
 
 	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/source"
-	"rules_tf_mirror/tools/internal/mirror/tool"
 )
 
 // Row is a locked version of a source, with the roots that could move to the same version.
@@ -59,7 +56,7 @@ func Run(ctx context.Context, p *pin.Plan, set *source.Set, workspace, mirrorJSO
 		if listings[u.Source] == nil {
 			l := &listing{}
 			listings[u.Source] = l
-			group.Go(func() { l.versions, l.err = list(ctx, set, p.Now.Tool, u.Requirement) })
+			group.Go(func() { l.versions, l.err = pin.List(ctx, set, p.Now.Tool, u.Requirement) })
 		}
 	}
 	group.Wait()
@@ -77,21 +74,6 @@ func newReport(usages []usage, listings map[string]*listing) *Report {
 	}
 	slices.SortFunc(report.Versions, compareRows)
 	return report
-}
-
-func list(ctx context.Context, set *source.Set, t provider.Tool, r pin.Requirement) ([]string, error) {
-	switch r.Kind {
-	case pin.Module:
-		return module.Versions(ctx, set, t, r.Source)
-	case pin.Tool:
-		return tool.Options{Get: set.File}.Versions(ctx, r.Source)
-	}
-	a, _ := provider.ParseAddress(r.Source, t) // it is in normal form
-	found, err := set.Versions(ctx, a)
-	if err != nil {
-		return nil, err
-	}
-	return found.Versions, nil
 }
 
 func compareRows(a, b Row) int {

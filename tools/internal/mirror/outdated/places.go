@@ -14,6 +14,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
@@ -51,7 +52,7 @@ func findUsages(p *pin.Plan, declared declarations) (usages []usage) {
 		for _, use := range p.Versions[t] {
 			if !kept[use.Source] {
 				locked := cmp.Or(use.Old, use.Version)
-				usages = append(usages, usage{use.Joint(), t.Name(), locked, placesOf(t, use, p.Now.Files), use.IsHeldByCallers})
+				usages = append(usages, usage{use.Joint(), t.Name(), locked, placesOf(p.Lines(t, use)), use.IsHeldByCallers})
 			}
 		}
 	}
@@ -59,17 +60,14 @@ func findUsages(p *pin.Plan, declared declarations) (usages []usage) {
 		return usages
 	}
 	for _, e := range p.HandWrittenEntries() {
-		usages = append(usages, usage{e.Requirement, pin.EntryRoot, e.Version, []Place{declared.find(e.Requirement)}, false})
+		usages = append(usages, usage{e.Requirement, resolution.Workspace, e.Version, []Place{declared.find(e.Requirement)}, false})
 	}
 	return usages
 }
 
-func placesOf(t *pin.Target, use pin.Use, f pin.Files) (places []Place) {
-	if use.Kind == pin.Module {
-		return []Place{{path.Join(f.MirrorDir, use.Call.File), use.Call.Line, use.Constraint}}
-	}
-	for _, want := range t.JointWants(use, f.Tool) {
-		places = append(places, Place{path.Join(f.MirrorDir, want.File), want.Line, want.Text})
+func placesOf(lines []resolution.Line) (places []Place) {
+	for _, line := range lines {
+		places = append(places, Place(line))
 	}
 	return places
 }

@@ -5,61 +5,71 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/resolve"
 	"rules_tf_mirror/tools/internal/mirror/source"
+	"rules_tf_mirror/tools/internal/mirror/tool"
 )
 
 // Answers are what is known from registries.
 type Answers struct {
-	Facts     fact.Facts        // say what remote modules require
-	Failed    map[string]error  // why sources could not be queried or verified; no target is upgraded to them
-	published map[string]string // the newest allowed version, by the key of a requirement
+	Facts     fact.Facts           // say what remote modules require
+	Failures  map[string][]Failure // by source; no target is upgraded to what has failed
+	published map[string]string    // the newest allowed version, by the key of a requirement
+	held      map[place]bool       // upgrades of modules, by directory and source; see hold.go
+	tool      provider.Tool
 }
 
-// newest returns the newest published version that a requirement allows. isKnown says that the registry has answered, or failed.
-func (a Answers) newest(r Requirement) (version string, isKnown bool) {
-	if a.Failed[r.Source] != nil {
+// newest returns the newest published version that a use allows. isKnown says that the registry has answered, or failed. If that
+// version has failed, no other release is tried.
+func (a Answers) newest(use Use) (version string, isKnown bool) {
+	if a.failure(use, "") != nil {
 		return "", true
 	}
-	version, isKnown = a.published[r.Key()]
+	version, isKnown = a.published[use.Key()]
 	return version, isKnown
 }
 
 // Catalog queries registries, and adds to the maps of its Answers. No other part of the package sends requests.
 type Catalog struct {
 	Answers
-	Learned fact.Facts // those of Facts that the run has resolved
+	Fetched       fact.Facts // about the modules that were downloaded while choosing
+	FailedQueries []Failure  // the Failures that choosing has met itself
 
 	Source   *source.Set // nil: no request is sent
 	Step     func(text string)
 	Evidence fact.Facts // of a merge
 	// OnlyDeclared leaves a call of a remote module unresolved unless the manifest has it.
 	OnlyDeclared bool
-
-	tool provider.Tool
 }
 
 // NewCatalog returns one that knows the recorded facts.
 func NewCatalog(tool provider.Tool, recorded fact.Facts) *Catalog {
-	answers := Answers{Facts: fact.Facts{}, Failed: map[string]error{}, published: map[string]string{}}
+	answers := Answers{
+		Facts: fact.Facts{}, Failures: map[string][]Failure{}, published: map[string]string{}, held: map[place]bool{}, tool: tool,
+	}
 	maps.Copy(answers.Facts, recorded)
-	return &Catalog{Answers: answers, Learned: fact.Facts{}, tool: tool}
+	return &Catalog{Answers: answers, Fetched: fact.Facts{}}
 }
 
-// IsNewest reports whether a selection is what the registry has just listed as the newest allowed provider version.
-func (c *Catalog) IsNewest(key, version string) bool {
-	return fact.ParseKey(key).Subject == Provider && c.published[key] == version
+// IsNewest reports whether a selection is what the registry has just listed as the newest allowed version.
+func (p *Plan) IsNewest(key, version string) bool { return p.answers.published[key] == version }
+
+func (c *Catalog) failQuery(f Failure) {
+	if c.Fail(f) {
+		c.FailedQueries = append(c.FailedQueries, f)
+	}
 }
 
 // listProviders finds the newest published versions of the providers among some requirements, with one request per source. It
 // reports whether it has queried a registry.
 func (c *Catalog) listProviders(ctx context.Context, open []Requirement) bool {
 	wanted := filter(open, func(r Requirement) bool {
-		_, isKnown := c.newest(r)
+		_, isKnown := c.newest(Use{Requirement: r})
 		return r.Kind == Provider && !isKnown
 	})
 	if c.Source == nil || len(wanted) == 0 {
@@ -77,18 +87,47 @@ func (c *Catalog) listProviders(ctx context.Context, open []Requirement) bool {
 		if version, ok := e.Selected(); ok {
 			c.published[wanted[i].Key()] = version.String()
 		} else {
-			c.Failed[wanted[i].Source] = fact.Errorf(fact.KindOf(e.Err), "%s: %w", e.Label(), e.Err)
+			c.failQuery(Failure{Requirement: wanted[i], Err: e.Err})
 		}
 	}
 	return true
 }
 
+// listOthers finds the newest published versions of the tools and registry modules among some hand-written entries.
+func (c *Catalog) listOthers(ctx context.Context, open []Requirement) {
+	for _, r := range open {
+		if _, isKnown := c.newest(Use{Requirement: r}); isKnown || r.Kind == Provider || c.Source == nil {
+			continue
+		}
+		versions, err := List(ctx, c.Source, c.tool, r)
+		if c.published[r.Key()] = r.Newest(versions); err == nil && c.published[r.Key()] == "" {
+			err = fact.Errorf(fact.NoMatchingVersion, "none of %d listed versions matches", len(versions))
+		}
+		if err != nil {
+			c.failQuery(Failure{Requirement: r, Err: fact.Errorf(fact.KindOf(err), "%s: %w", strings.TrimSpace(r.Source+" "+r.Constraint), err)})
+		}
+	}
+}
+
+// List returns the published versions of a provider, a registry module or a tool.
+func List(ctx context.Context, set *source.Set, t provider.Tool, r Requirement) ([]string, error) {
+	switch r.Kind {
+	case Module:
+		return module.Versions(ctx, set, t, r.Source)
+	case Tool:
+		return tool.Options{Get: set.File}.Versions(ctx, r.Source)
+	}
+	a, _ := provider.ParseAddress(r.Source, t) // it is in normal form
+	found, err := set.Versions(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+	return found.Versions, nil
+}
+
 // lacks reports whether a package has to be downloaded: it is unknown, or its tag or branch is to be followed.
 func (c *Catalog) lacks(text, version string, upgrade Upgrade) bool {
 	source := packageOfCall(text, c.tool)
-	if c.Failed[source] != nil {
-		return false
-	}
 	return c.followsReference(source, upgrade) || module.KnownVersion(c.Facts, c.tool, text, version) == nil
 }
 
@@ -102,7 +141,7 @@ func packageOfCall(text string, tool provider.Tool) string {
 func (c *Catalog) followsReference(source string, upgrade Upgrade) bool {
 	key := fact.ModulePackageKey(source)
 	switch {
-	case fact.IsRegistryModule(source), c.Learned[key] != nil:
+	case fact.IsRegistryModule(source), c.Fetched[key] != nil, c.held[place{source: source}]:
 		return false
 	case c.Evidence[key] != nil:
 		return true
@@ -132,13 +171,14 @@ func (c *Catalog) resolveModules(ctx context.Context, calls, direct []fact.Modul
 	for key, value := range result.Facts {
 		if _, isSelection := parseKey(key); !isSelection && !fact.Same(facts[key], value) {
 			c.Facts[key] = value
-			c.Learned[key] = value
+			c.Fetched[key] = value
 		}
 	}
 	for _, a := range result.Answers {
 		if a.Err != nil {
-			c.Failed[cmp.Or(a.Package(), a.Source)] = a.Err
-		} else {
+			c.failQuery(FailureOf(a, a.Err))
+		}
+		if a.Selected != "" {
 			c.published[ParseModule(a.Source, a.Version, c.tool).Key()] = a.Selected
 		}
 	}

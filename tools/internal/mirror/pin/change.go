@@ -2,14 +2,10 @@ package pin
 
 import (
 	"cmp"
-	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
 )
 
 // Cause says why a version has changed.
@@ -25,7 +21,7 @@ const (
 	ByDowngrade  Cause = "downgrade" // since a base revision, and nothing forced it
 )
 
-// Change is a version of a target, or of a hand-written entry, that differs from the one before.
+// Change is an element of "changes" in JSON, which has only the versions that choosing has replaced.
 type Change struct {
 	Root   string `json:"root"` // a label, a directory, or MODULE.bazel for an entry
 	Kind   Kind   `json:"kind"`
@@ -33,66 +29,40 @@ type Change struct {
 	Old    string `json:"old"`
 	New    string `json:"new"`
 	Cause  Cause  `json:"cause"`
-
-	entry string // the constraint of a hand-written entry
 }
 
-// EntryRoot is the Root of a hand-written entry.
-const EntryRoot = "MODULE.bazel"
-
-// Line describes the change for people.
-func (c Change) Line(tool provider.Tool) string {
-	cause := strings.ReplaceAll(string(c.Cause), "_", " ")
-	name := strings.TrimSuffix(Short(c.Source, tool)+":"+c.entry, ":")
-	return printable.Line(fmt.Sprintf("%s: %s: %s → %s (%s)", c.Root, name, c.Old, c.New, cause))
-}
-
-type changes []Change
-
-func (all *changes) add(root string, r Requirement, old, now string, cause Cause) {
-	if !isChange(old, now) {
-		return
-	}
-	change := Change{Root: root, Kind: r.Kind, Source: r.Source, Old: old, New: now, Cause: cause}
-	if root == EntryRoot && r.exact() == "" {
-		change.entry = r.Constraint
-	}
-	*all = append(*all, change)
-}
-
-func (all changes) sorted() []Change {
-	slices.SortFunc(all, func(a, b Change) int {
-		return cmp.Or(cmp.Compare(a.Root, b.Root), cmp.Compare(a.Source, b.Source), cmp.Compare(a.Old, b.Old), cmp.Compare(a.New, b.New))
-	})
-	return slices.Compact(all)
-}
-
-// Changes returns what the run changes. Hand-written entries are compared between head, the last commit, and the facts that the run has
-// recorded. Both may be nil.
-func (p *Plan) Changes(head *State, recorded fact.Facts) []Change {
-	all := changes{}
-	for _, t := range filter(p.Targets, (*Target).IsReported) {
-		if t.Kept {
-			continue
-		}
-		for _, use := range p.Versions[t].effective() {
-			all.add(t.Name(), use.Requirement, use.Old, use.Version, use.Cause)
-			if p.Merge.isInProgress() { // a list has the versions of both sides
-				continue
-			}
-			for _, old := range p.Now.unassigned(t, use, p.Versions[t].of(use.Source)) {
-				all.add(t.Name(), use.Requirement, old, use.Version, ByMirror)
-			}
+// VersionChanges returns the part of a diff that has a cause, and never nil.
+func VersionChanges(diff []resolution.Change) []Change {
+	changes := []Change{}
+	for _, c := range diff {
+		if c.Cause != "" && isChange(c.Old, c.New) {
+			changes = append(changes, Change{c.Root, c.Kind, c.Source, c.Old, c.New, Cause(c.Cause)})
 		}
 	}
-	facts := maps.Clone(p.answers.Facts)
-	maps.Copy(facts, recorded)
-	entries := EntriesOf(p.Manifest, facts)
-	for _, e := range p.handWritten(entries) {
-		old, cause := p.entryChange(e, entries, head)
-		all.add(EntryRoot, e.Requirement, old, e.Version, cause)
+	return changes
+}
+
+// Baseline is the stored files that a plan is compared with.
+type Baseline struct {
+	*State
+	ofUse   func(*Target, Use) (old []string, cause Cause)
+	ofEntry func(e Entry, all []Entry) (old string, cause Cause)
+}
+
+// WorkingTree returns the files before the run. head is the last commit, and may be nil.
+func (p *Plan) WorkingTree(head *State) Baseline {
+	return Baseline{p.Now, p.useChange, func(e Entry, all []Entry) (string, Cause) { return p.entryChange(e, all, head) }}
+}
+
+// useChange returns the versions that a use replaces in the working tree, and why.
+func (p *Plan) useChange(t *Target, use Use) (old []string, cause Cause) {
+	if t.Kept {
+		return nil, ""
 	}
-	return all.sorted()
+	if !p.Merge.isInProgress() { // in a merge, a list has the versions of both sides
+		old = p.Now.unassigned(t, use, p.Versions[t].of(use.Source))
+	}
+	return append(old, only(use.Old)...), cmp.Or(use.Cause, ByMirror)
 }
 
 // entryChange returns the version that a hand-written entry had, and the cause if it has another now. The extension selects
@@ -114,27 +84,23 @@ func (p *Plan) entryChange(e Entry, entries []Entry, head *State) (old string, c
 	return old, ByConstraint
 }
 
-// ChangesSince compares the chosen versions with those of a revision.
-func (p *Plan) ChangesSince(base *State) []Change {
-	all := changes{}
-	for _, t := range filter(p.Targets, (*Target).IsReported) {
-		for _, use := range p.Versions[t].effective() {
-			old := base.versionOf(t, use, p.Now)
-			cause := judge(use.Requirement, old, use.Version)
-			if cause == ByDowngrade && p.mirrorForces(t, use, old) {
-				cause = ByMirror
-			} else if cause == ByDowngrade && t.isPlainUnit() && use.origin == LockFile {
-				cause = ByLockFile
-			}
-			all.add(t.Name(), use.Requirement, old, use.Version, cause)
+// Revision returns the files of a base revision.
+func (p *Plan) Revision(base *State) Baseline {
+	ofUse := func(t *Target, use Use) ([]string, Cause) {
+		old := base.versionOf(t, use, p.Now)
+		cause := judge(use.Requirement, old, use.Version)
+		if cause == ByDowngrade && p.mirrorForces(t, use, old) {
+			cause = ByMirror
+		} else if cause == ByDowngrade && t.isPlainUnit() && use.origin == LockFile {
+			cause = ByLockFile
 		}
+		return only(old), cause
 	}
-	entries := EntriesOf(p.Manifest, p.Now.Facts)
-	for _, e := range p.handWritten(entries) {
-		old := highest(base.selected(e.Requirement, entries))
-		all.add(EntryRoot, e.Requirement, old, e.Version, judge(e.Requirement, old, e.Version))
+	ofEntry := func(e Entry, all []Entry) (string, Cause) {
+		old := highest(base.selected(e.Requirement, all))
+		return old, judge(e.Requirement, old, e.Version)
 	}
-	return all.sorted()
+	return Baseline{base, ofUse, ofEntry}
 }
 
 // versionOf returns the version that a use had in a revision.

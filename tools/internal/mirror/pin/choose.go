@@ -17,8 +17,8 @@
 //
 // Choose is that order. An Input has the targets, and a State says which versions they have, in the working tree or on a side of a Merge.
 // NewPlan describes each requirement as a situation (gather.go), which decides by itself (decide.go). The Mirror of a Plan is what
-// mirror_json and the facts must then say, and its Changes are what people are told. Package syncer has the versions verified, and writes
-// the files.
+// mirror_json and the facts must then say, and its Resolutions are what people are told about. Package syncer has the versions verified.
+// After a Failure it makes another Plan, which avoids what has failed (failed.go, hold.go).
 package pin
 
 // Candidates are the versions that a root module could use, in order of precedence.

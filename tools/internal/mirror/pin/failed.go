@@ -1,14 +1,99 @@
 package pin
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/wantedby"
+	"rules_tf_mirror/tools/internal/mirror/module"
 )
+
+// Failure says that a version cannot be verified, or that no version can be selected for a constraint. Other versions of the source, and
+// calls of a module's other subdirectories, are not affected.
+type Failure struct {
+	Requirement
+	Version string // empty if none was selected, and for a module outside registries
+	Subdir  string // of a module
+	Err     error
+}
+
+// FailureOf returns the failure of a module call.
+func FailureOf(a *module.Answer, err error) Failure {
+	r := Requirement{Module, cmp.Or(a.Package(), a.Source), strings.TrimSpace(a.Version)}
+	return Failure{Requirement: r, Version: a.Selected, Subdir: a.Subdir(), Err: err}
+}
+
+// concerns reports whether the failure is that of a version of its source, or for "" that of a constraint.
+func (f Failure) concerns(constraint, version string) bool {
+	return f.Version == version && (version != "" || f.Constraint == constraint)
+}
+
+// Fail records failures, and reports whether any is new.
+func (c *Catalog) Fail(failures ...Failure) (isNew bool) {
+	for _, f := range failures {
+		isSame := func(known Failure) bool { return known.concerns(f.Constraint, f.Version) && known.Subdir == f.Subdir }
+		if !slices.ContainsFunc(c.Failures[f.Source], isSame) {
+			c.Failures[f.Source] = append(c.Failures[f.Source], f)
+			isNew = true
+		}
+	}
+	return isNew
+}
+
+// failure returns why a use cannot have a version, or nil. "" stands for the newest that it allows. The use of a module without a call
+// is an entry, which fails with any subdirectory.
+func (a Answers) failure(use Use, version string) error {
+	if len(a.Failures[use.Source]) == 0 {
+		return nil
+	}
+	called, _ := module.ParseSource(use.Call.Source, a.tool)
+	for _, f := range a.Failures[use.Source] {
+		isSameCall := use.Call.Source == "" || f.Subdir == called.Subdir
+		if isSameCall && f.concerns(use.Constraint, cmp.Or(version, a.published[use.Key()])) {
+			return f.Err
+		}
+	}
+	return nil
+}
+
+// cannotLock reports whether a provider version has failed, and the lockfile does not have it from an earlier run.
+func (c chooser) cannotLock(source, version string) bool {
+	use := Use{Requirement: Requirement{Provider, source, version}}
+	return c.answers.failure(use, version) != nil && !c.Now.locked.has(source, version)
+}
+
+// failureOfCall returns why a call cannot have its chosen version, or nil.
+func (c chooser) failureOfCall(t *Target, call config.RemoteCall) error {
+	r := Requirement{Module, packageOfCall(call.Source, c.Now.Tool), strings.TrimSpace(call.Version)}
+	return c.answers.failure(Use{Requirement: r, Call: call}, c.chooseCall(t, call).Version)
+}
+
+// HasFailure reports whether any version or call of a source has failed.
+func (c chooser) HasFailure(source string) bool { return len(c.answers.Failures[source]) > 0 }
+
+// HasFailedProvider reports whether a failure leaves a target without a version of a provider.
+func (p *Plan) HasFailedProvider(t *Target) bool {
+	return slices.ContainsFunc(p.Versions[t], func(use Use) bool { return use.hasFailed })
+}
+
+// WantedBy returns the files that require a provider under a constraint, as mirror_json would name them.
+func (p *Plan) WantedBy(r Requirement) []string {
+	var reasons []wantedby.Reason
+	for t, uses := range p.Versions {
+		for _, use := range filter(uses, func(use Use) bool { return use.joint == r }) {
+			for _, want := range t.wants(use, p.Now.Tool) {
+				reasons = append(reasons, want.Reason())
+			}
+		}
+	}
+	return wantedby.Strings(wantedby.Distinct(reasons))
+}
 
 // Needs reports whether a target depends on the entry of a provider, which has a version if one could be selected.
 func (p *Plan) Needs(t *Target, e Entry) bool {
-	if t.IsUnit() && slices.Contains(p.UnitEntries(t), Short(e.Source, p.Now.Tool)+":"+e.exact()) {
+	if t.IsUnit() && slices.Contains(p.unitEntries(t), Requirement{Provider, e.Source, e.exact()}) {
 		return true
 	}
 	return slices.ContainsFunc(p.Versions[t].of(e.Source), func(use Use) bool {
@@ -18,7 +103,7 @@ func (p *Plan) Needs(t *Target, e Entry) bool {
 		if use.Version != "" {
 			return use.Version == e.Version || use.Version == e.exact()
 		}
-		return use.Constraint == e.Constraint
+		return use.Constraint == e.Constraint || use.joint.Constraint == e.Constraint
 	})
 }
 
@@ -26,8 +111,7 @@ func (p *Plan) Needs(t *Target, e Entry) bool {
 // no fault of this target.
 func (p *Plan) FailedModule(t *Target) error {
 	for _, call := range filter(t.Config.Calls, func(call config.RemoteCall) bool { return call.Found == nil }) {
-		isListed := p.answers.published[ParseModule(call.Source, call.Version, p.Now.Tool).Key()] != ""
-		if err := p.answers.Failed[packageOfCall(call.Source, p.Now.Tool)]; err != nil && !isListed {
+		if err := p.failureOfCall(t, call); err != nil {
 			return err
 		}
 	}

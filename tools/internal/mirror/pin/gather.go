@@ -76,8 +76,11 @@ func (c chooser) choose(t *Target, use Use, chosen earlier) Use {
 	use.Cause = d.cause
 	use.origin = d.origin
 	use.isOpen = d.isOpen
-	if err := c.answers.Failed[use.Source]; err != nil {
-		use.IsNotFound = fact.KindOf(err) == fact.NotFound
+	if use.Kind == Provider && c.HasFailure(use.Source) {
+		use.IsNotFound = fact.KindOf(c.answers.Failures[use.Source][0].Err) == fact.NotFound
+		if use.hasFailed = use.Version == "" || c.cannotLock(use.Source, use.Version); use.hasFailed {
+			use.Version = ""
+		}
 	}
 	return use
 }
@@ -92,7 +95,7 @@ func (c chooser) gather(t *Target, use Use, callers lead, chosen earlier) situat
 	}
 	s.named = c.Upgrade.Sources[use.Source]
 	s.workspace = c.locked[use.Source]
-	s.published, s.isQueried = c.answers.newest(use.Requirement)
+	s.published, s.isQueried = c.answers.newest(use)
 	s.isUpgraded = c.isUpgraded(t, use) || c.upgradesLibrary(t, s)
 	switch {
 	case use.Kind == Provider:
@@ -122,9 +125,15 @@ func (c chooser) selected(r Requirement) string {
 	return r.Selected(c.answers.Facts)
 }
 
-// isUpgraded reports whether a use is to be upgraded, and its source has not failed.
+// isUpgraded reports whether a use is to be upgraded, and neither the wanted version nor what that needs has failed.
 func (c chooser) isUpgraded(t *Target, use Use) bool {
-	return c.answers.Failed[use.Source] == nil && c.upgrades(t, use)
+	if !c.upgrades(t, use) || c.answers.held[place{holder: t.LockDir(), source: use.Source}] {
+		return false
+	}
+	if c.HandWritten && use.Kind == Provider { // the target would move to another entry than the one that has failed
+		return !c.HasFailure(use.Source)
+	}
+	return c.answers.failure(use, c.Upgrade.Sources[use.Source]) == nil
 }
 
 // upgrades reports whether --upgrade asks for a use, and it can move.

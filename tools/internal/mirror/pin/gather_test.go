@@ -13,6 +13,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/wantedby"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
 )
 
 const widget = "registry.terraform.io/acme/widget"
@@ -76,7 +77,10 @@ func (a app) catalog(in Input) *Catalog {
 	catalog := NewCatalog(provider.Terraform, in.Now.Facts)
 	catalog.published[in.Targets[0].required(provider.Terraform)[0].Key()] = "1.9.0"
 	if a.hasFailed {
-		catalog.Failed[widget] = errors.New("unavailable")
+		for key, version := range catalog.published {
+			r, _ := parseKey(key)
+			catalog.Fail(Failure{Requirement: r, Version: version, Err: errors.New("unavailable")})
+		}
 	}
 	return catalog
 }
@@ -166,7 +170,7 @@ func TestNewPlanLeavesItsInput(t *testing.T) {
 	if !reflect.DeepEqual(in, a.input(t)) {
 		t.Error("the input has changed")
 	}
-	if got := plan.Changes(nil, nil); len(got) != 2 {
+	if got := VersionChanges(resolution.Diff(plan.Resolutions(plan.WorkingTree(nil), Mirror{}, nil))); len(got) != 2 {
 		t.Errorf("changes %v", got)
 	}
 }

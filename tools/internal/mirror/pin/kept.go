@@ -33,9 +33,9 @@ func (p *Plan) Kept(stateful map[string]bool) (all []Kept) {
 	}
 	versions := maps.Clone(p.Now.kept)
 	for at, version := range p.formerProviders() {
-		isRead := !slices.ContainsFunc(targets[at.holder], (*Target).isIncomplete)
+		isRead := !slices.ContainsFunc(targets[at.holder], p.IsIncomplete)
 		if stateful[at.holder] && isRead && p.wasInstallable(at.source, version) {
-			versions[at] = version
+			versions[at] = cmp.Or(versions[at], version) // what was recorded wins over what is inferred
 		}
 	}
 	for at, version := range versions {
@@ -114,7 +114,10 @@ func (in Input) wasInstallable(source, version string) bool {
 	return in.Now.Facts[fact.VerifiedKeyOf(source, version)] != nil
 }
 
-func (t *Target) isIncomplete() bool { return !t.IsValid() || t.Config.HasUnresolved() }
+// IsIncomplete reports whether a target may need more than was chosen for it. A provider that has failed may only be misspelled.
+func (p *Plan) IsIncomplete(t *Target) bool {
+	return !t.IsValid() || t.Config.HasUnresolved() || p.HasFailedProvider(t)
+}
 
 func (t *Target) requires(source string, tool provider.Tool) bool {
 	a, _ := provider.ParseAddress(source, tool)

@@ -17,6 +17,8 @@ import (
 type Mirror struct {
 	File       mirrorjson.File
 	Selections map[string]string // versions, by the keys of their facts
+
+	stateful map[string]bool
 }
 
 // MirrorOptions say what a Mirror keeps besides the chosen versions.
@@ -33,10 +35,36 @@ func (p *Plan) Mirror(o MirrorOptions) Mirror {
 	if p.HandWritten {
 		return Mirror{Selections: p.selections}
 	}
-	b := mirrorBuilder{
-		options: o, targets: p.Targets, versions: p.Versions, now: p.Now, entries: p.entries, locked: p.locked, failed: p.answers.Failed,
-	}
+	b := mirrorBuilder{options: o, targets: p.Targets, versions: p.Versions, now: p.Now, entries: p.entries, locked: p.locked}
 	return b.build(p.selections, p.HasFacts)
+}
+
+// Interim returns the former mirror_json with a pin for each version that a target had, or false if no such file is needed.
+//
+// A directory without a pin has the version that the lockfile selects for its entry. If a run changes or drops such a selection, and is
+// killed before it writes mirror_json, only these pins tell the next run what the directory had.
+func (p *Plan) Interim(m Mirror) (_ mirrorjson.File, isNeeded bool) {
+	file := p.Now.MirrorJSON
+	isReselected := map[string]bool{}
+	for r := range p.Now.items {
+		if r.exact() == "" && r.Selected(p.Now.Facts) != m.Selections[r.Key()] {
+			isReselected[r.Source] = true
+		}
+	}
+	if len(isReselected) == 0 {
+		return file, false
+	}
+	pins := file.Select(mirrorjson.Item.IsPin)
+	for _, t := range except(p.Targets, (*Target).follows) {
+		for _, use := range p.Versions[t] {
+			if use.Version = use.Old; use.Old != "" && isReselected[use.Source] {
+				pins = append(pins, pinItem(t, use, p.Now.Tool))
+			}
+		}
+	}
+	retained := mirrorjson.Join(file.Select(mirrorjson.Item.IsRetained), m.File.Select(mirrorjson.Item.IsRetained))
+	file.Items = slices.Concat(file.Select(mirrorjson.Item.IsRequired), retained, mirrorjson.Join(pins))
+	return file, true
 }
 
 // mirrorBuilder derives a generated mirror from targets whose versions are chosen.
@@ -47,7 +75,6 @@ type mirrorBuilder struct {
 	now      *State
 	entries  []Entry // of the manifest
 	locked   versionSets
-	failed   map[string]error // by source
 }
 
 // build returns the mirror, given the selections of hand-written entries.
@@ -73,7 +100,7 @@ func (b mirrorBuilder) build(handWritten map[string]string, hasFacts bool) Mirro
 			selections[parseItem(item, b.now.Tool).Key()] = item.Version
 		}
 	}
-	return Mirror{File: file, Selections: selections}
+	return Mirror{File: file, Selections: selections, stateful: b.options.Stateful}
 }
 
 // compose returns the file with some items and pins. While no version moves, one that is up to date with fewer pins stays as it is.
@@ -109,11 +136,15 @@ func (b mirrorBuilder) gathered() (dirs []*config.Directory, users map[Requireme
 			dir.Constraints[a] = constraint.Naming(b.versions[t].Find(a.String(), "").Version)
 		}
 		for _, use := range b.versions[t] {
+			a, _ := provider.ParseAddress(use.Source, b.now.Tool)
+			if use.hasFailed { // the extension would try its entry again before every Bazel command
+				delete(dir.Constraints, a)
+				continue
+			}
 			if b.hasExactEntry(t, use) {
 				dir.Locked[use.Source] = use.Version
 				use.Constraint = use.Version
 				if t.isPlainUnit() {
-					a, _ := provider.ParseAddress(use.Source, b.now.Tool)
 					dir.Wants[a] = []config.Want{t.Config.LockedWant(use.Version)}
 				}
 			}
@@ -136,7 +167,7 @@ func (b mirrorBuilder) selectEntries(
 		}
 	}
 	for r, versions := range users {
-		mayChange := unsettled[r.Source] && !b.isUncertain(r.Source)
+		mayChange := unsettled[r.Source] && !b.options.Partial
 		entries = append(entries, Entry{r, b.selection(r, versions, mayChange), true})
 	}
 	for _, e := range b.entries {
@@ -161,11 +192,6 @@ func (b mirrorBuilder) selectEntries(
 		}
 	}
 	return entries, selections
-}
-
-// isUncertain reports whether the targets that use a source may not all be known.
-func (b mirrorBuilder) isUncertain(source string) bool {
-	return b.options.Partial || b.failed[source] != nil
 }
 
 // selection returns the version of a gathered entry. The recorded one stays while a target of that entry uses it.

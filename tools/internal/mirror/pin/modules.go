@@ -90,7 +90,7 @@ func settleModules(ctx context.Context, c chooser, catalog *Catalog) error {
 // openCalls returns the calls that need a request, and the selections of those whose version is decided.
 func openCalls(c chooser, catalog *Catalog, asked map[string]bool) (calls []fact.Module, selections fact.Facts) {
 	selections = fact.Facts{}
-	if catalog.Source == nil {
+	if canRecord := c.HasFacts || !c.HandWritten; !canRecord || catalog.Source == nil {
 		return nil, selections
 	}
 	for _, t := range filter(c.Targets, (*Target).hasConfig) {
@@ -102,7 +102,7 @@ func openCalls(c chooser, catalog *Catalog, asked map[string]bool) (calls []fact
 				continue
 			case use.isOpen:
 				version = ""
-			case !catalog.lacks(call.Source, version, c.Upgrade):
+			case !catalog.lacks(call.Source, version, c.Upgrade), c.failureOfCall(t, call) != nil:
 				continue
 			}
 			m := fact.Module{

@@ -49,6 +49,7 @@ func NewPlan(ctx context.Context, in Input, catalog *Catalog) (*Plan, error) {
 func ownTargets(in Input) []*Target {
 	targets := cloneTargets(in.Targets)
 	for _, t := range targets {
+		t.wasValid = t.wasValid || t.IsValid()
 		t.Lock.yields = t.Lock.IsUntracked && in.Now.hasPins(t)
 		if t.IsMatched && !t.Listed {
 			t.Lock.isCache = t.Lock.yields && in.Manifest.ServeModules
@@ -69,29 +70,31 @@ func (in Input) handWritten(entries []Entry) []Entry {
 }
 
 // selectEntries returns the entries of the manifest, in which the hand-written ones have moved. The selections are those moves, by
-// the keys of their facts. A source that has failed stays where it is.
+// the keys of their facts. An entry stays where it is if the new version has failed.
 func selectEntries(ctx context.Context, in Input, catalog *Catalog) (entries []Entry, selections map[string]string) {
 	entries = EntriesOf(in.Manifest, catalog.Facts)
 	movable := filter(in.handWritten(entries), func(e Entry) bool { return e.exact() == "" })
 	var open []Requirement
 	for _, e := range movable {
-		if e.Version == "" || in.Upgrade.seeksNewest(e.Source) {
+		isNewProvider := e.Version == "" && e.Kind == Provider && in.HasFacts
+		if isNewProvider || in.Upgrade.seeksNewest(e.Source) {
 			open = append(open, e.Requirement)
 		}
 	}
-	if in.HasFacts {
-		catalog.listProviders(ctx, open)
+	catalog.listProviders(ctx, open)
+	if in.HasFacts { // otherwise an upgrade reaches only .terraform.lock.hcl files
+		catalog.listOthers(ctx, open)
 	}
 	recovered := in.Merge.Selections(entries)
 	selections = map[string]string{}
 	for _, e := range movable {
-		if version := in.Upgrade.moveOf(e, recovered[e.Key()], catalog.published[e.Key()]); version != "" {
+		version := in.Upgrade.moveOf(e, recovered[e.Key()], catalog.published[e.Key()])
+		if version != "" && catalog.failure(Use{Requirement: e.Requirement}, version) == nil && !in.isHeldEntry(e, catalog.Answers) {
 			selections[e.Key()] = version
 		}
 	}
 	for i, e := range entries {
-		version, moves := selections[e.Key()]
-		if lasts := in.HasFacts && catalog.Failed[e.Source] == nil; moves && lasts {
+		if version, moves := selections[e.Key()]; moves && in.HasFacts {
 			entries[i].Version = version
 		}
 	}

@@ -48,7 +48,7 @@ func (b mirrorBuilder) pins(entries []Entry) (pins pinSet) {
 		for _, use := range slices.Concat(b.versions[t], b.unused(t)) {
 			if use.Version != "" {
 				decided[place{t.holder(), use.Source, use.Call.Site}] = true
-				pins = append(pins, possiblePin{b.pinItem(t, use), b.purposeOf(t, use, entries, mirrored[use.Source])})
+				pins = append(pins, possiblePin{pinItem(t, use, b.now.Tool), b.purposeOf(t, use, entries, mirrored[use.Source])})
 			}
 		}
 	}
@@ -115,11 +115,11 @@ func (b mirrorBuilder) isUnnamed(t *Target, use Use) bool {
 
 // undecidedPins returns the recorded pins that have to stay because their targets or their sources could not be read.
 func (b mirrorBuilder) undecidedPins(decided map[place]bool) (items []mirrorjson.Item) {
+	if !b.options.Partial {
+		return nil
+	}
 	for _, item := range b.now.MirrorJSON.Items {
 		source := parseItem(item, b.now.Tool).Source
-		if !b.isUncertain(source) {
-			continue
-		}
 		item.WantedBy = filter(item.WantedBy, func(reason wantedby.Reason) bool {
 			return reason.Kind == wantedby.Pin && !decided[place{reason.Place, source, reason.Detail}]
 		})
@@ -130,7 +130,7 @@ func (b mirrorBuilder) undecidedPins(decided map[place]bool) (items []mirrorjson
 
 // absentPins returns the recorded pins of the roots that have no rule, in the directories that still have a target.
 func (b mirrorBuilder) absentPins() (items []mirrorjson.Item) {
-	if !b.options.KeepAbsent {
+	if !b.options.KeepAbsent || b.options.Partial { // undecidedPins has them then
 		return nil
 	}
 	isPresent, dirs := map[string]bool{}, map[string]bool{}
@@ -140,9 +140,6 @@ func (b mirrorBuilder) absentPins() (items []mirrorjson.Item) {
 		dirs[t.Dir] = true
 	}
 	for _, item := range b.now.MirrorJSON.Items {
-		if b.isUncertain(parseItem(item, b.now.Tool).Source) { // undecidedPins has them
-			continue
-		}
 		var absent []wantedby.Reason
 		for _, reason := range item.WantedBy {
 			reason.Place = b.now.Moves.Present(reason.Place)
@@ -172,12 +169,12 @@ func (b mirrorBuilder) unused(t *Target) (uses Uses) {
 	return uses
 }
 
-func (b mirrorBuilder) pinItem(t *Target, use Use) mirrorjson.Item {
+func pinItem(t *Target, use Use, tool provider.Tool) mirrorjson.Item {
 	wantedBy := []wantedby.Reason{{Kind: wantedby.Pin, Place: t.holder(), Detail: use.Call.Site}}
 	if use.Kind == Module {
 		return mirrorjson.Item{Module: use.Call.Found.Source, Version: use.Version, WantedBy: wantedBy}
 	}
-	return mirrorjson.Item{Entry: Short(use.Source, b.now.Tool) + ":" + use.Version, WantedBy: wantedBy}
+	return mirrorjson.Item{Entry: Short(use.Source, tool) + ":" + use.Version, WantedBy: wantedBy}
 }
 
 // RecordedProviders returns a config.Options.Pinned with the pins in a mirror_json file.

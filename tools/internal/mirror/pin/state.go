@@ -31,7 +31,8 @@ type State struct {
 	entries  []Entry
 	items    map[Requirement][]mirrorjson.Item
 	reasons  map[entryReason]bool
-	locked   versionSets
+	locked   versionSets             // verified, or selected by the manifest
+	verified versionSets             // with facts
 	records  map[place]string        // the pins in mirror_json
 	sites    map[place][]string      // of the records of a holder and source, in the order of the file
 	mentions map[place][]Requirement // entries, by the directory of the file that wants them, and for a module by its call
@@ -55,7 +56,7 @@ func NewState(f Files, manifest []Entry) *State {
 	s := &State{
 		Files: f, entries: slices.Clone(manifest), locked: versionsOf(manifest), items: map[Requirement][]mirrorjson.Item{},
 		records: map[place]string{}, sites: map[place][]string{}, mentions: map[place][]Requirement{}, reasons: map[entryReason]bool{},
-		exact: map[place][]string{}, kept: map[place]string{},
+		exact: map[place][]string{}, kept: map[place]string{}, verified: versionSets{},
 	}
 	for _, key := range slices.Sorted(maps.Keys(f.Facts)) {
 		if r, ok := parseKey(key); ok && len(entriesFor(r.Source, manifest)) == 0 {
@@ -63,6 +64,7 @@ func NewState(f Files, manifest []Entry) *State {
 		}
 		if about := fact.ParseKey(key); locksVersion(about) {
 			s.locked.add(about.Source, about.Version)
+			s.verified.add(about.Source, about.Version)
 		}
 	}
 	s.isComplete = !f.IsCorrupt

@@ -19,7 +19,8 @@ type Target struct {
 	Roots  []*Target // of a directory
 
 	// Config is what it requires with its own remote modules. It is nil if there is no configuration.
-	Config *config.Directory
+	Config   *config.Directory
+	wasValid bool // with the modules that it had before the run; set in the targets of a Plan
 
 	IsGenerated bool  // sync maintains its rule
 	Listed      bool  // its rule lists its versions, or is going to

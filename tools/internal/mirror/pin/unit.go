@@ -174,6 +174,16 @@ func (p *Plan) RewritesLock(unit *Target) bool {
 // UnitEntries returns the entries that mirror_json retains for the lock file of a unit. Under a pattern, these are the ones of a tracked
 // file that no requirement accounts for.
 func (p *Plan) UnitEntries(unit *Target) (entries []string) {
+	for _, r := range p.unitEntries(unit) {
+		if !p.cannotLock(r.Source, r.Constraint) {
+			entries = append(entries, Short(r.Source, p.Now.Tool)+":"+r.Constraint)
+		}
+	}
+	return entries
+}
+
+// unitEntries also has the versions that have failed.
+func (p *Plan) unitEntries(unit *Target) (entries []Requirement) {
 	if unit.IsMatched && unit.Lock.IsUntracked {
 		return nil
 	}
@@ -183,7 +193,7 @@ func (p *Plan) UnitEntries(unit *Target) (entries []string) {
 	}
 	for _, source := range slices.Sorted(maps.Keys(versions)) {
 		if !unit.IsMatched || !p.decidesEntry(unit, source) {
-			entries = append(entries, Short(source, p.Now.Tool)+":"+versions[source])
+			entries = append(entries, Requirement{Provider, source, versions[source]})
 		}
 	}
 	return entries

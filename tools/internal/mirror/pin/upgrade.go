@@ -42,8 +42,18 @@ func (u Upgrade) seeksNewest(source string) bool {
 	return u.namesEverywhere(source) && u.Sources[source] == ""
 }
 
+// MayReplace reports whether a tool or a module may get other files than the lockfile has under the same name. Tags and branches
+// move. A published version must not, so the upgrade has to name its source.
+func (p *Plan) MayReplace(kind Kind, source string) bool {
+	_, isNamed := p.Upgrade.Sources[source]
+	return p.Upgrade.seeksNewest(source) && (isNamed || !hasVersions(Requirement{Kind: kind, Source: source}))
+}
+
+// LeavesLockFiles reports whether a provider gives up the versions in .terraform.lock.hcl files for those of the entries.
+func (p *Plan) LeavesLockFiles(source string) bool { return p.Upgrade.namesEverywhere(source) }
+
 // moveOf returns the version that a hand-written entry is to select, given that of a merge and the newest one; each may be empty. It
-// is empty if locking decides: the entry stays then, or gets the newest version in an upgrade.
+// is empty if the entry stays.
 func (u Upgrade) moveOf(e Entry, merged, newest string) string {
 	switch {
 	case u.seeksNewest(e.Source):
@@ -143,7 +153,7 @@ func (p *Plan) CheckUpgrade() (warnings []string, err error) {
 	for _, source := range slices.Sorted(maps.Keys(p.Upgrade.Sources)) {
 		version := p.Upgrade.Sources[source]
 		takesAny := version == "" && !p.Upgrade.isScoped()
-		if takesAny || p.answers.Failed[source] != nil {
+		if takesAny || p.HasFailure(source) {
 			continue
 		}
 		isTaken, behind := p.uptake(source, version)
@@ -196,13 +206,10 @@ func (p *Plan) uptake(source, version string) (isTaken bool, behind []string) {
 
 // excluding names the lines whose constraints exclude a version. They may be in a module that the target calls.
 func (p *Plan) excluding(t *Target, use Use, version string) string {
-	if use.Kind == Module {
-		return fmt.Sprintf("%s:%d", path.Join(p.Now.MirrorDir, use.Call.File), use.Call.Line)
-	}
 	var places []string
-	for _, want := range t.JointWants(use, p.Now.Tool) {
-		if want.Text != "" && !(Requirement{Kind: Provider, Constraint: want.Text}).Allows(version) {
-			places = append(places, fmt.Sprintf("%s:%d", path.Join(p.Now.MirrorDir, want.File), want.Line))
+	for _, line := range p.Lines(t, use) {
+		if line.Constraint != "" && !(Requirement{Kind: use.Kind, Constraint: line.Constraint}).Allows(version) {
+			places = append(places, fmt.Sprintf("%s:%d", line.File, line.Line))
 		}
 	}
 	return cmp.Or(strings.Join(places, ", "), "a prerelease has to be named exactly")

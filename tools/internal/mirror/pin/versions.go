@@ -16,6 +16,7 @@ type Use struct {
 	Old     string            // empty if the target had none
 	Cause   Cause             // of a difference between the two
 
+	hasFailed       bool // a failure leaves the provider without a version
 	IsNotFound      bool // the registry has no such source
 	IsHeldByCallers bool // of a library: none of its callers has a newer version
 

@@ -25,7 +25,7 @@ func (r *run) record() {
 			if signers, _ := r.signersBefore(e.Address); signers != nil && !trust.BuiltIn(e.Address) {
 				r.result.Facts.Set(fact.SignerKey(e.Address), signers)
 			}
-			e.Err = describe(e)
+			e.Err = e.Describe()
 			continue
 		}
 		if _, exact := e.Constraint.Exact(); !exact {
@@ -82,8 +82,8 @@ func (e *Entry) Label() string {
 	return strings.TrimSuffix(e.Name()+":"+e.Constraint.String(), ":")
 }
 
-// describe puts the entry before its error's text if that does not begin with it, and who wants the entry behind.
-func describe(e *Entry) error {
+// Describe puts the entry before its error's text if that does not begin with it, and who wants the entry behind.
+func (e *Entry) Describe() error {
 	text := e.Err.Error()
 	if !strings.HasPrefix(text, e.Name()) { // the name may be a part of an address in the text
 		text = e.Label() + ": " + text

@@ -27,6 +27,8 @@ type Options struct {
 	// Reuse reports whether a recorded fact may answer. If not, its question is asked again, and the answer must not
 	// contradict the fact. nil: all may.
 	Reuse func(key string) bool
+	// IsNewest reports whether the caller has just selected a version from the list, whose warnings then apply. It may be nil.
+	IsNewest func(key, version string) bool
 	// Recheck applies the policy to reused facts too.
 	Recheck bool
 	// Signers are the facts that name the signers of a source if Request.Facts do not: those of an earlier revision of

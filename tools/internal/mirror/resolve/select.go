@@ -31,6 +31,10 @@ func (r *run) selectVersions(ctx context.Context) {
 			e.Err = err
 		case isRecorded && r.reuse(fact.ResolveKey(e.Address, e.Constraint)):
 			e.selected = recorded
+			if r.IsNewest != nil && r.IsNewest(fact.ResolveKey(e.Address, e.Constraint), recorded.String()) {
+				e.listing, _ = r.Source.Versions(ctx, e.Address) // Source remembers the list
+				r.readListing(e)
+			}
 		default:
 			open = append(open, e)
 		}
@@ -72,13 +76,19 @@ func (r *run) selectKept(open []*Entry) []*Entry {
 	return slices.DeleteFunc(open, func(e *Entry) bool { return !e.selected.IsUnspecified() })
 }
 
-func (r *run) selectNewest(e *Entry) {
+// readListing passes on the warnings of an entry's list, and finds the newest allowed version in it.
+func (r *run) readListing(e *Entry) provider.Selection {
 	r.result.Warnings = append(r.result.Warnings, e.listing.Warnings...)
 	s := provider.Select(e.listing.Versions, e.Constraint)
 	if len(s.Skipped) > 0 {
 		r.warn("%s: the list of versions has %d entries that are not versions, such as %q; skipped",
 			e.Address, len(s.Skipped), s.Skipped[0])
 	}
+	return s
+}
+
+func (r *run) selectNewest(e *Entry) {
+	s := r.readListing(e)
 	if e.selected = s.Version; !s.OK {
 		e.Err = noMatch(e, s)
 	}

@@ -3,10 +3,9 @@
 //  1. open reads the facts and mirror_json into a checkout.
 //  2. gather adds the targets of the scope, their lock files and what Git knows about them.
 //  3. choose makes a choice: the versions of all targets, and the mirror that holds them.
-//  4. verify has the choice verified and locked.
-//  5. Sync or Lock writes mirror_json and the BUILD files.
-//
-// Versions reach mirror_json and BUILD files last, so a failed or interrupted upgrade leaves every pin as it was.
+//  4. settle has the choice verified. After a failure it chooses again, until nothing new fails.
+//  5. compare makes the diff between what each directory had and what it gets.
+//  6. write changes the files. A check and a dry run end before this step.
 package syncer
 
 import (
@@ -31,6 +30,8 @@ type Options struct {
 	Unabridged bool         // warnings have whole lists
 	Prune      bool         // drop the providers that are kept only for a state
 	Moves      []inventory.Move
+	DryRun     bool   // do all but the last step
+	AfterWrite func() // is called after each edit, for tests of a killed run; may be nil
 }
 
 // checkout is a workspace, with what its lockfile and mirror_json record before the run.

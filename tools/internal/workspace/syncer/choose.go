@@ -71,13 +71,13 @@ func changesLists(plan *pin.Plan, r rules) bool {
 	return plan.Upgrade.IsRequested() || len(r.resolved) > 0 || plan.HasStaleLists()
 }
 
-// hasIncompleteTarget reports whether a configuration that needs a generated mirror could not be read in full.
+// hasIncompleteTarget reports whether a configuration that needs a generated mirror could not be read or locked in full.
 func hasIncompleteTarget(plan *pin.Plan) bool {
 	return !plan.HandWritten && slices.ContainsFunc(plan.Targets, func(t *pin.Target) bool {
 		if needsMirror := t.Gathered || plan.Now.Lists[t.Label].HasVersions(); !needsMirror || t.Config == nil {
 			return false
 		}
-		return !t.IsValid() || t.Config.HasUnresolved()
+		return plan.IsIncomplete(t)
 	})
 }
 

@@ -8,12 +8,16 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
-// exclusions returns the lines for the top-level BUILD file that leave out the directories which cannot be read or resolved. The plan is
-// the one that the rows were verified for. The lock target names only those under a pattern, since the user has listed the others.
-func exclusions(g gathered, c choice, rows []lock.Row, directive string) (lines []string) {
+// exclusions returns the lines for the top-level BUILD file that leave out the directories which cannot be read or resolved. c is the
+// first choice, which has the versions that have failed. The lock target names only directories under a pattern, since the user has
+// listed the others. A directory whose upgrade was held back still works.
+func exclusions(g gathered, c, final choice, rows []lock.Row, directive string) (lines []string) {
 	failed := failedEntries(g, c.command, rows)
-	for _, t := range c.plan.Targets {
+	for i, t := range c.plan.Targets {
 		if t.IsRoot || c.command == lockCommand && !t.IsMatched {
+			continue
+		}
+		if c.plan.Upgrade.IsRequested() && !final.plan.IsIncomplete(final.plan.Targets[i]) {
 			continue
 		}
 		needs := func(e pin.Entry) bool { return c.plan.Needs(t, e) }

@@ -42,7 +42,7 @@ func loadRules(ctx context.Context, co checkout, o buildgen.Options) (rules, err
 		if err != nil {
 			return r, err
 		}
-		if o.IsCheck || len(w.Resolved) == 0 {
+		if o.IsCheck || co.DryRun || len(w.Resolved) == 0 {
 			r.workspace = w
 			r.tree = w.Tree
 			return r, nil

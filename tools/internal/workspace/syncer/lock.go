@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/outdated"
@@ -26,11 +25,13 @@ type LockOptions struct {
 	MirrorJSON   string   // path of the file to gather into; empty if the entries are hand-written
 	Requirements []string // paths of the root modules to gather, or patterns
 	Upgrade      pin.Upgrade
+
+	named []pin.Requirement // the providers and modules that --upgrade names for the whole workspace
 }
 
 // Lock verifies everything again and updates the files that record versions, or compares them. Of BUILD files it edits
 // only the lists that have versions already.
-func Lock(ctx context.Context, o LockOptions) (*lock.Report, error) {
+func Lock(ctx context.Context, o LockOptions) (*LockReport, error) {
 	writes := o.Lock.Check == lock.Write
 	o, err := o.withoutIdlePatterns()
 	if err != nil {
@@ -47,34 +48,40 @@ func Lock(ctx context.Context, o LockOptions) (*lock.Report, error) {
 	}
 	catalog := newCatalog(g)
 	catalog.OnlyDeclared = g.input.HandWritten
-	if canRecord := g.hasFacts || !g.input.HandWritten; canRecord && !o.Lock.Offline {
+	if !o.Lock.Offline {
 		catalog.Source = o.Lock.Source
 	}
-	c, warnings, err := chooseForLock(ctx, g, catalog)
+	asked, warnings, err := chooseForLock(ctx, g, catalog)
 	if err != nil {
 		return nil, err
 	}
-	asked := c
-	report, c, err := verify(ctx, g, catalog, c)
+	if err := o.checkNamedProviders(asked); err != nil {
+		return nil, err
+	}
+	var verifier lock.Verifier
+	defer verifier.Close()
+	verified, c, err := settle(ctx, g, &verifier, catalog, asked)
 	if err != nil {
 		return nil, err
 	}
-	report.Problems = append(report.Problems, matchedErrors(c.plan)...)
-	report.Exclusions = exclusions(g, asked, report.Rows, buildtree.Exclude)
-	warnings = slices.Concat(warnings, checkRequiredVersions(g, c.plan, report.Facts), unreachedUnits(g))
-	warnings = slices.Concat(warnings, checkToolChoices(g, report.Facts), ignoredLocks(ctx, g), movedLocks(g, c.plan, report.Written))
-	report.Kept = c.kept
-	if writes {
-		report.Notes = notes(g, c, report)
+	var lists []buildtree.Change
+	if c.writesLists {
+		lists = g.rules.workspace.Roots.Repin()
 	}
-	if err := repin(g, c, writes, report); err != nil {
+	report, err := newLockReport(ctx, g, c, verified, lists)
+	if err != nil {
 		return nil, err
 	}
-	report.Warnings = slices.Concat(g.warnings, warnings, overruledLocks(c.plan), report.Warnings, o.Lock.Source.Warnings())
-	if report.Changes, err = changesOf(ctx, g.checkout, c.plan, report.Facts); err != nil {
-		return nil, err
+	report.Problems = slices.Concat(report.Problems, o.unknownModules(report.Rows), matchedErrors(asked.plan, c.plan))
+	report.Exclusions = exclusions(g, asked, c, report.Rows, buildtree.Exclude)
+	report.Warnings = slices.Concat(g.warnings, warnings, report.Warnings, o.Lock.Source.Warnings())
+	report.Notes = notes(g, c, report)
+	if !writes || o.DryRun {
+		return report, nil
 	}
-	return report, nil
+	warnings, err = write(ctx, g, c, report.Edits, lists)
+	report.Warnings = append(report.Warnings, warnings...)
+	return report, err
 }
 
 // withoutIdlePatterns drops the patterns if tf.download has no mirror_json. The installer writes one, and users who then list their
@@ -98,29 +105,15 @@ func (o LockOptions) withoutIdlePatterns() (LockOptions, error) {
 }
 
 // matchedErrors returns why directories under a pattern cannot be read. The others are locked all the same.
-func matchedErrors(plan *pin.Plan) (messages []string) {
-	for _, t := range plan.Targets {
-		if t.Directory().IsMatched {
-			messages = append(messages, t.Config.Errors...)
+func matchedErrors(plans ...*pin.Plan) (messages []string) {
+	for _, plan := range plans {
+		for _, t := range plan.Targets {
+			if t.Directory().IsMatched {
+				messages = append(messages, t.Config.Errors...)
+			}
 		}
 	}
 	return distinct(messages)
-}
-
-// changesOf returns the changes since the base revision, or else those of a run that has recorded some facts.
-func changesOf(ctx context.Context, co checkout, plan *pin.Plan, recorded fact.Facts) ([]pin.Change, error) {
-	if co.Lock.Base != "" {
-		base, err := co.history(plan.Targets).At(ctx, co.Lock.Base)
-		if err != nil {
-			return nil, err
-		}
-		return plan.ChangesSince(base), nil
-	}
-	var head *pin.State
-	if plan.HandWritten && co.Lock.Check == lock.Write {
-		head, _ = co.history(nil).At(ctx, "HEAD") // there may be no commit
-	}
-	return plan.Changes(head, recorded), nil
 }
 
 // Outdated compares the locked versions with the published ones. It writes nothing.
@@ -263,41 +256,4 @@ func chooseForLock(ctx context.Context, g gathered, catalog *pin.Catalog) (c cho
 	}
 	behind, err := c.plan.CheckUpgrade()
 	return c, slices.Concat(warnings, unknownVersions(c.plan), behind), err
-}
-
-// repin writes mirror_json and the lists, or notes how they differ.
-func repin(g gathered, c choice, writes bool, report *lock.Report) error {
-	var changes []buildtree.Change
-	if c.writesLists {
-		changes = g.rules.workspace.Roots.Repin()
-	}
-	var differences []lock.Difference
-	add := func(file, name, diff string) {
-		lines := strings.Split(strings.TrimSuffix(diff, "\n"), "\n")[2:] // without the names of the files
-		differences = append(differences, lock.Difference{File: file, Name: name, Lines: lines, IsFromConfiguration: true})
-	}
-	if c.diff != "" {
-		add(g.mirror.path, "requirements", c.diff)
-	}
-	for _, change := range changes {
-		add(g.abs(change.Path), "pins", change.Diff())
-	}
-	for _, name := range g.locks.unmarked {
-		lines := []string{"+ the first line, which says that the file is generated"}
-		differences = append(differences, lock.Difference{File: g.abs(name), Name: "mark", Lines: lines, IsFromConfiguration: true})
-	}
-	if !writes {
-		report.Differences = append(differences, report.Differences...)
-		return nil
-	}
-	for _, d := range differences {
-		report.Written = append(report.Written, d.File)
-	}
-	if err := g.locks.restoreMarks(g.checkout); err != nil {
-		return err
-	}
-	if err := g.mirror.write(c); err != nil || len(changes) == 0 {
-		return err
-	}
-	return g.rules.workspace.Write(changes)
 }

@@ -81,14 +81,17 @@ func withAllEntries(manifest *fact.Request, file mirrorjson.File) *fact.Request 
 	return request
 }
 
-// write gives the file the content of a choice.
-func (m mirrorFile) write(c choice) error {
-	if isCurrent := c.diff == "" && len(m.text) > 0; isCurrent || m.path == "" {
-		return nil
-	}
+// isOutdated reports whether the file is missing, or has other content than a choice.
+func (m mirrorFile) isOutdated(c choice) bool {
+	return m.path != "" && (c.diff != "" || len(m.text) == 0)
+}
+
+// replace gives the file new content.
+func (m *mirrorFile) replace(file mirrorjson.File) error {
 	if now, _ := mirrorjson.Read(m.path); !bytes.Equal(now, m.text) {
 		return fmt.Errorf("%s changed while this command was running. Run it again", m.name)
 	}
-	_, err := fsutil.Update(m.path, c.File.FormatLike(m.text))
+	m.text = file.FormatLike(m.text)
+	_, err := fsutil.Update(m.path, m.text)
 	return err
 }

@@ -6,7 +6,6 @@ import (
 	"path"
 	"slices"
 
-	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
@@ -17,12 +16,12 @@ var largeProviders = []string{"alicloud", "aws", "awscc", "azapi", "azurerm", "g
 const manyVersions = 3
 
 // notes returns what the lock target says after its result. Each follows from a change, so the next run does not repeat it.
-func notes(g gathered, c choice, report *lock.Report) (lines []string) {
-	if c.plan.HandWritten {
+func notes(g gathered, c choice, report *LockReport) (lines []string) {
+	if c.plan.HandWritten || !g.writes {
 		return nil
 	}
 	if g.Prune && c.isPartial {
-		lines = append(lines, "nothing is pruned while a configuration cannot be read")
+		lines = append(lines, "nothing is pruned while a configuration cannot be read or locked")
 	}
 	tool := g.Lock.Request.Tool
 	before := providerVersions(pin.EntriesOf(g.Lock.Request, g.facts))
@@ -35,11 +34,6 @@ func notes(g gathered, c choice, report *lock.Report) (lines []string) {
 	if hasFailed {
 		return lines
 	}
-	for _, source := range slices.Sorted(maps.Keys(before)) {
-		if after[source] == nil {
-			lines = append(lines, fmt.Sprintf("removed %s from the mirror", pin.Short(source, tool)))
-		}
-	}
 	for _, source := range slices.Sorted(maps.Keys(providerVersions(pin.EntriesOf(c.manifest, nil)))) {
 		count := len(after[source])
 		if slices.Contains(largeProviders, path.Base(source)) && count >= manyVersions && count > len(before[source]) {
@@ -47,7 +41,7 @@ func notes(g gathered, c choice, report *lock.Report) (lines []string) {
 				"pass Bazel --@rules_tf_mirror//tf:on_demand", count, pin.Short(source, tool)))
 		}
 	}
-	if isFirst := len(g.mirror.file.Items) == 0 && c.diff != ""; isFirst {
+	if report.IsFirst && c.diff != "" && !g.DryRun {
 		lines = append(lines, nextCommand(g)...)
 	}
 	return lines

@@ -11,6 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/workspace/buildgen"
 )
@@ -30,6 +31,7 @@ type Report struct {
 	Broken           []string            `json:"broken"`
 	Orphaned         []deployment.Orphan `json:"orphaned"`
 	Changes          []pin.Change        `json:"changes"`
+	Diff             []resolution.Change `json:"diff"`
 	Moved            []Move              `json:"moved"`
 	Restored         []string            `json:"restored"` // targets whose rule was gone, and which get their pins back
 	Renamed          []Rename            `json:"renamed"`
@@ -83,8 +85,8 @@ func (r *Report) addLocked(co checkout, locked *lock.Report) {
 			r.Failures = append(r.Failures, row.Error.Kind)
 		}
 	}
-	for _, name := range locked.Written {
-		r.Changed = append(r.Changed, co.relative(name))
+	for _, edit := range locked.Edits {
+		r.Changed = append(r.Changed, co.relative(edit.Path))
 	}
 	r.Errors = append(r.Errors, locked.Problems...)
 	fromOthers := slices.Concat(locked.Warnings, co.Lock.Source.Warnings()) // they quote servers, so their length is limited

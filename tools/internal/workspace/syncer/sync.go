@@ -14,6 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/model/inventory"
 	"rules_tf_mirror/tools/internal/workspace/buildgen"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
+	"rules_tf_mirror/tools/internal/workspace/tgunits"
 )
 
 // SyncOptions say what sync does.
@@ -52,18 +53,26 @@ func Sync(ctx context.Context, o SyncOptions) (*Report, error) {
 		return nil, err
 	}
 	report.addUnknown(c.plan.Input)
+	var verifier lock.Verifier
+	defer verifier.Close()
+	asked, verified := c, &lock.Report{Rows: withFailedQueries(nil, catalog, c.plan)}
 	if o.Check {
 		report.Changed = append(report.Changed, staleFiles(g.checkout, c)...)
-		report.Changes = c.plan.Changes(nil, nil)
-		report.Exclusions = exclusions(g, c, nil, buildtree.Fixture)
-	} else if c, err = lockIfNeeded(ctx, g, catalog, c, report); err != nil {
-		return nil, err
+	} else if needsLocking(g, catalog, c) {
+		if verified, c, err = settle(ctx, g, &verifier, catalog, c); err != nil {
+			return nil, err
+		}
 	}
-	if err := generate(g, c, !o.Check, report); err != nil {
-		return nil, err
-	}
-	if err := separateTerragrunt(g, !o.Check, report); err != nil {
-		return nil, err
+	report.Exclusions = exclusions(g, asked, c, verified.Rows, buildtree.Fixture)
+	report.addLocked(g.checkout, verified)
+	report.Diff = compare(g, c, c.plan.WorkingTree(nil), verified.Facts)
+	report.Changes = pin.VersionChanges(report.Diff)
+	if changes := generate(g, c, report); !o.Check {
+		warnings, err := write(ctx, g, c, verified.Edits, changes)
+		if err != nil {
+			return nil, err
+		}
+		report.Warnings = append(report.Warnings, warnings...)
 	}
 	report.FirstPins = c.plan.FirstPins(g.rules.workspace.Roots.CommittedLists(c.plan.NewRoots()))
 	if _, roots := g.rules.workspace.Counts(); roots > 0 && inventory.IsUntracked(ctx, g.dir) {
@@ -116,24 +125,8 @@ func lockFilesOf(paths []string) (files []string) {
 	return distinct(files)
 }
 
-// lockIfNeeded locks unless everything is recorded, and returns the choice to write.
-func lockIfNeeded(ctx context.Context, g gathered, catalog *pin.Catalog, c choice, report *Report) (choice, error) {
-	locked := &lock.Report{Rows: failedRows(catalog.Failed, nil)}
-	asked := c
-	if needsLocking(g, catalog, c) {
-		var err error
-		if locked, c, err = verify(ctx, g, catalog, c); err != nil {
-			return c, err
-		}
-	}
-	report.Exclusions = exclusions(g, asked, locked.Rows, buildtree.Fixture)
-	report.addLocked(g.checkout, locked)
-	report.Changes = c.plan.Changes(nil, locked.Facts)
-	return c, nil
-}
-
-// generate writes mirror_json and the BUILD files, or compares them.
-func generate(g gathered, c choice, writes bool, report *Report) error {
+// generate returns the changes of the generated files, and reports them with that of mirror_json.
+func generate(g gathered, c choice, report *Report) []buildtree.Change {
 	if c.diff != "" {
 		report.Changed = append(report.Changed, g.mirror.name)
 		report.Diffs = append(report.Diffs, c.diff)
@@ -142,20 +135,15 @@ func generate(g gathered, c choice, writes bool, report *Report) error {
 	report.Retained = withUnitEntries(w.Roots.Retained(), c.plan, func(string) bool { return true })
 	report.Kept = c.kept
 	changes := w.Generate()
+	// A check does not ask that Bazel ignores Terragrunt's caches, because earlier revisions did not write that. No Bazel 7 has facts.
+	if separating := tgunits.Separate(w.Tree, g.hasFacts, &w.Findings); g.writes {
+		changes = append(changes, separating...)
+	}
 	for _, change := range changes {
 		report.Changed = append(report.Changed, change.Path)
-		if !writes {
+		if !g.writes {
 			report.Diffs = append(report.Diffs, change.Diff())
 		}
 	}
-	if !writes {
-		return nil
-	}
-	if err := g.locks.restoreMarks(g.checkout); err != nil {
-		return err
-	}
-	if err := g.mirror.write(c); err != nil {
-		return err
-	}
-	return w.Write(changes)
+	return changes
 }

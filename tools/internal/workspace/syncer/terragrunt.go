@@ -100,16 +100,3 @@ func withoutRenewed(items []mirrorjson.Item, renewsRoots bool, renewsUnit func(d
 	}
 	return items
 }
-
-// separateTerragrunt has Bazel ignore Terragrunt's caches. A check does not ask for that, because earlier revisions did not write it.
-func separateTerragrunt(g gathered, writes bool, report *Report) error {
-	w := g.rules.workspace
-	changes := tgunits.Separate(w.Tree, g.hasFacts, &w.Findings) // no Bazel 7 has facts
-	if !writes {
-		return nil
-	}
-	for _, change := range changes {
-		report.Changed = append(report.Changed, change.Path)
-	}
-	return w.Write(changes)
-}

@@ -3,6 +3,8 @@ package syncer
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -10,7 +12,9 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/model/deployment"
 )
 
@@ -36,12 +40,10 @@ func (o *LockOptions) ParseUpgrades(upgrades, roots []string) error {
 	return nil
 }
 
-// addUpgrade also tells package lock what to select anew, unless only some roots move.
 func (o *LockOptions) addUpgrade(text string) error {
 	isScoped := len(o.Upgrade.Roots) > 0
 	if text == "all" {
 		o.Upgrade.All = true
-		o.Lock.UpgradeAll = !isScoped
 		return nil
 	}
 	name, version, err := splitUpgrade(text, o.Lock.Request)
@@ -50,18 +52,14 @@ func (o *LockOptions) addUpgrade(text string) error {
 	}
 	isTool := slices.ContainsFunc(o.Lock.Request.Tools, func(t fact.Tool) bool { return t.Name == name })
 	source := moduleSource(name, o.Lock.Request)
-	selectsAnew := !isScoped && version == ""
 	switch {
 	case isScoped && (isTool || !fact.IsRegistryModule(source)):
 		return errors.New("all root modules share it, so omit --root")
 	case isTool:
 		source = name
-		if selectsAnew {
-			o.Lock.UpgradeTools = append(o.Lock.UpgradeTools, name)
-		}
 	case source != "":
-		if selectsAnew {
-			o.Lock.UpgradeModules = append(o.Lock.UpgradeModules, source)
+		if !isScoped && version == "" {
+			o.named = append(o.named, pin.Requirement{Kind: pin.Module, Source: source})
 		}
 	default:
 		a, err := providerNamed(name, o.Lock.Request)
@@ -70,7 +68,7 @@ func (o *LockOptions) addUpgrade(text string) error {
 		}
 		source = a.String()
 		if !isScoped {
-			o.Lock.Upgrade = append(o.Lock.Upgrade, a)
+			o.named = append(o.named, pin.Requirement{Kind: pin.Provider, Source: source})
 		}
 	}
 	if other, isNamed := o.Upgrade.Sources[source]; isNamed && other != version {
@@ -78,6 +76,36 @@ func (o *LockOptions) addUpgrade(text string) error {
 	}
 	o.Upgrade.Sources[source] = version
 	return nil
+}
+
+// checkNamedProviders fails if --upgrade names a provider that nothing requires, and proposes those of the same type.
+func (o LockOptions) checkNamedProviders(c choice) error {
+	mirrored := providerVersions(pin.EntriesOf(c.manifest, nil))
+	for _, r := range o.named {
+		if r.Kind != pin.Provider || mirrored[r.Source] != nil || c.plan.HasFailure(r.Source) {
+			continue
+		}
+		text := "the mirror has no provider " + r.Source
+		for _, source := range slices.Sorted(maps.Keys(mirrored)) {
+			if path.Base(source) == path.Base(r.Source) {
+				text += "\nDid you mean --upgrade=" + source
+			}
+		}
+		return errors.New(text)
+	}
+	return nil
+}
+
+// unknownModules returns an error message for each module that --upgrade names and nothing calls. Only verifying finds the nested calls
+// of hand-written entries.
+func (o LockOptions) unknownModules(rows []lock.Row) (problems []string) {
+	for _, r := range o.named {
+		isCalled := slices.ContainsFunc(rows, func(row lock.Row) bool { return row.Source == module.Shown(r.Source) })
+		if r.Kind == pin.Module && !isCalled && o.Lock.Request.HasFacts {
+			problems = append(problems, fmt.Sprintf("--upgrade=%s: no module has this source", module.Shown(r.Source)))
+		}
+	}
+	return problems
 }
 
 // providerNamed returns the provider that --upgrade names. A type alone stands for hashicorp/TYPE only if the workspace has that, or no

@@ -3,63 +3,78 @@ package syncer
 import (
 	"cmp"
 	"context"
-	"maps"
 	"path/filepath"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/resolve"
 )
 
-// verify locks a choice, or checks it, and returns the choice to write. That is the same one unless a source fails: no target may move
-// to a version that is not locked, so the choice is then made without that source.
-func verify(ctx context.Context, g gathered, catalog *pin.Catalog, c choice) (*lock.Report, choice, error) {
-	if err := g.locks.checkLinks(g.checkout, c.staleLocks); err != nil {
-		return nil, c, err
+// settle verifies a choice, and returns the choice to write with its report. That is another one if anything fails, because no target
+// may move to a version that is not locked. The report has the failures of all choices.
+func settle(ctx context.Context, g gathered, v *lock.Verifier, catalog *pin.Catalog, c choice) (*lock.Report, choice, error) {
+	if server := lockfile.FindServer(g.Executable, g.Lock.Lockfile); server != nil && g.writes {
+		g.Lock.IsJustRecorded = server.MayHaveWritten()
 	}
-	o := lockOptions(g, catalog, c)
-	if server := lockfile.FindServer(g.Executable, o.Lockfile); server != nil && o.Check == lock.Write {
-		o.IsJustRecorded = server.MayHaveWritten()
-		server.ClearNotice()
-		o.BeforeEdit = func() error { return server.PrepareEdit(ctx, o.Notice) }
-	}
-	report, err := lock.Run(ctx, o)
-	if err != nil {
-		return nil, c, err
-	}
-	report.Rows = append(report.Rows, failedRows(catalog.Failed, report.Rows)...)
-	failedBefore := len(catalog.Failed)
-	for _, row := range report.Rows {
-		if row.Error != nil {
-			catalog.Failed[row.Source] = row.Error
+	var rows []lock.Row
+	for {
+		if err := g.locks.checkLinks(g.checkout, c.staleLocks); err != nil {
+			return nil, c, err
+		}
+		report, err := v.Verify(ctx, lockOptions(g, catalog, c))
+		if err != nil {
+			return nil, c, err
+		}
+		rows = withFailedQueries(mergeRows(rows, report.Rows), catalog, c.plan)
+		hasNewFailure := catalog.Fail(report.Failures...)
+		if hasNewHold := catalog.HoldBack(c.plan); !hasNewFailure && !hasNewHold {
+			report.Rows = rows
+			return report, c, nil
+		}
+		g.input = c.plan.Input // has the configurations that the workspace has adopted
+		if c, err = choose(ctx, g, catalog, c.command); err != nil {
+			return nil, c, err
 		}
 	}
-	if len(catalog.Failed) > failedBefore {
-		g.input = c.plan.Input // has the configurations that the workspace has adopted
-		c, err = choose(ctx, g, catalog, c.command)
+}
+
+// mergeRows returns the rows of an earlier choice that have failed or still hold, and then those that a later choice adds. The row of a
+// failed upgrade stands for the version that the directory falls back to, unless that version fails for another reason.
+func mergeRows(earlier, later []lock.Row) []lock.Row {
+	has := func(rows []lock.Row, row lock.Row) bool {
+		return slices.ContainsFunc(rows, func(r lock.Row) bool {
+			return r.Source == row.Source && r.Version == row.Version && r.Status == row.Status
+		})
 	}
-	return report, c, err
+	rows := slices.DeleteFunc(slices.Clone(earlier), func(row lock.Row) bool { return row.Error == nil && !has(later, row) })
+	for _, row := range later {
+		isFallback := slices.ContainsFunc(earlier, func(r lock.Row) bool {
+			return r.Source == row.Source && r.Error != nil && (row.Status == lock.Verified || row.Error != nil && row.Error.Kind == r.Error.Kind)
+		})
+		if !isFallback && !has(earlier, row) {
+			rows = append(rows, row)
+		}
+	}
+	return rows
 }
 
 // lockOptions says how to verify and record a choice.
 func lockOptions(g gathered, catalog *pin.Catalog, c choice) lock.Options {
 	o := g.Lock
 	o.Request = c.manifest
-	o.ModuleFacts = catalog.Learned
+	o.FetchedModules = catalog.Fetched
 	o.DirectModules = c.plan.DirectCalls()
 	o.Evidence = catalog.Evidence
 	o.Built = g.rules.workspace.Built()
 	o.KeepAll = c.isPartial
-	o.Selections = maps.Clone(c.Selections)
-	for key, version := range c.Selections {
-		if catalog.IsNewest(key, version) {
-			o.Selections[key] = "" // the same list gives the same version, and its warnings
-		}
-	}
+	o.Selections = c.Selections
+	o.Decisions = c.plan
 	o.DependencyLocks = slices.Clone(g.scope.dependencyLocks)
 	o.Versions = map[string]map[string]string{}
 	remotes := map[string]config.RemoteFunc{}
@@ -106,12 +121,23 @@ func addUnitLocks(o *lock.Options, g gathered, plan *pin.Plan) {
 	o.DependencyLocks = append(slices.DeleteFunc(o.DependencyLocks, func(name string) bool { return isUnits[name] }), rewritten...)
 }
 
-// failedRows returns the failures of the catalog that locking has not reported again.
-func failedRows(failures map[string]error, reported []lock.Row) (rows []lock.Row) {
-	for _, source := range slices.Sorted(maps.Keys(failures)) {
-		shown := module.Shown(source)
-		if !slices.ContainsFunc(reported, func(row lock.Row) bool { return row.Source == shown && row.Error != nil }) {
-			rows = append(rows, lock.FailedRow(shown, failures[source]))
+// withFailedQueries adds a row for each failure of choosing that no row reports yet.
+func withFailedQueries(rows []lock.Row, catalog *pin.Catalog, plan *pin.Plan) []lock.Row {
+	verified := slices.Clone(rows)
+	for _, f := range catalog.FailedQueries {
+		row := lock.FailedRow(module.Shown(f.Source), f.Err)
+		if f.Kind == pin.Provider {
+			e := resolve.Entry{Entry: fact.Entry{Source: f.Source, WantedBy: plan.WantedBy(f.Requirement)}, Err: f.Err}
+			e.Constraint, _ = provider.ParseOptionalConstraint(f.Constraint) // an invalid one has its error
+			row.Error = fact.Report(e.Describe())
+			row.WantedBy = e.WantedBy
+			row.Constraint = e.Constraint.Canonical()
+		}
+		isReported := slices.ContainsFunc(verified, func(r lock.Row) bool {
+			return r.Error != nil && r.Source == row.Source && r.Constraint == row.Constraint && r.Error.Kind == row.Error.Kind
+		})
+		if !isReported {
+			rows = append(rows, row)
 		}
 	}
 	return rows
@@ -138,7 +164,7 @@ func needsLocking(g gathered, catalog *pin.Catalog, c choice) bool {
 		return true
 	case !g.Lock.Request.HasFacts:
 		return false
-	case c.diff != "", len(catalog.Learned) > 0:
+	case c.diff != "", len(catalog.Fetched) > 0:
 		return true
 	}
 	return isUnverified(c, g.facts)

@@ -1,4 +1,4 @@
-package lock_test
+package syncer_test
 
 import (
 	"fmt"
@@ -14,6 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/lock"
+	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
 
 const hashKey = "hash/" + widget + "/1.4.0"
@@ -108,7 +109,7 @@ func TestSeveralRoots(t *testing.T) {
 		w.require("later", widget+":~> 2.0", gadget), w.require("other", host+"/acme/other:~> 1.0", gadget),
 		filepath.Join(w.dir, "gone", ".terraform.lock.hcl"),
 	}
-	all := func(o *lock.Options) { o.DependencyLocks = locks }
+	all := func(o *options) { o.DependencyLocks = locks }
 	report := w.run(all)
 	got := map[string]string{}
 	for _, path := range report.Written[1:] {
@@ -162,8 +163,8 @@ func TestLockedVersions(t *testing.T) {
 		w.writeFile(path, fmt.Sprintf("provider %q {\n  version = %q\n}\n", widget, version))
 		paths = append(paths, path)
 	}
-	all := func(o *lock.Options) { o.DependencyLocks = paths }
-	wantVersions := func(report *lock.Report, problems int, want ...string) {
+	all := func(o *options) { o.DependencyLocks = paths }
+	wantVersions := func(report *syncer.LockReport, problems int, want ...string) {
 		t.Helper()
 		var got []string
 		for _, path := range paths {
@@ -416,7 +417,7 @@ func TestKeptVersion(t *testing.T) {
 	w := newWorkspace(t, widget+":~> 1.4.0")
 	w.provider(widget).Version("1.5.0", four)
 	path := w.require("root", widget+":>= 1.4")
-	of := func(o *lock.Options) { o.DependencyLocks = []string{path} }
+	of := func(o *options) { o.DependencyLocks = []string{path} }
 	want := func(version string) {
 		t.Helper()
 		file, err := lockfile.ReadDependencyLock(path, w.manifest.Tool)
@@ -431,11 +432,8 @@ func TestKeptVersion(t *testing.T) {
 	w.run(of)
 	want("1.4.0")
 	w.wantDifferences(w.run(of, check))
-	moves := w.run(of, upgrade).Upgrades
+	w.wantMoves(w.run(of, upgrade), "root "+widget+" 1.4.0 1.5.0")
 	want("1.5.0")
-	if moved := (lock.Upgrade{Entry: "root: " + widget, Source: widget, Old: "1.4.0", New: "1.5.0"}); !slices.Contains(moves, moved) {
-		t.Errorf("upgrades %v, want %v", moves, moved)
-	}
 	w.want(widget + ":~> 1.4.0") // the locked version is gone
 	w.run(of)
 	want("1.4.0")

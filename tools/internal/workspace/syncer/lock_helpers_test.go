@@ -1,4 +1,4 @@
-package lock_test
+package syncer_test
 
 import (
 	"context"
@@ -24,6 +24,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/resolve"
 	"rules_tf_mirror/tools/internal/mirror/source"
 	"rules_tf_mirror/tools/internal/support/client"
+	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
 
 const (
@@ -124,39 +125,51 @@ func (w *workspace) lockfile() string { return filepath.Join(w.dir, "MODULE.baze
 
 func (w *workspace) dependencyLock() string { return filepath.Join(w.dir, ".terraform.lock.hcl") }
 
-// option changes the options of a run.
-type option func(*lock.Options)
-
-func check(o *lock.Options) { o.Check = lock.Compare }
-
-func checkAll(o *lock.Options) { o.Check = lock.CompareAll }
-
-func upgrade(o *lock.Options) { o.UpgradeAll = true }
-
-func checkSince(revision string) option {
-	return func(o *lock.Options) { o.Check, o.Base = lock.Compare, revision }
+// options are those of a run, with the values of --upgrade.
+type options struct {
+	lock.Options
+	upgrades []string
 }
 
-func (w *workspace) withDependencyLock(o *lock.Options) {
+// option changes the options of a run.
+type option func(*options)
+
+func check(o *options) { o.Check = lock.Compare }
+
+func checkAll(o *options) { o.Check = lock.CompareAll }
+
+func upgrade(o *options) { o.upgrades = []string{"all"} }
+
+func upgradeOf(source string) option {
+	return func(o *options) { o.upgrades = []string{source} }
+}
+
+func checkSince(revision string) option {
+	return func(o *options) { o.Check, o.Base = lock.Compare, revision }
+}
+
+func (w *workspace) withDependencyLock(o *options) {
 	o.DependencyLocks = []string{w.dependencyLock()}
 }
 
 // try locks, or does what the options say.
-func (w *workspace) try(options ...option) (*lock.Report, error) {
+func (w *workspace) try(changes ...option) (*syncer.LockReport, error) {
 	w.t.Helper()
 	id, err := lockfile.ParseID(extension)
 	w.must(err)
 	request := w.manifest
 	request.Providers = slices.Clone(request.Providers)
-	o := lock.Options{
+	o := options{Options: lock.Options{
 		Request: &request, Lockfile: w.lockfile(), Extension: id,
 		Waiting: func(string) {}, Progress: func(string, int64, int64) {},
-	}
-	for _, change := range options {
+	}}
+	for _, change := range changes {
 		change(&o)
 	}
 	o.Source = w.source(&request)
-	return lock.Run(w.ctx, o)
+	target := syncer.LockOptions{Options: syncer.Options{Lock: o.Options}}
+	w.must(target.ParseUpgrades(o.upgrades, nil))
+	return syncer.Lock(w.ctx, target)
 }
 
 func (w *workspace) source(request *fact.Request) *source.Set {
@@ -177,7 +190,7 @@ func (w *workspace) source(request *fact.Request) *source.Set {
 	return set
 }
 
-func (w *workspace) run(options ...option) *lock.Report {
+func (w *workspace) run(options ...option) *syncer.LockReport {
 	w.t.Helper()
 	report, err := w.try(options...)
 	w.must(err)
@@ -267,7 +280,7 @@ func (w *workspace) must(err error) {
 }
 
 // wantRows compares the rows, written "widget 1.4.0 verified" or "widget 1.4.0 refused: signer".
-func (w *workspace) wantRows(report *lock.Report, want ...string) {
+func (w *workspace) wantRows(report *syncer.LockReport, want ...string) {
 	w.t.Helper()
 	var got []string
 	for _, row := range report.Rows {
@@ -283,7 +296,7 @@ func (w *workspace) wantRows(report *lock.Report, want ...string) {
 }
 
 // wantDifferences compares the names of what a check found.
-func (w *workspace) wantDifferences(report *lock.Report, want ...string) {
+func (w *workspace) wantDifferences(report *syncer.LockReport, want ...string) {
 	w.t.Helper()
 	var got []string
 	for _, d := range report.Differences {
@@ -291,6 +304,20 @@ func (w *workspace) wantDifferences(report *lock.Report, want ...string) {
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		w.t.Errorf("differences (-want +got):\n%s%s", diff, describe(report))
+	}
+}
+
+// wantMoves compares the versions and commits that are replaced, each written "ROOT SOURCE OLD NEW".
+func (w *workspace) wantMoves(report *syncer.LockReport, want ...string) {
+	w.t.Helper()
+	var got []string
+	for _, c := range report.Diff {
+		if c.Old != "" && c.New != "" {
+			got = append(got, strings.TrimSpace(strings.Join([]string{c.Root, c.Source, c.Old, c.New}, " ")))
+		}
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		w.t.Errorf("moves (-want +got):\n%s%s", diff, describe(report))
 	}
 }
 
@@ -306,14 +333,16 @@ func (w *workspace) wantRequests(want map[string]int) {
 }
 
 // describe returns all texts of a report.
-func describe(report *lock.Report) string {
+func describe(report *syncer.LockReport) string {
 	var b strings.Builder
 	for _, row := range report.Rows {
 		if row.Error != nil {
 			b.WriteString(row.Error.Message + "\n")
 		}
 	}
-	_ = report.WriteDifferences(&b, "bazel run //:providers_lock")
+	for _, d := range report.Differences {
+		fmt.Fprintf(&b, "%s\n%s\n%s\n", d.File, d.Name, strings.Join(d.Lines, "\n"))
+	}
 	return b.String() + strings.Join(slices.Concat(report.Problems, report.Warnings), "\n")
 }
 

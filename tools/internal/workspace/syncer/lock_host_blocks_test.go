@@ -1,4 +1,4 @@
-package lock_test
+package syncer_test
 
 import (
 	"bytes"
@@ -14,8 +14,8 @@ import (
 	"rules_tf_mirror/tools/internal/format/cliconfig"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/mirror/fetch"
-	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
 
 const (
@@ -97,7 +97,7 @@ func wantNoLogin(t *testing.T, text string) {
 func (w *workspace) wantSteady() {
 	w.t.Helper()
 	before := w.read(w.lockfile())
-	for _, report := range []*lock.Report{w.run(checkAll), w.run(), w.run(upgrade)} {
+	for _, report := range []*syncer.LockReport{w.run(checkAll), w.run(), w.run(upgrade)} {
 		w.wantRows(report, "widget 1.4.0 verified", "aws 1.4.0 verified")
 		report.Warnings = slices.DeleteFunc(report.Warnings, func(text string) bool { return strings.Contains(text, "be confirmed") })
 		if text := describe(report); text != "" {
@@ -206,7 +206,7 @@ func TestEditedArchiveBehindHostBlock(t *testing.T) {
 	genuine, _, _ := w.facts().ModulePackage(netModule + "/1.4.0")
 	other := registry.Files{"main.tf": "# other"}.TarGz()
 	w.serveModule("other.tar.gz", other)
-	w.run(upgradeModule(netModule))
+	w.run(upgradeOf(netModule))
 	edited, _, _ := w.facts().ModulePackage(netModule + "/1.4.0")
 	w.serveModule("net.tar.gz", netFiles.TarGz())
 	w.useHostBlock(true)
@@ -288,7 +288,7 @@ func TestUpgradeRecordsOwnArchive(t *testing.T) {
 	w.run()
 	w.serveModule("net.zip", netFiles.Zip())
 	w.useHostBlock(true)
-	w.run(upgradeModule(netModule))
+	w.run(upgradeOf(netModule))
 	if p, _, _ := w.facts().ModulePackage(netModule + "/1.4.0"); p.SHA256 != p.PackedSHA256 || !p.LacksURL() {
 		t.Errorf("recorded %+v", p)
 	}
@@ -322,10 +322,9 @@ func TestLoginInPathOfUsersMirror(t *testing.T) {
 	w.write(emptyLock)
 	w.want(widget+":1.4.0", widget+":9.0.0", gadget+":~> 2.0")
 	report = w.run()
-	if w.facts()[linuxKey] != nil || report.Rows[len(report.Rows)-1].Error == nil {
-		t.Errorf("no failure: %s", describe(report))
-	}
-	wantNoLogin(t, describe(report))
+	w.wantRows(report, "widget 1.4.0 recorded", "widget 9.0.0 unavailable: not_found", "gadget  unavailable: not_found")
+	wantNoLogin(t, describe(report)+w.read(w.lockfile()))
+	w.write(emptyLock)
 	w.want(widget + ":1.4.0")
 	report = w.run()
 	w.wantRows(report, "widget 1.4.0 recorded")

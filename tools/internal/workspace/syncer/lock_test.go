@@ -1,4 +1,4 @@
-package lock_test
+package syncer_test
 
 import (
 	"encoding/json"
@@ -11,8 +11,7 @@ import (
 
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/mirror/lock"
+	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
 
 // The first run records, and leaves what belongs to others. The next ones find everything as recorded, also a platform
@@ -57,7 +56,7 @@ func TestLock(t *testing.T) {
 	wantText(t, text, emptyLock[:strings.Index(emptyLock, "\n  }")])
 
 	w.provider(widget).Version("1.5.0", four) // a new release alone is no difference
-	for _, o := range []option{check, func(*lock.Options) {}, checkAll} {
+	for _, o := range []option{check, func(*options) {}, checkAll} {
 		report = w.run(o)
 		w.wantRows(report, "widget 1.4.0 verified", "gadget 2.0.0 verified")
 		w.wantDifferences(report)
@@ -143,8 +142,9 @@ func TestFailures(t *testing.T) {
 			w.wantRows(report, "widget 1.5.0 "+test.want, "gadget 2.0.0 recorded")
 			after := w.facts()
 			maps.DeleteFunc(after, func(key string, _ json.RawMessage) bool { return strings.Contains(key, gadget) })
-			if !maps.EqualFunc(before, after, fact.Same) || len(report.Upgrades) > 0 {
-				t.Errorf("facts of widget: %q, upgrades %v", slices.Sorted(maps.Keys(after)), report.Upgrades)
+			w.wantMoves(report)
+			if !maps.EqualFunc(before, after, fact.Same) {
+				t.Errorf("facts of widget: %q", slices.Sorted(maps.Keys(after)))
 			}
 		})
 	}
@@ -157,14 +157,9 @@ func TestUpgrade(t *testing.T) {
 	w.run()
 	w.provider(widget).Version("1.5.0", four)
 	w.provider(gadget).Version("2.1.0", four)
-	address, err := provider.ParseAddress(widget, provider.Terraform)
-	w.must(err)
-	report := w.run(func(o *lock.Options) { o.Upgrade = []provider.Address{address} })
+	report := w.run(upgradeOf(widget))
 	w.wantRows(report, "widget 1.5.0 recorded", "gadget 2.0.0 verified")
-	want := []lock.Upgrade{{Entry: widget + ":~> 1.0", Source: widget, Old: "1.4.0", New: "1.5.0"}}
-	if !slices.Equal(report.Upgrades, want) {
-		t.Errorf("upgrades %v, want %v", report.Upgrades, want)
-	}
+	w.wantMoves(report, "MODULE.bazel "+widget+" 1.4.0 1.5.0")
 	if w.facts()["verified/"+widget+"/1.4.0"] != nil {
 		t.Error("the old version is still recorded")
 	}
@@ -194,10 +189,8 @@ func TestEphemeralAddress(t *testing.T) {
 // Runs that cannot be done as asked are errors, and ask nobody.
 func TestInputErrors(t *testing.T) {
 	t.Parallel()
-	address, _ := provider.ParseAddress(gadget, provider.Terraform)
-	elsewhere := []provider.Address{{Host: "registry.terraform.io", Namespace: "acme", Type: "widget"}}
 	dependencyLocks := func(names ...string) option {
-		return func(o *lock.Options) {
+		return func(o *options) {
 			for _, name := range names {
 				o.DependencyLocks = append(o.DependencyLocks, filepath.Dir(o.Lockfile)+"/./"+name)
 			}
@@ -213,12 +206,11 @@ func TestInputErrors(t *testing.T) {
 		"unparsable":             {"{", nil, "MODULE.bazel.lock:1"},
 		"conflict":               {"<<<<<<< HEAD\n" + emptyLock, nil, "merge conflict"},
 		"without facts":          {`{"lockFileVersion": 11}`, nil, "8.5"},
-		"check and upgrade":      {"", func(o *lock.Options) { check(o); upgrade(o) }, "--upgrade"},
-		"base without check":     {"", func(o *lock.Options) { o.Base = "HEAD" }, "--check"},
-		"unknown source":         {"", func(o *lock.Options) { o.Upgrade = []provider.Address{address} }, gadget},
-		"source without host":    {"", func(o *lock.Options) { o.Upgrade = elsewhere }, "--upgrade=" + widget},
-		"facts in the manifest":  {"", func(o *lock.Options) { o.Request.Facts = fact.Facts{"a": nil} }, `"facts"`},
-		"wrong policy":           {"", func(o *lock.Options) { o.Request.Policy.Signers = wrongSigners }, "signers"},
+		"base without check":     {"", func(o *options) { o.Base = "HEAD" }, "--check"},
+		"unknown source":         {"", upgradeOf(gadget), gadget},
+		"source without host":    {"", upgradeOf("acme/widget"), "--upgrade=" + widget},
+		"facts in the manifest":  {"", func(o *options) { o.Request.Facts = fact.Facts{"a": nil} }, `"facts"`},
+		"wrong policy":           {"", func(o *options) { o.Request.Policy.Signers = wrongSigners }, "signers"},
 		"one file for both":      {"", dependencyLocks("MODULE.bazel.lock"), "one file"},
 		"one missing file":       {"-", dependencyLocks("MODULE.bazel.lock"), "one file"},
 		"one file twice":         {"", dependencyLocks("x.hcl", "x.hcl"), "one file"},
@@ -235,7 +227,7 @@ func TestInputErrors(t *testing.T) {
 				w.write(test.lockfile)
 			}
 			if test.change == nil {
-				test.change = func(*lock.Options) {}
+				test.change = func(*options) {}
 			}
 			if _, err := w.try(test.change); err == nil || !strings.Contains(err.Error(), test.want) {
 				t.Errorf("error %v, want one with %q", err, test.want)
@@ -258,8 +250,8 @@ func TestJSON(t *testing.T) {
 		`"tier": "community"`, `"signer": "`+w.reg.DefaultKey().Fingerprint()+`"`, `"error": null`, `"wanted_by": [`,
 		`"status": "unavailable"`, `"kind": "platform"`, `"name": "signer/`+widget+`"`, `"warnings": [`)
 	text.Reset()
-	w.must((&lock.Report{}).WriteJSON(&text))
-	const want = `{"schema":1,"providers":[],"differences":[],"warnings":[]}`
+	w.must((&syncer.LockReport{}).WriteJSON(&text))
+	const want = `{"schema":1,"providers":[],"differences":[],"diff":[],"warnings":[]}`
 	if string(fact.Encode(json.RawMessage(text.String()))) != want {
 		t.Errorf("an empty report is %s, want %s", &text, want)
 	}

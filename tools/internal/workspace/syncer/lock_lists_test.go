@@ -1,4 +1,4 @@
-package lock_test
+package syncer_test
 
 import (
 	"fmt"

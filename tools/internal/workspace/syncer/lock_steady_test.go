@@ -1,4 +1,4 @@
-package lock_test
+package syncer_test
 
 import (
 	"context"
@@ -17,7 +17,6 @@ import (
 	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -26,7 +25,7 @@ func TestLockfileChangesMeanwhile(t *testing.T) {
 	t.Parallel()
 	w := newWorkspace(t, widget+":1.4.0")
 	edited := ""
-	_, err := w.try(func(o *lock.Options) {
+	_, err := w.try(func(o *options) {
 		o.Step = func(string) {
 			if edited == "" {
 				w.edit(map[string]string{signerKey: `{"fingerprints":[],"tier":"unsigned"}`})
@@ -45,7 +44,7 @@ func TestTwoRuns(t *testing.T) {
 	w := newWorkspace(t, widget+":1.4.0")
 	release, err := fsutil.Lock(t.Context(), w.lockfile(), func() {})
 	w.must(err)
-	report := w.run(func(o *lock.Options) {
+	report := w.run(func(o *options) {
 		o.Waiting = func(path string) {
 			if path != w.lockfile() {
 				t.Errorf("it waits for %s", path)

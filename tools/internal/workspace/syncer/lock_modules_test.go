@@ -1,13 +1,11 @@
-package lock_test
+package syncer_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/mirror/lock"
 )
 
 const (
@@ -33,10 +31,6 @@ func (w *workspace) publishModule(version string, files registry.Files) {
 	w.reg.Host(host).Module("acme/net/aws").Version(version, "").Archive(files.TarGz(), 0)
 }
 
-func upgradeModule(source string) option {
-	return func(o *lock.Options) { o.UpgradeModules = []string{source} }
-}
-
 // Modules are recorded, compared and upgraded as providers are.
 func TestModules(t *testing.T) {
 	w, base := withModules(t)
@@ -49,24 +43,18 @@ func TestModules(t *testing.T) {
 	w.wantDifferences(w.run(checkSince("HEAD")))
 	w.wantRequests(map[string]int{})
 
-	want := lock.Upgrade{Entry: netModule + " ~> 1.0", Source: netModule, Old: "1.4.0", New: "1.5.0"}
-	if report := w.run(upgradeModule(netModule)); !slices.Equal(report.Upgrades, []lock.Upgrade{want}) {
-		t.Errorf("upgrades %v, want %v", report.Upgrades, want)
-	}
+	w.wantMoves(w.run(upgradeOf(netModule)), "MODULE.bazel "+netModule+" 1.4.0 1.5.0")
 
 	// A tag moves. Who wants the new commit names the module.
 	old := commitOf(w, tagged)
 	now := base.Commit(registry.Files{"main.tf": "# other"})
 	base.Tag("v1", now)
-	for _, o := range []option{check, func(*lock.Options) {}} {
+	for _, o := range []option{check, func(*options) {}} {
 		report := w.run(o)
 		w.wantRows(report, "aws 1.5.0 verified", "base.git?ref=v1  refused: content_changed")
 		wantText(t, describe(report), "recorded: commit "+old, "now:      commit "+now)
 	}
-	want = lock.Upgrade{Entry: tagged, Source: tagged, Old: old, New: now}
-	if report := w.run(upgradeModule(tagged)); !slices.Equal(report.Upgrades, []lock.Upgrade{want}) {
-		t.Errorf("upgrades %v, want %v", report.Upgrades, want)
-	}
+	w.wantMoves(w.run(upgradeOf(tagged)), tagged+" "+old+" "+now)
 
 	// An archive that is only packed anew has another hash, which the lock target renews.
 	base.Compression(1)

@@ -1,4 +1,4 @@
-package lock_test
+package syncer_test
 
 import (
 	"maps"
@@ -7,7 +7,6 @@ import (
 
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/mirror/lock"
 )
 
 const (
@@ -22,7 +21,7 @@ func newToolWorkspace(t *testing.T) (*workspace, option) {
 	w.manifest.Tools = []fact.Tool{{Name: "terraform", Version: "~> 1.9"}}
 	w.reg.Tool("terraform").Version("1.9.5", four)
 	key := w.reg.DefaultKey().Armored()
-	signed := func(o *lock.Options) { o.ToolKey = key }
+	signed := func(o *options) { o.ToolKey = key }
 	w.wantRows(w.run(signed), "terraform 1.9.5 recorded")
 	w.wantRequests(map[string]int{
 		registry.EndpointIndex: 1, registry.EndpointSums: 1, registry.EndpointSignature: 1,
@@ -103,7 +102,7 @@ func TestReplacedTool(t *testing.T) {
 	w.wantRows(report, "terraform 1.9.5 verified")
 }
 
-func upgradeTool(o *lock.Options) { o.UpgradeTools = []string{"terraform"} }
+func upgradeTool(o *options) { o.upgrades = []string{"terraform"} }
 
 // An upgrade selects the newest version that the constraint allows, and removes what is recorded about the old one.
 func TestUpgradeTool(t *testing.T) {
@@ -116,23 +115,15 @@ func TestUpgradeTool(t *testing.T) {
 		w.wantRows(w.run(signed), "terraform 1.9.5 verified")
 		report := w.run(signed, how)
 		w.wantRows(report, "terraform 1.10.0 recorded")
-		upgraded := lock.Upgrade{Entry: "terraform ~> 1.9", Source: "terraform", Old: "1.9.5", New: "1.10.0"}
-		if len(report.Upgrades) != 1 || report.Upgrades[0] != upgraded {
-			t.Errorf("%s: upgrades %v", name, report.Upgrades)
-		}
+		const upgraded = "MODULE.bazel terraform 1.9.5 1.10.0"
+		w.wantMoves(report, upgraded)
 		facts := w.facts()
 		if facts[toolKey] != nil || string(facts[selectedKey]) != `{"version":"1.10.0"}` || len(facts) != 5 {
 			t.Errorf("%s: facts %s", name, fact.Encode(facts))
 		}
 		report = w.run(signed, checkSince(base))
 		w.wantDifferences(report)
-		if len(report.Upgrades) != 1 { // a reviewer sees it
-			t.Errorf("%s: upgrades since the base %v", name, report.Upgrades)
-		}
-	}
-	w, signed := newToolWorkspace(t)
-	if _, err := w.try(signed, upgradeTool, check); err == nil {
-		t.Error("a check that upgrades")
+		w.wantMoves(report, upgraded) // a reviewer sees it
 	}
 }
 

@@ -1,4 +1,4 @@
-package lock_test
+package syncer_test
 
 import (
 	"maps"
@@ -9,7 +9,7 @@ import (
 
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/mirror/lock"
+	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
 
 // edit is what somebody may do to the facts of a lockfile in which widget is signed and gadget is not.
@@ -84,7 +84,7 @@ func (w *workspace) apply(e edit) {
 }
 
 // refused names the provider that a report refuses.
-func refused(report *lock.Report) string {
+func refused(report *syncer.LockReport) string {
 	for _, row := range report.Rows {
 		if row.Error != nil {
 			return row.Source[strings.LastIndexByte(row.Source, '/')+1:]
@@ -187,10 +187,7 @@ func TestSignersOfTheBase(t *testing.T) {
 	w.manifest.Policy.Signers = map[string][]string{widget: {evil.Fingerprint()}}
 	report := w.run(checkSince(base))
 	w.wantDifferences(report)
-	want := lock.Upgrade{Entry: widget + ":~> 1.0", Source: widget, Old: "1.4.0", New: "1.5.0"}
-	if !slices.Contains(report.Upgrades, want) {
-		t.Errorf("upgrades %v, want %v", report.Upgrades, want)
-	}
+	w.wantMoves(report, "MODULE.bazel "+widget+" 1.4.0 1.5.0")
 }
 
 func TestSignerThatABuildHasRecordedIsNamed(t *testing.T) {
@@ -198,7 +195,7 @@ func TestSignerThatABuildHasRecordedIsNamed(t *testing.T) {
 	w := newWorkspace(t, widget+":~> 1.0")
 	w.commit()
 	w.build()
-	afterBuild := func(o *lock.Options) { o.IsJustRecorded = true }
+	afterBuild := func(o *options) { o.IsJustRecorded = true }
 	if warnings := w.run(afterBuild).Warnings; len(warnings) != 1 {
 		t.Errorf("before the commit: got %q, want one warning", warnings)
 	}

@@ -1,0 +1,237 @@
+package pin
+
+import (
+	"cmp"
+	"maps"
+	"path"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/wantedby"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
+)
+
+var rules = map[Origin]resolution.Rule{
+	Requested: resolution.ByUpgrade, LockFile: resolution.ByLockFile, Pinned: resolution.ByPin, Inherited: resolution.ByModule,
+	Untracked: resolution.ByLockFile, Callers: resolution.ByCallers, Entries: resolution.ByEntry, Workspace: resolution.ByWorkspace,
+	Published: resolution.ByRegistry,
+}
+
+// Resolutions returns what every directory had in a baseline, and what it gets with a mirror and the facts that were verified for it.
+//
+// No file stores a resolution, so the former one is rebuilt. The baseline is asked about each present dependency, and what only its
+// mirror_json and its facts still name is added to that.
+func (p *Plan) Resolutions(from Baseline, m Mirror, facts fact.Facts) (before, after resolution.Resolution) {
+	to := NewState(Files{Tool: p.Now.Tool, Facts: facts, MirrorJSON: m.File, MirrorDir: p.Now.MirrorDir}, nil)
+	r := resolver{plan: p, from: from, to: to, stateful: m.stateful, was: from.recordedUses(), is: to.recordedUses(), isUsed: map[place]bool{}}
+	for _, t := range filter(p.Targets, (*Target).IsValid) {
+		r.addTarget(t)
+	}
+	r.addEntries()
+	r.addKept()
+	r.addRemoved()
+	r.addUnattributed()
+	return r.before, r.after
+}
+
+// resolver builds the two resolutions side by side.
+type resolver struct {
+	plan     *Plan
+	from     Baseline
+	to       *State
+	was, is  map[place]resolution.Dependency // see recordedUses
+	stateful map[string]bool
+
+	before, after resolution.Resolution
+	isUsed        map[place]bool // by directory and source
+}
+
+// add adds a present dependency, and the versions that it had.
+func (r *resolver) add(d resolution.Dependency, old ...string) {
+	r.after = append(r.after, d)
+	for _, version := range old {
+		r.before = append(r.before, resolution.Dependency{Root: d.Root, Kind: d.Kind, Source: d.Source, Site: d.Site, Version: version})
+	}
+}
+
+func (r *resolver) addTarget(t *Target) {
+	for _, use := range slices.Concat(r.plan.Versions[t], r.unversionedCalls(t)) {
+		r.isUsed[place{holder: t.LockDir(), source: use.Source}] = true
+		if use.Version == "" || use.isOverridden || !t.IsReported() {
+			continue
+		}
+		d := resolution.Dependency{
+			Root: t.Name(), Kind: use.Kind, Source: use.Source, Site: use.Call.Site, Version: use.Version, RequiredBy: r.plan.Lines(t, use),
+		}
+		var old []string
+		var cause Cause
+		if hasVersions(use.Requirement) {
+			d.Rule = rules[use.origin]
+			old, cause = r.from.ofUse(t, use)
+		} else {
+			d.Rule = resolution.BySource
+			old = only(revisionOf(r.from.Facts, use.Source))
+		}
+		replaced := without(old, only(use.Version))
+		switch {
+		case len(replaced) > 0:
+			d.Cause = string(cause)
+			r.add(d, replaced...)
+		case r.records(r.is, t, use) && !r.records(r.was, t, use):
+			r.add(d)
+		case use.origin == LockFile:
+			r.add(d, r.beforeEditOfLockFile(t, use))
+		default:
+			r.add(d, use.Version)
+		}
+	}
+}
+
+// unversionedCalls returns a target's calls of modules outside registries, with their commits or content hashes as versions.
+func (r *resolver) unversionedCalls(t *Target) (uses Uses) {
+	for _, call := range filter(t.resolvedCalls(), func(call config.RemoteCall) bool { return call.Found.Version == "" }) {
+		source := call.Found.Package
+		uses = append(uses, Use{Requirement: Requirement{Kind: Module, Source: source}, Call: call, Version: revisionOf(r.to.Facts, source)})
+	}
+	return uses
+}
+
+// records reports whether mirror_json knows that a directory uses a source. It names a directory with a state for each provider. For
+// other uses, it may name only the local module that has the requirement.
+func (r *resolver) records(uses map[place]resolution.Dependency, t *Target, use Use) bool {
+	dirs := []string{t.LockDir()}
+	if use.Kind == Module {
+		dirs = append(dirs, r.to.directoryOf(use.Call.Caller))
+	} else if !r.stateful[t.LockDir()] {
+		for _, want := range t.wants(use, r.to.Tool) {
+			dirs = append(dirs, r.to.directoryOf(want.Reason()))
+		}
+	}
+	return slices.ContainsFunc(dirs, func(dir string) bool { return uses[place{holder: dir, source: use.Source}].Version != "" })
+}
+
+// beforeEditOfLockFile returns the version that was mirrored for a directory, whose lock file a bot may have changed since.
+func (r *resolver) beforeEditOfLockFile(t *Target, use Use) string {
+	at := place{holder: t.LockDir(), source: use.Source}
+	if r.is[at].Version != use.Version {
+		return use.Version
+	}
+	return cmp.Or(r.was[at].Version, use.Version)
+}
+
+// addEntries adds the tools and the hand-written entries.
+func (r *resolver) addEntries() {
+	entries := EntriesOf(r.plan.Manifest, r.to.Facts)
+	for _, e := range filter(r.plan.handWritten(entries), func(e Entry) bool { return e.Version != "" }) {
+		d := resolution.Dependency{
+			Root: resolution.Workspace, Kind: e.Kind, Source: e.Source, Site: e.Constraint, Version: e.Version, Rule: resolution.ByEntry,
+		}
+		switch old, cause := r.from.ofEntry(e, entries); {
+		case isChange(old, e.Version):
+			d.Cause = string(cause)
+			r.add(d, old)
+		case r.to.verified.has(e.Source, e.Version) && !r.from.verified.has(e.Source, e.Version):
+			r.add(d)
+		default:
+			r.add(d, e.Version)
+		}
+	}
+}
+
+// addKept adds the providers that only a state may need.
+func (r *resolver) addKept() {
+	for at, version := range r.to.kept {
+		r.isUsed[at] = true
+		d := resolution.Dependency{Root: at.holder, Kind: Provider, Source: at.source, Version: version, Rule: resolution.ForState}
+		r.after = append(r.after, d)
+		if r.from.kept[at] == "" {
+			d.Rule = ""
+		}
+		r.before = append(r.before, d)
+	}
+}
+
+// addRemoved adds the uses that only the former mirror_json has.
+func (r *resolver) addRemoved() {
+	for at, d := range r.was {
+		if _, remains := r.is[at]; !remains && !r.isUsed[at] && d.Version != "" {
+			r.before = append(r.before, d)
+		}
+	}
+}
+
+// addUnattributed adds the packages that enter or leave the lockfile, and that the files give to no directory.
+func (r *resolver) addUnattributed() {
+	add := func(to resolution.Resolution, own, other *State) resolution.Resolution {
+		named := versionSets{}
+		for _, d := range to {
+			named.add(d.Source, d.Version)
+		}
+		for _, key := range slices.Sorted(maps.Keys(own.Facts)) {
+			about := fact.ParseKey(key)
+			d := resolution.Dependency{Kind: about.Subject, Source: about.Source, Site: about.Version, Version: about.Version}
+			isShared := other.verified.has(d.Source, d.Version)
+			if !locksVersion(about) {
+				d.Rule = resolution.BySource
+				d.Version = revisionOf(own.Facts, d.Source)
+				isShared = d.Version == revisionOf(other.Facts, d.Source)
+			}
+			if d.Version != "" && !isShared && !named.has(d.Source, d.Version) {
+				named.add(d.Source, d.Version)
+				to = append(to, d)
+			}
+		}
+		return to
+	}
+	r.before = add(r.before, r.from.State, r.to)
+	r.after = add(r.after, r.to, r.from.State)
+}
+
+// recordedUses returns what mirror_json says that directories use, by directory and source. A pin wins over an entry.
+func (s *State) recordedUses() map[place]resolution.Dependency {
+	uses, pins := map[place]resolution.Dependency{}, map[place]resolution.Dependency{}
+	for _, item := range s.MirrorJSON.Items {
+		r := parseItem(item, s.Tool)
+		d := resolution.Dependency{Kind: r.Kind, Source: r.Source, Version: r.Selected(s.Facts)}
+		if r.Source == "" {
+			source := packageOfCall(item.Module, s.Tool)
+			d = resolution.Dependency{Kind: Module, Source: source, Version: revisionOf(s.Facts, source)}
+		}
+		for _, reason := range item.WantedBy {
+			use := d
+			switch {
+			case reason.Kind == wantedby.Required:
+				use.Root = s.Moves.Present(s.directoryOf(reason))
+				if r.Kind == Provider { // a local module is also in the entries of its callers
+					use.Version = s.versionIn(use.Root, use.Source)
+				}
+				uses[place{holder: use.Root, source: use.Source}] = use
+			case reason.Kind == wantedby.Pin, reason.IsKept():
+				use.Root = LockDirOf(DirectoryOf(s.Moves.Present(reason.Place)))
+				pins[place{holder: use.Root, source: use.Source}] = use
+			}
+		}
+	}
+	maps.Copy(uses, pins)
+	return uses
+}
+
+// Lines returns the requirements that the version of a use has to satisfy.
+func (p *Plan) Lines(t *Target, use Use) (lines []resolution.Line) {
+	if use.Kind == Module {
+		return []resolution.Line{{File: path.Join(p.Now.MirrorDir, use.Call.File), Line: use.Call.Line, Constraint: use.Constraint}}
+	}
+	for _, want := range t.JointWants(use, p.Now.Tool) {
+		lines = append(lines, resolution.Line{File: path.Join(p.Now.MirrorDir, want.File), Line: want.Line, Constraint: want.Text})
+	}
+	return lines
+}
+
+func hasVersions(r Requirement) bool { return r.Kind != Module || fact.IsRegistryModule(r.Source) }
+
+// revisionOf returns the locked commit of a module outside registries, or else its content hash. It is "" for other sources.
+func revisionOf(facts fact.Facts, source string) string {
+	p, _, _ := facts.ModulePackage(source) // locking reports a malformed fact
+	return cmp.Or(p.Commit, p.Content)
+}

@@ -1,0 +1,95 @@
+package syncer
+
+import (
+	"context"
+	"io"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/lock"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
+	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/workspace/buildtree"
+)
+
+// LockReport is the result of the lock target.
+type LockReport struct {
+	lock.Report
+	Pending []resolution.Change // what the run changes; in a check, what a lock would change
+	Diff    []resolution.Change // since the base revision, or else the same as Pending
+	Kept    []pin.Kept          // for the states of directories and units
+	Written []string            // the paths of the files that the run changes, or would change without DryRun
+
+	IsFirst     bool // nothing was locked before
+	IsForgotten bool // a check has found that the configuration has changed since the last lock
+
+	Notes      []string // for people, after the result
+	Exclusions []string // the directives that leave out the directories which cannot be locked
+}
+
+// newLockReport compares the final choice with the stored files.
+func newLockReport(ctx context.Context, g gathered, c choice, verified *lock.Report, lists []buildtree.Change) (r *LockReport, err error) {
+	r = &LockReport{Report: *verified, Kept: c.kept}
+	if r.Pending, r.Diff, err = compareForLock(ctx, g, c, r.Facts); err != nil {
+		return nil, err
+	}
+	outdated := outdatedFiles(g, c, lists)
+	if g.writes {
+		for _, edit := range r.Edits {
+			r.Written = append(r.Written, edit.Path)
+		}
+		for _, d := range outdated {
+			r.Written = append(r.Written, d.File)
+		}
+		r.IsFirst = len(r.Written) > 0 && isFirstLock(g)
+	} else {
+		r.Differences = append(outdated, r.Differences...)
+		hasRoot := func(change resolution.Change) bool { return change.Root != "" }
+		r.IsForgotten = len(outdated) > 0 || slices.ContainsFunc(r.Pending, hasRoot)
+	}
+	r.Warnings = slices.Concat(checkRequiredVersions(g, c.plan, r.Facts), unreachedUnits(g), checkToolChoices(g, r.Facts),
+		ignoredLocks(ctx, g), movedLocks(g, c.plan, r.Written), overruledLocks(c.plan), c.plan.HeldBack(), r.Warnings)
+	return r, nil
+}
+
+// isFirstLock reports whether mirror_json was empty, or without one whether the lockfile had no provider.
+func isFirstLock(g gathered) bool {
+	if g.mirror.path != "" {
+		return len(g.mirror.file.Items) == 0
+	}
+	for key := range g.facts {
+		if fact.ParseKey(key).Topic == fact.VerifiedTopic {
+			return false
+		}
+	}
+	return g.hasFacts
+}
+
+// lockJSON is the output of `lock --json`.
+type lockJSON struct {
+	Schema      int                 `json:"schema"`
+	Providers   []lock.Row          `json:"providers"`
+	Differences []lock.Difference   `json:"differences"`
+	Changes     []pin.Change        `json:"changes,omitempty"`
+	Diff        []resolution.Change `json:"diff"`
+	Kept        []pin.Kept          `json:"kept,omitempty"`
+	Warnings    []string            `json:"warnings"`
+}
+
+// WriteJSON writes the report as one JSON object.
+func (r *LockReport) WriteJSON(w io.Writer) error {
+	out := lockJSON{
+		Schema: fact.Schema, Providers: append([]lock.Row{}, r.Rows...), Differences: []lock.Difference{},
+		Changes: pin.VersionChanges(r.Diff), Diff: append([]resolution.Change{}, r.Diff...), Kept: r.Kept,
+		Warnings: fact.Warnings(slices.Concat(r.Warnings, r.Problems)),
+	}
+	for _, d := range r.Differences {
+		shown := lock.Difference{File: printable.Line(d.File), Name: printable.Line(d.Name)}
+		for _, line := range d.Lines {
+			shown.Lines = append(shown.Lines, printable.Line(line))
+		}
+		out.Differences = append(out.Differences, shown)
+	}
+	return fact.Write(w, out)
+}

@@ -1,0 +1,53 @@
+package syncer
+
+import (
+	"context"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/mirror/lock"
+	"rules_tf_mirror/tools/internal/workspace/buildtree"
+)
+
+// write changes the files, for the lock target and for sync. Each file is replaced whole, in an order that lets the next run repair
+// what a killed one has left:
+//
+//  1. mirror_json pins the versions that directories have had, if the lockfile is about to forget one (pin.Plan.Interim).
+//  2. The lockfile gets its facts, and then the .terraform.lock.hcl files their versions.
+//  3. mirror_json and the BUILD files get the new versions, which are locked by then.
+func write(ctx context.Context, g gathered, c choice, edits []lock.Edit, rules []buildtree.Change) (warnings []string, err error) {
+	editsLockfile := slices.ContainsFunc(edits, func(e lock.Edit) bool { return e.Path == g.Lock.Lockfile })
+	if server := lockfile.FindServer(g.Executable, g.Lock.Lockfile); server != nil {
+		server.ClearNotice()
+		if editsLockfile {
+			if err := server.PrepareEdit(ctx, g.Lock.Notice); err != nil {
+				warnings = append(warnings, err.Error())
+			}
+		}
+	}
+	var steps []func() error
+	if editsLockfile && c.diff != "" && !g.mirror.isConflicted { // after a conflict, Git has the versions of both sides
+		if interim, isNeeded := c.plan.Interim(c.Mirror); isNeeded {
+			steps = append(steps, func() error { return g.mirror.replace(interim) })
+		}
+	}
+	for _, edit := range edits {
+		steps = append(steps, edit.Apply)
+	}
+	steps = append(steps, func() error { return g.locks.restoreMarks(g.checkout) })
+	if g.mirror.isOutdated(c) {
+		steps = append(steps, func() error { return g.mirror.replace(c.File) })
+	}
+	if len(rules) > 0 {
+		steps = append(steps, func() error { return g.rules.workspace.Write(rules) })
+	}
+	for _, step := range steps {
+		if err := step(); err != nil {
+			return nil, err
+		}
+		if g.AfterWrite != nil {
+			g.AfterWrite()
+		}
+	}
+	return warnings, nil
+}

@@ -1,0 +1,162 @@
+package main
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
+)
+
+// withdraw has the registry deny all requests about a version.
+func (w *team) withdraw(name, version string) {
+	w.forbids = func(url string) bool {
+		return strings.Contains(url, "/"+name+"/") && strings.Contains(url, "/"+version+"/")
+	}
+}
+
+func (w *team) publishWithOtherKey(name, version string) {
+	w.reg.Host(host).Provider("acme/"+name).Version(version, platforms[:1]).Key(registry.NewKey(registry.KeyOptions{}))
+}
+
+func TestDevLeavesWithdrawnVersionFirst(t *testing.T) {
+	for _, name := range []string{"widget", "net"} {
+		t.Run(name, func(t *testing.T) {
+			w := newPatternTeam(t)
+			w.lockFiles = true
+			w.publish("net", "1.0.0")
+			w.root("dev", name, "~> 1.0")
+			w.root("prod", name, "~> 1.0")
+			w.relock()
+			w.commit()
+			w.publish(name, "1.1.0")
+			w.withdraw(name, "1.0.0")
+			w.expectChanges(w.lock(codeNetwork, "--upgrade", "--root=//dev", "--json"), "dev 1.0.0 1.1.0 upgrade")
+			w.expect("dev", name+":1.1.0")
+			w.expect("prod", name+":1.0.0")
+			w.lock(0, "--check", "--base=HEAD")
+			w.relock("--upgrade", "--root=//prod")
+		})
+	}
+}
+
+func TestBrokenCallLeavesOtherCallers(t *testing.T) {
+	w := newPatternTeam(t)
+	for version, dir := range map[string]string{"1.0.0": "old", "2.0.0": "new"} {
+		w.reg.Host(host).Module("acme/net/aws").Version(version, "").Archive(registry.Files{dir + "/main.tf": "", "main.tf": ""}.TarGz(), 0)
+	}
+	w.write("good/main.tf", moduletest.Call("net", sourceNamed("net")+"//old", "~> 1.0"))
+	w.write("broken/main.tf", moduletest.Call("net", sourceNamed("net")+"//old", ">= 2.0"))
+	w.expectSame("directives", []string{"# tf:exclude broken"}, w.follow(w.lock(codeNetwork)))
+	locked := w.stored()
+	w.lock(0, "--check")
+	w.expectSame("files after the extension has run", locked, w.stored())
+}
+
+func TestUpgradeOfModuleIsHeldBack(t *testing.T) {
+	for name, test := range map[string]struct {
+		needs string
+		code  int
+	}{
+		"refused signer":        {needs("widget", "~> 1.1"), codeRefused},
+		"no matching version":   {needs("widget", "~> 1.9"), codeNetwork},
+		"unknown provider":      {needs("absent", "~> 1.0"), codeNetwork},
+		"unknown nested module": {needs("nonet", "~> 1.0"), codeNetwork},
+		"contradiction":         {needs("widget", "~> 2.0"), codeInput},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newPatternTeam(t)
+			w.publish("net", "1.0.0", needs("widget", "~> 1.0"))
+			w.publish("subnet", "1.0.0", needs("widget", "~> 1.0"))
+			w.root("prod", "widget", "~> 1.0", "net", "~> 1.0", "subnet", "~> 1.0")
+			w.relock()
+			w.commit()
+			w.publishWithOtherKey("widget", "1.1.0")
+			w.publish("net", "1.1.0", test.needs)
+			w.publish("subnet", "1.1.0", needs("widget", "~> 1.0"))
+			out := w.lock(test.code, "--upgrade="+sourceNamed("net"), "--upgrade="+sourceNamed("subnet"))
+			w.expectMentions(out, map[string]int{"tf:exclude": 0, "held back": 1})
+			w.expect("prod", "net:1.0.0 subnet:1.1.0 widget:1.0.0")
+			w.lock(0, "--check", "--base=HEAD", "--forbid-downgrade")
+			w.lock(0, "--check")
+		})
+	}
+}
+
+func TestUpgradeOfBranchIsHeldBack(t *testing.T) {
+	w := newSerialTeam(t)
+	for _, assignment := range w.reg.Env() { // for git
+		name, value, _ := strings.Cut(assignment, "=")
+		t.Setenv(name, value)
+	}
+	w.write("BUILD.bazel", patternRule)
+	w.publish("widget", "1.0.0")
+	repository := w.reg.Host("github.com").Repository("acme/base")
+	repository.Branch("main", repository.Commit(registry.Files{"main.tf": needs("widget", "~> 1.0")}))
+	w.write("prod/main.tf", moduletest.Call("base", "git::https://github.com/acme/base.git?ref=main", ""))
+	w.relock()
+	locked := w.stored()
+	w.publishWithOtherKey("widget", "1.1.0")
+	repository.Branch("main", repository.Commit(registry.Files{"main.tf": needs("widget", "~> 1.1")}))
+	w.lock(codeRefused, "--upgrade")
+	w.expectSame("files", locked, w.stored())
+}
+
+func TestUpgradeLeavesKeptProvider(t *testing.T) {
+	w := newPatternTeam(t)
+	const call = "module \"shared\" {\n  source = \"../shared\"\n}\n"
+	w.write("shared/main.tf", needs("widget", "~> 1.0"))
+	w.root("old", "widget", "~> 1.0")
+	w.root("prod", "widget", "~> 1.0")
+	w.relock()
+	w.root("old")
+	w.publish("widget", "1.1.0")
+	w.expectKept(map[string]string{"old": "1.0.0"}, "--upgrade")
+
+	w.write("old/main.tf", call+localBackend) // which it has never used with that provider
+	w.write("shared/main.tf", needs())
+	w.expectKept(map[string]string{"old": "1.0.0"}, "--upgrade", "--root=//prod")
+}
+
+func TestMisspelledProviderIsNotWritten(t *testing.T) {
+	w := newPatternTeam(t)
+	w.root("prod", "widget", ">= 1.0, < 2.0")
+	w.root("dev", "widget", ">= 2.0")
+	w.relock()
+	locked := w.stored()
+	for _, typo := range [][]string{{"wigdet", ">= 1.0"}, {"wigdet", "1.0.0"}, {"widget", "1.0.9"}, {"widget", ">= 10"}} {
+		w.root("prod", typo...)
+		w.expectMentions(w.lock(codeNetwork), map[string]int{"wanted by prod/main.tf": 1})
+		w.expectSame("files", locked, w.stored())
+	}
+	w.root("prod", "widget", ">= 1.0")
+	w.relock()
+	w.expect("prod", "widget:1.0.0")
+}
+
+func TestReportOfChanges(t *testing.T) {
+	w := newPatternTeam(t)
+	w.publish("gadget", "1.0.0")
+	expect := func(want string, args ...string) {
+		t.Helper()
+		_, out, _ := w.tryHelper(w.evaluate(), w.lockCommand(args...)...)
+		out, _, _ = strings.Cut(strings.ReplaceAll(out, host+"/", ""), "wrote ")
+		w.expectSame("the report", want, out)
+	}
+	for _, dir := range strings.Fields("a b c d e f g") {
+		w.root(dir, "widget", "~> 1.0")
+	}
+	w.lock(0)
+	w.publish("widget", "1.1.0")
+	expect("a, b, c and 4 more: acme/widget: 1.0.0 → 1.1.0 (upgrade)\n", "--upgrade")
+	expect("MODULE.bazel.lock is up to date. Versions verified: 1.\n")
+	expect("a: acme/widget: 1.1.0 → 1.0.0 (downgrade)\n", "--upgrade="+sourceNamed("widget")+":1.0.0", "--root=//a")
+	w.must(os.RemoveAll(w.path("a")))
+	w.root("b", "gadget", "~> 1.0")
+	if _, out, _ := w.tryHelper(w.evaluate(), w.lockCommand("--check")...); strings.Count(out, "\n") > 10 || strings.Contains(out, "tamper") {
+		t.Errorf("the check of a forgotten lock prints:\n%s", out)
+	}
+	expect("b: acme/gadget: added 1.0.0 (community)\nb: acme/widget: no longer required\na: acme/widget: removed 1.0.0\n")
+	expect("b: acme/widget: removed 1.1.0\n", "--prune")
+}

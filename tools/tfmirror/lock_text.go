@@ -1,0 +1,212 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/lock"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
+	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/workspace/syncer"
+)
+
+// summarize says what a lock has changed, or what a check has verified.
+func summarize(flags lockFlags, r *syncer.LockReport, tool provider.Tool, code int) []string {
+	if r.IsForgotten && len(r.Differences) > 0 { // describeDifferences has the changes
+		return nil
+	}
+	var lines []string
+	changes := r.Diff
+	if r.IsFirst {
+		lines = tableOf(r.Rows)
+		changes = slices.DeleteFunc(slices.Clone(changes), func(c resolution.Change) bool { return c.Action == resolution.Added })
+	}
+	lines = append(lines, describeChanges(changes, r.Rows, tool)...)
+	verb := "wrote "
+	if flags.dryRun {
+		verb = "would write "
+	}
+	written, more := printable.Examples(r.Written)
+	for _, path := range written {
+		lines = append(lines, verb+path)
+	}
+	if more > 0 {
+		lines = append(lines, fmt.Sprintf("%s%d more files", verb, more))
+	}
+	switch {
+	case len(r.Written) > 0:
+		lines = append(lines, describeKept(r.Kept, tool)...)
+	case code != 0 && flags.check == "":
+		lines = append(lines, "No file changes.")
+	case code != 0:
+	case flags.deprecated.offline:
+		lines = append(lines, "The recorded provider facts are consistent. No signature was verified.")
+	case flags.base != "":
+		lines = append(lines, fmt.Sprintf("MODULE.bazel.lock is up to date. Versions verified: %d. Unchanged since %s: %d.",
+			r.Asked, flags.base, len(r.Rows)-r.Asked))
+	case flags.check == "" && len(r.Kept) > 0:
+		lines = append(lines, fmt.Sprintf("MODULE.bazel.lock is up to date. Versions verified: %d. Kept for a state until --prune: %d.",
+			r.Asked, len(r.Kept)))
+	default:
+		lines = append(lines, fmt.Sprintf("MODULE.bazel.lock is up to date. Versions verified: %d.", r.Asked))
+	}
+	return append(lines, r.Notes...)
+}
+
+func tableOf(rows []lock.Row) []string {
+	var text strings.Builder
+	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "provider\tversion\ttier\tstatus")
+	for _, row := range rows {
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", printable.Line(row.Source), shortVersion(row.Source, row.Version), cmp.Or(row.Tier, "-"), row.Status)
+	}
+	_ = table.Flush() // a Builder does not fail
+	return strings.Split(strings.TrimSuffix(text.String(), "\n"), "\n")
+}
+
+// describeChanges returns one line for all directories that change alike. The rows supply the tiers of additions.
+func describeChanges(changes []resolution.Change, rows []lock.Row, tool provider.Tool) (lines []string) {
+	roots := map[string][]string{} // by what happens to them
+	for _, c := range changes {
+		name := module.Shown(pin.Short(c.Source, tool))
+		if c.Entry != "" && c.Entry != c.New {
+			name += ":" + c.Entry
+		}
+		text := name + ": " + describeAction(c, rows)
+		roots[text] = append(roots[text], cmp.Or(pin.LockDirOf(c.Root), "the mirror"))
+	}
+	for _, text := range slices.Sorted(maps.Keys(roots)) {
+		lines = append(lines, fewOf(slices.Compact(slices.Sorted(slices.Values(roots[text]))))+": "+text)
+	}
+	return lines
+}
+
+var causeTexts = map[pin.Cause]string{
+	pin.ByConstraint: ", forced by a constraint", pin.ByMerge: ", from the merge", pin.ByLockFile: ", from its lock file",
+	pin.ByMirror: ", following the mirror",
+}
+
+func describeAction(c resolution.Change, rows []lock.Row) string {
+	old, now := shortVersion(c.Source, c.Old), shortVersion(c.Source, c.New)
+	switch c.Action {
+	case resolution.Added:
+		for _, row := range rows {
+			if row.Source == c.Source && row.Version == c.New && row.Tier != "" {
+				return fmt.Sprintf("added %s (%s)", now, row.Tier)
+			}
+		}
+		return "added " + now
+	case resolution.Removed:
+		return "removed " + old
+	case resolution.Kept:
+		return "no longer required"
+	case resolution.Upgraded:
+		return fmt.Sprintf("%s → %s (upgrade%s)", old, now, causeTexts[pin.Cause(c.Cause)])
+	case resolution.Downgraded:
+		return fmt.Sprintf("%s → %s (downgrade%s)", old, now, causeTexts[pin.Cause(c.Cause)])
+	}
+	return old + " → " + now
+}
+
+// shortVersion abbreviates the commit or content hash of a module outside registries.
+func shortVersion(source, version string) string {
+	if fact.IsRegistryModule(source) { // also true for providers and tools, which are no URLs
+		return version
+	}
+	return version[:min(12, len(version))]
+}
+
+// fewOf joins a few of some names, and counts the others.
+func fewOf(names []string) string {
+	examples, more := printable.Examples(names)
+	if more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(examples, ", "), more)
+	}
+	return strings.Join(examples, ", ")
+}
+
+// describeDifferences says what a check has found. For a forgotten lock it gives the cause, in place of each line that follows from it.
+func describeDifferences(flags lockFlags, r *syncer.LockReport, tool provider.Tool) (lines []string) {
+	if len(r.Differences) == 0 {
+		return nil
+	}
+	var explained, unexplained []lock.Difference
+	for _, d := range r.Differences {
+		if r.IsForgotten && d.IsOutdated {
+			explained = append(explained, d)
+		} else {
+			unexplained = append(unexplained, d)
+		}
+	}
+	advice := "Run"
+	if len(explained) > 0 {
+		lines = describeForgotten(describeChanges(atTheirLines(r.Pending), r.Rows, tool), explained, filepath.Dir(flags.lockfile))
+	}
+	for i, d := range unexplained {
+		if i == 0 || d.File != unexplained[i-1].File {
+			lines = append(lines, d.File+" differs:")
+		}
+		lines = append(lines, "  "+d.Name)
+		for _, line := range d.Lines {
+			lines = append(lines, "    "+line)
+		}
+	}
+	if len(unexplained) > 0 {
+		lines = append(lines, "`-` is the current content, `+` the expected one. An unexplained difference may indicate tampering.")
+		advice = "Otherwise run"
+	}
+	return append(lines, fmt.Sprintf("%s `bazel run %s`, and then sync if your BUILD files are generated. Review the changes and commit them.",
+		advice, flags.target))
+}
+
+// atTheirLines names the line that causes a change in place of its directory, if there is only one.
+func atTheirLines(changes []resolution.Change) []resolution.Change {
+	changes = slices.Clone(changes)
+	for i, c := range changes {
+		if len(c.RequiredBy) == 1 && c.Rule != resolution.ByLockFile {
+			changes[i].Root = fmt.Sprintf("%s:%d", c.RequiredBy[0].File, c.RequiredBy[0].Line)
+		}
+	}
+	return changes
+}
+
+// describeForgotten lists the changes that a lock would make. If no version changes, the edited lines of the first file tell the cause.
+func describeForgotten(changes []string, differences []lock.Difference, workspace string) []string {
+	if len(changes) == 0 {
+		for _, line := range differences[0].Lines {
+			if isEdit := strings.IndexAny(line, "+-") == 0; isEdit && strings.Contains(line, ": ") && !strings.HasSuffix(line, "[") {
+				changes = append(changes, strings.Join(strings.Fields(line), " "))
+			}
+		}
+	}
+	lines := []string{"The lock is out of date: the configuration has changed since it was locked."}
+	for _, line := range abridgeAll(changes, printable.Line) {
+		lines = append(lines, "  "+line)
+	}
+	var files []string
+	for _, d := range differences {
+		files = append(files, strings.TrimPrefix(d.File, workspace+string(filepath.Separator)))
+	}
+	return append(lines, "Files to update: "+fewOf(slices.Compact(files)))
+}
+
+// describeKept returns a line for each version that is kept for a state.
+func describeKept(kept []pin.Kept, tool provider.Tool) (lines []string) {
+	dirs := map[string][]string{}
+	for _, k := range kept {
+		dirs[k.Entry(tool)] = append(dirs[k.Entry(tool)], k.Dir)
+	}
+	for _, entry := range slices.Sorted(maps.Keys(dirs)) {
+		lines = append(lines, describeRetained(entry, dirs[entry]))
+	}
+	return lines
+}
