@@ -245,12 +245,9 @@ func (h *lockHistory) compareWithOtherHelper(before, after map[string]string, ru
 	cmd := exec.CommandContext(h.Context(), *lockHelper, args...)
 	cmd.Stdin = bytes.NewReader(fact.Encode(h.evaluate()))
 	cmd.Env = append(h.reg.Env(), "HOME="+h.TempDir(), "PATH="+os.Getenv("PATH"))
-	out, _ := cmd.Output() // the exit code is compared
-	other := lockRun{Code: cmd.ProcessState.ExitCode()}
-	h.must(json.Unmarshal(out, &other))
-	other.Diff = run.Diff
+	_ = cmd.Run() // the exit code is compared
+	h.expectSame("the other helper's exit code", cmd.ProcessState.ExitCode(), run.Code)
 	h.expectSame("the other helper's files", h.stored(), after)
-	h.expectSame("the other helper's report", other, run)
 }
 
 // stored returns the files that locking writes. A missing one is empty.

@@ -140,7 +140,7 @@ func (found answers) failedCallers(known memory, tool provider.Tool) (failures [
 			continue
 		}
 		for queue := slices.Clone(a.Callers); len(queue) > 0; queue = queue[1:] {
-			if caller := queue[0]; !seen[caller] {
+			if caller := queue[0]; !seen[caller] && !caller.Gathered {
 				seen[caller] = true
 				failures = append(failures, pin.FailureOf(caller, a.Err))
 				queue = append(queue, caller.Callers...)

@@ -43,11 +43,16 @@ func (s *State) isNewCall(t *Target, use Use) bool {
 }
 
 // ofRenamedCall returns the pins of the target's calls that are gone, if a use may be one of them.
-func (s *State) ofRenamedCall(t *Target, use Use) (versions []string) {
+func (s *State) ofRenamedCall(t *Target, use Use) []string {
 	isMoved := s.Moves.Former(t.Dir) != t.Dir // a site has the path of its local module
 	if !isMoved && !s.isNewCall(t, use) {
 		return nil
 	}
+	return s.ofGoneCalls(t, use)
+}
+
+// ofGoneCalls returns a target's pins of a module for the calls that it no longer has.
+func (s *State) ofGoneCalls(t *Target, use Use) (versions []string) {
 	for _, site := range s.sites[place{holder: t.holder(), source: use.Source}] {
 		if !slices.ContainsFunc(t.Config.Calls, func(call config.RemoteCall) bool { return call.Site == site }) {
 			versions = append(versions, s.records[place{t.holder(), use.Source, site}])

@@ -69,6 +69,11 @@ func (r *resolver) addTarget(t *Target) {
 		if hasVersions(use.Requirement) {
 			d.Rule = rules[use.origin]
 			old, cause = r.from.ofUse(t, use)
+			// A nested call goes by its constraint, which an upgrade of its caller may have changed.
+			gone := r.from.ofGoneCalls(t, use)
+			if use.Call.IsNested && len(gone) > 0 && len(r.from.recorded(t, use)) == 0 {
+				old = only(highest(gone))
+			}
 		} else {
 			d.Rule = resolution.BySource
 			old = only(revisionOf(r.from.Facts, use.Source))

@@ -322,7 +322,7 @@ func TestLoginInPathOfUsersMirror(t *testing.T) {
 	w.write(emptyLock)
 	w.want(widget+":1.4.0", widget+":9.0.0", gadget+":~> 2.0")
 	report = w.run()
-	w.wantRows(report, "widget 1.4.0 recorded", "widget 9.0.0 unavailable: not_found", "gadget  unavailable: not_found")
+	w.wantRows(report, "widget 1.4.0 recorded", "widget 9.0.0 unavailable: no_matching_version", "gadget  unavailable: not_found")
 	wantNoLogin(t, describe(report)+w.read(w.lockfile()))
 	w.write(emptyLock)
 	w.want(widget + ":1.4.0")
