@@ -242,8 +242,8 @@ func newGate(t *testing.T) *gate {
 		SumsLine(strings.Repeat("f", 64) + "  terraform-provider-widget_1.5.0_windows_amd64.zip")
 	g.start(g.ws.Dir, 0, []string{
 		widget + ":~> 1.0: 1.4.0 → 1.5.0", "wrote " + g.ws.Path("MODULE.bazel.lock"),
-		"community  recorded", "unsigned   verified",
 	}, "--upgrade")
+	g.start(g.ws.Dir, 0, []string{`"tier": "community"`, `"tier": "unsigned"`}, "--json")
 	g.reg.Reset()
 	g.start(g.ws.Dir, 0, []string{"MODULE.bazel.lock is up to date"}, "--check")
 	if n := g.reg.Count(registry.Filter{Endpoint: registry.EndpointDownload, Platform: "windows_amd64"}); n != 2 {

@@ -32,7 +32,7 @@ func TestLock(t *testing.T) {
 	p.pass("mod", "deps")
 	lock, output := p.lockfile(), p.read("bazel-bin/use/use.txt")
 	p.reg.Reset()
-	p.lock(0, []string{"registry.acme.dev/acme/widget", "1.4.0", "community", "verified"})
+	p.lock(0, []string{"registry.acme.dev/acme/widget", "1.4.0", "community", "verified"}, "--json")
 	p.wantRequests(map[string]int{
 		registry.EndpointDiscovery: 1, registry.EndpointDownload: 5,
 		registry.EndpointSums: 1, registry.EndpointSignature: 1,
@@ -233,12 +233,13 @@ tf_requirements_test(
 	p.lock(0, nil, "--check")
 	p.pass("test", "//:requirements_test")
 
-	// A configuration changes. The check and the test say so, and the build names who wants what there is not.
+	// A configuration asks for a version that does not exist. The check, the test and the lock name it, and the mirror stays usable.
 	p.replace("modules/widget/main.tf", "~> 1.4", "~> 2.0")
-	p.lock(3, []string{"+    \"entry\": \"registry.acme.dev/acme/widget:~> 2.0\""}, "--check")
+	unmet := []string{"registry.acme.dev/acme/widget:~> 2.0", "modules/widget/main.tf"}
+	p.lock(3, unmet, "--check")
 	p.fail(nil, "test", "//:requirements_test")
-	p.lock(3, []string{"~> 2.0", "wrote"})
-	p.fail([]string{"registry.acme.dev/acme/widget:~> 2.0", "modules/widget/main.tf"}, "build", mirror)
+	p.lock(3, unmet)
+	p.pass("build", "--lockfile_mode=error", mirror)
 }
 
 // Root modules keep the versions that they have locked, whatever is edited for others. One run is enough each time.

@@ -84,6 +84,19 @@ func TestUpgradeOfModuleIsHeldBack(t *testing.T) {
 	}
 }
 
+func TestUpgradeNeedsWhatAnotherDirectoryHasLocked(t *testing.T) {
+	w := newPatternTeam(t)
+	w.publish("net", "1.0.0")
+	w.publish("subnet", "2.0.0")
+	w.root("dev", "subnet", "~> 2.0")
+	w.root("prod", "net", "~> 1.0")
+	w.relock()
+	w.publish("net", "1.1.0", needs("subnet", "~> 2.0"))
+	w.withdraw("subnet", "2.0.0")
+	w.lock(codeNetwork, "--upgrade", "--root=//prod")
+	w.expect("prod", "net:1.0.0")
+}
+
 func TestUpgradeOfBranchIsHeldBack(t *testing.T) {
 	w := newSerialTeam(t)
 	for _, assignment := range w.reg.Env() { // for git
@@ -101,6 +114,12 @@ func TestUpgradeOfBranchIsHeldBack(t *testing.T) {
 	repository.Branch("main", repository.Commit(registry.Files{"main.tf": needs("widget", "~> 1.1")}))
 	w.lock(codeRefused, "--upgrade")
 	w.expectSame("files", locked, w.stored())
+
+	// A directory's own mistake holds nothing back.
+	harmless := repository.Commit(registry.Files{"main.tf": "# a comment\n" + needs("widget", "~> 1.0")})
+	repository.Branch("main", harmless)
+	w.write("typo/main.tf", w.read("prod/main.tf")+needs("widget", "1.0.9"))
+	w.expectMentions(w.lock(codeRefused, "--upgrade"), map[string]int{"→ " + harmless[:12]: 1})
 }
 
 func TestUpgradeLeavesKeptProvider(t *testing.T) {
@@ -159,4 +178,16 @@ func TestReportOfChanges(t *testing.T) {
 	}
 	expect("b: acme/gadget: added 1.0.0 (community)\nb: acme/widget: no longer required\na: acme/widget: removed 1.0.0\n")
 	expect("b: acme/widget: removed 1.1.0\n", "--prune")
+
+	w.publish("net", "1.0.0")
+	w.publish("net", "2.0.0")
+	w.write("b/one.tf", moduletest.Call("one", sourceNamed("net"), "~> 1.0"))
+	w.write("c/two.tf", moduletest.Call("two", sourceNamed("net"), "~> 2.0"))
+	expect("b: acme/net/aws: added 1.0.0\nc: acme/net/aws: added 2.0.0\n")
+	w.write("b/two.tf", w.read("c/two.tf"))
+	expect("b: acme/net/aws: added 2.0.0\n")
+	w.replace("b/two.tf", "two", "renamed")
+	expect("")
+	w.write("b/two.tf", "")
+	expect("b: acme/net/aws: removed 2.0.0\n")
 }

@@ -31,6 +31,9 @@ func summarize(flags lockFlags, r *syncer.LockReport, tool provider.Tool, code i
 		changes = slices.DeleteFunc(slices.Clone(changes), func(c resolution.Change) bool { return c.Action == resolution.Added })
 	}
 	lines = append(lines, describeChanges(changes, r.Rows, tool)...)
+	if !r.IsFirst && len(r.Written) > 0 {
+		lines = append(lines, describeRenewed(r, tool)...)
+	}
 	verb := "wrote "
 	if flags.dryRun {
 		verb = "would write "
@@ -60,6 +63,19 @@ func summarize(flags lockFlags, r *syncer.LockReport, tool provider.Tool, code i
 		lines = append(lines, fmt.Sprintf("MODULE.bazel.lock is up to date. Versions verified: %d.", r.Asked))
 	}
 	return append(lines, r.Notes...)
+}
+
+// describeRenewed names the versions that stay, but get other checksums or another signer.
+func describeRenewed(r *syncer.LockReport, tool provider.Tool) (lines []string) {
+	for _, row := range r.Rows {
+		isNew := func(c resolution.Change) bool {
+			return module.Shown(c.Source) == row.Source && (c.New == row.Version || row.Version == "")
+		}
+		if row.Status == lock.Recorded && !slices.ContainsFunc(r.Diff, isNew) {
+			lines = append(lines, strings.TrimSpace(pin.Short(row.Source, tool)+" "+shortVersion(row.Source, row.Version))+": recorded anew")
+		}
+	}
+	return lines
 }
 
 func tableOf(rows []lock.Row) []string {

@@ -69,7 +69,7 @@ func (v *Verifier) Verify(ctx context.Context, o Options) (*Report, error) {
 		return nil, err
 	}
 	report.Facts = wantedFacts(o, known, found)
-	report.Failures = append(found.failures(), found.failedCallers(known, o.Request.Tool)...)
+	report.Failures = append(found.failures(), found.failedCallers()...)
 	report.describe(known, found, o.FetchedModules)
 	warnOfPrivateURLs(o, known.recorded, report)
 	if o.Check == Write {

@@ -131,12 +131,12 @@ func (found answers) failedSources() map[string]bool {
 	return failed
 }
 
-// failedCallers returns a failure for each module that needs one which has failed and is not locked. Package pin does not read the
+// failedCallers returns a failure for each module that needs one which has failed. Package pin does not read the
 // modules of hand-written entries, and would upgrade them without their nested calls.
-func (found answers) failedCallers(known memory, tool provider.Tool) (failures []pin.Failure) {
+func (found answers) failedCallers() (failures []pin.Failure) {
 	seen := map[*module.Answer]bool{}
 	for _, a := range found.modules {
-		if a.Err == nil || len(module.RecordedKeys(known.own, tool, a.Module)) > 0 {
+		if a.Err == nil {
 			continue
 		}
 		for queue := slices.Clone(a.Callers); len(queue) > 0; queue = queue[1:] {

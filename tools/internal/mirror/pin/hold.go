@@ -18,6 +18,9 @@ import (
 func (c *Catalog) HoldBack(p *Plan) bool {
 	before := len(c.held)
 	for _, t := range filter(p.Targets, (*Target).hasConfig) {
+		if t.isContradicted() && p.Upgrade.IsRequested() {
+			c.Contradictions = append(c.Contradictions, t.Config.Errors...)
+		}
 		for _, call := range p.callsLeadingToFailure(t) {
 			source := packageOfCall(call.Source, c.tool)
 			if use := p.chooseCall(t, call); use.Cause == ByUpgrade && use.Version != use.Old {
@@ -64,7 +67,7 @@ func (in Input) isHeldEntry(e Entry, a Answers) bool {
 // callsLeadingToFailure returns the calls that come from the same module block as a failed requirement.
 func (p *Plan) callsLeadingToFailure(t *Target) []config.RemoteCall {
 	failed := filter(t.Config.Calls, func(call config.RemoteCall) bool { return p.needsFailure(t, call) })
-	if t.wasValid && !t.IsValid() {
+	if t.isContradicted() {
 		failed = p.contradictingCalls(t)
 	}
 	return filter(t.Config.Calls, func(call config.RemoteCall) bool {
@@ -72,12 +75,25 @@ func (p *Plan) callsLeadingToFailure(t *Target) []config.RemoteCall {
 	})
 }
 
-// needsFailure reports whether a call has failed, or forces its target to take a provider version that has.
+// needsFailure reports whether a call brings its target something that has failed: the module itself, or a provider version. What the
+// target needed before the run is no reason to hold an upgrade back.
 func (p *Plan) needsFailure(t *Target, call config.RemoteCall) bool {
 	if call.Found == nil {
 		return p.failureOfCall(t, call) != nil
 	}
+	var former config.Remote
+	for _, old := range t.beforeRun().resolvedCalls() {
+		if old.Source == call.Source && old.File == call.File && old.Line == call.Line {
+			former = *old.Found
+		}
+	}
+	if former.Package != call.Found.Package && p.failureOfCall(t, call) != nil {
+		return true
+	}
 	for source, constraint := range call.Found.Providers {
+		if old, wasRequired := former.Providers[source]; wasRequired && old == constraint {
+			continue
+		}
 		use := p.Versions[t].Find(source, "")
 		isForced := !Requirement{Provider, source, constraint}.Allows(use.Old)
 		if isForced && (use.hasFailed || p.answers.failure(use, use.Version) != nil) {
@@ -87,8 +103,10 @@ func (p *Plan) needsFailure(t *Target, call config.RemoteCall) bool {
 	return false
 }
 
-// contradictingCalls returns the suspects if the chosen modules make a target invalid: those that exclude a provider version which it
-// has had, or else all.
+// isContradicted reports whether the chosen modules have made a target invalid, as by constraints that exclude each other.
+func (t *Target) isContradicted() bool { return t.beforeRun().IsValid() && !t.IsValid() }
+
+// contradictingCalls returns the calls that exclude a provider version which the target has had, or else all its calls.
 func (p *Plan) contradictingCalls(t *Target) []config.RemoteCall {
 	excluding := filter(t.resolvedCalls(), func(call config.RemoteCall) bool {
 		for source, constraint := range call.Found.Providers {

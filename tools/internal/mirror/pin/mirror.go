@@ -56,7 +56,12 @@ func (p *Plan) Interim(m Mirror) (_ mirrorjson.File, isNeeded bool) {
 	}
 	pins := file.Select(mirrorjson.Item.IsPin)
 	for _, t := range except(p.Targets, (*Target).follows) {
-		for _, use := range p.Versions[t] {
+		uses, before := slices.Clone(p.Versions[t]), t.beforeRun()
+		for _, use := range before.required(p.Now.Tool) { // also what only the former version of a module requires
+			use.Old = p.past(before, use).old
+			uses = append(slices.DeleteFunc(uses, func(u Use) bool { return u.Source == use.Source && u.Call.Site == use.Call.Site }), use)
+		}
+		for _, use := range uses {
 			if use.Version = use.Old; use.Old != "" && isReselected[use.Source] {
 				pins = append(pins, pinItem(t, use, p.Now.Tool))
 			}

@@ -1,6 +1,7 @@
 package pin
 
 import (
+	"cmp"
 	"context"
 
 	"rules_tf_mirror/tools/internal/format/fact"
@@ -49,7 +50,7 @@ func NewPlan(ctx context.Context, in Input, catalog *Catalog) (*Plan, error) {
 func ownTargets(in Input) []*Target {
 	targets := cloneTargets(in.Targets)
 	for _, t := range targets {
-		t.wasValid = t.wasValid || t.IsValid()
+		t.former = cmp.Or(t.former, t.Config)
 		t.Lock.yields = t.Lock.IsUntracked && in.Now.hasPins(t)
 		if t.IsMatched && !t.Listed {
 			t.Lock.isCache = t.Lock.yields && in.Manifest.ServeModules

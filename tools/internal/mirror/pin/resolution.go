@@ -8,7 +8,6 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/format/wantedby"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 )
 
@@ -44,7 +43,7 @@ type resolver struct {
 	stateful map[string]bool
 
 	before, after resolution.Resolution
-	isUsed        map[place]bool // by directory and source
+	isUsed        map[place]bool // by directory and source, and also by each version that the directory has or had
 }
 
 // add adds a present dependency, and the versions that it had.
@@ -57,10 +56,6 @@ func (r *resolver) add(d resolution.Dependency, old ...string) {
 
 func (r *resolver) addTarget(t *Target) {
 	for _, use := range slices.Concat(r.plan.Versions[t], r.unversionedCalls(t)) {
-		r.isUsed[place{holder: t.LockDir(), source: use.Source}] = true
-		if use.Version == "" || use.isOverridden || !t.IsReported() {
-			continue
-		}
 		d := resolution.Dependency{
 			Root: t.Name(), Kind: use.Kind, Source: use.Source, Site: use.Call.Site, Version: use.Version, RequiredBy: r.plan.Lines(t, use),
 		}
@@ -78,12 +73,16 @@ func (r *resolver) addTarget(t *Target) {
 			d.Rule = resolution.BySource
 			old = only(revisionOf(r.from.Facts, use.Source))
 		}
+		for _, version := range append(old, "", use.Version) {
+			r.isUsed[place{t.LockDir(), use.Source, version}] = true
+		}
 		replaced := without(old, only(use.Version))
 		switch {
+		case use.Version == "", use.isOverridden, !t.IsReported():
 		case len(replaced) > 0:
 			d.Cause = string(cause)
 			r.add(d, replaced...)
-		case r.records(r.is, t, use) && !r.records(r.was, t, use):
+		case r.isAdded(t, use):
 			r.add(d)
 		case use.origin == LockFile:
 			r.add(d, r.beforeEditOfLockFile(t, use))
@@ -102,6 +101,14 @@ func (r *resolver) unversionedCalls(t *Target) (uses Uses) {
 	return uses
 }
 
+// isAdded reports whether the run gives a directory a source, or a further version of a module through a new call.
+func (r *resolver) isAdded(t *Target, use Use) bool {
+	if use.Kind == Module && hasVersions(use.Requirement) && !r.from.isNewCall(t, use) {
+		return false
+	}
+	return r.records(r.is, t, use) && !r.records(r.was, t, use)
+}
+
 // records reports whether mirror_json knows that a directory uses a source. It names a directory with a state for each provider. For
 // other uses, it may name only the local module that has the requirement.
 func (r *resolver) records(uses map[place]resolution.Dependency, t *Target, use Use) bool {
@@ -113,7 +120,7 @@ func (r *resolver) records(uses map[place]resolution.Dependency, t *Target, use 
 			dirs = append(dirs, r.to.directoryOf(want.Reason()))
 		}
 	}
-	return slices.ContainsFunc(dirs, func(dir string) bool { return uses[place{holder: dir, source: use.Source}].Version != "" })
+	return slices.ContainsFunc(dirs, func(dir string) bool { return uses[placeOfUse(dir, use.Requirement, use.Version)].Version != "" })
 }
 
 // beforeEditOfLockFile returns the version that was mirrored for a directory, whose lock file a bot may have changed since.
@@ -160,7 +167,10 @@ func (r *resolver) addKept() {
 // addRemoved adds the uses that only the former mirror_json has.
 func (r *resolver) addRemoved() {
 	for at, d := range r.was {
-		if _, remains := r.is[at]; !remains && !r.isUsed[at] && d.Version != "" {
+		_, remains := r.is[at]
+		isStillCalled := len(r.to.mentions[place{at.holder, at.source, d.Site}]) > 0
+		isSparedPin := d.Site == "" && r.isUsed[place{holder: at.holder, source: at.source}]
+		if isGone := !remains && !r.isUsed[at] && d.Version != ""; isGone && !isStillCalled && !isSparedPin {
 			r.before = append(r.before, d)
 		}
 	}
@@ -193,35 +203,6 @@ func (r *resolver) addUnattributed() {
 	r.after = add(r.after, r.to, r.from.State)
 }
 
-// recordedUses returns what mirror_json says that directories use, by directory and source. A pin wins over an entry.
-func (s *State) recordedUses() map[place]resolution.Dependency {
-	uses, pins := map[place]resolution.Dependency{}, map[place]resolution.Dependency{}
-	for _, item := range s.MirrorJSON.Items {
-		r := parseItem(item, s.Tool)
-		d := resolution.Dependency{Kind: r.Kind, Source: r.Source, Version: r.Selected(s.Facts)}
-		if r.Source == "" {
-			source := packageOfCall(item.Module, s.Tool)
-			d = resolution.Dependency{Kind: Module, Source: source, Version: revisionOf(s.Facts, source)}
-		}
-		for _, reason := range item.WantedBy {
-			use := d
-			switch {
-			case reason.Kind == wantedby.Required:
-				use.Root = s.Moves.Present(s.directoryOf(reason))
-				if r.Kind == Provider { // a local module is also in the entries of its callers
-					use.Version = s.versionIn(use.Root, use.Source)
-				}
-				uses[place{holder: use.Root, source: use.Source}] = use
-			case reason.Kind == wantedby.Pin, reason.IsKept():
-				use.Root = LockDirOf(DirectoryOf(s.Moves.Present(reason.Place)))
-				pins[place{holder: use.Root, source: use.Source}] = use
-			}
-		}
-	}
-	maps.Copy(uses, pins)
-	return uses
-}
-
 // Lines returns the requirements that the version of a use has to satisfy.
 func (p *Plan) Lines(t *Target, use Use) (lines []resolution.Line) {
 	if use.Kind == Module {
@@ -231,12 +212,4 @@ func (p *Plan) Lines(t *Target, use Use) (lines []resolution.Line) {
 		lines = append(lines, resolution.Line{File: path.Join(p.Now.MirrorDir, want.File), Line: want.Line, Constraint: want.Text})
 	}
 	return lines
-}
-
-func hasVersions(r Requirement) bool { return r.Kind != Module || fact.IsRegistryModule(r.Source) }
-
-// revisionOf returns the locked commit of a module outside registries, or else its content hash. It is "" for other sources.
-func revisionOf(facts fact.Facts, source string) string {
-	p, _, _ := facts.ModulePackage(source) // locking reports a malformed fact
-	return cmp.Or(p.Commit, p.Content)
 }

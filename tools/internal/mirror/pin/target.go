@@ -19,8 +19,8 @@ type Target struct {
 	Roots  []*Target // of a directory
 
 	// Config is what it requires with its own remote modules. It is nil if there is no configuration.
-	Config   *config.Directory
-	wasValid bool // with the modules that it had before the run; set in the targets of a Plan
+	Config *config.Directory
+	former *config.Directory // read with the modules that were locked before the run; set in the targets of a Plan
 
 	IsGenerated bool  // sync maintains its rule
 	Listed      bool  // its rule lists its versions, or is going to
@@ -84,6 +84,13 @@ func (t *Target) hasConfig() bool { return t.Config != nil }
 
 // IsValid reports whether the configuration was read without errors.
 func (t *Target) IsValid() bool { return t.hasConfig() && len(t.Config.Errors) == 0 }
+
+// beforeRun returns the target with the remote modules that it had.
+func (t *Target) beforeRun() *Target {
+	before := *t
+	before.Config = t.former
+	return &before
+}
 
 func (t *Target) isGathered() bool { return t.Gathered && t.IsValid() }
 

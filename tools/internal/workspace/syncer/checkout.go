@@ -58,6 +58,9 @@ func reserve(ctx context.Context, o Options, mirrorJSON string, writes bool) (re
 func open(ctx context.Context, o Options, mirrorJSON string, writes bool) (checkout, error) {
 	co := checkout{Options: o, dir: realPath(filepath.Dir(o.Lock.Lockfile)), writes: writes}
 	co.facts, co.hasFacts = recordedFacts(o.Lock)
+	if server := lockfile.FindServer(o.Executable, o.Lock.Lockfile); server != nil && writes {
+		co.Lock.IsJustRecorded = server.MayHaveWritten()
+	}
 	if mirrorJSON == "" {
 		return co, nil
 	}

@@ -2,6 +2,8 @@ package syncer
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -27,6 +29,8 @@ type rules struct {
 	unmanaged map[string]pin.Unmanaged // by directory; only for the lock target
 }
 
+var errUnpredictable = errors.New("--dry-run cannot read a BUILD file with a merge conflict. Take either side, or lock without --dry-run")
+
 // loadRules reads the BUILD files. A run that writes first resolves the conflicts in their generated lists.
 // o has the options of the command.
 func loadRules(ctx context.Context, co checkout, o buildgen.Options) (rules, error) {
@@ -42,10 +46,13 @@ func loadRules(ctx context.Context, co checkout, o buildgen.Options) (rules, err
 		if err != nil {
 			return r, err
 		}
-		if o.IsCheck || co.DryRun || len(w.Resolved) == 0 {
+		if o.IsCheck || len(w.Resolved) == 0 {
 			r.workspace = w
 			r.tree = w.Tree
 			return r, nil
+		}
+		if co.DryRun {
+			return r, fmt.Errorf("%s: %w", w.Resolved[0].Path, errUnpredictable)
 		}
 		if err := w.Write(w.Resolved); err != nil {
 			return r, err

@@ -72,7 +72,7 @@ func Lock(ctx context.Context, o LockOptions) (*LockReport, error) {
 	if err != nil {
 		return nil, err
 	}
-	report.Problems = slices.Concat(report.Problems, o.unknownModules(report.Rows), matchedErrors(asked.plan, c.plan))
+	report.Problems = slices.Concat(report.Problems, o.unknownModules(report.Rows), distinct(matchedErrors(c.plan), catalog.Contradictions))
 	report.Exclusions = exclusions(g, asked, c, report.Rows, buildtree.Exclude)
 	report.Warnings = slices.Concat(g.warnings, warnings, report.Warnings, o.Lock.Source.Warnings())
 	report.Notes = notes(g, c, report)
@@ -105,12 +105,10 @@ func (o LockOptions) withoutIdlePatterns() (LockOptions, error) {
 }
 
 // matchedErrors returns why directories under a pattern cannot be read. The others are locked all the same.
-func matchedErrors(plans ...*pin.Plan) (messages []string) {
-	for _, plan := range plans {
-		for _, t := range plan.Targets {
-			if t.Directory().IsMatched {
-				messages = append(messages, t.Config.Errors...)
-			}
+func matchedErrors(plan *pin.Plan) (messages []string) {
+	for _, t := range plan.Targets {
+		if t.Directory().IsMatched {
+			messages = append(messages, t.Config.Errors...)
 		}
 	}
 	return distinct(messages)
@@ -182,7 +180,7 @@ func rulesForLock(ctx context.Context, co checkout, required requirements) (r ru
 	}
 	r, err = loadRules(ctx, co, buildgen.Options{IsCheck: !co.writes, OnlyPins: true})
 	switch {
-	case err != nil && hasPatterns:
+	case err != nil && hasPatterns, errors.Is(err, errUnpredictable):
 		return r, err
 	case err != nil:
 		return r.withProblems(co, []string{err.Error()}), nil

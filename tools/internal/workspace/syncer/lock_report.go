@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
@@ -42,7 +43,7 @@ func newLockReport(ctx context.Context, g gathered, c choice, verified *lock.Rep
 		for _, d := range outdated {
 			r.Written = append(r.Written, d.File)
 		}
-		r.IsFirst = len(r.Written) > 0 && isFirstLock(g)
+		r.IsFirst = (len(r.Written) > 0 || g.Lock.IsJustRecorded) && isFirstLock(ctx, g)
 	} else {
 		r.Differences = append(outdated, r.Differences...)
 		hasRoot := func(change resolution.Change) bool { return change.Root != "" }
@@ -53,12 +54,17 @@ func newLockReport(ctx context.Context, g gathered, c choice, verified *lock.Rep
 	return r, nil
 }
 
-// isFirstLock reports whether mirror_json was empty, or without one whether the lockfile had no provider.
-func isFirstLock(g gathered) bool {
+// isFirstLock reports whether mirror_json was empty, or without that file whether no provider was locked. If the extension has just
+// recorded the hand-written entries, only the last commit tells.
+func isFirstLock(ctx context.Context, g gathered) bool {
 	if g.mirror.path != "" {
 		return len(g.mirror.file.Items) == 0
 	}
-	for key := range g.facts {
+	before := g.facts
+	if g.Lock.IsJustRecorded {
+		before, _ = lockfile.FactsAt(ctx, g.Lock.Lockfile, "HEAD", g.Lock.Extension) // there may be no commit
+	}
+	for key := range before {
 		if fact.ParseKey(key).Topic == fact.VerifiedTopic {
 			return false
 		}

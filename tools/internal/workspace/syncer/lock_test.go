@@ -139,7 +139,11 @@ func TestFailures(t *testing.T) {
 			test.spoil(w, w.provider(widget).Version("1.5.0", four))
 			w.want(widget+":~> 1.0", gadget+":2.0.0")
 			report := w.run(upgrade)
-			w.wantRows(report, "widget 1.5.0 "+test.want, "gadget 2.0.0 recorded")
+			rows := []string{"widget 1.5.0 " + test.want, "gadget 2.0.0 recorded"}
+			if name == "no list" { // the version that stays has none either
+				rows = append(rows, "widget 1.4.0 "+test.want)
+			}
+			w.wantRows(report, rows...)
 			after := w.facts()
 			maps.DeleteFunc(after, func(key string, _ json.RawMessage) bool { return strings.Contains(key, gadget) })
 			w.wantMoves(report)

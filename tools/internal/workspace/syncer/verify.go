@@ -8,7 +8,6 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
-	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/module"
@@ -19,9 +18,6 @@ import (
 // settle verifies a choice, and returns the choice to write with its report. That is another one if anything fails, because no target
 // may move to a version that is not locked. The report has the failures of all choices.
 func settle(ctx context.Context, g gathered, v *lock.Verifier, catalog *pin.Catalog, c choice) (*lock.Report, choice, error) {
-	if server := lockfile.FindServer(g.Executable, g.Lock.Lockfile); server != nil && g.writes {
-		g.Lock.IsJustRecorded = server.MayHaveWritten()
-	}
 	var rows []lock.Row
 	for {
 		if err := g.locks.checkLinks(g.checkout, c.staleLocks); err != nil {
@@ -45,7 +41,7 @@ func settle(ctx context.Context, g gathered, v *lock.Verifier, catalog *pin.Cata
 }
 
 // mergeRows returns the rows of an earlier choice that have failed or still hold, and then those that a later choice adds. The row of a
-// failed upgrade stands for the version that the directory falls back to, unless that version fails for another reason.
+// failed upgrade stands for the version that the directory falls back to, unless that version fails too.
 func mergeRows(earlier, later []lock.Row) []lock.Row {
 	has := func(rows []lock.Row, row lock.Row) bool {
 		return slices.ContainsFunc(rows, func(r lock.Row) bool {
@@ -55,7 +51,7 @@ func mergeRows(earlier, later []lock.Row) []lock.Row {
 	rows := slices.DeleteFunc(slices.Clone(earlier), func(row lock.Row) bool { return row.Error == nil && !has(later, row) })
 	for _, row := range later {
 		isFallback := slices.ContainsFunc(earlier, func(r lock.Row) bool {
-			return r.Source == row.Source && r.Error != nil && (row.Status == lock.Verified || row.Error != nil && row.Error.Kind == r.Error.Kind)
+			return r.Source == row.Source && r.Error != nil && row.Status == lock.Verified
 		})
 		if !isFallback && !has(earlier, row) {
 			rows = append(rows, row)
