@@ -2,6 +2,7 @@
 
     tf = use_extension("@rules_tf_mirror//tf:extensions.bzl", "tf_repositories")
     tf.download(
+        incremental_lock = True,
         mirror_json = "//:providers.json",
         serve_modules = True,
         serve_units = True,

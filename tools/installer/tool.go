@@ -54,14 +54,14 @@ func (m module) mirrorJSON() string {
 
 // addTool writes the first tf.download.
 func (m module) addTool(c choice, s survey) {
-	settings := ""
+	settings := "    mirror_json = \"//:providers.json\",\n"
 	if s.isNew { // in an existing workspace, ref=main would fall back to an older, locked commit
-		settings += "    serve_modules = True,\n    serve_units = True,\n"
+		settings = "    incremental_lock = True,\n" + settings + "    serve_modules = True,\n    serve_units = True,\n"
 	}
 	if c.tool == tofu {
 		settings += "    use_tofu = True,\n"
 	}
-	tag := fmt.Sprintf("download(\n    mirror_json = \"//:providers.json\",\n%s    version = %q,\n)", settings, c.version)
+	tag := fmt.Sprintf("download(\n%s    version = %q,\n)", settings, c.version)
 	file, variable := m.addTag(providersExtension, "tf", tag)
 	if len(m.hubImports()) == 0 {
 		file.add(fmt.Sprintf("use_repo(%s, %q)", variable, hub))

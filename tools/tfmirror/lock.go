@@ -26,13 +26,15 @@ type lockFlags struct {
 	upgrade, roots                []string
 	moved                         []string
 	outdated, forbidDowngrade     bool
-	prune, dryRun                 bool
+	prune, dryRun, refresh        bool
 	dependencyLocks               []string
 	gather                        string
 	requirements                  []string
 	target                        string
 	json, quiet                   bool
 	deprecated                    deprecatedFlags
+
+	isIncremental bool // the manifest has incremental_lock
 }
 
 // newLockCommand returns `tfmirror lock`, which `bazel run //:providers_lock` calls.
@@ -48,6 +50,9 @@ keeps its versions until you pass --upgrade, or its constraints exclude them.
 
 --dry-run prints what would change. --check fails if anything would; run it in
 CI. With --base, it trusts what is unchanged since that Git revision.
+
+With incremental_lock in tf.download, locking asks only about what differs from
+Git's HEAD and what --upgrade names. --refresh verifies everything again.
 
 A version that is refused or unreachable affects no other version. An upgrade
 that needs it is held back, so a directory that worked still works.
@@ -85,6 +90,7 @@ that needs it is held back, so a directory that worked still works.
 	f.StringArrayVar(&flags.moved, "moved", nil,
 		"for a workspace without sync: `OLD=NEW` are the former and the present path of a directory that keeps its pins; repeatable")
 	f.BoolVar(&flags.prune, "prune", false, "drop the providers that directories and units no longer require; apply those first")
+	f.BoolVar(&flags.refresh, "refresh", false, "verify and repair every record, also those that incremental_lock takes from Git's HEAD")
 	f.BoolVar(&flags.dryRun, "dry-run", false, "print what would change and write nothing; the exit code is that of the real command")
 	f.BoolVar(&flags.outdated, "outdated", false, "list locked, newest allowed and newest versions; write nothing")
 	f.BoolVar(&flags.forbidDowngrade, "forbid-downgrade", false, "with --base: exit code 1 for a downgrade that no constraint forces")
@@ -110,6 +116,7 @@ func (env *environment) lock(ctx context.Context, flags lockFlags) (err error) {
 	if o.Lock, err = env.lockOptions(flags, shown); err != nil {
 		return err
 	}
+	flags.isIncremental = o.Lock.Request.IncrementalLock
 	if err := o.ParseUpgrades(flags.upgrade, flags.roots); err != nil {
 		return fail(codeInput, err)
 	}
@@ -149,6 +156,8 @@ func (f lockFlags) validate() error {
 		return usagef("--upgrade and --check are mutually exclusive")
 	case f.outdated && (upgrades || checks || f.base != ""):
 		return usagef("--outdated excludes --upgrade, --check and --base")
+	case f.refresh && (checks || f.outdated):
+		return usagef("--refresh excludes --check and --outdated. Without --base, --check verifies every record")
 	case f.outdated && f.prune:
 		return usagef("--outdated and --prune are mutually exclusive")
 	case f.forbidDowngrade && f.base == "":
@@ -177,7 +186,7 @@ func (env *environment) lockOptions(flags lockFlags, shown *progress) (lock.Opti
 		}
 	}
 	o := lock.Options{
-		Lockfile: flags.lockfile, Base: flags.base,
+		Lockfile: flags.lockfile, Base: flags.base, Refresh: flags.refresh,
 		DependencyLocks: flags.dependencyLocks, DataDir: os.Getenv("TF_DATA_DIR"),
 		Step: shown.begin, Progress: shown.download, Notice: notice,
 		Waiting: func(path string) { notice("waiting for another run that locks " + path) },

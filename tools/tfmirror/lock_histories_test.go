@@ -39,6 +39,7 @@ func TestLockHistories(t *testing.T) {
 			h.write("BUILD.bazel", patternRule)
 			h.serveModules = true
 			h.lockFiles = seed%4 == 0
+			h.incremental = seed%3 == 1 && *lockHelper == ""
 			for _, name := range lockedSources {
 				h.release(name)
 			}
@@ -47,6 +48,9 @@ func TestLockHistories(t *testing.T) {
 			}
 			h.checkLock(nil)
 			for range 10 {
+				if h.incremental && h.IntN(3) > 0 {
+					h.commit()
+				}
 				h.checkLock(h.change())
 			}
 		})

@@ -59,6 +59,9 @@ func summarize(flags lockFlags, r *syncer.LockReport, tool provider.Tool, code i
 	case flags.check == "" && len(r.Kept) > 0:
 		lines = append(lines, fmt.Sprintf("MODULE.bazel.lock is up to date. Versions verified: %d. Kept for a state until --prune: %d.",
 			r.Asked, len(r.Kept)))
+	case flags.check == "" && flags.isIncremental && r.Asked < len(r.Rows):
+		lines = append(lines, fmt.Sprintf("MODULE.bazel.lock is up to date. Versions verified: %d. Unchanged since HEAD: %d.",
+			r.Asked, len(r.Rows)-r.Asked))
 	default:
 		lines = append(lines, fmt.Sprintf("MODULE.bazel.lock is up to date. Versions verified: %d.", r.Asked))
 	}
@@ -181,7 +184,16 @@ func describeDifferences(flags lockFlags, r *syncer.LockReport, tool provider.To
 		advice = "Otherwise run"
 	}
 	return append(lines, fmt.Sprintf("%s `bazel run %s`, and then sync if your BUILD files are generated. Review the changes and commit them.",
-		advice, flags.target))
+		advice, repairCommand(flags, r.Differences)))
+}
+
+// repairCommand returns the arguments of `bazel run` that remove differences. An incremental lock keeps a wrong record that is committed.
+func repairCommand(flags lockFlags, differences []lock.Difference) string {
+	isWrongRecord := func(d lock.Difference) bool { return d.File == flags.lockfile && !d.IsOutdated }
+	if flags.isIncremental && slices.ContainsFunc(differences, isWrongRecord) {
+		return flags.target + " -- --refresh"
+	}
+	return flags.target
 }
 
 // atTheirLines names the line that causes a change in place of its directory, if there is only one.

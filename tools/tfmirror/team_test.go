@@ -54,6 +54,8 @@ type team struct {
 	lockFiles    bool
 	serveModules bool
 	serveUnits   bool
+	incremental  bool
+	policy       fact.Policy
 
 	forbids    func(url string) bool // sees each request, and has it answered with 403; may be nil
 	afterWrite func()
@@ -204,6 +206,8 @@ func (w *team) evaluate() *fact.Request {
 	request.Tools = w.tools
 	request.ServeModules = w.serveModules || w.serveUnits
 	request.ServeUnits = w.serveUnits
+	request.IncrementalLock = w.incremental
+	request.Policy = w.policy
 	if w.handWritten == nil {
 		request.MirrorJSON = "providers.json"
 	}

@@ -19,7 +19,7 @@ _REASONS = ["changed", "checksum", "filename", "sha1", "unsigned"]
 _ENTRIES = ["mirror", "mirror_json"]
 
 # Modules that tools/install has set up, or that were written for rules_tf, set these too. Only those of the root module count.
-_IGNORED = ["serve_modules", "serve_units", "tfdoc_version", "tflint_config", "tflint_version", "use_tofu", "version"]
+_IGNORED = ["incremental_lock", "serve_modules", "serve_units", "tfdoc_version", "tflint_config", "tflint_version", "use_tofu", "version"]
 
 # What Go calls the systems that it builds for.
 _SYSTEMS = "aix darwin dragonfly freebsd illumos linux netbsd openbsd plan9 solaris windows".split(" ")
@@ -202,7 +202,8 @@ def read_config(module_ctx, facts):
         `optional_platforms`, `modules` (structs of `call`, as `read_call` returns it, `wanted_by` and `gathered`),
         `default_host` (the registry of sources without a host), `tool`, `local_tool`, `signers`, `exceptions`,
         `is_first_lock` (nothing is locked, and `mirror_json` has yet to be written),
-        `strict`, `serve_modules`, `serve_units`, `mirror_json`, `conflicts` (a message for each such file), `warnings`, and `request`:
+        `strict`, `serve_modules`, `serve_units`, `incremental_lock`, `mirror_json`, `conflicts` (a message for each such file),
+        `warnings`, and `request`:
         what a request of the helper says besides providers and facts, with paths below the workspace.
     """
     settings = _root_settings(module_ctx.modules)
@@ -253,6 +254,7 @@ def read_config(module_ctx, facts):
         default_host = host,
         entries = entries,
         conflicts = conflicts,
+        incremental_lock = "incremental_lock" in settings,
         is_first_lock = is_first_lock,
         mirror_json = synced_mirror_json(module_ctx),
         modules = _modules(module_ctx, listed, tool, host, facts),

@@ -16,6 +16,10 @@ rules then apply to version lists and signatures as well as to packages. Root mo
             doc = """Verification exceptions, such as `{"acme/widget": ["unsigned"]}`. A key is a version (`acme/widget:1.4.0`),
 a provider, a host and namespace (`registry.acme.dev/acme`) or a host. docs/concepts/trust.md lists the reasons. Root module only.""",
         ),
+        "incremental_lock": attr.bool(
+            doc = """Locking and sync send no request about a version whose records equal those of Git's `HEAD`, and skip the override
+files that Git ignores. `--refresh` and `--check` still verify every record. Ignored outside the root module.""",
+        ),
         "installation": attr.string(
             doc = """Where providers are installed from. `direct`, the default, follows the `tf.source` tags. `config` follows
 `provider_installation` in each user's CLI configuration. Root module only.""",

@@ -186,6 +186,8 @@ def _declare(module_ctx, config, facts, has_facts, plan, tool_errors, modules):
         manifest["serve_modules"] = True
     if config.serve_units:
         manifest["serve_units"] = True
+    if config.incremental_lock:
+        manifest["incremental_lock"] = True
     if config.tools:
         manifest["tools"] = tools_json(config)
     if config.modules:

@@ -58,6 +58,8 @@ type Request struct {
 
 	// ServeUnits says in a manifest that Terragrunt units are evaluated, and that with_mirror serves their sources.
 	ServeUnits bool `json:"serve_units,omitempty"`
+	// IncrementalLock says in a manifest that locking trusts the facts of Git's HEAD, and skips the override files that Git ignores.
+	IncrementalLock bool `json:"incremental_lock,omitempty"`
 }
 
 // Entry is one line of the request. The same source may be wanted under several constraints.

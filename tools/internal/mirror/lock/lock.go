@@ -2,7 +2,7 @@
 // .terraform.lock.hcl, should hold. It writes nothing: it returns edits, or in a check the differences.
 //
 // The registries are asked about everything but the selected versions, so an edit of the lockfile is noticed, whatever
-// line it changed.
+// line it changed. With incremental_lock, they are not asked about a version whose facts equal those of git's HEAD.
 //
 // In a check with a base revision, the facts of that revision are trusted, and not those of the lockfile, which
 // somebody else may have edited. Only facts that the lockfile has otherwise are asked for. So the signers are those of

@@ -25,6 +25,7 @@ type memory struct {
 	own       fact.Facts // trusted, without Selections and Evidence
 	trusted   fact.Facts // what the pipeline is given
 
+	unchanged map[fact.Key]bool // see unchangedVersions
 }
 
 // readMemory reads the lockfile, and the one of the base revision. Without a base, git's HEAD is a second memory for signers.
@@ -46,6 +47,7 @@ func readMemory(ctx context.Context, o Options, report *Report) (memory, error) 
 		maps.Copy(m.own, selectionsOf(o.Request))
 	}
 	m.trusted = withDecisions(m.own, o)
+	m.unchanged = m.unchangedVersions(o)
 	return m, nil
 }
 
@@ -130,14 +132,14 @@ func withDecisions(facts fact.Facts, o Options) fact.Facts {
 }
 
 // reuse returns the function that reports whether a trusted fact is taken without a request. One of the base revision is, unless the
-// lockfile says something else.
+// lockfile says something else. So is one of git's HEAD in an incremental lock.
 func (m memory) reuse(o Options) func(key string) bool {
 	return func(key string) bool {
 		switch {
 		case o.Offline, fact.ParseKey(key).Topic == fact.SelectionTopic:
 			return true
 		case o.Base == "":
-			return false
+			return m.unchanged[versionOf(key)]
 		}
 		return m.recorded[key] == nil || fact.Same(m.recorded[key], m.trusted[key])
 	}

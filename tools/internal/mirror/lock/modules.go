@@ -67,7 +67,7 @@ func (r *Report) describeModules(known memory, found answers, learned fact.Facts
 		done[a.Name] = true
 		if a.Repaired {
 			r.warn("module %s was locked with other files than terraform installs: Git LFS pointers, an archive's links, or one of "+
-				"two names that differ only in case. //:providers_lock corrects that; review the next plan of the roots that call it",
+				"two names that differ only in case. //:providers_lock -- --refresh corrects that; review the next plan of the roots that call it",
 				module.Shown(a.Name))
 		}
 		if a.Asked || learned[fact.ModulePackageKey(a.Name)] != nil {

@@ -32,6 +32,7 @@ type Options struct {
 	Extension       lockfile.ID
 	Check           Check
 	Base            string   // git revision whose facts are trusted; only with a check
+	Refresh         bool     // verify everything, also with incremental_lock
 	DependencyLocks []string // paths of dependency locks, each in the folder of its root module
 	DataDir         string   // TF_DATA_DIR, where modules of these are installed; empty: .terraform
 	// Versions are those that a pin.Plan gives dependency locks, by path and source. See pin.ForLockFile.
@@ -82,6 +83,7 @@ type Decisions interface {
 	IsHeldBack(source string) bool
 	HasFailure(source string) bool
 	IsNewest(key, version string) bool
+	IsNamed(source string) bool
 }
 
 // mirrorLocks returns MirrorLock as a list of at most one path.

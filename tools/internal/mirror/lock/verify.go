@@ -30,7 +30,7 @@ func (v *Verifier) verify(ctx context.Context, o Options, known memory) (answers
 	request.Facts = known.trusted
 	options := resolve.Options{
 		Request: &request, Source: o.Source, Reuse: known.reuse(o), Recheck: o.Offline, Signers: known.committed, Step: o.Step,
-		IsNewest: o.Decisions.IsNewest,
+		IsNewest: o.Decisions.IsNewest, Reverify: o.isIncremental(),
 	}
 	if o.Check != Write {
 		options.Checked = known.recorded

@@ -60,6 +60,12 @@ func ownTargets(in Input) []*Target {
 	return targets
 }
 
+// IsNamed reports whether --upgrade names a source. Without a value, it names all of them, unless --root limits it.
+func (p *Plan) IsNamed(source string) bool {
+	_, isNamed := p.Upgrade.Sources[source]
+	return isNamed || p.Upgrade.namesEverywhere(source)
+}
+
 // HandWrittenEntries returns the entries that no target decides on.
 func (p *Plan) HandWrittenEntries() []Entry { return p.handWritten(p.entries) }
 

@@ -39,7 +39,7 @@ func (r *run) confirmMirrored(releases []*Release) {
 	}
 	if len(signed) > 0 {
 		r.warn("no signer is recorded yet for versions that were locked through a mirror. The registry's signed checksums agree with "+
-			"them: %s.\nTo record the signers, run `bazel run //:providers_lock` here, without the mirror, and commit the result",
+			"them: %s.\nTo record the signers, run `bazel run //:providers_lock -- --refresh` here, without the mirror, and commit the result",
 			strings.Join(signed, ", "))
 	}
 }

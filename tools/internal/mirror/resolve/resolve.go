@@ -31,6 +31,8 @@ type Options struct {
 	IsNewest func(key, version string) bool
 	// Recheck applies the policy to reused facts too.
 	Recheck bool
+	// Reverify asks about a version in spite of Reuse, unless its record still holds under the present policy.
+	Reverify bool
 	// Signers are the facts that name the signers of a source if Request.Facts do not: those of an earlier revision of
 	// the lockfile.
 	Signers fact.Facts

@@ -29,7 +29,7 @@ type LockOptions struct {
 	named []pin.Requirement // the providers and modules that --upgrade names for the whole workspace
 }
 
-// Lock verifies everything again and updates the files that record versions, or compares them. Of BUILD files it edits
+// Lock verifies the chosen versions and updates the files that record versions, or compares them. Of BUILD files it edits
 // only the lists that have versions already.
 func Lock(ctx context.Context, o LockOptions) (*LockReport, error) {
 	writes := o.Lock.Check == lock.Write

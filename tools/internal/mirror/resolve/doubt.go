@@ -1,0 +1,27 @@
+package resolve
+
+import (
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/trust"
+)
+
+// isInDoubt reports whether Reverify applies to a recorded version. Its registry may have the signature that the record lacks.
+func (r *run) isInDoubt(release *Release) bool {
+	if !r.Reverify {
+		return false
+	}
+	signers, err := r.signersBefore(release.Source)
+	in := trust.Input{
+		Source: release.Source, Tool: r.Request.Tool, Version: release.Version, Packages: map[provider.Platform]string{},
+		Locks: r.lockedHashes(release), Signers: signers, Recorded: release.recorded, Policy: r.policy,
+	}
+	if r.Request.ProviderLocksStrict {
+		in.Policy = in.Policy.Strict()
+	}
+	for _, platform := range r.Request.Platforms {
+		if hash := release.recorded.ZH[platform]; hash != "" {
+			in.Packages[platform] = hash
+		}
+	}
+	return err != nil || !trust.StillHolds(in)
+}

@@ -1,0 +1,143 @@
+package main
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+)
+
+// newIncrementalTeam has committed a lock of two providers, and of a module that calls another. That commit has the Git tag base.
+func newIncrementalTeam(t *testing.T) *team {
+	w := newPatternTeam(t)
+	w.incremental = true
+	w.publish("gadget", "1.0.0")
+	w.publish("subnet", "1.0.0")
+	w.publish("net", "1.0.0", needs("widget", "~> 1.0", "subnet", "~> 1.0"))
+	w.root("dev", "net", "~> 1.0")
+	w.root("prod", "net", "~> 1.0", "gadget", "~> 1.0")
+	w.lock(0)
+	w.commit()
+	w.git("tag", "base")
+	return w
+}
+
+func (w *team) passesGate() {
+	w.Helper()
+	w.lock(0, "--check", "--base=refs/tags/base", "--forbid-downgrade")
+}
+
+// expectRequests locks, and compares the number of requests and the sources that they name.
+func (w *team) expectRequests(count int, sources string, args ...string) {
+	w.Helper()
+	var mutex sync.Mutex
+	var urls []string
+	w.forbids = func(url string) bool {
+		mutex.Lock()
+		defer mutex.Unlock()
+		urls = append(urls, url)
+		return false
+	}
+	w.lock(0, args...)
+	w.forbids = nil
+	named := regexp.MustCompile(`\b(widget|gadget|subnet|net)\b`).FindAllString(strings.Join(urls, " "), -1)
+	slices.Sort(named)
+	if len(urls) != count || strings.Join(slices.Compact(named), " ") != sources {
+		w.Errorf("lock %q sent %d requests, want %d about %q:\n%s", args, len(urls), count, sources, strings.Join(urls, "\n"))
+	}
+}
+
+func (w *team) editFacts(edit func(fact.Facts)) {
+	id, _ := lockfile.ParseID(teamExtension)
+	facts := w.facts()
+	edit(facts)
+	_, err := lockfile.EditBazel(w.path(bazelLock), id, func(fact.Facts) (fact.Facts, error) { return facts, nil })
+	w.must(err)
+}
+
+func TestIncrementalRequests(t *testing.T) {
+	const all = "gadget net subnet widget"
+	w := newIncrementalTeam(t)
+	before := w.stored()
+	w.expectRequests(0, "")
+	w.expectRequests(12, all, "--refresh") // 3 for each provider, 2 for each module, and the discovery of both services
+	w.expectRequests(12, all, "--check")
+	w.lock(codeInput, "--check", "--refresh")
+	w.incremental = false
+	w.expectRequests(12, all)
+	w.incremental = true
+	w.expectSame("files", before, w.stored())
+
+	w.publish("gadget", "1.1.0")
+	w.publish("net", "1.1.0", needs("widget", "~> 2.0", "subnet", "~> 1.0"))
+	w.root("qa", "net", ">= 1.0", "gadget", ">= 0.9", "subnet", "1.0.0")
+	w.expectRequests(0, "")
+	w.expect("qa", "gadget:1.0.0 net:1.0.0 net.subnet:1.0.0 subnet:1.0.0 widget:1.0.0")
+	w.expectRequests(5, "widget", "--upgrade="+sourceNamed("widget")) // it stays at its version
+	w.expectRequests(5, "gadget", "--upgrade="+sourceNamed("gadget"))
+	w.expectRequests(4, "gadget") // the new version is not committed
+	w.commit()
+	w.expectRequests(9, "net widget", "--upgrade="+sourceNamed("net"))
+	w.passesGate()
+}
+
+func TestIncrementalLockAndSyncWorkOffline(t *testing.T) {
+	w := newIncrementalTeam(t)
+	w.lockFiles = true
+	w.lock(0)
+	w.commit()
+	w.forbids = func(string) bool { return true }
+	w.root("qa", "gadget", ">= 1.0")
+	w.lock(0)
+	w.expectLock("qa", "gadget/1.0.0")
+	w.root("test", "net", ">= 1.0")
+	w.sync(0)
+	w.lock(codeNetwork, "--refresh")
+}
+
+func TestIncrementalUpgradeOfRootIgnoresOtherSources(t *testing.T) {
+	w := newIncrementalTeam(t)
+	w.publish("widget", "1.1.0")
+	w.withdraw("gadget", "1.0.0")
+	w.expectChanges(w.lock(0, "--upgrade", "--root=//dev", "--json"), "dev 1.0.0 1.1.0 upgrade")
+	w.lock(codeNetwork, "--upgrade")
+	w.passesGate()
+}
+
+// A plain lock repairs an edit until it is committed. From then on, the command that the check prints does.
+func TestIncrementalRepairs(t *testing.T) {
+	for name, edit := range map[string]struct{ key, old, now string }{
+		"URL":   {"package/" + sourceNamed("gadget") + "/1.0.0/" + platforms[0], "https://", "https://other."},
+		"calls": {fact.ModuleCallsKey(sourceNamed("subnet")+"/1.0.0", ""), `"tool"`, `"required_versions": {"main.tf": "> 1"}, "tool"`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newIncrementalTeam(t)
+			genuine := w.stored()
+			w.editFacts(func(f fact.Facts) { f[edit.key] = []byte(strings.Replace(string(f[edit.key]), edit.old, edit.now, 1)) })
+			edited := w.stored()
+			w.lock(0)
+			w.expectSame("files", genuine, w.stored())
+
+			w.restore(edited)
+			w.commit()
+			w.expectRequests(0, "")
+			out := w.lock(codeDifference, "--check", "--base=refs/tags/base")
+			advice := regexp.MustCompile("`bazel run //:providers_lock(?: --)?(.*?)`").FindStringSubmatch(out)
+			w.lock(0, strings.Fields(advice[1])...)
+			w.expectSame("files", genuine, w.stored())
+			w.passesGate()
+		})
+	}
+}
+
+func TestIncrementalLockObeysPolicy(t *testing.T) {
+	w := newIncrementalTeam(t)
+	w.policy = fact.Policy{Exceptions: map[string][]string{sourceNamed("gadget") + ":1.0.0": {"changed"}}}
+	w.expectRequests(4, "gadget")
+	w.policy = fact.Policy{Signers: map[string][]string{sourceNamed("gadget"): {strings.Repeat("A", 40)}}}
+	w.lock(codeRefused)
+}
