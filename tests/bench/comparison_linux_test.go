@@ -55,11 +55,15 @@ func (c comparison) in(b *testing.B) *comparison {
 
 // publish serves a binary as a provider, and returns its line of required_providers.
 func (c *comparison) publish(source, binary string) string {
-	version := c.reg.Host("registry.terraform.io").Provider(source).Version("1.0.0", []string{hostPlatform})
+	c.publishVersion(source, "1.0.0", binary)
+	return fmt.Sprintf("    %s = { source = %q }\n", filepath.Base(source), source)
+}
+
+func (c *comparison) publishVersion(source, number, binary string) {
+	version := c.reg.Host("registry.terraform.io").Provider(source).Version(number, []string{hostPlatform})
 	archive := filepath.Join(c.TempDir(), "package.zip")
 	c.pack(binary, version.ExecutableName(), archive)
 	version.Zip(hostPlatform).RawFile(archive)
-	return fmt.Sprintf("    %s = { source = %q }\n", filepath.Base(source), source)
 }
 
 // savePlugins initializes directories, which writes their lock files, runs a script in each, and saves the plugin cache.

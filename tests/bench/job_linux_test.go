@@ -38,8 +38,8 @@ func BenchmarkRootsInFreshJob(b *testing.B) {
 
 func rootDir(i int) string { return fmt.Sprintf("live/r%02d", i) }
 
-// newChangedRoots commits the roots, and then a change of each.
-func newChangedRoots(b *testing.B, roots int) *comparison {
+// newFirstRoot writes one root with aws and the small providers, and saves the plain tool's cache.
+func newFirstRoot(b *testing.B) *comparison {
 	c := newComparison(b, fmt.Sprintf("Plan: %d to add", 1+smallProviders))
 	required := c.publish("hashicorp/aws", awsProvider(b))
 	resources := "provider \"aws\" {" + testtools.AWSSettings + "}\nresource \"aws_s3_bucket\" \"it\" { bucket = \"new\" }\n"
@@ -50,6 +50,12 @@ func newChangedRoots(b *testing.B, roots int) *comparison {
 	}
 	c.must(c.ws.Write(rootDir(0)+"/main.tf", "terraform {\n  backend \"local\" {}\n  required_providers {\n"+required+"  }\n}\n"+resources))
 	c.savePlugins("", rootDir(0))
+	return c
+}
+
+// newChangedRoots commits the roots, and then a change of each.
+func newChangedRoots(b *testing.B, roots int) *comparison {
+	c := newFirstRoot(b)
 	for i := 1; i < roots; i++ {
 		c.must(os.CopyFS(c.ws.Path(rootDir(i)), os.DirFS(c.ws.Path(rootDir(0)))))
 	}

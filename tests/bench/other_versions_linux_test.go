@@ -1,0 +1,101 @@
+package bench
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+const otherVersions = 4
+
+// BenchmarkOtherVersions shows what other directories cost a fresh job that restores its cache, and plans one root with hashicorp/aws
+// and ten small providers through with_mirror. No lock file is committed. The jobs take turns:
+//
+//   - "plain" is Terraform with -plugin-dir, and a cache of this root's providers.
+//   - "one" is the repository with only this root.
+//   - "five" has four more versions of aws in other directories, and in its cache.
+//   - "on-demand" is "five" with //tf:on_demand.
+//
+// To run it:
+//
+//	unshare -rn go test ./tests/bench -run '^$' -bench OtherVersions -benchtime 3x -timeout 1h
+func BenchmarkOtherVersions(b *testing.B) {
+	c := newFirstRoot(b)
+	c.must(os.Remove(c.ws.Path(rootDir(0) + "/.terraform.lock.hcl")))
+	c.install("")
+	ofOne := c.lockAndFill()
+	aws := awsProvider(b)
+	for i := 1; i <= otherVersions; i++ {
+		version := fmt.Sprintf("0.%d.0", i)
+		c.publishVersion("hashicorp/aws", version, aws)
+		const requires = "terraform {\n  required_providers {\n    aws = { version = %q }\n  }\n}\n"
+		c.must(c.ws.Write(rootDir(i)+"/main.tf", fmt.Sprintf(requires, version)))
+	}
+	ofFive := c.lockAndFill()
+
+	const plan = "sh -c 'terraform init -no-color && terraform plan -no-color'"
+	jobs := []struct {
+		name, commit, flag string
+		cache              ciCache
+		restore, total     load
+		unpacked           int64
+	}{
+		{name: "one", commit: "HEAD^", cache: ofOne},
+		{name: "five", commit: "HEAD", cache: ofFive},
+		{name: "on-demand", commit: "HEAD", cache: ofFive, flag: "--@rules_tf_mirror//tf:on_demand"},
+	}
+	var plain load
+	for b.Loop() {
+		theirs := c.newRunner(task{dir: rootDir(0)})
+		plain.add(theirs.measure(theirs.restorePlugins()+theirs.withPlugins()+plan, 1))
+		theirs.close()
+		for i := range jobs {
+			job := &jobs[i]
+			ours := c.newRunner(task{dir: rootDir(0)})
+			// The Bazel that fetches on demand takes its flags only from there.
+			const settings = `git checkout -q %s; echo build %s --{repo,run}_env=XDG_CACHE_HOME="$HOME/.cache" >> ~/.bazelrc`
+			ours.measure(fmt.Sprintf(settings, job.commit, job.flag), 0)
+			restore := ours.measure(job.cache.restoreStep(ours.ws.Downloads()), 0)
+			job.restore.add(restore)
+			job.total.add(restore)
+			job.total.add(ours.measure("bazel run --lockfile_mode=error @tf_toolchains//:with_mirror -- "+plan, 1))
+			job.unpacked = ours.unpackedBytes()
+			ours.close()
+		}
+	}
+	plain.report(b, "plain")
+	for _, job := range jobs {
+		job.total.report(b, job.name)
+		b.ReportMetric(job.restore.elapsed.Seconds()/float64(b.N), job.name+"-restore-s")
+		b.ReportMetric(float64(job.cache.bytes)/1e6, job.name+"-cache-MB")
+		b.ReportMetric(float64(job.unpacked)/1e6, job.name+"-unpacked-MB")
+	}
+	one, onDemand := jobs[0], jobs[2]
+	if one.unpacked == 0 || onDemand.unpacked != one.unpacked {
+		b.Errorf("on demand, the job unpacks %d bytes, and with one version %d", onDemand.unpacked, one.unpacked)
+	}
+	b.ReportMetric(plain.elapsed.Seconds()/one.total.elapsed.Seconds(), "one-speedup")
+	b.ReportMetric(onDemand.total.elapsed.Seconds()/one.total.elapsed.Seconds(), "on-demand-slowdown")
+	b.ReportMetric(0, "ns/op")
+}
+
+// lockAndFill commits a lock, and returns the cache with all its packages.
+func (c *comparison) lockAndFill() ciCache {
+	c.bazel("run", "//:providers_lock")
+	c.bazel("build", "@tf_toolchains//:with_mirror")
+	c.saveDownloads()
+	return c.downloads
+}
+
+// unpackedBytes returns the size of the providers in the job's output base.
+func (j runner) unpackedBytes() (size int64) {
+	files, err := filepath.Glob(filepath.Join(j.ws.OutputBase, "external/*/mirror/*/*/*/*/*/*"))
+	j.must(err)
+	for _, file := range files {
+		info, err := os.Stat(file)
+		j.must(err)
+		size += info.Size()
+	}
+	return size
+}
