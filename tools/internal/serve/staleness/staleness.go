@@ -84,7 +84,8 @@ func (r Record) Check(checkout string, concerns func(holder string) bool) error 
 	}
 	if name := r.findConflict(checkout); name != "" {
 		return fmt.Errorf("%w: %s has a merge conflict, so the shell cannot be renewed here.\n"+
-			"Resolve the conflict, or go on in a worktree of the last commit:\n    git worktree add --detach %q", ErrStale, name, checkout+"-rescue")
+			"Resolve the conflict, or go on in a worktree of the last commit:\n    git worktree add --detach %q",
+			ErrStale, name, checkout+"-rescue")
 	}
 	return fmt.Errorf("%w: %s differs from what with_mirror has read.\n%s", ErrStale, changed, r.Advice(checkout))
 }

@@ -245,7 +245,10 @@ func TestWhichCommandsRefill(t *testing.T) {
 		{lines: []string{"plan", "show", "state rm a.b", "apply -var a=b", "apply --tf-path tofu", "run -- apply -target a.b"}, want: "2"},
 		{lines: []string{"state pull", "state list", "output -json", "show -json tfplan", "--non-interactive force-unlock 1"}, want: "1"},
 		{lines: []string{"run --filter ./other apply tfplan"}, want: "1"},
-		{lines: []string{"apply tfplan", "run --all -- apply tfplan", "run --all --out-dir plans apply"}, want: "1", err: tgcache.ErrPlanOutdated},
+		{
+			lines: []string{"apply tfplan", "run --all -- apply tfplan", "run --all --out-dir plans apply"},
+			want:  "1", err: tgcache.ErrPlanOutdated,
+		},
 	} {
 		for _, line := range c.lines {
 			t.Run(line, func(t *testing.T) {

@@ -209,7 +209,8 @@ func TestStaleShell(t *testing.T) {
 		args string
 		code int
 	}{
-		{"plan", 1}, {"init", 1}, {"apply -auto-approve", 1}, {"show tfplan", 0}, {"apply tfplan", 0}, {"output", 0}, {"state list", 0}, {"show", 0},
+		{"plan", 1}, {"init", 1}, {"apply -auto-approve", 1},
+		{"show tfplan", 0}, {"apply tfplan", 0}, {"output", 0}, {"state list", 0}, {"show", 0},
 	} {
 		if r := w.run(w.command("sh", "-c", variables+"terraform "+c.args)); r.Code != c.code || w.lockedDemo() != newer {
 			t.Errorf("%s leaves demo %s, want exit code %d: %+v", c.args, w.lockedDemo(), c.code, r)

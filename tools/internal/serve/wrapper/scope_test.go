@@ -16,7 +16,8 @@ import (
 
 // offerNet has the registry serve a module whose output tells it from the locked ones.
 func (b *bed) offerNet(name string) {
-	b.Host(host).Module("acme/"+name+"/aws").Version(newer, "").Archive(registry.Files{"main.tf": `output "v" { value = "net theirs" }`}.TarGz(), 0)
+	files := registry.Files{"main.tf": `output "v" { value = "net theirs" }`}
+	b.Host(host).Module("acme/"+name+"/aws").Version(newer, "").Archive(files.TarGz(), 0)
 }
 
 func TestAnotherRepositoryIsLeftAlone(t *testing.T) {
