@@ -91,7 +91,8 @@ that needs it is held back, so a directory that worked still works.
 		"for a workspace without sync: `OLD=NEW` are the former and the present path of a directory that keeps its pins; repeatable")
 	f.BoolVar(&flags.prune, "prune", false, "drop the providers that directories and units no longer require; apply those first")
 	f.BoolVar(&flags.refresh, "refresh", false, "verify and repair every record, also those that incremental_lock takes from Git's HEAD")
-	f.BoolVar(&flags.dryRun, "dry-run", false, "print what would change and write nothing; the exit code is that of the real command")
+	f.BoolVar(&flags.dryRun, "dry-run", false,
+		"print what would change, with the exit code of the real command; with Bazel's --lockfile_mode=off, nothing is written")
 	f.BoolVar(&flags.outdated, "outdated", false, "list locked, newest allowed and newest versions; write nothing")
 	f.BoolVar(&flags.forbidDowngrade, "forbid-downgrade", false, "with --base: exit code 1 for a downgrade that no constraint forces")
 	f.StringArrayVar(&flags.dependencyLocks, "dependency-lock", nil,

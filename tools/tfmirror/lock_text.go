@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -104,7 +105,7 @@ func describeChanges(changes []resolution.Change, rows []lock.Row, tool provider
 		roots[text] = append(roots[text], cmp.Or(pin.LockDirOf(c.Root), "the mirror"))
 	}
 	for _, text := range slices.Sorted(maps.Keys(roots)) {
-		lines = append(lines, fewOf(slices.Compact(slices.Sorted(slices.Values(roots[text]))))+": "+text)
+		lines = append(lines, printable.Few(slices.Compact(slices.Sorted(slices.Values(roots[text]))))+": "+text)
 	}
 	return lines
 }
@@ -144,15 +145,6 @@ func shortVersion(source, version string) string {
 	return version[:min(12, len(version))]
 }
 
-// fewOf joins a few of some names, and counts the others.
-func fewOf(names []string) string {
-	examples, more := printable.Examples(names)
-	if more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(examples, ", "), more)
-	}
-	return strings.Join(examples, ", ")
-}
-
 // describeDifferences says what a check has found. For a forgotten lock it gives the cause, in place of each line that follows from it.
 func describeDifferences(flags lockFlags, r *syncer.LockReport, tool provider.Tool) (lines []string) {
 	if len(r.Differences) == 0 {
@@ -168,7 +160,7 @@ func describeDifferences(flags lockFlags, r *syncer.LockReport, tool provider.To
 	}
 	advice := "Run"
 	if len(explained) > 0 {
-		lines = describeForgotten(describeChanges(atTheirLines(r.Pending), r.Rows, tool), explained, filepath.Dir(flags.lockfile))
+		lines = describeForgotten(r, tool, explained, filepath.Dir(flags.lockfile))
 	}
 	for i, d := range unexplained {
 		if i == 0 || d.File != unexplained[i-1].File {
@@ -196,25 +188,22 @@ func repairCommand(flags lockFlags, differences []lock.Difference) string {
 	return flags.target
 }
 
-// atTheirLines names the line that causes a change in place of its directory, if there is only one.
+// atTheirLines names the line that causes a change in place of its directory, if that directory has the only one.
 func atTheirLines(changes []resolution.Change) []resolution.Change {
 	changes = slices.Clone(changes)
 	for i, c := range changes {
-		if len(c.RequiredBy) == 1 && c.Rule != resolution.ByLockFile {
+		if len(c.RequiredBy) == 1 && c.Rule != resolution.ByLockFile && path.Dir(c.RequiredBy[0].File) == pin.LockDirOf(c.Root) {
 			changes[i].Root = fmt.Sprintf("%s:%d", c.RequiredBy[0].File, c.RequiredBy[0].Line)
 		}
 	}
 	return changes
 }
 
-// describeForgotten lists the changes that a lock would make. If no version changes, the edited lines of the first file tell the cause.
-func describeForgotten(changes []string, differences []lock.Difference, workspace string) []string {
+// describeForgotten lists the changes that a lock would make, or the edited requirements if no version changes.
+func describeForgotten(r *syncer.LockReport, tool provider.Tool, differences []lock.Difference, workspace string) []string {
+	changes := describeChanges(atTheirLines(r.Pending), r.Rows, tool)
 	if len(changes) == 0 {
-		for _, line := range differences[0].Lines {
-			if isEdit := strings.IndexAny(line, "+-") == 0; isEdit && strings.Contains(line, ": ") && !strings.HasSuffix(line, "[") {
-				changes = append(changes, strings.Join(strings.Fields(line), " "))
-			}
-		}
+		changes = r.Edited
 	}
 	lines := []string{"The lock is out of date: the configuration has changed since it was locked."}
 	for _, line := range abridgeAll(changes, printable.Line) {
@@ -224,7 +213,7 @@ func describeForgotten(changes []string, differences []lock.Difference, workspac
 	for _, d := range differences {
 		files = append(files, strings.TrimPrefix(d.File, workspace+string(filepath.Separator)))
 	}
-	return append(lines, "Files to update: "+fewOf(slices.Compact(files)))
+	return append(lines, "The check fails for: "+printable.Few(slices.Compact(files)))
 }
 
 // describeKept returns a line for each version that is kept for a state.

@@ -219,7 +219,7 @@ func (s *syncRun) describeRetained(entry string) string {
 }
 
 func describeRetained(entry string, holders []string) string {
-	return fmt.Sprintf("keeping %s for the state of %s; after applying, drop it with --prune", entry, fewOf(holders))
+	return fmt.Sprintf("keeping %s for the state of %s; after applying, drop it with --prune", entry, printable.Few(holders))
 }
 
 // nameInMessage matches the place before a message's first colon, and the words with a slash or a dot inside, such as paths.

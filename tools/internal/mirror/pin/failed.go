@@ -2,12 +2,15 @@ package pin
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/wantedby"
 	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/support/printable"
 )
 
 // Failure says that a version cannot be verified, or that no version can be selected for a constraint. Other versions of the source, and
@@ -76,6 +79,26 @@ func (c chooser) HasFailure(source string) bool { return len(c.answers.Failures[
 // HasFailedProvider reports whether a failure leaves a target without a version of a provider.
 func (p *Plan) HasFailedProvider(t *Target) bool {
 	return slices.ContainsFunc(p.Versions[t], func(use Use) bool { return use.hasFailed })
+}
+
+// StillWithdrawn returns a warning for each version that its registry no longer has, with the targets that still use it. The error of
+// that version names all directories with the same constraint.
+func (p *Plan) StillWithdrawn() (warnings []string) {
+	users := map[Requirement][]string{}
+	for _, t := range filter(p.Targets, (*Target).IsReported) {
+		for _, use := range p.Versions[t] {
+			if err := p.answers.failure(use, use.Version); use.Version != "" && err != nil && fact.KindOf(err) == fact.NotFound {
+				version := Requirement{use.Kind, Short(use.Source, p.Now.Tool), use.Version}
+				users[version] = append(users[version], LockDirOf(t.Name()))
+			}
+		}
+	}
+	for version, names := range users {
+		warnings = append(warnings, fmt.Sprintf("%s %s stays locked for %s. To leave that version, pass --upgrade=%[1]s, or change a "+
+			"constraint that allows no other", version.Source, version.Constraint, printable.Few(slices.Compact(names))))
+	}
+	slices.Sort(warnings)
+	return warnings
 }
 
 // WantedBy returns the files that require a provider under a constraint, as mirror_json would name them.

@@ -39,39 +39,6 @@ func (p *Plan) Mirror(o MirrorOptions) Mirror {
 	return b.build(p.selections, p.HasFacts)
 }
 
-// Interim returns the former mirror_json with a pin for each version that a target had, or false if no such file is needed.
-//
-// A directory without a pin has the version that the lockfile selects for its entry. If a run changes or drops such a selection, and is
-// killed before it writes mirror_json, only these pins tell the next run what the directory had.
-func (p *Plan) Interim(m Mirror) (_ mirrorjson.File, isNeeded bool) {
-	file := p.Now.MirrorJSON
-	isReselected := map[string]bool{}
-	for r := range p.Now.items {
-		if r.exact() == "" && r.Selected(p.Now.Facts) != m.Selections[r.Key()] {
-			isReselected[r.Source] = true
-		}
-	}
-	if len(isReselected) == 0 {
-		return file, false
-	}
-	pins := file.Select(mirrorjson.Item.IsPin)
-	for _, t := range except(p.Targets, (*Target).follows) {
-		uses, before := slices.Clone(p.Versions[t]), t.beforeRun()
-		for _, use := range before.required(p.Now.Tool) { // also what only the former version of a module requires
-			use.Old = p.past(before, use).old
-			uses = append(slices.DeleteFunc(uses, func(u Use) bool { return u.Source == use.Source && u.Call.Site == use.Call.Site }), use)
-		}
-		for _, use := range uses {
-			if use.Version = use.Old; use.Old != "" && isReselected[use.Source] {
-				pins = append(pins, pinItem(t, use, p.Now.Tool))
-			}
-		}
-	}
-	retained := mirrorjson.Join(file.Select(mirrorjson.Item.IsRetained), m.File.Select(mirrorjson.Item.IsRetained))
-	file.Items = slices.Concat(file.Select(mirrorjson.Item.IsRequired), retained, mirrorjson.Join(pins))
-	return file, true
-}
-
 // mirrorBuilder derives a generated mirror from targets whose versions are chosen.
 type mirrorBuilder struct {
 	options  MirrorOptions

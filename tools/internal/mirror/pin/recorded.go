@@ -3,10 +3,14 @@ package pin
 import (
 	"cmp"
 	"path"
+	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/wantedby"
+	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 )
 
@@ -22,17 +26,17 @@ func (s *State) recordedUses() map[place]resolution.Dependency {
 		}
 		for _, reason := range item.WantedBy {
 			d := resolution.Dependency{Kind: r.Kind, Source: r.Source, Version: version}
-			switch {
-			case reason.Kind == wantedby.Required:
+			if reason.Kind == wantedby.Required {
 				d.Root = s.Moves.Present(s.directoryOf(reason))
+				if config.IsUnitFile(reason.Place) {
+					d.Root = path.Join(d.Root, path.Base(reason.Place))
+				}
 				d.Site = s.placeOf(r, reason).site
-				d.Version = s.versionOfRequired(d, r, path.Base(reason.Place))
-			case reason.Kind == wantedby.Pin, reason.IsKept():
-				d.Root = LockDirOf(DirectoryOf(s.Moves.Present(reason.Place)))
-			default:
-				continue
+				d.Version = s.versionOfRequired(d, r)
+			} else {
+				d.Root = DirectoryOf(s.Moves.Present(reason.Place))
 			}
-			at := placeOfUse(d.Root, r, d.Version)
+			at := placeOfUse(LockDirOf(d.Root), r, d.Version)
 			d.Site = cmp.Or(d.Site, uses[at].Site)
 			uses[at] = d // pins come last in the file
 		}
@@ -42,15 +46,25 @@ func (s *State) recordedUses() map[place]resolution.Dependency {
 
 // versionOfRequired returns the version that a file has of an entry. A local module is also in the provider entries of its callers, and a
 // call may have a pin under its name or its constraint.
-func (s *State) versionOfRequired(d resolution.Dependency, entry Requirement, file string) string {
+func (s *State) versionOfRequired(d resolution.Dependency, entry Requirement) string {
 	if d.Kind == Provider {
-		return s.versionIn(d.Root, d.Source)
+		return s.versionIn(LockDirOf(d.Root), d.Source)
 	}
-	holder := d.Root
-	if config.IsUnitFile(file) {
-		holder = path.Join(d.Root, file)
+	return cmp.Or(s.records[place{d.Root, d.Source, d.Site}], s.records[place{d.Root, d.Source, config.UnitSite(entry.Constraint)}], d.Version)
+}
+
+// EditedRequirements describes what the files require according to a mirror, and did not according to the stored mirror_json.
+func (p *Plan) EditedRequirements(m Mirror) (lines []string) {
+	for _, item := range m.File.Select(mirrorjson.Item.IsRequired) {
+		r := parseItem(item, p.Now.Tool)
+		for _, reason := range item.WantedBy {
+			if !p.Now.reasons[entryReason{r, reason.ByDirectory()}] {
+				name := strings.TrimSpace(item.Entry + module.Shown(item.Module) + " " + item.Version)
+				lines = append(lines, path.Join(p.Now.MirrorDir, reason.Place)+": requires "+name)
+			}
+		}
 	}
-	return cmp.Or(s.records[place{holder, d.Source, d.Site}], s.records[place{holder, d.Source, config.UnitSite(entry.Constraint)}], d.Version)
+	return slices.Compact(lines)
 }
 
 // placeOfUse tells the versions of a registry module apart, since one directory can call several.

@@ -24,6 +24,15 @@ var rules = map[Origin]resolution.Rule{
 func (p *Plan) Resolutions(from Baseline, m Mirror, facts fact.Facts) (before, after resolution.Resolution) {
 	to := NewState(Files{Tool: p.Now.Tool, Facts: facts, MirrorJSON: m.File, MirrorDir: p.Now.MirrorDir}, nil)
 	r := resolver{plan: p, from: from, to: to, stateful: m.stateful, was: from.recordedUses(), is: to.recordedUses(), isUsed: map[place]bool{}}
+	r.isNew = map[string]bool{}
+	for at, d := range r.is {
+		if d.Kind == Provider && r.stateful[at.holder] {
+			r.isNew[at.holder] = true
+		}
+	}
+	for at := range r.was {
+		delete(r.isNew, at.holder)
+	}
 	for _, t := range filter(p.Targets, (*Target).IsValid) {
 		r.addTarget(t)
 	}
@@ -41,6 +50,7 @@ type resolver struct {
 	to       *State
 	was, is  map[place]resolution.Dependency // see recordedUses
 	stateful map[string]bool
+	isNew    map[string]bool // directories with a state that only the new mirror_json names
 
 	before, after resolution.Resolution
 	isUsed        map[place]bool // by directory and source, and also by each version that the directory has or had
@@ -103,6 +113,9 @@ func (r *resolver) unversionedCalls(t *Target) (uses Uses) {
 
 // isAdded reports whether the run gives a directory a source, or a further version of a module through a new call.
 func (r *resolver) isAdded(t *Target, use Use) bool {
+	if r.isNew[t.LockDir()] {
+		return true
+	}
 	if use.Kind == Module && hasVersions(use.Requirement) && !r.from.isNewCall(t, use) {
 		return false
 	}
@@ -144,7 +157,8 @@ func (r *resolver) addEntries() {
 			d.Cause = string(cause)
 			r.add(d, old)
 		case r.to.verified.has(e.Source, e.Version) && !r.from.verified.has(e.Source, e.Version):
-			r.add(d)
+			replaced := without(r.from.verified[e.Source], r.to.verified[e.Source]) // as when an exact version is edited
+			r.add(d, only(highest(replaced))...)
 		default:
 			r.add(d, e.Version)
 		}

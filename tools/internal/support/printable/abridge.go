@@ -1,6 +1,9 @@
 package printable
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // Examples returns the first few items of a long list, and the number of the others. It returns a short list whole.
 func Examples[T any](items []T) (examples []T, more int) {
@@ -31,4 +34,13 @@ func Abridge[T any](items []T, describe func(T) (kind, line string)) (lines []st
 		}
 	}
 	return lines
+}
+
+// Few joins a few of some names, and counts the others.
+func Few(names []string) string {
+	examples, more := Examples(names)
+	if more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(examples, ", "), more)
+	}
+	return strings.Join(examples, ", ")
 }

@@ -22,8 +22,9 @@ type LockReport struct {
 	Kept    []pin.Kept          // for the states of directories and units
 	Written []string            // the paths of the files that the run changes, or would change without DryRun
 
-	IsFirst     bool // nothing was locked before
-	IsForgotten bool // a check has found that the configuration has changed since the last lock
+	IsFirst     bool     // nothing was locked before
+	IsForgotten bool     // a check has found that the configuration has changed since the last lock
+	Edited      []string // the requirements that it has found to be new
 
 	Notes      []string // for people, after the result
 	Exclusions []string // the directives that leave out the directories which cannot be locked
@@ -46,11 +47,13 @@ func newLockReport(ctx context.Context, g gathered, c choice, verified *lock.Rep
 		r.IsFirst = (len(r.Written) > 0 || g.Lock.IsJustRecorded) && isFirstLock(ctx, g)
 	} else {
 		r.Differences = append(outdated, r.Differences...)
+		r.Edited = c.plan.EditedRequirements(c.Mirror)
 		hasRoot := func(change resolution.Change) bool { return change.Root != "" }
 		r.IsForgotten = len(outdated) > 0 || slices.ContainsFunc(r.Pending, hasRoot)
 	}
 	r.Warnings = slices.Concat(checkRequiredVersions(g, c.plan, r.Facts), unreachedUnits(g), checkToolChoices(g, r.Facts),
-		ignoredLocks(ctx, g), movedLocks(g, c.plan, r.Written), overruledLocks(c.plan), c.plan.HeldBack(), r.Warnings)
+		ignoredLocks(ctx, g), movedLocks(g, c.plan, r.Written), overruledLocks(c.plan), c.plan.HeldBack(), c.plan.StillWithdrawn(),
+		r.Warnings)
 	return r, nil
 }
 

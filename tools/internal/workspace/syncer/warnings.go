@@ -14,13 +14,7 @@ import (
 )
 
 // abridged joins a few of some texts, and counts the others.
-func abridged(texts []string) string {
-	examples, more := printable.Examples(distinct(texts))
-	if more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(examples, ", "), more)
-	}
-	return strings.Join(examples, ", ")
-}
+func abridged(texts []string) string { return printable.Few(distinct(texts)) }
 
 // unknownModules returns the calls whose modules could not be read, except those that unknownVersions reports.
 func unknownModules(d *config.Directory) []config.Call {

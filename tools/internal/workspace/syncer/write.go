@@ -27,8 +27,12 @@ func write(ctx context.Context, g gathered, c choice, edits []lock.Edit, rules [
 	}
 	var steps []func() error
 	if editsLockfile && c.diff != "" && !g.mirror.isConflicted { // after a conflict, Git has the versions of both sides
-		if interim, isNeeded := c.plan.Interim(c.Mirror); isNeeded {
-			steps = append(steps, func() error { return g.mirror.replace(interim) })
+		interim, err := c.plan.Interim(ctx, c.Mirror)
+		if err != nil {
+			return nil, err
+		}
+		if interim != nil {
+			steps = append(steps, func() error { return g.mirror.replace(*interim) })
 		}
 	}
 	for _, edit := range edits {
