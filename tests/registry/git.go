@@ -80,6 +80,29 @@ func (r *Repository) Commit(files Files) string {
 	return r.tip
 }
 
+// Merge adds a merge commit with the files of its first parent to the default branch, and is the id of that commit.
+func (r *Repository) Merge(first, second string) string {
+	merge := r.mustGit(nil, "-c", "user.name=Fixture", "-c", "user.email=fixture@example.com",
+		"commit-tree", "-m", "merge", "-p", first, "-p", second, first+"^{tree}")
+	commit := strings.TrimSpace(string(merge))
+	r.Reset(commit)
+	return commit
+}
+
+// Reset moves the default branch to a commit, as a force push does. The server keeps delivering the commits that it had.
+func (r *Repository) Reset(commit string) {
+	r.writing.Lock()
+	defer r.writing.Unlock()
+	r.tip = commit
+	r.Branch("main", commit)
+}
+
+// DeleteTag removes the tag, if there is one.
+func (r *Repository) DeleteTag(name string) *Repository {
+	r.mustGit(nil, "update-ref", "-d", "refs/tags/"+name)
+	return r
+}
+
 // Tag makes the tag, or moves it to that commit.
 func (r *Repository) Tag(name, commit string) *Repository {
 	r.mustGit(nil, "tag", "--force", name, commit)

@@ -10,6 +10,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 	"rules_tf_mirror/tools/internal/support/printable"
@@ -34,6 +35,9 @@ func (env *environment) printLock(flags lockFlags, report *syncer.LockReport, to
 			messages = append(messages, downgradeMessage(change, changes, flags, tool))
 			code = codeDifference
 		}
+	}
+	if rewound := rewoundMessages(report.Diff, flags); flags.forbidDowngrade && len(rewound) > 0 {
+		messages, code = append(messages, rewound...), codeDifference
 	}
 	for _, row := range report.Rows {
 		if row.Error != nil {
@@ -144,6 +148,18 @@ func downgradeMessage(c pin.Change, all []pin.Change, flags lockFlags, tool prov
 	command := upgradeCommand(flags.target, []string{source + ":" + c.Old}, roots)
 	return fmt.Sprintf("%s: %s is downgraded from %s to %s, and no constraint forces that. "+
 		"If it is intended, exclude %[3]s in the constraint. Otherwise run:\n    %[5]s", c.Root, source, c.Old, c.New, command)
+}
+
+// rewoundMessages returns one message for each branch that is locked at an older commit than before.
+func rewoundMessages(diff []resolution.Change, flags lockFlags) (messages []string) {
+	for _, c := range diff {
+		if c.Action == resolution.Downgraded && c.Rule == resolution.BySource {
+			messages = append(messages, fmt.Sprintf("%s is downgraded from commit %s to %s. If it is intended, write that commit as ref. "+
+				"Otherwise run:\n    %s", module.Shown(c.Source), c.Old, c.New, upgradeCommand(flags.target, []string{c.Source}, nil)))
+		}
+	}
+	slices.Sort(messages)
+	return slices.Compact(messages)
 }
 
 // outdated prints every version that could be listed, and fails for the others.

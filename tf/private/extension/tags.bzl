@@ -14,7 +14,8 @@ rules then apply to version lists and signatures as well as to packages. Root mo
         ),
         "exceptions": attr.string_list_dict(
             doc = """Verification exceptions, such as `{"acme/widget": ["unsigned"]}`. A key is a version (`acme/widget:1.4.0`),
-a provider, a host and namespace (`registry.acme.dev/acme`) or a host. docs/concepts/trust.md lists the reasons. Root module only.""",
+a provider, a host and namespace (`registry.acme.dev/acme`), a host, or a remote module with its `ref` or version.
+docs/concepts/trust.md lists the reasons. Root module only.""",
         ),
         "incremental_lock": attr.bool(
             doc = """Locking and sync send no request about a version whose records equal those of Git's `HEAD`, and skip the override

@@ -108,6 +108,11 @@ func factsOfFailures(o Options, known memory, found answers) (facts fact.Facts, 
 		keep(keys)
 	}
 	for _, a := range found.modules {
+		if a.Err != nil && o.Base != "" && fact.KindOf(a.Err).Refused() { // the error has the remedy, which a plain lock is not
+			for _, key := range module.RecordedKeys(known.recorded, o.Request.Tool, a.Module) {
+				available[key] = known.recorded[key]
+			}
+		}
 		if a.Err != nil {
 			keep(module.RecordedKeys(available, o.Request.Tool, a.Module))
 		}

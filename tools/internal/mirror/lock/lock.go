@@ -71,6 +71,7 @@ func (v *Verifier) Verify(ctx context.Context, o Options) (*Report, error) {
 	report.Facts = wantedFacts(o, known, found)
 	report.Failures = append(found.failures(), found.failedCallers()...)
 	report.describe(known, found, o.FetchedModules)
+	warnOfUnusedExceptions(o, known, found, report)
 	warnOfPrivateURLs(o, known.recorded, report)
 	if o.Check == Write {
 		return report, planEdits(o, known, files, report)

@@ -5,9 +5,11 @@ import (
 	"context"
 	"maps"
 
+	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/trust"
 )
 
 // verifyModules does for remote modules what the pipeline does for providers.
@@ -15,11 +17,53 @@ func (v *Verifier) verifyModules(ctx context.Context, o Options, known memory) (
 	facts := fact.Facts{}
 	maps.Copy(facts, o.FetchedModules)
 	maps.Copy(facts, known.trusted)
+	excepted := map[string]bool{}
+	for _, key := range moduleExceptions(o.Request) {
+		excepted[module.ExceptedPackage(key, o.Request.Tool)] = true
+	}
 	return module.Run(ctx, module.Options{
 		Tool: o.Request.Tool, Calls: o.Request.Modules, Direct: o.DirectModules, Facts: facts, Lockfile: known.recorded, Source: o.Source,
-		Reuse: known.reuseOfModules(o), AcceptChange: func(source string) bool { return o.Decisions.MayReplace(pin.Module, source) },
+		Reuse: known.reuseOfModules(o), OnChange: o.Decisions.OnChange,
+		Proposed: known.proposedModules(o), Committed: known.committed, Exceptions: excepted,
 		Downloads: &v.modules, Renew: o.Check == Write, Step: o.Step,
 	})
+}
+
+// proposedModules returns the records to verify: what choosing has taken, or else what the lockfile has. Choosing does not fetch
+// hand-written entries, so an upgraded one has no record.
+func (m memory) proposedModules(o Options) fact.Facts {
+	proposed := maps.Clone(m.trusted)
+	if o.Base != "" {
+		maps.Copy(proposed, m.recorded)
+	}
+	for key := range proposed {
+		if about := fact.ParseKey(key); about.Subject != fact.OfModule || o.Decisions.MayReplace(pin.Module, about.Source) {
+			delete(proposed, key)
+		}
+	}
+	maps.Copy(proposed, o.FetchedModules)
+	return proposed
+}
+
+// moduleExceptions returns the keys of `exceptions` that may name a module.
+func moduleExceptions(request *fact.Request) []string {
+	policy, _ := trust.ParsePolicy(request.Policy, request.Tool) // verifying the providers has reported an invalid one
+	return policy.ChangedModules()
+}
+
+// warnOfUnusedExceptions names the exceptions for modules that nothing calls, provided that all calls are known.
+func warnOfUnusedExceptions(o Options, known memory, found answers, report *Report) {
+	if o.Offline || o.KeepAll || !known.hasFacts || len(report.Failures) > 0 {
+		return
+	}
+	for _, key := range moduleExceptions(o.Request) {
+		asProvider, _ := config.SplitEntry(key)
+		isCalled := found.Facts[fact.ModulePackageKey(module.ExceptedPackage(key, o.Request.Tool))] != nil
+		if !isCalled && !found.requires(asProvider) {
+			report.warn("%s: this exception is not needed, since nothing calls that module. Remove it from MODULE.bazel",
+				trust.ChangedLine(module.Shown(key)))
+		}
+	}
 }
 
 // reuseOfModules is reuse for the facts about modules.
@@ -65,6 +109,12 @@ func (r *Report) describeModules(known memory, found answers, learned fact.Facts
 			continue
 		}
 		done[a.Name] = true
+		if a.Warning != "" {
+			r.warn("module %s %s", module.Shown(a.Name), a.Warning)
+		}
+		if a.IsRewound {
+			r.Rewound = append(r.Rewound, a.Name)
+		}
 		if a.Repaired {
 			r.warn("module %s was locked with other files than terraform installs: Git LFS pointers, an archive's links, or one of "+
 				"two names that differ only in case. //:providers_lock -- --refresh corrects that; review the next plan of the roots that call it",

@@ -11,6 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/source"
 )
@@ -79,6 +80,7 @@ type Options struct {
 // Decisions are the questions that verifying has for a pin.Plan.
 type Decisions interface {
 	MayReplace(kind pin.Kind, source string) bool
+	OnChange(source string) module.OnChange
 	LeavesLockFiles(source string) bool
 	IsHeldBack(source string) bool
 	HasFailure(source string) bool

@@ -51,6 +51,7 @@ type Report struct {
 	Differences []Difference // of a check
 	Problems    []string     // with dependency locks, in what was asked for
 	Warnings    []string
+	Rewound     []string // the branches whose commit is older than that of the base revision, by source
 }
 
 func (r *Report) warn(format string, args ...any) {

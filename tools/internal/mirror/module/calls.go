@@ -1,6 +1,7 @@
 package module
 
 import (
+	"fmt"
 	"io/fs"
 	"os"
 	"path"
@@ -13,7 +14,8 @@ import (
 )
 
 // read returns what the module in a folder of a package needs from elsewhere.
-func (r *run) read(name string, p *modulePackage, subdir string) (fact.ModuleCalls, error) {
+func (r *run) read(name string, p *modulePackage, s Source) (fact.ModuleCalls, error) {
+	subdir := s.Subdir
 	recorded, ok, err := r.Facts.ModuleCalls(name, subdir, r.Tool)
 	if err != nil || ok && !p.asked {
 		return recorded, err
@@ -25,6 +27,10 @@ func (r *run) read(name string, p *modulePackage, subdir string) (fact.ModuleCal
 	calls, err := r.readFiles(dir, path.Join(p.subdir, subdir))
 	if err == nil && p.asked {
 		r.confirmed.Store(fact.ModuleCallsKey(name, subdir), calls)
+	}
+	isAsLocked := r.Facts[fact.ModulePackageKey(name)] != nil && r.onChange(s) != Replace
+	if err != nil && fact.KindOf(err) == fact.NotFound && s.mayBeBranch() && isAsLocked {
+		err = fmt.Errorf("%w at the locked commit %.12s. If a later commit has added it:\n    %s", err, p.Commit, upgradeCommand(s))
 	}
 	return calls, err
 }

@@ -60,12 +60,18 @@ func (m *remote) fetchObjects(ctx context.Context, commit, dir string) error {
 	return err
 }
 
-func (m *remote) fetchCommit(ctx context.Context, commit, dir string) error {
+// initFor makes dir an empty repository that can hold a commit.
+func (m *remote) initFor(ctx context.Context, commit, dir string) error {
 	format := "sha1" // of the server, whatever the user's default is
 	if len(commit) > 40 {
 		format = "sha256"
 	}
-	if _, err := m.with("GIT_DEFAULT_HASH="+format).run(ctx, dir, "init", "--quiet"); err != nil {
+	_, err := m.with("GIT_DEFAULT_HASH="+format).run(ctx, dir, "init", "--quiet")
+	return err
+}
+
+func (m *remote) fetchCommit(ctx context.Context, commit, dir string) error {
+	if err := m.initFor(ctx, commit, dir); err != nil {
 		return err
 	}
 	_, err := m.connect(ctx, dir, "fetch", "--progress", "--no-tags", "--depth", "1", "--", m.url, commit)

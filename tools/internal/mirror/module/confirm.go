@@ -118,7 +118,7 @@ func (r *run) callsNow(ctx context.Context, key string) (fact.ModuleCalls, error
 	return r.freshCalls.Do(ctx, key, func(ctx context.Context) (fact.ModuleCalls, error) { return r.readAfresh(ctx, key) })
 }
 
-// readAfresh returns the calls that a fact is about, from where the source is located now.
+// readAfresh returns the calls that a fact is about, from where the source is located now. A branch is read at its locked commit.
 func (r *run) readAfresh(ctx context.Context, key string) (fact.ModuleCalls, error) {
 	name, subdir, _ := fact.CutModuleCallsKey(key)
 	s, version, err := parseName(name, r.Tool)
@@ -129,7 +129,7 @@ func (r *run) readAfresh(ctx context.Context, key string) (fact.ModuleCalls, err
 	if err != nil {
 		return fact.ModuleCalls{}, err
 	}
-	p, err := r.fromLocation(ctx, at)
+	p, err := r.fromLocation(ctx, r.withRecords(at, name))
 	if err != nil {
 		return fact.ModuleCalls{}, err
 	}

@@ -50,6 +50,9 @@ func parseName(name string, tool provider.Tool) (s Source, version string, err e
 
 // openRecorded fetches a recorded package and returns its files.
 func (r *run) openRecorded(ctx context.Context, s Source, version string, p fact.ModulePackage) (string, error) {
+	if err := r.confirmInBranch(ctx, s, p.Commit); err != nil {
+		return "", err
+	}
 	file, err := r.fetchRecorded(ctx, s, version, p)
 	if err != nil {
 		return "", err

@@ -22,9 +22,17 @@ func (r *run) fromGit(ctx context.Context, at location) (*fetched, error) {
 	if err != nil {
 		return nil, err
 	}
-	commit, hiddenTag, err := m.findCommit(ctx, r.work)
+	ref, err := m.findRef(ctx, r.work)
 	if err != nil {
 		return nil, err
+	}
+	commit, isRewound := ref.commit, false
+	isBranch := ref.branch != "" && at.called.mayBeBranch()
+	if isBranch && commitPattern.MatchString(at.proposed.Commit) {
+		commit = at.proposed.Commit
+		if isRewound, err = r.checkInBranch(ctx, m, at.called, ref, commit, at.committed.Commit); err != nil {
+			return nil, err
+		}
 	}
 	var p *fetched
 	var offered *client.File
@@ -44,7 +52,7 @@ func (r *run) fromGit(ctx context.Context, at location) (*fetched, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.hiddenTag = hiddenTag
+	p.hiddenTag, p.isBranch, p.isRewound = ref.hiddenTag, isBranch, isRewound
 	if offered != nil {
 		p.DownloadURL, p.Type, p.SHA256 = archiveURL(at.git.url, p.Commit), "tar.gz", offered.SHA256
 		if r.isContent(offered.Path, &p.ModulePackage) {
@@ -96,8 +104,12 @@ func (r *run) fromCommit(ctx context.Context, m *remote, commit string, at locat
 //
 // A recorded commit keeps its kind of archive, so that an outage neither rewrites the lockfile nor shows as a difference.
 func (r *run) downloadOffered(ctx context.Context, at location, commit string) (*client.File, error) {
-	address, isRecorded := archiveURL(at.git.url, commit), at.recorded.Commit == commit
-	isPacked := isRecorded && at.recorded.Type == "tar"
+	record := at.recorded
+	if record.Commit != commit && !at.called.isIndirect() {
+		record = at.proposed
+	}
+	address, isRecorded := archiveURL(at.git.url, commit), record.Commit == commit
+	isPacked := isRecorded && record.Type == "tar"
 	wasTried := at.replays && at.recorded.DownloadURL != ""
 	u, err := url.Parse(address)
 	if address == "" || err != nil || isPacked || wasTried {

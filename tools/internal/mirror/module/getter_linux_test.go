@@ -260,6 +260,19 @@ func TestNestedCallIsConfirmed(t *testing.T) {
 	})
 }
 
+// The confirmation reads a branch at its locked commit.
+func TestNestedCallOfMovedBranchIsConfirmed(t *testing.T) {
+	w := withTool(t, provider.Terraform)
+	inner := listed(w.Host("files.acme.dev"), bucketFiles)
+	repository := w.Host("git.acme.dev").Repository("acme/outer")
+	repository.Commit(registry.Files{"main.tf": moduletest.Call("a", inner, "")})
+	outer := "git::" + repository.URL()
+	w.Package(outer)
+	repository.Commit(bucketFiles)
+	delete(w.Facts, fact.ModulePackageKey(inner))
+	must(t, w.Resolve([]string{outer}).Answers[1].Err)
+}
+
 func TestGetIsRetried(t *testing.T) {
 	w := withTool(t, provider.Terraform)
 	host := w.Host("files.acme.dev")

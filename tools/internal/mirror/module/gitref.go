@@ -37,34 +37,44 @@ func remoteRefs(ref string) (names []string) {
 	}
 }
 
-// findCommit returns the commit that a branch or tag is at now. A full commit needs no request. Of a shortened one only
-// a clone knows the rest; then the result is empty. hiddenTag is the commit of a tag that has lost to a branch of its name.
-func (m *remote) findCommit(ctx context.Context, dir string) (commit, hiddenTag string, err error) {
+// remoteRef is what a ref means on the server now.
+type remoteRef struct {
+	commit    string // empty for a shortened commit, of which only a clone knows the rest
+	branch    string // HEAD or refs/heads/NAME, if the ref is a branch and no tag
+	hiddenTag string // the commit of a tag that has lost to a branch of its name
+}
+
+// findRef looks up the ref. A full commit needs no request.
+func (m *remote) findRef(ctx context.Context, dir string) (ref remoteRef, err error) {
 	if commitPattern.MatchString(m.ref) {
-		return m.ref, "", nil
+		return remoteRef{commit: m.ref}, nil
 	}
 	wanted := remoteRefs(m.ref)
 	out, err := m.connect(ctx, dir, append([]string{"ls-remote", "--symref", "--", m.url, "HEAD"}, wanted...)...)
 	if err != nil {
-		return "", "", err
+		return ref, err
 	}
 	commits, defaultBranch := parseRefs(out)
 	branch, tag := commits["refs/heads/"+m.ref], commits["refs/tags/"+m.ref]
 	if isBoth := branch != "" && tag != "" && branch != tag; isBoth {
-		if commit, err = m.chooseRef(branch, tag, defaultBranch == m.ref); commit == branch {
-			hiddenTag = tag
+		if ref.commit, err = m.chooseRef(branch, tag, defaultBranch == m.ref); ref.commit == branch {
+			ref.hiddenTag = tag
 		}
-		return commit, hiddenTag, err
+		return ref, err
 	}
 	for _, name := range wanted {
-		if commit := commits[name]; commit != "" {
-			return commit, "", nil
+		if ref.commit = commits[name]; ref.commit == "" {
+			continue
 		}
+		if name == "HEAD" || strings.HasPrefix(name, "refs/heads/") {
+			ref.branch = name
+		}
+		return ref, nil
 	}
 	if revisionPattern.MatchString(m.ref) {
-		return "", "", nil
+		return ref, nil
 	}
-	return "", "", fact.Errorf(fact.NotFound, "the repository has no branch, tag or commit %s", printable.Quote(m.ref, 100))
+	return ref, fact.Errorf(fact.NotFound, "the repository has no branch, tag or commit %s", printable.Quote(m.ref, 100))
 }
 
 // parseRefs reads the output of ls-remote --symref. An annotated tag has its commit.

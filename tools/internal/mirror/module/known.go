@@ -56,7 +56,7 @@ func RecordedKeys(facts fact.Facts, tool provider.Tool, call fact.Module) (keys 
 }
 
 // Versions lists the versions of a registry module.
-func Versions(ctx context.Context, set *source.Set, tool provider.Tool, text string) ([]string, error) {
+func Versions(ctx context.Context, set *source.Set, tool provider.Tool, text string) (*source.Listing, error) {
 	s, err := ParseSource(text, tool)
 	if err != nil {
 		return nil, err

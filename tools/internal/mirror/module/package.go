@@ -18,6 +18,9 @@ type modulePackage struct {
 	repaired bool                           // an earlier release recorded other files than the tools install
 	subdir   string                         // where the module is in the unpacked files, whose layout may not be that of the fact
 	open     func() (dir string, err error) // returns the unpacked files
+
+	isRewound bool // see Answer
+	warning   string
 }
 
 // fetched is what a location has now.
@@ -31,6 +34,8 @@ type fetched struct {
 	merged  string // the content hash of dir, which earlier releases gave it, if the disk has merged names; else empty
 
 	hiddenTag string // the commit of a tag with the name of the branch, which earlier releases took instead
+	isBranch  bool   // the source follows a branch
+	isRewound bool   // see Answer
 }
 
 // setFiles hashes the files of a package that is in dir.
@@ -59,21 +64,26 @@ func (r *run) find(ctx context.Context, name string, s Source, version string) (
 		return nil, err
 	}
 	if isRecorded && r.reuse(fact.ModulePackageKey(name)) {
-		return &modulePackage{ModulePackage: recorded, subdir: recorded.Subdir, open: sync.OnceValues(func() (string, error) {
-			return r.openRecorded(ctx, s, version, recorded)
-		})}, nil
+		return r.asRecorded(ctx, s, version, recorded), nil
 	}
 	return r.Downloads.packages.Do(ctx, name, func(ctx context.Context) (*modulePackage, error) { return r.fetch(ctx, name, s, version) })
 }
 
-// fetch returns what a source has now, unless that contradicts the recorded package.
+// asRecorded returns a package that is fetched only if its files are needed.
+func (r *run) asRecorded(ctx context.Context, s Source, version string, p fact.ModulePackage) *modulePackage {
+	return &modulePackage{ModulePackage: p, subdir: p.Subdir, open: sync.OnceValues(func() (string, error) {
+		return r.openRecorded(ctx, s, version, p)
+	})}
+}
+
+// fetch returns what a source has now, or a branch at its proposed commit, unless that contradicts the records.
 func (r *run) fetch(ctx context.Context, name string, s Source, version string) (*modulePackage, error) {
-	recorded, isRecorded, _ := r.Facts.ModulePackage(name) // find has reported a malformed fact
 	at, err := r.locate(ctx, s, version)
 	if err != nil {
 		return nil, err
 	}
-	at.recorded = recorded
+	at = r.withRecords(at, name)
+	recorded := at.recorded
 	now, err := r.fromLocation(ctx, at)
 	if err != nil {
 		return nil, err
@@ -88,28 +98,28 @@ func (r *run) fetch(ctx context.Context, name string, s Source, version string) 
 	if err := r.complete(ctx, at, now, theirs); err != nil {
 		return nil, err
 	}
-	found := &modulePackage{ModulePackage: now.ModulePackage, asked: true, subdir: at.Subdir}
-	found.open = func() (string, error) { return now.dir, nil }
-	if r.AcceptChange != nil && r.AcceptChange(s.Package) {
-		return found, nil
-	}
-	hasSameFiles := func(p fact.ModulePackage) bool {
-		isShared := s.IsRegistry() && (now.LacksURL() || p.LacksURL())
-		return isShared && findLayout(now, at.Subdir, p) != nil
-	}
-	isFormer := isRecorded && (recorded.Content == now.former || recorded.Content == now.merged)
-	if isRecorded && recorded.Content != now.Content && !isFormer && !hasSameFiles(recorded) {
-		if now.hiddenTag != "" && now.hiddenTag == recorded.Commit {
-			return nil, lockedAtTag(s, now)
+	if err := r.checkContent(name, at, now); err != nil {
+		if r.onChange(s) != Keep || now.Commit == recorded.Commit {
+			return nil, err
 		}
-		return nil, changed(s, recorded, now.ModulePackage)
+		kept := r.asRecorded(ctx, s, version, recorded)
+		kept.warning = "stays at its locked commit. " + err.Error()
+		return kept, nil
+	}
+	found := &modulePackage{ModulePackage: now.ModulePackage, asked: true, isRewound: now.isRewound, subdir: at.Subdir}
+	found.open = func() (string, error) { return now.dir, nil }
+	if r.onChange(s) == Replace {
+		if !now.isBranch && now.contradicts(at, at.committed) && !r.Exceptions[name] {
+			found.warning = "has other content than in the last commit. " + exceptionAdvice(at)
+		}
+		return found, nil
 	}
 	// A colleague's server may pack the same files differently. That fact stays, and Extract holds its archive to them.
 	hasToken := at.token.IsDisclosedBy(theirs.DownloadURL + " " + theirs.Repository) // earlier releases recorded such a URL
-	if theirs.Content != "" && !hasToken && r.isPlausible(theirs, served) && hasSameFiles(theirs) {
+	if theirs.Content != "" && !hasToken && r.isPlausible(theirs, served) && now.isRepackingOf(at, theirs) {
 		found.ModulePackage = theirs
 	}
-	found.repaired = isFormer && (found.Content != recorded.Content || found.PlainLinks != recorded.PlainLinks)
+	found.repaired = now.hadHashOf(recorded) && (found.Content != recorded.Content || found.PlainLinks != recorded.PlainLinks)
 	return found, nil
 }
 
@@ -183,32 +193,4 @@ func (r *run) isPlausible(theirs, served fact.ModulePackage) bool {
 	}
 	// Earlier releases recorded the archive of the colleague's server, which nobody else can tell from an edit.
 	return !r.Renew || !isSameKind
-}
-
-// lockedAtTag is the error for a fact that has the tag of a ref for which the tools take the branch.
-func lockedAtTag(s Source, now *fetched) error {
-	return fact.Errorf(fact.ContentChanged, "The ref is both a tag and a branch. The tag is locked, but with depth=1 terraform and tofu "+
-		"install the branch.\ntag:    commit %s\nbranch: commit %s\n"+
-		"To keep the tag, remove depth from the source. To take the branch:\n"+
-		"    bazel run //:providers_lock -- '--upgrade=%s'", now.hiddenTag, now.Commit, s.Package)
-}
-
-// changed is the alarm for other files under the same name.
-func changed(s Source, old, now fact.ModulePackage) error {
-	what := "The content of this version changed. A published version must not change"
-	if !s.IsRegistry() {
-		what = "The content of this source changed"
-		if now.Commit != "" {
-			what = "The tag or branch was moved"
-		}
-	}
-	describe := func(p fact.ModulePackage) string {
-		if p.Commit != "" {
-			return "commit " + p.Commit
-		}
-		return p.Content
-	}
-	return fact.Errorf(fact.ContentChanged, "%s.\nrecorded: %s\nnow:      %s\n"+
-		"Confirm the change with the publisher. To accept it:\n"+
-		"    bazel run //:providers_lock -- '--upgrade=%s'", what, describe(old), describe(now), s.Package)
 }

@@ -64,8 +64,7 @@ func mismatch(at location, now fact.ModulePackage) error {
 	old := at.recorded
 	switch {
 	case now.Commit != "" && now.Commit == old.Commit:
-		return fact.Errorf(fact.WrongChecksum, "checksum mismatch for commit %s: expected %s, found %s.\n"+
-			"MODULE.bazel.lock was edited, or your Git filters differ from those of whoever locked it", old.Commit, old.Content, now.Content)
+		return wrongFiles(at.called, old, now)
 	case old.DownloadURL != "":
 		return fact.Errorf(fact.WrongChecksum, "checksum mismatch: %w", changed(at.called, old, now))
 	}

@@ -41,8 +41,15 @@ type Options struct {
 	// Reuse reports whether a recorded fact may answer. If not, its question is asked again, and the answer must not
 	// contradict the fact. nil: all may.
 	Reuse func(key string) bool
-	// AcceptChange reports whether the packages of a source may have other content than recorded. nil: none may.
-	AcceptChange func(source string) bool
+	// OnChange says what to do if a package of a source has other content than recorded. nil: Refuse.
+	OnChange func(source string) OnChange
+	// Proposed has the packages to verify, which a pull request or an upgrade puts in place of those in Facts. A branch without one is
+	// fetched at its tip. nil: Facts.
+	Proposed fact.Facts
+	// Committed has the packages of the base revision, or of the last commit. Any other commit of a branch counts as new.
+	Committed fact.Facts
+	// Exceptions are the names of the packages whose proposed content may replace the recorded one.
+	Exceptions map[string]bool
 	// Renew replaces a checksum without a URL that cannot be confirmed. A check has to accept it.
 	Renew   bool
 	Shallow bool              // the calls of the modules are not followed
@@ -71,6 +78,9 @@ type Answer struct {
 	Err      error
 	Callers  []*Answer // the remote modules that have this call
 
+	IsRewound bool   // the commit of a branch is older than the committed one
+	Warning   string // continues a sentence that begins with the module
+
 	source Source
 	calls  fact.ModuleCalls
 }
@@ -78,7 +88,8 @@ type Answer struct {
 type run struct {
 	Options
 	work     string // scratch folder
-	versions once.Map[source.Module, []string]
+	versions once.Map[source.Module, *source.Listing]
+	tags     once.Map[string, map[string]string] // by repository
 	packages once.Map[string, *modulePackage]
 	binaries once.Map[provider.Tool, string]
 	gates    sync.Map // of *gate, by host
@@ -103,6 +114,9 @@ func newRun(o Options) (*run, error) {
 	work, err := os.MkdirTemp(parent, "tfmirror-")
 	if o.Lockfile == nil {
 		o.Lockfile = o.Facts
+	}
+	if o.Proposed == nil {
+		o.Proposed = o.Facts
 	}
 	if o.Direct == nil {
 		o.Direct = o.Calls
@@ -223,7 +237,8 @@ func (r *run) resolve(ctx context.Context, a *Answer) error {
 		return err
 	}
 	a.Name, a.Asked, a.Repaired = name, p.asked, p.repaired
-	a.calls, err = r.read(name, p, a.source.Subdir)
+	a.IsRewound, a.Warning = p.isRewound, p.warning
+	a.calls, err = r.read(name, p, a.source)
 	if err != nil {
 		return err
 	}
@@ -245,12 +260,13 @@ func (r *run) selectVersion(ctx context.Context, s Source, constraint string) (s
 		return recorded, nil
 	}
 	m := source.Module{Host: s.registry.host, Path: s.registry.path}
-	listed, err := r.versions.Do(ctx, m, func(ctx context.Context) ([]string, error) {
+	listing, err := r.versions.Do(ctx, m, func(ctx context.Context) (*source.Listing, error) {
 		return r.Source.ModuleVersions(ctx, m)
 	})
 	if err != nil {
 		return "", err
 	}
+	listed := listing.Versions
 	selected, err := Select(listed, constraint)
 	if err != nil {
 		return "", fact.Errorf(fact.BadConstraint, "%w", err)

@@ -82,7 +82,8 @@ func Again(o *module.Options) { o.Reuse = func(string) bool { return false } }
 // Upgrade does too, and takes whatever there is now.
 func Upgrade(o *module.Options) {
 	Again(o)
-	o.AcceptChange = func(string) bool { return true }
+	o.OnChange = func(string) module.OnChange { return module.Replace }
+	o.Proposed = fact.Facts{}
 }
 
 // Resolve resolves calls, each a source with a constraint behind a space, and keeps the facts unless something failed.

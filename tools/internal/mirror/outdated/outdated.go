@@ -1,10 +1,11 @@
-// Package outdated compares the locked versions of providers, registry modules and tools with the published ones.
+// Package outdated compares the locked versions of providers, remote modules and tools with the published ones.
 package outdated
 
 import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"sync"
 
 	"rules_tf_mirror/tools/internal/format/fact"
@@ -22,13 +23,17 @@ type Row struct {
 	Roots   []string    `json:"roots"`
 	HeldBy  []Place     `json:"held_by"` // the constraints that exclude Newest
 	Error   *fact.Error `json:"error"`
+
+	Withdrawn bool     `json:"withdrawn"` // Locked is no longer listed
+	Notices   []string `json:"notices"`   // of the registry, about the source or Locked
 }
 
 // Report is the output of `lock --outdated --json`.
 type Report struct {
-	Schema   int      `json:"schema"`
-	Versions []Row    `json:"versions"`
-	Warnings []string `json:"warnings"`
+	Schema   int         `json:"schema"`
+	Versions []Row       `json:"versions"`
+	Sources  []SourceRow `json:"sources"`
+	Warnings []string    `json:"warnings"`
 
 	table *Report // without the shared modules that an upgrade would leave alone; nil if there are none
 }
@@ -43,12 +48,12 @@ type usage struct {
 }
 
 type listing struct {
-	versions []string
-	err      error
+	*source.Listing
+	err error
 }
 
-// Run sends one request for each source of a plan.
-func Run(ctx context.Context, p *pin.Plan, set *source.Set, workspace, mirrorJSON string) *Report {
+// Run lists each source of a plan once. The error is one of the disk.
+func Run(ctx context.Context, p *pin.Plan, set *source.Set, workspace, mirrorJSON string) (*Report, error) {
 	usages := findUsages(p, readDeclarations(workspace, mirrorJSON, p.Now.Tool))
 	listings := map[string]*listing{}
 	var group sync.WaitGroup
@@ -56,19 +61,25 @@ func Run(ctx context.Context, p *pin.Plan, set *source.Set, workspace, mirrorJSO
 		if listings[u.Source] == nil {
 			l := &listing{}
 			listings[u.Source] = l
-			group.Go(func() { l.versions, l.err = pin.List(ctx, set, p.Now.Tool, u.Requirement) })
+			group.Go(func() { l.Listing, l.err = pin.List(ctx, set, p.Now.Tool, u.Requirement) })
 		}
 	}
+	sources, err := surveySources(ctx, p, set)
 	group.Wait()
-	report := newReport(usages, listings)
-	if shown := slices.DeleteFunc(slices.Clone(usages), func(u usage) bool { return u.isHeldByCallers }); len(shown) < len(usages) {
-		report.table = newReport(shown, listings)
+	report := newReport(usages, listings, sources)
+	for _, row := range sources {
+		if row.Error != nil {
+			report.Warnings = append(report.Warnings, row.Error.Message)
+		}
 	}
-	return report
+	if shown := slices.DeleteFunc(slices.Clone(usages), func(u usage) bool { return u.isHeldByCallers }); len(shown) < len(usages) {
+		report.table = newReport(shown, listings, sources)
+	}
+	return report, err
 }
 
-func newReport(usages []usage, listings map[string]*listing) *Report {
-	report := &Report{Schema: fact.Schema, Versions: []Row{}}
+func newReport(usages []usage, listings map[string]*listing, sources []SourceRow) *Report {
+	report := &Report{Schema: fact.Schema, Versions: []Row{}, Sources: sources}
 	for _, u := range usages {
 		report.add(u, listings[u.Source])
 	}
@@ -82,16 +93,17 @@ func compareRows(a, b Row) int {
 }
 
 func (r *Report) add(u usage, l *listing) {
-	row := Row{Kind: u.Kind, Source: u.Source, Locked: u.locked, HeldBy: []Place{}}
+	row := Row{Kind: u.Kind, Source: u.Source, Locked: u.locked, HeldBy: []Place{}, Notices: []string{}}
 	if l.err != nil {
 		row.Error = fact.Report(fact.Errorf(fact.KindOf(l.err), "%s: %w", u.Source, l.err))
 	} else {
-		row.Allowed = cmp.Or(u.Newest(l.versions), u.locked)
-		row.Newest = cmp.Or(pin.Requirement{Kind: u.Kind}.Newest(l.versions), row.Allowed)
+		row.Allowed = cmp.Or(u.Newest(l.Versions), u.locked)
+		row.Newest = cmp.Or(pin.Requirement{Kind: u.Kind}.Newest(l.Versions), row.Allowed)
 	}
 	i := slices.IndexFunc(r.Versions, func(other Row) bool { return compareRows(row, other) == 0 })
 	if i < 0 {
 		i = len(r.Versions)
+		row.addNotices(l)
 		r.Versions = append(r.Versions, row)
 	}
 	found := &r.Versions[i]
@@ -103,5 +115,22 @@ func (r *Report) add(u usage, l *listing) {
 		if holdsBack && !slices.Contains(found.HeldBy, place) {
 			found.HeldBy = append(found.HeldBy, place)
 		}
+	}
+}
+
+// addNotices notes what a registry says about the locked version. Some tools list only their latest release.
+func (row *Row) addNotices(l *listing) {
+	if l.err != nil || row.Kind == pin.Tool {
+		return
+	}
+	for _, text := range l.Warnings {
+		row.Notices = append(row.Notices, strings.TrimPrefix(text, row.Source+": "))
+	}
+	if row.Locked == "" {
+		return
+	}
+	i := slices.IndexFunc(l.Versions, pin.Requirement{Kind: row.Kind, Constraint: row.Locked}.Allows)
+	if row.Withdrawn = i < 0; !row.Withdrawn && l.Deprecations[l.Versions[i]] != "" {
+		row.Notices = append(row.Notices, l.Deprecations[l.Versions[i]])
 	}
 }

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
@@ -46,9 +48,46 @@ func (r *Report) WriteTable(w io.Writer, t provider.Tool) error {
 			places = append(places, place.String())
 		}
 		text += above[i] + lines[i+1] + detail("used by", row.Roots) + detail("held back by", places)
+		if row.Withdrawn {
+			text += "  withdrawn: the locked version is no longer listed\n"
+		}
+		for _, notice := range row.Notices {
+			text += wrap(" ", strings.Fields(printable.Line(notice)))
+		}
 	}
-	_, err := io.WriteString(w, text+r.counts())
+	_, err := io.WriteString(w, text+r.counts()+describeSources(r.Sources))
 	return err
+}
+
+// describeSources lists the modules outside registries. Their addresses are too long for columns.
+func describeSources(rows []SourceRow) string {
+	if len(rows) == 0 {
+		return ""
+	}
+	text, upgradable, tagged := "\n", 0, 0
+	for _, row := range rows {
+		state := fmt.Sprintf("locked %.12s", row.Locked)
+		switch {
+		case row.hasMoved() && row.Kind == module.Release:
+			state += fmt.Sprintf(", now %.12s: the release was moved, and --upgrade leaves it alone", row.Current)
+		case row.hasMoved():
+			state += fmt.Sprintf(", now %.12s", row.Current)
+			upgradable++
+		case row.Error != nil:
+			state += ", now unknown: see the warning"
+		default:
+			state += ", unchanged"
+		}
+		newestFirst := slices.Clone(row.NewerTags)
+		slices.Reverse(newestFirst)
+		if len(newestFirst) > 0 {
+			tagged++
+		}
+		text += printable.Line(row.Source) + "\n  " + printable.Line(state) + "\n"
+		text += detail("used by", row.Roots) + detail("newer tags", newestFirst)
+	}
+	return text + fmt.Sprintf("Modules outside registries: %d. Upgradable with --upgrade: %d. With newer tags: %d.\n",
+		len(rows), upgradable, tagged)
 }
 
 // detail returns indented lines with a title and a few names, or "" if there are none.
@@ -67,7 +106,11 @@ func detail(title string, names []string) string {
 	if more > 0 {
 		words = append(words, fmt.Sprintf("and %d more", more))
 	}
-	text, line := "", "  "+title
+	return wrap("  "+title, words)
+}
+
+// wrap continues a line with words, and indents further lines.
+func wrap(line string, words []string) (text string) {
 	for _, word := range words {
 		if len(line)+1+len(word) > width {
 			text += line + "\n"

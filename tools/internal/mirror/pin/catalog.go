@@ -100,7 +100,8 @@ func (c *Catalog) listOthers(ctx context.Context, open []Requirement) {
 		if _, isKnown := c.newest(Use{Requirement: r}); isKnown || r.Kind == Provider || c.Source == nil {
 			continue
 		}
-		versions, err := List(ctx, c.Source, c.tool, r)
+		listing, err := List(ctx, c.Source, c.tool, r)
+		versions := cmp.Or(listing, &source.Listing{}).Versions
 		if c.published[r.Key()] = r.Newest(versions); err == nil && c.published[r.Key()] == "" {
 			err = fact.Errorf(fact.NoMatchingVersion, "none of %d listed versions matches", len(versions))
 		}
@@ -111,25 +112,23 @@ func (c *Catalog) listOthers(ctx context.Context, open []Requirement) {
 }
 
 // List returns the published versions of a provider, a registry module or a tool.
-func List(ctx context.Context, set *source.Set, t provider.Tool, r Requirement) ([]string, error) {
+func List(ctx context.Context, set *source.Set, t provider.Tool, r Requirement) (*source.Listing, error) {
 	switch r.Kind {
 	case Module:
 		return module.Versions(ctx, set, t, r.Source)
 	case Tool:
-		return tool.Options{Get: set.File}.Versions(ctx, r.Source)
+		versions, err := tool.Options{Get: set.File}.Versions(ctx, r.Source)
+		return &source.Listing{Versions: versions}, err
 	}
 	a, _ := provider.ParseAddress(r.Source, t) // it is in normal form
-	found, err := set.Versions(ctx, a)
-	if err != nil {
-		return nil, err
-	}
-	return found.Versions, nil
+	return set.Versions(ctx, a)
 }
 
-// lacks reports whether a package has to be downloaded: it is unknown, or its tag or branch is to be followed.
+// lacks reports whether a package has to be downloaded for a call: it is unknown, or is known only as it was before it moved.
 func (c *Catalog) lacks(text, version string, upgrade Upgrade) bool {
-	source := packageOfCall(text, c.tool)
-	return c.followsReference(source, upgrade) || module.KnownVersion(c.Facts, c.tool, text, version) == nil
+	s, _ := module.ParseSource(text, c.tool)
+	isUnknown := module.KnownVersion(c.Facts, c.tool, text, version) == nil
+	return isUnknown || c.isStale(fact.ModuleCallsKey(s.Package, s.Subdir), s.Package, upgrade)
 }
 
 // packageOfCall returns the source of a call without its subdirectory. An invalid one, which resolving reports, stays as it is.
@@ -138,16 +137,24 @@ func packageOfCall(text string, tool provider.Tool) string {
 	return cmp.Or(parsed.Package, text)
 }
 
-// followsReference reports whether a source without versions may get other content. That concerns all its callers.
-func (c *Catalog) followsReference(source string, upgrade Upgrade) bool {
-	key := fact.ModulePackageKey(source)
-	switch {
-	case fact.IsRegistryModule(source), c.Fetched[key] != nil, c.held[place{source: source}]:
+// isStale reports whether a fact about a source without versions has to be read anew, because an upgrade or a merge may give that source
+// other content. That concerns all its callers.
+func (c *Catalog) isStale(key, source string, upgrade Upgrade) bool {
+	if fact.IsRegistryModule(source) || c.Fetched[key] != nil || c.held[place{source: source}] {
 		return false
-	case c.Evidence[key] != nil:
-		return true
 	}
-	return upgrade.namesEverywhere(source)
+	return c.Evidence[fact.ModulePackageKey(source)] != nil || upgrade.replaces(Module, source, c.tool)
+}
+
+// mergedPackages returns the records that a merge brings for sources without versions, and that are neither fetched yet nor upgraded.
+func (c *Catalog) mergedPackages(upgrade Upgrade) fact.Facts {
+	merged := fact.Facts{}
+	for key, value := range c.Evidence {
+		if source := fact.ParseKey(key).Source; c.isStale(key, source, upgrade) && !upgrade.replaces(Module, source, c.tool) {
+			merged[key] = value
+		}
+	}
+	return merged
 }
 
 // resolveModules learns about the packages of some calls. facts has the selections of those whose version is decided, and direct
@@ -158,19 +165,22 @@ func (c *Catalog) resolveModules(ctx context.Context, calls, direct []fact.Modul
 	}
 	for key, value := range c.Facts {
 		about := fact.ParseKey(key)
-		mayChange := about.Subject == fact.OfModule && c.followsReference(about.Source, upgrade)
+		mayChange := about.Subject == fact.OfModule && c.isStale(key, about.Source, upgrade)
 		if about.Topic != fact.SelectionTopic && !mayChange {
 			facts[key] = value
 		}
 	}
+	merged := c.mergedPackages(upgrade)
+	maps.Copy(facts, merged)
 	result, err := module.Run(ctx, module.Options{
 		Tool: c.tool, Calls: calls, Direct: direct, Facts: facts, Hints: c.Facts, Source: c.Source, Shallow: true, Step: c.Step,
+		Reuse: func(key string) bool { return merged[key] == nil },
 	})
 	if err != nil {
 		return err
 	}
 	for key, value := range result.Facts {
-		if _, isSelection := parseKey(key); !isSelection && !fact.Same(facts[key], value) {
+		if _, isSelection := parseKey(key); !isSelection && (merged[key] != nil || !fact.Same(facts[key], value)) {
 			c.Facts[key] = value
 			c.Fetched[key] = value
 		}

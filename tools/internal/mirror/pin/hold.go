@@ -39,8 +39,8 @@ func (c *Catalog) HoldBack(p *Plan) bool {
 // holdReference takes an upgraded source without versions back to its recorded package, which all its callers share.
 func (c *Catalog) holdReference(p *Plan, source string) {
 	key := fact.ModulePackageKey(source)
-	isUpgraded := p.Upgrade.namesEverywhere(source) && p.Now.Facts[key] != nil
-	if !isUpgraded || p.IsHeldBack(source) || c.Evidence[key] != nil { // what a merge brings has to be verified
+	isUpgraded := p.MayReplace(Module, source) && p.Now.Facts[key] != nil
+	if !isUpgraded || c.Evidence[key] != nil { // what a merge brings has to be verified
 		return
 	}
 	c.held[place{source: source}] = true

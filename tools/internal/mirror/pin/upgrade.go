@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/module"
 )
 
@@ -42,11 +44,31 @@ func (u Upgrade) seeksNewest(source string) bool {
 	return u.namesEverywhere(source) && u.Sources[source] == ""
 }
 
-// MayReplace reports whether a tool or a module may get other files than the lockfile has under the same name. Tags and branches
-// move. A published version must not, so the upgrade has to name its source.
+// MayReplace reports whether a tool or a module may get other files than the lockfile has under the same name.
 func (p *Plan) MayReplace(kind Kind, source string) bool {
-	_, isNamed := p.Upgrade.Sources[source]
-	return p.Upgrade.seeksNewest(source) && (isNamed || !hasVersions(Requirement{Kind: kind, Source: source}))
+	return p.Upgrade.replaces(kind, source, p.Now.Tool) && !p.IsHeldBack(source)
+}
+
+// replaces reports whether the upgrade takes what a source has now. A release must not change, so the upgrade has to name its source.
+func (u Upgrade) replaces(kind Kind, source string, tool provider.Tool) bool {
+	_, isNamed := u.Sources[source]
+	return u.seeksNewest(source) && (isNamed || kind == Module && !isRelease(source, tool))
+}
+
+// OnChange says what becomes of a module that has other content than recorded. A moved release tag does not fail an upgrade of everything.
+func (p *Plan) OnChange(source string) module.OnChange {
+	switch {
+	case p.MayReplace(Module, source):
+		return module.Replace
+	case p.Upgrade.All && isRelease(source, p.Now.Tool) && !fact.IsRegistryModule(source):
+		return module.Keep
+	}
+	return module.Refuse
+}
+
+func isRelease(source string, tool provider.Tool) bool {
+	parsed, _ := module.ParseSource(source, tool) // resolving reports an invalid one
+	return parsed.IsRelease()
 }
 
 // LeavesLockFiles reports whether a provider gives up the versions in .terraform.lock.hcl files for those of the entries.

@@ -87,6 +87,9 @@ func (r *run) verify(ctx context.Context, release *Release) {
 		release.Err = fact.Errorf(fact.KindOf(err), "the signed list of checksums cannot be fetched: %w%s", err, advice)
 		return
 	}
+	if release.Err = checkPublished(ctx, release, lists); release.Err != nil {
+		return
+	}
 	release.evidence = trust.Input{
 		Source: release.Source, Tool: r.Request.Tool, Version: release.Version,
 		Keys: lists[0].Keys, Sums: lists[0].Sums, Signature: lists[0].Signature, OtherLists: lists[1:], Mirror: responses[0].Mirror,
@@ -94,6 +97,24 @@ func (r *run) verify(ctx context.Context, release *Release) {
 		Policy: r.policy, Now: time.Now(),
 	}
 	release.judge(ctx)
+}
+
+// checkPublished fails if a package answers 404 like its checksums. That release is not unsigned, and an exception would lock what nobody
+// can download.
+func checkPublished(ctx context.Context, release *Release, lists []trust.List) error {
+	for _, list := range lists {
+		if !list.Sums.Missing {
+			continue
+		}
+		for _, platform := range list.Platforms {
+			if answer := release.Answers[platform]; answer != nil && answer.NamesList() && answer.IsMissing(ctx) {
+				return fact.Errorf(fact.NotFound, "the release is missing: the registry lists version %s, but its package for %s and its "+
+					"SHA256SUMS return 404.\nReport this to the publisher. To use another version, exclude this one in the constraint: != %[1]s",
+					release.Version, platform)
+			}
+		}
+	}
+	return nil
 }
 
 // judge has package trust decide. A package that contradicts the signed list fails alone.

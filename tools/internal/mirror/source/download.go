@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"os"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -80,6 +81,18 @@ func (s *Set) Download(ctx context.Context, pkg *Package, dir string, progress c
 		}
 	}
 	return s.downloadFromAny(ctx, pkg, dir, progress)
+}
+
+// IsMissing reports whether the package's URL answers 404 or 410. Signed URLs reject HEAD, so this begins a download and abandons it.
+func (p *Package) IsMissing(ctx context.Context) bool {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	file, err := p.fetch(ctx, os.TempDir(), "", func(int64, int64) { cancel() })
+	if err == nil {
+		_ = os.Remove(file.Path) // what stays is in the temporary directory
+		return false
+	}
+	return fact.KindOf(fileError(ctx, err)) == fact.NotFound
 }
 
 // isDead reports whether a new address may help.

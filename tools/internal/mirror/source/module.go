@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"golang.org/x/net/html"
 
@@ -15,6 +16,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/client"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
+	"rules_tf_mirror/tools/internal/support/printable"
 )
 
 // Module is a module of a registry.
@@ -27,9 +29,14 @@ type Module struct {
 func (m Module) String() string { return m.Host + "/" + m.Path }
 
 // ModuleVersions returns the versions of a module as its registry lists them.
-func (s *Set) ModuleVersions(ctx context.Context, m Module) ([]string, error) {
+func (s *Set) ModuleVersions(ctx context.Context, m Module) (*Listing, error) {
 	var document struct {
-		Modules []struct{ Versions []struct{ Version string } }
+		Modules []struct {
+			Versions []struct {
+				Version     string
+				Deprecation any // not in the documented protocol, so no shape is an error
+			}
+		}
 	}
 	invalid := errEmpty
 	answer, registry, err := s.askForModule(ctx, m, maxList, func(body []byte) { invalid = decode(body, &document) }, "versions")
@@ -45,11 +52,16 @@ func (s *Set) ModuleVersions(ctx context.Context, m Module) ([]string, error) {
 	if invalid != nil {
 		return nil, fact.Errorf(fact.BadResponse, "%s responded to %s with %w", registry.name, answer.endpoint, invalid)
 	}
-	var listed []string
+	listing := &Listing{Deprecations: map[string]string{}}
 	for _, v := range document.Modules[0].Versions {
-		listed = append(listed, v.Version)
+		listing.Versions = append(listing.Versions, v.Version)
+		if notice, _ := v.Deprecation.(map[string]any); len(notice) > 0 {
+			reason, _ := notice["reason"].(string)
+			link, _ := notice["link"].(string)
+			listing.Deprecations[v.Version] = printable.Short(registry.withoutSecrets(strings.TrimSpace("deprecated. "+reason+" "+link)), 300)
+		}
 	}
-	return listed, nil
+	return listing, nil
 }
 
 // ModuleLocation is where a registry says that a version of a module is.

@@ -30,10 +30,12 @@ type source interface {
 	locate(ctx context.Context, q question) (*Package, error)
 }
 
-// Listing is the version list of a provider.
+// Listing is the version list of a provider or a module.
 type Listing struct {
 	Versions []string // as listed: unsorted, perhaps repeated, perhaps no versions
 	Warnings []string // for the user
+
+	Deprecations map[string]string // the notices of a module, by listed version
 
 	groups    []versionGroup
 	protocols map[string][]string // plugin protocols by listed version, where the source says them
@@ -82,6 +84,9 @@ type Package struct {
 	public          bool     // the answer came from a public address
 	fetch           fetcher  // nil if only a new answer tells where the package is
 }
+
+// NamesList reports whether the answer has the URL of a SHA256SUMS.
+func (p *Package) NamesList() bool { return p.sums != "" }
 
 // HasOwnList reports whether the URL of the package's SHA256SUMS names its platform, which suggests one list per platform.
 func (p *Package) HasOwnList() bool {

@@ -29,6 +29,8 @@ type Policy struct {
 	exceptions  []*exception
 	expiredKeys string
 	strict      bool
+
+	changedModules []string
 }
 
 // exception is one reason under one key of the attribute.
@@ -86,6 +88,9 @@ func (p *Policy) addSigners(key string, fingerprints []string, tool provider.Too
 }
 
 func (p *Policy) addExceptions(key string, reasons []string, tool provider.Tool) error {
+	if isModule, err := p.addModuleException(key, reasons); isModule {
+		return err
+	}
 	scope, version, err := parseKey(key, tool)
 	if err != nil {
 		return fmt.Errorf(`%w; write a version, a source, a namespace with its host, or a host: "acme/widget:1.2.3", `+
@@ -171,7 +176,7 @@ func (p Policy) Unused(unjudged []provider.Address) []string {
 	var warnings []string
 	for _, e := range p.exceptions {
 		concerned := func(a provider.Address) bool { return within(a, e.scope) }
-		if !e.needed.Load() && !slices.ContainsFunc(unjudged, concerned) {
+		if !e.needed.Load() && !slices.ContainsFunc(unjudged, concerned) && !slices.Contains(p.changedModules, e.key) {
 			warnings = append(warnings, unusedException.text(" ", exceptionLine(e.key, e.reason), "", e.reason))
 		}
 	}

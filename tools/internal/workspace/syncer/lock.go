@@ -129,7 +129,10 @@ func Outdated(ctx context.Context, o LockOptions) (*outdated.Report, error) {
 		return nil, err
 	}
 	o.Lock.Step("listing versions")
-	report := outdated.Run(ctx, c.plan, o.Lock.Source, g.dir, o.Lock.Request.MirrorJSON)
+	report, err := outdated.Run(ctx, c.plan, o.Lock.Source, g.dir, o.Lock.Request.MirrorJSON)
+	if err != nil {
+		return nil, err
+	}
 	report.Warnings = distinct(g.warnings, warnings, matchedErrors(c.plan), report.Warnings, o.Lock.Source.Warnings())
 	return report, context.Cause(ctx)
 }

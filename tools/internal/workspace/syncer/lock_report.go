@@ -36,6 +36,7 @@ func newLockReport(ctx context.Context, g gathered, c choice, verified *lock.Rep
 	if r.Pending, r.Diff, err = compareForLock(ctx, g, c, r.Facts); err != nil {
 		return nil, err
 	}
+	resolution.MarkRewound(r.Diff, r.Rewound)
 	outdated := outdatedFiles(g, c, lists)
 	if g.writes {
 		for _, edit := range r.Edits {

@@ -1,0 +1,137 @@
+package module
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
+)
+
+var (
+	hexRef           = lazyregexp.New(`^[0-9a-fA-F]{7,64}$`)
+	threePartVersion = lazyregexp.New(`\d+\.\d+\.\d+`)
+)
+
+// IsRelease reports whether a source names content that must never change: a registry version, a commit, or a ref with a three-part
+// version. Only the text counts, so a publisher cannot escape it with a branch of the same name.
+func (s Source) IsRelease() bool {
+	if s.git == nil {
+		return s.IsRegistry()
+	}
+	ref := s.git.ref
+	return hexRef.MatchString(ref) || threePartVersion.MatchString(ref) && !strings.HasPrefix(ref, "refs/heads/")
+}
+
+// mayBeBranch reports whether the source follows a branch, provided that its ref is one on the server.
+func (s Source) mayBeBranch() bool {
+	return s.git != nil && !s.IsRelease() && !strings.HasPrefix(s.git.ref, "refs/tags/")
+}
+
+// checkInBranch fails unless a commit belongs to a branch. That the server delivers it proves nothing, since GitHub serves the commits of
+// every fork. Any commit but the accepted one, which may be empty, has to be on the first-parent chain: a merged pull request can hide a
+// commit that it has reverted.
+//
+// isRewound says that the branch still has the accepted commit, and the given one does not descend from it.
+func (r *run) checkInBranch(ctx context.Context, m *remote, s Source, ref remoteRef, commit, accepted string) (isRewound bool, err error) {
+	if commit == ref.commit {
+		return false, nil
+	}
+	h, err := m.fetchHistory(ctx, ref, r.work)
+	if err != nil {
+		return false, err
+	}
+	inBranch := h.ancestors(h.tip)
+	switch {
+	case !inBranch[commit]:
+		return false, outsideBranch(s, "is not in the branch. The branch was force-pushed", commit, h.tip)
+	case commit != accepted && !h.isOnFirstParentChain(commit):
+		return false, outsideBranch(s, "is not in the first-parent history of the branch. A merge has displaced it", commit, h.tip)
+	}
+	return inBranch[accepted] && !h.ancestors(commit)[accepted], nil
+}
+
+// confirmInBranch fails if a source follows a branch that lacks a recorded commit.
+func (r *run) confirmInBranch(ctx context.Context, s Source, commit string) error {
+	if !s.mayBeBranch() {
+		return nil
+	}
+	m, ref, err := r.lookUpRef(ctx, s)
+	if err == nil && ref.branch != "" {
+		_, err = r.checkInBranch(ctx, m, s, ref, commit, commit)
+	}
+	return err
+}
+
+// lookUpRef asks the server of a Git source about its ref.
+func (r *run) lookUpRef(ctx context.Context, s Source) (*remote, remoteRef, error) {
+	at, err := r.locate(ctx, s, "")
+	if err != nil {
+		return nil, remoteRef{}, err
+	}
+	m, err := r.openRemote(ctx, at.git)
+	if err != nil {
+		return nil, remoteRef{}, err
+	}
+	ref, err := m.findRef(ctx, r.work)
+	return m, ref, err
+}
+
+func outsideBranch(s Source, why, commit, tip string) error {
+	return fact.Errorf(fact.ContentChanged, "The locked commit %s, or MODULE.bazel.lock was edited.\n"+
+		"recorded: commit %s\nnow:      commit %s\nTo lock the tip of the branch:\n    %s", why, commit, tip, upgradeCommand(s))
+}
+
+// history is the commit graph of a branch. It is searched here, because a partial clone fetches any commit that git is asked about.
+type history struct {
+	tip     string
+	parents map[string][]string
+}
+
+// fetchHistory fetches the commits of a branch without their files. The branch may have moved since it was looked up.
+func (m *remote) fetchHistory(ctx context.Context, ref remoteRef, scratch string) (history, error) {
+	h := history{parents: map[string][]string{}}
+	dir, err := os.MkdirTemp(scratch, "history-")
+	if err != nil {
+		return h, err
+	}
+	if err := m.initFor(ctx, ref.commit, dir); err != nil {
+		return h, err
+	}
+	if err := m.setOrigin(ctx, dir); err != nil {
+		return h, err
+	}
+	_, err = m.connect(ctx, dir, "fetch", "--progress", "--no-tags", "--no-recurse-submodules", "--filter=tree:0", "origin", ref.branch)
+	if err != nil {
+		return h, err
+	}
+	out, err := m.run(ctx, dir, "rev-list", "--topo-order", "--parents", "FETCH_HEAD", "--")
+	for line := range strings.Lines(out) {
+		commit, parents, _ := strings.Cut(strings.TrimSpace(line), " ")
+		h.tip = cmp.Or(h.tip, commit)
+		h.parents[commit] = strings.Fields(parents)
+	}
+	return h, err
+}
+
+// ancestors returns a commit and all that it descends from.
+func (h history) ancestors(commit string) map[string]bool {
+	found := map[string]bool{}
+	for queue := []string{commit}; len(queue) > 0; queue = queue[1:] {
+		if !found[queue[0]] {
+			found[queue[0]] = true
+			queue = append(queue, h.parents[queue[0]]...)
+		}
+	}
+	return found
+}
+
+func (h history) isOnFirstParentChain(commit string) bool {
+	at := h.tip
+	for at != commit && len(h.parents[at]) > 0 {
+		at = h.parents[at][0]
+	}
+	return at == commit
+}

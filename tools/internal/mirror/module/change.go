@@ -1,0 +1,142 @@
+package module
+
+import (
+	"fmt"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/trust"
+)
+
+// OnChange says what to do if a package has other content than recorded. A branch is fetched at its locked commit, so it has none.
+type OnChange int
+
+// The values of OnChange.
+const (
+	Refuse  OnChange = iota
+	Replace          // record the new content
+	Keep             // keep the record of a moved tag, and warn
+)
+
+func (r *run) onChange(s Source) OnChange {
+	if r.OnChange == nil {
+		return Refuse
+	}
+	return r.OnChange(s.Package)
+}
+
+// withRecords returns a location with what the facts say about its package. A malformed fact counts as none.
+func (r *run) withRecords(at location, name string) location {
+	at.recorded, _, _ = r.Facts.ModulePackage(name)
+	at.proposed, _, _ = r.Proposed.ModulePackage(name)
+	at.committed, _, _ = r.Committed.ModulePackage(name)
+	return at
+}
+
+// contradicts reports whether a record, which may be empty, has other files than were fetched.
+func (p *fetched) contradicts(at location, record fact.ModulePackage) bool {
+	return record.Content != "" && record.Content != p.Content && !p.hadHashOf(record) && !p.isRepackingOf(at, record)
+}
+
+// hadHashOf reports whether an earlier release would have recorded the content hash of a record.
+func (p *fetched) hadHashOf(record fact.ModulePackage) bool {
+	return record.Content != "" && (record.Content == p.former || record.Content == p.merged)
+}
+
+// isRepackingOf reports whether a record has the same files, as another server of the registry lays them out.
+func (p *fetched) isRepackingOf(at location, record fact.ModulePackage) bool {
+	isShared := at.called.IsRegistry() && (p.LacksURL() || record.LacksURL())
+	return isShared && findLayout(p, at.Subdir, record) != nil
+}
+
+// checkContent fails unless what was fetched may be recorded.
+func (r *run) checkContent(name string, at location, now *fetched) error {
+	s := at.called
+	switch {
+	case now.isBranch && now.Commit == at.proposed.Commit:
+		if now.contradicts(at, at.proposed) {
+			return wrongFiles(s, at.proposed, now.ModulePackage)
+		}
+		return nil
+	case r.onChange(s) == Replace:
+		if now.contradicts(at, at.proposed) { // it has changed again since it was chosen
+			return changed(s, at.proposed, now.ModulePackage)
+		}
+		return nil
+	case !now.contradicts(at, at.recorded):
+		return nil
+	case !now.isBranch && at.proposed.Content != "" && !now.contradicts(at, at.proposed):
+		if r.Exceptions[name] {
+			return nil
+		}
+		return fact.Errorf(fact.ContentChanged, "%s\nMODULE.bazel.lock has the new content. %s",
+			describeChange(s, at.recorded, now.ModulePackage), exceptionAdvice(at))
+	case now.hiddenTag != "" && now.hiddenTag == at.recorded.Commit:
+		return lockedAtTag(s, now)
+	}
+	return changed(s, at.recorded, now.ModulePackage)
+}
+
+// ExceptedPackage returns the name of the package that a key of `exceptions` stands for, or "".
+func ExceptedPackage(key string, tool provider.Tool) string {
+	if s, err := ParseSource(key, tool); err == nil && !s.IsRegistry() {
+		return s.Package
+	}
+	source, version := config.SplitEntry(key)
+	if s, err := ParseSource(source, tool); err == nil {
+		return s.Package + "/" + strings.TrimPrefix(version, "v")
+	}
+	return ""
+}
+
+// exceptionAdvice says how a replaced record passes a check against a base revision.
+func exceptionAdvice(at location) string {
+	key := at.called.Package
+	if at.version != "" {
+		key += ":" + at.version
+	}
+	return "Confirm the change with the publisher. For --check --base to accept it, add to tf.download:\n    " + trust.ChangedLine(key) + ","
+}
+
+func upgradeCommand(s Source) string {
+	return "bazel run //:providers_lock -- '--upgrade=" + s.Package + "'"
+}
+
+// lockedAtTag is the error for a fact that has the tag of a ref for which the tools take the branch.
+func lockedAtTag(s Source, now *fetched) error {
+	return fact.Errorf(fact.ContentChanged, "The ref is both a tag and a branch. The tag is locked, but with depth=1 terraform and tofu "+
+		"install the branch.\ntag:    commit %s\nbranch: commit %s\n"+
+		"To keep the tag, remove depth from the source. To take the branch:\n    %s", now.hiddenTag, now.Commit, upgradeCommand(s))
+}
+
+// wrongFiles is the alarm for a record whose commit has other files.
+func wrongFiles(s Source, old, now fact.ModulePackage) error {
+	return fact.Errorf(fact.WrongChecksum, "checksum mismatch for commit %s: expected %s, found %s.\n"+
+		"MODULE.bazel.lock was edited, or your Git filters differ from those of whoever locked it. To lock the source anew:\n    %s",
+		old.Commit, old.Content, now.Content, upgradeCommand(s))
+}
+
+// changed is the alarm for other files under the same name.
+func changed(s Source, old, now fact.ModulePackage) error {
+	return fact.Errorf(fact.ContentChanged, "%s\nConfirm the change with the publisher. To accept it:\n    %s",
+		describeChange(s, old, now), upgradeCommand(s))
+}
+
+func describeChange(s Source, old, now fact.ModulePackage) string {
+	what := "The content of this source changed"
+	switch {
+	case s.IsRegistry():
+		what = "The content of this version changed. A published version must not change"
+	case now.Commit != old.Commit:
+		what = "The tag or branch was moved"
+	}
+	describe := func(p fact.ModulePackage) string {
+		if p.Commit != "" && now.Commit != old.Commit {
+			return "commit " + p.Commit
+		}
+		return p.Content
+	}
+	return fmt.Sprintf("%s.\nrecorded: %s\nnow:      %s", what, describe(old), describe(now))
+}

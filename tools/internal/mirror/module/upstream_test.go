@@ -1,0 +1,43 @@
+package module
+
+import (
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+)
+
+func TestNewerTags(t *testing.T) {
+	tags := map[string]string{"v1.9.0": "abcdef012345"}
+	for name := range strings.FieldsSeq("v1 v2 v1.2.0 1.10.0 v2.0.0 v3.0.0-rc1 20240101x stable s3-bucket/v1.0.0 s3-bucket/v4.0.0") {
+		tags[name] = "0"
+	}
+	for ref, want := range map[string]string{
+		"v1.2.0":           "v1.9.0 1.10.0 v2.0.0",
+		"refs/tags/1.10.0": "v2.0.0",
+		"v1":               "v2 v2.0.0",
+		"v2.0.0-rc2":       "v2.0.0",
+		"s3-bucket/v1.0.0": "s3-bucket/v4.0.0",
+		"abcdef0":          "1.10.0 v2.0.0",
+		"0000001":          "",
+		"stable":           "",
+		"v2.0.0":           "",
+	} {
+		if got := strings.Join(newerTags(ref, tags), " "); got != want {
+			t.Errorf("%s: %q, want %q", ref, got, want)
+		}
+	}
+}
+
+func TestIsRelease(t *testing.T) {
+	const at = "git::https://git.acme.dev/net.git?ref="
+	for text, want := range map[string]bool{
+		"acme/net/aws": true, at + "v1.2.3": true, at + "net/1.2.3-rc1": true, at + "ABCDEF0": true, at + "refs/tags/v1.2.3": true,
+		at: false, at + "main": false, at + "v1.2": false, at + "decade": false, at + "refs/heads/v1.2.3": false,
+		"https://acme.dev/net-1.2.3.zip": false,
+	} {
+		if s, err := ParseSource(text, provider.Terraform); err != nil || s.IsRelease() != want {
+			t.Errorf("%s: want %t; error %v", text, want, err)
+		}
+	}
+}

@@ -1,0 +1,313 @@
+package main
+
+import (
+	"encoding/json"
+	"maps"
+	"regexp"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
+)
+
+const sharedRepository = "git::https://github.com/acme/shared.git"
+
+// gitTeam calls a module from Git in the directory prod.
+type gitTeam struct {
+	*team
+	repository *registry.Repository
+	source     string
+	first      string // commit, which has the tags v1 and v1.0.0
+}
+
+func newGitTeam(t *testing.T) *gitTeam {
+	w := &gitTeam{team: newSerialTeam(t)}
+	for _, assignment := range w.reg.Env() { // for git
+		name, value, _ := strings.Cut(assignment, "=")
+		t.Setenv(name, value)
+	}
+	w.write("BUILD.bazel", patternRule)
+	w.repository = w.reg.Host("github.com").Repository("acme/shared")
+	w.first = w.push("first")
+	w.repository.Tag("v1", w.first).TagAnnotated("v1.0.0", w.first)
+	w.commit()
+	return w
+}
+
+func (w *gitTeam) push(comment string) string {
+	return w.repository.Commit(registry.Files{"main.tf": "# " + comment, comment + "/main.tf": ""})
+}
+
+// adopt locks and commits a call of a ref.
+func (w *gitTeam) adopt(ref string) {
+	w.source = strings.TrimSuffix(sharedRepository+"?ref="+ref, "?ref=")
+	w.write("prod/main.tf", moduletest.Call("shared", w.source, ""))
+	w.lock(0)
+	w.commit()
+}
+
+func (w *gitTeam) locked() fact.ModulePackage {
+	p, _, err := w.facts().ModulePackage(w.source)
+	w.must(err)
+	return p
+}
+
+// recordOf returns the genuine record of a commit.
+func (w *gitTeam) recordOf(commit string) fact.ModulePackage {
+	defer w.restore(w.stored())
+	source := sharedRepository + "?ref=" + commit
+	request := *w.evaluate()
+	request.Modules = []fact.Module{{Source: source}}
+	w.record(request, "module", "--archives", w.TempDir())
+	p, _, err := w.facts().ModulePackage(source)
+	w.must(err)
+	return p
+}
+
+func (w *gitTeam) editRecord(p fact.ModulePackage) {
+	id, _ := lockfile.ParseID(teamExtension)
+	_, err := lockfile.EditBazel(w.path(bazelLock), id, func(facts fact.Facts) (fact.Facts, error) {
+		facts = maps.Clone(facts)
+		facts.Set(fact.ModulePackageKey(w.source), p)
+		return facts, nil
+	})
+	w.must(err)
+}
+
+func (w *team) gate(code int, args ...string) string {
+	w.Helper()
+	return w.lock(code, append(args, "--check", "--base=HEAD", "--forbid-downgrade")...)
+}
+
+// takeAdvice does what a message says, and what that prints in turn. Then the checks have to pass.
+func (w *team) takeAdvice(out string) {
+	w.Helper()
+	commands := regexp.MustCompile(`bazel run //:providers_lock(?: -- '(.*)')?`).FindAllStringSubmatch(out, -1)
+	if len(commands) > 1 {
+		w.Fatalf("more than one command is advised:\n%s", out)
+	}
+	for _, command := range commands {
+		out = w.lock(0, strings.Fields(command[1])...)
+	}
+	if line := regexp.MustCompile(`exceptions = (\{.*\})`).FindStringSubmatch(out); line != nil {
+		w.expectMentions(w.gate(codeRefused), map[string]int{line[0]: 1, "bazel run": 0})
+		w.must(json.Unmarshal([]byte(line[1]), &w.policy.Exceptions))
+	}
+	w.expectMentions(w.gate(0)+w.lock(0, "--check"), map[string]int{"not needed": 0})
+}
+
+func (w *team) expectCommitChange(report string, action resolution.Action, old, now string) {
+	w.Helper()
+	var parsed struct{ Diff []resolution.Change }
+	w.must(json.Unmarshal([]byte(report), &parsed))
+	if d := parsed.Diff; len(d) != 1 || d[0].Action != action || d[0].Old != old || d[0].New != now {
+		w.Errorf("diff %+v, want %s from %s to %s", d, action, old, now)
+	}
+	w.expectChanges(report)
+}
+
+func TestBranchMovesOnRequest(t *testing.T) {
+	for _, ref := range []string{"", "main&depth=1", "refs/heads/main"} {
+		t.Run(ref, func(t *testing.T) {
+			w := newGitTeam(t)
+			w.incremental = ref == "refs/heads/main"
+			w.adopt(ref)
+			locked, second := w.stored(), w.push("second")
+			w.lock(0)
+			w.expectSame("files", locked, w.stored())
+			w.lock(0, "--check", "--base="+w.git("rev-parse", "HEAD^"))
+			w.expectMentions(w.lock(0, "--upgrade"), map[string]int{"exceptions": 0})
+			w.push("third")
+			w.expectCommitChange(w.gate(0, "--json"), resolution.Moved, w.first, second)
+		})
+	}
+}
+
+func TestBranchMovesDuringUpgrade(t *testing.T) {
+	w := newGitTeam(t)
+	w.adopt("main")
+	chosen := w.push("second")
+	w.forbids = func(string) bool { // the archive is requested once the commit is chosen
+		w.push("later")
+		return false
+	}
+	w.lock(0, "--upgrade")
+	w.expectSame("commit", chosen, w.locked().Commit)
+}
+
+func TestBranchWithEditedRecord(t *testing.T) {
+	for name, test := range map[string]struct {
+		code      int
+		isFetched bool
+		record    func(w *gitTeam, base string) fact.ModulePackage
+	}{
+		"commit of a fork": {codeRefused, false, func(w *gitTeam, base string) fact.ModulePackage {
+			defer w.repository.Reset(base)
+			return w.recordOf(w.push("fork"))
+		}},
+		"commit hidden in a merge": {codeRefused, false, func(w *gitTeam, base string) fact.ModulePackage {
+			hidden := w.push("hidden")
+			w.repository.Merge(base, w.push("base"))
+			return w.recordOf(hidden)
+		}},
+		"other files": {codeRefused, true, func(w *gitTeam, _ string) fact.ModulePackage {
+			p := w.recordOf(w.first)
+			p.Commit = w.push("genuine")
+			return p
+		}},
+		"other URL": {codeDifference, true, func(w *gitTeam, _ string) fact.ModulePackage {
+			p := w.recordOf(w.push("genuine"))
+			p.DownloadURL = "https://" + host + "/other.tar.gz"
+			return p
+		}},
+		"no commit": {codeRefused, true, func(w *gitTeam, _ string) fact.ModulePackage {
+			p := w.recordOf(w.push("genuine"))
+			p.Commit = ""
+			return p
+		}},
+		"older commit": {codeDifference, true, func(w *gitTeam, _ string) fact.ModulePackage { return w.recordOf(w.first) }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newGitTeam(t)
+			base := w.push("base")
+			w.adopt("main")
+			w.policy.Exceptions = map[string][]string{w.source: {"changed"}} // does nothing for a branch
+			w.editRecord(test.record(w, base))
+			w.reg.Reset()
+			out := w.gate(test.code)
+			w.expectSame("a download", test.isFetched, len(w.reg.Select(registry.Filter{Endpoint: registry.EndpointModuleArchive})) > 0)
+			w.takeAdvice(out)
+		})
+	}
+}
+
+func TestBranchIsRewritten(t *testing.T) {
+	w := newGitTeam(t)
+	base := w.push("base")
+	w.adopt("main")
+	w.repository.Merge(w.first, base) // an unchanged record need only be an ancestor
+	w.relock()
+
+	locked := w.stored()
+	w.editRecord(w.recordOf(w.first))
+	w.expectCommitChange(w.lock(0, "--check", "--base=HEAD", "--json"), resolution.Downgraded, base, w.first)
+	w.restore(locked)
+
+	w.repository.Reset(w.first)
+	w.gate(0)
+	w.takeAdvice(w.lock(codeRefused))
+	w.push("later")
+	w.expectCommitChange(w.gate(0, "--json"), resolution.Moved, base, w.first)
+}
+
+func TestBranchIsSharedByItsCallers(t *testing.T) {
+	w := newGitTeam(t)
+	w.adopt("main")
+	second := w.push("second")
+	w.write("dev/main.tf", moduletest.Call("shared", sharedRepository+"//second?ref=main", ""))
+	w.takeAdvice(w.lock(codeNetwork))
+	w.commit()
+	w.push("third") // lacks dev's directory
+	w.lock(codeNetwork, "--upgrade")
+	w.expectSame("commit", second, w.locked().Commit)
+	w.relock()
+}
+
+func TestBranchInMerge(t *testing.T) {
+	w := newGitTeam(t)
+	w.publish("widget", "1.0.0")
+	w.adopt("main")
+	w.git("checkout", "-b", "upgrade")
+	second := w.repository.Commit(registry.Files{"main.tf": needs("widget", "~> 1.0")})
+	w.lock(0, "--upgrade")
+	theirs := w.stored()
+	w.commit()
+	w.git("checkout", "main")
+	w.push("third")
+	w.git("merge", "--no-commit", "--no-ff", "--strategy=ours", "upgrade")
+	w.lock(0)
+	w.expectSame("files", theirs, w.stored())
+	w.expectSame("commit", second, w.locked().Commit)
+	w.gate(0)
+}
+
+func TestMovedRelease(t *testing.T) {
+	for _, name := range []string{"tag", "tag becomes branch", "commit becomes branch"} {
+		t.Run(name, func(t *testing.T) {
+			w := newGitTeam(t)
+			ref := "v1.0.0"
+			if strings.HasPrefix(name, "commit") {
+				ref = w.first[:7]
+			}
+			w.adopt(ref)
+			locked, second := w.stored(), w.push("second")
+			if name == "tag" {
+				w.repository.Tag(ref, second)
+			} else {
+				w.repository.DeleteTag(ref).Branch(ref, second)
+			}
+			w.lock(codeRefused)
+			w.incremental = name == "tag"
+			out := w.lock(0, "--upgrade")
+			w.expectSame("files", locked, w.stored())
+			w.takeAdvice(out)
+			w.expectSame("commit", second, w.locked().Commit)
+			w.expectSame("exceptions", map[string][]string{w.source: {"changed"}}, w.policy.Exceptions)
+		})
+	}
+}
+
+func TestMovedTag(t *testing.T) {
+	w := newGitTeam(t)
+	w.adopt("v1")
+	second := w.push("second")
+	w.repository.Tag("v1", second).Branch("v1", second) // a tag wins over a branch
+	w.takeAdvice(w.lock(0, "--upgrade"))
+	w.expectSame("exceptions", map[string][]string{w.source: {"changed"}}, w.policy.Exceptions)
+
+	w.repository.Tag("v1", w.push("third"))
+	w.lock(codeRefused) // the exception moves nothing
+	w.takeAdvice(w.gate(codeRefused))
+
+	w.write("prod/main.tf", "")
+	w.expectMentions(w.lock(0), map[string]int{"not needed": 1})
+}
+
+func TestReplacedArchives(t *testing.T) {
+	w := newPatternTeam(t)
+	w.publish("net", "1.0.0")
+	w.reg.Host(host).File("/dns.tar.gz", registry.Files{"main.tf": ""}.TarGz())
+	w.write("prod/main.tf", needs("net", "~> 1.0")+moduletest.Call("dns", "https://"+host+"/dns.tar.gz", ""))
+	w.lock(0)
+	w.commit()
+	w.reg.Host(host).File("/dns.tar.gz", registry.Files{"main.tf": "# other"}.TarGz())
+	w.lock(codeRefused)
+	w.takeAdvice(w.lock(0, "--upgrade"))
+	w.publish("net", "1.0.0", "# other")
+	w.takeAdvice(w.lock(codeRefused, "--upgrade"))
+	want := map[string][]string{"https://" + host + "/dns.tar.gz": {"changed"}, sourceNamed("net") + ":1.0.0": {"changed"}}
+	w.expectSame("exceptions", want, w.policy.Exceptions)
+}
+
+func TestKeysOfModuleExceptions(t *testing.T) {
+	w := newPatternTeam(t)
+	publish := func(text string) {
+		w.reg.Host("registry.terraform.io").Module("acme/net/aws").Version("1.0.0", "").Archive(registry.Files{"main.tf": text}.TarGz(), 0)
+	}
+	publish("")
+	w.write("prod/main.tf", moduletest.Call("net", "acme/net/aws", "1.0.0"))
+	w.lock(0)
+	w.commit()
+	publish("# other")
+	w.lock(0, "--upgrade=acme/net/aws")
+	for key, code := range map[string]int{
+		"acme/net/aws:1.0.0": 0, "acme/net/aws:1.0.1": codeRefused, "acme/net/aws": codeInput, "registry.terraform.io/acme/net/aws": codeInput,
+	} {
+		w.policy.Exceptions = map[string][]string{key: {"changed"}}
+		w.expectMentions(w.gate(code), map[string]int{"not needed": 0})
+	}
+}

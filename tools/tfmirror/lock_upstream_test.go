@@ -1,0 +1,93 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"testing"
+
+	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/lock"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
+	"rules_tf_mirror/tools/internal/mirror/outdated"
+)
+
+func (w *team) outdated(args ...string) (report outdated.Report) {
+	w.Helper()
+	w.must(json.Unmarshal([]byte(w.lock(0, append(args, "--outdated", "--json")...)), &report))
+	return report
+}
+
+func TestOutdatedSources(t *testing.T) {
+	w := newGitTeam(t)
+	nested := moduletest.Call("a", sharedRepository+"?ref=v1", "") + moduletest.Call("b", sharedRepository+"?ref=v1.0.0", "")
+	w.reg.Host(host).File("/dns.tar.gz", registry.Files{"main.tf": nested}.TarGz())
+	w.write("dev/main.tf", moduletest.Call("dns", "https://"+host+"/dns.tar.gz", ""))
+	w.adopt("main")
+	second := w.push("second")
+	w.repository.Tag("v1", second).TagAnnotated("v1.1.0", second)
+	w.reg.Host(host).File("/dns.tar.gz", registry.Files{"main.tf": nested + "# other"}.TarGz())
+
+	before := w.outdated().Sources
+	var got []string
+	for _, row := range before {
+		got = append(got, fmt.Sprintf("%s %t %v %v", row.Kind, row.Current != row.Locked, row.NewerTags, row.Roots))
+	}
+	w.expectSame("rows", []string{"branch true [] [prod]", "other true [] [dev]", "release false [v1.1.0] [dev]", "other true [] [dev]"}, got)
+	w.expectSame("rows of prod", before[:1], w.outdated("--root=//prod").Sources)
+	w.expectMentions(w.lock(0, "--outdated"), map[string]int{second[:12]: 2, "v1.1.0": 1})
+
+	w.lock(0, "--upgrade")
+	w.reg.Host("github.com").Fail(registry.EndpointGit, registry.Fault{Status: 403})
+	after := w.outdated()
+	for i, row := range after.Sources {
+		w.expectSame("the upgraded revision", before[i].Current, row.Locked)
+		w.expectSame("an error", i < 3, row.Error != nil)
+	}
+	w.expectSame("warnings", 3, len(after.Warnings))
+}
+
+func TestOutdatedNotices(t *testing.T) {
+	w := newPatternTeam(t)
+	w.publish("net", "1.0.0")
+	w.publish("net", "2.0.0")
+	w.root("prod", "widget", "1.0.0", "net", "1.0.0")
+	w.root("dev", "widget", "2.0.0", "net", "2.0.0")
+	w.lock(0)
+	w.reg.Host(host).Provider("acme/widget").ListRaw(`{"versions": [{"version": "2.0.0"}], "warnings": ["Abandoned."]}`)
+	w.reg.Host(host).Fail(registry.EndpointModuleVersions, registry.Fault{
+		ContentType: "application/json",
+		Body:        []byte(`{"modules": [{"versions": [{"version": "v1.0.0", "deprecation": {"reason": "Leaks."}}]}]}`),
+	})
+	var got []string
+	for _, row := range w.outdated().Versions {
+		got = append(got, fmt.Sprintf("%s %s %t %d", row.Kind, row.Locked, row.Withdrawn, len(row.Notices)))
+	}
+	w.expectSame("rows", []string{"module 1.0.0 false 1", "module 2.0.0 true 0", "provider 1.0.0 true 1", "provider 2.0.0 false 1"}, got)
+	w.expectMentions(w.lock(0, "--outdated"), map[string]int{"Abandoned.": 2, "Leaks.": 1, "withdrawn": 2})
+}
+
+func TestReleaseWithoutFiles(t *testing.T) {
+	w := newPatternTeam(t)
+	w.root("prod", "widget", "~> 1.0")
+	w.lock(0)
+	w.commit()
+	locked := w.stored()
+	w.publish("widget", "1.1.0")
+	widget := w.reg.Host(host).Provider("acme/widget")
+	widget.FailNext(registry.EndpointSums, 1, registry.Fault{Status: 404})
+	w.expectMentions(w.lock(codeRefused, "--upgrade"), map[string]int{"exceptions": 1})
+
+	widget.Fail(registry.EndpointZip, registry.Fault{Status: 404})
+	for _, w.policy.Exceptions = range []map[string][]string{{sourceNamed("widget"): {"unsigned"}}, nil} {
+		widget.FailNext(registry.EndpointSums, 1, registry.Fault{Status: 404})
+		var report struct{ Providers []lock.Row }
+		w.must(json.Unmarshal([]byte(w.lock(codeNetwork, "--upgrade", "--json")), &report))
+		w.expectSame("the error", fact.NotFound, report.Providers[0].Error.Kind)
+		w.expectMentions(report.Providers[0].Error.Message, map[string]int{"exceptions": 0, "!= 1.1.0": 1})
+		w.expectSame("files", locked, w.stored())
+	}
+	w.root("prod", "widget", "~> 1.0, != 1.1.0")
+	w.lock(0, "--upgrade")
+	w.gate(0)
+}
