@@ -208,3 +208,14 @@ func TestDeprecatedAttributes(t *testing.T) {
 	}}), e.hub()["manifest"].(m)["policy"])
 	same(t, "warnings", 2, len(e.interpreter.Printed))
 }
+
+func TestExceptionsForModules(t *testing.T) {
+	t.Parallel()
+	exceptions := m{
+		"git::https://git.acme.dev:8443/net.git?ref=v1": l{"changed"},
+		"git@github.com:acme/net.git?ref=v1.0.0":        l{"changed"},
+		"acme/net/aws:1.2.3":                            l{"changed"},
+	}
+	e := (&evaluation{t: t, tag: m{"exceptions": exceptions}}).run()
+	same(t, "policy", any(m{"exceptions": exceptions}), e.hub()["manifest"].(m)["policy"])
+}

@@ -204,6 +204,37 @@ func TestBranchIsRewritten(t *testing.T) {
 	w.expectCommitChange(w.gate(0, "--json"), resolution.Moved, base, w.first)
 }
 
+func TestBranchOfIndirectCallers(t *testing.T) {
+	for name, call := range map[string]func(w *gitTeam){
+		"unit": func(w *gitTeam) {
+			w.serveUnits = true
+			w.unit("prod", w.source)
+		},
+		"local module": func(w *gitTeam) {
+			w.write("shared/main.tf", moduletest.Call("shared", w.source, ""))
+			w.write("prod/main.tf", moduletest.Call("shared", "../shared", "")+localBackend)
+		},
+		"registry module": func(w *gitTeam) {
+			w.publish("net", "1.0.0", moduletest.Call("shared", w.source, ""))
+			w.root("prod", "net", "~> 1.0")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newGitTeam(t)
+			w.source = sharedRepository + "?ref=main"
+			call(w)
+			w.lock(0)
+			older := w.locked()
+			w.push("second")
+			w.expectMentions(strings.Join(w.outdated().Sources[0].Roots, " "), map[string]int{"prod": 1})
+			w.lock(0, "--upgrade")
+			w.commit()
+			w.editRecord(older)
+			w.takeAdvice(w.gate(codeDifference))
+		})
+	}
+}
+
 func TestBranchIsSharedByItsCallers(t *testing.T) {
 	w := newGitTeam(t)
 	w.adopt("main")
