@@ -1,6 +1,7 @@
 package bots
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"regexp"
@@ -20,6 +21,18 @@ const gh = `gh() {
 	esac
 }`
 
+// scriptWith returns the script of the workflow's step that contains a text.
+func scriptWith(t *testing.T, text string) string {
+	t.Helper()
+	for _, match := range regexp.MustCompile(`run: \|?(.*\n(?: {10}.*\n)*)`).FindAllStringSubmatch(blocks(t, "yaml")[0], -1) {
+		if strings.Contains(match[1], text) {
+			return match[1]
+		}
+	}
+	t.Fatalf("no step has %q", text)
+	return ""
+}
+
 // runTwice runs the workflow's two jobs twice for an event, and returns the words that the script report prints afterwards.
 func runTwice(t *testing.T, event, report string) string {
 	t.Helper()
@@ -28,7 +41,7 @@ func runTwice(t *testing.T, event, report string) string {
 	}
 	workflow := blocks(t, "yaml")[0]
 	save := regexp.MustCompile(`run: (git add.*)`).FindStringSubmatch(workflow)[1]
-	_, commit, _ := strings.Cut(workflow, "run: |\n")
+	commit := scriptWith(t, "git apply")
 	cmd := exec.CommandContext(t.Context(), "bash", "-ec", gh+`
 		git init -q --bare origin
 		git clone -q origin first
@@ -66,5 +79,22 @@ func TestScheduledUpgrade(t *testing.T) {
 	got := runTwice(t, "schedule", `git -C origin rev-list --count HEAD; git -C origin log "HEAD..$(cat pulls)" --format=%as --name-only`)
 	if want := "1 2026-01-02 " + generated; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// After exit code 3 or 4 the workflow goes on to its pull request. It ends with the exit code of the upgrade in any case.
+func TestScheduledUpgradeWithFailure(t *testing.T) {
+	t.Parallel()
+	if runtime.GOOS == "windows" {
+		t.Skip("the workflow runs in Bash")
+	}
+	for code, want := range map[int]string{0: "proposed", 1: "", 2: "", 3: "proposed", 4: "proposed"} {
+		script := fmt.Sprintf("bazel() { return %d; }; GITHUB_OUTPUT=./out; (%s); printf proposed; . ./out; CODE=$code; %s",
+			code, scriptWith(t, "--upgrade"), scriptWith(t, "$CODE"))
+		cmd := exec.CommandContext(t.Context(), "bash", "-ec", script)
+		cmd.Dir = t.TempDir()
+		if out, err := cmd.Output(); string(out) != want || cmd.ProcessState.ExitCode() != code {
+			t.Errorf("exit code %d: got %q, %v; want %q", code, out, err, want)
+		}
 	}
 }
