@@ -42,6 +42,8 @@ type Options struct {
 	// Declared are providers whose required_providers Terragrunt generates. A Directory that only implies hashicorp/NAME means its
 	// namesake among them, and so does not require it.
 	Declared []provider.Address
+	// SkipsOverride reports whether the override file at an absolute path is left out. nil: none is.
+	SkipsOverride func(path string) bool
 	// Pinned returns the version of a provider that mirror_json pins for an absolute directory, or "". Only Gather uses it.
 	Pinned func(dir string, a provider.Address) string
 }

@@ -41,6 +41,11 @@ func IsConfiguration(name string, tool provider.Tool) bool {
 	return configurationFile.matches(name, tool)
 }
 
+// IsOverride reports whether a file with this base name is an override file for the tool.
+func IsOverride(name string, tool provider.Tool) bool {
+	return overrideFile.MatchString(name) && IsConfiguration(name, tool)
+}
+
 // IsTest reports whether a file with this base name is a test file for the tool.
 func IsTest(name string, tool provider.Tool) bool { return testFile.matches(name, tool) }
 
@@ -95,7 +100,8 @@ func (g *gatherer) listFiles(dir string, kind fileName) (names []string) {
 	}
 	isFile := map[string]bool{}
 	for _, entry := range entries {
-		isFile[entry.Name()] = !entry.IsDir()
+		isSkipped := g.SkipsOverride != nil && IsOverride(entry.Name(), g.Tool) && g.SkipsOverride(filepath.Join(dir, entry.Name()))
+		isFile[entry.Name()] = !entry.IsDir() && !isSkipped
 	}
 	return g.selectFiles(isFile, kind)
 }

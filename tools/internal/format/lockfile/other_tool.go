@@ -2,20 +2,13 @@ package lockfile
 
 import "rules_tf_mirror/tools/internal/format/provider"
 
-func otherTool(tool provider.Tool) provider.Tool {
-	if tool == provider.OpenTofu {
-		return provider.Terraform
-	}
-	return provider.OpenTofu
-}
-
 // Pin returns the entry that selects the version of a provider: its own, or else the one that the other tool has written for the same
 // source. That names another registry, whose packages have other hashes.
 func (d *DependencyLock) Pin(a provider.Address) (Locked, bool) {
 	if entry, found := d.Find(a); found || a.Host != d.tool.DefaultHost() {
 		return entry, found
 	}
-	a.Host = otherTool(d.tool).DefaultHost()
+	a.Host = d.tool.Other().DefaultHost()
 	return d.Find(a)
 }
 

@@ -36,6 +36,14 @@ func ParseTool(name string) (Tool, error) {
 	return "", fmt.Errorf(`tool %q is not known; write "terraform" or "tofu"`, name)
 }
 
+// Other returns OpenTofu for Terraform, and the reverse.
+func (t Tool) Other() Tool {
+	if t == OpenTofu {
+		return Terraform
+	}
+	return OpenTofu
+}
+
 // DefaultHost returns the registry that an address without a host means.
 func (t Tool) DefaultHost() string {
 	if t == OpenTofu {

@@ -32,6 +32,9 @@ func compareFacts(o Options, known memory, found answers, wanted fact.Facts, rep
 			gone[about.Source] = append(gone[about.Source], key)
 		case isUnwanted && failed[about.Source]:
 			unverified[about.Source]++
+		case isUnwanted && about.Topic == fact.SignerTopic && !found.requires(about.Source):
+			report.outdate(o.Lockfile, key, "- "+string(shownFact(key, current[key])),
+				"no locked version proves this new signer. Locking never forgets a signer, so first delete this fact by hand, and commit")
 		case isUnwanted:
 			report.outdate(o.Lockfile, key, "- "+string(shownFact(key, current[key])),
 				"nothing in MODULE.bazel needs it; //:providers_lock removes it")

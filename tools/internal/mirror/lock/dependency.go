@@ -39,6 +39,7 @@ func readConfigurations(o Options, report *Report) (files []*dependencyLock) {
 		}
 		c, err := config.Read(filepath.Dir(path), config.Options{
 			Tool: o.Request.Tool, Base: filepath.Dir(o.Lockfile), DataDir: o.DataDir, Tests: true, Remote: o.Remote,
+			SkipsOverride: o.SkipsOverride,
 		})
 		if err == nil {
 			for _, call := range c.MissingLocal {

@@ -72,6 +72,8 @@ func (v *Verifier) Verify(ctx context.Context, o Options) (*Report, error) {
 	report.Failures = append(found.failures(), found.failedCallers()...)
 	report.describe(known, found, o.FetchedModules)
 	warnOfUnusedExceptions(o, known, found, report)
+	warnOfSwitchedVersions(o, known, found, report)
+	warnOfMissingVersions(o, known, report)
 	warnOfPrivateURLs(o, known.recorded, report)
 	if o.Check == Write {
 		return report, planEdits(o, known, files, report)

@@ -56,6 +56,8 @@ type Options struct {
 	KeepModules bool
 	// Remote is what is known about remote modules, as package config asks for it.
 	Remote config.RemoteFunc
+	// SkipsOverride is that of config.Options.
+	SkipsOverride func(path string) bool
 	// Built are not resolved. Dependency locks have them without checksums.
 	Built config.BuiltProviders
 

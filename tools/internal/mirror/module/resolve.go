@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 
@@ -250,7 +251,7 @@ func (r *run) resolve(ctx context.Context, a *Answer) error {
 	return nil
 }
 
-// selectVersion returns the recorded version for a constraint, or else the newest that is listed.
+// selectVersion returns the recorded version for a constraint, or else that of the other tool, or else the newest that is listed.
 func (r *run) selectVersion(ctx context.Context, s Source, constraint string) (string, error) {
 	recorded, err := r.Facts.SelectedModule(s.Package, constraint)
 	if err != nil {
@@ -267,6 +268,10 @@ func (r *run) selectVersion(ctx context.Context, s Source, constraint string) (s
 		return "", err
 	}
 	listed := listing.Versions
+	former := r.Facts.SelectedForOtherTool(fact.ResolveModuleKey(s.Package, constraint), r.Tool)
+	if kept, _ := Select([]string{former}, constraint); kept != "" && slices.Contains(listed, kept) {
+		return kept, nil
+	}
 	selected, err := Select(listed, constraint)
 	if err != nil {
 		return "", fact.Errorf(fact.BadConstraint, "%w", err)

@@ -36,6 +36,7 @@ func (p *Plan) Mirror(o MirrorOptions) Mirror {
 		return Mirror{Selections: p.selections}
 	}
 	b := mirrorBuilder{options: o, targets: p.Targets, versions: p.Versions, now: p.Now, entries: p.entries, locked: p.locked}
+	b.sparse = p.sparseRecords()
 	return b.build(p.selections, p.HasFacts)
 }
 
@@ -47,6 +48,7 @@ type mirrorBuilder struct {
 	now      *State
 	entries  []Entry // of the manifest
 	locked   versionSets
+	sparse   sparseRecords
 }
 
 // build returns the mirror, given the selections of hand-written entries.
@@ -55,6 +57,8 @@ func (b mirrorBuilder) build(handWritten map[string]string, hasFacts bool) Mirro
 	required := mirrorjson.Required(config.Merge(dirs, b.now.Tool))
 	if b.options.Partial {
 		required = mirrorjson.Join(required, b.now.MirrorJSON.Select(mirrorjson.Item.IsRequired))
+	} else if len(b.sparse.required) > 0 {
+		required = mirrorjson.Join(required, b.sparse.required)
 	}
 
 	// Selections change only for a source that moves, or that needs a pin: another selection may spare that.
@@ -140,7 +144,7 @@ func (b mirrorBuilder) selectEntries(
 	}
 	for r, versions := range users {
 		mayChange := unsettled[r.Source] && !b.options.Partial
-		entries = append(entries, Entry{r, b.selection(r, versions, mayChange), true})
+		entries = append(entries, Entry{r, b.sparse.limit(r, b.selection(r, versions, mayChange), b.now), true})
 	}
 	for _, e := range b.entries {
 		_, isSelected := users[e.Requirement]
@@ -149,7 +153,8 @@ func (b mirrorBuilder) selectEntries(
 		case !e.Gathered:
 			e.Version = cmp.Or(handWritten[e.Key()], e.Version)
 			entries = append(entries, e)
-		case b.options.Partial && !b.now.isPin(e.Requirement): // what could not be read may need it
+		case b.options.Partial && !b.now.isPin(e.Requirement), // what could not be read may need it
+			slices.Contains(b.sparse.entries, e.Requirement):
 			entries = append(entries, e)
 		}
 	}

@@ -66,7 +66,7 @@ func (p *Plan) CheckMoves() error {
 		pinned := parseItem(item, p.Now.Tool)
 		for _, reason := range item.WantedBy {
 			old := p.Now.Moves.Present(reason.Place)
-			if reason.Kind != wantedby.Pin || strings.HasPrefix(old, "//") || isPresent[old] {
+			if reason.Kind != wantedby.Pin || strings.HasPrefix(old, "//") || isPresent[old] || p.Absent[LockDirOf(old)] {
 				continue
 			}
 			for _, t := range filter(p.Targets, isNew) {

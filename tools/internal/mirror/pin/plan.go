@@ -18,6 +18,8 @@ type Input struct {
 
 	// HandWritten says that no mirror_json is maintained, so targets can have only the versions of the manifest's entries.
 	HandWritten bool
+	// Absent are the directories that a sparse checkout leaves out. They keep their entries, selections and pins.
+	Absent map[string]bool
 }
 
 // Plan is an Input with the chosen versions. Its Targets are copies of those of the input, in the same order, and their configurations

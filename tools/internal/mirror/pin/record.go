@@ -52,7 +52,7 @@ func (b mirrorBuilder) pins(entries []Entry) (pins pinSet) {
 			}
 		}
 	}
-	for _, item := range slices.Concat(b.undecidedPins(decided), b.absentPins()) {
+	for _, item := range slices.Concat(b.undecidedPins(decided), b.absentPins(), b.sparse.pins) {
 		pins = append(pins, possiblePin{item, toRun})
 	}
 	return pins

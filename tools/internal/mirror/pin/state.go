@@ -164,6 +164,9 @@ func (s *State) hasRule(t *Target) bool {
 // pinned returns the version that a target has, apart from its lock file: that of its list, or else of a pin in mirror_json, or else of
 // an entry. There are several if its list is ambiguous, as after a conflict.
 func (s *State) pinned(t *Target, use Use) []string {
+	if versions := s.beforeSwitch(t, use); len(versions) > 0 {
+		return versions
+	}
 	if versions, isDecided := s.ofList(t, use); isDecided {
 		return versions
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // selectVersions finds the version of each entry: its own if it is exact, the recorded one, the one that the provider
-// had under a constraint that is gone, or the newest listed one that the constraint allows.
+// had under a constraint that is gone, or a listed one.
 func (r *run) selectVersions(ctx context.Context) {
 	var open []*Entry
 	for _, e := range r.result.Entries {
@@ -44,7 +44,7 @@ func (r *run) selectVersions(ctx context.Context) {
 	parallel(open, func(e *Entry) { e.listing, e.Err = r.Source.Versions(ctx, e.Address) })
 	for _, e := range open {
 		if e.Err == nil {
-			r.selectNewest(e)
+			r.selectListed(e)
 		}
 	}
 }
@@ -87,8 +87,13 @@ func (r *run) readListing(e *Entry) provider.Selection {
 	return s
 }
 
-func (r *run) selectNewest(e *Entry) {
+// selectListed takes the version that the entry had under the other tool, or else the newest allowed one.
+func (r *run) selectListed(e *Entry) {
 	s := r.readListing(e)
+	former := r.Request.Facts.SelectedForOtherTool(fact.ResolveKey(e.Address, e.Constraint), r.Request.Tool)
+	if kept := provider.Select([]string{former}, e.Constraint); kept.OK && slices.Contains(e.listing.Versions, former) {
+		s = kept
+	}
 	if e.selected = s.Version; !s.OK {
 		e.Err = noMatch(e, s)
 	}

@@ -38,7 +38,8 @@ func Load(ctx context.Context, o Options, findings *Findings) (*Tree, error) {
 func (t *Tree) ReadModules(remote config.RemoteFunc) {
 	o := config.Options{
 		Tool: t.Tool, Tests: true, Paths: true, Remote: remote, Install: config.InstallNothing, Built: t.Built.Versions,
-		Base: t.Abs(path.Dir(t.MirrorJSON)), // the file's wanted_by is relative to it
+		SkipsOverride: t.SkipsOverride,
+		Base:          t.Abs(path.Dir(t.MirrorJSON)), // the file's wanted_by is relative to it
 	}
 	var jobs []config.Job
 	for _, d := range t.Modules {

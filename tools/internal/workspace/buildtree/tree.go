@@ -22,6 +22,9 @@ type Tree struct {
 	Dirs    map[string]*Directory
 	tracked map[string]bool // by Git
 	Ignored map[string]bool // by Git, or because a module writes them
+	Absent  map[string]bool // directories with a configuration that a sparse checkout leaves out
+
+	SkipsOverride func(path string) bool // as in config.Options; set it before ReadModules
 
 	Tool       provider.Tool
 	MirrorJSON string // of Options
@@ -117,10 +120,13 @@ func (t *Tree) LookUp(from *Directory, text string) (*Directory, string) {
 	return t.Dirs[dir], name
 }
 
-// IsUnreadable reports whether a BUILD file that cannot be parsed hides the rules for a path.
+// IsUnreadable reports whether a sparse checkout, or a BUILD file that cannot be parsed, hides the rules for a path.
 func (t *Tree) IsUnreadable(name string) bool {
 	if d := t.Dirs[name]; d != nil && d.ModuleName != "" {
 		return false
+	}
+	if t.Absent[name] || t.tracked[name] && t.Absent[path.Dir(name)] {
+		return true
 	}
 	for ; fs.ValidPath(name); name = path.Dir(name) {
 		if d := t.Dirs[name]; d != nil && d.BrokenFile != "" {

@@ -22,7 +22,7 @@ import (
 
 // readTree walks a workspace, and shows each BUILD file to the configurer of directives.
 func readTree(ctx context.Context, o Options, directives *directivesConfigurer, findings *Findings) (*Tree, error) {
-	tracked, err := GitFiles(ctx, o.Dir)
+	tracked, absent, err := readIndex(ctx, o)
 	if err != nil {
 		return nil, err
 	}
@@ -49,6 +49,7 @@ func readTree(ctx context.Context, o Options, directives *directivesConfigurer, 
 		parent := t.Dirs[path.Dir(d.Path)]
 		parent.Children = append(parent.Children, d)
 	}
+	t.Absent = absent
 	t.Dirs["."].IsPackage = true
 	t.boundaries = newBoundaries(t)
 	for _, d := range t.All {

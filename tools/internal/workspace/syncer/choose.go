@@ -52,7 +52,7 @@ func choose(ctx context.Context, g gathered, catalog *pin.Catalog, cmd command) 
 		c.staleLocks = append(c.staleLocks, unconvertedLocks(g.checkout, plan)...)
 	}
 	stateful := statefulDirectories(g)
-	if !g.Prune || c.isPartial {
+	if !g.Prune || c.lacksDirectories() {
 		c.kept = plan.Kept(stateful)
 	}
 	c.Mirror = plan.Mirror(pin.MirrorOptions{
@@ -65,6 +65,9 @@ func choose(ctx context.Context, g gathered, catalog *pin.Catalog, cmd command) 
 	}
 	return c, nil
 }
+
+// lacksDirectories reports whether any directory could not be read, or is not checked out.
+func (c choice) lacksDirectories() bool { return c.isPartial || len(c.plan.Absent) > 0 }
 
 // changesLists reports whether the lock target writes the lists in BUILD files. It leaves them alone unless a version changes.
 func changesLists(plan *pin.Plan, r rules) bool {
@@ -87,7 +90,7 @@ func (c choice) retainedItems(g gathered, listed map[string][]string) []mirrorjs
 	renews := renewsUnit(g, c)
 	recorded := withoutKept(g.mirror.file.Select(mirrorjson.Item.IsRetained))
 	if !c.isPartial {
-		recorded = withoutRenewed(recorded, c.writesLists, renews)
+		recorded = withoutRenewed(recorded, c.writesLists, renews, c.plan.Absent)
 	}
 	items := mirrorjson.Join(mirrorjson.Retained(withUnitEntries(listed, c.plan, renews)), recorded, keptItems(c.kept, c.plan.Now.Tool))
 	slices.SortStableFunc(items, func(a, b mirrorjson.Item) int { return strings.Compare(a.Entry, b.Entry) })

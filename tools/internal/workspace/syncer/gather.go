@@ -49,6 +49,7 @@ func loadRules(ctx context.Context, co checkout, o buildgen.Options) (rules, err
 		if o.IsCheck || len(w.Resolved) == 0 {
 			r.workspace = w
 			r.tree = w.Tree
+			r.tree.SkipsOverride = co.skipsOverride(r.tree)
 			return r, nil
 		}
 		if co.DryRun {
@@ -63,7 +64,7 @@ func loadRules(ctx context.Context, co checkout, o buildgen.Options) (rules, err
 	}
 }
 
-// hides reports whether a BUILD file that cannot be parsed hides the rules for a path.
+// hides reports whether a sparse checkout, or a BUILD file that cannot be parsed, hides the rules for a path.
 func (r rules) hides(name string) bool {
 	return r.workspace != nil && r.workspace.Tree.IsUnreadable(name)
 }
@@ -119,6 +120,10 @@ func gather(ctx context.Context, co checkout, r rules, s scope, upgrade pin.Upgr
 		Targets: s.targets, Now: pin.NewState(files, pin.EntriesOf(request, co.facts)), Merge: merge, Upgrade: upgrade,
 		Manifest: request, HasFacts: co.hasFacts, HandWritten: co.mirror.path == "",
 	}
+	if r.tree != nil && !g.input.HandWritten {
+		g.input.Absent = r.tree.Absent
+	}
+	g.warnings = slices.Concat(g.warnings, sparseWarning(g.input.Absent), overrideWarnings(g))
 	return g, nil
 }
 

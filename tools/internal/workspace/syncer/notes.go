@@ -20,7 +20,7 @@ func notes(g gathered, c choice, report *LockReport) (lines []string) {
 	if c.plan.HandWritten || !g.writes {
 		return nil
 	}
-	if g.Prune && c.isPartial {
+	if g.Prune && c.lacksDirectories() {
 		lines = append(lines, "nothing is pruned while a configuration cannot be read or locked")
 	}
 	tool := g.Lock.Request.Tool

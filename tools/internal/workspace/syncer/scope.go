@@ -145,7 +145,7 @@ func readUnmanaged(co checkout, r rules, managed []*pin.Target, paths []string, 
 	byDir := directoriesOf(managed)
 	o := config.Options{
 		Tool: co.Lock.Request.Tool, Base: co.abs(path.Dir(co.mirror.name)), DataDir: co.Lock.DataDir, Tests: true,
-		Remote: pin.Recorded(co.files(), co.dir), Built: r.workspace.Built(),
+		Remote: pin.Recorded(co.files(), co.dir), Built: r.workspace.Built(), SkipsOverride: co.skipsOverride(r.tree),
 	}
 	ofPattern := o
 	ofPattern.Install = config.InstallNothing // as in sync, so that every checkout gives the same result

@@ -89,9 +89,12 @@ func renewsUnit(g gathered, c choice) func(dir string) bool {
 }
 
 // withoutRenewed drops the holders from retained items whose entries are derived anew.
-func withoutRenewed(items []mirrorjson.Item, renewsRoots bool, renewsUnit func(dir string) bool) []mirrorjson.Item {
+func withoutRenewed(items []mirrorjson.Item, renewsRoots bool, renewsUnit func(dir string) bool, absent map[string]bool) []mirrorjson.Item {
 	for i, item := range items {
 		items[i].WantedBy = slices.DeleteFunc(slices.Clone(item.WantedBy), func(r wantedby.Reason) bool {
+			if absent[pin.DirectoryOf(r.Place)] {
+				return false
+			}
 			if isUnit := r.Kind == wantedby.State && !strings.HasPrefix(r.Place, "//"); isUnit {
 				return renewsUnit(r.Place)
 			}

@@ -68,6 +68,7 @@ func lockOptions(g gathered, catalog *pin.Catalog, c choice) lock.Options {
 	o.DirectModules = c.plan.DirectCalls()
 	o.Evidence = catalog.Evidence
 	o.Built = g.rules.workspace.Built()
+	o.SkipsOverride = g.skipsOverride(g.rules.tree)
 	o.KeepAll = c.isPartial
 	o.Selections = c.Selections
 	o.Decisions = c.plan

@@ -3,6 +3,7 @@ package syncer
 import (
 	"context"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -75,4 +76,13 @@ func movedLocks(g gathered, plan *pin.Plan, written []string) (warnings []string
 		}
 	}
 	return distinct(warnings)
+}
+
+// sparseWarning says that absent directories keep their records. They may call any module, so its former requirements stay too.
+func sparseWarning(absent map[string]bool) []string {
+	if len(absent) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("directories outside this sparse checkout, such as %s, keep their versions. "+
+		"If the check in CI finds the lock out of date, run `git sparse-checkout disable`, and lock again", slices.Sorted(maps.Keys(absent))[0])}
 }

@@ -256,6 +256,7 @@ func readTargets(t *buildtree.Tree, units []*unit, o Options, declared []provide
 		case u.isFound:
 			job := config.Job{Unit: &u.source, Options: config.Options{
 				Tool: t.Tool, Remote: o.Remote, Install: config.InstallNothing, Built: t.Built.Versions, Base: t.Abs(path.Dir(t.MirrorJSON)),
+				SkipsOverride: t.SkipsOverride,
 			}}
 			if u.isMatched && !u.evaluation.isKnown() {
 				job.Options.Declared = declared
