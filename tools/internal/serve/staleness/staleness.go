@@ -90,6 +90,16 @@ func (r Record) Check(checkout string, concerns func(holder string) bool) error 
 	return fmt.Errorf("%w: %s differs from what with_mirror has read.\n%s", ErrStale, changed, r.Advice(checkout))
 }
 
+// LocksNothing reports whether a checkout has neither facts nor entries, as before its first lock.
+func (r Record) LocksNothing(checkout string) bool {
+	for _, recorded := range r.Files {
+		if file, err := r.reread(checkout, recorded); err != nil || file.Content != "" {
+			return false
+		}
+	}
+	return len(r.Files) > 0
+}
+
 // findConflict returns a file whose conflict markers keep with_mirror from starting.
 func (r Record) findConflict(checkout string) string {
 	for _, file := range slices.Concat(r.Files, []File{{Name: "MODULE.bazel"}}) {

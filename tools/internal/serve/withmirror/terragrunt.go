@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
-	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/serve/onpath"
 	"rules_tf_mirror/tools/internal/serve/tgcache"
 	"rules_tf_mirror/tools/internal/serve/wrapper"
@@ -78,7 +77,7 @@ func FillUnits(ctx context.Context, s wrapper.Settings, args []string, environ p
 	if !s.ServesUnits {
 		return nil, wrapper.ErrUnitsNotServed
 	}
-	checkout := locate.Find(fsutil.RealPath(command.WorkingDir), s.Workspace, dir).Checkout
+	checkout := s.Locate(fsutil.RealPath(command.WorkingDir), dir).Checkout
 	s, stale := s.In(checkout, func(holder string) bool { return command.Runs(filepath.Join(checkout, holder)) })
 	if stale != nil && command.Use == tfcli.UsesConfiguration { // the wrapper would stop it too, but only after a download
 		return nil, stale

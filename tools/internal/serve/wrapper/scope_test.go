@@ -35,6 +35,9 @@ func TestAnotherRepositoryIsLeftAlone(t *testing.T) {
 	other.flags = slices.Delete(other.flags, i-1, i+1)
 	other.want(1, "init", "init")
 	other.plans(newer, "theirs", 0)
+
+	other.write("../MODULE.bazel", `bazel_dep(name = "rules_tf_mirror")`) // installed, but not locked yet
+	other.plans(newer, "theirs", 0)
 }
 
 func TestDistrustedProviderStopsOnlyItsDirectories(t *testing.T) {

@@ -6,10 +6,12 @@ import (
 	"path/filepath"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/serve/ondemand"
 	"rules_tf_mirror/tools/internal/serve/onpath"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/serve/staleness"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // Settings are what with_mirror tells the wrapper. All paths are absolute.
@@ -34,6 +36,15 @@ type Settings struct {
 
 // EmptyPluginDir keeps init from the registries while the mirror has no package, as before a fetch on demand.
 func (s Settings) EmptyPluginDir() string { return cmp.Or(s.EmptyDir, filepath.Dir(s.Program)) }
+
+// Locate is locate.Find. Another repository that has installed the rules, but locked nothing yet, counts as outside.
+func (s Settings) Locate(dir, pwd string) locate.Place {
+	place := locate.Find(dir, s.Workspace, pwd)
+	if own := fsutil.RealPath(s.Workspace); place.Checkout != own && s.Shell.LocksNothing(place.Checkout) {
+		return locate.Place{Dir: dir, Checkout: own, IsOutside: true, Copy: place.Copy, Unit: place.Unit}
+	}
+	return place
+}
 
 // In returns the settings for a command in a checkout, and staleness.ErrStale if that locks something else than Mirror for the holders
 // that concern the command.

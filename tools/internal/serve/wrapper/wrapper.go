@@ -22,7 +22,6 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/serve/fastplan"
-	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/serve/served"
 	"rules_tf_mirror/tools/internal/support/process"
 )
@@ -33,7 +32,7 @@ func Run(ctx context.Context, s Settings, args []string, environ process.Env, te
 	if !c.parse() || c.line.Use() == tfcli.UsesNothing {
 		return c.becomeTool()
 	}
-	place := locate.Find(c.dir, s.Workspace, callerDir(environ))
+	place := s.Locate(c.dir, callerDir(environ))
 	locked := served.For(place, s.Mirror, s.Tool)
 	var stale error
 	c.Settings, stale = s.In(place.Checkout, locked.IsHolder)
