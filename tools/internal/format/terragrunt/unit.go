@@ -30,6 +30,10 @@ type Unit struct {
 
 	Unread  string // why an include or a generate attribute is unknown, so that the other fields may be incomplete
 	Invalid error  // of the first other file that was needed and is untracked or cannot be parsed
+
+	// IsNewlyKnown says that the source or a generated file needs something that earlier revisions could not evaluate. A workspace that
+	// they locked may have no record of it.
+	IsNewlyKnown bool
 }
 
 // Value is a string. It is zero if no file sets it.
