@@ -21,6 +21,8 @@ type Unit struct {
 	IsEvaluated bool // so that its own files and Generated are read with the module
 	Generated   []GeneratedFile
 	IsIgnored   func(file string) bool // by Git, so that other checkouts lack it; set if IsEvaluated
+	Checkout    string                 // what AnyCheckout stands for
+	Inputs      *Inputs                // nil unless they decide what it requires
 
 	Lock         *lockfile.DependencyLock // of the unit; never nil
 	ConvertsLock bool                     // entries that the other tool has written count for this one
@@ -32,6 +34,9 @@ func UnitSite(constraint string) string { return nestedSite(constraint) }
 // readUnit returns what the module of a unit requires. Each reason begins with the unit's file.
 func (l *Loader) readUnit(u Unit) *Directory {
 	g := &gatherer{Options: l.Options, modules: l.modules}
+	if u.Inputs != nil {
+		g.Inputs = *u.Inputs
+	}
 	var r *root
 	if u.Dir != "" {
 		r = g.visitLocalSource(u)
@@ -100,6 +105,7 @@ func (g *gatherer) visitLocalSource(u Unit) *root {
 	var m *module
 	if u.IsEvaluated {
 		m = g.readCopy(u)
+		m.localizeCalls(u.Checkout, u.Dir)
 	} else {
 		m = g.cachedModule(u.Dir)
 	}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"bytes"
 	"cmp"
 	"maps"
 	"path/filepath"
@@ -10,9 +11,12 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/hashicorp/hcl/v2/json"
+	"github.com/zclconf/go-cty/cty"
 
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/wantedby"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
@@ -22,13 +26,58 @@ import (
 // block, a constraint or the name of a provider.
 const UnknownText = "terragrunt_unknown"
 
+// AnyCheckout stands for the top of the checkout in a generated file.
+var AnyCheckout, _ = filepath.Abs(filepath.Join("/", UnknownText, UnknownText))
+
+var requiringLine = lazyregexp.New(`(?m)^\s*(version\s*=|(provider|module|resource|data)\s+")`)
+
+// Placeholder returns UnknownText for a part of a template. If the part shows a requirement, the result is invalid in any block.
+func Placeholder(part hclsyntax.Expression) string {
+	text := UnknownText
+	visitNode(part, func(node hclsyntax.Node) {
+		if literal, ok := node.(*hclsyntax.LiteralValueExpr); ok && requiringLine.MatchString(plainText(literal)) {
+			text = UnknownText + "{"
+		}
+	})
+	return text
+}
+
+var settingsHeader = lazyregexp.New(`^\s*((provider|backend)\s+"?[\w-]+"?|cloud)\s*$`)
+
+// withoutSettings empties the provider, backend and cloud blocks, in which only a version requires anything. Lines keep their numbers.
+func withoutSettings(text string) []byte {
+	result := []byte(text)
+	tokens, _ := hclsyntax.LexConfig([]byte(text), "", hcl.InitialPos) // parsing reports the errors
+	depth, lineStart, isVersion := 0, 0, false
+	for _, token := range tokens {
+		start, wasInside := token.Range.Start.Byte, depth > 0
+		switch {
+		case bytes.HasSuffix(token.Bytes, []byte("\n")):
+			lineStart, isVersion = token.Range.End.Byte, false
+		case token.Type == hclsyntax.TokenOBrace && (wasInside || settingsHeader.MatchString(text[lineStart:start])):
+			depth++
+		case token.Type == hclsyntax.TokenCBrace && wasInside:
+			depth--
+		case token.Type == hclsyntax.TokenIdent && depth == 1 && strings.TrimPrefix(string(token.Bytes), UnknownText) == "version":
+			isVersion = true
+		}
+		for i, b := range token.Bytes {
+			if wasInside && depth > 0 && !isVersion && b != '\n' {
+				result[start+i] = ' '
+			}
+		}
+	}
+	return result
+}
+
 // GeneratedFile is a configuration file that Terragrunt generates.
 type GeneratedFile struct {
 	Name   string
 	Yields bool // to an existing file, with if_exists = "skip"
 
-	Declared []provider.Address // as in Options; set by Parse
-	body     hcl.Body
+	Declared     []provider.Address // as in Options; set by Parse
+	IsNewlyKnown bool               // earlier revisions could not parse it; set by Parse
+	body         hcl.Body
 }
 
 // Parse gives the file its text. Messages about it name the absolute path and the line of its definition. It returns false if the text is
@@ -42,6 +91,10 @@ func (f *GeneratedFile) Parse(text, file string, line int, tool provider.Tool) b
 		return false
 	}
 	parsed, diags := parse([]byte(text), file, hcl.Pos{Line: line, Column: 1})
+	if diags.HasErrors() && strings.Contains(text, UnknownText) {
+		parsed, diags = parse(withoutSettings(text), file, hcl.Pos{Line: line, Column: 1})
+		f.IsNewlyKnown = true
+	}
 	if diags.HasErrors() {
 		return false
 	}
@@ -50,6 +103,10 @@ func (f *GeneratedFile) Parse(text, file string, line int, tool provider.Tool) b
 	m := g.readBodies(map[string]hcl.Body{f.Name: f.body})
 	f.Declared = m.declared()
 	for _, c := range m.calls {
+		if c.dirInCheckout() != "" {
+			f.IsNewlyKnown = true
+			continue
+		}
 		for _, name := range []string{"source", "version"} {
 			if argument := c.arguments[name]; argument != nil && strings.Contains(string(argument.Range.SliceBytes(parsed.Bytes)), UnknownText) {
 				return false
@@ -57,6 +114,29 @@ func (f *GeneratedFile) Parse(text, file string, line int, tool provider.Tool) b
 		}
 	}
 	return len(g.diags) == 0 && !m.hasComputedProviders()
+}
+
+// dirInCheckout returns the relative directory that a call names below AnyCheckout, or "".
+func (c call) dirInCheckout() string {
+	if c.arguments["source"] == nil {
+		return ""
+	}
+	source := plainText(c.arguments["source"].Expr)
+	dir := relative(AnyCheckout, source)
+	if !filepath.IsAbs(source) || !fsutil.IsWithin(AnyCheckout, source) || strings.Contains(dir, UnknownText) {
+		return ""
+	}
+	return dir
+}
+
+// localizeCalls turns the calls below AnyCheckout into relative ones.
+func (m *module) localizeCalls(checkout, from string) {
+	for _, c := range m.calls {
+		if dir := c.dirInCheckout(); dir != "" {
+			source := "./" + relative(fsutil.RealPath(from), filepath.Join(checkout, dir))
+			c.arguments["source"].Expr = &hclsyntax.LiteralValueExpr{Val: cty.StringVal(source)}
+		}
+	}
 }
 
 // declared returns the providers in required_providers. One with another local name goes by that, since other files imply it.
@@ -115,7 +195,7 @@ func (g *gatherer) readCopy(u Unit) *module {
 	}
 	m := g.readBodies(bodies)
 	maps.DeleteFunc(m.calls, func(_ string, c call) bool { // the unit's directory is read as a module too, and has the pins of these
-		return filepath.Dir(c.at.Filename) == unitDir && IsConfiguration(filepath.Base(c.at.Filename), g.Tool)
+		return u.Inputs == nil && filepath.Dir(c.at.Filename) == unitDir && IsConfiguration(filepath.Base(c.at.Filename), g.Tool)
 	})
 	return m
 }
@@ -148,7 +228,13 @@ func (r *root) visitAdded(u Unit, source *Remote) {
 	maps.DeleteFunc(m.calls, func(_ string, c call) bool { // their paths lead into the package
 		return c.arguments["source"] == nil || IsLocal(plainText(c.arguments["source"].Expr))
 	})
-	r.visit(m, moduleLocation{dir: r.dir, base: r.Base, prefix: wantedby.Reason{Place: r.show(u.File)}, scope: newScope(m, ".")})
+	m.localizeCalls(u.Checkout, r.dir)
+	s := newScope(m, ".")
+	if u.Inputs != nil {
+		s = r.rootScope(m, r.dir)
+	}
+	r.tree = tree{dir: r.dir, modules: map[string]*module{}}
+	r.visit(m, moduleLocation{dir: r.dir, base: r.Base, prefix: wantedby.Reason{Place: r.show(u.File)}, scope: s})
 }
 
 // replaces reports whether a unit's constraint must have replaced that of its source, given the version in its lock file. Otherwise both

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
 
+	"rules_tf_mirror/tools/internal/format/config/functions"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
@@ -111,8 +112,8 @@ func sourceOf(blocks hcl.Blocks) (source UnitSource) {
 
 // plainText returns the value of a string that needs no variable or function, or "".
 func plainText(expr hcl.Expression) string {
-	value, diags := expr.Value(&hcl.EvalContext{}) // without a context, JSON has no templates
-	if diags.HasErrors() || value.Type() != cty.String || value.IsNull() {
+	value, diags := functions.Evaluate(expr, &hcl.EvalContext{})
+	if diags.HasErrors() || value.Type() != cty.String || !value.IsKnown() || value.IsNull() {
 		return ""
 	}
 	return value.AsString()

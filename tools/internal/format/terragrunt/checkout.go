@@ -45,7 +45,7 @@ func repositoryOf(dir string) string {
 }
 
 // anywhere is where the expressions of PortableUnit see the checkout.
-var anywhere, _ = filepath.Abs(filepath.Join("/", config.UnknownText, config.UnknownText))
+var anywhere = config.AnyCheckout
 
 // onDisk returns the file that an absolute path in an expression stands for.
 func (e *Evaluator) onDisk(path string) string {

@@ -60,6 +60,8 @@ func (f field) evaluate() result {
 	return r
 }
 
+func (f field) isSetToNull() bool { return f.expr != nil && f.evaluate().value.IsNull() }
+
 func (f field) text() Value { return f.valueOf(f.evaluate()) }
 
 // texts evaluates a list. An unknown one has a single, unknown element.
@@ -103,7 +105,7 @@ func (f field) outline() string {
 	for _, part := range template.Parts {
 		v := field{scope: f.scope, expr: part}.text()
 		if v.Unknown != "" {
-			v.Text = config.UnknownText
+			v.Text = config.Placeholder(part)
 		}
 		if text.WriteString(v.Text); text.Len() > textfile.MaxBytes {
 			return config.UnknownText

@@ -30,13 +30,14 @@ type calls struct {
 type implementation func(first string, others []cty.Value) (cty.Value, error)
 
 func (c *calls) lookUp(call *hclsyntax.FunctionCallExpr) function.Function {
-	if f := c.implementationOf(call.Name); f != nil {
+	isNew := call.Name == "fileset" || call.Name == "read_tfvars_file" || call.Name == "mark_as_read"
+	if f := c.implementationOf(call.Name); f != nil && (!isNew || c.allowsNew()) {
 		return c.define(f)
 	}
 	if !functions.IsPure(call.Name) {
 		c.causes = append(c.causes, cause{text: spell(call)})
 	}
-	return functions.Table{}.Lookup(call.Name)
+	return functions.Table{Budget: &c.budget}.Lookup(call.Name)
 }
 
 func (c *calls) implementationOf(name string) implementation {
@@ -67,6 +68,12 @@ func (c *calls) implementationOf(name string) implementation {
 		return c.fileExists
 	case "templatefile":
 		return c.templateFile
+	case "fileset":
+		return c.fileSet
+	case "read_tfvars_file":
+		return c.readVariables
+	case "mark_as_read":
+		return func(name string, _ []cty.Value) (cty.Value, error) { return cty.StringVal(name), nil }
 	case "abspath":
 		return absolutePath
 	case "get_terraform_commands_that_need_vars":
@@ -233,6 +240,27 @@ func (s *scope) readFile(name string, _ []cty.Value) (cty.Value, error) {
 	return cty.StringVal(strings.TrimPrefix(string(text), "\ufeff")), cmp.Or(err, textfile.CheckEncoding(text))
 }
 
+// readVariables returns a variable file as JSON. Unlike Terraform's functions, it starts from the unit.
+func (s *scope) readVariables(name string, _ []cty.Value) (cty.Value, error) {
+	file := resolve(s.dir, name)
+	if strings.HasSuffix(name, "json") {
+		return s.readFile(file, nil)
+	}
+	blocks, err := s.parse(file)
+	if err != nil {
+		return cty.NilVal, err
+	}
+	values := map[string]cty.Value{}
+	for variable, attribute := range blocks[0].attributes {
+		value, diags := s.budget.Evaluate(attribute.Expr, nil)
+		if diags.HasErrors() {
+			return cty.NilVal, errors.New("an invalid value in " + filepath.Base(name))
+		}
+		values[variable] = value
+	}
+	return stdlib.JSONEncode(cty.ObjectVal(values))
+}
+
 func (s *scope) fileExists(name string, _ []cty.Value) (cty.Value, error) {
 	_, err := s.locateArgument(name, s.locate)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -246,5 +274,5 @@ func (s *scope) templateFile(name string, variables []cty.Value) (cty.Value, err
 	if err != nil {
 		return cty.NilVal, err
 	}
-	return functions.Table{}.Lookup("templatestring").Call(append([]cty.Value{text}, variables...))
+	return functions.Table{Budget: &s.budget}.Lookup("templatestring").Call(append([]cty.Value{text}, variables...))
 }

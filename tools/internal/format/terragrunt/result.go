@@ -6,6 +6,8 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/zclconf/go-cty/cty"
+
+	"rules_tf_mirror/tools/internal/format/config/functions"
 )
 
 // result is a value, and why it is unknown or has unknown parts.
@@ -26,7 +28,7 @@ func unknown(reason string) result { return result{cty.DynamicVal, []cause{{text
 
 func (r result) reason() string {
 	if len(r.causes) == 0 {
-		return "a value that is too large, or that a function cannot compute"
+		return "a value that is too large (the limit is " + functions.Limits + "), or that a function cannot compute"
 	}
 	return r.causes[0].text
 }

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/hashicorp/hcl/v2"
@@ -21,6 +22,7 @@ import (
 const (
 	maxDepth       = 200 // of expressions that wait for a local or a file
 	maxExpressions = 50_000
+	maxLookups     = 20_000 // of fileset
 )
 
 // run is the evaluation of one unit. Units share no values, because a file that they include sees the directory of each.
@@ -31,6 +33,15 @@ type run struct {
 	configs            map[string]result // of read_terragrunt_config, by path
 	invalid            error
 	depth, expressions int
+	lookups            int
+	isEarlier, usesNew bool // see allowsNew
+	budget             functions.Budget
+}
+
+// allowsNew is called before each step that earlier revisions did not take. It is false while Unit.Earlier is evaluated.
+func (r *run) allowsNew() bool {
+	r.usesNew = true
+	return !r.isEarlier
 }
 
 // scope evaluates the expressions of one file.
@@ -49,6 +60,7 @@ type include struct {
 	label    string
 	path     field
 	isMerged bool
+	isDeep   bool
 	scope    *scope // nil if path has a failure
 }
 
@@ -86,7 +98,7 @@ func (r *run) newScope(file, dir string) (*scope, error) {
 func (s *scope) include(b block) include {
 	f := s.fieldsOf(b)
 	path, strategy := f["path"].text().below(s.dir), f["merge_strategy"].text()
-	i := include{label: b.label, path: f["path"], isMerged: strategy.Text != "no_merge"}
+	i := include{label: b.label, path: f["path"], isMerged: strategy.Text != "no_merge", isDeep: strings.HasPrefix(strategy.Text, "deep")}
 	if i.path.failure = cmp.Or(path.Unknown, strategy.Unknown); i.path.failure != "" {
 		return i
 	}
@@ -112,7 +124,7 @@ func (s *scope) evaluate(expr hcl.Expression) result {
 	for _, call := range config.FunctionCalls(expr) {
 		context.Functions[call.Name] = c.lookUp(call)
 	}
-	value, diags := functions.Evaluate(expr, context)
+	value, diags := s.budget.Evaluate(expr, context)
 	switch {
 	case diags.HasErrors():
 		return unknown(describe(diags[0]))

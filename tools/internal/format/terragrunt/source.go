@@ -50,6 +50,9 @@ func (u Unit) Ambiguity(tool provider.Tool) string {
 		return RegistryVariable + " selects its registry. Write that host in the source"
 	}
 	if address, err := url.Parse(u.Source.Text); err == nil && address.Scheme == "tfr" && !address.Query().Has("version") {
+		if u.Version != (Value{}) { // Terragrunt rejects a unit that has both
+			return "Terragrunt selects its version. Replace the version attribute with ?version= and an exact version in the source"
+		}
 		return "Terragrunt selects its version. Add ?version= to the source"
 	}
 	return ""

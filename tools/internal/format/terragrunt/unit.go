@@ -28,12 +28,16 @@ type Unit struct {
 	HookCommands    []Value
 	Generated       []Generated // also by remote_state, and without disabled ones
 
+	Inputs   map[string]string // the known ones, as values of TF_VAR_NAME; set by PortableUnit
+	Checkout string            // its top, without links
+
 	Unread  string // why an include or a generate attribute is unknown, so that the other fields may be incomplete
 	Invalid error  // of the first other file that was needed and is untracked or cannot be parsed
 
 	// IsNewlyKnown says that the source or a generated file needs something that earlier revisions could not evaluate. A workspace that
 	// they locked may have no record of it.
 	IsNewlyKnown bool
+	Earlier      *Unit // what they made of it, if a function or a null source is the cause; set by PortableUnit
 }
 
 // Value is a string. It is zero if no file sets it.
@@ -54,17 +58,22 @@ type Generated struct {
 
 // Unit evaluates the unit in an absolute directory. The error is fs.ErrNotExist if there is none.
 func (e *Evaluator) Unit(dir string) (Unit, error) {
+	u, _, err := e.unit(dir, false)
+	return u, err
+}
+
+func (e *Evaluator) unit(dir string, isEarlier bool) (Unit, *scope, error) {
 	file := e.unitFile(dir)
-	r := &run{Evaluator: e, unitDir: dir, isTracked: e.Tracked[e.onDisk(file)], configs: map[string]result{}}
+	r := &run{Evaluator: e, isEarlier: isEarlier, unitDir: dir, isTracked: e.Tracked[e.onDisk(file)], configs: map[string]result{}}
 	s, err := r.open(file)
 	if err != nil {
-		return Unit{}, err
+		return Unit{}, nil, err
 	}
 	merged, unread := s.merged()
 	top, terraform := merged[blockKey{}], merged[terraformKey]
 	u := Unit{
 		File: e.onDisk(s.file), Source: terraform["source"].text(), Version: terraform["version"].text(), Unread: unread,
-		Binary: top["terraform_binary"].text(), DownloadDir: top["download_dir"].text().below(dir),
+		Binary: top["terraform_binary"].text(), DownloadDir: top["download_dir"].text().below(dir), Checkout: e.top,
 	}
 	for _, key := range slices.SortedFunc(maps.Keys(merged), blockKey.compare) {
 		u.add(key.kind, merged[key], dir)
@@ -75,13 +84,30 @@ func (e *Evaluator) Unit(dir string) (Unit, error) {
 		}
 	}
 	u.Invalid = r.invalid
-	return u, nil
+	return u, s, nil
 }
 
 // PortableUnit is Unit for locking: its source and generated files do not depend on where the checkout is. A local source is relative.
 func (e *Evaluator) PortableUnit(dir string) (Unit, error) {
 	dir = filepath.Join(anywhere, fsutil.Relative(e.top, fsutil.RealPath(dir)))
-	u, err := e.Unit(dir)
+	u, s, err := e.unit(dir, false)
+	if err != nil {
+		return Unit{}, err
+	}
+	u.makePortable(dir)
+	if s.usesNew {
+		earlier, _, _ := e.unit(dir, true) // its file has been read
+		earlier.makePortable(dir)
+		if earlier.Source != u.Source || earlier.Version != u.Version || !slices.Equal(earlier.Generated, u.Generated) {
+			u.IsNewlyKnown = true
+			u.Earlier = &earlier
+		}
+	}
+	u.Inputs = s.inputs()
+	return u, nil
+}
+
+func (u *Unit) makePortable(dir string) {
 	if fsutil.IsWithin(anywhere, u.Source.Text) && filepath.IsAbs(u.Source.Text) {
 		u.Source.Text = "./" + fsutil.Relative(dir, u.Source.Text)
 	}
@@ -90,7 +116,6 @@ func (e *Evaluator) PortableUnit(dir string) (Unit, error) {
 			*v = Value{Unknown: "the location of the checkout", File: v.File, Line: v.Line}
 		}
 	}
-	return u, err
 }
 
 func (u *Unit) add(kind string, b fields, dir string) {
@@ -155,6 +180,9 @@ func (s *scope) merged() (all map[blockKey]fields, unread string) {
 		unread = cmp.Or(unread, reason)
 		for key, b := range blocks {
 			if all[key] != nil && slices.Contains([]string{"", "terraform", "dependency"}, key.kind) {
+				if _, isInherited := all[key]["source"]; isInherited && b["source"].isSetToNull() && s.allowsNew() {
+					delete(b, "source")
+				}
 				maps.Copy(all[key], b)
 			} else {
 				all[key] = b

@@ -69,6 +69,7 @@ var sources = map[string]string{
 	"live/prod/db":      "git::https://git.example.com/modules.git//db?ref=v1.2.0",
 	"live/prod/json":    "git::https://git.example.com/modules.git//json?ref=v1",
 	"live/prod/bare":    "git::https://git.example.com/modules.git//prod/bare",
+	"live/prod/null":    "git::https://git.example.com/modules.git//prod/null",
 	"live/prod/reading": "./../../../modules/app",
 }
 
@@ -171,6 +172,13 @@ func TestUnknown(t *testing.T) {
 		`fileexists("../dangling")`:                        outside,
 		`file("${get_repo_root()}/.git/token")`:            outside,
 		`core::file("../link")`:                            {Unknown: "core::file"},
+		`read_tfvars_file("../link")`:                      outside,
+		`read_tfvars_file("../ignored")`:                   {Unknown: "ignored"},
+		`join("", fileset("../..", "*"))`:                  outside,
+		`join("", fileset("..", "u*/*"))`:                  outside,
+		`join("", fileset("..", "lin?"))`:                  outside,
+		`join("", fileset("../.git", "*"))`:                outside,
+		`length(fileset("..", "ignore*"))`:                 {Text: "0"},
 		`local.a`:                                          {Unknown: "cycle"},
 		`read_terragrunt_config(".").terraform.source`:     {Unknown: "cycle"},
 		`local.deep200`:                                    {Unknown: "limit"},
@@ -186,6 +194,41 @@ func TestUnknown(t *testing.T) {
 		if u.Source.Text != want.Text || !strings.Contains(u.Source.Unknown, want.Unknown) || strings.Contains(u.Source.Unknown, secret) {
 			t.Errorf("%s is %+v, want %+v", expr, u.Source, want)
 		}
+	}
+}
+
+func TestLimits(t *testing.T) {
+	top := newCheckout(t)
+	aliases, copies := "a0: &a0 [x]\n", ""
+	for i := range 400 {
+		aliases += fmt.Sprintf("a%[1]d: &a%[1]d [*a%[2]d, *a%[2]d]\n", i+1, i)
+		copies += fmt.Sprintf("copy%[1]d = \"${local.big}%[1]d\"\n", i)
+	}
+	const big = "locals {\nbig = file(\"../big\")\n"
+	const loops = `[for a in [range(1000)] : [for b in a : [for c in a : [for d in a : 1]]]]`
+	write(t, top, "aliases.yaml", aliases)
+	write(t, top, "big", strings.Repeat("x", 7<<20))
+	write(t, top, "loops.tftpl", "${length("+loops+")}.")
+	write(t, top, "shared/copies.hcl", big+copies+"}\n")
+	write(t, top, "loops.hcl.json", `{"locals": {"a": [{"b": "${`+loops+`}"}]}}`)
+	for name, expr := range map[string]string{
+		"aliases":       `yamldecode(file("../aliases.yaml"))`,
+		"interpolation": `"` + strings.Repeat("${local.big}", 400) + `"`,
+		"directive":     `"%{for i in range(400)}${local.big}%{endfor}"`,
+		"join":          `join("", [` + strings.Repeat("local.big,", 400) + `])`,
+		"format":        `format("` + strings.Repeat("%[1]s", 400) + `", local.big)`,
+		"split":         `split("", local.big)`,
+		"locals":        `read_terragrunt_config("../shared/copies.hcl").locals`,
+		"loops":         loops,
+		"template":      `[for i in range(1000) : templatefile("../loops.tftpl", {})]`,
+		"json":          `read_terragrunt_config("../loops.hcl.json").locals`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			write(t, top, "unit/terragrunt.hcl", big+"}\nterraform {\nsource = try(md5(jsonencode("+expr+")), 1)\n}\n")
+			if u, err := portable(top, "unit"); err != nil || !strings.Contains(u.Source.Unknown, "limit") {
+				t.Errorf("got %+v, %v", u.Source, err)
+			}
+		})
 	}
 }
 

@@ -131,6 +131,9 @@ type Table struct {
 	// Dir is the directory of the root module, from which `file` and `templatefile` read.
 	Dir string
 
+	// Budget is shared by all templates. If it is nil, each has its own.
+	Budget *Budget
+
 	inTemplate bool
 }
 

@@ -156,6 +156,8 @@ func TestSizeLimit(t *testing.T) {
 		`indent(99999999999, "a\nb")`:                                             false,
 		`replace(` + long + `, " ", ` + long + `)`:                                false,
 		`join(` + long + `, range(1000))`:                                         false,
+		`yamldecode("a: &a {b: 1}\nc: {<<: *a}")`:                                 true,
+		`[for a in [range(100)] : [for b in a : [for c in a : c]]]`:               true,
 		`setproduct(range(100), range(100))`:                                      true,
 		`[for a in range(100) : [for b in range(100) : "${a}-${b}"]]`:             true,
 	} {

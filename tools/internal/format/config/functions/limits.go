@@ -1,11 +1,13 @@
 package functions
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 
 	"github.com/zclconf/go-cty/cty"
 	"github.com/zclconf/go-cty/cty/function"
+	"go.yaml.in/yaml/v4"
 
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
@@ -25,19 +27,21 @@ func limit(value cty.Value) cty.Value {
 }
 
 // size stops counting beyond a limit. Collections may share their elements, and so be far larger than their memory.
-func size(value cty.Value, most int) int {
+func size(value cty.Value, most int) int { return weigh(value, most, bytesPerUnit) }
+
+func weigh(value cty.Value, most, unitBytes int) int {
 	switch {
 	case !value.IsKnown() || value.IsNull():
 		return 1
 	case value.Type() == cty.String:
-		return 1 + len(value.AsString())/bytesPerUnit
+		return 1 + len(value.AsString())/unitBytes
 	case !value.CanIterateElements():
 		return 1
 	}
 	total := 1
 	for elements := value.ElementIterator(); total <= most && elements.Next(); {
 		_, element := elements.Element()
-		total += size(element, most-total)
+		total += weigh(element, most-total, unitBytes)
 	}
 	return total
 }
@@ -66,6 +70,25 @@ var growth = map[string]func(args []cty.Value) float64{
 		}
 		return product * float64(len(args)+1)
 	},
+	"split": func(args []cty.Value) float64 { return float64(strings.Count(text(args[1]), text(args[0]))) },
+	"yamldecode": func(args []cty.Value) float64 {
+		var document yaml.Node
+		if source := text(args[0]); strings.Contains(source, "&") && yaml.Unmarshal([]byte(source), &document) != nil {
+			return maxSize + 1 // its anchors cannot be counted
+		}
+		return float64(expandedNodes(&document, 2*maxSize+2)) / 2 // keys are nodes too
+	},
+}
+
+// expandedNodes counts a node once for each alias that leads to it, and stops beyond a limit.
+func expandedNodes(node *yaml.Node, most int) int {
+	total := 1
+	for _, child := range cmp.Or(node.Alias, node).Content {
+		if total <= most {
+			total += expandedNodes(child, most-total)
+		}
+	}
+	return total
 }
 
 var verbWidth = lazyregexp.New(`%[-+# ]*(\d*)\.?(\d*)`)
@@ -79,6 +102,7 @@ func formatted(args []cty.Value) float64 {
 	}
 	for _, arg := range args[1:] {
 		repetitions = max(repetitions, count(arg))
+		total += float64(strings.Count(text(args[0]), "[") * (size(arg, maxSize) - 1) * bytesPerUnit / max(count(arg), 1)) // %[1]s repeats it
 	}
 	return total * float64(repetitions) / bytesPerUnit
 }

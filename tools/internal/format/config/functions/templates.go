@@ -1,6 +1,7 @@
 package functions
 
 import (
+	"cmp"
 	"errors"
 	"path/filepath"
 	"unicode/utf8"
@@ -44,7 +45,7 @@ func (t Table) template(load func(string) (string, error)) function.Function {
 		if err != nil {
 			return cty.NilVal, err
 		}
-		return Table{Dir: t.Dir, inTemplate: true}.render(text, args[1])
+		return Table{Dir: t.Dir, Budget: cmp.Or(t.Budget, new(Budget)), inTemplate: true}.render(text, args[1])
 	}, cty.String, cty.DynamicPseudoType)
 }
 
@@ -66,7 +67,7 @@ func (t Table) render(text string, variables cty.Value) (cty.Value, error) {
 		}
 		return nil
 	})
-	result, diags := Evaluate(template, context)
+	result, diags := t.Budget.Evaluate(template, context)
 	if diags.HasErrors() {
 		return cty.NilVal, diags
 	}

@@ -1,0 +1,56 @@
+package terragrunt
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/zclconf/go-cty/cty"
+	"github.com/zclconf/go-cty/cty/function/stdlib"
+
+	"rules_tf_mirror/tools/internal/format/config"
+)
+
+// inputs returns the known ones, as Terragrunt writes them into TF_VAR_NAME.
+func (s *scope) inputs() map[string]string {
+	texts := map[string]string{}
+	for name, value := range s.mergedInputs() {
+		if value.IsNull() || !value.IsWhollyKnown() {
+			continue
+		}
+		var err error
+		if value.Type() != cty.String {
+			value, err = stdlib.JSONEncode(value)
+		}
+		if err == nil && !strings.Contains(strings.ToLower(value.AsString()), config.UnknownText) {
+			texts[name] = value.AsString()
+		}
+	}
+	return texts
+}
+
+// mergedInputs begins with the file that wins. Unknown inputs may override any of the remaining files.
+func (s *scope) mergedInputs() map[string]cty.Value {
+	all := map[string]cty.Value{}
+	for _, layer := range slices.Backward(append(slices.Clip(s.includes), include{scope: s, isMerged: true})) {
+		if !layer.isMerged {
+			continue
+		}
+		inputs := cty.DynamicVal
+		if layer.scope != nil {
+			inputs = layer.scope.fieldsOf(layer.scope.blocks[0])["inputs"].evaluate().value
+		}
+		if !inputs.IsKnown() {
+			maps.DeleteFunc(all, func(_ string, v cty.Value) bool { return layer.isDeep && !v.Type().IsPrimitiveType() })
+			break
+		}
+		for name, value := range members(inputs) {
+			if winner, isSet := all[name]; !isSet {
+				all[name] = value
+			} else if layer.isDeep && !winner.Type().IsPrimitiveType() {
+				all[name] = cty.DynamicVal
+			}
+		}
+	}
+	return all
+}
