@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/tfcli"
@@ -120,6 +121,12 @@ func (l *Locked) follow(c Command, install func(config.Call) (config.Record, boo
 }
 
 func (w *walk) visit(ctx context.Context, call config.Call) (config.Record, bool) {
+	if record, target := w.dir.linkOf(call); target != "" {
+		err := w.dir.link(call.Key, target)
+		w.served = append(w.served, record)
+		w.failures = append(w.failures, err)
+		return record, err == nil
+	}
 	source, err := stage.ParseCall(call, w.locked.tool, w.served)
 	if w.locked.place.IsOutside && w.dir.isDownload(call.Key) {
 		err = errOutside
@@ -158,6 +165,11 @@ func (w *walk) serve(ctx context.Context, call config.Call, source module.Source
 	}
 	if w.dir.isServed(record, chosen.pkg) && w.dir.keeps(call.Key, w.isUpgrade, w.isRefresh) {
 		return w.dir.old[call.Key], nil
+	}
+	if w.dir.linkTarget(call.Key) != "" { // the files behind it are the user's
+		if err := os.Remove(w.dir.packageDir(call.Key)); err != nil {
+			return record, err
+		}
 	}
 	w.dir.markDownload(ctx, record, chosen.pkg)
 	return w.dir.replace(call.Address, record, chosen.pkg, source.Subdir)

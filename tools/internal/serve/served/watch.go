@@ -41,6 +41,10 @@ func (w *Watch) isLeft(key string) bool {
 }
 
 func (w *Watch) check(call config.Call) {
+	if record, target := w.dir.linkOf(call); target != "" {
+		w.isOutdated = w.isOutdated || w.dir.old[call.Key] != record || w.dir.linkTarget(call.Key) != target
+		return
+	}
 	source, err := stage.ParseCall(call, w.locked.tool, w.served)
 	if w.dir.isDownload(call.Key) {
 		w.unverified[call.Key] = unlockedCall{call: call, why: cmp.Or(err, errDownload)}
