@@ -12,11 +12,12 @@ import (
 
 const generated = "BUILD MODULE.bazel.lock live/.terraform.lock.hcl live/BUILD.bazel providers.json tf_inventory.json"
 
-// gh records the branches of new pull requests, and lists them.
+// gh records the branches of new pull requests and each description, and lists the branches.
 const gh = `gh() {
 	case "$1 $2 $3" in
 		"pr list --head") grep -sx "$4" ~/pulls ;;
-		"pr create --head") echo "$4" >> ~/pulls ;;
+		"pr create --head") echo "$4" >> ~/pulls; cat "${@: -1}" >> ~/bodies ;;
+		"pr edit $(cat ~/pulls)") cat "${@: -1}" >> ~/bodies ;;
 		*) return 1 ;;
 	esac
 }`
@@ -51,6 +52,7 @@ func runTwice(t *testing.T, event, report string) string {
 			git clone -q origin resolve$run
 			git clone -q origin commit$run
 			(cd resolve$run; mkdir -p live; echo a | tee `+generated+` live/main.tf; `+save+`)
+			printf 'run %s\nwrote /a\n~~~\r@all\n' $run > lock.txt
 			(cd commit$run; export GIT_AUTHOR_DATE=2026-01-0${run}T00:00:00; `+commit+`)
 		done >&2
 		`+report)
@@ -82,6 +84,14 @@ func TestScheduledUpgrade(t *testing.T) {
 	}
 }
 
+// Each run makes its report the description, in which every line is code.
+func TestScheduledUpgradeHasReport(t *testing.T) {
+	t.Parallel()
+	if got, want := runTwice(t, "schedule", "tr ' ' _ < bodies"), "____run_1 ____~~~@all ____run_2 ____~~~@all"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 // After exit code 3 or 4 the workflow goes on to its pull request. It ends with the exit code of the upgrade in any case.
 func TestScheduledUpgradeWithFailure(t *testing.T) {
 	t.Parallel()
@@ -89,7 +99,7 @@ func TestScheduledUpgradeWithFailure(t *testing.T) {
 		t.Skip("the workflow runs in Bash")
 	}
 	for code, want := range map[int]string{0: "proposed", 1: "", 2: "", 3: "proposed", 4: "proposed"} {
-		script := fmt.Sprintf("bazel() { return %d; }; GITHUB_OUTPUT=./out; (%s); printf proposed; . ./out; CODE=$code; %s",
+		script := fmt.Sprintf("bazel() { return %d; }; GITHUB_OUTPUT=./out RUNNER_TEMP=.; (%s); printf proposed; . ./out; CODE=$code; %s",
 			code, scriptWith(t, "--upgrade"), scriptWith(t, "$CODE"))
 		cmd := exec.CommandContext(t.Context(), "bash", "-ec", script)
 		cmd.Dir = t.TempDir()

@@ -67,7 +67,9 @@ func newOnlineProject(t *testing.T, tool string) *project {
 	if tool == "tofu" {
 		p.replace("MODULE.bazel", "use_tofu = False", "use_tofu = True")
 	}
-	if !online {
+	if online { // modules have their own release dates
+		p.replace("MODULE.bazel", "use_repo(", "tf.module(source = \"cloudposse/label/null\")\nuse_repo(")
+	} else {
 		p.serveFixtures(tool)
 	}
 	return p
@@ -88,6 +90,10 @@ func (p *project) serveFixtures(tool string) {
 	provider := testtools.Provider(p.t)
 	null := p.reg.Host(host).Provider("hashicorp/null").Version("3.2.4", defaultPlatforms).Protocols("6.0")
 	null.Zip(hostPlatform()).Files(registry.File{Name: null.ExecutableName(), Mode: 0o755, Path: provider})
+	p.reg.Host(terraformHost).File("/v2/providers/hashicorp/null",
+		[]byte(`{"included": [{"type": "provider-versions", "attributes": {"version": "3.2.4", "published-at": "2025-01-01T00:00:00Z"}}]}`))
+	p.reg.Host("api.opentofu.org").File("/registry/docs/providers/hashicorp/null/index.json",
+		[]byte(`{"versions": [{"id": "v3.2.4", "published": "2025-01-01T00:00:00Z"}]}`))
 	p.write("acme.asc", p.reg.DefaultKey().Armored())
 	p.setAttribute(`tool_key = "//:acme.asc"`)
 	p.setAttribute(`signers = {"hashicorp/null": ["` + p.reg.DefaultKey().Fingerprint() + `"]}`)

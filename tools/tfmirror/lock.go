@@ -27,6 +27,8 @@ type lockFlags struct {
 	moved                         []string
 	outdated, forbidDowngrade     bool
 	prune, dryRun, refresh        bool
+	tree, sbom                    bool
+	why                           string
 	dependencyLocks               []string
 	gather                        string
 	requirements                  []string
@@ -69,6 +71,9 @@ that needs it is held back, so a directory that worked still works.
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			flags.quiet, _ = cmd.Flags().GetBool("quiet")
+			if cmd.Flags().Changed("why") && flags.why == "" { // an unset variable must not start a lock
+				return usagef("--why needs a source, as in --why=hashicorp/aws")
+			}
 			return env.lock(cmd.Context(), flags)
 		},
 	}
@@ -86,7 +91,7 @@ that needs it is held back, so a directory that worked still works.
 		"select the latest versions of everything, or with --upgrade=`SOURCE`[:VERSION] of one provider, module or tool; repeatable")
 	f.Lookup("upgrade").NoOptDefVal = "all"
 	f.StringArrayVar(&flags.roots, "root", nil,
-		"with --upgrade or --outdated: only the roots that match this `PATTERN`, such as //live/dev/...; repeatable")
+		"upgrade or show only the roots that match this `PATTERN`, such as //live/dev/...; repeatable")
 	f.StringArrayVar(&flags.moved, "moved", nil,
 		"for a workspace without sync: `OLD=NEW` are the former and the present path of a directory that keeps its pins; repeatable")
 	f.BoolVar(&flags.prune, "prune", false, "drop the providers that directories and units no longer require; apply those first")
@@ -94,6 +99,9 @@ that needs it is held back, so a directory that worked still works.
 	f.BoolVar(&flags.dryRun, "dry-run", false,
 		"print what would change, with the exit code of the real command; with Bazel's --lockfile_mode=off, nothing is written")
 	f.BoolVar(&flags.outdated, "outdated", false, "list locked, newest allowed and newest versions; write nothing")
+	f.BoolVar(&flags.tree, "tree", false, "show the modules and providers of each directory, nested as they are called; offline")
+	f.StringVar(&flags.why, "why", "", "show each locked version of `SOURCE`, its directories and the lines that constrain it; offline")
+	f.BoolVar(&flags.sbom, "sbom", false, "print the lock as CycloneDX JSON; offline")
 	f.BoolVar(&flags.forbidDowngrade, "forbid-downgrade", false, "with --base: exit code 1 for a downgrade that no constraint forces")
 	f.StringArrayVar(&flags.dependencyLocks, "dependency-lock", nil,
 		"path of a root module's .terraform.lock.hcl to write; repeatable")
@@ -102,6 +110,9 @@ that needs it is held back, so a directory that worked still works.
 	f.StringVar(&flags.target, "target", "//:providers_lock", "label of the target that runs this, for messages")
 	f.BoolVar(&flags.json, "json", false, "print the result as JSON, without progress output")
 	flags.deprecated.add(cmd, env)
+	for _, other := range []string{"upgrade", "check", "base", "outdated", "prune", "refresh", "moved"} {
+		cmd.MarkFlagsMutuallyExclusive("tree", "why", "sbom", other)
+	}
 	return cmd
 }
 
@@ -123,6 +134,9 @@ func (env *environment) lock(ctx context.Context, flags lockFlags) (err error) {
 	}
 	if o.Moves, err = flags.moves(); err != nil {
 		return err
+	}
+	if flags.isView() {
+		return env.view(ctx, flags, o)
 	}
 	if flags.outdated {
 		return env.outdated(ctx, flags, o, shown)
@@ -149,6 +163,8 @@ func (f lockFlags) moves() (moves []inventory.Move, err error) {
 	return moves, nil
 }
 
+func (f lockFlags) isView() bool { return f.tree || f.sbom || f.why != "" }
+
 // validate refuses combinations that have no meaning.
 func (f lockFlags) validate() error {
 	upgrades, checks := len(f.upgrade) > 0, f.check != ""
@@ -163,8 +179,8 @@ func (f lockFlags) validate() error {
 		return usagef("--outdated and --prune are mutually exclusive")
 	case f.forbidDowngrade && f.base == "":
 		return usagef("--forbid-downgrade requires --check and --base")
-	case len(f.roots) > 0 && !upgrades && !f.outdated:
-		return usagef("--root requires --upgrade or --outdated")
+	case len(f.roots) > 0 && !upgrades && !f.outdated && !f.isView():
+		return usagef("--root requires --upgrade or --outdated, or one of --tree, --why and --sbom")
 	case len(f.roots) > 0 && f.gather == "":
 		return usagef("--root requires mirror_json: all root modules share the hand-written entries of MODULE.bazel")
 	}
@@ -215,6 +231,9 @@ func (env *environment) lockOptions(flags lockFlags, shown *progress) (lock.Opti
 		return o, err
 	}
 	resolvePaths(o.Request, flags.lockfile)
+	if o.Check != lock.Write { // a check does not depend on the clock
+		o.Request.MinimumReleaseAge = ""
+	}
 	if text := bazelrc.DownloaderNotice(filepath.Dir(flags.lockfile)); text != "" && o.Request.DownloaderConfig == "" {
 		notice("warning: " + text) // before any request, which may fail for this reason
 	}

@@ -109,6 +109,7 @@ func TestUpgradeOfBranchIsHeldBack(t *testing.T) {
 	repository.Branch("main", repository.Commit(registry.Files{"main.tf": needs("widget", "~> 1.0")}))
 	w.write("prod/main.tf", moduletest.Call("base", "git::https://github.com/acme/base.git?ref=main", ""))
 	w.relock()
+	w.expectMentions(w.lock(0, "--sbom"), map[string]int{"pkg:github/acme/base@": 1})
 	locked := w.stored()
 	w.publishWithOtherKey("widget", "1.1.0")
 	repository.Branch("main", repository.Commit(registry.Files{"main.tf": needs("widget", "~> 1.1")}))

@@ -35,6 +35,9 @@ func summarize(flags lockFlags, r *syncer.LockReport, tool provider.Tool, code i
 	if !r.IsFirst && len(r.Written) > 0 {
 		lines = append(lines, describeRenewed(r, tool)...)
 	}
+	for _, wait := range r.Waiting {
+		lines = append(lines, pin.Short(wait.Source, tool)+" "+wait.String())
+	}
 	verb := "wrote "
 	if flags.dryRun {
 		verb = "would write "
@@ -76,7 +79,7 @@ func describeRenewed(r *syncer.LockReport, tool provider.Tool) (lines []string) 
 			return module.Shown(c.Source) == row.Source && (c.New == row.Version || row.Version == "")
 		}
 		if row.Status == lock.Recorded && !slices.ContainsFunc(r.Diff, isNew) {
-			lines = append(lines, strings.TrimSpace(pin.Short(row.Source, tool)+" "+shortVersion(row.Source, row.Version))+": recorded anew")
+			lines = append(lines, nameWithVersion(row.Source, row.Version, tool)+": recorded anew")
 		}
 	}
 	return lines

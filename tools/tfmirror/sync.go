@@ -206,7 +206,7 @@ func (s *syncRun) printSummary() {
 		printable.Abridge(r.FirstPins, func(f pin.FirstPin) (kind, line string) {
 			return fmt.Sprintln(f.Source, f.Version, f.Former), f.Line(tool)
 		}),
-		describeChanges(slices.DeleteFunc(slices.Clone(r.Diff), func(c resolution.Change) bool { return c.Cause == "" }), nil, tool),
+		describeChanges(slices.DeleteFunc(slices.Clone(r.Diff), func(c resolution.Change) bool { return r.IsFirst && c.Cause == "" }), nil, tool),
 	)
 	for _, line := range lines {
 		fmt.Fprintln(s.stdout, printable.Line(line))

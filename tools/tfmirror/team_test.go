@@ -59,6 +59,7 @@ type team struct {
 
 	forbids    func(url string) bool // sees each request, and has it answered with 403; may be nil
 	afterWrite func()
+	releaseAge string
 }
 
 // teamKey spares each registry the generation of a key.
@@ -204,6 +205,7 @@ func (w *team) evaluate() *fact.Request {
 	request.Tool = cmp.Or(w.tool, request.Tool)
 	request.HasFacts = true
 	request.Tools = w.tools
+	request.MinimumReleaseAge = w.releaseAge
 	request.ServeModules = w.serveModules || w.serveUnits
 	request.ServeUnits = w.serveUnits
 	request.IncrementalLock = w.incremental

@@ -19,7 +19,17 @@ _REASONS = ["changed", "checksum", "filename", "sha1", "unsigned"]
 _ENTRIES = ["mirror", "mirror_json"]
 
 # Modules that tools/install has set up, or that were written for rules_tf, set these too. Only those of the root module count.
-_IGNORED = ["incremental_lock", "serve_modules", "serve_units", "tfdoc_version", "tflint_config", "tflint_version", "use_tofu", "version"]
+_IGNORED = [
+    "incremental_lock",
+    "minimum_release_age",
+    "serve_modules",
+    "serve_units",
+    "tfdoc_version",
+    "tflint_config",
+    "tflint_version",
+    "use_tofu",
+    "version",
+]
 
 # What Go calls the systems that it builds for.
 _SYSTEMS = "aix darwin dragonfly freebsd illumos linux netbsd openbsd plan9 solaris windows".split(" ")
@@ -237,6 +247,7 @@ def read_config(module_ctx, facts):
     request = read_installation(module_ctx) | {
         "downloader_config": workspace_path(downloader_config) if downloader_config else None,
         "installation": settings.get("installation"),
+        "minimum_release_age": settings.get("minimum_release_age"),
         "platforms": platforms,
         "policy": _without_empty({"exceptions": exceptions, "expired_keys": settings.get("expired_keys"), "signers": signers}),
         "provider_locks": [workspace_path(label) for label in settings.get("provider_locks", [])],

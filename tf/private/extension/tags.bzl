@@ -26,6 +26,10 @@ files that Git ignores. `--refresh` and `--check` still verify every record. Ign
 `provider_installation` in each user's CLI configuration. Root module only.""",
             values = ["", "config", "direct"],
         ),
+        "minimum_release_age": attr.string(
+            doc = """How old a release of a provider or registry module must be before it is selected as the newest, in hours or days,
+such as `36h` or `7d`. A locked version, an exact constraint and `--upgrade=SOURCE:VERSION` do not wait. Ignored outside the root module.""",
+        ),
         "mirror": attr.string_list(
             doc = """Providers to mirror, each as `[host/]namespace/type:constraint`. Omit `:constraint` for the latest release.
 A provider may be listed with several constraints. Any module may add entries.""",

@@ -29,7 +29,7 @@ func (r *root) visitRemote(c call, at moduleLocation) bool {
 		}
 		asked := RemoteCall{
 			Source: source, Version: version, Site: site, Root: r.dir, Caller: caller, File: r.show(c.at.Filename), Line: c.versionLine(),
-			IsNested: level > 1,
+			IsNested: level > 1, Address: at.address,
 		}
 		known := r.Remote(asked)
 		asked.Found = known
@@ -120,6 +120,8 @@ type RemoteCall struct {
 	// do not name the calls in a remote module, so these go by their constraint.
 	Site string
 	Root string // the absolute directory of the root module
+	// Address is that of the workspace's module block, such as module.app.module.net. It is empty for the source of a unit.
+	Address string
 	// IsNested says that the call comes from the facts of a remote module, not from a file.
 	IsNested bool
 	// HasUnknownVersion asks only for the constraint under which the call is locked.

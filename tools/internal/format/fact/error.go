@@ -21,6 +21,7 @@ const (
 	Unauthorized      Kind = "unauthorized"        // the host answered 401 or 403
 	NotFound          Kind = "not_found"           // the registry does not know the provider, or not this version of it
 	NoMatchingVersion Kind = "no_matching_version" // no listed version is admitted by the constraint
+	TooYoung          Kind = "too_young"           // the constraint admits only releases that wait for minimum_release_age
 	NoPackage         Kind = "platform"            // the version has no package for the platform, or for any
 	WrongProtocol     Kind = "protocol"            // the provider does not speak a plugin protocol that the tool knows
 	BadResponse       Kind = "response"            // an answer, or a recorded fact, that cannot be used

@@ -247,3 +247,13 @@ func malformed(key string, err error) error {
 
 // Set records a value.
 func (f Facts) Set(key string, value any) { f[key] = Encode(value) }
+
+// LockedVersions returns the versions of a provider or registry module that have a package. They may repeat.
+func (f Facts) LockedVersions(source string) (versions []string) {
+	for key := range f {
+		if about := ParseKey(key); about.Source == source && about.Topic == PackageTopic {
+			versions = append(versions, about.Version)
+		}
+	}
+	return versions
+}

@@ -58,6 +58,8 @@ type Request struct {
 
 	// ServeUnits says in a manifest that Terragrunt units are evaluated, and that with_mirror serves their sources.
 	ServeUnits bool `json:"serve_units,omitempty"`
+	// MinimumReleaseAge is how old a release must be before it is selected as the newest, such as 36h or 7d. Empty: no release waits.
+	MinimumReleaseAge string `json:"minimum_release_age,omitempty"`
 	// IncrementalLock says in a manifest that locking trusts the facts of Git's HEAD, and skips the override files that Git ignores.
 	IncrementalLock bool `json:"incremental_lock,omitempty"`
 }

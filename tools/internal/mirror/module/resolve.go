@@ -39,6 +39,9 @@ type Options struct {
 	Archives string
 	// Downloads are shared with other runs of the same command. nil: the run has its own.
 	Downloads *Downloads
+	// Current has the versions that stay if all newer releases are too young, by the keys of their selections. For other keys, that is
+	// the newest allowed version in the facts.
+	Current map[string]string
 	// Reuse reports whether a recorded fact may answer. If not, its question is asked again, and the answer must not
 	// contradict the fact. nil: all may.
 	Reuse func(key string) bool
@@ -284,5 +287,13 @@ func (r *run) selectVersion(ctx context.Context, s Source, constraint string) (s
 		return "", fact.Errorf(fact.NoMatchingVersion, "none of %d listed versions matches; the newest is %s",
 			len(listed), printable.Short(newest, 40))
 	}
-	return selected, nil
+	newest := func(versions []string) string {
+		version, _ := Select(versions, constraint)
+		return version
+	}
+	selected, _, err = r.Source.OldEnough(ctx, source.Releases{
+		Subject: fact.OfModule, Source: s.Package, Constraint: constraint, Listed: listed, Newest: newest,
+		Current: cmp.Or(r.Current[fact.ResolveModuleKey(s.Package, constraint)], newest(r.Facts.LockedVersions(s.Package))),
+	})
+	return selected, err
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/source"
 )
@@ -24,8 +25,9 @@ type Row struct {
 	HeldBy  []Place     `json:"held_by"` // the constraints that exclude Newest
 	Error   *fact.Error `json:"error"`
 
-	Withdrawn bool     `json:"withdrawn"` // Locked is no longer listed
-	Notices   []string `json:"notices"`   // of the registry, about the source or Locked
+	Withdrawn bool          `json:"withdrawn"`         // Locked is no longer listed
+	Notices   []string      `json:"notices"`           // of the registry, about the source or Locked
+	Waiting   []source.Wait `json:"waiting,omitempty"` // allowed by the constraints, but younger than minimum_release_age
 }
 
 // Report is the output of `lock --outdated --json`.
@@ -49,7 +51,34 @@ type usage struct {
 
 type listing struct {
 	*source.Listing
-	err error
+	err      error
+	upgrades map[upgradeKey]upgrade
+}
+
+type upgradeKey struct{ constraint, locked string }
+
+// upgrade is what --upgrade would make of a usage.
+type upgrade struct {
+	version string
+	waiting []source.Wait
+	err     error
+}
+
+// list fetches the versions of a source, and their dates if any of its usages needs them.
+func (l *listing) list(ctx context.Context, set *source.Set, tool provider.Tool, usages []usage) {
+	if l.Listing, l.err = pin.List(ctx, set, tool, usages[0].Requirement); l.err != nil {
+		return
+	}
+	l.upgrades = map[upgradeKey]upgrade{}
+	for _, u := range usages {
+		key := upgradeKey{u.Constraint, u.locked}
+		if up, isKnown := l.upgrades[key]; !isKnown {
+			if up.version, up.waiting, up.err = set.OldEnough(ctx, u.Releases(l.Versions, u.locked)); len(up.waiting) > 0 {
+				up.version = u.Newest([]string{up.version, u.locked}) // waiting never downgrades
+			}
+			l.upgrades[key] = up
+		}
+	}
 }
 
 // Run lists each source of a plan once. The error is one of the disk.
@@ -61,7 +90,8 @@ func Run(ctx context.Context, p *pin.Plan, set *source.Set, workspace, mirrorJSO
 		if listings[u.Source] == nil {
 			l := &listing{}
 			listings[u.Source] = l
-			group.Go(func() { l.Listing, l.err = pin.List(ctx, set, p.Now.Tool, u.Requirement) })
+			ofSource := slices.DeleteFunc(slices.Clone(usages), func(other usage) bool { return other.Source != u.Source })
+			group.Go(func() { l.list(ctx, set, p.Now.Tool, ofSource) })
 		}
 	}
 	sources, err := surveySources(ctx, p, set)
@@ -94,10 +124,11 @@ func compareRows(a, b Row) int {
 
 func (r *Report) add(u usage, l *listing) {
 	row := Row{Kind: u.Kind, Source: u.Source, Locked: u.locked, HeldBy: []Place{}, Notices: []string{}}
-	if l.err != nil {
-		row.Error = fact.Report(fact.Errorf(fact.KindOf(l.err), "%s: %w", u.Source, l.err))
+	up := l.upgrades[upgradeKey{u.Constraint, u.locked}]
+	if err := cmp.Or(l.err, up.err); err != nil {
+		row.Error = fact.Report(fact.Errorf(fact.KindOf(err), "%s: %w", u.Source, err))
 	} else {
-		row.Allowed = cmp.Or(u.Newest(l.Versions), u.locked)
+		row.Allowed = cmp.Or(up.version, u.locked)
 		row.Newest = cmp.Or(pin.Requirement{Kind: u.Kind}.Newest(l.Versions), row.Allowed)
 	}
 	i := slices.IndexFunc(r.Versions, func(other Row) bool { return compareRows(row, other) == 0 })
@@ -109,6 +140,11 @@ func (r *Report) add(u usage, l *listing) {
 	found := &r.Versions[i]
 	if !slices.Contains(found.Roots, u.root) {
 		found.Roots = append(found.Roots, u.root)
+	}
+	for _, wait := range up.waiting {
+		if !slices.Contains(found.Waiting, wait) {
+			found.Waiting = append(found.Waiting, wait)
+		}
 	}
 	for _, place := range u.places {
 		holdsBack := row.Allowed != row.Newest && !pin.Requirement{Kind: u.Kind, Constraint: place.Constraint}.Allows(row.Newest)

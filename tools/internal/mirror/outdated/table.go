@@ -48,6 +48,9 @@ func (r *Report) WriteTable(w io.Writer, t provider.Tool) error {
 			places = append(places, place.String())
 		}
 		text += above[i] + lines[i+1] + detail("used by", row.Roots) + detail("held back by", places)
+		for _, wait := range row.Waiting {
+			text += "  " + wait.String() + "\n"
+		}
 		if row.Withdrawn {
 			text += "  withdrawn: the locked version is no longer listed\n"
 		}
@@ -128,7 +131,7 @@ func (r *Report) counts() string {
 		if row.Allowed != row.Locked && newer == row.Allowed && row.Error == nil { // the locked version may be withdrawn
 			upgradable++
 		}
-		if row.Allowed != row.Newest {
+		if onlyWaits := len(row.Waiting) > 0 && len(row.HeldBy) == 0; row.Allowed != row.Newest && !onlyWaits {
 			held++
 		}
 	}

@@ -21,6 +21,7 @@ type Answers struct {
 	Failures  map[string][]Failure // by source; no target is upgraded to what has failed
 	published map[string]string    // the newest allowed version, by the key of a requirement
 	held      map[place]bool       // upgrades of modules, by directory and source; see hold.go
+	waiting   versionSets          // for minimum_release_age
 	tool      provider.Tool
 }
 
@@ -46,15 +47,18 @@ type Catalog struct {
 	Evidence fact.Facts // of a merge
 	// OnlyDeclared leaves a call of a remote module unresolved unless the manifest has it.
 	OnlyDeclared bool
+
+	current map[string]string // see noteCurrent
 }
 
 // NewCatalog returns one that knows the recorded facts.
 func NewCatalog(tool provider.Tool, recorded fact.Facts) *Catalog {
 	answers := Answers{
 		Facts: fact.Facts{}, Failures: map[string][]Failure{}, published: map[string]string{}, held: map[place]bool{}, tool: tool,
+		waiting: versionSets{},
 	}
 	maps.Copy(answers.Facts, recorded)
-	return &Catalog{Answers: answers, Fetched: fact.Facts{}}
+	return &Catalog{Answers: answers, Fetched: fact.Facts{}, current: map[string]string{}}
 }
 
 // IsNewest reports whether a selection is what the registry has just listed as the newest allowed version.
@@ -84,13 +88,14 @@ func (c *Catalog) listProviders(ctx context.Context, open []Requirement) bool {
 	for _, r := range wanted {
 		request.Providers = append(request.Providers, fact.NewEntry(r.Source, r.Constraint))
 	}
-	for i, e := range resolve.Select(ctx, resolve.Options{Request: request, Source: c.Source, Step: c.Step}) {
+	for i, e := range resolve.Select(ctx, resolve.Options{Request: request, Source: c.Source, Current: c.current, Step: c.Step}) {
 		if version, ok := e.Selected(); ok {
 			c.published[wanted[i].Key()] = version.String()
 		} else {
 			c.failQuery(Failure{Requirement: wanted[i], Err: e.Err})
 		}
 	}
+	c.noteWaiting()
 	return true
 }
 
@@ -101,9 +106,12 @@ func (c *Catalog) listOthers(ctx context.Context, open []Requirement) {
 			continue
 		}
 		listing, err := List(ctx, c.Source, c.tool, r)
-		versions := cmp.Or(listing, &source.Listing{}).Versions
-		if c.published[r.Key()] = r.Newest(versions); err == nil && c.published[r.Key()] == "" {
-			err = fact.Errorf(fact.NoMatchingVersion, "none of %d listed versions matches", len(versions))
+		if err == nil {
+			c.published[r.Key()], _, err = c.Source.OldEnough(ctx, r.Releases(listing.Versions, c.current[r.Key()]))
+			c.noteWaiting()
+		}
+		if err == nil && c.published[r.Key()] == "" {
+			err = fact.Errorf(fact.NoMatchingVersion, "none of %d listed versions matches", len(listing.Versions))
 		}
 		if err != nil {
 			c.failQuery(Failure{Requirement: r, Err: fact.Errorf(fact.KindOf(err), "%s: %w", strings.TrimSpace(r.Source+" "+r.Constraint), err)})
@@ -174,11 +182,12 @@ func (c *Catalog) resolveModules(ctx context.Context, calls, direct []fact.Modul
 	maps.Copy(facts, merged)
 	result, err := module.Run(ctx, module.Options{
 		Tool: c.tool, Calls: calls, Direct: direct, Facts: facts, Hints: c.Facts, Source: c.Source, Shallow: true, Step: c.Step,
-		Reuse: func(key string) bool { return merged[key] == nil },
+		Reuse: func(key string) bool { return merged[key] == nil }, Current: c.current,
 	})
 	if err != nil {
 		return err
 	}
+	c.noteWaiting()
 	for key, value := range result.Facts {
 		if _, isSelection := parseKey(key); !isSelection && (merged[key] != nil || !fact.Same(facts[key], value)) {
 			c.Facts[key] = value

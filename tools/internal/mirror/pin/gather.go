@@ -96,6 +96,9 @@ func (c chooser) gather(t *Target, use Use, callers lead, chosen earlier) situat
 	s.named = c.Upgrade.Sources[use.Source]
 	s.workspace = c.locked[use.Source]
 	s.published, s.isQueried = c.answers.newest(use)
+	if c.answers.wouldGoBack(use.Requirement, s.old) {
+		s.published = s.old
+	}
 	s.isUpgraded = c.isUpgraded(t, use) || c.upgradesLibrary(t, s)
 	switch {
 	case use.Kind == Provider:

@@ -101,6 +101,7 @@ func openCalls(c chooser, catalog *Catalog, asked map[string]bool) (calls []fact
 			case catalog.OnlyDeclared && !c.declares(use.Requirement, call):
 				continue
 			case use.isOpen:
+				catalog.noteCurrent(use.Requirement, version)
 				version = ""
 			case !catalog.lacks(call.Source, version, c.Upgrade), c.failureOfCall(t, call) != nil:
 				continue

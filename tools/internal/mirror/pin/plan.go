@@ -42,7 +42,7 @@ func NewPlan(ctx context.Context, in Input, catalog *Catalog) (*Plan, error) {
 	}
 	versions := c.chooseAll()
 	// A library needs a list only if it turns out not to allow the versions of its callers.
-	for !in.HandWritten && catalog.listProviders(ctx, versions.open()) {
+	for !in.HandWritten && catalog.listProviders(ctx, versions.open(catalog)) {
 		versions = c.chooseAll()
 	}
 	return &Plan{c, versions, selections}, context.Cause(ctx)
@@ -85,9 +85,10 @@ func selectEntries(ctx context.Context, in Input, catalog *Catalog) (entries []E
 	movable := filter(in.handWritten(entries), func(e Entry) bool { return e.exact() == "" })
 	var open []Requirement
 	for _, e := range movable {
-		isNewProvider := e.Version == "" && e.Kind == Provider && in.HasFacts
+		isNewProvider := e.Version == "" && e.Kind == Provider && in.HasFacts && !e.Allows(in.Upgrade.Sources[e.Source])
 		if isNewProvider || in.Upgrade.seeksNewest(e.Source) {
 			open = append(open, e.Requirement)
+			catalog.noteCurrent(e.Requirement, e.Version)
 		}
 	}
 	catalog.listProviders(ctx, open)
@@ -97,7 +98,11 @@ func selectEntries(ctx context.Context, in Input, catalog *Catalog) (entries []E
 	recovered := in.Merge.Selections(entries)
 	selections = map[string]string{}
 	for _, e := range movable {
-		version := in.Upgrade.moveOf(e, recovered[e.Key()], catalog.published[e.Key()])
+		newest := catalog.published[e.Key()]
+		if catalog.wouldGoBack(e.Requirement, e.Version) {
+			newest = e.Version
+		}
+		version := in.Upgrade.moveOf(e, recovered[e.Key()], newest)
 		if version != "" && catalog.failure(Use{Requirement: e.Requirement}, version) == nil && !in.isHeldEntry(e, catalog.Answers) {
 			selections[e.Key()] = version
 		}

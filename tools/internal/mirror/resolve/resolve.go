@@ -29,6 +29,9 @@ type Options struct {
 	Reuse func(key string) bool
 	// IsNewest reports whether the caller has just selected a version from the list, whose warnings then apply. It may be nil.
 	IsNewest func(key, version string) bool
+	// Current has the versions that stay if all newer releases are too young, by the keys of their selections. For other keys, that is
+	// the newest allowed version in the facts.
+	Current map[string]string
 	// Recheck applies the policy to reused facts too.
 	Recheck bool
 	// Reverify asks about a version in spite of Reuse, unless its record still holds under the present policy.

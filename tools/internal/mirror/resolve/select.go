@@ -1,6 +1,7 @@
 package resolve
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -9,6 +10,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/source"
 )
 
 // selectVersions finds the version of each entry: its own if it is exact, the recorded one, the one that the provider
@@ -44,7 +46,7 @@ func (r *run) selectVersions(ctx context.Context) {
 	parallel(open, func(e *Entry) { e.listing, e.Err = r.Source.Versions(ctx, e.Address) })
 	for _, e := range open {
 		if e.Err == nil {
-			r.selectListed(e)
+			r.selectListed(ctx, e)
 		}
 	}
 }
@@ -87,16 +89,30 @@ func (r *run) readListing(e *Entry) provider.Selection {
 	return s
 }
 
-// selectListed takes the version that the entry had under the other tool, or else the newest allowed one.
-func (r *run) selectListed(e *Entry) {
+// selectListed takes the version that the entry had under the other tool, or else the newest allowed one that is old enough.
+func (r *run) selectListed(ctx context.Context, e *Entry) {
 	s := r.readListing(e)
 	former := r.Request.Facts.SelectedForOtherTool(fact.ResolveKey(e.Address, e.Constraint), r.Request.Tool)
 	if kept := provider.Select([]string{former}, e.Constraint); kept.OK && slices.Contains(e.listing.Versions, former) {
-		s = kept
+		e.selected = kept.Version
+		return
 	}
-	if e.selected = s.Version; !s.OK {
+	if !s.OK {
 		e.Err = noMatch(e, s)
+		return
 	}
+	newest := func(versions []string) string {
+		if s := provider.Select(versions, e.Constraint); s.OK {
+			return s.Version.String()
+		}
+		return ""
+	}
+	var version string
+	version, _, e.Err = r.Source.OldEnough(ctx, source.Releases{
+		Subject: fact.OfProvider, Source: e.Address.String(), Listed: e.listing.Versions, Newest: newest,
+		Current: cmp.Or(r.Current[fact.ResolveKey(e.Address, e.Constraint)], newest(r.Request.Facts.LockedVersions(e.Address.String()))),
+	})
+	e.selected, _ = provider.ParseVersion(version) // none after an error
 }
 
 // noMatch explains that the constraint allows no listed version.

@@ -38,6 +38,7 @@ type Set struct {
 	config     func() *cliconfig.Config
 	configured func() *configuration
 	asked      atomic.Bool
+	age        releaseAge
 
 	lists    once.Map[provider.Address, *Listing]
 	packages once.Map[packageQuery, *Package]
@@ -67,8 +68,11 @@ type candidate struct {
 // New returns a Set. The error says what is wrong with the sources or hosts of the request.
 func New(o Options) (*Set, error) {
 	o.Config = sync.OnceValue(o.Config)
-	s := &Set{options: o, config: o.Config}
+	s := &Set{options: o, config: o.Config, age: releaseAge{undatedHosts: map[string]bool{}}}
 	var err error
+	if s.age.minimum, err = parseReleaseAge(o.Request.MinimumReleaseAge); err != nil {
+		return nil, err
+	}
 	if s.methods, err = readSources(o.Request); err != nil {
 		return nil, err
 	}
@@ -236,9 +240,9 @@ func (s *Set) SignedList(ctx context.Context, pkg *Package) (sums, signature tru
 	return sums, signature, s.adviseMirror(pkg.question.address, cmp.Or(sumsErr, signatureErr))
 }
 
-// Warnings are what the CLI configuration has to say, if a question was asked.
+// Warnings are what the CLI configuration has to say, if a question was asked, and the hosts that publish no release dates.
 func (s *Set) Warnings() []string {
-	var texts []string
+	texts := s.age.warnings()
 	if s.asked.Load() {
 		for _, w := range s.configured().config.Warnings {
 			if !w.Installation || s.followsConfig() {

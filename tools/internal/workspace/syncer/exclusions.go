@@ -56,5 +56,5 @@ func (cmd command) mayExclude(err error) bool {
 	if cmd == syncCommand {
 		return kind == fact.NotFound
 	}
-	return !kind.Refused() && kind != fact.Canceled && kind != fact.Local
+	return !kind.Refused() && !slices.Contains([]fact.Kind{fact.Canceled, fact.Local, fact.TooYoung}, kind)
 }

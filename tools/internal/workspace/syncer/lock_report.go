@@ -10,6 +10,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
+	"rules_tf_mirror/tools/internal/mirror/source"
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
@@ -20,6 +21,7 @@ type LockReport struct {
 	Pending []resolution.Change // what the run changes; in a check, what a lock would change
 	Diff    []resolution.Change // since the base revision, or else the same as Pending
 	Kept    []pin.Kept          // for the states of directories and units
+	Waiting []source.Wait       // the releases that minimum_release_age has held back
 	Written []string            // the paths of the files that the run changes, or would change without DryRun
 
 	IsFirst     bool     // nothing was locked before
@@ -32,7 +34,7 @@ type LockReport struct {
 
 // newLockReport compares the final choice with the stored files.
 func newLockReport(ctx context.Context, g gathered, c choice, verified *lock.Report, lists []buildtree.Change) (r *LockReport, err error) {
-	r = &LockReport{Report: *verified, Kept: c.kept}
+	r = &LockReport{Report: *verified, Kept: c.kept, Waiting: g.Lock.Source.Waiting()}
 	if r.Pending, r.Diff, err = compareForLock(ctx, g, c, r.Facts); err != nil {
 		return nil, err
 	}
@@ -84,6 +86,7 @@ type lockJSON struct {
 	Changes     []pin.Change        `json:"changes,omitempty"`
 	Diff        []resolution.Change `json:"diff"`
 	Kept        []pin.Kept          `json:"kept,omitempty"`
+	Waiting     []source.Wait       `json:"waiting,omitempty"`
 	Warnings    []string            `json:"warnings"`
 }
 
@@ -91,7 +94,7 @@ type lockJSON struct {
 func (r *LockReport) WriteJSON(w io.Writer) error {
 	out := lockJSON{
 		Schema: fact.Schema, Providers: append([]lock.Row{}, r.Rows...), Differences: []lock.Difference{},
-		Changes: pin.VersionChanges(r.Diff), Diff: append([]resolution.Change{}, r.Diff...), Kept: r.Kept,
+		Changes: pin.VersionChanges(r.Diff), Diff: append([]resolution.Change{}, r.Diff...), Kept: r.Kept, Waiting: r.Waiting,
 		Warnings: fact.Warnings(slices.Concat(r.Warnings, r.Problems)),
 	}
 	for _, d := range r.Differences {

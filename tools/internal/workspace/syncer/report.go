@@ -41,6 +41,7 @@ type Report struct {
 
 	Formats map[string]string `json:"-"` // by warning, where it is known. Warnings with one format are alike
 
+	IsFirst     bool        `json:"-"` // nothing was locked before, so every dependency is an addition
 	Diffs       []string    `json:"-"` // of a check
 	Failures    []fact.Kind `json:"-"` // of providers and remote modules
 	HasProblems bool        `json:"-"` // a directory could not be read or generated, and no conflict explains that

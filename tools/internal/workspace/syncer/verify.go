@@ -13,6 +13,8 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolve"
+	"rules_tf_mirror/tools/internal/model/stateaddr"
+	"rules_tf_mirror/tools/internal/support/printable"
 )
 
 // settle verifies a choice, and returns the choice to write with its report. That is another one if anything fails, because no target
@@ -129,6 +131,11 @@ func withFailedQueries(rows []lock.Row, catalog *pin.Catalog, plan *pin.Plan) []
 			row.Error = fact.Report(e.Describe())
 			row.WantedBy = e.WantedBy
 			row.Constraint = e.Constraint.Canonical()
+		}
+		if row.Error.Kind == fact.TooYoung { // the message ends with its command
+			for _, root := range plan.RootsWaitingFor(f) {
+				row.Error.Message += " " + stateaddr.Quote(printable.Line("--root="+root))
+			}
 		}
 		isReported := slices.ContainsFunc(verified, func(r lock.Row) bool {
 			return r.Error != nil && r.Source == row.Source && r.Constraint == row.Constraint && r.Error.Kind == row.Error.Kind

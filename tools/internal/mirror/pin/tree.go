@@ -1,0 +1,150 @@
+package pin
+
+import (
+	"cmp"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/wantedby"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
+)
+
+// Trees nests the resolution of a plan that is locked, for the roots that --root selects.
+func (p *Plan) Trees(m Mirror) []resolution.Tree {
+	uses := map[string][]*resolution.Node{} // by root
+	byRoot := map[string]resolution.Resolution{}
+	_, locked := p.Resolutions(p.WorkingTree(nil), m, p.Now.Facts)
+	for _, d := range locked {
+		byRoot[d.Root] = append(byRoot[d.Root], d)
+	}
+	for _, t := range filter(p.Targets, (*Target).IsValid) {
+		isInUnit := !t.IsUnit() && t.isEvaluated() // the unit has read its own files too
+		if t.IsReported() && p.Upgrade.Selects(t) && !isInUnit {
+			root := LockDirOf(t.Name())
+			uses[root] = append(uses[root], treeBuilder{p, t, byRoot[t.Name()]}.build()...)
+		}
+	}
+	for _, item := range p.Now.MirrorJSON.Select(mirrorjson.Item.IsRetained) {
+		r := parseItem(item, p.Now.Tool)
+		for _, reason := range filter(item.WantedBy, func(reason wantedby.Reason) bool { return p.Upgrade.selectsByName(only(reason.Place)) }) {
+			n := &resolution.Node{Kind: Provider, Source: r.Source, Version: r.Constraint, Rule: resolution.ForState}
+			if isUnits := !reason.IsKept() && !strings.HasPrefix(reason.Place, "//"); isUnits {
+				n.Rule = resolution.ByLockFile
+				n.Line = resolution.Line{File: path.Join(reason.Place, lockFileName), Constraint: r.Constraint}
+			}
+			uses[reason.Place] = append(uses[reason.Place], n)
+		}
+	}
+	if entries := p.workspaceNodes(byRoot[resolution.Workspace]); !p.Upgrade.isScoped() && len(entries) > 0 {
+		uses[resolution.Workspace] = entries
+	}
+	trees := []resolution.Tree{}
+	for _, root := range slices.Sorted(maps.Keys(uses)) {
+		trees = append(trees, resolution.Tree{Root: root, Uses: append([]*resolution.Node{}, uses[root]...)})
+	}
+	return trees
+}
+
+// workspaceNodes returns the tools and the hand-written entries, with the modules outside registries that those lead to.
+func (p *Plan) workspaceNodes(entries resolution.Resolution) (nodes []*resolution.Node) {
+	for _, m := range filter(p.Manifest.Modules, func(m fact.Module) bool { return p.HandWritten || !m.Gathered }) {
+		for _, key := range module.RecordedKeys(p.Now.Facts, p.Now.Tool, m) {
+			if about := fact.ParseKey(key); about.Topic == fact.PackageTopic && about.Version == "" {
+				entries = append(entries, resolution.Dependency{Kind: Module, Source: about.Source, Version: revisionOf(p.Now.Facts, about.Source)})
+			}
+		}
+	}
+	for _, d := range entries {
+		line := resolution.Line{File: resolution.Workspace, Constraint: d.Site}
+		nodes = append(nodes, &resolution.Node{Kind: d.Kind, Source: d.Source, Version: d.Version, Rule: resolution.ByEntry, Line: line})
+	}
+	return nodes
+}
+
+// treeBuilder nests the dependencies of one target by the addresses of its module blocks.
+type treeBuilder struct {
+	plan   *Plan
+	target *Target
+	locked resolution.Resolution
+}
+
+func (b treeBuilder) build() []*resolution.Node {
+	c, top := b.target.Config, &resolution.Node{}
+	modules := map[string]*resolution.Node{} // local ones, by address
+	for _, call := range c.Local {
+		dir := b.target.CalledDir(call, b.plan.Now.MirrorDir)
+		if call.Address != "" { // the local source of a unit is its root module
+			modules[call.Address] = &resolution.Node{Kind: resolution.LocalModule, Source: dir, Line: b.line(call.File, call.Line, "")}
+		}
+	}
+	attach := func(n *resolution.Node, address string) {
+		parent := cmp.Or(modules[address], top)
+		parent.Uses = append(parent.Uses, n)
+	}
+	attachCall := func(n *resolution.Node, address string) {
+		caller := address[:max(0, strings.LastIndex(address, ".module."))]
+		n.Call = strings.TrimPrefix(address, caller+".")
+		attach(n, caller)
+	}
+	for _, a := range slices.SortedFunc(maps.Keys(c.Constraints), provider.Address.Compare) {
+		for _, want := range except(c.Wants[a], func(w config.Want) bool { return b.isInRemoteModule(a.String(), w) }) {
+			attach(b.node(Provider, a.String(), "", b.line(want.File, want.Line, want.Text)), want.Module)
+		}
+	}
+	for _, address := range slices.Sorted(maps.Keys(modules)) {
+		attachCall(modules[address], address)
+	}
+	for _, call := range except(b.target.resolvedCalls(), func(call config.RemoteCall) bool { return call.IsNested }) {
+		attachCall(b.remoteNode(call, map[*config.Remote]bool{}), call.Address)
+	}
+	return top.Uses
+}
+
+// remoteNode returns a remote module with its requirements. A module that one block reaches twice has them only the first time.
+func (b treeBuilder) remoteNode(call config.RemoteCall, seen map[*config.Remote]bool) *resolution.Node {
+	n := b.node(Module, packageOfCall(call.Source, b.plan.Now.Tool), call.Site, b.line(call.File, call.Line, call.Version))
+	if seen[call.Found] {
+		return n
+	}
+	seen[call.Found] = true
+	for _, source := range slices.Sorted(maps.Keys(call.Found.Providers)) {
+		n.Uses = append(n.Uses, b.node(Provider, source, "", b.line(call.File, call.Line, call.Found.Providers[source])))
+	}
+	for _, m := range call.Found.Modules {
+		nested := filter(b.target.resolvedCalls(), func(other config.RemoteCall) bool {
+			return other.IsNested && other.Address == call.Address && other.Source == m.Source && other.Version == m.Version
+		})
+		if len(nested) > 0 {
+			n.Uses = append(n.Uses, b.remoteNode(nested[0], seen))
+		}
+	}
+	return n
+}
+
+func (b treeBuilder) isInRemoteModule(source string, w config.Want) bool {
+	return slices.ContainsFunc(b.target.resolvedCalls(), func(call config.RemoteCall) bool {
+		constraint, isRequired := call.Found.Providers[source]
+		return isRequired && constraint == w.Text && call.Address == w.Module && call.File == w.File
+	})
+}
+
+// node returns a requirement with its locked version. A unit's lock file has the version of a requirement that the unit replaces.
+func (b treeBuilder) node(kind Kind, source, site string, line resolution.Line) *resolution.Node {
+	n := &resolution.Node{Kind: kind, Source: source, Version: b.target.Config.Locked[source], Line: line}
+	if i := slices.IndexFunc(b.locked, func(d resolution.Dependency) bool { return d.Source == source && d.Site == site }); i >= 0 {
+		n.Version = b.locked[i].Version
+		n.Rule = b.locked[i].Rule
+	}
+	return n
+}
+
+func (b treeBuilder) line(file string, line int, constraint string) resolution.Line {
+	return resolution.Line{File: path.Join(b.plan.Now.MirrorDir, file), Line: line, Constraint: constraint}
+}

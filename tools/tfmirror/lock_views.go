@@ -1,0 +1,134 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
+	"rules_tf_mirror/tools/internal/mirror/sbom"
+	"rules_tf_mirror/tools/internal/workspace/syncer"
+)
+
+// treeJSON is the output of `lock --tree --json`.
+type treeJSON struct {
+	Schema   int               `json:"schema"`
+	Roots    []resolution.Tree `json:"roots"`
+	Warnings []string          `json:"warnings"`
+}
+
+// whyJSON is the output of `lock --why --json`.
+type whyJSON struct {
+	Schema   int                 `json:"schema"`
+	Versions []*resolution.Usage `json:"versions"`
+	Warnings []string            `json:"warnings"`
+}
+
+// view prints --tree, --why or --sbom.
+func (env *environment) view(ctx context.Context, flags lockFlags, o syncer.LockOptions) error {
+	view, err := syncer.ReadView(ctx, o)
+	if errors.Is(err, syncer.ErrOutOfDate) {
+		return fail(codeDifference, fmt.Errorf("%w\nRun `bazel run %s` first", err, flags.target))
+	}
+	if err != nil {
+		return failRun(err)
+	}
+	if !flags.json && !flags.quiet {
+		env.warn(view.Warnings)
+	}
+	tool := o.Lock.Request.Tool
+	switch {
+	case flags.sbom && view.Facts == nil:
+		return usagef("--sbom needs the checksums that Bazel records from 8.5 on. Upgrade Bazel")
+	case flags.sbom:
+		return sbom.Write(env.stdout, view.Trees, view.Facts)
+	case flags.tree && flags.json:
+		return fact.Write(env.stdout, treeJSON{fact.Schema, view.Trees, fact.Warnings(view.Warnings)})
+	case flags.tree:
+		var lines []string
+		for _, t := range view.Trees {
+			lines = append(append(lines, t.Root), describeNodes(t.Uses, "", tool)...)
+		}
+		return writeLines(env.stdout, lines)
+	}
+	usages := resolution.Why(view.Trees, sourcesNamed(flags.why, tool))
+	switch {
+	case len(usages) == 0:
+		return usagef("--why=%s: no selected directory uses such a provider, module or tool. --tree lists them", module.Shown(flags.why))
+	case flags.json:
+		return fact.Write(env.stdout, whyJSON{fact.Schema, usages, fact.Warnings(view.Warnings)})
+	}
+	return writeLines(env.stdout, describeUsages(usages, tool))
+}
+
+// sourcesNamed matches a source as --upgrade takes it. The type of a provider stands for all namespaces, and a repository without a ref
+// for all its refs.
+func sourcesNamed(name string, tool provider.Tool) func(source string) bool {
+	asModule, _ := module.ParseSource(name, tool)
+	return func(source string) bool {
+		repository, _, _ := strings.Cut(source, "?")
+		names := []string{source, pin.Short(source, tool)}
+		if isProvider := strings.Count(source, "/") == 2; isProvider {
+			names = append(names, path.Base(source))
+		}
+		return slices.Contains(names, strings.ToLower(name)) || asModule.Package == source || asModule.Package == repository
+	}
+}
+
+// describeNodes draws a level of a tree. A provider that a module requires in several places stands once.
+func describeNodes(nodes []*resolution.Node, indent string, tool provider.Tool) (lines []string) {
+	nodes = slices.CompactFunc(slices.Clone(nodes), func(a, b *resolution.Node) bool {
+		return a.Kind == pin.Provider && a.Source == b.Source && a.Version == b.Version
+	})
+	for i, n := range nodes {
+		branch, below := "├── ", "│   "
+		if i == len(nodes)-1 {
+			branch, below = "└── ", "    "
+		}
+		text := nameWithVersion(n.Source, n.Version, tool)
+		if n.Call != "" {
+			text = n.Call + ": " + text
+		}
+		if n.Rule == resolution.ForState {
+			text += " (kept for the state)"
+		}
+		lines = append(append(lines, indent+branch+text), describeNodes(n.Uses, indent+below, tool)...)
+	}
+	return lines
+}
+
+func describeUsages(usages []*resolution.Usage, tool provider.Tool) (lines []string) {
+	for _, u := range usages {
+		lines = append(lines, nameWithVersion(u.Source, u.Version, tool))
+		for _, root := range u.Roots {
+			lines = append(lines, "  used by "+root)
+		}
+		for _, root := range u.KeptFor {
+			lines = append(lines, "  kept for the state of "+root)
+		}
+		for _, r := range u.RequiredBy {
+			text := "  " + strings.TrimSuffix(fmt.Sprintf("%s:%d", r.File, r.Line.Line), ":0")
+			if r.Module != "" {
+				text += " leads to " + nameWithVersion(r.Module, r.ModuleVersion, tool) + ", which"
+			}
+			if fact.IsRegistryModule(u.Source) {
+				lines = append(lines, text+" requires "+cmp.Or(r.Constraint, "any version"))
+			} else {
+				lines = append(lines, text+" calls it")
+			}
+		}
+	}
+	return lines
+}
+
+func nameWithVersion(source, version string, tool provider.Tool) string {
+	return strings.TrimSpace(module.Shown(pin.Short(source, tool)) + " " + shortVersion(source, version))
+}
