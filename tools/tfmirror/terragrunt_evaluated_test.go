@@ -185,6 +185,7 @@ func TestRunnersFileReachesNoURL(t *testing.T) {
 	for name, expr := range map[string]string{
 		"file": `base64encode(file("../creds.json"))`, "template": `base64encode(templatefile("../creds.json", {}))`,
 		"config": `read_terragrunt_config("../creds.json").token`, "include": "include.c.token",
+		"variables": `md5(read_tfvars_file("../creds.json"))`, "names": `one(fileset("..", "*.json"))`,
 	} {
 		text := deploys("https://" + host + "/${" + expr + "}.zip")
 		if name == "include" {

@@ -2,6 +2,7 @@ package config
 
 import (
 	"path/filepath"
+	"reflect"
 	"slices"
 
 	"github.com/hashicorp/hcl/v2"
@@ -61,6 +62,18 @@ func (l *Loader) readUnit(u Unit) *Directory {
 	d.separate(r.Built)
 	d.dropImplied(slices.Concat(g.Declared, g.ownProviders(u)), g.Tool)
 	return d
+}
+
+// CallsDependOn reports whether inputs change the modules that a unit's files in the checkout call.
+func (u Unit) CallsDependOn(inputs *Inputs, tool provider.Tool) bool {
+	anyModule := func(RemoteCall) *Remote { return &Remote{} }
+	l := NewLoader(Options{Tool: tool, Base: u.Checkout, Remote: anyModule, Install: InstallNothing})
+	u.Lock = &lockfile.DependencyLock{}
+	u.Inputs = &Inputs{}
+	without := l.readUnit(u)
+	u.Inputs = inputs
+	with := l.readUnit(u)
+	return !reflect.DeepEqual(with.Calls, without.Calls) || !reflect.DeepEqual(with.Wants, without.Wants)
 }
 
 // LockedWant returns the want that stands for all others of a provider whose version the lock file of a unit has.

@@ -197,6 +197,25 @@ func TestUnknown(t *testing.T) {
 	}
 }
 
+func TestInputs(t *testing.T) {
+	top := newCheckout(t)
+	write(t, top, "root.hcl", `inputs = { a = "root", b = [1] }`)
+	for _, c := range []struct{ strategy, inputs, want string }{
+		{"shallow", `{ b = [2], c = true }`, "map[a:root b:[2] c:true]"},
+		{"shallow", `{ a = get_env("A"), b = null, c = get_repo_root(), d = file("../link") }`, "map[]"},
+		{"shallow", `merge({ a = "own" }, { c = dependency.x.outputs.y })`, "map[a:own b:[1]]"},
+		{"shallow", `dependency.x.outputs`, "map[]"},
+		{"deep", `{ a = "own", b = [2] }`, "map[a:own]"},
+		{"no_merge", `{ c = 1 }`, "map[c:1]"},
+	} {
+		text := fmt.Sprintf("include {\npath = \"../root.hcl\"\nmerge_strategy = %q\n}\ninputs = %s\n", c.strategy, c.inputs)
+		write(t, top, "unit/terragrunt.hcl", text)
+		if u, err := portable(top, "unit"); err != nil || fmt.Sprint(u.Inputs) != c.want {
+			t.Errorf("%+v: got %v, %v", c, u.Inputs, err)
+		}
+	}
+}
+
 func TestLimits(t *testing.T) {
 	top := newCheckout(t)
 	aliases, copies := "a0: &a0 [x]\n", ""

@@ -168,6 +168,9 @@ func readUnmanaged(co checkout, r rules, managed []*pin.Target, paths []string, 
 		return nil, err
 	}
 	jobs = append(jobs, listed...)
+	for i, job := range jobs {
+		jobs[i].Options.Inputs = r.units.Inputs[co.relative(job.Dir)]
+	}
 	var targets []*pin.Target
 	for i, read := range config.ReadAll(jobs) {
 		targets = append(targets, &pin.Target{Dir: co.relative(jobs[i].Dir), Config: read, Gathered: true})

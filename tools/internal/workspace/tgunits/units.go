@@ -34,6 +34,8 @@ type Units struct {
 
 	// CopiesFrom has the other directories whose files a unit under a pattern may copy, by the directory of the unit.
 	CopiesFrom map[string][]string
+	// Inputs has those that decide what a unit calls, by its directory. They apply to the module there too.
+	Inputs map[string]config.Inputs
 }
 
 // unit is a directory with a Terragrunt configuration that is to be read.
@@ -82,7 +84,7 @@ func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree
 		dirs = withoutParents(dirs, evaluated)
 	}
 	shared := findShared(t)
-	result := Units{Declared: slices.Clone(shared.declared), CopiesFrom: map[string][]string{}}
+	result := Units{Declared: slices.Clone(shared.declared), CopiesFrom: map[string][]string{}, Inputs: map[string]config.Inputs{}}
 	var units []*unit
 	for _, d := range dirs {
 		u := &unit{Directory: d, file: t.TerragruntFiles[d.UnitFile()], isMatched: o.Patterns.Match(d.Path)}
@@ -153,6 +155,9 @@ func (all *Units) add(u *unit, findings *buildtree.Findings) {
 	if u.isMatched {
 		all.CopiesFrom[u.Path] = u.copiesFrom()
 	}
+	if u.source.Inputs != nil {
+		all.Inputs[u.Path] = *u.source.Inputs
+	}
 	for _, file := range u.source.Generated {
 		for _, a := range file.Declared {
 			if !slices.Contains(all.Declared, a) {
@@ -174,6 +179,8 @@ func (u *unit) useEvaluated(t *buildtree.Tree, configuration terragrunt.Unit, fi
 	u.file.Source.IsVersionComputed = false
 	addsNothing := u.source.Dir == t.Abs(u.Path) && len(u.source.Generated) == 0 // to its directory, which is read as a module
 	u.isFound = cmp.Or(u.source.Dir, u.source.Source) != "" && !addsNothing
+	u.source.Inputs = u.decisiveInputs(t, configuration.Inputs)
+	u.isFound = u.isFound || u.source.Inputs != nil
 	if u.evaluation.isKnown() {
 		u.included.declarations = nil
 	} else {
@@ -245,7 +252,7 @@ func readTargets(t *buildtree.Tree, units []*unit, o Options, declared []provide
 			Lock: pin.Lock{IsIgnored: isIgnored, IsUntracked: isIgnored},
 			Unit: &pin.Unit{
 				Declarations: u.included.declarations, IsComplete: u.isComplete(t), HasOwnFiles: hasConfiguration(t.Abs(u.Path), t.Tool),
-				IsEvaluated: u.evaluation != nil,
+				IsEvaluated: u.evaluation != nil, HasInputs: u.source.Inputs != nil,
 			},
 		}
 		switch {

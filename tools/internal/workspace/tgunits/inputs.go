@@ -1,0 +1,34 @@
+package tgunits
+
+import (
+	"maps"
+	"path"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/workspace/buildtree"
+)
+
+// decisiveInputs returns the inputs of an evaluated unit if they change which modules it calls, and otherwise nil.
+func (u *unit) decisiveInputs(t *buildtree.Tree, known map[string]string) *config.Inputs {
+	hasOwnCalls := u.source.Source != "" && len(u.Configuration)+len(u.source.Generated) > 0
+	if len(known) == 0 || u.source.Dir == "" && !hasOwnCalls {
+		return nil
+	}
+	known = maps.Clone(known)
+	for _, file := range u.Files {
+		if config.IsAutoLoaded(file) { // Terragrunt copies it beside the module, where it wins
+			for name := range config.ReadValues(t.Abs(path.Join(u.Path, file))) {
+				delete(known, name)
+			}
+		}
+	}
+	inputs := &config.Inputs{}
+	for _, name := range slices.Sorted(maps.Keys(known)) {
+		inputs.Environ = append(inputs.Environ, "TF_VAR_"+name+"="+known[name])
+	}
+	if !u.source.CallsDependOn(inputs, t.Tool) {
+		return nil
+	}
+	return inputs
+}
