@@ -19,6 +19,7 @@ type comparison struct {
 	monorepo
 	reg       *registry.Registry
 	s3        *testtools.S3
+	archives  string  // a directory with the published packages
 	tools     string  // a directory with the programs that both sides find installed
 	path      string  // those, and all others but Go
 	planned   string  // what each plan must print
@@ -33,6 +34,7 @@ func newComparison(b *testing.B, planned string) *comparison {
 		Env: append(os.Environ(), "CHECKPOINT_DISABLE=1"),
 	}
 	c := &comparison{monorepo: monorepo{B: b, ws: ws}, s3: testtools.StartIsolatedS3(b), tools: b.TempDir(), planned: planned}
+	c.archives = b.TempDir()
 	c.reg = registry.Start(b) // now that loopback is up
 	b.Cleanup(func() {
 		_ = ws.Shutdown(context.Background())
@@ -55,16 +57,13 @@ func (c comparison) in(b *testing.B) *comparison {
 
 // publish serves a binary as a provider, and returns its line of required_providers.
 func (c *comparison) publish(source, binary string) string {
-	c.publishVersion(source, "1.0.0", binary)
+	version := c.reg.Host("registry.terraform.io").Provider(source).Version("1.0.0", []string{hostPlatform})
+	c.pack(binary, version.ExecutableName(), c.archiveOf(source))
+	version.Zip(hostPlatform).RawFile(c.archiveOf(source))
 	return fmt.Sprintf("    %s = { source = %q }\n", filepath.Base(source), source)
 }
 
-func (c *comparison) publishVersion(source, number, binary string) {
-	version := c.reg.Host("registry.terraform.io").Provider(source).Version(number, []string{hostPlatform})
-	archive := filepath.Join(c.TempDir(), "package.zip")
-	c.pack(binary, version.ExecutableName(), archive)
-	version.Zip(hostPlatform).RawFile(archive)
-}
+func (c *comparison) archiveOf(source string) string { return filepath.Join(c.archives, source+".zip") }
 
 // savePlugins initializes directories, which writes their lock files, runs a script in each, and saves the plugin cache.
 func (c *comparison) savePlugins(script string, dirs ...string) {

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"archive/zip"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -23,12 +24,12 @@ const otherVersions = 4
 func BenchmarkOtherVersions(b *testing.B) {
 	c := newFirstRoot(b)
 	c.must(os.Remove(c.ws.Path(rootDir(0) + "/.terraform.lock.hcl")))
+	c.ws.Env = append(c.ws.Env, "TF_REGISTRY_CLIENT_TIMEOUT=300") // the registry hashes each package at the first request
 	c.install("")
 	ofOne := c.lockAndFill()
-	aws := awsProvider(b)
 	for i := 1; i <= otherVersions; i++ {
 		version := fmt.Sprintf("0.%d.0", i)
-		c.publishVersion("hashicorp/aws", version, aws)
+		c.republish("hashicorp/aws", version)
 		const requires = "terraform {\n  required_providers {\n    aws = { version = %q }\n  }\n}\n"
 		c.must(c.ws.Write(rootDir(i)+"/main.tf", fmt.Sprintf(requires, version)))
 	}
@@ -78,6 +79,22 @@ func BenchmarkOtherVersions(b *testing.B) {
 	b.ReportMetric(plain.elapsed.Seconds()/one.total.elapsed.Seconds(), "one-speedup")
 	b.ReportMetric(onDemand.total.elapsed.Seconds()/one.total.elapsed.Seconds(), "on-demand-slowdown")
 	b.ReportMetric(0, "ns/op")
+}
+
+// republish serves a provider's binary as another version, without compressing it again.
+func (c *comparison) republish(source, number string) {
+	version := c.reg.Host("registry.terraform.io").Provider(source).Version(number, []string{hostPlatform})
+	first, err := zip.OpenReader(c.archiveOf(source))
+	c.must(err)
+	defer first.Close()
+	file, err := os.Create(c.archiveOf(source + number))
+	c.must(err)
+	archive := zip.NewWriter(file)
+	first.File[0].Name = version.ExecutableName()
+	c.must(archive.Copy(first.File[0]))
+	c.must(archive.Close())
+	c.must(file.Close())
+	version.Zip(hostPlatform).RawFile(file.Name())
 }
 
 // lockAndFill commits a lock, and returns the cache with all its packages.
