@@ -169,6 +169,7 @@ func TestRefusals(t *testing.T) {
 			verified(widgetSource, "zh", m{"linux_amd64": sha("A"), "windows_amd64": sha("a")})(f)
 		}, nil, 1, "not the verified one"},
 		"file address":        {"", change("download_url", "file:///etc/passwd"), nil, 1, "http"},
+		"repair":              {"", change("download_url", "ftp://a"), nil, 1, "-- --refresh"},
 		"no address":          {"", change("download_url", nil), nil, 1, "http"},
 		"signer":              {"", nil, m{"signers": m{widgetSource: l{acmeKey}}}, 0, ""},
 		"other signer":        {"", nil, signers(widgetSource, otherKey), 2, `{"` + widgetSource + bothKeys},

@@ -12,7 +12,7 @@ visibility(["//tf/..."])
 # A signature, or for the last one a file of `provider_locks`, stands behind the hashes.
 _VOUCHED = ["official", "partner", "community", "lock_file"]
 
-_RESTORE = "Restore MODULE.bazel.lock from version control, or run `bazel run //:providers_lock` to verify again."
+_RESTORE = "Restore MODULE.bazel.lock from version control, or run `bazel run //:providers_lock -- --refresh` to verify again."
 
 _OTHER_SIGNER = """its signing key {} is not listed in signers.
 Confirm the key with the publisher. To accept it, add to tf.download:
