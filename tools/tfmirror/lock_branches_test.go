@@ -185,6 +185,49 @@ func TestBranchWithEditedRecord(t *testing.T) {
 	}
 }
 
+// Without its calls fact, a package is read before it is verified: by the extension, and while versions are chosen.
+func TestHiddenCommitWithoutCallsIsNotFetched(t *testing.T) {
+	w := newGitTeam(t)
+	w.adopt("main")
+	base, hidden := w.git("rev-parse", "HEAD"), w.push("hidden")
+	w.repository.Merge(w.first, w.push("first"))
+	w.editRecord(w.recordOf(hidden))
+	manifest := w.evaluate()
+	w.editFacts(func(f fact.Facts) { delete(f, fact.ModuleCallsKey(w.source, "")) })
+	w.commit()
+	w.reg.Reset()
+	w.helper(codeRefused, manifest, w.lockCommand("--check", "--base="+base)...)
+	w.evaluate()
+	w.expectSame("downloads", 0, len(w.reg.Select(registry.Filter{Endpoint: registry.EndpointModuleArchive})))
+}
+
+func TestDisplacedCommitGetsAnotherCaller(t *testing.T) {
+	w := newGitTeam(t)
+	second := w.push("second")
+	w.adopt("main")
+	w.repository.Merge(w.first, second)
+	w.write("dev/main.tf", moduletest.Call("shared", sharedRepository+"//second?ref=main", ""))
+	w.lock(0)
+	w.expectSame("commit", second, w.locked().Commit)
+	w.gate(0)
+}
+
+func TestDisplacedCommitInMerge(t *testing.T) {
+	w := newGitTeam(t)
+	w.adopt("main")
+	w.git("checkout", "-b", "other")
+	w.commit()
+	w.git("checkout", "main")
+	second := w.push("second")
+	w.lock(0, "--upgrade")
+	w.commit()
+	w.repository.Merge(w.first, second)
+	w.git("merge", "--no-commit", "--no-ff", "other")
+	w.git("checkout", "other", "--", bazelLock)
+	w.lock(0)
+	w.expectSame("commit", second, w.locked().Commit)
+}
+
 func TestBranchIsRewritten(t *testing.T) {
 	w := newGitTeam(t)
 	base := w.push("base")

@@ -85,6 +85,17 @@ func TestIncrementalRequests(t *testing.T) {
 	w.passesGate()
 }
 
+func TestUnchangedIncrementalLockPrintsOneLine(t *testing.T) {
+	w := newIncrementalTeam(t)
+	w.tools = []fact.Tool{{Name: "terraform", Version: "1.9.5"}}
+	w.editFacts(func(f fact.Facts) {
+		f.Set("tool/terraform/1.9.5/"+platforms[0],
+			fact.ToolPackage{DownloadURL: "https://" + host + "/terraform.zip", SHA256: strings.Repeat("a", 64), Tier: fact.Official})
+	})
+	w.commit()
+	w.expectMentions(w.lock(0), map[string]int{"\n": 1})
+}
+
 func TestIncrementalLockAndSyncWorkOffline(t *testing.T) {
 	w := newIncrementalTeam(t)
 	w.lockFiles = true

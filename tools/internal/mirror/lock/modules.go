@@ -24,7 +24,7 @@ func (v *Verifier) verifyModules(ctx context.Context, o Options, known memory) (
 	return module.Run(ctx, module.Options{
 		Tool: o.Request.Tool, Calls: o.Request.Modules, Direct: o.DirectModules, Facts: facts, Lockfile: known.recorded, Source: o.Source,
 		Reuse: known.reuseOfModules(o), OnChange: o.Decisions.OnChange,
-		Proposed: known.proposedModules(o), Committed: known.committed, Exceptions: excepted,
+		Proposed: known.proposedModules(o), Committed: func() fact.Facts { return known.committed }, Exceptions: excepted,
 		Downloads: &v.modules, Renew: o.Check == Write, Step: o.Step,
 	})
 }

@@ -3,6 +3,7 @@ package lock
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -12,12 +13,13 @@ import (
 
 // verifyTools does for terraform or tofu itself what the pipeline does for providers.
 func (v *Verifier) verifyTools(ctx context.Context, o Options, known memory) ([]*tool.Answer, fact.Facts) {
-	if o.Step != nil {
-		o.Step("verifying " + o.Request.Tools[0].Name)
-	}
 	request := *o.Request
 	request.Facts = known.trusted
+	var announce sync.Once
 	get := func(ctx context.Context, url string) ([]byte, error) {
+		if o.Step != nil {
+			announce.Do(func() { o.Step("verifying " + o.Request.Tools[0].Name) })
+		}
 		return v.toolFiles.Do(ctx, url, func(ctx context.Context) ([]byte, error) { return o.Source.File(ctx, url) })
 	}
 	return tool.Resolve(ctx, tool.Options{

@@ -31,11 +31,11 @@ func (s Source) mayBeBranch() bool {
 }
 
 // checkInBranch fails unless a commit belongs to a branch. That the server delivers it proves nothing, since GitHub serves the commits of
-// every fork. Any commit but the accepted one, which may be empty, has to be on the first-parent chain: a merged pull request can hide a
+// every fork. Any commit but the accepted one, which Committed has, must be on the first-parent chain: a merged pull request can hide a
 // commit that it has reverted.
 //
 // isRewound says that the branch still has the accepted commit, and the given one does not descend from it.
-func (r *run) checkInBranch(ctx context.Context, m *remote, s Source, ref remoteRef, commit, accepted string) (isRewound bool, err error) {
+func (r *run) checkInBranch(ctx context.Context, m *remote, s Source, ref remoteRef, commit string) (isRewound bool, err error) {
 	if commit == ref.commit {
 		return false, nil
 	}
@@ -43,7 +43,7 @@ func (r *run) checkInBranch(ctx context.Context, m *remote, s Source, ref remote
 	if err != nil {
 		return false, err
 	}
-	inBranch := h.ancestors(h.tip)
+	inBranch, accepted := h.ancestors(h.tip), r.committed(s.Package).Commit
 	switch {
 	case !inBranch[commit]:
 		return false, outsideBranch(s, "is not in the branch. The branch was force-pushed", commit, h.tip)
@@ -53,14 +53,14 @@ func (r *run) checkInBranch(ctx context.Context, m *remote, s Source, ref remote
 	return inBranch[accepted] && !h.ancestors(commit)[accepted], nil
 }
 
-// confirmInBranch fails if a source follows a branch that lacks a recorded commit.
+// confirmInBranch applies checkInBranch to a recorded commit, if the source follows a branch.
 func (r *run) confirmInBranch(ctx context.Context, s Source, commit string) error {
 	if !s.mayBeBranch() {
 		return nil
 	}
 	m, ref, err := r.lookUpRef(ctx, s)
 	if err == nil && ref.branch != "" {
-		_, err = r.checkInBranch(ctx, m, s, ref, commit, commit)
+		_, err = r.checkInBranch(ctx, m, s, ref, commit)
 	}
 	return err
 }

@@ -31,8 +31,15 @@ func (r *run) onChange(s Source) OnChange {
 func (r *run) withRecords(at location, name string) location {
 	at.recorded, _, _ = r.Facts.ModulePackage(name)
 	at.proposed, _, _ = r.Proposed.ModulePackage(name)
-	at.committed, _, _ = r.Committed.ModulePackage(name)
 	return at
+}
+
+// committed returns the record that Committed has of a package. A malformed fact counts as none.
+func (r *run) committed(name string) (p fact.ModulePackage) {
+	if r.Committed != nil {
+		p, _, _ = r.Committed().ModulePackage(name)
+	}
+	return p
 }
 
 // contradicts reports whether a record, which may be empty, has other files than were fetched.

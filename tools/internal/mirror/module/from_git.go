@@ -30,7 +30,7 @@ func (r *run) fromGit(ctx context.Context, at location) (*fetched, error) {
 	isBranch := ref.branch != "" && at.called.mayBeBranch()
 	if isBranch && commitPattern.MatchString(at.proposed.Commit) {
 		commit = at.proposed.Commit
-		if isRewound, err = r.checkInBranch(ctx, m, at.called, ref, commit, at.committed.Commit); err != nil {
+		if isRewound, err = r.checkInBranch(ctx, m, at.called, ref, commit); err != nil {
 			return nil, err
 		}
 	}

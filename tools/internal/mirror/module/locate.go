@@ -34,7 +34,7 @@ type location struct {
 	recorded fact.ModulePackage // may be empty
 	replays  bool               // the files are wanted as recorded, even if an earlier release got them wrong
 
-	proposed, committed fact.ModulePackage // see Options; each may be empty
+	proposed fact.ModulePackage // see Options; may be empty
 }
 
 // locate returns the location of a source, if it is safe to fetch.

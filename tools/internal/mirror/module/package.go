@@ -109,7 +109,7 @@ func (r *run) fetch(ctx context.Context, name string, s Source, version string) 
 	found := &modulePackage{ModulePackage: now.ModulePackage, asked: true, isRewound: now.isRewound, subdir: at.Subdir}
 	found.open = func() (string, error) { return now.dir, nil }
 	if r.onChange(s) == Replace {
-		if !now.isBranch && now.contradicts(at, at.committed) && !r.Exceptions[name] {
+		if !now.isBranch && now.contradicts(at, r.committed(name)) && !r.Exceptions[name] {
 			found.warning = "has other content than in the last commit. " + exceptionAdvice(at)
 		}
 		return found, nil

@@ -50,8 +50,9 @@ type Options struct {
 	// Proposed has the packages to verify, which a pull request or an upgrade puts in place of those in Facts. A branch without one is
 	// fetched at its tip. nil: Facts.
 	Proposed fact.Facts
-	// Committed has the packages of the base revision, or of the last commit. Any other commit of a branch counts as new.
-	Committed fact.Facts
+	// Committed returns the facts of the base revision, or of the last commit. Any other commit of a branch counts as new. It is nil in
+	// the extension, which also runs before a check, where the last commit is the change under review.
+	Committed func() fact.Facts
 	// Exceptions are the names of the packages whose proposed content may replace the recorded one.
 	Exceptions map[string]bool
 	// Renew replaces a checksum without a URL that cannot be confirmed. A check has to accept it.
@@ -155,7 +156,7 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 	for range config.MaxRemoteLevels {
 		current := level
 		result.Answers, level = append(result.Answers, current...), nil
-		if o.Step != nil && len(current) > 0 {
+		if o.Step != nil && slices.ContainsFunc(current, r.needsRequest) {
 			o.Step(fmt.Sprintf("resolving remote modules (%d)", len(current)))
 		}
 		var group sync.WaitGroup
@@ -206,6 +207,12 @@ func (a *Answer) describe(err error) error {
 }
 
 func (r *run) reuse(key string) bool { return r.Reuse == nil || r.Reuse(key) }
+
+// needsRequest reports whether the facts that may be reused leave a call unanswered.
+func (r *run) needsRequest(a *Answer) bool {
+	keys := RecordedKeys(r.Facts, r.Tool, a.Module)
+	return len(keys) == 0 || slices.ContainsFunc(keys, func(key string) bool { return !r.reuse(key) })
+}
 
 func (r *run) record(key string, value any) {
 	r.mu.Lock()

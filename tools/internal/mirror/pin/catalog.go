@@ -45,6 +45,8 @@ type Catalog struct {
 	Source   *source.Set // nil: no request is sent
 	Step     func(text string)
 	Evidence fact.Facts // of a merge
+	// Committed is that of module.Options.
+	Committed func() fact.Facts
 	// OnlyDeclared leaves a call of a remote module unresolved unless the manifest has it.
 	OnlyDeclared bool
 
@@ -182,7 +184,7 @@ func (c *Catalog) resolveModules(ctx context.Context, calls, direct []fact.Modul
 	maps.Copy(facts, merged)
 	result, err := module.Run(ctx, module.Options{
 		Tool: c.tool, Calls: calls, Direct: direct, Facts: facts, Hints: c.Facts, Source: c.Source, Shallow: true, Step: c.Step,
-		Reuse: func(key string) bool { return merged[key] == nil }, Current: c.current,
+		Reuse: func(key string) bool { return merged[key] == nil }, Current: c.current, Committed: c.Committed,
 	})
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
 package syncer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,8 @@ import (
 	"slices"
 	"sync"
 
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/model/inventory"
 	"rules_tf_mirror/tools/internal/workspace/buildgen"
@@ -128,9 +131,13 @@ func gather(ctx context.Context, co checkout, r rules, s scope, upgrade pin.Upgr
 }
 
 // newCatalog returns one that knows the facts, and sends no request until it gets a Source.
-func newCatalog(g gathered) *pin.Catalog {
+func newCatalog(ctx context.Context, g gathered) *pin.Catalog {
 	catalog := pin.NewCatalog(g.Lock.Request.Tool, g.facts)
 	catalog.Evidence = history.Evidence(g.input.Merge, g.facts)
 	catalog.Step = g.Lock.Step
+	catalog.Committed = sync.OnceValue(func() fact.Facts {
+		facts, _ := lockfile.FactsAt(ctx, g.Lock.Lockfile, cmp.Or(g.Lock.Base, "HEAD"), g.Lock.Extension) // verifying reports the error
+		return facts
+	})
 	return catalog
 }

@@ -46,7 +46,7 @@ func Lock(ctx context.Context, o LockOptions) (*LockReport, error) {
 	if err != nil {
 		return nil, err
 	}
-	catalog := newCatalog(g)
+	catalog := newCatalog(ctx, g)
 	catalog.OnlyDeclared = g.input.HandWritten
 	if !o.Lock.Offline {
 		catalog.Source = o.Lock.Source
@@ -124,7 +124,7 @@ func Outdated(ctx context.Context, o LockOptions) (*outdated.Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	c, warnings, err := chooseForLock(ctx, g, newCatalog(g))
+	c, warnings, err := chooseForLock(ctx, g, newCatalog(ctx, g))
 	if err != nil {
 		return nil, err
 	}

@@ -44,7 +44,7 @@ func Sync(ctx context.Context, o SyncOptions) (*Report, error) {
 	if g.input.HandWritten { // resolving them does not add them to MODULE.bazel
 		report.addUnknown(g.input)
 	}
-	catalog := newCatalog(g)
+	catalog := newCatalog(ctx, g)
 	if !o.Check {
 		catalog.Source = o.Lock.Source
 	}

@@ -36,7 +36,7 @@ func ReadView(ctx context.Context, o LockOptions) (*View, error) {
 	if err != nil {
 		return nil, err
 	}
-	c, warnings, err := chooseForLock(ctx, g, newCatalog(g))
+	c, warnings, err := chooseForLock(ctx, g, newCatalog(ctx, g))
 	if err != nil {
 		return nil, err
 	}
