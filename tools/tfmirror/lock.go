@@ -123,6 +123,7 @@ func (env *environment) lock(ctx context.Context, flags lockFlags) (err error) {
 	shown := env.newProgress(!flags.json && !flags.quiet)
 	o := syncer.LockOptions{Options: syncer.Options{Executable: env.args[0]}, MirrorJSON: flags.gather, Requirements: flags.requirements}
 	o.Prune = flags.prune
+	o.ForbidDowngrade = flags.forbidDowngrade
 	o.DryRun = flags.dryRun
 	o.AfterWrite = env.afterWrite
 	if o.Lock, err = env.lockOptions(flags, shown); err != nil {

@@ -161,3 +161,16 @@ func TestHostWithoutDatesDelaysNothing(t *testing.T) {
 	w.expectMentions(w.lock(0), map[string]int{"minimum_release_age": 1})
 	w.expect("prod", "net:1.0.0 widget:2.0.0")
 }
+
+func TestModuleThatNeedsYoungRelease(t *testing.T) {
+	withEachSource(t, func(w *agedTeam, name string) {
+		requiring := func(constraint string) string { return strings.ReplaceAll(needs(name, constraint), host+"/", "") }
+		w.publish("subnet", "1.0.0", requiring("< 1.1"))
+		w.root("prod", "subnet", "~> 1.0")
+		w.lock(0)
+		w.release(name, "1.1.0", 1)
+		w.publish("subnet", "1.1.0", requiring(">= 1.1"))
+		_, advice, _ := strings.Cut(w.lock(codeNetwork, "--upgrade"), "bazel run //:providers_lock -- ")
+		w.expectLock(0, "prod 1.1.0, prod 1.1.0, requests: 0", strings.Fields(advice)...)
+	})
+}

@@ -41,6 +41,22 @@ func TestDevLeavesWithdrawnVersionFirst(t *testing.T) {
 	}
 }
 
+func TestWithdrawalForcesDowngrade(t *testing.T) {
+	w := newPatternTeam(t)
+	w.publish("widget", "1.1.0")
+	newest := w.reg.Host(host).Provider("acme/widget").Version("1.2.0", platforms[:1]).Key(teamKey())
+	w.root("prod", "widget", "~> 1.0")
+	w.relock()
+	w.commit()
+	gate := []string{"--check", "--base=HEAD", "--forbid-downgrade", "--json"}
+	w.upgrade("widget:1.1.0")
+	w.lock(codeDifference, gate...)
+	newest.Unlist()
+	w.expectChanges(w.lock(0, gate...), "prod 1.2.0 1.1.0 withdrawn")
+	w.upgrade("widget:1.0.0")
+	w.lock(codeDifference, gate...)
+}
+
 func TestBrokenCallLeavesOtherCallers(t *testing.T) {
 	w := newPatternTeam(t)
 	for version, dir := range map[string]string{"1.0.0": "old", "2.0.0": "new"} {

@@ -141,7 +141,7 @@ func downgradeMessage(c pin.Change, all []pin.Change, flags lockFlags, tool prov
 		for _, other := range all {
 			isSame := other.Source == c.Source && other.Old == c.Old && other.Cause == c.Cause
 			if isSame && other.Root != resolution.Workspace {
-				roots = append(roots, other.Root)
+				roots = append(roots, "//"+strings.TrimPrefix(other.Root, "//")) // whatever the working directory is
 			}
 		}
 	}

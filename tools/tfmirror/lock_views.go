@@ -48,6 +48,8 @@ func (env *environment) view(ctx context.Context, flags lockFlags, o syncer.Lock
 	switch {
 	case flags.sbom && view.Facts == nil:
 		return usagef("--sbom needs the checksums that Bazel records from 8.5 on. Upgrade Bazel")
+	case flags.sbom && view.IsIncomplete && len(flags.roots) == 0:
+		return usagef("--sbom would omit the directories that are absent or unreadable. Use a full checkout, or select some with --root")
 	case flags.sbom:
 		return sbom.Write(env.stdout, view.Trees, view.Facts)
 	case flags.tree && flags.json:
@@ -95,7 +97,10 @@ func describeNodes(nodes []*resolution.Node, indent string, tool provider.Tool) 
 		}
 		text := nameWithVersion(n.Source, n.Version, tool)
 		if n.Call != "" {
-			text = n.Call + ": " + text
+			text = strings.TrimSuffix(n.Call+": "+text, ": ")
+		}
+		if n.SameAs != "" {
+			text += " (see " + n.SameAs + ")"
 		}
 		if n.Rule == resolution.ForState {
 			text += " (kept for the state)"

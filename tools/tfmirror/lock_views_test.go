@@ -105,3 +105,21 @@ func TestSBOM(t *testing.T) {
 		Ref: "root:prod", Dependencies: &[]string{"module:acme/net/aws@1.0.0", "module:acme/subnet/aws@1.0.0", "provider:acme/widget@1.0.0"},
 	}, (*bom.Dependencies)[2])
 }
+
+func TestTreeOfLocalModules(t *testing.T) {
+	w := newPatternTeam(t)
+	w.serveUnits = true
+	w.write("app/main.tf", needs("widget", "~> 1.0"))
+	w.write("prod/main.tf", moduletest.Call("blue", "../app", "")+moduletest.Call("green", "../app", ""))
+	w.write("unit/terragrunt.hcl", "terraform {\n  source = \"..//prod\"\n}\n")
+	w.lock(0)
+	w.expectView(`
+prod
+├── module.blue: app
+│   └── acme/widget 1.0.0
+└── module.green: app (see module.blue)
+unit
+└── module.blue: app
+    └── acme/widget 1.0.0
+`, "--tree", "--root=-//app", "--quiet")
+}

@@ -40,6 +40,7 @@ tf_package(
 _NOT_DOWNLOADED = """cannot download it from {url}. See Bazel's warning above for the cause.
 * 403, 404 or unknown host: the URL may be outdated. To record the current one, run:
   bazel run //:providers_lock -- --upgrade={source}
+  If that changes nothing, the publisher has removed the file. Exclude the version with `!=` in your constraint, and lock again.
 * 401 or 403: Bazel reads credentials from ~/.netrc or --credential_helper.
 * Untrusted certificate (PKIX): Bazel uses Java's trust store. Set yours in .bazelrc:
   startup --host_jvm_args=-Djavax.net.ssl.trustStore=/path/to/truststore.p12

@@ -128,7 +128,7 @@ func (r *Report) counts() string {
 	upgradable, held := 0, 0
 	for _, row := range r.Versions {
 		newer := pin.Requirement{Kind: row.Kind}.Newest([]string{row.Locked, row.Allowed})
-		if row.Allowed != row.Locked && newer == row.Allowed && row.Error == nil { // the locked version may be withdrawn
+		if row.Allowed != row.Locked && (newer == row.Allowed || row.Withdrawn) && row.Error == nil {
 			upgradable++
 		}
 		if onlyWaits := len(row.Waiting) > 0 && len(row.HeldBy) == 0; row.Allowed != row.Newest && !onlyWaits {

@@ -40,17 +40,36 @@ func (a Answers) wouldGoBack(r Requirement, locked string) bool {
 	return r.Newest(a.waiting[r.Source]) != "" && newest != "" && r.Allows(locked) && compareVersions(newest, locked) < 0
 }
 
-// RootsWaitingFor returns a value of --root for each target that a failed requirement leaves without a version.
-func (p *Plan) RootsWaitingFor(f Failure) (roots []string) {
+// withoutGoingBack has an upgrade keep the version that a target would have without it, if all newer releases wait.
+func (a Answers) withoutGoingBack(s situation) situation {
+	if !s.isUpgraded || len(a.waiting[s.Source]) == 0 {
+		return s
+	}
+	staying := s
+	staying.isUpgraded = false
+	if version := staying.decide().version; a.wouldGoBack(s.Requirement, version) {
+		s.published = version
+	}
+	return s
+}
+
+// FlagsForWaiting returns a --root for each target that a failed requirement leaves without a version, and repeats the upgrades of its
+// modules, which may have brought that requirement.
+func (p *Plan) FlagsForWaiting(f Failure) (flags []string) {
 	for _, t := range filter(p.Targets, (*Target).hasConfig) {
 		lacksProvider := slices.ContainsFunc(p.Versions[t], func(use Use) bool { return use.hasFailed && use.joint == f.Requirement })
 		lacksModule := slices.ContainsFunc(t.Config.Calls, func(call config.RemoteCall) bool {
 			return call.Found == nil && ParseModule(call.Source, call.Version, p.Now.Tool) == f.Requirement
 		})
 		if (lacksProvider || lacksModule) && !p.HandWritten {
-			roots = append(roots, cmp.Or(t.Label, "/"+path.Join("/", t.LockDir())))
+			flags = append(flags, "--root="+cmp.Or(t.Label, "/"+path.Join("/", t.LockDir())))
+			for _, use := range p.Versions[t].upgraded() {
+				if use.Kind == Module && !use.Call.IsNested && use.Source != f.Source {
+					flags = append(flags, "--upgrade="+use.Source)
+				}
+			}
 		}
 	}
-	slices.Sort(roots)
-	return slices.Compact(roots)
+	slices.Sort(flags)
+	return slices.Compact(flags)
 }

@@ -2,10 +2,12 @@ package pin
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/mirror/resolution"
+	"rules_tf_mirror/tools/internal/mirror/source"
 )
 
 // Cause says why a version has changed.
@@ -18,6 +20,7 @@ const (
 	ByMerge      Cause = "merge"
 	ByLockFile   Cause = "lock_file" // .terraform.lock.hcl has the new version
 	ByMirror     Cause = "mirror"    // it has no entry for the old version any more
+	ByWithdrawal Cause = "withdrawn" // the registry no longer lists the old version
 	ByDowngrade  Cause = "downgrade" // since a base revision, and nothing forced it
 )
 
@@ -149,6 +152,28 @@ func judge(r Requirement, old, now string) Cause {
 		return ByDowngrade
 	}
 	return ByUpgrade
+}
+
+// ExplainDowngrades changes the cause of each downgrade that goes from a withdrawn version to the next lower one, as --upgrade does. It
+// requests a list only for a downgrade, and leaves the cause if that fails.
+func (c *Catalog) ExplainDowngrades(ctx context.Context, diff []resolution.Change) {
+	listings := map[string]*source.Listing{}
+	for i, change := range diff {
+		if Cause(change.Cause) != ByDowngrade || change.Kind == Tool || change.Rule == resolution.BySource {
+			continue
+		}
+		r := Requirement{change.Kind, change.Source, "> " + change.New + ", <= " + change.Old}
+		if _, isListed := listings[r.Source]; !isListed {
+			listings[r.Source], _ = List(ctx, c.Source, c.tool, r)
+		}
+		for _, line := range append(change.RequiredBy, resolution.Line{Constraint: change.Entry}) {
+			r.Constraint = strings.TrimSuffix(r.Constraint+", "+line.Constraint, ", ")
+		}
+		listing := cmp.Or(listings[r.Source], &source.Listing{})
+		if len(listing.Versions) > 0 && r.Allows(change.Old) && r.Newest(listing.Versions) == "" {
+			diff[i].Cause = string(ByWithdrawal)
+		}
+	}
 }
 
 // HasStaleLists reports whether the lists of any target have another version than it uses.

@@ -81,24 +81,31 @@ func (p *Plan) HasFailedProvider(t *Target) bool {
 	return slices.ContainsFunc(p.Versions[t], func(use Use) bool { return use.hasFailed })
 }
 
-// StillWithdrawn returns a warning for each version that its registry no longer has, with the targets that still use it. The error of
+// StillWithdrawn returns a warning for each version that its registry no longer serves, with the targets that still use it. The error of
 // that version names all directories with the same constraint.
 func (p *Plan) StillWithdrawn() (warnings []string) {
 	users := map[Requirement][]string{}
 	for _, t := range filter(p.Targets, (*Target).IsReported) {
 		for _, use := range p.Versions[t] {
-			if err := p.answers.failure(use, use.Version); use.Version != "" && err != nil && fact.KindOf(err) == fact.NotFound {
-				version := Requirement{use.Kind, Short(use.Source, p.Now.Tool), use.Version}
+			if err := p.answers.failure(use, use.Version); use.Version != "" && err != nil && isDenied(err) {
+				version := Requirement{use.Kind, use.Source, use.Version}
 				users[version] = append(users[version], LockDirOf(t.Name()))
 			}
 		}
 	}
 	for version, names := range users {
-		warnings = append(warnings, fmt.Sprintf("%s %s stays locked for %s. To leave that version, pass --upgrade=%[1]s, or change a "+
-			"constraint that allows no other", version.Source, version.Constraint, printable.Few(slices.Compact(names))))
+		name := Short(version.Source, p.Now.Tool)
+		successor := strings.TrimSuffix(name+":"+highest(p.answers.waiting[version.Source]), ":") // a young one has to be named
+		warnings = append(warnings, fmt.Sprintf("%s %s stays locked for %s. To leave that version, pass --upgrade=%s, or change a "+
+			"constraint that allows no other", name, version.Constraint, printable.Few(slices.Compact(names)), successor))
 	}
 	slices.Sort(warnings)
 	return warnings
+}
+
+// isDenied reports whether a registry has answered, and has not served a version.
+func isDenied(err error) bool {
+	return slices.Contains([]fact.Kind{fact.NotFound, fact.NoPackage, fact.NoMatchingVersion, fact.BadResponse}, fact.KindOf(err))
 }
 
 // WantedBy returns the files that require a provider under a constraint, as mirror_json would name them.

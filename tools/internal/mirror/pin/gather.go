@@ -96,9 +96,6 @@ func (c chooser) gather(t *Target, use Use, callers lead, chosen earlier) situat
 	s.named = c.Upgrade.Sources[use.Source]
 	s.workspace = c.locked[use.Source]
 	s.published, s.isQueried = c.answers.newest(use)
-	if c.answers.wouldGoBack(use.Requirement, s.old) {
-		s.published = s.old
-	}
 	s.isUpgraded = c.isUpgraded(t, use) || c.upgradesLibrary(t, s)
 	switch {
 	case use.Kind == Provider:
@@ -117,7 +114,7 @@ func (c chooser) gather(t *Target, use Use, callers lead, chosen earlier) situat
 		s.inherited = nil
 		s.workspace = nil
 	}
-	return s
+	return c.answers.withoutGoingBack(s)
 }
 
 // selected returns the version of the entry for a call of a module.

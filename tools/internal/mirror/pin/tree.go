@@ -76,35 +76,57 @@ type treeBuilder struct {
 }
 
 func (b treeBuilder) build() []*resolution.Node {
-	c, top := b.target.Config, &resolution.Node{}
-	modules := map[string]*resolution.Node{} // local ones, by address
-	for _, call := range c.Local {
-		dir := b.target.CalledDir(call, b.plan.Now.MirrorDir)
-		if call.Address != "" { // the local source of a unit is its root module
-			modules[call.Address] = &resolution.Node{Kind: resolution.LocalModule, Source: dir, Line: b.line(call.File, call.Line, "")}
-		}
-	}
-	attach := func(n *resolution.Node, address string) {
-		parent := cmp.Or(modules[address], top)
-		parent.Uses = append(parent.Uses, n)
-	}
-	attachCall := func(n *resolution.Node, address string) {
-		caller := address[:max(0, strings.LastIndex(address, ".module."))]
-		n.Call = strings.TrimPrefix(address, caller+".")
-		attach(n, caller)
-	}
+	c, modules := b.target.Config, localModules{"": {}}
 	for _, a := range slices.SortedFunc(maps.Keys(c.Constraints), provider.Address.Compare) {
 		for _, want := range except(c.Wants[a], func(w config.Want) bool { return b.isInRemoteModule(a.String(), w) }) {
-			attach(b.node(Provider, a.String(), "", b.line(want.File, want.Line, want.Text)), want.Module)
+			modules.add(want.Module, b.node(Provider, a.String(), "", b.line(want.File, want.Line, want.Text)))
 		}
 	}
-	for _, address := range slices.Sorted(maps.Keys(modules)) {
-		attachCall(modules[address], address)
-	}
 	for _, call := range except(b.target.resolvedCalls(), func(call config.RemoteCall) bool { return call.IsNested }) {
-		attachCall(b.remoteNode(call, map[*config.Remote]bool{}), call.Address)
+		modules.addCall(call.Address, b.remoteNode(call, map[*config.Remote]bool{}))
 	}
-	return top.Uses
+	first := map[string]string{} // the address of the call that has a directory's requirements
+	for _, call := range filter(c.Local, func(call config.Call) bool { return call.Address != "" }) {
+		n := modules.at(call.Address)
+		n.Source = b.target.CalledDir(call, b.plan.Now.MirrorDir)
+		n.Line = b.line(call.File, call.Line, "")
+		if len(n.Uses) == 0 {
+			n.SameAs = first[n.Source]
+		} else {
+			first[n.Source] = cmp.Or(first[n.Source], call.Address)
+		}
+	}
+	for _, n := range modules { // providers first
+		slices.SortStableFunc(n.Uses, func(x, y *resolution.Node) int { return cmp.Compare(x.Call, y.Call) })
+	}
+	return modules[""].Uses
+}
+
+// localModules are the root module and its calls by path, by their addresses.
+type localModules map[string]*resolution.Node
+
+// at returns the module with an address, and creates it if need be.
+func (m localModules) at(address string) *resolution.Node {
+	if m[address] == nil {
+		m[address] = &resolution.Node{Kind: resolution.LocalModule}
+		m.addCall(address, m[address])
+	}
+	return m[address]
+}
+
+// add gives a module a requirement. The configuration of a unit lists no local calls, so only such a file tells the module's directory.
+func (m localModules) add(address string, n *resolution.Node) {
+	module := m.at(address)
+	module.Uses = append(module.Uses, n)
+	if n.File != "" {
+		module.Source = path.Dir(n.File)
+	}
+}
+
+func (m localModules) addCall(address string, n *resolution.Node) {
+	caller := address[:max(0, strings.LastIndex(address, ".module."))]
+	n.Call = strings.TrimPrefix(address, caller+".")
+	m.add(caller, n)
 }
 
 // remoteNode returns a remote module with its requirements. A module that one block reaches twice has them only the first time.

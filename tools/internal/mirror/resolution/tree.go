@@ -26,7 +26,8 @@ type Node struct {
 	Version string       `json:"version"`
 	Rule    Rule         `json:"rule,omitempty"`
 	Line
-	Uses []*Node `json:"uses,omitempty"`
+	Uses   []*Node `json:"uses,omitempty"`
+	SameAs string  `json:"same_as,omitempty"` // the address of another call of this local module, which has the Uses
 }
 
 // Walk calls visit for each node, with the remote module that has the requirement. That is nil for one in the workspace's own files.

@@ -22,9 +22,10 @@ import (
 // LockOptions say what the lock target does.
 type LockOptions struct {
 	Options
-	MirrorJSON   string   // path of the file to gather into; empty if the entries are hand-written
-	Requirements []string // paths of the root modules to gather, or patterns
-	Upgrade      pin.Upgrade
+	MirrorJSON      string   // path of the file to gather into; empty if the entries are hand-written
+	Requirements    []string // paths of the root modules to gather, or patterns
+	Upgrade         pin.Upgrade
+	ForbidDowngrade bool // so the check finds out whether a withdrawal has forced one
 
 	named []pin.Requirement // the providers and modules that --upgrade names for the whole workspace
 }
@@ -71,6 +72,9 @@ func Lock(ctx context.Context, o LockOptions) (*LockReport, error) {
 	report, err := newLockReport(ctx, g, c, verified, lists)
 	if err != nil {
 		return nil, err
+	}
+	if o.ForbidDowngrade {
+		catalog.ExplainDowngrades(ctx, report.Diff)
 	}
 	report.Problems = slices.Concat(report.Problems, o.unknownModules(report.Rows), distinct(matchedErrors(c.plan), catalog.Contradictions))
 	report.Exclusions = exclusions(g, asked, c, report.Rows, buildtree.Exclude)

@@ -132,16 +132,20 @@ func withFailedQueries(rows []lock.Row, catalog *pin.Catalog, plan *pin.Plan) []
 			row.WantedBy = e.WantedBy
 			row.Constraint = e.Constraint.Canonical()
 		}
+		var flags []string
 		if row.Error.Kind == fact.TooYoung { // the message ends with its command
-			for _, root := range plan.RootsWaitingFor(f) {
-				row.Error.Message += " " + stateaddr.Quote(printable.Line("--root="+root))
-			}
+			flags = plan.FlagsForWaiting(f)
 		}
-		isReported := slices.ContainsFunc(verified, func(r lock.Row) bool {
+		for _, flag := range flags {
+			row.Error.Message += " " + stateaddr.Quote(printable.Line(flag))
+		}
+		reported := slices.IndexFunc(verified, func(r lock.Row) bool {
 			return r.Error != nil && r.Source == row.Source && r.Constraint == row.Constraint && r.Error.Kind == row.Error.Kind
 		})
-		if !isReported {
+		if reported < 0 {
 			rows = append(rows, row)
+		} else if len(flags) > 0 {
+			rows[reported].Error = row.Error
 		}
 	}
 	return rows

@@ -23,6 +23,8 @@ type View struct {
 	Trees    []resolution.Tree
 	Facts    fact.Facts // nil with a Bazel that records none
 	Warnings []string
+
+	IsIncomplete bool // as in a sparse checkout
 }
 
 // ReadView reads the lock and the configuration. It sends no request and writes nothing.
@@ -47,6 +49,9 @@ func ReadView(ctx context.Context, o LockOptions) (*View, error) {
 		return nil, fmt.Errorf("%w: %s", ErrOutOfDate, abridged(causes))
 	}
 	view := &View{Trees: c.plan.Trees(c.Mirror), Warnings: distinct(g.warnings, warnings)}
+	if view.IsIncomplete = c.lacksDirectories(); view.IsIncomplete {
+		view.Warnings = append(view.Warnings, "this view omits the directories that are absent or unreadable")
+	}
 	if g.hasFacts {
 		view.Facts = g.facts
 	}

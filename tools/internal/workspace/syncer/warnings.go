@@ -83,6 +83,7 @@ func sparseWarning(absent map[string]bool) []string {
 	if len(absent) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("directories outside this sparse checkout, such as %s, keep their versions. "+
+	return []string{fmt.Sprintf("directories outside this sparse checkout, such as %s, keep their versions, "+
+		"but share the commit of each Git source with all its other callers. "+
 		"If the check in CI finds the lock out of date, run `git sparse-checkout disable`, and lock again", slices.Sorted(maps.Keys(absent))[0])}
 }
