@@ -164,6 +164,25 @@ func TestGatheredModules(t *testing.T) {
 	}}), e.hub()["manifest"].(m)["modules"])
 }
 
+// Locking gives a nested call with variables its own entry where the defaults apply. Only a hand-written entry implies that call.
+func TestNestedCallWithVariables(t *testing.T) {
+	t.Parallel()
+	facts := moduleFacts()
+	calls := facts["module/calls/"+netSource+"/5.8.1//sub"].(m)
+	calls["call_variables"] = l{m{"source": calls["modules"].(l)[0].(m)["source"], "variables": l{"release"}}}
+	same(t, "packages of a tag", 2, len((&evaluation{t: t, modules: withModule(netTag), facts: facts}).run().hub()["modules"].(l)))
+
+	delete(facts, "module/package/"+baseSource)
+	text, _ := json.Marshal(l{m{"module": netTag["source"], "version": netTag["version"], "wanted_by": l{"live/main.tf: module.net"}}})
+	e := (&evaluation{
+		t: t, tag: m{"mirror_json": fakebazel.Label("@@//:providers.json")}, facts: facts,
+		labels: map[string]string{"@@//:providers.json": "/ws/providers.json"},
+		files:  fakebazel.Files{"/ws/providers.json": string(text)},
+	}).run()
+	same(t, "packages of a gathered entry", 1, len(e.hub()["modules"].(l)))
+	same(t, "processes", 0, len(e.ctx.Executed))
+}
+
 // A module's repository asks the caches, then its URL, then the helper, which may need the terraform that builds use.
 func TestModuleRepository(t *testing.T) {
 	t.Parallel()

@@ -132,9 +132,10 @@ def _modules(module_ctx, listed, tool, default_host, facts):
     found = {}
     for (source, version), wanted_by in wishes:
         found.setdefault((normal[source], version), []).append(wanted_by)
+    origins = {call: _origin(found[call]) for call in sorted(found)}
     return [
-        struct(call = read_call(source, version, default_host), **_origin(found[(source, version)]))
-        for source, version in sorted(found)
+        struct(call = read_call(source, version, default_host, origin["gathered"]), **origin)
+        for (source, version), origin in origins.items()
     ]
 
 def _entries(listed, default_host):

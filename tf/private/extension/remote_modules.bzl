@@ -20,22 +20,23 @@ def _split(source):
     package, _, subdir = rest.partition("//")
     return scheme + colon + package + question + query, subdir
 
-def read_call(source, version, default_host):
+def read_call(source, version, default_host, gathered = False):
     """Reads a call of a remote module.
 
     Args:
         source: its source in the normal form.
         version: the constraint, or an empty text.
         default_host: the registry of a source without a host.
+        gathered: whether locking wrote the entry that leads to the call.
 
     Returns:
-        A struct of `source`, `version`, `package` (the source without a folder), `subdir` and `is_registry`.
+        A struct of `source`, `version`, `gathered`, `package` (the source without a folder), `subdir` and `is_registry`.
     """
     package, subdir = _split(source)
     is_registry = "://" not in package
     if is_registry and package.count("/") == 2:
         package = default_host + "/" + package
-    return struct(is_registry = is_registry, package = package, source = source, subdir = subdir, version = version)
+    return struct(gathered = gathered, is_registry = is_registry, package = package, source = source, subdir = subdir, version = version)
 
 def normal_sources(module_ctx, calls, tool, default_host, facts):
     """Spells sources as facts do. Only the helper parses sources; it is not needed for one that facts have as written.
@@ -52,11 +53,18 @@ def normal_sources(module_ctx, calls, tool, default_host, facts):
     Returns:
         The normal form of each source, by the source as written.
     """
-    written = [read_call(source, version, default_host) for source, version in calls]
+    written = [read_call(source, version, default_host, gathered = True) for source, version in calls]
     missing = {call.source: None for call in find_packages(written, tool, default_host, facts).missing}
     unknown = [source for source, _ in calls if source in missing]
     normal = parse(module_ctx, module_sources = unknown, tool = tool)["module_sources"] if unknown else []
     return {source: source for source, _ in calls} | dict(zip(unknown, normal))
+
+def _followed_calls(needs, is_gathered):
+    """The calls of a module that are resolved with it, as in the helper's followedCalls."""
+    calls = member(needs, "call_variables", [])
+    if is_gathered and calls:
+        return [call for call in calls if not member(call, "variables", [])]
+    return member(needs, "modules", [])
 
 def find_packages(calls, tool, default_host, facts):
     """Follows calls as far as they are recorded.
@@ -76,7 +84,7 @@ def find_packages(calls, tool, default_host, facts):
     for _ in range(_MAX_LEVELS):
         nested = []
         for call in level:
-            key = (call.source, call.version)
+            key = (call.source, call.version, call.gathered)
             if key in seen:
                 continue
             seen[key] = True
@@ -97,11 +105,11 @@ def find_packages(calls, tool, default_host, facts):
             if call.is_registry and call.version not in found["constraints"]:
                 found["constraints"].append(call.version)
             nested += [
-                read_call(member(other, "source", ""), member(other, "version", ""), default_host)
-                for other in member(needs, "modules", [])
+                read_call(member(other, "source", ""), member(other, "version", ""), default_host, call.gathered)
+                for other in _followed_calls(needs, call.gathered)
             ]
         level = nested
-    missing += [call for call in level if (call.source, call.version) not in seen]  # the helper then names the limit
+    missing += [call for call in level if (call.source, call.version, call.gathered) not in seen]  # the helper then names the limit
     return struct(missing = missing, packages = packages)
 
 def _retry_key(source, version):

@@ -53,6 +53,10 @@ func Gather(paths []string, o Options) (*Result, error) {
 		result.Unknown = append(result.Unknown, d.Unknown...)
 	}
 	for _, c := range result.Unknown {
+		if c.DependsOn != "" { // neither installing nor resolving would help
+			g.report(hcl.DiagWarning, c.at, "%s", c.NestedAdvice())
+			continue
+		}
 		why := fmt.Sprintf("is not installed, or has another source or version; run `%s get` in %s", o.Tool, c.root)
 		if o.Remote != nil {
 			why = "could not be resolved"

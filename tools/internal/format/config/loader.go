@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/zclconf/go-cty/cty"
 
+	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 )
 
@@ -86,6 +87,8 @@ type Configuration struct {
 	MissingLocal  []Call // there is no such directory
 	MissingRemote []Call // the module is not installed, or has another source or version
 
+	Nested []fact.NestedCall // one for each of MissingRemote; with Options.Within
+
 	patterned []hcl.Range // expressions whose files the paths with a Glob cover
 }
 
@@ -99,6 +102,8 @@ type Call struct {
 	Source  string // as written; empty if it is computed
 	Version string // constraint as written
 	Dir     string // the directory that a local call names, relative to Options.Base; empty for others
+
+	DependsOn string // for a call in a remote module, the variables that make it unknown, such as "var.release"
 
 	root string // the directory of the root module, relative to Options.Base
 	at   hcl.Range
@@ -141,7 +146,7 @@ func (l *Loader) Read(dir string) (*Configuration, error) {
 	c := &Configuration{
 		Constraints: r.constraints, Aliases: r.scope.module.aliases(), Backend: r.scope.backend(), Records: r.records,
 		Local: r.local, Paths: r.paths, Modules: sortedModules(r.remote), Written: r.written,
-		MissingLocal: r.missingLocal, MissingRemote: r.missingRemote,
+		MissingLocal: r.missingLocal, MissingRemote: r.missingRemote, Nested: r.nested,
 		Types: slices.Compact(slices.Sorted(slices.Values(r.types))), MovedTypes: r.movedTo, ProviderConfigurations: r.providers,
 		RemoteStates: r.states, Encryption: r.scope.encryption(), ProviderRepetitions: r.repeated,
 		EncryptsState: r.scope.encryptsState(), ToolRequirements: r.toolRequirements(), patterned: r.patterned,

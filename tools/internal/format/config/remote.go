@@ -49,7 +49,7 @@ func (r *root) visitRemote(c call, at moduleLocation) bool {
 					Want{constraint, at.address, r.show(c.at.Filename), c.at.Start.Line, caller})
 			}
 		}
-		for _, m := range known.Modules {
+		for _, m := range r.fixedCalls(known, c, at, level == 1) {
 			visit(m.Source, m.Version, nestedSite(m.Version), level+1)
 		}
 		return true

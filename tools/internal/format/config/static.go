@@ -108,12 +108,7 @@ func (s *scope) providerRepetitions(root *scope) (all []ProviderRepetition) {
 		used := awaitedObjects{seen: map[scopedSymbol]bool{}, names: map[string]bool{}}
 		used.add(s, forEach.Expr)
 		r := ProviderRepetition{Provider: block.name + "." + block.alias, at: forEach.Expr.Range()}
-		for sym := range used.seen {
-			if sym.kind == "var" && sym.scope == root {
-				r.variables = append(r.variables, sym.name)
-			}
-		}
-		slices.Sort(r.variables)
+		r.variables = used.variablesOf(root)
 		if i := slices.IndexFunc(r.variables, root.lacksValue); i >= 0 {
 			r.Unset = r.variables[i]
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	tfaddr "github.com/hashicorp/terraform-registry-address"
 
+	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/wantedby"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
@@ -61,6 +62,7 @@ type root struct {
 	remote                      map[[2]string][]wantedby.Reason // who calls a known remote module, by source and version
 	missingLocal, missingRemote []Call
 	unknownVersions             []Call
+	nested                      []fact.NestedCall
 }
 
 // Record is what terraform records of a module in modules.json (R-MOD-37).
@@ -257,7 +259,7 @@ func cleanLocal(source string) string {
 
 // missing returns a call whose module cannot be read.
 func (r *root) missing(c call, at moduleLocation, dir string) Call {
-	return Call{at.address, at.key, r.show(c.at.Filename), c.at.Start.Line, c.site(at), c.source, c.version, dir, r.show(r.dir), c.at}
+	return Call{at.address, at.key, r.show(c.at.Filename), c.at.Start.Line, c.site(at), c.source, c.version, dir, "", r.show(r.dir), c.at}
 }
 
 // locate finds the installed module of a call. There may be none, or another than the call wants now.
@@ -269,6 +271,9 @@ func (r *root) locate(c call, next *moduleLocation) bool {
 	}
 	if !ok || r.isOutdated(found, c) {
 		r.missingRemote = append(r.missingRemote, r.missing(c, *next, ""))
+		if r.Within != "" {
+			r.nested = append(r.nested, r.nestedCall(c, next.address, next.scope))
+		}
 		return false
 	}
 	if next.dir = found.Dir; !filepath.IsAbs(found.Dir) {

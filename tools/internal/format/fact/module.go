@@ -3,6 +3,7 @@ package fact
 import (
 	"errors"
 	"net/url"
+	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -50,6 +51,40 @@ type ModuleCalls struct {
 
 	// RequiredVersions are the required_version constraints, by file. They serve only a warning, and older facts lack them.
 	RequiredVersions map[string]string `json:"required_versions,omitempty"`
+	// CallVariables has all remote calls, if the source or version of any uses a variable. Older facts lack it.
+	CallVariables []NestedCall `json:"call_variables,omitempty"`
+}
+
+// NestedCall is a module block of a remote module, as the defaults of that module's variables make it.
+type NestedCall struct {
+	Address   string   `json:"address"`              // such as module.net
+	Source    string   `json:"source,omitempty"`     // empty if the defaults give none
+	Version   string   `json:"version,omitempty"`    // constraint
+	Variables []string `json:"variables,omitempty"`  // that its source and version use
+	NoDefault bool     `json:"no_default,omitempty"` // the defaults do not give both
+}
+
+// Split returns the modules that are called whatever a caller passes for the variables that it may set, and the other calls.
+func (c ModuleCalls) Split(maySet func(variable string) bool) (fixed []Module, open []NestedCall) {
+	if len(c.CallVariables) == 0 {
+		return c.Modules, nil
+	}
+	for _, call := range c.CallVariables {
+		if call.NoDefault || slices.ContainsFunc(call.Variables, maySet) {
+			open = append(open, call)
+		} else {
+			fixed = call.AddTo(fixed)
+		}
+	}
+	return fixed, open
+}
+
+// AddTo appends the module of a call, unless it has none, or the list has it.
+func (c NestedCall) AddTo(modules []Module) []Module {
+	if c.Source == "" || slices.ContainsFunc(modules, func(m Module) bool { return m.Source == c.Source && m.Version == c.Version }) {
+		return modules
+	}
+	return append(modules, Module{Source: c.Source, Version: c.Version})
 }
 
 // IsRegistryModule reports whether a source is that of a module in a registry.

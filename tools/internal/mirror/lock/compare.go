@@ -25,7 +25,7 @@ func compareFacts(o Options, known memory, found answers, wanted fact.Facts, rep
 		isAsInBase := o.Base != "" && fact.Same(known.recorded[key], known.committed[key])
 		switch {
 		case about.Topic == fact.RetryTopic, fact.Same(current[key], wanted[key]):
-		case about.Topic == fact.CallsTopic && fact.Same(current[key], withoutRequiredVersions(wanted[key])):
+		case about.Topic == fact.CallsTopic && isFromEarlierRelease(current[key], wanted[key], known.committed[key]):
 		case !isMissing && isAsInBase: // who could change the base is trusted
 		case isMissing && isOptional(about, o, found):
 		case isMissing && known.committed[key] != nil:
@@ -62,14 +62,21 @@ func compareFacts(o Options, known memory, found answers, wanted fact.Facts, rep
 	}
 }
 
-// withoutRequiredVersions returns a calls fact as earlier releases have recorded it.
-func withoutRequiredVersions(value json.RawMessage) json.RawMessage {
-	var calls fact.ModuleCalls
-	if json.Unmarshal(value, &calls) != nil {
-		return value
+// isFromEarlierRelease reports whether a calls fact is the wanted one, without the members that earlier releases did not record.
+// CallVariables decide on versions, so they may not go missing once they are committed.
+func isFromEarlierRelease(recorded, wanted, committed json.RawMessage) bool {
+	var calls, before fact.ModuleCalls
+	if json.Unmarshal(wanted, &calls) != nil {
+		return false
 	}
-	calls.RequiredVersions = nil
-	return fact.Encode(calls)
+	isCommitted := json.Unmarshal(committed, &before) == nil && before.CallVariables != nil
+	wasRefused := slices.ContainsFunc(calls.CallVariables, func(call fact.NestedCall) bool { return call.Source == "" })
+	if !isCommitted && !wasRefused {
+		calls.CallVariables = nil
+	}
+	older := calls
+	older.RequiredVersions = nil
+	return fact.Same(recorded, fact.Encode(calls)) || fact.Same(recorded, fact.Encode(older))
 }
 
 // isOptional reports whether the lockfile may lack a wanted fact.

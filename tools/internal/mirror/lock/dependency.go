@@ -53,7 +53,7 @@ func readConfigurations(o Options, report *Report) (files []*dependencyLock) {
 		}
 		report.Warnings = append(report.Warnings, c.Warnings...)
 		for _, call := range c.MissingRemote {
-			if o.Check == Write {
+			if o.Check == Write && call.DependsOn == "" { // choosing warns of those
 				report.warn("%s:%d: %s is not in MODULE.bazel, so .terraform.lock.hcl may lack its providers. Add a tf.module tag",
 					call.File, call.Line, call.Address)
 			}

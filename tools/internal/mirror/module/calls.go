@@ -17,7 +17,7 @@ import (
 func (r *run) read(name string, p *modulePackage, s Source) (fact.ModuleCalls, error) {
 	subdir := s.Subdir
 	recorded, ok, err := r.Facts.ModuleCalls(name, subdir, r.Tool)
-	if err != nil || ok && !p.asked {
+	if err != nil || ok && !p.asked && !r.isDisputed(fact.ModuleCallsKey(name, subdir)) {
 		return recorded, err
 	}
 	dir, err := p.open()
@@ -33,6 +33,22 @@ func (r *run) read(name string, p *modulePackage, s Source) (fact.ModuleCalls, e
 		err = fmt.Errorf("%w at the locked commit %.12s. If a later commit has added it:\n    %s", err, p.Commit, upgradeCommand(s))
 	}
 	return calls, err
+}
+
+// isDisputed reports whether the lockfile has another value than the base revision, as it does once a lock has added a member. Only the
+// files of the package tell which is right.
+func (r *run) isDisputed(key string) bool {
+	return r.Lockfile[key] != nil && !fact.Same(r.Lockfile[key], r.Facts[key]) && !r.reuse(key)
+}
+
+// followedCalls returns the calls of a module that are resolved with it. A gathered entry leaves out those that use variables: they have
+// entries of their own wherever the defaults apply. find_packages in remote_modules.bzl must agree.
+func (a *Answer) followedCalls() []fact.Module {
+	if !a.Gathered {
+		return a.calls.Modules
+	}
+	fixed, _ := a.calls.Split(func(string) bool { return true })
+	return fixed
 }
 
 func (r *run) readFiles(top, subdir string) (fact.ModuleCalls, error) {
@@ -59,15 +75,20 @@ func (r *run) readFiles(top, subdir string) (fact.ModuleCalls, error) {
 	for _, call := range c.MissingLocal {
 		return calls, fact.Errorf(fact.BadResponse, "%s:%d: directory %s does not exist", call.File, call.Line, call.Dir)
 	}
-	for _, call := range c.MissingRemote {
-		s, err := ParseSource(call.Source, r.Tool)
-		if err != nil {
+	for i, call := range c.MissingRemote {
+		nested := &c.Nested[i]
+		switch s, err := ParseSource(call.Source, r.Tool); {
+		case err == nil:
+			nested.Source = s.String()
+		case len(nested.Variables) > 0: // a default may also be a placeholder
+			nested.Source, nested.NoDefault = "", true
+		default:
 			return calls, fact.Errorf(fact.BadAddress, "%s:%d: the source of %s: %w", call.File, call.Line, call.Address, err)
 		}
-		nested := fact.Module{Source: s.String(), Version: call.Version}
-		if !slices.ContainsFunc(calls.Modules, func(m fact.Module) bool { return m.String() == nested.String() }) {
-			calls.Modules = append(calls.Modules, nested)
-		}
+		calls.Modules = nested.AddTo(calls.Modules)
+	}
+	if slices.ContainsFunc(c.Nested, func(call fact.NestedCall) bool { return len(call.Variables) > 0 }) {
+		calls.CallVariables = c.Nested
 	}
 	return calls, nil
 }

@@ -144,7 +144,7 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 	var level []*Answer
 	add := func(call fact.Module, callers ...*Answer) {
 		key := call.String()
-		if seen[key] == nil {
+		if seen[key] == nil || seen[key].Gathered && !call.Gathered && seen[key].Err == nil { // see followedCalls
 			seen[key] = &Answer{Module: call}
 			level = append(level, seen[key])
 		}
@@ -168,7 +168,8 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 			return nil, context.Cause(ctx)
 		}
 		for _, a := range current {
-			for _, nested := range a.calls.Modules {
+			for _, nested := range a.followedCalls() {
+				nested.Gathered = a.Gathered
 				nested.WantedBy = []string{a.Module.String()}
 				add(nested, a)
 			}

@@ -63,6 +63,18 @@ func NewCatalog(tool provider.Tool, recorded fact.Facts) *Catalog {
 	return &Catalog{Answers: answers, Fetched: fact.Facts{}, current: map[string]string{}}
 }
 
+// CorrectCalls replaces the recorded calls of modules that verifying has read differently, such as those of an earlier release. It reports
+// whether there were any.
+func (c *Catalog) CorrectCalls(verified fact.Facts) (hasChanged bool) {
+	for key, value := range verified {
+		isRecorded := c.Facts[key] != nil && c.Fetched[key] == nil
+		if fact.ParseKey(key).Topic == fact.CallsTopic && isRecorded && !fact.Same(c.Facts[key], value) {
+			c.Facts[key], hasChanged = value, true
+		}
+	}
+	return hasChanged
+}
+
 // IsNewest reports whether a selection is what the registry has just listed as the newest allowed version.
 func (p *Plan) IsNewest(key, version string) bool { return p.answers.published[key] == version }
 

@@ -31,7 +31,9 @@ func settle(ctx context.Context, g gathered, v *lock.Verifier, catalog *pin.Cata
 		}
 		rows = withFailedQueries(mergeRows(rows, report.Rows), catalog, c.plan)
 		hasNewFailure := catalog.Fail(report.Failures...)
-		if hasNewHold := catalog.HoldBack(c.plan); !hasNewFailure && !hasNewHold {
+		hasNewHold := catalog.HoldBack(c.plan)
+		hasOtherCalls := g.Lock.Check == lock.Write && catalog.CorrectCalls(report.Facts) // a check judges the choice by the recorded ones
+		if !hasNewFailure && !hasNewHold && !hasOtherCalls {
 			report.Rows = rows
 			return report, c, nil
 		}

@@ -24,9 +24,13 @@ func unknownModules(d *config.Directory) []config.Call {
 	})
 }
 
-// unknownVersions warns of the calls whose version depends on a variable that only the command gets.
+// unknownVersions warns of the calls whose version depends on a variable that only the command, or a remote module, gets.
 func unknownVersions(plan *pin.Plan) (warnings []string) {
 	for _, call := range plan.UnknownVersions() {
+		if call.DependsOn != "" {
+			warnings = append(warnings, fmt.Sprintf("%s:%d: %s", path.Join(plan.Now.MirrorDir, call.File), call.Line, call.NestedAdvice()))
+			continue
+		}
 		effect := "its entries stay as they are, and init may download another version"
 		if call.Source == "" {
 			effect = "neither the module nor its providers are locked"

@@ -1,0 +1,139 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+)
+
+const setsRelease = `release = "1.0.0"`
+
+var callsOfNet = fact.ModuleCallsKey(sourceNamed("net")+"/1.0.0", "")
+
+// newNestedTeam has the module net, which calls subnet with these arguments. Only subnet 2.0.0 needs widget 2.0.0.
+func newNestedTeam(t *testing.T, variable, arguments string) *team {
+	w := newPatternTeam(t)
+	w.publish("subnet", "1.0.0", needs("widget", ">= 1.0"))
+	w.publish("subnet", "2.0.0", needs("widget", ">= 2.0"))
+	w.publish("net", "1.0.0", fmt.Sprintf("variable \"release\" {\n%s\n}\nlocals {\nrelease = var.release\n}\nmodule \"subnet\" {\n%s\n}\n",
+		variable, arguments))
+	return w
+}
+
+func subnetAt(version string) string {
+	return fmt.Sprintf("source = %q\nversion = %s", sourceNamed("subnet"), version)
+}
+
+func callOfNet(arguments string) string {
+	return fmt.Sprintf("module \"net\" {\nsource = %q\nversion = \"1.0.0\"\n%s\n}\n", sourceNamed("net"), arguments)
+}
+
+func (w *team) hasSubnet() bool {
+	return w.facts()[fact.ModulePackageKey(sourceNamed("subnet")+"/2.0.0")] != nil
+}
+
+func (w *team) editCallsOfNet(edit func(*fact.ModuleCalls)) {
+	w.editFacts(func(f fact.Facts) {
+		var calls fact.ModuleCalls
+		w.must(json.Unmarshal(f[callsOfNet], &calls))
+		edit(&calls)
+		f.Set(callsOfNet, calls)
+	})
+}
+
+func TestNestedCallWithVariables(t *testing.T) {
+	const two = `default = "2.0.0"`
+	computed, sets := subnetAt("local.release"), callOfNet(setsRelease)
+	for name, c := range map[string]struct {
+		variable, nested, root string
+		isFollowed, warns      bool
+	}{
+		"the default applies":     {two, computed, callOfNet("other = 1"), true, false},
+		"the caller sets it":      {two, computed, sets, false, true},
+		"a remote caller":         {two, computed, needs("outernet", "1.0.0"), false, true},
+		"no such default version": {`default = "9.0.0"`, computed, sets, false, true},
+		"version without default": {"", computed, sets, false, true},
+		"source without default":  {"", `source = "git::https://git.acme.test/a.git?ref=${var.release}"`, sets, false, true},
+		"placeholder":             {`default = "TODO"`, "source = var.release", sets, false, true},
+		"also a literal call":     {two, computed + "\n}\nmodule \"fixed\" {\n" + subnetAt(`"2.0.0"`), sets, true, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newNestedTeam(t, c.variable, c.nested)
+			w.publish("outernet", "1.0.0", sets)
+			w.write("prod/main.tf", needs("widget", ">= 1.0"))
+			w.write("prod/calls.tf", c.root)
+			w.track("prod", "1.0.0")
+			w.commit()
+			w.git("tag", "base")
+			out := w.relock()
+			w.expectSame("advice in "+out, c.warns, strings.Contains(out, "tf.module"))
+			w.expectSame("subnet is locked", c.isFollowed, w.hasSubnet())
+			w.expectLock("prod", map[bool]string{false: "widget/1.0.0", true: "widget/2.0.0"}[c.isFollowed])
+			w.passesGate()
+		})
+	}
+}
+
+func TestNestedCallOfUnitKeepsItsLockFile(t *testing.T) {
+	w := newNestedTeam(t, `default = "2.0.0"`, subnetAt("var.release"))
+	w.serveUnits = true
+	w.write("prod/terragrunt.hcl", fmt.Sprintf("terraform {\nsource = %q\n}\ninputs = { %s }\n", registrySource("net", "1.0.0"), setsRelease))
+	w.track("prod", "1.0.0")
+	w.expectMentions(w.relock(), map[string]int{"tf.module": 1})
+	w.expectLock("prod", "widget/1.0.0")
+	w.expectMirror("widget/1.0.0")
+}
+
+func TestCallsWithoutVariablesMigrate(t *testing.T) {
+	for _, isIncremental := range []bool{false, true} {
+		t.Run(fmt.Sprint("incremental=", isIncremental), func(t *testing.T) {
+			w := newNestedTeam(t, `default = "2.0.0"`, subnetAt("var.release"))
+			w.incremental = isIncremental
+			w.write("prod/main.tf", callOfNet(""))
+			w.commit()
+			w.lock(0)
+			w.editCallsOfNet(func(c *fact.ModuleCalls) { c.CallVariables = nil })
+			w.write("prod/main.tf", callOfNet(setsRelease)) // earlier releases took the default all the same
+			w.lock(0, "--check", "--base=HEAD")
+			w.commit()
+			w.git("tag", "base")
+			w.lock(0, "--check")
+			w.passesGate()
+
+			w.relock()
+			w.expectSame("subnet after a lock", isIncremental, w.hasSubnet())
+			w.passesGate()
+			w.relock("--refresh")
+			w.expectSame("subnet after a refresh", false, w.hasSubnet())
+			w.passesGate()
+		})
+	}
+}
+
+// The edits change no version here, so that only the fact can show them.
+func TestEditedCallVariablesFailTheCheck(t *testing.T) {
+	w := newNestedTeam(t, `default = "2.0.0"`, subnetAt("var.release"))
+	w.incremental = true
+	w.write("prod/main.tf", callOfNet(""))
+	w.lock(0)
+	w.commit()
+	genuine := w.stored()
+	remove := func(c *fact.ModuleCalls) { c.CallVariables = nil }
+	rename := func(c *fact.ModuleCalls) { c.CallVariables[0].Variables = []string{"other"} }
+	for _, edit := range []func(*fact.ModuleCalls){remove, rename} {
+		w.editCallsOfNet(edit)
+		w.lock(codeDifference, "--check", "--base=HEAD")
+		w.lock(0)
+		w.expectSame("files", genuine, w.stored())
+	}
+
+	w.editCallsOfNet(remove)
+	w.commit()
+	w.restore(genuine)
+	w.lock(0, "--check", "--base=HEAD")
+	w.editCallsOfNet(rename)
+	w.lock(codeDifference, "--check", "--base=HEAD")
+}
