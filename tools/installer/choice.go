@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -18,9 +19,13 @@ import (
 	"rules_tf_mirror/tools/internal/format/toolfile"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
-var errBothTools = errors.New("the repository names both Terraform and OpenTofu")
+var (
+	errBothTools = errors.New("the repository names both Terraform and OpenTofu")
+	errMaybeTofu = errors.New("no file says whether the repository uses Terraform or OpenTofu")
+)
 
 // choice is the tool and version of a first tf.download.
 type choice struct {
@@ -37,22 +42,43 @@ func choose(o options, s survey) (choice, error) {
 		return choice{}, fmt.Errorf("cannot read a version file. Fix it, or pass --version: %w", err)
 	}
 	var evidence []toolfile.Choice
+	var p pipelines
 	if s.isNew { // otherwise tf.local has chosen already
-		evidence = slices.Concat(versions, toolEvidence(o.dir, s))
+		p = readPipelines(o.dir)
+		evidence = slices.Concat(versions, terraform.among(p.projects), tofu.among(p.projects), toolEvidence(o.dir, s))
 	}
-	chosen, toolOrigin, err := chooseTool(o, evidence)
+	if len(evidence) == 0 {
+		evidence = ofCommonestTool(p.steps)
+	}
+	chosen, toolOrigin, err := chooseTool(o, s, evidence)
 	if err != nil {
 		return choice{}, err
 	}
-	number, versionOrigin, err := chooseVersion(o, chosen, chosen.among(versions))
+	candidates := slices.Concat(chosen.among(versions), chosen.versionsIn(p.projects))
+	if len(candidates) == 0 {
+		candidates = chosen.versionsIn(p.steps)
+	}
+	number, versionOrigin, err := chooseVersion(o, chosen, candidates)
 	if err != nil {
 		return choice{}, err
 	}
 	note := fmt.Sprintf("Tool:    %s, %s\nVersion: %s, %s", chosen.name, toolOrigin, number, versionOrigin)
+	if len(p.unread) > 0 {
+		note += "\nIgnored, because it cannot be read as YAML: " + printable.Few(p.unread)
+	}
 	return choice{tool: chosen, version: number, note: note}, nil
 }
 
-func chooseTool(o options, evidence []toolfile.Choice) (chosen tool, origin string, err error) {
+// ofCommonestTool keeps the steps of one tool, because workflows may test a module with both.
+func ofCommonestTool(steps []toolfile.Choice) []toolfile.Choice {
+	if forTofu := tofu.among(steps); 2*len(forTofu) > len(steps) {
+		return forTofu
+	}
+	return terraform.among(steps)
+}
+
+func chooseTool(o options, s survey, evidence []toolfile.Choice) (chosen tool, origin string, err error) {
+	const remedy = "Pass --terraform or --tofu, for the tool that writes your states"
 	forTerraform, forTofu := terraform.among(evidence), tofu.among(evidence)
 	switch {
 	case o.tofu:
@@ -60,17 +86,19 @@ func chooseTool(o options, evidence []toolfile.Choice) (chosen tool, origin stri
 	case o.terraform:
 		return terraform, "from --terraform", nil
 	case len(evidence) == 0:
+		if i := slices.IndexFunc(s.tracked, func(name string) bool { return mentionsTofu(filepath.Join(o.dir, name)) }); i >= 0 {
+			return tool{}, "", fmt.Errorf("%w, but %s mentions OpenTofu, so nothing was written.\n%s", errMaybeTofu, s.tracked[i], remedy)
+		}
 		return terraform, "the default. For OpenTofu, run this again with --tofu and --version.", nil
 	case len(forTofu) == 0:
 		return terraform, "from " + listFileNames(forTerraform), nil
 	case len(forTerraform) == 0:
 		return tofu, "from " + listFileNames(forTofu), nil
 	}
-	return tool{}, "", fmt.Errorf("%w, so nothing was written.\n    Terraform: %s\n    OpenTofu:  %s\n"+
-		"Pass --terraform or --tofu, for the tool that writes your states", errBothTools, listFileNames(forTerraform), listFileNames(forTofu))
+	return tool{}, "", fmt.Errorf("%w, so nothing was written.\n    Terraform: %s\n    OpenTofu:  %s\n%s",
+		errBothTools, listFileNames(forTerraform), listFileNames(forTofu), remedy)
 }
 
-// chooseVersion takes the file that is nearest to the top, and among equals the oldest version.
 func chooseVersion(o options, t tool, files []toolfile.Choice) (number, origin string, err error) {
 	if o.version != "" {
 		return o.version, "from --version", nil
@@ -79,9 +107,12 @@ func chooseVersion(o options, t tool, files []toolfile.Choice) (number, origin s
 	if len(files) == 0 {
 		return t.defaultVersion, "the default. " + remedy, nil
 	}
-	best := slices.MinFunc(files, func(a, b toolfile.Choice) int {
-		return cmp.Or(cmp.Compare(depth(a), depth(b)), firstVersion(a, t).Compare(firstVersion(b, t)))
-	})
+	usable := slices.DeleteFunc(slices.Clone(files), t.isTooOld)
+	if len(usable) == 0 {
+		return t.defaultVersion, fmt.Sprintf("the default, because the mirror needs %s or later, and %s has %q. "+
+			"Before it writes a state, consider an older one with --version.", t.oldestVersion, files[0].File, files[0].Version), nil
+	}
+	best := preferred(t, usable)
 	switch {
 	case best.Constraint() != "":
 		return best.Constraint(), "from " + best.File + otherVersions(best, files), nil
@@ -92,6 +123,27 @@ func chooseVersion(o options, t tool, files []toolfile.Choice) (number, origin s
 	return t.defaultVersion, fmt.Sprintf("the default, because %s has %q. %s", best.File, best.Version, remedy), nil
 }
 
+// preferred returns the version file at the top, or else one with the most common version. Among equals, the oldest version wins.
+func preferred(t tool, files []toolfile.Choice) toolfile.Choice {
+	if i := slices.IndexFunc(files, isAtTop); i >= 0 {
+		return files[i]
+	}
+	count := map[string]int{}
+	for _, c := range files {
+		count[c.Constraint()]++
+	}
+	delete(count, "") // such as "latest"
+	return slices.MinFunc(files, func(a, b toolfile.Choice) int {
+		return cmp.Or(cmp.Compare(count[b.Constraint()], count[a.Constraint()]), firstVersion(a, t).Compare(firstVersion(b, t)))
+	})
+}
+
+// isTooOld reports whether a file allows only versions that cannot use the mirror.
+func (t tool) isTooOld(c toolfile.Choice) bool {
+	startsEarlier := firstVersion(c, t).LessThanOrEqual(version.Must(version.NewVersion(t.oldestVersion)))
+	return startsEarlier && c.Excludes(t.oldestVersion) && c.Excludes(t.defaultVersion)
+}
+
 func otherVersions(chosen toolfile.Choice, files []toolfile.Choice) string {
 	others := slices.DeleteFunc(slices.Clone(files), func(c toolfile.Choice) bool { return c.Constraint() == chosen.Constraint() })
 	if len(others) == 0 {
@@ -100,12 +152,9 @@ func otherVersions(chosen toolfile.Choice, files []toolfile.Choice) string {
 	return ". It also replaces the version in " + listFileNames(others) + ". To choose another, pass --version."
 }
 
-func depth(c toolfile.Choice) int {
-	dir, _ := toolfile.DirOf(c.File)
-	if !filepath.IsLocal(dir) { // above the workspace
-		return 0
-	}
-	return strings.Count(path.Join("top", dir), "/")
+func isAtTop(c toolfile.Choice) bool {
+	dir, isVersionFile := toolfile.DirOf(c.File)
+	return isVersionFile && (dir == "." || !filepath.IsLocal(dir)) // or above the workspace
 }
 
 var versionNumber = regexp.MustCompile(`\d+(\.\d+)*`)
@@ -122,12 +171,17 @@ func (t tool) among(choices []toolfile.Choice) []toolfile.Choice {
 	return slices.DeleteFunc(slices.Clone(choices), func(c toolfile.Choice) bool { return c.Tool != t.id })
 }
 
+// versionsIn returns the choices that have a version, and do not name the other tool.
+func (t tool) versionsIn(choices []toolfile.Choice) []toolfile.Choice {
+	return slices.DeleteFunc(slices.Clone(choices), func(c toolfile.Choice) bool { return c.Version == "" || cmp.Or(c.Tool, t.id) != t.id })
+}
+
 func listFileNames(choices []toolfile.Choice) string {
 	var names []string
 	for _, c := range choices {
 		names = append(names, c.File)
 	}
-	shown, more := printable.Examples(names)
+	shown, more := printable.Examples(slices.Compact(names))
 	if more > 0 {
 		return fmt.Sprintf("%s and %d more", strings.Join(shown, ", "), more)
 	}
@@ -173,6 +227,21 @@ func toolEvidence(top string, s survey) (found []toolfile.Choice) {
 		}
 	}
 	return found
+}
+
+// tofuMention does not match the bare word, which also stands for "trust on first use".
+var tofuMention = regexp.MustCompile(`opentofu|\btofu +(-chdir|init|plan|apply|validate|fmt|test)\b`)
+
+func mentionsTofu(file string) bool {
+	if !fsutil.IsRegular(file) {
+		return false
+	}
+	text, _ := textfile.Read(file) // a huge file is data
+	if isBinary := bytes.IndexByte(text, 0) >= 0; isBinary {
+		return false
+	}
+	text = bytes.ToLower(text)
+	return bytes.Contains(text, []byte("tofu")) && tofuMention.Match(text) // the first test is much faster
 }
 
 var tofuExtension = regexp.MustCompile(`\.tofu(\.json)?$`)

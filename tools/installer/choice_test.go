@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -62,6 +63,38 @@ func TestRepositoryKeepsItsTool(t *testing.T) {
 			tracked: files{"a/.terraform-version": "1.10.0", "b/.terraform-version": "1.9.5", "c/.terraform-version": "latest"},
 			version: "1.9.5", origin: "b/.terraform-version",
 		},
+		"the most common": {
+			tracked: files{"a/.terraform-version": "1.5.7", "b/c/.tfswitchrc": "v1.9.5", "b/d/.terraform-version": "1.9.5"},
+			version: "1.9.5", origin: "b/c/.tfswitchrc",
+		},
+		"never one that is too old": {
+			tracked: files{".terraform-version": "0.12.31", "a/.tfswitchrc": "0.12", "b/.tfswitchrc": "0.12", "c/.tfswitchrc": "1.5.7"},
+			version: "1.5.7", origin: "c/.tfswitchrc",
+		},
+		"all are too old": {tracked: files{"a/.terraform-version": "0.11.14"}, version: "1.15.5", origin: "0.11.14"},
+		"an old minimum":  {tracked: files{".terraform-version": ">= 0.12"}, version: ">= 0.12", origin: ".terraform-version"},
+		"Atlantis": {
+			tracked: files{"atlantis.yaml": "projects:\n- terraform_version: v1.7.0\n" +
+				"- &a {terraform_distribution: opentofu, terraform_version: v1.9.1}\n- {<<: *a, dir: b}\n"},
+			isTofu: true, version: "1.9.1", origin: "atlantis.yaml",
+		},
+		"the server of Atlantis has the tool": {
+			tracked: files{"atlantis.yaml": "projects: [{terraform_version: v1.8.2}]", workflow: steps(setupTofu)},
+			isTofu:  true, version: "1.8.2", origin: workflow,
+		},
+		"workflow":          {tracked: files{workflow: steps(setupTofu)}, isTofu: true, version: "1.9.1", origin: workflow},
+		"workflow for both": {tracked: files{workflow: steps(setupTofu, setupTerraform)}, version: "1.5.7", origin: workflow},
+		"workflow and version file": {
+			tracked: files{workflow: steps(setupTofu), "a/.tfswitchrc": "1.9.5"}, version: "1.9.5", origin: "a/.tfswitchrc",
+		},
+		"workflow and lock file": {
+			tracked: files{workflow: steps(setupTofu, setupTerraform), dependencyLock: tofuLock}, isTofu: true, version: "1.9.1", origin: workflow,
+		},
+		"invalid workflow": {tracked: files{workflow: "jobs: [", "atlantis.yaml": ""}, version: "1.15.5", origin: workflow},
+		"no mention that counts": {
+			tracked: files{"ssh.md": "TOFU is trust on first use", "a.bin": "\x00opentofu"}, untracked: files{"notes": "OpenTofu"},
+			version: "1.15.5", origin: "default",
+		},
 		"flag for the tool": {
 			tracked: files{".tool-versions": "opentofu 1.9.1\nterraform 1.5.7\n"}, args: []string{"--terraform"},
 			version: "1.5.7", origin: "--terraform",
@@ -104,6 +137,36 @@ func TestBothToolsWriteNothing(t *testing.T) {
 			t.Errorf("%q: %v", before, err)
 		}
 		f.equal("files", before, f.files())
+	}
+}
+
+func TestMentionOfOpenTofuNeedsAFlag(t *testing.T) {
+	for name, text := range map[string]string{"shell.nix": "pkgs.opentofu", "docs/a.md": "We use OpenTofu.", "Makefile": "\ttofu plan"} {
+		f := newFixture(t, files{name: text})
+		if _, err := f.run("--version=1.9.1"); !errors.Is(err, errMaybeTofu) || !strings.Contains(err.Error(), name) {
+			t.Errorf("%s: %v", name, err)
+		}
+		f.equal("files", files{name: text}, f.files())
+		f.install("--terraform")
+		f.install()
+	}
+}
+
+func TestTerragruntGetsNoLinks(t *testing.T) {
+	const line = "build --experimental_convenience_symlinks=clean\n"
+	for _, c := range []struct {
+		before files
+		want   bool
+	}{
+		{files{"a/terragrunt.hcl": ""}, true},
+		{files{"a/terragrunt.stack.hcl": ""}, true},
+		{files{"a/main.tf": ""}, false},
+		{files{"a/terragrunt.hcl": "", "MODULE.bazel": ""}, false},
+		{files{"a/terragrunt.hcl": "", ".bazelrc": "build --experimental_convenience_symlinks=ignore\n"}, false},
+	} {
+		f := newFixture(t, c.before)
+		f.install()
+		f.equal(fmt.Sprint(c.before), c.want, strings.Contains(f.text(".bazelrc"), line))
 	}
 }
 

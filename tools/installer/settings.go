@@ -5,12 +5,10 @@ import (
 	"errors"
 	"os"
 	"os/exec"
-	"slices"
 	"strings"
 
 	"github.com/hashicorp/go-version"
 
-	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
@@ -100,6 +98,10 @@ func setBazelOptions(file *document, s survey) {
 			file.ensureLine(option.line)
 		}
 	}
+	if s.isNewToBazel && s.usesTerragrunt() && !strings.Contains(file.text, "--experimental_convenience_symlinks") {
+		file.addParagraph("# Creates no bazel-* links. Terragrunt would copy the whole mirror through them, for a source that begins at the top.")
+		file.ensureLine("build --experimental_convenience_symlinks=clean")
+	}
 }
 
 // setIgnored keeps outputs, caches, states and plans out of Git.
@@ -109,7 +111,7 @@ func setIgnored(file *document, s survey, support bazelSupport) {
 	if s.isNew && len(s.lockFiles) == 0 && support != withoutFacts {
 		patterns = append(patterns, dependencyLock)
 	}
-	if slices.ContainsFunc(s.files, config.IsUnitFile) {
+	if s.usesTerragrunt() {
 		patterns = append(patterns, ".terragrunt-cache/")
 	}
 	for _, pattern := range patterns {

@@ -21,6 +21,7 @@ type survey struct {
 	isNew        bool     // it does not use the extension yet
 	isNewToBazel bool     // it has no MODULE.bazel, WORKSPACE or BUILD file
 	files        []string // that Git does not ignore; sorted, with slashes
+	tracked      []string // those of them that Git tracks
 	lockFiles    []string // that Git tracks
 }
 
@@ -41,6 +42,7 @@ func surveyWorkspace(ctx context.Context, w workspace) (survey, error) {
 		isNew:        true,
 		isNewToBazel: !slices.ContainsFunc(slices.Concat(bazelFiles, files), isBazels), // at the top, an ignored file counts too
 		files:        files,
+		tracked:      tracked,
 		lockFiles:    slices.DeleteFunc(slices.Clone(tracked), func(name string) bool { return path.Base(name) != dependencyLock }),
 	}, nil
 }
@@ -87,4 +89,8 @@ func ownFiles(names []string) []string {
 func (s survey) has(name string) bool {
 	_, found := slices.BinarySearch(s.files, name)
 	return found
+}
+
+func (s survey) usesTerragrunt() bool {
+	return slices.ContainsFunc(s.files, func(name string) bool { return config.IsUnitFile(name) || path.Base(name) == config.StackFile })
 }

@@ -20,11 +20,16 @@ type tool struct {
 	name           string
 	versionFile    string // of tfenv, tofuenv and tenv
 	defaultVersion string
+	oldestVersion  string // that can use the mirror
 }
 
 var (
-	terraform = tool{id: provider.Terraform, name: "Terraform", versionFile: ".terraform-version", defaultVersion: "1.15.5"}
-	tofu      = tool{id: provider.OpenTofu, name: "OpenTofu", versionFile: ".opentofu-version", defaultVersion: "1.11.14"}
+	terraform = tool{
+		id: provider.Terraform, name: "Terraform", versionFile: ".terraform-version", defaultVersion: "1.15.5", oldestVersion: "0.13.0",
+	}
+	tofu = tool{
+		id: provider.OpenTofu, name: "OpenTofu", versionFile: ".opentofu-version", defaultVersion: "1.11.14", oldestVersion: "1.6.0",
+	}
 )
 
 func (m module) downloads() []call { return m.tags(providersExtension, "download") }

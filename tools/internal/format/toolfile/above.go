@@ -10,14 +10,21 @@ import (
 
 // AtTop is InDir for the top of a workspace. If that has no choice, it searches upward within the Git repository, as version managers do.
 func AtTop(top string) ([]Choice, error) {
-	repo, _, _ := git.Find(filepath.Join(top, "MODULE.bazel"))
-	for dir := "."; ; dir = path.Join(dir, "..") {
-		choices, err := InDir(top, dir)
-		if len(choices) > 0 || err != nil {
+	for _, dir := range Upward(top) {
+		if choices, err := InDir(top, dir); len(choices) > 0 || err != nil {
 			return choices, err
 		}
+	}
+	return nil, nil
+}
+
+// Upward returns ".", and the directories above the top of a workspace that are in its Git repository.
+func Upward(top string) (dirs []string) {
+	repo, _, _ := git.Find(filepath.Join(top, "MODULE.bazel"))
+	for dir := "."; ; dir = path.Join(dir, "..") {
+		dirs = append(dirs, dir)
 		if repo == nil || fsutil.Exists(filepath.Join(top, dir, ".git")) {
-			return nil, nil
+			return dirs
 		}
 	}
 }

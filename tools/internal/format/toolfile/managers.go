@@ -10,6 +10,7 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 var toolsByName = map[string]provider.Tool{"terraform": provider.Terraform, "opentofu": provider.OpenTofu, "tofu": provider.OpenTofu}
@@ -66,11 +67,37 @@ func parseMise(text string) (choices []Choice, _ error) {
 	}
 	tools, _ := file["tools"].(map[string]any)
 	for _, name := range slices.Sorted(maps.Keys(tools)) {
-		if tool, ok := toolNamed(name); ok {
-			choices = append(choices, Choice{Tool: tool, Version: miseVersion(tools[name])})
+		tool, ok := toolNamed(name)
+		if !ok {
+			continue
+		}
+		choices = append(choices, Choice{Tool: tool, Version: miseVersion(tools[name])})
+		if tables, ok := tools[name].([]map[string]any); ok { // a lock has one for each version, in any order
+			for _, table := range tables[1:] {
+				choices = append(choices, Choice{Tool: tool, Version: miseVersion(table)})
+			}
 		}
 	}
 	return choices, nil
+}
+
+const miseLock = "mise.lock"
+
+var quotedURL = lazyregexp.New(`"https?://[^"\n]*"`)
+
+// parseMiseLock drops the URLs, whose dots would take a lock of many tools past maxMiseNesting.
+func parseMiseLock(text string) ([]Choice, error) {
+	return parseMise(quotedURL.ReplaceAllString(text, `""`))
+}
+
+// applyMiseLock replaces what mise's settings ask for with the locked version. An entry that they no longer ask for is stale.
+func applyMiseLock(choices, locked []Choice) {
+	for i, c := range choices {
+		match := slices.IndexFunc(locked, func(entry Choice) bool { return entry.Tool == c.Tool && !c.Excludes(entry.Version) })
+		if match >= 0 && strings.HasSuffix(c.File, ".toml") {
+			choices[i] = locked[match]
+		}
+	}
 }
 
 // miseVersion reads a string, a table with options, or a list of either, whose first element is the one on PATH.

@@ -1,5 +1,5 @@
 // Package toolfile reads the files in which a repository chooses Terraform or OpenTofu, and its version: those of tfenv, tofuenv,
-// tenv, asdf and mise, and Terragrunt's terraform_binary.
+// tenv, tfswitch, asdf and mise, and Terragrunt's terraform_binary.
 //
 // Names are relative to the top of the repository, with slashes.
 package toolfile
@@ -73,6 +73,12 @@ var formats = []format{
 	{".config/mise/config.toml", parseMise},
 	{".config/mise/conf.d/*.toml", parseMise},
 	{".tool-versions", parseASDF},
+	{".tfswitchrc", parseSingle(provider.Terraform)},
+	{miseLock, parseMiseLock},
+	{"mise/" + miseLock, parseMiseLock},
+	{".mise/" + miseLock, parseMiseLock},
+	{".config/" + miseLock, parseMiseLock},
+	{".config/mise/" + miseLock, parseMiseLock},
 }
 
 // DirOf returns the directory that a version file applies to, such as "live" for live/.config/mise.toml.
@@ -97,6 +103,10 @@ func InDir(top, dir string) ([]Choice, error) {
 		for _, name := range slices.Backward(names) {
 			found, err := read(top, path.Join(dir, name), f.parse)
 			problems = append(problems, err)
+			if path.Base(name) == miseLock && len(choices) > 0 {
+				applyMiseLock(choices, found)
+				continue
+			}
 			for _, c := range found {
 				if !slices.ContainsFunc(choices, func(earlier Choice) bool { return earlier.Tool == c.Tool }) {
 					choices = append(choices, c)

@@ -34,6 +34,8 @@ func TestVersionFiles(t *testing.T) {
 		{".terraform-version", "latest:^1.5\n", provider.Terraform, ""},
 		{".opentofu-version", ">= 1.8, < 1.10\n", provider.OpenTofu, ">= 1.8, < 1.10"},
 		{".tool-versions", "terraform-docs 0.20.0\n# opentofu 1.6.0\nterraform\t1.9.5  1.5.7\n", provider.Terraform, "1.9.5"},
+		{".tfswitchrc", "1.5.7\n", provider.Terraform, "1.5.7"},
+		{".config/mise.lock", "[tools.opentofu]\nversion = '1.9.1'\n", provider.OpenTofu, "1.9.1"},
 		{".tool-versions", "opentofu system\n", provider.OpenTofu, ""},
 		{"mise.toml", "[env]\nterraform = '1'\n[tools]\nopentofu = '1.9'\n", provider.OpenTofu, "~> 1.9.0"},
 		{".mise.toml", "tools.terraform = ['prefix:1', '0.15']\n", provider.Terraform, "~> 1.0"},
@@ -72,6 +74,17 @@ func TestPrecedenceAndUnreadableFiles(t *testing.T) {
 	}
 	if err == nil || strings.Count(err.Error(), "\n") != 2 || strings.Contains(err.Error(), "secret") {
 		t.Errorf("want three errors that quote nothing, got: %v", err)
+	}
+}
+
+func TestMiseLock(t *testing.T) {
+	lock := "[[tools.opentofu]]\nversion = '1.8.2'\n[[tools.opentofu]]\nversion = '1.9.1'\n[[tools.terraform]]\nversion = '1.5.7'\n" +
+		strings.Repeat("[[tools.other]]\nurl = \"https://files.acme.dev/v1.2.3/other-1.2.3.tar.gz\"\n", 600)
+	for asked, want := range map[string]string{"latest": "1.8.2", "1.9": "1.9.1", "1.10": "1.10"} {
+		got, err := InDir(repository(t, map[string]string{"mise.toml": "tools.opentofu = '" + asked + "'", "mise.lock": lock}), ".")
+		if err != nil || len(got) != 1 || got[0].Version != want {
+			t.Errorf("%s gives %v, %v; want only %s", asked, got, err, want)
+		}
 	}
 }
 

@@ -1,0 +1,128 @@
+package main
+
+import (
+	"cmp"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/toolfile"
+	"rules_tf_mirror/tools/internal/support/textfile"
+)
+
+// pipelines is what Atlantis and GitHub Actions run. Package toolfile does not read their files, because the helper would then depend on
+// another Go module.
+type pipelines struct {
+	projects []toolfile.Choice // of Atlantis; Tool is empty where its server decides
+	steps    []toolfile.Choice // of workflows
+	unread   []string          // files that are not valid YAML
+}
+
+// readPipelines looks in the workspace, and above it in its repository.
+func readPipelines(top string) (p pipelines) {
+	for _, dir := range toolfile.Upward(top) {
+		p.projects = append(p.projects, p.read(top, dir, "atlantis.y*ml", atlantisProjects)...)
+		p.steps = append(p.steps, p.read(top, dir, ".github/workflows/*.y*ml", setupSteps)...)
+	}
+	return p
+}
+
+func (p *pipelines) read(top, dir, pattern string, find func(*yaml.Node) []toolfile.Choice) (choices []toolfile.Choice) {
+	names, _ := fs.Glob(os.DirFS(filepath.Join(top, dir)), pattern) // the patterns are valid
+	for _, name := range names {
+		name = path.Join(dir, name)
+		var document yaml.Node
+		if text, err := textfile.Read(filepath.Join(top, name)); err != nil || yaml.Unmarshal(text, &document) != nil {
+			p.unread = append(p.unread, name)
+			continue
+		}
+		for _, c := range find(&document) {
+			c.File = name
+			choices = append(choices, c)
+		}
+	}
+	return choices
+}
+
+var distributions = map[string]provider.Tool{"terraform": provider.Terraform, "opentofu": provider.OpenTofu}
+
+func atlantisProjects(document *yaml.Node) (choices []toolfile.Choice) {
+	var file struct {
+		Projects []struct {
+			Distribution string `yaml:"terraform_distribution"`
+			Version      string `yaml:"terraform_version"`
+		}
+	}
+	_ = document.Decode(&file) // a member of another type stays empty
+	for _, project := range file.Projects {
+		choices = append(choices, toolfile.Choice{Tool: distributions[project.Distribution], Version: project.Version})
+	}
+	return choices
+}
+
+// setupActions has the tool that each action installs, and the input with its version.
+var setupActions = map[string]struct {
+	tool  provider.Tool
+	input string
+}{
+	"hashicorp/setup-terraform": {provider.Terraform, "terraform_version"},
+	"opentofu/setup-opentofu":   {provider.OpenTofu, "tofu_version"},
+}
+
+var envReference = regexp.MustCompile(`\$\{\{\s*env\.([\w-]+)\s*\}\}`)
+
+func setupSteps(document *yaml.Node) (choices []toolfile.Choice) {
+	var workflow struct {
+		Env  map[string]string
+		Jobs map[string]struct {
+			Env   map[string]string
+			Steps []struct {
+				Uses      string
+				Env, With map[string]string
+			}
+		}
+	}
+	_ = document.Decode(&workflow) // a member of another type, such as an expression for all of env, stays empty
+	for _, id := range slices.Sorted(maps.Keys(workflow.Jobs)) {
+		job := workflow.Jobs[id]
+		for _, step := range job.Steps {
+			name, _, _ := strings.Cut(strings.ToLower(step.Uses), "@")
+			action, isSetup := setupActions[name]
+			if !isSetup {
+				continue
+			}
+			version := envReference.ReplaceAllStringFunc(step.With[action.input], func(reference string) string {
+				variable := envReference.FindStringSubmatch(reference)[1]
+				return cmp.Or(step.Env[variable], job.Env[variable], workflow.Env[variable], reference)
+			})
+			choices = append(choices, toolfile.Choice{Tool: action.tool, Version: fromNPMRange(strings.TrimSpace(version))})
+		}
+	}
+	return choices
+}
+
+// npmRanges translate the ranges of the setup actions into the prefixes and constraints of version files.
+var npmRanges = []struct {
+	pattern     *regexp.Regexp
+	replacement string
+}{
+	{regexp.MustCompile(`^~?(\d+(\.\d+)?)(\.[xX*])*$`), "$1"},
+	{regexp.MustCompile(`^~(\d+\.\d+\.\d+)$`), "~> $1"},
+	{regexp.MustCompile(`^\^(1(\.\d+)*)$`), ">= $1, < 2.0.0"},
+	{regexp.MustCompile(`(\d) +<`), "$1, <"},
+}
+
+func fromNPMRange(version string) string {
+	for _, r := range npmRanges {
+		version = r.pattern.ReplaceAllString(version, r.replacement)
+	}
+	return version
+}
