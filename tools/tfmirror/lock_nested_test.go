@@ -77,14 +77,29 @@ func TestNestedCallWithVariables(t *testing.T) {
 	}
 }
 
-func TestNestedCallOfUnitKeepsItsLockFile(t *testing.T) {
-	w := newNestedTeam(t, `default = "2.0.0"`, subnetAt("var.release"))
-	w.serveUnits = true
-	w.write("prod/terragrunt.hcl", fmt.Sprintf("terraform {\nsource = %q\n}\ninputs = { %s }\n", registrySource("net", "1.0.0"), setsRelease))
-	w.track("prod", "1.0.0")
-	w.expectMentions(w.relock(), map[string]int{"tf.module": 1})
-	w.expectLock("prod", "widget/1.0.0")
-	w.expectMirror("widget/1.0.0")
+func TestNestedCallOfUnit(t *testing.T) {
+	for name, c := range map[string]struct {
+		terraform, rest, variables string
+		isFollowed                 bool
+	}{
+		"no inputs":       {isFollowed: true},
+		"other inputs":    {rest: `inputs = { other = get_env("A") }`, isFollowed: true},
+		"input":           {rest: `inputs = { release = get_env("A") }`},
+		"unknown inputs":  {rest: `inputs = jsondecode(get_env("A"))`},
+		"variable file":   {variables: setsRelease},
+		"extra arguments": {terraform: `extra_arguments "a" { arguments = ["-var=release=1.0.0"] }`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newNestedTeam(t, `default = "2.0.0"`, subnetAt("var.release"))
+			w.serveUnits = true
+			w.write("prod/terragrunt.hcl", fmt.Sprintf("terraform {\nsource = %q\n%s\n}\n%s\n", registrySource("net", "1.0.0"), c.terraform, c.rest))
+			w.write("prod/terraform.tfvars", c.variables)
+			w.track("prod", "1.0.0")
+			out := w.relock()
+			w.expectSame("advice in "+out, !c.isFollowed, strings.Contains(out, "tf.module"))
+			w.expectLock("prod", map[bool]string{false: "widget/1.0.0", true: "widget/2.0.0"}[c.isFollowed])
+		})
+	}
 }
 
 func TestCallsWithoutVariablesMigrate(t *testing.T) {

@@ -90,6 +90,7 @@ type call struct {
 	arguments       hcl.Attributes
 	source, version string // as evaluated for one instance of the caller; empty if absent or not static
 	at              hcl.Range
+	unit            *Unit // in place of arguments, if the call stands for the source of a unit
 }
 
 // listFiles returns the names of a directory's files of a kind. A directory that does not exist has none.

@@ -21,6 +21,7 @@ type Unit struct {
 
 	IsEvaluated bool // so that its own files and Generated are read with the module
 	Generated   []GeneratedFile
+	InputNames  map[string]bool        // nil if it may set any variable
 	IsIgnored   func(file string) bool // by Git, so that other checkouts lack it; set if IsEvaluated
 	Checkout    string                 // what AnyCheckout stands for
 	Inputs      *Inputs                // nil unless they decide what it requires
@@ -133,6 +134,7 @@ func (g *gatherer) visitRemoteSource(u Unit) *root {
 	r := g.newRoot(dir)
 	c := call{key: "source", source: u.Source, version: u.Version, at: hcl.Range{Filename: u.File, Start: hcl.Pos{Line: u.Line}}}
 	at := moduleLocation{dir: dir, base: g.Base, scope: newScope(g.readModule(dir, nil, nil), ".")}
+	c.unit = &u
 	if !r.visitRemote(c, at) {
 		at.address = "the source"
 		r.missingRemote = append(r.missingRemote, r.missing(c, at, ""))

@@ -29,6 +29,30 @@ func (s *scope) inputs() map[string]string {
 	return texts
 }
 
+// inputNames returns Unit.InputNames.
+func (s *scope) inputNames(generated []Generated) map[string]bool {
+	if slices.ContainsFunc(generated, func(g Generated) bool { return g.Path.Unknown != "" || strings.Contains(g.Path.Text, ".tfvars") }) {
+		return nil
+	}
+	names := map[string]bool{}
+	for _, layer := range append(slices.Clip(s.includes), include{scope: s, isMerged: true}) {
+		if !layer.isMerged {
+			continue
+		}
+		if layer.scope == nil || slices.ContainsFunc(layer.scope.blocks, func(b block) bool { return b.kind == "extra_arguments" }) {
+			return nil
+		}
+		inputs := layer.scope.fieldsOf(layer.scope.blocks[0])["inputs"].evaluate().value
+		if !inputs.IsKnown() {
+			return nil
+		}
+		for name := range members(inputs) {
+			names[name] = true
+		}
+	}
+	return names
+}
+
 // mergedInputs begins with the file that wins. Unknown inputs may override any of the remaining files.
 func (s *scope) mergedInputs() map[string]cty.Value {
 	all := map[string]cty.Value{}

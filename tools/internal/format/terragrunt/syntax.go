@@ -58,6 +58,7 @@ var jsonBlocks = map[string][]hcl.BlockHeaderSchema{
 	},
 	"terraform": {
 		{Type: "before_hook", LabelNames: labeled}, {Type: "after_hook", LabelNames: labeled}, {Type: "error_hook", LabelNames: labeled},
+		{Type: "extra_arguments", LabelNames: labeled},
 	},
 }
 

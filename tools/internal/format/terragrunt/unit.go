@@ -31,6 +31,9 @@ type Unit struct {
 	Inputs   map[string]string // the known ones, as values of TF_VAR_NAME; set by PortableUnit
 	Checkout string            // its top, without links
 
+	// InputNames has all inputs, known or not. It is nil if the configuration may set other variables too. PortableUnit sets it.
+	InputNames map[string]bool
+
 	Unread  string // why an include or a generate attribute is unknown, so that the other fields may be incomplete
 	Invalid error  // of the first other file that was needed and is untracked or cannot be parsed
 
@@ -104,6 +107,9 @@ func (e *Evaluator) PortableUnit(dir string) (Unit, error) {
 		}
 	}
 	u.Inputs = s.inputs()
+	if u.Unread == "" {
+		u.InputNames = s.inputNames(u.Generated)
+	}
 	return u, nil
 }
 

@@ -98,6 +98,7 @@ func interpret(t *buildtree.Tree, d *buildtree.Directory, u terragrunt.Unit, fin
 	e.source.File = t.Abs(d.UnitFile())
 	e.source.Line = max(t.TerragruntFiles[d.UnitFile()].Source.Line, 1)
 	e.source.IsEvaluated = true
+	e.source.InputNames = u.InputNames
 	e.source.Checkout = u.Checkout
 	e.source.IsIgnored = func(file string) bool { return t.Ignored[fsutil.Relative(t.Top, file)] }
 	if reason := u.Ambiguity(t.Tool); reason != "" {
