@@ -99,7 +99,7 @@ func setBazelOptions(file *document, s survey) {
 		}
 	}
 	if s.isNewToBazel && s.usesTerragrunt() && !strings.Contains(file.text, "--experimental_convenience_symlinks") {
-		file.addParagraph("# Creates no bazel-* links. Terragrunt would copy the whole mirror through them, for a source that begins at the top.")
+		file.addParagraph("# Creates no bazel-* links. Terragrunt would copy the whole mirror through them, for a source at the top.")
 		file.ensureLine("build --experimental_convenience_symlinks=clean")
 	}
 }

@@ -92,7 +92,8 @@ func TestNestedCallOfUnit(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := newNestedTeam(t, `default = "2.0.0"`, subnetAt("var.release"))
 			w.serveUnits = true
-			w.write("prod/terragrunt.hcl", fmt.Sprintf("terraform {\nsource = %q\n%s\n}\n%s\n", registrySource("net", "1.0.0"), c.terraform, c.rest))
+			w.write("prod/terragrunt.hcl",
+				fmt.Sprintf("terraform {\nsource = %q\n%s\n}\n%s\n", registrySource("net", "1.0.0"), c.terraform, c.rest))
 			w.write("prod/terraform.tfvars", c.variables)
 			w.track("prod", "1.0.0")
 			out := w.relock()
