@@ -1,6 +1,7 @@
 package tgcache
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -15,7 +16,7 @@ var ErrPlanOutdated = errors.New("the locked source has changed since this unit 
 
 // admit returns why Terragrunt must not start. It comes before any copy changes.
 func (c Cache) admit(command Command, units map[string]terragrunt.Unit) error {
-	if c.Stale != nil || !command.Use.RunsModules() {
+	if !command.Use.RunsModules() {
 		return nil
 	}
 	if c.OnlyLocked && mayBeRemote(terragrunt.Unit{Source: terragrunt.Value{Text: command.Source}}) {
@@ -32,6 +33,9 @@ func (c Cache) admit(command Command, units map[string]terragrunt.Unit) error {
 
 func (c Cache) admitUnit(command Command, dir string, unit terragrunt.Unit) error {
 	s, err := c.sourceOf(unit)
+	if c.Stale != nil {
+		return c.admitStale(command, dir, unit, s)
+	}
 	if err != nil {
 		if c.OnlyLocked && !command.IsForAll && mayBeRemote(unit) { // of many units, Terragrunt may leave this one out
 			return Refuse(err)
@@ -43,6 +47,18 @@ func (c Cache) admitUnit(command Command, dir string, unit terragrunt.Unit) erro
 	}
 	if wanted, isKnown := c.wantedCopy(command, dir, unit, s); isKnown {
 		return wanted.checkPlan(command.Use)
+	}
+	return nil
+}
+
+// admitStale stops a download that would replace the files of a saved plan, or that --locked forbids. A stale shell can fill no copy.
+func (c Cache) admitStale(command Command, dir string, unit terragrunt.Unit, s source) error {
+	wanted, isKnown := c.wantedCopy(command, dir, unit, s)
+	if !isKnown || command.Source != "" || !command.Runs(dir) || wanted.hasVersion() {
+		return nil
+	}
+	if c.OnlyLocked || wanted.readStamp().Content != "" {
+		return cmp.Or(wanted.leaveUnfilled(c.Stale), c.Stale)
 	}
 	return nil
 }

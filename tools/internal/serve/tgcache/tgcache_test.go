@@ -296,3 +296,25 @@ func TestWhatLockedRefusesBeforeTerragruntStarts(t *testing.T) {
 		}
 	}
 }
+
+func TestStaleShellDownloadsNothingForASavedPlan(t *testing.T) {
+	b := newBed(t)
+	b.lock(gitPackage, "", registry.Files{"net/main.tf": "1"})
+	b.unit("app", gitSource)
+	b.fill("app")
+	cache := b.cache()
+	cache.Stale = errors.New("stale")
+	b.must(b.try(cache, "app", "apply tfplan"))
+
+	b.unit("app", gitSource+".1")
+	if err := b.try(cache, "app", "apply tfplan"); !errors.Is(err, cache.Stale) {
+		t.Errorf("another ref: got %v", err)
+	}
+	b.must(b.try(cache, ".", "run --filter ./other apply tfplan"))
+
+	b.unit("new", gitSource+".1")
+	cache.OnlyLocked = true
+	if err := b.try(cache, "new", "apply tfplan"); !errors.Is(err, cache.Stale) {
+		t.Errorf("no copy: got %v", err)
+	}
+}
