@@ -58,6 +58,12 @@ func (c Copy) Replace(old Files, fresh, aside string) (Result, error) {
 	return result, addMissing(fresh, c.Dir)
 }
 
+// SetAside moves the whole copy to aside, or else to aside~2 and so on, and returns that directory.
+func (c Copy) SetAside(aside string) (string, error) {
+	aside = unusedName(aside)
+	return aside, move(c.Dir, aside)
+}
+
 // classify returns the files to delete, and those to set aside.
 func (c Copy) classify(old, wanted Files, fresh string) (obsolete, displaced []string, err error) {
 	for _, name := range fsutil.ListFiles(c.Dir) {

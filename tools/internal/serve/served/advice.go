@@ -32,7 +32,7 @@ var ErrUnverified = errors.New("with_mirror --locked refuses modules that are no
 
 var (
 	errOutside  = errors.New("the directory is outside the checkout, and keeps the tool's own download")
-	errDownload = errors.New("this command keeps the tool's own download")
+	errDownload = errors.New("this command keeps the tool's own download, which init would replace")
 )
 
 func (l *Locked) refusal(calls []unlockedCall) error {

@@ -24,9 +24,10 @@ func (d *directory) isDownload(key string) bool {
 }
 
 // markDownload adds the files of the tool's download to the stamp of a copy that is about to be replaced, or fileset() would still find
-// a data file that the locked package lacks. After a change of the source or version, that is every file: the tool would delete them all.
+// a data file that the locked package lacks. After a change of the source or version, or without a record, that is every file: the tool
+// would delete them all.
 func (d *directory) markDownload(ctx context.Context, wanted config.Record, pkg *stage.RemoteModule) {
-	if !d.isDownload(wanted.Key) {
+	if _, isStamped := d.stamps[wanted.Key]; isStamped && !d.isDownload(wanted.Key) {
 		return
 	}
 	var names []string

@@ -1,9 +1,14 @@
 package served_test
 
 import (
+	"errors"
+	"os"
 	"testing"
 
 	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/serve/served"
 )
 
 // fileset() would still find them.
@@ -35,4 +40,30 @@ func TestDataFilesOfADownloadAreSetAside(t *testing.T) {
 		}
 		b.serve(0, "init")
 	})
+}
+
+// The download of a nested call loses its record when the module above it is replaced.
+func TestDataFilesOfAnUnrecordedDownloadAreSetAside(t *testing.T) {
+	b := newBed(t, provider.Terraform)
+	b.publish("1.0.0")
+	b.lock(net)
+	b.write("main.tf", call("a", net, ""))
+	b.write(".terraform/modules/a/policies/admin", "admin")
+	b.serve(1, "get")
+	b.wantFile("a/policies/admin", "")
+	b.wantFile(".tfmirror-replaced/a/policies/admin", "admin")
+}
+
+// The tool downloads the calls of that source, even those that are locked.
+func TestLockedRefusesTheRemoteCallsOfFromModule(t *testing.T) {
+	b := newBed(t, provider.Terraform)
+	b.write("../local/main.tf", "")
+	b.write("../remote/main.tf", call("a", net, ""))
+	b.must(os.MkdirAll(b.path("."), 0o755))
+	for from, want := range map[string]error{"../local": nil, "../remote": served.ErrUnverified} {
+		line := tfcli.CommandLine{Command: "init"}.With(tfcli.Option("from-module", from))
+		if _, err := b.in(".").Install(t.Context(), served.Command{Line: line, OnlyLocked: true}); !errors.Is(err, want) {
+			t.Errorf("%s: got %v, want %v", from, err, want)
+		}
+	}
 }

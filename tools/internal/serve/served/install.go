@@ -50,8 +50,8 @@ type Result struct {
 // Install serves the modules of init or get. It writes nothing unless the directory calls a locked module. After an error the tool must
 // not run, since it would download what has been refused.
 func (l *Locked) Install(ctx context.Context, c Command) (Result, error) {
-	if from := c.Line.Value("from-module"); c.OnlyLocked && from != "" && !fsutil.Exists(fsutil.Absolute(l.place.Dir, from)) {
-		return Result{}, fmt.Errorf("%w, such as the source of -from-module. Omit that flag of with_mirror", ErrUnverified)
+	if from := c.Line.Value("from-module"); c.OnlyLocked && from != "" && l.needsDownload(from) {
+		return Result{}, fmt.Errorf("%w, such as those that -from-module downloads. Omit that flag of with_mirror", ErrUnverified)
 	}
 	if !c.installsModules() {
 		return Result{}, nil
@@ -74,6 +74,19 @@ func (l *Locked) Install(ctx context.Context, c Command) (Result, error) {
 		result.Flags = []tfcli.Flag{noDownloads}
 	}
 	return result, err
+}
+
+// needsDownload reports whether the source of -from-module is remote, or calls a remote module.
+func (l *Locked) needsDownload(from string) (isRemote bool) {
+	dir := fsutil.Absolute(l.place.Dir, from)
+	if !fsutil.Exists(dir) {
+		return true
+	}
+	config.Follow(dir, config.Options{Tool: l.tool, Install: func(config.Call) (config.Record, bool) {
+		isRemote = true
+		return config.Record{}, false
+	}})
+	return isRemote
 }
 
 // Refresh is Install before another command, for a directory that a Watch has found outdated. It also records new local calls.

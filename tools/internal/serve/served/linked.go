@@ -4,9 +4,11 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/serve/refill"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -35,17 +37,35 @@ func (d *directory) linkTarget(key string) string {
 	return target
 }
 
-// link replaces whatever a call has had, as the tools do.
+// link replaces whatever a call has had.
 func (d *directory) link(key, target string) error {
 	if d.linkTarget(key) == target {
 		return nil
 	}
-	delete(d.stamps, key)
-	if err := os.RemoveAll(d.packageDir(key)); err != nil {
+	if err := d.removeCopy(key); err != nil {
 		return err
 	}
+	delete(d.stamps, key)
 	if err := os.MkdirAll(d.path, 0o755); err != nil {
 		return err
 	}
 	return os.Symlink(target, d.packageDir(key))
+}
+
+// removeCopy sets a copy aside unless its stamp lists all of its files, since the module may have written a key there.
+func (d *directory) removeCopy(key string) error {
+	files := refill.Copy{Dir: d.packageDir(key), IsConfiguration: func(string) bool { return true }}
+	if d.linkTarget(key) != "" {
+		return os.Remove(files.Dir)
+	}
+	difference := files.Compare(d.stamps[key].Files)
+	others := slices.Concat(difference.Edited, difference.Extra)
+	if len(others) == 0 {
+		return os.RemoveAll(files.Dir)
+	}
+	aside, err := files.SetAside(filepath.Join(d.path, replacedDir, key))
+	if err == nil {
+		d.warn("%s is now a link. Its former files, such as %s, are in %s", d.show(files.Dir), others[0], d.show(aside))
+	}
+	return err
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -35,4 +36,19 @@ func TestAbsolutePathInTheCheckoutIsLocal(t *testing.T) {
 			b.Errorf("a package has been written through the link: %q", got)
 		}
 	})
+}
+
+func TestLinkSetsAsideWhatTheModuleWrote(t *testing.T) {
+	b := newBed(t, provider.Terraform)
+	b.publish("1.0.0")
+	b.lock(net)
+	b.write("main.tf", call("used", net, "")+call("clean", net, ""))
+	b.serve(0, "get")
+	b.write(".terraform/modules/used/key.pem", "key")
+	b.write("../shared/main.tf", "# shared")
+	b.write("main.tf", call("used", b.workspace+"/shared", "")+call("clean", b.workspace+"/shared", ""))
+	b.serve(1, "get")
+	b.wantFile(".tfmirror-replaced/used/key.pem", "key")
+	b.wantFile("used/main.tf", "# shared")
+	b.wantFile("clean/main.tf", "# shared")
 }
