@@ -63,6 +63,7 @@ func TestComputedUnits(t *testing.T) {
 					w.Errorf("nothing needs an action:\n%s", out)
 				}
 				update(0, "--check")
+				w.lock(0, "--check")
 				w.expectUnit("live/a", "~> 1.0", "1.0.0")
 				w.expectLock("live/a", "widget/1.0.0")
 			})
@@ -80,6 +81,7 @@ func TestOverriddenDefaultMovesNoLockFile(t *testing.T) {
 		w.commit()
 		update(0)
 		update(0, "--check")
+		w.lock(0, "--check")
 		w.expectLock("live/a", "widget/1.0.0")
 
 		w.replace("live/a/terragrunt.hcl", "0.9.0", "1.0.0")

@@ -21,6 +21,7 @@ const lockFileName = ".terraform.lock.hcl"
 type Unit struct {
 	Declarations []config.Declaration // that Terragrunt may generate for it, with paths relative to the workspace
 	HasInputs    bool                 // they decide which modules it calls
+	HasRule      bool                 // its directory has a module rule
 	IsComplete   bool                 // nothing but its source and its own files can require a provider
 	HasOwnFiles  bool                 // they may be no target, as when the lock target does not list the directory
 	IsEvaluated  bool                 // the configuration of its source has its own and its generated files
@@ -100,7 +101,9 @@ func (t *Target) joinRequirement(r Requirement, tool provider.Tool) (joint Requi
 }
 
 // lacksInputs reports whether the module in a unit's directory is read with its defaults, for its Bazel tests. The unit decides then.
-func (t *Target) lacksInputs() bool { return t.Unit != nil && t.Unit.HasInputs && t.Label != "" }
+func (t *Target) lacksInputs() bool {
+	return t.Unit != nil && t.Unit.HasInputs && !t.IsUnit() && (t.Unit.HasRule || t.Label != "")
+}
 
 // withinUnit notes what the other files of a unit do to a use. A module has only one required_providers, so one that the unit has or
 // generates replaces that of its source. Nothing replaces the constraints of the modules that the source calls.

@@ -32,3 +32,6 @@ func (u *unit) decisiveInputs(t *buildtree.Tree, known map[string]string) *confi
 	}
 	return inputs
 }
+
+// hasModuleRule reports whether Bazel also loads the unit's directory, without the inputs.
+func (u *unit) hasModuleRule() bool { return u.File != nil && len(u.RulesOf(buildtree.ModuleKind)) > 0 }

@@ -155,7 +155,7 @@ func (all *Units) add(u *unit, findings *buildtree.Findings) {
 	if u.isMatched {
 		all.CopiesFrom[u.Path] = u.copiesFrom()
 	}
-	if u.source.Inputs != nil {
+	if u.source.Inputs != nil && !u.hasModuleRule() {
 		all.Inputs[u.Path] = *u.source.Inputs
 	}
 	for _, file := range u.source.Generated {
@@ -252,7 +252,7 @@ func readTargets(t *buildtree.Tree, units []*unit, o Options, declared []provide
 			Lock: pin.Lock{IsIgnored: isIgnored, IsUntracked: isIgnored},
 			Unit: &pin.Unit{
 				Declarations: u.included.declarations, IsComplete: u.isComplete(t), HasOwnFiles: hasConfiguration(t.Abs(u.Path), t.Tool),
-				IsEvaluated: u.evaluation != nil, HasInputs: u.source.Inputs != nil,
+				IsEvaluated: u.evaluation != nil, HasInputs: u.source.Inputs != nil, HasRule: u.hasModuleRule(),
 			},
 		}
 		switch {
