@@ -275,7 +275,7 @@ func (env *environment) becomeTerragrunt(ctx context.Context, settings wrapper.S
 	if err != nil {
 		return fail(codeNotFound, err)
 	}
-	if environ, err = withmirror.FillUnits(ctx, settings, command[1:], environ, env.stderr); err != nil {
+	if environ, err = withmirror.FillUnits(ctx, settings, program, command[1:], environ, env.stderr); err != nil {
 		return fail(codeNotRun, err)
 	}
 	return env.replace(program, slices.Concat([]string{program}, command[1:]), environ)

@@ -24,16 +24,26 @@ type Command struct {
 	Use       tfcli.Use // of the tool's command; UsesNothing if that is unknown
 	Source    string    // the value of --source
 	Downloads bool      // Terragrunt is told to use no copy that it finds, or other sources than the units name
+
+	generate []string // the arguments for `stack generate`; nil if Terragrunt generates no units before it runs
 }
 
 var (
 	valueFlags = []string{
-		"auth-provider-cmd", "cas-clone-depth", "config", "download-dir", "experiment", "feature", "filter", "filters-file", "graph-root",
+		"auth-provider-cmd", "cas-clone-depth", "config", "download-dir", "experiment", "feature", "graph-root",
 		"iam-assume-role", "iam-assume-role-duration", "iam-assume-role-session-name", "iam-assume-role-web-identity-token", "iam-role",
 		"json-out-dir", "log-custom-format", "log-format", "log-level", "no-tip", "out-dir", "parallelism", "provider-cache-dir",
-		"provider-cache-hostname", "provider-cache-port", "provider-cache-registry-names", "provider-cache-token", "queue-exclude-dir",
-		"queue-excludes-file", "queue-include-dir", "report-file", "report-format", "report-schema-file", "source", "source-map",
+		"provider-cache-hostname", "provider-cache-port", "provider-cache-registry-names", "provider-cache-token",
+		"report-file", "report-format", "report-schema-file", "source", "source-map",
 		"strict-control", "tf-path", "tfpath", "version-manager-file-name", "working-dir",
+		"discovery-boundary", "engine-cache-path", "engine-log-level", "format", "iam-web-identity-token", "json-out", "override-attr",
+		"profile-cpu", "profile-dir", "profile-goroutine", "profile-mem",
+	}
+
+	// filterFlags also take a value, and select units. The last four are former names.
+	filterFlags = []string{
+		"filter", "filters-file", "queue-exclude-dir", "queue-excludes-file", "queue-include-dir", "queue-include-units-reading",
+		"units-that-include", "exclude-dir", "excludes-file", "include-dir", "modules-that-include",
 	}
 
 	// idleCommands use no unit's source, except for `hcl validate --inputs`.
@@ -42,12 +52,12 @@ var (
 
 // ParseCommand reads Terragrunt's arguments and variables. It reports whether the command uses the source of any unit.
 func ParseCommand(args []string, dir string, getenv func(string) string) (c Command, usesSources bool) {
-	toolArgs, flags := splitArguments(args)
-	line, _ := tfcli.Parse(toolArgs, getenv) // the tool reports an invalid TF_CLI_ARGS
+	split := splitArguments(args)
+	line, _ := tfcli.Parse(split.ofTool, getenv) // the tool reports an invalid TF_CLI_ARGS
 	c.Use = line.Use()
 	value := func(flag string) string {
 		variable := strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
-		return cmp.Or(flags[flag], getenv("TG_"+variable), getenv("TERRAGRUNT_"+variable))
+		return cmp.Or(split.flags[flag], getenv("TG_"+variable), getenv("TERRAGRUNT_"+variable))
 	}
 	isSet := func(names ...string) bool {
 		return slices.ContainsFunc(names, func(flag string) bool {
@@ -59,6 +69,8 @@ func ParseCommand(args []string, dir string, getenv func(string) string) (c Comm
 	switch {
 	case line.Command == "", isSet("help", "h"), slices.Contains(idleCommands, line.Command) && !isSet("inputs"):
 		return c, false
+	case split.has("stack") && !split.has("run") && line.Command != "output": // generate and clean
+		return c, false
 	case isSet("config") && !config.IsUnitFile(value("config")):
 		return c, false
 	}
@@ -66,14 +78,21 @@ func ParseCommand(args []string, dir string, getenv func(string) string) (c Comm
 	if filepath.Clean(c.DownloadDir) == filepath.Join(c.WorkingDir, locate.CacheDir) { // Terragrunt takes that for no setting
 		c.DownloadDir = ""
 	}
-	c.IsForAll = isSet("all", "a", "filter", "filter-affected", "filters-file")
-	c.IsFiltered = isSet("filter", "filter-affected", "filters-file", "queue-exclude-dir", "queue-excludes-file", "queue-include-dir")
+	c.IsForAll = split.has("stack") || split.has("run-all") || isSet("all", "a", "filter", "filter-affected", "filters-file")
+	c.IsFiltered = isSet("filter-affected") || isSet(filterFlags...)
 	if c.IsForAll && isSet("out-dir") { // Terragrunt adds the plan file of each unit
 		line.Words = append(line.Words, value("out-dir"))
 		c.Use = line.Use()
 	}
 	c.Source = value("source")
 	c.Downloads = isSet("source", "source-update")
+	generates := isSet("all", "a", "filter")
+	if split.has("stack") {
+		generates = split.has("run")
+	}
+	if generates && c.Use != tfcli.UsesNothing && !isSet("no-stack-generate", "source", "source-update") {
+		c.generate = append([]string{"stack", "generate"}, split.ofGeneration...)
+	}
 	return c, true
 }
 
@@ -85,28 +104,45 @@ func (c Command) Runs(dir string) bool {
 	return fsutil.RealPath(dir) == fsutil.RealPath(c.WorkingDir)
 }
 
-// splitArguments returns the arguments that may be the tool's, and Terragrunt's flags by their present names.
-func splitArguments(args []string) (toolArgs []string, flags map[string]string) {
-	flags = map[string]string{}
+// arguments are those of Terragrunt, by what they are for.
+type arguments struct {
+	commands     []string          // run, run-all and stack, which come before the tool's command
+	flags        map[string]string // without the former prefix "terragrunt-"
+	ofTool       []string          // also has Terragrunt's flags without a value
+	ofGeneration []string          // the flags that `stack generate` needs too, as they were written
+}
+
+func (a arguments) has(command string) bool { return slices.Contains(a.commands, command) }
+
+func splitArguments(args []string) arguments {
+	a := arguments{flags: map[string]string{}}
+	hasToolCommand := false
 	for i := 0; i < len(args); i++ {
+		start := i
 		flag, value, hasValue := strings.Cut(strings.TrimPrefix(strings.TrimLeft(args[i], "-"), "terragrunt-"), "=")
+		takesValue := slices.Contains(valueFlags, flag) || slices.Contains(filterFlags, flag)
 		switch {
 		case args[i] == "--":
-			return append(toolArgs, args[i+1:]...), flags
-		case args[i] == "run":
-		case args[i] == "run-all":
-			flags["all"] = "true"
+			a.ofTool = append(a.ofTool, args[i+1:]...)
+			return a
+		case !hasToolCommand && slices.Contains([]string{"run", "run-all", "stack"}, args[i]):
+			a.commands = append(a.commands, args[i])
 		case !strings.HasPrefix(args[i], "-"):
-			toolArgs = append(toolArgs, args[i])
+			hasToolCommand = true
+			a.ofTool = append(a.ofTool, args[i])
+			continue
 		case hasValue:
-			flags[flag] = value
-		case slices.Contains(valueFlags, flag) && i+1 < len(args):
+			a.flags[flag] = value
+		case takesValue && i+1 < len(args):
 			i++
-			flags[flag] = args[i]
+			a.flags[flag] = args[i]
 		default:
-			flags[flag] = "true"
-			toolArgs = append(toolArgs, args[i]) // the next argument may be its value, as after -var
+			a.flags[flag] = "true"
+			a.ofTool = append(a.ofTool, args[i]) // the next argument may be its value, as after -var
+		}
+		if affectsGeneration(flag) {
+			a.ofGeneration = append(a.ofGeneration, args[start:i+1]...)
 		}
 	}
-	return toolArgs, flags
+	return a
 }

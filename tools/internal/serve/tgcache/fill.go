@@ -104,7 +104,7 @@ func (c Cache) unitsOf(command Command) map[string]terragrunt.Unit {
 	evaluator := terragrunt.NewEvaluator(c.Checkout, nil)
 	pending := []string{command.WorkingDir}
 	if _, err := evaluator.Unit(command.WorkingDir); command.IsForAll || errors.Is(err, fs.ErrNotExist) {
-		pending = unitsBelow(command.WorkingDir)
+		pending = directoriesWith(command.WorkingDir, config.UnitFiles...)
 	}
 	units := map[string]terragrunt.Unit{}
 	for ; len(pending) > 0; pending = pending[1:] {
@@ -124,18 +124,19 @@ func (c Cache) unitsOf(command Command) map[string]terragrunt.Unit {
 	return units
 }
 
-// unitsBelow follows no links, such as those to Bazel's outputs, and leaves out Terragrunt's copies.
-func unitsBelow(dir string) (units []string) {
+// directoriesWith returns the directories at or below dir that have one of some files. It follows no links, such as those to Bazel's
+// outputs, and leaves out Terragrunt's copies.
+func directoriesWith(dir string, files ...string) (dirs []string) {
 	if fsutil.Exists(filepath.Join(dir, versionFile)) {
 		return nil
 	}
 	entries, _ := os.ReadDir(dir)
 	for _, entry := range entries {
-		if config.IsUnitFile(entry.Name()) {
-			units = append(units, dir)
+		if slices.Contains(files, entry.Name()) {
+			dirs = append(dirs, dir)
 		} else if entry.IsDir() && !slices.Contains([]string{".git", stage.DataFolder, locate.CacheDir}, entry.Name()) {
-			units = append(units, unitsBelow(filepath.Join(dir, entry.Name()))...)
+			dirs = append(dirs, directoriesWith(filepath.Join(dir, entry.Name()), files...)...)
 		}
 	}
-	return units
+	return dirs
 }

@@ -64,7 +64,7 @@ func FindTerragrunt(command string, environ process.Env) (string, process.Env, e
 }
 
 // FillUnits gives the units that Terragrunt's arguments need their locked sources, and returns Terragrunt's environment.
-func FillUnits(ctx context.Context, s wrapper.Settings, args []string, environ process.Env, log io.Writer) (process.Env, error) {
+func FillUnits(ctx context.Context, s wrapper.Settings, program string, args []string, environ process.Env, log io.Writer) (process.Env, error) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return nil, err
@@ -82,6 +82,7 @@ func FillUnits(ctx context.Context, s wrapper.Settings, args []string, environ p
 	if stale != nil && command.Use == tfcli.UsesConfiguration { // the wrapper would stop it too, but only after a download
 		return nil, stale
 	}
+	command.GenerateStacks(ctx, program, environ)
 	return environ, s.UnitCache(ctx, checkout, stale, log).Fill(ctx, command)
 }
 
