@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -18,6 +19,7 @@ type Unit struct {
 	Line            int
 	Dir             string // of a local module
 	Source, Version string // of a remote one, as a module block has them
+	Template        string // the directory with the own files of a unit that a stack file generates
 
 	IsEvaluated bool // so that its own files and Generated are read with the module
 	Generated   []GeneratedFile
@@ -29,6 +31,9 @@ type Unit struct {
 	Lock         *lockfile.DependencyLock // of the unit; never nil
 	ConvertsLock bool                     // entries that the other tool has written count for this one
 }
+
+// ownDir returns the directory with the unit's own files.
+func (u Unit) ownDir() string { return cmp.Or(u.Template, filepath.Dir(u.File)) }
 
 // UnitSite returns the RemoteCall.Site of a call anywhere in the source of a unit.
 func UnitSite(constraint string) string { return nestedSite(constraint) }
@@ -57,7 +62,7 @@ func (l *Loader) readUnit(u Unit) *Directory {
 	if u.ConvertsLock {
 		d.Locked = u.Lock.VersionsFor(r.constraints)
 	}
-	if isOwnModule := u.IsEvaluated && u.Dir == filepath.Dir(u.File); u.Dir != "" && !isOwnModule {
+	if isOwnModule := u.IsEvaluated && u.Dir == u.ownDir(); u.Dir != "" && !isOwnModule {
 		d.Local = append(d.Local, Call{File: g.show(u.File), Line: u.Line, Dir: g.show(u.Dir)})
 	}
 	d.separate(r.Built)
@@ -85,7 +90,7 @@ func (d *Directory) LockedWant(version string) Want {
 
 // ownProviders returns those of a unit's own configuration, which Terragrunt adds to the module's.
 func (g *gatherer) ownProviders(u Unit) (declared []provider.Address) {
-	for _, required := range g.cachedModule(filepath.Dir(u.File)).requirements {
+	for _, required := range g.cachedModule(u.ownDir()).requirements {
 		declared = append(declared, required.provider)
 	}
 	return declared

@@ -173,7 +173,7 @@ func (g *gatherer) readBodies(bodies map[string]hcl.Body) *module {
 
 // readCopy reads the files of a local source, if there is one, with those that a unit adds.
 func (g *gatherer) readCopy(u Unit) *module {
-	unitDir := filepath.Dir(u.File)
+	unitDir := u.ownDir()
 	if u.Dir != "" && len(u.Generated)+len(g.listFiles(unitDir, configurationFile)) == 0 {
 		return g.cachedModule(u.Dir)
 	}
@@ -195,7 +195,7 @@ func (g *gatherer) readCopy(u Unit) *module {
 	}
 	m := g.readBodies(bodies)
 	maps.DeleteFunc(m.calls, func(_ string, c call) bool { // the unit's directory is read as a module too, and has the pins of these
-		return u.Inputs == nil && filepath.Dir(c.at.Filename) == unitDir && IsConfiguration(filepath.Base(c.at.Filename), g.Tool)
+		return u.Inputs == nil && filepath.Dir(c.at.Filename) == filepath.Dir(u.File) && IsConfiguration(filepath.Base(c.at.Filename), g.Tool)
 	})
 	return m
 }

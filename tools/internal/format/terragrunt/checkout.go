@@ -21,6 +21,9 @@ type Evaluator struct {
 	top       string // of the checkout, without links
 	isIgnored func(path string) bool
 	parsed    map[string][]block // by path
+
+	copies     map[string]templateCopy // that Stack has found, by directory
+	isTemplate map[string]bool
 }
 
 // NewEvaluator returns one for the checkout that has a workspace. A file for whose absolute path isIgnored is true counts as missing, as
@@ -30,7 +33,10 @@ func NewEvaluator(workspace string, isIgnored func(path string) bool) *Evaluator
 		isIgnored = func(string) bool { return false }
 	}
 	workspace = fsutil.RealPath(workspace)
-	return &Evaluator{top: cmp.Or(repositoryOf(workspace), workspace), isIgnored: isIgnored, parsed: map[string][]block{}}
+	return &Evaluator{
+		top: cmp.Or(repositoryOf(workspace), workspace), isIgnored: isIgnored, parsed: map[string][]block{},
+		copies: map[string]templateCopy{}, isTemplate: map[string]bool{},
+	}
 }
 
 // repositoryOf returns the top of the working tree that has a directory, or "".
@@ -59,7 +65,10 @@ var errOutside = errors.New("a file outside the checkout")
 
 // locate returns the real path of a file or directory. The error is fs.ErrNotExist or errOutside.
 func (e *Evaluator) locate(path string) (string, error) {
-	path = e.onDisk(path)
+	if e.isGeneratedValues(e.onDisk(path)) {
+		return "", errGenerated
+	}
+	path = e.original(e.onDisk(path))
 	missing := fmt.Errorf("%s: %w, or Git ignores it", fsutil.Relative(e.top, path), fs.ErrNotExist)
 	if e.has(path) && e.isIgnored(path) {
 		return "", missing

@@ -143,7 +143,7 @@ func (s *scope) variables(expr hcl.Expression) (variables map[string]cty.Value, 
 		if len(reference) > 1 {
 			name = nameOf(reference[1])
 		}
-		r := unknown(root + "." + name) // dependency, feature or values
+		r := unknown(root + "." + name) // dependency or feature
 		switch root {
 		case "local":
 			named := s.localsNamed(name)
@@ -151,6 +151,8 @@ func (s *scope) variables(expr hcl.Expression) (variables map[string]cty.Value, 
 			r = object(named)
 		case "include":
 			r = s.exposedIncludes()
+		case "values":
+			r = s.stackValues(expr)
 		}
 		variables[root] = r.value
 		causes = append(causes, r.causesAt(reference[1:])...)

@@ -19,6 +19,7 @@ func (k blockKey) compare(other blockKey) int {
 type block struct {
 	blockKey
 	attributes hcl.Attributes
+	parent     string // the kind of the block around it
 }
 
 // parse returns the top level of a file and all its blocks, nested ones too.
@@ -33,17 +34,17 @@ func (r *run) parse(path string) ([]block, error) {
 			r.invalid = cmp.Or(r.invalid, err)
 			return nil, err
 		}
-		r.parsed[real] = flatten(blockKey{}, file.Body)
+		r.parsed[real] = flatten("", blockKey{}, file.Body)
 	}
 	return r.parsed[real], nil
 }
 
-func flatten(key blockKey, body hcl.Body) []block {
+func flatten(parent string, key blockKey, body hcl.Body) []block {
 	nested, rest := nestedBlocks(key.kind, body)
 	attributes, _ := rest.JustAttributes() // it objects to the blocks
-	all := []block{{key, attributes}}
+	all := []block{{key, attributes, parent}}
 	for _, b := range nested {
-		all = append(all, flatten(blockKey{b.Type, cmp.Or(b.Labels...)}, b.Body)...)
+		all = append(all, flatten(key.kind, blockKey{b.Type, cmp.Or(b.Labels...)}, b.Body)...)
 	}
 	return all
 }

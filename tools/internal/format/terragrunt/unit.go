@@ -67,7 +67,7 @@ func (e *Evaluator) Unit(dir string) (Unit, error) {
 
 func (e *Evaluator) unit(dir string, isEarlier bool) (Unit, *scope, error) {
 	file := e.unitFile(dir)
-	r := &run{Evaluator: e, isEarlier: isEarlier, unitDir: dir, isTracked: e.Tracked[e.onDisk(file)], configs: map[string]result{}}
+	r := &run{Evaluator: e, isEarlier: isEarlier, unitDir: dir, isTracked: e.isTrackedFile(file), configs: map[string]result{}}
 	s, err := r.open(file)
 	if err != nil {
 		return Unit{}, nil, err

@@ -42,6 +42,8 @@ type Target struct {
 	Unit *Unit
 	peer *Target // of those two the other, which has the same lock file; set in the targets of a Plan
 
+	sharers []*Target // the units that have its lock file, with itself; set in the units of a Plan
+
 	// CopiesFrom has the directories whose files Terragrunt may copy into this one. It counts as their caller.
 	CopiesFrom []string
 }

@@ -25,6 +25,10 @@ type Unit struct {
 	IsComplete   bool                 // nothing but its source and its own files can require a provider
 	HasOwnFiles  bool                 // they may be no target, as when the lock target does not list the directory
 	IsEvaluated  bool                 // the configuration of its source has its own and its generated files
+
+	// Only for a unit that a stack file generates. The files are relative to the workspace.
+	Stack, Template string
+	HasTemplateLock bool
 }
 
 // IsUnit reports whether a target is the source of a Terragrunt unit. It requires nothing if that source is unknown.
@@ -47,6 +51,7 @@ func (t *Target) isPlainUnit() bool { return t.IsUnit() && !t.IsMatched }
 
 // joinPeers connects each unit with the module in its directory.
 func joinPeers(targets []*Target) {
+	joinSharers(filter(targets, (*Target).IsUnit))
 	units := map[string]*Target{}
 	for _, t := range filter(targets, (*Target).IsUnit) {
 		units[t.LockDir()] = t
@@ -144,18 +149,26 @@ type UnitLock struct {
 	Constraints map[provider.Address]provider.Constraint // of the providers whose requirements were read
 }
 
-// UnitLock returns the chosen versions of a unit and its peer, and the other entries of its lock file unless nothing can need them.
+// UnitLock returns the chosen versions of all that have a unit's lock file, and its other entries unless nothing can need them.
 func (p *Plan) UnitLock(unit *Target) UnitLock {
 	lock := UnitLock{Versions: map[string]string{}, Constraints: map[provider.Address]provider.Constraint{}}
-	if !p.knowsAllOf(unit) {
-		maps.Copy(lock.Versions, unit.Config.Locked)
+	var chosen Uses
+	for _, t := range unit.sharers {
+		if !p.knowsAllOf(t) {
+			maps.Copy(lock.Versions, t.Config.Locked)
+		}
+		chosen = append(chosen, p.chosenForLock(t)...)
 	}
-	for _, use := range slices.Concat(p.Versions[unit], p.Versions[unit.peer]).inLockFile() {
+	for _, use := range chosen {
 		a, _ := provider.ParseAddress(use.Source, p.Now.Tool)
 		lock.Versions[use.Source] = use.Version
 		lock.Constraints[a], _ = provider.ParseOptionalConstraint(use.joint.Constraint)
 	}
 	return lock
+}
+
+func (p *Plan) chosenForLock(unit *Target) Uses {
+	return slices.Concat(p.Versions[unit], p.Versions[unit.peer]).inLockFile()
 }
 
 // knowsAllOf reports whether each provider that a unit needs has a chosen version.
@@ -178,7 +191,7 @@ func (p *Plan) RewritesLock(unit *Target) bool {
 	rewrites := func(t *Target) bool {
 		return t != nil && (t.Lock.IsWritten && !t.Lock.IsLinked || p.Versions.hasStaleLock(t))
 	}
-	return unit.IsValid() && (rewrites(unit) || rewrites(unit.peer))
+	return slices.ContainsFunc(unit.sharers, func(t *Target) bool { return t.IsValid() && (rewrites(t) || rewrites(t.peer)) })
 }
 
 // UnitEntries returns the entries that mirror_json retains for the lock file of a unit. Under a pattern, these are the ones of a tracked
@@ -227,8 +240,9 @@ func (p *Plan) KeptEntries(t *Target) (kept []KeptEntry) {
 		return nil
 	}
 	for _, source := range slices.Sorted(maps.Keys(t.Config.Locked)) {
-		e := KeptEntry{Source: source, Version: t.Config.Locked[source], File: path.Join(t.LockDir(), lockFileName)}
-		isUnread := t.IsUnit() && len(p.Versions[t].of(source))+len(p.Versions[t.peer].of(source)) == 0 && !p.knowsAllOf(t)
+		e := KeptEntry{Source: source, Version: t.Config.Locked[source], File: t.LockFile()}
+		requires := func(t *Target) bool { return len(p.Versions[t].of(source))+len(p.Versions[t.peer].of(source)) > 0 }
+		isUnread := t.IsUnit() && !slices.ContainsFunc(t.sharers, requires) && !p.knowsAllOf(t)
 		if by := p.Versions[t].Find(source, "").HeldBy; by != nil {
 			e.File = by.File
 			e.Line = by.Line
@@ -250,7 +264,7 @@ func (p *Plan) keptEntry(t *Target, source string) (_ KeptEntry, isKept bool) {
 }
 
 func (e KeptEntry) describe(t *Target, tool provider.Tool) string {
-	text := fmt.Sprintf("%s keeps %s %s", path.Join(t.LockDir(), lockFileName), Short(e.Source, tool), e.Version)
+	text := fmt.Sprintf("%s keeps %s %s", t.LockFile(), Short(e.Source, tool), e.Version)
 	if e.Line > 0 {
 		text += fmt.Sprintf(" for %s:%d", e.File, e.Line)
 	}

@@ -1,6 +1,7 @@
 package pin
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,7 +15,8 @@ import (
 // isEvaluated reports whether a target is an evaluated unit, or the module in its directory.
 func (t *Target) isEvaluated() bool { return t.Unit != nil && t.Unit.IsEvaluated }
 
-// pastOfUnit completes what an evaluated unit has had of a provider: the pin of its peer, or else an entry that was listed by hand for it.
+// pastOfUnit completes what an evaluated unit has had of a provider: the pin of its peer, the version of its template, or else an entry
+// that was listed by hand for it.
 func (c chooser) pastOfUnit(t *Target, use Use, s situation) situation {
 	if !t.isEvaluated() || use.Kind != Provider {
 		return s
@@ -22,7 +24,7 @@ func (c chooser) pastOfUnit(t *Target, use Use, s situation) situation {
 	if t.peer != nil && len(c.Now.recorded(t, use)) == 0 && use.Newest(c.Now.recorded(t.peer, use)) != "" {
 		return c.past(t.peer, use)
 	}
-	listed := c.listedByHand(use.Requirement)
+	listed := cmp.Or(c.Now.ofTemplate(t, use), c.listedByHand(use.Requirement))
 	if listed == "" {
 		return s
 	}
@@ -77,7 +79,7 @@ func (p *Plan) isFirstOfUnit(t *Target, use Use) bool {
 		return false
 	case len(p.Now.locked[use.Source]) == 0: // the unit cannot have run with the mirror
 		return false
-	case use.origin == LockFile, use.Version == p.listedByHand(use.joint):
+	case use.origin == LockFile, use.Version == p.listedByHand(use.joint), use.Version == p.Now.ofTemplate(t, use):
 		return false
 	}
 	return !p.Now.namesUnit(t, use) && !p.Now.hadEntry(t, use, use.Version)

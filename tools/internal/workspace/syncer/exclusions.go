@@ -6,6 +6,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
 
 // exclusions returns the lines for the top-level BUILD file that leave out the directories which cannot be read or resolved. c is the
@@ -23,6 +24,8 @@ func exclusions(g gathered, c, final choice, rows []lock.Row, directive string) 
 		needs := func(e pin.Entry) bool { return c.plan.Needs(t, e) }
 		switch {
 		case t.IsValid() && !slices.ContainsFunc(failed, needs) && !c.command.mayExclude(c.plan.FailedModule(t)):
+		case t.IsUnit() && t.Unit.Stack != "":
+			lines = append(lines, g.rules.tree.UnitExclusion(t.Unit.Stack, buildtree.Exclude))
 		case t.IsUnit():
 			lines = append(lines, g.rules.tree.UnitExclusion(t.Dir, directive))
 		case g.rules.tree.Dirs[t.Dir] != nil:

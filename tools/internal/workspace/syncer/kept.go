@@ -41,7 +41,7 @@ func matchedUnits(g gathered) (dirs []string) {
 			dirs = append(dirs, d.Path)
 		}
 	}
-	return dirs
+	return append(dirs, g.rules.units.Generated...)
 }
 
 func keptItems(kept []pin.Kept, tool provider.Tool) (items []mirrorjson.Item) {

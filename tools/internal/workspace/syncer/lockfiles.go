@@ -16,7 +16,7 @@ import (
 const lockFile = ".terraform.lock.hcl"
 
 // lockFileName returns the path of a target's lock file in the workspace.
-func lockFileName(t *pin.Target) string { return path.Join(t.LockDir(), lockFile) }
+func lockFileName(t *pin.Target) string { return t.LockFile() }
 
 // lockFiles are those in the directories of the targets.
 type lockFiles struct {
@@ -44,7 +44,7 @@ func readLocks(ctx context.Context, co checkout, targets []*pin.Target, lists ma
 		default:
 			owners = append(owners, t)
 			file := realPath(co.lockFileOf(t))
-			locks.users[file] = distinct(locks.users[file], []string{t.LockDir()})
+			locks.users[file] = distinct(locks.users[file], []string{path.Dir(t.LockFile())})
 		}
 		if len(t.Config.Locked) > 0 {
 			locks.versions[t.Dir] = t.Config.Locked

@@ -25,6 +25,9 @@ func settle(ctx context.Context, g gathered, v *lock.Verifier, catalog *pin.Cata
 		if err := g.locks.checkLinks(g.checkout, c.staleLocks); err != nil {
 			return nil, c, err
 		}
+		if err := c.plan.CheckTemplateLocks(); err != nil {
+			return nil, c, err
+		}
 		report, err := v.Verify(ctx, lockOptions(g, catalog, c))
 		if err != nil {
 			return nil, c, err
@@ -113,8 +116,9 @@ func addUnitLocks(o *lock.Options, g gathered, plan *pin.Plan) {
 			continue
 		}
 		name := cmp.Or(g.scope.lockPaths[t.LockDir()], g.lockFileOf(t))
+		isFirst := !isUnits[name] // of the units that share the file of a template
 		isUnits[name] = true
-		if plan.RewritesLock(t) {
+		if isFirst && plan.RewritesLock(t) {
 			o.Units[name] = plan.UnitLock(t)
 			rewritten = append(rewritten, name)
 		}

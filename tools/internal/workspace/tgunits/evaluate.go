@@ -29,11 +29,8 @@ func (e *evaluation) isKnown() bool {
 	return e != nil && len(e.unknown) == 0
 }
 
-// evaluateAll returns the configurations of the units in some directories. It leaves out an invalid one.
-func evaluateAll(ctx context.Context, t *buildtree.Tree, dirs []*buildtree.Directory) (map[string]terragrunt.Unit, error) {
-	if len(dirs) == 0 {
-		return nil, nil
-	}
+// newEvaluator returns one that sees only what every checkout has.
+func newEvaluator(ctx context.Context, t *buildtree.Tree) (*terragrunt.Evaluator, error) {
 	isIgnored, err := ignoredFiles(ctx, t)
 	if err != nil {
 		return nil, err
@@ -48,13 +45,18 @@ func evaluateAll(ctx context.Context, t *buildtree.Tree, dirs []*buildtree.Direc
 	for name := range tracked {
 		evaluator.Tracked[filepath.Join(top, name)] = true
 	}
+	return evaluator, nil
+}
+
+// evaluateAll returns the configurations of the units in some directories. It leaves out an invalid one.
+func evaluateAll(t *buildtree.Tree, evaluator *terragrunt.Evaluator, dirs []*buildtree.Directory) map[string]terragrunt.Unit {
 	all := map[string]terragrunt.Unit{}
 	for _, d := range dirs {
 		if u, err := evaluator.PortableUnit(t.Abs(d.Path)); err == nil && isDeployed(d, t.TerragruntFiles[d.UnitFile()]) {
 			all[d.Path] = u
 		}
 	}
-	return all, nil
+	return all
 }
 
 // withoutParents drops each terragrunt.hcl that others include and that has no lock file. Its expressions are meant for their directories.

@@ -16,9 +16,13 @@ func (u *unit) decisiveInputs(t *buildtree.Tree, known map[string]string) *confi
 		return nil
 	}
 	known = maps.Clone(known)
-	for _, file := range u.Files {
+	own := u.Directory
+	if u.generated != nil {
+		own = u.generated.template
+	}
+	for _, file := range own.Files {
 		if config.IsAutoLoaded(file) { // Terragrunt copies it beside the module, where it wins
-			for name := range config.ReadValues(t.Abs(path.Join(u.Path, file))) {
+			for name := range config.ReadValues(t.Abs(path.Join(own.Path, file))) {
 				delete(known, name)
 			}
 		}

@@ -31,6 +31,7 @@ type Units struct {
 	Targets        []*pin.Target
 	Declared       []provider.Address // as in config.Options
 	HasUnreadLocks bool               // their versions must stay in the mirror
+	Generated      []string           // the directories that stack files under a pattern generate
 
 	// CopiesFrom has the other directories whose files a unit under a pattern may copy, by the directory of the unit.
 	CopiesFrom map[string][]string
@@ -51,6 +52,8 @@ type unit struct {
 
 	evaluation       *evaluation // nil if only literals count
 	hasOtherRegistry bool        // so that its source is unknown
+
+	generated *generatedUnit // nil unless a stack file generates it
 }
 
 // Exist reports whether a tree has units.
@@ -74,13 +77,17 @@ func isDeployed(d *buildtree.Directory, file buildtree.TerragruntFile) bool {
 
 // Read reads the units under the directive or a pattern, and warns of those whose providers may be missing from the mirror.
 func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree.Findings) (Units, error) {
-	dirs, stacks := selectDirectories(t, o.Patterns, findings)
+	dirs, stackDirs := selectDirectories(t, o.Patterns, findings)
 	var evaluated map[string]terragrunt.Unit
-	if o.ServesUnits {
-		var err error
-		if evaluated, err = evaluateAll(ctx, t, dirs); err != nil {
+	var stacks stacks
+	if o.ServesUnits && len(dirs)+len(stackDirs) > 0 {
+		evaluator, err := newEvaluator(ctx, t)
+		if err != nil {
 			return Units{}, err
 		}
+		stacks = readStacks(t, evaluator, stackDirs, findings)
+		dirs = stacks.withGenerated(t, evaluator, dirs)
+		evaluated = evaluateAll(t, evaluator, dirs)
 		dirs = withoutParents(dirs, evaluated)
 	}
 	shared := findShared(t)
@@ -88,6 +95,10 @@ func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree
 	var units []*unit
 	for _, d := range dirs {
 		u := &unit{Directory: d, file: t.TerragruntFiles[d.UnitFile()], isMatched: o.Patterns.Match(d.Path)}
+		if g, isGenerated := stacks.units[d.Path]; isGenerated {
+			u.generated = &g
+			u.file = t.TerragruntFiles[g.template.UnitFile()]
+		}
 		u.included = shared.includedBy(t, d, u.file)
 		if configuration, isEvaluated := evaluated[d.Path]; isEvaluated {
 			u.useEvaluated(t, configuration, findings)
@@ -102,6 +113,10 @@ func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree
 		units = append(units, u)
 	}
 	result.Targets = readTargets(t, units, o, shared.declared)
+	stacks.keepUnread(t, o, &result)
+	units = slices.DeleteFunc(units, func(u *unit) bool { // the warnings about a template are those of its generated units
+		return stacks.isTemplate[u.Path] || u.evaluation != nil && lacksValues(u.evaluation.unknown)
+	})
 	switch {
 	case o.ServesUnits:
 		warnOfUnserved(units, findings)
@@ -112,13 +127,23 @@ func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree
 	}
 	warnOfOtherRegistry(units, findings)
 	warnOfCopiedLinks(t, findings)
-	return result, warnOfUnread(ctx, t, units, stacks, findings)
+	return result, warnOfUnread(ctx, t, units, unreadStacks(stackDirs, o), findings)
 }
 
-// selectDirectories returns the directories with a Terragrunt configuration that are to be read, and the stack files to warn of.
+// unreadStacks returns the stack files to warn of without serve_units.
+func unreadStacks(dirs []*buildtree.Directory, o Options) (files []string) {
+	for _, d := range dirs {
+		if !o.ServesUnits && !d.Settings().ListsProviders {
+			files = append(files, path.Join(d.Path, config.StackFile))
+		}
+	}
+	return files
+}
+
+// selectDirectories returns the directories with a Terragrunt configuration that are to be read, and those with a stack file.
 func selectDirectories(
 	t *buildtree.Tree, patterns buildtree.Patterns, findings *buildtree.Findings,
-) (dirs []*buildtree.Directory, stacks []string) {
+) (dirs, stacks []*buildtree.Directory) {
 	var unmirrored []string
 	for _, d := range t.All {
 		hasStack := slices.Contains(d.Files, config.StackFile)
@@ -131,8 +156,8 @@ func selectDirectories(
 			}
 			continue
 		}
-		if hasStack && !d.Settings().ListsProviders {
-			stacks = append(stacks, path.Join(d.Path, config.StackFile))
+		if hasStack {
+			stacks = append(stacks, d)
 		}
 		if d.HasTerragruntFile() {
 			dirs = append(dirs, d)
@@ -151,6 +176,9 @@ func (all *Units) add(u *unit, findings *buildtree.Findings) {
 	if u.lockErr != nil && !u.isMatched {
 		findings.Errors = append(findings.Errors, u.lockErr.Error())
 		all.HasUnreadLocks = true
+	}
+	if u.isMatched && u.generated != nil {
+		all.Generated = append(all.Generated, u.Path)
 	}
 	if u.isMatched {
 		all.CopiesFrom[u.Path] = u.copiesFrom()
@@ -174,11 +202,20 @@ func (u *unit) useLiteral(t *buildtree.Tree, findings *buildtree.Findings) {
 
 func (u *unit) useEvaluated(t *buildtree.Tree, configuration terragrunt.Unit, findings *buildtree.Findings) {
 	u.hasOtherRegistry = terragrunt.OtherRegistry(configuration.Source.Text, t.Tool)
+	if u.generated != nil {
+		configuration = u.generated.inTemplate(t, configuration)
+	}
 	u.evaluation = interpret(t, u.Directory, configuration, findings)
 	u.source = u.evaluation.source
 	u.file.Source.IsVersionComputed = false
 	addsNothing := u.source.Dir == t.Abs(u.Path) && len(u.source.Generated) == 0 // to its directory, which is read as a module
 	u.isFound = cmp.Or(u.source.Dir, u.source.Source) != "" && !addsNothing
+	if u.generated != nil {
+		u.source.Template = t.Abs(u.generated.template.Path)
+		if u.source.Dir == t.Abs(u.Path) {
+			u.source.Dir = u.source.Template
+		}
+	}
 	u.source.Inputs = u.decisiveInputs(t, configuration.Inputs)
 	u.isFound = u.isFound || u.source.Inputs != nil
 	if u.evaluation.isKnown() {
@@ -197,7 +234,8 @@ func (u *unit) isSourceRecorded(t *buildtree.Tree, o Options) bool {
 func (u *unit) readLock(t *buildtree.Tree) {
 	u.source.ConvertsLock = u.isMatched
 	u.source.Lock = &lockfile.DependencyLock{}
-	if isListed := u.hasLockFile(); isListed || u.isMatched { // under a pattern, a file that Git ignores supplies the first versions
+	readsIgnored := u.isMatched && u.generated == nil // under a pattern, a file that Git ignores supplies the first versions
+	if isListed := u.hasLockFile(); isListed || readsIgnored {
 		lock, err := lockfile.ReadDependencyLock(t.Abs(u.lockFile()), t.Tool)
 		if err == nil {
 			u.source.Lock = lock
@@ -207,7 +245,12 @@ func (u *unit) readLock(t *buildtree.Tree) {
 	}
 }
 
-func (u *unit) lockFile() string { return path.Join(u.Path, buildtree.DependencyLock) }
+func (u *unit) lockFile() string {
+	if u.generated != nil {
+		return path.Join(cmp.Or(u.generated.lockDir, u.Path), buildtree.DependencyLock)
+	}
+	return path.Join(u.Path, buildtree.DependencyLock)
+}
 
 // hasLockFile reports whether the unit has one that Git does not ignore.
 func (u *unit) hasLockFile() bool { return slices.Contains(u.Files, buildtree.DependencyLock) }
@@ -254,6 +297,12 @@ func readTargets(t *buildtree.Tree, units []*unit, o Options, declared []provide
 				Declarations: u.included.declarations, IsComplete: u.isComplete(t), HasOwnFiles: hasConfiguration(t.Abs(u.Path), t.Tool),
 				IsEvaluated: u.evaluation != nil, HasInputs: u.source.Inputs != nil, HasRule: u.hasModuleRule(),
 			},
+		}
+		if g := u.generated; g != nil {
+			target.Unit.Stack = g.stack
+			target.Unit.Template = g.template.UnitFile()
+			target.Unit.HasTemplateLock = g.lockDir == g.template.Path
+			target.Unit.HasOwnFiles = len(u.Configuration) > 0
 		}
 		switch {
 		case u.file.Err != nil && o.Recorded[u.UnitFile()]: // as in a merge conflict. Its versions stay. Other such files may be templates

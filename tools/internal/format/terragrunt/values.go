@@ -1,0 +1,79 @@
+package terragrunt
+
+import (
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"slices"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/zclconf/go-cty/cty"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// valuesFile gives `values` to the files of its own directory, and not to those that they include from elsewhere.
+const valuesFile = "terragrunt.values.hcl"
+
+// NoValues is why a value is unknown in a template, which cannot run where it is.
+const NoValues = "values that no stack file supplies"
+
+var errGenerated = errors.New("the generated " + valuesFile)
+
+// templateCopy is a directory that a stack file generates.
+type templateCopy struct {
+	template  string
+	values    result
+	isTracked bool // the stack file
+}
+
+// original returns the file of a template that a path is going to be a copy of, or else the path.
+func (e *Evaluator) original(path string) string {
+	for dir := path; len(e.copies) > 0 && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if c, isCopy := e.copies[dir]; isCopy {
+			if file := filepath.Join(c.template, fsutil.Relative(dir, path)); fsutil.Exists(file) && !e.isIgnored(file) {
+				return file
+			}
+		}
+	}
+	return path
+}
+
+// isGeneratedValues reports whether a stack file is going to write its values to a path.
+func (e *Evaluator) isGeneratedValues(path string) bool {
+	c, isCopy := e.copies[filepath.Dir(path)]
+	return isCopy && filepath.Base(path) == valuesFile && !c.values.value.IsNull()
+}
+
+// isTrackedFile reports whether Git tracks a unit's or a stack's file, its template, or the stack file that generates it.
+func (e *Evaluator) isTrackedFile(file string) bool {
+	file = e.onDisk(file)
+	return e.Tracked[e.original(file)] || e.copies[filepath.Dir(file)].isTracked
+}
+
+// stackValues returns the variable `values` for an expression.
+func (s *scope) stackValues(expr hcl.Expression) result {
+	file := filepath.Join(filepath.Dir(s.file), valuesFile)
+	dir := filepath.Dir(s.onDisk(file))
+	if s.isGeneratedValues(s.onDisk(file)) {
+		return s.copies[dir].values
+	}
+	other, err := s.newScope(file, s.dir)
+	switch {
+	case s.file == file:
+		return unknown("a cycle through " + valuesFile)
+	case err == nil:
+		return object(other.fieldsOf(other.blocks[0]).expose())
+	case !errors.Is(err, fs.ErrNotExist):
+		return unknown(err.Error())
+	case hasFallback(expr) && !s.isTemplate[dir]: // no stack may use the default version of a template
+		return result{value: cty.EmptyObjectVal}
+	}
+	return unknown(NoValues)
+}
+
+func hasFallback(expr hcl.Expression) bool {
+	return slices.ContainsFunc(config.FunctionCalls(expr), func(c *hclsyntax.FunctionCallExpr) bool { return c.Name == "try" || c.Name == "can" })
+}

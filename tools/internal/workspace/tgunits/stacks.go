@@ -1,0 +1,154 @@
+package tgunits
+
+import (
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/terragrunt"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/workspace/buildtree"
+)
+
+// stacks is what the stack files of a tree generate. Its paths are relative to the workspace.
+type stacks struct {
+	units      map[string]generatedUnit // by directory
+	isTemplate map[string]bool
+	invalid    map[string]error // by the directory of the stack file
+	incomplete map[string]bool  // likewise: it has a block that cannot be followed
+}
+
+// generatedUnit is a unit that need not exist on the disk.
+type generatedUnit struct {
+	dir      *buildtree.Directory // with the directives of its stack file
+	template *buildtree.Directory
+	stack    string // the file
+	lockDir  string // of the tracked lock file that decides; empty if there is none
+}
+
+// readStacks evaluates stack files, and warns of the blocks that stay unlocked.
+func readStacks(t *buildtree.Tree, e *terragrunt.Evaluator, dirs []*buildtree.Directory, findings *buildtree.Findings) stacks {
+	s := stacks{units: map[string]generatedUnit{}, isTemplate: map[string]bool{}, invalid: map[string]error{}, incomplete: map[string]bool{}}
+	evaluated, isNested := map[string]terragrunt.Stack{}, map[string]bool{}
+	for _, d := range dirs {
+		if isLeftover(t, e, path.Join(d.Path, config.StackFile)) {
+			continue
+		}
+		evaluated[d.Path] = e.Stack(t.Abs(d.Path))
+		for _, template := range evaluated[d.Path].Nested {
+			isNested[template] = true
+		}
+	}
+	var unread []string
+	for _, d := range dirs {
+		if isNested[t.Abs(d.Path)] {
+			continue
+		}
+		reasons := s.add(t, e, d, evaluated[d.Path])
+		s.incomplete[d.Path] = len(reasons) > 0
+		if !d.Settings().ListsProviders && !lacksValues(reasons) {
+			unread = append(unread, reasons...)
+		}
+	}
+	if len(unread) > 0 {
+		findings.Warn("these parts of Terragrunt's stack files are not locked, so their providers may be missing from the mirror:%s\n"+
+			"  Move their units into this repository, or add each provider to %s as a plain entry, \"NAMESPACE/TYPE:CONSTRAINT\".\n"+
+			"  With such entries, end this warning with a line in the BUILD file above them: # %s %s",
+			findings.Lines(unread), placeOfEntries(t), buildtree.Spell(buildtree.TerragruntDirective), buildtree.ListedValue)
+	}
+	return s
+}
+
+// add notes the units of the stack file in a directory, and returns why others are missing.
+func (s stacks) add(t *buildtree.Tree, e *terragrunt.Evaluator, d *buildtree.Directory, stack terragrunt.Stack) (unread []string) {
+	file := path.Join(d.Path, config.StackFile)
+	if stack.Invalid != nil {
+		s.invalid[d.Path] = stack.Invalid
+		unread = append(unread, stack.Invalid.Error())
+	}
+	for _, block := range stack.Unread {
+		unread = append(unread, describe(t, block, block.Unknown))
+	}
+	for _, u := range stack.Units {
+		dir, from := fsutil.Relative(t.Top, u.Dir), fsutil.Relative(t.Top, u.Template)
+		template := t.Dirs[from]
+		if template == nil || !template.HasTerragruntFile() {
+			unread = append(unread, fmt.Sprintf("%s: %s is excluded, or outside the workspace", file, from))
+			continue
+		}
+		g := generatedUnit{template: template, stack: file, dir: &buildtree.Directory{
+			Path: dir, Config: d.Config, Files: []string{path.Base(template.UnitFile())}, Configuration: template.Configuration,
+		}}
+		for _, lockDir := range []string{from, dir} { // generating overwrites the second with the first
+			if file := t.Abs(path.Join(lockDir, buildtree.DependencyLock)); e.Tracked[file] && fsutil.Exists(file) {
+				g.lockDir = lockDir
+				g.dir.Files = append(g.dir.Files, buildtree.DependencyLock)
+				break
+			}
+		}
+		s.units[dir] = g
+		s.isTemplate[from] = true
+	}
+	return unread
+}
+
+// isLeftover reports whether Terragrunt has generated a file in this checkout alone.
+func isLeftover(t *buildtree.Tree, e *terragrunt.Evaluator, file string) bool {
+	return slices.Contains(strings.Split(file, "/"), terragrunt.StackDir) && !e.Tracked[t.Abs(file)]
+}
+
+// lacksValues reports whether the reasons for what is unknown are those of a template.
+func lacksValues(reasons []string) bool {
+	return slices.ContainsFunc(reasons, func(reason string) bool { return strings.HasSuffix(reason, terragrunt.NoValues) })
+}
+
+// withGenerated returns the directories of units, with the generated ones in place of what an earlier generation has left on the disk.
+func (s stacks) withGenerated(t *buildtree.Tree, e *terragrunt.Evaluator, dirs []*buildtree.Directory) []*buildtree.Directory {
+	dirs = slices.DeleteFunc(dirs, func(d *buildtree.Directory) bool { return s.units[d.Path].dir != nil || isLeftover(t, e, d.UnitFile()) })
+	for _, dir := range slices.Sorted(maps.Keys(s.units)) {
+		dirs = append(dirs, s.units[dir].dir)
+	}
+	return dirs
+}
+
+// keepUnread preserves the versions of the recorded units whose stack file is invalid, or needs files outside a sparse checkout.
+func (s stacks) keepUnread(t *buildtree.Tree, o Options, result *Units) {
+	for _, file := range slices.Sorted(maps.Keys(o.Recorded)) {
+		if t.HasFile(file) || s.units[path.Dir(file)].dir != nil {
+			continue
+		}
+		for dir := file; dir != "."; {
+			dir = path.Dir(dir)
+			if t.Absent[dir] || len(t.Absent) > 0 && s.incomplete[dir] {
+				t.Absent[path.Dir(file)] = true
+				break
+			}
+			if err := s.invalid[dir]; err != nil {
+				result.Targets = append(result.Targets, &pin.Target{
+					Dir: file, Config: &config.Directory{Errors: []string{err.Error()}}, Unit: &pin.Unit{Stack: path.Join(dir, config.StackFile)},
+					Gathered: true, IsGenerated: true, IsMatched: o.Patterns.Match(dir),
+				})
+				break
+			}
+		}
+	}
+}
+
+// inTemplate gives a generated unit that deploys its own files, or a directory among them, the source that has those files now.
+func (g generatedUnit) inTemplate(t *buildtree.Tree, u terragrunt.Unit) terragrunt.Unit {
+	dir, isLocal := u.LocalSource()
+	own := t.Abs(g.dir.Path)
+	if u.Source == (terragrunt.Value{}) {
+		dir, isLocal = own, true
+	}
+	if isLocal && fsutil.IsWithin(own, dir) {
+		if module := t.Abs(path.Join(g.template.Path, fsutil.Relative(own, dir))); hasConfiguration(module, t.Tool) {
+			u.Source.Text = "./" + fsutil.Relative(own, module)
+		}
+	}
+	return u
+}
