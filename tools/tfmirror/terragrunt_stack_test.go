@@ -121,3 +121,34 @@ func TestUnlockedStackBlocksAreNamed(t *testing.T) {
 	w.expectMentions(w.relock("--json"), map[string]int{devStack + ":": 5})
 	w.expectUnit(devUnit, ">= 1.0", "2.0.0")
 }
+
+// An earlier revision has recorded nothing for what it could not evaluate, as if that had been added after locking.
+func TestCheckPassesUntilNewlyKnownUnitsAreLocked(t *testing.T) {
+	inEachCover(t, func(w *team, update func(int, ...string) string) {
+		w.serveUnits = true
+		w.publish("gadget", "1.0.0")
+		module := deploys("${get_repo_root()}/modules/net")
+		w.write("modules/net/main.tf", needs("widget", ">= 1.0"))
+		w.write("units/net/terragrunt.hcl", module)
+		w.write("live/generating/terragrunt.hcl", module)
+		w.write("sandbox/terragrunt.hcl", module)
+		update(0)
+		w.publish("widget", "3.0.0")
+		w.upgrade("widget", "--root=//...", "--root=-//units/...", "--root=-//live/...")
+
+		w.write(prodStack, stackBlock("unit", "net", "units/net"))
+		w.write("live/generating/terragrunt.hcl", module+generates(needs("gadget", "${values.version}")))
+		w.write("live/generating/terragrunt.values.hcl", `version = "1.0.0"`)
+		w.write("live/marked/terragrunt.hcl", deploys(registrySource("net", `${file(mark_as_read("release"))}`)))
+		w.write("live/marked/release", "1.0.0")
+		w.commit()
+		w.expectMentions(update(0, "--check"), map[string]int{prodUnit: 1})
+
+		update(0)
+		w.expectMentions(update(0, "--check"), map[string]int{prodUnit: 0})
+		w.expectUnit(prodUnit, ">= 1.0", "2.0.0")
+		w.expectUnit("live/generating", ">= 1.0", "2.0.0")
+		w.write("live/marked/release", "2.0.0")
+		update(codeDifference, "--check")
+	})
+}

@@ -152,7 +152,9 @@ func (s *scope) variables(expr hcl.Expression) (variables map[string]cty.Value, 
 		case "include":
 			r = s.exposedIncludes()
 		case "values":
-			r = s.stackValues(expr)
+			if s.allowsNew() {
+				r = s.stackValues(expr)
+			}
 		}
 		variables[root] = r.value
 		causes = append(causes, r.causesAt(reference[1:])...)

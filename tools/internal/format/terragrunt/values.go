@@ -75,5 +75,7 @@ func (s *scope) stackValues(expr hcl.Expression) result {
 }
 
 func hasFallback(expr hcl.Expression) bool {
-	return slices.ContainsFunc(config.FunctionCalls(expr), func(c *hclsyntax.FunctionCallExpr) bool { return c.Name == "try" || c.Name == "can" })
+	return slices.ContainsFunc(config.FunctionCalls(expr), func(c *hclsyntax.FunctionCallExpr) bool {
+		return c.Name == "try" || c.Name == "can"
+	})
 }

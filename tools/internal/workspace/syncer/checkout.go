@@ -32,6 +32,8 @@ type Options struct {
 	Moves      []inventory.Move
 	DryRun     bool   // do all but the last step
 	AfterWrite func() // is called after each edit, for tests of a killed run; may be nil
+
+	readsAsEarlier bool // see gatherAsLocked
 }
 
 // checkout is a workspace, with what its lockfile and mirror_json record before the run.

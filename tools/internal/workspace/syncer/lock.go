@@ -43,7 +43,10 @@ func Lock(ctx context.Context, o LockOptions) (*LockReport, error) {
 		return nil, err
 	}
 	defer release()
-	g, err := gatherForLock(ctx, o, writes)
+	g, err := gatherAsLocked(ctx, func(asEarlier bool) (gathered, error) {
+		o.readsAsEarlier = asEarlier
+		return gatherForLock(ctx, o, writes)
+	})
 	if err != nil {
 		return nil, err
 	}

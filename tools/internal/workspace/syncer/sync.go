@@ -36,7 +36,10 @@ func Sync(ctx context.Context, o SyncOptions) (*Report, error) {
 		return nil, err
 	}
 	defer release()
-	g, err := gatherForSync(ctx, o, mirrorJSON)
+	g, err := gatherAsLocked(ctx, func(asEarlier bool) (gathered, error) {
+		o.readsAsEarlier = asEarlier
+		return gatherForSync(ctx, o, mirrorJSON)
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -91,7 +91,7 @@ func ignoredFiles(ctx context.Context, t *buildtree.Tree) (isIgnored func(file s
 }
 
 // interpret finds the module of an evaluated unit, and parses the configuration that it generates.
-func interpret(t *buildtree.Tree, d *buildtree.Directory, u terragrunt.Unit, findings *buildtree.Findings) *evaluation {
+func interpret(t *buildtree.Tree, d *buildtree.Directory, u terragrunt.Unit, asEarlier bool, findings *buildtree.Findings) *evaluation {
 	e := &evaluation{invalid: u.Invalid}
 	var reason string
 	if e.source, reason = evaluatedSource(t, d, u, findings); reason != "" {
@@ -117,7 +117,7 @@ func interpret(t *buildtree.Tree, d *buildtree.Directory, u terragrunt.Unit, fin
 		case reason != "":
 			e.unknown = append(e.unknown, describe(t, g.Contents, "a generated file depends on "+reason))
 		case !isLoaded:
-		case file.Parse(g.Outline, g.Contents.File, g.Contents.Line, t.Tool):
+		case file.Parse(g.Outline, g.Contents.File, g.Contents.Line, t.Tool) && !(asEarlier && file.IsNewlyKnown):
 			e.source.Generated = append(e.source.Generated, file)
 		case g.Contents.Unknown != "":
 			e.unknown = append(e.unknown, describe(t, g.Contents, file.Name+" depends on "+g.Contents.Unknown))
@@ -126,6 +126,11 @@ func interpret(t *buildtree.Tree, d *buildtree.Directory, u terragrunt.Unit, fin
 		}
 	}
 	return e
+}
+
+// isNewlyKnown reports whether a source has inputs or generated files that earlier revisions did not read.
+func isNewlyKnown(source config.Unit) bool {
+	return source.Inputs != nil || slices.ContainsFunc(source.Generated, func(f config.GeneratedFile) bool { return f.IsNewlyKnown })
 }
 
 // evaluatedSource returns the module of a unit, or else the end of a sentence about its source.

@@ -22,6 +22,7 @@ type Options struct {
 	IsCheck  bool // nothing is written
 
 	ServesUnits bool // of tf.download
+	AsEarlier   bool // what is NewlyKnown stays unknown
 }
 
 // Units are the result of Read.
@@ -32,6 +33,7 @@ type Units struct {
 	Declared       []provider.Address // as in config.Options
 	HasUnreadLocks bool               // their versions must stay in the mirror
 	Generated      []string           // the directories that stack files under a pattern generate
+	NewlyKnown     []string           // the directories of the units that earlier revisions could not evaluate in full
 
 	// CopiesFrom has the other directories whose files a unit under a pattern may copy, by the directory of the unit.
 	CopiesFrom map[string][]string
@@ -85,8 +87,10 @@ func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree
 		if err != nil {
 			return Units{}, err
 		}
-		stacks = readStacks(t, evaluator, stackDirs, findings)
-		dirs = stacks.withGenerated(t, evaluator, dirs)
+		if !o.AsEarlier {
+			stacks = readStacks(t, evaluator, stackDirs, findings)
+			dirs = stacks.withGenerated(t, evaluator, dirs)
+		}
 		evaluated = evaluateAll(t, evaluator, dirs)
 		dirs = withoutParents(dirs, evaluated)
 	}
@@ -101,7 +105,10 @@ func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree
 		}
 		u.included = shared.includedBy(t, d, u.file)
 		if configuration, isEvaluated := evaluated[d.Path]; isEvaluated {
-			u.useEvaluated(t, configuration, findings)
+			u.useEvaluated(t, configuration, o.AsEarlier, findings)
+			if u.generated != nil || configuration.IsNewlyKnown || isNewlyKnown(u.source) {
+				result.NewlyKnown = append(result.NewlyKnown, u.Path)
+			}
 		} else {
 			u.useLiteral(t, findings)
 		}
@@ -200,12 +207,16 @@ func (u *unit) useLiteral(t *buildtree.Tree, findings *buildtree.Findings) {
 	u.source, u.isFound = locateSource(t, u.Directory, u.file.Source, findings)
 }
 
-func (u *unit) useEvaluated(t *buildtree.Tree, configuration terragrunt.Unit, findings *buildtree.Findings) {
+func (u *unit) useEvaluated(t *buildtree.Tree, configuration terragrunt.Unit, asEarlier bool, findings *buildtree.Findings) {
+	if asEarlier {
+		configuration = *cmp.Or(configuration.Earlier, &configuration)
+		configuration.Inputs = nil
+	}
 	u.hasOtherRegistry = terragrunt.OtherRegistry(configuration.Source.Text, t.Tool)
 	if u.generated != nil {
 		configuration = u.generated.inTemplate(t, configuration)
 	}
-	u.evaluation = interpret(t, u.Directory, configuration, findings)
+	u.evaluation = interpret(t, u.Directory, configuration, asEarlier, findings)
 	u.source = u.evaluation.source
 	u.file.Source.IsVersionComputed = false
 	addsNothing := u.source.Dir == t.Abs(u.Path) && len(u.source.Generated) == 0 // to its directory, which is read as a module
