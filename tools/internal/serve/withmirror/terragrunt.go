@@ -64,7 +64,9 @@ func FindTerragrunt(command string, environ process.Env) (string, process.Env, e
 }
 
 // FillUnits gives the units that Terragrunt's arguments need their locked sources, and returns Terragrunt's environment.
-func FillUnits(ctx context.Context, s wrapper.Settings, program string, args []string, environ process.Env, log io.Writer) (process.Env, error) {
+func FillUnits(
+	ctx context.Context, s wrapper.Settings, program string, args []string, environ process.Env, log io.Writer,
+) (process.Env, error) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return nil, err

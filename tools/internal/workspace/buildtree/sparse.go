@@ -17,7 +17,8 @@ func readIndex(ctx context.Context, o Options) (tracked, absent map[string]bool,
 	for entry := range entries {
 		status, name, _ := strings.Cut(entry, " ")
 		tracked[name] = true
-		isSkipped := status == "S" && (config.IsConfiguration(path.Base(name), o.Tool) || config.IsUnitFile(name) || path.Base(name) == config.StackFile)
+		base := path.Base(name)
+		isSkipped := status == "S" && (config.IsConfiguration(base, o.Tool) || config.IsUnitFile(name) || base == config.StackFile)
 		if isSkipped && !fsutil.Exists(filepath.Join(o.Dir, name)) {
 			absent[path.Dir(name)] = true
 		}

@@ -19,7 +19,7 @@ func gatherAsLocked(ctx context.Context, gather func(asEarlier bool) (gathered, 
 	if err != nil || !isRecorded(ctx, earlier) {
 		return g, nil
 	}
-	earlier.warnings = append(earlier.warnings, fmt.Sprintf("these Terragrunt units can be locked, but are not yet: %s. "+
+	earlier.warnings = append(g.warnings, fmt.Sprintf("these Terragrunt units can be locked, but are not yet: %s. "+
 		"Run this command without --check", new(buildtree.Findings).List(g.rules.units.NewlyKnown)))
 	return earlier, nil
 }
