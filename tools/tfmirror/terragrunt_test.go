@@ -130,7 +130,7 @@ func TestTerragruntSourcesAreLocked(t *testing.T) {
 	w.unit("live/qa", registrySource("net", "2.0.0"))
 	w.sync(1, "--check")
 	w.must(os.RemoveAll(w.path("live/net")))
-	if out := w.sync(0); strings.Contains(out, "moved") {
+	if out := w.sync(0); strings.Contains(out, " moved") {
 		t.Errorf("nothing has moved:\n%s", out)
 	}
 	w.expectMirror("excluded/1.0.0", "json/1.0.0", "nested/1.0.0", "widget/2.0.0")

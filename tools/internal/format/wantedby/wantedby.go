@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
+	"rules_tf_mirror/tools/internal/support/once"
 )
 
 // Kind is the kind of a Reason.
@@ -103,16 +104,19 @@ func (r Reason) IsBelow(call Reason) bool {
 // sourceName matches the name of a configuration or test file at the end of a path.
 var sourceName = lazyregexp.New(`[^/]+\.((tf|tofu)(\.json)?|(tf|tofu)test\.(hcl|json))$`)
 
+// withoutName replaces that name with "*". Each file is asked about many times.
+var withoutName = once.Memoize(func(file string) string { return sourceName.ReplaceAllString(file, "*") })
+
 // ByDirectory returns the reason with "*" for the name of its configuration file. The tools read a directory as a whole, so reasons are
 // compared in this form: renaming a file, or moving a block into another, changes no requirement.
 func (r Reason) ByDirectory() Reason {
 	if r.Kind != Required {
 		return r
 	}
-	if sourceName.MatchString(r.Place) {
-		r.Place = sourceName.ReplaceAllString(r.Place, "*")
+	if place := withoutName(r.Place); place != r.Place {
+		r.Place = place
 	} else if file, rest, hasRest := strings.Cut(r.Detail, separator); hasRest { // the file of a Terragrunt unit comes first
-		r.Detail = sourceName.ReplaceAllString(file, "*") + separator + rest
+		r.Detail = withoutName(file) + separator + rest
 	}
 	return r
 }

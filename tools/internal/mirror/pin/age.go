@@ -53,8 +53,9 @@ func (a Answers) withoutGoingBack(s situation) situation {
 	return s
 }
 
-// FlagsForWaiting returns a --root for each target that a failed requirement leaves without a version, and repeats the upgrades of its
-// modules, which may have brought that requirement.
+// FlagsForWaiting returns the flags that give the oldest waiting release to the targets that a failed requirement leaves without a
+// version. They repeat the upgrades of those targets' modules, which may have brought the requirement. A hand-written entry gets no flags,
+// since an upgrade without --root would move every directory.
 func (p *Plan) FlagsForWaiting(f Failure) (flags []string) {
 	for _, t := range filter(p.Targets, (*Target).hasConfig) {
 		lacksProvider := slices.ContainsFunc(p.Versions[t], func(use Use) bool { return use.hasFailed && use.joint == f.Requirement })
@@ -70,6 +71,10 @@ func (p *Plan) FlagsForWaiting(f Failure) (flags []string) {
 			}
 		}
 	}
+	waiting := filter(p.answers.waiting[f.Source], f.Allows)
+	if len(flags) == 0 || len(waiting) == 0 {
+		return nil
+	}
 	slices.Sort(flags)
-	return slices.Compact(flags)
+	return append([]string{"--upgrade=" + f.Source + ":" + slices.MinFunc(waiting, compareVersions)}, slices.Compact(flags)...)
 }

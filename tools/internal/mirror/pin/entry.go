@@ -56,8 +56,8 @@ func ParseProvider(text string, tool provider.Tool) Requirement {
 
 // ParseModule reads the source of a call. The source is empty unless it is a registry module, as only these have versions.
 func ParseModule(text, constraint string, tool provider.Tool) Requirement {
-	source, err := module.ParseSource(text, tool)
-	if err != nil || !source.IsRegistry() {
+	source := sourceOf(sourceQuestion{text, tool})
+	if !source.IsRegistry() {
 		return Requirement{}
 	}
 	return Requirement{Module, source.Package, strings.TrimSpace(constraint)}

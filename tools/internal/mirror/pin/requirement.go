@@ -3,6 +3,7 @@ package pin
 import (
 	"errors"
 	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -36,6 +37,10 @@ func (r Requirement) Newest(versions []string) string {
 	if len(versions) == 0 {
 		return ""
 	}
+	return newestOf(versionQuestion{r, strings.Join(versions, "\x00")})
+}
+
+func (r Requirement) selectNewest(versions []string) string {
 	if r.Kind == Module {
 		newest, _ := module.Select(versions, r.Constraint)
 		return newest
@@ -63,7 +68,9 @@ func (r Requirement) naming(version string) Requirement {
 }
 
 // exact returns the version that the constraint names, if it needs no fact to select it. Those of modules always do.
-func (r Requirement) exact() string {
+func (r Requirement) exact() string { return exactOf(r) }
+
+func (r Requirement) parseExact() string {
 	if r.Kind == Module {
 		return ""
 	}
@@ -76,9 +83,10 @@ func (r Requirement) exact() string {
 
 // includes reports whether an entry's constraint is the required one. For a provider, a part of its conditions is enough.
 func (r Requirement) includes(constraint string) bool {
-	if constraint == r.Constraint {
-		return true
-	}
+	return constraint == r.Constraint || isPartOf(versionQuestion{r, constraint})
+}
+
+func (r Requirement) hasConditions(constraint string) bool {
 	whole, errWhole := provider.ParseOptionalConstraint(r.Constraint)
 	part, errPart := provider.ParseOptionalConstraint(constraint)
 	if r.Kind != Provider || errors.Join(errWhole, errPart) != nil {

@@ -98,8 +98,7 @@ func (t *Target) isGathered() bool { return t.Gathered && t.IsValid() }
 
 // wants returns what the target's configuration says about a provider.
 func (t *Target) wants(use Use, tool provider.Tool) []config.Want {
-	a, _ := provider.ParseAddress(use.Source, tool) // a module has none
-	return t.Config.Wants[a]
+	return t.Config.Wants[addressOf(sourceQuestion{use.Source, tool})] // a module has no address
 }
 
 // required returns the uses of a target without versions.

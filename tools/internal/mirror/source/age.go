@@ -91,7 +91,7 @@ func (s *Set) OldEnough(ctx context.Context, r Releases) (version string, waitin
 	if version = cmp.Or(version, r.Current); version == "" {
 		oldest := waiting[len(waiting)-1]
 		return "", waiting, fact.Errorf(fact.TooYoung, "every allowed release is younger than minimum_release_age; %s\n"+
-			"To take that version now:\n    bazel run //:providers_lock -- --upgrade=%s:%s", oldest, r.Source, oldest.Version)
+			"To take that version now, write it as an exact constraint", oldest)
 	}
 	return version, waiting, nil
 }

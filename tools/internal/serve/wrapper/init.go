@@ -192,6 +192,10 @@ func finishInit(ctx context.Context, a attempt, result initResult) (int, error) 
 		warnOfChoices(a.command, added)
 	}
 	if advice := describeMissing(a.Settings, missing); advice != "" && a.line.Has("plugin-dir") {
+		if result.dir.IsOutside {
+			advice = "this directory is outside the checkout that with_mirror serves. If it belongs to another repository, use a shell " +
+				"without with_mirror. Otherwise:\n" + advice
+		}
 		a.say("%s", advice)
 	}
 	return result.code, nil

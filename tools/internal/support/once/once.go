@@ -51,3 +51,15 @@ func (m *Map[K, V]) Forget(key K) {
 	defer m.mu.Unlock()
 	delete(m.answers, key)
 }
+
+// Memoize returns a pure function that remembers its results for the life of the process. It may be called concurrently.
+func Memoize[K comparable, V any](f func(K) V) func(K) V {
+	var results sync.Map
+	return func(key K) V {
+		result, isKnown := results.Load(key)
+		if !isKnown {
+			result, _ = results.LoadOrStore(key, f(key))
+		}
+		return result.(V)
+	}
+}

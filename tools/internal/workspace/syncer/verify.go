@@ -139,8 +139,11 @@ func withFailedQueries(rows []lock.Row, catalog *pin.Catalog, plan *pin.Plan) []
 			row.Constraint = e.Constraint.Canonical()
 		}
 		var flags []string
-		if row.Error.Kind == fact.TooYoung { // the message ends with its command
+		if row.Error.Kind == fact.TooYoung {
 			flags = plan.FlagsForWaiting(f)
+		}
+		if len(flags) > 0 {
+			row.Error.Message += ", or run:\n    bazel run //:providers_lock --"
 		}
 		for _, flag := range flags {
 			row.Error.Message += " " + stateaddr.Quote(printable.Line(flag))
