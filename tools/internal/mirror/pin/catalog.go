@@ -84,6 +84,16 @@ func (c *Catalog) failQuery(f Failure) {
 	}
 }
 
+// listOpen is listProviders for the choices that depend on a list.
+func (c *Catalog) listOpen(ctx context.Context, chosen Versions) bool {
+	for _, uses := range chosen {
+		for _, use := range filter(uses, func(use Use) bool { return use.isOpen }) {
+			c.noteCurrent(use.joint, use.Version)
+		}
+	}
+	return c.listProviders(ctx, chosen.open())
+}
+
 // listProviders finds the newest published versions of the providers among some requirements, with one request per source. It
 // reports whether it has queried a registry.
 func (c *Catalog) listProviders(ctx context.Context, open []Requirement) bool {

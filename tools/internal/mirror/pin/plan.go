@@ -42,7 +42,7 @@ func NewPlan(ctx context.Context, in Input, catalog *Catalog) (*Plan, error) {
 	}
 	versions := c.chooseAll()
 	// A library needs a list only if it turns out not to allow the versions of its callers.
-	for !in.HandWritten && catalog.listProviders(ctx, versions.open(catalog)) {
+	for !in.HandWritten && catalog.listOpen(ctx, versions) {
 		versions = c.chooseAll()
 	}
 	return &Plan{c, versions, selections}, context.Cause(ctx)

@@ -83,13 +83,12 @@ func (v Versions) moved() map[string]bool {
 	return sources
 }
 
-// open returns the requirements for which a registry has to list its versions, and tells the catalog what their users have.
-func (v Versions) open(catalog *Catalog) (open []Requirement) {
+// open returns the requirements for which a registry has to list its versions.
+func (v Versions) open() (open []Requirement) {
 	for _, uses := range v {
 		for _, use := range uses {
 			if use.isOpen {
 				open = append(open, use.joint)
-				catalog.noteCurrent(use.joint, use.Version)
 			}
 		}
 	}
