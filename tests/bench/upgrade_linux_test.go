@@ -92,7 +92,8 @@ func BenchmarkUpgrade(b *testing.B) {
 		j := upgradeJob(b, 100, withLockFiles)
 		j.measureUpgrade(b, func() (commands []*exec.Cmd) {
 			for i := 0; i < 100; i += upgradeProviders {
-				for _, args := range []string{"init -upgrade", "providers lock -enable-plugin-cache -platform=" + strings.Join(platforms, " -platform=")} {
+				lock := "providers lock -enable-plugin-cache -platform=" + strings.Join(platforms, " -platform=")
+				for _, args := range []string{"init -upgrade", lock} {
 					cmd := j.command(b, terraform, fmt.Sprintf("-chdir=d%d %s", i, args))
 					cmd.Env = append(cmd.Env, "TF_PLUGIN_CACHE_DIR="+filepath.Join(j.dir, ".cache/plugins"))
 					commands = append(commands, cmd)

@@ -90,7 +90,8 @@ func tableOf(rows []lock.Row) []string {
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "provider\tversion\ttier\tstatus")
 	for _, row := range rows {
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", printable.Line(row.Source), shortVersion(row.Source, row.Version), cmp.Or(row.Tier, "-"), row.Status)
+		version := shortVersion(row.Source, row.Version)
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", printable.Line(row.Source), version, cmp.Or(row.Tier, "-"), row.Status)
 	}
 	_ = table.Flush() // a Builder does not fail
 	return strings.Split(strings.TrimSuffix(text.String(), "\n"), "\n")
