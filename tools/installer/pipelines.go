@@ -18,8 +18,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
-// pipelines is what Atlantis and GitHub Actions run. Package toolfile does not read their files, because the helper would then depend on
-// another Go module.
+// pipelines is what Atlantis and GitHub Actions run.
 type pipelines struct {
 	projects []toolfile.Choice // of Atlantis; Tool is empty where its server decides
 	steps    []toolfile.Choice // of workflows

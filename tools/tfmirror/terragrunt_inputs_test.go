@@ -116,3 +116,34 @@ func TestVersionAttributeIsToBeReplaced(t *testing.T) {
 		}
 	})
 }
+
+// The default, and the file that Git ignores, would move the lock file.
+func TestVariableFilesOfUnitsWin(t *testing.T) {
+	const newer = "inputs = { release = \"2.0.0\" }\n"
+	for name, unit := range map[string]string{
+		"over the default":  deploys("${get_repo_root()}/modules/app"),
+		"over inputs":       deploys("${get_repo_root()}/modules/app") + newer,
+		"beside the source": deploys(registrySource("subnet", "1.0.0")) + newer + generatesFile("a.tf", "overwrite", callsRelease(newerDefault)),
+		"in the source":     deploys(registrySource("subnet", "2.0.0")),
+	} {
+		t.Run(name, func(t *testing.T) {
+			inEachCover(t, func(w *team, update func(int, ...string) string) {
+				w.serveUnits = true
+				w.publish("subnet", "1.0.0", needs("widget", ">= 1.0"))
+				w.publish("subnet", "2.0.0", needs("widget", ">= 1.0")+callsRelease(newerDefault))
+				w.write("modules/app/main.tf", callsRelease(newerDefault))
+				w.write(prodStack, stackBlock("unit", "net", "units/net"))
+				w.write("units/net/terragrunt.hcl", unit)
+				w.write("units/net/terraform.tfvars", `release = "2.0.0"`)
+				w.write("units/net/a.auto.tfvars.json", `{"release": "1.0.0"}`)
+				w.write("units/net/mine.auto.tfvars", `release = "2.0.0"`)
+				w.write("units/net/.gitignore", "mine.*\n")
+				w.write("units/net/.terraform.lock.hcl", unitLock("widget", "1.0.0"))
+				w.commit()
+				update(0)
+				update(0, "--check")
+				w.expectLock("units/net", "widget/1.0.0")
+			})
+		})
+	}
+}

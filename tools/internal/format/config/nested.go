@@ -35,19 +35,18 @@ func (a awaitedObjects) variablesOf(s *scope) (names []string) {
 	return names
 }
 
-// maySet reports whether a call may give a variable of its module a value. Terragrunt copies a unit's variable files beside its source.
-func (r *root) maySet(c call, variable string) bool {
+// maySet reports whether a call may give a variable of its module a value.
+func (c call) maySet(variable string) bool {
 	if c.unit == nil {
 		return c.arguments[variable] != nil
 	}
-	_, isInFile := r.rootScope(&module{}, r.dir).inputs.find(variable)
-	return isInFile || c.unit.InputNames == nil || c.unit.InputNames[variable]
+	return c.unit.InputNames == nil || c.unit.InputNames[variable]
 }
 
 // fixedCalls returns the calls of a remote module below c that are as recorded, and adds the others to the unknown ones. isDirect says that
 // c itself calls the module. Facts do not have the arguments that one remote module passes to another, so it may pass any.
 func (r *root) fixedCalls(known *Remote, c call, at moduleLocation, isDirect bool) []fact.Module {
-	maySet := func(variable string) bool { return !isDirect || r.maySet(c, variable) }
+	maySet := func(variable string) bool { return !isDirect || c.maySet(variable) }
 	fixed, open := known.Split(maySet)
 	for _, nested := range open {
 		unknown := r.missing(c, at, "")

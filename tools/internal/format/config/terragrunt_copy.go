@@ -231,7 +231,7 @@ func (r *root) visitAdded(u Unit, source *Remote) {
 	m.localizeCalls(u.Checkout, r.dir)
 	s := newScope(m, ".")
 	if u.Inputs != nil {
-		s = r.rootScope(m, r.dir)
+		s = r.rootScope(m, "") // the inputs include the variable files that every checkout has
 	}
 	r.tree = tree{dir: r.dir, modules: map[string]*module{}}
 	r.visit(m, moduleLocation{dir: r.dir, base: r.Base, prefix: wantedby.Reason{Place: r.show(u.File)}, scope: s})

@@ -1,7 +1,10 @@
 package terragrunt
 
 import (
+	"errors"
+	"io/fs"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -11,10 +14,32 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 )
 
-// inputs returns the known ones, as Terragrunt writes them into TF_VAR_NAME.
-func (s *scope) inputs() map[string]string {
+// fileVariables returns the values in the unit's automatic variable files, which Terragrunt copies beside the module.
+func (s *scope) fileVariables() (values map[string]cty.Value, isComplete bool) {
+	names := []string{"terraform.tfvars", "terraform.tfvars.json"} // later ones win
+	entries, err := fs.ReadDir(checkoutFS{s.run, s.dir}, ".")
+	for _, entry := range entries {
+		if config.IsAutoLoaded(entry.Name()) && !slices.Contains(names, entry.Name()) {
+			names = append(names, entry.Name())
+		}
+	}
+	values, isComplete = map[string]cty.Value{}, err == nil
+	for _, name := range names {
+		if file, err := s.locateToRead(filepath.Join(s.dir, name)); err == nil {
+			maps.Copy(values, config.ReadValues(file))
+		} else if !errors.Is(err, fs.ErrNotExist) {
+			isComplete = false
+		}
+	}
+	return values, isComplete
+}
+
+// inputs returns the known ones, as Terragrunt writes them into TF_VAR_NAME. The values of variable files win.
+func (s *scope) inputs(ofFiles map[string]cty.Value) map[string]string {
+	values := s.mergedInputs()
+	maps.Copy(values, ofFiles)
 	texts := map[string]string{}
-	for name, value := range s.mergedInputs() {
+	for name, value := range values {
 		if value.IsNull() || !value.IsWhollyKnown() {
 			continue
 		}
@@ -30,11 +55,14 @@ func (s *scope) inputs() map[string]string {
 }
 
 // inputNames returns Unit.InputNames.
-func (s *scope) inputNames(generated []Generated) map[string]bool {
+func (s *scope) inputNames(generated []Generated, ofFiles map[string]cty.Value) map[string]bool {
 	if slices.ContainsFunc(generated, func(g Generated) bool { return g.Path.Unknown != "" || strings.Contains(g.Path.Text, ".tfvars") }) {
 		return nil
 	}
 	names := map[string]bool{}
+	for name := range ofFiles {
+		names[name] = true
+	}
 	for _, layer := range append(slices.Clip(s.includes), include{scope: s, isMerged: true}) {
 		if !layer.isMerged {
 			continue

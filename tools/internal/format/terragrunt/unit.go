@@ -28,7 +28,7 @@ type Unit struct {
 	HookCommands    []Value
 	Generated       []Generated // also by remote_state, and without disabled ones
 
-	Inputs   map[string]string // the known ones, as values of TF_VAR_NAME; set by PortableUnit
+	Inputs   map[string]string // the known ones, also of variable files, as values of TF_VAR_NAME; set by PortableUnit
 	Checkout string            // its top, without links
 
 	// InputNames has all inputs, known or not. It is nil if the configuration may set other variables too. PortableUnit sets it.
@@ -106,9 +106,10 @@ func (e *Evaluator) PortableUnit(dir string) (Unit, error) {
 			u.Earlier = &earlier
 		}
 	}
-	u.Inputs = s.inputs()
-	if u.Unread == "" {
-		u.InputNames = s.inputNames(u.Generated)
+	ofFiles, isComplete := s.fileVariables()
+	u.Inputs = s.inputs(ofFiles)
+	if u.Unread == "" && isComplete {
+		u.InputNames = s.inputNames(u.Generated, ofFiles)
 	}
 	return u, nil
 }

@@ -2,7 +2,6 @@ package tgunits
 
 import (
 	"maps"
-	"path"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/config"
@@ -14,18 +13,6 @@ func (u *unit) decisiveInputs(t *buildtree.Tree, known map[string]string) *confi
 	hasOwnCalls := u.source.Source != "" && len(u.Configuration)+len(u.source.Generated) > 0
 	if len(known) == 0 || u.source.Dir == "" && !hasOwnCalls {
 		return nil
-	}
-	known = maps.Clone(known)
-	own := u.Directory
-	if u.generated != nil {
-		own = u.generated.template
-	}
-	for _, file := range own.Files {
-		if config.IsAutoLoaded(file) { // Terragrunt copies it beside the module, where it wins
-			for name := range config.ReadValues(t.Abs(path.Join(own.Path, file))) {
-				delete(known, name)
-			}
-		}
 	}
 	inputs := &config.Inputs{}
 	for _, name := range slices.Sorted(maps.Keys(known)) {
