@@ -96,8 +96,8 @@ func (p *Plan) StillWithdrawn() (warnings []string) {
 	for version, names := range users {
 		name := Short(version.Source, p.Now.Tool)
 		successor := strings.TrimSuffix(name+":"+highest(p.answers.waiting[version.Source]), ":") // a young one has to be named
-		warnings = append(warnings, fmt.Sprintf("%s %s stays locked for %s. To leave that version, pass --upgrade=%s, or change a "+
-			"constraint that allows no other", name, version.Constraint, printable.Few(slices.Compact(names)), successor))
+		warnings = append(warnings, fmt.Sprintf("%s %s stays locked for %s. To leave that version once the constraints allow another, "+
+			"pass --upgrade=%s", name, version.Constraint, printable.Few(slices.Compact(names)), successor))
 	}
 	slices.Sort(warnings)
 	return warnings

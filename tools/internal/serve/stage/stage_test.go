@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -31,6 +32,7 @@ func lay(t *testing.T, files map[string]string, m Module) (tree map[string]strin
 	for name, text := range files {
 		m.Files["_main/"+name] = write(name, text)
 	}
+	m.Mirror.Packages = slices.Clone(m.Mirror.Packages) // parallel tests share them
 	for i, pkg := range m.Mirror.Packages {
 		dir := pkg.Source + "/" + pkg.Version + "/linux_amd64"
 		write("packages/"+pkg.Version+"/mirror/"+dir+"/provider", pkg.Version)
