@@ -55,12 +55,12 @@ func BenchmarkOtherVersions(b *testing.B) {
 			job := &jobs[i]
 			ours := c.newRunner(task{dir: rootDir(0)})
 			// The Bazel that fetches on demand takes its flags only from there.
-			const settings = `git checkout -q %s; echo build %s --{repo,run}_env=XDG_CACHE_HOME="$HOME/.cache" >> ~/.bazelrc`
+			const settings = `git checkout -q %s; echo build %s --repo_env=XDG_CACHE_HOME="$HOME/.cache" >> ~/.bazelrc`
 			ours.measure(fmt.Sprintf(settings, job.commit, job.flag), 0)
 			restore := ours.measure(job.cache.restoreStep(ours.ws.Downloads()), 0)
 			job.restore.add(restore)
 			job.total.add(restore)
-			job.total.add(ours.measure("bazel run --lockfile_mode=error @tf_toolchains//:with_mirror -- "+plan, 1))
+			job.total.add(ours.measure(withMirror+plan, 1))
 			job.unpacked = ours.unpackedBytes()
 			ours.close()
 		}

@@ -64,7 +64,8 @@ func (c *comparison) newRunner(t task) runner {
 	c.must(os.WriteFile(filepath.Join(home, ".bazelrc"), []byte(rc), 0o644))
 	launcher := filepath.Join(home, "bin", "bazel")
 	c.must(os.Mkdir(filepath.Dir(launcher), 0o755))
-	text := fmt.Sprintf("#!/bin/sh\nHOME=%q exec %q --nohome_rc --bazelrc=%q --output_base=%q \"$@\"\n", // where Bazel is installed
+	// Bazel stays where it is installed, also when with_mirror starts it with the job's cache.
+	text := fmt.Sprintf("#!/bin/sh\nunset XDG_CACHE_HOME\nHOME=%q exec %q --nohome_rc --bazelrc=%q --output_base=%q \"$@\"\n",
 		os.Getenv("HOME"), ws.Bazel, filepath.Join(home, ".bazelrc"), ws.OutputBase)
 	c.must(os.WriteFile(launcher, []byte(text), 0o755))
 	job := runner{comparison: c, ws: ws, home: home, dir: ws.Path(t.dir)}
