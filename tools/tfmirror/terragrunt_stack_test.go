@@ -122,6 +122,21 @@ func TestUnlockedStackBlocksAreNamed(t *testing.T) {
 	w.expectUnit(devUnit, ">= 1.0", "2.0.0")
 }
 
+func TestFirstStackOfANewWorkspaceNeedsALock(t *testing.T) {
+	inEachCover(t, func(w *team, update func(int, ...string) string) {
+		w.serveUnits, w.incremental = true, true
+		w.write("modules/net/main.tf", needs("widget", ">= 1.0"))
+		w.write("units/net/terragrunt.hcl", deploys("${get_repo_root()}/modules/net"))
+		update(0)
+
+		w.write(prodStack, stackBlock("unit", "net", "units/net"))
+		w.commit()
+		update(codeDifference, "--check")
+		update(0)
+		update(0, "--check")
+	})
+}
+
 // An earlier revision has recorded nothing for what it could not evaluate, as if that had been added after locking.
 func TestCheckPassesUntilNewlyKnownUnitsAreLocked(t *testing.T) {
 	inEachCover(t, func(w *team, update func(int, ...string) string) {

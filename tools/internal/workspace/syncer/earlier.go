@@ -9,10 +9,10 @@ import (
 
 // gatherAsLocked keeps a check passing in a workspace that an earlier revision has locked, which could evaluate fewer Terragrunt units.
 // If mirror_json is out of date, but has exactly what that revision would write, the check reads the units as it did. That ends when
-// locking records any of those units.
+// locking records any of those units. A workspace with incremental_lock is never that old, because that revision lacks the setting.
 func gatherAsLocked(ctx context.Context, gather func(asEarlier bool) (gathered, error)) (gathered, error) {
 	g, err := gather(false)
-	if err != nil || g.writes || len(g.rules.units.NewlyKnown) == 0 || isRecorded(ctx, g) {
+	if err != nil || g.writes || g.Lock.Request.IncrementalLock || len(g.rules.units.NewlyKnown) == 0 || isRecorded(ctx, g) {
 		return g, err
 	}
 	earlier, err := gather(true)
