@@ -23,7 +23,7 @@ type bazelSupport int
 
 const (
 	supported    bazelSupport = iota // or unknown, such as "latest"
-	withoutFacts                     // see "Bazel versions" in docs/start/install.md
+	withoutFacts                     // see "Bazel 7.4 to 8.4" in docs/reference/limits.md
 	crashesOnFileURL
 	needsBazel8
 	needsBazel9
