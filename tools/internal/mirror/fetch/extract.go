@@ -104,26 +104,8 @@ func extractFile(entry *zip.File, root *os.Root, name string) ([]byte, error) {
 		return nil, err
 	}
 	sum := sha256.New()
-	if err = copyAhead(io.MultiWriter(sum, out), in); err == nil {
+	if err = copyAhead(in, sum, out); err == nil {
 		err = out.Chmod(mode) // whatever the umask is
 	}
 	return sum.Sum(nil), errors.Join(err, out.Close())
-}
-
-const chunkSize = 1 << 20
-
-// copyAhead is io.Copy that reads the next chunk while it writes one, so that inflating has a processor to itself.
-func copyAhead(out io.Writer, in io.Reader) error {
-	reader, writer := io.Pipe()
-	defer reader.Close()
-	go func() {
-		chunks := bufio.NewWriterSize(writer, chunkSize)
-		_, err := chunks.ReadFrom(in)
-		if err == nil {
-			err = chunks.Flush()
-		}
-		writer.CloseWithError(err)
-	}()
-	_, err := io.CopyBuffer(out, reader, make([]byte, chunkSize))
-	return err
 }
