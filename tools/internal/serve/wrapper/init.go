@@ -16,6 +16,10 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
+// OutsideAdvice is for a directory of which with_mirror cannot tell whether it is a script's copy of a locked one.
+const OutsideAdvice = "this directory is outside the checkout that with_mirror serves. If it belongs to another repository, " +
+	"use a shell without with_mirror."
+
 // runInit installs the modules first, because their constraints on providers count too.
 func runInit(ctx context.Context, c command, dir directory) (int, error) {
 	c, err := withModules(ctx, c, dir)
@@ -193,10 +197,12 @@ func finishInit(ctx context.Context, a attempt, result initResult) (int, error) 
 	}
 	if advice := describeMissing(a.Settings, missing); advice != "" && a.line.Has("plugin-dir") {
 		if result.dir.IsOutside {
-			advice = "this directory is outside the checkout that with_mirror serves. If it belongs to another repository, use a shell " +
-				"without with_mirror. Otherwise:\n" + advice
+			advice = OutsideAdvice + " Otherwise:\n" + advice
 		}
 		a.say("%s", advice)
+	}
+	if dir := a.files; result.code == 0 && dir.followsLock && dir.IsOutside && !dir.hadLock && !dir.onlyReadsOutputs() {
+		a.warn("%s Here, init has taken the versions that are locked in %s", OutsideAdvice, dir.Checkout)
 	}
 	return result.code, nil
 }

@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
 	"rules_tf_mirror/tools/internal/serve/served"
 	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/wrapper"
 )
 
 // offerNet has the registry serve a module whose output tells it from the locked ones.
@@ -33,11 +34,23 @@ func TestAnotherRepositoryIsLeftAlone(t *testing.T) {
 
 	i := slices.Index(other.flags, filepath.Join(w.home, "external", "demo_"+newer, "package.json"))
 	other.flags = slices.Delete(other.flags, i-1, i+1)
-	other.want(1, "init", "init")
+	w.wantIn(other.want(1, "init", "init").Stderr, wrapper.OutsideAdvice)
 	other.plans(newer, "theirs", 0)
 
 	other.write("../MODULE.bazel", `bazel_dep(name = "rules_tf_mirror")`) // installed, but not locked yet
 	other.plans(newer, "theirs", 0)
+}
+
+func TestOnlyTheFirstInitOutsideTheCheckoutWarns(t *testing.T) {
+	w := terraformCheckout(t)
+	other := w.in("other")
+	other.write("main.tf", usesNet)
+	w.wantIn(other.want(0, "init", "init").Stderr, wrapper.OutsideAdvice)
+	for _, stderr := range []string{other.want(0, "init", "init").Stderr, w.want(0, "init", "init").Stderr} {
+		if strings.Contains(stderr, wrapper.OutsideAdvice) {
+			t.Errorf("this init has no reason to warn:\n%s", stderr)
+		}
+	}
 }
 
 func TestDistrustedProviderStopsOnlyItsDirectories(t *testing.T) {
