@@ -19,7 +19,7 @@ jobs:
         with: { go-version-file: .rules_tf_mirror/.go-version, cache: false }
       - run: sudo sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0 # lets Bazel sandbox the tests on Ubuntu 24.04
       - run: echo "common --repository_cache=$HOME/.cache/bazel-downloads" >> ~/.bazelrc
-      - run: | # ignore the lockfile until it is verified, unless it equals main's
+      - run: | # before the check, Bazel may read the lockfile only if it equals main's
           mode=off
           case $GITHUB_EVENT_NAME in pull_request | merge_group)
             [ -f MODULE.bazel.lock ] && [ ! -L MODULE.bazel.lock ] &&
