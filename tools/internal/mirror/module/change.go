@@ -127,8 +127,12 @@ func wrongFiles(s Source, old, now fact.ModulePackage) error {
 
 // changed is the alarm for other files under the same name.
 func changed(s Source, old, now fact.ModulePackage) error {
-	return fact.Errorf(fact.ContentChanged, "%s\nConfirm the change with the publisher. To accept it:\n    %s",
-		describeChange(s, old, now), upgradeCommand(s))
+	accept := "To accept it"
+	if s.IsRegistry() { // whose upgrade would otherwise take a newer version
+		accept += ", write this exact version in the module's calls, and run"
+	}
+	return fact.Errorf(fact.ContentChanged, "%s\nConfirm the change with the publisher. %s:\n    %s",
+		describeChange(s, old, now), accept, upgradeCommand(s))
 }
 
 func describeChange(s Source, old, now fact.ModulePackage) string {
