@@ -64,7 +64,8 @@ func (env *environment) view(ctx context.Context, flags lockFlags, o syncer.Lock
 	usages := resolution.Why(view.Trees, sourcesNamed(flags.why, tool))
 	switch {
 	case len(usages) == 0:
-		return usagef("--why=%s: no selected directory uses such a provider, module or tool. --tree lists them", module.Shown(flags.why))
+		return usagef("--why=%s: no selected directory uses such a provider, module or tool. "+
+			"Write the source without a version, as --tree lists it", module.Shown(flags.why))
 	case flags.json:
 		return fact.Write(env.stdout, whyJSON{fact.Schema, usages, fact.Warnings(view.Warnings)})
 	}

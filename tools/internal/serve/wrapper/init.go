@@ -201,8 +201,19 @@ func finishInit(ctx context.Context, a attempt, result initResult) (int, error) 
 		}
 		a.say("%s", advice)
 	}
-	if dir := a.files; result.code == 0 && dir.followsLock && dir.IsOutside && !dir.hadLock && !dir.onlyReadsOutputs() {
-		a.warn("%s Here, init has taken the versions that are locked in %s", OutsideAdvice, dir.Checkout)
+	if result.code == 0 {
+		warnOfFirstInitOutside(a)
 	}
 	return result.code, nil
+}
+
+// warnOfFirstInitOutside names the checkout whose versions a directory has got, unless warnOfChoices has warned of those versions.
+func warnOfFirstInitOutside(a attempt) {
+	dir := a.files
+	if !dir.followsLock || !dir.IsOutside || dir.hadLock || dir.onlyReadsOutputs() {
+		return
+	}
+	if !slices.ContainsFunc(required(a.choices), func(ch choice) bool { return ch.facts.IsGuess(ch.Choice) }) {
+		a.warn("%s Here, init has taken the versions that are locked in %s", OutsideAdvice, dir.Checkout)
+	}
 }

@@ -44,7 +44,7 @@ func TestAnotherRepositoryIsLeftAlone(t *testing.T) {
 func TestOnlyTheFirstInitOutsideTheCheckoutWarns(t *testing.T) {
 	w := terraformCheckout(t)
 	other := w.in("other")
-	other.write("main.tf", usesNet)
+	other.write("main.tf", requires("other", older)) // of which the mirror has one version
 	w.wantIn(other.want(0, "init", "init").Stderr, wrapper.OutsideAdvice)
 	for _, stderr := range []string{other.want(0, "init", "init").Stderr, w.want(0, "init", "init").Stderr} {
 		if strings.Contains(stderr, wrapper.OutsideAdvice) {
