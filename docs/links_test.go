@@ -127,8 +127,15 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// Workflows that users have copied name these addresses, so each keeps a page that points to the new one.
-var formerAddresses = []string{"deploying-in-ci.md"}
+// Released messages and the workflows that users have copied name these addresses, so each keeps a page that points to the new one.
+var formerAddresses = []string{
+	"deploying-in-ci.md",
+	"guides/deploying.md#when-the-branch-moves-before-the-approval",
+	"guides/environments.md",
+	"guides/moving.md",
+	"guides/recovering.md#if-the-job-was-killed",
+	"start/from-rules-tf.md",
+}
 
 func TestFormerAddresses(t *testing.T) {
 	t.Parallel()
@@ -149,10 +156,10 @@ func isFormer(path string) bool {
 func TestIndex(t *testing.T) {
 	t.Parallel()
 	listed := render(read(t, "README.md")).Links
-	for _, part := range []string{"start", "guides", "concepts", "reference"} {
+	for _, part := range []string{"start", "guides", "integrations", "concepts", "targets", "reference"} {
 		pages, _ := filepath.Glob(part + "/*.md") // the pattern is valid
 		for _, page := range pages {
-			if page = filepath.ToSlash(page); !slices.Contains(listed, page) {
+			if page = filepath.ToSlash(page); !slices.Contains(listed, page) && !isFormer(page) {
 				t.Errorf("README.md does not link to %s", page)
 			}
 		}

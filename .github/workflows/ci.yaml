@@ -140,7 +140,7 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 24
-      - name: What docs/guides/bots.md says about Renovate
+      - name: What docs/integrations/bots.md says about Renovate
         run: |
           npm install --prefix "$RUNNER_TEMP/renovate" renovate@44
           RENOVATE=$RUNNER_TEMP/renovate/node_modules/.bin/renovate go test -v -run TestRenovate ./tests/bots

@@ -22,7 +22,7 @@ const (
 // BenchmarkRootsInFreshJob compares two CI jobs that restore a cache and plan the same root modules of a new clone. Each has
 // hashicorp/aws, ten small providers, a new resource of each, and a committed lock file. One job runs `terraform init` and `plan`,
 // for as many roots at a time as Bazel. The other has no Go and no Bazel server, and runs one root, or the workflow of
-// docs/guides/testing-in-ci.md. Both find terraform installed.
+// docs/targets/testing-in-ci.md. Both find terraform installed.
 //
 //	unshare -rn go test ./tests/bench -run '^$' -bench RootsInFreshJob -benchtime 1x -timeout 30m
 func BenchmarkRootsInFreshJob(b *testing.B) {

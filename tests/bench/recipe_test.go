@@ -19,14 +19,14 @@ type recipe struct {
 }
 
 func readRecipe(t testing.TB) recipe {
-	page, err := os.ReadFile("../../docs/guides/testing-in-ci.md")
+	page, err := os.ReadFile("../../docs/targets/testing-in-ci.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	step := func(id string) string {
 		match := regexp.MustCompile(`- id: ` + id + `\b.*\n(?: {8}\w.*\n)*? {8}run: \|\n((?: {10}.*\n)+)`).FindSubmatch(page)
 		if match == nil {
-			t.Fatalf("docs/guides/testing-in-ci.md has no step %q with a script", id)
+			t.Fatalf("docs/targets/testing-in-ci.md has no step %q with a script", id)
 		}
 		return string(match[1])
 	}

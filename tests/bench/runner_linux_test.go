@@ -56,7 +56,7 @@ func (c *comparison) newRunner(t task) runner {
 	home := c.TempDir()
 	ws, err := c.ws.NewJob(c.Context(), home)
 	c.must(err)
-	ws.RepositoryCache = filepath.Join(home, ".cache/bazel-downloads") // as in docs/guides/ci.md
+	ws.RepositoryCache = filepath.Join(home, ".cache/bazel-downloads") // as in docs/integrations/ci.md
 	rc := fmt.Sprintf("startup %s\ncommon --repository_cache=%s\n", strings.Join(ws.Startup, " "), ws.RepositoryCache)
 	if ws.Bazelrc != "" {
 		rc += "import " + ws.Bazelrc + "\n"

@@ -42,7 +42,7 @@ func TestLockfileModeOfTheCheck(t *testing.T) {
 		"schedule":     {"GITHUB_EVENT_NAME=schedule", ":", "off"},
 		"another base": {"GITHUB_EVENT_NAME=workflow_dispatch CI_MERGE_REQUEST_TARGET_BRANCH_NAME=unchecked", ":", "off"},
 	}
-	for _, file := range []string{"docs/guides/ci.md", "e2e/example/.github/workflows/test.yaml", "e2e/example/.gitlab-ci.yml"} {
+	for _, file := range []string{"docs/integrations/ci.md", "e2e/example/.github/workflows/test.yaml", "e2e/example/.gitlab-ci.yml"} {
 		text, err := os.ReadFile("../../" + file)
 		if err != nil {
 			t.Fatal(err)

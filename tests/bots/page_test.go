@@ -80,7 +80,7 @@ var want = []dependency{
 // blocks returns the examples of the page in a language.
 func blocks(t *testing.T, language string) []string {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/guides/bots.md")
+	page, err := os.ReadFile("../../docs/integrations/bots.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -99,7 +99,7 @@ func blocks(t *testing.T, language string) []string {
 // renovateConfig returns the file that the page tells people to copy.
 func renovateConfig(t *testing.T) string {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/guides/renovate.json")
+	text, err := os.ReadFile("../../docs/integrations/renovate.json")
 	if err != nil {
 		t.Fatal(err)
 	}

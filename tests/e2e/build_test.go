@@ -105,7 +105,7 @@ func TestLife(t *testing.T) {
 		registry.EndpointDownload: 5, registry.EndpointSums: 1, registry.EndpointSignature: 1, registry.EndpointZip: 1,
 	})
 
-	// A bot writes a newer version and runs one command, as docs/guides/bots.md says. What it commits is verified.
+	// A bot writes a newer version and runs one command, as docs/integrations/bots.md says. What it commits is verified.
 	p.reg.Host(terraformHost).Provider("acme/gadget").Version("0.2.0", defaultPlatforms)
 	p.replace("MODULE.bazel", "acme/gadget:0.1.0", "acme/gadget:0.2.0")
 	p.pass("mod", "deps")

@@ -10,8 +10,8 @@ import (
 	"rules_tf_mirror/tests/workspace"
 )
 
-// The files that docs/start/install.md gives for git_override run the main job. A new checkout applies the locked module without a
-// request, although a newer version has been released. So does a copy that is vendored as docs/guides/air-gap.md says.
+// The files that docs/reference/install.md gives for git_override run the main job. A new checkout applies the locked module without a
+// request, although a newer version has been released. So does a copy that is vendored as docs/integrations/air-gap.md says.
 func TestGitOverrideGuide(t *testing.T) {
 	t.Parallel()
 	requireFacts(t)
@@ -44,7 +44,7 @@ func TestGitOverrideGuide(t *testing.T) {
 		t.Errorf("the job has changed files, or written some that Git does not ignore:\n%s", changed)
 	}
 
-	job.paste(".", blockUnder(t, "guides/air-gap.md", "Carry the downloads in", "sh"))
+	job.paste(".", blockUnder(t, "integrations/air-gap.md", "Carry the downloads in", "sh"))
 	job.shutdown()
 	isolated := p.newJob("isolated")
 	run(t, job.ws.Dir, nil, "cp", "-a", "vendor", ".bazelrc", isolated.ws.Dir)
@@ -62,7 +62,7 @@ func (p *project) installWithGitOverride() {
 	commitCheckout(t, p.rulesRemote())
 	commit := strings.TrimSpace(run(t, p.rulesRemote(), nil, "git", "rev-parse", "HEAD"))
 	placeholders := strings.NewReplacer("RULES_URL", "file://"+p.rulesRemote(), "RULES_COMMIT", commit)
-	page := string(readFile(t, moduleDir, "docs", "start", "install.md"))
+	page := string(readFile(t, moduleDir, "docs", "reference", "install.md"))
 	for _, name := range []string{"MODULE.bazel", "BUILD.bazel", ".gitignore"} {
 		p.write(name, placeholders.Replace(snippets(t, page, "(?s)\n# "+name+"\n(.*?)```")[0]))
 	}
@@ -79,7 +79,7 @@ func (p *project) wantLockedLabel() {
 // checkShownFiles compares the README's MODULE.bazel and BUILD.bazel with the installer's, and with those for git_override.
 func checkShownFiles(installed *project, readme string) {
 	t := installed.t
-	page := string(readFile(t, moduleDir, "docs", "start", "install.md"))
+	page := string(readFile(t, moduleDir, "docs", "reference", "install.md"))
 	for _, block := range snippets(t, readme, "(?s)```starlark\n# (.*?)```") {
 		name, shown, _ := strings.Cut(block, "\n")
 		if written := installed.read(name); !strings.Contains(written, shown) {

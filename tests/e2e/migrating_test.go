@@ -17,11 +17,11 @@ import (
 	"rules_tf_mirror/tests/testtools"
 )
 
-// Workspaces that are written for rules_tf work after what docs/start/from-rules-tf.md says. The test follows that page
+// Workspaces that are written for rules_tf work after what docs/targets/from-rules-tf.md says. The test follows that page
 // literally: it writes its files, makes its changes and runs its commands.
 func TestMigrating(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile(filepath.Join(moduleDir, "docs", "start", "from-rules-tf.md"))
+	page, err := os.ReadFile(filepath.Join(moduleDir, "docs", "targets", "from-rules-tf.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

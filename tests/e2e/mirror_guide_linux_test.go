@@ -18,7 +18,7 @@ import (
 	"rules_tf_mirror/tests/workspace"
 )
 
-// docs/start/lock-providers.md and the workflow of docs/guides/ci.md, followed literally, give plain terraform its providers in a job
+// docs/start/lock-providers.md and the workflow of docs/integrations/ci.md, followed literally, give plain terraform its providers in a job
 // without Go and without a request. The first guide and the README show what the commands print.
 func TestMirrorGuide(t *testing.T) {
 	t.Parallel()
@@ -56,7 +56,7 @@ func TestMirrorGuide(t *testing.T) {
 	if strings.Contains(p.lockfile(), bazelregistry.KotlinExtension) {
 		t.Error("the lock target has loaded the toolchain of another language")
 	}
-	steps := p.workflowSteps(blockUnder(t, "guides/ci.md", "Add the workflow", "yaml"))
+	steps := p.workflowSteps(blockUnder(t, "integrations/ci.md", "Add the workflow", "yaml"))
 	upgrade := checkUpgradeJob(p, modules, steps)
 
 	job := p.newJob("job")
@@ -89,7 +89,7 @@ func TestMirrorGuide(t *testing.T) {
 
 // checkMatrix runs the steps that the CI guide adds to the workflow.
 func checkMatrix(job *project) {
-	added := blockUnder(job.t, "guides/ci.md", "Plan one directory in each job", "yaml")
+	added := blockUnder(job.t, "integrations/ci.md", "Plan one directory in each job", "yaml")
 	fill, plan, _ := strings.Cut(added, "  plan:\n")
 	steps := slices.Concat(job.workflowSteps("jobs:\n  validate:\n    steps:\n"+fill), job.workflowSteps("jobs:\n  plan:\n"+plan))
 	job.must(os.RemoveAll(job.ws.Path("live/.terraform")))
@@ -102,7 +102,7 @@ func checkMatrix(job *project) {
 // checkAtlantis runs the steps of the workflow as Atlantis does: a variable gets all output of its command, and the built-in steps run
 // the server's own terraform.
 func checkAtlantis(job *project) {
-	page := string(readFile(job.t, moduleDir, "docs", "start", "terragrunt.md"))
+	page := string(readFile(job.t, moduleDir, "docs", "integrations", "terragrunt.md"))
 	commands := snippets(job.t, page, `(?m)^ +command: (.*)`)
 	script := fmt.Sprintf("%s\nexport %s=\"$({ %s; } 2>&1)\"\n", commands[0], snippets(job.t, page, `(?m)^ +name: (.*)`)[0], commands[1])
 	for _, step := range snippets(job.t, page, `(?m)^ +- (\w+)$`) {
@@ -114,12 +114,12 @@ func checkAtlantis(job *project) {
 	}
 }
 
-// docs/start/terragrunt.md, followed literally, plans dependent units in a new checkout while the registry is down.
+// docs/integrations/terragrunt.md, followed literally, plans dependent units in a new checkout while the registry is down.
 func TestTerragruntGuide(t *testing.T) {
 	t.Parallel()
 	requireFacts(t)
 	terragrunt := testtools.Optional(t, "TERRAGRUNT")
-	steps := snippets(t, string(readFile(t, moduleDir, "docs", "start", "terragrunt.md")), "(?s)```sh\n(.*?)```")
+	steps := snippets(t, string(readFile(t, moduleDir, "docs", "integrations", "terragrunt.md")), "(?s)```sh\n(.*?)```")
 	p := newGuideProject(t)
 	var isSourceDown atomic.Bool
 	source := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

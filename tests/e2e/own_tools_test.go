@@ -24,7 +24,7 @@ const (
 	localState  = "terraform {\n  backend \"local\" {}\n}\n"
 )
 
-// The examples of docs/guides/checks.md work as written, with the real tools.
+// The examples of docs/targets/checks.md work as written, with the real tools.
 func TestOwnTools(t *testing.T) {
 	t.Parallel()
 	if runtime.GOOS == "windows" {
@@ -52,7 +52,7 @@ var (
 // followManual appends each example to the file that it names. Archives of local binaries stand for the downloads.
 func (p *project) followManual(binaries map[string]string) {
 	p.t.Helper()
-	page, err := os.ReadFile(filepath.Join(moduleDir, "docs", "guides", "checks.md"))
+	page, err := os.ReadFile(filepath.Join(moduleDir, "docs", "targets", "checks.md"))
 	if err != nil {
 		p.t.Fatal(err)
 	}

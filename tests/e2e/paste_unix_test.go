@@ -20,7 +20,7 @@ import (
 func TestPasteIntoZsh(t *testing.T) {
 	t.Parallel()
 	zsh := testtools.Zsh(t)
-	for _, page := range []string{"README.md", "docs/start/adopt.md"} {
+	for _, page := range []string{"README.md", "docs/targets/adopt.md"} {
 		blocks := shellBlocks(string(readFile(t, moduleDir, page)))
 		// The README's text sends the reader back to the clone.
 		blocks = strings.Replace(blocks, "./tools/quickstart", "cd -\n./tools/quickstart", 1)

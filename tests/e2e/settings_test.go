@@ -43,7 +43,7 @@ func testRemoteExecution(p *project) {
 	}
 	p.writeModule("undeclared", "resource \"terraform_data\" \"it\" {}\n")
 	p.write("undeclared/notes.txt", "may hold a secret")
-	strategy := snippets(p.t, string(readFile(p.t, moduleDir, "docs", "guides", "testing-in-ci.md")), `common (--spawn_strategy=.*)`)[0]
+	strategy := snippets(p.t, string(readFile(p.t, moduleDir, "docs", "targets", "testing-in-ci.md")), `common (--spawn_strategy=.*)`)[0]
 	log := filepath.Join(p.scratch, "execution.json")
 	p.pass("test", "--remote_executor="+executor, strategy, "--noremote_accept_cached", "--execution_log_json_file="+log,
 		"--test_output=errors", "//live:all", "//undeclared:undeclared.validate")

@@ -11,7 +11,7 @@ import (
 	"rules_tf_mirror/tests/testtools"
 )
 
-// docs/start/adopt.md and docs/guides/testing-in-ci.md, followed literally, take a Terraform repository to a passing CI job.
+// docs/targets/adopt.md and docs/targets/testing-in-ci.md, followed literally, take a Terraform repository to a passing CI job.
 func TestStart(t *testing.T) {
 	if runtime.GOOS != "linux" { // in place of TestInstall
 		testtools.KeepInShortRun(t)
@@ -29,7 +29,7 @@ func TestStart(t *testing.T) {
 	m.write("stacks/db/main.tf", "terraform {\n  backend \"local\" {}\n}\nmodule \"pet\" { source = \"../../modules/pet\" }\n")
 	m.run("git init --quiet && " + commit + " && git update-ref refs/remotes/origin/main HEAD")
 
-	start := string(readFile(t, moduleDir, "docs", "start", "adopt.md"))
+	start := string(readFile(t, moduleDir, "docs", "targets", "adopt.md"))
 	install := snippets(t, start, `(?m)^    (\./tools/install .*)`)[0]
 	run(t, checkout, nil, "sh", "-c", strings.Replace(install, "../infrastructure", "../ws", 1))
 	m.run("rm .bazelversion") // the test chooses the Bazel

@@ -40,7 +40,7 @@ func TestArtifactsExample(t *testing.T) {
 	m.sh(0, "bazel run //:sync; git diff --exit-code -- '*BUILD.bazel' providers.json")
 	m.commit()
 	table, _ := m.sh(0, plan)
-	m.shows("docs/guides/artifacts.md", strings.TrimPrefix(table, "\n"))
+	m.shows("docs/targets/artifacts.md", strings.TrimPrefix(table, "\n"))
 	m.equal(repositories(m, address), 0)
 	program := m.read("app/hello.sh")
 	m.write("app/hello.sh", program+"echo again\n")

@@ -84,7 +84,7 @@ func checkGenerated(m monorepo) {
 		"providers.json", "tf_inventory.json", "modules/name/BUILD.bazel", "stacks/app/BUILD.bazel", "stacks/db/BUILD.bazel",
 	}
 	report, _ := m.sh(0, "rm -f "+strings.Join(generated, " ")+"; bazel run @rules_tf_mirror//tf:sync")
-	m.shows("docs/start/adopt.md", report)
+	m.shows("docs/targets/adopt.md", report)
 	for _, name := range append(generated, "BUILD.bazel") {
 		if *updateExample {
 			m.must(os.WriteFile(filepath.Join(exampleDir, name), []byte(m.read(name)), 0o644))
@@ -104,10 +104,10 @@ func checkReadme(m monorepo) {
 	passed := regexp.MustCompile(`(?m)^//modules/name(:\S+) +PASSED`).FindAllStringSubmatch(results, -1)
 	m.equal(len(passed), 4)
 	for _, match := range passed {
-		m.shows("docs/guides/tests.md", "| `"+match[1]+"` |")
-		m.shows("docs/start/adopt.md", match[0])
+		m.shows("docs/targets/tests.md", "| `"+match[1]+"` |")
+		m.shows("docs/targets/adopt.md", match[0])
 	}
-	m.shows("docs/start/adopt.md", regexp.MustCompile(`Executed .*`).FindString(results))
+	m.shows("docs/targets/adopt.md", regexp.MustCompile(`Executed .*`).FindString(results))
 	m.write("stacks/db/script.tf", provisioner("true"))
 	results, _ = m.sh(3, "bazel test //stacks/db:db.no_provisioners")
 	m.equal(strings.Contains(results, "script.tf:2:"), true)
@@ -118,7 +118,7 @@ func checkReadme(m monorepo) {
 	before, _ := m.sh(0, serverPID)
 	_, log := m.sh(0, apply)
 	m.equal(strings.Contains(log, "Error:"), false)
-	for line := range strings.Lines(m.block("docs/guides/many-roots.md", "log")) {
+	for line := range strings.Lines(m.block("docs/targets/many-roots.md", "log")) {
 		m.equal(strings.Contains(log, line), true)
 	}
 	after, _ := m.sh(0, serverPID)
@@ -127,15 +127,15 @@ func checkReadme(m monorepo) {
 	m.replace("stacks/db/prod.tfvars", "east", "west")
 	m.shows("README.md", strings.TrimPrefix(m.atTerminal("NO_COLOR=1 "+plan), "\n"))
 	beginning, _, _ := strings.Cut(m.read("plans/summary.md"), "\n### Order")
-	m.shows("docs/guides/summaries.md", quoted(withoutRandomParts(beginning)))
+	m.shows("docs/targets/summaries.md", quoted(withoutRandomParts(beginning)))
 	checkJSON(m)
 	graph, _ := m.sh(0, "bazel run "+target+" -- graph")
-	m.equal(graph, m.block("docs/guides/many-roots.md", "mermaid"))
+	m.equal(graph, m.block("docs/targets/many-roots.md", "mermaid"))
 	list, _ := m.sh(0, "bazel run "+target+" -- list --changed=HEAD")
-	m.shows("docs/guides/many-roots.md", strings.ReplaceAll(list, "\t", "  "))
+	m.shows("docs/targets/many-roots.md", strings.ReplaceAll(list, "\t", "  "))
 
 	_, log = m.sh(0, "bazel run //stacks/db:prod -- plan")
-	m.shows("docs/guides/plan-and-apply.md", regexp.MustCompile(`State: .*`).FindString(log))
+	m.shows("docs/targets/plan-and-apply.md", regexp.MustCompile(`State: .*`).FindString(log))
 
 	m.sh(0, destroy)
 	m.sh(1, "grep terraform_data stacks/*/*.tfstate")

@@ -44,7 +44,7 @@ func checkJSON(m monorepo) {
 
 // checkMigrating converts the old side of the page's diff with its commands, and expects the new side.
 func checkMigrating(m monorepo) {
-	const page, file = "docs/start/from-rules-tf.md", "stacks/db/BUILD.bazel"
+	const page, file = "docs/targets/from-rules-tf.md", "stacks/db/BUILD.bazel"
 	side := func(dropped string) string {
 		return regexp.MustCompile(`(?m)^`+dropped+`.*\n|^.`).ReplaceAllString(m.block(page, "diff"), "")
 	}
@@ -90,7 +90,7 @@ func checkUpgrade(m monorepo) {
 	m.equal(upgraded(), "//stacks/app:dev")
 	change := regexp.MustCompile(`//stacks/app:dev: .*`).FindString(out)
 	// The page is one release behind.
-	m.shows("docs/guides/root-versions.md", strings.NewReplacer("3.9.0", "3.7.2", "3.10.0", "3.9.0").Replace(change))
+	m.shows("docs/targets/root-versions.md", strings.NewReplacer("3.9.0", "3.7.2", "3.10.0", "3.9.0").Replace(change))
 	m.sh(0, lockCommand+" -- --upgrade=hashicorp/random:3.10.0 --root=//stacks/app:prod")
 	m.equal(upgraded(), "//stacks/app:dev //stacks/app:prod")
 }

@@ -98,7 +98,7 @@ func (r recipes) stored(keys ...string) (inputs []string) {
 
 // migrateBackend goes from local states to S3, and then tries another key in a checkout where no root has run.
 func (r recipes) migrateBackend() {
-	const page, heading, file = "guides/state.md", "Migrating a backend", "stacks/db/BUILD.bazel"
+	const page, heading, file = "targets/state.md", "Migrating a backend", "stacks/db/BUILD.bazel"
 	commands := r.commands(page, heading, 5)
 	r.write("stacks/db/main.tf", s3Block(r.server)+recipeResources)
 	r.write(file, r.directive(page, heading)+"\n"+r.read(file))
@@ -118,7 +118,7 @@ func (r recipes) migrateBackend() {
 	r.server.Delete(r.TB, "postgres/prod")
 	r.replace(file, "postgres/prod", "db/prod")
 	r.replace(file, r.directive(page, heading)+"\n", "")
-	r.write("stacks/BUILD.bazel", r.directive("guides/moving.md", "Moving, copying and renaming roots"))
+	r.write("stacks/BUILD.bazel", r.directive("targets/moving.md", "Moving, copying and renaming roots"))
 	r.sh(0, "rm -r .bazel-tf")
 }
 
@@ -136,7 +136,7 @@ func (r recipes) wantUnchanged(command string, locations map[string]string) {
 }
 
 func (r recipes) renameEnvironment() {
-	commands := r.commands("guides/moving.md", "Rename an environment", 2)
+	commands := r.commands("targets/moving.md", "Rename an environment", 2)
 	r.deleteRoot("stacks/db", "prod")
 	r.follow(commands...)
 	r.wantUnchanged(planChanged, map[string]string{"//stacks/db:dev": "db/dev", "//stacks/db:production": "db/prod"})
@@ -144,7 +144,7 @@ func (r recipes) renameEnvironment() {
 }
 
 func (r recipes) moveRoot() {
-	commands := r.commands("guides/moving.md", "Move or copy a directory", 3)
+	commands := r.commands("targets/moving.md", "Move or copy a directory", 3)
 	r.follow(commands[:2]...)
 	r.wantUnchanged(commands[2], map[string]string{"//stacks/postgres:dev": "db/dev", "//stacks/postgres:prod": "db/prod"})
 }

@@ -97,7 +97,7 @@ func configure(w workspace, s survey, o options) (next string, notes []string, e
 	}
 	if m.hasForeignHub() {
 		notes = append(notes, "Other rules provide @"+hub+", so no tf.download was added, and the tool and version are theirs. "+
-			"To switch, follow docs/start/from-rules-tf.md.")
+			"To switch, follow docs/targets/from-rules-tf.md.")
 		return "bazel build " + m.repository() + "//tf:sync", notes, nil
 	}
 	isNew := len(m.downloads()) == 0

@@ -160,7 +160,7 @@ func writeDefinitions(page *strings.Builder, statements []build.Expr, heading, m
 		page.WriteString("| name | type | meaning |\n|---|---|---|\n")
 		current := argument(call, members)
 		if union, ok := current.(*build.BinaryExpr); ok {
-			current = union.X // without the deprecated attributes, which docs/guides/upgrade-rules.md lists
+			current = union.X // without the deprecated attributes, which docs/reference/upgrade-rules.md lists
 		}
 		for _, member := range current.(*build.DictExpr).List {
 			kind, doc, _ := strings.Cut(line(member.Value), ": ") // of a field: "string: its meaning"

@@ -41,7 +41,7 @@ func newCICommand(roots *rootsCommand, rootsCmd *cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ci",
 		Short: "Run a step of a deployment pipeline",
-		Long: "The steps of a deployment pipeline; see docs/guides/deploying.md.\n" +
+		Long: "The steps of a deployment pipeline; see docs/targets/deploying.md.\n" +
 			ci.KeyVariable + " encrypts plans and unsaved states.\n" +
 			forge.TokenVariable + " is the token for GitHub or GitLab.",
 		RunE: func(*cobra.Command, []string) error {

@@ -9,7 +9,7 @@ def tf_module_archive(name, module, out = None, strip_prefix = "", **kwargs):
     """A reproducible archive of a module, its `data` and the local modules that it calls, for use as a module `source`.
 
     Files have their paths in the repository, so the source of `//infra/app` ends with `.tar.gz//infra/app`.
-    See docs/guides/tests.md.
+    See docs/targets/tests.md.
 
     Args:
         name: name of the target.

@@ -8,7 +8,7 @@ visibility(["//tf/..."])
 def tf_check(name, tool, args = [], data = [], env = {}, needs_providers = True, visibility = ["//visibility:public"], **kwargs):
     """A command for `checks` of `tf_module` or `plan_checks` of `tf_root_module`. It passes if it exits with 0.
 
-    See docs/guides/checks.md.
+    See docs/targets/checks.md.
 
     Args:
         name: name of the target. It is the suffix of each module's test.

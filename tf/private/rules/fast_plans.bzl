@@ -1,4 +1,4 @@
-"""The flag //tf:fast_plans. See docs/guides/plan-and-apply.md#fast-plans."""
+"""The flag //tf:fast_plans. See docs/targets/plan-and-apply.md#fast-plans."""
 
 visibility(["//tf/..."])
 

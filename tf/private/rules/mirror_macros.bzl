@@ -118,7 +118,7 @@ def tf_requirements_test(
 def rules_tf_toolchain(name):
     """Declares a rules_tf toolchain that uses this mirror and its Terraform binary.
 
-    List the target in `register_toolchains`, before those of rules_tf. docs/start/from-rules-tf.md has an example.
+    List the target in `register_toolchains`, before those of rules_tf. docs/targets/from-rules-tf.md has an example.
 
     Args:
         name: name of the toolchain.

@@ -68,7 +68,7 @@ def tf_module(
     | `<name>.docs` | whether `README.md` is current, if `tf.download` has a `tfdoc_version` |
     | `<name>.<check>` | each `tf_check` in `checks` |
 
-    Checks need no network (see docs/guides/tests.md), and use the module's pinned versions (see docs/concepts/versions.md).
+    Checks need no network (see docs/targets/tests.md), and use the module's pinned versions (see docs/concepts/versions.md).
 
     Args:
         name: name of the target; by convention that of its directory, and `module` at the top of the workspace.
@@ -87,7 +87,7 @@ def tf_module(
         providers: the only provider packages that its checks fetch, such as `["hashicorp/aws:6.46.0"]`, including those of
             its deps and tests. Sync writes it. If it is omitted, the whole mirror is fetched.
         remote_modules: the remote modules to fetch, as `source` or `source/version`. Ignored unless `providers` is set.
-        checks: `tf_check` targets to run on the module (see docs/guides/checks.md). `skip` and `check_tags` take their names.
+        checks: `tf_check` targets to run on the module (see docs/targets/checks.md). `skip` and `check_tags` take their names.
         built_providers: `tf_provider` targets, for this module and its callers and roots. Sync writes it.
         **kwargs: common attributes, such as `target_compatible_with` and `exec_properties`. `env`, `env_inherit`, `flaky`,
             `local`, `size` and `timeout` go to the checks, and `args` to `<name>.test`. The default size is `medium` for

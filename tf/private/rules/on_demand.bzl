@@ -1,4 +1,4 @@
-"""The flag //tf:on_demand. See docs/guides/plain-terraform.md#fetch-on-demand."""
+"""The flag //tf:on_demand. See docs/concepts/with-mirror.md#fetch-on-demand."""
 
 visibility(["//tf/..."])
 

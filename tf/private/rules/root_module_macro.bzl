@@ -108,7 +108,7 @@ def tf_root_module(
 
     `apply` uses the saved plan. Without one, or after a change, it plans and prompts.
 
-    terraform runs in the module's source directory, unless the root has to be staged (see docs/guides/plan-and-apply.md). Paths in
+    terraform runs in the module's source directory, unless the root has to be staged (see docs/targets/plan-and-apply.md). Paths in
     arguments are relative to the caller's working directory. Saved plans and `TF_DATA_DIR` are in `.bazel-tf`, which git
     ignores. Local state is in the directory of this target's package.
 
@@ -130,22 +130,22 @@ def tf_root_module(
             tree, and fails where that is impossible. `False` always stages, and only warns of paths that leave the tree.
         providers: as for `tf_module`, plus those that only the state still uses. Sync keeps these until `--prune`.
         remote_modules: as for `tf_module`.
-        after: roots that `//:roots` applies before this one (see docs/guides/many-roots.md).
+        after: roots that `//:roots` applies before this one (see docs/targets/many-roots.md).
         tfvars_from: variables whose value is another root's output, such as `{"vpc_id": "//net:tf#vpc_id"}`. It is read
             from that root's state at run time, and implies the order. A sensitive output needs a sensitive variable.
         workspace: the Terraform workspace, which must exist. With this attribute or one of the next two, the root
-            declares its state, and neither the shell nor plain terraform can select another (see docs/guides/state.md).
+            declares its state, and neither the shell nor plain terraform can select another (see docs/targets/state.md).
         backend_files: files that add settings to the backend block, as `-backend-config=FILE` does. The last one wins.
         backend_config: settings that are added after those, such as `{"key": "prod"}`. Values are literal.
         plan_checks: `tf_check` targets that get the path of each plan's JSON as their last argument. A failure fails `plan` and
-            blocks `apply` and `destroy`, unless the command has `--override-check=NAME` (see docs/guides/checks.md).
+            blocks `apply` and `destroy`, unless the command has `--override-check=NAME` (see docs/targets/checks.md).
         built_providers: `tf_provider` targets besides those of the module, which the state may need. Sync keeps them until `--prune`.
         abandoned_states: locations of states that this root leaves behind on purpose, such as `["acme-state/db/prod"]`.
-            Without it, a plan refuses to start from an empty state after the address has changed (see docs/guides/moving.md).
+            Without it, a plan refuses to start from an empty state after the address has changed (see docs/targets/moving.md).
         tfvars_contents: variables whose value is the text of a file without its final newline, such as
             `{"digest": "//app:image.digest"}`.
         before_apply: executables that run in order after a plan is approved, and before it is applied, such as
-            `["//app:push"]`. They do not run for an empty plan or a destroy (see docs/guides/artifacts.md).
+            `["//app:push"]`. They do not run for an empty plan or a destroy (see docs/targets/artifacts.md).
         **kwargs: common attributes, such as `env`, `testonly` and `target_compatible_with`. In `env`, `$(rootpath LABEL)` is
             replaced with the absolute path of that file.
     """

@@ -1,4 +1,4 @@
-"""Records the schema of each provider package once, for the tests of all modules. See docs/guides/tests.md#large-providers."""
+"""Records the schema of each provider package once, for the tests of all modules. See docs/targets/tests.md#large-providers."""
 
 load(":launcher.bzl", "HOST_HELPER")
 load(":providers.bzl", "TfPackageInfo")

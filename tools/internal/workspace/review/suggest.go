@@ -96,7 +96,7 @@ func (a adviser) noteSigns(modules []*rootset.Dir, unused map[string][]string) {
 	if signs != "" {
 		a.findings.Warn("some environments may have no root:%s\n  Describe them with `# %s`. If the roots are right as they are, add that "+
 			"directive without settings.\n  Where it already has settings, name a spare file in `# tf:exclude FILE`. "+
-			"See docs/guides/environments.md of rules_tf_mirror", signs, environment.ShortKeyword)
+			"See docs/targets/environments.md of rules_tf_mirror", signs, environment.ShortKeyword)
 	}
 }
 

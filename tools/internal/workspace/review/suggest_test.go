@@ -36,7 +36,7 @@ func TestSuggestions(t *testing.T) {
 				t.Fatal(findings)
 			}
 			if !layout.isDetermined {
-				c.Mentions(findings, "db/prod.tfvars", "docs/guides/environments.md", "!var_files=")
+				c.Mentions(findings, "db/prod.tfvars", "docs/targets/environments.md", "!var_files=")
 			}
 			c.Write(Files{"BUILD.bazel": Directive + "\n"})
 			if findings := c.Sync(); findings != "" {

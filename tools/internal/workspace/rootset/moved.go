@@ -88,7 +88,7 @@ func (r *Root) keep(settings []environment.Setting, findings *buildtree.Findings
 		}
 	}
 	if len(words) > 0 {
-		findings.Warn("%s keeps %s, marked `# keep`, so that its state and resources stay the same (see docs/guides/moving.md)",
+		findings.Warn("%s keeps %s, marked `# keep`, so that its state and resources stay the same (see docs/targets/moving.md)",
 			r.Label(), strings.Join(words, " "))
 	}
 }

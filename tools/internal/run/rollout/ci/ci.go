@@ -25,7 +25,7 @@ const KeyVariable = "PLAN_KEY"
 const minKeyLength = 32
 
 // ErrNoKey says that a step needs the key.
-var ErrNoKey = fmt.Errorf("%s is empty or not set. It encrypts plans and unsaved states; see docs/guides/deploying.md", KeyVariable)
+var ErrNoKey = fmt.Errorf("%s is empty or not set. It encrypts plans and unsaved states; see docs/targets/deploying.md", KeyVariable)
 
 // Request is a run of //tf:roots.
 type Request struct {

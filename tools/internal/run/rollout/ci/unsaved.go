@@ -36,7 +36,7 @@ func checkSaved(ctx context.Context, remote record.Remote) error {
 // ErrUnfinished says that an apply has not confirmed that its states are safe.
 var ErrUnfinished = errors.New("the last apply has not confirmed that its states are saved")
 
-const killedJobSteps = "docs/guides/recovering.md#if-the-job-was-killed"
+const killedJobSteps = "docs/targets/recovering.md#if-the-job-was-killed"
 
 // checkFinished stops a run after a job that was killed, or could not push an unsaved state.
 func checkFinished(ctx context.Context, store record.Store) error {
