@@ -2,18 +2,16 @@
 
     tf = use_extension("@rules_tf_mirror//tf:extensions.bzl", "tf_repositories")
     tf.download(
-        incremental_lock = True,
+        edition = 1,
         mirror_json = "//:providers.json",
-        serve_modules = True,
-        serve_units = True,
         version = "1.15.5",
     )
     use_repo(tf, "tf_toolchains")
     register_toolchains("@tf_toolchains//:all")
 
 `bazel run //:providers_lock` lists what your Terraform files require in providers.json. It selects a version for each entry, verifies
-its signature, and records the result in MODULE.bazel.lock. Commit both files. Builds then query no registry, and Bazel downloads each
-package on demand. If you change an entry by hand, the next build updates MODULE.bazel.lock.
+its signature, and records the result in MODULE.bazel.lock. Commit both files. Builds then query no registry, and Bazel downloads the
+packages that a target needs. If you change an entry by hand, the next build updates MODULE.bazel.lock.
 
 Targets of the hub repository `@tf_toolchains`:
 

@@ -176,7 +176,7 @@ func writeDefinitions(page *strings.Builder, statements []build.Expr, heading, m
 func attributeType(attribute *build.CallExpr) string {
 	name := strings.TrimPrefix(build.FormatString(attribute.X), "attr.")
 	kind := cmp.Or(map[string]string{
-		"bool": "boolean", "label_list": "list of labels", "string_list": "list of strings",
+		"bool": "boolean", "int": "integer", "label_list": "list of labels", "string_list": "list of strings",
 		"string_list_dict": "dict of lists of strings",
 	}[name], name)
 	if argument(attribute, "mandatory") != nil {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -43,8 +44,8 @@ type withMirrorFlags struct {
 	extension          string
 	mirrorJSON         []string
 	servesUnits        bool
+	behavior           string
 	onlyLocked         bool
-	unserved           []string
 }
 
 // newWithMirrorCommand returns `tfmirror with-mirror`.
@@ -56,7 +57,7 @@ func newWithMirrorCommand(env *environment) *cobra.Command {
 		Long: "with-mirror runs a command in the working directory, with the locked terraform or tofu first on PATH and in\n" +
 			"TG_TF_PATH. It adds -plugin-dir flags to TF_CLI_ARGS_init, so that init links providers from the mirror and\n" +
 			"queries no provider registry. Your plugin cache is not used. Credentials and other CLI settings still apply.\n" +
-			"With serve_modules in tf.download, init and get also install the locked remote modules.\n\n" +
+			"With edition = 1 or serve_modules in tf.download, init and get also install the locked remote modules.\n\n" +
 			"The exit code is the command's, 126 or 127 if it cannot be started, and 1 for another error.",
 		Example: "  " + withMirrorCommand + " -- terraform init\n" +
 			"  " + withMirrorCommand + " -- terragrunt run --all plan\n" +
@@ -88,13 +89,14 @@ func newWithMirrorCommand(env *environment) *cobra.Command {
 	f.StringArrayVar(&flags.archives, "archive", nil, "the archive of a module, in the order of the index; repeatable")
 	f.BoolVar(&flags.servesModules, "serve-modules", false, "the value of serve_modules")
 	f.BoolVar(&flags.servesUnits, "serve-units", false, "the value of serve_units")
+	f.StringVar(&flags.behavior, "behavior", "", "the other settings of the edition, as JSON")
 	f.StringArrayVar(&flags.buildFlags, "build-flag", nil, "a flag for fetching on demand; repeatable")
 	f.StringVar(&flags.extension, "extension", "@@rules_tf_mirror+//tf:extensions.bzl%tf_repositories", "the ID of the extension")
 	f.StringArrayVar(&flags.mirrorJSON, "mirror-json", nil, "a mirror_json of the workspace, besides that of the index; repeatable")
-	f.StringArrayVar(&flags.unserved, "unserved", nil, "the source of a locked module, without serve_modules; repeatable")
+	f.StringArray("unserved", nil, "has no effect: without serve_modules, init warns of every remote module")
 	forTheTarget := []string{
 		"tool", "program", "program-stamp", "local", "package", "fast-plans", "index", "archive", "serve-modules", "serve-units",
-		"build-flag", "extension", "mirror-json", "unserved",
+		"build-flag", "extension", "mirror-json", "unserved", "behavior",
 	}
 	for _, name := range forTheTarget {
 		_ = f.MarkHidden(name)
@@ -123,7 +125,7 @@ func (f withMirrorFlags) check(command []string) error {
 	case f.env != "" && f.env != "sh" && f.env != "github":
 		return fmt.Errorf("invalid --env=%s: expected sh or github", f.env)
 	case f.onlyLocked && !f.servesModules:
-		return errors.New("--locked needs serve_modules = True in tf.download. Set that, and lock")
+		return errors.New("--locked needs edition = 1 or serve_modules = True in tf.download. Set that, and lock")
 	case (f.env == "") == (len(command) == 0):
 		return fmt.Errorf("expected either a command or --env, such as: %s -- %s init", withMirrorCommand, f.tool)
 	case len(command) > 0 && (command[0] == "init" || command[0] == "apply"): // Linux and macOS have unrelated programs with these names
@@ -136,7 +138,12 @@ func (f withMirrorFlags) settings() (s wrapper.Settings, err error) {
 	s = wrapper.Settings{
 		Tool: provider.Tool(f.tool), Program: f.program, FastPlans: f.fastPlans, Quiet: f.quiet,
 		ServesModules: f.servesModules, ServesUnits: f.servesUnits, Workspace: os.Getenv("BUILD_WORKSPACE_DIRECTORY"),
-		OnlyLocked: f.onlyLocked, Unserved: f.unserved,
+		OnlyLocked: f.onlyLocked,
+	}
+	if f.behavior != "" {
+		if err := json.Unmarshal([]byte(f.behavior), &s.Behavior); err != nil {
+			return s, fmt.Errorf("--behavior: %w", err)
+		}
 	}
 	if f.programStamp != "" {
 		s.Program = filepath.Join(filepath.Dir(fsutil.RealPath(f.programStamp)), f.program)
@@ -151,7 +158,7 @@ func (f withMirrorFlags) settings() (s wrapper.Settings, err error) {
 		return s, err
 	}
 	if s.OnDemand != nil && f.env != "" && !s.ServesModules { // such a shell would not notice that it is stale
-		return s, fmt.Errorf("--env with %s needs serve_modules = True in tf.download.\n"+
+		return s, fmt.Errorf("--env with %s needs edition = 1 or serve_modules = True in tf.download.\n"+
 			"Set that, give with_mirror a command, or pass Bazel %[1]s=false", ondemand.Flag)
 	}
 	return s, nil

@@ -48,7 +48,8 @@ func (i *Interpreter) Load(label string) (starlark.StringDict, error) {
 		}, nil
 	}
 	if label == "@tf_toolchains//:config.bzl" { // generated
-		return starlark.StringDict{"CONFIG": ToStarlark(Struct{"docs": false, "lint": false, "tool": "terraform"})}, nil
+		config := Struct{"default_mirror_json": nil, "docs": false, "lint": false, "tool": "terraform"}
+		return starlark.StringDict{"CONFIG": ToStarlark(config)}, nil
 	}
 	if globals, ok := i.modules[label]; ok {
 		return globals, nil

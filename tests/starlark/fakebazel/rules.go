@@ -12,6 +12,7 @@ type Attribute string
 // zeros are the values of attributes that are not set, and say by their type what an attribute accepts.
 var zeros = map[string]any{
 	"bool":                    false,
+	"int":                     0,
 	"label":                   nil,
 	"label_list":              []any{},
 	"label_keyed_string_dict": map[string]any{},

@@ -2,9 +2,10 @@
 
 load("//tf/private:deprecated.bzl", "translate_download")
 load("//tf/private:entries.bzl", "consists_of", "exact_version", "full_name", "read_entry")
+load(":edition.bzl", "apply_edition")
 load(":extras.bzl", "read_extras")
 load(":installation.bzl", "read_installation", "workspace_path")
-load(":mirror_json.bzl", "has_conflict", "mirror_json_path", "read_mirror_json", "synced_mirror_json")
+load(":mirror_json.bzl", "has_conflict", "has_one_mirror_json", "mirror_json_path", "read_mirror_json", "synced_mirror_json")
 load(":remote_modules.bzl", "normal_sources", "read_call")
 load(":rules_tf.bzl", "RULES_TF_ATTRS", "requires_verification", "rules_tf_warnings")
 
@@ -20,6 +21,7 @@ _ENTRIES = ["mirror", "mirror_json"]
 
 # Modules that tools/install has set up, or that were written for rules_tf, set these too. Only those of the root module count.
 _IGNORED = [
+    "edition",
     "incremental_lock",
     "minimum_release_age",
     "serve_modules",
@@ -48,7 +50,9 @@ Use a list of the dict's values:
     mirror = {{"widget": "acme/widget:1.4.0"}},  # before, with rules_tf
     mirror = ["acme/widget:1.4.0"],            # now"""
 
-_CONFLICT = "{} has a merge conflict, so its entries are unavailable. Sync or //:providers_lock resolves it."
+_CONFLICT = "{} has a merge conflict, so its entries are unavailable. //:providers_lock resolves it."
+
+_ABSENT = "tf.download: {} does not exist. //:providers_lock generates it{}"
 
 def _name(module):
     return 'module "{}"'.format(module.name) if module.name else "the root module"
@@ -214,11 +218,14 @@ def read_config(module_ctx, facts):
         `default_host` (the registry of sources without a host), `tool`, `local_tool`, `signers`, `exceptions`,
         `is_first_lock` (nothing is locked, and `mirror_json` has yet to be written),
         `strict`, `serve_modules`, `serve_units`, `incremental_lock`, `mirror_json`, `conflicts` (a message for each such file),
-        `warnings`, and `request`:
+        `behavior` (the edition's other settings), `warnings`, and `request`:
         what a request of the helper says besides providers and facts, with paths below the workspace.
     """
-    settings = _root_settings(module_ctx.modules)
+    settings = apply_edition(_root_settings(module_ctx.modules))
     _check_settings(settings)
+    behavior = dict(settings["behavior"])
+    if not has_one_mirror_json(module_ctx):
+        behavior.pop("gathers_by_default", None)
     tool, host = ("tofu", "registry.opentofu.org") if "use_tofu" in settings else ("terraform", "registry.terraform.io")
     optional = settings.get("optional_platforms", [])
     platforms = sorted({platform: None for platform in settings.get("platforms", _DEFAULT_PLATFORMS) + optional})
@@ -243,7 +250,8 @@ def read_config(module_ctx, facts):
     absent = [label for label in files if not mirror_json_path(module_ctx, label).exists]
     is_first_lock = bool(absent) and not any([key.startswith(("module/", "verified/")) for key in facts])
     if not is_first_lock:
-        warnings += ["tf.download: {} does not exist. //:sync or //:providers_lock generates it".format(label) for label in absent]
+        condition = "" if "gathers_by_default" in behavior else ", if that target has mirror_json and requirements"
+        warnings += [_ABSENT.format(label, condition) for label in absent]
     downloader_config = settings.get("downloader_config")
     request = read_installation(module_ctx) | {
         "downloader_config": workspace_path(downloader_config) if downloader_config else None,
@@ -263,6 +271,7 @@ def read_config(module_ctx, facts):
     versions = [struct(constraint = version, name = tool) for version in {version: None for version in wanted}]
     extras = read_extras(module_ctx, settings)
     return struct(
+        behavior = behavior,
         default_host = host,
         entries = entries,
         conflicts = conflicts,

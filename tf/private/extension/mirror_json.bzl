@@ -35,6 +35,10 @@ def synced_mirror_json(module_ctx):
     """The workspace-relative path of the root module's first file, or None."""
     return (workspace_mirror_json(module_ctx) + [None])[0]
 
+def has_one_mirror_json(module_ctx):
+    """Whether the root module names exactly one file of the workspace."""
+    return len({path: None for path in workspace_mirror_json(module_ctx)}) == 1
+
 def has_conflict(module_ctx, label):
     """Whether a file has merge conflict markers. Sync resolves them, so it has to be able to start."""
     path = mirror_json_path(module_ctx, label)

@@ -12,6 +12,11 @@ download = tag_class(
             doc = """The file that `.bazelrc` passes as `--downloader_config`, for air-gapped networks and artifact proxies. Its
 rules then apply to version lists and signatures as well as to packages. Root module only.""",
         ),
+        "edition": attr.int(
+            doc = """Selects the recommended defaults. The only edition is `1`. It turns on `incremental_lock`, `serve_modules` and
+`serve_units`, even if they are set to `False`. docs/reference/without-edition.md lists its other effects.
+Ignored outside the root module.""",
+        ),
         "exceptions": attr.string_list_dict(
             doc = """Verification exceptions, such as `{"acme/widget": ["unsigned"]}`. A key is a version (`acme/widget:1.4.0`),
 a provider, a host and namespace (`registry.acme.dev/acme`), a host, or a remote module with its `ref` or version.

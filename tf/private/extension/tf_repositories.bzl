@@ -188,6 +188,8 @@ def _declare(module_ctx, config, facts, has_facts, plan, tool_errors, modules):
         manifest["serve_units"] = True
     if config.incremental_lock:
         manifest["incremental_lock"] = True
+    if config.behavior:
+        manifest["behavior"] = config.behavior
     if config.tools:
         manifest["tools"] = tools_json(config)
     if config.modules:

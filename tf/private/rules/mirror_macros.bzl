@@ -15,9 +15,9 @@ def tf_providers_lock(
         requirements = [],
         tags = [],
         **kwargs):
-    """Re-verifies and updates the providers, tools and modules in MODULE.bazel.lock.
+    """Verifies and updates the providers, tools and modules in MODULE.bazel.lock.
 
-    The target queries the registries again, and reports or records any change. Arguments after `--` go to `tfmirror lock`:
+    The target verifies the required versions, and reports or records any change. Arguments after `--` go to `tfmirror lock`:
 
         bazel run //:providers_lock -- --upgrade
 
@@ -27,6 +27,9 @@ def tf_providers_lock(
     In CI, make the check the first Bazel command, so that a tampered MODULE.bazel.lock cannot take effect:
 
         bazel run --lockfile_mode=off //:providers_lock -- --check --base refs/remotes/origin/main
+
+    With `edition = 1` and one `mirror_json` in `tf.download`, a target in the top package needs only its name. Without `mirror_json`
+    and `requirements`, it writes that file, and reads `...`.
 
     The target depends on no provider package, so it runs even if one fails verification. It is tagged `manual`.
 
@@ -45,6 +48,10 @@ def tf_providers_lock(
         **kwargs: common attributes, such as `visibility`.
     """
     warn_deprecated(name, kwargs)
+    is_bare = not mirror_json and not requirements
+    if is_bare and CONFIG.default_mirror_json and not native.package_name():
+        mirror_json = CONFIG.default_mirror_json
+        requirements = ["..."]
     providers_lock(
         name = name,
         lock_files = lock_files,

@@ -60,7 +60,8 @@ def _tf_with_mirror_impl(ctx):
         args += ["--serve-modules", "--extension", EXTENSION_ID] + ["--mirror-json=" + path for path in ctx.attr.other_mirror_json]
     if ctx.attr.serve_units:
         args.append("--serve-units")
-    args += ["--unserved=" + source for source in ctx.attr.unserved_modules]
+    if ctx.attr.behavior:
+        args.append("--behavior=" + ctx.attr.behavior)
 
     # A build on demand repeats these, so that Bazel keeps its analysis.
     args.append("--build-flag=--{}".format(Label("//tf:on_demand")))
@@ -80,12 +81,12 @@ def _tf_with_mirror_impl(ctx):
 tf_with_mirror = rule(
     implementation = _tf_with_mirror_impl,
     attrs = {
+        "behavior": attr.string(),
         "mirror": attr.label(mandatory = True, providers = [TfMirrorInfo]),
         "other_mirror_json": attr.string_list(),
         "serve_modules": attr.bool(),
         "serve_units": attr.bool(),
         "tool": attr.label(mandatory = True, providers = [TfToolInfo, _StampInfo]),
-        "unserved_modules": attr.string_list(),
         "_fast_plans": FAST_PLANS,
         "_helper": HOST_HELPER,
         "_version": attr.label(default = Label("//tf:version")),

@@ -31,6 +31,8 @@ type Facts struct {
 	Owner     Owner  // of that file
 	OfSource  string // the version in the tracked lock file of a unit's local source
 	IsUpgrade bool   // the command is init -upgrade or get -update
+
+	KeepsLocked bool // such a command does not move a lock file of the user's to the newest version
 }
 
 // Owner says whose a lock file is.
@@ -68,7 +70,7 @@ func Select(f Facts) Choice {
 	fresh := Fresh(f)
 	switch {
 	case f.IsUpgrade && f.Owner == User:
-		return Choice{f.Required.Newest(f.Mirrored), Upgraded}
+		return upgradeUsersFile(f)
 	case f.IsUpgrade, f.Present == "":
 		return fresh
 	case f.Owner != Cache, fresh.Reason == Disputed:
@@ -77,6 +79,19 @@ func Select(f Facts) Choice {
 		return Choice{f.Present, Retained}
 	}
 	return fresh
+}
+
+// upgradeUsersFile selects for init -upgrade. If prod commits 1.0.0 while dev tries 1.1.0, the newest version in the mirror is dev's.
+func upgradeUsersFile(f Facts) Choice {
+	switch {
+	case !f.KeepsLocked:
+		return Choice{f.Required.Newest(f.Mirrored), Upgraded}
+	case len(f.Locked) == 1:
+		return Choice{f.Locked[0], Locked}
+	case slices.Contains(f.Allowed(), f.Present): // which the next lock would record
+		return Choice{f.Present, LockFile}
+	}
+	return Fresh(f)
 }
 
 // Fresh returns what the directory would get without a lock file or a copy.
@@ -100,6 +115,9 @@ func (f Facts) Allowed() []string {
 
 // IsGuess reports whether a choice was one of several, among which the lock could not decide.
 func (f Facts) IsGuess(c Choice) bool { return c.Reason == Unrecorded && len(f.Allowed()) > 1 }
+
+// IsAmbiguous reports whether a new checkout would have to guess, whichever version an earlier init has left in this one.
+func (f Facts) IsAmbiguous() bool { return f.IsGuess(Fresh(f)) }
 
 // Departure returns the version that a new checkout would get, if a choice may be another one only because of the directory's past.
 func (f Facts) Departure(c Choice) (version string, departs bool) {

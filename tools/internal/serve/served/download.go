@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/config"
@@ -67,18 +68,24 @@ func (d *directory) satisfies(call config.Call, source module.Source) bool {
 	return !source.IsRegistry() || pin.Requirement{Kind: pin.Module, Constraint: call.Version}.Allows(old.Version)
 }
 
-// Unserved is for init and get without serve_modules. It warns if the tool is about to download one of the locked packages.
-func (l *Locked) Unserved(c Command, packages []string) Result {
-	if len(packages) == 0 || !c.installsModules() {
+// Unserved is for init and get without serve_modules. It warns if the tool is about to download a remote module, locked or not.
+func (l *Locked) Unserved(c Command) Result {
+	if !c.installsModules() {
 		return Result{}
 	}
 	dir := openDirectory(l, c.DataDir)
 	upgrade, _ := c.upgrade()
 	var addresses []string
 	l.follow(c, func(call config.Call) (config.Record, bool) {
-		source, _ := stage.ParseCall(call, l.tool, nil) // an invalid source names no package
-		isKept := upgrade == "" && dir.satisfies(call, source)
-		if !isKept && slices.Contains(packages, source.Package) {
+		if filepath.IsAbs(call.Source) { // which the tool links
+			return config.Record{}, false
+		}
+		isInstalled := dir.isDownload(call.Key) // a source that cannot be locked has no normal form to compare
+		if source, err := stage.ParseCall(call, l.tool, nil); err == nil {
+			isInstalled = dir.satisfies(call, source)
+		}
+		isKept := upgrade == "" && isInstalled
+		if !isKept {
 			addresses = append(addresses, call.Address)
 		}
 		return dir.old[call.Key], isKept
@@ -86,6 +93,6 @@ func (l *Locked) Unserved(c Command, packages []string) Result {
 	if len(addresses) == 0 {
 		return Result{}
 	}
-	return Result{Warnings: []string{fmt.Sprintf("%s downloads %s itself, unverified. To use the locked modules, "+
-		"set serve_modules = True in tf.download", l.tool, someOf(addresses))}}
+	return Result{Warnings: []string{fmt.Sprintf("%s downloads %s itself, unverified. To verify remote modules, "+
+		"set edition = 1 in tf.download, and lock them", l.tool, someOf(addresses))}}
 }

@@ -9,11 +9,8 @@ import (
 // withModules installs the locked remote modules for init or get, and returns the command that leaves them in place.
 func withModules(ctx context.Context, c command, dir directory) (command, error) {
 	if !c.ServesModules {
-		report(c, dir.locked.Unserved(forModules(c), c.Unserved))
+		report(c, dir.locked.Unserved(forModules(c)))
 		return c, nil
-	}
-	if c.line.Enabled("upgrade") || c.line.Enabled("update") {
-		c.progress("The lock decides the versions. To upgrade them, run: bazel run //:providers_lock -- --upgrade")
 	}
 	result, err := dir.locked.Install(ctx, forModules(c))
 	report(c, result)
@@ -25,6 +22,7 @@ func runGet(ctx context.Context, c command, dir directory) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+	explainUpgrade(c, nil)
 	return c.stepAside(ctx, nil)
 }
 

@@ -100,16 +100,16 @@ func TestUnlockedModule(t *testing.T) {
 	w.wantIn(strict.want(1, "", "version").Stderr, "serve_modules")
 }
 
-func TestInitWarnsOfALockedModuleThatIsNotServed(t *testing.T) {
+func TestInitWarnsOfAModuleThatIsNotServed(t *testing.T) {
 	w := terraformCheckout(t)
-	w.offerNet("net")
-	w.flags = append(w.flags, "--serve-modules=false", "--unserved="+netModule)
-	w.write("main.tf", callsNet+moduletest.Call("again", netModule, ""))
+	w.flags = append(w.flags, "--serve-modules=false")
+	w.offerNet("new") // which is not locked
+	w.write("main.tf", moduletest.Call("new", host+"/acme/new/aws", "")+moduletest.Call("again", host+"/acme/new/aws", ""))
 	for _, c := range []struct {
 		line     string
 		warnings int
 	}{{"init", 1}, {"init", 0}, {"init -upgrade", 1}} {
-		if said := w.want(0, "init", strings.Fields(c.line)...).Stderr; strings.Count(said, "serve_modules") != c.warnings {
+		if said := w.want(0, "init", strings.Fields(c.line)...).Stderr; strings.Count(said, "edition = 1") != c.warnings {
 			t.Errorf("%s: want %d warnings:\n%s", c.line, c.warnings, said)
 		}
 	}

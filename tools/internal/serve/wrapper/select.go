@@ -78,6 +78,7 @@ func gatherFacts(c command, dir directory, a provider.Address) selection.Facts {
 	}
 	facts.Present = versionIn(dir.lock, a)
 	facts.IsUpgrade = c.line.Enabled("upgrade")
+	facts.KeepsLocked = c.Behavior.InitKeepsLocked
 	if !dir.followsLock {
 		facts.Owner = selection.User
 		return facts
@@ -111,6 +112,20 @@ func findPackage(mirror stage.Mirror, a provider.Address, version string) *stage
 		}
 	}
 	return nil
+}
+
+// explainUpgrade says what decides the versions of init -upgrade or get -update.
+func explainUpgrade(c command, choices []choice) {
+	const upgrade = "bazel run //:providers_lock -- --upgrade"
+	if isUpgrade := c.line.Enabled("upgrade") || c.line.Enabled("update"); !isUpgrade || !c.ServesModules {
+		return
+	}
+	if slices.ContainsFunc(choices, func(ch choice) bool { return ch.Reason == selection.Upgraded }) {
+		c.progress("-upgrade moves %s to the newest allowed providers in the mirror, even those of other directories. "+
+			"To prevent that, set edition = 1 in tf.download. To upgrade the lock, run: %s", stage.LockFile, upgrade)
+		return
+	}
+	c.progress("The lock decides the versions. To upgrade them, run: %s", upgrade)
 }
 
 // warnOfChoices names the versions that the lock has not decided.

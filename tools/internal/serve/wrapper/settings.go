@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/serve/ondemand"
@@ -22,11 +23,12 @@ type Settings struct {
 	Quiet     bool          `json:"quiet"` // no warnings
 	Mirror    stage.Mirror  `json:"mirror"`
 
-	ServesModules bool     `json:"serve_modules"`
-	ServesUnits   bool     `json:"serve_units"`
-	OnlyLocked    bool     `json:"locked,omitempty"`   // --locked
-	Unserved      []string `json:"unserved,omitempty"` // the sources of the locked modules, unless ServesModules
-	Workspace     string   `json:"workspace"`          // empty outside `bazel run`
+	ServesModules bool   `json:"serve_modules"`
+	ServesUnits   bool   `json:"serve_units"`
+	OnlyLocked    bool   `json:"locked,omitempty"` // --locked
+	Workspace     string `json:"workspace"`        // empty outside `bazel run`
+
+	Behavior fact.Behavior `json:"behavior,omitzero"`
 
 	Shell    staleness.Record `json:"shell"` // has files only under ServesModules
 	EmptyDir string           `json:"empty_dir"`

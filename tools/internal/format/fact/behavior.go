@@ -1,0 +1,13 @@
+package fact
+
+// Behavior has the named settings that the edition of tf.download turns on, apart from those that are also attributes. The zero value is
+// a workspace without an edition. Only tf/private/extension/edition.bzl knows which edition has which setting.
+type Behavior struct {
+	// GathersByDefault has a lock target in the top package without mirror_json and requirements write the manifest's mirror_json, and
+	// read the pattern "...". It is off if the root module has several such files, or none.
+	GathersByDefault bool `json:"gathers_by_default,omitempty"`
+	// InitKeepsLocked has init -upgrade keep a directory's locked version even if Git tracks its lock file.
+	InitKeepsLocked bool `json:"init_keeps_locked,omitempty"`
+	// RefusesUnrecorded has with_mirror --locked stop where several locked versions fit a directory that the next lock would record.
+	RefusesUnrecorded bool `json:"refuses_unrecorded,omitempty"`
+}
