@@ -111,3 +111,36 @@ func (w *team) checkRequirements(dirs ...string) {
 		w.Fatalf("gather: exit code %d\n%s", code, &out)
 	}
 }
+
+func TestFirstLockOfAnUnusedModule(t *testing.T) {
+	const providerBlock = "provider \"widget\" {}\n"
+	old, open := needs("widget", "~> 1.0"), needs("widget", ">= 1.0")
+	one, both := []string{"widget/1.0.0"}, []string{"widget/1.0.0", "widget/2.0.0"}
+	for _, c := range []struct {
+		name, live, attic string
+		want              []string
+	}{
+		{"shares with a backend", old + localBackend, open, one},
+		{"shares with a provider block", old + providerBlock, open, one},
+		{"shares with the module that it calls", old + localBackend, callLibrary, one},
+		{"excludes the deployed version", old + localBackend, needs("widget", ">= 2.0"), both},
+		{"has a provider block itself", old + localBackend, open + providerBlock, both},
+		{"has a backend itself", old + localBackend, open + localBackend, both},
+		{"nothing is deployed", old, open, both},
+	} {
+		for command, run := range map[string]func(*team, int, ...string) string{"lock": (*team).lock, "sync": (*team).sync} {
+			t.Run(c.name+"/"+command, func(t *testing.T) {
+				w := newPatternTeam(t)
+				w.write("attic/main.tf", c.attic) // before live by name
+				w.write("live/main.tf", c.live)
+				if c.attic == callLibrary {
+					w.write("library/main.tf", open)
+				}
+				w.commit()
+				run(w, 0)
+				w.expectMirror(c.want...)
+				w.lock(0, "--check", fromMain)
+			})
+		}
+	}
+}

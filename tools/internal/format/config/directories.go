@@ -33,6 +33,7 @@ type Directory struct {
 	// UnknownVersions are the calls whose version cannot be evaluated. Those that are not locked have no Source, and are in Unknown too.
 	UnknownVersions []Call
 
+	HasProviderBlock bool // in its own files
 	Deployment       Deployment
 	ToolRequirements []ToolRequirement // also of its local modules
 	// UnknownPaths has, with Options.Paths, the extension or "" of each file that a file function reads in an unknown directory.
@@ -125,6 +126,7 @@ func (r *root) directory() *Directory {
 		Modules: sortedModules(r.remote), Unknown: r.missingRemote, Wants: r.wants, Locked: lock.VersionsFor(r.constraints), Calls: r.calls,
 		Warnings: r.messages(hcl.DiagWarning), Errors: r.messages(hcl.DiagError),
 		Deployment: r.deployment(), UnknownPaths: r.unknownPaths, ToolRequirements: r.toolRequirements(), UnknownVersions: r.unknownVersions,
+		HasProviderBlock: len(r.scope.module.providers) > 0,
 	}
 	d.separate(r.Built)
 	if len(r.Declared) > 0 {

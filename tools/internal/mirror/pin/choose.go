@@ -14,6 +14,7 @@
 //
 // A library, which is a module without a root, has the versions of its callers between steps 5 and 6, and --upgrade takes it to those
 // instead of the newest. It may have a prerelease that only a caller names. So libraries are chosen after their callers (callers.go).
+// If nothing calls a library, step 6 looks first at what this run has chosen for deployed directories (unused.go).
 //
 // Choose is that order. An Input has the targets, and a State says which versions they have, in the working tree or on a side of a Merge.
 // NewPlan describes each requirement as a situation (gather.go), which decides by itself (decide.go). The Mirror of a Plan is what

@@ -24,17 +24,22 @@ func newChooser(in Input, entries []Entry, answers Answers) chooser {
 type earlier struct {
 	versions Versions
 	mirrored versionSets // for hand-written entries, and for targets other than covered libraries
+	deployed versionSets // for targets with a backend or a provider block
 }
 
-// chooseAll returns the versions of all targets. Libraries come after their callers, and covered ones last, because they take what is
-// mirrored for the others.
+// chooseAll returns the versions of all targets. Unused modules come after the deployed ones, libraries after their callers, and covered
+// ones last, because they take what is mirrored for the others.
 func (c chooser) chooseAll() Versions {
-	chosen := earlier{versions: Versions{}, mirrored: versionsOf(c.handWritten(c.entries))}
-	ordered := append(except(c.Targets, c.libraries.isCalled), filter(c.libraries.order, c.libraries.isCalled)...)
+	chosen := earlier{versions: Versions{}, mirrored: versionsOf(c.handWritten(c.entries)), deployed: versionSets{}}
+	uncalled := except(c.Targets, c.libraries.isCalled)
+	ordered := slices.Concat(except(uncalled, c.isUnused), filter(uncalled, c.isUnused), filter(c.libraries.order, c.libraries.isCalled))
 	for _, t := range except(ordered, (*Target).isCovered) {
 		chosen.versions[t] = c.chooseTarget(t, chosen)
 		for _, use := range chosen.versions[t] {
 			chosen.mirrored.add(use.Source, use.Version)
+			if t.isDeployed() && !use.isOverridden {
+				chosen.deployed.add(use.Source, use.Version)
+			}
 		}
 	}
 	for _, t := range filter(c.Targets, (*Target).isCovered) {
@@ -102,6 +107,9 @@ func (c chooser) gather(t *Target, use Use, callers lead, chosen earlier) situat
 		if t.Module != nil && t.Module.sharesLock() {
 			ofDirectory := chosen.versions[t.Module].Find(use.Source, "")
 			s.shared = decision{version: ofDirectory.Version, cause: ofDirectory.Cause}
+		}
+		if c.isUnused(t) && s.Newest(chosen.deployed[use.Source]) != "" {
+			s.workspace = chosen.deployed[use.Source]
 		}
 		if t.isCovered() {
 			s.mirrored = chosen.mirrored[use.Source]
