@@ -4,6 +4,8 @@ import (
 	"archive/zip"
 	"bytes"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"io/fs"
 	"maps"
 	"slices"
@@ -69,8 +71,16 @@ func fetch(
 	if prepare != nil {
 		prepare(ctx)
 	}
-	_, err := e.interpreter.Call(repo.Implementation, ctx)
-	return ctx, err
+	return ctx, e.fetchRepository(repo, ctx)
+}
+
+// fetchRepository runs a repository rule. Its error has what Bazel shows: each printed text once, and the failure three times.
+func (e *evaluation) fetchRepository(repo fakebazel.Repository, ctx *fakebazel.RepositoryContext) error {
+	e.interpreter.Printed = nil
+	if _, err := e.interpreter.Call(repo.Implementation, ctx); err != nil {
+		return fmt.Errorf("%s\n%w\n%[2]v\n%[2]v", strings.Join(e.interpreter.Printed, "\n"), err)
+	}
+	return nil
 }
 
 // commands plays the programs that a repository runs.
@@ -129,9 +139,34 @@ func TestPackageRepository(t *testing.T) {
 		t,
 		err,
 		"widget 1.4.0 for linux_amd64: cannot download it from https://bad.example/a.zip",
-		"--upgrade="+widgetSource,
+		"-- --refresh",
 		"PKIX",
 	)
+}
+
+func TestUnreachablePackageGivesItsCauseOnce(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		url              string
+		code             int
+		causes, remedies int
+	}{
+		{url: "https://bad.example/a.zip", remedies: 1},
+		{url: "https://bad.example/a.zip", code: 3, causes: 1, remedies: 1},
+		{url: "https://registry.acme.dev/a.zip", code: 3, causes: 1},
+	} {
+		_, err := fetch(t, m{"download_url": c.url}, nil, func(ctx *fakebazel.RepositoryContext) {
+			ctx.Exec = func([]string) (int, string) { return c.code, "CAUSE" }
+		})
+		shown := fmt.Sprint(err)
+		same(t, "causes", c.causes, strings.Count(shown, "CAUSE"))
+		same(t, "remedies", c.remedies, strings.Count(shown, "--refresh"))
+		same(t, "the way out is last", true, strings.HasSuffix(shown, "//tf:on_demand"))
+	}
+	_, err := fetch(t, m{"download_url": "https://registry.acme.dev/a.zip"}, nil, func(ctx *fakebazel.RepositoryContext) {
+		ctx.Exec = func([]string) (int, string) { return 4, "REFUSED" }
+	})
+	fails(t, errors.Unwrap(err), "REFUSED") // where no filter of Bazel's hides it
 }
 
 // The helper is only tried for a host block, so its failure must not replace the advice.
@@ -140,7 +175,7 @@ func TestDownloadAdviceWithFailingHelper(t *testing.T) {
 	_, err := fetch(t, m{"download_url": "https://bad.example/a.zip"}, nil, func(ctx *fakebazel.RepositoryContext) {
 		ctx.Exec = func([]string) (int, string) { return 3, "the proxy says no" }
 	})
-	fails(t, err, "https://bad.example/a.zip", "--upgrade="+widgetSource, "the proxy says no")
+	fails(t, err, "https://bad.example/a.zip", "-- --refresh", "the proxy says no")
 }
 
 // What only the registry's login opens, what has no lasting address and what a mirror lacks is fetched by the helper,

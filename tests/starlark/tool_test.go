@@ -179,8 +179,7 @@ func TestToolRepository(t *testing.T) {
 		ctx.Serve = func(d fakebazel.Download) (string, bool) {
 			return zipOf(t, map[string]fs.FileMode{file: 0o600, "LICENSE.txt": 0o644}), d.URLs[0] == "https://good.example/"
 		}
-		_, err := e.interpreter.Call(e.interpreter.Declared[i].Implementation, ctx)
-		return ctx, err
+		return ctx, e.fetchRepository(e.interpreter.Declared[i], ctx)
 	}
 	for platform, program := range map[string]string{"linux_amd64": "terraform", "windows_amd64": "terraform.exe"} {
 		ctx, err := fetch(platform, program, "https://good.example/")
@@ -196,5 +195,5 @@ func TestToolRepository(t *testing.T) {
 	_, err := fetch("linux_amd64", "terraform-bundle", "https://good.example/")
 	fails(t, err, `terraform 1.9.5 for linux_amd64: the package cannot be unpacked: it has no file named "terraform"`)
 	_, err = fetch("linux_amd64", "terraform", "https://bad.example/")
-	fails(t, err, "terraform 1.9.5 for linux_amd64: cannot download it from https://bad.example/", "--upgrade=terraform")
+	fails(t, err, "terraform 1.9.5 for linux_amd64: cannot download it from https://bad.example/", "-- --refresh")
 }

@@ -17,6 +17,11 @@ _TIMEOUT_SECONDS = 3600
 _FAILED = """tfmirror {} failed with exit code {}:
 {}"""
 
+_NOT_FETCHED = "cannot fetch it. The DEBUG message above gives the cause."
+
+# The helper's exit code if verification fails.
+_REFUSED = 4
+
 _STRICT_ENVIRONMENT = """Repository rules see no home directory, probably because of --experimental_strict_repo_env.
 That flag also hides tokens, proxy settings and certificates. Pass the variables that you need in .bazelrc, for example:
     common --repo_env={} --repo_env=HTTPS_PROXY --repo_env=NO_PROXY --repo_env=SSL_CERT_FILE --repo_env={}"""
@@ -52,7 +57,7 @@ def _with_absolute_paths(request, root):
     }
     return request | {name: value for name, value in absolute.items() if name in request}
 
-def run_helper(ctx, root, command, request, arguments):
+def run_helper(ctx, root, command, request, arguments, is_fetch = False):
     """Runs a command of the helper.
 
     Args:
@@ -61,6 +66,8 @@ def run_helper(ctx, root, command, request, arguments):
         command: such as `resolve`.
         request: what to ask, with paths below the workspace.
         arguments: more of them.
+        is_fetch: whether the command fetches a package. Bazel shows a repository's error three times, so the cause is then
+            printed instead. A failed verification stays in the error, where no --ui_event_filters hides it.
 
     Returns:
         None, or what went wrong.
@@ -75,7 +82,11 @@ def run_helper(ctx, root, command, request, arguments):
     if result.return_code == 0:
         return None
     failure = _FAILED.format(command, result.return_code, result.stderr.strip() or "(no output)")
-    return "\n".join([failure] + environment_advice(ctx))
+    failure = "\n".join([failure] + environment_advice(ctx))
+    if is_fetch and result.return_code != _REFUSED:
+        print(failure)  # buildifier: disable=print
+        return _NOT_FETCHED
+    return failure
 
 def ask_helper(module_ctx, root, command, request, arguments = []):
     """Runs a command that answers with a response. Fails only if the helper itself does.

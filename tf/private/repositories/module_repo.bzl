@@ -45,14 +45,14 @@ def _cut_links(repository_ctx, lines):
     for link, target in outside.items():
         repository_ctx.file(link, target, executable = False, legacy_utf8 = False)
 
-def _run_helper(repository_ctx, package, arguments, settings = {}):
+def _run_helper(repository_ctx, package, arguments, settings = {}, is_fetch = False):
     """Runs `tfmirror module`. Returns what went wrong, else None."""
     attr = repository_ctx.attr
     request = json.decode(attr.request) | settings | {
         "facts": {"module/package/" + attr.package_name: package},
         "providers": [],
     }
-    problem = run_helper(repository_ctx, repository_ctx.workspace_root, "module", request, arguments)
+    problem = run_helper(repository_ctx, repository_ctx.workspace_root, "module", request, arguments, is_fetch)
     repository_ctx.delete(REQUEST)
     return problem
 
@@ -100,7 +100,7 @@ def _download_tool(repository_ctx):
     if not release:
         return {}
     tool = json.decode(repository_ctx.attr.request)["tool"]
-    _check(repository_ctx, download_package(repository_ctx, [release["download_url"]], release["sha256"], tool))
+    _check(repository_ctx, download_package(repository_ctx, [release["download_url"]], release["sha256"]))
     program = tool + (".exe" if repository_ctx.os.name.lower().startswith("windows") else "")
     _check(repository_ctx, unpack(repository_ctx, "tool", program, exact = True))
     repository_ctx.delete(TAIL)
@@ -109,7 +109,7 @@ def _download_tool(repository_ctx):
 def _fetch(repository_ctx, package):
     """Installs a package through the helper, which has git, credentials and fresh links. Returns its fact and archive."""
     arguments = ["--archives", "fetched", "--fetch", repository_ctx.attr.package_name]
-    _check(repository_ctx, _run_helper(repository_ctx, package, arguments, _download_tool(repository_ctx)))
+    _check(repository_ctx, _run_helper(repository_ctx, package, arguments, _download_tool(repository_ctx), is_fetch = True))
     repository_ctx.delete("tool")
     if not repository_ctx.path("fetched/" + package["sha256"]).exists:
         # The recorded archive is unavailable, so the helper has packed the same files and verified their content.

@@ -37,9 +37,12 @@ tf_package(
 )
 """
 
-_NOT_DOWNLOADED = """cannot download it from {url}. See Bazel's warning above for the cause.
+_NOT_DOWNLOADED = """cannot download it from {}.
+Bazel's warning above gives the cause, unless the repository cache is not writable. The DEBUG message has the remedies."""
+
+_REMEDIES = """remedies for the failed download of {}, by Bazel's warning:
 * 403, 404 or unknown host: the URL may be outdated. To record the current one, run:
-  bazel run //:providers_lock -- --upgrade={source}
+  bazel run //:providers_lock -- --refresh
   If that changes nothing, the publisher has removed the file. Exclude the version with `!=` in your constraint, and lock again.
 * 401 or 403: Bazel reads credentials from ~/.netrc or --credential_helper.
 * Untrusted certificate (PKIX): Bazel uses Java's trust store. Set yours in .bazelrc:
@@ -50,8 +53,7 @@ _NOT_DOWNLOADED = """cannot download it from {url}. See Bazel's warning above fo
 * Checksum mismatch: MODULE.bazel.lock was edited, or the publisher replaced the file. To find out which, run:
   bazel run //:providers_lock -- --check"""
 
-_TRYING_HELPER = """provider {}: {}
-Trying the host blocks of your CLI configuration, if there are any."""
+_TRYING_HELPER = "provider {}: trying the host blocks of your CLI configuration, if there are any."
 
 def _host(url):
     return url.partition("://")[2].partition("/")[0]
@@ -89,31 +91,35 @@ def file_url(path):
     text = "".join(["%%%X" % hash(c) if c in " \"#%<>?[]^`{|}" else c for c in str(path).replace("\\", "/").elems()])
     return "file://{}{}".format("" if text.startswith("/") else "/", text)
 
-def download_package(repository_ctx, urls, sha256, source):
+def _try_download(repository_ctx, urls, sha256):
+    # No canonical id: with one, another URL of the same package would miss the cache.
+    return repository_ctx.download(
+        url = urls,
+        output = ARCHIVE,
+        sha256 = sha256,
+        allow_fail = True,
+        auth = netrc_auth(repository_ctx, urls),
+    ).success
+
+def _report_failed_download(repository_ctx, urls):
+    """Prints the remedies, and returns the error. That is short, because Bazel shows it three times."""
+    shown = " or ".join(urls)
+    remedies = [_REMEDIES.format(shown)] + proxy_advice(repository_ctx) + environment_advice(repository_ctx)
+    print("\n".join(remedies))  # buildifier: disable=print
+    return _NOT_DOWNLOADED.format(shown)
+
+def download_package(repository_ctx, urls, sha256):
     """Has Bazel download an archive, or find it in its caches.
 
     Args:
         repository_ctx: the context of the repository.
         urls: its address, in a list; without one Bazel asks only its caches.
         sha256: its hash.
-        source: the provider or tool, as `--upgrade` of the lock target takes it.
 
     Returns:
         None, or what went wrong.
     """
-
-    # No canonical id: with one, another URL of the same package would miss the cache.
-    result = repository_ctx.download(
-        url = urls,
-        output = ARCHIVE,
-        sha256 = sha256,
-        allow_fail = True,
-        auth = netrc_auth(repository_ctx, urls),
-    )
-    if result.success:
-        return None
-    failure = _NOT_DOWNLOADED.format(source = source, url = " or ".join(urls))
-    return "\n".join([failure] + proxy_advice(repository_ctx) + environment_advice(repository_ctx))
+    return None if _try_download(repository_ctx, urls, sha256) else _report_failed_download(repository_ctx, urls)
 
 def take_fetched(repository_ctx, path, output, sha256):
     """Takes an archive that the helper has fetched. The folder `fetched` is needed until it is unpacked.
@@ -145,10 +151,11 @@ def _download(repository_ctx, package):
         urls = [file_url(file) for file in files if file.exists]
     elif not package.get("ephemeral"):  # the address of such a package works only with a secret part
         urls = [package["download_url"]]
-    problem = download_package(repository_ctx, urls, package["sha256"], attr.source)
-    return _fetch(repository_ctx, package, request, problem) if problem and request else problem
+    if _try_download(repository_ctx, urls, package["sha256"]):
+        return None
+    return _fetch(repository_ctx, package, request, urls) if request else _report_failed_download(repository_ctx, urls)
 
-def _fetch(repository_ctx, package, request, bazel_problem):
+def _fetch(repository_ctx, package, request, failed_urls):
     """Gets the archive through the helper, which has the registry's login and can ask for a fresh address."""
     attr = repository_ctx.attr
 
@@ -164,16 +171,19 @@ def _fetch(repository_ctx, package, request, bazel_problem):
     }
     arguments = ["--repository_cache", "fetched"]
     is_last_resort = request.get("host_block_only")
+    bazel_problem = None
     if is_last_resort and not repository_ctx.which("go"):
         # If the helper is neither prebuilt nor cached, Bazel ends this rule with the error of the helper's repository.
-        print(_TRYING_HELPER.format(attr.source, bazel_problem))  # buildifier: disable=print
-    problem = run_helper(repository_ctx, repository_ctx.workspace_root, "fetch", request, arguments)
+        bazel_problem = _report_failed_download(repository_ctx, failed_urls)
+        print(_TRYING_HELPER.format(attr.source))  # buildifier: disable=print
+    problem = run_helper(repository_ctx, repository_ctx.workspace_root, "fetch", request, arguments, is_fetch = True)
     repository_ctx.delete(REQUEST)
-    if problem:
-        return bazel_problem + "\n" + problem if is_last_resort else problem
+    if problem and not is_last_resort:
+        return problem
     path = "content_addressable/sha256/{}/file".format(package["sha256"])
-    if not repository_ctx.path("fetched/" + path).exists:  # the user has no host block
-        return bazel_problem
+    if problem or not repository_ctx.path("fetched/" + path).exists:  # the user's host block fails too, or there is none
+        bazel_problem = bazel_problem or _report_failed_download(repository_ctx, failed_urls)
+        return bazel_problem + "\nThrough the host block: " + problem if problem else bazel_problem
     take_fetched(repository_ctx, path, ARCHIVE, package["sha256"])
     return None
 

@@ -18,7 +18,7 @@ filegroup(
 def _tool_repo_impl(repository_ctx):
     attr = repository_ctx.attr
     title = "{} {} for {}".format(attr.tool, attr.version, attr.platform)
-    problem = download_package(repository_ctx, [attr.url], attr.sha256, attr.tool)
+    problem = download_package(repository_ctx, [attr.url], attr.sha256)
     if problem:
         fail("{}: {}".format(title, problem))
     program = attr.tool.rpartition("/")[2] + (".exe" if attr.platform.startswith("windows_") else "")
