@@ -98,6 +98,40 @@ func TestGenuineToolSignature(t *testing.T) {
 	}
 }
 
+// The built-in key of OpenTofu accepts a genuine release, but neither an edited list nor that signature for Terraform.
+func TestGenuineOpenTofuRelease(t *testing.T) {
+	t.Parallel()
+	const (
+		checksum = "e2951ba6be8ae9427aabbd5c6f243855e8b526cb2ae6bc33a05dae22d7e82632"
+		signer   = "E3E6E43D84CB852EADB0051D0C0AF313E5FD9F80"
+	)
+	r := ToolRelease{
+		Tool: "tofu", Version: version("1.8.5"), Prefix: "tofu_1.8.5_", Now: now,
+		Names: map[provider.Platform]string{linux: "tofu_1.8.5_linux_amd64.zip"},
+	}
+	for suffix, into := range map[string]*[]byte{"": &r.Sums, ".gpgsig": &r.Signature} {
+		content, err := os.ReadFile("testdata/genuine/tofu_1.8.5_SHA256SUMS" + suffix)
+		if err != nil {
+			t.Fatal(err)
+		}
+		*into = content
+	}
+	v := DecideTool(t.Context(), r)
+	if v.Err != nil || v.Warnings != nil || v.Tier != fact.Official || v.Signer != signer || v.SHA256[linux] != checksum {
+		t.Errorf("%+v, want the official checksum %s, signed by %s", v, checksum, signer)
+	}
+
+	edited := r
+	edited.Sums = []byte(strings.Replace(string(r.Sums), checksum, hash("a"), 1))
+	if v := DecideTool(t.Context(), edited); v.Err == nil || v.Err.Reason != tampered.Reason {
+		t.Errorf("an edited list: %+v, want %s", v, tampered.Reason)
+	}
+	r.Tool = "terraform"
+	if v := DecideTool(t.Context(), r); v.Err == nil || v.Err.Reason != toolSigner.Reason {
+		t.Errorf("OpenTofu signs terraform: %+v", v)
+	}
+}
+
 // Signed before the key's end is good for ever. Signed after it is refused, unless our copy of the primary key has run
 // out: then the publisher may have prolonged it.
 func TestToolDates(t *testing.T) {
