@@ -2,7 +2,7 @@ bcr_test_module:
   module_path: e2e/smoke
   matrix:
     bazel: [7.x, 8.x, 9.x]
-    platform: [debian11, ubuntu2204, macos_arm64]
+    platform: [debian12, ubuntu2204, macos_arm64]
   tasks:
     run_tests:
       name: Run test module

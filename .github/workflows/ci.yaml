@@ -159,6 +159,30 @@ jobs:
       - name: The packages whose tests run Terragrunt
         run: grep -rl --include='*_test.go' '"TERRAGRUNT"' ./tools ./tests/e2e | xargs dirname | sort -u | xargs go test -timeout 75m
 
+  aws:
+    # Fast plans and the wrapper with the real hashicorp/aws, against an S3 server on loopback.
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+      - uses: ./.github/actions/setup
+      - run: go run ./tests/testtools/cmd/fetchtools --require AWS_MIRROR >>"$GITHUB_ENV"
+      - name: Install SeaweedFS
+        working-directory: ${{ runner.temp }}
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          gh release download 4.18 --repo seaweedfs/seaweedfs --pattern linux_amd64.tar.gz
+          tar -xzf linux_amd64.tar.gz
+          echo "WEED=$PWD/weed" >>"$GITHUB_ENV"
+      - run: sudo sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0 # the tests enter a network namespace
+      - name: Test, and accept no skip
+        shell: bash
+        run: |
+          go test -v -timeout 30m -run '^TestFastPlansWithAWS$' ./tools/internal/run/root -aws.all | tee "$RUNNER_TEMP/log"
+          go test -v -timeout 15m -run '^TestWithAWS$' ./tools/internal/serve/wrapper | tee -a "$RUNNER_TEMP/log"
+          if grep -e '--- SKIP' "$RUNNER_TEMP/log"; then exit 1; fi
+
   build:
     # Without Bazel, for every system that a release has a helper for.
     runs-on: ubuntu-latest
@@ -223,7 +247,7 @@ jobs:
   passed:
     # The one check that protects the branch. A job that is not for this event is skipped, which is all right.
     if: always()
-    needs: [test, readme, bazel, strict, releases, online, newest-terragrunt, build, race, fuzz, vulnerabilities]
+    needs: [test, readme, bazel, strict, releases, online, newest-terragrunt, aws, build, race, fuzz, vulnerabilities]
     runs-on: ubuntu-latest
     timeout-minutes: 5
     steps:

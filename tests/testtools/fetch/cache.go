@@ -24,6 +24,7 @@ type pin struct {
 	variable      string
 	tool, version string
 	providers     []entry
+	onlyIfNamed   bool // too large for every run of the tests
 	// substitute, if not nil, finds the tool elsewhere when its download is unavailable.
 	substitute func(ctx context.Context, version string) (string, error)
 }
@@ -48,7 +49,7 @@ func executableName(tool string) string {
 	return tool
 }
 
-// selectPins returns the pins of the named variables, or of all, except those that are set.
+// selectPins returns the pins of the named variables, or the default ones, except those that are set.
 func selectPins(all []pin, names []string, getenv func(string) string) ([]pin, error) {
 	for _, name := range names {
 		if !slices.ContainsFunc(all, func(p pin) bool { return p.variable == name }) {
@@ -57,8 +58,11 @@ func selectPins(all []pin, names []string, getenv func(string) string) ([]pin, e
 	}
 	var selected []pin
 	for _, p := range all {
-		isNamed := len(names) == 0 || slices.Contains(names, p.variable)
-		if isNamed && getenv(p.variable) == "" {
+		isWanted := slices.Contains(names, p.variable)
+		if len(names) == 0 {
+			isWanted = !p.onlyIfNamed
+		}
+		if isWanted && getenv(p.variable) == "" {
 			selected = append(selected, p)
 		}
 	}

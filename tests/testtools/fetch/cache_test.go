@@ -15,7 +15,7 @@ import (
 
 func TestSelectPins(t *testing.T) {
 	getenv := func(name string) string { return map[string]string{"TOFU": "/bin/tofu"}[name] }
-	for names, want := range map[string]int{"": len(pins) - 1, "TERRAFORM": 1, "TOFU": 0} {
+	for names, want := range map[string]int{"": len(pins) - 2, "AWS_MIRROR": 1, "TERRAFORM": 1, "TOFU": 0} {
 		if got, err := selectPins(pins, strings.Fields(names), getenv); len(got) != want || err != nil {
 			t.Errorf("%q: got %v, %v, want %d pins", names, got, err, want)
 		}

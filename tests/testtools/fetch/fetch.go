@@ -26,6 +26,7 @@ var pins = []pin{
 		{"hashicorp/random", "3.9.0"},
 		{"hashicorp/tls", "4.3.0"},
 	}},
+	{variable: "AWS_MIRROR", providers: []entry{{"hashicorp/aws", "6.46.0"}}, onlyIfNamed: true},
 }
 
 // Variables writes a NAME=path line for each of the named variables, or of all, that is not set. What is unavailable is logged and

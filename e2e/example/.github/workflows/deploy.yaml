@@ -48,7 +48,7 @@ jobs:
         run: exec "$RUNNER_TEMP/roots" ci plan --diff --lock-timeout=5m
         env: &secrets { PLAN_KEY: "${{ secrets.PLAN_KEY }}", REPO_TOKEN: "${{ github.token }}" }
       - if: github.event_name != 'pull_request'
-        uses: actions/upload-artifact@v5
+        uses: actions/upload-artifact@v7
         with: { name: plans, path: plans.gpg, overwrite: true }
 
   apply:
@@ -62,7 +62,7 @@ jobs:
         with: { fetch-depth: 0 }
       - uses: actions/setup-go@v6 # but no cache, which jobs without approval can write
         with: { go-version-file: .rules_tf_mirror/.go-version, cache: false }
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with: { name: plans, run-id: "${{ inputs.plans && inputs.run || github.run_id }}", github-token: "${{ github.token }}" }
       - run: bazel run --script_path="$RUNNER_TEMP/roots" @rules_tf_mirror//tf:roots
       - if: vars.AWS_REGION != '' # this role can write, trusts only the environment production, and allows sessions of six hours
@@ -75,5 +75,5 @@ jobs:
         run: exec "$RUNNER_TEMP/roots" ci stop
         env: *secrets
       - if: ${{ !success() }}
-        uses: actions/upload-artifact@v5
+        uses: actions/upload-artifact@v7
         with: { name: "unsaved-states-${{ github.run_attempt }}", path: unsaved.gpg, if-no-files-found: ignore }
