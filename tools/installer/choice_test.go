@@ -204,9 +204,9 @@ func TestOnlyRepositoriesNewToBazelGetItsOptions(t *testing.T) {
 
 func TestLaterRunsMakeNoChoice(t *testing.T) {
 	f := newFixture(t, nil)
-	f.install()
+	f.equal("advice at first", false, strings.Contains(f.install(), editionNote))
 	f.write(f.dir, files{
-		"MODULE.bazel": strings.Replace(f.files()["MODULE.bazel"], "    serve_units = True,\n", "", 1),
+		"MODULE.bazel": strings.Replace(f.files()["MODULE.bazel"], editionLine+"\n", "", 1),
 		"BUILD.bazel":  strings.Replace(f.files()["BUILD.bazel"], "_with_toolchains", "", 1),
 		".bazelrc":     "common --distdir=.rules_tf_mirror\ntest --test_output=errors\n",
 		".gitignore":   "/bazel-*\n.terraform/\n*.tfstate*\n*.tfplan\n",
@@ -214,6 +214,6 @@ func TestLaterRunsMakeNoChoice(t *testing.T) {
 		".tool-versions": "opentofu 1.9.1\nterraform 1.5.7\n", "mise.toml": "[", "terragrunt.hcl": "",
 	})
 	before := f.files()
-	f.install()
+	f.equal("advice without an edition", true, strings.Contains(f.install(), editionNote))
 	f.equal("files", before, f.files())
 }

@@ -111,6 +111,9 @@ func configure(w workspace, s survey, o options) (next string, notes []string, e
 	} else if err := m.updateTool(o); err != nil {
 		return "", nil, err
 	}
+	if !m.hasEdition() {
+		notes = append(notes, editionNote)
+	}
 	hasDownloaderConfig := slices.ContainsFunc(m.downloads(), func(c call) bool { return c.Attr("downloader_config") != nil })
 	if note := bazelrc.DownloaderNotice(w.dir); note != "" && !hasDownloaderConfig {
 		notes = append(notes, note)
@@ -125,7 +128,7 @@ func configure(w workspace, s survey, o options) (next string, notes []string, e
 	}
 	sync := w.top.addSync(m.repository(), s)
 	w.top.addAlias("roots", m.repository()+"//tf:roots")
-	if usesSync := m.mirrorJSON() != "" && !w.top.locksWithoutSync(); usesSync {
+	if usesSync := m.mirrorJSON() != "" && !w.top.locksWithoutSync(m.gathersByDefault()); usesSync {
 		return "bazel run " + sync, notes, nil
 	}
 	return "bazel run " + cmp.Or(w.top.lockLabel(), sync), notes, nil

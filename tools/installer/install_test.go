@@ -143,10 +143,8 @@ const (
 	download = `
 tf = use_extension("@rules_tf_mirror//tf:extensions.bzl", "tf_repositories")
 tf.download(
-    incremental_lock = True,
+    edition = 1,
     mirror_json = "//:providers.json",
-    serve_modules = True,
-    serve_units = True,
     version = "1.15.5",
 )
 use_repo(tf, "tf_toolchains")

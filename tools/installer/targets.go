@@ -96,11 +96,15 @@ func (p topPackage) lockLabel() string {
 }
 
 // locksWithoutSync reports whether the lock target has requirements, and none has a module. Sync would have given them BUILD files.
-func (p topPackage) locksWithoutSync() bool {
+func (p topPackage) locksWithoutSync(gathersByDefault bool) bool {
 	var dirs []string
 	for _, c := range p.calls() {
-		if c.Kind() == lockRule {
-			dirs = append(dirs, c.AttrStrings("requirements")...)
+		if c.Kind() != lockRule {
+			continue
+		}
+		dirs = append(dirs, c.AttrStrings("requirements")...)
+		if isBare := c.Attr("mirror_json") == nil && c.Attr("requirements") == nil; isBare && gathersByDefault {
+			dirs = append(dirs, "...")
 		}
 	}
 	return len(dirs) > 0 && !slices.ContainsFunc(dirs, p.hasModule)

@@ -51,6 +51,14 @@ func TestTargets(t *testing.T) {
 			files{"MODULE.bazel": dependency + download, "BUILD.bazel": load + all, "live/db/BUILD": "go_library(name='db')"},
 			"BUILD.bazel", load + all + alias("sync") + alias("roots"), "//:providers_lock",
 		},
+		"only a name": {
+			files{"MODULE.bazel": dependency + download, "BUILD.bazel": load + lock},
+			"BUILD.bazel", load + lock + alias("sync") + alias("roots"), "//:providers_lock",
+		},
+		"only a name, without an edition": {
+			files{"MODULE.bazel": dependency + strings.Replace(download, editionLine+"\n", "", 1), "BUILD.bazel": load + lock},
+			"BUILD.bazel", load + lock + alias("sync") + alias("roots"), "//:sync",
+		},
 		"a pattern after sync": {
 			files{"MODULE.bazel": dependency + download, "BUILD.bazel": load + all, "live/db/BUILD": "tf_module(name='db')"},
 			"BUILD.bazel", load + all + alias("sync") + alias("roots"), "//:sync",

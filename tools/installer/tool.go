@@ -14,6 +14,13 @@ const (
 	hub                = "tf_toolchains"
 )
 
+// editionLine has the edition of a new workspace.
+const editionLine = "    edition = 1,"
+
+// editionNote is for an existing workspace, whose behavior only its users may change.
+const editionNote = "For the recommended defaults, add this line to tf.download, and lock. No locked version changes. " +
+	"See docs/reference/without-edition.md.\n\n" + editionLine
+
 // tool is Terraform or OpenTofu.
 type tool struct {
 	id             provider.Tool
@@ -57,11 +64,21 @@ func (m module) mirrorJSON() string {
 	return ""
 }
 
+func (m module) hasEdition() bool { return m.downloadWith("edition").Attr("edition") != nil }
+
+// gathersByDefault reports whether a lock target without mirror_json and requirements reads the whole workspace.
+func (m module) gathersByDefault() bool {
+	hasAnother := func(tag call) bool {
+		return !slices.Contains([]string{"", m.mirrorJSON()}, tag.AttrString("mirror_json"))
+	}
+	return m.hasEdition() && m.mirrorJSON() != "" && !slices.ContainsFunc(m.downloads(), hasAnother)
+}
+
 // addTool writes the first tf.download.
 func (m module) addTool(c choice, s survey) {
 	settings := "    mirror_json = \"//:providers.json\",\n"
 	if s.isNew { // in an existing workspace, ref=main would fall back to an older, locked commit
-		settings = "    incremental_lock = True,\n" + settings + "    serve_modules = True,\n    serve_units = True,\n"
+		settings = editionLine + "\n" + settings
 	}
 	if c.tool == tofu {
 		settings += "    use_tofu = True,\n"
