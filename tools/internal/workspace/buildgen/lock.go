@@ -22,6 +22,8 @@ type lockTarget struct {
 
 	mirrorJSON string                 // of Options
 	untracked  func() map[string]bool // lock files; call it after the modules are read
+
+	usesDefaults bool // the macro supplies mirror_json and the pattern "...", so sync writes neither
 }
 
 // findLockTarget prefers the target that writes mirror_json, then one at the top, from where all modules can be named.
@@ -39,6 +41,25 @@ func findLockTarget(t *buildtree.Tree, mirrorJSON string) lockTarget {
 	return l
 }
 
+// isBare reports whether the target is in the top package, and has neither mirror_json nor requirements. That includes a new one.
+func (l lockTarget) isBare() bool {
+	isSet := func(name string) bool {
+		return l.rule.Attr(name) != nil && !slices.Contains([]string{"None", `""`, "[]"}, build.FormatString(l.rule.Attr(name)))
+	}
+	if l.rule == nil {
+		return true
+	}
+	return l.pkg.Path == "." && !isSet("mirror_json") && !isSet("requirements")
+}
+
+// listed returns the requirements that the target has now.
+func (l lockTarget) listed() []string {
+	if l.usesDefaults {
+		return []string{"..."}
+	}
+	return buildtree.Sorted(buildtree.AttrStrings(l.rule, "requirements"))
+}
+
 func (l lockTarget) writesLockFiles() bool {
 	return l.rule != nil && l.rule.Attr("lock_files") != nil && build.FormatString(l.rule.Attr("lock_files")) == "True"
 }
@@ -46,7 +67,7 @@ func (l lockTarget) writesLockFiles() bool {
 // requirements returns that attribute of the lock target, and the modules that it cannot name.
 func (l lockTarget) requirements(t *buildtree.Tree, modules []*buildtree.Directory, roots []*rootset.Root) (paths, outside []string) {
 	old := l.rule
-	listed := buildtree.Sorted(buildtree.AttrStrings(old, "requirements"))
+	listed := l.listed()
 	if l.mirrorJSON == "" || old != nil && (!l.pkg.IsWritable || buildtree.IsKept(old, "requirements")) && len(listed) > 0 {
 		return listed, nil
 	}
@@ -132,10 +153,22 @@ func (w *Workspace) Requirements() (paths []string, lockFiles bool) {
 		w.Warn("%s cannot list modules outside its package, such as %s. Move it to the top-level BUILD file",
 			w.lock.pkg.Label(w.lock.name), outside[0])
 	}
-	for _, name := range names {
-		paths = append(paths, w.Tree.Abs(path.Join(w.lock.pkg.Path, name)))
+	return w.lock.absolute(w.Tree, names), w.lock.writesLockFiles()
+}
+
+// WrittenRequirements is Requirements for the lock target as it stands. There are none if a macro or a variable hides them.
+func (w *Workspace) WrittenRequirements() (paths []string, lockFiles bool) {
+	if w.lock.rule == nil {
+		return nil, false
 	}
-	return paths, w.lock.writesLockFiles()
+	return w.lock.absolute(w.Tree, w.lock.listed()), w.lock.writesLockFiles()
+}
+
+func (l lockTarget) absolute(t *buildtree.Tree, requirements []string) (paths []string) {
+	for _, name := range requirements {
+		paths = append(paths, t.Abs(path.Join(l.pkg.Path, name)))
+	}
+	return paths
 }
 
 // rules returns the lock target, and updates the tests that compare the same file.
@@ -150,8 +183,10 @@ func (l lockTarget) rules(t *buildtree.Tree, modules []*buildtree.Directory, roo
 		return rules
 	}
 	file, _ := buildtree.Below(d.Path, l.mirrorJSON)
-	r.SetAttr("mirror_json", file)
-	r.SetAttr("requirements", buildtree.List{Values: paths})
+	if !l.usesDefaults {
+		r.SetAttr("mirror_json", file)
+		r.SetAttr("requirements", buildtree.List{Values: paths})
+	}
 	for _, old := range d.RulesOf(buildtree.RequirementsTestKind) {
 		if _, name := t.LookUp(d, cmp.Or(old.AttrString("mirror_json"), "providers.json")); name != file {
 			continue

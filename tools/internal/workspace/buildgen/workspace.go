@@ -27,6 +27,8 @@ type Options struct {
 	IsToolLocal bool          // tf.local supplies that toolchain
 	Unabridged  bool          // messages have whole lists
 
+	GathersByDefault bool // as in fact.Behavior
+
 	Moves    []inventory.Move
 	IsCheck  bool // nothing is written
 	OnlyPins bool // Repin follows, instead of Generate
@@ -61,6 +63,7 @@ func Load(ctx context.Context, o Options) (*Workspace, error) {
 	}
 	w.Tree = t
 	w.lock = findLockTarget(t, o.MirrorJSON)
+	w.lock.usesDefaults = o.GathersByDefault && w.lock.isBare()
 	w.lock.untracked = sync.OnceValue(func() map[string]bool { return findUntrackedLocks(ctx, t, t.Modules) })
 	if w.inventory, err = rootset.ReadInventory(ctx, t); err != nil {
 		return nil, err

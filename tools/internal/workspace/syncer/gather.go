@@ -40,6 +40,7 @@ func loadRules(ctx context.Context, co checkout, o buildgen.Options) (rules, err
 	o.Dir = co.dir
 	o.Tool = co.Lock.Request.Tool
 	o.MirrorJSON = co.mirror.name
+	o.GathersByDefault = co.Lock.Request.Behavior.GathersByDefault
 	o.Unabridged = co.Unabridged
 	o.IsToolLocal = co.Lock.Request.LocalTool != ""
 	o.ToolVersion = sync.OnceValue(func() string { return toolVersion(ctx, co.Lock.Request, co.facts) })

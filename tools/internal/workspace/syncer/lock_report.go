@@ -56,7 +56,7 @@ func newLockReport(ctx context.Context, g gathered, c choice, verified *lock.Rep
 	}
 	r.Warnings = slices.Concat(checkRequiredVersions(g, c.plan, r.Facts), unreachedUnits(g), checkToolChoices(g, r.Facts),
 		ignoredLocks(ctx, g), movedLocks(g, c.plan, r.Written), overruledLocks(c.plan), c.plan.HeldBack(), c.plan.StillWithdrawn(),
-		r.Warnings)
+		unwrittenMirror(g), r.Warnings)
 	return r, nil
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
@@ -39,6 +40,16 @@ func unknownVersions(plan *pin.Plan) (warnings []string) {
 			"Write the version there, or give its variable a default", path.Join(plan.Now.MirrorDir, call.File), call.Line, call.Address, effect))
 	}
 	return distinct(warnings)
+}
+
+// unwrittenMirror warns if the file that tf.download names is missing, and this target is not going to write it.
+func unwrittenMirror(g gathered) []string {
+	name := g.Lock.Request.MirrorJSON
+	if g.mirror.path != "" || name == "" || fsutil.Exists(g.abs(name)) {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s does not exist, and this target does not write it. To lock what your directories require, give "+
+		"a tf_providers_lock in the top-level BUILD file:\n    mirror_json = %[1]q,\n    requirements = [\"...\"],", name)}
 }
 
 // ignoredLocks warns of the files that lock_files writes in vain.

@@ -1,0 +1,55 @@
+package syncer
+
+import (
+	"context"
+	"path/filepath"
+
+	"rules_tf_mirror/tools/internal/workspace/buildgen"
+)
+
+// WouldRecord returns the sources of which the lock target would record a version for a directory or unit. It has none if mirror_json is up
+// to date, or if locking does not read that directory. It sends no request and writes nothing.
+func WouldRecord(ctx context.Context, o Options, dir string) (sources []string, err error) {
+	if o.Lock.Request.MirrorJSON == "" {
+		return nil, nil
+	}
+	target, err := readLockTarget(ctx, o)
+	if err != nil || len(target.Requirements) == 0 {
+		return nil, err
+	}
+	g, err := gatherForLock(ctx, target, false)
+	if err != nil {
+		return nil, err
+	}
+	c, err := choose(ctx, g, newCatalog(ctx, g), lockCommand)
+	if err != nil || c.diff == "" {
+		return nil, err
+	}
+	for _, t := range c.plan.Targets {
+		if !t.Gathered || t.LockDir() != dir {
+			continue
+		}
+		for _, use := range c.plan.Versions[t] {
+			sources = append(sources, use.Source)
+		}
+	}
+	return distinct(sources), nil
+}
+
+// readLockTarget takes the lock target's attributes from its BUILD file, for a caller that Bazel has not given them to.
+func readLockTarget(ctx context.Context, o Options) (LockOptions, error) {
+	target := LockOptions{Options: o, MirrorJSON: filepath.Join(filepath.Dir(o.Lock.Lockfile), o.Lock.Request.MirrorJSON)}
+	co, err := open(ctx, o, target.MirrorJSON, false)
+	if err != nil {
+		return target, err
+	}
+	r, err := loadRules(ctx, co, buildgen.Options{IsCheck: true, OnlyPins: true})
+	if err != nil {
+		return target, err
+	}
+	var writesLockFiles bool
+	if target.Requirements, writesLockFiles = r.workspace.WrittenRequirements(); writesLockFiles {
+		target.Lock.DependencyLocks = lockFilesOf(target.Requirements)
+	}
+	return target, nil
+}

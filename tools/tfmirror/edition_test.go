@@ -1,0 +1,46 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+const bareRule = `load("@rules_tf_mirror//tf:defs.bzl", "tf_providers_lock")
+
+tf_providers_lock(name = "providers_lock")
+`
+
+func TestSyncReadsABareLockTargetAsAPattern(t *testing.T) {
+	w := newPatternTeam(t)
+	w.write("BUILD.bazel", bareRule)
+	w.root("live", "widget", "~> 1.0")
+	w.write("modules/app/main.tf", needs("widget", "~> 2.0"))
+	w.write("unit/terragrunt.hcl", "terraform {\n  source = \"../modules/app\"\n}\n") // which only a pattern covers
+	for _, args := range []string{"sync --manifest=-", "sync --manifest=- --check"} {
+		request := w.evaluate()
+		request.Behavior.GathersByDefault = true
+		w.helper(0, request, strings.Fields(args)...)
+	}
+	if text := w.read("BUILD.bazel"); text != bareRule {
+		t.Errorf("sync has edited the lock target:\n%s", text)
+	}
+	if text := w.read("providers.json"); !strings.Contains(text, "unit/terragrunt.hcl") {
+		t.Errorf("the unit is not locked:\n%s", text)
+	}
+	w.write("BUILD.bazel", patternRule) // as the macro expands it
+	w.lock(0, "--check")
+}
+
+func TestBareLockTargetWarnsWithoutTheEdition(t *testing.T) {
+	const advice = `requirements = ["..."]`
+	w := newPatternTeam(t)
+	w.root("live", "widget", "~> 1.0")
+	w.write("BUILD.bazel", bareRule)
+	if out := w.lock(0); !strings.Contains(out, advice) || w.read("providers.json") != "" {
+		t.Errorf("want a warning, and no file:\n%s", out)
+	}
+	w.write("BUILD.bazel", patternRule)
+	if out := w.relock(); strings.Contains(out, advice) {
+		t.Errorf("the warning outlives its cause:\n%s", out)
+	}
+}
