@@ -56,7 +56,11 @@ func install(ctx context.Context, o options, compile compiler, log io.Writer) er
 	if err != nil {
 		return err
 	}
-	changed, err := write(o.dir, append(d.outputs(), edited...), log)
+	actions, err := actionOutputs(w.actionNames(), d)
+	if err != nil {
+		return err
+	}
+	changed, err := write(o.dir, slices.Concat(d.outputs(), actions, edited), log)
 	if err != nil {
 		return err
 	}

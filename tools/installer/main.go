@@ -24,7 +24,8 @@ import (
 const description = `Sets up the Bazel workspace in DIR for rules_tf_mirror, or upgrades it to this checkout. Creates DIR if necessary.
 
 Writes or updates MODULE.bazel, .bazelrc, .bazelversion, .gitignore and the top-level BUILD file, and puts an archive of the
-rules in ` + archiveDir + `. Your own lines are kept. Options that you omit keep their values from the previous run.
+rules and two GitHub actions in ` + archiveDir + `. Your own lines are kept.
+Options that you omit keep their values from the previous run.
 The first run takes the tool and its version from the repository, and prints where it found them.`
 
 // options are the user's choices.

@@ -89,6 +89,9 @@ func write(dir string, outputs []output, log io.Writer) (changed bool, err error
 		return err == nil && bytes.Equal(old, o.content)
 	})
 	for _, o := range outputs {
+		if err := os.MkdirAll(filepath.Join(dir, path.Dir(o.name)), 0o755); err != nil {
+			return false, err
+		}
 		if err := fsutil.CheckWritable(filepath.Join(dir, o.name)); err != nil {
 			return false, err
 		}

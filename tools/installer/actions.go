@@ -1,0 +1,57 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"embed"
+	"fmt"
+	"io/fs"
+	"path"
+	"strings"
+)
+
+// actionFiles are the composite GitHub actions. They find their workspace by their own path, so it may be a subdirectory.
+//
+//go:embed actions/steps.sh actions/*/action.yml
+var actionFiles embed.FS
+
+// actionNames are what a workspace calls the things that the actions run.
+type actionNames struct {
+	rules      string // such as @rules_tf_mirror
+	hub        string // such as @tf_toolchains
+	lockTarget string // such as //:providers_lock
+}
+
+func (w workspace) actionNames() actionNames {
+	return actionNames{rules: w.module.repository(), hub: "@" + hub, lockTarget: cmp.Or(w.top.lockLabel(), "//:"+lockTarget)}
+}
+
+const actionSettings = `# Written by tools/install of rules_tf_mirror, which replaces this file at each upgrade.
+# shellcheck shell=bash disable=SC2034 # steps.sh reads these variables
+rules=%s
+hub=%s
+lock_target=%s
+helper_checksums=%s
+helper_is_hosted=%t
+`
+
+// actionOutputs returns the files of the actions. Only settings.sh differs between workspaces.
+func actionOutputs(names actionNames, d distribution) ([]output, error) {
+	var checksums []string
+	for _, h := range d.helpers {
+		checksums = append(checksums, h.sha256())
+	}
+	settings := fmt.Appendf(nil, actionSettings,
+		shellWord(names.rules), shellWord(names.hub), shellWord(names.lockTarget), shellWord(strings.Join(checksums, " ")), d.url != "")
+	outputs := []output{{name: path.Join(archiveDir, "actions/settings.sh"), content: settings}}
+	err := fs.WalkDir(actionFiles, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		content, err := actionFiles.ReadFile(name)
+		content = bytes.ReplaceAll(content, []byte("\r\n"), []byte("\n"))
+		outputs = append(outputs, output{name: path.Join(archiveDir, name), content: content})
+		return err
+	})
+	return outputs, err
+}

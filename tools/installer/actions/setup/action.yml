@@ -1,0 +1,101 @@
+# Written by tools/install of rules_tf_mirror, which replaces this file at each upgrade.
+name: Set up the locked Terraform
+description: Checks the lock, caches the downloads, and gives later steps the locked tool, providers and modules.
+inputs:
+  base:
+    description: The branch whose lock has already been checked.
+    default: ${{ github.event.repository.default_branch }}
+  bundle:
+    description: Whether to upload a thin bundle, for jobs with the action use-bundle.
+    default: "false"
+  cache-targets:
+    description: More target patterns whose downloads belong in the cache, such as //...
+    default: ""
+  check-flags:
+    description: More flags for the check, such as --forbid-downgrade.
+    default: ""
+  lock-target:
+    description: The label of the lock target, if it is not the one that the installer has found.
+    default: ""
+  locked:
+    description: Whether later steps refuse a remote module or a unit's source that is not locked.
+    default: "true"
+  repository-cache:
+    description: The directory of the job's own repository cache. The action then restores, prunes and saves nothing.
+    default: ""
+  with-mirror:
+    description: Whether later steps get the tool on PATH. A job that runs only Bazel targets does not need it.
+    default: "true"
+outputs:
+  bundle:
+    description: The artifact's name and SHA-256, for the input of use-bundle.
+    value: ${{ steps.export.outputs.bundle }}
+runs:
+  using: composite
+  steps:
+    - name: Choose the cache
+      id: cache
+      shell: bash
+      run: bash "$GITHUB_ACTION_PATH/../steps.sh" choose_cache
+      env:
+        INPUT_CACHE_TARGETS: ${{ inputs.cache-targets }}
+        INPUT_REPOSITORY_CACHE: ${{ inputs.repository-cache }}
+    - name: Restore the downloads
+      id: restore
+      if: steps.cache.outputs.key != ''
+      uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      with:
+        path: ~/.cache/bazel-downloads/content_addressable
+        key: ${{ steps.cache.outputs.key }}
+        restore-keys: |
+          ${{ steps.cache.outputs.same-lock }}
+          ${{ steps.cache.outputs.any-lock }}
+    - name: Look for tfmirror
+      id: helper
+      shell: bash
+      run: bash "$GITHUB_ACTION_PATH/../steps.sh" find_helper
+    - name: Install Go, to compile tfmirror
+      if: steps.helper.outputs.go-version != ''
+      uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+      with:
+        go-version: ${{ steps.helper.outputs.go-version }}
+        cache: false
+    - name: Check the lock
+      shell: bash
+      run: bash "$GITHUB_ACTION_PATH/../steps.sh" check_lock
+      env:
+        INPUT_BASE: ${{ inputs.base }}
+        INPUT_CHECK_FLAGS: ${{ inputs.check-flags }}
+        INPUT_LOCK_TARGET: ${{ inputs.lock-target }}
+    - name: Download everything, and prune the cache
+      id: fill
+      if: steps.cache.outputs.key != '' && steps.restore.outputs.cache-hit != 'true'
+      shell: bash
+      run: bash "$GITHUB_ACTION_PATH/../steps.sh" fill_cache
+      env:
+        INPUT_CACHE_TARGETS: ${{ inputs.cache-targets }}
+    - name: Save the downloads
+      if: steps.fill.outputs.complete == 'true'
+      uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      with:
+        path: ~/.cache/bazel-downloads/content_addressable
+        key: ${{ steps.cache.outputs.key }}
+    - name: Export the bundle
+      id: export
+      if: inputs.bundle != 'false'
+      shell: bash
+      run: bash "$GITHUB_ACTION_PATH/../steps.sh" export_bundle
+    - name: Upload the bundle
+      if: inputs.bundle != 'false'
+      continue-on-error: true # use-bundle then runs Bazel
+      uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+      with:
+        name: ${{ steps.export.outputs.name }}
+        path: ${{ steps.export.outputs.path }}
+        retention-days: 3
+    - name: Set up later steps
+      if: inputs.with-mirror != 'false'
+      shell: bash
+      run: bash "$GITHUB_ACTION_PATH/../steps.sh" set_variables
+      env:
+        INPUT_LOCKED: ${{ inputs.locked }}

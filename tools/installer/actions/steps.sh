@@ -1,0 +1,160 @@
+# Written by tools/install of rules_tf_mirror, which replaces this file at each upgrade.
+#
+# The steps of both actions: `bash steps.sh FUNCTION`. They run in the workspace that holds this file, wherever the job has checked
+# it out. macOS has Bash 3.2.
+# shellcheck shell=bash disable=SC2154 # settings.sh
+set -eo pipefail -o noglob
+CDPATH='' cd -- "$(dirname "$0")/../.."
+# shellcheck source=/dev/null
+source .rules_tf_mirror/actions/settings.sh
+
+output() { echo "$1=$2" >>"$GITHUB_OUTPUT"; }
+
+fail() {
+  echo "::error::$*"
+  exit 1
+}
+
+sha256() {
+  if command -v sha256sum >/dev/null; then sha256sum; else shasum -a 256; fi | cut -c "1-${1:-64}"
+}
+
+platform=$RUNNER_OS-$RUNNER_ARCH
+work=$RUNNER_TEMP/rules_tf_mirror-$(pwd | sha256 8) # what one step leaves for the next
+[[ $1 == choose_cache ]] || cache=$(<"$work/cache")
+
+# checked_bazel COMMAND ARGUMENT... may only follow the check, because it trusts the lockfile.
+checked_bazel() { bazel "$1" --lockfile_mode=error --repository_cache="$cache" "${@:2}"; }
+
+# choose_cache has outputs only if it creates the cache. One that the job or a persistent runner has set up may hold the downloads
+# of other workspaces, and must be neither pruned nor uploaded.
+choose_cache() {
+  cache=${INPUT_REPOSITORY_CACHE:-$HOME/.cache/bazel-downloads}
+  case $cache in
+    /*) ;;
+    \~/*) cache=$HOME/${cache#*/} ;;
+    *) cache=$GITHUB_WORKSPACE/$cache ;;
+  esac
+  rm -rf "$work"
+  mkdir -p "$work"
+  echo "$cache" >"$work/cache"
+  if ! grep -qs '^[^#]*--repository_cache' /etc/bazel.bazelrc .bazelrc ~/.bazelrc; then
+    printf '\ncommon --repository_cache="%s"\n' "$cache" >>~/.bazelrc # for the job's own commands, and for fetching on demand
+  fi
+  if [[ -n $INPUT_REPOSITORY_CACHE || -e $cache ]]; then
+    echo "Using the job's own repository cache $cache. It is not restored, pruned or saved."
+    return
+  fi
+  mkdir -p "$cache/content_addressable"
+  local file lock
+  lock=$(for file in .bazelversion MODULE.bazel MODULE.bazel.lock; do [[ ! -f $file ]] || cat "$file"; done | sha256)
+  output any-lock "rules_tf_mirror-$platform-"
+  output same-lock "rules_tf_mirror-$platform-$lock-"
+  output key "rules_tf_mirror-$platform-$lock-$(sha256 8 <<<"$INPUT_CACHE_TARGETS")"
+}
+
+# find_helper asks for Go if Bazel will have to compile tfmirror.
+find_helper() {
+  [[ $helper_is_hosted == false ]] || return 0
+  local checksum
+  for checksum in $helper_checksums; do
+    [[ ! -f $cache/content_addressable/sha256/$checksum/file ]] || return 0
+  done
+  output go-version "$(<.rules_tf_mirror/.go-version)"
+}
+
+# check_lock is the first Bazel command. An edited lockfile can define a repository that runs commands, so Bazel must ignore the file,
+# unless a proposed change leaves that of the base alone. On a push, the base's own lockfile may be the edited one.
+check_lock() {
+  local base=refs/remotes/origin/$INPUT_BASE commit mode=off
+  # Other Git commands would accept a tag of that name, which needs no review.
+  commit=$(git show-ref --verify --hash "$base") ||
+    fail "The checkout lacks $base. Give actions/checkout 'fetch-depth: 0', and check that the input 'base' names a branch."
+  case $GITHUB_EVENT_NAME in pull_request | merge_group)
+    if [[ -f MODULE.bazel.lock && ! -L MODULE.bazel.lock ]] && git diff --quiet "$commit" -- MODULE.bazel.lock; then
+      mode=error # with off, Bazel 9.3 needs its own registry even if everything is cached
+    fi
+    ;;
+  esac
+  # shellcheck disable=SC2086 # one argument for each flag
+  bazel run --lockfile_mode=$mode --repository_cache="$cache" "${INPUT_LOCK_TARGET:-$lock_target}" -- \
+    --check --base "$base" $INPUT_CHECK_FLAGS
+}
+
+download_all() {
+  checked_bazel build "--$rules//tf:on_demand" "$hub//:bundle" "$hub//:with_mirror" || return
+  # shellcheck disable=SC2086 # one argument for each pattern
+  [[ -z $INPUT_CACHE_TARGETS ]] || checked_bazel build --nobuild -- $INPUT_CACHE_TARGETS
+}
+
+# fill_cache does not fail the job, which may not need the download that is unavailable.
+fill_cache() {
+  if ! download_all; then
+    echo "::warning::Bazel could not download everything, so the cache is not saved."
+    return
+  fi
+  # Bazel touches each cached file that it uses, so an older one belongs to an earlier lock.
+  find "$cache/content_addressable" -name file ! -newer "$work/cache" -delete
+  output complete true
+}
+
+# export_bundle makes a tar, because an upload drops file modes.
+export_bundle() {
+  checked_bazel run "$hub//:bundle" -- --thin "$work/bundle"
+  tar -cf "$work/bundle.tar" -C "$work" bundle
+  local name=tf-bundle-$platform-attempt-$GITHUB_RUN_ATTEMPT-$RANDOM$RANDOM # several jobs of a run may export one
+  output name "$name"
+  output path "$work/bundle.tar"
+  output bundle "$name@sha256:$(sha256 <"$work/bundle.tar")"
+  require_archives
+}
+
+# name_artifact does not fall back to Bazel: without the output of setup, the lock may not have been checked.
+name_artifact() {
+  [[ $INPUT_BUNDLE =~ ^[[:alnum:]-]+@sha256:[0-9a-f]{64}$ ]] ||
+    fail "The input 'bundle' is empty or invalid. Give the setup action 'bundle: true', make its output 'bundle' an output of" \
+      "that job, and name that job in 'needs'."
+  output name "${INPUT_BUNDLE%@*}"
+  output path "$work/download"
+}
+
+# unpack_bundle trusts only the job's output, because another job of the run may be able to replace an artifact.
+unpack_bundle() {
+  local name=${INPUT_BUNDLE%@*} expected=${INPUT_BUNDLE#*:} archive=$work/download/bundle.tar found
+  if [[ $name != tf-bundle-$platform-* ]]; then
+    fall_back "The artifact $name is not for $platform"
+  elif [[ $DOWNLOAD_OUTCOME != success || ! -f $archive ]]; then
+    fall_back "The artifact $name is missing"
+  else
+    found=$(sha256 <"$archive")
+    [[ $found == "$expected" ]] ||
+      fail "The artifact $name has the SHA-256 $found, but was exported with $expected. Find out what replaced it, and rerun all jobs."
+    tar -xf "$archive" -C "$work"
+    require_archives
+  fi
+}
+
+require_archives() {
+  "$work/bundle/with_mirror" --repository_cache="$cache" --check-archives || fall_back "The cache lacks an archive of the bundle"
+}
+
+fall_back() {
+  command -v bazel >/dev/null || fail "$1, and this job has no Bazel to fall back on. Rerun all jobs, or install Bazelisk as bazel."
+  echo "::warning::$1, so this job runs $hub//:with_mirror with Bazel."
+  touch "$work/fallback"
+  find_helper
+}
+
+set_variables() {
+  local flags=(--env=github)
+  [[ $INPUT_LOCKED == false ]] || flags+=(--locked)
+  if [[ -e $work/fallback ]]; then
+    checked_bazel run "--$rules//tf:on_demand" "$hub//:with_mirror" -- "${flags[@]}"
+  elif [[ -e $work/bundle ]]; then
+    "$work/bundle/with_mirror" --repository_cache="$cache" "${flags[@]}"
+  else
+    checked_bazel run "$hub//:with_mirror" -- "${flags[@]}"
+  fi >>"$GITHUB_ENV"
+}
+
+"$1"

@@ -1,0 +1,62 @@
+# Written by tools/install of rules_tf_mirror, which replaces this file at each upgrade.
+name: Use the locked Terraform without Bazel
+description: Gives later steps the locked tool, providers and modules, from the bundle of an earlier job's setup action.
+inputs:
+  bundle:
+    description: The output "bundle" of the setup action.
+    required: true
+  locked:
+    description: Whether later steps refuse a remote module or a unit's source that is not locked.
+    default: "true"
+  repository-cache:
+    description: The directory of the job's own repository cache. The action then restores nothing.
+    default: ""
+runs:
+  using: composite
+  steps:
+    - name: Choose the cache
+      id: cache
+      shell: bash
+      run: bash "$GITHUB_ACTION_PATH/../steps.sh" choose_cache
+      env:
+        INPUT_REPOSITORY_CACHE: ${{ inputs.repository-cache }}
+    - name: Name the artifact
+      id: artifact
+      shell: bash
+      run: bash "$GITHUB_ACTION_PATH/../steps.sh" name_artifact
+      env:
+        INPUT_BUNDLE: ${{ inputs.bundle }}
+    - name: Restore the downloads
+      if: steps.cache.outputs.key != ''
+      uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      with:
+        path: ~/.cache/bazel-downloads/content_addressable
+        key: ${{ steps.cache.outputs.key }}
+        restore-keys: |
+          ${{ steps.cache.outputs.same-lock }}
+          ${{ steps.cache.outputs.any-lock }}
+    - name: Download the bundle
+      id: download
+      continue-on-error: true # it has expired before a late rerun
+      uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+      with:
+        name: ${{ steps.artifact.outputs.name }}
+        path: ${{ steps.artifact.outputs.path }}
+    - name: Verify and unpack the bundle
+      id: unpack
+      shell: bash
+      run: bash "$GITHUB_ACTION_PATH/../steps.sh" unpack_bundle
+      env:
+        DOWNLOAD_OUTCOME: ${{ steps.download.outcome }}
+        INPUT_BUNDLE: ${{ inputs.bundle }}
+    - name: Install Go, to compile tfmirror
+      if: steps.unpack.outputs.go-version != ''
+      uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+      with:
+        go-version: ${{ steps.unpack.outputs.go-version }}
+        cache: false
+    - name: Set up later steps
+      shell: bash
+      run: bash "$GITHUB_ACTION_PATH/../steps.sh" set_variables
+      env:
+        INPUT_LOCKED: ${{ inputs.locked }}

@@ -1,0 +1,234 @@
+//go:build unix
+
+package main
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rogpeppe/go-internal/txtar"
+)
+
+// forge has an installed workspace in a subdirectory of a repository, and the stand-ins of testdata/github.txtar.
+// tests/e2e runs the actions' steps with the real Bazel.
+type forge struct {
+	*fixture
+	top string
+}
+
+const (
+	checkEvent  = " //:providers_lock -- --check --base refs/remotes/origin/main"
+	onDemand    = "--lockfile_mode=error --@rules_tf_mirror//tf:on_demand "
+	fillEvent   = "bazel build " + onDemand + "@tf_toolchains//:bundle @tf_toolchains//:with_mirror"
+	targetEvent = "@tf_toolchains//:with_mirror -- --env=github --locked"
+	bundleEvent = "bundle --env=github --locked"
+)
+
+func newForge(t *testing.T, workspace files, args ...string) forge {
+	f := forge{newFixture(t, nil), t.TempDir()}
+	f.dir = filepath.Join(f.top, "repository/infra")
+	standIns, err := txtar.ParseFile("testdata/github.txtar")
+	f.must(err)
+	f.must(txtar.Write(standIns, f.top))
+	f.write(f.dir, workspace)
+	f.install(args...)
+	f.write(f.dir, files{"MODULE.bazel.lock": "current", "../live/app/main.tf": ""})
+	f.sh(`chmod +x bin/*; cd repository; git init -q -b main; git add .
+		git -c user.name=a -c user.email=a@example.com commit -qm a; git update-ref refs/remotes/origin/main HEAD`)
+	return f
+}
+
+func (f forge) command(name string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(f.Context(), name, args...)
+	cmd.Dir = f.top
+	cmd.Env = []string{"FORGE=" + f.top, "HOME=" + f.top, "PATH=" + f.top + "/bin:" + os.Getenv("PATH")}
+	return cmd
+}
+
+func (f forge) sh(script string) string {
+	f.Helper()
+	out, err := f.command("sh", "-ec", script).CombinedOutput()
+	if err != nil {
+		f.Fatalf("%s: %v\n%s", script, err, out)
+	}
+	return strings.TrimSpace(string(out))
+}
+
+// take returns the lines of a file, and empties it.
+func (f forge) take(name string) []string {
+	return strings.FieldsFunc(f.sh("touch "+name+"; cat "+name+"; rm "+name), func(r rune) bool { return r == '\n' })
+}
+
+// tryStep runs a function of steps.sh for a pull request, and returns its outputs.
+func (f forge) tryStep(name string, env ...string) (map[string]string, error) {
+	cmd := f.command("bash", f.dir+"/.rules_tf_mirror/actions/setup/../steps.sh", name)
+	cmd.Env = slices.Concat(cmd.Env, []string{
+		"RUNNER_OS=Linux", "RUNNER_ARCH=X64", "RUNNER_TEMP=" + f.top + "/a job", "GITHUB_RUN_ATTEMPT=1", "GITHUB_WORKSPACE=" + f.top,
+		"GITHUB_OUTPUT=" + f.top + "/outputs", "GITHUB_ENV=" + f.top + "/variables", "GITHUB_EVENT_NAME=pull_request", "INPUT_BASE=main",
+	}, env)
+	log, err := cmd.CombinedOutput()
+	f.Logf("%s: %s", name, log)
+	outputs := map[string]string{}
+	for _, line := range f.take("outputs") {
+		key, value, _ := strings.Cut(line, "=")
+		outputs[key] = value
+	}
+	return outputs, err
+}
+
+func (f forge) step(name string, env ...string) map[string]string {
+	f.Helper()
+	outputs, err := f.tryStep(name, env...)
+	f.must(err)
+	return outputs
+}
+
+// wantRefusal expects that a step fails before it has run Bazel or a bundle.
+func (f forge) wantRefusal(name string, env ...string) {
+	f.Helper()
+	f.take("events")
+	_, err := f.tryStep(name, env...)
+	f.equal(name+" fails", true, err != nil)
+	f.equal("events", []string{}, f.take("events"))
+}
+
+func TestActionsArePinned(t *testing.T) {
+	installed := newForge(t, nil).files()
+	for name, want := range map[string]int{"setup": 4, "use-bundle": 3} {
+		text := installed[archiveDir+"/actions/"+name+"/action.yml"]
+		pinned := regexp.MustCompile(`uses: \S+@[0-9a-f]{40} # v`).FindAllString(text, -1)
+		if all := strings.Count(text, "uses:"); all != want || len(pinned) != want {
+			t.Errorf("%s pins %d of %d actions, want %d", name, len(pinned), all, want)
+		}
+	}
+}
+
+func TestActionsUseTheWorkspacesNames(t *testing.T) {
+	f := newForge(t, files{
+		"MODULE.bazel": `bazel_dep(name = "rules_tf_mirror", repo_name = "tf_rules")`,
+		"BUILD.bazel":  `tf_providers_lock(name = "lock")`,
+
+		archiveDir + "/actions/steps.sh": "exit 1 # of an earlier version",
+	})
+	f.step("choose_cache")
+	f.step("check_lock", "INPUT_CHECK_FLAGS=--forbid-downgrade\n--quiet")
+	f.step("fill_cache", "INPUT_CACHE_TARGETS=//... -//slow:*")
+	f.step("set_variables", "INPUT_LOCKED=false")
+	f.equal("events", []string{
+		"bazel run --lockfile_mode=error //:lock -- --check --base refs/remotes/origin/main --forbid-downgrade --quiet",
+		strings.Replace(fillEvent, "@rules_tf_mirror", "@tf_rules", 1),
+		"bazel build --lockfile_mode=error --nobuild -- //... -//slow:*",
+		"bazel run --lockfile_mode=error @tf_toolchains//:with_mirror -- --env=github",
+	}, f.take("events"))
+}
+
+func TestActionsLockfileMode(t *testing.T) {
+	const rebase = "git -c user.name=a -c user.email=a@example.com commit -qam a; git update-ref refs/remotes/origin/main HEAD"
+	for name, c := range map[string]struct{ event, change, want string }{
+		"another file": {"pull_request", "touch main.tf", "error"},
+		"merge queue":  {"merge_group", ":", "error"},
+		"edited":       {"pull_request", "echo edited > MODULE.bazel.lock", "off"},
+		"deleted":      {"pull_request", "rm MODULE.bazel.lock", "off"},
+		"endless":      {"pull_request", "ln -sf /dev/zero MODULE.bazel.lock", "off"},
+		"linked base":  {"pull_request", "ln -sf other MODULE.bazel.lock; " + rebase + "; echo edited > other", "off"},
+		"push":         {"push", ":", "off"},
+		"schedule":     {"schedule", ":", "off"},
+	} {
+		f := newForge(t, nil)
+		f.sh("cd repository/infra; " + c.change)
+		f.step("choose_cache")
+		f.step("check_lock", "GITHUB_EVENT_NAME="+c.event)
+		f.equal(name, []string{"bazel run --lockfile_mode=" + c.want + checkEvent}, f.take("events"))
+	}
+}
+
+func TestActionsTakeNoTagForTheBase(t *testing.T) {
+	f := newForge(t, nil)
+	f.sh("cd repository; git update-ref -d refs/remotes/origin/main; git tag refs/remotes/origin/main")
+	f.step("choose_cache")
+	f.wantRefusal("check_lock")
+}
+
+func TestActionsPruneAfterCompleteDownload(t *testing.T) {
+	const archives = ".cache/bazel-downloads/content_addressable/sha256/"
+	f := newForge(t, nil)
+	first := f.step("choose_cache")
+	f.write(f.top, files{archives + "former/file": ""})
+	f.must(os.Chtimes(filepath.Join(f.top, archives, "former/file"), time.Time{}, time.Now().Add(-time.Hour)))
+	f.equal("outputs after a failure", files{}, f.step("fill_cache", "FAILING=:bundle"))
+	f.sh("test -f " + archives + "former/file")
+	f.equal("outputs", files{"complete": "true"}, f.step("fill_cache"))
+	f.sh("test ! -e " + archives + "former/file; test -f " + archives + "current/file")
+
+	f.sh("rm -r .cache; echo upgraded > repository/infra/MODULE.bazel.lock")
+	second := f.step("choose_cache")
+	f.equal("an upgrade keeps the key", false, second["key"] == first["key"])
+	f.equal("an upgrade restores the former entry", true, strings.HasPrefix(first["key"], second["any-lock"]))
+}
+
+// Without a key, the actions neither prune nor save.
+func TestActionsLeaveTheJobsCacheAlone(t *testing.T) {
+	const own = "common --repository_cache=/own"
+	f := newForge(t, nil)
+	f.write(f.top, files{".bazelrc": own})
+	for _, dir := range []string{"~/my cache", "my cache", f.top + "/my cache"} {
+		f.equal("outputs with "+dir, files{}, f.step("choose_cache", "INPUT_REPOSITORY_CACHE="+dir))
+		f.step("check_lock")
+		f.sh("rm -r 'my cache/content_addressable'")
+	}
+	f.sh("mkdir -p .cache/bazel-downloads")
+	f.equal("outputs with an existing directory", files{}, f.step("choose_cache"))
+	f.equal("~/.bazelrc", own, f.sh("cat .bazelrc"))
+}
+
+func TestActionsInstallGoOnlyToCompile(t *testing.T) {
+	f := newForge(t, nil)
+	f.step("choose_cache")
+	f.equal("outputs with an empty cache", files{"go-version": "1.26.3"}, f.step("find_helper"))
+	f.step("check_lock")
+	f.equal("outputs with the helper", files{}, f.step("find_helper"))
+
+	hosted := newForge(t, nil, "--url=https://files.example.com/rules")
+	hosted.step("choose_cache")
+	f.equal("outputs with a hosted helper", files{}, hosted.step("find_helper"))
+}
+
+func TestActionsPassTheBundleOn(t *testing.T) {
+	f := newForge(t, nil)
+	f.step("choose_cache")
+	exported := f.step("export_bundle")
+	input := "INPUT_BUNDLE=" + exported["bundle"]
+	archive, err := os.ReadFile(exported["path"])
+	f.must(err)
+	download := func(content string) {
+		f.step("choose_cache")
+		artifact := f.step("name_artifact", input)
+		f.equal("the artifact's name", exported["name"], artifact["name"])
+		f.write(artifact["path"], files{"bundle.tar": content})
+	}
+	eventsWith := func(env ...string) []string {
+		download(string(archive))
+		f.take("events")
+		f.step("unpack_bundle", append([]string{input, "DOWNLOAD_OUTCOME=success"}, env...)...)
+		f.step("set_variables")
+		return f.take("events")
+	}
+	fallback := []string{"bazel run " + onDemand + targetEvent}
+	f.equal("with everything", []string{bundleEvent}, eventsWith())
+	f.equal("without the artifact", fallback, eventsWith("DOWNLOAD_OUTCOME=failure"))
+	f.equal("on another platform", fallback, eventsWith("RUNNER_ARCH=ARM64"))
+	f.sh("rm -r .cache")
+	f.equal("without an archive", fallback, eventsWith())
+
+	download(strings.Replace(string(archive), "SERVED_BY=bundle", "SERVED_BY=edited", 1))
+	f.wantRefusal("unpack_bundle", input, "DOWNLOAD_OUTCOME=success")
+	f.equal("unpacked programs", "", f.sh("find 'a job' -name with_mirror"))
+	f.wantRefusal("name_artifact", "INPUT_BUNDLE=")
+	f.wantRefusal("name_artifact", "INPUT_BUNDLE="+exported["name"])
+}
