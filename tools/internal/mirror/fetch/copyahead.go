@@ -32,9 +32,13 @@ func readChunks(ctx context.Context, in io.Reader, queues []chan<- []byte) error
 	for _, queue := range queues {
 		defer close(queue)
 	}
-	for {
+	// A writer has at most a full queue and the chunk that it is writing, so it is done with the chunk before those.
+	var ring [chunksAhead + 2]bytes.Buffer
+	for i := 0; ; i++ {
+		chunk := &ring[i%len(ring)]
+		chunk.Reset()
+		chunk.Grow(chunkSize + bytes.MinRead)
 		// io.ReadFull would give a short last chunk the same error as a truncated archive.
-		chunk := bytes.NewBuffer(make([]byte, 0, chunkSize+bytes.MinRead))
 		if _, err := chunk.ReadFrom(io.LimitReader(in, chunkSize)); err != nil {
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"testing"
 	"testing/iotest"
+	"testing/synctest"
 )
 
 func endlessBytes() io.Reader { return rand.NewChaCha8([32]byte{}) }
@@ -19,6 +20,24 @@ func TestCopyAheadGivesEachWriterAllBytes(t *testing.T) {
 			t.Errorf("of %d bytes, the writers got %d and %d, or other bytes: %v", size, first.Len(), second.Len(), err)
 		}
 	}
+}
+
+// lateWriter reads each chunk only after the reader has gone as far ahead as it can.
+type lateWriter struct{ io.Writer }
+
+func (w lateWriter) Write(chunk []byte) (int, error) {
+	synctest.Wait()
+	return w.Writer.Write(chunk)
+}
+
+func TestCopyAheadReusesNoChunkThatAWriterHas(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var read, written bytes.Buffer
+		in := io.TeeReader(io.LimitReader(endlessBytes(), (chunksAhead+4)*chunkSize), &read)
+		if err := copyAhead(in, io.Discard, lateWriter{&written}); err != nil || !bytes.Equal(written.Bytes(), read.Bytes()) {
+			t.Errorf("of %d bytes, the slow writer got %d, or other bytes: %v", read.Len(), written.Len(), err)
+		}
+	})
 }
 
 func TestCopyAheadReturnsAReadError(t *testing.T) {
