@@ -21,7 +21,7 @@ func (w *team) expectKept(want map[string]string, args ...string) {
 	got := map[string]string{}
 	for _, k := range report.Kept {
 		got[k.Dir] = k.Version
-		if inIndex := w.staged(k.Dir, "tf").Mirror.KeptProviders(k.Dir)[sourceNamed("widget")]; inIndex != k.Version {
+		if inIndex := w.servedMirror().Index().StateProviders(k.Dir)[sourceNamed("widget")]; inIndex != k.Version {
 			w.Errorf("the index keeps %q for %+v", inIndex, k)
 		}
 	}
@@ -34,7 +34,7 @@ func (w *team) expectKept(want map[string]string, args ...string) {
 func (w *team) expectInIndex(dir, want string) {
 	w.Helper()
 	r := pin.Requirement{Kind: pin.Provider, Source: sourceNamed("widget")}
-	if got := w.staged(dir, "tf").Mirror.LockedProvider(dir, r); got != want {
+	if got := w.servedMirror().Index().Provider(pin.Asker{Dir: dir, WithUnit: true}, r); got != want {
 		w.Errorf("%s has %q, want %q\n%s", dir, got, want, w.read("providers.json"))
 	}
 }
@@ -195,7 +195,7 @@ func TestListedEntryDoesNotMoveWithADirectory(t *testing.T) {
 	w.publish("widget", "1.1.0")
 	w.relock("--upgrade", "--root=//sandbox")
 	w.expectInIndex("sandbox", "1.1.0")
-	for _, e := range w.staged("sandbox", "tf").Mirror.Selected {
+	for _, e := range w.servedMirror().Selected {
 		if e.IsListed && e.Version != "1.0.0" {
 			t.Errorf("the listed entry has moved to %s", e.Version)
 		}

@@ -27,7 +27,6 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/git"
-	"rules_tf_mirror/tools/internal/workspace/rootset"
 )
 
 const (
@@ -291,44 +290,6 @@ func (w *team) settled() {
 	if w.read(bazelLock) != before {
 		w.Fatal("the lockfile was incomplete")
 	}
-}
-
-// staged describes a target as the rules do.
-func (w *team) staged(dir, name string) *stage.Module {
-	m := &stage.Module{Tool: provider.Terraform, Dir: "_main/" + dir, Root: "//" + dir + ":" + name}
-	lists := rootset.ParseLists(dir, []byte(w.read(dir+"/BUILD.bazel")))[m.Root]
-	m.Mirror.Needs = slices.Concat(lists.Providers, lists.Modules)
-	request := w.evaluate()
-	m.Mirror.MirrorJSON = request.MirrorJSON
-	file, _ := mirrorjson.Parse([]byte(w.read("providers.json")))
-	for _, e := range pin.EntriesOf(request, w.facts()) {
-		if e.Kind == pin.Provider {
-			m.Mirror.Selected = append(m.Mirror.Selected, selectionOf(e, file))
-			m.Mirror.Packages = append(m.Mirror.Packages, stage.Package{Source: e.Source, Version: e.Version})
-		} else if !lists.Present || slices.Contains(lists.Modules, e.Source+"/"+e.Version) {
-			m.Mirror.Modules = append(m.Mirror.Modules, stage.RemoteModule{
-				Source: e.Source, Version: e.Version, Constraints: []string{e.Constraint},
-			})
-		}
-	}
-	for _, item := range file.Select(mirrorjson.Item.IsPin) {
-		source, version := config.SplitEntry(item.Entry)
-		m.Mirror.Pins = append(m.Mirror.Pins, stage.Pin{
-			Source: source + item.Module, Version: version + item.Version, WantedBy: item.WantedBy,
-		})
-	}
-	return m
-}
-
-// selectionOf describes an entry as the index of with_mirror does.
-func selectionOf(e pin.Entry, file mirrorjson.File) stage.Selection {
-	s := stage.Selection{Source: e.Source, Constraint: e.Constraint, Version: e.Version, IsListed: !e.Gathered}
-	for _, item := range file.Items {
-		if pin.ParseProvider(item.Entry, provider.Terraform) == e.Requirement {
-			s.WantedBy = append(s.WantedBy, item.WantedBy...)
-		}
-	}
-	return s
 }
 
 // versions returns what a run of DIR or DIR:NAME uses, by the type of a provider or the key of a call.

@@ -11,7 +11,6 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/terragrunt"
 	"rules_tf_mirror/tools/internal/mirror/pin"
-	"rules_tf_mirror/tools/internal/serve/stage"
 )
 
 const includesRoot = "include \"root\" {\n  path   = find_in_parent_folders(\"root.hcl\")\n  expose = true\n}\n"
@@ -25,16 +24,8 @@ func generatesFile(name, ifExists, text string) string {
 // expectUnit compares the version of widget that with_mirror finds for a unit whose copy has a constraint.
 func (w *team) expectUnit(dir, constraint, want string) {
 	w.Helper()
-	mirror := stage.Mirror{Pins: w.staged(dir, "tf").Mirror.Pins}
-	file, err := mirrorjson.Parse([]byte(w.read("providers.json")))
-	w.must(err)
-	for _, item := range file.Items {
-		r := pin.ParseProvider(item.Entry, provider.Terraform)
-		mirror.Selected = append(mirror.Selected, stage.Selection{
-			Source: r.Source, Constraint: r.Constraint, Version: r.Selected(w.facts()), WantedBy: item.WantedBy,
-		})
-	}
-	if got := mirror.LockedProvider(dir, pin.ParseProvider(sourceNamed("widget")+":"+constraint, provider.Terraform)); got != want {
+	r := pin.ParseProvider(sourceNamed("widget")+":"+constraint, provider.Terraform)
+	if got := w.servedMirror().Index().Provider(pin.Asker{Dir: dir, WithUnit: true}, r); got != want {
 		w.Errorf("%s has %q, want %q\n%s", dir, got, want, w.read("providers.json"))
 	}
 }

@@ -1,7 +1,7 @@
 """Rules that generated repositories use: a package, a mirror of one platform, and a copy of it in one folder."""
 
 load("//tf/private:advice.bzl", "ON_DEMAND_ADVICE")
-load(":needs.bzl", "ALL_MODULES", "NeedsInfo", "if_needed", "widen")
+load(":needs.bzl", "ALL_MODULES", "NeedsInfo", "if_needed", "needed_entries", "widen")
 load(":on_demand.bzl", "if_on_demand")
 load(":providers.bzl", "TfMirrorInfo", "TfPackageInfo")
 load(":schema.bzl", "SchemaInfo", "package_inputs", "schema_aspect")
@@ -83,6 +83,8 @@ def _tf_mirror_impl(ctx):
     fetched = [_name(package) for package in packages]
     modules = [(target[_RemoteModuleInfo], json.decode(description)) for target, description in ctx.attr.modules.items()]
     schemas = {package[TfPackageInfo].stamp: package[SchemaInfo].file for package in ctx.attr.schemas}
+    needs = ctx.attr._needs[NeedsInfo].names
+    entries = needed_entries(needs, json.decode(ctx.attr.selected), json.decode(ctx.attr.module_entries))
     ctx.actions.write(index, json.encode_indent({
         "packages": [_package_json(package, checksums) for package in packages],
         "modules": [
@@ -90,15 +92,14 @@ def _tf_mirror_impl(ctx):
             for module, description in modules
         ],
         "mirror_json": ctx.attr.mirror_json,
-        "needs": ctx.attr._needs[NeedsInfo].names,
+        "needs": needs,
         "omitted": [name for name in checksums if name not in fetched],
         "pins": json.decode(ctx.attr.pins),
         "provider_locks": ctx.attr.provider_locks,
         "refused": json.decode(ctx.attr.refused),
         "refused_modules": json.decode(ctx.attr.refused_modules),
         "schemas": {stamp.path: schema.path for stamp, schema in schemas.items()},
-        "selected": json.decode(ctx.attr.selected),
-    } | ({"deferred": json.decode(ctx.attr.deferred)} if ctx.attr.deferred else {}), indent = "  ") + "\n")
+    } | entries | ({"deferred": json.decode(ctx.attr.deferred)} if ctx.attr.deferred else {}), indent = "  ") + "\n")
     info = TfMirrorInfo(
         index = index,
         inputs = depset(package_inputs(ctx, packages) + [module.archive for module, _ in modules]),
@@ -121,6 +122,10 @@ tf_mirror = rule(
         "deferred": attr.string(doc = "What is fetched on demand, as JSON; see tools/internal/serve/ondemand."),
         "mirror_json": attr.string(doc = "Path of the `mirror_json` file that sync maintains, for messages."),
         "missing": attr.string_list(doc = "Why this mirror is unavailable. Such a target depends on no package."),
+        "module_entries": attr.string(
+            default = "[]",
+            doc = "The entries for registry modules, as JSON: a list of dicts with `source`, `constraint` and `wanted_by`.",
+        ),
         "modules": attr.label_keyed_string_dict(
             doc = "Remote modules. Each has a dict of `constraints`, `source`, `subdir` and `version`, as JSON.",
         ),
@@ -140,7 +145,7 @@ tf_mirror = rule(
         "schemas": attr.label_list(aspects = [schema_aspect], cfg = widen, doc = "Packages whose schemas tests may use."),
         "selected": attr.string(
             default = "[]",
-            doc = "The version of each entry, as JSON: a list of dicts with `source`, `constraint` and `version`.",
+            doc = "The version of each entry, as JSON: a list of dicts with `source`, `constraint`, `version`, `listed` and `wanted_by`.",
         ),
         "_needs": attr.label(default = Label("//tf/private/rules:needs")),
     },

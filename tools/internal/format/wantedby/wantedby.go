@@ -8,6 +8,7 @@
 package wantedby
 
 import (
+	"path"
 	"slices"
 	"strings"
 
@@ -88,6 +89,9 @@ func (r Reason) Then(step string) Reason {
 	}
 	return r
 }
+
+// Directory returns that of the file which a Required reason names. base is the directory of its mirror_json.
+func (r Reason) Directory(base string) string { return path.Join(base, path.Dir(r.Place)) }
 
 // IsBelow reports whether the reason lies in an installed module, or in one that it calls. call ends with that module's address.
 func (r Reason) IsBelow(call Reason) bool {

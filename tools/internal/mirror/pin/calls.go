@@ -55,7 +55,7 @@ func (s *State) ofRenamedCall(t *Target, use Use) []string {
 func (s *State) ofGoneCalls(t *Target, use Use) (versions []string) {
 	for _, site := range s.sites[place{holder: t.holder(), source: use.Source}] {
 		if !slices.ContainsFunc(t.Config.Calls, func(call config.RemoteCall) bool { return call.Site == site }) {
-			versions = append(versions, s.records[place{t.holder(), use.Source, site}])
+			versions = append(versions, s.pinAt(place{t.holder(), use.Source, site}))
 		}
 	}
 	return versions

@@ -100,12 +100,6 @@ func (p *Plan) removedRequirements() map[string][]string {
 	return removed
 }
 
-// versionIn returns the version of a provider by the entries that name a directory.
-func (s *State) versionIn(dir, source string) string {
-	implied := s.implied(&Target{Dir: dir}, Use{Requirement: Requirement{Kind: Provider, Source: source}}, false)
-	return cmp.Or(highest(implied), highest(s.exact[place{holder: dir, source: source}]))
-}
-
 // wasInstallable excludes a misspelled source or version, which no state has, and which would keep locking from passing.
 func (in Input) wasInstallable(source, version string) bool {
 	if !in.HasFacts {

@@ -30,7 +30,7 @@ func (s *State) hasPins(dir *Target) bool {
 	case dir.Directory().IsMatched, slices.ContainsFunc(dir.withRoots(), func(t *Target) bool { return t.Listed }):
 		return true
 	}
-	return slices.ContainsFunc(dir.required(s.Tool), func(use Use) bool { return s.records[place{dir.Dir, use.Source, ""}] != "" })
+	return slices.ContainsFunc(dir.required(s.Tool), func(use Use) bool { return s.pinAt(place{dir.Dir, use.Source, ""}) != "" })
 }
 
 // ContradictedPins returns the entries in the lists of a directory and its roots for which its lock file has another version.

@@ -34,7 +34,7 @@ func Recorded(f Files, workspace string) config.RemoteFunc {
 		}
 		dir, _ := filepath.Rel(workspace, call.Root)
 		r := ParseModule(call.Source, call.Version, f.Tool)
-		pinned := only(s.records[place{filepath.ToSlash(dir), r.Source, call.Site}])
+		pinned := only(s.pinAt(place{filepath.ToSlash(dir), r.Source, call.Site}))
 		version, _ := Choose(r, Candidates{Pinned: pinned, Entries: s.entries})
 		return module.KnownVersion(f.Facts, f.Tool, call.Source, version)
 	}

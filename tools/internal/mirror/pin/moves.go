@@ -56,7 +56,7 @@ func (p *Plan) CheckMoves() error {
 	for at := range p.Now.mentions {
 		isKnown[at.holder] = true
 	}
-	for at := range p.Now.records {
+	for at := range p.Now.pins {
 		isKnown[at.holder] = true
 	}
 	isNew := func(t *Target) bool {

@@ -182,7 +182,7 @@ func RecordedProviders(f Files, workspace string) func(string, provider.Address)
 	s := NewState(f, nil)
 	return func(dir string, a provider.Address) string {
 		holder, _ := filepath.Rel(workspace, dir)
-		return s.records[place{holder: filepath.ToSlash(holder), source: a.String()}]
+		return s.pinAt(place{holder: filepath.ToSlash(holder), source: a.String()})
 	}
 }
 

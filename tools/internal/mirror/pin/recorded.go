@@ -50,7 +50,7 @@ func (s *State) versionOfRequired(d resolution.Dependency, entry Requirement) st
 	if d.Kind == Provider {
 		return s.versionIn(LockDirOf(d.Root), d.Source)
 	}
-	return cmp.Or(s.records[place{d.Root, d.Source, d.Site}], s.records[place{d.Root, d.Source, config.UnitSite(entry.Constraint)}], d.Version)
+	return cmp.Or(s.pinAt(place{d.Root, d.Source, d.Site}), s.pinAt(place{d.Root, d.Source, config.UnitSite(entry.Constraint)}), d.Version)
 }
 
 // EditedRequirements describes what the files require according to a mirror, and did not according to the stored mirror_json.

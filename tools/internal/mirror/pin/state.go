@@ -3,7 +3,6 @@ package pin
 import (
 	"cmp"
 	"maps"
-	"path"
 	"slices"
 	"strings"
 
@@ -25,25 +24,17 @@ type Files struct {
 	IsCorrupt  bool                         // the lockfile or mirror_json cannot be parsed
 }
 
-// State answers which versions the targets have in some Files.
+// State answers which versions the targets have in some Files. It adds their lists and lock files to what the Index says.
 type State struct {
 	Files
-	entries  []Entry
+	*Index
 	items    map[Requirement][]mirrorjson.Item
 	reasons  map[entryReason]bool
-	locked   versionSets             // verified, or selected by the manifest
-	verified versionSets             // with facts
-	records  map[place]string        // the pins in mirror_json
-	sites    map[place][]string      // of the records of a holder and source, in the order of the file
-	mentions map[place][]Requirement // entries, by the directory of the file that wants them, and for a module by its call
-	exact    map[place][]string      // the versions of entries that repeat a lock file, by the directory that wants them
-	kept     map[place]string        // for the state of a directory or unit
+	locked   versionSets // verified, or selected by the manifest
+	verified versionSets // with facts
 
 	isComplete bool // each entry of mirror_json has a version, unlike after a merge that was not followed by sync
 }
-
-// place is where a source is used.
-type place struct{ holder, source, site string }
 
 // entryReason is an element of an entry's wanted_by, without the name of its file.
 type entryReason struct {
@@ -54,10 +45,10 @@ type entryReason struct {
 // NewState indexes files. The entries of the manifest, if that is known, hide leftover selections of their sources.
 func NewState(f Files, manifest []Entry) *State {
 	s := &State{
-		Files: f, entries: slices.Clone(manifest), locked: versionsOf(manifest), items: map[Requirement][]mirrorjson.Item{},
-		records: map[place]string{}, sites: map[place][]string{}, mentions: map[place][]Requirement{}, reasons: map[entryReason]bool{},
-		exact: map[place][]string{}, kept: map[place]string{}, verified: versionSets{},
+		Files: f, Index: NewIndex(f.MirrorDir, nil, slices.Clone(manifest)), locked: versionsOf(manifest), verified: versionSets{},
+		items: map[Requirement][]mirrorjson.Item{}, reasons: map[entryReason]bool{},
 	}
+	s.moves = f.Moves
 	for _, key := range slices.Sorted(maps.Keys(f.Facts)) {
 		if r, ok := parseKey(key); ok && len(entriesFor(r.Source, manifest)) == 0 {
 			s.entries = append(s.entries, Entry{Requirement: r, Version: r.Selected(f.Facts)})
@@ -95,55 +86,28 @@ func locksVersion(key fact.Key) bool {
 
 func (s *State) addItem(item mirrorjson.Item, r Requirement) {
 	s.items[r] = append(s.items[r], item)
-	isExact := r.exact() != ""
-	if isExact {
+	if r.exact() != "" {
 		s.entries = append(s.entries, Entry{r, r.exact(), true})
 	}
+	s.add(Record{Requirement: r, Version: r.Constraint, WantedBy: item.WantedBy})
 	for _, reason := range item.WantedBy {
 		s.reasons[entryReason{r, reason.ByDirectory()}] = true
-		isFromLockFile := isExact && Requirement{Constraint: reason.Detail}.exact() == "" // which speaks for itself
-		switch {
-		case reason.Kind == wantedby.Pin:
-			s.addRecord(place{s.Moves.Present(reason.Place), r.Source, reason.Detail}, r.Constraint)
-		case reason.IsKept():
-			s.kept[place{holder: s.Moves.Present(reason.Place), source: r.Source}] = r.Constraint
-		case reason.Kind == wantedby.Required:
-			at := s.placeOf(r, reason)
-			at.holder = s.Moves.Present(at.holder)
-			if isFromLockFile {
-				s.exact[at] = append(s.exact[at], r.exact())
-			} else {
-				s.mentions[at] = append(s.mentions[at], r)
-			}
+		if reason.Kind == wantedby.Pin {
+			s.passToPackage(place{s.Moves.Present(reason.Place), r.Source, reason.Detail})
 		}
 	}
 }
 
-// placeOf returns where a reason is: in a directory, and for a module at a call.
-func (f Files) placeOf(r Requirement, reason wantedby.Reason) place {
-	at := place{holder: f.directoryOf(reason), source: r.Source}
-	if r.Kind == Module {
-		at.site = reason.ByDirectory().Detail
-	}
-	return at
-}
-
-// addRecord notes a pin. That of a root which is gone passes to its package, where the root may have another name now.
-func (s *State) addRecord(at place, version string) {
-	holders := []string{at.holder}
+// passToPackage gives the pin of a root that is gone to its package, where the root may have another name now.
+func (s *State) passToPackage(at place) {
 	if _, exists := s.Lists[at.holder]; !exists && strings.HasPrefix(at.holder, "//") {
-		holders = append(holders, packageOf(at.holder))
-	}
-	for _, holder := range holders {
-		s.records[place{holder, at.source, at.site}] = version
-		calls := place{holder: holder, source: at.source}
-		s.sites[calls] = append(s.sites[calls], at.site)
+		s.addPin(place{packageOf(at.holder), at.source, at.site}, s.pinAt(at))
 	}
 }
 
 // directoryOf returns the directory of the file that a reason names.
 func (f Files) directoryOf(reason wantedby.Reason) string {
-	return path.Join(f.MirrorDir, path.Dir(reason.Place))
+	return reason.Directory(f.MirrorDir)
 }
 
 // lockFile returns the version in the target's .terraform.lock.hcl.
@@ -232,7 +196,7 @@ func (s *State) recorded(t *Target, use Use) []string {
 // firstRecord returns the pin of a use for the first of some holders that has one.
 func (s *State) firstRecord(holders []string, use Use) []string {
 	for _, holder := range holders {
-		if version := s.records[place{holder, use.Source, use.Call.Site}]; version != "" {
+		if version := s.pinAt(place{holder, use.Source, use.Call.Site}); version != "" {
 			return only(version)
 		}
 	}
@@ -260,12 +224,10 @@ func (s *State) implied(t *Target, use Use, existed bool) []string {
 			named = append(named, s.mentions[s.placeOf(use.Requirement, want.Reason())]...)
 		}
 	}
-	r := use.Requirement
-	if len(named) > 0 && !slices.Contains(named, r) { // the entries of its callers have more conditions
-		r = slices.MinFunc(named, func(a, b Requirement) int { return len(a.Constraint) - len(b.Constraint) })
+	if len(named) == 0 {
+		return only(s.ofConstraint(use.Requirement))
 	}
-	version, _ := Choose(r, Candidates{Entries: s.entries})
-	return only(version)
+	return only(s.ofConstraint(inOrder(named, use.Requirement)[0]))
 }
 
 // selected returns the version of a hand-written entry. If its constraint was another one here, that is the only version

@@ -5,12 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"path"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
-	"rules_tf_mirror/tools/internal/format/wantedby"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/serve/selection"
@@ -46,7 +44,7 @@ func (l *Locked) choose(call config.Call, source module.Source, present string, 
 	if pkg := packages[""]; pkg != nil { // outside registries, the source says it all
 		return choice{pkg: pkg}, nil
 	}
-	holders := l.lockedModules(facts, call.Site)
+	holders := l.lockedModules(facts, call)
 	facts.Locked = slices.Compact(slices.Sorted(maps.Values(holders)))
 	if len(facts.Locked) > 1 && !isUpgrade {
 		return choice{}, l.conflict(facts, holders)
@@ -72,20 +70,21 @@ func (l *Locked) choose(call config.Call, source module.Source, present string, 
 }
 
 // lockedModules returns the versions that the roots of the directory use for a call, by label, or else that of the directory itself.
-// mirror_json has a pin only where the entry for the constraint would give another version.
-func (l *Locked) lockedModules(facts selection.Facts, site string) map[string]string {
+// A call that mirror_json does not know has the version of the entry for its constraint.
+func (l *Locked) lockedModules(facts selection.Facts, call config.Call) map[string]string {
 	if l.place.Name == "" {
 		return nil
 	}
 	r := facts.Required
-	ofDirectory := cmp.Or(l.pinned(r, l.place.Name, site), facts.Matching)
+	asker := pin.Asker{Dir: l.place.Name, WithUnit: l.place.Unit != ""}
+	ofDirectory := cmp.Or(l.index().Module(asker, "", call, r), facts.Matching)
 	versions := map[string]string{}
 	for label, lists := range l.roots() {
 		listed, _ := lists.Versions(r, l.tool)
-		if slices.Contains(listed, facts.Matching) {
-			listed = []string{facts.Matching}
+		if ofCall := cmp.Or(l.index().Module(asker, label, call, r), facts.Matching); slices.Contains(listed, ofCall) {
+			listed = []string{ofCall}
 		}
-		version := cmp.Or(l.pinned(r, label, site), r.Newest(listed))
+		version := cmp.Or(r.Newest(l.index().ModulePins(asker, label, call, r)), r.Newest(listed))
 		if !slices.Contains(facts.Mirrored, version) { // the root lists no version that fits
 			version = ofDirectory
 		}
@@ -109,22 +108,4 @@ func (l *Locked) conflict(facts selection.Facts, byLabel map[string]string) erro
 	return fmt.Errorf("%w of %s:%s\nRun one of these targets instead. To give them one version, run:\n"+
 		"    bazel run //:providers_lock -- --upgrade=%s:%s --root=%s", ErrPinConflict, name, lines,
 		name, facts.Required.Newest(facts.Locked), strings.Join(labels, " --root="))
-}
-
-// pinned returns the allowed version that mirror_json records for one call of a root, a directory or the source of a unit.
-func (l *Locked) pinned(r pin.Requirement, holder, site string) string {
-	records := []wantedby.Reason{{Kind: wantedby.Pin, Place: holder, Detail: site}}
-	if l.place.Unit != "" {
-		for _, file := range config.UnitFiles {
-			records = append(records, wantedby.Reason{Kind: wantedby.Pin, Place: path.Join(holder, file), Detail: config.UnitSite(r.Constraint)})
-		}
-	}
-	isRecord := func(reason wantedby.Reason) bool { return slices.Contains(records, reason) }
-	var versions []string
-	for _, p := range l.mirror.Pins {
-		if p.Source == r.Source && slices.ContainsFunc(p.WantedBy, isRecord) {
-			versions = append(versions, p.Version)
-		}
-	}
-	return r.Newest(versions)
 }

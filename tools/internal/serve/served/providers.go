@@ -16,7 +16,7 @@ func (l *Locked) Provider(r pin.Requirement, isRequired bool) selection.Facts {
 		if e.Source != r.Source || !r.Allows(e.Version) {
 			continue
 		}
-		entry := pin.Entry{Requirement: pin.Requirement{Source: e.Source, Constraint: e.Constraint}, Version: e.Version}
+		entry := e.Entry()
 		entries = append(entries, entry)
 		if e.IsListed {
 			listed = append(listed, entry)
@@ -29,10 +29,8 @@ func (l *Locked) Provider(r pin.Requirement, isRequired bool) selection.Facts {
 	if l.place.Name == "" {
 		return facts
 	}
-	version := l.mirror.LockedProvider(l.place.Name, r)
-	if kept := l.mirror.KeptProviders(l.place.Name)[r.Source]; r.Allows(kept) {
-		version = cmp.Or(version, kept)
-	}
+	// A unit without a source runs in its own directory, and shares the lock file there.
+	version := l.index().Provider(pin.Asker{Dir: l.place.Name, WithUnit: true}, r)
 	if isRequired {
 		implied, _ := pin.Choose(r, pin.Candidates{Entries: entries})
 		version = cmp.Or(version, l.byHand(r, implied, listed))
@@ -43,6 +41,9 @@ func (l *Locked) Provider(r pin.Requirement, isRequired bool) selection.Facts {
 	facts.Locked = l.ofRoots(r, version)
 	return facts
 }
+
+// StateProviders returns the versions that the lock keeps for the state of the directory, by source.
+func (l *Locked) StateProviders() map[string]string { return l.index().StateProviders(l.place.Name) }
 
 // byHand returns the version that the user has listed for the directories that locking cannot read. Without mirror_json that is all of
 // them, and implied is the version of the entries whose constraints the requirement includes.

@@ -29,17 +29,19 @@ type Locked struct {
 	tool   provider.Tool
 	mirror stage.Mirror // its archives have absolute paths
 	place  locate.Place
+	index  func() *pin.Index           // of mirror
 	roots  func() map[string]pin.Lists // the pins of the directory's roots, by label
 }
 
 // For returns what is locked for a place. No pin applies outside a checkout.
 func For(place locate.Place, mirror stage.Mirror, tool provider.Tool) *Locked {
-	return &Locked{tool: tool, mirror: mirror, place: place, roots: sync.OnceValue(func() map[string]pin.Lists {
+	roots := func() map[string]pin.Lists {
 		if place.Name == "" {
 			return nil
 		}
 		return rootsOf(place.Checkout, place.Name)
-	})}
+	}
+	return &Locked{tool: tool, mirror: mirror, place: place, index: sync.OnceValue(mirror.Index), roots: sync.OnceValue(roots)}
 }
 
 // IsHolder reports whether a directory or a label in mirror_json is this directory, or one of its roots.

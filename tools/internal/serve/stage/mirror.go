@@ -22,6 +22,7 @@ type Mirror struct {
 	Needs          []string        `json:"needs"` // the target's `providers` and `remote_modules`
 	Pins           []Pin           `json:"pins"`
 	Selected       []Selection     `json:"selected"`
+	ModuleEntries  []ModuleEntry   `json:"module_entries"`
 	ProviderLocks  []string        `json:"provider_locks"` // of tf.download, relative to the workspace
 	MirrorJSON     string          `json:"mirror_json"`    // likewise; empty if the entries are hand-written
 
@@ -34,10 +35,17 @@ type Selection struct {
 	Constraint string `json:"constraint"`
 	Version    string `json:"version"`
 
-	// Only the index of with_mirror has these.
+	// The index of a target that lists its version of the source lacks these.
 
 	IsListed bool              `json:"listed"` // the user wrote the entry, in MODULE.bazel or in mirror_json
 	WantedBy []wantedby.Reason `json:"wanted_by"`
+}
+
+// ModuleEntry is an entry for a registry module. Its version is that of the RemoteModule with the constraint.
+type ModuleEntry struct {
+	Source     string            `json:"source"` // as in RemoteModule
+	Constraint string            `json:"constraint"`
+	WantedBy   []wantedby.Reason `json:"wanted_by"`
 }
 
 // Pin is a version that mirror_json records for some targets.

@@ -1,7 +1,6 @@
 package stage
 
 import (
-	"cmp"
 	"path"
 	"slices"
 	"strings"
@@ -9,7 +8,6 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/format/wantedby"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
@@ -27,31 +25,31 @@ func (m *Module) listed(r pin.Requirement, available []string) []string {
 	return versions
 }
 
-// recorded returns the version that mirror_json pins for a root's label or a directory.
-func (m *Module) recorded(source, holder, site string) (versions []string) {
-	for _, p := range m.Mirror.Pins {
-		if p.Source == source && slices.Contains(p.WantedBy, wantedby.Reason{Kind: wantedby.Pin, Place: holder, Detail: site}) {
-			versions = append(versions, p.Version)
-		}
+// index returns the reader of the mirror's records.
+func (m *Module) index() *pin.Index {
+	if m.indexed == nil {
+		m.indexed = m.Mirror.Index()
 	}
-	return versions
+	return m.indexed
 }
 
-// directory returns the module's directory in its repository.
-func (m *Module) directory() string { return path.Dir(m.lockPath()) }
+// asker returns the module's directory in its repository. A target runs no Terragrunt unit.
+func (m *Module) asker() pin.Asker { return pin.Asker{Dir: path.Dir(m.lockPath())} }
 
 // providerCandidates returns the versions that the target could use, apart from its lock file.
 func (m *Module) providerCandidates(r pin.Requirement, available []provider.Version) (c pin.Candidates) {
 	for _, v := range available {
 		c.Workspace = append(c.Workspace, v.String())
 	}
-	for _, e := range m.Mirror.Selected {
-		c.Entries = append(c.Entries, pin.Entry{
-			Requirement: pin.Requirement{Source: e.Source, Constraint: e.Constraint}, Version: e.Version,
-		})
-	}
 	c.Pinned = m.listed(r, c.Workspace)
-	c.Inherited = m.recorded(r.Source, m.directory(), "")
+	c.Inherited = m.index().ProviderPins(m.asker(), r.Source)
+	if version := m.index().Provider(m.asker(), r); version != "" {
+		c.Entries = []pin.Entry{{Requirement: r, Version: version}}
+		return c
+	}
+	for _, e := range m.Mirror.Selected {
+		c.Entries = append(c.Entries, e.Entry())
+	}
 	return c
 }
 
@@ -71,9 +69,7 @@ func (m *Module) FindPinConflict(lock *lockfile.DependencyLock) *lockfile.Locked
 }
 
 func (m *Module) hasPins() bool {
-	record := wantedby.Reason{Kind: wantedby.Pin, Place: m.directory()}
-	isRecorded := slices.ContainsFunc(m.Mirror.Pins, func(p Pin) bool { return slices.Contains(p.WantedBy, record) })
-	return isRecorded || pin.Lists{Providers: slices.Concat(m.Mirror.Needs, m.Listed)}.HasVersions()
+	return m.index().HasProviderPins(m.asker().Dir) || pin.Lists{Providers: slices.Concat(m.Mirror.Needs, m.Listed)}.HasVersions()
 }
 
 // accepts reports whether a version is among the target's pins of a provider, or else its module's, or else is in the mirror.
@@ -104,11 +100,13 @@ func (m *Module) findModule(source module.Source, call config.Call) *RemoteModul
 		}
 	}
 	c.Workspace = m.listed(r, nil)
-	holder := m.directory()
+	var root string // one that lists no version follows its directory
 	if len(c.Workspace) > 0 {
-		holder = cmp.Or(m.Root, holder)
+		root = m.Root
 	}
-	c.Pinned = m.recorded(r.Source, holder, call.Site)
+	if version := m.index().Module(m.asker(), root, call, r); version != "" {
+		c.Pinned = []string{version}
+	}
 	version, _ := pin.Choose(r, c) // empty for a module outside registries
 	return packages[version]
 }

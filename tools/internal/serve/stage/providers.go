@@ -74,8 +74,8 @@ func (m *Module) SelectPackage(a provider.Address, c provider.Constraint, lock *
 	return pkg, nil
 }
 
-// StatePackage chooses a package of a provider that only the state may need: the locked version, or else the newest one
-// that the target has. It is nil if there is none.
+// StatePackage chooses a package of a provider that only the state may need: the version in the lock file, or else the one that
+// mirror_json has for the directory, or else the newest that the target has. It is nil if there is none.
 func (m *Module) StatePackage(a provider.Address, lock *lockfile.DependencyLock) (newest *Choice) {
 	if built := m.findBuilt(a); built != nil {
 		return built
@@ -85,6 +85,9 @@ func (m *Module) StatePackage(a provider.Address, lock *lockfile.DependencyLock)
 	}
 	for _, v := range m.Mirror.Versions(a) {
 		newest = cmp.Or(m.findPackage(a, v), newest)
+	}
+	if recorded, err := provider.ParseVersion(m.index().Provider(m.asker(), pin.OfProvider(a, provider.Any))); err == nil {
+		return cmp.Or(m.findPackage(a, recorded), newest)
 	}
 	return newest
 }

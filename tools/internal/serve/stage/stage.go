@@ -26,6 +26,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -57,6 +58,8 @@ type Module struct {
 	SchemaCache  bool // the files of Mirror.Schemas have been built
 	NoProviders  bool // nothing will run a provider, so the module gets no lock and no other file
 	PrivateState bool // any command may run, and none may reach the module's real state
+
+	indexed *pin.Index // of Mirror; see index
 }
 
 // Run lays a module out. What is wrong with the module goes into a file: the target that needs it fails, and no other.

@@ -56,7 +56,7 @@ func keptAtFirstInit(c command, dir directory) (kept []provider.Address) {
 	if !dir.followsLock || !dir.lock.Missing || c.line.Command != "init" {
 		return nil
 	}
-	for source := range c.Mirror.KeptProviders(dir.Name) {
+	for source := range dir.locked.StateProviders() {
 		if a, err := provider.ParseAddress(source, c.Tool); err == nil {
 			kept = append(kept, a)
 		}

@@ -1,0 +1,237 @@
+package pin
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/wantedby"
+)
+
+// Index says which version mirror_json gives a directory. Locking, with_mirror and Bazel's targets all ask it. Suppose that the file has
+// these records, and that the facts select the versions on the right:
+//
+//	{"entry": "acme/widget:~> 1.0", "wanted_by": ["prod/main.tf: ~> 1.0", "qa/main.tf: ~> 1.0"]}     1.0.0
+//	{"entry": "acme/widget:>= 1.0", "wanted_by": ["dev/main.tf: >= 1.0"]}                            1.2.0
+//	{"entry": "acme/widget:1.1.0", "wanted_by": ["pin of qa"]}
+//	{"entry": "acme/widget:0.9.0", "wanted_by": ["state of old: until --prune"]}
+//
+// qa has its pin, 1.1.0. prod has none, so it has the version of the entry that names its file, 1.0.0. That also holds after its
+// constraint is edited to dev's, since the old entry names the file until the next lock. old no longer requires the provider, and
+// has 0.9.0 for its state.
+//
+// A tracked lock file and the lists of a rule take precedence. They are not in mirror_json, so callers look at them first.
+type Index struct {
+	dir     string  // that the files in wanted_by are relative to
+	moves   Moves   // since the records were written
+	entries []Entry // with their versions
+
+	pins      map[place][]string      // by label or directory, and for a module by the site of its call
+	sites     map[place][]string      // of the pins of a holder and source, in the order of the file
+	mentions  map[place][]Requirement // entries, by the directory of the file that wants them, and for a module by its call
+	unitCalls map[place][]Requirement // the mentions of modules in the source of a unit, by the address of the call alone
+	exact     map[place][]string      // the versions of entries that repeat a lock file, by the directory that wants them
+	forState  map[place]string        // what only a state may need, which includes the other entries of a unit's lock file
+	kept      map[place]string        // the part of forState that stays until --prune
+}
+
+// place is where a source is used.
+type place struct{ holder, source, site string }
+
+// Record is an element of mirror_json.
+type Record struct {
+	Requirement
+	Version  string // that it pins, or keeps for a state
+	WantedBy []wantedby.Reason
+}
+
+// NewIndex indexes the records of the mirror_json in a directory of the workspace. The entries give their constraints a version.
+func NewIndex(dir string, records []Record, entries []Entry) *Index {
+	x := &Index{
+		dir: dir, entries: entries, pins: map[place][]string{}, sites: map[place][]string{}, mentions: map[place][]Requirement{},
+		unitCalls: map[place][]Requirement{}, exact: map[place][]string{}, forState: map[place]string{}, kept: map[place]string{},
+	}
+	for _, record := range records {
+		x.add(record)
+	}
+	return x
+}
+
+func (x *Index) add(record Record) {
+	r, version := record.Requirement, record.Version
+	for _, reason := range record.WantedBy {
+		switch reason.Kind {
+		case wantedby.Pin:
+			x.addPin(place{x.moves.Present(reason.Place), r.Source, reason.Detail}, version)
+		case wantedby.State:
+			at := place{holder: x.moves.Present(reason.Place), source: r.Source}
+			x.forState[at] = version
+			if reason.IsKept() {
+				x.kept[at] = version
+			}
+		case wantedby.Required:
+			x.addMention(r, reason)
+		}
+	}
+}
+
+func (x *Index) addPin(at place, version string) {
+	x.pins[at] = append(without(x.pins[at], only(version)), version)
+	calls := place{holder: at.holder, source: at.source}
+	x.sites[calls] = append(x.sites[calls], at.site)
+}
+
+func (x *Index) addMention(r Requirement, reason wantedby.Reason) {
+	at := x.placeOf(r, reason)
+	at.holder = x.moves.Present(at.holder)
+	if repeatsLockFile := r.exact() != "" && (Requirement{Constraint: reason.Detail}).exact() == ""; repeatsLockFile {
+		x.exact[at] = append(x.exact[at], r.exact())
+		return
+	}
+	x.mentions[at] = append(x.mentions[at], r)
+	if r.Kind == Module && config.IsUnitFile(reason.Place) {
+		_, at.site, _ = strings.Cut(reason.Detail, ": ") // the file before it has another path in Terragrunt's copy
+		x.unitCalls[at] = append(x.unitCalls[at], r)
+	}
+}
+
+// placeOf returns where a reason is: in a directory, and for a module at a call.
+func (x *Index) placeOf(r Requirement, reason wantedby.Reason) place {
+	at := place{holder: reason.Directory(x.dir), source: r.Source}
+	if r.Kind == Module {
+		at.site = reason.ByDirectory().Detail
+	}
+	return at
+}
+
+// Asker is a directory that needs a version.
+type Asker struct {
+	Dir      string // relative to the workspace
+	WithUnit bool   // the records of the source of its Terragrunt unit count too, after its own
+}
+
+// unitHolders returns the names that the pins of the unit's source may have.
+func (a Asker) unitHolders() (holders []string) {
+	if !a.WithUnit {
+		return nil
+	}
+	for _, file := range config.UnitFiles {
+		holders = append(holders, path.Join(a.Dir, file))
+	}
+	return holders
+}
+
+// Provider returns the version that a directory has, or "" if it has none that the requirement allows. The version may lack a package,
+// as when it is refused.
+func (x *Index) Provider(a Asker, r Requirement) string {
+	at := place{holder: a.Dir, source: r.Source}
+	versions := x.ProviderPins(a, r.Source)
+	if len(versions) == 0 { // there is a pin only where the entries would give another version, or do not name the directory
+		versions = append(x.versionsInOrder(x.mentions[at], r), r.Newest(x.exact[at]))
+	}
+	return r.firstAllowed(append(versions, x.forState[at]))
+}
+
+// ProviderPins returns the versions that pins give a directory, allowed or not.
+func (x *Index) ProviderPins(a Asker, source string) (versions []string) {
+	for _, holder := range append([]string{a.Dir}, a.unitHolders()...) {
+		versions = append(versions, x.pins[place{holder: holder, source: source}]...)
+	}
+	return versions
+}
+
+// HasProviderPins reports whether a directory has a pin of any provider.
+func (x *Index) HasProviderPins(dir string) bool {
+	for at := range x.pins {
+		if at.holder == dir && at.site == "" {
+			return true
+		}
+	}
+	return false
+}
+
+// StateProviders returns the versions that only the state of a directory or unit may need, by source.
+func (x *Index) StateProviders(dir string) map[string]string {
+	versions := map[string]string{}
+	for at, version := range x.forState {
+		if at.holder == dir {
+			versions[at.source] = version
+		}
+	}
+	return versions
+}
+
+// Module returns the version that a call of a registry module has, or "" if it has none that the requirement allows. root is the label
+// of a root that has its own versions, or empty for those of the directory.
+func (x *Index) Module(a Asker, root string, call config.Call, r Requirement) string {
+	if pins := x.ModulePins(a, root, call, r); len(pins) > 0 {
+		return r.Newest(pins)
+	}
+	named := x.mentions[place{path.Join(a.Dir, path.Dir(call.Site)), r.Source, call.Address}]
+	if a.WithUnit {
+		named = slices.Concat(named, x.unitCalls[place{a.Dir, r.Source, call.Address}])
+	}
+	return r.firstAllowed(x.versionsInOrder(named, r))
+}
+
+// ModulePins returns the versions that pins give a call, allowed or not.
+func (x *Index) ModulePins(a Asker, root string, call config.Call, r Requirement) []string {
+	if root != "" {
+		return x.pins[place{root, r.Source, call.Site}]
+	}
+	versions := x.pins[place{a.Dir, r.Source, call.Site}]
+	for _, holder := range a.unitHolders() {
+		versions = slices.Concat(versions, x.pins[place{holder, r.Source, config.UnitSite(r.Constraint)}])
+	}
+	return versions
+}
+
+// pinAt returns the pin of a place, or "". Of several, the last in the file counts.
+func (x *Index) pinAt(at place) string {
+	if versions := x.pins[at]; len(versions) > 0 {
+		return versions[len(versions)-1]
+	}
+	return ""
+}
+
+// inOrder returns the entries that name a directory, its own first. That is the required one. After an edit, or with files that
+// Terragrunt generates, none may be the required one. Then it is the shortest, because the entries of its callers have more conditions.
+//
+// Locking takes the first, and chooses anew if that version is excluded. A run cannot choose, so it tries the others too.
+func inOrder(named []Requirement, required Requirement) []Requirement {
+	if slices.Contains(named, required) {
+		return []Requirement{required}
+	}
+	return slices.SortedStableFunc(slices.Values(named), func(a, b Requirement) int { return len(a.Constraint) - len(b.Constraint) })
+}
+
+func (x *Index) versionsInOrder(named []Requirement, required Requirement) (versions []string) {
+	for _, entry := range inOrder(named, required) {
+		versions = append(versions, x.ofConstraint(entry))
+	}
+	return versions
+}
+
+// ofConstraint returns the version that the entries give a constraint, or "".
+func (x *Index) ofConstraint(r Requirement) string {
+	version, _ := Choose(r, Candidates{Entries: x.entries})
+	return version
+}
+
+// versionIn returns the version of a provider by the entries that name a directory.
+func (x *Index) versionIn(dir, source string) (version string) {
+	at := place{holder: dir, source: source}
+	if named := inOrder(x.mentions[at], Requirement{Kind: Provider, Source: source}); len(named) > 0 {
+		version = x.ofConstraint(named[0])
+	}
+	return cmp.Or(version, highest(x.exact[at]))
+}
+
+func (r Requirement) firstAllowed(versions []string) string {
+	if i := slices.IndexFunc(versions, r.Allows); i >= 0 {
+		return versions[i]
+	}
+	return ""
+}
