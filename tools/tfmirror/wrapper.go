@@ -5,10 +5,16 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"path/filepath"
 
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/mirror/lock"
+	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/serve/withmirror"
 	"rules_tf_mirror/tools/internal/serve/wrapper"
 	"rules_tf_mirror/tools/internal/support/process"
+	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
 
 // wrap runs the helper as the terraform, tofu or terragrunt that with_mirror has put on PATH. All arguments are the tool's.
@@ -21,9 +27,31 @@ func (env *environment) wrap(ctx context.Context, parameters json.RawMessage) er
 		return env.becomeTerragrunt(ctx, settings, env.args, os.Environ())
 	}
 	terminal := process.Terminal{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Foreground: env.foreground, StandsForCommand: true}
-	code, err := wrapper.Run(ctx, settings, env.args[1:], os.Environ(), terminal)
+	code, err := wrapper.Run(ctx, settings, nextLock, env.args[1:], os.Environ(), terminal)
 	if err != nil {
 		return fail(codeNotRun, err)
 	}
 	return fail(code, nil)
+}
+
+// nextLock is the wrapper.NextLock that asks the steps of the lock target, which the wrapper may not import.
+func nextLock(ctx context.Context, s wrapper.Settings, place locate.Place) ([]string, error) {
+	extension, err := lockfile.ParseID(s.Shell.Extension)
+	if err != nil {
+		return nil, err
+	}
+	o := lock.Options{
+		Lockfile: filepath.Join(place.Checkout, "MODULE.bazel.lock"), Extension: extension, Check: lock.Compare, Step: func(string) {},
+		Request: &fact.Request{
+			Tool: s.Tool, MirrorJSON: s.Mirror.MirrorJSON, ServeModules: s.ServesModules, ServeUnits: s.ServesUnits, Behavior: s.Behavior,
+			IncrementalLock: true, // as in every edition
+		},
+	}
+	for _, e := range s.Mirror.Selected {
+		entry := fact.NewEntry(e.Source, e.Constraint)
+		entry.Selected = e.Version
+		entry.Gathered = !e.IsListed
+		o.Request.Providers = append(o.Request.Providers, entry)
+	}
+	return syncer.WouldRecord(ctx, syncer.Options{Lock: o}, place.Name)
 }

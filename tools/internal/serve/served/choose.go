@@ -24,6 +24,9 @@ var ErrPinConflict = errors.New("the roots of this directory pin different versi
 type choice struct {
 	pkg     *stage.RemoteModule
 	warning string // if the lock has not decided
+
+	facts       selection.Facts
+	isAmbiguous bool // the call has no record, and several locked versions fit
 }
 
 // choose returns the package for a call. present is the version of the copy that the call has.
@@ -51,7 +54,8 @@ func (l *Locked) choose(call config.Call, source module.Source, present string, 
 	}
 
 	selected := selection.Select(facts)
-	chosen := choice{pkg: packages[selected.Version]}
+	isBorrowed := len(facts.Allowed()) > 1 && l.lacksCall(call, r)
+	chosen := choice{pkg: packages[selected.Version], facts: facts, isAmbiguous: isBorrowed || facts.IsAmbiguous()}
 	refusal := func(constraint string) error {
 		return stage.ModuleRefusal(l.mirror.RefusedModules, source, constraint, l.tool)
 	}
@@ -63,10 +67,24 @@ func (l *Locked) choose(call config.Call, source module.Source, present string, 
 	}
 	if fresh, departs := facts.Departure(selected); departs {
 		chosen.warning = DescribeDeparture(pin.Short(r.Source, l.tool), selected.Version, fresh, l.tool)
-	} else if facts.IsGuess(selected) || selected.Reason == selection.Disputed {
+	} else if facts.IsGuess(selected) || isBorrowed || selected.Reason == selection.Disputed {
 		chosen.warning = DescribeGuess(pin.Short(r.Source, l.tool), selected.Version, facts)
 	}
 	return chosen, nil
+}
+
+// lacksCall reports whether mirror_json lacks a call in the directory's own files. A copy of prod has the constraint of an entry, but that
+// entry may have dev's version. A call in a called module is recorded under that module, whichever directories use it.
+func (l *Locked) lacksCall(call config.Call, r pin.Requirement) bool {
+	if l.mirror.MirrorJSON == "" || l.place.Name == "" {
+		return false
+	}
+	isOwn := !strings.Contains(call.Key, ".")
+	return isOwn && len(l.roots()) == 0 && l.index().Module(l.asker(), "", call, r) == ""
+}
+
+func (l *Locked) asker() pin.Asker {
+	return pin.Asker{Dir: l.place.Name, WithUnit: l.place.Unit != ""}
 }
 
 // lockedModules returns the versions that the roots of the directory use for a call, by label, or else that of the directory itself.
@@ -76,7 +94,7 @@ func (l *Locked) lockedModules(facts selection.Facts, call config.Call) map[stri
 		return nil
 	}
 	r := facts.Required
-	asker := pin.Asker{Dir: l.place.Name, WithUnit: l.place.Unit != ""}
+	asker := l.asker()
 	ofDirectory := cmp.Or(l.index().Module(asker, "", call, r), facts.Matching)
 	versions := map[string]string{}
 	for label, lists := range l.roots() {

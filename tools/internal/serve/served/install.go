@@ -9,6 +9,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/serve/selection"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -45,6 +46,8 @@ type Result struct {
 	Flags    []tfcli.Flag // to append to its arguments
 	Changes  []string     // a line for each copy that has been replaced
 	Warnings []string
+
+	Ambiguous []selection.Facts // of the calls without a record that several locked versions fit
 }
 
 // Install serves the modules of init or get. It writes nothing unless the directory calls a locked module. After an error the tool must
@@ -102,10 +105,11 @@ type walk struct {
 	isRefresh   bool
 	keepsCopies bool
 
-	dir      *directory
-	served   []config.Record
-	unlocked []unlockedCall
-	failures []error
+	dir       *directory
+	served    []config.Record
+	unlocked  []unlockedCall
+	ambiguous []selection.Facts
+	failures  []error
 }
 
 func (w *walk) run(ctx context.Context, c Command) (Result, error) {
@@ -123,7 +127,7 @@ func (w *walk) run(ctx context.Context, c Command) (Result, error) {
 	if len(w.served) > 0 || w.isRefresh {
 		w.failures = append(w.failures, w.dir.save(records))
 	}
-	return Result{Changes: w.dir.changes, Warnings: w.dir.warnings}, errors.Join(w.failures...)
+	return Result{Changes: w.dir.changes, Warnings: w.dir.warnings, Ambiguous: w.ambiguous}, errors.Join(w.failures...)
 }
 
 // follow calls install for each remote call of the directory, as init would.
@@ -165,6 +169,9 @@ func (w *walk) serve(ctx context.Context, call config.Call, source module.Source
 	chosen, err := w.locked.choose(call, source, w.dir.versionOf(call.Key, source), w.isUpgrade)
 	if err != nil {
 		return config.Record{}, err
+	}
+	if chosen.isAmbiguous {
+		w.ambiguous = append(w.ambiguous, chosen.facts)
 	}
 	if w.keepsCopies && w.dir.satisfies(call, source) {
 		return w.dir.old[call.Key], nil

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/serve/selection"
 	"rules_tf_mirror/tools/internal/serve/stage"
 )
 
@@ -19,6 +20,7 @@ type Watch struct {
 	served     []config.Record
 	left       []string                // the keys of the calls that are left to the tool
 	unverified map[string]unlockedCall // by key
+	ambiguous  []selection.Facts
 	isOutdated bool
 }
 
@@ -54,6 +56,9 @@ func (w *Watch) check(call config.Call) {
 		return
 	}
 	chosen, err := w.locked.choose(call, source, w.dir.versionOf(call.Key, source), false)
+	if chosen.isAmbiguous {
+		w.ambiguous = append(w.ambiguous, chosen.facts)
+	}
 	if errors.Is(err, errNotLocked) {
 		w.unverified[call.Key] = unlockedCall{call: call, tag: stage.ModuleTag(source, call.Version, w.locked.tool)}
 	}
@@ -74,6 +79,9 @@ func (w *Watch) IsOutdated(records []config.Record) bool {
 	isNewCall := func(r config.Record) bool { return w.dir.old[r.Key].Source != r.Source && !w.isLeft(r.Key) }
 	return w.isOutdated || slices.ContainsFunc(records, isNewCall)
 }
+
+// Ambiguous is Result.Ambiguous for the configuration that was read.
+func (w *Watch) Ambiguous() []selection.Facts { return w.ambiguous }
 
 // Verify warns of the modules that a command would run although the lock does not vouch for them, or refuses them.
 func (w *Watch) Verify(c Command) (Result, error) {

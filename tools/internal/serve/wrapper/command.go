@@ -22,6 +22,7 @@ import (
 // command is one invocation of the tool.
 type command struct {
 	Settings
+	nextLock NextLock
 	terminal process.Terminal
 	args     []string    // for the real tool
 	environ  process.Env // likewise

@@ -26,6 +26,9 @@ func runInit(ctx context.Context, c command, dir directory) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+	if err := checkProvidersRecorded(ctx, c, dir); err != nil {
+		return 0, err
+	}
 	if dir.followsLock && !c.line.Has("from-module") { // which needs an empty directory
 		c.explain(recordOwnProviders(c))
 	}

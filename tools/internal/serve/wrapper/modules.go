@@ -14,7 +14,10 @@ func withModules(ctx context.Context, c command, dir directory) (command, error)
 	}
 	result, err := dir.locked.Install(ctx, forModules(c))
 	report(c, result)
-	return c.withFlags(result.Flags...), err
+	if err != nil {
+		return c, err
+	}
+	return c.withFlags(result.Flags...), checkRecorded(ctx, c, dir, result.Ambiguous)
 }
 
 func runGet(ctx context.Context, c command, dir directory) (int, error) {
@@ -45,7 +48,7 @@ func (d directory) withModulesWatched(c command) directory {
 }
 
 // verifyModules warns before a plan or an apply of a module that is not locked. Under --locked, it stops every command that would run one.
-func verifyModules(c command, dir directory) error {
+func verifyModules(ctx context.Context, c command, dir directory) error {
 	if warns := dir.followsLock && !dir.IsOutside && c.line.PlansOrApplies(); !warns && !c.refusesUnlocked() {
 		return nil
 	}
@@ -55,7 +58,10 @@ func verifyModules(c command, dir directory) error {
 	dir.config()
 	result, err := dir.modules.Verify(forModules(c))
 	report(c, result)
-	return err
+	if err != nil {
+		return err
+	}
+	return checkRecorded(ctx, c, dir, dir.modules.Ambiguous())
 }
 
 func forModules(c command) served.Command {

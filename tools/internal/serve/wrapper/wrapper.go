@@ -27,8 +27,8 @@ import (
 )
 
 // Run runs one command of the tool, and returns its exit code unless the tool replaces this process.
-func Run(ctx context.Context, s Settings, args []string, environ process.Env, terminal process.Terminal) (int, error) {
-	c := command{Settings: s, terminal: terminal, args: args, environ: environ}
+func Run(ctx context.Context, s Settings, nextLock NextLock, args []string, environ process.Env, terminal process.Terminal) (int, error) {
+	c := command{Settings: s, nextLock: nextLock, terminal: terminal, args: args, environ: environ}
 	if !c.parse() || c.line.Use() == tfcli.UsesNothing {
 		return c.becomeTool()
 	}
@@ -56,7 +56,10 @@ func Run(ctx context.Context, s Settings, args []string, environ process.Env, te
 	if err := checkTrusted(c, dir); err != nil {
 		return 0, err
 	}
-	if err := verifyModules(c, dir); err != nil {
+	if err := verifyModules(ctx, c, dir); err != nil {
+		return 0, err
+	}
+	if err := checkProvidersRecorded(ctx, c, dir); err != nil {
 		return 0, err
 	}
 	return run(ctx, c, dir)

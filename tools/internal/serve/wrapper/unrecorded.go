@@ -1,0 +1,76 @@
+package wrapper
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/serve/locate"
+	"rules_tf_mirror/tools/internal/serve/selection"
+	"rules_tf_mirror/tools/internal/serve/served"
+)
+
+// prod is copied to qa while dev tries a newer provider, and the lock is not run. qa would get dev's version, so --locked stops it.
+// A directory that locking cannot help, such as an excluded one or a test's temporary copy, keeps its warning.
+
+// ErrUnrecorded stops a command in a directory whose versions the next lock has yet to decide.
+var ErrUnrecorded = errors.New("with_mirror --locked refuses a directory that is not locked")
+
+// NextLock returns the sources of which the next lock would record a version for a place. It reads the whole checkout.
+type NextLock func(context.Context, Settings, locate.Place) (sources []string, err error)
+
+func refusesUnrecorded(c command, dir directory) bool {
+	return c.Behavior.RefusesUnrecorded && c.refusesUnlocked() && dir.followsLock && dir.Name != ""
+}
+
+// checkProvidersRecorded is checkRecorded for the required providers whose version the user has not chosen in another way.
+func checkProvidersRecorded(ctx context.Context, c command, dir directory) error {
+	if !refusesUnrecorded(c, dir) {
+		return nil
+	}
+	var ambiguous []selection.Facts
+	for _, ch := range required(selectProviders(c, dir)) {
+		if ch.facts.IsAmbiguous() && !isUsersChoice(dir, ch) {
+			ambiguous = append(ambiguous, ch.facts)
+		}
+	}
+	return checkRecorded(ctx, c, dir, ambiguous)
+}
+
+// isUsersChoice asks Git itself, because the facts have no owner where a lock file happens to agree with the guess.
+func isUsersChoice(dir directory, ch choice) bool {
+	if slices.Contains(dir.unmanaged, ch.source) {
+		return true
+	}
+	if versionIn(dir.source().lock, ch.source) != "" && dir.source().isUsers() {
+		return true
+	}
+	return ch.facts.Present != "" && ownerFor(dir) != selection.Cache
+}
+
+// checkRecorded refuses the requirements that several locked versions fit, if the next lock would decide them.
+func checkRecorded(ctx context.Context, c command, dir directory, ambiguous []selection.Facts) error {
+	if len(ambiguous) == 0 || !refusesUnrecorded(c, dir) {
+		return nil
+	}
+	sources, err := c.nextLock(ctx, c.Settings, dir.Place)
+	if err != nil {
+		c.warn("cannot tell whether locking would record %s: %v", dir.Name, err)
+		return ctx.Err()
+	}
+	var lines []string
+	for _, f := range ambiguous {
+		line := fmt.Sprintf("    %s: %s\n", pin.Short(f.Required.Source, c.Tool), strings.Join(f.Allowed(), ", "))
+		if slices.Contains(sources, f.Required.Source) && !slices.Contains(lines, line) {
+			lines = append(lines, line)
+		}
+	}
+	if len(lines) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%w. Several locked versions fit %s:\n%sTo record one, run: bazel run //:providers_lock\n%s",
+		ErrUnrecorded, dir.Name, strings.Join(lines, ""), served.AfterLocking)
+}

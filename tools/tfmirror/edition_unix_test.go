@@ -1,0 +1,133 @@
+//go:build unix
+
+package main
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/wrapper"
+)
+
+// trial is a working copy in which prod has demo and subnet at 1.0.0, while dev tries 1.1.0.
+type trial struct{ *workingCopy }
+
+func newTrial(t *testing.T, program string) trial {
+	t.Parallel()
+	h := &timeline{T: t, historyTools: findHistoryTools(t, program), random: rand.New(rand.NewPCG(1, 1))}
+	w := team{T: t, reg: registry.Start(t), tool: h.tool, platform: hostPlatform, serveUnits: true, incremental: true}
+	c := h.newWorkingCopy(w, &releases{
+		toolScript: "#!/bin/sh\nexec " + wrapper.Quote(h.binary) + " \"$@\"\n",
+		providers:  map[string]*registry.Version{}, contents: map[string]string{},
+	})
+	h.colleague = c
+	c.git("init", "--template=", "-b", "main")
+	c.write("MODULE.bazel", "")
+	c.write(bazelLock, emptyBazelLock)
+	c.write("BUILD.bazel", "# tf:exclude excluded\n\n"+patternRule)
+	c.write(".gitignore", ".terraform*\n.terragrunt-cache\nignored\ngenerated.tf\n")
+	for _, dir := range []string{"dev", "prod"} {
+		c.root(dir, "demo", "~> 1.0", "subnet", "~> 1.0")
+	}
+	h.release()
+	c.lock(0)
+	h.release()
+	c.lock(0, "--upgrade", "--root=//dev")
+	c.commit()
+	return trial{c}
+}
+
+func (c trial) withoutEdition(dir, script string) observation {
+	return c.observe(dir, c.withMirror("--locked", "sh", "-ec", script)...)
+}
+
+func (c trial) withEdition(dir, script string) observation {
+	const behavior = `--behavior={"init_keeps_locked": true, "refuses_unrecorded": true}`
+	return c.observe(dir, c.withMirror(behavior, "--locked", "sh", "-ec", script)...)
+}
+
+func (c trial) passes(o observation) observation {
+	c.Helper()
+	if !o.passed {
+		c.Fatalf("the command has failed:\n%s", o.output)
+	}
+	return o
+}
+
+func (c trial) isRefused(dir string, scripts ...string) {
+	c.Helper()
+	for _, script := range scripts {
+		if o := c.withEdition(dir, script); o.passed || !strings.Contains(o.output, wrapper.ErrUnrecorded.Error()) {
+			c.Errorf("%s in %s is not refused:\n%s", script, dir, o.output)
+		}
+	}
+}
+
+func TestInitUpgradeWithATrackedLockFile(t *testing.T) {
+	const file, claim = "prod/" + stage.LockFile, "The lock decides"
+	for _, tool := range []string{"terraform", "tofu"} {
+		t.Run(tool, func(t *testing.T) {
+			c := newTrial(t, tool)
+			c.passes(c.withEdition("prod", tool+" init"))
+			c.git("add", "--force", file)
+			c.lock(0)
+			committed := c.read(file)
+			script := tool + " init -upgrade; " + tool + " plan"
+			o := c.passes(c.withEdition("prod", script))
+			if c.read(file) != committed || !slices.Contains(o.providers, "demo@1.0.0") || !strings.Contains(o.output, claim) {
+				t.Errorf("with the edition, prod runs %s:\n%s%s", o.providers, o.output, c.read(file))
+			}
+			o = c.passes(c.withoutEdition("prod", script))
+			if !slices.Contains(o.providers, "demo@1.1.0") || strings.Contains(o.output, claim) {
+				t.Errorf("without the edition, prod runs %s:\n%s", o.providers, o.output)
+			}
+		})
+	}
+}
+
+func TestLockedRefusesAnUnrecordedDirectory(t *testing.T) {
+	const initAndPlan = "terraform init; terraform plan"
+	c := newTrial(t, "terraform")
+	c.root("provider", "demo", "~> 1.0")
+	c.root("module", "subnet", "~> 1.0")
+	c.root("constraint", "subnet", ">= 1.0")
+	unrecorded := []string{"provider", "module", "constraint"}
+	for _, dir := range unrecorded {
+		c.isRefused(dir, "terraform init")
+		c.passes(c.withoutEdition(dir, "terraform init; terraform apply -auto-approve; terraform plan -out=.terraform/plan"))
+		c.isRefused(dir, "terraform init", "terraform plan", "terraform apply .terraform/plan")
+		c.passes(c.withEdition(dir, "terraform state list; terraform show; terraform output"))
+	}
+	c.isRefused("module", "terraform get") // which needs no provider
+
+	// Locking would decide nothing for these.
+	c.root("excluded", "demo", "~> 1.0")
+	c.root("ignored", "demo", "~> 1.0")
+	c.root("single", "demo", "~> 1.1")
+	c.root("tracked", "demo", "~> 1.0")
+	c.write("tracked/"+stage.LockFile, c.read("provider/"+stage.LockFile))
+	c.git("add", "--force", "tracked")
+	for _, dir := range []string{"excluded", "ignored", "single", "tracked", "dev", "prod"} {
+		c.passes(c.withEdition(dir, initAndPlan))
+	}
+
+	c.write("generator/main.tf", localBackend)
+	c.write("generator/generated.tf", needs("demo", "~> 1.0"))
+	c.lock(0)
+	for _, dir := range append(unrecorded, "generator") {
+		c.passes(c.withEdition(dir, initAndPlan))
+	}
+}
+
+func TestLockedRefusesAnUnrecordedUnit(t *testing.T) {
+	c := newTrial(t, "terragrunt")
+	c.write("unit/terragrunt.hcl", "terraform {\n  source = \"..//prod\"\n}\n")
+	c.isRefused("unit", "terragrunt plan")
+	c.lock(0)
+	c.root("forgotten", "demo", "~> 1.0") // which stops no other directory
+	c.passes(c.withEdition("unit", "terragrunt plan"))
+}
