@@ -2,6 +2,7 @@ package docs_test
 
 import (
 	"fmt"
+	"io/fs"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -152,18 +153,26 @@ func isFormer(path string) bool {
 	return slices.ContainsFunc(formerAddresses, func(address string) bool { return strings.Split(address, "#")[0] == path })
 }
 
-// The index links to every page for users.
+// An index links to every page for users.
 func TestIndex(t *testing.T) {
 	t.Parallel()
-	listed := render(read(t, "README.md")).Links
 	for _, part := range []string{"start", "guides", "integrations", "concepts", "targets", "reference"} {
-		pages, _ := filepath.Glob(part + "/*.md") // the pattern is valid
-		for _, page := range pages {
-			if page = filepath.ToSlash(page); !slices.Contains(listed, page) && !isFormer(page) {
-				t.Errorf("README.md does not link to %s", page)
+		for _, page := range pagesOf(part) {
+			index, link := "README.md", page
+			if name, ok := strings.CutPrefix(page, "targets/"); ok && name != "README.md" {
+				index, link = "targets/README.md", name
+			}
+			if !slices.Contains(render(read(t, index)).Links, link) {
+				t.Errorf("%s does not link to %s", index, link)
 			}
 		}
 	}
+}
+
+// pagesOf returns the current pages in a directory of the manual.
+func pagesOf(part string) []string {
+	pages, _ := fs.Glob(os.DirFS("."), part+"/*.md") // the pattern is valid
+	return slices.DeleteFunc(pages, isFormer)
 }
 
 // The pages that messages, docstrings, comments and workflows name exist, and are the current ones.

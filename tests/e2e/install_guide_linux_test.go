@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tests/workspace"
 )
 
@@ -18,11 +17,7 @@ func TestGitOverrideGuide(t *testing.T) {
 	p := newGuideRepository(t)
 	p.installWithGitOverride()
 	p.trustFixtureTerraform()
-	publishLabel := func(version string) {
-		files := registry.Files{"main.tf": `output "text" { value = "label ` + version + `" }`}
-		p.reg.Host(terraformHost).Module("acme/label/demo").Version(version, "").Archive(files.TarGz(), 0)
-	}
-	publishLabel("1.0.0")
+	p.publishLabel("1.0.0")
 	p.write("live/main.tf", required("~> 1.0")+callOf("label", "acme/label/demo", "~> 1.0")+
 		"resource \"demo_pet\" \"pet\" { prefix = module.label.text }\n")
 	p.must(p.ws.Commit(t.Context()))
@@ -34,7 +29,7 @@ func TestGitOverrideGuide(t *testing.T) {
 	p.must(p.ws.Commit(t.Context()))
 	p.shutdown()
 
-	publishLabel("1.1.0")
+	p.publishLabel("1.1.0")
 	p.setDown(true)
 	p.reg.Reset()
 	job := p.newJob("job")
@@ -93,7 +88,7 @@ func checkShownFiles(installed *project, readme string) {
 
 // checkHooks runs the commands of the pre-commit hooks in a workspace without generated BUILD files. A hook fails if it changes a file.
 func checkHooks(p *project) {
-	hooks := snippets(p.t, blockUnder(p.t, "start/daily-use.md", "Check before each commit", "yaml"), `entry: (.*)`)
+	hooks := snippets(p.t, blockUnder(p.t, "integrations/shells.md", "Check before each commit", "yaml"), `entry: (.*)`)
 	format, check := hooks[0], hooks[1]
 	p.paste(".", format+" other/main.tf\n"+check+"\ngit diff --exit-code")
 	p.write("forgotten/main.tf", required("~> 1.0"))

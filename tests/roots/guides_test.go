@@ -64,7 +64,8 @@ func checkMigrating(m monorepo) {
 func checkPrivate(m monorepo) {
 	const page = "docs/guides/private-sources.md"
 	m.reg.Host("registry.acme.dev").RequireToken(secret).Provider("acme/widget").Version("1.4.0", []string{platform})
-	m.replace("modules/name/main.tf", "required_providers {\n", "required_providers {\n"+m.block(page, "hcl"))
+	_, added, _ := strings.Cut(m.block(page, "diff"), "\n+")
+	m.replace("modules/name/main.tf", "required_providers {\n", "required_providers {\n"+added)
 	_, log := m.sh(3, syncCommand)
 	m.equal(strings.Contains(log, "TF_TOKEN_registry_acme_dev"), true)
 	export := regexp.MustCompile(`export TF_TOKEN\w+=`).FindString(m.readSource("../..", page))

@@ -201,7 +201,7 @@ func TestWithMirrorUnderDirenv(t *testing.T) {
 	t.Parallel()
 	direnv := wrapper.Quote(testtools.Optional(t, "DIRENV"))
 	l := newLaptop(t, "terraform", "/usr/bin/printenv")
-	l.write(".envrc", regexp.MustCompile("# \\.envrc\n[^`]*").FindString(fsutil.Load("../../docs/start/daily-use.md")))
+	l.write(".envrc", regexp.MustCompile("# \\.envrc\n[^`]*").FindString(fsutil.Load("../../docs/integrations/shells.md")))
 	l.env = append(l.env, "PATH="+l.dir+"/bin:"+os.Getenv("PATH"))
 	// The server ends with the test's directory, or else when it has waited in vain.
 	const server = "(for i in $(seq 120); do sleep 0.5; [ -f .envrc ] || exit; done; touch waited) </dev/null >/dev/null 2>&1 &\n"

@@ -1,0 +1,273 @@
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/workspace"
+)
+
+const lockedTerraform = "bazel run @tf_toolchains//:with_mirror -- terraform "
+
+// Two colleagues follow every task of docs/start and docs/guides literally, and see the output that those pages show. A task that this
+// story lacks fails it. With -v, it prints the whole output of each task.
+func TestGuides(t *testing.T) {
+	t.Parallel()
+	requireFacts(t)
+	g := readGuides(t)
+	mine := g.start()
+	g.tryUpgrades(mine)
+
+	theirs := mine.newJob("colleague")
+	theirs.ws.RepositoryCache = mine.ws.RepositoryCache
+	g.follow(theirs, "Set up a shell")
+	theirs.paste(".", blockUnder(t, "integrations/shells.md", "Worktrees", "sh"))
+	theirs.wantInstalled("../hotfix/live/dev", "1.1.0")
+
+	g.upgradeInStages(mine, theirs)
+	g.mergeUpgrades(mine, theirs)
+	mine.shutdown()
+	g.addAndRemove(theirs)
+	g.useGitModule(theirs)
+	g.usePrivateProvider(theirs)
+
+	theirs.publishDemo("1.4.1")
+	g.follow(theirs, "A locked release is vulnerable or malicious")
+	theirs.wantPlanWith("live/prod", "1.4.1")
+	g.workOffline(theirs)
+	g.wantAllFollowed()
+}
+
+// start locks dev and prod at acme/demo 1.1.0 and acme/label/demo 1.0.0.
+func (g guides) start() *project {
+	p := newGuideRepository(g.t)
+	p.ws.Dir = filepath.Join(p.scratch, "infrastructure")
+	p.setEnv("GIT_EDITOR=true")
+	p.setEnv("TMPDIR=" + g.t.TempDir())
+	p.setEnv("BAZEL=" + p.ws.Bazel)
+	for _, role := range []string{"AUTHOR", "COMMITTER"} {
+		p.setEnv("GIT_" + role + "_NAME=example")
+		p.setEnv("GIT_" + role + "_EMAIL=example@example.com")
+	}
+	p.publishLabel("1.0.0")
+	p.write(".terraform-version", "1.15.5\n")
+	for _, dir := range []string{"live/dev", "live/prod"} {
+		p.write(dir+"/main.tf", required("~> 1.0")+callOf("label", "acme/label/demo", "~> 1.0")+
+			"resource \"demo_pet\" \"pet\" { prefix = module.label.text }\n")
+	}
+	p.commitAll()
+
+	// The guide expects the clone of the rules beside the repository.
+	rules := bareProject(g.t, p.ws.Bazel, p.scratch)
+	rules.ws.Dir = filepath.Join(p.scratch, "rules_tf_mirror")
+	p.must(os.MkdirAll(rules.ws.Path("tools"), 0o755))
+	testtools.WriteScript(g.t, rules.ws.Path("tools/install"), fmt.Sprintf("#!/bin/sh\nexec '%s/tools/install' \"$@\"\n", moduleDir))
+	g.follow(rules, "1. Install")
+	checkShownFiles(p, string(readFile(g.t, moduleDir, "README.md")))
+	p.trustFixtureTerraform()
+
+	if strings.Contains(g.follow(p, "2. Lock"), "DEBUG") {
+		g.t.Error("the first lock has a DEBUG line")
+	}
+	p.must(p.ws.MarkBase(g.t.Context()))
+	g.follow(p, "3. Run Terraform")
+	g.follow(p, "Apply a saved plan")
+	g.follow(p, "See what is locked")
+	return p
+}
+
+// tryUpgrades publishes acme/demo 1.2.0 and acme/label/demo 1.1.0, and discards each upgrade that it makes.
+func (g guides) tryUpgrades(p *project) {
+	const discard = "git reset --hard origin/main"
+	p.publishDemo("1.2.0")
+	p.publishLabel("1.1.0")
+	g.follow(p, "See what is outdated")
+	g.follow(p, "Preview an upgrade")
+	p.paste(".", "git diff --exit-code")
+	g.follow(p, "Upgrade everything")
+	p.commitAll()
+	g.followToExit(p, "Compare two versions of a module", 1)
+	g.follow(p, "Return to the old version")
+	p.wantPlanWith("live/dev", "1.1.0")
+	g.follow(p, "Take a new major version")
+	p.paste(".", discard)
+
+	p.reg.Host(terraformHost).File("/v2/providers/acme/demo",
+		fmt.Appendf(nil, `{"included": [{"attributes": {"version": "1.2.0", "published-at": %q}}]}`, time.Now().Format(time.RFC3339)))
+	g.follow(p, "Wait for young releases")
+	p.wantRecord("acme/demo/1.2.0", false)
+	p.reg.Tool("terraform").Version("1.15.6", defaultPlatforms)
+	if !strings.Contains(g.follow(p, "Upgrade Terraform"), ".terraform-version") {
+		g.t.Error("locking does not name the outdated version file")
+	}
+	p.wantRecord("1.15.6", true)
+	p.paste(".", discard)
+}
+
+// upgradeInStages takes dev to 1.2.0, and then prod, although 1.3.0 has been released by then.
+func (g guides) upgradeInStages(mine, theirs *project) {
+	g.follow(mine, "Upgrade dev first")
+	mine.commitAll()
+	g.follow(mine, "Find who uses a version")
+	g.follow(mine, "Check the lock")
+	g.follow(theirs, "Pull or switch branches")
+	theirs.wantInstalled("live/dev", "1.2.0")
+	theirs.paste("live/prod", lockedTerraform+"init -upgrade")
+	theirs.wantInstalled("live/prod", "1.1.0")
+
+	mine.publishDemo("1.3.0")
+	g.follow(mine, "Promote the version to prod")
+	mine.commitAll()
+	theirs.paste(".", "git pull")
+	theirs.wantPlanWith("live/prod", "1.2.0")
+}
+
+// mergeUpgrades merges prod at 1.3.0 with dev at 1.4.0. Prod keeps its version under another name.
+func (g guides) mergeUpgrades(mine, theirs *project) {
+	theirs.lock(0, nil, "--upgrade=acme/demo", "--root=//live/prod/...")
+	theirs.commitAll()
+	mine.publishDemo("1.4.0")
+	mine.lock(0, nil, "--upgrade=acme/demo", "--root=//live/dev/...")
+	mine.commitAll()
+	if out := theirs.paste(".", "! git pull --no-rebase"); !strings.Contains(theirs.lockfile(), "<<<<<<<") {
+		g.t.Fatalf("want a conflict in MODULE.bazel.lock:\n%s", out)
+	}
+	g.follow(theirs, "Keep one side, and lock")
+	theirs.wantPlanWith("live/dev", "1.4.0")
+	g.follow(theirs, "Rename a directory")
+	theirs.wantPlanWith("live/production", "1.3.0")
+	theirs.paste(".", "git mv live/production live/prod\ngit reset --hard")
+}
+
+func (g guides) addAndRemove(p *project) {
+	const gadget = "acme/gadget/3.0.0"
+	p.reg.Host(terraformHost).Provider("acme/gadget").Version("3.0.0", defaultPlatforms)
+	g.follow(p, "Add a provider or module")
+	p.wantInstalled("live/dev", "3.0.0")
+	p.commitAll()
+	g.follow(p, "Export an inventory")
+	p.paste(".", "grep gadget sbom.cdx.json\nrm sbom.cdx.json")
+	g.follow(p, "Revert a commit that added a provider")
+	p.wantRecord(gadget, true)
+
+	p.paste(".", "git reset --hard HEAD~")
+	g.follow(p, "Remove a provider")
+	p.wantRecord(gadget, true)
+	g.follow(p, "Prune unused providers")
+	p.wantRecord(gadget, false)
+
+	p.write("examples/old/main.tf", "module {")
+	g.follow(p, "Leave out a directory")
+	p.commitAll()
+}
+
+// useGitModule gives dev a module by its tag, and then by its branch. On the way, it upgrades everything.
+func (g guides) useGitModule(p *project) {
+	content := func(name string) string { return `resource "terraform_data" "` + name + `" {}` }
+	net := p.reg.Host("git.acme.dev").Repository("net")
+	first := net.Commit(registry.Files{"main.tf": content("first")})
+	net.Tag("v1.0.0", first)
+	g.follow(p, "Add a module")
+	p.commitAll()
+	net.Tag("v1.0.0", net.Commit(registry.Files{"main.tf": content("second")}))
+	g.follow(p, "When a tag has moved")
+	p.wantRecord(first, true)
+
+	p.replace("live/dev/net.tf", "v1.0.0", "main")
+	g.followToExit(p, "Know when to lock", 1)
+	p.lock(0, nil)
+	p.commitAll()
+	tip := net.Commit(registry.Files{"main.tf": content("third")})
+	g.follow(p, "Follow a branch")
+
+	p.write("../net/main.tf", content("local"))
+	p.write("../label/main.tf", `output "text" { value = "my label" }`)
+	g.follow(p, "Work on a module locally")
+	plan := p.paste("live/dev", lockedTerraform+"plan")
+	if !strings.Contains(plan, "terraform_data.local") || !strings.Contains(plan, "my label") {
+		g.t.Errorf("want a plan with both clones:\n%s", plan)
+	}
+	p.lock(0, nil)
+	p.wantRecord(tip, true)
+	p.paste("live/dev", "rm local_override.tf\n"+lockedTerraform+"plan | grep terraform_data.third")
+	p.commitAll()
+}
+
+// usePrivateProvider gives dev a provider that becomes unreachable, moves, and is replaced. It then discards that provider.
+func (g guides) usePrivateProvider(p *project) {
+	host := p.reg.Host(acmeHost).RequireToken("YOUR_TOKEN")
+	g.follow(p, "Private registries")
+	p.commitAll()
+	p.reg.Host("releases." + acmeHost).SetDown(true)
+	p.lock(0, nil)
+	g.follow(p, "Work without another team's token")
+
+	p.setEnv("TF_TOKEN_registry_acme_dev=YOUR_TOKEN")
+	widget := host.SetZipHost("files.acme.dev").Provider("acme/widget")
+	widget.Version("1.5.0", defaultPlatforms)
+	g.follow(p, "A package has moved")
+	p.wantRecord("files.acme.dev", true)
+	p.wantRecord("acme/widget/1.5.0", false)
+
+	widget.Version("1.4.0", defaultPlatforms).Zip("linux_amd64").Salt("replaced")
+	g.followToExit(p, "Verification fails", 4)
+	p.paste(".", "git reset --hard HEAD~")
+}
+
+// workOffline follows the tasks that must send no request.
+func (g guides) workOffline(p *project) {
+	p.reg.Reset()
+	if !strings.Contains(g.follow(p, "A registry or Git host is down"), p.ws.RepositoryCache) {
+		g.t.Errorf("want the path %s", p.ws.RepositoryCache)
+	}
+	g.follow(p, "Free disk space")
+	p.wantPlanWith("live/prod", "1.4.1")
+	p.shutdown()
+
+	bin := g.t.TempDir()
+	p.must(os.Symlink(testtools.Terraform(g.t), filepath.Join(bin, "terraform")))
+	p.setEnv("PATH=" + bin + ":" + os.Getenv("PATH"))
+	g.follow(p, "Bazel is broken")
+	p.wantSilence()
+}
+
+func (p *project) commitAll() {
+	p.t.Helper()
+	p.must(p.ws.Commit(p.t.Context()))
+}
+
+func (p *project) wantRecord(text string, want bool) {
+	p.t.Helper()
+	if got := strings.Contains(p.lockfile(), text); got != want {
+		p.t.Errorf("MODULE.bazel.lock has %s: %v, want %v", text, got, want)
+	}
+}
+
+func (p *project) publishLabel(version string) {
+	files := registry.Files{"main.tf": `output "text" { value = "label ` + version + "\" }\n"}
+	p.reg.Host(terraformHost).Module("acme/label/demo").Version(version, "").Archive(files.TarGz(), 0)
+}
+
+func (p *project) publishDemo(version string) {
+	p.must(workspace.PublishDemo(p.reg.Host(terraformHost), defaultPlatforms, version))
+}
+
+// wantPlanWith plans without init.
+func (p *project) wantPlanWith(dir, version string) {
+	p.t.Helper()
+	p.paste(dir, lockedTerraform+"plan")
+	p.wantInstalled(dir, version)
+}
+
+func (p *project) wantInstalled(dir, version string) {
+	p.t.Helper()
+	if lock := p.read(dir + "/.terraform.lock.hcl"); !strings.Contains(lock, `"`+version+`"`) {
+		p.t.Errorf("want %s in %s:\n%s", version, dir, lock)
+	}
+}
