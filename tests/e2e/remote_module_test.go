@@ -175,9 +175,38 @@ tf_requirements_test(
 	if text := p.read("live/.terraform.lock.hcl"); !strings.Contains(text, "acme/demo") {
 		t.Errorf(".terraform.lock.hcl:\n%s", text)
 	}
+	checkLoosenedConstraints(p)
 	p.lock(0, []string{"MODULE.bazel.lock is up to date"}, "--check")
 	p.pass("mod", "deps")
 	p.pass("test", "//live/...") // has Bazel download the packages
 	p.goOffline()
 	p.pass("test", "//...", "--lockfile_mode=error", "--test_output=errors")
+}
+
+// checkLoosenedConstraints gives prod the constraints of dev, which has newer versions. Its hand-written root must keep its own.
+func checkLoosenedConstraints(p *project) {
+	p.t.Helper()
+	for _, version := range []string{"1.0.0", "1.1.0"} {
+		files := registry.Files{"main.tf": "output \"release\" {\n  value = \"db " + version + "\"\n}\n"}
+		p.reg.Host(acmeHost).Module("acme/db/demo").Version(version, "").Archive(files.TarGz(), 0)
+	}
+	configuration := func(constraint string) string {
+		return required(constraint) + callOf("db", acmeHost+"/acme/db/demo", constraint) + "output \"db\" {\n  value = module.db.release\n}\n"
+	}
+	p.write("dev/main.tf", configuration("~> 1.0"))
+	p.writeModule("prod", configuration("~> 1.0.0"))
+	p.write("prod/BUILD.bazel", p.read("prod/BUILD.bazel")+"\ntf_root_module(name = \"tf\", module = \":prod\")\n")
+	build := p.read("BUILD.bazel")
+	p.write("BUILD.bazel", strings.NewReplacer("lock_files = True,", "", `["live"]`, `["dev", "live", "prod"]`).Replace(build))
+	p.lock(0, []string{"1.1.0"})
+
+	p.write("prod/main.tf", configuration("~> 1.0"))
+	plan := p.pass("run", "//prod:tf", "--", "plan", "-no-color")
+	if lock := p.read("prod/.terraform.lock.hcl"); !strings.Contains(plan.Stdout, "db 1.0.0") || !strings.Contains(lock, `"1.0.0"`) {
+		p.t.Errorf("prod has left 1.0.0:\n%s%s", lock, plan)
+	}
+
+	p.write("prod/BUILD.bazel", "")
+	p.write("BUILD.bazel", build)
+	p.lock(0, nil, "--prune")
 }

@@ -202,6 +202,11 @@ def _declare(module_ctx, config, facts, has_facts, plan, tool_errors, modules):
         "extras": declare_extras(config, facts, tool_errors),
         "fatal_errors": _by_platform(config, plan.distrusted),
         "manifest": manifest,
+        "module_entries": [
+            {"constraint": module.call.version, "source": module.call.package, "wanted_by": module.wanted_by}
+            for module in config.modules
+            if module.call.is_registry and module.wanted_by
+        ],
         "module_facts": {key: value for key, value in modules.facts.items() if key.startswith("module/")},
         "modules": declare_modules(config, modules.packages, modules.facts),
         "other_mirror_json": workspace_mirror_json(module_ctx)[1:],

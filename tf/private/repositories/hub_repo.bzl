@@ -45,6 +45,7 @@ def hub_build(description):
             `platforms` and `manifest`;
             `extras`: tflint and terraform-docs, as dicts of `name`, `version` and `programs`, which have `rulesets`
             too: where tflint looks for them, by label;
+            `module_entries`: the entries for registry modules, as `tf_mirror` takes them;
             `module_facts`: what is recorded about remote modules, for tests that gather;
             `modules`: remote modules, dicts of `label`, `fact` and `module`, which is as `tf_mirror` takes it;
             `other_mirror_json`: the workspace's files besides that of the manifest;
@@ -101,9 +102,6 @@ def hub_build(description):
     module_facts = {module["label"]: module.get("fact") for module in description["modules"]}
     serves_modules = description.get("serve_modules")
     behavior = description.get("manifest", {}).get("behavior")
-
-    # The index of the rules is an input of every test, so it must not change with each new directory.
-    selected_for_rules = [{key: entry[key] for key in ["constraint", "source", "version"]} for entry in description["selected"]]
     blocks += program_blocks(description["tool"], description["versions"], description["programs"])
     for extra in description["extras"]:
         blocks += extra_blocks(extra)
@@ -123,11 +121,13 @@ def hub_build(description):
         index = {
             "checksums": json.encode(checksums[platform]),
             "mirror_json": description.get("manifest", {}).get("mirror_json"),
+            "module_entries": json.encode(description["module_entries"]) if description.get("module_entries") else None,
             "pins": json.encode(description["pins"]) if description.get("pins") else None,
             "platform": platform,
             "provider_locks": description.get("manifest", {}).get("provider_locks") or None,
             "refused": json.encode(refused[platform]),
             "refused_modules": json.encode(description["refused_modules"]),
+            "selected": json.encode(description["selected"]),
         }
 
         # For the rules: a module fails only if it needs what cannot be had.
@@ -136,7 +136,6 @@ def hub_build(description):
             name = "available_" + platform,
             modules = modules,
             packages = mirrors[platform],
-            selected = json.encode(selected_for_rules),
             **index
         ))
 
@@ -149,7 +148,6 @@ def hub_build(description):
             module_facts = json.encode(module_facts) if serves_modules else None,
             modules = modules if serves_modules else None,
             packages = mirrors[platform],
-            selected = json.encode(description["selected"]),
             tags = MANUAL,
             **index
         ))
