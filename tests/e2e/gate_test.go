@@ -241,7 +241,7 @@ func newGate(t *testing.T) *gate {
 	g.widget = acme.Provider("acme/widget").Version("1.5.0", defaultPlatforms[:4]).
 		SumsLine(strings.Repeat("f", 64) + "  terraform-provider-widget_1.5.0_windows_amd64.zip")
 	g.start(g.ws.Dir, 0, []string{
-		widget + ":~> 1.0: 1.4.0 → 1.5.0", "wrote " + g.ws.Path("MODULE.bazel.lock"),
+		widget + ":~> 1.0: 1.4.0 → 1.5.0", "wrote MODULE.bazel.lock",
 	}, "--upgrade")
 	g.start(g.ws.Dir, 0, []string{`"tier": "community"`, `"tier": "unsigned"`}, "--json")
 	g.reg.Reset()

@@ -2,8 +2,11 @@ package main
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 const helpWidth = 80
@@ -32,7 +35,19 @@ func printTargetHelp(cmd *cobra.Command, _ []string) {
 			flag.Hidden = true
 		}
 	}
+	cmd.InitDefaultHelpFlag()
 	cmd.Flag("help").Usage = "print this help"
 	fmt.Fprintf(cmd.OutOrStdout(), "Usage: %s\n\n%s\n\nExamples:\n%s\n\nFlags:\n%s",
-		usage, cmd.Long, cmd.Example, cmd.Flags().FlagUsagesWrapped(helpWidth))
+		usage, cmd.Long, cmd.Example, flagUsages(cmd))
+}
+
+// optionalValue matches how pflag shows one, as in `--upgrade SOURCE[=all]`. Users cannot type that: the value needs its equals sign.
+var optionalValue = lazyregexp.New(` ([A-Z]+)\[=\S+\]`)
+
+func flagUsages(cmd *cobra.Command) string {
+	text := cmd.Flags().FlagUsagesWrapped(helpWidth)
+	for _, match := range optionalValue.FindAllStringSubmatch(text, -1) {
+		text = strings.Replace(text, match[0], fmt.Sprintf("%-*s", len(match[0]), "[="+match[1]+"]"), 1)
+	}
+	return text
 }

@@ -36,3 +36,25 @@ func TestHelpOfTargets(t *testing.T) {
 		}
 	}
 }
+
+func TestMistypedFlags(t *testing.T) {
+	for _, c := range []struct {
+		own, typed, want string
+		code             int
+	}{
+		{"lock", "--upgarde=SECRET", "--upgrade?", codeInput},
+		{"lock", "-upgrade=SECRET", "--upgrade?", codeInput},
+		{"lock", "--update", "--upgrade?", codeInput},
+		{"lock", "--dry_run", "--dry-run?", codeInput},
+		{"lock", "--dry", "--dry-run?", codeInput},
+		{"lock", "--quite", "--quiet?", codeInput},
+		{"lock", "--lockfile_mode=off", "bazel run", codeInput},
+		{"lock", "--manifets", "--help", codeInput},
+		{"sync", "--chek", "--check?", codeInput},
+		{"roots", "plan --chnaged", "--changed?", codeNotRun},
+	} {
+		if code, out := runAsTarget(t, c.own, c.typed); code != c.code || !strings.Contains(out, c.want) || strings.Contains(out, "SECRET") {
+			t.Errorf("%s %s: exit code %d, want %d and %q:\n%s", c.own, c.typed, code, c.code, c.want, out)
+		}
+	}
+}

@@ -77,6 +77,7 @@ that needs it is held back, so a directory that worked still works.
 			return env.lock(cmd.Context(), flags)
 		},
 	}
+	cmd.SetHelpFunc(printTargetHelp) // only the target has a manifest to pass
 	f := cmd.Flags()
 	f.StringVar(&flags.manifest, "manifest", "", "file to read the manifest from; - is standard input")
 	f.StringVar(&flags.lockfile, "lockfile", "", "path of MODULE.bazel.lock")
@@ -91,9 +92,9 @@ that needs it is held back, so a directory that worked still works.
 		"select the latest versions of everything, or with --upgrade=`SOURCE`[:VERSION] of one provider, module or tool; repeatable")
 	f.Lookup("upgrade").NoOptDefVal = "all"
 	f.StringArrayVar(&flags.roots, "root", nil,
-		"upgrade or show only the roots that match this `PATTERN`, such as //live/dev/...; repeatable")
+		"upgrade or show only the directories or roots that match this `PATTERN`, such as //live/dev/...; repeatable")
 	f.StringArrayVar(&flags.moved, "moved", nil,
-		"for a workspace without sync: `OLD=NEW` are the former and the present path of a directory that keeps its pins; repeatable")
+		"`OLD=NEW` are the former and the present path of a directory that keeps its pins; repeatable")
 	f.BoolVar(&flags.prune, "prune", false, "drop the providers that directories and units no longer require; apply those first")
 	f.BoolVar(&flags.refresh, "refresh", false, "verify and repair every record, also those that incremental_lock takes from Git's HEAD")
 	f.BoolVar(&flags.dryRun, "dry-run", false,
@@ -120,6 +121,7 @@ func (env *environment) lock(ctx context.Context, flags lockFlags) (err error) {
 	if err := flags.validate(); err != nil {
 		return err
 	}
+	env.paths = newWorkspacePaths(flags.lockfile)
 	shown := env.newProgress(!flags.json && !flags.quiet)
 	o := syncer.LockOptions{Options: syncer.Options{Executable: env.args[0]}, MirrorJSON: flags.gather, Requirements: flags.requirements}
 	o.Prune = flags.prune

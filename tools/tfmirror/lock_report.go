@@ -39,11 +39,13 @@ func (env *environment) printLock(flags lockFlags, report *syncer.LockReport, to
 	if rewound := rewoundMessages(report.Diff, flags); flags.forbidDowngrade && len(rewound) > 0 {
 		messages, code = append(messages, rewound...), codeDifference
 	}
+	var failures []string
 	for _, row := range report.Rows {
 		if row.Error != nil {
-			messages, code = append(messages, row.Error.Message), worse(code, codeOf(row.Error.Kind))
+			failures, code = append(failures, row.Error.Message), worse(code, codeOf(row.Error.Kind))
 		}
 	}
+	messages = append(messages, explainedOnce(failures)...)
 	if len(report.Problems) > 0 {
 		messages, code = append(messages, report.Problems...), worse(code, codeInput)
 	}
@@ -65,6 +67,24 @@ func (env *environment) printLock(flags lockFlags, report *syncer.LockReport, to
 	return fail(code, errors.New(strings.Join(messages, "\n")))
 }
 
+// explainedOnce joins the messages that differ only in their first lines, as when one missing token fails ten versions.
+func explainedOnce(messages []string) (joined []string) {
+	var explanations []string
+	firstLines := map[string][]string{} // by explanation
+	for _, message := range messages {
+		first, _, _ := strings.Cut(message, "\n")
+		explanation := message[len(first):]
+		if firstLines[explanation] == nil {
+			explanations = append(explanations, explanation)
+		}
+		firstLines[explanation] = append(firstLines[explanation], first)
+	}
+	for _, explanation := range explanations {
+		joined = append(joined, strings.Join(slices.Compact(firstLines[explanation]), "\n")+explanation)
+	}
+	return joined
+}
+
 // exclusionAdvice offers the directives that leave out the directories with errors.
 func exclusionAdvice(lines []string) string {
 	return "Run this again when the cause is repaired. To leave the affected directories out instead, add to the top-level BUILD file:\n    " +
@@ -73,7 +93,7 @@ func exclusionAdvice(lines []string) string {
 
 // writeLock writes all but the errors. What a check has found comes first, since it is the cause of the exit code.
 func (env *environment) writeLock(flags lockFlags, report *syncer.LockReport, tool provider.Tool, code int) error {
-	if err := writeLines(env.people(flags), describeDifferences(flags, report, tool)); err != nil {
+	if err := writeLines(env.people(flags), env.paths.relativeLines(describeDifferences(flags, report, tool))); err != nil {
 		return err
 	}
 	switch {
@@ -86,7 +106,7 @@ func (env *environment) writeLock(flags lockFlags, report *syncer.LockReport, to
 		return nil
 	}
 	env.warn(report.Warnings)
-	return writeLines(env.stdout, summarize(flags, report, tool, code))
+	return writeLines(env.stdout, env.paths.relativeLines(summarize(flags, report, tool, code)))
 }
 
 func writeLines(w io.Writer, lines []string) error {
@@ -189,5 +209,5 @@ func (env *environment) outdated(ctx context.Context, flags lockFlags, o syncer.
 	if code == 0 {
 		return nil
 	}
-	return fail(code, errors.New(strings.Join(slices.Compact(messages), "\n")))
+	return fail(code, errors.New(strings.Join(explainedOnce(messages), "\n")))
 }

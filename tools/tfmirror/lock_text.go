@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -57,6 +56,8 @@ func summarize(flags lockFlags, r *syncer.LockReport, tool provider.Tool, code i
 	case code != 0:
 	case flags.deprecated.offline:
 		lines = append(lines, "The recorded provider facts are consistent. No signature was verified.")
+	case flags.check == "" && slices.ContainsFunc(changes, func(c resolution.Change) bool { return c.Kind == pin.Tool }):
+		lines = append(lines, "MODULE.bazel.lock has this change, and HEAD does not. Commit it.")
 	case flags.base != "":
 		lines = append(lines, fmt.Sprintf("MODULE.bazel.lock is up to date. Versions verified: %d. Unchanged since %s: %d.",
 			r.Asked, flags.base, len(r.Rows)-r.Asked))
@@ -69,7 +70,30 @@ func summarize(flags lockFlags, r *syncer.LockReport, tool provider.Tool, code i
 	default:
 		lines = append(lines, fmt.Sprintf("MODULE.bazel.lock is up to date. Versions verified: %d.", r.Asked))
 	}
-	return append(lines, r.Notes...)
+	return slices.Concat(lines, describeAlternatives(r.Alternatives, flags.target, tool), r.Notes)
+}
+
+// describeAlternatives says where versions came from, each with the command that takes the other one.
+func describeAlternatives(alternatives []syncer.Alternative, target string, tool provider.Tool) (lines []string) {
+	for _, a := range alternatives {
+		source := pin.Short(a.Source, tool)
+		var text string
+		switch a.Reason {
+		case syncer.FromUntrackedFile:
+			text = "comes from a .terraform.lock.hcl that Git does not track. To take the newest allowed version, run:"
+		case syncer.OtherIsInstalled:
+			text = fmt.Sprintf("is locked, although init has installed %s. To keep %[1]s, run:", a.Other)
+		case syncer.OthersAreLocked:
+			text = fmt.Sprintf("is one of several locked versions that fit: %s. To take %s, run:", a.Locked, a.Other)
+		}
+		var roots []string
+		for _, dir := range a.Dirs {
+			roots = append(roots, "/"+path.Join("/", dir))
+		}
+		lines = append(lines, fmt.Sprintf("%s: %s %s %s", printable.Few(a.Dirs), source, a.Version, text),
+			"    "+upgradeCommand(target, []string{strings.TrimSuffix(source+":"+a.Other, ":")}, roots))
+	}
+	return lines
 }
 
 // describeRenewed names the versions that stay, but get other checksums or another signer.
@@ -164,7 +188,7 @@ func describeDifferences(flags lockFlags, r *syncer.LockReport, tool provider.To
 	}
 	advice := "Run"
 	if len(explained) > 0 {
-		lines = describeForgotten(r, tool, explained, filepath.Dir(flags.lockfile))
+		lines = describeForgotten(r, tool, explained)
 	}
 	for i, d := range unexplained {
 		if i == 0 || d.File != unexplained[i-1].File {
@@ -179,8 +203,11 @@ func describeDifferences(flags lockFlags, r *syncer.LockReport, tool provider.To
 		lines = append(lines, "`-` is the current content, `+` the expected one. An unexplained difference may indicate tampering.")
 		advice = "Otherwise run"
 	}
-	return append(lines, fmt.Sprintf("%s `bazel run %s`, and then sync if your BUILD files are generated. Review the changes and commit them.",
-		advice, repairCommand(flags, r.Differences)))
+	advice += " `bazel run " + repairCommand(flags, r.Differences) + "`"
+	if r.HasTargets {
+		advice += ", and then sync if your BUILD files are generated"
+	}
+	return append(lines, advice+". Review the changes and commit them.")
 }
 
 // repairCommand returns the arguments of `bazel run` that remove differences. An incremental lock keeps a wrong record that is committed.
@@ -204,7 +231,7 @@ func atTheirLines(changes []resolution.Change) []resolution.Change {
 }
 
 // describeForgotten lists the changes that a lock would make, or the edited requirements if no version changes.
-func describeForgotten(r *syncer.LockReport, tool provider.Tool, differences []lock.Difference, workspace string) []string {
+func describeForgotten(r *syncer.LockReport, tool provider.Tool, differences []lock.Difference) []string {
 	changes := describeChanges(atTheirLines(r.Pending), r.Rows, tool)
 	if len(changes) == 0 {
 		changes = r.Edited
@@ -215,7 +242,7 @@ func describeForgotten(r *syncer.LockReport, tool provider.Tool, differences []l
 	}
 	var files []string
 	for _, d := range differences {
-		files = append(files, strings.TrimPrefix(d.File, workspace+string(filepath.Separator)))
+		files = append(files, d.File)
 	}
 	return append(lines, "The check fails for: "+printable.Few(slices.Compact(files)))
 }

@@ -109,7 +109,14 @@ func writeCommands(page *strings.Builder, parent *cobra.Command) {
 		}
 		about := cmp.Or(command.Long, command.Short)
 		usage, _, _ := strings.Cut(command.UsageString(), "\nGlobal Flags:")
-		fmt.Fprintf(page, "\n## %s\n\n```text\n%s\n\n%s```\n", command.CommandPath(), about, usage)
+		help := about + "\n\n" + usage
+		if command.Name() == "lock" {
+			var ofTarget strings.Builder
+			command.SetOut(&ofTarget)
+			printTargetHelp(command, nil)
+			help = ofTarget.String()
+		}
+		fmt.Fprintf(page, "\n## %s\n\n```text\n%s```\n", command.CommandPath(), help)
 		writeCommands(page, command)
 	}
 }

@@ -80,11 +80,12 @@ type environment struct {
 	afterWrite     func()            // is called between the writes of a lock; may be nil
 	foreground     func(bool)        // is told whether another program has the terminal
 	legacyJSON     bool              // the caller used a deprecated flag or field, and expects the output that went with it
+	paths          workspacePaths    // for messages
 }
 
 // say writes a line for people to standard error.
 func (env *environment) say(format string, args ...any) {
-	fmt.Fprintln(env.stderr, "tfmirror: "+printable.Message(fmt.Sprintf(format, args...)))
+	fmt.Fprintln(env.stderr, "tfmirror: "+printable.Message(env.paths.relative(fmt.Sprintf(format, args...))))
 }
 
 // warn writes each warning once.
@@ -110,6 +111,7 @@ func newRootCommand(env *environment) *cobra.Command {
 	root.SetIn(env.stdin)
 	root.SetOut(env.stdout)
 	root.SetErr(env.stderr)
+	root.SetFlagErrorFunc(explainFlagError)
 	root.CompletionOptions.DisableDefaultCmd = true
 	root.PersistentFlags().Bool("quiet", false, "print errors only")
 	root.AddCommand(
@@ -134,7 +136,7 @@ func execute(ctx context.Context, env *environment) int {
 		failed = &failure{codeInput, err} // cobra's own errors are about usage
 	}
 	if message := strings.TrimSpace(failed.Error()); message != "" && ctx.Err() == nil {
-		fmt.Fprintln(env.stderr, "tfmirror: "+printable.Lines(message))
+		fmt.Fprintln(env.stderr, "tfmirror: "+printable.Lines(env.paths.relative(message)))
 	}
 	return failed.code
 }

@@ -49,7 +49,7 @@ func newCICommand(roots *rootsCommand, rootsCmd *cobra.Command) *cobra.Command {
 		},
 	}
 	cmd.SetHelpFunc(printCIHelp)
-	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return fail(codeNotRun, err) })
+	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return fail(codeNotRun, explainFlagError(cmd, err)) })
 	for _, name := range []string{"workspace", "manifest", "modules", "configuration", "status", "build-flag", "startup-flag"} {
 		cmd.PersistentFlags().AddFlag(rootsCmd.Flags().Lookup(name))
 	}

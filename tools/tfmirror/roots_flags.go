@@ -52,7 +52,7 @@ func withTwoHyphens(cmd *cobra.Command, args []string) ([]string, error) {
 		name, _, hasValue := strings.Cut(text, "=")
 		flag := cmd.Flags().Lookup(name)
 		if flag == nil {
-			return nil, refuseFlag(name)
+			return nil, refuseFlag(name, nearestFlag(cmd, name))
 		}
 		args[i] = "--" + text
 		if !hasValue && flag.NoOptDefVal == "" { // the value may begin with a hyphen, as in --tags -manual
@@ -63,7 +63,7 @@ func withTwoHyphens(cmd *cobra.Command, args []string) ([]string, error) {
 }
 
 // refuseFlag says what to do instead. It omits the value, which may be a secret.
-func refuseFlag(name string) error {
+func refuseFlag(name, nearest string) error {
 	const forOneRoot = "For one root: bazel run //path:root -- plan -%[1]s…"
 	switch {
 	case name == "destroy":
@@ -74,6 +74,8 @@ func refuseFlag(name string) error {
 		return fmt.Errorf("-%s would change the plan of every root. If you mean that, put it into TF_CLI_ARGS_plan.\n"+forOneRoot, name)
 	case strings.ContainsAny(name, "/:"):
 		return fmt.Errorf("a pattern that subtracts must follow another --, as in: plan -- //... -%s", name)
+	case nearest != "":
+		return fmt.Errorf("unknown flag --%s. Did you mean --%s?", name, nearest)
 	}
 	return fmt.Errorf("unknown flag --%s; see --help. terraform takes other flags from TF_CLI_ARGS_plan and TF_CLI_ARGS_apply", name)
 }

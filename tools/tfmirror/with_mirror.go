@@ -72,7 +72,10 @@ func newWithMirrorCommand(env *environment) *cobra.Command {
 			return err
 		},
 	}
-	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
+	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		if suggestion := suggestFlag(cmd, err); suggestion != nil {
+			return fail(codeNotRun, suggestion)
+		}
 		return fail(codeNotRun, fmt.Errorf("%w. The command comes before its flags: %s -- terraform -chdir=DIR init", err, withMirrorCommand))
 	})
 	f := cmd.Flags()

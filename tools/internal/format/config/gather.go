@@ -77,7 +77,7 @@ func (g *gatherer) roots(paths []string) map[string][]string {
 		dir := filepath.Dir(path)
 		switch files, listed := roots[dir]; {
 		case errors.Is(err, fs.ErrNotExist):
-			g.unreadable(path, errors.New("this root module does not exist; run sync, or remove it from requirements of //:providers_lock"))
+			g.unreadable(path, errors.New("this root module does not exist; remove it from requirements of //:providers_lock"))
 		case err != nil:
 			g.unreadable(path, err)
 		case info.IsDir():

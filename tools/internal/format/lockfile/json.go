@@ -64,7 +64,7 @@ func (d document) checkLines() error {
 	offset := 0
 	for line := range bytes.Lines(d.text) {
 		if marker := conflictMarker(line); marker != "" {
-			return d.errorAt(offset, "unresolved merge conflict (%s); take either side, then run sync or //:providers_lock:\n"+
+			return d.errorAt(offset, "unresolved merge conflict (%s); take either side, then run //:providers_lock:\n"+
 				"git checkout --ours MODULE.bazel.lock", marker)
 		}
 		if !utf8.Valid(line) {
@@ -105,7 +105,7 @@ func (s *scanner) read(name string, start int) (member, error) {
 			var inner member
 			if inner, err = s.read(name, start); err == nil && token == json.Delim('{') {
 				if first, isSeen := seen[name]; isSeen && !s.repeatsFact(first, inner) {
-					return m, s.errorAt(start, "the name %q is given twice; remove one, then run sync or //:providers_lock", name)
+					return m, s.errorAt(start, "the name %q is given twice; remove one, then run //:providers_lock", name)
 				}
 				seen[name] = inner
 				m.members = append(m.members, inner)

@@ -46,7 +46,7 @@ func Parse(text []byte) (m File, err error) {
 	}
 	if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(text, new(json.RawMessage))); ok {
 		if conflict := git.FindConflict(text); conflict != nil {
-			return m, fmt.Errorf("line %d: merge conflict; sync or //:providers_lock resolves it", conflict.Line)
+			return m, fmt.Errorf("line %d: merge conflict; //:providers_lock resolves it", conflict.Line)
 		}
 		return m, invalid(syntax.Offset-1, syntax.Error())
 	}

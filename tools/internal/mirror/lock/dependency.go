@@ -186,7 +186,7 @@ func (d *dependencyLock) releaseFor(a provider.Address, o Options, found answers
 	withholding := slices.IndexFunc(entries, func(e pin.Entry) bool { return e.Source == required.Source && e.Allows(version) })
 	switch {
 	case o.Request.MirrorJSON != "":
-		report.problem("%s needs %s, which %s lacks. Run sync, or the tf_providers_lock that has mirror_json",
+		report.problem("%s needs %s, which %s lacks. Run the tf_providers_lock that has mirror_json",
 			d.path, strings.TrimSpace(name+" "+cmp.Or(locked, required.Constraint)), o.Request.MirrorJSON)
 	case withholding >= 0:
 		report.problem("%s has %s %s, and MODULE.bazel selects %s. To keep that version, add to mirror of "+

@@ -160,6 +160,10 @@ func (u Upgrade) CheckPatterns(targets []*Target) error {
 		if matches(pattern, names...) {
 			continue
 		}
+		if !slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "//") }) && !strings.Contains(pattern, ":") {
+			return fmt.Errorf("--root=%s matches no locked directory. Write //DIRECTORY as --tree lists it, or //DIRECTORY/... for all below",
+				pattern)
+		}
 		advice := "For roots in a macro or comprehension, name their tf_module"
 		pkg, _, _ := strings.Cut(pattern, ":")
 		if slices.ContainsFunc(targets, func(t *Target) bool { return t.Label == "" && matches(pkg, t.Dir) }) {
@@ -246,7 +250,7 @@ func (p *Plan) checkLasts() error {
 			}
 			next := highest(p.Merge.recover(t, use, only(use.Version), (*State).pinned))
 			if next != use.Version {
-				return fmt.Errorf("the merge gives %s %s %s. Run sync or //:providers_lock and commit, then request %s",
+				return fmt.Errorf("the merge gives %s %s %s. Run //:providers_lock and commit, then request %s",
 					t.Name(), Short(use.Source, p.Now.Tool), next, use.Version)
 			}
 		}

@@ -164,7 +164,7 @@ func examine(comment string, isRead bool) (m Mistake, isMistake bool) {
 		return Mistake{}, false
 	}
 	tool, marker, name, rest := strings.ToLower(groups[1]), strings.ToLower(groups[2]), strings.ToLower(groups[3]), groups[4]
-	isForOtherTool := tool != "" && !resembles(tool, "gazelle")
+	isForOtherTool := tool != "" && !Resembles(tool, "gazelle")
 	if isForOtherTool || tool+marker == "" {
 		return Mistake{}, false
 	}
@@ -211,18 +211,18 @@ func nearest(name string) string {
 		return environments
 	}
 	for directive := range own {
-		if resembles(name, directive) {
+		if Resembles(name, directive) {
 			return directive
 		}
 	}
-	if i := slices.IndexFunc(Shared, func(directive string) bool { return resembles(name, directive) }); i >= 0 {
+	if i := slices.IndexFunc(Shared, func(directive string) bool { return Resembles(name, directive) }); i >= 0 {
 		return Shared[i]
 	}
 	return ""
 }
 
-// resembles allows one wrong letter, and two if they are swapped or the word is long. The second never turns include into exclude.
-func resembles(written, word string) bool {
+// Resembles allows one wrong letter, and two if they are swapped or the word is long. The second never turns include into exclude.
+func Resembles(written, word string) bool {
 	const longWord = 7
 	switch levenshtein.Distance(written, word, nil) {
 	case 0, 1:

@@ -68,7 +68,7 @@ func (l *Locked) unlockedWarning(lead string, calls []unlockedCall) string {
 	case l.mirror.MirrorJSON == "":
 		lines = append(lines, "To lock them, add to MODULE.bazel:")
 	default:
-		lines = append(lines, "To lock them, run `bazel run //:providers_lock`, or sync if you use it. If that does not find a call, "+
+		lines = append(lines, "To lock them, run `bazel run //:providers_lock`. If that does not find a call, "+
 			"as in a generated file, add to MODULE.bazel:")
 	}
 	return strings.Join(slices.Concat(lines, tags, []string{AfterLocking}), "\n")

@@ -83,7 +83,7 @@ func howToAdd(mirrorJSON string, entries []string) []string {
 	}
 	entries[len(entries)-1] = strings.TrimSuffix(entries[len(entries)-1], ",")
 	return slices.Concat([]string{
-		"To update " + mirrorJSON + ", run `bazel run //:providers_lock`, or sync if you use it.",
+		"To update " + mirrorJSON + ", run `bazel run //:providers_lock`.",
 		"If that does not find it, as when only a state or an unlocked source needs it, add this to the list in " + mirrorJSON + ":",
 	}, entries)
 }

@@ -3,9 +3,11 @@ package syncer
 import (
 	"context"
 	"maps"
+	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
@@ -31,6 +33,9 @@ func compareForLock(ctx context.Context, g gathered, c choice, verified fact.Fac
 		head, _ = g.history(nil).At(ctx, "HEAD") // there may be no commit
 	}
 	pending = compare(g, c, c.plan.WorkingTree(head), verified)
+	if g.writes {
+		pending = append(toolChanges(ctx, g, pending, verified), pending...)
+	}
 	if g.Lock.Base == "" {
 		return pending, pending, nil
 	}
@@ -39,6 +44,53 @@ func compareForLock(ctx context.Context, g gathered, c choice, verified fact.Fac
 		return nil, nil, err
 	}
 	return pending, compare(g, c, c.plan.Revision(base), verified), nil
+}
+
+// toolChanges compares the tools that no change names yet with HEAD. After an edit of version in tf.download, the extension has locked
+// the new release before the lock target starts, so the working tree shows no difference.
+func toolChanges(ctx context.Context, g gathered, known []resolution.Change, verified fact.Facts) []resolution.Change {
+	if len(g.Lock.Request.Tools) == 0 {
+		return nil
+	}
+	committed, _ := lockfile.FactsAt(ctx, g.Lock.Lockfile, "HEAD", g.Lock.Extension) // there may be no commit
+	if len(committed) == 0 {
+		return nil
+	}
+	had := toolVersions(committed)
+	var before, after resolution.Resolution
+	for name, has := range toolVersions(verified) {
+		if !slices.ContainsFunc(known, func(c resolution.Change) bool { return c.Source == name }) {
+			before = append(before, onlyIn(name, had[name], has)...)
+			after = append(after, onlyIn(name, has, had[name])...)
+		}
+	}
+	return resolution.Diff(before, after)
+}
+
+// onlyIn describes the versions of a tool that others lack. A single one has no Site, so that it replaces a single one of the other side.
+func onlyIn(tool string, versions, others []string) (only resolution.Resolution) {
+	for _, version := range versions {
+		if !slices.Contains(others, version) {
+			only = append(only, resolution.Dependency{
+				Root: resolution.Workspace, Kind: pin.Tool, Source: tool, Site: version, Version: version, Rule: resolution.ByEntry,
+			})
+		}
+	}
+	if len(only) == 1 {
+		only[0].Site = ""
+	}
+	return only
+}
+
+// toolVersions returns the locked versions of each tool.
+func toolVersions(facts fact.Facts) map[string][]string {
+	versions := map[string][]string{}
+	for key := range facts {
+		if about := fact.ParseKey(key); about.Subject == fact.OfTool && about.Topic == fact.PackageTopic {
+			versions[about.Source] = distinct(versions[about.Source], []string{about.Version})
+		}
+	}
+	return versions
 }
 
 // outdatedFiles says how mirror_json, the lists in BUILD files and the marks of generated lock files have to change.

@@ -28,13 +28,16 @@ type LockReport struct {
 	IsForgotten bool     // a check has found that the configuration has changed since the last lock
 	Edited      []string // the requirements that it has found to be new
 
-	Notes      []string // for people, after the result
-	Exclusions []string // the directives that leave out the directories which cannot be locked
+	HasTargets bool // BUILD files list versions, so sync may have to follow a lock
+
+	Alternatives []Alternative
+	Notes        []string // for people, after the result
+	Exclusions   []string // the directives that leave out the directories which cannot be locked
 }
 
 // newLockReport compares the final choice with the stored files.
 func newLockReport(ctx context.Context, g gathered, c choice, verified *lock.Report, lists []buildtree.Change) (r *LockReport, err error) {
-	r = &LockReport{Report: *verified, Kept: c.kept, Waiting: g.Lock.Source.Waiting()}
+	r = &LockReport{Report: *verified, Kept: c.kept, Waiting: g.Lock.Source.Waiting(), HasTargets: g.rules.workspace != nil}
 	if r.Pending, r.Diff, err = compareForLock(ctx, g, c, r.Facts); err != nil {
 		return nil, err
 	}
@@ -48,6 +51,7 @@ func newLockReport(ctx context.Context, g gathered, c choice, verified *lock.Rep
 			r.Written = append(r.Written, d.File)
 		}
 		r.IsFirst = (len(r.Written) > 0 || g.Lock.IsJustRecorded) && isFirstLock(ctx, g)
+		r.Alternatives = alternatives(g, c.plan, r.Pending)
 	} else {
 		r.Differences = append(outdated, r.Differences...)
 		r.Edited = c.plan.EditedRequirements(c.Mirror)

@@ -67,11 +67,20 @@ const secondVersionAdvice = "To run only these with another version, add it to o
 // fitsAnyTool reports whether //tf:version can select a version that a directory accepts.
 func fitsAnyTool(d *config.Directory, request *fact.Request, facts fact.Facts) bool {
 	all := slices.Collect(maps.Values(requiredVersions(d, "")))
-	return slices.ContainsFunc(request.Tools, func(tool fact.Tool) bool {
-		version := cmp.Or(selectionOf(tool, facts), tool.Version)
+	return slices.ContainsFunc(selectableVersions(request, facts), func(version string) bool {
 		excludes := func(required config.ToolRequirement) bool { return required.Excludes(request.Tool, version) }
-		return tool.Name == string(request.Tool) && !slices.ContainsFunc(all, excludes)
+		return !slices.ContainsFunc(all, excludes)
 	})
+}
+
+// selectableVersions returns those of version and other_versions in tf.download.
+func selectableVersions(request *fact.Request, facts fact.Facts) (versions []string) {
+	for _, tool := range request.Tools {
+		if tool.Name == string(request.Tool) {
+			versions = append(versions, cmp.Or(selectionOf(tool, facts), tool.Version))
+		}
+	}
+	return versions
 }
 
 // lockedToolVersion returns the version that with_mirror runs, or "" for tf.local.

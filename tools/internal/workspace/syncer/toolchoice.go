@@ -21,7 +21,7 @@ func checkToolChoices(g gathered, recorded fact.Facts) (warnings []string) {
 	facts := maps.Clone(g.facts)
 	maps.Copy(facts, recorded)
 	tool, version := string(g.Lock.Request.Tool), lockedToolVersion(g.Lock.Request, facts)
-	if files := overruledVersionFiles(g, version); len(files) > 0 {
+	if files := overruledVersionFiles(g, version, selectableVersions(g.Lock.Request, facts)); len(files) > 0 {
 		warnings = append(warnings, fmt.Sprintf("with_mirror runs %s in every directory, whatever these files ask for: %s.\n"+
 			"  Make them agree with tf.download in MODULE.bazel. Or add a version to its other_versions, and select that with "+
 			"--@rules_tf_mirror//tf:version=VERSION", strings.TrimSpace(tool+" "+version), abridged(files)))
@@ -33,8 +33,9 @@ func checkToolChoices(g gathered, recorded fact.Facts) (warnings []string) {
 	return warnings
 }
 
-// overruledVersionFiles describes the nearest version file of each directory, if it excludes the tool. version is empty for tf.local.
-func overruledVersionFiles(g gathered, version string) (files []string) {
+// overruledVersionFiles describes the nearest version file of each directory, if it excludes the default version of the tool and all
+// others. version is empty for tf.local.
+func overruledVersionFiles(g gathered, version string, others []string) (files []string) {
 	dirs := matchedUnits(g)
 	for _, t := range g.scope.targets {
 		if t.Gathered && t.Label == "" { // a rule may choose its own version, which sync checks
@@ -44,7 +45,8 @@ func overruledVersionFiles(g gathered, version string) (files []string) {
 	isOurs := func(c toolfile.Choice) bool { return c.Tool == g.Lock.Request.Tool }
 	for _, choices := range nearestChoices(g.dir, dirs) {
 		c := choices[max(0, slices.IndexFunc(choices, isOurs))] // a file may install both tools
-		if isExcluded := version != "" && c.Excludes(version); isExcluded || !isOurs(c) {
+		allows := func(version string) bool { return !c.Excludes(version) }
+		if fits := allows(version) || slices.ContainsFunc(others, allows); !fits || !isOurs(c) {
 			files = append(files, fmt.Sprintf("%s (%s %s)", c.File, c.Tool, c.Version))
 		}
 	}

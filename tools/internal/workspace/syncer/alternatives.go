@@ -1,0 +1,147 @@
+package syncer
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
+)
+
+// Alternative is a first version of some directories, for which the user may have expected another. From then on the directories keep
+// their version, so only one lock reports it.
+type Alternative struct {
+	Surprise
+	Dirs []string
+}
+
+// Surprise is what the directories of an Alternative have in common.
+type Surprise struct {
+	Reason          Reason
+	Source, Version string
+	Other           string // the version to offer; empty for the newest allowed
+	Locked          string // for OthersAreLocked: the versions that fit, with their directories
+}
+
+// Reason says why a version may surprise.
+type Reason int
+
+// The values of Reason.
+const (
+	FromUntrackedFile Reason = iota + 1 // a laptop's .terraform.lock.hcl has decided for the whole team
+	OtherIsInstalled                    // the directory has run with another version of a module so far
+	OthersAreLocked                     // a new directory may have got dev's trial version, or prod's old one
+)
+
+// addition is a version that a directory has not had before.
+type addition struct{ root, source, version string }
+
+func additionOf(t *pin.Target, use pin.Use) addition {
+	return addition{t.Name(), use.Source, use.Version}
+}
+
+// alternatives looks at the versions that a lock adds to directories. Sync reports those of targets, as pin.FirstPin.
+func alternatives(g gathered, plan *pin.Plan, pending []resolution.Change) (all []Alternative) {
+	if plan.HandWritten {
+		return nil
+	}
+	rules := map[addition]resolution.Rule{}
+	for _, c := range pending {
+		if c.Action == resolution.Added && c.Rule != resolution.ByUpgrade {
+			rules[addition{c.Root, c.Source, c.New}] = c.Rule
+		}
+	}
+	stateful := statefulDirectories(g)
+	deployed := slices.DeleteFunc(slices.Clone(plan.Targets), func(t *pin.Target) bool {
+		isLibrary := t.IsMatched && !stateful[t.LockDir()]
+		return isLibrary || t.Label != ""
+	})
+	locked := earlierUsers(g, plan, deployed, rules)
+	for _, t := range deployed {
+		installed := installedModulesOf(g.checkout, t)
+		for _, use := range plan.Versions[t] {
+			rule, isAdded := rules[additionOf(t, use)]
+			if isExact := strings.TrimLeft(use.Joint().Constraint, "= ") == use.Version; !isAdded || isExact {
+				continue
+			}
+			if s := surpriseOf(t, use, rule, installed.versionOf(use), locked[use.Source]); s.Reason != 0 {
+				all = withDirectory(all, s, t.LockDir())
+			}
+		}
+	}
+	return all
+}
+
+// surpriseOf returns one without a Reason if the version needs no explanation.
+func surpriseOf(t *pin.Target, use pin.Use, rule resolution.Rule, installed string, locked users) Surprise {
+	s := Surprise{Source: use.Source, Version: use.Version}
+	others := locked.allowedBesides(use)
+	switch {
+	case use.HeldBy != nil: // no command moves it
+	case rule == resolution.ByLockFile && t.Lock.IsUntracked:
+		s.Reason = FromUntrackedFile
+	case rule == resolution.ByLockFile, installed == use.Version: // as with plain Terraform
+	case installed != "":
+		s.Reason = OtherIsInstalled
+		s.Other = installed
+	case len(others) > 0:
+		s.Reason = OthersAreLocked
+		s.Other = use.Joint().Newest(others)
+		s.Locked = locked.describe(append([]string{use.Version}, others...))
+	}
+	return s
+}
+
+// users has the directories of each version of one source.
+type users map[string][]string
+
+// earlierUsers returns the versions of the mirror before the run by source, with the directories that had them and keep them.
+func earlierUsers(g gathered, plan *pin.Plan, targets []*pin.Target, added map[addition]resolution.Rule) map[string]users {
+	all := map[string]users{}
+	for _, e := range pin.EntriesOf(g.Lock.Request, g.facts) {
+		if all[e.Source] == nil {
+			all[e.Source] = users{}
+		}
+		all[e.Source][e.Version] = nil
+	}
+	for _, t := range targets {
+		for _, use := range plan.Versions[t] {
+			if dirs, wasLocked := all[use.Source][use.Version]; wasLocked && added[additionOf(t, use)] == "" {
+				all[use.Source][use.Version] = append(dirs, t.LockDir())
+			}
+		}
+	}
+	return all
+}
+
+// allowedBesides returns the versions that a use could have instead of its own.
+func (u users) allowedBesides(use pin.Use) (allowed []string) {
+	for _, version := range slices.Sorted(maps.Keys(u)) {
+		if version != use.Version && use.Joint().Allows(version) {
+			allowed = append(allowed, version)
+		}
+	}
+	return allowed
+}
+
+// describe returns a text such as "1.0.0 (prod), 1.1.0 (dev, qa)".
+func (u users) describe(versions []string) string {
+	var texts []string
+	for _, version := range versions {
+		texts = append(texts, version+" ("+cmp.Or(abridged(u[version]), "the mirror")+")")
+	}
+	return strings.Join(texts, ", ")
+}
+
+func withDirectory(all []Alternative, s Surprise, dir string) []Alternative {
+	i := slices.IndexFunc(all, func(a Alternative) bool { return a.Surprise == s })
+	if i < 0 {
+		return append(all, Alternative{s, []string{dir}})
+	}
+	if !slices.Contains(all[i].Dirs, dir) {
+		all[i].Dirs = append(all[i].Dirs, dir)
+	}
+	return all
+}

@@ -1,0 +1,187 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
+)
+
+// takeAlternatives commits a lock, and runs the commands that it has printed. No later lock may offer any.
+func (w *team) takeAlternatives(out string, count int) {
+	w.Helper()
+	commands := regexp.MustCompile(`(?m)^    bazel run //:providers_lock -- (.*)$`).FindAllStringSubmatch(out, -1)
+	if len(commands) != count {
+		w.Fatalf("%d commands, want %d:\n%s", len(commands), count, out)
+	}
+	none := map[string]int{"--upgrade": 0}
+	w.expectMentions(w.lock(0), none)
+	w.commit()
+	for _, command := range commands {
+		w.expectMentions(w.lock(0, strings.Fields(command[1])...), none)
+	}
+	w.lock(0, "--check", "--base=HEAD")
+}
+
+// expectOnlyVersion compares the only version of a source in a directory.
+func (w *team) expectOnlyVersion(dir, name, version string) {
+	w.Helper()
+	var report whyJSON
+	w.must(json.Unmarshal([]byte(w.lock(0, "--json", "--why="+sourceNamed(name), "--root=//"+dir)), &report))
+	if len(report.Versions) != 1 || report.Versions[0].Version != version {
+		w.Errorf("%s has %s, want %s %s", dir, fact.Encode(report.Versions), name, version)
+	}
+}
+
+func TestFirstLockNamesWhatInitHasLeft(t *testing.T) {
+	w := newPatternTeam(t)
+	w.serveUnits = true
+	for _, version := range []string{"1.0.0", "1.1.0"} {
+		w.publish("subnet", version)
+		w.publish("net", version, needs("subnet", "~> 1.0"))
+	}
+	installed := func(dir, version string) {
+		w.write(dir+"/.terraform/modules/modules.json", fmt.Sprintf(
+			`{"Modules": [{"Key": "net", "Source": %q, "Version": %[3]q}, {"Key": "net.subnet", "Source": %[2]q, "Version": %[3]q}]}`,
+			sourceNamed("net"), sourceNamed("subnet"), version))
+	}
+	w.write(".gitignore", ".terraform*\n.terragrunt-cache\n")
+	for _, dir := range []string{".", "prod", "fresh", "tracked", "broken"} {
+		w.root(dir, "widget", ">= 1.0", "net", "~> 1.0")
+	}
+	w.root("exact", "widget", "1.0.0")
+	w.write("modules/app/main.tf", needs("widget", ">= 1.0", "net", "~> 1.0"))
+	w.write("unit/terragrunt.hcl", "terraform {\n  source = \"../modules/app\"\n}\n")
+	for _, dir := range []string{".", "prod", "tracked", "exact", "unit"} {
+		w.write(dir+"/.terraform.lock.hcl", unitLock("widget", "1.0.0"))
+	}
+	w.git("add", "--force", "tracked")
+	installed("prod", "1.0.0")
+	installed("unit/.terragrunt-cache/a/b", "1.0.0")
+	installed("tracked", "1.1.0")
+	installed("fresh", "0.9.0")
+	w.write("broken/.terraform/modules/modules.json", "{")
+
+	out := w.lock(0)
+	w.expectMentions(out, map[string]int{"--root=//prod": 3, "--root=//unit": 3, "--root=": 7})
+	w.expectOnlyVersion("prod", "widget", "1.0.0")
+	w.expectOnlyVersion("prod", "net", "1.1.0")
+	w.takeAlternatives(out, 3)
+	for _, dir := range []string{"prod", "unit"} {
+		w.expectOnlyVersion(dir, "widget", "2.0.0")
+		w.expectOnlyVersion(dir, "net", "1.0.0")
+		w.expectOnlyVersion(dir, "subnet", "1.0.0")
+	}
+	w.expectOnlyVersion("", "widget", "2.0.0")
+	w.expectOnlyVersion("tracked", "widget", "1.0.0")
+	w.expectOnlyVersion("fresh", "net", "1.1.0")
+}
+
+func TestNewDirectoryIsOfferedTheOtherLockedVersion(t *testing.T) {
+	w := newPatternTeam(t)
+	w.publish("net", "1.0.0")
+	w.root("prod", "widget", "~> 1.0", "net", "~> 1.0")
+	w.root("dev", "widget", "~> 1.0", "net", "~> 1.0")
+	w.takeAlternatives(w.lock(0), 0)
+	w.publish("widget", "1.1.0")
+	w.publish("net", "1.1.0")
+	w.takeAlternatives(w.lock(0, "--upgrade", "--root=//dev"), 0)
+
+	w.root("narrow", "widget", "~> 1.1")
+	w.takeAlternatives(w.lock(0), 0)
+	for i, constraint := range []string{"~> 1.0", "< 1.5"} {
+		dir := fmt.Sprint("qa", i)
+		w.root(dir, "widget", constraint, "net", constraint)
+		out := w.lock(0)
+		w.expectMentions(out, map[string]int{"1.0.0 (prod": 2, "1.1.0 (dev": 2})
+		w.takeAlternatives(out, 2)
+		for _, name := range []string{"widget", "net"} {
+			offered := regexp.MustCompile("--upgrade=" + sourceNamed(name) + `:(\S+)`).FindStringSubmatch(out)[1]
+			w.expectMentions(out, map[string]int{sourceNamed(name) + ": added " + offered: 0})
+			w.expectOnlyVersion(dir, name, offered)
+			w.expectOnlyVersion("prod", name, "1.0.0")
+			w.expectOnlyVersion("dev", name, "1.1.0")
+		}
+	}
+}
+
+// lockTools runs a lock after the extension has recorded some versions of Terraform, of which the first is the default.
+func (w *team) lockTools(versions string, args ...string) string {
+	w.Helper()
+	w.write("key.asc", w.reg.DefaultKey().Armored())
+	request := w.evaluate()
+	request.ToolKey = w.path("key.asc")
+	for version := range strings.FieldsSeq(versions) {
+		w.reg.Tool("terraform").Version(version, platforms[:1])
+		request.Tools = append(request.Tools, fact.Tool{Name: "terraform", Version: version})
+	}
+	request.ToolVersion = request.Tools[0].Version
+	w.helper(0, request, w.lockCommand()...) // in place of the extension
+	return w.helper(0, request, w.lockCommand(args...)...)
+}
+
+func TestLockComparesToolsWithHead(t *testing.T) {
+	w := newPatternTeam(t)
+	w.root("prod")
+	w.lockTools("1.9.5")
+	w.commit()
+	for _, c := range []struct{ versions, want string }{
+		{"1.10.0", "upgraded 1.9.5>1.10.0"},
+		{"1.11.0 1.10.0", "added >1.11.0"},
+		{"1.11.0", "removed 1.10.0>"},
+		{"1.9.5", "downgraded 1.11.0>1.9.5"},
+	} {
+		var report struct{ Diff []resolution.Change }
+		w.must(json.Unmarshal([]byte(w.lockTools(c.versions, "--json")), &report))
+		if d := report.Diff; len(d) != 1 || fmt.Sprintf("%s %s>%s", d[0].Action, d[0].Old, d[0].New) != c.want {
+			t.Errorf("%s: got %+v, want %s", c.versions, d, c.want)
+		}
+		w.expectMentions(w.lockTools(c.versions), map[string]int{"up to date": 0})
+		w.lockTools(c.versions, "--check", "--base=HEAD")
+		w.commit()
+	}
+	w.expectMentions(w.lockTools("1.9.5"), map[string]int{"up to date": 1, "1.9.5": 0})
+}
+
+func TestOtherVersionsEndsTheWarnings(t *testing.T) {
+	w := newPatternTeam(t)
+	w.write("old/main.tf", "terraform {\n  required_version = \"~> 1.5.0\"\n}\n")
+	w.write("old/.terraform-version", "1.5.7\n")
+	w.expectMentions(w.lockTools("1.10.0 1.9.5"), map[string]int{"other_versions": 2})
+	w.expectMentions(w.lockTools("1.10.0 1.5.7"), map[string]int{"other_versions": 0})
+}
+
+func TestLockShowsNeitherAbsolutePathsNorSync(t *testing.T) {
+	w := newPatternTeam(t)
+	w.lockFiles = true
+	w.root("prod", "widget", "~> 1.0")
+	out := w.lock(0, "--help") + w.lock(0, "--dry-run") + w.lock(0) + w.lock(codeInput, "--upgrade", "--root=//prdo")
+	w.root("prod", "widget", "~> 2.0")
+	out += w.lock(codeDifference, "--check")
+	w.expectMentions(w.lock(codeDifference, "--check", "--json"), map[string]int{w.path("providers.json"): 1})
+	request := w.evaluate()
+	w.write(bazelLock, "<<<<<<< HEAD\n")
+	out += w.helper(codeInput, request, w.lockCommand()...)
+	w.expectMentions(out, map[string]int{w.dir: 0, "sync": 0, "tf_module": 0, "--manifest": 0, " providers.json\n": 2, "[=SOURCE]": 1})
+
+	foreign := "file://" + w.path("a") + " /copy" + w.path("a") + " " + w.dir + "2/a"
+	if got := newWorkspacePaths(w.path(bazelLock)).relative(foreign); got != foreign {
+		t.Errorf("%s became %s", foreign, got)
+	}
+}
+
+func TestLockExplainsAMissingTokenOnce(t *testing.T) {
+	w := newPatternTeam(t)
+	w.root("a", "widget", "~> 1.0", "net", "~> 1.0")
+	w.root("b", "widget", "~> 2.0")
+	w.forbids = func(url string) bool { return strings.Contains(url, "/acme/") }
+	out := w.lock(codeNetwork)
+	w.expectMentions(out, map[string]int{"a/main.tf": 2, "b/main.tf": 1, "TF_TOKEN_": 1})
+	if !strings.HasSuffix(out, "# tf:exclude b\n") {
+		t.Errorf("the way out is not last:\n%s", out)
+	}
+}
