@@ -160,9 +160,9 @@ func (u Upgrade) CheckPatterns(targets []*Target) error {
 		if matches(pattern, names...) {
 			continue
 		}
-		if !slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "//") }) && !strings.Contains(pattern, ":") {
-			return fmt.Errorf("--root=%s matches no locked directory. Write //DIRECTORY as --tree lists it, or //DIRECTORY/... for all below",
-				pattern)
+		hasLabels := slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "//") })
+		if !hasLabels && !strings.Contains(pattern, ":") {
+			return fmt.Errorf("--root=%s matches no locked directory. Write //DIRECTORY or //DIRECTORY/...; --tree lists them", pattern)
 		}
 		advice := "For roots in a macro or comprehension, name their tf_module"
 		pkg, _, _ := strings.Cut(pattern, ":")
