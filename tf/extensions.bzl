@@ -16,6 +16,8 @@ packages that a target needs. If you change an entry by hand, the next build upd
 Targets of the hub repository `@tf_toolchains`:
 
 * `:with_mirror`: runs a command with the locked tool and providers: `bazel run @tf_toolchains//:with_mirror -- terraform init`.
+* `:bundle`: exports `with_mirror` for machines without Bazel: `bazel run @tf_toolchains//:bundle -- DIR`.
+  Building it downloads the tool and all packages, and unpacks no provider.
 * `:mirror`: the unpacked providers of the target platform, one `-plugin-dir` directory per package.
 * `:mirror_<os>_<arch>`: the same for a named platform.
 * `:<host>/<namespace>/<type>/<version>` and `:<host>/<namespace>/<type>/<version>/<os>_<arch>`: one package.

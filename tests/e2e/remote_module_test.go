@@ -95,7 +95,7 @@ func checkServedModules(p *project) {
 	wantFetched := func(providers, modules, builds int) {
 		p.t.Helper()
 		calls, _ := os.ReadFile(launcher + ".calls")
-		got := []int{len(p.external("+demo_")), len(p.external("+module_")), len(calls)}
+		got := []int{len(p.external("+demo_")) - len(p.external("+demo_*_zip")), len(p.external("+module_")), len(calls)}
 		if want := []int{providers, modules, builds}; !slices.Equal(got, want) {
 			p.t.Errorf("providers, modules and builds on demand: %v, want %v", got, want)
 		}
@@ -108,6 +108,8 @@ func checkServedModules(p *project) {
 		p.t.Errorf("want two plans with %s:\n%s", installed, plans)
 	}
 	wantFetched(1, 2, 3)
+	checkBundle(p, installed)
+	wantFetched(1, 2, 3) // it has unpacked no provider, and started no Bazel
 
 	// Only the state needs the provider, so the first attempt misses it.
 	p.write("gone/main.tf", "")
@@ -126,6 +128,25 @@ func checkServedModules(p *project) {
 		if plan := shell(onDemand+"=false", "cd unit; "+terragrunt+" plan; rm -R ../unit"); !strings.Contains(plan, "modules/net.sub.base ") {
 			p.t.Errorf("want a plan in Terragrunt's copy:\n%s", plan)
 		}
+	}
+}
+
+// checkBundle plans from a whole bundle and from a thin one, each with an empty store.
+func checkBundle(p *project, want string) {
+	dir, bin := filepath.Join(p.t.TempDir(), "bundle"), p.t.TempDir()
+	p.must(os.Symlink(testtools.Terraform(p.t), filepath.Join(bin, "terraform")))
+	for thin, cache := range map[string]string{"--thin=false": "", "--thin": p.ws.RepositoryCache} {
+		p.pass("run", "--lockfile_mode=error", "@tf_toolchains//:bundle", "--", thin, dir)
+		if text := string(readFile(p.t, dir, "bundle.json")); strings.Contains(text, p.scratch) || strings.Contains(text, "external/") {
+			p.t.Errorf("the bundle has a path of this machine:\n%s", text)
+		}
+		const script = `"$@" --check-archives; cp -R live copy; "$@" sh -ec 'cd copy; rm -R .terraform*; terraform init; terraform plan'`
+		env := append(slices.Clone(p.ws.Env), "XDG_CACHE_HOME="+p.t.TempDir(), "PATH="+bin+":"+os.Getenv("PATH"), "TF_CLI_ARGS=-no-color")
+		plan := run(p.t, p.ws.Dir, env, "sh", "-ec", script, "sh", filepath.Join(dir, "with_mirror"), "--repository_cache="+cache)
+		if !strings.Contains(plan, want) {
+			p.t.Errorf("%s: want a plan with %s:\n%s", thin, want, plan)
+		}
+		p.must(os.RemoveAll(p.ws.Path("copy")))
 	}
 }
 

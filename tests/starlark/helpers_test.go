@@ -185,6 +185,9 @@ func (e *evaluation) newFacts() m {
 func (e *evaluation) packages() map[string]fakebazel.Struct {
 	found := map[string]fakebazel.Struct{}
 	for _, repo := range e.interpreter.Declared {
+		if strings.HasSuffix(repo.Name, "_zip") { // see TestArchiveRepositories
+			continue
+		}
 		if source, ok := repo.Attrs["source"].(string); ok {
 			name := source[strings.LastIndex(source, "/")+1:]
 			found[fmt.Sprintf("%s %s %s", name, repo.Attrs["version"], repo.Attrs["platform"])] = repo.Attrs

@@ -81,6 +81,14 @@ func TestHubBuild(t *testing.T) {
 		"program/1.9.5":                                  "alias",
 		"program/1.9.5/linux_amd64":                      "tf_program",
 		"program/1.9.5/solaris_amd64":                    "tf_program",
+		"program_archive":                                "alias",
+		"program_archive/1.9.5":                          "alias",
+		"program_archive/1.9.5/linux_amd64":              "tf_program",
+		"program_archive/1.9.5/solaris_amd64":            "tf_program",
+		"bundle":                                         "tf_bundle",
+		"bundled":                                        "alias",
+		"bundled_linux_amd64":                            "tf_mirror",
+		"bundled_solaris_amd64":                          "tf_mirror",
 		"no_program":                                     "tf_program",
 		"fmt":                                            "tf_command",
 		"terraform":                                      "alias",
@@ -112,6 +120,10 @@ func TestHubBuild(t *testing.T) {
 		t,
 		"manual",
 		[]string{
+			"bundle",
+			"bundled",
+			"bundled_linux_amd64",
+			"bundled_solaris_amd64",
 			"fmt",
 			"localhost_8443/acme/widget/1.4.0",
 			"localhost_8443/acme/widget/1.4.0/solaris_amd64",
@@ -126,6 +138,10 @@ func TestHubBuild(t *testing.T) {
 			"program/1.9.5",
 			"program/1.9.5/linux_amd64",
 			"program/1.9.5/solaris_amd64",
+			"program_archive",
+			"program_archive/1.9.5",
+			"program_archive/1.9.5/linux_amd64",
+			"program_archive/1.9.5/solaris_amd64",
 			"served",
 			"served_linux_amd64",
 			"served_solaris_amd64",
@@ -161,6 +177,12 @@ func TestHubBuild(t *testing.T) {
 	if served.Attr("missing") != nil || !strings.Contains(served.AttrString("refused"), "localhost:8443/acme/widget") {
 		t.Errorf("want the provider without a package among the refused:\n%s", build.FormatString(served.Call))
 	}
+
+	// So does the bundle, which depends only on archives.
+	same(t, "bundled", `{"@widget_2_zip//:package.json": "a.dev/acme/widget/1.4.0"}`,
+		build.FormatString(rules["bundled_solaris_amd64"].Attr("archived")))
+	same(t, "refused by the bundle", served.AttrString("refused"), rules["bundled_solaris_amd64"].AttrString("refused"))
+	same(t, "the tool's archive", "@tool_zip//:package.json", rules["program_archive/1.9.5/linux_amd64"].AttrString("stamp"))
 
 	// For the rules, it has what there is, and says why there is no more.
 	available := build.FormatString(rules["available_solaris_amd64"].Call)

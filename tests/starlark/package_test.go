@@ -362,3 +362,26 @@ func TestNetrcEncoding(t *testing.T) {
 		}
 	}
 }
+
+// The repositories of a bundle download with the locked checksum, and unpack nothing.
+func TestArchiveRepositories(t *testing.T) {
+	facts := recorded(widgetSource, "1.4.0")
+	maps.Copy(facts, recordedTool("1.9.5"))
+	tag := m{"platforms": l{"linux_amd64"}, "version": "1.9.5", "mirror": l{widgetSource + ":1.4.0"}}
+	e := (&evaluation{t: t, tag: tag, facts: facts}).run()
+	var checksums []string
+	for _, repo := range e.interpreter.Declared {
+		if !strings.HasSuffix(repo.Name, "_zip") {
+			continue
+		}
+		ctx := fakebazel.NewRepositoryContext(repo, linux, nil)
+		ctx.Serve = func(fakebazel.Download) (string, bool) { return "the archive", true }
+		if err := e.fetchRepository(repo, ctx); err != nil {
+			t.Fatal(err)
+		}
+		same(t, "archive", "the archive", ctx.Files[ctx.Dir+"/package.zip"])
+		same(t, "commands", 0, len(ctx.Executed))
+		checksums = append(checksums, ctx.Downloads[0].SHA256)
+	}
+	same(t, "checksums", []string{sha("a"), sha("c")}, checksums)
+}

@@ -160,7 +160,7 @@ func (a *api) addHub() {
 	repository := fakebazel.NewRepositoryContext(hub, linux, nil)
 	_, err = a.interpreter.Call(hub.Implementation, repository)
 	a.check(err)
-	internal := regexp.MustCompile(`name = "(available|is|no|toolchain|version|zz)_`)
+	internal := regexp.MustCompile(`name = "((available|is|no|toolchain|version|zz)_|bundled|program_archive)`)
 	build := internal.ReplaceAllString(repository.Files[repository.Dir+"/BUILD.bazel"], "")
 	a.addMatches("target @tf_toolchains//:", targetName, build)
 	a.addMatches("target @tf_toolchains//:", `"(manifest.json)"`, build)

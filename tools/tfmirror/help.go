@@ -25,7 +25,9 @@ func printTargetHelp(cmd *cobra.Command, _ []string) {
 	case "roots":
 		usage = rootsTarget + " -- COMMAND [PATTERN…] [FLAG…]"
 	case "with-mirror":
-		usage = withMirrorCommand + " -- {COMMAND [ARGUMENT…] | --env=FORMAT}"
+		usage = withMirrorCommand + " --" + withMirrorArguments
+	case "bundle":
+		usage = bundleCommand + " -- [--thin] DIR"
 	default:
 		fmt.Fprintf(cmd.OutOrStdout(), "%s\n\n%s", cmd.Long, cmd.UsageString())
 		return
@@ -35,6 +37,10 @@ func printTargetHelp(cmd *cobra.Command, _ []string) {
 			flag.Hidden = true
 		}
 	}
+	printHelp(cmd, usage)
+}
+
+func printHelp(cmd *cobra.Command, usage string) {
 	cmd.InitDefaultHelpFlag()
 	cmd.Flag("help").Usage = "print this help"
 	fmt.Fprintf(cmd.OutOrStdout(), "Usage: %s\n\n%s\n\nExamples:\n%s\n\nFlags:\n%s",

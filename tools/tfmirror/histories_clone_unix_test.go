@@ -27,6 +27,7 @@ type workingCopy struct {
 	env        process.Env
 	outputBase string
 	expunges   int
+	usesBundle bool
 
 	hasUnlockedEdit bool
 	isInitialized   map[string]bool // by directory
@@ -86,6 +87,9 @@ func (c *workingCopy) index() stage.Mirror {
 
 // withMirror fetches what the working copy locks, and returns the command that `bazel run` starts.
 func (c *workingCopy) withMirror(args ...string) []string {
+	if c.usesBundle {
+		return c.withBundle(args...)
+	}
 	index := c.index()
 	indexFile := filepath.Join(c.outputBase, "index.json")
 	command := []string{

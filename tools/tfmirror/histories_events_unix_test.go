@@ -52,18 +52,26 @@ func (h *timeline) someOf(names ...string) (pairs []string) {
 	return pairs
 }
 
-// release publishes the next version of everything. Providers record that they start, and net gains and loses dependencies.
-func (h *timeline) release() {
+// releaseProviders publishes the next version of the providers, which record that they start. In a chroot, the program has another path.
+func (h *timeline) releaseProviders() string {
 	c := h.colleague
 	number := fmt.Sprintf("1.%d.0", len(c.numbers))
 	c.numbers = append(c.numbers, number)
 	for _, name := range []string{"demo", "other"} {
-		script := fmt.Sprintf("#!/bin/sh\necho %s@%s >> \"$HOME/started\"\nexec %q\n", name, number, testtools.Provider(h.T))
+		const format = "#!/bin/sh\necho %s@%s >> \"${HOME:-/tmp}/started\"\nexec \"${TEST_PROVIDER:-%s}\"\n"
+		script := fmt.Sprintf(format, name, number, testtools.Provider(h.T))
 		v := c.reg.Host(host).Provider("acme/"+name).Version(number, registry.Platforms(hostPlatform)).Protocols("6.0").Key(teamKey())
 		v.Zip(hostPlatform).Files(registry.File{Name: v.ExecutableName(), Mode: 0o755, Content: []byte(script)})
 		c.providers[sourceNamed(name)+"/"+number] = v
 		c.contents[sourceNamed(name)+"/"+number] = script
 	}
+	return number
+}
+
+// release publishes the next version of everything. net gains and loses dependencies.
+func (h *timeline) release() {
+	c := h.colleague
+	number := h.releaseProviders()
 	for name, pairs := range map[string][]string{"net": h.someOf("subnet", "other"), "subnet": nil} {
 		label := name + "@" + number + " with ${local.files} data file"
 		archive := registry.Files{
@@ -86,14 +94,19 @@ func (h *timeline) configure(dir string, more ...string) {
 	h.colleague.write(h.configurationOf(dir), revealing("root", pairs...)+localBackend)
 }
 
-// install makes the first commit.
-func (h *timeline) install() {
-	c := h.colleague
+// initialize makes a repository that has the rules, and locks nothing.
+func (c *workingCopy) initialize() {
 	c.git("init", "--template=", "-b", "main")
 	c.write("MODULE.bazel", "bazel_dep(name = \"rules_tf_mirror\")\n")
 	c.write(bazelLock, emptyBazelLock)
 	c.write("BUILD.bazel", patternRule)
 	c.write(".gitignore", ".terraform*\n.terragrunt-cache\n")
+}
+
+// install makes the first commit.
+func (h *timeline) install() {
+	c := h.colleague
+	c.initialize()
 	for _, dir := range historyDirs {
 		h.configure(dir)
 		if h.isTerragrunt {
@@ -204,6 +217,7 @@ func (h *timeline) changeWorktree() {
 	if h.there == nil {
 		h.there = h.newWorkingCopy(*h.here.team, h.here.releases)
 		h.there.env = h.here.env
+		h.there.usesBundle = h.usesBundle
 		h.here.git("worktree", "add", "--detach", h.there.dir)
 	}
 	h.here, h.there = h.there, h.here
@@ -237,7 +251,10 @@ func (h *timeline) tryUnlockedModule() {
 	h.Logf("try net %s in %s", version, dir)
 	before := c.snapshot()
 	c.write(h.configurationOf(dir), revealing("root", "demo", ">= 1.0.0", "net", version)+localBackend)
-	strict := c.observe(dir, c.withMirror("--locked", "--serve-units", h.program, "init")...)
+	servesUnits := c.serveUnits
+	c.serveUnits = true
+	strict := c.observe(dir, c.withMirror("--locked", h.program, "init")...)
+	c.serveUnits = servesUnits
 	if *historyHelper == "" && (strict.passed || !strings.Contains(strict.output, served.ErrUnverified.Error())) {
 		h.Fatalf("--locked has not refused the module:\n%s", strict.output)
 	}
@@ -276,6 +293,7 @@ func (h *timeline) visitAnotherRepository() {
 func (h *timeline) expunge() {
 	h.Log("expunge")
 	h.here.must(os.RemoveAll(h.here.outputBase))
+	h.here.must(os.RemoveAll(h.here.cacheDir("store")))
 	h.here.expunges++
 	if h.oneIn(2) {
 		h.Log("use another output base")

@@ -23,6 +23,7 @@ import (
 const (
 	defaultHistorySeed = 1
 	renewingLine       = "with_mirror -- --env=sh"
+	exportingLine      = "bundle -- DIR"
 )
 
 var (
@@ -37,7 +38,12 @@ var (
 //   - A shell that is stale, or whose files are expunged, stops with the line that renews it. After that line, it must agree.
 //   - After an edit that is not locked, it may keep a version with a warning.
 //   - The tool needs init in a directory that never had one, and if a tracked lock file lacks a provider.
-func TestHistories(t *testing.T) {
+func TestHistories(t *testing.T) { runHistories(t, false) }
+
+// TestHistoriesOfBundle gives the user bundles. The colleague and the new checkouts keep the target, so the two must agree.
+func TestHistoriesOfBundle(t *testing.T) { runHistories(t, true) }
+
+func runHistories(t *testing.T, usesBundle bool) {
 	testtools.Long(t)
 	t.Parallel()
 	for i, name := range []string{"terraform", "tofu", "terragrunt"} {
@@ -48,6 +54,7 @@ func TestHistories(t *testing.T) {
 			for seed := *historySeed; seed < *historySeed+*historyCount; seed++ {
 				t.Run(fmt.Sprint(seed), func(t *testing.T) {
 					h := &timeline{T: t, historyTools: tools, met: &met, random: rand.New(rand.NewPCG(uint64(seed), uint64(i)))}
+					h.usesBundle = usesBundle
 					h.start(seed)
 					h.firstUpgrade()
 					for _, events := range h.rounds() {
@@ -100,8 +107,9 @@ func findHistoryTools(t *testing.T, name string) historyTools {
 type timeline struct {
 	*testing.T
 	historyTools
-	random *rand.Rand
-	met    *coverage
+	random     *rand.Rand
+	met        *coverage
+	usesBundle bool
 
 	colleague   *workingCopy
 	commits     []string
@@ -136,6 +144,7 @@ func (h *timeline) start(seed int) {
 	}
 	h.Logf("serve_units: %t, variables: %s", w.serveUnits, variables)
 	h.here = h.newWorkingCopy(w, r, variables...)
+	h.here.usesBundle = h.usesBundle
 	h.here.git("clone", "--template=", h.colleague.dir, ".")
 	h.pullTracking()
 	h.shell = openShell{}.renewed(h.here)
@@ -186,8 +195,12 @@ func (h *timeline) run(dir string, args ...string) observation {
 	}
 	h.Logf("%s: %s in the shell (stale: %t)", dir, args, h.shell.isStaleIn(h.here))
 	o := h.here.observe(dir, h.shell.command(command...)...)
+	advice := renewingLine
+	if h.usesBundle {
+		advice = exportingLine
+	}
 	switch {
-	case o.passed, !strings.Contains(o.output, renewingLine):
+	case o.passed, !strings.Contains(o.output, advice):
 		return o
 	case h.shell.hasLostFiles():
 		h.met.expungedShells++

@@ -42,6 +42,7 @@ const commandsHead = "# Commands\n\n" + generatedMark + "\n\n" +
 	"| `//:roots` | [`roots`](#tfmirror-roots), and [`roots ci`](#tfmirror-roots-ci) |\n" +
 	"| `//:providers_lock` | [`lock`](#tfmirror-lock) |\n" +
 	"| `@tf_toolchains//:with_mirror` | [`with-mirror`](#tfmirror-with-mirror) |\n" +
+	"| `@tf_toolchains//:bundle` | [`bundle`](#tfmirror-bundle) |\n" +
 	"| `@rules_tf_mirror//tools:tfmirror` | the command that you name |\n\n" +
 	"The commands `fetch`, `install`, `gather` and `hash` are for scripts without Bazel, and their `--help` describes them. They download\n" +
 	"packages, fill a plugin cache, list a module's providers, and hash a package.\n"

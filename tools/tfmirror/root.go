@@ -13,6 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/serve/bundle"
+	"rules_tf_mirror/tools/internal/serve/withmirror"
 	"rules_tf_mirror/tools/internal/support/params"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
@@ -119,7 +121,7 @@ func newRootCommand(env *environment) *cobra.Command {
 		newFetchCommand(env), newGatherCommand(env), newHashCommand(env), newInstallCommand(env), newLockCommand(env),
 		newModuleCommand(env), newParseCommand(env), newResolveCommand(env), newRunCommand(env), newStageCommand(), newToolCommand(env),
 		newPackCommand(), newSchemaCommand(), newExtractCommand(),
-		newSyncCommand(env), newWithMirrorCommand(env),
+		newSyncCommand(env), newWithMirrorCommand(env), newBundleCommand(env),
 		newUndoCommand(env),
 	)
 	return root
@@ -152,6 +154,10 @@ func runCommand(ctx context.Context, env *environment) error {
 	}
 	if target != nil && target.Wrapper() != nil {
 		return env.wrap(ctx, target.Wrapper())
+	}
+	isUndo := len(env.args) > 1 && env.args[1] == withmirror.UndoCommand
+	if dir, isBundle := bundle.Running(); isBundle && target == nil && !isUndo {
+		return env.runBundle(ctx, dir)
 	}
 	var own []string
 	if target != nil {

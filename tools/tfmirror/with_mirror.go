@@ -23,7 +23,11 @@ import (
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
-const withMirrorCommand = "bazel run @tf_toolchains//:with_mirror"
+const (
+	runInHub            = "bazel run @tf_toolchains//:"
+	withMirrorCommand   = runInHub + "with_mirror"
+	withMirrorArguments = " {COMMAND [ARGUMENT…] | --env=FORMAT}"
+)
 
 // Exit codes for a command that cannot be started, as in a shell.
 const (
@@ -32,6 +36,8 @@ const (
 )
 
 type withMirrorFlags struct {
+	usage string // what the user writes before the command
+
 	tool, program, env string
 	programStamp       string
 	packages           []string
@@ -50,7 +56,14 @@ type withMirrorFlags struct {
 
 // newWithMirrorCommand returns `tfmirror with-mirror`.
 func newWithMirrorCommand(env *environment) *cobra.Command {
-	var flags withMirrorFlags
+	flags := withMirrorFlags{usage: withMirrorCommand + " --"}
+	cmd := flags.newCommand(func(ctx context.Context, command []string) error { return env.withTarget(ctx, flags, command) })
+	flags.addTargetFlags(cmd)
+	return cmd
+}
+
+// newCommand returns what the target and a bundle's with_mirror have in common.
+func (f *withMirrorFlags) newCommand(run func(ctx context.Context, command []string) error) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "with-mirror {COMMAND [ARGUMENT…] | --env=sh | --env=github}",
 		Short: "Run a command with the locked Terraform and providers",
@@ -59,13 +72,13 @@ func newWithMirrorCommand(env *environment) *cobra.Command {
 			"queries no provider registry. Your plugin cache is not used. Credentials and other CLI settings still apply.\n" +
 			"With edition = 1 or serve_modules in tf.download, init and get also install the locked remote modules.\n\n" +
 			"The exit code is the command's, 126 or 127 if it cannot be started, and 1 for another error.",
-		Example: "  " + withMirrorCommand + " -- terraform init\n" +
-			"  " + withMirrorCommand + " -- terragrunt run --all plan\n" +
-			"  eval \"$(" + withMirrorCommand + " -- --env=sh)\"\n" +
-			"  " + withMirrorCommand + " -- --env=github >> \"$GITHUB_ENV\"",
+		Example: "  " + f.usage + " terraform init\n" +
+			"  " + f.usage + " terragrunt run --all plan\n" +
+			"  eval \"$(" + f.usage + " --env=sh)\"\n" +
+			"  " + f.usage + " --env=github >> \"$GITHUB_ENV\"",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			flags.quiet, _ = cmd.Flags().GetBool("quiet")
-			err := env.withMirror(cmd.Context(), flags, args)
+			f.quiet, _ = cmd.Flags().GetBool("quiet")
+			err := run(cmd.Context(), args)
 			if _, hasCode := errors.AsType[*failure](err); err != nil && !hasCode {
 				return fail(codeNotRun, err)
 			}
@@ -76,35 +89,40 @@ func newWithMirrorCommand(env *environment) *cobra.Command {
 		if suggestion := suggestFlag(cmd, err); suggestion != nil {
 			return fail(codeNotRun, suggestion)
 		}
-		return fail(codeNotRun, fmt.Errorf("%w. The command comes before its flags: %s -- terraform -chdir=DIR init", err, withMirrorCommand))
+		return fail(codeNotRun, fmt.Errorf("%w. The command comes before its flags: %s terraform -chdir=DIR init", err, f.usage))
 	})
-	f := cmd.Flags()
-	f.SetInterspersed(false)
-	f.StringVar(&flags.env, "env", "", "print the variables instead, in this `FORMAT`: sh, or github, which also appends to $GITHUB_PATH")
-	f.BoolVar(&flags.onlyLocked, "locked", false, "refuse a remote module or a Terragrunt unit's source that is not locked")
-	f.StringVar(&flags.tool, "tool", "", "terraform or tofu")
-	f.StringVar(&flags.program, "program", "", "its binary")
-	f.StringVar(&flags.programStamp, "program-stamp", "", "package.json of its repository, to which --program is then relative")
-	f.BoolVar(&flags.isLocal, "local", false, "it was not downloaded for the platform of the packages")
-	f.StringArrayVar(&flags.packages, "package", nil, "package.json of a package that Bazel has unpacked; repeatable")
-	f.BoolVar(&flags.fastPlans, "fast-plans", true, "the value of //tf:fast_plans")
-	f.StringVar(&flags.index, "index", "", "the index of the mirror")
-	f.StringArrayVar(&flags.archives, "archive", nil, "the archive of a module, in the order of the index; repeatable")
-	f.BoolVar(&flags.servesModules, "serve-modules", false, "the value of serve_modules")
-	f.BoolVar(&flags.servesUnits, "serve-units", false, "the value of serve_units")
-	f.StringVar(&flags.behavior, "behavior", "", "the other settings of the edition, as JSON")
-	f.StringArrayVar(&flags.buildFlags, "build-flag", nil, "a flag for fetching on demand; repeatable")
-	f.StringVar(&flags.extension, "extension", "@@rules_tf_mirror+//tf:extensions.bzl%tf_repositories", "the ID of the extension")
-	f.StringArrayVar(&flags.mirrorJSON, "mirror-json", nil, "a mirror_json of the workspace, besides that of the index; repeatable")
-	f.StringArray("unserved", nil, "has no effect: without serve_modules, init warns of every remote module")
+	set := cmd.Flags()
+	set.SetInterspersed(false)
+	set.StringVar(&f.env, "env", "", "print the variables instead, in this `FORMAT`: sh, or github, which also appends to $GITHUB_PATH")
+	set.BoolVar(&f.onlyLocked, "locked", false, "refuse a remote module or a Terragrunt unit's source that is not locked")
+	return cmd
+}
+
+// addTargetFlags adds the hidden flags, which the rules set.
+func (f *withMirrorFlags) addTargetFlags(cmd *cobra.Command) {
+	set := cmd.Flags()
+	set.StringVar(&f.tool, "tool", "", "terraform or tofu")
+	set.StringVar(&f.program, "program", "", "its binary")
+	set.StringVar(&f.programStamp, "program-stamp", "", "package.json of its repository, to which --program is then relative")
+	set.BoolVar(&f.isLocal, "local", false, "it was not downloaded for the platform of the packages")
+	set.StringArrayVar(&f.packages, "package", nil, "package.json of a package that Bazel has unpacked; repeatable")
+	set.BoolVar(&f.fastPlans, "fast-plans", true, "the value of //tf:fast_plans")
+	set.StringVar(&f.index, "index", "", "the index of the mirror")
+	set.StringArrayVar(&f.archives, "archive", nil, "the archive of a module, in the order of the index; repeatable")
+	set.BoolVar(&f.servesModules, "serve-modules", false, "the value of serve_modules")
+	set.BoolVar(&f.servesUnits, "serve-units", false, "the value of serve_units")
+	set.StringVar(&f.behavior, "behavior", "", "the other settings of the edition, as JSON")
+	set.StringArrayVar(&f.buildFlags, "build-flag", nil, "a flag for fetching on demand; repeatable")
+	set.StringVar(&f.extension, "extension", "@@rules_tf_mirror+//tf:extensions.bzl%tf_repositories", "the ID of the extension")
+	set.StringArrayVar(&f.mirrorJSON, "mirror-json", nil, "a mirror_json of the workspace, besides that of the index; repeatable")
+	set.StringArray("unserved", nil, "has no effect: without serve_modules, init warns of every remote module")
 	forTheTarget := []string{
 		"tool", "program", "program-stamp", "local", "package", "fast-plans", "index", "archive", "serve-modules", "serve-units",
 		"build-flag", "extension", "mirror-json", "unserved", "behavior",
 	}
 	for _, name := range forTheTarget {
-		_ = f.MarkHidden(name)
+		_ = set.MarkHidden(name)
 	}
-	return cmd
 }
 
 // newUndoCommand returns the command that the output of --env=sh runs first.
@@ -121,18 +139,16 @@ func newUndoCommand(env *environment) *cobra.Command {
 	}
 }
 
-func (f withMirrorFlags) check(command []string) error {
+func (f withMirrorFlags) check(s wrapper.Settings, command []string) error {
 	switch {
-	case f.program == "":
-		return errors.New("with-mirror needs the files of its target. Start it with: " + withMirrorCommand)
 	case f.env != "" && f.env != "sh" && f.env != "github":
 		return fmt.Errorf("invalid --env=%s: expected sh or github", f.env)
-	case f.onlyLocked && !f.servesModules:
+	case f.onlyLocked && !s.ServesModules:
 		return errors.New("--locked needs edition = 1 or serve_modules = True in tf.download. Set that, and lock")
 	case (f.env == "") == (len(command) == 0):
-		return fmt.Errorf("expected either a command or --env, such as: %s -- %s init", withMirrorCommand, f.tool)
+		return fmt.Errorf("expected either a command or --env, such as: %s %s init", f.usage, s.Tool)
 	case len(command) > 0 && (command[0] == "init" || command[0] == "apply"): // Linux and macOS have unrelated programs with these names
-		return fmt.Errorf("the tool comes before its command: %s -- %s %s", withMirrorCommand, f.tool, command[0])
+		return fmt.Errorf("the tool comes before its command: %s %s %s", f.usage, s.Tool, command[0])
 	}
 	return nil
 }
@@ -190,19 +206,26 @@ func (f withMirrorFlags) recordShell(s wrapper.Settings) (record staleness.Recor
 	return record, err
 }
 
-func (env *environment) withMirror(ctx context.Context, flags withMirrorFlags, command []string) error {
-	if err := flags.check(command); err != nil {
-		return err
-	}
-	dir, err := os.Getwd()
-	if err != nil {
-		return err
+func (env *environment) withTarget(ctx context.Context, flags withMirrorFlags, command []string) error {
+	if flags.program == "" {
+		return errors.New("with-mirror needs the files of its target. Start it with: " + withMirrorCommand)
 	}
 	settings, err := flags.settings()
 	if err != nil {
 		return err
 	}
 	if settings.Shell, err = flags.recordShell(settings); err != nil {
+		return err
+	}
+	return env.withMirror(ctx, settings, flags, command)
+}
+
+func (env *environment) withMirror(ctx context.Context, settings wrapper.Settings, flags withMirrorFlags, command []string) error {
+	if err := flags.check(settings, command); err != nil {
+		return err
+	}
+	dir, err := os.Getwd()
+	if err != nil {
 		return err
 	}
 	mirror, err := withmirror.Open(ctx, settings, flags.packages)
@@ -215,7 +238,7 @@ func (env *environment) withMirror(ctx context.Context, flags withMirrorFlags, c
 		}
 	}
 	environ := process.Env(os.Environ()).With("PWD", dir) // Bazel has started us in the runfiles
-	variables, err := mirror.Variables(environ)
+	variables, err := mirror.Variables(ctx, environ)
 	if err != nil {
 		return err
 	}
@@ -236,7 +259,7 @@ func (env *environment) withMirror(ctx context.Context, flags withMirrorFlags, c
 	if (settings.ServesUnits || settings.OnlyLocked) && withmirror.IsTerragrunt(command[0]) {
 		return env.becomeTerragrunt(ctx, mirror.Settings(), command, environ)
 	}
-	return env.become(mirror, command, environ)
+	return env.become(mirror, flags.usage, command, environ)
 }
 
 // printForGitHub leaves PATH out of the variables: GitHub extends it through a file of its own.
@@ -264,11 +287,11 @@ func appendToFile(name, text string) error {
 }
 
 // become hands the process to a command.
-func (env *environment) become(mirror withmirror.Mirror, command []string, environ process.Env) error {
+func (env *environment) become(mirror withmirror.Mirror, usage string, command []string, environ process.Env) error {
 	program, err := mirror.LookPath(command[0])
 	if errors.Is(err, exec.ErrNotFound) || errors.Is(err, fs.ErrNotExist) {
-		return fail(codeNotFound, fmt.Errorf("%s: command not found. The command comes first, such as: %s -- %s init",
-			command[0], withMirrorCommand, mirror.Settings().Tool))
+		return fail(codeNotFound, fmt.Errorf("%s: command not found. The command comes first, such as: %s %s init",
+			command[0], usage, mirror.Settings().Tool))
 	}
 	if err != nil {
 		return fail(codeNotExecutable, err)

@@ -1,7 +1,8 @@
 """Which programs there are, and a repository for each."""
 
 load("//tf/private/repositories:local_tool_repo.bzl", "local_tool_repo")
-load("//tf/private/repositories:tool_repo.bzl", "tool_repo")
+load("//tf/private/repositories:package_repo.bzl", "archive_repo_of")
+load("//tf/private/repositories:tool_repo.bzl", "tool_archive_repo", "tool_repo")
 load(":resolve_tools.bzl", "selected_tool", "tool_package")
 
 visibility(["//tf/..."])
@@ -21,14 +22,10 @@ def _declare(config, tool, version, platform, facts, error):
     if "sha256" not in package:
         return {"missing": _UNAVAILABLE.format(tool.name, version, platform), "program": None}
     name = "{}_{}_{}".format(tool.name.replace("/", "_"), version, platform)
-    tool_repo(
-        name = name,
-        platform = platform,
-        sha256 = package["sha256"],
-        tool = tool.name,
-        url = package["download_url"],
-        version = version,
-    )
+    attributes = {"platform": platform, "sha256": package["sha256"], "tool": tool.name, "url": package["download_url"], "version": version}
+    tool_repo(name = name, **attributes)
+    if tool.name == config.tool:
+        tool_archive_repo(name = archive_repo_of(name), **attributes)
     return {"missing": "", "program": "@{}//:program".format(name)}
 
 def _declare_downloads(config, facts, errors):

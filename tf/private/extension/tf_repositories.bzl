@@ -8,7 +8,7 @@ If everything is recorded, no process is started and nobody is asked.
 load("//tf/private:facts.bzl", "member", "package_key", "read_facts", "selected_version", "verified_key", "workspace_root")
 load("//tf/private:run_helper.bzl", "environment_advice")
 load("//tf/private/repositories:hub_repo.bzl", "hub_repo")
-load("//tf/private/repositories:package_repo.bzl", "fetch_request", "package_repo")
+load("//tf/private/repositories:package_repo.bzl", "archive_repo_of", "fetch_request", "package_archive_repo", "package_repo")
 load(":config.bzl", "read_config")
 load(":declare_modules.bzl", "declare_modules")
 load(":declare_tools.bzl", "declare_extras", "declare_programs")
@@ -167,6 +167,7 @@ def _declare(module_ctx, config, facts, has_facts, plan, tool_errors, modules):
     names = _repository_names(plan.repositories)
     for key, attributes in plan.repositories.items():
         package_repo(name = names[key], **attributes)
+        package_archive_repo(name = archive_repo_of(names[key]), **attributes)
     manifest = config.request | ({"has_facts": True} if has_facts else {}) | {
         "providers": [
             provider_json(

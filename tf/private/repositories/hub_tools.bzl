@@ -1,6 +1,7 @@
 """The hub's targets for terraform or tofu, tflint and terraform-docs."""
 
 load(":build_file.bzl", "MANUAL", "by_platform", "no_match", "target_text", "toolchain", "version_name")
+load(":package_repo.bzl", "archive_stamp_of")
 
 visibility(["//tf/..."])
 
@@ -69,6 +70,8 @@ def tool_blocks(tool, versions, programs):
 def program_blocks(tool, versions, programs):
     """The target `program`: the terraform or tofu that toolchain resolution would give, chosen by `select`.
 
+    `program_archive` leads to its archive instead, for the bundle.
+
     Args:
         tool: `terraform` or `tofu`.
         versions: as `tool_blocks` takes them.
@@ -78,22 +81,33 @@ def program_blocks(tool, versions, programs):
         Blocks of the BUILD file.
     """
     blocks = [target_text("tf_program", name = "no_program", missing = _no_version(tool, versions), tags = MANUAL, tool = tool)]
+    blocks += _selected_program("program", _unpacked, tool, versions, programs)
+    return blocks + _selected_program("program_archive", _archived, tool, versions, programs)
+
+def _unpacked(program, is_downloaded):
+    return program | {"stamp": program["program"].replace(":program", ":package.json") if is_downloaded else None}
+
+def _archived(program, is_downloaded):
+    return {"missing": program["missing"], "stamp": archive_stamp_of(program["program"]) if is_downloaded else None}
+
+def _selected_program(alias, attributes_of, tool, versions, programs):
+    blocks = []
     for version, found in programs.items():
-        name = "program/" + version_name(version)
+        name = "{}/{}".format(alias, version_name(version))
         for platform, program in found.items():
             target = "{}/{}".format(name, platform) if platform else name
-            stamp = program["program"].replace(":program", ":package.json") if version and program["program"] else None
-            blocks.append(target_text("tf_program", name = target, stamp = stamp, tags = MANUAL, tool = tool, version = version, **program))
+            attributes = attributes_of(program, is_downloaded = version and program["program"])
+            blocks.append(target_text("tf_program", name = target, tags = MANUAL, tool = tool, version = version, **attributes))
         if version:
             targets = {platform: ":{}/{}".format(name, platform) for platform in found}
             otherwise = no_match(tool, found.keys(), "/".join([tool, version, found.keys()[0]]))
             blocks.append(by_platform(name, targets, otherwise, MANUAL))
     branches = {
-        ":is_version_" + version_name(flag): ":program/" + version_name(version)
+        ":is_version_" + version_name(flag): ":{}/{}".format(alias, version_name(version))
         for flag, version in _versions_by_flag(versions).items()
     }
     actual = "select({})".format(repr(branches | {"//conditions:default": ":no_program"}))
-    return blocks + [target_text("alias", name = "program", actual = actual, tags = MANUAL)]
+    return blocks + [target_text("alias", name = alias, actual = actual, tags = MANUAL)]
 
 def extra_blocks(extra):
     """Targets for tflint or terraform-docs.

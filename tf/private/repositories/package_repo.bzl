@@ -187,10 +187,46 @@ def _fetch(repository_ctx, package, request, failed_urls):
     take_fetched(repository_ctx, path, ARCHIVE, package["sha256"])
     return None
 
+def archive_repo_of(repository):
+    """The name of the repository that has the archive of a provider's or a tool's repository."""
+    return repository + "_zip"
+
+def archive_stamp_of(label):
+    """The stamp of that repository, given a label in the provider's or the tool's."""
+    return archive_repo_of(label.partition("//")[0]) + "//:package.json"
+
+def keep_archive(repository_ctx, sha256):
+    """Completes a repository that has only `ARCHIVE`, for a bundle.
+
+    Args:
+        repository_ctx: the context of the repository.
+        sha256: the hash of the archive.
+
+    Returns:
+        Its metadata.
+    """
+    repository_ctx.file("package.json", json.encode({"sha256": sha256}) + "\n", executable = False)
+    repository_ctx.file("BUILD.bazel", 'exports_files(["package.json"])\n', executable = False)
+
+    # From the cache of repository contents, it would arrive without filling the download cache, which a thin bundle needs.
+    return repo_metadata(repository_ctx, reproducible = False)
+
+def _title(attr):
+    return "provider {} {} for {}".format(attr.source, attr.version, attr.platform)
+
+def _package_archive_repo_impl(repository_ctx):
+    package = json.decode(repository_ctx.attr.package)
+    problem = _download(repository_ctx, package)
+    if problem:
+        fail("{}: {}".format(_title(repository_ctx.attr), problem))
+    if repository_ctx.path(ARCHIVE).realpath.basename == ARCHIVE:  # otherwise `take_fetched` has made a link
+        repository_ctx.delete("fetched")
+    return keep_archive(repository_ctx, package["sha256"])
+
 def _package_repo_impl(repository_ctx):
     attr = repository_ctx.attr
     package = json.decode(attr.package)
-    title = "provider {} {} for {}".format(attr.source, attr.version, attr.platform)
+    title = _title(attr)
     problem = _download(repository_ctx, package)
     if problem:
         fail("{}: {}\n{}".format(title, problem, ON_DEMAND_ADVICE))
@@ -212,15 +248,23 @@ def _package_repo_impl(repository_ctx):
     ), executable = False)
     return repo_metadata(repository_ctx)
 
+# Only what the content depends on: a change of anything here fetches the package again.
+_ATTRS = {
+    "package": attr.string(doc = "The `package/` fact, as JSON."),
+    "platform": attr.string(),
+    "request": attr.string(doc = "As `fetch_request` returns it."),
+    "source": attr.string(doc = "`host/namespace/type`"),
+    "version": attr.string(),
+}
+
 package_repo = repository_rule(
     implementation = _package_repo_impl,
-    # Only what the content depends on: a change of anything here fetches the package again.
-    attrs = {
-        "package": attr.string(doc = "The `package/` fact, as JSON."),
-        "platform": attr.string(),
-        "request": attr.string(doc = "As `fetch_request` returns it."),
-        "source": attr.string(doc = "`host/namespace/type`"),
-        "version": attr.string(),
-    },
+    attrs = _ATTRS,
     doc = "One package, unpacked below `mirror/<host>/<namespace>/<type>/<version>/<platform>`.",
+)
+
+package_archive_repo = repository_rule(
+    implementation = _package_archive_repo_impl,
+    attrs = _ATTRS,
+    doc = "One package, as it was downloaded.",
 )

@@ -1,6 +1,6 @@
 """The repository of one program, such as terraform. Bazel downloads it when a target needs it, and never before."""
 
-load(":package_repo.bzl", "download_package")
+load(":package_repo.bzl", "download_package", "keep_archive")
 load(":repo_metadata.bzl", "repo_metadata")
 load(":unpack.bzl", "BAD_PACKAGE", "TAIL", "unpack", "untar")
 
@@ -15,12 +15,22 @@ filegroup(
 )
 """
 
-def _tool_repo_impl(repository_ctx):
+def _title(attr):
+    return "{} {} for {}".format(attr.tool, attr.version, attr.platform)
+
+def _download(repository_ctx):
     attr = repository_ctx.attr
-    title = "{} {} for {}".format(attr.tool, attr.version, attr.platform)
     problem = download_package(repository_ctx, [attr.url], attr.sha256)
     if problem:
-        fail("{}: {}".format(title, problem))
+        fail("{}: {}".format(_title(attr), problem))
+
+def _tool_archive_repo_impl(repository_ctx):
+    _download(repository_ctx)
+    return keep_archive(repository_ctx, repository_ctx.attr.sha256)
+
+def _tool_repo_impl(repository_ctx):
+    attr = repository_ctx.attr
+    _download(repository_ctx)
     program = attr.tool.rpartition("/")[2] + (".exe" if attr.platform.startswith("windows_") else "")
     if attr.url.endswith(".tar.gz"):
         problem = untar(repository_ctx, "bin", program)
@@ -28,19 +38,27 @@ def _tool_repo_impl(repository_ctx):
         problem = unpack(repository_ctx, "bin", program, exact = True)
         repository_ctx.delete(TAIL)
     if problem:
-        fail(BAD_PACKAGE.format(title, problem))
+        fail(BAD_PACKAGE.format(_title(attr), problem))
     repository_ctx.file("package.json", json.encode({"sha256": attr.sha256}) + "\n", executable = False)
     repository_ctx.file("BUILD.bazel", _BUILD.format(repr("bin/" + program)), executable = False)
     return repo_metadata(repository_ctx)
 
+_ATTRS = {
+    "platform": attr.string(),
+    "sha256": attr.string(),
+    "tool": attr.string(doc = "Name of the tool. Its last part is that of the program."),
+    "url": attr.string(),
+    "version": attr.string(),
+}
+
 tool_repo = repository_rule(
     implementation = _tool_repo_impl,
-    attrs = {
-        "platform": attr.string(),
-        "sha256": attr.string(),
-        "tool": attr.string(doc = "Name of the tool. Its last part is that of the program."),
-        "url": attr.string(),
-        "version": attr.string(),
-    },
+    attrs = _ATTRS,
     doc = "One program, unpacked.",
+)
+
+tool_archive_repo = repository_rule(
+    implementation = _tool_archive_repo_impl,
+    attrs = _ATTRS,
+    doc = "The package of terraform or tofu, as it was downloaded.",
 )

@@ -47,7 +47,10 @@ tf_package = rule(
     provides = [TfPackageInfo],
 )
 
-ArchivesInfo = provider(doc = "The remote modules of a mirror.", fields = {"files": "their archives, in the order of its index"})
+ArchivesInfo = provider(
+    doc = "The archives of a mirror.",
+    fields = {"files": "those of its remote modules, in the order of its index", "stamps": "beside those of its `archived` providers"},
+)
 _RemoteModuleInfo = provider(doc = "The package of a remote module.", fields = ["archive", "package", "stamp"])
 
 def _tf_remote_module_impl(ctx):
@@ -73,6 +76,10 @@ def _package_json(package, checksums):
     source = "/".join([package.host, package.namespace, package.type])
     return {"source": source, "stamp": package.stamp.path, "version": package.version} | checksums.get(source + "/" + package.version, {})
 
+def _archived_json(name, checksums):
+    source, _, version = name.rpartition("/")
+    return {"source": source, "version": version} | checksums[name]
+
 def _tf_mirror_impl(ctx):
     if ctx.attr.missing:
         fail("\n\n".join(ctx.attr.missing))
@@ -80,13 +87,14 @@ def _tf_mirror_impl(ctx):
     files = depset(transitive = [package.files for package in packages])
     index = ctx.actions.declare_file(ctx.label.name + ".json")
     checksums = json.decode(ctx.attr.checksums)
-    fetched = [_name(package) for package in packages]
+    fetched = [_name(package) for package in packages] + ctx.attr.archived.values()
     modules = [(target[_RemoteModuleInfo], json.decode(description)) for target, description in ctx.attr.modules.items()]
     schemas = {package[TfPackageInfo].stamp: package[SchemaInfo].file for package in ctx.attr.schemas}
     needs = ctx.attr._needs[NeedsInfo].names
     entries = needed_entries(needs, json.decode(ctx.attr.selected), json.decode(ctx.attr.module_entries))
     ctx.actions.write(index, json.encode_indent({
-        "packages": [_package_json(package, checksums) for package in packages],
+        "packages": [_package_json(package, checksums) for package in packages] +
+                    [_archived_json(name, checksums) for name in sorted(ctx.attr.archived.values())],
         "modules": [
             description | {"archive": module.archive.path, "package": module.package, "stamp": module.stamp.path}
             for module, description in modules
@@ -112,12 +120,13 @@ def _tf_mirror_impl(ctx):
         DefaultInfo(files = files, runfiles = ctx.runfiles(transitive_files = files)),
         platform_common.ToolchainInfo(mirror = info),
         info,
-        ArchivesInfo(files = [module.archive for module, _ in modules]),
+        ArchivesInfo(files = [module.archive for module, _ in modules], stamps = ctx.files.archived),
     ]
 
 tf_mirror = rule(
     implementation = _tf_mirror_impl,
     attrs = {
+        "archived": attr.label_keyed_string_dict(allow_files = True, doc = "For a bundle: `source/version` by the stamp of its archive."),
         "checksums": attr.string(default = "{}", doc = "`sha256` and `signed` of each package by `source/version`, as JSON."),
         "deferred": attr.string(doc = "What is fetched on demand, as JSON; see tools/internal/serve/ondemand."),
         "mirror_json": attr.string(doc = "Path of the `mirror_json` file that sync maintains, for messages."),

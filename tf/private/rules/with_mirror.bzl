@@ -1,4 +1,4 @@
-"""The rules behind @tf_toolchains//:with_mirror.
+"""The rules behind @tf_toolchains//:with_mirror and :bundle.
 
 They request no toolchain. To resolve one, Bazel would fetch and load those of all languages, in every CI job.
 """
@@ -46,13 +46,24 @@ def _locate_program(ctx, tool):
     return link, ["--program", {"runfile": runfile(link)}, "--local"]
 
 def _tf_with_mirror_impl(ctx):
-    helper = ctx.file._helper
     tool = ctx.attr.tool[TfToolInfo]
     if tool.problem:
-        return launcher(ctx, helper, {"run": {"problem": tool.problem}}, [])
-
+        return launcher(ctx, ctx.file._helper, {"run": {"problem": tool.problem}}, [])
     program, program_args = _locate_program(ctx, tool)
-    args = ["with-mirror", "--tool", tool.name] + program_args
+    return _mirror_launcher(ctx, ["with-mirror"] + program_args, [program])
+
+def _tf_bundle_impl(ctx):
+    if ctx.attr.tool[TfToolInfo].problem:
+        fail(ctx.attr.tool[TfToolInfo].problem)
+    command = ["bundle", "--platform", ctx.attr.mirror[TfMirrorInfo].platform]
+    stamp = ctx.attr.tool[_StampInfo].file
+    if not stamp:  # tf.local
+        return _mirror_launcher(ctx, command, [])
+    return _mirror_launcher(ctx, command + ["--program-stamp", {"runfile": runfile(stamp)}], [stamp])
+
+def _mirror_launcher(ctx, command, files):
+    """Declares an executable that gives a command of the helper the mirror and the settings."""
+    args = command + ["--tool", ctx.attr.tool[TfToolInfo].name]
     mirror = ctx.attr.mirror[TfMirrorInfo]
     fast_plans = ctx.attr._fast_plans[FastPlansInfo].enabled
     args += ["--index", {"runfile": runfile(mirror.index)}, "--fast-plans={}".format(fast_plans)]
@@ -70,27 +81,36 @@ def _tf_with_mirror_impl(ctx):
         args.append("--build-flag=--{}={}".format(ctx.attr._version.label, ctx.attr._version[VersionInfo].version))
 
     # A stamp leads to its package. As runfiles, the directories would be read once more.
-    stamps = [package.stamp for package in mirror.packages]
+    stamps = [package.stamp for package in mirror.packages] + ctx.attr.mirror[ArchivesInfo].stamps
     for stamp in stamps:
         args += ["--package", {"runfile": runfile(stamp)}]
     archives = ctx.attr.mirror[ArchivesInfo].files
     for archive in archives:
         args += ["--archive", {"runfile": runfile(archive)}]
-    return launcher(ctx, helper, {"args": args}, [program, mirror.index] + stamps + archives)
+    return launcher(ctx, ctx.file._helper, {"args": args}, files + [mirror.index] + stamps + archives)
+
+_ATTRS = {
+    "behavior": attr.string(),
+    "mirror": attr.label(mandatory = True, providers = [TfMirrorInfo]),
+    "other_mirror_json": attr.string_list(),
+    "serve_modules": attr.bool(),
+    "serve_units": attr.bool(),
+    "tool": attr.label(mandatory = True, providers = [TfToolInfo, _StampInfo]),
+    "_fast_plans": FAST_PLANS,
+    "_helper": HOST_HELPER,
+    "_version": attr.label(default = Label("//tf:version")),
+}
 
 tf_with_mirror = rule(
     implementation = _tf_with_mirror_impl,
-    attrs = {
-        "behavior": attr.string(),
-        "mirror": attr.label(mandatory = True, providers = [TfMirrorInfo]),
-        "other_mirror_json": attr.string_list(),
-        "serve_modules": attr.bool(),
-        "serve_units": attr.bool(),
-        "tool": attr.label(mandatory = True, providers = [TfToolInfo, _StampInfo]),
-        "_fast_plans": FAST_PLANS,
-        "_helper": HOST_HELPER,
-        "_version": attr.label(default = Label("//tf:version")),
-    },
+    attrs = _ATTRS,
     doc = "Runs any command with the tool on PATH, and with the mirror as the only source of providers.",
+    executable = True,
+)
+
+tf_bundle = rule(
+    implementation = _tf_bundle_impl,
+    attrs = _ATTRS,
+    doc = "Exports `with_mirror` to a directory. It depends on the archives of the tool and the providers, and unpacks none.",
     executable = True,
 )

@@ -68,7 +68,12 @@ func ResolveToolKey(name string, c provider.Constraint) string {
 
 // PackageKey returns the key of one package.
 func PackageKey(a provider.Address, v provider.Version, p provider.Platform) string {
-	return "package/" + a.String() + "/" + v.String() + "/" + p.String()
+	return PackageKeyOf(a.String(), v.String(), p.String())
+}
+
+// PackageKeyOf is PackageKey for a source, a version and a platform in their canonical forms.
+func PackageKeyOf(source, version, platform string) string {
+	return "package/" + source + "/" + version + "/" + platform
 }
 
 // VerifiedKey returns the key of what was verified about a version.

@@ -85,7 +85,7 @@ func (m *Mirror) hash(p Package) (provider.Hash, error) {
 		if err != nil {
 			return err
 		}
-		isProvider := filepath.Dir(path) == dir && isProvider(entry.Name(), p.Source.Type)
+		isProvider := filepath.Dir(path) == dir && isProgram(entry.Name(), ProviderPrefix+p.Source.Type)
 		switch mode := info.Mode(); {
 		case !mode.IsRegular():
 			return fmt.Errorf("%s is not a regular file", path)

@@ -42,6 +42,14 @@ const temporaryPrefix = ".tfmirror-"
 // The error is a *fact.Error of kind fact.WrongChecksum if the archive is at fault. Otherwise it is the cause of ctx's
 // end, or one of the disk. Unpack does not check the hash of the zip.
 func Unpack(ctx context.Context, zipPath, target, providerType string) error {
+	return UnpackProgram(ctx, zipPath, target, ProviderPrefix+providerType)
+}
+
+// ProviderPrefix and a provider's type begin the name of its executable.
+const ProviderPrefix = "terraform-provider-"
+
+// UnpackProgram is Unpack for the package of any program, such as terraform.
+func UnpackProgram(ctx context.Context, zipPath, target, program string) error {
 	archive, err := zip.OpenReader(zipPath)
 	if err != nil && !errors.Is(err, zip.ErrInsecurePath) { // names are checked below
 		if fsutil.IsDisk(err) {
@@ -51,7 +59,7 @@ func Unpack(ctx context.Context, zipPath, target, providerType string) error {
 	}
 	defer archive.Close()
 	archive.RegisterDecompressor(zip.Deflate, flate.NewReader) // needs a quarter less time
-	if err := checkEntries(archive.File, providerType); err != nil {
+	if err := checkEntries(archive.File, program); err != nil {
 		return err
 	}
 	temporary, err := os.MkdirTemp(filepath.Dir(target), temporaryPrefix)
@@ -59,7 +67,7 @@ func Unpack(ctx context.Context, zipPath, target, providerType string) error {
 		return err
 	}
 	defer os.RemoveAll(temporary)
-	if err := writeEntries(ctx, archive.File, temporary, providerType); err != nil {
+	if err := writeEntries(ctx, archive.File, temporary, program); err != nil {
 		return err
 	}
 	err = os.Rename(temporary, target)
@@ -76,7 +84,7 @@ func refuse(format string, args ...any) error {
 
 // checkEntries looks at names, kinds and sizes before anything is written. An entry cannot be longer than it says:
 // package zip stops there.
-func checkEntries(entries []*zip.File, providerType string) error {
+func checkEntries(entries []*zip.File, program string) error {
 	if len(entries) > maxEntries {
 		return refuse("it has %d entries; the limit is %d", len(entries), maxEntries)
 	}
@@ -93,10 +101,10 @@ func checkEntries(entries []*zip.File, providerType string) error {
 			return refuse("its unpacked size exceeds the limit of %d GiB", provider.MaxUnpacked>>30)
 		}
 		left -= entry.UncompressedSize64
-		found = found || !entry.Mode().IsDir() && isProvider(entry.Name, providerType)
+		found = found || !entry.Mode().IsDir() && isProgram(entry.Name, program)
 	}
 	if !found {
-		return refuse("it has no top-level file terraform-provider-%s_…", providerType)
+		return refuse("it has no top-level file %s_…", program)
 	}
 	return nil
 }
@@ -108,14 +116,14 @@ func isPlain(name string) bool {
 		!strings.ContainsFunc(name, unicode.IsControl) // the tools cannot hash a name with a line break
 }
 
-// isProvider reports whether the tools may start the file as the provider.
-func isProvider(name, providerType string) bool {
-	rest, ok := strings.CutPrefix(path.Clean(name), "terraform-provider-"+providerType)
+// isProgram reports whether the tools may start the file as the program.
+func isProgram(name, program string) bool {
+	rest, ok := strings.CutPrefix(path.Clean(name), program)
 	return ok && !strings.Contains(rest, "/") && (rest == "" || rest[0] == '_' || rest[0] == '.')
 }
 
 // writeEntries unpacks into an empty directory.
-func writeEntries(ctx context.Context, entries []*zip.File, dir, providerType string) error {
+func writeEntries(ctx context.Context, entries []*zip.File, dir, program string) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return err
@@ -126,7 +134,7 @@ func writeEntries(ctx context.Context, entries []*zip.File, dir, providerType st
 		if entry.Mode().IsDir() {
 			err = mkdirAll(root, name)
 		} else if err = mkdirAll(root, path.Dir(name)); err == nil {
-			executable := entry.Mode().IsRegular() && entry.Mode()&0o111 != 0 || isProvider(name, providerType)
+			executable := entry.Mode().IsRegular() && entry.Mode()&0o111 != 0 || isProgram(name, program)
 			err = writeEntry(ctx, entry, root, name, executable)
 		}
 		switch {

@@ -194,3 +194,6 @@ func (r *run) isPlausible(theirs, served fact.ModulePackage) bool {
 	// Earlier releases recorded the archive of the colleague's server, which nobody else can tell from an edit.
 	return !r.Renew || !isSameKind
 }
+
+// Packed returns the fact of the helper's own archive of a package that has a PackedSHA256.
+func Packed(p fact.ModulePackage) fact.ModulePackage { return packedAs(p, p.PackedSHA256) }

@@ -2,6 +2,7 @@ package onpath
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -22,9 +23,51 @@ func WithoutOurs(path string) string {
 	return strings.Join(slices.DeleteFunc(strings.Split(path, separator), IsOurs), separator)
 }
 
-// Dir creates a directory that every user can read, since a container's entry point may drop its privileges. It is in the user's
-// cache. Without a writable one, all runs of a user share a temporary directory.
-func Dir(name string) (string, error) {
+// EmptyDir returns a public directory without entries.
+func EmptyDir() (string, error) {
+	dir, err := binDir("empty")
+	if err != nil {
+		return "", err
+	}
+	return dir, removeOthers(dir, func(fs.DirEntry) bool { return false })
+}
+
+// binDir returns a public directory that is not a link, so that removeOthers cannot reach the user's files.
+func binDir(name string) (string, error) {
+	parent, err := PublicDir("bin")
+	if err != nil {
+		return "", err
+	}
+	dir := filepath.Join(parent, name)
+	if info, err := os.Lstat(dir); err == nil && !info.IsDir() {
+		_ = os.Remove(dir) // a parallel run may have been first
+	}
+	if dir, err = PublicDir(filepath.Join("bin", name)); err != nil {
+		return "", err
+	}
+	if info, err := os.Lstat(dir); err != nil || !info.IsDir() {
+		return "", fmt.Errorf("%s is not a directory. Remove it", dir)
+	}
+	return dir, nil
+}
+
+// removeOthers removes the entries that we would not write. A CI job may have restored them with ~/.cache, and no checksum covers them.
+func removeOthers(dir string, isOurs func(fs.DirEntry) bool) error {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return err
+	}
+	for _, entry := range slices.DeleteFunc(entries, isOurs) {
+		if err := os.RemoveAll(filepath.Join(dir, entry.Name())); err != nil {
+			return fmt.Errorf("%w. with_mirror has not written that file; remove it", err)
+		}
+	}
+	return nil
+}
+
+// PublicDir creates a directory that every user can read, since a container's entry point may drop its privileges. It is in the
+// user's cache. Without a writable one, all runs of a user share a temporary directory.
+func PublicDir(name string) (string, error) {
 	if cache, err := os.UserCacheDir(); err == nil {
 		if dir, err := publicDir(filepath.Join(cache, "rules_tf_mirror"), name); err == nil {
 			return dir, nil
@@ -45,7 +88,7 @@ func Dir(name string) (string, error) {
 
 // publicDir also opens the parents up to root, whose other directories stay private.
 func publicDir(root, name string) (string, error) {
-	dir := filepath.Join(root, "bin", name)
+	dir := filepath.Join(root, name)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return "", err
 	}

@@ -6,8 +6,10 @@ package onpath
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -45,11 +47,24 @@ func (p Program) Install() (string, error) {
 	}
 	shell := interpreter()
 	starter := cmp.Or(shell, digest.Stat(helper)) // without a script, the file may be a copy of the helper
-	dir, err := Dir(digest.Of(p, helper, starter)[:16])
+	dir, err := binDir(digest.Of(p, helper, starter)[:16])
 	if err != nil {
 		return "", err
 	}
+	if release, err := fsutil.Lock(context.Background(), dir, func() {}); err == nil { // a parallel run has temporary files there
+		defer release()
+	}
 	path := filepath.Join(dir, p.Name)
+	isScript := shell != "" && allowsScripts(filepath.Dir(dir))
+	err = removeOthers(dir, func(entry fs.DirEntry) bool {
+		if entry.Name() == p.Name && !isScript {
+			return isLinkOrCopy(path, helper)
+		}
+		return entry.Type().IsRegular() && strings.TrimSuffix(entry.Name(), params.Suffix) == p.Name // the content is compared below
+	})
+	if err != nil {
+		return "", err
+	}
 	text, err := json.Marshal(p.Params)
 	if err != nil {
 		return "", err
@@ -57,7 +72,7 @@ func (p Program) Install() (string, error) {
 	if _, err := fsutil.Update(path+params.Suffix, text); err != nil {
 		return "", err
 	}
-	if shell != "" && allowsScripts(filepath.Dir(dir)) {
+	if isScript {
 		return path, writeScript(path, p.script(shell, helper, path))
 	}
 	if fsutil.Exists(path) {
@@ -67,6 +82,13 @@ func (p Program) Install() (string, error) {
 		return "", err
 	}
 	return path, nil
+}
+
+func isLinkOrCopy(path, helper string) bool {
+	if target, err := os.Readlink(path); err == nil {
+		return target == helper
+	}
+	return digest.File(path) == digest.File(helper)
 }
 
 // interpreter is Bash or none, because dash drops variables such as TF_VAR_db-name and TF_TOKEN_my-host_dev. With -p, Bash reads
@@ -89,7 +111,8 @@ func allowsScripts(dir string) bool {
 }
 
 func writeScript(path, text string) error {
-	if fsutil.Load(path) == text {
+	info, err := os.Lstat(path)
+	if err == nil && info.Mode()&0o100 != 0 && fsutil.Load(path) == text { // without its mode, a shell would run the next one on PATH
 		return nil
 	}
 	return fsutil.Write(path, []byte(text), 0o755)

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"rules_tf_mirror/tools/internal/format/digest"
+	"rules_tf_mirror/tools/internal/serve/unpacked"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/process"
 )
@@ -148,9 +149,13 @@ func currentSchema(ctx context.Context, p *instance, source, binary string, o Li
 	if err != nil {
 		return schema{}, err
 	}
+	identity, err := unpacked.Identity(binary) // so that a restored cache cannot supply the schema
+	if err != nil {
+		return schema{}, err
+	}
 	environ := slices.Sorted(slices.Values(process.Env(o.Environ).Without(perRoot...).Without(awsIdentity...)))
 	var own *schema
-	file, err := fsutil.Once(filepath.Join(o.Shared, digest.Of(binary, digest.Stat(binary), environ)+".schema"), func() ([]byte, error) {
+	file, err := fsutil.Once(filepath.Join(o.Shared, digest.Of(binary, identity, environ)+".schema"), func() ([]byte, error) {
 		s, err := p.schema(ctx)
 		own = &s
 		return s.encode(), err

@@ -10,12 +10,14 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/digest"
+	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/support/git"
 )
@@ -25,12 +27,16 @@ const bazelLockfile = "MODULE.bazel.lock"
 // ErrStale says that with_mirror has to run again.
 var ErrStale = errors.New("the mirror of this shell is outdated")
 
+// ErrStaleBundle is ErrStale for a bundle, which cannot renew itself.
+var ErrStaleBundle = errors.New("the bundle was exported from another lock")
+
 // Record is what a checkout has locked. The zero value accepts every checkout.
 type Record struct {
 	Workspace  string `json:"workspace"`        // the checkout that set the shell up
 	Extension  string `json:"extension"`        // whose facts count
 	Flags      string `json:"flags"`            // of Bazel, quoted, for Advice
 	OnlyLocked bool   `json:"locked,omitempty"` // likewise
+	IsBundle   bool   `json:"bundle,omitempty"` // it was taken at the export of a bundle
 	Files      []File `json:"files"`
 }
 
@@ -79,6 +85,9 @@ func (r Record) Check(checkout string, concerns func(holder string) bool) error 
 	if !locksSomething && checkout != r.Workspace {
 		return r.Check(r.Workspace, concerns)
 	}
+	if changed != "" && r.IsBundle {
+		return fmt.Errorf("%w: %s differs.\n%s", ErrStaleBundle, filepath.Join(checkout, changed), r.Advice(checkout))
+	}
 	if changed == "" || !locksSomething { // in a removed worktree, or on a branch from before the first lock, no line could renew it
 		return nil
 	}
@@ -112,7 +121,11 @@ func (r Record) findConflict(checkout string) string {
 
 // Advice says how to renew the shell in a checkout.
 func (r Record) Advice(checkout string) string {
-	command := strings.TrimSpace("bazel run "+r.Flags) + " @tf_toolchains//:with_mirror -- --env=sh"
+	run := strings.TrimSpace("bazel run "+r.Flags) + " @tf_toolchains//:"
+	if r.IsBundle {
+		return "Export the bundle from this commit, and start its with_mirror again:\n    " + run + "bundle -- DIR"
+	}
+	command := run + "with_mirror -- --env=sh"
 	if r.OnlyLocked {
 		command += " --locked"
 	}
@@ -151,6 +164,8 @@ func digestFacts(text []byte, extension string) (string, error) {
 		return "", err
 	}
 	facts, err := lockfile.ParseFacts(bazelLockfile, text, id)
+	// The mark of an unresolved entry changes with every Bazel command, and locks nothing.
+	maps.DeleteFunc(facts, func(key string, _ json.RawMessage) bool { return fact.ParseKey(key).Topic == fact.RetryTopic })
 	if err != nil || len(facts) == 0 {
 		return "", err
 	}

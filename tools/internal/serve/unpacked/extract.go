@@ -28,13 +28,9 @@ func Extract(program, archive, dir string) error {
 
 // notePath holds only for the very files that were unpacked, also after Bazel has moved the repository into its cache.
 func notePath(repository, dir string) (string, error) {
-	files := map[string]string{}
-	for _, name := range fsutil.ListFiles(dir) {
-		id, err := identity(filepath.Join(dir, name))
-		if err != nil {
-			return "", err
-		}
-		files[name] = id
+	files, err := Identity(dir)
+	if err != nil {
+		return "", err
 	}
 	notes, err := CacheDir("extracted-h1")
 	return filepath.Join(notes, digest.Of(files, digest.File(filepath.Join(repository, fetch.ArchiveTail)))), err

@@ -51,6 +51,26 @@ func (p Package) In(dir string) string {
 	return filepath.Join(dir, p.Source.String(), p.Version.String(), p.Platform)
 }
 
+// LinkInto adds the package to with_mirror's own plugin cache, in place of whatever a restored cache has there. Parallel inits would race
+// to do so.
+func (p Package) LinkInto(ctx context.Context, cache string) error {
+	link := p.In(cache)
+	if err := os.MkdirAll(filepath.Dir(link), 0o700); err != nil {
+		return err
+	}
+	if release, err := fsutil.Lock(ctx, cache, func() {}); err == nil {
+		defer release()
+	}
+	if target, _ := os.Readlink(link); target == p.Dir {
+		return nil
+	}
+	if err := os.RemoveAll(link); err != nil {
+		return err
+	}
+	_ = os.Symlink(p.Dir, link) // without links, init installs the package itself
+	return nil
+}
+
 // ZipHash returns the zh: checksum of the archive that Bazel has verified.
 func (p Package) ZipHash() provider.Hash {
 	var stamp struct{ SHA256 string }
@@ -59,13 +79,17 @@ func (p Package) ZipHash() provider.Hash {
 }
 
 // Hash returns the h1: checksum, and fails if the package has changed since Bazel unpacked it. A large provider takes seconds,
-// so the result is kept until the metadata of a file changes.
+// so the result is kept while the files keep their Identity.
 func (p Package) Hash(ctx context.Context) (provider.Hash, error) {
 	dir, err := CacheDir("checked-h1")
 	if err != nil {
 		return fetch.HashUnpacked(ctx, p.PluginDir, p.Dir)
 	}
-	text, err := fsutil.Once(filepath.Join(dir, digest.Of(digest.StatDir(p.Dir), digest.Stat(p.Stamp))), func() ([]byte, error) {
+	files, err := Identity(p.Dir)
+	if err != nil {
+		return provider.Hash{}, err
+	}
+	text, err := fsutil.Once(filepath.Join(dir, digest.Of(files, digest.StatDir(p.Dir), digest.Stat(p.Stamp))), func() ([]byte, error) {
 		hash, err := p.notedOrComputedHash(ctx)
 		return []byte(hash.String()), err
 	})

@@ -32,16 +32,18 @@ type Mirror struct {
 // Open finds the packages beside their stamps, and installs the wrapper. It fails if a package has changed since Bazel unpacked
 // it, because init would accept its hash.
 func Open(ctx context.Context, settings wrapper.Settings, stamps []string) (m Mirror, err error) {
-	if settings.Program, err = lastingPath(settings.Program); err != nil {
-		return Mirror{}, err
+	if settings.Store == nil { // a link in a restored store may lead anywhere
+		if settings.Program, err = lastingPath(settings.Program); err != nil {
+			return Mirror{}, err
+		}
 	}
-	if settings.EmptyDir, err = onpath.Dir("empty"); err != nil {
+	if settings.EmptyDir, err = onpath.EmptyDir(); err != nil {
 		return Mirror{}, fmt.Errorf("cannot create a directory for PATH: %w", err)
 	}
 	if m.packages, err = openPackages(ctx, settings, stamps); err != nil {
 		return Mirror{}, err
 	}
-	if settings.OnDemand == nil {
+	if settings.Fetcher() == nil {
 		settings.Mirror.Packages = describe(m.packages, settings.Mirror.Packages)
 	}
 	m.settings = settings

@@ -1,6 +1,7 @@
 package withmirror
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -41,8 +42,8 @@ type Variables struct {
 type variable struct{ name, value string }
 
 // Variables returns the changes for an environment.
-func (m Mirror) Variables(environ process.Env) (Variables, error) {
-	cache, err := m.ownPluginCache(environ)
+func (m Mirror) Variables(ctx context.Context, environ process.Env) (Variables, error) {
+	cache, err := m.ownPluginCache(ctx, environ)
 	if err != nil {
 		return Variables{}, fmt.Errorf("cannot create a directory in place of plugin_cache_dir: %w", err)
 	}
@@ -81,20 +82,18 @@ func miseNames(settings wrapper.Settings) []string {
 
 // ownPluginCache keeps init away from the user's plugin cache. It would replace the packages there by links into Bazel's directories,
 // over which a later init without the mirror cannot install. An empty value turns the cache off, unless the CLI configuration has one.
-func (m Mirror) ownPluginCache(environ process.Env) (string, error) {
+func (m Mirror) ownPluginCache(ctx context.Context, environ process.Env) (string, error) {
 	if cliconfig.Load(m.settings.Tool, cliconfig.ThisSystem(environ.Without(pluginCache+"="))).PluginCacheDir == "" {
 		return "", nil
 	}
-	cache, err := unpacked.CacheDir("plugin-cache-" + digest.Of(m.pluginDirs())[:16])
+	cache, err := unpacked.CacheDir("plugin-cache-" + digest.Of(m.pluginDirs(), m.settings.Mirror.Packages)[:16])
 	if err != nil {
 		return "", err
 	}
-	for _, p := range m.packages { // parallel inits would race to add these links
-		link := p.In(cache)
-		if err := os.MkdirAll(filepath.Dir(link), 0o700); err != nil {
+	for _, p := range m.packages {
+		if err := p.LinkInto(ctx, cache); err != nil {
 			return "", err
 		}
-		_ = os.Symlink(p.Dir, link) // it may exist; otherwise init installs the package itself
 	}
 	return cache, nil
 }

@@ -58,9 +58,9 @@ func readDirectory(ctx context.Context, c command, place locate.Place, locked *s
 		Place: place, dataDir: c.dataDir, followsLock: c.ServesModules && c.Workspace != "",
 		locked: locked, unmanaged: unmanagedProviders(c),
 	}
-	if c.OnDemand != nil {
+	if c.Fetcher() != nil {
 		d.locked.Fetch = func(m stage.RemoteModule) (stage.RemoteModule, error) {
-			return c.OnDemand.Module(ctx, m, c.terminal.Stderr)
+			return c.Fetcher().Module(ctx, m, c.terminal.Stderr)
 		}
 	}
 	d = d.withLockRead(c.Tool)

@@ -3,15 +3,39 @@ package wrapper
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
+	"io"
 
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/serve/unpacked"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// fetchChosen returns the chosen packages that the mirror has. On demand, it has Bazel fetch them.
+// Fetcher gets a package of the mirror when a command needs it.
+type Fetcher interface {
+	// Packages puts providers beside their stamps.
+	Packages(ctx context.Context, packages []stage.Package, log io.Writer) error
+	// Module returns a module with its archive.
+	Module(ctx context.Context, m stage.RemoteModule, log io.Writer) (stage.RemoteModule, error)
+}
+
+// Fetcher returns nil if all of the mirror has been fetched.
+func (s Settings) Fetcher() Fetcher {
+	switch {
+	case s.Store != nil:
+		return s.Store
+	case s.OnDemand != nil:
+		return s.OnDemand
+	}
+	return nil
+}
+
+// fetchTool has a bundle unpack the tool. An init does not call it, because fetch unpacks the tool in parallel with the providers.
+func fetchTool(ctx context.Context, c command) error {
+	_, err := fetch(ctx, c, nil)
+	return err
+}
+
+// fetchChosen returns the chosen packages that the mirror has. On demand, it fetches them.
 func fetchChosen(ctx context.Context, c command, choices []choice) ([]unpacked.Package, error) {
 	var needed []stage.Package
 	for _, ch := range choices {
@@ -23,8 +47,8 @@ func fetchChosen(ctx context.Context, c command, choices []choice) ([]unpacked.P
 }
 
 func fetch(ctx context.Context, c command, needed []stage.Package) (packages []unpacked.Package, err error) {
-	if c.OnDemand != nil {
-		if err := c.OnDemand.Packages(ctx, needed, c.terminal.Stderr); err != nil {
+	if c.Fetcher() != nil {
+		if err := c.Fetcher().Packages(ctx, needed, c.terminal.Stderr); err != nil {
 			return nil, err
 		}
 	}
@@ -36,18 +60,18 @@ func fetch(ctx context.Context, c command, needed []stage.Package) (packages []u
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w.\nTo fetch it again, run: bazel fetch --force @tf_toolchains//:mirror", pkg.Stamp, err)
 		}
-		linkIntoOwnCache(c.environ.Get("TF_PLUGIN_CACHE_DIR"), p)
+		if err := linkIntoOwnCache(ctx, c.environ.Get("TF_PLUGIN_CACHE_DIR"), p); err != nil {
+			return nil, err
+		}
 		packages = append(packages, p)
 	}
 	return packages, nil
 }
 
-// linkIntoOwnCache adds a package to the plugin cache that with_mirror has put in place of the user's. Parallel inits would race to do so.
-func linkIntoOwnCache(cache string, p unpacked.Package) {
+// linkIntoOwnCache adds a package to the plugin cache that with_mirror has put in place of the user's.
+func linkIntoOwnCache(ctx context.Context, cache string, p unpacked.Package) error {
 	if own, err := unpacked.CacheDir(""); err != nil || cache == "" || !fsutil.IsWithin(own, cache) {
-		return
+		return nil
 	}
-	if os.MkdirAll(filepath.Dir(p.In(cache)), 0o700) == nil {
-		_ = os.Symlink(p.Dir, p.In(cache)) // it may exist; otherwise init installs the package itself
-	}
+	return p.LinkInto(ctx, cache)
 }

@@ -23,7 +23,8 @@ func mendLinks(ctx context.Context, c command, dir directory) error {
 		if pkg == nil || slices.Contains(dir.unmanaged, entry.Provider) {
 			continue
 		}
-		if state := installationOf(dir, *pkg); state == lost || state == absent && dir.followsLock {
+		hasChanged := c.Store != nil && c.Store.HasChangedBehind(dir.providersDir(), *pkg)
+		if state := installationOf(dir, *pkg); hasChanged || state == lost || state == absent && dir.followsLock {
 			needed = append(needed, *pkg)
 		}
 	}

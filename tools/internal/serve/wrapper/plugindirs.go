@@ -58,7 +58,7 @@ func recordOwnProviders(c command) error {
 // withPluginDirs returns an init that sees some packages of the mirror and no others, whatever a script has done to InitArguments.
 // The tool still selects among them, and checks the result.
 func withPluginDirs(c command, packages []stage.Package) command {
-	if !c.ServesModules && c.OnDemand == nil {
+	if !c.ServesModules && c.Fetcher() == nil {
 		return c
 	}
 	narrowed := withoutMirrorDirs(c)
@@ -94,7 +94,7 @@ func withoutMirrorDirs(c command) command {
 // isLeftOpen reports whether the tool has to select a provider among all mirrored versions. A module that it is about to download may
 // exclude the chosen one, and this init cannot run again.
 func isLeftOpen(c command, dir directory, ch choice) bool {
-	if ch.facts.Present != "" || c.OnDemand != nil {
+	if ch.facts.Present != "" || c.Fetcher() != nil {
 		return false
 	}
 	return dir.config().doubt != nil && checkRepeatable(c) != nil && len(ch.facts.Allowed()) > 1
@@ -118,7 +118,7 @@ func visiblePackages(c command, dir directory, choices []choice) (packages []sta
 
 // spareProviders returns the providers that an init gets in case the state needs them. On demand, it first has to miss them.
 func spareProviders(s Settings) (providers []provider.Address) {
-	if !s.ServesModules || s.OnDemand != nil {
+	if !s.ServesModules || s.Fetcher() != nil {
 		return nil
 	}
 	for _, pkg := range s.Mirror.Packages {

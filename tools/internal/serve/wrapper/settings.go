@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/onpath"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/serve/staleness"
+	"rules_tf_mirror/tools/internal/serve/store"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -33,7 +34,8 @@ type Settings struct {
 	Shell    staleness.Record `json:"shell"` // has files only under ServesModules
 	EmptyDir string           `json:"empty_dir"`
 
-	OnDemand *ondemand.Fetcher `json:"on_demand"` // nil if all of Mirror has been fetched
+	OnDemand *ondemand.Fetcher `json:"on_demand"`       // nil without that flag
+	Store    *store.Store      `json:"store,omitempty"` // nil outside a bundle
 }
 
 // EmptyPluginDir keeps init from the registries while the mirror has no package, as before a fetch on demand.
@@ -71,7 +73,9 @@ func (s Settings) HowToRenew() string { return s.Shell.Advice(s.Workspace) }
 
 // Install returns the path of a wrapper with these settings, which has the tool's name.
 func (s Settings) Install() (string, error) {
-	return onpath.Program{
-		Name: filepath.Base(s.Program), Params: map[string]Settings{"wrapper": s}, Needs: []string{s.Program}, Advice: s.HowToRenew(),
-	}.Install()
+	program := onpath.Program{Name: filepath.Base(s.Program), Params: map[string]Settings{"wrapper": s}, Advice: s.HowToRenew()}
+	if s.Store == nil { // otherwise the wrapper unpacks the tool
+		program.Needs = []string{s.Program}
+	}
+	return program.Install()
 }

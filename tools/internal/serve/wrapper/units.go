@@ -50,8 +50,8 @@ func (s Settings) UnitCache(ctx context.Context, checkout string, stale error, l
 	cache.Say = func(format string, args ...any) {
 		fmt.Fprintln(log, "tfmirror: "+printable.Line(fmt.Sprintf(format, args...)))
 	}
-	if s.OnDemand != nil {
-		cache.Fetch = func(m stage.RemoteModule) (stage.RemoteModule, error) { return s.OnDemand.Module(ctx, m, log) }
+	if s.Fetcher() != nil {
+		cache.Fetch = func(m stage.RemoteModule) (stage.RemoteModule, error) { return s.Fetcher().Module(ctx, m, log) }
 	}
 	return cache
 }

@@ -29,7 +29,13 @@ import (
 // Run runs one command of the tool, and returns its exit code unless the tool replaces this process.
 func Run(ctx context.Context, s Settings, nextLock NextLock, args []string, environ process.Env, terminal process.Terminal) (int, error) {
 	c := command{Settings: s, nextLock: nextLock, terminal: terminal, args: args, environ: environ}
-	if !c.parse() || c.line.Use() == tfcli.UsesNothing {
+	usesDirectory := c.parse() && c.line.Use() != tfcli.UsesNothing
+	if !usesDirectory || c.line.Command != "init" {
+		if err := fetchTool(ctx, c); err != nil {
+			return 0, err
+		}
+	}
+	if !usesDirectory {
 		return c.becomeTool()
 	}
 	place := s.Locate(c.dir, callerDir(environ))

@@ -1,0 +1,23 @@
+package bundle
+
+import (
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/serve/stage"
+)
+
+func TestOnlyReasonsFromTheLockAreExported(t *testing.T) {
+	const source, local = "acme.dev/acme/demo", "cannot read /home/ci/.terraformrc"
+	distrusted := stage.Refusal{Source: source, Version: "1.0.0", IsDistrusted: true, Reason: "another signer"}
+	facts := fact.Facts{}
+	facts.Set(fact.PackageKeyOf(source, "1.0.0", "linux_amd64"), fact.Package{})
+	got, err := asLocked(stage.Mirror{
+		Refused:        []stage.Refusal{distrusted, {Source: source, Reason: local}, {Source: source, Version: "2.0.0", Reason: local}},
+		RefusedModules: []stage.RefusedModule{{Source: "acme/net/aws", Reason: local}},
+	}, "linux_amd64", facts)
+	if err != nil || len(got.Refused) != 3 || got.Refused[0] != distrusted || strings.Contains(string(fact.Encode(got)), local) {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}

@@ -1,0 +1,163 @@
+// Package store fetches for a bundle what package ondemand has Bazel fetch. It finds an archive on the disk, verifies it, and unpacks it
+// into a directory of the user's cache, which all checkouts share. It never uses the network.
+//
+// An entry of the store has the layout of a provider's repository:
+//
+//	KEY/mirror/       the provider below HOST/NAMESPACE/TYPE/VERSION/PLATFORM, or the tool, or the archive of a module
+//	KEY/package.json  the SHA-256 of the archive, and the identity of those files
+//
+// CI jobs restore all of ~/.cache, and no checksum in the lock covers unpacked files. So an entry counts only while its files are the very
+// ones that were unpacked. Otherwise it is unpacked again.
+package store
+
+import (
+	"context"
+	"errors"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/digest"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/fetch"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/unpacked"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// Store has the packages of one platform. Its paths are absolute.
+type Store struct {
+	Dir        string        `json:"dir"` // without symbolic links
+	Archives   Archives      `json:"archives"`
+	Platform   string        `json:"platform"`
+	Tool       provider.Tool `json:"tool"`
+	ToolSHA256 string        `json:"tool_sha256"` // empty under tf.local
+}
+
+// Program returns where Packages puts the tool.
+func (s *Store) Program() string {
+	name := string(s.Tool)
+	if strings.HasPrefix(s.Platform, "windows_") {
+		name += ".exe"
+	}
+	return filepath.Join(s.toolEntry().dir, filesName, name)
+}
+
+// Stamp returns where Packages puts the stamp of a package.
+func (s *Store) Stamp(p stage.Package) string { return filepath.Join(s.packageEntry(p).dir, stampName) }
+
+// Packages unpacks packages and the tool, in parallel.
+func (s *Store) Packages(ctx context.Context, packages []stage.Package, _ io.Writer) error {
+	return s.fillAll(ctx, s.withTool(packages))
+}
+
+// Module returns a module of the mirror with its archive. That may be another one than the lock names, with the same files.
+func (s *Store) Module(ctx context.Context, m stage.RemoteModule, _ io.Writer) (stage.RemoteModule, error) {
+	e := s.moduleEntry(m)
+	if err := s.fillAll(ctx, []entry{e}); err != nil {
+		return m, err
+	}
+	m.Archive = filepath.Join(e.dir, filesName, archiveName)
+	m.Package = packings(m.Package)[e.readStamp().SHA256]
+	return m, nil
+}
+
+// HasChangedBehind reports whether .terraform/providers links to an entry that no longer counts.
+func (s *Store) HasChangedBehind(providersDir string, p stage.Package) bool {
+	e := s.packageEntry(p)
+	installed := filepath.Join(providersDir, s.subdirOf(p))
+	return fsutil.RealPath(installed) == fsutil.RealPath(filepath.Join(e.dir, filesName, s.subdirOf(p))) && !e.isIntact()
+}
+
+// CheckArchives returns ErrMissing for each archive of a mirror, or of the tool, that is not there. It reads none.
+func (s *Store) CheckArchives(mirror stage.Mirror) error {
+	entries := s.withTool(mirror.Packages)
+	for _, m := range mirror.Modules {
+		entries = append(entries, s.moduleEntry(m))
+	}
+	var problems []error
+	for _, e := range entries {
+		if len(s.Archives.find(e.checksums)) == 0 {
+			problems = append(problems, s.Archives.missing(e))
+		}
+	}
+	return errors.Join(problems...)
+}
+
+func (s *Store) withTool(packages []stage.Package) (entries []entry) {
+	if s.ToolSHA256 != "" {
+		entries = append(entries, s.toolEntry())
+	}
+	for _, p := range packages {
+		entries = append(entries, s.packageEntry(p))
+	}
+	return entries
+}
+
+func (s *Store) subdirOf(p stage.Package) string {
+	return filepath.Join(p.Source, p.Version, s.Platform)
+}
+
+func (s *Store) toolEntry() entry {
+	return s.zipEntry(string(s.Tool), s.ToolSHA256, string(s.Tool), ".")
+}
+
+func (s *Store) packageEntry(p stage.Package) entry {
+	return s.zipEntry(p.Source+" "+p.Version, p.SHA256, fetch.ProviderPrefix+filepath.Base(p.Source), s.subdirOf(p))
+}
+
+func (s *Store) zipEntry(name, sha256, program, subdir string) entry {
+	return entry{
+		name: name, dir: filepath.Join(s.Dir, digest.Of(sha256, subdir)), checksums: []string{sha256},
+		unpack: func(ctx context.Context, archive, _, files string) error {
+			return unzip(ctx, program, archive, filepath.Join(files, subdir))
+		},
+	}
+}
+
+func unzip(ctx context.Context, program, archive, dir string) error {
+	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
+		return err
+	}
+	if err := unpacked.Extract(program, archive, dir); err == nil || fsutil.IsDisk(err) {
+		return err
+	}
+	if err := os.RemoveAll(dir); err != nil {
+		return err
+	}
+	return fetch.UnpackProgram(ctx, archive, dir, program)
+}
+
+// moduleEntry keeps the archive, of which each call unpacks its own copy. It first compares the files with the content hash, since that
+// may be all that the check of the lock has confirmed.
+func (s *Store) moduleEntry(m stage.RemoteModule) entry {
+	facts := packings(m.Package)
+	return entry{
+		name: strings.TrimSpace(m.Source + " " + m.Version), dir: filepath.Join(s.Dir, digest.Of(m.Package)),
+		checksums: slices.Sorted(maps.Keys(facts)),
+		unpack: func(_ context.Context, archive, sha256, files string) error {
+			if err := module.Extract(archive, facts[sha256], archive+".files"); err != nil {
+				return err
+			}
+			if err := os.MkdirAll(files, 0o755); err != nil {
+				return err
+			}
+			return os.Rename(archive, filepath.Join(files, archiveName))
+		},
+	}
+}
+
+// packings returns the facts of the archives that have a module's files, by their SHA-256: the server's, and the helper's own.
+func packings(p fact.ModulePackage) map[string]fact.ModulePackage {
+	facts := map[string]fact.ModulePackage{}
+	if p.PackedSHA256 != "" {
+		facts[p.PackedSHA256] = module.Packed(p)
+	}
+	facts[p.SHA256] = p
+	return facts
+}

@@ -1,0 +1,71 @@
+package store
+
+import (
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"testing"
+
+	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func sumOf(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) }
+
+func storeWith(t *testing.T, archive []byte) *Store {
+	for _, name := range []string{"HOME", "XDG_CACHE_HOME", "LocalAppData"} {
+		t.Setenv(name, t.TempDir())
+	}
+	s := &Store{Dir: t.TempDir(), Archives: Archives{t.TempDir(), t.TempDir()}, Platform: "linux_amd64"}
+	must(t, fsutil.Write(ArchivePath(s.Archives[0], sumOf(archive)), archive[1:], 0o644)) // so only the second is intact
+	must(t, fsutil.Write(ArchivePath(s.Archives[1], sumOf(archive)), archive, 0o644))
+	return s
+}
+
+func TestModuleFromEitherArchive(t *testing.T) {
+	const text = "# locked"
+	files := t.TempDir()
+	must(t, fsutil.Save(filepath.Join(files, "main.tf"), text))
+	content, err := provider.HashDir(files)
+	must(t, err)
+	tar, err := gzip.NewReader(bytes.NewReader(registry.Files{"module/main.tf": text}.TarGz()))
+	must(t, err)
+	packed, err := io.ReadAll(tar)
+	must(t, err)
+	served := registry.Files{"main.tf": text}.Zip()
+	locked := fact.ModulePackage{Type: "zip", SHA256: sumOf(served), PackedSHA256: sumOf(packed), Content: content.String()}
+
+	for _, archive := range [][]byte{served, packed} {
+		m, err := storeWith(t, archive).Module(t.Context(), stage.RemoteModule{Package: locked}, nil)
+		must(t, err)
+		dir := filepath.Join(t.TempDir(), "copy")
+		must(t, module.Install(m.Archive, m.Package, dir))
+		if got := fsutil.Load(filepath.Join(dir, "main.tf")); got != text {
+			t.Errorf("the %s has %q", m.Package.Type, got)
+		}
+	}
+
+	other := registry.Files{"main.tf": "# other"}.Zip()
+	locked.SHA256 = sumOf(other)
+	s := storeWith(t, other)
+	_, err = s.Module(t.Context(), stage.RemoteModule{Package: locked}, nil)
+	refusal, _ := errors.AsType[*fact.Error](err)
+	if refusal == nil || refusal.Kind != fact.WrongChecksum || len(fsutil.ListFiles(s.Dir)) > 0 {
+		t.Errorf("other files under the locked SHA-256: %v, and the store has %q", err, fsutil.ListFiles(s.Dir))
+	}
+}

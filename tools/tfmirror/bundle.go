@@ -1,0 +1,117 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"rules_tf_mirror/tools/internal/serve/bundle"
+	"rules_tf_mirror/tools/internal/serve/store"
+)
+
+const (
+	bundleCommand = runInHub + "bundle"
+
+	// codeMissingArchive tells a job that it has to run the Bazel target instead.
+	codeMissingArchive = 3
+)
+
+// newBundleCommand returns `tfmirror bundle`.
+func newBundleCommand(env *environment) *cobra.Command {
+	var flags withMirrorFlags
+	var platform string
+	var isThin bool
+	cmd := &cobra.Command{
+		Use:   "bundle [--thin] DIR",
+		Short: "Export with_mirror to a directory that needs no Bazel",
+		Long: "bundle writes DIR/with_mirror, and the archives of the locked tool, providers and modules. That binary does what the\n" +
+			"target with_mirror does, in any checkout with the same lock, without Bazel, Go or the network. It is for the\n" +
+			"platform of this machine. DIR must be new, empty or an earlier bundle.\n\n" +
+			"DIR/with_mirror has two more flags. --repository_cache=CACHE names a repository cache with the archives.\n" +
+			"--check-archives runs nothing, and exits with 3 if an archive is missing.",
+		Example: "  " + bundleCommand + " -- /tmp/bundle\n  /tmp/bundle/with_mirror --locked terraform init",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) != 1 || args[0] == "" {
+				return usagef("expected one directory, such as: %s -- /tmp/bundle", bundleCommand)
+			}
+			target, err := flags.bundleTarget(platform)
+			if err != nil {
+				return err
+			}
+			if err := bundle.Export(cmd.Context(), target, args[0], isThin); err != nil {
+				return err
+			}
+			if quiet, _ := cmd.Flags().GetBool("quiet"); !quiet {
+				env.warn(target.Warnings())
+				env.say("exported the bundle to %s", args[0])
+			}
+			return nil
+		},
+	}
+	flags.addTargetFlags(cmd)
+	cmd.Flags().BoolVar(&isThin, "thin", false, "leave the archives in Bazel's repository cache")
+	cmd.Flags().StringVar(&platform, "platform", "", "that of the packages")
+	_ = cmd.Flags().MarkHidden("platform")
+	return cmd
+}
+
+func (f withMirrorFlags) bundleTarget(platform string) (bundle.Target, error) {
+	settings, err := f.settings()
+	switch {
+	case err != nil:
+		return bundle.Target{}, err
+	case f.index == "" || settings.Workspace == "":
+		return bundle.Target{}, errors.New("bundle needs the files of its target. Start it with: " + bundleCommand)
+	case !settings.ServesModules:
+		return bundle.Target{}, errors.New("a bundle needs edition = 1 or serve_modules = True in tf.download. Set that, and lock")
+	}
+	settings.Shell, err = f.recordShell(settings)
+	return bundle.Target{Settings: settings, Platform: platform, ToolStamp: f.programStamp, PackageStamps: f.packages}, err
+}
+
+// runBundle runs the helper as the with_mirror of the bundle in a directory.
+func (env *environment) runBundle(ctx context.Context, dir string) error {
+	flags := withMirrorFlags{usage: env.args[0]}
+	var cache string
+	var checksArchives bool
+	cmd := flags.newCommand(func(ctx context.Context, command []string) error {
+		b, err := bundle.Open(dir, cache)
+		switch {
+		case err != nil:
+			return err
+		case !checksArchives:
+			return env.withBundle(ctx, b, flags, command)
+		case len(command) > 0 || flags.env != "":
+			return errors.New("--check-archives takes neither a command nor --env")
+		}
+		if err = b.CheckArchives(); errors.Is(err, store.ErrMissing) {
+			return fail(codeMissingArchive, err)
+		}
+		return err
+	})
+	cmd.Flags().StringVar(&cache, "repository_cache", "", "also look for archives in this `DIRECTORY`, a repository cache of Bazel")
+	cmd.Flags().BoolVar(&checksArchives, "check-archives", false, "run nothing, and exit with 3 if an archive is missing")
+	cmd.Flags().Bool("quiet", false, "print errors only")
+	cmd.SilenceUsage, cmd.SilenceErrors = true, true
+	cmd.CompletionOptions.DisableDefaultCmd = true
+	cmd.SetOut(env.stdout)
+	cmd.SetArgs(env.args[1:])
+	cmd.SetHelpFunc(func(cmd *cobra.Command, _ []string) { printHelp(cmd, flags.usage+withMirrorArguments) })
+	return cmd.ExecuteContext(ctx)
+}
+
+func (env *environment) withBundle(ctx context.Context, b bundle.Bundle, flags withMirrorFlags, command []string) error {
+	dir, err := os.Getwd()
+	if err != nil {
+		return err
+	}
+	settings, err := b.Settings(dir)
+	if err != nil {
+		return err
+	}
+	settings.Quiet = flags.quiet
+	settings.OnlyLocked = flags.onlyLocked
+	return env.withMirror(ctx, settings, flags, command)
+}
