@@ -33,8 +33,8 @@ func FactsAt(ctx context.Context, path, revision string, extension ID) (fact.Fac
 // bazelAt reads the lockfile at path as the git revision has it. It is nil if the revision has no such file. For "HEAD"
 // it is also nil where there is no git, no repository, or no commit yet.
 func bazelAt(ctx context.Context, path, revision string) (*Bazel, error) {
-	if !fullName.MatchString(revision) {
-		return nil, fmt.Errorf("%q is ambiguous. Use a full name, such as refs/remotes/origin/main, "+
+	if !fullName.MatchString(git.Qualify(revision)) {
+		return nil, fmt.Errorf("%q is ambiguous. Use origin/BRANCH, a full name such as refs/remotes/origin/main, "+
 			"or a full commit id", revision)
 	}
 	base, err := git.At(filepath.Dir(path), revision)
@@ -74,9 +74,9 @@ func bazelAt(ctx context.Context, path, revision string) (*Bazel, error) {
 
 // unknownRevision says that the clone lacks a revision, and which git command fetches it.
 func unknownRevision(revision string, shallow bool) error {
-	wanted := revision
+	wanted := git.Qualify(revision)
 	if branch, ok := strings.CutPrefix(wanted, "refs/remotes/origin/"); ok {
-		wanted = branch + ":refs/remotes/origin/" + branch
+		wanted = "refs/heads/" + branch + ":" + wanted // the short name could be a tag
 	} else if strings.HasPrefix(wanted, "refs/") {
 		wanted += ":" + wanted
 	}

@@ -130,15 +130,39 @@ func TestShadowedBase(t *testing.T) {
 	}
 }
 
+// Whoever can push a tag or a branch can give it the name of the base.
+func TestRefNamedAfterTheBase(t *testing.T) {
+	t.Parallel()
+	path, commits := newRepository(t)
+	dir := filepath.Dir(path)
+	const base = "refs/remotes/origin/main"
+	for _, ref := range []string{"refs/tags/" + base, "refs/heads/" + base, "refs/tags/origin/main", "refs/heads/origin/main"} {
+		runGit(t, dir, "update-ref", "--create-reflog", ref, commits[2])
+	}
+	revisions := []string{base, base + "~0", base + "^{commit}", base + "@{0}", "origin/main"}
+	for _, revision := range revisions {
+		if b, err := bazelAt(t.Context(), path, revision); err == nil {
+			t.Errorf("%s before it is fetched: %+v, want an error", revision, b)
+		}
+	}
+	runGit(t, dir, "update-ref", base, commits[1])
+	for _, revision := range revisions {
+		if b, err := bazelAt(t.Context(), path, revision); err != nil || b == nil || !b.HasFacts() {
+			t.Errorf("%s: %+v, %v; want the lockfile of the remote branch", revision, b, err)
+		}
+	}
+}
+
 // CI checks out a single commit. The error has the command that fetches another, and after that command it is there.
 func TestShallowClone(t *testing.T) {
 	t.Parallel()
 	origin, commits := newRepository(t)
 	runGit(t, filepath.Dir(origin), "branch", "feature", commits[1])
 	runGit(t, filepath.Dir(origin), "tag", "v1", commits[1])
+	runGit(t, filepath.Dir(origin), "tag", "feature", commits[0]) // the command must not fetch this
 	source := "file://" + filepath.ToSlash(filepath.Dir(filepath.Dir(origin)))
 	for _, revision := range []string{
-		commits[1], "refs/remotes/origin/feature", "refs/heads/feature", "refs/tags/v1",
+		commits[1], "origin/feature", "refs/remotes/origin/feature", "refs/heads/feature", "refs/tags/v1",
 	} {
 		clone := t.TempDir()
 		runGit(t, clone, "clone", "--quiet", "--depth=1", source, ".")

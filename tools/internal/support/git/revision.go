@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
 // Revision reads the files of a commit. Names are relative to a directory of the working tree, with slashes. A symbolic link is read as
@@ -19,6 +21,28 @@ type Revision struct {
 	prefix string // of the directory in the repository; empty or with a final slash
 }
 
+// Qualify gives a branch of the remote "origin" its full name. Git itself would prefer a tag named origin/main, which needs no review.
+func Qualify(revision string) string {
+	if strings.HasPrefix(revision, "origin/") {
+		return "refs/remotes/" + revision
+	}
+	return revision
+}
+
+// fullRef finds the ref that a revision such as refs/heads/main~2 begins with.
+var fullRef = lazyregexp.New(`^(refs/.*?)(?:[~^:]|@\{|$)`)
+
+// CheckRef fails if a revision begins with a full ref name that does not exist; git then exits with 1. Other commands would take
+// a tag or branch of that name instead, such as refs/tags/refs/remotes/origin/main.
+func (r Runner) CheckRef(ctx context.Context, revision string) error {
+	match := fullRef.FindStringSubmatch(revision)
+	if match == nil {
+		return nil
+	}
+	_, err := r.Run(ctx, "show-ref", "--verify", "--quiet", match[1])
+	return err
+}
+
 // At returns a revision of the repository that a directory is in, or nil outside Git. The revision need not exist.
 func At(dir, revision string) (*Revision, error) {
 	repo, name, err := Find(filepath.Join(dir, "file"))
@@ -26,7 +50,7 @@ func At(dir, revision string) (*Revision, error) {
 		return nil, err
 	}
 	prefix, _ := path.Split(name)
-	return &Revision{Name: revision, repo: repo, prefix: prefix}, err
+	return &Revision{Name: Qualify(revision), repo: repo, prefix: prefix}, err
 }
 
 // objects returns a runner for commands that need no working tree.
@@ -44,6 +68,9 @@ func (r *Revision) object(name string) string { return r.Name + ":" + r.Path(nam
 
 // Resolve replaces the name with the id of its commit. For an unknown revision, git exits with 1.
 func (r *Revision) Resolve(ctx context.Context) (err error) {
+	if err := r.objects().CheckRef(ctx, r.Name); err != nil {
+		return err
+	}
 	r.Name, err = r.objects().Line(ctx, "rev-parse", "--verify", "--quiet", r.Name+"^{commit}")
 	return err
 }

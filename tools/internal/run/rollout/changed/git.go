@@ -45,7 +45,7 @@ func readDiff(ctx context.Context, workspace, revision string) (*diff, error) {
 		return nil, fmt.Errorf("--changed needs a git repository: %w", err)
 	}
 	d.top = path.Join(workspace, up)
-	commit, err := runner.Line(ctx, "merge-base", "--end-of-options", revision, "HEAD")
+	commit, err := mergeBase(ctx, runner, git.Qualify(revision))
 	if err != nil {
 		return nil, fmt.Errorf("no merge base of %q and HEAD: %w\nFetch its history; actions/checkout needs fetch-depth: 0",
 			revision, err)
@@ -81,6 +81,13 @@ func readDiff(ctx context.Context, workspace, revision string) (*diff, error) {
 	delete(d.status, path.Join(workspace, inventory.FileName)) // it only remembers the rules
 	d.changed, d.links = slices.Sorted(maps.Keys(d.status)), slices.Sorted(maps.Keys(d.targets))
 	return d, nil
+}
+
+func mergeBase(ctx context.Context, runner git.Runner, revision string) (string, error) {
+	if err := runner.CheckRef(ctx, revision); err != nil {
+		return "", fmt.Errorf("%s is not in this clone (%w)", revision, err)
+	}
+	return runner.Line(ctx, "merge-base", "--end-of-options", revision, "HEAD")
 }
 
 // listTracked notes the files and links of a working tree and its submodules. Before 2.36, git gives no modes for the latter.

@@ -59,3 +59,16 @@ func TestBloblessClone(t *testing.T) {
 		}
 	}
 }
+
+func TestTagCannotReplaceTheBase(t *testing.T) {
+	dir := bloblessClone(t, `git update-ref refs/remotes/origin/fetched HEAD~
+for name in fetched missing; do git tag origin/$name; git tag refs/remotes/origin/$name; done`)
+	for _, remote := range []string{"origin/", "refs/remotes/origin/"} {
+		if d, err := readDiff(t.Context(), dir, remote+"fetched"); err != nil || d.status[dir+"/gone"] != deleted {
+			t.Errorf("%sfetched: got %+v, %v; want the changes since the remote branch", remote, d, err)
+		}
+		if _, err := readDiff(t.Context(), dir, remote+"missing"); err == nil {
+			t.Errorf("%smissing: a tag was taken for the remote branch", remote)
+		}
+	}
+}

@@ -13,8 +13,9 @@ import (
 func checkBranch(ctx context.Context, workspace, revision string) error {
 	runner := git.Runner{Dir: workspace}
 	exists := func(name string) bool {
+		name = git.Qualify(name)
 		_, err := runner.Run(ctx, "rev-parse", "--verify", "--quiet", "--end-of-options", name+"^{commit}")
-		return err == nil
+		return err == nil && runner.CheckRef(ctx, name) == nil
 	}
 	remote, branch := "", revision
 	if before, after, hasRemote := strings.Cut(revision, "/"); hasRemote {
