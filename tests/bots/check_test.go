@@ -10,6 +10,7 @@ import (
 )
 
 // A pipeline lets Bazel use MODULE.bazel.lock before the check only if a proposed change leaves the default branch's file alone.
+// tools/installer tests the same of its GitHub action.
 func TestLockfileModeOfTheCheck(t *testing.T) {
 	t.Parallel()
 	if runtime.GOOS == "windows" {
@@ -42,7 +43,7 @@ func TestLockfileModeOfTheCheck(t *testing.T) {
 		"schedule":     {"GITHUB_EVENT_NAME=schedule", ":", "off"},
 		"another base": {"GITHUB_EVENT_NAME=workflow_dispatch CI_MERGE_REQUEST_TARGET_BRANCH_NAME=unchecked", ":", "off"},
 	}
-	for _, file := range []string{"docs/integrations/ci.md", "e2e/example/.github/workflows/test.yaml", "e2e/example/.gitlab-ci.yml"} {
+	for _, file := range []string{"tests/e2e/testdata/copied-workflow.yaml", "e2e/example/.gitlab-ci.yml"} {
 		text, err := os.ReadFile("../../" + file)
 		if err != nil {
 			t.Fatal(err)

@@ -6,57 +6,33 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 
 	"rules_tf_mirror/tests/bazelregistry"
+	"rules_tf_mirror/tests/forges"
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tests/workspace"
 )
 
-// docs/start/lock-providers.md and the workflow of docs/integrations/ci.md, followed literally, give plain terraform its providers in a job
-// without Go and without a request. The first guide and the README show what the commands print.
+// docs/integrations/github-actions.md, followed literally, gives plain terraform its providers in a job without Go and without a request.
 func TestMirrorGuide(t *testing.T) {
 	t.Parallel()
 	requireFacts(t)
-	guide := string(readFile(t, moduleDir, "docs", "start", "lock-providers.md"))
-	commands := snippets(t, guide, `\n\n    bazel (run .*)`)
-	outputs := snippets(t, guide, "(?s)```text\n(.*?)```")
-	readme := string(readFile(t, moduleDir, "README.md"))
-	for _, text := range commands {
-		if !strings.Contains(readme, text) {
-			t.Errorf("the README lacks this text of the guide:\n%s", text)
-		}
-	}
-	if shown := snippets(t, readme, "(?s)```text\n(.*?)```")[0]; !strings.HasPrefix(outputs[0], shown) {
-		t.Errorf("the README shows another first lock than the guide:\n%s", shown)
-	}
-	follow := func(p *project, step int) {
-		args := strings.Fields(commands[step])
-		result := p.pass(args[0], args[1:]...)
-		if step == 0 && strings.Contains(result.Stderr, "DEBUG") {
-			t.Errorf("the first lock has a DEBUG line:\n%s", result.Stderr)
-		}
-		got := regexp.MustCompile(`wrote /.*/`).ReplaceAllString(result.Stdout, "wrote /src/infrastructure/")
-		if !strings.HasPrefix(got, outputs[step]) {
-			t.Errorf("bazel %s printed:\n%s\nThe guide shows:\n%s", commands[step], got, outputs[step])
-		}
-	}
-
 	p := newMirrorOnlyProject(t)
-	checkShownFiles(p, readme)
 	modules := p.serveBazelModules()
-	follow(p, 0)
+	if result := p.lock(0, nil); strings.Contains(result.Stderr, "DEBUG") {
+		t.Errorf("the first lock has a DEBUG line:\n%s", result.Stderr)
+	}
 	checkRecordCommand(p)
 	p.pass("build", "--lockfile_mode=error", "@tf_toolchains//:with_mirror", syncTarget)
 	if strings.Contains(p.lockfile(), bazelregistry.KotlinExtension) {
 		t.Error("the lock target has loaded the toolchain of another language")
 	}
-	steps := p.workflowSteps(blockUnder(t, "integrations/ci.md", "Add the workflow", "yaml"))
+	steps := p.workflowSteps(blockUnder(t, "integrations/github-actions.md", "Add the workflow", "yaml"))
 	upgrade := checkUpgradeJob(p, modules, steps)
 
 	job := p.newJob("job")
@@ -66,51 +42,48 @@ func TestMirrorGuide(t *testing.T) {
 	modules.Reset()
 	modules.SetDown(true)
 	// The variables of with_mirror outlast other builds.
-	out := job.runSteps("pull_request", slices.Insert(slices.Clone(steps), 2, "bazel build //:providers_lock")...)
+	out := job.runSteps("pull_request", slices.Insert(slices.Clone(steps), 3, "bazel build //:providers_lock")...)
 	if !strings.Contains(out, "The configuration is valid") {
 		t.Errorf("the workflow does not validate:\n%s", out)
-	}
-	job.must(os.RemoveAll(job.ws.Path("live/.terraform")))
-	if plan := job.paste(".", snippets(t, guide, "(?s)```sh\n(.*?)```")[0]); !strings.Contains(plan, "1 to add") {
-		t.Errorf("want a plan with 1 to add:\n%s", plan)
 	}
 	checkHooks(job)
 	checkAtlantis(job)
 	checkMatrix(job)
+	checkCopiedWorkflow(job)
 	if requests := modules.Requests(); len(requests) > 0 {
 		t.Errorf("the job has requested Bazel's modules: %q", requests)
 	}
 
 	modules.SetDown(false)
-	follow(job, 1)
+	job.pass("run", "--lockfile_mode=off", "//:providers_lock", "--", "--check", "--base="+workspace.BaseRef)
 	checkUntrustedLockfiles(job, steps[0])
 	p.wantSilence()
 }
 
-// checkMatrix runs the steps that the CI guide adds to the workflow.
+// checkMatrix exports a bundle, and plans as the action use-bundle does: without Bazel, and with Bazel if the artifact is missing.
 func checkMatrix(job *project) {
-	added := blockUnder(job.t, "integrations/ci.md", "Plan one directory in each job", "yaml")
-	fill, plan, _ := strings.Cut(added, "  plan:\n")
-	steps := slices.Concat(job.workflowSteps("jobs:\n  validate:\n    steps:\n"+fill), job.workflowSteps("jobs:\n  plan:\n"+plan))
-	job.must(os.RemoveAll(job.ws.Path("live/.terraform")))
-	variables := fmt.Sprintf("export DIR=live BAZEL='%s'", job.ws.Bazel)
-	if out := job.runSteps("pull_request", slices.Insert(steps, 0, variables)...); !strings.Contains(out, "1 to add") {
-		job.t.Errorf("the matrix does not plan:\n%s", out)
+	step := func(function string) string { return forges.ActionStep(function, nil) }
+	artifact := job.t.TempDir()
+	prelude := fmt.Sprintf("export BAZEL='%s' ARTIFACT='%s'\n", job.ws.Bazel, artifact) + `output() { sed -n "s/^$1=//p" "$GITHUB_OUTPUT"; }`
+	job.runSteps("pull_request", prelude, step("choose_cache"), step("export_bundle"),
+		`cp "$(output path)" "$ARTIFACT"; output bundle > "$ARTIFACT/output"`)
+	for _, download := range []string{
+		`cp -R "$ARTIFACT" "$(output path)"; export DOWNLOAD_OUTCOME=success BAZEL=false; bazel() { false; }`,
+		`export DOWNLOAD_OUTCOME=failure`,
+	} {
+		job.must(os.RemoveAll(job.ws.Path("live/.terraform")))
+		out := job.runSteps("pull_request", prelude, `export INPUT_BUNDLE=$(<"$ARTIFACT/output")`, step("choose_cache"),
+			step("name_artifact"), download, step("unpack_bundle"), step("set_variables"), "cd live; terraform init; terraform plan")
+		if !strings.Contains(out, "1 to add") {
+			job.t.Errorf("the matrix does not plan after %s:\n%s", download, out)
+		}
 	}
 }
 
-// checkAtlantis runs the steps of the workflow as Atlantis does: a variable gets all output of its command, and the built-in steps run
-// the server's own terraform.
-func checkAtlantis(job *project) {
-	page := string(readFile(job.t, moduleDir, "docs", "integrations", "terragrunt.md"))
-	commands := snippets(job.t, page, `(?m)^ +command: (.*)`)
-	script := fmt.Sprintf("%s\nexport %s=\"$({ %s; } 2>&1)\"\n", commands[0], snippets(job.t, page, `(?m)^ +name: (.*)`)[0], commands[1])
-	for _, step := range snippets(job.t, page, `(?m)^ +- (\w+)$`) {
-		script += fmt.Sprintf("'%s' %s -input=false\n", testtools.Terraform(job.t), step)
-	}
-	job.must(os.RemoveAll(job.ws.Path("live/.terraform")))
-	if out := job.paste("live", script); !strings.Contains(out, "1 to add") {
-		job.t.Errorf("the steps for Atlantis do not plan:\n%s", out)
+func checkCopiedWorkflow(job *project) {
+	steps := job.workflowSteps(string(readFile(job.t, moduleDir, "tests/e2e/testdata/copied-workflow.yaml")))
+	if out := job.runSteps("pull_request", steps...); !strings.Contains(out, "The configuration is valid") {
+		job.t.Errorf("the copied workflow does not validate:\n%s", out)
 	}
 }
 

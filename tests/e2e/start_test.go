@@ -57,7 +57,8 @@ func TestStart(t *testing.T) {
 	}
 	m.run(commit + " && git clean --quiet --force -dx")
 	workflow := string(readFile(t, moduleDir, "e2e", "example", ".github", "workflows", "test.yaml"))
-	output := bazel(snippets(t, strings.ReplaceAll(workflow, "$mode", "off"), `(?m)^ +(?:- run: )?bazel (.*)`))
+	m.pass("run", "--lockfile_mode=off", "//:providers_lock", "--", "--check", "--base=refs/remotes/origin/main", "--forbid-downgrade")
+	output := bazel(snippets(t, workflow, `(?m)^ +- run: bazel (.*)`))
 	if got := len(testResult.FindAllString(output, -1)); got != 4 {
 		t.Errorf("CI ran %d tests, want fmt and validate of both modules:\n%s", got, output)
 	}

@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"rules_tf_mirror/tests/bazelregistry"
+	"rules_tf_mirror/tests/forges"
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tests/testtools"
 )
@@ -45,11 +46,19 @@ func (p *project) serveBazelModules() *bazelregistry.Registry {
 // workflowSteps returns the scripts of a GitHub workflow with one job, except those that configure the machine.
 func (p *project) workflowSteps(text string) (scripts []string) {
 	var workflow struct {
-		Jobs map[string]struct{ Steps []struct{ Run string } }
+		Jobs map[string]struct {
+			Steps []struct {
+				Run, Uses string
+				With      map[string]string
+			}
+		}
 	}
 	p.must(yaml.Unmarshal([]byte(text), &workflow))
 	for _, job := range workflow.Jobs {
 		for _, step := range job.Steps {
+			if step.Uses == forges.SetupAction {
+				scripts = append(scripts, setupSteps(step.With)...)
+			}
 			if step.Run != "" && !strings.HasPrefix(step.Run, "sudo ") && !strings.Contains(step.Run, "~/.bazelrc") {
 				scripts = append(scripts, step.Run)
 			}
@@ -58,11 +67,28 @@ func (p *project) workflowSteps(text string) (scripts []string) {
 	return scripts
 }
 
+// setupSteps returns the scripts of the setup action, for a job that has to fill the cache. The first one has the check.
+func setupSteps(inputs map[string]string) []string {
+	scripts := []string{forges.CheckSteps(inputs), forges.ActionStep("fill_cache", inputs) + "\ngrep -qx complete=true \"$GITHUB_OUTPUT\""}
+	if inputs["with-mirror"] != "false" {
+		scripts = append(scripts, forges.ActionStep("set_variables", inputs))
+	}
+	return scripts
+}
+
+// beforeSteps is a format for the event, a temporary directory and the repository cache.
+const beforeSteps = `exec 2>&1
+export GITHUB_EVENT_NAME=%s RUNNER_TEMP='%s' INPUT_REPOSITORY_CACHE='%s' RUNNER_OS=Linux RUNNER_ARCH=X64 GITHUB_RUN_ATTEMPT=1
+export GITHUB_ENV=$RUNNER_TEMP/env GITHUB_PATH=$RUNNER_TEMP/path GITHUB_OUTPUT=$RUNNER_TEMP/outputs
+export -f bazel client
+touch "$GITHUB_ENV" "$GITHUB_PATH"
+mkdir -p "$HOME"
+`
+
 // runSteps runs steps of a workflow for an event, with the job's own cache. It returns all output.
 func (p *project) runSteps(event string, steps ...string) string {
 	script := strings.ReplaceAll(strings.Join(steps, betweenSteps), "~/.cache/bazel-downloads", "'"+p.ws.RepositoryCache+"'")
-	return p.paste(".", fmt.Sprintf("exec 2>&1\nexport GITHUB_EVENT_NAME=%s GITHUB_ENV='%s/env' GITHUB_PATH='%[2]s/path'\n", event, p.t.TempDir())+
-		`touch "$GITHUB_ENV" "$GITHUB_PATH"`+"\n"+script)
+	return p.paste(".", fmt.Sprintf(beforeSteps, event, p.t.TempDir(), p.ws.RepositoryCache)+script)
 }
 
 // restore copies the downloads of an earlier job, and keeps their modification times, as actions/cache does.

@@ -119,8 +119,8 @@ type workflow struct {
 		If    string
 		Env   map[string]string
 		Steps []struct {
-			If, Run string
-			Env     map[string]string
+			If, Run, Uses string
+			Env, With     map[string]string
 		}
 	}
 }
@@ -139,7 +139,7 @@ func (r runner) prepare(job string) (temp string, log *os.File) {
 	return temp, log
 }
 
-// gitHub runs a job of a workflow, without its actions.
+// gitHub runs a job of a workflow, without its remote actions.
 func (r runner) gitHub(file, name string, t trigger) jobResult {
 	var w workflow
 	r.must(yaml.Unmarshal([]byte(r.readSource(file)), &w))
@@ -156,6 +156,9 @@ func (r runner) gitHub(file, name string, t trigger) jobResult {
 	expand := strings.NewReplacer("${{ secrets.PLAN_KEY }}", planKey, "${{ github.token }}", forges.Token)
 	conclusion := succeeded
 	for _, step := range job.Steps {
+		if step.Uses == forges.SetupAction {
+			step.Run = forges.CheckSteps(step.With)
+		}
 		if step.Run == "" || !r.holds(step.If, t, conclusion) {
 			continue
 		}

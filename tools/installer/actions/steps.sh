@@ -135,7 +135,10 @@ unpack_bundle() {
 }
 
 require_archives() {
-  "$work/bundle/with_mirror" --repository_cache="$cache" --check-archives || fall_back "The cache lacks an archive of the bundle"
+  local status=0
+  "$work/bundle/with_mirror" --repository_cache="$cache" --check-archives || status=$?
+  [[ $status == 3 ]] || return $status
+  fall_back "The cache lacks an archive of the bundle"
 }
 
 fall_back() {

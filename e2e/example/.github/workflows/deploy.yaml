@@ -17,7 +17,7 @@ jobs:
       - uses: actions/checkout@v5
         # no token for a pull request's providers
         with: { fetch-depth: 0, persist-credentials: "${{ github.event_name != 'pull_request' }}" }
-      - uses: actions/cache/restore@v5 # as in test.yaml; pull requests read the entry of main
+      - uses: actions/cache/restore@v5 # pull requests read the entry of main
         id: cache
         with:
           path: ~/.cache/bazel-downloads/content_addressable
