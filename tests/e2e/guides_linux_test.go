@@ -226,6 +226,8 @@ func (g guides) workOffline(p *project) {
 	if !strings.Contains(g.follow(p, "A registry or Git host is down"), p.ws.RepositoryCache) {
 		g.t.Errorf("want the path %s", p.ws.RepositoryCache)
 	}
+	g.follow(p, "Export and run")
+	g.follow(p, "Leave the archives in a cache")
 	g.follow(p, "Free disk space")
 	p.wantPlanWith("live/prod", "1.4.1")
 	p.shutdown()

@@ -103,8 +103,8 @@ Root module only.""",
         ),
         "version": attr.string(
             doc = """Version of Terraform, or of OpenTofu with `use_tofu`: exact (`1.9.5`) or a constraint (`~> 1.9`). Its
-signature is verified, and Bazel downloads it on demand. With `tf.local`, only `other_versions` are downloaded. The version is
-reported to registries. Ignored outside the root module.""",
+signature is verified, and Bazel downloads it for the targets that run it. With `tf.local`, only `other_versions` are downloaded.
+The version is reported to registries. Ignored outside the root module.""",
         ),
     } | (DEPRECATED_DOWNLOAD_ATTRS | RULES_TF_ATTRS),
     doc = "Declares providers to mirror and, in the root module, the tools, platforms and trust policy.",
