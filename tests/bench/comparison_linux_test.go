@@ -87,6 +87,14 @@ func (c *comparison) install(attributes string) {
 		testtools.Terraform(c), hostPlatform, c.reg.DefaultKey().Fingerprint(), attributes)))
 }
 
+// lockAndFill commits a lock, and returns the cache with all its packages.
+func (c *comparison) lockAndFill() ciCache {
+	c.bazel("run", "//:providers_lock")
+	c.bazel("build", "--@rules_tf_mirror//tf:on_demand", "@tf_toolchains//:bundle", "@tf_toolchains//:with_mirror")
+	c.saveDownloads()
+	return c.downloads
+}
+
 // saveDownloads saves Bazel's cache, and commits everything.
 func (c *comparison) saveDownloads() {
 	c.must(c.ws.Shutdown(c.Context()))

@@ -12,7 +12,7 @@ import (
 	"rules_tf_mirror/tests/testtools"
 )
 
-var rootCount = flag.Int("roots", 8, "number of root modules in BenchmarkRootsInFreshJob/many")
+var rootCount = flag.Int("roots", 8, "number of root modules in BenchmarkRootsInFreshJob")
 
 const (
 	smallProviders = 10
@@ -21,19 +21,14 @@ const (
 
 // BenchmarkRootsInFreshJob compares two CI jobs that restore a cache and plan the same root modules of a new clone. Each has
 // hashicorp/aws, ten small providers, a new resource of each, and a committed lock file. One job runs `terraform init` and `plan`,
-// for as many roots at a time as Bazel. The other has no Go and no Bazel server, and runs one root, or the workflow of
+// for as many roots at a time as Bazel. The other has no Go and no Bazel server, and runs the workflow of
 // docs/targets/testing-in-ci.md. Both find terraform installed.
 //
 //	unshare -rn go test ./tests/bench -run '^$' -bench RootsInFreshJob -benchtime 1x -timeout 30m
 func BenchmarkRootsInFreshJob(b *testing.B) {
 	c := newChangedRoots(b, *rootCount)
 	recipe := readRecipe(b)
-	b.Run("one", func(b *testing.B) {
-		c.in(b).compareJobs(1, recipe.settings+"bazel run --lockfile_mode=error //"+rootDir(0)+":tf -- plan -no-color")
-	})
-	b.Run("many", func(b *testing.B) {
-		c.in(b).compareJobs(*rootCount, "JOB=0 JOBS=1 GITHUB_BASE_REF="+baseBranch+"\n"+recipe.settings+recipe.build+recipe.plan)
-	})
+	c.compareJobs(*rootCount, "JOB=0 JOBS=1 GITHUB_BASE_REF="+baseBranch+"\n"+recipe.settings+recipe.build+recipe.plan)
 }
 
 func rootDir(i int) string { return fmt.Sprintf("live/r%02d", i) }

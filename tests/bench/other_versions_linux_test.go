@@ -13,10 +13,10 @@ const otherVersions = 4
 // BenchmarkOtherVersions shows what other directories cost a fresh job that restores its cache, and plans one root with hashicorp/aws
 // and ten small providers through with_mirror. No lock file is committed. The jobs take turns:
 //
-//   - "plain" is Terraform with -plugin-dir, and a cache of this root's providers.
 //   - "one" is the repository with only this root.
 //   - "five" has four more versions of aws in other directories, and in its cache.
 //   - "on-demand" is "five" with //tf:on_demand.
+//   - "bundle" is "five" from a thin bundle.
 //
 // To run it:
 //
@@ -34,10 +34,11 @@ func BenchmarkOtherVersions(b *testing.B) {
 		c.must(c.ws.Write(rootDir(i)+"/main.tf", fmt.Sprintf(requires, version)))
 	}
 	ofFive := c.lockAndFill()
+	bundle := c.exportBundle()
 
-	const plan = "sh -c 'terraform init -no-color && terraform plan -no-color'"
 	jobs := []struct {
 		name, commit, flag string
+		isBundled          bool
 		cache              ciCache
 		restore, total     load
 		unpacked           int64
@@ -45,12 +46,9 @@ func BenchmarkOtherVersions(b *testing.B) {
 		{name: "one", commit: "HEAD^", cache: ofOne},
 		{name: "five", commit: "HEAD", cache: ofFive},
 		{name: "on-demand", commit: "HEAD", cache: ofFive, flag: "--@rules_tf_mirror//tf:on_demand"},
+		{name: "bundle", commit: "HEAD", cache: ofFive, isBundled: true},
 	}
-	var plain load
 	for b.Loop() {
-		theirs := c.newRunner(task{dir: rootDir(0)})
-		plain.add(theirs.measure(theirs.restorePlugins()+theirs.withPlugins()+plan, 1))
-		theirs.close()
 		for i := range jobs {
 			job := &jobs[i]
 			ours := c.newRunner(task{dir: rootDir(0)})
@@ -60,12 +58,15 @@ func BenchmarkOtherVersions(b *testing.B) {
 			restore := ours.measure(job.cache.restoreStep(ours.ws.Downloads()), 0)
 			job.restore.add(restore)
 			job.total.add(restore)
-			job.total.add(ours.measure(withMirror+plan, 1))
+			wrapper := withMirror
+			if job.isBundled {
+				wrapper = ours.fromBundle(bundle)
+			}
+			job.total.add(ours.measure(wrapper+planRoot, 1))
 			job.unpacked = ours.unpackedBytes()
 			ours.close()
 		}
 	}
-	plain.report(b, "plain")
 	for _, job := range jobs {
 		job.total.report(b, job.name)
 		b.ReportMetric(job.restore.elapsed.Seconds()/float64(b.N), job.name+"-restore-s")
@@ -73,10 +74,11 @@ func BenchmarkOtherVersions(b *testing.B) {
 		b.ReportMetric(float64(job.unpacked)/1e6, job.name+"-unpacked-MB")
 	}
 	one, onDemand := jobs[0], jobs[2]
-	if one.unpacked == 0 || onDemand.unpacked != one.unpacked {
-		b.Errorf("on demand, the job unpacks %d bytes, and with one version %d", onDemand.unpacked, one.unpacked)
+	for _, job := range jobs[2:] {
+		if one.unpacked == 0 || job.unpacked != one.unpacked {
+			b.Errorf("the job %q unpacks %d bytes, and the job with one version %d", job.name, job.unpacked, one.unpacked)
+		}
 	}
-	b.ReportMetric(plain.elapsed.Seconds()/one.total.elapsed.Seconds(), "one-speedup")
 	b.ReportMetric(onDemand.total.elapsed.Seconds()/one.total.elapsed.Seconds(), "on-demand-slowdown")
 	b.ReportMetric(0, "ns/op")
 }
@@ -97,19 +99,13 @@ func (c *comparison) republish(source, number string) {
 	version.Zip(hostPlatform).RawFile(file.Name())
 }
 
-// lockAndFill commits a lock, and returns the cache with all its packages.
-func (c *comparison) lockAndFill() ciCache {
-	c.bazel("run", "//:providers_lock")
-	c.bazel("build", "@tf_toolchains//:with_mirror")
-	c.saveDownloads()
-	return c.downloads
-}
-
-// unpackedBytes returns the size of the providers in the job's output base.
+// unpackedBytes returns the size of the providers in the job's output base, and in the store that a bundle fills.
 func (j runner) unpackedBytes() (size int64) {
 	files, err := filepath.Glob(filepath.Join(j.ws.OutputBase, "external/*/mirror/*/*/*/*/*/*"))
 	j.must(err)
-	for _, file := range files {
+	stored, err := filepath.Glob(filepath.Join(j.home, ".cache/rules_tf_mirror/store/*/mirror/*/*/*/*/*/*"))
+	j.must(err)
+	for _, file := range append(files, stored...) {
 		info, err := os.Stat(file)
 		j.must(err)
 		size += info.Size()

@@ -62,9 +62,7 @@ func newTerragruntRepository(b *testing.B, units int) *comparison {
 	c.savePlugins("terraform apply -auto-approve", "root", "small")
 	c.writeUnits(units)
 	c.install(`mirror = ["hashicorp/aws:1.0.0", "hashicorp/random:1.0.0"]`)
-	c.bazel("run", "//:providers_lock")
-	c.bazel("build", "@tf_toolchains//:with_mirror")
-	c.saveDownloads()
+	c.lockAndFill()
 	return c
 }
 

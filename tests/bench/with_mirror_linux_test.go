@@ -17,33 +17,39 @@ const withMirror = `bazel run --lockfile_mode=error --{repo,run}_env=XDG_CACHE_H
 // planUnits spares the plain tool a `terraform output` for each dependency, which would hash the provider again.
 const planUnits = "terragrunt run --all --non-interactive --dependency-fetch-output-from-state -- plan -no-color -lock=false"
 
-// BenchmarkWithMirror runs the same commands with and without with_mirror, each in a new clone: `terragrunt run --all plan` over
-// aws units with applied states, and `init` and `plan` of one such root, with committed lock files or none. The plain tool links its
-// providers from a plugin cache with -plugin-dir, which is its fastest way. Both sides find terraform and Terragrunt installed.
+const planRoot = "sh -c 'terraform init -no-color && terraform plan -no-color'"
+
+// BenchmarkWithMirror runs the same commands with the plain tool, through the target with_mirror, and from a thin bundle, each in a new
+// clone, with committed lock files or none. "terragrunt" plans aws units with applied states. "root" initializes and plans one root with
+// aws and ten small providers. The plain tool links its providers from a plugin cache with -plugin-dir, which is its fastest way. All
+// sides find terraform and Terragrunt installed.
 //
-// "plain" and "warm" leave out restoring the cache, and "warm" has a running Bazel server. "plain-fresh" and "fresh" include
-// it, and "fresh" starts without a server or an output base. CPU time includes the server's, and memory lists it apart.
+// "plain" and "warm" leave out restoring the cache, and "warm" has a running Bazel server. "plain-fresh", "fresh" and "bundle" include
+// it, and "fresh" starts without a server or an output base. "first-job" exports the bundle, once for all jobs of a workflow. CPU time
+// includes the server's, and memory lists it apart.
 //
 //	unshare -rn go test ./tests/bench -run '^$' -bench WithMirror/terragrunt/committed -benchtime 1x -timeout 1h
 func BenchmarkWithMirror(b *testing.B) {
 	reportSHAInstructions(b)
-	r := newTerragruntRepository(b, *unitCount)
-	for _, c := range []struct {
-		name, dir, command string
-		plans              int
-	}{
-		{"terragrunt", "live", planUnits, *unitCount},
-		{"root", "root", "sh -c 'terraform init -no-color && terraform plan -no-color -lock=false'", 1},
-	} {
-		b.Run(c.name, func(b *testing.B) {
-			for _, lockFiles := range []string{"none", "committed"} {
-				b.Run(lockFiles, func(b *testing.B) {
-					r.in(b).compare(task{dir: c.dir, command: c.command, plans: c.plans, hasLockFiles: lockFiles == "committed"})
-				})
-			}
-		})
+	b.Run("root", func(b *testing.B) {
+		c := newFirstRoot(b)
+		c.install("")
+		c.lockAndFill()
+		c.compareByLockFiles(task{dir: rootDir(0), command: planRoot, plans: 1})
+	})
+	b.Run("terragrunt", func(b *testing.B) {
+		c := newTerragruntRepository(b, *unitCount)
+		c.compareByLockFiles(task{dir: "live", command: planUnits, plans: *unitCount})
+		b.Run("small", func(b *testing.B) { c.in(b).compareSmall() })
+	})
+}
+
+func (c *comparison) compareByLockFiles(t task) {
+	bundle := c.exportBundle()
+	for _, lockFiles := range []string{"none", "committed"} {
+		t.hasLockFiles = lockFiles == "committed"
+		c.Run(lockFiles, func(b *testing.B) { c.in(b).compare(t, bundle) })
 	}
-	b.Run("small", func(b *testing.B) { r.in(b).compareSmall() })
 }
 
 // reportSHAInstructions prints a configuration line for the chart. Plain Terraform mostly hashes, so the speedups depend on it.
@@ -56,8 +62,8 @@ func reportSHAInstructions(b *testing.B) {
 	fmt.Println("sha-instructions:", slices.Contains(flags, "sha_ni") || slices.Contains(flags, "sha2")) // amd64 and arm64
 }
 
-func (c *comparison) compare(t task) {
-	var plain, restore, fresh, warm load
+func (c *comparison) compare(t task, bundle artifact) {
+	var plain, restore, fresh, warm, bundled load
 	for c.Loop() {
 		theirs := c.newRunner(t)
 		restore.add(theirs.measure(theirs.restorePlugins(), 0))
@@ -70,6 +76,10 @@ func (c *comparison) compare(t task) {
 		ours.measure(withMirror+"true", 0)
 		warm.add(ours.measure(withMirror+t.command, t.plans))
 		ours.close()
+
+		withoutBazel := c.newRunner(t)
+		bundled.add(withoutBazel.measure(withoutBazel.restoreDownloads()+withoutBazel.fromBundle(bundle)+t.command, t.plans))
+		withoutBazel.close()
 	}
 	plainFresh := plain
 	plainFresh.add(restore)
@@ -77,6 +87,11 @@ func (c *comparison) compare(t task) {
 	warm.report(c.B, "warm")
 	plainFresh.report(c.B, "plain-fresh")
 	fresh.report(c.B, "fresh")
+	bundled.report(c.B, "bundle")
+	c.ReportMetric(bundle.firstJob.elapsed.Seconds(), "first-job-s")
+	c.ReportMetric(float64(c.plugins.bytes)/1e6, "plain-cache-MB")
+	c.ReportMetric(float64(c.downloads.bytes)/1e6, "bazel-cache-MB")
+	c.ReportMetric(plainFresh.elapsed.Seconds()/bundled.elapsed.Seconds(), "bundle-speedup")
 	c.ReportMetric(plain.elapsed.Seconds()/warm.elapsed.Seconds(), "warm-speedup")
 	c.ReportMetric(plainFresh.elapsed.Seconds()/fresh.elapsed.Seconds(), "fresh-speedup")
 	c.ReportMetric(0, "ns/op")

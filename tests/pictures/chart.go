@@ -10,12 +10,27 @@ import (
 	"strings"
 )
 
-// comparisons are the pairs of bars. Each names a benchmark, and the units of the plain tool's time and of ours.
-var comparisons = []struct{ title, benchmark, plain, ours string }{
-	{"Terragrunt, 12 aws units: warm machine", "WithMirror/terragrunt/none", "plain-s", "warm-s"},
-	{"Terragrunt, 12 aws units: fresh CI job", "WithMirror/terragrunt/none", "plain-fresh-s", "fresh-s"},
-	{"Terraform, one aws root: warm machine", "WithMirror/root/none", "plain-s", "warm-s"},
-	{"Terraform, one aws root: fresh CI job", "WithMirror/root/none", "plain-fresh-s", "fresh-s"},
+// setup is a way to run a workload. Its bars have one color.
+type setup struct{ legend, color string }
+
+// setups are in the order of their bars. The others are compared with the first.
+var setups = []setup{{"plain, with a cached plugin directory", muted}, {"with_mirror through Bazel", "#4493f8"}, {"from a bundle", accent}}
+
+// The units of the setups' times. A warm machine has Bazel, and needs no bundle.
+var (
+	freshJob    = []string{"plain-fresh-s", "fresh-s", "bundle-s"}
+	warmMachine = []string{"plain-s", "warm-s"}
+)
+
+// comparisons are the groups of bars.
+var comparisons = []struct {
+	title, benchmark string
+	units            []string
+}{
+	{"Terraform, one aws root: fresh CI job", "WithMirror/root/none", freshJob},
+	{"Terraform, one aws root: warm machine", "WithMirror/root/none", warmMachine},
+	{"Terragrunt, 12 aws units: fresh CI job", "WithMirror/terragrunt/none", freshJob},
+	{"Terragrunt, 12 aws units: warm machine", "WithMirror/terragrunt/none", warmMachine},
 }
 
 // results is the output of `go test -bench`.
@@ -57,12 +72,14 @@ func readResults(input io.Reader) (results, error) {
 
 // The layout, in pixels. The labels have room for a wide font, such as DejaVu Sans.
 const (
-	chartWidth = 880
-	barsLeft   = 330
-	longestBar = 330
-	barHeight  = 16
-	pairHeight = 50
-	barsTop    = 72
+	chartWidth  = 880
+	barsLeft    = 330
+	longestBar  = 330
+	barHeight   = 16
+	barPitch    = 18
+	groupGap    = 14
+	legendPitch = 316
+	barsTop     = 72
 )
 
 const shaCaveat = "This processor has no SHA instructions. Most recent processors have them, and gain much less."
@@ -71,7 +88,7 @@ const shaCaveat = "This processor has no SHA instructions. Most recent processor
 func drawChart(r results) (string, error) {
 	var longest float64
 	for _, c := range comparisons {
-		for _, unit := range []string{c.plain, c.ours} {
+		for _, unit := range c.units {
 			seconds := r.values[metric{c.benchmark, unit}]
 			if seconds <= 0 {
 				return "", fmt.Errorf("the input has no %s of Benchmark%s", unit, c.benchmark)
@@ -89,17 +106,24 @@ func drawChart(r results) (string, error) {
 	}
 	svg.WriteString(`<style>text{font:14px -apple-system,"Segoe UI",Helvetica,Arial,sans-serif}</style>` + "\n")
 	text(margin, 26, foreground, "Seconds to initialize and plan a new clone, on "+r.processor+". Shorter is better.")
-	bar(barsLeft, 40, barHeight, muted, "with a cached plugin directory")
-	bar(barsLeft+280, 40, barHeight, accent, "through with_mirror")
-	for i, c := range comparisons {
-		plain := r.values[metric{c.benchmark, c.plain}]
-		ours := r.values[metric{c.benchmark, c.ours}]
-		top := barsTop + i*pairHeight
-		text(margin, top+22, foreground, c.title)
-		bar(barsLeft, top, int(longestBar*plain/longest), muted, fmt.Sprintf("%.1f s", plain))
-		bar(barsLeft, top+barHeight+2, int(longestBar*ours/longest), accent, fmt.Sprintf("%.1f s, %s", ours, verdict(plain, ours)))
+	for i, s := range setups {
+		bar(margin+i*legendPitch, 40, barHeight, s.color, s.legend)
 	}
-	height := barsTop + len(comparisons)*pairHeight
+	height := barsTop
+	for _, c := range comparisons {
+		text(margin, height+len(c.units)*barPitch/2+4, foreground, c.title)
+		plain := r.values[metric{c.benchmark, c.units[0]}]
+		for i, unit := range c.units {
+			seconds := r.values[metric{c.benchmark, unit}]
+			label := fmt.Sprintf("%.1f s", seconds)
+			if i > 0 {
+				label += ", " + verdict(plain, seconds)
+			}
+			bar(barsLeft, height, int(longestBar*seconds/longest), setups[i].color, label)
+			height += barPitch
+		}
+		height += groupGap
+	}
 	if r.lacksSHA {
 		text(margin, height+10, foreground, shaCaveat)
 		height += 26
