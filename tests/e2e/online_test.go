@@ -1,12 +1,16 @@
 package e2e
 
 import (
+	"encoding/json"
+	"net/http"
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tests/testtools"
@@ -44,6 +48,33 @@ func testOnline(t *testing.T, p *project, tool string) {
 	p.pass("build", tree)
 	p.pass("run", "@tf_toolchains//:"+tool, "--", "-chdir="+p.ws.Dir, "init", "-no-color", "-plugin-dir="+p.outputs(tree)[0])
 	p.pass("run", "@tf_toolchains//:"+tool, "--", "-chdir="+p.ws.Dir, "validate", "-no-color")
+}
+
+// minimum_release_age also counts from the time at which OpenTofu's registry has discovered a version. No protocol promises that member.
+func TestOnlineDiscoveryTimes(t *testing.T) {
+	if os.Getenv("ONLINE") == "" {
+		t.Skip("needs ONLINE=1, and the public registries")
+	}
+	type version struct{ Discovered time.Time }
+	client := http.Client{Timeout: time.Minute}
+	for _, source := range []string{"providers/hashicorp/null", "modules/cloudposse/label/null"} {
+		response, err := client.Get("https://registry.opentofu.org/v1/" + source + "/versions")
+		if err != nil {
+			t.Fatal(err)
+		}
+		var list struct {
+			Versions []version
+			Modules  []struct{ Versions []version }
+		}
+		err = json.NewDecoder(response.Body).Decode(&list)
+		response.Body.Close()
+		for _, module := range list.Modules {
+			list.Versions = append(list.Versions, module.Versions...)
+		}
+		if !slices.ContainsFunc(list.Versions, func(v version) bool { return !v.Discovered.IsZero() }) {
+			t.Errorf("%s: none of %d versions has a discovery time; status %d, error: %v", source, len(list.Versions), response.StatusCode, err)
+		}
+	}
 }
 
 // newOnlineProject copies the module.

@@ -174,3 +174,23 @@ func TestModuleThatNeedsYoungRelease(t *testing.T) {
 		w.expectLock(0, "prod 1.1.0, prod 1.1.0, requests: 0", strings.Fields(advice)...)
 	})
 }
+
+func TestReleaseOfAnOldCommitWaits(t *testing.T) {
+	withEachSource(t, func(w *agedTeam, name string) {
+		w.release(name, "1.1.0", 50)
+		w.release(name, "1.2.0", 1)
+		w.release(name, "1.3.0", 50)
+		versions := map[string]any{"versions": []map[string]any{
+			{"version": "1.0.0"},
+			{"version": "1.1.0", "discovered": true},
+			{"version": "1.2.0", "discovered": time.Now().AddDate(0, 0, -50)},
+			{"version": "1.3.0", "discovered": time.Now().AddDate(0, 0, -2)},
+		}}
+		at := w.reg.Host(w.tool.DefaultHost())
+		at.Provider("acme/widget").ListRaw(string(fact.Encode(versions)))
+		modules := fact.Encode(map[string]any{"modules": []any{versions}})
+		at.Fail(registry.EndpointModuleVersions, registry.Fault{ContentType: "application/json", Body: modules})
+		w.require("dev", name, "~> 1.0")
+		w.expectLock(0, "dev 1.1.0, 1.3.0 waits 5 days, 1.2.0 waits 6 days, requests: 1")
+	})
+}

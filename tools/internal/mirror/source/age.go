@@ -24,6 +24,7 @@ type releaseAge struct {
 	mu           sync.Mutex
 	waiting      []Wait
 	undatedHosts map[string]bool
+	discovered   map[string]discoveries // by source, in lower case
 }
 
 // parseReleaseAge reads hours or days, such as 36h or 7d.
@@ -78,6 +79,7 @@ func (s *Set) OldEnough(ctx context.Context, r Releases) (version string, waitin
 	for listed := slices.Clone(r.Listed); version != "" && version != r.Current; version = r.Newest(listed) {
 		wait := Wait{Source: r.Source, Version: version}
 		if date, isDated := dates[version]; isDated {
+			date = s.age.laterDate(r.Source, version, date)
 			if wait.Until = date.Add(s.age.minimum).UTC(); !wait.Until.After(time.Now()) {
 				break
 			}

@@ -54,3 +54,34 @@ func (s *Set) releaseDates(ctx context.Context, subject fact.Subject, source str
 		return dates, nil
 	})
 }
+
+// discoveries say when a registry first saw each version of a source. OpenTofu's release date is that of the tag or commit, so today's
+// release of last year's commit would not wait. Its version list may have this second time, which the publisher does not choose.
+type discoveries map[string]time.Time
+
+// add reads the member "discovered" of a version list. The protocols lack it, so no shape is an error.
+func (d discoveries) add(version string, member any) {
+	text, _ := member.(string)
+	if date, err := time.Parse(time.RFC3339, text); err == nil {
+		d[strings.TrimPrefix(version, "v")] = date
+	}
+}
+
+func (a *releaseAge) noteDiscovered(source string, d discoveries) {
+	if len(d) == 0 { // as from a mirror beside the registry
+		return
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.discovered[strings.ToLower(source)] = d
+}
+
+// laterDate returns the later of a version's release date and its discovery.
+func (a *releaseAge) laterDate(source, version string, released time.Time) time.Time {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if discovered := a.discovered[strings.ToLower(source)][version]; discovered.After(released) {
+		return discovered
+	}
+	return released
+}

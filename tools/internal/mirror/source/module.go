@@ -35,6 +35,7 @@ func (s *Set) ModuleVersions(ctx context.Context, m Module) (*Listing, error) {
 			Versions []struct {
 				Version     string
 				Deprecation any // not in the documented protocol, so no shape is an error
+				Discovered  any
 			}
 		}
 	}
@@ -52,15 +53,17 @@ func (s *Set) ModuleVersions(ctx context.Context, m Module) (*Listing, error) {
 	if invalid != nil {
 		return nil, fact.Errorf(fact.BadResponse, "%s responded to %s with %w", registry.name, answer.endpoint, invalid)
 	}
-	listing := &Listing{Deprecations: map[string]string{}}
+	listing := &Listing{Deprecations: map[string]string{}, discovered: discoveries{}}
 	for _, v := range document.Modules[0].Versions {
 		listing.Versions = append(listing.Versions, v.Version)
+		listing.discovered.add(v.Version, v.Discovered)
 		if notice, _ := v.Deprecation.(map[string]any); len(notice) > 0 {
 			reason, _ := notice["reason"].(string)
 			link, _ := notice["link"].(string)
 			listing.Deprecations[v.Version] = printable.Short(registry.withoutSecrets(strings.TrimSpace("deprecated. "+reason+" "+link)), 300)
 		}
 	}
+	s.age.noteDiscovered(m.String(), listing.discovered)
 	return listing, nil
 }
 

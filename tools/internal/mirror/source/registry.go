@@ -102,9 +102,10 @@ func (r *registry) versions(ctx context.Context, a provider.Address) (*Listing, 
 func parseVersions(body []byte) (*Listing, error) {
 	var document struct {
 		Versions []struct {
-			Version   string
-			Protocols []string
-			Platforms []struct{ OS, Arch string }
+			Version    string
+			Protocols  []string
+			Platforms  []struct{ OS, Arch string }
+			Discovered any
 		}
 		Warnings []string
 	}
@@ -116,11 +117,13 @@ func parseVersions(body []byte) (*Listing, error) {
 	}
 	listing := &Listing{
 		Versions: make([]string, len(document.Versions)), Warnings: document.Warnings, protocols: map[string][]string{},
+		discovered: discoveries{},
 	}
 	start := 0 // of the current group
 	for i, v := range document.Versions {
 		listing.Versions[i] = v.Version
 		listing.protocols[v.Version] = v.Protocols
+		listing.discovered.add(v.Version, v.Discovered)
 		if i+1 < len(document.Versions) && slices.Equal(v.Platforms, document.Versions[i+1].Platforms) {
 			continue
 		}

@@ -68,7 +68,7 @@ type candidate struct {
 // New returns a Set. The error says what is wrong with the sources or hosts of the request.
 func New(o Options) (*Set, error) {
 	o.Config = sync.OnceValue(o.Config)
-	s := &Set{options: o, config: o.Config, age: releaseAge{undatedHosts: map[string]bool{}}}
+	s := &Set{options: o, config: o.Config, age: releaseAge{undatedHosts: map[string]bool{}, discovered: map[string]discoveries{}}}
 	var err error
 	if s.age.minimum, err = parseReleaseAge(o.Request.MinimumReleaseAge); err != nil {
 		return nil, err
@@ -173,6 +173,7 @@ func (s *Set) Versions(ctx context.Context, a provider.Address) (*Listing, error
 			union.Versions = append(union.Versions, listing.Versions...)
 			union.Warnings = append(union.Warnings, listing.Warnings...)
 			union.groups = append(union.groups, listing.groups...)
+			s.age.noteDiscovered(a.String(), listing.discovered)
 		}
 		if len(union.Versions) == 0 {
 			return union, notListed(a, candidates, errs)

@@ -37,8 +37,9 @@ type Listing struct {
 
 	Deprecations map[string]string // the notices of a module, by listed version
 
-	groups    []versionGroup
-	protocols map[string][]string // plugin protocols by listed version, where the source says them
+	groups     []versionGroup
+	protocols  map[string][]string // plugin protocols by listed version, where the source says them
+	discovered discoveries
 }
 
 // Platforms yields the versions whose platforms the source lists, for messages. The slices are shared.
