@@ -189,7 +189,7 @@ func (a *api) addJSON() {
 	for name, value := range map[string]any{
 		"request": fact.Request{}, "resolve": fact.Response{}, "resolve.provider_locks": providerLocks{}, "tool": toolResponse{},
 		"lock.providers": lock.Row{}, "lock.differences": lock.Difference{}, "lock.diff": resolution.Change{}, "fetch.packages": fetch.Row{},
-		"lock.waiting": source.Wait{}, "why": whyJSON{},
+		"lock.waiting": source.Wait{}, "why": whyJSON{}, "tree": treeJSON{},
 		"gather": gatherReport{}, "hash": hashReport{}, "sync": syncer.Report{}, "outdated": outdated.Report{},
 		"fact/resolve": fact.Selection{}, "fact/package": fact.Package{}, "fact/verified": fact.Verified{}, "fact/signer": fact.Signer{},
 		"fact/tool": fact.ToolPackage{}, "fact/module/package": fact.ModulePackage{}, "fact/module/calls": fact.ModuleCalls{},
@@ -213,15 +213,19 @@ func (a *api) addJSON() {
 	a.addMatches("error kind ", `Kind = "(\w+)"`, a.read("../internal/format/fact/error.go"))
 }
 
-func (a *api) addFields(prefix string, t reflect.Type) {
+// addFields adds the keys of a type, unless it is nested in itself.
+func (a *api) addFields(prefix string, t reflect.Type, outer ...reflect.Type) {
+	if slices.Contains(outer, t) {
+		return
+	}
 	switch t.Kind() {
 	case reflect.Pointer, reflect.Slice, reflect.Map:
-		a.addFields(prefix, t.Elem())
+		a.addFields(prefix, t.Elem(), outer...)
 	case reflect.Struct:
 		for _, field := range reflect.VisibleFields(t) {
 			if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "" && name != "-" {
 				a.add(prefix + "." + name)
-				a.addFields(prefix+"."+name, field.Type)
+				a.addFields(prefix+"."+name, field.Type, append(outer, t)...)
 			}
 		}
 	}

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,19 +31,32 @@ type whyJSON struct {
 	Warnings []string            `json:"warnings"`
 }
 
-// view prints --tree, --why or --sbom.
+// view prints --tree, --why or --sbom. If it omits a selected directory, it shows the others and fails.
 func (env *environment) view(ctx context.Context, flags lockFlags, o syncer.LockOptions) error {
 	view, err := syncer.ReadView(ctx, o)
-	if errors.Is(err, syncer.ErrOutOfDate) {
-		return fail(codeDifference, fmt.Errorf("%w\nRun `bazel run %s` first", err, flags.target))
-	}
 	if err != nil {
-		return failRun(err)
+		return failView(err, flags.target)
 	}
 	if !flags.json && !flags.quiet {
 		env.warn(view.Warnings)
 	}
-	tool := o.Lock.Request.Tool
+	if view.Omitted == nil {
+		return env.printView(flags, view, o.Lock.Request.Tool)
+	}
+	if !flags.sbom { // that document travels without the exit code
+		_ = env.printView(flags, view, o.Lock.Request.Tool) // what --why does not find may be in an omitted directory
+	}
+	return failView(view.Omitted, flags.target)
+}
+
+func failView(err error, target string) error {
+	if errors.Is(err, syncer.ErrOutOfDate) {
+		return fail(codeDifference, fmt.Errorf("%w\nRun `bazel run %s` first", err, target))
+	}
+	return failRun(err)
+}
+
+func (env *environment) printView(flags lockFlags, view *syncer.View, tool provider.Tool) error {
 	switch {
 	case flags.sbom && view.Facts == nil:
 		return usagef("--sbom needs the checksums that Bazel records from 8.5 on. Upgrade Bazel")
@@ -100,6 +112,9 @@ func describeNodes(nodes []*resolution.Node, indent string, tool provider.Tool) 
 		if n.Call != "" {
 			text = strings.TrimSuffix(n.Call+": "+text, ": ")
 		}
+		if n.Kind == resolution.LocalModule && n.Call == "" {
+			text = "source: " + text
+		}
 		if n.SameAs != "" {
 			text += " (see " + n.SameAs + ")"
 		}
@@ -125,10 +140,10 @@ func describeUsages(usages []*resolution.Usage, tool provider.Tool) (lines []str
 			if r.Module != "" {
 				text += " leads to " + nameWithVersion(r.Module, r.ModuleVersion, tool) + ", which"
 			}
-			if fact.IsRegistryModule(u.Source) {
-				lines = append(lines, text+" requires "+cmp.Or(r.Constraint, "any version"))
-			} else {
+			if !fact.IsRegistryModule(u.Source) {
 				lines = append(lines, text+" calls it")
+			} else if r.Constraint != "" {
+				lines = append(lines, text+" requires "+r.Constraint)
 			}
 		}
 	}

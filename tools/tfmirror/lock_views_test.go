@@ -89,7 +89,7 @@ func TestSBOM(t *testing.T) {
 	w := newViewedTeam(t)
 	text := w.lock(0, "--sbom")
 	w.expectSame("a second document", text, w.lock(0, "--sbom"))
-	w.expectMentions(text, map[string]int{w.dir: 0, "timestamp": 0, "serialNumber": 0, "https://": 0, teamKey().Fingerprint(): 3})
+	w.expectMentions(text, map[string]int{w.dir: 0, "timestamp": 0, "urn:uuid:": 1, "https://": 0, teamKey().Fingerprint(): 3})
 	var bom cdx.BOM
 	w.must(cdx.NewBOMDecoder(strings.NewReader(strings.ReplaceAll(text, host+"/", "")), cdx.BOMFileFormatJSON).Decode(&bom))
 	var purls []string
@@ -99,8 +99,9 @@ func TestSBOM(t *testing.T) {
 		}
 		purls = append(purls, strings.Fields(c.PackageURL)...)
 	}
-	const acme = "pkg:terraform/acme/"
-	w.expectSame("purls", []string{acme + "gadget@1.0.0", acme + "widget@1.0.0", acme + "widget@2.0.0"}, purls)
+	purl := func(name string) string { return "pkg:terraform/acme/" + name + "?repository_url=" + host }
+	w.expectSame("purls", []string{purl("gadget@1.0.0"), purl("widget@1.0.0"), purl("widget@2.0.0")}, purls)
+	w.expectMentions(w.lock(0, "--sbom", "--root=//dev"), map[string]int{"urn:uuid:": 1, bom.SerialNumber: 0})
 	w.expectSame("dependencies", cdx.Dependency{
 		Ref: "root:prod", Dependencies: &[]string{"module:acme/net/aws@1.0.0", "module:acme/subnet/aws@1.0.0", "provider:acme/widget@1.0.0"},
 	}, (*bom.Dependencies)[2])
@@ -109,17 +110,83 @@ func TestSBOM(t *testing.T) {
 func TestTreeOfLocalModules(t *testing.T) {
 	w := newPatternTeam(t)
 	w.serveUnits = true
-	w.write("app/main.tf", needs("widget", "~> 1.0"))
+	w.write("names/main.tf", "") // leads to no provider
+	w.write("app/main.tf", needs("widget", "~> 1.0")+moduletest.Call("names", "../names", ""))
 	w.write("prod/main.tf", moduletest.Call("blue", "../app", "")+moduletest.Call("green", "../app", ""))
 	w.write("unit/terragrunt.hcl", "terraform {\n  source = \"..//prod\"\n}\n")
 	w.lock(0)
 	w.expectView(`
 prod
 ├── module.blue: app
-│   └── acme/widget 1.0.0
+│   ├── acme/widget 1.0.0
+│   └── module.names: names
 └── module.green: app (see module.blue)
 unit
-└── module.blue: app
-    └── acme/widget 1.0.0
-`, "--tree", "--root=-//app", "--quiet")
+├── source: prod
+├── module.blue: app
+│   ├── acme/widget 1.0.0
+│   └── module.names: names
+└── module.green: app (see module.blue)
+`, "--tree", "--root=//prod", "--root=//unit", "--quiet")
+}
+
+func TestViewsBesideABrokenDirectory(t *testing.T) {
+	for name, c := range map[string]struct {
+		text string
+		code int
+	}{
+		"syntax":           {"module {", codeInput},
+		"local module":     {moduletest.Call("gone", "../gone", ""), codeInput},
+		"remote module":    {needs("gonenet", "1.0.0"), codeDifference},
+		"provider":         {needs("gone", "~> 1.0"), codeDifference},
+		"provider version": {needs("widget", "3.0.0"), codeDifference},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newPatternTeam(t)
+			w.serveUnits = true
+			w.publish("subnet", "1.0.0", needs("widget", "~> 1.0"))
+			w.publish("net", "1.0.0", needs("subnet", "~> 1.0"))
+			w.write("good/library/main.tf", needs("net", "~> 1.0"))
+			w.write("good/prod/main.tf", callLibrary+localBackend)
+			w.write("good/unit/terragrunt.hcl", "terraform {\n  source = \"../library\"\n}\n")
+			w.lock(0)
+			views := map[string]string{}
+			for _, view := range []string{"--tree", "--why=widget", "--sbom"} {
+				views[view] = w.lock(0, view, "--quiet")
+			}
+			w.write("broken/main.tf", c.text)
+			w.tryHelper(w.evaluate(), w.lockCommand()...)
+			for view, want := range views {
+				w.expectSame(view+" of the healthy directories", want, w.lock(0, view, "--root=//good/...", "--quiet"))
+				if view == "--sbom" {
+					want = ""
+				}
+				code, got, _ := w.tryHelper(w.evaluate(), w.lockCommand(view)...)
+				w.expectSame(view+" of all directories", []any{c.code, want}, []any{code, got})
+			}
+		})
+	}
+}
+
+func TestWhyOmitsLinesWithoutAConstraint(t *testing.T) {
+	w := newPatternTeam(t)
+	w.write("library/main.tf", strings.Replace(needs("widget", ""), `, version = ""`, "", 1))
+	w.write("prod/main.tf", needs("widget", "~> 1.0")+callLibrary)
+	w.lock(0)
+	w.expectView("acme/widget 1.0.0\n  used by prod\n  prod/main.tf:3 requires ~> 1.0\n", "--why=widget", "--root=//prod")
+}
+
+func TestWrappedNoticeIsNoCommand(t *testing.T) {
+	w := newPatternTeam(t)
+	w.root("prod", "widget", "1.0.0")
+	w.lock(0)
+	w.reg.Host(host).Provider("acme/widget").ListRaw(
+		fmt.Sprintf(`{"versions": [{"version": "1.0.0"}], "warnings": [%q]}`, strings.Repeat(" ::error::x", 30)))
+	out := w.lock(0, "--outdated")
+	w.expectMentions(out, map[string]int{"error::x": 30})
+	for line := range strings.Lines(out) {
+		if strings.HasPrefix(strings.TrimSpace(line), "::") {
+			t.Errorf("a CI runner would take this line for a command: %s", line)
+		}
+	}
 }

@@ -23,6 +23,7 @@ type Directory struct {
 	Calls       []RemoteCall      // transitively
 	HasBackend  bool
 	Local       []Call   // as in Configuration
+	InSource    []Call   // the local calls of a unit, transitively. Its Local has only its source
 	Paths       []Path   // with Options.Paths
 	Outputs     []string // files that it writes, relative to it
 	Modules     []Module // known remote modules, transitively

@@ -57,7 +57,7 @@ func (l *Loader) readUnit(u Unit) *Directory {
 	d := &Directory{
 		Constraints: r.constraints, Wants: r.wants, Calls: r.calls, Modules: sortedModules(r.remote), Unknown: r.missingRemote,
 		Local: r.local, Errors: r.messages(hcl.DiagError), Locked: u.Lock.Versions(), ToolRequirements: r.toolRequirements(),
-		UnknownVersions: r.unknownVersions,
+		UnknownVersions: r.unknownVersions, InSource: r.inSource,
 	}
 	if u.ConvertsLock {
 		d.Locked = u.Lock.VersionsFor(r.constraints)

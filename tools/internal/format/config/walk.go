@@ -39,6 +39,7 @@ type root struct {
 	scope     *scope // of the root module
 	computed  int    // how many calls with a computed source or version were followed
 	local     []Call
+	inSource  []Call // the local calls in a unit's source, or in an installed module
 	calls     []RemoteCall
 	paths     []Path
 	written   []Written
@@ -200,6 +201,8 @@ func (r *root) visit(m *module, p moduleLocation) {
 			}
 			if p.prefix.Place == "" {
 				r.local = append(r.local, r.missing(c, next, r.show(next.dir)))
+			} else {
+				r.inSource = append(r.inSource, r.missing(c, next, r.show(next.dir)))
 			}
 		} else if r.visitRemote(c, next) || !r.locate(c, &next) {
 			continue

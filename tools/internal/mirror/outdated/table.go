@@ -121,7 +121,7 @@ func wrap(line string, words []string) (text string) {
 		}
 		line += " " + word
 	}
-	return text + line + "\n"
+	return printable.Lines(text + line + "\n") // any word may begin a line now
 }
 
 func (r *Report) counts() string {

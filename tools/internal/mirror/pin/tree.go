@@ -86,8 +86,12 @@ func (b treeBuilder) build() []*resolution.Node {
 		modules.addCall(call.Address, b.remoteNode(call, map[*config.Remote]bool{}))
 	}
 	first := map[string]string{} // the address of the call that has a directory's requirements
-	for _, call := range filter(c.Local, func(call config.Call) bool { return call.Address != "" }) {
+	for _, call := range slices.Concat(c.Local, c.InSource) {
 		n := modules.at(call.Address)
+		if call.Address == "" { // a unit's source stands beside its requirements, which are the unit's own
+			n = &resolution.Node{Kind: resolution.LocalModule}
+			modules.add("", n)
+		}
 		n.Source = b.target.CalledDir(call, b.plan.Now.MirrorDir)
 		n.Line = b.line(call.File, call.Line, "")
 		if len(n.Uses) == 0 {
@@ -114,13 +118,10 @@ func (m localModules) at(address string) *resolution.Node {
 	return m[address]
 }
 
-// add gives a module a requirement. The configuration of a unit lists no local calls, so only such a file tells the module's directory.
+// add gives a module a requirement.
 func (m localModules) add(address string, n *resolution.Node) {
 	module := m.at(address)
 	module.Uses = append(module.Uses, n)
-	if n.File != "" {
-		module.Source = path.Dir(n.File)
-	}
 }
 
 func (m localModules) addCall(address string, n *resolution.Node) {

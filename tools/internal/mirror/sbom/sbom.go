@@ -1,5 +1,5 @@
-// Package sbom describes a lock as a CycloneDX document. The document has no time, serial number or download URL, so equal locks give
-// equal bytes.
+// Package sbom describes a lock as a CycloneDX document. The document has no time or download URL, and its serial number is derived
+// from its content, so equal locks give equal bytes.
 package sbom
 
 import (
@@ -14,10 +14,15 @@ import (
 	"strings"
 
 	cdx "github.com/CycloneDX/cyclonedx-go"
+	"github.com/google/uuid"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 )
+
+// serialNamespace is arbitrary. It keeps our serial numbers apart from the name-based UUIDs of other programs.
+var serialNamespace = uuid.MustParse("7002a473-9cf5-46dd-a338-505d18dd9b73")
 
 // Write writes a component for each directory and for each version that any of them uses, and the dependencies between those.
 func Write(w io.Writer, trees []resolution.Tree, facts fact.Facts) error {
@@ -57,6 +62,7 @@ func Write(w io.Writer, trees []resolution.Tree, facts fact.Facts) error {
 			*bom.Dependencies = append(*bom.Dependencies, cdx.Dependency{Ref: ref, Dependencies: &on})
 		}
 	}
+	bom.SerialNumber = uuid.NewSHA1(serialNamespace, fact.Encode(bom)).URN()
 	return cdx.NewBOMEncoder(w, cdx.BOMFileFormatJSON).SetPretty(true).SetEscapeHTML(false).EncodeVersion(bom, cdx.SpecVersion1_6)
 }
 
@@ -75,8 +81,11 @@ func newComponent(n *resolution.Node) *cdx.Component {
 	case fact.OfTool:
 		c.Type = cdx.ComponentTypeApplication
 	case fact.OfProvider: // this type of package URL is only proposed
-		_, name, _ := strings.Cut(n.Source, "/")
+		host, name, _ := strings.Cut(n.Source, "/")
 		c.PackageURL = "pkg:terraform/" + name + "@" + url.QueryEscape(n.Version)
+		if host != provider.Terraform.DefaultHost() { // or it would name another publisher's provider
+			c.PackageURL += "?repository_url=" + strings.ReplaceAll(url.QueryEscape(host), "%3A", ":") // a purl encodes no colon
+		}
 	}
 	return c
 }

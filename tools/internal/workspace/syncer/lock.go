@@ -241,11 +241,22 @@ func chooseForLock(ctx context.Context, g gathered, catalog *pin.Catalog) (c cho
 	}
 	var problems []string
 	for _, t := range c.plan.Targets {
+		if t.Directory().Gathered && !t.Directory().IsMatched && !c.plan.HandWritten {
+			problems = append(problems, t.Config.Errors...)
+		}
+	}
+	if len(problems) > 0 {
+		return c, nil, errors.New(strings.Join(distinct(problems), "\n"))
+	}
+	warnings, err = c.review()
+	return c, warnings, err
+}
+
+// review returns the warnings about a choice. It fails if a move or an upgrade cannot be done as asked.
+func (c choice) review() (warnings []string, err error) {
+	for _, t := range c.plan.Targets {
 		if !t.Directory().Gathered || c.plan.HandWritten {
 			continue
-		}
-		if !t.Directory().IsMatched {
-			problems = append(problems, t.Config.Errors...)
 		}
 		warnings = append(warnings, t.Config.Warnings...)
 		if t.Directory().IsMatched && c.plan.FailedModule(t) != nil { // the error names the call, and a directive the directory
@@ -256,12 +267,9 @@ func chooseForLock(ctx context.Context, g gathered, catalog *pin.Catalog) (c cho
 				fmt.Sprintf("%s:%d: %s is unresolved. Its providers may be missing from the mirror", call.File, call.Line, call.Address))
 		}
 	}
-	if len(problems) > 0 {
-		return c, nil, errors.New(strings.Join(distinct(problems), "\n"))
-	}
 	if err := c.plan.CheckMoves(); err != nil {
-		return c, nil, err
+		return nil, err
 	}
 	behind, err := c.plan.CheckUpgrade()
-	return c, slices.Concat(warnings, unknownVersions(c.plan), behind), err
+	return slices.Concat(warnings, unknownVersions(c.plan), behind), err
 }

@@ -24,7 +24,8 @@ type View struct {
 	Facts    fact.Facts // nil with a Bazel that records none
 	Warnings []string
 
-	IsIncomplete bool // as in a sparse checkout
+	IsIncomplete bool  // as in a sparse checkout
+	Omitted      error // says which selected directories are broken or not locked; nil if there is none
 }
 
 // ReadView reads the lock and the configuration. It sends no request and writes nothing.
@@ -38,24 +39,81 @@ func ReadView(ctx context.Context, o LockOptions) (*View, error) {
 	if err != nil {
 		return nil, err
 	}
-	c, warnings, err := chooseForLock(ctx, g, newCatalog(ctx, g))
+	c, err := choose(ctx, g, newCatalog(ctx, g), lockCommand)
 	if err != nil {
 		return nil, err
 	}
-	if messages := matchedErrors(c.plan); len(messages) > 0 {
-		return nil, errors.New(strings.Join(messages, "\n"))
+	warnings, err := c.review()
+	if err != nil {
+		return nil, err
 	}
-	if causes := unlocked(g, c); len(causes) > 0 {
-		return nil, fmt.Errorf("%w: %s", ErrOutOfDate, abridged(causes))
+	faults, err := findFaults(g, c)
+	if err != nil {
+		return nil, err
 	}
-	view := &View{Trees: c.plan.Trees(c.Mirror), Warnings: distinct(g.warnings, warnings)}
-	if view.IsIncomplete = c.lacksDirectories(); view.IsIncomplete {
-		view.Warnings = append(view.Warnings, "this view omits the directories that are absent or unreadable")
+	faults = slices.DeleteFunc(faults, func(f fault) bool { return !c.plan.Upgrade.Selects(f.target) })
+	view := &View{Warnings: distinct(g.warnings, warnings), IsIncomplete: c.lacksDirectories(), Omitted: describeFaults(faults)}
+	view.Trees = slices.DeleteFunc(c.plan.Trees(c.Mirror), func(tree resolution.Tree) bool {
+		return slices.ContainsFunc(faults, func(f fault) bool { return pin.LockDirOf(f.target.Name()) == tree.Root })
+	})
+	if view.IsIncomplete || view.Omitted != nil {
+		view.Warnings = append(view.Warnings, "this view omits the directories that are absent, unreadable or not locked")
 	}
 	if g.hasFacts {
 		view.Facts = g.facts
 	}
 	return view, nil
+}
+
+// fault keeps a target out of a view.
+type fault struct {
+	target   *pin.Target
+	unlocked string // what it requires and the lock lacks; empty if its configuration has errors
+}
+
+// findFaults returns the targets that are broken or not locked. While one team's module cannot be fetched, the lock stays out of date,
+// but still has the versions of all other directories. It is an error if no target explains why the lock is out of date.
+func findFaults(g gathered, c choice) (faults []fault, err error) {
+	causes := unlocked(g, c)
+	isLocked := lockedPackages(g.facts)
+	isUnlocked := func(use pin.Use) bool {
+		lacksPackage := g.hasFacts && !isLocked[[2]string{use.Source, use.Version}]
+		return use.Version == "" || use.Version != use.Old || lacksPackage
+	}
+	for _, t := range c.plan.Targets {
+		if !t.Directory().Gathered || c.plan.HandWritten {
+			continue
+		}
+		switch i := slices.IndexFunc(c.plan.Versions[t], isUnlocked); {
+		case !t.IsValid():
+			faults = append(faults, fault{target: t})
+		case len(causes) == 0:
+		case t.Config.HasUnresolved():
+			faults = append(faults, fault{t, "a module"})
+		case i >= 0:
+			faults = append(faults, fault{t, "a version of " + pin.Short(c.plan.Versions[t][i].Source, c.plan.Now.Tool)})
+		}
+	}
+	if len(causes) > 0 && len(faults) == 0 {
+		return nil, fmt.Errorf("%w: %s", ErrOutOfDate, abridged(causes))
+	}
+	return faults, nil
+}
+
+// describeFaults gives precedence to errors in configurations, which locking cannot repair. It returns nil if there is no fault.
+func describeFaults(faults []fault) error {
+	var invalid, causes []string
+	for _, f := range faults {
+		invalid = append(invalid, f.target.Config.Errors...)
+		causes = append(causes, fmt.Sprintf("%s requires %s that is not locked for it", f.target.LockDir(), f.unlocked))
+	}
+	switch {
+	case len(invalid) > 0:
+		return errors.New(strings.Join(distinct(invalid), "\n"))
+	case len(causes) > 0:
+		return fmt.Errorf("%w: %s", ErrOutOfDate, abridged(distinct(causes)))
+	}
+	return nil
 }
 
 // unlocked names the edits since the last lock if it can, or else the files that locking would change.
@@ -81,14 +139,20 @@ func unlocked(g gathered, c choice) (causes []string) {
 	return causes
 }
 
-// lacksFacts reports whether a provider, a tool or a module of a manifest has no recorded package.
-func lacksFacts(manifest *fact.Request, facts fact.Facts) bool {
+// lockedPackages returns the pairs of a source and a version that have a recorded package.
+func lockedPackages(facts fact.Facts) map[[2]string]bool {
 	isLocked := map[[2]string]bool{}
 	for key := range facts {
 		if about := fact.ParseKey(key); about.Topic == fact.PackageTopic {
 			isLocked[[2]string{about.Source, about.Version}] = true
 		}
 	}
+	return isLocked
+}
+
+// lacksFacts reports whether a provider, a tool or a module of a manifest has no recorded package.
+func lacksFacts(manifest *fact.Request, facts fact.Facts) bool {
+	isLocked := lockedPackages(facts)
 	lacksPackage := func(e pin.Entry) bool { return !isLocked[[2]string{e.Source, e.Version}] }
 	lacksCall := func(m fact.Module) bool { return len(module.RecordedKeys(facts, manifest.Tool, m)) == 0 }
 	return slices.ContainsFunc(pin.EntriesOf(manifest, facts), lacksPackage) || slices.ContainsFunc(manifest.Modules, lacksCall)
