@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"regexp"
 	"slices"
 	"testing"
 
@@ -124,4 +125,89 @@ func TestRenamedFileNeedsNoUpdate(t *testing.T) {
 		w.expectChanges(w.update())
 		w.expect("prod", "net:1.0.0 widget:1.0.0")
 	})
+}
+
+// newStagedTeam has committed live/staging at 1.1.0, and live/prod at 1.0.0. The pin is that of staging, or after a rollback that of prod.
+func newStagedTeam(t *testing.T, isUnit, isRolledBack bool) *team {
+	w := newPatternTeam(t)
+	w.publish("net", "1.0.0", needs("widget", "~> 1.0"))
+	for _, dir := range []string{"live/prod", "live/staging"} {
+		if isUnit {
+			w.write(dir+"/terragrunt.hcl", "terraform {\n  source = \""+registrySource("net", "1.0.0")+"\"\n}\n")
+		} else {
+			w.root(dir, "widget", "~> 1.0", "net", "~> 1.0")
+		}
+	}
+	w.lock(0)
+	w.publish("widget", "1.1.0")
+	w.publish("net", "1.1.0", needs("widget", "~> 1.0"))
+	w.lock(0, "--upgrade", "--root=//live/staging")
+	if isRolledBack {
+		w.lock(0, "--upgrade")
+		w.upgrade("widget:1.0.0", "--root=//live/prod")
+		w.upgrade("net:1.0.0", "--root=//live/prod")
+	}
+	w.commit()
+	return w
+}
+
+var strictCheck = []string{"--check", "--base=HEAD", "--forbid-downgrade", "--json"}
+
+func TestCheckFollowsRenames(t *testing.T) {
+	for name, test := range map[string]struct{ isUnit, isRolledBack bool }{
+		"directories": {}, "rolled back": {isRolledBack: true}, "units": {isUnit: true}, "units rolled back": {true, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newStagedTeam(t, test.isUnit, test.isRolledBack)
+			w.move("live", "envs")
+			w.expectSame("the advice", "--moved=live=envs", regexp.MustCompile(`--moved=[\w/=]+`).FindString(w.lock(codeInput)))
+			w.expectChanges(w.lock(0, "--json", "--moved=live=envs"))
+			w.expectChanges(w.lock(0, strictCheck...))
+			w.expectChanges(w.lock(0, append(strictCheck, "--moved=live=envs")...))
+
+			w.move("envs/prod", "b") // now no name tells
+			w.move("envs/staging", "a")
+			w.lock(0, "--moved=envs/prod=b", "--moved=envs/staging=a")
+			w.expectChanges(w.lock(0, strictCheck...))
+			w.move("a", "envs/staging")
+			w.lock(0, "--moved=a=envs/staging")
+
+			root, sources := "envs/staging", []string{"widget", "net"}
+			if test.isUnit {
+				root, sources = root+"/terragrunt.hcl", sources[:1]
+			}
+			for _, source := range sources {
+				w.upgrade(source + ":1.0.0")
+				w.expectChanges(w.lock(codeDifference, strictCheck...), root+" 1.1.0 1.0.0 downgrade")
+				w.upgrade(source+":1.1.0", "--root=//envs/staging")
+				w.expectChanges(w.lock(0, strictCheck...))
+			}
+		})
+	}
+}
+
+func TestMovedParentLeavesWhatStays(t *testing.T) {
+	w := newStagedTeam(t, false, false)
+	w.move("live/prod", "envs/prod")
+	w.write("envs/staging/main.tf", w.read("live/staging/main.tf"))
+	w.relock("--moved=live=envs")
+	w.expect("live/staging", "net:1.1.0 widget:1.1.0")
+	w.expect("envs/prod", "net:1.0.0 widget:1.0.0")
+}
+
+func TestNewDirectoryIsNoDowngrade(t *testing.T) {
+	w := newStagedTeam(t, false, true)
+	w.root("standby", "widget", "~> 1.0")
+	w.upgrade("widget:1.0.0", "--root=//standby")
+	w.expectChanges(w.lock(0, strictCheck...))
+}
+
+func TestOtherVersionsIsNoDowngrade(t *testing.T) {
+	w := newPatternTeam(t)
+	w.root("prod")
+	w.lockTools("1.9.5")
+	w.commit()
+	for _, versions := range []string{"1.9.5 1.5.7", "1.10.0 1.5.7"} {
+		w.expectMentions(w.lockTools(versions, strictCheck...), map[string]int{`"downgraded"`: 0, `"added"`: 1})
+	}
 }

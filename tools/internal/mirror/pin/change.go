@@ -87,10 +87,14 @@ func (p *Plan) entryChange(e Entry, entries []Entry, head *State) (old string, c
 	return old, ByConstraint
 }
 
-// Revision returns the files of a base revision.
-func (p *Plan) Revision(base *State) Baseline {
+// Revision returns the files of a base revision, which has none in newDirs.
+func (p *Plan) Revision(base *State, newDirs map[string]bool) Baseline {
+	renamed := p.renamesSince(base, newDirs)
 	ofUse := func(t *Target, use Use) ([]string, Cause) {
 		old := base.versionOf(t, use, p.Now)
+		if renamed.isNew[t.LockDir()] {
+			old = renamed.lostVersion(t, use, p.Now)
+		}
 		cause := judge(use.Requirement, old, use.Version)
 		if cause == ByDowngrade && p.mirrorForces(t, use, old) {
 			cause = ByMirror

@@ -1,6 +1,7 @@
 package pin
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path"
@@ -9,6 +10,8 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/wantedby"
 	"rules_tf_mirror/tools/internal/model/deployment"
+	"rules_tf_mirror/tools/internal/model/inventory"
+	"rules_tf_mirror/tools/internal/support/printable"
 )
 
 // Moves has the present label of each moved root, and the present path of each moved directory, by the former one.
@@ -33,6 +36,32 @@ func (m Moves) Former(dir string) string {
 		}
 	}
 	return dir
+}
+
+// MovesBelow returns the moves that follow from those of directories: of each present directory or unit file that lies in a destination.
+// The nearest destination counts. What is still at its former path has not moved, unless another move has put it there.
+func MovesBelow(named []inventory.Move, present map[string]bool) Moves {
+	origins := map[string][]string{}
+	for _, move := range named {
+		origins[move.To] = append(origins[move.To], move.From)
+	}
+	destinationOf := func(name string) string {
+		for origins[name] == nil && path.Dir(name) != name {
+			name = path.Dir(name)
+		}
+		return name
+	}
+	moves := Moves{}
+	for _, now := range slices.Sorted(maps.Keys(present)) {
+		to := destinationOf(now)
+		for _, from := range origins[to] {
+			old := path.Join(from, strings.TrimPrefix(now+"/", to+"/"))
+			if other := destinationOf(old); !present[old] || other != to && origins[other] != nil {
+				moves[old] = now
+			}
+		}
+	}
+	return moves
 }
 
 // DirectoryOf returns the directory of a label's package, or a directory itself.
@@ -69,15 +98,61 @@ func (p *Plan) CheckMoves() error {
 			if reason.Kind != wantedby.Pin || strings.HasPrefix(old, "//") || isPresent[old] || p.Absent[LockDirOf(old)] {
 				continue
 			}
-			for _, t := range filter(p.Targets, isNew) {
-				use := p.Versions[t].Find(pinned.Source, reason.Detail)
-				if use.Version != "" && use.origin != LockFile && use.Allows(pinned.Constraint) && use.Version != pinned.Constraint {
-					return fmt.Errorf("%s is gone, and had %s %s. %s is new, and would get %s.\nIf it has moved there, add --moved=%[1]s=%[4]s. "+
-						"Otherwise delete `pin of %[1]s` from %[6]s", old, Short(pinned.Source, p.Now.Tool), pinned.Constraint, t.Dir, use.Version,
-						path.Join(p.Now.MirrorDir, path.Base(p.Manifest.MirrorJSON)))
-				}
+			useIn := func(t *Target) Use { return p.Versions[t].Find(pinned.Source, reason.Detail) }
+			candidates := likeliest(old, filter(p.Targets, func(t *Target) bool { return isNew(t) && useIn(t).Version != "" }))
+			losing := filter(candidates, func(t *Target) bool {
+				use := useIn(t)
+				return use.origin != LockFile && use.Allows(pinned.Constraint) && use.Version != pinned.Constraint
+			})
+			if len(losing) == 0 {
+				continue
 			}
+			t := losing[0]
+			from, to := p.widestMove(old, t.Dir, isKnown)
+			return fmt.Errorf("%s is gone, and had %s %s. %s is new, and would get %s.%s\nIf it has moved there, add --moved=%s=%s. "+
+				"Otherwise delete `pin of %s` from %s", old, Short(pinned.Source, p.Now.Tool), pinned.Constraint, t.Dir, useIn(t).Version,
+				otherCandidates(candidates, t), from, to, old, path.Join(p.Now.MirrorDir, path.Base(p.Manifest.MirrorJSON)))
 		}
 	}
 	return nil
+}
+
+// likeliest returns the targets whose paths end most like a former one. Those that also start like it come first.
+func likeliest(old string, targets []*Target) []*Target {
+	suffix := func(t *Target) int { return commonSuffix(old, t.Dir) }
+	targets = slices.SortedStableFunc(slices.Values(targets), func(a, b *Target) int {
+		return cmp.Or(suffix(b)-suffix(a), commonPrefix(old, b.Dir)-commonPrefix(old, a.Dir))
+	})
+	return filter(targets, func(t *Target) bool { return suffix(t) == suffix(targets[0]) })
+}
+
+func otherCandidates(candidates []*Target, offered *Target) string {
+	var dirs []string
+	for _, t := range candidates {
+		if t.LockDir() != offered.LockDir() {
+			dirs = append(dirs, t.LockDir())
+		}
+	}
+	if len(dirs) == 0 {
+		return ""
+	}
+	return " Also new: " + printable.Few(slices.Compact(dirs)) + "."
+}
+
+// widestMove returns the highest parents whose move explains that of a directory or unit, so that one flag covers its siblings too. Such a
+// parent is gone as a whole, and has no records of its own.
+func (p *Plan) widestMove(old, now string, isKnown map[string]bool) (from, to string) {
+	from, to = old, now
+	if path.Base(old) == path.Base(now) {
+		from, to = LockDirOf(old), LockDirOf(now)
+	}
+	for path.Base(from) == path.Base(to) {
+		parent := path.Dir(from)
+		remains := slices.ContainsFunc(p.Targets, func(t *Target) bool { return strings.HasPrefix(t.Dir+"/", parent+"/") })
+		if parent == "." || path.Dir(to) == "." || remains || isKnown[parent] {
+			break
+		}
+		from, to = parent, path.Dir(to)
+	}
+	return from, to
 }

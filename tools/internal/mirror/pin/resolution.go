@@ -153,6 +153,8 @@ func (r *resolver) addEntries() {
 			Root: resolution.Workspace, Kind: e.Kind, Source: e.Source, Site: e.Constraint, Version: e.Version, Rule: resolution.ByEntry,
 		}
 		switch old, cause := r.from.ofEntry(e, entries); {
+		case r.isFurtherTool(e, entries):
+			r.add(d)
 		case isChange(old, e.Version):
 			d.Cause = string(cause)
 			r.add(d, old)
@@ -163,6 +165,13 @@ func (r *resolver) addEntries() {
 			r.add(d, e.Version)
 		}
 	}
+}
+
+// isFurtherTool reports whether a new entry of a tool follows another new one, as other_versions follows version. Only the first of them
+// replaces a version.
+func (r *resolver) isFurtherTool(e Entry, entries []Entry) bool {
+	added := except(entriesFor(e.Source, entries), func(e Entry) bool { return r.from.verified.has(e.Source, e.Selected(r.from.Facts)) })
+	return e.Kind == Tool && slices.Index(added, e) > 0
 }
 
 // addKept adds the providers that only a state may need.

@@ -11,6 +11,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
@@ -20,6 +21,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/terragrunt"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/model/inventory"
@@ -103,6 +105,28 @@ func (w Workspace) At(ctx context.Context, revision string) (*pin.State, error) 
 	return w.read(ctx, revision, &buildFileCache{})
 }
 
+// NewSince returns the directories of the targets in which a revision has no file.
+func (w Workspace) NewSince(ctx context.Context, commit string) (map[string]bool, error) {
+	revision, err := git.At(filepath.Dir(w.Lockfile), commit)
+	if revision == nil {
+		return nil, err
+	}
+	tree, err := revision.Tree(ctx)
+	hasDirectory, isNew := directoriesIn(tree), map[string]bool{}
+	for _, t := range w.Targets {
+		isNew[t.LockDir()] = !hasDirectory[revision.Path(t.LockDir())]
+	}
+	return isNew, err
+}
+
+func directoriesIn(tree git.Tree) map[string]bool {
+	dirs := map[string]bool{}
+	for name := range tree {
+		dirs[path.Dir(name)] = true
+	}
+	return dirs
+}
+
 const lockFile = ".terraform.lock.hcl"
 
 // buildFileCache parses each text of a package once. The commits of a merge differ in few of them.
@@ -133,11 +157,9 @@ func (w Workspace) read(ctx context.Context, commit string, parsed *buildFileCac
 	if w.MovesSince != nil {
 		moves = w.MovesSince(earlier)
 	}
-	hasDirectory := map[string]bool{}
-	for name := range tree {
-		hasDirectory[path.Dir(name)] = true
-	}
-	maps.DeleteFunc(moves, func(old, _ string) bool { return !hasDirectory[revision.Path(pin.DirectoryOf(old))] }) // it has the move already
+	hasDirectory := directoriesIn(tree)
+	lacks := func(holder string) bool { return !hasDirectory[revision.Path(committedDirectory(holder))] }
+	maps.DeleteFunc(moves, func(old, _ string) bool { return lacks(old) }) // it has the move already
 
 	former := map[string]string{} // the path that each directory had
 	for _, dir := range directoriesOf(w.Targets) {
@@ -184,6 +206,12 @@ func (w Workspace) read(ctx context.Context, commit string, parsed *buildFileCac
 		addEntries(f.Lists, *earlier, moves)
 	}
 	return pin.NewState(f, nil), nil
+}
+
+// committedDirectory returns the directory whose files declare a label, a directory or a unit. That of a generated unit has its stack file.
+func committedDirectory(holder string) string {
+	dir, _, _ := strings.Cut(pin.LockDirOf(pin.DirectoryOf(holder)), terragrunt.StackDir+"/")
+	return path.Clean(dir)
 }
 
 // addEntries completes the lists of a revision with those of the roots that are gone or have another name now.

@@ -43,7 +43,11 @@ func compareForLock(ctx context.Context, g gathered, c choice, verified fact.Fac
 	if err != nil {
 		return nil, nil, err
 	}
-	return pending, compare(g, c, c.plan.Revision(base), verified), nil
+	newDirs, err := g.history(c.plan.Targets).NewSince(ctx, g.Lock.Base)
+	if err != nil {
+		return nil, nil, err
+	}
+	return pending, compare(g, c, c.plan.Revision(base, newDirs), verified), nil
 }
 
 // toolChanges compares the tools that no change names yet with HEAD. After an edit of version in tf.download, the extension has locked

@@ -84,14 +84,21 @@ type gathered struct {
 }
 
 // movesSince returns a function that tells where roots and directories have gone since an inventory, or since the last run for nil.
-func movesSince(r rules, named []inventory.Move) func(*inventory.Inventory) pin.Moves {
+func movesSince(g gathered) func(*inventory.Inventory) pin.Moves {
+	present := map[string]bool{}
+	for _, dir := range matchedUnits(g) {
+		present[dir] = true
+	}
+	for _, t := range g.scope.targets {
+		present[t.Dir], present[t.LockDir()] = true, true
+	}
 	return func(earlier *inventory.Inventory) pin.Moves {
-		moves := pin.Moves{}
-		for _, move := range named {
+		moves := pin.MovesBelow(g.Moves, present)
+		for _, move := range g.Moves {
 			moves[move.From] = move.To
 		}
-		if r.workspace != nil {
-			maps.Copy(moves, r.workspace.Roots.MovesSince(earlier))
+		if w := g.rules.workspace; w != nil {
+			maps.Copy(moves, w.Roots.MovesSince(earlier))
 		}
 		return moves
 	}
@@ -99,7 +106,7 @@ func movesSince(r rules, named []inventory.Move) func(*inventory.Inventory) pin.
 
 // gather finds what the targets have had in the working tree, and on the sides of a merge.
 func gather(ctx context.Context, co checkout, r rules, s scope, upgrade pin.Upgrade) (gathered, error) {
-	co.movesSince = movesSince(r, co.Moves)
+	co.movesSince = movesSince(gathered{checkout: co, rules: r, scope: s})
 	g := gathered{checkout: co, rules: r, scope: s, warnings: slices.Concat(r.warnings, s.warnings)}
 	merge, err := co.history(s.targets).Merge(ctx)
 	if err != nil {

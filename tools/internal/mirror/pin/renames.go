@@ -1,0 +1,144 @@
+package pin
+
+import (
+	"cmp"
+	"maps"
+	"path"
+	"slices"
+)
+
+// No file records the rename of a directory without a rule, and the check in CI gets no --moved. So it pairs the directories that are new
+// since its base with those that are gone. The pairs only serve to find downgrades, and never choose a version.
+
+// renames says what the new directories without rules had in a revision, under their former names.
+type renames struct {
+	isNew    map[string]bool
+	had, has map[string]versionSets // by directory
+	former   map[string]string      // the directory that a new one continues
+	moved    *State                 // the revision, with the new names
+}
+
+func (p *Plan) renamesSince(base *State, newDirs map[string]bool) renames {
+	r := renames{isNew: map[string]bool{}, had: base.versionsByDirectory(), has: p.Now.versionsByDirectory()}
+	gone, added := maps.Clone(r.had), map[string]versionSets{}
+	maps.DeleteFunc(gone, func(dir string, _ versionSets) bool { return r.has[dir] != nil })
+	for _, t := range p.Targets {
+		dir := t.LockDir()
+		delete(gone, dir)
+		if t.Label == "" && newDirs[dir] && base.Moves.Former(dir) == dir && r.had[dir] == nil && r.has[dir] != nil {
+			r.isNew[dir] = true
+			added[dir] = r.has[dir]
+		}
+	}
+	r.former = pairDirectories(gone, added)
+	files := base.Files
+	files.Moves = Moves{}
+	maps.Copy(files.Moves, base.Moves)
+	for _, t := range filter(p.Targets, func(t *Target) bool { return r.former[t.LockDir()] != "" }) {
+		old := r.former[t.LockDir()]
+		files.Moves[old] = t.LockDir()
+		if t.IsUnit() {
+			files.Moves[path.Join(old, path.Base(t.Dir))] = t.Dir
+		}
+	}
+	r.moved = NewState(files, nil)
+	return r
+}
+
+// lostVersion returns the higher version that a use of a new directory had under the former name, or "".
+func (r renames) lostVersion(t *Target, use Use, now *State) string {
+	former, isRenamed := r.former[t.LockDir()]
+	if !isRenamed {
+		return ""
+	}
+	old := highest(r.had[former][use.Source])
+	if use.Kind == Module { // each call has its own version
+		old = r.moved.versionOf(t, use, now)
+	}
+	if compareVersions(use.Version, old) >= 0 {
+		return ""
+	}
+	return old
+}
+
+// versionsByDirectory returns the versions of each directory that mirror_json names.
+func (s *State) versionsByDirectory() map[string]versionSets {
+	dirs := map[string]versionSets{}
+	for at, d := range s.recordedUses() {
+		if dirs[at.holder] == nil {
+			dirs[at.holder] = versionSets{}
+		}
+		dirs[at.holder].add(at.source, d.Version)
+	}
+	return dirs
+}
+
+// likeness compares a directory that is gone with a new one.
+type likeness struct {
+	old, now         string
+	suffix, prefix   int // what their paths have in common
+	shared, unshared int // sources
+	changed, lowered int // of the shared ones
+}
+
+func likenessOf(old, now string, had, has versionSets) likeness {
+	l := likeness{old: old, now: now, suffix: commonSuffix(old, now), prefix: commonPrefix(old, now)}
+	for source, before := range had {
+		after := has[source]
+		if len(after) == 0 {
+			continue
+		}
+		l.shared++
+		if len(before) != len(after) || len(without(before, after)) > 0 {
+			l.changed++
+			if compareVersions(highest(after), highest(before)) < 0 {
+				l.lowered++
+			}
+		}
+	}
+	l.unshared = len(had) + len(has) - 2*l.shared
+	return l
+}
+
+// compare puts the likelier rename first. Where neither sources nor names tell, that is the one which changes least.
+func (l likeness) compare(other likeness) int {
+	order := cmp.Or(l.unshared-other.unshared, other.suffix-l.suffix, l.lowered-other.lowered, l.changed-other.changed, other.prefix-l.prefix)
+	return cmp.Or(order, cmp.Compare(l.old, other.old), cmp.Compare(l.now, other.now))
+}
+
+// pairDirectories returns the former name of each added directory that has one. A pair shares a source, and no directory is in two.
+func pairDirectories(gone, added map[string]versionSets) map[string]string {
+	var candidates []likeness
+	for old, had := range gone {
+		for now, has := range added {
+			if l := likenessOf(old, now, had, has); l.shared > 0 {
+				candidates = append(candidates, l)
+			}
+		}
+	}
+	slices.SortFunc(candidates, likeness.compare)
+	former, isTaken := map[string]string{}, map[string]bool{}
+	for _, l := range candidates {
+		if former[l.now] == "" && !isTaken[l.old] {
+			former[l.now] = l.old
+			isTaken[l.old] = true
+		}
+	}
+	return former
+}
+
+// commonSuffix returns the number of elements that two relative paths end with alike.
+func commonSuffix(a, b string) (count int) {
+	for ; path.Dir(a) != a && path.Base(a) == path.Base(b); a, b = path.Dir(a), path.Dir(b) {
+		count++
+	}
+	return count
+}
+
+// commonPrefix returns the number of bytes that two paths start with alike.
+func commonPrefix(a, b string) (count int) {
+	for count < min(len(a), len(b)) && a[count] == b[count] {
+		count++
+	}
+	return count
+}
