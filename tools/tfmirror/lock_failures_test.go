@@ -1,12 +1,16 @@
 package main
 
 import (
+	"encoding/json"
+	"fmt"
 	"os"
+	"path"
 	"strings"
 	"testing"
 
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
+	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
 
 // withdraw has the registry deny all requests about a version.
@@ -100,6 +104,86 @@ func TestUpgradeOfModuleIsHeldBack(t *testing.T) {
 	}
 }
 
+// expectHeldBack compares a JSON report with lines of the source's last element, the version and the directories.
+func (w *team) expectHeldBack(report string, want ...string) {
+	w.Helper()
+	var parsed struct {
+		HeldBack []syncer.HeldBack `json:"held_back"`
+	}
+	w.must(json.Unmarshal([]byte(report), &parsed))
+	var got []string
+	for _, h := range parsed.HeldBack {
+		got = append(got, fmt.Sprintf("%s %s %s", path.Base(strings.TrimSuffix(h.Source, "/aws")), h.Version, h.Dirs))
+	}
+	w.expectSame("held back", want, got)
+}
+
+func TestConflictDoesNotFailTheWeeklyUpgrade(t *testing.T) {
+	inEachSetup(t, func(w *team) {
+		w.root("prod", "widget", "~> 1.0.0", "net", "~> 1.0")
+		w.update()
+		w.commit()
+		w.publish("net", "1.2.0", needs("widget", ">= 1.1"))
+		w.expectHeldBack(w.lock(0, "--upgrade", "--json"), "net 1.2.0 [prod]")
+		w.expect("prod", "net:1.0.0 widget:1.0.0")
+		w.expect("dev", "net:1.2.0 widget:1.1.0")
+		w.settled()
+		w.lock(0, strictCheck...)
+		w.lock(codeInput, "--upgrade="+sourceNamed("net"))
+
+		w.root("prod", "widget", "~> 1.0.0", "net", "~> 1.2") // nothing is left to fall back to
+		w.lock(codeInput, "--upgrade")
+	})
+}
+
+func TestReportListsWhatWasNotTaken(t *testing.T) {
+	w := newPatternTeam(t)
+	w.publish("net", "1.0.0")
+	w.publish("subnet", "1.0.0")
+	w.root("dev", "widget", "~> 1.0", "net", "~> 1.0")
+	w.root("prod", "widget", "~> 1.0", "subnet", "~> 1.0")
+	w.lock(0)
+	w.publish("subnet", "1.1.0", needs("widget", "~> 2.0"))
+	w.expectHeldBack(w.lock(0, "--upgrade", "--json"), "subnet 1.1.0 [prod]")
+	w.publishWithOtherKey("widget", "1.1.0")
+	w.publish("net", "1.1.0", needs("widget", "~> 1.1"))
+	w.expectHeldBack(w.lock(codeRefused, "--upgrade", "--json"), "widget 1.1.0 []", "net 1.1.0 [dev]", "subnet 1.1.0 [prod]")
+	_, stdout, _ := w.tryHelper(w.evaluate(), w.lockCommand("--upgrade")...)
+	for _, text := range []string{"widget 1.1.0", "/net/aws 1.1.0", "~> 1.1", "/subnet/aws 1.1.0", "~> 2.0"} {
+		if !strings.Contains(stdout, text) {
+			t.Errorf("standard output lacks %q", text)
+		}
+	}
+	t.Log(stdout)
+}
+
+func TestModuleThatExcludesTheToolIsHeldBack(t *testing.T) {
+	requires := func(constraint string) string {
+		return fmt.Sprintf("terraform {\n  required_version = %q\n}\n", constraint)
+	}
+	w := newPatternTeam(t)
+	w.publish("net", "1.0.0")
+	w.root("prod", "net", "~> 1.0")
+	w.root("legacy", "net", "~> 1.0")
+	w.write("legacy/versions.tf", requires("< 1.6"))
+	w.lockTools("1.9.5 1.5.7")
+	w.publish("net", "1.1.0", requires(">= 1.9"))
+	w.expectHeldBack(w.lockTools("1.9.5 1.5.7", "--upgrade", "--json"), "net 1.1.0 [legacy]")
+	w.expect("legacy", "net:1.0.0")
+
+	w.publish("subnet", "1.0.0", requires(">= 1.10"))
+	w.publish("net", "1.2.0", needs("subnet", "~> 1.0"))
+	w.expectHeldBack(w.lockTools("1.9.5 1.5.7", "--upgrade", "--json"), "net 1.2.0 [legacy]", "net 1.2.0 [prod]")
+	w.expect("prod", "net:1.1.0")
+	w.lockTools("1.9.5 1.5.7", "--check")
+	request := w.evaluate()
+	request.ToolVersion = "1.9.5"
+	w.helper(codeInput, request, w.lockCommand("--upgrade="+sourceNamed("net"))...)
+
+	w.lockTools("1.10.0 1.5.7", "--upgrade")
+	w.expect("prod", "net:1.2.0 net.subnet:1.0.0")
+}
+
 func TestUpgradeNeedsWhatAnotherDirectoryHasLocked(t *testing.T) {
 	w := newPatternTeam(t)
 	w.publish("net", "1.0.0")
@@ -130,6 +214,14 @@ func TestUpgradeOfBranchIsHeldBack(t *testing.T) {
 	w.publishWithOtherKey("widget", "1.1.0")
 	repository.Branch("main", repository.Commit(registry.Files{"main.tf": needs("widget", "~> 1.1")}))
 	w.lock(codeRefused, "--upgrade")
+	w.expectSame("files", locked, w.stored())
+
+	tooNew := repository.Commit(registry.Files{"main.tf": "terraform {\n  required_version = \">= 1.99\"\n}\n"})
+	repository.Branch("main", tooNew)
+	request := w.evaluate()
+	request.ToolVersion = "1.9.5"
+	report := w.helper(codeRefused, request, w.lockCommand("--upgrade", "--json")...)
+	w.expectHeldBack(report, "widget 1.1.0 []", "base.git?ref=main "+tooNew+" [prod]")
 	w.expectSame("files", locked, w.stored())
 
 	// A directory's own mistake holds nothing back.

@@ -106,7 +106,23 @@ func (env *environment) writeLock(flags lockFlags, report *syncer.LockReport, to
 		return nil
 	}
 	env.warn(report.Warnings)
-	return writeLines(env.stdout, env.paths.relativeLines(summarize(flags, report, tool, code)))
+	lines := slices.Concat(describeHeldBack(report.HeldBack, tool), summarize(flags, report, tool, code))
+	return writeLines(env.stdout, env.paths.relativeLines(lines))
+}
+
+// describeHeldBack is part of standard output, which the weekly workflow makes the description of its pull request.
+func describeHeldBack(all []syncer.HeldBack, tool provider.Tool) (lines []string) {
+	for _, h := range all {
+		heading := "Not taken: " + strings.TrimSpace(pin.Short(h.Source, tool)+" "+shortVersion(h.Source, h.Version))
+		if len(h.Dirs) > 0 {
+			heading += ", for " + printable.Few(h.Dirs)
+		}
+		lines = append(lines, heading)
+		for line := range strings.SplitSeq(h.Reason, "\n") {
+			lines = append(lines, "  "+line)
+		}
+	}
+	return lines
 }
 
 func writeLines(w io.Writer, lines []string) error {

@@ -38,9 +38,8 @@ func (a Answers) newest(use Use) (version string, isKnown bool) {
 // Catalog queries registries, and adds to the maps of its Answers. No other part of the package sends requests.
 type Catalog struct {
 	Answers
-	Fetched        fact.Facts // about the modules that were downloaded while choosing
-	FailedQueries  []Failure  // the Failures that choosing has met itself
-	Contradictions []string   // the errors of the configurations that an upgrade has made invalid
+	Fetched       fact.Facts // about the modules that were downloaded while choosing
+	FailedQueries []Failure  // the Failures that choosing has met itself
 
 	Source   *source.Set // nil: no request is sent
 	Step     func(text string)
@@ -51,6 +50,7 @@ type Catalog struct {
 	OnlyDeclared bool
 
 	current map[string]string // see noteCurrent
+	holds   []Hold            // of all plans
 }
 
 // NewCatalog returns one that knows the recorded facts.

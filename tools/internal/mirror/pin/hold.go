@@ -1,9 +1,11 @@
 package pin
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
@@ -11,29 +13,74 @@ import (
 )
 
 // An upgrade to a version that has failed is simply not chosen. The upgrade of a module can also fail through what the new version
-// needs, such as a provider whose signer is refused. This file holds those upgrades back, so that a directory that worked still works.
+// needs: a provider whose signer is refused, a provider version that the directory excludes, or another Terraform. This file holds those
+// upgrades back, so that a directory that worked still works.
 
-// HoldBack withdraws the module upgrades of a plan that need something which has failed, and reports whether there were any. The next
-// plan gives those calls what they had.
+// Hold is the withdrawn upgrade of a module.
+type Hold struct {
+	Dir     string // that cannot take it
+	Source  string
+	Version string // a commit or a content hash for a module outside registries
+	Obstacle
+}
+
+// Obstacle is what keeps a directory from taking a module's release.
+type Obstacle struct {
+	Reason     string
+	IsConflict bool // nothing has failed, so no error says this
+}
+
+// HoldBack withdraws the module upgrades of a plan that meet an obstacle, and reports whether there were any. The next plan gives those
+// calls what they had.
 func (c *Catalog) HoldBack(p *Plan) bool {
 	before := len(c.held)
+	var holds []Hold
 	for _, t := range filter(p.Targets, (*Target).hasConfig) {
-		if t.isContradicted() && p.Upgrade.IsRequested() {
-			c.Contradictions = append(c.Contradictions, t.Config.Errors...)
-		}
-		for _, call := range p.callsLeadingToFailure(t) {
-			source := packageOfCall(call.Source, c.tool)
-			if use := p.chooseCall(t, call); use.Cause == ByUpgrade && use.Version != use.Old {
-				c.held[place{holder: t.LockDir(), source: source}] = true
-			} else if revisionOf(c.Facts, source) != revisionOf(p.Now.Facts, source) {
-				c.holdReference(p, source)
-			}
+		holds = append(holds, p.holdsOf(t)...)
+	}
+	for _, h := range holds {
+		if fact.IsRegistryModule(h.Source) {
+			c.held[place{holder: h.Dir, source: h.Source}] = true
+		} else {
+			c.holdReference(p, h.Source)
 		}
 	}
+	c.holds = append(c.holds, holds...)
 	for source := range c.Failures {
 		c.holdReference(p, source)
 	}
 	return len(c.held) > before
+}
+
+// Holds returns the withdrawn upgrades of the modules that a final plan still calls, in another version.
+func (c *Catalog) Holds(final *Plan) []Hold {
+	return filter(c.holds, func(h Hold) bool {
+		if !fact.IsRegistryModule(h.Source) {
+			return final.IsHeldBack(h.Source)
+		}
+		isBehind := func(use Use) bool { return use.Version != h.Version && use.Allows(h.Version) }
+		return slices.ContainsFunc(final.Targets, func(t *Target) bool {
+			return t.LockDir() == h.Dir && slices.ContainsFunc(final.Versions[t].of(h.Source), isBehind)
+		})
+	})
+}
+
+// holdsOf returns a target's upgrades that come from the same module block as an obstacle.
+func (p *Plan) holdsOf(t *Target) (holds []Hold) {
+	obstacles := p.obstacles(t)
+	for _, call := range t.Config.Calls {
+		obstacle, isBlocked := obstacles[blockOf(call)]
+		if !isBlocked {
+			continue
+		}
+		source := packageOfCall(call.Source, p.Now.Tool)
+		if use := p.chooseCall(t, call); use.Cause == ByUpgrade && use.Version != use.Old {
+			holds = append(holds, Hold{t.LockDir(), source, use.Version, obstacle})
+		} else if now := revisionOf(p.answers.Facts, source); now != revisionOf(p.Now.Facts, source) {
+			holds = append(holds, Hold{t.LockDir(), source, now, obstacle})
+		}
+	}
+	return holds
 }
 
 // holdReference takes an upgraded source without versions back to its recorded package, which all its callers share.
@@ -64,47 +111,93 @@ func (in Input) isHeldEntry(e Entry, a Answers) bool {
 	return in.HandWritten && slices.ContainsFunc(in.Targets, func(t *Target) bool { return a.held[place{t.LockDir(), e.Source, ""}] })
 }
 
-// callsLeadingToFailure returns the calls that come from the same module block as a failed requirement.
-func (p *Plan) callsLeadingToFailure(t *Target) []config.RemoteCall {
-	failed := filter(t.Config.Calls, func(call config.RemoteCall) bool { return p.needsFailure(t, call) })
-	if t.isContradicted() {
-		failed = p.contradictingCalls(t)
-	}
-	return filter(t.Config.Calls, func(call config.RemoteCall) bool {
-		return slices.ContainsFunc(failed, func(other config.RemoteCall) bool { return other.File == call.File && other.Line == call.Line })
-	})
+// block is a module block of the workspace, which the calls inside its module share.
+type block struct {
+	file string
+	line int
 }
 
-// needsFailure reports whether a call brings its target something that has failed: the module itself, or a provider version. What the
-// target needed before the run is no reason to hold an upgrade back.
-func (p *Plan) needsFailure(t *Target, call config.RemoteCall) bool {
-	if call.Found == nil {
-		return p.failureOfCall(t, call) != nil
+func blockOf(call config.RemoteCall) block { return block{call.File, call.Line} }
+
+// obstacles returns why a target cannot run with the modules that some of its blocks lead to.
+func (p *Plan) obstacles(t *Target) map[block]Obstacle {
+	found := map[block]Obstacle{}
+	if t.IsContradicted() {
+		for _, call := range p.contradictingCalls(t) {
+			found[blockOf(call)] = Obstacle{Reason: strings.Join(t.Config.Errors, "\n"), IsConflict: true}
+		}
+		return found
 	}
+	version := p.toolVersionOf(t.beforeRun())
+	for _, call := range t.Config.Calls {
+		if needed := p.failedNeed(t, call); needed != "" {
+			found[blockOf(call)] = Obstacle{Reason: needed + " cannot be locked"}
+		} else if constraint := p.excludingTool(call, version); constraint != "" {
+			reason := fmt.Sprintf("required_version %q excludes %s %s. Change version in tf.download first", constraint, p.Now.Tool, version)
+			found[blockOf(call)] = Obstacle{Reason: reason, IsConflict: true}
+		}
+	}
+	return found
+}
+
+// toolVersionOf returns the first of version and other_versions that a target accepts. It is "" if there is none, and for tf.local.
+func (p *Plan) toolVersionOf(t *Target) string {
+	if p.Manifest.LocalTool != "" {
+		return ""
+	}
+	tool := string(p.Now.Tool)
+	for _, version := range slices.Concat(only(p.Manifest.ToolVersion), versionsOf(entriesFor(tool, p.entries))[tool]) {
+		byFile := func(r config.ToolRequirement) bool { return r.Excludes(p.Now.Tool, version) }
+		byCall := func(call config.RemoteCall) bool { return p.excludingTool(call, version) != "" }
+		if !slices.ContainsFunc(t.Config.ToolRequirements, byFile) && !slices.ContainsFunc(t.Config.Calls, byCall) {
+			return version
+		}
+	}
+	return ""
+}
+
+// excludingTool returns a required_version of a called module that excludes a version of the tool, or "".
+func (p *Plan) excludingTool(call config.RemoteCall, version string) string {
+	required := cmp.Or(call.Found, &config.Remote{}).RequiredVersions
+	for _, file := range slices.Sorted(maps.Keys(required)) {
+		if (config.ToolRequirement{Constraint: required[file], File: file}).Excludes(p.Now.Tool, version) {
+			return required[file]
+		}
+	}
+	return ""
+}
+
+// failedNeed names what a call brings its target that has failed: the module itself, or a provider version. What the target needed before
+// the run is no reason to hold an upgrade back.
+func (p *Plan) failedNeed(t *Target, call config.RemoteCall) string {
 	var former config.Remote
 	for _, old := range t.beforeRun().resolvedCalls() {
 		if old.Source == call.Source && old.File == call.File && old.Line == call.Line {
 			former = *old.Found
 		}
 	}
-	if former.Package != call.Found.Package && p.failureOfCall(t, call) != nil {
-		return true
+	if isNew := call.Found == nil || former.Package != call.Found.Package; isNew && p.failureOfCall(t, call) != nil {
+		return module.Shown(call.Source)
 	}
-	for source, constraint := range call.Found.Providers {
+	if call.Found == nil {
+		return ""
+	}
+	for _, source := range slices.Sorted(maps.Keys(call.Found.Providers)) {
+		constraint := call.Found.Providers[source]
 		if old, wasRequired := former.Providers[source]; wasRequired && old == constraint {
 			continue
 		}
 		use := p.Versions[t].Find(source, "")
 		isForced := !Requirement{Provider, source, constraint}.Allows(use.Old)
 		if isForced && (use.hasFailed || p.answers.failure(use, use.Version) != nil) {
-			return true
+			return strings.TrimSpace(Short(source, p.Now.Tool) + " " + constraint)
 		}
 	}
-	return false
+	return ""
 }
 
-// isContradicted reports whether the chosen modules have made a target invalid, as by constraints that exclude each other.
-func (t *Target) isContradicted() bool { return t.beforeRun().IsValid() && !t.IsValid() }
+// IsContradicted reports whether the chosen modules have made a target invalid, as by constraints that exclude each other.
+func (t *Target) IsContradicted() bool { return t.beforeRun().IsValid() && !t.IsValid() }
 
 // contradictingCalls returns the calls that exclude a provider version which the target has had, or else all its calls.
 func (p *Plan) contradictingCalls(t *Target) []config.RemoteCall {
@@ -123,16 +216,12 @@ func (p *Plan) contradictingCalls(t *Target) []config.RemoteCall {
 	return excluding
 }
 
-// HeldBack returns a warning for each module whose upgrade was withdrawn, unless its own error says so.
-func (p *Plan) HeldBack() (warnings []string) {
-	sources := map[string]bool{}
-	for at := range p.answers.held {
-		if hasOwnError := at.holder == "" && p.HasFailure(at.source); !hasOwnError {
-			sources[module.Shown(Short(at.source, p.Now.Tool))] = true
+// Contradictions returns the errors of the configurations that the modules of an upgrade leave invalid.
+func (p *Plan) Contradictions() (messages []string) {
+	for _, t := range p.Targets {
+		if p.Upgrade.IsRequested() && t.IsContradicted() {
+			messages = append(messages, t.Config.Errors...)
 		}
 	}
-	for _, source := range slices.Sorted(maps.Keys(sources)) {
-		warnings = append(warnings, fmt.Sprintf("the upgrade of %s is held back where it needs what cannot be locked; see the error", source))
-	}
-	return warnings
+	return messages
 }

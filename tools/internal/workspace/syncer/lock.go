@@ -68,6 +68,9 @@ func Lock(ctx context.Context, o LockOptions) (*LockReport, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := checkListed(c.plan, false); err != nil {
+		return nil, err
+	}
 	var lists []buildtree.Change
 	if c.writesLists {
 		lists = g.rules.workspace.Roots.Repin()
@@ -79,7 +82,8 @@ func Lock(ctx context.Context, o LockOptions) (*LockReport, error) {
 	if o.ForbidDowngrade {
 		catalog.ExplainDowngrades(ctx, report.Diff)
 	}
-	report.Problems = slices.Concat(report.Problems, o.unknownModules(report.Rows), distinct(matchedErrors(c.plan), catalog.Contradictions))
+	report.Problems = slices.Concat(report.Problems, o.unknownModules(report.Rows), distinct(matchedErrors(c.plan), c.plan.Contradictions()))
+	report.addHeldBack(c.plan, catalog.Holds(c.plan))
 	report.Exclusions = exclusions(g, asked, c, report.Rows, buildtree.Exclude)
 	report.Warnings = slices.Concat(g.warnings, warnings, report.Warnings, o.Lock.Source.Warnings())
 	report.Notes = notes(g, c, report)
@@ -239,14 +243,8 @@ func chooseForLock(ctx context.Context, g gathered, catalog *pin.Catalog) (c cho
 	if c, err = choose(ctx, g, catalog, lockCommand); err != nil {
 		return c, nil, err
 	}
-	var problems []string
-	for _, t := range c.plan.Targets {
-		if t.Directory().Gathered && !t.Directory().IsMatched && !c.plan.HandWritten {
-			problems = append(problems, t.Config.Errors...)
-		}
-	}
-	if len(problems) > 0 {
-		return c, nil, errors.New(strings.Join(distinct(problems), "\n"))
+	if err := checkListed(c.plan, c.plan.Upgrade.All); err != nil {
+		return c, nil, err
 	}
 	warnings, err = c.review()
 	return c, warnings, err
@@ -272,4 +270,19 @@ func (c choice) review() (warnings []string, err error) {
 	}
 	behind, err := c.plan.CheckUpgrade()
 	return slices.Concat(warnings, unknownVersions(c.plan), behind), err
+}
+
+// checkListed fails if a configuration that the lock target lists is invalid. mayHoldBack excepts those that were valid before the run.
+func checkListed(plan *pin.Plan, mayHoldBack bool) error {
+	var problems []string
+	for _, t := range plan.Targets {
+		isListed := t.Directory().Gathered && !t.Directory().IsMatched && !plan.HandWritten
+		if isListed && (!mayHoldBack || !t.IsContradicted()) {
+			problems = append(problems, t.Config.Errors...)
+		}
+	}
+	if len(problems) > 0 {
+		return errors.New(strings.Join(distinct(problems), "\n"))
+	}
+	return nil
 }

@@ -18,11 +18,12 @@ import (
 // LockReport is the result of the lock target.
 type LockReport struct {
 	lock.Report
-	Pending []resolution.Change // what the run changes; in a check, what a lock would change
-	Diff    []resolution.Change // since the base revision, or else the same as Pending
-	Kept    []pin.Kept          // for the states of directories and units
-	Waiting []source.Wait       // the releases that minimum_release_age has held back
-	Written []string            // the paths of the files that the run changes, or would change without DryRun
+	Pending  []resolution.Change // what the run changes; in a check, what a lock would change
+	Diff     []resolution.Change // since the base revision, or else the same as Pending
+	Kept     []pin.Kept          // for the states of directories and units
+	Waiting  []source.Wait       // the releases that minimum_release_age has held back
+	HeldBack []HeldBack          // what an upgrade has not taken for another reason
+	Written  []string            // the paths of the files that the run changes, or would change without DryRun
 
 	IsFirst     bool     // nothing was locked before
 	IsForgotten bool     // a check has found that the configuration has changed since the last lock
@@ -59,7 +60,7 @@ func newLockReport(ctx context.Context, g gathered, c choice, verified *lock.Rep
 		r.IsForgotten = len(outdated) > 0 || slices.ContainsFunc(r.Pending, hasRoot)
 	}
 	r.Warnings = slices.Concat(checkRequiredVersions(g, c.plan, r.Facts), unreachedUnits(g), checkToolChoices(g, r.Facts),
-		ignoredLocks(ctx, g), movedLocks(g, c.plan, r.Written), overruledLocks(c.plan), c.plan.HeldBack(), c.plan.StillWithdrawn(),
+		ignoredLocks(ctx, g), movedLocks(g, c.plan, r.Written), overruledLocks(c.plan), c.plan.StillWithdrawn(),
 		unwrittenMirror(g), r.Warnings)
 	return r, nil
 }
@@ -91,6 +92,7 @@ type lockJSON struct {
 	Diff        []resolution.Change `json:"diff"`
 	Kept        []pin.Kept          `json:"kept,omitempty"`
 	Waiting     []source.Wait       `json:"waiting,omitempty"`
+	HeldBack    []HeldBack          `json:"held_back,omitempty"`
 	Warnings    []string            `json:"warnings"`
 }
 
@@ -99,7 +101,7 @@ func (r *LockReport) WriteJSON(w io.Writer) error {
 	out := lockJSON{
 		Schema: fact.Schema, Providers: append([]lock.Row{}, r.Rows...), Differences: []lock.Difference{},
 		Changes: pin.VersionChanges(r.Diff), Diff: append([]resolution.Change{}, r.Diff...), Kept: r.Kept, Waiting: r.Waiting,
-		Warnings: fact.Warnings(slices.Concat(r.Warnings, r.Problems)),
+		HeldBack: r.HeldBack, Warnings: fact.Warnings(slices.Concat(r.Warnings, r.Problems)),
 	}
 	for _, d := range r.Differences {
 		shown := lock.Difference{File: printable.Line(d.File), Name: printable.Line(d.Name)}

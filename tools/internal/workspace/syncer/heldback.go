@@ -1,0 +1,60 @@
+package syncer
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/printable"
+)
+
+// HeldBack is something that an upgrade has not taken.
+type HeldBack struct {
+	Source  string   `json:"source"`
+	Version string   `json:"version"`               // empty if none could be selected
+	Dirs    []string `json:"directories,omitempty"` // that cannot take it; none if the source itself has failed
+	Reason  string   `json:"reason"`
+}
+
+// addHeldBack lists what an upgrade has refused or held back. A conflict fails the run only if --upgrade names the module.
+func (r *LockReport) addHeldBack(plan *pin.Plan, holds []pin.Hold) {
+	if !plan.Upgrade.IsRequested() {
+		return
+	}
+	for _, row := range r.Rows {
+		if row.Error != nil {
+			r.hold(row.Source, row.Version, firstLine(row.Error.Message))
+		}
+	}
+	var warnings, problems []string
+	for _, h := range holds {
+		r.hold(module.Shown(h.Source), h.Version, h.Reason, h.Dir)
+		text := fmt.Sprintf("the upgrade of %s is held back", module.Shown(pin.Short(h.Source, plan.Now.Tool)))
+		if _, isNamed := plan.Upgrade.Sources[h.Source]; isNamed && h.IsConflict {
+			problems = append(problems, text+": "+h.Reason)
+		} else {
+			warnings = append(warnings, text+"; the report says where and why")
+		}
+	}
+	r.Warnings = append(r.Warnings, distinct(warnings)...)
+	r.Problems = append(r.Problems, distinct(problems)...)
+}
+
+// hold adds an element to HeldBack, or its directories to an equal one.
+func (r *LockReport) hold(source, version, reason string, dirs ...string) {
+	reason = printable.Message(reason)
+	i := slices.IndexFunc(r.HeldBack, func(h HeldBack) bool { return h.Source == source && h.Version == version && h.Reason == reason })
+	if i < 0 {
+		r.HeldBack = append(r.HeldBack, HeldBack{source, version, dirs, reason})
+	} else {
+		r.HeldBack[i].Dirs = distinct(r.HeldBack[i].Dirs, dirs)
+	}
+}
+
+// firstLine returns the cause in an error message, without its details and advice.
+func firstLine(message string) string {
+	first, _, _ := strings.Cut(message, "\n")
+	return first
+}
