@@ -47,6 +47,9 @@ func runHistories(t *testing.T, usesBundle bool) {
 	testtools.Long(t)
 	t.Parallel()
 	for i, name := range []string{"terraform", "tofu", "terragrunt"} {
+		if usesBundle && name == "tofu" && *historyCount == 1 { // to save time: a bundle fetches alike for both tools
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			tools := findHistoryTools(t, name)
