@@ -385,3 +385,47 @@ func TestKeysOfModuleExceptions(t *testing.T) {
 		w.expectMentions(w.gate(code), map[string]int{"not needed": 0})
 	}
 }
+
+// While the upgrade of a branch waits, main gains a caller of another directory. Git merges the two without a conflict.
+func TestBranchUpgradeCrossesNewCaller(t *testing.T) {
+	before := needs("widget", ">= 1.0")
+	for name, after := range map[string]string{
+		"same requirements": before + "# edited",
+		"other constraint":  needs("widget", "< 2.0"),
+		"required_version":  before + `terraform { required_version = ">= 1.1" }`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newGitTeam(t)
+			w.incremental = true
+			w.publish("widget", "1.0.0")
+			w.repository.Commit(registry.Files{"main.tf": "", "dns/main.tf": before})
+			w.adopt("main")
+			w.repository.Commit(registry.Files{"main.tf": "", "dns/main.tf": after})
+			w.diverge(func() {
+				w.write("new/main.tf", moduletest.Call("dns", sharedRepository+"//dns?ref=main", ""))
+				w.lock(0)
+			}, func() { w.lock(0, "--upgrade") })
+			w.git("merge", "--no-edit", "main")
+			check := []string{"--check", "--base=refs/heads/main"}
+			if name != "same requirements" {
+				w.expectMentions(w.lock(codeDifference, check...), map[string]int{fact.ModuleCallsKey(w.source, "dns"): 1, "--refresh": 1})
+				w.lock(0, "--refresh")
+			}
+			w.lock(0, check...)
+			w.lock(0, "--check")
+		})
+	}
+}
+
+// A lock that cannot read every directory prunes nothing, but a later caller must not get the calls of the former commit.
+func TestBranchUpgradeDropsUnreadCalls(t *testing.T) {
+	w := newGitTeam(t)
+	w.adopt("main")
+	unused := fact.ModuleCallsKey(w.source, "first")
+	w.editFacts(func(facts fact.Facts) { facts[unused] = facts[fact.ModuleCallsKey(w.source, "")] })
+	w.write("broken/main.tf", "module {")
+	second := w.push("second")
+	w.lock(codeInput, "--upgrade")
+	w.expectSame("commit", second, w.locked().Commit)
+	w.expectSame("the unused calls", "", string(w.facts()[unused]))
+}

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/support/git"
 )
 
 // compareFacts notes where the recorded facts are not the wanted ones.
@@ -19,14 +20,16 @@ func compareFacts(o Options, known memory, found answers, wanted fact.Facts, rep
 	failed := found.failedSources()
 	current := withoutPrivateURLs(o, known.recorded)            // those only get a warning
 	gone, unverified := map[string][]string{}, map[string]int{} // by source
+	changed := known.changedPackages()
 	for _, key := range keysOfBoth(known.recorded, wanted) {
 		about := fact.ParseKey(key)
 		isMissing, isUnwanted := current[key] == nil, wanted[key] == nil
 		isAsInBase := o.Base != "" && fact.Same(known.recorded[key], known.committed[key])
+		isLeftOver := isAsInBase && !isMissing && changed[versionOf(key)]
 		switch {
 		case about.Topic == fact.RetryTopic, fact.Same(current[key], wanted[key]):
-		case about.Topic == fact.CallsTopic && isFromEarlierRelease(current[key], wanted[key], known.committed[key]):
-		case !isMissing && isAsInBase: // who could change the base is trusted
+		case about.Topic == fact.CallsTopic && !isLeftOver && isFromEarlierRelease(current[key], wanted[key], known.committed[key]):
+		case !isMissing && isAsInBase && !isLeftOver: // who could change the base is trusted
 		case isMissing && isOptional(about, o, found):
 		case isMissing && known.committed[key] != nil:
 			gone[about.Source] = append(gone[about.Source], key)
@@ -38,6 +41,9 @@ func compareFacts(o Options, known memory, found answers, wanted fact.Facts, rep
 		case isUnwanted:
 			report.outdate(o.Lockfile, key, "- "+string(shownFact(key, current[key])),
 				"nothing in MODULE.bazel needs it; //:providers_lock removes it")
+		case isLeftOver:
+			report.differ(o.Lockfile, key, append(changedFact(key, current[key], wanted[key], false),
+				"its package has changed since "+o.Base+", and this fact has not; a merge can cause that")...)
 		default:
 			isFromServer := !failed[about.Source] && !known.reuse(o)(key)
 			note := report.differ
@@ -58,8 +64,21 @@ func compareFacts(o Options, known memory, found answers, wanted fact.Facts, rep
 		}
 		report.differ(o.Lockfile, name, fmt.Sprintf("missing, but present in %s (facts: %d)", revision, len(gone[source])),
 			fmt.Sprintf("`git checkout %s -- %s` restores the facts; //:providers_lock would resolve them from scratch",
-				revision, filepath.Base(o.Lockfile)))
+				git.Qualify(revision), filepath.Base(o.Lockfile)))
 	}
+}
+
+// changedPackages returns the versions whose packages or checksums are not the committed ones, by versionOf. The base does not vouch for
+// their other facts: while the upgrade of a branch waits, main may record the calls of another directory at the former commit.
+func (m memory) changedPackages() map[fact.Key]bool {
+	changed := map[fact.Key]bool{}
+	for key, raw := range m.recorded {
+		topic := fact.ParseKey(key).Topic
+		if (topic == fact.PackageTopic || topic == fact.VerifiedTopic) && !fact.Same(raw, m.committed[key]) {
+			changed[versionOf(key)] = true
+		}
+	}
+	return changed
 }
 
 // isFromEarlierRelease reports whether a calls fact is the wanted one, without the members that earlier releases did not record.

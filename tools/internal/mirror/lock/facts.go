@@ -34,7 +34,7 @@ func wantedFacts(o Options, known memory, found answers) fact.Facts {
 			return failed[about.Source] || !found.requires(about.Source)
 		case about.Topic == fact.RetryTopic:
 			return failed[about.Source]
-		case known.recorded[key] == nil:
+		case known.recorded[key] == nil, isOfFormerContent(key, known.own, verified):
 			return false
 		}
 		// An entry that was never locked may be a misspelled edit of the one that this fact answers.
@@ -53,6 +53,17 @@ func wantedFacts(o Options, known memory, found answers) fact.Facts {
 		wanted[key] = raw
 	}
 	return withoutPrivateURLs(o, wanted)
+}
+
+// isOfFormerContent reports whether a key is that of a module's calls, and its package has other files now.
+func isOfFormerContent(key string, before, verified fact.Facts) bool {
+	name, _, isCalls := fact.CutModuleCallsKey(key)
+	if !isCalls {
+		return false
+	}
+	old, _, _ := before.ModulePackage(name)
+	now, isVerified, _ := verified.ModulePackage(name)
+	return isVerified && now.Content != old.Content
 }
 
 // verifiedFacts leaves out what was found about a version before it failed, such as the packages of its other platforms. A signer

@@ -133,7 +133,7 @@ func (h hasher) unpackedHashes(
 func (h hasher) checkAdded(ctx context.Context, release *resolve.Release) error {
 	key := fact.HashKey(release.Source, release.Version)
 	recorded, err := h.known.recorded.Hashes(release.Source, release.Version)
-	if h.o.Base == "" || err != nil || len(recorded) == 0 || fact.Same(h.known.recorded[key], h.known.trusted[key]) {
+	if h.o.Base == "" || err != nil || h.known.recorded[key] == nil || fact.Same(h.known.recorded[key], h.learned[key]) {
 		return nil // a malformed fact is reported as a difference
 	}
 	known, err := h.knownHashes(release, nil)

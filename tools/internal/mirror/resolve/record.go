@@ -2,6 +2,7 @@ package resolve
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -45,10 +46,25 @@ func (r *run) recordRelease(release *Release) {
 		r.result.Facts.Set(fact.PackageKey(release.Source, release.Version, platform), p)
 	}
 	r.result.Facts.Set(fact.VerifiedKey(release.Source, release.Version), release.Verdict.Verified)
-	hashes := fact.HashKey(release.Source, release.Version)
-	if raw, ok := r.Request.Facts[hashes]; ok {
-		r.result.Facts[hashes] = raw
+	r.keepHashes(release)
+}
+
+// keepHashes keeps the h1: hashes of the packages that were already recorded with their present checksums. A fact that loses all stays
+// empty, since the extension would keep one that the response lacks.
+func (r *run) keepHashes(release *Release) {
+	key := fact.HashKey(release.Source, release.Version)
+	if r.Request.Facts[key] == nil {
+		return
 	}
+	hashes, err := r.Request.Facts.Hashes(release.Source, release.Version)
+	if err != nil { // it is reported where a file needs it
+		r.result.Facts[key] = r.Request.Facts[key]
+		return
+	}
+	maps.DeleteFunc(hashes, func(platform provider.Platform, _ string) bool {
+		return release.recorded == nil || release.recorded.ZH[platform] != release.Verdict.Verified.ZH[platform]
+	})
+	r.result.Facts.Set(key, hashes)
 }
 
 // recordSigners records who signed the versions of a source that are in use. Earlier signers stay if nobody signed

@@ -321,3 +321,23 @@ func TestBaseWithoutLockfile(t *testing.T) {
 		t.Errorf("error %v, want one about the symbolic link", err)
 	}
 }
+
+// Once other content is accepted for a version, the base vouches for none of its facts.
+func TestFactsOfFormerContent(t *testing.T) {
+	t.Parallel()
+	w := newWorkspace(t, widget+":1.4.0")
+	w.run(w.withDependencyLock)
+	w.must(os.Remove(w.dependencyLock()))
+	w.commit()
+	former := w.facts()
+	w.provider(widget).Version("1.4.0", nil).EachZip(func(z *registry.Zip) { z.Salt("anew") })
+	w.manifest.Policy.Exceptions = map[string][]string{widget + ":1.4.0": {"changed"}}
+	w.run()
+	w.wantDifferences(w.run(checkSince("HEAD")))
+	locked := w.read(w.lockfile())
+	for _, key := range []string{hashKey, verifiedKey, "package/" + widget + "/1.4.0/linux_amd64"} {
+		w.write(locked)
+		w.edit(map[string]string{key: string(former[key])})
+		w.wantDifferences(w.run(checkSince("HEAD")), key)
+	}
+}
