@@ -429,3 +429,21 @@ func TestBranchUpgradeDropsUnreadCalls(t *testing.T) {
 	w.expectSame("commit", second, w.locked().Commit)
 	w.expectSame("the unused calls", "", string(w.facts()[unused]))
 }
+
+func TestOnlyContradictionsSuggestTampering(t *testing.T) {
+	w := newGitTeam(t)
+	w.adopt("main")
+	w.publish("widget", "1.0.0")
+	w.root("dev", "widget", "~> 1.0")
+	w.lock(0)
+	w.forbids = func(string) bool { return true }
+	code, stdout, stderr := w.tryHelper(w.evaluate(), w.lockCommand("--check", "--base=HEAD")...)
+	w.expectSame("the check without access fails", true, code != 0)
+	w.expectMentions(stdout+stderr, map[string]int{"tampering": 0})
+
+	w.forbids = nil
+	edited := w.locked()
+	edited.SHA256 = strings.Repeat("a", 64)
+	w.editRecord(edited)
+	w.expectMentions(w.gate(codeDifference), map[string]int{"tampering": 1})
+}

@@ -200,8 +200,13 @@ func describeDifferences(flags lockFlags, r *syncer.LockReport, tool provider.To
 		}
 	}
 	if len(unexplained) > 0 {
-		lines = append(lines, "`-` is the current content, `+` the expected one. An unexplained difference may indicate tampering.")
+		lines = append(lines, "`-` is the current content, `+` the expected one.")
+	}
+	if slices.ContainsFunc(unexplained, func(d lock.Difference) bool { return d.IsContradicted }) {
+		lines[len(lines)-1] += " An unexplained difference may indicate tampering."
 		advice = "Otherwise run"
+	} else if len(r.Failures) > 0 {
+		advice = "Fix the error first. If a difference remains, run"
 	}
 	advice += " `bazel run " + repairCommand(flags, r.Differences) + "`"
 	if r.HasTargets {

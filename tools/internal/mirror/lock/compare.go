@@ -33,6 +33,7 @@ func compareFacts(o Options, known memory, found answers, wanted fact.Facts, rep
 		case isMissing && isOptional(about, o, found):
 		case isMissing && known.committed[key] != nil:
 			gone[about.Source] = append(gone[about.Source], key)
+		case isUnwanted && isOrphanedHash(about, known.recorded):
 		case isUnwanted && failed[about.Source]:
 			unverified[about.Source]++
 		case isUnwanted && about.Topic == fact.SignerTopic && !found.requires(about.Source):
@@ -49,6 +50,8 @@ func compareFacts(o Options, known memory, found answers, wanted fact.Facts, rep
 			note := report.differ
 			if isMissing || about.Topic == fact.SelectionTopic {
 				note = report.outdate
+			} else if found.Facts[key] != nil { // otherwise verifying has failed, and the wanted fact is merely that of the base
+				note = report.contradict
 			}
 			note(o.Lockfile, key, changedFact(key, current[key], wanted[key], isFromServer)...)
 		}
@@ -104,6 +107,20 @@ func isOptional(about fact.Key, o Options, found answers) bool {
 		return len(o.DependencyLocks) == 0
 	}
 	return about.Topic == fact.SignerTopic && !found.requires(about.Source) // the base may be newer, and know more providers
+}
+
+// isOrphanedHash reports whether a fact has the h1: hashes of a version that is not locked. Locking that version would discard them.
+func isOrphanedHash(about fact.Key, recorded fact.Facts) bool {
+	if about.Topic != fact.HashTopic {
+		return false
+	}
+	about.Topic = fact.VerifiedTopic
+	for key := range recorded {
+		if fact.ParseKey(key) == about {
+			return false
+		}
+	}
+	return true
 }
 
 func keysOfBoth[V any](a, b map[string]V) []string {

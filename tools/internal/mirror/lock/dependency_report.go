@@ -54,14 +54,18 @@ func (d *dependencyLock) compare(report *Report) {
 				lines = append(lines, "- "+hash.String())
 			}
 		}
+		hasWrongHash := len(lines) > withoutHashes
 		for _, hash := range entry.Hashes {
 			if !slices.Contains(old.Hashes, hash) {
 				lines = append(lines, "+ "+hash.String())
 			}
 		}
-		if len(lines) > withoutHashes {
+		switch {
+		case hasWrongHash:
+			report.contradict(d.path, entry.Provider.String(), lines...)
+		case len(lines) > withoutHashes:
 			report.differ(d.path, entry.Provider.String(), lines...)
-		} else if len(lines) > 0 {
+		case len(lines) > 0:
 			report.outdate(d.path, entry.Provider.String(), lines...)
 		}
 	}

@@ -132,8 +132,12 @@ func (h hasher) unpackedHashes(
 // that moved a committed dependency lock has recorded them, and that file needs no update now. Once merged, they are trusted.
 func (h hasher) checkAdded(ctx context.Context, release *resolve.Release) error {
 	key := fact.HashKey(release.Source, release.Version)
+	if h.known.recorded[key] == nil {
+		delete(h.learned, key) // the base may have it, but nothing needs it
+		return nil
+	}
 	recorded, err := h.known.recorded.Hashes(release.Source, release.Version)
-	if h.o.Base == "" || err != nil || h.known.recorded[key] == nil || fact.Same(h.known.recorded[key], h.learned[key]) {
+	if h.o.Base == "" || err != nil || fact.Same(h.known.recorded[key], h.learned[key]) {
 		return nil // a malformed fact is reported as a difference
 	}
 	known, err := h.knownHashes(release, nil)

@@ -39,6 +39,8 @@ type Difference struct {
 	Lines []string `json:"lines"` // "- " what is there, "+ " what should be, or a sentence
 
 	IsOutdated bool `json:"-"` // an edit of the configuration can explain it, since it contradicts no checksum or signer
+
+	IsContradicted bool `json:"-"` // the source has answered, and says something else
 }
 
 // Report is what Verify has found out.
@@ -64,6 +66,10 @@ func (r *Report) problem(format string, args ...any) {
 
 func (r *Report) differ(file, name string, lines ...string) {
 	r.Differences = append(r.Differences, Difference{File: file, Name: name, Lines: lines})
+}
+
+func (r *Report) contradict(file, name string, lines ...string) {
+	r.Differences = append(r.Differences, Difference{File: file, Name: name, Lines: lines, IsContradicted: true})
 }
 
 func (r *Report) outdate(file, name string, lines ...string) {

@@ -247,7 +247,7 @@ func TestAddedProvider(t *testing.T) {
 	w.want(gadget + ":2.0.0")
 	w.wantDifferences(w.run(checkSince("HEAD")))
 	poison := map[string]string{
-		"hash/" + widget + "/1.5.0":        `{"linux_amd64":"h1:x"}`,
+		"hash/" + widget + "/1.4.0":        `{"linux_amd64":"h1:x"}`,
 		"signer/" + host + "/acme/later":   `{"fingerprints":["` + strings.Repeat("AB", 20) + `"],"tier":"community"}`,
 		"tool/terraform/1.9.5/linux_amd64": `{"sha256":"` + strings.Repeat("e", 64) + `"}`,
 	}
@@ -340,4 +340,35 @@ func TestFactsOfFormerContent(t *testing.T) {
 		w.edit(map[string]string{key: string(former[key])})
 		w.wantDifferences(w.run(checkSince("HEAD")), key)
 	}
+}
+
+// The hashes of a version that is not locked pass, and earn no trust by that.
+func TestOrphanedHashes(t *testing.T) {
+	t.Parallel()
+	w := newWorkspace(t, gadget+":2.0.0")
+	w.run()
+	w.commit()
+	forged := map[string]string{hashKey: `{"linux_amd64":"h1:evil="}`}
+	w.edit(forged)
+	w.wantDifferences(w.run(check))
+	w.wantDifferences(w.run(checkSince("HEAD")))
+	w.commit()
+
+	w.want(gadget+":2.0.0", widget+":1.4.0")
+	w.run()
+	w.wantDifferences(w.run(checkSince("HEAD")))
+	w.edit(forged)
+	w.wantDifferences(w.run(checkSince("HEAD")), hashKey)
+}
+
+func TestRemovedHashesThatNoFileNeeds(t *testing.T) {
+	t.Parallel()
+	w := newWorkspace(t, widget+":1.4.0", gadget+":2.0.0")
+	w.run(w.withDependencyLock)
+	w.commit()
+	file := w.require("other", gadget+":2.0.0")
+	onlyGadget := func(o *options) { o.DependencyLocks = []string{file} }
+	w.edit(map[string]string{hashKey: ""})
+	w.run(onlyGadget)
+	w.wantDifferences(w.run(onlyGadget, checkSince("HEAD")))
 }
