@@ -97,6 +97,11 @@ func (r *Repository) Reset(commit string) {
 	r.Branch("main", commit)
 }
 
+// ForbidTreeFilter makes the server refuse a fetch with --filter=tree:0, although it offers filters.
+func (r *Repository) ForbidTreeFilter() {
+	r.mustGit(nil, "config", "uploadpackfilter.tree.allow", "false")
+}
+
 // DeleteTag removes the tag, if there is one.
 func (r *Repository) DeleteTag(name string) *Repository {
 	r.mustGit(nil, "update-ref", "-d", "refs/tags/"+name)

@@ -447,3 +447,15 @@ func TestOnlyContradictionsSuggestTampering(t *testing.T) {
 	w.editRecord(edited)
 	w.expectMentions(w.gate(codeDifference), map[string]int{"tampering": 1})
 }
+
+func TestBranchOnServerWithoutTreeFilter(t *testing.T) {
+	w := newGitTeam(t)
+	w.repository.ForbidTreeFilter()
+	w.adopt("main")
+	fork := w.recordOf(w.push("fork"))
+	w.repository.Reset(w.first)
+	w.push("second")
+	w.lock(0, "--check")
+	w.editRecord(fork)
+	w.gate(codeRefused)
+}

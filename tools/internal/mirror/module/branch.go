@@ -90,8 +90,18 @@ type history struct {
 	parents map[string][]string
 }
 
-// fetchHistory fetches the commits of a branch without their files. The branch may have moved since it was looked up.
+// fetchHistory fetches the commits of a branch without their files, if possible: Git 2.25 and some servers refuse the filter. The branch
+// may have moved since it was looked up.
 func (m *remote) fetchHistory(ctx context.Context, ref remoteRef, scratch string) (history, error) {
+	h, err := m.fetchBranch(ctx, ref, scratch, "--filter=tree:0")
+	if err != nil && fact.KindOf(err) == fact.Unreachable { // a refusal can look like a broken connection
+		return m.fetchBranch(ctx, ref, scratch)
+	}
+	return h, err
+}
+
+// fetchBranch uses a new repository, because git remembers the filter of a failed fetch.
+func (m *remote) fetchBranch(ctx context.Context, ref remoteRef, scratch string, flags ...string) (history, error) {
 	h := history{parents: map[string][]string{}}
 	dir, err := os.MkdirTemp(scratch, "history-")
 	if err != nil {
@@ -103,8 +113,8 @@ func (m *remote) fetchHistory(ctx context.Context, ref remoteRef, scratch string
 	if err := m.setOrigin(ctx, dir); err != nil {
 		return h, err
 	}
-	_, err = m.connect(ctx, dir, "fetch", "--progress", "--no-tags", "--no-recurse-submodules", "--filter=tree:0", "origin", ref.branch)
-	if err != nil {
+	fetch := append([]string{"fetch", "--progress", "--no-tags", "--no-recurse-submodules"}, flags...)
+	if _, err := m.connect(ctx, dir, append(fetch, "origin", ref.branch)...); err != nil {
 		return h, err
 	}
 	out, err := m.run(ctx, dir, "rev-list", "--topo-order", "--parents", "FETCH_HEAD", "--")
