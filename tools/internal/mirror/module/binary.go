@@ -18,12 +18,12 @@ import (
 )
 
 // binary returns the path of the terraform or tofu that MODULE.bazel names.
-func (r *run) binary(ctx context.Context) (string, error) {
-	request := r.Source.Request()
-	path, err := r.binaries.Do(ctx, request.Tool, func(ctx context.Context) (string, error) {
+func (f *fetcher) binary(ctx context.Context) (string, error) {
+	request := f.source.Request()
+	path, err := f.binaries.Do(ctx, request.Tool, func(ctx context.Context) (string, error) {
 		switch local := request.LocalTool; {
 		case local == "":
-			return r.downloadBinary(ctx, request)
+			return f.downloadBinary(ctx, request)
 		case strings.HasPrefix(local, "@"):
 			return "", fact.Errorf(fact.BadConfig, "tf.local names %s, which is in another repository. Name a path instead", local)
 		case local == fact.ToolOnPath:
@@ -48,7 +48,7 @@ func findBinary(name string) (string, error) {
 
 // downloadBinary downloads the pinned release. It takes the checksum from the publisher's signed list and never from a fact,
 // since this also runs in the check of a lockfile that somebody else has edited.
-func (r *run) downloadBinary(ctx context.Context, request *fact.Request) (string, error) {
+func (f *fetcher) downloadBinary(ctx context.Context, request *fact.Request) (string, error) {
 	name := string(request.Tool)
 	if request.ToolVersion == "" {
 		return "", fact.Errorf(fact.BadConfig, "no version of it is selected. Set version in tf.download, or add tf.local")
@@ -59,7 +59,7 @@ func (r *run) downloadBinary(ctx context.Context, request *fact.Request) (string
 	}
 	host := provider.Platform{OS: runtime.GOOS, Arch: runtime.GOARCH}
 	wanted := &fact.Request{Tools: []fact.Tool{{Name: name, Version: request.ToolVersion}}, Platforms: []provider.Platform{host}}
-	answers, facts := tool.Resolve(ctx, tool.Options{Request: wanted, Key: key, Get: r.Source.File})
+	answers, facts := tool.Resolve(ctx, tool.Options{Request: wanted, Key: key, Get: f.source.File})
 	if err := answers[0].Err; err != nil {
 		return "", err
 	}
@@ -74,11 +74,11 @@ func (r *run) downloadBinary(ctx context.Context, request *fact.Request) (string
 	if err != nil {
 		return "", err
 	}
-	file, err := r.Source.DownloadModule(ctx, source.ModuleArchive{URL: u}, r.work, release.SHA256)
+	file, err := f.source.DownloadModule(ctx, source.ModuleArchive{URL: u}, f.work, release.SHA256)
 	if err != nil {
 		return "", err
 	}
-	dir, _, err := r.unpack(file.Path, fact.ModulePackage{Type: "zip"})
+	dir, _, err := f.unpack(file.Path, fact.ModulePackage{Type: "zip"})
 	if err != nil {
 		return "", err
 	}

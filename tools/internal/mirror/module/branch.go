@@ -30,6 +30,32 @@ func (s Source) mayBeBranch() bool {
 	return s.git != nil && !s.IsRelease() && !strings.HasPrefix(s.git.ref, "refs/tags/")
 }
 
+// fromRef fetches the commit that a ref names, or the proposed commit of a branch, provided that it belongs to the branch.
+func (r *run) fromRef(ctx context.Context, at location) (*fetched, error) {
+	m, err := r.fetcher.openRemote(ctx, at.git)
+	if err != nil {
+		return nil, err
+	}
+	ref, err := m.findRef(ctx, r.fetcher.work)
+	if err != nil {
+		return nil, err
+	}
+	commit, isRewound := ref.commit, false
+	isBranch := ref.branch != "" && at.called.mayBeBranch()
+	if isBranch && commitPattern.MatchString(at.proposed.Commit) {
+		commit = at.proposed.Commit
+		if isRewound, err = r.checkInBranch(ctx, m, at.called, ref, commit); err != nil {
+			return nil, err
+		}
+	}
+	p, err := r.fetcher.fromGit(ctx, m, commit, at)
+	if err != nil {
+		return nil, err
+	}
+	p.hiddenTag, p.isBranch, p.isRewound = ref.hiddenTag, isBranch, isRewound
+	return p, nil
+}
+
 // checkInBranch fails unless a commit belongs to a branch. That the server delivers it proves nothing, since GitHub serves the commits of
 // every fork. Any commit but the accepted one, which Committed has, must be on the first-parent chain: a merged pull request can hide a
 // commit that it has reverted.
@@ -39,7 +65,7 @@ func (r *run) checkInBranch(ctx context.Context, m *remote, s Source, ref remote
 	if commit == ref.commit {
 		return false, nil
 	}
-	h, err := m.fetchHistory(ctx, ref, r.work)
+	h, err := m.fetchHistory(ctx, ref, r.fetcher.work)
 	if err != nil {
 		return false, err
 	}
@@ -71,11 +97,11 @@ func (r *run) lookUpRef(ctx context.Context, s Source) (*remote, remoteRef, erro
 	if err != nil {
 		return nil, remoteRef{}, err
 	}
-	m, err := r.openRemote(ctx, at.git)
+	m, err := r.fetcher.openRemote(ctx, at.git)
 	if err != nil {
 		return nil, remoteRef{}, err
 	}
-	ref, err := m.findRef(ctx, r.work)
+	ref, err := m.findRef(ctx, r.fetcher.work)
 	return m, ref, err
 }
 

@@ -24,7 +24,7 @@ func (r *run) read(name string, p *modulePackage, s Source) (fact.ModuleCalls, e
 	if err != nil {
 		return fact.ModuleCalls{}, err
 	}
-	calls, err := r.readFiles(dir, path.Join(p.subdir, subdir))
+	calls, err := r.fetcher.readFiles(dir, path.Join(p.subdir, subdir))
 	if err == nil && p.asked {
 		r.confirmed.Store(fact.ModuleCallsKey(name, subdir), calls)
 	}
@@ -51,18 +51,18 @@ func (a *Answer) followedCalls() []fact.Module {
 	return fixed
 }
 
-func (r *run) readFiles(top, subdir string) (fact.ModuleCalls, error) {
+func (f *fetcher) readFiles(top, subdir string) (fact.ModuleCalls, error) {
 	dir, err := Folder(top, subdir)
 	if err != nil {
 		return fact.ModuleCalls{}, err
 	}
 	c, err := config.Read(dir, config.Options{
-		Tool: r.Tool, Base: dir, DataDir: filepath.Join(r.work, "none"), Within: top,
+		Tool: f.tool, Base: dir, DataDir: filepath.Join(f.work, "none"), Within: top,
 	})
 	if err != nil {
 		return fact.ModuleCalls{}, fact.Errorf(fact.BadResponse, "its configuration cannot be read:\n%w", err)
 	}
-	calls := fact.ModuleCalls{Tool: r.Tool, Modules: []fact.Module{}, Providers: map[string]string{}}
+	calls := fact.ModuleCalls{Tool: f.tool, Modules: []fact.Module{}, Providers: map[string]string{}}
 	for a, constraint := range c.Constraints {
 		calls.Providers[a.String()] = constraint.Canonical()
 	}
@@ -77,7 +77,7 @@ func (r *run) readFiles(top, subdir string) (fact.ModuleCalls, error) {
 	}
 	for i, call := range c.MissingRemote {
 		nested := &c.Nested[i]
-		switch s, err := ParseSource(call.Source, r.Tool); {
+		switch s, err := ParseSource(call.Source, f.tool); {
 		case err == nil:
 			nested.Source = s.String()
 		case len(nested.Variables) > 0: // a default may also be a placeholder

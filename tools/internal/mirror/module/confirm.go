@@ -133,5 +133,5 @@ func (r *run) readAfresh(ctx context.Context, key string) (fact.ModuleCalls, err
 	if err != nil {
 		return fact.ModuleCalls{}, err
 	}
-	return r.readFiles(p.dir, path.Join(at.Subdir, subdir))
+	return r.fetcher.readFiles(p.dir, path.Join(at.Subdir, subdir))
 }

@@ -30,7 +30,7 @@ func Fetch(
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(r.work)
+	defer os.RemoveAll(r.fetcher.work)
 	file, err := r.fetchRecorded(ctx, s, version, p)
 	if err != nil {
 		return nil, fact.Errorf(fact.KindOf(err), "module %s: %w", Shown(s.Package), err)
@@ -60,7 +60,7 @@ func (r *run) openRecorded(ctx context.Context, s Source, version string, p fact
 	if file.SHA256 != p.SHA256 {
 		p = packedAs(p, file.SHA256)
 	}
-	dir, err := os.MkdirTemp(r.work, "files-")
+	dir, err := os.MkdirTemp(r.fetcher.work, "files-")
 	if err != nil {
 		return "", err
 	}
@@ -74,7 +74,7 @@ func (r *run) fetchRecorded(ctx context.Context, s Source, version string, p fac
 	hasLastingURL := p.DownloadURL != "" && !p.Ephemeral
 	savesRequests := s.archive == nil && s.hostBlock(r.Source) == nil
 	if u, err := url.Parse(p.DownloadURL); err == nil && hasLastingURL && savesRequests {
-		if file, err := r.Source.DownloadModule(ctx, source.ModuleArchive{URL: u, Anonymous: true}, r.work, p.SHA256); err == nil {
+		if file, err := r.Source.DownloadModule(ctx, source.ModuleArchive{URL: u, Anonymous: true}, r.fetcher.work, p.SHA256); err == nil {
 			return file, nil
 		}
 	}

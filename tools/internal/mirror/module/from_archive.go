@@ -11,7 +11,6 @@ import (
 	"io"
 	"os"
 	"strings"
-	"time"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/mirror/source"
@@ -21,9 +20,9 @@ import (
 
 // fromArchive downloads an archive. The address that a server names is recorded without its query, which may be a
 // secret that expires.
-func (r *run) fromArchive(ctx context.Context, at location) (*fetched, error) {
+func (f *fetcher) fromArchive(ctx context.Context, at location) (*fetched, error) {
 	a := at.archive
-	file, err := r.download(ctx, at.request())
+	file, err := f.download(ctx, at.request())
 	if err != nil {
 		return nil, err
 	}
@@ -42,7 +41,7 @@ func (r *run) fromArchive(ctx context.Context, at location) (*fetched, error) {
 			return nil, err
 		}
 	}
-	hasLinks, err := r.readArchive(p, at)
+	hasLinks, err := f.readArchive(p, at)
 	if err != nil || !hasLinks {
 		return p, err
 	}
@@ -52,7 +51,7 @@ func (r *run) fromArchive(ctx context.Context, at location) (*fetched, error) {
 		return p, nil
 	}
 	p.former, p.PlainLinks = p.Content, true
-	_, err = r.readArchive(p, at)
+	_, err = f.readArchive(p, at)
 	return p, err
 }
 
@@ -61,8 +60,8 @@ func (at location) request() source.ModuleArchive {
 }
 
 // readArchive unpacks and hashes the archive of a package.
-func (r *run) readArchive(p *fetched, at location) (hasLinks bool, err error) {
-	dir, u, err := r.unpack(p.archive.Path, p.ModulePackage)
+func (f *fetcher) readArchive(p *fetched, at location) (hasLinks bool, err error) {
+	dir, u, err := f.unpack(p.archive.Path, p.ModulePackage)
 	if err != nil {
 		return false, fact.Errorf(fact.BadResponse, "%w", err)
 	}
@@ -71,38 +70,20 @@ func (r *run) readArchive(p *fetched, at location) (hasLinks bool, err error) {
 	}
 	p.dir = dir
 	p.modes = func(context.Context) (modes, error) { return u.modes, nil }
-	files, err := u.readAll(p.archive.Path, p.Type, dir, r.work)
+	files, err := u.readAll(p.archive.Path, p.Type, dir, f.work)
 	if err != nil {
 		return false, err
 	}
 	return u.hasLinks, p.setFiles(files, at)
 }
 
-// timeStep is the resolution of the times in a zip file, which is coarser than that of tar and gzip. Tests shorten it.
-var timeStep = 2 * time.Second
-
-// isPackedPerRequest reports whether the server of an archive that was just downloaded gives other bytes the next time.
-func (r *run) isPackedPerRequest(ctx context.Context, at location, sha256 string) bool {
-	select {
-	case <-time.After(timeStep):
-	case <-ctx.Done():
-		return false
-	}
-	at, err := r.locate(ctx, at.called, at.version) // a link may work only once
-	if err != nil || at.archive == nil {
-		return false
-	}
-	file, err := r.download(ctx, at.request())
-	return err == nil && file.SHA256 != sha256
-}
-
-func (r *run) download(ctx context.Context, a source.ModuleArchive) (*client.File, error) {
-	return r.Source.DownloadModule(ctx, a, r.work, "")
+func (f *fetcher) download(ctx context.Context, a source.ModuleArchive) (*client.File, error) {
+	return f.source.DownloadModule(ctx, a, f.work, "")
 }
 
 // unpack unpacks an archive into a new directory. The unpacker tells what was in it.
-func (r *run) unpack(archive string, p fact.ModulePackage) (string, *unpacker, error) {
-	dir, err := os.MkdirTemp(r.work, "files-")
+func (f *fetcher) unpack(archive string, p fact.ModulePackage) (string, *unpacker, error) {
+	dir, err := os.MkdirTemp(f.work, "files-")
 	if err != nil {
 		return "", nil, err
 	}

@@ -21,14 +21,14 @@ import (
 )
 
 // fromGetter has terraform or tofu fetch a package, with the user's credentials, and packs its files.
-func (r *run) fromGetter(ctx context.Context, g *getterSource) (*fetched, error) {
-	dir, err := r.gate(g.url.Hostname()).retry(ctx, func() (string, error) { return r.get(ctx, g) })
+func (f *fetcher) fromGetter(ctx context.Context, g *getterSource) (*fetched, error) {
+	dir, err := f.gate(g.url.Hostname()).retry(ctx, func() (string, error) { return f.get(ctx, g) })
 	if err != nil {
 		return nil, err
 	}
 	p := &fetched{dir: dir, ModulePackage: fact.ModulePackage{Getter: g.name}}
 	if g.name == "hg" {
-		if p.Commit, err = r.takeChangeset(ctx, dir); err != nil {
+		if p.Commit, err = f.takeChangeset(ctx, dir); err != nil {
 			return nil, err
 		}
 	}
@@ -46,19 +46,19 @@ func (r *run) fromGetter(ctx context.Context, g *getterSource) (*fetched, error)
 	if p.Content, err = p.files.hash(); err != nil {
 		return nil, err
 	}
-	return p, r.usePacked(ctx, p)
+	return p, f.usePacked(ctx, p)
 }
 
 // get runs `get` in a scratch directory, and returns the directory of the package.
 //
 // The tool would go on to install the modules that the package calls, which are for our resolver. So the call names a
 // subdirectory that does not exist. The tool reports that once the download is complete, and reads no configuration.
-func (r *run) get(ctx context.Context, g *getterSource) (string, error) {
-	binary, err := r.binary(ctx)
+func (f *fetcher) get(ctx context.Context, g *getterSource) (string, error) {
+	binary, err := f.binary(ctx)
 	if err != nil {
 		return "", err
 	}
-	scratch, err := os.MkdirTemp(r.work, "get-")
+	scratch, err := os.MkdirTemp(f.work, "get-")
 	if err != nil {
 		return "", err
 	}
@@ -68,19 +68,19 @@ func (r *run) get(ctx context.Context, g *getterSource) (string, error) {
 	if err := os.WriteFile(filepath.Join(scratch, "main.tf"), call.Bytes(), 0o600); err != nil {
 		return "", err
 	}
-	leave, err := r.gate(g.url.Hostname()).enter(ctx)
+	leave, err := f.gate(g.url.Hostname()).enter(ctx)
 	if err != nil {
 		return "", err
 	}
 	defer leave()
 	cmd := exec.CommandContext(ctx, binary, "-chdir="+scratch, "get", "-no-color")
 	cmd.Env = process.Env(os.Environ()).Without("TF_CLI_ARGS", "TF_DATA_DIR=", "TF_WORKSPACE=", "TF_LOG").With("CHECKPOINT_DISABLE", "1")
-	_, said, err := process.Capture(cmd, r.work)
+	_, said, err := process.Capture(cmd, f.work)
 	if ctx.Err() != nil {
 		return "", context.Cause(ctx)
 	}
 	if !strings.Contains(oneLine(said), fmt.Sprintf("subdir %q not found", absent)) {
-		return "", r.getError(cmp.Or(said, fmt.Sprint(err)))
+		return "", f.getError(cmp.Or(said, fmt.Sprint(err)))
 	}
 	dir := filepath.Join(scratch, ".terraform", "modules", "package")
 	if files, _ := readTree(dir); len(files) == 0 { // such as an S3 prefix without objects
@@ -112,7 +112,7 @@ var (
 	getTransient    = lazyregexp.New(`(?i)(code:?|error) (408|429|5\d\d)\b|\bEOF\b|connection reset|handshake timeout|SlowDown`)
 )
 
-func (r *run) getError(said string) error {
+func (f *fetcher) getError(said string) error {
 	said = hideSecrets(getPreamble.ReplaceAllString(oneLine(said), ""))
 	kind := fact.Unreachable
 	switch {
@@ -123,7 +123,7 @@ func (r *run) getError(said string) error {
 	case getNotFound.MatchString(said):
 		kind = fact.NotFound
 	}
-	err := fact.Errorf(kind, "%s get failed: %s", r.Tool, printable.Short(said, 600))
+	err := fact.Errorf(kind, "%s get failed: %s", f.tool, printable.Short(said, 600))
 	if kind == fact.Unreachable && getTransient.MatchString(said) {
 		return &transientError{error: err}
 	}
@@ -131,10 +131,10 @@ func (r *run) getError(said string) error {
 }
 
 // takeChangeset returns the revision of a Mercurial checkout, and removes the history, which is no part of the package.
-func (r *run) takeChangeset(ctx context.Context, dir string) (string, error) {
+func (f *fetcher) takeChangeset(ctx context.Context, dir string) (string, error) {
 	cmd := exec.CommandContext(ctx, "hg", "--repository", dir, "log", "--rev", ".", "--template", "{node}")
 	cmd.Env = append(os.Environ(), "HGPLAIN=1")
-	node, said, err := process.Capture(cmd, r.work)
+	node, said, err := process.Capture(cmd, f.work)
 	if err != nil {
 		return "", fact.Errorf(fact.Local, "hg log: %w: %s", err, printable.Short(said, 300))
 	}

@@ -17,56 +17,39 @@ import (
 
 // fromGit fetches a commit. Where the host has an archive with the same files for everybody, Bazel is to take that one.
 // Otherwise the archive is made here, each time with the same bytes (R-MOD-52).
-func (r *run) fromGit(ctx context.Context, at location) (*fetched, error) {
-	m, err := r.openRemote(ctx, at.git)
-	if err != nil {
-		return nil, err
-	}
-	ref, err := m.findRef(ctx, r.work)
-	if err != nil {
-		return nil, err
-	}
-	commit, isRewound := ref.commit, false
-	isBranch := ref.branch != "" && at.called.mayBeBranch()
-	if isBranch && commitPattern.MatchString(at.proposed.Commit) {
-		commit = at.proposed.Commit
-		if isRewound, err = r.checkInBranch(ctx, m, at.called, ref, commit); err != nil {
-			return nil, err
-		}
-	}
+func (f *fetcher) fromGit(ctx context.Context, m *remote, commit string, at location) (*fetched, error) {
 	var p *fetched
 	var offered *client.File
 	group, groupCtx := errgroup.WithContext(ctx)
 	group.Go(func() (err error) {
-		p, err = r.fromCommit(groupCtx, m, commit, at)
+		p, err = f.fromCommit(groupCtx, m, commit, at)
 		return err
 	})
 	group.Go(func() (err error) {
-		offered, err = r.downloadOffered(groupCtx, at, commit)
+		offered, err = f.downloadOffered(groupCtx, at, commit)
 		return err
 	})
-	err = group.Wait()
+	err := group.Wait()
 	if err == nil && commit == "" { // only the checkout knew it
-		offered, err = r.downloadOffered(ctx, at, p.Commit)
+		offered, err = f.downloadOffered(ctx, at, p.Commit)
 	}
 	if err != nil {
 		return nil, err
 	}
-	p.hiddenTag, p.isBranch, p.isRewound = ref.hiddenTag, isBranch, isRewound
 	if offered != nil {
 		p.DownloadURL, p.Type, p.SHA256 = archiveURL(at.git.url, p.Commit), "tar.gz", offered.SHA256
-		if r.isContent(offered.Path, &p.ModulePackage) {
+		if f.isContent(offered.Path, &p.ModulePackage) {
 			p.archive = offered
 			return p, nil
 		}
 		p.DownloadURL = ""
 	}
-	return p, r.usePacked(ctx, p)
+	return p, f.usePacked(ctx, p)
 }
 
 // fromCommit checks out and hashes a commit.
-func (r *run) fromCommit(ctx context.Context, m *remote, commit string, at location) (*fetched, error) {
-	dir, err := os.MkdirTemp(r.work, "git-")
+func (f *fetcher) fromCommit(ctx context.Context, m *remote, commit string, at location) (*fetched, error) {
+	dir, err := os.MkdirTemp(f.work, "git-")
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +61,7 @@ func (r *run) fromCommit(ctx context.Context, m *remote, commit string, at locat
 		return nil, err
 	}
 	read := func() error {
-		files, err := m.readAll(ctx, dir, r.work)
+		files, err := m.readAll(ctx, dir, f.work)
 		if err != nil {
 			return err
 		}
@@ -103,7 +86,7 @@ func (r *run) fromCommit(ctx context.Context, m *remote, commit string, at locat
 // downloadOffered downloads the archive that a git host has for everybody. It returns nil if there is none.
 //
 // A recorded commit keeps its kind of archive, so that an outage neither rewrites the lockfile nor shows as a difference.
-func (r *run) downloadOffered(ctx context.Context, at location, commit string) (*client.File, error) {
+func (f *fetcher) downloadOffered(ctx context.Context, at location, commit string) (*client.File, error) {
 	record := at.recorded
 	if record.Commit != commit && !at.called.isIndirect() {
 		record = at.proposed
@@ -115,7 +98,7 @@ func (r *run) downloadOffered(ctx context.Context, at location, commit string) (
 	if address == "" || err != nil || isPacked || wasTried {
 		return nil, err
 	}
-	file, err := r.download(ctx, source.ModuleArchive{URL: u, Public: at.public, Anonymous: true})
+	file, err := f.download(ctx, source.ModuleArchive{URL: u, Public: at.public, Anonymous: true})
 	if kind := fact.KindOf(err); err != nil && (kind == fact.NotFound || kind == fact.Unauthorized) {
 		return nil, nil // it is private, and git has a login
 	}
@@ -126,9 +109,9 @@ func (r *run) downloadOffered(ctx context.Context, at location, commit string) (
 }
 
 // isContent reports whether the archive of a git host has the files of the commit, below a folder that it notes.
-func (r *run) isContent(archive string, p *fact.ModulePackage) bool {
+func (f *fetcher) isContent(archive string, p *fact.ModulePackage) bool {
 	p.StripPrefix = ""
-	dir, u, err := r.unpack(archive, *p)
+	dir, u, err := f.unpack(archive, *p)
 	if err != nil {
 		return false
 	}
@@ -137,7 +120,7 @@ func (r *run) isContent(archive string, p *fact.ModulePackage) bool {
 		return false
 	}
 	p.StripPrefix = tops[0].Name()
-	files, err := u.readAll(archive, p.Type, dir, r.work)
+	files, err := u.readAll(archive, p.Type, dir, f.work)
 	if err != nil {
 		return false
 	}

@@ -28,8 +28,8 @@ type gate struct {
 	silence  atomic.Pointer[error] // why the host was given up: it has stalled, and answered no command
 }
 
-func (r *run) gate(host string) *gate {
-	g, _ := r.gates.LoadOrStore(host, &gate{host: host, slots: make(chan struct{}, maxPerHost)})
+func (f *fetcher) gate(host string) *gate {
+	g, _ := f.gates.LoadOrStore(host, &gate{host: host, slots: make(chan struct{}, maxPerHost)})
 	return g.(*gate)
 }
 

@@ -34,14 +34,14 @@ type remote struct {
 	runner git.Runner
 }
 
-func (r *run) openRemote(ctx context.Context, g *gitSource) (*remote, error) {
+func (f *fetcher) openRemote(ctx context.Context, g *gitSource) (*remote, error) {
 	_, address := cutGetter(g.url)
 	u, err := url.Parse(address)
 	if err != nil {
 		return nil, fact.Errorf(fact.BadAddress, "invalid repository URL")
 	}
-	m := &remote{gitSource: g, gate: r.gate(u.Hostname()), runner: git.Runner{Flags: gitFlags, Spool: r.work}}
-	ssh, err := r.sshCommand(ctx, g.sshKey)
+	m := &remote{gitSource: g, gate: f.gate(u.Hostname()), runner: git.Runner{Flags: gitFlags, Spool: f.work}}
+	ssh, err := f.sshCommand(ctx, g.sshKey)
 	if ssh != "" {
 		m.runner.Env = []string{"GIT_SSH_COMMAND=" + ssh}
 	}
@@ -49,11 +49,11 @@ func (r *run) openRemote(ctx context.Context, g *gitSource) (*remote, error) {
 }
 
 // sshCommand returns the GIT_SSH_COMMAND to set, which is empty if the user's own setting applies.
-func (r *run) sshCommand(ctx context.Context, key string) (string, error) {
+func (f *fetcher) sshCommand(ctx context.Context, key string) (string, error) {
 	const batch = "ssh -oBatchMode=yes -oConnectTimeout=10"
 	if key == "" {
-		r.checkSSH.Do(func() { r.hasOwnSSH = hasOwnSSH(ctx, r.work) })
-		if r.hasOwnSSH {
+		f.checkSSH.Do(func() { f.hasOwnSSH = hasOwnSSH(ctx, f.work) })
+		if f.hasOwnSSH {
 			return "", nil
 		}
 		return batch, nil
@@ -62,7 +62,7 @@ func (r *run) sshCommand(ctx context.Context, key string) (string, error) {
 	if err != nil {
 		return "", fact.Errorf(fact.BadResponse, "the sshkey of the module location is not base64")
 	}
-	dir, err := os.MkdirTemp(r.work, "key-")
+	dir, err := os.MkdirTemp(f.work, "key-")
 	if err != nil {
 		return "", err
 	}

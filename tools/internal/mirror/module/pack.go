@@ -32,17 +32,17 @@ func packedAs(p fact.ModulePackage, sha256 string) fact.ModulePackage {
 }
 
 // packFetched makes an archive of a package's files.
-func (r *run) packFetched(ctx context.Context, p *fetched) (*client.File, error) {
+func (f *fetcher) packFetched(ctx context.Context, p *fetched) (*client.File, error) {
 	known, err := p.modes(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return packFiles(p.files, known, r.work)
+	return packFiles(p.files, known, f.work)
 }
 
 // usePacked makes the result of packFetched the archive of a package.
-func (r *run) usePacked(ctx context.Context, p *fetched) (err error) {
-	if p.archive, err = r.packFetched(ctx, p); err == nil {
+func (f *fetcher) usePacked(ctx context.Context, p *fetched) (err error) {
+	if p.archive, err = f.packFetched(ctx, p); err == nil {
 		p.ModulePackage = packedAs(p.ModulePackage, p.archive.SHA256)
 	}
 	return err

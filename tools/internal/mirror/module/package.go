@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"time"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/support/client"
@@ -127,11 +128,11 @@ func (r *run) fetch(ctx context.Context, name string, s Source, version string) 
 func (r *run) fromLocation(ctx context.Context, at location) (p *fetched, err error) {
 	switch {
 	case at.git != nil:
-		p, err = r.fromGit(ctx, at)
+		p, err = r.fromRef(ctx, at)
 	case at.getter != nil:
-		p, err = r.fromGetter(ctx, at.getter)
+		p, err = r.fetcher.fromGetter(ctx, at.getter)
 	default:
-		p, err = r.fromArchive(ctx, at)
+		p, err = r.fetcher.fromArchive(ctx, at)
 	}
 	return p, at.block.Hide(err)
 }
@@ -143,7 +144,7 @@ func (r *run) complete(ctx context.Context, at location, p *fetched, theirs fact
 	}
 	switch {
 	case at.block != nil: // nobody can download the server's archive by its hash
-		err = r.usePacked(ctx, p)
+		err = r.fetcher.usePacked(ctx, p)
 		p.ModulePackage = p.WithoutURL()
 		p.PackedSHA256 = p.SHA256
 	case at.archive != nil:
@@ -163,7 +164,7 @@ func (r *run) notePacking(ctx context.Context, at location, p *fetched, theirs f
 	if theirs.SHA256 == p.SHA256 && theirs.PackedSHA256 == "" { // the fact of an earlier release stays as it is
 		return nil
 	}
-	packed, err := r.packFetched(ctx, p)
+	packed, err := r.fetcher.packFetched(ctx, p)
 	if err != nil {
 		return err
 	}
@@ -173,6 +174,24 @@ func (r *run) notePacking(ctx context.Context, at location, p *fetched, theirs f
 		p.SHA256 = theirs.SHA256
 	}
 	return os.Remove(packed.Path)
+}
+
+// timeStep is the resolution of the times in a zip file, which is coarser than that of tar and gzip. Tests shorten it.
+var timeStep = 2 * time.Second
+
+// isPackedPerRequest reports whether the server of an archive that was just downloaded gives other bytes the next time.
+func (r *run) isPackedPerRequest(ctx context.Context, at location, sha256 string) bool {
+	select {
+	case <-time.After(timeStep):
+	case <-ctx.Done():
+		return false
+	}
+	at, err := r.locate(ctx, at.called, at.version) // a link may work only once
+	if err != nil || at.archive == nil {
+		return false
+	}
+	file, err := r.fetcher.download(ctx, at.request())
+	return err == nil && file.SHA256 != sha256
 }
 
 // isPlausible reports whether a recorded fact can be what another server gave a colleague for the files that were served now.

@@ -46,7 +46,7 @@ func (r *run) fetchFiles(ctx context.Context, at location) (*client.File, error)
 	case now.SHA256 == at.recorded.SHA256:
 		return now.archive, nil
 	case now.Content == at.recorded.Content:
-		return r.packFetched(ctx, now)
+		return r.fetcher.packFetched(ctx, now)
 	}
 	layout := findLayout(now, at.Subdir, at.recorded)
 	if layout == nil {
@@ -56,7 +56,7 @@ func (r *run) fetchFiles(ctx context.Context, at location) (*client.File, error)
 	if err != nil {
 		return nil, err
 	}
-	return packFiles(files, known, r.work)
+	return packFiles(files, known, r.fetcher.work)
 }
 
 // mismatch is the error for a location with other files than recorded.

@@ -90,17 +90,11 @@ type Answer struct {
 	calls  fact.ModuleCalls
 }
 
+// run decides what to trust: which facts answer, what may be fetched, and whether the result may be recorded.
 type run struct {
 	Options
-	work     string // scratch folder
-	versions once.Map[source.Module, *source.Listing]
-	tags     once.Map[string, map[string]string] // by repository
+	fetcher  *fetcher
 	packages once.Map[string, *modulePackage]
-	binaries once.Map[provider.Tool, string]
-	gates    sync.Map // of *gate, by host
-
-	checkSSH  sync.Once
-	hasOwnSSH bool
 
 	confirmed  sync.Map // of fact.ModuleCalls that were read from a package which this run fetched, by key
 	freshCalls once.Map[string, fact.ModuleCalls]
@@ -126,7 +120,7 @@ func newRun(o Options) (*run, error) {
 	if o.Direct == nil {
 		o.Direct = o.Calls
 	}
-	return &run{Options: o, work: work, facts: fact.Facts{}}, err
+	return &run{Options: o, fetcher: &fetcher{tool: o.Tool, source: o.Source, work: work}, facts: fact.Facts{}}, err
 }
 
 // Run resolves calls, and the calls of their modules. The error is one of the disk, or the cause of ctx's end. What goes
@@ -137,7 +131,7 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 		return nil, err
 	}
 	if o.Downloads == nil {
-		defer os.RemoveAll(r.work)
+		defer os.RemoveAll(r.fetcher.work)
 	}
 	result := &Result{Facts: r.facts}
 	seen := map[string]*Answer{}
@@ -271,10 +265,7 @@ func (r *run) selectVersion(ctx context.Context, s Source, constraint string) (s
 	if recorded != "" && r.reuse(fact.ResolveModuleKey(s.Package, constraint)) {
 		return recorded, nil
 	}
-	m := source.Module{Host: s.registry.host, Path: s.registry.path}
-	listing, err := r.versions.Do(ctx, m, func(ctx context.Context) (*source.Listing, error) {
-		return r.Source.ModuleVersions(ctx, m)
-	})
+	listing, err := r.fetcher.listVersions(ctx, s)
 	if err != nil {
 		return "", err
 	}

@@ -40,7 +40,7 @@ func Survey(ctx context.Context, o Options) ([]Upstream, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(r.work)
+	defer os.RemoveAll(r.fetcher.work)
 	found := make([]Upstream, len(o.Calls))
 	var group sync.WaitGroup
 	for i, call := range o.Calls {
@@ -88,7 +88,7 @@ func (r *run) surveyRepository(ctx context.Context, s Source) Upstream {
 	} else if m == nil || fact.KindOf(err) != fact.NotFound { // a deleted tag may have a successor
 		return u
 	}
-	tags, err := r.tags.Do(ctx, m.url, func(ctx context.Context) (map[string]string, error) { return m.listTags(ctx, r.work) })
+	tags, err := r.fetcher.listTags(ctx, m)
 	u.NewerTags, u.Err = newerTags(m.ref, tags), cmp.Or(u.Err, err)
 	return u
 }

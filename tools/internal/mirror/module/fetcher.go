@@ -1,0 +1,37 @@
+package module
+
+import (
+	"context"
+	"sync"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/source"
+	"rules_tf_mirror/tools/internal/support/once"
+)
+
+// fetcher downloads, unpacks, hashes and reads packages. It holds no facts, and fetches whatever it is given: run decides whether a
+// location may be contacted, and whether its content is acceptable.
+type fetcher struct {
+	tool   provider.Tool
+	source *source.Set
+	work   string // scratch directory
+
+	versions once.Map[source.Module, *source.Listing]
+	tags     once.Map[string, map[string]string] // by repository
+	binaries once.Map[provider.Tool, string]
+	gates    sync.Map // of *gate, by host
+
+	checkSSH  sync.Once
+	hasOwnSSH bool
+}
+
+// listVersions queries the registry once for each module.
+func (f *fetcher) listVersions(ctx context.Context, s Source) (*source.Listing, error) {
+	m := source.Module{Host: s.registry.host, Path: s.registry.path}
+	return f.versions.Do(ctx, m, func(ctx context.Context) (*source.Listing, error) { return f.source.ModuleVersions(ctx, m) })
+}
+
+// listTags queries each repository once.
+func (f *fetcher) listTags(ctx context.Context, m *remote) (map[string]string, error) {
+	return f.tags.Do(ctx, m.url, func(ctx context.Context) (map[string]string, error) { return m.listTags(ctx, f.work) })
+}
