@@ -161,6 +161,7 @@ func TestUnreachablePackageGivesItsCauseOnce(t *testing.T) {
 		shown := fmt.Sprint(err)
 		same(t, "causes", c.causes, strings.Count(shown, "CAUSE"))
 		same(t, "remedies", c.remedies, strings.Count(shown, "--refresh"))
+		fails(t, errors.Unwrap(err), "--ui_event_filters=+debug") // all that a user with a filter sees
 		same(t, "the way out is last", true, strings.HasSuffix(shown, "//tf:on_demand"))
 	}
 	_, err := fetch(t, m{"download_url": "https://registry.acme.dev/a.zip"}, nil, func(ctx *fakebazel.RepositoryContext) {

@@ -17,7 +17,7 @@ _TIMEOUT_SECONDS = 3600
 _FAILED = """tfmirror {} failed with exit code {}:
 {}"""
 
-_NOT_FETCHED = "cannot fetch it. The DEBUG message above gives the cause."
+_NOT_FETCHED = "cannot fetch it. The DEBUG message above gives the cause. If it is hidden, pass Bazel --ui_event_filters=+debug"
 
 # The helper's exit code if verification fails.
 _REFUSED = 4

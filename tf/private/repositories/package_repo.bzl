@@ -38,7 +38,8 @@ tf_package(
 """
 
 _NOT_DOWNLOADED = """cannot download it from {}.
-Bazel's warning above gives the cause, unless the repository cache is not writable. The DEBUG message has the remedies."""
+Bazel's warning above gives the cause, unless the repository cache is not writable. The DEBUG message has the remedies.
+If they are hidden, pass Bazel --ui_event_filters=+debug,+warning"""
 
 _REMEDIES = """remedies for the failed download of {}, by Bazel's warning:
 * 403, 404 or unknown host: the URL may be outdated. To record the current one, run:

@@ -23,7 +23,8 @@ func (f *Fetcher) build(ctx context.Context, labels []string) (string, error) {
 
 func (f *Fetcher) buildIn(ctx context.Context, lockfileMode string, labels []string) (string, error) {
 	runner := bazel.Runner{Client: f.Client, Workspace: f.Workspace, Startup: f.Startup}
-	args := []string{"build", "--nobuild", "--keep_going", "--lockfile_mode=" + lockfileMode}
+	const showCauses = "--ui_event_filters=+debug,+warning" // .bazelrc may hide them, and the user's flags do not reach this command
+	args := []string{"build", "--nobuild", "--keep_going", showCauses, "--lockfile_mode=" + lockfileMode}
 	cmd := runner.Command(ctx, slices.Concat(args, f.BuildFlags, labels)...)
 	cmd.ExtraFiles = closedDescriptors()
 	output, err := cmd.CombinedOutput()
