@@ -123,6 +123,21 @@ func TestLockedRefusesAnUnrecordedDirectory(t *testing.T) {
 	}
 }
 
+// No lock records the provider of a library that only passes it on, so another team's forgotten lock says nothing about that library.
+func TestLockedIgnoresAnotherDirectorysChange(t *testing.T) {
+	c := newTrial(t, "terraform")
+	c.write("inner/main.tf", needs("demo", "~> 1.0"))
+	c.write("outer/main.tf", `module "inner" { source = "../inner" }`)
+	c.write("prod/call.tf", `module "outer" { source = "../outer" }`)
+	c.lock(0)
+	c.passes(c.withEdition("outer", "terraform init"))
+	c.write("forgotten/main.tf", localBackend)
+	c.write("forgotten/call.tf", c.read("prod/call.tf"))
+	c.root("another", "demo", "~> 1.0")
+	c.isRefused("forgotten", "terraform init")
+	c.passes(c.withEdition("outer", "terraform validate"))
+}
+
 func TestLockedRefusesAnUnrecordedUnit(t *testing.T) {
 	c := newTrial(t, "terragrunt")
 	c.write("unit/terragrunt.hcl", "terraform {\n  source = \"..//prod\"\n}\n")

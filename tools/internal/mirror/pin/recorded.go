@@ -82,3 +82,10 @@ func revisionOf(facts fact.Facts, source string) string {
 	p, _, _ := facts.ModulePackage(source) // locking reports a malformed fact
 	return cmp.Or(p.Commit, p.Content)
 }
+
+// NamesProvider reports whether a pin or an entry names a directory with a provider. A library that has the provider only from the
+// modules that it calls may have neither, although it is locked.
+func (x *Index) NamesProvider(a Asker, source string) bool {
+	at := place{holder: a.Dir, source: source}
+	return len(x.ProviderPins(a, source))+len(x.mentions[at])+len(x.exact[at]) > 0
+}

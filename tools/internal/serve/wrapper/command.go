@@ -22,7 +22,8 @@ import (
 // command is one invocation of the tool.
 type command struct {
 	Settings
-	nextLock NextLock
+	nextLock func() (sources []string, err error) // NextLock for its place, which modules and providers share
+
 	terminal process.Terminal
 	args     []string    // for the real tool
 	environ  process.Env // likewise

@@ -56,7 +56,7 @@ func checkRecorded(ctx context.Context, c command, dir directory, ambiguous []se
 	if len(ambiguous) == 0 || !refusesUnrecorded(c, dir) {
 		return nil
 	}
-	sources, err := c.nextLock(ctx, c.Settings, dir.Place)
+	sources, err := c.nextLock()
 	if err != nil {
 		c.warn("cannot tell whether locking would record %s: %v", dir.Name, err)
 		return ctx.Err()

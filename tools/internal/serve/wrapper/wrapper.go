@@ -19,6 +19,7 @@ package wrapper
 import (
 	"cmp"
 	"context"
+	"sync"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/serve/fastplan"
@@ -28,7 +29,7 @@ import (
 
 // Run runs one command of the tool, and returns its exit code unless the tool replaces this process.
 func Run(ctx context.Context, s Settings, nextLock NextLock, args []string, environ process.Env, terminal process.Terminal) (int, error) {
-	c := command{Settings: s, nextLock: nextLock, terminal: terminal, args: args, environ: environ}
+	c := command{Settings: s, terminal: terminal, args: args, environ: environ}
 	usesDirectory := c.parse() && c.line.Use() != tfcli.UsesNothing
 	if !usesDirectory || c.line.Command != "init" {
 		if err := fetchTool(ctx, c); err != nil {
@@ -48,6 +49,7 @@ func Run(ctx context.Context, s Settings, nextLock NextLock, args []string, envi
 	if err := checkUnitSource(ctx, c, place, stale); err != nil {
 		return 0, err
 	}
+	c.nextLock = sync.OnceValues(func() ([]string, error) { return nextLock(ctx, c.Settings, place) })
 	dir := readDirectory(ctx, c, place, locked)
 	switch c.line.Command {
 	case "init":

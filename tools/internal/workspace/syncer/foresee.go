@@ -3,7 +3,9 @@ package syncer
 import (
 	"context"
 	"path/filepath"
+	"slices"
 
+	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/workspace/buildgen"
 )
 
@@ -21,16 +23,28 @@ func WouldRecord(ctx context.Context, o Options, dir string) (sources []string, 
 	if err != nil {
 		return nil, err
 	}
+	isOfDir := func(t *pin.Target) bool { return t.Gathered && t.LockDir() == dir }
+	if !slices.ContainsFunc(g.input.Targets, isOfDir) { // as in an excluded directory, which asks at every command
+		return nil, nil
+	}
 	c, err := choose(ctx, g, newCatalog(ctx, g), lockCommand)
 	if err != nil || c.diff == "" {
 		return nil, err
 	}
+
+	// The difference may be another directory's, so the next file has to name this one.
+	files := g.files()
+	files.MirrorJSON = c.File
+	next := pin.NewState(files, nil)
 	for _, t := range c.plan.Targets {
-		if !t.Gathered || t.LockDir() != dir {
+		if !isOfDir(t) {
 			continue
 		}
 		for _, use := range c.plan.Versions[t] {
-			sources = append(sources, use.Source)
+			isRecordedElsewhere := t.Listed || use.Kind == pin.Module // in a BUILD file, or under the module that has the call
+			if isRecordedElsewhere || next.NamesProvider(pin.Asker{Dir: dir, WithUnit: true}, use.Source) {
+				sources = append(sources, use.Source)
+			}
 		}
 	}
 	return distinct(sources), nil
