@@ -11,9 +11,12 @@ _EDITIONS = {
     1: struct(
         attributes = ["incremental_lock", "serve_modules", "serve_units"],
         behavior = [
+            "checks_all_stack_units",
             "gathers_by_default",
             "init_keeps_locked",
+            "locks_ignored_dirs",
             "refuses_unrecorded",
+            "stops_at_submodules",
         ],
     ),
 }

@@ -10,4 +10,10 @@ type Behavior struct {
 	InitKeepsLocked bool `json:"init_keeps_locked,omitempty"`
 	// RefusesUnrecorded has with_mirror --locked stop where several locked versions fit a directory that the next lock would record.
 	RefusesUnrecorded bool `json:"refuses_unrecorded,omitempty"`
+	// LocksIgnoredDirs has locking read tracked configuration under .bazelignore, ignore_directories and # gazelle:exclude.
+	LocksIgnoredDirs bool `json:"locks_ignored_dirs,omitempty"`
+	// StopsAtSubmodules has "..." stop at a Git submodule, unless a pattern names it.
+	StopsAtSubmodules bool `json:"stops_at_submodules,omitempty"`
+	// ChecksAllStackUnits has --check fail until the units that update_source_with_cas or expansion adds are locked.
+	ChecksAllStackUnits bool `json:"checks_all_stack_units,omitempty"`
 }
