@@ -172,7 +172,7 @@ func TestPinsOfModules(t *testing.T) {
 	w.update()
 	w.expectChanges(w.upgrade("net", "--root=//dev", "--json"), "//dev:tf 1.0.0 1.2.0 upgrade", "//dev:tf 1.0.0 1.1.0 constraint")
 	w.settled()
-	w.lock(codeInput, "--upgrade") // contradicts the constraint of prod
+	w.expectHeldBack(w.lock(0, "--upgrade", "--json"), "net 1.2.0 [prod]") // contradicts the constraint of prod
 	w.publish("subnet", "1.1.0")
 	w.upgrade("subnet")
 	w.settled()
