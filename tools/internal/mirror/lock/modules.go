@@ -100,6 +100,7 @@ func moduleRow(a *module.Answer, recorded, verified fact.Facts) Row {
 
 // describeModules adds the modules, each package once. learned are the facts that were requested before the run.
 func (r *Report) describeModules(known memory, found answers, learned fact.Facts) {
+	r.MovedTags = map[string]error{}
 	done := map[string]bool{}
 	for _, a := range found.modules {
 		if a.Err != nil || !done[a.Name] {
@@ -111,6 +112,9 @@ func (r *Report) describeModules(known memory, found answers, learned fact.Facts
 		done[a.Name] = true
 		if a.Warning != "" {
 			r.warn("module %s %s", module.Shown(a.Name), a.Warning)
+		}
+		if a.MovedTag != nil {
+			r.MovedTags[a.Name] = a.MovedTag
 		}
 		if a.IsRewound {
 			r.Rewound = append(r.Rewound, a.Name)

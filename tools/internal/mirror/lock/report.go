@@ -54,6 +54,8 @@ type Report struct {
 	Problems    []string     // with dependency locks, in what was asked for
 	Warnings    []string
 	Rewound     []string // the branches whose commit is older than that of the base revision, by source
+
+	MovedTags map[string]error // why an upgrade has left a release at its locked commit, by the name of its package
 }
 
 func (r *Report) warn(format string, args ...any) {

@@ -22,6 +22,7 @@ type modulePackage struct {
 
 	isRewound bool // see Answer
 	warning   string
+	movedTag  error
 }
 
 // fetched is what a location has now.
@@ -105,6 +106,7 @@ func (r *run) fetch(ctx context.Context, name string, s Source, version string) 
 		}
 		kept := r.asRecorded(ctx, s, version, recorded)
 		kept.warning = "stays at its locked commit. " + err.Error()
+		kept.movedTag = err
 		return kept, nil
 	}
 	found := &modulePackage{ModulePackage: now.ModulePackage, asked: true, isRewound: now.isRewound, subdir: at.Subdir}
