@@ -103,7 +103,7 @@ func (h *readerHistory) release(version string) {
 	h.publish("net", version)
 }
 
-// edit gives a directory constraints that allow its versions. Those of qa are in a local module.
+// edit gives a directory constraints that allow its versions, and one or two calls with any names. Those of qa are in a local module.
 func (h *readerHistory) edit(dir string) {
 	var pairs []string
 	for _, name := range []string{"widget", "net"} {
@@ -111,12 +111,16 @@ func (h *readerHistory) edit(dir string) {
 		constraints := []string{"~> 1.0", ">= 1.0", "< 2.0", ">= 1.0, < 2.0", "~> " + has, has}
 		pairs = append(pairs, name, constraints[h.IntN(len(constraints))])
 	}
-	h.Logf("edit %s: %q", dir, pairs)
+	text, calls := needs(pairs[:2]...), h.Perm(3)[:1+h.IntN(2)]
+	for _, i := range calls {
+		text += moduletest.Call(fmt.Sprint("net", i), sourceNamed("net"), pairs[3])
+	}
+	h.Logf("edit %s: %q, calls %v", dir, pairs, calls)
 	if dir != "qa" {
-		h.root(dir, pairs...)
+		h.write(dir+"/main.tf", text+localBackend)
 		return
 	}
-	h.write("modules/app/main.tf", needs(pairs...))
+	h.write("modules/app/main.tf", text)
 	h.write("qa/main.tf", moduletest.Call("app", "../modules/app", "")+localBackend)
 }
 
@@ -139,7 +143,10 @@ func (h *readerHistory) compare(when string) {
 		for reader, versions := range map[string]map[string]string{"a target": h.versions(dir), "with_mirror": h.servedVersions(dir)} {
 			got := map[string]string{}
 			for key, version := range versions {
-				got[strings.TrimPrefix(key, "app.")] = version
+				name := strings.TrimRight(strings.TrimPrefix(key, "app."), "012")
+				if got[name] != version { // calls that differ show as both versions
+					got[name] += version
+				}
 			}
 			if !maps.Equal(got, h.locked[dir]) {
 				h.Fatalf("%s, %s in %s has %v, want %v\n%s", when, reader, dir, got, h.locked[dir], h.read("providers.json"))

@@ -76,11 +76,25 @@ func Parse(text []byte) (m File, err error) {
 }
 
 // gatheredValues returns the gathered entries of a valid file in a form that is independent of layout, order and the names of files.
-func gatheredValues(text []byte) (values []string) {
+func gatheredValues(text []byte) []string {
 	m, _ := Parse(text)
-	for _, g := range m.Items {
+	return m.values(wantedby.Reason.ByDirectory)
+}
+
+// DiffersOnlyInCalls reports whether the items of two files differ, but only in the names or the number of a directory's module calls.
+func (f File) DiffersOnlyInCalls(other File) bool {
+	isEqual := func(form func(wantedby.Reason) wantedby.Reason) bool {
+		return slices.Equal(f.values(form), other.values(form))
+	}
+	return !isEqual(wantedby.Reason.ByDirectory) && isEqual(wantedby.Reason.WithoutCalls)
+}
+
+// values returns the sorted items, with their reasons in some form.
+func (f File) values(form func(wantedby.Reason) wantedby.Reason) (values []string) {
+	for _, g := range f.Items {
+		g.WantedBy = slices.Clone(g.WantedBy)
 		for i, reason := range g.WantedBy {
-			g.WantedBy[i] = reason.ByDirectory()
+			g.WantedBy[i] = form(reason)
 		}
 		g.WantedBy = wantedby.Distinct(g.WantedBy)
 		values = append(values, fmt.Sprintf("%q", g))

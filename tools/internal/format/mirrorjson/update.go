@@ -60,10 +60,19 @@ func Run(ctx context.Context, j Job) (*Outcome, error) {
 		return nil, fmt.Errorf("%s: %w", j.Out, err)
 	}
 	difference := Diff(j.Out, old, text)
+	if j.Check && differsOnlyInCalls(old, text) { // locking may leave such a file as it is
+		difference = ""
+	}
 	if !j.Check && (difference != "" || len(old) == 0) {
 		_, err = fsutil.Update(j.Out, text)
 	}
 	return &Outcome{Result: result, Changed: difference != "", Diff: difference}, err
+}
+
+func differsOnlyInCalls(old, text []byte) bool {
+	before, _ := Parse(old) // Update has parsed the one, and made the other
+	after, _ := Parse(text)
+	return after.DiffersOnlyInCalls(before)
 }
 
 // Read returns the text of a file, which is empty if it does not exist.

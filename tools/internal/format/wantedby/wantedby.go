@@ -125,6 +125,17 @@ func (r Reason) ByDirectory() Reason {
 	return r
 }
 
+// callAddress matches a step that is the address of a module call.
+var callAddress = lazyregexp.New(`(^|: )module\.[^\s:/]+(: |$)`)
+
+// WithoutCalls is ByDirectory, also with "module.*" for the address of a call. A pin keeps its call.
+func (r Reason) WithoutCalls() Reason {
+	if r = r.ByDirectory(); r.Kind == Required {
+		r.Detail = callAddress.ReplaceAllString(r.Detail, "${1}module.*${2}")
+	}
+	return r
+}
+
 // Compare orders reasons by their text.
 func Compare(a, b Reason) int { return strings.Compare(a.String(), b.String()) }
 

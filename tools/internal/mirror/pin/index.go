@@ -32,6 +32,7 @@ type Index struct {
 	sites     map[place][]string      // of the pins of a holder and source, in the order of the file
 	mentions  map[place][]Requirement // entries, by the directory of the file that wants them, and for a module by its call
 	unitCalls map[place][]Requirement // the mentions of modules in the source of a unit, by the address of the call alone
+	calls     map[place][]namedCall   // the mentions of modules, by directory alone
 	exact     map[place][]string      // the versions of entries that repeat a lock file, by the directory that wants them
 	forState  map[place]string        // what only a state may need, which includes the other entries of a unit's lock file
 	kept      map[place]string        // the part of forState that stays until --prune
@@ -52,6 +53,7 @@ func NewIndex(dir string, records []Record, entries []Entry) *Index {
 	x := &Index{
 		dir: dir, entries: entries, pins: map[place][]string{}, sites: map[place][]string{}, mentions: map[place][]Requirement{},
 		unitCalls: map[place][]Requirement{}, exact: map[place][]string{}, forState: map[place]string{}, kept: map[place]string{},
+		calls: map[place][]namedCall{},
 	}
 	for _, record := range records {
 		x.add(record)
@@ -91,9 +93,17 @@ func (x *Index) addMention(r Requirement, reason wantedby.Reason) {
 		return
 	}
 	x.mentions[at] = append(x.mentions[at], r)
-	if r.Kind == Module && config.IsUnitFile(reason.Place) {
+	if r.Kind != Module {
+		return
+	}
+	inUnit := config.IsUnitFile(reason.Place)
+	if inUnit {
 		_, at.site, _ = strings.Cut(reason.Detail, ": ") // the file before it has another path in Terragrunt's copy
 		x.unitCalls[at] = append(x.unitCalls[at], r)
+	}
+	dir, call := place{holder: at.holder, source: at.source}, namedCall{r, lastStep(at.site), inUnit}
+	if !slices.Contains(x.calls[dir], call) {
+		x.calls[dir] = append(x.calls[dir], call)
 	}
 }
 
@@ -169,9 +179,13 @@ func (x *Index) Module(a Asker, root string, call config.Call, r Requirement) st
 	if pins := x.ModulePins(a, root, call, r); len(pins) > 0 {
 		return r.Newest(pins)
 	}
-	named := x.mentions[place{path.Join(a.Dir, path.Dir(call.Site)), r.Source, call.Address}]
+	dir := path.Join(a.Dir, path.Dir(call.Site))
+	named := x.mentions[place{dir, r.Source, call.Address}]
 	if a.WithUnit {
 		named = slices.Concat(named, x.unitCalls[place{a.Dir, r.Source, call.Address}])
+	}
+	if isNested := goesByConstraint(call.Site, r); len(named) == 0 && !isNested {
+		return x.ofSiblings(x.siblings(a, root, dir, call.Site, r), r)
 	}
 	return r.firstAllowed(x.versionsInOrder(named, r))
 }
@@ -183,9 +197,21 @@ func (x *Index) ModulePins(a Asker, root string, call config.Call, r Requirement
 	}
 	versions := x.pins[place{a.Dir, r.Source, call.Site}]
 	for _, holder := range a.unitHolders() {
-		versions = slices.Concat(versions, x.pins[place{holder, r.Source, config.UnitSite(r.Constraint)}])
+		pins := x.pins[place{holder, r.Source, config.UnitSite(r.Constraint)}]
+		if named := x.unitCalls[place{a.Dir, r.Source, call.Address}]; len(pins) == 0 && call.Address != "" {
+			pins = x.pinsBeforeEdit(holder, named, r)
+		}
+		versions = slices.Concat(versions, pins)
 	}
 	return versions
+}
+
+// pinsBeforeEdit returns the pins of a call that goes by its constraint. The entry that names the call tells which constraint it had.
+func (x *Index) pinsBeforeEdit(holder string, named []Requirement, r Requirement) []string {
+	if len(named) == 0 {
+		return nil
+	}
+	return x.pins[place{holder, r.Source, config.UnitSite(inOrder(named, r)[0].Constraint)}]
 }
 
 // pinAt returns the pin of a place, or "". Of several, the last in the file counts.

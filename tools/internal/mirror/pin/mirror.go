@@ -70,7 +70,7 @@ func (b mirrorBuilder) build(handWritten map[string]string, hasFacts bool) Mirro
 	}
 	entries, selections := b.selectEntries(users, unsettled, handWritten)
 
-	file := b.compose(slices.Concat(required, b.options.Retained), b.pins(entries), isMoving, hasFacts)
+	file := b.compose(slices.Concat(required, b.options.Retained), b.pins(entries), entries, isMoving, hasFacts)
 	for _, item := range file.Select(mirrorjson.Item.IsPin) {
 		if item.Module != "" {
 			selections[parseItem(item, b.now.Tool).Key()] = item.Version
@@ -80,10 +80,14 @@ func (b mirrorBuilder) build(handWritten map[string]string, hasFacts bool) Mirro
 }
 
 // compose returns the file with some items and pins. While no version moves, one that is up to date with fewer pins stays as it is.
-func (b mirrorBuilder) compose(items []mirrorjson.Item, pins pinSet, isMoving, hasFacts bool) mirrorjson.File {
+// One that only names other calls stays too, if the entries give each call its version all the same.
+func (b mirrorBuilder) compose(items []mirrorjson.Item, pins pinSet, entries []Entry, isMoving, hasFacts bool) mirrorjson.File {
 	with := func(limit purpose) mirrorjson.File {
 		file := b.now.MirrorJSON
 		file.Items = slices.Concat(items, pins.upTo(limit))
+		if file.DiffersOnlyInCalls(b.now.MirrorJSON) && b.namesSuffice(entries) {
+			return b.now.MirrorJSON
+		}
 		return file
 	}
 	if !isMoving {

@@ -65,7 +65,7 @@ func TestCompose(t *testing.T) {
 		"facts spare pins":         {pins.upTo(toReselect), false, true, toKeep},
 	} {
 		b := mirrorBuilder{now: NewState(Files{MirrorJSON: mirrorjson.File{Items: c.had}}, nil)}
-		if got := b.compose(nil, pins, c.isMoving, c.hasFacts).Items; len(got) != len(pins.upTo(c.want)) {
+		if got := b.compose(nil, pins, nil, c.isMoving, c.hasFacts).Items; len(got) != len(pins.upTo(c.want)) {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}

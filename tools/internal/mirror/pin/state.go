@@ -220,12 +220,20 @@ func (s *State) implied(t *Target, use Use, existed bool) []string {
 		if !existed {
 			return nil
 		}
+		if use.Kind == Module {
+			return only(s.ofUnnamedCall(t, use))
+		}
 		for _, want := range t.wants(use, s.Tool) {
 			named = append(named, s.mentions[s.placeOf(use.Requirement, want.Reason())]...)
 		}
 	}
 	if len(named) == 0 {
 		return only(s.ofConstraint(use.Requirement))
+	}
+	if goesByConstraint(use.Call.Site, use.Requirement) {
+		if pins := s.pinsBeforeEdit(t.holder(), named, use.Requirement); len(pins) > 0 {
+			return pins
+		}
 	}
 	return only(s.ofConstraint(inOrder(named, use.Requirement)[0]))
 }

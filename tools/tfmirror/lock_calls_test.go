@@ -1,0 +1,148 @@
+package main
+
+import (
+	"bytes"
+	"os"
+	"testing"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
+)
+
+// call writes a file with one call of net.
+func (w *team) call(dir, name, constraint string) {
+	w.write(dir+"/"+name+".tf", moduletest.Call(name, sourceNamed("net"), constraint))
+}
+
+// expectNoLock requires that the check passes, and that locking changes nothing.
+func (w *team) expectNoLock() {
+	w.Helper()
+	before := w.stored()
+	w.lock(0, "--check")
+	w.expectChanges(w.lock(0, "--json"))
+	w.expectSame("files after a lock", before, w.stored())
+}
+
+// expectAroundLock compares what targets and with_mirror use, before and after a lock.
+func (w *team) expectAroundLock(dir, want string) {
+	w.Helper()
+	for range 2 {
+		w.expect(dir, want)
+		w.expectSame("with_mirror", w.versions(dir), w.servedVersions(dir))
+		w.relock()
+	}
+}
+
+func TestAnotherCallNeedsNoLock(t *testing.T) {
+	w := newStaggeredTeam(t)
+	w.publish("subnet", "1.0.0")
+	w.publish("net", "1.0.1", needs("widget", ">= 1.0", "subnet", "~> 1.0"))
+	w.root("prod", "net", "~> 1.0.0")
+	w.relock()
+	for _, name := range []string{"orders", "search"} {
+		w.call("prod", name, "~> 1.0.0")
+		w.expectNoLock()
+	}
+	w.root("prod")
+	w.must(os.Remove(w.path("prod/search.tf")))
+	w.expectNoLock()
+
+	w.call("prod", "orders", ">= 1.0")
+	w.lock(codeDifference, "--check")
+	w.expectAroundLock("prod", "orders:1.0.1 orders.subnet:1.0.0 widget:1.1.0")
+}
+
+func TestUpgradeOfARenamedCallIsReported(t *testing.T) {
+	w := newStaggeredTeam(t)
+	w.root("dev", "net", "1.1.0")
+	w.root("prod", "net", "1.0.0")
+	w.relock()
+	w.replace("prod/main.tf", `module "net"`, `module "vpc"`)
+	w.expectNoLock()
+	w.replace("prod/main.tf", "1.0.0", "1.1.0")
+	w.expectChanges(w.relock("--json"), "prod 1.0.0 1.1.0 constraint")
+}
+
+func TestAnotherCallNeedsNoSync(t *testing.T) {
+	w := newStaggeredTeam(t)
+	w.root("prod", "net", "~> 1.0.0")
+	w.sync(0)
+	w.call("prod", "orders", "~> 1.0.0")
+	w.settled()
+	w.write("facts.json", string(fact.Encode(w.facts())))
+	var stderr bytes.Buffer
+	gather := []string{"tfmirror", "gather", "--check", "--modules", w.path("facts.json"), "--out", w.path("providers.json")}
+	if code := execute(w.Context(), &environment{args: append(gather, w.path("dev"), w.path("prod")), stderr: &stderr}); code != 0 {
+		w.Fatalf("the lock target's test exits with %d:\n%s", code, &stderr)
+	}
+	w.call("prod", "orders", ">= 1.0")
+	w.sync(0)
+	w.expect("prod", "net:1.0.0 orders:1.0.0")
+}
+
+func TestAnotherCallOfALocalModuleNeedsNoLock(t *testing.T) {
+	w := newStaggeredTeam(t)
+	w.call("modules/app", "old", "~> 1.0.0")
+	w.call("modules/app", "new", ">= 1.0")
+	w.write("prod/main.tf", moduletest.Call("a", "../modules/app", "")+localBackend)
+	w.relock()
+	w.write("prod/b.tf", moduletest.Call("b", "../modules/app", ""))
+	w.expectNoLock()
+	w.call("modules/app", "old", ">= 1.0")
+	w.expectAroundLock("prod", "a.new:1.1.0 a.old:1.0.0 b.new:1.1.0 b.old:1.0.0")
+}
+
+func TestAnotherCallBesideTwoVersions(t *testing.T) {
+	w := newStaggeredTeam(t)
+	w.root("prod")
+	w.call("prod", "a", "1.0.0")
+	w.call("prod", "b", "1.1.0")
+	w.relock()
+	w.call("prod", "c", "1.1.0")
+	w.expectNoLock()
+	w.call("prod", "c", "~> 1.0")
+	w.expectAroundLock("prod", "a:1.0.0 b:1.1.0 c:1.1.0")
+
+	w.call("prod", "d", "1.0.0") // only its name can tell that it has the older one
+	w.lock(codeDifference, "--check")
+	w.relock()
+	w.call("prod", "d", "~> 1.0")
+	w.expectAroundLock("prod", "a:1.0.0 b:1.1.0 c:1.1.0 d:1.0.0")
+}
+
+func TestAnotherCallFollowsAPin(t *testing.T) {
+	w := newStaggeredTeam(t)
+	w.root("prod", "net", ">= 1.0")
+	w.relock()
+	w.upgrade("net:1.0.0", "--root=//prod")
+	w.call("prod", "orders", ">= 1.0")
+	w.expectAroundLock("prod", "net:1.0.0 orders:1.0.0")
+}
+
+func TestPinnedCallInAUnitKeepsItsVersion(t *testing.T) {
+	for _, name := range []string{"net", "renamed"} {
+		t.Run(name, func(t *testing.T) {
+			w := newStaggeredTeam(t)
+			w.serveUnits = true
+			const copied = "prod/.terragrunt-cache/a/b"
+			edit := func(name, constraint string) {
+				for _, dir := range []string{"modules/app", copied} {
+					w.write(dir+"/main.tf", moduletest.Call(name, sourceNamed("net"), constraint))
+				}
+			}
+			for _, unit := range []string{"prod", "qa"} {
+				w.write(unit+"/terragrunt.hcl", "terraform {\n  source = \"../modules/app\"\n}\n")
+			}
+			edit("net", "~> 1.0")
+			w.relock()
+			w.upgrade("net:1.0.0", "--root=//prod")
+			edit(name, "~> 1.0")
+			w.expectNoLock()
+			edit(name, ">= 1.0")
+			for range 2 {
+				w.expectSame("with_mirror", map[string]string{name: "1.0.0"}, w.servedVersions(copied))
+				w.expectChanges(w.relock("--json"))
+			}
+		})
+	}
+}
