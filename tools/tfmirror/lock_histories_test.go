@@ -24,7 +24,7 @@ import (
 )
 
 var (
-	lockHistories = flag.Int("lock-histories", 4, "number of histories of TestLockHistories")
+	lockHistories = flag.Int("lock-histories", 4, "number of histories of TestLockHistories and TestMergeHistories")
 	lockSeed      = flag.Uint64("lock-seed", 1, "seed of the first of them")
 	lockHelper    = flag.String("lock-helper", "", "tfmirror of another commit, whose files must be equal; no request fails then")
 )
@@ -35,17 +35,7 @@ func TestLockHistories(t *testing.T) {
 	t.Parallel()
 	for seed := *lockSeed; seed < *lockSeed+uint64(*lockHistories); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			h := &lockHistory{team: newTeam(t), Rand: rand.New(rand.NewPCG(seed, 0)), newest: map[string]int{}, unlocked: map[string]bool{}}
-			h.write("BUILD.bazel", patternRule)
-			h.serveModules = true
-			h.lockFiles = seed%4 == 0
-			h.incremental = seed%3 == 1 && *lockHelper == ""
-			for _, name := range lockedSources {
-				h.release(name)
-			}
-			for _, dir := range lockedDirs {
-				h.edit(dir)
-			}
+			h := newLockHistory(t, seed)
 			h.checkLock(nil)
 			for range 10 {
 				if h.incremental && h.IntN(3) > 0 {
@@ -68,6 +58,22 @@ type lockHistory struct {
 	newest   map[string]int    // the next minor version of each source
 	unlocked map[string]bool   // directories that were edited since the last lock without a failure
 	had      map[string]string // versions after the last lock, by "DIRECTORY SOURCE"
+}
+
+// newLockHistory returns a workspace before its first lock.
+func newLockHistory(t *testing.T, seed uint64) *lockHistory {
+	h := &lockHistory{team: newTeam(t), Rand: rand.New(rand.NewPCG(seed, 0)), newest: map[string]int{}, unlocked: map[string]bool{}}
+	h.write("BUILD.bazel", patternRule)
+	h.serveModules = true
+	h.lockFiles = seed%4 == 0
+	h.incremental = seed%3 == 1 && *lockHelper == ""
+	for _, name := range lockedSources {
+		h.release(name)
+	}
+	for _, dir := range lockedDirs {
+		h.edit(dir)
+	}
+	return h
 }
 
 func (h *lockHistory) pick(names []string) string { return names[h.IntN(len(names))] }
