@@ -106,7 +106,7 @@ func (h *helperMachine) fetch(t *testing.T) (helper string, warnings []string, e
 	}
 	ctx.Serve = func(d fakebazel.Download) (string, bool) { return h.serve(ctx, d) }
 	ctx.Exec = func(argv []string) (int, string) { return h.runGo(ctx, argv) }
-	_, err = i.Call(repository.Implementation, ctx)
+	err = runHelperRepo(t, i, repository, ctx)
 	return ctx.Files[ctx.Dir+"/tfmirror"], i.Printed, err
 }
 

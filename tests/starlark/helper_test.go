@@ -1,6 +1,7 @@
 package starlark_test
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -61,8 +62,22 @@ func fetchHelper(
 	ctx.Labels["@@rules_tf_mirror+//:go.mod"] = "/module/go.mod"
 	ctx.Files["/module/go.mod"] = "module x\n\ngo 1.26.0\n"
 	prepare(ctx)
-	_, err = i.Call(repository.Implementation, ctx)
-	return ctx, err
+	return ctx, runHelperRepo(t, i, repository, ctx)
+}
+
+// runHelperRepo returns the failure that a repository leaves to the targets that need the helper. The repository itself must not fail.
+func runHelperRepo(t *testing.T, i *fakebazel.Interpreter, repository fakebazel.Repository, ctx *fakebazel.RepositoryContext) error {
+	t.Helper()
+	if _, err := i.Call(repository.Implementation, ctx); err != nil {
+		t.Fatal(err)
+	}
+	why, isMissing := ctx.Files[ctx.Dir+"/missing.txt"]
+	same(t, "the BUILD file fails", isMissing, strings.HasPrefix(ctx.Files[ctx.Dir+"/BUILD.bazel"], "fail("))
+	same(t, "the next command fetches again", isMissing, slices.Contains(ctx.Watched, "/output_base/lock"))
+	if isMissing {
+		return errors.New(why)
+	}
+	return nil
 }
 
 func TestHelperIsBuiltFromSource(t *testing.T) {
@@ -183,5 +198,31 @@ func TestHiddenEnvironment(t *testing.T) {
 			ctx.Members["os"] = fakebazel.ToStarlark(fakebazel.Struct{"name": "linux", "environ": environ})
 		})
 		same(t, "advice", environ["HOME"] == nil, strings.Contains(err.Error(), "--repo_env=HOME"))
+	}
+}
+
+// Every build with a toolchain evaluates the extension, also on a machine that cannot get the helper.
+func TestMissingHelperFailsOnlyWhatIsNotLocked(t *testing.T) {
+	t.Parallel()
+	const why = "/output_base/external/tfmirror_host/missing.txt"
+	facts := recorded(randomSource, "3.3.2")
+	for _, noFacts := range []bool{false, true} {
+		tags := map[string][]m{
+			"download": {{"platforms": twoPlatforms, "version": "1.9.5", "mirror": l{"acme/new:~> 1.0", "hashicorp/random:3.3.2"}}},
+			"module":   {{"source": "github.com/acme/net"}},
+		}
+		e := (&evaluation{
+			t: t, modules: []fakebazel.Module{{Name: "ws", Root: true, Tags: tags}}, facts: facts, noFacts: noFacts,
+			labels: map[string]string{helperLabel: helperFile}, files: fakebazel.Files{why: "NO GO"},
+		}).run()
+		same(t, "warnings", 1, len(e.interpreter.Printed))
+		same(t, "refused modules", any(l{m{"reason": "NO GO", "source": "github.com/acme/net", "version": ""}}), e.hub()["refused_modules"])
+		same(t, "stays out of the lockfile", true, e.ctx.Metadata["reproducible"])
+		same(t, "is evaluated again with the helper", true, slices.Contains(e.ctx.Watched, why))
+		if !noFacts {
+			same(t, "facts", facts, e.newFacts())
+			same(t, "errors of a mirror", any(l{"acme/new:~> 1.0: NO GO"}), e.hub()["errors"].(m)["linux_amd64"])
+			same(t, "locked packages", len(twoPlatforms), len(e.packages()))
+		}
 	}
 }

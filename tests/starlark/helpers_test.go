@@ -19,7 +19,7 @@ import (
 const (
 	moduleRoot   = "../.."
 	extensionID  = "@@rules_tf_mirror+//tf:extensions.bzl%tf_repositories"
-	helperLabel  = "@@rules_tf_mirror++tfmirror+tfmirror_host//:tfmirror"
+	helperLabel  = "@@rules_tf_mirror++tfmirror+tfmirror_host//:anchor"
 	helperFile   = "/output_base/external/tfmirror_host/tfmirror"
 	lockfile     = "/ws/MODULE.bazel.lock"
 	acmeKey      = "0123456789ABCDEF0123456789ABCDEF01234567"

@@ -4,7 +4,12 @@ load(":facts.bzl", "workspace_root")
 
 visibility(["//tf/..."])
 
-_HELPER = Label("@tfmirror_host//:tfmirror")
+# An empty file. Bazel 7 records the digest of a label's file in the lockfile, which must also hold on a machine without the helper.
+ANCHOR = "anchor"
+_BESIDE_HELPER = Label("@tfmirror_host//:" + ANCHOR)
+
+# The file that takes the place of a missing helper, and says why.
+WHY_MISSING = "missing.txt"
 
 # What the helper is asked. A repository removes it afterwards.
 REQUEST = "request.json"
@@ -57,6 +62,21 @@ def _with_absolute_paths(request, root):
     }
     return request | {name: value for name, value in absolute.items() if name in request}
 
+def missing_helper(ctx):
+    """Fetches the helper. Returns why this machine cannot get it, or None.
+
+    A build that resolves any toolchain evaluates the extension, also that of a colleague who has neither Go nor a use for Terraform. So
+    the extension goes on without the helper, and leaves this failure to the targets that need an answer.
+
+    Args:
+        ctx: a module or repository context.
+
+    Returns:
+        Text or None.
+    """
+    why = ctx.path(_BESIDE_HELPER).dirname.get_child(WHY_MISSING)
+    return ctx.read(why) if why.exists else None
+
 def run_helper(ctx, root, command, request, arguments, is_fetch = False):
     """Runs a command of the helper.
 
@@ -72,7 +92,10 @@ def run_helper(ctx, root, command, request, arguments, is_fetch = False):
     Returns:
         None, or what went wrong.
     """
-    path = ctx.path(_HELPER)
+    why_missing = missing_helper(ctx)
+    if why_missing:
+        return why_missing
+    path = ctx.path(_BESIDE_HELPER).dirname.get_child("tfmirror")
     windows = path.dirname.get_child("tfmirror.exe")
     ctx.file(REQUEST, json.encode(_with_absolute_paths(request, root)), executable = False, legacy_utf8 = False)
     result = ctx.execute(

@@ -2,7 +2,7 @@
 
 load("//tf/private:entries.bzl", "exact_version")
 load("//tf/private:facts.bzl", "workspace_root")
-load("//tf/private:run_helper.bzl", "parse")
+load("//tf/private:run_helper.bzl", "missing_helper", "parse")
 
 visibility(["//tf/..."])
 
@@ -48,9 +48,10 @@ def read_extras(module_ctx, settings):
         if "tflint_version" not in settings:
             fail(_NO_TFLINT)
         tflint_config = module_ctx.read(settings["tflint_config"])
-        parsed = parse(module_ctx, tflint_config = str(module_ctx.path(settings["tflint_config"])))
-        tools += [struct(constraint = ruleset["version"], name = ruleset["name"]) for ruleset in parsed["rulesets"]]
-        warnings = parsed["warnings"]
+        if not missing_helper(module_ctx):  # without which no target runs tflint either
+            parsed = parse(module_ctx, tflint_config = str(module_ctx.path(settings["tflint_config"])))
+            tools += [struct(constraint = ruleset["version"], name = ruleset["name"]) for ruleset in parsed["rulesets"]]
+            warnings = parsed["warnings"]
     elif "tflint_version" in settings:
         tflint_config = _TFLINT_CONFIG
     if "tfdoc_version" in settings:

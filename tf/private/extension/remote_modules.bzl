@@ -4,7 +4,7 @@ Their facts name what each module calls in turn. So what a configuration needs i
 """
 
 load("//tf/private:facts.bzl", "member")
-load("//tf/private:run_helper.bzl", "ask_helper", "parse")
+load("//tf/private:run_helper.bzl", "ask_helper", "missing_helper", "parse")
 load("//tf/private/repositories:package_repo.bzl", "file_url")
 load(":update.bzl", "history_arguments", "update_facts")
 
@@ -56,7 +56,9 @@ def normal_sources(module_ctx, calls, tool, default_host, facts):
     written = [read_call(source, version, default_host, gathered = True) for source, version in calls]
     missing = {call.source: None for call in find_packages(written, tool, default_host, facts).missing}
     unknown = [source for source, _ in calls if source in missing]
-    normal = parse(module_ctx, module_sources = unknown, tool = tool)["module_sources"] if unknown else []
+    normal = []
+    if unknown and not missing_helper(module_ctx):
+        normal = parse(module_ctx, module_sources = unknown, tool = tool)["module_sources"]
     return {source: source for source, _ in calls} | dict(zip(unknown, normal))
 
 def _followed_calls(needs, is_gathered):
@@ -173,6 +175,10 @@ def resolve_modules(module_ctx, config, root, recorded):
     found = find(recorded)
     if not found.missing:
         return struct(facts = recorded, packages = found.packages, refused = [], silent = [], warnings = [])
+    why_missing = missing_helper(module_ctx)
+    if why_missing:
+        refused = [{"reason": why_missing, "source": call.source, "version": call.version} for call in found.missing]
+        return struct(facts = recorded, packages = found.packages, refused = refused, silent = [], warnings = [])
     missing = {_retry_key(call.source, call.version): "module " + _text(call.source, call.version) for call in found.missing}
     ask = lambda request: _ask(module_ctx, config, root, request)
     response, facts = update_facts(config, recorded, "modules", modules_json(config), missing, ask)

@@ -1,7 +1,7 @@
 """Asks the helper, `tfmirror`, for what the lockfile does not record about providers."""
 
 load("//tf/private:facts.bzl", "is_recorded", "retry_key")
-load("//tf/private:run_helper.bzl", "ask_helper")
+load("//tf/private:run_helper.bzl", "ask_helper", "missing_helper")
 load(":update.bzl", "history_arguments", "update_facts")
 
 visibility(["//tf/..."])
@@ -43,9 +43,14 @@ def resolve_providers(module_ctx, config, root, recorded, silent):
         `kind` (of that error) and `packages` (texts by platform, for platforms that failed alone).
     """
     missing = {retry_key(entry): entry.text for entry in config.entries if not is_recorded(entry, config.platforms, recorded)}
+    success = struct(error = None, kind = None, packages = {})
     if not missing:
-        success = struct(error = None, kind = None, packages = {})
         return struct(facts = recorded, failed = False, failures = [success] * len(config.entries), warnings = [])
+    why_missing = missing_helper(module_ctx)
+    if why_missing:
+        failure = struct(error = why_missing, kind = None, packages = {})
+        failures = [failure if retry_key(entry) in missing else success for entry in config.entries]
+        return struct(facts = recorded, failed = True, failures = failures, warnings = [])
     for path in config.request.get("provider_locks", []):
         module_ctx.watch("{}/{}".format(root, path))
     arguments = history_arguments(module_ctx, root) + ["--silent=" + origin for origin in silent]

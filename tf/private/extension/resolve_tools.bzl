@@ -7,7 +7,7 @@ as for packages.
 load("//tf/private:entries.bzl", "exact_version", "is_sha256")
 load("//tf/private:facts.bzl", "member")
 load("//tf/private:netrc.bzl", "netrc_auth")
-load("//tf/private:run_helper.bzl", "ask_helper", "proxy_advice")
+load("//tf/private:run_helper.bzl", "ask_helper", "missing_helper", "proxy_advice")
 load(":update.bzl", "history_arguments", "update_facts")
 
 visibility(["//tf/..."])
@@ -115,6 +115,10 @@ def resolve_tools(module_ctx, config, root, recorded):
     missing = {_retry_key(tool): tool.name + " " + tool.constraint for tool in config.tools if not _is_recorded(config, tool, recorded)}
     if not missing:
         return struct(errors = [None] * len(config.tools), facts = recorded, warnings = [])
+    why_missing = missing_helper(module_ctx)
+    if why_missing:
+        errors = [why_missing if _retry_key(tool) in missing else None for tool in config.tools]
+        return struct(errors = errors, facts = recorded, warnings = [])
     ask = lambda request: _ask(module_ctx, config, root, request)
     response, facts = update_facts(config, recorded, "tools", tools_json(config), missing, ask)
     errors = [tool["error"]["message"] if tool["error"] else None for tool in response["tools"]]

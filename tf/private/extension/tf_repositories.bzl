@@ -6,7 +6,7 @@ If everything is recorded, no process is started and nobody is asked.
 """
 
 load("//tf/private:facts.bzl", "member", "package_key", "read_facts", "selected_version", "verified_key", "workspace_root")
-load("//tf/private:run_helper.bzl", "environment_advice")
+load("//tf/private:run_helper.bzl", "environment_advice", "missing_helper")
 load("//tf/private/repositories:hub_repo.bzl", "hub_repo")
 load("//tf/private/repositories:package_repo.bzl", "archive_repo_of", "fetch_request", "package_archive_repo", "package_repo")
 load(":config.bzl", "read_config")
@@ -26,6 +26,8 @@ _HUB = "tf_toolchains"
 _UNANSWERED = "tfmirror returned neither a result nor an error. Please report this bug in rules_tf_mirror."
 
 _REMEMBERED = "The Bazel server caches this failure. Run `bazel shutdown` before retrying."
+
+_WITHOUT_HELPER = "Terraform's targets will fail, and other targets are not affected: "
 
 def _package_problem(config, entry, version, platform, facts, failure):
     """Why a package cannot be had, None if it can."""
@@ -243,11 +245,13 @@ def _declare(module_ctx, config, facts, has_facts, plan, tool_errors, modules):
         "versions": _tool_versions(config, facts, programs),
     }))
 
-def _metadata(module_ctx, facts):
+def _metadata(module_ctx, facts, lacks_helper):
     """What the extension returns. `facts` is None on a Bazel without facts."""
     root_uses = any([module.is_root for module in module_ctx.modules])
     non_dev = module_ctx.root_module_has_non_dev_dependency
     recorded = {} if facts == None else {"facts": facts, "reproducible": True}
+    if lacks_helper:  # or a Bazel without facts would lock this machine's failure for all others
+        recorded["reproducible"] = True
     return module_ctx.extension_metadata(
         root_module_direct_deps = [_HUB] if non_dev else [],
         root_module_direct_dev_deps = [_HUB] if root_uses and not non_dev else [],
@@ -279,12 +283,17 @@ def tf_repositories_impl(module_ctx):
 
     plan = _plan(config, facts, answer.failures)
     other_problems = [error for error in tools.errors if error] + [module["reason"] for module in modules.refused]
-    advice = environment_advice(module_ctx) if answer.failed or other_problems else []
-    if not has_facts and (answer.failed or other_problems):
+    has_failed = answer.failed or other_problems
+    advice = environment_advice(module_ctx) if has_failed else []
+    why_missing = missing_helper(module_ctx) if has_failed else None
+    warnings = config.warnings + tools.warnings + modules.warnings + answer.warnings
+    if why_missing:
+        warnings.append(_WITHOUT_HELPER + why_missing)
+    elif has_failed and not has_facts:
         fail("\n\n".join(other_problems + _summary(plan.problems) + advice + [_REMEMBERED]))
-    warnings = config.warnings + tools.warnings + modules.warnings + answer.warnings + other_problems
-    warnings += _warnings(config, plan.problems) + advice
+    else:
+        warnings += other_problems + _warnings(config, plan.problems) + advice
     for warning in warnings:
         print("WARNING: " + warning)  # buildifier: disable=print
     _declare(module_ctx, config, facts, has_facts, plan, tools.errors, modules)
-    return _metadata(module_ctx, facts if has_facts else None)
+    return _metadata(module_ctx, facts if has_facts else None, lacks_helper = bool(why_missing))

@@ -1,7 +1,7 @@
 """Repositories of the helper, `tfmirror`: a binary that somebody has built, or one that is built here."""
 
 load("//tf/private:netrc.bzl", "netrc_auth")
-load("//tf/private:run_helper.bzl", "environment_advice")
+load("//tf/private:run_helper.bzl", "ANCHOR", "WHY_MISSING", "environment_advice")
 load(":helper_cache.bzl", "SOURCES", "has_sources", "restore", "stamp", "store")
 load(":repo_metadata.bzl", "repo_metadata")
 
@@ -88,7 +88,18 @@ def _program(system):
 def _finish(repository_ctx, program, reproducible):
     """Declares the program, which is in the repository now."""
     repository_ctx.file("BUILD.bazel", _BUILD.format(program) + ("" if program == "tfmirror" else _ALIAS), executable = False)
+    repository_ctx.file(ANCHOR, "", executable = False)
     return repo_metadata(repository_ctx, reproducible)
+
+def _finish_without_program(repository_ctx, problem):
+    """Leaves a failure to the targets that need the helper. If the repository itself failed, the extension would too."""
+    files = {"BUILD.bazel": "fail({})\n".format(repr(problem)), ANCHOR: "", WHY_MISSING: problem}
+    for name, text in files.items():
+        repository_ctx.file(name, text, executable = False, legacy_utf8 = False)
+
+    # Go may be installed or the network back by the next command. Each command writes its process ID to this file of the output base.
+    repository_ctx.watch(repository_ctx.path(".").dirname.dirname.get_child("lock"))
+    return repo_metadata(repository_ctx, reproducible = False)
 
 def _local_binary_repo_impl(repository_ctx):
     attr = repository_ctx.attr
@@ -100,7 +111,8 @@ def _local_binary_repo_impl(repository_ctx):
         result = repository_ctx.execute([repository_ctx.path(program), "--version"])
         if result.return_code != 0:
             problem = result.stderr.strip() or "exit code {}".format(result.return_code)
-            fail(_NOT_RUNNING.format(binary = attr.binary, platform = attr.platform, problem = problem))
+            problem = _NOT_RUNNING.format(binary = attr.binary, platform = attr.platform, problem = problem)
+            return _finish_without_program(repository_ctx, problem)
     return _finish(repository_ctx, program, reproducible = False)
 
 local_binary_repo = repository_rule(
@@ -126,7 +138,8 @@ def _binary_repo_impl(repository_ctx):
         auth = netrc_auth(repository_ctx, [attr.url]),
     )
     if not result.success:
-        fail("\n".join([_NOT_DOWNLOADED.format(platform = attr.platform, url = attr.url)] + environment_advice(repository_ctx)))
+        lines = [_NOT_DOWNLOADED.format(platform = attr.platform, url = attr.url)] + environment_advice(repository_ctx)
+        return _finish_without_program(repository_ctx, "\n".join(lines))
     repository_ctx.extract(_ARCHIVE)
     repository_ctx.delete(_ARCHIVE)
     return _finish(repository_ctx, program, reproducible = True)
@@ -167,6 +180,7 @@ def _minimum_go(repository_ctx, root):
     return repository_ctx.read(root.get_child("go.mod"), watch = "no").partition("\ngo ")[2].partition("\n")[0]
 
 def _compile(repository_ctx, root, go, environment, linker_flags):
+    """Returns None, or what went wrong, as its two callers do."""
     attr = repository_ctx.attr
     system, _, architecture = attr.platform.partition("_")
     output = repository_ctx.path(_program(attr.platform))
@@ -180,32 +194,36 @@ def _compile(repository_ctx, root, go, environment, linker_flags):
     if result.return_code != 0:
         stderr = (result.stderr or result.stdout).strip()
         failure = _FAILED.format(go = go, root = root, stderr = stderr, version = _minimum_go(repository_ctx, root))
-        fail("\n".join([failure] + environment_advice(repository_ctx, "GOPROXY")))
+        return "\n".join([failure] + environment_advice(repository_ctx, "GOPROXY"))
+    return None
 
 def _compile_uncached(repository_ctx, root, reason = None):
     """Compiles the helper. `reason` says why a `cached` tag does not apply."""
     go = repository_ctx.which("go")
     if not go:
         because = "\nThe cached helper is not used, because " + reason if reason else ""
-        fail(_NO_GO.format(version = _minimum_go(repository_ctx, root)) + because)
+        return _NO_GO.format(version = _minimum_go(repository_ctx, root)) + because
     if reason:
         _warn_not_cached(reason)
     environment = _select_toolchain(repository_ctx, go) if repository_ctx.attr.go else _go_environment(repository_ctx)
-    _compile(repository_ctx, root, go, environment, "-s -w")
+    return _compile(repository_ctx, root, go, environment, "-s -w")
 
 def _compile_for_cache(repository_ctx, root):
     attr = repository_ctx.attr
     go = repository_ctx.which("go")
     if not go:
         hosted = " or at " + attr.url if attr.url else ""
-        fail(_NO_GO_TO_CACHE.format(go = attr.go, hosted = hosted, platform = attr.platform, sha256 = attr.sha256))
+        return _NO_GO_TO_CACHE.format(go = attr.go, hosted = hosted, platform = attr.platform, sha256 = attr.sha256)
     environment = _select_toolchain(repository_ctx, go)
-    _compile(repository_ctx, root, go, environment, "-s -w -buildid=" + stamp(attr))
+    problem = _compile(repository_ctx, root, go, environment, "-s -w -buildid=" + stamp(attr))
+    if problem:
+        return problem
     found = _go_setting(repository_ctx, go, "GOVERSION", environment)
     if found != attr.go:
         _warn_not_cached(_OTHER_GO.format(expected = attr.go, found = found))
     elif not store(repository_ctx, _program(attr.platform)):
         _warn_not_cached(_OTHER_CHECKSUM.format(platform = attr.platform, sha256 = attr.sha256))
+    return None
 
 def _warn_not_cached(reason):
     print(_NOT_CACHED.format(reason))  # buildifier: disable=print
@@ -222,15 +240,18 @@ def _source_repo_impl(repository_ctx):
         repository_ctx.watch_tree(root.get_child(directory))
 
     program = _program(attr.platform)
+    problem = None
     if not attr.sources:
-        _compile_uncached(repository_ctx, root)
+        problem = _compile_uncached(repository_ctx, root)
     elif not attr.sha256:
-        _compile_uncached(repository_ctx, root, reason = _OTHER_PLATFORM.format(attr.platform))
+        problem = _compile_uncached(repository_ctx, root, reason = _OTHER_PLATFORM.format(attr.platform))
     elif not has_sources(repository_ctx, root, attr.sources):
-        _compile_uncached(repository_ctx, root, reason = _OTHER_SOURCES)
+        problem = _compile_uncached(repository_ctx, root, reason = _OTHER_SOURCES)
     elif not restore(repository_ctx, program):
-        _compile_for_cache(repository_ctx, root)
+        problem = _compile_for_cache(repository_ctx, root)
     repository_ctx.delete("scratch")
+    if problem:
+        return _finish_without_program(repository_ctx, problem)
 
     # The result can depend on the Go of this machine. Besides, Bazel does not verify what its cache of repository contents holds.
     return _finish(repository_ctx, program, reproducible = False)
