@@ -151,10 +151,16 @@ func TestReportListsWhatWasNotTaken(t *testing.T) {
 	_, stdout, _ := w.tryHelper(w.evaluate(), w.lockCommand("--upgrade")...)
 	for _, text := range []string{"widget 1.1.0", "/net/aws 1.1.0", "~> 1.1", "/subnet/aws 1.1.0", "~> 2.0"} {
 		if !strings.Contains(stdout, text) {
-			t.Errorf("standard output lacks %q", text)
+			t.Errorf("standard output lacks %q:\n%s", text, stdout)
 		}
 	}
-	t.Log(stdout)
+}
+
+func TestReportListsMovedReleaseTag(t *testing.T) {
+	w := newGitTeam(t)
+	w.adopt("v1.0.0")
+	w.repository.Tag("v1.0.0", w.push("second"))
+	w.expectHeldBack(w.lock(0, "--upgrade", "--json"), path.Base(w.source)+"  []")
 }
 
 func TestModuleThatExcludesTheToolIsHeldBack(t *testing.T) {

@@ -2,6 +2,7 @@ package syncer
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -27,6 +28,9 @@ func (r *LockReport) addHeldBack(plan *pin.Plan, holds []pin.Hold) {
 		if row.Error != nil {
 			r.hold(row.Source, row.Version, firstLine(row.Error.Message))
 		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.MovedTags)) {
+		r.hold(module.Shown(name), "", firstLine(r.MovedTags[name].Error()))
 	}
 	var warnings, problems []string
 	for _, h := range holds {
