@@ -43,4 +43,10 @@ func TestBareLockTargetWarnsWithoutTheEdition(t *testing.T) {
 	if out := w.relock(); strings.Contains(out, advice) {
 		t.Errorf("the warning outlives its cause:\n%s", out)
 	}
+	w.write("BUILD.bazel", bareRule)
+	w.expectMentions(w.lock(0, "--check"), map[string]int{advice: 1})
+	for text, warnings := range map[string]int{"[]": 1, `["` + sourceNamed("widget") + `:1.0.0"]`: 0} {
+		w.write("providers.json", text)
+		w.expectMentions(w.lock(0), map[string]int{advice: warnings})
+	}
 }

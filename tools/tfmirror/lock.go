@@ -53,8 +53,9 @@ keeps its versions until you pass --upgrade, or its constraints exclude them.
 --dry-run prints what would change. --check fails if anything would; run it in
 CI. With --base, it trusts what is unchanged since that Git revision.
 
-With incremental_lock in tf.download, locking asks only about what differs from
-Git's HEAD and what --upgrade names. --refresh verifies everything again.
+With edition = 1 or incremental_lock in tf.download, locking asks only about
+what differs from Git's HEAD and what --upgrade names. --refresh verifies
+everything again.
 
 A version that is refused or unreachable affects no other version. An upgrade
 that needs it is held back, so a directory that worked still works.
@@ -63,7 +64,10 @@ that needs it is held back, so a directory that worked still works.
 		Example: "  bazel run //:providers_lock\n" +
 			"  bazel run //:providers_lock -- --upgrade=hashicorp/random\n" +
 			"  bazel run --lockfile_mode=off //:providers_lock -- --check --base refs/remotes/origin/main",
-		Args: func(_ *cobra.Command, args []string) error {
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 && cmd.Flags().Lookup(args[0]) != nil {
+				return usagef("unexpected argument %q. Did you mean --%[1]s?", args[0])
+			}
 			if len(args) > 0 {
 				return usagef("unexpected argument %q. Pass values as --upgrade=VALUE or --check=VALUE", args[0])
 			}

@@ -39,18 +39,20 @@ func (env *environment) printLock(flags lockFlags, report *syncer.LockReport, to
 	if rewound := rewoundMessages(report.Diff, flags); flags.forbidDowngrade && len(rewound) > 0 {
 		messages, code = append(messages, rewound...), codeDifference
 	}
-	var failures []string
+	var failures []*fact.Error
 	for _, row := range report.Rows {
 		if row.Error != nil {
-			failures, code = append(failures, row.Error.Message), worse(code, codeOf(row.Error.Kind))
+			failures, code = append(failures, row.Error), worse(code, codeOf(row.Error.Kind))
 		}
 	}
-	messages = append(messages, explainedOnce(failures)...)
+	messages = append(messages, explainedOnce(causesOnce(failures))...)
 	if len(report.Problems) > 0 {
 		messages, code = append(messages, report.Problems...), worse(code, codeInput)
 	}
 	if len(messages) > 0 && len(report.Exclusions) > 0 {
 		messages = append(messages, exclusionAdvice(report.Exclusions))
+	} else if code == codeNetwork {
+		messages = append(messages, narrowingAdvice(flags)...)
 	}
 	if len(report.Differences) > 0 {
 		code = worse(code, codeDifference)
@@ -65,6 +67,36 @@ func (env *environment) printLock(flags lockFlags, report *syncer.LockReport, to
 		return fail(code, nil)
 	}
 	return fail(code, errors.New(strings.Join(messages, "\n")))
+}
+
+// causesOnce returns a message for each failure. One with the cause of an earlier failure follows that, and only names its entry.
+func causesOnce(failures []*fact.Error) []string {
+	var groups [][]string
+	byReason := map[string]int{}
+	for _, f := range failures {
+		i, isRepeated := byReason[f.Reason]
+		hasOwnRemedy := f.Kind.Refused() || f.Kind == fact.TooYoung
+		if !isRepeated || f.Reason == "" || hasOwnRemedy {
+			byReason[f.Reason] = len(groups)
+			groups = append(groups, []string{f.Message})
+		} else if f.Message != groups[i][0] {
+			first, _, _ := strings.Cut(f.Message, "\n")
+			groups[i] = append(groups[i], "    also for "+f.Entry+f.Message[len(first):])
+		}
+	}
+	return slices.Concat(groups...)
+}
+
+// narrowingAdvice offers a run that does not ask about another team's locked package, if this one has asked about everything.
+func narrowingAdvice(flags lockFlags) []string {
+	const lead = "Run this again when the cause is repaired. "
+	switch {
+	case flags.check != "" && flags.base == "":
+		return []string{lead + "To verify only what has changed since a trusted revision, add --base=REVISION"}
+	case flags.isIncremental && len(flags.upgrade) > 0 && len(flags.roots) == 0:
+		return []string{lead + "To upgrade only a directory that does not need the above, add --root=//DIRECTORY"}
+	}
+	return nil
 }
 
 // explainedOnce joins the messages that differ only in their first lines, as when one missing token fails ten versions.

@@ -96,6 +96,8 @@ func TestNewDirectoryIsOfferedTheOtherLockedVersion(t *testing.T) {
 	for i, constraint := range []string{"~> 1.0", "< 1.5"} {
 		dir := fmt.Sprint("qa", i)
 		w.root(dir, "widget", constraint, "net", constraint)
+		w.write(dir+"/.terraform/modules/modules.json", // an init before the lock has made the same guess
+			fmt.Sprintf(`{"Modules": [{"Key": "net", "Source": %q, "Version": "1.%d.0"}]}`, sourceNamed("net"), i))
 		out := w.lock(0)
 		w.expectMentions(out, map[string]int{"1.0.0 (prod": 2, "1.1.0 (dev": 2})
 		w.takeAlternatives(out, 2)
@@ -184,4 +186,42 @@ func TestLockExplainsAMissingTokenOnce(t *testing.T) {
 	if !strings.HasSuffix(out, "# tf:exclude b\n") {
 		t.Errorf("the way out is not last:\n%s", out)
 	}
+}
+
+func TestLockGivesACommonCauseOnce(t *testing.T) {
+	w := newPatternTeam(t)
+	w.incremental = true
+	w.publish("net", "1.0.0")
+	w.root("a", "widget", "~> 1.0")
+	w.root("b", "widget", "~> 2.0")
+	w.root("mine", "net", "~> 1.0")
+	theirs := func(url string) bool { return strings.Contains(url, "widget") }
+	w.forbids = theirs
+	w.expectMentions(w.lock(codeNetwork), map[string]int{"403 Forbidden": 1, "a/main.tf": 1, "b/main.tf": 1, " unavailable\n": 1})
+	w.forbids = nil
+	w.lock(0)
+	w.commit()
+	w.forbids = theirs
+	w.expectMentions(w.lock(codeNetwork, "--check"), map[string]int{"--base=": 1})
+	w.lock(0, "--check", "--base=HEAD")
+	w.expectMentions(w.lock(codeNetwork, "--upgrade"), map[string]int{"--root=": 1})
+	w.lock(0, "--upgrade", "--root=//mine")
+}
+
+func TestFirstLockNamesAnInstalledCommit(t *testing.T) {
+	const source = sharedRepository + "?ref=main"
+	w := newGitTeam(t)
+	w.write(".gitignore", ".terraform\n")
+	for dir, commit := range map[string]string{"prod": w.first, "fresh": w.push("second"), "damaged": "?"} {
+		w.write(dir+"/main.tf", fmt.Sprintf("module \"m\" { source = %q }\n", source)+localBackend)
+		w.write(dir+"/.terraform/modules/modules.json", fmt.Sprintf(`{"Modules": [{"Key": "m", "Source": %q}]}`, source))
+		w.git("init", "--template=", dir+"/.terraform/modules/m")
+		w.write(dir+"/.terraform/modules/m/.git/HEAD", commit+"\n")
+	}
+	w.expectMentions(w.lock(0), map[string]int{"ref=" + w.first: 1, "prod: ": 1, "fresh": 0, "damaged": 0})
+	w.expectMentions(w.lock(0), map[string]int{w.first: 0})
+	w.commit()
+	base := strings.TrimSpace(w.git("rev-parse", "HEAD"))
+	w.adopt(w.first)
+	w.lock(0, "--check", "--base="+base)
 }

@@ -83,6 +83,11 @@ func describeAlternatives(alternatives []syncer.Alternative, target string, tool
 			text = "comes from a .terraform.lock.hcl that Git does not track. To take the newest allowed version, run:"
 		case syncer.OtherIsInstalled:
 			text = fmt.Sprintf("is locked, although init has installed %s. To keep %[1]s, run:", a.Other)
+		case syncer.OtherCommitIsInstalled: // no flag selects a commit
+			lines = append(lines, fmt.Sprintf("%s: %s is locked at %s, although init has installed another commit.",
+				printable.Few(a.Dirs), module.Shown(source), shortVersion(a.Source, a.Version)),
+				"    To keep that commit, write ref="+a.Other+" in the source, and lock again.")
+			continue
 		case syncer.OthersAreLocked:
 			text = fmt.Sprintf("is one of several locked versions that fit: %s. To take %s, run:", a.Locked, a.Other)
 		}
@@ -117,8 +122,8 @@ func tableOf(rows []lock.Row) []string {
 		version := shortVersion(row.Source, row.Version)
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", printable.Line(row.Source), version, cmp.Or(row.Tier, "-"), row.Status)
 	}
-	_ = table.Flush() // a Builder does not fail
-	return strings.Split(strings.TrimSuffix(text.String(), "\n"), "\n")
+	_ = table.Flush()                                                                   // a Builder does not fail
+	return slices.Compact(strings.Split(strings.TrimSuffix(text.String(), "\n"), "\n")) // two constraints may both lack a version
 }
 
 // describeChanges returns one line for all directories that change alike. The rows supply the tiers of additions.

@@ -55,6 +55,10 @@ type Error struct {
 	Kind    Kind   `json:"kind"`
 	Message string `json:"message"` // what is wrong with which entry, found against wanted, what to do; no secrets
 
+	// Entry and Reason are the parts of Message, if it is about an entry. One outage gives many entries the same Reason.
+	Entry  string `json:"-"`
+	Reason string `json:"-"`
+
 	cause error
 }
 
@@ -90,5 +94,10 @@ func Report(err error) *Error {
 	if err == nil {
 		return nil
 	}
-	return &Error{Kind: KindOf(err), Message: printable.Message(err.Error())}
+	report := &Error{Kind: KindOf(err), Message: printable.Message(err.Error())}
+	if e, isOurs := err.(*Error); isOurs { // a wrapper's text has further parts
+		report.Entry = printable.Line(e.Entry)
+		report.Reason = e.Reason
+	}
+	return report
 }

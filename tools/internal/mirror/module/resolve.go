@@ -199,7 +199,7 @@ func (a *Answer) describe(err error) error {
 	if len(a.WantedBy) > 0 {
 		name += " (wanted by " + strings.Join(a.WantedBy, "; ") + ")"
 	}
-	return fact.Errorf(kind, "module %s: %v", name, err)
+	return &fact.Error{Kind: kind, Message: "module " + name + ": " + err.Error(), Entry: "module " + name, Reason: err.Error()}
 }
 
 func (r *run) reuse(key string) bool { return r.Reuse == nil || r.Reuse(key) }

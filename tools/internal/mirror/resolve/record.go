@@ -104,11 +104,13 @@ func (e *Entry) Describe() error {
 	if !strings.HasPrefix(text, e.Name()) { // the name may be a part of an address in the text
 		text = e.Label() + ": " + text
 	}
+	var wanted string
 	if len(e.WantedBy) > 0 {
+		wanted = " (wanted by " + strings.Join(e.WantedBy, "; ") + ")"
 		cause, _, _ := strings.Cut(text, "\n") // further lines are advice, which must stay fit to paste
-		text = cause + " (wanted by " + strings.Join(e.WantedBy, "; ") + ")" + text[len(cause):]
+		text = cause + wanted + text[len(cause):]
 	}
-	return fact.Errorf(fact.KindOf(e.Err), "%s", text)
+	return &fact.Error{Kind: fact.KindOf(e.Err), Message: text, Entry: e.Label() + wanted, Reason: e.Err.Error()}
 }
 
 // Response returns the result as `tfmirror resolve` answers it.

@@ -156,6 +156,11 @@ func (w *Workspace) Requirements() (paths []string, lockFiles bool) {
 	return w.lock.absolute(w.Tree, names), w.lock.writesLockFiles()
 }
 
+// HasIdleLockTarget reports whether the lock target has neither mirror_json nor requirements, and no other target writes that file.
+func (w *Workspace) HasIdleLockTarget() bool {
+	return w.lock.rule != nil && w.lock.isBare() && !w.lock.usesDefaults
+}
+
 // WrittenRequirements is Requirements for the lock target as it stands. There are none if a macro or a variable hides them.
 func (w *Workspace) WrittenRequirements() (paths []string, lockFiles bool) {
 	if w.lock.rule == nil {

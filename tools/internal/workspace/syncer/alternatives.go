@@ -2,6 +2,7 @@ package syncer
 
 import (
 	"cmp"
+	"context"
 	"maps"
 	"slices"
 	"strings"
@@ -30,9 +31,10 @@ type Reason int
 
 // The values of Reason.
 const (
-	FromUntrackedFile Reason = iota + 1 // a laptop's .terraform.lock.hcl has decided for the whole team
-	OtherIsInstalled                    // the directory has run with another version of a module so far
-	OthersAreLocked                     // a new directory may have got dev's trial version, or prod's old one
+	FromUntrackedFile      Reason = iota + 1 // a laptop's .terraform.lock.hcl has decided for the whole team
+	OtherIsInstalled                         // the directory has run with another version of a module so far
+	OtherCommitIsInstalled                   // likewise for a Git branch
+	OthersAreLocked                          // a new directory may have got dev's trial version, or prod's old one
 )
 
 // addition is a version that a directory has not had before.
@@ -43,12 +45,16 @@ func additionOf(t *pin.Target, use pin.Use) addition {
 }
 
 // alternatives looks at the versions that a lock adds to directories. Sync reports those of targets, as pin.FirstPin.
-func alternatives(g gathered, plan *pin.Plan, pending []resolution.Change) (all []Alternative) {
+func alternatives(ctx context.Context, g gathered, plan *pin.Plan, pending []resolution.Change) (all []Alternative) {
 	if plan.HandWritten {
 		return nil
 	}
 	rules := map[addition]resolution.Rule{}
+	unversioned := map[string][]resolution.Change{} // by root
 	for _, c := range pending {
+		if c.Action == resolution.Added && c.Rule == resolution.BySource {
+			unversioned[c.Root] = append(unversioned[c.Root], c)
+		}
 		if c.Action == resolution.Added && c.Rule != resolution.ByUpgrade {
 			rules[addition{c.Root, c.Source, c.New}] = c.Rule
 		}
@@ -61,6 +67,12 @@ func alternatives(g gathered, plan *pin.Plan, pending []resolution.Change) (all 
 	locked := earlierUsers(g, plan, deployed, rules)
 	for _, t := range deployed {
 		installed := installedModulesOf(g.checkout, t)
+		for _, c := range unversioned[t.Name()] {
+			if commit := installed.commitOf(ctx, c.Source); commit != "" && commit != c.New {
+				s := Surprise{Reason: OtherCommitIsInstalled, Source: c.Source, Version: c.New, Other: commit}
+				all = withDirectory(all, s, t.LockDir())
+			}
+		}
 		for _, use := range plan.Versions[t] {
 			rule, isAdded := rules[additionOf(t, use)]
 			if isExact := strings.TrimLeft(use.Joint().Constraint, "= ") == use.Version; !isAdded || isExact {
@@ -82,8 +94,8 @@ func surpriseOf(t *pin.Target, use pin.Use, rule resolution.Rule, installed stri
 	case use.HeldBy != nil: // no command moves it
 	case rule == resolution.ByLockFile && t.Lock.IsUntracked:
 		s.Reason = FromUntrackedFile
-	case rule == resolution.ByLockFile, installed == use.Version: // as with plain Terraform
-	case installed != "":
+	case rule == resolution.ByLockFile: // as with plain Terraform
+	case installed != "" && installed != use.Version:
 		s.Reason = OtherIsInstalled
 		s.Other = installed
 	case len(others) > 0:

@@ -2,6 +2,7 @@ package syncer
 
 import (
 	"cmp"
+	"context"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -11,19 +12,24 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/git"
 )
 
 // installedModules are those of a directory's last init. They select nothing, and only messages tell of them.
 type installedModules struct {
 	tool    provider.Tool
+	list    func() string // the path of modules.json
 	records func() []config.Record
 }
 
 // installedModulesOf reads nothing until a version is asked for.
 func installedModulesOf(co checkout, t *pin.Target) installedModules {
-	return installedModules{co.Lock.Request.Tool, sync.OnceValue(func() []config.Record {
-		records, _ := config.ReadRecords(newestModuleList(co.abs(t.LockDir()), co.Lock.DataDir)) // init reports an invalid file
+	list := sync.OnceValue(func() string { return newestModuleList(co.abs(t.LockDir()), co.Lock.DataDir) })
+	return installedModules{co.Lock.Request.Tool, list, sync.OnceValue(func() []config.Record {
+		records, _ := config.ReadRecords(list()) // init reports an invalid file
 		return records
 	})}
 }
@@ -63,6 +69,22 @@ func (m installedModules) versionOf(use pin.Use) string {
 		}
 		if isSameCall && pin.ParseModule(r.Source, "", m.tool).Source == use.Source && use.Allows(r.Version) {
 			return r.Version
+		}
+	}
+	return ""
+}
+
+// commitOf returns the commit of a package that plain init has cloned, or "".
+func (m installedModules) commitOf(ctx context.Context, pkg string) string {
+	for _, r := range m.records() {
+		clone := filepath.Join(filepath.Dir(m.list()), r.Key)
+		source, err := module.ParseSource(r.Source, m.tool)
+		if err != nil || source.Package != pkg || !fsutil.Exists(filepath.Join(clone, ".git")) {
+			continue
+		}
+		// Without --git-dir, a damaged clone would yield the workspace's commit.
+		if commit, err := (git.Runner{Dir: clone, Flags: []string{"--git-dir=.git"}}).Run(ctx, "rev-parse", "--verify", "HEAD"); err == nil {
+			return strings.TrimSpace(commit)
 		}
 	}
 	return ""

@@ -52,7 +52,7 @@ func newLockReport(ctx context.Context, g gathered, c choice, verified *lock.Rep
 			r.Written = append(r.Written, d.File)
 		}
 		r.IsFirst = (len(r.Written) > 0 || g.Lock.IsJustRecorded) && isFirstLock(ctx, g)
-		r.Alternatives = alternatives(g, c.plan, r.Pending)
+		r.Alternatives = alternatives(ctx, g, c.plan, r.Pending)
 	} else {
 		r.Differences = append(outdated, r.Differences...)
 		r.Edited = c.plan.EditedRequirements(c.Mirror)
@@ -61,7 +61,7 @@ func newLockReport(ctx context.Context, g gathered, c choice, verified *lock.Rep
 	}
 	r.Warnings = slices.Concat(checkRequiredVersions(g, c.plan, r.Facts), unreachedUnits(g), checkToolChoices(g, r.Facts),
 		ignoredLocks(ctx, g), movedLocks(g, c.plan, r.Written), overruledLocks(c.plan), c.plan.StillWithdrawn(),
-		unwrittenMirror(g), r.Warnings)
+		unwrittenMirror(ctx, g), r.Warnings)
 	return r, nil
 }
 

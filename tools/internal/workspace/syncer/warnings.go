@@ -9,10 +9,12 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/workspace/buildgen"
 )
 
 // abridged joins a few of some texts, and counts the others.
@@ -42,14 +44,30 @@ func unknownVersions(plan *pin.Plan) (warnings []string) {
 	return distinct(warnings)
 }
 
-// unwrittenMirror warns if the file that tf.download names is missing, and this target is not going to write it.
-func unwrittenMirror(g gathered) []string {
+// unwrittenMirror warns if the file that tf.download names needs generating, and this target is not going to write it.
+func unwrittenMirror(ctx context.Context, g gathered) []string {
 	name := g.Lock.Request.MirrorJSON
-	if g.mirror.path != "" || name == "" || fsutil.Exists(g.abs(name)) {
+	if g.mirror.path != "" || name == "" {
 		return nil
 	}
-	return []string{fmt.Sprintf("%s does not exist, and this target does not write it. To lock what your directories require, give "+
-		"a tf_providers_lock in the top-level BUILD file:\n    mirror_json = %[1]q,\n    requirements = [\"...\"],", name)}
+	if fsutil.Exists(g.abs(name)) && !lacksWriter(ctx, g.checkout, name) {
+		return nil
+	}
+	return []string{fmt.Sprintf("this target does not write %s. To lock what your directories require, set edition = 1 in tf.download, "+
+		"or give a tf_providers_lock in the top-level BUILD file:\n    mirror_json = %[1]q,\n    requirements = [\"...\"],", name)}
+}
+
+// lacksWriter reports whether a mirror_json is empty or generated, although no lock target writes it.
+func lacksWriter(ctx context.Context, co checkout, name string) bool {
+	text, _ := mirrorjson.Read(co.abs(name)) // the extension reports an invalid file
+	file, err := mirrorjson.Parse(text)
+	isHandWritten := len(file.Manual()) > 0 && len(file.Items) == 0
+	if err != nil || isHandWritten {
+		return false
+	}
+	co.mirror.name = name
+	r, err := loadRules(ctx, co, buildgen.Options{IsCheck: true, OnlyPins: true})
+	return err == nil && r.workspace.HasIdleLockTarget()
 }
 
 // ignoredLocks warns of the files that lock_files writes in vain.
