@@ -54,6 +54,7 @@ type team struct {
 	serveModules bool
 	serveUnits   bool
 	incremental  bool
+	behavior     fact.Behavior
 	policy       fact.Policy
 
 	forbids    func(url string) bool // sees each request, and has it answered with 403; may be nil
@@ -208,6 +209,7 @@ func (w *team) evaluate() *fact.Request {
 	request.ServeModules = w.serveModules || w.serveUnits
 	request.ServeUnits = w.serveUnits
 	request.IncrementalLock = w.incremental
+	request.Behavior = w.behavior
 	request.Policy = w.policy
 	if w.handWritten == nil {
 		request.MirrorJSON = "providers.json"

@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/wantedby"
+	"rules_tf_mirror/tools/internal/support/git"
 )
 
 // Directory is what a directory requires when it is read as a root module.
@@ -112,6 +113,22 @@ func (r *root) refuseRecursion() {
 	}
 }
 
+// reportMissingLocal reports the calls of directories that do not exist. The empty directory of an absent Git submodule is among them,
+// because it would pass for a module that requires nothing.
+func (r *root) reportMissingLocal() {
+	isAbsent := map[string]bool{}
+	for _, c := range slices.Concat(r.local, r.inSource) {
+		if isAbsent[c.Dir] = git.InAbsentSubmodule(filepath.Join(r.Base, c.Dir)); isAbsent[c.Dir] {
+			r.report(hcl.DiagError, c.at, "%s: cannot read %s: %v", c.Address, c.Dir, git.ErrAbsentSubmodule)
+		}
+	}
+	for _, c := range r.missingLocal {
+		if !isAbsent[c.Dir] {
+			r.report(hcl.DiagError, c.at, "%s: there is no directory %s", c.Address, c.Dir)
+		}
+	}
+}
+
 func (r *root) directory() *Directory {
 	lockPath := filepath.Join(r.dir, ".terraform.lock.hcl")
 	lock, err := lockfile.ReadDependencyLock(lockPath, r.Tool)
@@ -119,9 +136,7 @@ func (r *root) directory() *Directory {
 		r.unreadable(lockPath, err)
 		lock = &lockfile.DependencyLock{}
 	}
-	for _, c := range r.missingLocal {
-		r.report(hcl.DiagError, c.at, "%s: there is no directory %s", c.Address, c.Dir)
-	}
+	r.reportMissingLocal()
 	d := &Directory{
 		Constraints: r.constraints, HasBackend: r.scope.module.backend != nil, Local: r.local, Paths: r.paths, Outputs: r.outputs(),
 		Modules: sortedModules(r.remote), Unknown: r.missingRemote, Wants: r.wants, Locked: lock.VersionsFor(r.constraints), Calls: r.calls,

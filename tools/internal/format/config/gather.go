@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 
 	"rules_tf_mirror/tools/internal/format/wantedby"
+	"rules_tf_mirror/tools/internal/support/git"
 )
 
 // Result is what Gather found.
@@ -76,6 +77,8 @@ func (g *gatherer) roots(paths []string) map[string][]string {
 		path, _ = filepath.Abs(path)
 		dir := filepath.Dir(path)
 		switch files, listed := roots[dir]; {
+		case git.InAbsentSubmodule(path):
+			g.unreadable(path, git.ErrAbsentSubmodule)
 		case errors.Is(err, fs.ErrNotExist):
 			g.unreadable(path, errors.New("this root module does not exist; remove it from requirements of //:providers_lock"))
 		case err != nil:

@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"fmt"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/wantedby"
+	"rules_tf_mirror/tools/internal/support/git"
 )
 
 // Unit is the module that a Terragrunt unit deploys. Its paths are absolute.
@@ -44,6 +46,10 @@ func (l *Loader) readUnit(u Unit) *Directory {
 	if u.Inputs != nil {
 		g.Inputs = *u.Inputs
 	}
+	if u.Dir != "" && git.InAbsentSubmodule(u.Dir) {
+		message := fmt.Sprintf("%s:%d: cannot read %s: %v", g.show(u.File), u.Line, g.show(u.Dir), git.ErrAbsentSubmodule)
+		return &Directory{Errors: []string{message}, Locked: u.Lock.Versions()}
+	}
 	var r *root
 	if u.Dir != "" {
 		r = g.visitLocalSource(u)
@@ -51,9 +57,7 @@ func (l *Loader) readUnit(u Unit) *Directory {
 		r = g.visitRemoteSource(u)
 	}
 	l.finish(r)
-	for _, c := range r.missingLocal {
-		r.report(hcl.DiagError, c.at, "%s: there is no directory %s", c.Address, c.Dir)
-	}
+	r.reportMissingLocal()
 	d := &Directory{
 		Constraints: r.constraints, Wants: r.wants, Calls: r.calls, Modules: sortedModules(r.remote), Unknown: r.missingRemote,
 		Local: r.local, Errors: r.messages(hcl.DiagError), Locked: u.Lock.Versions(), ToolRequirements: r.toolRequirements(),

@@ -2,6 +2,7 @@ package buildgen
 
 import (
 	"context"
+	"path"
 	"sync"
 
 	"github.com/bazelbuild/bazel-gazelle/rule"
@@ -27,7 +28,8 @@ type Options struct {
 	IsToolLocal bool          // tf.local supplies that toolchain
 	Unabridged  bool          // messages have whole lists
 
-	GathersByDefault bool // as in fact.Behavior
+	GathersByDefault  bool // as in fact.Behavior
+	StopsAtSubmodules bool // likewise
 
 	Moves    []inventory.Move
 	IsCheck  bool // nothing is written
@@ -57,19 +59,37 @@ type Workspace struct {
 func Load(ctx context.Context, o Options) (*Workspace, error) {
 	w := &Workspace{Options: o}
 	walk := buildtree.Options{Dir: o.Dir, Tool: o.Tool, MirrorJSON: o.MirrorJSON, Unabridged: o.Unabridged}
+	if o.StopsAtSubmodules {
+		walk.Required = o.required
+	}
 	t, err := buildtree.Load(ctx, walk, &w.Findings)
 	if err != nil {
 		return nil, err
 	}
 	w.Tree = t
-	w.lock = findLockTarget(t, o.MirrorJSON)
-	w.lock.usesDefaults = o.GathersByDefault && w.lock.isBare()
+	w.lock = o.lockTarget(t)
 	w.lock.untracked = sync.OnceValue(func() map[string]bool { return findUntrackedLocks(ctx, t, t.Modules) })
 	if w.inventory, err = rootset.ReadInventory(ctx, t); err != nil {
 		return nil, err
 	}
 	w.Resolved = buildtree.FindConflicts(t, &w.Findings)
 	return w, nil
+}
+
+func (o Options) lockTarget(t *buildtree.Tree) lockTarget {
+	l := findLockTarget(t, o.MirrorJSON)
+	l.usesDefaults = o.GathersByDefault && l.isBare()
+	return l
+}
+
+// required returns the requirements that the lock target has now.
+func (o Options) required(t *buildtree.Tree) buildtree.Requirements {
+	l := o.lockTarget(t)
+	r := buildtree.Requirements{Patterns: l.patterns(l.listed())}
+	for _, name := range l.expand(l.listed(), nil) {
+		r.Paths = append(r.Paths, path.Join(l.pkg.Path, name))
+	}
+	return r
 }
 
 // Read reads the modules, and finds the root modules. It fails for a value of Moves that names nothing.

@@ -15,6 +15,9 @@ type Options struct {
 	Tool       provider.Tool
 	MirrorJSON string // the file that tf.download names; empty if all entries are hand-written
 	Unabridged bool   // messages have whole lists
+
+	// Required returns the requirements of the lock target, if its patterns stop at Git submodules. Sync then writes nothing there.
+	Required func(*Tree) Requirements
 }
 
 // Load walks a workspace, and decides which directories are modules. It reads BUILD files and those of Terragrunt, and
@@ -27,7 +30,16 @@ func Load(ctx context.Context, o Options, findings *Findings) (*Tree, error) {
 	}
 	findings.isUnabridged = o.Unabridged
 	t.TerragruntFiles = readTerragruntFiles(t)
+	if o.Required != nil {
+		required := o.Required(t)
+		for _, d := range t.All {
+			d.IsBehindSubmodule = t.isBehindSubmodule(d.Path, required)
+		}
+	}
 	t.Modules, t.Configured = findModules(t, findings)
+	for _, d := range t.All { // not earlier, when it would look like tf:ignore
+		d.IsWritable = d.IsWritable && !d.IsBehindSubmodule
+	}
 	checkRootPatterns(t, t.Modules, directives.rootPatterns, findings)
 	t.Environments = directives.environments
 	t.Built = findBuiltProviders(t, o.Tool, findings)

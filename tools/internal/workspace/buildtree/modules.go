@@ -26,6 +26,9 @@ func findModules(t *Tree, findings *Findings) (modules, configured []*Directory)
 		if isIgnored := d.File != nil && !d.IsWritable && isPackageName(d.Path); !isIgnored || d.Calls(ModuleKind) || d.isDeclaredModule() {
 			configured = append(configured, d)
 		}
+		if d.IsBehindSubmodule && !d.Calls(ModuleKind) { // its callers take its files as data
+			continue
+		}
 		warnIfUntestable(d, findings)
 		if !d.IsPackage && buildeval.HasBuildFile(t.Abs(d.Path)) { // a new BUILD.bazel would hide it
 			findings.Warn("%s gets no targets: gazelle:build_file_name does not list the name of its BUILD file. Rename that file", d.Path)

@@ -36,7 +36,10 @@ type Tree struct {
 
 	TerragruntFiles map[string]TerragruntFile // by path
 
-	boundaries *boundaries
+	boundaries   *boundaries
+	excluded     []string // patterns of tf:exclude and of vendor directories
+	submodules   Patterns // of Git
+	isUnabridged bool     // of Options
 }
 
 // Directory is a directory that is neither excluded nor ignored.
@@ -50,6 +53,8 @@ type Directory struct {
 	Files      []string // names
 	generated  []string // outputs of its rules
 	Children   []*Directory
+
+	IsBehindSubmodule bool // the patterns stop at a Git submodule at or above it
 
 	Configuration []string // those of its files that the tool loads
 	HasTestFiles  bool

@@ -18,6 +18,7 @@ import (
 	"github.com/bazelbuild/bazel-gazelle/walk"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/provider"
 )
 
 // readTree walks a workspace, and shows each BUILD file to the configurer of directives.
@@ -45,18 +46,29 @@ func readTree(ctx context.Context, o Options, directives *directivesConfigurer, 
 		return nil, fmt.Errorf("an exclude directive excludes all of %s", o.Dir)
 	}
 	slices.SortFunc(t.All, func(a, b *Directory) int { return strings.Compare(a.Pkg(), b.Pkg()) })
-	for _, d := range t.All[1:] {
-		parent := t.Dirs[path.Dir(d.Path)]
-		parent.Children = append(parent.Children, d)
-	}
+	t.linkChildren()
+	t.excluded = excluded
+	t.submodules = findSubmodules(t.Top)
+	t.isUnabridged = o.Unabridged
 	t.Absent = absent
 	t.Dirs["."].IsPackage = true
 	t.boundaries = newBoundaries(t)
 	for _, d := range t.All {
-		d.Configuration = slices.DeleteFunc(slices.Clone(d.Files), func(name string) bool { return !config.IsConfiguration(name, o.Tool) })
-		d.HasTestFiles = slices.ContainsFunc(d.Files, func(name string) bool { return config.IsTest(name, o.Tool) })
+		d.classifyFiles(o.Tool)
 	}
 	return t, nil
+}
+
+func (t *Tree) linkChildren() {
+	for _, d := range t.All[1:] {
+		parent := t.Dirs[path.Dir(d.Path)]
+		parent.Children = append(parent.Children, d)
+	}
+}
+
+func (d *Directory) classifyFiles(tool provider.Tool) {
+	d.Configuration = slices.DeleteFunc(slices.Clone(d.Files), func(name string) bool { return !config.IsConfiguration(name, tool) })
+	d.HasTestFiles = slices.ContainsFunc(d.Files, func(name string) bool { return config.IsTest(name, tool) })
 }
 
 // walking guards the global state of Gazelle.

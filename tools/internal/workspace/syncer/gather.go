@@ -41,6 +41,7 @@ func loadRules(ctx context.Context, co checkout, o buildgen.Options) (rules, err
 	o.Tool = co.Lock.Request.Tool
 	o.MirrorJSON = co.mirror.name
 	o.GathersByDefault = co.Lock.Request.Behavior.GathersByDefault
+	o.StopsAtSubmodules = co.Lock.Request.Behavior.StopsAtSubmodules
 	o.Unabridged = co.Unabridged
 	o.IsToolLocal = co.Lock.Request.LocalTool != ""
 	o.ToolVersion = sync.OnceValue(func() string { return toolVersion(ctx, co.Lock.Request, co.facts) })
@@ -66,6 +67,18 @@ func loadRules(ctx context.Context, co checkout, o buildgen.Options) (rules, err
 			r.resolved = append(r.resolved, change.Path)
 		}
 	}
+}
+
+// forLocking returns the rules with the tree that the requirements read. The workspace keeps the tree that sync writes to.
+func (r rules) forLocking(co checkout, required requirements) rules {
+	relative := buildtree.Requirements{Patterns: required.patterns}
+	for _, name := range required.paths {
+		relative.Paths = append(relative.Paths, co.relative(name))
+	}
+	tree, warnings := r.tree.ForLocking(relative, co.Lock.Request.Behavior)
+	r.tree = tree
+	r.warnings = slices.Concat(r.warnings, warnings)
+	return r
 }
 
 // hides reports whether a sparse checkout, or a BUILD file that cannot be parsed, hides the rules for a path.

@@ -189,8 +189,12 @@ func rulesForLock(ctx context.Context, co checkout, required requirements) (r ru
 		r.hasUnread = git.FindConflict(text) != nil
 		if hasPatterns {
 			r.tree, err = buildtree.Load(ctx, buildtree.Options{Dir: co.dir, Tool: co.Lock.Request.Tool}, &buildtree.Findings{})
+			if err != nil {
+				return r, err
+			}
+			r = r.forLocking(co, required)
 		}
-		return r, err
+		return r, nil
 	}
 	r, err = loadRules(ctx, co, buildgen.Options{IsCheck: !co.writes, OnlyPins: true})
 	switch {
@@ -199,6 +203,7 @@ func rulesForLock(ctx context.Context, co checkout, required requirements) (r ru
 	case err != nil:
 		return r.withProblems(co, []string{err.Error()}), nil
 	}
+	r = r.forLocking(co, required)
 	w := r.workspace
 	r.unmanaged = rootset.Unmanaged(w.Tree)
 	if hasPatterns { // a misspelled directive leaves nothing out
@@ -206,7 +211,7 @@ func rulesForLock(ctx context.Context, co checkout, required requirements) (r ru
 	}
 	if co.mirror.path != "" { // only a generated mirror follows Terragrunt's sources
 		w.Warnings = nil // those of the walk are about targets, which only sync generates
-		if r.units, err = readUnits(ctx, co, w.Tree, required, &w.Findings); err != nil {
+		if r.units, err = readUnits(ctx, co, r.tree, required, &w.Findings); err != nil {
 			return r, err
 		}
 		r.hasUnread = r.units.HasUnreadLocks

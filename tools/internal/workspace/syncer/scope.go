@@ -11,6 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
 
@@ -133,7 +134,9 @@ func matchedDirectories(r rules, patterns buildtree.Patterns) []*buildtree.Direc
 // emptyPatterns warns of those that are probably misspelled.
 func emptyPatterns(r rules, patterns buildtree.Patterns) (warnings []string) {
 	for _, dir := range patterns {
-		if r.tree.Dirs[dir] == nil {
+		if git.InAbsentSubmodule(r.tree.Abs(dir)) {
+			warnings = append(warnings, fmt.Sprintf("%s/... in requirements matches nothing: %v", dir, git.ErrAbsentSubmodule))
+		} else if r.tree.Dirs[dir] == nil {
 			warnings = append(warnings, fmt.Sprintf("%s/... in requirements matches nothing: the directory is missing or left out", dir))
 		}
 	}

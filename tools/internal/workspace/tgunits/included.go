@@ -35,6 +35,9 @@ type sharedFiles struct {
 func findShared(t *buildtree.Tree) (shared sharedFiles) {
 	for _, name := range slices.Sorted(maps.Keys(t.TerragruntFiles)) {
 		file, d := t.TerragruntFiles[name], t.Dirs[path.Dir(name)]
+		if d.IsBehindSubmodule { // other checkouts may lack it
+			continue
+		}
 		adds := included{declarations: declarationsOf(t, file), copied: file.Copied, hasSource: file.Source.Line > 0}
 		shared.addDeclared(adds.declarations, t.Tool)
 		isOnlyUnit := config.IsUnitFile(name) && (file.HasInclude || !hasUnitsBelow(d))

@@ -11,6 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/terragrunt"
 	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
 
@@ -42,6 +43,9 @@ func locateDirectory(t *buildtree.Tree, d *buildtree.Directory, source config.Un
 	if spelling := t.OtherSpelling(written); spelling != "" {
 		findings.Problem("%s:%d: the source is %s, but the directory is %s. Correct the case", d.UnitFile(), source.Line, written, spelling)
 		written = spelling
+	}
+	if filepath.IsLocal(written) && git.InAbsentSubmodule(t.Abs(written)) { // reading it fails, so the unit keeps its versions
+		return t.Abs(written), true
 	}
 	dir := t.Real(written) // other checkouts lack what is outside the workspace
 	if dir == "" || path.IsAbs(source.Text) {
