@@ -193,7 +193,7 @@ func TestBundleUnpacksChangedCopiesAgain(t *testing.T) {
 	}
 
 	// Not even a faithful copy counts, since its stamps have come with it.
-	s.passes(".", "sh", "-ec", `cp -Rp "$0" "$0.restored"; rm -R "$0"; mv "$0.restored" "$0"`, s.cacheDir(""))
+	s.restoreCache()
 	s.must(os.Remove(s.archives()["provider"]))
 	s.stops(store.ErrMissing, "live", s.command("plan")...)
 	if left := s.stored("terraform-provider-*"); len(left) > 0 {
@@ -269,4 +269,25 @@ func TestRestoredCacheAddsNoProgram(t *testing.T) {
 			}
 		}
 	}
+}
+
+// The tool takes the directory 1.0 of a plugin cache for version 1.0.0, and would lock and run its files.
+func TestRestoredPluginCacheIsNotUsed(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, provider.Terraform, idleTool)
+	s.toolScript = string(idleTool)
+	s.must(fsutil.Save(filepath.Join(s.env.Get("HOME"), ".terraformrc"), `plugin_cache_dir = "/unused"`))
+	const added = `"$TF_PLUGIN_CACHE_DIR"/` + demoSource + "/1.0/" + hostPlatform
+	for _, withMirror := range [][]string{s.withMirror(), {s.program}} {
+		start := slices.Concat(withMirror, []string{"sh", "-ec"})
+		s.passes("live", append(start, "mkdir -p "+added)...)
+		s.passes("live", append(start, "test -e "+added)...) // as what init has unpacked from the user's own -plugin-dir
+		s.restoreCache()
+		s.passes("live", append(start, "test ! -e "+added)...)
+	}
+}
+
+// restoreCache replaces with_mirror's part of the user's cache with a faithful copy.
+func (s *site) restoreCache() {
+	s.passes(".", "sh", "-ec", `cp -Rp "$0" "$0.restored"; rm -R "$0"; mv "$0.restored" "$0"`, s.cacheDir(""))
 }

@@ -86,7 +86,13 @@ func (m Mirror) ownPluginCache(ctx context.Context, environ process.Env) (string
 	if cliconfig.Load(m.settings.Tool, cliconfig.ThisSystem(environ.Without(pluginCache+"="))).PluginCacheDir == "" {
 		return "", nil
 	}
-	cache, err := unpacked.CacheDir("plugin-cache-" + digest.Of(m.pluginDirs(), m.settings.Mirror.Packages)[:16])
+	// init trusts what it finds there, so a restored ~/.cache gets another directory. Emptying this one would break the links to what
+	// init has unpacked from the user's own -plugin-dir.
+	identity, err := unpacked.Identity(m.wrapper)
+	if err != nil {
+		return "", err
+	}
+	cache, err := unpacked.CacheDir("plugin-cache-" + digest.Of(m.wrapper, identity)[:16])
 	if err != nil {
 		return "", err
 	}
