@@ -46,8 +46,12 @@ func (e entry) readStamp() (s stamp) {
 }
 
 func (e entry) isIntact() bool {
+	files := filepath.Join(e.dir, filesName)
+	if len(fsutil.ListFiles(files)) == 0 { // all empty directories have one identity, which a restored stamp can name
+		return false
+	}
 	recorded := e.readStamp()
-	identity, err := unpacked.Identity(filepath.Join(e.dir, filesName))
+	identity, err := unpacked.Identity(files)
 	return err == nil && identity == recorded.Identity && slices.Contains(e.checksums, recorded.SHA256)
 }
 

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -15,6 +16,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/unpacked"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -67,5 +69,20 @@ func TestModuleFromEitherArchive(t *testing.T) {
 	refusal, _ := errors.AsType[*fact.Error](err)
 	if refusal == nil || refusal.Kind != fact.WrongChecksum || len(fsutil.ListFiles(s.Dir)) > 0 {
 		t.Errorf("other files under the locked SHA-256: %v, and the store has %q", err, fsutil.ListFiles(s.Dir))
+	}
+}
+
+func TestEntryWithoutFilesIsUnpackedAgain(t *testing.T) {
+	archive := registry.Files{"terraform": "locked"}.Zip()
+	s := storeWith(t, archive)
+	s.Tool, s.ToolSHA256 = provider.Terraform, sumOf(archive)
+	ofNoFiles, err := unpacked.Identity(t.TempDir())
+	must(t, err)
+	must(t, os.MkdirAll(filepath.Dir(s.Program()), 0o755))
+	must(t, fsutil.SaveJSON(filepath.Join(s.toolEntry().dir, stampName), stamp{s.ToolSHA256, ofNoFiles}))
+
+	must(t, s.Packages(t.Context(), nil, nil))
+	if got := fsutil.Load(s.Program()); got != "locked" {
+		t.Errorf("the tool is %q", got)
 	}
 }
