@@ -33,7 +33,7 @@ func compareFacts(o Options, known memory, found answers, wanted fact.Facts, rep
 		case isMissing && isOptional(about, o, found):
 		case isMissing && known.committed[key] != nil:
 			gone[about.Source] = append(gone[about.Source], key)
-		case isUnwanted && isOrphanedHash(about, known.recorded):
+		case isUnwanted && o.Base == "" && isOrphanedHash(about, known.recorded):
 		case isUnwanted && failed[about.Source]:
 			unverified[about.Source]++
 		case isUnwanted && about.Topic == fact.SignerTopic && !found.requires(about.Source):
@@ -110,6 +110,7 @@ func isOptional(about fact.Key, o Options, found answers) bool {
 }
 
 // isOrphanedHash reports whether a fact has the h1: hashes of a version that is not locked. Locking that version would discard them.
+// A branch must not add one: merged with another that locks the version, it would give a base whose hashes nobody has verified.
 func isOrphanedHash(about fact.Key, recorded fact.Facts) bool {
 	if about.Topic != fact.HashTopic {
 		return false

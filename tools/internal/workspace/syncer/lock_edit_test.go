@@ -248,6 +248,7 @@ func TestAddedProvider(t *testing.T) {
 	w.wantDifferences(w.run(checkSince("HEAD")))
 	poison := map[string]string{
 		"hash/" + widget + "/1.4.0":        `{"linux_amd64":"h1:x"}`,
+		"hash/" + widget + "/1.5.0":        `{"linux_amd64":"h1:x"}`,
 		"signer/" + host + "/acme/later":   `{"fingerprints":["` + strings.Repeat("AB", 20) + `"],"tier":"community"}`,
 		"tool/terraform/1.9.5/linux_amd64": `{"sha256":"` + strings.Repeat("e", 64) + `"}`,
 	}
@@ -342,7 +343,7 @@ func TestFactsOfFormerContent(t *testing.T) {
 	}
 }
 
-// The hashes of a version that is not locked pass, and earn no trust by that.
+// The hashes of a version that is not locked pass unless a branch adds them, and earn no trust by that.
 func TestOrphanedHashes(t *testing.T) {
 	t.Parallel()
 	w := newWorkspace(t, gadget+":2.0.0")
@@ -351,8 +352,12 @@ func TestOrphanedHashes(t *testing.T) {
 	forged := map[string]string{hashKey: `{"linux_amd64":"h1:evil="}`}
 	w.edit(forged)
 	w.wantDifferences(w.run(check))
+	w.wantDifferences(w.run(checkSince("HEAD")), hashKey)
+	w.run()
 	w.wantDifferences(w.run(checkSince("HEAD")))
+	w.edit(forged)
 	w.commit()
+	w.wantDifferences(w.run(checkSince("HEAD")))
 
 	w.want(gadget+":2.0.0", widget+":1.4.0")
 	w.run()
