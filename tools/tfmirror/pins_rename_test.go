@@ -202,6 +202,33 @@ func TestNewDirectoryIsNoDowngrade(t *testing.T) {
 	w.expectChanges(w.lock(0, strictCheck...))
 }
 
+func TestDeletedDirectoryWithOtherConstraints(t *testing.T) {
+	w := newStagedTeam(t, false, false)
+	w.root("sandbox", "widget", ">= 1.1", "net", ">= 1.1")
+	w.lock(0)
+	w.commit()
+	w.must(os.RemoveAll(w.path("sandbox")))
+	w.root("billing", "widget", "~> 1.0", "net", "~> 1.0")
+	w.lock(0)
+	w.expect("billing", "net:1.0.0 widget:1.0.0")
+	w.expectChanges(w.lock(0, strictCheck...))
+
+	w.move("billing", "live/sandbox") // now its name tells
+	w.lock(0)
+	w.expectMentions(w.lock(codeDifference, strictCheck...), map[string]int{`"downgraded"`: 2})
+}
+
+func TestRenameWithItsConstraintsHidesNoDowngrade(t *testing.T) {
+	for name, isUnit := range map[string]bool{"qa": false, "qa/terragrunt.hcl": true} {
+		t.Run(name, func(t *testing.T) {
+			w := newStagedTeam(t, isUnit, false)
+			w.move("live/staging", "qa")
+			w.upgrade("widget:1.0.0", "--moved=live/staging=qa")
+			w.expectChanges(w.lock(codeDifference, strictCheck...), name+" 1.1.0 1.0.0 downgrade")
+		})
+	}
+}
+
 func TestOtherVersionsIsNoDowngrade(t *testing.T) {
 	w := newPatternTeam(t)
 	w.root("prod")

@@ -51,6 +51,10 @@ func (r renames) lostVersion(t *Target, use Use, now *State) string {
 	if !isRenamed {
 		return ""
 	}
+	// sandbox is deleted, and billing is added with another constraint. That both use aws does not make one the other.
+	if path.Base(former) != path.Base(t.LockDir()) && r.hasOtherConstraint(t, use, now) {
+		return ""
+	}
 	old := highest(r.had[former][use.Source])
 	if use.Kind == Module { // each call has its own version
 		old = r.moved.versionOf(t, use, now)
@@ -59,6 +63,22 @@ func (r renames) lostVersion(t *Target, use Use, now *State) string {
 		return ""
 	}
 	return old
+}
+
+// hasOtherConstraint reports whether a new directory is in none of the entries that its former name was in, for the source of a use.
+func (r renames) hasOtherConstraint(t *Target, use Use, now *State) bool {
+	at := place{holder: t.LockDir(), source: use.Source}
+	had, has := r.moved.entriesAt(at), now.entriesAt(at)
+	return len(had) > 0 && !slices.ContainsFunc(had, func(entry Requirement) bool { return slices.Contains(has, entry) })
+}
+
+// entriesAt returns the entries of a provider or module that name a directory.
+func (x *Index) entriesAt(at place) []Requirement {
+	entries := slices.Clone(x.mentions[at])
+	for _, call := range x.calls[at] {
+		entries = append(entries, call.entry)
+	}
+	return entries
 }
 
 // versionsByDirectory returns the versions of each directory that mirror_json names.
