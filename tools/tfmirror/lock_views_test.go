@@ -168,6 +168,23 @@ func TestViewsBesideABrokenDirectory(t *testing.T) {
 	}
 }
 
+// These edits outdate the lock, although they need no other version.
+func TestViewBesideAnEditedDirectory(t *testing.T) {
+	w := newPatternTeam(t)
+	w.serveUnits = true
+	w.root("dev", "widget", "~> 1.0")
+	w.root("prod", "widget", "~> 1.0")
+	w.write("unit/terragrunt.hcl", "terraform {\n  source = \"../dev\"\n}\n")
+	w.lock(0)
+	const prod = "prod\n└── acme/widget 1.0.0\n"
+	w.replace("unit/terragrunt.hcl", "../dev", "../gone")
+	w.expectView(prod, "--tree", "--root=//prod", "--quiet")
+	w.lock(codeDifference, "--tree")
+	w.root("dev", "widget", "< 2.0")
+	w.expectView(prod, "--tree", "--root=//prod", "--quiet")
+	w.lock(codeDifference, "--tree", "--root=//dev")
+}
+
 func TestWhyOmitsLinesWithoutAConstraint(t *testing.T) {
 	w := newPatternTeam(t)
 	w.write("library/main.tf", strings.Replace(needs("widget", ""), `, version = ""`, "", 1))

@@ -2,6 +2,7 @@ package pin
 
 import (
 	"cmp"
+	"iter"
 	"path"
 	"slices"
 	"strings"
@@ -55,16 +56,35 @@ func (s *State) versionOfRequired(d resolution.Dependency, entry Requirement) st
 
 // EditedRequirements describes what the files require according to a mirror, and did not according to the stored mirror_json.
 func (p *Plan) EditedRequirements(m Mirror) (lines []string) {
-	for _, item := range m.File.Select(mirrorjson.Item.IsRequired) {
-		r := parseItem(item, p.Now.Tool)
-		for _, reason := range item.WantedBy {
-			if !p.Now.reasons[entryReason{r, reason.ByDirectory()}] {
-				name := strings.TrimSpace(item.Entry + module.Shown(item.Module) + " " + item.Version)
-				lines = append(lines, path.Join(p.Now.MirrorDir, reason.Place)+": requires "+name)
+	for item, reason := range p.newReasons(m) {
+		name := strings.TrimSpace(item.Entry + module.Shown(item.Module) + " " + item.Version)
+		lines = append(lines, path.Join(p.Now.MirrorDir, reason.Place)+": requires "+name)
+	}
+	return slices.Compact(lines)
+}
+
+// IsEditedElsewhere reports whether --root selects some directories, and the stored mirror_json has all that their files require.
+func (p *Plan) IsEditedElsewhere(m Mirror) bool {
+	isEdited := map[string]bool{}
+	for _, reason := range p.newReasons(m) {
+		isEdited[p.Now.directoryOf(reason)] = true
+	}
+	isAffected := func(t *Target) bool { return isEdited[t.LockDir()] && p.Upgrade.Selects(t) }
+	return p.Upgrade.isScoped() && !p.HandWritten && !slices.ContainsFunc(p.Targets, isAffected)
+}
+
+// newReasons yields the reasons for a mirror's required entries that the stored mirror_json lacks.
+func (p *Plan) newReasons(m Mirror) iter.Seq2[mirrorjson.Item, wantedby.Reason] {
+	return func(yield func(mirrorjson.Item, wantedby.Reason) bool) {
+		for _, item := range m.File.Select(mirrorjson.Item.IsRequired) {
+			r := parseItem(item, p.Now.Tool)
+			for _, reason := range item.WantedBy {
+				if !p.Now.reasons[entryReason{r, reason.ByDirectory()}] && !yield(item, reason) {
+					return
+				}
 			}
 		}
 	}
-	return slices.Compact(lines)
 }
 
 // placeOfUse tells the versions of a registry module apart, since one directory can call several.

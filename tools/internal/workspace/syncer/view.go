@@ -72,7 +72,8 @@ type fault struct {
 }
 
 // findFaults returns the targets that are broken or not locked. While one team's module cannot be fetched, the lock stays out of date,
-// but still has the versions of all other directories. It is an error if no target explains why the lock is out of date.
+// but still has the versions of all other directories. It is an error if no target explains why the lock is out of date, unless
+// --root leaves the edited directories out.
 func findFaults(g gathered, c choice) (faults []fault, err error) {
 	causes := unlocked(g, c)
 	isLocked := lockedPackages(g.facts)
@@ -94,7 +95,7 @@ func findFaults(g gathered, c choice) (faults []fault, err error) {
 			faults = append(faults, fault{t, "a version of " + pin.Short(c.plan.Versions[t][i].Source, c.plan.Now.Tool)})
 		}
 	}
-	if len(causes) > 0 && len(faults) == 0 {
+	if len(causes) > 0 && len(faults) == 0 && !c.plan.IsEditedElsewhere(c.Mirror) {
 		return nil, fmt.Errorf("%w: %s", ErrOutOfDate, abridged(causes))
 	}
 	return faults, nil
