@@ -9,14 +9,13 @@ import (
 
 	"rules_tf_mirror/tools/internal/serve/bundle"
 	"rules_tf_mirror/tools/internal/serve/store"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
-const (
-	bundleCommand = runInHub + "bundle"
+// codeMissingArchive tells a job that it has to run the Bazel target instead.
+const codeMissingArchive = 3
 
-	// codeMissingArchive tells a job that it has to run the Bazel target instead.
-	codeMissingArchive = 3
-)
+func bundleCommand() string { return "bazel run " + hub.Label("bundle") }
 
 // newBundleCommand returns `tfmirror bundle`.
 func newBundleCommand(env *environment) *cobra.Command {
@@ -31,10 +30,10 @@ func newBundleCommand(env *environment) *cobra.Command {
 			"platform of this machine. DIR must be new, empty or an earlier bundle.\n\n" +
 			"DIR/with_mirror has two more flags. --repository_cache=CACHE names a repository cache with the archives.\n" +
 			"--check-archives runs nothing, and exits with 3 if an archive is missing.",
-		Example: "  " + bundleCommand + " -- /tmp/bundle\n  /tmp/bundle/with_mirror --locked terraform init",
+		Example: "  " + bundleCommand() + " -- /tmp/bundle\n  /tmp/bundle/with_mirror --locked terraform init",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 || args[0] == "" {
-				return usagef("expected one directory, such as: %s -- /tmp/bundle", bundleCommand)
+				return usagef("expected one directory, such as: %s -- /tmp/bundle", bundleCommand())
 			}
 			target, err := flags.bundleTarget(platform)
 			if err != nil {
@@ -63,7 +62,7 @@ func (f withMirrorFlags) bundleTarget(platform string) (bundle.Target, error) {
 	case err != nil:
 		return bundle.Target{}, err
 	case f.index == "" || settings.Workspace == "":
-		return bundle.Target{}, errors.New("bundle needs the files of its target. Start it with: " + bundleCommand)
+		return bundle.Target{}, errors.New("bundle needs the files of its target. Start it with: " + bundleCommand())
 	case !settings.ServesModules:
 		return bundle.Target{}, errors.New("a bundle needs edition = 1 or serve_modules = True in tf.download. Set that, and lock")
 	}
@@ -107,6 +106,7 @@ func (env *environment) withBundle(ctx context.Context, b bundle.Bundle, flags w
 	if err != nil {
 		return err
 	}
+	hub.SetAlias(b.HubName())
 	settings, err := b.Settings(dir)
 	if err != nil {
 		return err

@@ -25,9 +25,9 @@ func printTargetHelp(cmd *cobra.Command, _ []string) {
 	case "roots":
 		usage = rootsTarget + " -- COMMAND [PATTERN…] [FLAG…]"
 	case "with-mirror":
-		usage = withMirrorCommand + " --" + withMirrorArguments
+		usage = withMirrorCommand() + " --" + withMirrorArguments
 	case "bundle":
-		usage = bundleCommand + " -- [--thin] DIR"
+		usage = bundleCommand() + " -- [--thin] DIR"
 	default:
 		fmt.Fprintf(cmd.OutOrStdout(), "%s\n\n%s", cmd.Long, cmd.UsageString())
 		return

@@ -14,6 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/source"
 	"rules_tf_mirror/tools/internal/support/client"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
@@ -37,6 +38,7 @@ func (env *environment) readRequest(name string) (*fact.Request, error) {
 	if err != nil {
 		return nil, usagef("%s: %w", name, err)
 	}
+	hub.SetAlias(request.HubName)
 	return request, nil
 }
 

@@ -15,6 +15,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/serve/bundle"
 	"rules_tf_mirror/tools/internal/serve/withmirror"
+	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/params"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
@@ -161,6 +162,7 @@ func runCommand(ctx context.Context, env *environment) error {
 	}
 	var own []string
 	if target != nil {
+		hub.SetAlias(target.HubName())
 		if own, err = target.Arguments(); err != nil {
 			return err
 		}

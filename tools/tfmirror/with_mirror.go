@@ -20,14 +20,13 @@ import (
 	"rules_tf_mirror/tools/internal/serve/withmirror"
 	"rules_tf_mirror/tools/internal/serve/wrapper"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/process"
 )
 
-const (
-	runInHub            = "bazel run @tf_toolchains//:"
-	withMirrorCommand   = runInHub + "with_mirror"
-	withMirrorArguments = " {COMMAND [ARGUMENT…] | --env=FORMAT}"
-)
+const withMirrorArguments = " {COMMAND [ARGUMENT…] | --env=FORMAT}"
+
+func withMirrorCommand() string { return "bazel run " + hub.Label("with_mirror") }
 
 // Exit codes for a command that cannot be started, as in a shell.
 const (
@@ -56,7 +55,7 @@ type withMirrorFlags struct {
 
 // newWithMirrorCommand returns `tfmirror with-mirror`.
 func newWithMirrorCommand(env *environment) *cobra.Command {
-	flags := withMirrorFlags{usage: withMirrorCommand + " --"}
+	flags := withMirrorFlags{usage: withMirrorCommand() + " --"}
 	cmd := flags.newCommand(func(ctx context.Context, command []string) error { return env.withTarget(ctx, flags, command) })
 	flags.addTargetFlags(cmd)
 	return cmd
@@ -157,7 +156,7 @@ func (f withMirrorFlags) settings() (s wrapper.Settings, err error) {
 	s = wrapper.Settings{
 		Tool: provider.Tool(f.tool), Program: f.program, FastPlans: f.fastPlans, Quiet: f.quiet,
 		ServesModules: f.servesModules, ServesUnits: f.servesUnits, Workspace: os.Getenv("BUILD_WORKSPACE_DIRECTORY"),
-		OnlyLocked: f.onlyLocked,
+		OnlyLocked: f.onlyLocked, HubName: hub.Alias(),
 	}
 	if f.behavior != "" {
 		if err := json.Unmarshal([]byte(f.behavior), &s.Behavior); err != nil {
@@ -208,7 +207,7 @@ func (f withMirrorFlags) recordShell(s wrapper.Settings) (record staleness.Recor
 
 func (env *environment) withTarget(ctx context.Context, flags withMirrorFlags, command []string) error {
 	if flags.program == "" {
-		return errors.New("with-mirror needs the files of its target. Start it with: " + withMirrorCommand)
+		return errors.New("with-mirror needs the files of its target. Start it with: " + withMirrorCommand())
 	}
 	settings, err := flags.settings()
 	if err != nil {

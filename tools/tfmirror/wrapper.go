@@ -13,6 +13,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/serve/withmirror"
 	"rules_tf_mirror/tools/internal/serve/wrapper"
+	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/process"
 	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
@@ -23,6 +24,7 @@ func (env *environment) wrap(ctx context.Context, parameters json.RawMessage) er
 	if err := json.Unmarshal(parameters, &settings); err != nil {
 		return fail(codeNotRun, fmt.Errorf("invalid settings beside %s: %w.\nRun with_mirror again", env.args[0], err))
 	}
+	hub.SetAlias(settings.HubName)
 	if withmirror.IsTerragrunt(env.args[0]) {
 		return env.becomeTerragrunt(ctx, settings, env.args, os.Environ())
 	}

@@ -22,6 +22,7 @@ _ENTRIES = ["mirror", "mirror_json"]
 # Modules that tools/install has set up, or that were written for rules_tf, set these too. Only those of the root module count.
 _IGNORED = [
     "edition",
+    "hub_name",
     "incremental_lock",
     "minimum_release_age",
     "serve_modules",
@@ -86,6 +87,8 @@ def _versions(settings):
 def _check_settings(settings):
     if "serve_units" in settings and "serve_modules" not in settings:
         fail("tf.download: serve_units needs serve_modules. Add:\n    serve_modules = True,")
+    if "hub_name" in settings and not consists_of(settings["hub_name"].lower(), "abcdefghijklmnopqrstuvwxyz0123456789_.-"):
+        fail('tf.download: invalid hub_name "{}". Expected the name in use_repo, such as "tf_mirror".'.format(settings["hub_name"]))
     for key, reasons in settings.get("exceptions", {}).items():
         for reason in reasons:
             if reason not in _REASONS:
@@ -255,6 +258,7 @@ def read_config(module_ctx, facts):
     downloader_config = settings.get("downloader_config")
     request = read_installation(module_ctx) | {
         "downloader_config": workspace_path(downloader_config) if downloader_config else None,
+        "hub_name": settings.get("hub_name"),
         "installation": settings.get("installation"),
         "minimum_release_age": settings.get("minimum_release_age"),
         "platforms": platforms,

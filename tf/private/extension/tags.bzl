@@ -22,6 +22,10 @@ Ignored outside the root module.""",
 a provider, a host and namespace (`registry.acme.dev/acme`), a host, or a remote module with its `ref` or version.
 docs/concepts/trust.md lists the reasons. Root module only.""",
         ),
+        "hub_name": attr.string(
+            doc = """The name that `use_repo` gives `tf_toolchains`, such as `tf_mirror` for `use_repo(tf, tf_mirror = "tf_toolchains")`.
+The commands in messages then have that name. Ignored outside the root module.""",
+        ),
         "incremental_lock": attr.bool(
             doc = """Locking and sync send no request about a version whose records equal those of Git's `HEAD`, and skip the override
 files that Git ignores. `--refresh` and `--check` still verify every record. Ignored outside the root module.""",

@@ -5,6 +5,7 @@
 If everything is recorded, no process is started and nobody is asked.
 """
 
+load("//tf/private:advice.bzl", "hub_name")
 load("//tf/private:facts.bzl", "member", "package_key", "read_facts", "selected_version", "verified_key", "workspace_root")
 load("//tf/private:run_helper.bzl", "environment_advice", "missing_helper")
 load("//tf/private/repositories:hub_repo.bzl", "hub_repo")
@@ -135,7 +136,8 @@ def _warnings(config, problems):
     if short != texts:
         platforms = {platform: None for _, platform, _ in problems}
         concerns_all = "" in platforms or len(platforms) == len(config.platforms)
-        short[-1] += "\nFor the full error, run: bazel build @tf_toolchains//:mirror{}".format(
+        short[-1] += "\nFor the full error, run: bazel build @{}//:mirror{}".format(
+            hub_name(config.request),
             "" if concerns_all else "_" + platforms.keys()[0],
         )
     return short

@@ -1,14 +1,15 @@
 """Completes the recorded facts through the helper, in the same way for providers, tools and modules."""
 
+load("//tf/private:advice.bzl", "hub_name")
 load("//tf/private:facts.bzl", "EXTENSION_ID", "member")
 
 visibility(["//tf/..."])
 
-_RESOLVING = """MODULE.bazel.lock does not record {} yet. Querying the registries.
+_RESOLVING = """MODULE.bazel.lock does not record {names} yet. Querying the registries.
 Commit the updated file. If --lockfile_mode=error rejects the update, run:
-  bazel build --lockfile_mode=update @tf_toolchains//:manifest.json"""
+  bazel build --lockfile_mode=update @{hub}//:manifest.json"""
 
-_RETRYING = """{} failed to resolve earlier. Retrying.
+_RETRYING = """{names} failed to resolve earlier. Retrying.
 --lockfile_mode=error fails until the entry resolves or is removed."""
 
 def and_more(names):
@@ -19,10 +20,10 @@ def history_arguments(module_ctx, root):
     """Arguments from which the helper finds what only Git remembers: signers, and the selections of a merged branch."""
     return ["--lockfile", root + "/MODULE.bazel.lock", "--extension", EXTENSION_ID] if hasattr(module_ctx, "facts") else []
 
-def _announce(missing, recorded):
+def _announce(missing, recorded, hub):
     new = [name for key, name in missing.items() if key not in recorded]
     failed = [name for key, name in missing.items() if key in recorded]
-    texts = [text.format(and_more(names)) for text, names in [(_RESOLVING, new), (_RETRYING, failed)] if names]
+    texts = [text.format(names = and_more(names), hub = hub) for text, names in [(_RESOLVING, new), (_RETRYING, failed)] if names]
     print("\n".join(texts))  # buildifier: disable=print
 
 def _kind(key):
@@ -53,7 +54,7 @@ def update_facts(config, recorded, kind, entries, missing, ask):
         The response, and all facts that the lockfile is to have.
     """
     if not config.is_first_lock:  # that records everything, and says what to commit
-        _announce(missing, recorded)
+        _announce(missing, recorded, hub_name(config.request))
     own = {key: value for key, value in recorded.items() if _kind(key) == kind}
     response, failed = ask(config.request | {"facts": own, "providers": []} | {kind: entries})
     incomplete = failed or config.conflicts

@@ -50,14 +50,15 @@ def target_text(rule, **attributes):
         if value
     ] + [")"])
 
-_NO_MATCH = """@tf_toolchains has no {} for this target platform. It has: {}.
+_NO_MATCH = """@{} has no {} for this target platform. It has: {}.
 Add yours to platforms in tf.download, which must then list these too, or build a target that names its platform,
-such as @tf_toolchains//:{}."""
+such as @{}//:{}."""
 
-def no_match(what, platforms, example):
+def no_match(hub, what, platforms, example):
     """What to say when somebody builds for another platform.
 
     Args:
+        hub: the hub's name in the workspace.
         what: is missing.
         platforms: for which it is there.
         example: a target for the first of them.
@@ -65,7 +66,7 @@ def no_match(what, platforms, example):
     Returns:
         Text.
     """
-    return _NO_MATCH.format(what, ", ".join(platforms), example)
+    return _NO_MATCH.format(hub, what, ", ".join(platforms), hub, example)
 
 def by_platform(name, targets, otherwise, tags = None):
     """An alias of what is there for the target platform.

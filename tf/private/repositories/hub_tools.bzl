@@ -21,10 +21,11 @@ def _versions_by_flag(versions):
 def _no_version(tool, versions):
     return _NO_VERSION.format(tool, ", ".join([written for written, _ in versions if written]) or "none")
 
-def tool_blocks(tool, versions, programs):
+def tool_blocks(hub, tool, versions, programs):
     """Targets for terraform or tofu.
 
     Args:
+        hub: the hub's name in messages.
         tool: `terraform` or `tofu`.
         versions: pairs of a version as people wrote it and the selected one. Rules use the first.
         programs: as `hub_build` takes them.
@@ -49,7 +50,7 @@ def tool_blocks(tool, versions, programs):
             ))
         if version:
             targets = {platform: ":{}/{}".format(name, platform) for platform in found}
-            otherwise = no_match(tool, found.keys(), "{}/{}".format(name, found.keys()[0]))
+            otherwise = no_match(hub, tool, found.keys(), "{}/{}".format(name, found.keys()[0]))
             blocks.append(by_platform(name, targets, otherwise, tags))
         if version and version == first:
             blocks.append(target_text("alias", name = tool, actual = repr(":" + name), tags = tags))
@@ -67,12 +68,13 @@ def tool_blocks(tool, versions, programs):
     blocks += toolchain("zz_no_tool", "toolchain_type", ":no_tool")
     return blocks + [target_text("tf_command", name = "fmt", command = "format", tags = MANUAL, tool = ":" + tool)]
 
-def program_blocks(tool, versions, programs):
+def program_blocks(hub, tool, versions, programs):
     """The target `program`: the terraform or tofu that toolchain resolution would give, chosen by `select`.
 
     `program_archive` leads to its archive instead, for the bundle.
 
     Args:
+        hub: the hub's name in messages.
         tool: `terraform` or `tofu`.
         versions: as `tool_blocks` takes them.
         programs: as `hub_build` takes them.
@@ -81,8 +83,8 @@ def program_blocks(tool, versions, programs):
         Blocks of the BUILD file.
     """
     blocks = [target_text("tf_program", name = "no_program", missing = _no_version(tool, versions), tags = MANUAL, tool = tool)]
-    blocks += _selected_program("program", _unpacked, tool, versions, programs)
-    return blocks + _selected_program("program_archive", _archived, tool, versions, programs)
+    blocks += _selected_program(hub, "program", _unpacked, tool, versions, programs)
+    return blocks + _selected_program(hub, "program_archive", _archived, tool, versions, programs)
 
 def _unpacked(program, is_downloaded):
     return program | {"stamp": program["program"].replace(":program", ":package.json") if is_downloaded else None}
@@ -90,7 +92,7 @@ def _unpacked(program, is_downloaded):
 def _archived(program, is_downloaded):
     return {"missing": program["missing"], "stamp": archive_stamp_of(program["program"]) if is_downloaded else None}
 
-def _selected_program(alias, attributes_of, tool, versions, programs):
+def _selected_program(hub, alias, attributes_of, tool, versions, programs):
     blocks = []
     for version, found in programs.items():
         name = "{}/{}".format(alias, version_name(version))
@@ -100,7 +102,7 @@ def _selected_program(alias, attributes_of, tool, versions, programs):
             blocks.append(target_text("tf_program", name = target, tags = MANUAL, tool = tool, version = version, **attributes))
         if version:
             targets = {platform: ":{}/{}".format(name, platform) for platform in found}
-            otherwise = no_match(tool, found.keys(), "/".join([tool, version, found.keys()[0]]))
+            otherwise = no_match(hub, tool, found.keys(), "/".join([tool, version, found.keys()[0]]))
             blocks.append(by_platform(name, targets, otherwise, MANUAL))
     branches = {
         ":is_version_" + version_name(flag): ":{}/{}".format(alias, version_name(version))
@@ -109,10 +111,11 @@ def _selected_program(alias, attributes_of, tool, versions, programs):
     actual = "select({})".format(repr(branches | {"//conditions:default": ":no_program"}))
     return blocks + [target_text("alias", name = alias, actual = actual, tags = MANUAL)]
 
-def extra_blocks(extra):
+def extra_blocks(hub, extra):
     """Targets for tflint or terraform-docs.
 
     Args:
+        hub: the hub's name in messages.
         extra: as `hub_build` takes it.
 
     Returns:
@@ -135,6 +138,6 @@ def extra_blocks(extra):
         ))
         blocks += toolchain("toolchain_{}_{}".format(name, platform), type, ":{}/{}".format(name, platform), platform)
     targets = {platform: ":{}/{}".format(name, platform) for platform in extra["programs"]}
-    otherwise = no_match(name, targets.keys(), targets.values()[0].removeprefix(":"))
+    otherwise = no_match(hub, name, targets.keys(), targets.values()[0].removeprefix(":"))
     blocks.append(target_text("tf_tool", name = "no_" + name, missing = otherwise, tags = MANUAL, tool = name))
     return blocks + [by_platform(name, targets, otherwise, MANUAL)] + toolchain("zz_no_" + name, type, ":no_" + name)

@@ -1,5 +1,6 @@
 """The rule behind `tf_providers_install`."""
 
+load("@tf_toolchains//:config.bzl", "CONFIG")
 load(":launcher.bzl", "HOST_HELPER", "launcher", "runfile")
 load(":providers.bzl", "TfMirrorInfo")
 
@@ -11,7 +12,7 @@ def _providers_install_impl(ctx):
     for package in ctx.attr._mirror[TfMirrorInfo].packages:
         args += ["--package", {"runfile": runfile(package.stamp)}]
         files += package.files.to_list()
-    return launcher(ctx, ctx.file._helper, {"args": args}, files)
+    return launcher(ctx, ctx.file._helper, {"args": args, "hub_name": CONFIG.hub_name}, files)
 
 providers_install = rule(
     implementation = _providers_install_impl,

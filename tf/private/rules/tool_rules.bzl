@@ -1,5 +1,6 @@
 """A tool, such as terraform, as a target: a toolchain for the rules, and a program for people."""
 
+load("@tf_toolchains//:config.bzl", "CONFIG")
 load(":launcher.bzl", "HELPER_TOOLCHAIN", "HOST_HELPER", "launcher", "runfile")
 load(":providers.bzl", "TfToolInfo")
 
@@ -22,7 +23,7 @@ def tool_launcher(ctx, tool, params, files = [], runfiles = None):
     if tool.problem:
         return launcher(ctx, helper, {"run": {"problem": tool.problem}}, [])
     tool_params, links = link_tool(ctx, tool)
-    return launcher(ctx, helper, {"run": params | tool_params}, files + links, runfiles)
+    return launcher(ctx, helper, {"hub_name": CONFIG.hub_name, "run": params | tool_params}, files + links, runfiles)
 
 def link_tool(ctx, tool):
     """Links the files of a tool into a directory of the target.

@@ -3,6 +3,7 @@
 They request no toolchain. To resolve one, Bazel would fetch and load those of all languages, in every CI job.
 """
 
+load("@tf_toolchains//:config.bzl", "CONFIG")
 load("//tf/private:facts.bzl", "EXTENSION_ID")
 load(":fast_plans.bzl", "FAST_PLANS", "FastPlansInfo")
 load(":launcher.bzl", "HOST_HELPER", "launcher", "runfile")
@@ -87,7 +88,7 @@ def _mirror_launcher(ctx, command, files):
     archives = ctx.attr.mirror[ArchivesInfo].files
     for archive in archives:
         args += ["--archive", {"runfile": runfile(archive)}]
-    return launcher(ctx, ctx.file._helper, {"args": args}, files + [mirror.index] + stamps + archives)
+    return launcher(ctx, ctx.file._helper, {"args": args, "hub_name": CONFIG.hub_name}, files + [mirror.index] + stamps + archives)
 
 _ATTRS = {
     "behavior": attr.string(),

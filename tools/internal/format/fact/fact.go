@@ -27,6 +27,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
@@ -234,7 +235,7 @@ func (f Facts) read(key string, into any) (ok bool, err error) {
 }
 
 // RecordCommand makes Bazel record the facts. `bazel mod deps` would also evaluate, and download for, the extensions of all other modules.
-const RecordCommand = "bazel build @tf_toolchains//:manifest.json"
+func RecordCommand() string { return "bazel build " + hub.Label("manifest.json") }
 
 // malformed makes the error for a recorded fact that cannot be used, nil for nil.
 func malformed(key string, err error) error {
@@ -242,7 +243,7 @@ func malformed(key string, err error) error {
 		return nil
 	}
 	return Errorf(BadResponse, "the fact %q in MODULE.bazel.lock is malformed: %w\n"+
-		"Restore that line from version control, or remove it and run %s", key, err, RecordCommand)
+		"Restore that line from version control, or remove it and run %s", key, err, RecordCommand())
 }
 
 // Set records a value.

@@ -62,6 +62,8 @@ type Request struct {
 	MinimumReleaseAge string `json:"minimum_release_age,omitempty"`
 	// IncrementalLock says in a manifest that locking trusts the facts of Git's HEAD, and skips the override files that Git ignores.
 	IncrementalLock bool `json:"incremental_lock,omitempty"`
+	// HubName is hub_name of tf.download.
+	HubName string `json:"hub_name,omitempty"`
 	// Behavior has, in a manifest, the other settings of the edition.
 	Behavior Behavior `json:"behavior,omitzero"`
 }

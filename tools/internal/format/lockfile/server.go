@@ -56,7 +56,7 @@ func (s *Server) PrepareEdit(ctx context.Context, notice func(text string)) erro
 		_, err = fsutil.Update(filepath.Join(s.outputBase, noticeFile), text)
 	}
 	return errors.Join(fmt.Errorf("run `%s` now, or the Bazel server may undo this update of MODULE.bazel.lock "+
-		"when it shuts down.\nIt could not be stopped beforehand: %w", fact.RecordCommand, cause), err)
+		"when it shuts down.\nIt could not be stopped beforehand: %w", fact.RecordCommand(), cause), err)
 }
 
 func (s *Server) mayRewrite() bool {

@@ -16,12 +16,13 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/checkpoint"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 // ArchiveTail is the file in a package's repository with the table of contents of the archive that Bazel has verified.
 const ArchiveTail = "package.zip.tail"
 
-const refetchAdvice = "To fetch the providers again, run: bazel fetch --force @tf_toolchains//:mirror"
+const refetchAdvice = "To fetch the providers again, run: bazel fetch --force "
 
 // HashUnpacked returns the h1: hash of a package that Bazel has unpacked into dir, below the pluginDir of its repository. It fails
 // with provider.ErrModified if the files have changed since.
@@ -63,7 +64,7 @@ func checkUnpacked(ctx context.Context, rows []*Row, jobs int) []*Row {
 		group.Go(func() (err error) {
 			p := &row.pkg
 			if p.h1, err = HashUnpacked(ctx, p.pluginDir, p.unpacked); err != nil {
-				row.Status, row.Error = Failed, p.describe(fmt.Errorf("%w.\n%s", err, refetchAdvice))
+				row.Status, row.Error = Failed, p.describe(fmt.Errorf("%w.\n%s", err, refetchAdvice+hub.Label("mirror")))
 			}
 			return nil
 		})

@@ -55,7 +55,7 @@ func readMemory(ctx context.Context, o Options, report *Report) (memory, error) 
 func readLockfile(o Options, report *Report) (memory, error) {
 	file, err := lockfile.ReadBazel(o.Lockfile)
 	if errors.Is(err, fs.ErrNotExist) {
-		return memory{}, fmt.Errorf("%s does not exist; run %s to create it", o.Lockfile, fact.RecordCommand)
+		return memory{}, fmt.Errorf("%s does not exist; run %s to create it", o.Lockfile, fact.RecordCommand())
 	}
 	if err != nil {
 		return memory{}, err
@@ -68,7 +68,7 @@ func readLockfile(o Options, report *Report) (memory, error) {
 	switch {
 	case !m.hasFacts && o.Request.HasFacts:
 		return m, fmt.Errorf("%s has no \"facts\", which this Bazel always writes.\n"+
-			"Restore the file from version control, or delete it and run %s", o.Lockfile, fact.RecordCommand)
+			"Restore the file from version control, or delete it and run %s", o.Lockfile, fact.RecordCommand())
 	case !m.hasFacts && needsFacts:
 		return m, fmt.Errorf("%s has no facts: Bazel records them from 8.5 on.\n"+
 			"Upgrade Bazel, or write .terraform.lock.hcl files instead (lock_files = True on //:providers_lock)", o.Lockfile)

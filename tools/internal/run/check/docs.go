@@ -16,6 +16,7 @@ import (
 	"github.com/rogpeppe/go-internal/diff"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 const (
@@ -71,7 +72,7 @@ func (s *session) checkDocs(ctx context.Context) (int, error) {
 	}
 	if change := diff.Diff(name, before, "current", after); change != nil {
 		fmt.Fprintf(s.Stdout, "%s\n", change)
-		return 0, fmt.Errorf("%s is out of date. To update it: bazel run @tf_toolchains//:docs", name)
+		return 0, fmt.Errorf("%s is out of date. To update it: bazel run %s", name, hub.Label("docs"))
 	}
 	return 0, nil
 }

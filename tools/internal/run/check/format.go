@@ -15,9 +15,10 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
-var errUnformatted = errors.New("these files are not formatted. To format them: bazel run @tf_toolchains//:fmt")
+var errUnformatted = errors.New("these files are not formatted")
 
 // format formats all configurations of the checkout.
 func (s *session) format(context.Context) (int, error) {
@@ -75,7 +76,7 @@ func (s *session) checkFormat(ctx context.Context) (int, error) {
 			return 0, err
 		}
 		fmt.Fprintf(s.Stdout, "%s\n", diff.Diff(name, before, "formatted", after))
-		err = errUnformatted
+		err = fmt.Errorf("%w. To format them: bazel run %s", errUnformatted, hub.Label("fmt"))
 	}
 	return 0, err
 }

@@ -160,3 +160,6 @@ func findProgram(s *store.Store) (string, error) {
 	return "", fmt.Errorf("%s: %w. The bundle lacks it, because MODULE.bazel has tf.local.\n"+
 		"Install it, or remove that tag and export again", s.Tool, exec.ErrNotFound)
 }
+
+// HubName returns hub_name of the workspace that exported the bundle.
+func (b Bundle) HubName() string { return b.settings.HubName }

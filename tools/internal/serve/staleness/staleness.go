@@ -20,6 +20,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 const bazelLockfile = "MODULE.bazel.lock"
@@ -121,11 +122,11 @@ func (r Record) findConflict(checkout string) string {
 
 // Advice says how to renew the shell in a checkout.
 func (r Record) Advice(checkout string) string {
-	run := strings.TrimSpace("bazel run "+r.Flags) + " @tf_toolchains//:"
+	run := strings.TrimSpace("bazel run "+r.Flags) + " "
 	if r.IsBundle {
-		return "Export the bundle from this commit, and start its with_mirror again:\n    " + run + "bundle -- DIR"
+		return "Export the bundle from this commit, and start its with_mirror again:\n    " + run + hub.Label("bundle") + " -- DIR"
 	}
-	command := run + "with_mirror -- --env=sh"
+	command := run + hub.Label("with_mirror") + " -- --env=sh"
 	if r.OnlyLocked {
 		command += " --locked"
 	}

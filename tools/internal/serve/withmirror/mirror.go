@@ -17,9 +17,10 @@ import (
 	"rules_tf_mirror/tools/internal/serve/unpacked"
 	"rules_tf_mirror/tools/internal/serve/wrapper"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
-const refetchAdvice = "To fetch the providers again, run: bazel fetch --force @tf_toolchains//:with_mirror"
+const refetchAdvice = "To fetch the providers again, run: bazel fetch --force "
 
 // Mirror is the tool and the providers that Bazel has fetched.
 type Mirror struct {
@@ -111,7 +112,7 @@ func openPackages(ctx context.Context, settings wrapper.Settings, stamps []strin
 				_, err = packages[i].Hash(ctx)
 			}
 			if err != nil {
-				return fmt.Errorf("%s: %w.\n%s", stamp, err, refetchAdvice)
+				return fmt.Errorf("%s: %w.\n%s", stamp, err, refetchAdvice+hub.Label("with_mirror"))
 			}
 			return nil
 		})

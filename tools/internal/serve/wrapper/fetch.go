@@ -8,6 +8,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/serve/unpacked"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 // Fetcher gets a package of the mirror when a command needs it.
@@ -58,7 +59,7 @@ func fetch(ctx context.Context, c command, needed []stage.Package) (packages []u
 			_, err = p.Hash(ctx) // init would accept a damaged package
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w.\nTo fetch it again, run: bazel fetch --force @tf_toolchains//:mirror", pkg.Stamp, err)
+			return nil, fmt.Errorf("%s: %w.\nTo fetch it again, run: bazel fetch --force %s", pkg.Stamp, err, hub.Label("mirror"))
 		}
 		if err := linkIntoOwnCache(ctx, c.environ.Get("TF_PLUGIN_CACHE_DIR"), p); err != nil {
 			return nil, err

@@ -30,6 +30,7 @@ type Settings struct {
 	Workspace     string `json:"workspace"`        // empty outside `bazel run`
 
 	Behavior fact.Behavior `json:"behavior,omitzero"`
+	HubName  string        `json:"hub_name,omitempty"`
 
 	Shell    staleness.Record `json:"shell"` // has files only under ServesModules
 	EmptyDir string           `json:"empty_dir"`

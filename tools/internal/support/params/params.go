@@ -38,6 +38,7 @@ type Target struct {
 		Args    []argument      `json:"args"`
 		Run     json.RawMessage `json:"run"`
 		Wrapper json.RawMessage `json:"wrapper"`
+		HubName string          `json:"hub_name"`
 	}
 }
 
@@ -120,6 +121,9 @@ func (t *Target) Arguments() ([]string, error) {
 
 // Wrapper returns the settings of the terraform or tofu that with_mirror puts on PATH. It is nil for a Bazel target.
 func (t *Target) Wrapper() json.RawMessage { return t.params.Wrapper }
+
+// HubName returns hub_name of tf.download. A target with a manifest has it there instead.
+func (t *Target) HubName() string { return t.params.HubName }
 
 // Decode reads what `tfmirror run` is to do.
 func (t *Target) Decode(into any) error {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 // largeProviders unpack to hundreds of megabytes. Locking downloads no package, so it goes by their types, as the rules do.
@@ -63,5 +64,6 @@ func nextCommand(g gathered) []string {
 	if len(matchedUnits(g)) > 0 {
 		place, program = "the directory of a unit", "terragrunt"
 	}
-	return []string{"Commit these files. Next, in " + place + ", run:", "    bazel run @tf_toolchains//:with_mirror -- " + program + " init"}
+	command := "bazel run " + hub.Label("with_mirror") + " -- " + program + " init"
+	return []string{"Commit these files. Next, in " + place + ", run:", "    " + command}
 }

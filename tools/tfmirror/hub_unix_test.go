@@ -1,0 +1,39 @@
+//go:build unix
+
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/params"
+)
+
+// The name travels from a target to its bundle, and from there to the wrapper.
+func TestAdviceHasTheHubName(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, provider.Terraform, idleTool)
+	target := filepath.Join(t.TempDir(), "target")
+	s.must(os.Symlink(testtools.Helper(t), target))
+	s.must(fsutil.Save(target+params.Suffix, `{"hub_name": "other"}`))
+	export := s.export(s.bundle)
+	export[slices.Index(export, testtools.Helper(t))] = target
+	s.passes(".", export...)
+
+	for _, command := range [][]string{
+		{target, "with-mirror", "--help"},
+		{s.program, "sh", "-c", "echo {} > ../" + bazelLock + "; terraform plan"},
+		s.command("plan"),
+	} {
+		if output := s.observe("live", command...).output; !strings.Contains(output, "@other//:") || strings.Contains(output, hub.DefaultName) {
+			t.Errorf("%q does not advise @other:\n%s", command, output)
+		}
+	}
+}
