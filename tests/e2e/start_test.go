@@ -32,7 +32,7 @@ func TestStart(t *testing.T) {
 	start := string(readFile(t, moduleDir, "docs", "targets", "adopt.md"))
 	install := snippets(t, start, `(?m)^    (\./tools/install .*)`)[0]
 	run(t, checkout, nil, "sh", "-c", strings.Replace(install, "../infrastructure", "../ws", 1))
-	m.run("rm .bazelversion") // the test chooses the Bazel
+	m.run("rm .bazelversion REPO.bazel") // the test chooses the Bazel, which may be 7
 	m.write("MODULE.bazel", m.read("MODULE.bazel")+
 		fmt.Sprintf("tf.local(terraform = %q)\n", testtools.Terraform(t))) // the fixture registry cannot sign as HashiCorp
 

@@ -35,8 +35,8 @@ type choice struct {
 }
 
 // choose keeps what the team runs today, because another tool or a newer version may write a state that theirs cannot read.
-// The options come first, then the repository's files, and then the defaults.
-func choose(o options, s survey) (choice, error) {
+// The options come first, then the tags of rules_tf, then the repository's files, and then the defaults.
+func choose(o options, s survey, rulesTF []toolfile.Choice) (choice, error) {
 	versions, err := readVersionFiles(o.dir, s.files)
 	if err != nil && o.version == "" {
 		return choice{}, fmt.Errorf("cannot read a version file. Fix it, or pass --version: %w", err)
@@ -50,15 +50,25 @@ func choose(o options, s survey) (choice, error) {
 	if len(evidence) == 0 {
 		evidence = ofCommonestTool(p.steps)
 	}
+	if len(rulesTF) > 0 {
+		evidence = rulesTF
+	}
 	chosen, toolOrigin, err := chooseTool(o, s, evidence)
 	if err != nil {
 		return choice{}, err
 	}
 	candidates := slices.Concat(chosen.among(versions), chosen.versionsIn(p.projects))
+	if inRulesTF := chosen.versionsIn(rulesTF); len(inRulesTF) > 0 {
+		candidates = inRulesTF
+	}
+	var required requirements
+	if o.version == "" && !slices.ContainsFunc(candidates, chosen.isUsable) {
+		required = readRequirements(o.dir, s.files, chosen)
+	}
 	if len(candidates) == 0 {
 		candidates = chosen.versionsIn(p.steps)
 	}
-	number, versionOrigin, err := chooseVersion(o, chosen, candidates)
+	number, versionOrigin, err := chooseRequiredVersion(o, chosen, candidates, required)
 	if err != nil {
 		return choice{}, err
 	}

@@ -16,7 +16,7 @@ import (
 
 // document is a text file of the workspace, edited in memory. What no edit touches keeps its bytes.
 type document struct {
-	name    string // below the workspace, with slashes
+	name    string // relative to the workspace, with slashes
 	bom     string
 	text    string
 	changes []string // for the user, one per edit
@@ -146,6 +146,28 @@ func (s starlark) freeVariable(name string) string {
 		return s.freeVariable(name + "_mirror")
 	}
 	return name
+}
+
+// resolve returns the value of a top-level variable, and any other expression as it is.
+func (s starlark) resolve(expression build.Expr) build.Expr {
+	name := identifier(expression)
+	for _, statement := range s.statements() {
+		if assignment, ok := statement.(*build.AssignExpr); ok && name != "" && identifier(assignment.LHS) == name {
+			return assignment.RHS
+		}
+	}
+	return expression
+}
+
+// loadedFrom returns the label of the file that a symbol is loaded from, or "".
+func (s starlark) loadedFrom(symbol string) string {
+	for _, statement := range s.statements() {
+		load, ok := statement.(*build.LoadStmt)
+		if ok && slices.ContainsFunc(load.To, func(name *build.Ident) bool { return name.Name == symbol }) {
+			return load.Module.Value
+		}
+	}
+	return ""
 }
 
 // argument returns an argument that may be given by position or by name, or nil.

@@ -14,7 +14,6 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/bazelrc"
-	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
@@ -34,6 +33,11 @@ func install(ctx context.Context, o options, compile compiler, log io.Writer) er
 	s, err := surveyWorkspace(ctx, w)
 	if err != nil {
 		return err
+	}
+	if s.isNew {
+		if w.outerIgnores, err = leaveOuterWorkspaces(w.dir, s); err != nil {
+			return err
+		}
 	}
 	next, notes, err := configure(w, s, o)
 	if err != nil {
@@ -76,21 +80,16 @@ func install(ctx context.Context, o options, compile compiler, log io.Writer) er
 
 // configure makes the edits that do not depend on the checkout. It returns the user's next command, and notes.
 func configure(w workspace, s survey, o options) (next string, notes []string, err error) {
-	support := setBazelVersion(w.bazelversion)
+	release, err := setBazelVersion(w, s)
+	if err != nil {
+		return "", nil, err
+	}
+	support := supportOf(release)
 	setBazelOptions(w.bazelrc, s)
 	setIgnored(w.gitignore, s, support)
-	if support == withoutFacts {
-		notes = append(notes, "Bazel before 8.6 does not record providers in MODULE.bazel.lock. Consider "+bazel8+" in .bazelversion.")
-	}
-	if support == crashesOnFileURL {
-		notes = append(notes, "Bazel 9.1.0 can crash while it adds tfmirror to its cache. Use 9.1.1 or later in .bazelversion.")
-	}
-	if len(w.bazelversion.changes) > 0 && usesWorkspaceFile(w.dir) {
-		notes = append(notes, "Bazel 8 reads WORKSPACE only with --enable_workspace, and Bazel 9 not at all. If you still need that file, "+
-			"use "+bazel8+" in .bazelversion and add `common --enable_workspace` to .bazelrc.")
-	}
-	if withoutBzlmod.MatchString(w.bazelrc.text) {
-		notes = append(notes, ".bazelrc turns Bzlmod off, and the rules need it. Remove that flag.")
+	notes = bazelNotes(w, s, release)
+	if s.isNew {
+		notes = slices.Concat(notes, ignoreDownloads(w.repo, release), dependentsNotes(w.module))
 	}
 
 	m := w.module
@@ -99,14 +98,9 @@ func configure(w workspace, s survey, o options) (next string, notes []string, e
 		notes = append(notes, "The override keeps its patches. If they change Go sources, every CI job needs Go and compiles tfmirror. "+
 			"To avoid that, apply them to your clone, remove them from the override, and install again.")
 	}
-	if m.hasForeignHub() {
-		notes = append(notes, "Other rules provide @"+hub+", so no tf.download was added, and the tool and version are theirs. "+
-			"To switch, follow docs/targets/from-rules-tf.md.")
-		return "bazel build " + m.repository() + "//tf:sync", notes, nil
-	}
 	isNew := len(m.downloads()) == 0
 	if isNew {
-		chosen, err := choose(o, s)
+		chosen, err := choose(o, s, m.rulesTFChoices())
 		if err != nil {
 			return "", nil, err
 		}
@@ -124,24 +118,21 @@ func configure(w workspace, s survey, o options) (next string, notes []string, e
 	}
 
 	if isNew || m.mirrorJSON() == "" { // otherwise sync may have placed the lock target in another package
-		w.top.addLockTarget(m.repository(), isNew)
+		w.top.addLockTarget(m.repository(), isNew, support)
 		if w.top.lockLabel() == "" {
 			notes = append(notes, "The name "+lockTarget+" is taken, so that target was not added. Declare a "+lockRule+
 				" with another name, and use that in your workflows.")
 		}
 	}
+	if s.isNew {
+		notes = append(notes, namesNotes(w)...)
+	}
 	sync := w.top.addSync(m.repository(), s)
 	w.top.addAlias("roots", m.repository()+"//tf:roots")
-	if usesSync := m.mirrorJSON() != "" && !w.top.locksWithoutSync(m.gathersByDefault()); usesSync {
+	if usesSync := m.mirrorJSON() != "" && !w.top.locksWithoutSync(m); usesSync {
 		return "bazel run " + sync, notes, nil
 	}
 	return "bazel run " + cmp.Or(w.top.lockLabel(), sync), notes, nil
-}
-
-var withoutBzlmod = regexp.MustCompile(`(?m)^(common|build|run|test)\s[^#\n]*(--noenable_bzlmod|--enable_bzlmod=(false|no|0))\b`)
-
-func usesWorkspaceFile(dir string) bool {
-	return fsutil.Load(filepath.Join(dir, "WORKSPACE"))+fsutil.Load(filepath.Join(dir, "WORKSPACE.bazel")) != ""
 }
 
 // distribute packs the checkout, and compiles the helper for the platforms of this run and of earlier ones.
@@ -213,6 +204,9 @@ func unignore(ctx context.Context, w workspace) (notes []string, err error) {
 	needed := []string{".bazelversion", "MODULE.bazel", "MODULE.bazel.lock", w.top.name}
 	if w.module.mirrorJSON() == "//:providers.json" {
 		needed = append(needed, "providers.json")
+	}
+	if len(w.repo.changes) > 0 {
+		needed = append(needed, repoFile)
 	}
 	ignored, err := ignoredByGit(ctx, w.dir, append(needed, inArchiveDir, ".bazelrc"))
 	if err != nil {

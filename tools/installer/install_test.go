@@ -263,7 +263,11 @@ func TestModuleFile(t *testing.T) {
 				strings.NewReplacer("tf =", "tf_mirror =", "tf.", "tf_mirror.", "(tf,", "(tf_mirror,").Replace(download) + cached},
 		},
 		"rules_tf": {
-			before: files{"MODULE.bazel": rulesTF}, want: files{"MODULE.bazel": rulesTF + "\n" + dependency + comment + override + cached},
+			before: files{"MODULE.bazel": rulesTF},
+			want: files{"MODULE.bazel": rulesTF + "\n" + dependency + comment + override + strings.NewReplacer(
+				"tf =", "tf_mirror =", "tf.", "tf_mirror.", "(tf,", "(tf_mirror, tf_mirror =", "@tf_toolchains", "@tf_mirror",
+				"mirror_json", "hub_name = \"tf_mirror\",\n    mirror_json",
+			).Replace(download) + cached},
 		},
 		"version in a second tag": {
 			before: files{"MODULE.bazel": dependency + git + "\n" + useTF + "x.download(mirror=['a/b'])\nx.download(version='1.9.5')\n"},
@@ -274,7 +278,7 @@ func TestModuleFile(t *testing.T) {
 		},
 		"OpenTofu": {
 			args: []string{"--tofu"},
-			want: files{"MODULE.bazel": strings.Replace(fresh, `version = "1.15.5"`, "use_tofu = True,\n    version = \"1.11.14\"", 1)},
+			want: files{"MODULE.bazel": strings.Replace(fresh, `version = "1.15.5"`, "use_tofu = True,\n    version = \"1.13.2\"", 1)},
 		},
 		"OpenTofu with a version file": {
 			before: files{".opentofu-version": "1.10.2\r\n", ".terraform-version": "1.5.7\n"},
@@ -294,7 +298,7 @@ func TestModuleFile(t *testing.T) {
 		},
 		"settings": {
 			before: files{
-				".bazelrc": "\ufefftest --test_output=all\r\n", ".bazelversion": "6.5.0\r\n# why\r\n", ".gitignore": "*.tfplan\n.terraform/",
+				".bazelrc": "\ufefftest --test_output=all\r\n", ".bazelversion": "8.5.0\r\n# why\r\n", ".gitignore": "*.tfplan\n.terraform/",
 				"MODULE.bazel": "",
 			},
 			want: files{
@@ -432,7 +436,9 @@ func TestBazelSupport(t *testing.T) {
 	for want, lines := range map[bazelSupport][]string{
 		supported:    {"8.6.0", "8.x", "9.0.1", "9.1.1rc1", "9.1.x", "9.*", "10.0.0-pre.20260101.1", "latest", "acme/8.7.0", bazel8, bazel9},
 		withoutFacts: {"7.4.0", "7.x", "8.4.2"},
-		needsBazel8:  {"6.x", "7.3.2", "8.5.0", "8.5.1"},
+		tooOld:       {"5.4.1", "6.x"},
+		needsBazel7:  {"7.3.2"},
+		needsBazel8:  {"8.5.0", "8.5.1"},
 		needsBazel9:  {"9.0.0", "9.0.0rc3"},
 
 		crashesOnFileURL: {"9.1.0", "9.1.0rc1"},

@@ -23,8 +23,9 @@ import (
 
 const description = `Sets up the Bazel workspace in DIR for rules_tf_mirror, or upgrades it to this checkout. Creates DIR if necessary.
 
-Writes or updates MODULE.bazel, .bazelrc, .bazelversion, .gitignore and the top-level BUILD file, and puts an archive of the
+Writes or updates MODULE.bazel, REPO.bazel, .bazelrc, .bazelversion, .gitignore and the top-level BUILD file, and puts an archive of the
 rules and two GitHub actions in ` + archiveDir + `. Your own lines are kept.
+If DIR is inside another Bazel workspace, the first run adds it to that .bazelignore.
 Options that you omit keep their values from the previous run.
 The first run takes the tool and its version from the repository, and prints where it found them.`
 
@@ -76,7 +77,7 @@ func newCommand(compile compiler) *cobra.Command {
 	}
 	flags := command.Flags()
 	flags.StringVar(&o.version, "version", "", fmt.Sprintf(
-		"`version` of Terraform or OpenTofu, exact or a constraint\n(default: from a version file, or else %s, or %s for OpenTofu)",
+		"`version` of Terraform or OpenTofu, exact or a constraint\n(default: from the repository, or else %s, or %s for OpenTofu)",
 		terraform.defaultVersion, tofu.defaultVersion))
 	flags.BoolVar(&o.tofu, "tofu", false, "use OpenTofu, whatever the repository's files name")
 	flags.BoolVar(&o.terraform, "terraform", false, "use Terraform, whatever the repository's files name")

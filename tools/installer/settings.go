@@ -7,70 +7,8 @@ import (
 	"os/exec"
 	"strings"
 
-	"github.com/hashicorp/go-version"
-
 	"rules_tf_mirror/tools/internal/support/git"
 )
-
-// The releases of Bazel that replace an unsupported one. A new workspace gets the first, which the tests run.
-const (
-	bazel8 = "8.7.0"
-	bazel9 = "9.0.1"
-)
-
-// bazelSupport is how well the rules work with a release of Bazel.
-type bazelSupport int
-
-const (
-	supported    bazelSupport = iota // or unknown, such as "latest"
-	withoutFacts                     // see "Bazel 7.4 to 8.4" in docs/reference/limits.md
-	crashesOnFileURL
-	needsBazel8
-	needsBazel9
-)
-
-// supportOf judges a line of .bazelversion by bazel_compatibility of MODULE.bazel, and by known bugs.
-func supportOf(line string) bazelSupport {
-	release, err := version.NewVersion(strings.NewReplacer(".x", ".999", ".*", ".999").Replace(line))
-	if err != nil {
-		return supported
-	}
-	isBelow := func(limit string) bool { return release.Core().LessThan(version.Must(version.NewVersion(limit))) }
-	switch {
-	case isBelow("7.4.0"):
-		return needsBazel8
-	case isBelow("8.5.0"):
-		return withoutFacts
-	case isBelow("8.6.0"):
-		return needsBazel8
-	case isBelow("9.0.0"):
-		return supported
-	case isBelow("9.0.1"):
-		return needsBazel9
-	case isBelow("9.1.0"):
-		return supported
-	case isBelow("9.1.1"): // https://github.com/bazelbuild/bazel/issues/29500
-		return crashesOnFileURL
-	}
-	return supported
-}
-
-// setBazelVersion keeps a version that the rules accept. Bazelisk reads only the first line.
-func setBazelVersion(file *document) bazelSupport {
-	line, _, _ := strings.Cut(file.text, "\n")
-	old := strings.TrimSpace(line)
-	if old == "" {
-		file.text = bazel8 + "\n" + file.text
-		file.changed("pinned Bazel %s", bazel8)
-		return supported
-	}
-	support := supportOf(old)
-	if replacement, ok := map[bazelSupport]string{needsBazel8: bazel8, needsBazel9: bazel9}[support]; ok {
-		file.text = strings.Replace(file.text, old, replacement, 1)
-		file.changed("changed Bazel %s, which the rules do not support, to %s", old, replacement)
-	}
-	return support
-}
 
 // firstOptions affect every target of a workspace, so only a repository that is new to Bazel gets them.
 var firstOptions = []struct{ flag, comment, line string }{
@@ -113,6 +51,9 @@ func setIgnored(file *document, s survey, support bazelSupport) {
 	}
 	if s.usesTerragrunt() {
 		patterns = append(patterns, ".terragrunt-cache/")
+	}
+	if s.usesTerragrunt() && !s.tracksStacks() {
+		patterns = append(patterns, stackDir+"/")
 	}
 	for _, pattern := range patterns {
 		file.ensureLineAt(pattern, firstException(file.text, strings.Trim(pattern, "/*-")))

@@ -13,7 +13,10 @@ import (
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
-const dependencyLock = ".terraform.lock.hcl"
+const (
+	dependencyLock = ".terraform.lock.hcl"
+	stackDir       = ".terragrunt-stack"
+)
 
 // survey is what a repository had before it used the rules. Later runs have the zero value, so they make no choice again: a line
 // that the user has deleted stays deleted.
@@ -28,7 +31,7 @@ type survey struct {
 var bazelFiles = []string{"MODULE.bazel", "WORKSPACE", "WORKSPACE.bazel", "WORKSPACE.bzlmod", "BUILD", "BUILD.bazel"}
 
 func surveyWorkspace(ctx context.Context, w workspace) (survey, error) {
-	if len(w.module.usages(providersExtension)) > 0 || w.module.hasForeignHub() {
+	if len(w.module.usages(providersExtension)) > 0 {
 		return survey{}, nil
 	}
 	files, tracked, err := listRepository(ctx, w.dir)
@@ -93,4 +96,9 @@ func (s survey) has(name string) bool {
 
 func (s survey) usesTerragrunt() bool {
 	return slices.ContainsFunc(s.files, func(name string) bool { return config.IsUnitFile(name) || path.Base(name) == config.StackFile })
+}
+
+// tracksStacks reports whether the team commits the units that Terragrunt generates.
+func (s survey) tracksStacks() bool {
+	return slices.ContainsFunc(s.tracked, func(name string) bool { return strings.Contains("/"+name, "/"+stackDir+"/") })
 }

@@ -5,6 +5,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/bazelbuild/buildtools/build"
@@ -28,7 +29,7 @@ const aliasText = `alias(
 // The lock target of a new workspace needs no edit for any directory.
 const patternText = `%s(
     name = %q,
-    mirror_json = "providers.json",
+%s    mirror_json = "providers.json",
     requirements = ["..."],
 )`
 
@@ -87,8 +88,9 @@ func (p topPackage) addSync(repository string, s survey) string {
 
 // lockLabel returns the label of the lock target, or "" if the file has none.
 func (p topPackage) lockLabel() string {
+	symbol := p.lockSymbol()
 	for _, c := range p.calls() {
-		if c.Kind() == lockRule {
+		if c.Kind() == symbol {
 			return "//:" + c.AttrString("name")
 		}
 	}
@@ -96,51 +98,65 @@ func (p topPackage) lockLabel() string {
 }
 
 // locksWithoutSync reports whether the lock target has requirements, and none has a module. Sync would have given them BUILD files.
-func (p topPackage) locksWithoutSync(gathersByDefault bool) bool {
+func (p topPackage) locksWithoutSync(m module) bool {
+	symbol := p.lockSymbol()
 	var dirs []string
 	for _, c := range p.calls() {
-		if c.Kind() != lockRule {
+		if c.Kind() != symbol {
 			continue
 		}
 		dirs = append(dirs, c.AttrStrings("requirements")...)
-		if isBare := c.Attr("mirror_json") == nil && c.Attr("requirements") == nil; isBare && gathersByDefault {
+		if isBare := c.Attr("mirror_json") == nil && c.Attr("requirements") == nil; isBare && m.gathersByDefault() {
 			dirs = append(dirs, "...")
 		}
 	}
-	return len(dirs) > 0 && !slices.ContainsFunc(dirs, p.hasModule)
+	return len(dirs) > 0 && !slices.ContainsFunc(dirs, func(dir string) bool { return p.hasModule(dir, m.repository()) })
 }
 
-// hasModule reports whether a directory, or one that a pattern matches, has a tf_module.
-func (p topPackage) hasModule(requirement string) bool {
+// hasModule reports whether a directory, or one that a pattern matches, has a tf_module that is not from other rules.
+func (p topPackage) hasModule(requirement, repository string) bool {
 	dir := filepath.Join(p.dir, requirement)
 	files := []string{filepath.Join(dir, "BUILD.bazel"), filepath.Join(dir, "BUILD")}
 	if path.Base(requirement) == "..." {
 		files, _ = config.OwnFiles(filepath.Join(p.dir, path.Dir(requirement)))
 	}
 	return slices.ContainsFunc(files, func(file string) bool {
-		return slices.Contains(fsutil.BuildFiles, filepath.Base(file)) && strings.Contains(fsutil.Load(file), "tf_module")
+		if !isBuildFile(file) {
+			return false
+		}
+		text := fsutil.Load(file)
+		if !strings.Contains(text, "tf_module") {
+			return false
+		}
+		from := starlark{&document{name: file, text: text}}.loadedFrom("tf_module")
+		return from == "" || strings.HasPrefix(from, repository+"//")
 	})
 }
 
 // addLockTarget declares one that gathers the whole workspace, or else one for the providers that MODULE.bazel lists.
-func (p topPackage) addLockTarget(repository string, gathers bool) {
-	if p.lockLabel() != "" || !p.isFree(lockTarget) {
+func (p topPackage) addLockTarget(repository string, gathers bool, support bazelSupport) {
+	symbol, name, loaded := p.lockSymbol(), lockTarget, strconv.Quote(lockRule)
+	if symbol != lockRule {
+		loaded = symbol + " = " + loaded
+		if !p.isFree(name) {
+			name = otherLockTarget
+		}
+	}
+	if p.lockLabel() != "" || !p.isFree(name) {
 		return
 	}
-	if !slices.ContainsFunc(p.statements(), loadsLockRule) {
-		p.addLoad(fmt.Sprintf("load(%q, %q)\n", repository+"//tf:defs.bzl", lockRule))
+	if p.loadedFrom(symbol) == "" {
+		p.addLoad(fmt.Sprintf("load(%q, %s)\n", repository+"//tf:defs.bzl", loaded))
 	}
-	text := "%s(name = %q)"
-	if gathers {
-		text = patternText
+	switch {
+	case !gathers:
+		p.addParagraph(fmt.Sprintf("%s(name = %q)", symbol, name))
+	case support == withoutFacts:
+		p.addParagraph(fmt.Sprintf(patternText, symbol, name, "    lock_files = True,\n"))
+	default:
+		p.addParagraph(fmt.Sprintf(patternText, symbol, name, ""))
 	}
-	p.addParagraph(fmt.Sprintf(text, lockRule, lockTarget))
-	p.changed("added //:%s", lockTarget)
-}
-
-func loadsLockRule(statement build.Expr) bool {
-	load, ok := statement.(*build.LoadStmt)
-	return ok && slices.ContainsFunc(load.To, func(name *build.Ident) bool { return name.Name == lockRule })
+	p.changed("added //:%s", name)
 }
 
 // addLoad inserts a line before the first statement and its comments, but after a docstring or a header comment.

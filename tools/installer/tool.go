@@ -7,12 +7,10 @@ import (
 	"github.com/bazelbuild/buildtools/build"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
-const (
-	providersExtension = "tf_repositories"
-	hub                = "tf_toolchains"
-)
+const providersExtension = "tf_repositories"
 
 // editionLine has the edition of a new workspace.
 const editionLine = "    edition = 1,"
@@ -35,24 +33,11 @@ var (
 		id: provider.Terraform, name: "Terraform", versionFile: ".terraform-version", defaultVersion: "1.15.5", oldestVersion: "0.13.0",
 	}
 	tofu = tool{
-		id: provider.OpenTofu, name: "OpenTofu", versionFile: ".opentofu-version", defaultVersion: "1.11.14", oldestVersion: "1.6.0",
+		id: provider.OpenTofu, name: "OpenTofu", versionFile: ".opentofu-version", defaultVersion: "1.13.2", oldestVersion: "1.6.0",
 	}
 )
 
 func (m module) downloads() []call { return m.tags(providersExtension, "download") }
-
-// hubImports returns the use_repo calls that import a repository named tf_toolchains.
-func (m module) hubImports() []call {
-	return slices.DeleteFunc(m.calls("use_repo"), func(c call) bool {
-		isPositional := slices.ContainsFunc(c.Call.List, func(argument build.Expr) bool { return stringValue(argument) == hub })
-		return !isPositional && c.Attr(hub) == nil
-	})
-}
-
-// hasForeignHub reports whether other rules, such as rules_tf, own the name tf_toolchains.
-func (m module) hasForeignHub() bool {
-	return len(m.usages(providersExtension)) == 0 && len(m.hubImports()) > 0
-}
 
 // mirrorJSON returns the label of the file that sync maintains, or "" if MODULE.bazel lists the providers.
 func (m module) mirrorJSON() string {
@@ -77,6 +62,9 @@ func (m module) gathersByDefault() bool {
 // addTool writes the first tf.download.
 func (m module) addTool(c choice, s survey) {
 	settings := "    mirror_json = \"//:providers.json\",\n"
+	if name := m.hubName(); name != hub.DefaultName {
+		settings = fmt.Sprintf("    hub_name = %q,\n", name) + settings
+	}
 	if s.isNew { // in an existing workspace, ref=main would fall back to an older, locked commit
 		settings = editionLine + "\n" + settings
 	}
@@ -85,10 +73,7 @@ func (m module) addTool(c choice, s survey) {
 	}
 	tag := fmt.Sprintf("download(\n%s    version = %q,\n)", settings, c.version)
 	file, variable := m.addTag(providersExtension, "tf", tag)
-	if len(m.hubImports()) == 0 {
-		file.add(fmt.Sprintf("use_repo(%s, %q)", variable, hub))
-		file.addParagraph(fmt.Sprintf(`register_toolchains("@%s//:all")`, hub))
-	}
+	m.importHub(file, variable)
 	file.changed("added %s.download with %s %s", variable, c.tool.name, c.version)
 }
 

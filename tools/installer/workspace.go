@@ -26,6 +26,8 @@ type workspace struct {
 	bazelrc      *document
 	bazelversion *document
 	gitignore    *document
+	repo         starlark
+	outerIgnores []*document // the .bazelignore files of enclosing workspaces
 }
 
 func readWorkspace(dir string) (w workspace, err error) {
@@ -37,6 +39,9 @@ func readWorkspace(dir string) (w workspace, err error) {
 		return w, err
 	}
 	if w.top, err = readTopPackage(dir); err != nil {
+		return w, err
+	}
+	if w.repo, err = readStarlark(dir, repoFile); err != nil {
 		return w, err
 	}
 	if w.bazelrc, err = readDocument(dir, ".bazelrc"); err != nil {
@@ -51,15 +56,15 @@ func readWorkspace(dir string) (w workspace, err error) {
 
 // output is a file to write.
 type output struct {
-	name    string // below the workspace, with slashes
+	name    string // relative to the workspace, with slashes
 	content []byte
 	changes []string
 }
 
 // outputs returns the edited files. Those of the module come last, because they refer to all others.
 func (w workspace) outputs() ([]output, error) {
-	documents := []*document{w.gitignore, w.bazelrc, w.bazelversion}
-	for _, file := range append([]starlark{w.top.starlark}, w.module...) {
+	documents := slices.Concat(w.outerIgnores, []*document{w.gitignore, w.bazelrc, w.bazelversion})
+	for _, file := range append([]starlark{w.repo, w.top.starlark}, w.module...) {
 		if _, err := file.parse(); err != nil {
 			return nil, fmt.Errorf("cannot edit %s. Format it with buildifier and run tools/install again: %w", file.name, err)
 		}

@@ -1,0 +1,179 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/bazelbuild/bazel-gazelle/rule"
+	"github.com/bazelbuild/buildtools/build"
+	"github.com/bmatcuk/doublestar/v4"
+
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+const (
+	repoFile       = "REPO.bazel"
+	ignoreFunction = "ignore_directories"
+)
+
+// downloadDirs hold copies of modules, whose BUILD files Bazel would take for packages of the workspace.
+var downloadDirs = []string{"**/.terraform", "**/.terragrunt-cache", "**/" + stackDir}
+
+var errOuterBuild = errors.New("the directory is part of another Bazel workspace's build")
+
+func isWorkspace(dir string) bool {
+	return slices.ContainsFunc([]string{"MODULE.bazel", repoFile, "WORKSPACE", "WORKSPACE.bazel"}, func(name string) bool {
+		return fsutil.IsSpelled(filepath.Join(dir, name))
+	})
+}
+
+// ignoreDownloads keeps `bazel build //...` out of downloadDirs, or else returns a note. Bazel 7 would reject the whole file.
+func ignoreDownloads(file starlark, release string) (notes []string) {
+	text := fmt.Sprintf("%s([\n    \"%s\",\n])", ignoreFunction, strings.Join(downloadDirs, "\",\n    \""))
+	calls := module{file}.calls(ignoreFunction) // Bazel allows only one
+	switch {
+	case len(calls) > 0:
+		extendIgnored(calls[0])
+	case isBazel8OrLater(release):
+		file.addParagraph("# Downloaded modules may have BUILD files.\n" + text)
+		file.changed("added %s", ignoreFunction)
+	default:
+		return []string{"If a remote module has a BUILD file, `bazel build //...` finds it after init. With Bazel 7, list each such " +
+			".terraform or .terragrunt-cache in .bazelignore. With Bazel 8 or later, add to " + repoFile + ":\n\n" + text}
+	}
+	return nil
+}
+
+func extendIgnored(c call) {
+	argument := c.argument(0, "dirs")
+	var missing []build.Expr
+	for _, pattern := range downloadDirs {
+		if !slices.Contains(build.Strings(argument), pattern) {
+			missing = append(missing, quoted(pattern))
+		}
+	}
+	if len(missing) == 0 || argument == nil {
+		return
+	}
+	c.rewrite(func(r *build.Rule) {
+		if list, isLiteral := argument.(*build.ListExpr); isLiteral {
+			list.List = append(list.List, missing...)
+		} else {
+			r.Call.List[0] = &build.BinaryExpr{X: argument, Op: "+", Y: &build.ListExpr{List: missing}}
+		}
+	})
+	c.file.changed("added the directories of downloaded modules to %s", ignoreFunction)
+}
+
+// leaveOuterWorkspaces returns the edited .bazelignore of each workspace above dir in its Git repository. Their `bazel build //...`
+// does not stop at another MODULE.bazel, and would fail to load the rules.
+func leaveOuterWorkspaces(dir string, s survey) (edited []*document, err error) {
+	inner, up := "", "" // the paths from outer to dir, and back
+	for outer := dir; outer != filepath.Dir(outer) && !fsutil.Exists(filepath.Join(outer, ".git")); {
+		inner = path.Join(filepath.Base(outer), inner)
+		up = path.Join(up, "..")
+		outer = filepath.Dir(outer)
+		if !isWorkspace(outer) {
+			continue
+		}
+		file, err := readDocument(dir, path.Join(up, ".bazelignore"))
+		if err != nil {
+			return nil, err
+		}
+		if ignores(outer, file, inner) {
+			continue
+		}
+		if user := findOuterUser(outer, inner, s.files); user != "" && !isWorkspace(dir) {
+			return nil, fmt.Errorf("%w, through %s, so nothing was written.\n"+
+				"Run tools/install on %s instead. Or, if that build can do without the directory, first add %s to its .bazelignore",
+				errOuterBuild, user, outer, inner)
+		}
+		file.ensureLine(inner)
+		edited = append(edited, file)
+	}
+	return edited, nil
+}
+
+// ignores reports whether Bazel skips a directory of a workspace.
+func ignores(top string, bazelignore *document, dir string) bool {
+	var listed, patterns []string
+	for line := range strings.Lines(bazelignore.text) {
+		listed = append(listed, path.Clean(strings.TrimSpace(line)))
+	}
+	if file, err := readStarlark(top, repoFile); err == nil { // with an invalid one, nothing builds
+		for _, c := range (module{file}).calls(ignoreFunction) {
+			patterns = build.Strings(c.argument(0, "dirs"))
+		}
+	}
+	for ; dir != "."; dir = path.Dir(dir) {
+		if slices.Contains(listed, dir) || matchesAny(patterns, dir) {
+			return true
+		}
+	}
+	return false
+}
+
+// findOuterUser returns a BUILD file among the files of inner, or that of the enclosing package if it uses one of them, or "".
+func findOuterUser(outer, inner string, files []string) string {
+	if i := slices.IndexFunc(files, isBuildFile); i >= 0 {
+		return path.Join(inner, files[i])
+	}
+	for dir := inner; dir != "."; {
+		dir = path.Dir(dir)
+		p, err := readTopPackage(filepath.Join(outer, dir))
+		if err != nil || !fsutil.IsRegular(filepath.Join(p.dir, p.name)) {
+			continue
+		}
+		sources := sourcesOf(p.starlark)
+		for _, file := range files {
+			name := strings.TrimPrefix(path.Join(inner, file), dir+"/")
+			includes := func(glob rule.GlobValue) bool {
+				return matchesAny(glob.Patterns, name) && !matchesAny(glob.Excludes, name)
+			}
+			if slices.ContainsFunc(sources, includes) {
+				return path.Join(dir, p.name)
+			}
+		}
+		break
+	}
+	return ""
+}
+
+// sourcesOf returns the globs of a BUILD file, and one for each string that may name a single file.
+func sourcesOf(file starlark) (globs []rule.GlobValue) {
+	for _, statement := range file.statements() {
+		build.Walk(statement, func(expression build.Expr, _ []build.Expr) {
+			if glob, ok := rule.ParseGlobExpr(expression); ok {
+				globs = append(globs, glob)
+			} else if text := stringValue(expression); text != "" && !strings.Contains(text, "*") {
+				globs = append(globs, rule.GlobValue{Patterns: []string{text[strings.LastIndex(text, ":")+1:]}})
+			}
+		})
+	}
+	return globs
+}
+
+func isBuildFile(name string) bool { return slices.Contains(fsutil.BuildFiles, filepath.Base(name)) }
+
+func matchesAny(patterns []string, name string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		matches, _ := doublestar.Match(pattern, name) // an invalid pattern matches nothing
+		return matches
+	})
+}
+
+// dependentsNotes are for a module with a name, which another can depend on.
+func dependentsNotes(m module) []string {
+	if !slices.ContainsFunc(m.calls("module"), func(c call) bool { return c.Attr("name") != nil }) {
+		return nil
+	}
+	return []string{dependentsNote}
+}
+
+const dependentsNote = "If other Bazel modules depend on this one, each now needs its own override of " + moduleName + ", because Bazel " +
+	"ignores yours there, and a release of Bazel that the rules and your " + repoFile + " support. tools/install sets that up. " +
+	"To spare them, undo these changes, and install in a subdirectory."
