@@ -128,6 +128,7 @@ func (env *environment) lock(ctx context.Context, flags lockFlags) (err error) {
 	env.paths = newWorkspacePaths(flags.lockfile)
 	shown := env.newProgress(!flags.json && !flags.quiet)
 	o := syncer.LockOptions{Options: syncer.Options{Executable: env.args[0]}, MirrorJSON: flags.gather, Requirements: flags.requirements}
+	o.Unabridged = flags.json
 	o.Prune = flags.prune
 	o.ForbidDowngrade = flags.forbidDowngrade
 	o.DryRun = flags.dryRun

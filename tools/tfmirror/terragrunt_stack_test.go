@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -166,4 +167,128 @@ func TestCheckPassesUntilNewlyKnownUnitsAreLocked(t *testing.T) {
 		w.write("live/marked/release", "2.0.0")
 		update(codeDifference, "--check")
 	})
+}
+
+// stored returns a block whose source counts from its template.
+func stored(header, source string, lines ...string) string {
+	return fmt.Sprintf("%s {\nsource = %q\nupdate_source_with_cas = true\n%s\n}\n", header, source, strings.Join(lines, "\n"))
+}
+
+func TestStoredSourcesCountFromTheTemplate(t *testing.T) {
+	inEachCover(t, func(w *team, update func(int, ...string) string) {
+		const nested = "live/dev/.terragrunt-stack/env/.terragrunt-stack/"
+		w.serveUnits, w.incremental = true, true
+		w.write("catalog/modules/net/main.tf", needs("widget", ">= 1.0"))
+		w.write("catalog/units/net/terragrunt.hcl", stored("terraform", "../..//modules/net"))
+		w.write("catalog/units/db/terragrunt.hcl", deploys(registrySource("net", "${values.version}")))
+		update(0) // an earlier revision has recorded no more than this
+
+		w.write("catalog/stacks/env/terragrunt.stack.hcl", stored(`unit "net"`, "../..//units/net", `path = "net"`)+
+			stored(`unit "db"`, "../../units/db", `path = "db"`, `values = { version = "1.0.0" }`))
+		w.write(devStack, stackBlock("stack", "env", "catalog//stacks/env"))
+		w.commit()
+		w.expectMentions(update(0, "--check"), map[string]int{nested + "net": 1, nested + "db": 1})
+		w.behavior.ChecksAllStackUnits = true
+		update(codeDifference, "--check")
+		w.behavior.ChecksAllStackUnits = false
+
+		w.expectMentions(update(0), map[string]int{"may be missing": 0})
+		w.expectUnit(nested+"net", ">= 1.0", "2.0.0")
+		w.expectUnit(nested+"db", ">= 1.0", "1.0.0")
+		w.expectMentions(update(0, "--check"), map[string]int{nested: 0})
+
+		w.write(prodStack, stackBlock("unit", "net", "catalog//units/net"))
+		update(codeDifference, "--check")
+		w.write(prodStack, stackBlock("unit", "net", "catalog/units/net")) // Terragrunt stores nothing from above the template
+		w.expectMentions(update(0, "--check"), map[string]int{"catalog/units/net/terragrunt.hcl:2": 1})
+	})
+}
+
+func expansion(attribute string) string { return "expansion {\n" + attribute + "\n}" }
+
+func TestStackBlocksAreExpandedAndDisabled(t *testing.T) {
+	w := newStackTeam(t, "${values.name}")
+	unit := func(path string, lines ...string) string {
+		return fmt.Sprintf("unit \"a\" {\nsource = \"../../units/net\"\npath = %q\n%s\n}\n", path, strings.Join(lines, "\n"))
+	}
+	const values = `values = { name = "net" }`
+	w.write("stacks/env/terragrunt.stack.hcl", stackBlock("unit", "net", "units/net", values))
+	w.write(devStack, unit("count${count.index}", expansion("count = 2"), values)+
+		unit("none", expansion("count = 0"), values)+
+		unit("set${each.value}", expansion(`for_each = toset(["a", "b"])`), `enabled = each.key != "b"`, values)+
+		unit("map${each.key}", expansion(`for_each = { a = { name = "net", token = get_env("A") } }`), "values = each.value")+
+		unit("maybe", `enabled = get_env("A") == ""`, values)+
+		stackBlock("stack", "off", "stacks/env", "enabled = false"))
+	w.expectMentions(w.relock(), map[string]int{devStack: 0})
+	w.expectMentions(w.read("providers.json"), map[string]int{
+		"/count0/": 1, "/count1/": 1, "/seta/": 1, "/mapa/": 1, "/maybe/": 1, "live/dev/": 5, "stacks/env": 0,
+	})
+
+	unusable := []string{
+		"", "count = -1", "count = 1.5", "count = 1e9", "count = null", `count = get_env("A")`, "count = 1\nfor_each = {}",
+		`for_each = ["a"]`, "for_each = null", `for_each = toset([get_env("A")])`, `for_each = toset(["a", null])`, "for_each = toset([{}])",
+	}
+	for _, attribute := range unusable {
+		w.write(prodStack, w.read(prodStack)+unit("a", expansion(attribute), values))
+	}
+	w.expectMentions(w.relock("--json"), map[string]int{prodStack + ":": len(unusable), "see --json": 0})
+}
+
+// An earlier revision has locked a disabled unit like any other.
+func TestCheckPassesWithALockedUnitThatIsDisabled(t *testing.T) {
+	w := newStackTeam(t, "net")
+	w.relock()
+	w.write(devStack, stackBlock("unit", "net", "units/net", "enabled = false"))
+	w.expectMentions(w.lock(0, "--check"), map[string]int{devUnit: 1, prodUnit: 0})
+	w.behavior.ChecksAllStackUnits = true
+	w.lock(codeDifference, "--check")
+	w.relock()
+}
+
+func TestAdviceExcludesOnlyTheFailedUnitOfAStack(t *testing.T) {
+	w := newStackTeam(t, "net")
+	w.write("BUILD.bazel", patternRule+"\n# tf:exclude **/.terragrunt-stack/**\n")
+	w.write("units/db/terragrunt.hcl", generatesFile("main.tf", "overwrite", needs("widget", "${values.version}")))
+	w.write(prodStack, w.read(prodStack)+stackBlock("unit", "db", "units/db", `values = { version = "9.0.0" }`))
+	if got := w.follow(w.lock(codeNetwork)); !slices.Equal(got, []string{"# tf:exclude live/prod/.terragrunt-stack/db"}) {
+		t.Errorf("the advice is %q", got)
+	}
+	w.expectMentions(w.relock(), map[string]int{prodStack: 0})
+	w.expectMentions(w.read("providers.json"), map[string]int{prodUnit + "/": 1})
+}
+
+func TestStackOfACatalogIsATemplate(t *testing.T) {
+	w := newStackTeam(t, "net")
+	w.write("units/net/terragrunt.hcl", includesRoot+w.read("units/net/terragrunt.hcl"))
+	w.write("catalog/app/terragrunt.stack.hcl", w.read(prodStack))
+	w.write("catalog/named/terragrunt.stack.hcl",
+		"unit \"a\" {\nsource = \"../../units/net\"\npath = read_terragrunt_config(find_in_parent_folders(\"root.hcl\")).locals.name\n}\n")
+	w.commit()
+	w.expectMentions(w.relock(), map[string]int{"may be missing": 2}) // a script may write root.hcl
+	w.write("live/root.hcl", "")
+	w.commit()
+	w.expectMentions(w.relock(), map[string]int{"may be missing": 0})
+}
+
+func TestUpgradeOfAUnitsLockFileIsNoFirstVersion(t *testing.T) {
+	w := newStackTeam(t, "net")
+	w.write("units/net/.terraform.lock.hcl", unitLock("widget", "1.0.0"))
+	w.commit()
+	w.relock()
+	w.expectMentions(w.relock("--upgrade"), map[string]int{"had no locked version": 0})
+	w.expectLock("units/net", "widget/2.0.0")
+}
+
+func TestUnitOfAnAbsentSubmoduleKeepsItsVersions(t *testing.T) {
+	w := newStackTeam(t, "net")
+	w.relock()
+	w.commit()
+	w.git("rm", "-r", "units")
+	w.write(".gitmodules", "[submodule \"units\"]\npath = units\nurl = ../units\n")
+	w.git("update-index", "--add", "--cacheinfo", "160000,"+w.git("rev-parse", "HEAD")+",units")
+	w.git("checkout", "units")
+	if out := w.lock(codeInput); !strings.Contains(out, "git submodule update") {
+		t.Errorf("the fix is not named:\n%s", out)
+	}
+	w.expectUnit(prodUnit, ">= 1.0", "2.0.0")
 }

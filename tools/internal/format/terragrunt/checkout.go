@@ -17,6 +17,8 @@ import (
 type Evaluator struct {
 	// Tracked has the real paths of the files that Git tracks. A unit among them may come from a pull request, and reads no other file.
 	Tracked map[string]bool
+	// CopiesVerbatim disregards update_source_with_cas, enabled and expansion in stacks, as an earlier revision did.
+	CopiesVerbatim bool
 
 	top       string // of the checkout, without links
 	isIgnored func(path string) bool
@@ -24,6 +26,11 @@ type Evaluator struct {
 
 	copies     map[string]templateCopy // that Stack has found, by directory
 	isTemplate map[string]bool
+
+	generator  *Evaluator      // of storedFrom. It sees templates in place of the generated files on the disk
+	isFollowed map[string]bool // the directories of the stack files that it has evaluated
+
+	trackedNames map[string]bool // of belongsElsewhere
 }
 
 // NewEvaluator returns one for the checkout that has a workspace. A file for whose absolute path isIgnored is true counts as missing, as

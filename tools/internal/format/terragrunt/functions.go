@@ -192,6 +192,9 @@ func (s *scope) findInParents(name string, fallback []cty.Value) (cty.Value, err
 	if len(fallback) > 0 {
 		return fallback[0], nil
 	}
+	if s.belongsElsewhere(s.dir, name) {
+		return cty.NilVal, fmt.Errorf("find_in_parent_folders(%q): %w: %s", name, fs.ErrNotExist, OtherParents)
+	}
 	return cty.NilVal, fmt.Errorf("find_in_parent_folders(%q): %w, or Git ignores it", name, fs.ErrNotExist)
 }
 

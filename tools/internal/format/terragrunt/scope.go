@@ -54,6 +54,7 @@ type scope struct {
 	locals   fields
 	values   map[string]result // of the locals that have been evaluated
 	exposed  func() result     // the file as others see it
+	instance instance          // only within an expanded block
 }
 
 type include struct {
@@ -151,6 +152,10 @@ func (s *scope) variables(expr hcl.Expression) (variables map[string]cty.Value, 
 			r = object(named)
 		case "include":
 			r = s.exposedIncludes()
+		case "each", "count":
+			if variable, isSet := s.instance[root]; isSet {
+				r = variable
+			}
 		case "values":
 			if s.allowsNew() {
 				r = s.stackValues(expr)

@@ -23,8 +23,11 @@ var (
 	shorthand   = lazyregexp.New(`^((?:gitlab\.com|bitbucket\.org)/[^?]+?)(?:\.git)?(//|\?|$)`)
 )
 
-// LocalSource returns the absolute directory of the module, if the source is a path.
+// LocalSource returns the absolute directory of the module, if the source is a path, or has been stored from one.
 func (u Unit) LocalSource() (dir string, ok bool) {
+	if u.StoredFrom != "" {
+		return u.StoredFrom, true
+	}
 	if u.Source.Text == "" || remoteSource.MatchString(u.Source.Text) {
 		return "", false
 	}
@@ -33,7 +36,7 @@ func (u Unit) LocalSource() (dir string, ok bool) {
 
 // RemoteSource returns a remote source as a module block would have it, which is how it is locked.
 func (u Unit) RemoteSource() (source, version string, ok bool) {
-	if !remoteSource.MatchString(u.Source.Text) {
+	if u.StoredFrom != "" || !remoteSource.MatchString(u.Source.Text) {
 		return "", "", false
 	}
 	if address, err := url.Parse(u.Source.Text); err == nil && address.Scheme == "tfr" {

@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/git"
 )
 
 // StackDir is where Terragrunt generates the units of a stack file by default.
@@ -17,10 +19,11 @@ const maxStackBlocks = 10_000 // of one stack file with its nested stacks
 
 // Stack is what a stack file generates, also through nested stacks. Its paths are absolute.
 type Stack struct {
-	Units   []StackUnit
-	Nested  []string // the templates of nested stacks
-	Unread  []Value  // the blocks that cannot be followed. Unknown is a sentence
-	Invalid error    // as in Unit
+	Units     []StackUnit
+	Templates []string // of units and nested stacks, also of disabled ones
+	Nested    []string // those of the stacks
+	Unread    []Value  // the blocks that cannot be followed. Unknown is a sentence
+	Invalid   error    // as in Unit
 
 	blocks int
 }
@@ -61,59 +64,128 @@ func (stack *Stack) addFile(e *Evaluator, dir string, way []string) {
 }
 
 func (stack *Stack) addBlock(s *scope, b block, way []string) {
-	if stack.blocks++; stack.blocks > maxStackBlocks {
-		stack.Invalid = fmt.Errorf("%s: more than %d units and stacks", fsutil.Relative(s.top, way[0]), maxStackBlocks)
+	if stack.blocks > maxStackBlocks {
 		return
 	}
-	f := s.fieldsOf(b)
-	copied, reason := s.resolveBlock(b.kind, f)
-	if b.kind == "stack" && slices.Contains(way, copied.Template) {
-		reason = "contains itself"
+	instances, reason := s.expand(b)
+	if len(instances) == 0 {
+		f := s.fieldsOf(b)
+		stack.addUnused(s, b.kind, f, way)
+		if reason != "" && !s.isDisabled(f) {
+			stack.skipBlock(b, f, way, reason)
+		}
 	}
+	for _, f := range instances {
+		if stack.blocks++; stack.blocks > maxStackBlocks {
+			stack.Invalid = fmt.Errorf("%s: more than %d units and stacks", fsutil.Relative(s.top, way[0]), maxStackBlocks)
+			return
+		}
+		if s.isDisabled(f) {
+			stack.addUnused(s, b.kind, f, way)
+		} else if reason := stack.addCopy(s, b.kind, f, way); reason != "" {
+			stack.skipBlock(b, f, way, reason)
+		}
+	}
+}
+
+// isDisabled is false if that is unknown, so that a unit which may run is locked.
+func (s *scope) isDisabled(f fields) bool {
+	return !s.CopiesVerbatim && f["enabled"].text().Text == "false"
+}
+
+// addCopy adds one instance of a block, or returns the end of a sentence about it.
+func (stack *Stack) addCopy(s *scope, kind string, f fields, way []string) (reason string) {
+	dir, reason := s.destination(f)
 	if reason != "" {
-		top := Value{File: filepath.Join(way[len(way)-1], config.StackFile), Line: 1}
-		stack.skip(cmp.Or(f["source"].text(), top), fmt.Sprintf("%s %q %s", b.kind, b.label, reason))
-		return
+		return reason
 	}
-	dir := s.onDisk(copied.Dir)
-	s.copies[dir] = templateCopy{template: copied.Template, values: f["values"].evaluate(), isTracked: s.isTracked}
-	s.isTemplate[copied.Template] = true
-	if b.kind == "unit" {
-		stack.Units = append(stack.Units, StackUnit{Dir: dir, Template: copied.Template})
-		return
+	c, reason := s.templateOf(kind, f, way)
+	if reason != "" {
+		return reason
 	}
-	stack.Nested = append(stack.Nested, copied.Template)
-	stack.addFile(s.Evaluator, copied.Dir, append(slices.Clip(way), copied.Template))
+	c.values = f["values"].evaluate()
+	s.copies[s.onDisk(dir)] = c
+	stack.addTemplate(s, kind, c.template)
+	if kind == "unit" {
+		stack.Units = append(stack.Units, StackUnit{Dir: s.onDisk(dir), Template: c.template})
+	} else {
+		stack.addFile(s.Evaluator, dir, append(slices.Clip(way), c.template))
+	}
+	return ""
+}
+
+// addUnused notes the template of a block that generates nothing, so that it is not taken for something that runs where it is.
+func (stack *Stack) addUnused(s *scope, kind string, f fields, way []string) {
+	invalid := s.invalid
+	if c, reason := s.templateOf(kind, f, way); reason == "" {
+		stack.addTemplate(s, kind, c.template)
+	}
+	s.invalid = invalid // the stack does not need that template
+}
+
+func (stack *Stack) addTemplate(s *scope, kind, template string) {
+	s.isTemplate[template] = true
+	stack.Templates = append(stack.Templates, template)
+	if kind == "stack" {
+		stack.Nested = append(stack.Nested, template)
+	}
+}
+
+func (stack *Stack) skipBlock(b block, f fields, way []string, reason string) {
+	top := Value{File: filepath.Join(way[len(way)-1], config.StackFile), Line: 1}
+	stack.skip(cmp.Or(f["source"].text(), top), fmt.Sprintf("%s %q %s", b.kind, b.label, reason))
 }
 
 func (stack *Stack) skip(at Value, reason string) {
 	stack.Unread = append(stack.Unread, Value{Unknown: reason, File: at.File, Line: at.Line})
 }
 
-// resolveBlock returns what a unit or stack block copies, or else the end of a sentence about the block.
-func (s *scope) resolveBlock(kind string, f fields) (_ StackUnit, reason string) {
-	source, path, isBeside := f["source"].text(), f["path"].text(), f["no_dot_terragrunt_stack"].text()
-	switch cause := cmp.Or(source.Unknown, path.Unknown, isBeside.Unknown); {
+// destination returns the directory that a unit or stack block generates, or else the end of a sentence about the block.
+func (s *scope) destination(f fields) (dir, reason string) {
+	path, isBeside := f["path"].text(), f["no_dot_terragrunt_stack"].text()
+	switch cause := cmp.Or(path.Unknown, isBeside.Unknown); {
 	case cause != "":
-		return StackUnit{}, "depends on " + cause
-	case remoteSource.MatchString(source.Text):
-		return StackUnit{}, "has a remote source, which Terragrunt downloads at every generation"
-	case source.Text == "", !filepath.IsLocal(path.Text):
-		return StackUnit{}, "needs a source, and a path below its directory"
+		return "", "depends on " + cause
+	case !filepath.IsLocal(path.Text):
+		return "", "needs a path below its directory"
+	case isBeside.Text == "true":
+		return filepath.Join(s.dir, path.Text), ""
 	}
-	template, err := s.locate(resolve(s.dir, source.Text))
+	return filepath.Join(s.dir, StackDir, path.Text), ""
+}
+
+// templateOf is destination for what the block copies.
+func (s *scope) templateOf(kind string, f fields, way []string) (_ templateCopy, reason string) {
+	source := f["source"].text()
+	switch {
+	case source.Unknown != "":
+		return templateCopy{}, "depends on " + source.Unknown
+	case remoteSource.MatchString(source.Text):
+		return templateCopy{}, "has a remote source, which Terragrunt downloads at every generation"
+	case source.Text == "":
+		return templateCopy{}, "needs a source"
+	}
+	dir, boundary := s.storedSource(f), s.copies[s.onDisk(s.dir)].boundary
+	if dir == "" {
+		base, _, _ := strings.Cut(source.Text, "//")
+		dir = resolve(s.dir, source.Text)
+		boundary = fsutil.RealPath(s.original(s.onDisk(resolve(s.dir, base))))
+	}
+	if git.InAbsentSubmodule(s.onDisk(dir)) { // as Invalid, so that the units keep their versions
+		s.invalid = cmp.Or(s.invalid, fmt.Errorf("%s: %w", fsutil.Relative(s.top, s.onDisk(dir)), git.ErrAbsentSubmodule))
+	}
+	template, err := s.locate(dir)
 	if err != nil {
-		return StackUnit{}, "depends on " + err.Error()
+		return templateCopy{}, "depends on " + err.Error()
 	}
 	file := filepath.Join(template, config.StackFile)
 	if kind == "unit" {
 		file = s.unitFile(template)
+	} else if slices.Contains(way, template) {
+		return templateCopy{}, "contains itself"
 	}
 	if _, err := s.locateToRead(file); err != nil {
-		return StackUnit{}, "depends on " + err.Error()
+		return templateCopy{}, "depends on " + err.Error()
 	}
-	if isBeside.Text == "true" {
-		return StackUnit{filepath.Join(s.dir, path.Text), template}, ""
-	}
-	return StackUnit{filepath.Join(s.dir, StackDir, path.Text), template}, ""
+	return templateCopy{template: template, boundary: boundary, isTracked: s.isTracked}, ""
 }

@@ -19,7 +19,8 @@ func (k blockKey) compare(other blockKey) int {
 type block struct {
 	blockKey
 	attributes hcl.Attributes
-	parent     string // the kind of the block around it
+	parent     string  // the kind of the block around it
+	nested     []block // directly in it
 }
 
 // parse returns the top level of a file and all its blocks, nested ones too.
@@ -42,9 +43,11 @@ func (r *run) parse(path string) ([]block, error) {
 func flatten(parent string, key blockKey, body hcl.Body) []block {
 	nested, rest := nestedBlocks(key.kind, body)
 	attributes, _ := rest.JustAttributes() // it objects to the blocks
-	all := []block{{key, attributes, parent}}
+	all := []block{{blockKey: key, attributes: attributes, parent: parent}}
 	for _, b := range nested {
-		all = append(all, flatten(key.kind, blockKey{b.Type, cmp.Or(b.Labels...)}, b.Body)...)
+		inner := flatten(key.kind, blockKey{b.Type, cmp.Or(b.Labels...)}, b.Body)
+		all[0].nested = append(all[0].nested, inner[0])
+		all = append(all, inner...)
 	}
 	return all
 }
@@ -57,6 +60,7 @@ var jsonBlocks = map[string][]hcl.BlockHeaderSchema{
 		{Type: "locals"}, {Type: "terraform"}, {Type: "dependencies"}, {Type: "dependency", LabelNames: labeled},
 		{Type: "include", LabelNames: labeled}, {Type: "include"}, {Type: "generate", LabelNames: labeled},
 	},
+	"dependency": {{Type: "expansion"}},
 	"terraform": {
 		{Type: "before_hook", LabelNames: labeled}, {Type: "after_hook", LabelNames: labeled}, {Type: "error_hook", LabelNames: labeled},
 		{Type: "extra_arguments", LabelNames: labeled},

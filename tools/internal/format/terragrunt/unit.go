@@ -6,6 +6,7 @@ package terragrunt
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -22,6 +23,7 @@ type Unit struct {
 	File            string
 	Includes        []string // absolute paths
 	Source, Version Value    // of the terraform block
+	StoredFrom      string   // the absolute directory in the checkout for which Source stands, with update_source_with_cas
 	Binary          Value    // terraform_binary
 	DownloadDir     Value    // absolute
 	Dependencies    []Value  // absolute paths, of dependency and dependencies blocks
@@ -62,6 +64,9 @@ type Generated struct {
 // Unit evaluates the unit in an absolute directory. The error is fs.ErrNotExist if there is none.
 func (e *Evaluator) Unit(dir string) (Unit, error) {
 	u, _, err := e.unit(dir, false)
+	if u.IsStored() {
+		u.StoredFrom = e.storedFrom(dir)
+	}
 	return u, err
 }
 
@@ -77,6 +82,7 @@ func (e *Evaluator) unit(dir string, isEarlier bool) (Unit, *scope, error) {
 	u := Unit{
 		File: e.onDisk(s.file), Source: terraform["source"].text(), Version: terraform["version"].text(), Unread: unread,
 		Binary: top["terraform_binary"].text(), DownloadDir: top["download_dir"].text().below(dir), Checkout: e.top,
+		StoredFrom: s.storedSource(terraform),
 	}
 	for _, key := range slices.SortedFunc(maps.Keys(merged), blockKey.compare) {
 		u.add(key.kind, merged[key], dir)
@@ -115,6 +121,9 @@ func (e *Evaluator) PortableUnit(dir string) (Unit, error) {
 }
 
 func (u *Unit) makePortable(dir string) {
+	if u.StoredFrom != "" {
+		u.Source.Text = "./" + fsutil.Relative(filepath.Dir(u.File), u.StoredFrom)
+	}
 	if fsutil.IsWithin(anywhere, u.Source.Text) && filepath.IsAbs(u.Source.Text) {
 		u.Source.Text = "./" + fsutil.Relative(dir, u.Source.Text)
 	}
@@ -206,7 +215,11 @@ func (s *scope) ownBlocks() (all map[blockKey]fields, unread string) {
 		if b.kind == "dependencies" { // those of all files count
 			b.label = s.file
 		}
-		all[b.blockKey] = s.fieldsOf(b)
+		if b.kind == "dependency" {
+			s.addDependency(all, b)
+		} else {
+			all[b.blockKey] = s.fieldsOf(b)
+		}
 	}
 	top := all[blockKey{}]
 	if state, isSet := top["remote_state"]; isSet {
@@ -224,6 +237,21 @@ func (s *scope) ownBlocks() (all map[blockKey]fields, unread string) {
 		all[blockKey{"generate", label}] = b
 	}
 	return all, ""
+}
+
+// addDependency adds a block for each instance. The first keeps the label, by which files are merged.
+func (s *scope) addDependency(all map[blockKey]fields, b block) {
+	instances, reason := s.expand(b)
+	if reason != "" {
+		instances = []fields{s.fieldsOf(b)}
+	}
+	for i, f := range instances {
+		key := b.blockKey
+		if i > 0 {
+			key.label = fmt.Sprintf("%s[%d]", b.label, i)
+		}
+		all[key] = f
+	}
 }
 
 // members returns those of a known object or map, and none for any other value.

@@ -20,11 +20,15 @@ const valuesFile = "terragrunt.values.hcl"
 // NoValues is why a value is unknown in a template, which cannot run where it is.
 const NoValues = "values that no stack file supplies"
 
+// OtherParents is why a value is unknown in a template that is meant to be copied below a file such as root.hcl.
+const OtherParents = "only other directories have it above them"
+
 var errGenerated = errors.New("the generated " + valuesFile)
 
 // templateCopy is a directory that a stack file generates.
 type templateCopy struct {
 	template  string
+	boundary  string // of the sources that Terragrunt stores for it: the part before // in the source that leads to the template
 	values    result
 	isTracked bool // the stack file
 }
@@ -78,4 +82,21 @@ func hasFallback(expr hcl.Expression) bool {
 	return slices.ContainsFunc(config.FunctionCalls(expr), func(c *hclsyntax.FunctionCallExpr) bool {
 		return c.Name == "try" || c.Name == "can"
 	})
+}
+
+// belongsElsewhere reports whether Git tracks a file of some name, and no parent of a directory has one, not even an ignored one.
+func (e *Evaluator) belongsElsewhere(dir, name string) bool {
+	if e.trackedNames == nil {
+		e.trackedNames = map[string]bool{}
+		for file := range e.Tracked {
+			e.trackedNames[filepath.Base(file)] = true
+		}
+	}
+	for dir = e.onDisk(dir); dir != e.top && e.has(dir); {
+		dir = filepath.Dir(dir)
+		if file := filepath.Join(dir, name); e.Tracked[file] || e.isIgnored(file) && fsutil.Exists(file) {
+			return false
+		}
+	}
+	return e.trackedNames[filepath.Base(name)]
 }

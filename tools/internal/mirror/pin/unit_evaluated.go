@@ -79,6 +79,8 @@ func (p *Plan) isFirstOfUnit(t *Target, use Use) bool {
 		return false
 	case len(p.Now.locked[use.Source]) == 0: // the unit cannot have run with the mirror
 		return false
+	case t.isBound() && t.Config.Locked[use.Source] != "": // an upgrade has moved that version
+		return false
 	case use.origin == LockFile, use.Version == p.listedByHand(use.joint), use.Version == p.Now.ofTemplate(t, use):
 		return false
 	}

@@ -22,6 +22,13 @@ var ErrRefilled = errors.New("the copy differed from the locked source, and has 
 // Check returns nil if the tool may run in the copy at top, which Terragrunt has prepared for the unit in dir. See ErrNotLocked.
 // dir is empty if the unit is unknown. use is that of the user's command.
 func (c Cache) Check(ctx context.Context, dir, top string, use tfcli.Use) error {
+	var unit terragrunt.Unit
+	if dir != "" {
+		unit, _ = terragrunt.NewEvaluator(c.Checkout, nil).Unit(dir) // one that cannot be read has no locked source
+	}
+	if isStoredFromCheckout(unit, top) {
+		return nil
+	}
 	if c.Stale != nil { // a refill would take the copy back to the old lock
 		return checkStamp(top, use)
 	}
@@ -31,10 +38,16 @@ func (c Cache) Check(ctx context.Context, dir, top string, use tfcli.Use) error 
 		}
 		return nil
 	}
-	if err := c.check(ctx, dir, top, use); err != nil {
+	if err := c.check(ctx, unit, dir, top, use); err != nil {
 		return fmt.Errorf("%s: %w", c.show(dir), err)
 	}
 	return nil
+}
+
+// isStoredFromCheckout reports whether a copy has a local source that went through Terragrunt's store, and so looks like a download.
+func isStoredFromCheckout(unit terragrunt.Unit, top string) bool {
+	address, _, _ := strings.Cut(unit.Source.Text, "//")
+	return unit.StoredFrom != "" && filepath.Base(top) == locate.Hash(address)
 }
 
 // checkStamp accepts a copy for which any lock has vouched.
@@ -46,8 +59,7 @@ func checkStamp(top string, use tfcli.Use) error {
 	return nil
 }
 
-func (c Cache) check(ctx context.Context, dir, top string, use tfcli.Use) error {
-	unit, _ := terragrunt.NewEvaluator(c.Checkout, nil).Unit(dir) // one that cannot be read has no locked source
+func (c Cache) check(ctx context.Context, unit terragrunt.Unit, dir, top string, use tfcli.Use) error {
 	version := fsutil.Load(filepath.Join(top, versionFile))
 	if _, _, isRemote := unit.RemoteSource(); !isRemote && !isDownload(top) {
 		return nil

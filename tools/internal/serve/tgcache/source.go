@@ -61,6 +61,8 @@ func (c Cache) sourceOf(unit terragrunt.Unit) (source, error) {
 		return source{}, notLocked("it depends on " + unit.Source.Unknown)
 	case !isRemote:
 		return source{}, notLocked("the unit's files name no remote source that can be locked")
+	case unit.IsStored():
+		return source{}, notLocked("no stack file is known to generate this unit from a template in the repository")
 	case unit.Ambiguity(c.Tool) != "":
 		return source{}, notLocked(unit.Ambiguity(c.Tool))
 	}

@@ -60,6 +60,28 @@ func (t *Tree) UnitExclusion(file, directive string) string {
 	return "# " + Spell(Exclude) + " " + globSyntax.ReplaceAllString(file, `\$0`)
 }
 
+// ExclusionByName is Exclusions for a directory that a stack file generates.
+func ExclusionByName(dir string) string {
+	return "# " + Spell(Exclude) + " " + globSyntax.ReplaceAllString(dir, `\$0`)
+}
+
+// ExcludedByName returns a function that tells whether tf:exclude names exactly some directory, which need not exist. A wider pattern,
+// such as **/.terragrunt-stack, is about the generated files on the disk, and must not take their units out of the lock.
+func (t *Tree) ExcludedByName() func(dir string) bool {
+	patterns := map[string]bool{}
+	for _, d := range t.All {
+		if d.File == nil {
+			continue
+		}
+		for _, comment := range directiveComments(d.File) {
+			if comment.prefix != "gazelle" && comment.Key == excludeDirective {
+				patterns[path.Join(globSyntax.ReplaceAllString(d.Path, `\$0`), comment.Value)] = true
+			}
+		}
+	}
+	return func(dir string) bool { return patterns[globSyntax.ReplaceAllString(dir, `\$0`)] }
+}
+
 func (d *Directory) hasConfigurationsBelow() bool {
 	return slices.ContainsFunc(d.Children, func(child *Directory) bool {
 		return len(child.Configuration) > 0 || child.HasTerragruntFile() || child.hasConfigurationsBelow()

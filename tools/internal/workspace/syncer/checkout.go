@@ -33,7 +33,7 @@ type Options struct {
 	DryRun     bool   // do all but the last step
 	AfterWrite func() // is called after each edit, for tests of a killed run; may be nil
 
-	readsAsEarlier bool // see gatherAsLocked
+	reading reading // see gatherAsLocked
 }
 
 // checkout is a workspace, with what its lockfile and mirror_json record before the run.

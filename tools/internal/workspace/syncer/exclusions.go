@@ -24,7 +24,9 @@ func exclusions(g gathered, c, final choice, rows []lock.Row, directive string) 
 		needs := func(e pin.Entry) bool { return c.plan.Needs(t, e) }
 		switch {
 		case t.IsValid() && !slices.ContainsFunc(failed, needs) && !c.command.mayExclude(c.plan.FailedModule(t)):
-		case t.IsUnit() && t.Unit.Stack != "":
+		case t.IsUnit() && t.Unit.Template != "":
+			lines = append(lines, buildtree.ExclusionByName(t.LockDir()))
+		case t.IsUnit() && t.Unit.Stack != "": // that file is invalid
 			lines = append(lines, g.rules.tree.UnitExclusion(t.Unit.Stack, buildtree.Exclude))
 		case t.IsUnit():
 			lines = append(lines, g.rules.tree.UnitExclusion(t.Dir, directive))

@@ -43,8 +43,8 @@ func Lock(ctx context.Context, o LockOptions) (*LockReport, error) {
 		return nil, err
 	}
 	defer release()
-	g, err := gatherAsLocked(ctx, func(asEarlier bool) (gathered, error) {
-		o.readsAsEarlier = asEarlier
+	g, err := gatherAsLocked(ctx, func(r reading) (gathered, error) {
+		o.reading = r
 		return gatherForLock(ctx, o, writes)
 	})
 	if err != nil {

@@ -36,8 +36,8 @@ func Sync(ctx context.Context, o SyncOptions) (*Report, error) {
 		return nil, err
 	}
 	defer release()
-	g, err := gatherAsLocked(ctx, func(asEarlier bool) (gathered, error) {
-		o.readsAsEarlier = asEarlier
+	g, err := gatherAsLocked(ctx, func(r reading) (gathered, error) {
+		o.reading = r
 		return gatherForSync(ctx, o, mirrorJSON)
 	})
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 func readUnits(ctx context.Context, co checkout, t *buildtree.Tree, required requirements, f *buildtree.Findings) (tgunits.Units, error) {
 	o := tgunits.Options{Recorded: map[string]bool{}, Remote: pin.Recorded(co.files(), co.dir), IsCheck: !co.writes}
 	o.ServesUnits = co.Lock.Request.ServeUnits
-	o.AsEarlier = co.readsAsEarlier
+	o.Reading = co.reading
 	if co.mirror.path != "" {
 		o.Patterns = required.patterns
 	}

@@ -18,6 +18,7 @@ import (
 type stacks struct {
 	units      map[string]generatedUnit // by directory
 	isTemplate map[string]bool
+	isExcluded func(dir string) bool
 	invalid    map[string]error // by the directory of the stack file
 	incomplete map[string]bool  // likewise: it has a block that cannot be followed
 }
@@ -33,6 +34,7 @@ type generatedUnit struct {
 // readStacks evaluates stack files, and warns of the blocks that stay unlocked.
 func readStacks(t *buildtree.Tree, e *terragrunt.Evaluator, dirs []*buildtree.Directory, findings *buildtree.Findings) stacks {
 	s := stacks{units: map[string]generatedUnit{}, isTemplate: map[string]bool{}, invalid: map[string]error{}, incomplete: map[string]bool{}}
+	s.isExcluded = t.ExcludedByName()
 	evaluated, isNested := map[string]terragrunt.Stack{}, map[string]bool{}
 	for _, d := range dirs {
 		if isLeftover(t, e, path.Join(d.Path, config.StackFile)) {
@@ -42,6 +44,9 @@ func readStacks(t *buildtree.Tree, e *terragrunt.Evaluator, dirs []*buildtree.Di
 		for _, template := range evaluated[d.Path].Nested {
 			isNested[template] = true
 		}
+		for _, template := range evaluated[d.Path].Templates {
+			s.isTemplate[fsutil.Relative(t.Top, template)] = true
+		}
 	}
 	var unread []string
 	for _, d := range dirs {
@@ -50,7 +55,7 @@ func readStacks(t *buildtree.Tree, e *terragrunt.Evaluator, dirs []*buildtree.Di
 		}
 		reasons := s.add(t, e, d, evaluated[d.Path])
 		s.incomplete[d.Path] = len(reasons) > 0
-		if !d.Settings().ListsProviders && !lacksValues(reasons) {
+		if !d.Settings().ListsProviders && !lacksValues(reasons) && !lacksParents(reasons) {
 			unread = append(unread, reasons...)
 		}
 	}
@@ -75,6 +80,9 @@ func (s stacks) add(t *buildtree.Tree, e *terragrunt.Evaluator, d *buildtree.Dir
 	}
 	for _, u := range stack.Units {
 		dir, from := fsutil.Relative(t.Top, u.Dir), fsutil.Relative(t.Top, u.Template)
+		if s.isExcluded(dir) && !e.CopiesVerbatim {
+			continue
+		}
 		template := t.Dirs[from]
 		if template == nil || !template.HasTerragruntFile() {
 			unread = append(unread, fmt.Sprintf("%s: %s is excluded, or outside the workspace", file, from))
@@ -91,7 +99,6 @@ func (s stacks) add(t *buildtree.Tree, e *terragrunt.Evaluator, d *buildtree.Dir
 			}
 		}
 		s.units[dir] = g
-		s.isTemplate[from] = true
 	}
 	return unread
 }
@@ -104,6 +111,19 @@ func isLeftover(t *buildtree.Tree, e *terragrunt.Evaluator, file string) bool {
 // lacksValues reports whether the reasons for what is unknown are those of a template.
 func lacksValues(reasons []string) bool {
 	return slices.ContainsFunc(reasons, func(reason string) bool { return strings.HasSuffix(reason, terragrunt.NoValues) })
+}
+
+// lacksParents is lacksValues for a stack in a catalog, or one of its units, which looks for a file above the stack's copies.
+func lacksParents(reasons []string) bool {
+	return slices.ContainsFunc(reasons, func(reason string) bool { return strings.Contains(reason, terragrunt.OtherParents) })
+}
+
+// runsOnlyAsCopy reports whether a unit is a template, or belongs to a stack that is one.
+func (s stacks) runsOnlyAsCopy(u *unit) bool {
+	if s.isTemplate[u.Path] {
+		return true
+	}
+	return u.evaluation != nil && (lacksValues(u.evaluation.unknown) || u.generated != nil && lacksParents(u.evaluation.unknown))
 }
 
 // withGenerated returns the directories of units, with the generated ones in place of what an earlier generation has left on the disk.

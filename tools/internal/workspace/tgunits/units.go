@@ -22,8 +22,17 @@ type Options struct {
 	IsCheck  bool // nothing is written
 
 	ServesUnits bool // of tf.download
-	AsEarlier   bool // what is NewlyKnown stays unknown
+	Reading     Reading
 }
+
+// Reading says which revision of these rules to read the units as.
+type Reading int
+
+const (
+	Current        Reading = iota
+	VerbatimStacks         // see terragrunt.Evaluator.CopiesVerbatim. No directive excludes a generated unit
+	NoStacks               // all that is NewlyKnown stays unknown
+)
 
 // Units are the result of Read.
 type Units struct {
@@ -35,6 +44,8 @@ type Units struct {
 	Generated      []string           // the directories that stack files under a pattern generate
 	NewlyKnown     []string           // the directories of the units that earlier revisions could not evaluate in full
 
+	// StackSources has the source of each generated unit, by its directory. It is nil if no stack file was evaluated.
+	StackSources map[string]string
 	// CopiesFrom has the other directories whose files a unit under a pattern may copy, by the directory of the unit.
 	CopiesFrom map[string][]string
 	// Inputs has those that decide what a unit calls, by its directory. They apply to the module there too.
@@ -87,7 +98,8 @@ func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree
 		if err != nil {
 			return Units{}, err
 		}
-		if !o.AsEarlier {
+		evaluator.CopiesVerbatim = o.Reading != Current
+		if o.Reading != NoStacks {
 			stacks = readStacks(t, evaluator, stackDirs, findings)
 			dirs = stacks.withGenerated(t, evaluator, dirs)
 		}
@@ -96,16 +108,20 @@ func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree
 	}
 	shared := findShared(t)
 	result := Units{Declared: slices.Clone(shared.declared), CopiesFrom: map[string][]string{}, Inputs: map[string]config.Inputs{}}
+	if o.ServesUnits && len(stackDirs) > 0 {
+		result.StackSources = map[string]string{}
+	}
 	var units []*unit
 	for _, d := range dirs {
 		u := &unit{Directory: d, file: t.TerragruntFiles[d.UnitFile()], isMatched: o.Patterns.Match(d.Path)}
 		if g, isGenerated := stacks.units[d.Path]; isGenerated {
 			u.generated = &g
+			result.StackSources[d.Path] = evaluated[d.Path].Source.Text
 			u.file = t.TerragruntFiles[g.template.UnitFile()]
 		}
 		u.included = shared.includedBy(t, d, u.file)
 		if configuration, isEvaluated := evaluated[d.Path]; isEvaluated {
-			u.useEvaluated(t, configuration, o.AsEarlier, findings)
+			u.useEvaluated(t, configuration, o.Reading == NoStacks, findings)
 			if u.generated != nil || configuration.IsNewlyKnown || isNewlyKnown(u.source) {
 				result.NewlyKnown = append(result.NewlyKnown, u.Path)
 			}
@@ -121,9 +137,7 @@ func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree
 	}
 	result.Targets = readTargets(t, units, o, shared.declared)
 	stacks.keepUnread(t, o, &result)
-	units = slices.DeleteFunc(units, func(u *unit) bool { // the warnings about a template are those of its generated units
-		return stacks.isTemplate[u.Path] || u.evaluation != nil && lacksValues(u.evaluation.unknown)
-	})
+	units = slices.DeleteFunc(units, stacks.runsOnlyAsCopy) // the warnings about a template are those of its generated units
 	switch {
 	case o.ServesUnits:
 		warnOfUnserved(units, findings)

@@ -1,0 +1,59 @@
+package terragrunt
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// When Terragrunt copies a template, it resolves each relative source with update_source_with_cas from the template's directory. It puts
+// those files into its content-addressable store (CAS), and the copy gets the source cas::HASH.
+
+// stackManifest is a file that Terragrunt writes into the directories that it generates.
+const stackManifest = ".terragrunt-stack-manifest"
+
+// IsStored reports whether the source names files in Terragrunt's store. They may have come from the checkout or from a remote template.
+func (u Unit) IsStored() bool { return strings.HasPrefix(u.Source.Text, "cas::") }
+
+// storedSource returns the directory that Terragrunt stores for a block of a generated file, or "" if it leaves the source as written.
+func (s *scope) storedSource(f fields) string {
+	c, isCopy := s.copies[s.onDisk(s.dir)]
+	if !isCopy || s.CopiesVerbatim || f["update_source_with_cas"].text().Text != "true" {
+		return ""
+	}
+	source := f["source"].text()
+	isRelative := source.Text != "" && !filepath.IsAbs(source.Text) && !remoteSource.MatchString(source.Text)
+	isIncluded := source.File != fsutil.RealPath(s.original(s.onDisk(s.file)))
+	if dir := resolve(c.template, source.Text); isRelative && !isIncluded && fsutil.IsWithin(c.boundary, dir) {
+		return dir
+	}
+	return ""
+}
+
+// storedFrom returns the directory of the checkout that a generated unit on the disk has as its stored source, or "". The hash does not
+// tell, so it follows the stack files above the unit.
+func (e *Evaluator) storedFrom(dir string) string {
+	if e.generator == nil {
+		e.generator = NewEvaluator(e.top, e.isIgnored)
+		e.isFollowed = map[string]bool{}
+	}
+	dir = fsutil.RealPath(dir)
+	for above := dir; above != e.top && e.has(above); {
+		above = filepath.Dir(above)
+		if !e.isFollowed[above] && e.hasOwnStack(above) {
+			e.isFollowed[above] = true
+			e.generator.Stack(above)
+		}
+	}
+	u, _, _ := e.generator.unit(dir, false) // one that cannot be read has no source
+	return u.StoredFrom
+}
+
+// hasOwnStack reports whether a directory has a stack file that Terragrunt has not generated.
+func (e *Evaluator) hasOwnStack(dir string) bool {
+	return fsutil.Exists(filepath.Join(dir, config.StackFile)) && !fsutil.Exists(filepath.Join(dir, stackManifest)) &&
+		!slices.Contains(strings.Split(fsutil.Relative(e.top, dir), "/"), StackDir)
+}
