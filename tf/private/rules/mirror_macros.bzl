@@ -42,7 +42,7 @@ def tf_providers_lock(
         requirements: package-relative paths of root modules, or `.`. Their test files and all modules that they call, local or
             remote, are read too. A single `.tf` or `.tf.json` file limits `mirror_json` to that file; `.terraform.lock.hcl`
             still covers its whole directory. The patterns `...` and `live/...` stand for all modules and Terragrunt units there
-            that are not ignored or excluded. They gather nothing unless `tf.download` has `mirror_json`, and `lock_files`
+            that [locking reads](locking.md#directories). They gather nothing unless `tf.download` has `mirror_json`, and `lock_files`
             creates no file for a unit, or for a module that is only called by others.
         tags: additional tags.
         **kwargs: common attributes, such as `visibility`.
