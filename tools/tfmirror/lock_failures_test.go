@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
 	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
@@ -188,6 +189,27 @@ func TestModuleThatExcludesTheToolIsHeldBack(t *testing.T) {
 
 	w.lockTools("1.10.0 1.5.7", "--upgrade")
 	w.expect("prod", "net:1.2.0 net.subnet:1.0.0")
+}
+
+func TestModuleIsUpgradedWithTheToolThatItNeeds(t *testing.T) {
+	w := newPatternTeam(t)
+	w.publish("net", "1.0.0")
+	w.root("prod", "net", "~> 1.0")
+	w.lockTools("1.9.5")
+	w.tools = []fact.Tool{{Name: "terraform", Version: "~> 1.9"}}
+	lock := func(args ...string) string {
+		request := w.evaluate()
+		request.ToolKey, request.ToolVersion = w.path("key.asc"), "1.9.5"
+		return w.helper(0, request, w.lockCommand(args...)...)
+	}
+	lock()
+	w.reg.Tool("terraform").Version("1.10.0", platforms[:1])
+	w.publish("net", "1.1.0", `terraform { required_version = ">= 1.10" }`)
+	w.expectHeldBack(lock("--upgrade", "--root=//prod", "--json"), "net 1.1.0 [prod]") // that leaves the tool alone
+	report := lock("--upgrade", "--json")
+	w.expectHeldBack(report)
+	w.expectMentions(report, map[string]int{"required_version": 0})
+	w.expect("prod", "net:1.1.0")
 }
 
 func TestUpgradeNeedsWhatAnotherDirectoryHasLocked(t *testing.T) {

@@ -146,7 +146,11 @@ func (p *Plan) toolVersionOf(t *Target) string {
 		return ""
 	}
 	tool := string(p.Now.Tool)
-	for _, version := range slices.Concat(only(p.Manifest.ToolVersion), versionsOf(entriesFor(tool, p.entries))[tool]) {
+	versions := versionsOf(entriesFor(tool, p.entries))[tool] // unlike ToolVersion, these include an upgrade by this run
+	if len(versions) == 0 {
+		versions = only(p.Manifest.ToolVersion)
+	}
+	for _, version := range versions {
 		byFile := func(r config.ToolRequirement) bool { return r.Excludes(p.Now.Tool, version) }
 		byCall := func(call config.RemoteCall) bool { return p.excludingTool(call, version) != "" }
 		if !slices.ContainsFunc(t.Config.ToolRequirements, byFile) && !slices.ContainsFunc(t.Config.Calls, byCall) {

@@ -88,7 +88,7 @@ func lockedToolVersion(request *fact.Request, facts fact.Facts) string {
 	if request.LocalTool != "" {
 		return ""
 	}
-	return cmp.Or(request.ToolVersion, selectedVersion(request, facts))
+	return cmp.Or(selectedVersion(request, facts), request.ToolVersion) // the latter is from before an upgrade
 }
 
 // requiredVersions returns those of a directory and of the modules that it calls, by their places in the workspace.
