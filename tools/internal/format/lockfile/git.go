@@ -75,6 +75,10 @@ func bazelAt(ctx context.Context, path, revision string) (*Bazel, error) {
 // unknownRevision says that the clone lacks a revision, and which git command fetches it.
 func unknownRevision(revision string, shallow bool) error {
 	wanted := git.Qualify(revision)
+	suffix := strings.IndexAny(wanted, "~^") // as in origin/main~1
+	if suffix >= 0 {
+		wanted = wanted[:suffix]
+	}
 	if branch, ok := strings.CutPrefix(wanted, "refs/remotes/origin/"); ok {
 		wanted = "refs/heads/" + branch + ":" + wanted // the short name could be a tag
 	} else if strings.HasPrefix(wanted, "refs/") {
@@ -83,6 +87,9 @@ func unknownRevision(revision string, shallow bool) error {
 	command, reason := "git fetch origin ", ""
 	if shallow { // in a complete clone, --depth would cut the history off
 		command, reason = "git fetch --depth=1 origin ", ", which is shallow"
+		if suffix >= 0 {
+			command = "git fetch --unshallow origin "
+		}
 	}
 	return errors.New(printable.Lines(fmt.Sprintf("revision %s is not in this clone%s; fetch it first:\n%s",
 		revision, reason, command+wanted)))

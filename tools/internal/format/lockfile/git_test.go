@@ -182,6 +182,10 @@ func TestShallowClone(t *testing.T) {
 			t.Errorf("%s, after git %s: %+v, %v", revision, command, b, err)
 		}
 	}
+	const fetch = "git fetch origin refs/heads/other:refs/remotes/origin/other"
+	if _, err := bazelAt(t.Context(), origin, "origin/other~1"); err == nil || !strings.HasSuffix(err.Error(), fetch) {
+		t.Errorf("an ancestor: %v", err)
+	}
 	// A complete clone must not become a shallow one.
 	_, err := bazelAt(t.Context(), origin, strings.Repeat("0", 40))
 	if err == nil || !strings.Contains(err.Error(), "\ngit fetch origin 000") {
