@@ -189,6 +189,11 @@ func TestModuleThatExcludesTheToolIsHeldBack(t *testing.T) {
 
 	w.lockTools("1.10.0 1.5.7", "--upgrade")
 	w.expect("prod", "net:1.2.0 net.subnet:1.0.0")
+
+	w.publish("subnet", "1.1.0", requires(">= 1.11"))
+	w.publish("net", "1.3.0", needs("subnet", "~> 1.0"))
+	w.expectHeldBack(w.lockTools("1.10.0 1.5.7", "--upgrade", "--root=//prod", "--json"), "subnet 1.1.0 [prod]")
+	w.expect("prod", "net:1.3.0 net.subnet:1.0.0")
 }
 
 func TestModuleIsUpgradedWithTheToolThatItNeeds(t *testing.T) {

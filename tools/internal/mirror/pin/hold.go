@@ -67,6 +67,9 @@ func (c *Catalog) Holds(final *Plan) []Hold {
 
 // holdsOf returns a target's upgrades that come from the same module block as an obstacle.
 func (p *Plan) holdsOf(t *Target) (holds []Hold) {
+	if holds = p.holdsForTool(t); len(holds) > 0 {
+		return holds // the next plan tells whether the other modules of their blocks can go ahead
+	}
 	obstacles := p.obstacles(t)
 	for _, call := range t.Config.Calls {
 		obstacle, isBlocked := obstacles[blockOf(call)]
@@ -81,6 +84,28 @@ func (p *Plan) holdsOf(t *Target) (holds []Hold) {
 		}
 	}
 	return holds
+}
+
+// holdsForTool returns a target's upgrades of registry modules that themselves exclude its tool, and whose former version is still allowed.
+func (p *Plan) holdsForTool(t *Target) (holds []Hold) {
+	version := p.toolVersionOf(t.beforeRun())
+	for _, call := range t.Config.Calls {
+		constraint := p.excludingTool(call, version)
+		if constraint == "" {
+			continue
+		}
+		use := p.chooseCall(t, call)
+		isHeld := p.answers.held[place{holder: t.LockDir(), source: use.Source}]
+		if use.Cause == ByUpgrade && isChange(use.Old, use.Version) && use.Allows(use.Old) && !isHeld {
+			holds = append(holds, Hold{t.LockDir(), use.Source, use.Version, p.toolObstacle(constraint, version)})
+		}
+	}
+	return holds
+}
+
+func (p *Plan) toolObstacle(constraint, version string) Obstacle {
+	reason := fmt.Sprintf("required_version %q excludes %s %s. Change that version in tf.download first", constraint, p.Now.Tool, version)
+	return Obstacle{Reason: reason, IsConflict: true}
 }
 
 // holdReference takes an upgraded source without versions back to its recorded package, which all its callers share.
@@ -133,8 +158,7 @@ func (p *Plan) obstacles(t *Target) map[block]Obstacle {
 		if needed := p.failedNeed(t, call); needed != "" {
 			found[blockOf(call)] = Obstacle{Reason: needed + " cannot be locked"}
 		} else if constraint := p.excludingTool(call, version); constraint != "" {
-			reason := fmt.Sprintf("required_version %q excludes %s %s. Change version in tf.download first", constraint, p.Now.Tool, version)
-			found[blockOf(call)] = Obstacle{Reason: reason, IsConflict: true}
+			found[blockOf(call)] = p.toolObstacle(constraint, version)
 		}
 	}
 	return found
