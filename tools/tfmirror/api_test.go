@@ -222,8 +222,11 @@ func (a *api) addFields(prefix string, t reflect.Type, outer ...reflect.Type) {
 	case reflect.Pointer, reflect.Slice, reflect.Map:
 		a.addFields(prefix, t.Elem(), outer...)
 	case reflect.Struct:
-		for _, field := range reflect.VisibleFields(t) {
-			if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "" && name != "-" {
+		for i := range t.NumField() { // VisibleFields would hide Line.Line, which JSON has
+			field := t.Field(i)
+			if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name == "" && field.Anonymous {
+				a.addFields(prefix, field.Type, append(outer, t)...)
+			} else if name != "" && name != "-" {
 				a.add(prefix + "." + name)
 				a.addFields(prefix+"."+name, field.Type, append(outer, t)...)
 			}
