@@ -185,6 +185,25 @@ func TestViewBesideAnEditedDirectory(t *testing.T) {
 	w.lock(codeDifference, "--tree", "--root=//dev")
 }
 
+func TestViewBesideARenamedDirectory(t *testing.T) {
+	w := newStagedTeam(t, false, false)
+	want := w.lock(0, "--tree", "--root=//live/prod", "--quiet")
+	w.move("live/staging", "qa")
+	w.expectSame("the tree", want, w.lock(0, "--tree", "--root=//live/prod", "--quiet"))
+	w.lock(codeInput, "--tree", "--root=//qa")
+}
+
+func TestViewFailsForANewUnitWithASyntaxError(t *testing.T) {
+	w := newStagedTeam(t, true, false)
+	want := w.lock(0, "--tree", "--quiet")
+	w.write("new/terragrunt.hcl", "terraform {")
+	code, got, _ := w.tryHelper(w.evaluate(), w.lockCommand("--tree")...)
+	w.expectSame("the tree", []any{codeInput, want}, []any{code, got})
+	w.lock(codeInput, "--sbom")
+	w.lock(0, "--sbom", "--root=-//new")
+	w.lock(0, "--check")
+}
+
 func TestWhyOmitsLinesWithoutAConstraint(t *testing.T) {
 	w := newPatternTeam(t)
 	w.write("library/main.tf", strings.Replace(needs("widget", ""), `, version = ""`, "", 1))

@@ -27,7 +27,8 @@ type LockOptions struct {
 	Upgrade         pin.Upgrade
 	ForbidDowngrade bool // so the check finds out whether a withdrawal has forced one
 
-	named []pin.Requirement // the providers and modules that --upgrade names for the whole workspace
+	named  []pin.Requirement // the providers and modules that --upgrade names for the whole workspace
+	isView bool
 }
 
 // Lock verifies the chosen versions and updates the files that record versions, or compares them. Of BUILD files it edits
@@ -174,7 +175,11 @@ func gatherForLock(ctx context.Context, o LockOptions, writes bool) (gathered, e
 	if err != nil {
 		return gathered{}, err
 	}
-	if err := o.Upgrade.CheckPatterns(s.targets); err != nil {
+	selectable := s.targets
+	if o.isView {
+		selectable = slices.Concat(selectable, r.units.Unparsed)
+	}
+	if err := o.Upgrade.CheckPatterns(selectable); err != nil {
 		return gathered{}, err
 	}
 	return gather(ctx, co, r, s, o.Upgrade)
@@ -251,11 +256,14 @@ func chooseForLock(ctx context.Context, g gathered, catalog *pin.Catalog) (c cho
 	if err := checkListed(c.plan, c.plan.Upgrade.All); err != nil {
 		return c, nil, err
 	}
+	if err := c.plan.CheckMoves(); err != nil {
+		return c, nil, err
+	}
 	warnings, err = c.review()
 	return c, warnings, err
 }
 
-// review returns the warnings about a choice. It fails if a move or an upgrade cannot be done as asked.
+// review returns the warnings about a choice. It fails if an upgrade cannot be done as asked.
 func (c choice) review() (warnings []string, err error) {
 	for _, t := range c.plan.Targets {
 		if !t.Directory().Gathered || c.plan.HandWritten {
@@ -269,9 +277,6 @@ func (c choice) review() (warnings []string, err error) {
 			warnings = append(warnings,
 				fmt.Sprintf("%s:%d: %s is unresolved. Its providers may be missing from the mirror", call.File, call.Line, call.Address))
 		}
-	}
-	if err := c.plan.CheckMoves(); err != nil {
-		return nil, err
 	}
 	behind, err := c.plan.CheckUpgrade()
 	return slices.Concat(warnings, unknownVersions(c.plan), behind), err

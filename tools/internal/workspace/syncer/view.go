@@ -35,12 +35,16 @@ func ReadView(ctx context.Context, o LockOptions) (*View, error) {
 	if err != nil {
 		return nil, err
 	}
+	o.isView = true
 	g, err := gatherForLock(ctx, o, false)
 	if err != nil {
 		return nil, err
 	}
 	c, err := choose(ctx, g, newCatalog(ctx, g), lockCommand)
 	if err != nil {
+		return nil, err
+	}
+	if err := c.plan.CheckMoves(); err != nil && !c.plan.IsEditedElsewhere(c.Mirror) {
 		return nil, err
 	}
 	warnings, err := c.review()
@@ -97,6 +101,9 @@ func findFaults(g gathered, c choice) (faults []fault, err error) {
 	}
 	if len(causes) > 0 && len(faults) == 0 && !c.plan.IsEditedElsewhere(c.Mirror) {
 		return nil, fmt.Errorf("%w: %s", ErrOutOfDate, abridged(causes))
+	}
+	for _, t := range g.rules.units.Unparsed {
+		faults = append(faults, fault{target: t})
 	}
 	return faults, nil
 }

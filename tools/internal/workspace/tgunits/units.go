@@ -46,6 +46,9 @@ type Units struct {
 
 	// StackSources has the source of each generated unit, by its directory. It is nil if no stack file was evaluated.
 	StackSources map[string]string
+	// Unparsed has the units with syntax errors that have nothing in the lock. Locking only warns of them, since they may be templates.
+	Unparsed []*pin.Target
+
 	// CopiesFrom has the other directories whose files a unit under a pattern may copy, by the directory of the unit.
 	CopiesFrom map[string][]string
 	// Inputs has those that decide what a unit calls, by its directory. They apply to the module there too.
@@ -138,6 +141,7 @@ func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree
 	result.Targets = readTargets(t, units, o, shared.declared)
 	stacks.keepUnread(t, o, &result)
 	units = slices.DeleteFunc(units, stacks.runsOnlyAsCopy) // the warnings about a template are those of its generated units
+	result.Unparsed = unparsed(t, units, o)
 	switch {
 	case o.ServesUnits:
 		warnOfUnserved(units, findings)
@@ -149,6 +153,18 @@ func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree
 	warnOfOtherRegistry(units, findings)
 	warnOfCopiedLinks(t, findings)
 	return result, warnOfUnread(ctx, t, units, unreadStacks(stackDirs, o), findings)
+}
+
+func unparsed(t *buildtree.Tree, units []*unit, o Options) (targets []*pin.Target) {
+	for _, u := range units {
+		err := t.TerragruntFiles[u.UnitFile()].Err
+		if err == nil || o.Recorded[u.UnitFile()] || u.hasLockFile() || u.Settings().ListsProviders || !isUnit(u.Directory) {
+			continue
+		}
+		message := err.Error() + "\nIf this is a template, leave it out with --root=-//" + u.Path
+		targets = append(targets, &pin.Target{Dir: u.UnitFile(), Config: &config.Directory{Errors: []string{message}}, Unit: &pin.Unit{}})
+	}
+	return targets
 }
 
 // unreadStacks returns the stack files to warn of without serve_units.
