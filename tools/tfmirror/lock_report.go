@@ -36,6 +36,9 @@ func (env *environment) printLock(flags lockFlags, report *syncer.LockReport, to
 			code = codeDifference
 		}
 	}
+	if flags.forbidDowngrade {
+		messages = append(messages, assumedRenames(report.Diff)...)
+	}
 	if rewound := rewoundMessages(report.Diff, flags); flags.forbidDowngrade && len(rewound) > 0 {
 		messages, code = append(messages, rewound...), codeDifference
 	}
@@ -216,6 +219,17 @@ func downgradeMessage(c pin.Change, all []pin.Change, flags lockFlags, tool prov
 	command := upgradeCommand(flags.target, []string{source + ":" + c.Old}, roots)
 	return fmt.Sprintf("%s: %s is downgraded from %s to %s, and no constraint forces that. "+
 		"If it is intended, exclude %[3]s in the constraint. Otherwise run:\n    %[5]s", c.Root, source, c.Old, c.New, command)
+}
+
+// assumedRenames explains the downgrades of directories that the base does not have.
+func assumedRenames(diff []resolution.Change) (messages []string) {
+	for _, c := range diff {
+		if pin.Cause(c.Cause) == pin.ByDowngrade && c.FormerDir != "" {
+			messages = append(messages, fmt.Sprintf("The check assumes that %s was renamed to %s. If they are unrelated, "+
+				"delete %[1]s in a separate pull request.", c.FormerDir, pin.LockDirOf(c.Root)))
+		}
+	}
+	return slices.Compact(messages)
 }
 
 // rewoundMessages returns one message for each branch that is locked at an older commit than before.

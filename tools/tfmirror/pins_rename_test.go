@@ -229,6 +229,27 @@ func TestRenameWithItsConstraintsHidesNoDowngrade(t *testing.T) {
 	}
 }
 
+func TestMovedFileTellsWhichDirectoryWasRenamed(t *testing.T) {
+	w := newStagedTeam(t, false, false)
+	w.write("live/staging/name.tf", `locals { name = "staging" }`)
+	w.commit()
+	w.git("checkout", "-b", "topic")
+	w.must(os.RemoveAll(w.path("live/prod")))
+	w.move("live/staging", "qa")
+	w.upgrade("widget:1.0.0", "--moved=live/staging=qa")
+	w.commit()
+	w.expectMentions(w.lock(codeDifference, "--check", fromMain, "--forbid-downgrade"), map[string]int{"live/staging was renamed to qa": 1})
+}
+
+func TestDeletedDirectoryWithOtherSources(t *testing.T) {
+	w := newStagedTeam(t, false, false)
+	w.must(os.RemoveAll(w.path("live/staging")))
+	w.lock(0)
+	w.root("billing", "widget", "~> 1.0")
+	w.lock(0)
+	w.expectChanges(w.lock(0, strictCheck...))
+}
+
 func TestOtherVersionsIsNoDowngrade(t *testing.T) {
 	w := newPatternTeam(t)
 	w.root("prod")

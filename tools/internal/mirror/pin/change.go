@@ -50,11 +50,16 @@ type Baseline struct {
 	*State
 	ofUse   func(*Target, Use) (old []string, cause Cause)
 	ofEntry func(e Entry, all []Entry) (old string, cause Cause)
+	renamed renames
 }
+
+// AssumedName returns the directory that a new directory or unit is compared with, or "".
+func (b Baseline) AssumedName(root string) string { return b.renamed.former[LockDirOf(root)].old }
 
 // WorkingTree returns the files before the run. head is the last commit, and may be nil.
 func (p *Plan) WorkingTree(head *State) Baseline {
-	return Baseline{p.Now, p.useChange, func(e Entry, all []Entry) (string, Cause) { return p.entryChange(e, all, head) }}
+	ofEntry := func(e Entry, all []Entry) (string, Cause) { return p.entryChange(e, all, head) }
+	return Baseline{State: p.Now, ofUse: p.useChange, ofEntry: ofEntry}
 }
 
 // useChange returns the versions that a use replaces in the working tree, and why.
@@ -87,9 +92,9 @@ func (p *Plan) entryChange(e Entry, entries []Entry, head *State) (old string, c
 	return old, ByConstraint
 }
 
-// Revision returns the files of a base revision, which has none in newDirs.
-func (p *Plan) Revision(base *State, newDirs map[string]bool) Baseline {
-	renamed := p.renamesSince(base, newDirs)
+// Revision returns the files of a base revision.
+func (p *Plan) Revision(base *State, layout Layout) Baseline {
+	renamed := p.renamesSince(base, layout)
 	ofUse := func(t *Target, use Use) ([]string, Cause) {
 		old := base.versionOf(t, use, p.Now)
 		if renamed.isNew[t.LockDir()] {
@@ -107,7 +112,7 @@ func (p *Plan) Revision(base *State, newDirs map[string]bool) Baseline {
 		old := highest(base.selected(e.Requirement, all))
 		return old, judge(e.Requirement, old, e.Version)
 	}
-	return Baseline{base, ofUse, ofEntry}
+	return Baseline{base, ofUse, ofEntry, renamed}
 }
 
 // versionOf returns the version that a use had in a revision.

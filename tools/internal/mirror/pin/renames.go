@@ -10,32 +10,38 @@ import (
 // No file records the rename of a directory without a rule, and the check in CI gets no --moved. So it pairs the directories that are new
 // since its base with those that are gone. The pairs only serve to find downgrades, and never choose a version.
 
+// Layout is what Git says about the directories since a revision.
+type Layout struct {
+	IsNew      map[string]bool           // the revision has no file there
+	MovedFiles func(old, now string) int // how many committed files of one directory were only in another
+}
+
 // renames says what the new directories without rules had in a revision, under their former names.
 type renames struct {
 	isNew    map[string]bool
 	had, has map[string]versionSets // by directory
-	former   map[string]string      // the directory that a new one continues
+	former   map[string]likeness    // with the directory that a new one continues
 	moved    *State                 // the revision, with the new names
 }
 
-func (p *Plan) renamesSince(base *State, newDirs map[string]bool) renames {
+func (p *Plan) renamesSince(base *State, layout Layout) renames {
 	r := renames{isNew: map[string]bool{}, had: base.versionsByDirectory(), has: p.Now.versionsByDirectory()}
 	gone, added := maps.Clone(r.had), map[string]versionSets{}
 	maps.DeleteFunc(gone, func(dir string, _ versionSets) bool { return r.has[dir] != nil })
 	for _, t := range p.Targets {
 		dir := t.LockDir()
 		delete(gone, dir)
-		if t.Label == "" && newDirs[dir] && base.Moves.Former(dir) == dir && r.had[dir] == nil && r.has[dir] != nil {
+		if t.Label == "" && layout.IsNew[dir] && base.Moves.Former(dir) == dir && r.had[dir] == nil && r.has[dir] != nil {
 			r.isNew[dir] = true
 			added[dir] = r.has[dir]
 		}
 	}
-	r.former = pairDirectories(gone, added)
+	r.former = pairDirectories(gone, added, layout)
 	files := base.Files
 	files.Moves = Moves{}
 	maps.Copy(files.Moves, base.Moves)
-	for _, t := range filter(p.Targets, func(t *Target) bool { return r.former[t.LockDir()] != "" }) {
-		old := r.former[t.LockDir()]
+	for _, t := range filter(p.Targets, func(t *Target) bool { return r.former[t.LockDir()].old != "" }) {
+		old := r.former[t.LockDir()].old
 		files.Moves[old] = t.LockDir()
 		if t.IsUnit() {
 			files.Moves[path.Join(old, path.Base(t.Dir))] = t.Dir
@@ -52,10 +58,10 @@ func (r renames) lostVersion(t *Target, use Use, now *State) string {
 		return ""
 	}
 	// sandbox is deleted, and billing is added with another constraint. That both use aws does not make one the other.
-	if path.Base(former) != path.Base(t.LockDir()) && r.hasOtherConstraint(t, use, now) {
+	if !former.isEvident() && r.hasOtherConstraint(t, use, now) {
 		return ""
 	}
-	old := highest(r.had[former][use.Source])
+	old := highest(r.had[former.old][use.Source])
 	if use.Kind == Module { // each call has its own version
 		old = r.moved.versionOf(t, use, now)
 	}
@@ -96,6 +102,7 @@ func (s *State) versionsByDirectory() map[string]versionSets {
 // likeness compares a directory that is gone with a new one.
 type likeness struct {
 	old, now         string
+	files            int // see Layout.MovedFiles
 	suffix, prefix   int // what their paths have in common
 	shared, unshared int // sources
 	changed, lowered int // of the shared ones
@@ -120,27 +127,33 @@ func likenessOf(old, now string, had, has versionSets) likeness {
 	return l
 }
 
-// compare puts the likelier rename first. Where neither sources nor names tell, that is the one which changes least.
+// isEvident reports whether a file or the directory's own name has come along.
+func (l likeness) isEvident() bool { return l.files > 0 || l.suffix > 0 }
+
+// compare puts the likelier rename first. Where neither files, sources nor names tell, that is the one which changes least.
 func (l likeness) compare(other likeness) int {
 	order := cmp.Or(l.unshared-other.unshared, other.suffix-l.suffix, l.lowered-other.lowered, l.changed-other.changed, other.prefix-l.prefix)
-	return cmp.Or(order, cmp.Compare(l.old, other.old), cmp.Compare(l.now, other.now))
+	return cmp.Or(other.files-l.files, order, cmp.Compare(l.old, other.old), cmp.Compare(l.now, other.now))
 }
 
-// pairDirectories returns the former name of each added directory that has one. A pair shares a source, and no directory is in two.
-func pairDirectories(gone, added map[string]versionSets) map[string]string {
+// pairDirectories returns the former name of each added directory that has one. A pair shares a source, and all its sources unless it is
+// evident. No directory is in two.
+func pairDirectories(gone, added map[string]versionSets, layout Layout) map[string]likeness {
 	var candidates []likeness
 	for old, had := range gone {
 		for now, has := range added {
-			if l := likenessOf(old, now, had, has); l.shared > 0 {
+			l := likenessOf(old, now, had, has)
+			l.files = layout.MovedFiles(old, now)
+			if l.shared > 0 && (l.unshared == 0 || l.isEvident()) {
 				candidates = append(candidates, l)
 			}
 		}
 	}
 	slices.SortFunc(candidates, likeness.compare)
-	former, isTaken := map[string]string{}, map[string]bool{}
+	former, isTaken := map[string]likeness{}, map[string]bool{}
 	for _, l := range candidates {
-		if former[l.now] == "" && !isTaken[l.old] {
-			former[l.now] = l.old
+		if former[l.now].old == "" && !isTaken[l.old] {
+			former[l.now] = l
 			isTaken[l.old] = true
 		}
 	}

@@ -33,7 +33,8 @@ type Change struct {
 	Rule       Rule         `json:"rule,omitempty"`
 	RequiredBy []Line       `json:"required_by,omitempty"`
 
-	Entry string `json:"-"` // the constraint of a hand-written entry
+	Entry     string `json:"-"` // the constraint of a hand-written entry
+	FormerDir string `json:"-"` // that had Old, if the check assumes a rename
 }
 
 // Diff returns the changes in the order of their roots and sources, and never nil. Calls that change alike in one root are one change.

@@ -105,18 +105,42 @@ func (w Workspace) At(ctx context.Context, revision string) (*pin.State, error) 
 	return w.read(ctx, revision, &buildFileCache{})
 }
 
-// NewSince returns the directories of the targets in which a revision has no file.
-func (w Workspace) NewSince(ctx context.Context, commit string) (map[string]bool, error) {
+// LayoutSince returns what Git says about the directories since a commit.
+func (w Workspace) LayoutSince(ctx context.Context, commit string) (pin.Layout, error) {
 	revision, err := git.At(filepath.Dir(w.Lockfile), commit)
 	if revision == nil {
-		return nil, err
+		return pin.Layout{}, err
 	}
-	tree, err := revision.Tree(ctx)
-	hasDirectory, isNew := directoriesIn(tree), map[string]bool{}
+	before, err := revision.Tree(ctx)
+	if err != nil {
+		return pin.Layout{}, err
+	}
+	hasDirectory, isNew := directoriesIn(before), map[string]bool{}
 	for _, t := range w.Targets {
 		isNew[t.LockDir()] = !hasDirectory[revision.Path(t.LockDir())]
 	}
-	return isNew, err
+	head := *revision
+	head.Name = "HEAD"
+	after, _ := head.Tree(ctx) // there may be no commit
+	moved := movedFiles(before, after)
+	count := func(old, now string) int { return moved[[2]string{revision.Path(old), revision.Path(now)}] }
+	return pin.Layout{IsNew: isNew, MovedFiles: count}, nil
+}
+
+// movedFiles counts the files with equal content, by their former and present directory. Content that several files had tells nothing, nor
+// does a lock file, which a downgrade can make equal to another.
+func movedFiles(before, after git.Tree) map[[2]string]int {
+	origins := map[string][]string{}
+	for name, id := range before {
+		origins[id] = append(origins[id], path.Dir(name))
+	}
+	counts := map[[2]string]int{}
+	for name, id := range after {
+		if len(origins[id]) == 1 && path.Base(name) != lockFile {
+			counts[[2]string{origins[id][0], path.Dir(name)}]++
+		}
+	}
+	return counts
 }
 
 func directoriesIn(tree git.Tree) map[string]bool {

@@ -43,11 +43,16 @@ func compareForLock(ctx context.Context, g gathered, c choice, verified fact.Fac
 	if err != nil {
 		return nil, nil, err
 	}
-	newDirs, err := g.history(c.plan.Targets).NewSince(ctx, g.Lock.Base)
+	layout, err := g.history(c.plan.Targets).LayoutSince(ctx, g.Lock.Base)
 	if err != nil {
 		return nil, nil, err
 	}
-	return pending, compare(g, c, c.plan.Revision(base, newDirs), verified), nil
+	from := c.plan.Revision(base, layout)
+	sinceBase = compare(g, c, from, verified)
+	for i, change := range sinceBase {
+		sinceBase[i].FormerDir = from.AssumedName(change.Root)
+	}
+	return pending, sinceBase, nil
 }
 
 // toolChanges compares the tools that no change names yet with HEAD. After an edit of version in tf.download, the extension has locked
