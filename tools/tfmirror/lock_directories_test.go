@@ -174,3 +174,59 @@ func TestCalledSubmoduleIsAbsent(t *testing.T) {
 	w.write("typo/main.tf", moduleBlock("../empty/lib"))
 	w.expectMentions(w.lock(2), map[string]int{submoduleAdvice: 0})
 }
+
+func TestAbsentSubmoduleKeepsItsRecords(t *testing.T) {
+	for mode, checkCode := range map[string]int{"named": 1, "BUILD files": 0} {
+		t.Run(mode, func(t *testing.T) {
+			w := newSubmoduleTeam(t)
+			if mode == "named" {
+				w.replace("BUILD.bazel", `"..."`, `"...", "theirs/..."`)
+			} else {
+				w.sync(0)
+				(&team{T: t, dir: w.path("theirs")}).commit()
+			}
+			w.behavior = directoryBehavior
+			w.lock(0)
+			w.publish("gadget", "1.1.0")
+			if mode == "named" {
+				w.upgrade("gadget", "--root=//theirs/unit") // which gives the others pins
+			}
+			w.publish("gadget", "1.2.0")
+			w.commit()
+
+			w.git("submodule", "deinit", "--all")
+			w.gate(checkCode)
+			for _, args := range [][]string{nil, {"--prune"}, {"--upgrade"}} {
+				w.expectMentions(w.lock(0, args...), map[string]int{submoduleAdvice: 1})
+				w.expectSame("changes", "", w.git("diff"))
+			}
+			w.root("new", "widget", "~> 2.0")
+			w.lock(0)
+			w.git("submodule", "update", "--init")
+			w.gate(0)
+		})
+	}
+}
+
+func TestUpgradeLeavesTemplateInSubmodule(t *testing.T) {
+	w := newSubmoduleTeam(t)
+	w.behavior = directoryBehavior
+	w.lockFiles = true
+	theirs := &team{T: t, dir: w.path("theirs")}
+	theirs.write("example/terragrunt.hcl", "")
+	theirs.root("example", "widget", "~> 1.0", "gadget", "~> 1.0") // its lock file has only the first
+	theirs.commit()
+	w.write("stack/terragrunt.stack.hcl", "unit \"app\" {\n  source = \"../theirs/example\"\n  path   = \"app\"\n}\n")
+	w.relock()
+	w.commit()
+	w.publish("widget", "1.1.0")
+	w.publish("gadget", "1.1.0")
+	w.relock()
+	w.expectMirror("gadget/1.0.0", "widget/1.0.0", "widget/2.0.0")
+
+	w.lock(2, "--upgrade="+sourceNamed("widget")+":1.1.0")
+	w.expectMentions(w.relock("--upgrade"), map[string]int{"theirs/example/.terraform.lock.hcl": 1})
+	w.expectMirror("gadget/1.1.0", "widget/1.0.0", "widget/2.0.0")
+	w.expectSame("changes in the submodule", "", theirs.git("status", "--short"))
+	w.gate(0)
+}

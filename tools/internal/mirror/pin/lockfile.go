@@ -16,6 +16,7 @@ type Lock struct {
 	IsCompared  bool // a tf_requirements_test derives the directory's entries from it
 	IsEmpty     bool // it is the user's, and has no providers yet
 	IsLinked    bool // another directory has the same file, through a symbolic link
+	IsForeign   bool // it is that of a template in a Git submodule, at which the patterns stop
 	HasLostMark bool // it is a generated one that plain init has rewritten, so its versions do not count
 
 	yields  bool // to the directory's pins; set in the targets of a Plan
@@ -56,11 +57,11 @@ func (t *Target) isBound() bool { return t.hasLock() && !t.Lock.yields }
 func (t *Target) sharesLock() bool { return t.Lock.IsWritten || t.isBound() }
 
 // unlocked returns the providers of a directory that have another version than in its lock file, or are missing there. A unit's init
-// adds the missing ones, so they count only under a pattern.
+// adds the missing ones, so they count only under a pattern, in a file of this repository.
 func (v Versions) unlocked(t *Target) Uses {
 	return filter(v[t].inLockFile(), func(use Use) bool {
 		locked := t.Config.Locked[use.Source]
-		return locked != use.Version && (locked != "" || !t.isPlainUnit())
+		return locked != use.Version && (locked != "" || !t.isPlainUnit() && !t.Lock.IsForeign)
 	})
 }
 

@@ -60,3 +60,26 @@ func (s *State) ofTemplate(t *Target, use Use) string {
 	dir := path.Dir(t.Unit.Template)
 	return use.Newest(only(cmp.Or(highest(s.firstRecord([]string{dir, t.Unit.Template}, use)), s.versionIn(dir, use.Source))))
 }
+
+// foreignVersion returns the version of a provider in a lock file that no upgrade edits, or "".
+func (t *Target) foreignVersion(source string) string {
+	if !t.Lock.IsForeign {
+		return ""
+	}
+	return t.Config.Locked[source]
+}
+
+// describeForeign warns of each such file that an upgrade to the newest versions has left.
+func (p *Plan) describeForeign() (warnings []string) {
+	for _, t := range filter(p.Targets, p.Upgrade.Selects) {
+		isLeft := func(use Use) bool {
+			return t.foreignVersion(use.Source) != "" && p.Upgrade.names(use.Source) && p.Upgrade.Sources[use.Source] == ""
+		}
+		if slices.ContainsFunc(p.Versions[t], isLeft) {
+			warnings = append(warnings, t.LockFile()+" belongs to a Git submodule, so its units keep their providers. "+
+				"Upgrade that file in its own repository, update the submodule, and lock again")
+		}
+	}
+	slices.Sort(warnings)
+	return slices.Compact(warnings)
+}

@@ -135,7 +135,7 @@ func matches(pattern string, labels ...string) bool {
 // Where they do, or share a lock file, checkShared stops the run.
 func (u Upgrade) moves(t *Target, use Use) bool {
 	switch {
-	case !u.names(use.Source):
+	case !u.names(use.Source), t.foreignVersion(use.Source) != "":
 		return false
 	case u.Selects(t):
 		return !u.sparesLock(t)
@@ -195,7 +195,7 @@ func (p *Plan) CheckUpgrade() (warnings []string, err error) {
 	if err := p.checkShared(); err != nil {
 		return nil, err
 	}
-	return slices.Concat(warnings, p.describeKept(), p.FirstUnitVersions()), p.checkLasts()
+	return slices.Concat(warnings, p.describeKept(), p.describeForeign(), p.FirstUnitVersions()), p.checkLasts()
 }
 
 // uptake reports whether any selected target or entry takes an upgrade, and why other targets do not.
@@ -218,6 +218,8 @@ func (p *Plan) uptake(source, version string) (isTaken bool, behind []string) {
 		case isKept:
 			behind = append(behind, kept.describe(t, p.Now.Tool)+", since only Terragrunt can evaluate its constraint")
 		case len(uses) == 0:
+		case t.foreignVersion(source) != "" && t.foreignVersion(source) != version:
+			behind = append(behind, t.LockFile()+" belongs to a Git submodule")
 		case t.keeps(uses[0].Requirement, p.Now.Tool):
 			behind = append(behind, t.Name()+" keeps its version, as with a `# keep` comment")
 		case version != "" && uses[0].isLikeCallers: // they take the version, or are reported

@@ -145,9 +145,12 @@ func gather(ctx context.Context, co checkout, r rules, s scope, upgrade pin.Upgr
 		Manifest: request, HasFacts: co.hasFacts, HandWritten: co.mirror.path == "",
 	}
 	if r.tree != nil && !g.input.HandWritten {
-		g.input.Absent = r.tree.Absent
+		absent, warnings := inAbsentSubmodules(co, s.patterns)
+		maps.Copy(absent, r.tree.Absent)
+		g.input.Absent = absent
+		g.warnings = slices.Concat(g.warnings, warnings, sparseWarning(r.tree.Absent))
 	}
-	g.warnings = slices.Concat(g.warnings, sparseWarning(g.input.Absent), overrideWarnings(g))
+	g.warnings = slices.Concat(g.warnings, overrideWarnings(g))
 	return g, nil
 }
 

@@ -107,6 +107,7 @@ func findScope(ctx context.Context, co checkout, r rules, targets []*pin.Target,
 		}
 	}
 	markUnitLocks(co, r.units.Targets, byDir, required)
+	markForeignLocks(r)
 	return s, nil
 }
 
