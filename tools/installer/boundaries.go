@@ -72,15 +72,14 @@ func extendIgnored(c call) {
 // leaveOuterWorkspaces returns the edited .bazelignore of each workspace above dir in its Git repository. Their `bazel build //...`
 // does not stop at another MODULE.bazel, and would fail to load the rules.
 func leaveOuterWorkspaces(dir string, s survey) (edited []*document, err error) {
-	inner, up := "", "" // the paths from outer to dir, and back
-	for outer := dir; outer != filepath.Dir(outer) && !fsutil.Exists(filepath.Join(outer, ".git")); {
+	inner := "" // the path from outer to dir
+	for outer := fsutil.RealPath(dir); outer != filepath.Dir(outer) && !fsutil.Exists(filepath.Join(outer, ".git")); {
 		inner = path.Join(filepath.Base(outer), inner)
-		up = path.Join(up, "..")
 		outer = filepath.Dir(outer)
 		if !isWorkspace(outer) {
 			continue
 		}
-		file, err := readDocument(dir, path.Join(up, ".bazelignore"))
+		file, err := readDocument(dir, fsutil.Relative(dir, filepath.Join(outer, ".bazelignore")))
 		if err != nil {
 			return nil, err
 		}
@@ -92,17 +91,27 @@ func leaveOuterWorkspaces(dir string, s survey) (edited []*document, err error) 
 				"Run tools/install on %s instead. Or, if that build can do without the directory, first add %s to its .bazelignore",
 				errOuterBuild, user, outer, inner)
 		}
-		file.ensureLine(inner)
+		file.add(inner)
+		file.changed("added %s", inner)
 		edited = append(edited, file)
 	}
 	return edited, nil
 }
 
+// outerNotes name the edits that `git add .` in the workspace would miss. A pattern such as .* may also ignore those files.
+func outerNotes(w workspace) (notes []string) {
+	for _, file := range w.outerIgnores {
+		notes = append(notes, fmt.Sprintf("Also commit %s, or the outer build fails in other clones: git -C %s add --force .bazelignore",
+			file.name, shellWord(filepath.Join(w.dir, path.Dir(file.name)))))
+	}
+	return notes
+}
+
 // ignores reports whether Bazel skips a directory of a workspace.
 func ignores(top string, bazelignore *document, dir string) bool {
 	var listed, patterns []string
-	for line := range strings.Lines(bazelignore.text) {
-		listed = append(listed, path.Clean(strings.TrimSpace(line)))
+	for line := range strings.Lines(bazelignore.bom + bazelignore.text) { // to Bazel, that mark and any spaces are part of a name
+		listed = append(listed, path.Clean(strings.TrimRight(line, "\r\n")))
 	}
 	if file, err := readStarlark(top, repoFile); err == nil { // with an invalid one, nothing builds
 		for _, c := range (module{file}).calls(ignoreFunction) {

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"maps"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -55,6 +56,8 @@ func TestSubdirectoryLeavesTheOuterBuild(t *testing.T) {
 	}{
 		"no packages":         {bazelignore: "ops/infra\n"},
 		"CRLF":                {outer: files{".bazelignore": "a\r\nb"}, bazelignore: "a\r\nb\r\nops/infra\r\n"},
+		"a trailing space":    {outer: files{".bazelignore": "ops/infra \n"}, bazelignore: "ops/infra \nops/infra\n"},
+		"a byte order mark":   {outer: files{".bazelignore": "\ufeffops\n"}, bazelignore: "\ufeffops\nops/infra\n"},
 		"ignored already":     {outer: files{".bazelignore": "ops/\n", "ops/infra/BUILD": ""}, bazelignore: "ops/\n"},
 		"ignored by pattern":  {outer: files{repoFile: `ignore_directories(["**/infra"])`}},
 		"its own workspace":   {outer: files{"ops/infra/MODULE.bazel": "", "ops/infra/BUILD": ""}, bazelignore: "ops/infra\n"},
@@ -80,6 +83,17 @@ func TestSubdirectoryLeavesTheOuterBuild(t *testing.T) {
 			outer.equal(".bazelversion", "6.5.0", outer.text(".bazelversion"))
 		})
 	}
+}
+
+func TestLinkToSubdirectory(t *testing.T) {
+	outer := newRepository(t, files{"WORKSPACE": "", "infra/main.tf": ""}, nil)
+	inner := *outer
+	inner.dir = filepath.Join(t.TempDir(), "link")
+	if err := os.Symlink(filepath.Join(outer.dir, "infra"), inner.dir); err != nil {
+		t.Skip(err)
+	}
+	outer.equal("advises adding the outer file", true, strings.Contains(inner.install(), "add --force .bazelignore"))
+	outer.equal(".bazelignore", "infra\n", outer.text(".bazelignore"))
 }
 
 func TestDownloadsAreIgnored(t *testing.T) {
