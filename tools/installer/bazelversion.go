@@ -1,8 +1,11 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -11,7 +14,9 @@ import (
 	"github.com/hashicorp/go-version"
 
 	"rules_tf_mirror/tools/internal/format/bazelrc"
+	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
@@ -156,11 +161,32 @@ func turnsBzlmodOff(w workspace) bool {
 	return len(flags) > 0 && slices.Contains(off, strings.ToLower(flags[len(flags)-1][1]))
 }
 
+// ignoredLockNotes name the lock files that Git would leave out, where those files are the only lock.
+func ignoredLockNotes(ctx context.Context, w workspace, s survey) []string {
+	if release, _ := pinnedBazel(w); supportOf(release) != withoutFacts {
+		return nil
+	}
+	locks := map[string]bool{}
+	for _, name := range s.files {
+		if config.IsConfiguration(path.Base(name), tofu.id) { // which includes Terraform's files
+			locks[path.Join(path.Dir(name), dependencyLock)] = true
+		}
+	}
+	ignored, _ := ignoredByGit(ctx, w.dir, slices.Collect(maps.Keys(locks))) // Git rejects an empty list
+	if len(ignored) == 0 {
+		return nil
+	}
+	names := slices.Sorted(maps.Keys(ignored))
+	return []string{fmt.Sprintf("Git ignores %s, so other clones may get other versions. Remove the line that this shows: "+
+		"git check-ignore --verbose %s", printable.Few(names), shellWord(names[0]))}
+}
+
 func bazelNotes(w workspace, s survey, release string) (notes []string) {
 	switch supportOf(release) {
 	case withoutFacts:
-		notes = append(notes, "Bazel before 8.6 does not record providers in MODULE.bazel.lock, so the lock target needs lock_files = True, "+
-			"and Git must not ignore "+dependencyLock+". Build that target after each lock. See docs/reference/limits.md.")
+		notes = append(notes, "Bazel before 8.6 does not record providers in MODULE.bazel.lock, so each directory needs a committed "+
+			dependencyLock+". A lock target with lock_files = True, as in a first install, writes them. Build that target after each lock. "+
+			"See docs/reference/limits.md.")
 	case crashesOnFileURL:
 		notes = append(notes, "Bazel 9.1.0 can crash while it adds tfmirror to its cache. Use 9.1.1 or later in .bazelversion.")
 	}

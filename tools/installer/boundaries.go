@@ -88,14 +88,26 @@ func leaveOuterWorkspaces(dir string, s survey) (edited []*document, err error) 
 		}
 		if user := findOuterUser(outer, inner, s.files); user != "" && !isWorkspace(dir) {
 			return nil, fmt.Errorf("%w, through %s, so nothing was written.\n"+
-				"Run tools/install on %s instead. Or, if that build can do without the directory, first add %s to its .bazelignore",
-				errOuterBuild, user, outer, inner)
+				"%s. Or, if that build can do without the directory, first add %s to its .bazelignore",
+				errOuterBuild, user, adviceForOuter(outer), inner)
 		}
 		file.add(inner)
 		file.changed("added %s", inner)
 		edited = append(edited, file)
 	}
 	return edited, nil
+}
+
+// adviceForOuter does not send the user to a workspace where the installer would advise a subdirectory in turn.
+func adviceForOuter(outer string) string {
+	w, err := readWorkspace(outer)
+	if err == nil {
+		_, err = setBazelVersion(w, survey{isNew: true}) // only in memory
+	}
+	if errors.Is(err, errUnsupportedBazel) {
+		return "Migrate " + outer + " to a supported Bazel with Bzlmod, such as " + bazel8 + ", and then install there"
+	}
+	return "Run tools/install on " + outer + " instead"
 }
 
 // outerNotes name the edits that `git add .` in the workspace would miss. A pattern such as .* may also ignore those files.

@@ -20,6 +20,8 @@ type document struct {
 	bom     string
 	text    string
 	changes []string // for the user, one per edit
+
+	wasFormatted bool // it is Starlark that buildifier accepted before the edits
 }
 
 // readDocument returns an empty document for a file that does not exist.
@@ -100,7 +102,17 @@ func readStarlark(dir, name string) (starlark, error) {
 	if _, err := s.parse(); err != nil {
 		return starlark{}, fmt.Errorf("%w. Fix the file and run tools/install again", err)
 	}
+	s.wasFormatted = s.text == s.formatted()
 	return s, nil
+}
+
+// formatted returns the text as buildifier would write it.
+func (s starlark) formatted() string {
+	file, err := build.Parse(s.name, []byte(s.text))
+	if err != nil {
+		return s.text
+	}
+	return string(build.Format(file))
 }
 
 func (s starlark) parse() (*build.File, error) { return build.ParseDefault(s.name, []byte(s.text)) }

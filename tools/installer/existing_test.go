@@ -85,6 +85,40 @@ func TestSubdirectoryLeavesTheOuterBuild(t *testing.T) {
 	}
 }
 
+func TestAdviceIsNotCircular(t *testing.T) {
+	for release, wantsInstall := range map[string]bool{"6.5.0": false, bazel8: true} {
+		f := newRepository(t, files{"WORKSPACE": "", ".bazelversion": release, "live/BUILD": ""}, nil)
+		f.dir = filepath.Join(f.dir, "live")
+		_, err := f.run()
+		if !errors.Is(err, errOuterBuild) || strings.Contains(err.Error(), "tools/install") != wantsInstall {
+			t.Errorf("%s: %v", release, err)
+		}
+	}
+}
+
+func TestFormattedFilesStayFormatted(t *testing.T) {
+	before := files{
+		"BUILD.bazel":  "load(\"@gazelle//:def.bzl\", \"gazelle\")\nload(\"//tools:lint.bzl\", \"lint\")\n\nlint(name = \"lint\")\n",
+		"MODULE.bazel": "bazel_dep(name = \"gazelle\", version = \"0.47.0\")\n",
+		repoFile:       "ignore_directories([\"node_modules\"])\n",
+	}
+	f := newFixture(t, before)
+	f.install()
+	for name := range before {
+		text := f.files()[name]
+		file, err := build.Parse(name, []byte(text))
+		f.must(err)
+		f.equal(name, string(build.Format(file)), text)
+	}
+}
+
+func TestIgnoredLockFileIsNamed(t *testing.T) {
+	for release, want := range map[string]bool{"8.4.2": true, bazel8: false} {
+		f := newRepository(t, files{".bazelversion": release, "live/main.tf": "", ".gitignore": "*.lock.hcl\n"}, nil)
+		f.equal(release, want, strings.Contains(f.install(), "live/"+dependencyLock))
+	}
+}
+
 func TestLinkToSubdirectory(t *testing.T) {
 	outer := newRepository(t, files{"WORKSPACE": "", "infra/main.tf": ""}, nil)
 	inner := *outer

@@ -71,7 +71,7 @@ func install(ctx context.Context, o options, compile compiler, log io.Writer) er
 	if !changed {
 		fmt.Fprintln(log, "The workspace is up to date. Nothing changed.")
 	}
-	for _, note := range slices.Concat(notes, ignoreNotes, checkoutNotes(ctx, o.checkout), d.notes(o.dir)) {
+	for _, note := range slices.Concat(notes, ignoreNotes, ignoredLockNotes(ctx, w, s), checkoutNotes(ctx, o.checkout), d.notes(o.dir)) {
 		fmt.Fprintf(log, "\n%s\n", note)
 	}
 	fmt.Fprintf(log, "\nNext, run this and commit all new files:\n\n    cd %s\n    %s\n", shellWord(o.dir), next)

@@ -68,6 +68,9 @@ func (w workspace) outputs() ([]output, error) {
 		if _, err := file.parse(); err != nil {
 			return nil, fmt.Errorf("cannot edit %s. Format it with buildifier and run tools/install again: %w", file.name, err)
 		}
+		if file.wasFormatted { // the team's tests may check that, and only the new lines can change
+			file.text = file.formatted()
+		}
 		documents = append(documents, file.document)
 	}
 	var outputs []output
