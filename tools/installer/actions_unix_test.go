@@ -25,7 +25,9 @@ type forge struct {
 const (
 	checkEvent  = " //:providers_lock -- --check --base refs/remotes/origin/main"
 	onDemand    = "--lockfile_mode=error --@rules_tf_mirror//tf:on_demand "
-	fillEvent   = "bazel build " + onDemand + "@tf_toolchains//:bundle @tf_toolchains//:with_mirror"
+	forcedFetch = "bazel fetch --lockfile_mode=error --force --nobuild_tests_only "
+	fillEvent   = forcedFetch + "--build_tag_filters= --@rules_tf_mirror//tf:on_demand " +
+		"@tf_toolchains//:bundle @tf_toolchains//:with_mirror //:providers_lock"
 	targetEvent = "@tf_toolchains//:with_mirror -- --env=github --locked"
 	bundleEvent = "bundle --env=github --locked"
 )
@@ -122,8 +124,8 @@ func TestActionsUseTheWorkspacesNames(t *testing.T) {
 	f.step("set_variables", "INPUT_LOCKED=false")
 	f.equal("events", []string{
 		"bazel run --lockfile_mode=error //:lock -- --check --base refs/remotes/origin/main --forbid-downgrade --quiet",
-		strings.Replace(fillEvent, "@rules_tf_mirror", "@tf_rules", 1),
-		"bazel build --lockfile_mode=error --nobuild -- //... -//slow:*",
+		strings.NewReplacer("@rules_tf_mirror", "@tf_rules", ":providers_lock", ":lock").Replace(fillEvent),
+		forcedFetch + "-- //... -//slow:*",
 		"bazel run --lockfile_mode=error @tf_toolchains//:with_mirror -- --env=github",
 	}, f.take("events"))
 }
@@ -174,7 +176,7 @@ func TestActionsPruneAfterCompleteDownload(t *testing.T) {
 
 // Without a key, the actions neither prune nor save.
 func TestActionsLeaveTheJobsCacheAlone(t *testing.T) {
-	const own = "common --repository_cache=/own"
+	const own = "common --repository_cache=~/own"
 	f := newForge(t, nil)
 	f.write(f.top, files{".bazelrc": own})
 	for _, dir := range []string{"~/my cache", "my cache", f.top + "/my cache"} {
@@ -182,9 +184,35 @@ func TestActionsLeaveTheJobsCacheAlone(t *testing.T) {
 		f.step("check_lock")
 		f.sh("rm -r 'my cache/content_addressable'")
 	}
-	f.sh("mkdir -p .cache/bazel-downloads")
+	f.sh("mkdir own")
 	f.equal("outputs with an existing directory", files{}, f.step("choose_cache"))
 	f.equal("~/.bazelrc", own, f.sh("cat .bazelrc"))
+}
+
+func TestActionsUseTheCacheOfRcFiles(t *testing.T) {
+	const standard = "~/.cache/bazel-downloads"
+	f := newForge(t, nil)
+	for _, c := range []struct{ workspace, home, want string }{
+		{"# common --repository_cache=~/a\nbuild:laptop --repository_cache=~/b", "", standard},
+		{"common --repository_cache= --announce_rc", "", standard},
+		{"common --announce_rc --repository_cache=~/c\r\n", "", "~/c"},
+		{"common --repository_cache=~/d", `common --repository_cache="` + f.top + `/e f" # shared`, "~/e f"},
+		{"build --repository_cache '~/g h'", "common --repository_cache=~/i", "~/g h"},
+	} {
+		f.sh("rm -rf .cache")
+		f.write(f.top, files{"repository/infra/.bazelrc": c.workspace, ".bazelrc": c.home})
+		f.equal(c.workspace, c.want+"/content_addressable", f.step("choose_cache")["archives"])
+		f.equal("outputs once it exists", files{}, f.step("choose_cache"))
+		f.equal("~/.bazelrc has changed", c.want == standard, f.sh("cat .bazelrc") != c.home)
+	}
+}
+
+func TestActionsRefillTheCacheForTheBundle(t *testing.T) {
+	f := newForge(t, nil)
+	f.step("choose_cache")
+	f.equal("lacks-archive after a failed fetch", "true", f.step("export_bundle", "FAILING=--force")["lacks-archive"])
+	f.step("choose_cache")
+	f.equal("lacks-archive", "", f.step("export_bundle")["lacks-archive"])
 }
 
 func TestActionsInstallGoOnlyToCompile(t *testing.T) {

@@ -29,7 +29,7 @@ func newBundleCommand(env *environment) *cobra.Command {
 			"target with_mirror does, in any checkout with the same lock, without Bazel, Go or the network. It is for the\n" +
 			"platform of this machine. DIR must be new, empty or an earlier bundle.\n\n" +
 			"DIR/with_mirror has two more flags. --repository_cache=CACHE names a repository cache with the archives.\n" +
-			"--check-archives runs nothing, and exits with 3 if an archive is missing.",
+			"--check-archives runs nothing, and exits with 3 if an archive is missing or has the wrong size.",
 		Example: "  " + bundleCommand() + " -- /tmp/bundle\n  /tmp/bundle/with_mirror --locked terraform init",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 || args[0] == "" {
@@ -45,6 +45,9 @@ func newBundleCommand(env *environment) *cobra.Command {
 			if quiet, _ := cmd.Flags().GetBool("quiet"); !quiet {
 				env.warn(target.Warnings())
 				env.say("exported the bundle to %s", args[0])
+				if isThin { // Bazel does not tell a target which cache it has used
+					env.say("to check that a cache has its archives, run its with_mirror with --repository_cache=CACHE --check-archives")
+				}
 			}
 			return nil
 		},
@@ -77,21 +80,24 @@ func (env *environment) runBundle(ctx context.Context, dir string) error {
 	var checksArchives bool
 	cmd := flags.newCommand(func(ctx context.Context, command []string) error {
 		b, err := bundle.Open(dir, cache)
-		switch {
-		case err != nil:
+		if err != nil {
 			return err
+		}
+		hub.SetAlias(b.HubName())
+		switch {
 		case !checksArchives:
 			return env.withBundle(ctx, b, flags, command)
 		case len(command) > 0 || flags.env != "":
 			return errors.New("--check-archives takes neither a command nor --env")
 		}
-		if err = b.CheckArchives(); errors.Is(err, store.ErrMissing) {
+		if err = b.CheckArchives(ctx); errors.Is(err, store.ErrMissing) || errors.Is(err, store.ErrMismatch) {
 			return fail(codeMissingArchive, err)
 		}
 		return err
 	})
 	cmd.Flags().StringVar(&cache, "repository_cache", "", "also look for archives in this `DIRECTORY`, a repository cache of Bazel")
-	cmd.Flags().BoolVar(&checksArchives, "check-archives", false, "run nothing, and exit with 3 if an archive is missing")
+	cmd.Flags().BoolVar(&checksArchives, "check-archives", false,
+		"run nothing, and exit with 3 if an archive is missing or has the wrong size")
 	cmd.Flags().Bool("quiet", false, "print errors only")
 	cmd.SilenceUsage, cmd.SilenceErrors = true, true
 	cmd.CompletionOptions.DisableDefaultCmd = true
@@ -106,7 +112,6 @@ func (env *environment) withBundle(ctx context.Context, b bundle.Bundle, flags w
 	if err != nil {
 		return err
 	}
-	hub.SetAlias(b.HubName())
 	settings, err := b.Settings(dir)
 	if err != nil {
 		return err

@@ -162,7 +162,11 @@ func TestBundleVerifiesArchives(t *testing.T) {
 		for _, damaged := range []string{intact[:len(intact)/2], string(others[kind])} {
 			s.must(fsutil.Save(file, damaged))
 			s.stops(store.ErrMismatch, "live", s.command("init")...)
+			s.passes(".", "sh", "-c", fmt.Sprint(`"$0" --check-archives; test $? = `, codeMissingArchive), s.program)
 		}
+		s.must(fsutil.Save(file, strings.Repeat("x", len(intact))))
+		s.passes(".", s.program, "--check-archives") // it reads no archive that has the right size
+		s.stops(store.ErrMismatch, "live", s.command("init")...)
 		s.must(fsutil.Save(file, intact))
 		s.runsLocked(s.command("init")...)
 	}

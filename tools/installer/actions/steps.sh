@@ -26,20 +26,39 @@ work=$RUNNER_TEMP/rules_tf_mirror-$(pwd | sha256 8) # what one step leaves for t
 # checked_bazel COMMAND ARGUMENT... may only follow the check, because it trusts the lockfile.
 checked_bazel() { bazel "$1" --lockfile_mode=error --repository_cache="$cache" "${@:2}"; }
 
+# absolute DIRECTORY PATH
+absolute() {
+  case $2 in
+    '' | /*) echo "$2" ;;
+    \~/*) echo "$HOME/${2#*/}" ;;
+    *) echo "$1/${2#%workspace%/}" ;;
+  esac
+}
+
+# configured_cache prints the cache that rc files name, if any. It cannot ask Bazel, which a job with a bundle may lack.
+configured_cache() {
+  local command line found='' flag="--repository_cache(=| +)(\"([^\"]*)\"|'([^']*)'|([^[:space:]\"'#]*))"
+  for command in common build; do # the more specific one wins
+    while read -r line; do
+      [[ ! $line =~ $flag ]] || found=${BASH_REMATCH[3]}${BASH_REMATCH[4]}${BASH_REMATCH[5]}
+    done < <(grep -hs "^[[:space:]]*${command}[[:space:]][^#]*--repository_cache" /etc/bazel.bazelrc .bazelrc ~/.bazelrc)
+  done
+  absolute "$PWD" "$found"
+}
+
 # choose_cache has outputs only if it creates the cache. One that the job or a persistent runner has set up may hold the downloads
 # of other workspaces, and must be neither pruned nor uploaded.
 choose_cache() {
-  cache=${INPUT_REPOSITORY_CACHE:-$HOME/.cache/bazel-downloads}
-  case $cache in
-    /*) ;;
-    \~/*) cache=$HOME/${cache#*/} ;;
-    *) cache=$GITHUB_WORKSPACE/$cache ;;
-  esac
+  local configured
+  configured=$(configured_cache)
+  cache=$(absolute "$GITHUB_WORKSPACE" "${INPUT_REPOSITORY_CACHE:-${configured:-$HOME/.cache/bazel-downloads}}")
   rm -rf "$work"
   mkdir -p "$work"
   echo "$cache" >"$work/cache"
-  if ! grep -qs '^[^#]*--repository_cache' /etc/bazel.bazelrc .bazelrc ~/.bazelrc; then
+  if [[ -z $configured ]]; then
     printf '\ncommon --repository_cache="%s"\n' "$cache" >>~/.bazelrc # for the job's own commands, and for fetching on demand
+  elif [[ ${configured%/} != "${cache%/}" ]]; then
+    echo "::warning::The input 'repository-cache' is $cache, but later steps fetch into $configured, which an rc file names. Remove one."
   fi
   if [[ -n $INPUT_REPOSITORY_CACHE || -e $cache ]]; then
     echo "Using the job's own repository cache $cache. It is not restored, pruned or saved."
@@ -48,6 +67,8 @@ choose_cache() {
   mkdir -p "$cache/content_addressable"
   local file lock
   lock=$(for file in .bazelversion MODULE.bazel MODULE.bazel.lock; do [[ ! -f $file ]] || cat "$file"; done | sha256)
+  [[ $cache != "$HOME"/* ]] || cache=\~${cache#"$HOME"} # the path identifies a saved cache, and another job may have another home
+  output archives "$cache/content_addressable"
   output any-lock "rules_tf_mirror-$platform-"
   output same-lock "rules_tf_mirror-$platform-$lock-"
   output key "rules_tf_mirror-$platform-$lock-$(sha256 8 <<<"$INPUT_CACHE_TARGETS")"
@@ -63,7 +84,10 @@ find_helper() {
   output go-version "$(<.rules_tf_mirror/.go-version)"
 }
 
-# check_lock is the first Bazel command. An edited lockfile can define a repository that runs commands, so Bazel must ignore the file,
+# stop_bazel precedes fill_cache. A server of an earlier step has its registry's files in memory, and would not put them into the cache.
+stop_bazel() { bazel shutdown; }
+
+# check_lock is the first Bazel build. An edited lockfile can define a repository that runs commands, so Bazel must ignore the file,
 # unless a proposed change leaves that of the base alone. On a push, the base's own lockfile may be the edited one.
 check_lock() {
   local base=refs/remotes/origin/$INPUT_BASE commit mode=off
@@ -81,10 +105,15 @@ check_lock() {
     --check --base "$base" $INPUT_CHECK_FLAGS
 }
 
+# refetch needs --force, because Bazel neither fills nor touches the cache for a repository that its output base already has.
+# fetch also reads the test lines of rc files, whose filters would make it succeed without a download.
+refetch() { checked_bazel fetch --force --nobuild_tests_only "$@"; }
+
 download_all() {
-  checked_bazel build "--$rules//tf:on_demand" "$hub//:bundle" "$hub//:with_mirror" || return
+  refetch --build_tag_filters= "--$rules//tf:on_demand" \
+    "$hub//:bundle" "$hub//:with_mirror" "${INPUT_LOCK_TARGET:-$lock_target}" || return
   # shellcheck disable=SC2086 # one argument for each pattern
-  [[ -z $INPUT_CACHE_TARGETS ]] || checked_bazel build --nobuild -- $INPUT_CACHE_TARGETS
+  [[ -z $INPUT_CACHE_TARGETS ]] || refetch -- $INPUT_CACHE_TARGETS
 }
 
 # fill_cache does not fail the job, which may not need the download that is unavailable.
@@ -106,6 +135,7 @@ export_bundle() {
   output name "$name"
   output path "$work/bundle.tar"
   output bundle "$name@sha256:$(sha256 <"$work/bundle.tar")"
+  check_archives 2>/dev/null || refetch "$hub//:bundle" || true # the next line reports what is still missing
   require_archives
 }
 
@@ -134,10 +164,13 @@ unpack_bundle() {
   fi
 }
 
+check_archives() { "$work/bundle/with_mirror" --repository_cache="$cache" --check-archives; }
+
 require_archives() {
   local status=0
-  "$work/bundle/with_mirror" --repository_cache="$cache" --check-archives || status=$?
+  check_archives || status=$?
   [[ $status == 3 ]] || return $status
+  output lacks-archive true
   fall_back "The cache lacks an archive of the bundle"
 }
 

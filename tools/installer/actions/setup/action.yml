@@ -45,7 +45,7 @@ runs:
       if: steps.cache.outputs.key != ''
       uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
-        path: ~/.cache/bazel-downloads/content_addressable
+        path: ${{ steps.cache.outputs.archives }}
         key: ${{ steps.cache.outputs.key }}
         restore-keys: |
           ${{ steps.cache.outputs.same-lock }}
@@ -60,6 +60,10 @@ runs:
       with:
         go-version: ${{ steps.helper.outputs.go-version }}
         cache: false
+    - name: Stop an earlier Bazel server
+      if: steps.cache.outputs.key != '' && steps.restore.outputs.cache-hit != 'true'
+      shell: bash
+      run: bash "$GITHUB_ACTION_PATH/../steps.sh" stop_bazel
     - name: Check the lock
       shell: bash
       run: bash "$GITHUB_ACTION_PATH/../steps.sh" check_lock
@@ -74,17 +78,18 @@ runs:
       run: bash "$GITHUB_ACTION_PATH/../steps.sh" fill_cache
       env:
         INPUT_CACHE_TARGETS: ${{ inputs.cache-targets }}
-    - name: Save the downloads
-      if: steps.fill.outputs.complete == 'true'
-      uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
-      with:
-        path: ~/.cache/bazel-downloads/content_addressable
-        key: ${{ steps.cache.outputs.key }}
+        INPUT_LOCK_TARGET: ${{ inputs.lock-target }}
     - name: Export the bundle
       id: export
       if: inputs.bundle != 'false'
       shell: bash
       run: bash "$GITHUB_ACTION_PATH/../steps.sh" export_bundle
+    - name: Save the downloads
+      if: steps.fill.outputs.complete == 'true' && steps.export.outputs.lacks-archive != 'true'
+      uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      with:
+        path: ${{ steps.cache.outputs.archives }}
+        key: ${{ steps.cache.outputs.key }}
     - name: Upload the bundle
       if: inputs.bundle != 'false'
       continue-on-error: true # use-bundle then runs Bazel

@@ -30,7 +30,7 @@ runs:
       if: steps.cache.outputs.key != ''
       uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
-        path: ~/.cache/bazel-downloads/content_addressable
+        path: ${{ steps.cache.outputs.archives }}
         key: ${{ steps.cache.outputs.key }}
         restore-keys: |
           ${{ steps.cache.outputs.same-lock }}

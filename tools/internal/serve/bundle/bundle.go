@@ -9,6 +9,7 @@
 package bundle
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -44,12 +45,14 @@ type manifest struct {
 	Format     int              `json:"format"`
 	Platform   string           `json:"platform"`
 	ToolSHA256 string           `json:"tool_sha256"` // empty under tf.local
+	Sizes      map[string]int64 `json:"sizes"`       // of the archives, by SHA-256
 	Settings   wrapper.Settings `json:"settings"`    // without a path of the machine
 }
 
 // Bundle is an exported directory.
 type Bundle struct {
 	settings wrapper.Settings
+	sizes    map[string]int64
 	store    store.Store
 }
 
@@ -74,7 +77,8 @@ func Open(dir, repositoryCache string) (Bundle, error) {
 		}
 		archives = append(archives, repositoryCache)
 	}
-	return Bundle{m.Settings, store.Store{Archives: archives, Platform: m.Platform, Tool: m.Settings.Tool, ToolSHA256: m.ToolSHA256}}, nil
+	s := store.Store{Archives: archives, Platform: m.Platform, Tool: m.Settings.Tool, ToolSHA256: m.ToolSHA256}
+	return Bundle{m.Settings, m.Sizes, s}, nil
 }
 
 // absolute expands ~/ as Bazel does. A shell leaves it in --repository_cache=~/downloads.
@@ -108,8 +112,10 @@ func checkPlatform(platform string) error {
 	return nil
 }
 
-// CheckArchives returns store.ErrMissing for each archive that is neither in the bundle nor in the repository cache.
-func (b Bundle) CheckArchives() error { return b.store.CheckArchives(b.settings.Mirror) }
+// CheckArchives returns store.ErrMissing or store.ErrMismatch unless the bundle or the repository cache has each archive, with its size.
+func (b Bundle) CheckArchives(ctx context.Context) error {
+	return b.store.CheckArchives(ctx, b.settings.Mirror, b.sizes)
+}
 
 // Settings returns those of the wrapper, for the checkout at or above a directory.
 func (b Bundle) Settings(dir string) (s wrapper.Settings, err error) {

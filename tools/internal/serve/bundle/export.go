@@ -1,10 +1,13 @@
 package bundle
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -32,8 +35,14 @@ func (t Target) Warnings() (warnings []string) {
 	if t.ToolStamp == "" {
 		warnings = append(warnings, fmt.Sprintf("MODULE.bazel has tf.local, so the bundle runs the %s on PATH", t.Settings.Tool))
 	}
+	versions := map[string][]string{}
 	for _, r := range t.Settings.Mirror.Refused {
-		warnings = append(warnings, "the bundle lacks "+strings.TrimSpace(r.Source+" "+r.Version)+", which stops the directories that need it")
+		versions[r.Source] = append(versions[r.Source], r.Version)
+	}
+	for _, source := range slices.Sorted(maps.Keys(versions)) {
+		known := slices.DeleteFunc(versions[source], func(version string) bool { return version == "" })
+		name := strings.TrimSpace(cmp.Or(source, "every provider") + " " + strings.Join(slices.Compact(known), " and "))
+		warnings = append(warnings, "the bundle lacks "+name+", which stops the directories that need it")
 	}
 	if len(t.Settings.Mirror.RefusedModules) > 0 {
 		warnings = append(warnings, "the bundle lacks the modules that could not be resolved")
@@ -63,7 +72,8 @@ func Export(ctx context.Context, t Target, dir string, isThin bool) error {
 	}
 	settings.Program, settings.Workspace, settings.Shell.Workspace = "", "", ""
 	settings.Shell.IsBundle = true
-	text, err := json.MarshalIndent(manifest{Format: format, Platform: t.Platform, ToolSHA256: toolSHA256, Settings: settings}, "", "  ")
+	m := manifest{Format: format, Platform: t.Platform, ToolSHA256: toolSHA256, Sizes: sizesOf(archives), Settings: settings}
+	text, err := json.MarshalIndent(m, "", "  ")
 	if err != nil {
 		return err
 	}
@@ -110,6 +120,17 @@ func (t Target) archives() (paths map[string]string, toolSHA256 string, _ error)
 		}
 	}
 	return paths, toolSHA256, nil
+}
+
+// sizesOf omits an archive that the output base has lost. A thin bundle does not need that copy.
+func sizesOf(archives map[string]string) map[string]int64 {
+	sizes := map[string]int64{}
+	for sum, path := range archives {
+		if info, err := os.Stat(path); err == nil {
+			sizes[sum] = info.Size()
+		}
+	}
+	return sizes
 }
 
 // checksumIn returns the SHA-256 in a stamp or in a package's fact, or an empty text.

@@ -8,6 +8,15 @@ import (
 	"rules_tf_mirror/tools/internal/serve/stage"
 )
 
+func TestOneWarningForEachProvider(t *testing.T) {
+	const gone, other = "acme.dev/acme/gone", "acme.dev/acme/other"
+	target := Target{ToolStamp: "package.json"}
+	target.Settings.Mirror.Refused = []stage.Refusal{{Source: gone}, {Source: other}, {Source: gone, Version: "1.0.0"}}
+	if got := target.Warnings(); len(got) != 2 || !strings.Contains(got[0], gone+" 1.0.0") || !strings.Contains(got[1], other) {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestOnlyReasonsFromTheLockAreExported(t *testing.T) {
 	const source, local = "acme.dev/acme/demo", "cannot read /home/ci/.terraformrc"
 	distrusted := stage.Refusal{Source: source, Version: "1.0.0", IsDistrusted: true, Reason: "another signer"}

@@ -5,11 +5,13 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/support/checkpoint"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 // ArchivesDir is the directory of a bundle or a repository cache that has the archives.
@@ -21,7 +23,8 @@ var (
 	ErrMismatch = errors.New("checksum mismatch")
 )
 
-// Archives are directories with the layout of Bazel's repository cache. They are neither trusted nor written to.
+// Archives are directories with the layout of Bazel's repository cache. They are neither trusted nor written to. The first is the
+// bundle, and the second, if any, is the repository cache.
 type Archives []string
 
 // ArchivePath returns the place of an archive in such a directory.
@@ -60,6 +63,32 @@ func (a Archives) missing(e entry) error {
 		e.name, ErrMissing, ArchivePath("", e.checksums[0]), strings.Join(a, " or "))
 }
 
+// check reads only an archive that does not have its recorded size.
+func (a Archives) check(ctx context.Context, e entry, sizes map[string]int64) error {
+	problem := a.missing(e)
+	for _, archive := range a.find(e.checksums) {
+		if size, isRecorded := sizes[archive.sha256]; isRecorded && size == archive.size {
+			return nil
+		}
+		err := verify(ctx, io.Discard, archive.path, archive.sha256)
+		if err == nil {
+			return nil
+		}
+		problem = fmt.Errorf("%s: %w", e.name, err)
+	}
+	return problem
+}
+
+// howToRefill needs --force, because Bazel ignores the cache for a repository that its output base already has.
+// With `test --build_tests_only` in an rc file, fetch would do nothing.
+func (a Archives) howToRefill() string {
+	if len(a) < 2 {
+		return "Export the bundle again without --thin, or pass --repository_cache with a cache that has its archives"
+	}
+	return fmt.Sprintf("To repair the cache, run:\n    bazel fetch --force --nobuild_tests_only --repository_cache=%q %s",
+		a[1], hub.Label("bundle"))
+}
+
 // CopyVerified copies an archive to a new file, and compares the SHA-256 of the bytes that it has written. Another job may write to a
 // shared cache, so only the copy is known to be intact. After an error, the caller removes it.
 func CopyVerified(ctx context.Context, from, to, sha256 string) error {
@@ -70,8 +99,12 @@ func CopyVerified(ctx context.Context, from, to, sha256 string) error {
 	if err != nil {
 		return err
 	}
+	return errors.Join(verify(ctx, out, from, sha256), out.Close())
+}
+
+func verify(ctx context.Context, out io.Writer, from, sha256 string) error {
 	sum, _, err := checkpoint.Copy(ctx, out, from)
-	if err := errors.Join(err, out.Close()); err != nil {
+	if err != nil {
 		return err
 	}
 	if found := hex.EncodeToString(sum); found != sha256 {

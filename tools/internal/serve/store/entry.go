@@ -122,9 +122,9 @@ func (s *Store) explain(e entry, err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, ErrMissing):
-		return fmt.Errorf("%w.\nPass --repository_cache with the cache that the export has filled, or export the bundle without --thin", err)
+		return fmt.Errorf("%w.\n%s", err, s.Archives.howToRefill())
 	case errors.Is(err, ErrMismatch):
-		return fmt.Errorf("%s: %w.\nThat file was cut or replaced. Delete it, and export the bundle again", e.name, err)
+		return fmt.Errorf("%s: %w.\nThat file was cut or replaced. %s", e.name, err, s.Archives.howToRefill())
 	case fsutil.IsDisk(err):
 		return fmt.Errorf("cannot unpack %s: %w.\nCheck the permissions and the free space. You can delete %s, "+
 			"or set XDG_CACHE_HOME or HOME to another directory", e.name, err, s.Dir)

@@ -13,6 +13,7 @@ package store
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"os"
@@ -74,19 +75,21 @@ func (s *Store) HasChangedBehind(providersDir string, p stage.Package) bool {
 	return fsutil.RealPath(installed) == fsutil.RealPath(filepath.Join(e.dir, filesName, s.subdirOf(p))) && !e.isIntact()
 }
 
-// CheckArchives returns ErrMissing for each archive of a mirror, or of the tool, that is not there. It reads none.
-func (s *Store) CheckArchives(mirror stage.Mirror) error {
+// CheckArchives returns ErrMissing or ErrMismatch for each archive of a mirror, or of the tool, that is not there or has another size.
+// sizes is by SHA-256. A job needs few of the archives, so their checksums are left to the command that unpacks them.
+func (s *Store) CheckArchives(ctx context.Context, mirror stage.Mirror, sizes map[string]int64) error {
 	entries := s.withTool(mirror.Packages)
 	for _, m := range mirror.Modules {
 		entries = append(entries, s.moduleEntry(m))
 	}
 	var problems []error
 	for _, e := range entries {
-		if len(s.Archives.find(e.checksums)) == 0 {
-			problems = append(problems, s.Archives.missing(e))
-		}
+		problems = append(problems, s.Archives.check(ctx, e, sizes))
 	}
-	return errors.Join(problems...)
+	if err := errors.Join(problems...); err != nil {
+		return fmt.Errorf("%w.\n%s", err, s.Archives.howToRefill())
+	}
+	return nil
 }
 
 func (s *Store) withTool(packages []stage.Package) (entries []entry) {

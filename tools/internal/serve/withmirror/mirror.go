@@ -39,7 +39,7 @@ func Open(ctx context.Context, settings wrapper.Settings, stamps []string) (m Mi
 		}
 	}
 	if settings.EmptyDir, err = onpath.EmptyDir(); err != nil {
-		return Mirror{}, fmt.Errorf("cannot create a directory for PATH: %w", err)
+		return Mirror{}, cannotInstall(err)
 	}
 	if m.packages, err = openPackages(ctx, settings, stamps); err != nil {
 		return Mirror{}, err
@@ -49,12 +49,20 @@ func Open(ctx context.Context, settings wrapper.Settings, stamps []string) (m Mi
 	}
 	m.settings = settings
 	if m.wrapper, err = settings.Install(); err != nil {
-		return Mirror{}, fmt.Errorf("cannot create a directory for PATH: %w", err)
+		return Mirror{}, cannotInstall(err)
 	}
 	if m.shim, err = installShim(settings); err != nil {
-		return Mirror{}, fmt.Errorf("cannot create a directory for PATH: %w", err)
+		return Mirror{}, cannotInstall(err)
 	}
 	return m, nil
+}
+
+func cannotInstall(err error) error {
+	advice := ""
+	if fsutil.IsDisk(err) {
+		advice = ".\nCheck the permissions and the free space, or set XDG_CACHE_HOME or HOME to another directory"
+	}
+	return fmt.Errorf("cannot create a directory for PATH: %w%s", err, advice)
 }
 
 // lastingPath leaves the runfiles, where a build with another //tf:version would change the tool of an open shell. A link to a

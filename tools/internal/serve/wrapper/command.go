@@ -3,6 +3,7 @@ package wrapper
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -79,6 +80,10 @@ func (c command) becomeTool() (int, error) {
 }
 
 func (c command) cannotRun(err error) error {
+	if c.Store != nil && fsutil.IsWithin(c.Store.Dir, c.Program) && errors.Is(err, os.ErrPermission) {
+		return fmt.Errorf("cannot run %s: %w.\nIts file system may be mounted with noexec. "+
+			"Set XDG_CACHE_HOME or HOME to a directory where programs can run, and start with_mirror again", c.Program, err)
+	}
 	return fmt.Errorf("cannot run %s: %w.\n%s", c.Program, err, c.HowToRenew())
 }
 
