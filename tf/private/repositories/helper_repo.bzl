@@ -60,6 +60,15 @@ filegroup(
 )
 """
 
+_BUILD_WITHOUT_PROGRAM = """load("{rules}", "unavailable_helper")
+
+[unavailable_helper(
+    name = name,
+    problem = {problem},
+    visibility = ["//visibility:public"],
+) for name in ["executable", "tfmirror"]]
+"""
+
 # The same label on every platform. A symlink would be absolute, and dangle once the repository moves into a cache.
 _ALIAS = """
 alias(
@@ -93,7 +102,8 @@ def _finish(repository_ctx, program, reproducible):
 
 def _finish_without_program(repository_ctx, problem):
     """Leaves a failure to the targets that need the helper. If the repository itself failed, the extension would too."""
-    files = {"BUILD.bazel": "fail({})\n".format(repr(problem)), ANCHOR: "", WHY_MISSING: problem}
+    build = _BUILD_WITHOUT_PROGRAM.format(problem = repr(problem), rules = Label("//tf/private/rules:helper_toolchain.bzl"))
+    files = {"BUILD.bazel": build, ANCHOR: "", WHY_MISSING: problem}
     for name, text in files.items():
         repository_ctx.file(name, text, executable = False, legacy_utf8 = False)
 
