@@ -84,8 +84,12 @@ func ignoredLocks(ctx context.Context, g gathered) []string {
 		return nil
 	}
 	ignored := strings.Split(strings.TrimSuffix(out, "\x00"), "\x00")
+	alternative := ""
+	if g.hasFacts { // otherwise those files are the only lock
+		alternative = ", or remove lock_files"
+	}
 	return []string{fmt.Sprintf("Git ignores files that lock_files = True writes, so --check fails in other checkouts: %s. "+
-		"Remove %s from .gitignore and commit them, or remove lock_files", abridged(ignored), lockFile)}
+		"Remove %s from .gitignore and commit them%s", abridged(ignored), lockFile, alternative)}
 }
 
 // movedLocks warns of each version that has moved in a committed lock file, although no upgrade or merge has asked for that.
