@@ -329,7 +329,7 @@ func TestReportOfChanges(t *testing.T) {
 	w.write("b/two.tf", w.read("c/two.tf"))
 	expect("b: acme/net/aws: added 2.0.0\n")
 	w.replace("b/two.tf", "two", "renamed")
-	expect("")
+	expect("MODULE.bazel.lock is up to date. Versions verified: 4.\n")
 	w.write("b/two.tf", "")
 	expect("b: acme/net/aws: removed 2.0.0\n")
 }
