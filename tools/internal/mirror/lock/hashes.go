@@ -38,11 +38,10 @@ func (h hasher) hashes(
 		return nil, err
 	}
 	allFilesAgree := len(locked) == len(users) && filesAgree(release, locked)
-	witnesses := h.soleWitnesses(release, users)
-	if allFilesAgree && h.trustsFiles(release) && len(witnesses) == 0 {
+	if allFilesAgree && h.trustsFiles(release) {
 		hashes = append(hashes, locked[0].Hashes...)
 	} else {
-		known, err := h.unpackedHashes(ctx, release, locked, witnesses)
+		known, err := h.unpackedHashes(ctx, release, locked)
 		if err != nil {
 			return nil, err
 		}
@@ -50,21 +49,6 @@ func (h hasher) hashes(
 	}
 	slices.SortFunc(hashes, func(a, b provider.Hash) int { return strings.Compare(a.String(), b.String()) })
 	return slices.Compact(hashes), nil
-}
-
-// soleWitnesses returns the entries whose h1: hashes are all that could expose another package: nobody signs the release, and they have no
-// zh: hash. One of those hashes has to match before a run adds any.
-func (h hasher) soleWitnesses(release *resolve.Release, users []*dependencyLock) (witnesses []lockfile.Locked) {
-	if h.o.Check != Write || release.Verdict.Verified.Tier.Signed() {
-		return nil
-	}
-	isZip := func(hash provider.Hash) bool { return hash.Compared() && hash.Scheme != provider.SchemeDir }
-	for _, d := range users {
-		if old := d.find(release); slices.ContainsFunc(old.Hashes, provider.Hash.Compared) && !slices.ContainsFunc(old.Hashes, isZip) {
-			witnesses = append(witnesses, old)
-		}
-	}
-	return witnesses
 }
 
 // trustsFiles reports whether the dependency locks themselves are the only memory of a release's h1: hashes.
@@ -123,7 +107,7 @@ func (h hasher) wasRecorded(release *resolve.Release, hash string) bool {
 // unpackedHashes returns the h1: hashes of a version by platform, and records them. locked are those that the files
 // have.
 func (h hasher) unpackedHashes(
-	ctx context.Context, release *resolve.Release, locked, witnesses []lockfile.Locked,
+	ctx context.Context, release *resolve.Release, locked []lockfile.Locked,
 ) (map[provider.Platform]provider.Hash, error) {
 	known, err := h.knownHashes(release, locked)
 	if err != nil {
@@ -136,7 +120,7 @@ func (h hasher) unpackedHashes(
 	}
 	maps.Copy(known, computed)
 	if h.o.Check == Write || !h.known.hasFacts {
-		if err := h.checkForeignHashes(ctx, release, locked, witnesses, known, others); err != nil {
+		if err := h.checkForeignHashes(ctx, release, locked, known, others); err != nil {
 			return nil, err
 		}
 	}
@@ -213,7 +197,7 @@ func (h hasher) missingPlatforms(
 // checkForeignHashes looks at the other platforms if the files have hashes that are not known: somebody locked
 // platforms that are not configured, which become known then, or the hash is wrong.
 func (h hasher) checkForeignHashes(
-	ctx context.Context, release *resolve.Release, locked, witnesses []lockfile.Locked, known map[provider.Platform]provider.Hash,
+	ctx context.Context, release *resolve.Release, locked []lockfile.Locked, known map[provider.Platform]provider.Hash,
 	others []provider.Platform,
 ) error {
 	isUnknown := func(hash provider.Hash) bool { return !slices.Contains(slices.Collect(maps.Values(known)), hash) }
@@ -229,13 +213,6 @@ func (h hasher) checkForeignHashes(
 		has := func(old lockfile.Locked) bool { return slices.Contains(old.Hashes, hash) }
 		if slices.ContainsFunc(locked, has) {
 			known[platform] = hash
-		}
-	}
-	for _, old := range witnesses {
-		if !slices.ContainsFunc(old.Hashes, func(hash provider.Hash) bool { return !isUnknown(hash) }) {
-			return fact.Errorf(fact.ContentChanged, "%s is not signed, and none of its packages has a hash that %s lists.\n"+
-				"The source has other files than were locked there, or lacks their platforms.\n"+
-				"If its packages are correct, delete the hashes attribute of that provider block and run this again", release, old.Position)
 		}
 	}
 	for _, old := range locked {

@@ -2,7 +2,6 @@ package syncer_test
 
 import (
 	"encoding/json"
-	"fmt"
 	"net/url"
 	"strings"
 	"testing"
@@ -163,26 +162,4 @@ func TestLockAfterMirrorDropsVersion(t *testing.T) {
 		t.Errorf("recorded URL %q", address)
 	}
 	w.wantDifferences(w.run(check))
-}
-
-// init writes only h1: hashes for a mirror's package, and then refuses any other package.
-func TestMirrorMustMatchACommittedHash(t *testing.T) {
-	t.Parallel()
-	w, _, _ := walledIn(t)
-	commit := func(attribute string) {
-		text := fmt.Sprintf("provider %q {\n  version = \"1.4.0\"\n  %s\n}\n", widget, attribute)
-		w.writeFile(w.dependencyLock(), text)
-	}
-	commit(`hashes = ["h1:other="]`)
-	w.wantRows(w.run(w.withDependencyLock), "widget 1.4.0 refused: content_changed")
-	if entry, _ := w.locked(widget); len(entry.Hashes) != 1 || entry.Hashes[0].String() != "h1:other=" {
-		t.Errorf("the file has %v", entry.Hashes)
-	}
-
-	commit("")
-	w.wantRows(w.run(w.withDependencyLock), "widget 1.4.0 recorded")
-	_, hashes := w.locked(widget)
-	commit(fmt.Sprintf("hashes = [%q]", hashes["h1"][0]))
-	w.run(w.withDependencyLock)
-	w.wantDifferences(w.run(w.withDependencyLock, check))
 }
