@@ -186,7 +186,9 @@ func (p *Plan) CheckUpgrade() (warnings []string, err error) {
 		flag := "--upgrade=" + strings.TrimSuffix(module.Shown(Short(source, p.Now.Tool))+":"+version, ":")
 		missesSelectedRoot := p.Upgrade.isScoped() && len(behind) > 0
 		if !isTaken || missesSelectedRoot {
-			return nil, fmt.Errorf("%s: %s", flag, cmp.Or(strings.Join(behind, "; "), "no selected root module or entry allows it"))
+			const unused = "no selected root module or entry uses this source, or allows the version.\n" +
+				"Write the source as --tree shows it, with the host of a private registry"
+			return nil, fmt.Errorf("%s: %s", flag, cmp.Or(strings.Join(behind, "; "), unused))
 		}
 		for _, reason := range behind {
 			warnings = append(warnings, flag+": "+reason+", and stays as it is")

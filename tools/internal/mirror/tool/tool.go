@@ -230,8 +230,8 @@ func (o Options) get(ctx context.Context, url string) ([]byte, error) {
 func (o Options) document(ctx context.Context, url string) ([]byte, error) {
 	data, err := o.get(ctx, url)
 	if err == nil && len(data) == 0 {
-		err = fact.Errorf(fact.NotFound, "cannot download %s.\nCheck the version, and see the "+
-			"warning above. If there is none, a remote downloader failed, or --downloader_config blocks the "+
+		err = fact.Errorf(fact.NotFound, "cannot download %s.\nCheck the version, and that the server or your proxy has this file. "+
+			"In a build, see Bazel's warning above. If there is none, a remote downloader failed, or --downloader_config blocks the "+
 			"address", url)
 	}
 	return data, err

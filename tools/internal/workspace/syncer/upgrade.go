@@ -85,7 +85,7 @@ func (o LockOptions) checkNamedProviders(c choice) error {
 		if r.Kind != pin.Provider || mirrored[r.Source] != nil || c.plan.HasFailure(r.Source) {
 			continue
 		}
-		text := "the mirror has no provider " + r.Source
+		text := "the mirror has no provider " + r.Source + "\n--upgrade takes the source of a provider or module, as --tree shows it."
 		for _, source := range slices.Sorted(maps.Keys(mirrored)) {
 			if path.Base(source) == path.Base(r.Source) {
 				text += "\nDid you mean --upgrade=" + source
