@@ -32,7 +32,8 @@ func TestMirrorGuide(t *testing.T) {
 	if strings.Contains(p.lockfile(), bazelregistry.KotlinExtension) {
 		t.Error("the lock target has loaded the toolchain of another language")
 	}
-	steps := p.workflowSteps(blockUnder(t, "integrations/github-actions.md", "Add the workflow", "yaml"))
+	shown := blockUnder(t, "integrations/github-actions.md", "Add the workflow", "yaml")
+	steps := p.workflowSteps(strings.ReplaceAll(shown, "live/dev", "live")) // the page says to name your own directory
 	upgrade := checkUpgradeJob(p, modules, steps)
 
 	job := p.newJob("job")

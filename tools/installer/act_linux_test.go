@@ -59,7 +59,7 @@ func (f forge) act(program, workflow, variable string) ([]byte, error) {
 		"workflow.yaml": strings.ReplaceAll(workflow, "./"+archiveDir, "./infra/"+archiveDir),
 		"event.json":    `{"repository": {"default_branch": "main"}}`,
 	})
-	cmd := f.command(program, "pull_request", "--workflows=workflow.yaml", "--eventpath=event.json", "--matrix=dir:live/app",
+	cmd := f.command(program, "pull_request", "--workflows=workflow.yaml", "--eventpath=event.json", "--matrix=dir:live/dev",
 		"--platform=ubuntu-latest=-self-hosted", "--no-skip-checkout", "--no-cache-server", "--container-daemon-socket=-",
 		"--secret=GITHUB_TOKEN=made-up")
 	text := workflow + f.sh("cat repository/infra/.rules_tf_mirror/actions/*/action.yml")

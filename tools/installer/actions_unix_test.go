@@ -40,7 +40,7 @@ func newForge(t *testing.T, workspace files, args ...string) forge {
 	f.must(txtar.Write(standIns, f.top))
 	f.write(f.dir, workspace)
 	f.install(args...)
-	f.write(f.dir, files{"MODULE.bazel.lock": "current", "../live/app/main.tf": ""})
+	f.write(f.dir, files{"MODULE.bazel.lock": "current", "../live/dev/main.tf": ""})
 	f.sh(`chmod +x bin/*; cd repository; git init -q -b main; git add .
 		git -c user.name=a -c user.email=a@example.com commit -qm a; git update-ref refs/remotes/origin/main HEAD`)
 	return f
