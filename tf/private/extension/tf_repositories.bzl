@@ -5,7 +5,6 @@
 If everything is recorded, no process is started and nobody is asked.
 """
 
-load("//tf/private:advice.bzl", "hub_name")
 load("//tf/private:facts.bzl", "member", "package_key", "read_facts", "selected_version", "verified_key", "workspace_root")
 load("//tf/private:run_helper.bzl", "environment_advice", "missing_helper")
 load("//tf/private/repositories:hub_repo.bzl", "hub_repo")
@@ -14,11 +13,11 @@ load(":config.bzl", "read_config")
 load(":declare_modules.bzl", "declare_modules")
 load(":declare_tools.bzl", "declare_extras", "declare_programs")
 load(":mirror_json.bzl", "pins_json", "workspace_mirror_json")
+load(":problems.bzl", "in_context", "short_warnings", "summary")
 load(":remote_modules.bzl", "modules_json", "resolve_modules")
 load(":resolve.bzl", "provider_json", "resolve_providers")
 load(":resolve_tools.bzl", "resolve_tools", "selected_tool", "tools_json")
 load(":trust.bzl", "refusal")
-load(":update.bzl", "and_more")
 
 visibility(["//tf/..."])
 
@@ -41,11 +40,6 @@ def _package_problem(config, entry, version, platform, facts, failure):
     if package == None or verified == None:
         return failure.error or _UNANSWERED
     return refusal(config, entry.source, version, platform, package, verified)
-
-def _in_context(entry, text):
-    """An error with the entry that it concerns."""
-    wanted_by = " (wanted by {})".format("; ".join(entry.wanted_by)) if entry.wanted_by else ""
-    return (text if entry.source in text else "{}: {}".format(entry.text, text)) + wanted_by
 
 def _signed_hashes(verified):
     """All digests in a version's signed SHA256SUMS, sorted. Empty if the version has no signer."""
@@ -83,7 +77,7 @@ def _plan(config, facts, failures):
             unavailable = not problem and member(facts[key], "unavailable", False)
             packages.setdefault(key, {
                 "distrusted": bool(problem) and key in facts,
-                "error": _in_context(entry, problem) if problem else "",
+                "error": in_context(entry, problem) if problem else "",
                 "optional": platform in config.optional_platforms,
                 "platform": platform,
                 "sha256": member(facts.get(key), "sha256", ""),
@@ -108,40 +102,6 @@ def _plan(config, facts, failures):
     ]
     return struct(distrusted = distrusted, fits_none = fits_none, repositories = repositories, packages = packages, problems = problems)
 
-def _summary(problems):
-    """Says each problem once, however many entries and platforms have it. The first line is a summary."""
-    groups = {}
-    for entry, platform, text in problems:
-        reason = text
-        for name in ["{}:{}".format(entry.source, entry.constraint), entry.source, platform]:
-            reason = reason.replace(name, "") if name else reason
-        first, others = groups.setdefault(reason, (_in_context(entry, text), {}))
-        if entry.text not in first and entry.source not in first:
-            others[entry.text] = None
-    texts = []
-    for first, others in groups.values():
-        line, separator, more = first.partition("\n")
-        also = " (also {})".format(and_more(others.keys())) if others else ""
-        colon = ":" if also and line.endswith(":") else ""  # what follows it is on the next line
-        texts.append(line.removesuffix(colon) + also + colon + separator + more)
-    return texts
-
-def _warnings(config, problems):
-    """The problems in short, and the command that prints the rest, which says what to do."""
-    texts = _summary(problems)
-    short = []
-    for text in texts:
-        lines = text.split("\n")
-        short.append("\n".join(lines[:2 if lines[0].endswith(":") else 1]))
-    if short != texts:
-        platforms = {platform: None for _, platform, _ in problems}
-        concerns_all = "" in platforms or len(platforms) == len(config.platforms)
-        short[-1] += "\nFor the full error, run: bazel build @{}//:mirror{}".format(
-            hub_name(config.request),
-            "" if concerns_all else "_" + platforms.keys()[0],
-        )
-    return short
-
 def _repository_names(keys):
     """Names of repositories by key. They are short, because a path on Windows has at most 259 characters.
 
@@ -162,7 +122,7 @@ def _tool_versions(config, facts, programs):
 
 def _by_platform(config, problems):
     return {
-        platform: config.conflicts + _summary([problem for problem in problems if problem[1] in ("", platform)])
+        platform: config.conflicts + summary([problem for problem in problems if problem[1] in ("", platform)])
         for platform in config.platforms
     }
 
@@ -238,7 +198,7 @@ def _declare(module_ctx, config, facts, has_facts, plan, tool_errors, modules):
             {
                 "constraint": entry.constraint or "",
                 "fits_none": entry.text in plan.fits_none,
-                "reason": _in_context(entry, text),
+                "reason": in_context(entry, text),
                 "source": entry.source,
             }
             for entry, platform, text in plan.problems
@@ -292,9 +252,9 @@ def tf_repositories_impl(module_ctx):
     if why_missing:
         warnings.append(_WITHOUT_HELPER + why_missing)
     elif has_failed and not has_facts:
-        fail("\n\n".join(other_problems + _summary(plan.problems) + advice + [_REMEMBERED]))
+        fail("\n\n".join(other_problems + summary(plan.problems) + advice + [_REMEMBERED]))
     else:
-        warnings += other_problems + _warnings(config, plan.problems) + advice
+        warnings += other_problems + short_warnings(config, plan.problems) + advice
     for warning in warnings:
         print("WARNING: " + warning)  # buildifier: disable=print
     _declare(module_ctx, config, facts, has_facts, plan, tools.errors, modules)

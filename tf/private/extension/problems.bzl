@@ -1,0 +1,60 @@
+"""Describes the failures of provider entries for people."""
+
+load("//tf/private:advice.bzl", "hub_name")
+load(":update.bzl", "and_more")
+
+visibility(["//tf/..."])
+
+def in_context(entry, text):
+    """An error with the entry that it concerns."""
+    wanted_by = " (wanted by {})".format("; ".join(entry.wanted_by)) if entry.wanted_by else ""
+    return (text if entry.source in text else "{}: {}".format(entry.text, text)) + wanted_by
+
+def summary(problems):
+    """Says each problem once, however many entries and platforms have it. The first line is a summary.
+
+    Args:
+        problems: triples of an entry, a platform and a text.
+
+    Returns:
+        Texts.
+    """
+    groups = {}
+    for entry, platform, text in problems:
+        reason = text
+        for name in ["{}:{}".format(entry.source, entry.constraint), entry.source, platform]:
+            reason = reason.replace(name, "") if name else reason
+        first, others = groups.setdefault(reason, (in_context(entry, text), {}))
+        if entry.text not in first and entry.source not in first:
+            others[entry.text] = None
+    texts = []
+    for first, others in groups.values():
+        line, separator, more = first.partition("\n")
+        also = " (also {})".format(and_more(others.keys())) if others else ""
+        colon = ":" if also and line.endswith(":") else ""  # what follows it is on the next line
+        texts.append(line.removesuffix(colon) + also + colon + separator + more)
+    return texts
+
+def short_warnings(config, problems):
+    """The problems in short, and the command that prints the rest, which says what to do.
+
+    Args:
+        config: as `read_config` returns it.
+        problems: as `summary` takes them.
+
+    Returns:
+        Texts.
+    """
+    texts = summary(problems)
+    short = []
+    for text in texts:
+        lines = text.split("\n")
+        short.append("\n".join(lines[:2 if lines[0].endswith(":") else 1]))
+    if short != texts:
+        platforms = {platform: None for _, platform, _ in problems}
+        concerns_all = "" in platforms or len(platforms) == len(config.platforms)
+        short[-1] += "\nFor the full error, run: bazel build @{}//:mirror{}".format(
+            hub_name(config.request),
+            "" if concerns_all else "_" + platforms.keys()[0],
+        )
+    return short
