@@ -91,7 +91,7 @@ func checkMergeQueue(r runner) {
 	r.sh(0, `git checkout -q "$(git commit-tree -m queued -p HEAD -p "$(git commit-tree -m change -p HEAD HEAD^{tree})" HEAD^{tree})"`)
 	r.gitHub(testWorkflow, "test", trigger{event: "merge_group"}).want(succeeded)
 	r.sh(0, "git checkout -q -")
-	cached := regexp.MustCompile(`~/\.cache/bazel-downloads\S*`).FindString(r.read(forges.SetupAction + "/action.yml"))
+	cached := regexp.MustCompile(`~/\.cache/bazel-downloads\S*`).FindString(r.readSource(deployWorkflow)) // the setup action saves the same
 	r.equal(cached != "", true)
 	r.sh(0, `find `+cached+` -type f -exec cmp -s {} ../random.zip \; -print | grep -q .`)
 	r.sh(1, "find "+cached+" | grep terraform-provider")
