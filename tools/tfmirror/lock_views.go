@@ -129,9 +129,7 @@ func describeNodes(nodes []*resolution.Node, indent string, tool provider.Tool) 
 func describeUsages(usages []*resolution.Usage, tool provider.Tool) (lines []string) {
 	for _, u := range usages {
 		lines = append(lines, nameWithVersion(u.Source, u.Version, tool))
-		for _, root := range u.Roots {
-			lines = append(lines, "  used by "+root)
-		}
+		lines = append(lines, describeUsers(u)...)
 		for _, root := range u.KeptFor {
 			lines = append(lines, "  kept for the state of "+root)
 		}
@@ -146,6 +144,22 @@ func describeUsages(usages []*resolution.Usage, tool provider.Tool) (lines []str
 				lines = append(lines, text+" requires "+r.Constraint)
 			}
 		}
+	}
+	return lines
+}
+
+// describeUsers gives one line to all directories that accept any version, as most local modules do.
+func describeUsers(u *resolution.Usage) (lines []string) {
+	var unconstrained []string
+	for _, root := range u.Roots {
+		if fact.IsRegistryModule(u.Source) && !slices.Contains(u.Constraining, root) {
+			unconstrained = append(unconstrained, root)
+		} else {
+			lines = append(lines, "  used by "+root)
+		}
+	}
+	if len(unconstrained) > 0 {
+		lines = append(lines, "  used by "+strings.Join(unconstrained, ", ")+" (no constraint)")
 	}
 	return lines
 }

@@ -207,9 +207,15 @@ func TestViewFailsForANewUnitWithASyntaxError(t *testing.T) {
 func TestWhyOmitsLinesWithoutAConstraint(t *testing.T) {
 	w := newPatternTeam(t)
 	w.write("library/main.tf", strings.Replace(needs("widget", ""), `, version = ""`, "", 1))
-	w.write("prod/main.tf", needs("widget", "~> 1.0")+callLibrary)
+	w.write("names/main.tf", w.read("library/main.tf"))
+	w.write("prod/main.tf", needs("widget", "~> 1.0")+callLibrary+moduletest.Call("names", "../names", ""))
 	w.lock(0)
-	w.expectView("acme/widget 1.0.0\n  used by prod\n  prod/main.tf:3 requires ~> 1.0\n", "--why=widget", "--root=//prod")
+	w.expectView(`
+acme/widget 1.0.0
+  used by prod
+  used by library, names (no constraint)
+  prod/main.tf:3 requires ~> 1.0
+`, "--why=widget")
 }
 
 func TestWrappedNoticeIsNoCommand(t *testing.T) {

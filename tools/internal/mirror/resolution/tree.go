@@ -53,6 +53,8 @@ type Usage struct {
 	Roots      []string `json:"roots"`
 	KeptFor    []string `json:"kept_for"` // the roots whose states may still need it
 	RequiredBy []Reason `json:"required_by"`
+
+	Constraining []string `json:"-"` // the Roots that have a constraint on it, also through their modules
 }
 
 // Reason is a constraint, with the remote module that has it if the workspace only calls that module.
@@ -98,6 +100,9 @@ func (u *Usage) add(root string, n, within *Node) {
 	}
 	u.Roots = appendNew(u.Roots, root)
 	u.RequiredBy = appendNew(u.RequiredBy, reason)
+	if n.Constraint != "" {
+		u.Constraining = appendNew(u.Constraining, root)
+	}
 }
 
 func appendNew[T comparable](list []T, element T) []T {
