@@ -8,6 +8,7 @@ import (
 )
 
 // People publish the checksums of archives. So the encoder is the one that go.mod pins: that of the standard library changes with Go.
+// Its module writes other bytes from v1.20.4 on. That also keeps the helper from v1.21.0, which inflates providers twice as fast.
 const level = 6
 
 // blockSize is less than the encoder's own, so that it flushes after every block. It then never decides whether to reuse a Huffman table,
