@@ -76,16 +76,30 @@ func testStoredClaim(s stored) {
 // The stored links lead into a cache of Bazel that is gone. init replaces them, and the plan that was saved with them still applies.
 func testStoredMirror(s stored) {
 	s.requireStoredVersion()
-	const checked = "../.cache/rules_tf_mirror/checked-h1/"
-	hashes, _ := s.sh(0, "cat "+checked+"*")
 	s.sh(0, "bazel run @tf_toolchains//:with_mirror -- sh -ec 'cd plain; terraform init; terraform apply tfplan'")
 	s.equal(s.inputs(s.read("plain/terraform.tfstate")), " plain-flag")
 
-	// An entry is valid for one unpacked copy, so the stored ones cannot be used here. That of this copy has their form.
 	if runtime.GOOS == "linux" { // elsewhere, the user's cache has another place
-		hash := s.read(checked + packageDigest(s.monorepo, "plain/.terraform/providers/registry.terraform.io/hashicorp/null/3.2.0/"+platform))
-		s.equal(hash != "" && strings.Contains(hashes, hash), true)
+		testStoredChecksums(s)
 	}
+}
+
+// The name of a stored checksum holds for a restored copy of a package too, whatever that contains. So the checksum is computed once more,
+// and kept under a name that holds only for the very files. The stored entry stays, for checkouts with earlier rules.
+func testStoredChecksums(s stored) {
+	const (
+		checked = "../.cache/rules_tf_mirror/checked-h1/"
+		right   = "h1:9J5EZsVWBi8HinwU93/tUA2Ucjqo8semfho12AOLvtg=" // as stored for null 3.2.0
+		wrong   = "h1:zl87KbETZCDar/wsaOZhcUc/PLfyvBc2es8KIu+CG0s=" // as stored for null 3.1.0
+	)
+	s.sh(0, "rm "+checked+"*")
+	former := checked + packageDigest(s.monorepo, "plain/.terraform/providers/registry.terraform.io/hashicorp/null/3.2.0/"+platform)
+	s.write(former, wrong)
+
+	s.sh(0, "bazel run @tf_toolchains//:with_mirror -- terraform -chdir=plain init")
+	entries, _ := s.sh(0, "cat "+checked+"*")
+	s.equal(strings.Count(entries, right), 1)
+	s.equal(s.read(former), wrong)
 }
 
 // packageDigest is the formula of format generation 6 for a package of one file. It must not follow changes of the product.
