@@ -1,0 +1,110 @@
+package main
+
+import (
+	"regexp"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/txtar"
+
+	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
+)
+
+var quotedFingerprint = regexp.MustCompile(`"[0-9A-F]{40}"`)
+
+// thaw commits a frozen workspace. Only its signer is replaced, because each run of the tests has a new key.
+func (w *team) thaw(name string) {
+	archive, err := txtar.ParseFile("testdata/frozen/" + name + ".txtar")
+	w.must(err)
+	for _, file := range archive.Files {
+		w.write(file.Name, quotedFingerprint.ReplaceAllString(string(file.Data), `"`+teamKey().Fingerprint()+`"`))
+	}
+	w.serveUnits = true
+	w.commit()
+}
+
+// expectNothingToLock checks that the committed files pass the check, and that no kind of lock changes a byte of them.
+func (w *team) expectNothingToLock() {
+	w.Helper()
+	w.expectChanges(w.gate(0, "--json"))
+	w.expectSame("requests of the check", 0, len(w.reg.Requests()))
+	for _, w.incremental = range []bool{false, true} {
+		w.lock(0)
+		w.expectSame("changes of a lock", "", w.git("diff"))
+	}
+	w.lock(0, "--refresh")
+	w.expectSame("changes of --refresh", "", w.git("diff"))
+}
+
+// expectNetOfUnit compares the version of the call of net in a unit's source.
+func (w *team) expectNetOfUnit(dir, want string) {
+	w.Helper()
+	r := pin.ParseModule(sourceNamed("net"), ">= 1.0", provider.Terraform)
+	call := config.Call{Address: "module.net", Site: "module.net"}
+	w.expectSame("net of "+dir, want, w.servedMirror().Index().Module(pin.Asker{Dir: dir, WithUnit: true}, "", call, r))
+}
+
+func (w *team) publishWidgetAndNet(versions ...string) {
+	for _, version := range versions {
+		w.publish("widget", version)
+		w.publish("net", version)
+	}
+}
+
+func TestFrozenUnitsAndKeptProviders(t *testing.T) {
+	w := newTeam(t)
+	w.publishWidgetAndNet("0.9.0", "1.0.0", "2.0.0", "3.0.0")
+	w.thaw("4c6ad64c")
+	for dir, version := range map[string]string{"live/dev": "2.0.0", "live/prod": "1.0.0"} {
+		w.expectUnit(dir, ">= 1.0", version)
+		w.expectNetOfUnit(dir, version)
+	}
+	w.expectNothingToLock()
+
+	w.expectKept(map[string]string{"emptied": "0.9.0", "live/emptied": "1.0.0"}, "--upgrade", "--root=//live/dev")
+	w.expectUnit("live/dev", ">= 1.0", "3.0.0")
+	w.expectUnit("live/prod", ">= 1.0", "1.0.0")
+	w.expectNetOfUnit("live/prod", "1.0.0")
+}
+
+func TestFrozenStackUnits(t *testing.T) {
+	w := newTeam(t)
+	w.publishWidgetAndNet("1.0.0", "2.0.0", "3.0.0")
+	w.thaw("41411a2c_stacks")
+	for dir, version := range map[string]string{devUnit: "2.0.0", prodUnit: "1.0.0"} {
+		w.expectUnit(dir, ">= 1.0", version)
+		w.expectNetOfUnit(dir, version)
+	}
+	w.expectNothingToLock()
+
+	w.relock("--upgrade", "--root=//live/dev/...")
+	w.expectUnit(devUnit, ">= 1.0", "3.0.0")
+	w.expectUnit(prodUnit, ">= 1.0", "1.0.0")
+	w.expectNetOfUnit(prodUnit, "1.0.0")
+}
+
+func TestFrozenCallVariables(t *testing.T) {
+	w := newNestedTeam(t, `default = "2.0.0"`, subnetAt("var.release"))
+	w.publish("net", "2.0.0", "variable \"release\" {}\nmodule \"subnet\" {\n"+subnetAt("var.release")+"\n}\n")
+	w.thaw("41411a2c_call_variables")
+	w.expect("default", "net:1.0.0 net.subnet:2.0.0 widget:2.0.0")
+	w.expectInIndex("sets", "1.0.0") // which the default's subnet would exclude
+	w.expectNothingToLock()
+}
+
+func TestFrozenBranch(t *testing.T) {
+	w := newGitTeam(t)
+	repository := w.reg.Host("git.acme.test").Repository("acme/shared")
+	locked := repository.Commit(registry.Files{"main.tf": "# locked"})
+	tip := repository.Commit(registry.Files{"main.tf": "# tip"})
+	w.source = "git::" + repository.URL() + "?ref=main"
+	w.thaw("41411a2c_branch")
+	w.expectSame("commit", locked, w.locked().Commit)
+	w.expectNothingToLock()
+
+	w.lock(0, "--upgrade")
+	w.expectCommitChange(w.gate(0, "--json"), resolution.Moved, locked, tip)
+}
