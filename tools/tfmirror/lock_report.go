@@ -78,8 +78,7 @@ func causesOnce(failures []*fact.Error) []string {
 	byReason := map[string]int{}
 	for _, f := range failures {
 		i, isRepeated := byReason[f.Reason]
-		hasOwnRemedy := f.Kind.Refused() || f.Kind == fact.TooYoung
-		if !isRepeated || f.Reason == "" || hasOwnRemedy {
+		if !isRepeated || !mayShareCause(f) {
 			byReason[f.Reason] = len(groups)
 			groups = append(groups, []string{f.Message})
 		} else if f.Message != groups[i][0] {
@@ -88,6 +87,12 @@ func causesOnce(failures []*fact.Error) []string {
 		}
 	}
 	return slices.Concat(groups...)
+}
+
+// mayShareCause reports whether another entry's message can stand for that of a failure.
+func mayShareCause(f *fact.Error) bool {
+	hasOwnRemedy := f.Kind.Refused() || f.Kind == fact.TooYoung
+	return f.Reason != "" && !hasOwnRemedy
 }
 
 // narrowingAdvice offers a run that does not ask about another team's locked package, if this one has asked about everything.
@@ -143,21 +148,6 @@ func (env *environment) writeLock(flags lockFlags, report *syncer.LockReport, to
 	env.warn(report.Warnings)
 	lines := slices.Concat(describeHeldBack(report.HeldBack, tool), summarize(flags, report, tool, code))
 	return writeLines(env.stdout, env.paths.relativeLines(lines))
-}
-
-// describeHeldBack is part of standard output, which the weekly workflow makes the description of its pull request.
-func describeHeldBack(all []syncer.HeldBack, tool provider.Tool) (lines []string) {
-	for _, h := range all {
-		heading := "Not taken: " + strings.TrimSpace(pin.Short(h.Source, tool)+" "+shortVersion(h.Source, h.Version))
-		if len(h.Dirs) > 0 {
-			heading += ", for " + printable.Few(h.Dirs)
-		}
-		lines = append(lines, heading)
-		for line := range strings.SplitSeq(h.Reason, "\n") {
-			lines = append(lines, "  "+line)
-		}
-	}
-	return lines
 }
 
 func writeLines(w io.Writer, lines []string) error {

@@ -204,8 +204,26 @@ func TestLockGivesACommonCauseOnce(t *testing.T) {
 	w.forbids = theirs
 	w.expectMentions(w.lock(codeNetwork, "--check"), map[string]int{"--base=": 1})
 	w.lock(0, "--check", "--base=HEAD")
-	w.expectMentions(w.lock(codeNetwork, "--upgrade"), map[string]int{"--root=": 1})
+	w.expectMentions(w.lock(codeNetwork, "--upgrade"), map[string]int{
+		"--root=": 1, "a/main.tf": 2, "b/main.tf": 2,
+		"403 Forbidden": 3, // once in the report, and for each URL in the error
+	})
+	w.expectMentions(w.lock(codeNetwork, "--upgrade", "--json"), map[string]int{`"reason"`: 2})
 	w.lock(0, "--upgrade", "--root=//mine")
+}
+
+func TestUpgradeGivesACommonObstacleOnce(t *testing.T) {
+	w := newPatternTeam(t)
+	w.publish("net", "1.0.0")
+	w.publish("subnet", "1.0.0")
+	w.root("a", "net", "~> 1.0")
+	w.root("b", "subnet", "~> 1.0")
+	w.lockTools("1.9.5")
+	w.commit()
+	for _, name := range []string{"net", "subnet"} {
+		w.publish(name, "1.1.0", `terraform { required_version = ">= 1.99" }`)
+	}
+	w.expectMentions(w.lockTools("1.9.5", "--upgrade"), map[string]int{">= 1.99": 1, "/net/": 2, "/subnet/": 2})
 }
 
 func TestFirstLockNamesAnInstalledCommit(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/printable"
@@ -17,6 +18,8 @@ type HeldBack struct {
 	Version string   `json:"version"`               // empty if none could be selected
 	Dirs    []string `json:"directories,omitempty"` // that cannot take it; none if the source itself has failed
 	Reason  string   `json:"reason"`
+
+	Failure *fact.Error `json:"-"` // that Reason is from, if any
 }
 
 // addHeldBack lists what an upgrade has refused or held back. A conflict fails the run only if --upgrade names the module.
@@ -26,15 +29,15 @@ func (r *LockReport) addHeldBack(plan *pin.Plan, holds []pin.Hold) {
 	}
 	for _, row := range r.Rows {
 		if row.Error != nil {
-			r.hold(row.Source, row.Version, firstLine(row.Error.Message))
+			r.hold(HeldBack{Source: row.Source, Version: row.Version, Reason: firstLine(row.Error.Message), Failure: row.Error})
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.MovedTags)) {
-		r.hold(module.Shown(name), "", firstLine(r.MovedTags[name].Error()))
+		r.hold(HeldBack{Source: module.Shown(name), Reason: firstLine(r.MovedTags[name].Error())})
 	}
 	var warnings, problems []string
 	for _, h := range holds {
-		r.hold(module.Shown(h.Source), h.Version, h.Reason, h.Dir)
+		r.hold(HeldBack{Source: module.Shown(h.Source), Version: h.Version, Dirs: []string{h.Dir}, Reason: h.Reason})
 		text := fmt.Sprintf("the upgrade of %s is held back", module.Shown(pin.Short(h.Source, plan.Now.Tool)))
 		if _, isNamed := plan.Upgrade.Sources[h.Source]; isNamed && h.IsConflict {
 			problems = append(problems, text+": "+h.Reason)
@@ -47,13 +50,15 @@ func (r *LockReport) addHeldBack(plan *pin.Plan, holds []pin.Hold) {
 }
 
 // hold adds an element to HeldBack, or its directories to an equal one.
-func (r *LockReport) hold(source, version, reason string, dirs ...string) {
-	reason = printable.Message(reason)
-	i := slices.IndexFunc(r.HeldBack, func(h HeldBack) bool { return h.Source == source && h.Version == version && h.Reason == reason })
+func (r *LockReport) hold(next HeldBack) {
+	next.Reason = printable.Message(next.Reason)
+	i := slices.IndexFunc(r.HeldBack, func(h HeldBack) bool {
+		return h.Source == next.Source && h.Version == next.Version && h.Reason == next.Reason
+	})
 	if i < 0 {
-		r.HeldBack = append(r.HeldBack, HeldBack{source, version, dirs, reason})
+		r.HeldBack = append(r.HeldBack, next)
 	} else {
-		r.HeldBack[i].Dirs = distinct(r.HeldBack[i].Dirs, dirs)
+		r.HeldBack[i].Dirs = distinct(r.HeldBack[i].Dirs, next.Dirs)
 	}
 }
 

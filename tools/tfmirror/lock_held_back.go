@@ -1,0 +1,64 @@
+package main
+
+import (
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/lazyregexp"
+	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/workspace/syncer"
+)
+
+// describeHeldBack is part of standard output, which the weekly workflow makes the description of its pull request.
+func describeHeldBack(all []syncer.HeldBack, tool provider.Tool) (lines []string) {
+	var causes []string
+	groups := map[string][]syncer.HeldBack{}
+	for _, h := range all {
+		cause := causeOfHold(h)
+		if groups[cause] == nil {
+			causes = append(causes, cause)
+		}
+		groups[cause] = append(groups[cause], h)
+	}
+	for _, cause := range causes {
+		lines = append(lines, describeCommonCause(groups[cause], tool)...)
+	}
+	return lines
+}
+
+// describeCommonCause returns the headings of a group, the reason of its first element, and the other entries that have failed.
+func describeCommonCause(group []syncer.HeldBack, tool provider.Tool) []string {
+	var headings, details []string
+	for line := range strings.SplitSeq(group[0].Reason, "\n") {
+		details = append(details, "  "+line)
+	}
+	for _, h := range group {
+		heading := "Not taken: " + strings.TrimSpace(pin.Short(h.Source, tool)+" "+shortVersion(h.Source, h.Version))
+		if len(h.Dirs) > 0 {
+			heading += ", for " + printable.Few(h.Dirs)
+		}
+		headings = append(headings, heading)
+		if h.Failure != nil && h.Reason != group[0].Reason {
+			details = append(details, "    also for "+h.Failure.Entry)
+		}
+	}
+	return slices.Concat(slices.Compact(headings), details)
+}
+
+var urlWithPath = lazyregexp.New(`(https?://[^/\s]+)/\S*`)
+
+// causeOfHold returns a text that is equal for all that one cause holds back.
+func causeOfHold(h syncer.HeldBack) string {
+	f := h.Failure
+	if f == nil || !mayShareCause(f) {
+		return h.Reason
+	}
+	cause, _, _ := strings.Cut(f.Reason, "\n")
+	if f.Kind == fact.Unauthorized || f.Kind == fact.Unreachable { // a host fails each package at another URL
+		return urlWithPath.ReplaceAllString(cause, "$1")
+	}
+	return cause
+}
