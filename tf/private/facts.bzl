@@ -17,7 +17,7 @@ _UNREADABLE = """MODULE.bazel.lock is not plain JSON, so its facts cannot be rea
 Remove comments and merge conflict markers, and save it as UTF-8 without a byte order mark; or restore it from version control."""
 
 _UNDONE = """WARNING: the last update of MODULE.bazel.lock was undone, as Bazel before 8.8 and 9.3 does on shutdown.
-Run `bazel run //:providers_lock` again, with the same arguments."""
+Run `bazel run {}` again, with the same arguments."""
 
 def resolve_key(entry):
     """The fact with the version that was selected for a constraint. Exact entries have none."""
@@ -90,10 +90,16 @@ def facts_of_extension(text, extension = EXTENSION_ID):
     found = by_rank[2] | by_rank[1] | by_rank[0]
     return {key: value for key, value in found.items() if value != None}
 
-def _warn_if_undone(module_ctx, text):
+def _read_lockfile(module_ctx, root):
+    lockfile = module_ctx.path(root + "/MODULE.bazel.lock")
+    module_ctx.watch(lockfile)
+    return module_ctx.read(lockfile, watch = "no") if lockfile.exists else ""
+
+def warn_if_undone(module_ctx, root, lock_target):
+    """Warns if Bazel has put back the lockfile that the lock target replaced."""
     notice = _in_output_base(module_ctx, "tfmirror_replaced_lockfile")  # see tools/internal/format/lockfile/server.go
-    if notice.exists and module_ctx.read(notice, watch = "no") == text:
-        print(_UNDONE)  # buildifier: disable=print
+    if notice.exists and module_ctx.read(notice, watch = "no") == _read_lockfile(module_ctx, root):
+        print(_UNDONE.format(lock_target))  # buildifier: disable=print
 
 def read_facts(module_ctx, root):
     """Reads the recorded facts. An edit of the lockfile evaluates the extension again.
@@ -105,11 +111,7 @@ def read_facts(module_ctx, root):
     Returns:
         A dict.
     """
-    lockfile = module_ctx.path(root + "/MODULE.bazel.lock")
-    module_ctx.watch(lockfile)
-    text = module_ctx.read(lockfile, watch = "no") if lockfile.exists else ""
-    _warn_if_undone(module_ctx, text)
-    return facts_of_extension(text)
+    return facts_of_extension(_read_lockfile(module_ctx, root))
 
 def selected_version(entry, facts):
     """The version of an entry, None if that is not known. It becomes a part of paths, so no other text will do."""

@@ -23,7 +23,8 @@ type actionNames struct {
 }
 
 func (w workspace) actionNames() actionNames {
-	return actionNames{rules: w.module.repository(), hub: "@" + w.module.hubName(), lockTarget: cmp.Or(w.top.lockLabel(), "//:"+lockTarget)}
+	lock := cmp.Or(w.top.lockLabel(), w.module.namedLockTarget(), "//:"+lockTarget)
+	return actionNames{rules: w.module.repository(), hub: "@" + w.module.hubName(), lockTarget: lock}
 }
 
 const actionSettings = `# Written by tools/install of rules_tf_mirror, which replaces this file at each upgrade.

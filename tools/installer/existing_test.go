@@ -5,6 +5,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -175,9 +176,21 @@ func TestBesideRulesTF(t *testing.T) {
 		f.must(err)
 		tag := m.downloads()[0]
 		f.equal("settings", []string{"True", "1.9.1"}, []string{tag.AttrLiteral("use_tofu"), tag.AttrString("version")})
+		f.equal("in buildifier's order", true, slices.IsSorted(tag.AttrKeys()))
+		f.equal("lock_target", strings.TrimPrefix(lock, "//:providers_lock"), tag.AttrString("lock_target"))
 		settings := f.text(archiveDir + "/actions/settings.sh")
 		f.equal(settings, true, strings.Contains(settings, "hub='@tf_mirror'\nlock_target='"+lock+"'"))
 	}
+}
+
+func TestActionsRunTheNamedLockTarget(t *testing.T) {
+	f := newFixture(t, files{"BUILD": "filegroup(name = 'providers_lock')"})
+	f.install()
+	named := strings.Replace(f.text("MODULE.bazel"), "mirror_json", `lock_target = "//infra:lock", mirror_json`, 1)
+	f.write(f.dir, files{"MODULE.bazel": named})
+	f.install()
+	settings := f.text(archiveDir + "/actions/settings.sh")
+	f.equal(settings, true, strings.Contains(settings, "lock_target='//infra:lock'"))
 }
 
 func TestRequiredVersion(t *testing.T) {

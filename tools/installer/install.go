@@ -121,8 +121,11 @@ func configure(w workspace, s survey, o options) (next string, notes []string, e
 		w.top.addLockTarget(m.repository(), isNew, support)
 		if w.top.lockLabel() == "" {
 			notes = append(notes, "The name "+lockTarget+" is taken, so that target was not added. Declare a "+lockRule+
-				" with another name, and use that in your workflows.")
+				" with another name, set lock_target of tf.download to its label, and install again.")
 		}
+	}
+	if label := w.top.lockLabel(); label == "//:"+otherLockTarget {
+		m.nameLockTarget(label)
 	}
 	if s.isNew {
 		notes = append(notes, namesNotes(w)...)

@@ -100,6 +100,22 @@ func (p topPackage) lockSymbol() string {
 	return lockRule
 }
 
+// namedLockTarget returns lock_target of tf.download, or "".
+func (m module) namedLockTarget() string {
+	return m.downloadWith("lock_target").AttrString("lock_target")
+}
+
+// nameLockTarget has messages advise a label, unless the workspace has chosen one.
+func (m module) nameLockTarget(label string) {
+	if tag := m.downloadWith("lock_target"); tag.Attr("lock_target") == nil {
+		tag.rewrite(func(r *build.Rule) {
+			r.SetAttr("lock_target", quoted(label))
+			build.Rewrite(&build.File{Type: build.TypeModule, Stmt: []build.Expr{r.Call}}) // into buildifier's order
+		})
+		tag.file.changed("set lock_target of %s to %s", tag.Kind(), label)
+	}
+}
+
 // namesNotes tell of the names that differ from those in the manual.
 func namesNotes(w workspace) (notes []string) {
 	if name := w.module.hubName(); name != hub.DefaultName {
@@ -107,7 +123,7 @@ func namesNotes(w workspace) (notes []string) {
 			"bazel run @%[2]s//:with_mirror. To replace those rules, see docs/targets/from-rules-tf.md.", hub.DefaultName, name))
 	}
 	if w.top.lockLabel() == "//:"+otherLockTarget {
-		notes = append(notes, "Other rules provide //:"+lockTarget+". Where the manual or a message has it, use //:"+otherLockTarget+".")
+		notes = append(notes, "Other rules provide //:"+lockTarget+". Where the manual has it, use //:"+otherLockTarget+".")
 	}
 	return notes
 }

@@ -84,6 +84,7 @@ func (env *environment) runBundle(ctx context.Context, dir string) error {
 			return err
 		}
 		hub.SetAlias(b.HubName())
+		hub.SetLockAlias(b.LockTarget())
 		switch {
 		case !checksArchives:
 			return env.withBundle(ctx, b, flags, command)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
@@ -21,7 +22,9 @@ func printTargetHelp(cmd *cobra.Command, _ []string) {
 	case "sync":
 		usage = syncCommand + " -- [FLAG…]"
 	case "lock":
-		usage = "bazel run " + cmd.Flag("target").Value.String() + " -- [FLAG…]"
+		target := cmd.Flag("target").Value.String()
+		usage = "bazel run " + target + " -- [FLAG…]"
+		cmd.Example = strings.ReplaceAll(cmd.Example, hub.DefaultLockTarget, target)
 	case "roots":
 		usage = rootsTarget + " -- COMMAND [PATTERN…] [FLAG…]"
 	case "with-mirror":

@@ -16,17 +16,23 @@ import (
 	"rules_tf_mirror/tools/internal/support/params"
 )
 
-// The name travels from a target to its bundle, and from there to the wrapper.
-func TestAdviceHasTheHubName(t *testing.T) {
+// The names travel from a target to its bundle, and from there to the wrapper.
+func TestAdviceHasTheWorkspacesNames(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, provider.Terraform, idleTool)
 	target := filepath.Join(t.TempDir(), "target")
 	s.must(os.Symlink(testtools.Helper(t), target))
-	s.must(fsutil.Save(target+params.Suffix, `{"hub_name": "other"}`))
+	s.must(fsutil.Save(target+params.Suffix, `{"hub_name": "other", "lock_target": "//:other_lock"}`))
 	export := s.export(s.bundle)
 	export[slices.Index(export, testtools.Helper(t))] = target
 	s.passes(".", export...)
 
+	for _, command := range [][]string{{target, "lock", "--target=//:other_lock", "--help"}, s.command("init", "-upgrade")} {
+		output := s.observe("live", command...).output
+		if !strings.Contains(output, "//:other_lock") || strings.Contains(output, ":providers_lock") {
+			t.Errorf("%q does not advise //:other_lock:\n%s", command, output)
+		}
+	}
 	for _, command := range [][]string{
 		{target, "with-mirror", "--help"},
 		{s.program, "sh", "-c", "echo {} > ../" + bazelLock + "; terraform plan"},

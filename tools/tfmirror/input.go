@@ -39,6 +39,7 @@ func (env *environment) readRequest(name string) (*fact.Request, error) {
 		return nil, usagef("%s: %w", name, err)
 	}
 	hub.SetAlias(request.HubName)
+	hub.SetLockAlias(request.LockTarget)
 	return request, nil
 }
 

@@ -163,6 +163,7 @@ func runCommand(ctx context.Context, env *environment) error {
 	var own []string
 	if target != nil {
 		hub.SetAlias(target.HubName())
+		hub.SetLockAlias(target.LockTarget())
 		if own, err = target.Arguments(); err != nil {
 			return err
 		}

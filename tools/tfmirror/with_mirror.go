@@ -156,7 +156,7 @@ func (f withMirrorFlags) settings() (s wrapper.Settings, err error) {
 	s = wrapper.Settings{
 		Tool: provider.Tool(f.tool), Program: f.program, FastPlans: f.fastPlans, Quiet: f.quiet,
 		ServesModules: f.servesModules, ServesUnits: f.servesUnits, Workspace: os.Getenv("BUILD_WORKSPACE_DIRECTORY"),
-		OnlyLocked: f.onlyLocked, HubName: hub.Alias(),
+		OnlyLocked: f.onlyLocked, HubName: hub.Alias(), LockTarget: hub.LockAlias(),
 	}
 	if f.behavior != "" {
 		if err := json.Unmarshal([]byte(f.behavior), &s.Behavior); err != nil {

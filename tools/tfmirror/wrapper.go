@@ -25,6 +25,7 @@ func (env *environment) wrap(ctx context.Context, parameters json.RawMessage) er
 		return fail(codeNotRun, fmt.Errorf("invalid settings beside %s: %w.\nRun with_mirror again", env.args[0], err))
 	}
 	hub.SetAlias(settings.HubName)
+	hub.SetLockAlias(settings.LockTarget)
 	if withmirror.IsTerragrunt(env.args[0]) {
 		return env.becomeTerragrunt(ctx, settings, env.args, os.Environ())
 	}

@@ -1,11 +1,13 @@
 """Reads the tags of all modules into one configuration, and fails if something is wrong with them."""
 
+load("//tf/private:advice.bzl", "lock_target")
 load("//tf/private:deprecated.bzl", "translate_download")
 load("//tf/private:entries.bzl", "consists_of", "exact_version", "full_name", "read_entry")
 load(":edition.bzl", "apply_edition")
 load(":extras.bzl", "read_extras")
 load(":installation.bzl", "read_installation", "workspace_path")
 load(":mirror_json.bzl", "has_conflict", "has_one_mirror_json", "mirror_json_path", "read_mirror_json", "synced_mirror_json")
+load(":names.bzl", "read_names")
 load(":remote_modules.bzl", "normal_sources", "read_call")
 load(":rules_tf.bzl", "RULES_TF_ATTRS", "requires_verification", "rules_tf_warnings")
 
@@ -24,6 +26,7 @@ _IGNORED = [
     "edition",
     "hub_name",
     "incremental_lock",
+    "lock_target",
     "minimum_release_age",
     "serve_modules",
     "serve_units",
@@ -51,9 +54,8 @@ Use a list of the dict's values:
     mirror = {{"widget": "acme/widget:1.4.0"}},  # before, with rules_tf
     mirror = ["acme/widget:1.4.0"],            # now"""
 
-_CONFLICT = "{} has a merge conflict, so its entries are unavailable. //:providers_lock resolves it."
-
-_ABSENT = "tf.download: {} does not exist. //:providers_lock generates it{}"
+_CONFLICT = "{} has a merge conflict, so its entries are unavailable. {} resolves it."
+_ABSENT = "tf.download: {} does not exist. {} generates it{}"
 
 def _name(module):
     return 'module "{}"'.format(module.name) if module.name else "the root module"
@@ -87,8 +89,6 @@ def _versions(settings):
 def _check_settings(settings):
     if "serve_units" in settings and "serve_modules" not in settings:
         fail("tf.download: serve_units needs serve_modules. Add:\n    serve_modules = True,")
-    if "hub_name" in settings and not consists_of(settings["hub_name"].lower(), "abcdefghijklmnopqrstuvwxyz0123456789_.-"):
-        fail('tf.download: invalid hub_name "{}". Expected the name in use_repo, such as "tf_mirror".'.format(settings["hub_name"]))
     for key, reasons in settings.get("exceptions", {}).items():
         for reason in reasons:
             if reason not in _REASONS:
@@ -248,17 +248,16 @@ def read_config(module_ctx, facts):
         if not any([key in (entry.source, entry.source.rpartition("/")[0]) for entry in entries]):
             warnings.append("tf.download: signers names {}, which matches no entry".format(key))
     files = [tag.mirror_json for module in module_ctx.modules for tag in module.tags.download if tag.mirror_json]
-    conflicts = [_CONFLICT.format(label) for label in files if has_conflict(module_ctx, label)]
+    conflicts = [_CONFLICT.format(label, lock_target(settings)) for label in files if has_conflict(module_ctx, label)]
     warnings += conflicts
     absent = [label for label in files if not mirror_json_path(module_ctx, label).exists]
     is_first_lock = bool(absent) and not any([key.startswith(("module/", "verified/")) for key in facts])
     if not is_first_lock:
         condition = "" if "gathers_by_default" in behavior else ", if that target has mirror_json and requirements"
-        warnings += [_ABSENT.format(label, condition) for label in absent]
+        warnings += [_ABSENT.format(label, lock_target(settings), condition) for label in absent]
     downloader_config = settings.get("downloader_config")
-    request = read_installation(module_ctx) | {
+    request = read_installation(module_ctx) | read_names(settings) | {
         "downloader_config": workspace_path(downloader_config) if downloader_config else None,
-        "hub_name": settings.get("hub_name"),
         "installation": settings.get("installation"),
         "minimum_release_age": settings.get("minimum_release_age"),
         "platforms": platforms,

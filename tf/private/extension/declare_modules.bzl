@@ -1,5 +1,6 @@
 """A repository for each package of a remote module."""
 
+load("//tf/private:advice.bzl", "lock_target_setting")
 load("//tf/private:facts.bzl", "member")
 load("//tf/private/repositories:module_repo.bzl", "module_repo")
 load(":resolve_tools.bzl", "tool_package")
@@ -7,7 +8,7 @@ load(":resolve_tools.bzl", "tool_package")
 visibility(["//tf/..."])
 
 # The members of a request that the helper needs to fetch any package, and those for one that terraform or tofu fetches.
-_SETTINGS = ["downloader_config", "hosts", "platforms", "schema", "tool"]
+_SETTINGS = ["downloader_config", "hosts", "lock_target", "platforms", "schema", "tool"]
 _TOOL_SETTINGS = ["local_tool", "tool_key", "tool_version"]
 
 def _tool_releases(config, facts):
@@ -43,6 +44,7 @@ def declare_modules(config, packages, facts):
             package_name = name,
             request = json.encode({key: config.request[key] for key in settings if key in config.request}),
             tool = json.encode(_tool_releases(config, facts)) if needs_tool else "",
+            **lock_target_setting(config.request)
         )
         shown.append({
             "fact": fact,

@@ -1,5 +1,6 @@
 """Which programs there are, and a repository for each."""
 
+load("//tf/private:advice.bzl", "lock_target_setting")
 load("//tf/private/repositories:local_tool_repo.bzl", "local_tool_repo")
 load("//tf/private/repositories:package_repo.bzl", "archive_repo_of")
 load("//tf/private/repositories:tool_repo.bzl", "tool_archive_repo", "tool_repo")
@@ -23,6 +24,7 @@ def _declare(config, tool, version, platform, facts, error):
         return {"missing": _UNAVAILABLE.format(tool.name, version, platform), "program": None}
     name = "{}_{}_{}".format(tool.name.replace("/", "_"), version, platform)
     attributes = {"platform": platform, "sha256": package["sha256"], "tool": tool.name, "url": package["download_url"], "version": version}
+    attributes |= lock_target_setting(config.request)
     tool_repo(name = name, **attributes)
     if tool.name == config.tool:
         tool_archive_repo(name = archive_repo_of(name), **attributes)

@@ -35,6 +35,10 @@ files that Git ignores. `--refresh` and `--check` still verify every record. Ign
 `provider_installation` in each user's CLI configuration. Root module only.""",
             values = ["", "config", "direct"],
         ),
+        "lock_target": attr.string(
+            doc = """The label of your `tf_providers_lock`, if that is not `//:providers_lock`. The commands in messages then have that
+label. Ignored outside the root module.""",
+        ),
         "minimum_release_age": attr.string(
             doc = """How old a release of a provider or registry module must be before it is selected as the newest, in hours or days,
 such as `36h` or `7d`. A locked version, an exact constraint and `--upgrade=SOURCE:VERSION` do not wait. Ignored outside the root module.""",

@@ -5,7 +5,17 @@
 If everything is recorded, no process is started and nobody is asked.
 """
 
-load("//tf/private:facts.bzl", "member", "package_key", "read_facts", "selected_version", "verified_key", "workspace_root")
+load("//tf/private:advice.bzl", "lock_target", "lock_target_setting")
+load(
+    "//tf/private:facts.bzl",
+    "member",
+    "package_key",
+    "read_facts",
+    "selected_version",
+    "verified_key",
+    "warn_if_undone",
+    "workspace_root",
+)
 load("//tf/private:run_helper.bzl", "environment_advice", "missing_helper")
 load("//tf/private/repositories:hub_repo.bzl", "hub_repo")
 load("//tf/private/repositories:package_repo.bzl", "archive_repo_of", "fetch_request", "package_archive_repo", "package_repo")
@@ -94,7 +104,7 @@ def _plan(config, facts, failures):
                     "request": fetch_request(config.request, entry.source, facts[key]),
                     "source": entry.source,
                     "version": version,
-                })
+                } | lock_target_setting(config.request))
     fits_none = [
         entry.text
         for entry, failure in zip(config.entries, failures)
@@ -235,6 +245,8 @@ def tf_repositories_impl(module_ctx):
     has_facts = hasattr(module_ctx, "facts")
     recorded = read_facts(module_ctx, root) if has_facts else {}
     config = read_config(module_ctx, recorded)
+    if has_facts:
+        warn_if_undone(module_ctx, root, lock_target(config.request))
     tools = resolve_tools(module_ctx, config, root, recorded)
     selected = selected_tool(config.versions[0], tools.facts) if config.versions and not config.local_tool else None
     if selected:

@@ -4,6 +4,7 @@ The helper has decided about signatures when the facts were recorded. These comp
 and changed attributes, and cost no request. `bazel run //:providers_lock -- --check` verifies anew.
 """
 
+load("//tf/private:advice.bzl", "lock_target")
 load("//tf/private:entries.bzl", "is_sha256")
 load("//tf/private:facts.bzl", "member")
 
@@ -12,13 +13,13 @@ visibility(["//tf/..."])
 # A signature, or for the last one a file of `provider_locks`, stands behind the hashes.
 _VOUCHED = ["official", "partner", "community", "lock_file"]
 
-_RESTORE = "Restore MODULE.bazel.lock from version control, or run `bazel run //:providers_lock -- --refresh` to verify again."
+_RESTORE = "Restore MODULE.bazel.lock from version control, or run `bazel run {} -- --refresh` to verify again."
 
 _OTHER_SIGNER = """its signing key {} is not listed in signers.
 Confirm the key with the publisher. To accept it, add to tf.download:
     signers = {{"{}": {}}},"""
 
-_WITHOUT_SIGNATURE = """{} Run `bazel run //:providers_lock` to check for a signature.
+_WITHOUT_SIGNATURE = """{} Run `bazel run {}` to check for a signature.
 To accept it without one, add to tf.download:
     exceptions = {{"{}": ["{}"]}},"""
 
@@ -47,6 +48,7 @@ def _tier_problem(config, source, version, tier, signer):
         return None
     return _WITHOUT_SIGNATURE.format(
         "the mirror supplied a checksum but no signature." if reason == "checksum" else "it is unsigned.",
+        lock_target(config.request),
         source,
         reason,
     )
@@ -68,9 +70,9 @@ def refusal(config, source, version, platform, package, verified):
     found, wanted = member(package, "sha256", ""), member(member(verified, "zh", {}), platform, "")
     needs_no_url = member(package, "mirror", "") or member(package, "ephemeral", False) and "download_url" not in package
     if not is_sha256(found) or found != wanted:
-        reason = "checksum mismatch: the recorded checksum is not the verified one. " + _RESTORE
+        reason = "checksum mismatch: the recorded checksum is not the verified one. " + _RESTORE.format(lock_target(config.request))
     elif not needs_no_url and not member(package, "download_url", "").startswith(("https://", "http://")):
-        reason = "its recorded URL does not begin with https:// or http://. " + _RESTORE
+        reason = "its recorded URL does not begin with https:// or http://. " + _RESTORE.format(lock_target(config.request))
     else:
         reason = _tier_problem(config, source, version, member(verified, "tier", ""), member(verified, "signer", ""))
     return "provider {} {} is refused: {}".format(source, version, reason) if reason else None

@@ -1,6 +1,6 @@
 """The repository of a remote module's package. Bazel downloads it when a target needs it."""
 
-load("//tf/private:advice.bzl", "ON_DEMAND_ADVICE")
+load("//tf/private:advice.bzl", "LOCK_TARGET_ATTR", "ON_DEMAND_ADVICE")
 load("//tf/private:host.bzl", "host_platform")
 load("//tf/private:netrc.bzl", "netrc_auth")
 load("//tf/private:run_helper.bzl", "REQUEST", "run_helper")
@@ -154,8 +154,9 @@ def _module_repo_impl(repository_ctx):
 
 module_repo = repository_rule(
     implementation = _module_repo_impl,
-    # Only what the content depends on: a change of anything here fetches the package again.
+    # Only what the content or an error depends on: a change of anything here fetches the package again.
     attrs = {
+        "lock_target": LOCK_TARGET_ATTR,
         "package": attr.string(doc = "The `module/package/` fact, as JSON."),
         "package_name": attr.string(doc = "The name of the package in facts."),
         "request": attr.string(doc = "What the helper needs to know to fetch it, as JSON."),

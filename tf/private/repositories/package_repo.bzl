@@ -1,6 +1,6 @@
 """The repository of one package. Bazel downloads it when a target needs it, and never before."""
 
-load("//tf/private:advice.bzl", "ON_DEMAND_ADVICE")
+load("//tf/private:advice.bzl", "LOCK_TARGET_ATTR", "ON_DEMAND_ADVICE")
 load("//tf/private:facts.bzl", "package_key", "verified_key")
 load("//tf/private:netrc.bzl", "netrc_auth")
 load("//tf/private:run_helper.bzl", "REQUEST", "environment_advice", "proxy_advice", "run_helper")
@@ -41,9 +41,9 @@ _NOT_DOWNLOADED = """cannot download it from {}.
 Bazel's warning above gives the cause, unless the repository cache is not writable. The DEBUG message has the remedies.
 If they are hidden, pass Bazel --ui_event_filters=+debug,+warning"""
 
-_REMEDIES = """remedies for the failed download of {}, by Bazel's warning:
+_REMEDIES = """remedies for the failed download of {0}, by Bazel's warning:
 * 403, 404 or unknown host: the URL may be outdated. To record the current one, run:
-  bazel run //:providers_lock -- --refresh
+  bazel run {1} -- --refresh
   If that changes nothing, the publisher has removed the file. Exclude the version with `!=` in your constraint, and lock again.
 * 401 or 403: Bazel reads credentials from ~/.netrc or --credential_helper.
 * Untrusted certificate (PKIX): Bazel uses Java's trust store. Set yours in .bazelrc:
@@ -52,7 +52,7 @@ _REMEDIES = """remedies for the failed download of {}, by Bazel's warning:
   For the latter, add to .bazelrc: common --experimental_remote_downloader_local_fallback
 * Offline: the package must be in the repository cache. Build once online, or run `tfmirror fetch` for providers.
 * Checksum mismatch: MODULE.bazel.lock was edited, or the publisher replaced the file. To find out which, run:
-  bazel run //:providers_lock -- --check"""
+  bazel run {1} -- --check"""
 
 _TRYING_HELPER = "provider {}: trying the host blocks of your CLI configuration, if there are any."
 
@@ -105,7 +105,8 @@ def _try_download(repository_ctx, urls, sha256):
 def _report_failed_download(repository_ctx, urls):
     """Prints the remedies, and returns the error. That is short, because Bazel shows it three times."""
     shown = " or ".join(urls)
-    remedies = [_REMEDIES.format(shown)] + proxy_advice(repository_ctx) + environment_advice(repository_ctx)
+    remedies = [_REMEDIES.format(shown, repository_ctx.attr.lock_target)]
+    remedies += proxy_advice(repository_ctx) + environment_advice(repository_ctx)
     print("\n".join(remedies))  # buildifier: disable=print
     return _NOT_DOWNLOADED.format(shown)
 
@@ -113,7 +114,7 @@ def download_package(repository_ctx, urls, sha256):
     """Has Bazel download an archive, or find it in its caches.
 
     Args:
-        repository_ctx: the context of the repository.
+        repository_ctx: the context of the repository, which has the attribute `lock_target`.
         urls: its address, in a list; without one Bazel asks only its caches.
         sha256: its hash.
 
@@ -249,8 +250,9 @@ def _package_repo_impl(repository_ctx):
     ), executable = False)
     return repo_metadata(repository_ctx)
 
-# Only what the content depends on: a change of anything here fetches the package again.
+# Only what the content or an error depends on: a change of anything here fetches the package again.
 _ATTRS = {
+    "lock_target": LOCK_TARGET_ATTR,
     "package": attr.string(doc = "The `package/` fact, as JSON."),
     "platform": attr.string(),
     "request": attr.string(doc = "As `fetch_request` returns it."),

@@ -1,5 +1,6 @@
 """The repository of one program, such as terraform. Bazel downloads it when a target needs it, and never before."""
 
+load("//tf/private:advice.bzl", "LOCK_TARGET_ATTR")
 load(":package_repo.bzl", "download_package", "keep_archive")
 load(":repo_metadata.bzl", "repo_metadata")
 load(":unpack.bzl", "BAD_PACKAGE", "TAIL", "unpack", "untar")
@@ -44,6 +45,7 @@ def _tool_repo_impl(repository_ctx):
     return repo_metadata(repository_ctx)
 
 _ATTRS = {
+    "lock_target": LOCK_TARGET_ATTR,
     "platform": attr.string(),
     "sha256": attr.string(),
     "tool": attr.string(doc = "Name of the tool. Its last part is that of the program."),

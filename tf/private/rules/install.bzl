@@ -12,7 +12,7 @@ def _providers_install_impl(ctx):
     for package in ctx.attr._mirror[TfMirrorInfo].packages:
         args += ["--package", {"runfile": runfile(package.stamp)}]
         files += package.files.to_list()
-    return launcher(ctx, ctx.file._helper, {"args": args, "hub_name": CONFIG.hub_name}, files)
+    return launcher(ctx, ctx.file._helper, {"args": args} | CONFIG.names, files)
 
 providers_install = rule(
     implementation = _providers_install_impl,

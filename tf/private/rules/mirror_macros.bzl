@@ -1,6 +1,7 @@
 """Macros that lock, install and share the provider mirror."""
 
 load("@tf_toolchains//:config.bzl", "CONFIG")
+load("//tf/private:advice.bzl", "lock_target")
 load("//tf/private:deprecated.bzl", "warn_deprecated")
 load(":install.bzl", "providers_install")
 load(":lock.bzl", "providers_lock", "requirements_test")
@@ -34,7 +35,7 @@ def tf_providers_lock(
     The target depends on no provider package, so it runs even if one fails verification. It is tagged `manual`.
 
     Args:
-        name: name of the target. Error messages assume `//:providers_lock`.
+        name: name of the target. Messages assume `//:providers_lock`, unless `tf.download` has `lock_target`.
         lock_files: whether to write a `.terraform.lock.hcl` in each root module of `requirements`. It holds that module's
             providers for all platforms, so `terraform init -lockfile=readonly` passes. Versions stay until you upgrade.
         mirror_json: package-relative path of a file to generate for `mirror_json` of `tf.download`. It lists the providers and
@@ -86,7 +87,7 @@ def tf_requirements_test(
         srcs,
         requirements,
         mirror_json = "providers.json",
-        repair = "bazel run //:providers_lock",
+        repair = None,
         tags = [],
         **kwargs):
     """Tests that a `mirror_json` file is up to date with the Terraform configurations.
@@ -107,7 +108,7 @@ def tf_requirements_test(
             `.terraform.lock.hcl`.
         requirements: as for `tf_providers_lock`, without patterns.
         mirror_json: the file to check, which must be in this package.
-        repair: the command that the failure message suggests.
+        repair: the command that the failure message suggests. The default runs the lock target.
         tags: additional tags.
         **kwargs: common test attributes, such as `size`.
     """
@@ -116,7 +117,7 @@ def tf_requirements_test(
         name = name,
         srcs = srcs,
         mirror_json = mirror_json,
-        repair = repair,
+        repair = repair or "bazel run " + lock_target(CONFIG.names),
         requirements = requirements,
         tags = tags,
         **kwargs

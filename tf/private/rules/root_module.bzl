@@ -1,5 +1,6 @@
 """Root modules: `tf_root_module` in //tf:defs.bzl."""
 
+load("@tf_toolchains//:config.bzl", "CONFIG")
 load(
     ":artifacts.bzl",
     "add_generated",
@@ -243,7 +244,7 @@ def _tf_root_module_impl(ctx):
     runfiles = ctx.runfiles([file for twin in twins for file in twin.links]).merge_all(upstream + [providers, checks, deployed])
     helper = ctx.toolchains[HELPER_TOOLCHAIN].tfmirror
     return [
-        launcher(ctx, helper, {"run": job | {"root": params}}, files + settings + common, runfiles),
+        launcher(ctx, helper, {"run": job | {"root": params}} | CONFIG.names, files + settings + common, runfiles),
         RootInfo(params = {"run": job | {"root": params | reader_params}}, runfiles = ctx.runfiles(reader_files + common).merge(providers)),
     ]
 

@@ -23,7 +23,7 @@ def tool_launcher(ctx, tool, params, files = [], runfiles = None):
     if tool.problem:
         return launcher(ctx, helper, {"run": {"problem": tool.problem}}, [])
     tool_params, links = link_tool(ctx, tool)
-    return launcher(ctx, helper, {"hub_name": CONFIG.hub_name, "run": params | tool_params}, files + links, runfiles)
+    return launcher(ctx, helper, {"run": params | tool_params} | CONFIG.names, files + links, runfiles)
 
 def link_tool(ctx, tool):
     """Links the files of a tool into a directory of the target.

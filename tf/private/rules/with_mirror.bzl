@@ -88,7 +88,7 @@ def _mirror_launcher(ctx, command, files):
     archives = ctx.attr.mirror[ArchivesInfo].files
     for archive in archives:
         args += ["--archive", {"runfile": runfile(archive)}]
-    return launcher(ctx, ctx.file._helper, {"args": args, "hub_name": CONFIG.hub_name}, files + [mirror.index] + stamps + archives)
+    return launcher(ctx, ctx.file._helper, {"args": args} | CONFIG.names, files + [mirror.index] + stamps + archives)
 
 _ATTRS = {
     "behavior": attr.string(),

@@ -13,6 +13,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/wantedby"
 	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 // Result is what Gather found.
@@ -80,7 +81,7 @@ func (g *gatherer) roots(paths []string) map[string][]string {
 		case git.InAbsentSubmodule(path):
 			g.unreadable(path, git.ErrAbsentSubmodule)
 		case errors.Is(err, fs.ErrNotExist):
-			g.unreadable(path, errors.New("this root module does not exist; remove it from requirements of //:providers_lock"))
+			g.unreadable(path, errors.New("this root module does not exist; remove it from requirements of "+hub.LockTarget()))
 		case err != nil:
 			g.unreadable(path, err)
 		case info.IsDir():

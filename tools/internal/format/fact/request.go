@@ -64,6 +64,8 @@ type Request struct {
 	IncrementalLock bool `json:"incremental_lock,omitempty"`
 	// HubName is hub_name of tf.download.
 	HubName string `json:"hub_name,omitempty"`
+	// LockTarget is lock_target of tf.download.
+	LockTarget string `json:"lock_target,omitempty"`
 	// Behavior has, in a manifest, the other settings of the edition.
 	Behavior Behavior `json:"behavior,omitzero"`
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
@@ -74,7 +75,7 @@ func conflict(path string, text []byte) error {
 		number++
 		if conflictMarker(line) != "" {
 			return fmt.Errorf("%s:%d: the file contains merge conflict markers.\n"+
-				"Delete it or keep either side, then run: bazel run //:providers_lock", path, number)
+				"Delete it or keep either side, then run: bazel run %s", path, number, hub.LockTarget())
 		}
 	}
 	return nil

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"strings"
 	"unicode/utf8"
+
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 var byteOrderMark = []byte("\ufeff")
@@ -64,8 +66,8 @@ func (d document) checkLines() error {
 	offset := 0
 	for line := range bytes.Lines(d.text) {
 		if marker := conflictMarker(line); marker != "" {
-			return d.errorAt(offset, "unresolved merge conflict (%s); take either side, then run //:providers_lock:\n"+
-				"git checkout --ours MODULE.bazel.lock", marker)
+			return d.errorAt(offset, "unresolved merge conflict (%s); take either side, then run %s:\n"+
+				"git checkout --ours MODULE.bazel.lock", marker, hub.LockTarget())
 		}
 		if !utf8.Valid(line) {
 			return d.errorAt(offset, "the text is not UTF-8")
@@ -105,7 +107,7 @@ func (s *scanner) read(name string, start int) (member, error) {
 			var inner member
 			if inner, err = s.read(name, start); err == nil && token == json.Delim('{') {
 				if first, isSeen := seen[name]; isSeen && !s.repeatsFact(first, inner) {
-					return m, s.errorAt(start, "the name %q is given twice; remove one, then run //:providers_lock", name)
+					return m, s.errorAt(start, "the name %q is given twice; remove one, then run %s", name, hub.LockTarget())
 				}
 				seen[name] = inner
 				m.members = append(m.members, inner)

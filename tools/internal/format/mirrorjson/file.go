@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/wantedby"
 	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
@@ -46,7 +47,7 @@ func Parse(text []byte) (m File, err error) {
 	}
 	if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(text, new(json.RawMessage))); ok {
 		if conflict := git.FindConflict(text); conflict != nil {
-			return m, fmt.Errorf("line %d: merge conflict; //:providers_lock resolves it", conflict.Line)
+			return m, fmt.Errorf("line %d: merge conflict; %s resolves it", conflict.Line, hub.LockTarget())
 		}
 		return m, invalid(syntax.Offset-1, syntax.Error())
 	}

@@ -10,6 +10,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 // compareFacts notes where the recorded facts are not the wanted ones.
@@ -41,7 +42,7 @@ func compareFacts(o Options, known memory, found answers, wanted fact.Facts, rep
 				"no locked version proves this new signer. Locking never forgets a signer, so first delete this fact by hand, and commit")
 		case isUnwanted:
 			report.outdate(o.Lockfile, key, "- "+string(shownFact(key, current[key])),
-				"nothing in MODULE.bazel needs it; //:providers_lock removes it")
+				"nothing in MODULE.bazel needs it; "+hub.LockTarget()+" removes it")
 		case isLeftOver:
 			report.differ(o.Lockfile, key, append(changedFact(key, current[key], wanted[key], false),
 				"its package has changed since "+o.Base+", and this fact has not; a merge can cause that")...)
@@ -66,8 +67,8 @@ func compareFacts(o Options, known memory, found answers, wanted fact.Facts, rep
 			name = gone[source][0]
 		}
 		report.differ(o.Lockfile, name, fmt.Sprintf("missing, but present in %s (facts: %d)", revision, len(gone[source])),
-			fmt.Sprintf("`git checkout %s -- %s` restores the facts; //:providers_lock would resolve them from scratch",
-				git.Qualify(revision), filepath.Base(o.Lockfile)))
+			fmt.Sprintf("`git checkout %s -- %s` restores the facts; %s would resolve them from scratch",
+				git.Qualify(revision), filepath.Base(o.Lockfile), hub.LockTarget()))
 	}
 }
 
@@ -151,7 +152,7 @@ func changedFact(key string, old, now json.RawMessage, isFromServer bool) (lines
 		}
 	}
 	if hasWrongMember && fact.ParseKey(key).Topic == fact.HashTopic {
-		lines = append(lines, "delete this fact before you run //:providers_lock, "+
+		lines = append(lines, "delete this fact before you run "+hub.LockTarget()+", "+
 			"which keeps a hash that no .terraform.lock.hcl contradicts")
 	}
 	return lines

@@ -15,6 +15,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolve"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 // dependencyLock is a .terraform.lock.hcl that a run brings up to date. It has the providers that the configuration in
@@ -190,8 +191,8 @@ func (d *dependencyLock) releaseFor(a provider.Address, o Options, found answers
 			d.path, strings.TrimSpace(name+" "+cmp.Or(locked, required.Constraint)), o.Request.MirrorJSON)
 	case withholding >= 0:
 		report.problem("%s has %s %s, and MODULE.bazel selects %s. To keep that version, add to mirror of "+
-			"tf.download:\n    %q,\nTo upgrade: bazel run //:providers_lock -- --upgrade=%[2]s",
-			d.path, name, locked, entries[withholding].Version, name+":"+locked)
+			"tf.download:\n    %q,\nTo upgrade: bazel run %s -- --upgrade=%[2]s",
+			d.path, name, locked, entries[withholding].Version, name+":"+locked, hub.LockTarget())
 	default:
 		report.problem("%s: the configuration requires %s %s, and no entry in MODULE.bazel selects such a version.\n"+
 			"Add this line to mirror of tf.download:\n    %q,",

@@ -10,6 +10,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/source"
+	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
@@ -61,7 +62,7 @@ func warnOfPrivateURLs(o Options, recorded fact.Facts, report *Report) {
 		return
 	}
 	state := "has URLs that came through a host or network_mirror block of your CLI configuration; " +
-		"run //:providers_lock to remove them"
+		"run " + hub.LockTarget() + " to remove them"
 	if o.Check == Write {
 		state = "had URLs that came through a host or network_mirror block of your CLI configuration; they were removed"
 	}

@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 // memory is what earlier runs have recorded.
@@ -71,10 +72,10 @@ func readLockfile(o Options, report *Report) (memory, error) {
 			"Restore the file from version control, or delete it and run %s", o.Lockfile, fact.RecordCommand())
 	case !m.hasFacts && needsFacts:
 		return m, fmt.Errorf("%s has no facts: Bazel records them from 8.5 on.\n"+
-			"Upgrade Bazel, or write .terraform.lock.hcl files instead (lock_files = True on //:providers_lock)", o.Lockfile)
+			"Upgrade Bazel, or write .terraform.lock.hcl files instead (lock_files = True on %s)", o.Lockfile, hub.LockTarget())
 	case m.hasFacts && file.HasRepositories(o.Extension) && o.Check != Write:
 		report.differ(o.Lockfile, "moduleExtensions", "contains repositories of rules_tf_mirror, which Bazel would "+
-			"use unverified; only Bazel before 8.5 writes such entries, and //:providers_lock removes them")
+			"use unverified; only Bazel before 8.5 writes such entries, and "+hub.LockTarget()+" removes them")
 	}
 	if o.Offline {
 		maps.DeleteFunc(m.recorded, func(key string, _ json.RawMessage) bool {

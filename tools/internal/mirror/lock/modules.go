@@ -10,6 +10,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/trust"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 // verifyModules does for remote modules what the pipeline does for providers.
@@ -121,8 +122,8 @@ func (r *Report) describeModules(known memory, found answers, learned fact.Facts
 		}
 		if a.Repaired {
 			r.warn("module %s was locked with other files than terraform installs: Git LFS pointers, an archive's links, or one of "+
-				"two names that differ only in case. //:providers_lock -- --refresh corrects that; review the next plan of the roots that call it",
-				module.Shown(a.Name))
+				"two names that differ only in case. %s -- --refresh corrects that; review the next plan of the roots that call it",
+				module.Shown(a.Name), hub.LockTarget())
 		}
 		if a.Asked || learned[fact.ModulePackageKey(a.Name)] != nil {
 			r.Asked++

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 // warnOfSwitchedVersions names the entries that have another version than under the other tool. The extension has replaced their
@@ -36,7 +37,8 @@ func warnOfMissingVersions(o Options, known memory, report *Report) {
 			known.committed[fact.ModulePackageKey(other+"/"+f.Version)] != nil
 		if kind := fact.KindOf(f.Err); wasLocked && (kind == fact.NotFound || kind == fact.NoPackage) {
 			report.warn("%s lacks version %s, which was locked from %s. To move a directory whose constraint allows another, run:\n"+
-				"    bazel run //:providers_lock -- --upgrade=%[1]s --root=//DIRECTORY", f.Source, f.Version, o.Request.Tool.Other().DefaultHost())
+				"    bazel run %s -- --upgrade=%[1]s --root=//DIRECTORY",
+				f.Source, f.Version, o.Request.Tool.Other().DefaultHost(), hub.LockTarget())
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
@@ -38,8 +39,8 @@ func PointerWarnings(name string, p fact.ModulePackage, dir string) []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("module %s is locked with a Git LFS pointer in place of %s. Unless the module intends that, "+
-		"lock the real file, and review the next plan:\n    bazel run //:providers_lock -- --refresh",
-		Shown(name), printable.Quote(pointers[0], 200))}
+		"lock the real file, and review the next plan:\n    bazel run %s -- --refresh",
+		Shown(name), printable.Quote(pointers[0], 200), hub.LockTarget())}
 }
 
 // fetchLFS replaces the Git LFS pointers of a checkout and its submodules with their files. That must not depend on the user's

@@ -11,6 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 // Upgrade is what --upgrade and --root ask for. The zero value moves nothing.
@@ -254,8 +255,8 @@ func (p *Plan) checkLasts() error {
 			}
 			next := highest(p.Merge.recover(t, use, only(use.Version), (*State).pinned))
 			if next != use.Version {
-				return fmt.Errorf("the merge gives %s %s %s. Run //:providers_lock and commit, then request %s",
-					t.Name(), Short(use.Source, p.Now.Tool), next, use.Version)
+				return fmt.Errorf("the merge gives %s %s %s. Run %s and commit, then request %s",
+					t.Name(), Short(use.Source, p.Now.Tool), next, hub.LockTarget(), use.Version)
 			}
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/source"
 	"rules_tf_mirror/tools/internal/mirror/trust"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 // confirmMirrored serves a team that locks through a mirror, and checks where the registry is reachable. The registry knows more than
@@ -39,8 +40,8 @@ func (r *run) confirmMirrored(releases []*Release) {
 	}
 	if len(signed) > 0 {
 		r.warn("no signer is recorded yet for versions that were locked through a mirror. The registry's signed checksums agree with "+
-			"them: %s.\nTo record the signers, run `bazel run //:providers_lock -- --refresh` here, without the mirror, and commit the result",
-			strings.Join(signed, ", "))
+			"them: %s.\nTo record the signers, run `bazel run %s -- --refresh` here, without the mirror, and commit the result",
+			strings.Join(signed, ", "), hub.LockTarget())
 	}
 }
 

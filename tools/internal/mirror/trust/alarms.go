@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 // alarm is one thing that this package says about a version: a refusal, or a warning with which the version is
@@ -324,7 +325,8 @@ var (
 // text writes an alarm about a subject, such as a source with its version. last follows what to do.
 func (a *alarm) text(separator, subject, last string, args ...any) string {
 	found := strings.TrimSpace(fmt.Sprintf(a.Found, args...))
-	return strings.Join([]string{subject + ": " + a.Says, found, a.Do + last}, separator)
+	advice := strings.ReplaceAll(a.Do, hub.DefaultLockTarget, hub.LockTarget()) // alarms are defined before that is known
+	return strings.Join([]string{subject + ": " + a.Says, found, advice + last}, separator)
 }
 
 func (a *alarm) refusal(subject, last string, args ...any) *Refusal {

@@ -10,6 +10,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
@@ -172,7 +173,7 @@ func (r ToolRelease) readList() (map[provider.Platform]string, *Refusal) {
 		}
 	}
 	if len(changes) > 0 {
-		command := "\nbazel run //:providers_lock -- --upgrade=" + r.Tool
+		command := "\nbazel run " + hub.LockTarget() + " -- --upgrade=" + r.Tool
 		subject := r.Tool + " " + r.Version.String()
 		return nil, toolChanged.refusal(subject, command, strings.Join(changes, "; "))
 	}

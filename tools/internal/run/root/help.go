@@ -5,6 +5,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/root/target"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 // usage replaces terraform's own, which offers commands and flags that a root refuses.
@@ -29,7 +30,7 @@ Each takes the flags of %[2]s, except -chdir. To list them:
 %[3]s
 Instead of these commands, run:
   test                  bazel test, on the module's package
-  providers lock        bazel run //:providers_lock
+  providers lock        bazel run %[4]s
   init -upgrade         the command that it prints for this root
 `
 
@@ -44,6 +45,6 @@ Flags that rules_tf_mirror adds:
 func asksForHelp(line tfcli.CommandLine) bool { return line.Has("help", "h") }
 
 func printUsage(in target.Invocation) error {
-	_, err := fmt.Fprintf(in.Stdout, usage, in.Label, in.Tool, ownFlags)
+	_, err := fmt.Fprintf(in.Stdout, usage, in.Label, in.Tool, ownFlags, hub.LockTarget())
 	return err
 }

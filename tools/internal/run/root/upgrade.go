@@ -13,9 +13,8 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
-
-const upgradeAll = "bazel run //:providers_lock -- --upgrade"
 
 // upgradeAdvice returns the command that upgrades a root and as few others as possible, below a line that says which those are.
 func upgradeAdvice(ctx context.Context, in target.Invocation) string {
@@ -52,7 +51,7 @@ func upgradeAdvice(ctx context.Context, in target.Invocation) string {
 }
 
 func advise(purpose string, roots ...string) string {
-	command := upgradeAll
+	command := "bazel run " + hub.LockTarget() + " -- --upgrade"
 	for _, root := range roots {
 		command += " --root=" + root
 	}

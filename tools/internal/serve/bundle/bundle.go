@@ -169,3 +169,6 @@ func findProgram(s *store.Store) (string, error) {
 
 // HubName returns hub_name of the workspace that exported the bundle.
 func (b Bundle) HubName() string { return b.settings.HubName }
+
+// LockTarget returns lock_target of that workspace.
+func (b Bundle) LockTarget() string { return b.settings.LockTarget }

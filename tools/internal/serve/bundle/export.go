@@ -17,6 +17,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/serve/wrapper"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 // ErrNotLocked says that Bazel has resolved a package without recording it. The bundle would run it in a checkout that does not lock it.
@@ -84,7 +85,7 @@ func Export(ctx context.Context, t Target, dir string, isThin bool) error {
 }
 
 func notLocked(cause error) error {
-	return fmt.Errorf("%w: %w.\nWith Bazel 8.6 or later, run `bazel run //:providers_lock`, and export again", ErrNotLocked, cause)
+	return fmt.Errorf("%w: %w.\nWith Bazel 8.6 or later, run `bazel run %s`, and export again", ErrNotLocked, cause, hub.LockTarget())
 }
 
 func readFacts(s wrapper.Settings) (fact.Facts, error) {
@@ -182,7 +183,7 @@ func asLocked(mirror stage.Mirror, platform string, facts fact.Facts) (stage.Mir
 func withoutLocalErrors(mirror stage.Mirror, platform string, facts fact.Facts) stage.Mirror {
 	unresolved := func(source, version string) string {
 		return strings.TrimSpace(source+" "+version) + " was unavailable when the bundle was exported. " +
-			"For the cause, run `bazel run //:providers_lock`. Then export again"
+			"For the cause, run `bazel run " + hub.LockTarget() + "`. Then export again"
 	}
 	mirror.Refused = slices.Clone(mirror.Refused)
 	for i, r := range mirror.Refused {

@@ -9,6 +9,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/serve/selection"
+	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
@@ -68,7 +69,7 @@ func (l *Locked) unlockedWarning(lead string, calls []unlockedCall) string {
 	case l.mirror.MirrorJSON == "":
 		lines = append(lines, "To lock them, add to MODULE.bazel:")
 	default:
-		lines = append(lines, "To lock them, run `bazel run //:providers_lock`. If that does not find a call, "+
+		lines = append(lines, "To lock them, run `bazel run "+hub.LockTarget()+"`. If that does not find a call, "+
 			"as in a generated file, add to MODULE.bazel:")
 	}
 	return strings.Join(slices.Concat(lines, tags, []string{AfterLocking}), "\n")

@@ -13,6 +13,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/serve/selection"
 	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 var errNotLocked = errors.New("the module is not locked")
@@ -124,6 +125,6 @@ func (l *Locked) conflict(facts selection.Facts, byLabel map[string]string) erro
 	}
 	name := pin.Short(facts.Required.Source, l.tool)
 	return fmt.Errorf("%w of %s:%s\nRun one of these targets instead. To give them one version, run:\n"+
-		"    bazel run //:providers_lock -- --upgrade=%s:%s --root=%s", ErrPinConflict, name, lines,
+		"    bazel run %s -- --upgrade=%s:%s --root=%s", ErrPinConflict, name, lines, hub.LockTarget(),
 		name, facts.Required.Newest(facts.Locked), strings.Join(labels, " --root="))
 }

@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 // LockFile is the name of a dependency lock file.
@@ -69,7 +70,7 @@ func (m *Module) SelectPackage(a provider.Address, c provider.Constraint, lock *
 	}
 	if isLocked {
 		return nil, fmt.Errorf("%s has %s %s, and the configuration requires %s.\n%s",
-			m.lockPath(), a.Short(m.Tool), locked.Version, c.Canonical(), newLock)
+			m.lockPath(), a.Short(m.Tool), locked.Version, c.Canonical(), newLock())
 	}
 	return pkg, nil
 }
@@ -118,8 +119,10 @@ func (m *Module) findPackage(a provider.Address, v provider.Version) *Choice {
 	return nil
 }
 
-const newLock = "To lock another version, remove the provider's block from that file. Sync, or tf_providers_lock with lock_files,\n" +
-	"writes the new version: bazel run //:providers_lock"
+func newLock() string {
+	return "To lock another version, remove the provider's block from that file. Sync, or tf_providers_lock with lock_files,\n" +
+		"writes the new version: bazel run " + hub.LockTarget()
+}
 
 // syncCommand updates BUILD files and mirror_json.
 const syncCommand = "bazel run //:sync"
@@ -129,8 +132,8 @@ const thenSync = "\nThen, if your BUILD files are generated, run: " + syncComman
 
 // gathering returns the advice for an entry that a generated mirror lacks.
 func (m Mirror) gathering() string {
-	return fmt.Sprintf("To update %s and the BUILD files, run: %s\nIf you do not use sync, run //:providers_lock instead.",
-		m.MirrorJSON, syncCommand)
+	return fmt.Sprintf("To update %s and the BUILD files, run: %s\nIf you do not use sync, run %s instead.",
+		m.MirrorJSON, syncCommand, hub.LockTarget())
 }
 
 // entriesFile returns the name of the file that has the entries of the mirror.
@@ -174,7 +177,7 @@ func (m *Module) notLocked(a provider.Address, locked provider.Version, listed [
 		return fmt.Errorf("%s\n%s\nIf Git does not track that .terraform.lock.hcl, delete it first", problem, m.Mirror.gathering())
 	}
 	return fmt.Errorf("%s\nTo keep that version, add to mirror of tf.download:\n    %q,\n%s -- --upgrade=%s",
-		problem, name+":"+locked.String(), newLock, name)
+		problem, name+":"+locked.String(), newLock(), name)
 }
 
 // noPackage says why the newest version that a module accepts cannot be had, and which line adds one. It is nil if

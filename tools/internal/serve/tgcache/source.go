@@ -26,6 +26,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
@@ -97,7 +98,7 @@ func (c Cache) packageOf(s module.Source, version string) (stage.RemoteModule, e
 	}
 	refusal := stage.ModuleRefusal(c.Mirror.RefusedModules, s, version, c.Tool)
 	return stage.RemoteModule{}, cmp.Or(refusal,
-		notLocked("the mirror lacks it. Unless a directive leaves the unit out, run: bazel run //:providers_lock"))
+		notLocked("the mirror lacks it. Unless a directive leaves the unit out, run: bazel run "+hub.LockTarget()))
 }
 
 func notLocked(reason string) error { return fmt.Errorf("%w, because %s", ErrNotLocked, reason) }

@@ -11,6 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/selection"
 	"rules_tf_mirror/tools/internal/serve/served"
 	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 // unresolved returns the providers that init has not found, by its errors.
@@ -83,7 +84,7 @@ func howToAdd(mirrorJSON string, entries []string) []string {
 	}
 	entries[len(entries)-1] = strings.TrimSuffix(entries[len(entries)-1], ",")
 	return slices.Concat([]string{
-		"To update " + mirrorJSON + ", run `bazel run //:providers_lock`.",
+		"To update " + mirrorJSON + ", run `bazel run " + hub.LockTarget() + "`.",
 		"If that does not find it, as when only a state or an unlocked source needs it, add this to the list in " + mirrorJSON + ":",
 	}, entries)
 }

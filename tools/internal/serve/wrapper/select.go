@@ -11,6 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/selection"
 	"rules_tf_mirror/tools/internal/serve/served"
 	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 // choice is the version that a directory gets of one provider.
@@ -116,7 +117,7 @@ func findPackage(mirror stage.Mirror, a provider.Address, version string) *stage
 
 // explainUpgrade says what decides the versions of init -upgrade or get -update.
 func explainUpgrade(c command, choices []choice) {
-	const upgrade = "bazel run //:providers_lock -- --upgrade"
+	upgrade := "bazel run " + hub.LockTarget() + " -- --upgrade"
 	if isUpgrade := c.line.Enabled("upgrade") || c.line.Enabled("update"); !isUpgrade || !c.ServesModules {
 		return
 	}

@@ -29,8 +29,9 @@ type Settings struct {
 	OnlyLocked    bool   `json:"locked,omitempty"` // --locked
 	Workspace     string `json:"workspace"`        // empty outside `bazel run`
 
-	Behavior fact.Behavior `json:"behavior,omitzero"`
-	HubName  string        `json:"hub_name,omitempty"`
+	Behavior   fact.Behavior `json:"behavior,omitzero"`
+	HubName    string        `json:"hub_name,omitempty"`
+	LockTarget string        `json:"lock_target,omitempty"`
 
 	Shell    staleness.Record `json:"shell"` // has files only under ServesModules
 	EmptyDir string           `json:"empty_dir"`

@@ -11,6 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/serve/selection"
 	"rules_tf_mirror/tools/internal/serve/served"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 // prod is copied to qa while dev tries a newer provider, and the lock is not run. qa would get dev's version, so --locked stops it.
@@ -71,6 +72,6 @@ func checkRecorded(ctx context.Context, c command, dir directory, ambiguous []se
 	if len(lines) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w. Several locked versions fit %s:\n%sTo record one, run: bazel run //:providers_lock\n%s",
-		ErrUnrecorded, dir.Name, strings.Join(lines, ""), served.AfterLocking)
+	return fmt.Errorf("%w. Several locked versions fit %s:\n%sTo record one, run: bazel run %s\n%s",
+		ErrUnrecorded, dir.Name, strings.Join(lines, ""), hub.LockTarget(), served.AfterLocking)
 }

@@ -1,7 +1,7 @@
-// Package hub has the name under which the workspace imports the hub repository, for the commands that messages advise. Beside
-// rules_tf, which has a tf_toolchains too, hub_name of tf.download gives another name.
+// Package hub has the workspace's names for the hub repository and the lock target, for the commands that messages advise. Beside
+// rules_tf, which has the usual names too, hub_name and lock_target of tf.download give others.
 //
-// A process serves one workspace, so package main sets the name for all of it. Only text for people may depend on it.
+// A process serves one workspace, so package main sets the names for all of it. Only text for people may depend on them.
 package hub
 
 import (
@@ -12,7 +12,10 @@ import (
 // DefaultName is the name that the extension gives the repository.
 const DefaultName = "tf_toolchains"
 
-var alias atomic.Value
+// DefaultLockTarget is the label that the lock target usually has.
+const DefaultLockTarget = "//:providers_lock"
+
+var alias, lockAlias atomic.Value
 
 // SetAlias takes the value of hub_name. An empty one changes nothing.
 func SetAlias(name string) {
@@ -29,3 +32,19 @@ func Alias() string {
 
 // Label returns the label of a target in the hub.
 func Label(target string) string { return "@" + cmp.Or(Alias(), DefaultName) + "//:" + target }
+
+// SetLockAlias takes the value of lock_target. An empty one changes nothing.
+func SetLockAlias(label string) {
+	if label != "" {
+		lockAlias.Store(label)
+	}
+}
+
+// LockAlias returns the value of lock_target, or "".
+func LockAlias() string {
+	label, _ := lockAlias.Load().(string)
+	return label
+}
+
+// LockTarget returns the label of the lock target.
+func LockTarget() string { return cmp.Or(LockAlias(), DefaultLockTarget) }

@@ -35,10 +35,11 @@ type Target struct {
 	getenv   func(string) string
 	runfiles func() []*runfiles.Runfiles
 	params   struct {
-		Args    []argument      `json:"args"`
-		Run     json.RawMessage `json:"run"`
-		Wrapper json.RawMessage `json:"wrapper"`
-		HubName string          `json:"hub_name"`
+		Args       []argument      `json:"args"`
+		Run        json.RawMessage `json:"run"`
+		Wrapper    json.RawMessage `json:"wrapper"`
+		HubName    string          `json:"hub_name"`
+		LockTarget string          `json:"lock_target"`
 	}
 }
 
@@ -124,6 +125,9 @@ func (t *Target) Wrapper() json.RawMessage { return t.params.Wrapper }
 
 // HubName returns hub_name of tf.download. A target with a manifest has it there instead.
 func (t *Target) HubName() string { return t.params.HubName }
+
+// LockTarget returns lock_target of tf.download, in the same way.
+func (t *Target) LockTarget() string { return t.params.LockTarget }
 
 // Decode reads what `tfmirror run` is to do.
 func (t *Target) Decode(into any) error {

@@ -14,6 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolve"
 	"rules_tf_mirror/tools/internal/model/stateaddr"
+	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
@@ -143,7 +144,7 @@ func withFailedQueries(rows []lock.Row, catalog *pin.Catalog, plan *pin.Plan) []
 			flags = plan.FlagsForWaiting(f)
 		}
 		if len(flags) > 0 {
-			row.Error.Message += ", or run:\n    bazel run //:providers_lock --"
+			row.Error.Message += ", or run:\n    bazel run " + hub.LockTarget() + " --"
 		}
 		for _, flag := range flags {
 			row.Error.Message += " " + stateaddr.Quote(printable.Line(flag))

@@ -14,6 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/workdir"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/hub"
 )
 
 // ErrChecksum says that the user's lock file does not list a package.
@@ -146,8 +147,8 @@ func (p *Providers) hashes(ctx context.Context, entry lockfile.Locked, choice *s
 	}
 	if slices.ContainsFunc(entry.Hashes, provider.Hash.Compared) {
 		return nil, fmt.Errorf("%w: %s %s is %s, which %s does not list.\nIf that file was written on another platform, "+
-			"set lock_files = True and requirements in tf_providers_lock, and run: bazel run //:providers_lock",
-			ErrChecksum, entry.Provider.Short(p.t.Tool), entry.Version, h1, p.t.Show(p.pinned.Path))
+			"set lock_files = True and requirements in tf_providers_lock, and run: bazel run %s",
+			ErrChecksum, entry.Provider.Short(p.t.Tool), entry.Version, h1, p.t.Show(p.pinned.Path), hub.LockTarget())
 	}
 	for _, sum := range choice.Signed {
 		hashes = append(hashes, provider.ZipHash(sum))
