@@ -80,6 +80,9 @@ func (l *Locked) lacksCall(call config.Call, r pin.Requirement) bool {
 	if l.mirror.MirrorJSON == "" || l.place.Name == "" {
 		return false
 	}
+	if l.mirror.ModuleEntries == nil { // a shell from before an upgrade of the rules does not know the recorded calls
+		return false
+	}
 	isOwn := !strings.Contains(call.Key, ".")
 	return isOwn && len(l.roots()) == 0 && l.index().Module(l.asker(), "", call, r) == ""
 }
