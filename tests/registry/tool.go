@@ -183,7 +183,7 @@ func (r *Release) Program(platform, path string) *Release {
 	r.tool.registry.mu.Lock()
 	name := r.specs[platform].Files[0].Name
 	r.tool.registry.mu.Unlock()
-	return r.Files(platform, File{Name: name, Path: path})
+	return r.Files(platform, File{Name: name, Path: path, Deflate: true}) // Bazel hashes the archive several times
 }
 
 // Files replaces the content of a platform's archive, and so its hash.

@@ -61,7 +61,7 @@ func newMonorepo(t testing.TB, startup []string, mirror ...string) monorepo {
 			"HOME=" + top, "PATH=" + top + "/bin:" + os.Getenv("PATH"), "CHECKPOINT_DISABLE=1", "BUILD_WORKSPACE_DIRECTORY=" + top + "/ws",
 		},
 	}}
-	for _, name := range []string{"BAZELISK_HOME", "JAVA_HOME", "TMPDIR", "USE_BAZEL_VERSION"} {
+	for _, name := range []string{"BAZELISK_HOME", "GOGC", "GOMEMLIMIT", "JAVA_HOME", "TMPDIR", "USE_BAZEL_VERSION"} {
 		if value, ok := os.LookupEnv(name); ok {
 			m.Env = append(m.Env, name+"="+value)
 		}
