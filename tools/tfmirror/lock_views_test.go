@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"path"
 	"strings"
 	"testing"
 
@@ -179,10 +180,49 @@ func TestViewBesideAnEditedDirectory(t *testing.T) {
 	const prod = "prod\n└── acme/widget 1.0.0\n"
 	w.replace("unit/terragrunt.hcl", "../dev", "../gone")
 	w.expectView(prod, "--tree", "--root=//prod", "--quiet")
-	w.lock(codeDifference, "--tree")
+	w.lock(codeInput, "--tree", "--root=//unit")
 	w.root("dev", "widget", "< 2.0")
+	w.expectMentions(w.lock(codeDifference, "--tree", "--root=-//unit"), map[string]int{"prod\n└": 1})
 	w.expectView(prod, "--tree", "--root=//prod", "--quiet")
 	w.lock(codeDifference, "--tree", "--root=//dev")
+}
+
+func unitOf(source string) string { return fmt.Sprintf("terraform {\n  source = %q\n}\n", source) }
+
+func TestViewsBesideABrokenUnit(t *testing.T) {
+	const locked, added = "live/unit/terragrunt.hcl", "live/new/terragrunt.hcl"
+	for name, c := range map[string]struct {
+		file, text string
+		code       int
+	}{
+		"missing source":         {locked, unitOf("../gone"), codeInput},
+		"source without files":   {locked, unitOf(".."), codeDifference},
+		"invalid source":         {locked, unitOf("tfr:///a"), codeDifference},
+		"missing include":        {locked, `include { path = "gone.hcl" }`, codeDifference},
+		"new, missing source":    {added, unitOf("../gone"), codeInput},
+		"new, invalid include":   {added, `include { path = "../../invalid.hcl" }`, codeInput},
+		"new stack":              {"live/new/terragrunt.stack.hcl", "unit {", codeInput},
+		"new, in other checkout": {added, unitOf("../../../other"), 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newPatternTeam(t)
+			w.serveUnits = true
+			w.root("live/prod", "widget", "~> 1.0")
+			w.write(locked, unitOf("../prod"))
+			w.write("invalid.hcl", "locals {")
+			w.commit()
+			w.lock(0)
+			w.write(c.file, c.text)
+			dir := path.Dir(c.file)
+			for _, args := range [][]string{{"--tree"}, {"--why=widget"}, {"--tree", "--root=//live/..."}} {
+				code, stdout, stderr := w.tryHelper(w.evaluate(), w.lockCommand(append(args, "--quiet")...)...)
+				if code != c.code || !strings.Contains(stdout, "live/prod") || strings.Contains(stderr, dir) != (code != 0) {
+					t.Errorf("%s: exit code %d, want %d with live/prod, and any error about %s\n%s%s", args, code, c.code, dir, stdout, stderr)
+				}
+			}
+			w.lock(0, "--sbom", "--root=//live/prod")
+		})
+	}
 }
 
 func TestViewBesideARenamedDirectory(t *testing.T) {
@@ -191,6 +231,7 @@ func TestViewBesideARenamedDirectory(t *testing.T) {
 	w.move("live/staging", "qa")
 	w.expectSame("the tree", want, w.lock(0, "--tree", "--root=//live/prod", "--quiet"))
 	w.lock(codeInput, "--tree", "--root=//qa")
+	w.expectMentions(w.lock(codeInput, "--tree"), map[string]int{want: 1, "\nqa\n": 0, "--moved=": 1})
 }
 
 func TestViewFailsForANewUnitWithASyntaxError(t *testing.T) {

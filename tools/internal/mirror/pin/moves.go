@@ -78,6 +78,14 @@ func packageOf(label string) string { return deployment.Label(deployment.Package
 // CheckMoves fails if a directory that is gone has a pin in mirror_json, and a new directory without a rule takes another version. No
 // inventory knows such directories, so only the user can tell whether the one has become the other.
 func (p *Plan) CheckMoves() error {
+	for _, err := range p.UnclearMoves {
+		return err
+	}
+	return nil
+}
+
+// UnclearMoves yields each new directory for which CheckMoves fails, with the error.
+func (p *Plan) UnclearMoves(yield func(*Target, error) bool) {
 	isPresent, isKnown := map[string]bool{}, map[string]bool{}
 	for _, t := range p.Targets {
 		isPresent[t.Dir] = true
@@ -104,17 +112,17 @@ func (p *Plan) CheckMoves() error {
 				use := useIn(t)
 				return use.origin != LockFile && use.Allows(pinned.Constraint) && use.Version != pinned.Constraint
 			})
-			if len(losing) == 0 {
-				continue
+			for _, t := range losing {
+				from, to := p.widestMove(old, t.Dir, isKnown)
+				err := fmt.Errorf("%s is gone, and had %s %s. %s is new, and would get %s.%s\nIf it has moved there, add --moved=%s=%s. "+
+					"Otherwise delete `pin of %s` from %s", old, Short(pinned.Source, p.Now.Tool), pinned.Constraint, t.Dir, useIn(t).Version,
+					otherCandidates(candidates, t), from, to, old, path.Join(p.Now.MirrorDir, path.Base(p.Manifest.MirrorJSON)))
+				if !yield(t, err) {
+					return
+				}
 			}
-			t := losing[0]
-			from, to := p.widestMove(old, t.Dir, isKnown)
-			return fmt.Errorf("%s is gone, and had %s %s. %s is new, and would get %s.%s\nIf it has moved there, add --moved=%s=%s. "+
-				"Otherwise delete `pin of %s` from %s", old, Short(pinned.Source, p.Now.Tool), pinned.Constraint, t.Dir, useIn(t).Version,
-				otherCandidates(candidates, t), from, to, old, path.Join(p.Now.MirrorDir, path.Base(p.Manifest.MirrorJSON)))
 		}
 	}
-	return nil
 }
 
 // likeliest returns the targets whose paths end most like a former one. Those that also start like it come first.

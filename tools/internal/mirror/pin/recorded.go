@@ -3,6 +3,7 @@ package pin
 import (
 	"cmp"
 	"iter"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -63,14 +64,29 @@ func (p *Plan) EditedRequirements(m Mirror) (lines []string) {
 	return slices.Compact(lines)
 }
 
-// IsEditedElsewhere reports whether --root selects some directories, and the stored mirror_json has all that their files require.
+// VanishedDirectories returns the selected directories that have requirements in the stored mirror_json, and none in a mirror.
+func (p *Plan) VanishedDirectories(m Mirror) []string {
+	requiring := func(f mirrorjson.File) map[string]bool {
+		dirs := map[string]bool{}
+		for _, item := range f.Select(mirrorjson.Item.IsRequired) {
+			for _, reason := range item.WantedBy {
+				dirs[p.Now.directoryOf(reason)] = true
+			}
+		}
+		return dirs
+	}
+	had, has := requiring(p.Now.MirrorJSON), requiring(m.File)
+	return filter(slices.Sorted(maps.Keys(had)), func(dir string) bool { return !has[dir] && p.Upgrade.selectsByName(only(dir)) })
+}
+
+// IsEditedElsewhere reports whether --root selects some directories, and the stored mirror_json has what their files require.
 func (p *Plan) IsEditedElsewhere(m Mirror) bool {
 	isEdited := map[string]bool{}
 	for _, reason := range p.newReasons(m) {
 		isEdited[p.Now.directoryOf(reason)] = true
 	}
 	isAffected := func(t *Target) bool { return isEdited[t.LockDir()] && p.Upgrade.Selects(t) }
-	return p.Upgrade.isScoped() && !p.HandWritten && !slices.ContainsFunc(p.Targets, isAffected)
+	return p.Upgrade.isScoped() && !p.HandWritten && !slices.ContainsFunc(p.Targets, isAffected) && len(p.VanishedDirectories(m)) == 0
 }
 
 // newReasons yields the reasons for a mirror's required entries that the stored mirror_json lacks.

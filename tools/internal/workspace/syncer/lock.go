@@ -177,7 +177,7 @@ func gatherForLock(ctx context.Context, o LockOptions, writes bool) (gathered, e
 	}
 	selectable := s.targets
 	if o.isView {
-		selectable = slices.Concat(selectable, r.units.Unparsed)
+		selectable = slices.Concat(selectable, r.units.Broken)
 	}
 	if err := o.Upgrade.CheckPatterns(selectable); err != nil {
 		return gathered{}, err

@@ -1,6 +1,7 @@
 package syncer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,23 +45,20 @@ func ReadView(ctx context.Context, o LockOptions) (*View, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := c.plan.CheckMoves(); err != nil && !c.plan.IsEditedElsewhere(c.Mirror) {
-		return nil, err
-	}
 	warnings, err := c.review()
 	if err != nil {
 		return nil, err
 	}
-	faults, err := findFaults(g, c)
-	if err != nil {
-		return nil, err
+	faults, outdated := findFaults(g, c)
+	if outdated != nil && c.plan.HandWritten { // nothing tells which directories that concerns
+		return nil, outdated
 	}
 	faults = slices.DeleteFunc(faults, func(f fault) bool { return !c.plan.Upgrade.Selects(f.target) })
-	view := &View{Warnings: distinct(g.warnings, warnings), IsIncomplete: c.lacksDirectories(), Omitted: describeFaults(faults)}
+	view := &View{Warnings: distinct(g.warnings, warnings), IsIncomplete: c.lacksDirectories(), Omitted: cmp.Or(describeFaults(faults), outdated)}
 	view.Trees = slices.DeleteFunc(c.plan.Trees(c.Mirror), func(tree resolution.Tree) bool {
 		return slices.ContainsFunc(faults, func(f fault) bool { return pin.LockDirOf(f.target.Name()) == tree.Root })
 	})
-	if view.IsIncomplete || view.Omitted != nil {
+	if view.IsIncomplete || len(faults) > 0 {
 		view.Warnings = append(view.Warnings, "this view omits the directories that are absent, unreadable or not locked")
 	}
 	if g.hasFacts {
@@ -72,13 +70,14 @@ func ReadView(ctx context.Context, o LockOptions) (*View, error) {
 // fault keeps a target out of a view.
 type fault struct {
 	target   *pin.Target
-	unlocked string // what it requires and the lock lacks; empty if its configuration has errors
+	errors   []string // that a plain lock does not repair
+	unlocked string   // without errors: what it requires and the lock lacks
 }
 
 // findFaults returns the targets that are broken or not locked. While one team's module cannot be fetched, the lock stays out of date,
-// but still has the versions of all other directories. It is an error if no target explains why the lock is out of date, unless
+// but still has the versions of all other directories. outdated is set if no target explains why the lock is out of date, unless
 // --root leaves the edited directories out.
-func findFaults(g gathered, c choice) (faults []fault, err error) {
+func findFaults(g gathered, c choice) (faults []fault, outdated error) {
 	causes := unlocked(g, c)
 	isLocked := lockedPackages(g.facts)
 	isUnlocked := func(use pin.Use) bool {
@@ -91,33 +90,44 @@ func findFaults(g gathered, c choice) (faults []fault, err error) {
 		}
 		switch i := slices.IndexFunc(c.plan.Versions[t], isUnlocked); {
 		case !t.IsValid():
-			faults = append(faults, fault{target: t})
+			faults = append(faults, fault{target: t, errors: t.Config.Errors})
 		case len(causes) == 0:
 		case t.Config.HasUnresolved():
-			faults = append(faults, fault{t, "a module"})
+			faults = append(faults, fault{target: t, unlocked: "a module"})
 		case i >= 0:
-			faults = append(faults, fault{t, "a version of " + pin.Short(c.plan.Versions[t][i].Source, c.plan.Now.Tool)})
+			faults = append(faults, fault{target: t, unlocked: "a version of " + pin.Short(c.plan.Versions[t][i].Source, c.plan.Now.Tool)})
 		}
 	}
 	if len(causes) > 0 && len(faults) == 0 && !c.plan.IsEditedElsewhere(c.Mirror) {
-		return nil, fmt.Errorf("%w: %s", ErrOutOfDate, abridged(causes))
+		outdated = fmt.Errorf("%w: %s", ErrOutOfDate, abridged(causes))
 	}
-	for _, t := range g.rules.units.Unparsed {
-		faults = append(faults, fault{target: t})
+	for _, t := range g.rules.units.Broken {
+		faults = append(faults, fault{target: t, errors: t.Config.Errors})
 	}
-	return faults, nil
+	asked := map[*pin.Target]bool{}
+	for t, err := range c.plan.UnclearMoves {
+		if !asked[t] {
+			faults = append(faults, fault{target: t, errors: []string{err.Error()}})
+		}
+		asked[t] = true
+	}
+	return faults, outdated
 }
 
 // describeFaults gives precedence to errors in configurations, which locking cannot repair. It returns nil if there is no fault.
 func describeFaults(faults []fault) error {
 	var invalid, causes []string
 	for _, f := range faults {
-		invalid = append(invalid, f.target.Config.Errors...)
+		for _, message := range f.errors { // advice stays after its error
+			if !slices.Contains(invalid, message) {
+				invalid = append(invalid, message)
+			}
+		}
 		causes = append(causes, fmt.Sprintf("%s requires %s that is not locked for it", f.target.LockDir(), f.unlocked))
 	}
 	switch {
 	case len(invalid) > 0:
-		return errors.New(strings.Join(distinct(invalid), "\n"))
+		return errors.New(strings.Join(invalid, "\n"))
 	case len(causes) > 0:
 		return fmt.Errorf("%w: %s", ErrOutOfDate, abridged(distinct(causes)))
 	}
@@ -130,6 +140,9 @@ func unlocked(g gathered, c choice) (causes []string) {
 		if t.Gathered && !c.plan.HandWritten && t.Config.HasUnresolved() {
 			causes = append(causes, t.LockDir()+" calls a module that is not locked")
 		}
+	}
+	for _, dir := range c.plan.VanishedDirectories(c.Mirror) {
+		causes = append(causes, "the requirements of "+dir+" are gone or unreadable")
 	}
 	if causes = append(causes, c.plan.EditedRequirements(c.Mirror)...); len(causes) > 0 {
 		return causes

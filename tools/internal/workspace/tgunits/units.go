@@ -46,8 +46,9 @@ type Units struct {
 
 	// StackSources has the source of each generated unit, by its directory. It is nil if no stack file was evaluated.
 	StackSources map[string]string
-	// Unparsed has the units with syntax errors that have nothing in the lock. Locking only warns of them, since they may be templates.
-	Unparsed []*pin.Target
+	// Broken has the units and stack files that cannot run, as with a syntax error or a missing source, although locking may only warn of
+	// them: they may be templates.
+	Broken []*pin.Target
 
 	// CopiesFrom has the other directories whose files a unit under a pattern may copy, by the directory of the unit.
 	CopiesFrom map[string][]string
@@ -65,6 +66,8 @@ type unit struct {
 	source  config.Unit
 	isFound bool // that source
 	lockErr error
+
+	localSource string // the absolute directory that its source names, if that is a path
 
 	evaluation       *evaluation // nil if only literals count
 	hasOtherRegistry bool        // so that its source is unknown
@@ -141,7 +144,7 @@ func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree
 	result.Targets = readTargets(t, units, o, shared.declared)
 	stacks.keepUnread(t, o, &result)
 	units = slices.DeleteFunc(units, stacks.runsOnlyAsCopy) // the warnings about a template are those of its generated units
-	result.Unparsed = unparsed(t, units, o)
+	result.Broken = findBroken(t, units, stacks, stackDirs, o)
 	switch {
 	case o.ServesUnits:
 		warnOfUnserved(units, findings)
@@ -153,18 +156,6 @@ func Read(ctx context.Context, t *buildtree.Tree, o Options, findings *buildtree
 	warnOfOtherRegistry(units, findings)
 	warnOfCopiedLinks(t, findings)
 	return result, warnOfUnread(ctx, t, units, unreadStacks(stackDirs, o), findings)
-}
-
-func unparsed(t *buildtree.Tree, units []*unit, o Options) (targets []*pin.Target) {
-	for _, u := range units {
-		err := t.TerragruntFiles[u.UnitFile()].Err
-		if err == nil || o.Recorded[u.UnitFile()] || u.hasLockFile() || u.Settings().ListsProviders || !isUnit(u.Directory) {
-			continue
-		}
-		message := err.Error() + "\nIf this is a template, leave it out with --root=-//" + u.Path
-		targets = append(targets, &pin.Target{Dir: u.UnitFile(), Config: &config.Directory{Errors: []string{message}}, Unit: &pin.Unit{}})
-	}
-	return targets
 }
 
 // unreadStacks returns the stack files to warn of without serve_units.
@@ -234,6 +225,7 @@ func (all *Units) add(u *unit, findings *buildtree.Findings) {
 
 func (u *unit) useLiteral(t *buildtree.Tree, findings *buildtree.Findings) {
 	u.hasOtherRegistry = terragrunt.OtherRegistry(u.file.Source.Text, t.Tool)
+	u.localSource, _ = terragrunt.Unit{File: t.Abs(u.UnitFile()), Source: terragrunt.Value{Text: u.file.Source.Text}}.LocalSource()
 	u.source, u.isFound = locateSource(t, u.Directory, u.file.Source, findings)
 }
 
@@ -246,6 +238,7 @@ func (u *unit) useEvaluated(t *buildtree.Tree, configuration terragrunt.Unit, as
 	if u.generated != nil {
 		configuration = u.generated.inTemplate(t, configuration)
 	}
+	u.localSource, _ = configuration.LocalSource()
 	u.evaluation = interpret(t, u.Directory, configuration, asEarlier, findings)
 	u.source = u.evaluation.source
 	u.file.Source.IsVersionComputed = false
