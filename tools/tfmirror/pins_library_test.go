@@ -112,6 +112,27 @@ func (w *team) checkRequirements(dirs ...string) {
 	}
 }
 
+func TestUpgradeOfALibraryNamesItsCallers(t *testing.T) {
+	for file, text := range map[string]string{"main.tf": callLibrary, "terragrunt.hcl": unitOf("..//library")} {
+		t.Run(file, func(t *testing.T) {
+			w := newPatternTeam(t)
+			w.serveUnits = true
+			w.write("inner/main.tf", needs("widget", "~> 1.0"))
+			w.write("library/main.tf", strings.ReplaceAll(callLibrary, "library", "inner"))
+			w.write("prod/"+file, text)
+			w.lock(0)
+			w.publish("widget", "1.9.0")
+			locked := w.stored()
+			for pattern, warnings := range map[string]int{"//library": 1, "//inner": 1, "-//prod": 0} {
+				w.expectMentions(w.lock(0, "--upgrade", "--root="+pattern), map[string]int{"--root=": warnings, "--root=//prod": warnings})
+				w.expectSame("files", locked, w.stored())
+			}
+			w.expectMentions(w.lock(0, "--upgrade", "--root=//library", "--root=//prod"), map[string]int{"--root=": 0})
+			w.expect("library", "widget:1.9.0")
+		})
+	}
+}
+
 func TestFirstLockOfAnUnusedModule(t *testing.T) {
 	const providerBlock = "provider \"widget\" {}\n"
 	old, open := needs("widget", "~> 1.0"), needs("widget", ">= 1.0")

@@ -1,10 +1,13 @@
 package pin
 
 import (
+	"cmp"
+	"fmt"
 	"path"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/support/printable"
 )
 
 // A library is a module without a root. Its versions serve only its tests, which are worth most with the versions that it is deployed
@@ -175,6 +178,48 @@ func (s *State) lacksVersion(t *Target, use Use) bool {
 func (in Input) upgradesLibrary(t *Target, s situation) bool {
 	isLeftBehind := s.callers.hasMoved && !slices.Contains(s.callers.versions, s.old)
 	return isLeftBehind && !in.Upgrade.mentions(t) && !t.keeps(s.Requirement, in.Now.Tool)
+}
+
+// UnselectedCallers warns of the libraries that an upgrade selects in vain, because --root says nothing about the targets that they follow.
+func (p *Plan) UnselectedCallers() []string {
+	isHeld := func(use Use) bool {
+		return use.IsHeldByCallers && use.Version == use.Old && p.Upgrade.names(use.Source)
+	}
+	isConsidered := func(t *Target) bool {
+		isMentioned := slices.ContainsFunc(p.Upgrade.Roots, func(pattern string) bool { return matches(pattern, t.asWhole()...) })
+		return isMentioned || p.Upgrade.Selects(t)
+	}
+	var held, flags []string
+	for _, t := range filter(p.libraries.order, p.Upgrade.Selects) {
+		if !slices.ContainsFunc(p.Versions[t], isHeld) {
+			continue
+		}
+		if leaders := p.libraries.leaders(t); !slices.ContainsFunc(leaders, isConsidered) {
+			held = append(held, t.Name())
+			for _, leader := range leaders {
+				flags = append(flags, "--root="+cmp.Or(leader.Label, "/"+path.Join("/", leader.LockDir())))
+			}
+		}
+	}
+	if len(held) == 0 {
+		return nil
+	}
+	slices.Sort(flags)
+	return []string{fmt.Sprintf("a module without a backend follows the versions of the directories and units that use it. "+
+		"To upgrade %s, select those: %s", printable.Few(held), printable.Few(slices.Compact(flags)))}
+}
+
+// leaders returns the targets that a library follows in the end. Any other target follows itself.
+func (l libraries) leaders(t *Target) (leaders []*Target) {
+	ranks := l.ranks(t)
+	first := slices.IndexFunc(ranks, func(rank []*Target) bool { return len(rank) > 0 })
+	if first < 0 {
+		return []*Target{t}
+	}
+	for _, caller := range ranks[first] {
+		leaders = append(leaders, l.leaders(caller)...)
+	}
+	return leaders
 }
 
 // requirementsOf returns what a use may be decided with: its own requirement, and for a library that with each prerelease which its

@@ -279,7 +279,7 @@ func (c choice) review() (warnings []string, err error) {
 		}
 	}
 	behind, err := c.plan.CheckUpgrade()
-	return slices.Concat(warnings, unknownVersions(c.plan), behind), err
+	return slices.Concat(warnings, unknownVersions(c.plan), behind, c.plan.UnselectedCallers()), err
 }
 
 // checkListed fails if a configuration that the lock target lists is invalid. mayHoldBack excepts those that were valid before the run.
