@@ -110,6 +110,26 @@ func TestAnotherCallBesideTwoVersions(t *testing.T) {
 	w.expectAroundLock("prod", "a:1.0.0 b:1.1.0 c:1.1.0 d:1.0.0")
 }
 
+// Both histories end in the same configuration, so one of them has to write the lock.
+func TestRenamedCallsBesideTwoVersions(t *testing.T) {
+	for x, y := range map[string]string{"1.0.0": "1.1.0", "1.1.0": "1.0.0"} {
+		t.Run(x, func(t *testing.T) {
+			w := newStaggeredTeam(t)
+			net := sourceNamed("net")
+			w.write("prod/main.tf", moduletest.Call("a", net, "1.0.0")+moduletest.Call("b", net, "1.1.0"))
+			w.relock()
+			w.root("prod")
+			w.call("prod", "x", x)
+			w.call("prod", "y", y)
+			w.lock(codeDifference, "--check")
+			w.relock()
+			w.call("prod", "x", "~> 1.0")
+			w.call("prod", "y", "~> 1.0")
+			w.expectAroundLock("prod", "x:"+x+" y:"+y)
+		})
+	}
+}
+
 func TestAnotherCallFollowsAPin(t *testing.T) {
 	w := newStaggeredTeam(t)
 	w.root("prod", "net", ">= 1.0")
