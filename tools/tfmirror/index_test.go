@@ -35,6 +35,9 @@ func (w *team) servedVersions(dir string) map[string]string {
 	mirror, archives := w.servedMirror(), w.TempDir()
 	for i := range mirror.Modules {
 		pkg := &mirror.Modules[i]
+		if pkg.Archive != "" {
+			continue
+		}
 		pkg.Package, _, _ = w.facts().ModulePackage(pkg.Source + "/" + pkg.Version) // Install fails without it
 		pkg.Archive = filepath.Join(archives, fmt.Sprint(i))
 		w.must(os.WriteFile(pkg.Archive, registry.Files{"main.tf": w.modules[pkg.Source+pkg.Version]}.TarGz(), 0o644))

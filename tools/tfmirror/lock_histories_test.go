@@ -35,7 +35,7 @@ func TestLockHistories(t *testing.T) {
 	t.Parallel()
 	for seed := *lockSeed; seed < *lockSeed+uint64(*lockHistories); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			h := newLockHistory(t, seed)
+			h := newLockHistory(newTeam(t), seed)
 			h.checkLock(nil)
 			for range 10 {
 				if h.incremental && h.IntN(3) > 0 {
@@ -61,8 +61,8 @@ type lockHistory struct {
 }
 
 // newLockHistory returns a workspace before its first lock.
-func newLockHistory(t *testing.T, seed uint64) *lockHistory {
-	h := &lockHistory{team: newTeam(t), Rand: rand.New(rand.NewPCG(seed, 0)), newest: map[string]int{}, unlocked: map[string]bool{}}
+func newLockHistory(w *team, seed uint64) *lockHistory {
+	h := &lockHistory{team: w, Rand: rand.New(rand.NewPCG(seed, 0)), newest: map[string]int{}, unlocked: map[string]bool{}}
 	h.write("BUILD.bazel", patternRule)
 	h.serveModules = true
 	h.lockFiles = seed%4 == 0

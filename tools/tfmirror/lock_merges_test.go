@@ -1,31 +1,33 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
 )
 
-// TestMergeHistories merges branches that edit, upgrade, add and rename directories and calls. After a check that passes, every directory
-// has all that it needs. After one that fails, the printed advice makes it pass.
+// TestMergeHistories merges branches that edit, upgrade, add and rename directories, Terragrunt units and calls, while the Git branch of
+// a module moves. After a check that passes, every directory has all that it needs. After one that fails, the printed advice makes it pass.
 func TestMergeHistories(t *testing.T) {
 	testtools.Long(t)
-	t.Parallel()
 	for seed := *lockSeed; seed < *lockSeed+uint64(*lockHistories); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			h := &mergeHistory{lockHistory: newLockHistory(t, seed), names: slices.Clone(lockedDirs)}
-			h.editSharedModule()
-			h.callSharedModule("qa")
-			h.lock(0)
-			h.commit()
-			for range 4 {
-				h.mergeTwoBranches()
+			h := newMergeHistory(t, seed)
+			merges := []func(){h.crossUpgrade, func() { h.mergeTwoBranches(h.workSome, h.workSome) }}
+			for _, i := range h.Perm(len(merges)) {
+				merges[i]()
 			}
 		})
 	}
@@ -36,6 +38,62 @@ type mergeHistory struct {
 	names  []string        // that the directories had first. A renamed one keeps that as its prefix
 	edited map[string]bool // of those, the ones whose requirements either branch has changed
 	serial int
+
+	upstream *gitTeam
+	commits  map[string]registry.Files
+	tip      string
+}
+
+// upstreamDirs are the modules on the Git branch.
+var upstreamDirs = []string{"cdn", "dns", "iam", "kms", "vpn"}
+
+func newMergeHistory(t *testing.T, seed uint64) *mergeHistory {
+	w := newGitTeam(t)
+	w.source = sharedRepository + "?ref=main"
+	w.serveUnits = true
+	w.archives = map[string]string{}
+	h := &mergeHistory{lockHistory: newLockHistory(w.team, seed), upstream: w, commits: map[string]registry.Files{}}
+	h.names = append(slices.Clone(lockedDirs), "unit")
+	h.push(upstreamDirs...)
+	h.editSharedModule()
+	h.callModule("qa", "../modules/app")
+	h.callModule("dev", gitSource(h.pick(upstreamDirs)))
+	h.editUnit("unit", h.anySource())
+	h.lock(0)
+	h.commit()
+	return h
+}
+
+// push moves the Git branch to a commit in which some modules need the newest release of something.
+func (h *mergeHistory) push(dirs ...string) {
+	files := registry.Files{}
+	maps.Copy(files, h.commits[h.tip])
+	for _, dir := range dirs {
+		name := h.pick(lockedSources)
+		files[dir+"/main.tf"] = needs(name, h.atLeastNewest(name))
+	}
+	commit := h.upstream.repository.Commit(files)
+	h.Logf("push %s: %s", commit, dirs)
+	h.tip = commit
+	h.commits[commit] = files
+	response := httptest.NewRecorder()
+	h.reg.Handler().ServeHTTP(response, httptest.NewRequest(http.MethodGet, h.upstream.repository.ArchiveURL(commit), nil))
+	h.expectSame("status of the archive", http.StatusOK, response.Code)
+	h.archives[commit] = filepath.Join(h.TempDir(), "archive")
+	h.must(os.WriteFile(h.archives[commit], response.Body.Bytes(), 0o644))
+}
+
+func gitSource(dir string) string { return sharedRepository + "//" + dir + "?ref=main" }
+
+func (h *mergeHistory) anySource() string {
+	return h.pick([]string{"../modules/app", gitSource(h.pick(upstreamDirs))})
+}
+
+func (h *mergeHistory) isUnit(dir string) bool { return h.read(dir+"/terragrunt.hcl") != "" }
+
+func (h *mergeHistory) editUnit(dir, source string) {
+	h.Logf("the unit %s deploys %s", dir, source)
+	h.write(dir+"/terragrunt.hcl", unitOf(source))
 }
 
 func (h *mergeHistory) newName(prefix string) string {
@@ -45,7 +103,7 @@ func (h *mergeHistory) newName(prefix string) string {
 
 // dirOf returns the present name of a directory, or "" if this branch lacks it.
 func (h *mergeHistory) dirOf(name string) string {
-	files, err := filepath.Glob(h.path(name + "*/main.tf"))
+	files, err := filepath.Glob(h.path(name + "*/[^.]*"))
 	if h.must(err); len(files) == 0 {
 		return ""
 	}
@@ -58,10 +116,21 @@ func (h *mergeHistory) editSharedModule() {
 	h.write("modules/app/main.tf", needs("net", constraint))
 }
 
-func (h *mergeHistory) callSharedModule(dir string) {
+func (h *mergeHistory) callModule(dir, source string) {
 	name := h.newName("app")
-	h.Logf("%s calls the shared module as %s", dir, name)
-	h.write(dir+"/"+name+".tf", moduletest.Call(name, "../modules/app", ""))
+	h.Logf("%s calls %s as %s", dir, source, name)
+	h.write(dir+"/"+name+".tf", moduletest.Call(name, source, ""))
+}
+
+// addCaller adds a directory or a unit.
+func (h *mergeHistory) addCaller(source string) {
+	dir := h.newName("new")
+	h.names = append(h.names, dir)
+	if h.IntN(2) == 0 {
+		h.editUnit(dir, source)
+	} else {
+		h.callModule(dir, source)
+	}
 }
 
 var netCall = regexp.MustCompile(`(?s)module "(net\w*)".*?}\n`)
@@ -69,10 +138,14 @@ var netCall = regexp.MustCompile(`(?s)module "(net\w*)".*?}\n`)
 // work makes a change on a branch. It edits only its own directories, so that no configuration conflicts, but upgrades any.
 func (h *mergeHistory) work(own []string) {
 	h.release(h.pick(lockedSources))
+	h.push(h.pick(upstreamDirs))
 	name := h.pick(own)
 	dir := h.dirOf(name)
 	call := netCall.FindStringSubmatch(h.read(dir + "/main.tf"))
-	switch event := h.IntN(11); {
+	switch event := h.IntN(12); {
+	case h.isUnit(dir) && (event == 0 || event == 2):
+		h.editUnit(dir, h.anySource())
+		h.edited[name] = true
 	case event == 0:
 		h.edit(dir)
 		h.edited[name] = true
@@ -80,7 +153,7 @@ func (h *mergeHistory) work(own []string) {
 		h.names = append(h.names, h.newName("new"))
 		h.edit(h.names[len(h.names)-1])
 	case event == 2:
-		h.callSharedModule(dir)
+		h.callModule(dir, h.anySource())
 		h.edited[name] = true
 	case event == 3 && slices.Contains(own, "qa"):
 		h.editSharedModule()
@@ -99,13 +172,39 @@ func (h *mergeHistory) work(own []string) {
 		h.Logf("rename %s to %s", dir, now)
 		h.move(dir, now)
 	case event == 8:
+		h.addCaller(h.anySource())
+	case event == 9:
 		h.lockAsAdvised("--upgrade")
 	default:
-		h.lockAsAdvised("--upgrade", "--root=//"+h.dirOf(h.pick(lockedDirs)))
+		h.lockAsAdvised("--upgrade", "--root=//"+cmp.Or(h.dirOf(h.pick(h.names)), dir))
 	}
 }
 
-func (h *mergeHistory) mergeTwoBranches() {
+// workSome makes one or two changes.
+func (h *mergeHistory) workSome(own []string) {
+	if h.IntN(2) == 0 {
+		h.work(own)
+		h.commit()
+		h.passCheck()
+	}
+	h.work(own)
+}
+
+// crossUpgrade merges an upgrade of the Git branch with a new caller of a module that it changes. Chance alone rarely leads there.
+func (h *mergeHistory) crossUpgrade() {
+	dir := h.pick(upstreamDirs)
+	h.release(h.pick(lockedSources))
+	h.push(dir)
+	changes := []func([]string){
+		func([]string) { h.lockAsAdvised(h.pick([]string{"--upgrade", "--upgrade=" + h.upstream.source})) },
+		func([]string) { h.addCaller(gitSource(dir)) },
+	}
+	first := h.IntN(2)
+	h.mergeTwoBranches(changes[first], changes[1-first])
+}
+
+// mergeTwoBranches gives each of two changes a branch, and some of the directories to edit.
+func (h *mergeHistory) mergeTwoBranches(changes ...func(own []string)) {
 	h.edited = map[string]bool{}
 	names := slices.Clone(h.names)
 	h.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
@@ -113,13 +212,9 @@ func (h *mergeHistory) mergeTwoBranches() {
 	for i, own := range [][]string{names[:1], names[1:]} {
 		h.Logf("--- branch %d", i)
 		h.git("checkout", "-B", fmt.Sprint("topic", i), "main")
-		var versions map[string]string
-		for range 1 + h.IntN(2) {
-			h.work(own)
-			h.commit()
-			versions = h.passCheck()
-		}
-		sides = append(sides, versions)
+		changes[i](own)
+		h.commit()
+		sides = append(sides, h.passCheck())
 	}
 	h.git("branch", "-f", "main", "topic0")
 	h.Log("--- merge")
@@ -136,6 +231,7 @@ func (h *mergeHistory) mergeTwoBranches() {
 			h.Fatalf("%s has %s, and the branches had %s\n%s", key, version, had, h.read("providers.json"))
 		}
 	}
+	h.lock(0, "--check=full") // compares the facts that the check has taken from the base with their sources
 	h.git("checkout", "-B", "main")
 }
 
@@ -186,15 +282,41 @@ func (h *mergeHistory) passCheck() map[string]string {
 	checked, all := h.stored(), map[string]string{}
 	for _, name := range h.names {
 		if dir := h.dirOf(name); dir != "" {
-			versions := h.versions(dir)
-			if !h.lockFiles { // servedVersions reads none
-				h.expectSame("with_mirror in "+dir, versions, h.servedVersions(dir))
-			}
-			for key, version := range versions {
+			for key, version := range h.versionsInRun(dir) {
 				all[name+" "+key] = version
 			}
 		}
 	}
 	h.expectSame("files after the extension has run", checked, h.stored())
 	return all
+}
+
+// versionsInRun reads the real files of the locked modules, and fails the test if they need anything that the lock lacks.
+func (h *mergeHistory) versionsInRun(dir string) map[string]string {
+	if h.isUnit(dir) {
+		return h.versionsInUnit(dir)
+	}
+	versions := h.versions(dir)
+	if !h.lockFiles { // servedVersions reads none
+		h.expectSame("with_mirror in "+dir, versions, h.servedVersions(dir))
+	}
+	return versions
+}
+
+var gitSubdir = regexp.MustCompile(`//(\w+)\?ref=`)
+
+// versionsInUnit copies the source as Terragrunt does.
+func (h *mergeHistory) versionsInUnit(dir string) map[string]string {
+	text := h.read("modules/app/main.tf")
+	if subdir := gitSubdir.FindStringSubmatch(h.read(dir + "/terragrunt.hcl")); subdir != nil {
+		text = h.commits[h.upstream.locked().Commit][subdir[1]+"/main.tf"]
+	}
+	cache := dir + "/.terragrunt-cache"
+	defer os.RemoveAll(h.path(cache))
+	h.write(cache+"/a/b/main.tf", text)
+	versions := h.servedVersions(cache + "/a/b")
+	if len(versions) == 0 || slices.Contains(slices.Collect(maps.Values(versions)), "") {
+		h.Fatalf("%s has only %q\n%s", dir, versions, h.read("providers.json"))
+	}
+	return versions
 }

@@ -40,6 +40,13 @@ func (w *team) servedMirror() stage.Mirror {
 		source, version := config.SplitEntry(item.Entry)
 		m.Pins = append(m.Pins, stage.Pin{Source: source + item.Module, Version: version + item.Version, WantedBy: item.WantedBy})
 	}
+	facts := w.facts()
+	for key := range facts {
+		source := fact.ParseKey(key).Source
+		if p, _, _ := facts.ModulePackage(source); key == fact.ModulePackageKey(source) && w.archives[p.Commit] != "" {
+			m.Modules = append(m.Modules, stage.RemoteModule{Source: source, Package: p, Archive: w.archives[p.Commit]})
+		}
+	}
 	return m
 }
 

@@ -23,6 +23,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/serve/stage"
@@ -40,9 +41,10 @@ const (
 // Sources have short names: "net" and "subnet" are modules, and others are providers.
 type team struct {
 	*testing.T
-	reg     *registry.Registry
-	dir     string
-	modules map[string]string // published configurations
+	reg      *registry.Registry
+	dir      string
+	modules  map[string]string // published configurations
+	archives map[string]string // the files that Bazel would download for modules from Git, by commit
 
 	tool     provider.Tool // terraform if empty
 	platform string        // the first of platforms if empty
@@ -304,6 +306,9 @@ func (w *team) versions(target string) map[string]string {
 	m, versions := w.staged(dir, name), map[string]string{}
 	defer os.RemoveAll(w.path(dir + "/.terraform"))
 	c, err := m.Load(w.path(dir), config.Options{}, func(r config.Record, pkg *stage.RemoteModule, to string) error {
+		if pkg.Archive != "" {
+			return module.Install(pkg.Archive, pkg.Package, to)
+		}
 		versions[r.Key] = r.Version
 		to, err := filepath.Rel(w.dir, to)
 		w.write(to+"/main.tf", w.modules[pkg.Source+pkg.Version])
