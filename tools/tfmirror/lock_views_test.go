@@ -199,7 +199,7 @@ func TestViewsBesideABrokenUnit(t *testing.T) {
 		"source without files":   {locked, unitOf(".."), codeDifference},
 		"invalid source":         {locked, unitOf("tfr:///a"), codeDifference},
 		"missing include":        {locked, `include { path = "gone.hcl" }`, codeDifference},
-		"new, missing source":    {added, unitOf("../gone"), codeInput},
+		"new, missing source":    {added, unitOf("../gone"), 0},
 		"new, invalid include":   {added, `include { path = "../../invalid.hcl" }`, codeInput},
 		"new stack":              {"live/new/terragrunt.stack.hcl", "unit {", codeInput},
 		"new, in other checkout": {added, unitOf("../../../other"), 0},
@@ -223,6 +223,18 @@ func TestViewsBesideABrokenUnit(t *testing.T) {
 			w.lock(0, "--sbom", "--root=//live/prod")
 		})
 	}
+}
+
+// Locking and the check only warn of a unit whose source was deleted, so it must not stop a job that writes the SBOM.
+func TestViewsBesideAnAbandonedUnit(t *testing.T) {
+	w := newPatternTeam(t)
+	w.root("prod", "widget", "~> 1.0")
+	w.write("unit/terragrunt.hcl", unitOf("../prod"))
+	w.lock(0)
+	w.write("unit/terragrunt.hcl", unitOf("../gone"))
+	w.lock(codeInput, "--sbom")
+	w.lock(0)
+	w.lock(0, "--sbom")
 }
 
 func TestViewBesideARenamedDirectory(t *testing.T) {

@@ -54,7 +54,8 @@ func ReadView(ctx context.Context, o LockOptions) (*View, error) {
 		return nil, outdated
 	}
 	faults = slices.DeleteFunc(faults, func(f fault) bool { return !c.plan.Upgrade.Selects(f.target) })
-	view := &View{Warnings: distinct(g.warnings, warnings), IsIncomplete: c.lacksDirectories(), Omitted: cmp.Or(describeFaults(faults), outdated)}
+	view := &View{Warnings: distinct(g.warnings, warnings), IsIncomplete: c.lacksDirectories()}
+	view.Omitted = cmp.Or(describeFaults(faults), outdated)
 	view.Trees = slices.DeleteFunc(c.plan.Trees(c.Mirror), func(tree resolution.Tree) bool {
 		return slices.ContainsFunc(faults, func(f fault) bool { return pin.LockDirOf(f.target.Name()) == tree.Root })
 	})

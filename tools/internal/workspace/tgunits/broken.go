@@ -25,11 +25,12 @@ func findBroken(t *buildtree.Tree, units []*unit, s stacks, stackDirs []*buildtr
 		targets = append(targets, &pin.Target{Dir: file, Config: &config.Directory{Errors: messages}, Unit: &pin.Unit{}})
 	}
 	for _, u := range units {
-		if u.isFound || !isUnit(u.Directory) {
-			continue
-		}
-		add(u.Directory, u.checkSourceExists(t))
-		if !o.Recorded[u.UnitFile()] && !u.hasLockFile() { // otherwise it has a target
+		switch {
+		case u.isFound, !isUnit(u.Directory):
+		case u.hasLockFile(): // so it has a target
+		case o.Recorded[u.UnitFile()]: // until the next lock, which only warns of a missing source
+			add(u.Directory, u.checkSourceExists(t))
+		default:
 			add(u.Directory, cmp.Or(t.TerragruntFiles[u.UnitFile()].Err, u.file.Err))
 		}
 	}
