@@ -183,7 +183,11 @@ func (r *Release) Program(platform, path string) *Release {
 	r.tool.registry.mu.Lock()
 	name := r.specs[platform].Files[0].Name
 	r.tool.registry.mu.Unlock()
-	return r.Files(platform, File{Name: name, Path: path, Deflate: true}) // Bazel hashes the archive several times
+	r.Files(platform, File{Name: name, Path: path, Deflate: true}) // Bazel hashes the archive several times
+
+	// This builds the archive, which takes seconds. During a request, the client would time out and ask again.
+	r.SHA256(platform)
+	return r
 }
 
 // Files replaces the content of a platform's archive, and so its hash.
