@@ -25,9 +25,13 @@ func TestMergeHistories(t *testing.T) {
 	for seed := *lockSeed; seed < *lockSeed+uint64(*lockHistories); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			h := newMergeHistory(t, seed)
-			merges := []func(){h.crossUpgrade, func() { h.mergeTwoBranches(h.workSome, h.workSome) }}
-			for _, i := range h.Perm(len(merges)) {
-				merges[i]()
+			const randomMerges = 4
+			crossing := h.IntN(randomMerges)
+			for i := range randomMerges {
+				if i == crossing {
+					h.crossUpgrade()
+				}
+				h.mergeTwoBranches(h.workSome, h.workSome)
 			}
 		})
 	}
