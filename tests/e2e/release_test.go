@@ -69,7 +69,8 @@ func TestRelease(t *testing.T) {
 	// The script compares its files with these. One empty Go cache is enough to make the two builds independent.
 	helper := fmt.Sprintf("tfmirror-%s-%s.tar.gz", r.tag(), hostPlatform())
 	run(t, second, []string{"GOCACHE=" + filepath.Join(scratch, "go_cache"), "CGO_ENABLED=0"},
-		"go", "run", "-trimpath", "./tools/release", "--tag="+r.tag(), "--repository="+releaseOwner, platforms)
+		"go", "run", "-trimpath", "-gcflags=all=-dwarf=false", "./tools/release",
+		"--tag="+r.tag(), "--repository="+releaseOwner, platforms)
 	sums := ""
 	for _, name := range []string{helper, r.sources()} {
 		sums += fmt.Sprintf("%x  %s\n", sha256.Sum256(readFile(t, second, name)), name)

@@ -101,7 +101,10 @@ func TestHelperIsBuiltFromSource(t *testing.T) {
 			t,
 			"command",
 			[][]string{
-				{"/usr/bin/go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", ctx.Dir + "/" + output, "./tools/tfmirror"},
+				{
+					"/usr/bin/go", "build", "-trimpath", "-buildvcs=false", "-gcflags=all=-dwarf=false", "-ldflags=-s -w",
+					"-o", ctx.Dir + "/" + output, "./tools/tfmirror",
+				},
 			},
 			ctx.Executed,
 		)

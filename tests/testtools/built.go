@@ -103,7 +103,7 @@ func build(name, dir, sources string, flags ...string) (string, error) {
 		return "", err
 	}
 	defer lock.Close()
-	cmd := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", path)
+	cmd := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-gcflags=all=-dwarf=false", "-ldflags=-s -w", "-o", path)
 	cmd.Args = append(cmd.Args, flags...)
 	cmd.Dir = filepath.Join(root, dir)
 	cmd.Env = append([]string{}, startEnviron...)

@@ -35,11 +35,11 @@ type compiler func(ctx context.Context, dir, digest, platform string) (helper, e
 func compileHelper(ctx context.Context, dir, digest, platform string) (helper, error) {
 	system, architecture, _ := strings.Cut(platform, "_")
 	output := filepath.Join(dir, helperPrefix+platform)
-	build := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false",
+	build := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false", "-gcflags=all=-dwarf=false",
 		"-ldflags=-s -w -buildid=tfmirror/"+digest+"/"+platform, "-o", output, "./tools/tfmirror")
 	build.Dir = dir
 	build.Env = append(build.Environ(), "GOOS="+system, "GOARCH="+architecture,
-		"CGO_ENABLED=0", "GOAMD64=v1", "GOARM64=v8.0", "GOFIPS140=off", "GOFLAGS=-mod=readonly", "GOWORK=off")
+		"CGO_ENABLED=0", "GOAMD64=v1", "GOARM64=v8.0", "GOFIPS140=off", "GOFLAGS=-mod=readonly", "GOGC=400", "GOWORK=off")
 	if log, err := build.CombinedOutput(); err != nil {
 		return helper{}, fmt.Errorf("compiling tfmirror for %s: %w\n%s", platform, err, bytes.TrimSpace(log))
 	}

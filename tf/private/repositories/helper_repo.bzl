@@ -78,6 +78,10 @@ alias(
 )
 """
 
+# The installer, the release and the tests use the same flags, so that all builds share Go's cache. The linker drops the debug
+# information, so the compiler need not write it.
+_BUILD_FLAGS = ["-trimpath", "-buildvcs=false", "-gcflags=all=-dwarf=false"]
+
 # What `go build` gets besides the environment of the client, from which it has GOPROXY and the like.
 _ENVIRONMENT = {
     "CGO_ENABLED": "0",
@@ -86,6 +90,7 @@ _ENVIRONMENT = {
     "GOARM64": "v8.0",
     "GOFIPS140": "off",
     "GOFLAGS": "-mod=readonly",
+    "GOGC": "400",  # the compiler trades memory for time; its output is the same
     "GOOS": "",
     "GOTOOLCHAIN": "local",
     "GOWORK": "off",
@@ -196,7 +201,7 @@ def _compile(repository_ctx, root, go, environment, linker_flags):
     output = repository_ctx.path(_program(attr.platform))
     repository_ctx.report_progress("Building tfmirror")
     result = repository_ctx.execute(
-        [go, "build", "-trimpath", "-buildvcs=false", "-ldflags=" + linker_flags, "-o", output, "./tools/tfmirror"],
+        [go, "build"] + _BUILD_FLAGS + ["-ldflags=" + linker_flags, "-o", output, "./tools/tfmirror"],
         environment = environment | ({"GOARCH": architecture, "GOOS": system} if attr.sha256 else {}),
         timeout = 1800,
         working_directory = str(root),
