@@ -132,7 +132,7 @@ func TestRequest(t *testing.T) {
 	same(t, "paths in the manifest", any(l{"third party", "env/a.hcl", "downloader.cfg"}),
 		any(l{manifest["sources"].(l)[0].(m)["path"], manifest["provider_locks"].(l)[0], manifest["downloader_config"]}))
 	if text := e.interpreter.Printed[0]; !strings.Contains(text, "acme/a:1, acme/b:1, acme/c:1 and 1 more") ||
-		!strings.Contains(text, "--lockfile_mode=error") {
+		strings.Contains(text, "bazel build") { // the lock target may be running
 		t.Errorf("printed %q", text)
 	}
 	if !slices.Contains(e.ctx.Watched, "/ws/env/a.hcl") {

@@ -80,7 +80,7 @@ func TestTools(t *testing.T) {
 	pairs := l{l{"~> 1.11", "1.11.0"}, l{"1.9.5", "1.9.5"}, l{"1.11.0", "1.11.0"}}
 	same(t, "versions", any(pairs), e.hub()["versions"])
 	same(t, "told to registries", any("1.11.0"), e.hub()["manifest"].(m)["tool_version"])
-	same(t, "printed", []string{"WARNING: careful"}, e.interpreter.Printed[1:])
+	same(t, "printed", []string{"WARNING: careful"}, e.interpreter.Printed) // the lock target reports the new versions
 
 	// Then nobody is asked.
 	e = (&evaluation{t: t, tag: tag, facts: want}).run()
@@ -113,7 +113,7 @@ func TestMissingTool(t *testing.T) {
 		}, e.programs())
 		same(t, "printed", []string{
 			"WARNING: careful", "WARNING: no such\nversion", "WARNING: silence", "WARNING: other content",
-		}, e.interpreter.Printed[1:])
+		}, e.interpreter.Printed)
 		same(t, "packages", 0, len(e.errors()))
 	}
 	helper := registry{digit: "a"}.answer

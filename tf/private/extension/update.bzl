@@ -1,13 +1,11 @@
 """Completes the recorded facts through the helper, in the same way for providers, tools and modules."""
 
-load("//tf/private:advice.bzl", "hub_name")
 load("//tf/private:facts.bzl", "EXTENSION_ID", "member")
 
 visibility(["//tf/..."])
 
-_RESOLVING = """MODULE.bazel.lock does not record {names} yet. Querying the registries.
-Commit the updated file. If --lockfile_mode=error rejects the update, run:
-  bazel build --lockfile_mode=update @{hub}//:manifest.json"""
+# The extension cannot tell which command runs it. That is usually the lock target, so this text advises no command.
+_RESOLVING = "MODULE.bazel.lock does not record {names} yet. Querying the registries. Commit the updated file."
 
 _RETRYING = """{names} failed to resolve earlier. Retrying.
 --lockfile_mode=error fails until the entry resolves or is removed."""
@@ -20,11 +18,13 @@ def history_arguments(module_ctx, root):
     """Arguments from which the helper finds what only Git remembers: signers, and the selections of a merged branch."""
     return ["--lockfile", root + "/MODULE.bazel.lock", "--extension", EXTENSION_ID] if hasattr(module_ctx, "facts") else []
 
-def _announce(missing, recorded, hub):
-    new = [name for key, name in missing.items() if key not in recorded]
+def _announce(missing, recorded, kind):
+    # The lock target reports a tool's new version itself. Its report lacks the other entries that Bazel has recorded before it starts.
+    new = [name for key, name in missing.items() if key not in recorded and kind != "tools"]
     failed = [name for key, name in missing.items() if key in recorded]
-    texts = [text.format(names = and_more(names), hub = hub) for text, names in [(_RESOLVING, new), (_RETRYING, failed)] if names]
-    print("\n".join(texts))  # buildifier: disable=print
+    texts = [text.format(names = and_more(names)) for text, names in [(_RESOLVING, new), (_RETRYING, failed)] if names]
+    if texts:
+        print("\n".join(texts))  # buildifier: disable=print
 
 def _kind(key):
     """What a fact is about, by the name of the request's member for such entries."""
@@ -54,7 +54,7 @@ def update_facts(config, recorded, kind, entries, missing, ask):
         The response, and all facts that the lockfile is to have.
     """
     if not config.is_first_lock:  # that records everything, and says what to commit
-        _announce(missing, recorded, hub_name(config.request))
+        _announce(missing, recorded, kind)
     own = {key: value for key, value in recorded.items() if _kind(key) == kind}
     response, failed = ask(config.request | {"facts": own, "providers": []} | {kind: entries})
     incomplete = failed or config.conflicts
