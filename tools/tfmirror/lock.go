@@ -53,9 +53,8 @@ keeps its versions until you pass --upgrade, or its constraints exclude them.
 --dry-run prints what would change. --check fails if anything would; run it in
 CI. With --base, it trusts what is unchanged since that Git revision.
 
-With edition = 1 or incremental_lock in tf.download, locking asks only about
-what differs from Git's HEAD and what --upgrade names. --refresh verifies
-everything again.
+With edition = 1 in tf.download, locking asks only about what differs from
+Git's HEAD and what --upgrade names. --refresh verifies everything again.
 
 A version that is refused or unreachable affects no other version. An upgrade
 that needs it is held back, so a directory that worked still works.
@@ -100,7 +99,7 @@ that needs it is held back, so a directory that worked still works.
 	f.StringArrayVar(&flags.moved, "moved", nil,
 		"`OLD=NEW` are the former and the present path of a directory that keeps its pins; repeatable")
 	f.BoolVar(&flags.prune, "prune", false, "drop the providers that directories and units no longer require; apply those first")
-	f.BoolVar(&flags.refresh, "refresh", false, "verify and repair every record, also those that incremental_lock takes from Git's HEAD")
+	f.BoolVar(&flags.refresh, "refresh", false, "verify and repair every record, also those that equal Git's HEAD")
 	f.BoolVar(&flags.dryRun, "dry-run", false,
 		"print what would change, with the exit code of the real command; with Bazel's --lockfile_mode=off, nothing is written")
 	f.BoolVar(&flags.outdated, "outdated", false, "list locked, newest allowed and newest versions; write nothing")

@@ -117,7 +117,7 @@ func describeRenewed(r *syncer.LockReport, tool provider.Tool) (lines []string) 
 func tableOf(rows []lock.Row) []string {
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "provider\tversion\ttier\tstatus")
+	fmt.Fprintln(table, "source\tversion\ttier\tstatus")
 	for _, row := range rows {
 		version := shortVersion(row.Source, row.Version)
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", printable.Line(row.Source), version, cmp.Or(row.Tier, "-"), row.Status)
