@@ -8,6 +8,8 @@ import (
 	"io/fs"
 	"path"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // actionFiles are the composite GitHub actions. They find their workspace by their own path, so it may be a subdirectory.
@@ -43,7 +45,8 @@ func actionOutputs(names actionNames, d distribution) ([]output, error) {
 		checksums = append(checksums, h.sha256())
 	}
 	settings := fmt.Appendf(nil, actionSettings,
-		shellWord(names.rules), shellWord(names.hub), shellWord(names.lockTarget), shellWord(strings.Join(checksums, " ")), d.url != "")
+		shell.Quote(names.rules), shell.Quote(names.hub), shell.Quote(names.lockTarget),
+		shell.Word(strings.Join(checksums, " ")), d.url != "")
 	outputs := []output{{name: path.Join(archiveDir, "actions/settings.sh"), content: settings}}
 	err := fs.WalkDir(actionFiles, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {

@@ -17,6 +17,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/shell"
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
@@ -178,7 +179,7 @@ func ignoredLockNotes(ctx context.Context, w workspace, s survey) []string {
 	}
 	names := slices.Sorted(maps.Keys(ignored))
 	return []string{fmt.Sprintf("Git ignores %s, so other clones may get other versions. Remove the line that this shows: "+
-		"git check-ignore --verbose %s", printable.Few(names), shellWord(names[0]))}
+		"git check-ignore --verbose %s", printable.Few(names), shell.Word(names[0]))}
 }
 
 func bazelNotes(w workspace, s survey, release string) (notes []string) {

@@ -13,6 +13,7 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 const (
@@ -69,16 +70,27 @@ func extendIgnored(c call) {
 	c.file.changed("added the directories of downloaded modules to %s", ignoreFunction)
 }
 
-// leaveOuterWorkspaces returns the edited .bazelignore of each workspace above dir in its Git repository. Their `bazel build //...`
-// does not stop at another MODULE.bazel, and would fail to load the rules.
-func leaveOuterWorkspaces(dir string, s survey) (edited []*document, err error) {
-	inner := "" // the path from outer to dir
-	for outer := fsutil.RealPath(dir); outer != filepath.Dir(outer) && !fsutil.Exists(filepath.Join(outer, ".git")); {
-		inner = path.Join(filepath.Base(outer), inner)
-		outer = filepath.Dir(outer)
-		if !isWorkspace(outer) {
-			continue
+// outerWorkspaces returns the workspaces above dir in its Git repository, nearest first. Outside Git, nothing shows which of them belong
+// to the same project, so only the nearest counts.
+func outerWorkspaces(dir string) (found []string) {
+	for !fsutil.Exists(filepath.Join(dir, ".git")) {
+		if dir == filepath.Dir(dir) {
+			return found[:min(len(found), 1)]
 		}
+		dir = filepath.Dir(dir)
+		if isWorkspace(dir) {
+			found = append(found, dir)
+		}
+	}
+	return found
+}
+
+// leaveOuterWorkspaces returns the edited .bazelignore of each outer workspace. Their `bazel build //...` does not stop at another
+// MODULE.bazel, and would fail to load the rules.
+func leaveOuterWorkspaces(dir string, s survey) (edited []*document, err error) {
+	realDir := fsutil.RealPath(dir)
+	for _, outer := range outerWorkspaces(realDir) {
+		inner := fsutil.Relative(outer, realDir)
 		file, err := readDocument(dir, fsutil.Relative(dir, filepath.Join(outer, ".bazelignore")))
 		if err != nil {
 			return nil, err
@@ -114,7 +126,7 @@ func adviceForOuter(outer string) string {
 func outerNotes(w workspace) (notes []string) {
 	for _, file := range w.outerIgnores {
 		notes = append(notes, fmt.Sprintf("Also commit %s, or the outer build fails in other clones: git -C %s add --force .bazelignore",
-			file.name, shellWord(filepath.Join(w.dir, path.Dir(file.name)))))
+			file.name, shell.Word(filepath.Join(w.dir, path.Dir(file.name)))))
 	}
 	return notes
 }

@@ -73,7 +73,7 @@ func (d *document) ensureLine(line string) { d.ensureLineAt(line, len(d.text)) }
 // ensureLineAt is ensureLine for an offset, which is the start of a line or the end of the document.
 func (d *document) ensureLineAt(line string, offset int) {
 	for existing := range strings.Lines(d.text) {
-		if strings.TrimSpace(existing) == line {
+		if d.significant(existing) == line {
 			return
 		}
 	}
@@ -83,6 +83,15 @@ func (d *document) ensureLineAt(line string, offset int) {
 		d.add(line)
 	}
 	d.changed("added %s", line)
+}
+
+// significant returns a line without the white space that the file's reader disregards. To Git, indentation and a trailing tab are part
+// of a pattern.
+func (d *document) significant(line string) string {
+	if d.name != ".gitignore" {
+		return strings.TrimSpace(line)
+	}
+	return strings.TrimRight(strings.TrimSuffix(strings.TrimSuffix(line, "\n"), "\r"), " ")
 }
 
 func (d *document) changed(format string, args ...any) {

@@ -86,6 +86,43 @@ func TestSubdirectoryLeavesTheOuterBuild(t *testing.T) {
 	}
 }
 
+func TestWhichOuterWorkspacesAreEdited(t *testing.T) {
+	nested := files{"MODULE.bazel": "", "project/MODULE.bazel": "", "project/infra/main.tf": ""}
+	for name, c := range map[string]struct {
+		top      *fixture
+		farthest string
+	}{
+		"in Git":      {newRepository(t, nested, nil), "project/infra\n"},
+		"outside Git": {newFixture(t, nested), ""},
+	} {
+		inner := *c.top
+		inner.dir = filepath.Join(c.top.dir, "project", "infra")
+		inner.install()
+		c.top.equal(name+": the nearest", "infra\n", c.top.text("project/.bazelignore"))
+		c.top.equal(name+": the farthest", c.farthest, c.top.text(".bazelignore"))
+	}
+}
+
+// Git decides whether the user's line has the effect of ours.
+func TestWhiteSpaceInGitignore(t *testing.T) {
+	for line, wantLines := range map[string]int{
+		"    *.tfstate*\n": 2, "\t*.tfstate*\n": 2, "*.tfstate*\t\n": 2, "*.tfstate*\u00a0\n": 2,
+		"*.tfstate*  \n": 1, "*.tfstate* \r\n": 1, "*.tfstate*\n": 1, "\ufeff*.tfstate*\n": 1,
+	} {
+		f := newFixture(t, files{".gitignore": line + "*.lock\n  !/MODULE.bazel.lock\n", "live/terraform.tfstate": "", "MODULE.bazel.lock": ""})
+		f.install()
+		f.equal(line+": lines", wantLines, strings.Count(f.text(".gitignore"), "*.tfstate*"))
+		f.equal(line+": the state is tracked", false, slices.Contains(f.tracked(), "live/terraform.tfstate"))
+		f.equal(line+": the lockfile is tracked", true, slices.Contains(f.tracked(), "MODULE.bazel.lock"))
+	}
+}
+
+func TestCancelledExceptionIsRepeated(t *testing.T) {
+	f := newFixture(t, files{".gitignore": "!/MODULE.bazel.lock\n*.lock\n", "MODULE.bazel.lock": ""})
+	f.install()
+	f.equal("the lockfile is tracked", true, slices.Contains(f.tracked(), "MODULE.bazel.lock"))
+}
+
 func TestAdviceIsNotCircular(t *testing.T) {
 	for release, wantsInstall := range map[string]bool{"6.5.0": false, bazel8: true} {
 		f := newRepository(t, files{"WORKSPACE": "", ".bazelversion": release, "live/BUILD": ""}, nil)

@@ -11,10 +11,10 @@ import (
 	"regexp"
 	"runtime"
 	"slices"
-	"strings"
 
 	"rules_tf_mirror/tools/internal/format/bazelrc"
 	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // distribution is what a workspace gets of a checkout.
@@ -74,7 +74,7 @@ func install(ctx context.Context, o options, compile compiler, log io.Writer) er
 	for _, note := range slices.Concat(notes, ignoreNotes, ignoredLockNotes(ctx, w, s), checkoutNotes(ctx, o.checkout), d.notes(o.dir)) {
 		fmt.Fprintf(log, "\n%s\n", note)
 	}
-	fmt.Fprintf(log, "\nNext, run this and commit all new files:\n\n    cd %s\n    %s\n", shellWord(o.dir), next)
+	fmt.Fprintf(log, "\nNext, run this and commit all new files:\n\n    cd %s\n    %s\n", shell.Word(o.dir), next)
 	return nil
 }
 
@@ -216,11 +216,11 @@ func unignore(ctx context.Context, w workspace) (notes []string, err error) {
 		return nil, err
 	}
 	if ignored[inArchiveDir] {
-		w.gitignore.ensureLine("!/" + archiveDir + "/")
+		addException(w.gitignore, "!/"+archiveDir+"/")
 	}
 	for _, name := range needed {
 		if ignored[name] {
-			w.gitignore.ensureLine("!/" + name)
+			addException(w.gitignore, "!/"+name)
 		}
 	}
 	if ignored[".bazelrc"] { // it may be ignored because it holds credentials
@@ -237,13 +237,4 @@ func checkoutNotes(ctx context.Context, checkout string) []string {
 		return nil
 	}
 	return []string{"The checkout of rules_tf_mirror has uncommitted changes. The archive has its sources as they are on disk."}
-}
-
-var plainWord = regexp.MustCompile(`^[\w./-]+$`)
-
-func shellWord(text string) string {
-	if plainWord.MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/support/git"
@@ -70,6 +71,21 @@ func firstException(text, word string) (offset int) {
 		offset += len(line)
 	}
 	return offset
+}
+
+// addException appends a `!` line for a file that Git ignores. An equal line counts only among the exceptions at the end, because a later
+// pattern may have cancelled it.
+func addException(file *document, exception string) {
+	for _, line := range slices.Backward(slices.Collect(strings.Lines(file.text))) {
+		if !strings.HasPrefix(line, "!") {
+			break
+		}
+		if file.significant(line) == exception {
+			return
+		}
+	}
+	file.add(exception)
+	file.changed("added %s", exception)
 }
 
 // ignoredByGit returns those of the names that Git would not add.

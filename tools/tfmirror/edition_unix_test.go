@@ -11,6 +11,7 @@ import (
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/serve/wrapper"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // trial is a working copy in which prod has demo and subnet at 1.0.0, while dev tries 1.1.0.
@@ -21,7 +22,7 @@ func newTrial(t *testing.T, program string) trial {
 	h := &timeline{T: t, historyTools: findHistoryTools(t, program), random: rand.New(rand.NewPCG(1, 1))}
 	w := team{T: t, reg: registry.Start(t), tool: h.tool, platform: hostPlatform, serveUnits: true, incremental: true}
 	c := h.newWorkingCopy(w, &releases{
-		toolScript: "#!/bin/sh\nexec " + wrapper.Quote(h.binary) + " \"$@\"\n",
+		toolScript: "#!/bin/sh\nexec " + shell.Word(h.binary) + " \"$@\"\n",
 		providers:  map[string]*registry.Version{}, contents: map[string]string{},
 	})
 	h.colleague = c

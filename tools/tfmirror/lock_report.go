@@ -14,6 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/shell"
 	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
 
@@ -172,12 +173,7 @@ func upgradeCommand(target string, upgrades, roots []string) string {
 	for _, root := range roots {
 		words = append(words, "--root="+root)
 	}
-	for i, word := range words {
-		if strings.ContainsAny(word, " !\"#$&'()*;<>?[\\]^`{|}~") {
-			words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-		}
-	}
-	return strings.Join(words, " ")
+	return shell.Words(words...)
 }
 
 // sharedAdvice repeats a command with the roots that its patterns have left out.

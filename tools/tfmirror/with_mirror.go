@@ -22,6 +22,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/process"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 const withMirrorArguments = " {COMMAND [ARGUMENT…] | --env=FORMAT}"
@@ -69,7 +70,7 @@ func (f *withMirrorFlags) newCommand(run func(ctx context.Context, command []str
 		Long: "with-mirror runs a command in the working directory, with the locked terraform or tofu first on PATH and in\n" +
 			"TG_TF_PATH. It adds -plugin-dir flags to TF_CLI_ARGS_init, so that init links providers from the mirror and\n" +
 			"queries no provider registry. Your plugin cache is not used. Credentials and other CLI settings still apply.\n" +
-			"With edition = 1 or serve_modules in tf.download, init and get also install the locked remote modules.\n\n" +
+			"With edition = 1 in tf.download, init and get also install the locked remote modules.\n\n" +
 			"The exit code is the command's, 126 or 127 if it cannot be started, and 1 for another error.",
 		Example: "  " + f.usage + " terraform init\n" +
 			"  " + f.usage + " terragrunt run --all plan\n" +
@@ -190,7 +191,7 @@ func (f withMirrorFlags) recordShell(s wrapper.Settings) (record staleness.Recor
 	}
 	for _, flag := range f.buildFlags {
 		if strings.Contains(flag, "//tf:version=") || strings.HasSuffix(flag, "//tf:fast_plans=False") {
-			kept = append(kept, wrapper.Quote(flag))
+			kept = append(kept, shell.Word(flag))
 		}
 	}
 	files := slices.Clone(f.mirrorJSON)

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"rules_tf_mirror/tests/testtools"
-	"rules_tf_mirror/tools/internal/serve/wrapper"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 const showLists = `printf '%s\n' "$PATH" "$TF_CLI_ARGS_init" "$MISE_DISABLE_TOOLS" "$TG_TF_PATH"`
@@ -37,7 +37,7 @@ func (l *laptop) shell(script string) string {
 // line starts with_mirror in a script, with the packages that it has now.
 func (l *laptop) line() (line string) {
 	for _, word := range l.command().Args {
-		line += wrapper.Quote(word) + " "
+		line += shell.Word(word) + " "
 	}
 	return line
 }
@@ -79,7 +79,7 @@ func TestWithMirrorReplacesAnEarlierOne(t *testing.T) {
 	for name, script := range map[string]string{
 		"evaluated again":    strings.Repeat(eval(old)+eval(current), 2) + showLists,
 		"a saved text":       strings.Repeat(l.shell(current+"--env=sh"), 3) + showLists,
-		"nested":             old + current + "sh -c " + wrapper.Quote(showLists),
+		"nested":             old + current + "sh -c " + shell.Word(showLists),
 		"an earlier release": strings.Repeat(appended, 3) + eval(current) + showLists,
 	} {
 		if got := l.shell(script); got != want {
@@ -189,7 +189,7 @@ func TestWithMirrorUnderMise(t *testing.T) {
 		l.script("mise/installs/"+strings.NewReplacer(":", "-", "/", "-").Replace(name)+"/1.9.0/"+tool, "echo theirs")
 		l.write("mise.toml", fmt.Sprintf("[tools]\n%q = \"1.9.0\"\n[tasks.plan]\nrun = \"%s ours\"\n", name, tool))
 		l.env = append(l.env, "MISE_DATA_DIR="+l.dir+"/mise", "MISE_OFFLINE=1", "MISE_AUTO_INSTALL=0", "MISE_YES=1", "CI=1")
-		task := wrapper.Quote(mise) + " run plan\n"
+		task := shell.Word(mise) + " run plan\n"
 		if got := l.shell(task + l.line() + task); got != "theirs\nours\n" {
 			t.Errorf("%s: without and with the mirror, the task prints %q", name, got)
 		}
@@ -199,7 +199,7 @@ func TestWithMirrorUnderMise(t *testing.T) {
 // The manual's .envrc follows a pull, and does not wait for the server that Bazel leaves behind.
 func TestWithMirrorUnderDirenv(t *testing.T) {
 	t.Parallel()
-	direnv := wrapper.Quote(testtools.Optional(t, "DIRENV"))
+	direnv := shell.Word(testtools.Optional(t, "DIRENV"))
 	l := newLaptop(t, "terraform", "/usr/bin/printenv")
 	l.write(".envrc", regexp.MustCompile("# \\.envrc\n[^`]*").FindString(fsutil.Load("../../docs/integrations/shells.md")))
 	l.env = append(l.env, "PATH="+l.dir+"/bin:"+os.Getenv("PATH"))
@@ -216,7 +216,7 @@ func TestWithMirrorUnderDirenv(t *testing.T) {
 		l.script(fmt.Sprint("bazel", i), server+"shift 3; exec "+l.line()+`"$@"`)
 		session += fmt.Sprintf("mv bazel%d bin/bazel; touch %s; eval \"$(%s export bash)\"; terraform TF_CLI_ARGS_init\n", i, file, direnv)
 	}
-	if got := l.shell("bash -ec " + wrapper.Quote(session+"test ! -e waited")); got != want {
+	if got := l.shell("bash -ec " + shell.Word(session+"test ! -e waited")); got != want {
 		t.Errorf("the shell has had:\n%s\nwant:\n%s", got, want)
 	}
 }

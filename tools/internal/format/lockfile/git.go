@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // head is the revision that need not exist.
@@ -92,5 +93,5 @@ func unknownRevision(revision string, shallow bool) error {
 		}
 	}
 	return errors.New(printable.Lines(fmt.Sprintf("revision %s is not in this clone%s; fetch it first:\n%s",
-		revision, reason, command+wanted)))
+		revision, reason, command+shell.Word(wanted))))
 }

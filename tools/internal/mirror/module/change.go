@@ -9,6 +9,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/trust"
 	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // OnChange says what to do if a package has other content than recorded. A branch is fetched at its locked commit, so it has none.
@@ -109,7 +110,7 @@ func exceptionAdvice(at location) string {
 }
 
 func upgradeCommand(s Source) string {
-	return "bazel run " + hub.LockTarget() + " -- '--upgrade=" + s.Package + "'"
+	return "bazel run " + hub.LockTarget() + " -- " + shell.Quote("--upgrade="+s.Package)
 }
 
 // lockedAtTag is the error for a fact that has the tag of a ref for which the tools take the branch.

@@ -9,6 +9,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // confirmCalled fails unless the configuration leads to a package. Whoever edits the lockfile could otherwise choose the host that
@@ -47,7 +48,7 @@ func (r *run) confirmCalled(ctx context.Context, pkg string) error {
 func refuted(caller, called string) error {
 	return fact.Errorf(fact.ContentChanged, "MODULE.bazel.lock says that %s calls %s, but that module does not.\n"+
 		"Restore MODULE.bazel.lock from version control. If that module has changed, accept the change:\n"+
-		"    bazel run %s -- '--upgrade=%s'", Shown(caller), Shown(called), hub.LockTarget(), caller)
+		"    bazel run %s -- %s", Shown(caller), Shown(called), hub.LockTarget(), shell.Quote("--upgrade="+caller))
 }
 
 // leadingTo returns the keys of the calls facts, trusted or not, that lead to a package, each with the next package on the way.

@@ -16,6 +16,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // gitFlags make a checkout the same on every machine, and give up a server that is silent for ten seconds. Files in Git LFS
@@ -67,8 +68,7 @@ func (f *fetcher) sshCommand(ctx context.Context, key string) (string, error) {
 		return "", err
 	}
 	path := filepath.Join(dir, "key")
-	quoted := "'" + strings.ReplaceAll(filepath.ToSlash(path), "'", `'\''`) + "'"
-	return cmp.Or(os.Getenv("GIT_SSH_COMMAND"), batch) + " -i " + quoted, os.WriteFile(path, text, 0o600)
+	return cmp.Or(os.Getenv("GIT_SSH_COMMAND"), batch) + " -i " + shell.Word(filepath.ToSlash(path)), os.WriteFile(path, text, 0o600)
 }
 
 func hasOwnSSH(ctx context.Context, dir string) bool {

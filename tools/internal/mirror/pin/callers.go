@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // A library is a module without a root. Its versions serve only its tests, which are worth most with the versions that it is deployed
@@ -207,7 +207,7 @@ func (p *Plan) UnselectedCallers() []string {
 	}
 	slices.Sort(flags)
 	return []string{fmt.Sprintf("a module without a backend follows the versions of the directories and units that use it. "+
-		"To upgrade %s, select those: %s", printable.Few(held), strings.Join(slices.Compact(flags), " "))}
+		"To upgrade %s, select those: %s", printable.Few(held), shell.Words(slices.Compact(flags)...))}
 }
 
 // leaders returns the targets that a library follows in the end. Any other target follows itself.

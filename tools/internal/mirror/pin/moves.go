@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/model/inventory"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // Moves has the present label of each moved root, and the present path of each moved directory, by the former one.
@@ -114,9 +115,9 @@ func (p *Plan) UnclearMoves(yield func(*Target, error) bool) {
 			})
 			for _, t := range losing {
 				from, to := p.widestMove(old, t.Dir, isKnown)
-				err := fmt.Errorf("%s is gone, and had %s %s. %s is new, and would get %s.%s\nIf it has moved there, add --moved=%s=%s. "+
+				err := fmt.Errorf("%s is gone, and had %s %s. %s is new, and would get %s.%s\nIf it has moved there, add %s. "+
 					"Otherwise delete `pin of %s` from %s", old, Short(pinned.Source, p.Now.Tool), pinned.Constraint, t.Dir, useIn(t).Version,
-					otherCandidates(candidates, t), from, to, old, path.Join(p.Now.MirrorDir, path.Base(p.Manifest.MirrorJSON)))
+					otherCandidates(candidates, t), shell.Word("--moved="+from+"="+to), old, path.Join(p.Now.MirrorDir, path.Base(p.Manifest.MirrorJSON)))
 				if !yield(t, err) {
 					return
 				}

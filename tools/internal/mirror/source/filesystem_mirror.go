@@ -16,6 +16,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // filesystemMirror is a directory with packages, packed or unpacked:
@@ -78,9 +79,7 @@ func (m *filesystemMirror) howToAdd(a provider.Address) string {
 
 // howToPack needs no registry: an unpacked package is often an in-house provider.
 func (m *filesystemMirror) howToPack(q question, dir string) string {
-	inShell := func(name string) string {
-		return "'" + strings.ReplaceAll(filepath.Join(m.root, filepath.FromSlash(name)), "'", `'\''`) + "'"
-	}
+	inShell := func(name string) string { return shell.Word(filepath.Join(m.root, filepath.FromSlash(name))) }
 	program := "terraform-provider-" + q.address.Type
 	if names, _ := fs.Glob(os.DirFS(filepath.Join(m.root, filepath.FromSlash(dir))), program+"*"); len(names) > 0 {
 		program = names[0]

@@ -10,11 +10,11 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/model/deployment"
-	"rules_tf_mirror/tools/internal/model/stateaddr"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
-func flag(from, to string) string { return stateaddr.Quote("--moved=" + from + "=" + to) }
+func flag(from, to string) string { return shell.Word("--moved=" + from + "=" + to) }
 
 func command(from, to string) string { return "bazel run //:sync -- " + flag(from, to) }
 

@@ -7,24 +7,15 @@ import (
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // Reference returns the address as the -from flag of a root's init takes it, such as "s3:acme-state/app".
 func (a Address) Reference() string { return a.Backend + ":" + a.Location }
 
-var needsNoQuotes = lazyregexp.New(`^[\w@%+=:,./-]+$`)
-
-// Quote returns a word of a command as a shell takes it.
-func Quote(word string) string {
-	if needsNoQuotes.MatchString(word) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-}
-
 // MigrationCommand returns the command that copies the state at an address to that of a root. It works in any checkout.
 func MigrationCommand(label string, from Address) string {
-	return fmt.Sprintf("bazel run %s -- init -migrate-state -from=%s", Quote(label), Quote(from.Reference()))
+	return fmt.Sprintf("bazel run %s -- init -migrate-state -from=%s", shell.Word(label), shell.Word(from.Reference()))
 }
 
 // MigrationAdvice says how a root gets the state from its old address. It must not be given while another root has that address,

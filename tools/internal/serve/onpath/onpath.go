@@ -19,6 +19,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/params"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // Program is the helper in one role.
@@ -129,15 +130,7 @@ done
 exec %s "$@"
 `
 
-func (p Program) script(shell, helper, path string) string {
+func (p Program) script(interpreter, helper, path string) string {
 	needs := append([]string{helper, path}, p.Needs...) // a copy of the script may outlive path and its parameters
-	return fmt.Sprintf(scriptFormat, shell, quote(needs...), quote(p.Advice), quote(helper, params.StartedAs, path))
-}
-
-func quote(words ...string) string {
-	quoted := make([]string, len(words))
-	for i, word := range words {
-		quoted[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-	}
-	return strings.Join(quoted, " ")
+	return fmt.Sprintf(scriptFormat, interpreter, shell.Words(needs...), shell.Word(p.Advice), shell.Words(helper, params.StartedAs, path))
 }

@@ -21,6 +21,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 const bazelLockfile = "MODULE.bazel.lock"
@@ -94,8 +95,8 @@ func (r Record) Check(checkout string, concerns func(holder string) bool) error 
 	}
 	if name := r.findConflict(checkout); name != "" {
 		return fmt.Errorf("%w: %s has a merge conflict, so the shell cannot be renewed here.\n"+
-			"Resolve the conflict, or go on in a worktree of the last commit:\n    git worktree add --detach %q",
-			ErrStale, name, checkout+"-rescue")
+			"Resolve the conflict, or go on in a worktree of the last commit:\n    git worktree add --detach %s",
+			ErrStale, name, shell.Word(checkout+"-rescue"))
 	}
 	return fmt.Errorf("%w: %s differs from what with_mirror has read.\n%s", ErrStale, changed, r.Advice(checkout))
 }

@@ -81,6 +81,14 @@ func TestCheck(t *testing.T) {
 	}
 }
 
+func TestRescueCommandCanBePasted(t *testing.T) {
+	dir := checkout(t, filepath.Join(t.TempDir(), "$HOME"), files{bazelLockfile: "<<<<<<< HEAD\n=======\n>>>>>>> main\n"})
+	err := record(t).Check(dir, nobody)
+	if want := "--detach '" + dir + "-rescue'"; !errors.Is(err, ErrStale) || !strings.HasSuffix(err.Error(), want) {
+		t.Errorf("got %v, want a command that ends with %s", err, want)
+	}
+}
+
 func TestNothingToCompare(t *testing.T) {
 	r := record(t)
 	if err := (Record{}).Check(r.Workspace, nobody); err != nil {

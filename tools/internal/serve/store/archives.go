@@ -12,6 +12,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/support/checkpoint"
 	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // ArchivesDir is the directory of a bundle or a repository cache that has the archives.
@@ -85,8 +86,8 @@ func (a Archives) howToRefill() string {
 	if len(a) < 2 {
 		return "Export the bundle again without --thin, or pass --repository_cache with a cache that has its archives"
 	}
-	return fmt.Sprintf("To repair the cache, run:\n    bazel fetch --force --nobuild_tests_only --repository_cache=%q %s",
-		a[1], hub.Label("bundle"))
+	return fmt.Sprintf("To repair the cache, run:\n    bazel fetch --force --nobuild_tests_only --repository_cache=%s %s",
+		shell.Word(a[1]), hub.Label("bundle"))
 }
 
 // CopyVerified copies an archive to a new file, and compares the SHA-256 of the bytes that it has written. Another job may write to a

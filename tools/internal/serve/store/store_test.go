@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"rules_tf_mirror/tests/registry"
@@ -84,5 +85,12 @@ func TestEntryWithoutFilesIsUnpackedAgain(t *testing.T) {
 	must(t, s.Packages(t.Context(), nil, nil))
 	if got := fsutil.Load(s.Program()); got != "locked" {
 		t.Errorf("the tool is %q", got)
+	}
+}
+
+func TestRefillCommandCanBePasted(t *testing.T) {
+	const want = "--repository_cache='/cache/$job' "
+	if got := (Archives{"/bundle", "/cache/$job"}).howToRefill(); !strings.Contains(got, want) {
+		t.Errorf("got %s, want a command with %s", got, want)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/params"
 	"rules_tf_mirror/tools/internal/support/process"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // UndoCommand is the helper's command that prints Undo.
@@ -23,7 +24,7 @@ func Undo(environ process.Env, current string) (commands string) {
 	own := withoutEarlier(environ, current)
 	for _, name := range []string{"PATH", initArguments, miseDisabled} {
 		if own.Get(name) != environ.Get(name) {
-			commands += fmt.Sprintf("export %s=%s\n", name, wrapper.Quote(own.Get(name)))
+			commands += fmt.Sprintf("export %s=%s\n", name, shell.Word(own.Get(name)))
 		}
 	}
 	return commands

@@ -17,6 +17,7 @@ import (
 	"rules_tf_mirror/tools/internal/serve/wrapper"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/process"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 const (
@@ -123,14 +124,14 @@ func (v Variables) Apply(environ process.Env) process.Env {
 // Shell returns the commands that do the same in a POSIX shell. They may be saved or logged, so they read the old values only when
 // they are evaluated.
 func (v Variables) Shell() string {
-	text := fmt.Sprintf("[ ! -x %[1]s ] || eval \"$(%[1]s %s %s)\"\n", wrapper.Quote(v.helper), UndoCommand, wrapper.Quote(v.wrapper))
-	text += fmt.Sprintf("export PATH=%s\"${PATH:+:$PATH}\"\n", wrapper.Quote(strings.Join(v.binDirs, ":")))
-	text += fmt.Sprintf("export %[1]s=\"${%[1]s:+$%[1]s }\"%[2]s\n", initArguments, wrapper.Quote(v.initFlags))
+	text := fmt.Sprintf("[ ! -x %[1]s ] || eval \"$(%[1]s %s %s)\"\n", shell.Word(v.helper), UndoCommand, shell.Word(v.wrapper))
+	text += fmt.Sprintf("export PATH=%s\"${PATH:+:$PATH}\"\n", shell.Word(strings.Join(v.binDirs, ":")))
+	text += fmt.Sprintf("export %[1]s=\"${%[1]s:+$%[1]s }\"%[2]s\n", initArguments, shell.Word(v.initFlags))
 	if v.miseNames != "" {
-		text += fmt.Sprintf("export %[1]s=\"${%[1]s:+$%[1]s,}\"%[2]s\n", miseDisabled, wrapper.Quote(v.miseNames))
+		text += fmt.Sprintf("export %[1]s=\"${%[1]s:+$%[1]s,}\"%[2]s\n", miseDisabled, shell.Word(v.miseNames))
 	}
 	for _, r := range v.replaced {
-		text += fmt.Sprintf("export %s=%s\n", r.name, wrapper.Quote(r.value))
+		text += fmt.Sprintf("export %s=%s\n", r.name, shell.Word(r.value))
 	}
 	return text
 }

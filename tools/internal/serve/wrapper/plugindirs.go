@@ -13,23 +13,23 @@ import (
 	"rules_tf_mirror/tools/internal/serve/unpacked"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // InitArguments is the variable in which with_mirror names the plugin directories.
 const InitArguments = "TF_CLI_ARGS_init"
 
-// PluginDirFlag returns the word of InitArguments for a directory.
-func PluginDirFlag(dir string) string { return Quote("-plugin-dir=" + filepath.ToSlash(dir)) }
-
-var plainWord = lazyregexp.New(`^[\w+./=-]+$`)
-
-// Quote makes one word for a shell, and for TF_CLI_ARGS.
-func Quote(text string) string {
-	if plainWord.MatchString(text) {
-		return text
+// PluginDirFlag returns the word of InitArguments for a directory. The flags that earlier releases have left in an open shell are found
+// by their text, so a flag has quotes wherever it had them, even if shell.Word would omit them.
+func PluginDirFlag(dir string) string {
+	flag := "-plugin-dir=" + filepath.ToSlash(dir)
+	if unquotedFlag.MatchString(flag) {
+		return flag
 	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+	return shell.Quote(flag)
 }
+
+var unquotedFlag = lazyregexp.New(`^[\w+./=-]+$`)
 
 // ownProvidersFile is in the data directory, and lists the providers that the last init has found in a -plugin-dir of the user's.
 const ownProvidersFile = "tfmirror-own-providers.json"

@@ -13,8 +13,8 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
-	"rules_tf_mirror/tools/internal/model/stateaddr"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // checkRequiredVersions warns of the required_version constraints that exclude the locked tool. Where rules can choose another locked
@@ -58,7 +58,7 @@ func checkRequiredVersions(g gathered, plan *pin.Plan, recorded fact.Facts) []st
 		constraint = config.AsToolVersion(excluding[slices.Index(places, examples[0])])
 	}
 	return []string{fmt.Sprintf("required_version excludes %s %s, so init fails: %s.\n  %s\n    ./tools/install %s --version=%s",
-		request.Tool, version, strings.Join(examples, ", "), secondVersionAdvice+advice, stateaddr.Quote(g.dir), stateaddr.Quote(constraint))}
+		request.Tool, version, strings.Join(examples, ", "), secondVersionAdvice+advice, shell.Word(g.dir), shell.Word(constraint))}
 }
 
 const secondVersionAdvice = "To run only these with another version, add it to other_versions of tf.download, and pass Bazel " +

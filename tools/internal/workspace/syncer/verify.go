@@ -13,9 +13,9 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolve"
-	"rules_tf_mirror/tools/internal/model/stateaddr"
 	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // settle verifies a choice, and returns the choice to write with its report. That is another one if anything fails, because no target
@@ -147,7 +147,7 @@ func withFailedQueries(rows []lock.Row, catalog *pin.Catalog, plan *pin.Plan) []
 			row.Error.Message += ", or run:\n    bazel run " + hub.LockTarget() + " --"
 		}
 		for _, flag := range flags {
-			row.Error.Message += " " + stateaddr.Quote(printable.Line(flag))
+			row.Error.Message += " " + shell.Word(printable.Line(flag))
 		}
 		reported := slices.IndexFunc(verified, func(r lock.Row) bool {
 			return r.Error != nil && r.Source == row.Source && r.Constraint == row.Constraint && r.Error.Kind == row.Error.Kind

@@ -14,6 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/unsaved"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // Recover decrypts unsaved states into the workspace, and prints the commands that save them. It reads the refs, unless a file is given.
@@ -118,10 +119,4 @@ func deletion(refs ...string) string {
 }
 
 // shellWord quotes a word of a command that the user is to paste.
-func shellWord(word string) string {
-	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/:._@%+-"
-	if strings.Trim(word, plain) == "" {
-		return word
-	}
-	return "'" + strings.ReplaceAll(printable.Line(word), "'", `'\''`) + "'"
-}
+func shellWord(word string) string { return shell.Word(printable.Line(word)) }

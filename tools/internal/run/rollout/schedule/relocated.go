@@ -9,6 +9,7 @@ import (
 	"rules_tf_mirror/tools/internal/model/inventory"
 	"rules_tf_mirror/tools/internal/model/stateaddr"
 	"rules_tf_mirror/tools/internal/run/rollout/summary"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // hazard is why the plan of a root with a new address is refused.
@@ -115,7 +116,7 @@ func (r *Rollout) migrationByFile(root *Root) string {
 	adopt := fmt.Sprintf("bazel run %s -- init -reconfigure", root.Label)
 	if workspace := root.State.Workspace; workspace != "" && workspace != tfcli.DefaultWorkspace { // init fails until it exists
 		adopt = fmt.Sprintf("TF_CLI_ARGS_init=\"$TF_CLI_ARGS_init -reconfigure\" bazel run %s -- workspace select -or-create %s",
-			root.Label, workspace)
+			root.Label, shell.Word(workspace))
 	}
 	return fmt.Sprintf("To copy the state, run at commit %s:\n    bazel run %s -- state pull > moved.tfstate\n"+
 		"and with the present code:\n    %s\n    bazel run %s -- state push moved.tfstate\n", r.Base, root.Former.Label, adopt, root.Label)

@@ -14,6 +14,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // CheckState stops a run whose backend is empty while the plain tool has state for the module elsewhere, or whose state is a copy.
@@ -23,7 +24,7 @@ func CheckState(ctx context.Context, b *backend.Binding, line tfcli.CommandLine,
 	}
 	if file := b.LocalState(); file != "" && b.Target.Store.Contains(file) {
 		b.Target.Say("Warning: the state is in %s, and would be lost with %s.\nTo move it: bazel run %s -- init -migrate-state -backend-config=path=%s",
-			b.Target.Show(file), target.StoreName, b.Target.Label, filepath.Join(b.Package, filepath.Base(file)))
+			b.Target.Show(file), target.StoreName, b.Target.Label, shell.Word(filepath.Join(b.Package, filepath.Base(file))))
 	}
 	if line.Command == "state push" {
 		return backend.NoteBypassed(b.Target, nil)

@@ -19,6 +19,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/run/root/workdir"
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // stem is the file name prefix of a target's unsaved states. Later ones append "@" and a number.
@@ -27,7 +28,7 @@ func stem(t *target.Root) string {
 }
 
 func pushAdvice(t *target.Root, file string) string {
-	return fmt.Sprintf("Write it to the backend, and then delete the file:\nbazel run %s -- state push %s", t.Label, file)
+	return fmt.Sprintf("Write it to the backend, and then delete the file:\nbazel run %s -- state push %s", t.Label, shell.Word(file))
 }
 
 // Watcher notices the state that one command leaves.
