@@ -113,7 +113,7 @@ func TestMissingTool(t *testing.T) {
 		}, e.programs())
 		same(t, "printed", []string{
 			"WARNING: careful", "WARNING: no such\nversion", "WARNING: silence", "WARNING: other content",
-		}, e.interpreter.Printed)
+		}, e.interpreter.Printed[turn:]) // the second turn first announces the retry
 		same(t, "packages", 0, len(e.errors()))
 	}
 	helper := registry{digit: "a"}.answer
