@@ -22,8 +22,6 @@ func TestPasteIntoZsh(t *testing.T) {
 	zsh := testtools.Zsh(t)
 	for _, page := range []string{"README.md", "docs/targets/adopt.md"} {
 		blocks := shellBlocks(string(readFile(t, moduleDir, page)))
-		// The README's text sends the reader back to the clone.
-		blocks = strings.Replace(blocks, "./tools/quickstart", "cd -\n./tools/quickstart", 1)
 		top := t.TempDir()
 		if err := os.Mkdir(filepath.Join(top, "infrastructure"), 0o755); err != nil {
 			t.Fatal(err)
