@@ -23,6 +23,19 @@ func TestCommandsOfGuidesAreFenced(t *testing.T) {
 	}
 }
 
+// A new user reads all of these pages. CONTRIBUTING.md names the same limit.
+func TestGuidesAreShort(t *testing.T) {
+	t.Parallel()
+	const limit = 6000
+	words := 0
+	for _, page := range slices.Concat([]string{"../README.md"}, pagesOf("start"), pagesOf("guides")) {
+		words += len(strings.Fields(read(t, page)))
+	}
+	if words > limit {
+		t.Errorf("the README, start and guides have %d words, want at most %d. Move rare cases to the reference", words, limit)
+	}
+}
+
 // The README takes the commands of the main job, and their output, from those tested blocks.
 func TestReadmeFollowsGuides(t *testing.T) {
 	t.Parallel()

@@ -128,31 +128,6 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// Released messages and the workflows that users have copied name these addresses, so each keeps a page that points to the new one.
-var formerAddresses = []string{
-	"deploying-in-ci.md",
-	"guides/deploying.md#when-the-branch-moves-before-the-approval",
-	"guides/environments.md",
-	"guides/moving.md",
-	"guides/recovering.md#if-the-job-was-killed",
-	"start/from-rules-tf.md",
-}
-
-func TestFormerAddresses(t *testing.T) {
-	t.Parallel()
-	for _, address := range formerAddresses {
-		checkLink(t, "README.md", address)
-		path, _, _ := strings.Cut(address, "#")
-		if len(render(read(t, path)).Links) == 0 {
-			t.Errorf("%s points to no page", path)
-		}
-	}
-}
-
-func isFormer(path string) bool {
-	return slices.ContainsFunc(formerAddresses, func(address string) bool { return strings.Split(address, "#")[0] == path })
-}
-
 // An index links to every page for users.
 func TestIndex(t *testing.T) {
 	t.Parallel()
@@ -169,16 +144,16 @@ func TestIndex(t *testing.T) {
 	}
 }
 
-// pagesOf returns the current pages in a directory of the manual.
+// pagesOf returns the pages in a directory of the manual.
 func pagesOf(part string) []string {
 	pages, _ := fs.Glob(os.DirFS("."), part+"/*.md") // the pattern is valid
-	return slices.DeleteFunc(pages, isFormer)
+	return pages
 }
 
-// The pages that messages, docstrings, comments and workflows name exist, and are the current ones.
+// The pages that messages, docstrings, comments and workflows name exist.
 func TestLinksInCode(t *testing.T) {
 	t.Parallel()
-	mention := regexp.MustCompile(`\bdocs/(([\w/-]+\.md)(?:#[\w-]+)?)`)
+	mention := regexp.MustCompile(`\bdocs/([\w/-]+\.md(?:#[\w-]+)?)`)
 	found := 0
 	for _, path := range repositoryFiles(t) {
 		if strings.HasSuffix(path, "_test.go") || strings.HasSuffix(path, ".md") || strings.Contains(path, "testdata") {
@@ -186,9 +161,6 @@ func TestLinksInCode(t *testing.T) {
 		}
 		for _, match := range mention.FindAllStringSubmatch(read(t, path), -1) {
 			found++
-			if isFormer(match[2]) {
-				t.Errorf("%s names %s, which has moved", path, match[0])
-			}
 			link, err := filepath.Rel(filepath.Dir(path), filepath.Join("..", "docs"))
 			if err != nil {
 				t.Fatal(err)

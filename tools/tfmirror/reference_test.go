@@ -53,7 +53,7 @@ func TestReference(t *testing.T) {
 	t.Parallel()
 	var commands strings.Builder
 	commands.WriteString(commandsHead)
-	writeCommands(&commands, newRootCommand(&environment{stdin: os.Stdin, stdout: io.Discard, stderr: io.Discard}))
+	writeCommands(&commands, newRootCommand(&environment{stdin: os.Stdin, stdout: io.Discard, stderr: io.Discard}), map[string]bool{})
 	checkPage(t, "docs/reference/commands.md", commands.String())
 	checkPage(t, "docs/reference/rules.md", rulesPage(t))
 }
@@ -103,23 +103,47 @@ func checkPage(t *testing.T, name, text string) {
 var omittedCommands = []string{"resolve", "run", "tool", "fetch", "gather", "hash", "install"}
 
 // writeCommands describes the commands below one, without the flags that they inherit.
-func writeCommands(page *strings.Builder, parent *cobra.Command) {
+func writeCommands(page *strings.Builder, parent *cobra.Command, described map[string]bool) {
 	for _, command := range parent.Commands() {
 		if command.Hidden || slices.Contains(omittedCommands, command.Name()) {
 			continue
 		}
 		about := cmp.Or(command.Long, command.Short)
 		usage, _, _ := strings.Cut(command.UsageString(), "\nGlobal Flags:")
-		help := about + "\n\n" + usage
+		help := about + "\n\n" + subcommandList.ReplaceAllString(usage, "")
 		if command.Name() == "lock" {
 			var ofTarget strings.Builder
 			command.SetOut(&ofTarget)
 			printTargetHelp(command, nil)
 			help = ofTarget.String()
 		}
-		fmt.Fprintf(page, "\n## %s\n\n```text\n%s```\n", command.CommandPath(), help)
-		writeCommands(page, command)
+		fmt.Fprintf(page, "\n## %s\n\n```text\n%s```\n", command.CommandPath(), withoutRepeatedFlags(help, described))
+		writeCommands(page, command, described)
 	}
+}
+
+var (
+	flagLine = regexp.MustCompile(`(?m)^ +--[\w-]+ .*\n`)
+	// Each subcommand has a section of its own.
+	subcommandList = regexp.MustCompile(`Available Commands:\n(.+\n)+\n`)
+)
+
+// withoutRepeatedFlags only names the flags that an earlier command has described in the same words.
+func withoutRepeatedFlags(help string, described map[string]bool) string {
+	var repeated []string
+	help = flagLine.ReplaceAllStringFunc(help, func(line string) string {
+		words := strings.Fields(line)
+		if text := strings.Join(words, " "); !described[text] {
+			described[text] = true
+			return line
+		}
+		repeated = append(repeated, words[0])
+		return ""
+	})
+	if len(repeated) == 0 {
+		return help
+	}
+	return help + "      As above: " + strings.Join(repeated, ", ") + "\n"
 }
 
 // readBzl returns the docstring of a .bzl file, and its statements.
@@ -198,7 +222,9 @@ func attributeType(attribute *build.CallExpr) string {
 
 var (
 	argumentName = regexp.MustCompile(`(?m)^    (\S+): `)
-	continuation = regexp.MustCompile(`(?m)^        `)
+	// The signature says as much about these.
+	obviousArgument = regexp.MustCompile(`(?m)^\* \S+: (name of the target|the standard Bazel attribute|additional tags)\.\n`)
+	continuation    = regexp.MustCompile(`(?m)^        `)
 )
 
 // writeMacros describes the functions of a file by their docstrings.
@@ -223,6 +249,6 @@ func writeMacros(page *strings.Builder, statements []build.Expr) {
 			fmt.Fprintf(page, "    %s,\n", name)
 		}
 		arguments = continuation.ReplaceAllString(argumentName.ReplaceAllString(arguments, "* `$1`: "), "  ")
-		fmt.Fprintf(page, ")\n```\n\n%s\n", strings.TrimSpace(arguments))
+		fmt.Fprintf(page, ")\n```\n\n%s\n", strings.TrimSpace(obviousArgument.ReplaceAllString(arguments, "")))
 	}
 }

@@ -14,8 +14,7 @@ rules then apply to version lists and signatures as well as to packages. Root mo
         ),
         "edition": attr.int(
             doc = """Selects the recommended defaults. The only edition is `1`. It turns on `incremental_lock`, `serve_modules` and
-`serve_units`, even if they are set to `False`. docs/reference/without-edition.md lists its other effects.
-Ignored outside the root module.""",
+`serve_units`, even if they are set to `False`. docs/reference/without-edition.md lists its other effects.""",
         ),
         "exceptions": attr.string_list_dict(
             doc = """Verification exceptions, such as `{"acme/widget": ["unsigned"]}`. A key is a version (`acme/widget:1.4.0`),
@@ -24,11 +23,10 @@ docs/concepts/trust.md lists the reasons. Root module only.""",
         ),
         "hub_name": attr.string(
             doc = """The name that `use_repo` gives `tf_toolchains`, such as `tf_mirror` for `use_repo(tf, tf_mirror = "tf_toolchains")`.
-The commands in messages then have that name. Ignored outside the root module.""",
+The commands in messages then have that name.""",
         ),
         "incremental_lock": attr.bool(
-            doc = """Locking and sync send no request about a version whose records equal those of Git's `HEAD`, and skip the override
-files that Git ignores. `--refresh` and `--check` still verify every record. Ignored outside the root module.""",
+            doc = "A part of `edition = 1`, for workspaces without it. See docs/reference/without-edition.md.",
         ),
         "installation": attr.string(
             doc = """Where providers are installed from. `direct`, the default, follows the `tf.source` tags. `config` follows
@@ -37,15 +35,15 @@ files that Git ignores. `--refresh` and `--check` still verify every record. Ign
         ),
         "lock_target": attr.string(
             doc = """The label of your `tf_providers_lock`, if that is not `//:providers_lock`. The commands in messages then have that
-label. Ignored outside the root module.""",
+label.""",
         ),
         "minimum_release_age": attr.string(
             doc = """How old a release of a provider or registry module must be before it is selected as the newest, in hours or days,
-such as `36h` or `7d`. A locked version, an exact constraint and `--upgrade=SOURCE:VERSION` do not wait. Ignored outside the root module.""",
+such as `36h` or `7d`. A locked version, an exact constraint and `--upgrade=SOURCE:VERSION` do not wait.""",
         ),
         "mirror": attr.string_list(
             doc = """Providers to mirror, each as `[host/]namespace/type:constraint`. Omit `:constraint` for the latest release.
-A provider may be listed with several constraints. Any module may add entries.""",
+A provider may be listed with several constraints.""",
         ),
         "mirror_json": attr.label(
             allow_single_file = [".json"],
@@ -70,13 +68,10 @@ versions. A hash that contradicts a signature is an error. Root module only.""",
 accepted with a warning. Root module only.""",
         ),
         "serve_modules": attr.bool(
-            doc = """Under `@tf_toolchains//:with_mirror`, each command first gives its directory the locked remote modules and
-provider versions. A branch such as `ref=main` then stays at its locked commit. Ignored outside the root module.""",
+            doc = "A part of `edition = 1`, like `incremental_lock`.",
         ),
         "serve_units": attr.bool(
-            doc = """Locking evaluates the `source` and the generated files of Terragrunt units. Under `@tf_toolchains//:with_mirror`,
-Terragrunt gets each locked source from the mirror instead of downloading it, so a branch such as `ref=main` stays at its locked commit.
-Requires `serve_modules`. Ignored outside the root module.""",
+            doc = "A part of `edition = 1`, like `incremental_lock`. Requires `serve_modules`.",
         ),
         "signers": attr.string_list_dict(
             doc = """Full fingerprints of the allowed signing keys, by provider (`acme/widget`) or by host and namespace
@@ -89,17 +84,16 @@ as `@tf_toolchains//:terraform/1.10.5`. Root module only.""",
         ),
         "tfdoc_version": attr.string(
             doc = """Exact version of terraform-docs, such as `0.20.0`. `bazel run @tf_toolchains//:docs` then updates each
-module's `README.md`, and `tf_module` tests that it is up to date. Ignored outside the root module.""",
+module's `README.md`, and `tf_module` tests that it is up to date.""",
         ),
         "tflint_config": attr.label(
             allow_single_file = [".hcl"],
             doc = """The TFLint configuration of modules without their own `.tflint.hcl`, such as `//:.tflint.hcl`. Bazel downloads
 its rulesets, including disabled ones, which TFLint still loads. A module's own file can use only these rulesets.
-Defaults to the `recommended` preset. Ignored outside the root module.""",
+Defaults to the `recommended` preset.""",
         ),
         "tflint_version": attr.string(
-            doc = """Exact version of TFLint, such as `0.64.0`. Adds a lint test to each `tf_module`. Ignored outside the root
-module.""",
+            doc = "Exact version of TFLint, such as `0.64.0`. Adds a lint test to each `tf_module`.",
         ),
         "tool_key": attr.label(
             allow_single_file = True,
@@ -107,15 +101,16 @@ module.""",
 Root module only.""",
         ),
         "use_tofu": attr.bool(
-            doc = "Uses OpenTofu instead of Terraform, and registry.opentofu.org as the default registry. Ignored outside the root module.",
+            doc = "Uses OpenTofu instead of Terraform, and registry.opentofu.org as the default registry.",
         ),
         "version": attr.string(
             doc = """Version of Terraform, or of OpenTofu with `use_tofu`: exact (`1.9.5`) or a constraint (`~> 1.9`). Its
 signature is verified, and Bazel downloads it for the targets that run it. With `tf.local`, only `other_versions` are downloaded.
-The version is reported to registries. Ignored outside the root module.""",
+The version is reported to registries.""",
         ),
     } | (DEPRECATED_DOWNLOAD_ATTRS | RULES_TF_ATTRS),
-    doc = "Declares providers to mirror and, in the root module, the tools, platforms and trust policy.",
+    doc = """Declares providers to mirror and, in the root module, the tools, platforms and trust policy. Other Bazel modules can add
+entries with `mirror` or `mirror_json`. Their other attributes are ignored, or an error where marked as root module only.""",
 )
 
 local = tag_class(

@@ -18,16 +18,8 @@ def tf_providers_lock(
         **kwargs):
     """Verifies and updates the providers, tools and modules in MODULE.bazel.lock.
 
-    The target verifies the required versions, and reports or records any change. Arguments after `--` go to `tfmirror lock`:
-
-        bazel run //:providers_lock -- --upgrade
-
-    `--upgrade` selects the latest versions that the constraints allow, and `--outdated` lists newer ones. `--check` writes
-    nothing, and exits with 1 if a file is out of date.
-
-    In CI, make the check the first Bazel command, so that a tampered MODULE.bazel.lock cannot take effect:
-
-        bazel run --lockfile_mode=off //:providers_lock -- --check --base refs/remotes/origin/main
+    The target verifies the required versions, and reports or records any change. Arguments after `--` go to `tfmirror lock`.
+    docs/reference/commands.md lists them, and docs/integrations/ci.md shows the check for CI.
 
     With `edition = 1` and one `mirror_json` in `tf.download`, a target in the top package needs only its name. Without `mirror_json`
     and `requirements`, it writes that file, and reads `...`.

@@ -1,5 +1,3 @@
-// Package rollout is the sequence of one run of //tf:roots: it selects root modules, builds them, has them planned and
-// applied, and reports the result.
 package rollout
 
 import (

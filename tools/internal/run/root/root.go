@@ -1,5 +1,3 @@
-// Package root runs terraform or tofu on a tf_root_module, so that it plans what the plain tool would. Bazel supplies the
-// binary, the providers and the remote modules.
 package root
 
 import (

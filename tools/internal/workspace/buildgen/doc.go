@@ -14,6 +14,8 @@
 // Two steps also change the tree, so their order matters: Adopt gives a module the remote modules that were locked for it, and rootset
 // makes a package of a directory that has a root's variable files. moduledata needs both for its labels.
 //
+// Each of those packages imports buildtree, review also imports rootset, and none imports this one.
+//
 // Code belongs here if it orders these steps, or writes the rules of modules, their data or the lock target.
 //
 // Paths are relative to the workspace, with slashes. The top directory is ".".
