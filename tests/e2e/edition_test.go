@@ -53,7 +53,7 @@ func checkTakingTheEdition(p *project) {
 // checkShortStanzas locks with a target that has only a name, and plans offline.
 func checkShortStanzas(p *project) {
 	const backend = "terraform {\n  backend \"local\" {}\n}\n"
-	p.reg.Tool("terraform").Version("1.15.5", defaultPlatforms).Program(hostPlatform(), testtools.Terraform(p.t))
+	p.offer("terraform", "1.15.5", testtools.Terraform(p.t))
 	p.must(workspace.PublishDemo(p.reg.Host(terraformHost), defaultPlatforms, "1.0.0", "1.1.0"))
 	p.publishModules()
 	p.write("app/main.tf", callOf("net", netSource, "~> 5.8")+backend+"output \"path\" {\n  value = module.net.path\n}\n")

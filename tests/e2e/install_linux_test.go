@@ -62,7 +62,7 @@ func newInstalledProject(t *testing.T, bazel string) *project {
 	p.must(p.ws.Connect(p.reg))
 	p.newOutputBase("developer")
 	p.must(workspace.ServeDemo(p.reg.Host(terraformHost), defaultPlatforms))
-	p.reg.Tool("terraform").Version("1.11.4", defaultPlatforms).Program(hostPlatform(), testtools.Terraform(t))
+	p.offer("terraform", "1.11.4", testtools.Terraform(t))
 
 	p.write(".gitignore", "*.gz\n*.lock\n")
 	p.write("live/main.tf", required("~> 1.0")+"terraform {\n  backend \"local\" {}\n}\nresource \"demo_pet\" \"pet\" { prefix = \"my\" }\n")

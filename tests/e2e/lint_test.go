@@ -15,7 +15,7 @@ import (
 // offer adds a release of a tool, with a program that runs here.
 func (p *project) offer(tool, version, program string) *registry.Release {
 	p.t.Helper()
-	return p.reg.Tool(tool).Version(version, defaultPlatforms).Program(hostPlatform(), program)
+	return p.reg.Tool(tool).Version(version, defaultPlatforms).Program(hostPlatform(), testtools.Starter(p.t, program))
 }
 
 // A workspace with two modules. tflint looks at both, and at the one in the other's place. The documentation is written

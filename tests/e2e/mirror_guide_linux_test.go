@@ -178,7 +178,7 @@ func newGuideRepository(t *testing.T) *project {
 	p.newOutputBase("developer")
 	p.must(workspace.ServeDemo(p.reg.Host(terraformHost), defaultPlatforms))
 	p.reg.Host(acmeHost).Provider("acme/widget").Version("1.4.0", defaultPlatforms)
-	p.reg.Tool("terraform").Version("1.15.5", defaultPlatforms).Program(hostPlatform(), testtools.Terraform(t))
+	p.offer("terraform", "1.15.5", testtools.Terraform(t))
 	return p
 }
 

@@ -59,7 +59,7 @@ func (p *project) followManual(binaries map[string]string) {
 	for _, block := range manualBlock.FindAllStringSubmatch(string(page), -1) {
 		text := block[2]
 		if match := download.FindStringSubmatch(text); match != nil {
-			sum := p.offerArchive(path.Base(match[3]), match[1], binaries[match[1]])
+			sum := p.offerArchive(path.Base(match[3]), match[1], testtools.Starter(p.t, binaries[match[1]]))
 			text = strings.Replace(text, match[2], fmt.Sprintf("sha256 = %q", sum), 1)
 		}
 		old, _ := os.ReadFile(p.ws.Path(block[1]))

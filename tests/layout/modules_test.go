@@ -1,0 +1,43 @@
+package layout
+
+import (
+	"os"
+	"testing"
+
+	"golang.org/x/mod/modfile"
+	"golang.org/x/mod/semver"
+)
+
+// tests/provider is a Go module of its own. With an older gRPC than the helper's, every test run would compile both.
+func TestProviderHasTheVersionsOfTheHelper(t *testing.T) {
+	helper := requirements(t, "../../go.mod")
+	shared := 0
+	for module, version := range requirements(t, "../provider/go.mod") {
+		if helper[module] == version {
+			shared++
+		}
+		if semver.Compare(version, helper[module]) < 0 {
+			t.Errorf("tests/provider has %s %s; run: go -C tests/provider get %[1]s@%[3]s", module, version, helper[module])
+		}
+	}
+	if shared == 0 {
+		t.Error("the two modules share no dependency")
+	}
+}
+
+func requirements(t *testing.T, name string) map[string]string {
+	t.Helper()
+	text, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	file, err := modfile.Parse(name, text, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	versions := map[string]string{}
+	for _, required := range file.Require {
+		versions[required.Mod.Path] = required.Mod.Version
+	}
+	return versions
+}
