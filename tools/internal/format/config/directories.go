@@ -1,10 +1,13 @@
 package config
 
 import (
+	"cmp"
+	"fmt"
 	"path/filepath"
 	"reflect"
 	"runtime"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/hashicorp/hcl/v2"
@@ -34,6 +37,9 @@ type Directory struct {
 
 	// UnknownVersions are the calls whose version cannot be evaluated. Those that are not locked have no Source, and are in Unknown too.
 	UnknownVersions []Call
+
+	// LockedInSource has the versions in the lock file of a unit's remote source, by provider.
+	LockedInSource map[string]string
 
 	HasProviderBlock bool // in its own files
 	Deployment       Deployment
@@ -123,10 +129,31 @@ func (r *root) reportMissingLocal() {
 		}
 	}
 	for _, c := range r.missingLocal {
-		if !isAbsent[c.Dir] {
+		if _, installed, isInstalled := strings.Cut("/"+c.Dir, "/.terraform/modules/"); isInstalled {
+			r.report(hcl.DiagError, c.at, "%s: a local call into .terraform/modules is not supported, because only init creates %s. "+
+				"Call the remote module instead, with // before its subdirectory: %s", c.Address, c.Dir, r.remoteArguments(installed))
+		} else if !isAbsent[c.Dir] {
 			r.report(hcl.DiagError, c.at, "%s: there is no directory %s", c.Address, c.Dir)
 		}
 	}
+}
+
+// remoteArguments returns those of a module block that calls the same files as a path below .terraform/modules.
+func (r *root) remoteArguments(installed string) string {
+	key, subdir, _ := strings.Cut(installed, "/")
+	address, version := "ADDRESS", ""
+	for _, call := range r.calls {
+		if call.Found != nil && !call.IsNested && call.Address == "module."+strings.ReplaceAll(key, ".", ".module.") {
+			address = strings.TrimSuffix(call.Found.Package, "/"+call.Found.Version)
+			version = call.Version
+		}
+	}
+	address, query, _ := strings.Cut(address, "?")
+	arguments := fmt.Sprintf("source = %q", strings.TrimSuffix(address+"//"+cmp.Or(subdir, ".")+"?"+query, "?"))
+	if version != "" {
+		arguments += fmt.Sprintf(", version = %q", version)
+	}
+	return arguments
 }
 
 func (r *root) directory() *Directory {

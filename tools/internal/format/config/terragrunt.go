@@ -63,6 +63,9 @@ func (l *Loader) readUnit(u Unit) *Directory {
 		Local: r.local, Errors: r.messages(hcl.DiagError), Locked: u.Lock.Versions(), ToolRequirements: r.toolRequirements(),
 		UnknownVersions: r.unknownVersions, InSource: r.inSource,
 	}
+	if u.Dir == "" && len(r.calls) > 0 && r.calls[0].Found != nil {
+		d.LockedInSource = r.calls[0].Found.LockFile
+	}
 	if u.ConvertsLock {
 		d.Locked = u.Lock.VersionsFor(r.constraints)
 	}

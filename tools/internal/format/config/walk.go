@@ -103,7 +103,8 @@ func (g *gatherer) readRoot(dir string, files []string) *root {
 	var tests []string
 	whole := files == nil
 	if whole {
-		if files = g.listFiles(dir, configurationFile); len(files) == 0 {
+		files = g.listFiles(dir, configurationFile)
+		if len(files) == 0 && g.Within == "" { // in a package, the tools take such a directory for an empty module
 			g.unreadable(dir, fmt.Errorf("%s finds no configuration files here", g.Tool))
 		}
 		if g.Tests {

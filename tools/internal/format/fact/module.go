@@ -53,6 +53,8 @@ type ModuleCalls struct {
 	RequiredVersions map[string]string `json:"required_versions,omitempty"`
 	// CallVariables has all remote calls, if the source or version of any uses a variable. Older facts lack it.
 	CallVariables []NestedCall `json:"call_variables,omitempty"`
+	// LockFile has the versions in the folder's .terraform.lock.hcl, by provider. They serve only a unit's first lock. Older facts lack it.
+	LockFile map[string]string `json:"lock_file,omitempty"`
 }
 
 // NestedCall is a module block of a remote module, as the defaults of that module's variables make it.

@@ -11,6 +11,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
 )
 
 // read returns what the module in a folder of a package needs from elsewhere.
@@ -65,6 +66,10 @@ func (f *fetcher) readFiles(top, subdir string) (fact.ModuleCalls, error) {
 	calls := fact.ModuleCalls{Tool: f.tool, Modules: []fact.Module{}, Providers: map[string]string{}}
 	for a, constraint := range c.Constraints {
 		calls.Providers[a.String()] = constraint.Canonical()
+	}
+	// The tools ignore the lock file of a called module, so an invalid one is no error.
+	if lock, err := lockfile.ReadDependencyLock(filepath.Join(dir, ".terraform.lock.hcl"), f.tool); err == nil && len(lock.Entries) > 0 {
+		calls.LockFile = lock.VersionsFor(c.Constraints)
 	}
 	for _, required := range c.ToolRequirements {
 		if calls.RequiredVersions == nil {

@@ -14,10 +14,14 @@ type chooser struct {
 	locked  versionSets // in the workspace
 
 	libraries libraries
+	callersOf map[*Target][]*Target // of the called modules that have a backend block
 }
 
 func newChooser(in Input, entries []Entry, answers Answers) chooser {
-	return chooser{Input: in, answers: answers, entries: entries, locked: lockedVersions(in, entries), libraries: findLibraries(in)}
+	return chooser{
+		Input: in, answers: answers, entries: entries, locked: lockedVersions(in, entries), libraries: findLibraries(in),
+		callersOf: callersOfBackends(in),
+	}
 }
 
 // earlier is what has been chosen before a target's turn. Only providers depend on it.
@@ -27,12 +31,16 @@ type earlier struct {
 	deployed versionSets // for targets with a backend or a provider block
 }
 
-// chooseAll returns the versions of all targets. Unused modules come after the deployed ones, libraries after their callers, and covered
-// ones last, because they take what is mirrored for the others.
+// chooseAll returns the versions of all targets. Unused modules come after the deployed ones, called modules after their callers, and
+// covered libraries last, because they take what is mirrored for the others.
 func (c chooser) chooseAll() Versions {
 	chosen := earlier{versions: Versions{}, mirrored: versionsOf(c.handWritten(c.entries)), deployed: versionSets{}}
 	uncalled := except(c.Targets, c.libraries.isCalled)
-	ordered := slices.Concat(except(uncalled, c.isUnused), filter(uncalled, c.isUnused), filter(c.libraries.order, c.libraries.isCalled))
+	used := except(uncalled, c.isUnused)
+	hasCallers := func(t *Target) bool { return len(c.callersOf[t]) > 0 }
+	ordered := slices.Concat(
+		except(used, hasCallers), filter(uncalled, c.isUnused), filter(used, hasCallers), filter(c.libraries.order, c.libraries.isCalled),
+	)
 	for _, t := range except(ordered, (*Target).isCovered) {
 		chosen.versions[t] = c.chooseTarget(t, chosen)
 		for _, use := range chosen.versions[t] {
@@ -101,7 +109,8 @@ func (c chooser) gather(t *Target, use Use, callers lead, chosen earlier) situat
 	s.named = c.Upgrade.Sources[use.Source]
 	s.workspace = c.locked[use.Source]
 	s.published, s.isQueried = c.answers.newest(use)
-	s.isUpgraded = c.isUpgraded(t, use) || c.upgradesLibrary(t, s)
+	isHeldProvider := use.Kind == Provider && c.answers.held[place{holder: t.LockDir(), source: use.Source}]
+	s.isUpgraded = c.isUpgraded(t, use) || c.upgradesLibrary(t, s) && !isHeldProvider
 	switch {
 	case use.Kind == Provider:
 		if t.Module != nil && t.Module.sharesLock() {
@@ -110,6 +119,9 @@ func (c chooser) gather(t *Target, use Use, callers lead, chosen earlier) situat
 		}
 		if c.isUnused(t) && s.Newest(chosen.deployed[use.Source]) != "" {
 			s.workspace = chosen.deployed[use.Source]
+		}
+		if ofCallers := chosen.versions.in(c.callersOf[t], use.Source); s.Newest(ofCallers) != "" {
+			s.workspace = ofCallers
 		}
 		if t.isCovered() {
 			s.mirrored = chosen.mirrored[use.Source]
@@ -165,6 +177,9 @@ func (in Input) past(t *Target, use Use) situation {
 		s.lockFile = in.Merge.recover(t, use, only(s.inFile), (*State).lockFile)
 	} else if !t.Lock.isCache || len(s.pinned) == 0 { // a cache may be from another commit, so it supplies only a first version
 		s.untracked = in.Now.lockFile(t, use)
+	}
+	if len(s.pinned) == 0 && len(t.Config.Locked) == 0 {
+		s.untracked = t.lockedInSource(use)
 	}
 	s.old = in.oldVersion(t, use, len(s.lockFile) > 0)
 	return s

@@ -14,9 +14,10 @@ import (
 
 // An upgrade to a version that has failed is simply not chosen. The upgrade of a module can also fail through what the new version
 // needs: a provider whose signer is refused, a provider version that the directory excludes, or another Terraform. This file holds those
-// upgrades back, so that a directory that worked still works.
+// upgrades back, so that a directory that worked still works. So it does with those that would rewrite a lock file which directories share
+// through a link.
 
-// Hold is the withdrawn upgrade of a module.
+// Hold is the withdrawn upgrade of a module or a provider.
 type Hold struct {
 	Dir     string // that cannot take it
 	Source  string
@@ -24,19 +25,20 @@ type Hold struct {
 	Obstacle
 }
 
-// Obstacle is what keeps a directory from taking a module's release.
+// Obstacle is what keeps a directory from taking a release.
 type Obstacle struct {
 	Reason     string
 	IsConflict bool // nothing has failed, so no error says this
 }
 
-// HoldBack withdraws the module upgrades of a plan that meet an obstacle, and reports whether there were any. The next plan gives those
-// calls what they had.
+// HoldBack withdraws the upgrades of a plan that meet an obstacle, and reports whether there were any. The next plan gives those
+// directories what they had.
 func (c *Catalog) HoldBack(p *Plan) bool {
 	before := len(c.held)
 	var holds []Hold
 	for _, t := range filter(p.Targets, (*Target).hasConfig) {
 		holds = append(holds, p.holdsOf(t)...)
+		holds = append(holds, p.holdsForLink(t)...)
 	}
 	for _, h := range holds {
 		if fact.IsRegistryModule(h.Source) {
@@ -52,7 +54,7 @@ func (c *Catalog) HoldBack(p *Plan) bool {
 	return len(c.held) > before
 }
 
-// Holds returns the withdrawn upgrades of the modules that a final plan still calls, in another version.
+// Holds returns the withdrawn upgrades of the sources that a final plan still uses, in another version.
 func (c *Catalog) Holds(final *Plan) []Hold {
 	return filter(c.holds, func(h Hold) bool {
 		if !fact.IsRegistryModule(h.Source) {
@@ -101,6 +103,43 @@ func (p *Plan) holdsForTool(t *Target) (holds []Hold) {
 		}
 	}
 	return holds
+}
+
+var linkObstacle = Obstacle{
+	Reason: "directories share their " + lockFileName + " through a symbolic link, so locking cannot rewrite it. " +
+		"Upgrade that file with plain init and lock again, or replace each link with a copy",
+	IsConflict: true,
+}
+
+// holdsForLink returns a target's upgrades of the providers in a linked lock file.
+func (p *Plan) holdsForLink(t *Target) (holds []Hold) {
+	for _, use := range p.blockedByLink(t) {
+		if use.Cause == ByUpgrade {
+			holds = append(holds, Hold{t.LockDir(), use.Source, use.Version, linkObstacle})
+		}
+	}
+	return holds
+}
+
+// blockedByLink returns the providers for which a linked lock file would have to change. If --root selects only directories with such
+// files, nothing is held back: there is nothing else to upgrade, so the run stops.
+func (p *Plan) blockedByLink(t *Target) Uses {
+	if !t.Lock.IsLinked || !p.Versions.hasStaleLock(t) {
+		return nil
+	}
+	isFree := func(other *Target) bool { return !other.Directory().Lock.IsLinked && p.Upgrade.Selects(other) }
+	if p.Upgrade.isScoped() && !slices.ContainsFunc(p.Targets, isFree) {
+		return nil
+	}
+	return p.Versions.unlocked(t)
+}
+
+// excludesLinked reports whether a called module requires a provider version that the target's linked lock file does not have.
+func (p *Plan) excludesLinked(t *Target, call config.RemoteCall) bool {
+	return call.Found != nil && slices.ContainsFunc(p.blockedByLink(t), func(use Use) bool {
+		constraint, isRequired := call.Found.Providers[use.Source]
+		return isRequired && !Requirement{Provider, use.Source, constraint}.Allows(t.Config.Locked[use.Source])
+	})
 }
 
 func (p *Plan) toolObstacle(constraint, version string) Obstacle {
@@ -159,6 +198,8 @@ func (p *Plan) obstacles(t *Target) map[block]Obstacle {
 			found[blockOf(call)] = Obstacle{Reason: needed + " cannot be locked"}
 		} else if constraint := p.excludingTool(call, version); constraint != "" {
 			found[blockOf(call)] = p.toolObstacle(constraint, version)
+		} else if p.excludesLinked(t, call) {
+			found[blockOf(call)] = linkObstacle
 		}
 	}
 	return found

@@ -86,3 +86,12 @@ func (p *Plan) isFirstOfUnit(t *Target, use Use) bool {
 	}
 	return !p.Now.namesUnit(t, use) && !p.Now.hadEntry(t, use, use.Version)
 }
+
+// lockedInSource returns the version in the lock file of a unit's remote source, which Terragrunt runs while the unit has no such file.
+// The module in the unit's directory shares that version.
+func (t *Target) lockedInSource(use Use) []string {
+	if !t.IsUnit() && t.peer != nil {
+		t = t.peer
+	}
+	return only(t.Config.LockedInSource[use.Source])
+}

@@ -30,8 +30,14 @@ func findOwner(ctx context.Context, c command, dir directory) selection.Owner {
 	case dir.LacksUnit():
 		return selection.Unknown
 	}
-	owner := ownerOf(ctx, c.Mirror, dir.Checkout, filepath.Join(cmp.Or(dir.Unit, dir.Dir), stage.LockFile))
-	if pinsNothing := dir.lock.Missing || len(dir.lock.Generated) > 0; pinsNothing && owner == selection.Unknown {
+	file := filepath.Join(cmp.Or(dir.Unit, dir.Dir), stage.LockFile)
+	owner := ownerOf(ctx, c.Mirror, dir.Checkout, file)
+	if owner != selection.Unknown {
+		return owner
+	}
+	pinsNothing := dir.lock.Missing || len(dir.lock.Generated) > 0
+	isOfRemoteSource := !fsutil.Exists(file) && len(dir.source().lock.Entries) == 0 // neither the unit nor a local source has one
+	if pinsNothing || isOfRemoteSource {
 		return selection.Cache
 	}
 	return owner

@@ -34,6 +34,9 @@ type choice struct {
 // choose makes the choice, and hands its versions to the workspace.
 func choose(ctx context.Context, g gathered, catalog *pin.Catalog, cmd command) (choice, error) {
 	plan, err := pin.NewPlan(ctx, g.input, catalog)
+	for err == nil && g.locks.checkLinks(g.checkout, plan.StaleLocks()) != nil && catalog.HoldBack(plan) { // settle reports what remains
+		plan, err = pin.NewPlan(ctx, g.input, catalog)
+	}
 	if err != nil {
 		return choice{}, err
 	}

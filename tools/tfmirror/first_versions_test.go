@@ -1,0 +1,129 @@
+package main
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
+	"rules_tf_mirror/tools/internal/serve/stage"
+)
+
+// publishFiles adds a version of the module net.
+func (w *team) publishFiles(version string, files registry.Files) {
+	w.reg.Host(host).Module("acme/net/aws").Version(version, "").Archive(files.TarGz(), 0)
+}
+
+// newSourceTeam has widget up to 3.0.0. The lock file of net 1.0.0 has widget 1.0.0, and that of net 2.0.0 has 2.0.0.
+func newSourceTeam(t *testing.T) *team {
+	w := newPatternTeam(t)
+	w.publish("widget", "3.0.0")
+	for _, version := range []string{"1.0.0", "2.0.0"} {
+		w.publishFiles(version, registry.Files{"main.tf": needs("widget", ">= 1.0"), stage.LockFile: unitLock("widget", version)})
+	}
+	return w
+}
+
+func TestLockFileOfARemoteSource(t *testing.T) {
+	for _, serveUnits := range []bool{false, true} {
+		t.Run(fmt.Sprint("serve_units=", serveUnits), func(t *testing.T) {
+			w := newSourceTeam(t)
+			w.serveUnits = serveUnits
+			w.write(".gitignore", stage.LockFile+"\n")
+			for dir, version := range map[string]string{"prod": "1.0.0", "dev": "2.0.0", "both": "1.0.0", "laptop": "1.0.0"} {
+				w.write(dir+"/terragrunt.hcl", deploys(registrySource("net", version)))
+			}
+			w.write("both/own.tf", strings.Replace(needs("widget", "< 9.0"), "widget =", "other =", 1))
+			w.write("laptop/"+stage.LockFile, unitLock("widget", "2.0.0"))
+			w.commit()
+			w.relock()
+			for dir, version := range map[string]string{"prod": "1.0.0", "dev": "2.0.0", "both": "1.0.0", "laptop": "2.0.0"} {
+				w.expectInIndex(dir, version)
+			}
+			w.expectMirror("widget/1.0.0", "widget/2.0.0")
+			w.gate(0)
+			w.commit()
+
+			w.write("prod/terragrunt.hcl", deploys(registrySource("net", "2.0.0")))
+			w.upgrade("widget", "--root=//dev")
+			w.relock()
+			w.expectInIndex("prod", "1.0.0")
+			w.expectInIndex("dev", "3.0.0")
+			w.gate(0)
+		})
+	}
+}
+
+func TestLockFileOfACalledModuleSelectsNothing(t *testing.T) {
+	w := newSourceTeam(t)
+	w.publishFiles("3.0.0", registry.Files{"main.tf": needs("widget", ">= 1.0"), stage.LockFile: "invalid {"})
+	w.root("live", "net", "1.0.0")
+	w.write("unit/terragrunt.hcl", deploys(registrySource("net", "3.0.0")))
+	w.relock()
+	w.expectMirror("widget/3.0.0")
+}
+
+func TestFactsWithoutTheLockFileOfASource(t *testing.T) {
+	w := newSourceTeam(t)
+	w.write("prod/terragrunt.hcl", deploys(registrySource("net", "1.0.0")))
+	w.commit()
+	w.lock(0, "--upgrade")
+	current := w.read(bazelLock)
+	earlier := regexp.MustCompile(`"lock_file": \{[^}]*\},\s*`).ReplaceAllString(current, "")
+	if earlier == current {
+		t.Fatalf("no lock file is recorded in\n%s", current)
+	}
+	w.write(bazelLock, earlier)
+	w.gate(0)
+	w.commit()
+	w.lock(0, "--check")
+	w.relock("--refresh")
+	w.expectSame("the refreshed lockfile", current, w.read(bazelLock))
+	w.expectInIndex("prod", "3.0.0")
+	w.gate(0)
+}
+
+func TestCalledModuleWithABackend(t *testing.T) {
+	for file, text := range map[string]string{"main.tf": callLibrary + localBackend, "terragrunt.hcl": deploys("../library")} {
+		t.Run(file, func(t *testing.T) {
+			w := newPatternTeam(t)
+			w.publish("widget", "3.0.0")
+			w.root("library", "widget", ">= 1.0") // before its caller by name
+			w.root("other", "widget", "2.0.0")
+			w.write("prod/"+file, text)
+			w.write(prodLock, unitLock("widget", "1.0.0"))
+			w.commit()
+			w.relock()
+			w.expectInIndex("library", "1.0.0")
+			w.expectMirror("widget/1.0.0", "widget/2.0.0")
+			w.gate(0)
+			w.commit()
+
+			w.upgrade("widget", "--root=//prod")
+			w.expectInIndex("library", "1.0.0") // it may have a state of its own
+			w.gate(0)
+		})
+	}
+}
+
+func TestRemoteModuleWithoutAConfiguration(t *testing.T) {
+	w := newPatternTeam(t)
+	w.publishFiles("1.0.0", registry.Files{"pet/main.tf": needs("widget", "~> 1.0")})
+	w.root("live", "net", "1.0.0")
+	w.commit()
+	w.relock()
+	w.expectMirror()
+	w.gate(0)
+
+	w.write("live/pet.tf", moduletest.Call("pet", "./.terraform/modules/net/pet", ""))
+	advice := regexp.MustCompile(`source = "(.*//pet)", version = "(.*)"`).FindStringSubmatch(w.lock(codeInput))
+	if advice == nil {
+		t.Fatal("the error names no remote address")
+	}
+	w.write("live/pet.tf", moduletest.Call("pet", advice[1], advice[2]))
+	w.relock()
+	w.expectMirror("widget/1.0.0")
+	w.gate(0)
+}
