@@ -31,12 +31,16 @@ func (m Moves) Present(old string) string {
 
 // Former returns the path that a directory had. That is dir itself unless it has moved.
 func (m Moves) Former(dir string) string {
-	for _, old := range slices.Sorted(maps.Keys(m)) {
-		if m[old] == dir {
-			return old
+	var former []string
+	for old, now := range m {
+		if now == dir {
+			former = append(former, old)
 		}
 	}
-	return dir
+	if len(former) == 0 {
+		return dir
+	}
+	return slices.Min(former)
 }
 
 // MovesBelow returns the moves that follow from those of directories: of each present directory or unit file that lies in a destination.

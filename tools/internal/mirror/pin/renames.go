@@ -5,6 +5,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 )
 
 // No file records the rename of a directory without a rule, and the check in CI gets no --moved. So it pairs the directories that are new
@@ -12,8 +13,8 @@ import (
 
 // Layout is what Git says about the directories since a revision.
 type Layout struct {
-	IsNew      map[string]bool           // the revision has no file there
-	MovedFiles func(old, now string) int // how many committed files of one directory were only in another
+	IsNew      map[string]bool   // the revision has no file there
+	MovedFiles map[[2]string]int // by former and present directory: how many committed files of the second were only in the first
 }
 
 // renames says what the new directories without rules had in a revision, under their former names.
@@ -138,26 +139,72 @@ func (l likeness) compare(other likeness) int {
 
 // pairDirectories returns the former name of each added directory that has one. A pair shares a source, and all its sources unless it is
 // evident. No directory is in two.
+//
+// The result is that of taking the likeliest of all pairs first. But `git mv live infra` can move thousands of directories, so each step
+// compares only the unpaired ones that have something in common, in the order of likeness.compare.
 func pairDirectories(gone, added map[string]versionSets, layout Layout) map[string]likeness {
+	p := pairing{gone: maps.Clone(gone), added: maps.Clone(added), moved: layout.MovedFiles, former: map[string]likeness{}}
+	p.take(slices.Collect(maps.Keys(layout.MovedFiles)))
+	depth := 0
+	for dir := range p.added {
+		depth = max(depth, strings.Count(dir, "/")+1)
+	}
+	for ; depth >= 0; depth-- {
+		p.takeAlike(func(dir string, versions versionSets) string {
+			return strings.Join(slices.Sorted(maps.Keys(versions)), " ") + "\x00" + lastElements(dir, depth)
+		})
+	}
+	p.takeAlike(func(dir string, _ versionSets) string { return path.Base(dir) })
+	return p.former
+}
+
+// pairing is the progress of pairDirectories.
+type pairing struct {
+	gone, added map[string]versionSets // without a partner so far
+	moved       map[[2]string]int
+	former      map[string]likeness
+}
+
+// takeAlike pairs directories that have the same key.
+func (p pairing) takeAlike(key func(dir string, versions versionSets) string) {
+	index := map[string][]string{}
+	for old, had := range p.gone {
+		k := key(old, had)
+		index[k] = append(index[k], old)
+	}
+	var pairs [][2]string
+	for now, has := range p.added {
+		for _, old := range index[key(now, has)] {
+			pairs = append(pairs, [2]string{old, now})
+		}
+	}
+	p.take(pairs)
+}
+
+// take accepts the likeliest of some pairs of a former and a present name.
+func (p pairing) take(pairs [][2]string) {
 	var candidates []likeness
-	for old, had := range gone {
-		for now, has := range added {
-			l := likenessOf(old, now, had, has)
-			l.files = layout.MovedFiles(old, now)
-			if l.shared > 0 && (l.unshared == 0 || l.isEvident()) {
-				candidates = append(candidates, l)
-			}
+	for _, pair := range pairs {
+		l := likenessOf(pair[0], pair[1], p.gone[pair[0]], p.added[pair[1]])
+		l.files = p.moved[pair]
+		if l.shared > 0 && (l.unshared == 0 || l.isEvident()) {
+			candidates = append(candidates, l)
 		}
 	}
 	slices.SortFunc(candidates, likeness.compare)
-	former, isTaken := map[string]likeness{}, map[string]bool{}
 	for _, l := range candidates {
-		if former[l.now].old == "" && !isTaken[l.old] {
-			former[l.now] = l
-			isTaken[l.old] = true
+		if p.gone[l.old] != nil && p.added[l.now] != nil {
+			p.former[l.now] = l
+			delete(p.gone, l.old)
+			delete(p.added, l.now)
 		}
 	}
-	return former
+}
+
+// lastElements returns the end of a relative path, or all of a shorter one.
+func lastElements(name string, count int) string {
+	elements := strings.Split(name, "/")
+	return path.Join(elements[max(0, len(elements)-count):]...)
 }
 
 // commonSuffix returns the number of elements that two relative paths end with alike.

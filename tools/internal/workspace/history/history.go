@@ -122,9 +122,15 @@ func (w Workspace) LayoutSince(ctx context.Context, commit string) (pin.Layout, 
 	head := *revision
 	head.Name = "HEAD"
 	after, _ := head.Tree(ctx) // there may be no commit
-	moved := movedFiles(before, after)
-	count := func(old, now string) int { return moved[[2]string{revision.Path(old), revision.Path(now)}] }
-	return pin.Layout{IsNew: isNew, MovedFiles: count}, nil
+	inWorkspace := func(dir string) string {
+		rel, _ := filepath.Rel(revision.Path("."), dir) // both are relative to the top of the repository
+		return filepath.ToSlash(rel)
+	}
+	moved := map[[2]string]int{}
+	for dirs, count := range movedFiles(before, after) {
+		moved[[2]string{inWorkspace(dirs[0]), inWorkspace(dirs[1])}] = count
+	}
+	return pin.Layout{IsNew: isNew, MovedFiles: moved}, nil
 }
 
 // movedFiles counts the files with equal content, by their former and present directory. Content that several files had tells nothing, nor
