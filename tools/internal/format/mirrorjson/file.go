@@ -3,6 +3,7 @@ package mirrorjson
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -33,7 +34,7 @@ type Item struct {
 // File is the content of a mirror_json file.
 type File struct {
 	manual []json.RawMessage // strings, as written
-	Items  []Item
+	Items  []Item            // the required ones, those for a state, and then the pins, whatever order the text has
 }
 
 // Parse reads a file. It treats a blank file as an empty list.
@@ -73,6 +74,8 @@ func Parse(text []byte) (m File, err error) {
 		}
 		m.Items = append(m.Items, g)
 	}
+	isOnlyRetained := func(i Item) bool { return i.IsRetained() && !i.IsPin() }
+	m.Items = slices.Concat(m.Select(Item.IsRequired), m.Select(isOnlyRetained), m.Select(Item.IsPin))
 	return m, nil
 }
 
@@ -119,12 +122,38 @@ func (f File) Format() []byte {
 	for _, element := range f.manual {
 		elements = append(elements, element)
 	}
-	for _, item := range f.Items {
+	for _, item := range f.bySource() {
 		elements = append(elements, item)
 	}
 	var out bytes.Buffer
 	_ = fact.Write(&out, elements) // strings always encode
 	return out.Bytes()
+}
+
+// bySource puts each pin, and each entry for a state, after the other items of its source. At the end of the file, Git would find a
+// conflict between any two branches that add one.
+func (f File) bySource() []Item {
+	items := f.Select(Item.IsRequired)
+	for _, item := range f.Select(func(i Item) bool { return !i.IsRequired() }) {
+		at := slices.IndexFunc(items, func(other Item) bool { return compareSources(other, item) > 0 }) // if its source has no other item
+		if at < 0 {
+			at = len(items)
+		}
+		for i, other := range items {
+			if compareSources(other, item) == 0 {
+				at = i + 1
+			}
+		}
+		items = slices.Insert(items, at, item)
+	}
+	return items
+}
+
+// compareSources puts providers before modules.
+func compareSources(a, b Item) int {
+	providerA, _ := config.SplitEntry(a.Entry)
+	providerB, _ := config.SplitEntry(b.Entry)
+	return cmp.Or(cmp.Compare(a.Module, b.Module), cmp.Compare(providerA, providerB))
 }
 
 // FormatLike is Format with the line endings of an earlier text. Git may have checked that out with CRLF.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -144,4 +145,40 @@ func TestRunComparesValues(t *testing.T) {
 			t.Errorf("%q: %v, want %s", text, err, want)
 		}
 	}
+}
+
+// Earlier rules wrote the entries for a state and the pins at the end.
+func TestItemsOfOneSourceStayTogether(t *testing.T) {
+	t.Parallel()
+	const former = `["z/manual",
+		{"entry": "x/a:>= 1.0", "wanted_by": ["dev/main.tf: >= 1.0"]},
+		{"entry": "x/a:~> 1.0", "wanted_by": ["prod/main.tf: ~> 1.0"]},
+		{"entry": "x/c", "wanted_by": ["dev/main.tf: any version"]},
+		{"entry": "a.example.com:8443/x/d", "wanted_by": ["dev/main.tf: any version"]},
+		{"module": "x/m/aws", "version": "~> 1.0", "wanted_by": ["dev/main.tf: module.m"]},
+		{"module": "x/n/aws", "version": "~> 1.0", "wanted_by": ["dev/main.tf: module.n"]},
+		{"entry": "x/b:1.0.0", "wanted_by": ["state of dev"]},
+		{"entry": "x/a:1.2.0", "wanted_by": ["pin of dev"]},
+		{"entry": "x/a:1.1.0", "wanted_by": ["pin of prod"]},
+		{"entry": "a.example.com:8443/x/d:1.1.0", "wanted_by": ["pin of dev"]},
+		{"module": "x/m/aws", "version": "1.1.0", "wanted_by": ["pin of dev"]}]`
+	file, err := Parse([]byte(former))
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := file.Format()
+	var order []string
+	for _, match := range regexp.MustCompile(`"(?:entry|module)": "(.*)"`).FindAllSubmatch(text, -1) {
+		order = append(order, string(match[1]))
+	}
+	equal(t, order, []string{
+		"x/a:>= 1.0", "x/a:~> 1.0", "x/a:1.2.0", "x/a:1.1.0", "x/b:1.0.0", "x/c", "a.example.com:8443/x/d", "a.example.com:8443/x/d:1.1.0",
+		"x/m/aws", "x/m/aws", "x/n/aws",
+	})
+	equal(t, Diff("providers.json", []byte(former), text), "")
+	again, err := Parse(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	equal(t, again.Items, file.Items)
 }
