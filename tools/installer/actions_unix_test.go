@@ -150,6 +150,14 @@ func TestActionsLockfileMode(t *testing.T) {
 	}
 }
 
+func TestActionsSummarizeTheCheck(t *testing.T) {
+	f := newForge(t, nil)
+	f.step("choose_cache")
+	f.step("check_lock", "GITHUB_STEP_SUMMARY="+f.top+"/a job/summary", "INPUT_CHECK_FLAGS=--quiet")
+	f.equal("the summary", []string{"changes"}, f.take("'a job/summary'"))
+	f.equal("events", []string{"bazel run --lockfile_mode=error" + checkEvent + " --quiet"}, f.take("events"))
+}
+
 func TestActionsTakeNoTagForTheBase(t *testing.T) {
 	f := newForge(t, nil)
 	f.sh("cd repository; git update-ref -d refs/remotes/origin/main; git tag refs/remotes/origin/main")

@@ -33,6 +33,7 @@ type lockFlags struct {
 	gather                        string
 	requirements                  []string
 	target                        string
+	summary                       string
 	json, quiet                   bool
 	deprecated                    deprecatedFlags
 
@@ -107,6 +108,7 @@ that needs it is held back, so a directory that worked still works.
 	f.StringVar(&flags.why, "why", "", "show each locked version of `SOURCE`, its directories and the lines that constrain it; offline")
 	f.BoolVar(&flags.sbom, "sbom", false, "print the lock as CycloneDX JSON; offline")
 	f.BoolVar(&flags.forbidDowngrade, "forbid-downgrade", false, "with --base: exit code 1 for a downgrade that no constraint forces")
+	f.StringVar(&flags.summary, "summary", "", "with --base: append the changes of every directory to this Markdown `FILE`")
 	f.StringArrayVar(&flags.dependencyLocks, "dependency-lock", nil,
 		"path of a root module's .terraform.lock.hcl to write; repeatable")
 	f.StringVar(&flags.gather, "gather", "", "mirror_json file to update from the requirements first")
@@ -156,6 +158,9 @@ func (env *environment) lock(ctx context.Context, flags lockFlags) (err error) {
 	if err != nil {
 		return failRun(err)
 	}
+	if err := appendSummary(flags.summary, report, o.Lock.Request.Tool); err != nil {
+		env.warn([]string{"cannot write --summary: " + err.Error()}) // the exit code remains that of the check
+	}
 	return env.printLock(flags, report, o.Lock.Request.Tool)
 }
 
@@ -186,6 +191,8 @@ func (f lockFlags) validate() error {
 		return usagef("--outdated and --prune are mutually exclusive")
 	case f.forbidDowngrade && f.base == "":
 		return usagef("--forbid-downgrade requires --check and --base")
+	case f.summary != "" && f.base == "":
+		return usagef("--summary requires --check and --base")
 	case len(f.roots) > 0 && !upgrades && !f.outdated && !f.isView():
 		return usagef("--root requires --upgrade or --outdated, or one of --tree, --why and --sbom")
 	case len(f.roots) > 0 && f.gather == "":

@@ -102,7 +102,7 @@ check_lock() {
   esac
   # shellcheck disable=SC2086 # one argument for each flag
   bazel run --lockfile_mode=$mode --repository_cache="$cache" "${INPUT_LOCK_TARGET:-$lock_target}" -- \
-    --check --base "$base" $INPUT_CHECK_FLAGS
+    --check --base "$base" ${GITHUB_STEP_SUMMARY:+"--summary=$GITHUB_STEP_SUMMARY"} $INPUT_CHECK_FLAGS
 }
 
 # refetch needs --force, because Bazel neither fills nor touches the cache for a repository that its output base already has.

@@ -1,0 +1,85 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// newReviewedTeam has committed directories with two providers and a module at 1.0.0. Each has since been released as 1.1.0.
+func newReviewedTeam(t *testing.T, dirs ...string) *team {
+	w := newPatternTeam(t)
+	w.publish("gadget", "1.0.0")
+	w.publish("net", "1.0.0")
+	for _, dir := range dirs {
+		w.root(dir, "gadget", "~> 1.0", "widget", "~> 1.0", "net", "~> 1.0")
+	}
+	w.lock(0)
+	w.commit()
+	for _, name := range []string{"gadget", "widget", "net"} {
+		w.publish(name, "1.1.0")
+	}
+	return w
+}
+
+func TestUnrelatedUpgradesMerge(t *testing.T) {
+	w := newReviewedTeam(t, "dev", "prod", "qa")
+	for dir, source := range map[string]string{"dev": "widget", "prod": "gadget", "qa": "net"} {
+		w.git("checkout", "-b", dir, "main")
+		w.upgrade(source, "--root=//"+dir)
+		w.commit()
+	}
+	w.git("checkout", "-b", "all", "main")
+	for _, branch := range []string{"dev", "prod", "qa"} {
+		w.git("merge", "--no-edit", branch)
+	}
+	w.lock(0, "--check", fromMain)
+	w.expect("dev", "gadget:1.0.0 net:1.0.0 widget:1.1.0")
+	w.expect("prod", "gadget:1.1.0 net:1.0.0 widget:1.0.0")
+	w.expect("qa", "gadget:1.0.0 net:1.1.0 widget:1.0.0")
+}
+
+// The promotion deletes the pin of dev from providers.json, and adds no line about the other directories.
+func TestSummaryNamesEveryPromotedDirectory(t *testing.T) {
+	promoted := []string{"a", "b", "c", "d", "e", "f", "prod"}
+	w := newReviewedTeam(t, append(promoted, "dev")...)
+	w.upgrade("widget:1.1.0", "--root=//dev")
+	w.commit()
+	name := filepath.Join(t.TempDir(), "summary.md")
+	check := func(code int) (lines []string) {
+		w.must(os.WriteFile(name, []byte("earlier\n"), 0o644))
+		w.lock(code, "--check", "--base=HEAD", "--quiet", "--summary="+name)
+		text, err := os.ReadFile(name)
+		w.must(err)
+		return strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' })
+	}
+	w.expectSame("without a change", []string{"earlier"}, check(0))
+
+	w.upgrade("widget:1.1.0")
+	var want []string
+	for _, dir := range promoted {
+		want = append(want, fmt.Sprintf("    %s: %s: 1.0.0 → 1.1.0 (upgrade)", dir, sourceNamed("widget")))
+	}
+	lines := check(0)
+	w.expectSame("the earlier text", "earlier", lines[0])
+	w.expectSame("the changes", want, lines[2:])
+	w.expectMentions(w.lock(0, "--check", "--base=HEAD", "--summary="+name+"/below"), map[string]int{"--summary": 1})
+	w.lock(codeInput, "--summary="+name)
+
+	w.root("dev", "widget", "~> 2.0")
+	w.expectSame("after a forgotten lock", []string{"earlier"}, check(codeDifference))
+}
+
+func TestSummaryStaysTextAndFits(t *testing.T) {
+	t.Parallel()
+	_, block, _ := strings.Cut(string(summaryText([]string{"a\n```\r@all <img src=x>"})), "\n\n")
+	if want := "    a ``` @all <img src=x>\n"; block != want {
+		t.Errorf("got %q, want %q", block, want)
+	}
+	line := strings.Repeat("x", maxSummary/3)
+	if text := string(summaryText([]string{line, line, line, line, line})); strings.Count(text, line) != 2 || !strings.Contains(text, "\n3 ") {
+		t.Errorf("got %q, want two lines and a count of three", strings.ReplaceAll(text, line, "LINE"))
+	}
+}

@@ -1,0 +1,50 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/workspace/syncer"
+)
+
+// maxSummary is in bytes. GitHub drops a summary of more than 1 MiB.
+const maxSummary = 1_000_000
+
+// appendSummary writes a line for each change of each directory. The log names only a few of many directories, and may leave out prod.
+func appendSummary(name string, r *syncer.LockReport, tool provider.Tool) error {
+	if name == "" || len(r.Diff) == 0 || r.IsForgotten && len(r.Differences) > 0 { // the changes of a forgotten lock are not in the commit
+		return nil
+	}
+	var lines []string
+	for change := range slices.Chunk(r.Diff, 1) {
+		lines = append(lines, describeChanges(change, r.Rows, tool)...)
+	}
+	slices.Sort(lines)
+	if !filepath.IsAbs(name) {
+		name = filepath.Join(os.Getenv("BUILD_WORKING_DIRECTORY"), name)
+	}
+	file, err := os.OpenFile(name, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
+	if err != nil {
+		return err
+	}
+	_, err = file.Write(summaryText(slices.Compact(lines)))
+	return errors.Join(err, file.Close())
+}
+
+// summaryText indents the lines. That makes them a code block, so no name in them becomes markup, a link or a mention.
+func summaryText(lines []string) []byte {
+	text := []byte("\n### Changes to the locked versions\n\n")
+	for i, line := range lines {
+		line = printable.Line(line)
+		if len(text)+len(line) > maxSummary {
+			return fmt.Appendf(text, "\n%d more changes are left out. The check's `--json` lists all.\n", len(lines)-i)
+		}
+		text = fmt.Appendf(text, "    %s\n", line)
+	}
+	return text
+}
