@@ -49,6 +49,9 @@ type team struct {
 	tool     provider.Tool // terraform if empty
 	platform string        // the first of platforms if empty
 
+	morePlatforms []string
+	sources       []fact.Source
+
 	handWritten  []string // entries of MODULE.bazel, in place of providers.json
 	tools        []fact.Tool
 	requirements []string // of a lock target that sync does not maintain
@@ -202,11 +205,12 @@ func (w *team) facts() fact.Facts {
 
 // evaluate records what the lockfile lacks, and returns the manifest.
 func (w *team) evaluate() *fact.Request {
-	request, err := fact.ParseRequest(requestJSON([]string{cmp.Or(w.platform, platforms[0])}, w.handWritten...))
+	request, err := fact.ParseRequest(requestJSON(append([]string{cmp.Or(w.platform, platforms[0])}, w.morePlatforms...), w.handWritten...))
 	w.must(err)
 	request.Tool = cmp.Or(w.tool, request.Tool)
 	request.HasFacts = true
 	request.Tools = w.tools
+	request.Sources = w.sources
 	request.MinimumReleaseAge = w.releaseAge
 	request.ServeModules = w.serveModules || w.serveUnits
 	request.ServeUnits = w.serveUnits

@@ -28,6 +28,10 @@ type dependencyLock struct {
 	isUnits  bool                     // required has only what could be read, and planned has all that the file is to have
 	file     *lockfile.DependencyLock // as it was
 	entries  []lockfile.Locked        // as it is to be
+
+	isKept         bool               // the run only compares its checksums, unless they are superseded
+	isContradicted bool               // the checksums of an entry contradict its release
+	superseded     []*resolve.Release // the exception "changed" lets their hashes replace the file's
 }
 
 // readConfigurations finds out what each dependency lock must have. One without a usable configuration is a problem,
@@ -88,6 +92,14 @@ func updateDependencyLocks(ctx context.Context, o Options, found answers, h hash
 	entries, failed := found.entries(), found.failedSources()
 	users := map[*resolve.Release][]*dependencyLock{}
 	for _, d := range files {
+		if d.isKept {
+			for _, old := range d.file.Entries {
+				if release := found.release(old.Provider, d.planned[old.Provider.String()]); found.isVerified(release) {
+					users[release] = append(users[release], d)
+				}
+			}
+			continue
+		}
 		if d.isUnits {
 			d.requirePlanned(o.Request.Tool)
 		} else if !d.complete {
@@ -110,25 +122,25 @@ func updateDependencyLocks(ctx context.Context, o Options, found answers, h hash
 		d.keepOld(published, isComplete, o.Built)
 	}
 	for _, release := range found.Releases {
-		var hashes []provider.Hash
-		var err error
-		if users[release] != nil {
-			hashes, err = h.hashes(ctx, release, users[release])
-		} else if found.isVerified(release) {
-			err = h.checkAdded(ctx, release)
+		if users[release] != nil || found.isVerified(release) {
+			release.Err = h.update(ctx, found, release, users[release])
 		}
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		if err != nil {
-			release.Err = err
-			continue
-		}
-		for _, d := range users[release] {
-			d.set(release, hashes)
+	}
+	for _, d := range files {
+		// If another provider gets a new version, the file has to follow its pin. The contradicted entry stays even then.
+		if d.isContradicted && !slices.ContainsFunc(d.entries, d.isNewVersion) {
+			d.entries = d.file.Entries
 		}
 	}
 	return nil
+}
+
+func (d *dependencyLock) isNewVersion(entry lockfile.Locked) bool {
+	old, _ := d.file.Find(entry.Provider)
+	return old.Version != entry.Version
 }
 
 // requireLocked adds what the file says about the configuration: modules are often not installed in CI. What the

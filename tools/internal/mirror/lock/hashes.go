@@ -21,6 +21,32 @@ type hasher struct {
 	report     *Report
 }
 
+// update gives the hashes of a release to the dependency locks that have it, unless their checksums contradict it.
+func (h hasher) update(ctx context.Context, found answers, release *resolve.Release, users []*dependencyLock) error {
+	writers, hashed, err := h.admit(ctx, found, release, users)
+	if err != nil {
+		return err
+	}
+	if len(writers) > 0 {
+		return h.setHashes(ctx, release, writers)
+	}
+	if err := h.checkAdded(ctx, release); err != nil {
+		return err
+	}
+	return h.remember(release, hashed)
+}
+
+func (h hasher) setHashes(ctx context.Context, release *resolve.Release, writers []*dependencyLock) error {
+	hashes, err := h.hashes(ctx, release, writers)
+	if err != nil {
+		return err
+	}
+	for _, d := range writers {
+		d.set(release, hashes)
+	}
+	return nil
+}
+
 // hashes returns the hashes of a version for all dependency locks that have it.
 //
 // The zh: hashes are those of the verified list. The h1: hashes are recorded by platform, in hash/ facts. They come
@@ -33,10 +59,7 @@ func (h hasher) hashes(
 	for _, hash := range slices.Concat(slices.Collect(maps.Values(verified.ZH)), verified.Other) {
 		hashes = append(hashes, provider.ZipHash(hash))
 	}
-	locked, err := h.lockedHashes(release, users, hashes)
-	if err != nil {
-		return nil, err
-	}
+	locked := lockedHashes(release, users)
 	allFilesAgree := len(locked) == len(users) && filesAgree(release, locked)
 	if allFilesAgree && h.trustsFiles(release) {
 		hashes = append(hashes, locked[0].Hashes...)
@@ -62,29 +85,15 @@ func (h hasher) trustsFiles(release *resolve.Release) bool {
 	return h.o.Offline && h.known.recorded[fact.HashKey(release.Source, release.Version)] == nil
 }
 
-// lockedHashes returns the entries of a version that have h1: hashes, and of their hashes these. The zh: hashes must be
-// verified ones.
-func (h hasher) lockedHashes(
-	release *resolve.Release, users []*dependencyLock, verified []provider.Hash,
-) (locked []lockfile.Locked, err error) {
+// lockedHashes returns the entries of a version that have h1: hashes, and of their hashes these.
+func lockedHashes(release *resolve.Release, users []*dependencyLock) (locked []lockfile.Locked) {
 	for _, d := range users {
 		old := d.find(release)
-		var unpacked []provider.Hash
-		for _, hash := range old.Hashes {
-			switch {
-			case hash.Scheme == provider.SchemeDir:
-				unpacked = append(unpacked, hash)
-			case hash.Compared() && !slices.Contains(verified, hash) && !h.wasRecorded(release, hash.Value):
-				return nil, fact.Errorf(fact.ContentChanged, "%s: %s lists %s, which is not in the publisher's SHA256SUMS.\n"+
-					"The release was republished, or the entry came from another source. Check with the publisher.\n"+
-					"If SHA256SUMS is correct, delete the provider block and run this again", release, old.Position, hash)
-			}
-		}
-		if old.Hashes = unpacked; len(unpacked) > 0 {
+		if old.Hashes = ofScheme(old, provider.SchemeDir); len(old.Hashes) > 0 && !slices.Contains(d.superseded, release) {
 			locked = append(locked, old)
 		}
 	}
-	return locked, nil
+	return locked
 }
 
 // filesAgree reports whether all files have the same h1: hashes, at least one for each package.
@@ -98,10 +107,7 @@ func filesAgree(release *resolve.Release, locked []lockfile.Locked) bool {
 // dependency locks still have such hashes.
 func (h hasher) wasRecorded(release *resolve.Release, hash string) bool {
 	before, err := h.known.trusted.Verified(release.Source, release.Version)
-	if err != nil || before == nil {
-		return false
-	}
-	return slices.Contains(before.Other, hash) || slices.Contains(slices.Collect(maps.Values(before.ZH)), hash)
+	return err == nil && before != nil && isListed(before, hash)
 }
 
 // unpackedHashes returns the h1: hashes of a version by platform, and records them. locked are those that the files

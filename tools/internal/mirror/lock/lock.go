@@ -119,8 +119,13 @@ func (v *Verifier) updateFiles(
 	ctx context.Context, o Options, known memory, found answers, files []*dependencyLock, report *Report,
 ) ([]*dependencyLock, error) {
 	h := hasher{o: o, known: known, downloader: downloader{o.Source, o.Progress, v.scratch, &v.hashes}, learned: found.Facts, report: report}
-	if err := updateDependencyLocks(ctx, o, found, h, files, report); err != nil || o.MirrorLock == "" {
-		return files, err
+	files = append(files, readKeptLocks(o)...)
+	if err := updateDependencyLocks(ctx, o, found, h, files, report); err != nil {
+		return nil, err
+	}
+	files = slices.DeleteFunc(files, func(d *dependencyLock) bool { return d.isKept && len(d.superseded) == 0 })
+	if o.MirrorLock == "" {
+		return files, nil
 	}
 	mirrorLock, err := updateMirrorLock(ctx, o, found, h, report)
 	return append(files, mirrorLock), err

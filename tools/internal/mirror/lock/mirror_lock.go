@@ -24,10 +24,10 @@ func updateMirrorLock(ctx context.Context, o Options, found answers, h hasher, r
 		d.required[old.Provider] = provider.Constraint{}
 	}
 	for _, release := range mirrorLockReleases(o, found, report) {
-		var hashes []provider.Hash
-		if hashes, release.Err = h.hashes(ctx, release, []*dependencyLock{d}); release.Err == nil {
-			d.required[release.Source] = constraintOf(release, found.Entries)
-			d.set(release, hashes)
+		d.required[release.Source] = constraintOf(release, found.Entries)
+		var writers []*dependencyLock
+		if writers, _, release.Err = h.admit(ctx, found, release, []*dependencyLock{d}); len(writers) > 0 {
+			release.Err = h.setHashes(ctx, release, writers)
 		}
 	}
 	return d, context.Cause(ctx)

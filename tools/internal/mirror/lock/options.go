@@ -40,6 +40,13 @@ type Options struct {
 	Versions map[string]map[string]string
 	// Units are the dependency locks of Terragrunt units, by path. Their directories do not tell what they require.
 	Units map[string]pin.UnitLock
+	// TrackedLocks are the lock files that Git tracks, each under one path, with the versions that their directories get, by source.
+	// Their checksums must not contradict those versions.
+	TrackedLocks map[string]map[string]string
+	// UntrackedLocks are the real paths of the others. Their h1: hashes are a cache, which a rewrite may replace.
+	UntrackedLocks map[string]bool
+	// UsedWithoutEntry has the versions that a directory gets without a tracked entry, as "SOURCE VERSION".
+	UsedWithoutEntry map[string]bool
 	// Selections replace the recorded ones, by key.
 	Selections map[string]string
 	// Decisions are the rest of what package pin has decided.

@@ -1,6 +1,7 @@
 package lock
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -37,7 +38,7 @@ func providerRow(e *resolve.Entry, recorded fact.Facts, found answers) Row {
 	if e.Release != nil {
 		row.Version = e.Release.Version.String()
 	}
-	if err := found.failure(e); err != nil {
+	if err := cmp.Or(found.failure(e), found.contradicted[e.Release]); err != nil {
 		row.Error, row.Status = fact.Report(err), statusOf(err)
 		row.Constraint = e.Constraint.Canonical()
 		return row

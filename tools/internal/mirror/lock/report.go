@@ -43,6 +43,9 @@ type Difference struct {
 	IsContradicted bool `json:"-"` // the source has answered, and says something else
 }
 
+// FileEntry names the entry of a provider in a dependency lock.
+type FileEntry struct{ Path, Source string }
+
 // Report is what Verify has found out.
 type Report struct {
 	Rows        []Row      // in the order of the manifest, each version once
@@ -54,6 +57,8 @@ type Report struct {
 	Problems    []string     // with dependency locks, in what was asked for
 	Warnings    []string
 	Rewound     []string // the branches whose commit is older than that of the base revision, by source
+
+	OnlyH1 []FileEntry // of TrackedLocks that are not rewritten; their packages were not compared
 
 	MovedTags map[string]error // why an upgrade has left a release at its locked commit, by the name of its package
 }

@@ -22,6 +22,8 @@ type answers struct {
 	tools     []*tool.Answer
 	modules   []*module.Answer
 	platforms []provider.Platform // of the manifest
+
+	contradicted map[*resolve.Release]error // by the checksums of a dependency lock, which is no failure for other directories
 }
 
 // verify resolves the providers, tools and remote modules of the manifest.
@@ -39,7 +41,7 @@ func (v *Verifier) verify(ctx context.Context, o Options, known memory) (answers
 	if err != nil {
 		return answers{}, err
 	}
-	found := answers{Result: providers, platforms: request.Platforms}
+	found := answers{Result: providers, platforms: request.Platforms, contradicted: map[*resolve.Release]error{}}
 	if !known.hasFacts || o.Offline {
 		return found, context.Cause(ctx)
 	}

@@ -11,6 +11,7 @@ package resolve
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 
 	"rules_tf_mirror/tools/internal/format/fact"
@@ -50,6 +51,18 @@ type Result struct {
 	Releases []*Release // each version once, in the order of the entries
 	Facts    fact.Facts // every fact that answers the request, old and new
 	Warnings []string
+
+	policy trust.Policy
+}
+
+// AcceptsChange reports whether the exception "changed" covers a release. The caller needs that exception, so the advice to remove it
+// leaves Warnings.
+func (r *Result) AcceptsChange(release *Release) bool {
+	before := r.policy.Unused(nil)
+	isAccepted := r.policy.AcceptsChange(release.Source, release.Version)
+	after := r.policy.Unused(nil)
+	r.Warnings = slices.DeleteFunc(r.Warnings, func(w string) bool { return slices.Contains(before, w) && !slices.Contains(after, w) })
+	return isAccepted
 }
 
 // Entry is one entry of the request with its answer.
@@ -108,7 +121,7 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &run{Options: o, policy: policy, result: &Result{Facts: fact.Facts{}}}
+	r := &run{Options: o, policy: policy, result: &Result{Facts: fact.Facts{}, policy: policy}}
 	r.readEntries()
 	r.readProviderLocks()
 

@@ -170,6 +170,11 @@ func (p Policy) allows(reason string, a provider.Address, v provider.Version) bo
 	return allowed
 }
 
+// AcceptsChange reports whether an exception accepts other content for a version. That exception then counts as needed.
+func (p Policy) AcceptsChange(a provider.Address, v provider.Version) bool {
+	return p.allows(reasonChanged, a, v)
+}
+
 // Unused returns a warning for each exception that no decision needed. unjudged are sources about which there was no
 // decision, or not about all versions: what concerns one of them may be needed.
 func (p Policy) Unused(unjudged []provider.Address) []string {

@@ -73,23 +73,26 @@ func TestDependencyLock(t *testing.T) {
 }
 
 // Of a file that somebody else has written, right hashes and schemes that the tools do not know stay, also of
-// platforms that are not configured. A wrong h1: is replaced.
+// platforms that are not configured. A wrong h1: is replaced if each configured platform has a right one.
 func TestForeignHashes(t *testing.T) {
 	t.Parallel()
 	w := newWorkspace(t, widget+":1.4.0")
 	w.run(w.withDependencyLock)
 	right, _ := w.locked(widget)
+	byPlatform, err := w.facts().Hashes(right.Provider, right.Version)
+	w.must(err)
 	w.platforms("linux_amd64")
+	linux, darwin := byPlatform[w.manifest.Platforms[0]], byPlatform[provider.Platform{OS: "darwin", Arch: "arm64"}]
 	w.run()
 	w.edit(map[string]string{hashKey: ""})
-	w.writeFile(w.dependencyLock(), strings.NewReplacer(`"h1:`, `"h9:x", "h1:wrong=", "h1:`).Replace(fmt.Sprintf(
-		"provider %q {\n  version = \"1.4.0\"\n  hashes = [%q]\n}\nprovider %q {\n  version = \"1.0.0\"\n}\n",
-		widget, right.Hashes[0], gadget)))
+	w.writeFile(w.dependencyLock(), fmt.Sprintf(
+		"provider %q {\n  version = \"1.4.0\"\n  hashes = [%q, %q, %q, %q]\n}\nprovider %q {\n  version = \"1.0.0\"\n}\n",
+		widget, "h9:x", "h1:wrong=", linux, darwin, gadget))
 	w.wantDifferences(w.run(w.withDependencyLock, check), hashKey, gadget, widget)
 	report := w.run(w.withDependencyLock)
 	wantText(t, describe(report), "removed h1:wrong=", gadget+" 1.0.0", "required_providers")
 	_, hashes := w.locked(widget)
-	isRight := slices.Contains(hashes["h1"], right.Hashes[0].String()) && !slices.Contains(hashes["h1"], "h1:wrong=")
+	isRight := slices.Contains(hashes["h1"], darwin) && !slices.Contains(hashes["h1"], "h1:wrong=")
 	if !isRight || len(hashes["h9"]) != 1 {
 		t.Errorf("hashes %q", hashes)
 	}

@@ -61,7 +61,7 @@ func newLockReport(ctx context.Context, g gathered, c choice, verified *lock.Rep
 	}
 	r.Warnings = slices.Concat(checkRequiredVersions(g, c.plan, r.Facts), unreachedUnits(g), checkToolChoices(g, r.Facts),
 		ignoredLocks(ctx, g), movedLocks(g, c.plan, r.Written), overruledLocks(c.plan), c.plan.StillWithdrawn(),
-		unwrittenMirror(ctx, g), r.Warnings)
+		unwrittenMirror(ctx, g), onlyH1Warnings(g.checkout, c.plan, r.OnlyH1, r.Pending), r.Warnings)
 	return r, nil
 }
 

@@ -69,6 +69,7 @@ func Sync(ctx context.Context, o SyncOptions) (*Report, error) {
 	report.Exclusions = exclusions(g, asked, c, verified.Rows, buildtree.Fixture)
 	report.addLocked(g.checkout, verified)
 	report.Diff = compare(g, c, c.plan.WorkingTree(nil), verified.Facts)
+	report.Warnings = append(report.Warnings, onlyH1Warnings(g.checkout, c.plan, verified.OnlyH1, report.Diff)...)
 	report.IsFirst = len(g.mirror.file.Items) == 0
 	report.Changes = pin.VersionChanges(report.Diff)
 	if changes := generate(g, c, report); !o.Check {

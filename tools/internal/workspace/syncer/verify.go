@@ -97,6 +97,7 @@ func lockOptions(g gathered, catalog *pin.Catalog, c choice) lock.Options {
 		remotes[t.Dir] = c.plan.Remote(t)
 	}
 	addUnitLocks(&o, g, c.plan)
+	addTrackedLocks(&o, g.checkout, c.plan)
 	selected := module.Known(catalog.Facts, o.Request.Tool)
 	o.Remote = func(call config.RemoteCall) *config.Remote {
 		if pinned := remotes[g.relative(call.Root)]; pinned != nil {

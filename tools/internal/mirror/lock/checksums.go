@@ -1,0 +1,197 @@
+package lock
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/resolve"
+	"rules_tf_mirror/tools/internal/mirror/trust"
+	"rules_tf_mirror/tools/internal/support/printable"
+)
+
+// readKeptLocks reads the tracked files that the run has no reason to rewrite.
+func readKeptLocks(o Options) (files []*dependencyLock) {
+	isRead := map[string]bool{}
+	for _, path := range append(o.mirrorLocks(), o.DependencyLocks...) {
+		isRead[realPath(path)] = true
+	}
+	for _, path := range slices.Sorted(maps.Keys(o.TrackedLocks)) {
+		if isRead[realPath(path)] {
+			continue
+		}
+		file, err := lockfile.ReadDependencyLock(path, o.Request.Tool)
+		if err != nil {
+			continue // reading the directory has reported it
+		}
+		d := &dependencyLock{path: path, planned: o.TrackedLocks[path], file: file, entries: slices.Clone(file.Entries), isKept: true}
+		d.required = map[provider.Address]provider.Constraint{}
+		for _, old := range file.Entries {
+			d.required[old.Provider], _ = provider.ParseOptionalConstraint(old.Constraints)
+		}
+		files = append(files, d)
+	}
+	return files
+}
+
+// admit compares a release with the checksums that files have for it, and returns the files that get its hashes, and the h1: hashes that
+// it has computed. A contradiction fails only the directories of that file. So it is an error of the release only if no other needs it.
+func (h hasher) admit(
+	ctx context.Context, found answers, release *resolve.Release, users []*dependencyLock,
+) (writers []*dependencyLock, hashed map[provider.Platform]provider.Hash, err error) {
+	hashed = map[provider.Platform]provider.Hash{}
+	var causes []string
+	for _, d := range users {
+		cause, err := h.contradiction(ctx, release, d, hashed)
+		switch {
+		case err != nil:
+			return nil, nil, err
+		case cause == "" && d.isKept:
+		case cause == "":
+			writers = append(writers, d)
+		case found.AcceptsChange(release):
+			h.report.warn("%s: %s. The exception \"changed\" lets locking replace those checksums", release, cause)
+			d.superseded = append(d.superseded, release)
+			writers = append(writers, d)
+		default:
+			d.isContradicted = true
+			causes = append(causes, cause)
+		}
+	}
+	if len(causes) == 0 {
+		return writers, hashed, nil
+	}
+	refusal := fact.Errorf(fact.ContentChanged, "%s: verification failed: %s.\n"+
+		"The release was replaced, the entry came from another source, or its version was edited without its checksums.\n"+
+		"Check the history of that file, and ask the publisher. If the packages are correct, add this to tf.download, lock, "+
+		"and remove it again:\n    %s",
+		release, printable.Few(causes), trust.ChangedLine(release.Source.Short(h.o.Request.Tool)+":"+release.Version.String()))
+	if len(causes) == len(users) && !h.o.UsedWithoutEntry[release.String()] {
+		return nil, nil, refusal
+	}
+	found.contradicted[release] = refusal
+	return writers, hashed, nil
+}
+
+// contradiction says how a file's entry contradicts a release, or returns "". It adds the h1: hashes that it needs to hashed.
+//
+// Each configured platform is judged alone, as init does. That another checksum matches proves nothing: only the Linux package may have
+// been replaced, and all versions of a real provider share the zh: hash of their manifest.
+func (h hasher) contradiction(
+	ctx context.Context, release *resolve.Release, d *dependencyLock, hashed map[provider.Platform]provider.Hash,
+) (string, error) {
+	old := d.find(release)
+	unpacked, zips := ofScheme(old, provider.SchemeDir), ofScheme(old, provider.SchemeZip)
+	unlisted := slices.DeleteFunc(slices.Clone(zips), func(hash provider.Hash) bool {
+		return isListed(release.Verdict.Verified, hash.Value) || !d.isKept && h.wasRecorded(release, hash.Value)
+	})
+	switch {
+	case d.isKept && len(unlisted) == 0: // init will compare the h1: hashes, which would take a download here
+		if len(zips) == 0 && len(unpacked) > 0 {
+			h.report.OnlyH1 = append(h.report.OnlyH1, FileEntry{d.path, release.Source.String()})
+		}
+		return "", nil
+	case d.isKept:
+	case len(unlisted) > 0: // rewriting would delete it
+		return fmt.Sprintf("%s lists %s, which is not among the verified checksums", old.Position, unlisted[0]), nil
+	case len(unpacked) == 0, h.o.UntrackedLocks[realPath(d.path)]:
+		return "", nil
+	}
+
+	unmatched, err := h.unmatchedPlatforms(ctx, release, d, hashed)
+	if err != nil || len(unmatched) == 0 {
+		return "", err
+	}
+	if !d.isKept { // a file from a Mac has no checksum for Linux yet
+		if isExplained, err := h.explainsAll(ctx, release, unpacked); err != nil || isExplained {
+			return "", err
+		}
+	}
+	return fmt.Sprintf("no checksum in %s matches the package for %s", old.Position, strings.Join(unmatched, " or ")), nil
+}
+
+// unmatchedPlatforms returns the configured platforms whose package matches no checksum of a file's entry.
+func (h hasher) unmatchedPlatforms(
+	ctx context.Context, release *resolve.Release, d *dependencyLock, hashed map[provider.Platform]provider.Hash,
+) (unmatched []string, err error) {
+	old := d.find(release)
+	var lacking []provider.Platform
+	for platform, sum := range release.SHA256() {
+		if !slices.Contains(old.Hashes, provider.ZipHash(sum)) {
+			lacking = append(lacking, platform)
+		}
+	}
+	if len(ofScheme(old, provider.SchemeDir)) == 0 {
+		for _, platform := range lacking {
+			unmatched = append(unmatched, platform.String())
+		}
+		return slices.Sorted(slices.Values(unmatched)), nil
+	}
+	// A recorded hash may be the unsigned claim of OpenTofu's registry. That must not let a rewrite add the package's zh: hash.
+	known := map[provider.Platform]provider.Hash{}
+	if d.isKept || h.o.Offline {
+		if known, err = h.recordedHashes(release, []lockfile.Locked{old}); err != nil {
+			return nil, err
+		}
+	}
+	computed, err := h.compute(ctx, release, slices.DeleteFunc(lacking, func(p provider.Platform) bool { return known[p].Compared() }))
+	for platform, hash := range computed {
+		hashed[platform] = hash
+		if !slices.Contains(old.Hashes, hash) {
+			unmatched = append(unmatched, platform.String())
+		}
+	}
+	return slices.Sorted(slices.Values(unmatched)), err
+}
+
+// explainsAll reports whether each of some h1: hashes belongs to a package of a release, on any platform.
+func (h hasher) explainsAll(ctx context.Context, release *resolve.Release, hashes []provider.Hash) (bool, error) {
+	known, err := h.recordedHashes(release, nil)
+	if err != nil {
+		return false, err
+	}
+	configured, others := h.missingPlatforms(release, known)
+	recorded, _ := h.known.trusted.Hashes(release.Source, release.Version)
+	for platform, text := range recorded {
+		if release.Verdict.Verified.ZH[platform] == "" { // without a signed list, a platform goes once it is not configured
+			known[platform], _ = provider.ParseHash(text)
+		}
+	}
+	isUnknown := func(hash provider.Hash) bool { return !slices.Contains(slices.Collect(maps.Values(known)), hash) }
+	for _, platforms := range [][]provider.Platform{configured, others} {
+		if slices.ContainsFunc(hashes, isUnknown) {
+			computed, err := h.compute(ctx, release, platforms)
+			if err != nil {
+				return false, err
+			}
+			maps.Copy(known, computed)
+		}
+	}
+	return !slices.ContainsFunc(hashes, isUnknown), nil
+}
+
+// remember records the h1: hashes that only a comparison has needed, so that the next lock downloads nothing.
+func (h hasher) remember(release *resolve.Release, hashed map[provider.Platform]provider.Hash) error {
+	if h.o.Check != Write || len(hashed) == 0 {
+		return nil
+	}
+	known, err := h.recordedHashes(release, nil)
+	if err == nil {
+		maps.Copy(known, hashed)
+		h.learn(release, known)
+	}
+	return err
+}
+
+func ofScheme(entry lockfile.Locked, scheme string) []provider.Hash {
+	return slices.DeleteFunc(slices.Clone(entry.Hashes), func(hash provider.Hash) bool { return hash.Scheme != scheme })
+}
+
+func isListed(verified *fact.Verified, sum string) bool {
+	return slices.Contains(verified.Other, sum) || slices.Contains(slices.Collect(maps.Values(verified.ZH)), sum)
+}
