@@ -15,21 +15,26 @@ import (
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
-// readKeptLocks reads the tracked files that the run has no reason to rewrite.
+// readKeptLocks reads the tracked files that the run has no reason to rewrite, and the others for their StateEntries.
 func readKeptLocks(o Options) (files []*dependencyLock) {
 	isRead := map[string]bool{}
 	for _, path := range append(o.mirrorLocks(), o.DependencyLocks...) {
 		isRead[realPath(path)] = true
 	}
 	for _, path := range slices.Sorted(maps.Keys(o.TrackedLocks)) {
-		if isRead[realPath(path)] {
+		isRewritten := isRead[realPath(path)]
+		planned := map[string]string{}
+		maps.Copy(planned, o.StateEntries[realPath(path)])
+		if !isRewritten {
+			maps.Copy(planned, o.TrackedLocks[path])
+		} else if len(planned) == 0 {
 			continue
 		}
 		file, err := lockfile.ReadDependencyLock(path, o.Request.Tool)
 		if err != nil {
 			continue // reading the directory has reported it
 		}
-		d := &dependencyLock{path: path, planned: o.TrackedLocks[path], file: file, entries: slices.Clone(file.Entries), isKept: true}
+		d := &dependencyLock{path: path, planned: planned, file: file, entries: slices.Clone(file.Entries), isKept: true, isDropped: isRewritten}
 		d.required = map[provider.Address]provider.Constraint{}
 		for _, old := range file.Entries {
 			d.required[old.Provider], _ = provider.ParseOptionalConstraint(old.Constraints)
@@ -51,7 +56,7 @@ func (h hasher) admit(
 		switch {
 		case err != nil:
 			return nil, nil, err
-		case cause == "" && d.isKept:
+		case cause == "" && d.isKept, d.isDropped && found.AcceptsChange(release):
 		case cause == "":
 			writers = append(writers, d)
 		case found.AcceptsChange(release):
@@ -86,17 +91,18 @@ func (h hasher) contradiction(
 	ctx context.Context, release *resolve.Release, d *dependencyLock, hashed map[provider.Platform]provider.Hash,
 ) (string, error) {
 	old := d.find(release)
+	stays := d.isKept && !d.isDropped
 	unpacked, zips := ofScheme(old, provider.SchemeDir), ofScheme(old, provider.SchemeZip)
 	unlisted := slices.DeleteFunc(slices.Clone(zips), func(hash provider.Hash) bool {
-		return isListed(release.Verdict.Verified, hash.Value) || !d.isKept && h.wasRecorded(release, hash.Value)
+		return isListed(release.Verdict.Verified, hash.Value) || !stays && h.wasRecorded(release, hash.Value)
 	})
 	switch {
-	case d.isKept && len(unlisted) == 0: // init will compare the h1: hashes, which would take a download here
+	case stays && len(unlisted) == 0: // init will compare the h1: hashes, which would take a download here
 		if len(zips) == 0 && len(unpacked) > 0 {
 			h.report.OnlyH1 = append(h.report.OnlyH1, FileEntry{d.path, release.Source.String()})
 		}
 		return "", nil
-	case d.isKept:
+	case stays:
 	case len(unlisted) > 0: // rewriting would delete it
 		return fmt.Sprintf("%s lists %s, which is not among the verified checksums", old.Position, unlisted[0]), nil
 	case len(unpacked) == 0, h.o.UntrackedLocks[realPath(d.path)]:
@@ -107,7 +113,7 @@ func (h hasher) contradiction(
 	if err != nil || len(unmatched) == 0 {
 		return "", err
 	}
-	if !d.isKept { // a file from a Mac has no checksum for Linux yet
+	if !stays { // a file from a Mac has no checksum for Linux yet
 		if isExplained, err := h.explainsAll(ctx, release, unpacked); err != nil || isExplained {
 			return "", err
 		}
@@ -134,7 +140,7 @@ func (h hasher) unmatchedPlatforms(
 	}
 	// A recorded hash may be the unsigned claim of OpenTofu's registry. That must not let a rewrite add the package's zh: hash.
 	known := map[provider.Platform]provider.Hash{}
-	if d.isKept || h.o.Offline {
+	if d.isKept && !d.isDropped || h.o.Offline {
 		if known, err = h.recordedHashes(release, []lockfile.Locked{old}); err != nil {
 			return nil, err
 		}

@@ -30,6 +30,7 @@ type dependencyLock struct {
 	entries  []lockfile.Locked        // as it is to be
 
 	isKept         bool               // the run only compares its checksums, unless they are superseded
+	isDropped      bool               // it is only compared, for the StateEntries that a rewrite of the same file drops
 	isContradicted bool               // the checksums of an entry contradict its release
 	superseded     []*resolve.Release // the exception "changed" lets their hashes replace the file's
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
@@ -19,14 +20,16 @@ type Kept struct {
 	Dir     string `json:"directory"`
 	Source  string `json:"source"`
 	Version string `json:"version"`
+
+	LockFile string `json:"-"` // that Adopted has it from, relative to the workspace
 }
 
 // Entry returns the entry of mirror_json that keeps the version.
 func (k Kept) Entry(tool provider.Tool) string { return Short(k.Source, tool) + ":" + k.Version }
 
 // Kept returns what mirror_json keeps already, and the providers that have since left the directories which may have a state. A record
-// outlasts its directory, which may only have moved.
-func (p *Plan) Kept(stateful map[string]bool) (all []Kept) {
+// outlasts its directory, which may only have moved. adopted are further ones, from Adopted.
+func (p *Plan) Kept(stateful map[string]bool, adopted []Kept) (all []Kept) {
 	targets := map[string][]*Target{}
 	for _, t := range filter(p.Targets, (*Target).hasConfig) {
 		targets[t.LockDir()] = append(targets[t.LockDir()], t)
@@ -38,6 +41,11 @@ func (p *Plan) Kept(stateful map[string]bool) (all []Kept) {
 			versions[at] = cmp.Or(versions[at], version) // what was recorded wins over what is inferred
 		}
 	}
+	for _, k := range adopted {
+		if at := (place{holder: k.Dir, source: k.Source}); !p.cannotLock(k.Source, k.Version) {
+			versions[at] = cmp.Or(versions[at], k.Version)
+		}
+	}
 	for at, version := range versions {
 		if !slices.ContainsFunc(targets[at.holder], func(t *Target) bool { return t.requires(at.source, p.Now.Tool) }) {
 			all = append(all, Kept{Dir: at.holder, Source: at.source, Version: version})
@@ -45,6 +53,47 @@ func (p *Plan) Kept(stateful map[string]bool) (all []Kept) {
 	}
 	slices.SortFunc(all, func(a, b Kept) int { return cmp.Or(cmp.Compare(a.Dir, b.Dir), cmp.Compare(a.Source, b.Source)) })
 	return all
+}
+
+// Adopted returns the entries that nothing requires in the tracked lock files of the directories that are locked for the first time.
+// Plain init leaves such an entry while the state has resources of that provider.
+func (p *Plan) Adopted(stateful map[string]bool) (all []Kept) {
+	isRecorded := map[string]bool{}
+	for _, d := range p.Now.recordedUses() {
+		isRecorded[LockDirOf(d.Root)] = true
+	}
+	ofLinked := map[string]bool{} // a linked file also has the providers of the other directories
+	for _, t := range filter(p.Targets, func(t *Target) bool { return t.Lock.IsLinked }) {
+		for _, use := range p.Versions[t] {
+			ofLinked[use.Source] = true
+		}
+	}
+	for _, t := range filter(p.Targets, (*Target).IsValid) {
+		// mirror_json never names a directory without providers. Its entries would return after each --prune.
+		hasProviders := len(t.Config.Constraints) > 0 || t.peer != nil && len(t.peer.Config.Constraints) > 0
+		isFirst := !isRecorded[t.LockDir()] && (hasProviders || len(p.Now.MirrorJSON.Items) == 0)
+		if !isFirst || !stateful[t.LockDir()] || !t.isBound() {
+			continue
+		}
+		for _, source := range p.unrequiredEntries(t) {
+			if !t.Lock.IsLinked || !ofLinked[source] {
+				all = append(all, Kept{Dir: t.LockDir(), Source: source, Version: t.Config.Locked[source], LockFile: t.LockFile()})
+			}
+		}
+	}
+	return all
+}
+
+// unrequiredEntries returns the providers in a target's lock file that nothing else brings into the mirror. An entry that the other tool
+// has written stays in the file for that tool, and UnitEntries has those that stay in the file of a unit.
+func (p *Plan) unrequiredEntries(t *Target) []string {
+	if t.Unit != nil && !(t.IsUnit() && p.RewritesLock(t)) {
+		return nil
+	}
+	return except(slices.Sorted(maps.Keys(t.Config.Locked)), func(source string) bool {
+		isOfOtherTool := strings.HasPrefix(source, p.Now.Tool.Other().DefaultHost()+"/")
+		return isOfOtherTool || t.requires(source, p.Now.Tool) || t.IsUnit() && p.UnitLock(t).Versions[source] != ""
+	})
 }
 
 // formerProviders returns the versions that directories have had of the providers that they may have lost.

@@ -27,8 +27,9 @@ type choice struct {
 	diff        string        // empty if mirror_json is up to date
 	staleLocks  []*pin.Target // the directories whose lock files have to be rewritten
 	kept        []pin.Kept
-	isPartial   bool // something that may need an entry or a fact could not be read
-	writesLists bool // in BUILD files
+	adopted     []pin.Kept // from lock files, including those that have failed
+	isPartial   bool       // something that may need an entry or a fact could not be read
+	writesLists bool       // in BUILD files
 }
 
 // choose makes the choice, and hands its versions to the workspace.
@@ -56,7 +57,10 @@ func choose(ctx context.Context, g gathered, catalog *pin.Catalog, cmd command) 
 	}
 	stateful := statefulDirectories(g)
 	if !g.Prune || c.lacksDirectories() {
-		c.kept = plan.Kept(stateful)
+		if g.writes { // a check cannot tell a first lock from a directory that an earlier release has locked without naming it
+			c.adopted = plan.Adopted(stateful)
+		}
+		c.kept = plan.Kept(stateful, c.adopted)
 	}
 	c.Mirror = plan.Mirror(pin.MirrorOptions{
 		Partial: c.isPartial, KeepListed: !c.writesLists, KeepAbsent: cmd == lockCommand, Retained: c.retainedItems(g, retained),

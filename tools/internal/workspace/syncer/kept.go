@@ -1,12 +1,16 @@
 package syncer
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/wantedby"
+	"rules_tf_mirror/tools/internal/mirror/lock"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
 
@@ -57,4 +61,38 @@ func withoutKept(items []mirrorjson.Item) []mirrorjson.Item {
 		items[i].WantedBy = slices.DeleteFunc(slices.Clone(item.WantedBy), wantedby.Reason.IsKept)
 	}
 	return items
+}
+
+// excuseAdopted makes warnings of the failures that concern only the unrequired entries of lock files. The state may not need them.
+func excuseAdopted(report *lock.Report, c choice) {
+	isRequirement := func(reason string) bool { return !wantedby.Parse(reason).IsKept() }
+	report.Rows = slices.DeleteFunc(report.Rows, func(row lock.Row) bool {
+		var dirs []string
+		for _, k := range c.adopted {
+			if row.Error != nil && k.Source == row.Source && k.Version == row.Version {
+				dirs = append(dirs, k.Dir)
+			}
+		}
+		if len(dirs) == 0 || slices.ContainsFunc(row.WantedBy, isRequirement) {
+			return false
+		}
+		entry := pin.Short(row.Source, c.plan.Now.Tool) + ":" + row.Version
+		report.Warnings = append(report.Warnings, fmt.Sprintf("only the %s of %s has %s, which cannot be verified and stays out of the mirror: "+
+			"%s\nIf a state still needs that provider, add %q to mirror of tf.download",
+			lockFile, printable.Few(dirs), entry, firstLine(cmp.Or(row.Error.Reason, row.Error.Message)), entry))
+		return true
+	})
+}
+
+// stateEntries returns lock.Options.StateEntries.
+func stateEntries(co checkout, adopted []pin.Kept) map[string]map[string]string {
+	entries := map[string]map[string]string{}
+	for _, k := range adopted {
+		file := realPath(co.abs(k.LockFile))
+		if entries[file] == nil {
+			entries[file] = map[string]string{}
+		}
+		entries[file][k.Source] = k.Version
+	}
+	return entries
 }

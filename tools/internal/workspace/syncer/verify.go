@@ -39,6 +39,7 @@ func settle(ctx context.Context, g gathered, v *lock.Verifier, catalog *pin.Cata
 		hasOtherCalls := g.Lock.Check == lock.Write && catalog.CorrectCalls(report.Facts) // a check judges the choice by the recorded ones
 		if !hasNewFailure && !hasNewHold && !hasOtherCalls {
 			report.Rows = rows
+			excuseAdopted(report, c)
 			return report, c, nil
 		}
 		g.input = c.plan.Input // has the configurations that the workspace has adopted
@@ -98,6 +99,7 @@ func lockOptions(g gathered, catalog *pin.Catalog, c choice) lock.Options {
 	}
 	addUnitLocks(&o, g, c.plan)
 	addTrackedLocks(&o, g.checkout, c.plan)
+	o.StateEntries = stateEntries(g.checkout, c.adopted)
 	selected := module.Known(catalog.Facts, o.Request.Tool)
 	o.Remote = func(call config.RemoteCall) *config.Remote {
 		if pinned := remotes[g.relative(call.Root)]; pinned != nil {
