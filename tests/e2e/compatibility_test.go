@@ -85,6 +85,25 @@ func TestUpgradeSurvivesShutdown(t *testing.T) {
 	p.lock(0, nil, "--check")
 }
 
+// On a branch, only Bazel writes the lockfile during a lock. Its server must not write that file again over main's.
+func TestBranchStaysBehind(t *testing.T) {
+	t.Parallel()
+	p := newProject(t, workspace.Module{Mirror: []string{"acme/random:~> 3.1.0"}})
+	p.setEnv("BAZEL=" + p.ws.Bazel)
+	p.pass("query", manifest)
+	ofMain := p.lockfile()
+	p.replace("MODULE.bazel", "mirror = [", `mirror = ["acme/null:3.2.1",`)
+	p.lock(0, []string{"MODULE.bazel.lock is up to date"})
+	if p.lockfile() == ofMain {
+		t.Fatal("Bazel has not changed the lockfile")
+	}
+	p.write("MODULE.bazel.lock", ofMain)
+	p.shutdown()
+	if diff := cmp.Diff(ofMain, p.lockfile()); diff != "" {
+		t.Errorf("the lockfile changed (-main +now):\n%s", diff)
+	}
+}
+
 // Files as Windows editors save them, with text beyond ASCII. Releases of Bazel differ in how Starlark sees such bytes.
 func TestFileEncodings(t *testing.T) {
 	t.Parallel()

@@ -20,7 +20,8 @@ const noticeFile = "tfmirror_replaced_lockfile"
 // Server is the Bazel server of a `bazel run`.
 //
 // Before Bazel 8.8 and 9.3, a server whose last build changed the lockfile writes the same content again on `shutdown`,
-// `version`, or a change of startup options (bazelbuild/bazel#30347). That undoes any edit made in between.
+// `version`, `info`, or a change of startup options (bazelbuild/bazel#30347). That undoes any edit made in between: ours, or Git's
+// when it switches to another branch.
 type Server struct{ outputBase, lockfile string }
 
 // FindServer returns the server that built an executable for the workspace of a lockfile, nil if there is none.
@@ -41,13 +42,27 @@ func FindServer(executable, lockfile string) *Server {
 // ClearNotice withdraws what an earlier PrepareEdit left for the extension.
 func (s *Server) ClearNotice() { _ = os.Remove(filepath.Join(s.outputBase, noticeFile)) }
 
-// PrepareEdit shuts the server down if it could undo an edit of the lockfile. Failing that, it leaves a notice for the
-// extension, and returns an error that says what to run.
-func (s *Server) PrepareEdit(ctx context.Context, notice func(text string)) error {
+// Stop shuts the server down if it could undo an edit of the lockfile.
+func (s *Server) Stop(ctx context.Context, notice func(text string)) error {
 	if !s.mayRewrite() {
 		return nil
 	}
-	cause := s.shutDown(ctx, notice)
+	return s.shutDown(ctx, notice)
+}
+
+// CheckStopped returns an error that says what to run if the server could still undo an edit of the lockfile.
+func (s *Server) CheckStopped() error {
+	if !s.mayRewrite() {
+		return nil
+	}
+	return fmt.Errorf("run `%s` before you switch branches, or the Bazel server may write this MODULE.bazel.lock "+
+		"over that of the other branch", fact.RecordCommand())
+}
+
+// PrepareEdit is Stop before an edit of our own. Failing that, it leaves a notice for the extension, and returns an error that says
+// what to run.
+func (s *Server) PrepareEdit(ctx context.Context, notice func(text string)) error {
+	cause := s.Stop(ctx, notice)
 	if cause == nil {
 		return nil
 	}
@@ -66,7 +81,8 @@ func (s *Server) mayRewrite() bool {
 	if affected := err != nil || major == 8 && minor < 8 || major == 9 && minor < 3; !affected {
 		return false
 	}
-	return s.MayHaveWritten()
+	_, err = os.Stat(filepath.Join(s.outputBase, "server", "server.pid.txt")) // a server deletes it when it stops
+	return err == nil && s.MayHaveWritten()
 }
 
 // MayHaveWritten reports whether the lockfile may have changed since the server's last command began.
@@ -83,7 +99,7 @@ func (s *Server) shutDown(ctx context.Context, notice func(text string)) error {
 		if err != nil {
 			continue
 		}
-		notice("stopping the Bazel server, which could otherwise undo this update of MODULE.bazel.lock. The next command starts it again")
+		notice("stopping the Bazel server, which could otherwise undo a change of MODULE.bazel.lock. The next command starts it again")
 		cmd := exec.CommandContext(ctx, client, "--output_base="+s.outputBase, "--noblock_for_lock", "shutdown")
 		cmd.Dir = filepath.Dir(s.lockfile)
 		if err := cmd.Run(); err != nil {

@@ -25,7 +25,8 @@ func TestPrepareEdit(t *testing.T) {
 		{"9.1.0", -time.Hour, false}, {"8.8.0", time.Hour, false}, {"9.3.0rc1", time.Hour, false}, {"10.0.0", time.Hour, false},
 	} {
 		base, path := t.TempDir(), filepath.Join(t.TempDir(), "MODULE.bazel.lock")
-		err := errors.Join(os.Mkdir(filepath.Join(base, "install"), 0o755),
+		err := errors.Join(os.Mkdir(filepath.Join(base, "install"), 0o755), os.Mkdir(filepath.Join(base, "server"), 0o755),
+			os.WriteFile(filepath.Join(base, "server/server.pid.txt"), nil, 0o644),
 			os.WriteFile(path, []byte("{}"), 0o644), os.Chtimes(path, time.Time{}, time.Now().Add(c.written)))
 		for name, text := range map[string]string{"DO_NOT_BUILD_HERE": filepath.Dir(path), "lock": "", "install/build-label.txt": c.version} {
 			err = errors.Join(err, os.WriteFile(filepath.Join(base, name), []byte(text), 0o644))

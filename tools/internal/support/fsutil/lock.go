@@ -23,7 +23,28 @@ func Lock(ctx context.Context, path string, waiting func()) (release func(), err
 		return nil, err
 	}
 	sum := sha256.Sum256([]byte(target))
-	l := flock.New(filepath.Join(lockFolder(), "tfmirror-"+hex.EncodeToString(sum[:])+".lock"))
+	release, err = acquire(ctx, flock.New(filepath.Join(lockFolder(), "tfmirror-"+hex.EncodeToString(sum[:])+".lock")), waiting)
+	if err == nil {
+		removeLeftovers(target)
+	} else if ctx.Err() == nil {
+		err = fmt.Errorf("locking %s: %w; set HOME to a writable directory", path, err)
+	}
+	return release, err
+}
+
+// LockDir is Lock on a directory itself. So it also excludes a run that has another user, another cache or another path to the
+// directory, as a container does. It creates nothing there. The directory must exist, and must not be replaced while runs may lock it.
+//
+// Windows and NFS cannot lock a directory. There it falls back to Lock.
+func LockDir(ctx context.Context, dir string, waiting func()) (release func(), err error) {
+	release, err = acquire(ctx, flock.New(dir, flock.SetFlag(os.O_RDONLY)), waiting)
+	if err != nil && ctx.Err() == nil {
+		return Lock(ctx, dir, waiting)
+	}
+	return release, err
+}
+
+func acquire(ctx context.Context, l *flock.Flock, waiting func()) (release func(), err error) {
 	held, err := l.TryLock()
 	if err == nil && !held {
 		waiting()
@@ -34,9 +55,8 @@ func Lock(ctx context.Context, path string, waiting func()) (release func(), err
 		return nil, context.Cause(ctx)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("locking %s: %w; set HOME to a writable directory", path, err)
+		return nil, err
 	}
-	removeLeftovers(target)
 	return func() { _ = l.Close() }, nil
 }
 

@@ -48,21 +48,36 @@ type checkout struct {
 	movesSince func(*inventory.Inventory) pin.Moves // set by gather
 }
 
-// reserve keeps other runs from writing mirror_json, if this one is going to.
-func reserve(ctx context.Context, o Options, mirrorJSON string, writes bool) (release func(), err error) {
-	if mirrorJSON == "" || !writes {
+// reserve keeps Bazel's server and other runs from writing the checkout, if this one is going to. It sets Lock.IsJustRecorded.
+func (o *Options) reserve(ctx context.Context, mirrorJSON string, writes bool) (release func(), err error) {
+	if !writes {
 		return func() {}, nil
 	}
-	return fsutil.Lock(ctx, mirrorJSON, func() { o.Lock.Waiting(mirrorJSON) })
+	// The server stops first: it writes the lockfile once more, which would undo the work of a run that this one has waited for.
+	if server := lockfile.FindServer(o.Executable, o.Lock.Lockfile); server != nil {
+		o.Lock.IsJustRecorded = server.MayHaveWritten()
+		_ = server.Stop(ctx, o.Lock.Notice) // write warns if it is still running
+	}
+	top := filepath.Dir(o.Lock.Lockfile)
+	releaseCheckout, err := fsutil.LockDir(ctx, top, func() { o.Lock.Waiting(top) })
+	if err != nil || mirrorJSON == "" {
+		return releaseCheckout, err
+	}
+	releaseFile, err := fsutil.Lock(ctx, mirrorJSON, func() { o.Lock.Waiting(mirrorJSON) }) // `tfmirror gather` takes only this lock
+	if err != nil {
+		releaseCheckout()
+		return nil, err
+	}
+	return func() {
+		releaseFile()
+		releaseCheckout()
+	}, nil
 }
 
 // open reads the facts and mirror_json. Its path is empty if the entries are hand-written.
 func open(ctx context.Context, o Options, mirrorJSON string, writes bool) (checkout, error) {
 	co := checkout{Options: o, dir: realPath(filepath.Dir(o.Lock.Lockfile)), writes: writes}
 	co.facts, co.hasFacts = recordedFacts(o.Lock)
-	if server := lockfile.FindServer(o.Executable, o.Lock.Lockfile); server != nil && writes {
-		co.Lock.IsJustRecorded = server.MayHaveWritten()
-	}
 	if mirrorJSON == "" {
 		return co, nil
 	}

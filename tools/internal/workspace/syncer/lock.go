@@ -39,7 +39,7 @@ func Lock(ctx context.Context, o LockOptions) (*LockReport, error) {
 	if err != nil {
 		return nil, err
 	}
-	release, err := reserve(ctx, o.Options, o.MirrorJSON, writes)
+	release, err := o.reserve(ctx, o.MirrorJSON, writes)
 	if err != nil {
 		return nil, err
 	}

@@ -31,7 +31,7 @@ func Sync(ctx context.Context, o SyncOptions) (*Report, error) {
 	if mirrorJSON != "" {
 		mirrorJSON = filepath.Join(filepath.Dir(o.Lock.Lockfile), mirrorJSON)
 	}
-	release, err := reserve(ctx, o.Options, mirrorJSON, !o.Check)
+	release, err := o.reserve(ctx, mirrorJSON, !o.Check)
 	if err != nil {
 		return nil, err
 	}

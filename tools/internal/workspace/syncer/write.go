@@ -20,9 +20,12 @@ func write(ctx context.Context, g gathered, c choice, edits []lock.Edit, rules [
 	if server := lockfile.FindServer(g.Executable, g.Lock.Lockfile); server != nil {
 		server.ClearNotice()
 		if editsLockfile {
-			if err := server.PrepareEdit(ctx, g.Lock.Notice); err != nil {
-				warnings = append(warnings, err.Error())
-			}
+			err = server.PrepareEdit(ctx, g.Lock.Notice)
+		} else {
+			err = server.CheckStopped()
+		}
+		if err != nil {
+			warnings = append(warnings, err.Error())
 		}
 	}
 	var steps []func() error
