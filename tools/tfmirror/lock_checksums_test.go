@@ -35,7 +35,8 @@ func newChecksumTeam(t *testing.T) checksumTeam {
 	w.incremental = true
 	w.write("BUILD.bazel", patternRule)
 	for _, version := range []string{"1.0.0", "1.1.0"} {
-		w.releases[version] = withManifest(w.reg.Host(host).Provider("acme/widget").Version(version, platforms).Key(teamKey()), "widget", version)
+		v := w.reg.Host(host).Provider("acme/widget").Version(version, platforms).Key(teamKey())
+		w.releases[version] = withManifest(v, "widget", version)
 	}
 	w.root("prod", "widget", "~> 1.0")
 	return w
