@@ -303,10 +303,33 @@ func TestBranchInMerge(t *testing.T) {
 	w.git("checkout", "main")
 	w.push("third")
 	w.git("merge", "--no-commit", "--no-ff", "--strategy=ours", "upgrade")
-	w.lock(0)
+	w.expectMentions(w.lock(0), map[string]int{"both sides": 0})
 	w.expectSame("files", theirs, w.stored())
 	w.expectSame("commit", second, w.locked().Commit)
 	w.gate(0)
+}
+
+func TestBothSidesHaveUpgradedABranch(t *testing.T) {
+	w := newGitTeam(t)
+	w.adopt("main")
+	upgradeOn := func(branch string) string {
+		w.git("checkout", "-b", branch, "main")
+		commit := w.push(branch)
+		w.lock(0, "--upgrade")
+		w.commit()
+		return commit
+	}
+	older := upgradeOn("older")
+	tip := upgradeOn("newer")
+	w.git("checkout", "older")
+	w.git("merge", "--no-commit", "--no-ff", "--strategy=ours", "newer")
+
+	out := w.lock(0)
+	w.expectSame("commit", older, w.locked().Commit)
+	w.expectMentions(out, map[string]int{"both sides": 1, older[:12]: 1, tip[:12]: 1})
+	w.expectMentions(w.lock(0, "--check")+w.lock(0, "--upgrade", "--dry-run"), map[string]int{"both sides": 0})
+	w.takeAdvice(out)
+	w.expectSame("commit", tip, w.locked().Commit)
 }
 
 func TestMovedRelease(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -79,6 +80,37 @@ func TestFirstLockNamesWhatInitHasLeft(t *testing.T) {
 	w.expectOnlyVersion("", "widget", "2.0.0")
 	w.expectOnlyVersion("tracked", "widget", "1.0.0")
 	w.expectOnlyVersion("fresh", "net", "1.1.0")
+}
+
+func TestAlternativesInJSON(t *testing.T) {
+	w := newPatternTeam(t)
+	w.publish("net", "1.0.0")
+	w.publish("net", "1.1.0")
+	w.write(".gitignore", ".terraform*\n")
+	w.root("prod", "widget", ">= 1.0", "net", "~> 1.0")
+	w.write("prod/.terraform.lock.hcl", unitLock("widget", "1.0.0"))
+	w.write("prod/.terraform/modules/modules.json",
+		fmt.Sprintf(`{"Modules": [{"Key": "net", "Source": %q, "Version": "1.0.0"}]}`, sourceNamed("net")))
+	type alternative struct {
+		Reason, Source, Version, Other string
+		Directories                    []string
+	}
+	lock := func() (report struct{ Alternatives []alternative }) {
+		w.must(json.Unmarshal([]byte(w.lock(0, "--json")), &report))
+		slices.SortFunc(report.Alternatives, func(a, b alternative) int { return strings.Compare(a.Reason, b.Reason) })
+		return report
+	}
+	w.expectSame("the first lock", []alternative{
+		{"installed_version", sourceNamed("net"), "1.1.0", "1.0.0", []string{"prod"}},
+		{"untracked_lock_file", sourceNamed("widget"), "1.0.0", "", []string{"prod"}},
+	}, lock().Alternatives)
+	w.expectSame("the next lock", 0, len(lock().Alternatives))
+
+	w.root("dev", "widget", "~> 2.0")
+	lock()
+	w.root("qa", "widget", "< 3.0")
+	w.expectSame("a new directory", []alternative{{"several_locked", sourceNamed("widget"), "2.0.0", "1.0.0", []string{"qa"}}},
+		lock().Alternatives)
 }
 
 func TestNewDirectoryIsOfferedTheOtherLockedVersion(t *testing.T) {

@@ -23,6 +23,8 @@ type Options struct {
 	DataDir string // TF_DATA_DIR; empty: .terraform
 	Tests   bool   // read test files of root modules too, as `terraform init` does
 	TestDir string // -test-directory; empty: tests
+	// TestsOf is the absolute directory of a module. If it is set, what is read is no root module, but a directory of its tests.
+	TestsOf string
 	// Remote returns what is known about a remote module, nil if that is nothing. Others are read where the tool has
 	// installed them. Without this function all are.
 	Remote RemoteFunc
@@ -102,6 +104,7 @@ type Call struct {
 	Source  string // as written; empty if it is computed
 	Version string // constraint as written
 	Dir     string // the directory that a local call names, relative to Options.Base; empty for others
+	TestDir string // Options.TestDir, if a file in it leads to the call, and it is not the default
 
 	DependsOn string // for a call in a remote module, the variables that make it unknown, such as "var.release"
 
@@ -168,8 +171,13 @@ func Follow(dir string, o Options) []Record {
 }
 
 // load reads a root module, or the named files of it, and follows its calls.
-func (l *Loader) load(dir string, files []string) *root {
-	r := (&gatherer{Options: l.Options, modules: l.modules}).readRoot(dir, files)
+func (l *Loader) load(dir string, files []string) (r *root) {
+	g := &gatherer{Options: l.Options, modules: l.modules}
+	if g.TestsOf != "" {
+		r = g.readTestDirectory(dir)
+	} else {
+		r = g.readRoot(dir, files)
+	}
 	l.finish(r)
 	return r
 }

@@ -263,7 +263,10 @@ func cleanLocal(source string) string {
 
 // missing returns a call whose module cannot be read.
 func (r *root) missing(c call, at moduleLocation, dir string) Call {
-	return Call{at.address, at.key, r.show(c.at.Filename), c.at.Start.Line, c.site(at), c.source, c.version, dir, "", r.show(r.dir), c.at}
+	return Call{
+		Address: at.address, Key: at.key, File: r.show(c.at.Filename), Line: c.at.Start.Line, Site: c.site(at), Source: c.source,
+		Version: c.version, Dir: dir, TestDir: r.testDirectoryOf(at.key), root: r.show(r.dir), at: c.at,
+	}
 }
 
 // locate finds the installed module of a call. There may be none, or another than the call wants now.

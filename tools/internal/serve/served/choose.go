@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -99,6 +100,7 @@ func (l *Locked) lockedModules(facts selection.Facts, call config.Call) map[stri
 	}
 	r := facts.Required
 	asker := l.asker()
+	asker.Dir = path.Join(asker.Dir, call.TestDir) // locking records such tests as a directory of their own
 	ofDirectory := cmp.Or(l.index().Module(asker, "", call, r), facts.Matching)
 	versions := map[string]string{}
 	for label, lists := range l.roots() {

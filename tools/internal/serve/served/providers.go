@@ -2,6 +2,7 @@ package served
 
 import (
 	"cmp"
+	"path"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/mirror/pin"
@@ -40,6 +41,15 @@ func (l *Locked) Provider(r pin.Requirement, isRequired bool) selection.Facts {
 	}
 	facts.Locked = l.ofRoots(r, version)
 	return facts
+}
+
+// TestProvider returns Facts.Locked for a provider that only the modules of a -test-directory require. Locking records such tests as a
+// directory of their own.
+func (l *Locked) TestProvider(r pin.Requirement, testDir string) []string {
+	if l.place.Name == "" || testDir == "" {
+		return nil
+	}
+	return l.ofRoots(r, l.index().Provider(pin.Asker{Dir: path.Join(l.place.Name, testDir)}, r))
 }
 
 // StateProviders returns the versions that the lock keeps for the state of the directory, by source.

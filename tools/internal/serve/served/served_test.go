@@ -412,6 +412,21 @@ func TestPinsInTerragruntsCopy(t *testing.T) {
 	}
 }
 
+func TestPinOfOtherTestDirectory(t *testing.T) {
+	b := newBed(t, provider.Terraform)
+	b.publish("1.0.0", "1.1.0")
+	b.lock(net+" ~> 1.0", net+" 1.0.0")
+	b.write("main.tf", call("m", net, "~> 1.0"))
+	b.write("tests/unit/main.tftest.hcl", `run "setup" {`+"\n"+strings.Replace(call("m", net, "~> 1.0"), ` "m"`, "", 1)+"}\n")
+	b.mirror.Pins = []stage.Pin{{
+		Source: "registry.terraform.io/" + net, Version: "1.0.0",
+		WantedBy: []wantedby.Reason{{Kind: wantedby.Pin, Place: "live/tests/unit", Detail: "module.test.tests.unit.main.setup"}},
+	}}
+	b.serve(0, "init", "-test-directory=./tests/unit/")
+	b.wantFile("test.tests.unit.main.setup/main.tf", "# 1.0.0")
+	b.wantFile("m/main.tf", "# 1.1.0")
+}
+
 func TestNeverFallsBack(t *testing.T) {
 	b := newBed(t, provider.Terraform)
 	b.publish("1.0.0")

@@ -70,6 +70,9 @@ func gatherFacts(c command, dir directory, a provider.Address) selection.Facts {
 	facts := selection.Facts{Required: pin.OfProvider(a, dir.config().Constraints[a])}
 	if dir.followsLock {
 		facts = dir.locked.Provider(facts.Required, dir.config().requires(a))
+		if len(facts.Locked) == 0 {
+			facts.Locked = dir.locked.TestProvider(facts.Required, c.line.Value("test-directory"))
+		}
 	}
 	for _, v := range c.Mirror.Versions(a) {
 		facts.Mirrored = append(facts.Mirrored, v.String())

@@ -17,9 +17,12 @@ func readIndex(ctx context.Context, o Options) (tracked, absent map[string]bool,
 	for entry := range entries {
 		status, name, _ := strings.Cut(entry, " ")
 		tracked[name] = true
+		if status != "S" {
+			continue
+		}
 		base := path.Base(name)
-		isSkipped := status == "S" && (config.IsConfiguration(base, o.Tool) || config.IsUnitFile(name) || base == config.StackFile)
-		if isSkipped && !fsutil.Exists(filepath.Join(o.Dir, name)) {
+		isLocked := config.IsConfiguration(base, o.Tool) || config.IsTest(base, o.Tool) || config.IsUnitFile(name) || base == config.StackFile
+		if isLocked && !fsutil.Exists(filepath.Join(o.Dir, name)) {
 			absent[path.Dir(name)] = true
 		}
 	}

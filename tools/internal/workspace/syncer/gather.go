@@ -151,6 +151,9 @@ func gather(ctx context.Context, co checkout, r rules, s scope, upgrade pin.Upgr
 		g.warnings = slices.Concat(g.warnings, warnings, sparseWarning(r.tree.Absent))
 	}
 	g.warnings = slices.Concat(g.warnings, overrideWarnings(g))
+	if g.writes { // a check of the merge commit would repeat it, even if the newer commit was kept
+		g.warnings = append(g.warnings, g.input.DivergedSources()...)
+	}
 	return g, nil
 }
 

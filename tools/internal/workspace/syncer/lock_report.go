@@ -94,6 +94,9 @@ type lockJSON struct {
 	Waiting     []source.Wait       `json:"waiting,omitempty"`
 	HeldBack    []HeldBack          `json:"held_back,omitempty"`
 	Warnings    []string            `json:"warnings"`
+
+	Alternatives []alternativeJSON `json:"alternatives,omitempty"`
+	Notes        []string          `json:"notes,omitempty"`
 }
 
 // WriteJSON writes the report as one JSON object.
@@ -102,6 +105,7 @@ func (r *LockReport) WriteJSON(w io.Writer) error {
 		Schema: fact.Schema, Providers: append([]lock.Row{}, r.Rows...), Differences: []lock.Difference{},
 		Changes: pin.VersionChanges(r.Diff), Diff: append([]resolution.Change{}, r.Diff...), Kept: r.Kept, Waiting: r.Waiting,
 		HeldBack: r.HeldBack, Warnings: fact.Warnings(slices.Concat(r.Warnings, r.Problems)),
+		Alternatives: alternativesJSON(r.Alternatives), Notes: r.Notes,
 	}
 	for _, d := range r.Differences {
 		shown := lock.Difference{File: printable.Line(d.File), Name: printable.Line(d.Name)}

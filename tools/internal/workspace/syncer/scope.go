@@ -67,7 +67,10 @@ func findScope(ctx context.Context, co checkout, r rules, targets []*pin.Target,
 	if err != nil {
 		return scope{}, err
 	}
-	s := scope{targets: slices.Concat(targets, unmanaged), lockPaths: map[string]string{}, warnings: emptyPatterns(r, required.patterns)}
+	s := scope{
+		targets: slices.Concat(targets, unmanaged, readTestDirectories(co, r, matched)), lockPaths: map[string]string{},
+		warnings: slices.Concat(emptyPatterns(r, required.patterns), unlockedStacks(r, required.patterns)),
+	}
 	byDir := directoriesOf(s.targets)
 	for _, name := range required.paths {
 		if t := byDir[co.relative(name)]; t != nil {
