@@ -1,0 +1,163 @@
+// Package toolversion decides which of the locked versions of Terraform or OpenTofu a directory runs: version of tf.download if the
+// directory allows that, and otherwise the newest of other_versions that it allows. The wrapper, locking and the installer all ask it.
+// Nothing is stored: the result follows from committed files.
+package toolversion
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/toolfile"
+)
+
+// Reader finds the needs of the directories of a workspace, and reads each version file once. It is not safe for concurrent use.
+type Reader struct {
+	top     string
+	tool    provider.Tool
+	nearest map[string]toolfile.Choice
+}
+
+// NewReader returns a Reader for the workspace in top.
+func NewReader(top string, tool provider.Tool) *Reader {
+	return &Reader{top: top, tool: tool, nearest: map[string]toolfile.Choice{}}
+}
+
+// Needs are what a directory says about the version.
+type Needs struct {
+	Tool     provider.Tool
+	File     toolfile.Choice // the nearest version file below the top; zero if there is none
+	Required []config.ToolRequirement
+}
+
+// Needs returns those of a directory or unit. dir is relative to the workspace, and so is base, to which the file names in d are relative.
+func (r *Reader) Needs(dir string, d *config.Directory, base string) Needs {
+	required := slices.Clone(d.ToolRequirements)
+	for _, call := range d.Calls {
+		if isSource := call.Address == "" && !call.IsNested; !isSource || call.Found == nil { // other remote modules do not select
+			continue
+		}
+		for _, file := range slices.Sorted(maps.Keys(call.Found.RequiredVersions)) {
+			required = append(required, config.ToolRequirement{Constraint: call.Found.RequiredVersions[file], File: call.File + ": " + file})
+		}
+	}
+	for i := range required {
+		required[i].File = path.Join(base, required[i].File)
+	}
+	return Needs{Tool: r.tool, File: r.fileOf(dir), Required: required}
+}
+
+// fileOf stops below the top, where tf.download takes the place of version files. A file that cannot be read allows every version.
+func (r *Reader) fileOf(dir string) toolfile.Choice {
+	found, isKnown := r.nearest[dir]
+	if isKnown || dir == path.Dir(dir) || dir == "" {
+		return found
+	}
+	choices, err := toolfile.InDir(r.top, dir)
+	if i := slices.IndexFunc(choices, func(c toolfile.Choice) bool { return c.Tool == r.tool }); i >= 0 {
+		found = choices[i]
+	} else if err == nil {
+		found = r.fileOf(path.Dir(dir))
+	}
+	r.nearest[dir] = found
+	return found
+}
+
+// Selection is the version that a directory runs.
+type Selection struct {
+	Version string
+	File    string // that has ruled the default out; empty if Version is the default
+	Fits    bool   // the directory allows Version
+}
+
+// Select chooses among exact versions, of which the first is the default. If the version file allows none of them, required_version
+// alone decides. If nothing fits, the default runs.
+func (n Needs) Select(versions []string) Selection {
+	candidates := slices.Clone(versions)
+	slices.SortFunc(candidates[1:], newestFirst)
+	deciding := n
+	if !slices.ContainsFunc(candidates, func(version string) bool { return !n.File.Excludes(version) }) {
+		deciding.File = toolfile.Choice{}
+	}
+	s := Selection{Version: versions[0]}
+	if i := slices.IndexFunc(candidates, deciding.Allows); i > 0 {
+		s = Selection{Version: candidates[i], File: deciding.excluding(versions[0])[0].File}
+	}
+	s.Fits = n.Allows(s.Version)
+	return s
+}
+
+func newestFirst(a, b string) int {
+	v, _ := provider.ParseVersion(a) // they are locked, and so valid
+	w, _ := provider.ParseVersion(b)
+	return w.Compare(v)
+}
+
+// Allows reports whether an exact version satisfies the version file and each required_version.
+func (n Needs) Allows(version string) bool { return len(n.excluding(version)) == 0 }
+
+// excluding returns the needs that rule a version out, beginning with the version file.
+func (n Needs) excluding(version string) (found []config.ToolRequirement) {
+	if n.File.Excludes(version) {
+		found = append(found, config.ToolRequirement{Constraint: n.File.Constraint(), File: n.File.File})
+	}
+	for _, required := range n.Required {
+		if required.Excludes(n.Tool, version) {
+			found = append(found, required)
+		}
+	}
+	return found
+}
+
+// Wanted returns the element of other_versions that would fit a directory which does not allow a version. It is empty if the needs
+// contradict each other.
+func (n Needs) Wanted(excluded string) string {
+	if exact, err := provider.ParseVersion(n.File.Constraint()); err == nil && n.Allows(exact.String()) {
+		return exact.String() // OpenTofu may ignore the required_version that this seems to contradict
+	}
+	var excluding, others []string
+	for _, required := range n.excluding(excluded) {
+		excluding = append(excluding, required.Constraint)
+	}
+	for _, required := range append([]config.ToolRequirement{{Constraint: n.File.Constraint()}}, n.Required...) {
+		if required.Constraint != "" && !slices.Contains(excluding, required.Constraint) {
+			others = append(others, required.Constraint)
+		}
+	}
+	wanted, _ := Join(slices.Compact(excluding), slices.Compact(others))
+	return wanted
+}
+
+// Misfit names the file that does not allow a version, and says how to get one that fits.
+func (n Needs) Misfit(version string) (cause, advice string) {
+	first := n.excluding(version)[0]
+	cause = fmt.Sprintf("%s (%s)", first.File, first.Constraint)
+	if wanted := n.Wanted(version); wanted != "" {
+		return cause, fmt.Sprintf("Write in tf.download, and lock: other_versions = [%q]", wanted)
+	}
+	return cause, fmt.Sprintf("No version satisfies %s and every required_version, so make them agree", cmp.Or(n.File.File, first.File))
+}
+
+// Join returns a value for tf.download whose newest version satisfies all constraints: those that exclude the locked version, and the
+// others. That needs no lower bound which the locked version meets already.
+func Join(excluding, others []string) (constraint string, isSatisfiable bool) {
+	all := slices.Concat(excluding, others)
+	if joint, err := provider.ParseConstraint(strings.Join(all, ", ")); err != nil || !joint.Satisfiable() {
+		return "", false
+	}
+	for _, text := range all {
+		c, _ := provider.ParseConstraint(text) // a part of the joint one
+		if exact, isExact := c.Exact(); isExact {
+			return exact.String(), true
+		}
+	}
+	isLowerBound := func(text string) bool {
+		return strings.HasPrefix(strings.TrimSpace(text), ">") && !strings.Contains(text, ",")
+	}
+	return strings.Join(slices.Concat(excluding, slices.DeleteFunc(others, isLowerBound)), ", "), true
+}
