@@ -117,7 +117,7 @@ func TestWithMirrorShellAfterExpunge(t *testing.T) {
 	variables, _ := l.run(0, "--build-flag="+version, "--env=sh")
 	l.must(os.Remove(l.program))
 	got := l.shell(variables + "terraform version 2>&1 || echo $?")
-	if !strings.HasSuffix(got, `eval "$(bazel run '`+version+"' @tf_toolchains//:with_mirror -- --env=sh)\"\n1\n") {
+	if !strings.HasSuffix(got, `eval "$(bazel run `+version+" @tf_toolchains//:with_mirror -- --env=sh)\"\n1\n") {
 		t.Errorf("want the renewing line and exit code 1, got:\n%s", got)
 	}
 }
