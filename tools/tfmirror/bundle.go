@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -70,7 +71,8 @@ func (f withMirrorFlags) bundleTarget(platform string) (bundle.Target, error) {
 		return bundle.Target{}, errors.New("a bundle needs edition = 1 or serve_modules = True in tf.download. Set that, and lock")
 	}
 	settings.Shell, err = f.recordShell(settings)
-	return bundle.Target{Settings: settings, Platform: platform, ToolStamp: f.programStamp, PackageStamps: f.packages}, err
+	stamps := slices.Concat(f.packages, f.furtherStamps)
+	return bundle.Target{Settings: settings, Platform: platform, ToolStamp: f.programStamp, PackageStamps: stamps}, err
 }
 
 // runBundle runs the helper as the with_mirror of the bundle in a directory.

@@ -16,6 +16,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/serve/ondemand"
+	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/serve/staleness"
 	"rules_tf_mirror/tools/internal/serve/withmirror"
 	"rules_tf_mirror/tools/internal/serve/wrapper"
@@ -52,6 +53,9 @@ type withMirrorFlags struct {
 	servesUnits        bool
 	behavior           string
 	onlyLocked         bool
+
+	version                        string
+	furtherPrograms, furtherStamps []string
 }
 
 // newWithMirrorCommand returns `tfmirror with-mirror`.
@@ -104,6 +108,9 @@ func (f *withMirrorFlags) addTargetFlags(cmd *cobra.Command) {
 	set.StringVar(&f.tool, "tool", "", "terraform or tofu")
 	set.StringVar(&f.program, "program", "", "its binary")
 	set.StringVar(&f.programStamp, "program-stamp", "", "package.json of its repository, to which --program is then relative")
+	set.StringVar(&f.version, "program-version", "", "its version, if there are further programs")
+	set.StringArrayVar(&f.furtherPrograms, "further-program", nil, "another locked program, as JSON; repeatable")
+	set.StringArrayVar(&f.furtherStamps, "further-stamp", nil, "package.json of each of those that Bazel has fetched, in their order")
 	set.BoolVar(&f.isLocal, "local", false, "it was not downloaded for the platform of the packages")
 	set.StringArrayVar(&f.packages, "package", nil, "package.json of a package that Bazel has unpacked; repeatable")
 	set.BoolVar(&f.fastPlans, "fast-plans", true, "the value of //tf:fast_plans")
@@ -118,7 +125,7 @@ func (f *withMirrorFlags) addTargetFlags(cmd *cobra.Command) {
 	set.StringArray("unserved", nil, "has no effect: without serve_modules, init warns of every remote module")
 	forTheTarget := []string{
 		"tool", "program", "program-stamp", "local", "package", "fast-plans", "index", "archive", "serve-modules", "serve-units",
-		"build-flag", "extension", "mirror-json", "unserved", "behavior",
+		"build-flag", "extension", "mirror-json", "unserved", "behavior", "program-version", "further-program", "further-stamp",
 	}
 	for _, name := range forTheTarget {
 		_ = set.MarkHidden(name)
@@ -157,7 +164,7 @@ func (f withMirrorFlags) settings() (s wrapper.Settings, err error) {
 	s = wrapper.Settings{
 		Tool: provider.Tool(f.tool), Program: f.program, FastPlans: f.fastPlans, Quiet: f.quiet,
 		ServesModules: f.servesModules, ServesUnits: f.servesUnits, Workspace: os.Getenv("BUILD_WORKSPACE_DIRECTORY"),
-		OnlyLocked: f.onlyLocked, HubName: hub.Alias(), LockTarget: hub.LockAlias(),
+		OnlyLocked: f.onlyLocked, HubName: hub.Alias(), LockTarget: hub.LockAlias(), Version: f.version,
 	}
 	if f.behavior != "" {
 		if err := json.Unmarshal([]byte(f.behavior), &s.Behavior); err != nil {
@@ -180,7 +187,32 @@ func (f withMirrorFlags) settings() (s wrapper.Settings, err error) {
 		return s, fmt.Errorf("--env with %s needs edition = 1 or serve_modules = True in tf.download.\n"+
 			"Set that, give with_mirror a command, or pass Bazel %[1]s=false", ondemand.Flag)
 	}
-	return s, nil
+	s.Programs, err = f.programs(s.OnDemand)
+	return s, err
+}
+
+// programs returns the further programs, each with the path that it has in its repository.
+func (f withMirrorFlags) programs(onDemand *ondemand.Fetcher) ([]stage.Program, error) {
+	var programs []stage.Program
+	stamps := f.furtherStamps
+	for _, text := range f.furtherPrograms {
+		var p stage.Program
+		if err := json.Unmarshal([]byte(text), &p); err != nil {
+			return nil, fmt.Errorf("--further-program: %w", err)
+		}
+		beside := func(stamp string) string { return filepath.Join(filepath.Dir(stamp), "bin", p.File) }
+		switch {
+		case p.Missing != "":
+		case onDemand != nil:
+			p.Path = beside(onDemand.StampOf(p))
+		case len(stamps) == 0:
+			return nil, fmt.Errorf("%s %s has no --further-stamp", p.Name, p.Version)
+		default:
+			p.Path, stamps = beside(fsutil.RealPath(stamps[0])), stamps[1:]
+		}
+		programs = append(programs, p)
+	}
+	return programs, nil
 }
 
 // recordShell records what the workspace locks. The line that renews a shell keeps the flags that differ from the defaults.

@@ -67,6 +67,47 @@ def declare_programs(config, facts, errors):
         program = "@local_tool//:program"
     return downloads | {"": {"": {"missing": "", "program": program}}}
 
+def further_program(config, tool, facts, error, programs):
+    """Describes a program that `with_mirror` and the bundle have besides the default terraform or tofu.
+
+    Args:
+        config: as `read_config` returns it.
+        tool: a struct of `name` and `constraint`.
+        facts: all that are known.
+        error: why it cannot be had, or None.
+        programs: its declared repositories by platform; None if no version is selected.
+
+    Returns:
+        An element of `further_programs`, as `hub_build` takes them.
+    """
+    version = selected_tool(tool, facts) or ""
+    described = {}
+    for platform in config.platforms:
+        found = programs[platform] if programs else {"missing": error, "program": None}
+        if found["program"]:
+            file = tool.name + (".exe" if platform.startswith("windows_") else "")
+            found = found | {"file": file, "sha256": tool_package(config, tool, version, platform, facts)["sha256"]}
+        described[platform] = found
+    return {"constraint": tool.constraint, "name": tool.name, "programs": described, "version": version}
+
+def other_versions(config, facts, errors, programs):
+    """The further programs among which a directory selects. Under tf.local there are none.
+
+    Args:
+        config: as `read_config` returns it.
+        facts: all that are known.
+        errors: for each of the configured tools why it cannot be had, or None.
+        programs: as `declare_programs` returns them.
+
+    Returns:
+        A list of what `further_program` returns.
+    """
+    found = {}
+    for tool, error in [] if config.local_tool else zip(config.versions, errors):
+        version = selected_tool(tool, facts)
+        found.setdefault(version or tool.constraint, further_program(config, tool, facts, error, programs.get(version)))
+    return found.values()[1:]
+
 def declare_extras(config, facts, errors):
     """Declares the repositories of tflint, its rulesets and terraform-docs.
 

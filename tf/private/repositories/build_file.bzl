@@ -45,7 +45,7 @@ def constraint_values(platform):
 def target_text(rule, **attributes):
     """A target as text. An attribute that is None or empty is left out."""
     return "\n".join([rule + "("] + [
-        "    {} = {},".format(name, value if name == "actual" else repr(value))
+        "    {} = {},".format(name, value if name in ("actual", "further_programs") else repr(value))
         for name, value in attributes.items()
         if value
     ] + [")"])

@@ -111,6 +111,53 @@ def _selected_program(hub, alias, attributes_of, tool, versions, programs):
     actual = "select({})".format(repr(branches | {"//conditions:default": ":no_program"}))
     return blocks + [target_text("alias", name = alias, actual = actual, tags = MANUAL)]
 
+def _further_name(program):
+    return "further/{}/{}".format(program["name"], version_name(program["version"] or program["constraint"]))
+
+def further_blocks(hub, program):
+    """Targets for a program that `with_mirror` and the bundle have besides the default terraform or tofu.
+
+    Args:
+        hub: the hub's name in messages.
+        program: an element of `further_programs`, as `hub_build` takes them.
+
+    Returns:
+        Blocks of the BUILD file.
+    """
+    name, blocks = _further_name(program), []
+    for platform, found in program["programs"].items():
+        label = found["program"]
+        described = {"missing": found["missing"], "name": program["name"], "version": program["version"]}
+        blocks.append(target_text(
+            "tf_further_program",
+            name = "{}/{}".format(name, platform),
+            archive_stamp = archive_stamp_of(label) if label else None,
+            described = json.encode(described | ({"file": found["file"], "sha256": found["sha256"]} if label else {})),
+            stamp = label.replace(":program", ":package.json") if label else None,
+            tags = MANUAL,
+        ))
+    platforms = program["programs"].keys()
+    otherwise = no_match(hub, program["name"], platforms, "{}/{}".format(name, platforms[0]))
+    for suffix in ["", "/archive"]:
+        targets = {platform: ":{}/{}{}".format(name, platform, suffix) for platform in platforms}
+        blocks.append(by_platform(name + suffix, targets, otherwise, MANUAL))
+    return blocks
+
+def further_labels(tool, programs, suffix = ""):
+    """The value of `further_programs`, as text. //tf:version gives all directories one version, and so leaves the others out.
+
+    Args:
+        tool: `terraform` or `tofu`.
+        programs: `further_programs`, as `hub_build` takes them.
+        suffix: `/archive` for the bundle.
+
+    Returns:
+        Text, which is empty without programs.
+    """
+    labels = lambda is_version: [":" + _further_name(each) + suffix for each in programs if (each["name"] == tool) == is_version]
+    versions = {":is_version_" + version_name(""): labels(True), "//conditions:default": []}
+    return "{} + select({})".format(repr(labels(False)), repr(versions)) if programs else ""
+
 def extra_blocks(hub, extra):
     """Targets for tflint or terraform-docs.
 

@@ -6,6 +6,7 @@ They request no toolchain. To resolve one, Bazel would fetch and load those of a
 load("@tf_toolchains//:config.bzl", "CONFIG")
 load("//tf/private:facts.bzl", "EXTENSION_ID")
 load(":fast_plans.bzl", "FAST_PLANS", "FastPlansInfo")
+load(":further_program.bzl", "FurtherProgramInfo")
 load(":launcher.bzl", "HOST_HELPER", "launcher", "runfile")
 load(":mirror.bzl", "ArchivesInfo")
 load(":providers.bzl", "TfMirrorInfo", "TfToolInfo")
@@ -62,6 +63,16 @@ def _tf_bundle_impl(ctx):
         return _mirror_launcher(ctx, command, [])
     return _mirror_launcher(ctx, command + ["--program-stamp", {"runfile": runfile(stamp)}], [stamp])
 
+def _further_programs(ctx):
+    """The stamps of the further programs, and the helper's arguments for those programs."""
+    programs = [target[FurtherProgramInfo] for target in ctx.attr.further_programs]
+    stamps = [program.stamp for program in programs if program.stamp]
+    args = ["--program-version=" + ctx.attr.tool[TfToolInfo].version] if programs else []
+    args += ["--further-program=" + json.encode(program.described) for program in programs]
+    for stamp in stamps:
+        args += ["--further-stamp", {"runfile": runfile(stamp)}]
+    return stamps, args
+
 def _mirror_launcher(ctx, command, files):
     """Declares an executable that gives a command of the helper the mirror and the settings."""
     args = command + ["--tool", ctx.attr.tool[TfToolInfo].name]
@@ -88,10 +99,13 @@ def _mirror_launcher(ctx, command, files):
     archives = ctx.attr.mirror[ArchivesInfo].files
     for archive in archives:
         args += ["--archive", {"runfile": runfile(archive)}]
-    return launcher(ctx, ctx.file._helper, {"args": args} | CONFIG.names, files + [mirror.index] + stamps + archives)
+    further_stamps, further_args = _further_programs(ctx)
+    files = files + [mirror.index] + stamps + archives + further_stamps
+    return launcher(ctx, ctx.file._helper, {"args": args + further_args} | CONFIG.names, files)
 
 _ATTRS = {
     "behavior": attr.string(),
+    "further_programs": attr.label_list(providers = [FurtherProgramInfo]),
     "mirror": attr.label(mandatory = True, providers = [TfMirrorInfo]),
     "other_mirror_json": attr.string_list(),
     "serve_modules": attr.bool(),

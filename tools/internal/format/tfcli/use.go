@@ -32,6 +32,8 @@ func (l CommandLine) Use() Use {
 		return UsesNothing
 	case "state list", "state pull":
 		return UsesBackend
+	case "providers schema": // which an editor runs, from a shell that it cannot renew
+		return UsesState
 	}
 	switch group, _, _ := strings.Cut(l.Command, " "); group {
 	case "force-unlock", "output", "workspace":

@@ -114,7 +114,7 @@ func checkPlatform(platform string) error {
 
 // CheckArchives returns store.ErrMissing or store.ErrMismatch unless the bundle or the repository cache has each archive, with its size.
 func (b Bundle) CheckArchives(ctx context.Context) error {
-	return b.store.CheckArchives(ctx, b.settings.Mirror, b.sizes)
+	return b.store.CheckArchives(ctx, b.settings.Mirror, b.sizes, b.settings.Programs...)
 }
 
 // Settings returns those of the wrapper, for the checkout at or above a directory.
@@ -133,6 +133,10 @@ func (b Bundle) Settings(dir string) (s wrapper.Settings, err error) {
 	s.Mirror.Packages = slices.Clone(s.Mirror.Packages)
 	for i, p := range s.Mirror.Packages {
 		s.Mirror.Packages[i].Stamp = s.Store.Stamp(p)
+	}
+	s.Programs = slices.Clone(s.Programs)
+	for i, p := range s.Programs {
+		s.Programs[i].Path = s.Store.PathOf(p)
 	}
 	s.Program, err = findProgram(s.Store)
 	return s, err

@@ -27,8 +27,8 @@ var ErrNotLocked = errors.New("a bundle has only what MODULE.bazel.lock records"
 type Target struct {
 	Settings      wrapper.Settings // with the archives of the modules
 	Platform      string
-	ToolStamp     string // empty under tf.local
-	PackageStamps []string
+	ToolStamp     string   // empty under tf.local
+	PackageStamps []string // also those of Settings.Programs
 }
 
 // Warnings say what the bundle lacks.
@@ -44,6 +44,11 @@ func (t Target) Warnings() (warnings []string) {
 		known := slices.DeleteFunc(versions[source], func(version string) bool { return version == "" })
 		name := strings.TrimSpace(cmp.Or(source, "every provider") + " " + strings.Join(slices.Compact(known), " and "))
 		warnings = append(warnings, "the bundle lacks "+name+", which stops the directories that need it")
+	}
+	for _, p := range t.Settings.Programs {
+		if p.Missing != "" {
+			warnings = append(warnings, "the bundle lacks "+strings.TrimSpace(p.Name+" "+p.Version)+", which stops the directories that need it")
+		}
 	}
 	if len(t.Settings.Mirror.RefusedModules) > 0 {
 		warnings = append(warnings, "the bundle lacks the modules that could not be resolved")
@@ -69,6 +74,9 @@ func Export(ctx context.Context, t Target, dir string, isThin bool) error {
 	}
 	settings := t.Settings
 	if settings.Mirror, err = asLocked(settings.Mirror, t.Platform, facts); err != nil {
+		return notLocked(err)
+	}
+	if settings.Programs, err = programsAsLocked(settings.Programs, facts); err != nil {
 		return notLocked(err)
 	}
 	settings.Program, settings.Workspace, settings.Shell.Workspace = "", "", ""
@@ -150,6 +158,25 @@ func recordsTool(facts fact.Facts, sha256 string) bool {
 	return false
 }
 
+// programsAsLocked is asLocked for further programs.
+func programsAsLocked(programs []stage.Program, facts fact.Facts) ([]stage.Program, error) {
+	programs = slices.Clone(programs)
+	for i, p := range programs {
+		programs[i].Path = ""
+		if p.Missing != "" {
+			programs[i].Missing = unresolved(p.Name, p.Version)
+		} else if !recordsTool(facts, p.SHA256) {
+			return nil, fmt.Errorf("it lacks %s %s", p.Name, p.Version)
+		}
+	}
+	return programs, nil
+}
+
+func unresolved(source, version string) string {
+	return strings.TrimSpace(source+" "+version) + " was unavailable when the bundle was exported. " +
+		"For the cause, run `bazel run " + hub.LockTarget() + "`. Then export again"
+}
+
 // asLocked returns a mirror that depends only on the lock, and fails if the facts lack one of its packages.
 func asLocked(mirror stage.Mirror, platform string, facts fact.Facts) (stage.Mirror, error) {
 	for _, p := range mirror.Packages {
@@ -181,10 +208,6 @@ func asLocked(mirror stage.Mirror, platform string, facts fact.Facts) (stage.Mir
 
 // withoutLocalErrors keeps only the reasons that follow from the facts. A failed request may name a proxy, or a file of this machine.
 func withoutLocalErrors(mirror stage.Mirror, platform string, facts fact.Facts) stage.Mirror {
-	unresolved := func(source, version string) string {
-		return strings.TrimSpace(source+" "+version) + " was unavailable when the bundle was exported. " +
-			"For the cause, run `bazel run " + hub.LockTarget() + "`. Then export again"
-	}
 	mirror.Refused = slices.Clone(mirror.Refused)
 	for i, r := range mirror.Refused {
 		if facts[fact.PackageKeyOf(r.Source, r.Version, platform)] == nil {

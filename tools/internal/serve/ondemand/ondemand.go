@@ -3,6 +3,7 @@
 package ondemand
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -107,17 +108,36 @@ func nameOf(m stage.RemoteModule) string { return strings.TrimSpace(m.Source + "
 type repository struct {
 	name      string // for messages
 	stamp     string
+	target    string // empty: package
 	isCurrent func() bool
+}
+
+func hasChecksum(stampFile, sha256 string) func() bool {
+	return func() bool {
+		var stamp struct{ SHA256 string }
+		return fsutil.LoadJSON(stampFile, &stamp) && stamp.SHA256 == sha256
+	}
+}
+
+// StampOf returns the stamp that a program has once it is fetched.
+func (f *Fetcher) StampOf(p stage.Program) string {
+	return filepath.Join(f.External, p.Repository, stampName)
+}
+
+// FurtherProgram fetches a program.
+func (f *Fetcher) FurtherProgram(ctx context.Context, p stage.Program, log io.Writer) error {
+	r := repository{name: p.Name + " " + p.Version, stamp: f.StampOf(p), target: "program", isCurrent: hasChecksum(f.StampOf(p), p.SHA256)}
+	if r.isCurrent() { // every command asks, and must not wait for the fetch of another directory
+		return nil
+	}
+	return f.fetch(ctx, []repository{r}, log)
 }
 
 // Packages fetches packages of the mirror.
 func (f *Fetcher) Packages(ctx context.Context, packages []stage.Package, log io.Writer) error {
 	var needed []repository
 	for _, p := range packages {
-		needed = append(needed, repository{name: p.Source + " " + p.Version, stamp: p.Stamp, isCurrent: func() bool {
-			var stamp struct{ SHA256 string }
-			return fsutil.LoadJSON(p.Stamp, &stamp) && stamp.SHA256 == p.SHA256
-		}})
+		needed = append(needed, repository{name: p.Source + " " + p.Version, stamp: p.Stamp, isCurrent: hasChecksum(p.Stamp, p.SHA256)})
 	}
 	return f.fetch(ctx, needed, log)
 }
@@ -161,7 +181,7 @@ func (f *Fetcher) fetch(ctx context.Context, needed []repository, log io.Writer)
 	}
 	var labels, names []string
 	for _, r := range needed {
-		labels = append(labels, "@@"+filepath.Base(filepath.Dir(r.stamp))+"//:package")
+		labels = append(labels, "@@"+filepath.Base(filepath.Dir(r.stamp))+"//:"+cmp.Or(r.target, "package"))
 		names = append(names, r.name)
 	}
 	fmt.Fprintln(log, "tfmirror: fetching "+printable.Line(strings.Join(names, ", ")))

@@ -49,6 +49,26 @@ func (s *Store) Program() string {
 	return filepath.Join(s.toolEntry().dir, filesName, name)
 }
 
+// WithoutTool returns the store for a command that runs another version of the tool. A nil store stays nil.
+func (s *Store) WithoutTool() *Store {
+	if s == nil {
+		return nil
+	}
+	other := *s
+	other.ToolSHA256 = ""
+	return &other
+}
+
+// PathOf returns where FurtherProgram puts a program.
+func (s *Store) PathOf(p stage.Program) string {
+	return filepath.Join(s.programEntry(p).dir, filesName, p.File)
+}
+
+// FurtherProgram unpacks a program.
+func (s *Store) FurtherProgram(ctx context.Context, p stage.Program, _ io.Writer) error {
+	return s.fillAll(ctx, []entry{s.programEntry(p)})
+}
+
 // Stamp returns where Packages puts the stamp of a package.
 func (s *Store) Stamp(p stage.Package) string { return filepath.Join(s.packageEntry(p).dir, stampName) }
 
@@ -75,10 +95,15 @@ func (s *Store) HasChangedBehind(providersDir string, p stage.Package) bool {
 	return fsutil.RealPath(installed) == fsutil.RealPath(filepath.Join(e.dir, filesName, s.subdirOf(p))) && !e.isIntact()
 }
 
-// CheckArchives returns ErrMissing or ErrMismatch for each archive of a mirror, or of the tool, that is not there or has another size.
+// CheckArchives returns ErrMissing or ErrMismatch for each archive of a mirror, or of a program, that is not there or has another size.
 // sizes is by SHA-256. A job needs few of the archives, so their checksums are left to the command that unpacks them.
-func (s *Store) CheckArchives(ctx context.Context, mirror stage.Mirror, sizes map[string]int64) error {
+func (s *Store) CheckArchives(ctx context.Context, mirror stage.Mirror, sizes map[string]int64, further ...stage.Program) error {
 	entries := s.withTool(mirror.Packages)
+	for _, p := range further {
+		if p.Missing == "" {
+			entries = append(entries, s.programEntry(p))
+		}
+	}
 	for _, m := range mirror.Modules {
 		entries = append(entries, s.moduleEntry(m))
 	}
@@ -108,6 +133,10 @@ func (s *Store) subdirOf(p stage.Package) string {
 
 func (s *Store) toolEntry() entry {
 	return s.zipEntry(string(s.Tool), s.ToolSHA256, string(s.Tool), ".")
+}
+
+func (s *Store) programEntry(p stage.Program) entry {
+	return s.zipEntry(p.Name+" "+p.Version, p.SHA256, strings.TrimSuffix(p.File, ".exe"), ".")
 }
 
 func (s *Store) packageEntry(p stage.Package) entry {

@@ -36,15 +36,23 @@ type command struct {
 
 // parse reports whether the arguments are `[-chdir=DIR] COMMAND …`, and TF_CLI_ARGS* can be read.
 func (c *command) parse() bool {
-	chdir, args := cutChdir(c.args)
-	if chdir == "" || len(args) == 0 || strings.HasPrefix(args[0], "-") {
+	_, args := cutChdir(c.args)
+	if len(args) == 0 || strings.HasPrefix(args[0], "-") {
 		return false
 	}
+	line, err := tfcli.Parse(args, c.environ.Get)
+	if err != nil || line.Has("help", "h", "version", "v") {
+		return false
+	}
+	c.line = line
+	return c.findDir()
+}
+
+// findDir reports whether the directory of the command exists.
+func (c *command) findDir() bool {
+	chdir, _ := cutChdir(c.args)
 	caller, err := os.Getwd()
-	if err != nil {
-		return false
-	}
-	if c.line, err = tfcli.Parse(args, c.environ.Get); err != nil || c.line.Has("help", "h", "version", "v") {
+	if chdir == "" || err != nil {
 		return false
 	}
 	if !filepath.IsAbs(chdir) {

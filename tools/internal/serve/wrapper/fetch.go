@@ -17,6 +17,8 @@ type Fetcher interface {
 	Packages(ctx context.Context, packages []stage.Package, log io.Writer) error
 	// Module returns a module with its archive.
 	Module(ctx context.Context, m stage.RemoteModule, log io.Writer) (stage.RemoteModule, error)
+	// FurtherProgram puts a program at its Path.
+	FurtherProgram(ctx context.Context, p stage.Program, log io.Writer) error
 }
 
 // Fetcher returns nil if all of the mirror has been fetched.

@@ -24,6 +24,9 @@ type Settings struct {
 	Quiet     bool          `json:"quiet"` // no warnings
 	Mirror    stage.Mirror  `json:"mirror"`
 
+	Version  string          `json:"version,omitempty"`  // of Program; set only with Programs
+	Programs []stage.Program `json:"programs,omitempty"` // further ones
+
 	ServesModules bool   `json:"serve_modules"`
 	ServesUnits   bool   `json:"serve_units"`
 	OnlyLocked    bool   `json:"locked,omitempty"` // --locked

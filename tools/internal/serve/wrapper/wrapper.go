@@ -2,7 +2,7 @@
 // the real tool would otherwise download or hash, and gets out of the way. It takes four steps:
 //
 //  1. Locate the checkout, and the directory or unit (package locate). Read its files (directory.go, owner.go).
-//  2. Select a version of each provider and module call (select.go and package served, which ask package selection).
+//  2. Select a version of the tool (version.go), and of each provider and module call (select.go and package served).
 //  3. Refresh the modules, the links and an untracked lock file (refresh.go, modules.go, links.go, cache.go).
 //  4. Run the tool (init.go, plan.go, hide.go).
 //
@@ -30,14 +30,8 @@ import (
 // Run runs one command of the tool, and returns its exit code unless the tool replaces this process.
 func Run(ctx context.Context, s Settings, nextLock NextLock, args []string, environ process.Env, terminal process.Terminal) (int, error) {
 	c := command{Settings: s, terminal: terminal, args: args, environ: environ}
-	usesDirectory := c.parse() && c.line.Use() != tfcli.UsesNothing
-	if !usesDirectory || c.line.Command != "init" {
-		if err := fetchTool(ctx, c); err != nil {
-			return 0, err
-		}
-	}
-	if !usesDirectory {
-		return c.becomeTool()
+	if !c.parse() || c.line.Use() == tfcli.UsesNothing {
+		return runUnprepared(ctx, c)
 	}
 	place := s.Locate(c.dir, callerDir(environ))
 	locked := served.For(place, s.Mirror, s.Tool)
@@ -49,6 +43,13 @@ func Run(ctx context.Context, s Settings, nextLock NextLock, args []string, envi
 	if err := checkUnitSource(ctx, c, place, stale); err != nil {
 		return 0, err
 	}
+	c, err := withVersion(ctx, c, place)
+	if err == nil && c.line.Command != "init" {
+		err = fetchTool(ctx, c)
+	}
+	if err != nil {
+		return 0, err
+	}
 	c.nextLock = sync.OnceValues(func() ([]string, error) { return nextLock(ctx, c.Settings, place) })
 	dir := readDirectory(ctx, c, place, locked)
 	switch c.line.Command {
@@ -57,7 +58,7 @@ func Run(ctx context.Context, s Settings, nextLock NextLock, args []string, envi
 	case "get":
 		return runGet(ctx, c, dir)
 	}
-	dir, err := refresh(ctx, c, dir, stale)
+	dir, err = refresh(ctx, c, dir, stale)
 	if err := cmp.Or(ctx.Err(), err); err != nil {
 		return 0, err
 	}
@@ -71,6 +72,18 @@ func Run(ctx context.Context, s Settings, nextLock NextLock, args []string, envi
 		return 0, err
 	}
 	return run(ctx, c, dir)
+}
+
+// runUnprepared runs a command that needs no provider or module, or that cannot be parsed.
+func runUnprepared(ctx context.Context, c command) (int, error) {
+	c, err := withVersionForAnyCommand(ctx, c)
+	if err == nil {
+		err = fetchTool(ctx, c)
+	}
+	if err != nil {
+		return 0, err
+	}
+	return c.becomeTool()
 }
 
 // run is the last step of every command but init.
