@@ -172,7 +172,7 @@ func (m manager) find(file, text string) []dependency {
 // The workflow of the page has no mistake that actionlint knows.
 func TestWorkflow(t *testing.T) {
 	t.Parallel()
-	cmd := exec.CommandContext(t.Context(), "go", "tool", "actionlint", "-")
+	cmd := exec.CommandContext(t.Context(), "go", "run", "github.com/rhysd/actionlint/cmd/actionlint", "-")
 	cmd.Stdin = strings.NewReader(blocks(t, "yaml")[0])
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)

@@ -35,7 +35,7 @@ var (
 )
 
 func TestWorkflowSyntax(t *testing.T) {
-	cmd := exec.CommandContext(t.Context(), "go", "tool", "actionlint", testWorkflow, deployWorkflow)
+	cmd := exec.CommandContext(t.Context(), "go", "run", "github.com/rhysd/actionlint/cmd/actionlint", testWorkflow, deployWorkflow)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}

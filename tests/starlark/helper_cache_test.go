@@ -72,8 +72,9 @@ func (h *helperMachine) runGo(ctx *fakebazel.RepositoryContext, argv []string) (
 	}
 	switch {
 	case argv[1] == "build":
-		_, buildID, _ := strings.Cut(argv[4], "-buildid=")
-		ctx.Files[argv[6]] = builtWith(version, buildID)
+		output := slices.Index(argv, "-o") // after the linker's flags
+		_, buildID, _ := strings.Cut(argv[output-1], "-buildid=")
+		ctx.Files[argv[output+1]] = builtWith(version, buildID)
 		return 0, ""
 	case argv[2] == "GOVERSION":
 		return 0, version + "\n"

@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/go-version"
@@ -65,14 +66,14 @@ func Bazel(ctx context.Context) (string, error) {
 		}
 	}
 
-	path, err := Bazelisk(ctx)
+	path, err := Bazelisk()
 	if err == nil {
 		err = checkUsable(ctx, path)
 	}
 	if err == nil {
 		return behindBazelisk(ctx, path), nil
 	}
-	tried = append(tried, fmt.Sprintf("go tool bazelisk: %v", err))
+	tried = append(tried, fmt.Sprintf("the Bazelisk of go.mod: %v", err))
 
 	for _, release := range releases {
 		path, err := fromConda(ctx, release, pinned)
@@ -134,12 +135,8 @@ func behindBazelisk(ctx context.Context, path string) string {
 	return path
 }
 
-// Bazelisk returns the path of the Bazelisk that go.mod pins, in Go's build cache.
-func Bazelisk(ctx context.Context) (string, error) {
-	cmd := exec.CommandContext(ctx, "go", "tool", "-n", "bazelisk")
-	cmd.Dir, cmd.Env = startDir, startEnviron
-	return output(cmd)
-}
+// Bazelisk returns the path of the Bazelisk that go.mod pins. `go tool` would compile the standard library again, with other flags.
+var Bazelisk = sync.OnceValues(func() (string, error) { return build("bazelisk", ".", "go.mod", "github.com/bazelbuild/bazelisk") })
 
 // checkUsable is NewEnough, and also refuses the one later release that MODULE.bazel excludes.
 func checkUsable(ctx context.Context, path string) error {

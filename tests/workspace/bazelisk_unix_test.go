@@ -19,7 +19,7 @@ import (
 func TestBazelisk(t *testing.T) {
 	testtools.RequireCheckout(t)
 	realBazel := testtools.RequireBazel(t)
-	bazelisk, err := testtools.Bazelisk(t.Context())
+	bazelisk, err := testtools.Bazelisk()
 	if err != nil {
 		t.Fatal(err)
 	}
