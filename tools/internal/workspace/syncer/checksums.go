@@ -17,7 +17,8 @@ func addTrackedLocks(o *lock.Options, co checkout, plan *pin.Plan) {
 	o.TrackedLocks = map[string]map[string]string{}
 	o.UntrackedLocks = map[string]bool{}
 	o.UsedWithoutEntry = map[string]bool{}
-	names := map[string]string{} // by real path
+	names := map[string]string{}   // by real path
+	isCovered := map[string]bool{} // UnitLock has the versions of all units of a template, which may be thousands
 	for _, t := range plan.Targets {
 		if !t.IsValid() {
 			continue
@@ -36,7 +37,8 @@ func addTrackedLocks(o *lock.Options, co checkout, plan *pin.Plan) {
 			continue
 		}
 		versions := plan.Versions[t].LockVersions()
-		if t.IsUnit() {
+		if t.IsUnit() && !isCovered[t.LockFile()] {
+			isCovered[t.LockFile()] = true
 			versions = plan.UnitLock(t).Versions
 		}
 		name := cmp.Or(names[file], co.lockFileOf(t))
