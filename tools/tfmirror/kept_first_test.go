@@ -118,3 +118,23 @@ func TestChecksumsOfTheProviderOfAState(t *testing.T) {
 		})
 	}
 }
+
+// The package enters the mirror for dev, so only the checksum keeps it from the state of prod.
+func TestContradictedProviderOfAStateThatAnotherDirectoryRequires(t *testing.T) {
+	for _, lockFiles := range []bool{false, true} {
+		t.Run(fmt.Sprint("lock_files=", lockFiles), func(t *testing.T) {
+			w := newChecksumTeam(t)
+			w.lockFiles = lockFiles
+			w.write("prod/main.tf", localBackend)
+			w.root("dev", "widget", "1.0.0")
+			w.commitLock("prod", "1.0.0", w.afterInit("1.0.0", onLinux)...)
+			w.releases["1.0.0"].Zip(onLinux).Salt("replaced")
+			before := w.read(prodLock)
+			w.lock(codeRefused)
+			w.gate(codeRefused)
+			out := w.lock(codeRefused)
+			w.expectSame("the lock file", before, w.read(prodLock))
+			w.acceptChanges(out)
+		})
+	}
+}

@@ -130,9 +130,15 @@ func updateDependencyLocks(ctx context.Context, o Options, found answers, h hash
 			return context.Cause(ctx)
 		}
 	}
+	isContradicted := map[string]bool{} // by real path, since a file with StateEntries may be among the files twice
+	for _, d := range files {
+		if d.isContradicted {
+			isContradicted[realPath(d.path)] = true
+		}
+	}
 	for _, d := range files {
 		// If another provider gets a new version, the file has to follow its pin. The contradicted entry stays even then.
-		if d.isContradicted && !slices.ContainsFunc(d.entries, d.isNewVersion) {
+		if len(isContradicted) > 0 && isContradicted[realPath(d.path)] && !slices.ContainsFunc(d.entries, d.isNewVersion) {
 			d.entries = d.file.Entries
 		}
 	}

@@ -43,7 +43,7 @@ type Options struct {
 	// TrackedLocks are the lock files that Git tracks, each under one path, with the versions that their directories get, by source.
 	// Their checksums must not contradict those versions.
 	TrackedLocks map[string]map[string]string
-	// StateEntries are the further versions in those files that this run begins to keep for a state, by real path and source.
+	// StateEntries are the further versions in those files that are kept for a state, by real path and source.
 	StateEntries map[string]map[string]string
 	// UntrackedLocks are the real paths of the other lock files. Their h1: hashes are a cache, which a rewrite may replace.
 	UntrackedLocks map[string]bool

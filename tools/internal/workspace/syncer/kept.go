@@ -3,6 +3,7 @@ package syncer
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
@@ -85,10 +86,10 @@ func excuseAdopted(report *lock.Report, c choice) {
 }
 
 // stateEntries returns lock.Options.StateEntries.
-func stateEntries(co checkout, adopted []pin.Kept) map[string]map[string]string {
+func stateEntries(co checkout, kept []pin.Kept) map[string]map[string]string {
 	entries := map[string]map[string]string{}
-	for _, k := range adopted {
-		file := realPath(co.abs(k.LockFile))
+	for _, k := range kept {
+		file := realPath(co.abs(cmp.Or(k.LockFile, path.Join(k.Dir, lockFile))))
 		if entries[file] == nil {
 			entries[file] = map[string]string{}
 		}
