@@ -83,6 +83,57 @@ func TestFactsWithoutTheLockFileOfASource(t *testing.T) {
 	w.expectSame("the refreshed lockfile", current, w.read(bazelLock))
 	w.expectInIndex("prod", "3.0.0")
 	w.gate(0)
+	w.commit()
+
+	w.write(bazelLock, earlier) // the next new unit would be upgraded
+	w.gate(codeDifference)
+	w.relock()
+	w.gate(0)
+}
+
+// newLaterTeam has locked widget 3.0.0 for the constraint of net.
+func newLaterTeam(t *testing.T) *team {
+	w := newSourceTeam(t)
+	w.write(".gitignore", stage.LockFile+"\n")
+	w.root("live", "widget", ">= 1.0")
+	w.relock()
+	w.commit()
+	return w
+}
+
+func TestDirectoryThatJoinsTheLockKeepsWhatItRan(t *testing.T) {
+	for _, serves := range []bool{false, true} {
+		t.Run(fmt.Sprint("serves=", serves), func(t *testing.T) {
+			w := newLaterTeam(t)
+			w.serveUnits, w.serveModules = serves, serves
+			w.write("unit/terragrunt.hcl", deploys(registrySource("net", "1.0.0")))
+			w.root("laptop", "widget", ">= 1.0")
+			w.root("fresh", "widget", ">= 1.0")
+			w.write("laptop/"+stage.LockFile, unitLock("widget", "2.0.0"))
+			w.write("live/"+stage.LockFile, unitLock("widget", "1.0.0")) // only a cache by now
+			w.relock()
+			w.git("clean", "-fX")
+			w.gate(0)
+			for dir, version := range map[string]string{"unit": "1.0.0", "laptop": "2.0.0", "fresh": "3.0.0", "live": "3.0.0"} {
+				w.expectInIndex(dir, version)
+			}
+		})
+	}
+}
+
+func TestRenamedDirectoryDoesNotJoinTheLock(t *testing.T) {
+	w := newLaterTeam(t)
+	w.write("unit/terragrunt.hcl", deploys(registrySource("net", "1.0.0")))
+	w.relock("--upgrade")
+	w.commit()
+	w.write("live/"+stage.LockFile, unitLock("widget", "1.0.0"))
+	for _, dir := range []string{"unit", "live"} {
+		w.git("mv", dir, dir+"2")
+		w.relock()
+		w.expectInIndex(dir+"2", "3.0.0")
+		w.gate(0)
+		w.commit()
+	}
 }
 
 func TestCalledModuleWithABackend(t *testing.T) {

@@ -86,21 +86,21 @@ func (m memory) changedPackages() map[fact.Key]bool {
 }
 
 // isFromEarlierRelease reports whether a calls fact is the wanted one, without the members that earlier releases did not record.
-// CallVariables decide on versions, so they may not go missing once they are committed.
+// CallVariables and LockFile decide on versions, so they may not go missing once they are committed.
 func isFromEarlierRelease(recorded, wanted, committed json.RawMessage) bool {
 	var calls, stored, before fact.ModuleCalls
 	if json.Unmarshal(wanted, &calls) != nil || json.Unmarshal(recorded, &stored) != nil {
 		return false
 	}
-	if stored.LockFile == nil {
+	_ = json.Unmarshal(committed, &before) // the revision may lack the fact
+	if stored.LockFile == nil && before.LockFile == nil {
 		calls.LockFile = nil
 	}
 	if fact.Same(recorded, fact.Encode(calls)) {
 		return true
 	}
-	isCommitted := json.Unmarshal(committed, &before) == nil && before.CallVariables != nil
 	wasRefused := slices.ContainsFunc(calls.CallVariables, func(call fact.NestedCall) bool { return call.Source == "" })
-	if !isCommitted && !wasRefused {
+	if before.CallVariables == nil && !wasRefused {
 		calls.CallVariables = nil
 	}
 	older := calls

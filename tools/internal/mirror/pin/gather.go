@@ -15,6 +15,8 @@ type chooser struct {
 
 	libraries libraries
 	callersOf map[*Target][]*Target // of the called modules that have a backend block
+
+	isNewcomer map[*Target]bool // set by chooseAll, once the remote modules are read
 }
 
 func newChooser(in Input, entries []Entry, answers Answers) chooser {
@@ -34,6 +36,7 @@ type earlier struct {
 // chooseAll returns the versions of all targets. Unused modules come after the deployed ones, called modules after their callers, and
 // covered libraries last, because they take what is mirrored for the others.
 func (c chooser) chooseAll() Versions {
+	c.isNewcomer = c.newcomers()
 	chosen := earlier{versions: Versions{}, mirrored: versionsOf(c.handWritten(c.entries)), deployed: versionSets{}}
 	uncalled := except(c.Targets, c.libraries.isCalled)
 	used := except(uncalled, c.isUnused)
@@ -101,6 +104,9 @@ func (c chooser) choose(t *Target, use Use, chosen earlier) Use {
 // gather describes the situation of a use.
 func (c chooser) gather(t *Target, use Use, callers lead, chosen earlier) situation {
 	s := c.pastOfUnit(t, use, c.past(t, use))
+	if c.isNewcomer[t] {
+		s = s.ofNewcomer(t, use)
+	}
 	s.callers = callers
 	if callers.decides() && c.Now.lacksVersion(t, use) {
 		s.pinned = nil
