@@ -15,7 +15,7 @@ import (
 )
 
 // Layout says where the releases of a tool are. {version}, {platform}, {os} and {arch} stand for those of a file, and
-// {tar} for "zip" on Windows and "tar.gz" elsewhere.
+// {tar} for "zip" on Windows and "tar.gz" elsewhere. {exe} is ".exe" on Windows.
 type Layout struct {
 	Host    string
 	Dir     string // of a release's files, with a slash at both ends
@@ -44,6 +44,10 @@ var layouts = map[string]Layout{
 		"tflint-ruleset-terraform_{platform}.zip", "checksums.txt", "tflint-ruleset-terraform"),
 	"terraform-docs": GitHub("terraform-docs/terraform-docs",
 		"terraform-docs-v{version}-{os}-{arch}.{tar}", "terraform-docs-v{version}.sha256sum", "terraform-docs"),
+	"terragrunt": {
+		Host: "github.com", Dir: "/gruntwork-io/terragrunt/releases/download/v{version}/", Storage: "release-assets.example.com",
+		Archive: "terragrunt_{platform}{exe}.zip", Sums: "SHA256SUMS", Sig: "SHA256SUMS.gpgsig", Program: "terragrunt_{platform}",
+	},
 	"terraform": {
 		Host: "releases.hashicorp.com", Dir: "/terraform/{version}/", Archive: "terraform_{version}_{platform}.zip",
 		Sums: "terraform_{version}_SHA256SUMS", Sig: "terraform_{version}_SHA256SUMS.sig", Program: "terraform",
@@ -145,7 +149,7 @@ func (t *Tool) Version(number string, platforms []string) *Release {
 	r := t.releases[i]
 	script := fmt.Sprintf("#!/bin/sh\necho %s v%s \"$@\"\n", t.name, number)
 	for _, platform := range platforms {
-		program := t.layout.Program
+		program := r.name(t.layout.Program, platform)
 		if strings.HasPrefix(platform, "windows") {
 			program += ".exe"
 		}
@@ -202,12 +206,12 @@ func (r *Release) Files(platform string, files ...File) *Release {
 // name fills in a name of the layout.
 func (r *Release) name(pattern, platform string) string {
 	system, arch, _ := strings.Cut(platform, "_")
-	archive := "tar.gz"
+	archive, exe := "tar.gz", ""
 	if system == "windows" {
-		archive = "zip"
+		archive, exe = "zip", ".exe"
 	}
 	return strings.NewReplacer(
-		"{version}", r.number, "{platform}", platform, "{os}", system, "{arch}", arch, "{tar}", archive,
+		"{version}", r.number, "{platform}", platform, "{os}", system, "{arch}", arch, "{tar}", archive, "{exe}", exe,
 	).Replace(pattern)
 }
 

@@ -11,6 +11,13 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 )
 
+const (
+	// Terragrunt is the name of that tool.
+	Terragrunt = "terragrunt"
+	// OldestTerragrunt is its first release with a signature.
+	OldestTerragrunt = "0.98.0"
+)
+
 // Tool is a program that is wanted, such as terraform itself.
 type Tool struct {
 	Name    string `json:"name"`    // such as terraform, or tflint-ruleset/<owner>/<repository>

@@ -118,6 +118,7 @@ func declaredBy(text string, stack []build.Expr, tool provider.Tool) pin.Require
 	}
 	tools := map[string]string{
 		"version": string(tool), "other_versions": string(tool), "tflint_version": "tflint", "tfdoc_version": "terraform-docs",
+		"terragrunt_version": "terragrunt",
 	}
 	switch {
 	case tag == ".module" && attribute == "version":

@@ -19,6 +19,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
+	"rules_tf_mirror/tools/internal/mirror/tool"
 )
 
 // serialNamespace is arbitrary. It keeps our serial numbers apart from the name-based UUIDs of other programs.
@@ -80,6 +81,9 @@ func newComponent(n *resolution.Node) *cdx.Component {
 	switch n.Kind {
 	case fact.OfTool:
 		c.Type = cdx.ComponentTypeApplication
+		if module := tool.GoModule(n.Source); module != "" { // under which its advisories are published
+			c.PackageURL = "pkg:golang/" + strings.ToLower(module) + "@v" + url.QueryEscape(n.Version)
+		}
 	case fact.OfProvider: // this type of package URL is only proposed
 		host, name, _ := strings.Cut(n.Source, "/")
 		c.PackageURL = "pkg:terraform/" + name + "@" + url.QueryEscape(n.Version)

@@ -72,6 +72,9 @@ func (o Options) resolve(ctx context.Context, a *Answer, p publisher, facts fact
 		}
 		facts.Set(fact.ResolveToolKey(a.Name, constraint), fact.Selection{Version: a.Selected.String()})
 	}
+	if err := checkSigned(a.Name, a.Selected); err != nil {
+		return err
+	}
 	release, isRecorded, err := o.recall(a, p, facts)
 	if isRecorded || err != nil {
 		return err
@@ -135,8 +138,7 @@ func (o Options) Versions(ctx context.Context, name string) ([]string, error) {
 		return nil, fact.Errorf(fact.BadAddress, "unknown tool %q", name)
 	}
 	if p.index == "" {
-		repository, _, _ := strings.Cut(strings.TrimPrefix(p.dir, "https://github.com/"), "/releases/download/")
-		p.index = "https://api.github.com/repos/" + repository + "/releases/latest"
+		p.index = "https://api.github.com/repos/" + p.repository + "/releases/latest"
 		p.versions = githubVersion
 	}
 	index, err := o.document(ctx, p.index)
@@ -190,7 +192,7 @@ func (o Options) recall(a *Answer, p publisher, facts fact.Facts) (r *trust.Tool
 			return nil, false, err
 		}
 		// What another key has signed than the wanted one was another release.
-		isSame := recorded.Tier == trust.ToolTier(a.Name, o.Key != "")
+		isSame := trust.AcceptsToolTier(a.Name, o.Key != "", recorded.Tier)
 		if isSame && (o.AcceptChange == nil || !o.AcceptChange(a.Name)) {
 			r.Recorded[platform] = recorded.SHA256
 		}

@@ -249,3 +249,37 @@ func TestUnsignedTools(t *testing.T) {
 		fails(t, o, fact.ContentChanged, "linux_amd64 changed", "--upgrade="+name)
 	}
 }
+
+func TestTerragrunt(t *testing.T) {
+	t.Parallel()
+	reg := registry.Start(t)
+	release := reg.Tool("terragrunt").Version("0.98.0", append(platforms, "windows_arm64"))
+	o := options(t, reg, "terragrunt", "0.98.0")
+	answers, facts := resolve(t, o)
+	want := fact.Facts{}
+	for platform, suffix := range map[string]string{"darwin_arm64": ".zip", "linux_amd64": ".zip", "windows_arm64": ".exe.zip"} {
+		want.Set("tool/terragrunt/0.98.0/"+platform, fact.ToolPackage{
+			DownloadURL: "https://github.com/gruntwork-io/terragrunt/releases/download/v0.98.0/terragrunt_" + platform + suffix,
+			SHA256:      release.SHA256(platform), Tier: fact.Community,
+		})
+	}
+	if !maps.EqualFunc(facts, want, fact.Same) {
+		t.Errorf("%v: %s, want %s", answers[0].Err, fact.Encode(facts), fact.Encode(want))
+	}
+
+	o.Request.Facts = facts
+	withoutKey := o
+	withoutKey.Key = ""
+	fails(t, withoutKey, fact.WrongSigner, "68C80F86DF98E710C0F22E2E577774ACA847CC49")
+	o.Reuse = func(string) bool { return false }
+	release.Files("linux_amd64", registry.File{Name: "terragrunt_linux_amd64", Content: []byte("replaced")})
+	fails(t, o, fact.ContentChanged, "linux_amd64 changed")
+	release.Answer("SHA256SUMS.gpgsig", nil)
+	fails(t, o, fact.Unsigned)
+
+	reg.Reset()
+	fails(t, options(t, reg, "terragrunt", "0.97.2"), fact.BadConstraint, "0.98.0")
+	if n := reg.Count(registry.Filter{}); n != 0 {
+		t.Errorf("%d requests for a release that has no signature", n)
+	}
+}

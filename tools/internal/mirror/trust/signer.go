@@ -31,6 +31,9 @@ var hashicorpKey string
 //go:embed keys/opentofu.asc
 var opentofuKey string
 
+//go:embed keys/gruntwork.asc
+var gruntworkKey string
+
 // partnerKey makes HashiCorp's signatures over the keys of its partners.
 //
 //go:embed keys/hashicorp-partner.asc
@@ -44,6 +47,7 @@ type anchors struct {
 	publishers []publisher
 	keys       []*ringKey // of publishers; a registry may serve an older copy, which has expired
 	partner    *ring
+	gruntwork  SigningKey // signs Terragrunt, and no provider
 	maxTime    time.Duration
 }
 
@@ -65,9 +69,10 @@ var builtIn = sync.OnceValue(func() anchors {
 			{"OpenTofu", "registry.opentofu.org", "hashicorp", opentofuFingerprint},
 			{"OpenTofu", "registry.opentofu.org", "opentofu", opentofuFingerprint},
 		},
-		keys:    official,
-		partner: readRing([]SigningKey{{ASCIIArmor: partnerKey}}),
-		maxTime: maxTime,
+		keys:      official,
+		partner:   readRing([]SigningKey{{ASCIIArmor: partnerKey}}),
+		gruntwork: SigningKey{ASCIIArmor: gruntworkKey},
+		maxTime:   maxTime,
 	}
 })
 

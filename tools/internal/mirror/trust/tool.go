@@ -40,7 +40,7 @@ type ToolVerdict struct {
 }
 
 // toolSigners are the tools that are never accepted without a signature, and the built-in publishers that make it.
-var toolSigners = map[string]string{"terraform": "HashiCorp", "tofu": "OpenTofu"}
+var toolSigners = map[string]string{"terraform": "HashiCorp", "tofu": "OpenTofu", fact.Terragrunt: "Gruntwork"}
 
 // ToolTier returns what will stand behind the archives of a tool. hasKey says that the root module names a key.
 func ToolTier(tool string, hasKey bool) fact.Tier {
@@ -53,9 +53,14 @@ func ToolTier(tool string, hasKey bool) fact.Tier {
 	return fact.Official
 }
 
+// AcceptsToolTier reports whether a recorded tier is one that DecideTool can give a tool today.
+func AcceptsToolTier(tool string, hasKey bool, tier fact.Tier) bool {
+	return tier == ToolTier(tool, hasKey) || tool == fact.Terragrunt && tier == fact.Official
+}
+
 // DecideTool judges a version of a program. The list of checksums must be signed by the publisher's built-in key, or
-// by the one that the root module names instead. For tools that nobody signs the first list counts, and must not
-// change.
+// by the one that the root module names instead. For Terragrunt both count, because that key is usually meant for a build of
+// Terraform. For tools that nobody signs the first list counts, and must not change.
 func DecideTool(ctx context.Context, r ToolRelease) ToolVerdict {
 	return builtIn().decideTool(ctx, r)
 }
@@ -111,13 +116,23 @@ func (a anchors) verifyTool(ctx context.Context, r ToolRelease, v *ToolVerdict) 
 		return r.refuse(sha1Digest, good.by)
 	}
 	v.Signer = good.by.fingerprint
+	if r.Tool == fact.Terragrunt && readRing([]SigningKey{a.gruntwork}).find(v.Signer) != nil {
+		v.Tier = fact.Official
+	}
 	return r.checkKeyEnd(good, ends, v)
 }
 
-// toolKeys returns the key that must have signed the tool: the one that the root module names, or else the publisher's.
+// toolKeys returns the keys of which one must have signed the tool.
 func (a anchors) toolKeys(r ToolRelease) *ring {
+	var entries []SigningKey
 	if r.Key != "" {
-		return readRing([]SigningKey{{ASCIIArmor: r.Key}})
+		entries = append(entries, SigningKey{ASCIIArmor: r.Key})
+	}
+	if r.Tool == fact.Terragrunt {
+		entries = append(entries, a.gruntwork)
+	}
+	if len(entries) > 0 {
+		return readRing(entries)
 	}
 	for _, p := range a.publishers {
 		if p.name == toolSigners[r.Tool] {

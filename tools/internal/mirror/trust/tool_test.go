@@ -253,3 +253,39 @@ func TestUnsignedTool(t *testing.T) {
 		}
 	}
 }
+
+// The root module's key signs Terragrunt beside Gruntwork's, which signs no other tool.
+func TestTerragruntSigner(t *testing.T) {
+	t.Parallel()
+	gruntwork, own, stranger := testkeys.New("Gruntwork", made, never), testkeys.New("Acme", made, never), testkeys.New("Other", made, never)
+	a := builtIn()
+	a.gruntwork = SigningKey{ASCIIArmor: gruntwork.Block()}
+	release := func(signer testkeys.Key, toolKey string) ToolRelease {
+		r := terraformRelease(signer)
+		r.Tool, r.Key = fact.Terragrunt, toolKey
+		return r
+	}
+	acceptedRelease(t, a.decideTool(t.Context(), release(gruntwork, "")), fact.Official, gruntwork.Fingerprint())
+	acceptedRelease(t, a.decideTool(t.Context(), release(gruntwork, own.Block())), fact.Official, gruntwork.Fingerprint())
+	acceptedRelease(t, a.decideTool(t.Context(), release(own, own.Block())), fact.Community, own.Fingerprint())
+	for _, r := range []ToolRelease{release(own, ""), release(stranger, own.Block()), terraformRelease(gruntwork)} {
+		if v := a.decideTool(t.Context(), r); v.Err == nil || v.Err.Reason != toolSigner.Reason || v.SHA256 != nil {
+			t.Errorf("%s: %+v, want an unknown signer", r.Tool, v)
+		}
+	}
+	for _, hasKey := range []bool{false, true} {
+		for tier, want := range map[fact.Tier]bool{fact.Official: true, fact.Community: hasKey, fact.Checksum: false} {
+			if AcceptsToolTier(fact.Terragrunt, hasKey, tier) != want {
+				t.Errorf("with a key: %t, tier %s: want %t", hasKey, tier, want)
+			}
+		}
+	}
+
+	keys := builtIn().toolKeys(ToolRelease{Tool: fact.Terragrunt}).keys
+	if len(keys) != 1 || keys[0].fingerprint != "68C80F86DF98E710C0F22E2E577774ACA847CC49" || keys[0].problem != "" {
+		t.Fatalf("the built-in keys are %v", keys)
+	}
+	if _, err := keys[0].entity(); err != nil {
+		t.Error(err)
+	}
+}

@@ -73,7 +73,8 @@ func isPlanIndependent(key fact.Key) bool {
 	case fact.HashTopic, fact.RetryTopic, fact.SignerTopic, fact.VerifiedTopic:
 		return true
 	}
-	return key.Subject == fact.OfTool && (strings.HasPrefix(key.Source, "tflint") || key.Source == "terraform-docs")
+	isOtherTool := strings.HasPrefix(key.Source, "tflint") || key.Source == "terraform-docs" || key.Source == fact.Terragrunt
+	return key.Subject == fact.OfTool && isOtherTool
 }
 
 func (c *Change) readLockfile(text string) statements {
