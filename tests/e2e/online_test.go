@@ -43,6 +43,10 @@ func testOnline(t *testing.T, p *project, tool string) {
 		p.lock(0, []string{"MODULE.bazel.lock is up to date"}, "--check")
 	}
 
+	if said := p.pass("run", "@tf_toolchains//:with_mirror", "--", "terragrunt", "--version").Stdout; !strings.Contains(said, "v1.0.6") {
+		t.Errorf("another Terragrunt has run: %s", said)
+	}
+
 	// Without the rules: the tool itself takes its providers from the folder that Bazel has built.
 	const tree = "@tf_toolchains//:mirror_tree"
 	p.pass("build", tree)
@@ -118,6 +122,7 @@ func (p *project) serveFixtures(tool string) {
 	tflint, _ := testtools.TFLint(p.t)
 	p.offer("tflint", "0.64.0", tflint)
 	p.offer("terraform-docs", "0.20.0", testtools.TerraformDocs(p.t))
+	p.reg.Tool("terragrunt").Version("1.0.6", defaultPlatforms) // TestLockedTerragrunt has the real binary
 	provider := testtools.Provider(p.t)
 	null := p.reg.Host(host).Provider("hashicorp/null").Version("3.2.4", defaultPlatforms).Protocols("6.0")
 	null.Zip(hostPlatform()).Files(registry.File{Name: null.ExecutableName(), Mode: 0o755, Path: provider})

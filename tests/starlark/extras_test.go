@@ -110,3 +110,31 @@ func TestExtras(t *testing.T) {
 		fails(t, (&evaluation{t: t, tag: wrong, facts: facts, files: e.files, labels: e.labels}).try(), want)
 	}
 }
+
+// Gruntwork's signature counts with and without tool_key, and that key's only while it is set.
+func TestTerragruntTiers(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		tier         string
+		hasKey, asks bool
+	}{
+		{"official", false, false}, {"official", true, false}, {"community", true, false}, {"community", false, true}, {"checksum", true, true},
+	} {
+		facts := m{}
+		for _, platform := range []string{"linux_amd64", "windows_amd64"} {
+			facts["tool/terragrunt/1.0.6/"+platform] = m{"download_url": "https://github.com/a.zip", "sha256": sha("c"), "tier": c.tier}
+		}
+		tag := m{"platforms": twoPlatforms, "terragrunt_version": "1.0.6"}
+		if c.hasKey {
+			tag["tool_key"] = fakebazel.Label("@@//:acme.asc")
+		}
+		tools := answerTools(map[string]string{"1.0.6": "refused"})
+		e := (&evaluation{t: t, tag: tag, facts: facts, tools: tools, serve: func(string) (string, bool) { return "list", true }}).run()
+		found := e.hub()["further_programs"].(l)[0].(m)["programs"].(m)["windows_amd64"].(m)
+		if c.asks {
+			same(t, "missing", any("refused"), found["missing"])
+		} else {
+			same(t, "file", any("terragrunt_windows_amd64.exe"), found["file"])
+		}
+	}
+}

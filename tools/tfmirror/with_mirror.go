@@ -288,7 +288,7 @@ func (env *environment) withMirror(ctx context.Context, settings wrapper.Setting
 		return env.printForGitHub(variables, environ)
 	}
 	environ = wrapper.WithSharedDir(variables.Apply(environ))
-	if (settings.ServesUnits || settings.OnlyLocked) && withmirror.IsTerragrunt(command[0]) {
+	if withmirror.HasShim(settings) && withmirror.IsTerragrunt(command[0]) {
 		return env.becomeTerragrunt(ctx, mirror.Settings(), command, environ)
 	}
 	return env.become(mirror, flags.usage, command, environ)
@@ -331,9 +331,15 @@ func (env *environment) become(mirror withmirror.Mirror, usage string, command [
 	return env.replace(program, command, environ)
 }
 
-// becomeTerragrunt fills the copies that a command needs, and hands the process to the user's own Terragrunt.
+// becomeTerragrunt fills the copies that a command needs, and hands the process to the locked Terragrunt, or else the user's own.
 func (env *environment) becomeTerragrunt(ctx context.Context, settings wrapper.Settings, command []string, environ process.Env) error {
-	program, environ, err := withmirror.FindTerragrunt(command[0], environ)
+	program, err := withmirror.FetchTerragrunt(ctx, settings, command[0], env.stderr)
+	if err != nil {
+		return fail(codeNotRun, err)
+	}
+	if program == "" {
+		program, environ, err = withmirror.FindTerragrunt(command[0], environ)
+	}
 	if errors.Is(err, fs.ErrPermission) {
 		return fail(codeNotExecutable, err)
 	}

@@ -4,7 +4,7 @@ load("//tf/private:advice.bzl", "lock_target")
 load("//tf/private:deprecated.bzl", "translate_download")
 load("//tf/private:entries.bzl", "consists_of", "exact_version", "full_name", "read_entry")
 load(":edition.bzl", "apply_edition")
-load(":extras.bzl", "read_extras")
+load(":extras.bzl", "EXTRA_VERSION_ATTRS", "read_extras")
 load(":installation.bzl", "read_installation", "workspace_path")
 load(":mirror_json.bzl", "has_conflict", "has_one_mirror_json", "mirror_json_path", "read_mirror_json", "synced_mirror_json")
 load(":names.bzl", "read_names")
@@ -30,12 +30,10 @@ _IGNORED = [
     "minimum_release_age",
     "serve_modules",
     "serve_units",
-    "tfdoc_version",
     "tflint_config",
-    "tflint_version",
     "use_tofu",
     "version",
-]
+] + EXTRA_VERSION_ATTRS
 
 # What Go calls the systems that it builds for.
 _SYSTEMS = "aix darwin dragonfly freebsd illumos linux netbsd openbsd plan9 solaris windows".split(" ")
@@ -101,7 +99,8 @@ def _check_settings(settings):
         exact = exact_version(version)
         if exact != None and exact != version:
             fail(_BAD_VERSION.format(version, exact))
-    if "version" not in settings and ("other_versions" in settings or "tool_key" in settings):
+    has_key_for_terraform = "tool_key" in settings and "terragrunt_version" not in settings
+    if "version" not in settings and ("other_versions" in settings or has_key_for_terraform):
         fail('tf.download: other_versions and tool_key need version, such as version = "1.9.5".')
     for platform in settings.get("platforms", []) + settings.get("optional_platforms", []):
         os, _, arch = platform.partition("_")

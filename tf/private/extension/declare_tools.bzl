@@ -3,7 +3,7 @@
 load("//tf/private:advice.bzl", "lock_target_setting")
 load("//tf/private/repositories:local_tool_repo.bzl", "local_tool_repo")
 load("//tf/private/repositories:package_repo.bzl", "archive_repo_of")
-load("//tf/private/repositories:tool_repo.bzl", "tool_archive_repo", "tool_repo")
+load("//tf/private/repositories:tool_repo.bzl", "program_file", "tool_archive_repo", "tool_repo")
 load(":resolve_tools.bzl", "selected_tool", "tool_package")
 
 visibility(["//tf/..."])
@@ -26,7 +26,7 @@ def _declare(config, tool, version, platform, facts, error):
     attributes = {"platform": platform, "sha256": package["sha256"], "tool": tool.name, "url": package["download_url"], "version": version}
     attributes |= lock_target_setting(config.request)
     tool_repo(name = name, **attributes)
-    if tool.name == config.tool:
+    if tool.name in (config.tool, "terragrunt"):  # which a bundle has
         tool_archive_repo(name = archive_repo_of(name), **attributes)
     return {"missing": "", "program": "@{}//:program".format(name)}
 
@@ -85,7 +85,7 @@ def further_program(config, tool, facts, error, programs):
     for platform in config.platforms:
         found = programs[platform] if programs else {"missing": error, "program": None}
         if found["program"]:
-            file = tool.name + (".exe" if platform.startswith("windows_") else "")
+            file = program_file(tool.name, platform)
             found = found | {"file": file, "sha256": tool_package(config, tool, version, platform, facts)["sha256"]}
         described[platform] = found
     return {"constraint": tool.constraint, "name": tool.name, "programs": described, "version": version}
@@ -108,6 +108,23 @@ def other_versions(config, facts, errors, programs):
         found.setdefault(version or tool.constraint, further_program(config, tool, facts, error, programs.get(version)))
     return found.values()[1:]
 
+def declare_terragrunt(config, facts, errors):
+    """Declares the repositories of Terragrunt.
+
+    Args:
+        config: as `read_config` returns it.
+        facts: all that are known.
+        errors: for each of the configured tools why it cannot be had, or None.
+
+    Returns:
+        A list of what `further_program` returns. It is empty without `terragrunt_version`.
+    """
+    for tool, error in zip(config.tools, errors):
+        if tool.name == "terragrunt":
+            programs = {platform: _declare(config, tool, tool.constraint, platform, facts, error) for platform in config.platforms}
+            return [further_program(config, tool, facts, error, programs)]
+    return []
+
 def declare_extras(config, facts, errors):
     """Declares the repositories of tflint, its rulesets and terraform-docs.
 
@@ -121,6 +138,8 @@ def declare_extras(config, facts, errors):
     """
     extras = []
     for tool, error in zip(config.extras.tools, errors[len(config.versions):]):
+        if tool.name == "terragrunt":
+            continue
         programs = {
             platform: _declare(config, tool, tool.constraint, platform, facts, error) | {"rulesets": {}}
             for platform in config.platforms

@@ -1,4 +1,4 @@
-"""tflint with its rulesets, and terraform-docs: what the root module wants of them."""
+"""tflint with its rulesets, terraform-docs and Terragrunt: what the root module wants of them."""
 
 load("//tf/private:entries.bzl", "exact_version")
 load("//tf/private:facts.bzl", "workspace_root")
@@ -10,7 +10,10 @@ visibility(["//tf/..."])
 _TOOLS = {
     "tflint_version": ("tflint", "0.64.0"),
     "tfdoc_version": ("terraform-docs", "0.20.0"),
+    "terragrunt_version": ("terragrunt", "1.0.6"),
 }
+
+EXTRA_VERSION_ATTRS = _TOOLS.keys()
 
 # Without a preset it would be all rules.
 _TFLINT_CONFIG = """plugin "terraform" {

@@ -13,7 +13,7 @@ load(":update.bzl", "history_arguments", "update_facts")
 visibility(["//tf/..."])
 
 # Programs that are never accepted without a signature.
-_SIGNED = ["terraform", "tofu"]
+_SIGNED = ["terraform", "terragrunt", "tofu"]
 
 # The list of versions, then the list of checksums with its signature, then the answer.
 _ROUNDS = 3
@@ -48,10 +48,12 @@ def tool_package(config, tool, version, platform, facts):
     fact = facts.get("tool/{}/{}/{}".format(tool.name, version, platform))
     if member(fact, "unavailable", False):
         return fact
-    wanted = "checksum"
+    tiers = ["checksum"]
     if tool.name in _SIGNED:
-        wanted = "community" if "tool_key" in config.request else "official"
-    is_good = is_sha256(member(fact, "sha256", "")) and member(fact, "tier", "") == wanted
+        tiers = ["community" if "tool_key" in config.request else "official"]
+    if tool.name == "terragrunt":  # tool_key does not replace its built-in key
+        tiers.append("official")
+    is_good = is_sha256(member(fact, "sha256", "")) and member(fact, "tier", "") in tiers
     return fact if is_good and member(fact, "download_url", "").startswith("https://") else None
 
 def _is_recorded(config, tool, facts):

@@ -82,6 +82,10 @@ own providers. Root module only.""",
             doc = """Additional versions of Terraform or OpenTofu, for upgrading modules one at a time. Each has a target such
 as `@tf_toolchains//:terraform/1.10.5`. Root module only.""",
         ),
+        "terragrunt_version": attr.string(
+            doc = """Exact version of Terragrunt, 0.98.0 or later. Its signature is verified, and `with_mirror` and a bundle run it
+instead of the one on PATH.""",
+        ),
         "tfdoc_version": attr.string(
             doc = """Exact version of terraform-docs, such as `0.20.0`. `bazel run @tf_toolchains//:docs` then updates each
 module's `README.md`, and `tf_module` tests that it is up to date.""",
@@ -98,7 +102,7 @@ Defaults to the `recommended` preset.""",
         "tool_key": attr.label(
             allow_single_file = True,
             doc = """ASCII-armored public key that signs a custom build of Terraform or OpenTofu. Replaces the built-in key.
-Root module only.""",
+For Terragrunt, both keys count. Root module only.""",
         ),
         "use_tofu": attr.bool(
             doc = "Uses OpenTofu instead of Terraform, and registry.opentofu.org as the default registry.",

@@ -16,6 +16,11 @@ filegroup(
 )
 """
 
+def program_file(tool, platform):
+    """The name of a tool's executable in its package."""
+    name = "terragrunt_" + platform if tool == "terragrunt" else tool.rpartition("/")[2]
+    return name + (".exe" if platform.startswith("windows_") else "")
+
 def _title(attr):
     return "{} {} for {}".format(attr.tool, attr.version, attr.platform)
 
@@ -32,7 +37,7 @@ def _tool_archive_repo_impl(repository_ctx):
 def _tool_repo_impl(repository_ctx):
     attr = repository_ctx.attr
     _download(repository_ctx)
-    program = attr.tool.rpartition("/")[2] + (".exe" if attr.platform.startswith("windows_") else "")
+    program = program_file(attr.tool, attr.platform)
     if attr.url.endswith(".tar.gz"):
         problem = untar(repository_ctx, "bin", program)
     else:
@@ -62,5 +67,5 @@ tool_repo = repository_rule(
 tool_archive_repo = repository_rule(
     implementation = _tool_archive_repo_impl,
     attrs = _ATTRS,
-    doc = "The package of terraform or tofu, as it was downloaded.",
+    doc = "The package of terraform, tofu or Terragrunt, as it was downloaded.",
 )
