@@ -29,9 +29,11 @@ var (
 
 // choice is the tool and version of a first tf.download.
 type choice struct {
-	tool    tool
-	version string
-	note    string // says where each comes from
+	tool       tool
+	version    string
+	others     []string
+	terragrunt string // empty if it is not locked
+	note       string // says where each comes from
 }
 
 // choose keeps what the team runs today, because another tool or a newer version may write a state that theirs cannot read.
@@ -61,22 +63,33 @@ func choose(o options, s survey, rulesTF []toolfile.Choice) (choice, error) {
 	if inRulesTF := chosen.versionsIn(rulesTF); len(inRulesTF) > 0 {
 		candidates = inRulesTF
 	}
-	var required requirements
-	if o.version == "" && !slices.ContainsFunc(candidates, chosen.isUsable) {
-		required = readRequirements(o.dir, s.files, chosen)
+	dirs := readDirectories(o.dir, s.files, chosen)
+	required := readRequirements(dirs, chosen)
+	staleNote := ""
+	switch stale := slices.IndexFunc(candidates, dirs.isStale); {
+	case o.version != "":
+		required = requirements{}
+	case stale >= 0 && len(required.met) > 0:
+		staleNote = fmt.Sprintf("\nIgnored: %s, because no deployed directory accepts %s", candidates[stale].File, candidates[stale].Version)
+		candidates = slices.Delete(candidates, stale, stale+1)
+	case slices.ContainsFunc(candidates, chosen.isUsable):
+		required = requirements{}
 	}
 	if len(candidates) == 0 {
 		candidates = chosen.versionsIn(p.steps)
 	}
-	number, versionOrigin, err := chooseRequiredVersion(o, chosen, candidates, required)
+	number, versionOrigin, err := chooseRequiredVersion(o, chosen, candidates, required, dirs)
 	if err != nil {
 		return choice{}, err
 	}
 	note := fmt.Sprintf("Tool:    %s, %s\nVersion: %s, %s", chosen.name, toolOrigin, number, versionOrigin)
+	others, othersNote := dirs.otherVersions(chosen, number)
+	terragrunt, terragruntNote := chooseTerragrunt(o.dir, s)
+	note += staleNote + othersNote + terragruntNote
 	if len(p.unread) > 0 {
 		note += "\nIgnored, because it cannot be read as YAML: " + printable.Few(p.unread)
 	}
-	return choice{tool: chosen, version: number, note: note}, nil
+	return choice{tool: chosen, version: number, others: others, terragrunt: terragrunt, note: note}, nil
 }
 
 // ofCommonestTool keeps the steps of one tool, because workflows may test a module with both.
@@ -109,7 +122,7 @@ func chooseTool(o options, s survey, evidence []toolfile.Choice) (chosen tool, o
 		errBothTools, listFileNames(forTerraform), listFileNames(forTofu), remedy)
 }
 
-func chooseVersion(o options, t tool, files []toolfile.Choice) (number, origin string, err error) {
+func chooseVersion(o options, t tool, files []toolfile.Choice, dirs directories) (number, origin string, err error) {
 	if o.version != "" {
 		return o.version, "from --version", nil
 	}
@@ -125,7 +138,7 @@ func chooseVersion(o options, t tool, files []toolfile.Choice) (number, origin s
 	best := preferred(t, usable)
 	switch {
 	case best.Constraint() != "":
-		return best.Constraint(), "from " + best.File + otherVersions(best, files), nil
+		return best.Constraint(), "from " + best.File + otherVersions(best, slices.DeleteFunc(slices.Clone(files), dirs.follow)), nil
 	case best.File == t.versionFile: // such as latest:^1.5 or min-required, which the default may not satisfy
 		return "", "", fmt.Errorf("%s names no exact version. Pass the version of %s that you use, such as --version=%s",
 			t.versionFile, t.name, t.defaultVersion)

@@ -2,9 +2,6 @@ package main
 
 import (
 	"cmp"
-	"maps"
-	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -19,8 +16,8 @@ type requirements struct {
 	unmet []toolfile.Choice // they contradict more common ones, or the oldest version that can use the mirror
 }
 
-func readRequirements(top string, files []string, t tool) (r requirements) {
-	all := requiredVersions(top, files, t)
+func readRequirements(dirs directories, t tool) (r requirements) {
+	all := requiredVersions(dirs, t)
 	count := map[string]int{}
 	for _, c := range all {
 		count[c.Version]++
@@ -43,23 +40,13 @@ func readRequirements(top string, files []string, t tool) (r requirements) {
 
 // requiredVersions returns the constraints of the directories with a backend, and of their local modules, so that a forgotten example
 // does not decide. If those have none, as under Terragrunt, all directories count.
-func requiredVersions(top string, files []string, t tool) []toolfile.Choice {
-	dirs := map[string]bool{}
-	for _, name := range files {
-		if config.IsConfiguration(path.Base(name), t.id) {
-			dirs[filepath.Join(top, path.Dir(name))] = true
-		}
-	}
-	var jobs []config.Job
-	for _, dir := range slices.Sorted(maps.Keys(dirs)) {
-		jobs = append(jobs, config.Job{Dir: dir, Options: config.Options{Tool: t.id, Base: top, Install: config.InstallNothing}})
-	}
+func requiredVersions(dirs directories, t tool) []toolfile.Choice {
 	var all, deployed []toolfile.Choice
-	for _, d := range config.ReadAll(jobs) { // locking reports invalid files
-		for _, required := range d.ToolRequirements {
+	for _, d := range dirs {
+		for _, required := range d.needs.Required {
 			c := toolfile.Choice{File: required.File, Tool: t.id, Version: config.AsToolVersion(strings.TrimSpace(required.Constraint))}
 			all = append(all, c)
-			if d.HasBackend {
+			if d.hasBackend {
 				deployed = append(deployed, c)
 			}
 		}
@@ -102,9 +89,11 @@ func (r requirements) version(t tool) (constraint, origin string) {
 }
 
 // chooseRequiredVersion is chooseVersion within the requirements. A workflow's version counts only if the configurations accept it.
-func chooseRequiredVersion(o options, t tool, candidates []toolfile.Choice, r requirements) (number, origin string, err error) {
+func chooseRequiredVersion(
+	o options, t tool, candidates []toolfile.Choice, r requirements, dirs directories,
+) (number, origin string, err error) {
 	candidates = slices.DeleteFunc(candidates, func(c toolfile.Choice) bool { return t.isUsable(c) && !r.allow(c.Constraint()) })
-	number, origin, err = chooseVersion(o, t, candidates)
+	number, origin, err = chooseVersion(o, t, candidates, dirs)
 	if err != nil {
 		return "", "", err
 	}
@@ -117,7 +106,7 @@ func chooseRequiredVersion(o options, t tool, candidates []toolfile.Choice, r re
 		}
 	}
 	if len(r.unmet) > 0 {
-		origin += "\nIt does not satisfy required_version in " + listFileNames(r.unmet) + ". To choose another, pass --version."
+		origin += "\nIt does not satisfy required_version in " + listFileNames(r.unmet) + ". To choose another default, pass --version."
 	}
 	return number, origin, nil
 }

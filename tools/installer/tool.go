@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/bazelbuild/buildtools/build"
 
@@ -67,6 +68,16 @@ func (m module) addTool(c choice, s survey) {
 	}
 	if s.isNew { // in an existing workspace, ref=main would fall back to an older, locked commit
 		settings = editionLine + "\n" + settings
+	}
+	if len(c.others) > 0 {
+		list := &build.ListExpr{}
+		for _, version := range c.others {
+			list.List = append(list.List, quoted(version))
+		}
+		settings += "    other_versions = " + strings.ReplaceAll(build.FormatString(list), "\n", "\n    ") + ",\n"
+	}
+	if c.terragrunt != "" {
+		settings += fmt.Sprintf("    terragrunt_version = %q,\n", c.terragrunt)
 	}
 	if c.tool == tofu {
 		settings += "    use_tofu = True,\n"

@@ -13,7 +13,9 @@ import (
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
-var toolsByName = map[string]provider.Tool{"terraform": provider.Terraform, "opentofu": provider.OpenTofu, "tofu": provider.OpenTofu}
+var toolsByName = map[string]provider.Tool{
+	"terraform": provider.Terraform, "opentofu": provider.OpenTofu, "tofu": provider.OpenTofu, "terragrunt": terragrunt,
+}
 
 // toolNamed recognizes a name, also after a directory or one of mise's backends, as in "aqua:hashicorp/terraform".
 func toolNamed(name string) (provider.Tool, bool) {

@@ -7,15 +7,30 @@ import (
 	"github.com/hashicorp/hcl/v2/hclparse"
 	"github.com/zclconf/go-cty/cty"
 
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
-const binaryAttribute = "terraform_binary"
+const (
+	binaryAttribute = "terraform_binary"
+
+	// TerragruntVersionFile is that of tgenv and tenv.
+	TerragruntVersionFile = ".terragrunt-version"
+
+	// terragrunt is the Tool only of the choices that TerragruntInDir returns.
+	terragrunt provider.Tool = "terragrunt"
+)
+
+// TerragruntInDir is InDir for the version of Terragrunt. It returns the choice of every file, since they may disagree.
+func TerragruntInDir(top, dir string) ([]Choice, error) {
+	all := append([]format{{TerragruntVersionFile, parseSingle(terragrunt)}}, formats...)
+	return readAll(top, dir, all, func(c Choice) bool { return c.Tool == terragrunt })
+}
 
 // InTerragruntFile returns the tool that a literal terraform_binary names. An invalid file names none: locking reports its errors.
 func InTerragruntFile(top, name string) (Choice, bool) {
 	choices, _ := read(top, name, func(text string) ([]Choice, error) {
-		if tool, ok := toolNamed(literalBinary(name, text)); ok {
+		if tool, ok := toolNamed(literalBinary(name, text)); ok && tool != terragrunt {
 			return []Choice{{Tool: tool}}, nil
 		}
 		return nil, nil

@@ -1,5 +1,5 @@
 // Package toolfile reads the files in which a repository chooses Terraform or OpenTofu, and its version: those of tfenv, tofuenv,
-// tenv, tfswitch, asdf and mise, and Terragrunt's terraform_binary.
+// tenv, tfswitch, asdf and mise, and Terragrunt's terraform_binary. It also reads the versions of Terragrunt in such files.
 //
 // Names are relative to the top of the repository, with slashes.
 package toolfile
@@ -64,6 +64,7 @@ type format struct {
 var formats = []format{
 	{".terraform-version", parseSingle(provider.Terraform)},
 	{".opentofu-version", parseSingle(provider.OpenTofu)},
+	{".tofuversion", parseSingle(provider.OpenTofu)},
 	{".mise.toml", parseMise},
 	{"mise.toml", parseMise},
 	{"mise/config.toml", parseMise},
@@ -96,6 +97,18 @@ func DirOf(name string) (dir string, isVersionFile bool) {
 // InDir returns what the version files of one directory ask for, at most once for each tool. It does not search parent directories.
 // The error names each file that cannot be read, and comes with the choices of the other files.
 func InDir(top, dir string) ([]Choice, error) {
+	all, err := readAll(top, dir, formats, func(c Choice) bool { return c.Tool != terragrunt })
+	var choices []Choice
+	for _, c := range all {
+		if !slices.ContainsFunc(choices, func(earlier Choice) bool { return earlier.Tool == c.Tool }) {
+			choices = append(choices, c)
+		}
+	}
+	return choices, err
+}
+
+// readAll returns the wanted choices of a directory's files, in order of precedence.
+func readAll(top, dir string, formats []format, isWanted func(Choice) bool) ([]Choice, error) {
 	var choices []Choice
 	var problems []error
 	for _, f := range formats {
@@ -107,11 +120,7 @@ func InDir(top, dir string) ([]Choice, error) {
 				applyMiseLock(choices, found)
 				continue
 			}
-			for _, c := range found {
-				if !slices.ContainsFunc(choices, func(earlier Choice) bool { return earlier.Tool == c.Tool }) {
-					choices = append(choices, c)
-				}
-			}
+			choices = append(choices, slices.DeleteFunc(found, func(c Choice) bool { return !isWanted(c) })...)
 		}
 	}
 	return choices, errors.Join(problems...)

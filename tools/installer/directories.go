@@ -1,0 +1,126 @@
+package main
+
+import (
+	"fmt"
+	"maps"
+	"path"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/toolfile"
+	"rules_tf_mirror/tools/internal/format/toolversion"
+	"rules_tf_mirror/tools/internal/support/printable"
+)
+
+// directory has a configuration, or is a Terragrunt unit. The source of a unit is not read, since it may be remote.
+type directory struct {
+	name       string
+	needs      toolversion.Needs
+	hasBackend bool
+	isUnit     bool
+	isCalled   bool // as a local module
+}
+
+type directories []directory
+
+func readDirectories(top string, files []string, t tool) (dirs directories) {
+	isUnit := map[string]bool{}
+	for _, name := range files {
+		if dir := path.Dir(name); config.IsUnitFile(name) || config.IsConfiguration(path.Base(name), t.id) {
+			isUnit[dir] = isUnit[dir] || config.IsUnitFile(name)
+		}
+	}
+	names := slices.Sorted(maps.Keys(isUnit))
+	var jobs []config.Job
+	for _, name := range names {
+		options := config.Options{Tool: t.id, Base: top, Install: config.InstallNothing}
+		jobs = append(jobs, config.Job{Dir: filepath.Join(top, name), Options: options})
+	}
+	read := config.ReadAll(jobs) // locking reports invalid files
+	isCalled := map[string]bool{}
+	for _, d := range read {
+		for _, call := range d.Local {
+			isCalled[call.Dir] = true
+		}
+	}
+	reader := toolversion.NewReader(top, t.id)
+	for i, name := range names {
+		dirs = append(dirs, directory{
+			name: name, needs: reader.Needs(name, read[i], "."), hasBackend: read[i].HasBackend, isUnit: isUnit[name], isCalled: isCalled[name],
+		})
+	}
+	return dirs
+}
+
+// follow reports whether a version file decides for any of the directories.
+func (dirs directories) follow(c toolfile.Choice) bool {
+	return slices.ContainsFunc(dirs, func(d directory) bool { return d.needs.File.File == c.File })
+}
+
+// deployed returns the units and the directories with a backend. If there are none, it returns those that no other calls.
+func (dirs directories) deployed() directories {
+	if found := slices.DeleteFunc(slices.Clone(dirs), func(d directory) bool { return !d.hasBackend && !d.isUnit }); len(found) > 0 {
+		return found
+	}
+	return slices.DeleteFunc(slices.Clone(dirs), func(d directory) bool { return d.isCalled })
+}
+
+// isStale reports whether a version file is at the top, and required_version rules it out in every deployed directory.
+func (dirs directories) isStale(c toolfile.Choice) bool {
+	if !isAtTop(c) || c.Constraint() == "" {
+		return false
+	}
+	newest := newestWithin(c.Constraint())
+	accepts := func(d directory) bool {
+		return toolversion.Needs{Tool: d.needs.Tool, Required: d.needs.Required}.Allows(newest)
+	}
+	deployed := dirs.deployed()
+	return len(deployed) > 0 && !slices.ContainsFunc(deployed, accepts)
+}
+
+// otherVersions returns those for the directories that a version does not fit, and lines that say which directory needs which.
+func (dirs directories) otherVersions(t tool, version string) (others []string, note string) {
+	newest := newestWithin(version)
+	wantedBy := map[string][]string{}
+	for _, d := range dirs {
+		if !d.needs.Allows(newest) {
+			wanted := d.needs.Wanted(newest)
+			wantedBy[wanted] = append(wantedBy[wanted], d.name)
+		}
+	}
+	for _, wanted := range slices.Sorted(maps.Keys(wantedBy)) {
+		names := printable.Few(wantedBy[wanted])
+		switch {
+		case wanted == "":
+			note += fmt.Sprintf("\nSkipped: %s. No version satisfies the version file and every required_version there.", names)
+		case t.isTooOld(toolfile.Choice{Version: wanted}):
+			note += fmt.Sprintf("\nSkipped: %s, for %s. The mirror needs %s or later.", wanted, names, t.oldestVersion)
+		case wanted != version:
+			others = append(others, wanted)
+			note += fmt.Sprintf("\nOther:   %s, for %s", wanted, names)
+		}
+	}
+	return others, note
+}
+
+// newestWithin stands in for the release that locking will select for a constraint, since the installer has no list of releases.
+func newestWithin(constraint string) string {
+	c, err := provider.ParseConstraint(constraint)
+	if err != nil {
+		return "" // which nothing excludes
+	}
+	if exact, isExact := c.Exact(); isExact {
+		return exact.String()
+	}
+	const last = 99
+	candidates := versionNumber.FindAllString(constraint, -1)
+	for minor := range last + 1 {
+		candidates = append(candidates, fmt.Sprintf("0.%d.%d", minor, last), fmt.Sprintf("1.%d.%d", minor, last))
+	}
+	if s := provider.Select(candidates, c); s.OK {
+		return s.Version.String()
+	}
+	return ""
+}

@@ -1,0 +1,120 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/bazelbuild/buildtools/build"
+)
+
+func requiring(constraint string) string {
+	return "terraform {\n  required_version = \"" + constraint + "\"\n}\n"
+}
+
+const localBackend = "terraform {\n  backend \"local\" {}\n}\n"
+
+func TestFirstInstallationWritesOtherVersions(t *testing.T) {
+	for name, c := range map[string]struct {
+		before          files
+		args            []string
+		version, others string
+		said            []string
+	}{
+		"all fit": {before: files{"a/main.tf": requiring(">= 1.5"), "b/main.tf": "", "b/.terraform-version": "latest"}, version: "1.15.5"},
+		"version files, also above a unit": {
+			before: files{
+				".terraform-version": "1.15.5", "new/main.tf": "", "old/main.tf": "", "old/.terraform-version": "\ufeff1.5.7\r\n",
+				"live/.tool-versions": "terraform 1.9", "live/db/terragrunt.hcl": "",
+			},
+			version: "1.15.5", others: "1.5.7; ~> 1.9.0", said: []string{"1.5.7, for old\n", "~> 1.9.0, for live/db\n"},
+		},
+		"required_version of a local module": {
+			before: files{
+				".terraform-version": "1.15.5", "new/main.tf": "", "old/main.tf": `module "m" { source = "../m" }`, "m/main.tf": requiring("= 1.5.7"),
+			},
+			version: "1.15.5", others: "1.5.7", said: []string{"1.5.7, for m, old\n"},
+		},
+		"a constraint as the default": {
+			before: files{"a/main.tf": requiring("1.9.5"), "b/main.tf": requiring(">= 1.9.2"), "c/main.tf": requiring("~> 1.9.0")},
+			args:   []string{"--version=~> 1.9.0"}, version: "~> 1.9.0", others: "1.9.5",
+		},
+		"too old, or contradictory": {
+			before: files{
+				".terraform-version": "1.9.5", "a/main.tf": "", "ancient/main.tf": requiring("~> 0.12.0"),
+				"odd/main.tf": requiring(">= 1.10"), "odd/.terraform-version": "1.5.7",
+			},
+			version: "1.9.5", said: []string{"Skipped: ~> 0.12.0, for ancient", "Skipped: odd"},
+		},
+		"OpenTofu": {
+			before:  files{".tofuversion": "1.11.5", "a/main.tf": "", "b/main.tf": "", "b/.tofuversion": "1.9.1"},
+			version: "1.11.5", others: "1.9.1", said: []string{"OpenTofu, from .tofuversion"},
+		},
+		"a stale file at the top": {
+			before:  files{".terraform-version": "1.6.4", "a/main.tf": requiring("1.14.5") + localBackend, "example/main.tf": ""},
+			version: "1.14.5", said: []string{"Ignored: .terraform-version"},
+		},
+		"a stale file, and local states": {
+			before:  files{".tool-versions": "terraform 1.6.4", "a/main.tf": requiring("1.14.5") + `module "m" { source = "../m" }`, "m/a.tf": ""},
+			version: "1.14.5",
+		},
+		"one deployed directory accepts the top": {
+			before:  files{".terraform-version": "1.6.4", "a/main.tf": requiring("1.14.5") + localBackend, "b/main.tf": localBackend},
+			version: "1.6.4", others: "1.14.5",
+		},
+		"a unit may accept the top": {
+			before:  files{".terraform-version": "1.6.4", "a/main.tf": requiring("1.14.5") + localBackend, "b/terragrunt.hcl": ""},
+			version: "1.6.4", others: "1.14.5",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f := newFixture(t, c.before)
+			log := f.install(c.args...)
+			m, err := readModule(f.dir)
+			f.must(err)
+			f.equal("version", c.version, m.downloads()[0].AttrString("version"))
+			f.equal("other_versions", c.others, strings.Join(m.downloads()[0].AttrStrings("other_versions"), "; "))
+			for _, text := range c.said {
+				f.equal(text+" is in "+log, true, strings.Contains(log, text))
+			}
+			f.equal("a file that still decides is called replaced", false, strings.Contains(log, "also replaces"))
+			parsed, err := build.ParseModule("MODULE.bazel", []byte(f.text("MODULE.bazel")))
+			f.must(err)
+			f.equal("formatted", string(build.Format(parsed)), f.text("MODULE.bazel"))
+		})
+	}
+}
+
+func TestFirstInstallationLocksTerragrunt(t *testing.T) {
+	for name, c := range map[string]struct {
+		before       files
+		want, origin string
+	}{
+		"tgenv":     {files{".terragrunt-version": "\ufeffv1.0.6\r\n"}, "1.0.6", "from .terragrunt-version"},
+		"agreement": {files{".tool-versions": "terragrunt 0.98.0", "a/.terragrunt-version": "0.98.0"}, "0.98.0", "a/.terragrunt-version"},
+		"mise":      {files{"mise.toml": `tools."aqua:gruntwork-io/terragrunt" = "1.0.6"`}, "1.0.6", "mise.toml"},
+		"mise.lock": {
+			files{"mise.toml": "tools.terragrunt = '1'", "mise.lock": "[[tools.terragrunt]]\nversion = '1.0.6'"}, "1.0.6", "mise.lock",
+		},
+		"no file":    {files{}, "", "no file"},
+		"two files":  {files{".terragrunt-version": "1.0.6", ".tool-versions": "terragrunt 1.0.5"}, "", ".tool-versions has 1.0.5"},
+		"two places": {files{".terragrunt-version": "1.0.6", "a/mise.toml": "tools.terragrunt = '1.0.5'"}, "", "a/mise.toml has 1.0.5"},
+		"a prefix":   {files{".tool-versions": "terragrunt 1.0"}, "", `"1.0"`},
+		"latest":     {files{".terragrunt-version": "latest"}, "", `"latest"`},
+		"unsigned":   {files{".terragrunt-version": "0.97.2"}, "", "0.98.0"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c.before["a/terragrunt.hcl"] = ""
+			f := newFixture(t, c.before)
+			log := f.install()
+			m, err := readModule(f.dir)
+			f.must(err)
+			f.equal("terragrunt_version", c.want, m.downloads()[0].AttrString("terragrunt_version"))
+			f.equal("version", terraform.defaultVersion, m.downloads()[0].AttrString("version"))
+			f.equal(c.origin+" is in "+log, true, strings.Contains(log, c.origin))
+		})
+	}
+	f := newFixture(t, files{"main.tf": ""})
+	f.equal("a note without units", false, strings.Contains(f.install(), "\nTerragrunt"))
+}

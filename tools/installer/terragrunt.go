@@ -1,0 +1,79 @@
+package main
+
+import (
+	"fmt"
+	"path"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/toolfile"
+)
+
+// chooseTerragrunt returns terragrunt_version, or "". The note is empty for a repository that has nothing of Terragrunt.
+func chooseTerragrunt(top string, s survey) (version, note string) {
+	if !s.isNew {
+		return "", ""
+	}
+	files, err := readTerragruntVersions(top, s.files)
+	if len(files) == 0 && !s.usesTerragrunt() {
+		return "", ""
+	}
+	if err == nil {
+		version, err = agreedTerragrunt(files)
+	}
+	if err != nil {
+		return "", fmt.Sprintf("\nTerragrunt is not locked, because %v. Install it yourself, or set terragrunt_version of tf.download.", err)
+	}
+	return version, fmt.Sprintf("\nTerragrunt: %s, from %s", version, listFileNames(files))
+}
+
+func agreedTerragrunt(files []toolfile.Choice) (string, error) {
+	if len(files) == 0 {
+		return "", fmt.Errorf("no file such as %s names its version", toolfile.TerragruntVersionFile)
+	}
+	first := files[0]
+	for _, c := range files {
+		if v, err := provider.ParseVersion(c.Constraint()); err != nil || v.String() != c.Constraint() {
+			return "", fmt.Errorf("%s has %q, which is not an exact version", c.File, c.Version)
+		}
+		if c.Constraint() != first.Constraint() {
+			return "", fmt.Errorf("%s has %s, and %s has %s", first.File, first.Constraint(), c.File, c.Constraint())
+		}
+	}
+	version, _ := provider.ParseVersion(first.Constraint())
+	if oldest, _ := provider.ParseVersion(fact.OldestTerragrunt); version.Compare(oldest) < 0 {
+		return "", fmt.Errorf("%s has %s, and releases before %s have no signature", first.File, version, oldest)
+	}
+	return version.String(), nil
+}
+
+// readTerragruntVersions reads as readVersionFiles does.
+func readTerragruntVersions(top string, files []string) (choices []toolfile.Choice, err error) {
+	for _, dir := range toolfile.Upward(top) {
+		if choices, err = toolfile.TerragruntInDir(top, dir); len(choices) > 0 || err != nil {
+			break
+		}
+	}
+	var dirs []string
+	for _, name := range files {
+		if dir, ok := toolfile.DirOf(name); ok {
+			dirs = append(dirs, dir)
+		} else if path.Base(name) == toolfile.TerragruntVersionFile {
+			dirs = append(dirs, path.Dir(name))
+		}
+	}
+	slices.Sort(dirs)
+	topDecides := len(choices) > 0
+	for _, dir := range slices.DeleteFunc(slices.Compact(dirs), func(dir string) bool { return dir == "." }) {
+		found, problem := toolfile.TerragruntInDir(top, dir)
+		choices = append(choices, found...)
+		if !topDecides && err == nil {
+			err = problem
+		}
+	}
+	if err != nil {
+		err = fmt.Errorf("a version file cannot be read (%w)", err)
+	}
+	return choices, err
+}
