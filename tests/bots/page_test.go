@@ -27,6 +27,7 @@ tf.download(
         "1.10.4",  # for live
         "~> 1.11.0",
     ],
+    terragrunt_version = "1.0.5",
     tflint_version = "0.63.0",
     tfdoc_version = "0.19.0",
     mirror = [
@@ -70,6 +71,7 @@ var want = []dependency{
 		"https://registry.acme.dev:8443",
 	},
 	{File: "MODULE.bazel", Name: "hashicorp/terraform", Value: "1.9.5", Datasource: "github-releases"},
+	{File: "MODULE.bazel", Name: "gruntwork-io/terragrunt", Value: "1.0.5", Datasource: "github-releases"},
 	{File: "MODULE.bazel", Name: "terraform-linters/tflint", Value: "0.63.0", Datasource: "github-releases"},
 	{File: "MODULE.bazel", Name: "terraform-docs/terraform-docs", Value: "0.19.0", Datasource: "github-releases"},
 	{"MODULE.bazel", "terraform of single modules", "1.10.4", "github-releases", "hashicorp/terraform", ""},
