@@ -45,6 +45,11 @@ func Run(ctx context.Context, j Job) (*Outcome, error) {
 		return nil, err
 	}
 	if !j.Check {
+		releaseDir, err := fsutil.LockDir(ctx, filepath.Dir(j.Out), func() {}) // for a run with another path or cache
+		if err != nil {
+			return nil, err
+		}
+		defer releaseDir()
 		release, err := fsutil.Lock(ctx, j.Out, func() {})
 		if err != nil {
 			return nil, err

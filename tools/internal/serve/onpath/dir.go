@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
@@ -67,9 +68,15 @@ func removeOthers(dir string, isOurs func(fs.DirEntry) bool) error {
 
 // PublicDir creates a directory that every user can read, since a container's entry point may drop its privileges. It is in the
 // user's cache. Without a writable one, all runs of a user share a temporary directory.
-func PublicDir(name string) (string, error) {
+func PublicDir(name string) (string, error) { return writableDir(name, publicDir) }
+
+// PrivateDir is PublicDir for a directory that only this user can read.
+func PrivateDir(name string) (string, error) { return writableDir(name, privateDir) }
+
+// writableDir also passes over a directory that exists, as after an image's build has run a command in a home that is now read-only.
+func writableDir(name string, create func(root, name string) (string, error)) (string, error) {
 	if cache, err := os.UserCacheDir(); err == nil {
-		if dir, err := publicDir(filepath.Join(cache, "rules_tf_mirror"), name); err == nil {
+		if dir, err := create(filepath.Join(cache, "rules_tf_mirror"), name); err == nil && fsutil.IsWritable(dir) {
 			return dir, nil
 		}
 	}
@@ -83,7 +90,12 @@ func PublicDir(name string) (string, error) {
 	if !isOnlyMine(root) { // its name is predictable
 		return "", fmt.Errorf("another user can change %s. Remove it, or set HOME or TMPDIR to a directory of your own", root)
 	}
-	return publicDir(root, name)
+	return create(root, name)
+}
+
+func privateDir(root, name string) (string, error) {
+	dir := filepath.Join(root, name)
+	return dir, os.MkdirAll(dir, 0o700)
 }
 
 // publicDir also opens the parents up to root, whose other directories stay private.

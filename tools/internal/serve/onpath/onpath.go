@@ -52,7 +52,7 @@ func (p Program) Install() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if release, err := fsutil.Lock(context.Background(), dir, func() {}); err == nil { // a parallel run has temporary files there
+	if release, err := fsutil.LockDir(context.Background(), dir, func() {}); err == nil { // a parallel run has temporary files there
 		defer release()
 	}
 	path := filepath.Join(dir, p.Name)

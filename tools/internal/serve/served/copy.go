@@ -58,9 +58,13 @@ type directory struct {
 	warnings []string
 }
 
+func modulesDir(dataDir string) string {
+	return filepath.Join(cmp.Or(dataDir, stage.DataFolder), "modules")
+}
+
 func openDirectory(l *Locked, dataDir string) *directory {
 	d := &directory{locked: l, root: l.place.Dir, old: map[string]config.Record{}}
-	d.spelled = filepath.Join(cmp.Or(dataDir, stage.DataFolder), "modules")
+	d.spelled = modulesDir(dataDir)
 	d.path = fsutil.Absolute(d.root, d.spelled)
 	d.found, _ = config.ReadRecords(d.recordsFile()) // a damaged file is replaced
 	for _, r := range d.found {
@@ -242,7 +246,7 @@ func (d *directory) unrecord(key, fresh string) error {
 }
 
 func (d *directory) writeStamps() error {
-	return fsutil.SaveJSON(filepath.Join(d.path, stampsFile), d.stamps)
+	return fsutil.SavePublicJSON(filepath.Join(d.path, stampsFile), d.stamps)
 }
 
 // forgetStamps is for copies that the tool is about to replace.

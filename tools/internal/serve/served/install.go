@@ -118,6 +118,12 @@ func (w *walk) run(ctx context.Context, c Command) (Result, error) {
 	if err == nil { // the tool also works where files cannot be locked
 		defer release()
 	}
+	// A container has another path and cache. The root itself cannot serve: a script may run `flock . terraform init`.
+	if modules := fsutil.Absolute(root, modulesDir(c.DataDir)); fsutil.Exists(modules) {
+		if release, err := fsutil.LockDir(ctx, modules, func() {}); err == nil {
+			defer release()
+		}
+	}
 	if err := ctx.Err(); err != nil {
 		return Result{}, err
 	}

@@ -106,7 +106,7 @@ func (c unitCopy) unlessCurrent(ctx context.Context, mend func(c unitCopy, old s
 	if err := os.MkdirAll(filepath.Dir(c.top), 0o755); err != nil {
 		return err
 	}
-	release, err := fsutil.Lock(ctx, filepath.Dir(c.top), func() {})
+	release, err := fsutil.LockDir(ctx, filepath.Dir(c.top), func() {})
 	if err != nil {
 		return err
 	}
@@ -152,7 +152,7 @@ func (c unitCopy) refill(old stamp, fresh string) error {
 // prepare does what must hold even if the replacement is killed.
 func (c unitCopy) prepare(old stamp) error {
 	old.Content = ""
-	if err := fsutil.SaveJSON(c.stampFile(), old); err != nil {
+	if err := fsutil.SavePublicJSON(c.stampFile(), old); err != nil {
 		return err
 	}
 	for _, name := range fsutil.ListFiles(c.top) {
@@ -186,5 +186,5 @@ func (c unitCopy) vouchFor(files refill.Files, formerOwn []string) error {
 
 func (c unitCopy) saveStamp(s stamp) error {
 	s.Own = c.own.addedTo(s.Own)
-	return fsutil.SaveJSON(c.stampFile(), s)
+	return fsutil.SavePublicJSON(c.stampFile(), s)
 }

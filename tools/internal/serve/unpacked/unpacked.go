@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/fetch"
+	"rules_tf_mirror/tools/internal/serve/onpath"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -55,10 +56,10 @@ func (p Package) In(dir string) string {
 // to do so.
 func (p Package) LinkInto(ctx context.Context, cache string) error {
 	link := p.In(cache)
-	if err := os.MkdirAll(filepath.Dir(link), 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Dir(link), 0o755); err != nil {
 		return err
 	}
-	if release, err := fsutil.Lock(ctx, cache, func() {}); err == nil {
+	if release, err := fsutil.LockDir(ctx, filepath.Dir(link), func() {}); err == nil { // a script may hold the cache itself with flock
 		defer release()
 	}
 	if target, _ := os.Readlink(link); target == p.Dir {
@@ -99,12 +100,5 @@ func (p Package) Hash(ctx context.Context) (provider.Hash, error) {
 	return provider.ParseHash(string(text))
 }
 
-// CacheDir creates one of with_mirror's directories in the user's cache.
-func CacheDir(name string) (string, error) {
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		return "", err
-	}
-	dir := filepath.Join(cache, "rules_tf_mirror", name)
-	return dir, os.MkdirAll(dir, 0o700)
-}
+// CacheDir creates one of with_mirror's directories in the user's cache, or in its substitute if that cannot be written.
+func CacheDir(name string) (string, error) { return onpath.PrivateDir(name) }

@@ -93,7 +93,7 @@ func (m Mirror) ownPluginCache(ctx context.Context, environ process.Env) (string
 	if err != nil {
 		return "", err
 	}
-	cache, err := unpacked.CacheDir("plugin-cache-" + digest.Of(m.wrapper, identity)[:16])
+	cache, err := onpath.PublicDir("plugin-cache-" + digest.Of(m.wrapper, identity)[:16]) // .terraform may link into it
 	if err != nil {
 		return "", err
 	}

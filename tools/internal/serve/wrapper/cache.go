@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -159,6 +160,9 @@ func updateFile(ctx context.Context, file string, text []byte) error {
 		defer release()
 	}
 	_, err := fsutil.Update(file, text)
+	if errors.Is(err, fs.ErrNotExist) { // a command with another cache has another lock, and took our temporary file for a leftover
+		_, err = fsutil.Update(file, text)
+	}
 	return err
 }
 

@@ -50,7 +50,7 @@ func ownProviders(c command) (sources []string) {
 func recordOwnProviders(c command) error {
 	file := filepath.Join(c.dataDir, ownProvidersFile)
 	if sources := ownProviders(c); len(sources) > 0 {
-		return fsutil.SaveJSON(file, sources)
+		return fsutil.SavePublicJSON(file, sources)
 	}
 	return os.RemoveAll(file)
 }

@@ -85,14 +85,14 @@ func removeLeftovers(target string) {
 	}
 }
 
-// lockFolder returns a folder in the user's cache, or that of temporary files where there is no cache.
+// lockFolder returns a folder in the user's cache, or that of temporary files where there is no writable cache.
 func lockFolder() string {
 	cache, err := os.UserCacheDir()
 	if err == nil {
 		cache = filepath.Join(cache, "rules_tf_mirror")
 		err = os.MkdirAll(cache, 0o700)
 	}
-	if err != nil {
+	if err != nil || !IsWritable(cache) {
 		return os.TempDir()
 	}
 	return cache

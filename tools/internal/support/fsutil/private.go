@@ -2,6 +2,7 @@ package fsutil
 
 import (
 	"encoding/json"
+	"io/fs"
 	"os"
 )
 
@@ -12,21 +13,28 @@ func Load(path string) string {
 }
 
 // Save replaces a private file, unless it has this text.
-func Save(path, text string) error {
+func Save(path, text string) error { return save(path, text, 0o600) }
+
+func save(path, text string, mode fs.FileMode) error {
 	if old, err := os.ReadFile(path); err == nil && string(old) == text {
 		return nil
 	}
-	return Write(path, []byte(text), 0o600)
+	return Write(path, []byte(text), mode)
 }
 
 // LoadJSON reports whether it could read a file into a value.
 func LoadJSON(path string, value any) bool { return json.Unmarshal([]byte(Load(path)), value) == nil }
 
 // SaveJSON is Save for the JSON of a value.
-func SaveJSON(path string, value any) error {
+func SaveJSON(path string, value any) error { return saveJSON(path, value, 0o600) }
+
+// SavePublicJSON is SaveJSON for a value without secrets, which other users need: root may initialize an image that another user runs.
+func SavePublicJSON(path string, value any) error { return saveJSON(path, value, 0o644) }
+
+func saveJSON(path string, value any, mode fs.FileMode) error {
 	text, err := json.Marshal(value)
 	if err != nil {
 		return err
 	}
-	return Save(path, string(text))
+	return save(path, string(text), mode)
 }
