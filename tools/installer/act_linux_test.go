@@ -26,25 +26,39 @@ func TestWorkflowsWithAct(t *testing.T) {
 		withTarget := []string{"bazel run --lockfile_mode=error " + targetEvent, "terraform from bazel"}
 		fallback := []string{"bazel run " + onDemand + targetEvent, "terraform from bazel"}
 		export := []string{check, "bazel run --lockfile_mode=error @tf_toolchains//:bundle -- --thin", bundleEvent}
+		exportFull := []string{withGo, check, "bazel run --lockfile_mode=error @tf_toolchains//:bundle --", bundleEvent}
+		full := strings.Replace(matrix, "bundle: true", "bundle: full, repository-cache: ~/own", 1)
+		planWith := func(workflow, variable string) string {
+			return strings.Replace(workflow, "needs: lock\n", "needs: lock\n    env: { "+variable+" }\n", 1)
+		}
+		withoutCache := slices.Concat(export, []string{withGo}, fallback)
 		for _, c := range []struct {
 			name, workflow, variable string
-			fails                    bool
+			fails, restoresNothing   bool
 			want                     []string
 		}{
 			{name: "failed check", workflow: matrix, variable: "FAILING=--check", fails: true, want: []string{withGo, check}},
 			{name: "first job", workflow: single, want: slices.Concat([]string{withGo, check, fillEvent, "save"}, withTarget)},
 			{
-				name: "own cache", workflow: strings.Replace(single, "/setup\n", "/setup\n        with: { repository-cache: ~/own }\n", 1),
-				want: slices.Concat([]string{withGo, check}, withTarget),
+				name: "own cache", restoresNothing: true,
+				workflow: strings.Replace(single, "/setup\n", "/setup\n        with: { repository-cache: ~/own }\n", 1),
+				want:     slices.Concat([]string{withGo, check}, withTarget),
 			},
 			{name: "matrix", workflow: matrix, want: slices.Concat(export, []string{bundleEvent, "terraform from bundle"})},
+			{name: "container", workflow: planWith(matrix, "HOME_NAME: container"), want: withoutCache},
+			{name: "no zstd", workflow: planWith(matrix, "COMPRESSION: gzip"), want: withoutCache},
+			{
+				name: "full", workflow: planWith(full, "HOME_NAME: container"), restoresNothing: true,
+				want: slices.Concat(exportFull, []string{bundleEvent, "terraform from bundle"}),
+			},
 			{name: "replaced", workflow: matrix, variable: "BETWEEN_JOBS=echo | tee -a artifact-*/*", fails: true, want: export},
 			{name: "expired", workflow: matrix, variable: "BETWEEN_JOBS=rm -r artifact-*", want: slices.Concat(export, fallback)},
-			{name: "evicted", workflow: matrix, variable: "BETWEEN_JOBS=rm cache-*", want: slices.Concat(export, []string{withGo}, fallback)},
+			{name: "evicted", workflow: matrix, variable: "BETWEEN_JOBS=rm cache-*", want: withoutCache},
 		} {
 			log, err := f.act(act, c.workflow, c.variable)
 			f.equal(c.name+" fails", c.fails, err != nil)
-			f.sh("touch events; sed -i 's/--thin .*/--thin/' events")
+			f.sh("touch events; sed -i 's| /.*/bundle$||' events")
+			f.equal(c.name+" restores nothing", c.restoresNothing, len(f.take("restores")) == 0)
 			f.equal(c.name, c.want, f.take("events"))
 			if t.Failed() {
 				t.Fatalf("%s", log)

@@ -26,8 +26,7 @@ const (
 	checkEvent  = " //:providers_lock -- --check --base refs/remotes/origin/main"
 	onDemand    = "--lockfile_mode=error --@rules_tf_mirror//tf:on_demand "
 	forcedFetch = "bazel fetch --lockfile_mode=error --force --nobuild_tests_only "
-	fillEvent   = forcedFetch + "--build_tag_filters= --@rules_tf_mirror//tf:on_demand " +
-		"@tf_toolchains//:bundle @tf_toolchains//:with_mirror //:providers_lock"
+	fillEvent   = forcedFetch + "--build_tag_filters= @tf_toolchains//:bundle //:providers_lock"
 	targetEvent = "@tf_toolchains//:with_mirror -- --env=github --locked"
 	bundleEvent = "bundle --env=github --locked"
 )
@@ -124,10 +123,14 @@ func TestActionsUseTheWorkspacesNames(t *testing.T) {
 	f.step("set_variables", "INPUT_LOCKED=false")
 	f.equal("events", []string{
 		"bazel run --lockfile_mode=error //:lock -- --check --base refs/remotes/origin/main --forbid-downgrade --quiet",
-		strings.NewReplacer("@rules_tf_mirror", "@tf_rules", ":providers_lock", ":lock").Replace(fillEvent),
+		strings.Replace(fillEvent, ":providers_lock", ":lock", 1),
 		forcedFetch + "-- //... -//slow:*",
 		"bazel run --lockfile_mode=error @tf_toolchains//:with_mirror -- --env=github",
 	}, f.take("events"))
+
+	f.step("unpack_bundle", "INPUT_BUNDLE=tf-bundle-Linux-X64-expired@sha256:0")
+	f.step("set_variables")
+	f.equal("events of a fallback", []string{"bazel run --lockfile_mode=error --@tf_rules//tf:on_demand " + targetEvent}, f.take("events"))
 }
 
 func TestActionsLockfileMode(t *testing.T) {
@@ -163,6 +166,46 @@ func TestActionsTakeNoTagForTheBase(t *testing.T) {
 	f.sh("cd repository; git update-ref -d refs/remotes/origin/main; git tag refs/remotes/origin/main")
 	f.step("choose_cache")
 	f.wantRefusal("check_lock")
+}
+
+// In a container job, the runner's user owns the checkout.
+func TestActionsTrustOnlyTheirCheckout(t *testing.T) {
+	const otherOwner = "GIT_TEST_ASSUME_DIFFERENT_OWNER=1"
+	f := newForge(t, nil)
+	if f.command("env", otherOwner, "git", "-C", f.dir, "status").Run() == nil {
+		t.Skip("this Git accepts a checkout of another user")
+	}
+	trusted := func() string { return f.sh("git config --global --get-all safe.directory || true") }
+	f.step("choose_cache")
+	f.equal("trusted by its owner", "", trusted())
+	f.step("choose_cache", otherOwner, "GITHUB_WORKSPACE="+f.dir)
+	f.equal("trusted above the workspace", "", trusted())
+	f.wantRefusal("check_lock", otherOwner)
+
+	f.step("choose_cache", otherOwner)
+	f.step("choose_cache", otherOwner)
+	f.equal("trusted", f.sh("cd repository; pwd -P"), trusted())
+	f.step("check_lock", otherOwner)
+	f.equal("events", []string{"bazel run --lockfile_mode=error" + checkEvent}, f.take("events"))
+}
+
+func TestActionsPassAFullBundleOn(t *testing.T) {
+	f := newForge(t, nil)
+	for value, isFull := range map[string]string{"true": "", "yes": "", "full": "true"} {
+		f.step("choose_cache")
+		exported := f.step("export_bundle", "INPUT_BUNDLE="+value)
+		archive, err := os.ReadFile(exported["path"])
+		f.must(err)
+		input := "INPUT_BUNDLE=" + exported["bundle"]
+
+		f.sh("rm -r .cache")
+		f.step("choose_cache")
+		artifact := f.step("name_artifact", input)
+		f.equal("full with "+value, isFull, artifact["full"])
+		f.write(artifact["path"], files{"bundle.tar": string(archive)})
+		unpacked := f.step("unpack_bundle", input, "DOWNLOAD_OUTCOME=success")
+		f.equal("needs the cache with "+value, isFull == "", unpacked["lacks-archive"] == "true")
+	}
 }
 
 func TestActionsPruneAfterCompleteDownload(t *testing.T) {

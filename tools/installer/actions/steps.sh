@@ -46,9 +46,26 @@ configured_cache() {
   absolute "$PWD" "$found"
 }
 
+# trust_checkout is for a container job, whose user does not own the checkout. actions/checkout trusts it only for its own commands.
+# The job already runs code of this checkout, but of no directory above its workspace.
+trust_checkout() {
+  if ! command -v git >/dev/null || git rev-parse --git-dir &>/dev/null; then return; fi
+  local top workspace
+  top=$(pwd -P)
+  workspace=$(cd -- "$GITHUB_WORKSPACE" && pwd -P)
+  while [[ $top/ == "$workspace"/* ]]; do
+    if [[ -e $top/.git ]]; then
+      git config --global --add safe.directory "$top"
+      return
+    fi
+    top=${top%/*}
+  done
+}
+
 # choose_cache has outputs only if it creates the cache. One that the job or a persistent runner has set up may hold the downloads
 # of other workspaces, and must be neither pruned nor uploaded.
 choose_cache() {
+  trust_checkout # this is the first step of both actions
   local configured
   configured=$(configured_cache)
   cache=$(absolute "$GITHUB_WORKSPACE" "${INPUT_REPOSITORY_CACHE:-${configured:-$HOME/.cache/bazel-downloads}}")
@@ -67,7 +84,8 @@ choose_cache() {
   mkdir -p "$cache/content_addressable"
   local file lock
   lock=$(for file in .bazelversion MODULE.bazel MODULE.bazel.lock; do [[ ! -f $file ]] || cat "$file"; done | sha256)
-  [[ $cache != "$HOME"/* ]] || cache=\~${cache#"$HOME"} # the path identifies a saved cache, and another job may have another home
+  # The text of the path identifies a saved cache. But actions/cache restores it relative to the workspace, wherever ~ is.
+  [[ $cache != "$HOME"/* ]] || cache=\~${cache#"$HOME"}
   output archives "$cache/content_addressable"
   output any-lock "rules_tf_mirror-$platform-"
   output same-lock "rules_tf_mirror-$platform-$lock-"
@@ -84,13 +102,23 @@ find_helper() {
   output go-version "$(<.rules_tf_mirror/.go-version)"
 }
 
+require_bazel() {
+  command -v bazel >/dev/null || fail "This job has no Bazel. Install Bazelisk as bazel, or use a runner such as ubuntu-latest."
+}
+
 # stop_bazel precedes fill_cache. A server of an earlier step has its registry's files in memory, and would not put them into the cache.
-stop_bazel() { bazel shutdown; }
+stop_bazel() {
+  require_bazel
+  bazel shutdown
+}
 
 # check_lock is the first Bazel build. An edited lockfile can define a repository that runs commands, so Bazel must ignore the file,
 # unless a proposed change leaves that of the base alone. On a push, the base's own lockfile may be the edited one.
 check_lock() {
   local base=refs/remotes/origin/$INPUT_BASE commit mode=off
+  require_bazel
+  git rev-parse --git-dir >/dev/null ||
+    fail "Git cannot read the checkout. In a container, install Git first: without it, actions/checkout creates no repository."
   # Other Git commands would accept a tag of that name, which needs no review.
   commit=$(git show-ref --verify --hash "$base") ||
     fail "The checkout lacks $base. Give actions/checkout 'fetch-depth: 0', and check that the input 'base' names a branch."
@@ -109,9 +137,9 @@ check_lock() {
 # fetch also reads the test lines of rc files, whose filters would make it succeed without a download.
 refetch() { checked_bazel fetch --force --nobuild_tests_only "$@"; }
 
+# download_all names the bundle, which needs all downloads of with_mirror, and unpacks no provider.
 download_all() {
-  refetch --build_tag_filters= "--$rules//tf:on_demand" \
-    "$hub//:bundle" "$hub//:with_mirror" "${INPUT_LOCK_TARGET:-$lock_target}" || return
+  refetch --build_tag_filters= "$hub//:bundle" "${INPUT_LOCK_TARGET:-$lock_target}" || return
   # shellcheck disable=SC2086 # one argument for each pattern
   [[ -z $INPUT_CACHE_TARGETS ]] || refetch -- $INPUT_CACHE_TARGETS
 }
@@ -129,14 +157,20 @@ fill_cache() {
 
 # export_bundle makes a tar, because an upload drops file modes.
 export_bundle() {
-  checked_bazel run "$hub//:bundle" -- --thin "$work/bundle"
+  local form=thin flags=(--thin "$work/bundle")
+  case $INPUT_BUNDLE in
+    full) form=full flags=("$work/bundle") ;;
+    true | '') ;;
+    *) echo "::warning::The input 'bundle' is not true, false or full, so the bundle is thin, and its jobs restore the cache." ;;
+  esac
+  checked_bazel run "$hub//:bundle" -- "${flags[@]}"
   tar -cf "$work/bundle.tar" -C "$work" bundle
-  local name=tf-bundle-$platform-attempt-$GITHUB_RUN_ATTEMPT-$RANDOM$RANDOM # several jobs of a run may export one
+  local name=tf-bundle-$platform-$form-attempt-$GITHUB_RUN_ATTEMPT-$RANDOM$RANDOM # several jobs of a run may export one
   output name "$name"
   output path "$work/bundle.tar"
   output bundle "$name@sha256:$(sha256 <"$work/bundle.tar")"
   check_archives 2>/dev/null || refetch "$hub//:bundle" || true # the next line reports what is still missing
-  require_archives
+  require_archives "Check the log for a failed download."
 }
 
 # name_artifact does not fall back to Bazel: without the output of setup, the lock may not have been checked.
@@ -146,37 +180,40 @@ name_artifact() {
       "that job, and name that job in 'needs'."
   output name "${INPUT_BUNDLE%@*}"
   output path "$work/download"
+  [[ $INPUT_BUNDLE != *-full-attempt-* ]] || output full true
 }
 
 # unpack_bundle trusts only the job's output, because another job of the run may be able to replace an artifact.
 unpack_bundle() {
   local name=${INPUT_BUNDLE%@*} expected=${INPUT_BUNDLE#*:} archive=$work/download/bundle.tar found
   if [[ $name != tf-bundle-$platform-* ]]; then
-    fall_back "The artifact $name is not for $platform"
+    fall_back "The artifact $name is not for $platform" "Export a bundle on this platform."
   elif [[ $DOWNLOAD_OUTCOME != success || ! -f $archive ]]; then
-    fall_back "The artifact $name is missing"
+    fall_back "The artifact $name is missing" "Rerun all jobs."
   else
     found=$(sha256 <"$archive")
     [[ $found == "$expected" ]] ||
       fail "The artifact $name has the SHA-256 $found, but was exported with $expected. Find out what replaced it, and rerun all jobs."
     tar -xf "$archive" -C "$work"
-    require_archives
+    require_archives "Give the setup action 'bundle: full': a container or another kind of runner cannot restore that job's cache."
   fi
 }
 
 check_archives() { "$work/bundle/with_mirror" --repository_cache="$cache" --check-archives; }
 
+# require_archives ADVICE
 require_archives() {
   local status=0
   check_archives || status=$?
   [[ $status == 3 ]] || return $status
   output lacks-archive true
-  fall_back "The cache lacks an archive of the bundle"
+  fall_back "The cache lacks an archive of the bundle" "$1"
 }
 
+# fall_back REASON ADVICE
 fall_back() {
-  command -v bazel >/dev/null || fail "$1, and this job has no Bazel to fall back on. Rerun all jobs, or install Bazelisk as bazel."
-  echo "::warning::$1, so this job runs $hub//:with_mirror with Bazel."
+  command -v bazel >/dev/null || fail "$1, and this job has no Bazel to fall back on. $2 Or install Bazelisk as bazel."
+  echo "::warning::$1, so this job runs $hub//:with_mirror with Bazel. $2"
   touch "$work/fallback"
   find_helper
 }

@@ -6,7 +6,7 @@ inputs:
     description: The branch whose lock has already been checked.
     default: ${{ github.event.repository.default_branch }}
   bundle:
-    description: Whether to upload a thin bundle, for jobs with the action use-bundle.
+    description: Whether to upload a bundle, for jobs with the action use-bundle. With "full", those jobs restore no cache.
     default: "false"
   cache-targets:
     description: More target patterns whose downloads belong in the cache, such as //...
@@ -84,6 +84,8 @@ runs:
       if: inputs.bundle != 'false'
       shell: bash
       run: bash "$GITHUB_ACTION_PATH/../steps.sh" export_bundle
+      env:
+        INPUT_BUNDLE: ${{ inputs.bundle }}
     - name: Save the downloads
       if: steps.fill.outputs.complete == 'true' && steps.export.outputs.lacks-archive != 'true'
       uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
@@ -98,6 +100,7 @@ runs:
         name: ${{ steps.export.outputs.name }}
         path: ${{ steps.export.outputs.path }}
         retention-days: 3
+        compression-level: ${{ inputs.bundle == 'full' && '0' || '6' }} # the archives are compressed already
     - name: Set up later steps
       if: inputs.with-mirror != 'false'
       shell: bash

@@ -27,7 +27,7 @@ runs:
       env:
         INPUT_BUNDLE: ${{ inputs.bundle }}
     - name: Restore the downloads
-      if: steps.cache.outputs.key != ''
+      if: steps.cache.outputs.key != '' && steps.artifact.outputs.full != 'true'
       uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ${{ steps.cache.outputs.archives }}
