@@ -104,8 +104,7 @@ func (r runner) holds(condition string, t trigger, conclusion string) bool {
 		applyCondition:                        t.outputs == "review=true\n" || t.plans != "",
 
 		// TestInstall of tests/e2e fills a cache.
-		"steps.cache.outputs.cache-hit != 'true'":                                        false,
-		"github.event_name != 'pull_request' && steps.cache.outputs.cache-hit != 'true'": false,
+		"steps.cache.outputs.cache-hit != 'true'": false,
 	}[condition]
 	if !isKnown {
 		r.Fatalf("unknown condition %q", condition)
@@ -158,6 +157,9 @@ func (r runner) gitHub(file, name string, t trigger) jobResult {
 	for _, step := range job.Steps {
 		if step.Uses == forges.SetupAction {
 			step.Run = forges.CheckSteps(step.With)
+			if file == deployWorkflow { // its scenarios add and delete roots without locking
+				step.Run = forges.ActionStep("choose_cache", step.With)
+			}
 		}
 		if step.Run == "" || !r.holds(step.If, t, conclusion) {
 			continue

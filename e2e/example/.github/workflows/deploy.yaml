@@ -17,23 +17,8 @@ jobs:
       - uses: actions/checkout@v5
         # no token for a pull request's providers
         with: { fetch-depth: 0, persist-credentials: "${{ github.event_name != 'pull_request' }}" }
-      - uses: actions/cache/restore@v5 # pull requests read the entry of main
-        id: cache
-        with:
-          path: ~/.cache/bazel-downloads/content_addressable
-          key: downloads-${{ hashFiles('MODULE.bazel', 'MODULE.bazel.lock') }}
-          restore-keys: downloads-
-      - if: steps.cache.outputs.cache-hit != 'true'
-        uses: actions/setup-go@v6 # compiles tfmirror for the cache
-        with: { go-version-file: .rules_tf_mirror/.go-version, cache: false }
-      - run: echo "common --repository_cache=$HOME/.cache/bazel-downloads" >> ~/.bazelrc
-      - id: fill # also with what unchanged roots and tests need, and with nothing else
-        if: github.event_name != 'pull_request' && steps.cache.outputs.cache-hit != 'true'
-        continue-on-error: true # an incomplete cache is not saved
-        run: bazel build --nobuild //... && find ~/.cache/bazel-downloads/content_addressable -name file ! -newer MODULE.bazel -delete
-      - if: steps.fill.outcome == 'success'
-        uses: actions/cache/save@v5
-        with: { path: ~/.cache/bazel-downloads/content_addressable, key: "${{ steps.cache.outputs.cache-primary-key }}" }
+      - uses: ./.rules_tf_mirror/actions/setup # checks the lock, and caches ~/.cache/bazel-downloads/content_addressable
+        with: { cache-targets: //..., with-mirror: false }
       - run: bazel run --script_path="$RUNNER_TEMP/roots" @rules_tf_mirror//tf:roots # keeps secrets and signals away from Bazel
       - if: vars.AWS_REGION != '' # OIDC. Both roles are read-only, since pull requests run unreviewed code
         uses: aws-actions/configure-aws-credentials@v5
