@@ -22,19 +22,26 @@ import (
 
 const atlantisPage = "integrations/atlantis.md"
 
-// checkAtlantis runs the manual's scripts as Atlantis does, which merges standard error into a variable's value and a plan's JSON.
-func checkAtlantis(job *project) {
+// asAtlantis returns the beginning of a script that sets $terraform, and runs the manual's env step for a project with a version.
+// Atlantis merges standard error into the variable's value.
+func asAtlantis(job *project, version, defaultVersion string) string {
 	terraform := filepath.Join(job.t.TempDir(), "terraform")
 	testtools.WriteScript(job.t, terraform, blockUnder(job.t, atlantisPage, "Prepare the server", "sh"))
 	command := snippets(job.t, blockUnder(job.t, atlantisPage, "Add the workflow", "yaml"), `(?s)command: \|\n(.*?) +- init`)[0]
-	job.must(os.RemoveAll(job.ws.Path("live/.terraform")))
-	out := job.paste("live", fmt.Sprintf(`terraform='%s'
+	return fmt.Sprintf(`terraform='%s'
+		export ATLANTIS_TERRAFORM_VERSION=%s ATLANTIS_DEFAULT_TF_VERSION=%s
 		"$terraform" version >&2
 		if "$terraform" init; then exit 1; fi
 		export WITH_MIRROR="$({ %s } 2>&1)"
-		"$terraform" init -input=false -upgrade >&2
+		`, terraform, version, defaultVersion, command)
+}
+
+// checkAtlantis runs the manual's scripts as Atlantis does, which merges standard error into a plan's JSON.
+func checkAtlantis(job *project) {
+	job.must(os.RemoveAll(job.ws.Path("live/.terraform")))
+	out := job.paste("live", asAtlantis(job, "1.15.5", "1.15.5")+`"$terraform" init -input=false -upgrade >&2
 		"$terraform" plan -input=false -out=default.tfplan >&2
-		TF_LOG=info "$terraform" show -json default.tfplan 2>&1`, terraform, command))
+		TF_LOG=info "$terraform" show -json default.tfplan 2>&1`)
 	job.wantPlannedChanges(out, 1)
 }
 
@@ -113,7 +120,7 @@ func startAtlantis(p *project, program string) *atlantis {
 		"--gitea-base-url="+forge, "--gitea-user=atlantis", "--gitea-token=made-up", "--atlantis-url="+atlantisURL,
 		"--repo-allowlist=*", "--allow-commands=all", "--log-level=warn")
 	server.Dir = dir
-	server.Env = append(slices.Clone(ws.Env), "PATH="+dir+":"+os.Getenv("PATH"), "CHECKPOINT_DISABLE=1")
+	server.Env = append(slices.Clone(ws.Env), "PATH="+dir+":"+os.Getenv("PATH"), "CHECKPOINT_DISABLE=1", "ATLANTIS_DEFAULT_TF_VERSION=1.15.0")
 	server.Stderr = os.Stderr
 	p.must(server.Start())
 	p.t.Cleanup(func() { _ = server.Wait() }) // the context has killed it
