@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -24,6 +25,7 @@ import (
 
 // BenchmarkNothingDiffers measures what the wrapper adds to a command in a current directory, with a tool that does nothing. Each of 1,000
 // directories has its own pins, and calls the module in VPC_MODULE, a checkout of terraform-aws-modules/terraform-aws-vpc.
+// With strace, it also counts system calls. BASELINE_HELPER adds the tfmirror of another commit.
 func BenchmarkNothingDiffers(b *testing.B) {
 	const aws, vpc, version = "registry.terraform.io/hashicorp/aws", "registry.terraform.io/terraform-aws-modules/vpc/aws", "6.99.0"
 	public, top := testtools.Optional(b, "VPC_MODULE"), fsutil.RealPath(b.TempDir())
@@ -65,13 +67,28 @@ func BenchmarkNothingDiffers(b *testing.B) {
 		}
 		return strings.TrimSpace(string(out)), cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 	}
-	wrapper, _ := run(b, "repo", testtools.Helper(b), "with-mirror", "--tool=terraform", "--program", write("bin/terraform", "#!/bin/sh\n"),
-		"--serve-modules", "--index", write("index.json", string(text)), "--archive", archive, "--package", write("aws/package.json", "{}"),
-		"sh", "-c", "command -v terraform")
+	wrapperOf := func(helper string, flags ...string) string {
+		wrapper, _ := run(b, "repo", helper, slices.Concat([]string{
+			"with-mirror", "--tool=terraform", "--program", write("bin/terraform", "#!/bin/sh\n"), "--serve-modules",
+			"--index", write("index.json", string(text)), "--archive", archive, "--package", write("aws/package.json", "{}"),
+		}, flags, []string{"sh", "-c", "command -v terraform"})...)
+		return wrapper
+	}
 
 	downloaded := path.Join("downloads", locate.Hash(filepath.Join(top, "repo/live/999")), locate.Hash("source"))
 	write(downloaded+"/main.tf", moduletest.Call("vpc", vpc, "~> 6.0"))
-	for name, dir := range map[string]string{"directory": "repo/live/999", "TG_DOWNLOAD_DIR": downloaded} {
+	const own = "repo/live/999"
+	helper := testtools.Helper(b)
+	other := []string{"--program-version=1.15.5", `--further-program={"name": "terraform", "version": "1.5.7", "missing": "unused"}`}
+	cases := [][3]string{
+		{"directory", own, wrapperOf(helper)}, {"TG_DOWNLOAD_DIR", downloaded, wrapperOf(helper)},
+		{"other_versions", own, wrapperOf(helper, other...)},
+	}
+	if baseline := os.Getenv("BASELINE_HELPER"); baseline != "" {
+		cases = append(cases, [3]string{"baseline", own, wrapperOf(baseline)})
+	}
+	for _, c := range cases {
+		name, dir, wrapper := c[0], c[1], c[2]
 		b.Run(name, func(b *testing.B) {
 			if run(b, dir, wrapper, "init"); !fsutil.Exists(filepath.Join(top, dir, ".terraform/providers", aws, version)) {
 				b.Fatal("init has not linked the module's provider")
@@ -82,6 +99,13 @@ func BenchmarkNothingDiffers(b *testing.B) {
 				cpu += used
 			}
 			b.ReportMetric(cpu.Seconds()/float64(b.N), "CPU-s/op")
+			if strace, err := exec.LookPath("strace"); err == nil {
+				trace, _ := run(b, dir, strace, "--follow-forks", "--trace=%file,connect", wrapper, "apply")
+				calls := map[string]string{"opens": "openat(", "stats": "fstatat(", "programs": "execve(", "connections": "connect("}
+				for unit, call := range calls {
+					b.ReportMetric(float64(strings.Count(trace, call)), unit+"/op")
+				}
+			}
 		})
 	}
 }
