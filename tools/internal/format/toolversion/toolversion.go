@@ -70,9 +70,9 @@ func (r *Reader) fileOf(dir string) toolfile.Choice {
 
 // Selection is the version that a directory runs.
 type Selection struct {
-	Version string
-	File    string // that has ruled the default out; empty if Version is the default
-	Fits    bool   // the directory allows Version
+	Version          string
+	File, Constraint string // what has ruled the default out; empty if Version is the default
+	Fits             bool   // the directory allows Version
 }
 
 // Select chooses among exact versions, of which the first is the default. If the version file allows none of them, required_version
@@ -86,7 +86,8 @@ func (n Needs) Select(versions []string) Selection {
 	}
 	s := Selection{Version: versions[0]}
 	if i := slices.IndexFunc(candidates, deciding.Allows); i > 0 {
-		s = Selection{Version: candidates[i], File: deciding.excluding(versions[0])[0].File}
+		cause := deciding.excluding(versions[0])[0]
+		s = Selection{Version: candidates[i], File: cause.File, Constraint: cause.Constraint}
 	}
 	s.Fits = n.Allows(s.Version)
 	return s
@@ -138,7 +139,7 @@ func (n Needs) Misfit(version string) (cause, advice string) {
 	first := n.excluding(version)[0]
 	cause = fmt.Sprintf("%s (%s)", first.File, first.Constraint)
 	if wanted := n.Wanted(version); wanted != "" {
-		return cause, fmt.Sprintf("Write in tf.download, and lock: other_versions = [%q]", wanted)
+		return cause, fmt.Sprintf("Add to tf.download, and lock: other_versions = [%q]", wanted)
 	}
 	return cause, fmt.Sprintf("No version satisfies %s and every required_version, so make them agree", cmp.Or(n.File.File, first.File))
 }

@@ -143,7 +143,8 @@ func (p *Plan) excludesLinked(t *Target, call config.RemoteCall) bool {
 }
 
 func (p *Plan) toolObstacle(constraint, version string) Obstacle {
-	reason := fmt.Sprintf("required_version %q excludes %s %s. Change that version in tf.download first", constraint, p.Now.Tool, version)
+	reason := fmt.Sprintf("required_version %q excludes %s %s. Give the directory another version first",
+		constraint, p.Now.Tool, version)
 	return Obstacle{Reason: reason, IsConflict: true}
 }
 
@@ -205,24 +206,15 @@ func (p *Plan) obstacles(t *Target) map[block]Obstacle {
 	return found
 }
 
-// toolVersionOf returns the first of version and other_versions that a target accepts. It is "" if there is none, and for tf.local.
+// toolVersionOf returns the version that a target runs. It is "" for tf.local, and if the target fails with that version anyway.
 func (p *Plan) toolVersionOf(t *Target) string {
-	if p.Manifest.LocalTool != "" {
+	version := p.toolOf(t).Version
+	byFile := func(r config.ToolRequirement) bool { return r.Excludes(p.Now.Tool, version) }
+	byCall := func(call config.RemoteCall) bool { return p.excludingTool(call, version) != "" }
+	if slices.ContainsFunc(t.Config.ToolRequirements, byFile) || slices.ContainsFunc(t.Config.Calls, byCall) {
 		return ""
 	}
-	tool := string(p.Now.Tool)
-	versions := versionsOf(entriesFor(tool, p.entries))[tool] // unlike ToolVersion, these include an upgrade by this run
-	if len(versions) == 0 {
-		versions = only(p.Manifest.ToolVersion)
-	}
-	for _, version := range versions {
-		byFile := func(r config.ToolRequirement) bool { return r.Excludes(p.Now.Tool, version) }
-		byCall := func(call config.RemoteCall) bool { return p.excludingTool(call, version) != "" }
-		if !slices.ContainsFunc(t.Config.ToolRequirements, byFile) && !slices.ContainsFunc(t.Config.Calls, byCall) {
-			return version
-		}
-	}
-	return ""
+	return version
 }
 
 // excludingTool returns a required_version of a called module that excludes a version of the tool, or "".

@@ -5,10 +5,12 @@ import (
 	"context"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/toolversion"
 )
 
 // Input is what a run has gathered from the workspace and from Git.
 type Input struct {
+	Dir      string    // of the workspace, for its version files
 	Targets  []*Target // each directory before its roots
 	Now      *State    // before the run
 	Merge    *Merge
@@ -28,6 +30,7 @@ type Plan struct {
 	chooser
 	Versions Versions
 
+	needs      *toolversion.Reader
 	selections map[string]string // that move hand-written entries, by the keys of their facts
 }
 
@@ -45,7 +48,7 @@ func NewPlan(ctx context.Context, in Input, catalog *Catalog) (*Plan, error) {
 	for !in.HandWritten && catalog.listOpen(ctx, versions) {
 		versions = c.chooseAll()
 	}
-	return &Plan{c, versions, selections}, context.Cause(ctx)
+	return &Plan{c, versions, toolversion.NewReader(in.Dir, in.Now.Tool), selections}, context.Cause(ctx)
 }
 
 // ownTargets returns copies of the targets for a plan, which know whether their lock files yield to their pins.

@@ -22,6 +22,8 @@ type Target struct {
 	Config *config.Directory
 	former *config.Directory // read with the modules that were locked before the run; set in the targets of a Plan
 
+	ToolVersion string // the version attribute of its rule, or of the rule of its module
+
 	IsGenerated bool  // sync maintains its rule
 	Listed      bool  // its rule lists its versions, or is going to
 	Kept        bool  // that list cannot be edited

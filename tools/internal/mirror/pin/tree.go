@@ -24,10 +24,12 @@ func (p *Plan) Trees(m Mirror) []resolution.Tree {
 	for _, d := range locked {
 		byRoot[d.Root] = append(byRoot[d.Root], d)
 	}
-	for _, t := range filter(p.Targets, (*Target).IsValid) {
-		isInUnit := !t.IsUnit() && t.isEvaluated() // the unit has read its own files too
-		if t.IsReported() && p.Upgrade.Selects(t) && !isInUnit {
+	for _, t := range filter(p.Targets, (*Target).hasTree) {
+		if p.Upgrade.Selects(t) {
 			root := LockDirOf(t.Name())
+			if tool := p.OtherTool(t); tool != nil {
+				uses[root] = append(uses[root], tool)
+			}
 			uses[root] = append(uses[root], treeBuilder{p, t, byRoot[t.Name()]}.build()...)
 		}
 	}
@@ -50,6 +52,11 @@ func (p *Plan) Trees(m Mirror) []resolution.Tree {
 		trees = append(trees, resolution.Tree{Root: root, Uses: append([]*resolution.Node{}, uses[root]...)})
 	}
 	return trees
+}
+
+func (t *Target) hasTree() bool {
+	isInUnit := !t.IsUnit() && t.isEvaluated() // the unit has read its own files too
+	return t.IsValid() && t.IsReported() && !isInUnit
 }
 
 // workspaceNodes returns the tools and the hand-written entries, with the modules outside registries that those lead to.

@@ -81,6 +81,11 @@ func ParseLists(dir string, text []byte) map[string]pin.Lists {
 func (s *Set) Targets(generating bool) (targets []*pin.Target) {
 	describe := func(t *pin.Target, pkg, module *Dir, old *rule.Rule) {
 		lists := listsOf(old)
+		for _, r := range []*rule.Rule{cmp.Or(module.ModuleRules...), old} {
+			if r != nil {
+				t.ToolVersion = cmp.Or(r.AttrString("version"), t.ToolVersion)
+			}
+		}
 		t.IsGenerated = pkg.IsWritable && !module.IsCustom
 		isEditable := t.IsGenerated && (old == nil || !buildtree.IsKept(old, "providers") && (lists.Present || old.Attr("providers") == nil))
 		willList := generating && isEditable && (lists.Present || isStatic(s.tree, module.Directory))

@@ -142,7 +142,7 @@ func gather(ctx context.Context, co checkout, r rules, s scope, upgrade pin.Upgr
 	files.Locks = g.locks.versions
 	g.input = pin.Input{
 		Targets: s.targets, Now: pin.NewState(files, pin.EntriesOf(request, co.facts)), Merge: merge, Upgrade: upgrade,
-		Manifest: request, HasFacts: co.hasFacts, HandWritten: co.mirror.path == "",
+		Dir: co.dir, Manifest: request, HasFacts: co.hasFacts, HandWritten: co.mirror.path == "",
 	}
 	if r.tree != nil && !g.input.HandWritten {
 		absent, warnings := inAbsentSubmodules(co, s.patterns)

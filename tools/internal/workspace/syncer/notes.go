@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
 	"rules_tf_mirror/tools/internal/support/hub"
 )
 
@@ -18,8 +19,12 @@ const manyVersions = 3
 
 // notes returns what the lock target says after its result. Each follows from a change, so the next run does not repeat it.
 func notes(g gathered, c choice, report *LockReport) (lines []string) {
-	if c.plan.HandWritten || !g.writes {
+	if !g.writes {
 		return nil
+	}
+	lines = otherToolNotes(g, c.plan, report)
+	if c.plan.HandWritten {
+		return lines
 	}
 	if g.Prune && c.lacksDirectories() {
 		lines = append(lines, "nothing is pruned while a configuration cannot be read or locked")
@@ -44,6 +49,20 @@ func notes(g gathered, c choice, report *LockReport) (lines []string) {
 	}
 	if report.IsFirst && c.diff != "" && !g.DryRun {
 		lines = append(lines, nextCommand(g)...)
+	}
+	return lines
+}
+
+// otherToolNotes lists the directories that do not run the default version, when the locked versions of the tool change.
+func otherToolNotes(g gathered, plan *pin.Plan, report *LockReport) (lines []string) {
+	tool := string(g.Lock.Request.Tool)
+	isOfTool := func(change resolution.Change) bool { return change.Kind == pin.Tool && change.Source == tool }
+	if !report.IsFirst && !slices.ContainsFunc(report.Pending, isOfTool) {
+		return nil
+	}
+	dirs := plan.WithOtherTool()
+	for _, version := range slices.Sorted(maps.Keys(dirs)) {
+		lines = append(lines, fmt.Sprintf("%s %s runs in %s", tool, version, abridged(dirs[version])))
 	}
 	return lines
 }

@@ -6,42 +6,55 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/toolversion"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/printable"
 	"rules_tf_mirror/tools/internal/support/shell"
 )
 
-// checkRequiredVersions warns of the required_version constraints that exclude the locked tool. Where rules can choose another locked
-// version, sync checks that choice.
+// checkRequiredVersions warns of the required_version constraints that exclude the version which a directory selects. Where rules can
+// choose another locked version, sync checks that choice.
 func checkRequiredVersions(g gathered, plan *pin.Plan, recorded fact.Facts) []string {
-	request, facts := g.Lock.Request, maps.Clone(g.facts)
-	maps.Copy(facts, recorded)
-	version := lockedToolVersion(request, facts)
-	if version == "" {
+	tool, versions := g.Lock.Request.Tool, selectableVersions(g, recorded)
+	if len(versions) == 0 {
 		return nil
 	}
-	hasOthers := slices.ContainsFunc(request.Tools, func(t fact.Tool) bool {
-		return t.Name == string(request.Tool) && t.Version != request.Tools[0].Version
-	})
-	var places, excluding, others []string
+	var places, excluding, others, excluded, wanted []string
+	var callAdvice string
 	for _, t := range plan.Targets {
-		if !t.Gathered || !t.IsValid() || hasOthers && (t.Label != "" || fitsAnyTool(t.Config, request, facts)) {
+		if !t.Gathered || !t.IsValid() || len(versions) > 1 && t.Label != "" {
 			continue
 		}
-		for place, required := range requiredVersions(t.Config, path.Dir(g.mirror.name)) {
-			if required.Excludes(request.Tool, version) {
+		needs, all := plan.ToolNeeds(t), requiredVersions(t.Config, path.Dir(g.mirror.name))
+		selected := needs.Select(versions)
+		before := len(places)
+		for place, required := range all {
+			if required.Excludes(tool, selected.Version) {
 				places = append(places, fmt.Sprintf("%s (%s)", place, required.Constraint))
 				excluding = append(excluding, required.Constraint)
 			} else {
 				others = append(others, required.Constraint)
 			}
 		}
+		if len(places) == before {
+			continue
+		}
+		if selected.Fits {
+			callAdvice = "A remote module selects no version, so name it in a version file of the calling directory too.\n  "
+		}
+		needs.Required = nil
+		for _, place := range slices.Sorted(maps.Keys(all)) {
+			needs.Required = append(needs.Required, all[place])
+		}
+		excluded = append(excluded, selected.Version)
+		wanted = append(wanted, needs.Wanted(selected.Version))
 	}
 	if len(places) == 0 {
 		return nil
@@ -51,39 +64,51 @@ func checkRequiredVersions(g gathered, plan *pin.Plan, recorded fact.Facts) []st
 		examples = append(slices.Clip(examples), fmt.Sprintf("and %d more", more))
 	}
 	advice := "To lock a version that fits, run this in your clone of rules_tf_mirror, and lock again:"
-	constraint, suitsAll := joinConstraints(distinct(excluding), distinct(others))
+	constraint, suitsAll := toolversion.Join(distinct(excluding), distinct(others))
 	if !suitsAll {
-		advice = "No version satisfies all directories, so relax a constraint. To lock one that fits the first, run this in your clone of " +
+		advice = "No version satisfies all directories. To lock one that fits the first, run this in your clone of " +
 			"rules_tf_mirror, and lock again:"
 		constraint = config.AsToolVersion(excluding[slices.Index(places, examples[0])])
 	}
-	return []string{fmt.Sprintf("required_version excludes %s %s, so init fails: %s.\n  %s\n    ./tools/install %s --version=%s",
-		request.Tool, version, strings.Join(examples, ", "), secondVersionAdvice+advice, shell.Word(g.dir), shell.Word(constraint))}
+	return []string{fmt.Sprintf("required_version excludes %s %s, so init fails: %s.\n  %s\n  %s\n    ./tools/install %s --version=%s",
+		tool, strings.Join(distinct(excluded), " and "), strings.Join(examples, ", "), otherVersionsAdvice(wanted), callAdvice+advice,
+		shell.Word(g.dir), shell.Word(constraint))}
 }
 
-const secondVersionAdvice = "To run only these with another version, add it to other_versions of tf.download, and pass Bazel " +
-	"--@rules_tf_mirror//tf:version=VERSION.\n  "
-
-// fitsAnyTool reports whether //tf:version can select a version that a directory accepts.
-func fitsAnyTool(d *config.Directory, request *fact.Request, facts fact.Facts) bool {
-	all := slices.Collect(maps.Values(requiredVersions(d, "")))
-	return slices.ContainsFunc(selectableVersions(request, facts), func(version string) bool {
-		excludes := func(required config.ToolRequirement) bool { return required.Excludes(request.Tool, version) }
-		return !slices.ContainsFunc(all, excludes)
-	})
+// otherVersionsAdvice takes what each directory wants, which is empty if its needs contradict each other.
+func otherVersionsAdvice(wanted []string) string {
+	var quoted, advice []string
+	for _, version := range distinct(wanted) {
+		if version == "" {
+			advice = append(advice, "Make the version file and every required_version of a directory agree.")
+		} else {
+			quoted = append(quoted, strconv.Quote(version))
+		}
+	}
+	if len(quoted) > 0 {
+		advice = append(advice, "To run only these with another version, add to tf.download: other_versions = ["+strings.Join(quoted, ", ")+"]")
+	}
+	return strings.Join(advice, "\n  ")
 }
 
-// selectableVersions returns those of version and other_versions in tf.download.
-func selectableVersions(request *fact.Request, facts fact.Facts) (versions []string) {
+// selectableVersions returns those among which with_mirror selects, beginning with the default. There are none for tf.local.
+func selectableVersions(g gathered, recorded fact.Facts) []string {
+	request, facts := g.Lock.Request, maps.Clone(g.facts)
+	maps.Copy(facts, recorded)
+	versions := []string{lockedToolVersion(request, facts)}
+	if versions[0] == "" {
+		return nil
+	}
 	for _, tool := range request.Tools {
-		if tool.Name == string(request.Tool) {
-			versions = append(versions, cmp.Or(selectionOf(tool, facts), tool.Version))
+		version, err := provider.ParseVersion(cmp.Or(selectionOf(tool, facts), tool.Version))
+		if err == nil && tool.Name == string(request.Tool) && !slices.Contains(versions, version.String()) {
+			versions = append(versions, version.String())
 		}
 	}
 	return versions
 }
 
-// lockedToolVersion returns the version that with_mirror runs, or "" for tf.local.
+// lockedToolVersion returns the default version, or "" for tf.local.
 func lockedToolVersion(request *fact.Request, facts fact.Facts) string {
 	if request.LocalTool != "" {
 		return ""
@@ -107,23 +132,4 @@ func requiredVersions(d *config.Directory, base string) map[string]config.ToolRe
 		}
 	}
 	return all
-}
-
-// joinConstraints returns a value for tf.download whose newest version satisfies all constraints. That needs no lower bound which the
-// locked version meets already.
-func joinConstraints(excluding, others []string) (constraint string, isSatisfiable bool) {
-	all := slices.Concat(excluding, others)
-	if joint, err := provider.ParseConstraint(strings.Join(all, ", ")); err != nil || !joint.Satisfiable() {
-		return "", false
-	}
-	for _, text := range all {
-		c, _ := provider.ParseConstraint(text) // a part of the joint one
-		if exact, isExact := c.Exact(); isExact {
-			return exact.String(), true
-		}
-	}
-	isLowerBound := func(text string) bool {
-		return strings.HasPrefix(strings.TrimSpace(text), ">") && !strings.Contains(text, ",")
-	}
-	return strings.Join(slices.Concat(excluding, slices.DeleteFunc(others, isLowerBound)), ", "), true
 }

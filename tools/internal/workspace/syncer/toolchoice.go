@@ -9,22 +9,27 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/terragrunt"
 	"rules_tf_mirror/tools/internal/format/toolfile"
+	"rules_tf_mirror/tools/internal/format/toolversion"
+	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/support/textfile"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 )
 
 // checkToolChoices warns of the files that ask for another tool or version than with_mirror runs.
-func checkToolChoices(g gathered, recorded fact.Facts) (warnings []string) {
-	facts := maps.Clone(g.facts)
-	maps.Copy(facts, recorded)
-	tool, version := string(g.Lock.Request.Tool), lockedToolVersion(g.Lock.Request, facts)
-	if files := overruledVersionFiles(g, version, selectableVersions(g.Lock.Request, facts)); len(files) > 0 {
-		warnings = append(warnings, fmt.Sprintf("with_mirror runs %s in every directory, whatever these files ask for: %s.\n"+
-			"  Make them agree with tf.download in MODULE.bazel. Or add a version to its other_versions, and select that with "+
-			"--@rules_tf_mirror//tf:version=VERSION", strings.TrimSpace(tool+" "+version), abridged(files)))
+func checkToolChoices(g gathered, plan *pin.Plan, recorded fact.Facts) (warnings []string) {
+	tool, versions := string(g.Lock.Request.Tool), selectableVersions(g, recorded)
+	needs := toolNeeds(g, plan)
+	if files := overruledVersionFiles(g, slices.Sorted(maps.Keys(needs)), cmp.Or(versions...)); len(files) > 0 {
+		warnings = append(warnings, fmt.Sprintf("tf.download chooses %s, whatever these files ask for: %s.\n"+
+			"  Make them agree with MODULE.bazel, or delete them", strings.TrimSpace(tool+" "+cmp.Or(versions...)), abridged(files)))
+	}
+	if files, wanted := unmetVersionFiles(needs, versions); len(files) > 0 {
+		warnings = append(warnings, fmt.Sprintf("no locked version fits these files, so with_mirror runs another: %s.\n  %s\n"+
+			"  If a file is outdated, delete it", abridged(files), otherVersionsAdvice(wanted)))
 	}
 	if places := overruledBinaries(g); len(places) > 0 {
 		warnings = append(warnings, fmt.Sprintf("under with_mirror, Terragrunt runs the mirror's %s in place of terraform_binary: %s.\n"+
@@ -33,21 +38,47 @@ func checkToolChoices(g gathered, recorded fact.Facts) (warnings []string) {
 	return warnings
 }
 
-// overruledVersionFiles describes the nearest version file of each directory, if it excludes the default version of the tool and all
-// others. version is empty for tf.local.
-func overruledVersionFiles(g gathered, version string, others []string) (files []string) {
-	dirs := matchedUnits(g)
-	for _, t := range g.scope.targets {
-		if t.Gathered && t.Label == "" { // a rule may choose its own version, which sync checks
-			dirs = append(dirs, t.LockDir())
+// toolNeeds returns those of each directory and unit without a rule. A rule may choose its own version, which sync checks.
+func toolNeeds(g gathered, plan *pin.Plan) map[string]toolversion.Needs {
+	needs := map[string]toolversion.Needs{}
+	for _, dir := range matchedUnits(g) { // not every unit is a target
+		needs[dir] = plan.ToolNeeds(&pin.Target{Dir: dir, Config: &config.Directory{}})
+	}
+	for _, t := range plan.Targets {
+		if _, isUnit := needs[t.LockDir()]; t.Gathered && t.Label == "" && t.Config != nil && (t.IsUnit() || !isUnit) {
+			needs[t.LockDir()] = plan.ToolNeeds(t)
 		}
 	}
+	return needs
+}
+
+func describeChoice(c toolfile.Choice) string {
+	return fmt.Sprintf("%s (%s %s)", c.File, c.Tool, c.Version)
+}
+
+// unmetVersionFiles describes the files that exclude the version which their directories select, and returns what would fit those.
+func unmetVersionFiles(needs map[string]toolversion.Needs, versions []string) (files, wanted []string) {
+	if len(versions) == 0 {
+		return nil, nil
+	}
+	for _, n := range needs {
+		if version := n.Select(versions).Version; n.File.Excludes(version) {
+			files = append(files, describeChoice(n.File))
+			wanted = append(wanted, n.Wanted(version))
+		}
+	}
+	return files, wanted
+}
+
+// overruledVersionFiles describes the nearest version file of each directory, if it selects nothing: it names the other tool, or it is
+// at or above the top and excludes the default version. version is empty for tf.local.
+func overruledVersionFiles(g gathered, dirs []string, version string) (files []string) {
 	isOurs := func(c toolfile.Choice) bool { return c.Tool == g.Lock.Request.Tool }
 	for _, choices := range nearestChoices(g.dir, dirs) {
 		c := choices[max(0, slices.IndexFunc(choices, isOurs))] // a file may install both tools
-		allows := func(version string) bool { return !c.Excludes(version) }
-		if fits := allows(version) || slices.ContainsFunc(others, allows); !fits || !isOurs(c) {
-			files = append(files, fmt.Sprintf("%s (%s %s)", c.File, c.Tool, c.Version))
+		dir, _ := toolfile.DirOf(c.File)
+		if isAtTop := dir == "." || path.Base(dir) == ".."; !isOurs(c) || isAtTop && c.Excludes(version) {
+			files = append(files, describeChoice(c))
 		}
 	}
 	return files

@@ -1,0 +1,102 @@
+//go:build unix
+
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
+)
+
+func TestLockFollowsTheVersionOfEachDirectory(t *testing.T) {
+	const versions = "1.10.0 1.5.7 1.11.0"
+	requires := func(constraint string) string { return "terraform {\n  required_version = \"" + constraint + "\"\n}\n" }
+	w := newPatternTeam(t)
+	w.publish("net", "1.0.0")
+	for _, dir := range []string{"plain", "old", "new"} {
+		w.root(dir, "net", "~> 1.0")
+	}
+	w.write("old/.terraform-version", "1.5.7\n")
+	w.write("new/versions.tf", requires("> 1.10.0"))
+	w.lockTools("1.10.0")
+	w.commit()
+	w.expectMentions(w.lockTools(versions), map[string]int{"1.5.7 runs in old": 1, "1.11.0 runs in new": 1, "other_versions": 0})
+	w.commit()
+	w.expectMentions(w.lockTools(versions), map[string]int{"runs in": 0})
+
+	var view struct{ Roots []resolution.Tree }
+	w.must(json.Unmarshal([]byte(w.lockTools(versions, "--tree", "--json")), &view))
+	var shown []string
+	for _, tree := range view.Roots {
+		tree.Walk(func(n, _ *resolution.Node) {
+			if n.Rule == resolution.ByDirectory {
+				shown = append(shown, fmt.Sprint(tree.Root, " ", n.Version, " ", n.File))
+			}
+		})
+	}
+	if want := []string{"new 1.11.0 new/versions.tf", "old 1.5.7 old/.terraform-version"}; !slices.Equal(shown, want) {
+		t.Errorf("--tree shows %q, want %q", shown, want)
+	}
+
+	w.publish("net", "1.1.0", requires("~> 1.10.0"))
+	w.expectHeldBack(w.lockTools(versions, "--upgrade", "--json"), "net 1.1.0 [new]", "net 1.1.0 [old]")
+	w.expect("plain", "net:1.1.0")
+	w.expect("old", "net:1.0.0")
+
+	// The file at the top selects nothing, although its version is locked.
+	w.write(".terraform-version", "1.5.7\n")
+	w.write("old/.terraform-version", "1.6\n")
+	w.expectMentions(w.lockTools(versions), map[string]int{" .terraform-version (": 1, `other_versions = ["~> 1.6.0"]`: 1})
+}
+
+func TestBundleSelectsAmongItsVersions(t *testing.T) {
+	s := newSite(t, provider.OpenTofu, idleTool)
+	archive := s.zipOf("tofu", []byte("#!/bin/sh\necho the older tool\n"))
+	s.editFacts(func(facts fact.Facts) {
+		facts.Set("tool/tofu/0.9.0/"+hostPlatform, map[string]string{"sha256": sumOf(archive)})
+	})
+	for dir, version := range map[string]string{"others/0": "0.9.0", "others/1": "0.8.0", "others/2": "0.7.0"} {
+		s.write(dir+"/.opentofu-version", version)
+	}
+	s.commit()
+	s.passes(".", s.export("--program-version=1.0.0", "--further-stamp", s.fetchArchive(archive),
+		`--further-program={"name": "tofu", "version": "0.8.0", "missing": "proxy.example is down"}`,
+		fmt.Sprintf(`--further-program={"name": "tofu", "version": "0.9.0", "file": "tofu", "sha256": %q}`, sumOf(archive)), s.bundle)...)
+	s.passes(".", s.program, "--check-archives")
+
+	s.expectMentions(s.passes(".", s.command("-chdir=others/0", "init")...).output,
+		map[string]int{"older tool": 1, "others/0/.opentofu-version": 1})
+	if unpacked := s.stored("tofu"); len(unpacked) != 1 {
+		t.Errorf("want only the selected version, got %q", unpacked)
+	}
+	for _, args := range []string{"-version", "fmt", "state list"} {
+		s.expectMentions(s.passes("others/0", s.command(strings.Fields(args)...)...).output, map[string]int{"older tool": 1, "tfmirror": 0})
+	}
+	s.expectMentions(s.passes("live", s.command("version")...).output, map[string]int{"locked tool": 1})
+	s.expectMentions(s.passes("others/2", s.command("init")...).output, map[string]int{"locked tool": 1, `other_versions = ["0.7.0"]`: 1})
+	if o := s.observe("others/1", s.command("init")...); o.passed || strings.Contains(o.output, " tool\n") {
+		t.Errorf("another version stands in for an unavailable one:\n%s", o.output)
+	} else {
+		s.expectMentions(o.output, map[string]int{"others/1/.opentofu-version": 1, "proxy.example": 0})
+	}
+
+	outside := t.TempDir()
+	s.passes(".", "cp", "others/0/.opentofu-version", filepath.Join(outside, ".opentofu-version"))
+	s.expectMentions(s.passes(".", s.command("-chdir="+outside, "version")...).output, map[string]int{"locked tool": 1})
+
+	// An editor asks for the schemas in a shell that a pull has outdated.
+	s.editFacts(func(facts fact.Facts) {
+		facts.Set("tool/tofu/1.1.0/"+hostPlatform, map[string]string{"sha256": s.toolSHA256})
+	})
+	s.passes("live", s.command("providers", "schema", "-json")...)
+	if s.observe("live", s.command("providers")...).passed {
+		t.Error("the bundle is not outdated")
+	}
+}
