@@ -227,6 +227,7 @@ func (g guides) workOffline(p *project) {
 		g.t.Errorf("want the path %s", p.ws.RepositoryCache)
 	}
 	g.follow(p, "Export and run")
+	g.follow(p, "Build a container image")
 	g.follow(p, "Leave the archives in a cache")
 	g.follow(p, "Free disk space")
 	p.wantPlanWith("live/prod", "1.4.1")

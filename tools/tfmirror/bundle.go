@@ -21,10 +21,10 @@ func bundleCommand() string { return "bazel run " + hub.Label("bundle") }
 // newBundleCommand returns `tfmirror bundle`.
 func newBundleCommand(env *environment) *cobra.Command {
 	var flags withMirrorFlags
-	var platform string
-	var isThin bool
+	var platform, cache string
+	var isThin, isUnpacked bool
 	cmd := &cobra.Command{
-		Use:   "bundle [--thin] DIR",
+		Use:   "bundle [--thin | --unpacked] DIR",
 		Short: "Export with_mirror to a directory that needs no Bazel",
 		Long: "bundle writes DIR/with_mirror, and the archives of the locked tool, providers and modules. That binary does what the\n" +
 			"target with_mirror does, in any checkout with the same lock, without Bazel, Go or the network. It is for the\n" +
@@ -36,18 +36,31 @@ func newBundleCommand(env *environment) *cobra.Command {
 			if len(args) != 1 || args[0] == "" {
 				return usagef("expected one directory, such as: %s -- /tmp/bundle", bundleCommand())
 			}
+			form, err := bundleForm(isThin, isUnpacked, cache)
+			if err != nil {
+				return err
+			}
 			target, err := flags.bundleTarget(platform)
 			if err != nil {
 				return err
 			}
-			if err := bundle.Export(cmd.Context(), target, args[0], isThin); err != nil {
+			if err := bundle.Export(cmd.Context(), target, args[0], form); err != nil {
 				return err
+			}
+			if cache != "" {
+				b, err := bundle.Open(args[0], cache)
+				if err == nil {
+					err = checkArchives(cmd.Context(), b)
+				}
+				if err != nil {
+					return err
+				}
 			}
 			if quiet, _ := cmd.Flags().GetBool("quiet"); !quiet {
 				env.warn(target.Warnings())
 				env.say("exported the bundle to %s", args[0])
-				if isThin { // Bazel does not tell a target which cache it has used
-					env.say("to check that a cache has its archives, run its with_mirror with --repository_cache=CACHE --check-archives")
+				if isThin && cache == "" { // Bazel does not tell a target which cache it has used
+					env.say("to check that a cache has its archives, add --repository_cache=CACHE after --thin")
 				}
 			}
 			return nil
@@ -55,9 +68,33 @@ func newBundleCommand(env *environment) *cobra.Command {
 	}
 	flags.addTargetFlags(cmd)
 	cmd.Flags().BoolVar(&isThin, "thin", false, "leave the archives in Bazel's repository cache")
+	cmd.Flags().BoolVar(&isUnpacked, "unpacked", false, "unpack the tools and providers, for a container image")
+	cmd.Flags().StringVar(&cache, "repository_cache", "", "with --thin, exit with 3 if this `DIRECTORY` lacks an archive")
 	cmd.Flags().StringVar(&platform, "platform", "", "that of the packages")
 	_ = cmd.Flags().MarkHidden("platform")
 	return cmd
+}
+
+func bundleForm(isThin, isUnpacked bool, cache string) (bundle.Form, error) {
+	switch {
+	case isThin && isUnpacked:
+		return 0, usagef("--thin and --unpacked exclude each other")
+	case isThin:
+		return bundle.Thin, nil
+	case cache != "":
+		return 0, usagef("--repository_cache needs --thin here. Bazel's flag of that name comes before --")
+	case isUnpacked:
+		return bundle.Unpacked, nil
+	}
+	return bundle.Full, nil
+}
+
+func checkArchives(ctx context.Context, b bundle.Bundle) error {
+	err := b.CheckArchives(ctx)
+	if errors.Is(err, store.ErrMissing) || errors.Is(err, store.ErrMismatch) || errors.Is(err, store.ErrIncomplete) {
+		return fail(codeMissingArchive, err)
+	}
+	return err
 }
 
 func (f withMirrorFlags) bundleTarget(platform string) (bundle.Target, error) {
@@ -93,10 +130,7 @@ func (env *environment) runBundle(ctx context.Context, dir string) error {
 		case len(command) > 0 || flags.env != "":
 			return errors.New("--check-archives takes neither a command nor --env")
 		}
-		if err = b.CheckArchives(ctx); errors.Is(err, store.ErrMissing) || errors.Is(err, store.ErrMismatch) {
-			return fail(codeMissingArchive, err)
-		}
-		return err
+		return checkArchives(ctx, b)
 	})
 	cmd.Flags().StringVar(&cache, "repository_cache", "", "also look for archives in this `DIRECTORY`, a repository cache of Bazel")
 	cmd.Flags().BoolVar(&checksArchives, "check-archives", false,

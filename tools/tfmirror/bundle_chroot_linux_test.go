@@ -21,7 +21,8 @@ mount --bind "$image" "$image"; mount -o remount,bind,ro "$image"
 mount --rbind /proc "$image/proc"; mount --rbind /dev "$image/dev"; mount -t tmpfs tmpfs "$image/tmp"
 exec chroot $user "$image" /bin/env -i PATH=/bin CHECKPOINT_DISABLE=1 TF_CLI_ARGS=-no-color TG_NO_COLOR=true sh -ec "$script"`
 
-// image is the root directory of a container with BusyBox, a checkout in /src, and a bundle in /opt/bundle.
+// image is the root directory of a container with BusyBox, a checkout in /src, a bundle in /opt/bundle, and an unpacked one in
+// /opt/unpacked.
 type image struct {
 	*site
 	root string
@@ -36,6 +37,8 @@ func TestBundleInChroot(t *testing.T) {
 		t.Run(string(tool), func(t *testing.T) {
 			i := newImage(t, tool, find(t))
 			i.applies("root (net)", "export XDG_CACHE_HOME=/tmp/cache; "+root+string(tool))
+			const unpacked, copiesNothing = "PATH=/opt/unpacked:$PATH; ", `; test -z "$(find /tmp -name store -o -name checked-h1)"`
+			i.applies("root (net)", unpacked+root+string(tool)+copiesNothing)
 
 			git, err := exec.LookPath("git")
 			i.must(err)
@@ -43,7 +46,9 @@ func TestBundleInChroot(t *testing.T) {
 			const withHome = "export HOME=/tmp/home; mkdir $HOME; git status; "
 			i.applies("root (net)", withHome+root+string(tool))
 			i.add(testtools.Optional(t, "TERRAGRUNT"), "/bin/terragrunt")
-			i.applies("net", withHome+`eval "$(with_mirror --locked --env=sh)"; cd unit; terragrunt apply -auto-approve`)
+			const unit = `eval "$(with_mirror --locked --env=sh)"; cd unit; terragrunt apply -auto-approve`
+			i.applies("net", withHome+unit)
+			i.applies("net", unpacked+unit+copiesNothing)
 		})
 	}
 }
@@ -75,6 +80,7 @@ func newImage(t *testing.T, tool provider.Tool, binary string) image {
 	const build = `cd "$0"; mkdir proc dev tmp opt; cp -R "$1" src; chmod -R a+rX .; mv "$2" opt/bundle; ln -s /opt/bundle/with_mirror bin
 		for name in $(bin/busybox --list | grep -vx -e busybox -e bash); do ln -s busybox "bin/$name"; done`
 	i.passes(".", "sh", "-ec", build, i.root, i.dir, i.bundle)
+	i.passes(".", i.export("--unpacked", filepath.Join(i.root, "opt/unpacked"))...)
 	return i
 }
 

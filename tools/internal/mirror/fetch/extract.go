@@ -24,7 +24,10 @@ import (
 // ErrUnusual says that Extract leaves an archive to Bazel.
 var ErrUnusual = errors.New("the archive is not an ordinary zip file")
 
-// Extract does what repository_ctx.extract and the chmod after it do, in less time, and returns the h1: hash of the new directory. A
+// IsProvider reports whether the name of a program is that of a provider.
+func IsProvider(program string) bool { return strings.HasPrefix(program, ProviderPrefix) }
+
+// Extract does what repository_ctx.extract and the chmod after it do, in less time, and returns the h1: hash of a provider. A
 // repository must not depend on which of the two has filled it, so Extract takes only archives that both read in the same way, and
 // whose files are executable if their names begin with program. After an error, the caller removes the directory.
 func Extract(program, zipPath, dir string) (provider.Hash, error) {
@@ -40,20 +43,25 @@ func Extract(program, zipPath, dir string) (provider.Hash, error) {
 			return provider.Hash{}, fmt.Errorf("%w: it has the entry %s", ErrUnusual, printable.Quote(entry.Name, 100))
 		}
 	}
-	sums, err := extractEntries(archive.File, dir)
+	sums, err := extractEntries(archive.File, dir, IsProvider(program))
 	if err != nil {
 		return provider.Hash{}, err
 	}
-	return provider.HashDirWith(fsutil.RealPath(dir), func(file string) ([]byte, error) {
+	hash, err := provider.HashDirWith(fsutil.RealPath(dir), func(file string) ([]byte, error) {
 		if sums[file] == nil { // the file system takes docs/ and Docs/ for one directory
 			return nil, ErrUnusual
 		}
 		return sums[file], nil
 	})
+	if !IsProvider(program) {
+		return provider.Hash{}, err
+	}
+	return hash, err
 }
 
-// extractEntries returns the SHA-256 of each file, by its real path.
-func extractEntries(entries []*zip.File, dir string) (map[string][]byte, error) {
+// extractEntries returns the SHA-256 of each file, by its real path. Hashing takes a third of the time, so without isHashed, each is
+// that of an empty file.
+func extractEntries(entries []*zip.File, dir string, isHashed bool) (map[string][]byte, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
 	}
@@ -68,7 +76,7 @@ func extractEntries(entries []*zip.File, dir string) (map[string][]byte, error) 
 		if entry.Mode().IsDir() {
 			err = mkdirAll(root, name)
 		} else {
-			sums[filepath.Join(root.Name(), name)], err = extractFile(entry, root, name)
+			sums[filepath.Join(root.Name(), name)], err = extractFile(entry, root, name, isHashed)
 		}
 		if err != nil {
 			return nil, err
@@ -86,7 +94,7 @@ func isOrdinary(entry *zip.File) bool {
 }
 
 // extractFile returns the SHA-256 of the file. Package zip checks its size and CRC-32.
-func extractFile(entry *zip.File, root *os.Root, name string) ([]byte, error) {
+func extractFile(entry *zip.File, root *os.Root, name string, isHashed bool) ([]byte, error) {
 	if err := mkdirAll(root, path.Dir(name)); err != nil {
 		return nil, err
 	}
@@ -104,7 +112,11 @@ func extractFile(entry *zip.File, root *os.Root, name string) ([]byte, error) {
 		return nil, err
 	}
 	sum := sha256.New()
-	if err = copyAhead(in, sum, out); err == nil {
+	writers := []io.Writer{out}
+	if isHashed {
+		writers = append(writers, sum)
+	}
+	if err = copyAhead(in, writers...); err == nil {
 		err = out.Chmod(mode) // whatever the umask is
 	}
 	return sum.Sum(nil), errors.Join(err, out.Close())

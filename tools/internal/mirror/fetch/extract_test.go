@@ -19,7 +19,7 @@ func TestExtract(t *testing.T) {
 		entries = append(entries, entry{name: name, content: content})
 	}
 	dir := filepath.Join(t.TempDir(), "mirror", "package")
-	hash, err := Extract("tool", writeZip(t, entries...), dir)
+	hash, err := Extract(ProviderPrefix+"tool", writeZip(t, entries...), dir)
 	if err != nil {
 		t.Fatal(err)
 	}

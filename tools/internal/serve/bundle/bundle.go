@@ -3,9 +3,10 @@
 //
 //	with_mirror                           the helper
 //	bundle.json                           what the target would tell the helper, and digests of the lock
-//	content_addressable/sha256/HASH/file  the archives, unless the bundle is thin
+//	content_addressable/sha256/HASH/file  the archives, unless the bundle is thin or unpacked
+//	unpacked/KEY                          in an unpacked bundle, the entries of a store
 //
-// The first two are a program, and are trusted as one. The archives are verified, so they may come from any cache.
+// All but the archives are a program, and are trusted as one. The archives are verified, so they may come from any cache.
 package bundle
 
 import (
@@ -30,6 +31,7 @@ import (
 const (
 	programName  = "with_mirror"
 	manifestName = "bundle.json"
+	unpackedName = "unpacked"
 	format       = 1
 )
 
@@ -47,6 +49,16 @@ type manifest struct {
 	ToolSHA256 string           `json:"tool_sha256"` // empty under tf.local
 	Sizes      map[string]int64 `json:"sizes"`       // of the archives, by SHA-256
 	Settings   wrapper.Settings `json:"settings"`    // without a path of the machine
+
+	Unpacked store.Exported `json:"unpacked,omitempty"`
+}
+
+// storeIn returns the store of a bundle in a directory. Unless that is unpacked, its Dir is still to be chosen.
+func (m manifest) storeIn(dir string, archives store.Archives) store.Store {
+	return store.Store{
+		Dir: filepath.Join(dir, unpackedName), Exported: m.Unpacked, Archives: archives,
+		Platform: m.Platform, Tool: m.Settings.Tool, ToolSHA256: m.ToolSHA256,
+	}
 }
 
 // Bundle is an exported directory.
@@ -77,8 +89,7 @@ func Open(dir, repositoryCache string) (Bundle, error) {
 		}
 		archives = append(archives, repositoryCache)
 	}
-	s := store.Store{Archives: archives, Platform: m.Platform, Tool: m.Settings.Tool, ToolSHA256: m.ToolSHA256}
-	return Bundle{m.Settings, m.Sizes, s}, nil
+	return Bundle{m.Settings, m.Sizes, m.storeIn(dir, archives)}, nil
 }
 
 // absolute expands ~/ as Bazel does. A shell leaves it in --repository_cache=~/downloads.
@@ -113,6 +124,7 @@ func checkPlatform(platform string) error {
 }
 
 // CheckArchives returns store.ErrMissing or store.ErrMismatch unless the bundle or the repository cache has each archive, with its size.
+// For the files of an unpacked bundle, it returns store.ErrIncomplete.
 func (b Bundle) CheckArchives(ctx context.Context) error {
 	return b.store.CheckArchives(ctx, b.settings.Mirror, b.sizes, b.settings.Programs...)
 }
@@ -124,12 +136,13 @@ func (b Bundle) Settings(dir string) (s wrapper.Settings, err error) {
 		return s, err
 	}
 	s.Shell.Workspace = s.Workspace
-	storeDir, err := onpath.PublicDir("store")
-	if err != nil {
-		return s, fmt.Errorf("cannot create a directory for the unpacked packages: %w", err)
-	}
 	s.Store = &b.store
-	s.Store.Dir = fsutil.RealPath(storeDir)
+	if s.Store.Exported == nil {
+		if s.Store.Dir, err = onpath.PublicDir("store"); err != nil {
+			return s, fmt.Errorf("cannot create a directory for the unpacked packages: %w", err)
+		}
+	}
+	s.Store.Dir = fsutil.RealPath(s.Store.Dir)
 	s.Mirror.Packages = slices.Clone(s.Mirror.Packages)
 	for i, p := range s.Mirror.Packages {
 		s.Mirror.Packages[i].Stamp = s.Store.Stamp(p)

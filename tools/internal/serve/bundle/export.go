@@ -56,8 +56,18 @@ func (t Target) Warnings() (warnings []string) {
 	return warnings
 }
 
+// Form says what a bundle has of its packages.
+type Form int
+
+// The forms of a bundle.
+const (
+	Full     Form = iota // their archives
+	Thin                 // nothing
+	Unpacked             // their files
+)
+
 // Export writes a bundle. It appears whole or not at all, and replaces only an empty directory or an earlier bundle.
-func Export(ctx context.Context, t Target, dir string, isThin bool) error {
+func Export(ctx context.Context, t Target, dir string, form Form) error {
 	if err := checkPlatform(t.Platform); err != nil {
 		return fmt.Errorf("%w.\nExport it on such a machine or in such a container", err)
 	}
@@ -82,14 +92,7 @@ func Export(ctx context.Context, t Target, dir string, isThin bool) error {
 	settings.Program, settings.Workspace, settings.Shell.Workspace = "", "", ""
 	settings.Shell.IsBundle = true
 	m := manifest{Format: format, Platform: t.Platform, ToolSHA256: toolSHA256, Sizes: sizesOf(archives), Settings: settings}
-	text, err := json.MarshalIndent(m, "", "  ")
-	if err != nil {
-		return err
-	}
-	if isThin {
-		archives = nil
-	}
-	return replace(ctx, dir, func(scratch string) error { return write(ctx, scratch, append(text, '\n'), archives) })
+	return replace(ctx, dir, func(scratch string) error { return write(ctx, scratch, m, archives, form) })
 }
 
 func notLocked(cause error) error {

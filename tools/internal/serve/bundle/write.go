@@ -2,6 +2,7 @@ package bundle
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -20,7 +21,7 @@ var ErrOccupied = errors.New("a bundle replaces only an empty directory or an ea
 const refetchAdvice = "To fetch it again, run `bazel clean --expunge`, and repeat the export"
 
 // write fills a new directory. archives has paths by SHA-256.
-func write(ctx context.Context, dir string, manifest []byte, archives map[string]string) error {
+func write(ctx context.Context, dir string, m manifest, archives map[string]string, form Form) error {
 	helper, err := onpath.Helper()
 	if err != nil {
 		return err
@@ -32,22 +33,36 @@ func write(ctx context.Context, dir string, manifest []byte, archives map[string
 	if err := fsutil.CopyFile(helper, program, 0o755); err != nil {
 		return err
 	}
-	if err := fsutil.Write(filepath.Join(dir, manifestName), manifest, 0o644); err != nil {
+	switch form {
+	case Full:
+		err = copyArchives(ctx, dir, archives)
+	case Unpacked:
+		s := m.storeIn(dir, nil)
+		m.Unpacked, err = s.Export(ctx, archives, m.Settings.Mirror, m.Settings.Programs...)
+	}
+	if errors.Is(err, store.ErrMismatch) || errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%w.\n%s", err, refetchAdvice)
+	}
+	if err != nil {
 		return err
 	}
+	text, err := json.MarshalIndent(m, "", "  ")
+	if err != nil {
+		return err
+	}
+	if err := fsutil.Write(filepath.Join(dir, manifestName), append(text, '\n'), 0o644); err != nil {
+		return err
+	}
+	return openDirectories(dir)
+}
+
+func copyArchives(ctx context.Context, dir string, archives map[string]string) error {
 	for sum, archive := range archives {
-		err := store.CopyVerified(ctx, archive, store.ArchivePath(dir, sum), sum)
-		if errors.Is(err, store.ErrMismatch) {
-			return fmt.Errorf("%w.\n%s", err, refetchAdvice)
-		}
-		if err != nil {
-			return err
-		}
-		if err := os.Chmod(store.ArchivePath(dir, sum), 0o644); err != nil {
+		if err := store.CopyVerified(ctx, archive, store.ArchivePath(dir, sum), sum); err != nil {
 			return err
 		}
 	}
-	return openDirectories(dir)
+	return nil
 }
 
 // openDirectories lets every user read a tree, whatever the umask is, and its owner delete it.
@@ -118,7 +133,7 @@ func checkReplaceable(dir string) error {
 		switch name := entry.Name(); {
 		case isProgram(name) && entry.Type().IsRegular():
 			hasProgram = true
-		case name == manifestName, name == store.ArchivesDir:
+		case name == manifestName, name == store.ArchivesDir, name == unpackedName:
 			hasData = true
 		case name != ".DS_Store":
 			return fmt.Errorf("%s has %s", dir, name)

@@ -100,7 +100,7 @@ func CopyVerified(ctx context.Context, from, to, sha256 string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(verify(ctx, out, from, sha256), out.Close())
+	return errors.Join(verify(ctx, out, from, sha256), out.Chmod(0o644), out.Close()) // whatever the umask is
 }
 
 func verify(ctx context.Context, out io.Writer, from, sha256 string) error {

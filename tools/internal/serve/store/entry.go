@@ -10,7 +10,10 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"sync"
+	"time"
 
+	"github.com/gofrs/flock"
 	"golang.org/x/sync/errgroup"
 
 	"rules_tf_mirror/tools/internal/serve/unpacked"
@@ -21,6 +24,9 @@ const (
 	stampName   = "package.json"
 	filesName   = "mirror"
 	archiveName = "archive"
+
+	// Earlier bundles take other locks, so we must stay out of their scratch directory, which ends in ".new".
+	scratchSuffix = ".next"
 )
 
 // entry is the tool, a provider or a module.
@@ -29,13 +35,19 @@ type entry struct {
 	dir       string
 	checksums []string // of the archives that can fill it
 
-	// unpack makes the directory files from a verified archive, beside which it may leave anything.
-	unpack func(ctx context.Context, archive, sha256, files string) error
+	// unpack makes the directory files from a verified archive, beside which it may leave anything. Only a provider has an h1.
+	unpack func(ctx context.Context, archive, sha256, files string) (h1 string, _ error)
 }
 
 type stamp struct {
 	SHA256   string `json:"sha256"`
-	Identity string `json:"identity"`
+	Identity string `json:"identity,omitempty"`
+	H1       string `json:"h1,omitempty"` // earlier bundles have not written it
+}
+
+func (s stamp) write(dir string) error {
+	text, _ := json.Marshal(s) // strings always encode
+	return fsutil.Write(filepath.Join(dir, stampName), text, 0o644)
 }
 
 func (e entry) readStamp() (s stamp) {
@@ -55,66 +67,123 @@ func (e entry) isIntact() bool {
 	return err == nil && identity == recorded.Identity && slices.Contains(e.checksums, recorded.SHA256)
 }
 
+// isReady reports whether a command may use an entry without its lock.
+func (s *Store) isReady(e entry) bool {
+	if s.Exported != nil {
+		return s.Exported.check(e) == nil
+	}
+	return unusedFor(e.dir) < markEvery && e.isIntact()
+}
+
+// newLock returns a lock inside the store, so that hosts and containers find it under any path. Its file is never deleted, since that
+// could give it two owners.
+func (e entry) newLock() *flock.Flock {
+	path := e.dir + ".lock"
+	if file, err := os.OpenFile(path, os.O_CREATE|os.O_RDONLY, 0o644); err == nil { // flock would create one that other users cannot open
+		_ = file.Close()
+	}
+	return flock.New(path)
+}
+
 // fillAll begins with the largest archive, so that the others are unpacked beside it.
 func (s *Store) fillAll(ctx context.Context, entries []entry) error {
-	entries = slices.DeleteFunc(entries, entry.isIntact)
+	if s.Exported != nil {
+		return s.Exported.check(entries...)
+	}
+	entries = slices.DeleteFunc(entries, s.isReady)
 	slices.SortFunc(entries, func(a, b entry) int { return cmp.Compare(s.Archives.sizeOf(b), s.Archives.sizeOf(a)) })
+	makeRoom := sync.OnceFunc(func() { s.evict(entries) })
+	return inParallel(entries, func(e entry) error { return s.explain(e, s.fill(ctx, e, makeRoom)) })
+}
+
+// inParallel visits each directory once. Two modules may have the same package.
+func inParallel(entries []entry, visit func(entry) error) error {
 	var group errgroup.Group
 	group.SetLimit(runtime.GOMAXPROCS(0))
+	seen := map[string]bool{}
 	for _, e := range entries {
-		group.Go(func() error { return s.explain(e, s.fill(ctx, e)) })
+		if !seen[e.dir] {
+			seen[e.dir] = true
+			group.Go(func() error { return visit(e) })
+		}
 	}
 	return group.Wait()
 }
 
-// fill unpacks an entry, unless a parallel command does. The old files go first, so that no link leads to them after a failure.
-func (s *Store) fill(ctx context.Context, e entry) error {
+// fill marks an entry as used, or unpacks it, unless a parallel command does.
+func (s *Store) fill(ctx context.Context, e entry, makeRoom func()) error {
 	if err := os.MkdirAll(s.Dir, 0o755); err != nil {
 		return err
 	}
-	release, err := fsutil.Lock(ctx, e.dir+".lock", func() {})
+	lock := e.newLock()
+	defer lock.Close()
+	_, err := lock.TryLockContext(ctx, 50*time.Millisecond)
+	// An earlier bundle knows only this lock, and fails if the entry appears while it unpacks.
+	if release, err := fsutil.Lock(ctx, lock.Path(), func() {}); err == nil {
+		defer release()
+	}
+	if e.isIntact() { // then it also serves a user who cannot write to the store
+		e.mark()
+		return context.Cause(ctx)
+	}
 	if err != nil {
 		return err
 	}
-	defer release()
-	if e.isIntact() {
-		return nil
-	}
-	if err := os.RemoveAll(e.dir); err != nil {
-		return err
-	}
+	makeRoom()
 	err = s.Archives.missing(e)
 	for _, archive := range s.Archives.find(e.checksums) {
 		if err = e.fillFrom(ctx, archive); err == nil {
-			break
+			return nil
 		}
+	}
+	if e.isIntact() { // an earlier bundle with another path to the store was faster
+		return nil
+	}
+	if ctx.Err() == nil { // a command may go on after this error, and links lead to the old files
+		_ = os.RemoveAll(e.dir)
 	}
 	return err
 }
 
-// fillFrom makes the entry appear whole. The scratch directory has a fixed name, so the next command removes that of a killed one.
+// fillFrom unpacks beside the old files, which a running apply may need. The scratch directory has a fixed name, so the next command
+// removes that of a killed one.
 func (e entry) fillFrom(ctx context.Context, archive candidate) error {
-	scratch := e.dir + ".new"
+	scratch := e.dir + scratchSuffix
 	if err := os.RemoveAll(scratch); err != nil {
 		return err
 	}
 	defer os.RemoveAll(scratch)
-	verified, dir := filepath.Join(scratch, archiveName), filepath.Join(scratch, "entry")
-	if err := CopyVerified(ctx, archive.path, verified, archive.sha256); err != nil {
-		return err
-	}
-	if err := e.unpack(ctx, verified, archive.sha256, filepath.Join(dir, filesName)); err != nil {
+	dir := filepath.Join(scratch, "entry")
+	h1, err := e.build(ctx, archive, scratch, dir)
+	if err != nil {
 		return err
 	}
 	identity, err := unpacked.Identity(filepath.Join(dir, filesName))
 	if err != nil {
 		return err
 	}
-	text, _ := json.Marshal(stamp{archive.sha256, identity}) // strings always encode
-	if err := fsutil.Write(filepath.Join(dir, stampName), text, 0o644); err != nil {
+	if err := (stamp{SHA256: archive.sha256, Identity: identity, H1: h1}).write(dir); err != nil {
 		return err
 	}
+	if exchange(dir, e.dir) == nil {
+		return nil
+	}
+	if os.Rename(e.dir, filepath.Join(scratch, "old")) != nil { // overlayfs cannot rename a directory of the image
+		if err := os.RemoveAll(e.dir); err != nil {
+			return err
+		}
+	}
 	return os.Rename(dir, e.dir)
+}
+
+// build verifies a copy of an archive in scratch, and unpacks that below dir.
+func (e entry) build(ctx context.Context, archive candidate, scratch, dir string) (h1 string, _ error) {
+	verified := filepath.Join(scratch, archiveName)
+	defer os.Remove(verified) // before the entry appears, after which no command would look for the leftovers of a kill
+	if err := CopyVerified(ctx, archive.path, verified, archive.sha256); err != nil {
+		return "", err
+	}
+	return e.unpack(ctx, verified, archive.sha256, filepath.Join(dir, filesName))
 }
 
 func (s *Store) explain(e entry, err error) error {

@@ -4,10 +4,12 @@
 // An entry of the store has the layout of a provider's repository:
 //
 //	KEY/mirror/       the provider below HOST/NAMESPACE/TYPE/VERSION/PLATFORM, or the tool, or the archive of a module
-//	KEY/package.json  the SHA-256 of the archive, and the identity of those files
+//	KEY/package.json  the SHA-256 of the archive, the identity of those files, and a provider's h1: checksum
+//	KEY/used          as old as the last use, to the hour
+//	KEY.lock          held to unpack, mark or evict the entry
 //
 // CI jobs restore all of ~/.cache, and no checksum in the lock covers unpacked files. So an entry counts only while its files are the very
-// ones that were unpacked. Otherwise it is unpacked again.
+// ones that were unpacked. Otherwise it is unpacked again. The store in an unpacked bundle has other rules: see Exported.
 package store
 
 import (
@@ -27,7 +29,6 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/fetch"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/serve/stage"
-	"rules_tf_mirror/tools/internal/serve/unpacked"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -38,6 +39,8 @@ type Store struct {
 	Platform   string        `json:"platform"`
 	Tool       provider.Tool `json:"tool"`
 	ToolSHA256 string        `json:"tool_sha256"` // empty under tf.local
+
+	Exported Exported `json:"exported,omitempty"` // nil unless Dir is part of an unpacked bundle
 }
 
 // Program returns where Packages puts the tool.
@@ -88,24 +91,31 @@ func (s *Store) Module(ctx context.Context, m stage.RemoteModule, _ io.Writer) (
 	return m, nil
 }
 
-// HasChangedBehind reports whether .terraform/providers links to an entry that no longer counts.
-func (s *Store) HasChangedBehind(providersDir string, p stage.Package) bool {
+// KnownHash returns the h1: checksum that was computed while a package was unpacked, if it still holds, or else the zero value.
+func (s *Store) KnownHash(p stage.Package) (hash provider.Hash) {
+	switch e := s.packageEntry(p); {
+	case s.Exported.check(e) == nil:
+		hash, _ = provider.ParseHash(s.Exported[filepath.Base(e.dir)].H1)
+	case e.isIntact():
+		hash, _ = provider.ParseHash(e.readStamp().H1)
+	}
+	return hash
+}
+
+// IsDueBehind reports whether .terraform/providers links to an entry that Packages has to unpack again, mark as used, or refuse.
+func (s *Store) IsDueBehind(providersDir string, p stage.Package) bool {
 	e := s.packageEntry(p)
 	installed := filepath.Join(providersDir, s.subdirOf(p))
-	return fsutil.RealPath(installed) == fsutil.RealPath(filepath.Join(e.dir, filesName, s.subdirOf(p))) && !e.isIntact()
+	return fsutil.RealPath(installed) == fsutil.RealPath(filepath.Join(e.dir, filesName, s.subdirOf(p))) && !s.isReady(e)
 }
 
 // CheckArchives returns ErrMissing or ErrMismatch for each archive of a mirror, or of a program, that is not there or has another size.
 // sizes is by SHA-256. A job needs few of the archives, so their checksums are left to the command that unpacks them.
+// An exported store has no archives, and returns ErrIncomplete for such a file.
 func (s *Store) CheckArchives(ctx context.Context, mirror stage.Mirror, sizes map[string]int64, further ...stage.Program) error {
-	entries := s.withTool(mirror.Packages)
-	for _, p := range further {
-		if p.Missing == "" {
-			entries = append(entries, s.programEntry(p))
-		}
-	}
-	for _, m := range mirror.Modules {
-		entries = append(entries, s.moduleEntry(m))
+	entries := s.allEntries(mirror, further)
+	if s.Exported != nil {
+		return s.Exported.check(entries...)
 	}
 	var problems []error
 	for _, e := range entries {
@@ -115,6 +125,19 @@ func (s *Store) CheckArchives(ctx context.Context, mirror stage.Mirror, sizes ma
 		return fmt.Errorf("%w.\n%s", err, s.Archives.howToRefill())
 	}
 	return nil
+}
+
+func (s *Store) allEntries(mirror stage.Mirror, further []stage.Program) []entry {
+	entries := s.withTool(mirror.Packages)
+	for _, p := range further {
+		if p.Missing == "" {
+			entries = append(entries, s.programEntry(p))
+		}
+	}
+	for _, m := range mirror.Modules {
+		entries = append(entries, s.moduleEntry(m))
+	}
+	return entries
 }
 
 func (s *Store) withTool(packages []stage.Package) (entries []entry) {
@@ -146,23 +169,34 @@ func (s *Store) packageEntry(p stage.Package) entry {
 func (s *Store) zipEntry(name, sha256, program, subdir string) entry {
 	return entry{
 		name: name, dir: filepath.Join(s.Dir, digest.Of(sha256, subdir)), checksums: []string{sha256},
-		unpack: func(ctx context.Context, archive, _, files string) error {
+		unpack: func(ctx context.Context, archive, _, files string) (string, error) {
 			return unzip(ctx, program, archive, filepath.Join(files, subdir))
 		},
 	}
 }
 
-func unzip(ctx context.Context, program, archive, dir string) error {
+func unzip(ctx context.Context, program, archive, dir string) (h1 string, err error) {
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
-		return err
+		return "", err
 	}
-	if err := unpacked.Extract(program, archive, dir); err == nil || fsutil.IsDisk(err) {
-		return err
+	hash, err := fetch.Extract(program, archive, dir)
+	if err != nil && !fsutil.IsDisk(err) {
+		hash, err = unzipUnusual(ctx, program, archive, dir)
 	}
+	if err != nil || !fetch.IsProvider(program) {
+		return "", err
+	}
+	return hash.String(), nil
+}
+
+func unzipUnusual(ctx context.Context, program, archive, dir string) (provider.Hash, error) {
 	if err := os.RemoveAll(dir); err != nil {
-		return err
+		return provider.Hash{}, err
 	}
-	return fetch.UnpackProgram(ctx, archive, dir, program)
+	if err := fetch.UnpackProgram(ctx, archive, dir, program); err != nil || !fetch.IsProvider(program) {
+		return provider.Hash{}, err
+	}
+	return provider.HashDir(dir)
 }
 
 // moduleEntry keeps the archive, of which each call unpacks its own copy. It first compares the files with the content hash, since that
@@ -172,14 +206,14 @@ func (s *Store) moduleEntry(m stage.RemoteModule) entry {
 	return entry{
 		name: strings.TrimSpace(m.Source + " " + m.Version), dir: filepath.Join(s.Dir, digest.Of(m.Package)),
 		checksums: slices.Sorted(maps.Keys(facts)),
-		unpack: func(_ context.Context, archive, sha256, files string) error {
+		unpack: func(_ context.Context, archive, sha256, files string) (string, error) {
 			if err := module.Extract(archive, facts[sha256], archive+".files"); err != nil {
-				return err
+				return "", err
 			}
 			if err := os.MkdirAll(files, 0o755); err != nil {
-				return err
+				return "", err
 			}
-			return os.Rename(archive, filepath.Join(files, archiveName))
+			return "", os.Rename(archive, filepath.Join(files, archiveName))
 		},
 	}
 }

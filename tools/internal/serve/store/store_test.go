@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -68,7 +69,8 @@ func TestModuleFromEitherArchive(t *testing.T) {
 	s := storeWith(t, other)
 	_, err = s.Module(t.Context(), stage.RemoteModule{Package: locked}, nil)
 	refusal, _ := errors.AsType[*fact.Error](err)
-	if refusal == nil || refusal.Kind != fact.WrongChecksum || len(fsutil.ListFiles(s.Dir)) > 0 {
+	onlyLock := []string{filepath.Base(s.moduleEntry(stage.RemoteModule{Package: locked}).newLock().Path())}
+	if refusal == nil || refusal.Kind != fact.WrongChecksum || !slices.Equal(fsutil.ListFiles(s.Dir), onlyLock) {
 		t.Errorf("other files under the locked SHA-256: %v, and the store has %q", err, fsutil.ListFiles(s.Dir))
 	}
 }
@@ -80,7 +82,7 @@ func TestEntryWithoutFilesIsUnpackedAgain(t *testing.T) {
 	ofNoFiles, err := unpacked.Identity(t.TempDir())
 	must(t, err)
 	must(t, os.MkdirAll(filepath.Dir(s.Program()), 0o755))
-	must(t, fsutil.SaveJSON(filepath.Join(s.toolEntry().dir, stampName), stamp{s.ToolSHA256, ofNoFiles}))
+	must(t, fsutil.SaveJSON(filepath.Join(s.toolEntry().dir, stampName), stamp{SHA256: s.ToolSHA256, Identity: ofNoFiles}))
 
 	must(t, s.Packages(t.Context(), nil, nil))
 	if got := fsutil.Load(s.Program()); got != "locked" {

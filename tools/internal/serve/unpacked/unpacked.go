@@ -25,6 +25,8 @@ type Package struct {
 	Stamp     string // changes with the package
 	PluginDir string // has this package alone
 	Dir       string // of its files
+
+	KnownHash provider.Hash // optional; what a bundle has computed for these very files
 }
 
 // Find returns the package beside a stamp.
@@ -82,6 +84,9 @@ func (p Package) ZipHash() provider.Hash {
 // Hash returns the h1: checksum, and fails if the package has changed since Bazel unpacked it. A large provider takes seconds,
 // so the result is kept while the files keep their Identity.
 func (p Package) Hash(ctx context.Context) (provider.Hash, error) {
+	if p.KnownHash != (provider.Hash{}) {
+		return p.KnownHash, nil
+	}
 	dir, err := CacheDir("checked-h1")
 	if err != nil {
 		return fetch.HashUnpacked(ctx, p.PluginDir, p.Dir)

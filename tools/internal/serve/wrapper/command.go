@@ -89,8 +89,11 @@ func (c command) becomeTool() (int, error) {
 
 func (c command) cannotRun(err error) error {
 	if c.Store != nil && fsutil.IsWithin(c.Store.Dir, c.Program) && errors.Is(err, os.ErrPermission) {
-		return fmt.Errorf("cannot run %s: %w.\nIts file system may be mounted with noexec. "+
-			"Set XDG_CACHE_HOME or HOME to a directory where programs can run, and start with_mirror again", c.Program, err)
+		advice := "Set XDG_CACHE_HOME or HOME to a directory where programs can run, and start with_mirror again"
+		if c.Store.Exported != nil {
+			advice = "Copy the bundle, with its file modes, to a directory where programs can run"
+		}
+		return fmt.Errorf("cannot run %s: %w.\nIts file system may be mounted with noexec. %s", c.Program, err, advice)
 	}
 	return fmt.Errorf("cannot run %s: %w.\n%s", c.Program, err, c.HowToRenew())
 }

@@ -56,7 +56,7 @@ func fetch(ctx context.Context, c command, needed []stage.Package) (packages []u
 		}
 	}
 	for _, pkg := range needed {
-		p, err := unpacked.Find(pkg.Stamp, c.Tool)
+		p, err := c.findUnpacked(pkg)
 		if err == nil {
 			_, err = p.Hash(ctx) // init would accept a damaged package
 		}
@@ -69,6 +69,15 @@ func fetch(ctx context.Context, c command, needed []stage.Package) (packages []u
 		packages = append(packages, p)
 	}
 	return packages, nil
+}
+
+// findUnpacked returns the files of a package, and in a bundle their checksum.
+func (s Settings) findUnpacked(pkg stage.Package) (unpacked.Package, error) {
+	p, err := unpacked.Find(pkg.Stamp, s.Tool)
+	if s.Store != nil {
+		p.KnownHash = s.Store.KnownHash(pkg)
+	}
+	return p, err
 }
 
 // linkIntoOwnCache adds a package to the plugin cache that with_mirror has put in place of the user's.

@@ -123,7 +123,7 @@ func linkedPackages(c command, dir directory) (linked []unpacked.Package, err er
 		if pkg == nil {
 			continue
 		}
-		if p, err := unpacked.Find(pkg.Stamp, c.Tool); err == nil && dir.isLinked(p) {
+		if p, err := c.findUnpacked(*pkg); err == nil && dir.isLinked(p) {
 			linked = append(linked, p)
 		}
 	}

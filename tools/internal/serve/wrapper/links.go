@@ -23,8 +23,8 @@ func mendLinks(ctx context.Context, c command, dir directory) error {
 		if pkg == nil || slices.Contains(dir.unmanaged, entry.Provider) {
 			continue
 		}
-		hasChanged := c.Store != nil && c.Store.HasChangedBehind(dir.providersDir(), *pkg)
-		if state := installationOf(dir, *pkg); hasChanged || state == lost || state == absent && dir.followsLock {
+		isDue := c.Store != nil && c.Store.IsDueBehind(dir.providersDir(), *pkg)
+		if state := installationOf(dir, *pkg); isDue || state == lost || state == absent && dir.followsLock {
 			needed = append(needed, *pkg)
 		}
 	}
