@@ -26,12 +26,14 @@ type task struct {
 type load struct {
 	elapsed, cpu     time.Duration
 	peakMB, serverMB float64 // the highest sum of the resident sets of a script's processes, and the Bazel server's at the end
+	writtenMB        float64 // by a script's processes to a disk, which a tmpfs is not
 }
 
 func (l *load) add(other load) {
 	l.elapsed += other.elapsed
 	l.cpu += other.cpu
 	l.peakMB = max(l.peakMB, other.peakMB)
+	l.writtenMB = max(l.writtenMB, other.writtenMB)
 	l.serverMB = max(l.serverMB, other.serverMB)
 }
 
@@ -128,6 +130,7 @@ func (j runner) measure(script string, plans int) (l load) {
 	serverAfter, serverMB := j.server()
 	l.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime() + serverAfter - serverBefore
 	l.serverMB = serverMB
+	l.writtenMB = float64(cmd.ProcessState.SysUsage().(*syscall.Rusage).Oublock) * 512 / 1e6
 	return l
 }
 

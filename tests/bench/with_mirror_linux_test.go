@@ -26,7 +26,8 @@ const planRoot = "sh -c 'terraform init -no-color && terraform plan -no-color'"
 //
 // "plain" and "warm" leave out restoring the cache, and "warm" has a running Bazel server. "plain-fresh", "fresh" and "bundle" include
 // it, and "fresh" starts without a server or an output base. "first-job" exports the bundle, once for all jobs of a workflow. CPU time
-// includes the server's, and memory lists it apart.
+// includes the server's, and memory lists it apart. "image" is a new container with an unpacked bundle. It restores nothing, so it is
+// compared with "plain".
 //
 //	unshare -rn go test ./tests/bench -run '^$' -bench WithMirror/terragrunt/committed -benchtime 1x -timeout 1h
 func BenchmarkWithMirror(b *testing.B) {
@@ -63,7 +64,7 @@ func reportSHAInstructions(b *testing.B) {
 }
 
 func (c *comparison) compare(t task, bundle artifact) {
-	var plain, restore, fresh, warm, bundled load
+	var plain, restore, fresh, warm, bundled, image load
 	for c.Loop() {
 		theirs := c.newRunner(t)
 		restore.add(theirs.measure(theirs.restorePlugins(), 0))
@@ -80,6 +81,8 @@ func (c *comparison) compare(t task, bundle artifact) {
 		withoutBazel := c.newRunner(t)
 		bundled.add(withoutBazel.measure(withoutBazel.restoreDownloads()+withoutBazel.fromBundle(bundle)+t.command, t.plans))
 		withoutBazel.close()
+
+		image.add(c.inImage(t, bundle))
 	}
 	plainFresh := plain
 	plainFresh.add(restore)
@@ -88,6 +91,9 @@ func (c *comparison) compare(t task, bundle artifact) {
 	plainFresh.report(c.B, "plain-fresh")
 	fresh.report(c.B, "fresh")
 	bundled.report(c.B, "bundle")
+	image.report(c.B, "image")
+	c.ReportMetric(image.writtenMB, "image-written-MB")
+	c.ReportMetric(plain.elapsed.Seconds()/image.elapsed.Seconds(), "image-speedup")
 	c.ReportMetric(bundle.firstJob.elapsed.Seconds(), "first-job-s")
 	c.ReportMetric(float64(c.plugins.bytes)/1e6, "plain-cache-MB")
 	c.ReportMetric(float64(c.downloads.bytes)/1e6, "bazel-cache-MB")

@@ -6,6 +6,7 @@ import (
 	"html"
 	"io"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -13,24 +14,64 @@ import (
 // setup is a way to run a workload. Its bars have one color.
 type setup struct{ legend, color string }
 
-// setups are in the order of their bars. The others are compared with the first.
-var setups = []setup{{"plain, with a cached plugin directory", muted}, {"with_mirror through Bazel", "#4493f8"}, {"from a bundle", accent}}
-
-// The units of the setups' times. A warm machine has Bazel, and needs no bundle.
 var (
-	freshJob    = []string{"plain-fresh-s", "fresh-s", "bundle-s"}
-	warmMachine = []string{"plain-s", "warm-s"}
+	plainTool = setup{"plain, with a plugin directory", muted}
+	bazel     = setup{"through Bazel", "#4493f8"}
+	thin      = setup{"from a thin bundle", accent}
+	unpacked  = setup{"from an unpacked bundle", "#d29922"}
 )
 
-// comparisons are the groups of bars.
-var comparisons = []struct {
-	title, benchmark string
-	units            []string
+// measure is a bar: a setup, and the unit of its time.
+type measure struct {
+	setup
+	unit string
+}
+
+// machines have their bars in order. The others are compared with the first.
+var machines = []struct {
+	title    string
+	measures []measure
 }{
-	{"Terraform, one aws root: fresh CI job", "WithMirror/root/none", freshJob},
-	{"Terraform, one aws root: warm machine", "WithMirror/root/none", warmMachine},
-	{"Terragrunt, 12 aws units: fresh CI job", "WithMirror/terragrunt/none", freshJob},
-	{"Terragrunt, 12 aws units: warm machine", "WithMirror/terragrunt/none", warmMachine},
+	{"fresh CI job", []measure{{plainTool, "plain-fresh-s"}, {bazel, "fresh-s"}, {thin, "bundle-s"}}},
+	{"warm machine or new container", []measure{{plainTool, "plain-s"}, {bazel, "warm-s"}, {unpacked, "image-s"}}},
+}
+
+// workloads have a group of bars for each machine. The Terragrunt units take long, so a run may leave them out.
+var workloads = []struct {
+	title, benchmark string
+	isOptional       bool
+}{
+	{"One aws root, with a lock file", "WithMirror/root/committed", false},
+	{"One aws root, without a lock file", "WithMirror/root/none", false},
+	{"12 Terragrunt units, with lock files", "WithMirror/terragrunt/committed", true},
+	{"12 Terragrunt units, without lock files", "WithMirror/terragrunt/none", true},
+}
+
+// group is the bars of a workload on a machine.
+type group struct {
+	workload, machine string
+	measures          []measure
+	seconds           []float64
+}
+
+func (r results) groups() (groups []group, _ error) {
+	for _, w := range workloads {
+		if w.isOptional && r.values[metric{w.benchmark, "plain-s"}] == 0 {
+			continue
+		}
+		for _, machine := range machines {
+			g := group{workload: w.title, machine: machine.title, measures: machine.measures}
+			for _, m := range machine.measures {
+				seconds := r.values[metric{w.benchmark, m.unit}]
+				if seconds <= 0 {
+					return nil, fmt.Errorf("the input has no %s of Benchmark%s", m.unit, w.benchmark)
+				}
+				g.seconds = append(g.seconds, seconds)
+			}
+			groups = append(groups, g)
+		}
+	}
+	return groups, nil
 }
 
 // results is the output of `go test -bench`.
@@ -78,7 +119,8 @@ const (
 	barHeight   = 16
 	barPitch    = 18
 	groupGap    = 14
-	legendPitch = 316
+	legendGap   = 40
+	letterWidth = 8
 	barsTop     = 72
 )
 
@@ -86,15 +128,13 @@ const shaCaveat = "This processor has no SHA instructions. Most recent processor
 
 // drawChart gives all bars one scale, which starts at zero.
 func drawChart(r results) (string, error) {
+	groups, err := r.groups()
+	if err != nil {
+		return "", err
+	}
 	var longest float64
-	for _, c := range comparisons {
-		for _, unit := range c.units {
-			seconds := r.values[metric{c.benchmark, unit}]
-			if seconds <= 0 {
-				return "", fmt.Errorf("the input has no %s of Benchmark%s", unit, c.benchmark)
-			}
-			longest = max(longest, seconds)
-		}
+	for _, g := range groups {
+		longest = max(longest, slices.Max(g.seconds))
 	}
 	var svg strings.Builder
 	text := func(x, y int, color, words string) {
@@ -106,20 +146,21 @@ func drawChart(r results) (string, error) {
 	}
 	svg.WriteString(`<style>text{font:14px -apple-system,"Segoe UI",Helvetica,Arial,sans-serif}</style>` + "\n")
 	text(margin, 26, foreground, "Seconds to initialize and plan a new clone, on "+r.processor+". Shorter is better.")
-	for i, s := range setups {
-		bar(margin+i*legendPitch, 40, barHeight, s.color, s.legend)
+	left := margin
+	for _, s := range []setup{plainTool, bazel, thin, unpacked} {
+		bar(left, 40, barHeight, s.color, s.legend)
+		left += legendGap + letterWidth*len(s.legend)
 	}
 	height := barsTop
-	for _, c := range comparisons {
-		text(margin, height+len(c.units)*barPitch/2+4, foreground, c.title)
-		plain := r.values[metric{c.benchmark, c.units[0]}]
-		for i, unit := range c.units {
-			seconds := r.values[metric{c.benchmark, unit}]
+	for _, g := range groups {
+		text(margin, height+barPitch+4, foreground, g.workload)
+		text(margin, height+2*barPitch+4, muted, g.machine)
+		for i, seconds := range g.seconds {
 			label := fmt.Sprintf("%.1f s", seconds)
 			if i > 0 {
-				label += ", " + verdict(plain, seconds)
+				label += ", " + verdict(g.seconds[0], seconds)
 			}
-			bar(barsLeft, height, int(longestBar*seconds/longest), setups[i].color, label)
+			bar(barsLeft, height, int(longestBar*seconds/longest), g.measures[i].color, label)
 			height += barPitch
 		}
 		height += groupGap

@@ -41,8 +41,10 @@ func TestRecordingKeepsItsText(t *testing.T) {
 
 // The output of BenchmarkWithMirror, in two parts.
 const (
-	units = "cpu: A & B\nBenchmarkWithMirror/terragrunt/none-2 \t 1\t 16 bundle-s\t 22 fresh-s\t 44 plain-fresh-s\t 40 plain-s\t 8.0 warm-s\n"
-	root  = "BenchmarkWithMirror/root/none \t 1\t 3 bundle-s\t 11 fresh-s\t 6 plain-fresh-s\t 4 plain-s\t 2 warm-s\nPASS\n"
+	units = "cpu: A & B\n" +
+		"BenchmarkWithMirror/terragrunt/none-2 \t 1\t 16 bundle-s\t 22 fresh-s\t 10 image-s\t 44 plain-fresh-s\t 40 plain-s\t 8.0 warm-s\n"
+	root = "BenchmarkWithMirror/root/none \t 1\t 3 bundle-s\t 11 fresh-s\t 1 image-s\t 6 plain-fresh-s\t 4 plain-s\t 2 warm-s\n" +
+		"BenchmarkWithMirror/root/committed \t 1\t 4 bundle-s\t 12 fresh-s\t 2 image-s\t 10 plain-fresh-s\t 8 plain-s\t 2 warm-s\nPASS\n"
 )
 
 func TestChartNamesMissingSHAInstructions(t *testing.T) {
@@ -71,10 +73,10 @@ func TestBarsHaveOneScale(t *testing.T) {
 		t.Fatal(err)
 	}
 	var widths []int
-	for _, bar := range picture.Shapes[4:] { // after the background and the legend
+	for _, bar := range picture.Shapes[5:] { // after the background and the legend
 		widths = append(widths, bar.Width)
 	}
-	if want := []int{45, 82, 22, 30, 15, 330, 165, 120, 300, 60}; !slices.Equal(widths, want) {
+	if want := []int{75, 90, 30, 60, 15, 15, 45, 82, 22, 30, 15, 7, 330, 165, 120, 300, 60, 75}; !slices.Equal(widths, want) {
 		t.Errorf("got bars of %v, want %v", widths, want)
 	}
 }
