@@ -85,7 +85,7 @@ func replace(ctx context.Context, dir string, fill func(scratch string) error) e
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 		return err
 	}
-	release, err := fsutil.Lock(ctx, dir, func() {})
+	release, err := fsutil.LockDir(ctx, filepath.Dir(dir), func() {}) // a container has the same scratch names, but another cache
 	if err != nil {
 		return err
 	}
