@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"strings"
 	"testing"
 
 	"rules_tf_mirror/tools/internal/serve/stage"
@@ -70,4 +71,19 @@ func TestLinkedLockFileHoldsBackOnlyItsDirectories(t *testing.T) {
 			w.gate(0)
 		})
 	}
+}
+
+func TestAdviceForALinkedLockFile(t *testing.T) {
+	w := newLinkedTeam(t, patternRule)
+	widget := "--upgrade=" + sourceNamed("widget")
+	if out := w.lock(codeInput, widget); !strings.Contains(out, "with a copy") || strings.Contains(out, "plain init") {
+		t.Errorf("plain init replaces the link, and so upgrades only one directory:\n%s", out)
+	}
+	link := "dev/" + stage.LockFile
+	w.remove(link)
+	w.write(link, w.read(prodLock))
+	w.relock(widget)
+	w.expectLock("dev", "widget/1.1.0")
+	w.expectLock("prod", "widget/1.1.0")
+	w.gate(0)
 }

@@ -107,7 +107,7 @@ func (p *Plan) holdsForTool(t *Target) (holds []Hold) {
 
 var linkObstacle = Obstacle{
 	Reason: "directories share their " + lockFileName + " through a symbolic link, so locking cannot rewrite it. " +
-		"Upgrade that file with plain init and lock again, or replace each link with a copy",
+		"Replace each link with a copy of the file, and run this command again",
 	IsConflict: true,
 }
 
