@@ -62,6 +62,110 @@ func TestPrunedEntryDoesNotReturn(t *testing.T) {
 	w.expectKept(map[string]string{})
 }
 
+func TestDirectoryWithoutProvidersJoinsALock(t *testing.T) {
+	w := newPatternTeam(t)
+	w.root("other", "widget", "2.0.0")
+	w.lock(0)
+	w.write("live/main.tf", localBackend)
+	w.write("live/"+stage.LockFile, unitLock("widget", "1.0.0"))
+	w.commit()
+	w.expectMentions(w.lock(0, "--dry-run"), map[string]int{"widget:1.0.0 for the state of live": 1})
+	w.expectClean()
+	w.expectKept(map[string]string{"live": "1.0.0"})
+	w.gate(0)
+	w.commit()
+	w.expectKept(map[string]string{}, "--prune")
+	w.expectLock("live")
+	w.gate(0)
+	w.expectKept(map[string]string{})
+}
+
+func TestDryRunOfAFirstLockNamesTheProviderOfAState(t *testing.T) {
+	w := newPatternTeam(t)
+	w.publish("gadget", "1.0.0")
+	w.root("live", "gadget", "~> 1.0")
+	w.write("live/"+stage.LockFile, unitLock("gadget", "1.0.0")+unitLock("widget", "1.0.0"))
+	w.commit()
+	w.expectMentions(w.lock(0, "--dry-run"), map[string]int{"widget:1.0.0 for the state of live": 1})
+	var report struct{ Kept []pin.Kept }
+	w.must(json.Unmarshal([]byte(w.lock(0, "--dry-run", "--json")), &report))
+	w.expectSame("kept", []pin.Kept{{Dir: "live", Source: sourceNamed("widget"), Version: "1.0.0"}}, report.Kept)
+	w.expectClean()
+}
+
+// newStateTeam has prod, which requires gadget. Its lock file also has widget, with some of the checksums that init writes.
+func newStateTeam(t *testing.T, hashes int) checksumTeam {
+	w := newChecksumTeam(t)
+	w.morePlatforms = nil
+	w.publish("gadget", "1.0.0")
+	w.root("prod", "gadget", "~> 1.0")
+	w.commitLock("prod", "1.0.0", w.afterInit("1.0.0", onLinux)[:hashes]...)
+	w.write(prodLock, unitLock("gadget", "1.0.0")+w.read(prodLock))
+	w.commit()
+	return w
+}
+
+func TestRewriteKeepsTheEntryOfAState(t *testing.T) {
+	for _, c := range []struct{ lockFiles, isUnit bool }{{false, false}, {false, true}, {true, false}, {true, true}} {
+		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
+			w := newStateTeam(t, 4)
+			w.lockFiles = c.lockFiles
+			if c.isUnit {
+				w.remove("prod/main.tf")
+				w.write("prod/terragrunt.hcl", deploys("../library"))
+				w.write("library/main.tf", needs("gadget", "~> 1.0"))
+				w.commit()
+			}
+			w.relock()
+			w.commit()
+			w.publish("gadget", "1.1.0")
+			w.relock("--upgrade=" + sourceNamed("gadget"))
+			w.expectLock("prod", "gadget/1.1.0", "widget/1.0.0")
+			w.expectMirror("gadget/1.1.0", "widget/1.0.0")
+			w.gate(0)
+			w.commit()
+			w.lockFiles = true
+			w.expectKept(map[string]string{"prod": "1.0.0"})
+			w.relock("--prune")
+			w.expectLock("prod", "gadget/1.1.0")
+			w.expectMirror("gadget/1.1.0")
+		})
+	}
+}
+
+func TestNoRewriteDeletesAContradictedEntryOfAState(t *testing.T) {
+	for _, c := range []struct {
+		lockFiles bool
+		hashes    int
+	}{{false, 4}, {true, 4}, {true, 1}} {
+		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
+			w := newStateTeam(t, c.hashes)
+			w.lockFiles = c.lockFiles
+			evidence := w.h1("1.0.0", onLinux)
+			w.releases["1.0.0"].Zip(onLinux).Salt("replaced")
+			w.expectMentions(w.relock(), map[string]int{`"changed"`: 1})
+			w.gate(0)
+			w.commit()
+			w.publish("gadget", "1.1.0")
+			w.relock("--upgrade")
+			w.relock("--prune")
+			w.expectMirror("gadget/1.1.0")
+			w.commit()
+
+			w.root("sibling", "widget", "1.0.0") // brings the package into the mirror
+			w.lock(codeRefused)
+			w.gate(codeRefused)
+			w.publish("gadget", "1.2.0")
+			w.lock(codeRefused, "--upgrade="+sourceNamed("gadget"))
+			out := w.lock(codeRefused, "--prune")
+			w.expectLock("prod", "gadget/1.2.0", "widget/1.0.0")
+			w.expectMentions(w.read(prodLock), map[string]int{evidence: 1})
+			w.acceptChanges(out)
+			w.expectMentions(w.read(prodLock), map[string]int{evidence: 0, w.h1("1.0.0", onLinux): 1})
+		})
+	}
+}
+
 func TestUnverifiableProviderOfAStateIsAWarning(t *testing.T) {
 	for _, name := range []string{"absent", "gadget"} {
 		t.Run(name, func(t *testing.T) {

@@ -160,6 +160,37 @@ func TestContradictionFailsOnlyItsDirectory(t *testing.T) {
 	}
 }
 
+func TestContradictedH1LeavesAFileThatLacksAProvider(t *testing.T) {
+	w := newChecksumTeam(t)
+	w.morePlatforms = nil
+	w.publish("gadget", "1.0.0")
+	w.root("prod", "gadget", "~> 1.0", "widget", "~> 1.0")
+	w.commitLock("prod", "1.0.0", w.h1("1.0.0", onLinux))
+	w.releases["1.0.0"].Zip(onLinux).Salt("replaced")
+	before := w.read(prodLock)
+	w.lock(codeRefused)
+	w.gate(codeRefused)
+	out := w.lock(codeRefused)
+	w.expectSame("the lock file", before, w.read(prodLock))
+	w.acceptChanges(out)
+	w.expectLock("prod", "gadget/1.0.0", "widget/1.0.0")
+	w.expectMentions(w.read(prodLock), map[string]int{w.h1("1.0.0", onLinux): 1})
+}
+
+func TestExceptionReplacesH1OfAFileThatWouldStay(t *testing.T) {
+	w := newChecksumTeam(t)
+	old := w.h1("1.0.0", onLinux)
+	w.commitLock("prod", "1.0.0", old)
+	w.policy.Exceptions = map[string][]string{sourceNamed("widget") + ":1.0.0": {"changed"}}
+	w.expectMentions(w.lock(0, "--dry-run"), map[string]int{"not needed": 1, "would write " + prodLock: 0})
+	w.policy.Exceptions = nil
+	w.releases["1.0.0"].Zip(onLinux).Salt("replaced")
+	w.relock()
+	w.commit()
+	w.acceptChanges(`exceptions = {"` + sourceNamed("widget") + `:1.0.0": ["changed"]}`)
+	w.expectMentions(w.read(prodLock), map[string]int{old: 0, w.h1("1.0.0", onLinux): 1})
+}
+
 func TestUpgradeReplacesContradictedChecksums(t *testing.T) {
 	w := newChecksumTeam(t)
 	w.commitLock("prod", "1.0.0", w.afterInit("1.0.0", onLinux)...)

@@ -107,7 +107,7 @@ func TestUnitLockIsCompleted(t *testing.T) {
 		update(0)
 		w.lockFiles = true
 		w.replace("BUILD.bazel", "    mirror_json", "    lock_files = True,\n    mirror_json")
-		w.relock()
+		w.relock("--prune")
 		update(0, "--check")
 		w.expectLock("complete", "widget/1.0.0")
 		for _, unit := range []string{"computed", "own"} {

@@ -15,26 +15,24 @@ import (
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
-// readKeptLocks reads the tracked files that the run has no reason to rewrite, and the others for their StateEntries.
+// readKeptLocks reads the tracked files that the run has no reason to rewrite.
 func readKeptLocks(o Options) (files []*dependencyLock) {
 	isRead := map[string]bool{}
 	for _, path := range append(o.mirrorLocks(), o.DependencyLocks...) {
 		isRead[realPath(path)] = true
 	}
 	for _, path := range slices.Sorted(maps.Keys(o.TrackedLocks)) {
-		isRewritten := isRead[realPath(path)]
-		planned := map[string]string{}
-		maps.Copy(planned, o.StateEntries[realPath(path)])
-		if !isRewritten {
-			maps.Copy(planned, o.TrackedLocks[path])
-		} else if len(planned) == 0 {
+		if isRead[realPath(path)] {
 			continue
 		}
+		planned := map[string]string{}
+		maps.Copy(planned, o.StateEntries[realPath(path)])
+		maps.Copy(planned, o.TrackedLocks[path])
 		file, err := lockfile.ReadDependencyLock(path, o.Request.Tool)
 		if err != nil {
 			continue // reading the directory has reported it
 		}
-		d := &dependencyLock{path: path, planned: planned, file: file, entries: slices.Clone(file.Entries), isKept: true, isDropped: isRewritten}
+		d := &dependencyLock{path: path, planned: planned, file: file, entries: slices.Clone(file.Entries), isKept: true}
 		d.required = map[provider.Address]provider.Constraint{}
 		for _, old := range file.Entries {
 			d.required[old.Provider], _ = provider.ParseOptionalConstraint(old.Constraints)
@@ -52,11 +50,11 @@ func (h hasher) admit(
 	hashed = map[provider.Platform]provider.Hash{}
 	var causes []string
 	for _, d := range users {
-		cause, err := h.contradiction(ctx, release, d, hashed)
+		cause, err := h.contradiction(ctx, release, d, hashed, found.NamesChange(release))
 		switch {
 		case err != nil:
 			return nil, nil, err
-		case cause == "" && d.isKept, d.isDropped && found.AcceptsChange(release):
+		case cause == "" && d.isKept:
 		case cause == "":
 			writers = append(writers, d)
 		case found.AcceptsChange(release):
@@ -64,7 +62,7 @@ func (h hasher) admit(
 			d.superseded = append(d.superseded, release)
 			writers = append(writers, d)
 		default:
-			d.isContradicted = true
+			d.contradicted = append(d.contradicted, release)
 			causes = append(causes, cause)
 		}
 	}
@@ -88,14 +86,17 @@ func (h hasher) admit(
 // Each configured platform is judged alone, as init does. That another checksum matches proves nothing: only the Linux package may have
 // been replaced, and all versions of a real provider share the zh: hash of their manifest.
 func (h hasher) contradiction(
-	ctx context.Context, release *resolve.Release, d *dependencyLock, hashed map[provider.Platform]provider.Hash,
+	ctx context.Context, release *resolve.Release, d *dependencyLock, hashed map[provider.Platform]provider.Hash, isExcepted bool,
 ) (string, error) {
 	old := d.find(release)
-	stays := d.isKept && !d.isDropped
+	stays := d.isKept
 	unpacked, zips := ofScheme(old, provider.SchemeDir), ofScheme(old, provider.SchemeZip)
 	unlisted := slices.DeleteFunc(slices.Clone(zips), func(hash provider.Hash) bool {
 		return isListed(release.Verdict.Verified, hash.Value) || !stays && h.wasRecorded(release, hash.Value)
 	})
+	if isExcepted && len(unlisted) == 0 { // the exception asks for the comparison that a rewrite would make
+		stays = false
+	}
 	switch {
 	case stays && len(unlisted) == 0: // init will compare the h1: hashes, which would take a download here
 		if len(zips) == 0 && len(unpacked) > 0 {
@@ -140,7 +141,7 @@ func (h hasher) unmatchedPlatforms(
 	}
 	// A recorded hash may be the unsigned claim of OpenTofu's registry. That must not let a rewrite add the package's zh: hash.
 	known := map[provider.Platform]provider.Hash{}
-	if d.isKept && !d.isDropped || h.o.Offline {
+	if d.isKept || h.o.Offline {
 		if known, err = h.recordedHashes(release, []lockfile.Locked{old}); err != nil {
 			return nil, err
 		}
@@ -192,6 +193,29 @@ func (h hasher) remember(release *resolve.Release, hashed map[provider.Platform]
 		h.learn(release, known)
 	}
 	return err
+}
+
+// leaveContradicted undoes the changes of a file whose checksums contradict a package. If another provider gets a new version, the file has
+// to follow its pin, and only the contradicted entry stays.
+//
+// Only a rewrite compares h1: hashes. So a file that they fail gets no new provider either, or the next run would have no reason to
+// rewrite it, and would pass. unsettled has the paths of those files, also from earlier choices, whose release a later one may lack.
+func (d *dependencyLock) leaveContradicted(unsettled map[string]bool) {
+	takesNoProvider := unsettled[d.path]
+	for _, release := range d.contradicted {
+		isUnlisted := func(hash provider.Hash) bool { return !isListed(release.Verdict.Verified, hash.Value) }
+		if old := d.find(release); !slices.ContainsFunc(ofScheme(old, provider.SchemeZip), isUnlisted) {
+			takesNoProvider = true
+			unsettled[d.path] = unsettled[d.path] || !d.isForState(old) // that one is only a warning once its release is left out
+		}
+	}
+	movesPin := func(entry lockfile.Locked) bool {
+		old, found := d.file.Find(entry.Provider)
+		return old.Version != entry.Version && (found || !takesNoProvider)
+	}
+	if (len(d.contradicted) > 0 || takesNoProvider) && !slices.ContainsFunc(d.entries, movesPin) {
+		d.entries = d.file.Entries
+	}
 }
 
 func ofScheme(entry lockfile.Locked, scheme string) []provider.Hash {

@@ -19,7 +19,7 @@ import (
 )
 
 // dependencyLock is a .terraform.lock.hcl that a run brings up to date. It has the providers that the configuration in
-// its folder requires and no other, because terraform init -lockfile=readonly wants exactly those.
+// its folder requires, and those that its state may need, because terraform init -lockfile=readonly wants exactly those.
 type dependencyLock struct {
 	path     string
 	planned  map[string]string // versions, by source
@@ -29,10 +29,10 @@ type dependencyLock struct {
 	file     *lockfile.DependencyLock // as it was
 	entries  []lockfile.Locked        // as it is to be
 
-	isKept         bool               // the run only compares its checksums, unless they are superseded
-	isDropped      bool               // it is only compared, for the StateEntries that a rewrite of the same file drops
-	isContradicted bool               // the checksums of an entry contradict its release
-	superseded     []*resolve.Release // the exception "changed" lets their hashes replace the file's
+	isKept       bool               // the run only compares its checksums, unless they are superseded
+	forState     []lockfile.Locked  // its StateEntries
+	contradicted []*resolve.Release // by the checksums of their entries
+	superseded   []*resolve.Release // the exception "changed" lets their hashes replace the file's
 }
 
 // readConfigurations finds out what each dependency lock must have. One without a usable configuration is a problem,
@@ -121,6 +121,11 @@ func updateDependencyLocks(ctx context.Context, o Options, found answers, h hash
 			}
 		}
 		d.keepOld(published, isComplete, o.Built)
+		for _, old := range d.keepForState(o.StateEntries[realPath(d.path)]) {
+			if release := found.release(old.Provider, old.Version.String()); found.isVerified(release) {
+				users[release] = append(users[release], d)
+			}
+		}
 	}
 	for _, release := range found.Releases {
 		if users[release] != nil || found.isVerified(release) {
@@ -130,24 +135,13 @@ func updateDependencyLocks(ctx context.Context, o Options, found answers, h hash
 			return context.Cause(ctx)
 		}
 	}
-	isContradicted := map[string]bool{} // by real path, since a file with StateEntries may be among the files twice
 	for _, d := range files {
-		if d.isContradicted {
-			isContradicted[realPath(d.path)] = true
+		if o.Prune {
+			h.prune(found, d)
 		}
-	}
-	for _, d := range files {
-		// If another provider gets a new version, the file has to follow its pin. The contradicted entry stays even then.
-		if len(isContradicted) > 0 && isContradicted[realPath(d.path)] && !slices.ContainsFunc(d.entries, d.isNewVersion) {
-			d.entries = d.file.Entries
-		}
+		d.leaveContradicted(h.unsettled)
 	}
 	return nil
-}
-
-func (d *dependencyLock) isNewVersion(entry lockfile.Locked) bool {
-	old, _ := d.file.Find(entry.Provider)
-	return old.Version != entry.Version
 }
 
 // requireLocked adds what the file says about the configuration: modules are often not installed in CI. What the

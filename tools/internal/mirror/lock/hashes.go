@@ -19,6 +19,7 @@ type hasher struct {
 	downloader downloader
 	learned    fact.Facts // gets the hash/ facts
 	report     *Report
+	unsettled  map[string]bool // see leaveContradicted
 }
 
 // update gives the hashes of a release to the dependency locks that have it, unless their checksums contradict it.

@@ -29,6 +29,7 @@ import (
 type Verifier struct {
 	scratch   string
 	reserved  map[string]func() // releases the lock of a file, by its path
+	unsettled map[string]bool   // see leaveContradicted
 	modules   module.Downloads
 	toolFiles once.Map[string, []byte]
 	hashes    once.Map[string, provider.Hash]
@@ -92,6 +93,7 @@ func (v *Verifier) reserve(ctx context.Context, o Options, files []*dependencyLo
 		v.scratch, err = os.MkdirTemp("", "tfmirror-lock-")
 		v.modules.Dir = v.scratch
 		v.reserved = map[string]func(){}
+		v.unsettled = map[string]bool{}
 	}
 	if err != nil || o.Check != Write {
 		return err
@@ -119,6 +121,7 @@ func (v *Verifier) updateFiles(
 	ctx context.Context, o Options, known memory, found answers, files []*dependencyLock, report *Report,
 ) ([]*dependencyLock, error) {
 	h := hasher{o: o, known: known, downloader: downloader{o.Source, o.Progress, v.scratch, &v.hashes}, learned: found.Facts, report: report}
+	h.unsettled = v.unsettled
 	files = append(files, readKeptLocks(o)...)
 	if err := updateDependencyLocks(ctx, o, found, h, files, report); err != nil {
 		return nil, err

@@ -43,8 +43,10 @@ type Options struct {
 	// TrackedLocks are the lock files that Git tracks, each under one path, with the versions that their directories get, by source.
 	// Their checksums must not contradict those versions.
 	TrackedLocks map[string]map[string]string
-	// StateEntries are the further versions in those files that are kept for a state, by real path and source.
+	// StateEntries are the further versions in those files that a state may need, by real path and source. A rewrite keeps them.
 	StateEntries map[string]map[string]string
+	// Prune has a rewrite drop the StateEntries that are known to contradict no package.
+	Prune bool
 	// UntrackedLocks are the real paths of the other lock files. Their h1: hashes are a cache, which a rewrite may replace.
 	UntrackedLocks map[string]bool
 	// UsedWithoutEntry has the versions that a directory gets without a tracked entry, as "SOURCE VERSION".

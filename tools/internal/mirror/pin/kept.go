@@ -8,6 +8,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/wantedby"
 )
@@ -21,7 +22,7 @@ type Kept struct {
 	Source  string `json:"source"`
 	Version string `json:"version"`
 
-	LockFile string `json:"-"` // that Adopted has it from, relative to the workspace
+	LockFile string `json:"-"` // that Unrequired has it from, relative to the workspace
 }
 
 // Entry returns the entry of mirror_json that keeps the version.
@@ -55,33 +56,73 @@ func (p *Plan) Kept(stateful map[string]bool, adopted []Kept) (all []Kept) {
 	return all
 }
 
-// Adopted returns the entries that nothing requires in the tracked lock files of the directories that are locked for the first time.
-// Plain init leaves such an entry while the state has resources of that provider.
-func (p *Plan) Adopted(stateful map[string]bool) (all []Kept) {
-	isRecorded := map[string]bool{}
-	for _, d := range p.Now.recordedUses() {
-		isRecorded[LockDirOf(d.Root)] = true
-	}
+// Unrequired returns the entries that nothing requires in the tracked lock files of the directories that may have a state. Plain init
+// leaves such an entry while the state has resources of that provider.
+func (p *Plan) Unrequired(stateful map[string]bool) (all []Kept) {
 	ofLinked := map[string]bool{} // a linked file also has the providers of the other directories
 	for _, t := range filter(p.Targets, func(t *Target) bool { return t.Lock.IsLinked }) {
 		for _, use := range p.Versions[t] {
 			ofLinked[use.Source] = true
 		}
 	}
+	ofUnits := map[string][]string{} // by lock file, which thousands of units may share
 	for _, t := range filter(p.Targets, (*Target).IsValid) {
-		// mirror_json never names a directory without providers. Its entries would return after each --prune.
-		hasProviders := len(t.Config.Constraints) > 0 || t.peer != nil && len(t.peer.Config.Constraints) > 0
-		isFirst := !isRecorded[t.LockDir()] && (hasProviders || len(p.Now.MirrorJSON.Items) == 0)
-		if !isFirst || !stateful[t.LockDir()] || !t.isBound() {
+		if !stateful[t.LockDir()] || !t.isBound() {
 			continue
 		}
-		for _, source := range p.unrequiredEntries(t) {
+		sources, isKnown := ofUnits[t.LockFile()]
+		if !isKnown || !t.IsUnit() {
+			sources = p.unrequiredEntries(t)
+		}
+		if t.IsUnit() {
+			ofUnits[t.LockFile()] = sources
+		}
+		for _, source := range sources {
 			if !t.Lock.IsLinked || !ofLinked[source] {
 				all = append(all, Kept{Dir: t.LockDir(), Source: source, Version: t.Config.Locked[source], LockFile: t.LockFile()})
 			}
 		}
 	}
 	return all
+}
+
+// Adopted returns those of the Unrequired entries whose directories are locked for the first time, and those that UnitEntries had until
+// the unit got lock_files.
+func (p *Plan) Adopted(unrequired []Kept) []Kept {
+	isPast := map[string]bool{}
+	for _, d := range p.Now.recordedUses() {
+		isPast[LockDirOf(d.Root)] = true
+	}
+	for _, t := range filter(p.Targets, (*Target).IsValid) {
+		if t.Lock.IsLinked && !t.hasProviders() && len(p.Now.MirrorJSON.Items) > 0 { // PrunedLocks cannot have its file
+			isPast[t.LockDir()] = true
+		}
+	}
+	ofUnit := map[place]bool{}
+	for _, item := range p.Now.MirrorJSON.Select(mirrorjson.Item.IsRetained) {
+		for _, reason := range item.WantedBy {
+			if reason.Kind == wantedby.State && !reason.IsKept() {
+				ofUnit[place{holder: reason.Place, source: parseItem(item, p.Now.Tool).Source}] = true
+			}
+		}
+	}
+	return filter(unrequired, func(k Kept) bool { return !isPast[k.Dir] || ofUnit[place{holder: k.Dir, source: k.Source}] })
+}
+
+// PrunedLocks returns the directories whose lock files --prune has to rewrite. mirror_json never names a directory without providers, so
+// its next lock would look like its first, and adopt the Unrequired entries again.
+func (p *Plan) PrunedLocks(unrequired []Kept) []*Target {
+	hasEntry := map[string]bool{}
+	for _, k := range unrequired {
+		hasEntry[k.Dir] = true
+	}
+	return filter(p.Targets, func(t *Target) bool {
+		return hasEntry[t.LockDir()] && t.IsValid() && !t.IsRoot && t.Unit == nil && !t.Lock.IsLinked && !t.hasProviders()
+	})
+}
+
+func (t *Target) hasProviders() bool {
+	return len(t.Config.Constraints) > 0 || t.peer != nil && len(t.peer.Config.Constraints) > 0
 }
 
 // unrequiredEntries returns the providers in a target's lock file that nothing else brings into the mirror. An entry that the other tool

@@ -154,7 +154,7 @@ func (p *Plan) UnitLock(unit *Target) UnitLock {
 	lock := UnitLock{Versions: map[string]string{}, Constraints: map[provider.Address]provider.Constraint{}}
 	var chosen Uses
 	for _, t := range unit.sharers {
-		if !p.knowsAllOf(t) {
+		if !p.knowsAllOf(t) || t.keepsEntriesForState() {
 			maps.Copy(lock.Versions, t.Config.Locked)
 		}
 		chosen = append(chosen, p.chosenForLock(t)...)
@@ -165,6 +165,12 @@ func (p *Plan) UnitLock(unit *Target) UnitLock {
 		lock.Constraints[a], _ = provider.ParseOptionalConstraint(use.joint.Constraint)
 	}
 	return lock
+}
+
+// keepsEntriesForState reports whether a unit leaves it to init to remove an entry. UnitEntries has such an entry until then.
+func (t *Target) keepsEntriesForState() bool {
+	isWritten := t.Lock.IsWritten || t.peer != nil && t.peer.Lock.IsWritten
+	return t.IsMatched && !t.Lock.IsUntracked && !isWritten
 }
 
 func (p *Plan) chosenForLock(unit *Target) Uses {

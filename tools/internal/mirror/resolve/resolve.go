@@ -65,6 +65,11 @@ func (r *Result) AcceptsChange(release *Release) bool {
 	return isAccepted
 }
 
+// NamesChange is AcceptsChange for a caller that does not know yet whether it needs the exception.
+func (r *Result) NamesChange(release *Release) bool {
+	return r.policy.NamesChange(release.Source, release.Version)
+}
+
 // Entry is one entry of the request with its answer.
 type Entry struct {
 	fact.Entry

@@ -175,6 +175,13 @@ func (p Policy) AcceptsChange(a provider.Address, v provider.Version) bool {
 	return p.allows(reasonChanged, a, v)
 }
 
+// NamesChange is AcceptsChange for a caller that does not know yet whether it needs the exception.
+func (p Policy) NamesChange(a provider.Address, v provider.Version) bool {
+	return slices.ContainsFunc(p.exceptions, func(e *exception) bool {
+		return e.reason == reasonChanged && within(a, e.scope) && e.version == v.String()
+	})
+}
+
 // Unused returns a warning for each exception that no decision needed. unjudged are sources about which there was no
 // decision, or not about all versions: what concerns one of them may be needed.
 func (p Policy) Unused(unjudged []provider.Address) []string {

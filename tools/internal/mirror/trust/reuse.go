@@ -11,12 +11,9 @@ import (
 // StillHolds reports whether in.Recorded needs no new decision: the policy accepts it, no exception announces other content, and
 // provider_locks has no entry that would raise its tier or contradicts it.
 func StillHolds(in Input) bool {
-	announcesChange := func(e *exception) bool {
-		return e.reason == reasonChanged && within(in.Source, e.scope) && e.version == in.Version.String()
-	}
 	d := &decision{Input: in}
 	hasNewLock := !in.Recorded.Tier.Signed() && in.Recorded.Tier != fact.LockFile && d.isLocked()
-	return !hasNewLock && !contradictsLocks(in) && !slices.ContainsFunc(in.Policy.exceptions, announcesChange) && CheckRecorded(in) == nil
+	return !hasNewLock && !contradictsLocks(in) && !in.Policy.NamesChange(in.Source, in.Version) && CheckRecorded(in) == nil
 }
 
 // contradictsLocks reports whether provider_locks has a checksum that the recorded signed list lacks.

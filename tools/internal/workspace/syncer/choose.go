@@ -28,8 +28,10 @@ type choice struct {
 	staleLocks  []*pin.Target // the directories whose lock files have to be rewritten
 	kept        []pin.Kept
 	adopted     []pin.Kept // from lock files, including those that have failed
-	isPartial   bool       // something that may need an entry or a fact could not be read
-	writesLists bool       // in BUILD files
+	unrequired  []pin.Kept // all entries of lock files that only a state may need
+	prunes      bool
+	isPartial   bool // something that may need an entry or a fact could not be read
+	writesLists bool // in BUILD files
 }
 
 // choose makes the choice, and hands its versions to the workspace.
@@ -56,9 +58,12 @@ func choose(ctx context.Context, g gathered, catalog *pin.Catalog, cmd command) 
 		c.staleLocks = append(c.staleLocks, unconvertedLocks(g.checkout, plan)...)
 	}
 	stateful := statefulDirectories(g)
-	if !g.Prune || c.lacksDirectories() {
+	c.unrequired = plan.Unrequired(stateful)
+	if c.prunes = g.Prune && !c.lacksDirectories(); c.prunes {
+		c.staleLocks = append(c.staleLocks, plan.PrunedLocks(c.unrequired)...)
+	} else {
 		if g.writes { // a check cannot tell a first lock from a directory that an earlier release has locked without naming it
-			c.adopted = plan.Adopted(stateful)
+			c.adopted = plan.Adopted(c.unrequired)
 		}
 		c.kept = plan.Kept(stateful, c.adopted)
 	}

@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 
+	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/wantedby"
@@ -78,9 +79,16 @@ func excuseAdopted(report *lock.Report, c choice) {
 			return false
 		}
 		entry := pin.Short(row.Source, c.plan.Now.Tool) + ":" + row.Version
+		advice := fmt.Sprintf("If a state still needs that provider, add %q to mirror of tf.download", entry)
+		if row.Error.Kind == fact.ContentChanged {
+			if slices.ContainsFunc(c.kept, func(k pin.Kept) bool { return k.Source == row.Source && k.Version == row.Version }) {
+				return false // the package enters the mirror for another state
+			}
+			advice = fmt.Sprintf("The entry stays. If a state still needs it, check the file's history, and ask the publisher. "+
+				`Only if the packages are correct, add %q to mirror of tf.download, and lock once with the exception "changed"`, entry)
+		}
 		report.Warnings = append(report.Warnings, fmt.Sprintf("only the %s of %s has %s, which cannot be verified and stays out of the mirror: "+
-			"%s\nIf a state still needs that provider, add %q to mirror of tf.download",
-			lockFile, printable.Few(dirs), entry, firstLine(cmp.Or(row.Error.Reason, row.Error.Message)), entry))
+			"%s\n%s", lockFile, printable.Few(dirs), entry, firstLine(cmp.Or(row.Error.Reason, row.Error.Message)), advice))
 		return true
 	})
 }

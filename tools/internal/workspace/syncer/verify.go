@@ -99,7 +99,8 @@ func lockOptions(g gathered, catalog *pin.Catalog, c choice) lock.Options {
 	}
 	addUnitLocks(&o, g, c.plan)
 	addTrackedLocks(&o, g.checkout, c.plan)
-	o.StateEntries = stateEntries(g.checkout, slices.Concat(c.kept, c.adopted))
+	o.StateEntries = stateEntries(g.checkout, slices.Concat(c.kept, c.unrequired))
+	o.Prune = c.prunes
 	selected := module.Known(catalog.Facts, o.Request.Tool)
 	o.Remote = func(call config.RemoteCall) *config.Remote {
 		if pinned := remotes[g.relative(call.Root)]; pinned != nil {
