@@ -90,7 +90,7 @@ _ENVIRONMENT = {
     "GOARM64": "v8.0",
     "GOFIPS140": "off",
     "GOFLAGS": "-mod=readonly",
-    "GOGC": "400",  # the compiler trades memory for time; its output is the same
+    "GOGC": "400",  # faster, with the same output; the linker, which is the peak, takes a tenth more memory
     "GOOS": "",
     "GOTOOLCHAIN": "local",
     "GOWORK": "off",
