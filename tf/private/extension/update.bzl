@@ -5,7 +5,9 @@ load("//tf/private:facts.bzl", "EXTENSION_ID", "member")
 visibility(["//tf/..."])
 
 # The extension cannot tell which command runs it. That is usually the lock target, so this text advises no command.
-_RESOLVING = "MODULE.bazel.lock does not record {names} yet. Querying the registries. Commit the updated file."
+# It names the flag, because Bazel's own error is one line of many KB.
+_RESOLVING = """MODULE.bazel.lock does not record {names} yet. Querying the registries. Commit the updated file.
+--lockfile_mode=error fails until you lock with --lockfile_mode=update."""
 
 _RETRYING = """{names} failed to resolve earlier. Retrying.
 --lockfile_mode=error fails until the entry resolves or is removed."""
