@@ -97,6 +97,25 @@ func TestRemovedProviderIsKept(t *testing.T) {
 	}
 }
 
+// Commit ce3b5b22 deleted the entry of a kept provider, and init does so once the state has no use for it.
+func TestDeletedEntryOfAKeptProviderDoesNotReturn(t *testing.T) {
+	w := newPatternTeam(t)
+	w.lockFiles = true
+	w.publish("gadget", "1.0.0")
+	w.root("live", "gadget", "~> 1.0", "widget", "~> 1.0")
+	w.relock()
+	w.commit()
+	w.root("live", "gadget", "~> 1.0")
+	w.relock()
+	w.expectLock("live", "gadget/1.0.0", "widget/1.0.0")
+	const file = "live/.terraform.lock.hcl"
+	withoutWidget, _, _ := strings.Cut(w.read(file), "\nprovider \""+sourceNamed("widget"))
+	w.write(file, withoutWidget)
+	w.gate(0)
+	w.expectKept(map[string]string{"live": "1.0.0"})
+	w.expectLock("live", "gadget/1.0.0")
+}
+
 func TestKeptProviderStaysAtItsVersion(t *testing.T) {
 	w := newPatternTeam(t)
 	w.root("dev", "widget", "~> 1.0")
