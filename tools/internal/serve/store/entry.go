@@ -79,6 +79,9 @@ func (s *Store) isReady(e entry) bool {
 // could give it two owners.
 func (e entry) newLock() *flock.Flock {
 	path := e.dir + ".lock"
+	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() { // from a restored cache; a link may lead anywhere
+		_ = os.RemoveAll(path)
+	}
 	if file, err := os.OpenFile(path, os.O_CREATE|os.O_RDONLY, 0o644); err == nil { // flock would create one that other users cannot open
 		_ = file.Close()
 	}
@@ -126,21 +129,25 @@ func (s *Store) fill(ctx context.Context, e entry, makeRoom func()) error {
 		e.mark()
 		return context.Cause(ctx)
 	}
-	if err != nil {
-		return err
+	if err == nil {
+		makeRoom()
+		err = s.fillFromAny(ctx, e)
 	}
-	makeRoom()
-	err = s.Archives.missing(e)
-	for _, archive := range s.Archives.find(e.checksums) {
-		if err = e.fillFrom(ctx, archive); err == nil {
-			return nil
-		}
-	}
-	if e.isIntact() { // an earlier bundle with another path to the store was faster
+	if err == nil || e.isIntact() { // an earlier bundle with another path to the store may have been faster
 		return nil
 	}
 	if ctx.Err() == nil { // a command may go on after this error, and links lead to the old files
 		_ = os.RemoveAll(e.dir)
+	}
+	return err
+}
+
+func (s *Store) fillFromAny(ctx context.Context, e entry) error {
+	err := s.Archives.missing(e)
+	for _, archive := range s.Archives.find(e.checksums) {
+		if err = e.fillFrom(ctx, archive); err == nil {
+			break
+		}
 	}
 	return err
 }

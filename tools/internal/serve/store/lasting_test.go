@@ -88,6 +88,40 @@ func TestUnpackingWaitsForOtherCommands(t *testing.T) {
 	}
 }
 
+func TestRestoredLockIsReplaced(t *testing.T) {
+	outside := filepath.Join(t.TempDir(), "outside")
+	for name, restore := range map[string]func(path string) error{
+		"directory": func(path string) error { return os.MkdirAll(filepath.Join(path, "below"), 0o755) },
+		"link":      func(path string) error { return os.Symlink(outside, path) },
+	} {
+		s, demo := demoStore(t)
+		p := demo("1.0.0")
+		must(t, fsutil.Save(s.fileOf(p), "restored"))
+		if err := restore(s.packageEntry(p).dir + ".lock"); err != nil {
+			t.Logf("no %s: %v", name, err)
+		}
+		err := s.Packages(t.Context(), []stage.Package{p}, nil)
+		if got := fsutil.Load(s.fileOf(p)); err != nil || got != "locked" || fsutil.Exists(outside) {
+			t.Errorf("%s: got %v and %q, want the locked file and no %s", name, err, got, outside)
+		}
+	}
+}
+
+// A plan goes on after the error, and its links lead to the entry.
+func TestOldFilesGoIfTheLockFails(t *testing.T) {
+	s, demo := demoStore(t)
+	p := demo("1.0.0")
+	must(t, fsutil.Save(s.fileOf(p), "restored"))
+	lock := s.packageEntry(p).dir + ".lock"
+	must(t, os.WriteFile(lock, nil, 0))
+	if _, err := os.ReadFile(lock); err == nil {
+		t.Skip("this user can open any file")
+	}
+	if err := s.Packages(t.Context(), []stage.Package{p}, nil); !errors.Is(err, os.ErrPermission) || fsutil.Exists(s.fileOf(p)) {
+		t.Errorf("got %v and %q, want an error and no file", err, fsutil.Load(s.fileOf(p)))
+	}
+}
+
 func TestEviction(t *testing.T) {
 	s, demo := demoStore(t)
 	cases := map[string]struct {
