@@ -44,7 +44,8 @@ func newBundleCommand(env *environment) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := bundle.Export(cmd.Context(), target, args[0], form); err != nil {
+			waiting := func(parent string) { env.say("waiting for another run that locks %s", parent) }
+			if err := bundle.Export(cmd.Context(), target, args[0], form, waiting); err != nil {
 				return err
 			}
 			if cache != "" {

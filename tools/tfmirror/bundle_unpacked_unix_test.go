@@ -3,14 +3,18 @@
 package main
 
 import (
+	"bufio"
+	"context"
 	"fmt"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/fact"
@@ -126,4 +130,29 @@ func TestThinExportChecksItsCache(t *testing.T) {
 	s.must(os.Remove(s.archives()["provider"]))
 	s.exits(codeMissingArchive, export...)
 	s.exits(codeInput, append(export, "--unpacked")...)
+}
+
+// Any program can lock a directory such as /tmp.
+func TestExportNamesTheDirectoryThatItWaitsFor(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, provider.Terraform, idleTool)
+	parent := fsutil.RealPath(t.TempDir())
+	release, err := fsutil.LockDir(t.Context(), parent, func() {})
+	s.must(err)
+	defer release()
+
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	export := s.export("--thin", filepath.Join(parent, "thin"))
+	cmd := exec.CommandContext(ctx, export[0], export[1:]...)
+	cmd.Dir, cmd.Env = s.dir, s.env
+	stderr, err := cmd.StderrPipe()
+	s.must(err)
+	s.must(cmd.Start())
+	line, _ := bufio.NewReader(stderr).ReadString('\n')
+	if files := fsutil.ListFiles(parent); !strings.Contains(line, parent) || len(files) > 0 {
+		t.Errorf("got %q and the files %q, want a notice about %s and none", line, files, parent)
+	}
+	release()
+	s.must(cmd.Wait())
 }

@@ -67,7 +67,8 @@ const (
 )
 
 // Export writes a bundle. It appears whole or not at all, and replaces only an empty directory or an earlier bundle.
-func Export(ctx context.Context, t Target, dir string, form Form) error {
+// waiting is called if another process has locked the parent of dir.
+func Export(ctx context.Context, t Target, dir string, form Form, waiting func(parent string)) error {
 	if err := checkPlatform(t.Platform); err != nil {
 		return fmt.Errorf("%w.\nExport it on such a machine or in such a container", err)
 	}
@@ -92,7 +93,7 @@ func Export(ctx context.Context, t Target, dir string, form Form) error {
 	settings.Program, settings.Workspace, settings.Shell.Workspace = "", "", ""
 	settings.Shell.IsBundle = true
 	m := manifest{Format: format, Platform: t.Platform, ToolSHA256: toolSHA256, Sizes: sizesOf(archives), Settings: settings}
-	return replace(ctx, dir, func(scratch string) error { return write(ctx, scratch, m, archives, form) })
+	return replace(ctx, dir, waiting, func(scratch string) error { return write(ctx, scratch, m, archives, form) })
 }
 
 func notLocked(cause error) error {

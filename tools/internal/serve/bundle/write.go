@@ -76,7 +76,7 @@ func openDirectories(top string) error {
 }
 
 // replace has fill make a directory beside dir, and renames it. The names are fixed, so the next export removes what a killed one has left.
-func replace(ctx context.Context, dir string, fill func(scratch string) error) error {
+func replace(ctx context.Context, dir string, waiting func(parent string), fill func(scratch string) error) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return err
@@ -85,7 +85,8 @@ func replace(ctx context.Context, dir string, fill func(scratch string) error) e
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 		return err
 	}
-	release, err := fsutil.LockDir(ctx, filepath.Dir(dir), func() {}) // a container has the same scratch names, but another cache
+	// A container has the same scratch names, but another cache.
+	release, err := fsutil.LockDir(ctx, filepath.Dir(dir), func() { waiting(filepath.Dir(dir)) })
 	if err != nil {
 		return err
 	}
