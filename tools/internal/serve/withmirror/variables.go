@@ -68,9 +68,19 @@ func (m Mirror) Variables(ctx context.Context, environ process.Env) (Variables, 
 	}, nil
 }
 
-// miseNames are those under which mise would put its own copy of the tool before ours. If tf.local uses that copy, there are none:
-// Bazel would not find it anymore, and the shim of a disabled tool runs the next one on PATH, which is the wrapper again.
+// miseNames are those under which mise would put its own copy of a locked program before ours.
 func miseNames(settings wrapper.Settings) []string {
+	names := miseNamesOfTool(settings)
+	if _, isLocked := lockedTerragrunt(settings); isLocked {
+		names = append(names, Terragrunt, "aqua:gruntwork-io/terragrunt", "asdf:terragrunt",
+			"github:gruntwork-io/terragrunt", "ubi:gruntwork-io/terragrunt")
+	}
+	return names
+}
+
+// miseNamesOfTool returns none if tf.local uses mise's copy: Bazel would not find it anymore, and the shim of a disabled tool runs the
+// next one on PATH, which is the wrapper again.
+func miseNamesOfTool(settings wrapper.Settings) []string {
 	program := fsutil.RealPath(settings.Program)
 	switch {
 	case filepath.Base(program) == "mise", strings.Contains(filepath.ToSlash(program), "/mise/installs/"):
