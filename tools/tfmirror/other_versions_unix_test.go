@@ -56,6 +56,31 @@ func TestLockFollowsTheVersionOfEachDirectory(t *testing.T) {
 	w.expectMentions(w.lockTools(versions), map[string]int{" .terraform-version (": 1, `other_versions = ["~> 1.6.0"]`: 1})
 }
 
+func TestLockReadsTheVersionFileOfATemplate(t *testing.T) {
+	w := newStackTeam(t, "net")
+	w.write("units/.terraform-version", "1.6.0\n") // which Terragrunt does not copy
+	w.write("units/net/.terraform-version", "1.5.7\n")
+	w.expectMentions(w.lockTools("1.10.0"), map[string]int{`other_versions = ["1.5.7"]`: 1})
+	w.commit()
+	w.expectMentions(w.lockTools("1.10.0 1.5.7"), map[string]int{"1.5.7 runs in " + devUnit + ", " + prodUnit: 1, "other_versions": 0})
+}
+
+// The installer takes terragrunt_version from mise's settings, which would put that copy before the locked one.
+func TestMiseLeavesALockedTerragruntAlone(t *testing.T) {
+	t.Parallel()
+	l := newLaptop(t, "terraform", "/bin/echo")
+	l.write("index.json", "{}")
+	l.flags = append(l.flags, "--index", "index.json")
+	unlocked := l.line()
+	l.flags = append(l.flags, `--further-program={"name": "terragrunt", "version": "1.0.6", "missing": "not needed here"}`)
+	for script, want := range map[string]bool{unlocked: false, l.line(): true, l.line() + unlocked: false} {
+		disabled := strings.Split(strings.TrimSpace(l.shell(script+"printenv MISE_DISABLE_TOOLS")), ",")
+		if slices.Contains(disabled, "terragrunt") != want || !slices.Contains(disabled, "terraform") {
+			t.Errorf("%s disables %q", script, disabled)
+		}
+	}
+}
+
 func TestBundleSelectsAmongItsVersions(t *testing.T) {
 	s := newSite(t, provider.OpenTofu, idleTool)
 	archive := s.zipOf("tofu", []byte("#!/bin/sh\necho the older tool\n"))

@@ -16,7 +16,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/toolfile"
 )
 
-// Reader finds the needs of the directories of a workspace, and reads each version file once. It is not safe for concurrent use.
+// Reader finds the needs of the directories of a workspace, and remembers their version files. It is not safe for concurrent use.
 type Reader struct {
 	top     string
 	tool    provider.Tool
@@ -52,20 +52,36 @@ func (r *Reader) Needs(dir string, d *config.Directory, base string) Needs {
 	return Needs{Tool: r.tool, File: r.fileOf(dir), Required: required}
 }
 
-// fileOf stops below the top, where tf.download takes the place of version files. A file that cannot be read allows every version.
+// FromTemplate returns the needs of a unit that a stack file generates from the directory template. Terragrunt copies the version files
+// there into the unit, where they are the nearest.
+func (r *Reader) FromTemplate(n Needs, template string) Needs {
+	if found, decides := r.fileIn(template); decides {
+		n.File = found
+	}
+	return n
+}
+
+// fileOf stops below the top, where tf.download takes the place of version files.
 func (r *Reader) fileOf(dir string) toolfile.Choice {
 	found, isKnown := r.nearest[dir]
 	if isKnown || dir == path.Dir(dir) || dir == "" {
 		return found
 	}
-	choices, err := toolfile.InDir(r.top, dir)
-	if i := slices.IndexFunc(choices, func(c toolfile.Choice) bool { return c.Tool == r.tool }); i >= 0 {
-		found = choices[i]
-	} else if err == nil {
+	found, decides := r.fileIn(dir)
+	if !decides {
 		found = r.fileOf(path.Dir(dir))
 	}
 	r.nearest[dir] = found
 	return found
+}
+
+// fileIn reads one directory. A file that cannot be read decides too, and allows every version.
+func (r *Reader) fileIn(dir string) (_ toolfile.Choice, decides bool) {
+	choices, err := toolfile.InDir(r.top, dir)
+	if i := slices.IndexFunc(choices, func(c toolfile.Choice) bool { return c.Tool == r.tool }); i >= 0 {
+		return choices[i], true
+	}
+	return toolfile.Choice{}, err != nil
 }
 
 // Selection is the version that a directory runs.

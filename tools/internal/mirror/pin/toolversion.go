@@ -10,7 +10,11 @@ import (
 
 // ToolNeeds returns what the directory of a target with a configuration says about the version of the tool.
 func (p *Plan) ToolNeeds(t *Target) toolversion.Needs {
-	return p.needs.Needs(t.LockDir(), t.Config, p.Now.MirrorDir)
+	needs := p.needs.Needs(t.LockDir(), t.Config, p.Now.MirrorDir)
+	if t.Unit != nil && t.Unit.Template != "" {
+		return p.needs.FromTemplate(needs, LockDirOf(t.Unit.Template))
+	}
+	return needs
 }
 
 // toolVersions returns the locked ones, beginning with the default. Unlike ToolVersion, they include an upgrade by this run.
