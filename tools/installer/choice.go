@@ -83,7 +83,7 @@ func choose(o options, s survey, rulesTF []toolfile.Choice) (choice, error) {
 		return choice{}, err
 	}
 	note := fmt.Sprintf("Tool:    %s, %s\nVersion: %s, %s", chosen.name, toolOrigin, number, versionOrigin)
-	others, othersNote := dirs.otherVersions(chosen, number)
+	others, othersNote := dirs.otherVersions(chosen, number, chosen.versionsIn(p.projects))
 	terragrunt, terragruntNote := chooseTerragrunt(o.dir, s)
 	note += staleNote + othersNote + terragruntNote
 	if len(p.unread) > 0 {

@@ -80,14 +80,20 @@ func (dirs directories) isStale(c toolfile.Choice) bool {
 	return len(deployed) > 0 && !slices.ContainsFunc(deployed, accepts)
 }
 
-// otherVersions returns those for the directories that a version does not fit, and lines that say which directory needs which.
-func (dirs directories) otherVersions(t tool, version string) (others []string, note string) {
+// otherVersions returns those for the directories that a version does not fit, and for the projects of Atlantis that name another. The
+// note says which needs which.
+func (dirs directories) otherVersions(t tool, version string, projects []toolfile.Choice) (others []string, note string) {
 	newest := newestWithin(version)
 	wantedBy := map[string][]string{}
 	for _, d := range dirs {
 		if !d.needs.Allows(newest) {
 			wanted := d.needs.Wanted(newest)
 			wantedBy[wanted] = append(wantedBy[wanted], d.name)
+		}
+	}
+	for _, c := range projects {
+		if wanted := c.Constraint(); wanted != "" && !slices.Contains(wantedBy[wanted], c.File) {
+			wantedBy[wanted] = append(wantedBy[wanted], c.File)
 		}
 	}
 	for _, wanted := range slices.Sorted(maps.Keys(wantedBy)) {

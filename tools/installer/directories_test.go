@@ -85,6 +85,17 @@ func TestFirstInstallationWritesOtherVersions(t *testing.T) {
 	}
 }
 
+// The workflow of Atlantis asks Bazel for the version of a project.
+func TestFirstInstallationLocksVersionsOfAtlantis(t *testing.T) {
+	const projects = "projects: [{terraform_version: v1.9.5}, {terraform_version: 1.5.7}, {terraform_version: v1.5.7}, {dir: a}]"
+	f := newFixture(t, files{".terraform-version": "1.9.5", "a/main.tf": "", "atlantis.yaml": projects})
+	log := f.install()
+	m, err := readModule(f.dir)
+	f.must(err)
+	f.equal("other_versions", "1.5.7", strings.Join(m.downloads()[0].AttrStrings("other_versions"), "; "))
+	f.equal("the cause is in "+log, true, strings.Contains(log, "1.5.7, for atlantis.yaml\n"))
+}
+
 func TestFirstInstallationLocksTerragrunt(t *testing.T) {
 	for name, c := range map[string]struct {
 		before       files
