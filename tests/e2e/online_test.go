@@ -122,7 +122,7 @@ func (p *project) serveFixtures(tool string) {
 	tflint, _ := testtools.TFLint(p.t)
 	p.offer("tflint", "0.64.0", tflint)
 	p.offer("terraform-docs", "0.20.0", testtools.TerraformDocs(p.t))
-	p.reg.Tool("terragrunt").Version("1.0.6", defaultPlatforms) // TestLockedTerragrunt has the real binary
+	p.reg.Tool("terragrunt").Version("1.0.6", defaultPlatforms) // TestEachDirectoryRunsItsVersion has the real binary
 	provider := testtools.Provider(p.t)
 	null := p.reg.Host(host).Provider("hashicorp/null").Version("3.2.4", defaultPlatforms).Protocols("6.0")
 	null.Zip(hostPlatform()).Files(registry.File{Name: null.ExecutableName(), Mode: 0o755, Path: provider})

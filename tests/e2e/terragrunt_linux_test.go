@@ -5,100 +5,46 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
-	"testing"
 
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tests/testtools"
 )
 
-const (
-	withMirrorTarget = "@tf_toolchains//:with_mirror"
-	otherTerragrunt  = "the Terragrunt on PATH"
-)
+// The steps of TestEachDirectoryRunsItsVersion that concern a locked Terragrunt.
 
-const unitWithHook = `terraform {
-  source = "../../modules//name"
-
+// nestedTerragrunt fails a plan unless the locked Terragrunt is on the PATH of a hook.
+const nestedTerragrunt = `terraform {
   before_hook "nested" {
     commands = ["plan"]
     execute  = ["terragrunt", "--version"]
   }
 }
-
-dependency "old" {
-  config_path = "../old"
-}
-
-inputs = { name = dependency.old.outputs.name }
 `
 
-// A repository with version files gets the real Terragrunt and two versions of Terraform, with no edit but the test's key.
-func TestLockedTerragrunt(t *testing.T) {
-	t.Parallel()
-	requireFacts(t)
-	terragrunt := testtools.Optional(t, "TERRAGRUNT")
-	p := newGuideRepository(t)
-	p.replaceGitHub()
-	p.offer("terraform", "1.5.7", testtools.OldestTerraform(t))
-	release := p.reg.Tool("terragrunt").Version("1.0.6", defaultPlatforms).Program(hostPlatform(), terragrunt)
-	p.write(".terragrunt-version", "1.0.6\n")
-	p.write(".terraform-version", "1.15.5\n")
-	p.write("modules/name/main.tf", "variable \"name\" {}\noutput \"name\" { value = var.name }\n")
-	p.write("live/old/.terraform-version", "1.5.7\n")
-	p.write("live/old/terragrunt.hcl", "terraform {\n  source = \"../../modules//name\"\n}\ninputs = { name = \"first\" }\n")
-	p.write("live/new/terragrunt.hcl", unitWithHook)
-	_, err := p.ws.Install(t.Context(), moduleDir)
-	p.must(err)
-	p.trustFixtureTerraform()
-	decoy := filepath.Join(t.TempDir(), "terragrunt")
-	testtools.WriteScript(t, decoy, "#!/bin/sh\necho "+otherTerragrunt+"\n")
-	p.setEnv("PATH=" + filepath.Dir(decoy) + ":" + os.Getenv("PATH"))
-
-	p.lock(0, nil)
-	p.must(p.ws.Commit(t.Context()))
-	if got := p.facts()["tool/terragrunt/1.0.6/"+hostPlatform()]["sha256"]; got != release.SHA256(hostPlatform()) {
-		t.Errorf("the lock has the checksum %v", got)
-	}
-	if bom := p.lock(0, nil, "--sbom").Stdout; strings.Count(bom, "pkg:golang/") != 3 {
-		t.Errorf("want a purl for Terragrunt and for each Terraform:\n%s", bom)
-	}
-	checkTerragruntOnDemand(p)
-	p.paste("live", "bazel run "+withMirrorTarget+" -- --locked terragrunt run --all --non-interactive apply")
-	for unit, version := range map[string]string{"old": "1.5.7", "new": "1.15.5"} {
-		states, _ := filepath.Glob(filepath.Join(p.ws.Dir, "live", unit, ".terragrunt-cache/*/*/name/terraform.tfstate"))
-		if len(states) != 1 || !strings.Contains(string(readFile(t, states[0])), `"terraform_version": "`+version+`"`) {
-			t.Errorf("want one state of %s by %s: %q", unit, version, states)
-		}
-	}
-	checkTerragruntInBundle(p)
-	checkRefusedTerragrunt(p, release)
+// addOtherTerragrunt puts one on PATH that must never run.
+func addOtherTerragrunt(p *project) {
+	other := filepath.Join(p.t.TempDir(), "terragrunt")
+	testtools.WriteScript(p.t, other, "#!/bin/sh\necho the Terragrunt on PATH\nexit 1\n")
+	p.setEnv("PATH=" + filepath.Dir(other) + ":" + os.Getenv("PATH"))
 }
 
-func checkTerragruntOnDemand(p *project) {
-	client := filepath.Join(p.t.TempDir(), "bazel") // with the startup options that users have in .bazelrc
-	testtools.WriteScript(p.t, client, "#!/bin/bash\n"+p.prelude()+"\nclient \"$@\"\n")
-	shell := "export BAZEL='" + client + "'\n" +
-		`eval "$(bazel run --@rules_tf_mirror//tf:on_demand ` + withMirrorTarget + ` -- --env=sh)"` + "\n"
-	p.paste(".", shell+"terraform version")
+func checkLockedTerragrunt(p *project, release *registry.Release) {
+	if got := p.facts()["tool/terragrunt/1.0.6/"+hostPlatform()]["sha256"]; got != release.SHA256(hostPlatform()) {
+		p.t.Errorf("the lock has the checksum %v", got)
+	}
+	if bom := p.lock(0, nil, "--sbom").Stdout; strings.Count(bom, "pkg:golang/") != 3 {
+		p.t.Errorf("want a purl for Terragrunt and for each Terraform:\n%s", bom)
+	}
+}
+
+// checkTerragruntOnDemand takes the lines that set up a shell, which has run only terraform so far.
+func checkTerragruntOnDemand(p *project, shell string) {
 	if fetched := p.external("terragrunt"); len(fetched) > 0 {
 		p.t.Errorf("fetched without a need: %q", fetched)
 	}
 	if said := p.paste(".", shell+"terragrunt --version"); !strings.Contains(said, "terragrunt version") {
 		p.t.Errorf("on demand, another program has run: %s", said)
 	}
-}
-
-// checkTerragruntInBundle plans in a job that has no store yet, no network, and neither Terraform nor Terragrunt on PATH.
-func checkTerragruntInBundle(p *project) {
-	bundle, job := filepath.Join(p.t.TempDir(), "bundle"), p.t.TempDir()
-	p.pass("run", "@tf_toolchains//:bundle", "--", bundle)
-	p.reg.Reset()
-	plans := run(p.t, filepath.Join(p.ws.Dir, "live"), []string{"PATH=" + job, "HOME=" + job, "CHECKPOINT_DISABLE=1"},
-		filepath.Join(bundle, "with_mirror"), "--locked", "terragrunt", "run", "--all", "plan")
-	if strings.Count(plans, "No changes.") != 2 || !strings.Contains(plans, "terragrunt version") {
-		p.t.Errorf("want two plans without changes, and the hook's line:\n%s", plans)
-	}
-	p.wantSilence()
 }
 
 // checkRefusedTerragrunt expects that neither an unverified Terragrunt runs, nor the one on PATH in its place.
@@ -109,7 +55,7 @@ func checkRefusedTerragrunt(p *project, locked *registry.Release) {
 	p.write("MODULE.bazel.lock", lockfile)
 
 	runsNothing := func(cause string) {
-		if result := p.fail([]string{cause}, "run", withMirrorTarget, "--", "terragrunt", "--version"); result.Stdout != "" {
+		if result := p.fail([]string{cause}, "run", "@tf_toolchains//:with_mirror", "--", "terragrunt", "--version"); result.Stdout != "" {
 			p.t.Errorf("a program has run: %s", result)
 		}
 	}

@@ -38,10 +38,13 @@ func TestEachDirectoryRunsItsVersion(t *testing.T) {
 	p.reg = registry.Start(t)
 	p.must(p.ws.Connect(p.reg))
 	p.newOutputBase("developer")
-	p.offer("terragrunt", "1.0.6", terragrunt)
+	p.replaceGitHub()
+	release := p.reg.Tool("terragrunt").Version("1.0.6", defaultPlatforms).Program(hostPlatform(), terragrunt)
+	addOtherTerragrunt(p)
 
 	v := twoVersions{p, "terraform", p.versionOf(oldest), p.versionOf(terraform), filepath.Join(p.scratch, "ran")}
 	v.install(terraformHost, ".terraform-version", "versions.tf", oldest, terraform)
+	checkLockedTerragrunt(p, release)
 	v.checkOnDemand()
 	v.deploy()
 	v.wantStates(map[string]string{"legacy": v.old, "units/db": v.old, "live": v.new, "units/app": v.new})
@@ -49,6 +52,7 @@ func TestEachDirectoryRunsItsVersion(t *testing.T) {
 	v.checkBundle()
 	v.moveLegacy(".terraform-version")
 	v.wantStates(map[string]string{"legacy": v.new, "units/db": v.old})
+	checkRefusedTerragrunt(p, release)
 
 	tofu := testtools.Tofu(t)
 	entries, err := os.ReadDir(p.ws.Dir)
@@ -94,7 +98,7 @@ func (v twoVersions) install(host, versionFile, requirementFile, oldProgram, new
 		"units/root.hcl":                localStateOfUnit,
 		"units/db/terragrunt.hcl":       include + "terraform {\n  source = \"../../modules/db\"\n}\n",
 		"units/app/main.tf":             pet + "variable \"db\" {}\noutput \"db\" { value = var.db }\n",
-		"units/app/terragrunt.hcl": include + "dependency \"db\" {\n  config_path = \"../db\"\n}\n" +
+		"units/app/terragrunt.hcl": include + nestedTerragrunt + "dependency \"db\" {\n  config_path = \"../db\"\n}\n" +
 			"inputs = { db = dependency.db.outputs.name }\n",
 	} {
 		v.write(name, text)
@@ -143,6 +147,7 @@ func (v twoVersions) checkOnDemand() {
 		}
 	}
 	v.wantRuns([]string{"legacy"}, []string{"live"})
+	checkTerragruntOnDemand(v.project, renew)
 }
 
 // deploy applies the roots in a shell, and the units through the target.
@@ -155,8 +160,9 @@ func (v twoVersions) deploy() {
 }
 
 // checkAtlantis runs the manual's scripts for a project with a version file, and for one whose version only atlantis.yaml has.
+// Atlantis's manual writes the server's default with a v, which the version of a project lacks.
 func (v twoVersions) checkAtlantis() {
-	v.paste("legacy", asAtlantis(v.project, v.new, v.new)+`"$terraform" plan -input=false`)
+	v.paste("legacy", asAtlantis(v.project, v.new, "v"+v.new)+`"$terraform" plan -input=false`)
 	v.paste("live", asAtlantis(v.project, v.old, v.new)+`"$terraform" init -input=false -upgrade; "$terraform" plan -input=false`)
 	v.wantRuns([]string{"legacy", "live"}, nil)
 }
