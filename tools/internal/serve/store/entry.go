@@ -3,6 +3,7 @@ package store
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -34,6 +35,7 @@ type entry struct {
 	name      string // for messages
 	dir       string
 	checksums []string // of the archives that can fill it
+	program   string   // how the name of its executable begins; empty for a module
 
 	// unpack makes the directory files from a verified archive, beside which it may leave anything. Only a provider has an h1.
 	unpack func(ctx context.Context, archive, sha256, files string) (h1 string, _ error)
@@ -82,7 +84,8 @@ func (e entry) newLock() *flock.Flock {
 	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() { // from a restored cache; a link may lead anywhere
 		_ = os.RemoveAll(path)
 	}
-	if file, err := os.OpenFile(path, os.O_CREATE|os.O_RDONLY, 0o644); err == nil { // flock would create one that other users cannot open
+	if file, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL, 0o644); err == nil { // flock would create one that other users cannot open
+		_ = file.Chmod(0o644) // whatever the umask is
 		_ = file.Close()
 	}
 	return flock.New(path)
@@ -137,7 +140,7 @@ func (s *Store) fill(ctx context.Context, e entry, makeRoom func()) error {
 		return nil
 	}
 	if ctx.Err() == nil { // a command may go on after this error, and links lead to the old files
-		_ = os.RemoveAll(e.dir)
+		_ = discard(e.dir)
 	}
 	return err
 }
@@ -156,7 +159,7 @@ func (s *Store) fillFromAny(ctx context.Context, e entry) error {
 // removes that of a killed one.
 func (e entry) fillFrom(ctx context.Context, archive candidate) error {
 	scratch := e.dir + scratchSuffix
-	if err := os.RemoveAll(scratch); err != nil {
+	if err := discard(scratch); err != nil {
 		return err
 	}
 	defer os.RemoveAll(scratch)
@@ -176,11 +179,21 @@ func (e entry) fillFrom(ctx context.Context, archive candidate) error {
 		return nil
 	}
 	if os.Rename(e.dir, filepath.Join(scratch, "old")) != nil { // overlayfs cannot rename a directory of the image
-		if err := os.RemoveAll(e.dir); err != nil {
+		if err := discard(e.dir); err != nil {
 			return err
 		}
 	}
 	return os.Rename(dir, e.dir)
+}
+
+// discard frees the name of a directory in the store. We can neither empty another user's directory nor move it elsewhere, but may rename
+// it in place. That user's commands evict it later.
+func discard(dir string) error {
+	err := os.RemoveAll(dir)
+	if errors.Is(err, os.ErrPermission) && os.Rename(dir, dir+".old-"+rand.Text()) == nil {
+		return nil
+	}
+	return err
 }
 
 // build verifies a copy of an archive in scratch, and unpacks that below dir.

@@ -19,14 +19,19 @@ const (
 
 // mark records a use, in a file that neither the identity nor the key of a hash covers. The caller has the entry's lock.
 func (e entry) mark() {
-	_ = fsutil.Write(filepath.Join(e.dir, markName), nil, 0o644) // without a mark, the entry is only unpacked again sooner
+	if fsutil.Write(filepath.Join(e.dir, markName), nil, 0o644) != nil { // earlier bundles look only there
+		_ = fsutil.Write(markBeside(e.dir), nil, 0o644) // without a mark, the entry is only unpacked again sooner
+	}
 }
 
-// unusedFor counts from the mark or the stamp. An entry of an earlier bundle has only the stamp, and a scratch directory has neither.
+// markBeside returns the mark of users who can write to the store, but not to an entry that another user has unpacked.
+func markBeside(dir string) string { return dir + "." + markName }
+
+// unusedFor counts from a mark or the stamp. An entry of an earlier bundle has only the stamp, and a scratch directory has neither.
 func unusedFor(dir string) time.Duration {
 	var last time.Time
-	for _, name := range []string{markName, stampName} {
-		if info, err := os.Stat(filepath.Join(dir, name)); err == nil && info.ModTime().After(last) {
+	for _, file := range []string{filepath.Join(dir, markName), markBeside(dir), filepath.Join(dir, stampName)} {
+		if info, err := os.Stat(file); err == nil && info.ModTime().After(last) {
 			last = info.ModTime()
 		}
 	}
@@ -52,6 +57,7 @@ func (s *Store) evict(needed []entry) {
 		lock := owner.newLock()
 		if isHeld, _ := lock.TryLock(); isHeld && unusedFor(dir) >= keepFor {
 			_ = os.RemoveAll(dir)
+			_ = os.Remove(markBeside(dir))
 		}
 		_ = lock.Close()
 	}

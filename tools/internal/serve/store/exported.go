@@ -6,16 +6,21 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// ErrIncomplete says that a file of an exported store is missing, or has another size.
+// ErrIncomplete says that a file of an exported store is missing, has another size, or cannot run.
 var ErrIncomplete = errors.New("the unpacked bundle is incomplete")
+
+const copyAdvice = "Copy the whole bundle again, or export it again"
 
 // Exported describes the entries of a store that is part of a bundle, by the names of their directories. Such a store is a program, as
 // the helper is. Commands compare only the sizes of its files, and never write to it.
@@ -73,10 +78,42 @@ func (e entry) export(ctx context.Context, archives map[string]string) (Contents
 func (x Exported) check(entries ...entry) error {
 	for _, e := range entries {
 		if err := x[filepath.Base(e.dir)].compare(e.dir); err != nil {
-			return fmt.Errorf("%s: %w: %w.\nCopy the whole bundle again, or export it again", e.name, ErrIncomplete, err)
+			return fmt.Errorf("%s: %w: %w.\n%s", e.name, ErrIncomplete, err, copyAdvice)
 		}
 	}
 	return nil
+}
+
+// checkPrograms returns ErrIncomplete for the first entry whose program cannot run. Other files may have names that begin like its own.
+func (x Exported) checkPrograms(entries []entry) error {
+	for _, e := range entries {
+		var err error
+		for _, name := range slices.Sorted(maps.Keys(x[filepath.Base(e.dir)].Sizes)) {
+			if e.program == "" || !strings.HasPrefix(filepath.Base(name), e.program) {
+				continue
+			}
+			if _, err = exec.LookPath(filepath.Join(e.dir, name)); err == nil {
+				break
+			}
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w: %w.\nCopy the bundle, with its file modes, to a directory where programs can run",
+				e.name, ErrIncomplete, err)
+		}
+	}
+	return nil
+}
+
+// identifyExported returns which of its checksums a module's archive has. No identity vouches for an exported one.
+func (e entry) identifyExported(archive string) (string, error) {
+	sum, err := provider.FileSHA256(archive)
+	if err == nil && !slices.Contains(e.checksums, sum) {
+		err = fmt.Errorf("%w: %s has SHA-256 %s, expected %s", ErrMismatch, archive, sum, strings.Join(e.checksums, " or "))
+	}
+	if err != nil {
+		return "", fmt.Errorf("%s: %w.\n%s", e.name, err, copyAdvice)
+	}
+	return sum, nil
 }
 
 func (c Contents) compare(dir string) error {

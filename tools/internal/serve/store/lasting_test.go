@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -159,6 +160,63 @@ func TestEviction(t *testing.T) {
 	}
 	if fsutil.Exists(killed) || !fsutil.Exists(running) || !fsutil.Exists(users) {
 		t.Errorf("want only %s deleted, but neither %s nor %s", killed, running, users)
+	}
+}
+
+// giveAway makes a directory as unwritable as that of another user.
+func (s *Store) giveAway(t *testing.T, dir string) {
+	t.Helper()
+	t.Cleanup(func() {
+		dirs, _ := filepath.Glob(filepath.Join(s.Dir, "*"))
+		for _, each := range dirs {
+			must(t, os.Chmod(each, 0o755))
+		}
+	})
+	must(t, os.Chmod(dir, 0o555))
+	if runtime.GOOS != "linux" || fsutil.IsWritable(dir) {
+		t.Skip("needs Linux, and a user whom modes restrict")
+	}
+}
+
+func TestUseOfAnotherUsersEntryCounts(t *testing.T) {
+	s, demo := demoStore(t)
+	p := demo("1.0.0")
+	dir := s.packageEntry(p).dir
+	s.use(t, p)
+	setAge(t, s.Stamp(p), 31)
+	s.giveAway(t, dir)
+	s.use(t, p)
+
+	must(t, os.Chmod(dir, 0o755)) // the owner's commands follow
+	s.use(t, demo("2.0.0"))
+	if !fsutil.Exists(s.fileOf(p)) {
+		t.Fatal("the owner has evicted an entry that is in use")
+	}
+	setAge(t, markBeside(dir), 31)
+	s.use(t, demo("3.0.0"))
+	if fsutil.Exists(dir) || fsutil.Exists(markBeside(dir)) {
+		t.Error("the unused entry or its mark stays")
+	}
+}
+
+func TestAnotherUsersEntryIsReplaced(t *testing.T) {
+	for _, hasArchive := range []bool{true, false} {
+		s, demo := demoStore(t)
+		p := demo("1.0.0")
+		dir := s.packageEntry(p).dir
+		s.use(t, p)
+		must(t, fsutil.Save(s.fileOf(p), "changed"))
+		must(t, fsutil.Save(filepath.Join(dir+scratchSuffix, archiveName), "of a killed command"))
+		s.giveAway(t, dir)
+		s.giveAway(t, dir+scratchSuffix)
+		want, wantErr := "locked", error(nil)
+		if !hasArchive {
+			s.Archives, want, wantErr = Archives{t.TempDir()}, "", ErrMissing
+		}
+		err := s.Packages(t.Context(), []stage.Package{p}, nil)
+		if got := fsutil.Load(s.fileOf(p)); !errors.Is(err, wantErr) || got != want || fsutil.Exists(dir) != hasArchive {
+			t.Errorf("got %v and %q, want %v and %q", err, got, wantErr, want)
+		}
 	}
 }
 

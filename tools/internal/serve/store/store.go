@@ -6,6 +6,7 @@
 //	KEY/mirror/       the provider below HOST/NAMESPACE/TYPE/VERSION/PLATFORM, or the tool, or the archive of a module
 //	KEY/package.json  the SHA-256 of the archive, the identity of those files, and a provider's h1: checksum
 //	KEY/used          as old as the last use, to the hour
+//	KEY.used          the same, from a user who cannot write to the entry
 //	KEY.lock          held to unpack, mark or evict the entry
 //
 // CI jobs restore all of ~/.cache, and no checksum in the lock covers unpacked files. So an entry counts only while its files are the very
@@ -13,6 +14,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -87,7 +89,14 @@ func (s *Store) Module(ctx context.Context, m stage.RemoteModule, _ io.Writer) (
 		return m, err
 	}
 	m.Archive = filepath.Join(e.dir, filesName, archiveName)
-	m.Package = packings(m.Package)[e.readStamp().SHA256]
+	sha256 := e.readStamp().SHA256
+	if s.Exported != nil {
+		var err error
+		if sha256, err = e.identifyExported(m.Archive); err != nil {
+			return m, err
+		}
+	}
+	m.Package = packings(m.Package)[sha256]
 	return m, nil
 }
 
@@ -111,11 +120,11 @@ func (s *Store) IsDueBehind(providersDir string, p stage.Package) bool {
 
 // CheckArchives returns ErrMissing or ErrMismatch for each archive of a mirror, or of a program, that is not there or has another size.
 // sizes is by SHA-256. A job needs few of the archives, so their checksums are left to the command that unpacks them.
-// An exported store has no archives, and returns ErrIncomplete for such a file.
+// An exported store has no archives, and returns ErrIncomplete for such a file, or for a program that cannot run.
 func (s *Store) CheckArchives(ctx context.Context, mirror stage.Mirror, sizes map[string]int64, further ...stage.Program) error {
 	entries := s.allEntries(mirror, further)
 	if s.Exported != nil {
-		return s.Exported.check(entries...)
+		return cmp.Or(s.Exported.check(entries...), s.Exported.checkPrograms(entries))
 	}
 	var problems []error
 	for _, e := range entries {
@@ -168,7 +177,7 @@ func (s *Store) packageEntry(p stage.Package) entry {
 
 func (s *Store) zipEntry(name, sha256, program, subdir string) entry {
 	return entry{
-		name: name, dir: filepath.Join(s.Dir, digest.Of(sha256, subdir)), checksums: []string{sha256},
+		name: name, dir: filepath.Join(s.Dir, digest.Of(sha256, subdir)), checksums: []string{sha256}, program: program,
 		unpack: func(ctx context.Context, archive, _, files string) (string, error) {
 			return unzip(ctx, program, archive, filepath.Join(files, subdir))
 		},

@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -72,6 +73,57 @@ func TestModuleFromEitherArchive(t *testing.T) {
 	onlyLock := []string{filepath.Base(s.moduleEntry(stage.RemoteModule{Package: locked}).newLock().Path())}
 	if refusal == nil || refusal.Kind != fact.WrongChecksum || !slices.Equal(fsutil.ListFiles(s.Dir), onlyLock) {
 		t.Errorf("other files under the locked SHA-256: %v, and the store has %q", err, fsutil.ListFiles(s.Dir))
+	}
+}
+
+// export makes the store that of an unpacked bundle.
+func (s *Store) export(t *testing.T, archive []byte, mirror stage.Mirror) {
+	t.Helper()
+	var err error
+	s.Exported, err = s.Export(t.Context(), map[string]string{sumOf(archive): ArchivePath(s.Archives[1], sumOf(archive))}, mirror)
+	must(t, err)
+}
+
+func TestExportedModuleBehindLinks(t *testing.T) {
+	files := t.TempDir()
+	must(t, fsutil.Save(filepath.Join(files, "main.tf"), "# locked"))
+	content, err := provider.HashDir(files)
+	must(t, err)
+	archive := registry.Files{"main.tf": "# locked"}.Zip()
+	locked := stage.RemoteModule{Package: fact.ModulePackage{Type: "zip", SHA256: sumOf(archive), Content: content.String()}}
+	s := storeWith(t, archive)
+	s.export(t, archive, stage.Mirror{Modules: []stage.RemoteModule{locked}})
+	for _, name := range fsutil.ListFiles(s.Dir) { // as cp -rs copies
+		link, target := filepath.Join(s.Dir, name), filepath.Join(files, filepath.Base(name))
+		must(t, os.Rename(link, target))
+		if os.Symlink(target, link) != nil {
+			t.Skip("no symbolic links")
+		}
+	}
+	m, err := s.Module(t.Context(), locked, nil)
+	must(t, err)
+	must(t, module.Install(m.Archive, m.Package, filepath.Join(t.TempDir(), "copy")))
+
+	archive[len(archive)/2] ^= 1
+	must(t, os.WriteFile(m.Archive, archive, 0o644))
+	if _, err := s.Module(t.Context(), locked, nil); !errors.Is(err, ErrMismatch) {
+		t.Errorf("got %v for a changed byte, want %v", err, ErrMismatch)
+	}
+}
+
+func TestCheckOfExportedProgram(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("no execute permission")
+	}
+	archive := registry.Files{demoFile: "locked", demoFile + ".txt": "notes"}.Zip()
+	s, p := storeWith(t, archive), stage.Package{Source: "acme.dev/acme/demo", Version: "1.0.0", SHA256: sumOf(archive)}
+	mirror := stage.Mirror{Packages: []stage.Package{p}}
+	s.export(t, archive, mirror)
+	must(t, os.Chmod(s.fileOf(p)+".txt", 0o644))
+	must(t, s.CheckArchives(t.Context(), mirror, nil))
+	must(t, os.Chmod(s.fileOf(p), 0o644))
+	if err := s.CheckArchives(t.Context(), mirror, nil); !errors.Is(err, ErrIncomplete) {
+		t.Errorf("got %v, want %v", err, ErrIncomplete)
 	}
 }
 
