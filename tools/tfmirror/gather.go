@@ -154,7 +154,11 @@ func (env *environment) gather(ctx context.Context, flags gatherFlags, paths []s
 	if flags.out == "" || flags.out == "-" {
 		outcome.Result, err = config.Gather(paths, options)
 	} else {
-		outcome, err = mirrorjson.Run(ctx, mirrorjson.Job{Paths: paths, Out: flags.out, Options: options, Check: flags.check})
+		job := mirrorjson.Job{Paths: paths, Out: flags.out, Options: options, Check: flags.check}
+		if !flags.quiet {
+			job.Waiting = func(path string) { env.say("waiting for another run that locks %s", path) }
+		}
+		outcome, err = mirrorjson.Run(ctx, job)
 	}
 	if err != nil {
 		return fail(codeInput, err)

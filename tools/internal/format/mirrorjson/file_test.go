@@ -2,6 +2,7 @@ package mirrorjson
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -11,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/wantedby"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 const updated = `[
@@ -144,6 +146,27 @@ func TestRunComparesValues(t *testing.T) {
 		if _, err := Update(new(config.Result), []byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", text, err, want)
 		}
+	}
+}
+
+func TestRunSaysWhatItWaitsFor(t *testing.T) {
+	t.Parallel()
+	dir := write(t, requires("x/y", "~> 1.0"))
+	release, err := fsutil.LockDir(t.Context(), dir, func() {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer release()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	job := Job{Paths: []string{dir}, Out: filepath.Join(dir, "providers.json"), Options: config.Options{Tool: provider.Terraform}}
+	var awaited string
+	job.Waiting = func(path string) {
+		awaited = path
+		cancel()
+	}
+	if _, err := Run(ctx, job); !errors.Is(err, context.Canceled) || awaited != dir {
+		t.Errorf("got %v after waiting for %q, want to wait for %s", err, awaited, dir)
 	}
 }
 

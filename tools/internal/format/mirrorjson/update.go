@@ -26,6 +26,16 @@ type Job struct {
 	Out     string   // the file; its directory is Options.Base where that is empty
 	Options config.Options
 	Check   bool // compare only
+
+	Waiting func(path string) // optional; called before waiting for another run that locks the path
+}
+
+func (j Job) waitingFor(path string) func() {
+	return func() {
+		if j.Waiting != nil {
+			j.Waiting(path)
+		}
+	}
 }
 
 // Outcome is what Run found out about a file.
@@ -45,12 +55,12 @@ func Run(ctx context.Context, j Job) (*Outcome, error) {
 		return nil, err
 	}
 	if !j.Check {
-		releaseDir, err := fsutil.LockDir(ctx, filepath.Dir(j.Out), func() {}) // for a run with another path or cache
+		releaseDir, err := fsutil.LockDir(ctx, filepath.Dir(j.Out), j.waitingFor(filepath.Dir(j.Out))) // for a run with another path or cache
 		if err != nil {
 			return nil, err
 		}
 		defer releaseDir()
-		release, err := fsutil.Lock(ctx, j.Out, func() {})
+		release, err := fsutil.Lock(ctx, j.Out, j.waitingFor(j.Out))
 		if err != nil {
 			return nil, err
 		}
