@@ -17,8 +17,12 @@ jobs:
       - uses: actions/checkout@v5
         # no token for a pull request's providers
         with: { fetch-depth: 0, persist-credentials: "${{ github.event_name != 'pull_request' }}" }
-      - uses: ./.rules_tf_mirror/actions/setup # checks the lock, and caches ~/.cache/bazel-downloads/content_addressable
+      - if: github.event_name == 'pull_request'
+        uses: ./.rules_tf_mirror/actions/setup # checks the lock, and caches ~/.cache/bazel-downloads/content_addressable
         with: { cache-targets: //..., with-mirror: false }
+      - if: github.event_name != 'pull_request' # these plans get applied, so restore no cache
+        uses: ./.rules_tf_mirror/actions/setup
+        with: { repository-cache: ~/.cache/bazel-downloads, with-mirror: false }
       - run: bazel run --script_path="$RUNNER_TEMP/roots" @rules_tf_mirror//tf:roots # keeps secrets and signals away from Bazel
       - if: vars.AWS_REGION != '' # OIDC. Both roles are read-only, since pull requests run unreviewed code
         uses: aws-actions/configure-aws-credentials@v5
