@@ -17,9 +17,7 @@ import (
 	"github.com/hashicorp/go-version"
 
 	"rules_tf_mirror/tools/internal/format/provider"
-	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
-	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
 // Choice is a tool that a file asks for.
@@ -29,12 +27,20 @@ type Choice struct {
 	Version string // as written, such as "1.9.5", "1.9" or "latest"; empty if the file names only the tool
 }
 
-var versionPrefix = lazyregexp.New(`^\d+(\.\d+)?$`)
+var (
+	versionPrefix = lazyregexp.New(`^\d+(\.\d+)?$`)
 
-// Constraint returns the version as tf.download takes it: "1.9.5", or "~> 1.9.0" for the prefix "1.9". It is empty for what only a
-// version manager can resolve, such as "latest" or "min-required".
+	// latestOfMinor is tfenv's regular expression for one minor release. That excludes "latest:^1.1", which also matches 1.15.5.
+	latestOfMinor = lazyregexp.New(`^latest:\^\d+\\?\.(\d+\\?\.|[02-9]|\d\d+)$`)
+)
+
+// Constraint returns the version as tf.download takes it: "1.9.5", or "~> 1.9.0" for "1.9" and "latest:^1.9". It is empty for what
+// only a version manager can resolve, such as "latest" or "min-required".
 func (c Choice) Constraint() string {
 	text := strings.TrimLeft(strings.TrimPrefix(c.Version, "prefix:"), "= v")
+	if latestOfMinor.MatchString(text) {
+		text = strings.TrimSuffix(strings.ReplaceAll(strings.TrimPrefix(text, "latest:^"), `\`, ""), ".")
+	}
 	if versionPrefix.MatchString(text) {
 		return "~> " + text + ".0"
 	}
@@ -42,6 +48,17 @@ func (c Choice) Constraint() string {
 		return ""
 	}
 	return text
+}
+
+// anyVersion has the values that ask for no particular version.
+var anyVersion = []string{"", "latest", "latest-allowed", "latest-stable", "system"}
+
+// Check returns an error if the choice restricts the version in a way that Constraint cannot express. It does not quote the file.
+func (c Choice) Check() error {
+	if c.Constraint() != "" || slices.Contains(anyVersion, c.Version) {
+		return nil
+	}
+	return fmt.Errorf("%s: the value is neither a version nor a constraint", c.File)
 }
 
 // Excludes reports whether the choice rules out an exact version of its tool.
@@ -112,7 +129,10 @@ func readAll(top, dir string, formats []format, isWanted func(Choice) bool) ([]C
 	var choices []Choice
 	var problems []error
 	for _, f := range formats {
-		names, _ := fs.Glob(os.DirFS(filepath.Join(top, dir)), f.pattern) // the patterns are valid
+		names := []string{f.pattern} // Glob would miss a broken link
+		if strings.Contains(f.pattern, "*") {
+			names, _ = fs.Glob(os.DirFS(filepath.Join(top, dir)), f.pattern) // the patterns are valid
+		}
 		for _, name := range slices.Backward(names) {
 			found, err := read(top, path.Join(dir, name), f.parse)
 			problems = append(problems, err)
@@ -124,25 +144,4 @@ func readAll(top, dir string, formats []format, isWanted func(Choice) bool) ([]C
 		}
 	}
 	return choices, errors.Join(problems...)
-}
-
-func read(top, name string, parse func(string) ([]Choice, error)) ([]Choice, error) {
-	if !fsutil.IsRegular(filepath.Join(top, name)) {
-		return nil, nil
-	}
-	content, err := textfile.Read(filepath.Join(top, name))
-	if err != nil {
-		return nil, err
-	}
-	if err := textfile.CheckEncoding(content); err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	choices, err := parse(strings.TrimPrefix(string(content), textfile.BOM))
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	for i := range choices {
-		choices[i].File = name
-	}
-	return choices, nil
 }

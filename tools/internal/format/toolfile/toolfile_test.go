@@ -2,6 +2,7 @@ package toolfile
 
 import (
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -31,7 +32,9 @@ func TestVersionFiles(t *testing.T) {
 	}{
 		{".terraform-version", "# for the state\n\nv1.5.7 # why\n", provider.Terraform, "1.5.7"},
 		{".terraform-version", "1.10.0-rc1", provider.Terraform, "1.10.0-rc1"},
-		{".terraform-version", "latest:^1.5\n", provider.Terraform, ""},
+		{".terraform-version", "latest:^1.5\n", provider.Terraform, "~> 1.5.0"},
+		{".terraform-version", `latest:^1\.1\.`, provider.Terraform, "~> 1.1.0"},
+		{".terraform-version", "latest:^1.1\n", provider.Terraform, ""},
 		{".opentofu-version", ">= 1.8, < 1.10\n", provider.OpenTofu, ">= 1.8, < 1.10"},
 		{".tool-versions", "terraform-docs 0.20.0\n# opentofu 1.6.0\nterraform\t1.9.5  1.5.7\n", provider.Terraform, "1.9.5"},
 		{".tfswitchrc", "1.5.7\n", provider.Terraform, "1.5.7"},
@@ -66,7 +69,7 @@ func TestPrecedenceAndUnreadableFiles(t *testing.T) {
 		"mise.local.toml":    "tools.terraform = '1.12.0'\n",
 		".mise.toml":         "[env]\nTOKEN = secret\n",
 		"mise/config.toml":   "a = " + strings.Repeat("[", 1<<20),
-		".terraform-version": "\xff\xfe1\x00",
+		".terraform-version": "\xff\xfe\x00\x001\x00\x00\x00",
 	}), ".")
 	want := []Choice{{"mise.toml", provider.Terraform, "1.9.5"}, {".tool-versions", provider.OpenTofu, "1.8.0"}}
 	if !slices.Equal(got, want) {
@@ -74,6 +77,42 @@ func TestPrecedenceAndUnreadableFiles(t *testing.T) {
 	}
 	if err == nil || strings.Count(err.Error(), "\n") != 2 || strings.Contains(err.Error(), "secret") {
 		t.Errorf("want three errors that quote nothing, got: %v", err)
+	}
+}
+
+func TestUTF16(t *testing.T) {
+	for _, text := range []string{"\xff\xfe1\x00.\x005\x00\r\x00\n\x00", "\xfe\xff\x001\x00.\x005"} {
+		if got, err := InDir(repository(t, map[string]string{".terraform-version": text}), "."); len(got) != 1 || got[0].Version != "1.5" {
+			t.Errorf("%q gives %v, %v", text, got, err)
+		}
+	}
+}
+
+func TestLinksStayInTheCheckout(t *testing.T) {
+	for _, c := range []struct{ link, target, want string }{
+		{".terraform-version", "../shared", "1.5.7"},
+		{".terraform-version", "../../above", "1.6.6"},
+		{".terraform-version", "../../../outside", ""},
+		{".terraform-version", "../../.git/version", ""},
+		{".terraform-version", "../token", ""},
+		{".terraform-version", "missing", ""},
+		{".terraform-version", ".terraform-version", ""},
+		{".terraform-version", ".", ""},
+		{"mise", "../../..", ""},
+	} {
+		top := filepath.Join(repository(t, map[string]string{
+			"outside": "1.2.3", "config.toml": "tools.terraform = '1.2.3'", "repo/.git/version": "1.2.3", "repo/above": "1.6.6",
+			"repo/top/shared": "1.5.7", "repo/top/token": "secret", "repo/top/a/main.tf": "",
+		}), "repo", "top")
+		if err := os.Symlink(c.target, filepath.Join(top, "a", c.link)); err != nil {
+			t.Fatal(err)
+		}
+		got, err := InDir(top, "a")
+		isRefused := len(got) == 0 && err != nil && !strings.Contains(err.Error(), "secret")
+		isRead := err == nil && slices.Equal(got, []Choice{{"a/" + c.link, provider.Terraform, c.want}})
+		if c.want == "" && !isRefused || c.want != "" && !isRead {
+			t.Errorf("a link to %s gives %v, %v; want %q", c.target, got, err, c.want)
+		}
 	}
 }
 
