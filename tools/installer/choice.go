@@ -139,7 +139,7 @@ func chooseVersion(o options, t tool, files []toolfile.Choice, dirs directories)
 	switch {
 	case best.Constraint() != "":
 		return best.Constraint(), "from " + best.File + otherVersions(best, slices.DeleteFunc(slices.Clone(files), dirs.follow)), nil
-	case best.File == t.versionFile: // such as latest:^1.5 or min-required, which the default may not satisfy
+	case best.File == t.versionFile: // such as min-required, which the default may not satisfy
 		return "", "", fmt.Errorf("%s names no exact version. Pass the version of %s that you use, such as --version=%s",
 			t.versionFile, t.name, t.defaultVersion)
 	}

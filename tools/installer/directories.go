@@ -6,11 +6,14 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/terragrunt"
 	"rules_tf_mirror/tools/internal/format/toolfile"
 	"rules_tf_mirror/tools/internal/format/toolversion"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
@@ -21,6 +24,7 @@ type directory struct {
 	hasBackend bool
 	isUnit     bool
 	isCalled   bool // as a local module
+	isSource   bool // of a unit
 }
 
 type directories []directory
@@ -45,13 +49,32 @@ func readDirectories(top string, files []string, t tool) (dirs directories) {
 			isCalled[call.Dir] = true
 		}
 	}
+	isSource := unitSources(top, isUnit)
 	reader := toolversion.NewReader(top, t.id)
 	for i, name := range names {
 		dirs = append(dirs, directory{
 			name: name, needs: reader.Needs(name, read[i], "."), hasBackend: read[i].HasBackend, isUnit: isUnit[name], isCalled: isCalled[name],
+			isSource: isSource[name],
 		})
 	}
 	return dirs
+}
+
+// unitSources returns the local sources of the units.
+func unitSources(top string, isUnit map[string]bool) map[string]bool {
+	top = fsutil.RealPath(top)
+	evaluator, sources := terragrunt.NewEvaluator(top, nil), map[string]bool{}
+	for name := range isUnit {
+		if !isUnit[name] {
+			continue
+		}
+		if unit, err := evaluator.Unit(filepath.Join(top, name)); err == nil { // locking reports invalid units
+			if source, isLocal := unit.LocalSource(); isLocal {
+				sources[fsutil.Relative(top, fsutil.RealPath(source))] = true
+			}
+		}
+	}
+	return sources
 }
 
 // follow reports whether a version file decides for any of the directories.
@@ -67,28 +90,45 @@ func (dirs directories) deployed() directories {
 	return slices.DeleteFunc(slices.Clone(dirs), func(d directory) bool { return d.isCalled })
 }
 
-// isStale reports whether a version file is at the top, and required_version rules it out in every deployed directory.
+// isStale reports whether a version file is at the top, and no deployed directory accepts its version.
 func (dirs directories) isStale(c toolfile.Choice) bool {
 	if !isAtTop(c) || c.Constraint() == "" {
 		return false
 	}
 	newest := newestWithin(c.Constraint())
-	accepts := func(d directory) bool {
-		return toolversion.Needs{Tool: d.needs.Tool, Required: d.needs.Required}.Allows(newest)
-	}
+	accepts := func(d directory) bool { return d.needs.Allows(newest) }
 	deployed := dirs.deployed()
 	return len(deployed) > 0 && !slices.ContainsFunc(deployed, accepts)
+}
+
+// inUse returns the names of the directories whose version is worth locking. An example or a module that nothing deploys may require a
+// version that is not published, which would fail the first lock. Outside examples, a version file shows that someone runs the tool.
+func (dirs directories) inUse() map[string]bool {
+	isDeployed, names := map[string]bool{}, map[string]bool{}
+	for _, d := range dirs.deployed() {
+		isDeployed[d.name] = true
+	}
+	for _, d := range dirs {
+		isExample := slices.ContainsFunc(strings.Split(d.name, "/"), func(name string) bool { return name == "example" || name == "examples" })
+		names[d.name] = d.hasBackend || d.isUnit || d.isSource || !isExample && (isDeployed[d.name] || d.needs.File.Constraint() != "")
+	}
+	return names
 }
 
 // otherVersions returns those for the directories that a version does not fit, and for the projects of Atlantis that name another. The
 // note says which needs which.
 func (dirs directories) otherVersions(t tool, version string, projects []toolfile.Choice) (others []string, note string) {
 	newest := newestWithin(version)
-	wantedBy := map[string][]string{}
+	wantedBy, inUse := map[string][]string{}, dirs.inUse()
+	var unused []string
 	for _, d := range dirs {
-		if !d.needs.Allows(newest) {
+		switch {
+		case d.needs.Allows(newest):
+		case inUse[d.name]:
 			wanted := d.needs.Wanted(newest)
 			wantedBy[wanted] = append(wantedBy[wanted], d.name)
+		case !d.isCalled: // otherwise its callers have its requirements
+			unused = append(unused, d.name)
 		}
 	}
 	for _, c := range projects {
@@ -107,6 +147,9 @@ func (dirs directories) otherVersions(t tool, version string, projects []toolfil
 			others = append(others, wanted)
 			note += fmt.Sprintf("\nOther:   %s, for %s", wanted, names)
 		}
+	}
+	if len(unused) > 0 {
+		note += fmt.Sprintf("\nSkipped: %s. Nothing deploys them. If they need another version, locking names it.", printable.Few(unused))
 	}
 	return others, note
 }

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -32,7 +34,7 @@ func TestFirstInstallationWritesOtherVersions(t *testing.T) {
 			before: files{
 				".terraform-version": "1.15.5", "new/main.tf": "", "old/main.tf": `module "m" { source = "../m" }`, "m/main.tf": requiring("= 1.5.7"),
 			},
-			version: "1.15.5", others: "1.5.7", said: []string{"1.5.7, for m, old\n"},
+			version: "1.15.5", others: "1.5.7", said: []string{"1.5.7, for old\n"},
 		},
 		"a constraint as the default": {
 			before: files{"a/main.tf": requiring("1.9.5"), "b/main.tf": requiring(">= 1.9.2"), "c/main.tf": requiring("~> 1.9.0")},
@@ -56,6 +58,32 @@ func TestFirstInstallationWritesOtherVersions(t *testing.T) {
 		"a stale file, and local states": {
 			before:  files{".tool-versions": "terraform 1.6.4", "a/main.tf": requiring("1.14.5") + `module "m" { source = "../m" }`, "m/a.tf": ""},
 			version: "1.14.5",
+		},
+		"a directory with its own file does not keep the top": {
+			before: files{
+				".terraform-version": "1.6.4", "a/main.tf": requiring("1.14.5") + localBackend, "b/main.tf": requiring("1.14.5") + localBackend,
+				"c/main.tf": localBackend, "c/.terraform-version": "0.12.31",
+			},
+			version: "1.14.5", said: []string{"Ignored: .terraform-version", "Skipped: 0.12.31, for c"},
+		},
+		"the version that suits most directories": {
+			before: files{
+				".terraform-version": "1.6.4", "a/main.tf": requiring("1.14.5") + localBackend, "b/main.tf": requiring(">= 1.14") + localBackend,
+				"c/main.tf": requiring("~> 1.9.0") + localBackend,
+			},
+			version: "1.14.5", others: "~> 1.9.0",
+		},
+		"only what is deployed": {
+			before: files{
+				".terraform-version": "1.9.5", "a/main.tf": localBackend, "modules/next/main.tf": requiring(">= 3.0"),
+				"u/terragrunt.hcl": `terraform { source = "../modules//old" }`, "modules/old/main.tf": requiring("1.5.7"),
+				"examples/a/main.tf": "", "examples/a/.terraform-version": "9.9.9",
+			},
+			version: "1.9.5", others: "1.5.7", said: []string{"Skipped: examples/a, modules/next"},
+		},
+		"an example beside local states": {
+			before:  files{".terraform-version": "1.9.5", "a/main.tf": "", "b/main.tf": requiring("1.5.7"), "example/a.tf": requiring("9.9.9")},
+			version: "1.9.5", others: "1.5.7",
 		},
 		"one deployed directory accepts the top": {
 			before:  files{".terraform-version": "1.6.4", "a/main.tf": requiring("1.14.5") + localBackend, "b/main.tf": localBackend},
@@ -83,6 +111,15 @@ func TestFirstInstallationWritesOtherVersions(t *testing.T) {
 			f.equal("formatted", string(build.Format(parsed)), f.text("MODULE.bazel"))
 		})
 	}
+}
+
+func TestFirstInstallationFollowsALinkedVersionFile(t *testing.T) {
+	f := newFixture(t, files{".tofuversion": "1.11.5", "a/main.tf": "", "b/main.tf": "", "shared/old": "1.8.0"})
+	f.must(os.Symlink("../shared/old", filepath.Join(f.dir, "b", ".tofuversion")))
+	f.install()
+	m, err := readModule(f.dir)
+	f.must(err)
+	f.equal("other_versions", []string{"1.8.0"}, m.downloads()[0].AttrStrings("other_versions"))
 }
 
 // The workflow of Atlantis asks Bazel for the version of a project.

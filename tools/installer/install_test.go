@@ -321,7 +321,7 @@ func TestModuleFile(t *testing.T) {
 func TestRefusalsWriteNothing(t *testing.T) {
 	for name, before := range map[string]files{
 		"name in a variable": {"MODULE.bazel": "NAME = 'rules_tf_mirror'\nbazel_dep(name = NAME)\n"},
-		"no exact version":   {".terraform-version": "latest:^1.5\n"},
+		"no exact version":   {".terraform-version": "min-required\n"},
 		"newer recorded Go":  {"MODULE.bazel": strings.Replace(fresh, "go1.26.3", "go1.26.10", 1)},
 	} {
 		f := newFixture(t, before)

@@ -13,7 +13,7 @@ import (
 // requirements are the required_version constraints of a repository.
 type requirements struct {
 	met   []toolfile.Choice // one version satisfies them all
-	unmet []toolfile.Choice // they contradict more common ones, or the oldest version that can use the mirror
+	unmet []toolfile.Choice // they contradict those that suit more directories, or the oldest version that can use the mirror
 }
 
 func readRequirements(dirs directories, t tool) (r requirements) {
@@ -22,8 +22,17 @@ func readRequirements(dirs directories, t tool) (r requirements) {
 	for _, c := range all {
 		count[c.Version]++
 	}
+	votes := map[string]int{} // the requirements that the version for a constraint would satisfy
+	for constraint := range count {
+		newest := newestWithin(constraint)
+		for other, n := range count {
+			if other == constraint || newest != "" && !(toolfile.Choice{Version: other}).Excludes(newest) {
+				votes[constraint] += n
+			}
+		}
+	}
 	slices.SortStableFunc(all, func(a, b toolfile.Choice) int {
-		return cmp.Or(cmp.Compare(count[b.Version], count[a.Version]), firstVersion(a, t).Compare(firstVersion(b, t)))
+		return cmp.Or(cmp.Compare(votes[b.Version], votes[a.Version]), firstVersion(a, t).Compare(firstVersion(b, t)))
 	})
 	for _, c := range all {
 		if slices.ContainsFunc(r.met, func(other toolfile.Choice) bool { return other.Version == c.Version }) {
