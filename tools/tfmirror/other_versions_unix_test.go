@@ -5,6 +5,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -53,7 +54,7 @@ func TestLockFollowsTheVersionOfEachDirectory(t *testing.T) {
 	// The file at the top selects nothing, although its version is locked.
 	w.write(".terraform-version", "1.5.7\n")
 	w.write("old/.terraform-version", "1.6\n")
-	w.expectMentions(w.lockTools(versions), map[string]int{" .terraform-version (": 1, `other_versions = ["~> 1.6.0"]`: 1})
+	w.expectMentions(w.lockTools(versions), map[string]int{" .terraform-version (": 1, `add "~> 1.6.0" to other_versions`: 1})
 }
 
 func TestLockReadsTheVersionFileOfATemplate(t *testing.T) {
@@ -63,6 +64,34 @@ func TestLockReadsTheVersionFileOfATemplate(t *testing.T) {
 	w.expectMentions(w.lockTools("1.10.0"), map[string]int{`other_versions = ["1.5.7"]`: 1})
 	w.commit()
 	w.expectMentions(w.lockTools("1.10.0 1.5.7"), map[string]int{"1.5.7 runs in " + devUnit + ", " + prodUnit: 1, "other_versions": 0})
+	w.expectMentions(w.lockTools("1.10.0 1.5.7", "--tree"), map[string]int{"terraform 1.5.7": 4}) // also the workspace and the template
+}
+
+func TestLockWarnsOfUnreadVersionFiles(t *testing.T) {
+	w := newPatternTeam(t)
+	for dir, text := range map[string]string{"any": "latest", "minimum": "min-required", "binary": "1\x00.\x00", "minor": "latest:^1.5"} {
+		w.root(dir)
+		w.write(dir+"/.terraform-version", text)
+	}
+	w.root("broken")
+	w.must(os.Symlink("missing", w.path("broken/.terraform-version")))
+	w.expectMentions(w.lockTools("1.10.0 1.5.7"), map[string]int{
+		"minimum/.terraform-version": 1, "binary/.terraform-version": 1, "broken/.terraform-version": 1,
+		"any/.terraform-version": 0, "minor/.terraform-version": 0,
+	})
+}
+
+func TestTreeHasEachToolVersionOnce(t *testing.T) {
+	w := newPatternTeam(t)
+	w.root("prod")
+	w.lockTools("1.10.0 1.5.7")
+	request := w.evaluate()
+	request.ToolKey, request.ToolVersion = w.path("key.asc"), "1.10.0"
+	for _, version := range []string{"1.10.0", "1.5.7", "~> 1.5.0"} {
+		request.Tools = append(request.Tools, fact.Tool{Name: "terraform", Version: version})
+	}
+	w.helper(0, request, w.lockCommand()...)
+	w.expectMentions(w.helper(0, request, w.lockCommand("--tree")...), map[string]int{"terraform 1.5.7": 1, "terraform 1.10.0": 1})
 }
 
 // The installer takes terragrunt_version from mise's settings, which would put that copy before the locked one.
@@ -105,7 +134,7 @@ func TestBundleSelectsAmongItsVersions(t *testing.T) {
 		s.expectMentions(s.passes("others/0", s.command(strings.Fields(args)...)...).output, map[string]int{"older tool": 1, "tfmirror": 0})
 	}
 	s.expectMentions(s.passes("live", s.command("version")...).output, map[string]int{"locked tool": 1})
-	s.expectMentions(s.passes("others/2", s.command("init")...).output, map[string]int{"locked tool": 1, `other_versions = ["0.7.0"]`: 1})
+	s.expectMentions(s.passes("others/2", s.command("init")...).output, map[string]int{"locked tool": 1, `"0.7.0" to other_versions`: 1})
 	if o := s.observe("others/1", s.command("init")...); o.passed || strings.Contains(o.output, " tool\n") {
 		t.Errorf("another version stands in for an unavailable one:\n%s", o.output)
 	} else {
@@ -123,5 +152,38 @@ func TestBundleSelectsAmongItsVersions(t *testing.T) {
 	s.passes("live", s.command("providers", "schema", "-json")...)
 	if s.observe("live", s.command("providers")...).passed {
 		t.Error("the bundle is not outdated")
+	}
+}
+
+func TestWritingAStateWhereNoVersionFits(t *testing.T) {
+	const unresolved = `--further-program={"name": "tofu", "version": "", "constraint": "~> 0.8.0", "missing": "no such release"}`
+	writes := []string{"state rm a.b", "state remove a.b", "state push a", "workspace new a", "workspace select -or-create a"}
+	for name, further := range map[string][]string{"other versions": {unresolved}, "one version": nil} {
+		t.Run(name, func(t *testing.T) {
+			s := newSite(t, provider.OpenTofu, idleTool)
+			s.write("old/.opentofu-version", "0.7.0")
+			s.write("unresolved/.opentofu-version", "0.8.1")
+			s.commit()
+			s.passes(".", s.export(slices.Concat([]string{"--program-version=1.0.0"}, further, []string{s.bundle})...)...)
+			for _, args := range writes {
+				s.expectMentions(s.passes("old", s.command(strings.Fields(args)...)...).output, map[string]int{`"0.7.0"`: len(further)})
+			}
+			if passed := s.observe("unresolved", s.command("version")...).passed; passed != (further == nil) {
+				t.Errorf("where the unresolved constraint may fit, the command passes: %t", passed)
+			}
+
+			s.editFacts(func(facts fact.Facts) {
+				facts.Set("tool/tofu/0.7.0/"+hostPlatform, map[string]string{"sha256": s.toolSHA256})
+			})
+			for _, args := range writes {
+				o := s.observe("old", s.command(strings.Fields(args)...)...)
+				if o.passed {
+					t.Errorf("%s runs from an outdated bundle", args)
+				}
+				s.expectMentions(o.output, map[string]int{"locked tool": 0, "old/.opentofu-version": 1, ":bundle -- DIR": 1})
+			}
+			s.passes("old", s.command("state", "list")...)
+			s.passes("live", s.command("state", "rm", "a.b")...)
+		})
 	}
 }

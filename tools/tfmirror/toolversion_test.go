@@ -19,7 +19,7 @@ func TestRequiredVersionOfRemoteModule(t *testing.T) {
 		return w.helper(0, request, append([]string{"sync", "--manifest", "-"}, args...)...)
 	}
 	for _, said := range []string{sync("1.12.1"), sync("1.12.1", "--check")} {
-		if strings.Count(said, `other_versions = ["~> 1.5.0"]`) != 1 || !strings.Contains(said, "prod/main.tf") {
+		if strings.Count(said, `"~> 1.5.0" to the other_versions list`) != 1 || !strings.Contains(said, "prod/main.tf") {
 			t.Errorf("want one warning in:\n%s", said)
 		}
 	}

@@ -108,7 +108,7 @@ func (f *withMirrorFlags) addTargetFlags(cmd *cobra.Command) {
 	set.StringVar(&f.tool, "tool", "", "terraform or tofu")
 	set.StringVar(&f.program, "program", "", "its binary")
 	set.StringVar(&f.programStamp, "program-stamp", "", "package.json of its repository, to which --program is then relative")
-	set.StringVar(&f.version, "program-version", "", "its version, if there are further programs")
+	set.StringVar(&f.version, "program-version", "", "its version; empty under tf.local")
 	set.StringArrayVar(&f.furtherPrograms, "further-program", nil, "another locked program, as JSON; repeatable")
 	set.StringArrayVar(&f.furtherStamps, "further-stamp", nil, "package.json of each of those that Bazel has fetched, in their order")
 	set.BoolVar(&f.isLocal, "local", false, "it was not downloaded for the platform of the packages")

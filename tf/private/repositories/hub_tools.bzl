@@ -128,6 +128,8 @@ def further_blocks(hub, program):
     for platform, found in program["programs"].items():
         label = found["program"]
         described = {"missing": found["missing"], "name": program["name"], "version": program["version"]}
+        if not program["version"]:
+            described["constraint"] = program["constraint"]
         blocks.append(target_text(
             "tf_further_program",
             name = "{}/{}".format(name, platform),

@@ -67,7 +67,7 @@ def _further_programs(ctx):
     """The stamps of the further programs, and the helper's arguments for those programs."""
     programs = [target[FurtherProgramInfo] for target in ctx.attr.further_programs]
     stamps = [program.stamp for program in programs if program.stamp]
-    args = ["--program-version=" + ctx.attr.tool[TfToolInfo].version] if programs else []
+    args = ["--program-version=" + ctx.attr.tool[TfToolInfo].version]
     args += ["--further-program=" + json.encode(program.described) for program in programs]
     for stamp in stamps:
         args += ["--further-stamp", {"runfile": runfile(stamp)}]

@@ -5,6 +5,7 @@ package toolversion
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -20,18 +21,25 @@ import (
 type Reader struct {
 	top     string
 	tool    provider.Tool
-	nearest map[string]toolfile.Choice
+	nearest map[string]versionFile
+}
+
+// versionFile is what the version files of one directory say.
+type versionFile struct {
+	choice toolfile.Choice
+	unread error
 }
 
 // NewReader returns a Reader for the workspace in top.
 func NewReader(top string, tool provider.Tool) *Reader {
-	return &Reader{top: top, tool: tool, nearest: map[string]toolfile.Choice{}}
+	return &Reader{top: top, tool: tool, nearest: map[string]versionFile{}}
 }
 
 // Needs are what a directory says about the version.
 type Needs struct {
 	Tool     provider.Tool
 	File     toolfile.Choice // the nearest version file below the top; zero if there is none
+	Unread   error           // names the files there that cannot be read or understood, one in each line
 	Required []config.ToolRequirement
 }
 
@@ -49,20 +57,21 @@ func (r *Reader) Needs(dir string, d *config.Directory, base string) Needs {
 	for i := range required {
 		required[i].File = path.Join(base, required[i].File)
 	}
-	return Needs{Tool: r.tool, File: r.fileOf(dir), Required: required}
+	found := r.fileOf(dir)
+	return Needs{Tool: r.tool, File: found.choice, Unread: found.unread, Required: required}
 }
 
 // FromTemplate returns the needs of a unit that a stack file generates from the directory template. Terragrunt copies the version files
 // there into the unit, where they are the nearest.
 func (r *Reader) FromTemplate(n Needs, template string) Needs {
 	if found, decides := r.fileIn(template); decides {
-		n.File = found
+		n.File, n.Unread = found.choice, found.unread
 	}
 	return n
 }
 
 // fileOf stops below the top, where tf.download takes the place of version files.
-func (r *Reader) fileOf(dir string) toolfile.Choice {
+func (r *Reader) fileOf(dir string) versionFile {
 	found, isKnown := r.nearest[dir]
 	if isKnown || dir == path.Dir(dir) || dir == "" {
 		return found
@@ -76,12 +85,12 @@ func (r *Reader) fileOf(dir string) toolfile.Choice {
 }
 
 // fileIn reads one directory. A file that cannot be read decides too, and allows every version.
-func (r *Reader) fileIn(dir string) (_ toolfile.Choice, decides bool) {
+func (r *Reader) fileIn(dir string) (_ versionFile, decides bool) {
 	choices, err := toolfile.InDir(r.top, dir)
 	if i := slices.IndexFunc(choices, func(c toolfile.Choice) bool { return c.Tool == r.tool }); i >= 0 {
-		return choices[i], true
+		return versionFile{choices[i], errors.Join(err, choices[i].Check())}, true
 	}
-	return toolfile.Choice{}, err != nil
+	return versionFile{unread: err}, err != nil
 }
 
 // Selection is the version that a directory runs.
@@ -118,6 +127,28 @@ func newestFirst(a, b string) int {
 // Allows reports whether an exact version satisfies the version file and each required_version.
 func (n Needs) Allows(version string) bool { return len(n.excluding(version)) == 0 }
 
+// MayAllow reports whether Allows can hold for any version within a constraint. An empty constraint stands for an unknown one.
+func (n Needs) MayAllow(constraint string) bool {
+	all := []string{constraint, n.File.Constraint()}
+	if n.Tool == provider.OpenTofu && canMeet(append(all, ">= 1.12.0")) { // which ignores required_version in *.tf
+		return true
+	}
+	for _, required := range n.Required {
+		all = append(all, required.Constraint)
+	}
+	return constraint == "" || canMeet(all)
+}
+
+// canMeet reports whether one version can satisfy all constraints. An empty or invalid one excludes nothing.
+func canMeet(constraints []string) bool {
+	valid := slices.DeleteFunc(slices.Clone(constraints), func(text string) bool {
+		_, err := provider.ParseConstraint(text)
+		return err != nil
+	})
+	_, isSatisfiable := Join(valid, nil)
+	return isSatisfiable || len(valid) == 0
+}
+
 // excluding returns the needs that rule a version out, beginning with the version file.
 func (n Needs) excluding(version string) (found []config.ToolRequirement) {
 	if n.File.Excludes(version) {
@@ -150,12 +181,12 @@ func (n Needs) Wanted(excluded string) string {
 	return wanted
 }
 
-// Misfit names the file that does not allow a version, and says how to get one that fits.
+// Misfit names the file that does not allow a version, and says how a workspace with other_versions gets one that fits.
 func (n Needs) Misfit(version string) (cause, advice string) {
 	first := n.excluding(version)[0]
 	cause = fmt.Sprintf("%s (%s)", first.File, first.Constraint)
 	if wanted := n.Wanted(version); wanted != "" {
-		return cause, fmt.Sprintf("Add to tf.download, and lock: other_versions = [%q]", wanted)
+		return cause, fmt.Sprintf("Add %q to other_versions of tf.download, and lock", wanted)
 	}
 	return cause, fmt.Sprintf("No version satisfies %s and every required_version, so make them agree", cmp.Or(n.File.File, first.File))
 }

@@ -8,6 +8,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/toolfile"
 )
 
 func requires(constraint string) string {
@@ -80,6 +81,27 @@ func TestOnlyTheSourceOfAUnitSelects(t *testing.T) {
 		needs := NewReader(t.TempDir(), provider.Terraform).Needs("live", &config.Directory{Calls: calls}, ".")
 		if got := needs.Select([]string{"1.15.5", "1.5.7"}); got.Version != want {
 			t.Errorf("selected %+v, want %s", got, want)
+		}
+	}
+}
+
+func TestMayAllow(t *testing.T) {
+	for _, c := range []struct {
+		tool                       provider.Tool
+		file, required, constraint string
+		want                       bool
+	}{
+		{provider.Terraform, "1.6.6", "", "~> 1.6.0", true},
+		{provider.Terraform, "1.6.6", "", "~> 2.0", false},
+		{provider.Terraform, "1.6.6", "", "", true},
+		{provider.Terraform, "1.6.6", "invalid", "~> 1.6.0", true},
+		{provider.Terraform, "", "< 1.6", "~> 1.12.0", false},
+		{provider.OpenTofu, "", "< 1.6", "~> 1.11.0", false},
+		{provider.OpenTofu, "1.12", "< 1.6", "~> 1.12.0", true},
+	} {
+		n := Needs{Tool: c.tool, File: toolfile.Choice{Version: c.file}, Required: []config.ToolRequirement{{Constraint: c.required}}}
+		if got := n.MayAllow(c.constraint); got != c.want {
+			t.Errorf("%+v: got %t", c, got)
 		}
 	}
 }

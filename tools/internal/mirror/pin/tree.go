@@ -69,6 +69,10 @@ func (p *Plan) workspaceNodes(entries resolution.Resolution) (nodes []*resolutio
 		}
 	}
 	for _, d := range entries {
+		isSame := func(n *resolution.Node) bool { return n.Source == d.Source && n.Version == d.Version }
+		if d.Kind == Tool && slices.ContainsFunc(nodes, isSame) { // as for "1.5.7" and "~> 1.5.0"
+			continue
+		}
 		line := resolution.Line{File: resolution.Workspace, Constraint: d.Site}
 		nodes = append(nodes, &resolution.Node{Kind: d.Kind, Source: d.Source, Version: d.Version, Rule: resolution.ByEntry, Line: line})
 	}

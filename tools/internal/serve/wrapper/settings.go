@@ -24,7 +24,7 @@ type Settings struct {
 	Quiet     bool          `json:"quiet"` // no warnings
 	Mirror    stage.Mirror  `json:"mirror"`
 
-	Version  string          `json:"version,omitempty"`  // of Program; set only with Programs
+	Version  string          `json:"version,omitempty"`  // of Program; empty under tf.local
 	Programs []stage.Program `json:"programs,omitempty"` // further ones
 
 	ServesModules bool   `json:"serve_modules"`

@@ -10,6 +10,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/terragrunt"
+	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/format/toolversion"
 	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/serve/stage"
@@ -39,13 +40,24 @@ func withVersionForAnyCommand(ctx context.Context, c command) (command, error) {
 	}
 	place := c.Locate(c.dir, callerDir(c.environ))
 	c.Settings, _ = c.In(place.Checkout, func(string) bool { return false }) // only a fetch stops in a stale shell
-	return withVersion(ctx, c, place)
+	return withVersion(ctx, c, place, nil)
 }
 
-// withVersion gives a command the version of the tool that its directory selects. Without other versions, it reads no file.
-func withVersion(ctx context.Context, c command, place locate.Place) (command, error) {
-	others := c.otherVersions()
-	if len(others) == 0 || place.Name == "" {
+// writesState reports whether a command can write a state, which a newer version may upgrade for good.
+func writesState(line tfcli.CommandLine) bool {
+	switch line.Command {
+	case "apply", "destroy", "import", "init", "refresh", "taint", "untaint",
+		"state mv", "state push", "state replace-provider", "state rm", "workspace new":
+		return true
+	}
+	return line.Command == "workspace select" && line.Enabled("or-create")
+}
+
+// withVersion gives a command the version of the tool that its directory selects. Without other versions, it reads no file, unless a
+// stale shell is about to write a state: the present lock may have the version that this shell lacks.
+func withVersion(ctx context.Context, c command, place locate.Place, stale error) (command, error) {
+	others, isStaleWrite := c.otherVersions(), stale != nil && writesState(c.line)
+	if len(others) == 0 && !isStaleWrite || c.Version == "" || place.Name == "" {
 		return c, nil
 	}
 	versions := []string{c.Version}
@@ -59,11 +71,14 @@ func withVersion(ctx context.Context, c command, place locate.Place) (command, e
 	isAnnounced := slices.Contains([]string{"init", "plan", "apply", "destroy"}, c.line.Command)
 	if !selected.Fits {
 		cause, advice := needs.Misfit(selected.Version)
-		if i := slices.IndexFunc(others, func(p stage.Program) bool { return p.Version == "" }); i >= 0 { // that one may fit
+		if isStaleWrite {
+			return c, fmt.Errorf("%s excludes %s %s, and %w", cause, c.Tool, selected.Version, stale)
+		}
+		if i := slices.IndexFunc(others, func(p stage.Program) bool { return p.Version == "" && needs.MayAllow(p.Constraint) }); i >= 0 {
 			return c, fmt.Errorf("%s excludes %s %s, and one of other_versions is unavailable: %s",
 				cause, c.Tool, selected.Version, others[i].Missing)
 		}
-		if isAnnounced {
+		if isAnnounced || writesState(c.line) {
 			c.warn("%s excludes %s %s, which runs because no locked version fits.\n%s", cause, c.Tool, selected.Version, advice)
 		}
 	}

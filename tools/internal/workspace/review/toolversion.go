@@ -3,7 +3,6 @@ package review
 import (
 	"fmt"
 	"maps"
-	"os"
 	"path"
 	"slices"
 	"strings"
@@ -13,9 +12,9 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/toolfile"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
-	"rules_tf_mirror/tools/internal/support/textfile"
 	"rules_tf_mirror/tools/internal/workspace/buildtree"
 	"rules_tf_mirror/tools/internal/workspace/rootset"
 )
@@ -64,7 +63,8 @@ func checkToolVersions(t *buildtree.Tree, modules []*rootset.Dir, roots []*roots
 		}
 		findings.Warn("%s: %s.\n"+
 			"    To change the whole workspace, %[4]s\n"+
-			"    To change only these, write in tf.download: other_versions = [%[3]q], and in each tf_module and tf_root_module: version = %[3]q",
+			"    To change only these, add %[3]q to the other_versions list of tf.download, "+
+			"and write in each tf_module and tf_root_module: version = %[3]q",
 			findings.List(where), cause, config.AsToolVersion(conflict.constraint), forAll)
 	}
 }
@@ -119,8 +119,12 @@ func (c versionChecker) checkVersionFile(d *rootset.Dir, file string, own *rule.
 	if path.Dir(file) == "." || !c.tree.HasFile(file) {
 		return
 	}
-	content, _ := os.ReadFile(c.tree.Abs(file)) // only advice depends on it
-	text := firstSetting(string(content))
+	choices, _ := toolfile.InDir(c.tree.Abs("."), path.Dir(file)) // only advice depends on it
+	i := slices.IndexFunc(choices, func(choice toolfile.Choice) bool { return choice.File == file })
+	if i < 0 {
+		return
+	}
+	text := choices[i].Version
 	wanted, err := version.NewConstraint(text)
 	if err != nil || !versionInFile.MatchString(text) {
 		return
@@ -129,14 +133,4 @@ func (c versionChecker) checkVersionFile(d *rootset.Dir, file string, own *rule.
 		conflict := versionConflict{constraint: text, version: actual.Original(), isVersionFile: true}
 		c.places[conflict] = append(c.places[conflict], file)
 	}
-}
-
-// firstSetting returns the first line that is not empty without its comment.
-func firstSetting(text string) string {
-	for line := range strings.Lines(strings.TrimPrefix(text, textfile.BOM)) {
-		if setting, _, _ := strings.Cut(line, "#"); strings.TrimSpace(setting) != "" {
-			return strings.TrimSpace(setting)
-		}
-	}
-	return ""
 }

@@ -40,6 +40,6 @@ func TestVersionFiles(t *testing.T) {
 	if strings.Count(said, "-version") != 1 {
 		t.Errorf("want one file in:\n%s", said)
 	}
-	c.Mentions(said, "old/.terraform-version", `other_versions = ["1.5.7"]`)
+	c.Mentions(said, "old/.terraform-version", `add "1.5.7" to the other_versions list`)
 	c.Mentions(c.Warnings(buildgen.Options{ToolVersion: pinned, Tool: provider.OpenTofu}), "tofu/.opentofu-version", `"~> 1.9.0"`, "!old/")
 }

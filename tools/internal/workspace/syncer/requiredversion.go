@@ -71,12 +71,12 @@ func checkRequiredVersions(g gathered, plan *pin.Plan, recorded fact.Facts) []st
 		constraint = config.AsToolVersion(excluding[slices.Index(places, examples[0])])
 	}
 	return []string{fmt.Sprintf("required_version excludes %s %s, so init fails: %s.\n  %s\n  %s\n    ./tools/install %s --version=%s",
-		tool, strings.Join(distinct(excluded), " and "), strings.Join(examples, ", "), otherVersionsAdvice(wanted), callAdvice+advice,
+		tool, strings.Join(distinct(excluded), " and "), strings.Join(examples, ", "), otherVersionsAdvice(g, wanted), callAdvice+advice,
 		shell.Word(g.dir), shell.Word(constraint))}
 }
 
 // otherVersionsAdvice takes what each directory wants, which is empty if its needs contradict each other.
-func otherVersionsAdvice(wanted []string) string {
+func otherVersionsAdvice(g gathered, wanted []string) string {
 	var quoted, advice []string
 	for _, version := range distinct(wanted) {
 		if version == "" {
@@ -85,8 +85,14 @@ func otherVersionsAdvice(wanted []string) string {
 			quoted = append(quoted, strconv.Quote(version))
 		}
 	}
-	if len(quoted) > 0 {
-		advice = append(advice, "To run only these with another version, add to tf.download: other_versions = ["+strings.Join(quoted, ", ")+"]")
+	request := g.Lock.Request
+	declared := slices.DeleteFunc(slices.Clone(request.Tools), func(tool fact.Tool) bool { return tool.Name != string(request.Tool) })
+	switch list := strings.Join(quoted, ", "); {
+	case list == "":
+	case len(declared) > 1: // a second attribute is an error, and a new list would drop versions
+		advice = append(advice, "To run only these with another version, add "+list+" to other_versions of tf.download")
+	default:
+		advice = append(advice, "To run only these with another version, add to tf.download: other_versions = ["+list+"]")
 	}
 	return strings.Join(advice, "\n  ")
 }

@@ -3,6 +3,7 @@ package syncer
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -29,7 +30,11 @@ func checkToolChoices(g gathered, plan *pin.Plan, recorded fact.Facts) (warnings
 	}
 	if files, wanted := unmetVersionFiles(needs, versions); len(files) > 0 {
 		warnings = append(warnings, fmt.Sprintf("no locked version fits these files, so with_mirror runs another: %s.\n  %s\n"+
-			"  If a file is outdated, delete it", abridged(files), otherVersionsAdvice(wanted)))
+			"  If a file is outdated, delete it", abridged(files), otherVersionsAdvice(g, wanted)))
+	}
+	if problems := unreadVersionFiles(g, needs); len(problems) > 0 && len(versions) > 0 {
+		warnings = append(warnings, fmt.Sprintf("these version files select nothing, so with_mirror may run another version: %s.\n"+
+			"  Write a version such as %s in each, or delete it", abridged(problems), versions[0]))
 	}
 	if places := overruledBinaries(g); len(places) > 0 {
 		warnings = append(warnings, fmt.Sprintf("under with_mirror, Terragrunt runs the mirror's %s in place of terraform_binary: %s.\n"+
@@ -70,6 +75,24 @@ func unmetVersionFiles(needs map[string]toolversion.Needs, versions []string) (f
 	return files, wanted
 }
 
+// unreadVersionFiles describes the files that cannot be read or understood, at the top and nearest to each directory.
+func unreadVersionFiles(g gathered, needs map[string]toolversion.Needs) []string {
+	choices, err := toolfile.AtTop(g.dir)
+	problems := []error{err}
+	for _, c := range choices {
+		if c.Tool == g.Lock.Request.Tool {
+			problems = append(problems, c.Check())
+		}
+	}
+	for _, n := range needs {
+		problems = append(problems, n.Unread)
+	}
+	if all := errors.Join(problems...); all != nil {
+		return strings.Split(all.Error(), "\n")
+	}
+	return nil
+}
+
 // overruledVersionFiles describes the nearest version file of each directory, if it selects nothing: it names the other tool, or it is
 // at or above the top and excludes the default version. version is empty for tf.local.
 func overruledVersionFiles(g gathered, dirs []string, version string) (files []string) {
@@ -90,7 +113,7 @@ func nearestChoices(top string, dirs []string) (found [][]toolfile.Choice) {
 	for _, dir := range dirs {
 		for ; !isVisited[dir]; dir = path.Dir(dir) {
 			isVisited[dir] = true
-			choices, _ := toolfile.InDir(top, dir) // the version manager reports a file that it cannot read
+			choices, _ := toolfile.InDir(top, dir) // see unreadVersionFiles
 			if dir == "." {
 				choices, _ = toolfile.AtTop(top)
 			}
