@@ -97,6 +97,19 @@ func TestServerStopsAfterBazelHasWritten(t *testing.T) {
 	}
 }
 
+func TestSyncSaysThatItStopsTheServer(t *testing.T) {
+	for _, flag := range []string{"--json=false", "--json"} {
+		w := newSerialTeam(t)
+		w.publish("widget", "1.0.0")
+		w.root("app", "widget", "~> 1.0")
+		base, stderr := w.newOutputBase(time.Now().Add(-time.Hour)), &signalingBuffer{}
+		code := w.runUnder(base, w.evaluate(), stderr, "sync", flag, "--manifest=-")
+		if code != 0 || strings.Count(stderr.text, "Bazel server") != 1 {
+			t.Errorf("%s: exit code %d:\n%s", flag, code, stderr.text)
+		}
+	}
+}
+
 // A host and a container have different caches. The second run has stopped its server before it waits, and keeps the first run's upgrade.
 func TestRunWaitsForOneWithAnotherCache(t *testing.T) {
 	w := newSerialTeam(t)

@@ -1,15 +1,10 @@
 package main
 
 import (
-	"bytes"
 	"encoding/json"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
 
@@ -72,30 +67,5 @@ func TestSyncWithLockFilesIsBrief(t *testing.T) {
 	w.commit()
 	if out := w.sync(0); strings.Count(out, "\n") != 1 || !strings.Contains(w.read("app/.terraform.lock.hcl"), "1.0.0") {
 		t.Errorf("want one line, and a .terraform.lock.hcl:\n%s", out)
-	}
-}
-
-func TestSyncSaysThatItStopsTheServer(t *testing.T) {
-	client, err := exec.LookPath("true")
-	if err != nil {
-		t.Skip(err)
-	}
-	t.Setenv("BAZEL_REAL", client)
-	for _, flag := range []string{"--json=false", "--json"} {
-		w, outputBase := newSerialTeam(t), t.TempDir()
-		w.publish("widget", "1.0.0")
-		w.root("app", "widget", "~> 1.0")
-		workspace, err := filepath.EvalSymlinks(w.path("."))
-		w.must(err)
-		w.must(os.WriteFile(filepath.Join(outputBase, "DO_NOT_BUILD_HERE"), []byte(workspace), 0o644))
-		var stdout, stderr bytes.Buffer
-		env := &environment{stdin: bytes.NewReader(fact.Encode(w.evaluate())), stdout: &stdout, stderr: &stderr, network: w}
-		env.args = []string{
-			filepath.Join(outputBase, "execroot", "tfmirror"), "sync", flag,
-			"--manifest=-", "--lockfile", w.path(bazelLock), "--extension", teamExtension,
-		}
-		if code := execute(t.Context(), env); code != 0 || strings.Count(stderr.String(), "Bazel server") != 1 {
-			t.Errorf("%s: exit code %d:\n%s%s", flag, code, &stdout, &stderr)
-		}
 	}
 }

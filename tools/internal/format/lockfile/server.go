@@ -32,7 +32,7 @@ func FindServer(executable, lockfile string) *Server {
 		}
 		outputBase := filepath.Dir(dir)
 		workspace, err := os.ReadFile(filepath.Join(outputBase, "DO_NOT_BUILD_HERE"))
-		if err == nil && filepath.Clean(strings.TrimSpace(string(workspace))) == filepath.Dir(lockfile) {
+		if err == nil && fsutil.RealPath(strings.TrimSpace(string(workspace))) == fsutil.RealPath(filepath.Dir(lockfile)) {
 			return &Server{outputBase, lockfile}
 		}
 	}
