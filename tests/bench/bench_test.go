@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"rules_tf_mirror/tests/isolate"
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tests/testtools"
 )
@@ -102,7 +103,7 @@ func newJob(t testing.TB, providers int, platforms []string) *job {
 	})
 	j.run(t, j.command(t, "git", "init -q"))
 	j.run(t, j.command(t, "git", "add MODULE.bazel.lock"))
-	j.run(t, j.command(t, "git", "-c user.name=a -c user.email=a@example.com commit -qm a"))
+	j.run(t, j.command(t, "git", "commit -qm a"))
 	return j
 }
 
@@ -127,7 +128,7 @@ func (j *job) command(t testing.TB, program, args string) *exec.Cmd {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), program, strings.Fields(args)...)
 	cmd.Dir = j.dir
-	cmd.Env = append(j.reg.Env(), "HOME="+j.dir, "PATH="+os.Getenv("PATH"), "CHECKPOINT_DISABLE=1")
+	cmd.Env = isolate.Environ(j.dir, j.reg.Env()...)
 	return cmd
 }
 

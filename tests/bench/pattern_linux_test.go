@@ -53,7 +53,7 @@ func patternJob(t testing.TB, directories int) *job {
 	write("MODULE.bazel.lock", "{\n  \"lockFileVersion\": 26,\n  \"moduleExtensions\": {},\n  \"facts\": {}\n}\n")
 	j.run(t, j.command(t, "git", "init -q"))
 	for _, step := range [][2]string{
-		{"git", "add -A"}, {j.helper, lockPattern}, {"git", "add -A"}, {"git", "-c user.name=a -c user.email=a@example.com commit -qm a"},
+		{"git", "add -A"}, {j.helper, lockPattern}, {"git", "add -A"}, {"git", "commit -qm a"},
 	} {
 		j.run(t, j.command(t, step[0], step[1]))
 	}

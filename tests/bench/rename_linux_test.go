@@ -22,7 +22,7 @@ func BenchmarkRename(b *testing.B) {
 	commit := func() {
 		j.run(b, j.command(b, j.helper, lockPattern))
 		j.run(b, j.command(b, "git", "add -A"))
-		j.run(b, j.command(b, "git", "-c user.name=a -c user.email=a@example.com -c maintenance.auto=false commit -qm a"))
+		j.run(b, j.command(b, "git", "commit -qm a"))
 	}
 	for i := range 2000 {
 		dir := fmt.Sprintf("live/team%d/d%d/", i/10, i%10)

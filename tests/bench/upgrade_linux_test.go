@@ -42,7 +42,7 @@ func upgradeJob(b *testing.B, directories int, lockArgs string) *job {
 	j.run(b, j.command(b, "git", "init -q"))
 	j.run(b, j.command(b, j.helper, lockArgs))
 	j.run(b, j.command(b, "git", "add -A"))
-	j.run(b, j.command(b, "git", "-c user.name=a -c user.email=a@example.com commit -qm a"))
+	j.run(b, j.command(b, "git", "commit -qm a"))
 	publish(0, "1.1.0")
 	host.SetLatency(latency)
 	j.reg.Host("releases.registry.terraform.io").SetLatency(latency)

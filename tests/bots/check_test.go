@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"rules_tf_mirror/tests/isolate"
 )
 
 // A pipeline lets Bazel use MODULE.bazel.lock before the check only if a proposed change leaves the default branch's file alone.
@@ -21,7 +23,7 @@ func TestLockfileModeOfTheCheck(t *testing.T) {
 		rebase      = "git update-ref refs/remotes/origin/main HEAD; CI_MERGE_REQUEST_DIFF_BASE_SHA=$(git rev-parse HEAD)"
 		// The workspace is a subdirectory, whose lockfile is not the only one.
 		checkout = `git init -q; mkdir ws; echo other > MODULE.bazel.lock; cd ws; echo base > MODULE.bazel.lock
-			commit() { git add --all ..; git -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m a; }
+			commit() { git add --all ..; git commit -q --allow-empty -m a; }
 			commit; ` + rebase + `
 			CI_DEFAULT_BRANCH=main
 			bazel() { echo "$2"; }
@@ -52,7 +54,7 @@ func TestLockfileModeOfTheCheck(t *testing.T) {
 		for name, c := range cases {
 			cmd := exec.CommandContext(t.Context(), "sh", "-ec", checkout+c.change+"; commit\n"+step)
 			cmd.Dir = t.TempDir()
-			cmd.Env = append(strings.Fields(c.event), "PATH="+os.Getenv("PATH"), "HOME="+cmd.Dir)
+			cmd.Env = isolate.Environ(cmd.Dir, strings.Fields(c.event)...)
 			if out, err := cmd.Output(); err != nil || string(out) != "--lockfile_mode="+c.want+"\n" {
 				t.Errorf("%s, %s: got %q, %v; want the mode %s", file, name, out, err, c.want)
 			}

@@ -2,12 +2,13 @@ package bots
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
 	"regexp"
 	"runtime"
 	"strings"
 	"testing"
+
+	"rules_tf_mirror/tests/isolate"
 )
 
 const generated = "BUILD MODULE.bazel.lock live/.terraform.lock.hcl live/BUILD.bazel providers.json tf_inventory.json"
@@ -58,7 +59,8 @@ func runTwice(t *testing.T, event, report string) string {
 		`+report)
 	var stderr strings.Builder
 	cmd.Dir = t.TempDir()
-	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + cmd.Dir, "RUNNER_TEMP=" + cmd.Dir, "GITHUB_EVENT_NAME=" + event}
+	cmd.Env = isolate.Environ(cmd.Dir, "RUNNER_TEMP="+cmd.Dir, "GITHUB_EVENT_NAME="+event)
+	cmd.Env = append(cmd.Env, "GIT_CONFIG_NOSYSTEM=1") // a runner has no default author
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {

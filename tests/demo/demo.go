@@ -11,6 +11,7 @@ import (
 
 	"rules_tf_mirror/tests/bazelregistry"
 	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tests/workspace"
 )
 
@@ -96,7 +97,7 @@ func (d *Demo) Close() {
 // The rules are not installed yet.
 func (d *Demo) NewWorkspace(ctx context.Context, bazel string) (*workspace.Workspace, error) {
 	ws := &workspace.Workspace{
-		Bazel: bazel, Dir: d.Repository, Env: os.Environ(), Startup: workspace.ShortLivedJVM(),
+		Bazel: bazel, Dir: d.Repository, Env: os.Environ(), Startup: append(workspace.ShortLivedJVM(), testtools.SharedInstallation()...),
 		OutputBase: filepath.Join(d.Dir, "output_base"), RepositoryCache: filepath.Join(d.Dir, "repository_cache"),
 	}
 	if err := ws.Connect(d.Registry); err != nil {

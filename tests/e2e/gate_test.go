@@ -25,7 +25,6 @@ const (
 // git runs git in the directory above the workspace, which is the root of the repository.
 func (p *project) git(args ...string) string {
 	p.t.Helper()
-	args = append([]string{"-c", "user.name=test", "-c", "user.email=test@example.com"}, args...)
 	cmd := exec.CommandContext(p.t.Context(), "git", args...)
 	cmd.Dir, cmd.Env = p.scratch, p.ws.Env
 	out, err := cmd.CombinedOutput()

@@ -23,7 +23,7 @@ func TestGitOverrideCompilesOnce(t *testing.T) {
 	commitCheckout(t, remote)
 	p.write("../remote/tools/tfmirror/unique.go", "package main\n\n// "+rand.Text()+"\n") // so that the first job compiles
 	run(t, remote, nil, "git", "add", "--all")
-	run(t, remote, nil, "git", "-c", "user.name=x", "-c", "user.email=x@example.com", "commit", "--quiet", "--message=unique")
+	run(t, remote, nil, "git", "commit", "--quiet", "--message=unique")
 	commit := strings.TrimSpace(run(t, remote, nil, "git", "rev-parse", "HEAD"))
 	p.replace("MODULE.bazel", "local_path_override(", "git_override(")
 	p.replace("MODULE.bazel", fmt.Sprintf("path = %q", moduleDir), fmt.Sprintf("remote = %q, commit = %q", remote, commit))

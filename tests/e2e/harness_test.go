@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"rules_tf_mirror/tests/isolate"
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tests/workspace"
@@ -125,8 +126,8 @@ toolchain_type(name = "toolchain")
 
 // environment is what Bazel and the tools get besides the registry's variables.
 func environment(scratch string) []string {
-	env := append([]string{"HOME=" + filepath.Join(scratch, "home"), "PATH=" + os.Getenv("PATH")}, goEnv...)
-	for _, name := range []string{"GOGC", "GOMEMLIMIT", "JAVA_HOME", "TMPDIR", "USE_BAZEL_VERSION", "BAZELISK_HOME"} {
+	env := isolate.Environ(filepath.Join(scratch, "home"), goEnv...)
+	for _, name := range []string{"GOGC", "GOMEMLIMIT", "JAVA_HOME", "TMPDIR"} {
 		if value, ok := os.LookupEnv(name); ok {
 			env = append(env, name+"="+value)
 		}

@@ -17,6 +17,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"rules_tf_mirror/tests/isolate"
 )
 
 var (
@@ -29,7 +31,7 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, "e2e:", err)
 		os.Exit(1)
 	}
-	m.Run()
+	isolate.Run(m)
 }
 
 // prepare finds the repository and Go's caches.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/txtar"
 
+	"rules_tf_mirror/tests/isolate"
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tests/testtools"
 )
@@ -32,6 +33,7 @@ func TestMigrating(t *testing.T) {
 	buildozer := exec.CommandContext(
 		t.Context(), "go", "build", "-o", m.scratch, "github.com/bazelbuild/buildtools/buildozer",
 	)
+	buildozer.Env = isolate.UserEnviron()
 	if out, err := buildozer.CombinedOutput(); err != nil {
 		t.Fatalf("go build of buildozer: %v\n%s", err, out)
 	}

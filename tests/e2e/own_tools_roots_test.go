@@ -92,7 +92,7 @@ tf_provider(name = "provider", binary = ":link", source = "`+acmeHost+`/acme/dem
 	p.pass("run", "//live:tf", "--", "plan", "-no-color")
 	p.wantSilence()
 	p.write(".gitignore", "/bazel-*\n*.tfstate*\n/provider/binary\n")
-	p.shell("git init -q && git add -A && git -c user.name=test -c user.email=test@example.test commit -qm test")
+	p.shell("git init -q && git add -A && git commit -qm test")
 
 	p.write("provider/source.txt", "second")
 	same(p.t, "after a rebuild", []string{"//library:library.test", "//library:library.validate", "//live:live.validate"}, p.test(tests...))

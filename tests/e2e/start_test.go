@@ -21,7 +21,7 @@ func TestStart(t *testing.T) {
 	checkout := filepath.Join(m.scratch, "rules_tf_mirror")
 	commitCheckout(t, checkout)
 
-	const commit = "git add --all && git -c user.name=x -c user.email=x@example.com commit --quiet --message=x"
+	const commit = "git add --all && git commit --quiet --message=x"
 	m.unpack()
 	m.write("modules/pet/main.tf", required("~> 1.0")+"resource \"demo_pet\" \"pet\" { prefix=file(\"${path.module}/name.txt\") }\n")
 	m.write("modules/pet/name.txt", "my")

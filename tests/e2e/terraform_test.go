@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"rules_tf_mirror/tests/isolate"
 	"rules_tf_mirror/tests/testtools"
 )
 
@@ -24,10 +25,10 @@ func (p *project) tool(binary, dir string, more []string, args ...string) string
 	}
 	cmd := exec.CommandContext(p.t.Context(), binary, args...)
 	cmd.Dir = dir
-	cmd.Env = append([]string{
-		"HOME=" + filepath.Join(p.scratch, "home"), "PATH=" + os.Getenv("PATH"), "TF_CLI_CONFIG_FILE=" + config,
+	cmd.Env = append(isolate.Environ(filepath.Join(p.scratch, "home"),
+		"TF_CLI_CONFIG_FILE="+config,
 		"CHECKPOINT_DISABLE=1", "TF_IN_AUTOMATION=1", "HTTPS_PROXY=http://127.0.0.1:1",
-	}, more...)
+	), more...)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		p.t.Fatalf("%s %v: %v\n%s", binary, args, err, out)

@@ -23,7 +23,7 @@ var (
 	ofRunners = regexp.MustCompile(`^(GO[A-Z0-9]+$|CGO_|GO_TEST_|TEST_|RUNFILES_|COVERAGE_)`)
 
 	// These stay only with ONLINE, for the tests that use public hosts.
-	ofProxy = regexp.MustCompile(`(?i)^((https?|all|no)_proxy|GIT_SSL_CAINFO)$`)
+	ofProxy = regexp.MustCompile(`(?i)^(https?|all|no)_proxy$`)
 )
 
 // Keeps reports whether an isolated process has the user's value of a variable.

@@ -11,6 +11,7 @@ import (
 	"runtime"
 	"strings"
 
+	"rules_tf_mirror/tests/isolate"
 	"rules_tf_mirror/tests/testtools"
 )
 
@@ -80,7 +81,7 @@ func (s *story) command(ctx context.Context, title, program, arguments string) e
 	return s.step(title, filepath.Base(program)+" "+arguments, func() (string, error) {
 		cmd := exec.CommandContext(ctx, program, strings.Fields(arguments)...)
 		cmd.Dir = s.demo.Repository
-		cmd.Env = append(s.demo.Registry.Env(), "HOME="+cmd.Dir, "PATH="+os.Getenv("PATH"), "CHECKPOINT_DISABLE=1")
+		cmd.Env = isolate.Environ(cmd.Dir, s.demo.Registry.Env()...)
 		out, err := cmd.Output()
 		if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
 			err = fmt.Errorf("%w\n%s", err, exit.Stderr)

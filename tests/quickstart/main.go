@@ -13,12 +13,14 @@ import (
 	"io"
 	"log"
 	"os"
+	"os/exec"
 	"os/signal"
 	"strings"
 	"syscall"
 	"time"
 
 	"rules_tf_mirror/tests/demo"
+	"rules_tf_mirror/tests/isolate"
 	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tests/testtools/fetch"
 	"rules_tf_mirror/tests/workspace"
@@ -49,6 +51,9 @@ func main() {
 	if err := s.findTools(ctx); err != nil {
 		log.Fatal(err)
 	}
+	if err := downloadModules(ctx); err != nil {
+		log.Fatal(err)
+	}
 	if err := s.run(ctx); err != nil {
 		log.Fatal(err)
 	}
@@ -69,7 +74,21 @@ func (s *story) findTools(ctx context.Context) (err error) {
 	return ctx.Err()
 }
 
+// downloadModules fills Go's module cache for the installer and the helper. The example has neither the user's proxy nor credentials.
+func downloadModules(ctx context.Context) error {
+	out, err := exec.CommandContext(ctx, "go", "list", "-buildvcs=false", "./tools/installer", "./tools/tfmirror").CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("download the Go modules: %w\n%s", err, out)
+	}
+	return nil
+}
+
 func (s *story) run(ctx context.Context) (err error) {
+	cleanUp, err := isolate.Enter()
+	if err != nil {
+		return err
+	}
+	defer cleanUp()
 	dir, err := os.MkdirTemp("", "rules_tf_mirror-quickstart-")
 	if err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"rules_tf_mirror/tests/isolate"
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tests/testtools"
 )
@@ -39,9 +40,7 @@ func run(t *testing.T, reg *registry.Registry, dir string, args ...string) (stri
 	}
 	cmd := exec.CommandContext(t.Context(), terraform(t), args...)
 	cmd.Dir = dir
-	cmd.Env = append([]string{
-		"PATH=" + os.Getenv("PATH"), "HOME=" + home, "TF_CLI_CONFIG_FILE=" + empty, "CHECKPOINT_DISABLE=1",
-	}, reg.Env()...)
+	cmd.Env = append(isolate.Environ(home, "TF_CLI_CONFIG_FILE="+empty), reg.Env()...)
 	out, err := cmd.CombinedOutput()
 	return string(out), err
 }

@@ -7,6 +7,8 @@ import (
 	"os/exec"
 	"regexp"
 	"strings"
+
+	"rules_tf_mirror/tests/isolate"
 )
 
 const (
@@ -49,6 +51,7 @@ func checkMigrating(m monorepo) {
 		return regexp.MustCompile(`(?m)^`+dropped+`.*\n|^.`).ReplaceAllString(m.block(page, "diff"), "")
 	}
 	build := exec.Command("go", "build", "-o", m.top+"/bin", "github.com/bazelbuild/buildtools/buildozer")
+	build.Env = isolate.UserEnviron()
 	if out, err := build.CombinedOutput(); err != nil {
 		m.Fatalf("go build: %v\n%s", err, out)
 	}

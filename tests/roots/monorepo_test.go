@@ -20,6 +20,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"rules_tf_mirror/tests/isolate"
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tests/workspace"
@@ -41,7 +42,7 @@ func TestMain(m *testing.M) {
 			signal.Notify(make(chan os.Signal, 1), ignorable)
 		}
 	}
-	m.Run()
+	isolate.Run(m)
 }
 
 // monorepo is a git repository with a Bazel workspace. Its commands find `bazel`, `terraform` and `roots` on PATH.
@@ -57,9 +58,9 @@ func newMonorepo(t testing.TB, startup []string, mirror ...string) monorepo {
 	top, err := filepath.EvalSymlinks(t.TempDir())
 	source, errSource := filepath.Abs("../..")
 	m := monorepo{TB: t, top: top, reg: registry.Start(t), Workspace: &workspace.Workspace{
-		Bazel: bazel, Dir: top + "/ws", Startup: startup, Env: []string{
-			"HOME=" + top, "PATH=" + top + "/bin:" + os.Getenv("PATH"), "CHECKPOINT_DISABLE=1", "BUILD_WORKSPACE_DIRECTORY=" + top + "/ws",
-		},
+		Bazel: bazel, Dir: top + "/ws", Startup: startup, Env: isolate.Environ(top,
+			"PATH="+top+"/bin:"+os.Getenv("PATH"), "BUILD_WORKSPACE_DIRECTORY="+top+"/ws",
+		),
 	}}
 	for _, name := range []string{"BAZELISK_HOME", "GOGC", "GOMEMLIMIT", "JAVA_HOME", "TMPDIR", "USE_BAZEL_VERSION"} {
 		if value, ok := os.LookupEnv(name); ok {

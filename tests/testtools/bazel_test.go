@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"rules_tf_mirror/tests/isolate"
 )
 
 func TestCheckVersion(t *testing.T) {
@@ -38,6 +40,7 @@ func TestBazelOrder(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("the stand-ins are shell scripts")
 	}
+	isolate.ReplaceUser(t)
 	dir := t.TempDir()
 	script := func(name, version string) string {
 		path := filepath.Join(dir, name)

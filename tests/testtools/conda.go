@@ -14,18 +14,30 @@ import (
 	"time"
 
 	"github.com/gofrs/flock"
+
+	"rules_tf_mirror/tests/isolate"
 )
 
 // CacheDir returns the directory in the user's cache for the tools that tests and the quickstart install.
 func CacheDir() (string, error) {
-	cache, err := os.UserCacheDir()
+	cache, err := isolate.UserCacheDir()
 	return filepath.Join(cache, "rules_tf_mirror"), err
+}
+
+// SharedInstallation returns the startup options with which Bazel unpacks itself once, in CacheDir, and not in each temporary HOME.
+// The default output base and repository cache move there too, so a command has to name its own.
+func SharedInstallation() []string {
+	cache, err := CacheDir()
+	if err != nil {
+		return nil
+	}
+	return []string{"--output_user_root=" + filepath.Join(cache, "bazel")}
 }
 
 // SandboxFlags returns the options with which Bazel's sandbox sees its own installation and the tools, if the user's cache directory is
 // in /tmp, as with a temporary HOME. On Linux, the sandbox has a /tmp of its own.
 func SandboxFlags() []string {
-	cache, err := os.UserCacheDir()
+	cache, err := isolate.UserCacheDir()
 	if err != nil || runtime.GOOS != "linux" || !strings.HasPrefix(cache, "/tmp/") {
 		return nil
 	}
@@ -35,7 +47,7 @@ func SandboxFlags() []string {
 // OtherTerraform returns a terraform for a machine that cannot download one from HashiCorp: the one on PATH, or else conda-forge's
 // build of the version.
 func OtherTerraform(ctx context.Context, version string) (string, error) {
-	if path, err := exec.LookPath("terraform"); err == nil {
+	if path := toolOnPath("terraform"); path != "" {
 		// A link in /tmp would dangle in Bazel's sandbox. But the link of a version manager leads to a program that reads the link's name.
 		if target, err := filepath.EvalSymlinks(path); err == nil && strings.HasPrefix(filepath.Base(target), "terraform") {
 			path = target
@@ -86,7 +98,7 @@ func (p condaPackage) install(ctx context.Context) (string, error) {
 }
 
 func (p condaPackage) create(ctx context.Context, prefix string) error {
-	micromamba, err := exec.LookPath("micromamba")
+	micromamba, err := isolate.UserLookPath("micromamba")
 	if err != nil {
 		return errNoMicromamba
 	}
@@ -107,6 +119,7 @@ func (p condaPackage) create(ctx context.Context, prefix string) error {
 	log.Printf("installing %s %s from conda-forge into %s", p.name, p.version, prefix)
 	cmd := exec.CommandContext(ctx, micromamba, "create", "--yes", "--quiet", "--prefix", prefix,
 		"--override-channels", "--channel", "conda-forge", p.name+"=="+p.version)
+	cmd.Env = isolate.UserEnviron()
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("micromamba could not install %s %s: %w: %s", p.name, p.version, err, lastLine(out))
 	}

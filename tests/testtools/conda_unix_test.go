@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"rules_tf_mirror/tests/isolate"
 )
 
 // fakeMicromamba lays out what matters of conda-forge's packages. Its Bazel prints its arguments.
@@ -28,6 +30,7 @@ chmod +x "$prefix"/bin/*
 
 // bareMachine has Go, a new HOME, and a Bazelisk that finds no release. It returns the directory on PATH.
 func bareMachine(t *testing.T) (bin string) {
+	isolate.ReplaceUser(t)
 	bin = t.TempDir()
 	for _, name := range []string{"go", "mkdir", "touch", "chmod"} {
 		path, err := exec.LookPath(name)

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"rules_tf_mirror/tests/isolate"
 )
 
 // hasOnlyLoopback reports whether this process can reach no other machine.
@@ -20,7 +22,7 @@ func hasOnlyLoopback() bool {
 // WithoutNetwork runs the body of a top-level test in a child process, whose network namespace has only loopback.
 func WithoutNetwork(t *testing.T, body func(*testing.T), flags ...string) {
 	Long(t)
-	const marker = "TESTTOOLS_WITHOUT_NETWORK"
+	const marker = "TEST_WITHOUT_NETWORK"
 	if os.Getenv(marker) != "" {
 		if err := enableLoopback(); err != nil {
 			t.Skipf("cannot enable the loopback interface: %v", err)
@@ -29,7 +31,7 @@ func WithoutNetwork(t *testing.T, body func(*testing.T), flags ...string) {
 		return
 	}
 	cmd := exec.CommandContext(t.Context(), os.Args[0], append(flags, "-test.v", "-test.run=^"+t.Name()+"$")...)
-	cmd.Env = append(os.Environ(), marker+"=1")
+	cmd.Env = append(isolate.UserEnviron(), marker+"=1")
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWNET,
 		UidMappings: []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}},

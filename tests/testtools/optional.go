@@ -3,11 +3,16 @@ package testtools
 import (
 	"os"
 	"testing"
+
+	"rules_tf_mirror/tests/isolate"
 )
 
 // Optional returns the path of the binary that a variable names. It skips the test if that is unset.
 func Optional(t testing.TB, variable string) string {
 	t.Helper()
+	if !isolate.Keeps(variable) {
+		t.Fatalf("tests do not see %s: add it to tests/isolate/variables.go", variable)
+	}
 	Long(t)
 	path := os.Getenv(variable)
 	if path == "" {

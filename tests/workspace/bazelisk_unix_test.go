@@ -12,6 +12,7 @@ import (
 	"sync"
 	"testing"
 
+	"rules_tf_mirror/tests/isolate"
 	"rules_tf_mirror/tests/testtools"
 )
 
@@ -55,6 +56,7 @@ func TestBazelisk(t *testing.T) {
 	for name := range strings.FieldsSeq("BAZEL USE_BAZEL_VERSION BAZELISK_HOME BAZELISK_BASE_URL XDG_CACHE_HOME NO_PROXY no_proxy") {
 		t.Setenv(name, "")
 	}
+	isolate.ReplaceUser(t)
 	t.Setenv("HOME", home.Dir)
 	t.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
 	t.Setenv("HTTPS_PROXY", server.URL) // a search for the latest release would show

@@ -41,7 +41,7 @@ func (w *Workspace) Commit(ctx context.Context) error {
 	for _, command := range []string{
 		"init --quiet --initial-branch=main",
 		"add --all",
-		"-c user.name=example -c user.email=example@example.com -c commit.gpgsign=false commit --quiet --message=example",
+		"commit --quiet --message=example",
 	} {
 		if err := git(ctx, w.Dir, strings.Fields(command)...); err != nil {
 			return err

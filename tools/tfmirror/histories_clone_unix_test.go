@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tests/isolate"
 	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/serve/stage"
@@ -36,7 +37,7 @@ type workingCopy struct {
 // newWorkingCopy returns an empty directory with the settings and the registry of a team.
 func (h *timeline) newWorkingCopy(w team, r *releases, variables ...string) *workingCopy {
 	w.dir = fsutil.RealPath(w.TempDir())
-	env := append(w.reg.Env(), "HOME="+w.TempDir(), "PATH="+h.path, "CHECKPOINT_DISABLE=1", "TF_CLI_ARGS=-no-color",
+	env := append(isolate.Environ(w.TempDir(), w.reg.Env()...), "PATH="+h.path, "TF_CLI_ARGS=-no-color",
 		"TG_NON_INTERACTIVE=true", "TG_NO_COLOR=true", "GOGC=800") // less garbage collection while the tools start
 	return &workingCopy{team: &w, releases: r, env: append(env, variables...), outputBase: w.TempDir(), isInitialized: map[string]bool{}}
 }

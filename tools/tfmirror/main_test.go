@@ -13,14 +13,19 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"rules_tf_mirror/tests/isolate"
 	"rules_tf_mirror/tests/registry"
 	"rules_tf_mirror/tools/internal/format/fact"
 )
 
 // TestMain puts tfmirror on PATH: this test binary, started by that name.
 func TestMain(m *testing.M) {
-	testscript.Main(m, map[string]func(){"tfmirror": main})
+	testscript.Main(isolated{m}, map[string]func(){"tfmirror": main})
 }
+
+type isolated struct{ m *testing.M }
+
+func (i isolated) Run() int { return isolate.Run(i.m) }
 
 const (
 	host   = "registry.acme.dev"
@@ -57,8 +62,7 @@ func TestScripts(t *testing.T) {
 			net := registry.Files{"main.tf": fmt.Sprintf(block, host+"/"+widget)}
 			reg.Host(host).Module("acme/net/aws").Version("1.0.0", "").Archive(net.TarGz(), 0)
 			env.Values[registryKey{}] = reg
-			env.Vars = append(env.Vars, reg.Env()...)
-			env.Setenv("HOME", env.WorkDir)
+			env.Vars = append(env.Vars, isolate.Environ(env.WorkDir, reg.Env()...)...)
 			env.Setenv("FINGERPRINT", reg.DefaultKey().Fingerprint())
 			return nil
 		},

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"rules_tf_mirror/tests/isolate"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 )
@@ -49,7 +50,7 @@ func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == asHelper {
 		os.Exit(actAsHelper(os.Args[2], os.Args[3], os.Args[4:]))
 	}
-	os.Exit(m.Run())
+	os.Exit(isolate.Run(m))
 }
 
 // actAsHelper behaves as the mode says and notes each call in the log.

@@ -33,7 +33,7 @@ func (p *project) rule(setting, value, attributes string) {
 
 func (p *project) git(args ...string) {
 	p.Helper()
-	_, err := git.Runner{Dir: p.checkout, Flags: []string{"-c", "user.name=a", "-c", "user.email=a"}}.Run(p.Context(), args...)
+	_, err := git.Runner{Dir: p.checkout}.Run(p.Context(), args...)
 	p.must(err)
 }
 

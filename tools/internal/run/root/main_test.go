@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"rules_tf_mirror/tests/isolate"
 )
 
 // TestMain runs the tests in parallel, each in a process of its own. They cannot use t.Parallel, because a root reads the working
@@ -18,7 +20,7 @@ func TestMain(m *testing.M) {
 	flag.Parse()
 	isSerial := testing.Short() || testFlag("parallel") == 1 || strings.Contains(testFlag("run").(string), "/")
 	if isSerial || testFlag("list") != "" {
-		os.Exit(m.Run())
+		os.Exit(isolate.Run(m))
 	}
 	code, err := runInProcesses(m)
 	if err != nil {
@@ -38,7 +40,7 @@ func runInProcesses(m *testing.M) (code int, err error) {
 	}
 	names := strings.Fields(string(list))
 	if len(names) < 2 {
-		return m.Run(), nil
+		return isolate.Run(m), nil
 	}
 	last := len(names) - 1
 	var (
@@ -64,7 +66,7 @@ func runInProcesses(m *testing.M) (code int, err error) {
 	if err := flag.Set("test.run", "^"+names[last]+"$"); err != nil {
 		return 0, err
 	}
-	return max(code, m.Run()), nil
+	return max(code, isolate.Run(m)), nil
 }
 
 // packageSummary matches what a test binary prints about all of its tests. With -json, lines start with a control character.

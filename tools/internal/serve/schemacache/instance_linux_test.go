@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"rules_tf_mirror/tests/isolate"
 	"rules_tf_mirror/tests/testtools"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
@@ -53,7 +54,7 @@ func TestProviderDiesWithKilledParent(t *testing.T) {
 	text, err := json.Marshal(o)
 	must(t, err)
 	parent := exec.CommandContext(t.Context(), os.Args[0], "-test.run="+t.Name())
-	parent.Env = []string{variable + "=" + string(text)}
+	parent.Env = isolate.Environ(t.TempDir(), variable+"="+string(text))
 	_, err = parent.StdinPipe()
 	must(t, err)
 	log, err := parent.StdoutPipe()

@@ -1,7 +1,6 @@
 package git
 
 import (
-	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
@@ -18,12 +17,11 @@ func editedWorkspace(t *testing.T) *Revision {
 	cmd := exec.Command("sh", "-ec", `
 git init; mkdir ws; echo old > outside; cd ws
 for name in edited gone same; do echo "$name" > "$name"; done
-: > empty; ln -s ../outside link; git add -A; git -c user.name=a -c user.email=a commit -m base
+: > empty; ln -s ../outside link; git add -A; git commit -m base
 for name in edited added untracked ../outside ../stray; do echo new > "$name"; done
 git add added; rm gone; touch -h -t 200001010000 *
 `)
 	cmd.Dir = t.TempDir()
-	cmd.Env = append(Environ(), "GIT_CONFIG_GLOBAL="+os.DevNull)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

@@ -162,8 +162,7 @@ func (c *Checkout) ExpectOutOfDate(want ...string) {
 func (c *Checkout) IgnoresCase() bool { return fsutil.Exists(filepath.Join(c.Dir, "module.BAZEL")) }
 
 func (c *Checkout) TryGit(args ...string) error {
-	runner := git.Runner{Dir: c.Dir, Flags: []string{"-c", "user.name=a", "-c", "user.email=a", "-c", "maintenance.auto=false"}}
-	runner.Env = []string{"GIT_CONFIG_GLOBAL=" + os.DevNull}
+	runner := git.Runner{Dir: c.Dir}
 	_, err := runner.Run(c.Context(), args...)
 	return err
 }

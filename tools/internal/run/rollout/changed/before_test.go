@@ -2,7 +2,6 @@ package changed
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -40,8 +39,7 @@ func TestAddressesBefore(t *testing.T) {
 	write("file/state.hcl", `key = "file"`)
 	writeRoot("old", "d", `key = "old"`, "")
 	writeRoot("same", "e", `key = "same"`, "")
-	runner := git.Runner{Dir: top, Flags: []string{"-c", "user.name=a", "-c", "user.email=a"}}
-	runner.Env = []string{"GIT_CONFIG_GLOBAL=" + os.DevNull}
+	runner := git.Runner{Dir: top}
 	for _, command := range []string{"init", "add -A", "commit -m base", "mv ws/old ws/new"} {
 		_, err := runner.Run(t.Context(), strings.Fields(command)...)
 		must(err)

@@ -2,7 +2,6 @@ package changed
 
 import (
 	"maps"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
@@ -14,7 +13,6 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/support/fsutil"
-	"rules_tf_mirror/tools/internal/support/git"
 )
 
 var environmentFiles = map[string]string{
@@ -82,9 +80,8 @@ func TestSelectEnvironments(t *testing.T) {
 	for name, text := range environmentFiles {
 		write(name, text)
 	}
-	cmd := exec.Command("sh", "-ec", "git init; git add .; git -c user.name=a -c user.email=a commit -m base")
+	cmd := exec.Command("sh", "-ec", "git init; git add .; git commit -m base")
 	cmd.Dir = dir
-	cmd.Env = append(git.Environ(), "GIT_CONFIG_GLOBAL="+os.DevNull)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

@@ -1,7 +1,6 @@
 package changed
 
 import (
-	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
@@ -12,7 +11,6 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
 	"rules_tf_mirror/tools/internal/support/fsutil"
-	"rules_tf_mirror/tools/internal/support/git"
 )
 
 // repository commits files on the branch main, and returns its directory and a shell there.
@@ -28,12 +26,12 @@ func repository(t *testing.T, setup string, files map[string]string) (dir string
 	}
 	sh = func(script string) {
 		cmd := exec.Command("sh", "-ec", script)
-		cmd.Dir, cmd.Env = dir, append(git.Environ(), "GIT_CONFIG_GLOBAL="+os.DevNull)
+		cmd.Dir = dir
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("%s: %v\n%s", script, err, out)
 		}
 	}
-	sh(setup + "; git init -b main; git add .; git -c user.name=a -c user.email=a commit -m base")
+	sh(setup + "; git init -b main; git add .; git commit -m base")
 	return dir, sh
 }
 

@@ -1,7 +1,6 @@
 package changed
 
 import (
-	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
@@ -22,7 +21,7 @@ func bloblessClone(t *testing.T, afterwards string) string {
 		t.Fatal(err)
 	}
 	cmd := exec.Command("sh", "-ec", `
-git config --global user.name a; git config --global user.email a; git config --global protocol.file.allow always
+git config --global protocol.file.allow always
 git init lib; cd lib; ln -s ../same link; git add .; git commit -m lib; cd ..
 git init origin; cd origin; git config uploadpack.allowFilter true; git config uploadpack.allowAnySHA1InWant true
 for name in BUILD gone reverted same 'odd "name"' script; do echo "old $name" > "$name"; done
@@ -36,7 +35,6 @@ echo "old reverted" > reverted; chmod +x script; touch -h -t 200001010000 *
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	t.Setenv("GIT_CONFIG_GLOBAL", os.DevNull)
 	return top + "/clone"
 }
 

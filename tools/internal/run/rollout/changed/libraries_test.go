@@ -2,7 +2,6 @@ package changed
 
 import (
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -65,8 +64,7 @@ func TestLibrariesSelectRootsWithBuiltInputs(t *testing.T) {
 	for name, text := range polyglot {
 		write(name, text)
 	}
-	runner := git.Runner{Dir: dir, Flags: []string{"-c", "user.name=a", "-c", "user.email=a"}}
-	runner.Env = []string{"GIT_CONFIG_GLOBAL=" + os.DevNull}
+	runner := git.Runner{Dir: dir}
 	for _, command := range []string{"init", "add -A", "commit -m a"} {
 		if _, err := runner.Run(t.Context(), strings.Fields(command)...); err != nil {
 			t.Fatal(err)

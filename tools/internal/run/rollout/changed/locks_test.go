@@ -41,8 +41,7 @@ func TestGeneratedLocksAreNoChange(t *testing.T) {
 	for dir, c := range cases {
 		write(dir, c.before)
 	}
-	runner := git.Runner{Dir: top, Flags: []string{"-c", "user.name=a", "-c", "user.email=a"}}
-	runner.Env = []string{"GIT_CONFIG_GLOBAL=" + os.DevNull}
+	runner := git.Runner{Dir: top}
 	for _, command := range []string{"init", "add -A", "commit -m a"} {
 		_, err := runner.Run(t.Context(), strings.Fields(command)...)
 		must(err)

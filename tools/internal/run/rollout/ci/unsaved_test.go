@@ -15,6 +15,7 @@ import (
 
 	"github.com/gofrs/flock"
 
+	"rules_tf_mirror/tests/isolate"
 	"rules_tf_mirror/tools/internal/run/rollout"
 	"rules_tf_mirror/tools/internal/run/rollout/ci/forge"
 	"rules_tf_mirror/tools/internal/run/rollout/ci/record"
@@ -30,8 +31,7 @@ const (
 func TestMain(m *testing.M) {
 	mode := os.Getenv("DETACHED_APPLY")
 	if mode == "" {
-		os.Unsetenv("GIT_SSL_CAINFO") // it would override the authority of a test's server
-		os.Exit(m.Run())
+		os.Exit(isolate.Run(m))
 	}
 	if mode == "root" {
 		os.Exit(outliveParent(os.Args[1]))
