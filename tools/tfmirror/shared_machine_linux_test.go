@@ -67,7 +67,7 @@ func checkInitWaitsForModules(s *site) {
 
 // checkReadOnlyHome runs in a home in which earlier commands have created all directories of the cache.
 func checkReadOnlyHome(s *site) {
-	command, _ := unshare()
+	command, _ := unshare("")
 	if out, err := exec.Command(command[0], append(command[1:], "true")...).CombinedOutput(); err != nil {
 		s.Skipf("no mount namespace: %v: %s", err, out)
 	}
