@@ -186,6 +186,13 @@ func (p *project) shutdown() {
 	}
 }
 
+func (p *project) must(err error) {
+	p.t.Helper()
+	if err != nil {
+		p.t.Fatal(err)
+	}
+}
+
 func (p *project) write(name, text string) {
 	p.t.Helper()
 	if err := p.ws.Write(name, text); err != nil {
