@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"rules_tf_mirror/tests/testtools"
 )
 
 // Files of an example, with all spellings. The page's expressions must find `want` in them, and nothing else.
@@ -174,6 +176,7 @@ func (m manager) find(file, text string) []dependency {
 // The workflow of the page has no mistake that actionlint knows.
 func TestWorkflow(t *testing.T) {
 	t.Parallel()
+	testtools.DependOn(t, "go.mod")
 	cmd := exec.CommandContext(t.Context(), "go", "run", "github.com/rhysd/actionlint/cmd/actionlint", "-")
 	cmd.Stdin = strings.NewReader(blocks(t, "yaml")[0])
 	if out, err := cmd.CombinedOutput(); err != nil {

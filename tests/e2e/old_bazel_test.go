@@ -26,7 +26,7 @@ var hasFacts = sync.OnceValue(func() bool {
 // requireFacts skips a test that the Bazel is too old for.
 func requireFacts(t *testing.T) {
 	t.Helper()
-	testtools.Long(t)
+	testtools.RequireBazel(t)
 	name, _, _ := strings.Cut(t.Name(), "/")
 	if !slices.Contains(withoutFacts, name) && !hasFacts() {
 		t.Skip("this Bazel records no facts")

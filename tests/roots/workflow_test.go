@@ -35,6 +35,7 @@ var (
 )
 
 func TestWorkflowSyntax(t *testing.T) {
+	testtools.DependOn(t, "go.mod", "e2e/example/.github")
 	cmd := exec.CommandContext(t.Context(), "go", "run", "github.com/rhysd/actionlint/cmd/actionlint", testWorkflow, deployWorkflow)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-version"
+
+	"rules_tf_mirror/tests/isolate"
 )
 
 // The oldest Bazel whose facts are right (bazelbuild/bazel#28718).
@@ -38,22 +40,11 @@ var bazelVersionLine = regexp.MustCompile(`(?m)^(?:bazel|Build label:) v?(\d+\.\
 //
 // Bazelisk and conda-forge are asked for the release that tools/install writes. The error says why each was not taken.
 func Bazel(ctx context.Context) (string, error) {
-	if path := os.Getenv("BAZEL"); path != "" {
-		return behindBazelisk(ctx, path), nil
+	own, err := usersBazel(ctx)
+	if err == nil {
+		return own, nil
 	}
-	tried := []string{"BAZEL is not set"}
-	for _, name := range []string{"bazel", "bazelisk"} {
-		path, err := exec.LookPath(name)
-		if err != nil {
-			tried = append(tried, "no "+name+" on PATH")
-			continue
-		}
-		if err := checkUsable(ctx, path); err != nil {
-			tried = append(tried, fmt.Sprintf("%s: %v", path, err))
-			continue
-		}
-		return behindBazelisk(ctx, path), nil
-	}
+	tried := []string{err.Error()}
 
 	pinned, err := pinnedBazel()
 	if err != nil {
@@ -83,6 +74,27 @@ func Bazel(ctx context.Context) (string, error) {
 		tried = append(tried, err.Error())
 	}
 	return "", fmt.Errorf("no Bazel: %s", strings.Join(slices.Compact(tried), "; "))
+}
+
+// usersBazel tries the first two sources of Bazel.
+func usersBazel(ctx context.Context) (string, error) {
+	if path := os.Getenv("BAZEL"); path != "" {
+		return behindBazelisk(ctx, path), nil
+	}
+	tried := []string{"BAZEL is not set"}
+	for _, name := range []string{"bazel", "bazelisk"} {
+		path, err := isolate.UserLookPath(name)
+		if err != nil {
+			tried = append(tried, "no "+name+" on PATH")
+			continue
+		}
+		if err := checkUsable(ctx, path); err != nil {
+			tried = append(tried, fmt.Sprintf("%s: %v", path, err))
+			continue
+		}
+		return behindBazelisk(ctx, path), nil
+	}
+	return "", errors.New(strings.Join(tried, "; "))
 }
 
 // exampleDir returns a workspace with the .bazelversion that tools/install writes. This module's own names a later release.
@@ -136,7 +148,7 @@ func behindBazelisk(ctx context.Context, path string) string {
 }
 
 // Bazelisk returns the path of the Bazelisk that go.mod pins. `go tool` would compile the standard library again, with other flags.
-var Bazelisk = sync.OnceValues(func() (string, error) { return build("bazelisk", ".", "go.mod", "github.com/bazelbuild/bazelisk") })
+var Bazelisk = sync.OnceValues(func() (string, error) { return build(".", "github.com/bazelbuild/bazelisk", "go.mod") })
 
 // checkUsable is NewEnough, and also refuses the one later release that MODULE.bazel excludes.
 func checkUsable(ctx context.Context, path string) error {
@@ -194,6 +206,7 @@ func runInExample(ctx context.Context, bazel, option string) (string, error) {
 	defer cancel()
 	cmd := exec.CommandContext(ctx, bazel, option)
 	cmd.Dir = dir
+	cmd.Env = append(isolate.UserEnviron(), "PWD="+dir)
 	return output(cmd)
 }
 
@@ -211,13 +224,10 @@ func moduleRoot() (string, error) {
 	if runfilesRoot != "" {
 		return runfilesRoot, nil
 	}
-	cmd := exec.Command("go", "env", "GOMOD")
-	cmd.Dir, cmd.Env = startDir, startEnviron
-	out, err := cmd.Output()
+	file, err := runGo(startDir, "env", "GOMOD")
 	if err != nil {
-		return "", fmt.Errorf("go env GOMOD: %w", err)
+		return "", err
 	}
-	file := strings.TrimSpace(string(out))
 	if file == "" || file == os.DevNull {
 		return "", fmt.Errorf("the working directory is in no Go module")
 	}

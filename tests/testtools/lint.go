@@ -36,6 +36,7 @@ func TerraformDocs(t testing.TB) string {
 // StandIn returns the path of a script that takes the place of a tool: tflint.sh or terraform-docs.sh.
 func StandIn(t testing.TB, name string) string {
 	t.Helper()
+	DependOn(t, "tests/testtools/standin")
 	root, err := moduleRoot()
 	if err != nil {
 		t.Fatal(err)

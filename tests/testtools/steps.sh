@@ -12,6 +12,9 @@ count_cpu() {
 # report RESULT SECONDS CPU_SECONDS NAME adds a line to the summary.
 report() { printf '%-4s %5d s %5d CPU s  %s\n' "$@" >>"$scratch/summary"; }
 
+# left_out WHAT adds a line to the summary for something that has not run.
+left_out() { report skip 0 0 "$1"; }
+
 # step NAME COMMAND... runs a command in this shell, and reports it.
 step() {
   count_cpu
@@ -20,6 +23,14 @@ step() {
   "${@:2}" || result=FAIL
   count_cpu
   report "$result" $((SECONDS - start)) $((cpu_seconds - cpu_before)) "$1"
+}
+
+# fetch_tools [VARIABLE...] downloads terraform, tofu and providers, and exports their variables.
+# shellcheck disable=SC2120 # only .ci/run names variables
+fetch_tools() {
+  local assignment
+  go run ./tests/testtools/cmd/fetchtools "$@" >"$scratch/variables" || return
+  while IFS= read -r assignment; do export "${assignment?}"; done <"$scratch/variables"
 }
 
 summarize() {

@@ -12,13 +12,14 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tests/isolate"
+	"rules_tf_mirror/tests/testtools"
 )
 
 // TestMain runs the tests in parallel, each in a process of its own. They cannot use t.Parallel, because a root reads the working
-// directory and the environment of its process. With -short, -parallel=1 or a -run that selects subtests, all run in this process.
+// directory and the environment of its process. In a short run, and with -parallel=1 or a -run of subtests, all run in this process.
 func TestMain(m *testing.M) {
 	flag.Parse()
-	isSerial := testing.Short() || testFlag("parallel") == 1 || strings.Contains(testFlag("run").(string), "/")
+	isSerial := testtools.IsShortRun() || testFlag("parallel") == 1 || strings.Contains(testFlag("run").(string), "/")
 	if isSerial || testFlag("list") != "" {
 		os.Exit(isolate.Run(m))
 	}
@@ -64,6 +65,10 @@ func runInProcesses(m *testing.M) (code int, err error) {
 	}
 	running.Wait()
 	if err := flag.Set("test.run", "^"+names[last]+"$"); err != nil {
+		return 0, err
+	}
+	// Without this list of inputs, which would lack those of the other processes, go test caches no result.
+	if err := flag.Set("test.testlogfile", ""); err != nil {
 		return 0, err
 	}
 	return max(code, isolate.Run(m)), nil
