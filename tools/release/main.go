@@ -1,4 +1,4 @@
-// Command release writes the files of a release: the helper for each platform, and the module's sources.
+// Command release writes the files of a release: the helper for each platform, and the module's sources. It prints the release notes.
 //
 //	go run ./tools/release --tag v0.2.0 --repository OWNER/NAME --out dist
 //
@@ -28,6 +28,7 @@ func main() {
 	flag.StringVar(&r.tag, "tag", "", "`tag` of the release: v, and the version in MODULE.bazel")
 	flag.StringVar(&r.repository, "repository", os.Getenv("GITHUB_REPOSITORY"), "`OWNER/NAME` of the repository on GitHub")
 	flag.StringVar(&r.out, "out", ".", "output `directory`")
+	flag.StringVar(&r.bazelBin, "bazel-bin", "", "also archive the API documentation that Bazel has built in this `directory`")
 	names := flag.String("platforms", platforms, "`platforms` to build the helper for, separated by commas")
 	docs := flag.Bool("update-docs", false, "only mark the version as released in README.md and CHANGELOG.md")
 	flag.Parse()
@@ -47,6 +48,16 @@ type release struct {
 	tag        string
 	repository string
 	out        string
+	bazelBin   string
+}
+
+func (r release) version() string { return strings.TrimPrefix(r.tag, "v") }
+func (r release) sources() string { return "rules_tf_mirror-" + r.tag + ".tar.gz" }
+func (r release) prefix() string  { return "rules_tf_mirror-" + r.version() } // the top directory of sources
+
+// url returns where GitHub serves a file of the release.
+func (r release) url(name string) string {
+	return fmt.Sprintf("https://github.com/%s/releases/download/%s/%s", r.repository, r.tag, name)
 }
 
 var moduleVersion = regexp.MustCompile(`(?m)^    version = "(.*)",$`)
@@ -80,9 +91,31 @@ func (r release) run(ctx context.Context, platforms []string) error {
 		}
 	}
 	for i := range files {
-		files[i].name = "rules_tf_mirror-" + version + "/" + files[i].name
+		files[i].name = r.prefix() + "/" + files[i].name
 	}
-	_, err = writeArchive(filepath.Join(r.out, fmt.Sprintf("rules_tf_mirror-%s.tar.gz", r.tag)), files)
+	sum, err := writeArchive(filepath.Join(r.out, r.sources()), files)
+	if err != nil {
+		return err
+	}
+	if r.bazelBin != "" {
+		if err := r.writeAPIDocs(); err != nil {
+			return err
+		}
+	}
+	return r.writeNotes(os.Stdout, os.DirFS("."), sum)
+}
+
+// writeAPIDocs writes the archive from which registry.bazel.build shows the module's API.
+func (r release) writeAPIDocs() error {
+	var files []file
+	for _, name := range []string{"docs/defs.binaryproto", "docs/extensions.binaryproto"} {
+		content, err := os.ReadFile(filepath.Join(r.bazelBin, name))
+		if err != nil {
+			return fmt.Errorf("%w\nRun first: bazel build //docs:defs //docs:extensions", err)
+		}
+		files = append(files, file{name: name, content: content})
+	}
+	_, err := writeArchive(filepath.Join(r.out, "rules_tf_mirror-"+r.tag+".docs.tar.gz"), files)
 	return err
 }
 
@@ -129,8 +162,7 @@ func (r release) buildHelpers(
 		if err != nil {
 			return "", fmt.Errorf("%s: %w", name, err)
 		}
-		table += fmt.Sprintf("    %q: {\n        \"sha256\": %q,\n        \"url\": %q,\n    },\n", platform, sum,
-			fmt.Sprintf("https://github.com/%s/releases/download/%s/%s", r.repository, r.tag, name))
+		table += fmt.Sprintf("    %q: {\n        \"sha256\": %q,\n        \"url\": %q,\n    },\n", platform, sum, r.url(name))
 	}
 	return table, nil
 }

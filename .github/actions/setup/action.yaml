@@ -11,6 +11,14 @@ runs:
       with:
         go-version: 1.26.x
         check-latest: true
+    - name: Prepare Ubuntu
+      # AppArmor denies the user namespaces that Bazel's sandbox and the tests without a network need.
+      if: runner.os == 'Linux'
+      shell: bash
+      run: |
+        sudo sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0
+        sudo apt-get update
+        sudo apt-get install --yes --no-install-recommends busybox-static zsh
     - name: Download and verify the tools
       # Tests would skip what is missing, so this step fails instead.
       shell: bash
@@ -21,7 +29,7 @@ runs:
       env:
         USE_BAZEL_VERSION: ${{ inputs.bazel }}
       run: |
-        bazelisk=$(go tool -n bazelisk)
+        bazelisk=$(command -v bazelisk)
         bazel=$(BAZEL=$bazelisk go run ./tests/testtools/cmd/findbazel)
         "$bazel" --version
         echo "BAZEL=$bazel" >>"$GITHUB_ENV"
