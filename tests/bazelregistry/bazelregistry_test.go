@@ -55,19 +55,3 @@ func TestRequestsAreRecordedWhileDown(t *testing.T) {
 		}
 	}
 }
-
-func TestResponds(t *testing.T) {
-	r := Start(t)
-	url := r.URL() + "/bazel_registry.json"
-	if !responds(url) {
-		t.Error("a running registry does not respond")
-	}
-	r.SetDown(true)
-	if responds(url) {
-		t.Error("a registry responds behind a firewall")
-	}
-	r.Close()
-	if responds(url) {
-		t.Error("a closed port responds")
-	}
-}

@@ -7,6 +7,9 @@ import (
 	"rules_tf_mirror/tests/registry"
 )
 
+// StandInNotice tells the user that Bazel does not use the Bazel Central Registry.
+const StandInNotice = "A local registry has stand-ins for Bazel's own modules"
+
 // standIns returns the modules from which @bazel_tools or these rules load something.
 func standIns() map[string]Module {
 	return map[string]Module{

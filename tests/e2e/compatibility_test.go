@@ -110,7 +110,6 @@ func TestFileEncodings(t *testing.T) {
 	p := newProject(t, workspace.Module{Attrs: []string{
 		`mirror_json = "//:providers.json"`, `tflint_version = "0.64.0"`, `tflint_config = "//:.tflint.hcl"`,
 	}})
-	p.replaceGitHub()
 	p.reg.Tool("tflint").Version("0.64.0", defaultPlatforms)
 	const config = "\ufeff# Größe {\r\nplugin \"terraform\" {\r\n  enabled = true\r\n}\r\n"
 	p.write(".tflint.hcl", config)

@@ -26,7 +26,6 @@ func TestLint(t *testing.T) {
 		Attrs: []string{`tflint_version = "0.64.0"`, `tfdoc_version = "0.20.0"`}, Register: true,
 		Deps: []string{fmt.Sprintf("tf.local(terraform = %q)", testtools.Terraform(t))},
 	})
-	p.replaceGitHub()
 	tflint, program := testtools.TFLint(t)
 	p.offer("tflint", "0.64.0", tflint)
 	ruleset := p.offer("tflint-ruleset-terraform", "0.15.0", program)

@@ -62,6 +62,8 @@ func TestDownloaderConfig(t *testing.T) {
 rewrite registry.acme.dev/(.well-known/.*) artifacts.example.com/$1
 rewrite releases.registry.acme.dev/(.*) artifacts.example.com/$1
 allow artifacts.example.com
+# Bazel's own modules
+allow 127.0.0.1
 block *
 `)
 	p.reg.Host(acmeHost).ServeAt("artifacts.example.com", "/providers/")

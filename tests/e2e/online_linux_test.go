@@ -86,7 +86,6 @@ func checkStaleShell(p *project, tool string) {
 func (p *project) serveUnitFixtures() {
 	p.reg = registry.Start(p.t)
 	p.must(p.ws.Connect(p.reg))
-	p.replaceGitHub()
 	p.offer("tofu", "1.11.4", testtools.Tofu(p.t))
 	host := p.reg.Host("registry.opentofu.org")
 	for _, name := range []string{"hashicorp/aws", "integrations/github"} {

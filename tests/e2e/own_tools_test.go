@@ -89,7 +89,6 @@ func (p *project) offerArchive(archive, name, binary string) string {
 // checkScanner expects a finding inside a remote module, because trivy only logs a module that it cannot load.
 func (p *project) checkScanner() {
 	p.t.Helper()
-	p.replaceGitHub()
 	remote := p.reg.Host("github.com").Repository("acme/bucket")
 	remote.Tag("v1.0.0", remote.Commit(map[string]string{"bucket.tf": `terraform {
   required_providers {

@@ -151,7 +151,6 @@ func TestToolThroughDownloaderConfig(t *testing.T) {
 		Mirror: []string{"registry.acme.dev/acme/widget:1.4.0"},
 	})
 	p.write("acme.asc", p.reg.DefaultKey().Armored())
-	p.replaceGitHub()
 	p.reg.Tool("tofu").Version("1.9.1", defaultPlatforms)
 	for _, host := range []string{"github.com", "get.opentofu.org", "release-assets.example.com"} {
 		p.reg.Host(host).SetDown(true)

@@ -6,20 +6,16 @@ import (
 	"os/exec"
 	"strings"
 	"sync"
-
-	"rules_tf_mirror/tests/bazelregistry"
 )
 
 // Installation is what the rc files of a Bazel installation say about the source of modules.
 type Installation struct{ options string }
 
-// IsOffline reports whether modules come from this machine: from the installation's registry, or else from stand-ins.
-func (i Installation) IsOffline() bool { return i.hasRegistry() || i.NeedsStandIns() }
+// IsOffline reports whether a test has to do without the Bazel Central Registry. Only ONLINE=1 allows it, never the network's state.
+func (i Installation) IsOffline() bool { return i.hasRegistry() || os.Getenv("ONLINE") == "" }
 
-// NeedsStandIns reports whether Bazel has no source of its own modules, so that Connect serves stand-ins.
-func (i Installation) NeedsStandIns() bool {
-	return !i.hasRegistry() && !bazelregistry.CanReachCentral()
-}
+// NeedsStandIns reports whether Bazel has no local source of its own modules, so that Connect serves stand-ins.
+func (i Installation) NeedsStandIns() bool { return !i.hasRegistry() }
 
 // hasRegistry reports whether modules come from a registry on disk, as in an air-gapped network.
 func (i Installation) hasRegistry() bool { return strings.Contains(i.options, "--registry=file:") }

@@ -33,6 +33,15 @@ func (w *Workspace) useSharedModules(dir string) error {
 	return os.WriteFile(w.Bazelrc, []byte(modules.Bazelrc()), 0o644)
 }
 
+// LauncherOptions returns the startup options, quoted for a shell, with which a script's Bazel gets the same server and modules as Run.
+func (w *Workspace) LauncherOptions() string {
+	options := append([]string{"--nohome_rc", "--max_idle_secs=300"}, w.Startup...)
+	if w.Bazelrc != "" {
+		options = append(options, "--bazelrc="+w.Bazelrc)
+	}
+	return "'" + strings.Join(options, "' '") + "'"
+}
+
 // bypassProxy adds hosts, separated by commas, to those that Bazel reaches directly.
 func (w *Workspace) bypassProxy(hosts string) {
 	for _, variable := range slices.Backward(w.Env) {
