@@ -13,8 +13,7 @@ import (
 // shareServer makes //tf:roots use the server of the project.
 func (p *project) shareServer() {
 	script := filepath.Join(p.scratch, "bazel.sh")
-	startup := strings.Join(p.ws.Startup, " ")
-	testtools.WriteScript(p.t, script, fmt.Sprintf("#!/bin/sh\nexec %q --nohome_rc --max_idle_secs=300 %s \"$@\"\n", p.ws.Bazel, startup))
+	testtools.WriteScript(p.t, script, fmt.Sprintf("#!/bin/sh\nexec %q %s \"$@\"\n", p.ws.Bazel, p.ws.LauncherOptions()))
 	p.setEnv("BAZEL=" + script)
 	p.write(".bazelrc", p.read(".bazelrc")+"common --repository_cache="+p.ws.RepositoryCache+"\n")
 }

@@ -6,6 +6,8 @@ import (
 	"os/exec"
 	"strings"
 	"sync"
+
+	"rules_tf_mirror/tests/testtools"
 )
 
 // Installation is what the rc files of a Bazel installation say about the source of modules.
@@ -45,7 +47,7 @@ func inspect(bazel string) (Installation, error) {
 	}
 	defer RemoveAll(dir)
 	args := append(ShortLivedJVM(), "--batch", "--nohome_rc", "--output_base="+dir+"/output", "version", "--announce_rc")
-	cmd := exec.Command(bazel, args...)
+	cmd := exec.Command(bazel, append(testtools.SharedInstallation(), args...)...)
 	cmd.Dir = dir
 	out, err := cmd.CombinedOutput()
 	if err != nil {
