@@ -42,9 +42,9 @@ func (c collection) input(t *testing.T) Input {
 		for _, called := range strings.Fields(m.calls) {
 			read.Local = append(read.Local, config.Call{Address: called, Dir: strings.TrimPrefix(called, "test.")})
 		}
-		dir := &Target{Label: "//" + m.dir + ":module", Dir: m.dir, Config: read, Listed: true, Gathered: !m.isCovered}
+		dir := NewDirectory(m.dir, read, Rule{Label: "//" + m.dir + ":module", Listed: true}, Scope{Gathered: !m.isCovered}, Lock{})
 		if m.hasRoot {
-			dir.Roots = []*Target{{Label: "//" + m.dir + ":tf", Dir: m.dir, IsRoot: true, Module: dir, Config: read, Listed: true}}
+			NewRoot(dir, Rule{Label: "//" + m.dir + ":tf", Listed: true})
 		}
 		for _, target := range dir.withRoots() {
 			in.Targets = append(in.Targets, target)

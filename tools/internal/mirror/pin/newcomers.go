@@ -12,20 +12,20 @@ import (
 
 // newcomers returns the targets under a pattern that no lock has given a provider: mirror_json would name them, and does not. There are
 // none in a merge, or while a directory that it names is gone, because that may only have been renamed.
-func (in Input) newcomers() map[*Target]bool {
-	if in.Merge != nil {
+func (c chooser) newcomers() map[*Target]bool {
+	if c.Merge != nil {
 		return nil
 	}
-	isNamed, gone := in.Now.directoriesWithProviders()
+	isNamed, gone := c.Now.directoriesWithProviders()
 	found := map[*Target]bool{}
-	for _, t := range in.Targets {
+	for _, t := range c.Targets {
 		delete(gone, t.LockDir())
 		if !t.hasConfig() {
 			continue
 		}
 		isUnnamed := t.IsMatched && t.Label == "" && !isNamed[t.LockDir()]
 		for _, want := range slices.Concat(slices.Collect(maps.Values(t.Config.Wants))...) {
-			dir := in.Now.directoryOf(want.Reason())
+			dir := c.Now.directoryOf(want.Reason())
 			delete(gone, dir)
 			if isUnnamed && dir == t.LockDir() {
 				found[t] = true
@@ -33,7 +33,7 @@ func (in Input) newcomers() map[*Target]bool {
 		}
 	}
 	for dir := range gone {
-		if !in.Absent[dir] {
+		if !c.Absent[dir] {
 			return nil
 		}
 	}

@@ -18,10 +18,10 @@ func TestPurposeOf(t *testing.T) {
 		return t
 	}
 	directory := func(version string, isListed bool) *Target {
-		return using(version, &Target{Config: &config.Directory{}, Gathered: true, Listed: isListed})
+		return using(version, &Target{Config: &config.Directory{}, Scope: Scope{Gathered: true}, Rule: Rule{Listed: isListed}})
 	}
 	root := func(version, ofModule string) *Target {
-		return using(version, &Target{Config: &config.Directory{}, IsRoot: true, Listed: true, Module: directory(ofModule, true)})
+		return using(version, &Target{Config: &config.Directory{}, IsRoot: true, Rule: Rule{Listed: true}, Module: directory(ofModule, true)})
 	}
 	both := []string{older, newer}
 	for name, c := range map[string]struct {

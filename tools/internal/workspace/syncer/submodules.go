@@ -39,11 +39,11 @@ func inAbsentSubmodules(co checkout, patterns buildtree.Patterns) (absent map[st
 }
 
 // markForeignLocks notes the units whose lock file is in a submodule that no pattern names. An edit of it could not be committed here.
-func markForeignLocks(r rules) {
+func markForeignLocks(r rules, locks locksOf) {
 	for _, t := range r.units.Targets {
 		if d := r.tree.Dirs[path.Dir(t.LockFile())]; d != nil && d.IsBehindSubmodule {
-			t.Lock.IsForeign = true
-			t.Lock.IsWritten = false
+			locks[t].IsForeign = true
+			locks[t].IsWritten = false
 		}
 	}
 }

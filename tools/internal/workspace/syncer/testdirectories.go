@@ -31,9 +31,10 @@ func readTestDirectories(co checkout, r rules, matched []*buildtree.Directory) (
 		if len(read.Calls) == 0 {
 			continue
 		}
-		t := &pin.Target{Dir: co.relative(jobs[i].Dir), Config: read}
-		markMatched(t, r.tree.Dirs[t.Dir], r.tree, true)
-		targets = append(targets, t)
+		dir := co.relative(jobs[i].Dir)
+		isIgnored := r.tree.IsIgnored(path.Join(dir, lockFile))
+		lock := pin.Lock{IsIgnored: isIgnored, IsUntracked: isIgnored}
+		targets = append(targets, pin.NewDirectory(dir, read, pin.Rule{}, r.scopeOf(co, dir, "", read, byPattern), lock))
 	}
 	return targets
 }

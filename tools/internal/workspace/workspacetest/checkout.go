@@ -55,7 +55,7 @@ func (c *Checkout) Warnings(o buildgen.Options) string {
 	w, err := buildgen.Load(c.Context(), o)
 	Check(c.T, err)
 	w.Read(c.Context(), nil)
-	w.Roots.Targets(true)
+	w.Roots.Targets(true, noScope)
 	w.Generate()
 	return strings.Join(w.Warnings, "\n")
 }
@@ -144,7 +144,7 @@ func (c *Checkout) OutOfDate() (names []string) {
 	w, err := buildgen.Load(c.Context(), buildgen.Options{Dir: c.Dir, Tool: provider.Terraform, MirrorJSON: mirrorJSON, IsCheck: true})
 	Check(c.T, err)
 	w.Read(c.Context(), nil)
-	w.Roots.Targets(true)
+	w.Roots.Targets(true, noScope)
 	for _, change := range w.Generate() {
 		names = append(names, change.Path)
 	}
