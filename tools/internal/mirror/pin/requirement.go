@@ -1,6 +1,8 @@
 package pin
 
 import (
+	"cmp"
+	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
@@ -8,6 +10,8 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/source"
+	"rules_tf_mirror/tools/internal/support/once"
 )
 
 // Kind is a provider, a remote module or a tool.
@@ -166,3 +170,78 @@ func versionsOf(entries []Entry) versionSets {
 	}
 	return s
 }
+
+// Releases describes the listed versions of a requirement. current is the locked version, and may be empty.
+func (r Requirement) Releases(listed []string, current string) source.Releases {
+	return source.Releases{
+		Subject: r.Kind, Source: r.Source, Constraint: r.Constraint, Listed: listed, Newest: r.Newest, Current: r.Newest(only(current)),
+	}
+}
+
+// meantFor returns the versions of the entries that serve a requirement, so that the entry for another root does not upgrade this one.
+func (r Requirement) meantFor(entries []Entry) (versions []string) {
+	for _, e := range entriesFor(r.Source, entries) {
+		if r.includes(e.Constraint) {
+			versions = append(versions, only(e.Version)...)
+		}
+	}
+	return versions
+}
+
+// Key returns the key of the fact that selects a version for the requirement.
+func (r Requirement) Key() string {
+	return fact.SelectionKey(r.Kind, r.Source, r.Constraint)
+}
+
+// Selected returns the version that facts select for the requirement, or "".
+func (r Requirement) Selected(facts fact.Facts) string {
+	var selection fact.Selection
+	_ = json.Unmarshal(facts[r.Key()], &selection) // locking reports a malformed fact
+	return cmp.Or(r.exact(), selection.Version)
+}
+
+func (r Requirement) firstAllowed(versions []string) string {
+	if i := slices.IndexFunc(versions, r.Allows); i >= 0 {
+		return versions[i]
+	}
+	return ""
+}
+
+// parseKey reverses Key.
+func parseKey(key string) (Requirement, bool) {
+	about := fact.ParseKey(key)
+	if about.Topic != fact.SelectionTopic {
+		return Requirement{}, false
+	}
+	return Requirement{about.Subject, about.Source, about.Constraint}, true
+}
+
+// A thousand directories ask the same few questions about sources and constraints. Parsing those again took half of a run.
+
+type versionQuestion struct {
+	Requirement
+	text string
+}
+
+type sourceQuestion struct {
+	text string
+	tool provider.Tool
+}
+
+var (
+	newestOf = once.Memoize(func(q versionQuestion) string { return q.selectNewest(strings.Split(q.text, "\x00")) })
+	exactOf  = once.Memoize(Requirement.parseExact)
+	isPartOf = once.Memoize(func(q versionQuestion) bool { return q.hasConditions(q.text) })
+
+	// addressOf and sourceOf return zero values for invalid text.
+	addressOf = once.Memoize(func(q sourceQuestion) provider.Address {
+		a, _ := provider.ParseAddress(q.text, q.tool)
+		return a
+	})
+	sourceOf = once.Memoize(func(q sourceQuestion) module.Source {
+		if s, err := module.ParseSource(q.text, q.tool); err == nil {
+			return s
+		}
+		return module.Source{}
+	})
+)
