@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"rules_tf_mirror/tests/isolate"
 	"rules_tf_mirror/tests/testtools"
 )
 
@@ -178,6 +179,7 @@ func TestWorkflow(t *testing.T) {
 	t.Parallel()
 	testtools.DependOn(t, "go.mod")
 	cmd := exec.CommandContext(t.Context(), "go", "run", "github.com/rhysd/actionlint/cmd/actionlint", "-")
+	cmd.Env = isolate.UserEnviron()
 	cmd.Stdin = strings.NewReader(blocks(t, "yaml")[0])
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)

@@ -158,7 +158,11 @@ func (w *workspace) run(wantCode int, args ...string) string {
 	w.Helper()
 	cmd := exec.CommandContext(w.Context(), w.program, args...)
 	cmd.Dir = w.dir
-	cmd.Env = append(os.Environ(), "TF_CLI_CONFIG_FILE="+os.DevNull, "TF_CLI_ARGS=-no-color", "CHECKPOINT_DISABLE=1")
+	// This Go module cannot import tests/isolate, so it passes none of the user's settings.
+	cmd.Env = []string{"HOME=" + w.TempDir(), "TF_CLI_CONFIG_FILE=" + os.DevNull, "TF_CLI_ARGS=-no-color", "CHECKPOINT_DISABLE=1"}
+	for _, name := range []string{"PATH", "TMPDIR", "TMP"} {
+		cmd.Env = append(cmd.Env, name+"="+os.Getenv(name))
+	}
 	out, err := cmd.CombinedOutput()
 	if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
 		w.Fatal(err)

@@ -14,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"rules_tf_mirror/tests/forges"
+	"rules_tf_mirror/tests/isolate"
 	"rules_tf_mirror/tests/testtools"
 )
 
@@ -37,6 +38,7 @@ var (
 func TestWorkflowSyntax(t *testing.T) {
 	testtools.DependOn(t, "go.mod", "e2e/example/.github")
 	cmd := exec.CommandContext(t.Context(), "go", "run", "github.com/rhysd/actionlint/cmd/actionlint", testWorkflow, deployWorkflow)
+	cmd.Env = isolate.UserEnviron()
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
