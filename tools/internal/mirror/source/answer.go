@@ -34,7 +34,8 @@ func decode(body []byte, into any) error {
 	case err == nil:
 		return nil
 	case errors.As(err, &mistyped):
-		return fmt.Errorf("an unexpected JSON type in the field %q", mistyped.Field)
+		// Since Go 1.27, the path has the server's spelling and keys.
+		return fmt.Errorf("an unexpected JSON type in the field %s", printable.Quote(strings.ToLower(mistyped.Field), 100))
 	case client.IsPage(body):
 		return errors.New("HTML or XML instead of JSON. Check for a login page or an intercepting proxy")
 	default:

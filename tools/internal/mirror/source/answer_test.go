@@ -95,7 +95,7 @@ func TestBadDownloadAnswer(t *testing.T) {
 		{"os", "darwin", "another platform"},
 		{"os", "Linux", "another platform"},
 		{"arch", nil, "another platform"},
-		{"protocols", []any{5.0}, `"protocols"`},
+		{"protocols", []any{5.0}, `"protocols`},
 		{"download_url", nil, "missing or empty"},
 		{"download_url", "https://x:s3cret/", "not a URL"},
 		{"download_url", "https://u:s3cret@cdn.acme.dev/w.zip", "user name or password"},

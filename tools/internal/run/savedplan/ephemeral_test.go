@@ -51,11 +51,12 @@ func TestEnvironmentWithoutToken(t *testing.T) {
 	}
 	unresolved := func(line tfcli.CommandLine) tfcli.CommandLine { return line }
 	base := process.Env{"TF_CLI_ARGS=-lock=false", "TF_VAR_size=1"}
+	varFile := "-var-file='" + filepath.ToSlash(file) + "'"
 	for variable, isInput := range map[string]bool{
-		"TF_VAR_token=a":                     false,
-		"TF_CLI_ARGS_apply=-var 'token=a b'": false,
-		"TF_CLI_ARGS_plan=-var-file='" + filepath.ToSlash(file) + "'": false,
-		"TF_VAR_tokens=a": true,
+		"TF_VAR_token=a":                            false,
+		"TF_CLI_ARGS_apply=-var 'token=a b'":        false,
+		"TF_CLI_ARGS_plan=" + varFile:               false,
+		"TF_VAR_tokens=a":                           true,
 		"TF_CLI_ARGS_plan=-var=token=a -var=size=2": true,
 	} {
 		with := append(slices.Clone(base), variable)
