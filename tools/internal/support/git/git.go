@@ -20,12 +20,15 @@ var ofRepository = []string{
 	"GIT_NAMESPACE", "GIT_OBJECT_DIRECTORY", "GIT_PREFIX", "GIT_SHALLOW_FILE", "GIT_WORK_TREE",
 }
 
+// ofPathspecs change what a pathspec matches. A hook gets one from an editor that runs `git --literal-pathspecs commit`.
+var ofPathspecs = []string{"GIT_GLOB_PATHSPECS", "GIT_ICASE_PATHSPECS", "GIT_LITERAL_PATHSPECS", "GIT_NOGLOB_PATHSPECS"}
+
 // Environ returns the environment for a git that asks no question. The user's variables stay: git may need a proxy or
 // credentials.
 func Environ() []string {
 	environ := slices.DeleteFunc(os.Environ(), func(variable string) bool {
 		name, _, _ := strings.Cut(variable, "=")
-		return slices.Contains(ofRepository, name)
+		return slices.Contains(ofRepository, name) || slices.Contains(ofPathspecs, name)
 	})
 	return append(environ, "LC_ALL=C", "GIT_TERMINAL_PROMPT=0", "GCM_INTERACTIVE=never")
 }
