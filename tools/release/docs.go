@@ -11,7 +11,7 @@ import (
 func releasedDocs(version string) []replacement {
 	return []replacement{
 		{
-			"README.md", "This module is not in a Bazel registry yet. Install it from a clone.",
+			"README.md", "The extension is not in a Bazel registry yet. Install it from a clone.",
 			fmt.Sprintf("Add `bazel_dep(name = \"rules_tf_mirror\", version = %q)` to `MODULE.bazel`,\n", version) +
 				"with [these lines](#the-bazel-interface) and the `archive_override` of the release notes.\n" +
 				"Releases need no compiler on Linux, macOS and Windows (amd64 and arm64).\n\nAlternatively, install it from a clone.",

@@ -53,7 +53,7 @@ func executableName(tool string) string {
 func selectPins(all []pin, names []string, getenv func(string) string) ([]pin, error) {
 	for _, name := range names {
 		if !slices.ContainsFunc(all, func(p pin) bool { return p.variable == name }) {
-			return nil, fmt.Errorf("unknown variable %q; CONTRIBUTING.md lists those that can be downloaded", name)
+			return nil, fmt.Errorf("unknown variable %q; docs/contributing/testing.md lists those that can be downloaded", name)
 		}
 	}
 	var selected []pin
