@@ -6,8 +6,11 @@ inputs:
     description: The branch whose lock has already been checked.
     default: ${{ github.event.repository.default_branch }}
   bundle:
-    description: Whether to upload a bundle, for jobs with the action use-bundle. With "full", those jobs restore no cache.
+    description: Whether to upload a bundle, for jobs with the action use-bundle. With "full", it has all archives, often 300 MB.
     default: "false"
+  bundle-retention-days:
+    description: How many days GitHub keeps the bundle.
+    default: "3"
   cache-targets:
     description: More target patterns whose downloads belong in the cache, such as //...
     default: ""
@@ -99,7 +102,7 @@ runs:
       with:
         name: ${{ steps.export.outputs.name }}
         path: ${{ steps.export.outputs.path }}
-        retention-days: 3
+        retention-days: ${{ inputs.bundle-retention-days }}
         compression-level: ${{ inputs.bundle == 'full' && '0' || '6' }} # the archives are compressed already
     - name: Set up later steps
       if: inputs.with-mirror != 'false'
