@@ -78,8 +78,8 @@ func (l CommandLine) HasOption(names ...string) bool {
 // Enabled reports whether a switch is on.
 func (l CommandLine) Enabled(name string) (on bool) {
 	for _, f := range l.Only(name) {
-		on, _ = strconv.ParseBool(f.Value)
-		on = on || !f.HasValue
+		on, _ = strconv.ParseBool(strings.TrimSpace(f.Value))
+		on = on || f.Value == "" // from 1.13, tofu takes -destroy= for -destroy
 	}
 	return on
 }
@@ -170,10 +170,19 @@ func (l CommandLine) TakesStaticVariables(tool provider.Tool) bool {
 func (l CommandLine) Args() []string {
 	args := strings.Fields(l.Command)
 	for _, f := range l.Flags {
-		if f.HasValue {
-			f.Name += "=" + f.Value
+		// tofu 1.13 trims "-var=a=b ", but no separate value. Flags without a command keep one form, which saved plans have recorded.
+		wouldBeTrimmed := f.Value != strings.TrimSpace(f.Value) && slices.Contains(valueFlags, f.Name)
+		switch {
+		case !f.HasValue:
+			args = append(args, "-"+f.Name)
+		case wouldBeTrimmed && l.Command != "":
+			args = append(args, "-"+f.Name, f.Value)
+		default:
+			args = append(args, "-"+f.Name+"="+f.Value)
 		}
-		args = append(args, "-"+f.Name)
+	}
+	if slices.ContainsFunc(l.Words, isFlag) {
+		args = append(args, "--")
 	}
 	return append(args, l.Words...)
 }
