@@ -39,7 +39,7 @@ const commandsHead = "# Commands\n\n" + generatedMark + "\n\n" +
 	"which prints only errors. [JSON and exit codes](json.md) describes their input and output.\n\n" +
 	"| Target | Command |\n|---|---|\n" +
 	"| `//:sync` | [`sync`](#tfmirror-sync) |\n" +
-	"| `//:roots` | [`roots`](#tfmirror-roots), and [`roots ci`](#tfmirror-roots-ci) |\n" +
+	"| `//:roots` | [`roots`](#tfmirror-roots), and [`roots ci`](../targets/deploying.md), whose steps each have `--help` |\n" +
 	"| `//:providers_lock` | [`lock`](#tfmirror-lock) |\n" +
 	"| `@tf_toolchains//:with_mirror` | [`with-mirror`](#tfmirror-with-mirror) |\n" +
 	"| `@tf_toolchains//:bundle` | [`bundle`](#tfmirror-bundle) |\n" +
@@ -53,7 +53,7 @@ func TestReference(t *testing.T) {
 	t.Parallel()
 	var commands strings.Builder
 	commands.WriteString(commandsHead)
-	writeCommands(&commands, newRootCommand(&environment{stdin: os.Stdin, stdout: io.Discard, stderr: io.Discard}), map[string]bool{})
+	writeCommands(&commands, newRootCommand(&environment{stdin: os.Stdin, stdout: io.Discard, stderr: io.Discard}))
 	checkPage(t, "docs/reference/commands.md", commands.String())
 	checkPage(t, "docs/reference/rules.md", rulesPage(t))
 }
@@ -99,11 +99,11 @@ func checkPage(t *testing.T, name, text string) {
 	}
 }
 
-// omittedCommands are those that only Bazel runs, and those that no user of Bazel needs.
-var omittedCommands = []string{"resolve", "run", "tool", "fetch", "gather", "hash", "install"}
+// omittedCommands are those that only Bazel or the deployment pipeline runs, and those that no user of Bazel needs.
+var omittedCommands = []string{"resolve", "run", "tool", "ci", "fetch", "gather", "hash", "install"}
 
 // writeCommands describes the commands below one, without the flags that they inherit.
-func writeCommands(page *strings.Builder, parent *cobra.Command, described map[string]bool) {
+func writeCommands(page *strings.Builder, parent *cobra.Command) {
 	for _, command := range parent.Commands() {
 		if command.Hidden || slices.Contains(omittedCommands, command.Name()) {
 			continue
@@ -117,34 +117,13 @@ func writeCommands(page *strings.Builder, parent *cobra.Command, described map[s
 			printTargetHelp(command, nil)
 			help = ofTarget.String()
 		}
-		fmt.Fprintf(page, "\n## %s\n\n```text\n%s```\n", command.CommandPath(), withoutRepeatedFlags(help, described))
-		writeCommands(page, command, described)
+		fmt.Fprintf(page, "\n## %s\n\n```text\n%s```\n", command.CommandPath(), help)
+		writeCommands(page, command)
 	}
 }
 
-var (
-	flagLine = regexp.MustCompile(`(?m)^ +--[\w-]+ .*\n`)
-	// Each subcommand has a section of its own.
-	subcommandList = regexp.MustCompile(`Available Commands:\n(.+\n)+\n`)
-)
-
-// withoutRepeatedFlags only names the flags that an earlier command has described in the same words.
-func withoutRepeatedFlags(help string, described map[string]bool) string {
-	var repeated []string
-	help = flagLine.ReplaceAllStringFunc(help, func(line string) string {
-		words := strings.Fields(line)
-		if text := strings.Join(words, " "); !described[text] {
-			described[text] = true
-			return line
-		}
-		repeated = append(repeated, words[0])
-		return ""
-	})
-	if len(repeated) == 0 {
-		return help
-	}
-	return help + "      As above: " + strings.Join(repeated, ", ") + "\n"
-}
+// A command's description already lists its subcommands.
+var subcommandList = regexp.MustCompile(`Available Commands:\n(.+\n)+\n`)
 
 // readBzl returns the docstring of a .bzl file, and its statements.
 func readBzl(t *testing.T, name string) (doc string, statements []build.Expr) {
