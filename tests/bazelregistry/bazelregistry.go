@@ -68,7 +68,8 @@ func (r *Registry) URL() string { return r.url }
 // Bazelrc returns the lines with which Bazel uses the registry.
 func (r *Registry) Bazelrc() string {
 	// Bazel 8 would load the rules for C++, Java and Python into every package, and the stand-ins have none.
-	return "common --registry=" + r.url + "\ncommon --incompatible_autoload_externally=\n"
+	// Bazel 7 would download them for its built-in WORKSPACE file.
+	return "common --registry=" + r.url + "\ncommon --incompatible_autoload_externally=\ncommon --noenable_workspace\n"
 }
 
 // Set adds or replaces a module. Bazel takes a registry's files for immutable, so call it before the first command.

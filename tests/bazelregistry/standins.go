@@ -17,7 +17,7 @@ func standIns() map[string]Module {
 			Statements: `use_repo(use_extension("//host:detect.bzl", "detect"), "host_platform")` + "\n",
 			Files: registry.Files{
 				"BUILD.bazel":          constraints("incompatible_setting", "incompatible"),
-				"os/BUILD.bazel":       constraints("os", "freebsd linux openbsd osx windows") + alias("macos", "osx"),
+				"os/BUILD.bazel":       constraints("os", "android freebsd linux openbsd osx windows") + alias("macos", "osx"),
 				"cpu/BUILD.bazel":      constraints("cpu", cpus) + alias("arm64", "aarch64"),
 				"host/BUILD.bazel":     hostBuild,
 				"host/constraints.bzl": hostConstraints,
