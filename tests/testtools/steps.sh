@@ -25,6 +25,9 @@ step() {
   report "$result" $((SECONDS - start)) $((cpu_seconds - cpu_before)) "$1"
 }
 
+# with_daemons COMMAND... runs a command so that its step counts the CPU time of Bazel's servers.
+with_daemons() { go run ./tests/testtools/cmd/cputime /dev/null "$@"; }
+
 # fetch_tools [VARIABLE...] downloads terraform, tofu and providers, and exports their variables.
 # shellcheck disable=SC2120 # only .ci/run names variables
 fetch_tools() {

@@ -11,6 +11,7 @@ import (
 	"log"
 	"os"
 	"os/exec"
+	"os/signal"
 	"time"
 )
 
@@ -22,6 +23,7 @@ func main() {
 	}
 	cmd := exec.Command(os.Args[2], os.Args[3:]...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
+	signal.Notify(make(chan os.Signal, 1), os.Interrupt) // the command gets Ctrl-C too, and has to end before the caller cleans up
 	start := time.Now()
 	exitCode, cpu, err := run(cmd)
 	if err != nil {
