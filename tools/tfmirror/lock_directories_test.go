@@ -40,7 +40,7 @@ func TestHiddenDirectories(t *testing.T) {
 				w.root("infra/"+dir, "unpublished", "1.0.0")
 			}
 			w.commit()
-			w.expectMentions(w.relock(), map[string]int{c.cause: 2, "infra/": 2, "edition = 1": 1})
+			w.expectMentions(w.relock(), map[string]int{c.cause: 2, "infra/": 2, "edition = 2": 1})
 			w.expectMirror("widget/1.0.0")
 			w.commit()
 

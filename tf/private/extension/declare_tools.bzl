@@ -15,6 +15,12 @@ _NONE = """MODULE.bazel declares no {0} binary. Add one of:
 _UNAVAILABLE = """{} {} has no package for {}.
 Choose a version that has one, or build for another platform."""
 
+def _is_served(config, tool):
+    """Whether `with_mirror` and a bundle have a tool."""
+    if tool.name == "tflint":
+        return "serves_tflint" in config.behavior
+    return tool.name in (config.tool, "terragrunt")
+
 def _declare(config, tool, version, platform, facts, error):
     """Declares the repository of one program, and returns how the hub shows it."""
     package = tool_package(config, tool, version, platform, facts)
@@ -26,7 +32,7 @@ def _declare(config, tool, version, platform, facts, error):
     attributes = {"platform": platform, "sha256": package["sha256"], "tool": tool.name, "url": package["download_url"], "version": version}
     attributes |= lock_target_setting(config.request)
     tool_repo(name = name, **attributes)
-    if tool.name in (config.tool, "terragrunt"):  # which a bundle has
+    if _is_served(config, tool):
         tool_archive_repo(name = archive_repo_of(name), **attributes)
     return {"missing": "", "program": "@{}//:program".format(name)}
 
@@ -108,25 +114,8 @@ def other_versions(config, facts, errors, programs):
         found.setdefault(version or tool.constraint, further_program(config, tool, facts, error, programs.get(version)))
     return found.values()[1:]
 
-def declare_terragrunt(config, facts, errors):
-    """Declares the repositories of Terragrunt.
-
-    Args:
-        config: as `read_config` returns it.
-        facts: all that are known.
-        errors: for each of the configured tools why it cannot be had, or None.
-
-    Returns:
-        A list of what `further_program` returns. It is empty without `terragrunt_version`.
-    """
-    for tool, error in zip(config.tools, errors):
-        if tool.name == "terragrunt":
-            programs = {platform: _declare(config, tool, tool.constraint, platform, facts, error) for platform in config.platforms}
-            return [further_program(config, tool, facts, error, programs)]
-    return []
-
 def declare_extras(config, facts, errors):
-    """Declares the repositories of tflint, its rulesets and terraform-docs.
+    """Declares the repositories of tflint, its rulesets, terraform-docs and Terragrunt.
 
     Args:
         config: as `read_config` returns it.
@@ -134,16 +123,16 @@ def declare_extras(config, facts, errors):
         errors: for each of the configured tools why it cannot be had, or None.
 
     Returns:
-        Dicts as `hub_build` takes them.
+        A struct of `extras` and `further_programs`, as `hub_build` takes them.
     """
-    extras = []
+    extras, further = [], []
     for tool, error in zip(config.extras.tools, errors[len(config.versions):]):
+        declared = {platform: _declare(config, tool, tool.constraint, platform, facts, error) for platform in config.platforms}
+        if _is_served(config, tool):
+            further.append(further_program(config, tool, facts, error, declared))
         if tool.name == "terragrunt":
             continue
-        programs = {
-            platform: _declare(config, tool, tool.constraint, platform, facts, error) | {"rulesets": {}}
-            for platform in config.platforms
-        }
+        programs = {platform: program | {"rulesets": {}} for platform, program in declared.items()}
         kind, _, repository = tool.name.partition("/")
         if kind != "tflint-ruleset":
             extras.append({"name": tool.name, "programs": programs, "version": tool.constraint})
@@ -154,4 +143,4 @@ def declare_extras(config, facts, errors):
                 tflint["missing"] = tflint["missing"] or program["missing"]
             else:
                 tflint["rulesets"][program["program"]] = "github.com/{}/{}/".format(repository, tool.constraint)
-    return extras
+    return struct(extras = extras, further_programs = further)

@@ -67,5 +67,5 @@ tool_repo = repository_rule(
 tool_archive_repo = repository_rule(
     implementation = _tool_archive_repo_impl,
     attrs = _ATTRS,
-    doc = "The package of terraform, tofu or Terragrunt, as it was downloaded.",
+    doc = "The package of terraform, tofu, Terragrunt or TFLint, as it was downloaded.",
 )

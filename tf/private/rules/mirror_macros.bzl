@@ -21,7 +21,7 @@ def tf_providers_lock(
     The target verifies the required versions, and reports or records any change. Arguments after `--` go to `tfmirror lock`.
     docs/reference/commands.md lists them, and docs/integrations/ci.md shows the check for CI.
 
-    With `edition = 1` and one `mirror_json` in `tf.download`, a target in the top package needs only its name. Without `mirror_json`
+    With an edition and one `mirror_json` in `tf.download`, a target in the top package needs only its name. Without `mirror_json`
     and `requirements`, it writes that file, and reads `...`.
 
     The target depends on no provider package, so it runs even if one fails verification. It is tagged `manual`.

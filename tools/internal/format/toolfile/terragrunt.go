@@ -27,6 +27,16 @@ func TerragruntInDir(top, dir string) ([]Choice, error) {
 	return readAll(top, dir, all, func(c Choice) bool { return c.Tool == terragrunt })
 }
 
+// TerragruntAtTop is AtTop for the version of Terragrunt.
+func TerragruntAtTop(top string) ([]Choice, error) {
+	for _, dir := range Upward(top) {
+		if choices, err := TerragruntInDir(top, dir); len(choices) > 0 || err != nil {
+			return choices, err
+		}
+	}
+	return nil, nil
+}
+
 // InTerragruntFile returns the tool that a literal terraform_binary names. An invalid file names none: locking reports its errors.
 func InTerragruntFile(top, name string) (Choice, bool) {
 	choices, _ := read(top, name, func(text string) ([]Choice, error) {

@@ -50,6 +50,9 @@ func (c Choice) Constraint() string {
 	return text
 }
 
+// MinRequired is tfenv's Version for the oldest release that required_version allows.
+const MinRequired = "min-required"
+
 // anyVersion has the values that ask for no particular version.
 var anyVersion = []string{"", "latest", "latest-allowed", "latest-stable", "system"}
 

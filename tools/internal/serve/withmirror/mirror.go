@@ -25,8 +25,8 @@ const refetchAdvice = "To fetch the providers again, run: bazel fetch --force "
 // Mirror is the tool and the providers that Bazel has fetched.
 type Mirror struct {
 	settings wrapper.Settings
-	wrapper  string // absolute, alone in its directory, and named after the tool
-	shim     string // likewise, for Terragrunt; see installShim
+	wrapper  string   // absolute, alone in its directory, and named after the tool
+	shims    []string // likewise, for the further programs
 	packages []unpacked.Package
 }
 
@@ -51,7 +51,7 @@ func Open(ctx context.Context, settings wrapper.Settings, stamps []string) (m Mi
 	if m.wrapper, err = settings.Install(); err != nil {
 		return Mirror{}, cannotInstall(err)
 	}
-	if m.shim, err = installShim(settings); err != nil {
+	if m.shims, err = installShims(settings); err != nil {
 		return Mirror{}, cannotInstall(err)
 	}
 	return m, nil
@@ -149,16 +149,20 @@ func (m Mirror) pluginDirs() (dirs []string) {
 
 // binDirs go before PATH, in this order.
 func (m Mirror) binDirs() []string {
-	if m.shim == "" {
-		return []string{filepath.Dir(m.wrapper)}
+	dirs := []string{filepath.Dir(m.wrapper)}
+	for _, shim := range m.shims {
+		dirs = append(dirs, filepath.Dir(shim))
 	}
-	return []string{filepath.Dir(m.wrapper), filepath.Dir(m.shim)}
+	return dirs
 }
 
 // LookPath finds a command as a shell would with the mirror's variables.
 func (m Mirror) LookPath(name string) (string, error) {
 	if name == string(m.settings.Tool) {
 		return m.wrapper, nil
+	}
+	if i := slices.IndexFunc(m.shims, func(shim string) bool { return programName(shim) == name }); i >= 0 {
+		return m.shims[i], nil
 	}
 	path, err := exec.LookPath(name)
 	if errors.Is(err, exec.ErrDot) { // the user's PATH says so
