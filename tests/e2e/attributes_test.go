@@ -37,6 +37,7 @@ forward = rule(implementation = _impl, attrs = {"module": attr.label(), "without
 func (p *project) checkForwardedModule() {
 	p.t.Helper()
 	p.git("init", "--quiet")
+	p.git("config", "core.excludesFile", "") // an action has no HOME, so the helper finds the user's real one
 	p.write("app/.gitignore", ".b.py\n")
 	p.write("team/forward.bzl", forwardingRule)
 	p.writeModule("team/caller", callOf("jobs", "../../jobs", ""), `deps = ["//team:fewer"]`, `providers = []`)

@@ -127,7 +127,7 @@ toolchain_type(name = "toolchain")
 // environment is what Bazel and the tools get besides the registry's variables.
 func environment(scratch string) []string {
 	env := isolate.Environ(filepath.Join(scratch, "home"), goEnv...)
-	for _, name := range []string{"GOGC", "GOMEMLIMIT", "JAVA_HOME", "TMPDIR"} {
+	for _, name := range []string{"GOGC", "GOMEMLIMIT", "JAVA_HOME"} {
 		if value, ok := os.LookupEnv(name); ok {
 			env = append(env, name+"="+value)
 		}

@@ -53,6 +53,12 @@ func TestDevelopment(t *testing.T) {
 		t.Fatal(err)
 	}
 	commitCheckout(t, p.ws.Dir)
+	installation, err := workspace.Inspect(p.ws.Bazel)
+	p.must(err)
+	if installation.NeedsStandIns() { // those of rules_go and gazelle lack the extensions that `mod deps` would evaluate
+		module, _, _ := strings.Cut(p.read("MODULE.bazel"), "go_sdk = ")
+		p.write("MODULE.bazel", module)
+	}
 	p.pass("build", "--nobuild", "//tf/...") // it names no provider
 	p.replace("MODULE.bazel", `use_repo(tf, "tf_toolchains")`, `tf.download(mirror = ["acme/random:~> 3.1.0"])
 use_repo(tf, "tf_toolchains")`)

@@ -64,7 +64,7 @@ func Enter() (cleanUp func(), err error) {
 func Environ(home string, more ...string) []string {
 	dir := os.Getenv(dirVariable)
 	environ := []string{
-		dirVariable + "=" + dir, "HOME=" + home, "PATH=" + os.Getenv("PATH"),
+		dirVariable + "=" + dir, "HOME=" + home, "PATH=" + os.Getenv("PATH"), "TMPDIR=" + os.TempDir(),
 		"GIT_CONFIG_SYSTEM=" + filepath.Join(dir, "gitconfig"), "GIT_ATTR_NOSYSTEM=1",
 		"CHECKPOINT_DISABLE=1", "AWS_EC2_METADATA_DISABLED=true",
 	}
@@ -136,9 +136,11 @@ func goVariables() ([]string, error) {
 	}, nil
 }
 
-// withoutShims removes the directories of version managers such as asdf, mise and pyenv from a PATH. Their programs need the user's HOME.
+// HasShims reports whether a directory belongs to a version manager such as asdf, mise or pyenv. Its programs need the user's HOME.
+func HasShims(dir string) bool { return filepath.Base(dir) == "shims" }
+
 func withoutShims(path string) string {
-	dirs := slices.DeleteFunc(filepath.SplitList(path), func(dir string) bool { return filepath.Base(dir) == "shims" })
+	dirs := slices.DeleteFunc(filepath.SplitList(path), HasShims)
 	return strings.Join(dirs, string(os.PathListSeparator))
 }
 

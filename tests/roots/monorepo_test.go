@@ -62,14 +62,13 @@ func newMonorepo(t testing.TB, startup []string, mirror ...string) monorepo {
 			"PATH="+top+"/bin:"+os.Getenv("PATH"), "BUILD_WORKSPACE_DIRECTORY="+top+"/ws",
 		),
 	}}
-	for _, name := range []string{"BAZELISK_HOME", "GOGC", "GOMEMLIMIT", "JAVA_HOME", "TMPDIR", "USE_BAZEL_VERSION"} {
+	for _, name := range []string{"GOGC", "GOMEMLIMIT", "JAVA_HOME"} {
 		if value, ok := os.LookupEnv(name); ok {
 			m.Env = append(m.Env, name+"="+value)
 		}
 	}
 	m.must(err, errSource, m.Connect(m.reg), os.Mkdir(top+"/bin", 0o755), os.Symlink(terraform, top+"/bin/terraform"))
 	testtools.WriteScript(t, top+"/bin/bazel", fmt.Sprintf("#!/bin/sh\nexec %q \"$@\"\n", bazel))
-	m.write("../.gitconfig", "[user]\nname = test\nemail = test@example.test\n")
 	m.write(".bazelrc", fmt.Sprintf("startup --output_base=%s/output --max_idle_secs=300 %s\ncommon --repository_cache=%[1]s/cache\n",
 		top, strings.Join(m.Startup, " ")))
 	if m.Bazelrc != "" {

@@ -92,7 +92,10 @@ func usersBazel(ctx context.Context) (string, error) {
 			tried = append(tried, fmt.Sprintf("%s: %v", path, err))
 			continue
 		}
-		return behindBazelisk(ctx, path), nil
+		if bazel := behindBazelisk(ctx, path); !isolate.HasShims(filepath.Dir(bazel)) {
+			return bazel, nil
+		}
+		tried = append(tried, path+" is a version manager's shim, which needs your HOME; set BAZEL to the binary behind it")
 	}
 	return "", errors.New(strings.Join(tried, "; "))
 }
