@@ -130,7 +130,7 @@ func (i image) appliesThroughEntryPoint() {
 	}
 	// Docker gives this home to a user without a name.
 	tool := "export HOME=/; cd " + i.workDir + "; " + strings.Join(i.entryPoint, " ") + " " + string(i.tool) + " -chdir=live "
-	i.run(checkout, tool+"init")
+	i.run(checkout, tool+"init -upgrade")
 	i.run(checkout, tool+"plan -out=plan")
 	i.expectApplied("root (net)", i.run(checkout, tool+"apply plan"))
 }
