@@ -42,7 +42,7 @@ type Listing struct {
 	discovered discoveries
 }
 
-// Platforms yields the versions whose platforms the source lists, for messages. The slices are shared.
+// Platforms yields the versions whose platforms the source lists. The slices are shared.
 func (l *Listing) Platforms() iter.Seq2[string, []provider.Platform] {
 	return func(yield func(string, []provider.Platform) bool) {
 		for _, g := range l.groups {
