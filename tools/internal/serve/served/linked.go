@@ -17,6 +17,9 @@ import (
 
 // linkOf returns the record of such a call, and the target of its link. The target is empty for any other call.
 func (d *directory) linkOf(call config.Call) (record config.Record, target string) {
+	if d.locked.ComparesText { // it would replace the link, and download the modules below it
+		return record, ""
+	}
 	place := d.locked.place
 	if !path.IsAbs(call.Source) || place.Checkout == "" || strings.ContainsAny(call.Key, `/\`) || strings.Trim(call.Key, ".") == "" {
 		return record, ""
