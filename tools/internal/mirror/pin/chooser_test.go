@@ -171,7 +171,7 @@ func TestLaterFailureChangesOnlyTheNextPlan(t *testing.T) {
 			t.Fatal(err)
 		}
 		isFirst := round == 0
-		if got := catalog.HoldBack(plan, failures); got != isFirst {
+		if got := catalog.HoldBack(plan, nil, failures); got != isFirst {
 			t.Errorf("plan %d: HoldBack returns %v", round, got)
 		}
 		if got := plan.Verifying.HasFailure(widget); got == isFirst {
