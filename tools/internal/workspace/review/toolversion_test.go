@@ -25,6 +25,11 @@ func TestRequiredVersion(t *testing.T) {
 	c.Mentions(c.Warnings(buildgen.Options{}), "!old/")
 }
 
+func TestNoAdviceForAReleaseWithoutMirrors(t *testing.T) {
+	c := NewCheckout(t, Files{"old/.terraform-version": "0.12.31", "old/main.tf": StateAt("old")})
+	c.Mentions(c.Warnings(buildgen.Options{ToolVersion: func() string { return "1.12.1" }}), "old/.terraform-version", "!other_versions")
+}
+
 func TestVersionFiles(t *testing.T) {
 	c := NewCheckout(t, Files{
 		".terraform-version": "1.4.0", "top/main.tf": StateAt("top"),
