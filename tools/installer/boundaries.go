@@ -12,6 +12,7 @@ import (
 	"github.com/bazelbuild/buildtools/build"
 	"github.com/bmatcuk/doublestar/v4"
 
+	"rules_tf_mirror/tools/internal/format/bazelignore"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/shell"
 )
@@ -91,11 +92,11 @@ func leaveOuterWorkspaces(dir string, s survey) (edited []*document, err error) 
 	realDir := fsutil.RealPath(dir)
 	for _, outer := range outerWorkspaces(realDir) {
 		inner := fsutil.Relative(outer, realDir)
-		file, err := readDocument(dir, fsutil.Relative(dir, filepath.Join(outer, ".bazelignore")))
+		file, err := readDocument(dir, fsutil.Relative(dir, filepath.Join(outer, bazelignore.File)))
 		if err != nil {
 			return nil, err
 		}
-		if ignores(outer, file, inner) {
+		if ignores(outer, inner) {
 			continue
 		}
 		if user := findOuterUser(outer, inner, s.files); user != "" && !isWorkspace(dir) {
@@ -132,18 +133,18 @@ func outerNotes(w workspace) (notes []string) {
 }
 
 // ignores reports whether Bazel skips a directory of a workspace.
-func ignores(top string, bazelignore *document, dir string) bool {
-	var listed, patterns []string
-	for line := range strings.Lines(bazelignore.bom + bazelignore.text) { // to Bazel, that mark and any spaces are part of a name
-		listed = append(listed, path.Clean(strings.TrimRight(line, "\r\n")))
+func ignores(top, dir string) bool {
+	if bazelignore.Read(top).Covers(dir) {
+		return true
 	}
+	var patterns []string
 	if file, err := readStarlark(top, repoFile); err == nil { // with an invalid one, nothing builds
 		for _, c := range (module{file}).calls(ignoreFunction) {
 			patterns = build.Strings(c.argument(0, "dirs"))
 		}
 	}
 	for ; dir != "."; dir = path.Dir(dir) {
-		if slices.Contains(listed, dir) || matchesAny(patterns, dir) {
+		if matchesAny(patterns, dir) {
 			return true
 		}
 	}

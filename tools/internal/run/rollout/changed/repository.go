@@ -1,10 +1,9 @@
 package changed
 
 import (
-	"path"
 	"path/filepath"
-	"strings"
 
+	"rules_tf_mirror/tools/internal/format/bazelignore"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -19,14 +18,7 @@ func (c *Change) addRepository(dir string) {
 
 // ignores reports whether the .bazelignore of a repository covers a directory, as a module's does for its examples.
 func ignores(repository, dir string) bool {
-	for line := range strings.Lines(readText(path.Join(repository, ".bazelignore"))) {
-		name := strings.TrimSpace(line)
-		isEntry := name != "" && !strings.HasPrefix(name, "#")
-		if isEntry && fsutil.IsWithin(path.Join(repository, name), dir) {
-			return true
-		}
-	}
-	return false
+	return bazelignore.Read(repository).Covers(fsutil.Relative(repository, dir))
 }
 
 // changeAround returns a changed file of the repositories around the workspace.

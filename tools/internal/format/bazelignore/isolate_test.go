@@ -1,0 +1,9 @@
+package bazelignore
+
+import (
+	"testing"
+
+	"rules_tf_mirror/tests/isolate"
+)
+
+func TestMain(m *testing.M) { isolate.Run(m) }
