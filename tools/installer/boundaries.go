@@ -153,7 +153,7 @@ func ignores(top, dir string) bool {
 
 // findOuterUser returns a BUILD file among the files of inner, or that of the enclosing package if it uses one of them, or "".
 func findOuterUser(outer, inner string, files []string) string {
-	if i := slices.IndexFunc(files, isBuildFile); i >= 0 {
+	if i := slices.IndexFunc(files, fsutil.IsBuildFile); i >= 0 {
 		return path.Join(inner, files[i])
 	}
 	for dir := inner; dir != "."; {
@@ -190,8 +190,6 @@ func sourcesOf(file starlark) (globs []rule.GlobValue) {
 	}
 	return globs
 }
-
-func isBuildFile(name string) bool { return slices.Contains(fsutil.BuildFiles, filepath.Base(name)) }
 
 func matchesAny(patterns []string, name string) bool {
 	return slices.ContainsFunc(patterns, func(pattern string) bool {

@@ -99,6 +99,5 @@ func ignores(ctx context.Context, repo *git.Repository, dir string) bool {
 	if len(dir) <= len(repo.Dir) {
 		return false
 	}
-	_, err := repo.WorkTree(dir).Run(ctx, "check-ignore", "--quiet", ".")
-	return err == nil
+	return repo.WorkTree(dir).Ignores(ctx, ".")
 }

@@ -2,11 +2,9 @@ package pack
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
 	"os/user"
 	"path/filepath"
 	"slices"
@@ -91,13 +89,8 @@ func entryOf(workspace, name string) (path string) {
 
 func ignoredAmong(ctx context.Context, repo *git.Repository, names []string) ([]string, error) {
 	runner := repo.WorkTree(repo.Dir)
-	runner.Input = strings.Join(names, "\x00") + "\x00"
 	if me, err := user.Current(); err == nil && os.Getenv("HOME") == "" { // an action has none, and the user's own patterns are there
 		runner.Env = []string{"HOME=" + me.HomeDir}
 	}
-	out, err := runner.Run(ctx, "check-ignore", "-z", "--stdin")
-	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == 1 { // none is ignored
-		return nil, nil
-	}
-	return strings.Split(out, "\x00"), err
+	return runner.Ignored(ctx, names...)
 }

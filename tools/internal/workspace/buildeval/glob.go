@@ -7,6 +7,7 @@ import (
 
 	"github.com/bmatcuk/doublestar/v4"
 
+	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
@@ -21,18 +22,18 @@ type packageFiles struct {
 // HasBuildFile reports whether Bazel takes a directory for a package.
 func HasBuildFile(dir string) bool {
 	entries, _ := os.ReadDir(dir) // compares names exactly, also where the file system ignores case
-	return slices.ContainsFunc(entries, isBuildFile)
+	return isPackage(entries)
 }
 
-func isBuildFile(entry os.DirEntry) bool {
-	return !entry.IsDir() && (entry.Name() == "BUILD" || entry.Name() == "BUILD.bazel")
+func isPackage(entries []os.DirEntry) bool {
+	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !e.IsDir() && fsutil.IsBuildFile(e.Name()) })
 }
 
 // read lists a directory of the package and those below it. It does not follow links, such as bazel-bin.
 func (p *packageFiles) read(dir string) {
 	entries, _ := os.ReadDir(p.workspace.abs(path.Join(p.pkg, dir)))
 	if dir != "" {
-		if slices.ContainsFunc(entries, isBuildFile) {
+		if isPackage(entries) {
 			return
 		}
 		p.dirs = append(p.dirs, dir)

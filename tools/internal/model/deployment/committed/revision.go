@@ -128,16 +128,14 @@ func (r *Revision) read(ctx context.Context, names []string) (map[string][]byte,
 	return texts, err
 }
 
-func isBuildFile(base string) bool { return slices.Contains(fsutil.BuildFiles, base) }
-
 // changedPackages returns the directories whose BUILD file may have changed, with its text in the revision. That is nil for a new one.
 func (r *Revision) changedPackages(ctx context.Context) (map[string][]byte, error) {
 	packages := map[string][]byte{}
 	var names []string
 	for dir, changed := range r.byDir {
-		if slices.ContainsFunc(changed, isBuildFile) {
+		if slices.ContainsFunc(changed, fsutil.IsBuildFile) {
 			packages[dir] = nil
-			names = append(names, r.list(dir, isBuildFile)...)
+			names = append(names, r.list(dir, fsutil.IsBuildFile)...)
 		}
 	}
 	texts, err := r.read(ctx, names)

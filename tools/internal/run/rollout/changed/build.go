@@ -10,6 +10,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // buildEdit has the names of the roots whose rules differ between two versions of a BUILD file.
@@ -20,7 +21,7 @@ type buildEdit map[string]bool
 func (c *Change) compareBuildFiles(ctx context.Context) {
 	c.edits = map[string]buildEdit{}
 	for _, file := range c.changed {
-		if !isBuildFile(file) || c.status[file] == added || c.status[file] == deleted || c.targets[file] != "" {
+		if !fsutil.IsBuildFile(file) || c.status[file] == added || c.status[file] == deleted || c.targets[file] != "" {
 			continue
 		}
 		oldRoots, oldRest, isOldValid := splitBuildFile(file, c.before(ctx, file))

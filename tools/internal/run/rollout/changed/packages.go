@@ -15,10 +15,10 @@ import (
 
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 func buildFiles(dir string) []string { return []string{dir + "/BUILD.bazel", dir + "/BUILD"} }
-func isBuildFile(file string) bool   { return slices.Contains(buildFiles(path.Dir(file)), file) }
 func isPackage(dir string) bool      { return slices.ContainsFunc(buildFiles(dir), isFile) }
 
 // packageOf returns the directory of the package that a file is in.
@@ -33,7 +33,7 @@ func (c *Change) packageOf(file string) string {
 // findShrunkPackages notes the changes that leave no trace in today's graph.
 func (c *Change) findShrunkPackages() {
 	for _, file := range c.changed {
-		if c.status[file] == added && isBuildFile(file) {
+		if c.status[file] == added && fsutil.IsBuildFile(file) {
 			c.shrunk[c.packageOf(path.Dir(file))] = file
 		} else if !isFile(file) { // deleted, or a submodule or a link that may have lost files
 			c.shrunk[c.packageOf(file)] = file
@@ -129,7 +129,7 @@ func (c *Change) formerRoots(ctx context.Context) (roots, computed []string) {
 		return texts[file]
 	}
 	mentionsRoots := func(file string) bool { return strings.Contains(read(file), graph.RootKind) }
-	files := slices.DeleteFunc(slices.Concat(c.tracked, c.changed), func(file string) bool { return !isBuildFile(file) })
+	files := slices.DeleteFunc(slices.Concat(c.tracked, c.changed), func(file string) bool { return !fsutil.IsBuildFile(file) })
 	slices.Sort(files)
 	for _, file := range below(slices.Compact(files), c.workspace) {
 		dir := path.Dir(file)
