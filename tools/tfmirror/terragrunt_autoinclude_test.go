@@ -14,6 +14,10 @@ func TestAutoincludeWarnsUntilItsSourceMoves(t *testing.T) {
 	w.commit()
 	w.git("branch", "before")
 
+	w.write("BUILD.bazel", "# tf:exclude live/dev/.terragrunt-stack/net\n"+patternRule)
+	w.expectMentions(w.relock("--json"), map[string]int{devStack + ":": 0})
+	w.write("BUILD.bazel", patternRule)
+
 	w.remove("live/dev/terragrunt.autoinclude.stack.hcl")
 	w.write("units/net/terragrunt.hcl", deploys(registrySource("net", `${try(values.version, "2.0.0")}`)))
 	w.write(devStack, stackBlock("unit", "net", "units/net", `values = { version = "1.0.0" }`)+stackBlock("unit", "more", "units/net"))
