@@ -11,9 +11,10 @@ func TestFirstInstallationNamesNeededVersionFiles(t *testing.T) {
 	f := newFixture(t, files{
 		".terraform-version": "1.15.5", "live/main.tf": localBackend, "m/main.tf": requiring("1.5.7"), "example/main.tf": call,
 		"caller/main.tf": localBackend + call, "unit/terragrunt.hcl": `terraform { source = "../m" }`,
-		"named/main.tf": localBackend + call, "named/.terraform-version": "1.5.7", "own/main.tf": localBackend + requiring("< 1.6"),
+		"caller/dns/main.tf": localBackend,
+		"named/main.tf":      localBackend + call, "named/.terraform-version": "1.5.7", "own/main.tf": localBackend + requiring("< 1.6"),
 	})
-	f.equal("files", []string{"caller/.terraform-version (1.5.7)", "unit/.terraform-version (1.5.7)"},
+	f.equal("files", []string{"caller/.terraform-version (1.5.7)", "dns/.terraform-version (1.15.5)", "unit/.terraform-version (1.5.7)"},
 		regexp.MustCompile(`\w+/\.terraform-version \(.*\)`).FindAllString(f.install(), -1))
 }
 

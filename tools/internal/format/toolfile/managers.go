@@ -10,6 +10,7 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/lazyregexp"
 )
 
@@ -50,6 +51,13 @@ func parseASDF(text string) (choices []Choice, _ error) {
 	for _, words := range settings(text) {
 		if tool, ok := toolNamed(words[0]); ok && len(words) > 1 {
 			choices = append(choices, Choice{Tool: tool, Version: words[1]})
+		}
+	}
+	if git.FindConflict([]byte(text)) != nil {
+		for i, c := range choices {
+			if slices.ContainsFunc(choices, func(other Choice) bool { return other.Tool == c.Tool && other.Version != c.Version }) {
+				choices[i].Version = "a merge conflict" // which Check rejects
+			}
 		}
 	}
 	return choices, nil

@@ -38,6 +38,9 @@ var (
 // only a version manager can resolve, such as "latest" or "min-required".
 func (c Choice) Constraint() string {
 	text := strings.TrimLeft(strings.TrimPrefix(c.Version, "prefix:"), "= v")
+	if path.Base(c.File) == ".tool-versions" && !strings.Contains(text, "^") { // asdf takes a prefix there, and tfenv a regular expression
+		text = strings.Replace(text, "latest:", "latest:^", 1)
+	}
 	if latestOfMinor.MatchString(text) {
 		text = strings.TrimSuffix(strings.ReplaceAll(strings.TrimPrefix(text, "latest:^"), `\`, ""), ".")
 	}
@@ -60,6 +63,9 @@ var anyVersion = []string{"", "latest", "latest-allowed", "latest-stable", "syst
 func (c Choice) Check() error {
 	if c.Constraint() != "" || slices.Contains(anyVersion, c.Version) {
 		return nil
+	}
+	if c.Version == MinRequired {
+		return fmt.Errorf("%s: %s needs an exact required_version", c.File, MinRequired)
 	}
 	return fmt.Errorf("%s: the value is neither a version nor a constraint", c.File)
 }

@@ -32,6 +32,9 @@ func TestVersionFiles(t *testing.T) {
 	}{
 		{".terraform-version", "# for the state\n\nv1.5.7 # why\n", provider.Terraform, "1.5.7"},
 		{".terraform-version", "1.10.0-rc1", provider.Terraform, "1.10.0-rc1"},
+		{".tool-versions", "terraform latest:1.5\n", provider.Terraform, "~> 1.5.0"},
+		{".tool-versions", "<<<<<<< a\nterraform 1.15.5\n=======\nterraform 1.5.7\n>>>>>>> b\n", provider.Terraform, ""},
+		{".tool-versions", "terraform 1.5.7\n<<<<<<< a\nnodejs 22\n=======\nnodejs 24\n>>>>>>> b\n", provider.Terraform, "1.5.7"},
 		{".terraform-version", "latest:^1.5\n", provider.Terraform, "~> 1.5.0"},
 		{".terraform-version", `latest:^1\.1\.`, provider.Terraform, "~> 1.1.0"},
 		{".terraform-version", "latest:^1.1\n", provider.Terraform, ""},

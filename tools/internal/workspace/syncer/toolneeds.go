@@ -16,6 +16,7 @@ func toolNeeds(g gathered, plan *pin.Plan) map[string]toolversion.Needs {
 		needs[dir] = plan.Tools.ToolNeeds(pin.NewDirectory(dir, &config.Directory{}, pin.Rule{}, pin.Scope{}, pin.Lock{}))
 		isUnit[dir] = true
 	}
+	isSource := localSources(plan)
 	for _, t := range plan.Targets { // a unit comes after the module in its directory
 		switch dir := t.LockDir(); {
 		case !t.Gathered || t.Config == nil:
@@ -24,7 +25,11 @@ func toolNeeds(g gathered, plan *pin.Plan) map[string]toolversion.Needs {
 			needs[dir] = plan.Tools.ToolNeeds(t).WithModulesOf(needs[dir])
 			isUnit[dir] = true
 		default:
-			needs[dir] = plan.Tools.ToolNeeds(t)
+			n := plan.Tools.ToolNeeds(t)
+			if isSource[dir] && t.Config.HasEmptyBackend() { // the states are those of its units
+				n.IsDeployed = false
+			}
+			needs[dir] = n
 		}
 	}
 	for dir := range isUnit {
@@ -33,6 +38,19 @@ func toolNeeds(g gathered, plan *pin.Plan) map[string]toolversion.Needs {
 		needs[dir] = n
 	}
 	return needs
+}
+
+// localSources returns the directories that units deploy.
+func localSources(plan *pin.Plan) map[string]bool {
+	dirs := map[string]bool{}
+	for _, t := range plan.Targets {
+		if t.IsUnit() && t.Config != nil {
+			for _, source := range t.Config.Local {
+				dirs[path.Join(plan.Tools.Now.MirrorDir, source.Dir)] = true
+			}
+		}
+	}
+	return dirs
 }
 
 func hasOwnVersion(t *pin.Target) bool {
