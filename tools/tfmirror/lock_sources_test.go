@@ -100,3 +100,21 @@ func TestRefThatIsATagObject(t *testing.T) {
 	w.expectSame("the refreshed record", right, w.locked())
 	w.gate(0)
 }
+
+// The directory's providers are chosen for the upgraded commit, while runs would get the former one.
+func TestMergeDropsTheUpgradeOfABranch(t *testing.T) {
+	w := newGitTeam(t)
+	w.incremental = true
+	w.publish("widget", "1.0.0")
+	w.root("dev", "widget", "~> 1.0")
+	w.adopt("main")
+	second := w.repository.Commit(registry.Files{"main.tf": needs("widget", "~> 1.0")})
+	w.diverge(func() { w.write("README.md", "") }, func() { w.lock(0, "--upgrade") })
+	w.git("merge", "--no-commit", "main")
+	w.git("checkout", "main", "--", bazelLock)
+	w.commit()
+	w.lock(1, "--check", fromMain)
+	w.lock(0)
+	w.lock(0, "--check", fromMain)
+	w.expectSame("commit", second, w.locked().Commit)
+}
