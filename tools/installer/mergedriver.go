@@ -24,10 +24,23 @@ func overrideMergeDriver(ctx context.Context, dir string) ([]output, error) {
 		return nil, err
 	}
 	file, err := readDocument(dir, ".gitattributes")
-	if err != nil || strings.Contains(strings.Join(strings.Fields(file.text), " "), textMerge) {
+	if err != nil || declinesTextMerge(file.text) {
 		return nil, err
 	}
+	if strings.LastIndex(file.text, textMerge) > strings.LastIndex(file.text, bazelMergeDriver) {
+		return nil, nil // .git/info/attributes names the driver, and no line here overrides that
+	}
 	file.addParagraph("# " + textMergeReason + "\n# To use that driver anyway, comment out the next line.")
-	file.ensureLine(textMerge)
+	file.add(textMerge) // also if a later line has overridden an earlier copy
+	file.changed("added %s", textMerge)
 	return []output{{name: file.name, content: []byte(file.bom + file.text), changes: append(file.changes, textMergeReason)}}, nil
+}
+
+func declinesTextMerge(attributes string) bool {
+	for line := range strings.Lines(attributes) {
+		if line = strings.Join(strings.Fields(line), " "); strings.HasPrefix(line, "#") && strings.Contains(line, textMerge) {
+			return true
+		}
+	}
+	return false
 }

@@ -15,6 +15,7 @@ func TestMergeDriver(t *testing.T) {
 		"above the workspace":  {"../" + name, line + "\n", "text"},
 		"only in a comment":    {name, "# " + line + "\n", "unspecified"},
 		"another workspace":    {name, "other/" + line + "\n", "unspecified"},
+		"named again":          {name, textMerge + "\n" + line + "\n", "text"},
 		"declined":             {name, line + "\n#" + textMerge + "\n", bazelMergeDriver},
 	} {
 		t.Run(title, func(t *testing.T) {
