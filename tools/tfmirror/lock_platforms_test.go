@@ -106,6 +106,38 @@ func TestRequestedVersionMayLosePlatforms(t *testing.T) {
 	}
 }
 
+func TestUpgradeWaitsForTheOnlyPlatform(t *testing.T) {
+	w := newLateTeam(t, func(w *team) {
+		w.morePlatforms = nil
+		w.root("app", "widget", "~> 1.0", "net", "~> 1.0")
+	})
+	if out := w.lock(0, "--upgrade"); !strings.Contains(out, onLinux+", unlike 1.0.0") || strings.Contains(out, "widget:1.1.0") {
+		t.Errorf("want the lost platform, and no advice to name the version:\n%s", out)
+	}
+	w.gate(0)
+	w.expect("prod", "gadget:1.1.0 widget:1.0.0")
+	w.root("dev", "widget", ">= 1.1")
+	w.lock(codeNetwork, "--upgrade")
+}
+
+func TestNewDirectoryWaitsForLockedPlatforms(t *testing.T) {
+	w := newLateTeam(t, func(*team) {})
+	w.root("dev", "widget", ">= 1.0")
+	w.lock(0, "--upgrade")
+	w.gate(0)
+	w.expect("dev", "widget:1.0.0")
+}
+
+func TestLatePackageOfALockedVersion(t *testing.T) {
+	w := newLateTeam(t, func(w *team) { w.root("dev", "widget", "~> 1.0") })
+	w.lock(0, "--upgrade="+sourceNamed("widget")+":1.1.0", "--root=//dev")
+	w.commit()
+	w.forbids = nil
+	w.lock(0, "--upgrade")
+	w.gate(0)
+	w.expect("prod", "gadget:1.1.0 widget:1.1.0")
+}
+
 func TestOptionalPlatformsHoldNothingBack(t *testing.T) {
 	w := newLateTeam(t, func(*team) {})
 	request := w.evaluate()

@@ -13,7 +13,8 @@ _NONE = """MODULE.bazel declares no {0} binary. Add one of:
     tf.local({0} = "/usr/bin/{0}")  use an installed binary"""
 
 _UNAVAILABLE = """{} {} has no package for {}.
-Choose a version that has one, or build for another platform."""
+Choose a version that has one, or build for another platform.
+If the package has been published since, lock with --refresh."""
 
 def _is_served(config, tool):
     """Whether `with_mirror` and a bundle have a tool."""
