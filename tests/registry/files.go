@@ -37,7 +37,7 @@ func (f Files) TarGz() []byte {
 	if err != nil {
 		panic(err) // a path that no archive can hold: a mistake of the test
 	}
-	return data
+	return preferFrozen(data)
 }
 
 // Zip is a .zip with the files. Equal files give equal bytes.
