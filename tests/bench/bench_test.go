@@ -17,9 +17,9 @@ import (
 	"testing"
 	"time"
 
-	"rules_tf_mirror/tests/isolate"
-	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/isolate"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 const (

@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tests/testtools"
-	"rules_tf_mirror/tests/workspace"
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/testtools"
+	"rules_tf_mirror/tests/harness/workspace"
 )
 
 // comparison is a repository that the plain tools and Bazel both work in, with a registry and an S3 server. A first job fills

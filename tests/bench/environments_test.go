@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // environmentsWorkspace writes stacks of about 100 lines, with a variable file and a backend file per environment. Each

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 var rootCount = flag.Int("roots", 8, "number of root modules in BenchmarkRootsInFreshJob")

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // BenchmarkOwnCheck alternates conftest alone with the executable of a test that runs it, and with `bazel test`. It reports

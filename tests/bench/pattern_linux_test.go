@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 const requires = "terraform {\n  required_providers {\n    p = { source = \"acme/p%03d\", version = %q }\n  }\n}\n"

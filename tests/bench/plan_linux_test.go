@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // BenchmarkLauncher alternates `bazel run … -- plan` on a warm server with plain `terraform plan` in the same directory,

@@ -8,7 +8,7 @@ import (
 	"runtime"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // recipe has the scripts of the manual's workflow that gives each job several roots.

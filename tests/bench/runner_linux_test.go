@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"rules_tf_mirror/tests/testtools"
-	"rules_tf_mirror/tests/workspace"
+	"rules_tf_mirror/tests/harness/testtools"
+	"rules_tf_mirror/tests/harness/workspace"
 )
 
 // task is a command that makes some plans.

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // syncWorkspace writes modules of three .tf files, about 100 lines, and a template. Of every ten, one is a root module

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // service has nine resources, which every plan refreshes from the S3 server. The provider sleeps for over a second when it reads the

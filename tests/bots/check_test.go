@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/isolate"
+	"rules_tf_mirror/tests/harness/isolate"
 )
 
 // A pipeline lets Bazel use MODULE.bazel.lock before the check only if a proposed change leaves the default branch's file alone.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"rules_tf_mirror/tests/isolate"
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/isolate"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // Files of an example, with all spellings. The page's expressions must find `want` in them, and nothing else.

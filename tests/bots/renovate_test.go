@@ -12,7 +12,7 @@ import (
 
 	gocmp "github.com/google/go-cmp/cmp"
 
-	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/fakes/registry"
 )
 
 // The real Renovate, which $RENOVATE names, finds the same with the page's configuration. It asks a registry for newer

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/isolate"
+	"rules_tf_mirror/tests/harness/isolate"
 )
 
 const generated = "BUILD MODULE.bazel.lock live/.terraform.lock.hcl live/BUILD.bazel providers.json tf_inventory.json"

@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 const atlantisPage = "integrations/atlantis.md"

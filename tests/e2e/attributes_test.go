@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // moduleFields has cquery print the fields of TfModuleInfo that have no private format.

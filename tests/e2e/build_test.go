@@ -9,8 +9,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tests/workspace"
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/workspace"
 )
 
 // The usual life of a workspace: the first build verifies and records, later ones ask nobody, and a provider is added.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tests/workspace"
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/workspace"
 )
 
 // The gate is `bazel run --lockfile_mode=off //:providers_lock -- --check`. Here somebody edits MODULE.bazel.lock, and

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
-	"rules_tf_mirror/tests/workspace"
+	"rules_tf_mirror/tests/harness/testtools"
+	"rules_tf_mirror/tests/harness/workspace"
 )
 
 // A CI job has a new output base, in which git_override clones the sources again. With Go's caches it compiles nothing.

@@ -13,10 +13,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"rules_tf_mirror/tests/isolate"
-	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tests/testtools"
-	"rules_tf_mirror/tests/workspace"
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/isolate"
+	"rules_tf_mirror/tests/harness/testtools"
+	"rules_tf_mirror/tests/harness/workspace"
 )
 
 // The platforms that are resolved when a tag names none.

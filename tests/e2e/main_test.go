@@ -1,7 +1,7 @@
 // Package e2e drives real Bazel workspaces against the fixture registry. It checks what a user would see: which
 // requests reached which host, what the lockfile says, what was fetched, and what the real terraform makes of it.
 //
-// BAZEL names the binary (tests/testtools.Bazel says what else is tried). Every workspace has its own output base.
+// BAZEL names the binary (tests/harness/testtools.Bazel says what else is tried). Every workspace has its own output base.
 // Nothing of the caller's environment reaches Bazel but PATH, the JDK, and Go's caches and memory settings. BAZEL_FLAGS has flags for all
 // commands that build, run or query, such as --incompatible_no_implicit_file_export.
 //
@@ -18,7 +18,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/isolate"
+	"rules_tf_mirror/tests/harness/isolate"
 )
 
 var (

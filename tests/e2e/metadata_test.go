@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
-	"rules_tf_mirror/tests/workspace"
+	"rules_tf_mirror/tests/harness/testtools"
+	"rules_tf_mirror/tests/harness/workspace"
 )
 
 // Bazel 9.3 and newer can demand that all extensions and repository rules say how reproducible they are. A query fetches

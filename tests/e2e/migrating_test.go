@@ -13,9 +13,9 @@ import (
 
 	"github.com/rogpeppe/go-internal/txtar"
 
-	"rules_tf_mirror/tests/isolate"
-	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/isolate"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // Workspaces that are written for rules_tf work after what docs/targets/from-rules-tf.md says. The test follows that page

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tests/workspace"
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/workspace"
 )
 
 // A network mirror, and a filesystem mirror that terraform itself wrote into the workspace. The registries are never

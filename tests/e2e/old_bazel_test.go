@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // What is tested with Bazel 7 as well, which records no facts. Most others are about facts, and are skipped there.

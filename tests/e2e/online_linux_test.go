@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // The README's three commands on e2e/online/units, with the newest release of each tool. As for TestOnline, the fixture registry

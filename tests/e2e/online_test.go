@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tests/testtools"
-	"rules_tf_mirror/tests/workspace"
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/testtools"
+	"rules_tf_mirror/tests/harness/workspace"
 )
 
 // The module e2e/online with both tools. With ONLINE=1, as in the weekly run of CI, everything comes from the real

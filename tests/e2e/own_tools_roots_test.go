@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // shareServer makes //tf:roots use the server of the project.

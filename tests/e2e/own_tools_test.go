@@ -15,7 +15,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tests/workspace"
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/workspace"
 )
 
 // wantNowhere looks for secrets in what was printed, the workspace and the output base with Bazel's logs.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tests/workspace"
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/workspace"
 )
 
 // What contradicts a signature is never fetched, and spoils nothing else. The error says what to do, and that helps.

@@ -7,9 +7,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tests/testtools"
-	"rules_tf_mirror/tests/workspace"
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/testtools"
+	"rules_tf_mirror/tests/harness/workspace"
 )
 
 // One lockfile goes from one release of Bazel to another, which has its own lockfile format, and back. Selections and

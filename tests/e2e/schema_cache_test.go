@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // Modules share one copy and one recorded schema of a large provider.

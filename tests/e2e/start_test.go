@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // docs/targets/adopt.md and docs/targets/testing-in-ci.md, followed literally, take a Terraform repository to a passing CI job.

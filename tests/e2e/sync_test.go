@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/fakes/registry"
 )
 
 // A repository without BUILD files is adopted, and a root module can destroy the resources of a provider that it dropped.

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/isolate"
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/isolate"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // tool runs terraform or tofu in a directory, with a configuration of its own and no network but that of `more`, such

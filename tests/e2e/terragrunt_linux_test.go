@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // The steps of TestEachDirectoryRunsItsVersion that concern a locked Terragrunt.

@@ -9,10 +9,10 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"rules_tf_mirror/tests/bazelregistry"
-	"rules_tf_mirror/tests/forges"
-	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/fakes/bazelregistry"
+	"rules_tf_mirror/tests/fakes/forges"
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // likeBazel93 hides the hashes of the registry's files from --lockfile_mode=off. Before 9.3, Bazel reads them all the same

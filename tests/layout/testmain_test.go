@@ -34,7 +34,7 @@ func TestEveryPackageIsIsolated(t *testing.T) {
 	}
 	for dir, ok := range isIsolated {
 		if !ok {
-			t.Errorf("the tests in %s would use your own settings. Import rules_tf_mirror/tests/isolate in isolate_test.go, and add:\n"+
+			t.Errorf("the tests in %s would use your own settings. Import rules_tf_mirror/tests/harness/isolate in isolate_test.go, and add:\n"+
 				"func TestMain(m *testing.M) { isolate.Run(m) }", dir)
 		}
 	}

@@ -84,7 +84,7 @@ func TestTofu(t *testing.T) {
 	testWith(t, path)
 }
 
-// testWith leads the provider through its life. TestTerraformApply of tests/registry has it under another address.
+// testWith leads the provider through its life. TestTerraformApply of tests/fakes/registry has it under another address.
 func testWith(t *testing.T, program string) {
 	if testing.Short() {
 		t.Skip("long test") // as testtools.Long, which is in the other Go module
@@ -158,7 +158,7 @@ func (w *workspace) run(wantCode int, args ...string) string {
 	w.Helper()
 	cmd := exec.CommandContext(w.Context(), w.program, args...)
 	cmd.Dir = w.dir
-	// This Go module cannot import tests/isolate, so it passes none of the user's settings.
+	// This Go module cannot import tests/harness/isolate, so it passes none of the user's settings.
 	cmd.Env = []string{"HOME=" + w.TempDir(), "TF_CLI_CONFIG_FILE=" + os.DevNull, "TF_CLI_ARGS=-no-color", "CHECKPOINT_DISABLE=1"}
 	for _, name := range []string{"PATH", "TMPDIR", "TMP"} {
 		cmd.Env = append(cmd.Env, name+"="+os.Getenv(name))

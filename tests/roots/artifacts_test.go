@@ -20,7 +20,7 @@ import (
 
 	ociregistry "github.com/google/go-containerregistry/pkg/registry"
 
-	"rules_tf_mirror/tests/workspace"
+	"rules_tf_mirror/tests/harness/workspace"
 )
 
 const artifactsDir = "../../e2e/artifacts"

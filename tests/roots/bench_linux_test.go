@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // storage has nine resources, which every plan refreshes from the S3 server.

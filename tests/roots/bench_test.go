@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 const service = `terraform {

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/fakes/registry"
 )
 
 // number returns the value of an environment variable that scales or seeds a test.

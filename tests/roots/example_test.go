@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
-	"rules_tf_mirror/tests/workspace"
+	"rules_tf_mirror/tests/harness/testtools"
+	"rules_tf_mirror/tests/harness/workspace"
 )
 
 const exampleDir = "../../e2e/example"

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"syscall"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"strings"
 
-	"rules_tf_mirror/tests/isolate"
+	"rules_tf_mirror/tests/harness/isolate"
 )
 
 const (

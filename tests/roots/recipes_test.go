@@ -10,7 +10,7 @@ import (
 
 	"github.com/bazelbuild/buildtools/build"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // recipes follows the manual's steps for the environments dev and prod of stacks/db.

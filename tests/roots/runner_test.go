@@ -17,7 +17,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"rules_tf_mirror/tests/forges"
+	"rules_tf_mirror/tests/fakes/forges"
 )
 
 // The conclusions of a job or a step.

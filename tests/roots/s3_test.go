@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"rules_tf_mirror/tests/testtools"
-	"rules_tf_mirror/tests/workspace"
+	"rules_tf_mirror/tests/harness/testtools"
+	"rules_tf_mirror/tests/harness/workspace"
 )
 
 // s3Block returns a backend block without a key.

@@ -8,7 +8,7 @@ import (
 	"net/http/httptest"
 	"strings"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 var environments = []string{"dev", "prod"}

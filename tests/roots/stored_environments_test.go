@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // testStoredEnvironments runs the workspace that format generation 4 left. It has its own MODULE.bazel.

@@ -13,9 +13,9 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"rules_tf_mirror/tests/forges"
-	"rules_tf_mirror/tests/isolate"
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/fakes/forges"
+	"rules_tf_mirror/tests/harness/isolate"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // parse runs the real `tfmirror parse` on a copy of the files in the root of the workspace.

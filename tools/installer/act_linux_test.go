@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // The manual's workflows run with act, which evaluates the actions' conditions, inputs and outputs. The cases share the forge's cache.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // The quickstart and the tests run the release of the example's .bazelversion.

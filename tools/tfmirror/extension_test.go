@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/fakes/registry"
 )
 
 // The extension retries one stalled request, wherever it is, and waits longer on request.

@@ -13,8 +13,8 @@ import (
 	"slices"
 	"strings"
 
-	"rules_tf_mirror/tests/isolate"
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/isolate"
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"

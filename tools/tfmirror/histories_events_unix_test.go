@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/serve/served"
 	"rules_tf_mirror/tools/internal/serve/stage"
 )

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/serve/stage"
 )

@@ -7,8 +7,8 @@ import (
 	"os"
 	"testing"
 
-	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/serve/stage"
 )

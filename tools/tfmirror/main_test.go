@@ -13,8 +13,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"rules_tf_mirror/tests/isolate"
-	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/isolate"
 	"rules_tf_mirror/tools/internal/format/fact"
 )
 

@@ -16,7 +16,7 @@ import (
 
 	goversion "github.com/hashicorp/go-version"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"

@@ -16,7 +16,7 @@ import (
 	gocmp "github.com/google/go-cmp/cmp"
 	"github.com/spf13/cobra"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 const sourceRoot = "../.."

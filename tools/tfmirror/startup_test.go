@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // Every Bazel action and test pays for what the helper does before main. Allocations measure that independently of the machine's load.

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // A program that has the terminal decides what a signal means. Ctrl-C reaches it once, from the terminal. A signal to

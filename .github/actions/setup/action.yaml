@@ -22,7 +22,7 @@ runs:
     - name: Download and verify the tools
       # Tests would skip what is missing, so this step fails instead.
       shell: bash
-      run: go run ./tests/testtools/cmd/fetchtools --require >>"$GITHUB_ENV"
+      run: go run ./tests/cmd/fetchtools --require >>"$GITHUB_ENV"
     - name: Settle on one Bazel
       # In an hour, 9.x may be another release. findbazel prints the path of Bazelisk's download.
       shell: bash
@@ -30,6 +30,6 @@ runs:
         USE_BAZEL_VERSION: ${{ inputs.bazel }}
       run: |
         bazelisk=$(command -v bazelisk)
-        bazel=$(BAZEL=$bazelisk go run ./tests/testtools/cmd/findbazel)
+        bazel=$(BAZEL=$bazelisk go run ./tests/cmd/findbazel)
         "$bazel" --version
         echo "BAZEL=$bazel" >>"$GITHUB_ENV"

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"rules_tf_mirror/tests/isolate"
+	"rules_tf_mirror/tests/harness/isolate"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 )

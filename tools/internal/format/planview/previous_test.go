@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // reader has an upstream root's password in resources whose old value is all that a plan shows.

@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/rogpeppe/go-internal/txtar"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )

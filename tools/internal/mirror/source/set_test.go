@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	fixture "rules_tf_mirror/tests/registry"
+	fixture "rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tools/internal/format/fact"
 )
 

@@ -18,7 +18,7 @@ import (
 	"github.com/ProtonMail/go-crypto/openpgp"
 	"github.com/ProtonMail/go-crypto/openpgp/packet"
 
-	"rules_tf_mirror/tests/trustfixtures/testkeys"
+	"rules_tf_mirror/tests/fakes/trustfixtures/testkeys"
 )
 
 func must[T any](value T, err error) T {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"rules_tf_mirror/tests/trustfixtures"
+	"rules_tf_mirror/tests/fakes/trustfixtures"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 )

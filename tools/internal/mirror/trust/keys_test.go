@@ -11,7 +11,7 @@ import (
 	"github.com/ProtonMail/go-crypto/openpgp"
 	"github.com/ProtonMail/go-crypto/openpgp/packet"
 
-	"rules_tf_mirror/tests/trustfixtures/testkeys"
+	"rules_tf_mirror/tests/fakes/trustfixtures/testkeys"
 )
 
 const document = "the signed list\n"

@@ -10,8 +10,8 @@ import (
 	"github.com/ProtonMail/go-crypto/openpgp"
 	"github.com/ProtonMail/go-crypto/openpgp/packet"
 
-	"rules_tf_mirror/tests/trustfixtures"
-	"rules_tf_mirror/tests/trustfixtures/testkeys"
+	"rules_tf_mirror/tests/fakes/trustfixtures"
+	"rules_tf_mirror/tests/fakes/trustfixtures/testkeys"
 )
 
 // The earlier end of primary key and signing subkey counts. Its last second belongs to the key's life.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"rules_tf_mirror/tests/trustfixtures/testkeys"
+	"rules_tf_mirror/tests/fakes/trustfixtures/testkeys"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 

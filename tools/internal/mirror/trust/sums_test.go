@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/trustfixtures"
+	"rules_tf_mirror/tests/fakes/trustfixtures"
 	"rules_tf_mirror/tools/internal/format/provider"
 )
 

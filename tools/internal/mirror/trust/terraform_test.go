@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
-	"rules_tf_mirror/tests/trustfixtures"
+	"rules_tf_mirror/tests/fakes/trustfixtures"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // The real terraform has, on every fixture, the outcome that the table of defects says. Where it differs from

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/run/usercheck"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 func TestLint(t *testing.T) {

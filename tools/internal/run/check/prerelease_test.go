@@ -7,7 +7,7 @@ import (
 	"runtime"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/serve/stage"
 )
 

@@ -3,7 +3,7 @@ package check
 import (
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/provider"
 )
 

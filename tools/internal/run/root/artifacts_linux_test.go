@@ -6,7 +6,7 @@ import (
 	"os"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/run/rollout/step"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )

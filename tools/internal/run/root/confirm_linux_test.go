@@ -5,7 +5,7 @@ import (
 	"syscall"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 func TestLossIsConfirmedAtTerminal(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/serve/fastplan"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"

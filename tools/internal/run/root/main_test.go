@@ -11,8 +11,8 @@ import (
 	"sync"
 	"testing"
 
-	"rules_tf_mirror/tests/isolate"
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/isolate"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // TestMain runs the tests in parallel, each in a process of its own. They cannot use t.Parallel, because a root reads the working

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/rollout/step"
 	"rules_tf_mirror/tools/internal/run/root/backend"

@@ -15,7 +15,7 @@ import (
 
 	gocmp "github.com/google/go-cmp/cmp"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"

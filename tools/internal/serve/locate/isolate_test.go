@@ -3,7 +3,7 @@ package locate_test
 import (
 	"testing"
 
-	"rules_tf_mirror/tests/isolate"
+	"rules_tf_mirror/tests/harness/isolate"
 )
 
 func TestMain(m *testing.M) { isolate.Run(m) }

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"rules_tf_mirror/tests/isolate"
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/isolate"
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 

@@ -18,7 +18,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/process"
 )

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 

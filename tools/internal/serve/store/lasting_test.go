@@ -13,7 +13,7 @@ import (
 
 	"github.com/gofrs/flock"
 
-	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/serve/unpacked"

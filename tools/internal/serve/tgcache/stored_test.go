@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"rules_tf_mirror/tests/registry"
+	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/serve/tgcache"

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"rules_tf_mirror/tests/registry"
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/wantedby"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
 	"rules_tf_mirror/tools/internal/serve/locate"

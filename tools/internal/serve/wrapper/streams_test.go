@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 func TestOutputPassesThroughNoFile(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 func TestValidateHasTheDiagnosticsOfTheTool(t *testing.T) {

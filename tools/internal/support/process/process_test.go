@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // What ends terraform is what ends the target.

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 func TestLogHasNoEscapeSequences(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/forges"
+	"rules_tf_mirror/tests/fakes/forges"
 	"rules_tf_mirror/tools/internal/run/rollout/ci/forge"
 	"rules_tf_mirror/tools/internal/run/rollout/ci/record"
 	"rules_tf_mirror/tools/internal/support/fsutil"

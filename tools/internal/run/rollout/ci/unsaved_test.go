@@ -15,7 +15,7 @@ import (
 
 	"github.com/gofrs/flock"
 
-	"rules_tf_mirror/tests/isolate"
+	"rules_tf_mirror/tests/harness/isolate"
 	"rules_tf_mirror/tools/internal/run/rollout"
 	"rules_tf_mirror/tools/internal/run/rollout/ci/forge"
 	"rules_tf_mirror/tools/internal/run/rollout/ci/record"

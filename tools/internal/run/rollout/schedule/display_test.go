@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/run/rollout/step"
 	"rules_tf_mirror/tools/internal/support/terminal"
 )

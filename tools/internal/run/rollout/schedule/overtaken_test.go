@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"testing"
 
-	"rules_tf_mirror/tests/testtools"
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/run/rollout/step"
 	"rules_tf_mirror/tools/internal/run/rollout/summary"
 	"rules_tf_mirror/tools/internal/run/savedplan"

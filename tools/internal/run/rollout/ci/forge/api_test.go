@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tests/forges"
+	"rules_tf_mirror/tests/fakes/forges"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/process"
 )

@@ -1,9 +1,0 @@
-package workspace
-
-import (
-	"testing"
-
-	"rules_tf_mirror/tests/isolate"
-)
-
-func TestMain(m *testing.M) { isolate.Run(m) }
