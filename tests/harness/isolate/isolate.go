@@ -39,6 +39,7 @@ func Run(m interface{ Run() int }) int {
 	if err != nil {
 		log.Fatal(err)
 	}
+	defer trimInputs()
 	defer cleanUp()
 	return m.Run()
 }
