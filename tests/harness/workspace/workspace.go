@@ -63,6 +63,9 @@ func (w *Workspace) Run(ctx context.Context, command string, args ...string) (Re
 		}
 		line = append(line, w.Flags...)
 	}
+	if command == "mod" || command == "query" { // they run no action, and reject the sandbox's options
+		line = slices.DeleteFunc(line, func(flag string) bool { return strings.HasPrefix(flag, "--sandbox_") })
+	}
 	line = append(line, args...)
 
 	var stdout, stderr bytes.Buffer
