@@ -239,9 +239,14 @@ func newGate(t *testing.T) *gate {
 	// The signed list of the next release has a platform for which the registry answers 404. It is asked for each time.
 	g.widget = acme.Provider("acme/widget").Version("1.5.0", defaultPlatforms[:4]).
 		SumsLine(strings.Repeat("f", 64) + "  terraform-provider-widget_1.5.0_windows_amd64.zip")
+	byName, before := "--upgrade="+widget+":1.5.0", g.lockfile()
+	g.start(g.ws.Dir, 0, []string{"windows_amd64", byName}, "--upgrade")
+	if g.lockfile() != before {
+		t.Fatal("a bare --upgrade took a release that loses a platform")
+	}
 	g.start(g.ws.Dir, 0, []string{
 		widget + ":~> 1.0: 1.4.0 → 1.5.0", "wrote MODULE.bazel.lock",
-	}, "--upgrade")
+	}, byName)
 	g.start(g.ws.Dir, 0, []string{`"tier": "community"`, `"tier": "unsigned"`}, "--json")
 	g.reg.Reset()
 	g.start(g.ws.Dir, 0, []string{"MODULE.bazel.lock is up to date"}, "--check")
