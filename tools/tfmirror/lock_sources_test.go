@@ -84,7 +84,7 @@ func TestRefThatIsATagObject(t *testing.T) {
 		w.reg.Handler().ServeHTTP(response, httptest.NewRequest(http.MethodGet, w.repository.ArchiveURL(object), nil))
 		return fmt.Sprintf("%x", sha256.Sum256(response.Body.Bytes()))
 	}
-	tag := strings.Fields(w.git("ls-remote", w.repository.URL(), "refs/tags/v1.0.0"))[0]
+	tag := w.repository.Object("v1.0.0")
 	w.adopt(tag)
 	right := w.locked()
 	w.expectSame("archive", w.repository.ArchiveURL(w.first)+" "+checksum(w.first), right.DownloadURL+" "+right.SHA256)
