@@ -128,6 +128,22 @@ func TestNewDirectoryWaitsForLockedPlatforms(t *testing.T) {
 	w.expect("dev", "widget:1.0.0")
 }
 
+func TestModuleWaitsForTheProviderThatItBrings(t *testing.T) {
+	w := newLateTeam(t, func(w *team) {
+		w.root("prod", "widget", "1.0.0")
+		w.root("app", "net", "~> 1.0")
+	})
+	w.root("new", "net", "~> 1.0")
+	advised := "--upgrade=" + sourceNamed("widget") + ":1.1.0"
+	w.expectMentions(w.lock(0, "--upgrade"), map[string]int{advised: 1})
+	w.gate(0)
+	w.expect("app", "net:1.0.0")
+	w.expect("new", "net:1.0.0")
+	w.expectMentions(w.lock(0, "--upgrade", advised), map[string]int{lostPlatforms: 1})
+	w.gate(0)
+	w.expect("app", "net:1.1.0 widget:1.1.0")
+}
+
 func TestLatePackageOfALockedVersion(t *testing.T) {
 	w := newLateTeam(t, func(w *team) { w.root("dev", "widget", "~> 1.0") })
 	w.lock(0, "--upgrade="+sourceNamed("widget")+":1.1.0", "--root=//dev")
