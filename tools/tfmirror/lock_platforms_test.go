@@ -144,6 +144,18 @@ func TestModuleWaitsForTheProviderThatItBrings(t *testing.T) {
 	w.expect("app", "net:1.1.0 widget:1.1.0")
 }
 
+func TestModuleGoesAheadWithALockedProvider(t *testing.T) {
+	w := newLateTeam(t, func(w *team) {
+		w.publishWidget("2.0.0", onLinux, onMac, onWindows)
+		w.root("next", "widget", "2.0.0")
+		w.root("app", "net", "~> 1.0")
+	})
+	w.publish("net", "1.2.0", needs("widget", "~> 1.0"))
+	w.lock(0, "--upgrade")
+	w.gate(0)
+	w.expect("app", "net:1.2.0 widget:1.0.0")
+}
+
 func TestLatePackageOfALockedVersion(t *testing.T) {
 	w := newLateTeam(t, func(w *team) { w.root("dev", "widget", "~> 1.0") })
 	w.lock(0, "--upgrade="+sourceNamed("widget")+":1.1.0", "--root=//dev")
