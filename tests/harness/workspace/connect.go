@@ -10,7 +10,7 @@ import (
 	"rules_tf_mirror/tests/harness/testtools"
 )
 
-// moduleStorage is where proxy.golang.org redirects large downloads.
+// moduleStorage is where Go's default module proxy redirects large downloads.
 const moduleStorage = "storage.googleapis.com"
 
 // PublicHosts returns a value for NO_PROXY: the hosts from which Go gets its modules, according to its own settings.
