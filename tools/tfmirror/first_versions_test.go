@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -134,6 +135,83 @@ func TestRenamedDirectoryDoesNotJoinTheLock(t *testing.T) {
 		w.gate(0)
 		w.commit()
 	}
+}
+
+// newHookedTeam has run init in live, with widget 2.0.0, and in two modules that it calls, with an older and a newer version.
+func newHookedTeam(t *testing.T) *team {
+	w := newSourceTeam(t)
+	w.serveUnits, w.serveModules = true, true
+	w.write(".gitignore", stage.LockFile+"\n*.tfstate*\n")
+	w.write("live/main.tf", localBackend+moduletest.Call("old", "../modules/old", ""))
+	w.write("modules/old/main.tf", needs("widget", ">= 1.0")+moduletest.Call("new", "../new", ""))
+	w.write("modules/new/main.tf", needs("widget", ">= 1.0"))
+	for dir, version := range map[string]string{"modules/old": "1.0.0", "live": "2.0.0", "modules/new": "3.0.0"} {
+		w.write(dir+"/"+stage.LockFile, unitLock("widget", version))
+	}
+	return w
+}
+
+func TestUntrackedLockFileOfACalledModule(t *testing.T) {
+	for name, c := range map[string]struct{ file, text, want string }{
+		"only validated":       {".terraform/terraform.tfstate", "{}", "2.0.0"},
+		"local state":          {"terraform.tfstate", "{}", "3.0.0"},
+		"state of a workspace": {"terraform.tfstate.d/prod/terraform.tfstate", "{}", "3.0.0"},
+		"provider block":       {"more.tf", `provider "widget" {}`, "3.0.0"},
+		"backend":              {"more.tf", localBackend, "3.0.0"},
+		"tracked":              {".gitignore", "!" + stage.LockFile, "3.0.0"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newHookedTeam(t)
+			w.write("modules/new/"+c.file, c.text)
+			w.commit()
+			w.relock()
+			w.expectInIndex("live", "2.0.0")
+			w.expectInIndex("modules/old", "2.0.0")
+			w.expectMirror(slices.Compact([]string{"widget/2.0.0", "widget/" + c.want})...)
+			w.gate(0)
+			w.git("clean", "-dfX")
+			w.gate(0)
+		})
+	}
+}
+
+func TestUntrackedLockFileOfAUnitsSource(t *testing.T) {
+	w := newHookedTeam(t)
+	w.write("live/terragrunt.hcl", deploys("../modules//old"))
+	w.git("clean", "-f", "live/main.tf")
+	w.commit()
+	w.relock()
+	w.expectMirror("widget/2.0.0")
+	w.gate(0)
+}
+
+func TestSyncOffersNoVersionThatOnlyAHookHasRun(t *testing.T) {
+	w := newTeam(t)
+	w.publish("widget", "3.0.0")
+	w.write("prod/main.tf", localBackend+callLibrary)
+	w.write("library/main.tf", needs("widget", ">= 1.0"))
+	w.commit()
+	w.write("library/"+stage.LockFile, unitLock("widget", "1.0.0"))
+	w.sync(0)
+	w.expectMirror("widget/3.0.0")
+}
+
+// Earlier releases pinned each module's untracked file, as a local state still does. The upgrade step drops those pins.
+func TestCalledModulesReturnToTheirCallersVersion(t *testing.T) {
+	w := newHookedTeam(t)
+	states := []string{"modules/old/terraform.tfstate", "modules/new/terraform.tfstate"}
+	for _, name := range states {
+		w.write(name, "{}")
+	}
+	w.relock()
+	w.commit()
+	w.git("clean", "-fx", states[0], states[1])
+	w.gate(0)
+	w.expectMirror("widget/1.0.0", "widget/2.0.0", "widget/3.0.0")
+
+	w.relock("--upgrade="+sourceNamed("widget")+":2.0.0", "--root=//modules/...")
+	w.expectMirror("widget/2.0.0")
+	w.gate(0)
 }
 
 func TestCalledModuleWithABackend(t *testing.T) {
