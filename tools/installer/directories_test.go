@@ -15,6 +15,19 @@ func requiring(constraint string) string {
 
 const localBackend = "terraform {\n  backend \"local\" {}\n}\n"
 
+func stackOf(kind, template string) string {
+	return kind + " \"a\" {\n  source = \"${get_repo_root()}/" + template + "\"\n  path = \"a\"\n}\n"
+}
+
+func TestInstallingAgainKeepsTheVersionOfASandbox(t *testing.T) {
+	f := newFixture(t, files{"sandbox/main.tf": localBackend, "sandbox/.terraform-version": "1.9.8"})
+	f.install()
+	before := f.text("MODULE.bazel")
+	f.write(f.dir, files{"prod/main.tf": localBackend, workflow: steps(setupTerraform)})
+	f.install()
+	f.equal("MODULE.bazel", before, f.text("MODULE.bazel"))
+}
+
 func TestFirstInstallationWritesOtherVersions(t *testing.T) {
 	for name, c := range map[string]struct {
 		before          files
@@ -88,6 +101,62 @@ func TestFirstInstallationWritesOtherVersions(t *testing.T) {
 		"one deployed directory accepts the top": {
 			before:  files{".terraform-version": "1.6.4", "a/main.tf": requiring("1.14.5") + localBackend, "b/main.tf": localBackend},
 			version: "1.6.4", others: "1.14.5",
+		},
+		"a sandbox beside a workflow": {
+			before: files{
+				"prod/main.tf": localBackend, "sandbox/main.tf": localBackend + requiring(">= 1.15"), "sandbox/.terraform-version": "1.15.5",
+				workflow: steps(setupTerraform),
+			},
+			version: "1.5.7", others: "1.15.5",
+		},
+		"a sandbox beside a local state, with OpenTofu": {
+			before: files{
+				"prod/main.tf": `provider "aws" {}`, "sandbox/main.tf": localBackend, "sandbox/.tofuversion": "1.11.5", workflow: steps(setupTofu),
+			},
+			version: "1.9.1", others: "1.11.5",
+		},
+		"a sandbox beside a unit": {
+			before: files{
+				"prod/terragrunt.hcl": `terraform { source = "../m" }`, "m/main.tf": requiring("~> 1.9.0"),
+				"sandbox/terragrunt.hcl": "", "sandbox/.terraform-version": "1.16.0",
+			},
+			version: "~> 1.9.0", others: "1.16.0",
+		},
+		"a sandbox below a unit": {
+			before: files{
+				"prod/terragrunt.hcl":         `terraform { source = "tfr:///acme/net/aws?version=1.0.0" }`,
+				"prod/sandbox/terragrunt.hcl": "", "prod/sandbox/.terraform-version": "1.16.0", workflow: steps(setupTerraform),
+			},
+			version: "1.5.7", others: "1.16.0",
+		},
+		"only a sandbox names a version": {
+			before:  files{"prod/main.tf": "", "sandbox/main.tf": "", "sandbox/.terraform-version": "1.16.0"},
+			version: "1.15.5", others: "1.16.0",
+		},
+		"a forgotten file": {
+			before:  files{"prod/main.tf": requiring("1.12.2"), "mail/main.tf": requiring("1.12.2"), "mail/.terraform-version": "1.7.1"},
+			version: "1.12.2",
+		},
+		"a file above all that is deployed": {
+			before: files{
+				"live/.terraform-version": "1.9.8", "live/a/terragrunt.hcl": `terraform { source = "../../m" }`, "m/main.tf": localBackend,
+				"terragrunt.hcl": "", "unused/main.tf": "", "examples/main.tf": `provider "aws" {}`, workflow: steps(setupTerraform),
+			},
+			version: "1.9.8",
+		},
+		"a file above all stacks": {
+			before: files{
+				"live/.terraform-version": "1.9.8", "live/terragrunt.stack.hcl": stackOf("stack", "env"),
+				"env/terragrunt.stack.hcl": stackOf("unit", "net"), "net/terragrunt.hcl": "",
+			},
+			version: "1.9.8",
+		},
+		"a file above one stack": {
+			before: files{
+				"sandbox/.terraform-version": "1.9.8", "sandbox/terragrunt.stack.hcl": stackOf("unit", "net"),
+				"prod/terragrunt.stack.hcl": stackOf("unit", "net"), "net/terragrunt.hcl": "", workflow: steps(setupTerraform),
+			},
+			version: "1.5.7", others: "1.9.8",
 		},
 		"a unit may accept the top": {
 			before:  files{".terraform-version": "1.6.4", "a/main.tf": requiring("1.14.5") + localBackend, "b/terragrunt.hcl": ""},
