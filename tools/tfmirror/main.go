@@ -4,7 +4,6 @@ package main
 import (
 	"context"
 	"os"
-	"os/signal"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -23,24 +22,23 @@ func main() { os.Exit(run()) }
 func run() int {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	signals := make(chan os.Signal, 1)
-	signal.Notify(signals, process.StopSignals()...)
+	stops := process.CatchStops()
 	var foreground atomic.Bool
 	done := make(chan int, 1)
 	go func() {
 		done <- execute(ctx, &environment{
-			args: os.Args, stdin: os.Stdin, stdout: os.Stdout, stderr: os.Stderr, foreground: foreground.Store,
+			args: os.Args, stdin: os.Stdin, stdout: os.Stdout, stderr: os.Stderr, foreground: foreground.Store, stops: stops,
 		})
 	}()
 	for {
 		select {
 		case code := <-done:
 			return code
-		case received := <-signals:
+		case received := <-stops.Received:
 			if foreground.Load() {
 				continue
 			}
-			signal.Stop(signals) // a second signal ends the process by itself
+			stops.Release() // a second signal ends the process by itself
 			cancel()
 			select {
 			case <-done:

@@ -18,6 +18,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/params"
 	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/process"
 )
 
 // version is the release of tfmirror. A release build sets it with -ldflags "-X main.version=…".
@@ -82,6 +83,7 @@ type environment struct {
 	network        http.RoundTripper // nil: the real one
 	afterWrite     func()            // is called between the writes of a lock; may be nil
 	foreground     func(bool)        // is told whether another program has the terminal
+	stops          process.Stops     // the signals that have arrived
 	legacyJSON     bool              // the caller used a deprecated flag or field, and expects the output that went with it
 	paths          workspacePaths    // for messages
 }

@@ -1,12 +1,14 @@
 package tgcache
 
 import (
-	"context"
+	"io"
+	"os"
 	"os/exec"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/support/process"
 )
 
 var generationFlags = []string{
@@ -20,11 +22,16 @@ func affectsGeneration(flag string) bool {
 }
 
 // GenerateStacks has Terragrunt generate the units that the command is going to generate, so that Fill finds them.
-func (c Command) GenerateStacks(ctx context.Context, terragrunt string, environ []string) {
+// That may run the user's commands, so it gets the signals that Terragrunt would, but none of the input.
+func (c Command) GenerateStacks(terminal process.Terminal, terragrunt string, environ []string) {
 	if c.generate == nil || len(directoriesWith(c.WorkingDir, config.StackFile)) == 0 {
 		return
 	}
-	cmd := exec.CommandContext(ctx, terragrunt, c.generate...)
+	cmd := exec.Command(terragrunt, c.generate...)
 	cmd.Env = environ
-	_ = cmd.Run() // the command itself generates again, and reports a failure
+	cmd.Stdout = io.Discard
+	cmd.Stderr = io.Discard
+	terminal.Stdin, _ = os.Open(os.DevNull)
+	defer terminal.Stdin.Close()
+	_, _ = terminal.RunProtected(cmd) // the command itself generates again, and reports a failure
 }

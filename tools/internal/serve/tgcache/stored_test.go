@@ -76,3 +76,68 @@ func TestFrozenUnitStamp(t *testing.T) {
 		b.expect(top, registry.Files{"net/main.tf": gives("two"), "net/dropped.txt": "", "net/terraform.tfstate": "the state"})
 	})
 }
+
+// What commit e6ffad4f left of that copy when the ref became v1.1, and the tool did not start. Do not edit or regenerate it.
+const (
+	frozenHold        = ".tfmirror-" + frozenCopy + ".held"
+	frozenNextVersion = "gUTMl8O83wAorpLURpkvD0_TDzw"
+	frozenNextContent = "h1:2482ff7171df9ff678f158c4b3840a33cd4c8c62f3018676d5b0ad0e60f1176b"
+	frozenNextTime    = 1798700100
+	frozenNextStamp   = `{"source":"git::https://git.acme.test/infra/modules.git?ref=v1.1 (h1:2482ff717)",` +
+		`"content":"` + frozenNextContent + `","files":{"net/main.tf":"fda1d3d9e61454c9eceb7f7607abd7bd8667d7c5cde24562bbd4c011a3237417"},` +
+		`"version_time":1798700100,"own":["net/.terraform.lock.hcl","net/settings.txt","net/terragrunt.hcl"]}`
+)
+
+func newFrozenHold(t *testing.T) (b *bed, top string) {
+	b, top = newFrozenBed(t)
+	b.unit("unit", gitSource+".1")
+	b.lock(gitPackage+".1", "", registry.Files{"net/main.tf": gives("two")}).Content = frozenNextContent
+	b.write(top+"/net/key.pem", "key")
+	held := filepath.Join(top, "..", frozenHold)
+	b.must(os.Rename(top, held))
+	for name, text := range map[string]string{
+		"../.tfmirror-" + frozenCopy + ".json": frozenNextStamp,
+		".terragrunt-source-version":           frozenNextVersion,
+		"net/main.tf":                          gives("two"),
+		"net/.terragrunt-init-required":        "",
+	} {
+		b.write(filepath.Join(top, name), text)
+	}
+	for _, name := range []string{"net/key.pem", "net/settings.txt", "net/terraform.tfstate"} {
+		b.must(os.Link(filepath.Join(held, name), filepath.Join(top, name)))
+	}
+	b.must(os.Chtimes(top+versionFile, time.Time{}, time.Unix(frozenNextTime, 0)))
+	return b, top
+}
+
+func TestFrozenHeldCopy(t *testing.T) {
+	t.Parallel()
+	const state, key = "net/terraform.tfstate", "net/key.pem"
+	for name, c := range map[string]struct {
+		isDeleted    bool
+		version, key string
+	}{
+		"no download":       {key: key},
+		"a failed download": {isDeleted: true, key: key},
+		"a download":        {isDeleted: true, version: "another", key: replaced + "/" + key},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b, top := newFrozenHold(t)
+			moved := b.path("moved")
+			if c.isDeleted {
+				b.must(os.Rename(top, moved)) // as by a user who keeps these files elsewhere from now on
+			}
+			if c.version != "" {
+				b.write(top+versionFile, c.version)
+			}
+			b.fill("unit")
+			b.must(b.cache().Check(b.Context(), b.path("unit"), top, tfcli.UsesConfiguration))
+			b.expect(top, registry.Files{"net/main.tf": gives("two"), state: "the state", c.key: "key", "../" + frozenHold + "/" + state: ""})
+			if c.isDeleted {
+				b.must(os.WriteFile(top+"/"+state, nil, 0o600)) // as init does after a migration
+				b.must(os.WriteFile(top+"/"+key, nil, 0o600))
+				b.expect(moved, registry.Files{state: "the state", key: "key"})
+			}
+		})
+	}
+}

@@ -59,7 +59,8 @@ func initUpToTwice(ctx context.Context, c command, first attempt) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	if len(result.missing) == 0 && result.doubt == nil {
+	isSettled := len(result.missing) == 0 && result.doubt == nil
+	if isSettled || c.terminal.Stops.ExitCode() != 0 {
 		return finishInit(ctx, first, result)
 	}
 	choices := selectProviders(c, result.dir, slices.Concat(spareProviders(c.Settings), result.missing)...)

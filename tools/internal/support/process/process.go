@@ -17,8 +17,11 @@ type Terminal struct {
 	Foreground func(bool)
 	// Signaled, unless it is nil, is told of each stop signal that arrives meanwhile.
 	Signaled func()
-	// StandsForCommand says that callers take this process for the command. In a terminal, a SIGINT for it alone is then passed on too.
+	// StandsForCommand says that callers take this process for the command. A signal for this process alone then reaches only the command,
+	// and a signal for its group reaches the command's children too, as it would without this process.
 	StandsForCommand bool
+	// Stops, if set, keeps a command from starting after a stop signal. Its exit code is then that of the signal.
+	Stops Stops
 }
 
 // Run gives the terminal to a command until it ends, and returns its exit code. Outputs that cmd has set stay.
@@ -77,11 +80,14 @@ func (t Terminal) run(cmd *exec.Cmd, protects bool) (exitCode int, err error) {
 	defer signal.Stop(signals)
 	t.Foreground(true)
 	defer t.Foreground(false)
-	isDelivered := func() bool { return sharesTerminal }
-	if sharesTerminal && t.StandsForCommand {
-		wasSpared, stop := startWitness()
+	wasForGroup := func(received os.Signal) bool { return sharesTerminal && received == os.Interrupt }
+	if t.StandsForCommand {
+		var stop func()
+		wasForGroup, stop = startWitness(wasForGroup)
 		defer stop()
-		isDelivered = func() bool { return !wasSpared() }
+	}
+	if code := t.Stops.ExitCode(); code != 0 {
+		return code, nil
 	}
 	if sharesTerminal { // whose hangup would kill terraform. It inherits this setting
 		signal.Ignore(syscall.SIGHUP)
@@ -102,9 +108,12 @@ func (t Terminal) run(cmd *exec.Cmd, protects bool) (exitCode int, err error) {
 			if t.Signaled != nil {
 				t.Signaled()
 			}
+			isForGroup := wasForGroup(received)
 			disarm()
-			forwarded := forward(received, past, isDelivered)
-			if forwarded != nil {
+			forwarded := forward(received, past, isForGroup && sharesTerminal)
+			if forwarded != nil && isForGroup && !sharesTerminal {
+				signalGroup(cmd.Process, forwarded)
+			} else if forwarded != nil {
 				_ = cmd.Process.Signal(forwarded)
 			}
 			if protects {
@@ -120,9 +129,9 @@ type history struct{ received, forwarded bool }
 
 // forward returns the signal to pass on, or nil. A second one makes terraform exit without saving its state. A user may
 // want that and press Ctrl-C again, but a closing terminal and a CI runner also send several.
-func forward(received os.Signal, past history, isDelivered func() bool) os.Signal {
+func forward(received os.Signal, past history, isDelivered bool) os.Signal {
 	switch {
-	case received == os.Interrupt && isDelivered(): // by the terminal
+	case isDelivered && received != syscall.SIGHUP: // which a command in our group ignores
 		return nil
 	case received == os.Interrupt:
 		return received

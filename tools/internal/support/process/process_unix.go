@@ -18,3 +18,6 @@ func setProcessGroup(cmd *exec.Cmd) bool {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	return false
 }
+
+// signalGroup signals the process group that setProcessGroup has given a child.
+func signalGroup(child *os.Process, s os.Signal) { _ = syscall.Kill(-child.Pid, s.(syscall.Signal)) }

@@ -20,3 +20,6 @@ func startRelay(io.Writer) (pipe *os.File, wait func()) { return nil, nil }
 
 // relayOutput does nothing: a broken pipe kills no process here.
 func relayOutput(*exec.Cmd) (wait func()) { return func() {} }
+
+// signalGroup does nothing: no child has a group of its own here.
+func signalGroup(*os.Process, os.Signal) {}
