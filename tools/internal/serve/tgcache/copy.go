@@ -22,6 +22,13 @@ const (
 	initMarker   = ".terragrunt-init-required"
 )
 
+// IsUnitsWorkingDir reports whether a directory of a copy is the one in which Terragrunt runs the unit. A hook may run the tool in another.
+// Terragrunt writes a manifest there, and in the directories below. A refill replaces those with the marker.
+func IsUnitsWorkingDir(dir string) bool {
+	hasTopManifest := fsutil.Exists(filepath.Join(dir, manifestFile)) && !fsutil.Exists(filepath.Join(dir, "..", manifestFile))
+	return hasTopManifest || fsutil.Exists(filepath.Join(dir, initMarker))
+}
+
 // stamp says which package a copy has.
 type stamp struct {
 	Source      string       `json:"source"`

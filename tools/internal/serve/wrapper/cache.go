@@ -98,13 +98,18 @@ func entryFor(ctx context.Context, dir directory, ch choice, p unpacked.Package)
 		}
 		return committed, nil
 	}
-	entry := lockfile.Locked{Provider: p.Source, Version: p.Version, Constraints: ch.facts.Required.Constraint, Hashes: []provider.Hash{hash}}
-	for _, sum := range append(slices.Clip(ch.pkg.Signed), ch.pkg.SHA256) {
+	hashes := append(zipHashes(*ch.pkg), hash)
+	return lockfile.Locked{Provider: p.Source, Version: p.Version, Constraints: ch.facts.Required.Constraint, Hashes: hashes}, nil
+}
+
+// zipHashes returns the verified checksums of a release's archives, for all platforms.
+func zipHashes(pkg stage.Package) (hashes []provider.Hash) {
+	for _, sum := range append(slices.Clip(pkg.Signed), pkg.SHA256) {
 		if sum != "" {
-			entry.Hashes = append(entry.Hashes, provider.ZipHash(sum))
+			hashes = append(hashes, provider.ZipHash(sum))
 		}
 	}
-	return entry, nil
+	return hashes
 }
 
 // adoptChecksums lets a saved plan arrive without its lock file. The tool refuses it if one checksum differs, and a file that an earlier

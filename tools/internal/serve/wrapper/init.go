@@ -22,8 +22,11 @@ const OutsideAdvice = "this directory is outside the checkout that with_mirror s
 
 // runInit installs the modules first, because their constraints on providers count too.
 func runInit(ctx context.Context, c command, dir directory) (int, error) {
-	c, err := withModules(ctx, c, dir)
+	dir, err := renewCopiedLock(ctx, c, dir)
 	if err != nil {
+		return 0, err
+	}
+	if c, err = withModules(ctx, c, dir); err != nil {
 		return 0, err
 	}
 	if err := checkProvidersRecorded(ctx, c, dir); err != nil {
@@ -47,7 +50,7 @@ func runInit(ctx context.Context, c command, dir directory) (int, error) {
 		if dir.Copy == "" { // nothing could remove the links after a failure
 			first.link(ctx)
 		}
-		return first.stepAside(ctx, reason)
+		return first.leaveToTool(ctx, reason)
 	}
 	return initUpToTwice(ctx, c, first)
 }
@@ -123,6 +126,12 @@ func (a attempt) link(ctx context.Context) {
 	}
 }
 
+// leaveToTool hands the process to the tool, so nothing can complete the entries that it writes. They are written for it instead.
+func (a attempt) leaveToTool(ctx context.Context, reason error) (int, error) {
+	a.explain(writeNewEntries(ctx, a))
+	return a.stepAside(ctx, reason)
+}
+
 // initResult is that of the tool's init. Its errors have not been printed.
 type initResult struct {
 	code    int
@@ -167,6 +176,10 @@ func tryInit(ctx context.Context, a attempt) (result initResult, err error) {
 	}
 	if result.code == 0 {
 		result.doubt = lockLarge(ctx, a.command, result.dir, large)
+		if err := signNewEntries(ctx, a); err != nil {
+			a.warn("%v", err)
+		}
+		result.dir = result.dir.withLockRead(a.Tool)
 	} else {
 		result.missing = unresolved(result.errors, a.Tool)
 	}
@@ -186,7 +199,7 @@ func mayHaveDownloaded(a attempt, modules string) bool {
 
 func finishInit(ctx context.Context, a attempt, result initResult) (int, error) {
 	if result.doubt != nil {
-		return a.stepAside(ctx, fmt.Errorf("init runs without hidden providers: %w", result.doubt))
+		return a.leaveToTool(ctx, fmt.Errorf("init runs without hidden providers: %w", result.doubt))
 	}
 	fmt.Fprint(a.terminal.Stderr, result.errors)
 	var missing, added []choice

@@ -1,6 +1,7 @@
 package wrapper
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -12,6 +13,11 @@ import (
 
 // keepsLock is true for -lockfile=readonly, and for the values that the tool rejects.
 func keepsLock(line tfcli.CommandLine) bool { return line.Value("lockfile") != "" }
+
+// writesLock is true for the commands in which the tool writes the lock file.
+func (c command) writesLock() bool {
+	return c.line.Command == "init" || c.line.Command == "providers lock"
+}
 
 // completeLock adds the h1: checksum of each locked package whose archive has its zh: checksum in the entry, as init does when it
 // downloads the archive. With an unpacked package, it would reject a lock file from another platform.
@@ -33,6 +39,53 @@ func completeLock(ctx context.Context, c command, dir directory, packages []unpa
 		completed = append(completed, entry)
 	}
 	return recordEntries(c, dir, completed)
+}
+
+// signNewEntries adds the zh: checksums to the entries that an init has just created or moved, as a registry would. From the mirror they
+// get only this platform's h1:, and would fail on every other. Older entries stay, or the tool would refuse a plan that was saved before.
+func signNewEntries(ctx context.Context, a attempt) error {
+	if !a.files.followsLock {
+		return nil
+	}
+	lock := a.files.withLockRead(a.Tool).lock
+	entries := slices.Clone(lock.Entries)
+	for i, entry := range entries {
+		pkg := findPackage(a.Mirror, entry.Provider, entry.Version.String())
+		if pkg == nil {
+			continue
+		}
+		p, err := a.findUnpacked(*pkg)
+		if err != nil || a.files.isLocked(p) {
+			continue
+		}
+		if hash, err := p.Hash(ctx); err == nil && slices.Contains(entry.Hashes, hash) { // and not that of the user's own build
+			entries[i].Hashes = slices.Concat(entry.Hashes, zipHashes(*pkg))
+		}
+	}
+	_, err := lock.Save(entries, a.Tool)
+	return err
+}
+
+// writeNewEntries writes the entries that an init is about to create or move, with their zh: checksums, if all constraints are known.
+func writeNewEntries(ctx context.Context, a attempt) error {
+	dir := a.files
+	if !dir.followsLock || keepsLock(a.line) || cmp.Or(dir.lockErr, dir.config().doubt) != nil {
+		return nil
+	}
+	var entries []lockfile.Locked
+	for _, ch := range required(a.choices) {
+		i := slices.IndexFunc(a.packages, func(p unpacked.Package) bool { return p.Source == ch.source && !dir.isLocked(p) })
+		if i < 0 || slices.Contains(dir.unmanaged, ch.source) || !ch.facts.Required.Allows(ch.Version) {
+			continue
+		}
+		entry, err := entryFor(ctx, dir, ch, a.packages[i])
+		if err != nil {
+			return err
+		}
+		entries = append(entries, entry)
+	}
+	_, err := recordEntries(a.command, dir, entries)
+	return err
 }
 
 // recordEntries replaces or adds some entries in place of the tool's init. It leaves a file alone that has them already.

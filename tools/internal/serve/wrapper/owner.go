@@ -21,11 +21,10 @@ import (
 
 // findOwner says whose the lock file of a directory is. For Terragrunt's copy, that is the unit's file.
 func findOwner(ctx context.Context, c command, dir directory) selection.Owner {
-	isInit := c.line.Command == "init"
 	switch {
 	case !dir.followsLock:
 		return selection.User
-	case dir.lock.Missing && isInit: // which would write it anyway
+	case dir.lock.Missing && c.writesLock(): // which would create it anyway
 		return selection.Cache
 	case dir.LacksUnit():
 		return selection.Unknown

@@ -17,9 +17,10 @@ func refresh(ctx context.Context, c command, dir directory, stale error) (direct
 		c.warn("no unit of %s matches this copy, so its versions may not be the locked ones. "+
 			"Start with_mirror in the unit's checkout, and use a path without symbolic links", dir.Checkout)
 	}
+	selectsWithoutInit := c.line.Command == "providers mirror" || c.line.Command == "providers lock" // and would take the newest versions
 	var err error
 	switch use := c.line.Use(); {
-	case !dir.isInitialized() && c.line.Command != "providers mirror": // which needs no init, and would export the newest versions
+	case !dir.isInitialized() && !selectsWithoutInit:
 	case use.NeedsPlan() && dir.followsLock:
 		dir, err = prepareForPlan(ctx, c, dir)
 	case stale != nil, !dir.followsLock, dir.IsOutside:
@@ -43,8 +44,11 @@ func refresh(ctx context.Context, c command, dir directory, stale error) (direct
 // followLock gives a directory the selected versions. If nothing differs, it reads the configuration once, hashes no module, starts no
 // process and writes no file.
 func followLock(ctx context.Context, c command, dir directory) (directory, error) {
-	dir, err := refreshModules(ctx, c, dir)
+	dir, err := renewCopiedLock(ctx, c, dir)
 	if err != nil {
+		return dir, err
+	}
+	if dir, err = refreshModules(ctx, c, dir); err != nil {
 		return dir, err
 	}
 	choices := selectProviders(c, dir)

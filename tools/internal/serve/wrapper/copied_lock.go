@@ -1,0 +1,79 @@
+package wrapper
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/serve/selection"
+	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/serve/tgcache"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// lockOrigin identifies the unit's lock file as it was when the tool last had the chance to change its copy.
+type lockOrigin struct {
+	SHA256 string `json:"sha256"`
+	Time   int64  `json:"time"` // of its modification, in Unix nanoseconds
+}
+
+// renewCopiedLock gives Terragrunt's copy the unit's committed lock file after a pull. Terragrunt does not do that for a unit without a
+// source, or to read a dependency's outputs. The old providers would run, and init would copy the old file back over the committed one.
+//
+// What the tool has written in the copy stays while the unit's file is unchanged: under copy_terraform_lock_file = false, the two differ.
+func renewCopiedLock(ctx context.Context, c command, dir directory) (directory, error) {
+	if !dir.followsLock || dir.IsOutside || dir.Unit == "" || !tgcache.IsUnitsWorkingDir(dir.Dir) {
+		return dir, nil
+	}
+	file := filepath.Join(dir.Unit, stage.LockFile)
+	info, err := os.Stat(file)
+	text := []byte(fsutil.Load(file))
+	if err != nil || len(text) == 0 {
+		return dir, nil
+	}
+	var recorded lockOrigin
+	record := filepath.Join(filepath.Dir(dir.Copy), ".tfmirror-"+filepath.Base(dir.Copy)+".lock-origin.json")
+	fsutil.LoadJSON(record, &recorded)
+	present := lockOrigin{SHA256: fmt.Sprintf("%x", sha256.Sum256(text)), Time: info.ModTime().UnixNano()}
+
+	isOutdated := false
+	switch {
+	case recorded == present, string(text) == fsutil.Load(dir.lock.Path):
+	case recorded.SHA256 == "", recorded.SHA256 == present.SHA256: // plain Terragrunt made the copy, or the file has changed back
+		isOutdated = lacksPartOf(dir.withConfigRead(c.options()), file, c.Tool) // a reading of its own, since init has yet to install modules
+	default:
+		isOutdated = true
+	}
+	if isOutdated && ownerOf(ctx, c.Mirror, dir.Checkout, file) != selection.Cache {
+		if err := updateFile(ctx, dir.lock.Path, text); err != nil {
+			return dir, err
+		}
+		dir = readDirectory(ctx, c, dir.Place, dir.locked)
+	}
+	if c.writesLock() {
+		_ = fsutil.SavePublicJSON(record, present) // without it, the entries are compared
+	}
+	return dir, nil
+}
+
+// lacksPartOf reports whether a directory's lock file lacks a version or a checksum of another. The tool only adds to a lock file, and
+// drops the entries that nothing needs.
+func lacksPartOf(dir directory, file string, tool provider.Tool) bool {
+	other, err := lockfile.ReadDependencyLock(file, tool)
+	if err != nil {
+		return true // so that the tool reports it, as in a new checkout
+	}
+	return slices.ContainsFunc(other.Entries, func(wanted lockfile.Locked) bool {
+		own, found := dir.lock.Find(wanted.Provider)
+		if !found {
+			return dir.config().requires(wanted.Provider)
+		}
+		isMissing := func(hash provider.Hash) bool { return !slices.Contains(own.Hashes, hash) }
+		return own.Version != wanted.Version || slices.ContainsFunc(wanted.Hashes, isMissing)
+	})
+}

@@ -1,0 +1,149 @@
+//go:build unix
+
+package wrapper_test
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tests/harness/testtools"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// withTerragrunt returns the bed with a program as the user's terragrunt.
+func (b *bed) withTerragrunt(program string) *bed {
+	dir := filepath.Join(b.home, "own bin")
+	b.must(fsutil.Link(program, filepath.Join(dir, "terragrunt")))
+	b = b.with("PATH="+dir+":"+os.Getenv("PATH"), "TG_NON_INTERACTIVE=true")
+	b.flags = append(slices.Clip(b.flags), "--serve-units")
+	return b
+}
+
+// newUnit makes live a unit without a source, which commits a lock file with the older demo.
+func newUnit(t *testing.T, settings string) checkout {
+	program := testtools.Optional(t, "TERRAGRUNT")
+	w := terraformCheckout(t)
+	w.bed = w.withTerragrunt(program)
+	w.write("main.tf", oneFile)
+	w.write("terragrunt.hcl", "terraform {\n"+settings+"\n}\n")
+	w.pullFile(older)
+	return w
+}
+
+func (b *bed) packageDir(name, version string) string {
+	return filepath.Join(b.home, "external", name+"_"+version, "mirror", source(name), version, platform)
+}
+
+// pullFile is pull with a committed lock file, whose text it returns.
+func (w checkout) pullFile(version string) string {
+	hash, err := provider.HashDir(w.packageDir("demo", version))
+	w.must(err)
+	w.pull(version)
+	w.write(lockFile, entry("demo", version, hash.String()))
+	w.git("add", lockFile)
+	return w.read(lockFile)
+}
+
+func (b *bed) terragrunt(lines ...string) {
+	b.Helper()
+	for _, line := range lines {
+		if r := b.run(b.withMirror(strings.Fields("terragrunt " + line)...)); r.Code != 0 {
+			b.Fatalf("terragrunt %s:\n%s%s", line, r.Stdout, r.Stderr)
+		}
+	}
+}
+
+// inCache returns the only match of a pattern beside the unit's copy.
+func (b *bed) inCache(pattern string) string {
+	b.Helper()
+	found, _ := filepath.Glob(b.path(".terragrunt-cache/*/" + pattern))
+	if len(found) != 1 {
+		b.Fatalf("%s matches %q", pattern, found)
+	}
+	return found[0]
+}
+
+func (b *bed) inCopy() *bed { return b.in(fsutil.Relative(b.home, b.inCache("[^.]*"))) }
+
+// forgetOrigin leaves the copy as commit e6ffad4f and plain Terragrunt do.
+func (b *bed) forgetOrigin() { b.remove(b.inCache(".tfmirror-*.lock-origin.json")) }
+
+func TestCopyFollowsTheUnitsLockFile(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		settings  string
+		isEarlier bool
+	}{
+		"copied back":     {},
+		"not copied back": {settings: "copy_terraform_lock_file = false"},
+		"an earlier copy": {isEarlier: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newUnit(t, c.settings)
+			w.terragrunt("plan -out=saved")
+			if c.isEarlier {
+				w.forgetOrigin()
+			}
+			for _, step := range []struct{ pulled, line, want string }{
+				{newer, "output", older}, {newer, "apply saved", older}, {newer, "plan", newer}, {older, "plan", older}, {newer, "init", newer},
+			} {
+				committed := w.pullFile(step.pulled)
+				w.terragrunt(step.line)
+				if got := w.inCopy().lockedDemo(); got != step.want || w.read(lockFile) != committed {
+					t.Errorf("%+v runs %s, and the committed file has:\n%s", step, got, w.read(lockFile))
+				}
+			}
+		})
+	}
+}
+
+func TestWhatTheToolWroteInACopyStays(t *testing.T) {
+	w := newUnit(t, "copy_terraform_lock_file = false")
+	w.write(lockFile, entry("demo", older, w.zipHashes("demo", older)...)) // init adds the h1: checksum
+	w.terragrunt("plan -out=saved", "validate")
+	w.forgetOrigin()
+	w.terragrunt("validate", "apply saved")
+
+	w.terragrunt("init -upgrade", "validate") // without an edition, that moves the file
+	if got := w.inCopy().lockedDemo(); got != newer || w.lockedDemo() != older {
+		t.Errorf("the copy has %s, and the unit %s", got, w.lockedDemo())
+	}
+}
+
+func TestHookElsewhereInACopyKeepsItsLockFile(t *testing.T) {
+	w := newUnit(t, "before_hook \"a\" {\ncommands = [\"validate\"]\nexecute = [\"terraform\", \"-chdir=sub\", \"init\"]\n}")
+	own := w.read(lockFile)
+	w.write("sub/main.tf", oneFile)
+	w.write("sub/"+lockFile, own)
+	w.terragrunt("validate")
+	w.pullFile(newer)
+	w.terragrunt("validate")
+	if copied := w.inCopy(); copied.lockedDemo() != newer || copied.read("sub/"+lockFile) != own {
+		t.Errorf("the unit has %s, and the hook:\n%s", copied.lockedDemo(), copied.read("sub/"+lockFile))
+	}
+}
+
+func TestDependencyWhoseOldProviderIsGone(t *testing.T) {
+	w := newUnit(t, `source = "../modules//db"`)
+	w.write("../modules/db/empty.tf", "")
+	w.write("terragrunt.hcl", w.read("terragrunt.hcl")+
+		"remote_state {\nbackend = \"local\"\ngenerate = { path = \"b.tf\", if_exists = \"overwrite\" }\nconfig = {}\n}\n")
+	w.terragrunt("apply -auto-approve")
+
+	committed := w.pullFile(newer)
+	old := filepath.Join(w.home, "external", "demo_"+older)
+	i := slices.Index(w.flags, filepath.Join(old, "package.json"))
+	w.flags = slices.Delete(w.flags, i-1, i+1)
+	w.remove(old)
+	app := w.in("repo/app")
+	app.write("terragrunt.hcl", "dependency \"db\" {\nconfig_path = \"../live\"\n}\ninputs = { v = dependency.db.outputs.sum }\n")
+	app.write("main.tf", `variable "v" {}`)
+	app.terragrunt("plan")
+	if w.read(lockFile) != committed {
+		t.Errorf("the committed file has:\n%s", w.read(lockFile))
+	}
+}
