@@ -27,7 +27,7 @@ trap 'echo TERM >&3; stopped=1' TERM
 until [ "$stopped" ]; do sleep 0.05; done
 sleep 0.3
 kill -KILL $!; wait $!; echo "child $?" >&3
-echo 'Error: Invalid resource type' >&2
+echo 'Error: no schema available. Could not resolve provider ` + host + `/acme/other: it is missing' >&2
 exit 1`
 
 // answers stands for a query of with_mirror's own. Its answer comes when nothing waits for it any more.
