@@ -25,7 +25,7 @@ func TestProviderHasTheVersionsOfTheHelper(t *testing.T) {
 	}
 }
 
-func requirements(t *testing.T, name string) map[string]string {
+func parseModule(t *testing.T, name string) *modfile.File {
 	t.Helper()
 	text, err := os.ReadFile(name)
 	if err != nil {
@@ -35,9 +35,26 @@ func requirements(t *testing.T, name string) map[string]string {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return file
+}
+
+func requirements(t *testing.T, name string) map[string]string {
+	t.Helper()
 	versions := map[string]string{}
-	for _, required := range file.Require {
+	for _, required := range parseModule(t, name).Require {
 		versions[required.Mod.Path] = required.Mod.Version
 	}
 	return versions
+}
+
+// A bot that updates dependencies also raises the versions in replace directives. A release may change only the bytes of inputs that
+// TestBytesArePinned lacks.
+func TestEncoderStaysFrozen(t *testing.T) {
+	const name, want = "github.com/klauspost/compress/frozen", "github.com/klauspost/compress@v1.19.2"
+	for _, r := range parseModule(t, "../../go.mod").Replace {
+		if r.Old.Path == name && r.New.String() == want {
+			return
+		}
+	}
+	t.Errorf("go.mod must replace %s with %s, or the checksums of users' archives change", name, want)
 }
