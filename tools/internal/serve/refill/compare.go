@@ -48,6 +48,13 @@ func (c Copy) isOwn(name string) bool { return c.IsOwn != nil && c.IsOwn(name) }
 
 func (c Copy) path(name string) string { return filepath.Join(c.Dir, name) }
 
+// Matching returns the files that the copy has with the given content.
+func (c Copy) Matching(files Files) Files {
+	matching := maps.Clone(files)
+	maps.DeleteFunc(matching, func(name, content string) bool { return fingerprintOf(c.path(name)) != content })
+	return matching
+}
+
 // Difference is how a copy differs from a package.
 type Difference struct {
 	Edited  []string

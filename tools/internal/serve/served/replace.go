@@ -1,0 +1,181 @@
+package served
+
+import (
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/serve/refill"
+	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+// batch has the copies that are replaced together. A hundred calls may lead into one repository of modules, and each stamp lists all of
+// its files. So a batch unpacks and hashes each package once, and writes the stamps once.
+type batch struct {
+	unpacked     map[fact.ModulePackage]refill.Package
+	replacements []replacement
+}
+
+// replacement is a call whose copy is about to get a package.
+type replacement struct {
+	call     config.Call
+	record   config.Record
+	pkg      fact.ModulePackage
+	previous stamp // without its files
+}
+
+// outcome is what serving a call has led to.
+type outcome struct {
+	record config.Record
+	err    error
+}
+
+// enqueue verifies the package of a call, and adds the call to a batch. It changes no copy.
+func (d *directory) enqueue(b *batch, call config.Call, record config.Record, pkg *stage.RemoteModule, subdir string) (err error) {
+	fresh, isUnpacked := b.unpacked[pkg.Package]
+	if !isUnpacked {
+		if fresh, err = d.unpack(record, *pkg); err != nil {
+			return err
+		}
+		b.unpacked[pkg.Package] = fresh
+	}
+	if subdir, err = module.Folder(fresh.Dir, path.Join(pkg.Package.Subdir, subdir)); err != nil {
+		return err
+	}
+	record.Dir = filepath.ToSlash(filepath.Join(d.spelled, record.Key, fsutil.Relative(fresh.Dir, subdir)))
+	found := d.stamps[record.Key]
+	previous := stamp{Version: d.old[record.Key].Version, Commit: found.Commit, Content: found.Content}
+	b.replacements = append(b.replacements, replacement{call: call, record: record, pkg: pkg.Package, previous: previous})
+	return nil
+}
+
+// replaceAll gives each call of a batch its package. The last call of a package takes the unpacked files, and the others copy them.
+func (d *directory) replaceAll(b batch) map[config.Call]outcome {
+	outcomes := map[config.Call]outcome{}
+	if err := d.unrecord(b); err != nil {
+		for _, r := range b.replacements {
+			outcomes[r.call] = outcome{err: err}
+		}
+		return outcomes
+	}
+	last := map[fact.ModulePackage]int{}
+	for i, r := range b.replacements {
+		last[r.pkg] = i
+	}
+	for i, r := range b.replacements {
+		fresh := b.unpacked[r.pkg]
+		fresh.IsShared = i < last[r.pkg]
+		outcomes[r.call] = outcome{record: r.record, err: d.replace(r, fresh)}
+	}
+	return outcomes
+}
+
+// unrecord comes before copies are changed, so that after a kill neither the tool nor the wrapper takes one for a whole package.
+func (d *directory) unrecord(b batch) error {
+	records := maps.Clone(d.old)
+	for _, r := range b.replacements {
+		delete(records, r.record.Key)
+	}
+	if len(records) < len(d.old) {
+		if err := d.writeRecords(records); err != nil {
+			return err
+		}
+		d.old = records
+	}
+	hasCopies := false
+	for _, r := range b.replacements {
+		if key := r.record.Key; fsutil.Exists(d.packageDir(key)) { // otherwise one rename creates it
+			d.stamps[key] = d.interimStamp(key, b.unpacked[r.pkg].Files)
+			hasCopies = true
+		}
+	}
+	if !hasCopies {
+		return nil
+	}
+	return d.writeStamps()
+}
+
+// interimStamp has the files of both packages, since the command after a kill may want either, or a third.
+func (d *directory) interimStamp(key string, fresh refill.Files) stamp {
+	found := d.stamps[key]
+	s := stamp{Files: maps.Clone(fresh), Next: refill.Files{}}
+	maps.Copy(s.Files, found.Files)
+	maps.Copy(s.Files, d.copyOf(key).Matching(found.Next)) // a killed command has already replaced these
+	for name, content := range fresh {
+		if s.Files[name] != content {
+			s.Next[name] = content
+		}
+	}
+	return s
+}
+
+// replace gives a call its package. The files that the module has written stay.
+func (d *directory) replace(r replacement, fresh refill.Package) error {
+	key := r.record.Key
+	files := d.copyOf(key)
+	result, err := files.ReplaceWith(d.stamps[key].Files, fresh, filepath.Join(d.path, replacedDir, key))
+	if len(result.SetAside) > 0 {
+		d.warn("%s differed from the locked module in %s. Those files are now in %s",
+			d.show(files.Dir), someOf(result.SetAside), d.show(result.AsideDir))
+	}
+	if err != nil {
+		return err
+	}
+	current := stamp{
+		Source: r.record.Source, Version: r.record.Version, Commit: r.pkg.Commit, Content: r.pkg.Content,
+		Files: result.Files, Clone: cloneOf(files.Dir), Stat: d.statOf(r.record, result.Files),
+	}
+	d.stamps[key] = current
+	if hasMoved(r.previous, current, result) {
+		change := fmt.Sprintf("%s: %s → %s (saved plans are outdated)", r.call.Address, r.previous.revision(), current.revision())
+		d.changes = append(d.changes, change)
+	}
+	return nil
+}
+
+// hasMoved reports whether a copy had another package before. Of the tool's own download, only the version or the files can tell.
+func hasMoved(previous, current stamp, result refill.Result) bool {
+	switch {
+	case previous.Version != "" && previous.Version != current.Version:
+		return true
+	case previous.Content == "":
+		return len(result.SetAside) > 0
+	}
+	return previous.Content != current.Content
+}
+
+// unpack verifies a package, and puts its files into a scratch directory beside the copies.
+func (d *directory) unpack(record config.Record, pkg stage.RemoteModule) (fresh refill.Package, err error) {
+	if d.locked.Fetch != nil {
+		if pkg, err = d.locked.Fetch(pkg); err != nil {
+			return fresh, err
+		}
+	}
+	if err := os.MkdirAll(d.path, 0o755); err != nil {
+		return fresh, err
+	}
+	scratch, err := os.MkdirTemp(d.path, scratchPrefix)
+	if err != nil {
+		return fresh, err
+	}
+	dir := filepath.Join(scratch, "files")
+	if err := stage.Unpack(record, &pkg, dir); err != nil {
+		return fresh, err
+	}
+	return refill.Package{Dir: dir, Files: refill.Fingerprint(dir)}, nil
+}
+
+// removeScratch also removes what a killed command has left.
+func (d *directory) removeScratch() {
+	names, _ := fs.Glob(os.DirFS(d.path), scratchPrefix+"*")
+	for _, name := range names {
+		_ = os.RemoveAll(filepath.Join(d.path, name))
+	}
+}
