@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tests/harness/workspace"
 )
@@ -27,11 +28,13 @@ type load struct {
 	elapsed, cpu     time.Duration
 	peakMB, serverMB float64 // the highest sum of the resident sets of a script's processes, and the Bazel server's at the end
 	writtenMB        float64 // by a script's processes to a disk, which a tmpfs is not
+	requests         int
 }
 
 func (l *load) add(other load) {
 	l.elapsed += other.elapsed
 	l.cpu += other.cpu
+	l.requests += other.requests
 	l.peakMB = max(l.peakMB, other.peakMB)
 	l.writtenMB = max(l.writtenMB, other.writtenMB)
 	l.serverMB = max(l.serverMB, other.serverMB)
@@ -41,6 +44,7 @@ func (l load) report(b *testing.B, name string) {
 	b.ReportMetric(l.elapsed.Seconds()/float64(b.N), name+"-s")
 	b.ReportMetric(l.cpu.Seconds()/float64(b.N), name+"-cpu-s")
 	b.ReportMetric(l.peakMB, name+"-MB")
+	b.ReportMetric(float64(l.requests)/float64(b.N), name+"-requests")
 	if l.serverMB > 0 {
 		b.ReportMetric(l.serverMB, name+"-server-MB")
 	}
@@ -52,6 +56,7 @@ type runner struct {
 	ws        *workspace.Workspace
 	home, dir string
 	env       []string
+	isOnline  bool
 }
 
 func (c *comparison) newRunner(t task) runner {
@@ -75,6 +80,12 @@ func (c *comparison) newRunner(t task) runner {
 	c.Cleanup(job.close) // after a failure
 	job.clean(t)
 	return job
+}
+
+// online returns the runner for a script that may make requests.
+func (j runner) online() runner {
+	j.isOnline = true
+	return j
 }
 
 func (j runner) close() {
@@ -105,7 +116,7 @@ func (j runner) clean(t task) {
 	j.run(j.script(j.dir, j.env, script))
 }
 
-// measure runs a script, which must make a number of plans, and no request.
+// measure runs a script, which must make a number of plans, and no request unless the runner is online.
 func (j runner) measure(script string, plans int) (l load) {
 	serverBefore, _ := j.server()
 	var output strings.Builder
@@ -124,7 +135,8 @@ func (j runner) measure(script string, plans int) (l load) {
 	if made := strings.Count(output.String(), j.planned); err != nil || made != plans {
 		j.Fatalf("%s: %v, and %d plans with %q, want %d\n%s", script, err, made, j.planned, plans, &output)
 	}
-	if requests := j.reg.Counts(); len(requests) > 0 {
+	l.requests = j.reg.Count(registry.Filter{NotEndpoint: registry.EndpointConnect})
+	if requests := j.reg.Counts(); len(requests) > 0 && !j.isOnline {
 		j.Errorf("%s has made requests: %v", script, requests)
 	}
 	serverAfter, serverMB := j.server()

@@ -29,6 +29,9 @@ const planRoot = "sh -c 'terraform init -no-color && terraform plan -no-color'"
 // includes the server's, and memory lists it apart. "image" is a new container with an unpacked bundle. It restores nothing, so it is
 // compared with "plain".
 //
+// "download" is Terraform's default for the root: a fresh job without a cache, whose init downloads. The registry is on loopback and has
+// no latency, but shares the processors.
+//
 //	unshare -rn go test ./tests/bench -run '^$' -bench WithMirror/terragrunt/committed -benchtime 1x -timeout 1h
 func BenchmarkWithMirror(b *testing.B) {
 	reportSHAInstructions(b)
@@ -64,8 +67,15 @@ func reportSHAInstructions(b *testing.B) {
 }
 
 func (c *comparison) compare(t task, bundle artifact) {
-	var plain, restore, fresh, warm, bundled, image load
+	var download, plain, restore, fresh, warm, bundled, image load
+	hasDownload := t.plans == 1 // each Terragrunt unit would unpack its own gigabyte
 	for c.Loop() {
+		if hasDownload {
+			uncached := c.newRunner(t).online()
+			download.add(uncached.measure(t.command, t.plans))
+			uncached.close()
+		}
+
 		theirs := c.newRunner(t)
 		restore.add(theirs.measure(theirs.restorePlugins(), 0))
 		plain.add(theirs.measure(theirs.withPlugins()+t.command, t.plans))
@@ -83,6 +93,9 @@ func (c *comparison) compare(t task, bundle artifact) {
 		withoutBazel.close()
 
 		image.add(c.inImage(t, bundle))
+	}
+	if hasDownload {
+		download.report(c.B, "download")
 	}
 	plainFresh := plain
 	plainFresh.add(restore)

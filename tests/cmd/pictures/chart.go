@@ -6,7 +6,6 @@ import (
 	"html"
 	"io"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -15,28 +14,29 @@ import (
 type setup struct{ legend, color string }
 
 var (
-	plainTool = setup{"plain, with a plugin directory", muted}
+	download  = setup{"plain, downloading", "#db6d68"}
+	plainTool = setup{"plain, cached plugins", muted}
 	bazel     = setup{"through Bazel", "#4493f8"}
-	thin      = setup{"from a thin bundle", accent}
-	unpacked  = setup{"from an unpacked bundle", "#d29922"}
+	thin      = setup{"thin bundle", accent}
+	unpacked  = setup{"unpacked bundle", "#d29922"}
 )
 
-// measure is a bar: a setup, and the unit of its time.
+// measure is a bar: a setup, and the prefix of its metrics.
 type measure struct {
 	setup
-	unit string
+	name string
 }
 
-// machines have their bars in order. The others are compared with the first.
+// machines have their bars in order. Ours follow plainTool, and are compared with it.
 var machines = []struct {
 	title    string
 	measures []measure
 }{
-	{"fresh CI job", []measure{{plainTool, "plain-fresh-s"}, {bazel, "fresh-s"}, {thin, "bundle-s"}}},
-	{"warm machine or new container", []measure{{plainTool, "plain-s"}, {bazel, "warm-s"}, {unpacked, "image-s"}}},
+	{"fresh CI job", []measure{{download, "download"}, {plainTool, "plain-fresh"}, {bazel, "fresh"}, {thin, "bundle"}}},
+	{"warm machine or new container", []measure{{plainTool, "plain"}, {bazel, "warm"}, {unpacked, "image"}}},
 }
 
-// workloads have a group of bars for each machine. The Terragrunt units take long, so a run may leave them out.
+// workloads have a group of bars for each machine. The Terragrunt units take long, so a run may leave them out, and they never download.
 var workloads = []struct {
 	title, benchmark string
 	isOptional       bool
@@ -50,8 +50,13 @@ var workloads = []struct {
 // group is the bars of a workload on a machine.
 type group struct {
 	workload, machine string
-	measures          []measure
-	seconds           []float64
+	timings           []timing
+}
+
+// timing is the result of a measure.
+type timing struct {
+	setup
+	seconds, requests float64
 }
 
 func (r results) groups() (groups []group, _ error) {
@@ -60,13 +65,16 @@ func (r results) groups() (groups []group, _ error) {
 			continue
 		}
 		for _, machine := range machines {
-			g := group{workload: w.title, machine: machine.title, measures: machine.measures}
+			g := group{workload: w.title, machine: machine.title}
 			for _, m := range machine.measures {
-				seconds := r.values[metric{w.benchmark, m.unit}]
-				if seconds <= 0 {
-					return nil, fmt.Errorf("the input has no %s of Benchmark%s", m.unit, w.benchmark)
+				if w.isOptional && m.setup == download {
+					continue
 				}
-				g.seconds = append(g.seconds, seconds)
+				seconds := r.values[metric{w.benchmark, m.name + "-s"}]
+				if seconds <= 0 {
+					return nil, fmt.Errorf("the input has no %s-s of Benchmark%s", m.name, w.benchmark)
+				}
+				g.timings = append(g.timings, timing{m.setup, seconds, r.values[metric{w.benchmark, m.name + "-requests"}]})
 			}
 			groups = append(groups, g)
 		}
@@ -119,7 +127,7 @@ const (
 	barHeight   = 16
 	barPitch    = 18
 	groupGap    = 14
-	legendGap   = 40
+	legendGap   = 36
 	letterWidth = 8
 	barsTop     = 72
 )
@@ -134,7 +142,9 @@ func drawChart(r results) (string, error) {
 	}
 	var longest float64
 	for _, g := range groups {
-		longest = max(longest, slices.Max(g.seconds))
+		for _, t := range g.timings {
+			longest = max(longest, t.seconds)
+		}
 	}
 	var svg strings.Builder
 	text := func(x, y int, color, words string) {
@@ -147,7 +157,7 @@ func drawChart(r results) (string, error) {
 	svg.WriteString(`<style>text{font:14px -apple-system,"Segoe UI",Helvetica,Arial,sans-serif}</style>` + "\n")
 	text(margin, 26, foreground, "Seconds to initialize and plan a new clone, on "+r.processor+". Shorter is better.")
 	left := margin
-	for _, s := range []setup{plainTool, bazel, thin, unpacked} {
+	for _, s := range []setup{download, plainTool, bazel, thin, unpacked} {
 		bar(left, 40, barHeight, s.color, s.legend)
 		left += legendGap + letterWidth*len(s.legend)
 	}
@@ -155,21 +165,29 @@ func drawChart(r results) (string, error) {
 	for _, g := range groups {
 		text(margin, height+barPitch+4, foreground, g.workload)
 		text(margin, height+2*barPitch+4, muted, g.machine)
-		for i, seconds := range g.seconds {
-			label := fmt.Sprintf("%.1f s", seconds)
-			if i > 0 {
-				label += ", " + verdict(g.seconds[0], seconds)
+		var cached float64
+		for _, t := range g.timings {
+			label := fmt.Sprintf("%.1f s", t.seconds)
+			switch t.setup {
+			case download:
+				label += fmt.Sprintf(", %.0f requests", t.requests)
+			case plainTool:
+				cached = t.seconds
+			default:
+				label += ", " + verdict(cached, t.seconds)
 			}
-			bar(barsLeft, height, int(longestBar*seconds/longest), g.measures[i].color, label)
+			bar(barsLeft, height, int(longestBar*t.seconds/longest), t.color, label)
 			height += barPitch
 		}
 		height += groupGap
 	}
+	processor := "This processor has SHA instructions."
 	if r.lacksSHA {
-		text(margin, height+10, foreground, shaCaveat)
-		height += 26
+		processor = shaCaveat
 	}
-	return frame(chartWidth, height, svg.String()), nil
+	text(margin, height+10, foreground, "Ratios compare with cached plugins. Downloads use loopback, and the other setups send no request.")
+	text(margin, height+10+barPitch, foreground, processor)
+	return frame(chartWidth, height+26+barPitch, svg.String()), nil
 }
 
 func verdict(plain, ours float64) string {

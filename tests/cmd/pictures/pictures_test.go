@@ -43,8 +43,10 @@ func TestRecordingKeepsItsText(t *testing.T) {
 const (
 	units = "cpu: A & B\n" +
 		"BenchmarkWithMirror/terragrunt/none-2 \t 1\t 16 bundle-s\t 22 fresh-s\t 10 image-s\t 44 plain-fresh-s\t 40 plain-s\t 8.0 warm-s\n"
-	root = "BenchmarkWithMirror/root/none \t 1\t 3 bundle-s\t 11 fresh-s\t 1 image-s\t 6 plain-fresh-s\t 4 plain-s\t 2 warm-s\n" +
-		"BenchmarkWithMirror/root/committed \t 1\t 4 bundle-s\t 12 fresh-s\t 2 image-s\t 10 plain-fresh-s\t 8 plain-s\t 2 warm-s\nPASS\n"
+	root = "BenchmarkWithMirror/root/none \t 1\t 3 bundle-s\t 11 fresh-s\t 1 image-s\t 6 plain-fresh-s\t 4 plain-s\t 2 warm-s" +
+		"\t 20 download-s\t 56 download-requests\n" +
+		"BenchmarkWithMirror/root/committed \t 1\t 4 bundle-s\t 12 fresh-s\t 2 image-s\t 10 plain-fresh-s\t 8 plain-s\t 2 warm-s" +
+		"\t 24 download-s\t 56 download-requests\nPASS\n"
 )
 
 func TestChartNamesMissingSHAInstructions(t *testing.T) {
@@ -72,11 +74,14 @@ func TestBarsHaveOneScale(t *testing.T) {
 	if err := xml.Unmarshal([]byte(chart), &picture); err != nil {
 		t.Fatal(err)
 	}
+	if got := strings.Count(chart, "56 requests"); got != 2 {
+		t.Errorf("%d bars show their requests, want 2", got)
+	}
 	var widths []int
-	for _, bar := range picture.Shapes[5:] { // after the background and the legend
+	for _, bar := range picture.Shapes[6:] { // after the background and the legend
 		widths = append(widths, bar.Width)
 	}
-	if want := []int{75, 90, 30, 60, 15, 15, 45, 82, 22, 30, 15, 7, 330, 165, 120, 300, 60, 75}; !slices.Equal(widths, want) {
+	if want := []int{180, 75, 90, 30, 60, 15, 15, 150, 45, 82, 22, 30, 15, 7, 330, 165, 120, 300, 60, 75}; !slices.Equal(widths, want) {
 		t.Errorf("got bars of %v, want %v", widths, want)
 	}
 }
