@@ -100,6 +100,7 @@ def run_helper(ctx, root, command, request, arguments, is_fetch = False):
     ctx.file(REQUEST, json.encode(_with_absolute_paths(request, root)), executable = False, legacy_utf8 = False)
     result = ctx.execute(
         [windows if windows.exists else path, command, "--request", REQUEST] + arguments,
+        environment = {"BUILD_WORKSPACE_DIRECTORY": str(root)},  # Git's settings may depend on the directory
         timeout = _TIMEOUT_SECONDS,
     )
     if result.return_code == 0:

@@ -37,10 +37,54 @@ func (m *remote) checkout(ctx context.Context, commit, dir string) (string, erro
 	if err := m.setOrigin(ctx, dir); err != nil {
 		return "", err
 	}
-	if _, err := m.connect(ctx, dir, "submodule", "update", "--progress", "--init", "--recursive", "--force"); err != nil {
+	if err := m.updateSubmodules(ctx, dir); err != nil {
 		return "", fmt.Errorf("submodules: %w", err)
 	}
 	return full, nil
+}
+
+// updateSubmodules checks out the submodules of a repository, and theirs. If the user's settings may depend on the URL, each has a
+// command of its own, so that no host gets the login of another.
+func (m *remote) updateSubmodules(ctx context.Context, dir string) error {
+	if !m.hasConditions {
+		_, err := m.connect(ctx, dir, "submodule", "update", "--progress", "--init", "--recursive", "--force")
+		return err
+	}
+	list, err := m.run(ctx, dir, "ls-files", "-z", "--stage")
+	for entry := range strings.SplitSeq(list, "\x00") {
+		if about, name, _ := strings.Cut(entry, "\t"); strings.HasPrefix(about, "160000 ") {
+			if err := m.updateSubmodule(ctx, dir, name); err != nil {
+				return err
+			}
+		}
+	}
+	return err
+}
+
+// updateSubmodule takes the URL that git registers, since .gitmodules may have a relative one, or several for one path.
+func (m *remote) updateSubmodule(ctx context.Context, dir, name string) error {
+	registered := func() string {
+		urls, _ := m.run(ctx, dir, "config", "-z", "--local", "--get-regexp", `^submodule\..*\.url$`) // fails if there is none
+		return strings.TrimSuffix(urls, "\x00")
+	}
+	pathspec := ":(literal)" + name
+	before := registered()
+	if _, err := m.run(ctx, dir, "submodule", "init", "--", pathspec); err != nil {
+		return err
+	}
+	_, url, _ := strings.Cut(strings.TrimPrefix(registered(), before), "\n")
+	submodule, err := m.withLogin(ctx, url)
+	if err != nil {
+		return err
+	}
+	_, err = submodule.connect(ctx, dir, "submodule", "update", "--progress", "--force", "--", pathspec)
+	if err != nil {
+		return err
+	}
+	if _, err := os.Stat(filepath.Join(dir, name, ".git")); err != nil { // it has `update = none`
+		return nil
+	}
+	return submodule.updateSubmodules(ctx, filepath.Join(dir, name))
 }
 
 // fetchObjects makes dir a repository that has a commit. Most servers give a single one. Of others the whole history is

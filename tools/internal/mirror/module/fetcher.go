@@ -19,10 +19,8 @@ type fetcher struct {
 	versions once.Map[source.Module, *source.Listing]
 	tags     once.Map[string, map[string]string] // by repository
 	binaries once.Map[provider.Tool, string]
-	gates    sync.Map // of *gate, by host
-
-	checkSSH  sync.Once
-	hasOwnSSH bool
+	gates    sync.Map                   // of *gate, by host
+	git      once.Map[string, usersGit] // by scratch directory
 }
 
 // listVersions queries the registry once for each module.

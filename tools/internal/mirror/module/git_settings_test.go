@@ -29,6 +29,15 @@ const usersGitSettings = `[core]
 	ui = always
 `
 
+// Git runs it from 2.54 on.
+const configuredHook = `[hook "tags"]
+	command = "echo >tags"
+	event = post-checkout
+	event = post-index-change
+	event = pre-auto-gc
+	event = reference-transaction
+`
+
 // What one user locks, the next one and CI have to verify.
 func TestUsersGitSettingsChangeNoPackage(t *testing.T) {
 	w := moduletest.New(t, provider.Terraform)
@@ -52,7 +61,10 @@ func TestUsersGitSettingsChangeNoPackage(t *testing.T) {
 		must(w, os.MkdirAll(filepath.Dir(file), 0o755))
 		testtools.WriteScript(t, file, text)
 	}
-	for _, settings := range []string{usersGitSettings, "[core]\nhooksPath = ~/hooks\n"} {
+	for _, settings := range []string{
+		usersGitSettings, "[core]\nhooksPath = ~/hooks\n", configuredHook,
+		usersGitSettings + configuredHook + "[includeIf \"gitdir:~/company/\"]\npath = absent\n",
+	} {
 		configureGit(w, settings)
 		if got := w.Package(source, moduletest.Again); got.Content != want.Content || got.SHA256 != want.SHA256 {
 			t.Errorf("the package is %+v, want %+v, with\n%s", got, want, settings)

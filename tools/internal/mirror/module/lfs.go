@@ -79,6 +79,10 @@ func (m *remote) smudge(ctx context.Context, dir string) error {
 			return err
 		}
 	}
+	origin, _ := m.run(ctx, dir, "config", "--local", "remote.origin.url") // a submodule has its own
+	if m, err = m.withLogin(ctx, strings.TrimSpace(origin)); err != nil {
+		return err
+	}
 	include, exclude := m.lfsSetting(ctx, dir, "lfs.fetchinclude"), m.lfsSetting(ctx, dir, "lfs.fetchexclude")
 	_, err = m.with("GIT_LFS_SKIP_SMUDGE=0", "GIT_LFS_SKIP_DOWNLOAD_ERRORS=0").connect(ctx, dir,
 		"-c", "filter.lfs.process=git lfs filter-process", "-c", "filter.lfs.required=true", "-c", "lfs.skipdownloaderrors=false",
