@@ -15,7 +15,7 @@ for arg; do
   --lockfile=*) lockfile=${arg#*=} ;;
   --output-values=*) values=${arg#*=} ;;
   --recursive=*) recursive=${arg#*=} ;;
-  --version) exec echo "terraform-docs version v0.20.0" ;;
+  --version) echo "terraform-docs version v0.20.0" && exit ;;
   -*) wrong "unknown argument $arg" ;;
   *) dir=$arg ;;
   esac
