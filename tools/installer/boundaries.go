@@ -92,6 +92,9 @@ func leaveOuterWorkspaces(dir string, s survey) (edited []*document, err error) 
 	realDir := fsutil.RealPath(dir)
 	for _, outer := range outerWorkspaces(realDir) {
 		inner := fsutil.Relative(outer, realDir)
+		if err := bazelignore.CheckSize(outer); err != nil {
+			return nil, err
+		}
 		file, err := readDocument(dir, fsutil.Relative(dir, filepath.Join(outer, bazelignore.File)))
 		if err != nil {
 			return nil, err

@@ -15,6 +15,16 @@ const submoduleAdvice = "git submodule update"
 func moduleBlock(source string) string    { return "module \"m\" {\n  source = \"" + source + "\"\n}\n" }
 func terraformBlock(source string) string { return "terraform {\n  source = \"" + source + "\"\n}\n" }
 
+func TestSizeOfBazelignore(t *testing.T) {
+	w := newPatternTeam(t)
+	w.root("live", "widget", "~> 1.0")
+	largest := strings.Repeat("#"+strings.Repeat(" ", 1022)+"\n", 8<<10)
+	w.write(".bazelignore", largest+"\n")
+	w.expectMentions(w.lock(codeInput), map[string]int{".bazelignore": 1, "8 MiB": 1})
+	w.write(".bazelignore", largest)
+	w.lock(0)
+}
+
 func TestHiddenDirectories(t *testing.T) {
 	for name, c := range map[string]struct{ file, text, cause string }{
 		"bazelignore": {".bazelignore", "infra/\r\n", ".bazelignore"},

@@ -5,12 +5,15 @@
 package bazelignore
 
 import (
+	"errors"
+	"fmt"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/textfile"
 )
 
 // File is the name of the file, at the top of a workspace.
@@ -19,8 +22,20 @@ const File = ".bazelignore"
 // List has the ignored directories, as clean paths from the top of the workspace.
 type List []string
 
-// Read returns the list of a workspace. It is empty if the file cannot be read, which Bazel reports itself.
-func Read(workspace string) List { return Parse(fsutil.Load(filepath.Join(workspace, File))) }
+// Read returns the list of a workspace. It is empty if the file cannot be read, which Bazel reports itself, or if CheckSize fails.
+func Read(workspace string) List {
+	text, _ := textfile.Read(filepath.Join(workspace, File))
+	return Parse(string(text))
+}
+
+// CheckSize fails if the file of a workspace exceeds textfile.MaxBytes.
+func CheckSize(workspace string) error {
+	_, err := textfile.Read(filepath.Join(workspace, File))
+	if _, isTooLarge := errors.AsType[textfile.LimitError](err); isTooLarge {
+		return fmt.Errorf("%w; list parent directories instead", err)
+	}
+	return nil
+}
 
 // Parse returns the list in the text of a file.
 func Parse(text string) (list List) {

@@ -17,12 +17,16 @@ import (
 	"github.com/bazelbuild/bazel-gazelle/resolve"
 	"github.com/bazelbuild/bazel-gazelle/walk"
 
+	"rules_tf_mirror/tools/internal/format/bazelignore"
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/provider"
 )
 
 // readTree walks a workspace, and shows each BUILD file to the configurer of directives.
 func readTree(ctx context.Context, o Options, directives *directivesConfigurer, findings *Findings) (*Tree, error) {
+	if err := bazelignore.CheckSize(o.Dir); err != nil { // Gazelle reads it without a limit
+		return nil, err
+	}
 	tracked, absent, err := readIndex(ctx, o)
 	if err != nil {
 		return nil, err
