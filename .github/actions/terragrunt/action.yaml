@@ -1,5 +1,5 @@
 name: Install Terragrunt
-description: Sets TERRAGRUNT, without which the tests of Terragrunt are skipped. For Linux on amd64.
+description: Sets TERRAGRUNT, so that a failed download fails the job and skips no test. For Linux on amd64.
 inputs:
   release:
     description: The tag of a release, such as v1.0.6, or `latest`.

@@ -1,9 +1,9 @@
 // Command fetchtools downloads the terraform, tofu and providers that tests run, verified by tfmirror, into the user's cache
 // directory. It prints a NAME=path line for each one whose variable is not set. Arguments select variables; the default is all
-// but AWS_MIRROR.
+// but AWS_MIRROR and TERRAGRUNT.
 //
 // Unless --require is set, what is unavailable is reported and left out, and terraform may come from PATH or conda-forge instead.
-// A failed verification is always an error.
+// Terragrunt may come from conda-forge. A failed verification is always an error.
 package main
 
 import (

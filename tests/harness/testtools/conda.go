@@ -63,6 +63,15 @@ func OtherTerraform(ctx context.Context, version string) (string, error) {
 	return path, nil
 }
 
+// OtherTerragrunt returns conda-forge's build of a version. One on PATH is no substitute, since releases differ in their commands.
+func OtherTerragrunt(ctx context.Context, version string) (string, error) {
+	path, err := condaPackage{name: "terragrunt", version: version}.install(ctx)
+	if err == nil {
+		log.Printf("using Terragrunt %s from conda-forge", version)
+	}
+	return path, err
+}
+
 var errNoMicromamba = errors.New("no micromamba on PATH")
 
 // condaPackage is a program from conda-forge, with a conda environment of its own in CacheDir.

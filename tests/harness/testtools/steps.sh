@@ -29,7 +29,6 @@ step() {
 with_daemons() { go run ./tests/cmd/cputime /dev/null "$@"; }
 
 # fetch_tools [VARIABLE...] downloads terraform, tofu and providers, and exports their variables.
-# shellcheck disable=SC2120 # only .ci/run names variables
 fetch_tools() {
   local assignment
   go run ./tests/cmd/fetchtools "$@" >"$scratch/variables" || return

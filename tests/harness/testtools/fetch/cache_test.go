@@ -15,7 +15,7 @@ import (
 
 func TestSelectPins(t *testing.T) {
 	getenv := func(name string) string { return map[string]string{"TOFU": "/bin/tofu"}[name] }
-	for names, want := range map[string]int{"": len(pins) - 2, "AWS_MIRROR": 1, "TERRAFORM": 1, "TOFU": 0} {
+	for names, want := range map[string]int{"": len(pins) - 3, "AWS_MIRROR": 1, "TERRAGRUNT": 1, "TERRAFORM": 1, "TOFU": 0} {
 		if got, err := selectPins(pins, strings.Fields(names), getenv); len(got) != want || err != nil {
 			t.Errorf("%q: got %v, %v, want %d pins", names, got, err, want)
 		}
@@ -46,7 +46,7 @@ func TestFetch(t *testing.T) {
 		}
 		return paths
 	}
-	terraform, tofu, official := pins[0], pins[2], pins[3]
+	terraform, tofu, official, terragrunt := pins[0], pins[2], pins[3], pins[5]
 	terraform.substitute = func(context.Context, string) (string, error) { return "/other/terraform", nil }
 	if got := fetch(nil, 1, terraform, tofu, official)["TERRAFORM"]; got != "/other/terraform" {
 		t.Errorf("without a network, TERRAFORM = %q, want the substitute", got)
@@ -64,6 +64,8 @@ func TestFetch(t *testing.T) {
 	}
 	reg.Tool("terraform").Version(terraform.version, platforms)
 	reg.Tool("tofu").Version(tofu.version, platforms)
+	reg.Tool("terragrunt").Version(terragrunt.version, platforms)
+	fetch(errVerification, 0, terragrunt)
 	fetch(errVerification, 0, terraform)
 	fetch(errVerification, 0, official)
 
@@ -74,8 +76,8 @@ func TestFetch(t *testing.T) {
 	reg.Tool("terraform").Version("1.0.0", platforms).Answer("terraform_1.0.0_"+platform+".zip", []byte("other content"))
 	fetch(errVerification, 0, pin{tool: "terraform", version: "1.0.0"})
 
-	paths := fetch(nil, 3, terraform, tofu, community)
-	for _, p := range []pin{terraform, tofu} {
+	paths := fetch(nil, 4, terraform, tofu, terragrunt, community)
+	for _, p := range []pin{terraform, tofu, terragrunt} {
 		if out, err := exec.Command(paths[p.variable]).Output(); !strings.HasPrefix(string(out), p.tool+" v"+p.version) {
 			t.Errorf("%s prints %q, %v", p.variable, out, err)
 		}
@@ -84,7 +86,7 @@ func TestFetch(t *testing.T) {
 		t.Errorf("the mirror has %q, want one provider", found)
 	}
 	reg.Reset()
-	fetch(nil, 3, terraform, tofu, community)
+	fetch(nil, 4, terraform, tofu, terragrunt, community)
 	if n := reg.Count(registry.Filter{}); n != 0 {
 		t.Errorf("%d requests with a full cache", n)
 	}

@@ -111,7 +111,11 @@ func (f fetcher) downloadTool(ctx context.Context, p pin, work string) (string, 
 	if err != nil {
 		return "", err
 	}
-	binary, err := fs.ReadFile(archive, executableName(p.tool))
+	name := p.tool
+	if name == "terragrunt" {
+		name += "_" + platform
+	}
+	binary, err := fs.ReadFile(archive, executableName(name))
 	if err != nil {
 		return "", err
 	}

@@ -1,4 +1,4 @@
-// Package fetch downloads the terraform, tofu and providers that tests and the quickstart run, verified by tfmirror, into the
+// Package fetch downloads the terraform, tofu, Terragrunt and providers that tests and the quickstart run, verified by tfmirror, into the
 // user's cache directory.
 package fetch
 
@@ -27,6 +27,7 @@ var pins = []pin{
 		{"hashicorp/tls", "4.3.0"},
 	}},
 	{variable: "AWS_MIRROR", providers: []entry{{"hashicorp/aws", "6.46.0"}}, onlyIfNamed: true},
+	{variable: "TERRAGRUNT", tool: "terragrunt", version: "1.0.6", onlyIfNamed: true, substitute: testtools.OtherTerragrunt},
 }
 
 // Variables writes a NAME=path line for each of the named variables, or of all, that is not set. What is unavailable is logged and
