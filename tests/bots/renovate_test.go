@@ -3,6 +3,10 @@ package bots
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,36 +17,21 @@ import (
 	gocmp "github.com/google/go-cmp/cmp"
 
 	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 // The real Renovate, which $RENOVATE names, finds the same with the page's configuration. It asks a registry for newer
 // versions, and proposes one, on the same branch for MODULE.bazel and for required_providers.
 func TestRenovate(t *testing.T) {
 	t.Parallel()
-	renovate := os.Getenv("RENOVATE")
-	if renovate == "" {
-		t.Skip("RENOVATE names no renovate")
-	}
+	renovate := testtools.Optional(t, "RENOVATE")
 	reg := registry.Start(t)
 	widget := reg.Host("registry.acme.dev").Provider("acme/widget")
 	widget.Version("1.4.0", registry.Platforms("linux_amd64"))
 	widget.Version("1.5.0", registry.Platforms("linux_amd64"))
 
-	dir := t.TempDir()
-	write := func(name, text string) {
-		t.Helper()
-		path := filepath.Join(dir, name)
-		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for name, text := range files {
-		write(name, text)
-	}
-	write("live/main.tf", `terraform {
+	repository := maps.Clone(files)
+	repository["live/main.tf"] = `terraform {
   required_providers {
     widget = {
       source  = "registry.acme.dev/acme/widget"
@@ -50,20 +39,8 @@ func TestRenovate(t *testing.T) {
     }
   }
 }
-`)
-	write("renovate.json", renovateConfig(t))
-
-	cmd := exec.CommandContext(t.Context(), renovate)
-	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), reg.Env()...)
-	cmd.Env = append(cmd.Env, "NODE_EXTRA_CA_CERTS="+reg.CAFile(), "RENOVATE_PLATFORM=local", "RENOVATE_DRY_RUN=lookup",
-		"RENOVATE_BASE_DIR="+t.TempDir(), "LOG_LEVEL=debug", "LOG_FORMAT=json",
-		"RENOVATE_ENABLED_MANAGERS=custom.regex,terraform") // the one for bazel_dep gives up without Bazel's own registry
-	out, err := cmd.Output()
-	if err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	managers := read(t, string(out))
+`
+	managers := dryRun(t, renovate, append(reg.Env(), "NODE_EXTRA_CA_CERTS="+reg.CAFile()), repository)
 	found := dependencies(managers["regex"])
 	order := func(a, b dependency) int {
 		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Name, b.Name))
@@ -77,6 +54,78 @@ func TestRenovate(t *testing.T) {
 	if len(inMirror) != 1 || inMirror[0].NewValue != "1.5.0" || inMirror[0].BranchName == "" || !slices.Equal(inMirror, inModule) {
 		t.Errorf("want 1.5.0 on one branch, got %v for MODULE.bazel and %v for main.tf", inMirror, inModule)
 	}
+}
+
+// A new minor release of Terraform reaches MODULE.bazel and the other files that name the version on one branch, and so in one pull
+// request. Either edit alone would fail the check.
+func TestRenovateUpgradesTerraform(t *testing.T) {
+	t.Parallel()
+	renovate := testtools.Optional(t, "RENOVATE")
+	repository := map[string]string{
+		"MODULE.bazel":                "tf.download(\n    edition = 2,\n    version = \"1.15.5\",\n)\n",
+		"live/dev/.terraform-version": "1.15.5\n",
+		"live/dev/main.tf":            "terraform {\n  required_version = \"1.15.5\"\n}\n",
+		"live/prod/main.tf":           "terraform {\n  required_version = \"~> 1.15.0\"\n}\n",
+		"live/prod/.tool-versions":    "terraform 1.15.5\n",
+		"live/qa/mise.toml":           "[tools]\nterraform = \"1.15.5\"\n",
+	}
+	env := append(registry.Start(t).Env(), // its proxy keeps other requests on this machine
+		"RENOVATE_GITHUB_COM_TOKEN=example", // without a token, Renovate skips GitHub's releases
+		`RENOVATE_PACKAGE_RULES=[{"matchDatasources": ["github-releases"], "registryUrls": ["`+startGitHub(t)+`"]}]`, "NO_PROXY=127.0.0.1")
+	branches := map[string][]string{}
+	for _, found := range dryRun(t, renovate, env, repository) {
+		for _, file := range found {
+			for _, u := range updates([]packageFile{file}) {
+				if !strings.HasSuffix(u.NewValue, "1.16.0") {
+					t.Errorf("%s gets %s, want 1.16.0", file.PackageFile, u.NewValue)
+				}
+				branches[u.BranchName] = append(branches[u.BranchName], file.PackageFile)
+			}
+		}
+	}
+	if edited := slices.Collect(maps.Values(branches)); len(edited) != 1 || len(edited[0]) != len(repository) {
+		t.Errorf("want one branch with all %d files, got %v", len(repository), branches)
+	}
+}
+
+// dryRun has Renovate look up the updates of a repository with the page's configuration. It returns the files of each manager.
+func dryRun(t *testing.T, renovate string, env []string, repository map[string]string) map[string][]packageFile {
+	t.Helper()
+	dir := t.TempDir()
+	repository = maps.Clone(repository)
+	repository["renovate.json"] = renovateConfig(t)
+	for name, text := range repository {
+		path := filepath.Join(dir, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	cmd := exec.CommandContext(t.Context(), renovate)
+	cmd.Dir = dir
+	cmd.Env = append(os.Environ(), env...)
+	cmd.Env = append(cmd.Env, "RENOVATE_PLATFORM=local", "RENOVATE_DRY_RUN=lookup",
+		"RENOVATE_BASE_DIR="+t.TempDir(), "LOG_LEVEL=debug", "LOG_FORMAT=json",
+		// The manager for bazel_dep gives up without Bazel's own registry.
+		"RENOVATE_ENABLED_MANAGERS=custom.regex,terraform,terraform-version,asdf,mise")
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return read(t, string(out))
+}
+
+// startGitHub returns the URL of a GraphQL API that lists the releases 1.15.5 and 1.16.0 for every repository.
+func startGitHub(t *testing.T) string {
+	const rest = `"releaseTimestamp": "2026-01-01T00:00:00Z", "isDraft": false, "isPrerelease": false,
+		"url": "", "id": null, "name": null, "description": null`
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintf(w, `{"data": {"repository": {"payload": {"nodes": [{"version": "v1.16.0", %s}, {"version": "v1.15.5", %[1]s}]}}}}`, rest)
+	}))
+	t.Cleanup(server.Close)
+	return server.URL
 }
 
 // packageFile is what a manager has found in a file, as Renovate logs it.
