@@ -70,3 +70,15 @@ func checkRefusedTerragrunt(p *project, locked *registry.Release) {
 	p.replace("MODULE.bazel", `"1.0.7"`, `"1.0.8"`)
 	runsNothing(swapped.SHA256(hostPlatform()))
 }
+
+// checkLockFilesOfUnits follows the manual's step for removing the rules. Git ignores lock files, and Terragrunt's copies have some too.
+func checkLockFilesOfUnits(p *project) {
+	p.paste("units", "rm -f */.terraform.lock.hcl\n"+blockUnder(p.t, "reference/install.md", "Keep the versions of units", "sh"))
+	const want = "units/app/.terraform.lock.hcl\nunits/db/.terraform.lock.hcl\n"
+	if got := p.paste(".", "git ls-files '*.terraform.lock.hcl'"); got != want {
+		p.t.Errorf("Git tracks the lock files %q, want %q", got, want)
+	}
+	p.wantInstalled("units/app", "1.1.0")
+	p.wantInstalled("units/db", "1.1.0")
+	p.lock(0, nil, "--check", "--base=HEAD")
+}
