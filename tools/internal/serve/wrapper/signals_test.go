@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -67,8 +68,8 @@ func (b *bed) cancel(t *testing.T, cmd *exec.Cmd, command, script string, c canc
 	if c.isForGroup {
 		target = -target
 	}
-	if c.signal == syscall.SIGKILL {
-		time.Sleep(300 * time.Millisecond) // the process that interrupts an orphan starts after it
+	if c.signal == syscall.SIGKILL || c.signal == syscall.SIGHUP {
+		time.Sleep(500 * time.Millisecond) // the wrapper prepares for these only after it has started its child
 	}
 	b.must(syscall.Kill(target, c.signal))
 	_ = cmd.Wait()
@@ -133,5 +134,22 @@ func TestCancelledJob(t *testing.T) {
 				})
 			}
 		})
+	}
+}
+
+// A child in a terminal ignores SIGHUP, and is interrupted instead. That must not spare the command which follows it.
+func TestClosedTerminalStopsAStack(t *testing.T) {
+	if signal.Ignored(syscall.SIGHUP) {
+		t.Skip("the tests run under nohup")
+	}
+	w := terraformCheckout(t)
+	b := w.withTerragrunt(filepath.Join(w.home, "bin", "terraform"))
+	b.write("terragrunt.stack.hcl", "")
+	hangup := cancellation{signal: syscall.SIGHUP, isForGroup: true, hasTerminal: true}
+	for command, want := range map[string]string{"stack": "stack", "run": "stack run"} {
+		got := b.cancel(t, b.withMirror("terragrunt", "run", "--all", "apply"), command, works, hangup)
+		if got.code == 0 || got.started != want {
+			t.Errorf("during %s: %#v", command, got)
+		}
 	}
 }

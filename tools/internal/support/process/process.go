@@ -93,6 +93,7 @@ func (t Terminal) run(cmd *exec.Cmd, protects bool) (exitCode int, err error) {
 		signal.Ignore(syscall.SIGHUP)
 	}
 	err = cmd.Start()
+	t.Stops.catch()
 	signal.Notify(signals, StopSignals()...)
 	if err != nil {
 		return 0, err

@@ -2,7 +2,11 @@
 
 package process
 
-import "syscall"
+import (
+	"os"
+	"os/signal"
+	"syscall"
+)
 
 var execve = syscall.Exec // a build for coverage replaces it
 
@@ -12,6 +16,9 @@ func (t Terminal) Replace(program string, args []string, environ Env) (exitCode 
 	t.Stops.Release()
 	if code := t.Stops.ExitCode(); code != 0 {
 		return code, nil
+	}
+	if !underNohup { // an earlier child in a terminal has left SIGHUP ignored. The program would inherit that, but inherits no handler
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
 	}
 	return 0, execve(program, args, environ)
 }

@@ -15,9 +15,16 @@ type Stops struct {
 // CatchStops keeps the stop signals from ending this process, until Release.
 func CatchStops() Stops {
 	s := Stops{Received: make(chan os.Signal, 1), first: make(chan os.Signal, 1)}
-	signal.Notify(s.first, StopSignals()...)
-	signal.Notify(s.Received, StopSignals()...)
+	s.catch()
 	return s
+}
+
+// catch has to be repeated after signal.Ignore.
+func (s Stops) catch() {
+	if s.first != nil {
+		signal.Notify(s.first, StopSignals()...)
+		signal.Notify(s.Received, StopSignals()...)
+	}
 }
 
 // Release lets the next signal end this process. When it returns, ExitCode knows of all earlier signals.
