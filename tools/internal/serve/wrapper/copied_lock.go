@@ -16,7 +16,7 @@ import (
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
-// lockOrigin identifies the unit's lock file as it was when the tool last had the chance to change its copy.
+// lockOrigin identifies the unit's lock file as it was when the copy was last renewed or initialized.
 type lockOrigin struct {
 	SHA256 string `json:"sha256"`
 	Time   int64  `json:"time"` // of its modification, in Unix nanoseconds
@@ -49,16 +49,42 @@ func renewCopiedLock(ctx context.Context, c command, dir directory) (directory, 
 	default:
 		isOutdated = true
 	}
-	if isOutdated && ownerOf(ctx, c.Mirror, dir.Checkout, file) != selection.Cache {
-		if err := updateFile(ctx, dir.lock.Path, text); err != nil {
+	renews := isOutdated && ownerOf(ctx, c.Mirror, dir.Checkout, file) != selection.Cache
+	if renews {
+		if dir, err = replaceCopiedLock(ctx, c, dir, text); err != nil {
 			return dir, err
 		}
-		dir = readDirectory(ctx, c, dir.Place, dir.locked)
 	}
-	if c.writesLock() {
+	if renews || c.writesLock() {
 		_ = fsutil.SavePublicJSON(record, present) // without it, the entries are compared
 	}
 	return dir, nil
+}
+
+// replaceCopiedLock also adds this platform's checksums to a file from another, since Terragrunt runs no init that would.
+func replaceCopiedLock(ctx context.Context, c command, dir directory, text []byte) (directory, error) {
+	if err := updateFile(ctx, dir.lock.Path, text); err != nil {
+		return dir, err
+	}
+	dir = readDirectory(ctx, c, dir.Place, dir.locked)
+	if c.line.Command == "init" {
+		return dir, nil
+	}
+	var locked []stage.Package
+	for _, entry := range dir.lock.Entries {
+		if pkg := findPackage(c.Mirror, entry.Provider, entry.Version.String()); pkg != nil {
+			locked = append(locked, *pkg)
+		}
+	}
+	packages, err := fetch(ctx, c, locked)
+	if err != nil {
+		return dir, err
+	}
+	completed, err := completedEntries(ctx, dir, packages)
+	if entries := withEntries(dir.lock.Entries, completed); err == nil && dir.lock.Differs(entries, c.Tool) {
+		err = updateFile(ctx, dir.lock.Path, lockfile.Format(entries, c.Tool))
+	}
+	return dir.withLockRead(c.Tool), err
 }
 
 // lacksPartOf reports whether a directory's lock file lacks a version or a checksum of another. The tool only adds to a lock file, and

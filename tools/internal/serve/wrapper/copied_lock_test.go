@@ -134,7 +134,9 @@ func TestDependencyWhoseOldProviderIsGone(t *testing.T) {
 		"remote_state {\nbackend = \"local\"\ngenerate = { path = \"b.tf\", if_exists = \"overwrite\" }\nconfig = {}\n}\n")
 	w.terragrunt("apply -auto-approve")
 
-	committed := w.pullFile(newer)
+	w.pull(newer)
+	committed := entry("demo", newer, w.zipHashes("demo", newer)...) // as from another platform
+	w.write(lockFile, committed)
 	old := filepath.Join(w.home, "external", "demo_"+older)
 	i := slices.Index(w.flags, filepath.Join(old, "package.json"))
 	w.flags = slices.Delete(w.flags, i-1, i+1)

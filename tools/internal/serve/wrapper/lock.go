@@ -25,7 +25,14 @@ func completeLock(ctx context.Context, c command, dir directory, packages []unpa
 	if keepsLock(c.line) {
 		return dir, nil
 	}
-	var completed []lockfile.Locked
+	completed, err := completedEntries(ctx, dir, packages)
+	if err != nil {
+		return dir, err
+	}
+	return recordEntries(c, dir, completed)
+}
+
+func completedEntries(ctx context.Context, dir directory, packages []unpacked.Package) (completed []lockfile.Locked, _ error) {
 	for _, p := range packages {
 		entry, _ := dir.lock.Find(p.Source)
 		if !dir.isLocked(p) || !slices.Contains(entry.Hashes, p.ZipHash()) {
@@ -33,12 +40,12 @@ func completeLock(ctx context.Context, c command, dir directory, packages []unpa
 		}
 		hash, err := p.Hash(ctx)
 		if err != nil {
-			return dir, err
+			return nil, err
 		}
 		entry.Hashes = append(slices.Clip(entry.Hashes), hash)
 		completed = append(completed, entry)
 	}
-	return recordEntries(c, dir, completed)
+	return completed, nil
 }
 
 // signNewEntries adds the zh: checksums to the entries that an init has just created or moved, as a registry would. From the mirror they

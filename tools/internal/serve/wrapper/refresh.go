@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/serve/selection"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -17,10 +18,9 @@ func refresh(ctx context.Context, c command, dir directory, stale error) (direct
 		c.warn("no unit of %s matches this copy, so its versions may not be the locked ones. "+
 			"Start with_mirror in the unit's checkout, and use a path without symbolic links", dir.Checkout)
 	}
-	selectsWithoutInit := c.line.Command == "providers mirror" || c.line.Command == "providers lock" // and would take the newest versions
 	var err error
 	switch use := c.line.Use(); {
-	case !dir.isInitialized() && !selectsWithoutInit:
+	case !dir.isInitialized() && !takesNewestWithoutInit(c, dir):
 	case use.NeedsPlan() && dir.followsLock:
 		dir, err = prepareForPlan(ctx, c, dir)
 	case stale != nil, !dir.followsLock, dir.IsOutside:
@@ -39,6 +39,14 @@ func refresh(ctx context.Context, c command, dir directory, stale error) (direct
 		c.say("%v", err) // the tool decides whether this command needs what is missing
 	}
 	return dir, nil
+}
+
+// takesNewestWithoutInit is true for a command that needs no init, and would select its own versions unless we write the lock file first.
+func takesNewestWithoutInit(c command, dir directory) bool {
+	if c.line.Command == "providers lock" {
+		return dir.owner() == selection.Cache
+	}
+	return c.line.Command == "providers mirror"
 }
 
 // followLock gives a directory the selected versions. If nothing differs, it reads the configuration once, hashes no module, starts no
