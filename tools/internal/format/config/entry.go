@@ -34,6 +34,8 @@ type Want struct {
 	Line   int    `json:"line"`   // of the version, or of what implies the provider
 
 	label wantedby.Reason // the file, in words that do not depend on where modules are installed
+
+	mayBeReplaced bool // it is that of a unit's remote source, and the unit may overwrite the file that has it
 }
 
 // Reason returns the want as Entry.WantedBy has it.
@@ -76,16 +78,39 @@ func merge(entries []Entry) []Entry {
 func (g *gatherer) constraint(a provider.Address, wants []Want) provider.Constraint {
 	constraint, err := intersect(wants)
 	if err != nil {
-		var who []string
-		for _, w := range wants {
-			if w.Text != "" {
-				who = append(who, fmt.Sprintf("%q (%s:%d)", w.Text, w.File, w.Line))
-			}
-		}
 		at := hcl.Range{Filename: filepath.Join(g.Base, wants[0].File), Start: hcl.Pos{Line: wants[0].Line}}
-		g.report(hcl.DiagError, at, "%s: %v: %s", a, err, strings.Join(who, " and "))
+		g.report(hcl.DiagError, at, "%s: %v: %s", a, err, describeWants(wants))
 	}
 	return constraint
+}
+
+func describeWants(wants []Want) string {
+	var who []string
+	for _, w := range wants {
+		if text := fmt.Sprintf("%q (%s:%d)", w.Text, w.File, w.Line); w.Text != "" && !slices.Contains(who, text) {
+			who = append(who, text)
+		}
+	}
+	return strings.Join(who, " and ")
+}
+
+// Intersect returns the constraints of configurations that need the same versions, and a message for each that no version can meet.
+func Intersect(configurations ...map[provider.Address][]Want) (constraints map[provider.Address]provider.Constraint, conflicts []string) {
+	all := map[provider.Address][]Want{}
+	for _, wants := range configurations {
+		for a := range wants {
+			all[a] = append(all[a], wants[a]...)
+		}
+	}
+	constraints = map[provider.Address]provider.Constraint{}
+	for a, wants := range all {
+		var err error
+		if constraints[a], err = intersect(wants); err != nil {
+			conflicts = append(conflicts, fmt.Sprintf("%s: %v: %s", a, err, describeWants(wants)))
+		}
+	}
+	slices.Sort(conflicts)
+	return constraints, conflicts
 }
 
 // intersect returns the constraint of all wants. It is an error if no version can meet it.

@@ -28,7 +28,10 @@ func gatherAsLocked(ctx context.Context, gather func(reading) (gathered, error))
 			continue
 		}
 		format, dirs := "these Terragrunt units can be locked, but are not yet: %s", g.rules.units.NewlyKnown
-		if r == tgunits.VerbatimStacks {
+		switch r {
+		case tgunits.NoTemplateModules:
+			format, dirs = "the local modules of these Terragrunt units can be locked, but are not yet: %s", g.rules.units.WithTemplateModules
+		case tgunits.VerbatimStacks:
 			format = "locking would add, change or remove these units of Terragrunt's stacks: %s"
 			dirs = differingKeys(g.rules.units.StackSources, earlier.rules.units.StackSources)
 		}
@@ -41,6 +44,9 @@ func gatherAsLocked(ctx context.Context, gather func(reading) (gathered, error))
 
 // earlierReadings returns those of the revisions that may have locked a workspace. A setting that a revision lacks rules it out.
 func earlierReadings(g gathered) (readings []reading) {
+	if len(g.rules.units.WithTemplateModules) > 0 {
+		readings = append(readings, tgunits.NoTemplateModules)
+	}
 	if !g.Lock.Request.Behavior.ChecksAllStackUnits && g.rules.units.StackSources != nil {
 		readings = append(readings, tgunits.VerbatimStacks)
 	}

@@ -1,0 +1,212 @@
+//go:build unix
+
+package main
+
+import (
+	"testing"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
+)
+
+// These tests add to TestLayouts what needs no tool: edits, conflicts and rarer layouts.
+
+var ownCall = moduletest.Call("net", sourceNamed("net"), "~> 1.0")
+
+func generatesVersions(text string) string { return generatesFile("versions.tf", "overwrite", text) }
+
+// newUnitTeam has a unit whose own file calls net, which allows any widget.
+func newUnitTeam(t *testing.T, unit string) *team {
+	w := newPatternTeam(t)
+	w.serveUnits = true
+	w.publish("net", "1.0.0", needs("widget", ">= 1.0"))
+	w.write("unit/terragrunt.hcl", unit)
+	w.write("unit/own.tf", ownCall)
+	return w
+}
+
+func TestUnitLimitsTheModulesOfItsOwnFiles(t *testing.T) {
+	limit := needs("widget", "~> 1.0")
+	for name, unit := range map[string]string{
+		"generated": generatesVersions(limit), "local": deploys("../source"), "remote": deploys(registrySource("subnet", "1.0.0")),
+	} {
+		t.Run(name, func(t *testing.T) {
+			inEachCover(t, func(w *team, update func(int, ...string) string) {
+				w.serveUnits = true
+				w.publish("subnet", "1.0.0", limit)
+				w.write("source/versions.tf", limit)
+				w.write("unit/terragrunt.hcl", unit)
+				w.write("unit/own.tf", ownCall)
+				update(0)
+				w.expectMentions(w.read("providers.json"), map[string]int{"terragrunt.hcl: own.tf": 0}) // or stored locks would be outdated
+				w.commit()
+
+				w.publish("net", "1.1.0", needs("widget", ">= 2.0"))
+				w.expectHeldBack(w.relock("--upgrade", "--json"), "net 1.1.0 [unit]")
+				w.lock(codeInput, "--upgrade="+sourceNamed("net")+":1.1.0")
+				w.replace("unit/own.tf", "~> 1.0", "1.1.0")
+				update(codeInput)
+				w.lock(codeInput, "--check")
+				w.git("checkout", "unit/own.tf")
+				update(0)
+				w.expectMirror("widget/1.0.0")
+			})
+		})
+	}
+}
+
+func TestUnitAndItsOwnFilesHaveOneTool(t *testing.T) {
+	w := newUnitTeam(t, generatesVersions(requiresTool("~> 1.5.0")))
+	w.write("unit/versions.tf", requiresTool(">= 1.9")) // overwritten
+	w.publish("net", "1.1.0", requiresTool("< 1.6"))
+	w.expectMentions(w.lockNamed(0), map[string]int{"1.5.7 runs in unit": 1, "warning": 0})
+	w.commit()
+	w.publish("net", "1.2.0", requiresTool(">= 1.9"))
+	w.expectHeldBack(w.lockNamed(0, "--upgrade", "--json"), "net 1.2.0 [unit]")
+	w.replace("unit/own.tf", "~> 1.0", "1.2.0")
+	w.expectMentions(w.lockNamed(0), map[string]int{"excludes terraform 1.5.7": 1})
+}
+
+func TestOverwrittenFileCausesNoConflict(t *testing.T) {
+	for name, text := range map[string]string{"constraint": needs("widget", "~> 1.0"), "call": needs("subnet", "1.0.0")} {
+		t.Run(name, func(t *testing.T) {
+			w := newUnitTeam(t, generatesVersions(needs("widget", "~> 2.0")))
+			w.publish("widget", "2.1.0")
+			w.publish("subnet", "1.0.0", needs("widget", "~> 1.0"))
+			w.publish("net", "1.1.0", needs("widget", "< 2.1"))
+			w.write("unit/versions.tf", text)
+			w.relock()
+			w.expectUnit("unit", "~> 2.0, < 2.1", "2.0.0")
+			w.expectMentions(w.lock(0, "--tree"), map[string]int{"subnet": 0, "widget 1.0.0": 0})
+			w.publish("net", "1.2.0", needs("widget", ">= 2.1"))
+			w.expectHeldBack(w.relock("--upgrade", "--json"))
+			w.expectUnit("unit", "~> 2.1", "2.1.0")
+		})
+	}
+}
+
+func TestOverwrittenFileMovesNoCommittedVersion(t *testing.T) {
+	w := newUnitTeam(t, generatesVersions(needs("widget", ">= 1.0")))
+	w.write("unit/versions.tf", needs("widget", "~> 1.0"))
+	w.write("unit/.terraform.lock.hcl", unitLock("widget", "2.0.0"))
+	w.commit()
+	w.relock()
+	w.expectLock("unit", "widget/2.0.0")
+}
+
+func TestConstraintThatMayBeReplacedStopsNoLock(t *testing.T) {
+	for name, unit := range map[string]string{
+		"unknown file":  deploys("../source") + generatesVersions("${get_env(\"VERSIONS\")}\n"),
+		"remote source": deploys(registrySource("subnet", "1.0.0")) + generatesVersions(needs()+requiresTool(">= 1.0")),
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newUnitTeam(t, unit)
+			w.publish("subnet", "1.0.0", needs("widget", "~> 1.0"))
+			w.write("source/versions.tf", needs("widget", "~> 1.0"))
+			w.publish("net", "1.1.0", needs("widget", ">= 2.0"))
+			w.relock()
+			w.relock("--upgrade")
+		})
+	}
+}
+
+func TestNewOwnModuleKeepsTheVersionOfItsUnit(t *testing.T) {
+	w := newUnitTeam(t, generatesVersions(needs("widget", "< 3.0")))
+	w.write("unit/own.tf", "locals {}\n")
+	w.relock()
+	w.publish("widget", "2.1.0")
+	w.root("other", "widget", ">= 2.1")
+	w.relock()
+	w.write("unit/own.tf", moduletest.Call("extra", "./extra", ""))
+	w.write("unit/extra/main.tf", needs("widget", ">= 1.0"))
+	w.relock()
+	w.expectUnit("unit", ">= 1.0, < 3.0", "2.0.0")
+
+	w.commit()
+	w.replace("unit/terragrunt.hcl", "< 3.0", "< 2.0")
+	w.relock()
+	w.lock(0, "--check", "--base=HEAD", "--forbid-downgrade") // the constraint forces it on both parts
+}
+
+// newTemplateLockTeam has a template with a committed widget 1.0.0, and stacks that generate their own constraints.
+func newTemplateLockTeam(t *testing.T, dev, prod string) *team {
+	w := newStackTeam(t, "net")
+	w.lockFiles = true
+	w.write("modules/net/main.tf", ownCall)
+	w.publish("net", "1.0.0")
+	w.write("modules/net/versions.tf", needs("widget", "~> 1.0"))
+	w.write("units/net/terragrunt.hcl", includesRoot+w.read("units/net/terragrunt.hcl"))
+	w.write("live/dev/root.hcl", generatesVersions(needs("widget", dev)))
+	w.write("live/prod/root.hcl", generatesVersions(needs("widget", prod)))
+	w.write("units/net/.terraform.lock.hcl", unitLock("widget", "1.0.0"))
+	w.commit()
+	w.relock()
+	w.commit()
+	return w
+}
+
+func TestLockFileOfATemplateFitsAllItsUnits(t *testing.T) {
+	w := newTemplateLockTeam(t, "< 3.0", ">= 1.0")
+	w.publish("widget", "3.0.0")
+	w.publish("net", "1.1.0", needs("widget", ">= 3.0"))
+	w.relock("--upgrade")
+	w.expectLock("units/net", "widget/2.0.0")
+}
+
+func TestTemplateFollowsAnEditedConstraint(t *testing.T) {
+	w := newTemplateLockTeam(t, ">= 1.0", ">= 1.0")
+	w.publish("widget", "1.1.0")
+	w.replace("live/dev/root.hcl", ">= 1.0", "1.1.0")
+	w.lock(codeInput) // prod would move unasked
+	w.replace("live/prod/root.hcl", ">= 1.0", "1.1.0")
+	w.relock()
+	w.expectLock("units/net", "widget/1.1.0")
+}
+
+func TestDeployedTemplateKeepsItsVersion(t *testing.T) {
+	w := newStackTeam(t, "net")
+	w.write("modules/net/backend.tf", localBackend)
+	w.relock()
+	w.publish("widget", "3.0.0")
+	w.relock("--upgrade", "--root=//live/...")
+	w.expectUnit(prodUnit, ">= 1.0", "3.0.0")
+	w.expectUnit("units/net", ">= 1.0", "2.0.0")
+}
+
+func TestOnlyANewUnitOfAStackReadsItsIgnoredFile(t *testing.T) {
+	const qaUnit = "live/qa/.terragrunt-stack/net"
+	w := newStackTeam(t, "net")
+	w.write(".gitignore", ".terragrunt-stack\n")
+	w.relock()
+	w.write("live/qa/terragrunt.stack.hcl", w.read(prodStack))
+	for _, dir := range []string{qaUnit, prodUnit} {
+		w.write(dir+"/.terraform.lock.hcl", unitLock("widget", "1.0.0"))
+	}
+	w.relock()
+	w.expectUnit(qaUnit, ">= 1.0", "1.0.0")
+	w.expectUnit(prodUnit, ">= 1.0", "2.0.0")
+}
+
+func TestFailedFirstLockMentionsOnDemand(t *testing.T) {
+	w := newPatternTeam(t)
+	for _, version := range []string{"1.0.0", "2.0.0", "3.0.0"} {
+		w.publish("aws", version)
+		w.root("v"+version, "aws", version)
+	}
+	const line = "build --@rules_tf_mirror//tf:on_demand"
+	w.root("broken", "aws", "9.0.0")
+	w.expectMentions(w.lock(codeNetwork), map[string]int{line: 1, "terraform init": 0})
+	w.expectMentions(w.lock(codeNetwork), map[string]int{line: 0})
+}
+
+func TestUpgradeOfAnExactToolNamesTheSetting(t *testing.T) {
+	tools := map[string]provider.Tool{"terraform": provider.Terraform, "tofu": provider.OpenTofu, "opentofu": provider.OpenTofu}
+	for name, tool := range tools {
+		t.Run(name, func(t *testing.T) {
+			w := newPatternTeam(t)
+			w.tool, w.tools = tool, []fact.Tool{{Name: string(tool), Version: "1.10.0"}}
+			w.expectMentions(w.lock(codeInput, "--upgrade="+name+":1.10.9"), map[string]int{`version = "1.10.9"`: 1})
+		})
+	}
+}
