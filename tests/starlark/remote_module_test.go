@@ -219,6 +219,9 @@ func TestModuleRepository(t *testing.T) {
 			_ = json.Unmarshal([]byte(ctx.Files[ctx.Dir+"/request.json"]), &request) // only the helper has one
 			switch {
 			case slices.Contains(argv, "--fetch"):
+				if got := ctx.Environ["BUILD_WORKSPACE_DIRECTORY"]; got != "/ws" {
+					t.Errorf("Git's conditions are judged for %v, want the workspace", got)
+				}
 				if path, ok := request["local_tool"].(string); ok && ctx.Files[path] != "" {
 					tool = strings.TrimPrefix(path, ctx.Dir)
 				}
