@@ -131,6 +131,7 @@ func TestBothToolsWriteNothing(t *testing.T) {
 		{".tool-versions": "opentofu 1.9.1\nterraform 1.5.7\n"},
 		{".terraform-version": "1.5.7", "a/terragrunt.hcl": `terraform_binary = "tofu"`},
 		{"a/" + dependencyLock: terraformLock, "b/" + dependencyLock: tofuLock},
+		{"sandbox/.opentofu-version": "1.11.5", "prod/main.tf": localBackend, workflow: steps(setupTerraform)},
 	} {
 		f := newFixture(t, before)
 		if _, err := f.run("--version=1.9.1"); !errors.Is(err, errBothTools) {

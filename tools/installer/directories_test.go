@@ -115,6 +115,13 @@ func TestFirstInstallationWritesOtherVersions(t *testing.T) {
 			},
 			version: "1.9.1", others: "1.11.5",
 		},
+		"a sandbox beside a state file": {
+			before: files{
+				"prod/main.tf": "", "prod/terraform.tfstate": "{}", "sandbox/main.tf": localBackend, "sandbox/.terraform-version": "1.15.5",
+				workflow: steps(setupTerraform),
+			},
+			version: "1.5.7", others: "1.15.5",
+		},
 		"a sandbox beside a unit": {
 			before: files{
 				"prod/terragrunt.hcl": `terraform { source = "../m" }`, "m/main.tf": requiring("~> 1.9.0"),

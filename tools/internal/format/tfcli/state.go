@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"slices"
 	"strings"
@@ -129,4 +130,12 @@ func DecodeOutput(out []byte, into any) error {
 		return ErrNoJSON
 	}
 	return json.NewDecoder(bytes.NewReader(out[start:])).Decode(into)
+}
+
+// HasLocalState reports whether a directory has the state of any Terraform workspace, or one that -state=prod.tfstate has written.
+func HasLocalState(dir string) bool {
+	return slices.ContainsFunc([]string{"*.tfstate", "terraform.tfstate.d/*/*.tfstate"}, func(pattern string) bool {
+		states, _ := fs.Glob(os.DirFS(dir), pattern) // the patterns are valid
+		return len(states) > 0
+	})
 }
