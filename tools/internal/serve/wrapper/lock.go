@@ -6,7 +6,9 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
+	"rules_tf_mirror/tools/internal/serve/selection"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/serve/unpacked"
 )
@@ -92,6 +94,30 @@ func writeNewEntries(ctx context.Context, a attempt) error {
 		entries = append(entries, entry)
 	}
 	_, err := recordEntries(a.command, dir, entries)
+	return err
+}
+
+// addLockedEntries gives a committed file the locked providers that it lacks, for which `providers lock` would take the newest versions.
+func addLockedEntries(c command, dir directory) error {
+	if !dir.followsLock || dir.lockErr != nil {
+		return nil
+	}
+	entries := slices.Clone(dir.lock.Entries)
+	for _, ch := range required(selectProviders(c, dir)) {
+		if ch.facts.Present != "" || ch.Reason != selection.Locked {
+			continue
+		}
+		version, err := provider.ParseVersion(ch.Version)
+		if err != nil {
+			return err
+		}
+		entry := lockfile.Locked{Provider: ch.source, Version: version, Constraints: ch.facts.Required.Constraint}
+		if ch.pkg != nil {
+			entry.Hashes = zipHashes(*ch.pkg)
+		}
+		entries = append(entries, entry)
+	}
+	_, err := dir.lock.Save(entries, c.Tool)
 	return err
 }
 

@@ -56,7 +56,10 @@ func TestProvidersLockWritesTheLockedVersion(t *testing.T) {
 		w.write("main.tf", oneFile)
 		w.index.Packages[0].Signed, w.index.Packages[1].Signed = nil, nil
 		w.saveIndex()
-		for _, file := range []string{"new", "tracked and deleted"} {
+		for _, file := range []string{"new", "tracked and deleted", "tracked and empty"} {
+			if file == "tracked and empty" {
+				w.write(lockFile, "")
+			}
 			w.want(0, "providers", "providers", "lock", "-platform="+elsewhere)
 			if got := w.lockedDemo(); got != older || strings.Count(w.read(lockFile), "zh:") < 2 {
 				b.Errorf("a %s file has:\n%s", file, w.read(lockFile))

@@ -89,6 +89,8 @@ func runUnprepared(ctx context.Context, c command) (int, error) {
 // run is the last step of every command but init.
 func run(ctx context.Context, c command, dir directory) (int, error) {
 	switch {
+	case c.line.Command == "providers lock":
+		c.explain(addLockedEntries(c, dir))
 	case !c.FastPlans:
 	case fastplan.OnlyReads(c.line), c.line.Command == "validate":
 		return runPlan(ctx, c, dir)
