@@ -74,7 +74,11 @@ func (r results) groups() (groups []group, _ error) {
 				if seconds <= 0 {
 					return nil, fmt.Errorf("the input has no %s-s of Benchmark%s", m.name, w.benchmark)
 				}
-				g.timings = append(g.timings, timing{m.setup, seconds, r.values[metric{w.benchmark, m.name + "-requests"}]})
+				requests := r.values[metric{w.benchmark, m.name + "-requests"}]
+				if m.setup == download && requests <= 0 {
+					return nil, fmt.Errorf("the input has no %s-requests of Benchmark%s", m.name, w.benchmark)
+				}
+				g.timings = append(g.timings, timing{m.setup, seconds, requests})
 			}
 			groups = append(groups, g)
 		}

@@ -20,6 +20,7 @@ import (
 // its files. So a batch unpacks and hashes each package once, and writes the stamps once.
 type batch struct {
 	unpacked     map[fact.ModulePackage]refill.Package
+	failed       map[fact.ModulePackage]error // so that a silent server is awaited only once
 	replacements []replacement
 }
 
@@ -39,9 +40,13 @@ type outcome struct {
 
 // enqueue verifies the package of a call, and adds the call to a batch. It changes no copy.
 func (d *directory) enqueue(b *batch, call config.Call, record config.Record, pkg *stage.RemoteModule, subdir string) (err error) {
+	if err := b.failed[pkg.Package]; err != nil {
+		return err
+	}
 	fresh, isUnpacked := b.unpacked[pkg.Package]
 	if !isUnpacked {
 		if fresh, err = d.unpack(record, *pkg); err != nil {
+			b.failed[pkg.Package] = err
 			return err
 		}
 		b.unpacked[pkg.Package] = fresh
@@ -161,6 +166,7 @@ func (d *directory) unpack(record config.Record, pkg stage.RemoteModule) (fresh 
 	if err := os.MkdirAll(d.path, 0o755); err != nil {
 		return fresh, err
 	}
+	d.takeTurn()
 	scratch, err := os.MkdirTemp(d.path, scratchPrefix)
 	if err != nil {
 		return fresh, err
@@ -174,6 +180,7 @@ func (d *directory) unpack(record config.Record, pkg stage.RemoteModule) (fresh 
 
 // removeScratch also removes what a killed command has left.
 func (d *directory) removeScratch() {
+	d.takeTurn()
 	names, _ := fs.Glob(os.DirFS(d.path), scratchPrefix+"*")
 	for _, name := range names {
 		_ = os.RemoveAll(filepath.Join(d.path, name))
