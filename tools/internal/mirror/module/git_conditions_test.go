@@ -93,6 +93,7 @@ func needHasConfig(t *testing.T) {
 }
 
 func TestConditionalIncludes(t *testing.T) {
+	testtools.Long(t)
 	needHasConfig(t)
 	w := moduletest.New(t, provider.Terraform)
 	workspace := companyCheckout(w)
@@ -103,11 +104,16 @@ func TestConditionalIncludes(t *testing.T) {
 		"a": header("A"), "b": header("B"), "c": header("C"),
 		"reset":   "[http]\nextraHeader =\n" + header("B"),
 		"by-url":  includeIf(fromCompany, "a") + includeIf(fromOther, "~/b"),
+		"by-tmp":  includeIf("gitdir:temporary/", "a"),
+		"email":   "[user]\nemail = a@acme.dev\n",
 		"by-dir":  includeIf(inCompany, "c"),
 		"helper":  credentialHelper("s3cret"),
 		"rewrite": "[url \"https://ci:s3cret@" + companyHost + "/\"]\ninsteadOf = https://" + companyHost + "/\n",
 		"files":   "[filter \"up\"]\nsmudge = tr a-z A-Z\n[submodule \"part\"]\nupdate = none\n" + configuredHook,
 	})
+	temporary := filepath.Join(t.TempDir(), "temporary")
+	must(t, os.Mkdir(temporary, 0o755))
+	t.Setenv("TMPDIR", temporary)
 	login := registry.Auth{User: "ci", Password: "s3cret"}
 	for name, c := range map[string]struct {
 		config         string
@@ -118,6 +124,15 @@ func TestConditionalIncludes(t *testing.T) {
 		"order":        {config: header("A") + includeIf(inCompany, "reset") + header("C"), company: "B C", other: "B C"},
 		"the workspace's repository": {
 			config: includeIf("gitdir:~/private/", "a") + includeIf("onbranch:deploy", "b") + includeIf(fromCompany, "c"), company: "C",
+		},
+		"our directories": {
+			config: includeIf("gitdir:temporary/", "a") + includeIf("gitdir:~/private/", "b") + includeIf(inCompany, "c"), company: "C", other: "C",
+		},
+		"TMPDIR, nested": {config: includeIf(inCompany, "by-tmp")},
+		"a helper that reads the global file": {
+			config: "stray = 1\n[my]\ntoken = s3cret\n" + includeIf("gitdir:~/", "email") + credentialHelper("$(git config --global my.token)") +
+				includeIf(inCompany, "a"),
+			required: login, company: "A Authorization", other: "A",
 		},
 		"nested":  {config: includeIf("gitdir/i:COMPANY/", "by-url") + includeIf(fromOther, "by-dir"), company: "A", other: "B C"},
 		"helper":  {config: includeIf(inCompany, "helper") + credentialHelper("wrong"), required: login, company: "Authorization"},
@@ -159,11 +174,14 @@ exec git upload-pack ~/private`)
 	writeHome(w, map[string]string{".gitconfig": includeIf(inCompany, "key"), "key": "[core]\nsshCommand = ssh -iwork-key\n"})
 	const source = "git::ssh://git@" + companyHost + "/net"
 
-	t.Setenv("BUILD_WORKSPACE_DIRECTORY", t.TempDir())
-	w.Refuses(source, fact.Unauthorized, "")
-	if option, _ := os.ReadFile(filepath.Join(os.Getenv("HOME"), "ssh-option")); string(option) != "-oBatchMode=yes\n" {
-		t.Errorf("in another workspace, ssh got %q", option)
+	wantNoKey := func(why string) {
+		w.Refuses(source, fact.Unauthorized, "", moduletest.Again)
+		if option, _ := os.ReadFile(filepath.Join(os.Getenv("HOME"), "ssh-option")); string(option) != "-oBatchMode=yes\n" {
+			t.Errorf("%s, ssh got %q", why, option)
+		}
 	}
+	t.Setenv("BUILD_WORKSPACE_DIRECTORY", t.TempDir())
+	wantNoKey("in another workspace")
 
 	t.Setenv("BUILD_WORKSPACE_DIRECTORY", link)
 	p := w.Package(source)
@@ -171,6 +189,11 @@ exec git upload-pack ~/private`)
 	w.Package(source, moduletest.Again)
 	install(w, source, p)
 	w.Package(source + "?ref=" + p.Commit[:10])
+
+	addProgram(w, "git", `[ "$3" != version ] || { echo git version 2.31.1; exit; }
+PATH=${PATH#*:}
+exec git "$@"`)
+	wantNoKey("with Git 2.31")
 }
 
 // A killed run leaves its scratch directory, as one with Downloads does.
@@ -179,7 +202,10 @@ func TestConditionalSecretsStayInMemory(t *testing.T) {
 	companyCheckout(w)
 	left := t.TempDir()
 	writeHome(w, map[string]string{
-		".gitconfig": header("A") + "[filter \"up\"]\nsmudge = \"tr \\\"a-z\\\" \\\\A-Z\"\n" + includeIf(inCompany, "b"), "b": header("B"),
+		".gitconfig": "stray = 1\n" + includeIf(inCompany, "b") + header("A") + "[core]\neditor = \"\\\"a\\\\b\"\n" +
+			"[filter \"up\"]\nsmudge = tr a-z A-Z\n[filter \"crypt\"]\nsmudge = openssl -k s3cret\n[hook \"a\"]\ncommand = notify s3cret\n" +
+			"[submodule \"other\"]\nurl = https://s3cret@" + otherHost + "\n",
+		"b": header("B"),
 	})
 	t.Setenv("GIT_TRACE", filepath.Join(left, "arguments"))
 	t.Setenv("TMPDIR", left)

@@ -1,8 +1,11 @@
 package git
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -33,35 +36,79 @@ func (r Runner) Settings(ctx context.Context) (settings []Setting, err error) {
 
 // SettingsOfClone returns the Settings of a clone of a URL below dir, which is on no branch yet.
 //
-// It writes nothing in dir, which may be read-only, or which Bazel may be listing. Git matches `gitdir:` also against a repository's path
+// It avoids writing in dir, which may be read-only, or which Bazel may be listing. Git matches `gitdir:` also against a repository's path
 // as it was given, so an empty repository under the name DIR/../../tmp/x/.git stands for the clone.
 func SettingsOfClone(ctx context.Context, dir, url string) ([]Setting, error) {
-	clone, err := os.MkdirTemp("", "tfmirror-")
+	temporary, err := emptyRepository(os.TempDir(), "")
+	defer os.RemoveAll(temporary)
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(clone)
-	for _, name := range []string{"objects", "refs"} {
-		if err := os.MkdirAll(filepath.Join(clone, ".git", name), 0o700); err != nil {
-			return nil, err
-		}
-	}
-	if err := os.WriteFile(filepath.Join(clone, ".git", "HEAD"), []byte(strings.Repeat("1", 40)+"\n"), 0o600); err != nil {
+	outside := Runner{Dir: filepath.Join(temporary, ".git", "refs"), Env: []string{"GIT_CEILING_DIRECTORIES=" + temporary + "/.git"}}
+	nowhere, errNowhere := outside.settingsFor(ctx, url)
+	inTemporary, errTemporary := inRepository(temporary).settingsFor(ctx, url)
+	if err := cmp.Or(errNowhere, errTemporary); err != nil {
 		return nil, err
 	}
-	r := Runner{Dir: clone, Flags: []string{"--git-dir=" + pathThrough(dir, clone) + "/.git", "-c", "remote.origin.url=" + url}}
+	dir = realPath(dir)
+	if rest, err := filepath.Rel(dir, temporary); err == nil && slices.Equal(inTemporary, nowhere) {
+		settings, err := inRepository(dir+"/"+rest).settingsFor(ctx, url)
+		isNested := func(s Setting) bool {
+			return strings.HasPrefix(s.Key, "includeif.gitdir") && !slices.Contains(nowhere, s)
+		}
+		if !slices.ContainsFunc(settings, isNested) {
+			return settings, err
+		}
+	}
+	// A condition may match the temporary directory itself, as `gitdir:private/` does on macOS. Or that is on another drive.
+	settings, err := SettingsBelow(ctx, dir, url, "")
+	if _, isUnwritable := errors.AsType[*fs.PathError](err); isUnwritable { // so no clone can be there
+		return nowhere, nil
+	}
+	return settings, err
+}
+
+// SettingsBelow returns the Settings of a repository that it briefly creates below dir. The branch may be empty.
+func SettingsBelow(ctx context.Context, dir, url, branch string) ([]Setting, error) {
+	repository, err := emptyRepository(dir, branch)
+	defer os.RemoveAll(repository)
+	if err != nil {
+		return nil, err
+	}
+	return inRepository(repository).settingsFor(ctx, url)
+}
+
+func inRepository(dir string) Runner {
+	return Runner{Flags: []string{"--git-dir=" + filepath.ToSlash(dir) + "/.git"}}
+}
+
+func (r Runner) settingsFor(ctx context.Context, url string) ([]Setting, error) {
+	r.Flags = append(slices.Clip(r.Flags), "-c", "remote.origin.url="+url)
 	settings, err := r.Settings(ctx)
 	return slices.DeleteFunc(settings, func(s Setting) bool { return s.Key == "remote.origin.url" }), err
 }
 
-// pathThrough returns a path of target that begins with the real path of dir, if there is one: on Windows, the drives may differ.
-func pathThrough(dir, target string) string {
-	dir, _ = filepath.Abs(dir) // after a failure, Rel fails too
-	dir, _ = filepath.EvalSymlinks(dir)
-	if rest, err := filepath.Rel(dir, target); err == nil {
-		return filepath.ToSlash(dir + "/" + rest)
+func emptyRepository(parent, branch string) (string, error) {
+	dir, err := os.MkdirTemp(realPath(parent), ".tfmirror-")
+	if err != nil {
+		return "", err
 	}
-	return target
+	for _, name := range []string{"objects", "refs"} {
+		if err := os.MkdirAll(filepath.Join(dir, ".git", name), 0o700); err != nil {
+			return dir, err
+		}
+	}
+	head := strings.Repeat("1", 40)
+	if branch != "" {
+		head = "ref: refs/heads/" + branch
+	}
+	return dir, os.WriteFile(filepath.Join(dir, ".git", "HEAD"), []byte(head+"\n"), 0o600)
+}
+
+func realPath(dir string) string {
+	absolute, _ := filepath.Abs(dir)
+	resolved, _ := filepath.EvalSymlinks(absolute)
+	return cmp.Or(resolved, dir)
 }
 
 // Text returns the setting in the syntax of a file.
