@@ -143,7 +143,9 @@ func (c layoutCell) runLock(warnings *regexp.Regexp, flags ...string) string {
 }
 
 func (c layoutCell) lockAndCommit(warnings *regexp.Regexp, flags ...string) {
-	c.runLock(warnings, flags...)
+	if output := c.runLock(warnings, flags...); !warnings.MatchString(output) {
+		c.Errorf("want a warning that matches %s:\n%s", warnings, output)
+	}
 	c.commit()
 	c.expectSettled(newSigner)
 }
@@ -158,20 +160,30 @@ func (c layoutCell) expectSettled(warnings *regexp.Regexp) {
 
 // expectEarlierLockToPass locks with -lock-helper. Its result has to pass the check unchanged, unless init fails with it.
 func (c layoutCell) expectEarlierLockToPass(flags ...string) {
-	if *lockHelper == "" || !c.observe(".", c.lockLine(*lockHelper, flags...)...).passed {
+	if *lockHelper == "" {
+		return
+	}
+	if o := c.observe(".", c.lockLine(*lockHelper, flags...)...); !o.passed {
+		missesSubdirectory := c.has("nested") && c.has("local") && (c.has("stack") || c.has("inputs"))
+		stopsAtTemplate := c.has("stack") && c.lockFile == "committed" && len(flags) > 0
+		if !missesSubdirectory && !stopsAtTemplate {
+			c.Errorf("the earlier helper fails with %s:\n%s", flags, o.output)
+		}
 		return
 	}
 	c.commit()
-	if c.observe(".", c.lockLine(testtools.Helper(c.T), "--check")...).passed {
+	check := c.observe(".", c.lockLine(testtools.Helper(c.T), "--check")...)
+	if check.passed {
 		c.runLock(anyWarning, "--check", "--base="+c.git("rev-parse", "HEAD^"))
-		if gainsRecords := c.shape == "stack-remote-own" && c.has("nested"); !gainsRecords { // see tgunits.NoTemplateModules
+		if gainsRecords := c.shape == "stack-remote-own" && c.has("nested"); !gainsRecords { // see tgunits.NoOwnModules
 			c.expectSettled(anyWarning)
 		}
 		return
 	}
 	c.git("clean", "-dffX")
 	if c.observe(upgradedDir, append(c.mirrored(), c.command("init")...)...).passed {
-		c.Errorf("an earlier lock %s works, but fails the check", flags)
+		own := c.observe(".", c.lockLine(*lockHelper, "--check")...)
+		c.Errorf("an earlier lock %s works, but fails the check:\n%s\nThe earlier check:\n%s", flags, check.output, own.output)
 	}
 }
 
@@ -184,6 +196,11 @@ func (c layoutCell) expectRuns(dir string, want inUse, commands ...string) {
 		if !maps.Equal(got, want) {
 			c.Errorf("%s has %v for %s, want %v", view, got, dir, want)
 		}
+	}
+	var why whyJSON
+	c.must(json.Unmarshal([]byte(c.runLock(nil, "--why="+sourceNamed("freenet"), "--json", "--root=//"+c.deployedBy(dir))), &why))
+	if len(why.Versions) != 1 || why.Versions[0].Version != want["freenet"] {
+		c.Errorf("--why has %v for %s, want freenet %s", why.Versions, dir, want["freenet"])
 	}
 	for _, name := range commands {
 		command := append(c.mirrored(), c.command(name)...)

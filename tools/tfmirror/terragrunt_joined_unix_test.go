@@ -45,7 +45,13 @@ func TestUnitLimitsTheModulesOfItsOwnFiles(t *testing.T) {
 				w.publish("net", "1.1.0", needs("widget", ">= 2.0"))
 				w.expectHeldBack(w.relock("--upgrade", "--json"), "net 1.1.0 [unit]")
 				w.lock(codeInput, "--upgrade="+sourceNamed("net")+":1.1.0")
+				w.expectMentions(w.lock(codeInput, "--upgrade", "--upgrade=acme/typo:1.0.0"), map[string]int{"widget": 0})
 				w.replace("unit/own.tf", "~> 1.0", "1.1.0")
+				if name == "remote" { // own.tf may overwrite the source's file
+					update(0)
+					w.expectMentions(w.lock(0, "--check"), map[string]int{"no version satisfies": 1})
+					return
+				}
 				update(codeInput)
 				w.lock(codeInput, "--check")
 				w.git("checkout", "unit/own.tf")
@@ -69,16 +75,19 @@ func TestUnitAndItsOwnFilesHaveOneTool(t *testing.T) {
 }
 
 func TestOverwrittenFileCausesNoConflict(t *testing.T) {
-	for name, text := range map[string]string{"constraint": needs("widget", "~> 1.0"), "call": needs("subnet", "1.0.0")} {
+	for name, text := range map[string]string{
+		"constraint": needs("widget", "~> 1.0"), "call": needs("subnet", "1.0.0"), "local call": moduletest.Call("old", "./old", ""),
+	} {
 		t.Run(name, func(t *testing.T) {
 			w := newUnitTeam(t, generatesVersions(needs("widget", "~> 2.0")))
 			w.publish("widget", "2.1.0")
 			w.publish("subnet", "1.0.0", needs("widget", "~> 1.0"))
 			w.publish("net", "1.1.0", needs("widget", "< 2.1"))
 			w.write("unit/versions.tf", text)
+			w.write("unit/old/main.tf", needs("widget", "~> 1.0"))
 			w.relock()
 			w.expectUnit("unit", "~> 2.0, < 2.1", "2.0.0")
-			w.expectMentions(w.lock(0, "--tree"), map[string]int{"subnet": 0, "widget 1.0.0": 0})
+			w.expectMentions(w.lock(0, "--tree", "--root=//unit"), map[string]int{"subnet": 0, "widget 1.0.0": 0})
 			w.publish("net", "1.2.0", needs("widget", ">= 2.1"))
 			w.expectHeldBack(w.relock("--upgrade", "--json"))
 			w.expectUnit("unit", "~> 2.1", "2.1.0")
@@ -86,19 +95,48 @@ func TestOverwrittenFileCausesNoConflict(t *testing.T) {
 	}
 }
 
-func TestOverwrittenFileMovesNoCommittedVersion(t *testing.T) {
-	w := newUnitTeam(t, generatesVersions(needs("widget", ">= 1.0")))
-	w.write("unit/versions.tf", needs("widget", "~> 1.0"))
-	w.write("unit/.terraform.lock.hcl", unitLock("widget", "2.0.0"))
-	w.commit()
-	w.relock()
-	w.expectLock("unit", "widget/2.0.0")
+func TestOverwrittenFileLimitsNoVersion(t *testing.T) {
+	for name, ignored := range map[string]string{"committed": "", "leftover": ".terraform*"} {
+		t.Run(name, func(t *testing.T) {
+			w := newUnitTeam(t, generatesVersions(needs("widget", ">= 1.0")))
+			w.publish("widget", "3.0.0")
+			w.write(".gitignore", ignored)
+			w.write("unit/versions.tf", needs("widget", "~> 1.0"))
+			w.write("unit/.terraform.lock.hcl", unitLock("widget", "2.0.0"))
+			w.commit()
+			w.relock()
+			w.expectMirror("widget/2.0.0")
+			w.expectMentions(w.lock(0, "--outdated"), map[string]int{"unit/terragrunt.hcl": 0})
+			w.relock("--upgrade")
+			w.expectMirror("widget/3.0.0")
+		})
+	}
+}
+
+func TestLocalCallsWithinTheCopyOfAUnit(t *testing.T) {
+	limit, call := needs("widget", "~> 1.0"), moduletest.Call("extra", "./extra", "")
+	for name, files := range map[string]struct{ unit, own, called string }{
+		"generated file":  {deploys(registrySource("subnet", "1.0.0")) + generatesVersions(call), "", "unit/extra"},
+		"into the source": {deploys("../source"), call, "source/extra"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newUnitTeam(t, files.unit)
+			w.publish("subnet", "1.0.0", limit)
+			w.write("source/main.tf", limit)
+			w.write("unit/own.tf", files.own)
+			w.write(files.called+"/main.tf", ownCall)
+			w.relock()
+			w.publish("net", "1.1.0", needs("widget", ">= 2.0"))
+			w.expectHeldBack(w.relock("--upgrade", "--json"), "net 1.1.0 [unit]")
+			w.expectMentions(w.lock(0, "--tree", "--root=//unit"), map[string]int{"/net/aws 1.0.0": 1})
+		})
+	}
 }
 
 func TestConstraintThatMayBeReplacedStopsNoLock(t *testing.T) {
 	for name, unit := range map[string]string{
 		"unknown file":  deploys("../source") + generatesVersions("${get_env(\"VERSIONS\")}\n"),
-		"remote source": deploys(registrySource("subnet", "1.0.0")) + generatesVersions(needs()+requiresTool(">= 1.0")),
+		"remote source": deploys(registrySource("subnet", "1.0.0")),
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newUnitTeam(t, unit)
@@ -165,13 +203,18 @@ func TestTemplateFollowsAnEditedConstraint(t *testing.T) {
 }
 
 func TestDeployedTemplateKeepsItsVersion(t *testing.T) {
-	w := newStackTeam(t, "net")
-	w.write("modules/net/backend.tf", localBackend)
-	w.relock()
-	w.publish("widget", "3.0.0")
-	w.relock("--upgrade", "--root=//live/...")
-	w.expectUnit(prodUnit, ">= 1.0", "3.0.0")
-	w.expectUnit("units/net", ">= 1.0", "2.0.0")
+	const remoteState = "remote_state {\nbackend = \"local\"\nconfig = {}\n}\n"
+	for file, backend := range map[string]string{"modules/net/main.tf": localBackend, "units/net/terragrunt.hcl": remoteState} {
+		t.Run(file, func(t *testing.T) {
+			w := newStackTeam(t, "net")
+			w.write(file, w.read(file)+backend)
+			w.relock()
+			w.publish("widget", "3.0.0")
+			w.relock("--upgrade", "--root=//live/...")
+			w.expectUnit(prodUnit, ">= 1.0", "3.0.0")
+			w.expectUnit("units/net", ">= 1.0", "2.0.0")
+		})
+	}
 }
 
 func TestOnlyANewUnitOfAStackReadsItsIgnoredFile(t *testing.T) {

@@ -47,7 +47,7 @@ func (r *Report) WriteTable(w io.Writer, t provider.Tool) error {
 		for _, place := range row.HeldBy {
 			places = append(places, place.String())
 		}
-		text += above[i] + lines[i+1] + detail("used by", row.Roots) + detail("held back by", places)
+		text += above[i] + lines[i+1] + detail("used by", withUnitsOnce(row.Roots)) + detail("held back by", places)
 		for _, wait := range row.Waiting {
 			text += "  " + wait.String() + "\n"
 		}
@@ -87,7 +87,7 @@ func describeSources(rows []SourceRow) string {
 			tagged++
 		}
 		text += printable.Line(row.Source) + "\n  " + printable.Line(state) + "\n"
-		text += detail("used by", row.Roots) + detail("newer tags", newestFirst)
+		text += detail("used by", withUnitsOnce(row.Roots)) + detail("newer tags", newestFirst)
 	}
 	return text + fmt.Sprintf("Modules outside registries: %d. Upgradable with --upgrade: %d. With newer tags: %d.\n",
 		len(rows), upgradable, tagged)
@@ -136,4 +136,12 @@ func (r *Report) counts() string {
 		}
 	}
 	return fmt.Sprintf("Versions: %d. Upgradable with --upgrade: %d. Held back by a constraint: %d.\n", len(r.Versions), upgradable, held)
+}
+
+// withUnitsOnce omits the file of a Terragrunt unit if the module in its directory is among the roots too.
+func withUnitsOnce(roots []string) []string {
+	return slices.DeleteFunc(slices.Clone(roots), func(root string) bool {
+		dir := pin.LockDirOf(root)
+		return dir != root && slices.Contains(roots, dir)
+	})
 }

@@ -56,6 +56,20 @@ func joinUnits(in Input) {
 	}
 }
 
+// possibleConflicts warns of those that are no errors, because locking cannot tell which files a unit overwrites.
+func (c Checks) possibleConflicts() (warnings []string) {
+	for _, t := range filter(c.Targets, (*Target).IsUnit) {
+		if t.joined == nil || t.followsUnits || !t.IsValid() || !t.peer.IsValid() {
+			continue
+		}
+		_, conflicts := config.Intersect(t.joined.Wants)
+		for _, conflict := range conflicts {
+			warnings = append(warnings, t.LockDir()+": "+conflict+". init fails unless the unit overwrites the file with such a constraint")
+		}
+	}
+	return warnings
+}
+
 // join adds to the configuration of a unit what the calls in its own files lead to.
 func join(unit, own *Target, mirrorDir string) *config.Directory {
 	if !unit.Gathered { // it adds nothing that is known, and is a target only for its lock file
