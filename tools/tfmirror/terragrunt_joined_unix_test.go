@@ -136,6 +136,8 @@ func TestLocalCallsWithinTheCopyOfAUnit(t *testing.T) {
 func TestConstraintThatMayBeReplacedStopsNoLock(t *testing.T) {
 	for name, unit := range map[string]string{
 		"unknown file":  deploys("../source") + generatesVersions("${get_env(\"VERSIONS\")}\n"),
+		"excluded file": "terraform {\nsource = \"../source\"\nexclude_from_copy = [\"own.tf\"]\n}\n",
+		"removed file":  deploys("../source") + "generate \"a\" {\npath = \"own.tf\"\ndisable = true\nif_disabled = \"remove\"\n}\n",
 		"remote source": deploys(registrySource("subnet", "1.0.0")),
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -145,6 +147,9 @@ func TestConstraintThatMayBeReplacedStopsNoLock(t *testing.T) {
 			w.publish("net", "1.1.0", needs("widget", ">= 2.0"))
 			w.relock()
 			w.relock("--upgrade")
+			if name == "remote source" {
+				w.expectMentions(w.lock(0, "--tree", "--root=//unit"), map[string]int{"widget 1.0.0": 0, "widget 2.0.0": 2})
+			}
 		})
 	}
 }

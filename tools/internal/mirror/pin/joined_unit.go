@@ -64,7 +64,7 @@ func (c Checks) possibleConflicts() (warnings []string) {
 		}
 		_, conflicts := config.Intersect(t.joined.Wants)
 		for _, conflict := range conflicts {
-			warnings = append(warnings, t.LockDir()+": "+conflict+". init fails unless the unit overwrites the file with such a constraint")
+			warnings = append(warnings, t.LockDir()+": "+conflict+". init fails unless the unit replaces or omits the file with such a constraint")
 		}
 	}
 	return warnings

@@ -22,6 +22,8 @@ type evaluation struct {
 	unknown  []string // why the source or a generated file is unknown, with file and line
 	unserved string   // the same for a source that is known, and names no single package
 	invalid  error    // of a file that may be the cause
+
+	mayDiffer bool // Terragrunt or a hook may remove or replace a file that is read
 }
 
 // isKnown reports whether a unit was evaluated in full.
@@ -93,6 +95,8 @@ func ignoredFiles(ctx context.Context, t *buildtree.Tree) (isIgnored func(file s
 // interpret finds the module of an evaluated unit, and parses the configuration that it generates.
 func interpret(t *buildtree.Tree, d *buildtree.Directory, u terragrunt.Unit, asEarlier bool, findings *buildtree.Findings) *evaluation {
 	e := &evaluation{invalid: u.Invalid}
+	precedesInit := func(command terragrunt.Value) bool { return strings.HasPrefix(command.Text, "init") }
+	e.mayDiffer = u.MayOmitFiles || slices.ContainsFunc(u.HookCommands, precedesInit)
 	var reason string
 	if e.source, reason = evaluatedSource(t, d, u, findings); reason != "" {
 		e.unknown = append(e.unknown, describe(t, u.Source, "the source "+reason))
@@ -117,6 +121,7 @@ func interpret(t *buildtree.Tree, d *buildtree.Directory, u terragrunt.Unit, asE
 		case reason != "":
 			e.unknown = append(e.unknown, describe(t, g.Contents, "a generated file depends on "+reason))
 		case !isLoaded:
+			e.mayDiffer = e.mayDiffer || config.IsConfiguration(path.Base(file.Name), t.Tool) // in a module that it may call
 		case file.Parse(g.Outline, g.Contents.File, g.Contents.Line, t.Tool) && !(asEarlier && file.IsNewlyKnown):
 			e.source.Generated = append(e.source.Generated, file)
 		case g.Contents.Unknown != "":
