@@ -56,13 +56,13 @@ func TestCompose(t *testing.T) {
 		isMoving, hasFacts bool
 		want               purpose
 	}{
-		"a new file":               {nil, false, true, toKeep},
+		"a new file":               {nil, false, true, toOverride},
 		"a new file without facts": {nil, false, false, toReselect},
 		"the fewest pins stay":     {pins.upTo(toRun), false, true, toRun},
 		"so do those for edits":    {pins.upTo(toEdit), false, false, toEdit},
 		"and those for lists":      {pins.upTo(toRegenerate), false, true, toRegenerate},
-		"until a version moves":    {pins.upTo(toRun), true, true, toKeep},
-		"facts spare pins":         {pins.upTo(toReselect), false, true, toKeep},
+		"until a version moves":    {pins.upTo(toRun), true, true, toOverride},
+		"facts spare pins":         {pins.upTo(toReselect), false, true, toOverride},
 	} {
 		b := mirrorBuilder{now: NewState(Files{MirrorJSON: mirrorjson.File{Items: c.had}}, nil)}
 		if got := b.compose(nil, pins, nil, c.isMoving, c.hasFacts).Items; len(got) != len(pins.upTo(c.want)) {
