@@ -113,6 +113,27 @@ func TestOverwrittenFileLimitsNoVersion(t *testing.T) {
 	}
 }
 
+func TestUnitWithAnOverwrittenFileKeepsItsVersion(t *testing.T) {
+	generated, limit := generatesVersions(needs("widget", ">= 1.0")), needs("widget", "~> 1.0")
+	for name, files := range map[string]map[string]string{
+		"an example calls it": {"versions.tf": limit, "examples/a/main.tf": moduletest.Call("unit", "../..", "")},
+		"it calls a module":   {"versions.tf": moduletest.Call("old", "./old", ""), "old/main.tf": limit},
+		"an unknown source":   {"versions.tf": needs("widget", ">= 1.0"), "own.tf": "", "terragrunt.hcl": deploys(`${get_env("A")}`) + generated},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newUnitTeam(t, generated)
+			for file, text := range files {
+				w.write("unit/"+file, text)
+			}
+			for range 2 {
+				w.relock()
+				w.lock(0, "--check")
+				w.expectUnit("unit", ">= 1.0", "2.0.0")
+			}
+		})
+	}
+}
+
 func TestLocalCallsWithinTheCopyOfAUnit(t *testing.T) {
 	limit, call := needs("widget", "~> 1.0"), moduletest.Call("extra", "./extra", "")
 	for name, files := range map[string]struct{ unit, own, called string }{

@@ -29,8 +29,8 @@ func gatherAsLocked(ctx context.Context, gather func(reading) (gathered, error))
 		}
 		format, dirs := "these Terragrunt units can be locked, but are not yet: %s", g.rules.units.NewlyKnown
 		switch r {
-		case tgunits.NoOwnModules:
-			format, dirs = "the local modules of these Terragrunt units can be locked, but are not yet: %s", g.rules.units.WithOwnModules
+		case tgunits.Uncopied:
+			format, dirs = "the lock lacks local modules of these Terragrunt units, or has overwritten files: %s", g.rules.units.ChangedByCopying
 		case tgunits.VerbatimStacks:
 			format = "locking would add, change or remove these units of Terragrunt's stacks: %s"
 			dirs = differingKeys(g.rules.units.StackSources, earlier.rules.units.StackSources)
@@ -44,8 +44,8 @@ func gatherAsLocked(ctx context.Context, gather func(reading) (gathered, error))
 
 // earlierReadings returns those of the revisions that may have locked a workspace. A setting that a revision lacks rules it out.
 func earlierReadings(g gathered) (readings []reading) {
-	if len(g.rules.units.WithOwnModules) > 0 {
-		readings = append(readings, tgunits.NoOwnModules)
+	if len(g.rules.units.ChangedByCopying) > 0 {
+		readings = append(readings, tgunits.Uncopied)
 	}
 	if !g.Lock.Request.Behavior.ChecksAllStackUnits && g.rules.units.StackSources != nil {
 		readings = append(readings, tgunits.VerbatimStacks)
