@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // Setting is an entry of the configuration. Both its key and its value may hold a secret.
@@ -50,7 +52,7 @@ func SettingsOfClone(ctx context.Context, dir, url string) ([]Setting, error) {
 	if err := cmp.Or(errNowhere, errTemporary); err != nil {
 		return nil, err
 	}
-	dir = realPath(dir)
+	dir = fsutil.Canonical(dir)
 	if rest, err := filepath.Rel(dir, temporary); err == nil && slices.Equal(inTemporary, nowhere) {
 		settings, err := inRepository(dir+"/"+rest).settingsFor(ctx, url)
 		isNested := func(s Setting) bool {
@@ -89,7 +91,7 @@ func (r Runner) settingsFor(ctx context.Context, url string) ([]Setting, error) 
 }
 
 func emptyRepository(parent, branch string) (string, error) {
-	dir, err := os.MkdirTemp(realPath(parent), ".tfmirror-")
+	dir, err := os.MkdirTemp(fsutil.Canonical(parent), ".tfmirror-")
 	if err != nil {
 		return "", err
 	}
@@ -103,12 +105,6 @@ func emptyRepository(parent, branch string) (string, error) {
 		head = "ref: refs/heads/" + branch
 	}
 	return dir, os.WriteFile(filepath.Join(dir, ".git", "HEAD"), []byte(head+"\n"), 0o600)
-}
-
-func realPath(dir string) string {
-	absolute, _ := filepath.Abs(dir)
-	resolved, _ := filepath.EvalSymlinks(absolute)
-	return cmp.Or(resolved, dir)
 }
 
 // Text returns the setting in the syntax of a file.
