@@ -5,7 +5,7 @@ load("//tf/private:deprecated.bzl", "translate_download")
 load("//tf/private:entries.bzl", "consists_of", "exact_version", "full_name", "read_entry")
 load(":edition.bzl", "apply_edition")
 load(":extras.bzl", "EXTRA_VERSION_ATTRS", "read_extras")
-load(":installation.bzl", "read_installation", "workspace_path")
+load(":installation.bzl", "path_in_module", "read_installation", "workspace_path")
 load(":mirror_json.bzl", "has_conflict", "has_one_mirror_json", "mirror_json_path", "read_mirror_json", "synced_mirror_json")
 load(":names.bzl", "read_names")
 load(":remote_modules.bzl", "normal_sources", "read_call")
@@ -218,7 +218,7 @@ def read_config(module_ctx, facts):
         `read_entry` returns them, with `wanted_by`, and `gathered` if no person wrote them), `platforms`,
         `optional_platforms`, `modules` (structs of `call`, as `read_call` returns it, `wanted_by` and `gathered`),
         `default_host` (the registry of sources without a host), `tool`, `local_tool`, `signers`, `exceptions`,
-        `is_first_lock` (nothing is locked, and `mirror_json` has yet to be written),
+        `is_first_lock` (nothing is locked, and `mirror_json` has yet to be written), `entry_files` (as in the manifest),
         `strict`, `serve_modules`, `serve_units`, `incremental_lock`, `mirror_json`, `conflicts` (a message for each such file),
         `behavior` (the edition's other settings), `warnings`, and `request`:
         what a request of the helper says besides providers and facts, with paths below the workspace.
@@ -276,6 +276,7 @@ def read_config(module_ctx, facts):
         behavior = behavior,
         default_host = host,
         entries = entries,
+        entry_files = [path_in_module(file) for file in files + [settings.get("tflint_config")] if file],
         conflicts = conflicts,
         incremental_lock = "incremental_lock" in settings,
         is_first_lock = is_first_lock,

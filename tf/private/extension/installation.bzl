@@ -19,10 +19,13 @@ def workspace_path(label):
     Returns:
         The path, with slashes.
     """
-    text = str(label).removeprefix("@@")
-    if not text.startswith("//"):
+    if not str(label).removeprefix("@@").startswith("//"):
         fail("{} is in an external repository. Files for tf.download and tf.source must be in the main repository.".format(label))
-    return text.removeprefix("//").replace(":", "/").removeprefix("/")
+    return path_in_module(label)
+
+def path_in_module(label):
+    """The path of a file below the top of its Bazel module."""
+    return str(label).partition("//")[2].replace(":", "/").removeprefix("/")
 
 def _source(module_ctx, tag):
     kinds = [kind for kind in _SOURCE_KINDS if getattr(tag, kind)]
