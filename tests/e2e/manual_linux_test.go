@@ -24,19 +24,26 @@ type block struct{ language, text, markdown string }
 
 var headingOrBlock = regexp.MustCompile("(?ms)^#+ ([^\n]+)|^```(\\w*)\n(.*?)^```$")
 
+// readGuides reads all pages but the one that TestBazelGuide follows.
 func readGuides(t *testing.T) guides {
-	g := guides{t: t, pending: map[string][]block{}}
+	var all []string
 	for _, part := range []string{"start", "guides"} {
 		pages, _ := filepath.Glob(filepath.Join("..", "..", "docs", part, "*.md")) // the pattern is valid
-		for _, page := range pages {
-			var heading string
-			for _, match := range headingOrBlock.FindAllStringSubmatch(string(readFile(t, page)), -1) {
-				if match[1] != "" {
-					heading = match[1]
-					continue
-				}
-				g.pending[heading] = append(g.pending[heading], block{language: match[2], text: match[3], markdown: match[0]})
+		all = append(all, pages...)
+	}
+	return readPages(t, slices.DeleteFunc(all, func(page string) bool { return filepath.Base(page) == bazelPage })...)
+}
+
+func readPages(t *testing.T, pages ...string) guides {
+	g := guides{t: t, pending: map[string][]block{}}
+	for _, page := range pages {
+		var heading string
+		for _, match := range headingOrBlock.FindAllStringSubmatch(string(readFile(t, page)), -1) {
+			if match[1] != "" {
+				heading = match[1]
+				continue
 			}
+			g.pending[heading] = append(g.pending[heading], block{language: match[2], text: match[3], markdown: match[0]})
 		}
 	}
 	return g

@@ -1,0 +1,63 @@
+package e2e
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+const bazelPage = "bazel.md"
+
+// A Bazel user follows docs/start/bazel.md as printed, and forgets to lock an entry on the way.
+func TestBazelGuide(t *testing.T) {
+	t.Parallel()
+	requireFacts(t)
+	g := readPages(t, filepath.Join(moduleDir, "docs", "start", bazelPage))
+	p := newGuideRepository(t)
+	p.write("MODULE.bazel", "module(name = \"acme\")\n")
+	p.write("BUILD.bazel", "filegroup(name = \"own\")\n")
+	p.write(".bazelversion", string(readFile(t, moduleDir, "e2e", "example", ".bazelversion")))
+	p.write("live/main.tf", required("~> 1.0"))
+	p.commitAll()
+	modules := p.serveBazelModules()
+	p.cloneOfRules()
+
+	g.follow(p, "Declare the providers")
+	p.trustFixtureTerraform()
+	g.follow(p, "Lock the list")
+	p.wantRecord("acme/demo/1.1.0", true)
+	g.follow(p, "Check each commit")
+	checkForgottenEntry(p)
+	g.follow(p, "Use the mirror")
+	p.shutdown()
+
+	p.setDown(true)
+	p.reg.Reset()
+	modules.SetDown(true)
+	modules.Reset()
+	p.newOutputBase("clone")
+	p.setEnv("PATH=" + pathWithoutGo(t))
+	if got := len(testResult.FindAllString(g.follow(p, "Build offline in a new clone"), -1)); got != 2 {
+		t.Errorf("the clone ran %d tests, want fmt and validate", got)
+	}
+	if requests := modules.Requests(); len(requests) > 0 {
+		t.Errorf("the clone has requested Bazel's modules: %q", requests)
+	}
+	p.wantSilence()
+	g.wantAllFollowed()
+}
+
+func checkForgottenEntry(p *project) {
+	const widget = acmeHost + "/acme/widget"
+	p.replace("MODULE.bazel", "mirror = [", `mirror = ["`+widget+`:~> 1.4", `)
+	p.commitAll()
+	for range 2 { // the first check has made Bazel record the entry, as an earlier build would
+		result := p.lock(1, nil, "--check")
+		if _, entries, _ := strings.Cut(result.Stdout+result.Stderr, "out of date"); !strings.Contains(entries, widget+" 1.4.0") {
+			p.t.Errorf("the check does not name %s:\n%s%s", widget, result.Stdout, result.Stderr)
+		}
+	}
+	p.lock(0, nil)
+	p.lock(0, nil, "--check")
+	p.commitAll()
+}
