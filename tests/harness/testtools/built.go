@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -24,8 +25,16 @@ var BuiltHelper = sync.OnceValues(func() (string, error) {
 	if runfilesRoot != "" {
 		return helperInRunfiles()
 	}
-	return build(".", "./tools/tfmirror", "tools", coverageFlags()...)
+	return build(".", "./tools/tfmirror", "tools", append(coverageFlags(), raceFlags()...)...)
 })
+
+// raceFlags instrument the helper under `go test -race`. Package isolate has it exit at the first race.
+func raceFlags() []string {
+	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		return []string{"-race"}
+	}
+	return nil
+}
 
 // The directory in which tools/test --coverage collects counters.
 var coverageDir = os.Getenv("TEST_COVERAGE_DIR")
@@ -117,6 +126,9 @@ func runGo(dir string, args ...string) (string, error) {
 	cmd := exec.Command("go", args...)
 	cmd.Dir = dir
 	cmd.Env = slices.Concat(startEnviron, []string{"CGO_ENABLED=0", "GOCACHEPROG=", "PWD=" + dir})
+	if slices.Contains(args, "-race") {
+		cmd.Env = append(cmd.Env, "CGO_ENABLED=1")
+	}
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {
