@@ -36,6 +36,19 @@ func TestSettingsOfClone(t *testing.T) {
 			}
 		}
 	}
+	// Only recent releases know this condition, so a real repository in the workspace is the oracle.
+	clone := Runner{Dir: filepath.Join(home, "company/repo/clone")}
+	if _, err := (Runner{Dir: home}).Run(t.Context(), "init", clone.Dir); err != nil {
+		t.Fatal(err)
+	}
+	for _, condition := range []string{"worktree:~/company/", "worktree:~/company/repo/", "worktree:~/company/repo", "worktree:~/other/"} {
+		t.Setenv("GIT_CONFIG_KEY_0", "includeIf."+condition+".path")
+		want, _ := clone.Settings(t.Context())
+		got, err := SettingsOfClone(t.Context(), filepath.Dir(clone.Dir), "https://git.acme.dev/net")
+		if err != nil || slices.Contains(got, token) != slices.Contains(want, token) {
+			t.Errorf("%s: %v, %v, want %v", condition, got, err, want)
+		}
+	}
 	if left, err := os.ReadDir(filepath.Join(home, "company/repo/infra")); len(left) > 0 || err != nil {
 		t.Errorf("the workspace has %v, %v", left, err)
 	}
