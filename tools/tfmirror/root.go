@@ -156,7 +156,7 @@ func runCommand(ctx context.Context, env *environment) error {
 		return fail(codeNotRun, err) // it may be a target that plans
 	}
 	if target != nil && target.Wrapper() != nil {
-		return env.wrap(ctx, target.Wrapper())
+		return env.wrap(ctx, target.Path(), target.Wrapper())
 	}
 	isUndo := len(env.args) > 1 && env.args[1] == withmirror.UndoCommand
 	if dir, isBundle := bundle.Running(); isBundle && target == nil && !isUndo {
