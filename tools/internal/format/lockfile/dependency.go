@@ -128,7 +128,8 @@ func (d *DependencyLock) Find(a provider.Address) (Locked, bool) {
 
 // Save writes entries over the file, in the bytes that the tool itself would write, and reports whether it wrote. A
 // file that says the same already stays as it is, comments included. A file that is no longer what was read is left
-// alone, and that is an error. The caller holds the file's lock (package file).
+// alone, and that is an error. The wrapper calls this without a file lock, so only that comparison and an atomic rename
+// protect the file: a reader never sees a part of it, but a write between the two steps is lost.
 func (d *DependencyLock) Save(entries []Locked, tool provider.Tool) (changed bool, err error) {
 	if !d.Differs(entries, tool) {
 		return false, nil

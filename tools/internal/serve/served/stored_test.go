@@ -40,6 +40,31 @@ func TestStoredStamps(t *testing.T) {
 	}
 }
 
+// The format of commit fd396d58, after a kill while 1.0.0 was being replaced with 1.1.0.
+const storedStampsWithNext = `{"m":{"source":"","content":"","files":{"main.tf":"%x","user_data.sh":"%x"},"next":{"main.tf":"%x"}}}`
+
+func TestFrozenStampWithNext(t *testing.T) {
+	b := newBed(t, provider.Terraform)
+	b.publish("2.0.0")
+	b.lock(net + " 2.0.0")
+	b.write("main.tf", call("m", net, "2.0.0"))
+	for left, setAside := range map[string]int{"# 1.0.0": 0, "# 1.1.0": 0, "# edited": 1} {
+		b.write(".terraform/modules/modules.json", `{"Modules":[{"Key":"","Source":"","Dir":"."}]}`)
+		b.write(".terraform/modules/.tfmirror.json",
+			fmt.Sprintf(storedStampsWithNext, sha256.Sum256([]byte("# 1.0.0")), sha256.Sum256([]byte("true")), sha256.Sum256([]byte("# 1.1.0"))))
+		b.write(".terraform/modules/m/main.tf", left)
+		b.write(".terraform/modules/m/user_data.sh", "true")
+		b.write(".terraform/modules/m/key.pem", "written by the module")
+
+		result, err := b.in(".").Refresh(b.Context(), served.Command{})
+		if b.must(err); len(result.Warnings) != setAside {
+			t.Errorf("for %q: %+v, want %d warnings", left, result, setAside)
+		}
+		b.wantFile("m/main.tf", "# 2.0.0")
+		b.wantFile("m/key.pem", "written by the module")
+	}
+}
+
 // An upgrade of the rules replaces the helper under an open shell, whose index has no module_entries if commit 41411a2c wrote it.
 func TestIndexOfAnEarlierShell(t *testing.T) {
 	for index, unrecorded := range map[string]int{

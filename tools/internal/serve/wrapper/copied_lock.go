@@ -10,6 +10,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/serve/selection"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/serve/tgcache"
@@ -20,6 +21,21 @@ import (
 type lockOrigin struct {
 	SHA256 string `json:"sha256"`
 	Time   int64  `json:"time"` // of its modification, in Unix nanoseconds
+}
+
+func originFile(place locate.Place) string {
+	return filepath.Join(filepath.Dir(place.Copy), ".tfmirror-"+filepath.Base(place.Copy)+".lock-origin.json")
+}
+
+// checkLockSizes limits the files of a unit that are read whole.
+func checkLockSizes(place locate.Place) error {
+	const limit = 32 << 20
+	for _, file := range []string{filepath.Join(place.Unit, stage.LockFile), filepath.Join(place.Dir, stage.LockFile), originFile(place)} {
+		if info, err := os.Stat(file); place.Unit != "" && err == nil && info.Size() > limit {
+			return fmt.Errorf("%s exceeds the size limit of %d MiB. Restore it from Git, or else delete it", file, limit>>20)
+		}
+	}
+	return nil
 }
 
 // renewCopiedLock gives Terragrunt's copy the unit's committed lock file after a pull. Terragrunt does not do that for a unit without a
@@ -37,7 +53,7 @@ func renewCopiedLock(ctx context.Context, c command, dir directory) (directory, 
 		return dir, nil
 	}
 	var recorded lockOrigin
-	record := filepath.Join(filepath.Dir(dir.Copy), ".tfmirror-"+filepath.Base(dir.Copy)+".lock-origin.json")
+	record := originFile(dir.Place)
 	fsutil.LoadJSON(record, &recorded)
 	present := lockOrigin{SHA256: fmt.Sprintf("%x", sha256.Sum256(text)), Time: info.ModTime().UnixNano()}
 

@@ -3,11 +3,14 @@
 package wrapper_test
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/provider"
@@ -147,5 +150,39 @@ func TestDependencyWhoseOldProviderIsGone(t *testing.T) {
 	app.terragrunt("plan")
 	if w.read(lockFile) != committed {
 		t.Errorf("the committed file has:\n%s", w.read(lockFile))
+	}
+}
+
+func TestOversizedFilesOfAUnitAreRefused(t *testing.T) {
+	w := newUnit(t, "")
+	w.terragrunt("init")
+	for _, file := range []string{w.path(lockFile), w.inCache(".tfmirror-*.lock-origin.json")} {
+		text := w.read(file)
+		w.must(os.Truncate(file, 32<<20+1))
+		if r := w.inCopy().wrapped("plan"); r.Code != 1 || !strings.Contains(r.Stderr, filepath.Base(file)) {
+			t.Errorf("with a large %s: %+v", file, r)
+		}
+		w.write(file, text)
+	}
+	w.terragrunt("plan")
+}
+
+// The format of commit fd396d58.
+const storedOrigin = `{"sha256":"%x","time":1798718400123456000}`
+
+// Only the record tells that the unit's file is unchanged, and that the copy has another version because of an upgrade in it.
+func TestFrozenLockOrigin(t *testing.T) {
+	w := newUnit(t, "copy_terraform_lock_file = false")
+	w.terragrunt("init -upgrade")
+	modified := time.Unix(1798718400, 123456000)
+	w.must(os.Chtimes(w.path(lockFile), modified, modified))
+	w.forgetOrigin()
+	top := w.inCopy().dir
+	record := filepath.Join(filepath.Dir(top), ".tfmirror-"+filepath.Base(top)+".lock-origin.json")
+	for _, c := range []struct{ recorded, want string }{{w.read(lockFile), newer}, {"before a pull", older}} {
+		w.write(record, fmt.Sprintf(storedOrigin, sha256.Sum256([]byte(c.recorded))))
+		if r := w.inCopy().wrapped("validate"); r.Code != 0 || w.inCopy().lockedDemo() != c.want {
+			t.Errorf("the copy has %s, want %s: %+v", w.inCopy().lockedDemo(), c.want, r)
+		}
 	}
 }

@@ -3,6 +3,7 @@
 package wrapper_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -16,6 +17,7 @@ func TestNewCommittedEntriesFitAllPlatforms(t *testing.T) {
 		w := newCheckout(b)
 		w.write("main.tf", oneFile)
 		unsigned := w.pullFile(older)
+		bare := fmt.Sprintf("provider %q {\n  version = %q\n}\n", source("demo"), older)
 		for _, c := range []struct {
 			before, flags, mode string
 			code, signed        int
@@ -25,6 +27,9 @@ func TestNewCommittedEntriesFitAllPlatforms(t *testing.T) {
 			{flags: "-migrate-state", signed: 2},
 			{flags: "-lockfile=readonly", code: 1},
 			{flags: "-lockfile=readonly -migrate-state", code: 1},
+			{before: bare, signed: 2},
+			{before: bare, mode: "always", signed: 2},
+			{before: bare, flags: "-migrate-state", signed: 2},
 			{before: unsigned},
 			{before: unsigned, flags: "-migrate-state"},
 			{before: unsigned, flags: "-upgrade", signed: 2},

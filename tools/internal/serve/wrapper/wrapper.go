@@ -43,6 +43,9 @@ func Run(ctx context.Context, s Settings, nextLock NextLock, args []string, envi
 	if err := checkUnitSource(ctx, c, place, stale); err != nil {
 		return 0, err
 	}
+	if err := checkLockSizes(place); err != nil {
+		return 0, err
+	}
 	c, err := withVersion(ctx, c, place, stale)
 	if err == nil && c.line.Command != "init" {
 		err = fetchTool(ctx, c)
