@@ -67,6 +67,9 @@ func TestSelectAsTheToolsDo(t *testing.T) {
 				"", "~> 1", "~> 1.0", "~>2.0", "v1.3.0", ">=  2, < 3", "1.2.3.4", "1.0.0+c", "< 1.1", "> 3", "2.0.0-beta1",
 				"=2.0.0-beta1", "= 2.0.0-beta1", "~> 2.0.0-beta1", ">= 2.0.0-beta1", ">= 1.0.0, 2.0.0-beta1", "!= 3.0.0",
 			}
+			if tool == provider.OpenTofu {
+				constraints = append(constraints, "v2.0.0-beta1", "=v2.0.0-beta1", "= v2.0.0-beta1", ">=v2.0.0-beta1", "~>v2.0.0-beta1")
+			}
 			var matching, versions []string
 			for _, constraint := range constraints {
 				got, err := module.Select(listed, constraint)
