@@ -128,8 +128,8 @@ func explainedOnce(messages []string) (joined []string) {
 
 // exclusionAdvice offers the directives that leave out the directories with errors.
 func exclusionAdvice(lines []string) string {
-	return "Run this again when the cause is repaired. To leave the affected directories out instead, add to the top-level BUILD file:\n    " +
-		strings.Join(lines, "\n    ")
+	return "Repair the cause above, and run this again. Only if nothing deploys the affected directories, leave them out instead, " +
+		"in the top-level BUILD file:\n    " + strings.Join(lines, "\n    ")
 }
 
 // writeLock writes all but the errors. What a check has found comes first, since it is the cause of the exit code.

@@ -111,6 +111,19 @@ func (c Constraint) Satisfiable() bool {
 	return false
 }
 
+// EndsBelow reports whether the constraint allows nothing from the lower bound of another on, as "< 2.0" does for "~> 2.1".
+func (c Constraint) EndsBelow(other Constraint) bool {
+	return slices.ContainsFunc(other.terms, func(bound constraints.SelectionSpec) bool {
+		switch bound.Operator {
+		case constraints.OpLessThan, constraints.OpLessThanOrEqual, constraints.OpNotEqual:
+			return false
+		case constraints.OpEqual, constraints.OpGreaterThanOrEqualMinorOnly, constraints.OpGreaterThanOrEqualPatchOnly:
+			bound.Operator = constraints.OpGreaterThanOrEqual
+		}
+		return !Constraint{terms: append(slices.Clip(c.terms), bound)}.Satisfiable()
+	})
+}
+
 func (c Constraint) set() versions.Set { return versions.MeetingConstraints(c.terms) }
 
 // boundary returns the version in a term, missing numbers taken as zero.

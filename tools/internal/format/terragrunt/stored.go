@@ -36,11 +36,24 @@ func (s *scope) storedSource(f fields) string {
 // storedFrom returns the directory of the checkout that a generated unit on the disk has as its stored source, or "". The hash does not
 // tell, so it follows the stack files above the unit.
 func (e *Evaluator) storedFrom(dir string) string {
+	dir = fsutil.RealPath(dir)
+	u, _, _ := e.generatorOf(dir).unit(dir, false) // one that cannot be read has no source
+	return u.StoredFrom
+}
+
+// HasUnknownTemplate reports whether a stack has generated the unit in a directory, but from no template that is known in the checkout.
+func (e *Evaluator) HasUnknownTemplate(dir string) bool {
+	dir = fsutil.RealPath(dir)
+	_, isKnown := e.generatorOf(dir).copies[dir]
+	return e.isGenerated(dir) && !isKnown
+}
+
+// generatorOf returns an evaluator that has followed the stack files above a directory.
+func (e *Evaluator) generatorOf(dir string) *Evaluator {
 	if e.generator == nil {
 		e.generator = NewEvaluator(e.top, e.isIgnored)
 		e.isFollowed = map[string]bool{}
 	}
-	dir = fsutil.RealPath(dir)
 	for above := dir; above != e.top && e.has(above); {
 		above = filepath.Dir(above)
 		if !e.isFollowed[above] && e.hasOwnStack(above) {
@@ -48,12 +61,14 @@ func (e *Evaluator) storedFrom(dir string) string {
 			e.generator.Stack(above)
 		}
 	}
-	u, _, _ := e.generator.unit(dir, false) // one that cannot be read has no source
-	return u.StoredFrom
+	return e.generator
 }
 
 // hasOwnStack reports whether a directory has a stack file that Terragrunt has not generated.
 func (e *Evaluator) hasOwnStack(dir string) bool {
-	return fsutil.Exists(filepath.Join(dir, config.StackFile)) && !fsutil.Exists(filepath.Join(dir, stackManifest)) &&
-		!slices.Contains(strings.Split(fsutil.Relative(e.top, dir), "/"), StackDir)
+	return fsutil.Exists(filepath.Join(dir, config.StackFile)) && !e.isGenerated(dir)
+}
+
+func (e *Evaluator) isGenerated(dir string) bool {
+	return fsutil.Exists(filepath.Join(dir, stackManifest)) || slices.Contains(strings.Split(fsutil.Relative(e.top, dir), "/"), StackDir)
 }
