@@ -53,7 +53,7 @@ jobs:
         with: { go-version-file: .rules_tf_mirror/.go-version, cache: false }
       - uses: actions/download-artifact@v8
         with: { name: plans, run-id: "${{ inputs.plans && inputs.run || github.run_id }}", github-token: "${{ github.token }}" }
-      - run: bazel run --script_path="$RUNNER_TEMP/roots" @rules_tf_mirror//tf:roots
+      - run: bazel run --lockfile_mode=error --script_path="$RUNNER_TEMP/roots" @rules_tf_mirror//tf:roots
       - if: vars.AWS_REGION != '' # this role can write, trusts only the environment production, and allows sessions of six hours
         uses: aws-actions/configure-aws-credentials@v5
         with: { role-to-assume: "${{ vars.APPLY_ROLE }}", aws-region: "${{ vars.AWS_REGION }}", role-duration-seconds: 21600 }
