@@ -36,7 +36,7 @@ func (m monorepo) block(page, language string) string {
 // checkJSON compares the saved summary, cut to its first root, with the one that the manual shows.
 func checkJSON(m monorepo) {
 	var shown, saved map[string]any
-	withoutComments := regexp.MustCompile(` // .*`).ReplaceAllString(m.block("docs/reference/json.md", "jsonc"), "")
+	withoutComments := regexp.MustCompile(` // .*`).ReplaceAllString(m.block("docs/targets/json.md", "jsonc"), "")
 	m.must(json.Unmarshal([]byte(withoutComments), &shown))
 	m.must(json.Unmarshal([]byte(m.read("plans/summary.json")), &saved))
 	saved["roots"] = saved["roots"].([]any)[:1]
