@@ -16,6 +16,8 @@ import (
 // codeMissingArchive tells a job that it has to run the Bazel target instead.
 const codeMissingArchive = 3
 
+const bundleArguments = " [--thin | --unpacked] DIR"
+
 func bundleCommand() string { return "bazel run " + hub.Label("bundle") }
 
 // newBundleCommand returns `tfmirror bundle`.
@@ -24,7 +26,7 @@ func newBundleCommand(env *environment) *cobra.Command {
 	var platform, cache string
 	var isThin, isUnpacked bool
 	cmd := &cobra.Command{
-		Use:   "bundle [--thin | --unpacked] DIR",
+		Use:   "bundle" + bundleArguments,
 		Short: "Export with_mirror to a directory that needs no Bazel",
 		Long: "bundle writes DIR/with_mirror, and the archives of the locked tool, providers and modules. That binary does what the\n" +
 			"target with_mirror does, in any checkout with the same lock, without Bazel, Go or the network. It is for the\n" +

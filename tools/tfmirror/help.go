@@ -30,7 +30,7 @@ func printTargetHelp(cmd *cobra.Command, _ []string) {
 	case "with-mirror":
 		usage = withMirrorCommand() + " --" + withMirrorArguments
 	case "bundle":
-		usage = bundleCommand() + " -- [--thin] DIR"
+		usage = bundleCommand() + " --" + bundleArguments
 	default:
 		fmt.Fprintf(cmd.OutOrStdout(), "%s\n\n%s", cmd.Long, cmd.UsageString())
 		return

@@ -29,6 +29,7 @@ func TestHelpOfTargets(t *testing.T) {
 		{"lock --manifest m --lockfile l --extension e --target //infra:lock", "-h", "bazel run //infra:lock", "--upgrade"},
 		{"roots --workspace . --manifest m --modules f", "--help", rootsTarget, "--lock-timeout"},
 		{"roots --workspace . --manifest m --modules f", "plan -help", rootsTarget, "--quiet"},
+		{"bundle", "--help", bundleCommand(), "[--thin | --unpacked] DIR"},
 	} {
 		code, help := runAsTarget(t, c.own, c.args)
 		if code != 0 || !strings.HasPrefix(help, "Usage: "+c.usage+" -- ") || !strings.Contains(help, c.flag) || internal.MatchString(help) {
