@@ -3,8 +3,12 @@
 //
 //  1. Locate the checkout, and the directory or unit (package locate). Read its files (directory.go, owner.go).
 //  2. Select a version of the tool (version.go), and of each provider and module call (select.go and package served).
-//  3. Refresh the modules, the links and an untracked lock file (refresh.go, modules.go, links.go, cache.go).
+//  3. Refresh the modules, the links and .terraform.lock.hcl (refresh.go, modules.go, links.go).
 //  4. Run the tool (init.go, plan.go, hide.go).
+//
+// An untracked .terraform.lock.hcl is a cache of the selection, which the wrapper rewrites (cache.go). It writes a committed file only
+// during init and `providers lock`, where the tool would too (lock.go, large.go), and renews Terragrunt's copy of that file
+// (copied_lock.go). docs/contributing/architecture.md#who-writes-terraformlockhcl lists every writer, and what happens without Git.
 //
 // Under serve_modules, a command so runs with the versions that a new checkout of the same files would get. Otherwise it says so, or stops.
 // Outside a checkout, nothing is refreshed. Apart from that, three rules hold:
