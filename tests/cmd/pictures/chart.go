@@ -1,7 +1,7 @@
 package main
 
 import (
-	"bufio"
+	"errors"
 	"fmt"
 	"html"
 	"io"
@@ -10,193 +10,106 @@ import (
 	"strings"
 )
 
-// setup is a way to run a workload. Its bars have one color.
-type setup struct{ legend, color string }
-
-var (
-	download  = setup{"plain, downloading", "#db6d68"}
-	plainTool = setup{"plain, cached plugins", muted}
-	bazel     = setup{"through Bazel", "#4493f8"}
-	thin      = setup{"thin bundle", accent}
-	unpacked  = setup{"unpacked bundle", "#d29922"}
-)
-
-// measure is a bar: a setup, and the prefix of its metrics.
-type measure struct {
-	setup
-	name string
-}
-
-// machines have their bars in order. Ours follow plainTool, and are compared with it.
-var machines = []struct {
-	title    string
-	measures []measure
-}{
-	{"fresh CI job", []measure{{download, "download"}, {plainTool, "plain-fresh"}, {bazel, "fresh"}, {thin, "bundle"}}},
-	{"warm machine or new container", []measure{{plainTool, "plain"}, {bazel, "warm"}, {unpacked, "image"}}},
-}
-
-// workloads have a group of bars for each machine. The Terragrunt units take long, so a run may leave them out, and they never download.
-var workloads = []struct {
-	title, benchmark string
-	isOptional       bool
-}{
-	{"One aws root, with a lock file", "WithMirror/root/committed", false},
-	{"One aws root, without a lock file", "WithMirror/root/none", false},
-	{"12 Terragrunt units, with lock files", "WithMirror/terragrunt/committed", true},
-	{"12 Terragrunt units, without lock files", "WithMirror/terragrunt/none", true},
-}
-
-// group is the bars of a workload on a machine.
-type group struct {
-	workload, machine string
-	timings           []timing
-}
-
-// timing is the result of a measure.
-type timing struct {
-	setup
-	seconds, requests float64
-}
-
-func (r results) groups() (groups []group, _ error) {
-	for _, w := range workloads {
-		if w.isOptional && r.values[metric{w.benchmark, "plain-s"}] == 0 {
-			continue
-		}
-		for _, machine := range machines {
-			g := group{workload: w.title, machine: machine.title}
-			for _, m := range machine.measures {
-				if w.isOptional && m.setup == download {
-					continue
-				}
-				seconds := r.values[metric{w.benchmark, m.name + "-s"}]
-				if seconds <= 0 {
-					return nil, fmt.Errorf("the input has no %s-s of Benchmark%s", m.name, w.benchmark)
-				}
-				requests := r.values[metric{w.benchmark, m.name + "-requests"}]
-				if m.setup == download && requests <= 0 {
-					return nil, fmt.Errorf("the input has no %s-requests of Benchmark%s", m.name, w.benchmark)
-				}
-				g.timings = append(g.timings, timing{m.setup, seconds, requests})
-			}
-			groups = append(groups, g)
-		}
-	}
-	return groups, nil
-}
-
-// results is the output of `go test -bench`.
-type results struct {
+// figures are the results for one root module with a committed lock file.
+type figures struct {
 	processor string
-	lacksSHA  bool // the processor has no SHA instructions
-	values    map[metric]float64
+	groups    []group
 }
 
-type metric struct{ benchmark, unit string }
+// group is the bars for one kind of machine.
+type group struct {
+	title string
+	bars  []bar
+}
 
-// resultLine has a benchmark's name, GOMAXPROCS unless that is 1, the iterations, and pairs of a value and a unit.
-var resultLine = regexp.MustCompile(`^Benchmark(\S+?)(?:-\d+)?\s+\d+\s+(.+)`)
+type bar struct {
+	label, color string
+	seconds      float64
+	note         string // follows the time
+}
 
-func readResults(input io.Reader) (results, error) {
-	r := results{values: map[metric]float64{}}
-	scanner := bufio.NewScanner(input)
-	for scanner.Scan() {
-		if name, found := strings.CutPrefix(scanner.Text(), "cpu: "); found {
-			r.processor = strings.TrimSpace(name)
-		}
-		if scanner.Text() == "sha-instructions: false" {
-			r.lacksSHA = true
-		}
-		match := resultLine.FindStringSubmatch(scanner.Text())
-		if match == nil {
-			continue
-		}
-		for fields := strings.Fields(match[2]); len(fields) >= 2; fields = fields[2:] {
-			value, err := strconv.ParseFloat(fields[0], 64)
-			if err != nil {
-				return results{}, fmt.Errorf("the result of %s: %w", match[1], err)
-			}
-			r.values[metric{match[1], fields[1]}] = value
-		}
+// tableHeader fixes the order of the columns, by which readFigures labels the bars.
+const tableHeader = "| | Lock files | Fresh job: plain | Through Bazel | From a [thin bundle](../guides/bundle.md) " +
+	"| Warm: plain | Through Bazel | From an unpacked bundle |"
+
+// readFigures takes the figures from benchmarks.md, so that the chart cannot show another run, or round differently.
+func readFigures(input io.Reader) (figures, error) {
+	text, err := io.ReadAll(input)
+	if err != nil {
+		return figures{}, err
 	}
-	return r, scanner.Err()
+	page := strings.Join(strings.Fields(string(text)), " ")
+	find := func(what, pattern string) []string {
+		match := regexp.MustCompile(pattern).FindStringSubmatch(page)
+		if match == nil {
+			err = errors.Join(err, fmt.Errorf("benchmarks.md lacks %s: want a match of `%s`", what, pattern))
+		}
+		return match
+	}
+	const duration = `(\d+\.\d) s`
+	processor := find("the processor", `on an idle ([^.]+ SHA instructions)`)
+	download := find("the job that downloads", `sends (\d+) requests[^|]*? `+duration+` with a lock file`)
+	row := find("the row with a committed lock file",
+		regexp.QuoteMeta(tableHeader)+`[^#]*?\| committed \|`+strings.Repeat(` `+duration+`[^|]*\|`, 6))
+	if err != nil {
+		return figures{}, err
+	}
+	seconds := func(digits string) float64 {
+		value, _ := strconv.ParseFloat(digits, 64) // the patterns match only numbers
+		return value
+	}
+	return figures{processor[1], []group{
+		{"Fresh CI job", []bar{
+			{"Terraform, downloading", muted, seconds(download[2]), ", " + download[1] + " requests"},
+			{"Terraform, cached plugins", muted, seconds(row[1]), ""},
+			{"with_mirror, through Bazel", accent, seconds(row[2]), ""},
+			{"with_mirror, thin bundle", accent, seconds(row[3]), ""},
+		}},
+		{"Warm machine, or a new container for the bundle", []bar{
+			{"Terraform, cached plugins", muted, seconds(row[4]), ""},
+			{"with_mirror, through Bazel", accent, seconds(row[5]), ""},
+			{"with_mirror, unpacked bundle", accent, seconds(row[6]), ""},
+		}},
+	}}, nil
 }
 
 // The layout, in pixels. The labels have room for a wide font, such as DejaVu Sans.
 const (
-	chartWidth  = 880
-	barsLeft    = 330
-	longestBar  = 330
-	barHeight   = 16
-	barPitch    = 18
-	groupGap    = 14
-	legendGap   = 36
-	letterWidth = 8
-	barsTop     = 72
+	chartWidth = 840
+	barsLeft   = 260
+	longestBar = 400
+	barHeight  = 16
+	barPitch   = 22
+	groupGap   = 12
 )
 
-const shaCaveat = "This processor has no SHA instructions. Most recent processors have them, and gain much less."
-
 // drawChart gives all bars one scale, which starts at zero.
-func drawChart(r results) (string, error) {
-	groups, err := r.groups()
-	if err != nil {
-		return "", err
-	}
+func drawChart(f figures) string {
 	var longest float64
-	for _, g := range groups {
-		for _, t := range g.timings {
-			longest = max(longest, t.seconds)
+	for _, g := range f.groups {
+		for _, b := range g.bars {
+			longest = max(longest, b.seconds)
 		}
 	}
 	var svg strings.Builder
-	text := func(x, y int, color, words string) {
+	y := 26
+	text := func(x int, color, words string) {
 		fmt.Fprintf(&svg, "<text x=\"%d\" y=\"%d\" fill=\"%s\">%s</text>\n", x, y, color, html.EscapeString(words))
 	}
-	bar := func(x, y, width int, color, label string) {
-		fmt.Fprintf(&svg, "<rect x=\"%d\" y=\"%d\" width=\"%d\" height=\"%d\" fill=\"%s\"/>\n", x, y, width, barHeight, color)
-		text(x+width+8, y+13, foreground, label)
-	}
 	svg.WriteString(`<style>text{font:14px -apple-system,"Segoe UI",Helvetica,Arial,sans-serif}</style>` + "\n")
-	text(margin, 26, foreground, "Seconds to initialize and plan a new clone, on "+r.processor+". Shorter is better.")
-	left := margin
-	for _, s := range []setup{download, plainTool, bazel, thin, unpacked} {
-		bar(left, 40, barHeight, s.color, s.legend)
-		left += legendGap + letterWidth*len(s.legend)
-	}
-	height := barsTop
-	for _, g := range groups {
-		text(margin, height+barPitch+4, foreground, g.workload)
-		text(margin, height+2*barPitch+4, muted, g.machine)
-		var cached float64
-		for _, t := range g.timings {
-			label := fmt.Sprintf("%.1f s", t.seconds)
-			switch t.setup {
-			case download:
-				label += fmt.Sprintf(", %.0f requests", t.requests)
-			case plainTool:
-				cached = t.seconds
-			default:
-				label += ", " + verdict(cached, t.seconds)
-			}
-			bar(barsLeft, height, int(longestBar*t.seconds/longest), t.color, label)
-			height += barPitch
+	text(margin, foreground, "Seconds to initialize and plan one aws root module, with a committed lock file. Shorter is better.")
+	for _, g := range f.groups {
+		y += groupGap + barPitch
+		text(margin, muted, g.title)
+		for _, b := range g.bars {
+			y += barPitch
+			width := int(longestBar * b.seconds / longest)
+			text(2*margin, foreground, b.label)
+			fmt.Fprintf(&svg, "<rect x=\"%d\" y=\"%d\" width=\"%d\" height=\"%d\" fill=\"%s\"/>\n", barsLeft, y-13, width, barHeight, b.color)
+			text(barsLeft+width+8, foreground, fmt.Sprintf("%.1f s%s", b.seconds, b.note))
 		}
-		height += groupGap
 	}
-	processor := "This processor has SHA instructions."
-	if r.lacksSHA {
-		processor = shaCaveat
-	}
-	text(margin, height+10, foreground, "Ratios compare with cached plugins. Downloads use loopback, and the other setups send no request.")
-	text(margin, height+10+barPitch, foreground, processor)
-	return frame(chartWidth, height+26+barPitch, svg.String()), nil
-}
-
-func verdict(plain, ours float64) string {
-	if ours > plain {
-		return fmt.Sprintf("%.1f times as long", ours/plain)
-	}
-	return fmt.Sprintf("%.1f times as fast", plain/ours)
+	y += groupGap + barPitch
+	text(margin, muted, f.processor+". Downloads use loopback, and the other setups send no request.")
+	return frame(chartWidth, y+margin, svg.String())
 }

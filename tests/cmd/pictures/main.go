@@ -1,7 +1,7 @@
-// Command pictures draws the README's pictures as SVG, from what a real run prints. tools/pictures starts those runs.
+// Command pictures draws the README's pictures as SVG. tools/pictures gives it their input.
 //
 //	pictures recording FILE    replays standard input as a terminal showed it
-//	pictures chart FILE        plots the results of BenchmarkWithMirror on standard input
+//	pictures chart FILE        plots the figures of docs/reference/benchmarks.md, which is on standard input
 //
 // Each picture has its own background, so it is legible in GitHub's light and dark themes.
 package main
@@ -27,7 +27,7 @@ func main() {
 	if len(os.Args) != 3 {
 		log.Fatal("usage: pictures recording|chart FILE")
 	}
-	picture, err := draw(os.Args[1], io.TeeReader(os.Stdin, os.Stderr))
+	picture, err := draw(os.Args[1], os.Stdin)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -39,17 +39,17 @@ func main() {
 func draw(kind string, input io.Reader) (string, error) {
 	switch kind {
 	case "recording":
-		rows, err := record(input, time.Now)
+		rows, err := record(io.TeeReader(input, os.Stderr), time.Now)
 		if err != nil {
 			return "", err
 		}
 		return drawRecording(rows), nil
 	case "chart":
-		results, err := readResults(input)
+		f, err := readFigures(input)
 		if err != nil {
 			return "", err
 		}
-		return drawChart(results)
+		return drawChart(f), nil
 	}
 	return "", fmt.Errorf("unknown picture %q: want recording or chart", kind)
 }

@@ -2,12 +2,15 @@ package main
 
 import (
 	"encoding/xml"
+	"os"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"rules_tf_mirror/tests/harness/testtools"
 )
 
 func TestRecordingKeepsItsText(t *testing.T) {
@@ -39,30 +42,19 @@ func TestRecordingKeepsItsText(t *testing.T) {
 	}
 }
 
-// The output of BenchmarkWithMirror, in two parts.
-const (
-	units = "cpu: A & B\n" +
-		"BenchmarkWithMirror/terragrunt/none-2 \t 1\t 16 bundle-s\t 22 fresh-s\t 10 image-s\t 44 plain-fresh-s\t 40 plain-s\t 8.0 warm-s\n"
-	root = "BenchmarkWithMirror/root/none \t 1\t 3 bundle-s\t 11 fresh-s\t 1 image-s\t 6 plain-fresh-s\t 4 plain-s\t 2 warm-s" +
-		"\t 20 download-s\t 56 download-requests\n" +
-		"BenchmarkWithMirror/root/committed \t 1\t 4 bundle-s\t 12 fresh-s\t 2 image-s\t 10 plain-fresh-s\t 8 plain-s\t 2 warm-s" +
-		"\t 24 download-s\t 56 download-requests\nPASS\n"
-)
+const benchmarksPage = `Single runs on an idle A & B
+without SHA instructions.
 
-func TestChartNamesMissingSHAInstructions(t *testing.T) {
-	for line, want := range map[string]bool{"sha-instructions: false\n": true, "sha-instructions: true\n": false} {
-		chart, err := draw("chart", strings.NewReader(line+units+root))
-		if got := strings.Contains(chart, shaCaveat); err != nil || got != want {
-			t.Errorf("after %q, the chart has the caveat: %t, %v; want %t", line, got, err, want)
-		}
-	}
-}
+` + tableHeader + `
+|---|---|---|---|---|---|---|---|
+| One root module | none | 1.0 s | 1.0 s (1.0) | 1.0 s (1.0) | 1.0 s | 1.0 s (1.0) | 1.0 s (1.0) |
+| | committed | 10.0 s | 12.5 s (**0.80**) | 5.0 s (2.0) | 8.0 s | 2.0 s (4.0) | 4.0 s (2.0) |
+
+The default sends 56 requests, and takes 20.0 s, or 40.0 s with a lock file.
+`
 
 func TestBarsHaveOneScale(t *testing.T) {
-	if _, err := draw("chart", strings.NewReader(units)); err == nil {
-		t.Error("drew a chart although a benchmark is missing")
-	}
-	chart, err := draw("chart", strings.NewReader(units+root))
+	chart, err := draw("chart", strings.NewReader(benchmarksPage))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,14 +66,42 @@ func TestBarsHaveOneScale(t *testing.T) {
 	if err := xml.Unmarshal([]byte(chart), &picture); err != nil {
 		t.Fatal(err)
 	}
-	if got := strings.Count(chart, "56 requests"); got != 2 {
-		t.Errorf("%d bars show their requests, want 2", got)
-	}
 	var widths []int
-	for _, bar := range picture.Shapes[6:] { // after the background and the legend
+	for _, bar := range picture.Shapes[1:] { // after the background
 		widths = append(widths, bar.Width)
 	}
-	if want := []int{180, 75, 90, 30, 60, 15, 15, 150, 45, 82, 22, 30, 15, 7, 330, 165, 120, 300, 60, 75}; !slices.Equal(widths, want) {
+	if want := []int{400, 100, 125, 50, 80, 20, 40}; !slices.Equal(widths, want) {
 		t.Errorf("got bars of %v, want %v", widths, want)
+	}
+	for _, want := range []string{">40.0 s, 56 requests<", ">12.5 s<", "A &amp; B without SHA instructions"} {
+		if !strings.Contains(chart, want) {
+			t.Errorf("the chart lacks %q:\n%s", want, chart)
+		}
+	}
+}
+
+func TestChartNeedsEveryFigure(t *testing.T) {
+	for _, part := range []string{"SHA", "Warm: plain", "committed", "8.0 s", "56", "40.0 s"} {
+		if _, err := draw("chart", strings.NewReader(strings.Replace(benchmarksPage, part, "", 1))); err == nil {
+			t.Errorf("drew a chart from a page without %q", part)
+		}
+	}
+}
+
+func TestChartFollowsBenchmarks(t *testing.T) {
+	testtools.RequireCheckout(t)
+	read := func(name string) string {
+		text, err := os.ReadFile("../../../docs/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return strings.ReplaceAll(string(text), "\r\n", "\n")
+	}
+	want, err := draw("chart", strings.NewReader(read("reference/benchmarks.md")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(want, read("images/benchmark.svg")); diff != "" {
+		t.Errorf("the chart is outdated. Run: tools/pictures chart\n(-want +got):\n%s", diff)
 	}
 }
