@@ -40,8 +40,7 @@ func TestGuidesAreShort(t *testing.T) {
 func TestReadmeFollowsGuides(t *testing.T) {
 	t.Parallel()
 	tested := read(t, "start/lock-providers.md") + read(t, "guides/reviewing.md")
-	mainJob, _, _ := strings.Cut(read(t, "../README.md"), "## Optional Bazel targets")
-	shown := regexp.MustCompile("(?ms)^    bazel .*?$|^```text\n.*?^```").FindAllString(mainJob, -1)
+	shown := regexp.MustCompile("(?ms)^    bazel .*?$|^```text\n.*?^```").FindAllString(read(t, "../README.md"), -1)
 	if len(shown) == 0 {
 		t.Error("the README shows no command")
 	}

@@ -125,7 +125,7 @@ func checkReadme(m monorepo) {
 	m.equal(after, before)
 
 	m.replace("stacks/db/prod.tfvars", "east", "west")
-	m.shows("README.md", strings.TrimPrefix(m.atTerminal("NO_COLOR=1 "+plan), "\n"))
+	m.shows("docs/targets/many-roots.md", strings.TrimPrefix(m.atTerminal("NO_COLOR=1 "+plan), "\n"))
 	beginning, _, _ := strings.Cut(m.read("plans/summary.md"), "\n### Order")
 	m.shows("docs/targets/summaries.md", quoted(withoutRandomParts(beginning)))
 	checkJSON(m)
