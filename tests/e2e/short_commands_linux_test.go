@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"bufio"
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -11,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"rules_tf_mirror/tests/harness/testtools"
 )
@@ -60,7 +62,9 @@ var anyPrompt = regexp.MustCompile(`(?:\[exit (\d+)\]|Enter a value:)$`)
 func (p *project) openConsole(t *testing.T, exitCode string, shell ...string) console {
 	terminal, master := testtools.OpenTerminalPair(t, 200)
 	defer terminal.Close()
-	cmd := exec.CommandContext(t.Context(), shell[0], shell[1:]...)
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute) // so that a missed prompt fails, and shows the screen
+	t.Cleanup(cancel)
+	cmd := exec.CommandContext(ctx, shell[0], shell[1:]...)
 	cmd.Dir = p.ws.Path("live/prod")
 	cmd.Env = append(append(os.Environ(), p.ws.Env...), "PS1=[exit "+exitCode+"]")
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = terminal, terminal, terminal

@@ -62,6 +62,19 @@ func TestCappingModuleIsNamed(t *testing.T) {
 	}
 }
 
+func TestUpgradeThatLiftsNoCapRepeatsTheConflict(t *testing.T) {
+	w := newPatternTeam(t)
+	w.publish("net", "1.0.0", needs("widget", "< 2.0"))
+	w.publish("net", "2.0.0", needs("widget", "< 3.0"))
+	w.root("dev", "widget", "~> 2.0", "net", "~> 1.0")
+	w.expectMentions(w.lock(codeInput, "--json"), map[string]int{"--upgrade": 0})
+	flags := strings.Fields(advisedFlags.FindStringSubmatch(w.lock(codeInput))[1])
+	w.expectMentions(w.lock(codeInput, flags...), map[string]int{`"< 2.0.0"`: 1, "--tree": 0})
+	w.root("dev", "widget", "~> 2.0", "net", "~> 2.0")
+	w.relock(flags...)
+	w.expect("dev", "net:2.0.0 widget:2.0.0")
+}
+
 func TestModuleThatNeedsANewerProviderIsNoCap(t *testing.T) {
 	w := newPatternTeam(t)
 	w.publish("net", "1.0.0", needs("widget", "~> 2.0"))
@@ -75,12 +88,14 @@ func TestBrokenUnitGetsItsCause(t *testing.T) {
 	for name, c := range map[string]struct{ unit, lock, cause string }{
 		"syntax error":          {unit: invalid, cause: "app/terragrunt.hcl:2"},
 		"beside a lock file":    {unit: invalid, lock: "# empty\n", cause: "app/terragrunt.hcl:2"},
+		"in an included file":   {unit: includesRoot, cause: "root.hcl:2"},
 		"missing source":        {unit: deploys("../modules//gone"), cause: "modules/gone"},
 		"outside the workspace": {unit: deploys("../../modules/gone"), cause: "../modules/gone"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newPatternTeam(t)
 			w.serveUnits = true
+			w.write("root.hcl", invalid)
 			w.write("app/terragrunt.hcl", c.unit)
 			if c.lock != "" {
 				w.write("app/.terraform.lock.hcl", c.lock)

@@ -51,7 +51,7 @@ func (env *environment) printLock(flags lockFlags, report *syncer.LockReport, to
 	}
 	messages = append(messages, explainedOnce(causesOnce(failures))...)
 	if len(report.Problems) > 0 {
-		messages, code = append(messages, report.Problems...), worse(code, codeInput)
+		messages, code = slices.Concat(messages, report.Problems, report.Cures), worse(code, codeInput)
 	}
 	if len(messages) > 0 && len(report.Exclusions) > 0 {
 		messages = append(messages, exclusionAdvice(report.Exclusions))

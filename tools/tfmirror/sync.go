@@ -124,7 +124,7 @@ func (s *syncRun) print() error {
 	s.code = codeOfAll(r.Failures)
 	messages := s.abridge(r.Errors)
 	if len(messages) > 0 {
-		s.code = worse(s.code, codeInput)
+		messages, s.code = append(messages, r.Cures...), worse(s.code, codeInput)
 	}
 	if len(messages) > 0 && len(r.Exclusions) > 0 {
 		messages = append(messages, exclusionAdvice(r.Exclusions))

@@ -26,7 +26,7 @@ func newListing(w *team) listing {
 	w.git("clean", "--force")
 	w.write("shared/MODULE.bazel", "")
 	w.dir = w.path("ws")
-	for _, name := range []string{"tf.MODULE.bazel", "second.json", "../shared/deps/list.json", "README.md"} {
+	for _, name := range []string{"tf.MODULE.bazel", "second.json", "../shared/deps/list.json", "my-second.json"} {
 		w.write(name, "")
 	}
 	w.write(bazelLock, emptyBazelLock)
@@ -116,11 +116,16 @@ func TestPlainCheckOfUnlockedCommit(t *testing.T) {
 		"untracked cache and unrelated edit": {
 			commit: func(l listing) { l.addIn("MODULE.bazel") },
 			afterwards: func(l listing) {
-				for _, name := range []string{".cache/rules/MODULE.bazel", "../.cache/go.MODULE.bazel", "README.md"} {
+				for _, name := range []string{".cache/rules/MODULE.bazel", "../.cache/go.MODULE.bazel", "my-second.json"} {
 					l.write(name, "# a")
 				}
 			},
 			want: "gadget 1.0.0",
+		},
+		"other file modes": {
+			commit:     func(l listing) { l.addIn("MODULE.bazel") },
+			afterwards: func(l listing) { l.must(os.Chmod(l.path("MODULE.bazel"), 0o777)) },
+			want:       "gadget 1.0.0",
 		},
 		"shallow clone": {
 			commit: func(l listing) { l.addIn("MODULE.bazel") },
@@ -155,6 +160,17 @@ func TestPlainCheckOfUnlockedCommit(t *testing.T) {
 			l.wantUnlocked("")
 		})
 	}
+}
+
+func TestFailedLockLeavesTheCommitUnlocked(t *testing.T) {
+	l := newListing(newTeam(t))
+	l.forget()
+	l.forbids = func(string) bool { return true }
+	if code, stdout, _ := l.run("lock"); code != codeNetwork || strings.Contains(stdout, "Commit") {
+		t.Errorf("the lock exits with %d, or asks for a commit:\n%s", code, stdout)
+	}
+	l.forbids = nil
+	l.wantUnlocked("gadget 1.0.0")
 }
 
 // In a container, the checkout often belongs to another user.

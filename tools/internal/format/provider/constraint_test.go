@@ -194,3 +194,15 @@ func FuzzConstraint(f *testing.F) {
 		}
 	})
 }
+
+func TestEndsBelow(t *testing.T) {
+	for pair, want := range map[[2]string]bool{
+		{"< 2.0", "~> 2.0"}: true, {"~> 1.0", "2.0.0"}: true, {"<= 2.0.0", "> 2.0.0"}: true, {"1.5.0", "~> 1.6.0"}: true,
+		{"<= 2.0.0", ">= 2.0.0"}: false, {"~> 2.0", "~> 1.0"}: false, {"~> 2.0", "< 1.0"}: false, {"< 2.0", "!= 3.0.0"}: false,
+		{"", "~> 2.0"}: false, {"< 2.0", ""}: false,
+	} {
+		if got := mustConstraint(t, pair[0]).EndsBelow(mustConstraint(t, pair[1])); got != want {
+			t.Errorf("%q ends below %q: %t, want %t", pair[0], pair[1], got, want)
+		}
+	}
+}

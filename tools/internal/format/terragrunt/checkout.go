@@ -94,11 +94,14 @@ func (e *Evaluator) locate(path string) (string, error) {
 	return real, nil
 }
 
+// ErrUntracked follows the name of a file that other checkouts lack.
+var ErrUntracked = errors.New("which Git does not track. Run `git add` on it, unless it is a secret")
+
 // locateToRead is locate for a file whose content can reach a value.
 func (r *run) locateToRead(path string) (string, error) {
 	real, err := r.locate(path)
 	if err == nil && r.isTracked && !r.Tracked[real] {
-		err = fmt.Errorf("%s, which Git does not track. Run `git add` on it, unless it is a secret", fsutil.Relative(r.top, real))
+		err = fmt.Errorf("%s, %w", fsutil.Relative(r.top, real), ErrUntracked)
 		r.invalid = cmp.Or(r.invalid, fmt.Errorf("a Terragrunt unit reads %w", err))
 	}
 	return real, err

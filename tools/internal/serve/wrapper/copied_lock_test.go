@@ -158,9 +158,11 @@ func TestOversizedFilesOfAUnitAreRefused(t *testing.T) {
 	w.terragrunt("init")
 	for _, file := range []string{w.path(lockFile), w.inCache(".tfmirror-*.lock-origin.json")} {
 		text := w.read(file)
-		w.must(os.Truncate(file, 32<<20+1))
-		if r := w.inCopy().wrapped("plan"); r.Code != 1 || !strings.Contains(r.Stderr, filepath.Base(file)) {
-			t.Errorf("with a large %s: %+v", file, r)
+		w.write(file, text+strings.Repeat(" ", 32<<20))
+		for _, r := range []result{w.inCopy().wrapped("plan"), w.run(w.withMirror("terragrunt", "plan"))} {
+			if r.Code != 1 || !strings.Contains(r.Stderr, filepath.Base(file)) || !strings.Contains(r.Stderr, "32 MiB") {
+				t.Errorf("with a large %s: %+v", file, r)
+			}
 		}
 		w.write(file, text)
 	}

@@ -27,6 +27,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/serve/fastplan"
+	"rules_tf_mirror/tools/internal/serve/locate"
 	"rules_tf_mirror/tools/internal/serve/served"
 	"rules_tf_mirror/tools/internal/support/process"
 )
@@ -83,6 +84,11 @@ func Run(ctx context.Context, s Settings, nextLock NextLock, args []string, envi
 
 // runUnprepared runs a command that needs no provider or module, or that cannot be parsed.
 func runUnprepared(ctx context.Context, c command) (int, error) {
+	if c.environ.Get(TerragruntDir) != "" && c.findDir() { // Terragrunt first runs `version` in the unit, for which the tool reads the lock file
+		if err := checkLockSizes(locate.Place{Unit: c.dir, Dir: c.dir}); err != nil {
+			return 0, err
+		}
+	}
 	c, err := withVersionForAnyCommand(ctx, c)
 	if err == nil {
 		err = fetchTool(ctx, c)

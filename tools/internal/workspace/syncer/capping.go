@@ -16,11 +16,15 @@ import (
 	"rules_tf_mirror/tools/internal/support/shell"
 )
 
-// withCappingModules adds to some errors which modules keep a provider below a required version, and how to upgrade them. Locking keeps a
-// module's version, where a plain init in a new checkout would take a newer one.
-func withCappingModules(problems []string, plan *pin.Plan) []string {
-	var lines, upgrades, roots []string
-	for _, t := range slices.DeleteFunc(slices.Clone(plan.Targets), (*pin.Target).IsValid) {
+// cappingAdvice names the modules that keep a provider below a required version, and says how to upgrade them. Locking keeps a module's
+// version, where a plain init in a new checkout would take a newer one.
+func cappingAdvice(plan *pin.Plan) []string {
+	var lines, commands, upgrades, roots []string
+	command := func(flags ...string) string { return "\n    bazel run " + hub.LockTarget() + " -- " + shell.Words(flags...) }
+	for _, t := range plan.Targets {
+		if t.Config == nil || t.IsValid() {
+			continue
+		}
 		leadsToCap := map[string]bool{} // by source. The caller of a nested module may allow only that module's old release
 		for _, call := range slices.Backward(t.Joined().Calls) {
 			if call.Found == nil {
@@ -32,21 +36,25 @@ func withCappingModules(problems []string, plan *pin.Plan) []string {
 				continue
 			}
 			leadsToCap[call.Source] = true
-			if call.Found.Version != "" {
-				upgrades = append(upgrades, "--upgrade="+pin.Short(path.Dir(call.Found.Package), plan.Now.Tool))
+			source, _ := module.ParseSource(call.Source, plan.Now.Tool) // it has been found
+			flag := "--upgrade=" + module.Shown(pin.Short(source.Package, plan.Now.Tool))
+			if source.IsRegistry() && !plan.HandWritten {
+				upgrades = append(upgrades, flag)
 				roots = append(roots, "--root="+cmp.Or(t.Label, "/"+path.Join("/", t.LockDir())))
+			} else if !source.IsRelease() { // all directories share a branch's commit
+				commands = append(commands, command(flag))
 			}
 		}
 	}
-	if len(problems) == 0 || len(lines) == 0 {
-		return problems
+	if len(lines) == 0 {
+		return nil
 	}
-	text := "These modules exclude the required version:\n    " + strings.Join(distinct(lines), "\n    ") +
-		"\nTake a newer release of each. If the version or ref in your call does not allow one that fits, raise it."
-	if len(upgrades) > 0 && !plan.HandWritten {
-		text += " Then run:\n    bazel run " + hub.LockTarget() + " -- " + shell.Words(append(distinct(upgrades), distinct(roots)...)...)
+	if commands = distinct(commands); len(upgrades) > 0 {
+		commands = append(commands, command(append(distinct(upgrades), distinct(roots)...)...))
 	}
-	return append(problems, text)
+	return []string{"These modules keep a provider below the version that is required:\n    " + strings.Join(distinct(lines), "\n    "),
+		"Each needs a release that lifts this limit. If the version or ref in your call does not allow that release, raise it. Then run:" +
+			cmp.Or(strings.Join(commands, ""), "\n    bazel run "+hub.LockTarget())}
 }
 
 // capsOf describes the constraints of a module that end below what a directory requires elsewhere.
