@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tools/internal/format/provider"
 )
 
@@ -73,6 +74,19 @@ func TestUpgradeThatLiftsNoCapRepeatsTheConflict(t *testing.T) {
 	w.root("dev", "widget", "~> 2.0", "net", "~> 2.0")
 	w.relock(flags...)
 	w.expect("dev", "net:2.0.0 widget:2.0.0")
+}
+
+func TestCappingBranchGetsItsCommand(t *testing.T) {
+	w := newGitTeam(t)
+	w.publish("widget", "1.0.0")
+	w.publish("widget", "2.0.0")
+	w.repository.Commit(registry.Files{"main.tf": needs("widget", "< 2.0")})
+	w.adopt("main&depth=1")
+	tip := w.repository.Commit(registry.Files{"main.tf": needs("widget", "< 3.0")})
+	w.write("prod/versions.tf", needs("widget", "~> 2.0"))
+	w.lock(0, strings.ReplaceAll(advisedFlags.FindStringSubmatch(w.lock(codeInput))[1], "'", ""))
+	w.expectMentions(w.read(bazelLock), map[string]int{`"commit": "` + tip: 1})
+	w.lock(0, "--check", "--base=HEAD")
 }
 
 func TestModuleThatNeedsANewerProviderIsNoCap(t *testing.T) {

@@ -37,11 +37,11 @@ func cappingAdvice(plan *pin.Plan) []string {
 			}
 			leadsToCap[call.Source] = true
 			source, _ := module.ParseSource(call.Source, plan.Now.Tool) // it has been found
-			flag := "--upgrade=" + module.Shown(pin.Short(source.Package, plan.Now.Tool))
+			flag := "--upgrade=" + pin.Short(source.Package, plan.Now.Tool)
 			if source.IsRegistry() && !plan.HandWritten {
 				upgrades = append(upgrades, flag)
 				roots = append(roots, "--root="+cmp.Or(t.Label, "/"+path.Join("/", t.LockDir())))
-			} else if !source.IsRelease() { // all directories share a branch's commit
+			} else if source.IsRegistry() || !source.IsRelease() { // all directories share a hand-written entry, and a branch
 				commands = append(commands, command(flag))
 			}
 		}
