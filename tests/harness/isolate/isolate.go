@@ -68,7 +68,8 @@ func Environ(home string, more ...string) []string {
 		dirVariable + "=" + dir, "HOME=" + home, "PATH=" + os.Getenv("PATH"), "TMPDIR=" + os.TempDir(),
 		"GIT_CONFIG_SYSTEM=" + filepath.Join(dir, "gitconfig"), "GIT_ATTR_NOSYSTEM=1",
 		"CHECKPOINT_DISABLE=1", "AWS_EC2_METADATA_DISABLED=true",
-		"GORACE=halt_on_error=1 atexit_sleep_ms=0", // a helper that becomes the tool, or fails anyway, would hide a race from its exit code
+		// A helper that becomes the tool, or fails anyway, would hide a race from its exit code.
+		"GORACE=halt_on_error=1 atexit_sleep_ms=0 " + os.Getenv("GORACE"),
 	}
 	if runtime.GOOS == "windows" {
 		environ = append(environ, "USERPROFILE="+home, "APPDATA="+home+`\AppData\Roaming`, "LOCALAPPDATA="+home+`\AppData\Local`)

@@ -20,7 +20,9 @@ import (
 // version, where a plain init in a new checkout would take a newer one.
 func cappingAdvice(plan *pin.Plan) []string {
 	var lines, commands, upgrades, roots []string
-	command := func(flags ...string) string { return "\n    bazel run " + hub.LockTarget() + " -- " + shell.Words(flags...) }
+	command := func(flags ...string) string {
+		return "\n    bazel run " + hub.LockTarget() + " -- " + shell.Words(flags...)
+	}
 	for _, t := range plan.Targets {
 		if t.Config == nil || t.IsValid() {
 			continue
