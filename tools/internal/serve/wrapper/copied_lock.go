@@ -79,7 +79,7 @@ func renewCopiedLock(ctx context.Context, c command, dir directory) (directory, 
 
 // replaceCopiedLock also adds this platform's checksums to a file from another, since Terragrunt runs no init that would.
 func replaceCopiedLock(ctx context.Context, c command, dir directory, text []byte) (directory, error) {
-	if err := updateFile(ctx, dir.lock.Path, text); err != nil {
+	if err := updateFile(ctx, dir, dir.lock.Path, text); err != nil {
 		return dir, err
 	}
 	dir = readDirectory(ctx, c, dir.Place, dir.locked)
@@ -98,7 +98,7 @@ func replaceCopiedLock(ctx context.Context, c command, dir directory, text []byt
 	}
 	completed, err := completedEntries(ctx, dir, packages)
 	if entries := withEntries(dir.lock.Entries, completed); err == nil && dir.lock.Differs(entries, c.Tool) {
-		err = updateFile(ctx, dir.lock.Path, lockfile.Format(entries, c.Tool))
+		err = updateFile(ctx, dir, dir.lock.Path, lockfile.Format(entries, c.Tool))
 	}
 	return dir.withLockRead(c.Tool), err
 }

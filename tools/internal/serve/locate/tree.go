@@ -1,0 +1,26 @@
+package locate
+
+import (
+	"path/filepath"
+	"strings"
+)
+
+// Bazel runs a test or a script in its runfiles, and a build action in an execution root. Such a link tree has the layout of the checkout,
+// but only the declared inputs, each as a link to its source.
+
+// IsLinkTree reports whether a directory is the top of a link tree.
+func IsLinkTree(dir string) bool {
+	return isRunfiles(dir) || strings.HasSuffix(filepath.ToSlash(dir), "/execroot/_main")
+}
+
+func isRunfiles(dir string) bool { return strings.HasSuffix(filepath.ToSlash(dir), ".runfiles/_main") }
+
+// LinkTreeOf returns the nearest link tree at or above dir. It is empty if there is none.
+func LinkTreeOf(dir string) string {
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if IsLinkTree(dir) {
+			return dir
+		}
+	}
+	return ""
+}
