@@ -24,7 +24,9 @@ func standIns() map[string]Module {
 				"host/detect.bzl":      detectHost,
 			},
 		},
-		"rules_shell": {Files: registry.Files{"shell/BUILD.bazel": "", "shell/sh_binary.bzl": shBinary}},
+		"rules_shell": {Files: registry.Files{
+			"shell/BUILD.bazel": "", "shell/sh_binary.bzl": shellRule("sh_binary"), "shell/sh_test.bzl": shellRule("sh_test"),
+		}},
 		// Only `bazel mod` evaluates these two extensions.
 		"buildozer": {Files: registry.Files{"buildozer_binary.bzl": emptyRepositories("buildozer_binary", "buildozer_binary")}},
 		"rules_java": {Files: registry.Files{
@@ -93,16 +95,22 @@ detect = module_extension(_detect)
 `
 
 // shBinary is for the scripts of @bazel_tools//tools/test, on which every test depends.
-const shBinary = `def _link(ctx):
+// shellRule returns the file of sh_binary or sh_test.
+func shellRule(name string) string {
+	return `def _link(ctx):
     ctx.actions.symlink(output = ctx.outputs.executable, target_file = ctx.files.srcs[0], is_executable = True)
-    return DefaultInfo(runfiles = ctx.runfiles(ctx.files.data))
+    runfiles = ctx.runfiles(ctx.files.data).merge_all([target[DefaultInfo].default_runfiles for target in ctx.attr.data])
+    environment = {name: ctx.expand_location(value, ctx.attr.data) for name, value in ctx.attr.env.items()}
+    return [DefaultInfo(runfiles = runfiles), RunEnvironmentInfo(environment)]
 
-sh_binary = rule(
+` + name + ` = rule(
     _link,
-    attrs = {"srcs": attr.label_list(allow_files = True), "data": attr.label_list(allow_files = True), "deps": attr.label_list()},
+    attrs = {name: attr.label_list(allow_files = True) for name in ["srcs", "data", "deps"]} | {"env": attr.string_dict()},
     executable = True,
+    test = "` + name + `" == "sh_test",
 )
 `
+}
 
 // KotlinExtension is the key in MODULE.bazel.lock of the extension that AddKotlin adds.
 const KotlinExtension = "@@rules_kotlin+//:extensions.bzl%kotlin"
