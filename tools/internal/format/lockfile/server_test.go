@@ -45,3 +45,18 @@ func TestPrepareEdit(t *testing.T) {
 		}
 	}
 }
+
+// A check accepts the uncommitted result of a lock that an earlier release has run.
+func TestFrozenLockedCommit(t *testing.T) {
+	const commit = "8a55fad7e0a1b2c3d4e5f60718293a4b5c6d7e8f"
+	base, workspace := t.TempDir(), t.TempDir()
+	for name, text := range map[string]string{"DO_NOT_BUILD_HERE": workspace, "tfmirror_locked_commit": commit} {
+		if err := os.WriteFile(filepath.Join(base, name), []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	server := lockfile.FindServer(filepath.Join(base, "execroot/_main/providers_lock"), filepath.Join(workspace, "MODULE.bazel.lock"))
+	if !server.HasLocked(commit) || server.HasLocked("0"+commit[1:]) {
+		t.Error("want a lock of the stored commit, and of no other")
+	}
+}
