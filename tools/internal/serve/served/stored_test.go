@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"testing"
 
+	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/serve/served"
 )
@@ -38,6 +39,23 @@ func TestStoredStamps(t *testing.T) {
 		b.wantFile("m/main.tf", "# "+version)
 		b.wantFile("m/key.pem", "written by the module")
 	}
+}
+
+// The stamps of commit 0f932346 have no commit. An edited copy stays, since the lock has not moved.
+func TestStoredStampOfARepository(t *testing.T) {
+	b := newBed(t, provider.Terraform)
+	repo := b.Host("git.acme.dev").Repository("infra/base")
+	repo.Tag("v1", repo.Commit(registry.Files{"main.tf": "# locked"}))
+	source := "git::" + repo.URL() + "?ref=v1"
+	b.lock(source)
+	b.write("main.tf", call("m", source, ""))
+	b.write(".terraform/modules/modules.json",
+		fmt.Sprintf(`{"Modules":[{"Key":"","Source":"","Dir":"."},{"Key":"m","Source":%q,"Dir":".terraform/modules/m"}]}`, source))
+	b.write(".terraform/modules/.tfmirror.json", fmt.Sprintf(`{"m":{"source":%q,"content":%q,"files":{"main.tf":"%x"}}}`,
+		source, b.mirror.Modules[0].Package.Content, sha256.Sum256([]byte("# locked"))))
+	b.write(".terraform/modules/m/main.tf", "# mine")
+	b.serve(1, "init")
+	b.wantFile("m/main.tf", "# mine")
 }
 
 // The format of commit fd396d58, after a kill while 1.0.0 was being replaced with 1.1.0.
