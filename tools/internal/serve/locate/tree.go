@@ -1,6 +1,7 @@
 package locate
 
 import (
+	"os"
 	"path/filepath"
 	"strings"
 )
@@ -15,8 +16,12 @@ func IsLinkTree(dir string) bool {
 
 func isRunfiles(dir string) bool { return strings.HasSuffix(filepath.ToSlash(dir), ".runfiles/_main") }
 
-// LinkTreeOf returns the nearest link tree at or above dir. It is empty if there is none.
-func LinkTreeOf(dir string) string {
+// TreeOfAction returns the link tree of the test or build action that runs this process. It is empty if there is none.
+func TreeOfAction() string {
+	dir, _ := os.Getwd()
+	if runfiles := os.Getenv("TEST_SRCDIR"); runfiles != "" { // a test may have left them for a temporary directory
+		dir = filepath.Join(runfiles, "_main")
+	}
 	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		if IsLinkTree(dir) {
 			return dir
