@@ -19,7 +19,8 @@ func TestCallerDir(t *testing.T) {
 		`{"args": ["lock"]}`:                                false,
 		`{"args": ["sync"]}`:                                false,
 	} {
-		target, err := newTarget("target", []byte(params), func(string) string { return typedIn })
+		environ := map[string]string{"BUILD_WORKING_DIRECTORY": typedIn, "TEST_SRCDIR": filepath.Join(top, "test.runfiles")}
+		target, err := newTarget("target", []byte(params), func(name string) string { return environ[name] })
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -27,6 +28,7 @@ func TestCallerDir(t *testing.T) {
 			"deploy.runfiles/_main":      false,
 			"deploy.runfiles":            false, // under --noenable_runfiles
 			"deploy.runfiles/_main/live": true,
+			"test.runfiles/_main":        true,
 			"repo/preview":               true,
 			"repo/_main":                 true,
 		} {

@@ -156,7 +156,8 @@ func (t *Target) Workspace(name string) (string, error) {
 func (t *Target) CallerDir() string {
 	dir, _ := os.Getwd()
 	isAtTop := strings.HasSuffix(strings.TrimSuffix(filepath.ToSlash(dir), "/_main"), ".runfiles")
-	if !isAtTop && t.followsScript() {
+	isTest := filepath.Dir(dir) == t.getenv("TEST_SRCDIR") // which expects its runfiles under `bazel run` too
+	if (!isAtTop || isTest) && t.followsScript() {
 		return ""
 	}
 	return t.getenv("BUILD_WORKING_DIRECTORY")
