@@ -94,8 +94,7 @@ def _detect(mctx):
 detect = module_extension(_detect)
 `
 
-// shBinary is for the scripts of @bazel_tools//tools/test, on which every test depends.
-// shellRule returns the file of sh_binary or sh_test.
+// shellRule returns the file of sh_binary or sh_test. Every test depends on the scripts of @bazel_tools//tools/test.
 func shellRule(name string) string {
 	return `def _link(ctx):
     ctx.actions.symlink(output = ctx.outputs.executable, target_file = ctx.files.srcs[0], is_executable = True)

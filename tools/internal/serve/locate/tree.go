@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // Bazel runs a test or a script in its runfiles, and a build action in an execution root. Such a link tree has the layout of the checkout,
@@ -28,4 +30,10 @@ func TreeOfAction() string {
 		}
 	}
 	return ""
+}
+
+// WorkspaceOf returns the workspace that the output base of some runfiles names. It is empty if they have been copied elsewhere.
+func WorkspaceOf(runfiles string) string {
+	outputBase := runfiles[:max(0, strings.LastIndex(filepath.ToSlash(runfiles), "/execroot/"))]
+	return strings.TrimSpace(fsutil.Load(filepath.Join(outputBase, "DO_NOT_BUILD_HERE")))
 }
