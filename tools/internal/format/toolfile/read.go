@@ -12,6 +12,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
+	"rules_tf_mirror/tools/internal/support/bazel"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
 	"rules_tf_mirror/tools/internal/support/textfile"
@@ -62,7 +63,7 @@ func isInCheckout(top, file string) bool {
 		name := fsutil.Relative(fsutil.RealPath(dir), file)
 		return filepath.IsLocal(name) && !slices.Contains(strings.Split(strings.ToLower(name), "/"), ".git")
 	}
-	if contains(top) {
+	if contains(top) || bazel.IsLinkTree(top) { // there, every input is a link to its source
 		return true
 	}
 	repo, _, _ := git.Find(filepath.Join(top, "MODULE.bazel"))
