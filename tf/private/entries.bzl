@@ -101,3 +101,20 @@ def full_name(text, default_host):
     if not slash or "/" in rest or "." in first or ":" in first or first == "localhost":
         return text
     return "{}/{}".format(default_host, text)
+
+def provider_scope(text, default_host):
+    """Spells a key of `signers` or `exceptions` as entries are spelled. It must agree with the helper's parseKey.
+
+    Args:
+        text: the key, such as "DataDog/datadog", "registry.acme.dev:443" or "random:3.1".
+        default_host: the host of a source without one.
+
+    Returns:
+        The key as `full_name` returns it, without capitals before the version, and without the default port.
+    """
+    name, _ = split_version(text)
+    if "/" not in name and "." not in name and name != "localhost":
+        text = "hashicorp/" + text
+    host, slash, rest = full_name(text, default_host).partition("/")
+    path, colon, version = rest.partition(":")
+    return host.lower().removesuffix(":443") + slash + path.lower() + colon + version
