@@ -10,6 +10,9 @@ func CheckRecorded(in Input) error {
 	if tier == fact.Checksum || tier == fact.LockFile && d.isLocked() {
 		d.Mirror = "a mirror"
 	}
+	if tier != fact.LockFile && d.isLocked() { // builds go by the recorded tier, which only locking raises
+		d.Locks = nil
+	}
 	var refusal *Refusal
 	if tier.Signed() {
 		refusal = d.checkSigner(signer, signer)
