@@ -197,3 +197,12 @@ func TestToolRepository(t *testing.T) {
 	_, err = fetch("linux_amd64", "terraform", "https://bad.example/")
 	fails(t, err, "terraform 1.9.5 for linux_amd64: cannot download it from https://bad.example/", "-- --refresh")
 }
+
+// The helper records a selection without the spaces around its constraint.
+func TestSpacesAroundAToolsConstraint(t *testing.T) {
+	t.Parallel()
+	facts := recordedTool("1.11.0")
+	facts["resolve/tool/terraform/~> 1.11"] = m{"version": "1.11.0"}
+	e := (&evaluation{t: t, tag: m{"platforms": twoPlatforms, "version": " ~> 1.11 "}, facts: facts}).run()
+	same(t, "commands", 0, len(e.ctx.Executed))
+}
