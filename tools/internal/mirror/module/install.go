@@ -36,6 +36,11 @@ func Extract(archive string, p fact.ModulePackage, dir string) error {
 	})
 }
 
+func unpackerOf(p fact.ModulePackage) *unpacker {
+	isCheckout := p.Commit != "" && p.Type == "tar" && p.DownloadURL == ""
+	return &unpacker{verbatim: p.Commit == "", plainLinks: p.PlainLinks, prefix: p.StripPrefix, isCheckout: isCheckout}
+}
+
 // install makes dir only if check accepts the files.
 func install(archive string, p fact.ModulePackage, dir string, check func(u *unpacker, unpacked, scratch string) error) error {
 	sum, err := provider.FileSHA256(archive)
@@ -58,7 +63,7 @@ func install(archive string, p fact.ModulePackage, dir string, check func(u *unp
 	if err != nil {
 		return err
 	}
-	u := &unpacker{verbatim: p.Commit == "", plainLinks: p.PlainLinks, prefix: p.StripPrefix}
+	u := unpackerOf(p)
 	if err := errors.Join(u.unpack(archive, p.Type, unpacked), os.Chmod(unpacked, 0o755)); err != nil {
 		return err
 	}
