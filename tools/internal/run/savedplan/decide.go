@@ -54,7 +54,10 @@ func Decide(s Situation) Decision {
 		s.Typed = slices.Concat(s.Typed, s.Renewing)
 	}
 	decision := decide(s)
-	if followsPlan := decision == ApplySaved || decision == PlanAsBefore; followsPlan && len(s.Planned.Missing(s.Variables)) > 0 {
+	switch followsPlan := decision == ApplySaved || decision == PlanAsBefore; {
+	case followsPlan && s.Flags.Narrows(s.Planned.Flags): // TF_CLI_ARGS_apply has -target, after `plan -var=size=3`
+		return Stop
+	case followsPlan && len(s.Planned.Missing(s.Variables)) > 0:
 		return StopMissing
 	}
 	return decision

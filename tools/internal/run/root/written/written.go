@@ -107,6 +107,11 @@ func Sums(dir workdir.Dir, names []string) map[string]string {
 	return sums
 }
 
+// SumsNow returns Sums for the files whose sums a plan has recorded.
+func SumsNow(dir workdir.Dir, planned map[string]string) map[string]string {
+	return Sums(dir, slices.Collect(maps.Keys(planned)))
+}
+
 // SaveArchives copies archives into a directory, and returns the copies. A copy is named after its SHA-256.
 func SaveArchives(dir workdir.Dir, names []string, to string) (map[string]string, error) {
 	copies := map[string]string{}
