@@ -147,7 +147,7 @@ func (j Job) recordComplete(ctx context.Context, store record.Store, started rec
 	if _, err := store.Swap(ctx, started, completed); err != nil {
 		return fmt.Errorf("all plans are applied, but that is not recorded, so the next run plans every root: %w", err)
 	}
-	j.announce(fmt.Sprintf("Commit %s is applied.", completed.Commit))
+	j.announce(fmt.Sprintf("The plans of commit %s are applied.", completed.Commit))
 	return nil
 }
 
