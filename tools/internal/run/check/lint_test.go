@@ -85,6 +85,19 @@ func TestDocs(t *testing.T) {
 		}
 	}
 
+	// terraform-docs would replace README.md with what is meant for another file.
+	written := read("live/README.md")
+	p.write("live/.terraform-docs.yml", "formatter: markdown\noutput: {file: USAGE.md, mode: replace}\n")
+	for _, command := range []string{"check-docs", "write-docs"} {
+		if _, _, err := p.run(command); !errors.Is(err, errOtherOutput) || read("live/README.md") != written {
+			t.Errorf("%s: %v, and the file is now\n%s", command, err, read("live/README.md"))
+		}
+	}
+	for _, output := range []string{"{file: USAGE.md}", "{file: ./README.md, mode: replace}", "{mode: replace}"} {
+		p.write("live/.terraform-docs.yml", "formatter: markdown\noutput: "+output+"\n")
+		p.want(0, "", "write-docs")
+	}
+
 	// The module's own configuration wins. One that does not say what to write is an error.
 	p.write("live/.terraform-docs.yml", "sections: {}\n")
 	p.want(1, "live/README.md: terraform-docs: exit status", "write-docs")
