@@ -123,9 +123,11 @@ func KeptStrings(r *rule.Rule, attribute string) (values []string) {
 }
 
 // IsKept reports whether a `# keep` comment protects a whole attribute.
-func IsKept(r *rule.Rule, attribute string) bool {
+func IsKept(r *rule.Rule, attribute string) bool { return r.ShouldKeep() || hasOwnKeep(r, attribute) }
+
+func hasOwnKeep(r *rule.Rule, attribute string) bool {
 	comments := r.AttrComments(attribute)
-	return r.ShouldKeep() || comments != nil && rule.ShouldKeep(&build.Ident{Comments: *comments})
+	return comments != nil && rule.ShouldKeep(&build.Ident{Comments: *comments})
 }
 
 // SplitSum splits `head + [tail]`. Either may be absent.
