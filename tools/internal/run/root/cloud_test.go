@@ -51,7 +51,9 @@ func TestCloudBlock(t *testing.T) {
 	for range 2 {
 		p.want(0, "1 to add", "plan")
 	}
+	p.write("live/.terraform/environment", "app")   // as a plain init selects it
 	p.want(1, "", "workspace", "select", "default") // the root stays in app
+	p.want(0, "1 to add", "plan")
 	if outputs := p.step(step.Request{Action: step.Outputs}).Reading.Outputs; outputs == nil || len(outputs) > 0 {
 		t.Errorf("a workspace without a state has the outputs %#v", outputs)
 	}
