@@ -144,7 +144,7 @@ func (j Job) apply(ctx context.Context) error {
 }
 
 func (j Job) recordComplete(ctx context.Context, store record.Store, started record.Version, completed record.Record) error {
-	if _, err := store.Swap(ctx, started, completed); err != nil {
+	if _, err := store.Swap(ctx, started, completed, "Applied the plans of "+completed.Commit); err != nil {
 		return fmt.Errorf("all plans are applied, but that is not recorded, so the next run plans every root: %w", err)
 	}
 	j.announce(fmt.Sprintf("The plans of commit %s are applied.", completed.Commit))
@@ -179,7 +179,7 @@ func (j Job) start(ctx context.Context, store record.Store, p *plans) (v record.
 	if err := checkSaved(ctx, store.Remote); err != nil {
 		return v, err
 	}
-	v, err = store.Swap(ctx, p.Version, p.Started)
+	v, err = store.Swap(ctx, p.Version, p.Started, "Start to apply "+p.Started.Commit)
 	if errors.Is(err, record.ErrOvertaken) {
 		return v, fmt.Errorf("%w. %s", err, planAgain)
 	}

@@ -104,7 +104,7 @@ func (s Store) Check(ctx context.Context, old Version) error {
 
 // Swap replaces the record if it still has a version, and else returns ErrOvertaken. It deletes the tag in the same push, so that an
 // earlier workflow refuses its pending plans and then plans every root.
-func (s Store) Swap(ctx context.Context, old Version, r Record) (Version, error) {
+func (s Store) Swap(ctx context.Context, old Version, r Record, subject string) (Version, error) {
 	if err := s.Check(ctx, old); err != nil {
 		return old, err
 	}
@@ -112,10 +112,6 @@ func (s Store) Swap(ctx context.Context, old Version, r Record) (Version, error)
 		if err := s.fetch(ctx, s.Ref()); err != nil {
 			return old, err
 		}
-	}
-	subject := "Start to apply " + r.Commit
-	if r.Complete {
-		subject = "Applied " + r.Commit
 	}
 	commit, err := s.commit(ctx, subject, old.Ref, recordFile, string(fact.Encode(r)))
 	if err != nil {
