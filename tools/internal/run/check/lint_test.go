@@ -89,8 +89,9 @@ func TestDocs(t *testing.T) {
 	written := read("live/README.md")
 	p.write("live/.terraform-docs.yml", "formatter: markdown\noutput: {file: USAGE.md, mode: replace}\n")
 	for _, command := range []string{"check-docs", "write-docs"} {
-		if _, _, err := p.run(command); !errors.Is(err, errOtherOutput) || read("live/README.md") != written {
-			t.Errorf("%s: %v, and the file is now\n%s", command, err, read("live/README.md"))
+		p.want(1, "USAGE.md", command)
+		if read("live/README.md") != written {
+			t.Errorf("after %s, the file is\n%s", command, read("live/README.md"))
 		}
 	}
 	for _, output := range []string{"{file: USAGE.md}", "{file: ./README.md, mode: replace}", "{mode: replace}"} {
