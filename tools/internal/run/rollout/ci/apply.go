@@ -144,7 +144,7 @@ func (j Job) apply(ctx context.Context) error {
 }
 
 func (j Job) recordComplete(ctx context.Context, store record.Store, started record.Version, completed record.Record) error {
-	if _, err := store.Swap(ctx, started, completed, "Applied the plans of "+completed.Commit); err != nil {
+	if _, err := store.Swap(ctx, started, completed, "Applied "+completed.Commit); err != nil {
 		return fmt.Errorf("all plans are applied, but that is not recorded, so the next run plans every root: %w", err)
 	}
 	j.announce(fmt.Sprintf("The plans of commit %s are applied.", completed.Commit))
