@@ -5,14 +5,31 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hashicorp/go-version"
+
 	"rules_tf_mirror/tests/harness/testtools"
 )
 
-// The quickstart and the tests run the release of the example's .bazelversion.
-func TestNewWorkspacesGetTheTestedBazel(t *testing.T) {
+// Users copy these files and lines. The notes of a release take the example's file.
+func TestExamplesNameTheInstallersBazel(t *testing.T) {
 	testtools.RequireCheckout(t)
-	text, err := os.ReadFile("../../e2e/example/.bazelversion")
-	if got := strings.TrimSpace(string(text)); err != nil || got != bazel8 {
-		t.Errorf("the example's .bazelversion has %q (%v), want %s", got, err, bazel8)
+	for name, want := range map[string]string{
+		".bazelversion":               bazel9,
+		"e2e/artifacts/.bazelversion": bazel8,
+		"e2e/example/.bazelversion":   bazel8,
+		"docs/reference/install.md":   "echo " + bazel8 + " > .bazelversion",
+	} {
+		if text, err := os.ReadFile("../../" + name); err != nil || !strings.Contains(string(text), want) {
+			t.Errorf("%s lacks %q (%v)", name, want, err)
+		}
+	}
+}
+
+// Earlier releases trust a compromised certificate authority: https://blog.bazel.build/2026/10/23/emudhra-ca-compromise.html
+func TestInstallersBazelHasASoundTrustStore(t *testing.T) {
+	for written, fixed := range map[string]string{bazel7: "7.7.2", bazel8: "8.8.2", bazel9: "9.3.1"} {
+		if version.Must(version.NewVersion(written)).LessThan(version.Must(version.NewVersion(fixed))) {
+			t.Errorf("the installer writes Bazel %s, want at least %s", written, fixed)
+		}
 	}
 }

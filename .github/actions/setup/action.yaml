@@ -2,7 +2,7 @@ name: Set up
 description: Go, terraform, tofu, providers, and one Bazel for the whole job.
 inputs:
   bazel:
-    description: A version as Bazelisk takes it, such as 9.x. Empty is the installer's default.
+    description: A version as Bazelisk takes it, such as 9.x. Empty is the release that tools/test asks for.
     default: ""
 runs:
   using: composite

@@ -19,6 +19,10 @@ import (
 	"rules_tf_mirror/tests/harness/isolate"
 )
 
+// TestedBazel is the release that tests and the quickstart ask for. tools/install writes a later one, for the fixes of its trust store.
+// Here, Bazel trusts only the certificates of a registry on loopback.
+const TestedBazel = "8.7.0"
+
 // The oldest Bazel whose facts are right (bazelbuild/bazel#28718).
 var oldestBazel = version.Must(version.NewVersion("8.6.0"))
 
@@ -38,7 +42,7 @@ var bazelVersionLine = regexp.MustCompile(`(?m)^(?:bazel|Build label:) v?(\d+\.\
 //  4. Bazelisk, a tool dependency of this module;
 //  5. conda-forge's Bazel, if micromamba is on PATH.
 //
-// Bazelisk and conda-forge are asked for the release that tools/install writes. The error says why each was not taken.
+// Bazelisk and conda-forge are asked for TestedBazel. The error says why each was not taken.
 func Bazel(ctx context.Context) (string, error) {
 	own, err := usersBazel(ctx)
 	if err == nil {
@@ -46,14 +50,10 @@ func Bazel(ctx context.Context) (string, error) {
 	}
 	tried := []string{err.Error()}
 
-	pinned, err := pinnedBazel()
-	if err != nil {
-		return "", err
-	}
-	releases := []string{pinned, excludedBazel}
+	releases := []string{TestedBazel, excludedBazel}
 	for _, release := range releases {
 		if _, isInstalled, _ := condaBazel(release).prefix(); isInstalled {
-			return fromConda(ctx, release, pinned)
+			return fromConda(ctx, release)
 		}
 	}
 
@@ -67,7 +67,7 @@ func Bazel(ctx context.Context) (string, error) {
 	tried = append(tried, fmt.Sprintf("the Bazelisk of go.mod: %v", err))
 
 	for _, release := range releases {
-		path, err := fromConda(ctx, release, pinned)
+		path, err := fromConda(ctx, release)
 		if err == nil {
 			return path, nil
 		}
@@ -100,39 +100,34 @@ func usersBazel(ctx context.Context) (string, error) {
 	return "", errors.New(strings.Join(tried, "; "))
 }
 
-// exampleDir returns a workspace with the .bazelversion that tools/install writes. This module's own names a later release.
-func exampleDir() (string, error) {
-	root, err := moduleRoot()
-	return filepath.Join(root, "e2e", "example"), err
-}
-
-// pinnedBazel returns the release that tools/install writes.
-func pinnedBazel() (string, error) {
-	dir, err := exampleDir()
-	if err != nil {
-		return "", err
+// BazeliskVariable returns the setting that overrides .bazelversion: the user's own, or else TestedBazel.
+func BazeliskVariable() string {
+	const prefix = "USE_BAZEL_VERSION="
+	for _, variable := range isolate.UserEnviron() {
+		if strings.HasPrefix(variable, prefix) && variable != prefix {
+			return variable
+		}
 	}
-	text, err := os.ReadFile(filepath.Join(dir, ".bazelversion"))
-	return strings.TrimSpace(string(text)), err
+	return prefix + TestedBazel
 }
 
-func fromConda(ctx context.Context, release, pinned string) (string, error) {
+func fromConda(ctx context.Context, release string) (string, error) {
 	path, err := condaBazel(release).install(ctx)
 	switch {
 	case err != nil:
 		return "", err
 	case release == excludedBazel:
-		log.Printf("using Bazel %s from conda-forge with the rules' version check off, since %s could not be installed", release, pinned)
+		log.Printf("using Bazel %s from conda-forge with the rules' version check off, since %s could not be installed", release, TestedBazel)
 	default:
 		log.Printf("using Bazel %s from conda-forge", release)
 	}
 	return path, nil
 }
 
-// behindBazelisk returns the Bazel that a Bazelisk runs in the example, and any other path as it is. Bazelisk itself would look for
-// the latest release in a test's workspace, and download it again for each test's HOME.
+// behindBazelisk returns the Bazel that a Bazelisk runs with BazeliskVariable, and any other path as it is. Bazelisk itself would
+// download it again for each test's HOME.
 func behindBazelisk(ctx context.Context, path string) string {
-	out, err := runInExample(ctx, path, "--print_env")
+	out, err := runLauncher(ctx, path, "--print_env")
 	if err != nil { // Bazel has no such option
 		return path
 	}
@@ -183,7 +178,7 @@ func checkFacts(release *version.Version) error {
 
 // BazelVersion returns the release of a Bazel, without a suffix such as rc1.
 func BazelVersion(ctx context.Context, path string) (*version.Version, error) {
-	out, err := runInExample(ctx, path, "--version")
+	out, err := runLauncher(ctx, path, "--version")
 	if err != nil {
 		return nil, fmt.Errorf("--version: %w", err)
 	}
@@ -199,17 +194,13 @@ func parseVersion(output string) (*version.Version, error) {
 	return version.NewVersion(match[1])
 }
 
-// runInExample runs Bazel in the example, whose .bazelversion a Bazelisk obeys.
-func runInExample(ctx context.Context, bazel, option string) (string, error) {
-	dir, err := exampleDir()
-	if err != nil {
-		return "", err
-	}
+// runLauncher runs a Bazel or a Bazelisk with one option.
+func runLauncher(ctx context.Context, bazel, option string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, bazelVersionTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, bazel, option)
-	cmd.Dir = dir
-	cmd.Env = append(isolate.UserEnviron(), "PWD="+dir)
+	cmd.Dir = startDir
+	cmd.Env = append(isolate.UserEnviron(), "PWD="+startDir, BazeliskVariable())
 	return output(cmd)
 }
 

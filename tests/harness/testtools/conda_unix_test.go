@@ -61,11 +61,7 @@ func installs(t *testing.T) []string {
 }
 
 func TestBazelFromConda(t *testing.T) {
-	pinned, err := pinnedBazel()
-	if err != nil {
-		t.Fatal(err)
-	}
-	first, second := "bazel=="+pinned, "bazel=="+excludedBazel
+	first, second := "bazel=="+TestedBazel, "bazel=="+excludedBazel
 	for _, test := range []struct {
 		missing      string
 		wantInstalls []string

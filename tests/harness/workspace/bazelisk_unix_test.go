@@ -16,7 +16,7 @@ import (
 	"rules_tf_mirror/tests/harness/testtools"
 )
 
-// On a machine with Bazelisk as `bazel` and no variable set, all workspaces run the installer's release, from one download.
+// On a machine with Bazelisk as `bazel` and no variable set, all workspaces run the tested release, from one download.
 func TestBazelisk(t *testing.T) {
 	testtools.RequireCheckout(t)
 	realBazel := testtools.RequireBazel(t)
@@ -24,11 +24,7 @@ func TestBazelisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, err := os.ReadFile("../../../e2e/example/.bazelversion")
-	if err != nil {
-		t.Fatal(err)
-	}
-	pinned := strings.TrimSpace(string(text))
+	const pinned = testtools.TestedBazel
 
 	var mu sync.Mutex
 	var requests []string

@@ -39,6 +39,7 @@ func (w *Workspace) Connect(reg *registry.Registry) error {
 	}
 	trustStore := reg.TrustStoreFile()
 	w.Env = append(w.Env, reg.Env()...)
+	w.Env = append(w.Env, testtools.BazeliskVariable()) // the launcher of Bazel's own packages obeys .bazelversion too
 	w.Flags = append(w.Flags, testtools.SandboxFlags()...)
 	w.Startup = append(w.Startup,
 		"--host_jvm_args=-Djavax.net.ssl.trustStore="+trustStore,
