@@ -67,6 +67,7 @@ func TestLock(t *testing.T) {
 	p.lock(0, []string{"1.4.0 → 1.5.0"}, "--upgrade")
 	p.pass("build", "--lockfile_mode=error", "@tf_toolchains//:registry.acme.dev/acme/widget/1.5.0")
 	p.setDown(true)
+	p.setEnv("TF_REGISTRY_DISCOVERY_RETRY=1") // four retries would wait for 15 seconds
 	p.lock(3, []string{"registry.acme.dev"}, "--check")
 }
 
