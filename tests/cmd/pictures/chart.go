@@ -97,7 +97,9 @@ func drawChart(f figures) string {
 		fmt.Fprintf(&svg, "<text x=\"%d\" y=\"%d\" fill=\"%s\">%s</text>\n", x, y, color, html.EscapeString(words))
 	}
 	svg.WriteString(`<style>text{font:14px -apple-system,"Segoe UI",Helvetica,Arial,sans-serif}</style>` + "\n")
-	text(margin, foreground, "Seconds to initialize and plan one aws root module, with a committed lock file. Shorter is better.")
+	text(margin, foreground, "Seconds to initialize and plan one root module. Shorter is better.")
+	y += barPitch
+	text(margin, foreground, "It has eleven providers, aws and ten small ones, and a committed lock file.")
 	for _, g := range f.groups {
 		y += groupGap + barPitch
 		text(margin, muted, g.title)
