@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 
@@ -19,6 +20,7 @@ func TestRetries(t *testing.T) {
 		{"lock", lock, "503", "", 5},
 		{"check", check, "503", "", 5},
 		{"timeout", check, "hang", "", 2},
+		{"after a timeout", check, "hang 503", "", 2},
 		{"extension", extension, "503", "", 2},
 		{"fetch", sweptCommands["mirror"], "503", "", 2},
 		{"own setting", check, "503", "1", 2},
@@ -29,7 +31,11 @@ func TestRetries(t *testing.T) {
 			t.Setenv("TF_REGISTRY_DISCOVERY_RETRY", test.setting)
 			s.command = test.command
 			got := s.run(t, func(reg *registry.Registry) {
-				reg.Host(host).FailNext(registry.EndpointDownload, 100, faults[test.fault])
+				first, rest, isMixed := strings.Cut(test.fault, " ")
+				if isMixed {
+					reg.Host(host).FailNext(registry.EndpointDownload, 1, faults[first])
+				}
+				reg.Host(host).FailNext(registry.EndpointDownload, 100, faults[cmp.Or(rest, first)])
 			})
 			attempts, most := map[string]int{}, 0
 			for _, request := range got.requests {
