@@ -28,7 +28,7 @@ var (
 )
 
 // twins are two directories that get the same edits and commands. One only ever sees the bare tool, with the registry. The other
-// mostly gets the wrapper, and at random the bare tool. docs/concepts/with-mirror.md lists the differences that observe and
+// mostly gets the wrapper, and at random the bare tool. docs/reference/running.md lists the differences that observe and
 // comparable leave out.
 type twins struct {
 	*bed      // mixed
