@@ -234,6 +234,15 @@ tf_requirements_test(
 	p.lock(0, nil, "--check")
 	p.pass("test", "//:requirements_test")
 
+	// Entries that are listed by hand serve live too, and one of them repeats its constraint. Bazel selects before locking starts.
+	p.reg.Host(acmeHost).Provider("acme/widget").Version("1.5.0", defaultPlatforms)
+	listed := `["registry.acme.dev/acme/widget", "registry.acme.dev/acme/widget:~> 1.4",`
+	p.write("providers.json", strings.Replace(p.read("providers.json"), "[", listed, 1))
+	p.lock(0, nil)
+	if strings.Contains(p.lockfile(), "widget/1.5.0") {
+		t.Errorf("listing widget has upgraded it:\n%s", p.lockfile())
+	}
+
 	// A configuration asks for a version that does not exist. The check, the test and the lock name it, and the mirror stays usable.
 	p.replace("modules/widget/main.tf", "~> 1.4", "~> 2.0")
 	unmet := []string{"registry.acme.dev/acme/widget:~> 2.0", "modules/widget/main.tf"}
