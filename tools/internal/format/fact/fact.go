@@ -34,13 +34,6 @@ import (
 // Facts are recorded answers by key. A nil value stands for a fact that is to be deleted.
 type Facts map[string]json.RawMessage
 
-// UnmarshalJSON reads the facts that the extension has passed on from the lockfile.
-func (f *Facts) UnmarshalJSON(data []byte) error {
-	err := json.Unmarshal(data, (*map[string]json.RawMessage)(f))
-	f.TrimKeys()
-	return err
-}
-
 // Package is the value of a package/ fact: where the zip of one platform is and what it hashes to, or that there is
 // none. It has one of these forms:
 //
