@@ -61,7 +61,8 @@ func newOwnTargetsProject(t *testing.T) *project {
 	p := newGuideProject(t)
 	p.serveBazelModules()
 	p.must(p.ws.Append("MODULE.bazel", `bazel_dep(name = "rules_shell", version = "0.6.1")`+"\n"))
-	p.must(p.ws.Append(".bazelrc", "build --nosandbox_default_allow_network --action_env=CHECKPOINT_DISABLE=1 --test_env=CHECKPOINT_DISABLE=1\n"))
+	p.must(p.ws.Append(".bazelrc", "build --nosandbox_default_allow_network\n"+
+		"build --action_env=CHECKPOINT_DISABLE=1 --test_env=CHECKPOINT_DISABLE=1\n"))
 	p.must(p.ws.Append(".gitignore", ".terraform.lock.hcl\n*.tfstate*\n"))
 	const pet = "resource \"demo_pet\" \"pet\" { prefix = module.label.text }\n"
 	p.write("live/main.tf", required("~> 1.0")+callOf("label", "acme/label/demo", "~> 1.0")+pet+"module \"lib\" { source = \"../lib\" }\n")
