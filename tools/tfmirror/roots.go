@@ -171,7 +171,7 @@ func (c *rootsCommand) parse(cmd *cobra.Command, args []string) error {
 	case c.Verb == "destroy" && len(c.Patterns) == 0:
 		return errors.New("destroy needs a pattern, such as //live/dev:all")
 	case slices.ContainsFunc(c.Patterns, func(p string) bool { return strings.HasPrefix(strings.TrimPrefix(p, "//"), "/...") }):
-		return errors.New("a pattern has an empty directory name, as from an unset variable. For all roots, write //...")
+		return errors.New("a pattern has an empty directory name, as from an unset variable. Write //... to select all roots")
 	case c.Jobs < 1:
 		return errors.New("--jobs must be at least 1")
 	case c.From != "" && c.Changed != "":
