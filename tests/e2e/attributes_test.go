@@ -196,4 +196,30 @@ tf_glob(name = "tf_glob", include = ["**/*.py", "absent/*"], visibility = ["//jo
 
 	p.pass("test", "--noenable_runfiles", "--test_output=errors", "//lib:lib.test", "//lib:lib.fmt", "//live:live.validate")
 	p.pass("run", "--noenable_runfiles", "//lib:prod", "--", "plan", "-no-color")
+	p.checkTestDirectory()
+}
+
+// checkTestDirectory runs a test in a -test-directory offline. Only that test calls the locked module, and needs its provider.
+func (p *project) checkTestDirectory() {
+	p.writeModule("nested", "", `args = ["-test-directory=tests/unit"]`, `data = glob(["tests/**"])`, `providers = ["acme/demo:1.0.0"]`,
+		`remote_modules = ["`+netSource+`/5.8.1", "git::https://github.com/acme/terraform-demo-base.git?ref=v1.0.0"]`)
+	p.write("nested/tests/setup/main.tf", callOf("net", netSource, ""))
+	p.write("nested/tests/unit/a.tftest.hcl", `run "setup" {
+  module {
+    source = "./tests/setup"
+  }
+
+  assert {
+    condition     = endswith(module.net.path, "/etc/passwd")
+    error_message = module.net.path
+  }
+}
+`)
+	p.setDown(true)
+	p.reg.Host("github.com").SetDown(true)
+	p.reg.Reset()
+	log := p.pass("test", "--lockfile_mode=error", "--test_output=all", "//nested:nested.test")
+	if requests := p.reg.Requests(); len(requests) > 0 || !strings.Contains(log.Stdout, "1 passed") {
+		p.t.Errorf("want one test to pass without a request, got %+v:\n%s", requests, log)
+	}
 }
