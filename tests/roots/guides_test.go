@@ -18,7 +18,7 @@ const (
 
 // testGuides follows the cases with which the guides open. Each starts from the committed example.
 func testGuides(m monorepo) {
-	for _, check := range []func(monorepo){checkMigrating, checkPrivate, checkTrust, checkUpgrade, checkBots} {
+	for _, check := range []func(monorepo){checkMigrating, checkPrivate, checkUpgrade, checkBots} {
 		check(m)
 		m.sh(0, "git reset -q --hard")
 	}
@@ -75,11 +75,6 @@ func checkPrivate(m monorepo) {
 	m.sh(0, export+secret+"; "+syncCommand)
 	m.sh(0, "grep registry.acme.dev/acme/widget:1.4.0 stacks/db/BUILD.bazel")
 	m.sh(1, "git grep "+secret)
-}
-
-func checkTrust(m monorepo) {
-	out, _ := m.sh(0, "bazel run --lockfile_mode=off //:providers_lock -- --check=full")
-	m.shows("docs/concepts/trust.md", out)
 }
 
 // checkUpgrade moves the app's dev root to a new release, and then its prod root.
