@@ -196,6 +196,7 @@ func (s *syncRun) printSummary() {
 			s.say("%s", line)
 		}
 	}
+	changes := slices.DeleteFunc(slices.Clone(r.Diff), func(c resolution.Change) bool { return r.IsFirst && c.Cause == "" })
 	lines := slices.Concat(
 		abridgeAll(r.Removed, func(label string) string {
 			return label + " " + removed + ": environments replace it, and it was never committed, edited or run"
@@ -206,7 +207,7 @@ func (s *syncRun) printSummary() {
 		printable.Abridge(r.FirstPins, func(f pin.FirstPin) (kind, line string) {
 			return fmt.Sprintln(f.Source, f.Version, f.Former), f.Line(tool)
 		}),
-		describeChanges(slices.DeleteFunc(slices.Clone(r.Diff), func(c resolution.Change) bool { return r.IsFirst && c.Cause == "" }), nil, tool),
+		describeChanges(changes, nil, tool, false),
 	)
 	for _, line := range lines {
 		fmt.Fprintln(s.stdout, printable.Line(line))

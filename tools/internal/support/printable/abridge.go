@@ -44,3 +44,36 @@ func Few(names []string) string {
 	}
 	return strings.Join(examples, ", ")
 }
+
+// Detail returns indented lines with a title and a few names, or "" if there are none.
+func Detail(title string, names []string) string {
+	if len(names) == 0 {
+		return ""
+	}
+	examples, more := Examples(names)
+	var words []string
+	for i, name := range examples {
+		if i < len(examples)-1 {
+			name += ","
+		}
+		words = append(words, Line(name))
+	}
+	if more > 0 {
+		words = append(words, fmt.Sprintf("and %d more", more))
+	}
+	return Wrap("  "+title, words)
+}
+
+const wrapWidth = 100 // only a single word that is longer exceeds it
+
+// Wrap continues a line with words, and indents further lines.
+func Wrap(line string, words []string) (text string) {
+	for _, word := range words {
+		if len(line)+1+len(word) > wrapWidth {
+			text += line + "\n"
+			line = "   "
+		}
+		line += " " + word
+	}
+	return Lines(text + line + "\n") // any word may begin a line now
+}
