@@ -50,11 +50,9 @@ func nearestDirectives(dir string, buildFile func(dir string) *rule.File) (owner
 }
 
 func directivesIn(f *rule.File) (values []string, isMisspelled bool) {
-	for _, statement := range f.File.Stmt {
-		for _, comment := range slices.Concat(statement.Comment().Before, statement.Comment().After) {
-			if groups := directiveSyntax.FindStringSubmatch(comment.Token); groups != nil {
-				values = append(values, groups[1])
-			}
+	for _, comment := range typo.TopLevelComments(f.File) {
+		if groups := directiveSyntax.FindStringSubmatch(comment.Token); groups != nil {
+			values = append(values, groups[1])
 		}
 	}
 	return values, IsMisspelled(typo.Find(f.File))

@@ -64,18 +64,24 @@ var own = map[string]*lazyregexp.Regexp{
 // Shared are those of Gazelle's directives that can also be addressed to sync alone.
 var Shared = []string{"exclude", "ignore", "alias_kind", "map_kind", "resolve", "resolve_regexp"}
 
+// TopLevelComments returns the comments that can be directives, in order. Like Gazelle, sync reads no others.
+func TopLevelComments(f *build.File) (comments []build.Comment) {
+	for _, statement := range f.Stmt {
+		comments = append(append(comments, statement.Comment().Before...), statement.Comment().After...)
+	}
+	return comments
+}
+
 // Find returns the mistakes in a BUILD file, in order.
 func Find(f *build.File) (mistakes []Mistake) {
-	isRead := map[build.Position]bool{} // like Gazelle, sync reads only top-level comments
+	isRead := map[build.Position]bool{}
 	var previous build.Comment
-	for _, statement := range f.Stmt {
-		for _, comment := range slices.Concat(statement.Comment().Before, statement.Comment().After) {
-			isRead[comment.Start] = true
-			if continues(comment, previous) {
-				mistakes = append(mistakes, Mistake{Line: comment.Start.Line, Meant: environments, isWrapped: true})
-			}
-			previous = comment
+	for _, comment := range TopLevelComments(f) {
+		isRead[comment.Start] = true
+		if continues(comment, previous) {
+			mistakes = append(mistakes, Mistake{Line: comment.Start.Line, Meant: environments, isWrapped: true})
 		}
+		previous = comment
 	}
 	build.Walk(f, func(e build.Expr, _ []build.Expr) {
 		for _, comment := range commentsOf(e) {

@@ -119,14 +119,12 @@ type writtenDirective struct {
 	rule.Directive
 }
 
-// directiveComments returns the directives of a file in their order. Like Gazelle, it reads only top-level comments.
+// directiveComments returns the directives of a file in their order.
 func directiveComments(f *rule.File) (all []writtenDirective) {
-	for _, statement := range f.File.Stmt {
-		for _, comment := range slices.Concat(statement.Comment().Before, statement.Comment().After) {
-			if groups := DirectiveComment.FindStringSubmatch(comment.Token); groups != nil {
-				value := strings.TrimSpace(groups[3]) // \s does not match a no-break space
-				all = append(all, writtenDirective{groups[1], comment.Start.Line, rule.Directive{Key: groups[2], Value: value}})
-			}
+	for _, comment := range typo.TopLevelComments(f.File) {
+		if groups := DirectiveComment.FindStringSubmatch(comment.Token); groups != nil {
+			value := strings.TrimSpace(groups[3]) // \s does not match a no-break space
+			all = append(all, writtenDirective{groups[1], comment.Start.Line, rule.Directive{Key: groups[2], Value: value}})
 		}
 	}
 	return all
