@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
 
+	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
@@ -59,11 +59,4 @@ func compareRanges(a, b hcl.Range) int {
 }
 
 // show returns a path as people see it: relative to the base, with slashes.
-func (g *gatherer) show(path string) string { return relative(g.Base, path) }
-
-func relative(base, path string) string {
-	if short, err := filepath.Rel(base, path); err == nil {
-		path = short
-	}
-	return filepath.ToSlash(path)
-}
+func (g *gatherer) show(path string) string { return fsutil.Relative(g.Base, path) }
