@@ -12,6 +12,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/model/deployment"
 	"rules_tf_mirror/tools/internal/run/rollout/graph"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
 // Change is what has happened in a workspace since a revision.
@@ -65,7 +66,7 @@ func (c *Change) describe(file string) string {
 		return ""
 	}
 	verb := cmp.Or(map[string]string{added: "was added", deleted: "was deleted"}[c.status[file]], "changed")
-	return relative(c.workspace, file) + " " + verb
+	return fsutil.Relative(c.workspace, file) + " " + verb
 }
 
 // Select returns the affected roots, each with the first reason that was found. Dependents of affected roots are affected.

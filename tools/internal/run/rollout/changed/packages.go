@@ -50,7 +50,7 @@ func (c *Change) findShrunkPackages() {
 
 // labelFile returns the file that a label in another file names. It is empty for another repository.
 func (c *Change) labelFile(label, in string) string {
-	dir, name := deployment.Split(label, relative(c.workspace, c.packageOf(in)), c.pins.ownNames...)
+	dir, name := deployment.Split(label, fsutil.Relative(c.workspace, c.packageOf(in)), c.pins.ownNames...)
 	if dir == "" {
 		return ""
 	}
@@ -136,7 +136,7 @@ func (c *Change) formerRoots(ctx context.Context) (roots, computed []string) {
 		if c.definition(dir) == "" && c.shrunk[dir] == "" {
 			continue
 		}
-		pkg := relative(c.workspace, dir)
+		pkg := fsutil.Relative(c.workspace, dir)
 		literal := 0
 		for _, rule := range parseStarlark(file, read(file)).Rules(graph.RootKind) {
 			if name := rule.ExplicitName(); name != "" {
@@ -163,7 +163,7 @@ func (c *Change) queryBase(ctx context.Context, bazel graph.Bazel, patterns []st
 	if err := c.base.Export(ctx, dir); err != nil {
 		return nil, err
 	}
-	bazel.Workspace = filepath.Join(dir, "tree", relative(c.top, c.workspace))
+	bazel.Workspace = filepath.Join(dir, "tree", fsutil.Relative(c.top, c.workspace))
 	bazel.Startup = []string{"--batch", "--output_base=" + filepath.Join(dir, "output")}
 	return bazel.Rules(ctx, patterns)
 }
