@@ -7,6 +7,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/terragrunt"
 	"rules_tf_mirror/tools/internal/serve/refill"
+	"rules_tf_mirror/tools/internal/support/printable"
 )
 
 // ErrHookEdits stops a command and leaves the copy as it is, because a refill would undo the work of a hook that runs only once.
@@ -44,9 +45,9 @@ func keepEdits(unit terragrunt.Unit, edited, outdated []string) error {
 	switch {
 	case !hasDownloadHook(unit):
 		return notLocked("an include or a hook cannot be evaluated, and may have changed the copy. It differs from the lock in " +
-			some(slices.Concat(edited, outdated)))
+			printable.Some(slices.Concat(edited, outdated)))
 	case len(outdated) == 0:
-		return notLocked(fmt.Sprintf("an init-from-module hook may have changed %s. %s", some(edited), advice))
+		return notLocked(fmt.Sprintf("an init-from-module hook may have changed %s. %s", printable.Some(edited), advice))
 	}
-	return fmt.Errorf("%w: %s.\n%s", ErrHookEdits, some(edited), advice)
+	return fmt.Errorf("%w: %s.\n%s", ErrHookEdits, printable.Some(edited), advice)
 }
