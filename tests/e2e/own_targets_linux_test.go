@@ -109,7 +109,7 @@ sh_binary(name = "own", srcs = ["own.sh"], data = ["%s"], env = {"TOOL": "$(root
 `, strings.Join(append(data, tool), `", "`), tool))
 }
 
-// checkScriptsDirectory stands in prod, and runs a script that destroys preview.
+// checkScriptsDirectory stands in prod, and runs a script that destroys preview. Another script enters its own directory.
 func checkScriptsDirectory(p *project) {
 	hasResource := func(dir string) bool { return strings.Contains(p.read(dir+"/terraform.tfstate"), `"db"`) }
 	for _, dir := range []string{"prod", "preview"} {
@@ -123,6 +123,12 @@ cd "$BUILD_WORKSPACE_DIRECTORY/preview"
 		p.paste("prod", "bazel run //own")
 		if !hasResource("prod") || hasResource("preview") {
 			p.t.Errorf("with %s, want a resource only in prod", tool)
+		}
+
+		p.declareScript(tool, `cd "$(dirname "$0")"`+"\n"+`"$tool" `+command+` destroy -auto-approve 2>&1 || echo "exit $?"`)
+		out := p.paste("prod", "bazel run //own")
+		if !strings.Contains(out, "$BUILD_WORKING_DIRECTORY") || !strings.Contains(out, "exit 1") || !hasResource("prod") {
+			p.t.Errorf("with %s, want a stop in bazel-bin that spares prod:\n%s", tool, out)
 		}
 		p.must(os.Remove(p.ws.Path("prod/terraform.tfstate")))
 	}

@@ -13,6 +13,7 @@ import (
 	"rules_tf_mirror/tools/internal/run/root"
 	"rules_tf_mirror/tools/internal/run/root/target"
 	"rules_tf_mirror/tools/internal/run/usercheck"
+	"rules_tf_mirror/tools/internal/serve/wrapper"
 	"rules_tf_mirror/tools/internal/support/params"
 	"rules_tf_mirror/tools/internal/support/process"
 )
@@ -103,6 +104,9 @@ func (s *session) root(ctx context.Context) (int, error) {
 func (s *session) tool(context.Context) (int, error) {
 	if s.Tool == "tflint" {
 		return s.tflint()
+	}
+	if err := wrapper.CheckDirectory(s.arguments, os.Environ()); err != nil && s.Tool != "terraform-docs" {
+		return 0, err
 	}
 	return s.runInTerminal(s.arguments)
 }
