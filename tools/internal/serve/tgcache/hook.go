@@ -45,9 +45,9 @@ func keepEdits(unit terragrunt.Unit, edited, outdated []string) error {
 	switch {
 	case !hasDownloadHook(unit):
 		return notLocked("an include or a hook cannot be evaluated, and may have changed the copy. It differs from the lock in " +
-			printable.Some(slices.Concat(edited, outdated)))
+			printable.Few(slices.Concat(edited, outdated)))
 	case len(outdated) == 0:
-		return notLocked(fmt.Sprintf("an init-from-module hook may have changed %s. %s", printable.Some(edited), advice))
+		return notLocked(fmt.Sprintf("an init-from-module hook may have changed %s. %s", printable.Few(edited), advice))
 	}
-	return fmt.Errorf("%w: %s.\n%s", ErrHookEdits, printable.Some(edited), advice)
+	return fmt.Errorf("%w: %s.\n%s", ErrHookEdits, printable.Few(edited), advice)
 }

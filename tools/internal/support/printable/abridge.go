@@ -14,14 +14,6 @@ func Examples[T any](items []T) (examples []T, more int) {
 	return items[:few], len(items) - few
 }
 
-// Some lists the Examples of some names, and counts the others.
-func Some(names []string) string {
-	if examples, more := Examples(names); more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(examples, ", "), more)
-	}
-	return strings.Join(names, ", ")
-}
-
 // Abridge returns a line for each item, and those of one kind together. Of a kind with many, it returns a few and a line with the count of
 // the others.
 func Abridge[T any](items []T, describe func(T) (kind, line string)) (lines []string) {
