@@ -35,7 +35,7 @@ func FactsAt(ctx context.Context, path, revision string, extension ID) (fact.Fac
 // it is also nil where there is no git, no repository, or no commit yet.
 func bazelAt(ctx context.Context, path, revision string) (*Bazel, error) {
 	if !fullName.MatchString(git.Qualify(revision)) {
-		return nil, fmt.Errorf("%q is ambiguous: a pull request's branch can have that name. "+
+		return nil, fmt.Errorf("%q is ambiguous: a pull request's branch can have a short name such as main. "+
 			"Use origin/BRANCH, a full name such as refs/remotes/origin/main, or a full commit id", revision)
 	}
 	base, err := git.At(filepath.Dir(path), revision)
