@@ -45,9 +45,7 @@ func (f *fetcher) fromArchive(ctx context.Context, at location) (*fetched, error
 	if err != nil || !hasLinks {
 		return p, err
 	}
-	// Links stay for a fact of an earlier release, and for that of a repository which a colleague's server has packed.
-	wantsLinks := at.replays && !at.recorded.PlainLinks || at.recorded.Commit != ""
-	if wantsLinks && p.Content == at.recorded.Content {
+	if p.Content == at.linkedContent {
 		return p, nil
 	}
 	p.former, p.PlainLinks = p.Content, true

@@ -24,6 +24,9 @@ func (r *run) relocate(ctx context.Context, s Source, version string, p fact.Mod
 		return nil, err
 	}
 	at.recorded, at.replays = p, true
+	if mayBeOld := p.PackedSHA256 == "" || p.LacksURL(); p.Commit != "" || mayBeOld && !p.PlainLinks {
+		at.linkedContent = p.Content
+	}
 	pinned, hasCommit := at.atCommit(p.Commit)
 	if !s.isIndirect() {
 		return r.fetchFiles(ctx, pinned)
