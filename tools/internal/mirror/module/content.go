@@ -16,6 +16,9 @@ import (
 // tree has the paths of a package's files and links, by their names with slashes. What is named .git is left out.
 type tree map[string]string
 
+// isInGit reports whether the content hash omits a name. Such an entry is not unpacked, or a publisher could change it unnoticed.
+func isInGit(name string) bool { return slices.Contains(strings.Split(name, "/"), ".git") }
+
 // readTree returns the files of a directory.
 func readTree(dir string) (tree, error) {
 	files := tree{}
