@@ -1,7 +1,10 @@
 package registry
 
 import (
+	"archive/tar"
 	"bytes"
+	"compress/gzip"
+	"errors"
 	"io/fs"
 	"maps"
 	"slices"
@@ -38,6 +41,29 @@ func (f Files) TarGz() []byte {
 		panic(err) // a path that no archive can hold: a mistake of the test
 	}
 	return preferFrozen(data)
+}
+
+// TarGzWith is a .tar.gz with the texts of the files, and one more entry of some type, such as tar.TypeCont.
+func (f Files) TarGzWith(typeflag byte, name, text string) []byte {
+	var out bytes.Buffer
+	compressed := gzip.NewWriter(&out)
+	archive := tar.NewWriter(compressed)
+	add := func(typeflag byte, name string, content []byte) error {
+		err := archive.WriteHeader(&tar.Header{Typeflag: typeflag, Name: name, Mode: 0o644, Size: int64(len(content))})
+		if err == nil {
+			_, err = archive.Write(content)
+		}
+		return err
+	}
+	var errs []error
+	for _, file := range f.list() {
+		errs = append(errs, add(tar.TypeReg, file.Name, file.Content))
+	}
+	errs = append(errs, add(typeflag, name, []byte(text)), archive.Close(), compressed.Close())
+	if err := errors.Join(errs...); err != nil {
+		panic(err) // a path that no archive can hold: a mistake of the test
+	}
+	return out.Bytes()
 }
 
 // Zip is a .zip with the files. Equal files give equal bytes.
