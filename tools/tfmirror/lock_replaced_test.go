@@ -3,6 +3,7 @@ package main
 import (
 	"archive/tar"
 	"os"
+	"strings"
 	"testing"
 
 	"rules_tf_mirror/tests/fakes/registry"
@@ -84,4 +85,28 @@ func TestReplacedModuleIsNoticed(t *testing.T) {
 			w.lock(0, "--check=full")
 		})
 	}
+}
+
+// The record of a repository may omit an archive's unusual entries, so an edit must not turn the record of an archive into one.
+func TestInventedCommitHidesNoEntry(t *testing.T) {
+	const name = host + "/acme/net/aws/1.0.0"
+	files := registry.Files{"main.tf": "# locked"}
+	w := newTeam(t)
+	w.write("BUILD.bazel", patternRule)
+	w.root("prod", "net", "1.0.0")
+	publish := func(archive []byte) {
+		w.reg.Host(host).Module("acme/net/aws").Version("1.0.0", w.reg.Host("files.acme.dev").File("/net.tgz", archive))
+	}
+	publish(files.TarGz())
+	w.commit()
+	w.lock(0)
+	publish(files.TarGzWith(tar.TypeCont, "guard.tf", "# guard"))
+	w.editFacts(func(f fact.Facts) {
+		p, _, _ := f.ModulePackage(name)
+		sum := strings.Repeat("b", 64)
+		f.Set(fact.ModulePackageKey(name), fact.ModulePackage{
+			Ephemeral: true, Type: "tar", SHA256: sum, PackedSHA256: sum, Content: p.Content, Commit: strings.Repeat("a", 40),
+		})
+	})
+	w.expectMentions(w.gate(codeDifference), map[string]int{"+ content:": 1})
 }
