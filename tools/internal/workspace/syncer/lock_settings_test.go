@@ -203,6 +203,9 @@ func (w settingsWorkspace) changeSettings(r *rand.Rand) {
 		oldLock, _ := os.ReadFile(w.dependencyLock())
 		report := w.run(target, func(o *options) { o.Refresh = s.source != before.source }) // as the manual says
 		if hasFailed(report) {
+			if mayLackPlatform := s.providerLocks == "linux.hcl" || s.providerLocks == ownLock; !mayLackPlatform {
+				w.t.Fatalf("locking fails:\n%s", describe(report))
+			}
 			wantText(w.t, describe(report), "matches no checksum in provider_locks")
 			return
 		}
