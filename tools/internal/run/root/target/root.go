@@ -230,3 +230,11 @@ func (t *Root) PlainData(name string) string {
 	}
 	return filepath.Join(dir, name)
 }
+
+// UserDataVariable passes the user's TF_DATA_DIR on to a provisioner, which inherits that of the target or unsets it.
+const UserDataVariable = "TFMIRROR_USER_DATA_DIR"
+
+// UserDataDir returns the TF_DATA_DIR with which the user has started this target, or the target whose provisioner has started it.
+func (t *Root) UserDataDir() string {
+	return cmp.Or(t.Environ.Get(UserDataVariable), t.Environ.Get("TF_DATA_DIR"), stage.DataFolder)
+}
