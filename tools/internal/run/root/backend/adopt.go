@@ -15,7 +15,7 @@ func Adopt(t *target.Root, former target.Store) (adopted bool, err error) {
 	if !note.HasRun() || note.Declared {
 		return false, nil
 	}
-	for _, name := range []string{"workspace", filepath.Join("data", tfcli.RecordFile)} {
+	for _, name := range []string{"workspace", "chosen/backend", "chosen/workspace", filepath.Join("data", tfcli.RecordFile)} {
 		if text := fsutil.Load(former.Binding(name)); text != "" {
 			if err := fsutil.Save(t.Store.Binding(name), text); err != nil {
 				return false, err

@@ -46,14 +46,14 @@ func (b *Binding) context(workspace string) stateaddr.Context {
 	return stateaddr.Context{Workspace: workspace, Environ: b.Target.Environ, Dir: b.Dir, Checkout: b.Checkout}
 }
 
-// isAsWritten reports whether the initialized backend has its states where the code alone would have them.
-func (b *Binding) isAsWritten() bool {
+// hasStatesOf reports whether the initialized backend has its states where another one would have them.
+func (b *Binding) hasStatesOf(other tfcli.Backend) bool {
 	recorded := b.Target.Store.Record().Backend
 	if !b.AddressOf(recorded, tfcli.DefaultWorkspace).IsKnown() {
-		return b.Effective().Config.Includes(WithoutCredentials(recorded.Config))
+		return other.Config.Includes(WithoutCredentials(recorded.Config))
 	}
 	isSame := func(workspace string) bool {
-		return b.AddressOf(recorded, workspace).Same(b.AddressOf(b.Effective(), workspace))
+		return b.AddressOf(recorded, workspace).Same(b.AddressOf(other, workspace))
 	}
 	return isSame(tfcli.DefaultWorkspace) && isSame("other") // some settings locate only the other workspaces
 }
