@@ -3,11 +3,16 @@ package root
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/root/backend"
+	"rules_tf_mirror/tools/internal/run/root/target"
+	"rules_tf_mirror/tools/internal/run/root/workdir"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -123,14 +128,12 @@ func TestFrozenStoreWithoutChoices(t *testing.T) {
 	}
 }
 
-// A provisioner of //live:prod runs //live:child, which has its choices from the user's shell.
-func TestProvisionerRunsAnotherRoot(t *testing.T) {
-	p := withPartialBackend(t)
-	p.Setenv("TF_DATA_DIR", ".dev")
+// applyProvisioner applies //live:prod, and returns a function that runs a test in the environment of its provisioner.
+func (p *project) applyProvisioner() func(test func(*project)) {
 	p.write("live/main.tf", "resource terraform_data it {\nprovisioner \"local-exec\" { command = \"env > ../environ\" }\n}\n")
 	p.ok("apply", "-auto-approve")
-	asProvisioner := func(test func(*project)) {
-		t.Run("provisioner", func(t *testing.T) {
+	return func(test func(*project)) {
+		p.Run("provisioner", func(t *testing.T) {
 			for variable := range strings.Lines(fsutil.Load("environ")) {
 				if name, value, _ := strings.Cut(strings.TrimSpace(variable), "="); strings.HasPrefix(name, "TF") {
 					t.Setenv(name, value)
@@ -142,6 +145,13 @@ func TestProvisionerRunsAnotherRoot(t *testing.T) {
 			test(p)
 		})
 	}
+}
+
+// A provisioner of //live:prod runs //live:child, which has its choices from the user's shell.
+func TestProvisionerRunsAnotherRoot(t *testing.T) {
+	p := withPartialBackend(t)
+	p.Setenv("TF_DATA_DIR", ".dev")
+	asProvisioner := p.applyProvisioner()
 
 	p.Label = "//live:child"
 	p.ok("workspace", "new", "blue")
@@ -156,6 +166,50 @@ func TestProvisionerRunsAnotherRoot(t *testing.T) {
 	p.Setenv("TF_DATA_DIR", ".prod")
 	p.ok("workspace", "new", "prod")
 	asProvisioner(func(p *project) { p.stops(backend.ErrBypassedState, "plan") })
+
+	p.Setenv("TF_DATA_DIR", ".dev")
+	p.ok("workspace", "select", "green")
+	asProvisioner(func(p *project) {
+		p.Setenv("TF_DATA_DIR", ".prod")
+		p.stops(backend.ErrBypassedState, "destroy", "-auto-approve")
+	})
+}
+
+// An absolute TF_DATA_DIR has the plain tool's choices for the provisioner's own root.
+func TestProvisionerFollowsPlainTool(t *testing.T) {
+	for dataDir, want := range map[string]string{".data": "blue", t.TempDir(): "default"} {
+		t.Run(want, func(t *testing.T) {
+			p := withTerraform(t)
+			p.Setenv("TF_DATA_DIR", dataDir)
+			asProvisioner := p.applyProvisioner()
+			p.addLocalRoot("child", "")
+			p.plain("init")
+			p.plain("workspace", "new", "blue")
+			asProvisioner(func(p *project) { p.want(0, want, "workspace", "show") })
+		})
+	}
+}
+
+// A provisioner's run waits for one with another TF_DATA_DIR, but not for its parent, which waits for it.
+func TestProvisionerTakesItsTurn(t *testing.T) {
+	p := withTerraform(t)
+	asProvisioner := p.applyProvisioner()
+	for _, dir := range []string{"live", "child"} {
+		p.addLocalRoot(dir, "")
+		p.ok("workspace", "show")
+		other, err := workdir.Acquire(t.Context(), target.NewStore(p.checkout, p.Label).Shared(digest.Of(dir)), func() {})
+		p.must(err, other.Share())
+		const patience = 3 * time.Second
+		release := time.AfterFunc(map[string]time.Duration{"live": 20 * patience, "child": patience}[dir], func() { other.Release() })
+		asProvisioner(func(p *project) {
+			p.Setenv("TF_DATA_DIR", ".dev")
+			p.ok("workspace", "show")
+		})
+		if hasWaited := !release.Stop(); hasWaited != (dir == "child") {
+			t.Errorf("%s: has waited: %t", dir, hasWaited)
+		}
+		p.must(other.Release())
+	}
 }
 
 func TestMovedRootKeepsItsChoices(t *testing.T) {
@@ -170,4 +224,18 @@ func TestMovedRootKeepsItsChoices(t *testing.T) {
 	p.stops(backend.ErrBypassedState, "destroy", "-auto-approve")
 	p.Setenv("TF_DATA_DIR", ".prod")
 	p.unchanged("-var=text=prod")
+}
+
+func TestAbsoluteDataDirOfMovedRoot(t *testing.T) {
+	for name, dir := range map[string]string{"outside the checkout": "../data", "inside": "data"} {
+		t.Run(name, func(t *testing.T) {
+			p := withTerraform(t)
+			p.Setenv("TF_DATA_DIR", filepath.Join(p.checkout, dir))
+			p.addLocalRoot("app", "")
+			p.deployAt("prod")
+			p.must(os.Mkdir("stacks", 0o755))
+			p.moveTo("stacks/app")
+			p.unchanged("-var=text=prod")
+		})
+	}
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"rules_tf_mirror/tools/internal/format/digest"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/format/tfcli"
 	"rules_tf_mirror/tools/internal/run/root/install"
@@ -37,6 +38,7 @@ func (r *Runner) Command(ctx context.Context, line tfcli.CommandLine, unused ...
 		cmd.WaitDelay = r.Grace
 	}
 	env := r.Environ.Without("TF_CLI_ARGS", "TF_PLUGIN_CACHE_DIR=").ForPlugins().With(target.UserDataVariable, r.Target.UserDataDir())
+	env = env.With(target.ParentsVariable, env.Get(target.ParentsVariable)+digest.Of(r.Dir))
 	env = append(env, "PWD="+r.Target.Spell(r.Dir), "TF_DATA_DIR="+r.DataDir, "TF_IN_AUTOMATION=1")
 	if absent := slices.Concat(r.Providers.Absent(line.Command), unused); len(absent) > 0 {
 		env = env.With(tfcli.ReattachVariable, tfcli.WithPlaceholders(env.Get(tfcli.ReattachVariable), absent))

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/digest"
@@ -224,17 +225,23 @@ func (t *Root) ToolIdentity() string {
 
 // PlainData returns a file in the plain tool's data directory.
 func (t *Root) PlainData(name string) string {
-	dir := fsutil.Absolute(t.Source, t.Environ.Get("TF_DATA_DIR"))
-	if dir == "" || t.Store.Contains(dir) { // a provisioner of another target has started this one
-		dir = filepath.Join(t.Source, stage.DataFolder)
+	dir := t.UserDataDir()
+	if filepath.IsAbs(dir) && dir != t.Environ.Get("TF_DATA_DIR") { // it is that of the root whose provisioner has started this one
+		dir = stage.DataFolder
 	}
-	return filepath.Join(dir, name)
+	return filepath.Join(fsutil.Absolute(t.Source, dir), name)
 }
 
-// UserDataVariable passes the user's TF_DATA_DIR on to a provisioner, which inherits that of the target or unsets it.
-const UserDataVariable = "TFMIRROR_USER_DATA_DIR"
+// These variables tell a provisioner's run about the runs that wait for it.
+const (
+	UserDataVariable = "TFMIRROR_USER_DATA_DIR" // see UserDataDir
+	ParentsVariable  = "TFMIRROR_PARENTS"       // a digest of each one's working directory
+)
 
-// UserDataDir returns the TF_DATA_DIR with which the user has started this target, or the target whose provisioner has started it.
+// UserDataDir returns the user's TF_DATA_DIR. A provisioner that inherits that of a target, or unsets it, has the value of its parent.
 func (t *Root) UserDataDir() string {
-	return cmp.Or(t.Environ.Get(UserDataVariable), t.Environ.Get("TF_DATA_DIR"), stage.DataFolder)
+	if dir := t.Environ.Get("TF_DATA_DIR"); dir != "" && !strings.Contains(filepath.ToSlash(dir), "/"+StoreName+"/") {
+		return dir
+	}
+	return cmp.Or(t.Environ.Get(UserDataVariable), stage.DataFolder)
 }
