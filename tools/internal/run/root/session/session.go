@@ -85,7 +85,7 @@ func (s *Session) prepare(ctx context.Context) error {
 	}
 	s.Dir.Announce()
 	s.warnOfSiblings()
-	if !s.Line.ManagesWorkspaces() {
+	if !s.Line.ManagesWorkspaces() && s.Line.Command != "validate" {
 		if err := guard.CheckState(ctx, s.Backend, s.Line, s.Config.Records); err != nil {
 			return err
 		}
