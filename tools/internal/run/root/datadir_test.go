@@ -185,7 +185,11 @@ func TestProvisionerFollowsPlainTool(t *testing.T) {
 			p.addLocalRoot("child", "")
 			p.plain("init")
 			p.plain("workspace", "new", "blue")
-			asProvisioner(func(p *project) { p.want(0, want, "workspace", "show") })
+			asProvisioner(func(p *project) {
+				p.want(0, want, "workspace", "show")
+				p.Setenv("TF_DATA_DIR", "") // the plain tool then reads .terraform
+				p.want(0, "default", "workspace", "show")
+			})
 		})
 	}
 }

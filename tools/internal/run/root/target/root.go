@@ -225,8 +225,8 @@ func (t *Root) ToolIdentity() string {
 
 // PlainData returns a file in the plain tool's data directory.
 func (t *Root) PlainData(name string) string {
-	dir := t.UserDataDir()
-	if filepath.IsAbs(dir) && dir != t.Environ.Get("TF_DATA_DIR") { // it is that of the root whose provisioner has started this one
+	dir, own := t.UserDataDir(), t.Environ.Get("TF_DATA_DIR")
+	if own == "" || filepath.IsAbs(dir) && dir != own { // a provisioner has unset the variable, or it is meant for that provisioner's root
 		dir = stage.DataFolder
 	}
 	return filepath.Join(fsutil.Absolute(t.Source, dir), name)
