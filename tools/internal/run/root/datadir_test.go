@@ -243,3 +243,16 @@ func TestAbsoluteDataDirOfMovedRoot(t *testing.T) {
 		})
 	}
 }
+
+func TestProvisionerThatUnsetsDataDirFindsOrdinaryChoice(t *testing.T) {
+	p := withPartialBackend(t)
+	p.Setenv("TF_DATA_DIR", t.TempDir())
+	asProvisioner := p.applyProvisioner()
+	p.Setenv("TF_DATA_DIR", "")
+	p.Label = "//live:child"
+	p.ok("workspace", "new", "blue")
+	asProvisioner(func(p *project) {
+		p.Setenv("TF_DATA_DIR", "")
+		p.want(0, "blue", "plan")
+	})
+}
