@@ -32,6 +32,6 @@ func PlainSources(b *backend.Binding, line tfcli.CommandLine) (sources []Source,
 func NotCopied(b *backend.Binding, source Source, address stateaddr.Address) error {
 	t := b.Target
 	return fmt.Errorf("%w: %s has no resources in %s, and plain %s is initialized with %s, which may be another environment's.\n"+
-		"%s\nIf that is not the state of %[2]s: bazel run %[2]s -- init -reconfigure",
+		"%s\nIf that is not the state of %[2]s, add any -backend-config of your init to: bazel run %[2]s -- init -reconfigure",
 		backend.ErrMigration, t.Label, address, t.Tool, source.Address, stateaddr.MigrationAdvice(t.Label, source.Address, address))
 }
