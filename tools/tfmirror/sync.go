@@ -207,7 +207,7 @@ func (s *syncRun) printSummary() {
 		printable.Abridge(r.FirstPins, func(f pin.FirstPin) (kind, line string) {
 			return fmt.Sprintln(f.Source, f.Version, f.Former), f.Line(tool)
 		}),
-		describeChanges(changes, nil, tool, false),
+		describeChanges(joinRefs(changes), nil, tool, false),
 	)
 	for _, line := range lines {
 		fmt.Fprintln(s.stdout, printable.Line(line))
