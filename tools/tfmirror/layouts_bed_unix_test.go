@@ -99,8 +99,17 @@ func (c layoutCell) releaseProviders() (version string) {
 	return version
 }
 
+func (l layout) filesOfModule(name, text string) registry.Files {
+	files := registry.Files{"main.tf": text}
+	if name == "appnet" && l.has("tested") {
+		files["tests/app.tftest.hcl"] = "run \"setup\" {\n  module { source = \"./tests/setup\" }\n}\n"
+		files["tests/setup/main.tf"] = needs("other", "1.0.0")
+	}
+	return files
+}
+
 func (c layoutCell) publishModule(name, version, text string) {
-	archive := registry.Files{"main.tf": "# " + name + version + "\n" + text}.TarGz()
+	archive := c.filesOfModule(name, "# "+name+version+"\n"+text).TarGz()
 	c.reg.Host(host).Module("acme/"+name+"/aws").Version(version, "").Archive(archive, 0)
 	c.contents[sourceNamed(name)+"/"+version] = string(archive)
 }
@@ -111,7 +120,7 @@ func taggedSource(name string) string {
 
 func (c layoutCell) pushModule(name, text string) {
 	repository := c.reg.Host("github.com").Repository("acme/" + name)
-	commit := repository.Commit(registry.Files{"main.tf": text})
+	commit := repository.Commit(c.filesOfModule(name, text))
 	repository.Tag("v1.0.0", commit)
 	archive := string(c.download(repository.ArchiveURL(commit)))
 	c.contents[taggedSource(name)+"/"] = archive

@@ -13,6 +13,7 @@ import (
 	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/lockfile"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -73,6 +74,25 @@ func (c layoutCell) adoptAndUpgrade() {
 	}
 	c.git("clean", "-dffX")
 	c.expectRuns(upgradedDir, upgraded, "init")
+	if c.has("tested") {
+		c.expectSame("plain init has installed the test's provider", !c.has("older"), first["other"] != "")
+		c.expectCallerWithoutTests()
+	}
+}
+
+// expectCallerWithoutTests adds a directory that calls the source. Only a root module gets the provider of its tests.
+func (c layoutCell) expectCallerWithoutTests() {
+	const callingDir = "caller"
+	c.write(callingDir+"/main.tf", localBackend+moduletest.Call("app", sourceNamed("appnet"), "1.0.0"))
+	c.runLock(nil)
+	c.passes(callingDir, append(c.mirrored(), string(c.tool), "init")...)
+	for name, text := range map[string]string{
+		"--tree": c.runLock(nil, "--tree", "--root=//"+callingDir), "init": c.read(callingDir + "/" + stage.LockFile),
+	} {
+		if !strings.Contains(text, sourceNamed("demo")) || strings.Contains(text, sourceNamed("other")) {
+			c.Errorf("%s has other providers than demo in %s:\n%s", name, callingDir, text)
+		}
+	}
 }
 
 // useWithoutRules commits the layout after a plain init, and returns what the next plain init would install.
