@@ -64,7 +64,8 @@ plan:
   resource_group: production
   environment: { name: plan, action: prepare } # for the variables of this job
   script:
-    - .git/roots ci plan --diff --lock-timeout=5m
+    - if [ "$CI_PIPELINE_SOURCE" = web ]; then all=true; else all=false; fi # New pipeline plans every root
+    - .git/roots ci plan --diff --lock-timeout=5m --all=$all
   artifacts: { when: always, paths: [plans.gpg, plans/summary.md] }
 
 apply:

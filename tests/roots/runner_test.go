@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -152,7 +153,8 @@ func (r runner) gitHub(file, name string, t trigger) jobResult {
 		"sender": forges.Reviewer, "inputs": map[string]string{"plans": t.plans}, "pull_request": map[string]int{"number": 7},
 	})
 	r.must(err, os.WriteFile(temp+"/event", event, 0o600))
-	expand := strings.NewReplacer("${{ secrets.PLAN_KEY }}", planKey, "${{ github.token }}", forges.Token)
+	expand := strings.NewReplacer("${{ secrets.PLAN_KEY }}", planKey, "${{ github.token }}", forges.Token,
+		"${{ github.event_name == 'workflow_dispatch' }}", strconv.FormatBool(t.event == "workflow_dispatch"))
 	conclusion := succeeded
 	for _, step := range job.Steps {
 		if step.Uses == forges.SetupAction {
@@ -172,7 +174,7 @@ func (r runner) gitHub(file, name string, t trigger) jobResult {
 			}
 		}
 		interrupt := func(shell *os.Process) error { return shell.Signal(os.Interrupt) }
-		if outcome := r.script(step.Run, env, log, t.cancelOn, interrupt); conclusion == succeeded {
+		if outcome := r.script(expand.Replace(step.Run), env, log, t.cancelOn, interrupt); conclusion == succeeded {
 			conclusion = outcome
 		}
 		if conclusion == cancelled {
@@ -204,7 +206,10 @@ func (r runner) gitLab(name string, t trigger) jobResult {
 		"CI_MERGE_REQUEST_DIFF_BASE_SHA": strings.TrimSpace(base), "CI_PROJECT_URL": r.top + "/origin", "REPO_TOKEN": forges.Token,
 	}
 	variables["CI_JOB_ID"] = rand.Text()
-	if t.event == "push" {
+	variables["CI_PIPELINE_SOURCE"] = map[string]string{
+		"push": "push", "pull_request": "merge_request_event", "workflow_dispatch": "web",
+	}[t.event]
+	if t.event != "pull_request" {
 		maps.Copy(variables, map[string]string{"PLAN_KEY": planKey, "AWS_ROLE_ARN": "made-up", "AWS_ID_TOKEN": idToken})
 		maps.Copy(variables, map[string]string{"CI_COMMIT_BRANCH": deployed, "PLANS_ID": t.plans})
 	}

@@ -137,7 +137,8 @@ func checkMissingApproval(r runner) {
 	// A push that affects no root needs no approval.
 	r.api.Set(approved)
 	r.sh(0, "git commit -q --allow-empty -m nothing")
-	r.equal(r.gitHub(deployWorkflow, "plan", push).want(succeeded).outputs, "")
+	r.equal(r.gitHub(deployWorkflow, "plan", push).want(succeeded, "--all").outputs, "")
+	r.gitHub(deployWorkflow, "plan", emptyDispatch).want(succeeded, "db:dev</code> | unchanged", "app:prod</code> | unchanged")
 }
 
 // checkPreview previews a deleted stack, an invalid variable, and a change to a state that an apply has locked.
@@ -220,6 +221,9 @@ func checkGitLab(r runner) {
 	r.gitLab("apply", approval(plan)).want(succeeded)
 	r.sh(1, "grep tainted late/terraform.tfstate")
 	r.sh(1, "git -C ../origin.git show refs/applied/default:record.json | grep //slow")
+
+	r.equal(strings.Contains(r.gitLab("plan", push).want(succeeded).summary, "late:tf"), false)
+	r.gitLab("plan", emptyDispatch).want(succeeded, "late:tf</code> | unchanged")
 }
 
 // checkSwitchBack runs the earlier workflow again. The tag is gone, so it plans every root.
