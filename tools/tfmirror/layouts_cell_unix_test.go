@@ -198,6 +198,12 @@ func (c layoutCell) expectEarlierLockToPass(flags ...string) {
 		if gainsRecords := c.shape == "stack-remote-own" && c.has("nested"); !gainsRecords { // see tgunits.NoOwnModules
 			c.expectSettled(anyWarning)
 		}
+		if isLast := len(flags) > 0; isLast && c.has("tested") { // its facts may lack the source's tests
+			c.runLock(anyWarning, "--check=full")
+			c.runLock(anyWarning, "--refresh")
+			c.git("clean", "-dffX")
+			c.passes(upgradedDir, append(c.mirrored(), c.command("plan")...)...)
+		}
 		return
 	}
 	c.git("clean", "-dffX")

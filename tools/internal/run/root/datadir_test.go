@@ -128,6 +128,33 @@ func TestFrozenStoreWithoutChoices(t *testing.T) {
 	}
 }
 
+// These files are from f867457c. With TF_DATA_DIR=.data, plain init has chosen other.tfstate, and then the target has chosen blueState.
+var filesOfF867457c = map[string]string{
+	".bazel-tf/live+prod/backend.json": `{"Dir":"live","Attribute":"055539df4a0b804c58caf46c0cd2941af10d64c1395ddd8e50b5f55d945841e6",` +
+		`"Moved":false,"Plain":"a9a83b2ddeb2661fb4bf257369542d54c197db67a74e67f8080f507c960a80fc","Follows":false,"Bypassed":null,` +
+		`"Typed":{"workspace_dir":"1d8fc6ceb1f94c6326d6d5483d258fcb2e179e9869325b245d105c2219bf69fd"}}`,
+	".bazel-tf/live+prod/chosen/backend": `{"Last":"a368855edf322468deb03c39c4a8202dd510d8b0b17e84343e559d0a06da49fe",` +
+		`"ByDataDir":{".data":"a368855edf322468deb03c39c4a8202dd510d8b0b17e84343e559d0a06da49fe"}}`,
+	".bazel-tf/live+prod/chosen/workspace":       `{"Last":"blue","ByDataDir":{".data":"blue"}}`,
+	".bazel-tf/live+prod/data/environment":       "blue",
+	".bazel-tf/live+prod/data/terraform.tfstate": recordOfFbb1381c,
+	".bazel-tf/live+prod/workspace":              "blue",
+	"live/.data/terraform.tfstate": `{"version": 3, "terraform_version": "1.15.5",
+"backend": {"type": "local", "config": {"path": "other.tfstate", "workspace_dir": null}, "hash": 666019178}}`,
+}
+
+// Its note does not say when the plain tool's record was written, which must not pass for a new init.
+func TestFrozenChosenStates(t *testing.T) {
+	p := withPartialBackend(t)
+	p.Setenv("TF_DATA_DIR", ".data")
+	p.write(blueState, fmt.Sprintf(stateWithResource, "blue"))
+	for name, text := range filesOfF867457c {
+		p.write(name, text)
+	}
+	p.want(0, "blue", "output", "it")
+	p.want(0, "1 destroyed", "destroy", "-auto-approve")
+}
+
 // applyProvisioner applies //live:prod, and returns a function that runs a test in the environment of its provisioner.
 func (p *project) applyProvisioner() func(test func(*project)) {
 	p.write("live/main.tf", "resource terraform_data it {\nprovisioner \"local-exec\" { command = \"env > ../environ\" }\n}\n")
