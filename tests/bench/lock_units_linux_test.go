@@ -42,6 +42,11 @@ func lockedUnitsJob(b *testing.B, units int) *job {
 		j.writeBelow(b, fmt.Sprintf("live/e%d/env.hcl", i/10), `locals { version = "~> 1.0" }`)
 		j.writeBelow(b, fmt.Sprintf("live/e%d/u%d/terragrunt.hcl", i/10, i), computedUnit)
 	}
+	j.lockUnits(b)
+	return j
+}
+
+func (j *job) lockUnits(b *testing.B) {
 	j.write(b, ".gitignore", "/.cache\n") // this is also the home directory
 	j.write(b, "MODULE.bazel.lock", "{\n  \"lockFileVersion\": 26,\n  \"moduleExtensions\": {},\n  \"facts\": {}\n}\n")
 	j.writeJSON(b, "request.json", map[string]any{
@@ -50,7 +55,6 @@ func lockedUnitsJob(b *testing.B, units int) *job {
 	})
 	j.run(b, j.command(b, "git", "init -q"))
 	j.run(b, j.command(b, j.helper, lockPattern))
-	return j
 }
 
 // BenchmarkLockUnits measures the lock target under serve_units. It evaluates each unit, and verifies their source once.
