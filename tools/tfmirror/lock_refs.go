@@ -1,12 +1,10 @@
 package main
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/mirror/module"
-	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 )
 
@@ -14,39 +12,37 @@ import (
 const changedRef resolution.Action = "ref"
 
 // joinRefs makes one change of a removal and an addition, where a directory loses exactly one ref of a Git module and gains exactly one.
-// The result has no order, and may repeat a change.
 func joinRefs(changes []resolution.Change) (joined []resolution.Change) {
-	type called struct{ dir, repository, subdir string }
-	groups := map[called][]resolution.Change{}
+	type key struct {
+		action           resolution.Action
+		repository, call string
+	}
+	refs := map[key][]string{}
 	for _, c := range changes {
-		repository, _, hasRef := strings.Cut(module.Shown(c.Source), "?ref=")
-		if !hasRef || len(c.Subdirs) == 0 {
-			joined = append(joined, c)
-			continue
-		}
-		for _, subdir := range c.Subdirs {
-			at := called{pin.LockDirOf(c.Root), repository, subdir}
-			groups[at] = append(groups[at], c)
+		repository, ref, _ := strings.Cut(module.Shown(c.Source), "?ref=")
+		for _, call := range c.Calls {
+			if k := (key{c.Action, repository, call}); !slices.Contains(refs[k], ref) {
+				refs[k] = append(refs[k], ref)
+			}
 		}
 	}
-	for at, group := range groups {
-		slices.SortFunc(group, func(a, b resolution.Change) int {
-			return cmp.Or(cmp.Compare(a.Action, b.Action), cmp.Compare(a.Source, b.Source))
-		})
-		group = slices.CompactFunc(group, func(a, b resolution.Change) bool { return a.Source == b.Source }) // as of a unit and its own files
-		if len(group) != 2 || group[0].Action != resolution.Added || group[1].Action != resolution.Removed {
-			joined = append(joined, group...)
-			continue
+	isOneRef := func(refs []string) bool { return len(refs) == 1 && refs[0] != "" }
+	for _, c := range changes {
+		repository, _, _ := strings.Cut(module.Shown(c.Source), "?ref=")
+		stays := len(c.Calls) == 0
+		for _, call := range c.Calls {
+			lost, gained := refs[key{resolution.Removed, repository, call}], refs[key{resolution.Added, repository, call}]
+			if !isOneRef(lost) || !isOneRef(gained) || lost[0] == gained[0] { // with another depth, only the commits would show a moved tag
+				stays = true
+			} else if c.Action == resolution.Added {
+				now := gained[0] + " (" + shortVersion(c.Source, c.New) + ")"
+				joined = append(joined,
+					resolution.Change{Action: changedRef, Root: c.Root, Source: repository, Old: lost[0], New: now, RequiredBy: c.RequiredBy})
+			}
 		}
-		refOf := func(c resolution.Change) string {
-			return strings.TrimPrefix(module.Shown(c.Source), at.repository+"?ref=")
+		if stays {
+			joined = append(joined, c)
 		}
-		c := group[0]
-		c.Old = refOf(group[1])
-		c.New = refOf(c) + " (" + shortVersion(c.Source, c.New) + ")"
-		c.Action = changedRef
-		c.Source = at.repository
-		joined = append(joined, c)
 	}
 	return joined
 }
