@@ -45,21 +45,14 @@ func Few(names []string) string {
 	return strings.Join(examples, ", ")
 }
 
-// Detail returns indented lines with a title and a few names, or "" if there are none.
+// Detail returns indented lines with a title and some names.
 func Detail(title string, names []string) string {
-	if len(names) == 0 {
-		return ""
-	}
-	examples, more := Examples(names)
 	var words []string
-	for i, name := range examples {
-		if i < len(examples)-1 {
+	for i, name := range names {
+		if i < len(names)-1 {
 			name += ","
 		}
 		words = append(words, Line(name))
-	}
-	if more > 0 {
-		words = append(words, fmt.Sprintf("and %d more", more))
 	}
 	return Wrap("  "+title, words)
 }
