@@ -27,6 +27,7 @@ func testUnsavedState(m monorepo) {
 		value, _ := m.sh(0, "terraform output -raw -state="+file+" env")
 		m.equal(value, env)
 		m.equal(strings.Count(out, file), 1)
+		m.sh(0, "rm "+file) // it would stop `ci plan` in a later subtest
 	}
 }
 
