@@ -222,6 +222,7 @@ func checkGitLab(r runner) {
 	r.sh(1, "grep tainted late/terraform.tfstate")
 	r.sh(1, "git -C ../origin.git show refs/applied/default:record.json | grep //slow")
 
+	r.sh(0, "rm late/started") // an untracked file affects its root
 	r.equal(strings.Contains(r.gitLab("plan", push).want(succeeded).summary, "late:tf"), false)
 	r.gitLab("plan", emptyDispatch).want(succeeded, "late:tf</code> | unchanged")
 }
