@@ -1,7 +1,6 @@
 package testtools
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"net/http"
@@ -24,16 +23,7 @@ func StartMoto(t testing.TB) Moto {
 	port := fmt.Sprint(freePorts(t, 1)[0])
 	cmd := exec.CommandContext(t.Context(), Optional(t, "MOTO"), "-H", "127.0.0.1", "-p", port)
 	cmd.Env = []string{"MOTO_EC2_LOAD_DEFAULT_AMIS=false"}
-	var log bytes.Buffer
-	cmd.Stderr = &log
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := cmd.Wait(); t.Failed() { // the context has killed it, unless it has ended by itself
-			t.Logf("moto: %v\n%s", err, log.Bytes()[max(log.Len()-2000, 0):])
-		}
-	})
+	startServer(t, "moto", cmd)
 	m := Moto{S3{URL: "http://127.0.0.1:" + port}}
 	var err error
 	for range 1000 {

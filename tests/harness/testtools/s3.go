@@ -1,10 +1,8 @@
 package testtools
 
 import (
-	"bytes"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -47,32 +45,11 @@ func StartS3(t testing.TB) *S3 {
 	}
 	cmd.Dir = dir
 	cmd.Env = []string{}
-	var log bytes.Buffer
-	cmd.Stderr = &log
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := cmd.Wait(); t.Failed() { // the context has killed it, unless it has ended by itself
-			t.Logf("the S3 server: %v\n%s", err, log.Bytes()[max(log.Len()-2000, 0):])
-		}
-	})
+	startServer(t, "the S3 server", cmd)
 	s := &S3{URL: fmt.Sprintf("http://127.0.0.1:%d", ports[0])}
 	s.awaitPut(t, "")      // the bucket
 	s.awaitPut(t, "ready") // a volume
 	return s
-}
-
-func freePorts(t testing.TB, n int) (ports []int) {
-	for range n {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer listener.Close()
-		ports = append(ports, listener.Addr().(*net.TCPAddr).Port)
-	}
-	return ports
 }
 
 func (s *S3) awaitPut(t testing.TB, key string) {
