@@ -99,8 +99,7 @@ func (r *Revision) Untracked(ctx context.Context) ([]string, error) {
 // Prefetch has a partial clone fetch the old content of changed files in one request, instead of one for each. If that fails, the
 // revision is offline from then on.
 func (r *Revision) Prefetch(ctx context.Context, pathspecs ...string) {
-	const settings = `^(extensions\.partialclone|remote\..*\.promisor)$`
-	if _, err := r.objects().Run(ctx, "config", "--get-regexp", settings); err != nil {
+	if !r.repo.IsPartial(ctx) {
 		return
 	}
 	if _, err := r.workTree().Run(ctx, slices.Concat([]string{"diff-index", "--shortstat", r.Name, "--"}, pathspecs)...); err != nil {
