@@ -1,6 +1,7 @@
 package git
 
 import (
+	"errors"
 	"os/exec"
 	"path/filepath"
 	"runtime"
@@ -62,4 +63,20 @@ func TestLinksAreFollowedOnlyOnRequest(t *testing.T) {
 	want["link"] = []byte("old\n")
 	texts, err = head.ReadThroughLinks(t.Context(), names)
 	expect(t, want, texts, err)
+}
+
+// The workspace has five files of 27 bytes in all. The one outside it does not count.
+func TestCopyToCountsFirst(t *testing.T) {
+	head := editedWorkspace(t)
+	for _, c := range []struct {
+		maxFiles, maxBytes, copied int
+		want                       error
+	}{{5, 27, 5, nil}, {4, 27, 0, ErrTooLarge}, {5, 26, 0, ErrTooLarge}} {
+		dir := t.TempDir()
+		err := head.CopyTo(t.Context(), dir, c.maxFiles, c.maxBytes)
+		files, _ := filepath.Glob(filepath.Join(dir, "ws", "*"))
+		if !errors.Is(err, c.want) || len(files) != c.copied {
+			t.Errorf("%+v: copied %q, with the error %v", c, files, err)
+		}
+	}
 }
