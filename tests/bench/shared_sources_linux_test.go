@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -71,16 +72,33 @@ func sharedSourcesJob(b *testing.B) *job {
 	return j
 }
 
-// BenchmarkSharedSources measures the check of an unchanged lock. With BASELINE_HELPER, the tfmirror of another commit takes turns with
-// ours, and the ratios of ours to it are reported too.
+// BenchmarkSharedSources measures the check of an unchanged lock, and of a changed one, for which it also reads the base. With
+// BASELINE_HELPER, the tfmirror of another commit takes turns with ours, and the ratios of ours to it are reported too.
 //
 //	go test -run '^$' -bench SharedSources -benchtime 5x ./tests/bench
 func BenchmarkSharedSources(b *testing.B) {
+	j := sharedSourcesJob(b)
+	b.Run("unchanged", j.measureCheck)
+
+	j.reg.Host("registry.terraform.io").Provider("acme/p000").Version("1.1.0", platforms)
+	j.run(b, j.command(b, j.helper, lockPattern+" --upgrade --root=//live/a0/..."))
+	j.run(b, j.command(b, "git", "commit --quiet --all --message=upgrade"))
+	j.run(b, j.command(b, j.helper, lockPattern+" --upgrade --root=//live/a1/...")) // the base has that version, so no request is needed
+	j.run(b, j.command(b, "git", "add --all"))
+	out, err := j.command(b, j.helper, lockPattern+" --check --base HEAD --json").Output()
+	var report struct{ Changes, Warnings, Notes []any }
+	if err != nil || json.Unmarshal(out, &report) != nil || len(report.Changes) == 0 || len(report.Warnings)+len(report.Notes) > 0 {
+		b.Fatalf("want changes, and a comparison without a warning: %v, %v, %v", err, report.Warnings, report.Notes)
+	}
+	b.Run("changed", j.measureCheck)
+}
+
+func (j *job) measureCheck(b *testing.B) {
 	gnuTime, err := exec.LookPath("time") // see BenchmarkPattern
 	if err != nil {
 		b.Skip("GNU time is not on PATH")
 	}
-	j, usage := sharedSourcesJob(b), filepath.Join(b.TempDir(), "usage")
+	usage := filepath.Join(b.TempDir(), "usage")
 	baseline := *j
 	baseline.helper = os.Getenv("BASELINE_HELPER")
 	check := patternStep{name: "check", args: lockPattern + " --check --base HEAD"}

@@ -15,8 +15,8 @@ import (
 // upgradeProviders is the number of providers of an upgradeJob. Each directory requires one.
 const upgradeProviders = 10
 
-// upgradeJob has committed a lock with some arguments. Since then, acme/p000 has had a release.
-func upgradeJob(b *testing.B, directories int, lockArgs string) *job {
+// upgradeJob has committed a lock with some arguments. Since then, acme/p000 has had a release. Each format names that many directories.
+func upgradeJob(b *testing.B, directories int, lockArgs string, formats ...string) *job {
 	j := &job{reg: registry.Start(b), dir: b.TempDir(), helper: testtools.Helper(b)}
 	host := j.reg.Host("registry.terraform.io")
 	publish := func(i int, version string) {
@@ -26,7 +26,9 @@ func upgradeJob(b *testing.B, directories int, lockArgs string) *job {
 		publish(i, "1.0.0")
 	}
 	for i := range directories {
-		j.writeBelow(b, fmt.Sprintf("d%d/main.tf", i), fmt.Sprintf(requires, i%upgradeProviders, "~> 1.0"))
+		for _, format := range formats {
+			j.writeBelow(b, fmt.Sprintf(format, i)+"/main.tf", fmt.Sprintf(requires, i%upgradeProviders, "~> 1.0"))
+		}
 	}
 	j.write(b, ".gitignore", "/.cache\n.terraform/\n") // this is also the home directory
 	j.writeBelow(b, ".cache/plugins/README", "")
@@ -83,13 +85,13 @@ func BenchmarkUpgrade(b *testing.B) {
 		directories int
 	}{{"1000/tfmirror", lockPattern, 1000}, {"100/tfmirror_lock_files", withLockFiles, 100}, {"100/tfmirror", lockPattern, 100}} {
 		b.Run(c.name, func(b *testing.B) {
-			j := upgradeJob(b, c.directories, c.args)
+			j := upgradeJob(b, c.directories, c.args, "d%d")
 			j.measureUpgrade(b, func() []*exec.Cmd { return []*exec.Cmd{j.command(b, j.helper, c.args+" --upgrade=acme/p000")} })
 		})
 	}
 	b.Run("100/terraform", func(b *testing.B) {
 		terraform := testtools.Terraform(b)
-		j := upgradeJob(b, 100, withLockFiles)
+		j := upgradeJob(b, 100, withLockFiles, "d%d")
 		j.measureUpgrade(b, func() (commands []*exec.Cmd) {
 			for i := 0; i < 100; i += upgradeProviders {
 				lock := "providers lock -enable-plugin-cache -platform=" + strings.Join(platforms, " -platform=")
@@ -102,4 +104,36 @@ func BenchmarkUpgrade(b *testing.B) {
 			return commands
 		})
 	})
+}
+
+// BenchmarkPromotion gives 1,000 directories the versions of 1,000 others. A plain upgrade of the same directories takes turns with it, and
+// has to write the same files. In the last layout, no directory has a twin, so each follows all 1,000.
+//
+//	go test -run '^$' -bench Promotion -benchtime 5x ./tests/bench
+func BenchmarkPromotion(b *testing.B) {
+	for _, c := range []struct{ name, dev, prod string }{
+		{"environment_first", "dev/d%d", "prod/d%d"}, {"environment_last", "d%d/dev", "d%d/prod"}, {"no_twins", "dev/d%d", "prod/p%d"},
+	} {
+		b.Run(c.name, func(b *testing.B) {
+			j := upgradeJob(b, 1000, lockPattern, c.dev, c.prod)
+			j.run(b, j.command(b, j.helper, lockPattern+" --upgrade --root=//**/dev/..."))
+			j.run(b, j.command(b, "git", "commit -qam dev"))
+			upgradeProd := func(flag string) time.Duration {
+				j.run(b, j.command(b, "git", "restore --source=HEAD ."))
+				cmd := j.command(b, j.helper, lockPattern+" --upgrade --root=//**/prod/... "+flag)
+				j.run(b, cmd)
+				return cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+			}
+			var plain, promoted time.Duration
+			for b.Loop() {
+				plain += upgradeProd("")
+				j.run(b, j.command(b, "git", "add -A"))
+				promoted += upgradeProd("--like=//**/dev/...")
+				j.run(b, j.command(b, "git", "diff --exit-code"))
+			}
+			b.ReportMetric(promoted.Seconds()/float64(b.N), "cpu-s/op")
+			b.ReportMetric(promoted.Seconds()/plain.Seconds(), "cpu/plain")
+			b.ReportMetric(0, "ns/op") // leaves the column out
+		})
+	}
 }
