@@ -69,7 +69,7 @@ var refusedLocks = []struct {
 	{"version: variable", block("version = var.version"), "Variables not allowed", 2},
 	{"version: function", block(`version = upper("1.0.0")`), "Function calls not allowed", 2},
 	{"constraints: null", block(v100, "constraints = null"), "null value is not allowed", 3},
-	{"constraints: unparsable", block(v100, `constraints = "newest"`), `version constraint "newest"`, 3},
+	{"constraints: unparsable", block(v100, `constraints = "newest"`), `"newest" is not a version`, 3},
 	{"constraints: spacing", block(v100, `constraints = ">=1.0.0"`), `must be written as ">= 1.0.0"`, 3},
 	{"constraints: order", block(v100, `constraints = "< 2.0.0, >= 1.0.0"`),
 		`must be written as ">= 1.0.0, < 2.0.0"`, 3},

@@ -141,7 +141,7 @@ func TestFailures(t *testing.T) {
 	fails(t, one("terraform", "1.0.2"), fact.WrongChecksum, "terraform_1.0.2_", "terraform_1.0.0_linux_amd64.zip")
 	fails(t, one("terraform", "1.0.9"), fact.NotFound, "terraform_1.0.9_SHA256SUMS")
 	fails(t, one("terraform", "~> 2.0"), fact.NoMatchingVersion, "terraform ~> 2.0: ", "none of 4", "1.0.3")
-	fails(t, one("terraform", "newest"), fact.BadConstraint, "newest")
+	fails(t, one("terraform", "latest"), fact.BadConstraint, `"latest" is not a version`)
 	fails(t, one("tofu", "1.5.0"), fact.Unsigned, "cannot be verified", "tofu_1.5.0_SHA256SUMS.gpgsig")
 	fails(t, one("vault", "1.5.0"), fact.BadAddress, "vault")
 	fails(t, one("tflint", "~> 1.5"), fact.BadConstraint, "exact version")
