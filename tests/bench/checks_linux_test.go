@@ -140,9 +140,12 @@ func (m *monorepo) run(cmd *exec.Cmd) {
 
 // awsProvider returns the binary without its debug symbols, as HashiCorp releases it. With them, plain terraform would have a third
 // more to hash in each command.
-func awsProvider(b *testing.B) string {
-	stripped := filepath.Join(b.TempDir(), "aws")
-	if out, err := exec.CommandContext(b.Context(), "strip", "-o", stripped, testtools.AWSProvider(b)).CombinedOutput(); err != nil {
+func awsProvider(b *testing.B) string { return strip(b, testtools.AWSProvider(b)) }
+
+// strip returns a copy of a binary without its debug symbols.
+func strip(b *testing.B, binary string) string {
+	stripped := filepath.Join(b.TempDir(), filepath.Base(binary))
+	if out, err := exec.CommandContext(b.Context(), "strip", "-o", stripped, binary).CombinedOutput(); err != nil {
 		b.Fatalf("strip: %v\n%s", err, out)
 	}
 	return stripped
