@@ -20,7 +20,7 @@ func (d *dependencyLock) warnOfRemovals(tool provider.Tool, report *Report) {
 		}
 		if i := slices.IndexFunc(d.entries, continues); i >= 0 {
 			report.warn("%s: replaced %s with %s, which is its address for %s", d.path, old.Provider, d.entries[i].Provider, tool)
-		} else {
+		} else if !d.isForState(old) { // which only --prune removes
 			report.warn("%s: removed %s %s, which the configuration in that directory does not require. "+
 				"To keep it, restore the file and add the provider to required_providers", d.path, old.Provider, old.Version)
 		}
