@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"io/fs"
 	"os"
+	"sync"
 )
 
 // Load returns the text of a file, which is empty if it cannot be read.
@@ -37,4 +38,20 @@ func saveJSON(path string, value any, mode fs.FileMode) error {
 		return err
 	}
 	return save(path, string(text), mode)
+}
+
+var scratchDirs sync.Map
+
+// ScratchDir creates a private temporary directory. The caller removes it; RemoveScratchDirs does if a signal leaves the caller no time.
+func ScratchDir(prefix string) (string, error) {
+	dir, err := os.MkdirTemp(Canonical(os.TempDir()), prefix)
+	scratchDirs.Store(dir, nil)
+	return dir, err
+}
+
+// RemoveScratchDirs is for a process that is about to exit.
+func RemoveScratchDirs() {
+	for dir := range scratchDirs.Range {
+		_ = os.RemoveAll(dir.(string))
+	}
 }

@@ -2,10 +2,12 @@ package git
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -116,5 +118,44 @@ func (r *Revision) Export(ctx context.Context, dir string) error {
 	if err == nil {
 		_, err = runner.Run(ctx, "checkout-index", "--all", "--prefix="+filepath.ToSlash(dir)+"/tree/")
 	}
+	return err
+}
+
+// CopyTo makes an empty directory a repository without commits, which tracks the revision's files in and below the revision's directory.
+// Unlike Export, it only borrows the objects of the user's repository, and uses none of the user's configuration. So it fetches nothing,
+// runs no hook, and runs no filter, which could decrypt secrets.
+func (r *Revision) CopyTo(ctx context.Context, dir string, maxFiles, maxBytes int) error {
+	out, err := r.repo.Offline().Line(ctx, "rev-parse", "--show-object-format", r.Name+"^{commit}", "--git-path", "objects")
+	if err != nil {
+		return err
+	}
+	lines := strings.SplitN(out, "\n", 3)
+	format, tree, objects := lines[0], lines[1]+":"+r.prefix, lines[2]
+	if !filepath.IsAbs(objects) {
+		objects = filepath.Join(r.repo.Dir, objects)
+	}
+	unconfigured := Runner{Dir: dir, Env: []string{
+		"HOME=" + os.DevNull, "XDG_CONFIG_HOME=", "GIT_CONFIG_GLOBAL=" + os.DevNull, "GIT_CONFIG_NOSYSTEM=1", "GIT_CONFIG_COUNT=0",
+		"GIT_CONFIG_PARAMETERS=", "GIT_DEFAULT_HASH=" + format,
+	}}
+	if _, err := unconfigured.Run(ctx, "init", "--template="); err != nil {
+		return err
+	}
+	if err := os.WriteFile(filepath.Join(dir, ".git", "objects", "info", "alternates"), []byte(objects+"\n"), 0o600); err != nil {
+		return err
+	}
+	listing, err := unconfigured.Run(ctx, "ls-tree", "-r", "-z", "--long", tree)
+	if err != nil || strings.Contains(listing, " BAD\t") { // in place of a size
+		return errors.New("this partial clone lacks some of its files")
+	}
+	entries, total := SplitNul(listing), 0
+	for _, entry := range entries {
+		size, _ := strconv.Atoi(strings.Fields(entry)[3]) // a submodule has none
+		total += size
+	}
+	if len(entries) > maxFiles || total > maxBytes {
+		return fmt.Errorf("it has more than %d files or %d MiB", maxFiles, maxBytes>>20)
+	}
+	_, err = unconfigured.Run(ctx, "read-tree", "-u", "--prefix="+r.prefix, tree)
 	return err
 }
