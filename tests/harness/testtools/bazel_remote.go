@@ -1,6 +1,7 @@
 package testtools
 
 import (
+	"fmt"
 	"net"
 	"os"
 	"os/exec"
@@ -18,9 +19,10 @@ func StartBazelRemote(t testing.TB, env []string) string {
 	if program == "" {
 		t.Skip("BAZEL_REMOTE names no bazel-remote; tests/cmd/bazel_remote/go.mod says how to build it")
 	}
-	address := freeAddress(t)
+	ports := freePorts(t, 2)
+	address := fmt.Sprintf("127.0.0.1:%d", ports[0])
 	cmd := exec.Command(program, "--dir="+t.TempDir(), "--max_size=5", "--grpc_address="+address,
-		"--http_address="+freeAddress(t), "--experimental_remote_asset_api")
+		fmt.Sprintf("--http_address=127.0.0.1:%d", ports[1]), "--experimental_remote_asset_api")
 	cmd.Env = env
 	cmd.Stderr = t.Output()
 	if err := cmd.Start(); err != nil {
@@ -39,15 +41,4 @@ func StartBazelRemote(t testing.TB, env []string) string {
 	}
 	t.Fatalf("%s does not listen on %s", program, address)
 	return ""
-}
-
-// freeAddress returns an address of this machine that nobody listens on.
-func freeAddress(t testing.TB) string {
-	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_ = listener.Close()
-	return listener.Addr().String()
 }

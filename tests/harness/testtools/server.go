@@ -2,6 +2,8 @@ package testtools
 
 import (
 	"bytes"
+	"fmt"
+	"math/rand/v2"
 	"net"
 	"os/exec"
 	"testing"
@@ -22,14 +24,20 @@ func startServer(t testing.TB, name string, cmd *exec.Cmd) {
 	})
 }
 
+// freePorts returns unused ports for a server that binds them itself, which can take seconds. They lie below the ephemeral ports, which
+// the system would meanwhile give to other tests' sockets.
 func freePorts(t testing.TB, n int) (ports []int) {
-	for range n {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
+	const lowest, firstEphemeral = 10000, 32768
+	for _, offset := range rand.Perm(firstEphemeral - lowest) {
+		listener, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", lowest+offset))
 		if err != nil {
-			t.Fatal(err)
+			continue
 		}
-		defer listener.Close()
-		ports = append(ports, listener.Addr().(*net.TCPAddr).Port)
+		_ = listener.Close()
+		if ports = append(ports, lowest+offset); len(ports) == n {
+			return ports
+		}
 	}
-	return ports
+	t.Fatalf("127.0.0.1 has %d free ports, want %d", len(ports), n)
+	return nil
 }
