@@ -93,7 +93,7 @@ func TestBranchStaysBehind(t *testing.T) {
 	p.pass("query", manifest)
 	ofMain := p.lockfile()
 	p.replace("MODULE.bazel", "mirror = [", `mirror = ["acme/null:3.2.1",`)
-	p.lock(0, []string{"MODULE.bazel.lock is up to date"})
+	p.lock(0, []string{"MODULE.bazel.lock has changed"})
 	if p.lockfile() == ofMain {
 		t.Fatal("Bazel has not changed the lockfile")
 	}
