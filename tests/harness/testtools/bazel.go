@@ -71,6 +71,9 @@ func Bazel(ctx context.Context) (string, error) {
 		if err == nil {
 			return path, nil
 		}
+		if !errors.Is(err, errNoMicromamba) {
+			log.Print(err) // if the next release works, nothing else gives the reason
+		}
 		tried = append(tried, err.Error())
 	}
 	return "", fmt.Errorf("no Bazel: %s", strings.Join(slices.Compact(tried), "; "))

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 	"time"
@@ -126,11 +127,11 @@ func (p condaPackage) create(ctx context.Context, prefix string) error {
 		return err
 	}
 	log.Printf("installing %s %s from conda-forge into %s", p.name, p.version, prefix)
-	cmd := exec.CommandContext(ctx, micromamba, "create", "--yes", "--quiet", "--prefix", prefix,
+	cmd := exec.CommandContext(ctx, micromamba, "create", "--yes", "--prefix", prefix, // --quiet would also hide the errors
 		"--override-channels", "--channel", "conda-forge", p.name+"=="+p.version)
 	cmd.Env = isolate.UserEnviron()
 	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("micromamba could not install %s %s: %w: %s", p.name, p.version, err, lastLine(out))
+		return fmt.Errorf("micromamba could not install %s %s: %w: %s", p.name, p.version, err, causeIn(out))
 	}
 	if p.prepare != nil {
 		if err := p.prepare(prefix); err != nil {
@@ -138,6 +139,17 @@ func (p condaPackage) create(ctx context.Context, prefix string) error {
 		}
 	}
 	return os.WriteFile(filepath.Join(prefix, completeMarker), nil, 0o644)
+}
+
+// missingPackage matches the end of micromamba's tree of unmet dependencies.
+var missingPackage = regexp.MustCompile(`([\w.-]+) [^,\n]*?(?:, which)? does not exist`)
+
+// causeIn returns why micromamba has failed, in a few words. If a package is missing, its last line does not say which.
+func causeIn(out []byte) string {
+	if missing := missingPackage.FindSubmatch(out); missing != nil {
+		return fmt.Sprintf("the channel lacks the required version of %s", missing[1])
+	}
+	return lastLine(out)
 }
 
 // excludedBazel is the second choice from conda-forge. MODULE.bazel excludes it for bazelbuild/bazel#28718, which shows only after a

@@ -19,7 +19,7 @@ import (
 
 // fakeMicromamba lays out what matters of conda-forge's packages. Its Bazel prints its arguments.
 const fakeMicromamba = `#!/bin/sh
-prefix=$5 package=$9
+prefix=$4 package=$8
 echo "$package" >>"$HOME/installs"
 [ "$package" != "$MISSING" ] || { echo "cannot solve" >&2; exit 1; }
 mkdir -p "$prefix/bin" "$prefix/share/bazel/install/0a"
@@ -113,5 +113,19 @@ func TestOtherTerraform(t *testing.T) {
 	WriteScript(t, filepath.Join(bin, "terraform"), "#!/bin/sh\n")
 	if path, err := OtherTerraform(t.Context(), "1.15.5"); filepath.Base(filepath.Dir(path)) != filepath.Base(bin) {
 		t.Errorf("got %q, %v, want the terraform on PATH", path, err)
+	}
+}
+
+func TestCauseOfAFailedInstallation(t *testing.T) {
+	t.Parallel()
+	const unsolved = "\ncritical libmamba Could not solve for environment specs\n"
+	for out, want := range map[string]string{
+		"└─ bazel ==8.7.0 * is not installable because it requires\n   └─ ijar =8.7.0 *, which does not exist." + unsolved: " ijar",
+		"└─ bazel ==8.7.7 * does not exist (perhaps a typo or a missing channel)." + unsolved:                              " bazel",
+		"Resolving\ncritical libmamba No space left on device\n":                                                           "No space left on device",
+	} {
+		if got := causeIn([]byte(out)); !strings.HasSuffix(got, want) {
+			t.Errorf("causeIn(%q) = %q, want it to end in %q", out, got, want)
+		}
 	}
 }
