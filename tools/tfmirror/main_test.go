@@ -18,9 +18,9 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 )
 
-// TestMain puts tfmirror on PATH: this test binary, started by that name.
+// TestMain puts tfmirror and teamHelper on PATH: this test binary, started by those names.
 func TestMain(m *testing.M) {
-	testscript.Main(isolated{m}, map[string]func(){"tfmirror": main})
+	testscript.Main(isolated{m}, map[string]func(){"tfmirror": main, teamHelper: teamHelperMain})
 }
 
 type isolated struct{ m *testing.M }

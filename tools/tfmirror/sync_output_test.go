@@ -57,9 +57,9 @@ func TestSyncIsBrief(t *testing.T) {
 
 // With lock_files, each run verifies the providers again.
 func TestSyncWithLockFilesIsBrief(t *testing.T) {
-	w := newSerialTeam(t)
+	w := newTeam(t)
 	w.write("empty.tfrc", "")
-	t.Setenv("TF_CLI_CONFIG_FILE", w.path("empty.tfrc")) // the machine's own may cause warnings
+	w.helperEnv = []string{"TF_CLI_CONFIG_FILE=" + w.path("empty.tfrc")} // the machine's own may cause warnings
 	w.publish("widget", "1.0.0")
 	w.root("app", "widget", "~> 1.0")
 	w.write("BUILD.bazel", `tf_providers_lock(name = "providers_lock", lock_files = True, mirror_json = "providers.json")`)
