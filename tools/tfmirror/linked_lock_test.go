@@ -32,6 +32,7 @@ func newLinkedTeam(t *testing.T, rule string) *team {
 }
 
 func TestLinkedLockFileHoldsBackOnlyItsDirectories(t *testing.T) {
+	t.Parallel()
 	widget := "--upgrade=" + sourceNamed("widget")
 	for name, c := range map[string]struct {
 		rule   string

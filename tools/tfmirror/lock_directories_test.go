@@ -26,6 +26,7 @@ func TestSizeOfBazelignore(t *testing.T) {
 }
 
 func TestHiddenDirectories(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct{ file, text, cause string }{
 		"bazelignore": {".bazelignore", "infra/\r\n", ".bazelignore"},
 		"repo":        {"REPO.bazel", `ignore_directories(["**/infra"])`, "ignore_directories"},
@@ -140,6 +141,7 @@ func TestPatternStopsAtSubmodule(t *testing.T) {
 }
 
 func TestRequirementNamesSubmodule(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		requirement, bazelignore string
 		want                     string
@@ -186,6 +188,7 @@ func TestCalledSubmoduleIsAbsent(t *testing.T) {
 }
 
 func TestAbsentSubmoduleKeepsItsRecords(t *testing.T) {
+	t.Parallel()
 	for mode, checkCode := range map[string]int{"named": 1, "BUILD files": 0} {
 		t.Run(mode, func(t *testing.T) {
 			w := newSubmoduleTeam(t)

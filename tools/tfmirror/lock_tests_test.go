@@ -16,6 +16,7 @@ func runBlock(name, source, constraint string) string {
 }
 
 func TestModulesOfOtherTestDirectoriesAreLocked(t *testing.T) {
+	t.Parallel()
 	for _, dir := range []string{"tests/unit", "tests/a/b", "integration"} {
 		t.Run(dir, func(t *testing.T) {
 			w := newPatternTeam(t)

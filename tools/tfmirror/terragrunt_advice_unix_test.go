@@ -29,6 +29,7 @@ func TestRestoredLockFileUndoesADowngrade(t *testing.T) {
 }
 
 func TestOverrideFileDeclaresWhatLockingMisses(t *testing.T) {
+	t.Parallel()
 	exact := needs("widget", "1.0.0")
 	renamed := strings.Replace(exact, "widget =", "gizmo =", 1)
 	for name, test := range map[string]struct{ source, generated, override string }{

@@ -119,6 +119,7 @@ func TestVersionAttributeIsToBeReplaced(t *testing.T) {
 
 // The default, and the file that Git ignores, would move the lock file.
 func TestVariableFilesOfUnitsWin(t *testing.T) {
+	t.Parallel()
 	const newer = "inputs = { release = \"2.0.0\" }\n"
 	for name, unit := range map[string]string{
 		"over the default":  deploys("${get_repo_root()}/modules/app"),
