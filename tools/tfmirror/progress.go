@@ -107,6 +107,11 @@ func waiting(begin func(step string)) func(host string, wait time.Duration) {
 	}
 }
 
+// limited shows that a host which gets one request at a time is still answering, or that it is not.
+func (p *progress) limited(host string, answers int) {
+	p.pause(fmt.Sprintf("rate limited by %s; requests completed: %d", host, answers))
+}
+
 // end removes the line.
 func (p *progress) end() {
 	if p != nil && p.terminal {
