@@ -223,4 +223,7 @@ func TestWithoutFacts(t *testing.T) {
 	p.setDown(false)
 	p.replace("MODULE.bazel", "~> 3.1.0", "~> 3.3.0")
 	p.selected(terraformHost+"/acme/random", "3.3.2")
+
+	p.setAttribute(`exclude_versions = ["acme/random:3.1.3"]`)
+	p.fail([]string{"exclude_versions", "8.6"}, "build", manifest)
 }
