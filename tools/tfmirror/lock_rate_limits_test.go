@@ -146,3 +146,19 @@ func TestLargeFirstLockResumesAfterBlock(t *testing.T) {
 		})
 	}
 }
+
+func TestFirstLockThatIsCutShortAsksForACommit(t *testing.T) {
+	t.Parallel()
+	for status, want := range map[int]int{http.StatusTooManyRequests: 1, http.StatusNotFound: 0} {
+		t.Run(http.StatusText(status), func(t *testing.T) {
+			w := newPatternTeam(t)
+			w.incremental = true
+			w.publish("gadget", "1.0.0")
+			w.root("dev", "gadget", "1.0.0")
+			w.root("prod", "widget", "1.0.0")
+			w.withdraw("gadget", "1.0.0")
+			w.refusal = status
+			w.inVirtualTime(func() { w.expectMentions(w.lock(codeNetwork), map[string]int{"before you retry": want}) })
+		})
+	}
+}
