@@ -147,8 +147,8 @@ func (s *sequence) configure(dir string) {
 	s.write(dir+"/call.tf", draw(s, "", callLibrary, callLibrary))
 }
 
-// newest returns the newest of some versions that the files of a root allow, or "".
-func (s *sequence) newest(at rootSource, versions ...string) (newest string) {
+// constraints returns those that the files of a root have for a source.
+func (s *sequence) constraints(at rootSource) (constraints goversion.Constraints) {
 	text := s.read(at.root + "/main.tf")
 	if s.read(at.root+"/call.tf") != "" {
 		text += s.read("library/main.tf")
@@ -156,10 +156,24 @@ func (s *sequence) newest(at rootSource, versions ...string) (newest string) {
 	if at.name == secondCall {
 		text = s.read(at.root + "/second.tf")
 	}
-	var constraints goversion.Constraints
 	for _, match := range regexp.MustCompile(sourceNamed(at.source())+`",?\s+version = "(.*)"`).FindAllStringSubmatch(text, -1) {
 		constraints = append(constraints, goversion.MustConstraints(goversion.NewConstraint(match[1]))...)
 	}
+	return constraints
+}
+
+// hasSelection reports whether facts select a version for the present constraints of a root.
+func (s *sequence) hasSelection(at rootSource, facts fact.Facts) bool {
+	required := pin.Requirement{Kind: pin.Provider, Source: sourceNamed(at.source()), Constraint: s.constraints(at).String()}
+	if isModuleName(at.source()) {
+		required.Kind = pin.Module
+	}
+	return facts[required.Key()] != nil
+}
+
+// newest returns the newest of some versions that the files of a root allow, or "".
+func (s *sequence) newest(at rootSource, versions ...string) (newest string) {
+	constraints := s.constraints(at)
 	for _, v := range s.published[at.source()] {
 		if slices.Contains(versions, v) && constraints.Check(goversion.Must(goversion.NewVersion(v))) {
 			newest = v
@@ -228,7 +242,7 @@ func (s *sequence) expectReported(before pinned, cause pin.Cause, reports ...str
 func (s *sequence) edit() {
 	dir := draw(s, "dev", "prod", "library")
 	before := s.now
-	locked := s.locked()
+	locked, facts := s.locked(), s.facts()
 	s.Log("edit", dir)
 	s.configure(dir)
 	var reports []string
@@ -240,7 +254,12 @@ func (s *sequence) edit() {
 		if old == "" {
 			return "" // it may have been retained for the state
 		}
-		return cmp.Or(s.newest(at, old), s.newest(at, locked[at.source()]...), s.newest(at, s.published[at.source()]...))
+		published := s.published[at.source()]
+		reused := s.newest(at, locked[at.source()]...)
+		if isOlder := slices.Index(published, reused) < slices.Index(published, old); isOlder && !s.hasSelection(at, facts) {
+			reused = "" // it may be the version of a lagging directory
+		}
+		return cmp.Or(s.newest(at, old), reused, s.newest(at, published...))
 	})
 	s.expectReported(before, pin.ByConstraint, reports...)
 	if at := (rootSource{dir, "widget"}); s.terraform != "" && dir != "library" {
