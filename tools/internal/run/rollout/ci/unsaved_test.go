@@ -185,6 +185,22 @@ func TestUnsavedStatesAreNeverReplaced(t *testing.T) {
 	p.equal(fsutil.Load(filepath.Join(local.Workspace, stateFile)), "another state")
 }
 
+// The plans lack the resources that only the unsaved state has, and would create them again.
+func TestUnsavedStateBetweenPlanAndApply(t *testing.T) {
+	p := newPipeline(t)
+	plans := p.plan()
+	other := p.job()
+	p.must(fsutil.Save(filepath.Join(other.Workspace, stateFile), state))
+	p.must(other.keepUnsaved(t.Context()))
+
+	before := p.sh("git -C origin for-each-ref")
+	p.fails(p.approved(plans).apply(t.Context()), ErrUnsaved)
+	p.equal(p.sh("git -C origin for-each-ref"), before)
+
+	p.sh("git -C origin update-ref -d refs/unsaved/states")
+	p.apply(plans, nil)
+}
+
 func TestUnsavedStateWithoutRef(t *testing.T) {
 	p := newPipeline(t)
 	p.sh(`printf '#!/bin/sh\ncase $1 in refs/unsaved/*) exit 1; esac\n' >origin/hooks/update; chmod +x origin/hooks/update`)
