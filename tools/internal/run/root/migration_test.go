@@ -93,6 +93,16 @@ func TestOwnerInBuildFile(t *testing.T) {
 	p.unchanged()
 }
 
+// The usual advice for a bypassed state is to copy it. Two roots would then have the same resources.
+func TestBypassedStateOfAnotherRoot(t *testing.T) {
+	p := withTerraform(t)
+	p.plainApply()
+	p.write("original/main.tf", backendBlock("local", `path = "../live/terraform.tfstate"`)+counter)
+	p.write("original/BUILD", `tf_root_module(name = "tf", module = ":m")`)
+	p.useLocal("own.tfstate")
+	p.stops(backend.ErrOtherOwner, "plan")
+}
+
 // Without .bazel-tf, the command line names the old state.
 func TestMigrationInFreshCheckout(t *testing.T) {
 	for name, declared := range map[string]tfcli.Settings{"declared": {"path": "new.tfstate"}, "undeclared": nil} {
