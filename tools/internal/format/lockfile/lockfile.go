@@ -12,6 +12,7 @@
 // name of another module's repository depends on the release of Bazel (see ID). Extensions are sorted part by part:
 // repository, package, file, name. Keys of facts are sorted by their UTF-8 bytes. Only quotation marks, backslashes,
 // control characters, U+2028 and U+2029 are escaped in strings. testdata/measured.lock was written by a real Bazel.
+// Our own facts are ASCII in the file (see fact.Facts.Escaped), so read them only through this package.
 //
 // Bazel reads the file when a command begins. It writes the file when the command ends, if a value has changed. So an
 // edit in between the two is lost, and one in Bazel's own form stays as it is.
