@@ -178,6 +178,7 @@ func checkLargestFacts(p *project) {
 func TestMovedModuleRepository(t *testing.T) {
 	t.Parallel()
 	p := newModulesProject(t)
+	p.newOutputBase("joão_北") // the archive gets into the repository cache by a URL with this path
 	p.write("live/main.tf", shownCall("net", p.publishTag("v1.0.0", "as locked"), ""))
 	p.lock(0, nil)
 	p.wantTexts("as locked") // Bazel 9 moves the repository to its cache

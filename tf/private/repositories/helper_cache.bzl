@@ -4,7 +4,7 @@ tools/installer computes the same digest and stamp when it records the checksums
 """
 
 load("//tf/private:netrc.bzl", "netrc_auth")
-load(":package_repo.bzl", "file_url")
+load(":package_repo.bzl", "file_urls")
 
 visibility(["//tf/..."])
 
@@ -49,7 +49,7 @@ def has_sources(repository_ctx, root, digest):
     if repository_ctx.download(url = [], output = "scratch/recorded", sha256 = digest, allow_fail = True).success:
         return repository_ctx.read("scratch/recorded", watch = "no") == text
     repository_ctx.file("scratch/sources", text, executable = False, legacy_utf8 = False)
-    result = repository_ctx.download(url = [file_url(repository_ctx.path("scratch/sources"))], output = "scratch/copy", allow_fail = True)
+    result = repository_ctx.download(url = file_urls(repository_ctx.path("scratch/sources")), output = "scratch/copy", allow_fail = True)
     return result.success and result.sha256 == digest
 
 def stamp(attr):
@@ -87,8 +87,8 @@ def store(repository_ctx, program):
     Returns:
         Whether the file is the recorded helper.
     """
-    url = file_url(repository_ctx.path(program))
-    result = repository_ctx.download(url = [url], output = "scratch/stored", sha256 = repository_ctx.attr.sha256, allow_fail = True)
+    urls = file_urls(repository_ctx.path(program))
+    result = repository_ctx.download(url = urls, output = "scratch/stored", sha256 = repository_ctx.attr.sha256, allow_fail = True)
 
     # A download also succeeds if the cache has another file with that checksum.
     return result.success and repository_ctx.read("scratch/stored", watch = "no") == repository_ctx.read(program, watch = "no")

@@ -88,10 +88,25 @@ def fetch_request(request, source, package):
     names = ["downloader_config", "hosts", "installation", "schema", "sources", "tool"]
     return json.encode({name: request[name] for name in names if name in request})
 
-def file_url(path):
-    """The URL of a file, for which Bazel checks the hash and fills its cache. Bytes beyond ASCII stay as they are."""
-    text = "".join(["%%%X" % hash(c) if c in " \"#%<>?[]^`{|}" else c for c in str(path).replace("\\", "/").elems()])
-    return "file://{}{}".format("" if text.startswith("/") else "/", text)
+def _percent_encoded(byte, as_latin1):
+    code = hash(byte)
+    if code < 0x80:
+        return "%%%X" % code if byte in " \"#%<>?[]^`{|}" else byte
+    return "%%%X%%%X" % (0xC0 + code // 64, 0x80 + code % 64) if as_latin1 else "%%%X" % code
+
+def file_urls(path):
+    """The URLs of a file, for which Bazel checks the hash and fills its cache.
+
+    Args:
+        path: the file.
+
+    Returns:
+        One URL, or two for a non-ASCII path. Bazel's JVM reads file names as Latin-1 if the machine has that locale, and otherwise as
+        UTF-8. A rule cannot tell which.
+    """
+    text = "/" + str(path).replace("\\", "/").removeprefix("/")
+    utf8, latin1 = ["file://" + "".join([_percent_encoded(byte, as_latin1) for byte in text.elems()]) for as_latin1 in [False, True]]
+    return [utf8] if utf8 == latin1 else [utf8, latin1]
 
 def _try_download(repository_ctx, urls, sha256):
     # No canonical id: with one, another URL of the same package would miss the cache.
@@ -137,7 +152,7 @@ def take_fetched(repository_ctx, path, output, sha256):
 
     # Through the downloader once more, so that the repository cache has it. Before 8.6, Bazel asks a remote downloader
     # for files of this machine too, and calls the answer a wrong checksum (bazelbuild/bazel#26810).
-    result = repository_ctx.download(url = file_url(file), output = output, sha256 = sha256, allow_fail = True)
+    result = repository_ctx.download(url = file_urls(file), output = output, sha256 = sha256, allow_fail = True)
     if not result.success:
         repository_ctx.delete(output)
         repository_ctx.symlink(file, output)
@@ -151,7 +166,7 @@ def _download(repository_ctx, package):
     if "mirror" in package:
         mirrors = [source["path"] for source in request.get("sources", []) if "path" in source]
         files = [repository_ctx.path("{}/{}/{}".format(root, mirror, package["mirror"])) for mirror in mirrors]
-        urls = [file_url(file) for file in files if file.exists]
+        urls = [url for file in files if file.exists for url in file_urls(file)]
     elif not package.get("ephemeral"):  # the address of such a package works only with a secret part
         urls = [package["download_url"]]
     if _try_download(repository_ctx, urls, package["sha256"]):
