@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"sync"
 )
 
 const platform = runtime.GOOS + "_" + runtime.GOARCH
@@ -106,12 +107,17 @@ func (f fetcher) locate(ctx context.Context, p pin) (string, error) {
 	return path, nil
 }
 
+var announceCompilation = sync.OnceFunc(func() {
+	log.Print("the first download also compiles tfmirror, which verifies it; that takes a few minutes")
+})
+
 // fetch creates path unless it exists. It appears complete or not at all.
 func (f fetcher) fetch(ctx context.Context, p pin, path string) error {
 	if exists(path) {
 		return nil
 	}
-	log.Printf("downloading %s. The first download also compiles tfmirror, which verifies it; that takes a few minutes", p.cachePath())
+	log.Printf("downloading %s", p.cachePath())
+	announceCompilation()
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
 	}
