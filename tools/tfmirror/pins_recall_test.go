@@ -245,7 +245,7 @@ func TestConflictDoesNotExplainOtherDirectories(t *testing.T) {
 	w := newTeam(t).start()
 	w.write("dev/more.tf", "<<<<<<< ours\nlocals {}\n=======\n>>>>>>> theirs\n")
 	for _, text := range []string{"", "oops(\n"} {
-		w.write("prod/more.tf", text)
+		w.write("example/more.tf", text)
 		if out := w.sync(codeInput); strings.Contains(out, "tf:fixture") != (text != "") {
 			t.Errorf("with %q:\n%s", text, out)
 		}

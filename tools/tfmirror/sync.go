@@ -128,8 +128,6 @@ func (s *syncRun) print() error {
 	}
 	if len(messages) > 0 && len(r.Exclusions) > 0 {
 		messages = append(messages, exclusionAdvice(r.Exclusions))
-	} else if r.HasProblems {
-		messages = append(messages, "If a directory is not a module, add `# tf:fixture DIRECTORY` to the top-level BUILD file.")
 	}
 	if differences := s.differences(); len(differences) > 0 {
 		messages, s.code = append(messages, differences...), worse(s.code, codeDifference)
@@ -190,7 +188,8 @@ func (s *syncRun) printSummary() {
 	for _, text := range s.abridge(r.Warnings) {
 		fmt.Fprintln(s.stderr, "tfmirror: warning: "+printable.Lines(text))
 	}
-	if len(r.Changed) > 0 { // keeping a provider does no harm, so it is not repeated on each run
+	// Keeping a provider does no harm, so it is not repeated on each run. Beside a provider that is not locked, it may only be misspelled.
+	if len(r.Changed) > 0 && len(r.Failures)+len(r.MissingProviders) == 0 {
 		ofRoots := abridgeAll(slices.Sorted(maps.Keys(r.Retained)), s.describeRetained)
 		for _, line := range append(ofRoots, describeKept(r.Kept, s.request.Tool)...) {
 			s.say("%s", line)
