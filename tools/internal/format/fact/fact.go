@@ -243,7 +243,7 @@ func malformed(key string, err error) error {
 		return nil
 	}
 	return Errorf(BadResponse, "the fact %q in MODULE.bazel.lock is malformed: %w\n"+
-		"Restore that line from version control, or remove it and run %s", key, err, RecordCommand())
+		"Restore that line from version control. Or remove it and run %s, which records what the source offers now", key, err, RecordCommand())
 }
 
 // Set records a value.

@@ -82,7 +82,7 @@ func GoModule(tool string) string {
 func checkSigned(tool string, v provider.Version) error {
 	if first, _ := provider.ParseVersion(fact.OldestTerragrunt); tool == fact.Terragrunt && v.Compare(first) < 0 {
 		return fact.Errorf(fact.BadConstraint, "releases before %s have no signature, so they cannot be locked.\n"+
-			"Choose a later one, or remove terragrunt_version from tf.download and install Terragrunt yourself", first)
+			"Choose a later one, or remove terragrunt_version from tf.download and install Terragrunt yourself, unverified", first)
 	}
 	return nil
 }

@@ -24,6 +24,9 @@ func TestAlarms(t *testing.T) {
 		if a.Kind != "" && a.Kind != fact.Canceled && !a.Kind.Refused() {
 			t.Errorf("%s: kind %s is none of a refusal", a.Reason, a.Kind)
 		}
+		if a.Lifted != "" && prices[a.Lifted] == "" {
+			t.Errorf("%s does not say what the exception %q gives up", a.Reason, a.Lifted)
+		}
 		seen[a.Reason] = true
 	}
 }

@@ -32,7 +32,8 @@ func checkLockSizes(place locate.Place) error {
 	const limit = 32 << 20
 	for _, file := range []string{filepath.Join(place.Unit, stage.LockFile), filepath.Join(place.Dir, stage.LockFile), originFile(place)} {
 		if info, err := os.Stat(file); place.Unit != "" && err == nil && info.Size() > limit {
-			return fmt.Errorf("%s exceeds the size limit of %d MiB. Restore it from Git, or else delete it", file, limit>>20)
+			return fmt.Errorf("%s exceeds the size limit of %d MiB. Restore it from Git. Or delete it, which discards its versions and checksums",
+				file, limit>>20)
 		}
 	}
 	return nil
