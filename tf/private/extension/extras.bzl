@@ -29,6 +29,23 @@ _NOT_EXACT = """tf.download: {0} is "{1}". Write an exact version: {0} = "{2}"."
 
 _NO_TFLINT = """tf.download: tflint_config needs the version of tflint, such as tflint_version = "0.64.0"."""
 
+def extras_problem(settings):
+    """Finds a mistake in the settings of these tools.
+
+    Args:
+        settings: the attributes of `tf.download` that the root module has set.
+
+    Returns:
+        The message, or None.
+    """
+    for attribute, (_, example) in _TOOLS.items():
+        version = settings.get(attribute)
+        if version and exact_version(version) != version:
+            return _NOT_EXACT.format(attribute, version, exact_version(version) or example)
+    if "tflint_config" in settings and "tflint_version" not in settings:
+        return _NO_TFLINT
+    return None
+
 def read_extras(module_ctx, settings):
     """Reads which of these tools are wanted.
 
@@ -41,15 +58,11 @@ def read_extras(module_ctx, settings):
         `docs_config`, which are None for a tool that is not wanted.
     """
     tools, tflint_config, docs_config, warnings = [], None, None, []
-    for attribute, (name, example) in _TOOLS.items():
+    for attribute, (name, _) in _TOOLS.items():
         version = settings.get(attribute)
-        if version and exact_version(version) != version:
-            fail(_NOT_EXACT.format(attribute, version, exact_version(version) or example))
         if version:
             tools.append(struct(constraint = version, name = name))
     if "tflint_config" in settings:
-        if "tflint_version" not in settings:
-            fail(_NO_TFLINT)
         tflint_config = module_ctx.read(settings["tflint_config"])
         if not missing_helper(module_ctx):  # without which no target runs tflint either
             parsed = parse(module_ctx, tflint_config = str(module_ctx.path(settings["tflint_config"])))
