@@ -127,7 +127,7 @@ func (s *syncRun) print() error {
 		messages, s.code = append(messages, r.Cures...), worse(s.code, codeInput)
 	}
 	if len(messages) > 0 && len(r.Exclusions) > 0 {
-		messages = append(messages, exclusionAdvice(r.Exclusions))
+		messages = append(messages, exclusionAdvice(r.Exclusions, "They then have no targets, and are neither locked nor checked"))
 	}
 	if differences := s.differences(); len(differences) > 0 {
 		messages, s.code = append(messages, differences...), worse(s.code, codeDifference)
@@ -188,10 +188,8 @@ func (s *syncRun) printSummary() {
 	for _, text := range s.abridge(r.Warnings) {
 		fmt.Fprintln(s.stderr, "tfmirror: warning: "+printable.Lines(text))
 	}
-	// Keeping a provider does no harm, so it is not repeated on each run. Beside a provider that is not locked, it may only be misspelled.
-	if len(r.Changed) > 0 && len(r.Failures)+len(r.MissingProviders) == 0 {
-		ofRoots := abridgeAll(slices.Sorted(maps.Keys(r.Retained)), s.describeRetained)
-		for _, line := range append(ofRoots, describeKept(r.Kept, s.request.Tool)...) {
+	if len(r.Changed) > 0 { // keeping a provider does no harm, so it is not repeated on each run
+		for _, line := range s.describeAllKept() {
 			s.say("%s", line)
 		}
 	}
@@ -214,12 +212,19 @@ func (s *syncRun) printSummary() {
 	fmt.Fprintf(s.stdout, "Modules: %d. Roots: %d. Files %s: %d.\n", r.Modules, r.Roots, verb, len(r.Changed))
 }
 
-func (s *syncRun) describeRetained(entry string) string {
-	return describeRetained(entry, s.report.Retained[entry])
+const pruningAdvice = "; after applying, drop it with --prune. Until then, plans need it"
+
+func (s *syncRun) describeAllKept() []string {
+	r, advice := s.report, pruningAdvice
+	if len(r.Failures) > 0 || len(r.MissingProviders) > 0 { // the kept provider may only be misspelled
+		advice = ""
+	}
+	describe := func(entry string) string { return describeRetained(entry, r.Retained[entry]) + advice }
+	return append(abridgeAll(slices.Sorted(maps.Keys(r.Retained)), describe), describeKept(r.Kept, s.request.Tool, advice)...)
 }
 
 func describeRetained(entry string, holders []string) string {
-	return fmt.Sprintf("keeping %s for the state of %s; after applying, drop it with --prune", entry, printable.Few(holders))
+	return fmt.Sprintf("keeping %s for the state of %s", entry, printable.Few(holders))
 }
 
 // nameInMessage matches the place before a message's first colon, and the words with a slash or a dot inside, such as paths.

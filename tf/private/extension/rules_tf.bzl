@@ -17,7 +17,8 @@ the root module.""",
 _DIFFERENCES = {
     ("provider_verification", "files"): """also accepts a signed provider that provider_locks lacks. Replace it with:
     provider_locks_strict = True,""",
-    ("provider_verification", "off"): """has no effect, so remove it. To accept an unsigned provider, add:
+    ("provider_verification", "off"): """has no effect, so remove it. If a provider is unsigned, ask its publisher to sign.
+To accept it without proof of its publisher, add:
     exceptions = {"namespace/type": ["unsigned"]},""",
     ("tflint_plugin_verification", "auto"): "has no effect, so remove it. Rulesets are trusted on first use, without a signature.",
 }

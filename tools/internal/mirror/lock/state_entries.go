@@ -43,7 +43,8 @@ func (h hasher) prune(found answers, d *dependencyLock) {
 		case leavesMirror, found.isVerified(release):
 			d.drop(old.Provider)
 		default:
-			h.report.warn("%s: %s %s is not verified, so its checksums stay. If no state needs that provider, delete the entry",
+			h.report.warn("%s: %s %s is not verified, so its checksums stay. "+
+				"If no state needs that provider, delete the entry, which discards its version",
 				old.Position, old.Provider, old.Version)
 		}
 	}
