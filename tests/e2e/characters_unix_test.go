@@ -189,15 +189,22 @@ func TestMovedModuleRepository(t *testing.T) {
 	p.must(workspace.RemoveAll(former))
 	p.must(os.Rename(p.ws.Dir, p.ws.Dir+" às 北"))
 	p.ws.Dir += " às 北"
+	p.wantBothArchives(p.ws.Path("vendor"))
+
 	p.reg.Reset()
 	for _, flags := range [][]string{nil, {"--vendor_dir=vendor"}} {
 		p.ws.Flags = append(p.ws.Flags, flags...)
 		p.wantTexts("as locked")
-		repository := p.external("+module_")[0]
-		fetched, _ := filepath.Glob(repository + "/fetched/*")
-		if len(fetched) != 1 || !cmp.Equal(readFile(t, fetched[0]), readFile(t, repository, "archive.tar")) {
-			t.Errorf("%s: want one copy of archive.tar: %q", flags, fetched)
-		}
+		p.wantBothArchives(filepath.Join(p.ws.OutputBase, "external"))
 	}
 	p.wantSilence()
+}
+
+// wantBothArchives reads both paths of the archive, in a directory of repositories that has one module.
+func (p *project) wantBothArchives(repositories string) {
+	p.t.Helper()
+	fetched, _ := filepath.Glob(repositories + "/*+module_*/fetched/*")
+	if len(fetched) != 1 || !cmp.Equal(readFile(p.t, fetched[0]), readFile(p.t, fetched[0], "../../archive.tar")) {
+		p.t.Errorf("want one copy of archive.tar in %s: %q", repositories, fetched)
+	}
 }
