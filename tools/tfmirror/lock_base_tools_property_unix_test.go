@@ -33,7 +33,13 @@ func TestReportedReleases(t *testing.T) {
 	t.Parallel()
 	for i := range *releaseHistories {
 		seed := *releaseSeed + i
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { newReleaseHistory(t, seed, "").review() })
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			h := newReleaseHistory(t, seed, "")
+			h.review()
+			if seed == 1 && h.confirmed == 0 { // as if every check failed
+				t.Error("this history changes releases, but no check has reported that")
+			}
+		})
 		if i%20 == 0 {
 			t.Run(fmt.Sprint("terragrunt_", seed), func(t *testing.T) {
 				newReleaseHistory(t, seed, testtools.Optional(t, "TERRAGRUNT")).review()
@@ -67,6 +73,7 @@ type releaseHistory struct {
 
 	versionFile string
 	declared    []string // version, and then other_versions
+	confirmed   int      // reported changes that with_mirror has run
 	generated   string   // the text that prod/root.hcl generates
 }
 
@@ -159,17 +166,23 @@ func (h *releaseHistory) review() {
 }
 
 func (h *releaseHistory) judge(dir string, reported resolution.Change, before, after releaseRun) {
-	isReported, isAsRun := reported.Root != "", reported.Old == before.version && reported.New == after.version
-	isOverruled := func(r releaseRun) bool { return r.omission == "" && (r.hasWarned || r.version == "") }
+	isReported, isOldRight, isNewRight := reported.Root != "", reported.Old == before.version, reported.New == after.version
+	// A required_version rules out the only candidate of a partly read unit.
+	isOverruled := func(r releaseRun) bool {
+		isTroubled := r.hasWarned || r.version == ""
+		return dir == opaqueUnit && r.omission == "" && isTroubled
+	}
+	hasLostIgnoredFile := before.omission == ignoredFile && after.omission == "" // which no commit shows
+	isOldExcused, isNewExcused := isOverruled(before) || hasLostIgnoredFile, isOverruled(after)
+	hasWrongOld, hasWrongNew := !isOldRight && !isOldExcused, !isNewRight && !isNewExcused
 	switch {
-	case isReported && isAsRun:
+	case isReported && isOldRight && isNewRight:
 		h.Logf("%s: reported", dir)
-	case dir == opaqueUnit && (isOverruled(before) || isOverruled(after)):
-		h.Logf("%s: excused: a required_version rules out the only candidate of a partly read unit", dir)
-	case before.omission == ignoredFile && after.omission == "":
-		h.Logf("%s: excused: no commit shows that an ignored version file has been deleted", dir)
-	case isReported:
+		h.confirmed++
+	case isReported && (hasWrongOld || hasWrongNew):
 		h.Errorf("%s: false report of %s → %s; with_mirror has run %+v and then %+v", dir, reported.Old, reported.New, before, after)
+	case isOldExcused, isNewExcused:
+		h.Logf("%s: excused", dir)
 	case before.version == after.version:
 	case before.version == "":
 		h.Logf("%s: omitted: stop in the base", dir)
