@@ -212,7 +212,7 @@ func (s *syncRun) printSummary() {
 	fmt.Fprintf(s.stdout, "Modules: %d. Roots: %d. Files %s: %d.\n", r.Modules, r.Roots, verb, len(r.Changed))
 }
 
-const pruningAdvice = "; after applying, drop it with --prune. Until then, plans need it"
+const pruningAdvice = "; plans need it until you apply, and then --prune drops it"
 
 func (s *syncRun) describeAllKept() []string {
 	r, advice := s.report, pruningAdvice
