@@ -3,6 +3,7 @@ package root
 import (
 	"context"
 	"os"
+	"strings"
 	"testing"
 
 	"rules_tf_mirror/tests/harness/testtools"
@@ -28,11 +29,11 @@ func TestVariablesEditedDuringACheck(t *testing.T) {
 // No check runs on a plan that has failed, and no prompt follows, although its file may exist.
 func TestFailedPlanIsNotApplied(t *testing.T) {
 	p := withTerraform(t)
-	p.check("true")
+	p.check("touch '" + p.top + "/checked'")
 	testtools.WriteScript(t, p.top+"/tool", "#!/bin/sh\n'"+p.program+`' "$@" && [ "$1" != plan ] || exit 1`)
 	p.program = p.top + "/tool"
-	if _, out, err := p.run("apply"); err == nil {
-		t.Errorf("the apply goes on:\n%s", out)
+	if _, out, err := p.run("apply"); err == nil || !strings.Contains(out, "to add") || fsutil.Exists(p.top+"/checked") {
+		t.Errorf("want a plan, and then neither a check nor an apply:\n%s", out)
 	}
 	p.wantStates()
 }
