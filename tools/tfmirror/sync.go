@@ -212,7 +212,7 @@ func (s *syncRun) printSummary() {
 	fmt.Fprintf(s.stdout, "Modules: %d. Roots: %d. Files %s: %d.\n", r.Modules, r.Roots, verb, len(r.Changed))
 }
 
-const pruningAdvice = "; plans need it until you apply, and then --prune drops it"
+const pruningAdvice = "; plans need it until you apply. Only then pass --prune"
 
 func (s *syncRun) describeAllKept() []string {
 	r, advice := s.report, pruningAdvice
