@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/filekind"
 	"rules_tf_mirror/tools/internal/format/toolversion"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
@@ -13,7 +14,8 @@ import (
 func toolNeeds(g gathered, plan *pin.Plan) map[string]toolversion.Needs {
 	needs, isUnit := map[string]toolversion.Needs{}, map[string]bool{}
 	for _, dir := range matchedUnits(g) { // not every unit is a target
-		needs[dir] = plan.Tools.ToolNeeds(pin.NewDirectory(dir, &config.Directory{}, pin.Rule{}, pin.Scope{}, pin.Lock{}))
+		file := path.Join(dir, filekind.UnitFiles[0])
+		needs[dir] = plan.Tools.ToolNeeds(pin.NewUnit(file, &config.Directory{}, g.rules.units.Origins[dir], pin.Scope{}, pin.Lock{}))
 		isUnit[dir] = true
 	}
 	isSource := localSources(plan)
