@@ -84,6 +84,8 @@ type releaseRun struct {
 	omission  string // the manual's reason to leave the directory out, if any
 }
 
+func (r releaseRun) isTroubled() bool { return r.hasWarned || r.version == "" }
+
 func newReleaseHistory(t *testing.T, seed uint64, terragrunt string) *releaseHistory {
 	t.Parallel()
 	h := &releaseHistory{terragrunt: terragrunt, versionFile: ".terraform-version"}
@@ -161,6 +163,9 @@ func (h *releaseHistory) review() {
 		} else if len(reported) > 0 {
 			h.Errorf("reported with one release, or by a failed check: %v", reported)
 		}
+		if !passes && !slices.ContainsFunc(slices.Collect(maps.Values(after)), releaseRun.isTroubled) {
+			h.Errorf("the check has failed, but with_mirror neither stops nor warns anywhere: %+v", after)
+		}
 		before, hadSeveral = after, hasSeveral
 	}
 }
@@ -168,10 +173,7 @@ func (h *releaseHistory) review() {
 func (h *releaseHistory) judge(dir string, reported resolution.Change, before, after releaseRun) {
 	isReported, isOldRight, isNewRight := reported.Root != "", reported.Old == before.version, reported.New == after.version
 	// A required_version rules out the only candidate of a partly read unit.
-	isOverruled := func(r releaseRun) bool {
-		isTroubled := r.hasWarned || r.version == ""
-		return dir == opaqueUnit && r.omission == "" && isTroubled
-	}
+	isOverruled := func(r releaseRun) bool { return dir == opaqueUnit && r.omission == "" && r.isTroubled() }
 	hasLostIgnoredFile := before.omission == ignoredFile && after.omission == "" // which no commit shows
 	isOldExcused, isNewExcused := isOverruled(before) || hasLostIgnoredFile, isOverruled(after)
 	hasWrongOld, hasWrongNew := !isOldRight && !isOldExcused, !isNewRight && !isNewExcused
