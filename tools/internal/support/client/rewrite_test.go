@@ -63,6 +63,19 @@ func TestRewrites(t *testing.T) {
 	}
 }
 
+// regexp2 bounds its backtracking stack. A group that repeats for each character of a long signed URL stays within that bound.
+func TestRewriteOfLongURL(t *testing.T) {
+	t.Parallel()
+	r, err := newRule(1, `e.com/((?:\w|/)*)`, "m.com/$1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	rest := strings.Repeat("abc/", 2048)
+	if got, matched, err := r.rewrite("e.com/" + rest); got != "m.com/"+rest || !matched || err != nil {
+		t.Errorf("rewrite = %d bytes, %t, %v", len(got), matched, err)
+	}
+}
+
 // TestBadRewrites: an error names the line.
 func TestBadRewrites(t *testing.T) {
 	t.Parallel()
