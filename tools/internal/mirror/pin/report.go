@@ -133,8 +133,8 @@ func (f FirstPin) Line(tool provider.Tool) string {
 	if len(f.Others) > 0 {
 		notes = append(notes, "also locked: "+strings.Join(f.Others, ", "))
 	}
-	return printable.Line(fmt.Sprintf("%s has no pin of %s, and takes %s from %s (%s)",
-		f.Root, Short(f.Source, tool), f.Version, cmp.Or(origins[f.origin], "the workspace"), strings.Join(notes, "; ")))
+	return printable.Line(fmt.Sprintf("%s has no locked version of %s, and gets %s from %s (%s)",
+		f.Root, Short(f.Source, tool), f.Version, cmp.Or(origins[f.origin], "the repository"), strings.Join(notes, "; ")))
 }
 
 // NewRoots returns the roots that have no rule, and continue none.
