@@ -18,7 +18,7 @@ import (
 // ErrOccupied says that an export would delete files of the user's.
 var ErrOccupied = errors.New("a bundle replaces only an empty directory or an earlier bundle")
 
-const refetchAdvice = "To fetch it again, run `bazel clean --expunge`, and repeat the export"
+const refetchAdvice = "To fetch it again, run: bazel clean --expunge\nThen export the bundle again"
 
 // write fills a new directory. archives has paths by SHA-256.
 func write(ctx context.Context, dir string, m manifest, archives map[string]string, form Form) error {
@@ -92,7 +92,7 @@ func replace(ctx context.Context, dir string, waiting func(parent string), fill 
 	}
 	defer release()
 	if err := checkReplaceable(dir); err != nil {
-		return fmt.Errorf("%w: %w.\nName a new directory", ErrOccupied, err)
+		return fmt.Errorf("%w: %w.\nSpecify a new directory", ErrOccupied, err)
 	}
 	beside := filepath.Join(filepath.Dir(dir), ".tfmirror-"+filepath.Base(dir))
 	next, previous := beside+".new", beside+".old"
@@ -104,7 +104,7 @@ func replace(ctx context.Context, dir string, waiting func(parent string), fill 
 		return fmt.Errorf("cannot write the bundle beside %s: %w", dir, err)
 	}
 	if err := os.Rename(dir, previous); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%w.\nIf that directory is a mount point, name one inside it", err)
+		return fmt.Errorf("%w.\nIf that directory is a mount point, specify a directory inside it", err)
 	}
 	if err := os.Rename(next, dir); err != nil {
 		_ = os.Rename(previous, dir) // there may be none

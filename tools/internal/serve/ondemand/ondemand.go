@@ -49,7 +49,8 @@ func (f *Fetcher) From(checkout string, stale error, howToRenew string) *Fetcher
 	other := *f
 	other.stale = stale
 	if checkout != fsutil.RealPath(f.Workspace) {
-		other.advice = fmt.Sprintf(".\nThis shell fetches through %s, which may no longer lock that package.\n%s", f.Workspace, howToRenew)
+		other.advice = fmt.Sprintf(".\nThis shell fetches through %s, where that package may no longer be locked.\n%s",
+			f.Workspace, howToRenew)
 	}
 	return &other
 }
@@ -79,7 +80,7 @@ func Open(indexFile string, mirror *stage.Mirror, workspace string, buildFlags [
 	}
 	indexFile = fsutil.RealPath(indexFile)
 	if workspace == "" || !bazel.IsOutput(indexFile) {
-		return nil, errors.New("with " + Flag + ", start with_mirror with `bazel run`")
+		return nil, errors.New(Flag + " works only if you start with_mirror with `bazel run`")
 	}
 	runner, err := bazel.Find(indexFile, workspace)
 	if err != nil {
@@ -195,7 +196,7 @@ func (f *Fetcher) fetch(ctx context.Context, needed []repository, log io.Writer)
 		}
 	}
 	if err == nil {
-		err = errors.New("it has fetched other content. If MODULE.bazel.lock has changed meanwhile, start with_mirror again")
+		err = errors.New("the fetched package is not the expected one. If MODULE.bazel.lock has changed, start with_mirror again")
 	}
 	return fmt.Errorf("cannot fetch %s with Bazel: %w%s", needed[0].name, err, f.advice)
 }

@@ -11,7 +11,8 @@ import (
 )
 
 // ErrHookEdits stops a command and leaves the copy as it is, because a refill would undo the work of a hook that runs only once.
-var ErrHookEdits = errors.New("the copy is not of the locked source, and refilling it could undo the edits of an init-from-module hook")
+var ErrHookEdits = errors.New("the unit's copy differs from the locked source, and restoring it could undo the edits " +
+	"of an init-from-module hook")
 
 // hasDownloadHook reports whether a hook runs when Terragrunt downloads the source.
 func hasDownloadHook(unit terragrunt.Unit) bool {
@@ -44,7 +45,7 @@ func keepEdits(unit terragrunt.Unit, edited, outdated []string) error {
 	const advice = "Make that hook a before_hook of init, so that the unit gets its locked source first"
 	switch {
 	case !hasDownloadHook(unit):
-		return notLocked("an include or a hook cannot be evaluated, and may have changed the copy. It differs from the lock in " +
+		return notLocked("an include or a hook cannot be evaluated, and may have changed the copy. It differs from the locked source in " +
 			printable.Few(slices.Concat(edited, outdated)))
 	case len(outdated) == 0:
 		return notLocked(fmt.Sprintf("an init-from-module hook may have changed %s. %s", printable.Few(edited), advice))
