@@ -1,0 +1,154 @@
+package syncer
+
+import (
+	"context"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/wantedby"
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+)
+
+// All callers of a Git branch share one locked commit. Suppose that dev tries a change with ref=work, and returns to ref=main after the
+// merge. If main is already locked for prod, dev gets a commit from before the merge, and its next plan undoes the change.
+
+// gitCall is a call of a Git module that mirror_json lists.
+type gitCall struct {
+	dir    string // that has the module block, or the unit
+	source module.Source
+}
+
+// joinedBranch is a call that begins to follow a branch, and gets the commit that was already locked for other calls.
+type joinedBranch struct {
+	gitCall
+	commit     string
+	formerRefs []string // that the call replaces; none for a new call
+	tip        string   // of the branch; empty if the server has not told
+	whyNoTip   string
+}
+
+// findJoinedBranches compares a choice with some stored files. facts are the ones that the choice has been verified with.
+func findJoinedBranches(before pin.Files, c choice, facts fact.Facts) (joined []joinedBranch) {
+	after := pin.Files{Tool: before.Tool, MirrorJSON: c.File, MirrorDir: before.MirrorDir}
+	had, has := gitCallsIn(before), gitCallsIn(after)
+	lost, gained := callsOnlyIn(had, has), callsOnlyIn(has, had)
+	for _, call := range gained {
+		commit := lockedCommit(facts, call.source)
+		if !call.source.MayBeBranch() || commit == "" || commit != lockedCommit(before.Facts, call.source) {
+			continue
+		}
+		j := joinedBranch{gitCall: call, commit: commit}
+		for _, former := range alikeIn(lost, call) {
+			if lockedCommit(before.Facts, former.source) != commit { // otherwise the directory runs the same code as before
+				j.formerRefs = distinct(j.formerRefs, []string{describeRef(former.source)})
+			}
+		}
+		// A directory that was renamed has lost the same source, and has not gained another ref for it.
+		isRenamed := slices.ContainsFunc(lost, func(old gitCall) bool {
+			return old.source.Package == call.source.Package && (old.dir == call.dir || len(alikeIn(gained, old)) == 0)
+		})
+		if len(j.formerRefs) > 0 || !isRenamed {
+			joined = append(joined, j)
+		}
+	}
+	return joined
+}
+
+// gitCallsIn returns one call for each module block or unit.
+func gitCallsIn(f pin.Files) (calls []gitCall) {
+	for _, item := range f.MirrorJSON.Items {
+		source, err := module.ParseSource(item.Module, f.Tool)
+		if err != nil || source.Repository() == "" {
+			continue
+		}
+		for _, reason := range item.WantedBy {
+			if reason.Kind == wantedby.Required {
+				calls = append(calls, gitCall{f.Moves.Present(reason.Directory(f.MirrorDir)), source})
+			}
+		}
+	}
+	return calls
+}
+
+// callsOnlyIn returns the calls that others lack. It ignores the names of module blocks, so a renamed block is the same call.
+func callsOnlyIn(calls, others []gitCall) (only []gitCall) {
+	key := func(call gitCall) [3]string { return [3]string{call.dir, call.source.Package, call.source.Subdir} }
+	unmatched := map[[3]string]int{}
+	for _, call := range others {
+		unmatched[key(call)]++
+	}
+	for _, call := range calls {
+		if unmatched[key(call)]--; unmatched[key(call)] < 0 {
+			only = append(only, call)
+		}
+	}
+	return only
+}
+
+// alikeIn returns the calls with the directory and the repository of a call. If some have its subdirectory too, it returns only those.
+func alikeIn(calls []gitCall, call gitCall) []gitCall {
+	var ofModule, ofRepository []gitCall
+	for _, other := range calls {
+		switch {
+		case other.dir != call.dir, other.source.Repository() != call.source.Repository():
+		case other.source.Subdir == call.source.Subdir:
+			ofModule = append(ofModule, other)
+		default:
+			ofRepository = append(ofRepository, other)
+		}
+	}
+	if len(ofModule) > 0 {
+		return ofModule
+	}
+	return ofRepository
+}
+
+func lockedCommit(facts fact.Facts, source module.Source) string {
+	p, _, _ := facts.ModulePackage(source.Package) // locking reports a malformed fact
+	return p.Commit
+}
+
+func describeRef(source module.Source) string {
+	if source.Ref() == "" {
+		return "the default branch"
+	}
+	return "ref=" + source.Ref()
+}
+
+// laggingBranches returns the calls that a run adds to a locked branch, unless they get its tip. It asks once for each branch.
+func laggingBranches(ctx context.Context, g gathered, c choice, facts fact.Facts) (lagging []joinedBranch) {
+	before := g.files()
+	before.Moves = g.movesSince(nil)
+	joined := findJoinedBranches(before, c, facts)
+	if len(joined) == 0 || g.Lock.Offline {
+		return unconfirmed(joined, "The server was not asked")
+	}
+	o := module.Options{Tool: before.Tool, Direct: c.plan.DirectCalls(), Facts: facts, Source: g.Lock.Source}
+	var sources []module.Source
+	for _, j := range joined {
+		sources = append(sources, j.source)
+	}
+	tips := module.LookUpTips(ctx, o, sources)
+	for _, j := range joined {
+		switch tip := tips[j.source.Package]; {
+		case tip.Err != nil:
+			lagging = append(lagging, unconfirmed([]joinedBranch{j}, "The server did not say")...)
+		case tip.IsBranch && tip.Commit != j.commit:
+			j.tip = tip.Commit
+			lagging = append(lagging, j)
+		}
+	}
+	return lagging
+}
+
+// unconfirmed judges by the names of the refs, if the server has not said which of them are branches.
+func unconfirmed(joined []joinedBranch, why string) (likely []joinedBranch) {
+	for _, j := range joined {
+		if j.source.LooksLikeBranch() {
+			j.whyNoTip = why
+			likely = append(likely, j)
+		}
+	}
+	return likely
+}

@@ -1,0 +1,93 @@
+package syncer
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/hub"
+	"rules_tf_mirror/tools/internal/support/printable"
+	"rules_tf_mirror/tools/internal/support/shell"
+)
+
+// callers returns the directories that run the call, and those that follow its branch through other calls.
+func (j joinedBranch) callers(plan *pin.Plan) (own, others []string) {
+	for _, t := range plan.Targets {
+		if t.Config == nil {
+			continue
+		}
+		for _, call := range t.Config.Calls {
+			switch {
+			case call.Found == nil || call.Found.Package != j.source.Package:
+			case call.Caller.Directory(plan.Now.MirrorDir) == j.dir:
+				own = append(own, t.LockDir())
+			default:
+				others = append(others, t.LockDir())
+			}
+		}
+	}
+	return distinct(own, []string{j.dir}), distinct(others)
+}
+
+// branchWarnings returns a warning for the calls that have replaced another ref. Calls that have changed alike share one.
+func branchWarnings(plan *pin.Plan, joined []joinedBranch) (warnings []string) {
+	alike := map[string][]joinedBranch{}
+	for _, j := range joined {
+		if len(j.formerRefs) > 0 {
+			key := j.source.Package + " " + strings.Join(j.formerRefs, " ")
+			alike[key] = append(alike[key], j)
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(alike)) {
+		var dirs, callers []string
+		for _, j := range alike[key] {
+			own, others := j.callers(plan)
+			dirs, callers = append(dirs, own...), append(callers, others...)
+		}
+		dirs = distinct(dirs)
+		callers = slices.DeleteFunc(distinct(callers), func(dir string) bool { return slices.Contains(dirs, dir) })
+		warnings = append(warnings, alike[key][0].describe(dirs, callers))
+	}
+	return warnings
+}
+
+func (j joinedBranch) describe(dirs, otherCallers []string) string {
+	former := strings.Join(j.formerRefs, " and ")
+	lines := []string{fmt.Sprintf("%s: the plan may undo changes that %s had, because %s stays at its locked commit %.12s.",
+		printable.Few(dirs), former, module.Shown(j.source.Package), j.commit)}
+	if j.tip == "" {
+		lines = append(lines, j.whyNoTip+" whether that is still the branch's latest commit.")
+	} else {
+		lines = append(lines, "The branch's latest commit is "+j.tip)
+	}
+	named := ""
+	if len(otherCallers) > 0 {
+		named = " (" + printable.Few(otherCallers) + ")"
+	}
+	depth := ""
+	if j.source.IsShallow() {
+		depth = ", and remove depth"
+	}
+	return strings.Join(append(lines,
+		"To upgrade the branch, which also upgrades its other callers"+named+", run:",
+		"    bazel run "+hub.LockTarget()+" -- "+shell.Quote("--upgrade="+j.source.Package),
+		"To change only this call instead, set its ref to a commit"+depth+". Then run the command without that flag"), "\n")
+}
+
+// branchNotes returns the alternatives for the new calls, which have no earlier commit to lose.
+func branchNotes(plan *pin.Plan, joined []joinedBranch, known []Alternative) []Alternative {
+	for _, j := range joined {
+		hasNote := func(a Alternative) bool { return a.Source == j.source.Package && slices.Contains(a.Dirs, j.dir) }
+		if len(j.formerRefs) > 0 || slices.ContainsFunc(known, hasNote) {
+			continue
+		}
+		own, _ := j.callers(plan)
+		for _, dir := range own {
+			known = withDirectory(known, Surprise{Reason: RefIsLocked, Source: j.source.Package, Version: j.commit}, dir)
+		}
+	}
+	return known
+}
