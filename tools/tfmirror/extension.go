@@ -28,10 +28,14 @@ func (f *extensionFlags) add(cmd *cobra.Command) {
 }
 
 // supply adds what the sides of a merge have recorded to a request, and says which of its facts may answer.
+// If the lockfile has been deleted, it leaves a note for the lock target.
 func (f extensionFlags) supply(ctx context.Context, request *fact.Request) (reuse func(key string) bool) {
 	id, err := lockfile.ParseID(f.extension)
 	if err != nil || f.lockfile == "" {
 		return nil
+	}
+	if workDir, err := os.Getwd(); err == nil {
+		lockfile.NoteIfMissing(f.lockfile, workDir)
 	}
 	// Sync and the lock target report a history that cannot be read.
 	evidence, _ := history.Workspace{Lockfile: f.lockfile, Extension: id, Tool: request.Tool}.Supply(ctx, request)
