@@ -162,3 +162,23 @@ func TestFirstLockThatIsCutShortAsksForACommit(t *testing.T) {
 		})
 	}
 }
+
+func TestTemporaryFailureAdvisesARetryAndNoExclusion(t *testing.T) {
+	t.Parallel()
+	for status, retries := range map[int]int{http.StatusTooManyRequests: 1, http.StatusServiceUnavailable: 1, http.StatusNotImplemented: 0} {
+		for _, name := range []string{"widget", "net"} {
+			for _, constraint := range []string{"1.0.0", "~> 1.0"} {
+				t.Run(http.StatusText(status)+" "+name+" "+constraint, func(t *testing.T) {
+					w := newPatternTeam(t)
+					w.publish(name, "1.0.0")
+					w.root("dev", name, constraint)
+					w.forbids = func(string) bool { return true }
+					w.refusal = status
+					w.inVirtualTime(func() {
+						w.expectMentions(w.lock(codeNetwork), map[string]int{retryAdvice: retries, "# tf:exclude": 1 - retries})
+					})
+				})
+			}
+		}
+	}
+}

@@ -59,6 +59,9 @@ type Error struct {
 	Entry  string `json:"-"`
 	Reason string `json:"-"`
 
+	// IsBusy says that the server has called the failure temporary. Ask the function IsBusy, which also looks at the causes.
+	IsBusy bool `json:"-"`
+
 	cause error
 }
 
@@ -88,13 +91,26 @@ func KindOf(err error) Kind {
 	}
 }
 
+// IsBusy reports whether a server has called a failure temporary, as with HTTP 429 or 503.
+func IsBusy(err error) bool {
+	for ; err != nil; err = errors.Unwrap(err) {
+		if e, isOurs := err.(*Error); isOurs && e.IsBusy {
+			return true
+		}
+		if e, isOfClient := err.(interface{ IsBusy() bool }); isOfClient {
+			return e.IsBusy()
+		}
+	}
+	return false
+}
+
 // Report returns err as a response shows it, nil for nil. Causes hold text from outside, such as the names in a
 // certificate, so the message is made printable.
 func Report(err error) *Error {
 	if err == nil {
 		return nil
 	}
-	report := &Error{Kind: KindOf(err), Message: printable.Message(err.Error())}
+	report := &Error{Kind: KindOf(err), Message: printable.Message(err.Error()), IsBusy: IsBusy(err)}
 	if e, isOurs := err.(*Error); isOurs { // a wrapper's text has further parts
 		report.Entry = printable.Line(e.Entry)
 		report.Reason = e.Reason

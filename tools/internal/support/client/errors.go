@@ -119,6 +119,11 @@ func describe(err error) string {
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Cause }
 
+// IsBusy reports whether the host has called the failure temporary.
+func (e *Error) IsBusy() bool {
+	return e.Status == http.StatusTooManyRequests || e.Status == http.StatusServiceUnavailable || errors.Is(e.Cause, errBusy)
+}
+
 // HashError says that other bytes than the wanted ones arrived. They are kept nowhere.
 type HashError struct {
 	From      string // URL or name of the source
