@@ -1,19 +1,12 @@
-"""Rules for BUILD files, and the Starlark providers that their targets return.
+"""The rules and Starlark providers of rules_tf_mirror. Load them from `defs.bzl`:
 
-    load("@rules_tf_mirror//tf:defs.bzl", "tf_module", "tf_providers_lock", "tf_root_module")
+    load("@rules_tf_mirror//tf:defs.bzl", "tf_module", "tf_root_module")
 
     tf_module(name = "live")
 
     tf_root_module(
         name = "prod",
         module = ":live",
-    )
-
-    # In the top-level BUILD file:
-    tf_providers_lock(
-        name = "providers_lock",
-        mirror_json = "providers.json",
-        requirements = ["..."],
     )
 """
 

@@ -13,11 +13,11 @@ visibility(["//tf/..."])
 EXTENSION_ID = "{}%tf_repositories".format(Label("//tf:extensions.bzl"))
 
 # Bazel itself forgives such a file. Taking it for one without facts would forget who signed.
-_UNREADABLE = """MODULE.bazel.lock is not plain JSON, so its facts cannot be read.
+_UNREADABLE = """MODULE.bazel.lock is not plain JSON, so its entries cannot be read.
 Remove comments and merge conflict markers, and save it as UTF-8 without a byte order mark; or restore it from version control."""
 
 _UNDONE = """WARNING: the last update of MODULE.bazel.lock was undone, as Bazel before 8.8 and 9.3 does on shutdown.
-Run `bazel run {}` again, with the same arguments."""
+Run this command again, with the same arguments as before: bazel run {}"""
 
 def resolve_key(entry):
     """The fact with the version that was selected for a constraint. Exact entries have none."""

@@ -39,8 +39,8 @@ type deprecatedFlags struct {
 // add defines the flags. The usage of each names its replacement.
 func (d *deprecatedFlags) add(cmd *cobra.Command, env *environment) {
 	f := cmd.Flags()
-	f.BoolVar(&d.offline, "offline", false, "use --check --base REVISION, which queries registries only for changed facts")
-	f.StringVar(&d.expiredKeys, "expired-keys", "", "pin the keys that you accept with signers in tf.download")
+	f.BoolVar(&d.offline, "offline", false, "use --check --base REVISION to query registries only for changed lock file entries")
+	f.StringVar(&d.expiredKeys, "expired-keys", "", "list the keys that you accept in signers of tf.download")
 	f.StringArrayVar(&d.providerLocks, "provider-lock", nil, "use provider_locks in tf.download")
 	f.StringArrayVar(&d.versions, "dependency-lock-provider", nil, "use lock_files = True, which follows each root module's constraints")
 	f.StringVar(&d.mirrorLock, "mirror-lock", "", "lock_file of tf_providers_lock, which prints its own warning")

@@ -25,8 +25,8 @@ type fetchFlags struct {
 // add defines those that both have.
 func (flags *fetchFlags) add(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&flags.request, "request", "", "file to read the request from; - is standard input")
-	f.IntVar(&flags.jobs, "jobs", 8, "number of parallel downloads")
+	f.StringVar(&flags.request, "request", "", "read the request from this `FILE` (- for standard input)")
+	f.IntVar(&flags.jobs, "jobs", 8, "download `N` packages at a time")
 	f.BoolVar(&flags.json, "json", false, "print the result as JSON, without progress output")
 }
 
@@ -36,10 +36,13 @@ func newFetchCommand(env *environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "fetch --request FILE (--repository_cache DIR | --mirror DIR)",
 		Short: "Fill a Bazel repository cache or a filesystem mirror with packages",
-		Long: "fetch reads a JSON request, verifies its providers, and downloads their packages for all of its platforms.\n" +
-			"Packages that are already present are skipped, and one failure does not stop the others.\n\n" +
-			"--repository_cache populates a directory for Bazel's flag of that name. --mirror unpacks into a directory\n" +
-			"for `terraform init -plugin-dir` or a filesystem_mirror block.\n\n" + exitCodes,
+		Long: `Verifies the providers in a JSON request, and downloads their packages for every
+platform that the request lists.
+
+Packages that are already present are skipped. If one package fails, the others
+are still downloaded.
+
+` + exitCodes,
 		Example: "  tfmirror fetch --request request.json --mirror ./providers\n" +
 			"  terraform init -plugin-dir=./providers",
 		Args: cobra.NoArgs,
@@ -47,7 +50,7 @@ func newFetchCommand(env *environment) *cobra.Command {
 			flags.quiet, _ = cmd.Flags().GetBool("quiet")
 			switch {
 			case flags.request == "":
-				return usagef("fetch needs --request; `-` is standard input")
+				return usagef("fetch needs --request with a file, or with - for standard input")
 			case (flags.cache == "") == (flags.mirror == ""):
 				return usagef("fetch needs exactly one of --repository_cache and --mirror")
 			case flags.jobs < 1:
@@ -58,8 +61,8 @@ func newFetchCommand(env *environment) *cobra.Command {
 	}
 	flags.add(cmd)
 	f := cmd.Flags()
-	f.StringVar(&flags.cache, "repository_cache", "", "directory of a Bazel repository cache")
-	f.StringVar(&flags.mirror, "mirror", "", "directory of a filesystem mirror")
+	f.StringVar(&flags.cache, "repository_cache", "", "store the archives in `DIR` for use as a Bazel repository cache")
+	f.StringVar(&flags.mirror, "mirror", "", "unpack the packages into `DIR` for use with init -plugin-dir or a filesystem_mirror block")
 	return cmd
 }
 

@@ -30,18 +30,27 @@ func newGatherCommand(env *environment) *cobra.Command {
 	var flags gatherFlags
 	cmd := &cobra.Command{
 		Use:   "gather --out providers.json [--check] [--json] PATH…",
-		Short: "Gather the provider requirements of Terraform configurations into a mirror_json file",
-		Long: "gather reads root modules (directories, or single .tf and .tf.json files), their test files and the modules\n" +
-			"that they call, and writes the required providers to a mirror_json file. Hand-written string entries are\n" +
-			"preserved.\n\n" +
-			"A root module's combined constraints on a provider form one entry, shared by root modules with the same\n" +
-			"constraints. A version in the root module's .terraform.lock.hcl takes precedence.\n\n" +
-			"Nothing is downloaded. Remote modules are read from the facts of --modules, or from where `terraform get`\n" +
-			"installed them (honoring TF_DATA_DIR). Missing ones cause a warning.\n\n" +
-			"Exit codes: 0 success, 1 --check found a difference, 2 invalid usage or configuration.",
+		Short: "List the providers that Terraform configurations require in a mirror_json file",
+		Long: `Writes the providers that your root modules require to a mirror_json file. Each
+PATH is a directory, or a single .tf or .tf.json file. Its test files and the
+modules that it calls are read too.
+
+A root module's constraints on a provider are combined into one requirement,
+which root modules with the same constraints share. A version in the root
+module's .terraform.lock.hcl takes precedence. Strings that you added to the
+file by hand are preserved.
+
+The command downloads nothing. It looks for remote modules in the --modules
+file, or where terraform get installed them, which TF_DATA_DIR can change. A
+missing module causes a warning.
+
+Exit codes:
+  0  success
+  1  --check found a difference
+  2  invalid usage or configuration`,
 		Example: "  tfmirror gather --out providers.json envs/prod envs/dev\n" +
-			"  tfmirror gather --out providers.json --check envs/prod envs/dev    compare only, for CI\n" +
-			"  tfmirror gather --json envs/prod                                   print the origin of each constraint",
+			"  tfmirror gather --out providers.json --check envs/prod envs/dev\n" +
+			"  tfmirror gather --json envs/prod",
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, paths []string) error {
 			flags.quiet, _ = cmd.Flags().GetBool("quiet")
@@ -52,16 +61,18 @@ func newGatherCommand(env *environment) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&flags.out, "out", "", "mirror_json file; file names in it are relative to its directory; - prints it")
-	f.StringVar(&flags.tool, "tool", string(provider.Terraform), "terraform or tofu; selects the language rules and default registry")
-	f.StringVar(&flags.manifest, "manifest", "", "manifest of tf_providers_lock, to take the tool from")
-	f.StringVar(&flags.modules, "modules", "", "facts about remote modules, as JSON; others must be installed")
-	f.BoolVar(&flags.check, "check", false, "compare instead of writing; exit code 1 and a diff if the file is stale")
+	f.StringVar(&flags.out, "out", "", "write this mirror_json `FILE` (- for standard output). Paths in it are relative to its directory")
+	f.StringVar(&flags.tool, "tool", string(provider.Terraform),
+		"use the language rules and default registry of this `PROGRAM` (terraform or tofu)")
+	f.StringVar(&flags.manifest, "manifest", "", "read the value of --tool from this manifest `FILE` of tf_providers_lock")
+	f.StringVar(&flags.modules, "modules", "",
+		"read the lock file entries of remote modules from this JSON `FILE`. Other remote modules must be installed")
+	f.BoolVar(&flags.check, "check", false, "print a diff and exit with code 1 if the file is out of date, and write nothing")
 	f.BoolVar(&flags.json, "json", false, "print each constraint with its file and line, as JSON")
-	f.StringVar(&flags.repair, "repair", "the same command without --check", "command that a failing --check suggests")
+	f.StringVar(&flags.repair, "repair", "the same command without --check", "the `COMMAND` to suggest if --check fails")
 	f.StringArrayVar(&flags.inputs, "input", nil, "read only this file; repeatable")
 	f.StringArrayVar(&flags.inputNames, "input-name", nil, "workspace-relative path of each --input")
-	f.StringArrayVar(&flags.built, "built-provider", nil, "source of a tf_provider, which gets no entry; repeatable")
+	f.StringArrayVar(&flags.built, "built-provider", nil, "omit this `SOURCE` because a tf_provider builds it (repeatable)")
 	_ = errors.Join(f.MarkHidden("input"), f.MarkHidden("input-name")) // for tf_requirements_test
 	cmd.MarkFlagsMutuallyExclusive("tool", "manifest")
 	return cmd

@@ -34,10 +34,15 @@ func newHashCommand(env *environment) *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "hash [--json] PATH…",
-		Short: "Print the h1: and zh: hashes of package zips, and the h1: of unpacked directories",
-		Long: "hash prints hashes in the format of .terraform.lock.hcl: h1: and zh: for a zip file, h1: for a directory.\n" +
-			"`terraform init` records the directory's h1:, which differs from that of a zip file with directory entries.\n\n" +
-			"If a path cannot be hashed, the others are still printed and the exit code is 2.",
+		Short: "Print the h1: and zh: hashes of provider packages",
+		Long: `Prints the hashes of provider packages as .terraform.lock.hcl lists them: h1:
+and zh: for a zip file, and h1: for an unpacked directory.
+
+If a zip file has entries for directories, its h1: hash differs from that of the
+unpacked directory. terraform init records the hash of the directory.
+
+If a path cannot be hashed, the command prints the other hashes and exits with
+code 2.`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, paths []string) error {
 			rows := make([]hashRow, len(paths))

@@ -23,11 +23,15 @@ func newInstallCommand(env *environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "install --request FILE [--plugin-cache-dir DIR]",
 		Short: "Install providers into the Terraform or OpenTofu plugin cache",
-		Long: "install reads a JSON request, verifies its providers, and installs their packages for this platform into a\n" +
-			"plugin cache. `terraform init` and `tofu init` use a cached package if .terraform.lock.hcl has its h1: hash.\n\n" +
-			"The cache is --plugin-cache-dir, else TF_PLUGIN_CACHE_DIR, else plugin_cache_dir in ~/.terraformrc.\n" +
-			"Concurrent runs, including `tofu init`, are safe. Terraform does not lock the cache, so start it afterwards.\n" +
-			"Corrupt packages are replaced.\n\n" + exitCodes,
+		Long: `Verifies the providers in a JSON request, and installs their packages for this
+platform into a plugin cache. Terraform and OpenTofu use a cached package if
+.terraform.lock.hcl has its h1: hash.
+
+Corrupt packages in the cache are replaced. Other runs of this command and of
+tofu init can use the cache at the same time. Terraform does not lock the cache,
+so start it only after this command has finished.
+
+` + exitCodes,
 		Example: "  export TF_PLUGIN_CACHE_DIR=~/.terraform.d/plugin-cache\n" +
 			"  tfmirror install --request request.json",
 		Args: cobra.NoArgs,
@@ -35,7 +39,7 @@ func newInstallCommand(env *environment) *cobra.Command {
 			flags.quiet, _ = cmd.Flags().GetBool("quiet")
 			switch {
 			case (flags.request == "") == (tool == ""):
-				return usagef("install needs --request; `-` is standard input")
+				return usagef("install needs --request with a file, or with - for standard input")
 			case flags.jobs < 1:
 				return usagef("--jobs=%d: must be at least 1", flags.jobs)
 			}
@@ -44,7 +48,8 @@ func newInstallCommand(env *environment) *cobra.Command {
 	}
 	flags.add(cmd)
 	f := cmd.Flags()
-	f.StringVar(&flags.mirror, "plugin-cache-dir", "", "directory of the plugin cache")
+	f.StringVar(&flags.mirror, "plugin-cache-dir", "",
+		"install into `DIR` (default: TF_PLUGIN_CACHE_DIR, or else plugin_cache_dir in ~/.terraformrc)")
 	f.StringVar(&tool, "tool", "", "without a request: terraform or tofu")
 	f.StringArrayVar(&packages, "package", nil, "package.json of a package that Bazel has unpacked; repeatable")
 	_ = errors.Join(f.MarkHidden("tool"), f.MarkHidden("package")) // for tf_providers_install

@@ -43,11 +43,15 @@ func newModuleCommand(env *environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "module --request FILE ((--response FILE | --fetch NAME) --archives DIR | --extract NAME --from FILE --to DIR)",
 		Short: "Resolve remote modules, or fetch one",
-		Long: "module reads a JSON request, resolves its \"modules\" and those that they call, and writes a JSON response.\n" +
-			"Downloaded archives are stored in DIR, named by SHA-256. Failures of individual modules are reported in the\n" +
-			"response, with exit code 0.\n\n" +
-			"--fetch only downloads the archive of a recorded package into DIR.\n" +
-			"--extract unpacks such an archive and verifies its files, without any request. Its --response has only warnings.",
+		Long: `Resolves the "modules" in a JSON request and the modules that they call, and
+writes a JSON response. Downloaded archives are stored in DIR, named by their
+SHA-256. If a module fails, the response reports the error, and the exit code is
+still 0.
+
+--fetch only downloads the archive of a locked package into DIR.
+
+--extract unpacks such an archive and verifies its files, without using the
+network. Its response contains only warnings.`,
 		Args:   cobra.NoArgs,
 		Hidden: true, // people have no use for it
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -73,8 +77,8 @@ func newModuleCommand(env *environment) *cobra.Command {
 	cmd.Flags().StringVar(&request, "request", "", "file to read the request from; - is standard input")
 	cmd.Flags().StringVar(&response, "response", "", "file to write the response to; - is standard output")
 	cmd.Flags().StringVar(&archives, "archives", "", "directory for archives")
-	cmd.Flags().StringVar(&fetch, "fetch", "", "package to fetch, as its fact names it")
-	cmd.Flags().StringVar(&extract, "extract", "", "package to unpack, as its fact names it")
+	cmd.Flags().StringVar(&fetch, "fetch", "", "package to fetch, as its lock file entry names it")
+	cmd.Flags().StringVar(&extract, "extract", "", "package to unpack, as its lock file entry names it")
 	cmd.Flags().StringVar(&from, "from", "", "archive to unpack")
 	cmd.Flags().StringVar(&to, "to", "", "directory to create for the files")
 	flags.add(cmd)

@@ -20,10 +20,15 @@ func newResolveCommand(env *environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "resolve --request FILE --response FILE",
 		Short: "Select, locate and verify the providers of a request",
-		Long: "resolve reads a JSON request, queries the registries for whatever its facts lack, verifies the results, and\n" +
-			"writes a JSON response. `-` is standard input or output. Failures of individual entries are reported in the\n" +
-			"response, with exit code 0.\n\n" +
-			"With --lockfile and --extension, signers missing from the facts are read from that file at Git's HEAD.",
+		Long: `Selects and verifies the providers in a JSON request, and writes a JSON
+response. Registries are queried only for what the request's lock file entries
+lack.
+
+If a provider fails, the response reports the error, and the exit code is still
+0.
+
+If --lockfile and --extension are set, signers that the request lacks are read
+from that MODULE.bazel.lock at Git's HEAD.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if request == "" || response == "" {
@@ -32,8 +37,8 @@ func newResolveCommand(env *environment) *cobra.Command {
 			return env.resolve(cmd.Context(), request, response, flags, silent)
 		},
 	}
-	cmd.Flags().StringVar(&request, "request", "", "file to read the request from")
-	cmd.Flags().StringVar(&response, "response", "", "file to write the response to")
+	cmd.Flags().StringVar(&request, "request", "", "read the request from this `FILE` (- for standard input)")
+	cmd.Flags().StringVar(&response, "response", "", "write the response to this `FILE` (- for standard output)")
 	flags.add(cmd)
 	cmd.Flags().StringArrayVar(&silent, "silent", nil, "origin that `module` has given up on")
 	cmd.Flag("silent").Hidden = true

@@ -46,22 +46,26 @@ func newRootsCommand(env *environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "roots COMMAND [PATTERN…]",
 		Short: "List, plan, apply or destroy many root modules in dependency order",
-		Long: `Runs many root modules in dependency order. Patterns are Bazel's; the default
-is //...
+		Long: `Plans, applies or inspects many root modules in dependency order.
+
+Select the root modules with Bazel target patterns. The default is //...
 
 Commands:
-  list      print the selected roots
-  graph     print their order, as Mermaid or DOT
+  list      print the selected root modules
+  graph     print their order as a graph
   plan      plan them in parallel
-  apply     plan them, prompt, and apply in order
-  destroy   destroy them, dependents first; needs a pattern
+  apply     plan them, prompt, and apply them in order
+  destroy   destroy them, dependents first (requires a pattern)
   output    print their outputs
-  ci        run a step of a deployment pipeline; see ci --help
+  ci        run a step of a deployment pipeline (has its own help)
 
-Flags may have one hyphen, as in terraform: -auto-approve.
+As in Terraform, you can write a flag with one hyphen.
 
-Exit codes: 0 success, 1 an error or an incomplete apply, 2 pending changes
-(with --detailed-exitcode), 130 interrupted.`,
+Exit codes:
+  0    success
+  1    an error or an incomplete apply
+  2    --detailed-exitcode found pending changes
+  130  interrupted`,
 		Example: "  " + rootsTarget + " -- plan --changed=main --diff --out=plans\n  " + rootsTarget + " -- apply --from=plans",
 		// terraform's flags have one hyphen. Besides, a drift check must not take the exit code of a usage error for changes.
 		DisableFlagParsing: true,
@@ -74,23 +78,27 @@ Exit codes: 0 success, 1 an error or an incomplete apply, 2 pending changes
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&c.Changed, "changed", "", "select the roots affected by changes since the merge base with `REVISION`")
+	f.StringVar(&c.Changed, "changed", "", "select the root modules that are affected by changes since the merge base with `REVISION`")
 	f.BoolVar(&c.JSON, "json", false, "print the result as JSON")
-	f.IntVar(&c.Jobs, "jobs", 0, "run `N` roots at a time (default: the number of CPUs, doubled up to 4)")
+	f.IntVar(&c.Jobs, "jobs", 0, "run `N` root modules at a time (default: 2 with one CPU, otherwise the number of CPUs but at least 4)")
 	f.StringVar(&c.Out, "out", "", "write the plans, their JSON and a Markdown summary to `DIR`")
-	f.BoolVar(&c.Diff, "diff", false, "add each plan's text to the summary of --out and --json, with sensitive values masked")
-	f.StringVar(&c.Format, "format", "mermaid", "graph: print `FORMAT`, mermaid or dot")
-	f.BoolVar(&c.ShowSensitive, "show-sensitive", false, "output --json: include the values of sensitive outputs")
-	f.BoolVar(&c.noColor, "no-color", false, "print no colors, as with NO_COLOR")
+	f.BoolVar(&c.Diff, "diff", false,
+		"include each plan's text in the summary of --out and in --json output, with sensitive values masked")
+	f.StringVar(&c.Format, "format", "mermaid", "print the graph in this `FORMAT` (mermaid or dot)")
+	f.BoolVar(&c.ShowSensitive, "show-sensitive", false, "make output --json include sensitive values")
+	f.BoolVar(&c.noColor, "no-color", false, "disable colors, as NO_COLOR does")
 	addTerraformFlags(cmd)
-	f.StringVar(&c.From, "from", "", "apply: use the plans that --out wrote to `DIR`")
-	f.BoolVar(&c.AutoApprove, "auto-approve", false, "apply, destroy: do not prompt; with --from, this approves only the saved plans")
-	f.BoolVar(&c.DetailedExitCode, "detailed-exitcode", false, "exit with 2 if changes are pending")
-	f.StringArrayVar(&c.Overrides, "override-check", nil, "proceed although the plan check `NAME` fails; //pkg:root=NAME is for one root")
-	f.BoolVar(&c.AllowRebuilt, "allow-rebuilt", false, "apply: proceed although Bazel has built other bytes than at planning")
-	f.StringArrayVar(&c.buildFlags, "build-flag", nil, "pass `FLAG` to the build of the roots, such as --config=ci")
-	f.StringArrayVar(&c.startupFlags, "startup-flag", nil, "pass `FLAG` to Bazel before the command, such as --bazelrc=ci.bazelrc")
-	f.StringSliceVar(&c.Tags, "tags", nil, "select the roots with one of these `TAGS`, and none of those that begin with a hyphen")
+	f.StringVar(&c.From, "from", "", "apply the plans that --out saved in `DIR`")
+	f.BoolVar(&c.AutoApprove, "auto-approve", false,
+		"apply or destroy without prompting. If --from is set, only the saved plans are approved")
+	f.BoolVar(&c.DetailedExitCode, "detailed-exitcode", false, "exit with code 2 if changes are pending")
+	f.StringArrayVar(&c.Overrides, "override-check", nil,
+		"continue even if the plan check `NAME` fails. To limit this to one root module, write //pkg:root=NAME")
+	f.BoolVar(&c.AllowRebuilt, "allow-rebuilt", false,
+		"apply the planned values even if a file that Bazel builds has changed since the plan")
+	f.StringArrayVar(&c.buildFlags, "build-flag", nil, "pass `FLAG` to Bazel when it builds the root modules, such as --config=ci")
+	f.StringArrayVar(&c.startupFlags, "startup-flag", nil, "pass `FLAG` to Bazel as a startup option, such as --bazelrc=ci.bazelrc")
+	f.StringSliceVar(&c.Tags, "tags", nil, "select the root modules that have one of these `TAGS`. A leading hyphen excludes a tag")
 	for name, value := range map[string]*string{
 		"workspace": &c.workspace, "manifest": &c.manifest, "modules": &c.modules, "configuration": &c.configuration, "status": &c.status,
 	} {
@@ -171,11 +179,11 @@ func (c *rootsCommand) parse(cmd *cobra.Command, args []string) error {
 	case c.Verb == "destroy" && len(c.Patterns) == 0:
 		return errors.New("destroy needs a pattern, such as //live/dev:all")
 	case slices.ContainsFunc(c.Patterns, func(p string) bool { return strings.HasPrefix(strings.TrimPrefix(p, "//"), "/...") }):
-		return errors.New("a pattern has an empty directory name, as from an unset variable. Write //... to select all roots")
+		return errors.New("a pattern has an empty directory name, as from an unset variable. Write //... to select all root modules")
 	case c.Jobs < 1:
 		return errors.New("--jobs must be at least 1")
 	case c.From != "" && c.Changed != "":
-		return errors.New("--from applies the roots that were planned. Remove --changed")
+		return errors.New("--from applies the root modules that were planned. Remove --changed")
 	}
 	return nil
 }

@@ -15,9 +15,9 @@ import (
 // addTerraformFlags defines the flags that `roots` passes to each root's terraform.
 func addTerraformFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.Bool("lock", true, "lock each state; --lock=false does not")
-	f.Duration("lock-timeout", 0, "wait for a state's lock for `DURATION`, such as 5m")
-	f.Int("parallelism", 0, "run `N` operations at a time within each root (default: terraform's)")
+	f.Bool("lock", true, "lock each state. To disable, pass --lock=false")
+	f.Duration("lock-timeout", 0, "wait up to `DURATION` for a state lock, such as 5m")
+	f.Int("parallelism", 0, "run `N` operations at a time in each root module (default: Terraform's)")
 }
 
 // terraformFlags returns those of addTerraformFlags that the user has set.
@@ -64,18 +64,21 @@ func withTwoHyphens(cmd *cobra.Command, args []string) ([]string, error) {
 
 // refuseFlag says what to do instead. It omits the value, which may be a secret.
 func refuseFlag(name, nearest string) error {
-	const forOneRoot = "For one root: bazel run //path:root -- plan -%[1]s…"
+	const forOneRoot = "For one root module: bazel run //path:root -- plan -%[1]s…"
 	switch {
 	case name == "destroy":
-		return fmt.Errorf("-destroy would ignore the order of the roots. Run: %s -- destroy PATTERN", rootsTarget)
+		return fmt.Errorf("-destroy would ignore the order of the root modules. Run: %s -- destroy PATTERN", rootsTarget)
 	case name == "var", name == "var-file":
-		return fmt.Errorf("-%s would reach every root. Set tfvars or var_files in each tf_root_module, or use TF_VAR_NAME.\n"+forOneRoot, name)
+		return fmt.Errorf("-%s would reach every root module. Set tfvars or var_files in each tf_root_module, or use TF_VAR_NAME.\n"+
+			forOneRoot, name)
 	case slices.Contains(tfcli.PlanningFlags, name):
-		return fmt.Errorf("-%s would change the plan of every root. If you mean that, put it into TF_CLI_ARGS_plan.\n"+forOneRoot, name)
+		return fmt.Errorf("-%s would change the plan of every root module. If you mean that, put it into TF_CLI_ARGS_plan.\n"+
+			forOneRoot, name)
 	case strings.ContainsAny(name, "/:"):
 		return fmt.Errorf("a pattern that subtracts must follow another --, as in: plan -- //... -%s", name)
 	case nearest != "":
 		return fmt.Errorf("unknown flag --%s. Did you mean --%s?", name, nearest)
 	}
-	return fmt.Errorf("unknown flag --%s; see --help. terraform takes other flags from TF_CLI_ARGS_plan and TF_CLI_ARGS_apply", name)
+	return fmt.Errorf("unknown flag --%s. See --help for the supported flags. "+
+		"To pass other flags to Terraform, set TF_CLI_ARGS_plan and TF_CLI_ARGS_apply", name)
 }

@@ -43,11 +43,15 @@ func newSyncCommand(env *environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sync --manifest FILE --lockfile MODULE.bazel.lock --extension ID",
 		Short: "Generate BUILD files from Terraform configurations, and lock what they require",
-		Long: `Writes a tf_module for each directory with a configuration, a tf_root_module
-for each backend, //:providers_lock and the mirror_json file, and locks new
-providers and remote modules. Without a mirror_json file it prints the entries
-that MODULE.bazel lacks. An invalid directory is reported and does not affect
-others.
+		Long: `Generates BUILD files from your Terraform configurations, and locks any new
+providers and remote modules.
+
+The command writes a tf_module for each directory with a configuration, a
+tf_root_module for each backend, the tf_providers_lock target and
+providers.json. If tf.download has no mirror_json, it prints the requirements
+that you must add to MODULE.bazel instead of writing providers.json.
+
+An invalid directory is reported, and does not affect the others.
 
 ` + exitCodes,
 		Example: "  " + syncCommand + "\n  " + syncCommand + " -- --check",
@@ -64,14 +68,16 @@ others.
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&s.flags.manifest, "manifest", "", "file to read the manifest from")
+	f.StringVar(&s.flags.manifest, "manifest", "", "read the manifest from this `FILE`")
 	f.StringVar(&s.flags.lockfile, "lockfile", "", "path of MODULE.bazel.lock, whose directory is the workspace")
 	f.StringVar(&s.flags.extension, "extension", "", "id of the extension, as for lock")
-	f.StringVar(&s.modules, "modules", "", "facts about remote modules, as JSON, for a Bazel whose MODULE.bazel.lock has none")
-	f.BoolVar(&s.check, "check", false, "write nothing and use no network; exit code 1 and a diff if a file is out of date")
-	f.BoolVar(&s.prune, "prune", false, "drop the providers that root modules no longer require; apply those root modules first")
+	f.StringVar(&s.modules, "modules", "",
+		"read the lock file entries of remote modules from this JSON `FILE` if Bazel is too old to keep them in MODULE.bazel.lock")
+	f.BoolVar(&s.check, "check", false, "print a diff and exit with code 1 if a file is out of date, and write nothing (works offline)")
+	f.BoolVar(&s.prune, "prune", false, "remove the providers that root modules no longer require. Apply those root modules first")
 	f.StringArrayVar(&s.flags.moved, "moved", nil,
-		"give a root the state address and the pins of a former one; `OLD=NEW` are two labels or two packages; repeatable")
+		"keep the state address and locked versions of a renamed root module. Write `OLD=NEW` with two labels or two packages "+
+			"(repeatable)")
 	f.BoolVar(&s.flags.json, "json", false, "print the result as JSON, without progress output")
 	_ = errors.Join(cmd.MarkFlagRequired("manifest"), cmd.MarkFlagRequired("lockfile"), cmd.MarkFlagRequired("extension"))
 	return cmd
@@ -172,8 +178,9 @@ func (s *syncRun) differences() (messages []string) {
 		messages = append(messages, "To update the generated files, run: "+syncCommand)
 	}
 	if s.check {
-		add("Delete these roots, which environments replace, or add `# keep` above them:", "%s", abridgeAll(r.Replaced, printable.Line))
-		add("Repair or delete these roots, which cannot be built:", "%s", abridgeAll(r.Broken, printable.Line))
+		add("Delete these root modules, which environments replace, or add `# keep` above them:", "%s",
+			abridgeAll(r.Replaced, printable.Line))
+		add("Repair or delete these root modules, which cannot be built:", "%s", abridgeAll(r.Broken, printable.Line))
 	}
 	return messages
 }
@@ -199,7 +206,7 @@ func (s *syncRun) printSummary() {
 			return label + " " + removed + ": environments replace it, and it was never committed, edited or run"
 		}),
 		abridgeAll(r.Moved, syncer.Move.String),
-		abridgeAll(r.Restored, func(label string) string { return label + " had no rule, and gets its values and pins back" }),
+		abridgeAll(r.Restored, func(label string) string { return label + " had no rule, and gets its values and locked versions back" }),
 		abridgeAll(r.Renamed, syncer.Rename.String),
 		printable.Abridge(r.FirstPins, func(f pin.FirstPin) (kind, line string) {
 			return fmt.Sprintln(f.Source, f.Version, f.Former), f.Line(tool)

@@ -46,9 +46,11 @@ func newToolCommand(env *environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "tool --request FILE --files DIR --response FILE",
 		Short: "Select and verify tool binaries, such as terraform",
-		Long: "tool reads a JSON request, and selects and verifies its \"tools\". It does not access the network: the\n" +
-			"response lists the documents that it needs. Download them into DIR under the given names, and run the\n" +
-			"command again. An empty file marks a document as unavailable.",
+		Long: `Selects and verifies the "tools" in a JSON request, without using the network.
+
+The response lists the documents that the command needs. Download them into DIR
+under the given names, and run the command again. If a document is unavailable,
+create an empty file instead.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if request == "" || files == "" || response == "" {
@@ -57,9 +59,9 @@ func newToolCommand(env *environment) *cobra.Command {
 			return env.tool(cmd.Context(), flags, request, files, response)
 		},
 	}
-	cmd.Flags().StringVar(&request, "request", "", "file to read the request from; - is standard input")
-	cmd.Flags().StringVar(&files, "files", "", "directory of downloaded documents")
-	cmd.Flags().StringVar(&response, "response", "", "file to write the response to; - is standard output")
+	cmd.Flags().StringVar(&request, "request", "", "read the request from this `FILE` (- for standard input)")
+	cmd.Flags().StringVar(&files, "files", "", "read the downloaded documents from `DIR`")
+	cmd.Flags().StringVar(&response, "response", "", "write the response to this `FILE` (- for standard output)")
 	flags.add(cmd)
 	return cmd
 }

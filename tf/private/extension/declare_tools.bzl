@@ -1,6 +1,6 @@
 """Which programs there are, and a repository for each."""
 
-load("//tf/private:advice.bzl", "lock_target_setting")
+load("//tf/private:advice.bzl", "lock_target", "lock_target_setting")
 load("//tf/private/repositories:local_tool_repo.bzl", "local_tool_repo")
 load("//tf/private/repositories:package_repo.bzl", "archive_repo_of")
 load("//tf/private/repositories:tool_repo.bzl", "program_file", "tool_archive_repo", "tool_repo")
@@ -14,7 +14,7 @@ _NONE = """MODULE.bazel declares no {0} binary. Add one of:
 
 _UNAVAILABLE = """{} {} has no package for {}.
 Choose a version that has one, or build for another platform.
-If the package has been published since, lock with --refresh."""
+If the package has been published since, run: bazel run {} -- --refresh"""
 
 def _is_served(config, tool):
     """Whether `with_mirror` and a bundle have a tool."""
@@ -28,7 +28,7 @@ def _declare(config, tool, version, platform, facts, error):
     if not package:
         return {"missing": error, "program": None}
     if "sha256" not in package:
-        return {"missing": _UNAVAILABLE.format(tool.name, version, platform), "program": None}
+        return {"missing": _UNAVAILABLE.format(tool.name, version, platform, lock_target(config.request)), "program": None}
     name = "{}_{}_{}".format(tool.name.replace("/", "_"), version, platform)
     attributes = {"platform": platform, "sha256": package["sha256"], "tool": tool.name, "url": package["download_url"], "version": version}
     attributes |= lock_target_setting(config.request)

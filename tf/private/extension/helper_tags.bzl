@@ -5,21 +5,22 @@ visibility(["//tf/..."])
 cached = tag_class(
     attrs = {
         "go": attr.string(
-            doc = "The version of Go that built the binaries, such as `go1.26.8`. Only this version can fill the cache.",
+            doc = "The Go version that built the binaries, such as `go1.26.8`. Only this version can fill the cache.",
             mandatory = True,
         ),
         "sha256": attr.string_dict(
-            doc = "The checksum of the binary for each platform. On other platforms, every new output base compiles it.",
+            doc = "The binary's checksum for each platform. On an unlisted platform, it is compiled in every new output base.",
             mandatory = True,
         ),
         "sources": attr.string(
-            doc = "The digest of its sources. If the module has other sources, the checksums are ignored.",
+            doc = "The digest of the binary's sources. If the sources of rules_tf_mirror differ, the checksums are ignored.",
             mandatory = True,
         ),
-        "url": attr.string(doc = "The URL of a directory that hosts the binaries. Without it, a cache miss needs Go."),
+        "url": attr.string(doc = """The URL of a directory that hosts the binaries. Without it, Go is required whenever the cache lacks
+the binary."""),
     },
-    doc = """Records the checksums of `tfmirror`, so that it is compiled once per repository cache. `tools/install` writes this tag.
-Root module only. A release's prebuilt binaries and `tfmirror.local` take precedence.""",
+    doc = """Records the checksums of the `tfmirror` binary, so that it is compiled only once for each repository cache. `tools/install`
+writes this tag. A release's prebuilt binaries and `tfmirror.local` take precedence.""",
 )
 
 local = tag_class(
@@ -34,6 +35,6 @@ local = tag_class(
             mandatory = True,
         ),
     },
-    doc = """Uses your own build of `tfmirror`. Root module only. The tag belongs to a separate extension:
+    doc = """Uses your own build of `tfmirror`. Both `tfmirror` tags belong to a separate extension:
 `use_extension("@rules_tf_mirror//tf:extensions.bzl", "tfmirror")`.""",
 )

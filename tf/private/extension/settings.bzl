@@ -38,7 +38,7 @@ _SPELLINGS = {"-": "_", "/": "_", "aarch64": "arm64", "macos": "darwin", "osx": 
 
 _BAD_REASON = 'tf.download(exceptions = {{"{}": ["{}"]}}): unknown reason. Expected one of {}.'
 
-_BAD_VERSION = """tf.download: "{0}" means the single version "{1}" of the tool. Write "{1}".
+_BAD_VERSION = """tf.download: "{0}" means the single version "{1}". Write "{1}".
 For the latest patch release, use a constraint such as "~> {1}"."""
 
 def describe_module(module):

@@ -7,10 +7,10 @@ visibility(["//tf/..."])
 # The extension cannot tell which command runs it. That is usually the lock target, so this text advises no command.
 # It names the flag, because Bazel's own error is one line of many KB.
 _RESOLVING = """MODULE.bazel.lock does not record {names} yet. Querying the registries. Commit the updated file.
---lockfile_mode=error fails until you lock with --lockfile_mode=update."""
+--lockfile_mode=error fails until a run with --lockfile_mode=update has updated the file."""
 
 _RETRYING = """{names} failed to resolve earlier. Retrying.
---lockfile_mode=error fails until the entry resolves or is removed."""
+--lockfile_mode=error fails until the requirement resolves or is removed."""
 
 def and_more(names):
     """A few names, and how many there are besides."""

@@ -45,7 +45,8 @@ _REMEDIES = """remedies for the failed download of {0}, by Bazel's warning:
 * 403, 404 or unknown host: the URL may be outdated. To record the current one, run:
   bazel run {1} -- --refresh
   If that changes nothing, the publisher has removed the file. For a provider or a registry module, add "SOURCE:VERSION"
-  to exclude_versions of tf.download. For anything else, require another version. Then lock again.
+  to exclude_versions of tf.download. For anything else, require another version. Then run:
+  bazel run {1}
 * 401 or 403: Bazel reads credentials from ~/.netrc or --credential_helper.
 * Untrusted certificate (PKIX): Bazel uses Java's trust store. Set yours in .bazelrc:
   startup --host_jvm_args=-Djavax.net.ssl.trustStore=/path/to/truststore.p12

@@ -6,16 +6,16 @@ load(":archive.bzl", _tf_module_archive = "tf_module_archive")
 visibility(["//tf/..."])
 
 def tf_module_archive(name, module, out = None, strip_prefix = "", **kwargs):
-    """A reproducible archive of a module, its `data` and the local modules that it calls, for use as a module `source`.
+    """Packs a module, its `data` and the local modules that it calls into a reproducible archive, for use as a module `source`.
 
-    Files have their paths in the repository, so the source of `//infra/app` ends with `.tar.gz//infra/app`.
-    See docs/targets/tests.md.
+    Files keep their paths in the repository. For example, the `source` for `//infra/app` ends with `.tar.gz//infra/app`. The manual
+    explains [which files are packed](tests.md).
 
     Args:
         name: name of the target.
         module: the `tf_module` to pack.
-        out: name of the archive, ending with `.tar.gz` or `.zip`. The default is `<name>.tar.gz`.
-        strip_prefix: the directory, relative to the repository, that becomes the top of the archive. It must contain all files.
+        out: the archive's name, which must end with `.tar.gz` or `.zip`. Defaults to `<name>.tar.gz`.
+        strip_prefix: the directory that becomes the top of the archive, relative to the repository. It must contain all the files.
         **kwargs: common attributes, such as `visibility`.
     """
     out = out or name + ".tar.gz"

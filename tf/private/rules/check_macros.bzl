@@ -6,20 +6,20 @@ load(":check.bzl", _tf_check = "tf_check")
 visibility(["//tf/..."])
 
 def tf_check(name, tool, args = [], data = [], env = {}, needs_providers = True, visibility = ["//visibility:public"], **kwargs):
-    """A command for `checks` of `tf_module` or `plan_checks` of `tf_root_module`. It passes if it exits with 0.
+    """Declares a [custom check](checks.md) for `checks` of `tf_module` or `plan_checks` of `tf_root_module`.
 
-    See docs/targets/checks.md.
+    The check passes if `tool` exits with code 0.
 
     Args:
-        name: name of the target. It is the suffix of each module's test.
-        tool: an executable target, which comes with its runfiles, or an executable file.
-        args: arguments, one for each element. `$(rootpath LABEL)` and `$(rootpaths LABEL)` become absolute paths of `data`.
-            No other text is expanded.
-        data: files and other tools that it needs.
-        env: environment variables, expanded like `args`.
-        needs_providers: `False` fetches no provider for a module's test.
+        name: name of the target. Each module's test is named `<module>.<name>`.
+        tool: the executable target or file to run. A target includes its runfiles.
+        args: the arguments, one per element. Only `$(rootpath LABEL)` and `$(rootpaths LABEL)` are expanded, to the absolute paths of files
+            in `data`.
+        data: the files and other programs that `tool` needs.
+        env: environment variables, which are expanded like `args`.
+        needs_providers: set this to `False` if the check needs no providers, so that a module's test downloads none.
         visibility: the standard Bazel attribute.
-        **kwargs: common attributes, such as `testonly`, which a test as `tool` requires.
+        **kwargs: common attributes. If `tool` is a test, set `testonly`.
     """
     _tf_check(
         name = name,
@@ -33,17 +33,17 @@ def tf_check(name, tool, args = [], data = [], env = {}, needs_providers = True,
     )
 
 def tf_provider(name, source, version, binary, visibility = ["//visibility:public"], **kwargs):
-    """A provider that Bazel builds, for `built_providers` of `tf_module` and `tf_root_module`.
+    """Declares a provider that Bazel builds, for `built_providers` of `tf_module` and `tf_root_module`.
 
-    It takes the place of all published versions of its source. Sync lists it in the targets that require that source, and
-    queries no registry for it. `.terraform.lock.hcl` has its version without checksums, so a rebuild does not change that file.
+    It replaces all published versions of `source`. `//:sync` adds it to the targets that require that source, without querying a registry.
+    `.terraform.lock.hcl` lists its version without checksums, so rebuilding the provider does not change that file.
 
     Args:
         name: name of the target.
-        source: as in `required_providers`, such as `"acme.dev/acme/widget"`. Sync reads only a literal string.
-        version: the version that constraints are compared with, such as `"1.0.0"`.
-        binary: an executable target, such as a `go_binary`, or an executable file.
+        source: the address used in `required_providers`, such as `"acme.dev/acme/widget"`. `//:sync` can read only a string literal here.
+        version: the version that must satisfy your constraints, such as `"1.0.0"`.
+        binary: an executable file or target, such as a `go_binary`.
         visibility: the standard Bazel attribute.
-        **kwargs: common attributes.
+        **kwargs: common attributes, such as `visibility`.
     """
     _tf_provider(name = name, binary = binary, source = source, version = version, visibility = visibility, **kwargs)

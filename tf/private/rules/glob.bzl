@@ -26,15 +26,17 @@ tf_glob_files = rule(
 )
 
 def tf_glob(name, include, **kwargs):
-    """A `glob` for the `data` of a `tf_module`. Sync writes one in each package that a `fileset` reaches.
+    """Selects files for the `data` of a `tf_module`. `//:sync` writes one in each package that a `fileset` call reads.
 
-    Unlike Bazel's `glob`, it matches hidden files as `fileset` does, and leaves out state, plans, common secret files and
-    names that cannot be labels. It cannot leave out the files that Git ignores. So checks with its files use no remote executor or
-    remote cache, and `tf_module_archive` asks Git. A staged root takes the matches from the checkout, also those in other packages.
+    Unlike Bazel's `glob`, it matches hidden files as `fileset` does. It skips state, plans, common secret files, and names that are not
+    valid labels.
+
+    It can match files that Git ignores. Tests that use it therefore run without remote execution or a remote cache, and `tf_module_archive`
+    asks Git which files to omit. A staged root module reads the matching files from your checkout, including those in other packages.
 
     Args:
-        name: name of the target. Sync owns `tf_glob` and the names that begin with `tf_glob.`.
-        include: patterns of files in the package, with the wildcards `*` and `**`. They may match nothing.
+        name: name of the target. `tf_glob` and names that begin with `tf_glob.` are reserved for `//:sync`.
+        include: patterns of files in the package, with the wildcards `*` and `**`. A pattern may match nothing.
         **kwargs: common attributes, such as `visibility`.
     """
     for pattern in include:

@@ -63,7 +63,7 @@ def _providers_lock_impl(ctx):
 providers_lock = rule(
     implementation = _providers_lock_impl,
     attrs = {
-        "lock_files": attr.bool(doc = "Whether to write a dependency lock beside each root module."),
+        "lock_files": attr.bool(doc = "Whether to write a .terraform.lock.hcl in each root module."),
         "manifest": DEPRECATED_MANIFEST,
         "mirror_json": attr.string(doc = "Path of the file to gather into, below the package's directory."),
         "requirements": attr.string_list(doc = "Paths of root modules, or patterns, below the package's directory."),

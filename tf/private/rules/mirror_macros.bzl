@@ -16,27 +16,25 @@ def tf_providers_lock(
         requirements = [],
         tags = [],
         **kwargs):
-    """Verifies and updates the providers, tools and modules in MODULE.bazel.lock.
+    """Declares the target that [locks and verifies](commands.md#tfmirror-lock) your providers, remote modules and tools.
 
-    The target verifies the required versions, and reports or records any change. Arguments after `--` go to `tfmirror lock`.
-    docs/reference/commands.md lists them, and docs/integrations/ci.md shows the check for CI.
+    In the top-level package, it usually needs only a name. If you omit both `mirror_json` and `requirements` there, it reads all
+    directories (`...`) and writes the file that `tf.download` names. This requires an edition, and exactly one `mirror_json` in
+    `tf.download`.
 
-    With an edition and one `mirror_json` in `tf.download`, a target in the top package needs only its name. Without `mirror_json`
-    and `requirements`, it writes that file, and reads `...`.
-
-    The target depends on no provider package, so it runs even if one fails verification. It is tagged `manual`.
+    The target is tagged `manual`. It depends on no provider package, so you can run it even if a package fails verification.
 
     Args:
-        name: name of the target. Messages assume `//:providers_lock`, unless `tf.download` has `lock_target`.
-        lock_files: whether to write a `.terraform.lock.hcl` in each root module of `requirements`. It holds that module's
-            providers for all platforms, so `terraform init -lockfile=readonly` passes. Versions stay until you upgrade.
-        mirror_json: package-relative path of a file to generate for `mirror_json` of `tf.download`. It lists the providers and
-            remote modules of `requirements`, and what requires each. Hand-written string entries are preserved.
-        requirements: package-relative paths of root modules, or `.`. Their test files and all modules that they call, local or
-            remote, are read too. A single `.tf` or `.tf.json` file limits `mirror_json` to that file; `.terraform.lock.hcl`
-            still covers its whole directory. The patterns `...` and `live/...` stand for all modules and Terragrunt units there
-            that [locking reads](locking.md#directories). They gather nothing unless `tf.download` has `mirror_json`, and `lock_files`
-            creates no file for a unit, or for a module that is only called by others.
+        name: name of the target. If its label is not `//:providers_lock`, also set `lock_target` in `tf.download`.
+        lock_files: whether to write a `.terraform.lock.hcl` in each root module of `requirements`. The file covers all platforms, so
+            `terraform init -lockfile=readonly` passes. Its versions stay until you upgrade. With a pattern, no file is created for a
+            Terragrunt unit, or for a module that is only called by others.
+        mirror_json: the file to generate for `mirror_json` of `tf.download`, relative to this package. It lists the required providers and
+            remote modules, and what requires each. Strings that you add by hand are preserved.
+        requirements: the root modules to read, as paths relative to this package, or `.`. Their test files and all modules that they call
+            are read too. A pattern such as `...` or `live/...` selects [the modules and Terragrunt units below it](locking.md#directories),
+            and adds their requirements only if `tf.download` has `mirror_json`. If you name a single `.tf` or `.tf.json` file,
+            `mirror_json` covers only that file, but `.terraform.lock.hcl` covers its whole directory.
         tags: additional tags.
         **kwargs: common attributes, such as `visibility`.
     """
@@ -55,20 +53,19 @@ def tf_providers_lock(
     )
 
 def tf_providers_install(name, tags = [], **kwargs):
-    """Installs the mirrored providers into the Terraform or OpenTofu plugin cache.
+    """Declares a target that copies the verified providers into the plugin cache of Terraform or OpenTofu:
 
         export TF_PLUGIN_CACHE_DIR=~/.terraform.d/plugin-cache
         bazel run //:providers_install
 
-    `terraform init` and `tofu init` outside Bazel then use the cache, provided that the root module's `.terraform.lock.hcl` has
-    `h1:` hashes; `lock_files` of `tf_providers_lock` writes them. The packages are copies of those that Bazel verified.
-    Concurrent runs may share a cache.
+    A plain `init` then uses the cache if the root module's `.terraform.lock.hcl` has `h1:` hashes, which `lock_files` of
+    `tf_providers_lock` writes. Concurrent runs of the target can share a cache.
 
-    Arguments after `--`, such as `--plugin-cache-dir`, go to `tfmirror install`. The target is tagged `manual`, because it
+    Arguments after `--`, such as `--plugin-cache-dir`, are passed to `tfmirror install`. The target is tagged `manual`, because it
     downloads every provider.
 
     Args:
-        name: name of the target, such as `providers_install`.
+        name: name of the target.
         tags: additional tags.
         **kwargs: common attributes, such as `visibility`.
     """
@@ -82,7 +79,7 @@ def tf_requirements_test(
         repair = None,
         tags = [],
         **kwargs):
-    """Tests that a `mirror_json` file is up to date with the Terraform configurations.
+    """Tests that a `mirror_json` file is up to date with your Terraform configurations:
 
         tf_requirements_test(
             name = "providers_test",
@@ -90,17 +87,15 @@ def tf_requirements_test(
             requirements = ["live/prod", "live/staging"],
         )
 
-    The test is hermetic: it reads only `srcs` and the recorded facts about remote modules. A called module that is missing
-    from `srcs` is an error.
+    The test is hermetic: it reads only `srcs` and the lock file entries of remote modules.
 
     Args:
         name: name of the target.
-        srcs: the `tf_module` targets of `requirements` and of all modules that they call. Their `visibility` must
-            include this package, as in `visibility = ["//:__pkg__"]`. If you list files instead, include each
-            `.terraform.lock.hcl`.
-        requirements: as for `tf_providers_lock`, without patterns.
+        srcs: the `tf_module` targets of `requirements` and of every module that they call. The test fails if one is missing. They must be
+            visible to this package, as with `visibility = ["//:__pkg__"]`. If you list files instead, include each `.terraform.lock.hcl`.
+        requirements: the root modules to read, as in `tf_providers_lock`. Patterns are not allowed.
         mirror_json: the file to check, which must be in this package.
-        repair: the command that the failure message suggests. The default runs the lock target.
+        repair: the command that a failing test suggests. The default runs your `tf_providers_lock` target.
         tags: additional tags.
         **kwargs: common test attributes, such as `size`.
     """
@@ -116,12 +111,12 @@ def tf_requirements_test(
     )
 
 def rules_tf_toolchain(name):
-    """Declares a rules_tf toolchain that uses this mirror and its Terraform binary.
+    """Declares a toolchain that lets [rules_tf](from-rules-tf.md) use the mirror and the locked Terraform.
 
-    List the target in `register_toolchains`, before those of rules_tf. docs/targets/from-rules-tf.md has an example.
+    List it in `register_toolchains`, before the toolchains of rules_tf.
 
     Args:
-        name: name of the toolchain.
+        name: name of the target.
     """
     rules_tf_runtime(
         name = name + ".runtime",

@@ -3,58 +3,57 @@
 visibility("public")  # the targets that return them are declared in generated repositories
 
 TfPackageInfo = provider(
-    doc = "One package of a Terraform or OpenTofu provider, unpacked.",
+    doc = "An unpacked package of a Terraform or OpenTofu provider.",
     fields = {
-        "directory": "File: a source directory for `-plugin-dir`. It holds this package alone, below its address.",
-        "files": "depset of File: everything that an action must have as input to use `directory`.",
-        "host": "string: host name of the registry, with the port unless it is 443.",
-        "namespace": "string: the namespace.",
-        "platform": "string: such as `linux_amd64`.",
-        "stamp": "File: changes with the package. It is next to `directory`.",
-        "type": "string: the provider's type, its name without the namespace.",
-        "version": "string: canonical version.",
+        "directory": "File: A source directory for `-plugin-dir`, with only this package in it.",
+        "files": "depset of File: The inputs that an action needs to use `directory`.",
+        "host": "string: The registry's hostname, with its port unless that is 443.",
+        "namespace": "string: The provider's namespace.",
+        "platform": "string: The platform, such as `linux_amd64`.",
+        "stamp": "File: A file next to `directory` that changes whenever the package does.",
+        "type": "string: The provider's name without its namespace.",
+        "version": "string: The version, in canonical form.",
     },
 )
 
 TfMirrorInfo = provider(
-    doc = "Packages of one platform.",
+    doc = "The packages for one platform.",
     fields = {
-        "index": "File: packages and remote modules as JSON, and why others are unavailable.",
-        "inputs": "depset of File: the files that `index` refers to.",
-        "modules": "depset of File: the stamp of each remote module's package, next to its directory `module`.",
-        "packages": "list of TfPackageInfo: sorted by address and version.",
-        "platform": "string: such as `linux_amd64`.",
-        "schemas": "depset of File: recorded provider schemas, in a private format.",
+        "index": "File: A JSON list of the packages and remote modules, with the reason for each that is unavailable.",
+        "inputs": "depset of File: The files that `index` refers to.",
+        "modules": "depset of File: A stamp file for each remote module. The module's files are next to it, in `module`.",
+        "packages": "list of TfPackageInfo: The packages, sorted by address and version.",
+        "platform": "string: The platform, such as `linux_amd64`.",
+        "schemas": "depset of File: Provider schemas, in a private format.",
     },
 )
 
 TfModuleInfo = provider(
-    doc = "A terraform module: its files and its dependencies.",
+    doc = "A Terraform module's files and dependencies. A transitive field also covers the module's `deps`.",
     fields = {
-        "built_providers": "depset: optional. The `tf_provider` targets of it and its deps, in a private format.",
-        "default_data": "depset of File: optional. Undeclared files of it and its deps, for local tests only.",
-        "dep_directories": "depset of string: optional. The `directory` of each transitive dep.",
-        "directory": "string: its directory below the root of the runfiles, such as `_main/live/prod`.",
-        "globbed_data": "depset of File: optional. The files of the `tf_glob` targets of it and its deps. Git may ignore some.",
-        "globs": "depset: optional. The patterns of those targets, in a private format.",
-        "label": "string: the label of its target.",
-        "listed": "struct: optional. The part of `sources` that no `tf_glob` has selected, in a private format.",
-        "providers": "list of string: optional. Its `providers` attribute.",
-        "sources": "depset of File: configuration and data of it and its deps. Through a `fileset`, it can have files that Git ignores.",
-        "tests": "list of File: its own tests.",
-        "values": "list of File: its variable files.",
-        "version": "string: the Terraform or OpenTofu version for its tests; empty for the default.",
+        "built_providers": "depset: Optional, transitive. The `tf_provider` targets, in a private format.",
+        "default_data": "depset of File: Optional, transitive. The files used when `data` is omitted, for local tests only.",
+        "dep_directories": "depset of string: Optional. The `directory` of each direct or indirect dependency.",
+        "directory": "string: The module's directory in the runfiles, such as `_main/live/prod`.",
+        "globbed_data": "depset of File: Optional, transitive. The files of `tf_glob` targets, which can include files that Git ignores.",
+        "globs": "depset: Optional. The patterns of those targets, in a private format.",
+        "label": "string: The target's label.",
+        "listed": "struct: Optional. The `sources` that no `tf_glob` selected, in a private format.",
+        "providers": "list of string: Optional. The `providers` attribute.",
+        "sources": "depset of File: Transitive. The configuration and data. With `fileset`, this can include files that Git ignores.",
+        "tests": "list of File: The module's own test files.",
+        "values": "list of File: The module's variable files.",
+        "version": "string: The Terraform or OpenTofu version for the tests, or empty for the default.",
     },
 )
 
 TfToolInfo = provider(
-    doc = """terraform, tofu, or a related tool. The toolchain `@rules_tf_mirror//tf:toolchain_type` has one
-as `tf`.""",
+    doc = "Terraform, OpenTofu or a related tool. The toolchain `@rules_tf_mirror//tf:toolchain_type` provides one in its field `tf`.",
     fields = {
-        "file": "File: the binary.",
-        "files": "dict of File: its configuration and its rulesets, by path relative to the binary.",
+        "file": "File: The binary.",
+        "files": "dict of File: The configuration and rulesets, by their paths relative to the binary.",
         "name": "string: `terraform`, `tofu`, `tflint` or `terraform-docs`.",
-        "problem": "string: why the tool is unavailable, or empty.",
-        "version": "string: such as `1.9.5`; empty if it is not known.",
+        "problem": "string: Why the tool is unavailable, or empty.",
+        "version": "string: The version, such as `1.9.5`, or empty if unknown.",
     },
 )

@@ -100,54 +100,56 @@ def tf_root_module(
         tfvars_contents = {},
         before_apply = [],
         **kwargs):
-    """A root: a module with one state and one set of variables. It is one executable for every terraform command.
+    """Declares a root module with one state and one set of variables.
+
+    The target runs any Terraform command:
 
         bazel run //live:prod -- plan
         bazel run //live:prod -- apply
         bazel run //live:prod -- state list
 
-    `apply` uses the saved plan. Without one, or after a change, it plans and prompts.
+    `apply` uses [the saved plan](plan-and-apply.md). If that is missing or stale, it normally plans again and prompts.
 
-    terraform runs in the module's source directory, unless the root has to be staged (see docs/targets/plan-and-apply.md). Paths in
-    arguments are relative to the caller's working directory. Saved plans and `TF_DATA_DIR` are in `.bazel-tf`, which git
-    ignores. Local state is in the directory of this target's package.
+    Terraform runs in the module's source directory. If it cannot, for example because Bazel generates an input, the module is *staged*: it
+    runs in a copy. Paths in arguments are relative to your working directory. Saved plans and `TF_DATA_DIR` are kept in `.bazel-tf`, which
+    Git ignores. Local state is kept in the directory of the target's package.
 
     Args:
         name: name of the target.
         module: the `tf_module` to run.
-        backend: replaces the configuration's backend, such as `{"s3": {"bucket": "acme-state", "key": "prod"}}`. Values
-            are literal. Prefer `backend_files` and `backend_config`, which keep the block's other settings.
-        var_files: variable files. The last one wins. `<name>.fmt` checks the format of those outside the module's directory.
-        tfvars: values of variables, of any type. They override `var_files`.
-        tfvars_deps: variables whose value is the path of a file or of a target's output, such as
-            `{"package": "//lambda:zip"}`. A list or a dict of labels gives a list or a map of paths. An executable comes with
-            its runfiles.
-        version: the Terraform or OpenTofu version to run, as listed in `other_versions` of `tf.download`.
-            Required if the module has one.
+        backend: a backend that replaces the configured one, such as `{"s3": {"bucket": "acme-state", "key": "prod"}}`. Values are literal.
+            Prefer `backend_files` and `backend_config`, which keep the other settings of the `backend` block.
+        var_files: variable files. Later files take precedence. `<name>.fmt` checks the format of any that are outside the module's
+            directory.
+        tfvars: variable values of any type. They take precedence over `var_files`.
+        tfvars_deps: sets variables to the paths of files or build outputs, such as `{"package": "//lambda:zip"}`. A list or dict of labels
+            becomes a list or map of paths. Executables include their runfiles.
+        version: the Terraform or OpenTofu version to run, as listed in `other_versions` of `tf.download`. Required if `module` sets a
+            version.
         tags: the standard Bazel attribute.
         visibility: the standard Bazel attribute.
-        in_place: `True` runs in the source directory, even with `tfvars_deps` or with state that refers to the staged
-            tree, and fails where that is impossible. `False` always stages, and only warns of paths that leave the tree.
-        providers: as for `tf_module`, plus those that only the state still uses. Sync keeps these until `--prune`.
-        remote_modules: as for `tf_module`.
-        after: roots that `//:roots` applies before this one (see docs/targets/many-roots.md).
-        tfvars_from: variables whose value is another root's output, such as `{"vpc_id": "//net:tf#vpc_id"}`. It is read
-            from that root's state at run time, and implies the order. A sensitive output needs a sensitive variable.
-        workspace: the Terraform workspace, which must exist. With this attribute or one of the next two, the root
-            declares its state, and neither the shell nor plain terraform can select another (see docs/targets/state.md).
-        backend_files: files that add settings to the backend block, as `-backend-config=FILE` does. The last one wins.
-        backend_config: settings that are added after those, such as `{"key": "prod"}`. Values are literal.
-        plan_checks: `tf_check` targets that get the path of each plan's JSON as their last argument. A failure fails `plan` and
-            blocks `apply` and `destroy`, unless the command has `--override-check=NAME` (see docs/targets/checks.md).
-        built_providers: `tf_provider` targets besides those of the module, which the state may need. Sync keeps them until `--prune`.
-        abandoned_states: locations of states that this root leaves behind on purpose, such as `["acme-state/db/prod"]`.
-            Without it, a plan refuses to start from an empty state after the address has changed (see docs/targets/moving.md).
-        tfvars_contents: variables whose value is the text of a file without its final newline, such as
-            `{"digest": "//app:image.digest"}`.
-        before_apply: executables that run in order after a plan is approved, and before it is applied, such as
-            `["//app:push"]`. They do not run for an empty plan or a destroy (see docs/targets/artifacts.md).
-        **kwargs: common attributes, such as `env`, `testonly` and `target_compatible_with`. In `env`, `$(rootpath LABEL)` is
-            replaced with the absolute path of that file.
+        in_place: overrides where Terraform runs. `True` selects the source directory, even if you use `tfvars_deps` or the state refers to
+            the staged copy, and fails if Terraform cannot run there. `False` always stages the module. A path that leads outside the staged
+            copy then causes only a warning.
+        providers: as in `tf_module`, plus the providers that only the state still uses. `//:sync` keeps those until you pass `--prune`.
+        remote_modules: as in `tf_module`.
+        after: the root modules that [`//:roots`](many-roots.md) must apply before this one.
+        tfvars_from: sets variables to the outputs of other root modules, such as `{"vpc_id": "//net:tf#vpc_id"}`. Each output is read from
+            the state at run time. This implies `after`. A sensitive output requires a sensitive variable.
+        workspace: the Terraform workspace, which must already exist. If you set this, `backend_files` or `backend_config`, neither your
+            shell nor plain Terraform can [select another state](state.md) for the target.
+        backend_files: files with additional backend settings, as for `-backend-config=FILE`. Later files take precedence.
+        backend_config: literal backend settings, such as `{"key": "prod"}`. They take precedence over `backend_files`.
+        plan_checks: [`tf_check` targets](checks.md) to run on each plan. Their last argument is the path of the plan's JSON. If a check
+            fails, `plan` fails, and `apply` and `destroy` refuse to proceed. To override a check, pass `--override-check=NAME` to the
+            command.
+        built_providers: additional `tf_provider` targets that the state may need. `//:sync` keeps them until you pass `--prune`.
+        abandoned_states: former states that you [leave behind on purpose](moving.md), such as `["acme-state/db/prod"]`. If the state's
+            address changes and the old one is not listed here, `plan` refuses to start from an empty state.
+        tfvars_contents: sets variables to the contents of files, without the final newline, such as `{"digest": "//app:image.digest"}`.
+        before_apply: [executables to run](artifacts.md) in order between the approval of a plan and its apply, such as `["//app:push"]`.
+            They are skipped for an empty plan or a destroy.
+        **kwargs: common attributes, such as `env` and `testonly`. In `env`, `$(rootpath LABEL)` expands to the file's absolute path.
     """
     if type(backend_config) != "dict":
         fail('{}: backend_config must be a dict, such as {{"key": "prod"}}. For a file, use backend_files.'.format(name))
