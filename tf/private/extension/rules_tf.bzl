@@ -4,8 +4,8 @@ visibility(["//tf/..."])
 
 RULES_TF_ATTRS = {
     "provider_verification": attr.string(
-        doc = """For migrating from rules_tf. `auto` and `files` mean `provider_locks_strict`, and `off` has no effect. Ignored outside
-the root module.""",
+        doc = """For migrating from rules_tf. `auto` and `files` mean `provider_locks_strict`, and `off` has no effect. Ignored in the
+Bazel modules that you depend on.""",
         values = ["", "auto", "files", "off"],
     ),
     "tflint_plugin_verification": attr.string(

@@ -44,6 +44,6 @@ def tf_provider(name, source, version, binary, visibility = ["//visibility:publi
         version: the version that must satisfy your constraints, such as `"1.0.0"`.
         binary: an executable file or target, such as a `go_binary`.
         visibility: the standard Bazel attribute.
-        **kwargs: common attributes, such as `visibility`.
+        **kwargs: common attributes, such as `tags`.
     """
     _tf_provider(name = name, binary = binary, source = source, version = version, visibility = visibility, **kwargs)

@@ -31,10 +31,11 @@ def tf_providers_lock(
             Terragrunt unit, or for a module that is only called by others.
         mirror_json: the file to generate for `mirror_json` of `tf.download`, relative to this package. It lists the required providers and
             remote modules, and what requires each. Strings that you add by hand are preserved.
-        requirements: the root modules to read, as paths relative to this package, or `.`. Their test files and all modules that they call
-            are read too. A pattern such as `...` or `live/...` selects [the modules and Terragrunt units below it](locking.md#directories),
-            and adds their requirements only if `tf.download` has `mirror_json`. If you name a single `.tf` or `.tf.json` file,
-            `mirror_json` covers only that file, but `.terraform.lock.hcl` covers its whole directory.
+        requirements: the root modules to read, as paths relative to this package, or `.`. Their test files and all local or remote modules
+            that they call are read too. A pattern such as `...` or `live/...` selects the modules and Terragrunt units below it, with
+            [some exceptions](locking.md#directories), such as those that Git ignores. It adds their requirements only if `tf.download` has
+            `mirror_json`. If you name a single `.tf` or `.tf.json` file, `mirror_json` covers only that file, but `.terraform.lock.hcl`
+            covers its whole directory.
         tags: additional tags.
         **kwargs: common attributes, such as `visibility`.
     """

@@ -110,9 +110,9 @@ def tf_root_module(
 
     `apply` uses [the saved plan](plan-and-apply.md). If that is missing or stale, it normally plans again and prompts.
 
-    Terraform runs in the module's source directory. If it cannot, for example because Bazel generates an input, the module is *staged*: it
-    runs in a copy. Paths in arguments are relative to your working directory. Saved plans and `TF_DATA_DIR` are kept in `.bazel-tf`, which
-    Git ignores. Local state is kept in the directory of the target's package.
+    Terraform runs in the module's source directory, unless the module is *staged*: it then runs in a copy. That happens, for example, if
+    Bazel generates an input or you use `tfvars_deps`. Paths in arguments are relative to your working directory. Saved plans and
+    `TF_DATA_DIR` are kept in `.bazel-tf`, which Git ignores. Local state is kept in the directory of the target's package.
 
     Args:
         name: name of the target.
@@ -144,8 +144,8 @@ def tf_root_module(
             fails, `plan` fails, and `apply` and `destroy` refuse to proceed. To override a check, pass `--override-check=NAME` to the
             command.
         built_providers: additional `tf_provider` targets that the state may need. `//:sync` keeps them until you pass `--prune`.
-        abandoned_states: former states that you [leave behind on purpose](moving.md), such as `["acme-state/db/prod"]`. If the state's
-            address changes and the old one is not listed here, `plan` refuses to start from an empty state.
+        abandoned_states: the locations of states that you [leave behind on purpose](moving.md), such as `["acme-state/db/prod"]`. If the
+            state's address changes and the old location is not listed here, `plan` refuses to start from an empty state.
         tfvars_contents: sets variables to the contents of files, without the final newline, such as `{"digest": "//app:image.digest"}`.
         before_apply: [executables to run](artifacts.md) in order between the approval of a plan and its apply, such as `["//app:push"]`.
             They are skipped for an empty plan or a destroy.
