@@ -242,8 +242,9 @@ func malformed(key string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return Errorf(BadResponse, "the fact %q in MODULE.bazel.lock is malformed: %w\n"+
-		"Restore that line from version control. Or remove it and run %s, which records what the source offers now", key, err, RecordCommand())
+	return Errorf(BadResponse, "the entry %q in MODULE.bazel.lock is malformed: %w\n"+
+		"Restore that line from version control. Or remove it and run `%s`, which records what the source offers now",
+		key, err, RecordCommand())
 }
 
 // Set records a value.

@@ -108,7 +108,7 @@ func (m *filesystemMirror) locate(_ context.Context, q question) (*Package, erro
 		return nil, fact.Errorf(fact.NoPackage, "%s has no package of %s\n%s", m.name, q, m.howToAdd(q.address))
 	case m.private:
 		return nil, fact.Errorf(fact.BadConfig, "%s has %s, but MODULE.bazel.lock cannot record a machine-local path\n"+
-			"Move the directory into the workspace, and replace installation = \"config\" of tf.download with a tf.source tag for "+
+			"Move the directory into the repository, and replace installation = \"config\" of tf.download with a tf.source tag for "+
 			"each source, such as tf.source(filesystem_mirror = ...). Or exclude the provider in provider_installation", m.name, q)
 	case !chosen.packed:
 		return nil, fact.Errorf(fact.BadConfig, "%s has %s only unpacked, but a zip is required\nfound:    %s\n"+

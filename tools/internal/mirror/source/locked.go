@@ -65,7 +65,7 @@ func (s *Set) downloadFromAny(ctx context.Context, known *Package, dir string, p
 			"Ask the mirror's operator to restore it, add a source that has it, or upgrade the provider", text)
 	}
 	return nil, fact.Errorf(fact.ContentChanged, "%s\n"+
-		"Contact the publisher. The recorded fact remains usable while a cache has the package", text)
+		"Contact the publisher. Its entry in MODULE.bazel.lock remains usable while a cache has the package", text)
 }
 
 // downloadFrom asks one source where a package is now. The answer must name the same content.

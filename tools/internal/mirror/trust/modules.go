@@ -25,7 +25,7 @@ func (p *Policy) addModuleException(key string, reasons []string) (isModule bool
 	case isValid && (isModule || isShort):
 		p.changedModules = append(p.changedModules, key)
 	case isModule:
-		err = fmt.Errorf(`%q is not a provider. A module takes only the reason "changed", and its key includes the ref or version, as in %s`,
+		err = fmt.Errorf(`%q is not a provider. A module accepts only the reason "changed", and its key includes the ref or version, as in %s`,
 			key, ChangedLine("acme/net/aws:1.2.3"))
 	}
 	return isModule, err
