@@ -83,7 +83,7 @@ func (d *Directive) set(key, value string) (err error) {
 		return errors.New("unknown key. The keys are backend_config, backend_files, envs, name, tfvars, var_files and workspace")
 	}
 	if value == "" {
-		return fmt.Errorf("no value. Write %s=VALUE, and quote a value with spaces", key)
+		return fmt.Errorf("no value. Write %s=VALUE and quote a value with spaces", key)
 	}
 	return err
 }

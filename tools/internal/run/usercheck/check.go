@@ -52,7 +52,7 @@ func (c Check) Command(site Site, more ...string) (*exec.Cmd, error) {
 		return nil, err
 	}
 	if info, err := os.Stat(tool); err == nil && info.Mode()&0o111 == 0 && runtime.GOOS != "windows" {
-		return nil, fmt.Errorf("the tool of the check %s, %s, is not executable. Run chmod +x on it, or set executable = True in its http_file",
+		return nil, fmt.Errorf("the tool of the check %s, %s, is not executable. Run `chmod +x` on it, or set executable = True in its http_file",
 			c.Name, strings.TrimPrefix(c.Tool, "_main/"))
 	}
 	var args []string

@@ -27,7 +27,7 @@ func checkBranch(ctx context.Context, workspace, revision string) error {
 	}
 	for _, name := range []string{remote + other, "origin/" + branch, "origin/" + other, other} {
 		if exists(name) {
-			return fmt.Errorf("--changed=%s: there is no such branch here, but there is %s. Pass --changed=%[2]s, or fetch %[1]s",
+			return fmt.Errorf("--changed=%s: there is no such branch here, but there is %s. Fetch %[1]s, or pass --changed=%[2]s",
 				revision, name)
 		}
 	}

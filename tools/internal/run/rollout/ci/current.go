@@ -27,8 +27,9 @@ func (j Job) checkPipeline(t ticket) error {
 	if t.Name == j.Name && !isOtherEnvironment {
 		return nil
 	}
-	return fmt.Errorf("%w: they were made with --name=%s --environment=%s, and this job has --name=%s --environment=%s. "+
-		"Pass the same flags to both steps, and give each pipeline its own artifact", ErrOtherPipeline, t.Name, t.Environment, j.Name, j.Environment)
+	return fmt.Errorf("%w: they were made with --name=%s --environment=%s\nThis job has --name=%s --environment=%s\n"+
+		"Pass the same flags to both steps, and give each pipeline its own artifact",
+		ErrOtherPipeline, t.Name, t.Environment, j.Name, j.Environment)
 }
 
 // checkCommit compares the planned commit with the checkout and with the branch. The record does not show a revert of plans that were

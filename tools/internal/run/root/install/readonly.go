@@ -50,9 +50,9 @@ func (p *Providers) checkReadOnly(used []provider.Address) error {
 	cause, advice := "lacks", "To update it, run sync, or init without -lockfile=readonly"
 	switch {
 	case p.pinned.Missing || p.pinned.Path == "": // a staged root has only a file that its module lists
-		cause, advice = "is missing, and would get", "Run init without -lockfile=readonly, which TF_CLI_ARGS_init may have set"
+		cause, advice = "is missing, and would get", "Run init without `-lockfile=readonly`, which TF_CLI_ARGS_init may have set"
 	case !p.isUsersLock():
-		advice = "The file only restates the pins of a root. Run init without -lockfile=readonly, which TF_CLI_ARGS_init may have set"
+		advice = "The file only restates the pins of a root. Run init without `-lockfile=readonly`, which TF_CLI_ARGS_init may have set"
 	}
 	return fmt.Errorf("%w: %s %s %s.\n%s", ErrReadOnly, file, cause, strings.Join(missing, ", "), advice)
 }

@@ -63,7 +63,7 @@ func FollowDirectory(t *target.Root) error {
 			return nil
 		}
 		return fmt.Errorf("%w: this directory has last run as %s, with another workspace or other -backend-config than %s.\n"+
-			"Choose its state again: bazel run %[3]s -- init -reconfigure -backend-config=…, or bazel run %[3]s -- workspace select NAME",
+			"Choose its state again: bazel run %[3]s -- init -reconfigure -backend-config=…\nOr: bazel run %[3]s -- workspace select NAME",
 			backend.ErrMovedDirectory, last.Label, t.Label)
 	}
 	if !isListed {

@@ -47,7 +47,7 @@ func (s *Session) migrate(ctx context.Context) error {
 	}
 	if old == nil {
 		t.Say("There is nothing to copy: this checkout knows of no earlier state of %s. "+
-			"If there is one, name it with -from=TYPE:LOCATION.", t.Label)
+			"If there is one, name it with -from=TYPE:LOCATION", t.Label)
 		return nil
 	}
 	if old.state.IsEmpty() {
