@@ -22,7 +22,7 @@ func Warnings(directives map[string]string, roots []string, list List) (warnings
 	}
 	for _, directive := range slices.Sorted(maps.Keys(groups)) {
 		dirs := groups[directive]
-		text := fmt.Sprintf("%s: each environment has a backend file, but no root. Add this directive to %s:\n    # %s %s",
+		text := fmt.Sprintf("%s: each environment has a backend file, but no root module. Add this directive to %s:\n    # %s %s",
 			list(dirs), place(dirs, roots, list), environment.ShortKeyword, directive)
 		warnings = append(warnings, text)
 	}

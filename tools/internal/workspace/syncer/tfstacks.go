@@ -28,7 +28,7 @@ func unlockedStacks(r rules, patterns buildtree.Patterns) []string {
 	if len(dirs) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("locking does not read Terraform Stacks, so their providers and components are not locked: %s.\n"+
+	return []string{fmt.Sprintf("rules_tf_mirror does not read Terraform Stacks, so their providers and components are not locked: %s.\n"+
 		"  Run `terraform stacks` without with_mirror. To end this warning, add to the top-level BUILD file:\n    %s",
 		abridged(dirs), strings.Join(distinct(directives), "\n    "))}
 }
