@@ -25,6 +25,13 @@ func TestRequiredVersion(t *testing.T) {
 	c.Mentions(c.Warnings(buildgen.Options{}), "!old/")
 }
 
+func TestShortRequiredVersion(t *testing.T) {
+	c := NewCheckout(t, Files{"a/main.tf": `terraform { required_version = "1.15" }`})
+	said := c.Warnings(buildgen.Options{ToolVersion: func() string { return "1.15.9" }})
+	beforeOtherCures, _, _ := strings.Cut(said, "tf.download")
+	c.Mentions(beforeOtherCures, `"~> 1.15.0"`)
+}
+
 func TestNoAdviceForAReleaseWithoutMirrors(t *testing.T) {
 	c := NewCheckout(t, Files{"old/.terraform-version": "0.12.31", "old/main.tf": StateAt("old")})
 	c.Mentions(c.Warnings(buildgen.Options{ToolVersion: func() string { return "1.12.1" }}), "old/.terraform-version", "!other_versions")
