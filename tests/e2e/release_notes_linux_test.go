@@ -25,6 +25,7 @@ func TestReleaseNotes(t *testing.T) {
 	for _, name := range []string{"MODULE.bazel", "BUILD.bazel", ".gitignore"} {
 		p.write(name, snippets(t, notes, "(?s)\n# "+name+"\n(.*?)```")[0])
 	}
+	p.must(p.ws.Append(".bazelrc", snippets(t, notes, "(?s)\n# .bazelrc\n(.*?)```")[0]))
 	p.trustFixtureTerraform()
 	p.paste(".", snippets(t, notes, `:\n\n((?:    .*\n)+)`)[0])
 

@@ -25,6 +25,20 @@ func TestExamplesNameTheInstallersBazel(t *testing.T) {
 	}
 }
 
+// The notes of a release copy this block.
+func TestManualHasTheFirstOptions(t *testing.T) {
+	testtools.RequireCheckout(t)
+	want := ""
+	for _, option := range firstOptions {
+		want += option.line + "\n"
+	}
+	page, err := os.ReadFile("../../docs/reference/install.md")
+	_, block, _ := strings.Cut(strings.ReplaceAll(string(page), "\r\n", "\n"), "\n# .bazelrc\n")
+	if block, _, _ = strings.Cut(block, "```"); err != nil || block != want {
+		t.Errorf("the first .bazelrc of install.md has %q, want %q (%v)", block, want, err)
+	}
+}
+
 // Earlier releases trust a compromised certificate authority: https://blog.bazel.build/2026/10/23/emudhra-ca-compromise.html
 func TestInstallersBazelHasASoundTrustStore(t *testing.T) {
 	for written, fixed := range map[string]string{bazel7: "7.7.2", bazel8: "8.8.2", bazel9: "9.3.1"} {

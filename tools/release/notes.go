@@ -20,6 +20,8 @@ You need [Bazelisk](https://github.com/bazelbuild/bazelisk) as bazel, and no Go.
 
 %s
 
+The lines of .bazelrc are optional. They keep Bazel's own output and downloads short, but affect every target of an existing Bazel build.
+
 Then lock, and run Terraform in one of your root modules:
 
     test -f .bazelversion || echo %s > .bazelversion
@@ -70,8 +72,8 @@ func (r release) writeNotes(out io.Writer, checkout fs.FS, sum string) error {
 // installation returns the manual's files for git_override, with the release's archive in place of Git.
 func (r release) installation(checkout fs.FS, sum string) (string, error) {
 	var blocks []string
-	for _, name := range []string{"MODULE.bazel", "BUILD.bazel", ".gitignore"} {
-		block, err := excerpt(checkout, installPage, "(```\\w+\n# "+regexp.QuoteMeta(name)+"\n.*?```)")
+	for _, name := range []string{"MODULE.bazel", "BUILD.bazel", ".gitignore", ".bazelrc"} {
+		block, err := excerpt(checkout, installPage, "(```\\w*\n# "+regexp.QuoteMeta(name)+"\n.*?```)")
 		if err != nil {
 			return "", err
 		}

@@ -29,6 +29,8 @@ func TestNotes(t *testing.T) {
 		"[a](https://github.com/acme/rules/blob/v1.0.1/docs/a.md#b) [c](https://example.com/c)":  1,
 
 		`"sha256-////"`: 1, "echo 8.7.0 >": 1, "git_override(": 0, "LATER": 0, "EARLIER": 0,
+
+		"\n# .bazelrc\ncommon ": 1, "--ui_event_filters": 1, // TestManualHasTheFirstOptions compares that block with the installer's
 	} {
 		if got := strings.Count(notes.String(), text); got != want {
 			t.Errorf("the notes have %s %d times, want %d:\n%s", text, got, want, &notes)
