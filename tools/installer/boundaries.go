@@ -210,5 +210,5 @@ func dependentsNotes(m module) []string {
 }
 
 const dependentsNote = "If other Bazel modules depend on this one, each now needs its own override of " + moduleName + ", because Bazel " +
-	"ignores yours there, and a release of Bazel that the rules and your " + repoFile + " support. tools/install sets that up. " +
+	"ignores yours there, and a release of Bazel that " + moduleName + " and your " + repoFile + " support. tools/install sets that up. " +
 	"To spare them, undo these changes, and install in a subdirectory."

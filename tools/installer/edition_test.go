@@ -23,6 +23,6 @@ func TestLaterRunsKeepTheEdition(t *testing.T) {
 	f.install()
 	f.write(f.dir, files{"MODULE.bazel": strings.Replace(f.files()["MODULE.bazel"], editionLine, "    edition = 1,", 1)})
 	before := f.files()
-	f.equal("advice", true, strings.Contains(f.install(), editionNote))
+	f.equal("advice", true, strings.Contains(f.install(), editionNote("//:providers_lock")))
 	f.equal("files", before, f.files())
 }

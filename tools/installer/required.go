@@ -115,7 +115,7 @@ func chooseRequiredVersion(
 		}
 	}
 	if len(r.unmet) > 0 {
-		origin += "\nIt does not satisfy required_version in " + listFileNames(r.unmet) + ". To choose another default, pass --version."
+		origin += "\nIt does not satisfy required_version in " + listFileNames(r.unmet) + ". To choose another default, pass --version"
 	}
 	return number, origin, nil
 }

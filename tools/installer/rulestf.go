@@ -119,11 +119,11 @@ func (m module) nameLockTarget(label string) {
 // namesNotes tell of the names that differ from those in the manual.
 func namesNotes(w workspace) (notes []string) {
 	if name := w.module.hubName(); name != hub.DefaultName {
-		notes = append(notes, fmt.Sprintf("Other rules provide @%s. Where the manual has that name, use @%s, as in: "+
-			"bazel run @%[2]s//:with_mirror. To replace those rules, see docs/targets/from-rules-tf.md.", hub.DefaultName, name))
+		notes = append(notes, fmt.Sprintf("Other rules provide @%s. To replace them, see docs/targets/from-rules-tf.md. "+
+			"Where the manual has that name, use @%s, as in: bazel run @%[2]s//:with_mirror", hub.DefaultName, name))
 	}
 	if w.top.lockLabel() == "//:"+otherLockTarget {
-		notes = append(notes, "Other rules provide //:"+lockTarget+". Where the manual has it, use //:"+otherLockTarget+".")
+		notes = append(notes, "Other rules provide //:"+lockTarget+". Where the manual has it, use //:"+otherLockTarget)
 	}
 	return notes
 }

@@ -22,7 +22,7 @@ You need [Bazelisk](https://github.com/bazelbuild/bazelisk) as bazel, and no Go.
 
 The lines of .bazelrc are optional. They keep Bazel's own output and downloads short, but affect every target of an existing Bazel build.
 
-Then lock, and run Terraform in one of your root modules:
+Then create the lock file, and run Terraform in one of your root modules:
 
     test -f .bazelversion || echo %s > .bazelversion
     bazel run //:providers_lock
