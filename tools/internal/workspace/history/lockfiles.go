@@ -2,12 +2,14 @@ package history
 
 import (
 	"context"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/git"
 )
 
@@ -65,4 +67,22 @@ func replacedText(ctx context.Context, file string, text []byte) (replacedIn str
 		replacedIn = edit.Name
 	}
 	return "", false
+}
+
+// deletedLocks returns the .terraform.lock.hcl files of a revision that the workspace no longer has. A report needs them for the versions
+// of a directory that was renamed or deleted.
+func (w Workspace) deletedLocks(revision *git.Revision, tree git.Tree) (names []string) {
+	if len(w.Targets) == 0 || w.offline { // these callers compare no directories
+		return nil
+	}
+	for inRepository := range tree {
+		if path.Base(inRepository) != lockFile {
+			continue
+		}
+		name, _ := filepath.Rel(revision.Path("."), inRepository) // both are relative to the top of the repository
+		if filepath.IsLocal(name) && !fsutil.Exists(filepath.Join(filepath.Dir(w.Lockfile), name)) {
+			names = append(names, filepath.ToSlash(name))
+		}
+	}
+	return names
 }
