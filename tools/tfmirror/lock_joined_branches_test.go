@@ -59,6 +59,17 @@ func TestLeavingARefForALockedBranchWarns(t *testing.T) {
 			w.write("library/main.tf", moduletest.Call("shared", sourceAt(ref), ""))
 			w.write("dev/main.tf", callLibrary+localBackend)
 		}},
+		"call replaced with a shared module": {"work", "main", "dev", func(w *gitTeam, ref string) {
+			w.write("prod/main.tf", callLibrary+localBackend)
+			w.write("library/main.tf", moduletest.Call("shared", sourceAt("main"), ""))
+			if w.callRef("dev", ref); ref == "main" {
+				w.write("dev/main.tf", callLibrary+localBackend)
+			}
+		}},
+		"renamed in the same change": {"work", "main", "dev-main", func(w *gitTeam, ref string) {
+			w.remove("dev-work")
+			w.callRef("dev-"+ref, ref)
+		}},
 		"beside a call that already follows the branch": {"work", "main", "dev", func(w *gitTeam, ref string) {
 			w.callRef("dev", ref)
 			w.write("dev/other.tf", moduletest.Call("other", sourceAt("main"), ""))
@@ -71,7 +82,7 @@ func TestLeavingARefForALockedBranchWarns(t *testing.T) {
 			w.commit()
 
 			c.follow(w, c.to)
-			want := map[string]int{c.dirs + ": " + mayUndo + " changes that ref=" + c.from + " had": 1, "(prod)": 1, mayBeBehind: 0}
+			want := map[string]int{c.dirs + ": " + mayUndo + " changes that ref=" + c.from + " had": 1, "prod), run": 1, mayBeBehind: 0}
 			said := w.lock(0)
 			w.expectMentions(said, want)
 			w.expectSame("commit", w.first, w.locked().Commit)

@@ -32,27 +32,66 @@ type joinedBranch struct {
 func findJoinedBranches(before pin.Files, c choice, facts fact.Facts) (joined []joinedBranch) {
 	after := pin.Files{Tool: before.Tool, MirrorJSON: c.File, MirrorDir: before.MirrorDir}
 	had, has := gitCallsIn(before), gitCallsIn(after)
-	lost, gained := callsOnlyIn(had, has), callsOnlyIn(has, had)
-	for _, call := range gained {
+	edit := callEdit{lost: callsOnlyIn(had, has), gained: callsOnlyIn(has, had), targets: map[string]*pin.Target{}}
+	for _, t := range c.plan.Targets {
+		edit.targets[t.LockDir()] = t.Directory()
+	}
+	for _, call := range slices.Concat(edit.gained, edit.throughLocalModules(before)) {
 		commit := lockedCommit(facts, call.source)
 		if !call.source.MayBeBranch() || commit == "" || commit != lockedCommit(before.Facts, call.source) {
 			continue
 		}
+		replaced := edit.replacedBy(call)
+		if slices.ContainsFunc(replaced, func(old gitCall) bool { return old.source.Package == call.source.Package }) {
+			continue // it has followed the branch before, as when its directory is renamed
+		}
 		j := joinedBranch{gitCall: call, commit: commit}
-		for _, former := range alikeIn(lost, call) {
-			if lockedCommit(before.Facts, former.source) != commit { // otherwise the directory runs the same code as before
-				j.formerRefs = distinct(j.formerRefs, []string{describeRef(former.source)})
+		for _, old := range replaced {
+			if lockedCommit(before.Facts, old.source) != commit { // otherwise the directory runs the same code as before
+				j.formerRefs = distinct(j.formerRefs, []string{describeRef(old.source)})
 			}
 		}
-		// A directory that was renamed has lost the same source, and has not gained another ref for it.
-		isRenamed := slices.ContainsFunc(lost, func(old gitCall) bool {
-			return old.source.Package == call.source.Package && (old.dir == call.dir || len(alikeIn(gained, old)) == 0)
-		})
-		if len(j.formerRefs) > 0 || !isRenamed {
-			joined = append(joined, j)
-		}
+		joined = append(joined, j)
 	}
 	return joined
+}
+
+// callEdit has the calls that a change removes and adds.
+type callEdit struct {
+	lost, gained []gitCall
+	targets      map[string]*pin.Target // after the change, by directory
+}
+
+// replacedBy returns the lost calls that a new call may continue. If its own directory has none, it may be a renamed directory.
+func (e callEdit) replacedBy(call gitCall) []gitCall {
+	if replaced := alikeIn(e.lost, call); len(replaced) > 0 {
+		return replaced
+	}
+	return slices.DeleteFunc(slices.Clone(e.lost), func(old gitCall) bool {
+		return e.targets[old.dir] != nil || !isSameModule(old.source, call.source)
+	})
+}
+
+// throughLocalModules finds the directories that have replaced their own call with a local module, which calls the same Git module.
+// mirror_json lists that call only under the local module.
+func (e callEdit) throughLocalModules(before pin.Files) (calls []gitCall) {
+	for _, old := range e.lost {
+		t := e.targets[old.dir]
+		if t == nil || t.Config == nil || len(alikeIn(e.gained, old)) > 0 {
+			continue
+		}
+		for _, call := range t.Config.Calls {
+			source, err := module.ParseSource(call.Source, before.Tool)
+			if isOwn := call.Caller.Directory(before.MirrorDir) == old.dir; err == nil && !isOwn && isSameModule(source, old.source) {
+				calls = append(calls, gitCall{old.dir, source})
+			}
+		}
+	}
+	return calls
+}
+
+func isSameModule(a, b module.Source) bool {
+	return a.Repository() == b.Repository() && a.Subdir == b.Subdir
 }
 
 // gitCallsIn returns one call for each module block or unit.
@@ -121,6 +160,9 @@ func laggingBranches(ctx context.Context, g gathered, c choice, facts fact.Facts
 	before := g.files()
 	before.Moves = g.movesSince(nil)
 	joined := findJoinedBranches(before, c, facts)
+	if c.command == syncCommand { // which has no notes about new calls
+		joined = slices.DeleteFunc(joined, func(j joinedBranch) bool { return len(j.formerRefs) == 0 })
+	}
 	if len(joined) == 0 || g.Lock.Offline {
 		return unconfirmed(joined, "The server was not asked")
 	}

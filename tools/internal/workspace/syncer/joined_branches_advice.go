@@ -8,13 +8,12 @@ import (
 
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
-	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/printable"
-	"rules_tf_mirror/tools/internal/support/shell"
 )
 
 // callers returns the directories that run the call, and those that follow its branch through other calls.
-func (j joinedBranch) callers(plan *pin.Plan) (own, others []string) {
+// isEditable is false if only a remote module has the call.
+func (j joinedBranch) callers(plan *pin.Plan) (own, others []string, isEditable bool) {
 	for _, t := range plan.Targets {
 		if t.Config == nil {
 			continue
@@ -24,12 +23,13 @@ func (j joinedBranch) callers(plan *pin.Plan) (own, others []string) {
 			case call.Found == nil || call.Found.Package != j.source.Package:
 			case call.Caller.Directory(plan.Now.MirrorDir) == j.dir:
 				own = append(own, t.LockDir())
+				isEditable = isEditable || !call.IsNested
 			default:
 				others = append(others, t.LockDir())
 			}
 		}
 	}
-	return distinct(own, []string{j.dir}), distinct(others)
+	return distinct(own, []string{j.dir}), distinct(others), isEditable
 }
 
 // branchWarnings returns a warning for the calls that have replaced another ref. Calls that have changed alike share one.
@@ -43,21 +43,25 @@ func branchWarnings(plan *pin.Plan, joined []joinedBranch) (warnings []string) {
 	}
 	for _, key := range slices.Sorted(maps.Keys(alike)) {
 		var dirs, callers []string
+		mayEdit := false
 		for _, j := range alike[key] {
-			own, others := j.callers(plan)
+			own, others, isEditable := j.callers(plan)
+			mayEdit = mayEdit || isEditable
 			dirs, callers = append(dirs, own...), append(callers, others...)
 		}
 		dirs = distinct(dirs)
 		callers = slices.DeleteFunc(distinct(callers), func(dir string) bool { return slices.Contains(dirs, dir) })
-		warnings = append(warnings, alike[key][0].describe(dirs, callers))
+		for some := range slices.Chunk(dirs, 15) { // a longer warning would be cut, and a reviewer must see prod
+			warnings = append(warnings, alike[key][0].describe(some, callers, mayEdit))
+		}
 	}
 	return warnings
 }
 
-func (j joinedBranch) describe(dirs, otherCallers []string) string {
+func (j joinedBranch) describe(dirs, otherCallers []string, isEditable bool) string {
 	former := strings.Join(j.formerRefs, " and ")
 	lines := []string{fmt.Sprintf("%s: the plan may undo changes that %s had, because %s stays at its locked commit %.12s.",
-		printable.Few(dirs), former, module.Shown(j.source.Package), j.commit)}
+		strings.Join(dirs, ", "), former, module.Shown(j.source.Package), j.commit)}
 	if j.tip == "" {
 		lines = append(lines, j.whyNoTip+" whether that is still the branch's latest commit.")
 	} else {
@@ -67,14 +71,15 @@ func (j joinedBranch) describe(dirs, otherCallers []string) string {
 	if len(otherCallers) > 0 {
 		named = " (" + printable.Few(otherCallers) + ")"
 	}
-	depth := ""
-	if j.source.IsShallow() {
-		depth = ", and remove depth"
+	lines = append(lines, "To upgrade the branch, which also upgrades its other callers"+named+", run:", "    "+module.UpgradeCommand(j.source))
+	if isEditable {
+		edit := "set its ref to a commit"
+		if j.source.IsShallow() {
+			edit += ", and remove depth"
+		}
+		lines = append(lines, "To change only this call instead, "+edit+". Then run the command without that flag")
 	}
-	return strings.Join(append(lines,
-		"To upgrade the branch, which also upgrades its other callers"+named+", run:",
-		"    bazel run "+hub.LockTarget()+" -- "+shell.Quote("--upgrade="+j.source.Package),
-		"To change only this call instead, set its ref to a commit"+depth+". Then run the command without that flag"), "\n")
+	return strings.Join(lines, "\n")
 }
 
 // branchNotes returns the alternatives for the new calls, which have no earlier commit to lose.
@@ -84,7 +89,7 @@ func branchNotes(plan *pin.Plan, joined []joinedBranch, known []Alternative) []A
 		if len(j.formerRefs) > 0 || slices.ContainsFunc(known, hasNote) {
 			continue
 		}
-		own, _ := j.callers(plan)
+		own, _, _ := j.callers(plan)
 		for _, dir := range own {
 			known = withDirectory(known, Surprise{Reason: RefIsLocked, Source: j.source.Package, Version: j.commit}, dir)
 		}
