@@ -176,6 +176,7 @@ func TestTemporaryFailureAdvisesARetryAndNoExclusion(t *testing.T) {
 					w.refusal = status
 					w.inVirtualTime(func() {
 						w.expectMentions(w.lock(codeNetwork), map[string]int{retryAdvice: retries, "# tf:exclude": 1 - retries})
+						w.expectMentions(w.sync(codeNetwork), map[string]int{retryAdvice: retries})
 					})
 				})
 			}

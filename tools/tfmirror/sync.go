@@ -132,7 +132,9 @@ func (s *syncRun) print() error {
 	if len(messages) > 0 {
 		messages, s.code = append(messages, r.Cures...), worse(s.code, codeInput)
 	}
-	if len(messages) > 0 && len(r.Exclusions) > 0 {
+	if r.IsBusy {
+		messages = append(messages, retryAdvice)
+	} else if len(messages) > 0 && len(r.Exclusions) > 0 {
 		messages = append(messages, exclusionAdvice(r.Exclusions, "They then have no targets, and are neither locked nor checked"))
 	}
 	if differences := s.differences(); len(differences) > 0 {
