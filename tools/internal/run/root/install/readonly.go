@@ -13,7 +13,7 @@ import (
 )
 
 // ErrReadOnly says that `init -lockfile=readonly` has found a lock file that must change.
-var ErrReadOnly = errors.New("the dependency lock file is read-only")
+var ErrReadOnly = errors.New(".terraform.lock.hcl is read-only")
 
 // isUsersLock reports whether the root has a lock file that no run has generated. Otherwise its pins are its lock, and the file
 // only restates them for terraform.
