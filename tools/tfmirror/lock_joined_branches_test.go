@@ -66,10 +66,6 @@ func TestLeavingARefForALockedBranchWarns(t *testing.T) {
 				w.write("dev/main.tf", callLibrary+localBackend)
 			}
 		}},
-		"renamed in the same change": {"work", "main", "dev-main", func(w *gitTeam, ref string) {
-			w.remove("dev-work")
-			w.callRef("dev-"+ref, ref)
-		}},
 		"beside a call that already follows the branch": {"work", "main", "dev", func(w *gitTeam, ref string) {
 			w.callRef("dev", ref)
 			w.write("dev/other.tf", moduletest.Call("other", sourceAt("main"), ""))
@@ -98,6 +94,19 @@ func TestLeavingARefForALockedBranchWarns(t *testing.T) {
 			w.expectMentions(w.gate(0), map[string]int{mayUndo: 0})
 		})
 	}
+}
+
+// Nothing else says whether a new directory continues a deleted one.
+func TestRenamedDirectoryIsWarnedOfALockedBranchOnlyWithMoved(t *testing.T) {
+	w, _ := newMergedTeam(t, "main")
+	w.callRef("dev", "work")
+	w.lock(0)
+	w.commit()
+	w.remove("dev")
+	w.callRef("development", "main")
+	w.expectMentions(w.lock(0, "--dry-run"), map[string]int{mayUndo: 0, mayBeBehind: 1})
+	const moved = "--moved=dev=development"
+	w.expectMentions(w.lock(0, moved)+w.gate(0, moved), map[string]int{"development: " + mayUndo: 2})
 }
 
 func TestCommitAsRefChangesOnlyOneCaller(t *testing.T) {

@@ -41,17 +41,15 @@ func findJoinedBranches(before pin.Files, c choice, facts fact.Facts) (joined []
 		if !call.source.MayBeBranch() || commit == "" || commit != lockedCommit(before.Facts, call.source) {
 			continue
 		}
-		replaced := edit.replacedBy(call)
-		if slices.ContainsFunc(replaced, func(old gitCall) bool { return old.source.Package == call.source.Package }) {
-			continue // it has followed the branch before, as when its directory is renamed
-		}
 		j := joinedBranch{gitCall: call, commit: commit}
-		for _, old := range replaced {
+		for _, old := range alikeIn(edit.lost, call) {
 			if lockedCommit(before.Facts, old.source) != commit { // otherwise the directory runs the same code as before
 				j.formerRefs = distinct(j.formerRefs, []string{describeRef(old.source)})
 			}
 		}
-		joined = append(joined, j)
+		if len(j.formerRefs) > 0 || !edit.isRelocated(call) {
+			joined = append(joined, j)
+		}
 	}
 	return joined
 }
@@ -62,13 +60,11 @@ type callEdit struct {
 	targets      map[string]*pin.Target // after the change, by directory
 }
 
-// replacedBy returns the lost calls that a new call may continue. If its own directory has none, it may be a renamed directory.
-func (e callEdit) replacedBy(call gitCall) []gitCall {
-	if replaced := alikeIn(e.lost, call); len(replaced) > 0 {
-		return replaced
-	}
-	return slices.DeleteFunc(slices.Clone(e.lost), func(old gitCall) bool {
-		return e.targets[old.dir] != nil || !isSameModule(old.source, call.source)
+// isRelocated reports whether a new call may be an old call of the same branch: one whose directory has been renamed, or one that had
+// another subdirectory of the repository.
+func (e callEdit) isRelocated(call gitCall) bool {
+	return slices.ContainsFunc(e.lost, func(old gitCall) bool {
+		return old.source.Package == call.source.Package && (e.targets[old.dir] == nil || old.dir == call.dir)
 	})
 }
 
