@@ -35,7 +35,7 @@ func (f extensionFlags) supply(ctx context.Context, request *fact.Request) (reus
 		return nil
 	}
 	if workDir, err := os.Getwd(); err == nil {
-		lockfile.NoteIfMissing(f.lockfile, workDir)
+		lockfile.NoteIfMissing(ctx, f.lockfile, id, workDir)
 	}
 	// Sync and the lock target report a history that cannot be read.
 	evidence, _ := history.Workspace{Lockfile: f.lockfile, Extension: id, Tool: request.Tool}.Supply(ctx, request)
