@@ -8,6 +8,7 @@ import (
 
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
@@ -75,9 +76,9 @@ func (j joinedBranch) describe(dirs, otherCallers []string, isEditable bool) str
 	if isEditable {
 		edit := "set its ref to a commit"
 		if j.source.IsShallow() {
-			edit += ", and remove depth"
+			edit += " and remove depth"
 		}
-		lines = append(lines, "To change only this call instead, "+edit+". Then run the command without that flag")
+		lines = append(lines, "To change only this call instead, "+edit+", then run: bazel run "+hub.LockTarget())
 	}
 	return strings.Join(lines, "\n")
 }
