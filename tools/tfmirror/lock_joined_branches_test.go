@@ -109,6 +109,19 @@ func TestRenamedDirectoryIsWarnedOfALockedBranchOnlyWithMoved(t *testing.T) {
 	w.expectMentions(w.lock(0, moved)+w.gate(0, moved), map[string]int{"development: " + mayUndo: 2})
 }
 
+func TestUpgradeOfAJoinedBranchIsReportedFromTheFormerRef(t *testing.T) {
+	w, merged := newMergedTeam(t, "main")
+	w.callRef("dev", "work")
+	w.lock(0)
+	w.commit()
+	w.callRef("dev", "main")
+	w.takeAdvice(w.lock(0))
+	w.expectMentions(w.gate(0), map[string]int{
+		"dev: " + sharedRepository + ": work → main (" + merged[:12] + ")": 1, "removed": 0,
+		"prod: " + sourceAt("main") + ": " + w.first[:12] + " → " + merged[:12]: 1, "dev, prod": 0,
+	})
+}
+
 func TestCommitAsRefChangesOnlyOneCaller(t *testing.T) {
 	w, merged := newMergedTeam(t, "main")
 	w.callRef("dev", "work")
