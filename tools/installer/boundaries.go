@@ -209,6 +209,6 @@ func dependentsNotes(m module) []string {
 	return []string{dependentsNote}
 }
 
-const dependentsNote = "If other Bazel modules depend on this one, each now needs its own override of " + moduleName + ", because Bazel " +
-	"ignores yours there, and a release of Bazel that " + moduleName + " and your " + repoFile + " support. tools/install sets that up. " +
-	"To spare them, undo these changes, and install in a subdirectory."
+const dependentsNote = "If other Bazel modules depend on this one, run tools/install in each of them too. Each needs its own override of " +
+	moduleName + ", because Bazel applies only the root module's overrides. Each also needs a Bazel version that " + moduleName +
+	" and your " + repoFile + " support. To leave those modules unaffected, undo these changes and install in a subdirectory instead."

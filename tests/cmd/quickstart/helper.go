@@ -23,7 +23,7 @@ const (
 
 // withoutBazel does with the helper what a build does.
 func (s *story) withoutBazel(ctx context.Context) error {
-	s.say("Without Bazel, the helper runs by itself. Bazel would run these steps as part of the build.")
+	s.say("Bazel is unavailable, so this demo runs the helper program, tfmirror, directly. Bazel normally runs these steps.")
 	dir := s.demo.Repository
 	helper, err := testtools.BuiltHelper()
 	if err != nil {
@@ -38,7 +38,7 @@ func (s *story) withoutBazel(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = s.command(ctx, "Select, verify and record", helper,
+	err = s.command(ctx, "Select, verify and lock the provider", helper,
 		"lock --manifest request.json --lockfile MODULE.bazel.lock --extension "+extension)
 	if err != nil {
 		return err
@@ -56,11 +56,11 @@ func (s *story) withoutBazel(ctx context.Context) error {
 	if err := os.WriteFile(filepath.Join(dir, "recorded.json"), []byte(text), 0o644); err != nil {
 		return err
 	}
-	if err := s.command(ctx, "Download", helper, "fetch --request recorded.json --mirror mirror"); err != nil {
+	if err := s.command(ctx, "Download the provider", helper, "fetch --request recorded.json --mirror mirror"); err != nil {
 		return err
 	}
 	if s.terraform == "" {
-		s.say("\nterraform was not found. The mirror is ready for `terraform init -plugin-dir=mirror`.")
+		s.say("\nTerraform was not found. The mirror is ready for `terraform init -plugin-dir=mirror`.")
 		return nil
 	}
 	s.demo.SetDown(true)
