@@ -72,7 +72,8 @@ func (j joinedBranch) describe(dirs, otherCallers []string, isEditable bool) str
 	if len(otherCallers) > 0 {
 		named = " (" + printable.Few(otherCallers) + ")"
 	}
-	lines = append(lines, "To upgrade the branch, which also upgrades its other callers"+named+", run:", "    "+module.UpgradeCommand(j.source))
+	lines = append(lines, "To upgrade the branch, which also upgrades its other callers"+named+", run:",
+		"    "+module.UpgradeCommand(j.source))
 	if isEditable {
 		edit := "set its ref to a commit"
 		if j.source.IsShallow() {
