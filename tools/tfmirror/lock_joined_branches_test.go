@@ -122,6 +122,15 @@ func TestUpgradeOfAJoinedBranchIsReportedFromTheFormerRef(t *testing.T) {
 	})
 }
 
+func TestDeletedCallBesideAnUpgradedBranchIsReportedAsRemoved(t *testing.T) {
+	w, merged := newMergedTeam(t, "main")
+	w.write("prod/trial.tf", moduletest.Call("trial", sourceAt("work"), ""))
+	w.lock(0)
+	w.commit()
+	w.remove("prod/trial.tf")
+	w.expectMentions(w.lock(0, "--upgrade"), map[string]int{"removed": 1, w.first[:12] + " → " + merged[:12]: 1, "work → main": 0})
+}
+
 func TestCommitAsRefChangesOnlyOneCaller(t *testing.T) {
 	w, merged := newMergedTeam(t, "main")
 	w.callRef("dev", "work")
