@@ -183,6 +183,18 @@ func TestNewCallerOfALockedBranchGetsANote(t *testing.T) {
 	w.expectSame("commit", merged, w.locked().Commit)
 }
 
+func TestNewCallBesideARaisedTagOfAnotherModuleGetsOnlyANote(t *testing.T) {
+	w, _ := newMergedTeam(t, "main")
+	w.repository.Tag("v3.0.0", w.push("merged"))
+	tagged := func(tag string) string { return moduletest.Call("tagged", sharedRepository+"//merged?ref="+tag, "") }
+	w.write("dev/tagged.tf", tagged("v2.0.0"))
+	w.lock(0)
+	w.commit()
+	w.write("dev/tagged.tf", tagged("v3.0.0"))
+	w.callRef("dev", "main")
+	w.expectMentions(w.lock(0)+w.gate(0), map[string]int{mayUndo: 0, mayBeBehind: 1})
+}
+
 func TestEditsThatJoinNoBranchPrintNothing(t *testing.T) {
 	t.Parallel()
 	for name, edit := range map[string]func(*gitTeam){

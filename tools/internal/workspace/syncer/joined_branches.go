@@ -43,7 +43,10 @@ func findJoinedBranches(before pin.Files, c choice, facts fact.Facts) (joined []
 		}
 		j := joinedBranch{gitCall: call, commit: commit}
 		for _, old := range alikeIn(edit.lost, call) {
-			if lockedCommit(before.Facts, old.source) != commit { // otherwise the directory runs the same code as before
+			hasOtherSuccessor := old.source.Subdir != call.source.Subdir && slices.ContainsFunc(edit.gained, func(now gitCall) bool {
+				return now.dir == old.dir && isSameModule(now.source, old.source)
+			})
+			if isSameCode := lockedCommit(before.Facts, old.source) == commit; !hasOtherSuccessor && !isSameCode {
 				j.formerRefs = distinct(j.formerRefs, []string{describeRef(old.source)})
 			}
 		}
