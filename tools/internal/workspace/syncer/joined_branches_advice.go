@@ -88,7 +88,10 @@ func (j joinedBranch) describe(dirs, otherCallers []string, isEditable bool) str
 func branchNotes(plan *pin.Plan, joined []joinedBranch, known []Alternative) []Alternative {
 	for _, j := range joined {
 		hasNote := func(a Alternative) bool { return a.Source == j.source.Package && slices.Contains(a.Dirs, j.dir) }
-		if len(j.formerRefs) > 0 || slices.ContainsFunc(known, hasNote) {
+		hasWarning := func(other joinedBranch) bool {
+			return len(other.formerRefs) > 0 && other.dir == j.dir && other.source.Package == j.source.Package
+		}
+		if slices.ContainsFunc(joined, hasWarning) || slices.ContainsFunc(known, hasNote) {
 			continue
 		}
 		own, _, _ := j.callers(plan)
