@@ -62,6 +62,12 @@ func (r Requirement) selectNewest(versions []string) string {
 // Allows reports whether the constraint allows a version.
 func (r Requirement) Allows(version string) bool { return r.Newest(only(version)) != "" }
 
+// and returns the requirement with a further constraint, such as "< 2.0". Either constraint may be empty.
+func (r Requirement) and(constraint string) Requirement {
+	r.Constraint = strings.Join(slices.Concat(only(r.Constraint), only(constraint)), ", ")
+	return r
+}
+
 // naming is provider.Constraint.Naming. A call of a module has the same constraint in every caller, so it needs nothing like that.
 func (r Requirement) naming(version string) Requirement {
 	if r.Kind == Provider && !r.Allows(version) {

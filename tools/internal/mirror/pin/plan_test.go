@@ -1,0 +1,120 @@
+package pin
+
+import "testing"
+
+// Each row of the table in this file is one run of //:providers_lock. In the rows, acme/widget and acme/gadget are providers, and
+// acme/net/aws and acme/subnet/aws are registry modules. plan_harness_test.go has the in-memory registry.
+
+// lockRun describes a repository before and after one run.
+type lockRun struct {
+	published   []string // the releases in the registry, each as "SOURCE VERSION", or "MODULE VERSION requires SOURCE CONSTRAINT"
+	directories []directory
+	entries     []handWrittenEntry
+
+	upgrade  Upgrade  // what --upgrade, --root and --like ask for
+	excluded []string // exclude_versions of tf.download
+
+	heldBack []string // the expected holds, each as "DIRECTORY: SOURCE VERSION"
+}
+
+// directory is a root module. Several requirements or versions are separated by semicolons.
+type directory struct {
+	name          string
+	requires      string // in its main.tf, as "SOURCE CONSTRAINT"
+	before, after string // its locked versions, as "SOURCE VERSION"
+}
+
+// handWrittenEntry is a provider, module or tool that MODULE.bazel lists.
+type handWrittenEntry struct {
+	requires      string // "SOURCE CONSTRAINT"
+	before, after string // its selected version
+}
+
+func TestNewPlan(t *testing.T) {
+	t.Parallel()
+	for name, run := range map[string]lockRun{
+		"an upgrade selects the newest release that each constraint allows": {
+			published: []string{"acme/widget 1.0.0", "acme/widget 1.1.0", "acme/widget 2.0.0", "acme/widget 3.0.0"},
+			upgrade:   Upgrade{All: true},
+			directories: []directory{
+				{name: "app", requires: "acme/widget ~> 1.0", before: "acme/widget 1.0.0", after: "acme/widget 1.1.0"},
+				{name: "behind", requires: "acme/widget ~> 1.0.0", before: "acme/widget 1.0.0", after: "acme/widget 1.0.0"},
+				{name: "ahead", requires: "acme/widget ~> 2.0", before: "acme/widget 2.0.0", after: "acme/widget 2.0.0"},
+			},
+		},
+		"an upgrade reaches modules and their nested modules": {
+			published: []string{
+				"acme/net/aws 1.0.0 requires acme/subnet/aws ~> 1.0", "acme/net/aws 1.1.0 requires acme/subnet/aws ~> 1.0",
+				"acme/subnet/aws 1.0.0", "acme/subnet/aws 1.2.0",
+			},
+			upgrade: Upgrade{All: true},
+			directories: []directory{
+				{
+					name: "app", requires: "acme/net/aws ~> 1.0",
+					before: "acme/net/aws 1.0.0; acme/subnet/aws 1.0.0", after: "acme/net/aws 1.1.0; acme/subnet/aws 1.2.0",
+				},
+				{name: "behind", requires: "acme/subnet/aws ~> 1.0.0", before: "acme/subnet/aws 1.0.0", after: "acme/subnet/aws 1.0.0"},
+			},
+		},
+		"an upgrade reaches hand-written entries and tools": {
+			published: []string{
+				"acme/widget 1.0.0", "acme/widget 1.1.0", "acme/gadget 1.0.0", "acme/gadget 2.0.0", "acme/net/aws 1.0.0", "acme/net/aws 1.1.0",
+				"terraform 1.14.0", "terraform 1.15.0",
+			},
+			upgrade: Upgrade{All: true},
+			entries: []handWrittenEntry{
+				{requires: "acme/widget ~> 1.0", before: "1.0.0", after: "1.1.0"},
+				{requires: "acme/net/aws ~> 1.0", before: "1.0.0", after: "1.1.0"},
+				{requires: "terraform ~> 1.14", before: "1.14.0", after: "1.15.0"},
+				{requires: "acme/gadget ~> 1.0", before: "1.0.0", after: "1.0.0"},
+			},
+		},
+		"a scoped upgrade changes only the directories that --root selects": {
+			published: []string{"acme/widget 1.0.0", "acme/widget 1.1.0", "acme/widget 1.2.0"},
+			upgrade:   Upgrade{All: true, Roots: []string{"//dev"}},
+			directories: []directory{
+				{name: "dev", requires: "acme/widget ~> 1.0", before: "acme/widget 1.0.0", after: "acme/widget 1.2.0"},
+				{name: "behind", requires: "acme/widget ~> 1.0", before: "acme/widget 1.0.0", after: "acme/widget 1.0.0"},
+				{name: "ahead", requires: "acme/widget ~> 1.0", before: "acme/widget 1.1.0", after: "acme/widget 1.1.0"},
+			},
+		},
+		"a promotion gives prod the version of dev, and not the newest release": {
+			published: []string{"acme/widget 1.0.0", "acme/widget 1.1.0", "acme/widget 1.2.0", "acme/widget 1.3.0"},
+			upgrade:   Upgrade{All: true, Roots: []string{"//prod"}, Like: []string{"//dev"}},
+			directories: []directory{
+				{name: "dev", requires: "acme/widget ~> 1.0", before: "acme/widget 1.1.0", after: "acme/widget 1.1.0"},
+				{name: "prod", requires: "acme/widget ~> 1.0", before: "acme/widget 1.0.0", after: "acme/widget 1.1.0"},
+				{name: "behind", requires: "acme/widget ~> 1.0", before: "acme/widget 1.0.0", after: "acme/widget 1.0.0"},
+				{name: "ahead", requires: "acme/widget ~> 1.0", before: "acme/widget 1.2.0", after: "acme/widget 1.2.0"},
+			},
+		},
+		"an exclusion replaces the release with the nearest one": {
+			published: []string{"acme/widget 1.0.0", "acme/widget 1.1.0", "acme/widget 1.1.1", "acme/widget 1.2.0"},
+			excluded:  []string{"acme/widget:1.1.0"},
+			directories: []directory{
+				{name: "app", requires: "acme/widget ~> 1.0", before: "acme/widget 1.1.0", after: "acme/widget 1.1.1"},
+				{name: "behind", requires: "acme/widget ~> 1.0", before: "acme/widget 1.0.0", after: "acme/widget 1.0.0"},
+				{name: "ahead", requires: "acme/widget ~> 1.0", before: "acme/widget 1.2.0", after: "acme/widget 1.2.0"},
+			},
+		},
+		"a module is held back only where its new release contradicts a provider constraint": {
+			published: []string{
+				"acme/widget 1.0.0", "acme/widget 2.0.0", "acme/net/aws 1.0.0", "acme/net/aws 1.1.0 requires acme/widget >= 2.0",
+			},
+			upgrade: Upgrade{All: true},
+			directories: []directory{
+				{
+					name: "behind", requires: "acme/net/aws ~> 1.0; acme/widget ~> 1.0",
+					before: "acme/net/aws 1.0.0; acme/widget 1.0.0", after: "acme/net/aws 1.0.0; acme/widget 1.0.0",
+				},
+				{
+					name: "ahead", requires: "acme/net/aws ~> 1.0; acme/widget ~> 2.0",
+					before: "acme/net/aws 1.0.0; acme/widget 2.0.0", after: "acme/net/aws 1.1.0; acme/widget 2.0.0",
+				},
+			},
+			heldBack: []string{"behind: acme/net/aws 1.1.0"},
+		},
+	} {
+		t.Run(name, run.check)
+	}
+}
