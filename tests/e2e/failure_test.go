@@ -3,7 +3,6 @@ package e2e
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tests/harness/workspace"
@@ -21,10 +20,10 @@ func TestFailures(t *testing.T) {
 	p.replace("MODULE.bazel", `"acme/null:3.2.1",`, `"acme/null:3.2.1", "registry.acme.dev/acme/widget:~> 1.4",`)
 	p.reg.Reset()
 	result := p.pass("build", "//hello")
-	// The second attempt starts when the first is given up, and gets less time. Unlike the command's duration, that hardly depends on load.
+	// TestSilence in support/client checks the duration of these attempts, with a fake clock.
 	attempts := p.reg.Select(registry.Filter{Host: acmeHost, NotEndpoint: registry.EndpointConnect})
-	if len(attempts) != 2 || attempts[1].Time.Sub(attempts[0].Time).Abs() > 14*time.Second {
-		t.Errorf("a silent registry delays a build that does not need it: got %+v, want two attempts, ten seconds apart", attempts)
+	if len(attempts) != 2 {
+		t.Errorf("a silent registry delays a build that does not need it: got %+v, want two attempts", attempts)
 	}
 	if n := strings.Count(result.Stderr, "WARNING: "); n != 1 {
 		t.Errorf("%d warnings, want one: %s", n, result)
