@@ -5,18 +5,29 @@ type offer struct {
 	version string // empty until the registry has answered, and if the query or its result has failed
 	isNamed bool   // by --upgrade=SOURCE:VERSION
 
-	query   Requirement // for which the Catalog has to find the newest release
+	query   Requirement // what the upgrade allows; the Catalog finds its newest release
 	isKnown bool        // the registry has answered the query, or failed
 }
 
 // upgradeOffer decides which published release an upgrade may select. The upgrades of providers, registry modules, nested modules, tools
 // and hand-written entries all pass through it, once for each use or entry.
 //
-// current is the version that the use or entry would have without the upgrade. It is empty if there is none, as in a first lock.
+// To limit upgrades, narrow the query, and change nothing else. For example, this line allows no new major version after 1.4.0:
 //
-// To limit upgrades, narrow the query with [Requirement.and]. The Catalog finds the newest release for each distinct query, so two
-// directories can get different releases for one constraint. Its answers already respect exclude_versions and minimum_release_age. A
-// query is not recorded in any file, and it should allow current, because a query without any matching release is a failure.
+//	query = query.and("< 2.0")
+//
+// The upgrade then selects only a version that the query allows, whether it comes from the registry, from the callers of a library, or
+// from the entries of a hand-written mirror. If callers or entries have no such version, the use keeps its own. Each use has its own
+// query, which is not recorded in any file. The registry's answers already respect exclude_versions and minimum_release_age.
+//
+// current is the version that the use or entry has, and a query must allow it. Leave the query as it is in these cases:
+//
+//   - current is empty, because no locked version satisfies the constraint. That happens in a first lock, after an edit of the
+//     constraint, and if the new release of a module requires more.
+//   - current is excluded (in.Excluded.Has). A query fails if it allows no other release.
+//   - current is a prerelease, which only an exact constraint allows.
+//
+// --upgrade=SOURCE:VERSION selects its version whatever the query is.
 func (in Input) upgradeOffer(use Use, current string, a Answers) offer {
 	query := use.Requirement
 	if named := in.Upgrade.Sources[use.Source]; named != "" {
@@ -36,7 +47,11 @@ func (in Input) withOffer(s situation, use Use, a Answers) situation {
 	}
 	staying := s
 	staying.isUpgraded, staying.published = false, ""
-	o := in.upgradeOffer(use, staying.decide().version, a)
+	current := staying.decide().version
+	if s.aim() == toEntries && s.Allows(s.old) { // the entries have been upgraded already, and staying may follow them
+		current = s.old
+	}
+	o := in.upgradeOffer(use, current, a)
 	if o.isNamed {
 		s.named = o.version
 	} else {

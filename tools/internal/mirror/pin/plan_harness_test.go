@@ -27,8 +27,13 @@ import (
 func (run lockRun) check(t *testing.T) {
 	t.Parallel()
 	r := &repository{T: t, dir: t.TempDir(), registry: run.published, files: Files{Tool: provider.Terraform, Facts: fact.Facts{}}}
+	r.isHandWritten = run.isHandWrittenMirror
+	r.files.Locks = map[string]map[string]string{}
 	for _, d := range run.directories {
 		r.addDirectory(d)
+	}
+	for _, d := range filter(run.directories, func(d directory) bool { return d.isLibrary }) { // it has followed each new caller
+		r.lockAsBefore(d)
 	}
 	for _, e := range run.entries {
 		r.addEntry(e)
@@ -58,10 +63,12 @@ func (run lockRun) check(t *testing.T) {
 type repository struct {
 	*testing.T
 	dir         string
-	directories []string
+	directories []directory
 	registry    memoryRegistry
 	manifest    fact.Request // without the entries of mirror_json
 	files       Files
+
+	isHandWritten bool
 }
 
 func (r *repository) must(err error) {
@@ -74,16 +81,39 @@ func (r *repository) must(err error) {
 // addDirectory writes a directory, and locks it with the versions that it has before the run.
 func (r *repository) addDirectory(d directory) {
 	r.must(os.MkdirAll(filepath.Join(r.dir, d.name), 0o755))
-	text := configuration(d.requires) + "terraform {\n  backend \"local\" {}\n}\n"
+	text := configuration(d.requires)
+	if !d.isLibrary {
+		text += "terraform {\n  backend \"local\" {}\n}\n"
+	}
+	if d.calls != "" {
+		text += fmt.Sprintf("module \"local\" {\n  source = \"../%s\"\n}\n", d.calls)
+	}
 	r.must(os.WriteFile(filepath.Join(r.dir, d.name, "main.tf"), []byte(text), 0o644))
-	r.directories = append(r.directories, d.name)
-	named := Upgrade{Sources: map[string]string{}, Roots: []string{"//" + d.name}}
+	r.directories = append(r.directories, d)
+	r.lockAsBefore(d)
+}
+
+func (r *repository) lockAsBefore(d directory) {
+	versions := map[string]string{}
 	for version := range strings.SplitSeq(d.before, ";") {
 		exact := parseRequirement(version)
-		named.Sources[exact.Source] = exact.Constraint
+		versions[exact.Source] = exact.Constraint
 	}
-	plan, _ := r.lock(named)
-	r.expectVersions("before the run", plan, len(r.directories)-1, d.before)
+	if r.isHandWritten {
+		r.writeLockFile(d.name, versions)
+		return
+	}
+	plan, _ := r.lock(Upgrade{Sources: versions, Roots: []string{"//" + d.name}})
+	r.expectVersions("before the run", plan, slices.Index(r.directories, d), d.before)
+}
+
+func (r *repository) writeLockFile(dir string, versions map[string]string) {
+	text := ""
+	for source, version := range versions {
+		text += fmt.Sprintf("provider %q {\n  version = %q\n}\n", source, version)
+	}
+	r.must(os.WriteFile(filepath.Join(r.dir, dir, ".terraform.lock.hcl"), []byte(text), 0o644))
+	r.files.Locks[dir] = versions
 }
 
 func (r *repository) addEntry(e handWrittenEntry) {
@@ -130,11 +160,12 @@ func (r *repository) input(upgrade Upgrade) Input {
 	manifest.Tool, manifest.Providers, manifest.Modules = provider.Terraform, slices.Clone(manifest.Providers), slices.Clone(manifest.Modules)
 	r.files.MirrorJSON.AddTo(&manifest)
 	now := NewState(r.files, EntriesOf(&manifest, r.files.Facts))
-	in := Input{Dir: r.dir, Now: now, Upgrade: upgrade, Manifest: &manifest, HasFacts: true}
+	in := Input{Dir: r.dir, Now: now, Upgrade: upgrade, Manifest: &manifest, HasFacts: true, HandWritten: r.isHandWritten}
 	options := config.Options{Tool: provider.Terraform, Base: r.dir, Remote: Recorded(r.files, r.dir), Install: config.InstallNothing}
-	for _, name := range r.directories {
-		read := config.ReadAll([]config.Job{{Dir: filepath.Join(r.dir, name), Options: options}})[0]
-		in.Targets = append(in.Targets, NewDirectory(name, read, Rule{}, Scope{Gathered: true, IsMatched: true}, Lock{}))
+	for _, d := range r.directories {
+		read := config.ReadAll([]config.Job{{Dir: filepath.Join(r.dir, d.name), Options: options}})[0]
+		scope := Scope{Gathered: true, IsMatched: true, IsRootless: d.isLibrary}
+		in.Targets = append(in.Targets, NewDirectory(d.name, read, Rule{}, scope, Lock{}))
 	}
 	return in
 }
@@ -145,7 +176,10 @@ func (r *repository) store(plan *Plan, fetched fact.Facts) {
 	for key, version := range mirror.Selections {
 		facts.Set(key, fact.Selection{Version: version})
 	}
-	for _, uses := range plan.Versions {
+	for t, uses := range plan.Versions {
+		if r.isHandWritten {
+			r.writeLockFile(t.Dir, uses.LockVersions())
+		}
 		for _, use := range uses.providers() {
 			facts.Set(fact.VerifiedKeyOf(use.Source, use.Version), struct{}{})
 		}

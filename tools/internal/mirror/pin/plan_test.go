@@ -11,17 +11,23 @@ type lockRun struct {
 	directories []directory
 	entries     []handWrittenEntry
 
+	// There is no mirror_json, so directories can use only the providers of the entries. Each commits its .terraform.lock.hcl.
+	isHandWrittenMirror bool
+
 	upgrade  Upgrade  // what --upgrade, --root and --like ask for
 	excluded []string // exclude_versions of tf.download
 
 	heldBack []string // the expected holds, each as "DIRECTORY: SOURCE VERSION"
 }
 
-// directory is a root module. Several requirements or versions are separated by semicolons.
+// directory is a root module or a library. Several requirements or versions are separated by semicolons.
 type directory struct {
 	name          string
 	requires      string // in its main.tf, as "SOURCE CONSTRAINT"
 	before, after string // its locked versions, as "SOURCE VERSION"
+
+	isLibrary bool   // it has no backend, and follows its callers
+	calls     string // the name of a library, which must be listed earlier
 }
 
 // handWrittenEntry is a provider, module or tool that MODULE.bazel lists.
@@ -67,6 +73,29 @@ func TestNewPlan(t *testing.T) {
 				{requires: "acme/net/aws ~> 1.0", before: "1.0.0", after: "1.1.0"},
 				{requires: "terraform ~> 1.14", before: "1.14.0", after: "1.15.0"},
 				{requires: "acme/gadget ~> 1.0", before: "1.0.0", after: "1.0.0"},
+			},
+		},
+		"in a hand-written mirror, an upgrade gives each directory the version of an entry": {
+			published:           []string{"acme/widget 1.0.0", "acme/widget 1.0.1", "acme/widget 1.1.0", "acme/widget 1.2.0"},
+			upgrade:             Upgrade{All: true},
+			isHandWrittenMirror: true,
+			entries: []handWrittenEntry{
+				{requires: "acme/widget ~> 1.0.0", before: "1.0.0", after: "1.0.1"},
+				{requires: "acme/widget ~> 1.1", before: "1.1.0", after: "1.2.0"},
+			},
+			directories: []directory{
+				{name: "dev", requires: "acme/widget ~> 1.0", before: "acme/widget 1.1.0", after: "acme/widget 1.2.0"},
+				{name: "prod", requires: "acme/widget ~> 1.0", before: "acme/widget 1.0.0", after: "acme/widget 1.2.0"},
+				{name: "behind", requires: "acme/widget ~> 1.0.0", before: "acme/widget 1.0.0", after: "acme/widget 1.0.1"},
+			},
+		},
+		"an upgrade gives a library the newest version of its callers": {
+			published: []string{"acme/widget 1.0.0", "acme/widget 1.0.1", "acme/widget 1.1.0", "acme/widget 1.1.1", "acme/widget 2.0.0"},
+			upgrade:   Upgrade{All: true},
+			directories: []directory{
+				{name: "shared", isLibrary: true, requires: "acme/widget >= 1.0", before: "acme/widget 1.0.0", after: "acme/widget 1.1.1"},
+				{name: "prod", calls: "shared", requires: "acme/widget ~> 1.0.0", before: "acme/widget 1.0.0", after: "acme/widget 1.0.1"},
+				{name: "dev", calls: "shared", requires: "acme/widget ~> 1.0", before: "acme/widget 1.1.0", after: "acme/widget 1.1.1"},
 			},
 		},
 		"a scoped upgrade changes only the directories that --root selects": {
