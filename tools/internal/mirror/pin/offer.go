@@ -12,20 +12,22 @@ type offer struct {
 // upgradeOffer decides which published release an upgrade may select. The upgrades of providers, registry modules, nested modules, tools
 // and hand-written entries all pass through it, once for each use or entry.
 //
-// To limit upgrades, narrow the query, and change nothing else. For example, this line allows no new major version after 1.4.0:
+// To limit upgrades, narrow the query with a further constraint. provider.ParseVersion gives the parts of current. For example, this line
+// keeps the major version of 1.4.0. Without its lower bound, an older hand-written entry could satisfy the query:
 //
-//	query = query.and("< 2.0")
+//	query = query.and(">= 1.4.0, < 2.0")
 //
 // The upgrade then selects only a version that the query allows, whether it comes from the registry, from the callers of a library, or
-// from the entries of a hand-written mirror. If callers or entries have no such version, the use keeps its own. Each use has its own
-// query, which is not recorded in any file. The registry's answers already respect exclude_versions and minimum_release_age.
+// from the entries of a hand-written mirror. Each use has its own query, which is not recorded in any file. The registry's answers
+// already respect exclude_versions and minimum_release_age.
 //
-// current is the version that the use or entry has, and a query must allow it. Leave the query as it is in these cases:
+// current is the version that the use or entry would have without the upgrade. The query must allow it, because the use keeps that version
+// if there is nothing to upgrade to. A limit has to expect these values:
 //
-//   - current is empty, because no locked version satisfies the constraint. That happens in a first lock, after an edit of the
-//     constraint, and if the new release of a module requires more.
-//   - current is excluded (in.Excluded.Has). A query fails if it allows no other release.
-//   - current is a prerelease, which only an exact constraint allows.
+//   - If the constraint no longer allows the use's own version, current is another locked version, or empty. That happens in a first lock,
+//     after an edit of the constraint, and if the new release of a module requires more.
+//   - current may be a prerelease, which only an exact constraint allows.
+//   - current may be in exclude_versions. The query then fails if it allows no other release.
 //
 // --upgrade=SOURCE:VERSION selects its version whatever the query is.
 func (in Input) upgradeOffer(use Use, current string, a Answers) offer {
