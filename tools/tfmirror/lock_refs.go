@@ -29,7 +29,7 @@ func joinRefs(changes []resolution.Change) (joined []resolution.Change) {
 	}
 	isOneRef := func(refs []string) bool { return len(refs) == 1 && refs[0] != "" }
 	for _, c := range changes {
-		repository, _, _ := strings.Cut(module.Shown(c.Source), "?ref=")
+		repository := repositoryOf(c)
 		if c.Action != resolution.Added && c.Action != resolution.Removed {
 			joined = append(joined, c)
 			continue
@@ -55,10 +55,6 @@ func joinRefs(changes []resolution.Change) (joined []resolution.Change) {
 // withJoinedBranches turns the upgrade of a branch into an addition, for a directory whose calls have all had another ref. A diff gives
 // every present caller the branch's former commit, although dev has never run that commit if it returns from ref=work to ref=main.
 func withJoinedBranches(changes []resolution.Change) []resolution.Change {
-	repositoryOf := func(c resolution.Change) string {
-		repository, _, _ := strings.Cut(module.Shown(c.Source), "?ref=")
-		return repository
-	}
 	hasLostRef := map[[2]string]bool{} // by repository and call
 	for _, c := range changes {
 		if c.Action == resolution.Removed {
@@ -75,4 +71,9 @@ func withJoinedBranches(changes []resolution.Change) []resolution.Change {
 		}
 	}
 	return changes
+}
+
+func repositoryOf(c resolution.Change) string {
+	repository, _, _ := strings.Cut(module.Shown(c.Source), "?ref=")
+	return repository
 }
