@@ -195,6 +195,16 @@ func TestNewCallBesideARaisedTagOfAnotherModuleGetsOnlyANote(t *testing.T) {
 	w.expectMentions(w.lock(0)+w.gate(0), map[string]int{mayUndo: 0, mayBeBehind: 1})
 }
 
+func TestDirectoryWithAWarningGetsNoNoteAboutTheSameBranch(t *testing.T) {
+	w, _ := newMergedTeam(t, "main")
+	w.callRef("dev", "work")
+	w.lock(0)
+	w.commit()
+	w.callRef("dev", "main")
+	w.write("dev/other.tf", moduletest.Call("other", sharedRepository+"//first?ref=main", ""))
+	w.expectMentions(w.lock(0), map[string]int{mayUndo: 1, mayBeBehind: 0})
+}
+
 func TestEditsThatJoinNoBranchPrintNothing(t *testing.T) {
 	t.Parallel()
 	for name, edit := range map[string]func(*gitTeam){

@@ -3,7 +3,6 @@ package main
 import (
 	"encoding/json"
 	"regexp"
-	"slices"
 	"strings"
 )
 
@@ -15,10 +14,11 @@ func (w *team) gate(code int, args ...string) string {
 // takeAdvice does what a message says, and what that prints in turn. Then the checks have to pass.
 func (w *team) takeAdvice(out string) {
 	w.Helper()
-	commands := regexp.MustCompile(`bazel run //:providers_lock(?: -- '(.*)')?`).FindAllStringSubmatch(out, -1)
-	if isPlain := func(command []string) bool { return command[1] == "" }; len(commands) > 1 {
-		commands = slices.DeleteFunc(commands, isPlain) // those follow an edit that a message offers as an alternative
+	// Beside a command with flags, "then run" belongs to an edit that the message offers as an alternative.
+	if strings.Contains(out, "providers_lock -- '") {
+		out = regexp.MustCompile(`(?mi)then run: bazel run //:providers_lock$`).ReplaceAllString(out, "")
 	}
+	commands := regexp.MustCompile(`bazel run //:providers_lock(?: -- '(.*)')?`).FindAllStringSubmatch(out, -1)
 	if len(commands) > 1 {
 		w.Fatalf("more than one command is advised:\n%s", out)
 	}
