@@ -77,7 +77,7 @@ func refuseFlag(name, nearest string) error {
 	case strings.ContainsAny(name, "/:"):
 		return fmt.Errorf("a pattern that subtracts must follow another --, as in: plan -- //... -%s", name)
 	case nearest != "":
-		return fmt.Errorf("unknown flag --%s. Did you mean --%s?", name, nearest)
+		return fmt.Errorf("unknown flag --%s. Did you mean --%s", name, nearest)
 	}
 	return fmt.Errorf("unknown flag --%s. See --help for the supported flags. "+
 		"To pass other flags to Terraform, set TF_CLI_ARGS_plan and TF_CLI_ARGS_apply", name)
