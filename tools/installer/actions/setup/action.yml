@@ -1,9 +1,9 @@
 # Written by tools/install of rules_tf_mirror, which replaces this file at each upgrade.
 name: Set up the locked Terraform
-description: Checks the lock, caches the downloads, and gives later steps the locked tool, providers and modules.
+description: Checks the locked versions, caches the downloads, and gives later steps the locked Terraform, providers and modules.
 inputs:
   base:
-    description: The branch whose lock has already been checked.
+    description: The branch whose locked versions have already been checked.
     default: ${{ github.event.repository.default_branch }}
   bundle:
     description: Whether to upload a bundle, for jobs with the action use-bundle. With "full", it has all archives, often 300 MB.
@@ -27,7 +27,7 @@ inputs:
     description: The directory of the job's own repository cache. The action then restores, prunes and saves nothing.
     default: ""
   with-mirror:
-    description: Whether later steps get the tool on PATH. A job that runs only Bazel targets does not need it.
+    description: Whether later steps get Terraform on PATH. A job that runs only Bazel targets does not need it.
     default: "true"
 outputs:
   bundle:
@@ -67,7 +67,7 @@ runs:
       if: steps.cache.outputs.key != '' && steps.restore.outputs.cache-hit != 'true'
       shell: bash
       run: bash "$GITHUB_ACTION_PATH/../steps.sh" stop_bazel
-    - name: Check the lock
+    - name: Check the locked versions
       shell: bash
       run: bash "$GITHUB_ACTION_PATH/../steps.sh" check_lock
       env:

@@ -1,6 +1,6 @@
 # Written by tools/install of rules_tf_mirror, which replaces this file at each upgrade.
 name: Use the locked Terraform without Bazel
-description: Gives later steps the locked tool, providers and modules, from the bundle of an earlier job's setup action.
+description: Gives later steps the locked Terraform, providers and modules, from the bundle of an earlier job's setup action.
 inputs:
   bundle:
     description: The output "bundle" of the setup action.
