@@ -29,7 +29,7 @@ type bar struct {
 }
 
 // tableHeader fixes the order of the columns, by which readFigures labels the bars.
-const tableHeader = "| | Lock files | Fresh job: plain | Through Bazel | From a [thin bundle](../guides/bundle.md) " +
+const tableHeader = "| | `.terraform.lock.hcl` | Fresh job: plain | Through Bazel | From a [thin bundle](../guides/bundle.md) " +
 	"| Warm: plain | Through Bazel | From an unpacked bundle |"
 
 // readFigures takes the figures from benchmarks.md, so that the chart cannot show another run, or round differently.
@@ -48,7 +48,7 @@ func readFigures(input io.Reader) (figures, error) {
 	}
 	const duration = `(\d+\.\d) s`
 	processor := find("the processor", `on an idle ([^.]+ SHA instructions)`)
-	download := find("the job that downloads", `sends (\d+) requests[^|]*? `+duration+` with a lock file`)
+	download := find("the job that downloads", `sends (\d+) requests[^|]*? `+duration+` with a committed`)
 	row := find("the row with a committed lock file",
 		regexp.QuoteMeta(tableHeader)+`[^#]*?\| committed \|`+strings.Repeat(` `+duration+`[^|]*\|`, 6))
 	if err != nil {
@@ -99,7 +99,7 @@ func drawChart(f figures) string {
 	svg.WriteString(`<style>text{font:14px -apple-system,"Segoe UI",Helvetica,Arial,sans-serif}</style>` + "\n")
 	text(margin, foreground, "Seconds to initialize and plan one root module. Shorter is better.")
 	y += barPitch
-	text(margin, foreground, "It has eleven providers, aws and ten small ones, and a committed lock file.")
+	text(margin, foreground, "It has eleven providers, aws and ten small ones, and a committed .terraform.lock.hcl.")
 	for _, g := range f.groups {
 		y += groupGap + barPitch
 		text(margin, muted, g.title)

@@ -50,7 +50,7 @@ without SHA instructions.
 | One root module | none | 1.0 s | 1.0 s (1.0) | 1.0 s (1.0) | 1.0 s | 1.0 s (1.0) | 1.0 s (1.0) |
 | | committed | 10.0 s | 12.5 s (**0.80**) | 5.0 s (2.0) | 8.0 s | 2.0 s (4.0) | 4.0 s (2.0) |
 
-The default sends 56 requests, and takes 20.0 s, or 40.0 s with a lock file.
+The default sends 56 requests, and takes 20.0 s, or 40.0 s with a committed file.
 `
 
 func TestBarsHaveOneScale(t *testing.T) {
