@@ -31,6 +31,9 @@ func (rp Report) HasStaleLists() bool {
 	return slices.ContainsFunc(rp.Targets, func(t *Target) bool {
 		return t.Listed && slices.ContainsFunc(rp.Versions[t], func(use Use) bool {
 			listed := rp.Now.listed(t, use)
+			if use.IsRecalled { // once mirror_json names the use, sync cannot tell that it has been away
+				return true
+			}
 			return len(listed) > 0 && len(without(only(use.Version), listed)) > 0
 		})
 	})
@@ -119,7 +122,8 @@ type FirstPin struct {
 	Others      []string `json:"others"`           // the locked versions that its constraints allow too
 	Former      string   `json:"former,omitempty"` // the version that it had in the last commit, if that is another one
 
-	origin Origin
+	origin     Origin
+	isRecalled bool
 }
 
 // Line describes the pin for people.
@@ -127,6 +131,10 @@ func (f FirstPin) Line(tool provider.Tool) string {
 	const lockFile = "its .terraform.lock.hcl"
 	origins := map[Origin]string{LockFile: lockFile, Untracked: lockFile, Inherited: "its module", Published: "the registry"}
 	var notes []string
+	if f.isRecalled {
+		origins[f.origin] = "an earlier commit"
+		notes = append(notes, "it was locked here before")
+	}
 	if f.Former != "" {
 		notes = append(notes, "it had "+f.Former+" in the last commit")
 	}
@@ -152,10 +160,10 @@ func (rp Report) FirstPins(committed map[string]Lists) []FirstPin {
 			former = committed[t.Label]
 		}
 		isUnannounced := func(use Use) bool { // a lock file gives a root that returns an old version that it never had
-			return use.isFirst() || former.HasVersions() && use.Old == use.Version
+			return use.isFirst() || use.IsRecalled || former.HasVersions() && use.Old == use.Version
 		}
 		for _, use := range filter(rp.Versions[t], isUnannounced) {
-			if first := rp.firstPin(t, use, former); first.Former != "" || len(first.Others) > 0 {
+			if first := rp.firstPin(t, use, former); first.Former != "" || len(first.Others) > 0 || use.IsRecalled {
 				all = append(all, first)
 			}
 		}
@@ -168,6 +176,7 @@ func (rp Report) FirstPins(committed map[string]Lists) []FirstPin {
 func (rp Report) firstPin(t *Target, use Use, former Lists) FirstPin {
 	first := FirstPin{
 		Root: t.Name(), Source: use.Source, Version: use.Version, IsInherited: use.origin == Inherited, Others: []string{}, origin: use.origin,
+		isRecalled: use.IsRecalled,
 	}
 	if isBorrowed := use.origin == Inherited || use.origin == Workspace; isBorrowed {
 		first.Others = append(first.Others, without(filter(rp.locked[use.Source], use.Allows), only(use.Version))...)

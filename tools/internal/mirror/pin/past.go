@@ -1,0 +1,81 @@
+package pin
+
+import (
+	"iter"
+	"maps"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/format/wantedby"
+	"rules_tf_mirror/tools/internal/mirror/module"
+)
+
+// Past yields HEAD, and then the commit before each recent edit of mirror_json, newest first. It reads a commit only once, and only when a
+// loop reaches it. It may be used concurrently.
+type Past iter.Seq[*PastCommit]
+
+// PastCommit says which sources the mirror_json of a commit lists for each directory. That is cheap to know. The versions need the
+// commit's lockfile too, so they are read only for a commit that lists what a directory asks about.
+type PastCommit struct {
+	listed   map[string]map[string]bool // by directory and source, for any reason
+	required map[string]map[string]bool // by source and directory, if the directory's own files require the source
+	commits  map[place]string           // the pinned commits of branches, by directory and source
+
+	lacks func(dir string) bool
+	state func() *State // nil if the commit's files cannot be read
+}
+
+// NewPastCommit indexes the MirrorJSON of some files, which need no facts. read returns the whole commit or nil, and must cache its result.
+func NewPastCommit(f Files, read func() *State) *PastCommit {
+	p := &PastCommit{
+		listed: map[string]map[string]bool{}, required: map[string]map[string]bool{}, commits: map[place]string{}, lacks: f.lacks, state: read,
+	}
+	add := func(sets map[string]map[string]bool, key, element string) {
+		if sets[key] == nil {
+			sets[key] = map[string]bool{}
+		}
+		sets[key][element] = true
+	}
+	for _, item := range f.MirrorJSON.Items {
+		source, isBranchPin := f.sourceOfItem(item), item.IsBranchPin()
+		for _, reason := range item.WantedBy {
+			var dir string
+			if reason.Kind == wantedby.Required {
+				dir = f.directoryOf(reason)
+				add(p.required, source, dir)
+			} else {
+				dir = LockDirOf(DirectoryOf(reason.Place))
+			}
+			add(p.listed, dir, source)
+			if isBranchPin {
+				p.commits[place{holder: dir, source: source}] = item.Version
+			}
+		}
+	}
+	return p
+}
+
+// sourceOfItem returns the source of a provider or registry module, or else the package with its ref.
+func (f Files) sourceOfItem(item mirrorjson.Item) string {
+	if r := parseItem(item, f.Tool); r.Source != "" {
+		return r.Source
+	}
+	return module.WithoutCommit(packageOfCall(item.Module, f.Tool))
+}
+
+// lists reports whether the commit has an entry or a pin of a source for a directory. A Git source is a package with its ref.
+func (p *PastCommit) lists(dir, source string) bool { return p.listed[dir][source] }
+
+// sourcesOf returns the sources that the commit lists for a directory, sorted.
+func (p *PastCommit) sourcesOf(dir string) []string { return slices.Sorted(maps.Keys(p.listed[dir])) }
+
+// commitOf returns the commit of a branch that a directory had, or "" if that is unknown. Only the shared commit needs the lockfile.
+func (p *PastCommit) commitOf(dir, branch string) string {
+	if pinned := p.commits[place{holder: dir, source: branch}]; pinned != "" {
+		return pinned
+	}
+	if s := p.state(); s != nil {
+		return revisionOf(s.Facts, branch)
+	}
+	return ""
+}
