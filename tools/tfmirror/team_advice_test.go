@@ -18,12 +18,12 @@ func (w *team) takeAdvice(out string) {
 	if strings.Contains(out, "providers_lock -- '") {
 		out = regexp.MustCompile(`(?mi)then run: bazel run //:providers_lock$`).ReplaceAllString(out, "")
 	}
-	commands := regexp.MustCompile(`bazel run //:providers_lock(?: -- '(.*)')?`).FindAllStringSubmatch(out, -1)
+	commands := regexp.MustCompile(`bazel run //:providers_lock(?: -- ('.*'(?: --root=\S+)*))?`).FindAllStringSubmatch(out, -1)
 	if len(commands) > 1 {
 		w.Fatalf("more than one command is advised:\n%s", out)
 	}
 	for _, command := range commands {
-		out = w.lock(0, strings.Fields(command[1])...)
+		out = w.lock(0, strings.Fields(strings.ReplaceAll(command[1], "'", ""))...)
 	}
 	if line := regexp.MustCompile(`exceptions = (\{.*\})`).FindStringSubmatch(out); line != nil {
 		w.expectMentions(w.gate(codeRefused), map[string]int{line[0]: 1, "bazel run": 0})

@@ -53,7 +53,7 @@ func (r *run) fetchFiles(ctx context.Context, at location) (*client.File, error)
 	}
 	layout := findLayout(now, at.Subdir, at.recorded)
 	if layout == nil {
-		return nil, mismatch(at, now.ModulePackage)
+		return nil, r.mismatch(at, now.ModulePackage)
 	}
 	files, known, err := layout.arrange(now)
 	if err != nil {
@@ -63,11 +63,11 @@ func (r *run) fetchFiles(ctx context.Context, at location) (*client.File, error)
 }
 
 // mismatch is the error for a location with other files than recorded.
-func mismatch(at location, now fact.ModulePackage) error {
+func (r *run) mismatch(at location, now fact.ModulePackage) error {
 	old := at.recorded
 	switch {
 	case now.Commit != "" && now.Commit == old.Commit:
-		return wrongFiles(at.called, old, now)
+		return r.wrongFiles(at.called, old, now)
 	case old.DownloadURL != "":
 		return fact.Errorf(fact.WrongChecksum, "checksum mismatch: %w", changed(at.called, old, now))
 	}

@@ -1,0 +1,21 @@
+package pin
+
+import (
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/module"
+)
+
+// rootFlags implements module.Options.RootFlags, for the advice in an error about one version or commit of a module.
+func (c chooser) rootFlags(name, subdir string) []string {
+	source := fact.ParseKey(fact.ModulePackageKey(name)).Source
+	isAffected := func(call config.RemoteCall, locked string) bool {
+		return locked == name && (subdir == "" || sourceOf(sourceQuestion{call.Source, c.Now.Tool}).Subdir == subdir)
+	}
+	return c.FlagsForCalls(module.WithoutCommit(source), func(t *Target, call config.RemoteCall) bool {
+		if use := c.chooseCall(t, call); use.Source != "" {
+			return isAffected(call, use.Source+"/"+use.Version)
+		}
+		return isAffected(call, packageOfCall(c.lockedSource(t, call), c.Now.Tool))
+	})
+}

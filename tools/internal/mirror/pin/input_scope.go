@@ -1,0 +1,33 @@
+package pin
+
+import (
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/config"
+	"rules_tf_mirror/tools/internal/format/fact"
+)
+
+// FlagsForCalls returns the --root flags that limit an upgrade of a module to the targets with some of its calls. It returns none if the
+// upgrade would reach nothing else anyway, or if only a hand-written entry can be meant, since --root moves no such entry.
+func (in Input) FlagsForCalls(source string, isMeant func(*Target, config.RemoteCall) bool) (flags []string) {
+	if in.HandWritten {
+		return nil
+	}
+	isOfSource := func(text string) bool { return sourceOf(sourceQuestion{text, in.Now.Tool}).Package == source }
+	isHandWritten := func(m fact.Module) bool { return !m.Gathered && isOfSource(m.Source) }
+	sparesSome := len(in.Absent) > 0 || slices.ContainsFunc(in.Manifest.Modules, isHandWritten)
+	libraries := findLibraries(in)
+	for _, t := range except(filter(filter(in.Targets, (*Target).hasConfig), (*Target).IsReported), libraries.isCalled) {
+		calls := filter(t.Config.Calls, func(call config.RemoteCall) bool { return isOfSource(call.Source) })
+		if slices.ContainsFunc(calls, func(call config.RemoteCall) bool { return isMeant(t, call) }) {
+			flags = append(flags, t.RootFlag())
+		} else if len(calls) > 0 {
+			sparesSome = true
+		}
+	}
+	if !sparesSome {
+		return nil
+	}
+	slices.Sort(flags)
+	return slices.Compact(flags)
+}

@@ -1,0 +1,127 @@
+package main
+
+import (
+	"net/http"
+	"regexp"
+	"testing"
+
+	"github.com/mattn/go-shellwords"
+
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
+)
+
+// These tests follow the commands that messages offer for a branch. Each has a bystander, which must keep its commit.
+
+// offeredFlags returns the flags of the one command of the lock target that an output offers.
+func (w *team) offeredFlags(out string) []string {
+	w.Helper()
+	commands := regexp.MustCompile(`(?m)bazel run //:providers_lock -- (.*)$`).FindAllStringSubmatch(out, -1)
+	if len(commands) != 1 {
+		w.Fatalf("%d commands are offered, want 1:\n%s", len(commands), out)
+	}
+	flags, err := shellwords.Parse(commands[0][1])
+	w.must(err)
+	return flags
+}
+
+func TestBareUpgradeOfADirectoryOnlyOffersItsBranch(t *testing.T) {
+	w := newBranchTeam(t, "dev")
+	w.expectMentions(w.lock(0, "--upgrade", "--root=//dev/..."), map[string]int{"bazel run": 0})
+	w.advance("tip")
+	locked := w.stored()
+	offered := w.offeredFlags(w.lock(0, "--upgrade", "--root=//dev/..."))
+	w.expectSame("offer", []string{"--upgrade=" + w.source, "--root=//dev/..."}, offered)
+	w.reg.Host("github.com").FailNext(registry.EndpointGit, 1, registry.Fault{Status: http.StatusForbidden})
+	w.expectMentions(w.lock(0, "--upgrade", "--root=//dev/..."), map[string]int{"bazel run": 0})
+	w.expectSame("files", locked, w.stored())
+	w.lock(0, offered...)
+	w.expectCommits("dev:tip prod:old", "dev")
+	w.gate(0)
+}
+
+func TestAdviceForADirectoryThatOnlyTheTipHas(t *testing.T) {
+	w := newBranchTeam(t, "dev")
+	w.advance("added")
+	w.write("dev/more.tf", moduletest.Call("more", sharedRepository+"//added?ref=main", ""))
+	w.lock(0, w.offeredFlags(w.lock(codeNetwork))...)
+	w.expectCommits("dev:added prod:old", "dev")
+	w.gate(0)
+}
+
+func TestAdviceAfterAForcePush(t *testing.T) {
+	w := newBranchTeam(t, "dev")
+	old := w.locked().Commit
+	w.advance("lost")
+	w.lock(0, "--upgrade="+w.source, "--root=//dev")
+	w.commit()
+	w.repository.Reset(old)
+	w.advance("rewritten")
+	w.lock(0, w.offeredFlags(w.lock(codeRefused, "--check"))...)
+	w.expectCommits("dev:rewritten prod:old", "dev")
+	w.gate(0)
+}
+
+func TestAdviceForARevertedPromotion(t *testing.T) {
+	w := newBranchTeam(t, "dev", "qa")
+	w.advance("tried")
+	w.lock(0, "--upgrade="+w.source, "--root=//dev")
+	before := w.stored()
+	w.lock(0, "--upgrade", "--root=//qa", "--like=//dev")
+	w.commit()
+	w.advance("untried")
+	w.restore(before)
+	w.lock(0, w.offeredFlags(w.gate(codeDifference))...)
+	w.expectCommits("dev:tried prod:old qa:tried", "dev", "qa")
+	w.gate(0)
+}
+
+func TestAdviceForABranchThatCapsAProvider(t *testing.T) {
+	w := newBranchTeam(t, "dev")
+	w.publish("widget", "1.0.0")
+	w.publish("widget", "2.0.0")
+	w.advance("capped", needs("widget", "< 2.0"))
+	w.lock(0, "--upgrade")
+	w.commit()
+	w.advance("lifted", needs("widget", ">= 1.0"))
+	w.write("dev/versions.tf", needs("widget", ">= 2.0"))
+	w.lock(0, w.offeredFlags(w.lock(codeInput))...)
+	w.expectCommits("dev:lifted prod:capped", "dev")
+	w.gate(0)
+}
+
+func TestRollbackToACommit(t *testing.T) {
+	w := newBranchTeam(t, "dev")
+	good, bad := w.advance("good"), w.advance("bad")
+	w.lock(0, "--upgrade")
+	w.commit()
+	w.lock(0, "--upgrade="+w.source+":"+good[:12], "--root=//prod")
+	w.expectCommits("dev:bad prod:good", "prod")
+	w.expectCommitChange(w.lock(0, "--check", "--base=HEAD", "--json"), resolution.Downgraded, bad, good)
+	w.gate(codeDifference)
+	w.commit()
+	w.lock(0, "--upgrade="+w.source+":"+good)
+	w.expectCommits("dev:good prod:good")
+	w.lock(0, "--check", "--base=HEAD")
+}
+
+func TestRollbackRefusesWhatTheBranchDoesNotVouchFor(t *testing.T) {
+	w := newBranchTeam(t, "dev")
+	w.callRef("tagged", "v1")
+	w.lock(0)
+	w.commit()
+	old, hidden := w.locked().Commit, w.advance("hidden")
+	w.repository.Merge(old, w.advance("reverted"))
+	locked := w.stored()
+	for _, upgrade := range []string{w.source + ":" + hidden, w.source + ":HEAD~1", w.source + ":0000000"} {
+		w.lock(codeInput, "--upgrade="+upgrade, "--root=//prod")
+	}
+	for _, ref := range []string{"v1", "v1.0.0"} {
+		w.lock(codeInput, "--upgrade="+sourceAt(ref)+":"+old, "--root=//tagged")
+	}
+	w.reg.Host("github.com").Fail(registry.EndpointGit, registry.Fault{Status: http.StatusForbidden})
+	w.lock(codeNetwork, "--upgrade="+w.source+":"+w.first, "--root=//prod")
+	w.lock(codeNetwork, "--upgrade="+sourceAt("v1"), "--root=//tagged")
+	w.expectSame("files", locked, w.stored())
+}
