@@ -1,0 +1,55 @@
+package module
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"strings"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+)
+
+// NeedsGitObjects reports whether Terragrunt runs the unit of a template in a directory that is named after the commit or tag of its ref.
+func NeedsGitObjects(t *fact.Template) bool {
+	return t != nil && strings.Contains(t.Files["terragrunt.hcl"], "update_source_with_cas")
+}
+
+// addGitObjects completes a template that needs them. Its package may have come from an archive, so they are fetched, once for a package.
+func (r *run) addGitObjects(ctx context.Context, t *fact.Template, s Source, commit string) error {
+	if !NeedsGitObjects(t) || s.git == nil || !commitPattern.MatchString(commit) {
+		return nil
+	}
+	objects, err := r.fetcher.objects.Do(ctx, s.Package+" "+commit, func(ctx context.Context) (fact.Template, error) {
+		return r.fetchGitObjects(ctx, s, commit)
+	})
+	t.Commit, t.Tag = objects.Commit, objects.Tag
+	return err
+}
+
+func (r *run) fetchGitObjects(ctx context.Context, s Source, commit string) (objects fact.Template, err error) {
+	m, _, err := r.lookUpRef(ctx, s)
+	if err != nil {
+		return objects, err
+	}
+	dir, err := os.MkdirTemp(r.fetcher.work, "objects-")
+	if err != nil {
+		return objects, err
+	}
+	name, tag := "refs/tags/"+strings.TrimPrefix(m.ref, "refs/tags/"), ""
+	refs, err := m.connect(ctx, dir, "ls-remote", "--", m.url, name, name+"^{}")
+	if err != nil {
+		return objects, err
+	}
+	if strings.Contains(refs, commit+"\t"+name+"^{}") { // the tag is annotated, and has not moved
+		tag, _, _ = strings.Cut(refs, "\t")
+	}
+	if err := m.fetchObjects(ctx, cmp.Or(tag, commit), dir); err != nil {
+		return objects, err
+	}
+	text, err := m.run(ctx, dir, "cat-file", "commit", commit)
+	if objects.Commit = []byte(text); err == nil && tag != "" {
+		text, err = m.run(ctx, dir, "cat-file", "tag", tag)
+		objects.Tag = []byte(text)
+	}
+	return objects, err
+}
