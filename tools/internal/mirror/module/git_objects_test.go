@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
@@ -34,6 +35,10 @@ func TestGitObjectsAreRecordedOnlyForStoredSources(t *testing.T) {
 	} {
 		source := "git::" + repository.URL() + "//" + c.template + "/terragrunt.hcl?ref=" + c.ref
 		w.Resolve([]string{source})
+		known := module.KnownVersion(w.Facts, provider.Terraform, source, "")
+		known.Template.Commit = []byte("edited") // verifying reads the server's again
+		w.Facts.Set(fact.ModuleCallsKey(known.Package, c.template+"/terragrunt.hcl"), known.ModuleCalls)
+		w.Resolve([]string{source}, moduletest.Again)
 		got := module.KnownVersion(w.Facts, provider.Terraform, source, "").Template
 		if nameOf("commit", got.Commit) != c.commit || nameOf("tag", got.Tag) != c.tag {
 			t.Errorf("%s has the commit %q and the tag %q", source, got.Commit, got.Tag)
