@@ -82,6 +82,12 @@ def _leaves_choice(names, source):
         return True
     return len([name for name in names if name.startswith(source + "/")]) > 1
 
+def _needs_module_entry(names, source):
+    """Only with_mirror, which has the whole mirror, asks which directories call a Git source."""
+    if source.startswith("git::"):
+        return EVERYTHING in names
+    return ALL_MODULES in names or _leaves_choice(names, source)
+
 def needed_entries(names, providers, modules):
     """The entries of the lock as a target's index has them.
 
@@ -91,13 +97,13 @@ def needed_entries(names, providers, modules):
     Args:
         names: what the target needs, as in NeedsInfo.
         providers: dicts of `source`, `constraint`, `version`, `listed` and `wanted_by`.
-        modules: dicts of `source`, `constraint` and `wanted_by`.
+        modules: dicts of `source`, `constraint` and `wanted_by`. Those of Git sources also have `listed`.
 
     Returns:
         A dict of `module_entries` and `selected`.
     """
     return {
-        "module_entries": [entry for entry in modules if ALL_MODULES in names or _leaves_choice(names, entry["source"])],
+        "module_entries": [entry for entry in modules if _needs_module_entry(names, entry["source"])],
         "selected": [
             entry if _leaves_choice(names, entry["source"]) else {key: entry[key] for key in ["constraint", "source", "version"]}
             for entry in providers

@@ -41,11 +41,13 @@ type Selection struct {
 	WantedBy []wantedby.Reason `json:"wanted_by"`
 }
 
-// ModuleEntry is an entry for a registry module. Its version is that of the RemoteModule with the constraint.
+// ModuleEntry is an entry for a remote module. Its version is that of the RemoteModule with the constraint. Only the index of the whole
+// mirror has the entries of Git sources.
 type ModuleEntry struct {
 	Source     string            `json:"source"` // as in RemoteModule
 	Constraint string            `json:"constraint"`
 	WantedBy   []wantedby.Reason `json:"wanted_by"`
+	IsListed   bool              `json:"listed,omitempty"` // the user wrote the entry; set only for a Git source
 }
 
 // Pin is a version that mirror_json records for some targets.

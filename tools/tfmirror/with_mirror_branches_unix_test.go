@@ -1,0 +1,126 @@
+//go:build unix
+
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
+	"rules_tf_mirror/tools/internal/serve/wrapper"
+	"rules_tf_mirror/tools/internal/support/fsutil"
+	"rules_tf_mirror/tools/internal/support/shell"
+)
+
+const editionFlag = `--behavior={"init_keeps_locked": true, "refuses_unrecorded": true}`
+
+// branchUser runs the real tools in the checkout of a branchTeam.
+type branchUser struct {
+	*branchTeam
+	copy *workingCopy
+}
+
+func newBranchUser(t *testing.T, program string) branchUser {
+	h := &timeline{T: t, historyTools: findHistoryTools(t, program)}
+	w := newBranchTeam(t)
+	w.tool = h.tool
+	w.write(".gitignore", ".terraform*\n.terragrunt-*\n*.tfstate*\nsaved\n")
+	c := h.newWorkingCopy(*w.team, &releases{
+		toolScript: "#!/bin/sh\nexec " + shell.Word(h.binary) + " \"$@\"\n", contents: map[string]string{},
+	})
+	c.team = w.team
+	w.repository.Branch("work", w.advance("merged", `output "code" { value = "<merged>" }`))
+	return branchUser{w, c}
+}
+
+func (u branchUser) run(dir string, args ...string) observation {
+	for _, m := range u.servedMirror().Modules {
+		u.copy.contents[m.Source+"/"] = fsutil.Load(m.Archive)
+	}
+	return u.copy.observe(dir, u.copy.withMirror(append([]string{editionFlag}, args...)...)...)
+}
+
+// expect runs a command, which is "silent" about branches, "warned" or "refused".
+func (u branchUser) expect(want, dir, command string) {
+	u.Helper()
+	o := u.run(dir, strings.Fields(command)...)
+	got := "silent"
+	switch {
+	case !o.passed && strings.Contains(o.output, wrapper.ErrUnrecorded.Error()):
+		got = "refused"
+	case !o.passed:
+		got = "failed"
+	case strings.Contains(o.output, "calls of a Git branch"):
+		got = "warned"
+	}
+	if got != want {
+		u.Errorf("%s in %s is %s, want %s:\n%s", command, dir, got, want, o.output)
+	}
+}
+
+func TestRootModuleReturnsToABranchWithoutLocking(t *testing.T) {
+	u := newBranchUser(t, "terraform")
+	u.write("BUILD.bazel", "# tf:exclude excluded\n\n"+patternRule)
+	u.callRef("excluded", "main")
+	u.callRef("dev", "work")
+	u.write("library/main.tf", moduletest.Call("shared", u.source, ""))
+	u.write("qa/main.tf", callLibrary+localBackend)
+	u.lock(0)
+	u.commit()
+	u.expect("silent", "dev", "--locked terraform init")
+	u.expect("silent", "dev", "--locked terraform apply -auto-approve")
+
+	u.callRef("dev", "main")
+	u.expect("warned", "dev", "terraform init")
+	u.expect("warned", "dev", "terraform plan -out=saved")
+	u.expect("refused", "dev", "--locked terraform plan")
+	u.expect("refused", "dev", "--locked terraform init")
+	u.expect("silent", "dev", "--locked terraform state list")
+	u.expect("silent", "dev", "--locked terraform apply saved")
+	u.expect("silent", "prod", "--locked terraform init")
+	u.expect("silent", "qa", "--locked terraform init")
+	u.expect("warned", "excluded", "--locked terraform init")
+	bundle := t.TempDir() + "/bundle"
+	u.copy.passes(".", u.copy.exportCommand(editionFlag, bundle)...)
+	u.copy.stops(wrapper.ErrUnrecorded, "dev", "env", "PATH="+u.copy.outputBase+"/bin:"+u.copy.env.Get("PATH"),
+		bundle+"/with_mirror", "--locked", "terraform", "plan")
+
+	u.lock(0)
+	u.gate(0)
+	u.expect("silent", "dev", "--locked terraform plan")
+	u.expectCommits("dev:merged library:old prod:old qa:old", "dev")
+}
+
+func TestUnitReturnsToABranchWithoutLocking(t *testing.T) {
+	u := newBranchUser(t, "terragrunt")
+	const generated = "stack/.terragrunt-stack/app"
+	follow := func(ref string) {
+		u.write("dev/terragrunt.hcl", deploys(sourceAt(ref)))
+		u.write("plain/terragrunt.hcl", "")
+		u.write("plain/main.tf", moduletest.Call("shared", sourceAt(ref), ""))
+		u.write("template/terragrunt.hcl", deploys(sourceAt(ref)))
+	}
+	u.write("stack/terragrunt.stack.hcl", "unit \"app\" {\n  source = \"../template\"\n  path = \"app\"\n}\n")
+	u.write("library/main.tf", moduletest.Call("shared", u.source, ""))
+	u.write("qa/terragrunt.hcl", deploys("../library"))
+	follow("work")
+	u.lock(0)
+	u.commit()
+
+	follow("main")
+	u.expect("silent", "stack", "terragrunt stack generate")
+	units := []string{"dev", "plain", generated}
+	u.expect("warned", "dev", "terragrunt plan")
+	for _, dir := range units {
+		u.expect("refused", dir, "--locked terragrunt plan")
+	}
+	u.expect("silent", "qa", "--locked terragrunt plan")
+	u.expect("silent", "dev", "--locked terragrunt output")
+
+	u.lock(0)
+	u.gate(0)
+	for _, dir := range units {
+		u.expect("silent", dir, "--locked terragrunt plan")
+	}
+	u.expectMentions(u.run("dev", "terragrunt", "plan").output, map[string]int{"<merged>": 1})
+}
