@@ -159,8 +159,8 @@ func (s openShell) command(args ...string) []string {
 
 // renewed evaluates the renewing line in a working copy.
 func (s openShell) renewed(c *workingCopy) openShell {
-	const script = `set -e; line=$("$@"); eval "$line"; unset PWD; export -p`
-	o := c.observe(".", append(s.command("bash", "-c", script, "bash"), c.withMirror("--quiet", "--env=sh")...)...)
+	const script = `set -e; line=$("$@" 2>~/log || ! cat ~/log >&2); eval "$line"; unset PWD; export -p`
+	o := c.observe(".", append(s.command("bash", "-c", script, "bash"), c.withMirror("--env=sh")...)...)
 	if !o.passed {
 		c.Fatalf("cannot set a shell up:\n%s", o.output)
 	}

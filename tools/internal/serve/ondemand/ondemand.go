@@ -8,13 +8,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/serve/printer"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/support/bazel"
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -126,25 +126,25 @@ func (f *Fetcher) StampOf(p stage.Program) string {
 }
 
 // FurtherProgram fetches a program.
-func (f *Fetcher) FurtherProgram(ctx context.Context, p stage.Program, log io.Writer) error {
+func (f *Fetcher) FurtherProgram(ctx context.Context, p stage.Program, out *printer.Printer) error {
 	r := repository{name: p.Name + " " + p.Version, stamp: f.StampOf(p), target: "program", isCurrent: hasChecksum(f.StampOf(p), p.SHA256)}
 	if r.isCurrent() { // every command asks, and must not wait for the fetch of another directory
 		return nil
 	}
-	return f.fetch(ctx, []repository{r}, log)
+	return f.fetch(ctx, []repository{r}, out)
 }
 
 // Packages fetches packages of the mirror.
-func (f *Fetcher) Packages(ctx context.Context, packages []stage.Package, log io.Writer) error {
+func (f *Fetcher) Packages(ctx context.Context, packages []stage.Package, out *printer.Printer) error {
 	var needed []repository
 	for _, p := range packages {
 		needed = append(needed, repository{name: p.Source + " " + p.Version, stamp: p.Stamp, isCurrent: hasChecksum(p.Stamp, p.SHA256)})
 	}
-	return f.fetch(ctx, needed, log)
+	return f.fetch(ctx, needed, out)
 }
 
 // Module returns a module of the mirror with its archive. That may be another one than the lock names, with the same files.
-func (f *Fetcher) Module(ctx context.Context, m stage.RemoteModule, log io.Writer) (stage.RemoteModule, error) {
+func (f *Fetcher) Module(ctx context.Context, m stage.RemoteModule, out *printer.Printer) (stage.RemoteModule, error) {
 	file := f.Modules[nameOf(m)]
 	var stamp struct {
 		Archive string
@@ -154,7 +154,7 @@ func (f *Fetcher) Module(ctx context.Context, m stage.RemoteModule, log io.Write
 		stamp.Package = fact.ModulePackage{}
 		return fsutil.LoadJSON(file, &stamp) && stamp.Package.Content == m.Package.Content && stamp.Package.Subdir == m.Package.Subdir
 	}
-	if err := f.fetch(ctx, []repository{{name: nameOf(m), stamp: file, isCurrent: isCurrent}}, log); err != nil {
+	if err := f.fetch(ctx, []repository{{name: nameOf(m), stamp: file, isCurrent: isCurrent}}, out); err != nil {
 		return m, err
 	}
 	m.Archive = filepath.Join(filepath.Dir(file), stamp.Archive)
@@ -164,7 +164,7 @@ func (f *Fetcher) Module(ctx context.Context, m stage.RemoteModule, log io.Write
 
 // fetch starts Bazel only for what is missing once it has the lock, so parallel units share one fetch. Bazel's output is
 // shown only after a failure, because Terragrunt labels each line as an error.
-func (f *Fetcher) fetch(ctx context.Context, needed []repository, log io.Writer) error {
+func (f *Fetcher) fetch(ctx context.Context, needed []repository, out *printer.Printer) error {
 	if len(needed) == 0 {
 		return nil
 	}
@@ -185,14 +185,14 @@ func (f *Fetcher) fetch(ctx context.Context, needed []repository, log io.Writer)
 		labels = append(labels, "@@"+filepath.Base(filepath.Dir(r.stamp))+"//:"+cmp.Or(r.target, "package"))
 		names = append(names, r.name)
 	}
-	fmt.Fprintln(log, "tfmirror: fetching "+printable.Line(strings.Join(names, ", ")))
+	out.Print(printer.Note, "fetching %s", printable.Line(strings.Join(names, ", ")))
 	output, err := f.build(ctx, labels)
 	if needed = slices.DeleteFunc(needed, isCurrent); len(needed) == 0 || ctx.Err() != nil {
 		return ctx.Err()
 	}
 	for line := range strings.Lines(output) {
 		if !strings.Contains(line, Flag) { // the advice to fetch on demand
-			fmt.Fprint(log, line)
+			fmt.Fprint(out.Stderr, line)
 		}
 	}
 	if err == nil {

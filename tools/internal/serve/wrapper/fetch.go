@@ -3,8 +3,8 @@ package wrapper
 import (
 	"context"
 	"fmt"
-	"io"
 
+	"rules_tf_mirror/tools/internal/serve/printer"
 	"rules_tf_mirror/tools/internal/serve/stage"
 	"rules_tf_mirror/tools/internal/serve/unpacked"
 	"rules_tf_mirror/tools/internal/support/fsutil"
@@ -14,11 +14,11 @@ import (
 // Fetcher gets a package of the mirror when a command needs it.
 type Fetcher interface {
 	// Packages puts providers beside their stamps.
-	Packages(ctx context.Context, packages []stage.Package, log io.Writer) error
+	Packages(ctx context.Context, packages []stage.Package, out *printer.Printer) error
 	// Module returns a module with its archive.
-	Module(ctx context.Context, m stage.RemoteModule, log io.Writer) (stage.RemoteModule, error)
+	Module(ctx context.Context, m stage.RemoteModule, out *printer.Printer) (stage.RemoteModule, error)
 	// FurtherProgram puts a program at its Path.
-	FurtherProgram(ctx context.Context, p stage.Program, log io.Writer) error
+	FurtherProgram(ctx context.Context, p stage.Program, out *printer.Printer) error
 }
 
 // Fetcher returns nil if all of the mirror has been fetched.
@@ -51,7 +51,7 @@ func fetchChosen(ctx context.Context, c command, choices []choice) ([]unpacked.P
 
 func fetch(ctx context.Context, c command, needed []stage.Package) (packages []unpacked.Package, err error) {
 	if c.Fetcher() != nil {
-		if err := c.Fetcher().Packages(ctx, needed, c.terminal.Stderr); err != nil {
+		if err := c.Fetcher().Packages(ctx, needed, c.printer()); err != nil {
 			return nil, err
 		}
 	}
