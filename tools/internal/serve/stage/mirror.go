@@ -98,12 +98,13 @@ type RefusedModule struct {
 
 // Refusal says why MODULE.bazel names a provider that is not there.
 type Refusal struct {
-	Source       string `json:"source"`     // empty: all providers
-	Version      string `json:"version"`    // empty: none could be selected
-	Constraint   string `json:"constraint"` // for which none could be selected
-	FitsNone     bool   `json:"fits_none"`  // no published version meets the constraint
-	IsDistrusted bool   `json:"distrusted"` // the version is locked, but its signer or its facts are not accepted
-	Reason       string `json:"reason"`
+	Source        string `json:"source"`                // empty: all providers
+	Version       string `json:"version"`               // empty: none could be selected
+	Constraint    string `json:"constraint"`            // for which none could be selected
+	FitsNone      bool   `json:"fits_none"`             // no published version meets the constraint
+	IsDistrusted  bool   `json:"distrusted"`            // the version is locked, but its signer or its facts are not accepted
+	LacksPlatform bool   `json:"unavailable,omitempty"` // the registry has no package of the version for this platform
+	Reason        string `json:"reason"`
 }
 
 // Distrusted returns the refusals of a provider's versions that are locked, and must not run.

@@ -1,0 +1,27 @@
+//go:build unix
+
+package wrapper_test
+
+import (
+	"testing"
+
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/format/wantedby"
+	"rules_tf_mirror/tools/internal/serve/stage"
+)
+
+func TestInitAdvisesUpgradingAProviderThatLacksThePlatform(t *testing.T) {
+	t.Parallel()
+	b := newBed(t, provider.Terraform)
+	b.index.MirrorJSON = "providers.json"
+	b.index.Selected = []stage.Selection{
+		{Source: source("mac"), Constraint: "~> 1.0", Version: "1.0.0", WantedBy: []wantedby.Reason{wantedby.Parse("live/main.tf: ~> 1.0")}},
+	}
+	b.index.Refused = []stage.Refusal{{Source: source("mac"), Version: "1.0.0", LacksPlatform: true, Reason: "REASON"}}
+	b.flags = append(b.flags, "--serve-modules")
+	b.saveIndex()
+	b.write("../MODULE.bazel", "")
+	b.write("main.tf", requires("mac", "~> 1.0"))
+	r := b.with("TF_CLI_ARGS=", "BUILD_WORKSPACE_DIRECTORY="+b.home).wrapped("init")
+	b.wantIn(r.Stderr, "REASON", "--upgrade="+source("mac")+" --root=//live\n")
+}
