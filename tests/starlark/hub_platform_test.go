@@ -14,9 +14,10 @@ func TestOptionalPlatformsIsAdvisedOnlyForTheCompleteMirror(t *testing.T) {
 			"distrusted": false, "optional": false, "sha256": sha("a"), "signed": l{}, "wanted_by": l{},
 		}
 	}
+	program := m{"program": "@tool//:terraform", "missing": ""}
 	rules := hubBuild(t, m{
 		"platforms": l{"linux_amd64", "solaris_amd64"}, "packages": l{pkg("linux_amd64", "widget_1"), pkg("solaris_amd64", "")},
-		"versions": l{}, "programs": m{}, "unresolved": l{},
+		"versions": l{l{"1.9.5", "1.9.5"}}, "programs": m{"1.9.5": m{"linux_amd64": program, "solaris_amd64": program}},
 	})
 	complete, served := rules["mirror_solaris_amd64"].AttrStrings("missing"), rules["served_solaris_amd64"].AttrString("refused")
 	same(t, "mentions for the complete mirror", 1, strings.Count(strings.Join(complete, ""), "optional_platforms"))

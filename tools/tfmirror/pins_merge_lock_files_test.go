@@ -5,22 +5,23 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tools/internal/serve/stage"
+	"rules_tf_mirror/tools/internal/support/git"
 )
 
 const conflictedLockFile = "unit/" + stage.LockFile
 
 // newLockFileConflict has a unit whose file only Terragrunt upgrades. Both sides have upgraded widget, and each has one other provider
 // that is newer, so neither side alone is right.
-func newLockFileConflict(t *testing.T, setup string, maintain func(*team)) *team {
+func newLockFileConflict(t *testing.T) *team {
 	w := newTeam(t)
-	setups[setup](w)
+	setups["installer"](w)
 	w.write("unit/terragrunt.hcl", deploys(`${get_env("SOURCE")}`))
 	side := func(gadget, widget string) func() {
 		return func() {
 			w.publish("gadget", gadget)
 			w.publish("widget", widget)
 			w.write(conflictedLockFile, unitLock("gadget", gadget)+unitLock("widget", widget))
-			maintain(w)
+			w.lock(0)
 		}
 	}
 	side("1.0.0", "1.0.0")()
@@ -32,7 +33,7 @@ func newLockFileConflict(t *testing.T, setup string, maintain func(*team)) *team
 }
 
 func TestLockMergesALockFileByProvider(t *testing.T) {
-	w := newLockFileConflict(t, "installer", func(w *team) { w.lock(0) })
+	w := newLockFileConflict(t)
 	conflicted := w.read(conflictedLockFile)
 	for _, flag := range []string{"--check", "--dry-run"} {
 		w.tryHelper(w.evaluate(), w.lockCommand(flag)...)
@@ -46,4 +47,23 @@ func TestLockMergesALockFileByProvider(t *testing.T) {
 	w.git("checkout", "--conflict=diff3", "--", conflictedLockFile) // other markers than those of the merge
 	w.relock()
 	w.expectLock("unit", "gadget/1.2.0", "widget/1.2.0")
+}
+
+func TestSyncResolvesConflictOfLockFile(t *testing.T) {
+	w := newTeam(t)
+	setups["sync and lock files"](w)
+	w.start()
+	w.publish("widget", "1.2.0")
+	w.diverge(func() { w.upgrade("widget:1.2.0") }, func() { w.upgrade("widget:1.1.0") })
+	w.conflict("merge", "main")
+	w.take("--ours", bazelLock)
+	conflicted := w.read("dev/" + stage.LockFile)
+	if git.FindConflict([]byte(conflicted)) == nil {
+		t.Fatal("dev has no conflict")
+	}
+	w.sync(codeDifference, "--check")
+	w.expectSame("the file after --check", conflicted, w.read("dev/"+stage.LockFile))
+	w.sync(0)
+	w.expectLock("dev", "widget/1.2.0")
+	w.settled()
 }
