@@ -31,9 +31,12 @@ type Printer struct {
 	Least          Severity // less important messages are omitted
 }
 
+// Shows reports whether messages of a severity are printed.
+func (p *Printer) Shows(severity Severity) bool { return severity >= p.Least }
+
 // Print writes a message, which may have several lines, and may quote text from outside.
 func (p *Printer) Print(severity Severity, format string, args ...any) {
-	if severity < p.Least {
+	if !p.Shows(severity) {
 		return
 	}
 	stream := p.Stderr
