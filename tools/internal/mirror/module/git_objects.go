@@ -4,19 +4,25 @@ import (
 	"cmp"
 	"context"
 	"os"
+	"path"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
 )
 
-// NeedsGitObjects reports whether Terragrunt runs the unit of a template in a directory that is named after the commit or tag of its ref.
-func NeedsGitObjects(t *fact.Template) bool {
-	return t != nil && strings.Contains(t.Files["terragrunt.hcl"], "update_source_with_cas")
+// NeedsGitObjects reports whether Terragrunt needs the real commit of the template in a folder. With update_source_with_cas, the unit runs
+// in a directory that is named after the commit or tag of its ref. And for a whole repository, Git fetches a commit by its hash.
+func (s Source) NeedsGitObjects(t *fact.Template, folder string) bool {
+	if t == nil || s.git == nil {
+		return false
+	}
+	isFetchedByHash := path.Clean(folder) == "." && commitPattern.MatchString(s.git.ref)
+	return isFetchedByHash || strings.Contains(t.Files["terragrunt.hcl"], "update_source_with_cas")
 }
 
 // addGitObjects completes a template that needs them. Its package may have come from an archive, so they are fetched, once for a package.
 func (r *run) addGitObjects(ctx context.Context, t *fact.Template, s Source, commit string) error {
-	if !NeedsGitObjects(t) || s.git == nil || !commitPattern.MatchString(commit) {
+	if !s.NeedsGitObjects(t, path.Dir(s.Subdir)) || !commitPattern.MatchString(commit) {
 		return nil
 	}
 	objects, err := r.fetcher.objects.Do(ctx, s.Package+" "+commit, func(ctx context.Context) (fact.Template, error) {
