@@ -1,0 +1,31 @@
+package main
+
+import "testing"
+
+// The merge gives a new directory the provider that the other side has upgraded. A module's next release then changes its constraint.
+func TestUpgradeOnAMergeCommitKeepsTheVersionOfANewDirectory(t *testing.T) {
+	t.Parallel()
+	for name, flag := range map[string]string{"everything": "--upgrade", "the module": "--upgrade=" + sourceNamed("net")} {
+		t.Run(name, func(t *testing.T) {
+			w := newTeam(t)
+			w.write("BUILD.bazel", patternRule)
+			w.publish("widget", "1.0.0")
+			w.publish("net", "1.0.0", needs("widget", "< 9.0"))
+			w.root("dev", "widget", ">= 1.0", "net", "~> 1.0")
+			w.lock(0)
+			w.commit()
+			w.publish("widget", "1.1.0")
+			w.diverge(func() { w.upgrade("widget") }, func() {
+				w.root("new", "widget", ">= 1.0", "net", "~> 1.0")
+				w.lock(0)
+			})
+			w.git("merge", "main")
+			w.lock(0, "--check")
+			w.expect("new", "net:1.0.0 widget:1.1.0")
+
+			w.publish("net", "1.1.0", needs("widget", "< 8.0"))
+			w.relock(flag)
+			w.expect("new", "net:1.1.0 widget:1.1.0")
+		})
+	}
+}
