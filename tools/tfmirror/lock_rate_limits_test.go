@@ -165,7 +165,7 @@ func TestFirstLockThatIsCutShortAsksForACommit(t *testing.T) {
 
 func TestTemporaryFailureAdvisesARetryAndNoExclusion(t *testing.T) {
 	t.Parallel()
-	for status, retries := range map[int]int{http.StatusTooManyRequests: 1, http.StatusServiceUnavailable: 1, http.StatusNotImplemented: 0} {
+	for status, retries := range map[int]int{429: 1, 500: 1, 501: 0, 502: 1, 503: 1, 504: 1} {
 		for _, name := range []string{"widget", "net"} {
 			for _, constraint := range []string{"1.0.0", "~> 1.0"} {
 				t.Run(http.StatusText(status)+" "+name+" "+constraint, func(t *testing.T) {

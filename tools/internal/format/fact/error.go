@@ -59,7 +59,7 @@ type Error struct {
 	Entry  string `json:"-"`
 	Reason string `json:"-"`
 
-	// IsBusy says that the server has called the failure temporary. Ask the function IsBusy, which also looks at the causes.
+	// IsBusy says that a later attempt may succeed. Ask the function IsBusy, which also looks at the causes.
 	IsBusy bool `json:"-"`
 
 	cause error
@@ -91,7 +91,7 @@ func KindOf(err error) Kind {
 	}
 }
 
-// IsBusy reports whether a server has called a failure temporary, as with HTTP 429 or 503.
+// IsBusy reports whether a failure may be temporary, as with HTTP 429, 502 or a broken connection.
 func IsBusy(err error) bool {
 	for ; err != nil; err = errors.Unwrap(err) {
 		if e, isOurs := err.(*Error); isOurs && e.IsBusy {

@@ -110,7 +110,6 @@ var (
 	getUnauthorized = lazyregexp.New(`(?i)\b40[13]\b|credential|AccessDenied|unauthorized|authorization`)
 	getNotFound     = lazyregexp.New(`(?i)\b404\b|NoSuch(Key|Bucket)|not found|doesn't exist|unknown revision`)
 	getTransient    = lazyregexp.New(`(?i)(code:?|error) (408|429|5\d\d)\b|\bEOF\b|connection reset|handshake timeout|SlowDown`)
-	getBusy         = lazyregexp.New(`(?i)(code:?|error) (429|503)\b|SlowDown`)
 )
 
 func (f *fetcher) getError(said string) error {
@@ -126,7 +125,7 @@ func (f *fetcher) getError(said string) error {
 	}
 	err := fact.Errorf(kind, "%s get failed: %s", f.tool, printable.Short(said, 600))
 	if kind == fact.Unreachable && getTransient.MatchString(said) {
-		err.IsBusy = getBusy.MatchString(said)
+		err.IsBusy = true
 		return &transientError{error: err}
 	}
 	return err

@@ -5,7 +5,10 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"io"
+	"net"
 	"net/http"
+	"slices"
 	"strings"
 
 	"rules_tf_mirror/tools/internal/support/printable"
@@ -119,9 +122,17 @@ func describe(err error) string {
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Cause }
 
-// IsBusy reports whether the host has called the failure temporary.
+// IsBusy reports whether the failure is one that the client retries. A host that accepts no connection is left out, because its name or
+// the proxy may be wrong.
 func (e *Error) IsBusy() bool {
-	return e.Status == http.StatusTooManyRequests || e.Status == http.StatusServiceUnavailable || errors.Is(e.Cause, errBusy)
+	if e.Cause == nil {
+		return e.Status == http.StatusTooManyRequests || isTemporaryStatus(e.Status)
+	}
+	if op, ok := errors.AsType[*net.OpError](e.Cause); ok {
+		return op.Op == "read" || op.Op == "write"
+	}
+	broken := []error{errBusy, errSilent, errTimeout, errLate, errSlow, io.EOF, io.ErrUnexpectedEOF}
+	return slices.ContainsFunc(broken, func(cause error) bool { return errors.Is(e.Cause, cause) })
 }
 
 // HashError says that other bytes than the wanted ones arrived. They are kept nowhere.
