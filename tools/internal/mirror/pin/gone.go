@@ -1,0 +1,46 @@
+package pin
+
+import (
+	"maps"
+	"slices"
+)
+
+// A directory without a pin needs no --moved when it is renamed: it keeps the version of its entry. Messages must not call that version new.
+
+// Gone has the versions of the directories that mirror_json names and that no longer exist, except those that --deleted names.
+type Gone struct{ versions versionSets }
+
+// Gone returns the versions that new directories may have brought along. It only serves messages, and chooses no version.
+func (c Checks) Gone() Gone {
+	dirs := maps.Clone(c.Now.byDirectory())
+	for _, t := range c.Targets {
+		delete(dirs, t.LockDir())
+		if !t.hasConfig() {
+			continue
+		}
+		// A local module or a directory of tests need not be a target.
+		for _, wants := range t.Config.Wants {
+			for _, want := range wants {
+				delete(dirs, c.Now.directoryOf(want.Reason()))
+			}
+		}
+		for _, call := range t.Config.Calls {
+			delete(dirs, c.Now.directoryOf(call.Caller))
+		}
+	}
+	gone := Gone{versionSets{}}
+	for dir, had := range dirs {
+		if c.Absent[dir] || c.Units[dir] || c.isDeleted(dir) {
+			continue
+		}
+		for source, versions := range had {
+			gone.versions.add(source, versions...)
+		}
+	}
+	return gone
+}
+
+// Had reports whether a use has the version that it had before, whichever of the directories its own was.
+func (g Gone) Had(use Use) bool {
+	return slices.Equal(filter(g.versions[use.Source], use.Allows), only(use.Version))
+}

@@ -1,0 +1,150 @@
+package main
+
+import (
+	"net/http"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tools/internal/support/fsutil"
+)
+
+func TestCheckNamesNoVersionThatLockingWillNotSelect(t *testing.T) {
+	w := newRestoringTeam(t)
+	w.expectMentions(w.lock(codeDifference, "--check"), map[string]int{": added\n": 2, "1.0.0": 0})
+	w.expectMentions(w.lock(codeDifference, "--check", "--json"), map[string]int{`"new": "1.0.0"`: 0})
+
+	w.move("dev", "qa") // the history has nothing about this directory
+	w.expectMentions(w.lock(codeDifference, "--check"), map[string]int{": added 1.0.0": 2})
+
+	w.move("qa", "dev")
+	w.commit()
+	w.clone("--depth=1")
+	w.expectMentions(w.lock(codeDifference, "--check"), map[string]int{": added\n": 2, "1.0.0": 0})
+}
+
+// Reading the versions of a commit starts with a list of its files.
+func TestOnlyTheCommitThatListsADirectoryIsRead(t *testing.T) {
+	w := newRestoringTeam(t)
+	w.move("dev", "qa")
+	countCommits := func() int {
+		trace := filepath.Join(w.TempDir(), "trace")
+		w.helperEnv = []string{"GIT_TRACE=" + trace}
+		w.lock(0)
+		return len(regexp.MustCompile(`ls-tree -r .*\^`).FindAllString(fsutil.Load(trace), -1))
+	}
+	w.expectSame("commits for a new directory", 0, countCommits())
+	w.git("checkout", "HEAD^", "--", "dev")
+	w.expectSame("commits for a restored directory", 1, countCommits())
+}
+
+func TestRootModuleThatBecomesAUnitIsOfferedTheUnit(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ unit, module, backend string }{
+		"same name":               {"live/dev", "modules/app", ""},
+		"other name":              {"stacks/trial", "modules/app", ""},
+		"the module has the name": {"stacks/trial", "modules/dev", ""},
+		"both have the name, and it has a backend block": {"live/dev", "modules/dev", localBackend},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newAheadTeam(t)
+			w.remove("dev")
+			w.write(c.module+"/main.tf", needs("widget", "~> 1.0", "net", "~> 1.0")+c.backend)
+			w.write(c.unit+"/terragrunt.hcl", deploys("../../"+c.module))
+			offer := regexp.MustCompile(`--moved=[\w=/.]+`).FindString(w.lock(codeInput))
+			w.expectSame("offer", "--moved=dev="+c.unit, offer)
+			w.expectMentions(w.relock(offer), map[string]int{c.unit + ": " + sourceNamed("net") + ": added 1.0.0": 0})
+			w.gate(0)
+			w.expectUnit(c.unit, "~> 1.0", "1.1.0")
+			if tree := w.lock(0, "--tree", "--root=//"+c.unit); strings.Contains(tree, "1.0.0") || strings.Count(tree, "1.1.0") < 2 {
+				w.Errorf("want widget and net at 1.1.0, got:\n%s", tree)
+			}
+			w.expectWidgetAndNet("prod", "1.0.0")
+		})
+	}
+}
+
+func TestPinOfAMovedLibraryIsNotOfferedToARootModule(t *testing.T) {
+	w := newSharingTeam(t)
+	w.lockAndCommit("--upgrade="+sourceNamed("net")+":1.1.0", "--root=//library")
+	w.expectMentions(w.read("providers.json"), map[string]int{"pin of library": 1})
+	w.move("library", "modules/library")
+	w.replace("dev/main.tf", "../library", "../modules/library")
+	w.replace("prod/main.tf", "../library", "../modules/library")
+	w.root("qa", "net", "~> 1.0")
+	w.relock()
+	for dir, version := range versionOfEnvironment {
+		w.expectOnlyVersion(dir, "net", version)
+	}
+}
+
+func TestRenamedUnitIsNotOfferedAnotherVersion(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		isRenamed bool
+		flags     []string
+		mentions  int
+	}{"renamed": {true, nil, 0}, "copied": {false, nil, 1}, "replaced": {true, []string{"--deleted=prod"}, 1}} {
+		t.Run(name, func(t *testing.T) {
+			w := newTrialTeam(t, "terragrunt.hcl", deploys("../library"))
+			w.lockAndCommit("--upgrade", "--root=//dev")
+			w.write("live/terragrunt.hcl", w.read("prod/terragrunt.hcl"))
+			if c.isRenamed {
+				w.remove("prod")
+			}
+			w.expectMentions(w.relock(c.flags...), map[string]int{"had no locked version": c.mentions, "widget:1.1.0": c.mentions})
+			w.expectUnit("live", "~> 1.0", "1.0.0")
+			w.expectUnit("dev", "~> 1.0", "1.1.0")
+		})
+	}
+}
+
+func TestLostNoteOfADeletionStillShowsTheDifference(t *testing.T) {
+	w := newDeletingTeam(t)
+	w.expectMentions(w.lock(0), map[string]int{"up to date": 1, "differ from HEAD": 0})
+	w.write(bazelLock, emptyBazelLock)
+	said := w.lock(0)
+	w.expectMentions(said, map[string]int{"up to date": 0, "differ from HEAD": 1})
+	flags := regexp.MustCompile(`providers_lock -- (.*)`).FindStringSubmatch(said)[1]
+	w.expectMentions(w.lock(0, strings.Fields(flags)...), map[string]int{"1.0.0 → 1.2.0": 1})
+	w.commit()
+	w.expectMentions(w.lock(0), map[string]int{"up to date": 1, "differ from HEAD": 0})
+}
+
+func TestOutdatedAdvisesARetry(t *testing.T) {
+	t.Parallel()
+	for status, retries := range map[int]int{http.StatusBadGateway: 1, http.StatusNotImplemented: 0} {
+		t.Run(http.StatusText(status), func(t *testing.T) {
+			w := newTrialTeam(t, "main.tf", localBackend)
+			w.forbids = func(string) bool { return true }
+			w.refusal = status
+			w.inVirtualTime(func() { w.expectMentions(w.lock(codeNetwork, "--outdated"), map[string]int{retryAdvice: retries}) })
+		})
+	}
+}
+
+// Code that moves to another root module is new there. The guide's recipes name the versions that it had.
+func TestSplitAndMergeOfRootModules(t *testing.T) {
+	w := newAheadTeam(t)
+	keeps := func(dir string) []string {
+		return []string{"--upgrade=" + sourceNamed("widget") + ":1.1.0", "--upgrade=" + sourceNamed("net") + ":1.1.0", "--root=//" + dir}
+	}
+	w.write("dev-net/main.tf", needs("widget", "~> 1.0")+localBackend)
+	w.move("dev/net.tf", "dev-net/net.tf")
+	w.relock(keeps("dev-net")...)
+	w.gate(0)
+	w.commit()
+	w.expectWidgetAndNet("dev-net", "1.1.0")
+	w.expectOnlyVersion("dev", "widget", "1.1.0")
+
+	w.write("dev-all/main.tf", w.read("dev/main.tf"))
+	w.remove("dev")
+	w.lockAndCommit("--moved=dev=dev-all")
+	w.move("dev-net/net.tf", "dev-all/net.tf")
+	w.remove("dev-net")
+	w.relock(keeps("dev-all")...)
+	w.gate(0)
+	w.expectWidgetAndNet("dev-all", "1.1.0")
+	w.expectWidgetAndNet("prod", "1.0.0")
+}
