@@ -28,6 +28,7 @@ func (in Input) FlagsForCalls(source string, isMeant func(*Target, config.Remote
 	if !sparesSome {
 		return nil
 	}
+	flags = append(flags, in.stackFlags(source, func(t *Target) bool { return slices.Contains(flags, t.RootFlag()) })...)
 	slices.Sort(flags)
 	return slices.Compact(flags)
 }

@@ -28,6 +28,8 @@ type Node struct {
 	Line
 	Uses   []*Node `json:"uses,omitempty"`
 	SameAs string  `json:"same_as,omitempty"` // the address of another call of this local module, which has the Uses
+
+	Directory string `json:"directory,omitempty"` // of a remote template in its repository. Call is "template" or "stack"
 }
 
 // Walk calls visit for each node, with the remote module that has the requirement. That is nil for one in the workspace's own files.

@@ -1,0 +1,61 @@
+package module_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/module"
+)
+
+func readTemplateOf(t *testing.T, files map[string]string) (*fact.Template, error) {
+	top := t.TempDir()
+	must(t, os.Mkdir(filepath.Join(top, "net"), 0o755))
+	for name, text := range files {
+		must(t, os.WriteFile(filepath.Join(top, "net", name), []byte(text), 0o644))
+	}
+	return module.ReadTemplate(top, "net")
+}
+
+func TestTemplateRecordsWhatEvaluationNeeds(t *testing.T) {
+	for name, c := range map[string]struct {
+		files map[string]string
+		want  fact.Template
+	}{
+		"comments": {
+			map[string]string{"terragrunt.hcl": "# private\na = /* private\n */ \"# é\" // private\r\nb = <<E\n# kept\nE\n# private"},
+			fact.Template{Files: map[string]string{"terragrunt.hcl": "\na = /*\n*/ \"# é\" \nb = <<E\n# kept\nE\n"}},
+		},
+		"a module of its own": {
+			map[string]string{"terragrunt.hcl": "", "unit.hcl": "a = 1", "main.tf": "locals {}", "a.tftest.hcl": "", "a.tfvars": ""},
+			fact.Template{
+				Files: map[string]string{"terragrunt.hcl": "", "unit.hcl": "a = 1"}, Others: []string{"a.tftest.hcl", "a.tfvars", "main.tf"},
+			},
+		},
+		"files beside a source": {
+			map[string]string{"terragrunt.hcl": `source = "x"`, "a.tf.json": `{"//": "#"}`, "mise.toml": "[tools]\nterraform = \"1.5\"\n"},
+			fact.Template{
+				Files: map[string]string{"terragrunt.hcl": `source = "x"`, "a.tf.json": `{"//": "#"}`}, Others: []string{"mise.toml"},
+				Versions: []fact.ToolChoice{{File: "mise.toml", Tool: provider.Terraform, Version: "1.5"}},
+			},
+		},
+	} {
+		if got, err := readTemplateOf(t, c.files); err != nil || !reflect.DeepEqual(*got, c.want) {
+			t.Errorf("%s: got %+v, %v", name, got, err)
+		}
+	}
+}
+
+func TestLargeTemplateIsRefused(t *testing.T) {
+	text := strings.Repeat("\n", 200<<10)
+	_, err := readTemplateOf(t, map[string]string{"terragrunt.hcl": text, "README.md": text})
+	must(t, err)
+	if _, err := readTemplateOf(t, map[string]string{"terragrunt.hcl": text, "more.hcl": text}); !errors.Is(err, module.ErrLargeTemplate) {
+		t.Errorf("got %v", err)
+	}
+}
