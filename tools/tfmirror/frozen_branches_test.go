@@ -1,0 +1,51 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
+)
+
+func TestFrozenBranchPins(t *testing.T) {
+	w := newGitTeam(t)
+	pinned, tip := w.push("second"), w.push("third")
+	w.source = sharedRepository + "?ref=main"
+	w.thaw("2866d3ff_branch_pins")
+	w.expectSame("shared commit", w.first, w.locked().Commit)
+	w.expectNothingToLock()
+
+	w.lock(0, "--upgrade="+w.source, "--root=//dev")
+	w.expectCommitChange(w.gate(0, "--json"), resolution.Moved, pinned, tip)
+	w.expectSame("shared commit", w.first, w.locked().Commit)
+}
+
+// fillFrozenCatalog recreates the commits of the sample, and returns the one at which dev is pinned.
+func (w *catalogTeam) fillFrozenCatalog() string {
+	w.catalog.TagAnnotated("v3.0.0", w.release("3.0.0", registry.Files{
+		"stored/terragrunt.hcl":       "# é\nterraform {\nsource = \"..//modules/net\" /* a\nb */\nupdate_source_with_cas = true\n}\n",
+		"stored/versions_override.tf": needs("widget", "< 2.0"),
+		"stored/.opentofu-version":    "1.9.0\n",
+		"stored/scripts/run.sh":       "",
+	}))
+	return w.release("4.0.0", nil)
+}
+
+func TestFrozenTemplates(t *testing.T) {
+	w := newCatalogTeam(t)
+	pinned := w.fillFrozenCatalog()
+	w.thaw("2866d3ff_templates")
+	w.expectStack(devStack, pinned, "4.0.0")
+	w.expectStack(prodStack, "", "3.0.0")
+	w.expectUnit("live/prod/.terragrunt-stack/stored", "< 2.0", "1.0.0")
+	calls, _, err := w.facts().ModuleCalls(catalogRepository+"?ref=v3.0.0", "stored/terragrunt.hcl", provider.Terraform)
+	w.must(err)
+	w.expectSame("has the objects", true, strings.HasPrefix(string(calls.Template.Commit), "tree ") && len(calls.Template.Tag) > 0)
+	w.expectNothingToLock()
+
+	w.release("5.0.0", nil)
+	w.relock("--upgrade", inProd, "--like=//live/dev/...")
+	w.expectStack(prodStack, "", "4.0.0")
+}
