@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// A directory without a pin needs no --moved when it is renamed: it keeps the version of its entry. Messages must not call that version new.
+// A directory without a pin needs no --moved when it is renamed: it keeps its entry's version. Messages must not call that version new.
 
 // Gone has the versions of the directories that mirror_json names and that no longer exist, except those that --deleted names.
 type Gone struct{ versions versionSets }
