@@ -2,7 +2,8 @@ package main
 
 import "testing"
 
-// The merge gives a new directory the provider that the other side has upgraded. A module's next release then changes its constraint.
+// The merge gives a new directory the provider that the other side has upgraded. A module's next release then changes its constraint to
+// that of a directory which is behind.
 func TestUpgradeOnAMergeCommitKeepsTheVersionOfANewDirectory(t *testing.T) {
 	t.Parallel()
 	for name, flag := range map[string]string{"everything": "--upgrade", "the module": "--upgrade=" + sourceNamed("net")} {
@@ -12,10 +13,11 @@ func TestUpgradeOnAMergeCommitKeepsTheVersionOfANewDirectory(t *testing.T) {
 			w.publish("widget", "1.0.0")
 			w.publish("net", "1.0.0", needs("widget", "< 9.0"))
 			w.root("dev", "widget", ">= 1.0", "net", "~> 1.0")
+			w.root("other", "widget", ">= 1.0, < 8.0")
 			w.lock(0)
 			w.commit()
 			w.publish("widget", "1.1.0")
-			w.diverge(func() { w.upgrade("widget") }, func() {
+			w.diverge(func() { w.upgrade("widget", "--root=//dev") }, func() {
 				w.root("new", "widget", ">= 1.0", "net", "~> 1.0")
 				w.lock(0)
 			})
