@@ -14,10 +14,10 @@ import (
 
 // These tests follow the commands that messages offer for a branch. Each has a bystander, which must keep its commit.
 
-// offeredFlags returns the flags of the one command of the lock target that an output offers.
+// offeredFlags returns the flags of the one upgrade that an output offers.
 func (w *team) offeredFlags(out string) []string {
 	w.Helper()
-	commands := regexp.MustCompile(`(?m)bazel run //:providers_lock -- (.*)$`).FindAllStringSubmatch(out, -1)
+	commands := regexp.MustCompile(`(?m)bazel run //:providers_lock -- ('?--upgrade.*)$`).FindAllStringSubmatch(out, -1)
 	if len(commands) != 1 {
 		w.Fatalf("%d commands are offered, want 1:\n%s", len(commands), out)
 	}
@@ -124,4 +124,56 @@ func TestRollbackRefusesWhatTheBranchDoesNotVouchFor(t *testing.T) {
 	w.lock(codeNetwork, "--upgrade="+w.source+":"+w.first, "--root=//prod")
 	w.lock(codeNetwork, "--upgrade="+sourceAt("v1"), "--root=//tagged")
 	w.expectSame("files", locked, w.stored())
+}
+
+func TestAdviceAfterBothSidesHaveChangedTheSharedCommit(t *testing.T) {
+	w := newBranchTeam(t, "dev")
+	first, older, newer := w.locked().Commit, w.advance("older"), w.advance("newer")
+	w.advance("untried")
+	upgrade := func(commit string) func() {
+		return func() {
+			w.lock(0, "--upgrade="+w.source+":"+commit)
+			w.lock(0, "--upgrade="+w.source+":"+first, "--root=//prod")
+		}
+	}
+	w.write("qa/main.tf", w.read("dev/main.tf"))
+	w.lock(0)
+	w.commit()
+	w.diverge(upgrade(newer), upgrade(older))
+	_, _ = w.tryGit("merge", "--no-commit", "main") // the lock files conflict
+	w.git("checkout", "main", "--", bazelLock)
+	w.lock(0, w.offeredFlags(w.lock(0))...)
+	w.expectCommits("dev:newer prod:old qa:newer", "prod")
+}
+
+func TestPromotedModuleThatJoinsABranchGetsTheTestedCommit(t *testing.T) {
+	w := newBranchTeam(t)
+	w.repository.Branch("work", w.advance("tested"))
+	w.publish("net", "1.0.0", moduletest.Call("shared", sourceAt("work"), ""))
+	for _, dir := range []string{"dev", "qa"} {
+		w.write(dir+"/net.tf", moduletest.Call("net", sourceNamed("net"), "~> 1.0")+localBackend)
+	}
+	w.lock(0)
+	w.publish("net", "1.1.0", moduletest.Call("shared", w.source, ""))
+	w.lock(0, "--upgrade="+sourceNamed("net"), "--root=//dev")
+	w.commit()
+	w.advance("untested")
+	w.lock(0, "--upgrade="+sourceNamed("net"), "--root=//qa", "--like=//dev")
+	w.expectCommits("dev:tested prod:old qa:tested", "dev", "qa")
+	w.gate(0)
+}
+
+func TestSharedModuleThatFollowsAnOlderCallerIsNoDowngrade(t *testing.T) {
+	w := newBranchTeam(t)
+	w.write("library/main.tf", moduletest.Call("shared", w.source, ""))
+	w.write("staging/main.tf", callLibrary+localBackend)
+	w.advance("staged")
+	w.lock(0, "--upgrade="+w.source, "--root=//staging")
+	w.write("prod/main.tf", callLibrary+localBackend)
+	w.lock(0)
+	w.commit()
+	w.advance("tip")
+	w.lock(0, "--upgrade="+w.source, "--root=//staging")
+	w.expectCommits("library:old prod:old staging:tip", "staging")
+	w.gate(0)
 }

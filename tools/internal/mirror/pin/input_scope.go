@@ -25,8 +25,11 @@ func (in Input) FlagsForCalls(source string, isMeant func(*Target, config.Remote
 			sparesSome = true
 		}
 	}
-	if !sparesSome {
+	switch {
+	case !sparesSome:
 		return nil
+	case len(flags) == 0 && len(in.Absent) > 0: // the sparse checkout leaves out those that are meant
+		return []string{"--root=//DIRECTORY"}
 	}
 	flags = append(flags, in.stackFlags(source, func(t *Target) bool { return slices.Contains(flags, t.RootFlag()) })...)
 	slices.Sort(flags)

@@ -1,0 +1,92 @@
+package main
+
+import (
+	"net/http"
+	"testing"
+
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
+)
+
+// newSplitBranchTeam has committed that dev is ahead of prod. The branch has moved on since.
+func newSplitBranchTeam(t *testing.T) *branchTeam {
+	w := newBranchTeam(t, "dev")
+	w.advance("tried")
+	w.lock(0, "--upgrade="+w.source, "--root=//dev")
+	w.commit()
+	w.advance("untried")
+	return w
+}
+
+func (w *branchTeam) dropCall(dir string) {
+	w.write(dir+"/main.tf", localBackend)
+	w.lock(0)
+	w.commit()
+}
+
+func TestRestoredCallOfABranchGetsItsCommit(t *testing.T) {
+	t.Parallel()
+	for name, away := range map[string][]string{"dev": {"dev"}, "prod": {"prod"}, "all callers": {"dev", "prod"}} {
+		t.Run(name, func(t *testing.T) {
+			w := newSplitBranchTeam(t)
+			for _, dir := range away {
+				w.dropCall(dir)
+			}
+			for _, dir := range away {
+				w.callRef(dir, "main")
+			}
+			w.expectMentions(w.lock(0, "--json"), map[string]int{`"earlier_version"`: len(away), `"moved"`: 0})
+			w.gate(0)
+			w.expectCommits("dev:tried prod:old", map[string]string{"dev": "dev", "prod": "prod", "all callers": "dev"}[name])
+		})
+	}
+}
+
+func TestRestoredCallWaitsForItsServer(t *testing.T) {
+	w := newSplitBranchTeam(t)
+	w.dropCall("dev")
+	w.callRef("dev", "main")
+	w.reg.Host("github.com").FailNext(registry.EndpointGit, 1, registry.Fault{Status: http.StatusForbidden})
+	w.lock(codeNetwork)
+	w.lock(0)
+	w.expectCommits("dev:tried prod:old", "dev")
+}
+
+func TestRestoredCallDoesNotGetALostCommit(t *testing.T) {
+	w := newSplitBranchTeam(t)
+	w.dropCall("dev")
+	w.repository.Reset(w.locked().Commit)
+	w.callRef("dev", "main")
+	w.lock(0)
+	w.expectCommits("dev:old prod:old")
+}
+
+func TestCallThatWasInASharedModuleIsNotRewound(t *testing.T) {
+	w := newBranchTeam(t, "dev")
+	w.write("library/main.tf", moduletest.Call("shared", w.source, ""))
+	w.write("prod/main.tf", callLibrary+localBackend)
+	w.lock(0)
+	w.commit()
+	w.write("dev/main.tf", callLibrary+localBackend)
+	w.lock(0)
+	w.commit()
+	w.advance("applied")
+	w.lock(0, "--upgrade")
+	w.commit()
+	w.callRef("dev", "main")
+	w.lock(0)
+	w.expectCommits("dev:applied library:applied prod:applied")
+}
+
+func TestUndoneTrialIsOfferedTheCommitOfHead(t *testing.T) {
+	w := newBranchTeam(t, "dev")
+	committed := w.stored()
+	w.repository.Branch("work", w.advance("untried"))
+	w.callRef("prod", "work")
+	w.lock(0)
+	w.callRef("prod", "main")
+	offered := w.offeredFlags(w.lock(0))
+	w.expectCommits("dev:old prod:untried", "prod")
+	w.lock(0, offered...)
+	w.expectSame("files", committed, w.stored())
+}
