@@ -150,8 +150,9 @@ func TestSyncRecallsVersions(t *testing.T) {
 func TestRestoredProviderHasItsVersionAfterPruning(t *testing.T) {
 	w := newAheadTeam(t)
 	w.write("dev/main.tf", localBackend)
+	w.lockAndCommit()
 	w.lockAndCommit("--prune")
-	w.git("checkout", "HEAD^", "--", "dev")
+	w.git("checkout", "HEAD^^", "--", "dev")
 	w.relock()
 	w.expectWidgetAndNet("dev", "1.1.0")
 	w.expectWidgetAndNet("prod", "1.0.0")
@@ -166,4 +167,40 @@ func TestRevertedRemovalIsNoDowngrade(t *testing.T) {
 	w.git("revert", "--no-edit", "HEAD")
 	w.passesGate()
 	w.expectWidgetAndNet("prod", "1.0.0")
+}
+
+// Each history ends with dev at the version that an upgrade has given it, although an earlier commit has an older one under its name.
+func TestRecallUndoesNoUpgrade(t *testing.T) {
+	t.Parallel()
+	for name, history := range map[string]func(w *team, call string){
+		"a directory takes the name of a deleted one": func(w *team, _ string) {
+			w.remove("dev")
+			w.lockAndCommit()
+			w.lockAndCommit("--upgrade")
+			w.move("prod", "dev")
+		},
+		"the call was in a library that had it already": func(w *team, call string) {
+			w.lockAndCommit("--upgrade=" + sourceNamed("net") + ":1.1.0")
+			w.write("library/net.tf", call)
+			w.write("prod/net.tf", callLibrary)
+			w.lockAndCommit()
+			w.write("dev/net.tf", callLibrary)
+			w.lockAndCommit()
+			w.lockAndCommit("--upgrade")
+			w.write("dev/net.tf", call)
+		},
+		"the upgrade is not committed": func(w *team, call string) {
+			w.lock(0, "--upgrade")
+			w.remove("dev/net.tf")
+			w.lock(0)
+			w.write("dev/net.tf", call)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newAheadTeam(t)
+			history(w, w.read("dev/net.tf"))
+			w.relock()
+			w.expectWidgetAndNet("dev", "1.2.0")
+		})
+	}
 }

@@ -31,3 +31,16 @@ func TestUpgradeOnAMergeCommitKeepsTheVersionOfANewDirectory(t *testing.T) {
 		})
 	}
 }
+
+func TestMergeCommitWithTheOtherSidesFilesKeepsThePinOfANewDirectory(t *testing.T) {
+	w := newLinearTeam(t)
+	w.diverge(func() {
+		w.root("qa", "widget", "~> 1.0")
+		w.upgrade("widget", "--root=//qa")
+	}, func() { w.callNet("prod") })
+	_, _ = w.tryGit("merge", "--no-commit", "main") // the files may conflict
+	w.git("checkout", "main", "--", bazelLock, "providers.json")
+	w.commit()
+	w.relock()
+	w.expect("qa", "widget:1.1.0")
+}

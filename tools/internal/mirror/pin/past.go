@@ -19,7 +19,7 @@ type Past iter.Seq[*PastCommit]
 type PastCommit struct {
 	listed   map[string]map[string]bool // by directory and source, for any reason
 	required map[string]map[string]bool // by source and directory, if the directory's own files require the source
-	commits  map[place]string           // the pinned commits of branches, by directory and source
+	pins     map[place]string           // the pinned versions of modules and commits of branches, by directory and source
 
 	lacks func(dir string) bool
 	state func() *State // nil if the commit's files cannot be read
@@ -28,7 +28,7 @@ type PastCommit struct {
 // NewPastCommit indexes the MirrorJSON of some files, which need no facts. read returns the whole commit or nil, and must cache its result.
 func NewPastCommit(f Files, read func() *State) *PastCommit {
 	p := &PastCommit{
-		listed: map[string]map[string]bool{}, required: map[string]map[string]bool{}, commits: map[place]string{}, lacks: f.lacks, state: read,
+		listed: map[string]map[string]bool{}, required: map[string]map[string]bool{}, pins: map[place]string{}, lacks: f.lacks, state: read,
 	}
 	add := func(sets map[string]map[string]bool, key, element string) {
 		if sets[key] == nil {
@@ -37,8 +37,11 @@ func NewPastCommit(f Files, read func() *State) *PastCommit {
 		sets[key][element] = true
 	}
 	for _, item := range f.MirrorJSON.Items {
-		source, isBranchPin := f.sourceOfItem(item), item.IsBranchPin()
+		source := f.sourceOfItem(item)
 		for _, reason := range item.WantedBy {
+			if reason.IsKept() { // the provider has been away since before this commit
+				continue
+			}
 			var dir string
 			if reason.Kind == wantedby.Required {
 				dir = f.directoryOf(reason)
@@ -47,8 +50,8 @@ func NewPastCommit(f Files, read func() *State) *PastCommit {
 				dir = LockDirOf(DirectoryOf(reason.Place))
 			}
 			add(p.listed, dir, source)
-			if isBranchPin {
-				p.commits[place{holder: dir, source: source}] = item.Version
+			if reason.Kind == wantedby.Pin && item.Module != "" {
+				p.pins[place{holder: dir, source: source}] = item.Version
 			}
 		}
 	}
@@ -71,7 +74,7 @@ func (p *PastCommit) sourcesOf(dir string) []string { return slices.Sorted(maps.
 
 // commitOf returns the commit of a branch that a directory had, or "" if that is unknown. Only the shared commit needs the lockfile.
 func (p *PastCommit) commitOf(dir, branch string) string {
-	if pinned := p.commits[place{holder: dir, source: branch}]; pinned != "" {
+	if pinned := p.pins[place{holder: dir, source: branch}]; pinned != "" {
 		return pinned
 	}
 	if s := p.state(); s != nil {

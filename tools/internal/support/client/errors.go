@@ -132,7 +132,7 @@ func (e *Error) IsBusy() bool {
 		return op.Op == "read" || op.Op == "write"
 	}
 	broken := []error{errBusy, errSilent, errTimeout, errLate, errSlow, io.EOF, io.ErrUnexpectedEOF}
-	return slices.ContainsFunc(broken, func(cause error) bool { return errors.Is(e.Cause, cause) })
+	return e.Attempts > 1 && !isFinal(e.Cause) || slices.ContainsFunc(broken, func(cause error) bool { return errors.Is(e.Cause, cause) })
 }
 
 // HashError says that other bytes than the wanted ones arrived. They are kept nowhere.

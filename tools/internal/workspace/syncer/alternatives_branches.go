@@ -1,6 +1,7 @@
 package syncer
 
 import (
+	"rules_tf_mirror/tools/internal/mirror/module"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 )
@@ -11,7 +12,8 @@ import (
 // branch may have received it since. Only the user knows whether that was a trial to undo.
 func surpriseOfReturn(plan *pin.Plan, t *pin.Target, c resolution.Change) Surprise {
 	s := Surprise{Source: c.Source, Version: c.New}
-	if len(c.Calls) == 0 || plan.Upgrade.IsRequested() {
+	source, _ := module.ParseSource(c.Source, plan.Now.Tool) // it has been locked
+	if len(c.Calls) == 0 || !source.LooksLikeBranch() || plan.Upgrade.IsRequested() {
 		return s
 	}
 	if inHead := plan.CommitInHead(t, c.Source); inHead != "" && inHead != c.New {
