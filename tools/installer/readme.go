@@ -80,7 +80,8 @@ func repositoryName(remote string) string {
 	} else if address, err := url.Parse(remote); err == nil && address.Scheme != "file" {
 		host, dir = address.Hostname(), address.Path
 	}
-	if !strings.Contains(host, ".") || strings.Contains(dir, "@") { // a password with a slash continues in the path
+	isAlias := !strings.Contains(host, ".") || strings.ContainsAny(path.Ext(host), "-_") // as in github.com-work
+	if isAlias || strings.Contains(dir, "@") {                                           // a password with a slash continues in the path
 		return ""
 	}
 	return strings.TrimSuffix(path.Join(host, dir), ".git")
