@@ -114,6 +114,39 @@ func TestUnitsOfAStackMoveTogether(t *testing.T) {
 	w.expectStack(prodStack, "", "4.0.0") // the oldest commit is the shared one
 }
 
+func TestMergeOfANewUnitKeepsTheUpgradeOfItsStack(t *testing.T) {
+	w := newBranchCatalogTeam(t)
+	w.release("4.0.0", nil)
+	w.relock(upgradeCatalog, inDev)
+	w.commit()
+	tip := w.release("5.0.0", nil)
+	w.diverge(func() { w.lock(0, upgradeCatalog, inDev) }, func() {
+		w.write(devStack, remoteBlock("unit", "a", "units/net?ref=main")+branchBlocks) // it sorts first
+		w.lock(0)
+	})
+	if _, err := w.tryGit("merge", "main"); err != nil {
+		w.take("--ours", ".json", bazelLock)
+	}
+	w.relock()
+	w.expectStack(devStack, tip, "5.0.0", "a")
+	w.expectStack(prodStack, "", "3.0.0")
+}
+
+func TestNonASCIIStringOfATemplateSurvivesTheLock(t *testing.T) {
+	w := newCatalogTeam(t)
+	const text = `Größe → 大 <a & b> {U+0041}`
+	w.catalog.Commit(registry.Files{
+		"modules/net/main.tf": needs("widget", "< 2.0"),
+		"units/net/terragrunt.hcl": "locals {\nnames = { \"" + text + "\" = \"net\" }\n}\n" +
+			deploys(catalogRepository+`//modules/${local.names["Gr\u00f6\u00dfe \u2192 \u5927 <a & b> \u007bU+0041}"]}?ref=main`),
+	})
+	w.write(devStack, remoteBlock("unit", "net", "units/net?ref=main"))
+	w.expectQuiet(w.relock())
+	w.expectUnit(devUnit, "< 2.0", "1.0.0")
+	w.commit()
+	w.gate(0)
+}
+
 func TestUpgradeFollowsARenamedTemplate(t *testing.T) {
 	w := newBranchCatalogTeam(t)
 	w.publish("widget", "4.0.0")
