@@ -218,3 +218,14 @@ func TestManyUnitsOfACatalogCostNoMoreRequests(t *testing.T) {
 		}
 	})
 }
+
+func TestRestoredUnitFollowsItsUpgradedStack(t *testing.T) {
+	w := newBranchCatalogTeam(t)
+	w.write(devStack, remoteBlock("stack", "env", "stacks/env?ref=main"))
+	w.lockAndCommit()
+	w.release("4.0.0", nil)
+	w.lockAndCommit(upgradeCatalog)
+	w.write(devStack, branchBlocks)
+	w.relock()
+	w.expectStack(devStack, "", "4.0.0")
+}
