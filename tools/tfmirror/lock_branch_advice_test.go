@@ -141,7 +141,7 @@ func TestAdviceAfterBothSidesHaveChangedTheSharedCommit(t *testing.T) {
 	w.commit()
 	w.diverge(upgrade(newer), upgrade(older))
 	_, _ = w.tryGit("merge", "--no-commit", "main") // the lock files conflict
-	w.git("checkout", "main", "--", bazelLock)
+	w.git("checkout", "topic", "--", bazelLock)
 	w.lock(0, w.offeredFlags(w.lock(0))...)
 	w.expectCommits("dev:newer prod:old qa:newer", "prod")
 }

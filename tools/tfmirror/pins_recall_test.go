@@ -98,18 +98,29 @@ func TestUpgradePassesOverAnAbsentRule(t *testing.T) {
 	w.expect("stacks/app:prod", "widget:1.2.0")
 }
 
-// The sync in between has dropped the entries, so only the last commit tells that prod comes back with another version.
-func TestRemovedDirectoryReturnsWithOtherVersion(t *testing.T) {
-	w := newStack(t, "dev")
-	w.root("other", "widget", ">= 1.1")
-	w.sync(0)
-	w.commit()
-	w.remove("stacks/app")
-	w.sync(0)
-	w.git("checkout", "--", "stacks/app", ":!"+appBuildFile)
-	first := w.syncReport(0).FirstPins
-	if len(first) != 1 || first[0].Root != "//stacks/app:prod" || first[0].Former != "1.0.0" || first[0].Version != "1.1.0" {
-		t.Errorf("got %+v, want the change of prod from 1.0.0 to 1.1.0", first)
+// The sync in between has dropped the entries, so only the last commit tells which version each root had.
+func TestRemovedDirectoryReturnsWithItsVersions(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ excluded, ofProd string }{
+		"as it was":              {"0.9.0", "1.0.0, formerly "},
+		"its version is refused": {"1.0.0", "1.1.0, formerly 1.0.0"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newStack(t, "dev")
+			w.root("other", "widget", ">= 1.1")
+			w.sync(0)
+			w.commit()
+			w.remove("stacks/app")
+			w.sync(0)
+			w.exclude(c.excluded)
+			w.git("checkout", "--", "stacks/app", ":!"+appBuildFile)
+			announced := map[string]string{}
+			for _, first := range w.syncReport(0).FirstPins {
+				announced[first.Root] = first.Version + ", formerly " + first.Former
+			}
+			w.expectSame("prod", c.ofProd, announced["//stacks/app:prod"])
+			w.expect("stacks/app:dev", "widget:1.1.0")
+		})
 	}
 }
 
