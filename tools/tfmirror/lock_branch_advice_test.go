@@ -143,7 +143,7 @@ func TestAdviceAfterBothSidesHaveChangedTheSharedCommit(t *testing.T) {
 	_, _ = w.tryGit("merge", "--no-commit", "main") // the lock files conflict
 	w.git("checkout", "topic", "--", bazelLock)
 	w.lock(0, w.offeredFlags(w.lock(0))...)
-	w.expectCommits("dev:newer prod:old qa:newer", "prod")
+	w.expectCommits("dev:newer prod:old qa:newer", "dev", "qa") // the oldest commit is the shared one
 }
 
 func TestPromotedModuleThatJoinsABranchGetsTheTestedCommit(t *testing.T) {
