@@ -40,7 +40,10 @@ func joinRefs(changes []resolution.Change) (joined []resolution.Change) {
 			if !isOneRef(lost) || !isOneRef(gained) || lost[0] == gained[0] { // with another depth, only the commits would show a moved tag
 				stays = true
 			} else if c.Action == resolution.Added {
-				now := gained[0] + " (" + shortVersion(c.Source, c.New) + ")"
+				now := gained[0]
+				if c.New != "" { // a check names no commit that locking may not select
+					now += " (" + shortVersion(c.Source, c.New) + ")"
+				}
 				joined = append(joined,
 					resolution.Change{Action: changedRef, Root: c.Root, Source: repository, Old: lost[0], New: now, RequiredBy: c.RequiredBy})
 			}
