@@ -128,22 +128,18 @@ func TestRollbackRefusesWhatTheBranchDoesNotVouchFor(t *testing.T) {
 
 func TestAdviceAfterBothSidesHaveChangedTheSharedCommit(t *testing.T) {
 	w := newBranchTeam(t, "dev")
-	first, older, newer := w.locked().Commit, w.advance("older"), w.advance("newer")
+	older, newer := w.advance("older"), w.advance("newer")
+	w.advance("trial")
+	w.lockAndCommit("--upgrade="+w.source, "--root=//dev")
 	w.advance("untried")
-	upgrade := func(commit string) func() {
-		return func() {
-			w.lock(0, "--upgrade="+w.source+":"+commit)
-			w.lock(0, "--upgrade="+w.source+":"+first, "--root=//prod")
-		}
+	upgradeProd := func(commit string) func() {
+		return func() { w.lock(0, "--upgrade="+w.source+":"+commit, "--root=//prod") }
 	}
-	w.write("qa/main.tf", w.read("dev/main.tf"))
-	w.lock(0)
-	w.commit()
-	w.diverge(upgrade(newer), upgrade(older))
-	_, _ = w.tryGit("merge", "--no-commit", "main") // the lock files conflict
-	w.git("checkout", "topic", "--", bazelLock)
+	w.diverge(upgradeProd(newer), upgradeProd(older))
+	w.conflict("merge", "main")
+	w.take("--ours", bazelLock)
 	w.lock(0, w.offeredFlags(w.lock(0))...)
-	w.expectCommits("dev:newer prod:old qa:newer", "dev", "qa") // the oldest commit is the shared one
+	w.expectCommits("dev:trial prod:newer", "dev")
 }
 
 func TestPromotedModuleThatJoinsABranchGetsTheTestedCommit(t *testing.T) {
