@@ -8,6 +8,7 @@ import (
 	"github.com/mattn/go-shellwords"
 
 	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 )
@@ -64,6 +65,7 @@ func TestAdviceAfterAForcePush(t *testing.T) {
 }
 
 func TestAdviceForARevertedPromotion(t *testing.T) {
+	testtools.Long(t)
 	w := newBranchTeam(t, "dev", "qa")
 	w.advance("tried")
 	w.lock(0, "--upgrade="+w.source, "--root=//dev")
@@ -92,6 +94,7 @@ func TestAdviceForABranchThatCapsAProvider(t *testing.T) {
 }
 
 func TestRollbackToACommit(t *testing.T) {
+	testtools.Long(t)
 	w := newBranchTeam(t, "dev")
 	good, bad := w.advance("good"), w.advance("bad")
 	w.lock(0, "--upgrade")
@@ -127,6 +130,7 @@ func TestRollbackRefusesWhatTheBranchDoesNotVouchFor(t *testing.T) {
 }
 
 func TestAdviceAfterBothSidesHaveChangedTheSharedCommit(t *testing.T) {
+	testtools.Long(t)
 	w := newBranchTeam(t, "dev")
 	older, newer := w.advance("older"), w.advance("newer")
 	w.advance("trial")

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
 )
 
@@ -25,6 +26,7 @@ func (w *branchTeam) dropCall(dir string) {
 }
 
 func TestRestoredCallOfABranchGetsItsCommit(t *testing.T) {
+	testtools.Long(t)
 	t.Parallel()
 	for name, away := range map[string][]string{"dev": {"dev"}, "prod": {"prod"}, "all callers": {"dev", "prod"}} {
 		t.Run(name, func(t *testing.T) {
@@ -43,6 +45,7 @@ func TestRestoredCallOfABranchGetsItsCommit(t *testing.T) {
 }
 
 func TestRestoredCallWaitsForItsServer(t *testing.T) {
+	testtools.Long(t)
 	w := newSplitBranchTeam(t)
 	w.dropCall("dev")
 	w.callRef("dev", "main")
@@ -79,6 +82,7 @@ func TestCallThatWasInASharedModuleIsNotRewound(t *testing.T) {
 }
 
 func TestUndoneTrialIsOfferedTheCommitOfHead(t *testing.T) {
+	testtools.Long(t)
 	w := newBranchTeam(t, "dev")
 	committed := w.stored()
 	w.repository.Branch("work", w.advance("untried"))

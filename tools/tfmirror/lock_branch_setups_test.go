@@ -36,6 +36,7 @@ func (w *branchTeam) inRuns(dirs ...string) string {
 }
 
 func TestSparseCheckoutKeepsTheCommitsOfAbsentDirectories(t *testing.T) {
+	testtools.Long(t)
 	w := newBranchTeam(t, "dev", "qa")
 	w.upgradeTo("tested", "qa")
 	w.commit()
@@ -174,6 +175,7 @@ func TestKeptListKeepsItsCommit(t *testing.T) {
 
 // prod is the last directory with the shared commit, so the commit of qa replaces that. prod must never get it.
 func TestKillWhileTheSharedCommitIsReplaced(t *testing.T) {
+	testtools.Long(t)
 	w := &branchTeam{gitTeam: &gitTeam{team: newSerialTeam(t), source: sourceAt("main")}, names: map[string]string{}}
 	for _, variable := range w.reg.Env() { // afterWrite needs the helper in this process, so Git inherits them from here
 		name, value, _ := strings.Cut(variable, "=")
@@ -209,6 +211,7 @@ func TestKillWhileTheSharedCommitIsReplaced(t *testing.T) {
 
 // One side removes dev's call, which drops the pin. The other has applied a new call at the pinned commit.
 func TestMergeKeepsThePinOfACallThatOneSideAdds(t *testing.T) {
+	testtools.Long(t)
 	w := newBranchTeam(t, "dev")
 	w.upgradeTo("tried", "dev")
 	w.commit()

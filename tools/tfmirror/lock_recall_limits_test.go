@@ -4,6 +4,7 @@ import (
 	"path"
 	"testing"
 
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/mirror/moduletest"
 )
 
@@ -107,6 +108,7 @@ func TestRestoredDirectoryHasTheVersionOfEachCall(t *testing.T) {
 }
 
 func TestSyncRecallsVersions(t *testing.T) {
+	testtools.Long(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		removed, restored string

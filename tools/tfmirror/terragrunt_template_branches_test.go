@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
@@ -65,6 +66,7 @@ func (w *catalogTeam) expectStack(file, commit, version string, moreUnits ...str
 }
 
 func TestEachStackHasItsOwnCommitOfATemplate(t *testing.T) {
+	testtools.Long(t)
 	w := newBranchCatalogTeam(t)
 	tested := w.release("4.0.0", nil)
 	w.relock(upgradeCatalog, inDev)
@@ -93,6 +95,7 @@ func TestEachStackHasItsOwnCommitOfATemplate(t *testing.T) {
 }
 
 func TestUnitsOfAStackMoveTogether(t *testing.T) {
+	testtools.Long(t)
 	w := newBranchCatalogTeam(t)
 	locked, tip := w.stored(), w.release("4.0.0", nil)
 	const one = "--root=//live/dev/.terragrunt-stack/db"
@@ -115,6 +118,7 @@ func TestUnitsOfAStackMoveTogether(t *testing.T) {
 }
 
 func TestMergeOfANewUnitKeepsTheUpgradeOfItsStack(t *testing.T) {
+	testtools.Long(t)
 	w := newBranchCatalogTeam(t)
 	w.release("4.0.0", nil)
 	w.relock(upgradeCatalog, inDev)
@@ -148,6 +152,7 @@ func TestNonASCIIStringOfATemplateSurvivesTheLock(t *testing.T) {
 }
 
 func TestUpgradeFollowsARenamedTemplate(t *testing.T) {
+	testtools.Long(t)
 	w := newBranchCatalogTeam(t)
 	w.publish("widget", "4.0.0")
 	unit := deploys(catalogRepository+"//modules/network?ref=main") + generates(needs("widget", "4.0.0"))
@@ -163,6 +168,7 @@ func TestUpgradeFollowsARenamedTemplate(t *testing.T) {
 }
 
 func TestFailedUpgradeOfOneUnitHoldsItsStackBack(t *testing.T) {
+	testtools.Long(t)
 	w := newBranchCatalogTeam(t)
 	locked := w.stored()
 	w.release("4.0.0", registry.Files{"units/db/terragrunt.hcl": deploys(catalogRepository + "//modules/net?ref=v9.0.0")})
@@ -171,6 +177,7 @@ func TestFailedUpgradeOfOneUnitHoldsItsStackBack(t *testing.T) {
 }
 
 func TestTwoSpellingsOfARefNeedOneCommitInAStack(t *testing.T) {
+	testtools.Long(t)
 	w := newBranchCatalogTeam(t)
 	locked, shallow := w.stored(), remoteBlock("unit", "shallow", "units/net?ref=main&depth=1")
 	w.write(devStack, branchBlocks+shallow)
@@ -187,6 +194,7 @@ func TestTwoSpellingsOfARefNeedOneCommitInAStack(t *testing.T) {
 }
 
 func TestManyUnitsOfACatalogCostNoMoreRequests(t *testing.T) {
+	testtools.Long(t)
 	requests := map[int]*[2]int{1: {}, 100: {}} // of the first lock, and of an upgrade
 	for _, units := range []int{1, 100} {
 		t.Run(fmt.Sprint(units), func(t *testing.T) {
@@ -220,6 +228,7 @@ func TestManyUnitsOfACatalogCostNoMoreRequests(t *testing.T) {
 }
 
 func TestRestoredUnitFollowsItsUpgradedStack(t *testing.T) {
+	testtools.Long(t)
 	w := newBranchCatalogTeam(t)
 	w.write(devStack, remoteBlock("stack", "env", "stacks/env?ref=main"))
 	w.lockAndCommit()
