@@ -144,6 +144,7 @@ func TestAdviceAfterBothSidesHaveChangedTheSharedCommit(t *testing.T) {
 	w.take("--ours", bazelLock)
 	w.lock(0, w.offeredFlags(w.lock(0))...)
 	w.expectCommits("dev:trial prod:newer", "dev")
+	w.gate(0)
 }
 
 func TestPromotedModuleThatJoinsABranchGetsTheTestedCommit(t *testing.T) {

@@ -1,0 +1,186 @@
+package main
+
+import (
+	"net/http"
+	"testing"
+
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/testtools"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
+)
+
+// These tests edit the calls of a directory. It gets the tip of a branch only if a call leaves another ref for that branch.
+
+// providers.json may keep the former names of blocks, so those alone are no sign of an edited ref.
+func TestSwappedBlocksJoinNoBranch(t *testing.T) {
+	w := newBranchTeam(t)
+	w.write("prod/tagged.tf", moduletest.Call("tagged", sourceAt("v1.0.0"), ""))
+	w.lock(0)
+	w.commit()
+	w.advance("later")
+	w.replace("prod/tagged.tf", `module "tagged"`, `module "shared"`)
+	w.replace("prod/main.tf", `module "shared"`, `module "tagged"`)
+	w.gate(0)
+}
+
+func TestLeavingARefForALockedBranchSelectsItsTip(t *testing.T) {
+	testtools.Long(t)
+	t.Parallel()
+	rootModule := func(w *branchTeam, ref string) { w.callRef("dev", ref) }
+	for name, c := range map[string]struct {
+		from, want string
+		pinned     []string
+		follow     func(w *branchTeam, ref string)
+	}{
+		"root module": {"work", "dev:merged prod:old", []string{"dev"}, rootModule},
+		"tag":         {"v2.0.0", "dev:merged prod:old", []string{"dev"}, rootModule},
+		"renamed block": {"work", "dev:merged prod:old", []string{"dev"}, func(w *branchTeam, ref string) {
+			w.write("dev/main.tf", moduletest.Call(ref, sourceAt(ref), "")+localBackend)
+		}},
+		"unit": {"work", "dev:merged prod:old", []string{"dev"}, func(w *branchTeam, ref string) {
+			w.write("dev/terragrunt.hcl", deploys(sourceAt(ref)))
+		}},
+		"directory that only the tip has": {"work", "dev:merged prod:old", []string{"dev"}, func(w *branchTeam, ref string) {
+			w.write("dev/main.tf", moduletest.Call("shared", sharedRepository+"//merged?ref="+ref, "")+localBackend)
+		}},
+		"shared module": {"work", "dev:merged library:merged prod:old", []string{"dev", "library"}, func(w *branchTeam, ref string) {
+			w.write("library/main.tf", moduletest.Call("shared", sourceAt(ref), ""))
+			w.write("dev/main.tf", callLibrary+localBackend)
+		}},
+		"call replaced with a shared module": {"work", "dev:merged library:old prod:old", []string{"dev"}, func(w *branchTeam, ref string) {
+			w.write("prod/main.tf", callLibrary+localBackend)
+			w.write("library/main.tf", moduletest.Call("shared", sourceAt("main"), ""))
+			if w.callRef("dev", ref); ref == "main" {
+				w.write("dev/main.tf", callLibrary+localBackend)
+			}
+		}},
+		"beside a call that already follows the branch": {"work", "dev:merged prod:old", []string{"dev"}, func(w *branchTeam, ref string) {
+			w.callRef("dev", ref)
+			w.write("dev/other.tf", moduletest.Call("other", sourceAt("main"), ""))
+		}},
+		"call in a remote module": {"work", "dev:merged prod:old", []string{"dev"}, func(w *branchTeam, ref string) {
+			version := map[string]string{"work": "1.0.0", "main": "1.1.0"}[ref]
+			w.publish("net", version, moduletest.Call("shared", sourceAt(ref), ""))
+			w.root("dev", "net", version)
+			w.write("dev/versions.tf", w.read("dev/main.tf"))
+			w.remove("dev/main.tf") // the mirror of these tests lacks the archives of registry modules
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newBranchTeam(t)
+			merged := w.advance("merged")
+			w.repository.Branch("work", merged).Tag("v2.0.0", merged)
+			c.follow(w, c.from)
+			w.lock(0)
+			w.commit()
+
+			c.follow(w, "main")
+			w.gate(codeDifference)
+			w.expectMentions(w.lock(0), map[string]int{mayBeBehind: 0, "locked_commit": 0})
+			w.advance("later")
+			w.lock(0)
+			w.expectCommits(c.want, c.pinned...)
+			w.gate(0)
+		})
+	}
+}
+
+func TestJoinedBranchIsReportedFromTheFormerRef(t *testing.T) {
+	w := newBranchTeam(t)
+	merged := w.advance("merged")
+	w.repository.Branch("work", merged)
+	w.callRef("dev", "work")
+	w.lock(0)
+	w.commit()
+	w.callRef("dev", "main")
+	want := map[string]int{"dev: " + sharedRepository + ": work → main (" + merged[:12] + ")": 1, "removed": 0, "prod": 0}
+	w.expectMentions(w.lock(0), want)
+	w.expectMentions(w.gate(0), want)
+}
+
+// If the run recorded the shared commit, no later run could tell that dev has left another ref.
+func TestJoiningABranchDuringAnOutage(t *testing.T) {
+	w := newBranchTeam(t)
+	w.repository.Branch("work", w.advance("merged"))
+	w.callRef("dev", "work")
+	w.lock(0)
+	w.commit()
+	w.callRef("dev", "main")
+	w.reg.Host("github.com").FailNext(registry.EndpointGit, 1, registry.Fault{Status: http.StatusForbidden})
+	w.lock(codeNetwork)
+	w.lock(0)
+	w.expectCommits("dev:merged prod:old", "dev")
+}
+
+func TestEditsThatKeepTheCommitOfABranch(t *testing.T) {
+	testtools.Long(t)
+	t.Parallel()
+	for name, edit := range map[string]func(*branchTeam){
+		"renamed block": func(w *branchTeam) { w.replace("prod/main.tf", `module "shared"`, `module "renamed"`) },
+		"deleted trial": func(w *branchTeam) { w.remove("prod/trial.tf") },
+		"raised tag":    func(w *branchTeam) { w.replace("prod/trial.tf", "v1.5.0", "v2.0.0") },
+		"converted to a unit": func(w *branchTeam) {
+			w.remove("dev")
+			w.write("dev/terragrunt.hcl", deploys(sourceAt("main")))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newBranchTeam(t, "dev")
+			w.repository.Tag("v1.5.0", w.locked().Commit)
+			w.write("prod/trial.tf", moduletest.Call("trial", sourceAt("v1.5.0"), ""))
+			w.repository.Tag("v2.0.0", w.advance("tried"))
+			w.lock(0, "--upgrade="+w.source, "--root=//dev")
+			w.commit()
+			w.advance("later")
+			edit(w)
+			w.expectMentions(w.lock(0)+w.gate(0), map[string]int{mayBeBehind: 0})
+			w.expectCommits("dev:tried prod:old", "dev")
+		})
+	}
+}
+
+func TestNewCallerOfABranchGetsTheSharedCommit(t *testing.T) {
+	w := newBranchTeam(t)
+	w.advance("tip")
+	w.callRef("dev", "main")
+	w.expectMentions(w.lock(0, "--dry-run", "--json"), map[string]int{`"locked_ref"`: 1})
+	said := w.lock(0)
+	w.expectMentions(said, map[string]int{mayBeBehind: 1, "--root=//dev": 1})
+	w.expectCommits("dev:old prod:old")
+	w.lock(0, "--upgrade="+w.source, "--root=//dev")
+	w.expectCommits("dev:tip prod:old", "dev")
+}
+
+func TestCallsOfATagThatJoinNoBranch(t *testing.T) {
+	t.Parallel()
+	for name, edit := range map[string]func(*branchTeam){
+		"deleted beside a shared module": func(w *branchTeam) { w.remove("prod/legacy.tf") },
+		"kept beside a new call":         func(w *branchTeam) { w.write("prod/new.tf", moduletest.Call("new", w.source, "")) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newBranchTeam(t, "dev")
+			w.write("library/main.tf", moduletest.Call("shared", w.source, ""))
+			w.write("prod/main.tf", callLibrary+localBackend)
+			w.repository.Tag("v1.5.0", w.locked().Commit)
+			w.write("prod/legacy.tf", moduletest.Call("legacy", sourceAt("v1.5.0"), ""))
+			w.lock(0)
+			w.commit()
+			w.advance("later")
+			edit(w)
+			w.lock(0)
+			w.expectCommits("dev:old library:old prod:old")
+		})
+	}
+}
+
+func TestBlockThatLeavesATagForASharedModuleJoinsItsBranch(t *testing.T) {
+	w := newBranchTeam(t)
+	w.repository.Tag("v2.0.0", w.advance("released"))
+	w.write("library/main.tf", moduletest.Call("shared", w.source, ""))
+	w.write("prod/main.tf", callLibrary+localBackend)
+	w.write("dev/main.tf", moduletest.Call("library", sourceAt("v2.0.0"), "")+localBackend)
+	w.lock(0)
+	w.write("dev/main.tf", callLibrary+localBackend)
+	w.lock(0)
+	w.expectCommits("dev:released library:old prod:old", "dev")
+}

@@ -1,0 +1,115 @@
+package main
+
+import (
+	"testing"
+
+	"rules_tf_mirror/tests/harness/testtools"
+)
+
+// These tests merge changes that give directories different commits of one branch.
+
+func TestMergesOfBranchPins(t *testing.T) {
+	testtools.Long(t)
+	t.Parallel()
+	upgrade := func(name string, flags ...string) func(*branchTeam) {
+		return func(w *branchTeam) {
+			w.advance(name)
+			w.lock(0, append(flags, "--upgrade="+w.source)...)
+		}
+	}
+	addDirectory := func(w *branchTeam) {
+		w.callRef("new", "main")
+		w.lock(0)
+	}
+	for name, c := range map[string]struct {
+		first, second func(*branchTeam)
+		want          string
+		pinned        []string
+	}{
+		"two directories": {upgrade("a", "--root=//dev"), upgrade("b", "--root=//qa"), "dev:a prod:old qa:b", []string{"dev", "qa"}},
+		"one directory":   {upgrade("a", "--root=//dev"), upgrade("b", "--root=//dev"), "dev:b prod:old qa:old", []string{"dev"}},
+		"dev, then all":   {upgrade("a", "--root=//dev"), upgrade("b"), "dev:b prod:b qa:b", nil},
+		"all, then dev":   {upgrade("a"), upgrade("b", "--root=//dev"), "dev:b prod:a qa:a", []string{"dev"}},
+		"new directory":   {upgrade("a", "--root=//dev"), addDirectory, "dev:a new:old prod:old qa:old", []string{"dev"}},
+	} {
+		for _, side := range []string{"--ours", "--theirs"} {
+			t.Run(name+" "+side, func(t *testing.T) {
+				w := newBranchTeam(t, "dev", "qa")
+				w.diverge(func() { c.first(w) }, func() { c.second(w) })
+				_, err := w.tryGit("merge", "--no-commit", "main")
+				w.Logf("conflicts: %q, %v", w.git("diff", "--name-only", "--diff-filter=U"), err)
+				w.git("checkout", map[string]string{"--ours": "topic", "--theirs": "main"}[side], "--", bazelLock)
+				w.lock(0)
+				w.expectCommits(c.want, c.pinned...)
+				w.commit()
+				w.lock(0, "--check", fromMain, "--forbid-downgrade")
+			})
+		}
+	}
+}
+
+// If prod, and not dev, had the pin, the promotion would only drop that, and Git would combine it cleanly with a new shared commit.
+func TestPromotionThatCrossesAnUpgradeOfDev(t *testing.T) {
+	testtools.Long(t)
+	w := newBranchTeam(t, "dev")
+	w.advance("hotfix")
+	w.lock(0, "--upgrade="+w.source, "--root=//prod")
+	w.advance("tried")
+	w.lock(0, "--upgrade="+w.source, "--root=//dev")
+	w.commit()
+	w.diverge(func() {
+		w.advance("untried")
+		w.lock(0, "--upgrade="+w.source, "--root=//dev")
+	}, func() { w.lock(0, "--upgrade", "--root=//prod", "--like=//dev") })
+	if _, err := w.tryGit("rebase", "main"); err != nil {
+		w.git("checkout", "main", "--", bazelLock)
+	}
+	w.lock(0)
+	w.expectCommits("dev:untried prod:tried", "dev")
+}
+
+// In each merge, no directory ends up with a commit that a side has shared. The commit of the base becomes the shared one again, which
+// looks as if the merge had lost that side's upgrade.
+func TestMergeThatSharesTheCommitOfTheBaseAgain(t *testing.T) {
+	testtools.Long(t)
+	t.Parallel()
+	upgradeExceptProd := func(w *branchTeam, name string) func() {
+		base := w.locked().Commit
+		commit := w.advance(name)
+		return func() {
+			w.lock(0, "--upgrade="+w.source+":"+commit)
+			w.lock(0, "--upgrade="+w.source+":"+base, "--root=//prod")
+		}
+	}
+	merge := func(w *branchTeam) {
+		_, _ = w.tryGit("merge", "--no-commit", "main") // the lock files may conflict
+		w.git("checkout", "topic", "--", bazelLock)
+	}
+	expectSettled := func(w *branchTeam, want string, pinned ...string) {
+		w.expectCommits(want, pinned...)
+		w.commit()
+		locked := w.stored()
+		w.lock(0, "--check", fromMain)
+		w.lock(0)
+		w.expectSame("files", locked, w.stored())
+	}
+	t.Run("both sides have rolled prod back", func(t *testing.T) {
+		w := newBranchTeam(t, "dev", "qa")
+		older, newer := upgradeExceptProd(w, "older"), upgradeExceptProd(w, "newer")
+		w.advance("untried")
+		w.diverge(newer, older)
+		merge(w)
+		w.lock(0, w.offeredFlags(w.lock(0))...)
+		expectSettled(w, "dev:newer prod:old qa:newer", "dev", "qa")
+	})
+	t.Run("the other side has deleted dev", func(t *testing.T) {
+		w := newBranchTeam(t, "dev")
+		w.diverge(upgradeExceptProd(w, "newer"), func() {
+			w.remove("dev")
+			w.lock(0)
+		})
+		merge(w)
+		w.lock(0)
+		expectSettled(w, "prod:old")
+	})
+}
