@@ -20,10 +20,13 @@ const (
 	Note                      // something has changed, such as a version
 	Warning                   // the command goes on, but may not do what the user expects
 	Error                     // why the command fails, and the cure
+	OfState                   // a local state was restored or replaced. No later run repeats that, so even --quiet shows it
 	Requested                 // the user has asked for this text, as with a variable that explains fast plans
 )
 
-var prefixes = [...]string{Progress: "- ", Note: "tfmirror: ", Warning: "tfmirror: warning: ", Error: "tfmirror: ", Requested: ""}
+var prefixes = [...]string{
+	Progress: "- ", Note: "tfmirror: ", Warning: "tfmirror: warning: ", Error: "tfmirror: ", OfState: "tfmirror: ", Requested: "",
+}
 
 // Printer prints the messages of one command.
 type Printer struct {

@@ -9,8 +9,8 @@ import (
 
 func TestSeverityDecidesStreamAndPrefix(t *testing.T) {
 	for least, want := range map[printer.Severity][2]string{
-		printer.Progress: {"- 0\n", "tfmirror: 1\ntfmirror: warning: 2\ntfmirror: 3\n4\n"},
-		printer.Error:    {"", "tfmirror: 3\n4\n"},
+		printer.Progress: {"- 0\n", "tfmirror: 1\ntfmirror: warning: 2\ntfmirror: 3\ntfmirror: 4\n5\n"},
+		printer.Error:    {"", "tfmirror: 3\ntfmirror: 4\n5\n"},
 	} {
 		var stdout, stderr strings.Builder
 		p := printer.Printer{Stdout: &stdout, Stderr: &stderr, Least: least}
