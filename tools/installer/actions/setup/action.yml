@@ -6,7 +6,7 @@ inputs:
     description: The branch whose locked versions have already been checked.
     default: ${{ github.event.repository.default_branch }}
   bundle:
-    description: Whether to upload a bundle, for jobs with the action use-bundle. With "full", it has all archives, often 300 MB.
+    description: Whether to upload a bundle, for jobs with the action use-bundle. With "full", it has all archives, and is much larger.
     default: "false"
   bundle-retention-days:
     description: How many days GitHub keeps the bundle.
