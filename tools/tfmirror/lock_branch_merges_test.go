@@ -113,3 +113,24 @@ func TestMergeThatSharesTheCommitOfTheBaseAgain(t *testing.T) {
 		expectSettled(w, "prod:old")
 	})
 }
+
+// The next run could not tell such a rollback from a merge that has lost the other side's upgrade, and would undo it.
+func TestRollbackWaitsForTheMergeCommit(t *testing.T) {
+	testtools.Long(t)
+	t.Parallel()
+	for name, scope := range map[string][]string{"dev": {"--root=//dev"}, "all directories": nil} {
+		t.Run(name, func(t *testing.T) {
+			w := newBranchTeam(t, "dev")
+			rollback := append([]string{"--upgrade=" + w.source + ":" + w.locked().Commit}, scope...)
+			w.advance("bad")
+			w.diverge(func() { w.lock(0, append(scope, "--upgrade="+w.source)...) }, func() { w.write("notes.txt", "") })
+			w.git("merge", "--no-commit", "main")
+			merged := w.stored()
+			w.lock(codeInput, rollback...)
+			w.expectSame("files", merged, w.stored())
+			w.commit()
+			w.lock(0, rollback...)
+			w.expectCommits("dev:old prod:old")
+		})
+	}
+}
