@@ -1,0 +1,67 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tests/harness/testtools"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
+)
+
+// These tests follow the commands that messages offer for the units of a stack, which can get another commit only together.
+
+func TestAdviceForAStackWhoseNewCommitChangesItsUnits(t *testing.T) {
+	testtools.Long(t)
+	t.Parallel()
+	for name, units := range map[string][]string{"added": {"net", "extra"}, "renamed": {"network"}} {
+		t.Run(name, func(t *testing.T) {
+			w := newBranchCatalogTeam(t)
+			var blocks string
+			for _, unit := range units {
+				blocks += remoteBlock("unit", unit, "units/net?ref=main")
+			}
+			w.release("4.0.0", registry.Files{"stacks/env/terragrunt.stack.hcl": blocks})
+			w.relock(w.offeredFlags(w.lock(0, "--upgrade", "--root=//live/dev/.terragrunt-stack/db"))...)
+			for _, unit := range units {
+				w.expectUnit("live/dev/.terragrunt-stack/env/.terragrunt-stack/"+unit, "4.0.0", "4.0.0")
+			}
+			w.expectStack(prodStack, "", "3.0.0")
+			w.gate(0)
+		})
+	}
+}
+
+func TestUndoneTrialOfOneUnitIsOfferedTheCommitOfItsStack(t *testing.T) {
+	testtools.Long(t)
+	w := newBranchCatalogTeam(t)
+	committed, tip := w.stored(), w.release("4.0.0", nil)
+	w.catalog.Branch("work", tip)
+	w.write(prodStack, strings.Replace(branchBlocks, "units/db?ref=main", "units/db?ref=work", 1))
+	w.lock(0)
+	w.write(prodStack, branchBlocks)
+	offered := w.offeredFlags(w.lock(0))
+	w.expectStack(prodStack, tip, "4.0.0")
+	w.relock(offered...)
+	w.expectSame("files", committed, w.stored())
+}
+
+func TestAdviceForAModuleThatCapsAProviderOfOneUnit(t *testing.T) {
+	testtools.Long(t)
+	w := newBranchCatalogTeam(t)
+	release := func(constraint string) string {
+		call := moduletest.Call("app", catalogRepository+"//modules/app?ref=main", "")
+		return w.release("3.0.0", registry.Files{
+			"modules/app/main.tf":      needs("widget", constraint),
+			"units/app/terragrunt.hcl": generatesFile("main.tf", "overwrite", call+needs("widget", "3.0.0")),
+		})
+	}
+	release("< 2.0")
+	w.lockAndCommit("--upgrade")
+	lifted := release(">= 1.0")
+	w.write(devStack, branchBlocks+remoteBlock("unit", "app", "units/app?ref=main"))
+	w.relock(w.offeredFlags(w.lock(codeInput))...)
+	w.expectStack(devStack, lifted, "3.0.0")
+	w.expectStack(prodStack, "", "3.0.0")
+	w.gate(0)
+}
