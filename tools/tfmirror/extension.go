@@ -28,7 +28,7 @@ func (f *extensionFlags) add(cmd *cobra.Command) {
 }
 
 // supply adds what the sides of a merge have recorded to a request, and says which of its facts may answer.
-// If the lockfile has been deleted, it leaves a note for the lock target.
+// If the lockfile has been deleted, it leaves a note for lockfile.WasDeleted.
 func (f extensionFlags) supply(ctx context.Context, request *fact.Request) (reuse func(key string) bool) {
 	id, err := lockfile.ParseID(f.extension)
 	if err != nil || f.lockfile == "" {

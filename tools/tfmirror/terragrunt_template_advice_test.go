@@ -32,6 +32,28 @@ func TestAdviceForAStackWhoseNewCommitChangesItsUnits(t *testing.T) {
 	}
 }
 
+func TestRefusalForOneUnitNamesNoUnitThatOnlyTheNewCommitHas(t *testing.T) {
+	testtools.Long(t)
+	w := newBranchCatalogTeam(t)
+	locked := w.stored()
+	w.release("4.0.0", registry.Files{"stacks/env/terragrunt.stack.hcl": remoteBlock("unit", "network", "units/net?ref=main")})
+	const gone = "--root=//live/dev/.terragrunt-stack/env/.terragrunt-stack/net"
+	w.lock(codeInput, upgradeCatalog, gone)
+	w.expectSame("files", locked, w.stored())
+
+	const one = "--root=//live/dev/.terragrunt-stack/db"
+	_, advice, _ := strings.Cut(w.lock(codeInput, upgradeCatalog, one), "add: ")
+	w.relock(append(strings.Fields(advice), upgradeCatalog, one)...)
+	w.expectUnit("live/dev/.terragrunt-stack/env/.terragrunt-stack/network", "4.0.0", "4.0.0")
+	w.expectStack(prodStack, "", "3.0.0")
+}
+
+func TestFirstLockOfAStackOffersToRunTheStack(t *testing.T) {
+	w := newCatalogTeam(t)
+	w.use(devStack, "unit", "units/net?ref=v1.0.0", "v1.0.0")
+	w.expectMentions(w.lock(0), map[string]int{"terragrunt stack run init": 1})
+}
+
 func TestUndoneTrialOfOneUnitIsOfferedTheCommitOfItsStack(t *testing.T) {
 	testtools.Long(t)
 	w := newBranchCatalogTeam(t)

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -14,7 +15,7 @@ import (
 )
 
 // expectWithMirror runs with_mirror as the target of the output base. It is "silent" about the lock file, has "warned" or has "refused".
-func (w deletingTeam) expectWithMirror(want string, flags ...string) {
+func (w deletingTeam) expectWithMirror(want string, flags ...string) string {
 	w.Helper()
 	args := []string{"with-mirror", "--serve-modules", "--tool=terraform", "--program=/bin/sh", "--extension", teamExtension}
 	cmd := exec.CommandContext(w.Context(), testtools.Helper(w.T), append(append(args, flags...), "true")...)
@@ -34,13 +35,17 @@ func (w deletingTeam) expectWithMirror(want string, flags ...string) {
 	if got != want {
 		w.Errorf("with_mirror %q: %s, want %s:\n%s", flags, got, want, output)
 	}
+	return string(output)
 }
 
 func TestWithMirrorAfterBazelHasEmptiedTheLockFile(t *testing.T) {
 	t.Parallel()
-	for name, cure := range map[string]func(deletingTeam){
-		"restored": func(w deletingTeam) { w.git("restore", bazelLock) },
-		"accepted": func(w deletingTeam) { w.lockInBazel() },
+	for name, cure := range map[string]func(w deletingTeam, said string){
+		"restored": func(w deletingTeam, said string) {
+			w.git(strings.Fields("-C dev " + regexp.MustCompile(`git (restore .*)`).FindStringSubmatch(said)[1])...)
+			w.expectSame("status after the advice", "", w.git("status", "--short"))
+		},
+		"accepted": func(w deletingTeam, _ string) { w.lockInBazel() },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newDeletingTeam(t)
@@ -48,9 +53,7 @@ func TestWithMirrorAfterBazelHasEmptiedTheLockFile(t *testing.T) {
 			w.startExtensionCommand()
 			w.evaluate()
 			w.expectWithMirror("warned")
-			w.expectWithMirror("refused", "--locked")
-
-			cure(w)
+			cure(w, w.expectWithMirror("refused", "--locked"))
 			w.expectWithMirror("silent", "--locked")
 			w.lock(0, "--upgrade") // outside the output base, as if `git stash pop` had brought the upgrade
 			w.expectWithMirror("silent", "--locked")
