@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -61,6 +62,34 @@ func TestRootModuleThatBecomesAUnitIsOfferedTheUnit(t *testing.T) {
 				w.Errorf("want widget and net at 1.1.0, got:\n%s", tree)
 			}
 			w.expectWidgetAndNet("prod", "1.0.0")
+		})
+	}
+}
+
+func TestConvertedDirectoryIsOfferedThePinOfAModule(t *testing.T) {
+	t.Parallel()
+	call := moduletest.Call("net", sourceNamed("net"), "~> 1.0")
+	asRootModule := func(w *team, dir string) { w.write(dir+"/main.tf", call+localBackend) }
+	asUnit := func(w *team, dir string) {
+		w.write("modules/app/main.tf", call)
+		w.write(dir+"/terragrunt.hcl", deploys("../../modules/app"))
+	}
+	for name, forms := range map[string][2]func(*team, string){"to a unit": {asRootModule, asUnit}, "from a unit": {asUnit, asRootModule}} {
+		t.Run(name, func(t *testing.T) {
+			w := newPatternTeam(t)
+			w.publish("net", "1.0.0")
+			forms[0](w, "old/dev")
+			asRootModule(w, "old/prod")
+			w.lock(0)
+			w.publish("net", "1.1.0")
+			w.lockAndCommit("--upgrade", "--root=//old/dev")
+
+			w.remove("old/dev")
+			forms[1](w, "live/dev")
+			w.relock(regexp.MustCompile(`--moved=[\w=/.]+`).FindString(w.lock(codeInput)))
+			w.expectMentions(w.lock(0, "--tree", "--root=//live/dev"), map[string]int{"1.1.0": 1, "1.0.0": 0})
+			w.expectOnlyVersion("old/prod", "net", "1.0.0")
+			w.gate(0)
 		})
 	}
 }
@@ -132,8 +161,9 @@ func TestSplitAndMergeOfRootModules(t *testing.T) {
 	}
 	w.write("dev-net/main.tf", needs("widget", "~> 1.0")+localBackend)
 	w.move("dev/net.tf", "dev-net/net.tf")
-	w.relock(keeps("dev-net")...)
-	w.gate(0)
+	isAdded := map[string]int{"added 1.1.0": 2, "1.0.0 →": 0}
+	w.expectMentions(w.relock(keeps("dev-net")...), isAdded)
+	w.expectMentions(w.gate(0), isAdded)
 	w.commit()
 	w.expectWidgetAndNet("dev-net", "1.1.0")
 	w.expectOnlyVersion("dev", "widget", "1.1.0")
@@ -147,4 +177,32 @@ func TestSplitAndMergeOfRootModules(t *testing.T) {
 	w.gate(0)
 	w.expectWidgetAndNet("dev-all", "1.1.0")
 	w.expectWidgetAndNet("prod", "1.0.0")
+}
+
+// If the emptied directory were gone, the check could not tell whether the destination has called it, and so has had the shared version.
+func TestMergeOfARootModuleThatIsBehind(t *testing.T) {
+	w := newAheadTeam(t)
+	w.write("core/main.tf", localBackend)
+	w.lock(0, "--upgrade")
+	keeps := func(dir string) []string { return []string{"--upgrade=" + sourceNamed("net") + ":1.0.0", "--root=//" + dir} }
+	w.lockAndCommit(keeps("prod")...)
+
+	w.move("prod/net.tf", "core/net.tf")
+	w.relock(keeps("core")...)
+	w.gate(0)
+	w.commit()
+	w.remove("prod")
+	w.relock()
+	w.gate(0)
+	w.expectOnlyVersion("core", "net", "1.0.0")
+	w.expectOnlyVersion("dev", "net", "1.2.0")
+}
+
+func TestCheckReportsARestoredCallAsAdded(t *testing.T) {
+	w := newAheadTeam(t)
+	w.remove("dev/net.tf")
+	w.lockAndCommit()
+	w.git("checkout", "HEAD^", "--", "dev/net.tf")
+	w.relock()
+	w.expectMentions(w.gate(0), map[string]int{"added 1.1.0": 1, "1.0.0 →": 0})
 }
