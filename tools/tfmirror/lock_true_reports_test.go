@@ -66,7 +66,7 @@ func TestRootModuleThatBecomesAUnitIsOfferedTheUnit(t *testing.T) {
 	}
 }
 
-func TestConvertedDirectoryIsOfferedThePinOfAModule(t *testing.T) {
+func TestConvertedDirectoryKeepsThePinOfAModule(t *testing.T) {
 	t.Parallel()
 	call := moduletest.Call("net", sourceNamed("net"), "~> 1.0")
 	asRootModule := func(w *team, dir string) { w.write(dir+"/main.tf", call+localBackend) }
@@ -74,23 +74,36 @@ func TestConvertedDirectoryIsOfferedThePinOfAModule(t *testing.T) {
 		w.write("modules/app/main.tf", call)
 		w.write(dir+"/terragrunt.hcl", deploys("../../modules/app"))
 	}
-	for name, forms := range map[string][2]func(*team, string){"to a unit": {asRootModule, asUnit}, "from a unit": {asUnit, asRootModule}} {
-		t.Run(name, func(t *testing.T) {
-			w := newPatternTeam(t)
-			w.publish("net", "1.0.0")
-			forms[0](w, "old/dev")
-			asRootModule(w, "old/prod")
-			w.lock(0)
-			w.publish("net", "1.1.0")
-			w.lockAndCommit("--upgrade", "--root=//old/dev")
+	asCaller := func(w *team, dir string) {
+		w.write("modules/app/main.tf", call)
+		w.write(dir+"/main.tf", moduletest.Call("app", "../../modules/app", "")+localBackend)
+	}
+	for name, forms := range map[string][2]func(*team, string){
+		"root module to unit": {asRootModule, asUnit}, "unit to root module": {asUnit, asRootModule},
+		"caller to unit": {asCaller, asUnit}, "unit to caller": {asUnit, asCaller},
+	} {
+		for _, dir := range []string{"old/dev", "live/dev"} {
+			t.Run(name+" in "+dir, func(t *testing.T) {
+				w := newPatternTeam(t)
+				w.publish("net", "1.0.0")
+				forms[0](w, "old/dev")
+				asCaller(w, "old/prod")
+				w.lock(0)
+				w.publish("net", "1.1.0")
+				w.lockAndCommit("--upgrade", "--root=//old/dev")
 
-			w.remove("old/dev")
-			forms[1](w, "live/dev")
-			w.relock(regexp.MustCompile(`--moved=[\w=/.]+`).FindString(w.lock(codeInput)))
-			w.expectMentions(w.lock(0, "--tree", "--root=//live/dev"), map[string]int{"1.1.0": 1, "1.0.0": 0})
-			w.expectOnlyVersion("old/prod", "net", "1.0.0")
-			w.gate(0)
-		})
+				w.remove("old/dev")
+				forms[1](w, dir)
+				if dir == "old/dev" {
+					w.relock()
+				} else {
+					w.relock(regexp.MustCompile(`--moved=[\w=/.]+`).FindString(w.lock(codeInput)))
+				}
+				w.expectMentions(w.lock(0, "--tree", "--root=//"+dir), map[string]int{"1.1.0": 1, "1.0.0": 0})
+				w.expectOnlyVersion("old/prod", "net", "1.0.0")
+				w.gate(0)
+			})
+		}
 	}
 }
 
@@ -184,7 +197,9 @@ func TestMergeOfARootModuleThatIsBehind(t *testing.T) {
 	w := newAheadTeam(t)
 	w.write("core/main.tf", localBackend)
 	w.lock(0, "--upgrade")
-	keeps := func(dir string) []string { return []string{"--upgrade=" + sourceNamed("net") + ":1.0.0", "--root=//" + dir} }
+	keeps := func(dir string) []string {
+		return []string{"--upgrade=" + sourceNamed("net") + ":1.0.0", "--root=//" + dir}
+	}
 	w.lockAndCommit(keeps("prod")...)
 
 	w.move("prod/net.tf", "core/net.tf")
