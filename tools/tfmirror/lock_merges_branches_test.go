@@ -1,12 +1,19 @@
 package main
 
 import (
+	"encoding/json"
+	"fmt"
+	"maps"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/module"
+	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
 // This file has the part of TestMergeHistories that concerns each directory's commit of the Git branch.
@@ -52,6 +59,9 @@ func (h *mergeHistory) moveCommits(own []string) {
 		flags := []string{"--upgrade=" + h.upstream.source, "--root=//" + h.dirOf(name)}
 		if name != other && h.IntN(2) == 0 {
 			flags = append(flags, "--like=//"+h.dirOf(other))
+			if h.needsUntestedVersion(flags, h.dirOf(other)) {
+				continue
+			}
 		}
 		h.lockAsAdvised(flags...)
 	}
@@ -60,6 +70,50 @@ func (h *mergeHistory) moveCommits(own []string) {
 		h.Logf("rename %s to %s", h.dirOf(name), now)
 		h.move(h.dirOf(name), now)
 	}
+}
+
+var heldBackPromotion = regexp.MustCompile(`it requires (\S+) "(.*)", and --like has no version`)
+
+// needsUntestedVersion reports whether a promotion is held back. That is right if the directory calls another module of the commit than
+// its counterpart, and that module requires a release which the counterpart lacks.
+func (h *mergeHistory) needsUntestedVersion(flags []string, counterpart string) bool {
+	_, _, stderr := h.tryHelper(h.evaluate(), h.lockCommand(append(flags, "--dry-run")...)...)
+	needed := heldBackPromotion.FindStringSubmatch(stderr)
+	if needed == nil {
+		return false
+	}
+	for key, version := range h.versionsInRun(counterpart) {
+		if sourceOfKey(key) == needed[1] && (pin.Requirement{Constraint: needed[2]}).Allows(version) {
+			h.Fatalf("%s has %s %s, but:\n%s", counterpart, key, version, stderr)
+		}
+	}
+	return true
+}
+
+var repeatedName = regexp.MustCompile(`the name (".*") is given twice`)
+
+// removeRepeatedFacts follows the advice for a lockfile to which both sides have added one name, and keeps either value. Git sees no
+// conflict if one side has added the calls of a module, and the other has renamed those of a pinned commit.
+func (h *mergeHistory) removeRepeatedFacts() (found bool) {
+	id, _ := lockfile.ParseID(teamExtension)
+	for {
+		text := h.read(bazelLock)
+		_, err := lockfile.ParseFacts(bazelLock, []byte(text), id)
+		name := repeatedName.FindStringSubmatch(fmt.Sprint(err))
+		if name == nil {
+			break
+		}
+		found = true
+		at := []int{strings.Index(text, name[1]), strings.LastIndex(text, name[1])}[h.IntN(2)]
+		h.Logf("remove %s at byte %d", name[1], at)
+		h.write(bazelLock, text[:at]+`"`+h.newName("removed")+`"`+text[at+len(name[1]):])
+	}
+	if found {
+		h.upstream.editFacts(func(facts fact.Facts) {
+			maps.DeleteFunc(facts, func(key string, _ json.RawMessage) bool { return strings.HasPrefix(key, "removed") })
+		})
+	}
+	return found
 }
 
 // commitsByName returns the commits that runs use, by the first name of a directory.
