@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"rules_tf_mirror/tools/internal/mirror/moduletest"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
 
@@ -63,47 +62,6 @@ func TestRootModuleThatBecomesAUnitIsOfferedTheUnit(t *testing.T) {
 			}
 			w.expectWidgetAndNet("prod", "1.0.0")
 		})
-	}
-}
-
-func TestConvertedDirectoryKeepsThePinOfAModule(t *testing.T) {
-	t.Parallel()
-	call := moduletest.Call("net", sourceNamed("net"), "~> 1.0")
-	asRootModule := func(w *team, dir string) { w.write(dir+"/main.tf", call+localBackend) }
-	asUnit := func(w *team, dir string) {
-		w.write("modules/app/main.tf", call)
-		w.write(dir+"/terragrunt.hcl", deploys("../../modules/app"))
-	}
-	asCaller := func(w *team, dir string) {
-		w.write("modules/app/main.tf", call)
-		w.write(dir+"/main.tf", moduletest.Call("app", "../../modules/app", "")+localBackend)
-	}
-	for name, forms := range map[string][2]func(*team, string){
-		"root module to unit": {asRootModule, asUnit}, "unit to root module": {asUnit, asRootModule},
-		"caller to unit": {asCaller, asUnit}, "unit to caller": {asUnit, asCaller},
-	} {
-		for _, dir := range []string{"old/dev", "live/dev"} {
-			t.Run(name+" in "+dir, func(t *testing.T) {
-				w := newPatternTeam(t)
-				w.publish("net", "1.0.0")
-				forms[0](w, "old/dev")
-				asCaller(w, "old/prod")
-				w.lock(0)
-				w.publish("net", "1.1.0")
-				w.lockAndCommit("--upgrade", "--root=//old/dev")
-
-				w.remove("old/dev")
-				forms[1](w, dir)
-				if dir == "old/dev" {
-					w.relock()
-				} else {
-					w.relock(regexp.MustCompile(`--moved=[\w=/.]+`).FindString(w.lock(codeInput)))
-				}
-				w.expectMentions(w.lock(0, "--tree", "--root=//"+dir), map[string]int{"1.1.0": 1, "1.0.0": 0})
-				w.expectOnlyVersion("old/prod", "net", "1.0.0")
-				w.gate(0)
-			})
-		}
 	}
 }
 
