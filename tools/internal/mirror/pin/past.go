@@ -2,8 +2,7 @@ package pin
 
 import (
 	"iter"
-	"maps"
-	"slices"
+	"strings"
 
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
 	"rules_tf_mirror/tools/internal/format/wantedby"
@@ -21,6 +20,8 @@ type PastCommit struct {
 	required map[string]map[string]bool // by source and directory, if the directory's own files require the source
 	pins     map[place]string           // the pinned versions of modules and commits of branches, by directory and source
 
+	withAnyRef map[string]map[string]bool // listed, without the refs of the sources
+
 	lacks func(dir string) bool
 	state func() *State // nil if the commit's files cannot be read
 }
@@ -28,7 +29,8 @@ type PastCommit struct {
 // NewPastCommit indexes the MirrorJSON of some files, which need no facts. read returns the whole commit or nil, and must cache its result.
 func NewPastCommit(f Files, read func() *State) *PastCommit {
 	p := &PastCommit{
-		listed: map[string]map[string]bool{}, required: map[string]map[string]bool{}, pins: map[place]string{}, lacks: f.lacks, state: read,
+		listed: map[string]map[string]bool{}, required: map[string]map[string]bool{}, pins: map[place]string{},
+		withAnyRef: map[string]map[string]bool{}, lacks: f.lacks, state: read,
 	}
 	add := func(sets map[string]map[string]bool, key, element string) {
 		if sets[key] == nil {
@@ -50,6 +52,9 @@ func NewPastCommit(f Files, read func() *State) *PastCommit {
 				dir = LockDirOf(DirectoryOf(reason.Place))
 			}
 			add(p.listed, dir, source)
+			if item.Module != "" {
+				add(p.withAnyRef, dir, withoutQuery(source))
+			}
 			if reason.Kind == wantedby.Pin && item.Module != "" {
 				p.pins[place{holder: dir, source: source}] = item.Version
 			}
@@ -69,8 +74,11 @@ func (f Files) sourceOfItem(item mirrorjson.Item) string {
 // lists reports whether the commit has an entry or a pin of a source for a directory. A Git source is a package with its ref.
 func (p *PastCommit) lists(dir, source string) bool { return p.listed[dir][source] }
 
-// sourcesOf returns the sources that the commit lists for a directory, sorted.
-func (p *PastCommit) sourcesOf(dir string) []string { return slices.Sorted(maps.Keys(p.listed[dir])) }
+// withoutQuery returns the repository of a Git source.
+func withoutQuery(source string) string {
+	repository, _, _ := strings.Cut(source, "?")
+	return repository
+}
 
 // commitOf returns the commit of a branch that a directory had, or "" if that is unknown. Only the shared commit needs the lockfile.
 func (p *PastCommit) commitOf(dir, branch string) string {
