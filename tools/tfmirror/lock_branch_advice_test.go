@@ -51,6 +51,27 @@ func TestAdviceForADirectoryThatOnlyTheTipHas(t *testing.T) {
 	w.gate(0)
 }
 
+// A tag has one commit for all its callers, so this advice cannot have --root.
+func TestAdviceAfterAPinnedBranchHasBecomeATag(t *testing.T) {
+	w := newBranchTeam(t)
+	first := w.advance("first")
+	w.repository.Branch("work", first)
+	w.callRef("dev", "work")
+	w.callRef("qa", "work")
+	w.lock(0)
+	w.repository.Branch("work", w.advance("second"))
+	w.lockAndCommit("--upgrade="+sourceAt("work"), "--root=//dev")
+
+	w.repository.DeleteBranch("work").Tag("work", first)
+	offered := w.offeredFlags(w.lock(codeRefused, "--refresh"))
+	w.expectSame("offer", []string{"--upgrade=" + sourceAt("work")}, offered)
+	w.lock(0, offered...)
+	for _, dir := range []string{"dev", "qa"} {
+		w.expectSame(dir, first, w.commitInRun(sourceAt("work"), dir))
+	}
+	w.expectCommits("prod:old")
+}
+
 func TestAdviceAfterAForcePush(t *testing.T) {
 	w := newBranchTeam(t, "dev")
 	old := w.locked().Commit
