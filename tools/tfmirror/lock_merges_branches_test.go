@@ -82,6 +82,10 @@ func (h *mergeHistory) needsUntestedVersion(flags []string, counterpart string) 
 	if needed == nil {
 		return false
 	}
+	promoted := h.commits[h.commitInRun(h.upstream.source, counterpart)]
+	if !strings.Contains(fmt.Sprint(promoted), `"`+needed[2]+`"`) {
+		h.Fatalf("the commit of %s does not have that constraint:\n%s", counterpart, stderr)
+	}
 	for key, version := range h.versionsInRun(counterpart) {
 		if sourceOfKey(key) == needed[1] && (pin.Requirement{Constraint: needed[2]}).Allows(version) {
 			h.Fatalf("%s has %s %s, but:\n%s", counterpart, key, version, stderr)
@@ -90,7 +94,7 @@ func (h *mergeHistory) needsUntestedVersion(flags []string, counterpart string) 
 	return true
 }
 
-var repeatedName = regexp.MustCompile(`the name (".*") is given twice`)
+var repeatedName = regexp.MustCompile(`the name ("module/calls/.*") is given twice`)
 
 // removeRepeatedFacts follows the advice for a lockfile to which both sides have added one name, and keeps either value. Git sees no
 // conflict if one side has added the calls of a module, and the other has renamed those of a pinned commit.
