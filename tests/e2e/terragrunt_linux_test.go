@@ -83,3 +83,14 @@ func checkLockFilesOfUnits(p *project) {
 	p.wantInstalled("units/db", "1.1.0")
 	p.lock(0, nil, "--check", "--base=HEAD")
 }
+
+// checkGuardAgainstPlainTerragrunt gives a unit the manual's guard. Locking reads that unit without the variable that the guard needs.
+func checkGuardAgainstPlainTerragrunt(p *project, plain string) {
+	p.write("units/guarded/terragrunt.hcl", blockUnder(p.t, "integrations/shells.md", "Make plain Terraform fail", "hcl"))
+	p.lock(0, nil, "--check")
+	p.paste("units/guarded", "bazel run @tf_toolchains//:with_mirror -- terragrunt render")
+	if said := p.paste("units/guarded", "! '"+plain+"' render 2>&1"); !strings.Contains(said, "TFMIRROR_PATH") {
+		p.t.Errorf("plain Terragrunt has failed for another reason: %s", said)
+	}
+	p.must(os.RemoveAll(p.ws.Path("units/guarded")))
+}
