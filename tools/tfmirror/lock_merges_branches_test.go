@@ -83,7 +83,7 @@ func (h *mergeHistory) needsUntestedVersion(flags []string, counterpart string) 
 		return false
 	}
 	promoted := h.commits[h.commitInRun(h.upstream.source, counterpart)]
-	if !strings.Contains(fmt.Sprint(promoted), `"`+needed[2]+`"`) {
+	if !strings.Contains(fmt.Sprint(promoted), strings.TrimSuffix(needed[2], ".0")) { // the message has a patch number
 		h.Fatalf("the commit of %s does not have that constraint:\n%s", counterpart, stderr)
 	}
 	for key, version := range h.versionsInRun(counterpart) {
