@@ -116,3 +116,32 @@ func TestCheckFollowsAUnitThatBecomesARootModuleElsewhere(t *testing.T) {
 	w.expectOnlyVersion("live/dev", "net", "1.0.0")
 	w.gate(0)
 }
+
+// The pin of a nested call goes by its constraint, which the new release of its caller has edited.
+func TestConvertedDirectoryKeepsANestedPinWhileItsCallerIsRaised(t *testing.T) {
+	t.Parallel()
+	asUnit := func(w *team) { w.write("dev/terragrunt.hcl", deploys("../app")) }
+	asCaller := func(w *team) { w.write("dev/main.tf", moduletest.Call("app", "../app", "")+localBackend) }
+	for name, forms := range map[string][2]func(*team){"to a unit": {asCaller, asUnit}, "from a unit": {asUnit, asCaller}} {
+		t.Run(name, func(t *testing.T) {
+			w := newPatternTeam(t)
+			w.publish("subnet", "1.0.0")
+			w.publish("net", "1.0.0", needs("subnet", "~> 1.0"))
+			w.publish("net", "2.0.0", needs("subnet", ">= 1.0"))
+			w.write("app/main.tf", needs("net", "1.0.0"))
+			w.write("prod/main.tf", moduletest.Call("app", "../app", "")+localBackend)
+			forms[0](w)
+			w.lock(0)
+			w.publish("subnet", "1.1.0")
+			w.lockAndCommit("--upgrade", "--root=//dev")
+
+			w.remove("dev")
+			forms[1](w)
+			w.write("app/main.tf", needs("net", "2.0.0"))
+			w.lock(0)
+			w.expectOnlyVersion("dev", "subnet", "1.1.0")
+			w.expectOnlyVersion("prod", "subnet", "1.0.0")
+			w.gate(0)
+		})
+	}
+}

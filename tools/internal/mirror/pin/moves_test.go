@@ -15,6 +15,10 @@ func TestAddOtherNames(t *testing.T) {
 			Moves{"a": "b", "a/terragrunt.hcl": "c/terragrunt.hcl"},
 			Moves{"a": "b", "a/terragrunt.hcl": "c/terragrunt.hcl", "a/terragrunt.hcl.json": "b/terragrunt.hcl.json"},
 		},
+		"code to one place, and the unit to a root module in another": {
+			Moves{"a": "b", "a/terragrunt.hcl": "c"},
+			Moves{"a": "b", "a/terragrunt.hcl": "c", "a/terragrunt.hcl.json": "b/terragrunt.hcl.json"},
+		},
 		"directory that stays": {Moves{"stays": "b"}, Moves{"stays": "b"}},
 		"label":                {Moves{"//a:dev": "//b:dev"}, Moves{"//a:dev": "//b:dev"}},
 	} {
