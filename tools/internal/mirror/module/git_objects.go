@@ -3,6 +3,7 @@ package module
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"os"
 	"path"
 	"strings"
@@ -21,12 +22,22 @@ func (s Source) NeedsGitObjects(t *fact.Template, folder string) bool {
 }
 
 // addGitObjects completes a template that needs them. Its package may have come from an archive, so they are fetched, once for a package.
-func (r *run) addGitObjects(ctx context.Context, t *fact.Template, s Source, commit string) error {
+// dir has the files of that package.
+func (r *run) addGitObjects(ctx context.Context, t *fact.Template, s Source, commit, dir string) error {
 	if !s.NeedsGitObjects(t, path.Dir(s.Subdir)) || !commitPattern.MatchString(commit) {
 		return nil
 	}
 	objects, err := r.fetcher.objects.Do(ctx, s.Package+" "+commit, func(ctx context.Context) (fact.Template, error) {
-		return r.fetchGitObjects(ctx, s, commit)
+		objects, err := r.fetchGitObjects(ctx, s, commit)
+		if err != nil {
+			return objects, err
+		}
+		// This is no error, because the providers of the template's units can be locked, and plain Terragrunt can generate them.
+		if err := CheckRecreation(s.git.ref, commit, objects.Commit, dir); err != nil {
+			r.Source.Warn(fmt.Sprintf("with_mirror cannot generate stacks from %s. A template needs its real commit, "+
+				"as for update_source_with_cas, but %v.\n%s", Shown(s.Package), err, ListedAdvice))
+		}
+		return objects, nil
 	})
 	t.Commit, t.Tag = objects.Commit, objects.Tag
 	return err

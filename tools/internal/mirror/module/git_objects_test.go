@@ -2,7 +2,10 @@ package module_test
 
 import (
 	"crypto/sha1"
+	"errors"
 	"fmt"
+	"maps"
+	"path/filepath"
 	"testing"
 
 	"rules_tf_mirror/tests/fakes/registry"
@@ -42,6 +45,53 @@ func TestGitObjectsAreRecordedOnlyForStoredSources(t *testing.T) {
 		got := module.KnownVersion(w.Facts, provider.Terraform, source, "").Template
 		if nameOf("commit", got.Commit) != c.commit || nameOf("tag", got.Tag) != c.tag {
 			t.Errorf("%s has the commit %q and the tag %q", source, got.Commit, got.Tag)
+		}
+	}
+}
+
+// A generation has the files of the locked archive, and locking has those of a checkout.
+func TestLockingWarnsOfWhatAGenerationRefuses(t *testing.T) {
+	w := moduletest.New(t, provider.Terraform)
+	other := w.Host("git.acme.dev").Repository("infra/other")
+	submodule := registry.Files{
+		"other/":      other.Commit(registry.Files{"main.tf": ""}),
+		".gitmodules": "[submodule \"other\"]\npath = other\nurl = " + other.URL() + "\n",
+	}
+	attributes := func(line, text string) registry.Files {
+		return registry.Files{".gitattributes": "*.bat " + line + "\n", "a.bat": text}
+	}
+	for name, c := range map[string]struct {
+		files                    registry.Files
+		isAbbreviated, isRefused bool
+	}{
+		"modes":         {files: registry.Files{"run.sh*": "", "link@": "unit", "unit.txt": "sorts before unit/", "unit0": "and after it"}},
+		"unchanged":     {files: attributes("text eol=lf", "exit\n")},
+		"export-ignore": {files: attributes("export-ignore", "exit\n")},
+		"eol":           {files: attributes("text eol=crlf", "exit\n"), isRefused: true},
+		"ident":         {files: attributes("ident", "$Id$\n"), isRefused: true},
+		"submodule":     {files: submodule, isRefused: true},
+		"abbreviated":   {isAbbreviated: true, isRefused: true},
+	} {
+		files := registry.Files{"unit/terragrunt.hcl": "terraform {\nsource = \"..//net\"\nupdate_source_with_cas = true\n}\n"}
+		maps.Copy(files, c.files)
+		repository := w.Host("github.com").Repository("infra/" + name)
+		commit, ref := repository.Commit(files), "main"
+		if c.isAbbreviated {
+			ref = commit[:10]
+		}
+		call := "git::" + repository.URL() + "//unit/terragrunt.hcl?ref=" + ref
+		archives := t.TempDir()
+		answer := w.Resolve([]string{call}, func(o *module.Options) { o.Archives = archives }).Answers[0]
+		must(t, answer.Err)
+		warnings := w.Source.Warnings()
+
+		locked, _, err := w.Facts.ModulePackage(answer.Name)
+		must(t, err)
+		dir := filepath.Join(t.TempDir(), "files")
+		must(t, module.Install(filepath.Join(archives, locked.SHA256), locked, dir))
+		err = module.CheckRecreation(ref, commit, module.KnownVersion(w.Facts, w.Tool, call, "").Template.Commit, dir)
+		if errors.Is(err, module.ErrCannotRecreate) != c.isRefused || (len(warnings) == 1) != c.isRefused {
+			t.Errorf("%s: a generation gets %v, and locking has the warnings %q", name, err, warnings)
 		}
 	}
 }
