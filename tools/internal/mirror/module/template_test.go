@@ -59,3 +59,15 @@ func TestLargeTemplateIsRefused(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestOCISourceOfTerragruntGetsNoAdviceToUseTofu(t *testing.T) {
+	const source = "oci://registry.acme.test/net?tag=v1"
+	if _, err := module.ParseUnitSource(source, provider.Terraform); !errors.Is(err, module.ErrOCIUnit) {
+		t.Errorf("a unit gets %v", err)
+	}
+	_, withTerraform := module.ParseTemplate(source, provider.Terraform)
+	_, withTofu := module.ParseTemplate(source, provider.OpenTofu)
+	if withTofu == nil || !reflect.DeepEqual(withTerraform, withTofu) {
+		t.Errorf("a template gets %v with Terraform, and %v with OpenTofu", withTerraform, withTofu)
+	}
+}
