@@ -1,0 +1,72 @@
+package bench
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"rules_tf_mirror/tests/harness/testtools"
+)
+
+// BenchmarkShortCommand alternates plain Terraform and .rules_tf_mirror/bin/terraform in an applied root module with hashicorp/random
+// and a local state. Each side has its own clone, and nothing changes between the commands. The CPU time is that of one command, with all
+// its processes and whatever the Bazel server uses meanwhile. "running" has such a server, and "stopped" must not start one.
+//
+//	unshare -rn go test ./tests/bench -run '^$' -bench ShortCommand -benchtime 5x
+func BenchmarkShortCommand(b *testing.B) {
+	c := newComparison(b, "No changes.")
+	required := c.publish("hashicorp/random", randomProvider(b))
+	c.must(c.ws.Write("small/main.tf", "terraform {\n  required_providers {\n"+required+"  }\n}\n"+
+		"resource \"random_pet\" \"it\" {}\noutput \"name\" { value = random_pet.it.id }\n"))
+	c.savePlugins("", "small")
+	c.install("")
+	c.lockAndFill()
+
+	const apply = "terraform init; terraform apply -auto-approve"
+	plain := c.newRunner(task{dir: "small", hasLockFiles: true})
+	plain.measure(plain.restorePlugins()+plain.withPlugins()+apply, 0)
+	short := c.newRunner(task{dir: "small", hasLockFiles: true}).withShortCommands()
+	short.measure(short.restoreDownloads()+apply+"; terraform output; terraform output", 0) // after a change, two commands ask Bazel
+
+	for _, server := range []string{"running", "stopped"} {
+		if server == "stopped" {
+			short.measure("bazel shutdown", 0)
+		}
+		b.Run(server+"/output", func(b *testing.B) { compareCommand(b, plain, short, "terraform output", 0) })
+		b.Run(server+"/plan", func(b *testing.B) { compareCommand(b, plain, short, "terraform plan -no-color", 1) })
+	}
+	if cpu, _ := short.server(); cpu > 0 {
+		b.Error("a short command has started the Bazel server")
+	}
+}
+
+// withShortCommands puts the scripts first on PATH, and hides the ways in which the runner's Bazel differs from a user's. Its launcher
+// passes --bazelrc and replaces HOME, and either would make every command ask Bazel.
+func (j runner) withShortCommands() runner {
+	bazel := filepath.Join(j.home, "users-bazel")
+	testtools.WriteScript(j.B, bazel, "#!/bin/sh\nexec bazel \"$@\"\n")
+	rc := filepath.Join(j.home, ".bazelrc")
+	text, err := os.ReadFile(rc)
+	j.must(err)
+	j.must(os.WriteFile(rc, fmt.Appendf(text, "run --run_env=HOME=%s\n", j.home), 0o644))
+	j.env = append(j.env, "BAZEL="+bazel, "PATH="+j.ws.Path(".rules_tf_mirror/bin")+":"+filepath.Join(j.home, "bin")+":"+j.path)
+	return j
+}
+
+// compareCommand repeats the command in each script, so that the start of the shell hardly counts.
+func compareCommand(b *testing.B, plain, short runner, command string, plans int) {
+	const repetitions = 10
+	script := fmt.Sprintf("for _ in {1..%d}; do %s; done", repetitions, command)
+	plain.comparison, short.comparison = plain.in(b), short.in(b)
+	var theirs, ours load
+	for b.Loop() {
+		theirs.add(plain.measure(script, plans*repetitions))
+		ours.add(short.measure(script, plans*repetitions))
+	}
+	commands := float64(b.N * repetitions)
+	b.ReportMetric(theirs.cpu.Seconds()/commands, "plain-cpu-s")
+	b.ReportMetric(ours.cpu.Seconds()/commands, "short-cpu-s")
+	b.ReportMetric(ours.cpu.Seconds()/theirs.cpu.Seconds(), "cpu-ratio")
+	b.ReportMetric(0, "ns/op")
+}
