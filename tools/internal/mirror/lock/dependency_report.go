@@ -6,25 +6,37 @@ import (
 
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
+	"rules_tf_mirror/tools/internal/support/printable"
 )
 
-// warnOfRemovals reports the entries that a file has lost.
-func (d *dependencyLock) warnOfRemovals(tool provider.Tool, report *Report) {
-	for _, old := range d.file.Entries {
-		if slices.ContainsFunc(d.entries, func(entry lockfile.Locked) bool { return entry.Provider == old.Provider }) {
-			continue
-		}
-		continues := func(entry lockfile.Locked) bool { // under the address of the other tool
-			former, _ := d.file.Pin(entry.Provider)
-			return former.Provider == old.Provider
-		}
-		if i := slices.IndexFunc(d.entries, continues); i >= 0 {
-			report.warn("%s: replaced %s with %s, which is its address for %s", d.path, old.Provider, d.entries[i].Provider, tool)
-		} else if !d.isForState(old) { // which only --prune removes
-			report.warn("%s: removed %s %s, which the configuration in that directory does not require. "+
-				"To keep it, restore the file and add the provider to required_providers", d.path, old.Provider, old.Version)
+// warnOfRemovals reports the entries that files have lost. A switch of tools replaces nearly all entries, so those share one warning.
+func warnOfRemovals(files []*dependencyLock, tool provider.Tool, report *Report) {
+	var converted []string
+	for _, d := range files {
+		for _, old := range d.file.Entries {
+			switch {
+			case slices.ContainsFunc(d.entries, func(entry lockfile.Locked) bool { return entry.Provider == old.Provider }):
+			case d.isConverted(old):
+				converted = append(converted, d.path)
+			case !d.isForState(old): // which only --prune removes
+				report.warn("%s: removed %s %s, which the configuration in that directory does not require. "+
+					"To keep it, restore the file and add the provider to required_providers", d.path, old.Provider, old.Version)
+			}
 		}
 	}
+	if len(converted) > 0 {
+		slices.Sort(converted)
+		report.warn("replaced the providers of %s with those of %s, the default registry of %s, in %s",
+			tool.Other().DefaultHost(), tool.DefaultHost(), tool, printable.Few(slices.Compact(converted)))
+	}
+}
+
+// isConverted reports whether an entry that the other tool has written continues under this tool's address.
+func (d *dependencyLock) isConverted(old lockfile.Locked) bool {
+	return slices.ContainsFunc(d.entries, func(entry lockfile.Locked) bool {
+		former, _ := d.file.Pin(entry.Provider)
+		return former.Provider == old.Provider
+	})
 }
 
 // compare notes where a file is not what it should be.
