@@ -26,7 +26,7 @@ func TestFirstUnitAsksForItsShortCommand(t *testing.T) {
 	w.write("library/main.tf", "")
 	w.write("unit/terragrunt.hcl", deploys("../library"))
 	expect(1)
-	expect(1, "--check")
+	expect(0, "--check")
 
 	w.serveUnits = false // the installer would write no script
 	expect(0)

@@ -11,10 +11,11 @@ import (
 	"rules_tf_mirror/tools/internal/support/shortcommand"
 )
 
-// missingTerragruntScript warns if a repository has short commands, and has gained its first unit since the installer wrote them.
+// missingTerragruntScript warns if a repository has short commands, and has gained its first unit since the installer wrote them. A check
+// is silent, because CI does not use the scripts.
 func missingTerragruntScript(g gathered) []string {
 	script := path.Join(shortcommand.Dir, fact.Terragrunt)
-	if !fsutil.Exists(g.abs(path.Join(shortcommand.Dir, "tflock"))) || fsutil.Exists(g.abs(script)) {
+	if !g.writes || !fsutil.Exists(g.abs(path.Join(shortcommand.Dir, "tflock"))) || fsutil.Exists(g.abs(script)) {
 		return nil
 	}
 	isLocked := slices.ContainsFunc(g.Lock.Request.Tools, func(tool fact.Tool) bool { return tool.Name == fact.Terragrunt })
