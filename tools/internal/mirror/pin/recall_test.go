@@ -1,0 +1,245 @@
+package pin_test
+
+import (
+	"testing"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+)
+
+// In these rows, a requirement is removed and restored. The version comes from an earlier commit.
+
+// removeAndRestore commits the removal of a directory, and brings its files back without locking them.
+func removeAndRestore(r *repository, dir string) {
+	r.remove(dir)
+	r.lockAndCommit("")
+	r.restore(dir)
+}
+
+func TestRecallOfVersions(t *testing.T) {
+	stories{
+		"dev returns with the versions of its trial": func(r *repository) {
+			removeAndRestore(r, "dev")
+			r.lock("")
+			r.has("dev", both("1.1.0"))
+			r.has("prod", both("1.0.0"))
+		},
+		"prod returns with its old versions, and not with dev's": func(r *repository) {
+			removeAndRestore(r, "prod")
+			r.lock("")
+			r.has("prod", both("1.0.0"))
+			r.has("dev", both("1.1.0"))
+			r.checkReports("prod: added acme/widget 1.0.0", "prod: added acme/net/aws 1.0.0")
+		},
+		"a call returns with its version": func(r *repository) {
+			r.root("prod", widget)
+			r.lockAndCommit("")
+			r.root("prod", widgetAndNet)
+			r.lock("")
+			r.has("prod", both("1.0.0"))
+			r.reports("prod: added acme/net/aws 1.0.0")
+		},
+		"a call returns with its version before the removal is committed": func(r *repository) {
+			r.root("dev", widget)
+			r.lock("")
+			r.root("dev", widgetAndNet)
+			r.lock("")
+			r.has("dev", both("1.1.0"))
+		},
+		"a call returns with its last version, although that upgrade changed only the lockfile": func(r *repository) {
+			r.lockAndCommit("--upgrade=acme/net/aws:1.1.0")
+			r.lockAndCommit("--upgrade=acme/net/aws:1.2.0")
+			r.root("prod", widget)
+			r.lockAndCommit("--upgrade=acme/net/aws:1.0.0")
+			r.restore("prod")
+			r.lock("")
+			r.has("prod", "acme/widget 1.0.0; acme/net/aws 1.2.0")
+		},
+		"a pruned provider returns with its version": func(r *repository) {
+			r.root("dev", net)
+			r.lockAndCommit("")
+			r.lockAndCommit("--prune")
+			r.restore("dev")
+			r.lock("")
+			r.has("dev", both("1.1.0"))
+			r.has("prod", both("1.0.0"))
+		},
+		"each of two calls returns with its own version": func(r *repository) {
+			r.root("dev", widgetAndNet+"; old=acme/net/aws 1.0.0")
+			r.lockAndCommit("")
+			r.root("dev", widgetAndNet+"; old=acme/net/aws >= 1.0.0")
+			r.lockAndCommit("")
+			removeAndRestore(r, "dev")
+			r.lock("")
+			r.has("dev", both("1.1.0")+"; acme/net/aws 1.0.0")
+		},
+		"a unit returns with its version": func(r *repository) {
+			r.library("library", net)
+			r.unit("dev", "../library")
+			r.lockAndCommit("--prune")
+			removeAndRestore(r, "dev")
+			r.lock("")
+			r.has("dev", "acme/net/aws 1.1.0")
+		},
+		"a copy of prod gets the shared versions, although dev was deleted": func(r *repository) {
+			r.remove("dev")
+			r.lockAndCommit("")
+			r.root("prod-eu", widgetAndNet)
+			r.lock("")
+			r.has("prod-eu", both("1.0.0"))
+		},
+		"a shallow clone has no earlier version": func(r *repository) {
+			removeAndRestore(r, "dev")
+			r.forgetHistory()
+			r.lock("")
+			r.has("dev", both("1.0.0"))
+		},
+		"an excluded version does not return": func(r *repository) {
+			removeAndRestore(r, "dev")
+			r.exclude("acme/widget:1.1.0", "acme/net/aws:1.1.0")
+			r.lock("")
+			r.has("dev", both("1.0.0"))
+		},
+		"a withdrawn provider does not return": func(r *repository) {
+			removeAndRestore(r, "dev")
+			r.withdraw("acme/widget 1.1.0")
+			r.lock("")
+			r.has("dev", "acme/widget 1.0.0; acme/net/aws 1.1.0")
+			r.warnedBy("NotRecalled")
+		},
+		"a withdrawn module does not return": func(r *repository) {
+			removeAndRestore(r, "dev")
+			r.withdraw("acme/net/aws 1.1.0")
+			r.lock("")
+			r.has("dev", "acme/widget 1.1.0; acme/net/aws 1.0.0")
+			r.warnedBy("NotRecalled")
+		},
+		"a version with another signer does not return": func(r *repository) {
+			removeAndRestore(r, "dev")
+			r.failToVerify("acme/widget 1.1.0", fact.WrongSigner)
+			r.lock("")
+			r.has("dev", "acme/widget 1.0.0; acme/net/aws 1.1.0")
+		},
+		"a missing token fails the run, and does not downgrade dev": func(r *repository) {
+			removeAndRestore(r, "dev")
+			r.failToVerify("acme/widget 1.1.0", fact.Unauthorized)
+			r.lockWithFailure("", fact.Unauthorized)
+			r.failToVerify("acme/widget 1.1.0", "")
+			r.lock("")
+			r.has("dev", both("1.1.0"))
+		},
+		"a directory that takes the name of a deleted one keeps its own versions": func(r *repository) {
+			r.remove("dev")
+			r.lockAndCommit("")
+			r.lockAndCommit("--upgrade")
+			r.rename("prod", "dev")
+			r.lock("")
+			r.has("dev", both("1.2.0"))
+		},
+		"an upgrade that is not committed is not undone": func(r *repository) {
+			r.lock("--upgrade")
+			r.root("dev", widget)
+			r.lock("")
+			r.root("dev", widgetAndNet)
+			r.lock("")
+			r.has("dev", both("1.2.0"))
+		},
+		"a call that was in a library meanwhile has not been away": func(r *repository) {
+			r.library("library", net)
+			r.root("prod", widget+"; ../library")
+			r.lockAndCommit("")
+			r.lockAndCommit("--upgrade")
+			r.remove("library")
+			r.root("prod", widgetAndNet)
+			r.lock("")
+			r.has("prod", both("1.2.0"))
+		},
+	}.run(t, withDevAhead)
+}
+
+func TestRecallThroughALibrary(t *testing.T) {
+	stories{
+		"a caller returns with its versions": func(r *repository) {
+			removeAndRestore(r, "dev")
+			r.lock("")
+			r.has("dev", both("1.1.0"))
+			r.has("prod", both("1.0.0"))
+		},
+		"the library's call returns with the version of each caller": func(r *repository) {
+			r.library("library", widget)
+			r.lockAndCommit("")
+			r.restore("library")
+			r.lock("")
+			r.has("dev", both("1.1.0"))
+			r.has("prod", both("1.0.0"))
+		},
+		"a pin that an upgrade has dropped does not return with its directory": func(r *repository) {
+			r.lockAndCommit("--upgrade")
+			removeAndRestore(r, "dev")
+			r.lock("")
+			r.has("dev", both("1.2.0"))
+		},
+		"a pin that an upgrade has dropped does not return when the call moves into the directory": func(r *repository) {
+			r.lockAndCommit("--upgrade")
+			r.root("dev", widgetAndNet)
+			r.lock("")
+			r.has("dev", both("1.2.0"))
+			r.has("prod", both("1.2.0"))
+		},
+	}.run(t, withDevAheadInALibrary)
+}
+
+func TestRecallOfCommits(t *testing.T) {
+	stories{
+		"dev's call returns with the commit of its trial": func(r *repository) {
+			r.root("dev", "")
+			r.lockAndCommit("")
+			r.restore("dev")
+			r.lock("")
+			r.hasCommits("dev tried; prod old")
+			r.reports("dev: added " + mainBranch + " tried")
+		},
+		"prod returns with its commit, although the others have moved on": func(r *repository) {
+			r.remove("prod")
+			r.lockAndCommit("")
+			r.lockAndCommit("--upgrade")
+			r.restore("prod")
+			r.lock("")
+			r.hasCommits("prod old; dev untried; qa untried")
+		},
+		"a commit that the branch has lost does not return": func(r *repository) {
+			removeAndRestore(r, "dev")
+			r.pointAt(mainBranch, "old")
+			r.lock("")
+			r.hasCommits("dev old; prod old")
+		},
+		"an upgrade that is not committed is not undone": func(r *repository) {
+			r.lock("--upgrade")
+			r.root("dev", "")
+			r.lock("")
+			r.root("dev", mainBranch)
+			r.lock("")
+			r.hasCommits("dev untried; prod untried")
+		},
+		"a call that was in a library meanwhile is not rewound": func(r *repository) {
+			r.library("library", mainBranch)
+			r.root("qa", "../library")
+			r.lockAndCommit("")
+			r.root("prod", "../library")
+			r.lockAndCommit("")
+			r.lockAndCommit("--upgrade")
+			r.root("prod", mainBranch)
+			r.lock("")
+			r.hasCommits("prod untried; qa untried")
+		},
+		"a directory that last had another ref does not get its earlier commit of the branch": func(r *repository) {
+			r.pointAt("shared.git?ref=work", "untried")
+			r.root("dev", "shared.git?ref=work")
+			r.lockAndCommit("")
+			r.root("dev", "")
+			r.lockAndCommit("")
+			r.root("dev", mainBranch)
+			r.lock("")
+			r.hasCommits("dev old; prod old")
+		},
+	}.run(t, withDevAheadOnABranch)
+}

@@ -1,0 +1,160 @@
+package pin_test
+
+import "testing"
+
+// In these rows, a directory or a call gets another name. dev has the pins, and prod has the versions of the entries.
+
+func TestRenamedDirectories(t *testing.T) {
+	stories{
+		"prod has no pin, so it keeps its versions without --moved": func(r *repository) {
+			r.rename("prod", "live")
+			r.lock("")
+			r.has("live", both("1.0.0"))
+			r.has("dev", both("1.1.0"))
+		},
+		"the run asks before dev would lose its pins": func(r *repository) {
+			r.rename("dev", "test")
+			r.refuses("", errCheckMoves)
+		},
+		"--moved takes the pins along": func(r *repository) {
+			r.rename("dev", "test")
+			r.lock("--moved=dev=test")
+			r.has("test", both("1.1.0"))
+			r.has("prod", both("1.0.0"))
+			r.pins("test")
+			r.reports()
+		},
+		"--deleted drops the pins, and the new directory gets the shared versions": func(r *repository) {
+			r.rename("dev", "test")
+			r.lock("--deleted=dev")
+			r.has("test", both("1.0.0"))
+			r.pins()
+		},
+		"a deleted directory needs no flag beside a new one with other sources": func(r *repository) {
+			r.publish("acme/gadget 1.0.0")
+			r.remove("dev")
+			r.root("billing", "acme/gadget ~> 1.0")
+			r.lock("")
+			r.has("billing", "acme/gadget 1.0.0")
+		},
+		"a deleted directory needs no flag beside a new one whose constraints exclude its versions": func(r *repository) {
+			r.remove("dev")
+			r.root("legacy", "acme/widget ~> 1.0.0")
+			r.lock("")
+			r.hasWidgets("legacy 1.0.0")
+		},
+		"--moved of a parent covers all directories below it": func(r *repository) {
+			r.rename("dev", "live/dev")
+			r.rename("prod", "live/prod")
+			r.refuses("", errCheckMoves)
+			r.lock("--moved=dev=live/dev")
+			r.rename("live/dev", "envs/dev")
+			r.rename("live/prod", "envs/prod")
+			r.refuses("", errCheckMoves)
+			r.lock("--moved=live=envs")
+			r.has("envs/dev", both("1.1.0"))
+			r.has("envs/prod", both("1.0.0"))
+		},
+		"a directory that becomes a unit keeps its versions, and again when it is converted back": func(r *repository) {
+			r.library("library", widgetAndNet)
+			r.unit("dev", "../library")
+			r.lock("")
+			r.has("dev", both("1.1.0"))
+			r.remove("dev")
+			r.root("dev", widgetAndNet)
+			r.lock("")
+			r.has("dev", both("1.1.0"))
+			r.has("prod", both("1.0.0"))
+		},
+		"a directory that becomes a unit elsewhere needs --moved": func(r *repository) {
+			r.remove("dev")
+			r.library("library", net)
+			r.unit("units/dev", "../../library")
+			r.refuses("", errCheckMoves)
+			r.lock("--moved=dev=units/dev")
+			r.has("units/dev", "acme/net/aws 1.1.0; acme/widget 1.1.0 for its state")
+		},
+		"the check finds a downgrade behind a rename": func(r *repository) {
+			r.rename("dev", "live/dev")
+			r.lock("--deleted=dev")
+			r.checkReports("live/dev: downgraded acme/widget 1.1.0 1.0.0 (downgrade)",
+				"live/dev: downgraded acme/net/aws 1.1.0 1.0.0 (downgrade)",
+				"dev: removed acme/widget 1.1.0", "dev: removed acme/net/aws 1.1.0")
+		},
+		"the check takes a new directory with other constraints for no rename": func(r *repository) {
+			r.remove("dev")
+			r.root("billing", "acme/widget ~> 1.0.0; acme/net/aws ~> 1.0.0")
+			r.lock("")
+			r.checkReports("billing: added acme/widget 1.0.0", "billing: added acme/net/aws 1.0.0",
+				"dev: removed acme/widget 1.1.0", "dev: removed acme/net/aws 1.1.0")
+		},
+	}.run(t, withDevAhead)
+}
+
+func TestRenamedCalls(t *testing.T) {
+	stories{
+		"a renamed call takes the pin of the call that is gone": func(r *repository) {
+			r.root("dev", widget+"; network="+net)
+			r.lock("")
+			r.has("dev", both("1.1.0"))
+			r.has("prod", both("1.0.0"))
+			r.reports()
+		},
+		"a further call takes the version of its sibling": func(r *repository) {
+			r.root("dev", widgetAndNet+"; second="+net)
+			r.root("prod", widgetAndNet+"; second=acme/net/aws >= 1.0")
+			r.lock("")
+			r.has("dev", both("1.1.0"))
+			r.has("prod", both("1.0.0"))
+		},
+		"two calls keep their own versions after their constraints are loosened": func(r *repository) {
+			r.root("dev", widgetAndNet+"; old=acme/net/aws 1.0.0")
+			r.lock("")
+			r.root("dev", widgetAndNet+"; old="+net)
+			r.lock("")
+			r.has("dev", both("1.1.0")+"; acme/net/aws 1.0.0")
+		},
+	}.run(t, withDevAhead)
+}
+
+func TestRenamesBesideALibrary(t *testing.T) {
+	stories{
+		"a renamed library needs no --moved": func(r *repository) {
+			r.rename("library", "common")
+			r.root("dev", "library=../common")
+			r.root("prod", "library=../common")
+			r.lock("")
+			r.has("dev", both("1.1.0"))
+			r.has("prod", both("1.0.0"))
+		},
+		"a caller that moves to another depth needs --moved, and keeps the pin of the library's call": func(r *repository) {
+			r.remove("dev")
+			r.root("live/dev", "../../library")
+			r.refuses("", errCheckMoves)
+			r.lock("--moved=dev=live/dev")
+			r.has("live/dev", both("1.1.0"))
+			r.has("prod", both("1.0.0"))
+		},
+	}.run(t, withDevAheadInALibrary)
+}
+
+func TestRenamedCallersOfABranch(t *testing.T) {
+	stories{
+		"prod keeps the shared commit without --moved": func(r *repository) {
+			r.rename("prod", "live")
+			r.lock("")
+			r.hasCommits("live old; dev tried")
+		},
+		"dev needs --moved, and keeps its commit": func(r *repository) {
+			r.rename("dev", "test")
+			r.refuses("", errCheckMoves)
+			r.lock("--moved=dev=test")
+			r.hasCommits("test tried; prod old")
+		},
+		"dev keeps its commit when it becomes a unit": func(r *repository) {
+			r.unit("dev", mainBranch)
+			r.lock("")
+			r.hasCommits("dev tried; prod old")
+		},
+	}.run(t, withDevAheadOnABranch)
+}
