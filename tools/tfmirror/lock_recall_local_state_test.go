@@ -1,0 +1,64 @@
+package main
+
+import (
+	"testing"
+
+	"rules_tf_mirror/tests/harness/testtools"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
+)
+
+// A directory without a backend that nothing calls may be a root module with a local state, so it gets its versions back too.
+
+func TestDirectoryWithoutABackendGetsItsVersionsBack(t *testing.T) {
+	t.Parallel()
+	for dir := range versionOfEnvironment {
+		for _, name := range []string{dir, dir + "/net.tf"} {
+			t.Run(name, func(t *testing.T) {
+				w := newAheadTeam(t)
+				w.replace("dev/main.tf", localBackend, "")
+				w.replace("prod/main.tf", localBackend, "")
+				w.lockAndCommit()
+				w.remove(name)
+				w.lockAndCommit()
+				w.git("checkout", "HEAD^", "--", name)
+				w.relock()
+				for dir, version := range versionOfEnvironment {
+					w.expectWidgetAndNet(dir, version)
+				}
+			})
+		}
+	}
+}
+
+func TestDirectoryWithoutABackendGetsItsCommitBack(t *testing.T) {
+	testtools.Long(t)
+	t.Parallel()
+	for _, dir := range []string{"dev", "prod"} {
+		t.Run(dir, func(t *testing.T) {
+			w := newSplitBranchTeam(t)
+			call := moduletest.Call("shared", w.source, "")
+			w.write("dev/main.tf", call)
+			w.write("prod/main.tf", call)
+			w.lockAndCommit()
+			w.write(dir+"/main.tf", "")
+			w.lockAndCommit()
+			w.write(dir+"/main.tf", call)
+			w.relock()
+			w.expectCommits("dev:tried prod:old", dir)
+		})
+	}
+}
+
+// prod has followed an upgrade through the library, which has lost its only caller since.
+func TestAbandonedLibraryIsNoRootModule(t *testing.T) {
+	w := newAheadTeam(t)
+	call := w.read("prod/net.tf")
+	w.write("library/net.tf", call)
+	w.lockAndCommit()
+	w.write("prod/net.tf", callLibrary)
+	w.lockAndCommit()
+	w.lockAndCommit("--upgrade")
+	w.write("prod/net.tf", call)
+	w.relock()
+	w.expectOnlyVersion("prod", "net", "1.2.0")
+}
