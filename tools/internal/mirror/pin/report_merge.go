@@ -1,0 +1,47 @@
+package pin
+
+import (
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/resolution"
+)
+
+// During a merge, the working tree has one side's lockfile and the pins of both sides. It can give a directory a version that no commit
+// has given it, so a report also compares the chosen versions with the sides.
+
+// WithoutRepairs drops the changes of the working tree that only give a directory what it has in HEAD, if a merge is in progress.
+func (rp Report) WithoutRepairs(changes []resolution.Change, m Mirror, facts fact.Facts) []resolution.Change {
+	if !rp.Merge.isInProgress() || len(changes) == 0 {
+		return changes
+	}
+	head, hasMoved := rp.compareWithSide(rp.Merge.Ours, m, facts), map[place]bool{}
+	for _, c := range resolution.Diff(head.Before, head.After) {
+		hasMoved[place{holder: LockDirOf(c.Root), source: c.Source}] = true
+	}
+	return slices.DeleteFunc(slices.Clone(changes), func(c resolution.Change) bool {
+		isNew := c.New != "" && rp.Merge.Ours.lacks(c.Root)
+		return isDirectory(c.Root) && !isNew && !hasMoved[place{holder: LockDirOf(c.Root), source: c.Source}]
+	})
+}
+
+// Disputed returns the versions that differ between the sides of a merge in progress, for the directories that both sides have.
+func (rp Report) Disputed(m Mirror, facts fact.Facts) []resolution.Disputed {
+	if !rp.Merge.isInProgress() {
+		return nil
+	}
+	ours, theirs := rp.Merge.Ours, rp.Merge.Theirs
+	all := resolution.Disputes(rp.compareWithSide(ours, m, facts), rp.compareWithSide(theirs, m, facts))
+	return slices.DeleteFunc(all, func(d resolution.Disputed) bool {
+		return isDirectory(d.Root) && (ours.lacks(d.Root) || theirs.lacks(d.Root))
+	})
+}
+
+// compareWithSide assumes no rename that --moved or the inventory does not name.
+func (rp Report) compareWithSide(side *State, m Mirror, facts fact.Facts) resolution.Side {
+	before, after := rp.Resolutions(rp.Revision(side, Layout{}), m, facts)
+	return resolution.Side{Before: before, After: after}
+}
+
+// isDirectory reports whether the Root of a dependency is a directory, or a label or unit in one.
+func isDirectory(root string) bool { return root != "" && root != resolution.Workspace }
