@@ -14,12 +14,13 @@ import (
 
 // ownTerragrunts are programs named terragrunt, by their directory. $SCRIPT is the short command.
 var ownTerragrunts = map[string]string{
-	"real":  `[ "$1" != --help ] || "$SCRIPT" --version`, // as a hook would
+	"real":  `case $* in find) "$SCRIPT" list ;; dag) "$SCRIPT" dag --working-dir=.. ;; esac`, // as a hook would
 	"other": "",
 	"signs": `for next in $(IFS=:; printf '%s/terragrunt ' $PATH); do [ ! -x $next -o $next = $0 ] || exec $next "$@"; done`,
 	// Without exec, and with a further flag.
-	"forwards": `"$TOP/` + shortcommand.Dir + `/terragrunt" --non-interactive "$@"`,
-	"obscure":  `exec "$SCRIPT" "$@"`,
+	"forwards":  `"$TOP/` + shortcommand.Dir + `/terragrunt" --non-interactive "$@"`,
+	"obscure":   `exec "$SCRIPT" "$@"`,
+	"activates": `PATH=${SCRIPT%/*}:$PATH exec terragrunt "$@"`, // like `direnv exec`
 }
 
 func TestWrapperNamedTerragruntRunsOnce(t *testing.T) {
@@ -32,20 +33,27 @@ func TestWrapperNamedTerragruntRunsOnce(t *testing.T) {
 		{"forwards scripts real", "terragrunt --version", "forwards real"},
 		{"obscure scripts real", "terragrunt --version", "obscure real"},
 		{"scripts forwards real", "terragrunt --version", "forwards real"},
+		{"scripts obscure real", "terragrunt --version", "obscure real"},
+		{"scripts activates real", "terragrunt --version", "activates real"},
 		{"forwards real", "terragrunt --version", "forwards real"},
 		{"forwards real scripts", "terragrunt --version", "forwards real"},
 		{"real scripts", "$SCRIPT --version", "real"},
-		{"scripts real other", "terragrunt --help", "real real"},
+		{"scripts real other", "terragrunt find", "real real"},
+		{"scripts obscure real other", "terragrunt find", "obscure real obscure real"},
+		{"scripts real other", "terragrunt dag", "real real"},
 
 		{"real scripts other", "with_mirror terragrunt --version", "real"},
 		{"signs scripts real", "with_mirror terragrunt --version", "signs real"},
 		{"signs scripts real", "with_mirror sh -c 'terragrunt --version'", "signs real"},
 		{"forwards scripts real", "with_mirror terragrunt --version", "forwards real"},
+		{"obscure scripts real", "with_mirror terragrunt --version", "obscure real"},
 		{"real", `with_mirror sh -c 'PATH=$TOP/signs:${SCRIPT%/*}:$PATH terragrunt --version'`, "signs real"},
 
-		// These loops cannot be foreseen, but they end.
-		{"obscure real", "terragrunt --version", strings.Repeat("obscure ", 5) + "real"},
-		{"forwards scripts", "terragrunt --version 2>/dev/null || echo $?", strings.Repeat("forwards ", 5) + "127"},
+		// Nothing shows that these wrappers have had their turn, until they come back.
+		{"obscure real", "terragrunt --version", "obscure obscure real"},
+		{"obscure real scripts", "terragrunt --version", "obscure obscure real"},
+		{"activates real", "terragrunt --version", "activates activates real"},
+		{"forwards scripts", "terragrunt --version 2>/dev/null || echo $?", "forwards forwards forwards 127"},
 	} {
 		t.Run(c.path+", "+c.command, func(t *testing.T) {
 			t.Parallel()

@@ -2,6 +2,7 @@ package withmirror
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"fmt"
 	"io"
 	"os"
@@ -10,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tools/internal/serve/tgcache"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/process"
@@ -19,34 +21,44 @@ import (
 // A program named terragrunt may be a wrapper, which signs in and then runs the next terragrunt on PATH, or our short command by its path.
 // If such a wrapper has led to the shim, the shim must not start it again.
 
-// startedVariable lists the programs that the shims above this process have started, with repetitions.
+// startedVariable has a word for each program that the shims above this process have started; see startOf.
 const startedVariable = "TFMIRROR_TERRAGRUNT_STARTED"
 
-// maxNesting ends the loop of a wrapper that reaches the short command in a way that FindTerragrunt cannot see. It is more than one,
-// because a hook of the real Terragrunt may call the short command too, and must get the same program.
-const maxNesting = 4
+// maxStarts limits how often one program gets the same command if there is no other. A hook may repeat its unit's command once.
+const maxStarts = 2
 
 // FindTerragrunt returns the user's own Terragrunt, and an environment without any shim or short command on PATH. A version manager that
 // falls back to the next Terragrunt there would otherwise start the shim again.
-func FindTerragrunt(command string, environ process.Env) (string, process.Env, error) {
+func FindTerragrunt(command []string, environ process.Env) (string, process.Env, error) {
 	found := searchTerragrunt(environ.Get("PATH"))
 	programs := found.programs
 	// Under `with_mirror terragrunt`, and wherever a shell finds the shim itself, no wrapper has had its turn yet.
 	if environ.Get(shortcommand.NameVariable) == Terragrunt || !found.isShimFirst {
 		programs = found.withCallersLast()
 	}
-	if isOtherProgram(command) {
-		programs = slices.Insert(programs, 0, command)
+	if isOtherProgram(command[0]) {
+		programs = slices.Insert(programs, 0, command[0])
 	}
-	started := filepath.SplitList(environ.Get(startedVariable))
-	programs = slices.DeleteFunc(programs, func(program string) bool { return count(started, program) >= maxNesting })
-	if len(programs) == 0 {
+	// A program that has passed this very command back to the shim is a wrapper, however it finds the short command.
+	starts := func(program string) int {
+		return strings.Count(environ.Get(startedVariable), startOf(program, command[1:], environ))
+	}
+	slices.SortStableFunc(programs, func(a, b string) int { return starts(a) - starts(b) })
+	if len(programs) == 0 || starts(programs[0]) >= maxStarts {
 		return "", nil, fmt.Errorf("%s: %w. Install it yourself. Or set terragrunt_version of tf.download, then run: %s",
 			Terragrunt, exec.ErrNotFound, hub.LockCommand())
 	}
 	program, err := exec.LookPath(programs[0])
-	environ = environ.With("PATH", joinList(found.dirs)).With(startedVariable, joinList(append(started, programs[0])))
-	return program, environ, err
+	environ = environ.With(startedVariable, environ.Get(startedVariable)+startOf(programs[0], command[1:], environ))
+	return program, environ.With("PATH", strings.Join(found.dirs, string(os.PathListSeparator))), err
+}
+
+// startOf identifies the start of a program. It leaves out the flags, because a wrapper may add some. A hook that calls the short command
+// runs another command, or runs it in another directory, so it gets the same Terragrunt as its caller.
+func startOf(program string, args []string, environ process.Env) string {
+	dir, _ := os.Getwd() // FillUnits or Terragrunt reports the error
+	command, _ := tgcache.ParseCommand(args, dir, environ.Get)
+	return fmt.Sprintf("%.8x,", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", program, command.WorkingDir, command.Name)))
 }
 
 // terragruntSearch is what a value of PATH has of Terragrunt.
@@ -106,14 +118,3 @@ func namesShortCommands(program string) bool {
 	text, _ := io.ReadAll(io.LimitReader(file, maxScriptSize))
 	return bytes.HasPrefix(text, []byte("#!")) && bytes.Contains(text, []byte(shortcommand.Dir))
 }
-
-func count(list []string, item string) (n int) {
-	for _, each := range list {
-		if each == item {
-			n++
-		}
-	}
-	return n
-}
-
-func joinList(paths []string) string { return strings.Join(paths, string(os.PathListSeparator)) }
