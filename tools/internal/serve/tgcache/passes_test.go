@@ -87,3 +87,16 @@ func TestInvalidSourceUpdateKeepsTheState(t *testing.T) {
 		b.expect(b.top, registry.Files{state: "state"})
 	}
 }
+
+// The user's own Terragrunt is a wrapper that forwards to the short command, so the shim gets its own generation.
+func TestGenerationThroughAForwardingWrapper(t *testing.T) {
+	t.Parallel()
+	b := newRealBed(t, provider.Terraform)
+	b.devIsAhead()
+	b.must(fsutil.Write(b.path("wrapper/terragrunt"), []byte("#!/bin/sh\nexec \"$SHIM\" \"$@\"\n"), 0o755))
+	const start = `export SHIM="$(command -v terragrunt)" PATH="$PWD/wrapper:$PATH"; cd live; "$SHIM" `
+	b.shows(b.locked(0, start+"stack run plan --filter 'name=prod | type=stack' --filter './prod/**'"), "<shared>", "!<ahead>", silent)
+	b.shows(b.locked(0, start+"stack generate"), silent)
+	b.expect(b.path("live"), registry.Files{"dev/.terragrunt-stack/a/main.tf": gives("ahead")})
+	b.wasOffline()
+}
