@@ -62,3 +62,48 @@ func TestAbandonedLibraryIsNoRootModule(t *testing.T) {
 	w.relock()
 	w.expectOnlyVersion("prod", "net", "1.2.0")
 }
+
+// The library had a pin, because it followed dev.
+func TestAbandonedLibraryWithAPinIsNoRootModule(t *testing.T) {
+	testtools.Long(t)
+	w := newSplitBranchTeam(t)
+	call := moduletest.Call("shared", w.source, "")
+	w.write("library/main.tf", call)
+	for _, dir := range []string{"dev", "prod"} {
+		w.write(dir+"/main.tf", callLibrary+localBackend)
+		w.lockAndCommit()
+	}
+	w.lockAndCommit("--upgrade")
+	w.write("dev/main.tf", call+localBackend)
+	w.write("prod/main.tf", call+localBackend)
+	w.relock()
+	w.expectCommits("dev:untried library:untried prod:untried")
+}
+
+// Neither directory has a pin when prod's call is removed.
+func TestDirectoryWithoutABackendMissesAnUpgradeWhileItsCallIsAway(t *testing.T) {
+	w := newAheadTeam(t)
+	w.replace("dev/main.tf", localBackend, "")
+	w.replace("prod/main.tf", localBackend, "")
+	w.lockAndCommit("--upgrade=" + sourceNamed("net") + ":1.1.0")
+	call := w.read("prod/net.tf")
+	w.remove("prod/net.tf")
+	w.lockAndCommit()
+	w.lockAndCommit("--upgrade")
+	w.write("prod/net.tf", call)
+	w.relock()
+	w.expectOnlyVersion("prod", "net", "1.1.0")
+}
+
+// The base lists the call only under the library, which now looks like a root module without a backend.
+func TestDowngradeWhileLeavingALibraryIsForbidden(t *testing.T) {
+	w := newAheadTeam(t)
+	call := w.read("prod/net.tf")
+	w.remove("dev")
+	w.write("library/net.tf", call)
+	w.write("prod/net.tf", callLibrary)
+	w.lockAndCommit("--upgrade")
+	w.write("prod/net.tf", call)
+	w.relock("--upgrade="+sourceNamed("net")+":1.0.0", "--root=//prod")
+	w.gate(codeDifference)
+}

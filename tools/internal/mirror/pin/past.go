@@ -19,6 +19,7 @@ type PastCommit struct {
 	listed   map[string]map[string]bool // by directory and source, for any reason
 	required map[string]map[string]bool // by source and directory, if the directory's own files require the source
 	pins     map[place]string           // the pinned versions of modules and commits of branches, by directory and source
+	isCalled map[string]bool            // the local modules through which another directory calls a remote module
 
 	withAnyRef map[string]map[string]bool // listed, without the refs of the sources
 
@@ -30,7 +31,7 @@ type PastCommit struct {
 func NewPastCommit(f Files, read func() *State) *PastCommit {
 	p := &PastCommit{
 		listed: map[string]map[string]bool{}, required: map[string]map[string]bool{}, pins: map[place]string{},
-		withAnyRef: map[string]map[string]bool{}, lacks: f.lacks, state: read,
+		isCalled: map[string]bool{}, withAnyRef: map[string]map[string]bool{}, lacks: f.lacks, state: read,
 	}
 	add := func(sets map[string]map[string]bool, key, element string) {
 		if sets[key] == nil {
@@ -48,6 +49,8 @@ func NewPastCommit(f Files, read func() *State) *PastCommit {
 			if reason.Kind == wantedby.Required {
 				dir = f.directoryOf(reason)
 				add(p.required, source, dir)
+				address, _, _ := strings.Cut(reason.Detail, ": ") // module.app.module.net, if the call is in the local module app
+				p.isCalled[dir] = p.isCalled[dir] || strings.Contains(address, ".module.")
 			} else {
 				dir = LockDirOf(DirectoryOf(reason.Place))
 			}
