@@ -28,7 +28,7 @@ func TestListedStackKeepsTheTipThatItHasRun(t *testing.T) {
 	const newStack = "live/qa/terragrunt.stack.hcl"
 	w.write(newStack, branchBlocks)
 	w.lock(codeDifference, "--check")
-	w.relock()
+	w.expectMentions(w.relock(), map[string]int{"warning: " + prodStack: 1, "share a commit": 0})
 	w.expectStack(prodStack, tip, "4.0.0")
 	w.expectStack(devStack, "", "3.0.0")
 	w.expectStack(newStack, "", "3.0.0")
@@ -72,4 +72,22 @@ func TestStackThatLooksNewIsOfferedTheTip(t *testing.T) {
 	w.expectStack(prodStack, tip, "4.0.0")
 	w.expectStack(devStack, "", "3.0.0")
 	w.gate(0)
+}
+
+func TestUpgradeOfSomethingElseStillOffersAStackTheTip(t *testing.T) {
+	testtools.Long(t)
+	w, _ := newListedStackTeam(t)
+	w.commit()
+	for _, c := range []struct {
+		flags  []string
+		offers int
+	}{
+		{[]string{"--upgrade=registry.acme.dev/acme/widget"}, 1},
+		{[]string{"--upgrade", inDev}, 1},
+		{[]string{upgradeCatalog, inDev}, 1},
+		{[]string{upgradeCatalog}, 0},
+		{[]string{"--upgrade"}, 0},
+	} {
+		w.expectMentions(w.lock(0, append(c.flags, "--dry-run")...), map[string]int{"has run with unlocked templates": c.offers})
+	}
 }
