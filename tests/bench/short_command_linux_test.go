@@ -12,6 +12,7 @@ import (
 // BenchmarkShortCommand alternates plain Terraform and .rules_tf_mirror/bin/terraform in an applied root module with hashicorp/random
 // and a local state. Each side has its own clone, and nothing changes between the commands. The CPU time is that of one command, with all
 // its processes and whatever the Bazel server uses meanwhile. "running" has such a server, and "stopped" must not start one.
+// "output-without-provider" is the worst case, because Terraform then has no package to hash.
 //
 //	unshare -rn go test ./tests/bench -run '^$' -bench ShortCommand -benchtime 5x
 func BenchmarkShortCommand(b *testing.B) {
@@ -19,11 +20,12 @@ func BenchmarkShortCommand(b *testing.B) {
 	required := c.publish("hashicorp/random", randomProvider(b))
 	c.must(c.ws.Write("small/main.tf", "terraform {\n  required_providers {\n"+required+"  }\n}\n"+
 		"resource \"random_pet\" \"it\" {}\noutput \"name\" { value = random_pet.it.id }\n"))
+	c.must(c.ws.Write("bare/main.tf", "output \"name\" { value = \"bare\" }\n"))
 	c.savePlugins("", "small")
 	c.install("")
 	c.lockAndFill()
 
-	const apply = "terraform init; terraform apply -auto-approve"
+	const apply = "for dir in . ../bare; do terraform -chdir=$dir init; terraform -chdir=$dir apply -auto-approve; done"
 	plain := c.newRunner(task{dir: "small", hasLockFiles: true})
 	plain.measure(plain.restorePlugins()+plain.withPlugins()+apply, 0)
 	short := c.newRunner(task{dir: "small", hasLockFiles: true}).withShortCommands()
@@ -34,6 +36,7 @@ func BenchmarkShortCommand(b *testing.B) {
 			short.measure("bazel shutdown", 0)
 		}
 		b.Run(server+"/output", func(b *testing.B) { compareCommand(b, plain, short, "terraform output", 0) })
+		b.Run(server+"/output-without-provider", func(b *testing.B) { compareCommand(b, plain, short, "cd ../bare; terraform output", 0) })
 		b.Run(server+"/plan", func(b *testing.B) { compareCommand(b, plain, short, "terraform plan -no-color", 1) })
 	}
 	if cpu, _ := short.server(); cpu > 0 {
