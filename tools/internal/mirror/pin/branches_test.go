@@ -169,6 +169,15 @@ func TestEditsOfARef(t *testing.T) {
 			r.lock("")
 			r.hasCommits("dev merged; library old; prod old")
 		},
+		"a block that leaves a tag for a library that calls main gets the tip": func(r *repository) {
+			r.library("library", mainBranch)
+			r.root("prod", "../library")
+			r.root("dev", "library="+release)
+			r.lock("")
+			r.root("dev", "../library")
+			r.lock("")
+			r.hasCommits("dev merged; library old; prod old")
+		},
 		"deleting a call of a tag beside a library that calls main moves nothing": func(r *repository) {
 			r.library("library", mainBranch)
 			r.root("prod", "../library; legacy="+release)
@@ -178,11 +187,12 @@ func TestEditsOfARef(t *testing.T) {
 			r.hasCommits("prod old; dev old")
 		},
 		"a new call of main beside a call of a tag gets the shared commit": func(r *repository) {
-			r.root("new", "legacy="+release)
+			r.library("library", mainBranch)
+			r.root("prod", "../library; legacy="+release)
 			r.lockAndCommit("")
-			r.root("new", "legacy="+release+"; "+mainBranch)
+			r.root("prod", "../library; legacy="+release+"; new="+mainBranch)
 			r.lock("")
-			r.has("new", release+" merged; "+mainBranch+" old")
+			r.has("prod", release+" merged; "+mainBranch+" old")
 		},
 		"swapping the names of two blocks moves nothing": func(r *repository) {
 			r.root("prod", "a="+mainBranch+"; b="+release)

@@ -37,6 +37,20 @@ func (r *repository) has(name, want string) {
 	r.expectSame(name+" has", got, elements(want))
 }
 
+// hasCall compares the version of one call of a registry module, such as "net", or "library.net" in a local module.
+func (r *repository) hasCall(name, call, want string) {
+	r.Helper()
+	var got []string
+	for t, uses := range r.last.plan.Versions {
+		for _, use := range uses {
+			if t.Name() == name && !use.Call.IsNested && strings.ReplaceAll(use.Call.Address, "module.", "") == call {
+				got = append(got, use.Version)
+			}
+		}
+	}
+	r.expectSame("the call "+call+" of "+name+" has", got, []string{want})
+}
+
 // hasLockFile compares the versions in a directory's .terraform.lock.hcl.
 func (r *repository) hasLockFile(name, want string) {
 	r.Helper()

@@ -70,7 +70,7 @@ func (r *repository) gather(o options) pin.Input {
 	in := pin.Input{
 		Dir: r.top, Targets: targets, Now: pin.NewState(files, pin.EntriesOf(manifest, r.facts)), Merge: r.currentMerge(moves),
 		Upgrade: o.upgrade, Manifest: manifest, HasFacts: true, HandWritten: r.isHandWritten, Absent: r.absent, Deleted: o.deleted,
-		Units: map[string]bool{},
+		Units: map[string]bool{}, IsListedInHead: func(stackFile string) bool { return stackFile == r.listedInHead },
 	}
 	for _, t := range targets {
 		if t.IsUnit() {

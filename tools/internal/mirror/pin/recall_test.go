@@ -70,7 +70,8 @@ func TestRecallOfVersions(t *testing.T) {
 			r.lockAndCommit("")
 			removeAndRestore(r, "dev")
 			r.lock("")
-			r.has("dev", both("1.1.0")+"; acme/net/aws 1.0.0")
+			r.hasCall("dev", "net", "1.1.0")
+			r.hasCall("dev", "old", "1.0.0")
 		},
 		"a unit returns with its version": func(r *repository) {
 			r.library("library", net)
@@ -86,6 +87,24 @@ func TestRecallOfVersions(t *testing.T) {
 			r.root("prod-eu", widgetAndNet)
 			r.lock("")
 			r.has("prod-eu", both("1.0.0"))
+		},
+		"a root module without a backend gets its call back, because nothing calls it": func(r *repository) {
+			r.library("dev", widget)
+			r.library("prod", widgetAndNet)
+			r.lockAndCommit("")
+			r.library("dev", widgetAndNet)
+			r.lock("")
+			r.has("dev", both("1.1.0"))
+			r.has("prod", both("1.0.0"))
+		},
+		"prod without a backend gets its call back, and not the version of dev": func(r *repository) {
+			r.library("dev", widgetAndNet)
+			r.library("prod", widget)
+			r.lockAndCommit("")
+			r.library("prod", widgetAndNet)
+			r.lock("")
+			r.has("prod", both("1.0.0"))
+			r.has("dev", both("1.1.0"))
 		},
 		"a shallow clone has no earlier version": func(r *repository) {
 			removeAndRestore(r, "dev")
@@ -143,6 +162,18 @@ func TestRecallOfVersions(t *testing.T) {
 			r.lock("")
 			r.has("dev", both("1.2.0"))
 		},
+		"a call that was in a library which had it already has not been away": func(r *repository) {
+			r.lockAndCommit("--upgrade=acme/net/aws:1.1.0")
+			r.library("library", net)
+			r.root("prod", widget+"; ../library")
+			r.lockAndCommit("")
+			r.root("dev", widget+"; ../library")
+			r.lockAndCommit("")
+			r.lockAndCommit("--upgrade")
+			r.root("dev", widgetAndNet)
+			r.lock("")
+			r.has("dev", both("1.2.0"))
+		},
 		"a call that was in a library meanwhile has not been away": func(r *repository) {
 			r.library("library", net)
 			r.root("prod", widget+"; ../library")
@@ -164,6 +195,14 @@ func TestRecallThroughALibrary(t *testing.T) {
 			r.has("dev", both("1.1.0"))
 			r.has("prod", both("1.0.0"))
 		},
+		"a caller returns with its versions before its removal is committed": func(r *repository) {
+			r.remove("dev")
+			r.lock("")
+			r.restore("dev")
+			r.lock("")
+			r.has("dev", both("1.1.0"))
+			r.has("prod", both("1.0.0"))
+		},
 		"the library's call returns with the version of each caller": func(r *repository) {
 			r.library("library", widget)
 			r.lockAndCommit("")
@@ -177,6 +216,15 @@ func TestRecallThroughALibrary(t *testing.T) {
 			removeAndRestore(r, "dev")
 			r.lock("")
 			r.has("dev", both("1.2.0"))
+		},
+		"a pin that an upgrade has dropped does not return when the library is renamed": func(r *repository) {
+			r.lockAndCommit("--upgrade")
+			r.rename("library", "common")
+			r.root("dev", "library=../common")
+			r.root("prod", "library=../common")
+			r.lock("")
+			r.has("dev", both("1.2.0"))
+			r.has("prod", both("1.2.0"))
 		},
 		"a pin that an upgrade has dropped does not return when the call moves into the directory": func(r *repository) {
 			r.lockAndCommit("--upgrade")
@@ -205,6 +253,13 @@ func TestRecallOfCommits(t *testing.T) {
 			r.restore("prod")
 			r.lock("")
 			r.hasCommits("prod old; dev untried; qa untried")
+		},
+		"a root module without a backend gets its commit back": func(r *repository) {
+			r.library("dev", "")
+			r.lockAndCommit("")
+			r.library("dev", mainBranch)
+			r.lock("")
+			r.hasCommits("dev tried; prod old")
 		},
 		"a commit that the branch has lost does not return": func(r *repository) {
 			removeAndRestore(r, "dev")

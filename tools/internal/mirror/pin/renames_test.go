@@ -55,6 +55,16 @@ func TestRenamedDirectories(t *testing.T) {
 			r.has("envs/dev", both("1.1.0"))
 			r.has("envs/prod", both("1.0.0"))
 		},
+		"--moved of a parent leaves the pins of a directory that stays": func(r *repository) {
+			r.rename("dev", "live/dev")
+			r.rename("prod", "live/prod")
+			r.lock("--moved=dev=live/dev")
+			r.rename("live/prod", "envs/prod")
+			r.root("envs/dev", widgetAndNet)
+			r.lock("--moved=live=envs")
+			r.has("live/dev", both("1.1.0"))
+			r.has("envs/prod", both("1.0.0"))
+		},
 		"a directory that becomes a unit keeps its versions, and again when it is converted back": func(r *repository) {
 			r.library("library", widgetAndNet)
 			r.unit("dev", "../library")
@@ -80,6 +90,19 @@ func TestRenamedDirectories(t *testing.T) {
 			r.checkReports("live/dev: downgraded acme/widget 1.1.0 1.0.0 (downgrade)",
 				"live/dev: downgraded acme/net/aws 1.1.0 1.0.0 (downgrade)",
 				"dev: removed acme/widget 1.1.0", "dev: removed acme/net/aws 1.1.0")
+		},
+		"the check takes a new directory with an older version for no downgrade": func(r *repository) {
+			r.lockAndCommit("--upgrade")
+			r.root("standby", widget)
+			r.lock("--upgrade=acme/widget:1.0.0 --root=//standby")
+			r.checkReports("standby: added acme/widget 1.0.0")
+		},
+		"the check takes a new directory with other sources for no rename": func(r *repository) {
+			r.remove("dev")
+			r.lock("")
+			r.root("billing", widget)
+			r.lock("")
+			r.checkReports("billing: added acme/widget 1.0.0", "dev: removed acme/widget 1.1.0", "dev: removed acme/net/aws 1.1.0")
 		},
 		"the check takes a new directory with other constraints for no rename": func(r *repository) {
 			r.remove("dev")
@@ -112,7 +135,8 @@ func TestRenamedCalls(t *testing.T) {
 			r.lock("")
 			r.root("dev", widgetAndNet+"; old="+net)
 			r.lock("")
-			r.has("dev", both("1.1.0")+"; acme/net/aws 1.0.0")
+			r.hasCall("dev", "net", "1.1.0")
+			r.hasCall("dev", "old", "1.0.0")
 		},
 	}.run(t, withDevAhead)
 }

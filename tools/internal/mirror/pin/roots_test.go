@@ -39,7 +39,8 @@ func TestRootsWithRules(t *testing.T) {
 			r.lock("")
 			r.root("app", widgetAndNet+"; new="+net)
 			r.lock("")
-			r.has("//app:prod", both("1.0.0")+"; acme/net/aws 1.1.0")
+			r.hasCall("//app:prod", "net", "1.0.0")
+			r.hasCall("//app:prod", "new", "1.1.0")
 			r.reports()
 		},
 		"roots that share a tracked lock file move only together": func(r *repository) {

@@ -60,6 +60,18 @@ func TestStacksWithRemoteTemplates(t *testing.T) {
 			r.lock("")
 			r.stackHas("qa", "old")
 		},
+		"a stack that has run the tip below the listed directive gets the tip": func(r *repository) {
+			r.listedInHead = "qa/terragrunt.stack.hcl"
+			r.stack("qa", mainBranch, "db", "web")
+			r.stack("new", mainBranch, "db")
+			r.lock("")
+			r.stackHas("qa", "tried")
+			r.stackHas("new", "old")
+			r.stackHas("prod", "old")
+			r.push(mainBranch, "untried")
+			r.lock("")
+			r.stackHas("qa", "tried")
+		},
 		"a promotion gives the stack of prod the commit of dev": func(r *repository) {
 			r.lock(upgradeDev)
 			r.push(mainBranch, "untried")
