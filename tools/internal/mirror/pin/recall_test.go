@@ -112,8 +112,9 @@ func TestRecallOfVersions(t *testing.T) {
 			r.lock("")
 			r.has("dev", both("1.0.0"))
 		},
-		"an excluded version does not return": func(r *repository) {
+		"an excluded version does not return, nor does its patch take its place": func(r *repository) {
 			removeAndRestore(r, "dev")
+			r.publish(elements(both("1.1.1"))...)
 			r.exclude("acme/widget:1.1.0", "acme/net/aws:1.1.0")
 			r.lock("")
 			r.has("dev", both("1.0.0"))

@@ -123,6 +123,16 @@ func TestRenamedCalls(t *testing.T) {
 			r.has("prod", both("1.0.0"))
 			r.reports()
 		},
+		"a renamed call takes that pin beside a call without one": func(r *repository) {
+			r.root("dev", widgetAndNet+"; old=acme/net/aws 1.0.0")
+			r.lock("")
+			r.root("dev", widgetAndNet+"; old="+net)
+			r.lock("")
+			r.root("dev", widget+"; network="+net+"; old="+net)
+			r.lock("")
+			r.hasCall("dev", "network", "1.1.0")
+			r.hasCall("dev", "old", "1.0.0")
+		},
 		"a further call takes the version of its sibling": func(r *repository) {
 			r.root("dev", widgetAndNet+"; second="+net)
 			r.root("prod", widgetAndNet+"; second=acme/net/aws >= 1.0")
