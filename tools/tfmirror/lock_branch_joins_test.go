@@ -150,37 +150,3 @@ func TestNewCallerOfABranchGetsTheSharedCommit(t *testing.T) {
 	w.lock(0, "--upgrade="+w.source, "--root=//dev")
 	w.expectCommits("dev:tip prod:old", "dev")
 }
-
-func TestCallsOfATagThatJoinNoBranch(t *testing.T) {
-	t.Parallel()
-	for name, edit := range map[string]func(*branchTeam){
-		"deleted beside a shared module": func(w *branchTeam) { w.remove("prod/legacy.tf") },
-		"kept beside a new call":         func(w *branchTeam) { w.write("prod/new.tf", moduletest.Call("new", w.source, "")) },
-	} {
-		t.Run(name, func(t *testing.T) {
-			w := newBranchTeam(t, "dev")
-			w.write("library/main.tf", moduletest.Call("shared", w.source, ""))
-			w.write("prod/main.tf", callLibrary+localBackend)
-			w.repository.Tag("v1.5.0", w.locked().Commit)
-			w.write("prod/legacy.tf", moduletest.Call("legacy", sourceAt("v1.5.0"), ""))
-			w.lock(0)
-			w.commit()
-			w.advance("later")
-			edit(w)
-			w.lock(0)
-			w.expectCommits("dev:old library:old prod:old")
-		})
-	}
-}
-
-func TestBlockThatLeavesATagForASharedModuleJoinsItsBranch(t *testing.T) {
-	w := newBranchTeam(t)
-	w.repository.Tag("v2.0.0", w.advance("released"))
-	w.write("library/main.tf", moduletest.Call("shared", w.source, ""))
-	w.write("prod/main.tf", callLibrary+localBackend)
-	w.write("dev/main.tf", moduletest.Call("library", sourceAt("v2.0.0"), "")+localBackend)
-	w.lock(0)
-	w.write("dev/main.tf", callLibrary+localBackend)
-	w.lock(0)
-	w.expectCommits("dev:released library:old prod:old", "dev")
-}

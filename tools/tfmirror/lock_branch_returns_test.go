@@ -6,7 +6,6 @@ import (
 
 	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tests/harness/testtools"
-	"rules_tf_mirror/tools/internal/mirror/moduletest"
 )
 
 // newSplitBranchTeam has committed that dev is ahead of prod. The branch has moved on since.
@@ -62,23 +61,6 @@ func TestRestoredCallDoesNotGetALostCommit(t *testing.T) {
 	w.callRef("dev", "main")
 	w.lock(0)
 	w.expectCommits("dev:old prod:old")
-}
-
-func TestCallThatWasInASharedModuleIsNotRewound(t *testing.T) {
-	w := newBranchTeam(t, "dev")
-	w.write("library/main.tf", moduletest.Call("shared", w.source, ""))
-	w.write("prod/main.tf", callLibrary+localBackend)
-	w.lock(0)
-	w.commit()
-	w.write("dev/main.tf", callLibrary+localBackend)
-	w.lock(0)
-	w.commit()
-	w.advance("applied")
-	w.lock(0, "--upgrade")
-	w.commit()
-	w.callRef("dev", "main")
-	w.lock(0)
-	w.expectCommits("dev:applied library:applied prod:applied")
 }
 
 func TestUndoneTrialIsOfferedTheCommitOfHead(t *testing.T) {

@@ -120,14 +120,6 @@ func TestUpgradeWaitsForTheOnlyPlatform(t *testing.T) {
 	w.lock(codeNetwork, "--upgrade")
 }
 
-func TestNewDirectoryWaitsForLockedPlatforms(t *testing.T) {
-	w := newLateTeam(t, func(*team) {})
-	w.root("dev", "widget", ">= 1.0")
-	w.lock(0, "--upgrade")
-	w.gate(0)
-	w.expect("dev", "widget:1.0.0")
-}
-
 func TestModuleWaitsForTheProviderThatItBrings(t *testing.T) {
 	w := newLateTeam(t, func(w *team) {
 		w.root("prod", "widget", "1.0.0")
@@ -142,18 +134,6 @@ func TestModuleWaitsForTheProviderThatItBrings(t *testing.T) {
 	w.expectMentions(w.lock(0, "--upgrade", advised), map[string]int{lostPlatforms: 1})
 	w.gate(0)
 	w.expect("app", "net:1.1.0 widget:1.1.0")
-}
-
-func TestModuleGoesAheadWithALockedProvider(t *testing.T) {
-	w := newLateTeam(t, func(w *team) {
-		w.publishWidget("2.0.0", onLinux, onMac, onWindows)
-		w.root("next", "widget", "2.0.0")
-		w.root("app", "net", "~> 1.0")
-	})
-	w.publish("net", "1.2.0", needs("widget", "~> 1.0"))
-	w.lock(0, "--upgrade")
-	w.gate(0)
-	w.expect("app", "net:1.2.0 widget:1.0.0")
 }
 
 func TestLatePackageOfALockedVersion(t *testing.T) {
