@@ -50,6 +50,7 @@ func TestEditedConstraints(t *testing.T) {
 }
 
 func TestUnreadDirectories(t *testing.T) {
+	t.Parallel()
 	for name, hide := range map[string]func(r *repository, dir string){
 		"with a syntax error":       (*repository).breakSyntax,
 		"outside a sparse checkout": func(r *repository, dir string) { r.leaveOut(dir) },

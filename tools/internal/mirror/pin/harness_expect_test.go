@@ -88,7 +88,7 @@ func (r *repository) notTaken(want ...string) {
 	r.expectSame("not taken:", got, want)
 }
 
-// warnedBy compares the names of the methods that have returned warnings; see result.addWarnings.
+// warnedBy compares the names of the methods that have returned warnings; see addWarnings.
 func (r *repository) warnedBy(want ...string) {
 	r.Helper()
 	var got []string
@@ -104,7 +104,20 @@ func (r *repository) warnedBy(want ...string) {
 // that it lacks.
 func (r *repository) reports(want ...string) {
 	r.Helper()
-	r.expectSame("the run reports", r.changes(r.last, r.last.plan.Report.WorkingTree(nil)), want)
+	report := r.last.plan.Report
+	changes := report.WithoutRepairs(r.last.compare(report.WorkingTree(nil)), r.last.mirror, r.last.written.facts)
+	r.expectSame("the run reports", r.describe(changes), want)
+}
+
+// disputes compares the versions that differ between the sides of a merge. Each is written as "DIRECTORY: SOURCE OURS THEIRS LOCKED".
+func (r *repository) disputes(want ...string) {
+	r.Helper()
+	var got []string
+	for _, d := range r.last.plan.Report.Disputed(r.last.mirror, r.last.written.facts) {
+		versions := words(r.shortVersion(d.Ours), r.shortVersion(d.Theirs), r.shortVersion(d.Locked))
+		got = append(got, words(d.Root+":", shortSource(d.Source), versions))
+	}
+	r.expectSame("the sides differ in", got, want)
 }
 
 // checkReports is reports for a check of the written files that has HEAD as its base.
@@ -112,11 +125,15 @@ func (r *repository) checkReports(want ...string) {
 	r.Helper()
 	next := r.last.next
 	base := next.plan.Report.Revision(r.head.state(nil), layoutSince(r.head, next.plan))
-	r.expectSame("the check reports", r.changes(next, base), want)
+	r.expectSame("the check reports", r.describe(next.compare(base)), want)
 }
 
-func (r *repository) changes(res *result, from pin.Baseline) (lines []string) {
-	for _, c := range resolution.Diff(res.plan.Report.Resolutions(from, res.mirror, res.written.facts)) {
+func (res *result) compare(from pin.Baseline) []resolution.Change {
+	return resolution.Diff(res.plan.Report.Resolutions(from, res.mirror, res.written.facts))
+}
+
+func (r *repository) describe(changes []resolution.Change) (lines []string) {
+	for _, c := range changes {
 		line := words(pin.LockDirOf(c.Root)+":", string(c.Action), shortSource(c.Source), r.shortVersion(c.Old), r.shortVersion(c.New))
 		if c.Cause != "" {
 			line += " (" + c.Cause + ")"

@@ -103,6 +103,12 @@ func (r *repository) restore(name string) {
 	r.Fatalf("no commit has other files in %s", name)
 }
 
+// snapshot returns a step that brings back the present files. As their side of a merge, it reverts the steps in between.
+func (r *repository) snapshot() func() {
+	files := r.clone()
+	return func() { r.tree = files.clone() }
+}
+
 // forgetHistory leaves only HEAD, as a shallow clone does.
 func (r *repository) forgetHistory() { r.head = &commit{tree: r.head.tree} }
 

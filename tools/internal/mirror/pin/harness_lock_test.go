@@ -132,7 +132,7 @@ func (r *repository) run(o options) (*result, error) {
 		return nil, errors.Join(errCheckPromotion, err)
 	}
 	res.failures, res.notTaken = append(failures, catalog.FailedQueries...), append(catalog.Holds(res.plan), left...)
-	res.addWarnings()
+	r.addWarnings(res)
 	r.rewriteLockFiles(res)
 	r.rewriteLists(res)
 	return res, nil
@@ -230,7 +230,7 @@ func (r *repository) verify(res *result, catalog *pin.Catalog) (failures []pin.F
 	return failures
 }
 
-func (res *result) addWarnings() {
+func (r *repository) addWarnings(res *result) {
 	p, w := res.plan, res.warnings
 	w["CheckUpgrade"], _ = p.Checks.CheckUpgrade() // after a hold, the error is no news
 	w["UnselectedCallers"], w["Contradictions"] = p.Checks.UnselectedCallers(), p.Checks.Contradictions()
@@ -238,6 +238,9 @@ func (res *result) addWarnings() {
 	w["NotRecalled"], w["StillWithdrawn"] = p.NotRecalled(), p.StillWithdrawn()
 	stillLocked, unused := p.Checks.ReviewExcluded(res.mirror, res.kept, res.written.manifest(), res.written.facts)
 	w["ReviewExcluded"] = append(stillLocked, unused...)
+	if r.head != nil && len(r.head.excluded) == 0 { // so each exclusion is new
+		w["IdleExclusions"] = p.Checks.IdleExclusions(p.Excluded, r.head.facts)
+	}
 }
 
 // rewriteLockFiles updates the stale .terraform.lock.hcl files. With a hand-written mirror, it updates all, as lock_files does.

@@ -12,6 +12,7 @@ func TestMergeOfVersions(t *testing.T) {
 			r.merge(r.locks("--upgrade=acme/widget:1.1.0 --root=//prod"), r.locks("--upgrade=acme/widget:1.3.0 --root=//dev"))
 			r.lock("")
 			r.hasWidgets("dev 1.3.0; prod 1.1.0; qa 1.0.0")
+			r.disputes("dev: acme/widget 1.0.0 1.3.0 1.3.0", "prod: acme/widget 1.1.0 1.0.0 1.1.0")
 		},
 		"if both sides have upgraded dev, it gets the newer version, which is theirs": func(r *repository) {
 			r.merge(r.locks("--upgrade=acme/widget:1.1.0 --root=//dev"), r.locks("--upgrade=acme/widget:1.2.0 --root=//dev"))
@@ -41,6 +42,15 @@ func TestMergeOfVersions(t *testing.T) {
 			r.merge(r.locks("--upgrade --root=//dev"), r.locks("--upgrade --root=//prod --like=//dev"))
 			r.lock("")
 			r.hasWidgets("dev 1.3.0; prod 1.1.0")
+		},
+		"a revert of prod's promotion reports nothing for dev, which has moved on before": func(r *repository) {
+			r.lock("--upgrade=acme/widget:1.1.0 --root=//dev")
+			revert := r.snapshot()
+			r.lock(promote)
+			r.merge(r.locks("--upgrade --root=//dev"), revert)
+			r.lock("")
+			r.hasWidgets("dev 1.3.0; prod 1.0.0")
+			r.reports("prod: downgraded acme/widget 1.1.0 1.0.0 (merge)")
 		},
 		"our new constraint excludes their upgrade, so prod keeps our version": func(r *repository) {
 			r.merge(func() {
@@ -74,6 +84,16 @@ func TestMergeOfVersions(t *testing.T) {
 			}, r.locks("--upgrade --root=//dev"))
 			r.lock("")
 			r.hasWidgets("dev 1.2.0; prod 1.0.0")
+		},
+		"their exclusion is not idle, although we have upgraded past its release": func(r *repository) {
+			r.lock("--upgrade=acme/widget:1.1.0")
+			r.merge(r.locks("--upgrade"), func() {
+				r.exclude("acme/widget:1.1.0")
+				r.lock("")
+			})
+			r.lock("")
+			r.hasWidgets("dev 1.3.0; prod 1.3.0")
+			r.warnedBy()
 		},
 		"a hand-written entry gets the newer version of the two sides": func(r *repository) {
 			r.publish("acme/gadget 1.0.0", "acme/gadget 1.1.0", "acme/gadget 1.2.0", "acme/gadget 1.3.0")
