@@ -52,6 +52,15 @@ func TestMergeOfVersions(t *testing.T) {
 			r.hasWidgets("dev 1.3.0; prod 1.0.0")
 			r.reports("prod: downgraded acme/widget 1.1.0 1.0.0 (merge)")
 		},
+		"a revert that brings back an outdated pin of dev reports no upgrade of dev": func(r *repository) {
+			r.lock("--upgrade=acme/widget:1.1.0 --root=//dev")
+			revert := r.snapshot()
+			r.lock(promote)
+			r.merge(r.locks("--upgrade"), revert)
+			r.lock("")
+			r.hasWidgets("dev 1.3.0; prod 1.3.0")
+			r.reports()
+		},
 		"our new constraint excludes their upgrade, so prod keeps our version": func(r *repository) {
 			r.merge(func() {
 				r.root("prod", "acme/widget < 1.2")
