@@ -22,6 +22,7 @@ func TestDirectoryWithoutABackendGetsItsVersionsBack(t *testing.T) {
 				w.lockAndCommit()
 				w.git("checkout", "HEAD^", "--", name)
 				w.relock()
+				w.gate(0)
 				for dir, version := range versionOfEnvironment {
 					w.expectWidgetAndNet(dir, version)
 				}
@@ -44,6 +45,7 @@ func TestDirectoryWithoutABackendGetsItsCommitBack(t *testing.T) {
 			w.lockAndCommit()
 			w.write(dir+"/main.tf", call)
 			w.relock()
+			w.gate(0)
 			w.expectCommits("dev:tried prod:old", dir)
 		})
 	}

@@ -49,8 +49,7 @@ func NewPastCommit(f Files, read func() *State) *PastCommit {
 			if reason.Kind == wantedby.Required {
 				dir = f.directoryOf(reason)
 				add(p.required, source, dir)
-				address, _, _ := strings.Cut(reason.Detail, ": ") // module.app.module.net, if the call is in the local module app
-				p.isCalled[dir] = p.isCalled[dir] || strings.Contains(address, ".module.")
+				p.isCalled[dir] = p.isCalled[dir] || isOfCalledModule(reason)
 			} else {
 				dir = LockDirOf(DirectoryOf(reason.Place))
 			}
@@ -92,4 +91,11 @@ func (p *PastCommit) commitOf(dir, branch string) string {
 		return revisionOf(s.Facts, branch)
 	}
 	return ""
+}
+
+// isOfCalledModule reports whether a reason names a call in a local module that another directory has called. The address then has that
+// directory's block too, as in module.app.module.net.
+func isOfCalledModule(reason wantedby.Reason) bool {
+	address, _, _ := strings.Cut(reason.Detail, ": ")
+	return reason.Kind == wantedby.Required && strings.Contains(address, ".module.")
 }
