@@ -42,6 +42,5 @@ func (h *mergeHistory) callsEdited(dir, file string) bool {
 
 // lockMerged locks a merge that is in progress.
 func (h *mergeHistory) lockMerged(untouched []string) {
-	h.expectNoOfferTo(untouched, h.lockAsAdvised())
-	h.expectSecondLockIdle()
+	h.expectNoOfferTo(untouched, h.lockAsAdvised()+h.expectSecondLockIdle())
 }

@@ -13,7 +13,6 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/resolution"
 	"rules_tf_mirror/tools/internal/support/hub"
 	"rules_tf_mirror/tools/internal/support/printable"
-	"rules_tf_mirror/tools/internal/workspace/syncer"
 )
 
 // This file has the parts of a lock's report that compare it with HEAD and with the sides of a merge.
@@ -41,11 +40,7 @@ func describeSides(disputed []resolution.Disputed, tool provider.Tool) []string 
 	return lines
 }
 
-// describeEarlierChanges says that a run which writes files has started from other versions than HEAD has. Its report omits those changes.
-func describeEarlierChanges(flags lockFlags, r *syncer.LockReport) []string {
-	if !r.HasLeftHead || len(r.Written) == 0 { // summarize has the line then
-		return nil
-	}
-	return []string{"The locked versions differ from HEAD. To list the changes, run: " +
-		hub.LockCommandOf(flags.target, "--check", "--base=HEAD")}
+// describeLeftHead says that a run has started from other versions than HEAD has. The rest of its report omits those changes.
+func describeLeftHead(flags lockFlags) string {
+	return "The locked versions differ from HEAD. To list the changes, run: " + hub.LockCommandOf(flags.target, "--check", "--base=HEAD")
 }

@@ -8,14 +8,15 @@ import (
 
 // These invariants hold for each merge of TestMergeHistories and TestBranchHistories, once it is locked and before it is committed.
 
-// expectSecondLockIdle requires that a plain lock changes no file.
-func (w *team) expectSecondLockIdle() {
+// expectSecondLockIdle requires that a plain lock changes no file, and returns its report.
+func (w *team) expectSecondLockIdle() string {
 	w.Helper()
 	w.git("add", "-A")
 	said := w.lock(0)
 	if w.git("diff", "--name-only")+w.git("ls-files", "--others", "--exclude-standard") != "" {
 		w.Fatalf("a second lock has changed the merge:\n%s\n%s", said, w.git("diff"))
 	}
+	return said
 }
 
 var (

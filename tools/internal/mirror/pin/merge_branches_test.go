@@ -1,6 +1,9 @@
 package pin_test
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 // One side adds or renames a directory that follows a branch. The lock of each row is followed by one without --moved.
 func TestMergeOfAddedCallersOfABranch(t *testing.T) {
@@ -49,6 +52,26 @@ func TestMergeOfAddedCallersOfABranch(t *testing.T) {
 			}, r.locks(moveTo("b", "")))
 			r.lock("")
 			r.hasCommits("new a; dev b; qa b; prod b")
+		},
+	}.run(t, withBranch, func(r *repository) {
+		r.push(mainBranch, "a")
+		r.push(mainBranch, "b")
+	})
+}
+
+func TestDivergedBranchSparesDirectoriesWithAPinOnASide(t *testing.T) {
+	moveTo := func(commit, flags string) string { return "--upgrade=" + mainBranch + ":" + commit + " " + flags }
+	stories{
+		"the advice leaves out a directory that neither side has moved": func(r *repository) {
+			r.lock(moveTo("a", "--root=//prod"))
+			r.merge(r.locks(moveTo("a", "")), func() {
+				r.lock(moveTo("b", ""))
+				r.lock(moveTo("a", "--root=//prod"))
+			})
+			r.lock("")
+			advice := strings.Join(r.last.warnings["DivergedSources"], " ")
+			_, roots, _ := strings.Cut(advice, "' ")
+			r.expectSame("the advice selects", strings.Fields(roots), []string{"--root=//dev", "--root=//qa"})
 		},
 	}.run(t, withBranch, func(r *repository) {
 		r.push(mainBranch, "a")
