@@ -1,0 +1,48 @@
+package pin_test
+
+import "testing"
+
+// One side renames prod and gives it a commit, while the other upgrades all directories. The user resolves the conflict with the files of
+// the side that has the former name, so the working tree has no pin for the new one.
+func TestMergeOfARenamedDirectoryThatBothSidesHaveUpgraded(t *testing.T) {
+	merge := func(r *repository, renamed, shared string) {
+		r.merge(r.locks("--upgrade="+mainBranch+":"+shared), func() {
+			r.rename("prod", "live")
+			r.lock("--upgrade=" + mainBranch + ":" + renamed + " --root=//live")
+		})
+		r.mirror = r.merging.ours.mirror
+	}
+	stories{
+		"the pin is newer": func(r *repository) {
+			merge(r, "b", "a")
+			r.lock("")
+			r.hasCommits("live b; dev a; qa a")
+		},
+		"the pin is newer, and the merge is committed": func(r *repository) {
+			merge(r, "b", "a")
+			r.commit()
+			r.lock("")
+			r.hasCommits("live b; dev a; qa a")
+		},
+		"the shared commit is newer": func(r *repository) {
+			merge(r, "a", "b")
+			r.lock("")
+			r.hasCommits("live b; dev b; qa b")
+		},
+		"prod has been promoted past the pin": func(r *repository) {
+			r.lock("--upgrade=" + mainBranch)
+			r.lock("--upgrade=" + mainBranch + ":old --root=//prod")
+			r.merge(r.locks("--upgrade --root=//prod --like=//dev"), func() {
+				r.rename("prod", "live")
+				r.lock("--moved=prod=live")
+				r.lock("--upgrade=" + mainBranch + ":a --root=//live")
+			})
+			r.lock("--moved=prod=live")
+			r.lock("")
+			r.hasCommits("live b; dev b; qa b")
+		},
+	}.run(t, withBranch, func(r *repository) {
+		r.push(mainBranch, "a")
+		r.push(mainBranch, "b")
+	})
+}
