@@ -147,7 +147,7 @@ func (f FirstPin) Line(tool provider.Tool) string {
 
 // NewRoots returns the roots that have no rule, and continue none.
 func (rp Report) NewRoots() []*Target {
-	return filter(rp.Targets, func(t *Target) bool { return t.IsRoot && !rp.Now.hasRule(t) })
+	return filter(rp.Targets, func(t *Target) bool { return t.IsRoot && !rp.Now.knowsRule(t) })
 }
 
 // FirstPins returns the versions that roots have taken from others if the workspace has locked several that they allow, and those that
@@ -156,7 +156,7 @@ func (rp Report) FirstPins(committed map[string]Lists) []FirstPin {
 	all := []FirstPin{}
 	for _, t := range filter(rp.Targets, (*Target).hasState) {
 		var former Lists
-		if !rp.Now.hasRule(t) {
+		if !rp.Now.knowsRule(t) {
 			former = committed[t.Label]
 		}
 		isUnannounced := func(use Use) bool { // a lock file gives a root that returns an old version that it never had
@@ -208,7 +208,7 @@ func (rp Report) MovedModules() Moves {
 	}
 	for _, t := range rp.Targets {
 		isUnknown := before[t.Dir] == "" && !hasRoots[t.Dir]
-		if len(gone) > 0 && isUnknown && !t.IsRoot && t.IsValid() && rp.Now.hasRule(t) {
+		if len(gone) > 0 && isUnknown && !t.IsRoot && t.IsValid() && rp.Now.knowsRule(t) {
 			added[t.Dir] = rp.Now.requiredSources(mirrorjson.Required(config.Merge([]*config.Directory{t.Config}, rp.Now.Tool)))[t.Dir]
 		}
 	}

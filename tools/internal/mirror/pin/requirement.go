@@ -251,3 +251,7 @@ var (
 		return module.Source{}
 	})
 )
+
+// hasVersions reports whether a source has numbered releases, as a provider, a tool and a registry module do. Any other module, such as a
+// Git repository, is locked by its commit or its content hash.
+func hasVersions(source string) bool { return fact.IsRegistryModule(source) }
