@@ -1,0 +1,129 @@
+package syncer
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"rules_tf_mirror/tools/internal/format/mirrorjson"
+	"rules_tf_mirror/tools/internal/mirror/pin"
+	"rules_tf_mirror/tools/internal/support/git"
+	"rules_tf_mirror/tools/internal/workspace/buildgen"
+	"rules_tf_mirror/tools/internal/workspace/buildtree"
+	"rules_tf_mirror/tools/internal/workspace/rootset"
+)
+
+// gatherForLock reads the directories in the lock target's requirements, and the files that record their versions.
+func gatherForLock(ctx context.Context, o LockOptions, writes bool) (gathered, error) {
+	co, err := open(ctx, o.Options, o.MirrorJSON, writes)
+	if err != nil {
+		return gathered{}, err
+	}
+	required := parseRequirements(co, o.Requirements, o.Lock.DependencyLocks)
+	if o.MirrorJSON == "" {
+		for _, name := range required.lockFiles {
+			required.paths = append(required.paths, filepath.Dir(name))
+		}
+	}
+	r, err := rulesForLock(ctx, co, required)
+	if err != nil {
+		return gathered{}, err
+	}
+	if r.workspace != nil {
+		if err := r.workspace.Read(ctx, pin.Recorded(co.files(), co.dir)); err != nil {
+			return gathered{}, err
+		}
+	}
+	s, err := findScope(ctx, co, r, lockCommand, required)
+	if err != nil {
+		return gathered{}, err
+	}
+	switch merged, err := resolveLockFiles(ctx, co, slices.Concat(s.targets, r.units.Broken)); {
+	case err != nil:
+		return gathered{}, err
+	case len(merged) > 0:
+		again, err := gatherForLock(ctx, o, writes)
+		again.rules.resolved = r.resolved // their lists have the versions of both sides, and no conflict anymore
+		return again, err
+	}
+	selectable := s.targets
+	if o.isView {
+		selectable = slices.Concat(selectable, r.units.Broken)
+	}
+	if isFirst := o.templates == nil; isFirst { // the new commit of a nested stack may lack a unit that --root has named
+		if err := o.Upgrade.CheckPatterns(selectable); err != nil {
+			return gathered{}, err
+		}
+	}
+	g, err := gather(ctx, co, r, s, o.Upgrade)
+	g.again = func() (gathered, error) {
+		o.templates = r.units.Templates
+		return gatherForLock(ctx, o, writes)
+	}
+	return g, err
+}
+
+// rulesForLock returns the rules, which have a workspace if they list versions, or those of a requirement may.
+func rulesForLock(ctx context.Context, co checkout, required requirements) (r rules, err error) {
+	hasPatterns := len(required.patterns) > 0
+	if other := co.Lock.Request.MirrorJSON; other != "" && co.mirror.path == "" {
+		// The pins belong to the lock target that writes that file. The manifest lacks its entries if it has a conflict.
+		text, _ := mirrorjson.Read(co.abs(other))
+		r.hasUnread = git.FindConflict(text) != nil
+		if hasPatterns {
+			r.tree, err = buildtree.Load(ctx, buildtree.Options{Dir: co.dir, Tool: co.Lock.Request.Tool}, &buildtree.Findings{})
+			if err != nil {
+				return r, err
+			}
+			r = r.forLocking(co, required)
+		}
+		return r, nil
+	}
+	r, err = loadRules(ctx, co, buildgen.Options{IsCheck: !co.writes, OnlyPins: true})
+	switch {
+	case err != nil && hasPatterns, errors.Is(err, errUnpredictable):
+		return r, err
+	case err != nil:
+		return r.withProblems(co, []string{err.Error()}), nil
+	}
+	r = r.forLocking(co, required)
+	w := r.workspace
+	r.unmanaged = rootset.Unmanaged(w.Tree)
+	if hasPatterns { // a misspelled directive leaves nothing out
+		r.warnings = append(r.warnings, w.Errors...)
+	}
+	if co.mirror.path != "" { // only a generated mirror follows Terragrunt's sources
+		w.Warnings = nil // those of the walk are about targets, which only sync generates
+		if r.units, err = readUnits(ctx, co, r.tree, required, &w.Findings); err != nil {
+			return r, err
+		}
+		r.hasUnread = r.units.HasUnreadLocks
+		r.warnings = append(r.warnings, w.Warnings...)
+	}
+	isHidden := func(name string) bool { return r.hides(co.relative(name)) }
+	if !listsVersions(w) && !slices.ContainsFunc(required.paths, isHidden) {
+		r.workspace = nil
+		if !hasPatterns {
+			return r, nil
+		}
+	}
+	return r.withProblems(co, w.Problems), nil
+}
+
+// withProblems notes what could not be read of the BUILD files. Only a generated mirror is pruned.
+func (r rules) withProblems(co checkout, problems []string) rules {
+	if co.mirror.path == "" {
+		return r
+	}
+	for _, problem := range problems {
+		r.hasUnread = true
+		r.warnings = append(r.warnings, problem+"\n  Until this is fixed, its root modules are not upgraded and nothing is pruned")
+	}
+	return r
+}
+
+func listsVersions(w *buildgen.Workspace) bool {
+	return len(w.Built()) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(rootset.WrittenLists(w.Tree))), pin.Lists.HasVersions)
+}
