@@ -1,0 +1,41 @@
+package pin
+
+import "slices"
+
+// A tracked .terraform.lock.hcl comes before a directory's pins. An untracked file comes after them, because other checkouts do not have
+// it. This file answers the two questions about such a file that depend on the records: whether the directory has pins to which the file
+// yields, and whether other targets may take the file's versions.
+//
+// So a directory with pins has the same versions in every checkout, whatever untracked file it has there.
+//
+// For example, a pattern matches dev and prod, and both are locked at widget 1.0.0. A plain "terraform init -upgrade" leaves an untracked
+// .terraform.lock.hcl with 1.2.0 in dev. dev keeps 1.0.0, and prod is not offered 1.2.0 either.
+
+// hasPins reports whether a directory or one of its roots has its provider versions recorded outside the lock file, or is going to.
+func (s *State) hasPins(dir *Target) bool {
+	isListed := func(t *Target) bool { return t.Listed }
+	switch {
+	case dir.isPlainUnit(): // mirror_json only repeats the lock file of such a unit
+		return false
+	case dir.Directory().IsMatched: // under a pattern, mirror_json records the versions even without a pin
+		return true
+	case slices.ContainsFunc(dir.withRoots(), isListed):
+		return true
+	}
+	isPinned := func(use Use) bool { return s.pinAt(place{holder: dir.Dir, source: use.Source}) != "" }
+	return slices.ContainsFunc(dir.required(s.Tool), isPinned)
+}
+
+// sharesLockedVersions reports whether the versions in a directory's lock file count as locked in the workspace, so that other targets may
+// take them. That needs a directory whose rule lists its versions, and a file that is tracked or is about to be adopted.
+func (s *State) sharesLockedVersions(t *Target) bool {
+	switch {
+	case t.IsRoot: // the lock file belongs to the root's directory
+		return false
+	case !t.Listed, t.Lock.IsIgnored:
+		return false
+	case t.Lock.IsUntracked: // a directory that has no list yet is new, and its first list adopts the versions of the file
+		return s.Lists[t.Label].IsAbsent()
+	}
+	return true
+}
