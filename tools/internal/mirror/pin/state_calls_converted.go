@@ -43,7 +43,7 @@ func (s *State) beforeConversion(t *Target, use Use) []string {
 		use.Call.Site = former.site
 	}
 	holders := cmp.Or(t.peer, t).holders() // if a new unit keeps some *.tf files of the directory, its peer has the directory's pins
-	return only(cmp.Or(highest(s.firstRecord(holders, use)), s.ofConstraint(use.Requirement)))
+	return only(cmp.Or(highest(s.firstPin(holders, use)), s.ofConstraint(use.Requirement)))
 }
 
 // formerCall is a call as mirror_json would have recorded it before a conversion.

@@ -13,8 +13,8 @@ import "slices"
 // For example, dev lists only 1.1.0 of acme/net/aws, so all its calls have that version. prod lists 1.0.0 and 1.1.0, and mirror_json gives
 // 1.0.0 to its module.old. If prod renames its other call, that call gets 1.1.0, which is the only version that is left.
 
-// ofCall returns which of the listed versions of a module a call has. It returns several if nothing tells them apart.
-func (s *State) ofCall(t *Target, use Use, listed []string) []string {
+// listedVersionOfCall returns which of the listed versions of a module a call has. It returns several if nothing tells them apart.
+func (s *State) listedVersionOfCall(t *Target, use Use, listed []string) []string {
 	if known := s.knownOfCall(t, use, listed); len(known) > 0 {
 		return known
 	}

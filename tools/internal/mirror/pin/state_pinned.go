@@ -67,7 +67,7 @@ func (s *State) ofList(t *Target, use Use) (versions []string, isDecided bool) {
 	case len(listed) == 0:
 		return nil, !isOpen
 	case len(listed) > 1 && use.Kind == Module: // the list does not say which call has which version
-		return s.ofCall(t, use, listed), true
+		return s.listedVersionOfCall(t, use, listed), true
 	}
 	return listed, true
 }
@@ -89,7 +89,7 @@ func (s *State) recorded(t *Target, use Use) []string {
 		// a pin only tells which call has which version.
 		holders = append(holders, packageOf(t.Label))
 	}
-	if recorded := s.firstRecord(holders, use); len(recorded) > 0 {
+	if recorded := s.firstPin(holders, use); len(recorded) > 0 {
 		return recorded
 	}
 	if use.Kind == Module {
@@ -98,11 +98,11 @@ func (s *State) recorded(t *Target, use Use) []string {
 	return nil
 }
 
-// firstRecord returns the pin of a use from the first holder that has such a pin.
+// firstPin returns the pin of a use from the first holder that has such a pin.
 //
 // One site can have several pins, because each instance of a local module may compute another constraint for the same call. The use gets
 // the newest pin that its constraint allows, or else the last pin in the file.
-func (s *State) firstRecord(holders []string, use Use) []string {
+func (s *State) firstPin(holders []string, use Use) []string {
 	for _, holder := range holders {
 		if at := (place{holder, use.Source, use.Call.Site}); s.pinAt(at) != "" {
 			return only(cmp.Or(use.Newest(s.pins[at]), s.pinAt(at)))
@@ -157,7 +157,7 @@ func (s *State) implied(t *Target, use Use, existed bool) []string {
 			return only(version)
 		}
 	}
-	if !existed && len(s.named(t, use)) == 0 {
+	if !existed && len(s.entriesNaming(t, use)) == 0 {
 		return nil
 	}
 	if own := s.ownEntries(t, use); len(own) > 0 {
@@ -209,7 +209,7 @@ func (s *State) beforeSwitch(t *Target, use Use) []string {
 	if counterpart.Source == "" {
 		return nil
 	}
-	hasRecord := func(use Use) bool { return len(s.named(t, use)) > 0 || s.hasOwnVersion(t, use) }
+	hasRecord := func(use Use) bool { return len(s.entriesNaming(t, use)) > 0 || s.hasOwnVersion(t, use) }
 	if hasRecord(use) || !hasRecord(counterpart) {
 		return nil
 	}

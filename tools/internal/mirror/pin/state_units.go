@@ -26,7 +26,7 @@ func (s *State) ofJoinedUnit(t *Target, use Use) string {
 func (s *State) namesUnit(t *Target, use Use) bool {
 	entries := s.mentions[place{holder: t.LockDir(), source: use.Source}]
 	exact := s.ofExactEntry(t, use)
-	pins := s.firstRecord([]string{t.Dir, t.LockDir()}, use)
+	pins := s.firstPin([]string{t.Dir, t.LockDir()}, use)
 	return len(entries)+len(exact)+len(pins) > 0
 }
 
@@ -46,6 +46,6 @@ func (s *State) ofTemplate(t *Target, use Use) string {
 		return ""
 	}
 	dir := path.Dir(t.Unit.Template)
-	pinned := highest(s.firstRecord([]string{dir, t.Unit.Template}, use))
+	pinned := highest(s.firstPin([]string{dir, t.Unit.Template}, use))
 	return use.Newest(only(cmp.Or(pinned, s.versionIn(dir, use.Source))))
 }
