@@ -46,3 +46,30 @@ func TestMergeOfARenamedDirectoryThatBothSidesHaveUpgraded(t *testing.T) {
 		r.push(mainBranch, "b")
 	})
 }
+
+// The other side has not changed prod, so its commit does not compete with the rollback.
+func TestMergeOfARenamedDirectoryThatOneSideHasRolledBack(t *testing.T) {
+	merge := func(r *repository) {
+		r.lock("--upgrade=" + mainBranch + ":a")
+		r.merge(r.locks("--upgrade="+mainBranch+":b --root=//dev"), func() {
+			r.rename("prod", "live")
+			r.lock("--upgrade=" + mainBranch + ":old --root=//live")
+		})
+		r.mirror = r.merging.ours.mirror // the user has resolved the conflict with the file that lacks the pin of live
+	}
+	stories{
+		"a plain lock restores the rollback": func(r *repository) {
+			merge(r)
+			r.lock("")
+			r.hasCommits("live old; dev b; qa a")
+		},
+		"so does a lock with --moved": func(r *repository) {
+			merge(r)
+			r.lock("--moved=prod=live")
+			r.hasCommits("live old; dev b; qa a")
+		},
+	}.run(t, withBranch, func(r *repository) {
+		r.push(mainBranch, "a")
+		r.push(mainBranch, "b")
+	})
+}
