@@ -5,8 +5,9 @@ load("//tf/private:facts.bzl", "EXTENSION_ID", "member")
 visibility(["//tf/..."])
 
 # The extension cannot tell which command runs it. That is usually the lock target, so this text advises no command.
+# Nor can it tell whether Bazel will write the file, which --lockfile_mode=off prevents.
 # It names the flag, because Bazel's own error is one line of many KB.
-_RESOLVING = """MODULE.bazel.lock does not record {names} yet. Querying the registries. Commit the updated file.
+_RESOLVING = """MODULE.bazel.lock does not record {names} yet. Querying the registries. If the file changes, commit it.
 --lockfile_mode=error fails until a run with --lockfile_mode=update has updated the file."""
 
 _RETRYING = """{names} failed to resolve earlier. Retrying.
