@@ -8,31 +8,35 @@ import (
 	"rules_tf_mirror/tools/internal/format/mirrorjson"
 )
 
-// This file decides the version of a directory without a rule that a side of a merge lacks.
+// This file decides the version of a directory that is missing on a side of a merge. It applies only if the directory has no Bazel rule.
 //
 // If only one side has the directory, that side has usually added or renamed it, and no file says which. A lock with --moved finds the
 // directory under its former name on the other side, and needs nothing from this file. But the check and later locks get no --moved.
 //
-// Rule: the sides are merged as in merge.go. The side that lacks the directory is treated as giving it the version of that side's entry
-// for the directory's constraint, if there is such an entry. A squash merge or a clean rebase would give the directory that version too.
+// Rule: the sides are merged as in merge.go. Where the base or a side lacks the directory, it counts with the version of its entry for the
+// directory's constraint, if it has such an entry. A squash merge or a clean rebase would give the directory that version too.
 //
-// As an exception, the directory keeps its version in the working tree if:
+// As an exception, the directory keeps its version in the working tree in three cases:
 //
-//  1. a lock with --moved would choose that version, for any directory that is gone;
-//  2. the side with the directory has pinned that version, and no directory that is gone had it at the base; or
-//  3. the side with the directory has no pin, and the working tree has one.
+//  1. For at least one directory that is gone, a lock with --moved from that directory would choose this version.
+//  2. The side with the directory has pinned this version, and no directory that is gone had it at the base. The pin was then chosen for
+//     this directory, so the other side's change of the entry does not apply to it.
+//  3. The side with the directory has no pin, and the working tree has one. A lock has then written the pin after Git combined the sides.
 //
 // A directory is gone if the side with the new directory has renamed or deleted it, while the base and the other side have it.
 // For a directory that both sides lack, see isLockedAfterMerge.
 //
-// Guarantee: after a lock with --moved, the check and the next lock keep the version that it has chosen.
+// Guarantee: after a lock with --moved, the check and the next lock keep the version that it has chosen, unless the winner of the merge is
+// excluded. Case 1 ignores exclusions, so it does not recognize the version that the lock has taken instead.
 //
-// Example: dev has widget 1.0.0, and prod has 1.3.0. Our side renames prod to live, while their side rolls prod back to 1.1.0. A lock with
-// --moved=prod=live gives live 1.1.0. The next lock cannot know that live was prod, and would take 1.3.0 for a change by our side. But prod
-// is gone, and its rename would result in 1.1.0, so live keeps that version by case 1.
+// Example: the entry selects dev's widget 1.0.0, and prod is pinned to 1.3.0. Our side renames prod to live, while their side rolls prod
+// back to 1.1.0. A lock with --moved=prod=live gives live 1.1.0. The next lock cannot know that live was prod. It counts the entry's 1.0.0
+// for the base and their side, and would mistake our 1.3.0 for an upgrade. But prod is gone, and its rename would result in 1.1.0, so live
+// keeps that version by case 1.
 
-// keepsPin reports whether a directory that a side lacks keeps its version in the working tree. If not, Merge.recover decides.
-func (m *Merge) keepsPin(t *Target, use Use, now *State) bool {
+// keepsVersionOfAdded reports whether a directory that a side lacks keeps its version in the working tree, pinned or not. If it does not,
+// Merge.mergedVersion decides.
+func (m *Merge) keepsVersionOfAdded(t *Target, use Use, now *State) bool {
 	if m == nil || t.HasRule() {
 		return false
 	}
@@ -55,7 +59,8 @@ func (m *Merge) keepsPin(t *Target, use Use, now *State) bool {
 // isLockedAfterMerge reports whether a directory that both sides lack has got its version after Git combined the sides. The versions of
 // the sides are then outdated for that directory.
 func (m *Merge) isLockedAfterMerge(t *Target, use Use, now *State) bool {
-	// Either a lock has recorded the directory, or it takes its version from a merge commit in which every entry has a version.
+	// If mirror_json names the directory, a lock has recorded it. Otherwise its version comes from the entries. Those are settled once the
+	// merge is committed with a mirror_json and a lockfile that agree.
 	isLocked := now.names(t, use) || m.hasCompleteCommit()
 	// A commit also lacks the directories in a Git submodule. If a side's mirror_json names the directory, it is older than the merge.
 	return isLocked && !m.Ours.names(t, use) && !m.Theirs.names(t, use)
@@ -104,15 +109,16 @@ func (a addedUse) isResultOfRename(winner func(sides) string) bool {
 	return false
 }
 
-// hasChosenPin is cases 2 and 3 of the exception. It reports whether the working tree has a version pinned for this directory.
+// hasChosenPin is cases 2 and 3 of the exception. It reports whether the working tree's version comes from a pin that was made for this
+// directory, as opposed to a pin that a renamed directory has brought along.
 func (a addedUse) hasChosenPin() bool {
 	switch {
 	case len(a.ownPin) == 0:
-		return a.isPinnedNow // Git cannot have taken that pin from a side, so a lock has written it
+		return a.isPinnedNow // Git cannot have taken that pin from a side, so a lock has written it (case 3)
 	case !slices.Equal(a.now, a.ownPin):
 		return false // Git may have dropped the side's pin
 	}
-	// If prod was pinned to 1.0.0 and is renamed to live, the pin comes along. It must not hide the other side's upgrade of prod.
+	// Case 2. If prod was pinned to 1.0.0 and is renamed to live, the pin comes along. It must not hide the other side's upgrade of prod.
 	return !a.hasVersionOfGoneDirectory()
 }
 
@@ -129,8 +135,8 @@ func (a addedUse) hasVersionOfGoneDirectory() bool {
 // goneUse has the versions of one source in a directory that only one side has renamed or deleted: the version at the base, and the
 // version on the other side, which still has the directory.
 //
-// A version is "" if that commit's mirror_json does not name the directory with the source. That includes a call in a local module unless
-// the call is pinned, because mirror_json does not say which directories call the local module.
+// A version is "" if that commit's mirror_json does not name the directory with the source. For example, if prod calls a remote module
+// only through modules/app, the entry names modules/app. prod then has a version here only if it has a pin.
 type goneUse struct{ source, base, other string }
 
 // goneFrom returns the directories that only the given side has renamed or deleted, grouped by their versions.

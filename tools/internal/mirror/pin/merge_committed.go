@@ -20,8 +20,8 @@ import (
 // While the merge is in progress, each function of this file returns false. The parameter now is the version in the working tree.
 // Only a single version can be the user's choice: several are an unresolved conflict, and none means that Git has dropped the entry.
 
-// isEdited reports whether the working tree has another version than the merge commit. versionIn finds the version in a commit.
-func (m *Merge) isEdited(now []string, versionIn func(*State) []string) bool {
+// hasChangedVersion reports whether the working tree has another version than the merge commit. versionIn finds the version in a commit.
+func (m *Merge) hasChangedVersion(now []string, versionIn func(*State) []string) bool {
 	if !m.hasCompleteCommit() || len(now) != 1 {
 		return false
 	}
@@ -33,23 +33,23 @@ func (m *Merge) isEdited(now []string, versionIn func(*State) []string) bool {
 // commit's mirror_json and lockfile contradict each other, so a comparison with them does not show what the user has changed.
 func (m *Merge) hasCompleteCommit() bool { return m.Committed != nil && m.Committed.isComplete }
 
-// isReconfigured reports whether the configuration of a target, or of a local module that it calls, was edited after the merge commit.
+// hasChangedConfig reports whether the configuration of a target, or of a local module that it calls, was edited after the merge commit.
 // Such an edit has the same result as after any other commit: a looser constraint changes no version, and a stricter constraint does not
 // bring back the version of a side.
-func (m *Merge) isReconfigured(t *Target, now []string) bool {
+func (m *Merge) hasChangedConfig(t *Target, now []string) bool {
 	if len(now) != 1 {
 		return false
 	}
 	return m.Edited[t.Dir] || slices.ContainsFunc(t.Config.Local, func(call config.Call) bool { return m.Edited[call.Dir] })
 }
 
-// hasLeftEntry reports whether a directory that a side lacks has another constraint than in the merge commit. The upgrade of a remote
-// module can cause that without an edit of the directory's files, so isReconfigured does not notice it.
+// hasChangedConstraint reports whether a directory that a side lacks has another constraint than in the merge commit. The upgrade of a
+// remote module can cause that without an edit of the directory's files, so hasChangedConfig does not notice it.
 //
 // Suppose that our side adds qa with widget 1.0.0 and dev's constraint, while their side upgrades the entry for that constraint to 1.1.0.
 // The merge gives qa the 1.1.0 of their entry (see merge_added.go). Then a module's upgrade changes qa's constraint. Their side has no
 // entry for the new constraint, so merging the sides again would take qa back to 1.0.0.
-func (m *Merge) hasLeftEntry(t *Target, use Use, now []string) bool {
+func (m *Merge) hasChangedConstraint(t *Target, use Use, now []string) bool {
 	if !m.hasCompleteCommit() || len(now) != 1 {
 		return false
 	}
@@ -76,5 +76,5 @@ func (m *Merge) isAfterMerge(e Entry) bool {
 	if m.Ours.Facts[e.Key()] == nil && m.Theirs.Facts[e.Key()] == nil { // neither side has selected a version for the entry
 		return true
 	}
-	return m.isEdited(only(e.Version), func(s *State) []string { return only(e.Selected(s.Facts)) })
+	return m.hasChangedVersion(only(e.Version), func(s *State) []string { return only(e.Selected(s.Facts)) })
 }
