@@ -92,3 +92,14 @@ func TestRunWithoutChangesAdvisesNoCommand(t *testing.T) {
 	f.equal("after it", false, advises())
 	f.equal("after a change", true, advises("--version=1.9.5"))
 }
+
+func TestNextCommandIsShortIfItIsOnPath(t *testing.T) {
+	f, other := newFixture(t, nil), newFixture(t, nil)
+	isShort := func(f *fixture) bool { return strings.HasSuffix(f.install(), "    "+lockCommand+"\n") }
+	f.equal("without the scripts on PATH", false, isShort(f))
+	t.Setenv("PATH", filepath.Dir(f.scriptOf(lockCommand))+":"+os.Getenv("PATH"))
+	f.equal("with them", true, isShort(f))
+	f.equal("with those of another repository", false, isShort(other))
+	t.Setenv(shortcommand.WorkspaceVariable, f.dir)
+	f.equal("inside with_mirror", false, isShort(f))
+}

@@ -58,14 +58,17 @@ func originOf(ctx context.Context, checkout string) (o origin) {
 	return o
 }
 
+const askForOrigin = "The installer found no URL for rules_tf_mirror. Ask whoever ran it, whom `git log -- " + archiveDir + "` shows."
+
+// String ends the README's last sentence.
 func (o origin) String() string {
 	switch {
 	case o.commit == "":
-		return "the copy of rules_tf_mirror from which the installer was run"
+		return "the copy of rules_tf_mirror from which the installer was run.\n\n" + askForOrigin
 	case o.repository == "":
-		return fmt.Sprintf("rules_tf_mirror, at commit `%s`", o.commit)
+		return fmt.Sprintf("rules_tf_mirror, at commit `%s`.\n\n%s", o.commit, askForOrigin)
 	}
-	return fmt.Sprintf("the Git repository `%s`, at commit `%s`", o.repository, o.commit)
+	return fmt.Sprintf("the Git repository `%s`, at commit `%s`.", o.repository, o.commit)
 }
 
 // scpAddress matches Git's short form for SSH, as in git@github.com:acme/rules_tf_mirror.git.
