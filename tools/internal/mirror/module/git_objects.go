@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/format/filekind"
 )
 
 // NeedsGitObjects reports whether Terragrunt needs the real commit of the template in a folder. With update_source_with_cas, the unit runs
@@ -35,7 +36,8 @@ func (r *run) addGitObjects(ctx context.Context, t *fact.Template, s Source, com
 		// This is no error, because the providers of the template's units can be locked, and plain Terragrunt can generate them.
 		if err := CheckRecreation(s.git.ref, commit, objects.Commit, dir); err != nil {
 			r.Source.Warn(fmt.Sprintf("with_mirror cannot generate stacks from %s. A template needs its real commit, "+
-				"as for update_source_with_cas, but %v.\n%s", Shown(s.Package), err, ListedAdvice))
+				"as for update_source_with_cas, but %v.\nTo leave these templates unlocked, add this line to the BUILD file beside "+
+				"each %s in your repository that uses them: # tf:terragrunt listed", Shown(s.Package), err, filekind.StackFile))
 		}
 		return objects, nil
 	})

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"rules_tf_mirror/tests/fakes/registry"
@@ -92,6 +93,9 @@ func TestLockingWarnsOfWhatAGenerationRefuses(t *testing.T) {
 		err = module.CheckRecreation(ref, commit, module.KnownVersion(w.Facts, w.Tool, call, "").Template.Commit, dir)
 		if errors.Is(err, module.ErrCannotRecreate) != c.isRefused || (len(warnings) == 1) != c.isRefused {
 			t.Errorf("%s: a generation gets %v, and locking has the warnings %q", name, err, warnings)
+		}
+		if strings.Contains(fmt.Sprint(warnings), "terragrunt.stack.hcl") != c.isRefused {
+			t.Errorf("%s: a warning must say where its directive goes, got %q", name, warnings)
 		}
 	}
 }

@@ -16,7 +16,8 @@ import (
 var ErrCannotRecreate = errors.New("the commit cannot be recreated")
 
 // ListedAdvice is the cure for ErrCannotRecreate that needs no change to the template's repository.
-const ListedAdvice = "To leave the stack's templates unlocked, add this line to the BUILD file beside it: # tf:terragrunt listed"
+const ListedAdvice = "To leave the stack's templates unlocked, add this line to the BUILD file beside its terragrunt.stack.hcl: " +
+	"# tf:terragrunt listed"
 
 // CheckRecreation returns ErrCannotRecreate unless a commit's object and the files of its package in dir make up the commit that a ref
 // names. Locking and generating both ask it, so that locking reports what a generation would refuse.
