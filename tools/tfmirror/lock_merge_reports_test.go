@@ -78,6 +78,22 @@ func TestMergeNamesTheVersionsThatDiffer(t *testing.T) {
 	}
 }
 
+// The two files come from different sides, so the run writes an entry for a version that does not change.
+func TestMergeExplainsTheEntriesThatItWrites(t *testing.T) {
+	w := newThreeStageTeam(t)
+	w.diverge(func() {
+		w.publishWidgetAndNet("1.1.0")
+		w.lock(0, "--upgrade="+sourceNamed("widget"), "--root=//qa")
+	}, func() {
+		w.publishWidgetAndNet("1.2.0")
+		w.lock(0, "--upgrade", "--root=//dev")
+	})
+	w.conflict("merge", "main")
+	w.take("--ours", bazelLock)
+	w.take("--theirs", "providers.json")
+	w.expectMentions(w.lock(0), map[string]int{"widget 1.2.0: the merge ": 1, "recorded anew": 0})
+}
+
 func TestMergeNamesTheCommitsThatDiffer(t *testing.T) {
 	w := newBranchTeam(t, "dev", "qa")
 	w.diverge(func() { w.upgradeTo("older", "dev", "qa") }, func() { w.upgradeTo("newer", "dev") })

@@ -25,6 +25,9 @@ func (rp Report) WithoutRepairs(changes []resolution.Change, m Mirror, facts fac
 	})
 }
 
+// IsMerging reports whether a merge is in progress.
+func (rp Report) IsMerging() bool { return rp.Merge.isInProgress() }
+
 // Disputed returns the versions that differ between the sides of a merge in progress, for the directories that both sides have.
 func (rp Report) Disputed(m Mirror, facts fact.Facts) []resolution.Disputed {
 	if !rp.Merge.isInProgress() {
