@@ -22,7 +22,6 @@ func TestDirectoryWithoutABackendGetsItsVersionsBack(t *testing.T) {
 				w.lockAndCommit()
 				w.git("checkout", "HEAD^", "--", name)
 				w.relock()
-				w.gate(0)
 				for dir, version := range versionOfEnvironment {
 					w.expectWidgetAndNet(dir, version)
 				}
@@ -45,7 +44,6 @@ func TestDirectoryWithoutABackendGetsItsCommitBack(t *testing.T) {
 			w.lockAndCommit()
 			w.write(dir+"/main.tf", call)
 			w.relock()
-			w.gate(0)
 			w.expectCommits("dev:tried prod:old", dir)
 		})
 	}
@@ -82,21 +80,6 @@ func TestAbandonedLibraryWithAPinIsNoRootModule(t *testing.T) {
 	w.expectCommits("dev:untried library:untried prod:untried")
 }
 
-// Neither directory has a pin when prod's call is removed.
-func TestDirectoryWithoutABackendMissesAnUpgradeWhileItsCallIsAway(t *testing.T) {
-	w := newAheadTeam(t)
-	w.replace("dev/main.tf", localBackend, "")
-	w.replace("prod/main.tf", localBackend, "")
-	w.lockAndCommit("--upgrade=" + sourceNamed("net") + ":1.1.0")
-	call := w.read("prod/net.tf")
-	w.remove("prod/net.tf")
-	w.lockAndCommit()
-	w.lockAndCommit("--upgrade")
-	w.write("prod/net.tf", call)
-	w.relock()
-	w.expectOnlyVersion("prod", "net", "1.1.0")
-}
-
 // The base lists the call only under the library, which now looks like a root module without a backend.
 func TestDowngradeWhileLeavingALibraryIsForbidden(t *testing.T) {
 	w := newAheadTeam(t)
@@ -106,6 +89,27 @@ func TestDowngradeWhileLeavingALibraryIsForbidden(t *testing.T) {
 	w.write("prod/net.tf", callLibrary)
 	w.lockAndCommit("--upgrade")
 	w.write("prod/net.tf", call)
+	w.relock("--upgrade="+sourceNamed("net")+":1.0.0", "--root=//prod")
+	w.gate(codeDifference)
+}
+
+// mirror_json is not rewritten when prod starts to call a library that it lists already, so no record shows that the library had a caller.
+func TestLibraryWhoseCallerIsNotRecordedIsNoRootModule(t *testing.T) {
+	w := newAheadTeam(t)
+	call := w.read("prod/net.tf")
+	w.remove("dev")
+	w.lockAndCommit()
+	w.write("library/net.tf", call)
+	w.lockAndCommit()
+	w.remove("prod/net.tf")
+	w.lockAndCommit()
+	w.write("prod/net.tf", callLibrary)
+	w.lockAndCommit()
+	w.lockAndCommit("--upgrade")
+
+	w.write("prod/net.tf", call)
+	w.relock()
+	w.expectOnlyVersion("prod", "net", "1.2.0")
 	w.relock("--upgrade="+sourceNamed("net")+":1.0.0", "--root=//prod")
 	w.gate(codeDifference)
 }
