@@ -58,7 +58,7 @@ func originOf(ctx context.Context, checkout string) (o origin) {
 	return o
 }
 
-const askForOrigin = "The installer found no URL for rules_tf_mirror. Ask whoever ran it, whom `git log -- " + archiveDir + "` shows."
+const askForOrigin = "The installer found no URL for rules_tf_mirror. Ask the person who committed this file."
 
 // String ends the README's last sentence.
 func (o origin) String() string {

@@ -91,7 +91,7 @@ func TestMergeExplainsTheEntriesThatItWrites(t *testing.T) {
 	w.conflict("merge", "main")
 	w.take("--ours", bazelLock)
 	w.take("--theirs", "providers.json")
-	w.expectMentions(w.lock(0), map[string]int{"widget 1.2.0: the merge ": 1, "recorded anew": 0})
+	w.expectMentions(w.lock(0), map[string]int{"widget 1.2.0: its entry ": 1, "recorded anew": 0})
 }
 
 func TestMergeNamesTheCommitsThatDiffer(t *testing.T) {

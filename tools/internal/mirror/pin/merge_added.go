@@ -11,7 +11,8 @@ import (
 // This file decides the version of a directory that is missing on a side of a merge. It applies only if the directory has no Bazel rule.
 //
 // If only one side has the directory, that side has usually added or renamed it, and no file says which. A lock with --moved finds the
-// directory under its former name on the other side, and needs nothing from this file. But the check and later locks get no --moved.
+// directory under its former name on the other side, and needs nothing from this file. But the check and later locks usually run
+// without --moved.
 //
 // Rule: the sides are merged as in merge.go. Where the base or a side lacks the directory, it counts with the version of its entry for the
 // directory's constraint, if it has such an entry. A squash merge or a clean rebase would give the directory that version too.
