@@ -106,6 +106,16 @@ func TestRecallOfVersions(t *testing.T) {
 			r.has("prod", both("1.0.0"))
 			r.has("dev", both("1.1.0"))
 		},
+		"a new caller of a library has had no version, so it does not get the pin of the library": func(r *repository) {
+			r.library("library", widgetAndNet)
+			r.root("dev", widget+"; ../library")
+			r.lock("")
+			r.lockAndCommit("--upgrade=acme/net/aws:1.1.0 --root=//dev --root=//library")
+			r.root("qa", widget+"; other=../library")
+			r.lock("")
+			r.has("qa", both("1.0.0"))
+			r.has("dev", both("1.1.0"))
+		},
 		"a shallow clone has no earlier version": func(r *repository) {
 			removeAndRestore(r, "dev")
 			r.forgetHistory()
