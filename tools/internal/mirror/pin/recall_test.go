@@ -309,3 +309,37 @@ func TestRecallOfCommits(t *testing.T) {
 		},
 	}.run(t, withDevAheadOnABranch)
 }
+
+// dev calls the library under another block name than prod, so mirror_json does not have its call while dev is away.
+func TestRecallUnderAnotherBlockName(t *testing.T) {
+	addDev := func(r *repository) { r.root("dev", widget+"; other=../library") }
+	stories{
+		"dev returns with its pin": func(r *repository) {
+			addDev(r)
+			r.lock("")
+			r.lockAndCommit("--upgrade=acme/net/aws:1.1.0 --root=//dev")
+			removeAndRestore(r, "dev")
+			r.lock("")
+			r.has("dev", "acme/widget 1.0.0; acme/net/aws 1.1.0")
+			r.has("prod", both("1.0.0"))
+		},
+		"a root module returns with the versions of its list": func(r *repository) {
+			addDev(r)
+			r.environments("dev", "e")
+			r.lock("")
+			r.lockAndCommit("--upgrade=acme/net/aws:1.1.0 --root=//dev:e")
+			r.remove("dev")
+			r.lock("")
+			r.restore("dev")
+			r.lock("")
+			r.has("//dev:e", "acme/widget 1.0.0; acme/net/aws 1.1.0")
+			r.has("prod", both("1.0.0"))
+		},
+	}.run(t, func(r *repository) {
+		r.publish(elements(both("1.0.0"))...)
+		r.library("library", widgetAndNet)
+		r.root("prod", "../library")
+		r.lockAndCommit("")
+		r.publish(elements(both("1.1.0"))...)
+	})
+}
