@@ -133,6 +133,13 @@ func InDir(top, dir string) ([]Choice, error) {
 	return choices, err
 }
 
+// Overridden returns what the other version files of a choice's directory ask for its tool. InDir omits those choices.
+func Overridden(top string, winner Choice) []Choice {
+	dir, _ := DirOf(winner.File)
+	all, _ := readAll(top, dir, formats, func(c Choice) bool { return c.Tool == winner.Tool }) // InDir reports the errors
+	return slices.DeleteFunc(all, func(c Choice) bool { return c.File == winner.File })
+}
+
 // readAll returns the wanted choices of a directory's files, in order of precedence.
 func readAll(top, dir string, formats []format, isWanted func(Choice) bool) ([]Choice, error) {
 	var choices []Choice
