@@ -201,6 +201,15 @@ func matchesAny(patterns []string, name string) bool {
 	})
 }
 
+// sharedWorkspaceNotes are for a workspace whose lock file also changes for reasons other than Terraform.
+func sharedWorkspaceNotes(s survey) []string {
+	if s.isNewToBazel {
+		return nil
+	}
+	return []string{"In CI, pass --forbid-downgrade to the check, because resolving a conflict in MODULE.bazel.lock can undo an upgrade.\n" +
+		"Installing in a subdirectory instead would avoid sharing that file, and waiting for your builds."}
+}
+
 // dependentsNotes are for a module with a name, which another can depend on.
 func dependentsNotes(m module) []string {
 	if !slices.ContainsFunc(m.calls("module"), func(c call) bool { return c.Attr("name") != nil }) {
