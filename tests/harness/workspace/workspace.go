@@ -63,8 +63,10 @@ func (w *Workspace) Run(ctx context.Context, command string, args ...string) (Re
 		}
 		line = append(line, w.Flags...)
 	}
-	if command == "mod" || command == "query" { // they run no action, and reject the sandbox's options
-		line = slices.DeleteFunc(line, func(flag string) bool { return strings.HasPrefix(flag, "--sandbox_") })
+	if command == "mod" || command == "query" { // they run no action, and reject the options of actions
+		line = slices.DeleteFunc(line, func(flag string) bool {
+			return strings.HasPrefix(flag, "--sandbox_") || flag == "--incompatible_strict_action_env"
+		})
 	}
 	line = append(line, args...)
 
