@@ -16,6 +16,7 @@ import (
 	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/fact"
+	"rules_tf_mirror/tools/internal/mirror/moduletest"
 	"rules_tf_mirror/tools/internal/serve/stage"
 )
 
@@ -36,18 +37,29 @@ type committedLock struct {
 	hasSurplus bool // an h1: hash of no package
 }
 
-// adoption is a repository with committed lock files, before its first lock.
+// staleExamples are directories that nobody has run for years, and that cannot be locked.
+var staleExamples = []struct{ file, text string }{
+	{"main.tf", "module {"},
+	{"main.tf", moduletest.Call("gone", "../gone", "")},
+	{"main.tf", needs("gone", "~> 1.0")},
+	{"main.tf", needs("demo", "~> 0.1")},
+	{"main.tf", needs("gonenet", "~> 1.0")},
+	{"terragrunt.hcl", deploys(registrySource("gonenet", "1.0.0"))},
+}
+
+// adoption is a repository with committed lock files, before its first lock. Its commits are from before the installation.
 type adoption struct {
 	*timeline
 	c          *workingCopy
 	locks      []committedLock
 	replaced   []string // the platforms whose package of 1.0.0 is newer than the lock files
 	usesMirror bool     // which has no signatures
+	broken     []string // the directories of staleExamples
 	written    map[string]string
 }
 
 // TestAdoption checks that no package runs which a tracked checksum contradicts, that locking stops for nothing else, and that a
-// directory runs the version that plain init installs.
+// directory runs the version that plain init installs. If a directory is broken, the advice must lead past it.
 func TestAdoption(t *testing.T) {
 	testtools.Long(t)
 	t.Parallel()
@@ -56,8 +68,8 @@ func TestAdoption(t *testing.T) {
 			t.Parallel()
 			tools := findHistoryTools(t, []string{"terraform", "tofu"}[seed%2])
 			a := newAdoption(&timeline{T: t, historyTools: tools, random: rand.New(rand.NewPCG(seed, 0))})
-			t.Logf("%+v, replaced: %s, mirror: %t, lock_files: %t, more platforms: %s",
-				a.locks, a.replaced, a.usesMirror, a.c.lockFiles, a.c.morePlatforms)
+			t.Logf("%+v, replaced: %s, mirror: %t, lock_files: %t, more platforms: %s, broken: %s",
+				a.locks, a.replaced, a.usesMirror, a.c.lockFiles, a.c.morePlatforms, a.broken)
 			a.adopt()
 		})
 	}
@@ -72,9 +84,6 @@ func newAdoption(h *timeline) *adoption {
 	})
 	a := &adoption{timeline: h, c: c, usesMirror: h.oneIn(3), written: map[string]string{}}
 	c.git("init", "--template=", "-b", "main")
-	c.write("MODULE.bazel", "")
-	c.write(bazelLock, emptyBazelLock)
-	c.write("BUILD.bazel", patternRule)
 	c.write(".gitignore", ".terraform\n")
 	for _, version := range []string{"1.0.0", "1.1.0", "1.2.0"} {
 		v := c.reg.Host(host).Provider("acme/demo").Version(version, registry.Platforms(hostPlatform, foreignPlatform))
@@ -90,8 +99,8 @@ func newAdoption(h *timeline) *adoption {
 		c.write(dir+"/main.tf", revealing(dir, "demo", "~> 1.0")+localBackend)
 		c.write(dir+"/"+stage.LockFile, a.textOf(l))
 		a.locks = append(a.locks, l)
+		c.commit()
 	}
-	c.commit()
 	a.replaced = anyOf(h, nil, nil, []string{hostPlatform}, []string{foreignPlatform}, []string{hostPlatform, foreignPlatform})
 	for _, platform := range a.replaced {
 		a.pack("1.0.0", platform, "replaced")
@@ -101,7 +110,45 @@ func newAdoption(h *timeline) *adoption {
 		c.sources = []fact.Source{{Kind: "network_mirror", URL: url}}
 		a.c.must(os.WriteFile(a.cliConfig(), fmt.Appendf(nil, "provider_installation {\n  network_mirror { url = %q }\n}\n", url), 0o644))
 	}
+	if !h.oneIn(3) {
+		a.addStaleExamples()
+	}
+	a.install()
 	return a
+}
+
+func (a *adoption) addStaleExamples() {
+	for i, example := range staleExamples {
+		if a.oneIn(2) {
+			dir := fmt.Sprint("examples/", i)
+			a.c.write(dir+"/"+example.file, example.text)
+			a.broken = append(a.broken, dir)
+		}
+	}
+	a.c.commit()
+}
+
+// install leaves the files that the installer and Bazel write uncommitted. The repository may have used Bazel before.
+func (a *adoption) install() {
+	a.c.write("MODULE.bazel", "")
+	a.c.write(bazelLock, emptyBazelLock)
+	if a.oneIn(3) {
+		a.c.commit()
+	}
+	a.c.write("BUILD.bazel", patternRule)
+	a.c.serveUnits = true
+}
+
+// excludeBroken pastes the lines that the first lock prints. They must leave out each broken directory, and no other.
+func (a *adoption) excludeBroken() {
+	code, stdout, stderr := a.c.tryHelper(a.c.evaluate(), a.c.lockCommand()...)
+	var excluded []string
+	for _, line := range a.c.follow(stdout + stderr) {
+		excluded = append(excluded, strings.TrimPrefix(line, "# tf:exclude "))
+	}
+	if code == 0 || !slices.Equal(excluded, a.broken) {
+		a.Fatalf("exit code %d and exclusions for %s, want a failure and %s\n%s%s", code, excluded, a.broken, stdout, stderr)
+	}
 }
 
 func (a *adoption) cliConfig() string { return filepath.Join(a.c.env.Get("HOME"), "mirror.tfrc") }
@@ -198,6 +245,9 @@ func (a *adoption) adopt() {
 			code = codeRefused
 		}
 	}
+	if len(a.broken) > 0 {
+		a.excludeBroken()
+	}
 	out := c.lock(code)
 	c.lock(code, "--check", "--base=HEAD")
 	for _, l := range a.locks {
@@ -214,10 +264,16 @@ func (a *adoption) adopt() {
 			a.Errorf("%s works only without the mirror\n%s", l.dir, o.output)
 		}
 	}
-	if code == 0 {
-		return
+	if code != 0 {
+		a.acceptChanges(out)
 	}
-	c.acceptChanges(out)
+	base := c.git("rev-parse", "HEAD")
+	c.commit() // as CI gets it
+	c.lock(0, "--check", "--base="+base)
+}
+
+func (a *adoption) acceptChanges(out string) {
+	a.c.acceptChanges(out)
 	l := a.locks[slices.IndexFunc(a.locks, a.stops)]
 	if o := a.run(l.dir); !o.passed || !slices.Equal(o.providers, []string{l.version}) {
 		a.Errorf("%s: after the advice, %s has run, want %s\n%s", l.dir, o.providers, l.version, o.output)
