@@ -3,6 +3,7 @@ package tgcache_test
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -76,4 +77,15 @@ func BenchmarkFill(b *testing.B) {
 	report(b, cloning, "clone")
 	b.ReportMetric(cloning.Seconds()/filling.Seconds(), "clone/fill")
 	b.ReportMetric(float64(len(bed.reg.Requests()))/float64(b.N), "requests/clone")
+}
+
+func BenchmarkPlanStoredStack(b *testing.B) {
+	bed := newStoreBed(b)
+	bed.stack("live", slices.Repeat([]string{"main"}, 10)...)
+	bed.pull(storedCatalog("locked", "", ""))
+	plan := func() { bed.locked(0, "cd live; terragrunt stack run plan") }
+	plan()
+	for b.Loop() {
+		plan()
+	}
 }
