@@ -76,6 +76,9 @@ func cut(text string, limit int) (beginning, mark string) {
 	return text, ""
 }
 
+// IsWhole reports whether Message leaves nothing out of a text.
+func IsWhole(text string) bool { return len([]rune(Lines(text))) <= maxMessage }
+
 // Message is Lines of at most 2000 characters. Of a longer text the middle is left out, because the end says what to
 // do.
 func Message(text string) string {

@@ -57,12 +57,12 @@ func (t *Tree) UnitExclusion(file, directive string) string {
 	if d := t.Dirs[path.Dir(file)]; d.Path != "." && !d.hasConfigurationsBelow() {
 		return t.Exclusions(d.Path, directive)[0]
 	}
-	return "# " + Spell(Exclude) + " " + globSyntax.ReplaceAllString(file, `\$0`)
+	return ExclusionByName(file)
 }
 
-// ExclusionByName is Exclusions for a directory that a stack file generates.
-func ExclusionByName(dir string) string {
-	return "# " + Spell(Exclude) + " " + globSyntax.ReplaceAllString(dir, `\$0`)
+// ExclusionByName is Exclusions for one file, or for a directory that the tree lacks, such as one that a stack file generates.
+func ExclusionByName(name string) string {
+	return "# " + Spell(Exclude) + " " + globSyntax.ReplaceAllString(name, `\$0`)
 }
 
 // ExcludedByName returns a function that tells whether tf:exclude names exactly some directory, which need not exist. A wider pattern,
