@@ -14,7 +14,7 @@ type sides struct{ base, ours, theirs, now string }
 func (s sides) isNew() bool { return s.now != s.ours && s.now != s.theirs }
 
 // merge returns the value of the only side that has changed it, and otherwise that of the working tree. It reports false if that
-// discards the change of one side.
+// discards the change of one side. A value that the working tree lacks discards nothing, because Bazel writes it again if it is needed.
 func (s sides) merge() (text string, isMerged bool) {
 	switch {
 	case s.ours == s.theirs:
