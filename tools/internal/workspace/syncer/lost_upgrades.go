@@ -34,8 +34,9 @@ func lostUpgradeNotes(g gathered, r *LockReport) []string {
 	name := filepath.Base(g.Lock.Lockfile)
 	lines := []string{
 		"This change returns to an older version of " + printable.Few(sources) + ", and only " + name + " asks for that.",
-		"If you have resolved a conflict in that file by keeping your branch's side, you have undone a colleague's upgrade.",
-		"Unless you intend the downgrade, take the base's file, let Bazel add your own changes again, and commit the result:",
+		"A conflict in that file may be the cause: keeping your branch's side of it undoes your colleagues' upgrades.",
+		"If you do not intend the downgrade, first merge the base branch, unless your branch is up to date with it.",
+		"Then take the base's file, and let Bazel lock your own changes again. Review the result, and commit it:",
 		"    " + shell.Words("git", "checkout", base.Name, "--", ":/"+base.Path(name)), // whatever the working directory is
 		"    bazel mod deps --lockfile_mode=update",
 	}
