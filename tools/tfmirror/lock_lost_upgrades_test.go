@@ -19,12 +19,12 @@ func (w *team) restoreLockFile(upgrade, onTopic func()) {
 	w.git("merge", "--no-commit", "--no-ff", "-Xours", "main")
 	w.git("checkout", own, "--", bazelLock)
 	w.commit()
-	w.commit() // in CI, the merge is not at HEAD
 }
 
 // takeBaseFile runs the command that the check prints with both exit codes. Afterwards nothing is downgraded.
 func (w *team) takeBaseFile() {
 	w.Helper()
+	w.commit() // in CI, the colleague's merge is not at HEAD
 	summary := filepath.Join(w.TempDir(), "summary")
 	lenient, strict := w.lock(0, "--check", fromMain, "--summary="+summary), w.lock(codeDifference, "--check", fromMain, "--forbid-downgrade")
 	command := takesBaseFile.FindStringSubmatch(lenient)
@@ -53,6 +53,18 @@ func TestCheckExplainsARestoredLockFile(t *testing.T) {
 		w.takeBaseFile()
 		w.expect("prod", "net:1.1.0 widget:1.1.0")
 		w.expect("new", "gadget:1.0.0")
+	})
+	t.Run("at the merge, which fails the check", func(t *testing.T) {
+		w := newTeam(t)
+		setups["installer"](w)
+		w.start().restoreLockFile(func() { w.lock(0, "--upgrade") }, func() {})
+		command := takesBaseFile.FindStringSubmatch(w.lock(codeDifference, "--check", fromMain))
+		if command == nil {
+			t.Fatal("no command takes the base's file")
+		}
+		w.git(strings.Fields(command[1])...)
+		w.lock(0, "--check", fromMain, "--forbid-downgrade")
+		w.expect("prod", "net:1.1.0 widget:1.1.0")
 	})
 	t.Run("hand-written", func(t *testing.T) {
 		w := newTeam(t)

@@ -33,10 +33,10 @@ func lostUpgradeNotes(g gathered, r *LockReport) []string {
 	base, _ := git.At(g.dir, g.Lock.Base) // its lock file has been read
 	name := filepath.Base(g.Lock.Lockfile)
 	lines := []string{
-		"This change returns to an older version of " + printable.Few(sources) + ", and only " + name + " asks for that.",
-		"A conflict in that file may be the cause: keeping your branch's side of it undoes your colleagues' upgrades.",
+		"Nothing in this change explains why Terraform returns to an older version of " + printable.Few(sources) + ".",
+		"A conflict in " + name + " may be the cause: keeping your branch's file undoes your colleagues' upgrades.",
 		"If you do not intend the downgrade, first merge the base branch, unless your branch is up to date with it.",
-		"Then take the base's file, and let Bazel lock your own changes again. Review the result, and commit it:",
+		"Then take the base branch's file, and let Bazel lock your own changes again. Review the result, and commit it:",
 		"    " + shell.Words("git", "checkout", base.Name, "--", ":/"+base.Path(name)), // whatever the working directory is
 		"    bazel mod deps --lockfile_mode=update",
 	}
@@ -57,7 +57,7 @@ func unexplainedDowngrades(g gathered, r *LockReport) (sources []string) {
 			isExplained[c.Source] = true
 		}
 	}
-	for _, c := range r.Diff {
+	for _, c := range slices.Concat(r.Diff, droppedByMerge(r.Pending)) {
 		isUnforced := pin.Cause(c.Cause) == pin.ByDowngrade || c.Action == resolution.Downgraded && c.Rule == resolution.BySource
 		if !isUnforced || isExplained[c.Source] {
 			continue
@@ -68,6 +68,17 @@ func unexplainedDowngrades(g gathered, r *LockReport) (sources []string) {
 		}
 	}
 	return distinct(sources)
+}
+
+// droppedByMerge returns the downgrades that the merge at HEAD has committed. Diff lacks them, because it has what a lock would choose,
+// and a lock restores the upgrades of a merge.
+func droppedByMerge(pending []resolution.Change) (downgrades []resolution.Change) {
+	for _, c := range pending {
+		if c.Action == resolution.Upgraded && pin.Cause(c.Cause) == pin.ByMerge {
+			downgrades = append(downgrades, resolution.Change{Source: c.Source, Old: c.New, New: c.Old, Cause: string(pin.ByDowngrade)})
+		}
+	}
+	return downgrades
 }
 
 // isChangeOfFact reports whether one lock file entry has the old version of a change before, and the new version now.
