@@ -27,7 +27,7 @@ func TestBlockedRegistryWithdrawsNoPlatform(t *testing.T) {
 		mirror := reg.Host("regional.example").MirrorAs("/m/", "registry.terraform.io", copied)
 		r.Sources = []fact.Source{{Kind: "direct"}, {Kind: "network_mirror", URL: mirror.URL()}}
 		public.Fail("", fault)
-		failed := run(t, reg, resolve.Options{Request: r, Reuse: func(string) bool { return false }}).Entries[0].Release.Failed
+		failed := run(t, reg, resolve.Options{Request: r, IsTrusted: func(string) bool { return false }}).Entries[0].Release.Failed
 		for _, platform := range r.Platforms[1:] {
 			if err := failed[platform]; err == nil || fact.KindOf(err) != want {
 				t.Errorf("%s: error %v, want kind %s", platform, err, want)

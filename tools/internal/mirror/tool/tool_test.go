@@ -113,7 +113,7 @@ func TestResolve(t *testing.T) {
 		edited := options(t, reg, name, "~> 1.9", "1.10.0")
 		edited.Request.Facts = facts
 		kept, _ := resolve(t, edited)
-		edited.Reuse = func(string) bool { return false }
+		edited.IsTrusted = func(string) bool { return false }
 		upgraded, _ := resolve(t, edited)
 		if kept[0].Selected.String() != "1.9.5" || upgraded[0].Selected.String() != "1.10.0" {
 			t.Errorf("%s kept, and %s after an upgrade", kept[0].Selected, upgraded[0].Selected)
@@ -183,7 +183,7 @@ func TestChangedPackage(t *testing.T) {
 	if answers[0].Err != nil || !maps.EqualFunc(facts, o.Request.Facts, fact.Same) {
 		t.Errorf("facts do not answer: %v", answers[0].Err)
 	}
-	o.Reuse = func(string) bool { return false }
+	o.IsTrusted = func(string) bool { return false }
 	fails(t, o, fact.ContentChanged, "darwin_arm64 changed from "+before+" to "+release.SHA256("darwin_arm64"), "2023")
 	o.AcceptChange = func(name string) bool { return name == "terraform" }
 	if _, facts = resolve(t, o); !strings.Contains(string(facts["tool/terraform/1.3.9/darwin_arm64"]),
@@ -245,7 +245,7 @@ func TestUnsignedTools(t *testing.T) {
 			t.Errorf("%v: %s, want %s", answers[0].Err, fact.Encode(facts), fact.Encode(want))
 		}
 		release.Files("linux_amd64", registry.File{Name: program, Content: []byte("replaced")})
-		o.Request.Facts, o.Reuse = facts, func(string) bool { return false }
+		o.Request.Facts, o.IsTrusted = facts, func(string) bool { return false }
 		fails(t, o, fact.ContentChanged, "linux_amd64 changed", "--upgrade="+name)
 	}
 }
@@ -271,7 +271,7 @@ func TestTerragrunt(t *testing.T) {
 	withoutKey := o
 	withoutKey.Key = ""
 	fails(t, withoutKey, fact.WrongSigner, "68C80F86DF98E710C0F22E2E577774ACA847CC49")
-	o.Reuse = func(string) bool { return false }
+	o.IsTrusted = func(string) bool { return false }
 	release.Files("linux_amd64", registry.File{Name: "terragrunt_linux_amd64", Content: []byte("replaced")})
 	fails(t, o, fact.ContentChanged, "linux_amd64 changed")
 	release.Answer("SHA256SUMS.gpgsig", nil)
