@@ -188,8 +188,8 @@ func (r *repository) checkInvariant(first *result) {
 	}
 
 	was, is := first.written, second.written
-	if diff := mirrorjson.Diff("providers.json", was.mirror.Format(), is.mirror.Format()); diff != "" {
-		r.Errorf("a second run changes:\n%s", diff)
+	if !sameMirror(was.mirror, is.mirror) {
+		r.Errorf("a second run changes:\n%s", mirrorjson.Diff("providers.json", was.mirror.Format(), is.mirror.Format()))
 	}
 	if !sameFacts(was.facts, is.facts) || !maps.Equal(was.directories, is.directories) || !maps.EqualFunc(was.lists, is.lists, sameLists) {
 		r.Errorf("a second run changes the facts, a lock file or a list:\nbefore: %s %v %v\nafter:  %s %v %v",

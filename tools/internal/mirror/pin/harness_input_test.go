@@ -19,6 +19,7 @@ type options struct {
 	moved   []inventory.Move
 	deleted []string
 	prune   bool
+	refresh bool
 }
 
 // parseFlags reads flags of //:providers_lock, which are separated by spaces. Sources and commits have their short names.
@@ -46,6 +47,8 @@ func (r *repository) parseFlags(flags string) (o options) {
 			o.deleted = append(o.deleted, value)
 		case flag == "--prune":
 			o.prune = true
+		case flag == "--refresh":
+			o.refresh = true
 		default:
 			r.Fatalf("unknown flag %s", flag)
 		}
@@ -138,20 +141,21 @@ func (r *repository) readDirectory(name string, d directory, reading config.Opti
 		reading.Copy.Overwritten = []string{"main.tf"}
 	}
 	read := config.ReadAll([]config.Job{{Dir: r.abs(name), Options: reading}})[0]
-	lock := pin.Lock{IsUntracked: d.isUntracked}
 	if d.environments == "" {
 		scope := pin.Scope{Gathered: true, IsMatched: true, IsRootless: !d.hasBackend && d.source == "" && !r.isTemplate(name)}
-		return []*pin.Target{pin.NewDirectory(name, read, pin.Rule{}, scope, lock)}
+		return []*pin.Target{pin.NewDirectory(name, read, pin.Rule{}, scope, d.lock())}
 	}
 	rule := func(target string) pin.Rule {
 		return pin.Rule{Label: "//" + name + ":" + target, IsGenerated: true, Listed: true, HasKeepComment: d.isKept}
 	}
-	targets := []*pin.Target{pin.NewDirectory(name, read, rule("module"), pin.Scope{Gathered: true}, lock)}
+	targets := []*pin.Target{pin.NewDirectory(name, read, rule("module"), pin.Scope{Gathered: true}, d.lock())}
 	for environment := range strings.FieldsSeq(d.environments) {
 		targets = append(targets, pin.NewRoot(targets[0], rule(environment)))
 	}
 	return targets
 }
+
+func (d directory) lock() pin.Lock { return pin.Lock{IsUntracked: d.isUntracked, IsLinked: d.isLinked} }
 
 func unitFile(dir string) string { return path.Join(dir, "terragrunt.hcl") }
 
@@ -209,7 +213,7 @@ func (r *repository) readUnit(name string, d directory, reading config.Options) 
 		unit.Generated = []config.GeneratedFile{generated}
 	}
 	read := config.ReadAll([]config.Job{{Unit: &unit, Options: reading}})[0]
-	return pin.NewUnit(unitFile(name), read, known, pin.Scope{Gathered: true, IsMatched: true}, pin.Lock{IsUntracked: d.isUntracked})
+	return pin.NewUnit(unitFile(name), read, known, pin.Scope{Gathered: true, IsMatched: true}, d.lock())
 }
 
 // statefulDirectories returns the units and the directories without rules, except for the libraries that others call.

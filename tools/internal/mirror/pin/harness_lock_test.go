@@ -14,6 +14,17 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/pin"
 )
 
+// The methods run, choose and verify follow syncer.settle and syncer.settlePlan. The harness omits the following, so test them in
+// tools/tfmirror:
+//
+//   - Every run writes. There is no --check, --base, --offline or sync, nor the lock files that only SurplusLocks or SwitchedLocks name.
+//   - A stack keeps the units that a row has given it. It is not read again if it gets another commit of its templates.
+//   - No package of a provider or a tool is verified. A provider fails only if it is unpublished or failToVerify names it, and a tool never
+//     fails. Only a registry module is downloaded, and its failure does not fail a hand-written module that calls it.
+//   - A recorded module is read again only under --refresh.
+//   - The failures of all choices count, including that of a provider which a lock file has only for a state (syncer.excuseAdopted).
+//   - Of pin.Lock, only IsUntracked and IsLinked are set. So there are no lock_files, and no ignored or generated lock files.
+
 // lock runs //:providers_lock with some flags, such as "--upgrade --root=//dev". The run must pass. It also checks the invariant of the
 // package, so each row tests that too; see checkInvariant.
 func (r *repository) lock(flags string) {
@@ -73,6 +84,7 @@ var (
 	errCheckExcluded      = errors.New("CheckExcluded")
 	errCheckTemplateLocks = errors.New("CheckTemplateLocks")
 	errCheckPromotion     = errors.New("CheckPromotion")
+	errCheckLinks         = errors.New("syncer's checkLinks")
 )
 
 // refuses expects a run to stop with an error of a kind, before it writes a file.
@@ -114,14 +126,22 @@ func (r *repository) run(o options) (*result, error) {
 
 	var failures []pin.Failure
 	for {
+		if hasLinkedLock(res.stale) {
+			return nil, errCheckLinks
+		}
 		if err := res.plan.LockFiles.CheckTemplateLocks(); err != nil {
 			return nil, errors.Join(errCheckTemplateLocks, err)
 		}
-		failed := r.verify(res, catalog)
-		if !catalog.GiveUpRecalled(res.plan, failed) {
-			if failures = append(failures, failed...); !catalog.HoldBack(res.plan, res.written.facts, failed) {
-				break
-			}
+		failed := r.verify(res, catalog, o)
+		missing := missingPackages(failed)
+		hasNewObstacle := catalog.GiveUpRecalled(res.plan, failed) ||
+			len(missing) > 0 && catalog.HoldBack(res.plan, missing, nil) || catalog.AvoidSelections(failed)
+		if !hasNewObstacle {
+			failures = append(failures, failed...)
+			hasNewObstacle = catalog.HoldBack(res.plan, res.written.facts, failed)
+		}
+		if hasOtherCalls := catalog.CorrectCalls(res.written.facts); !hasNewObstacle && !hasOtherCalls {
+			break
 		}
 		if res, err = r.choose(res.plan.Input, catalog, o); err != nil {
 			return nil, err
@@ -141,7 +161,7 @@ func (r *repository) run(o options) (*result, error) {
 // choose makes a plan, and derives its mirror.
 func (r *repository) choose(in pin.Input, catalog *pin.Catalog, o options) (*result, error) {
 	plan, err := pin.NewPlan(r.Context(), in, catalog)
-	for err == nil && (catalog.GiveUpRecalled(plan, nil) || plan.Checks.CheckExcluded() != nil && catalog.HoldBack(plan, nil, nil)) {
+	for err == nil && avoidObstacles(catalog, plan) {
 		plan, err = pin.NewPlan(r.Context(), in, catalog)
 	}
 	if err != nil {
@@ -162,6 +182,32 @@ func (r *repository) choose(in pin.Input, catalog *pin.Catalog, o options) (*res
 	res.mirror = plan.Mirror(pin.MirrorOptions{Partial: isPartial, Retained: res.retainedItems(), Stateful: stateful})
 	res.written.mirror, err = mirrorjson.Parse(res.mirror.File.Format())
 	return res, err
+}
+
+// avoidObstacles tells the catalog what the next plan must avoid before anything is verified, and reports whether any of that is new.
+func avoidObstacles(catalog *pin.Catalog, plan *pin.Plan) bool {
+	if catalog.GiveUpRecalled(plan, nil) {
+		return true
+	}
+	wouldStop := hasLinkedLock(plan.LockFiles.StaleLocks()) || plan.Checks.CheckExcluded() != nil
+	return wouldStop && catalog.HoldBack(plan, nil, nil)
+}
+
+func hasLinkedLock(targets []*pin.Target) bool {
+	return slices.ContainsFunc(targets, func(t *pin.Target) bool { return t.Lock.IsLinked })
+}
+
+// missingPackages returns facts that mark each platform as unavailable, for the provider versions that have failed for lack of a package.
+func missingPackages(failures []pin.Failure) fact.Facts {
+	missing := fact.Facts{}
+	for _, f := range failures {
+		if f.Kind == pin.Provider && fact.KindOf(f.Err) == fact.NoPackage {
+			for _, p := range platforms {
+				missing.Set(fact.PackageKeyOf(f.Source, f.Version, p.String()), fact.Package{Unavailable: true})
+			}
+		}
+	}
+	return missing
 }
 
 // retainedItems returns the entries for states, and for the lock files of units.
@@ -197,13 +243,20 @@ func checkRequest(plan *pin.Plan) error {
 	return nil
 }
 
-// verify gives a result the facts that its mirror needs, and returns the providers that cannot be locked.
-func (r *repository) verify(res *result, catalog *pin.Catalog) (failures []pin.Failure) {
+// verify gives a result the facts that its mirror needs, and returns the providers and modules that cannot be locked.
+func (r *repository) verify(res *result, catalog *pin.Catalog, o options) (failures []pin.Failure) {
 	known, facts := maps.Clone(catalog.Facts), fact.Facts{}
+	for key, recorded := range r.facts {
+		if fact.ParseKey(key).Topic == fact.CallsTopic && catalog.Fetched[key] == nil {
+			known[key] = recorded // the verifier starts from the lockfile, and does not see what CorrectCalls has told the catalog
+		}
+	}
 	for key, version := range res.mirror.Selections {
 		known.Set(key, fact.Selection{Version: version})
 	}
 	manifest := res.written.manifest()
+	read, failures := r.readModules(manifest.Modules, known, catalog, o)
+	maps.Copy(known, read)
 	for _, e := range pin.EntriesOf(manifest, known) {
 		if selection := known[e.Key()]; selection != nil {
 			facts[e.Key()] = selection
@@ -228,6 +281,26 @@ func (r *repository) verify(res *result, catalog *pin.Catalog) (failures []pin.F
 	}
 	res.written.facts = facts
 	return failures
+}
+
+// readModules downloads the registry modules whose calls have no facts, or all under --refresh. It returns their facts and failures.
+func (r *repository) readModules(calls []fact.Module, known fact.Facts, catalog *pin.Catalog, o options) (fact.Facts, []pin.Failure) {
+	needsNoReading := func(call fact.Module) bool { return !o.refresh && len(module.RecordedKeys(known, tool, call)) > 0 }
+	if calls = slices.DeleteFunc(slices.Clone(calls), needsNoReading); len(calls) == 0 || catalog.Source == nil {
+		return nil, nil
+	}
+	read, err := module.Run(r.Context(), module.Options{
+		Tool: tool, Calls: calls, Facts: known, Source: catalog.Source,
+		IsTrusted: func(key string) bool { return !o.refresh || fact.ParseKey(key).Topic == fact.SelectionTopic },
+	})
+	r.must(err)
+	var failures []pin.Failure
+	for _, a := range read.Answers {
+		if a.Err != nil {
+			failures = append(failures, pin.FailureOf(a, a.Err))
+		}
+	}
+	return read.Facts, failures
 }
 
 func (r *repository) addWarnings(res *result) {

@@ -22,7 +22,7 @@ import (
 //	harness_test.go            edit directories
 //	harness_upstream_test.go   publish releases, and push commits of remote modules
 //	harness_history_test.go    commit and merge
-//	harness_lock_test.go       run //:providers_lock, with the input from harness_input_test.go
+//	harness_lock_test.go       run //:providers_lock, with the input from harness_input_test.go. It lists what the harness omits
 //	harness_expect_test.go     compare the result
 //
 // Requirements and versions are written as "SOURCE CONSTRAINT" or "SOURCE VERSION", and separated by semicolons. The form of a source
@@ -30,27 +30,26 @@ import (
 //
 //	acme/widget           a provider
 //	acme/net/aws          a registry module, whose block is named net. "old=acme/net/aws" names the block old
+//	acme/net/aws//extra   a subdirectory of that module, which only some releases have
 //	shared.git?ref=main   a Git module. Its versions are the names that push has given to commits
 //	../library            a local module
 //	terraform             a tool
 
 const tool = provider.Terraform
 
-// stories is a table. Each row gets a new repository.
+// stories is a table. Each row gets its own repository.
 type stories map[string]func(r *repository)
 
-// run performs each row after the steps that all rows begin with.
+// run performs the steps that all rows begin with, and then each row in a copy of the result. The copies share their commits, so only
+// the tables run in parallel.
 func (table stories) run(t *testing.T, beginning ...func(*repository)) {
 	t.Parallel()
-	for name, story := range table {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			r := newRepository(t)
-			for _, step := range beginning {
-				step(r)
-			}
-			story(r)
-		})
+	start := newRepository(t)
+	for _, step := range beginning {
+		step(start)
+	}
+	for _, name := range slices.Sorted(maps.Keys(table)) {
+		t.Run(name, func(t *testing.T) { table[name](start.copyFor(t)) })
 	}
 }
 
@@ -75,6 +74,14 @@ type repository struct {
 func newRepository(t *testing.T) *repository {
 	empty := tree{directories: map[string]directory{}, facts: fact.Facts{}, lists: map[string]pin.Lists{}}
 	return &repository{T: t, tree: empty, upstream: newUpstream(), top: t.TempDir(), written: map[string]string{}}
+}
+
+// copyFor returns a repository with the same files, history and servers, in which no run has taken place yet.
+func (r *repository) copyFor(t *testing.T) *repository {
+	c := *r
+	c.T, c.tree, c.upstream = t, r.tree.clone(), r.upstream.copy()
+	c.last, c.top, c.written = nil, t.TempDir(), map[string]string{}
+	return &c
 }
 
 func (r *repository) must(err error) {
@@ -117,6 +124,7 @@ type directory struct {
 
 	lockFile    string // the versions in .terraform.lock.hcl
 	isUntracked bool   // that file
+	isLinked    bool   // other directories have that file too, through symbolic links
 }
 
 func (r *repository) edit(name string, change func(*directory)) {
@@ -164,12 +172,25 @@ func (r *repository) breakSyntax(name string) { r.edit(name, func(d *directory) 
 
 // trackedLockFile writes a .terraform.lock.hcl that Git tracks. Without versions, it deletes the file.
 func (r *repository) trackedLockFile(name, versions string) {
-	r.edit(name, func(d *directory) { d.lockFile, d.isUntracked = versions, false })
+	r.edit(name, func(d *directory) { d.lockFile, d.isUntracked, d.isLinked = versions, false, false })
 }
 
 // untrackedLockFile writes a .terraform.lock.hcl as a plain init does.
 func (r *repository) untrackedLockFile(name, versions string) {
-	r.edit(name, func(d *directory) { d.lockFile, d.isUntracked = versions, true })
+	r.edit(name, func(d *directory) { d.lockFile, d.isUntracked, d.isLinked = versions, true, false })
+}
+
+// linkedLockFile gives several directories one tracked .terraform.lock.hcl. No run rewrites such a file, so each directory gets a copy.
+func (r *repository) linkedLockFile(versions string, names ...string) {
+	for _, name := range names {
+		r.edit(name, func(d *directory) { d.lockFile, d.isUntracked, d.isLinked = versions, false, true })
+	}
+}
+
+// misrecord replaces the providers that the lockfile records for a release of a module, as if an earlier helper had misread its files.
+func (r *repository) misrecord(release, providers string) {
+	exact := parseRequirement(release)
+	r.facts.Set(fact.ModuleCallsKey(exact.Source+"/"+exact.Constraint, ""), fact.ModuleCalls{Tool: tool, Providers: parseVersions(providers)})
 }
 
 func (r *repository) remove(name string) {
@@ -288,7 +309,11 @@ func configuration(requirements string) string {
 	var providers, calls string
 	for _, text := range elements(requirements) {
 		block, text := cutBlockName(text)
-		switch r := parseRequirement(text); {
+		r := parseRequirement(text)
+		if strings.Contains(text, "/aws//"+subdirectory) {
+			r.Source += "//" + subdirectory
+		}
+		switch {
 		case r.Kind == pin.Provider:
 			providers += fmt.Sprintf("    %s = { source = %q, version = %q }\n", path.Base(r.Source), r.Source, r.Constraint)
 		case r.Constraint == "":

@@ -26,6 +26,7 @@ type upstream struct {
 	releases map[string]map[string]string // what each release requires, by source and version
 	faults   map[string]fact.Kind         // of verifying, by "SOURCE VERSION"
 	partial  map[string]bool              // the releases without a package for Linux, by "SOURCE VERSION"
+	extended map[string]bool              // the releases of modules that have the subdirectory, by "SOURCE VERSION"
 
 	commits map[string]remoteCommit // by ID
 	refs    map[string]string       // the ID of each branch's tip and of each tag's commit, by source
@@ -34,7 +35,10 @@ type upstream struct {
 
 type remoteCommit struct{ name, parent, requires string }
 
-const gitHost = "git::https://git.acme.invalid/"
+const (
+	gitHost      = "git::https://git.acme.invalid/"
+	subdirectory = "extra" // of a registry module
+)
 
 var (
 	linux     = provider.Platform{OS: "linux", Arch: "amd64"}
@@ -43,8 +47,19 @@ var (
 
 func newUpstream() upstream {
 	return upstream{
-		releases: map[string]map[string]string{}, faults: map[string]fact.Kind{}, partial: map[string]bool{},
+		releases: map[string]map[string]string{}, faults: map[string]fact.Kind{}, partial: map[string]bool{}, extended: map[string]bool{},
 		commits: map[string]remoteCommit{}, refs: map[string]string{}, isTag: map[string]bool{},
+	}
+}
+
+func (u upstream) copy() upstream {
+	releases := map[string]map[string]string{}
+	for name, versions := range u.releases {
+		releases[name] = maps.Clone(versions)
+	}
+	return upstream{
+		releases: releases, faults: maps.Clone(u.faults), partial: maps.Clone(u.partial), extended: maps.Clone(u.extended),
+		commits: maps.Clone(u.commits), refs: maps.Clone(u.refs), isTag: maps.Clone(u.isTag),
 	}
 }
 
@@ -64,6 +79,12 @@ func (u upstream) publish(releases ...string) {
 func (u upstream) publishWithoutLinux(release string) {
 	u.publish(release)
 	u.partial[release] = true
+}
+
+// publishWithSubdirectory adds a release of a module that also has an empty module in the subdirectory.
+func (u upstream) publishWithSubdirectory(release string) {
+	u.publish(release)
+	u.extended[release] = true
 }
 
 // withdraw removes a release from the registry.
@@ -271,5 +292,8 @@ func (u upstream) serveModule(w http.ResponseWriter, path string) {
 		defer archive.Close()
 		file, _ := archive.CreateHeader(&zip.FileHeader{Name: "main.tf"}) // a recorder does not fail
 		_, _ = io.WriteString(file, configuration(requires))
+		if u.extended[name+"/aws "+version] {
+			_, _ = archive.CreateHeader(&zip.FileHeader{Name: subdirectory + "/main.tf"})
+		}
 	}
 }
