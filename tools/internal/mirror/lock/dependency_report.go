@@ -9,37 +9,11 @@ import (
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
-// warnOfRemovals reports the entries that files have lost. A switch of tools replaces nearly all entries, so those share one warning.
-func warnOfRemovals(files []*dependencyLock, tool provider.Tool, report *Report) {
-	var converted []string
-	for _, d := range files {
-		for _, old := range d.file.Entries {
-			switch {
-			case slices.ContainsFunc(d.entries, func(entry lockfile.Locked) bool { return entry.Provider == old.Provider }):
-			case d.isConverted(old):
-				converted = append(converted, d.path)
-			case !d.isForState(old): // which only --prune removes
-				report.warn("%s: removed %s %s, which the configuration in that directory does not require. "+
-					"To keep it, restore the file and add the provider to required_providers", d.path, old.Provider, old.Version)
-			}
-		}
-	}
-	if len(converted) > 0 {
-		slices.Sort(converted)
-		report.warn("replaced the providers of %s with those of %s, the default registry of %s, in %s",
-			tool.Other().DefaultHost(), tool.DefaultHost(), tool, printable.Few(slices.Compact(converted)))
-	}
-}
+// Rule: a check fails for any difference between a .terraform.lock.hcl and the entries that it should have. The mode Write warns about each
+// entry that it removes without --prune, because the directory loses that version.
 
-// isConverted reports whether an entry that the other tool has written continues under this tool's address.
-func (d *dependencyLock) isConverted(old lockfile.Locked) bool {
-	return slices.ContainsFunc(d.entries, func(entry lockfile.Locked) bool {
-		former, _ := d.file.Pin(entry.Provider)
-		return former.Provider == old.Provider
-	})
-}
-
-// compare notes where a file is not what it should be.
+// compare adds the differences of a file to the report. A wrong hash is a contradiction, whereas another version or constraint only makes
+// the file outdated.
 func (d *dependencyLock) compare(report *Report) {
 	for _, old := range d.file.Entries {
 		if _, isRequired := d.required[old.Provider]; !isRequired {
@@ -53,7 +27,7 @@ func (d *dependencyLock) compare(report *Report) {
 			lines = append(lines, "- version "+old.Version.String())
 		}
 		if old.Version != entry.Version {
-			lines = append(lines, "+ version "+entry.Version.String()) // and all hashes
+			lines = append(lines, "+ version "+entry.Version.String()) // all hashes differ too, so they are not shown
 			old.Hashes, entry.Hashes = nil, nil
 		}
 		if old.Constraints != entry.Constraints {
@@ -81,4 +55,34 @@ func (d *dependencyLock) compare(report *Report) {
 			report.outdate(d.path, entry.Provider.String(), lines...)
 		}
 	}
+}
+
+// warnOfRemovals reports the entries that files have lost. A switch of tools replaces nearly all entries, so those share one warning.
+func warnOfRemovals(files []*dependencyLock, tool provider.Tool, report *Report) {
+	var converted []string
+	for _, d := range files {
+		for _, old := range d.file.Entries {
+			switch {
+			case slices.ContainsFunc(d.entries, func(entry lockfile.Locked) bool { return entry.Provider == old.Provider }):
+			case d.isConverted(old):
+				converted = append(converted, d.path)
+			case !d.isForState(old): // only --prune removes an entry for a state, so the user has asked for that
+				report.warn("%s: removed %s %s, which the configuration in that directory does not require. "+
+					"To keep it, restore the file and add the provider to required_providers", d.path, old.Provider, old.Version)
+			}
+		}
+	}
+	if len(converted) > 0 {
+		slices.Sort(converted)
+		report.warn("replaced the providers of %s with those of %s, the default registry of %s, in %s",
+			tool.Other().DefaultHost(), tool.DefaultHost(), tool, printable.Few(slices.Compact(converted)))
+	}
+}
+
+// isConverted reports whether an entry that the other tool has written continues under this tool's address.
+func (d *dependencyLock) isConverted(old lockfile.Locked) bool {
+	return slices.ContainsFunc(d.entries, func(entry lockfile.Locked) bool {
+		former, _ := d.file.Pin(entry.Provider)
+		return former.Provider == old.Provider
+	})
 }

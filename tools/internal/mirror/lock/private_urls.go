@@ -14,29 +14,32 @@ import (
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
+// Rule: a URL that came through a host or network_mirror block of the user's CLI configuration is private, because it may contain
+// credentials. It is neither recorded nor printed. Earlier releases recorded such URLs, so the mode Write removes them, and every mode
+// warns about them.
+
 // hostBlocks returns the user's blocks through which a provider or module may be located.
-func hostBlocks(o Job, about fact.Key) []*source.HostBlock {
+func hostBlocks(job Job, about fact.Key) []*source.HostBlock {
 	if about.Subject == fact.OfModule {
 		host, _, _ := strings.Cut(about.Source, "/")
-		if block := o.Source.ModuleBlock(host); block != nil && fact.IsRegistryModule(about.Source) {
+		if block := job.Source.ModuleBlock(host); block != nil && fact.IsRegistryModule(about.Source) {
 			return []*source.HostBlock{block}
 		}
 		return nil
 	}
-	a, err := provider.ParseAddress(about.Source, o.Request.Tool)
+	a, err := provider.ParseAddress(about.Source, job.Request.Tool)
 	if err != nil {
 		return nil
 	}
-	return o.Source.ProviderBlocks(a)
+	return job.Source.ProviderBlocks(a)
 }
 
-// privateURLs returns the keys of the facts with a URL that came through one of the user's blocks. Earlier releases
-// recorded those.
-func privateURLs(o Job, facts fact.Facts) (keys []string) {
+// privateURLs returns the keys of the facts with a URL that came through one of the user's blocks.
+func privateURLs(job Job, facts fact.Facts) (keys []string) {
 	for key := range facts {
 		address := facts.URL(key)
 		isSupplier := func(block *source.HostBlock) bool { return block.Supplied(address) }
-		if address != "" && slices.ContainsFunc(hostBlocks(o, fact.ParseKey(key)), isSupplier) {
+		if address != "" && slices.ContainsFunc(hostBlocks(job, fact.ParseKey(key)), isSupplier) {
 			keys = append(keys, key)
 		}
 	}
@@ -44,18 +47,18 @@ func privateURLs(o Job, facts fact.Facts) (keys []string) {
 }
 
 // withoutPrivateURLs returns a copy of facts without the URLs that privateURLs finds.
-func withoutPrivateURLs(o Job, facts fact.Facts) fact.Facts {
+func withoutPrivateURLs(job Job, facts fact.Facts) fact.Facts {
 	facts = maps.Clone(facts)
-	for _, key := range privateURLs(o, facts) {
+	for _, key := range privateURLs(job, facts) {
 		facts.RemoveURL(key)
 	}
 	return facts
 }
 
-// warnOfPrivateURLs tells the user to change credentials that the lockfile has disclosed.
-func warnOfPrivateURLs(o Job, recorded fact.Facts, report *Report) {
+// warnOfPrivateURLs tells the user to change the credentials that the lock file has disclosed.
+func warnOfPrivateURLs(job Job, recorded fact.Facts, report *Report) {
 	sources := map[string]bool{}
-	for _, key := range privateURLs(o, recorded) {
+	for _, key := range privateURLs(job, recorded) {
 		sources[sourceOf(key)] = true
 	}
 	if len(sources) == 0 {
@@ -63,7 +66,7 @@ func warnOfPrivateURLs(o Job, recorded fact.Facts, report *Report) {
 	}
 	state := "has URLs that came through a host or network_mirror block of your CLI configuration; " +
 		"run `" + hub.LockCommand() + "` to remove them"
-	if o.Mode == Write {
+	if job.Mode == Write {
 		state = "had URLs that came through a host or network_mirror block of your CLI configuration; they were removed"
 	}
 	report.warn("MODULE.bazel.lock %s. If that block's URL contains credentials, change them: "+
@@ -71,7 +74,7 @@ func warnOfPrivateURLs(o Job, recorded fact.Facts, report *Report) {
 }
 
 // locatedThroughBlocks returns the keys of the packages that were located through one of the user's blocks in this run.
-func locatedThroughBlocks(o Job, found answers) (keys []string) {
+func locatedThroughBlocks(job Job, found findings) (keys []string) {
 	for _, release := range found.Releases {
 		for platform, answer := range release.Answers {
 			if answer.Fact.LacksURL() {
@@ -80,20 +83,21 @@ func locatedThroughBlocks(o Job, found answers) (keys []string) {
 		}
 	}
 	for _, a := range found.modules {
-		if key := fact.ModulePackageKey(a.Name); a.Asked && len(hostBlocks(o, fact.ParseKey(key))) > 0 {
+		if key := fact.ModulePackageKey(a.Name); a.Asked && len(hostBlocks(job, fact.ParseKey(key))) > 0 {
 			keys = append(keys, key)
 		}
 	}
 	return keys
 }
 
-// warnOfUnconfirmedURLs names the hosts of recorded URLs that a check cannot compare with the registry's. It does not request
-// them: whoever edited one could serve the right bytes there, and would have chosen whom the check contacts.
-func warnOfUnconfirmedURLs(o Job, known memory, found answers, report *Report) {
-	recorded, unconfirmed := withoutPrivateURLs(o, known.recorded), map[string]bool{}
-	for _, key := range locatedThroughBlocks(o, found) {
+// warnOfUnconfirmedURLs names the hosts of the recorded URLs that a check cannot confirm, because the user's blocks have answered in place
+// of the registry. The check does not request those URLs. An attacker who has edited one could serve the right bytes there, and would have
+// chosen whom the check contacts.
+func warnOfUnconfirmedURLs(job Job, known factSets, found findings, report *Report) {
+	recorded, unconfirmed := withoutPrivateURLs(job, known.workingTree), map[string]bool{}
+	for _, key := range locatedThroughBlocks(job, found) {
 		address := recorded.URL(key)
-		if isInBase := o.Base != "" && address == known.committed.URL(key); address != "" && !isInBase {
+		if isInBase := job.Base != "" && address == known.committed.URL(key); address != "" && !isInBase {
 			unconfirmed[sourceOf(key)+" ("+shownURL(address)+")"] = true
 		}
 	}
@@ -112,7 +116,7 @@ func shownURL(text string) string {
 	return "an invalid URL"
 }
 
-// shownFact returns a recorded fact for a difference. Its URL may have come through anyone's host block, so only the host is
+// shownFact returns a recorded fact as a difference may print it. Its URL may have come through anyone's host block, so only the host is
 // shown.
 func shownFact(key string, raw json.RawMessage) json.RawMessage {
 	about := fact.ParseKey(key)

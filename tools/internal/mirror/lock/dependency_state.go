@@ -7,8 +7,13 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 )
 
-// keepForState takes over the entries that the configuration does not require and a state may, and returns them. It adds none that the file
-// lacks: init removes an entry once the state has no use for it.
+// Rule: an entry stays while a state may need its provider, even if the configuration does not require it. Only --prune removes it.
+//
+// For example, you delete the last resource of acme/widget and its requirement. Terraform still needs that provider to destroy the
+// resource.
+
+// keepForState keeps the file's entries for the given versions, unless the configuration requires their providers, and returns those
+// entries. It adds no entry that the file lacks, because init removes an entry once the state has no use for it.
 func (d *dependencyLock) keepForState(versions map[string]string) []lockfile.Locked {
 	for _, old := range d.file.Entries {
 		if _, isRequired := d.required[old.Provider]; isRequired || versions[old.Provider.String()] != old.Version.String() {
@@ -16,14 +21,14 @@ func (d *dependencyLock) keepForState(versions map[string]string) []lockfile.Loc
 		}
 		d.drop(old.Provider)
 		d.entries = append(d.entries, old)
-		d.forState = append(d.forState, old)
+		d.stateEntries = append(d.stateEntries, old)
 		d.required[old.Provider], _ = provider.ParseOptionalConstraint(old.Constraints)
 	}
-	return d.forState
+	return d.stateEntries
 }
 
 func (d *dependencyLock) isForState(entry lockfile.Locked) bool {
-	return slices.ContainsFunc(d.forState, func(old lockfile.Locked) bool { return old.Provider == entry.Provider })
+	return slices.ContainsFunc(d.stateEntries, func(old lockfile.Locked) bool { return old.Provider == entry.Provider })
 }
 
 func (d *dependencyLock) drop(a provider.Address) {
@@ -31,12 +36,12 @@ func (d *dependencyLock) drop(a provider.Address) {
 	delete(d.required, a)
 }
 
-// prune drops the entries that a file has for a state. One stays if it contradicts its package, or if that version is not locked: its
-// checksums may be the reason.
-func (h hasher) prune(found answers, d *dependencyLock) {
-	for _, old := range d.forState {
+// prune drops the entries that a file has only for a state. An entry stays if it contradicts its package. It also stays if its version is
+// not verified, because its checksums may be the reason.
+func (h hasher) prune(found findings, d *dependencyLock) {
+	for _, old := range d.stateEntries {
 		release := found.release(old.Provider, old.Version.String())
-		before, _ := h.known.trusted.Verified(old.Provider, old.Version)
+		before, _ := h.known.binding.Verified(old.Provider, old.Version)
 		leavesMirror := release == nil && (before != nil || !h.known.hasFacts)
 		switch {
 		case slices.Contains(d.contradicted, release): // the refusal says so

@@ -16,8 +16,11 @@ import (
 	"rules_tf_mirror/tools/internal/support/once"
 )
 
-// downloads is the number of packages that are fetched at once for their h1: hashes.
-const downloads = 8
+// Rule: the verifier downloads a provider's package only to compute its h1: hash, and only accepts bytes that match the verified checksum.
+// Each package is downloaded at most once for a command, and is deleted afterwards.
+
+// parallelDownloads is the number of packages that are downloaded at once.
+const parallelDownloads = 8
 
 // downloader fetches packages into a temporary directory.
 type downloader struct {
@@ -27,14 +30,13 @@ type downloader struct {
 	hashes   *once.Map[string, provider.Hash] // by release and platform
 }
 
-// hashPackages downloads packages and returns the h1: hashes of what they unpack to. Platforms that the registry has no
-// package for are left out.
+// hashPackages downloads packages, and returns the h1: hashes of their files. It omits the platforms for which the registry has no package.
 func (d downloader) hashPackages(
 	ctx context.Context, release *resolve.Release, platforms []provider.Platform,
 ) (map[provider.Platform]provider.Hash, error) {
 	hashes := make([]provider.Hash, len(platforms))
-	var group errgroup.Group // a failure cancels no other download, whose result is remembered
-	group.SetLimit(downloads)
+	var group errgroup.Group // a failure must not cancel the other downloads, because their results are kept
+	group.SetLimit(parallelDownloads)
 	for i, platform := range platforms {
 		group.Go(func() (err error) {
 			hashes[i], err = d.hashes.Do(ctx, fmt.Sprint(release, platform), func(ctx context.Context) (provider.Hash, error) {
@@ -55,7 +57,7 @@ func (d downloader) hashPackages(
 	return found, nil
 }
 
-// hashPackage returns the zero value if the platform has no package.
+// hashPackage returns the h1: hash of one package, or the zero value if the platform has no package.
 func (d downloader) hashPackage(ctx context.Context, release *resolve.Release, platform provider.Platform) (hash provider.Hash, err error) {
 	pkg, err := d.packageOf(ctx, release, platform)
 	if err != nil && fact.KindOf(err) == fact.NoPackage {
@@ -79,7 +81,8 @@ func (d downloader) hashPackage(ctx context.Context, release *resolve.Release, p
 	return hash, err
 }
 
-// packageOf returns the package of a platform, configured or not, which must be the verified one.
+// packageOf returns where to download the package of a platform, and its checksum. If the platform is not configured, it asks the registry,
+// whose answer must have the verified checksum.
 func (d downloader) packageOf(
 	ctx context.Context, release *resolve.Release, platform provider.Platform,
 ) (*source.Package, error) {

@@ -9,8 +9,9 @@ import (
 	"rules_tf_mirror/tools/internal/format/provider"
 )
 
-// lockBuilt gives each required provider that Bazel builds an entry without checksums, which no rebuild changes. It returns the
-// other required providers.
+// Rule: a provider that Bazel builds gets an entry without checksums, so that a rebuild does not change the file.
+
+// lockBuilt adds the entries of the required providers that Bazel builds. It returns the other required providers.
 func (d *dependencyLock) lockBuilt(built config.BuiltProviders, report *Report) []provider.Address {
 	others := maps.Clone(d.required)
 	for a, version := range built {

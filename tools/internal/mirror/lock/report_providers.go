@@ -12,12 +12,15 @@ import (
 	"rules_tf_mirror/tools/internal/support/printable"
 )
 
+// Rule: each version of a provider gets one row, and so does each entry that has no version. A signer that is trusted on first use also
+// gets a warning, because only the user can confirm that key.
+
 // describeProviders adds the providers in the order of the manifest.
-func (r *Report) describeProviders(known memory, found answers) {
+func (r *Report) describeProviders(known factSets, found findings) {
 	done := map[*resolve.Release]bool{}
 	for _, e := range found.Entries {
 		if e.Release == nil || !done[e.Release] {
-			r.Rows = append(r.Rows, providerRow(e, known.recorded, found))
+			r.Rows = append(r.Rows, providerRow(e, known.workingTree, found))
 		}
 		done[e.Release] = true
 	}
@@ -56,7 +59,7 @@ func signerWarnings(sentences []string) (warnings []string) {
 	return warnings
 }
 
-func providerRow(e *resolve.Entry, recorded fact.Facts, found answers) Row {
+func providerRow(e *resolve.Entry, recorded fact.Facts, found findings) Row {
 	row := Row{Source: e.Entry.Source, ZH: []string{}, WantedBy: e.WantedBy}
 	if e.Address != (provider.Address{}) {
 		row.Source = e.Address.String()
@@ -64,7 +67,7 @@ func providerRow(e *resolve.Entry, recorded fact.Facts, found answers) Row {
 	if e.Release != nil {
 		row.Version = e.Release.Version.String()
 	}
-	if err := cmp.Or(found.failure(e), found.contradicted[e.Release]); err != nil {
+	if err := cmp.Or(found.failure(e), found.contradictions[e.Release]); err != nil {
 		row.Error, row.Status = fact.Report(err), statusOf(err)
 		row.Constraint = e.Constraint.Canonical()
 		return row
@@ -79,7 +82,7 @@ func providerRow(e *resolve.Entry, recorded fact.Facts, found answers) Row {
 }
 
 // hasFirstSigner reports whether a release is signed, and no signer of its source was known.
-func hasFirstSigner(release *resolve.Release, known memory, verified fact.Facts) bool {
+func hasFirstSigner(release *resolve.Release, known factSets, verified fact.Facts) bool {
 	if release.Err != nil || verified[fact.SignerKey(release.Source)] == nil {
 		return false // signers of official providers are built in, and have no fact
 	}
@@ -87,6 +90,6 @@ func hasFirstSigner(release *resolve.Release, known memory, verified fact.Facts)
 		signers, err := facts.Signer(release.Source)
 		return err == nil && (signers == nil || len(signers.Fingerprints) == 0)
 	}
-	isNew := lacksSigner(known.committed) && (known.isJustRecorded || lacksSigner(known.trusted))
+	isNew := lacksSigner(known.committed) && (known.isJustRecorded || lacksSigner(known.binding))
 	return isNew && release.Verdict.Verified.Signer != ""
 }
