@@ -243,31 +243,3 @@ func (w settingsWorkspace) buildKeepingOthers() {
 	}
 	w.record(facts)
 }
-
-func TestRemovedProviderLocksLowerTheTier(t *testing.T) {
-	t.Parallel()
-	w := newSettingsWorkspace(t, host)
-	s := settings{platforms: "linux_amd64", tool: provider.Terraform, source: "registry", providerLocks: "all.hcl"}
-	w.run(w.apply(s))
-	w.commit()
-	s.providerLocks = ""
-	w.wantRows(w.run(w.apply(s)), "signed 1.4.0 verified", "unsigned 1.4.0 recorded")
-	w.wantDifferences(w.run(check))
-}
-
-// For the added platform, the extension verifies the version again, and drops the checksum of the removed one. The file still has it.
-func TestPlatformTakesThePlaceOfAnother(t *testing.T) {
-	t.Parallel()
-	w := newSettingsWorkspace(t, host)
-	s := settings{platforms: "linux_amd64 windows_amd64", tool: provider.Terraform, source: "tf.source", lockFiles: true}
-	w.run(w.apply(s))
-	w.commit()
-	s.platforms = "linux_amd64 darwin_arm64"
-	target := w.apply(s)
-	w.buildKeepingOthers()
-	for _, options := range [][]option{{target}, {target, checkAll}, {target, checkSince("HEAD")}} {
-		if report := w.run(options...); hasFailed(report) {
-			t.Fatal(describe(report))
-		}
-	}
-}

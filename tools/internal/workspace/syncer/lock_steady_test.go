@@ -1,79 +1,20 @@
 package syncer_test
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
-	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tests/harness/testtools"
 	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/support/fsutil"
 )
-
-// Facts that somebody changes while providers are verified are not overwritten.
-func TestLockfileChangesMeanwhile(t *testing.T) {
-	t.Parallel()
-	w := newWorkspace(t, widget+":1.4.0")
-	edited := ""
-	_, err := w.try(func(o *options) {
-		o.Step = func(string) {
-			if edited == "" {
-				w.edit(map[string]string{signerKey: `{"fingerprints":[],"tier":"unsigned"}`})
-				edited = w.read(w.lockfile())
-			}
-		}
-	})
-	if err == nil || !strings.Contains(err.Error(), "run this again") || w.read(w.lockfile()) != edited {
-		t.Errorf("error %v, lockfile\n%s", err, w.read(w.lockfile()))
-	}
-}
-
-// Of two runs at once, one waits for the other.
-func TestTwoRuns(t *testing.T) {
-	t.Parallel()
-	w := newWorkspace(t, widget+":1.4.0")
-	release, err := fsutil.Lock(t.Context(), w.lockfile(), func() {})
-	w.must(err)
-	report := w.run(func(o *options) {
-		o.Waiting = func(path string) {
-			if path != w.lockfile() {
-				t.Errorf("it waits for %s", path)
-			}
-			release()
-		}
-	})
-	w.wantRows(report, "widget 1.4.0 recorded")
-}
-
-// A run that is stopped writes nothing.
-func TestCanceled(t *testing.T) {
-	t.Parallel()
-	w := newWorkspace(t, widget+":1.4.0")
-	w.provider(widget).Fail(registry.EndpointSums, registry.Fault{Hang: true})
-	errStopped := errors.New("stopped")
-	ctx, cancel := context.WithCancelCause(t.Context())
-	go func() {
-		_ = w.reg.WaitCount(t.Context(), registry.Filter{Endpoint: registry.EndpointSums}, 1)
-		cancel(errStopped)
-	}()
-	w.ctx = ctx
-	if _, err := w.try(w.withDependencyLock); !errors.Is(err, errStopped) {
-		t.Errorf("error %v, want %v", err, errStopped)
-	}
-	if w.read(w.lockfile()) != emptyLock {
-		t.Error("the lockfile changed")
-	}
-}
 
 const killedVariable = "TFMIRROR_KILLED_IN"
 
@@ -127,7 +68,7 @@ func TestKilled(t *testing.T) {
 
 // lockAgainAndAgain is the process to be killed. It begins each run with the old lockfile.
 func lockAgainAndAgain(t *testing.T, dir string) {
-	w := &workspace{t: t, dir: dir, manifest: fact.Request{Schema: 1, Tool: provider.Terraform}, ctx: t.Context()}
+	w := &workspace{t: t, dir: dir, manifest: fact.Request{Schema: 1, Tool: provider.Terraform}}
 	w.platforms("linux_amd64")
 	w.want(widget+":1.4.0", gadget+":2.0.0")
 	for {

@@ -1,4 +1,4 @@
-package syncer_test
+package lock_test
 
 import (
 	"fmt"
@@ -7,14 +7,8 @@ import (
 	"testing"
 
 	"rules_tf_mirror/tests/fakes/registry"
-	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/provider"
 )
-
-func (w *workspace) useMirror() {
-	m := w.reg.Host("mirror.acme.dev").Mirror("/m/", w.provider(widget))
-	w.manifest.Sources = []fact.Source{{Kind: "network_mirror", URL: m.URL()}}
-}
 
 // A pull request tightens the policy and changes no fact. Builds then refuse the provider, so each check has to fail.
 func TestCheckRefusesWhatBuildsRefuse(t *testing.T) {
@@ -76,7 +70,7 @@ func TestCheckAtRegistryJudgesRecordedTier(t *testing.T) {
 	base := w.commit()
 	useRegistry(true)
 	w.manifest.ProviderLocksStrict = true
-	w.wantDifferences(w.run(checkSince(base)), widgetVerified)
+	w.wantDifferences(w.run(checkSince(base)), verifiedKey)
 
 	w.wantRows(w.run(), "widget 1.4.0 recorded")
 	report := w.run(checkSince(base))
@@ -184,7 +178,7 @@ func TestLaterSignerLeavesRecordedVersion(t *testing.T) {
 	w.wantRows(w.run(checkSince(base)), "widget 1.4.0 verified", "widget 1.5.0 verified", "widget 1.6.0 refused: unsigned")
 
 	w.want(source+":1.4.0", source+":1.5.0")
-	w.manifest.Policy.Signers = map[string][]string{source: {w.reg.DefaultKey().Fingerprint()}}
+	w.manifest.Policy.Signers = map[string][]string{source: {publisher.Fingerprint()}}
 	w.wantRows(w.run(checkSince(base)), "widget 1.4.0 refused: unsigned", "widget 1.5.0 verified")
 }
 
@@ -207,7 +201,7 @@ func TestListedSignerIsNoFirstUse(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorkspace(t, widget+":~> 1.0", gadget+":~> 2.0")
-			w.manifest.Policy.Signers = map[string][]string{c.key: {strings.Repeat("A", 40), c.spell(w.reg.DefaultKey().Fingerprint())}}
+			w.manifest.Policy.Signers = map[string][]string{c.key: {strings.Repeat("A", 40), c.spell(publisher.Fingerprint())}}
 			report := w.run()
 			w.wantRows(report, "widget 1.4.0 recorded", "gadget 2.0.0 recorded")
 			if got := strings.Count(strings.Join(report.Warnings, "\n"), "first use"); got != c.warnings {

@@ -1,4 +1,4 @@
-package syncer_test
+package lock_test
 
 import (
 	"encoding/json"
@@ -11,11 +11,7 @@ import (
 	"rules_tf_mirror/tools/internal/format/fact"
 )
 
-const (
-	widgetVerified = "verified/" + widget + "/1.4.0"
-	widgetSigner   = "signer/" + widget
-	noSignerYet    = "no signer is recorded yet"
-)
+const noSignerYet = "no signer is recorded yet"
 
 // walledIn returns a workspace whose only source is the user's mirror, until useRegistry.
 func walledIn(t *testing.T) (w *workspace, m *registry.Mirror, useRegistry func(bool)) {
@@ -95,16 +91,16 @@ func TestRegistryConfirmsOnlyWhatAgrees(t *testing.T) {
 		},
 		"tier": func(w *workspace, _ string) { replace(w, `"checksum"`, `"lock_file"`) },
 		"planted signer": func(w *workspace, _ string) {
-			w.edit(map[string]string{widgetSigner: `{"fingerprints": ["` + strings.ToUpper(other[:40]) + `"], "tier": "community"}`})
+			w.edit(map[string]string{signerKey: `{"fingerprints": ["` + strings.ToUpper(other[:40]) + `"], "tier": "community"}`})
 		},
 		"planted signer beside the real one": func(w *workspace, _ string) {
-			keys := []string{w.reg.DefaultKey().Fingerprint(), strings.Repeat("F", 40)}
-			w.edit(map[string]string{widgetSigner: string(fact.Encode(fact.Signer{Fingerprints: keys, Tier: fact.Community}))})
+			keys := []string{publisher.Fingerprint(), strings.Repeat("F", 40)}
+			w.edit(map[string]string{signerKey: string(fact.Encode(fact.Signer{Fingerprints: keys, Tier: fact.Community}))})
 		},
 		"strict":                 func(w *workspace, _ string) { w.manifest.ProviderLocksStrict = true },
 		"strict in a user's own": func(w *workspace, _ string) { w.manifest.Policy.Strict = true },
 		"signers": func(w *workspace, _ string) {
-			w.manifest.Policy.Signers = map[string][]string{widget: {w.reg.DefaultKey().Fingerprint()}}
+			w.manifest.Policy.Signers = map[string][]string{widget: {publisher.Fingerprint()}}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -130,7 +126,7 @@ func TestRecordedSignatureBindsMirror(t *testing.T) {
 	useRegistry(true)
 	w.run()
 	base := w.commit()
-	w.edit(map[string]string{widgetVerified: string(unsigned[widgetVerified])})
+	w.edit(map[string]string{verifiedKey: string(unsigned[verifiedKey])})
 	w.wantFailure("signature removed", checkSince(base))
 	w.wantFailure("signature of HEAD removed", check)
 
@@ -142,10 +138,10 @@ func TestRecordedSignatureBindsMirror(t *testing.T) {
 	useRegistry(true)
 	w.wantDifferences(w.run(checkSince(base)))
 	w.wantDifferences(w.run(check))
-	w.edit(map[string]string{widgetSigner: string(unsigned[widgetSigner])})
+	w.edit(map[string]string{signerKey: string(unsigned[signerKey])})
 	w.wantFailure("signer removed", checkSince(base))
 
-	w.provider(widget).Version("1.6.0", four).Key(registry.NewKey(registry.KeyOptions{}))
+	w.provider(widget).Version("1.6.0", four).Key(stranger)
 	w.want(widget + ":1.6.0")
 	useRegistry(false)
 	w.run()
@@ -184,4 +180,33 @@ func TestRemovedPlatformOfMirror(t *testing.T) {
 			w.wantRows(report, "widget 1.4.0 verified")
 		}
 	}
+}
+
+func TestRemovedProviderLocksLowerTheTier(t *testing.T) {
+	t.Parallel()
+	w := newSignedAndUnsigned(t)
+	w.manifest.IncrementalLock = true
+	w.platforms("linux_amd64")
+	w.manifest.ProviderLocks = []string{w.root("vouching", "widget 1.4.0 zh:all", "gadget 2.0.0 zh:all")}
+	w.write(emptyLock)
+	w.lockAndCommit()
+	w.manifest.ProviderLocks = nil
+	w.wantRows(w.run(), "widget 1.4.0 verified", "gadget 2.0.0 recorded")
+	w.wantDifferences(w.run(check))
+}
+
+// For the added platform, the extension verifies the version again, and drops the checksum of the removed one. The file still has it.
+func TestPlatformTakesThePlaceOfAnother(t *testing.T) {
+	t.Parallel()
+	w := newWorkspace(t, widget+":~> 1.0")
+	w.manifest.IncrementalLock = true
+	w.useMirror()
+	w.platforms("linux_amd64", "windows_amd64")
+	w.lockAndCommit(w.withDependencyLock)
+	w.platforms("linux_amd64", "darwin_arm64")
+	w.build()
+	for _, mode := range []option{write, checkAll, checkSince("HEAD")} {
+		w.wantPass(w.run(w.withDependencyLock, mode))
+	}
+	w.wantFile(w.dependencyLock(), "widget 1.4.0 (~> 1.0) h1:mac,linux zh:mac,linux")
 }

@@ -1,4 +1,4 @@
-package syncer_test
+package lock_test
 
 import (
 	"fmt"
@@ -32,7 +32,7 @@ func TestListPerPlatform(t *testing.T) {
 	w := newWorkspace(t, widget+":2.0.0")
 	v := w.provider(widget).Version("2.0.0", four)
 	for _, platform := range four {
-		w.signAlone(v, platform, v.Filename(platform), "/"+platform, w.reg.DefaultKey())
+		w.signAlone(v, platform, v.Filename(platform), "/"+platform, publisher)
 	}
 	key := fact.VerifiedKeyOf(widget, "2.0.0")
 	w.platforms("linux_amd64")
@@ -60,7 +60,7 @@ func TestUnusedPlatformIsForbidden(t *testing.T) {
 	w.want(widget + ":2.0.0")
 	v := w.provider(widget).Version("2.0.0", four)
 	for _, platform := range four {
-		w.signAlone(v, platform, v.Filename(platform), "/"+platform, w.reg.DefaultKey())
+		w.signAlone(v, platform, v.Filename(platform), "/"+platform, publisher)
 	}
 	w.platforms("linux_amd64")
 	w.useHostBlock(true)
@@ -82,13 +82,12 @@ func TestListsOfOneVersion(t *testing.T) {
 	t.Parallel()
 	w := newWorkspace(t, widget+":2.0.0")
 	v := w.provider(widget).Version("2.0.0", four)
-	other := registry.NewKey(registry.KeyOptions{Name: "Other", Created: time.Now().Add(-time.Hour)})
-	w.signAlone(v, "windows_amd64", v.Filename("windows_amd64"), "/sums", other)
+	w.signAlone(v, "windows_amd64", v.Filename("windows_amd64"), "/sums", stranger)
 	w.wantRows(w.run(), "widget 2.0.0 refused: signer")
 
 	// The shared list has the package, but its own list does not.
-	w.signAlone(v, "windows_amd64", v.Filename("windows_amd64"), "/sums", w.reg.DefaultKey())
-	w.signAlone(v, "linux_arm64", v.Filename("linux_arm64"), "/sums", w.reg.DefaultKey())
+	w.signAlone(v, "windows_amd64", v.Filename("windows_amd64"), "/sums", publisher)
+	w.signAlone(v, "linux_arm64", v.Filename("linux_arm64"), "/sums", publisher)
 	w.wantRows(w.run(), "widget 2.0.0 refused: checksum")
 }
 
@@ -99,7 +98,7 @@ func TestFilenameException(t *testing.T) {
 		v := w.provider(widget).Version("2.3.0-rc", four)
 		for i, platform := range four {
 			system, arch, _ := strings.Cut(platform, "_")
-			w.signAlone(v, platform, fmt.Sprintf(format, system, arch), fmt.Sprint("/", i), w.reg.DefaultKey())
+			w.signAlone(v, platform, fmt.Sprintf(format, system, arch), fmt.Sprint("/", i), publisher)
 		}
 		report := w.run()
 		w.wantRows(report, "widget 2.3.0-rc refused: checksum")
