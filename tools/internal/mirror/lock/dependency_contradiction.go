@@ -18,6 +18,9 @@ import (
 // Rule: an entry contradicts a release if the package of a configured platform matches none of its checksums, and those checksums are not
 // simply for other platforms. An entry that is to be rewritten also contradicts it if the rewrite would delete an unknown zh: hash.
 //
+// There are two exceptions for h1: hashes. In an untracked file they are only a cache. In an entry that is not rewritten, they are normally
+// left to init, which saves a download.
+//
 // Each platform is judged alone, as init does. That some other checksum matches proves nothing: the publisher may have replaced only the
 // Linux package, and all versions of a real provider share the zh: hash of their manifest file.
 

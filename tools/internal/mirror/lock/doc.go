@@ -7,7 +7,7 @@
 // them. The verifier exists because anyone who can edit that file can also edit those checksums. For each version that does not fail:
 //
 //   - Its source has confirmed its facts in this run, unless the table below says that they are trusted. For a provider or a tool, package
-//     trust has accepted the publisher's list of checksums. A module has been downloaded, and its files compared.
+//     trust has accepted its checksums, normally by the publisher's signature. A module has been downloaded, and its files compared.
 //   - Its signer and its content are the ones recorded before. Only a setting of tf.download accepts another signer, or other packages of a
 //     provider. An upgrade can also accept other content of a tool or a module.
 //   - If it is a provider, the current settings of tf.download, its policy, accept its signer and its tier, even if its facts are trusted.
@@ -71,5 +71,7 @@
 //   - report*.go and compare_report.go only describe the result.
 //
 // In this package, "the lock file" is MODULE.bazel.lock, and a "dependency lock" is a .terraform.lock.hcl. A "release" is one version of a
-// provider. To follow a provider from tf.download to this package, see docs/contributing/architecture.md.
+// provider, and "choosing" is the work of package pin, which precedes each run.
+//
+// To follow a provider from tf.download to this package, see docs/contributing/architecture.md.
 package lock

@@ -11,13 +11,14 @@ import (
 	"rules_tf_mirror/tools/internal/mirror/resolve"
 )
 
-// Rule: the lock file should have the facts that this run has verified or trusted, and no others. These stored facts stay too:
+// Rule: the lock file should have the facts that this run has verified or trusted. Other stored facts go, with these exceptions:
 //
 //   - A version that has failed keeps the facts that it had, and gets no new ones. So an outage unlocks nothing.
 //   - The signers of a provider stay after its last version has gone, so that the provider meets the same signers if it returns.
 //   - If the manifest may be incomplete or misspelled, the facts that it may have meant stay.
 //
-// For example, after an upgrade of widget from 1.0.0 to 1.2.0, the facts of 1.0.0 go. If the registry is down instead, they stay.
+// For example, after an upgrade of widget from 1.0.0 to 1.2.0, the facts of 1.0.0 go. While 1.0.0 is selected, an outage of its
+// registry leaves them in place.
 
 // wantedFacts returns the facts that the lock file should have. The mode Write records them, and a check compares the working tree with
 // them.
@@ -33,7 +34,7 @@ func wantedFacts(job Job, known factSets, found findings) fact.Facts {
 		about := fact.ParseKey(key)
 		switch {
 		case about == fact.Key{}:
-			return true // this release does not know the key
+			return true // this version of rules_tf_mirror does not know the key
 		case about.Topic == fact.SignerTopic:
 			return failed[about.Source] || !found.requires(about.Source)
 		case about.Topic == fact.RetryTopic:
