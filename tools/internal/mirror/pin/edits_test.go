@@ -28,6 +28,14 @@ func TestEditedConstraints(t *testing.T) {
 			r.lock("")
 			r.hasWidgets("prod 1.1.0; qa 1.1.0; dev 1.3.0")
 		},
+		"a lowered maximum takes the newest locked version, and not the older one of the same constraint": func(r *repository) {
+			r.root("legacy", "acme/widget < 1.3")
+			r.lock("--upgrade=acme/widget:1.2.0 --root=//dev")
+			r.lock("--upgrade --root=//prod")
+			r.root("prod", "acme/widget < 1.3")
+			r.lock("")
+			r.hasWidgets("prod 1.2.0; legacy 1.0.0; dev 1.2.0")
+		},
 		"!= is no request to roll back, so dev does not get the older version of prod": func(r *repository) {
 			r.lock("--upgrade=acme/widget:1.1.0 --root=//dev")
 			r.root("dev", "acme/widget ~> 1.0, != 1.1.0")

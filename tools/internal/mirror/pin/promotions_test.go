@@ -95,6 +95,29 @@ func TestPromotionsOfNewRequirements(t *testing.T) {
 			r.has("prod", "acme/widget 1.0.0; acme/net/aws 1.3.0; acme/subnet/aws 1.1.0")
 			r.has("sandbox", "acme/subnet/aws 1.0.0")
 		},
+		"a new directory gets dev's versions, although the entries for its constraints have newer ones": func(r *repository) {
+			r.lock("--upgrade --root=//prod")
+			r.root("qa", widgetAndNet)
+			r.lock("--upgrade --root=//qa --like=//dev")
+			r.has("qa", both("1.1.0"))
+			r.has("prod", both("1.2.0"))
+		},
+		"a new requirement of a directory gets dev's version too, but a newer version that it has stays": func(r *repository) {
+			r.root("qa", net)
+			r.lock("--upgrade --root=//prod --root=//qa")
+			r.root("qa", widgetAndNet)
+			r.lock("--upgrade --root=//qa --like=//dev")
+			r.has("qa", "acme/widget 1.1.0; acme/net/aws 1.2.0")
+			r.has("prod", both("1.2.0"))
+		},
+		"a constraint that moves a source which is not named takes dev's version, and not the newest locked one": func(r *repository) {
+			r.root("sandbox", widget)
+			r.lock("--upgrade --root=//sandbox")
+			r.root("prod", "acme/widget >= 1.1; "+net)
+			r.lock("--upgrade=acme/net/aws --root=//prod --like=//dev")
+			r.has("prod", both("1.1.0"))
+			r.hasWidgets("sandbox 1.2.0")
+		},
 		"a new call that would downgrade a provider of prod is refused": func(r *repository) {
 			r.publish("acme/dns/aws 1.0.0")
 			r.root("dev", "acme/dns/aws ~> 1.0")

@@ -24,6 +24,23 @@ func TestRenamedDirectories(t *testing.T) {
 			r.pins("test")
 			r.reports()
 		},
+		"--moved leaves no pin under the former name while another directory is unreadable": func(r *repository) {
+			r.rename("dev", "test")
+			r.breakSyntax("prod")
+			r.lock("--moved=dev=test")
+			r.has("test", both("1.1.0"))
+			r.pins("test")
+		},
+		"the pins of a moved directory stay under its former name until it is readable": func(r *repository) {
+			r.rename("dev", "test")
+			r.breakSyntax("test")
+			r.lock("--moved=dev=test")
+			r.pins("dev")
+			r.root("test", widgetAndNet)
+			r.lock("--moved=dev=test")
+			r.has("test", both("1.1.0"))
+			r.has("prod", both("1.0.0"))
+		},
 		"--deleted drops the pins, and the new directory gets the shared versions": func(r *repository) {
 			r.rename("dev", "test")
 			r.lock("--deleted=dev")
@@ -90,6 +107,26 @@ func TestRenamedDirectories(t *testing.T) {
 			r.checkReports("live/dev: downgraded acme/widget 1.1.0 1.0.0 (downgrade)",
 				"live/dev: downgraded acme/net/aws 1.1.0 1.0.0 (downgrade)",
 				"dev: removed acme/widget 1.1.0", "dev: removed acme/net/aws 1.1.0")
+		},
+		"the check finds a downgrade behind a move that keeps the directory's name, although its constraints differ": func(r *repository) {
+			r.remove("dev")
+			r.root("live/dev", "acme/widget ~> 1.0.0; acme/net/aws ~> 1.0.0")
+			r.lock("")
+			r.checkReports("live/dev: downgraded acme/widget 1.1.0 1.0.0 (constraint)",
+				"live/dev: downgraded acme/net/aws 1.1.0 1.0.0 (constraint)",
+				"dev: removed acme/widget 1.1.0", "dev: removed acme/net/aws 1.1.0")
+		},
+		"the check finds a downgrade behind another name, if the sources and constraints are the same": func(r *repository) {
+			r.rename("dev", "test")
+			r.lock("--deleted=dev")
+			r.checkReports("test: downgraded acme/widget 1.1.0 1.0.0 (downgrade)", "test: downgraded acme/net/aws 1.1.0 1.0.0 (downgrade)",
+				"dev: removed acme/widget 1.1.0", "dev: removed acme/net/aws 1.1.0")
+		},
+		"the check takes the same or a newer version behind a rename for no downgrade": func(r *repository) {
+			r.rename("prod", "live/prod")
+			r.lock("--upgrade=acme/widget --root=//live/prod")
+			r.checkReports("live/prod: added acme/widget 1.2.0", "live/prod: added acme/net/aws 1.0.0",
+				"prod: removed acme/widget 1.0.0", "prod: removed acme/net/aws 1.0.0")
 		},
 		"the check takes a new directory with an older version for no downgrade": func(r *repository) {
 			r.lockAndCommit("--upgrade")
@@ -159,6 +196,23 @@ func TestRenamesBesideALibrary(t *testing.T) {
 			r.root("prod", "library=../common")
 			r.lock("")
 			r.has("dev", both("1.1.0"))
+			r.has("prod", both("1.0.0"))
+		},
+		"--moved of a library takes along the pins of its calls": func(r *repository) {
+			r.rename("library", "common")
+			r.root("dev", "library=../common")
+			r.root("prod", "library=../common")
+			r.lock("--moved=library=common")
+			r.has("dev", both("1.1.0"))
+			r.has("prod", both("1.0.0"))
+		},
+		"a caller and its library can move in one run": func(r *repository) {
+			r.rename("library", "modules/common")
+			r.remove("dev")
+			r.root("live/dev", "library=../../modules/common")
+			r.root("prod", "library=../modules/common")
+			r.lock("--moved=library=modules/common --moved=dev=live/dev")
+			r.has("live/dev", both("1.1.0"))
 			r.has("prod", both("1.0.0"))
 		},
 		"a caller that moves to another depth needs --moved, and keeps the pin of the library's call": func(r *repository) {

@@ -136,6 +136,20 @@ func TestRemovedProviders(t *testing.T) {
 			r.has("dev", "acme/widget 1.1.0 for its state")
 			r.hasWidgets("prod 1.0.0")
 		},
+		"their upgrade to a release that is excluded does not change the version for the state": func(r *repository) {
+			r.merge(removeFromDev(r), r.locks("--upgrade --root=//dev"))
+			r.exclude("acme/widget:1.3.0")
+			r.lock("")
+			r.has("dev", "acme/widget 1.0.0 for its state")
+			r.hasWidgets("prod 1.0.0")
+		},
+		"the version for the state stays once the merge is committed": func(r *repository) {
+			r.merge(removeFromDev(r), r.locks("--upgrade --root=//dev"))
+			r.commit()
+			r.lock("")
+			r.has("dev", "acme/widget 1.0.0 for its state")
+			r.hasWidgets("prod 1.0.0")
+		},
 		"an excluded release that only a state needs is reported": func(r *repository) {
 			r.lock("--upgrade --root=//dev")
 			r.root("dev", "")
