@@ -178,7 +178,8 @@ def _fetch(repository_ctx, package, request, failed_urls):
     """Gets the archive through the helper, which has the registry's login and can ask for a fresh address."""
     attr = repository_ctx.attr
 
-    # The hash has been verified, so nobody has to be asked for signatures.
+    # The helper asks for signatures unless its request has a verified/ fact. The extension has already compared this checksum with the
+    # real fact (trust.bzl), so a stand-in with that one checksum is enough. It is never stored, and the archive must still match it.
     verified = {"other": [], "signer": "", "tier": "lock_file", "zh": {attr.platform: package["sha256"]}}
     request = request | {
         "facts": {

@@ -3,11 +3,12 @@
 //
 // # What verifying guarantees
 //
-// A fact is an entry of MODULE.bazel.lock, such as the checksums of one version. Builds trust the facts, and check each download against
+// A fact is a value in MODULE.bazel.lock, such as the checksums of one version. Builds trust the facts, and check each download against
 // them. The verifier exists because anyone who can edit that file can also edit those checksums. For each version that does not fail:
 //
 //   - Its source has confirmed its facts in this run, unless the table below says that they are trusted. For a provider or a tool, package
-//     trust has accepted its checksums, normally by the publisher's signature. A module has been downloaded, and its files compared.
+//     trust has accepted its checksums, normally by the publisher's signature. A module has been downloaded, and its files compared. A
+//     provider's mirror confirms less than its registry; see the section after the table.
 //   - Its signer and its content are the ones recorded before. Only a setting of tf.download accepts another signer, or other packages of a
 //     provider. An upgrade can also accept other content of a tool or a module.
 //   - If it is a provider, the current settings of tf.download, its policy, accept its signer and its tier, even if its facts are trusted.
@@ -19,37 +20,57 @@
 //
 // # What each mode trusts
 //
-// An input that is *trusted* is used without a request. One that is *binding* is not enough by itself: the source is asked again, and the
-// version fails if the answer contradicts the input. One that is *compared* only has to equal the result. "Committed" means in the base if
-// there is one, and otherwise in HEAD.
+// An input has one of four roles:
 //
-//	Input                         Write           Check           Check with a Base    CheckOffline
-//	                                              (--check)       (--check --base)     (--check --offline)
-//	----------------------------  --------------  --------------  -------------------  -------------------
-//	MODULE.bazel and its policy   trusted         trusted         trusted              trusted
-//	Versions that pin has chosen  trusted         trusted         trusted              trusted
-//	Working tree's checksums      binding (1)     binding         compared             trusted (2)
-//	Committed checksums           see (1)         not trusted     trusted (3)          not trusted
-//	Working tree's signers        binding         binding         compared             trusted (2)
-//	Committed signers             binding (4)     binding (4)     binding              binding (4)
-//	Recorded h1: hashes (5)       trusted         trusted         only the base's      trusted
-//	Tracked .terraform.lock.hcl   binding         binding         binding              binding
-//	Facts that a merge has lost   binding         not trusted     not trusted          not trusted
-//	A registry's answer           must pass package trust                              is not requested
+//   - A *trusted* input is used without a request.
+//   - A *binding* input is not enough by itself. The source is asked again, and the version fails if the answer contradicts the input.
+//   - A *compared* input only has to equal the result.
+//   - An *ignored* input neither saves a request nor binds the answer.
 //
-// The numbers refer to these notes:
+// "Committed" means in the base if there is one, and otherwise in HEAD. Write is incremental with incremental_lock, which an edition
+// implies, unless --refresh is set. CheckOffline is --check --offline, which sends no request and checks only providers (offline.go).
 //
-//  1. With incremental_lock, which an edition implies, a version is trusted if all its facts equal HEAD's. --refresh turns that off, and
-//     --upgrade does so for the sources that it names (incremental.go). Sync also trusts the recorded packages of modules (modules.go).
-//  2. The facts must agree with each other, with the policy and with the binding inputs. Tools and modules are not checked (offline.go).
-//  3. If the working tree has another value, the base's fact is only binding, and for a tool not even that (tools.go). So a check sends no
-//     request if nothing has changed, and only a check without a base can notice that the base itself is wrong.
-//  4. HEAD's signers are used only for a provider for which the working tree has none.
-//  5. A hash is computed again if its package has changed, or if a .terraform.lock.hcl disagrees. CheckFull (--check=full) is a Check that
-//     trusts no recorded h1: hash (dependency_h1.go).
+//	Input                                           Write,       Write,     Check      Check with a Base  CheckOffline
+//	                                                incremental  otherwise  (--check)  (--check --base)   (deprecated)
+//	----------------------------------------------  -----------  ---------  ---------  -----------------  ------------
+//	MODULE.bazel, its policy and provider_locks     trusted      trusted    trusted    trusted            trusted
+//	Versions that pin has chosen                    trusted      trusted    trusted    trusted            trusted
+//	Checksums that equal the committed ones         trusted      binding    binding    trusted            trusted
+//	New or edited checksums                         binding      binding    binding    compared           trusted
+//	The working tree's signers                      binding      binding    binding    compared           trusted
+//	Committed checksums or signers, before an edit  ignored      ignored    ignored    binding            ignored
+//	Committed signers that the working tree lacks   binding      binding    binding    binding            binding
+//	Recorded h1: hashes                             trusted      trusted    trusted    only the base's    trusted
+//	Tracked .terraform.lock.hcl                     binding      binding    binding    binding            binding
+//	Facts that a merge has lost                     binding      binding    ignored    ignored            ignored
 //
-// A provider's download URL follows the rows about checksums, but is never binding. If it has changed, Write records the new URL, and a
-// check reports a difference.
+// Each answer of a registry must pass package trust. A check with a base trusts what has not changed, so only a check without one can
+// notice that the base itself is wrong.
+//
+// # Where the table is not the whole rule
+//
+// A mirror has no signatures. If one answers for a version whose binding fact says that it is signed, that fact stays as it is
+// (acceptRecorded in trust/content.go). A plain --check then confirms only the checksums of the configured platforms. The recorded signer
+// must be allowed, but nothing proves that signer, the tier or the other checksums. A file of provider_locks can vouch for a version that
+// has no signature, and must not contradict a signed list.
+//
+// Some trusted inputs are verified anyway:
+//
+//   - A provider's version, if the current policy or provider_locks rejects its facts. Write also asks if the answer may replace them, for
+//     example under the exception "changed" (resolve/doubt.go).
+//   - In an incremental Write, a version of which any fact differs from HEAD's, and a source that --upgrade names (incremental.go).
+//   - An h1: hash, if its package has changed or a .terraform.lock.hcl disagrees. CheckFull (--check=full) is a Check that trusts no
+//     recorded h1: hash (dependency_h1.go).
+//
+// Two ignored inputs can still fail a check. A version that is committed as signed must not return to a mirror's unsigned fact
+// (resolve/mirrored.go). And with a base, a merge must not have dropped the upgrade of a module (isRecovered in compare.go).
+//
+// A provider's download URL follows the rows about checksums, but is never binding. If the source names another URL, Write records it, and
+// a check reports a difference. Neither happens for an ephemeral URL, which changes with each answer (wanted.go). A check also accepts the
+// URL of a version whose facts equal the base's (compare.go).
+//
+// Tools and modules differ in details, which tools.go and modules.go explain. For example, the base's checksums do not bind a tool, and
+// sync trusts the recorded packages of modules.
 //
 // # Where to read
 //

@@ -76,7 +76,10 @@ func bindingFacts(workingTree, committed fact.Facts, hasBase bool) fact.Facts {
 }
 
 // withChoices returns the facts with the versions that package pin has selected. In the mode Write it also adds the facts that a merge has
-// lost. A check omits that evidence, because it may trust a binding fact that the working tree lacks.
+// lost, so that they are binding.
+//
+// A check does not add them. With a base, isTrusted takes each binding fact that the working tree lacks for the base's, so a lost fact
+// would be trusted although nobody has verified it.
 func withChoices(facts fact.Facts, job Job) fact.Facts {
 	facts = maps.Clone(facts)
 	if job.Mode == Write {
@@ -96,7 +99,9 @@ func (known factSets) isTrusted(job Job) func(key string) bool {
 			return true // a selected version is a decision, which no registry can confirm
 		case job.Mode == CheckOffline:
 			return true
-		case job.Base != "": // the base is trusted, unless the working tree has another value, which only the source can judge
+		case job.Base != "":
+			// The base's fact is trusted unless the working tree has another value, which only the source can judge. A working tree that
+			// lacks the fact makes no such claim. If the fact is still needed, compare.go reports that it is missing.
 			return known.workingTree[key] == nil || fact.Same(known.workingTree[key], known.binding[key])
 		}
 		return known.unchangedSinceHEAD[versionOf(key)] // only an incremental run has any; see incremental.go

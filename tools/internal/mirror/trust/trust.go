@@ -25,7 +25,8 @@
 //   - unsigned: an exception allows it, or tofu installs it from its own registry, with a warning.
 //
 // An official provider is never unsigned from a registry. If a source was signed before, a registry that serves
-// it unsigned is an alarm. Hashes that were recorded with a signature bind mirrors.
+// it unsigned is an alarm. Hashes that were recorded with a signature bind mirrors. A mirror cannot prove that signature, so such a
+// record stays as it is (acceptRecorded).
 //
 // # Limits
 //
@@ -34,6 +35,20 @@
 //
 // Keys, signatures and lists are hostile input, so there are bounds on their size and number, and on the time
 // of a decision.
+//
+// # Where to read
+//
+// In this file, decision.run chooses the path. A signed version passes through the first two of these files:
+//
+//   - signer.go decides who may sign (allowed). It has signature.go and keys.go check the signature itself.
+//   - content.go makes the zh checksums of the list (acceptList), and compares them with the recorded ones. lists.go and sums.go read it.
+//   - unsigned.go decides about a version without a signature, which includes each answer of a mirror.
+//   - recorded.go and reuse.go judge a recorded fact without a request.
+//   - policy.go reads the settings of tf.download, and alarms.go has the messages.
+//   - tool.go and modules.go concern what is not a provider.
+//
+// This package stores nothing: resolve/record.go makes facts of the verdict. A build does not call it for a recorded version, but repeats
+// the comparisons that need no signature in tf/private/extension/trust.bzl.
 package trust
 
 import (
