@@ -49,7 +49,9 @@ func TestChecksumsOfKeptFiles(t *testing.T) {
 		},
 		"an h1: hash stands in for a checksum, and takes one download": func(w *workspace) {
 			prod := tracking(w.root("prod", "widget 1.4.0 h1:linux zh:mac,other"), "widget 1.4.0")
-			w.wantPass(w.run(prod, check))
+			if report := w.run(prod, check); len(report.Differences) > 0 || report.Facts[hashKey] != nil {
+				w.t.Errorf("the check wants the hashes %s:\n%s", report.Facts[hashKey], describe(report))
+			}
 			w.wantDownloads(1)
 			w.wantWritten(w.run(prod), w.lockfile())
 			w.wantHashFact("linux")
@@ -130,6 +132,11 @@ func TestChecksumsOfKeptFiles(t *testing.T) {
 			w.wantWarnings(report, prod)
 			w.wantFile(prod, "widget 1.4.0"+complete)
 			w.wantDownloads(4)
+		},
+		"a release that fails is not compared": func(w *workspace) {
+			prod := w.root("prod", "widget 1.4.0 zh:other")
+			w.deny(widget)
+			w.wantRows(w.run(tracking(prod, "widget 1.4.0")), "widget 1.4.0 unavailable: unauthorized")
 		},
 	}.run(t, locked)
 }
@@ -218,6 +225,10 @@ func TestChecksumsOfRewrittenFiles(t *testing.T) {
 			w.wantFile(prod, "widget 1.4.0"+complete)
 			w.wantFile(dev, "widget 1.4.0"+complete)
 		},
+		"such a file is still refused for a surplus checksum": func(w *workspace) {
+			prod := w.root("prod", "widget 1.4.0 zh:all,other")
+			w.wantRows(w.run(rewriting(prod), tracking(prod, "widget 1.4.0"), followingPins), contradicted)
+		},
 	}.run(t, locked)
 }
 
@@ -256,6 +267,28 @@ func TestChecksumsBehindAMirror(t *testing.T) {
 			w.republish(widget, "1.4.0", "linux_amd64")
 			w.write(emptyLock)
 			w.wantRows(w.run(rewriting(prod)), contradicted)
+		},
+		"a file that has only the mirror's checksums is completed": func(w *workspace) {
+			prod := w.root("prod", "widget 1.4.0 zh:mac")
+			w.run(rewriting(prod))
+			w.wantFile(prod, "widget 1.4.0 h1:mac,linux zh:mac,linux")
+		},
+		"another checksum is not taken for that of a removed platform": func(w *workspace) {
+			w.lockAndCommit()
+			w.platforms("linux_amd64")
+			w.wantWritten(w.run(rewriting(w.root("prod", "widget 1.4.0 zh:linux,windows"))), w.lockfile())
+		},
+		"a configured platform that the mirror drops keeps its checksum": func(w *workspace) {
+			w.lockAndCommit()
+			prod := w.root("prod", "widget 1.4.0 zh:mac,linux")
+			w.serveOnlyLinux(w.reg.Host("other.acme.dev").Mirror("/m/", w.provider(widget)))
+			w.manifest.Sources[0].URL = "https://other.acme.dev/m/"
+			w.write(emptyLock)
+			w.wantWritten(w.run(rewriting(prod)), w.lockfile())
+		},
+		"a file that is only compared takes no download": func(w *workspace) {
+			w.wantPass(w.run(tracking(w.root("prod", "widget 1.4.0 h1:other"), "widget 1.4.0")))
+			w.wantDownloads(0)
 		},
 	}.run(t, func(t *testing.T) *workspace {
 		w := unlocked(t)

@@ -367,6 +367,9 @@ func TestSourcesOfHashes(t *testing.T) {
 			prod := w.root("prod", "widget 1.4.0 h1:other zh:all")
 			w.wantPass(w.run(rewriting(prod))) // which looks for h1:other on all platforms
 			w.wantFile(prod, "widget 1.4.0"+complete+",bsd")
+			w.replace(hashKey, "{", `{"freebsd_amd64":"h1:evil=",`)
+			w.wantLines(w.run(rewriting(prod), checkAll), `- freebsd_amd64: "h1:evil="`)
+			w.edit(map[string]string{hashKey: ""})
 			w.platforms("darwin_arm64", "linux_amd64", "freebsd_amd64")
 			w.wantPass(w.run(rewriting(prod)))
 			w.wantHashFact("mac", "linux")
@@ -431,6 +434,12 @@ func TestSourcesOfHashes(t *testing.T) {
 			w.edit(map[string]string{hashKey: `{"linux_amd64":"h1:evil="}`})
 			w.provider(widget).Fail(registry.EndpointZip, registry.Fault{Status: http.StatusForbidden})
 			w.wantRows(w.run(checkSince("HEAD")), "widget 1.4.0 unavailable: unauthorized")
+		},
+		"a file's unknown hash is sought only in the packages without a recorded one": func(w *workspace) {
+			w.lockAndCommit(w.withDependencyLock)
+			w.run(rewriting(w.root("prod", "widget 1.4.0 h1:mac,linux,windows zh:all")))
+			w.wantDownloads(2)
+			w.wantHashFact("mac", "linux", "windows")
 		},
 	}.run(t, locked)
 }
@@ -536,6 +545,28 @@ func TestClaimedHashes(t *testing.T) {
 		"without a record, a check accepts the file that a lock would write": func(w *workspace) {
 			w.lockAndCommit()
 			w.wantDifferences(w.run(rewriting(w.root("prod", "widget 1.4.0 h1:mac,linux,windows zh:all")), check), hashKey)
+		},
+		"a lock adds the claim of a further platform, which a check does not want": func(w *workspace) {
+			w.claim("mac h1:mac", "linux h1:linux")
+			w.lockAndCommit(w.withDependencyLock)
+			w.claim("mac h1:mac", "linux h1:linux", "windows h1:windows")
+			w.wantPass(w.run(w.withDependencyLock, check))
+			w.run(w.withDependencyLock)
+			w.wantHashFact("mac", "linux", "windows")
+		},
+		"the packages of a reused release serve if its registry does not answer": func(w *workspace) {
+			w.manifest.IncrementalLock = true
+			w.lockAndCommit()
+			w.provider(widget).Fail(registry.EndpointDownload, registry.Fault{Status: http.StatusForbidden})
+			w.wantPass(w.run(w.withDependencyLock))
+			w.wantHashFact("mac", "linux")
+		},
+		"nobody is asked for the claims of an unsigned release": func(w *workspace) {
+			w.manifest.IncrementalLock = true
+			w.useMirror()
+			w.lockAndCommit()
+			w.run(w.withDependencyLock)
+			w.wantRequests(map[string]int{registry.EndpointZip: 2})
 		},
 	}.run(t, func(t *testing.T) *workspace {
 		w := unlocked(t)

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"rules_tf_mirror/tests/fakes/registry"
+	"rules_tf_mirror/tools/internal/format/fact"
 	"rules_tf_mirror/tools/internal/format/lockfile"
 	"rules_tf_mirror/tools/internal/format/provider"
 	"rules_tf_mirror/tools/internal/mirror/lock"
@@ -229,7 +230,7 @@ func TestEntriesOfFiles(t *testing.T) {
 		"a known module adds its providers": func(w *workspace) {
 			prod := w.require("prod")
 			w.callUnknownModule(prod)
-			w.wantWarnings(w.run(rewriting(prod), withModulesRequiring(gadget, "~> 2.0")))
+			w.wantWarnings(w.run(rewriting(prod), withKnownModules(fact.ModuleCalls{Providers: map[string]string{gadget: "~> 2.0"}})))
 			w.wantFile(prod, "gadget 2.0.0 (~> 2.0)"+complete)
 		},
 		"a test adds its providers, and a skipped override file changes nothing": func(w *workspace) {
@@ -253,41 +254,59 @@ func TestEntriesOfFiles(t *testing.T) {
 			w.writeFile(prod, "module \"future\" {\n}\n")
 			w.wantWarnings(w.run(rewriting(prod), check), prod+":1")
 		},
+		"a planned version that the mirror lacks is a problem": func(w *workspace) {
+			prod := w.root("prod", "widget 1.3.0 (~> 1.3.0)")
+			w.wantProblems(w.run(rewriting(prod), planning(prod, "widget 1.3.0")), widget)
+		},
+		"a module that is installed in the data directory adds its providers": func(w *workspace) {
+			prod := w.require("prod")
+			w.callUnknownModule(prod)
+			w.require("prod/data/modules/far", gadget)
+			w.writeFile(filepath.Join(w.dir, "prod/data/modules/modules.json"),
+				`{"Modules": [{"Key": "far", "Source": "`+netModule+`", "Version": "1.0.0", "Dir": "data/modules/far"}]}`)
+			w.wantWarnings(w.run(rewriting(prod), withDataDir("data")))
+			w.wantFile(prod, "gadget 2.0.0"+complete)
+		},
+		"a nested call that depends on a variable keeps the other providers, without a warning": func(w *workspace) {
+			prod := w.root("prod", "gadget 2.0.0")
+			w.callUnknownModule(w.require("prod"))
+			open := fact.NestedCall{Address: "module.base", Variables: []string{"base"}, NoDefault: true}
+			w.wantWarnings(w.run(rewriting(prod), withKnownModules(fact.ModuleCalls{CallVariables: []fact.NestedCall{open}})))
+			w.wantFile(prod, "gadget 2.0.0"+complete)
+		},
 	}.run(t, withTwoVersions)
 }
 
 // The directory of a Terragrunt unit does not tell what it requires, so the plan does.
 func TestEntriesOfUnits(t *testing.T) {
 	t.Parallel()
-	rewrites := func(entry, planned, read, want string) func(*workspace) {
+	rewrites := func(entry, planned, want string, read ...string) func(*workspace) {
 		return func(w *workspace) {
 			unit := w.root("unit", entry)
 			w.must(os.Remove(filepath.Join(w.dir, "unit/main.tf")))
-			w.wantProblems(w.run(w.rewritingUnit(unit, []string{planned}, slices.DeleteFunc([]string{read}, isEmpty)...)))
+			w.wantProblems(w.run(w.rewritingUnit(unit, []string{planned}, read...)))
 			w.wantFile(unit, want)
 		}
 	}
 	stories{
 		"the file's constraint stays with its version": rewrites(
-			"widget 1.4.0 (~> 1.4)", "widget 1.4.0", "widget ~> 1.0", "widget 1.4.0 (~> 1.4)"+complete),
+			"widget 1.4.0 (~> 1.4)", "widget 1.4.0", "widget 1.4.0 (~> 1.4)"+complete, "widget ~> 1.0"),
 		"another version gets the constraint that was read": rewrites(
-			"widget 1.4.0 (~> 1.4)", "widget 1.5.0", "widget ~> 1.0", "widget 1.5.0 (~> 1.0)"+complete),
+			"widget 1.4.0 (~> 1.4)", "widget 1.5.0", "widget 1.5.0 (~> 1.0)"+complete, "widget ~> 1.0"),
 		"without one, the file's constraint stays if it allows the version": rewrites(
-			"widget 1.4.0 (~> 1.4)", "widget 1.5.0", "", "widget 1.5.0 (~> 1.4)"+complete),
+			"widget 1.4.0 (~> 1.4)", "widget 1.5.0", "widget 1.5.0 (~> 1.4)"+complete),
 		"otherwise the entry has no constraint": rewrites(
-			"widget 1.4.0 (~> 1.4.0)", "widget 1.5.0", "", "widget 1.5.0"+complete),
+			"widget 1.4.0 (~> 1.4.0)", "widget 1.5.0", "widget 1.5.0"+complete),
 		"a provider that the plan lacks is removed": rewrites(
-			"gadget 2.0.0", "widget 1.4.0", "", "widget 1.4.0"+complete),
+			"gadget 2.0.0", "widget 1.4.0", "widget 1.4.0"+complete),
 		"a version that the mirror lacks stays as it is": rewrites(
-			"widget 1.3.0 zh:other", "widget 1.3.0", "", "widget 1.3.0 zh:other"),
+			"widget 1.3.0 zh:other", "widget 1.3.0", "widget 1.3.0 zh:other"),
 		"a new version that the mirror lacks is a problem": func(w *workspace) {
 			unit := w.root("unit", "widget 1.3.0")
 			w.wantProblems(w.run(w.rewritingUnit(unit, []string{"widget 3.0.0"}, "widget ~> 3.0")), widget)
 		},
 	}.run(t, withTwoVersions)
 }
-
-func isEmpty(text string) bool { return text == "" }
 
 // A provider that Bazel builds has no checksums that a rebuild would keep.
 func TestEntriesOfBuiltProviders(t *testing.T) {

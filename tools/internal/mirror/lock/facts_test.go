@@ -87,9 +87,10 @@ func TestTrustedFacts(t *testing.T) {
 			w.manifest.Providers[0].Selected = "1.5.0"
 			w.wantRows(w.run(), "widget 1.4.0 verified")
 			w.write(lockWithoutFacts)
-			w.want(widget, gadget+":~> 2.0")
-			w.manifest.Providers[0].Selected = "1.4.0"
-			w.wantRows(w.run(w.withDependencyLock), "widget 1.4.0 recorded", "gadget 2.0.0 recorded")
+			w.publish(widget, "1.6.0")
+			w.want(widget, widget+":~> 1.0", gadget+":~> 2.0")
+			w.manifest.Providers[0].Selected, w.manifest.Providers[1].Selected = "1.4.0", "1.5.0"
+			w.wantRows(w.run(w.withDependencyLock), "widget 1.4.0 recorded", "widget 1.5.0 recorded", "gadget 2.0.0 recorded")
 		},
 		"without facts, tools and modules are left to the extension": func(w *workspace) {
 			w.write(lockWithoutFacts)
@@ -183,6 +184,13 @@ func TestRecordedFacts(t *testing.T) {
 			w.deny(widget)
 			w.run()
 			w.wantKeys(keysOf(widget, "1.5.0", signerKey, gadgetSignerKey))
+		},
+		"a misspelled entry keeps those facts beside the failure of a locked version": func(w *workspace) {
+			w.want(widget+":~> 1.0", gadget+":2.0.0")
+			w.run()
+			w.want(host+"/acme/gagdet:2.0.0", widget+":~> 1.0")
+			w.deny(widget)
+			w.wantWritten(w.run())
 		},
 	}.run(t, withConstraint)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tools/internal/format/cliconfig"
 	"rules_tf_mirror/tools/internal/format/config"
 	"rules_tf_mirror/tools/internal/format/fact"
@@ -110,7 +111,11 @@ func trustingModules(j *lock.Job) { j.TrustsRecordedModules = true }
 
 func afterBuild(j *lock.Job) { j.IsJustRecorded = true }
 
-func withToolKey(j *lock.Job) { j.ToolKey = publisher.Armored() }
+func withToolKey(j *lock.Job) { withOtherToolKey(publisher)(j) }
+
+func withOtherToolKey(key *registry.Key) option {
+	return func(j *lock.Job) { j.ToolKey = key.Armored() }
+}
 
 func (w *workspace) withDependencyLock(j *lock.Job) { rewriting(w.dependencyLock())(j) }
 
@@ -122,6 +127,8 @@ func rewriting(paths ...string) option {
 func (w *workspace) withMirrorLock(path string, chosen ...string) option {
 	return func(j *lock.Job) { j.MirrorLock, j.MirrorLockVersions = path, w.parseVersions(chosen) }
 }
+
+func withDataDir(dir string) option { return func(j *lock.Job) { j.DataDir = dir } }
 
 func reportingProgress(to func(what string, received, total int64)) option {
 	return func(j *lock.Job) { j.Progress = to }
@@ -183,11 +190,11 @@ func (w *workspace) building(versions ...string) option {
 	return func(j *lock.Job) { j.Built = w.parseVersions(versions) }
 }
 
-// withModulesRequiring has each remote module require one provider.
-func withModulesRequiring(source, constraint string) option {
+// withKnownModules says what each remote module needs.
+func withKnownModules(calls fact.ModuleCalls) option {
 	return func(j *lock.Job) {
 		j.Remote = func(call config.RemoteCall) *config.Remote {
-			return &config.Remote{Source: call.Source, ModuleCalls: fact.ModuleCalls{Providers: map[string]string{source: constraint}}}
+			return &config.Remote{Source: call.Source, ModuleCalls: calls}
 		}
 	}
 }

@@ -6,7 +6,7 @@
 //	w.wantRows(w.run(check), "widget 1.4.0 refused: content_changed")
 //
 // The harness stands in for package syncer, and omits two things. It chooses nothing, so the verifier selects each version that no fact
-// or option gives. And it has no Git repository, so a commit is a copy of the lockfile's facts.
+// or option gives. And it reads no commit from Git: a commit is a copy of the lockfile's facts.
 //
 //   - harness_test.go has the workspace and the registry.
 //   - harness_job_test.go builds the Job, and has the options of a run.
@@ -197,9 +197,16 @@ func (w *workspace) except(key, reason string) {
 }
 
 // useMirror has the manifest take widget from a network mirror, which has no signatures.
-func (w *workspace) useMirror() {
+func (w *workspace) useMirror() *registry.Mirror {
 	m := w.reg.Host("mirror.acme.dev").Mirror("/m/", w.provider(widget))
 	w.manifest.Sources = []fact.Source{{Kind: "network_mirror", URL: m.URL()}}
+	return m
+}
+
+// serveOnlyLinux has a mirror drop the other packages of widget 1.4.0.
+func (w *workspace) serveOnlyLinux(m *registry.Mirror) {
+	address := w.publish(widget, "1.4.0").URL("linux_amd64")
+	m.Answer(widget+"/1.4.0.json", http.StatusOK, "application/json", `{"archives": {"linux_amd64": {"url": "`+address+`"}}}`)
 }
 
 func (w *workspace) provider(source string) *registry.Provider {

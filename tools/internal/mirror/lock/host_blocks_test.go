@@ -352,3 +352,42 @@ func TestHostBlockErrors(t *testing.T) {
 		}
 	}
 }
+
+func TestWarningsAboutURLs(t *testing.T) {
+	t.Parallel()
+	stories{
+		"a check through a block names the committed URLs that it cannot confirm": func(w *workspace) {
+			report := w.run(check)
+			w.wantWarnings(report, widget+" (a URL on releases."+host+")")
+			wantText(w.t, describe(report), netModule+" (a URL on files.acme.dev)")
+		},
+		"it names none that the base has, also if it verifies their version": func(w *workspace) {
+			w.replace(verifiedKey, `"community"`, `"partner"`)
+			report := w.run(checkSince("HEAD"))
+			w.wantAsked(report, 1)
+			w.wantWarnings(report)
+		},
+		"it names none without a block, and none if the lockfile has no URL": func(w *workspace) {
+			w.useHostBlock(false)
+			w.wantWarnings(w.run(check))
+			w.useHostBlock(true)
+			w.write(emptyLock)
+			w.run()
+			w.wantWarnings(w.run(check))
+		},
+		"a check advises the lock that removes private URLs, which names them once more": func(w *workspace) {
+			const command = "bazel run //:providers_lock"
+			w.write(strings.ReplaceAll(w.read(w.lockfile()), "https://", proxyBase))
+			w.wantWarnings(w.run(check), command)
+			report := w.run()
+			w.wantWarnings(report, netModule+", "+widget)
+			wantNoText(w.t, describe(report), command)
+			w.wantWarnings(w.run())
+		},
+	}.run(t, func(t *testing.T) *workspace {
+		w, _ := withProxy(t)
+		w.lockAndCommit()
+		w.useHostBlock(true)
+		return w
+	})
+}

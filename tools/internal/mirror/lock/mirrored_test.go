@@ -43,8 +43,7 @@ func TestLockThroughMirrorAndCheckAtRegistry(t *testing.T) {
 	for _, hasOnePlatform := range []bool{false, true} {
 		w, m, useRegistry := walledIn(t)
 		if hasOnePlatform {
-			address := w.provider(widget).Version("1.4.0", four).URL("linux_amd64")
-			m.Answer(widget+"/1.4.0.json", 200, "application/json", `{"archives": {"linux_amd64": {"url": "`+address+`"}}}`)
+			w.serveOnlyLinux(m)
 		}
 		base := w.commit()
 		w.wantRows(w.run(w.withDependencyLock), "widget 1.4.0 recorded")

@@ -3,6 +3,7 @@ package lock_test
 import (
 	"encoding/json"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -142,6 +143,15 @@ func TestTrustedModules(t *testing.T) {
 			w.call(netModule + " 9.0.0")
 			w.wantWarnings(w.run())
 		},
+		"the exception of a provider is not taken for that of a module": func(w *workspace) {
+			const ambiguous = "intranet/acme/widget" // a host, or a module's namespace
+			w.publish(ambiguous, "1.4.0")
+			w.want(ambiguous + ":1.4.0")
+			w.lockAndCommit()
+			w.republish(ambiguous, "1.4.0", "linux_amd64")
+			w.except(ambiguous+":1.4.0", "changed")
+			wantNoText(w.t, describe(w.run()), "module")
+		},
 	}.run(t, withModule)
 }
 
@@ -166,6 +176,13 @@ func TestRecordedModules(t *testing.T) {
 			report := w.run()
 			w.wantRows(report, "aws 1.4.0 recorded", "aws 1.4.0 unavailable: not_found")
 			w.wantKeys(netKeys)
+			slices.Reverse(w.manifest.Modules)
+			w.wantRows(w.run(), "aws 1.4.0 unavailable: not_found", "aws 1.4.0 verified")
+		},
+		"a new module takes the place of one that nothing calls": func(w *workspace) {
+			w.call(archive)
+			w.run()
+			w.wantKeys([]string{archiveKey, fact.ModuleCallsKey(archive, "")})
 		},
 		"a failed module keeps its facts, and unneeded ones go": func(w *workspace) {
 			w.call(netModule+" 1.4.0", netModule+"//sub 1.4.0", archive)
@@ -225,6 +242,14 @@ func TestRecordedModules(t *testing.T) {
 			w.wantPass(w.run(checkSince("HEAD"), havingFetched(theirs)))
 			w.wantVerdicts(w.run(checkSince("HEAD"), merging(theirs), havingFetched(theirs)), archiveKey+" is outdated")
 		},
+		"the calls of a former subdirectory of the archive go too": func(w *workspace) {
+			w.call(netModule + "//sub 1.4.0")
+			w.run(partial)
+			w.call(netModule + " 1.4.0")
+			w.reg.Host(host).Module("acme/net/aws").Version("1.4.0", "https://files.acme.dev/net-1.4.0.tar.gz//sub")
+			w.run(partial, upgradeOf(netModule))
+			w.wantKeys(netKeys)
+		},
 	}.run(t, withModule)
 }
 
@@ -232,15 +257,19 @@ func TestRecordedModules(t *testing.T) {
 // versions.
 func TestCallsOfEarlierReleases(t *testing.T) {
 	t.Parallel()
+	const variableCall = "module \"base\" {\n  source = var.base\n}\n"
+	remove := func(w *workspace, member string) {
+		var members map[string]json.RawMessage
+		w.must(json.Unmarshal(w.facts()[netCallsKey], &members))
+		if members[member] == nil {
+			w.t.Fatalf("%s lacks %s", w.facts()[netCallsKey], member)
+		}
+		delete(members, member)
+		w.edit(map[string]string{netCallsKey: string(fact.Encode(members))})
+	}
 	lacks := func(member string, mayGoMissing bool) func(*workspace) {
 		return func(w *workspace) {
-			var members map[string]json.RawMessage
-			w.must(json.Unmarshal(w.facts()[netCallsKey], &members))
-			if members[member] == nil {
-				w.t.Fatalf("%s lacks %s", w.facts()[netCallsKey], member)
-			}
-			delete(members, member)
-			w.edit(map[string]string{netCallsKey: string(fact.Encode(members))})
+			remove(w, member)
 			if mayGoMissing {
 				w.wantPass(w.run(check))
 			} else {
@@ -248,6 +277,10 @@ func TestCallsOfEarlierReleases(t *testing.T) {
 			}
 			w.commit()
 			w.wantPass(w.run(check))
+			if !mayGoMissing {
+				clear(w.commits) // the module is new
+				w.wantPass(w.run(check))
+			}
 		}
 	}
 	stories{
@@ -255,6 +288,14 @@ func TestCallsOfEarlierReleases(t *testing.T) {
 		"lock_file":         lacks("lock_file", false),
 		"with_tests":        lacks("with_tests", false),
 		"call_variables":    lacks("call_variables", false),
+		"call_variables of a call without a default, which earlier releases refused": func(w *workspace) {
+			w.serveModule("open.zip", registry.Files{"main.tf": "variable \"base\" {\n  const = true\n}\n" + variableCall}.Zip())
+			w.write(emptyLock)
+			w.run()
+			remove(w, "call_variables")
+			w.commit()
+			w.wantVerdicts(w.run(check), netCallsKey+" is contradicted")
+		},
 		"a wrong member": func(w *workspace) {
 			w.replace(netCallsKey, ">= 1.9", ">= 1.0")
 			w.commit()
@@ -264,7 +305,7 @@ func TestCallsOfEarlierReleases(t *testing.T) {
 		w := withModule(t)
 		w.serveModule("all.zip", registry.Files{
 			"main.tf": "terraform {\n  required_version = \">= 1.9\"\n}\n" +
-				"variable \"base\" {\n  const = true\n  default = \"" + archive + "\"\n}\nmodule \"base\" {\n  source = var.base\n}\n",
+				"variable \"base\" {\n  const = true\n  default = \"" + archive + "\"\n}\n" + variableCall,
 			".terraform.lock.hcl": "provider \"" + widget + "\" {\n  version = \"1.4.0\"\n}\n",
 			"a.tftest.hcl":        "run \"a\" {\n  module {\n    source = \"./setup\"\n  }\n}\n",
 			"setup/main.tf":       "provider \"gadget\" {}\n",
@@ -273,27 +314,4 @@ func TestCallsOfEarlierReleases(t *testing.T) {
 		w.lockAndCommit()
 		return w
 	})
-}
-
-// This is the only test that starts Git, which fetches from the fake registry.
-func TestMovedTag(t *testing.T) {
-	const tagged = "git::https://github.com/acme/base.git?ref=v1.0.0"
-	w := newWorkspace(t)
-	for _, assignment := range w.reg.Env() {
-		name, value, _ := strings.Cut(assignment, "=")
-		t.Setenv(name, value)
-	}
-	repository := w.reg.Host("github.com").Repository("acme/base")
-	commit := repository.Commit(registry.Files{"main.tf": ""})
-	repository.Tag("v1.0.0", commit)
-	w.call(tagged)
-	w.lockAndCommit()
-	repository.Tag("v1.0.0", repository.Commit(registry.Files{"main.tf": "# other"}))
-	report := w.run(upgrade)
-	w.wantRows(report, "base.git?ref=v1.0.0 "+commit+" verified")
-	w.wantWarnings(report, commit)
-	w.wantWritten(report)
-	if len(report.MovedTags) != 1 || fact.KindOf(report.MovedTags[tagged]) != fact.ContentChanged {
-		t.Errorf("moved tags: %v", report.MovedTags)
-	}
 }

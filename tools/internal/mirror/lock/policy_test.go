@@ -33,7 +33,7 @@ func TestCheckRefusesWhatBuildsRefuse(t *testing.T) {
 			},
 			func(w *workspace) { w.manifest.Policy.Exceptions = nil }, "unsigned",
 		},
-		"strict with a mirror": {(*workspace).useMirror, strict, "unsigned"},
+		"strict with a mirror": {func(w *workspace) { w.useMirror() }, strict, "unsigned"},
 		"strict with tofu": {
 			func(w *workspace) {
 				w.manifest.Tool = provider.OpenTofu

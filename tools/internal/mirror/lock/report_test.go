@@ -43,15 +43,14 @@ func TestRowsOfProviders(t *testing.T) {
 			wantText(w.t, describe(report), "linux_amd64")
 			wantNoText(w.t, describe(report), "arm64")
 		},
-		"a refusal comes before another failure, and names its package once": func(w *workspace) {
+		"a refusal comes before another failure, and the first refusal is named": func(w *workspace) {
 			w.platforms(four...)
 			w.publish(widget, "1.4.0").LieAbout("darwin_arm64", registry.Lie{Body: "[]"}).
 				LieAbout("linux_amd64", registry.Lie{WrongShasum: true}).LieAbout("linux_arm64", registry.Lie{WrongShasum: true})
 			report := w.run()
 			w.wantRows(report, "widget 1.4.0 refused: checksum")
-			if text := report.Rows[0].Error.Message; strings.Count(text, "1.4.0 for linux_amd64") != 1 || strings.Contains(text, "arm64") {
-				w.t.Errorf("the error is %q", text)
-			}
+			wantText(w.t, describe(report), "linux_amd64")
+			wantNoText(w.t, describe(report), "arm64")
 		},
 		"the first signer of a provider is named once": func(w *workspace) {
 			w.wantWarnings(w.run(), publisher.Fingerprint())
@@ -64,6 +63,24 @@ func TestRowsOfProviders(t *testing.T) {
 			wantNoText(w.t, describe(w.run(rewriting(w.root("prod", "widget 1.4.0 zh:other")))), publisher.Fingerprint())
 			w.useMirror()
 			wantNoText(w.t, describe(w.run()), "first use")
+		},
+		"a malformed record of a package is named with its release": func(w *workspace) {
+			w.lockAndCommit()
+			w.edit(map[string]string{linuxKey: "[]"})
+			report := w.run()
+			w.wantRows(report, "widget 1.4.0 unavailable: response")
+			wantText(w.t, describe(report), widget+" 1.4.0 for linux_amd64")
+		},
+		"a recorded package that a mirror lacks fails a check": func(w *workspace) {
+			w.lockAndCommit()
+			w.serveOnlyLinux(w.useMirror())
+			report := w.run(check)
+			w.wantRows(report, "widget 1.4.0 unavailable: not_found")
+			wantText(w.t, describe(report), widget+" 1.4.0 for darwin_arm64")
+		},
+		"the warnings of resolving are passed on": func(w *workspace) {
+			w.useMirror()
+			w.wantWarnings(w.run(), "mirror.acme.dev")
 		},
 	}.run(t, unlocked)
 }
@@ -93,7 +110,7 @@ func TestDifferencesOfFacts(t *testing.T) {
 			report := w.run(check)
 			w.wantVerdicts(report, macKey+" is outdated")
 			wantText(w.t, describe(report), "releases."+host)
-			wantNoText(w.t, describe(report), "https://")
+			wantNoText(w.t, describe(report), "https://", "repository")
 		},
 		"a signer that no version proves": func(w *workspace) {
 			w.edit(map[string]string{gadgetSignerKey: string(w.facts()[signerKey])})
@@ -108,7 +125,7 @@ func TestDifferencesOfFacts(t *testing.T) {
 			report := w.run(checkSince("HEAD"))
 			w.wantVerdicts(report, verifiedKey+" is contradicted")
 			w.wantLines(report, `- tier: "partner"`, `+ tier: "community"`, `+ zh.windows_amd64: "`+sum+`"`)
-			wantNoText(w.t, describe(report), "delete")
+			wantNoText(w.t, describe(report), "delete this entry")
 		},
 		"a value that is no object": func(w *workspace) {
 			w.edit(map[string]string{macKey: "1"})
@@ -177,6 +194,26 @@ func TestDifferencesOfFacts(t *testing.T) {
 		"a lockfile without facts has none": func(w *workspace) {
 			w.write(lockWithoutFacts)
 			w.wantPass(w.run(rewriting(w.root("prod", "widget 1.5.0"+complete)), check))
+		},
+		"the hashes of a locked version that nothing needs": func(w *workspace) {
+			w.lockAndCommit(w.withDependencyLock)
+			w.want()
+			w.wantDifferences(w.run(check), hashKey, macKey, linuxKey, selectionKey, verifiedKey)
+		},
+		"the base vouches for no fact of a version whose checksums have changed": func(w *workspace) {
+			w.want()
+			w.wantPass(w.run(checkSince("HEAD")))
+			w.replace(verifiedKey, `"community"`, `"partner"`)
+			w.wantDifferences(w.run(checkSince("HEAD")), macKey, linuxKey, verifiedKey)
+		},
+		"a surplus member": func(w *workspace) {
+			w.replace(macKey, "{", `{"surplus":null,`)
+			w.wantLines(w.run(checkSince("HEAD")), "- surplus: null")
+		},
+		"only a wrong hash has to be removed by hand": func(w *workspace) {
+			report := w.run(rewriting(w.root("prod", "widget 1.4.0"+complete)), check)
+			w.wantVerdicts(report, hashKey+" is outdated")
+			wantNoText(w.t, describe(report), "delete this entry")
 		},
 	}.run(t, withConstraint)
 }

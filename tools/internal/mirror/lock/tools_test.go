@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"rules_tf_mirror/tests/fakes/registry"
 	"rules_tf_mirror/tools/internal/format/fact"
@@ -152,6 +153,11 @@ func TestRowsOfTools(t *testing.T) {
 			w.reg.Reset()
 			w.run(withToolKey)
 			w.wantRequests(nil)
+		},
+		"the warnings about a signature are passed on": func(w *workspace) {
+			expired := registry.NewKey(registry.KeyOptions{Created: time.Now().Add(-72 * time.Hour), Lifetime: 24 * time.Hour})
+			w.terraform().Version("1.9.5", nil).Key(expired)
+			w.wantWarnings(w.run(withOtherToolKey(expired)), expired.Fingerprint())
 		},
 	}.run(t, newToolWorkspace)
 }

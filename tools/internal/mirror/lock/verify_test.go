@@ -288,6 +288,9 @@ func TestDownloadsAreRemoved(t *testing.T) {
 	w.inOneCommand()
 	w.run(w.withDependencyLock)
 	w.run(w.withDependencyLock)
+	if left, _ := filepath.Glob(filepath.Join(temporary, "tfmirror-lock-*", "*.zip")); len(left) > 0 {
+		t.Errorf("hashed packages are kept: %q", left)
+	}
 	w.verifier.Close()
 	if left, _ := filepath.Glob(filepath.Join(temporary, "tfmirror-*")); len(left) > 0 {
 		t.Errorf("left over: %q", left)
