@@ -187,9 +187,9 @@ func TestListedSignerIsNoFirstUse(t *testing.T) {
 	t.Parallel()
 	asIs := func(fingerprint string) string { return fingerprint }
 	for name, c := range map[string]struct {
-		key      string
-		spell    func(string) string
-		warnings int // one for each of widget and gadget that the key does not cover
+		key        string
+		spell      func(string) string
+		newSigners int // one for each of widget and gadget that the key does not cover
 	}{
 		"a source":          {widget, asIs, 1},
 		"another case":      {host + "/Acme/Widget", asIs, 1},
@@ -204,8 +204,8 @@ func TestListedSignerIsNoFirstUse(t *testing.T) {
 			w.manifest.Policy.Signers = map[string][]string{c.key: {strings.Repeat("A", 40), c.spell(publisher.Fingerprint())}}
 			report := w.run()
 			w.wantRows(report, "widget 1.4.0 recorded", "gadget 2.0.0 recorded")
-			if got := strings.Count(strings.Join(report.Warnings, "\n"), "first use"); got != c.warnings {
-				t.Errorf("got %q, want %d about a first use", report.Warnings, c.warnings)
+			if got := strings.Count(strings.Join(report.Warnings, "\n"), publisher.Fingerprint()); got != c.newSigners {
+				t.Errorf("got %q, want the key named for %d providers", report.Warnings, c.newSigners)
 			}
 		})
 	}
