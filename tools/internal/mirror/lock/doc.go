@@ -22,8 +22,9 @@
 //
 // An input has one of four roles:
 //
-//   - A *trusted* input is used without a request.
-//   - A *binding* input is not enough by itself. The source is asked again, and the version fails if the answer contradicts the input.
+//   - A *trusted* input is used without a request. A trusted fact is also binding, and the table names only the stronger role.
+//   - A *binding* input is not enough by itself, but the version fails if the source's answer contradicts it. In an offline check, the
+//     working tree's facts take the place of that answer.
 //   - A *compared* input only has to equal the result.
 //   - An *ignored* input neither saves a request nor binds the answer.
 //
@@ -38,8 +39,9 @@
 //	Checksums that equal the committed ones         trusted      binding    binding    trusted            trusted
 //	New or edited checksums                         binding      binding    binding    compared           trusted
 //	The working tree's signers                      binding      binding    binding    compared           trusted
-//	Committed checksums or signers, before an edit  ignored      ignored    ignored    binding            ignored
-//	Committed signers that the working tree lacks   binding      binding    binding    binding            binding
+//	Committed checksums, since edited or deleted    ignored      ignored    ignored    binding            ignored
+//	Committed signers, since edited                 ignored      ignored    ignored    binding            ignored
+//	Committed signers, since deleted                binding      binding    binding    binding            binding
 //	Recorded h1: hashes                             trusted      trusted    trusted    only the base's    trusted
 //	Tracked .terraform.lock.hcl                     binding      binding    binding    binding            binding
 //	Facts that a merge has lost                     binding      binding    ignored    ignored            ignored
@@ -62,8 +64,9 @@
 //   - An h1: hash, if its package has changed or a .terraform.lock.hcl disagrees. CheckFull (--check=full) is a Check that trusts no
 //     recorded h1: hash (dependency_h1.go).
 //
-// Two ignored inputs can still fail a check. A version that is committed as signed must not return to a mirror's unsigned fact
-// (resolve/mirrored.go). And with a base, a merge must not have dropped the upgrade of a module (isRecovered in compare.go).
+// Two ignored inputs can still fail a check. If the registry answers, a version that is committed as signed must not return to a mirror's
+// unsigned fact (resolve/mirrored.go). If a mirror answers, only a check with a base notices that. And with a base, a merge must not have
+// dropped the upgrade of a module (isRecovered in compare.go).
 //
 // A provider's download URL follows the rows about checksums, but is never binding. If the source names another URL, Write records it, and
 // a check reports a difference. Neither happens for an ephemeral URL, which changes with each answer (wanted.go). A check also accepts the
@@ -77,7 +80,7 @@
 // The first two files say what is trusted. The next three say what becomes of the result.
 //
 //  1. verify.go has the steps of a run, and calls package resolve, which asks the registries.
-//  2. trusted.go implements the table above.
+//  2. trusted.go implements the table above. Its isTrusted takes effect in recall (resolve/locate.go), which saves or forces a request.
 //  3. wanted.go works out the facts that the lock file should have.
 //  4. edits.go returns the edits that record those facts.
 //  5. compare.go decides in a check whether the working tree passes.

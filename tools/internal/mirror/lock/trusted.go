@@ -78,8 +78,8 @@ func bindingFacts(workingTree, committed fact.Facts, hasBase bool) fact.Facts {
 // withChoices returns the facts with the versions that package pin has selected. In the mode Write it also adds the facts that a merge has
 // lost, so that they are binding.
 //
-// A check does not add them. With a base, isTrusted takes each binding fact that the working tree lacks for the base's, so a lost fact
-// would be trusted although nobody has verified it.
+// A check does not add them, because they would pass for facts of the base. With a base, a binding fact is trusted unless the working tree
+// has another value. The working tree has no value for a lost fact, so that fact would be trusted although nobody has verified it.
 func withChoices(facts fact.Facts, job Job) fact.Facts {
 	facts = maps.Clone(facts)
 	if job.Mode == Write {

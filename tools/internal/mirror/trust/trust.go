@@ -12,8 +12,9 @@
 // For registry.terraform.io/hashicorp HashiCorp's key, for registry.opentofu.org/hashicorp and /opentofu
 // OpenTofu's provider key, and those that the policy adds; thirdparty.go has the exceptions.
 // For other sources the signers that the policy names,
-// and only these. Else the signers that are recorded. Else, at first use, whoever signed. A signer is named by
-// the fingerprint of its primary key; what else a registry says about a key plays no part.
+// and only these. Else the signers that are recorded for the provider, unless they lack the version's own recorded signer, which is then
+// the only one allowed. Else, at first use, whoever signed. A signer is named by the fingerprint of its primary key; what else a registry
+// says about a key plays no part.
 //
 // # Without a signature
 //
@@ -47,8 +48,9 @@
 //   - policy.go reads the settings of tf.download, and alarms.go has the messages.
 //   - tool.go and modules.go concern what is not a provider.
 //
-// This package stores nothing: resolve/record.go makes facts of the verdict. A build does not call it for a recorded version, but repeats
-// the comparisons that need no signature in tf/private/extension/trust.bzl.
+// This package stores nothing: resolve/record.go makes facts of the verdict. A build does not call it for a recorded version, and checks
+// less: tf/private/extension/trust.bzl compares a package's checksum with zh, and the recorded signer and tier with the policy. It never
+// reads the signer/ fact, and lets the recorded tier "official" pass whatever signers the policy names.
 package trust
 
 import (
