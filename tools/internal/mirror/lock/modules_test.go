@@ -104,6 +104,15 @@ func TestTrustedModules(t *testing.T) {
 			w.replace(netCallsKey, `"providers":{}`, `"providers":{"`+gadget+`":""}`)
 			w.wantAsked(w.run(), 1)
 		},
+		"an incremental lock verifies calls that HEAD lacks": func(w *workspace) {
+			w.manifest.IncrementalLock = true
+			w.lockAndCommit()
+			w.call(netModule+" 1.4.0", netModule+"//sub 1.4.0")
+			w.edit(map[string]string{netCallsKey + "sub": string(w.facts()[netCallsKey])})
+			w.replace(netCallsKey+"sub", `"providers":{}`, `"providers":{"`+gadget+`":""}`)
+			w.run()
+			wantNoText(w.t, string(w.facts()[netCallsKey+"sub"]), gadget)
+		},
 		"an upgrade takes other content, which a base check accepts only with an exception": func(w *workspace) {
 			w.publishModule("1.4.0", "# other")
 			report := w.run(upgradeOf(netModule))

@@ -59,6 +59,16 @@ func TestRowsOfProviders(t *testing.T) {
 			w.write(emptyLock)
 			w.wantWarnings(w.run())
 		},
+		"several first signers share a warning, which names each provider once": func(w *workspace) {
+			w.publish(widget, "1.5.0")
+			w.publish(gadget, "2.0.0")
+			w.want(widget+":1.4.0", widget+":1.5.0", gadget+":2.0.0")
+			report := w.run()
+			w.wantWarnings(report, gadget)
+			if !slices.Equal(report.NewSigners, report.Warnings) || strings.Count(describe(report), publisher.Fingerprint()) != 2 {
+				w.t.Errorf("want two fingerprints in %q, and NewSigners to have them: %q", report.Warnings, report.NewSigners)
+			}
+		},
 		"no signer is named for a mirror, or for a release that fails": func(w *workspace) {
 			wantNoText(w.t, describe(w.run(rewriting(w.root("prod", "widget 1.4.0 zh:other")))), publisher.Fingerprint())
 			w.useMirror()
