@@ -73,6 +73,19 @@ func TestStrayUnitFileOfAModuleIsExcludedAlone(t *testing.T) {
 	}
 }
 
+func TestManyBrokenUnitsAreExcludedInRounds(t *testing.T) {
+	w := newAdoptingTeam(t)
+	for i := range 8 {
+		w.write(fmt.Sprintf("old%d/terragrunt.hcl", i), unitOf("../gone"))
+	}
+	w.expectMentions(w.lock(0, "--json"), map[string]int{"# tf:exclude": 8})
+	first := w.lock(0)
+	_, offer, _ := strings.Cut(first, "# tf:exclude")
+	w.expectMentions(offer, map[string]int{" more ": 0})
+	w.expectSame("directives", 8, len(w.follow(first))+len(w.follow(w.lock(0))))
+	w.expectMentions(w.lock(0), map[string]int{"warning": 0})
+}
+
 func TestUnknownSourceBesideACommittedLockFile(t *testing.T) {
 	w := newAdoptingTeam(t)
 	unit := deploys(sharedRepository + `?ref=${get_env("RELEASE")}`)

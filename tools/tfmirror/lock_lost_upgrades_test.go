@@ -58,7 +58,9 @@ func TestCheckExplainsARestoredLockFile(t *testing.T) {
 		w := newTeam(t)
 		setups["installer"](w)
 		w.start().restoreLockFile(func() { w.lock(0, "--upgrade") }, func() {})
-		command := takesBaseFile.FindStringSubmatch(w.lock(codeDifference, "--check", fromMain))
+		out := w.lock(codeDifference, "--check", fromMain)
+		w.expectMentions(out, map[string]int{"merged branch": 1, "configuration has changed": 0})
+		command := takesBaseFile.FindStringSubmatch(out)
 		if command == nil {
 			t.Fatal("no command takes the base's file")
 		}

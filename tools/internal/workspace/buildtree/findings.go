@@ -46,6 +46,14 @@ func (f *Findings) Lines(texts []string) string {
 	return newline + f.join(texts, newline, newline)
 }
 
+// Pasteable is Lines without the count of the others, which would be a syntax error in the user's file. The next run offers those.
+func (f *Findings) Pasteable(texts []string) string {
+	if texts = Sorted(texts); !f.isUnabridged {
+		texts, _ = printable.Examples(texts)
+	}
+	return f.Lines(texts)
+}
+
 func (f *Findings) join(texts []string, separator, beforeCount string) string {
 	texts = Sorted(texts)
 	if examples, more := printable.Examples(texts); more > 0 && !f.isUnabridged {
