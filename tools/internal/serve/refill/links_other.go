@@ -4,5 +4,5 @@ package refill
 
 import "io/fs"
 
-// mayBeLinked goes by the mode that Terragrunt's store gives its files, since the number of links is unknown here.
-func mayBeLinked(info fs.FileInfo) bool { return info.Mode()&0o200 == 0 }
+// mayBeLinked is false, since the number of links is unknown here, and Windows cannot rename a copy over an open or read-only file.
+func mayBeLinked(fs.FileInfo) bool { return false }
